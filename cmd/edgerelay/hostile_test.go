@@ -130,8 +130,8 @@ type hostileRoute struct {
 }
 
 func hostileRoutes(t *testing.T, c *contract) (out []hostileRoute) {
-	for path, item := range inOrder(c.doc["paths"].(object)) {
-		for method, o := range inOrder(item.(object)) {
+	for path, item := range byKey(c.doc["paths"].(object)) {
+		for method, o := range byKey(item.(object)) {
 			if method == "parameters" {
 				continue
 			}
@@ -146,7 +146,7 @@ func hostileRoutes(t *testing.T, c *contract) (out []hostileRoute) {
 				}
 			}
 			content, _ := c.object(where + "/requestBody/content")
-			for mediaType, m := range inOrder(content) {
+			for mediaType, m := range byKey(content) {
 				r.types = append(r.types, mediaType)
 				media := m.(object)
 				if e, ok := media["example"]; ok {
@@ -156,7 +156,7 @@ func hostileRoutes(t *testing.T, c *contract) (out []hostileRoute) {
 					r.bodies = append(r.bodies, module(t, "echo"), module(t, "set_field"), module(t, "probe"))
 				}
 				more, _ := media["examples"].(object)
-				for _, e := range inOrder(more) {
+				for _, e := range byKey(more) {
 					r.bodies = append(r.bodies, e.(object)["value"])
 				}
 			}
@@ -166,8 +166,8 @@ func hostileRoutes(t *testing.T, c *contract) (out []hostileRoute) {
 	return out
 }
 
-// inOrder iterates over a map in the order of its keys, so that a seed always gives the same requests.
-func inOrder[V any](m map[string]V) iter.Seq2[string, V] {
+// byKey iterates over a map in the order of its keys, so that a seed always gives the same requests.
+func byKey[V any](m map[string]V) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		for _, key := range slices.Sorted(maps.Keys(m)) {
 			if !yield(key, m[key]) {
@@ -369,7 +369,7 @@ func (h *hostile) mutate(value any, depth int) any {
 	switch v := value.(type) {
 	case object:
 		out := object{}
-		for name, inner := range inOrder(v) {
+		for name, inner := range byKey(v) {
 			switch {
 			case h.often(8): // the member is left out
 			case h.often(8):
@@ -424,7 +424,7 @@ func (h *hostile) value(depth int) any {
 func (h *hostile) text(req *http.Request, body []byte) []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: localhost\r\n", req.Method, req.URL.RequestURI())
-	for name, values := range inOrder(req.Header) {
+	for name, values := range byKey(req.Header) {
 		fmt.Fprintf(&b, "%s: %s\r\n", name, values[0])
 	}
 	switch {
