@@ -15,10 +15,11 @@ import (
 // slices, so that other activity on the machine affects all of them alike.
 type compareCmd struct {
 	Programs []string      `arg:"" name:"program" type:"existingfile" help:"Executables. All are compared with the first one."`
-	Nodes    int           `default:"1" help:"Nodes of each program. The load goes to all."`
+	Nodes    []int         `default:"1" help:"Cluster sizes. Each program runs in each of them. The load goes to all nodes."`
 	CPU      float64       `name:"cpu" help:"CPU limit of each node, in cores. 0: no limit."`
 	Fanout   int           `default:"1" help:"Webhooks that get every event."`
 	Batch    int           `default:"1" help:"Events per request."`
+	Pad      int           `default:"384" help:"Random bytes in each event. With the default, an event has 1 KB."`
 	Conns    int           `default:"64" help:"Connections of the load generator."`
 	Rate     float64       `help:"Events per second. 0: as fast as possible."`
 	Rounds   int           `default:"30" help:"Slices of each program."`
@@ -49,10 +50,10 @@ var figures = []struct {
 	{"p99", "%.1f ms", func(r *resultRow) float64 { return r.Open.P99MS }},
 }
 
-// Run prints the median of each figure, and the median of its ratio to the first program in the same round. It fails if
-// a delivery is lost or duplicated.
+// Run prints the median of each figure, and the median of its ratio to the first contender in the same round. It fails
+// if a delivery is lost or duplicated.
 func (c *compareCmd) Run(ctx context.Context) error {
-	if min(c.Nodes, c.Fanout, c.Batch, c.Conns, c.Rounds) < 1 || c.Slice <= 0 {
+	if min(slices.Min(append(c.Nodes, 1)), c.Fanout, c.Batch, c.Conns, c.Rounds) < 1 || c.Slice <= 0 {
 		return errors.New("--nodes, --fanout, --batch, --conns, --rounds and --slice must be greater than 0")
 	}
 	b, err := NewRunner(ctx, &Command{Conns: c.Conns, Deliveries: 20_000})
@@ -62,21 +63,18 @@ func (c *compareCmd) Run(ctx context.Context) error {
 	defer b.Close()
 	var all []*contender
 	for _, program := range c.Programs {
-		nodes, err := startNodesOf(ctx, program, c.DataDir, c.Nodes)
-		if err != nil {
-			return fmt.Errorf("%s: %w", program, err)
-		}
-		defer remove(nodes)
-		if c.CPU > 0 {
-			if err := nodes.LimitCPU(c.CPU); err != nil {
-				return err
+		for _, size := range c.Nodes {
+			nodes, err := startNodesOf(ctx, program, c.DataDir, size)
+			if err != nil {
+				return fmt.Errorf("%s: %w", program, err)
 			}
+			defer remove(nodes)
+			x := &contender{program: program, nodes: nodes, events: max(2000/c.Fanout, 1)}
+			if err := c.prepare(ctx, b, x); err != nil {
+				return fmt.Errorf("%s: %w", program, err)
+			}
+			all = append(all, x)
 		}
-		loads, err := b.Prepare(ctx, nodes, c.Fanout, c.Batch)
-		if err != nil {
-			return fmt.Errorf("%s: %w", program, err)
-		}
-		all = append(all, &contender{program: program, nodes: nodes, load: loads[0], events: max(2000/c.Fanout, 1)})
 	}
 	order := slices.Clone(all)
 	for range 1 + c.Rounds {
@@ -88,6 +86,22 @@ func (c *compareCmd) Run(ctx context.Context) error {
 		slices.Reverse(order)
 	}
 	c.print(all)
+	return nil
+}
+
+// prepare limits the CPU of the contender's nodes, and creates its webhooks.
+func (c *compareCmd) prepare(ctx context.Context, b *Runner, x *contender) error {
+	if c.CPU > 0 {
+		if err := x.nodes.LimitCPU(c.CPU); err != nil {
+			return err
+		}
+	}
+	loads, err := b.Prepare(ctx, x.nodes, c.Fanout, c.Batch)
+	if err != nil {
+		return err
+	}
+	x.load = loads[0]
+	x.load.pad = c.Pad
 	return nil
 }
 
@@ -109,15 +123,15 @@ func (c *compareCmd) measure(ctx context.Context, b *Runner, x *contender) error
 }
 
 func (c *compareCmd) print(all []*contender) {
-	fmt.Printf("Nodes: %d, webhooks per event: %d, events per request: %d. Medians of %d slices of %v, and ratios\n\n",
-		c.Nodes, c.Fanout, c.Batch, c.Rounds, c.Slice)
-	fmt.Print("| program |")
+	fmt.Printf("Webhooks per event: %d, events per request: %d. Medians of %d slices of %v, and ratios\n\n",
+		c.Fanout, c.Batch, c.Rounds, c.Slice)
+	fmt.Print("| program | nodes |")
 	for _, f := range figures {
 		fmt.Printf(" %s |", f.name)
 	}
-	fmt.Println("\n| --- |" + strings.Repeat(" ---: |", len(figures)))
+	fmt.Println("\n| --- |" + strings.Repeat(" ---: |", 1+len(figures)))
 	for _, x := range all {
-		fmt.Printf("| %s |", x.program)
+		fmt.Printf("| %s | %d |", x.program, len(x.nodes.Nodes))
 		for _, f := range figures {
 			var values, ratios []float64
 			for i := range x.slices[1:] {
