@@ -78,7 +78,7 @@ func (n *Node) ReadReplayed(id GroupID, apply func(b *Batch, e Entry) error, rea
 		return err
 	}
 	b := newBatch(n.state, id)
-	defer b.b.Close()
+	defer b.close()
 	for index := max(a.index, g.snapshots.index()) + 1; index <= g.logs.last; index++ {
 		var l raft.Log
 		if err := g.logs.GetLog(index, &l); err != nil {
@@ -91,7 +91,11 @@ func (n *Node) ReadReplayed(id GroupID, apply func(b *Batch, e Entry) error, rea
 			return fmt.Errorf("apply entry %d of group %d: %w", index, id, err)
 		}
 	}
-	return read(b.View)
+	v, err := b.view()
+	if err != nil {
+		return err
+	}
+	return read(v)
 }
 
 // ForceSingleVoter makes this server the only voter of groups that have lost their majority, and gives the cluster a

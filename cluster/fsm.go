@@ -82,7 +82,7 @@ func fill(answers []any, err error) []any {
 
 func (f *fsm) apply(entries []Entry) ([]any, error) {
 	b := newBatch(f.node.state, f.id)
-	defer b.b.Close()
+	defer b.close()
 	results, err := f.machine.Apply(b, entries)
 	if err != nil {
 		return nil, err

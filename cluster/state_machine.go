@@ -1,11 +1,7 @@
 package cluster
 
 import (
-	"bytes"
-	"cmp"
 	"encoding/binary"
-	"fmt"
-	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -82,86 +78,4 @@ func (v View) Scan(lower, upper []byte, reverse bool, fn func(key, value []byte)
 		}
 	}
 	return it.Close()
-}
-
-// Batch is a View that reads its own writes.
-type Batch struct {
-	View
-	db  *pebble.DB
-	b   *pebble.Batch
-	key []byte
-}
-
-func newBatch(db *pebble.DB, g GroupID) *Batch {
-	b := db.NewIndexedBatch()
-	return &Batch{View: View{g, b}, db: db, b: b}
-}
-
-// in adds the group to a key. The result is valid until the next call.
-func (b *Batch) in(key []byte) []byte {
-	b.key = b.View.key(b.key[:0], key)
-	return b.key
-}
-
-// Get returns a copy of the value.
-func (b *Batch) Get(key []byte) ([]byte, bool, error) { return get(b.b, b.in(key)) }
-
-// Set writes a value.
-func (b *Batch) Set(key, value []byte) error { return b.b.Set(b.in(key), value, nil) }
-
-// Delete deletes a key.
-func (b *Batch) Delete(key []byte) error { return b.b.Delete(b.in(key), nil) }
-
-// Merge adds a value to the key's current one, by Options.Merge.
-func (b *Batch) Merge(key, value []byte) error { return b.b.Merge(b.in(key), value, nil) }
-
-// DeleteRange deletes lower <= key < upper.
-func (b *Batch) DeleteRange(lower, upper []byte) error {
-	return b.b.DeleteRange(b.View.key(nil, lower), b.View.key(nil, upper), nil)
-}
-
-// commit writes the batch in the order of its keys. Most of them follow each other in the database too, such as those
-// of new events. Pebble then inserts a key beside the one before, and does not search for its place.
-func (b *Batch) commit() error {
-	type write struct {
-		kind       pebble.InternalKeyKind
-		key, value []byte
-		position   int
-	}
-	writes := make([]write, 0, b.b.Count())
-	for r := b.b.Reader(); ; {
-		kind, key, value, ok, err := r.Next()
-		if err != nil {
-			return err
-		}
-		if !ok {
-			break
-		}
-		if kind == pebble.InternalKeyKindRangeDelete { // it may only delete what was written before it
-			return b.b.Commit(pebble.NoSync)
-		}
-		writes = append(writes, write{kind, key, value, len(writes)})
-	}
-	slices.SortFunc(writes, func(x, y write) int {
-		return cmp.Or(bytes.Compare(x.key, y.key), cmp.Compare(x.position, y.position))
-	})
-	sorted := b.db.NewBatchWithSize(b.b.Len())
-	defer sorted.Close()
-	for i := range writes {
-		var err error
-		switch w := &writes[i]; w.kind {
-		case pebble.InternalKeyKindSet:
-			err = sorted.Set(w.key, w.value, nil)
-		case pebble.InternalKeyKindMerge:
-			err = sorted.Merge(w.key, w.value, nil)
-		case pebble.InternalKeyKindDelete:
-			err = sorted.Delete(w.key, nil)
-		default:
-			err = fmt.Errorf("a batch has a write of the unknown kind %d", w.kind)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return sorted.Commit(pebble.NoSync)
 }

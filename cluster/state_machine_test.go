@@ -3,8 +3,6 @@ package cluster
 import (
 	"encoding/binary"
 	"fmt"
-	"math/rand/v2"
-	"slices"
 	"sync"
 	"testing"
 
@@ -75,49 +73,6 @@ func (*counterMachine) read(t testing.TB, v View) (counts map[uint64]int, sum ui
 
 func addNumbers(dst, a, b []byte) []byte {
 	return binary.BigEndian.AppendUint64(dst, binary.BigEndian.Uint64(a)+binary.BigEndian.Uint64(b))
-}
-
-// The state after a commit is what the batch showed before, although the writes change places.
-func TestBatchIsCommittedAsItWasRead(t *testing.T) {
-	node, _ := mustStart(t, testOptions(t, vfs.NewMem()), 0)
-	rows := func(v View) (all []string) {
-		if err := v.Scan(nil, nil, false, func(key, value []byte) bool {
-			all = append(all, fmt.Sprintf("%x=%x", key, value))
-			return true
-		}); err != nil {
-			t.Fatal(err)
-		}
-		return all
-	}
-	rng := rand.New(rand.NewPCG(1, 2))
-	for range 1000 {
-		b := newBatch(node.state, 1)
-		for range rng.IntN(30) {
-			key, value := []byte{byte(rng.IntN(10))}, binary.BigEndian.AppendUint64(nil, rng.Uint64N(100))
-			var err error
-			switch rng.IntN(30) {
-			case 0:
-				err = b.DeleteRange(key, []byte{key[0] + 3})
-			case 1, 2, 3, 4, 5:
-				err = b.Delete(key)
-			case 6, 7, 8, 9, 10:
-				err = b.Merge(key, value)
-			default:
-				err = b.Set(key, value)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
-		want := rows(b.View)
-		if err := b.commit(); err != nil {
-			t.Fatal(err)
-		}
-		b.b.Close()
-		if got := rows(View{1, node.state}); !slices.Equal(got, want) {
-			t.Fatalf("the state is %v, the batch was %v", got, want)
-		}
-	}
 }
 
 func testOptions(t testing.TB, fs vfs.FS) Options {

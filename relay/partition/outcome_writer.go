@@ -41,6 +41,8 @@ const (
 	// urgentBatchWindow replaces batchWindow if an ordering key or a retry row waits for the outcome.
 	urgentBatchWindow = 4 * time.Millisecond
 	entryOutcomes     = 1024
+	// runsFrom is the number of outcomes in an entry from which shared rows for their attempts save anything.
+	runsFrom = 16
 	// cursorLag is how long a new cursor may wait if there is no outcome to write. Events without a matching webhook
 	// move the cursor too, and expiry depends on it.
 	cursorLag = time.Second
@@ -207,6 +209,7 @@ func (s *outcomeWriter) commitBatch(first *relay.Outcome) {
 		}
 		break
 	}
+	inRuns := len(batch) >= runsFrom && s.mayUseRuns()
 	s.p.outcomes.building.Lock()
 	defer s.p.outcomes.building.Unlock()
 	s.p.outcomes.erasures.strip(batch)
@@ -217,6 +220,7 @@ func (s *outcomeWriter) commitBatch(first *relay.Outcome) {
 		Cursor:   s.sentCursor,
 		Outcomes: batch,
 		Notices:  s.p.noticesOf(batch),
+		InRuns:   inRuns,
 	}
 	state.Fit(&c, s.p.shared.meta.Format)
 	data := c.Encode()
@@ -235,6 +239,13 @@ func (s *outcomeWriter) commitBatch(first *relay.Outcome) {
 		}
 		time.Sleep(10 * time.Millisecond) // close waits for this, too: a lost outcome means a repeated delivery
 	}
+}
+
+// mayUseRuns reports whether every node can read attempts that share a row, including nodes that join later.
+func (s *outcomeWriter) mayUseRuns() bool {
+	ctx, cancel := context.WithTimeout(s.ctx, maxBatchWindow)
+	defer cancel()
+	return s.p.shared.meta.UseFormat(ctx, state.Format7) == nil
 }
 
 func overloaded(err error) bool { return errors.Is(err, cluster.ErrOverloaded) }

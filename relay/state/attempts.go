@@ -20,7 +20,9 @@ func Attempts(r Reader, webhook uint32, from, before uint64, fn func(*relay.Atte
 		return err
 	}
 	for day := dayOf(status.Stamp); day >= be32(oldest[1:]); day-- {
-		more, err := attemptsOfDay(r, day, webhook, from, before, fn)
+		more, err := attemptsOfDay(r, day, webhook, 0, before, func(a *relay.Attempt) bool {
+			return a.LogIndex >= from && fn(a)
+		})
 		if err != nil || !more || day == 0 {
 			return err
 		}
@@ -28,11 +30,22 @@ func Attempts(r Reader, webhook uint32, from, before uint64, fn func(*relay.Atte
 	return nil
 }
 
+// attemptsOfDay is Attempts for one day. from must be 0 or the start of a feed row, because a run that
+// begins before it would be missed.
 func attemptsOfDay(r Reader, day, webhook uint32, from, before uint64, fn func(*relay.Attempt) bool) (more bool, err error) {
-	for k, a := range rows(r, keyAttempt(day, webhook, from), keyAttempt(day, webhook, before), true, decodeAttempt, &err) {
-		a.LogIndex, a.Webhook = be64(k[9:]), webhook
-		if !fn(&a) {
-			return false, nil
+	for k, v := range scan(r, keyAttempt(day, webhook, from), keyAttempt(day, webhook, before), true, &err) {
+		all, err := splitAttempts(be64(k[9:]), v)
+		if err != nil {
+			return false, err
+		}
+		for _, logged := range slices.Backward(all) {
+			if logged.logIndex >= before {
+				continue
+			}
+			a, err := decodeAttempt(logged.encoded)
+			if a.LogIndex, a.Webhook = logged.logIndex, webhook; err != nil || !fn(&a) {
+				return false, err
+			}
 		}
 	}
 	return true, err

@@ -220,6 +220,7 @@ func (f *feedReader) load(e *relay.Event) (err error) {
 
 // attempts returns the attempts of a feed row and moves the position past them.
 func (f *feedReader) attempts(row *numberedFeedRow) error {
+	runs := attemptCache{}
 	for i, webhook := range row.webhooks {
 		logIndex := row.first + uint64(i)
 		if logIndex <= f.at.Number {
@@ -232,7 +233,11 @@ func (f *feedReader) attempts(row *numberedFeedRow) error {
 		if webhook == 0 || !f.want.Webhook(webhook) {
 			continue
 		}
-		if err := f.attempt(row.day, webhook); err != nil {
+		v, err := runs.read(f.r, row, webhook, logIndex)
+		if v != nil {
+			err = f.attempt(webhook, v)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -240,11 +245,7 @@ func (f *feedReader) attempts(row *numberedFeedRow) error {
 }
 
 // attempt returns the attempt at the current position.
-func (f *feedReader) attempt(day, webhook uint32) error {
-	v, ok, err := f.r.Get(keyAttempt(day, webhook, f.at.Number))
-	if err != nil || !ok {
-		return err
-	}
+func (f *feedReader) attempt(webhook uint32, v []byte) error {
 	a, err := decodeAttempt(v)
 	if err != nil {
 		return err

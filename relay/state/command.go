@@ -281,6 +281,7 @@ type RecordOutcomes struct {
 	Cursor   uint64
 	Outcomes []*relay.Outcome
 	Notices  []Notice // ascending by Outcome
+	InRuns   bool     `since:"7,gateway"` // attempts may share rows: attempt_runs.go
 }
 
 // Notice is a system event that an outcome raises. It is accepted if the outcome takes effect.
@@ -308,13 +309,16 @@ func (c *RecordOutcomes) Encode() []byte {
 	for _, o := range c.Outcomes {
 		b = appendOutcome(b, o)
 	}
-	if len(c.Notices) == 0 {
+	if len(c.Notices) == 0 && !c.InRuns {
 		return b // the encoding of releases without system events
 	}
 	b = binary.AppendUvarint(b, uint64(len(c.Notices)))
 	for i := range c.Notices {
 		b = binary.AppendUvarint(b, uint64(c.Notices[i].Outcome))
 		b = appendNewEvent(b, &c.Notices[i].NewEvent)
+	}
+	if c.InRuns {
+		b = append(b, codec.Flags(c.InRuns))
 	}
 	return b
 }
@@ -336,8 +340,10 @@ func appendOutcome(b []byte, o *relay.Outcome) []byte {
 func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 	c := &RecordOutcomes{Stamp: d.Sint(), Term: d.Uint(), Cursor: d.Uint()}
 	c.Outcomes = make([]*relay.Outcome, d.Count())
-	for i := range c.Outcomes {
-		c.Outcomes[i] = readOutcome(d)
+	all, before := make([]relay.Outcome, len(c.Outcomes)), &relay.Outcome{}
+	for i := range all {
+		readOutcome(d, &all[i], before)
+		c.Outcomes[i], before = &all[i], &all[i]
 	}
 	if len(d.Rest()) > 0 {
 		c.Notices = make([]Notice, d.Count())
@@ -345,24 +351,35 @@ func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 			c.Notices[i] = Notice{d.Int(), readNewEvent(d)}
 		}
 	}
+	if len(d.Rest()) > 0 {
+		d.Flags(&c.InRuns)
+	}
 	return c
 }
 
-func readOutcome(d *codec.Reader) *relay.Outcome {
+// readOutcome reads o. It shares the strings that are the same as in the outcome before.
+func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 	state, flags := relay.State(d.Byte()), d.Byte()
 	if state > relay.Replaying || flags >= flagOutage<<1 {
 		d.Fail()
 	}
-	o := &relay.Outcome{State: state, HadRow: flags&flagHadRow != 0, Test: flags&flagTest != 0, Probe: flags&flagProbe != 0, Outage: flags&flagOutage != 0,
-		Sequence: d.Uint(), Webhook: d.Uint32(), EventType: d.String(), AcceptedAt: d.Sint(), Attempt: d.Int(), StatusCode: d.Int(),
-		Error: d.String(), StartedAt: d.Sint(), DurationUS: int64(d.Int()), NextAt: d.Sint(), ResponseBytes: d.Int(), Node: d.String(), EventID: d.String()}
+	*o = relay.Outcome{State: state, HadRow: flags&flagHadRow != 0, Test: flags&flagTest != 0, Probe: flags&flagProbe != 0, Outage: flags&flagOutage != 0,
+		Sequence: d.Uint(), Webhook: d.Uint32(), EventType: readSame(d, before.EventType), AcceptedAt: d.Sint(), Attempt: d.Int(), StatusCode: d.Int(),
+		Error: d.String(), StartedAt: d.Sint(), DurationUS: int64(d.Int()), NextAt: d.Sint(), ResponseBytes: d.Int(), Node: readSame(d, before.Node), EventID: d.String()}
 	if flags&flagEvidence != 0 {
 		o.Evidence = d.Bytes()
 	}
 	if flags&flagOrderingGroup != 0 {
 		o.OrderingGroup = readFixed64(d)
 	}
-	return o
+}
+
+// readSame reads a string, and needs no memory for it if it is the likely one.
+func readSame(d *codec.Reader, likely string) string {
+	if b := d.Bytes(); string(b) != likely {
+		return string(b)
+	}
+	return likely
 }
 
 // Replay queues failures of one webhook for delivery again, starting at attempt 1. Revision selects the plugin chain; 0

@@ -136,11 +136,15 @@ func (t *applier) correctAttempts(c *CorrectTime) {
 			if !ok || webhook == 0 {
 				continue
 			}
-			a, err := decodeAttempt(v)
+			all, err := splitAttempts(logIndex, v)
 			t.setErr(err)
-			a.StartedAt = min(a.StartedAt, c.Stamp)
 			t.delete(keyAttempt(entry.day, webhook, logIndex))
-			t.set(keyAttempt(day, webhook, logIndex), encodeAttempt(&a))
+			for _, logged := range all {
+				a, err := decodeAttempt(logged.encoded)
+				t.setErr(err)
+				a.StartedAt = min(a.StartedAt, c.Stamp)
+				t.set(keyAttempt(day, webhook, logged.logIndex), encodeAttempt(&a))
+			}
 		}
 		entry.day = day
 		t.set(keyByNumber(tableOrder, entry.first), entry.encode())

@@ -36,31 +36,6 @@ const (
 // Counters has the numbers of one statistics bucket.
 type Counters map[Counter]int64
 
-// encode returns the counters in sorted order, so that MergeCounters needs one pass and every replica writes the same
-// bytes.
-func (c Counters) encode() []byte {
-	keys := make([]Counter, 0, len(c))
-	for k, n := range c {
-		if n != 0 {
-			keys = append(keys, k)
-		}
-	}
-	slices.SortFunc(keys, func(a, b Counter) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Arg, b.Arg), cmp.Compare(a.Type, b.Type))
-	})
-	b := make([]byte, 0, 8*len(keys))
-	for _, k := range keys {
-		b = binary.AppendVarint(append(b, counterKey(k)...), c[k])
-	}
-	return b
-}
-
-// counterKey returns the encoding of a counter's name: kind, argument (4 bytes), length of the type, type.
-func counterKey(k Counter) []byte {
-	b := binary.BigEndian.AppendUint32(append(make([]byte, 0, 24), k.Kind), k.Arg)
-	return codec.AppendBytes(b, k.Type)
-}
-
 // splitCounter splits the first counter off an encoded bucket.
 func splitCounter(b []byte) (key []byte, n int64, rest []byte, ok bool) {
 	d := codec.NewReader(b)
@@ -71,7 +46,7 @@ func splitCounter(b []byte) (key []byte, n int64, rest []byte, ok bool) {
 	return key, n, d.Rest(), !d.Malformed()
 }
 
-// compareCounters orders encoded counters as encode does. Comparing the bytes would order types by their length.
+// compareCounters orders encoded counters as counterList does. Comparing the bytes would order types by their length.
 func compareCounters(a, b []byte) int {
 	return cmp.Or(bytes.Compare(a[:5], b[:5]), bytes.Compare(typeOf(a), typeOf(b)))
 }

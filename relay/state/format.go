@@ -43,8 +43,8 @@ const (
 	Format5 = 5
 	// Format6 introduced plugins in JavaScript, which refer to their engine, and the webhook of a plugin's trial.
 	Format6 = 6
-	// Format7 introduced customers and settings of tenants, automatic replays, summaries of failures, and more settings of
-	// webhooks, such as auth and signature.
+	// Format7 introduced customers and settings of tenants, automatic replays, summaries of failures, attempts that
+	// share a row, and more settings of webhooks, such as auth and signature.
 	Format7 = 7
 )
 

@@ -66,6 +66,9 @@ func formats(t testing.TB) map[string][]byte {
 	if _, err := (MetaFSM{}).Apply(meta, 3, putType); err != nil {
 		t.Fatal(err)
 	}
+	var run attemptRun
+	run.add(6, appendAttempt(nil, o, false))
+	run.add(300, appendAttempt(nil, o, true))
 	all := map[string][]byte{
 		"command accept":         (&Accept{Stamp: 7, Events: []NewEvent{{Event: e, Digest: [DigestSize]byte{1, 2}}}}).Encode(),
 		"command accept traced":  (&Accept{Stamp: 7, Events: []NewEvent{{Event: traced, Digest: [DigestSize]byte{1, 2}}}}).Encode(),
@@ -111,6 +114,8 @@ func formats(t testing.TB) map[string][]byte {
 		"row trace":              encodeTrace(900),
 		"row order":              (&feedRow{day: 20_000, sequence: 5, webhooks: []uint32{3, 0, 900}}).encode(),
 		"row statistics":         Counters{{Kind: CountCreated}: 3, {Kind: CountState, Arg: 1}: 2, {Kind: CountTypeState, Arg: 1, Type: "a.b"}: 2}.encode(),
+		"row attempt run":        run.row,
+		"command settle in runs": (&RecordOutcomes{Stamp: 7, Term: 2, Cursor: 4, Outcomes: []*relay.Outcome{o}, InRuns: true}).Encode(),
 		"row dropped":            dropped,
 		"row event type":         meta.rows[string(keyEventType(1, "invoice.paid"))],
 		"command put event type": putType,
@@ -333,6 +338,7 @@ func FuzzRow(f *testing.F) {
 			}
 		}
 		_, _ = decodeAttempt(v)
+		_, _ = splitAttempts(1, v)
 		_ = eachFinalOutcome(v, func(Delivery) {})
 		_ = Counters{}.addEncoded(v)
 		_, _ = rowJSON[relay.Webhook](v)

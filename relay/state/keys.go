@@ -34,7 +34,7 @@ const (
 	tableLine     byte = 'l' // webhook, ordering group, sequence -> nothing; for deliveries in tableParked that have one
 	tableDead     byte = 'd' // webhook, queue index -> failure
 	tableFailure  byte = 'f' // failure id -> webhook, queue index
-	tableAttempt  byte = 'a' // day, webhook, log index -> attempt
+	tableAttempt  byte = 'a' // day, webhook, log index -> attempt, or several: attempt_runs.go
 	tableEvidence byte = 'v' // log index -> AttemptDetails
 	tableTrace    byte = 'j' // sequence, log index -> webhook; for attempts with details
 	tableStats    byte = 's' // day, webhook, bucket u16 -> counters

@@ -133,7 +133,7 @@ func (r *rig) outcome(sequence uint64, hook uint32, s relay.State, attempt int) 
 
 func (r *rig) settle(cursor uint64, outcomes ...*relay.Outcome) *Result {
 	r.t.Helper()
-	return r.apply((&RecordOutcomes{Stamp: r.stamp, Term: r.term, Cursor: cursor, Outcomes: outcomes}).Encode())
+	return r.apply((&RecordOutcomes{Stamp: r.stamp, Term: r.term, Cursor: cursor, Outcomes: outcomes, InRuns: true}).Encode())
 }
 
 func (r *rig) status() PartitionStatus {
@@ -183,3 +183,12 @@ func (r *rig) stats(hook uint32) Counters {
 }
 
 func parked(o *relay.Outcome) *relay.Outcome { o.HadRow = true; return o }
+
+// encode returns the counters as a statistics row.
+func (c Counters) encode() []byte {
+	var list counterList
+	for counter, n := range c {
+		list.add(counter, n)
+	}
+	return list.encode()
+}

@@ -159,7 +159,7 @@ func (m *model) deliver() {
 			cursor = min(cursor, p.sequence-1)
 		}
 	}
-	c := &RecordOutcomes{Stamp: m.stamp, Term: m.term, Cursor: cursor, Outcomes: outcomes}
+	c := &RecordOutcomes{Stamp: m.stamp, Term: m.term, Cursor: cursor, Outcomes: outcomes, InRuns: m.rng.IntN(3) > 0}
 	for i, o := range outcomes {
 		if o.State == relay.Dead && m.rng.IntN(2) == 0 { // a dead letter may raise a system event
 			m.ids++
@@ -358,7 +358,10 @@ func (r *rig) check() {
 		case tableOrder:
 			row, err := decodeFeedRow(v)
 			for i, hook := range row.webhooks {
-				if n := be64(key[1:]) + uint64(i); err != nil || hook != 0 && !has(keyAttempt(row.day, hook, n)) {
+				entry := &numberedFeedRow{be64(key[1:]), row}
+				n := entry.first + uint64(i)
+				attempt, readErr := attemptCache{}.read(r.rows, entry, hook, n)
+				if err := firstError(err, readErr); err != nil || hook != 0 && attempt == nil {
 					r.t.Fatalf("attempt %d of %d is in the order and nowhere else: %v", n, hook, err)
 				}
 			}

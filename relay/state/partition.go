@@ -20,16 +20,9 @@ import (
 type PartitionFSM struct {
 	status  PartitionStatus
 	loaded  bool
-	tally   map[statsKey]Counters // changes of the current entry
 	block   indexCache
 	streaks map[uint32]FailureStreak // all rows, by webhook
 	closed  bool
-}
-
-type statsKey struct {
-	webhook uint32
-	day     uint32
-	bucket  uint16
 }
 
 // Result is the result of a command.
@@ -90,9 +83,9 @@ func (p *PartitionFSM) Apply(w Batch, term uint64, data []byte) (*Result, error)
 		if err != nil {
 			return nil, err
 		}
-		p.status, p.loaded, p.tally, p.closed = s, true, map[statsKey]Counters{}, closed != nil
+		p.status, p.loaded, p.closed = s, true, closed != nil
 	}
-	t := &applier{Batch: w, p: p, result: &Result{}}
+	t := &applier{Batch: w, p: p, result: &Result{}, tally: tally{buckets: map[statsKey]*counterList{}}}
 	if err := t.run(term, data); err != nil {
 		return nil, err
 	}
@@ -110,11 +103,13 @@ type applier struct {
 	p              *PartitionFSM
 	result         *Result
 	err            error
-	body           codec.Reader // of the command
-	firstAttempt   uint64       // the first log index of this entry's outcomes
-	lastEvent      uint64       // the sequence of the last event before these outcomes
-	loggedWebhooks []uint32     // one per log index from firstAttempt on: the webhook of the logged attempt, or 0
-	erasedCheck    struct {     // the last result of isErased
+	tally          tally
+	runs           map[uint32]*attemptRun // by webhook; nil: each attempt gets a row
+	body           codec.Reader           // of the command
+	firstAttempt   uint64                 // the first log index of this entry's outcomes
+	lastEvent      uint64                 // the sequence of the last event before these outcomes
+	loggedWebhooks []uint32               // one per log index from firstAttempt on: the webhook of the logged attempt, or 0
+	erasedCheck    struct {               // the last result of isErased
 		sequence uint64
 		erased   bool
 	}
@@ -183,6 +178,7 @@ func (t *applier) advance(stamp int64) int64 {
 func (t *applier) accept(c *Accept) {
 	stamp := t.advance(c.Stamp)
 	t.result.Accepted = make([]Accepted, len(c.Events))
+	t.result.Events = make([]*relay.Event, 0, len(c.Events))
 	for i := range c.Events {
 		t.result.Accepted[i] = t.acceptOne(stamp, &c.Events[i])
 	}
@@ -200,7 +196,7 @@ func (t *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	e.Sequence, e.AcceptedAt = t.p.status.Sequence, stamp
 	row := idRow{e.Sequence, n.Digest, len(e.Targets), e.CreatedAt}
 	t.set(key, row.encode())
-	t.set(keyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
+	t.set(keyByNumber(tableEvent, e.Sequence), appendHeader(make([]byte, 0, 96+4*len(e.Targets)), e))
 	t.set(keyByNumber(tableBody, e.Sequence), e.Data)
 	t.index(e)
 	for _, target := range e.Targets {
@@ -214,40 +210,12 @@ func (t *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	return Accepted{Sequence: e.Sequence, CreatedAt: e.CreatedAt, Matched: len(e.Targets)}
 }
 
-// count adds n to a counter of a webhook. The sums are written once per entry. A delivery that was in progress during
-// CorrectTime may still have a future time; it is counted in the present bucket.
-func (t *applier) count(webhook uint32, at int64, c Counter, n int64) {
-	at = min(at, t.p.status.Stamp)
-	k := statsKey{webhook, dayOf(at), statsBucketOf(at)}
-	bucket := t.p.tally[k]
-	if bucket == nil {
-		bucket = Counters{}
-		t.p.tally[k] = bucket
-	}
-	bucket[c] += n
-}
-
-func (t *applier) countState(webhook uint32, accepted int64, s relay.State, eventType string, n int64) {
-	t.count(webhook, accepted, Counter{Kind: CountState, Arg: uint32(s)}, n)
-	t.count(webhook, accepted, Counter{Kind: CountTypeState, Arg: uint32(s), Type: eventType}, n)
-}
-
 // countFailed notes that the number of a webhook's failed deliveries has changed by n.
 func (t *applier) countFailed(webhook uint32, n int) {
 	if t.result.Failed == nil {
 		t.result.Failed = map[uint32]int{}
 	}
 	t.result.Failed[webhook] += n
-}
-
-// flushTally writes the counted changes. The order does not matter, because each key is written once and sums commute.
-func (t *applier) flushTally() {
-	for k, bucket := range t.p.tally {
-		if v := bucket.encode(); len(v) > 0 {
-			t.setErr(t.Merge(keyStats(k.day, k.webhook, k.bucket), v))
-		}
-	}
-	clear(t.p.tally)
 }
 
 // setErr remembers the first error.

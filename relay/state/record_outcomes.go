@@ -17,6 +17,9 @@ func (t *applier) recordOutcomes(term uint64, c *RecordOutcomes) {
 	}
 	ends, notices := finalOutcomes{}, c.Notices
 	t.firstAttempt, t.lastEvent = t.p.status.LastAttempt+1, t.p.status.Sequence
+	if c.InRuns {
+		t.runs = map[uint32]*attemptRun{}
+	}
 	for i, o := range c.Outcomes {
 		effective := t.recordOutcome(stamp, o, &ends)
 		for ; len(notices) > 0 && notices[0].Outcome == i; notices = notices[1:] {
@@ -24,6 +27,9 @@ func (t *applier) recordOutcomes(term uint64, c *RecordOutcomes) {
 				t.acceptOne(stamp, &notices[0].NewEvent)
 			}
 		}
+	}
+	for webhook, run := range t.runs {
+		t.endRun(dayOf(stamp), webhook, run)
 	}
 	t.writeFeedRow(stamp)
 	t.writeFinalOutcomes(ends)
@@ -119,7 +125,7 @@ func (t *applier) logAttempt(stamp int64, o *relay.Outcome, replay bool) {
 	}
 	logIndex := t.p.status.LastAttempt
 	t.noteAttempt(o.Webhook)
-	t.set(keyAttempt(dayOf(stamp), o.Webhook, logIndex), appendAttempt(make([]byte, 0, 64), o, replay))
+	t.writeAttempt(dayOf(stamp), o, replay)
 	if o.Evidence != nil {
 		t.set(keyByNumber(tableEvidence, logIndex), o.Evidence)
 	}
