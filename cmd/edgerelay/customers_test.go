@@ -44,6 +44,10 @@ func TestEventsOfCustomers(t *testing.T) {
 	if got := walk(t, &n, "/api/webhooks?customer=green", func() {}); !slices.Equal(got, []string{green.ID}) {
 		t.Errorf("the webhooks of green: %v", got)
 	}
+	must(t, n, 400, "POST", "/api/webhooks/"+green.ID+"/resend", `{"event_id":"blue"}`)
+	must(t, n, 400, "POST", "/api/webhooks/"+green.ID+"/resend", `{"event_id":"none"}`)
+	must(t, n, 200, "POST", "/api/webhooks/"+green.ID+"/resend", `{"event_id":"green"}`)
+	must(t, n, 200, "POST", "/api/webhooks/"+own.ID+"/resend", `{"event_id":"green"}`)
 	must(t, n, 400, "PATCH", "/api/webhooks/"+green.ID, `{"customer":"blue"}`)
 	must(t, n, 400, "POST", "/api/events", `{"event":"order.created","data":{},"customer":"a b"}`)
 }

@@ -105,6 +105,9 @@ func (r *request) resendOne(h *relay.Webhook, c *resendRequest) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	if h.Customer != "" && f.event.Customer != h.Customer {
+		return 0, relay.InvalidBecause("event_id", "the event does not name the customer of this webhook, so it can't be sent there; check the event and the webhook")
+	}
 	status, err := state.LoadStatus(f.reader)
 	if err != nil {
 		return 0, err
