@@ -43,7 +43,7 @@ func TestConvoy(t *testing.T) {
 		new e1 {"name":"Shop","url":"https://shop.io/h","customer":"acme","events":["order.shipped","order.lost"],"description":"Orders [convoy e1]","headers":{"X-Key":"k1"},"timeout_seconds":10,"retry":{"preset":"1h"},"rate_limit":{"per_second":2},"signature":{"headers":{"X-Convoy-Signature":"t={timestamp},v1={signature}"},"content":"{timestamp},{body}","algorithm":"hmac-sha512","encoding":"base64","secret":"Vuk5LM0uujddIsqO5v_eSuz88"}}
 			function: `+doPlugin+`
 			notifications by email or Slack: create a webhook for the event types webhook.* and delivery.*
-		new e2 {"name":"Old","url":"https://old.io/h","customer":"e2","events":["*"],"description":"[convoy e2]","is_active":false,"auth":{"type":"basic","username":"u","password":"p"},"timeout_seconds":5,"retry":{"preset":"1h"},"signature":{"headers":{"X-Convoy-Signature":"{signature}"},"algorithm":"hmac-sha512","encoding":"base64"}}
+		new e2 {"name":"Old","url":"https://old.io/h","customer":"e2","events":["*"],"description":"[convoy e2]","is_active":false,"filter":"false","auth":{"type":"basic","username":"u","password":"p"},"timeout_seconds":5,"retry":{"preset":"1h"},"signature":{"headers":{"X-Convoy-Signature":"{signature}"},"algorithm":"hmac-sha512","encoding":"base64"}}
 			there is no owner_id: publish events for this endpoint with its uid as the customer
 			filter [{"event_type":"*","body":{"total":{"$gte":100}}}]: the webhook is inactive: check this filter, and run edgerelay webhooks update WEBHOOK --filter 'data.total >= 100' --active
 			signing secret, which the other system does not return: run edgerelay webhooks rotate-secret WEBHOOK --grace 0 and give the new secret to the receiver

@@ -13,10 +13,10 @@ import (
 
 // leaveOutFilter notes a filter of Convoy or Outpost, with a proposal in CEL if there is one. Somebody has to check it,
 // because the systems treat lists and missing fields differently. Until then the webhook is inactive, so that its
-// receiver gets no events that it must not get.
+// receiver gets no events that it must not get. Its filter passes nothing, because a customer could activate it.
 func (w *Webhook) leaveOutFilter(source any, proposal string) {
 	text, _ := json.Marshal(source) // it was decoded from JSON
-	w.Fields.IsActive = new(false)
+	w.Fields.IsActive, w.Fields.Filter = new(false), new("false")
 	toDo := "the webhook is inactive: write the filter in CEL, and run edgerelay webhooks update WEBHOOK --filter 'CEL' --active"
 	if _, err := filter.Compile(proposal); err == nil {
 		toDo = "the webhook is inactive: check this filter, and run edgerelay webhooks update WEBHOOK --filter '" + proposal + "' --active"
