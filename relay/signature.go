@@ -20,6 +20,12 @@ type Signature struct {
 	Secret *Sealed `json:"secret,omitempty"`
 }
 
+// SecretIsRotated reports whether the signature has a secret that a rotation of the webhook's signing secret replaces.
+// A secret in hex stays, because signing secrets are in Base64. s may be nil.
+func (s *Signature) SecretIsRotated() bool {
+	return s != nil && s.Secret != nil && s.SecretEncoding != "hex"
+}
+
 // Defaults of requests to receivers, from the OmniSales webhook guide.
 const (
 	DefaultUserAgent    = "OmniSales-Webhook/1.0"

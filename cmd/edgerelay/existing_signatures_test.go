@@ -57,16 +57,18 @@ func TestSettingsOfRequests(t *testing.T) {
 	}
 }
 
-// The secret of an additional signature is never shown, and survives a change of the key that encrypts it.
+// The secret of an additional signature is never shown, and survives a change of the key that encrypts it. A rotation of
+// the webhook's secret replaces it.
 func TestSecretOfASignature(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, t.TempDir())
 	rc := receive(t, ok)
 	hook := subscribe(t, n, rc.URL, `,"signature":{"headers":{"X-Shop":"{signature}"},"secret":"not in Base64"}`)
+	secret := "not in Base64"
 	check := func(when string) {
 		t.Helper()
 		d := sent(t, n, rc)
-		mac := hmac.New(sha256.New, []byte("not in Base64"))
+		mac := hmac.New(sha256.New, []byte(secret))
 		mac.Write(d.body)
 		if got := d.header.Get("X-Shop"); got != hex.EncodeToString(mac.Sum(nil)) {
 			t.Errorf("%s, an event is signed as %q", when, got)
@@ -83,6 +85,13 @@ func TestSecretOfASignature(t *testing.T) {
 	must(t, n, 200, "POST", "/api/cluster/rotate-secret-key", "")
 	must(t, n, 200, "PATCH", path, `{"paused":false}`)
 	check("with a new secret.key")
+
+	var rotated struct{ Secret string }
+	must(t, n, 200, "POST", path+"/secret/rotate", "").into(t, &rotated)
+	check("during a rotation")
+	must(t, n, 200, "POST", path+"/secret/rotate", `{"finish":true}`)
+	secret = rotated.Secret
+	check("after a rotation")
 }
 
 func TestHeadersAreNotSentTwice(t *testing.T) {

@@ -81,6 +81,8 @@ func readSignature(raw []byte) (s *relay.Signature, form *signature.Form, secret
 
 // signature replaces the additional signature. Null stands for that of the store's settings.
 func (in *webhookInput) signature(raw []byte) error {
+	masked := in.h.Signature != nil && in.h.Signature.Secret != nil
+	finishRotation(in.h, in.opt.Now().Unix()) // a rotation that is over must not replace a secret that is set now
 	was := in.h.Signature
 	if in.h.Signature = nil; string(raw) == "null" {
 		return nil
@@ -93,7 +95,7 @@ func (in *webhookInput) signature(raw []byte) error {
 	switch {
 	case secret == "" && s.SecretEncoding == "hex":
 		return relay.Invalid("signature.secret", "is required, because the webhook's signing secret is not in hex")
-	case secret == "":
+	case secret == "", secret == mask && masked && was.Secret == nil:
 		return nil
 	case secret == mask && (was == nil || was.Secret == nil):
 		return relay.Invalid("signature.secret", "is masked ("+mask+"), but no secret is stored; send the secret itself")

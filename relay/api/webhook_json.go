@@ -253,7 +253,7 @@ func (in *webhookInput) otherField(key string, raw []byte) error {
 		}
 		var err error
 		if in.secret, err = webhook.ParseSecret(text); err != nil {
-			return relay.Invalid(key, err.Error()+"; leave it out to have one generated")
+			return relay.InvalidBecause(key, err.Error()+"; leave it out to have one generated, or use signature.secret for a secret of another system")
 		}
 		return nil
 	}
@@ -323,7 +323,7 @@ func (in *webhookInput) customer(raw []byte) error {
 		return err
 	}
 	if own := in.principal.Customer; own != "" && customer != own {
-		return relay.Invalid("customer", "must be you; leave it out")
+		return relay.Invalid("customer", "is set by your link or key; leave it out")
 	}
 	if !in.create && customer != in.h.Customer {
 		return relay.Invalid("customer", "can't be changed; create another webhook for the other customer")

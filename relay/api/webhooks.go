@@ -192,6 +192,9 @@ func (r *request) rotate() error {
 		if finishRotation(h, now); h.NextSecret != nil {
 			warnings = []relay.Warning{{Code: "secret_replaced", Field: "secret", Message: "the secret from the previous rotation is no longer valid, because that rotation was still in progress; configure the receiver with this new secret"}}
 		}
+		if s := h.Signature; s != nil && s.Secret != nil && !s.SecretIsRotated() {
+			warnings = append(warnings, relay.Warning{Code: "secret_kept", Field: "signature.secret", Message: "the additional signature keeps its own secret, because that is in hex; set signature.secret to change it"})
+		}
 		sealed, err := r.seal(h, "secret", []byte(fresh.Reveal()))
 		if err != nil {
 			return err
@@ -219,6 +222,11 @@ func (r *request) rotate() error {
 func finishRotation(h *relay.Webhook, now int64) {
 	if h.NextSecret != nil && now >= h.RotationEnds {
 		h.Secret, h.NextSecret, h.RotationEnds = *h.NextSecret, nil, 0
+		if h.Signature.SecretIsRotated() {
+			without := *h.Signature // the stored webhook has the same pointer
+			without.Secret = nil
+			h.Signature = &without
+		}
 	}
 }
 

@@ -24,15 +24,14 @@ func (p *Preparer) openSignature(w *Webhook) (*addedSignature, error) {
 		return nil, err
 	}
 	s := &addedSignature{form: form}
+	secret := []byte(w.secret.Reveal())
 	if described.Secret != nil {
-		secret, err := p.open(w.Webhook, "signature.secret", *described.Secret)
-		if err != nil {
+		if secret, err = p.open(w.Webhook, "signature.secret", *described.Secret); err != nil {
 			return nil, err
 		}
-		s.key, err = form.Key(string(secret))
-		return s, err
 	}
-	if s.key, err = form.Key(w.secret.Reveal()); err == nil && w.next != nil {
+	s.key, err = form.Key(string(secret))
+	if err == nil && w.next != nil && (described.Secret == nil || described.SecretIsRotated()) {
 		s.next, err = form.Key(w.next.Reveal())
 	}
 	return s, err

@@ -1441,7 +1441,7 @@ export interface Warning {
   code: 'destination_refused' | 'insecure_url' | 'format_refused' | 'ip_unreachable' | 'number_not_exact' |
   'retry_exceeds_retention' | 'rate_unreachable' | 'ordered_waits' | 'notices_with_events' | 'type_in_use' |
   'type_unknown' | 'api_closed' | 'webhook_held' | 'large_body' | 'plugin_unpinned' | 'plugin_trial_failed' |
-  'filter_fails' | 'secret_replaced' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable';
+  'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable';
   message: string;
   field?: string;
 }
