@@ -63,7 +63,7 @@ torture: export TEST_SEED = random
 torture: ## Run the long tests: crashes, power cuts, bad networks, a million events (many hours; root on Linux)
 	go test -count=1 -timeout 60m -run 'Crash|PowerCut' ./cluster ./relay/replica -crash.rounds 500
 	go test -tags e2e -count=1 -timeout 60m -run Kill ./cmd/edgerelay -kill.rounds 50
-	go test -race -short -timeout 60m ./cmd/edgerelay ./cluster/clustertest ./relay/deliver $(addprefix ./relay/,replica peer metadata partition jobs retention reconcile)
+	go test -race -short -timeout 60m ./cmd/edgerelay ./cluster/clustertest ./relay/deliver $(addprefix ./relay/,alerts replica peer metadata partition jobs retention reconcile)
 	go test -tags e2e -count=5 -timeout 60m -run ClusterEpochs ./cmd/edgerelay
 	go test -count=1 -timeout 60m -run Hostile ./cmd/edgerelay -hostile.requests 100000
 	go test -count=1 -timeout 60m -run 'HeavyRestart|Idle|DeadReceivers|ReceiverComesBack' ./cmd/edgerelay -weight.events 1000000

@@ -125,6 +125,7 @@ func TestSlowProviderFailsTheAttemptInTime(t *testing.T) {
 			t.Errorf("the attempt took %v", took)
 		}
 		time.Sleep(time.Minute) // the request has ended
+		synctest.Wait()
 		p.takes = 0
 		expect(t, s, "token 2")
 	})
