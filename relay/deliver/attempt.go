@@ -49,6 +49,9 @@ func (a *attempt) run(dl *delivery) (ended bool) {
 		// The next delivery of the ordering key waits for this outcome, whatever it is.
 		o.OrderingGroup = dl.orderingGroup
 	}
+	if o.State != relay.Retrying && o.State != relay.Backlog {
+		delete(dl.lane.d.refusals.byDelivery, refusalKey{dl.sequence, dl.lane.webhook})
+	}
 	record, handedOver := dl.end(o), dl.handedOver
 	e.mu.Unlock()
 	switch {

@@ -1,10 +1,10 @@
 package deliver
 
 import (
+	"maps"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/relay/state"
 )
 
@@ -37,21 +37,68 @@ func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook) bool {
 		o.Outage = true
 		return false
 	}
-	return !dl.othersSucceed(o, w)
+	return !dl.refusedRepeatedly()
 }
 
-// othersSucceed reports whether the receiver has accepted other deliveries since the last attempt of this one. Then the
-// failure is about the event, which must not hold up its ordering key. Only the second half of this time counts, because
-// an outage may have begun in it.
-func (dl *delivery) othersSucceed(o *relay.Outcome, w *relay.Webhook) bool {
-	waited := retry.Backoff(w.Retry, min(o.Attempt-1, retry.MaxAttempts), 0)
-	if o.Attempt > w.MaxRetries {
-		waited = outageWait(waited)
+// A receiver that has just started may accept some deliveries and fail others. So an event is to blame only after
+// maxRefusals failures that are at least refusalsApart apart, each after another delivery has succeeded.
+const (
+	maxRefusals   = 5
+	refusalsApart = 15 * time.Second
+	// forgetRefusalsAfter removes the counts of deliveries that ended without an attempt, for example by expiring.
+	forgetRefusalsAfter = 24 * time.Hour
+)
+
+// refusals has the deliveries of a partition that are retried after their last attempt. A new leader counts from zero,
+// which only causes more retries.
+type refusals struct {
+	byDelivery map[refusalKey]refusalCount
+	sweptAt    time.Time
+}
+
+type refusalKey struct {
+	sequence uint64
+	webhook  uint32
+}
+
+type refusalCount struct {
+	n         int
+	countedAt time.Time // end of the last failure that counted, or of the first failure
+	failedAt  time.Time // end of the last failure
+}
+
+// add records a failed attempt that ran from began until now, and returns the number of refusals of its delivery.
+// lastSuccess is when the webhook's last successful attempt began.
+func (r *refusals) add(key refusalKey, began, now, lastSuccess time.Time) int {
+	if now.Sub(r.sweptAt) >= forgetRefusalsAfter {
+		r.sweptAt = now
+		maps.DeleteFunc(r.byDelivery, func(_ refusalKey, c refusalCount) bool {
+			return now.Sub(c.failedAt) >= forgetRefusalsAfter
+		})
 	}
-	if o.Attempt == 1 || waited <= 0 {
-		return false
+	if r.byDelivery == nil {
+		r.byDelivery = map[refusalKey]refusalCount{}
 	}
-	return dl.lane.d.lastSuccess(dl.lane.endpoint) > dl.since.Add(-waited/2).UnixMilli()
+	c, known := r.byDelivery[key]
+	switch {
+	case !known:
+		c.countedAt = now
+	case began.Sub(c.countedAt) >= refusalsApart && lastSuccess.After(c.countedAt):
+		c.n, c.countedAt = c.n+1, now
+	}
+	c.failedAt = now
+	r.byDelivery[key] = c
+	return c.n
+}
+
+// refusedRepeatedly records a failed attempt, and reports whether the receiver keeps failing this delivery while it
+// accepts others. Then the failure is about the event, which must not hold up its ordering key.
+func (dl *delivery) refusedRepeatedly() bool {
+	d := dl.lane.d
+	success := time.UnixMilli(d.lastSuccess(dl.lane.endpoint))
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+	return d.refusals.add(refusalKey{dl.sequence, dl.lane.webhook}, dl.since, d.engine.opt.Now(), success) >= maxRefusals
 }
 
 const (

@@ -13,21 +13,22 @@ import (
 type replayReceiver struct {
 	*watchedWebhook
 	down      bool
-	refuses   string          // this event is answered with 503, while others are accepted
+	status    int             // of a failed attempt
+	refuses   string          // this event fails, while others are accepted
 	accepted  map[string]bool // event ids
 	recovered int             // requests accepted since the outage
 	flooded   int             // highest number of requests in flight, beyond those that were accepted since the outage
 }
 
 func (r *testCluster) subscribeAutoReplay(id string, ordered bool) *replayReceiver {
-	o := &replayReceiver{accepted: map[string]bool{}}
+	o := &replayReceiver{status: http.StatusServiceUnavailable, accepted: map[string]bool{}}
 	o.watchedWebhook = r.subscribe(id, func(h *watchedWebhook) {
 		h.Ordered, h.AutoReplay = ordered, true
 		h.MaxRetries, h.Retry = relay.DefaultMaxRetries, relay.DefaultRetry
 		h.answer = func() (int, string, time.Duration) {
 			event := h.ids[len(h.ids)-1]
 			if o.down || event == o.refuses {
-				return http.StatusServiceUnavailable, "", 5 * time.Millisecond
+				return o.status, "", 5 * time.Millisecond
 			}
 			o.flooded = max(o.flooded, h.inFlight-o.recovered)
 			o.recovered++
@@ -115,8 +116,61 @@ func TestRefusedEventDoesNotBlockItsKey(t *testing.T) {
 		const others = 100
 		for n := range others {
 			r.keyed(o.watchedWebhook, "b", n)
-			time.Sleep(100 * time.Millisecond)
+			time.Sleep(4 * time.Second)
 		}
 		r.awaitAccepted(o, others+1)
 	})
+}
+
+// A receiver that has just started accepts some events and still fails others. Neither the first event of an ordering
+// key nor a replayed delivery is lost then.
+func TestNothingIsLostWhileAReceiverWarmsUp(t *testing.T) {
+	for _, ordered := range []bool{true, false} {
+		t.Run(fmt.Sprint("ordered=", ordered), func(t *testing.T) {
+			startTestCluster(t, func(r *testCluster) {
+				o := r.subscribeAutoReplay("cold", ordered)
+				r.mu.Lock()
+				o.down, o.refuses = true, "a-0000"
+				r.mu.Unlock()
+				r.keyed(o.watchedWebhook, "a", 0)
+				time.Sleep(3 * time.Minute)
+				r.setDown(false, o)
+				const others = 70 // one a second, so that the failing event is attempted at least once meanwhile
+				for n := range others {
+					r.keyed(o.watchedWebhook, "b", n)
+					time.Sleep(time.Second)
+				}
+				r.mu.Lock()
+				o.refuses = ""
+				r.mu.Unlock()
+				time.Sleep(time.Minute)
+				r.awaitAccepted(o, others+1)
+			})
+		})
+	}
+}
+
+// An attempt that began in an outage and times out after it is one refusal, however many others succeed meanwhile.
+func TestRefusalsNeedANewSuccessEach(t *testing.T) {
+	var r refusals
+	at := func(second int) time.Time { return time.Unix(1_700_000_000+int64(second), 0) }
+	for _, step := range []struct {
+		what                        string
+		began, ended, success, want int
+	}{
+		{"the last attempt of the schedule", 0, 30, 1, 0},
+		{"no success since", 60, 90, 1, 0},
+		{"a timeout after the recovery", 120, 150, 149, 1},
+		{"too soon after that", 155, 156, 154, 1},
+		{"later", 170, 171, 169, 2},
+		{"in the next outage", 300, 330, 169, 2},
+	} {
+		if got := r.add(refusalKey{1, 1}, at(step.began), at(step.ended), at(step.success)); got != step.want {
+			t.Errorf("%s: %d refusals, want %d", step.what, got, step.want)
+		}
+	}
+	later := at(330).Add(forgetRefusalsAfter)
+	if r.add(refusalKey{2, 1}, later, later, later); len(r.byDelivery) != 1 {
+		t.Error("a delivery that is no longer attempted is kept")
+	}
 }

@@ -40,6 +40,7 @@ type Dispatcher struct {
 	heldSince       time.Time   // when run first saw that event
 	spills          []*delivery // new deliveries that need a backlog row, which run writes
 	erasures        erasures
+	refusals        refusals
 	queued          int           // deliveries that wait in memory
 	inFlight        int           // deliveries that workers have taken and not returned
 	stopped         bool          // set by Stop; no attempt starts any more
