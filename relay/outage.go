@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -26,9 +27,12 @@ func (o *Outage) Add(other Outage) {
 // unavailable lists the starts of an attempt's errors that mean that the receiver, or the network to it, was down.
 var unavailable = []string{"connection_refused", "connection_reset", "connection_failed", "timeout", "dns", "proxy", "tls: the peer ended the connection"}
 
-// Unavailable reports whether an attempt failed because the receiver was down or restarting. Any other failure is the
-// receiver's own decision, which a later attempt doesn't change.
+// Unavailable reports whether an attempt failed because the receiver, or the identity provider for its access tokens,
+// was down or restarting.
 func Unavailable(statusCode int, err string) bool {
+	if detail, ok := strings.CutPrefix(err, "token: "); ok {
+		return providerUnavailable(detail)
+	}
 	switch statusCode {
 	case 0:
 		return slices.ContainsFunc(unavailable, func(start string) bool { return strings.HasPrefix(err, start) })
@@ -36,6 +40,19 @@ func Unavailable(statusCode int, err string) bool {
 		return true
 	}
 	return false
+}
+
+// providerUnavailable is Unavailable for the error of a token request, which has the token URL and a reason.
+func providerUnavailable(detail string) bool {
+	_, reason, _ := strings.Cut(detail, " ")
+	if cause, ok := strings.CutPrefix(reason, "failed: "); ok {
+		return Unavailable(0, cause)
+	}
+	status := 0
+	if _, err := fmt.Sscanf(reason, "answered %d", &status); err == nil {
+		return Unavailable(status, "")
+	}
+	return reason == "did not answer in time"
 }
 
 // ReplayCommand returns the command line that replays a webhook's failures since a time (unix ms).

@@ -2,6 +2,8 @@ package deliver
 
 import (
 	"maps"
+	"net/http"
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -29,8 +31,8 @@ func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook) bool {
 	if err != nil {
 		dl.lane.d.engine.opt.Logger.Error("failed to read how long a webhook has been failing", "webhook", w.ID, "error", err)
 	}
-	// A few answers such as 500 may be about the event. If there are many in a row, the receiver is out of order.
-	if !relay.Unavailable(o.StatusCode, o.Error) && streak.Failures < state.MaxStreakCount {
+	// If a receiver rejects many deliveries in a row, it is out of order too.
+	if rejected(o) && streak.Failures < state.MaxStreakCount {
 		return false
 	}
 	if !dl.replayed && (!w.Ordered || dl.orderingGroup == 0) {
@@ -38,6 +40,19 @@ func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook) bool {
 		return false
 	}
 	return !dl.refusedRepeatedly()
+}
+
+// rejected reports whether the receiver answered that it doesn't want the event. Any other failure may be the first one
+// of an outage: a server error, a request to slow down, or no answer, also for lack of an access token.
+func rejected(o *relay.Outcome) bool {
+	switch status := o.StatusCode; {
+	case strings.HasPrefix(o.Error, "smtp_"): // a mail server's 4xx replies are temporary
+		return status >= 500
+	case status == http.StatusRequestTimeout || status == http.StatusTooManyRequests:
+		return false
+	default:
+		return status >= 300 && status < 500
+	}
 }
 
 // A receiver that has just started may accept some deliveries and fail others. So an event is to blame only after

@@ -174,3 +174,50 @@ func TestRefusalsNeedANewSuccessEach(t *testing.T) {
 		t.Error("a delivery that is no longer attempted is kept")
 	}
 }
+
+// The first deliveries of an outage fail before a streak of failures shows that it is one.
+func TestShortOutageWithOtherErrorsLosesNothing(t *testing.T) {
+	for _, status := range []int{http.StatusInternalServerError, http.StatusTooManyRequests} {
+		t.Run(fmt.Sprint(status), func(t *testing.T) {
+			startTestCluster(t, func(r *testCluster) {
+				plain, ordered := r.subscribeAutoReplay("plain", false), r.subscribeAutoReplay("ordered", true)
+				r.mu.Lock()
+				plain.status, ordered.status = status, status
+				r.mu.Unlock()
+				r.setDown(true, plain, ordered)
+				for n := range 2 {
+					r.keyed(plain.watchedWebhook, "plain", n)
+					r.keyed(ordered.watchedWebhook, "key", n)
+				}
+				time.Sleep(20 * time.Second)
+				r.setDown(false, plain, ordered)
+				time.Sleep(time.Minute)
+				r.awaitAccepted(plain, 2)
+				r.awaitAccepted(ordered, 2)
+				r.checkOrder(ordered.ids)
+			})
+		})
+	}
+}
+
+func TestOnlyClientErrorsRejectAnEvent(t *testing.T) {
+	for _, c := range []struct {
+		status int
+		err    string
+		want   bool
+	}{
+		{301, "status_301", true},
+		{400, "status_400", true},
+		{408, "status_408", false},
+		{429, "status_429", false},
+		{500, "status_500", false},
+		{0, "tls: the certificate has expired", false},
+		{0, "token: https://id.example/token answered 500", false},
+		{451, "smtp_451: try again later", false},
+		{550, "smtp_550: no such mailbox", true},
+	} {
+		if got := rejected(&relay.Outcome{StatusCode: c.status, Error: c.err}); got != c.want {
+			t.Errorf("%s: %v", c.err, got)
+		}
+	}
+}

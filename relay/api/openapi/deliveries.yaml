@@ -169,7 +169,7 @@ paths:
       operationId: listOutages
       tags: [Deliveries]
       summary: List outages of receivers
-      description: "Lists webhooks with deliveries that failed because the receiver was unavailable: it refused or reset the connection, timed out, or returned 502, 503 or 504. Replayed deliveries are not counted. To replay them, send `{\"since\": …}` to `POST /api/webhooks/{id}/replay`. To survive the next outage, give the webhook a longer retry schedule."
+      description: "Lists webhooks with deliveries that failed because the receiver or its identity provider was unavailable: it refused or reset the connection, timed out, or returned 502, 503 or 504. Replayed deliveries are not counted. To replay them, send `{\"since\": …}` to `POST /api/webhooks/{id}/replay`. To survive the next outage, give the webhook a longer retry schedule."
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}

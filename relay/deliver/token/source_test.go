@@ -178,3 +178,30 @@ func TestWebhooksWithTheSameCredentialsShareTokens(t *testing.T) {
 		t.Error("the sources are shared wrongly")
 	}
 }
+
+// An identity provider that is down counts as an outage of the receiver. One that refuses the client doesn't.
+func TestProviderThatIsDownIsAnOutage(t *testing.T) {
+	for _, c := range []struct {
+		status int
+		fault  *wire.Error
+		want   bool
+	}{
+		{fault: &wire.Error{Code: wire.CodeConnectionRefused, Detail: "nothing listens"}, want: true},
+		{fault: &wire.Error{Code: wire.CodeTimeout}, want: true},
+		{fault: &wire.Error{Code: wire.CodeDestinationRefused, Detail: "not a public address"}},
+		{status: http.StatusServiceUnavailable, want: true},
+		{status: http.StatusUnauthorized},
+	} {
+		cache := token.NewCache(func(_ *wire.Request, resp *wire.Response) *wire.Error {
+			resp.Status = c.status
+			return c.fault
+		})
+		s, err := cache.Source(&relay.Webhook{Auth: &relay.Auth{TokenURL: "https://id.example/token"}}, "secret", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, _, fault := s.Token(time.Now().Add(time.Hour)); relay.Unavailable(0, fault.String()) != c.want {
+			t.Errorf("%s: an outage is %v", fault, !c.want)
+		}
+	}
+}
