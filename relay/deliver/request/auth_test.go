@@ -121,9 +121,14 @@ func TestRefusedTokenIsReplacedOnce(t *testing.T) {
 	expect(t, r, send(), "", "Bearer token-1")
 	valid.Store("Bearer token-2")
 	expect(t, r, send(), "", "Bearer token-1", "Bearer token-2")
-	valid.Store("none")
-	expect(t, r, send(), "status_401", "Bearer token-2", "Bearer token-3")
-	expect(t, r, send(), "status_401", "Bearer token-4")
+}
+
+// If a receiver refuses a token that is new, another one would not help.
+func TestNewTokenIsNotReplaced(t *testing.T) {
+	r := newReceiver(t, func(string) bool { return false })
+	send := sending(t, r, &relay.Auth{Type: relay.AuthOAuth2, TokenURL: newProvider(t).URL})
+	expect(t, r, send(), "status_401", "Bearer token-1")
+	expect(t, r, send(), "status_401", "Bearer token-1", "Bearer token-2")
 }
 
 // A provider that doesn't answer leaves nothing of the last response in the outcome.

@@ -70,11 +70,12 @@ func (s *Sender) Send(w *Webhook, m *Message, now time.Time, o *relay.Outcome) {
 }
 
 // sendWithToken makes the request with an access token. If the receiver refuses a token that was in use before, the
-// request is sent a second time with a new one. The webhook's timeout covers everything, and so does the duration.
+// request is sent a second time if there is a new one. The webhook's timeout covers everything, and so does the
+// duration.
 func (s *Sender) sendWithToken(tokens *token.Source) *wire.Error {
 	began, timeout, header := time.Now(), s.request.Timeout, s.request.HeaderLines
+	value, fresh, fault := tokens.Token(began.Add(timeout))
 	for second := false; ; second = true {
-		value, fresh, fault := tokens.Token(began.Add(timeout))
 		waited := time.Since(began)
 		if fault != nil {
 			s.response = wire.Response{Duration: waited}
@@ -84,10 +85,11 @@ func (s *Sender) sendWithToken(tokens *token.Source) *wire.Error {
 		s.request.Timeout = timeout - waited
 		fault = s.client.Do(&s.request, &s.response)
 		s.response.Duration += waited
-		if fault != nil || s.response.Status != http.StatusUnauthorized {
+		if fault != nil || s.response.Status != http.StatusUnauthorized || fresh || second {
 			return fault
 		}
-		if tokens.Refused(value); fresh || second {
+		refused := value
+		if value, fault = tokens.Replace(refused, began.Add(timeout)); value == refused {
 			return nil
 		}
 	}

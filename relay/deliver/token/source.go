@@ -97,6 +97,9 @@ type Source struct {
 	expires time.Time // zero: never
 	renewAt time.Time // before expires
 	running *request  // nil: no token is being requested
+	last    *request  // the newest request, which may have ended
+	// forcedAt is when Replace last asked for a new token.
+	forcedAt time.Time
 }
 
 // request is a token request in progress. Its fields are set before done is closed.
@@ -118,31 +121,58 @@ func (s *Source) Token(deadline time.Time) (token string, fresh bool, fault *wir
 	if token = s.token; !s.expires.IsZero() && !now.Before(s.expires) {
 		token = ""
 	}
-	if s.running == nil && (token == "" || !s.expires.IsZero() && !now.Before(s.renewAt)) {
-		s.running = &request{done: make(chan struct{})}
-		go s.request(s.running)
+	if token == "" || !s.expires.IsZero() && !now.Before(s.renewAt) {
+		s.start()
 	}
-	r := s.running
+	r := s.last
 	s.mu.Unlock()
 	if token != "" {
 		return token, false, nil
 	}
+	token, fault = s.await(r, deadline)
+	return token, true, fault
+}
+
+// replaceEvery is the shortest time between two token requests that receivers cause by refusing a token.
+const replaceEvery = 10 * time.Second
+
+// Replace returns the token to try after a receiver has refused one. Within replaceEvery of the last replacement, it
+// returns the result of the last request, which may be the refused token. Token keeps returning the old token until
+// there is a new one, because the receivers of other webhooks may accept it.
+func (s *Source) Replace(refused string, deadline time.Time) (token string, fault *wire.Error) {
+	s.mu.Lock()
+	if s.token != refused {
+		s.mu.Unlock()
+		token, _, fault = s.Token(deadline)
+		return token, fault
+	}
+	if now := time.Now(); now.Sub(s.forcedAt) >= replaceEvery {
+		s.forcedAt = now
+		s.start()
+	}
+	r := s.last
+	s.mu.Unlock()
+	return s.await(r, deadline)
+}
+
+// start starts a token request unless one is in progress. The caller holds s.mu.
+func (s *Source) start() {
+	if s.running == nil {
+		s.running = &request{done: make(chan struct{})}
+		s.last = s.running
+		go s.request(s.running)
+	}
+}
+
+// await returns the result of a request, or an error at the deadline.
+func (s *Source) await(r *request, deadline time.Time) (token string, fault *wire.Error) {
 	late := time.NewTimer(time.Until(deadline))
 	defer late.Stop()
 	select {
 	case <-r.done:
-		return r.token, true, r.fault
+		return r.token, r.fault
 	case <-late.C:
-		return "", false, s.fault("did not answer in time")
-	}
-}
-
-// Refused forgets a token that the receiver refused, unless there is a newer one.
-func (s *Source) Refused(token string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.token == token {
-		s.token = ""
+		return "", s.fault("did not answer in time")
 	}
 }
 

@@ -150,15 +150,52 @@ func TestShortTimeoutFailsOnlyItsOwnAttempt(t *testing.T) {
 	})
 }
 
+// expectReplaced reports that a token was refused.
+func expectReplaced(t *testing.T, s *token.Source, refused, want string) {
+	t.Helper()
+	got, fault := s.Replace(refused, time.Now().Add(10*time.Second))
+	if fault != nil {
+		got = fault.String()
+	}
+	if got != want {
+		t.Errorf("%q is replaced by %q, not %q", refused, got, want)
+	}
+}
+
 func TestRefusedTokenIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &provider{lifetime: 3600}
 		s := p.source(t)
 		expect(t, s, "token 1")
-		s.Refused("token 1")
+		expectReplaced(t, s, "token 1", "token 2")
+		expectReplaced(t, s, "token 1", "token 2") // a slower delivery
 		expect(t, s, "token 2")
-		s.Refused("token 1") // a slower delivery
+	})
+}
+
+// A receiver that refuses every token neither delays the webhooks that share the token nor floods the provider.
+func TestRefusingReceiverDelaysNoOtherWebhook(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &provider{lifetime: 3600, takes: time.Second}
+		s := p.source(t)
+		expect(t, s, "token 1")
+		began := time.Now()
+		go expectReplaced(t, s, "token 1", "token 2")
+		synctest.Wait()
+		if expect(t, s, "token 1"); !time.Now().Equal(began) {
+			t.Error("another webhook waited for the new token")
+		}
+		time.Sleep(2 * time.Second)
+		expectReplaced(t, s, "token 2", "token 2")
+		time.Sleep(10 * time.Second)
+		p.down.Store(true)
+		for range 2 {
+			expectReplaced(t, s, "token 2", "token: https://id.example/token failed: connection_refused: nothing listens")
+		}
 		expect(t, s, "token 2")
+		if n := p.requests.Load(); n != 3 {
+			t.Errorf("%d requests", n)
+		}
 	})
 }
 
