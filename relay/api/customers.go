@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/filter"
 )
 
 // hideInternals leaves out of an attempt what concerns only the tenant and not its customer.
@@ -43,6 +44,21 @@ func (in *webhookInput) checkKeptSecrets(was *relay.Webhook) error {
 		return relay.Invalid("headers", "must be sent again with their values, because url has another host")
 	case h.Auth != nil && keeps("auth") && (moved || !sameOrigin(was.Auth.TokenURL, h.Auth.TokenURL)):
 		return relay.Invalid("auth", "must be sent again with its secret, because requests go to another host")
+	}
+	return nil
+}
+
+// sameFilter refuses a customer's change of the filter, because all filters of an event share filter.MaxEventCost. An
+// unchanged filter comes from a response that is sent back.
+func (in *webhookInput) sameFilter(raw []byte) error {
+	expression := ""
+	if string(raw) != "null" {
+		if err := readString(raw, "filter", &expression, filter.MaxBytes); err != nil {
+			return err
+		}
+	}
+	if expression != in.h.Filter {
+		return relay.Invalid("filter", "can't be set here; leave it out")
 	}
 	return nil
 }

@@ -37,3 +37,26 @@ func TestCustomersCannotMoveSecrets(t *testing.T) {
 		}
 	}
 }
+
+// All filters of an event share one budget, so a customer's costly filters would make the tenant's own ones fail.
+func TestCustomersCannotChangeFilters(t *testing.T) {
+	r := testRequest(t)
+	r.principal.Customer, r.principal.Role = "green", relay.RoleCustomer
+	for _, c := range []struct {
+		stored, sent string
+		allowed      bool
+	}{
+		{"", `"data.total > 1"`, false},
+		{"data.total > 1", `"data.total > 2"`, false},
+		{"data.total > 1", `null`, false},
+		{"data.total > 1", `"data.total > 1"`, true},
+		{"", `null`, true},
+	} {
+		h := defaultWebhook()
+		h.Name, h.URL, h.Events, h.Filter = "n", "https://a.example/", []string{"*"}, c.stored
+		err := (&webhookInput{request: r, h: h}).read([]byte(`{"filter":` + c.sent + `}`))
+		if e, _ := relay.AsError(err); (err == nil) != c.allowed || e != nil && e.Field != "filter" {
+			t.Errorf("%q changed to %s: %v", c.stored, c.sent, err)
+		}
+	}
+}

@@ -195,6 +195,9 @@ func (in *webhookInput) field(key string, raw []byte) error {
 	case "channels":
 		return in.channels(raw)
 	case "filter":
+		if in.principal.Customer != "" {
+			return in.sameFilter(raw)
+		}
 		return in.filter(raw)
 	case "signing":
 		return in.signing(raw)
