@@ -44,6 +44,8 @@ func (in *webhookInput) checkKeptSecrets(was *relay.Webhook) error {
 		return relay.Invalid("headers", "must be sent again with their values, because url has another host")
 	case h.Auth != nil && keeps("auth") && (moved || !sameOrigin(was.Auth.TokenURL, h.Auth.TokenURL)):
 		return relay.Invalid("auth", "must be sent again with its secret, because requests go to another host")
+	case h.Auth != nil && in.kept["auth.token_url"] && (moved || !sameOrigin(was.Auth.TokenURL, h.Auth.TokenURL)):
+		return relay.Invalid("auth.token_url", "must be sent without "+mask+", because requests go to another host")
 	}
 	return nil
 }

@@ -60,3 +60,25 @@ func TestCustomersCannotChangeFilters(t *testing.T) {
 		}
 	}
 }
+
+// The masked part of a token URL is a stored secret too, even if the client secret is new.
+func TestCustomersCannotMoveAMaskedTokenURL(t *testing.T) {
+	r, h := withAuth(t, oauth2Auth)
+	r.principal.Customer, r.principal.Role = "green", relay.RoleCustomer
+	for _, c := range []struct {
+		url, tokenURL string
+		allowed       bool
+	}{
+		{"https://a.example/", "https://id.example/t?***", true},
+		{"https://a.example/", "https://other.example/t?***", false},
+		{"https://other.example/", "https://id.example/t?***", false},
+		{"https://other.example/", "https://other.example/t?key=new", true},
+	} {
+		changed := *h
+		auth := `{"type":"oauth2","token_url":"` + c.tokenURL + `","client_id":"shop","client_secret":"new"}`
+		err := (&webhookInput{request: r, h: &changed}).read([]byte(`{"url":"` + c.url + `","auth":` + auth + `}`))
+		if e, _ := relay.AsError(err); (err == nil) != c.allowed || e != nil && e.Field != "auth.token_url" {
+			t.Errorf("%s with tokens from %s: %v", c.url, c.tokenURL, err)
+		}
+	}
+}

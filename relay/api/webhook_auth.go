@@ -192,6 +192,7 @@ func (in *webhookInput) oauth2(a *relay.Auth, s *authJSON, was *relay.Auth) erro
 		stored = was.TokenURL
 	}
 	address, err := destination.UnmaskURL(s.TokenURL, stored)
+	in.kept["auth.token_url"] = address != s.TokenURL
 	if _, mails := destination.MailAddress(address); mails {
 		return relay.Invalid("auth.token_url", "must start with http:// or https://")
 	}
