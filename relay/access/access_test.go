@@ -157,3 +157,14 @@ func TestCursorsAreBoundToTenantAndPurpose(t *testing.T) {
 		}
 	}
 }
+
+// A key that was created while its tenant was being deleted is not deleted with it.
+func TestKeyOfADeletedTenantIsRefused(t *testing.T) {
+	d := NewKeyStore()
+	d.PutStore(relay.Tenant{Ordinal: 2, Name: "blue", DeletedAt: 7})
+	d.PutKey(&relay.Key{ID: "key_late", Role: relay.RoleManage, Store: 2, Hash: sha256.Sum256([]byte("late"))})
+	_, err := NewAuthenticator(d, "", true, nil).Authenticate(Request{Authorization: "Bearer late"})
+	if code(err) != relay.CodeUnauthorized {
+		t.Errorf("the key of a deleted tenant: %v", err)
+	}
+}

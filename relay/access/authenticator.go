@@ -107,7 +107,7 @@ func (g *Authenticator) Authenticate(r Request) (Principal, error) {
 		return g.inStore(Principal{Actor: k.ID, Role: k.Role}, r.Store)
 	}
 	tenant, ok := g.keys.tenantOf(k.Store)
-	if !ok {
+	if !ok || tenant.DeletedAt != 0 {
 		return Principal{}, unauthorized("invalid API key; its store was deleted")
 	}
 	if r.Store != "" && r.Store != tenant.Name {

@@ -255,6 +255,9 @@ func putWebhook(w Batch, index uint64, c *PutWebhook) (*MetaResult, error) {
 	case h.Ordinal == 0 && stored != nil: // the command was repeated; ids are random, so it is the same webhook
 		return &MetaResult{Webhook: stored}, nil
 	case h.Ordinal == 0:
+		if err := checkNotDeleted(w, h.Store); err != nil {
+			return nil, err
+		}
 		stored = &relay.Webhook{Revision: firstRevision}
 	case stored == nil:
 		return nil, relay.NotFound("no such webhook; it was deleted")

@@ -75,6 +75,9 @@ func putKey(w Batch, c *PutKey) (*MetaResult, error) {
 	if stored != nil { // the command was repeated
 		return &MetaResult{Keys: []*relay.Key{stored}}, nil
 	}
+	if err := checkNotDeleted(w, c.Key.Store); err != nil {
+		return nil, err
+	}
 	result := &MetaResult{Keys: []*relay.Key{&c.Key}}
 	if c.Key.Role == relay.RoleCustomer {
 		if result.ExpiredLinks, err = deleteExpiredLinks(w, c.Key.CreatedAt); err != nil {

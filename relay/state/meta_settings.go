@@ -58,3 +58,12 @@ func deleteStore(w Batch, c *DeleteStore) (*MetaResult, error) {
 	stored.Settings, stored.DeletedAt = nil, c.Stamp/1000
 	return &MetaResult{Store: stored}, setJSON(w, keyStore(c.Store), stored)
 }
+
+// checkNotDeleted returns an error for the user if a tenant was deleted.
+func checkNotDeleted(r Reader, store uint32) error {
+	stored, err := getJSON[relay.Tenant](r, keyStore(store))
+	if stored != nil && stored.DeletedAt != 0 {
+		return relay.NotFound("no such store; it was deleted")
+	}
+	return err
+}

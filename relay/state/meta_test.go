@@ -143,3 +143,16 @@ func TestIdempotencyKeyKeepsItsResponseForADay(t *testing.T) {
 		t.Errorf("%d rows are left", rows)
 	}
 }
+
+// A request may be authenticated before its tenant is deleted, and be applied afterwards.
+func TestDeletedTenantGetsNoKeysOrWebhooks(t *testing.T) {
+	b := &metaBench{t, newMemory(), 0}
+	blue := b.apply((&PutStore{Store: relay.Tenant{Name: "blue"}}).Encode()).Store.Ordinal
+	b.apply((&DeleteStore{Stamp: 7000, Store: blue}).Encode())
+	if got := b.code((&PutKey{Key: relay.Key{ID: "key_1", Store: blue}}).Encode()); got != relay.CodeNotFound {
+		t.Errorf("a new key: %q", got)
+	}
+	if got := b.code((&PutWebhook{Webhook: &relay.Webhook{ID: "w", Store: blue}}).Encode()); got != relay.CodeNotFound {
+		t.Errorf("a new webhook: %q", got)
+	}
+}
