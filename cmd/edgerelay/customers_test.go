@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
@@ -249,6 +250,38 @@ func TestCustomersSeeNoAdviceToTheOperator(t *testing.T) {
 	if len(causes) != 1 || len(ids(t, must(t, n, 200, "GET", path+"/replay?error="+url.QueryEscape(causes[0].Error), "", key))) != 1 {
 		t.Errorf("the causes %+v select no failure", causes)
 	}
+}
+
+// portalKey creates a portal link, and returns the header with its key.
+func portalKey(t *testing.T, n *child.Process, root madeKey, customer string) string {
+	t.Helper()
+	var link madeLink
+	must(t, n, 201, "POST", "/api/portal-links", `{"customer":"`+customer+`"}`, bearer(root)).into(t, &link)
+	_, key, _ := strings.Cut(link.URL, "#")
+	return "Authorization: Bearer " + key
+}
+
+// A customer can't have more than max_webhooks, also if it creates them at the same time. The tenant can create more.
+func TestLimitOfWebhooksPerCustomer(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, t.TempDir())
+	must(t, n, 200, "PATCH", "/api/settings", `{"customers":{"max_webhooks":3}}`)
+	var root madeKey
+	must(t, n, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).into(t, &root)
+	key := portalKey(t, n, root, "green")
+	const create = `{"name":"n","url":"http://127.0.0.1:1/","events":["order.*"],"customer":"green"}`
+	must(t, n, 201, "POST", "/api/webhooks", create, key)
+	must(t, n, 201, "POST", "/api/webhooks", create, key)
+	var all sync.WaitGroup
+	for range 20 {
+		all.Go(func() { ask(t, n, "POST", "/api/webhooks", create, key) })
+	}
+	all.Wait()
+	eventually(t, "the limit", func() bool { return ask(t, n, "POST", "/api/webhooks", create, key).status == 409 })
+	if got := ids(t, must(t, n, 200, "GET", "/api/webhooks", "", key)); len(got) != 3 {
+		t.Errorf("the customer has %d webhooks", len(got))
+	}
+	must(t, n, 201, "POST", "/api/webhooks", create, bearer(root))
 }
 
 // A deleted store takes its webhooks, keys and event types with it, and a new one with its name is empty.

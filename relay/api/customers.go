@@ -71,14 +71,18 @@ func sameOrigin(a, b string) bool {
 	return err == nil && other == nil && x.Scheme == y.Scheme && strings.EqualFold(x.Host, y.Host)
 }
 
-// limitCustomer applies the limits for customers to a webhook that a customer creates or changes. was is the rate limit
-// before the change. It may stay, because the tenant can allow more for a single webhook.
-func (in *webhookInput) limitCustomer(was *relay.RateLimit) error {
-	h, limits := in.h, in.opt.Directory.SettingsOf(in.store).Customers
-	if most := cmp.Or(limits.MaxWebhooks, relay.DefaultCustomerWebhooks); in.create && len(in.opt.Registry.OfCustomer(h.Store, h.Customer, 0, most)) == most {
-		return &relay.Error{Code: relay.CodeConflict, Message: fmt.Sprintf("you have reached the limit of webhooks, %d; delete one first", most)}
+// maxWebhooks returns how many webhooks the sender may have, or 0 if the sender is not a customer.
+func (r *request) maxWebhooks() int {
+	if r.principal.Customer == "" {
+		return 0
 	}
-	limit := limits.RateLimit
+	return cmp.Or(r.opt.Directory.SettingsOf(r.store).Customers.MaxWebhooks, relay.DefaultCustomerWebhooks)
+}
+
+// limitCustomer applies the rate limit for customers to a webhook that a customer creates or changes. was is the rate
+// limit before the change. It may stay, because the tenant can allow more for a single webhook.
+func (in *webhookInput) limitCustomer(was *relay.RateLimit) error {
+	h, limit := in.h, in.opt.Directory.SettingsOf(in.store).Customers.RateLimit
 	switch {
 	case limit == nil, !in.create && reflect.DeepEqual(h.RateLimit, was):
 	case h.RateLimit == nil:

@@ -31,6 +31,8 @@ import (
 type MetaWriter interface {
 	DeletedWebhook(ordinal uint32) (id string, err error)
 	PutWebhook(ctx context.Context, h *relay.Webhook) (*relay.Webhook, error)
+	// PutWebhookWithin refuses a new webhook if its customer already has limit webhooks. A limit of 0 means none.
+	PutWebhookWithin(ctx context.Context, h *relay.Webhook, limit int) (*relay.Webhook, error)
 	DeleteWebhook(ctx context.Context, tenant uint32, id string) error
 	PutEventType(ctx context.Context, t *relay.EventType) error
 	DeleteEventType(ctx context.Context, tenant uint32, name string) error

@@ -69,7 +69,7 @@ func (r *request) createWebhook() error {
 	if h.Secret, err = r.seal(h, "secret", []byte(secret.Reveal())); err != nil {
 		return err
 	}
-	stored, err := r.opt.Meta.PutWebhook(r.audited(h.ID, r.createdWebhook(h)...), h)
+	stored, err := r.opt.Meta.PutWebhookWithin(r.audited(h.ID, r.createdWebhook(h)...), h, r.maxWebhooks())
 	if err != nil {
 		return err
 	}

@@ -36,6 +36,12 @@ func (c *Changes) DeletedWebhook(ordinal uint32) (string, error) {
 
 // PutWebhook creates or changes a webhook.
 func (c *Changes) PutWebhook(ctx context.Context, h *relay.Webhook) (*relay.Webhook, error) {
+	return c.PutWebhookWithin(ctx, h, 0)
+}
+
+// PutWebhookWithin is PutWebhook, but refuses a new webhook if its customer already has limit webhooks. A limit of 0
+// means none.
+func (c *Changes) PutWebhookWithin(ctx context.Context, h *relay.Webhook, limit int) (*relay.Webhook, error) {
 	for _, p := range c.group.versionsOf(h) {
 		c.group.Loader.load(p)
 	}
@@ -43,7 +49,7 @@ func (c *Changes) PutWebhook(ctx context.Context, h *relay.Webhook) (*relay.Webh
 	if err != nil {
 		return nil, err
 	}
-	result, err := c.group.Propose(ctx, &state.PutWebhook{Stamp: stamp, Webhook: h})
+	result, err := c.group.Propose(ctx, &state.PutWebhook{Stamp: stamp, Webhook: h, CustomerLimit: limit})
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,8 @@ type MetaFSM struct{}
 type PutWebhook struct {
 	Stamp   int64          `json:"stamp"`
 	Webhook *relay.Webhook `json:"webhook"`
+	// CustomerLimit is how many webhooks the customer of a new webhook may have with it; 0: any number.
+	CustomerLimit int `json:"customer_limit,omitempty" since:"7"`
 }
 
 // DeleteWebhook deletes a tenant's webhook by its id.
@@ -271,6 +273,9 @@ func putWebhook(w Batch, index uint64, c *PutWebhook) (*MetaResult, error) {
 		}
 	}
 	if h.Ordinal == 0 {
+		if err := addCustomerWebhook(w, h, c.CustomerLimit); err != nil {
+			return nil, err
+		}
 		if h.Ordinal, err = nextNumber(w, []byte{tableMeta}); err != nil {
 			return nil, err
 		}
@@ -294,10 +299,14 @@ func nextNumber(w Batch, row []byte) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
-	return last + 1, w.Set(row, binary.BigEndian.AppendUint32([]byte{0}, last+1))
+	return last + 1, setNumber(w, row, last+1)
 }
 
-// lastNumber returns the number in a row that nextNumber writes.
+func setNumber(w Batch, row []byte, n uint32) error {
+	return w.Set(row, binary.BigEndian.AppendUint32([]byte{0}, n))
+}
+
+// lastNumber returns the number in a row that setNumber writes, or 0 if there is no such row.
 func lastNumber(r Reader, row []byte) (uint32, error) {
 	v, ok, err := r.Get(row)
 	switch {
@@ -315,7 +324,7 @@ func deleteWebhook(w Batch, c *DeleteWebhook) (*MetaResult, error) {
 		return nil, err
 	}
 	err = firstError(w.Delete(keyWebhook(c.Store, stored.Ordinal)), w.Delete(keyUUID(c.Store, c.ID)), eachUseKey(stored, w.Delete), deleteJobs(w, stored.Ordinal), w.Delete(keyAlert(stored.Ordinal)),
-		w.DeleteRange(keyChain(stored.Ordinal, 0), keyChain(stored.Ordinal+1, 0)),
+		w.DeleteRange(keyChain(stored.Ordinal, 0), keyChain(stored.Ordinal+1, 0)), removeCustomerWebhook(w, stored),
 		w.Set(keyDropped(stored.Ordinal), codec.AppendBytes(binary.AppendVarint([]byte{0}, c.Stamp), stored.ID)))
 	return &MetaResult{Webhook: stored, Deleted: true}, err
 }

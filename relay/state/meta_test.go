@@ -156,3 +156,25 @@ func TestDeletedTenantGetsNoKeysOrWebhooks(t *testing.T) {
 		t.Errorf("a new webhook: %q", got)
 	}
 }
+
+// The limit holds for commands that were proposed at the same time, because it is checked when they are applied.
+func TestWebhooksOfACustomerAreLimited(t *testing.T) {
+	b := &metaBench{t, newMemory(), 0}
+	create := func(id, customer string, limit int, want string) {
+		t.Helper()
+		c := &PutWebhook{Webhook: &relay.Webhook{Store: 1, ID: id, Customer: customer}, CustomerLimit: limit}
+		if got := b.code(c.Encode()); got != want {
+			t.Errorf("webhook %s of %s: %q, want %q", id, customer, got, want)
+		}
+	}
+	create("a", "green", 2, "")
+	create("b", "green", 2, "")
+	create("b", "green", 2, "") // the command is repeated
+	create("c", "green", 2, relay.CodeConflict)
+	create("d", "blue", 2, "")
+	create("e", "green", 0, "") // the tenant may create more
+	b.apply((&DeleteWebhook{Store: 1, ID: "a"}).Encode())
+	create("c", "green", 2, relay.CodeConflict)
+	b.apply((&DeleteWebhook{Store: 1, ID: "b"}).Encode())
+	create("c", "green", 2, "")
+}
