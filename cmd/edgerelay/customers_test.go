@@ -284,6 +284,38 @@ func TestLimitOfWebhooksPerCustomer(t *testing.T) {
 	must(t, n, 201, "POST", "/api/webhooks", create, bearer(root))
 }
 
+// In a log that is longer than one request reads, the search for another customer's event ends where the search for an
+// unknown one does.
+func TestLongLogRevealsNoEventsOfOthers(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, t.TempDir(), "--allow-destinations", "127.0.0.0/8")
+	rc := receive(t, ok)
+	logs := "/api/webhooks/" + subscribe(t, n, rc.URL, `,"customer":"green"`).ID + "/logs?event_id="
+	var root madeKey
+	must(t, n, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).into(t, &root)
+	key := portalKey(t, n, root, "green")
+	// The ordering key puts all events into one partition.
+	const event = `{"event":"order.created","data":{},"ordering_key":"k","id":"%s","customer":"%s"}`
+	must(t, n, 202, "POST", "/api/events", fmt.Sprintf(event, "foreign", "blue"), bearer(root))
+	for batch := range 3 {
+		var events []string
+		for i := range 1000 {
+			events = append(events, fmt.Sprintf(event, fmt.Sprint("own-", batch*1000+i), "green"))
+		}
+		must(t, n, 202, "POST", "/api/events/batch", "["+strings.Join(events, ",")+"]", bearer(root))
+	}
+	rc.wait(t, 3000)
+	eventually(t, "a search that needs a second page", func() bool {
+		return must(t, n, 200, "GET", logs+"unknown", "", key).body.Next != nil
+	})
+	if a := must(t, n, 200, "GET", logs+"foreign", "", key); a.body.Next == nil {
+		t.Error("the search for another customer's event ends at once:", a.raw)
+	}
+	eventually(t, "the customer's oldest event on the first page", func() bool {
+		return len(ids(t, must(t, n, 200, "GET", logs+"own-0", "", key))) > 0
+	})
+}
+
 // A deleted store takes its webhooks, keys and event types with it, and a new one with its name is empty.
 func TestDeleteStore(t *testing.T) {
 	t.Parallel()

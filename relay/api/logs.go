@@ -21,6 +21,9 @@ type logFilter struct {
 	code                   int
 	since, until           int64
 	text                   *state.TextMatcher // searches the event's data; nil: all pass
+	// ownEventsOnly treats the ids of events that were not published to the webhook like unknown ids. Otherwise the
+	// early end of a search would tell a customer that another one's event exists.
+	ownEventsOnly bool
 }
 
 func (r *request) logFilter() (f logFilter, err error) {
@@ -28,6 +31,7 @@ func (r *request) logFilter() (f logFilter, err error) {
 	f.eventID, f.status = p.get("event_id"), p.choice("status", "succeeded", "failed", "filtered")
 	f.code, f.event = p.responseCode(), p.eventType()
 	f.since, f.until = p.timeRange()
+	f.ownEventsOnly = r.principal.Customer != ""
 	if text := p.text(); text != "" {
 		f.text = state.NewTextMatcher(text)
 	}
@@ -106,7 +110,7 @@ func (f *logFilter) read(reader state.Reader, h *relay.Webhook, before uint64, l
 // it visits all attempts.
 func (f *logFilter) walk(reader state.Reader, h *relay.Webhook, before uint64, fn func(*relay.Attempt) bool) error {
 	if f.eventID != "" {
-		sequences, err := state.FindEvents(reader, h.Store, f.eventID)
+		sequences, err := f.findEvents(reader, h)
 		if err != nil {
 			return err
 		}
@@ -122,6 +126,27 @@ func (f *logFilter) walk(reader state.Reader, h *relay.Webhook, before uint64, f
 		before = end
 	}
 	return state.Attempts(reader, h.Ordinal, from, before, fn)
+}
+
+// findEvents returns the sequences of the events with the filter's event id.
+func (f *logFilter) findEvents(reader state.Reader, h *relay.Webhook) ([]uint64, error) {
+	sequences, err := state.FindEvents(reader, h.Store, f.eventID)
+	if err != nil || !f.ownEventsOnly {
+		return sequences, err
+	}
+	for _, sequence := range sequences {
+		e, err := state.LoadHeader(reader, sequence)
+		if err != nil {
+			return nil, err
+		}
+		if e == nil {
+			continue
+		}
+		if _, own := e.TargetIndex(h.Ordinal); own {
+			return sequences, nil
+		}
+	}
+	return nil, nil
 }
 
 func loadEvidence(reader state.Reader, a *relay.Attempt) (*relay.AttemptDetails, error) {
