@@ -111,6 +111,9 @@ type Audit struct {
 	Changes []Change `json:"changes,omitempty" since:"5,gateway"`
 	// OfNewStore is true if the record belongs to the tenant that its command creates.
 	OfNewStore bool `json:"of_new_store,omitempty" since:"5,gateway"`
+	// Portal is true for an action of a customer, and for a new portal link. People outside can cause any number of
+	// these records, so they have a limit of their own and displace no others.
+	Portal bool `json:"portal,omitempty" since:"7,gateway"`
 }
 
 // Change is a changed field. Old or New is nil if the field had no value before, or has none now.

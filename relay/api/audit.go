@@ -21,7 +21,8 @@ func (r *request) audited(target string, changes ...relay.Change) context.Contex
 // auditedIn is like audited, for a change in a tenant other than the request's.
 func (r *request) auditedIn(tenant uint32, target string, changes []relay.Change) context.Context {
 	return relay.WithAudit(context.Background(), &relay.Audit{At: r.opt.Now().UnixMilli(), Actor: r.principal.Actor, Action: r.route.audit, Store: tenant, Target: target, TargetName: r.nameOf(tenant, target, changes),
-		Address: r.RemoteIP().String(), RequestID: string(r.Response.Header.Peek("X-Request-Id")), Changes: changes})
+		Address: r.RemoteIP().String(), RequestID: string(r.Response.Header.Peek("X-Request-Id")), Changes: changes,
+		Portal: r.principal.Customer != "" || r.route.audit == "portal_link.create"})
 }
 
 // nameOf returns the name of the webhook or key that an audit record is about. If it is just being created, only

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/valyala/fasthttp"
+
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -63,5 +65,23 @@ func TestAuditRecordSizeIsLimited(t *testing.T) {
 	changes := changesOf(record{}, recordOf(large))
 	if last := changes[len(changes)-1].Field; len(saying(changes)) > 2*maxChangedBytes || !strings.HasPrefix(last, "and ") {
 		t.Errorf("%d bytes, the last is %s", len(saying(changes)), last)
+	}
+}
+
+func TestAuditRecordsOfThePortalAreMarked(t *testing.T) {
+	for _, c := range []struct {
+		customer, action string
+		want             bool
+	}{
+		{"green", "webhook.test", true},
+		{"", "portal_link.create", true},
+		{"", "portal_link.delete", false},
+		{"", "webhook.test", false},
+	} {
+		r := testRequest(t)
+		r.RequestCtx, r.route, r.principal.Customer = &fasthttp.RequestCtx{}, &route{audit: c.action}, c.customer
+		if got := relay.AuditFromContext(r.audited("id")).Portal; got != c.want {
+			t.Errorf("%s by %q: %v", c.action, c.customer, got)
+		}
 	}
 }

@@ -42,6 +42,11 @@ var (
 	rowLastStore = []byte{tableMeta, 's'}
 	rowKeyed     = []byte{tableMeta, 'k'} // exists once a key was created
 	rowLastAudit = []byte{tableMeta, 'a'}
+	// These exist once there is an audit record with Portal. They have the number of such records that were ever
+	// written, and the numbers of the last deleted records with and without Portal.
+	rowPortalAudits       = []byte{tableMeta, 'a', 'n'}
+	rowDeletedPortalAudit = []byte{tableMeta, 'a', 'p'}
+	rowDeletedOtherAudit  = []byte{tableMeta, 'a', 'o'}
 )
 
 func keyStore(ordinal uint32) []byte {
@@ -139,7 +144,7 @@ func LoadAccess(r Reader, store func(*relay.Tenant), key func(*relay.Key)) (keye
 	return keyed, err
 }
 
-// maxAuditRows is the number of audit records that are kept.
+// maxAuditRows is the number of audit records with Portal that are kept, and the number of other ones.
 const maxAuditRows = 100_000
 
 // EncodeAudited combines a command with its audit record, so that both take effect or neither does. command may be nil.
@@ -192,12 +197,47 @@ func applyAudited(w Batch, index uint64, body []byte) (*MetaResult, error) {
 	if a.OfNewStore && result.Store != nil {
 		a.Store, a.OfNewStore = result.Store.Ordinal, false
 	}
-	if n > maxAuditRows {
-		if err := w.Delete(keyAudit(n - maxAuditRows)); err != nil {
-			return nil, err
-		}
+	if err := makeRoomForAudit(w, n, a.Portal); err != nil {
+		return nil, err
 	}
 	return result, setJSON(w, keyAudit(n), &a)
+}
+
+// makeRoomForAudit counts the new record with the number n. If there are too many records of its kind, it deletes the
+// oldest one.
+func makeRoomForAudit(w Batch, n uint32, portal bool) error {
+	ofPortal, err := lastNumber(w, rowPortalAudits)
+	if err == nil && portal {
+		ofPortal++
+		err = setNumber(w, rowPortalAudits, ofPortal)
+	}
+	switch {
+	case err != nil:
+		return err
+	case portal && ofPortal > maxAuditRows:
+		return deleteOldestAudit(w, rowDeletedPortalAudit, true)
+	case portal || n-ofPortal <= maxAuditRows:
+		return nil
+	case ofPortal == 0: // nodes of older formats must write the same rows
+		return w.Delete(keyAudit(n - maxAuditRows))
+	}
+	return deleteOldestAudit(w, rowDeletedOtherAudit, false)
+}
+
+// deleteOldestAudit deletes the oldest record of a kind. The search continues after the number in the row lastDeleted,
+// so it passes each record of the other kind only once.
+func deleteOldestAudit(w Batch, lastDeleted []byte, portal bool) error {
+	last, err := lastNumber(w, lastDeleted)
+	if err != nil {
+		return err
+	}
+	for k, a := range rows(w, keyAudit(last+1), []byte{tableAudit + 1}, false, rowJSON[relay.Audit], &err) {
+		if a.Portal == portal {
+			last = be32(k[1:])
+			break
+		}
+	}
+	return firstError(err, w.Delete(keyAudit(last)), setNumber(w, lastDeleted, last))
 }
 
 // Audits calls fn for the audit records, newest first, until fn returns false. It begins below the number before, or at

@@ -178,3 +178,36 @@ func TestWebhooksOfACustomerAreLimited(t *testing.T) {
 	b.apply((&DeleteWebhook{Store: 1, ID: "b"}).Encode())
 	create("c", "green", 2, "")
 }
+
+// When the audit log is full, a record of the portal displaces only another one of the portal, and the reverse.
+func TestPortalDisplacesNoOtherAuditRecords(t *testing.T) {
+	b := &metaBench{t, newMemory(), 0}
+	record := func(target string, portal bool) {
+		b.apply(EncodeAudited(&relay.Audit{Target: target, Portal: portal}, nil))
+	}
+	expect := func(want ...string) {
+		t.Helper()
+		var got []string
+		err := Audits(b.rows, 0, func(a *relay.Audit) bool { got = append(got, a.Target); return true })
+		if slices.Reverse(got); err != nil || !slices.Equal(got, want) {
+			t.Errorf("the log has %v, want %v: %v", got, want, err)
+		}
+	}
+	record("admin 1", false)
+	record("portal 1", true)
+	record("admin 2", false)
+	record("portal 2", true)
+	// The log counts as full from here on.
+	err := firstError(setNumber(b.rows, rowLastAudit, 2*maxAuditRows), setNumber(b.rows, rowPortalAudits, maxAuditRows))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, target := range []string{"portal 3", "portal 4", "portal 5"} {
+		record(target, true)
+	}
+	expect("admin 1", "admin 2", "portal 4", "portal 5")
+	for _, target := range []string{"admin 3", "admin 4", "admin 5"} {
+		record(target, false)
+	}
+	expect("portal 4", "portal 5", "admin 4", "admin 5")
+}
