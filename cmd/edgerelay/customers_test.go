@@ -284,6 +284,20 @@ func TestLimitOfWebhooksPerCustomer(t *testing.T) {
 	must(t, n, 201, "POST", "/api/webhooks", create, bearer(root))
 }
 
+// A customer's test events keep to the tenant's rate for customers.
+func TestRateOfACustomersTests(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, t.TempDir(), "--allow-destinations", "127.0.0.0/8")
+	must(t, n, 200, "PATCH", "/api/settings", `{"customers":{"rate_limit":{"per_second":0.001}}}`)
+	test := "/api/webhooks/" + subscribe(t, n, receive(t, ok).URL, `,"customer":"green"`).ID + "/test"
+	var root madeKey
+	must(t, n, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).into(t, &root)
+	key := portalKey(t, n, root, "green")
+	must(t, n, 200, "POST", test, `{}`, key)
+	must(t, n, 429, "POST", test, `{}`, key)
+	must(t, n, 200, "POST", test, `{}`, bearer(root))
+}
+
 // In a log that is longer than one request reads, the search for another customer's event ends where the search for an
 // unknown one does.
 func TestLongLogRevealsNoEventsOfOthers(t *testing.T) {

@@ -1,9 +1,15 @@
 package api
 
 import (
+	"crypto/sha256"
+	"log/slog"
 	"testing"
+	"time"
+
+	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/access"
 )
 
 // A customer can't read secrets that the API masks by having them sent to a server of its own.
@@ -81,4 +87,66 @@ func TestCustomersCannotMoveAMaskedTokenURL(t *testing.T) {
 			t.Errorf("%s with tokens from %s: %v", c.url, c.tokenURL, err)
 		}
 	}
+}
+
+func TestCustomerRateAllowsABurstAndThenItsRate(t *testing.T) {
+	var rates customerRates
+	limit, green := relay.RateLimit{PerSecond: 0.5, Burst: 2}, customerOfTenant{1, "green"}
+	for i, step := range []struct {
+		who          customerOfTenant
+		second, wait int
+	}{
+		{green, 0, 0}, {green, 0, 0}, {green, 0, 2}, {green, 1, 1},
+		{customerOfTenant{1, "blue"}, 1, 0}, {customerOfTenant{2, "green"}, 1, 0},
+		{green, 2, 0}, {green, 2, 2},
+		{green, 100, 0}, {green, 100, 0}, {green, 100, 2},
+	} {
+		now := time.Unix(1_700_000_000+int64(step.second), 0)
+		if got := rates.take(step.who, limit, now); got != time.Duration(step.wait)*time.Second {
+			t.Errorf("request %d must wait for %v, want %d s", i, got, step.wait)
+		}
+	}
+	if len(rates.fullAt) != 1 {
+		t.Errorf("idle customers are kept: %v", rates.fullAt)
+	}
+}
+
+// leased is a node that may check API keys.
+type leased struct{}
+
+func (leased) CheckReplayed() error { return nil }
+func (leased) CheckLease() error    { return nil }
+
+// noFiles is an admin UI without files.
+type noFiles struct{}
+
+func (noFiles) File(string) ([]byte, string, string, bool) { return nil, "", "", false }
+
+// A customer's changes are limited, but its reads and the tenant's changes are not. The clock stands still.
+func TestChangesOfACustomerAreLimited(t *testing.T) {
+	opt := testRequest(t).opt
+	for _, k := range []relay.Key{{Role: relay.RoleCustomer, Customer: "green"}, {Role: relay.RoleManage}} {
+		k.ID, k.Store, k.Hash = string(k.Role), 1, sha256.Sum256([]byte(k.Role))
+		opt.Directory.PutKey(&k)
+	}
+	opt.Authenticator = access.NewAuthenticator(opt.Directory, "", false, opt.Keyring)
+	opt.Lease, opt.UIFiles, opt.Logger = leased{}, noFiles{}, slog.New(slog.DiscardHandler)
+	s := New(opt)
+	expect := func(role relay.Role, method string, want int) {
+		t.Helper()
+		var ctx fasthttp.RequestCtx
+		ctx.Request.Header.SetMethod(method)
+		ctx.Request.SetRequestURI("/api/webhooks/none")
+		ctx.Request.Header.Set("Authorization", "Bearer "+string(role))
+		if s.handle(&ctx); ctx.Response.StatusCode() != want {
+			t.Fatalf("%s by %s: %s, want %d", method, role, ctx.Response.Body(), want)
+		}
+	}
+	for range customerChanges.Burst {
+		expect(relay.RoleCustomer, "DELETE", 404)
+		expect(relay.RoleManage, "DELETE", 404)
+	}
+	expect(relay.RoleCustomer, "DELETE", 429)
+	expect(relay.RoleCustomer, "GET", 404)
+	expect(relay.RoleManage, "DELETE", 404)
 }

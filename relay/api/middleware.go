@@ -114,6 +114,11 @@ func (r *request) serve() error {
 	if err := r.admit(); err != nil {
 		return err
 	}
+	if r.route.audit != "" {
+		if err := r.checkCustomerRate(&r.changeRates, &customerChanges, "changes"); err != nil {
+			return err
+		}
+	}
 	return r.withIdempotencyKey(r.route.handler)
 }
 

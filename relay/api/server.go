@@ -166,6 +166,8 @@ type Server struct {
 	// changing serializes the changes of a webhook on this node, so that each one sees the previous one. The index is
 	// the webhook's ordinal modulo the length.
 	changing [64]sync.Mutex
+	// changeRates and testRates count the changes and the test events of each customer.
+	changeRates, testRates customerRates
 }
 
 // New returns a Server.

@@ -251,6 +251,10 @@ func (r *request) test(h *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
+	limit := r.opt.Directory.SettingsOf(r.store).Customers.RateLimit
+	if err := r.checkCustomerRate(&r.testRates, limit, "test events"); err != nil {
+		return err
+	}
 	eventID := testID(r.opt.Random) // not from the seed, because the test is sent only once
 	if err := r.opt.Keys.RecordAudit(r.audited(h.ID)); err != nil {
 		return err

@@ -232,7 +232,7 @@ components:
           description: "Limits for each of your customers."
           properties:
             max_webhooks: {type: integer, minimum: 1, maximum: 10000, default: 50, description: "How many webhooks a customer can have."}
-            rate_limit: {anyOf: [{$ref: '#/components/schemas/RateLimit'}, {type: 'null'}], default: null, description: "The highest `rate_limit` of a customer's webhook, and its default."}
+            rate_limit: {anyOf: [{$ref: '#/components/schemas/RateLimit'}, {type: 'null'}], default: null, description: "The highest `rate_limit` of a customer's webhook, and its default. It also limits the customer's test events."}
         max_retries: {type: [integer, 'null'], minimum: 1, maximum: 50, default: null, description: "Maximum number of attempts of new webhooks that are created without a schedule. Null: see `retry`."}
         retry: {anyOf: [{$ref: '#/components/schemas/RetryInput'}, {type: 'null'}], default: null, description: "The retry schedule of new webhooks that are created without one. Null for the default of the node (flag `--default-retry`)."}
         portal:
