@@ -196,7 +196,7 @@ func documentedWithID(t testing.TB, n *child.Process) (all []string) {
 func TestCustomersSeeNoPlugins(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, t.TempDir())
-	if a := pushScript(t, n, "ledger", "export default event => { if (event.data.total) throw Error('account 4711') }"); a.status != 201 {
+	if a := pushScript(t, n, "ledger", "export default event => { if (event.data.total) throw Error('overdrawn') }"); a.status != 201 {
 		t.Fatal(a.raw)
 	}
 	must(t, n, 200, "PATCH", "/api/settings", `{"customers":{"rate_limit":{"per_second":10}}}`)
@@ -213,7 +213,7 @@ func TestCustomersSeeNoPlugins(t *testing.T) {
 	eventually(t, "the failure", func() bool { return len(ids(t, must(t, n, 200, "GET", path+"/replay", "", key))) == 1 })
 	for _, of := range []string{"", "/replay", "/replay/causes", "/logs?plugin_bodies=true"} {
 		shown := must(t, n, 200, "GET", path+of, "", key).raw
-		if strings.Contains(shown, "ledger") || strings.Contains(shown, "4711") || of != "" && !strings.Contains(shown, `"plugin"`) {
+		if strings.Contains(shown, "ledger") || strings.Contains(shown, "overdrawn") || of != "" && !strings.Contains(shown, `"plugin"`) {
 			t.Errorf("%s shows %s", of, shown)
 		}
 	}
