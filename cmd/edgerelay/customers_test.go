@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -12,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // A customer's webhook gets the events that name the customer. The store's own webhook gets all.
@@ -83,25 +83,20 @@ func TestStoreSettings(t *testing.T) {
 	must(t, n, 400, "PATCH", "/api/settings", `{"customers":{"max_webhooks":0}}`)
 }
 
-// A customer can't tell from any route whether something belongs to another customer or doesn't exist.
+// Nobody outside a tenant's own keys can tell from any route whether something belongs to a customer or doesn't exist:
+// not another customer, and no role of another tenant.
 func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, t.TempDir(), "--allow-destinations", "127.0.0.0/8")
 	var root madeKey
 	must(t, n, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).into(t, &root)
 	rc := receive(t, func(*http.Request) int { return 500 })
-	var keys []string
-	for _, customer := range []string{"green", "blue"} {
-		var link struct{ URL string }
-		must(t, n, 201, "POST", "/api/portal-links", `{"customer":"`+customer+`"}`, bearer(root)).into(t, &link)
-		_, key, _ := strings.Cut(link.URL, "#")
-		keys = append(keys, "Authorization: Bearer "+key)
-	}
+	green, blue := portalKey(t, n, root, "green"), portalKey(t, n, root, "blue")
 	seen := func() map[string]string {
 		all := map[string]string{}
 		for _, path := range documented(t, n) {
 			if strings.HasPrefix(path, "/api/") && !strings.HasPrefix(path, "/api/docs") && !strings.Contains(path, "{") {
-				a := ask(t, n, "GET", path, "", keys[0])
+				a := ask(t, n, "GET", path, "", green)
 				all[path] = fmt.Sprint(a.status, " ", a.raw)
 			}
 		}
@@ -109,71 +104,126 @@ func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 	}
 	before := seen()
 	var hidden, own made
-	create := `{"name":"n","url":"` + rc.URL + `","events":["order.created"],"max_retries":1}`
-	must(t, n, 201, "POST", "/api/webhooks", create, keys[1]).into(t, &hidden)
-	must(t, n, 202, "POST", "/api/events", `{"event":"order.created","data":{},"id":"e1","customer":"blue"}`, bearer(root))
-	rc.wait(t, 1)
+	create := `{"name":"n","url":"` + rc.URL + `/of-blue","events":["order.created"],"max_retries":1}`
+	must(t, n, 201, "POST", "/api/webhooks", create, blue).into(t, &hidden)
+	const event = `{"event":"order.created","data":{"of":"of-blue"},"id":"event-1","customer":"blue"}`
+	must(t, n, 202, "POST", "/api/events", event, bearer(root))
+	var failures []string
 	eventually(t, "the failure", func() bool {
-		return len(ids(t, must(t, n, 200, "GET", "/api/webhooks/"+hidden.ID+"/replay", "", keys[1]))) == 1
+		failures = ids(t, must(t, n, 200, "GET", "/api/webhooks/"+hidden.ID+"/replay", "", blue))
+		return len(failures) == 1
 	})
-	must(t, n, 200, "POST", "/api/webhooks/"+hidden.ID+"/replay", `{"all":true,"per_second":1}`, keys[1])
-	job := ids(t, must(t, n, 200, "GET", "/api/webhooks/"+hidden.ID+"/jobs", "", keys[1]))[0]
-
-	const noWebhook, noJob = "00000000-0000-4000-8000-000000000000", "job_00000000000000000000000000000000"
-	different := strings.NewReplacer(hidden.ID, noWebhook, job, noJob)
-	bodies := map[string]string{"replay": `{"all":true}`, "rotate": `{}`, "test": `{}`}
-	checked := 0
-	for _, to := range documentedWithID(t, n) {
-		for _, id := range []string{hidden.ID, job, "e1"} {
-			method, path, _ := strings.Cut(strings.NewReplacer("{id}", id, "{name}", "x").Replace(to), " ")
-			body := ""
-			if method[0] == 'P' {
-				body = cmp.Or(bodies[path[strings.LastIndexByte(path, '/')+1:]], create)
-			}
-			got := ask(t, n, method, path, body, keys[0])
-			want := ask(t, n, method, different.Replace(path), body, keys[0])
-			if got.status < 400 || got.status != want.status || different.Replace(got.raw) != different.Replace(want.raw) {
-				t.Errorf("%s %s: %d %s, but %d %s for what doesn't exist", method, path, got.status, got.raw, want.status, want.raw)
-			}
-			checked++
-		}
-	}
-	if checked < 60 {
-		t.Errorf("only %d requests", checked)
-	}
-
-	different = strings.NewReplacer(hidden.ID, noWebhook, job, noJob, "blue", "none", "e1", "e0", "127.0.0.1", "127.0.0.9")
-	for _, path := range documented(t, n) {
-		if strings.Contains(path, "{") || !strings.HasPrefix(path, "/api/") || path == "/api/openapi.json" {
-			continue
-		}
-		for _, search := range []string{"customer=blue", "text=" + hidden.ID, "text=127.0.0.1", "webhook_id=" + hidden.ID, "event_id=e1", "limit=1"} {
-			path := path + "?" + search
-			got, want := ask(t, n, "GET", path, "", keys[0]), ask(t, n, "GET", different.Replace(path), "", keys[0])
-			if got.status != want.status || different.Replace(got.raw) != different.Replace(want.raw) {
-				t.Errorf("GET %s: %d %s, but %d %s for what doesn't exist", path, got.status, got.raw, want.status, want.raw)
-			}
-		}
-	}
-
+	must(t, n, 200, "POST", "/api/webhooks/"+hidden.ID+"/replay", `{"all":true,"per_second":1}`, blue)
+	job := ids(t, must(t, n, 200, "GET", "/api/webhooks/"+hidden.ID+"/jobs", "", blue))[0]
+	link := ids(t, must(t, n, 200, "GET", "/api/portal-links?customer=blue", "", bearer(root)))[0]
 	for path, now := range seen() {
 		if now != before[path] {
 			t.Errorf("GET %s shows what another customer did: %s, before %s", path, now, before[path])
 		}
 	}
-	must(t, n, 201, "POST", "/api/webhooks", create, keys[0]).into(t, &own)
-	list := must(t, n, 200, "GET", "/api/webhooks?limit=1", "", keys[0])
+
+	create = strings.Replace(create, "/of-blue", "/", 1)
+	must(t, n, 201, "POST", "/api/webhooks", create, green).into(t, &own)
+	type caller struct{ name, key, webhook string }
+	callers := []caller{{"another customer", green, own.ID}, {"an unknown key", "Authorization: Bearer none", own.ID}}
+	var other made
+	var namesake madeLink
+	must(t, n, 201, "POST", "/api/stores", `{"name":"other"}`, bearer(root))
+	inOther := []string{bearer(root), "Edgerelay-Store: other"}
+	must(t, n, 201, "POST", "/api/portal-links", `{"customer":"blue"}`, inOther...).into(t, &namesake)
+	_, text, _ := strings.Cut(namesake.URL, "#")
+	must(t, n, 201, "POST", "/api/webhooks", create, "Authorization: Bearer "+text).into(t, &other)
+	callers = append(callers, caller{"its namesake in another tenant", "Authorization: Bearer " + text, other.ID})
+	for _, role := range relay.Roles {
+		body := fmt.Sprintf(`{"name":"k","role":%q,"store":"other"}`, role)
+		switch role {
+		case relay.RoleAdmin:
+			continue // it may see everything
+		case relay.RoleMonitor:
+			body = `{"name":"k","role":"monitor"}`
+		}
+		var k madeKey
+		must(t, n, 201, "POST", "/api/keys", body, bearer(root)).into(t, &k)
+		callers = append(callers, caller{string(role), bearer(k), other.ID})
+	}
+
+	zeros := strings.Repeat("0", 32)
+	missing := strings.NewReplacer(hidden.ID, "00000000-0000-4000-8000-000000000000", job, "job_"+zeros,
+		failures[0], "fail_"+zeros, link, "link_"+zeros[:26], "event-1", "event-0", "of-blue", "of-none",
+		"blue", "none", "green", "none")
+	searches := []string{"customer=blue", "text=of-blue", "text=" + hidden.ID, "webhook_id=" + hidden.ID, "event_id=event-1"}
+	bodies := map[string][]string{ // by the end of the path; the first one is valid for the other customer's webhook
+		"replay": {`{"all":true}`, `{"failure_id":"` + failures[0] + `"}`, `{"failure_ids":["` + failures[0] + `"]}`},
+		"resend": {`{"event_id":"event-1"}`},
+		"rotate": {`{}`},
+		"test":   {`{}`, `{"event_id":"event-1"}`},
+		"{id}":   {`{"description":"d"}`, `{"customer":"blue"}`},
+	}
+	operations := documentedOperations(t, n)
+	if len(operations) < 60 {
+		t.Errorf("only %d operations", len(operations))
+	}
+	for _, who := range callers {
+		// same checks that a request is answered like the one about things that don't exist.
+		same := func(method, path, body string) (status int) {
+			t.Helper()
+			if who.webhook == other.ID { // their tenant has a customer blue of its own, but no green
+				rename := strings.NewReplacer("=blue", "=green", `"blue"`, `"green"`)
+				path, body = rename.Replace(path), rename.Replace(body)
+			}
+			got := ask(t, n, method, path, body, who.key)
+			want := ask(t, n, method, missing.Replace(path), missing.Replace(body), who.key)
+			differs := got.status != 201 && missing.Replace(got.raw) != missing.Replace(want.raw) // new ids are random
+			if got.status != want.status || got.status == 429 || differs {
+				t.Errorf("%s: %s %s %s: %d %s, but %d %s for what doesn't exist",
+					who.name, method, path, body, got.status, got.raw, want.status, want.raw)
+			}
+			return got.status
+		}
+		for _, operation := range operations {
+			method, pattern, _ := strings.Cut(operation, " ")
+			at := func(id string) string { return strings.NewReplacer("{id}", id, "{name}", id).Replace(pattern) }
+			sent := []string{""}
+			if method[0] == 'P' {
+				if sent = bodies[pattern[strings.LastIndexByte(pattern, '/')+1:]]; sent == nil {
+					sent = []string{`{"customer":"blue"}`}
+				}
+			}
+			// The other customer's ids in the path.
+			if strings.Contains(pattern, "{") && operation != "PUT /api/event-types/{id}" { // which creates any id
+				for _, id := range []string{hidden.ID, job, link, "event-1"} {
+					if status := same(method, at(id), sent[0]); status < 400 {
+						t.Errorf("%s: %s %s: %d", who.name, method, at(id), status)
+					}
+				}
+			}
+			// Its ids as parameters, on the caller's own webhook if the path needs one.
+			if method == "GET" {
+				for _, search := range searches {
+					same(method, at(who.webhook)+"?"+search, "")
+				}
+				continue
+			}
+			for _, body := range sent {
+				if missing.Replace(body) != body || !strings.Contains(pattern, "{") {
+					same(method, at(who.webhook), body)
+				}
+			}
+		}
+	}
+
+	list := must(t, n, 200, "GET", "/api/webhooks?limit=1", "", green)
 	if got := ids(t, list); !slices.Equal(got, []string{own.ID}) || list.body.Next != nil {
 		t.Errorf("a customer sees the webhooks %s", list.raw)
 	}
-	must(t, n, 400, "GET", "/api/webhooks?customer=blue", "", keys[0])
-	must(t, n, 400, "POST", "/api/webhooks", create[:len(create)-1]+`,"customer":"blue"}`, keys[0])
-	must(t, n, 403, "GET", "/api/events", "", keys[0])
-	must(t, n, 200, "GET", "/api/webhooks/"+hidden.ID, "", keys[1])
+	must(t, n, 400, "GET", "/api/webhooks?customer=blue", "", green)
+	must(t, n, 400, "POST", "/api/webhooks", create[:len(create)-1]+`,"customer":"blue"}`, green)
+	must(t, n, 403, "GET", "/api/events", "", green)
+	must(t, n, 200, "GET", "/api/webhooks/"+hidden.ID, "", blue)
 }
 
-// documentedWithID returns the documented operations on one object, such as "GET /api/webhooks/{id}".
-func documentedWithID(t testing.TB, n *child.Process) (all []string) {
+// documentedOperations returns the documented operations except the manual, such as "GET /api/webhooks/{id}".
+func documentedOperations(t testing.TB, n *child.Process) (all []string) {
 	t.Helper()
 	var doc struct {
 		Paths map[string]map[string]json.RawMessage
@@ -183,11 +233,12 @@ func documentedWithID(t testing.TB, n *child.Process) (all []string) {
 	}
 	for path, methods := range doc.Paths {
 		for method := range methods {
-			if strings.Contains(path, "{id}") && method != "parameters" {
+			if method != "parameters" && !strings.HasPrefix(path, "/docs") {
 				all = append(all, strings.ToUpper(method)+" "+path)
 			}
 		}
 	}
+	slices.Sort(all)
 	return all
 }
 
