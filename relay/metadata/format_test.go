@@ -85,6 +85,30 @@ func TestNewFieldWaitsForAllNodes(t *testing.T) {
 	})
 }
 
+// An older node would stop at the role customer, or forget to which customer a key is limited.
+func TestCustomerKeysWaitForAllNodes(t *testing.T) {
+	replicatest.WithThreeNodesOf(t, state.Format6, func(r *replicatest.Cluster) {
+		link := relay.Key{ID: relay.NewLinkID(1<<40-1, [8]byte{}), Role: relay.RoleCustomer, Store: 1, Customer: "green"}
+		first := r.Nodes[replicatest.NodeNames[0]].Service
+		for upgraded, next := range replicatest.NodeNames {
+			for _, name := range replicatest.NodeNames {
+				err := r.Nodes[name].Service.Changes.CreateKey(r.Context(), link)
+				if e, _ := relay.AsError(err); e == nil || e.Code != relay.CodeUnavailable || e.Field != "role" {
+					t.Errorf("%s, with %d of three nodes upgraded: %v", name, upgraded, err)
+				}
+			}
+			self := *first.Metadata.Members.Node(next)
+			self.CommandFormat = state.Format7
+			if _, err := first.Metadata.Propose(r.Context(), &state.PutNode{Node: &self}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := first.Changes.CreateKey(r.Context(), link); err != nil {
+			t.Errorf("with all nodes upgraded: %v", err)
+		}
+	})
+}
+
 func TestScriptsWaitForAllNodes(t *testing.T) {
 	replicatest.WithThreeNodesOf(t, state.Format5, func(r *replicatest.Cluster) {
 		for _, name := range replicatest.NodeNames {
