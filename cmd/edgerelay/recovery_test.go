@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -60,10 +61,12 @@ func TestAutoReplay(t *testing.T) {
 	n := startNode(t, t.TempDir())
 	var down atomic.Bool
 	down.Store(true)
-	rc := receive(t, func(*http.Request) int {
+	var accepted sync.Map // by event id
+	rc := receive(t, func(r *http.Request) int {
 		if down.Load() {
 			return http.StatusServiceUnavailable
 		}
+		accepted.Store(r.Header.Get("webhook-id"), true)
 		return http.StatusOK
 	})
 	w := subscribe(t, n, rc.URL, `,"max_retries":1`)
@@ -80,8 +83,9 @@ func TestAutoReplay(t *testing.T) {
 	advice := "edgerelay webhooks update " + w.ID + " --auto-replay"
 	command(t, n.URL, "doctor").want(t, 0, advice+"\n")
 	command(t, n.URL, strings.Fields(advice)[1:]...).want(t, 0, "auto replay", "true")
-	for range 3 {
-		must(t, n, 202, "POST", "/api/events", order)
+	inOutage := []string{"first", "second", "third"}
+	for _, id := range inOutage {
+		must(t, n, 202, "POST", "/api/events", order, "Idempotency-Key: "+id)
 	}
 	eventually(t, "all deliveries to fail", func() bool { return failed() == 4 })
 	if s := command(t, n.URL, "doctor").want(t, 0); strings.Contains(s.out, "--auto-replay") {
@@ -93,6 +97,31 @@ func TestAutoReplay(t *testing.T) {
 	down.Store(false)
 	must(t, n, 202, "POST", "/api/events", order)
 	eventually(t, "the failures since the change to be replayed", func() bool { return failed() == 1 })
+	for _, id := range inOutage {
+		eventually(t, "the replay of "+id+" to arrive", func() bool { _, ok := accepted.Load(id); return ok })
+	}
 	command(t, n.URL, "jobs", "list", w.ID).want(t, 0, "automatic replay")
 	must(t, n, 400, "PATCH", "/api/webhooks/"+w.ID, `{"auto_replay":"yes"}`)
+}
+
+// A webhook that was disabled has recovered when it accepts a delivery again.
+func TestRecoveryOfADisabledWebhookIsReported(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, t.TempDir())
+	var status atomic.Int64
+	status.Store(http.StatusGone)
+	w := subscribe(t, n, receive(t, func(*http.Request) int { return int(status.Load()) }).URL, "")
+	ear := receive(t, ok)
+	must(t, n, 201, "POST", "/api/webhooks", `{"name":"n","url":"`+ear.URL+`","events":["webhook.recovered"]}`)
+	must(t, n, 202, "POST", "/api/events", order)
+	path := "/api/webhooks/" + w.ID
+	eventually(t, "the webhook to be disabled", func() bool {
+		return must(t, n, 200, "GET", path, "").object(t)["status"] == "disabled"
+	})
+	status.Store(http.StatusOK)
+	must(t, n, 200, "PATCH", path, `{"is_active":true}`)
+	must(t, n, 202, "POST", "/api/events", order)
+	if got := string(ear.wait(t, 1)[0].body); !strings.Contains(got, `"webhook_id":"`+w.ID+`"`) {
+		t.Error("the event is", got)
+	}
 }

@@ -221,3 +221,27 @@ func TestOnlyClientErrorsRejectAnEvent(t *testing.T) {
 		}
 	}
 }
+
+// A webhook that was failing has recovered when it accepts a delivery again.
+func TestRecoveryOfAFailingWebhookIsReported(t *testing.T) {
+	startTestCluster(t, func(r *testCluster) {
+		o := r.subscribeAutoReplay("orders", false)
+		listener := r.subscribe("listener", func(h *watchedWebhook) { h.Events = []string{"webhook.recovered"} })
+		expect := func(when string, want int) {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			if listener.succeeded != want {
+				t.Errorf("%s: %d events, want %d", when, listener.succeeded, want)
+			}
+		}
+		r.setDown(true, o)
+		for n := range 60 {
+			r.keyed(o.watchedWebhook, "a", n)
+			time.Sleep(time.Second)
+		}
+		expect("in the outage", 0)
+		r.setDown(false, o)
+		time.Sleep(3 * time.Minute)
+		expect("after the outage", 1)
+	})
+}

@@ -67,7 +67,10 @@ func startTestCluster(t *testing.T, fn func(r *testCluster)) {
 
 // attachEngine is a replicatest.Attach.
 func (r *testCluster) attachEngine(opt *replica.Options, s *replica.Service, using *replica.Consumers) (detach func()) {
-	e := newEngine(opt, using, func(o *Options) { o.Client, o.Peers = r, s.Quotas })
+	e := newEngine(opt, using, func(o *Options) {
+		o.Client, o.Peers = r, s.Quotas
+		o.Down = func(w *relay.Webhook, since time.Time) { s.Alerts.Down(w, since) }
+	})
 	r.engines[opt.Self.ID] = e
 	return e.Close
 }
