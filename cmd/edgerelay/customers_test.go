@@ -151,7 +151,9 @@ func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 	missing := strings.NewReplacer(hidden.ID, "00000000-0000-4000-8000-000000000000", job, "job_"+zeros,
 		failures[0], "fail_"+zeros, link, "link_"+zeros[:26], "event-1", "event-0", "of-blue", "of-none",
 		"blue", "none", "green", "none")
-	searches := []string{"customer=blue", "text=of-blue", "text=" + hidden.ID, "webhook_id=" + hidden.ID, "event_id=event-1"}
+	searches := []string{
+		"customer=blue", "text=of-blue", "text=" + hidden.ID, "webhook_id=" + hidden.ID, "event_id=event-1",
+	}
 	bodies := map[string][]string{ // by the end of the path; the first one is valid for the other customer's webhook
 		"replay": {`{"all":true}`, `{"failure_id":"` + failures[0] + `"}`, `{"failure_ids":["` + failures[0] + `"]}`},
 		"resend": {`{"event_id":"event-1"}`},
