@@ -614,7 +614,10 @@ export interface NewWebhook {
   auth?: BasicAuth | OAuth2 | null;
   /** If set, the webhook only receives events that have at least one of these channels. */
   channels?: string[] | null;
-  /** Only events for which this expression is true are delivered; null delivers all events. */
+  /**
+   * Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
+   * can't change it.
+   */
   filter?: string | null | '';
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing?: ('v1' | 'v1a')[];
@@ -1311,7 +1314,7 @@ export interface StoreSettings {
 export interface StoreSettingsCustomers {
   /** How many webhooks a customer can have. */
   max_webhooks?: number;
-  /** The highest `rate_limit` of a customer's webhook, and its default. */
+  /** The highest `rate_limit` of a customer's webhook, and its default. It also limits the customer's test events. */
   rate_limit?: RateLimit | null;
 }
 
@@ -1591,7 +1594,10 @@ export interface WebhookChange {
   auth?: BasicAuth | OAuth2 | null;
   /** If set, the webhook only receives events that have at least one of these channels. */
   channels?: string[] | null;
-  /** Only events for which this expression is true are delivered; null delivers all events. */
+  /**
+   * Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
+   * can't change it.
+   */
   filter?: string | null | '';
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing?: ('v1' | 'v1a')[];
@@ -2045,10 +2051,10 @@ export class Routes extends Caller {
   /**
    * List outages of receivers.
    *
-   * Lists webhooks with deliveries that failed because the receiver was unavailable: it refused or reset the
-   * connection, timed out, or returned 502, 503 or 504. Replayed deliveries are not counted. To replay them, send
-   * `{"since": …}` to `POST /api/webhooks/{id}/replay`. To survive the next outage, give the webhook a longer retry
-   * schedule.
+   * Lists webhooks with deliveries that failed because the receiver or its identity provider was unavailable: it
+   * refused or reset the connection, timed out, or returned 502, 503 or 504. Replayed deliveries are not counted. To
+   * replay them, send `{"since": …}` to `POST /api/webhooks/{id}/replay`. To survive the next outage, give the
+   * webhook a longer retry schedule.
    */
   listOutages(query?: ListOutagesQuery, options?: CallOptions): AsyncGenerator<Outage> {
     return this.list('/api/outages', query, options);

@@ -625,7 +625,9 @@ class NewWebhook(TypedDict):
     channels: NotRequired[list[str] | None]
     """If set, the webhook only receives events that have at least one of these channels."""
     filter: NotRequired[str | None | Literal[""]]
-    """Only events for which this expression is true are delivered; null delivers all events."""
+    """Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
+    can't change it.
+    """
     signing: NotRequired[list[Literal["v1", "v1a"]]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
     format: NotRequired[Literal["json", "slack", "teams", "text", None]]
@@ -1284,7 +1286,7 @@ class StoreSettingsCustomers(TypedDict):
     max_webhooks: NotRequired[int]
     """How many webhooks a customer can have."""
     rate_limit: NotRequired[RateLimit | None]
-    """The highest `rate_limit` of a customer's webhook, and its default."""
+    """The highest `rate_limit` of a customer's webhook, and its default. It also limits the customer's test events."""
 
 
 class StoreSettingsPortal(TypedDict):
@@ -1545,7 +1547,9 @@ class WebhookChange(TypedDict):
     channels: NotRequired[list[str] | None]
     """If set, the webhook only receives events that have at least one of these channels."""
     filter: NotRequired[str | None | Literal[""]]
-    """Only events for which this expression is true are delivered; null delivers all events."""
+    """Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
+    can't change it.
+    """
     signing: NotRequired[list[Literal["v1", "v1a"]]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
     format: NotRequired[Literal["json", "slack", "teams", "text", None]]
@@ -1929,10 +1933,10 @@ class Routes(Caller):
     def list_outages(self, **query: Unpack[ListOutagesQuery]) -> Iterator[Outage]:
         """List outages of receivers.
 
-        Lists webhooks with deliveries that failed because the receiver was unavailable: it refused or reset the
-        connection, timed out, or returned 502, 503 or 504. Replayed deliveries are not counted. To replay them, send
-        `{"since": …}` to `POST /api/webhooks/{id}/replay`. To survive the next outage, give the webhook a longer
-        retry schedule.
+        Lists webhooks with deliveries that failed because the receiver or its identity provider was unavailable: it
+        refused or reset the connection, timed out, or returned 502, 503 or 504. Replayed deliveries are not counted. To
+        replay them, send `{"since": …}` to `POST /api/webhooks/{id}/replay`. To survive the next outage, give the
+        webhook a longer retry schedule.
         """
         return self._list("/api/outages", query=query)
 
