@@ -73,4 +73,31 @@ await browse(async page => {
   await editor.getByText("'hello'").waitFor();
   const isDelivered = log => log.some(a => a.status === 'succeeded');
   await eventually('the event is delivered', () => api(page, `/api/webhooks/${hook}/logs`), isDelivered);
+
+  // Numbers that a double can't represent keep their digits. Requests are text here, so that the test doesn't round.
+  const send = (method, path, data) =>
+    page.request.fetch(node + path, {method, data: Buffer.from(data), headers: {'Content-Type': 'application/json'}});
+  const setPlugins = list => send('PATCH', '/api/webhooks/' + hook, `{"plugins":${list}}`);
+  const hasPlugins = async (what, list) => {
+    const text = await (await page.request.get(node + '/api/webhooks/' + hook)).text();
+    check(what, text.includes(`"plugins":${list}`), text);
+  };
+  const entry = (name, config, onError = 'retry') => `{"name":"${name}","config":${config},"on_error":"${onError}"}`;
+  const attach = page.getByRole('button', {name: 'Attach', exact: true});
+  const other = entry('other', '{"id":1234567890123456789}');
+  await page.request.post(node + '/api/plugins?name=other', {data: good, headers: {'Content-Type': 'text/javascript'}});
+  await setPlugins(`[${other}]`);
+  await send('POST', '/api/events', '{"id":"long","event":"order.created","data":{"n":12345678901234567890}}');
+  await page.goto(node + '/webhooks/editor/greet?event_id=long');
+  await page.getByLabel('Config').fill('{"ratio": 0.12345678901234567891}');
+  await page.getByRole('button', {name: 'Run'}).click();
+  await page.locator('.diff .add', {hasText: '12345678901234567890'}).waitFor();
+  await attach.click();
+  await page.getByRole('listitem').getByRole('link', {name: 'Orders'}).waitFor();
+  await hasPlugins('Attach keeps all digits', `[${other},${entry('greet', '{"ratio":0.12345678901234567891}')}]`);
+  await page.goto(node + `/webhooks/${hook}/settings`);
+  await page.getByLabel('Config of plugin 2').fill('{"id": 9007199254740993}');
+  await page.getByRole('button', {name: 'Save changes'}).click();
+  await page.getByText('Unsaved changes').waitFor({state: 'detached'});
+  await hasPlugins('the settings keep all digits', `[${other},${entry('greet', '{"id":9007199254740993}')}]`);
 }, {expected: ['status of 409']});

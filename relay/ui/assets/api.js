@@ -1,5 +1,6 @@
 // Requests to the API, the session they use, and hooks that load data.
 import {useState, useEffect, useMemo} from './lib/hooks.js';
+import {parseJSON} from './exact-json.js';
 import {Reloader} from './reloader.js';
 
 /**
@@ -73,7 +74,8 @@ export async function apiRequest(method, path, body, isRetry) {
     const credentials = session.key ? 'omit' : 'same-origin';
     resp = await fetch(path, {method, headers, body: payload, credentials});
     const isScript = resp.ok && resp.headers.get('Content-Type')?.startsWith('text/javascript');
-    result = isScript ? {success: true, data: await resp.text()} : await resp.json();
+    const text = await resp.text();
+    result = isScript ? {success: true, data: text} : parseJSON(text);
   } catch {
     const message = 'Can’t reach the server. Nothing you entered was lost.';
     throw new ApiError(0, {code: 'unreachable', message});

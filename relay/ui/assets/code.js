@@ -2,6 +2,7 @@
 import {html, useState, Text} from './kit.js';
 import {CopyButton} from './parts.js';
 import {diffLines, foldUnchanged} from './diff.js';
+import {parseJSON} from './exact-json.js';
 
 const Block = ({text, children}) => html`<div class="code"><pre tabindex="0">${children}</pre>
   <${CopyButton} text=${text}/></div>`;
@@ -11,7 +12,7 @@ export const Code = ({children}) => html`<${Block} text=${children}><${Text}>${c
 function indented(value) {
   if (typeof value !== 'string') return JSON.stringify(value, null, 2);
   try {
-    return JSON.stringify(JSON.parse(value), null, 2);
+    return JSON.stringify(parseJSON(value), null, 2);
   } catch {
     return value;
   }

@@ -13,6 +13,7 @@ import {
 } from './kit.js';
 import {Badge, Panel, Select, Field, fieldError, ActionButton, ErrorNote} from './parts.js';
 import {Diff, Json, Logs} from './code.js';
+import {parseJSON} from './exact-json.js';
 
 /**
  * PluginTest tests a version of a plugin. It suggests the config of a webhook that uses the plugin: known, from
@@ -33,7 +34,7 @@ export function PluginTest({name, versions, known}) {
  */
 export function parseConfig(text) {
   try {
-    return text.trim() ? JSON.parse(text) : undefined;
+    return text.trim() ? parseJSON(text) : undefined;
   } catch {
     throw {field: 'config', message: 'This isn’t valid JSON.'};
   }

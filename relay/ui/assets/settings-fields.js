@@ -5,6 +5,7 @@ import {Panel, Field, Checkbox, Select, ActionButton, ErrorNote} from './parts.j
 import {TypePicker} from './typepicker.js';
 import {RetryPlan, RetryPreset} from './retries.js';
 import {authForm, parseAuth} from './settings-auth.js';
+import {parseJSON} from './exact-json.js';
 
 const joinLines = list => list.join('\n');
 const splitLines = text =>
@@ -55,7 +56,7 @@ function parseHeaders(text) {
 
 function parseConfig(text, number) {
   try {
-    return text.trim() ? JSON.parse(text) : null;
+    return text.trim() ? parseJSON(text) : null;
   } catch {
     invalid('plugins', `The config of plugin ${number} isn’t valid JSON.`);
   }

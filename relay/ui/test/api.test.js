@@ -15,7 +15,7 @@ const serve = role => {
       const body = isAllowed
         ? {success: true, data: {token: 'new', role, store: 'default'}}
         : {success: false, error};
-      return {status: isAllowed ? 200 : 403, headers: new Map(), json: async () => body};
+      return {status: isAllowed ? 200 : 403, headers: new Map(), text: async () => JSON.stringify(body)};
     }
   );
   Object.assign(session, {token: 'old', role: 'manage', store: 'default'});

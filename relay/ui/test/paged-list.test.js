@@ -9,7 +9,7 @@ function answer(t) {
   t.mock.method(globalThis, 'fetch', () => new Promise(done => waiting.push(done)));
   return (rows, next = null) => {
     const body = {success: true, data: rows, next_cursor: next};
-    waiting.shift()({status: 200, json: async () => body});
+    waiting.shift()({status: 200, text: async () => JSON.stringify(body)});
   };
 }
 
