@@ -179,6 +179,8 @@ func (r *run) transform(in *instance, l *relay.ResolvedPlugin, step *relay.Plugi
 	case 3:
 		if f = (&guestError{message: c.reason}); c.reason == "" {
 			f.message = "failed, without a reason"
+		} else if in.engine != nil {
+			f = in.scriptError(c.reason)
 		}
 	default:
 		f = &guestError{message: fmt.Sprintf("transform returned %d: it is 0 to 3", code)}

@@ -182,6 +182,7 @@ func (c *compiledModule) make() (*instance, error) {
 		return nil, err
 	}
 	if c.engine != nil {
+		in.engine = c.module
 		in.allowDeepCalls()
 	}
 	return in, nil

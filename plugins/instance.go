@@ -10,6 +10,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/experimental"
 
+	"github.com/omnisales/edgerelay/plugins/wasm"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -22,6 +23,7 @@ type instance struct {
 	stack     int // index of the field of transform that holds its stack, or -1
 	call      invocation
 	elapsed   time.Duration // duration of the last call
+	engine    *wasm.Module  // the engine that runs the script; nil if the guest is not a script
 	startFuel int64         // fuel for creating it, if it serves only one call
 }
 

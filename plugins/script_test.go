@@ -269,3 +269,27 @@ func TestScriptsNeedLittleMemory(t *testing.T) {
 		t.Errorf("a script needs %d KB", each>>10)
 	}
 }
+
+// A script that runs out of memory or stack crashes like any other plugin, so it can be quarantined.
+func TestScriptsThatExceedLimitsCrash(t *testing.T) {
+	h := openHost(t, func(o *Options) { o.Limits.Memory = 10 << 20 })
+	for source, want := range map[string]string{
+		`export default () => { const a = []; for (;;) a.push(new Array(1e5).fill(1)) }`: "InternalError: out of memory",
+		`export default () => 'x'.repeat(5e7)`:                                           "InternalError: out of memory",
+		`let a; export default () => { for (;;) a = {a} }`:                               "InternalError: out of memory",
+		`let a; export default async () => { await 1; for (;;) a = {a} }`:                "InternalError: out of memory",
+		`export default () => { for (let s = 'x'; ;) s += s }`:                           "InternalError: string too long",
+		`export default function f() { f() }`:                                            "RangeError: Maximum call stack size exceeded",
+	} {
+		step := h.runModule(script(t, source), "", event("evt_1", data)).Steps[0]
+		if !step.Crashed || !strings.HasPrefix(step.Reason, want) {
+			t.Errorf("%s\n got %s, crashed: %v\nwant %s", source, step.Reason, step.Crashed, want)
+		}
+	}
+	for _, body := range []string{`throw null`, `const f = () => f(); try { f() } catch { throw Error('out of memory') }`} {
+		step := h.runModule(transform(t, body), "", event("evt_1", data)).Steps[0]
+		if step.Crashed || step.Decision != relay.DecisionError {
+			t.Errorf("%s: %s %s, crashed: %v", body, step.Decision, step.Reason, step.Crashed)
+		}
+	}
+}
