@@ -170,6 +170,9 @@ func (r *run) transform(in *instance, l *relay.ResolvedPlugin, step *relay.Plugi
 	case 0:
 		step.Decision = relay.DecisionUnchanged
 	case 1:
+		if in.engine != nil && isBoolean(r.raw) {
+			return errScriptBoolean, true
+		}
 		step.Decision, f = relay.DecisionOutput, r.output(c)
 	case 2:
 		step.Decision, step.Reason = relay.DecisionDrop, c.reason

@@ -140,7 +140,7 @@ func (in *instance) evaluate(script []byte) error {
 	c.body = nil
 	var f *guestError
 	if errors.As(err, &f) && !f.crashed && !f.nodeFailed && c.reason != "" {
-		return &rejection{c.reason}
+		return &rejection{withExportHint(c.reason)}
 	}
 	return err
 }

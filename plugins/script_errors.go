@@ -1,6 +1,9 @@
 package plugins
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // fullMargin is how close to its limit the memory of an engine is when even a small allocation fails. The allocator
 // grows the memory by one or two pages.
@@ -22,3 +25,16 @@ func (in *instance) scriptError(reason string) *guestError {
 		strings.HasPrefix(reason, "RangeError: Maximum call stack size exceeded")
 	return &guestError{message: reason, crashed: exceeded}
 }
+
+// otherEntryPoint matches the error of a script that declares its function as in CommonJS or at Hookdeck.
+var otherEntryPoint = regexp.MustCompile(`^ReferenceError: (module|exports|addHandler) is not defined`)
+
+// withExportHint adds the correct form of the function to the reason why a script did not load, if it uses another.
+func withExportHint(reason string) string {
+	return otherEntryPoint.ReplaceAllString(reason, "$0: write export default function transform(event, ctx) instead")
+}
+
+// errScriptBoolean is for a script that is written like a filter. Its receiver would get the body true or false.
+var errScriptBoolean = &guestError{message: "transform returned true or false: return the event, or call ctx.drop(reason)"}
+
+func isBoolean(json []byte) bool { return string(json) == "true" || string(json) == "false" }
