@@ -2,6 +2,7 @@ package main
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/input"
@@ -20,19 +21,17 @@ type pluginFile struct {
 	content   []byte
 }
 
-// pluginEndings lists the endings of scripts and modules.
-var pluginEndings = []string{".wasm", ".js", ".mjs", ".ts", ".mts"}
-
 // namesPluginFile reports whether a command's argument is a file. Plugin names contain no dots or slashes.
 func namesPluginFile(arg string) bool {
-	return strings.ContainsRune(arg, filepath.Separator) || trimPluginEnding(arg) != arg
+	return strings.ContainsAny(arg, "."+string(filepath.Separator))
 }
 
+// pluginEndings lists the endings of scripts and modules. Their case does not matter.
+var pluginEndings = []string{".wasm", ".js", ".mjs", ".cjs", ".ts", ".mts", ".cts"}
+
 func trimPluginEnding(name string) string {
-	for _, ending := range pluginEndings {
-		if short, ok := strings.CutSuffix(name, ending); ok {
-			return short
-		}
+	if ending := filepath.Ext(name); slices.Contains(pluginEndings, strings.ToLower(ending)) {
+		return strings.TrimSuffix(name, ending)
 	}
 	return name
 }
@@ -50,10 +49,10 @@ func readPluginFile(path string) (*pluginFile, error) {
 		return nil, err
 	}
 	f := &pluginFile{name: pluginNameOf(path), mediaType: wasmType, content: content}
-	switch filepath.Ext(path) {
-	case ".js", ".mjs":
+	switch strings.ToLower(filepath.Ext(path)) {
+	case ".js", ".mjs", ".cjs":
 		f.mediaType = scriptType
-	case ".ts", ".mts":
+	case ".ts", ".mts", ".cts":
 		f.mediaType = scriptType
 		f.content, err = typescript.Strip(filepath.Base(path), content)
 	}

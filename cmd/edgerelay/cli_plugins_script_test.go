@@ -67,3 +67,22 @@ export default function transform(event: any): Total {
 		command(t, n.URL, "plugins", "push", file).want(t, 1, ":2:")
 	}
 }
+
+// A script is recognized by its ending in any case. With another ending, the error says which one it needs.
+func TestEndingsOfScripts(t *testing.T) {
+	self, err := filepath.Abs(os.Args[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	os.Args[0] = self
+	t.Chdir(t.TempDir())
+	test := func(file, text string) commandResult {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return command(t, noNode, "plugins", "test", file)
+	}
+	test("a.JS", "export default e => e").want(t, 0, "a@1  output")
+	test("b.cjs", "module.exports = e => e").want(t, 1, "write export default")
+	test("c.js.txt", "export default e => e").want(t, 1, "give it the ending .js")
+}

@@ -34,6 +34,8 @@ func notWasm(file []byte) error {
 		kind = "the file is an HTML or XML page, not WebAssembly: download the module itself"
 	case is("\x7fELF") || is("MZ"):
 		kind = "the file is a program for a computer, not WebAssembly: build it for the target wasm"
+	case bytes.Contains(text, []byte("export default")) || bytes.Contains(text, []byte("module.exports")):
+		kind = "the file is a script, not WebAssembly: give it the ending .js or .ts, or send JavaScript to the API as text/javascript"
 	default:
 		kind = "the file is not WebAssembly: " + newPluginHint
 	}
