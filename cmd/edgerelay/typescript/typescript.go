@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/evanw/esbuild/pkg/api"
 )
@@ -13,6 +14,9 @@ import (
 // Strip returns the JavaScript of a TypeScript file. It removes types and does not check them. Statements keep their
 // lines, so that the line of an error is the same in both files. Strip reads no other file.
 func Strip(file string, source []byte) ([]byte, error) {
+	if !utf8.Valid(source) { // esbuild would replace the invalid bytes
+		return nil, fmt.Errorf("%s: the script is not valid UTF-8; save the file as UTF-8", file)
+	}
 	r := api.Transform(string(source), api.TransformOptions{
 		Loader: api.LoaderTS, Sourcefile: file, Target: api.ES2023, TsconfigRaw: "{}",
 		MinifyWhitespace: true, LegalComments: api.LegalCommentsNone, Charset: api.CharsetUTF8,

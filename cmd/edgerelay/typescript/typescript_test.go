@@ -85,3 +85,10 @@ func FuzzStrip(f *testing.F) {
 		}
 	})
 }
+
+func TestOtherEncodingsAreRefused(t *testing.T) {
+	_, err := Strip("a.ts", []byte("export default () => 'gr\xfcn'"))
+	if err == nil || !strings.Contains(err.Error(), "a.ts: the script is not valid UTF-8") {
+		t.Error(err)
+	}
+}
