@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -45,13 +46,11 @@ func align(code string, mappings []mapping) []byte {
 	var out strings.Builder
 	line, column := 0, 0       // in code
 	outLine, outColumn := 0, 0 // in the output
-	last := ';'
-	for _, c := range code {
+	for at, c := range code {
 		for len(mappings) > 0 && mappings[0].line == line && mappings[0].column == column {
 			m := mappings[0]
 			mappings = mappings[1:]
-			// After these characters, a line break can't end a statement.
-			if m.sourceLine > outLine && strings.ContainsRune(";{}(,", last) {
+			if m.sourceLine > outLine && mayBreak(code[:at], code[at:]) {
 				out.WriteString(strings.Repeat("\n", m.sourceLine-outLine))
 				outLine, outColumn = m.sourceLine, 0
 			}
@@ -61,7 +60,6 @@ func align(code string, mappings []mapping) []byte {
 			}
 		}
 		out.WriteRune(c)
-		last = c
 		switch {
 		case c == '\n': // in a template
 			line, column = line+1, 0
@@ -73,6 +71,20 @@ func align(code string, mappings []mapping) []byte {
 		}
 	}
 	return []byte(out.String())
+}
+
+// sameLineWords are the words that mean something else if a line break follows.
+var sameLineWords = []string{"return", "throw", "break", "continue", "yield", "async", "using", "accessor"}
+
+// mayBreak reports whether a line break between two tokens leaves the meaning of the code unchanged.
+func mayBreak(before, after string) bool {
+	before, after = strings.TrimRight(before, " "), strings.TrimLeft(after, " ")
+	if strings.HasPrefix(after, "++") || strings.HasPrefix(after, "--") {
+		// The operator must stay on the line of an operand that precedes it.
+		return before == "" || strings.ContainsAny(before[len(before)-1:], ";{}(),>")
+	}
+	endsWith := func(word string) bool { return strings.HasSuffix(before, word) }
+	return !strings.HasPrefix(after, "=>") && !slices.ContainsFunc(sameLineWords, endsWith)
 }
 
 // parseMappings decodes the mappings of a source map: lines are separated by semicolons, and mappings by commas. A

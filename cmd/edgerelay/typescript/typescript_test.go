@@ -51,6 +51,32 @@ func TestLinesStay(t *testing.T) {
 	same(t, source, string(code))
 }
 
+// An expression or statement that starts a line keeps that line, whatever precedes it.
+func TestLinesStayWithinStatements(t *testing.T) {
+	for _, source := range []string{
+		"const f = (e: any) =>\n  here(e)",
+		"if (a)\n  here()",
+		"if (a)\n  ++here.n",
+		"if (a) b()\nelse\n  here()",
+		"for (const a of b)\n  here(a)",
+		"const a: number =\n  here()",
+		"f(a &&\n  here())",
+		"f(a\n  ? b\n  : here())",
+		"f([\n  here()])",
+		"a\n  .b()\n  .here()",
+	} {
+		code, err := Strip("a.ts", []byte(source))
+		if err != nil {
+			t.Fatal(err)
+		}
+		before, _, _ := strings.Cut(string(code), "here")
+		if strings.Count(before, "\n") != strings.Count(source, "\n") {
+			t.Errorf("%q became %q", source, code)
+		}
+		same(t, source, string(code))
+	}
+}
+
 // same checks that both files have the same tokens.
 func same(t *testing.T, source, code string) {
 	t.Helper()
@@ -79,6 +105,8 @@ func FuzzStrip(f *testing.F) {
 	f.Add("for(;;){a\n++b}label: while (x) { continue\nlabel }")
 	f.Add("class A<T> extends B<T> { static x?: number = 1; get\ny() { return 1 } static { f() } }")
 	f.Add("let f = async <T,>(x: T) => { await x\n(y as any)`a${ {b:1}\n}c` }, r = a\n/b/g")
+	f.Add("function* g() { yield (\na); (\nb\n)++; (c as\nany)--; if (d) throw (\ne); return (\n[f]) }")
+	f.Add("f(async (\na\n) =>\nb, (\nc\n): T => `${\nd\n}e${\nf}`, g\n`h`, i\n?.\nj)")
 	f.Fuzz(func(t *testing.T, source string) {
 		if code, err := Strip("a.ts", []byte(source)); err == nil {
 			same(t, source, string(code))
