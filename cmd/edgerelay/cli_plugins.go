@@ -103,7 +103,7 @@ func (c *pluginDeleteCmd) Run(ctx context.Context, s *cliContext) error {
 type pluginTestCmd struct {
 	Name    string `arg:"" name:"plugin" help:"Name, optionally with a version (redact or redact@3), or a file (cents.js or redact.wasm), which runs on this machine."`
 	Config  string `name:"plugin-config" placeholder:"JSON|@FILE|-" help:"Configuration of the plugin, as in a webhook."`
-	Webhook string `placeholder:"WEBHOOK" help:"Name or id of a webhook whose configuration of the plugin is used."`
+	Webhook string `placeholder:"WEBHOOK" help:"Name or id of a webhook whose configuration of the plugin is used. A file also gets its id, name and headers."`
 	Cases   string `placeholder:"FILE" help:"JSON file with test cases for a file: [{\"event\",\"data\",\"config\",\"expect\"},…]."`
 	trialFlags
 }
@@ -144,7 +144,7 @@ func (c *pluginTestCmd) Run(ctx context.Context, s *cliContext) error {
 	if err != nil {
 		return err
 	}
-	config, err := c.config(ctx, s)
+	config, _, err := c.config(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -155,35 +155,36 @@ func (c *pluginTestCmd) Run(ctx context.Context, s *cliContext) error {
 	return showDecision(s, run)
 }
 
-// config returns the configuration for the plugin: the given one, or that of a webhook.
-func (c *pluginTestCmd) config(ctx context.Context, s *cliContext) (json.RawMessage, error) {
+// config returns the configuration for the plugin: the given one, or that of a webhook, which it returns too.
+func (c *pluginTestCmd) config(ctx context.Context, s *cliContext) (json.RawMessage, *client.Webhook, error) {
 	if c.Webhook == "" {
-		return readOptionalJSON(c.Config)
+		config, err := readOptionalJSON(c.Config)
+		return config, nil, err
 	}
 	if c.Config != "" {
-		return nil, usage("use either --webhook or --plugin-config")
+		return nil, nil, usage("use either --webhook or --plugin-config")
 	}
 	id, err := s.webhook(ctx, c.Webhook)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	w, err := s.GetWebhook(ctx, id)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	name := pluginNameOf(c.Name)
 	for _, u := range w.Plugins {
 		switch used, _, _ := strings.Cut(u.Name, "@"); {
 		case used != name:
 		case string(u.Config) == `{"***":"***"}`:
-			return nil, errors.New("your API key can't read the configuration of plugins: use a key with the role manage, or --plugin-config")
+			return nil, nil, errors.New("your API key can't read the configuration of plugins: use a key with the role manage, or --plugin-config")
 		case string(u.Config) == "null":
-			return nil, nil
+			return nil, w, nil
 		default:
-			return u.Config, nil
+			return u.Config, w, nil
 		}
 	}
-	return nil, fmt.Errorf("the webhook %s doesn't use the plugin %s: give its configuration with --plugin-config", stripControl(w.Name), name)
+	return nil, nil, fmt.Errorf("the webhook %s doesn't use the plugin %s: give its configuration with --plugin-config", stripControl(w.Name), name)
 }
 
 // showDecision prints a dry run. It returns an error if the plugin failed.

@@ -43,10 +43,23 @@ func (c *pluginTestCmd) local(ctx context.Context, s *cliContext) error {
 
 // localInput returns the input of a chain for the event that the flags select, and the plugin's config.
 func (c *pluginTestCmd) localInput(ctx context.Context, s *cliContext) (in *relay.ChainInput, config []byte, err error) {
-	test := tck.Case{Event: c.Event}
-	if test.Config, err = c.config(ctx, s); err != nil {
+	config, w, err := c.config(ctx, s)
+	if err != nil {
 		return nil, nil, err
 	}
+	if in, config, err = c.localEvent(ctx, s, config); err != nil || w == nil {
+		return in, config, err
+	}
+	in.WebhookID, in.WebhookName = w.ID, w.Name
+	for name, value := range w.Headers {
+		in.Headers = append(in.Headers, [2]string{name, value})
+	}
+	return in, config, nil
+}
+
+// localEvent is localInput without the data of a webhook.
+func (c *pluginTestCmd) localEvent(ctx context.Context, s *cliContext, given []byte) (in *relay.ChainInput, config []byte, err error) {
+	test := tck.Case{Event: c.Event, Config: given}
 	if c.EventID == "" && c.OrderingKey == "" {
 		if test.Data, err = readOptionalJSON(c.Data); err != nil {
 			return nil, nil, err

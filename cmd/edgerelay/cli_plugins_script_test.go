@@ -1,12 +1,16 @@
 package main
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/omnisales/edgerelay/sdk"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // A new folder of each example passes its test cases as it is.
@@ -85,4 +89,29 @@ func TestEndingsOfScripts(t *testing.T) {
 	test("a.JS", "export default e => e").want(t, 0, "a@1  output")
 	test("b.cjs", "module.exports = e => e").want(t, 1, "write export default")
 	test("c.js.txt", "export default e => e").want(t, 1, "give it the ending .js")
+}
+
+// With a past event and a webhook, a file returns what the webhook has received.
+func TestFileRunsAsInTheWebhook(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, t.TempDir())
+	received := make(chan []byte, 10)
+	rc := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		received <- body
+	}))
+	t.Cleanup(rc.Close)
+	file := filepath.Join(t.TempDir(), "facts.js")
+	const script = "export default (e, ctx) => [ctx.webhook.id, ctx.webhook.name, ctx.header('x-shop'), ctx.config, Math.random(), Date.now()]"
+	if err := os.WriteFile(file, []byte(script), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	command(t, n.URL, "plugins", "push", file).want(t, 0)
+	must(t, n, 201, "POST", "/api/webhooks", `{"name":"Orders","url":"`+rc.URL+`","events":["order.*"],"headers":{"X-Shop":"north"},"plugins":[{"name":"facts","config":{"a":1}}]}`)
+	command(t, n.URL, "publish", "order.created", "--data", `{}`, "--id", "past").want(t, 0)
+	var run client.DryRun
+	command(t, n.URL, "plugins", "test", file, "--event-id", "past", "--webhook", "Orders", "-o", "json").want(t, 0).json(t, &run)
+	if body := <-received; string(body) != string(run.Output) {
+		t.Errorf("the webhook received %s, the test returned %s", body, run.Output)
+	}
 }
