@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -40,6 +41,38 @@ func TestTrialUsesConfigsOfWebhooks(t *testing.T) {
 	if a := push(t, n, "name=shape&on_failed_trial=ignore", probe); a.status != 400 || a.body.Error.Field != "on_failed_trial" {
 		t.Errorf("a mistake: %s", a.raw)
 	}
+}
+
+// Webhooks with the same config get a trial each if their event types differ. An upload warns if it leaves trials out.
+func TestTrialsCoverEventTypesOfWebhooks(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, t.TempDir())
+	pushScript := func(script string) commandResult {
+		file := filepath.Join(t.TempDir(), "shape.js")
+		if err := os.WriteFile(file, []byte(script), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return command(t, n.URL, "plugins", "push", file)
+	}
+	follow := func(event string, config int) {
+		must(t, n, 201, "POST", "/api/webhooks", fmt.Sprintf(`{"name":"test","url":"http://127.0.0.1:1/","events":[%q],"plugins":[{"name":"shape","config":{"n":%d}}]}`, event, config))
+	}
+	pushScript("export default e => e").want(t, 0)
+	events := []string{"order.created", "ticket.closed"}
+	for _, event := range events {
+		follow(event, 0)
+	}
+	for _, event := range events {
+		pushScript("export default e => { if (e.event === '"+event+"') throw 1 }").want(t, 0, "failed in a test with the sample of "+event)
+	}
+	for config := range 9 { // the first one is known
+		follow("order.created", config)
+	}
+	if s := pushScript("export default e => 1").want(t, 0); s.err != "" {
+		t.Errorf("with ten trials: %s", s.err)
+	}
+	follow("ticket.closed", 1)
+	pushScript("export default e => 2").want(t, 0, "only 10 of the 11 combinations")
 }
 
 // At a terminal, plugins push asks before a version that fails takes effect.

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -27,6 +26,8 @@ func (r *request) pushPlugin() error {
 	if err != nil {
 		return err
 	}
+	needed := len(trials)
+	trials = trials[:min(needed, maxTrials)]
 	module, err := r.uploadedModule()
 	if err != nil {
 		return err
@@ -67,6 +68,9 @@ func (r *request) pushPlugin() error {
 			message += fmt.Sprintf(". Webhooks that use this version from now on: %d", n)
 		}
 		warnings = append(warnings, relay.Warning{Code: "plugin_trial_failed", Message: message})
+	} else if needed > len(trials) {
+		message := fmt.Sprintf("the plugin %s was tested with only %d of the %d combinations of config and event type that its webhooks have; test the others yourself", p.Ref(), len(trials), needed)
+		warnings = append(warnings, relay.Warning{Code: "plugin_trial_incomplete", Message: message})
 	}
 	return r.succeed(201, s, warnings...)
 }
@@ -88,22 +92,24 @@ func (r *request) followers(name string) []*relay.Webhook {
 	})
 }
 
-// trials returns the runs that the next version of a plugin has to pass: one for each config that webhooks will use it
-// with, or one without a config if there are none. The event is the sample of the given type, or else of a type that
-// the webhook gets.
+// trials returns the runs that the next version of a plugin has to pass: one for each combination of config and event
+// that webhooks will use it with, or one without a config if there are none. The event is the sample of the given type,
+// or else of a type that the webhook gets.
 func (r *request) trials(name, event string) (all []trial, err error) {
 	otherwise, err := r.typeWithSample(event)
 	if err != nil {
 		return nil, err
 	}
+	type combination struct{ config, event string }
+	seen := map[combination]bool{}
 	for _, h := range r.followers(name) {
 		sample := otherwise
 		if t, err := r.sampleFor(h, event); err == nil {
 			sample = t
 		}
 		for _, u := range h.Plugins {
-			known := func(t trial) bool { return bytes.Equal(t.config, u.Config) }
-			if u.Name == name && len(all) < maxTrials && !slices.ContainsFunc(all, known) {
+			if c := (combination{string(u.Config), sample.Name}); u.Name == name && !seen[c] {
+				seen[c] = true
 				all = append(all, trial{h, u.Config, sample})
 			}
 		}

@@ -1409,7 +1409,8 @@ class Warning(TypedDict):
     code: Literal["destination_refused", "insecure_url", "format_refused", "ip_unreachable", "number_not_exact",
     "retry_exceeds_retention", "rate_unreachable", "ordered_waits", "notices_with_events", "type_in_use",
     "type_unknown", "api_closed", "webhook_held", "large_body", "plugin_unpinned", "plugin_trial_failed",
-    "filter_fails", "secret_replaced", "secret_kept", "tls_unused", "certificate_expires", "partition_unavailable"]
+    "plugin_trial_incomplete", "filter_fails", "secret_replaced", "secret_kept", "tls_unused", "certificate_expires",
+    "partition_unavailable"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]
@@ -2030,8 +2031,9 @@ class Routes(Caller):
         is the newest version. Uploading the newest version again returns that version.
         The module is first checked, compiled and started. If that fails, nothing is created, and the response is 400
         with the field `module` and the reason. Then the plugin is tried on a sample event with the configs of the
-        webhooks that will use the new version, or without a config if there are none. `trial` has the result: the first
-        failure, or else the last run. A failure is only a warning, unless you set `on_failed_trial`.
+        webhooks that will use the new version, or without a config if there are none. At most ten combinations of
+        config and event type are tried. `trial` has the result: the first failure, or else the last run. A failure is
+        only a warning, unless you set `on_failed_trial`.
         Webhooks that use the plugin without a version switch to the new one for every event that is published after
         this response.
 
