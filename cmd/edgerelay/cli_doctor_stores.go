@@ -134,13 +134,15 @@ func (c *storeCheck) webhooks(ctx context.Context) {
 			return
 		}
 		c.all++
-		if w.Status == "active" {
+		switch {
+		case w.Status == "active":
 			c.active++
-		} else {
+		case w.Status == "paused" && len(w.Quarantined) > 0: // the quarantine is the reason, and is reported below
+		default:
 			c.add("webhook "+w.ID, "warning", "%s is %s: %s", w.Name, statusWords.Replace(w.Status), inCommands(strings.TrimPrefix(w.StatusReason, w.Status+": "))+c.causeOf(w))
 		}
 		for _, q := range w.Quarantined {
-			c.add("webhook "+w.ID, "warning", "%s waits because its plugin %s is quarantined. Upload a fixed version, or use the plugin again: %s", w.Name, q.Plugin, relay.ReleaseCommand(w.ID, c.name, q.Plugin))
+			c.add("webhook "+w.ID, "warning", "%s waits because its plugin %s is quarantined: %s. Upload a fixed version, and name it in the webhook if that names the old one. Or use the plugin again: %s", w.Name, q.Plugin, q.Reason, relay.ReleaseCommand(w.ID, c.name, q.Plugin))
 		}
 	}
 }

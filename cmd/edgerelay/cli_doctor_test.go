@@ -74,6 +74,27 @@ func TestDoctorReportsProblems(t *testing.T) {
 	command(t, server.URL, "doctor").want(t, 1, "of this machine differ by 1h0m", "clock of n1", "is 10m0s behind", "will soon reject events", "at 10.0.0.2:7070: start it. If its disk is lost", "cannot reach n1:", "the nodes run 2 different versions", "partition 2", "has no leader: start n2\n", "partition 3", "is being copied to one of n1, n3", "edgerelay: 6 of 9 checks failed")
 }
 
+func TestDoctorReportsQuarantineOnce(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/api/cluster":
+			fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready"}],"partitions":[]}}`)
+		case "/api/webhooks":
+			fmt.Fprint(w, `{"success":true,"next_cursor":null,"data":[{"id":"w1","name":"Orders","status":"paused",
+				"status_reason":"plugin greet@1 is in quarantine","quarantined":[{"plugin":"greet@1","reason":"it crashed"}]}]}`)
+		case "/api/stores":
+			fmt.Fprint(w, `{"success":true,"data":[{"name":"default"}],"next_cursor":null}`)
+		default:
+			fmt.Fprint(w, `{"success":true,"data":[],"next_cursor":null}`)
+		}
+	}))
+	defer server.Close()
+	s := command(t, server.URL, "doctor").want(t, 0, "greet@1 is quarantined: it crashed", "plugins release w1 greet")
+	if strings.Count(s.out, "quarantine") != 1 {
+		t.Error(s.out)
+	}
+}
+
 // A node can be removed if three others remain. A certificate whose new files can't be used is reported, because the node
 // would use them after a restart.
 func TestDoctorOfFourNodes(t *testing.T) {
