@@ -27,6 +27,7 @@ type pluginsCmd struct {
 	Test    pluginTestCmd    `cmd:"" help:"Run a plugin on an event without sending anything. Exit code 1 if the plugin fails."`
 	New     pluginNewCmd     `cmd:"" help:"Create a plugin project with an example and a test."`
 	Release pluginReleaseCmd `cmd:"" help:"Use a plugin again that was quarantined for a webhook."`
+	License pluginLicenseCmd `cmd:"" help:"Print the licenses of the JavaScript engine that is part of this program."`
 }
 
 func ref(p *client.Plugin) string { return p.Name + "@" + strconv.Itoa(p.Version) }

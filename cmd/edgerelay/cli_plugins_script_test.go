@@ -115,3 +115,7 @@ func TestFileRunsAsInTheWebhook(t *testing.T) {
 		t.Errorf("the webhook received %s, the test returned %s", body, run.Output)
 	}
 }
+
+func TestLicenseOfTheEngineIsInTheProgram(t *testing.T) {
+	command(t, noNode, "plugins", "license").want(t, 0, "QuickJS", "Permission is hereby granted")
+}
