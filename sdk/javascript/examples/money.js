@@ -11,7 +11,9 @@ export default function transform({ data }) {
   const format = { minimumFractionDigits: digits, maximumFractionDigits: digits };
   for (const name of ['total', 'amount', 'refunded_amount']) {
     if (typeof data[name] !== 'number') continue;
-    data[name + '_cents'] = Math.round(data[name] * 10 ** digits);
-    data[name + '_text'] = `${data[name].toLocaleString('en-US', format)} ${currency}`;
+    // The cents are the digits of the text. Multiplying would round differently: 1.005 * 100 is 100.49999999999999.
+    const text = data[name].toLocaleString('en-US', format);
+    data[name + '_cents'] = Number(text.replace(/[,.]/g, ''));
+    data[name + '_text'] = `${text} ${currency}`;
   }
 }
