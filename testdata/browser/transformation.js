@@ -100,4 +100,21 @@ await browse(async page => {
   await page.getByRole('button', {name: 'Save changes'}).click();
   await page.getByText('Unsaved changes').waitFor({state: 'detached'});
   await hasPlugins('the settings keep all digits', `[${other},${entry('greet', '{"id":9007199254740993}')}]`);
+
+  // A webhook that names a version keeps its configs when it changes to the latest one.
+  const chain = name => `[${entry(name, '{"fields":["email"]}', 'drop')},${other},${entry(name, '{"fields":[]}')}]`;
+  await setPlugins(chain('greet@2'));
+  await page.goto(node + '/webhooks/editor/greet');
+  await page.getByText('uses greet@2').waitFor();
+  await write(good.replace('hello', 'good day'));
+  await page.getByText('Save your changes first').waitFor();
+  check('unsaved changes can’t be attached', await attach.isDisabled());
+  await page.getByRole('button', {name: 'Save'}).click();
+  await page.getByText('keeps its own config, and always uses the latest version, now greet@3').waitFor();
+  const shown = await page.getByLabel('Config').inputValue();
+  check('the test still has the config of the webhook', shown.includes('email'), shown);
+  await page.getByLabel('Config').fill('{"only": "a test"}');
+  await attach.click();
+  await page.getByText('uses greet@2').waitFor({state: 'detached'});
+  await hasPlugins('Attach keeps the configs', chain('greet'));
 }, {expected: ['status of 409']});

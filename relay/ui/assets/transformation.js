@@ -63,8 +63,8 @@ function Editor({reference, openedSource}) {
     [warnings, setWarnings] = useState([]);
   const runButton = useRef();
   const [push, question] = usePush();
-  const plugin = useApi(name ? '/api/plugins/' + name : null);
-  const userIds = plugin.data?.used_by || [];
+  const versions = useApi(name ? `/api/plugins/${name}/versions` : null, {allPages: true});
+  const userIds = [...new Set(versions.data?.flatMap(v => v.used_by))];
   const found = useWebhooks(userIds);
   const users = userIds.map(id => found[id]).filter(Boolean);
   const known = knownConfig(name, users);
@@ -92,7 +92,7 @@ function Editor({reference, openedSource}) {
     // The page stays as it is, with the result of the test and the history of the editor.
     history.replaceState(history.state, '', '/webhooks/editor/' + newName);
     toast(`Saved as ${newName}@${saved.data.version}`);
-    plugin.reload();
+    versions.reload();
   };
   const form = useForm({name, source: savedSource, example: '0'}, save, {draft: 'transformation ' + draft});
   const {values, change, input, errorOf} = form;
@@ -151,7 +151,7 @@ function Editor({reference, openedSource}) {
         ${
           name &&
           html`<${TransformationUsers} name=${name} webhooks=${users} config=${configText(config, known)}
-          onAttach=${plugin.reload}/>`
+          latest=${versions.data?.[0]?.version} isSaved=${values.source === savedSource} onAttach=${versions.reload}/>`
         }
       </div>
     </div>
