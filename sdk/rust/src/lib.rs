@@ -1,4 +1,5 @@
 //! Write edgerelay plugins in Rust, ABI v1. Without dependencies; add serde_json to yours if you like.
+//! Enable its features `preserve_order` and `arbitrary_precision`, or else it sorts keys and rounds large numbers.
 //!
 //! ```ignore
 //! edgerelay_plugin::plugin!(transform);
