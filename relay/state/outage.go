@@ -54,7 +54,7 @@ func OutageOf(r Reader, webhook uint32) (o relay.Outage, err error) {
 
 // outageOf returns the contribution of one failure to an outage, or zero if it failed for another reason.
 func outageOf(f *relay.Failure) relay.Outage {
-	if !relay.Unavailable(f.StatusCode, f.Error) {
+	if !f.Outage && !relay.Unavailable(f.StatusCode, f.Error) {
 		return relay.Outage{}
 	}
 	o := relay.Outage{Deliveries: 1, Since: f.FailedAt, Until: f.FailedAt}
