@@ -55,7 +55,7 @@ func countFitting(events []state.NewEvent) (n int) {
 
 // acceptAtLeader publishes events at the partition's leader, and at the next one if that is lost.
 func (b *publishing) acceptAtLeader(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
-	accepted, err := b.publishAtLeader(ctx, events)
+	accepted, err := b.forwarding.forward(ctx, events)
 	if peer.CodeOf(err) == relay.CodeOutcomeUnknown {
 		return b.retryAtSuccessor(ctx, events)
 	}

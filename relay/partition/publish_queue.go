@@ -13,13 +13,15 @@ import (
 // room. Tenants take turns, which are measured in bytes, so a flood never delays another tenant's event.
 type publishQueue struct {
 	now   func() time.Time
-	ready chan struct{} // the queue is not empty; has capacity 1
+	ready chan struct{} // the queue has enough for an entry; has capacity 1
 
-	mu       sync.Mutex
-	limit    int // bytes
-	requests queue.Fair[*publishRequest]
-	rate     drainRate
-	rejected uint64
+	mu            sync.Mutex
+	limit         int // bytes
+	requests      queue.Fair[*publishRequest]
+	rate          drainRate
+	rejected      uint64
+	events, bytes int // of all requests
+	wanted        int // the events that gather waits for; otherwise 0
 }
 
 const (
@@ -61,9 +63,45 @@ func (q *publishQueue) enqueue(tenant uint32, parts []*publishRequest) *relay.Er
 	}
 	for _, p := range parts {
 		q.requests.Push(tenant, p)
+		q.events, q.bytes = q.events+len(p.events), q.bytes+p.size
 	}
-	queue.Wake(q.ready)
+	q.wakeIfEnough()
 	return nil
+}
+
+func (q *publishQueue) wakeIfEnough() {
+	if q.requests.Tenants() > 0 && (q.events >= q.wanted || q.bytes >= entryBytes) {
+		queue.Wake(q.ready)
+	}
+}
+
+func (q *publishQueue) queuedEvents() int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.events
+}
+
+// gather waits until the queue has a number of events or a full entry, at most for patience.
+func (q *publishQueue) gather(events int, patience time.Duration, stop <-chan struct{}) {
+	q.want(min(events, entryEvents))
+	defer q.want(0)
+	select {
+	case <-q.ready:
+	case <-time.After(patience):
+	case <-stop:
+	}
+}
+
+// want sets from how many events on the queue is ready.
+func (q *publishQueue) want(events int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	select {
+	case <-q.ready:
+	default:
+	}
+	q.wanted = events
+	q.wakeIfEnough()
 }
 
 // overloadError returns the error for a request that does not fit. Its Retry-After is when the tenant's queued requests
@@ -93,8 +131,7 @@ func (q *publishQueue) nextEntry() (batch []*publishRequest, count int) {
 	if len(batch) > 0 {
 		q.rate.observe(before-q.requests.TotalSize(), q.now())
 	}
-	if q.requests.Tenants() > 0 {
-		queue.Wake(q.ready)
-	}
+	q.events, q.bytes = q.events-count, q.bytes-size
+	q.wakeIfEnough()
 	return batch, count
 }

@@ -1,7 +1,9 @@
 package partition
 
 import (
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -104,5 +106,33 @@ func TestRetryAfterIsAccurate(t *testing.T) {
 	now = now.Add(time.Hour)
 	if err := fill(1); err.RetryAfter != maxQueueRetryAfter {
 		t.Errorf("while nothing is taken, Retry-After is %d s", err.RetryAfter)
+	}
+}
+
+func TestGatherEndsWithEnoughEventsOrPatience(t *testing.T) {
+	for _, c := range []struct {
+		name         string
+		events, size int // one request arrives each millisecond
+		want         time.Duration
+	}{
+		{"the wanted events", 2, 100, 3 * time.Millisecond},
+		{"a full entry", 1, entryBytes / 2, 2 * time.Millisecond},
+		{"too few events", 1, 100, 10 * time.Millisecond},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			q, began := newPublishQueue(time.Now), time.Now()
+			var publisher sync.WaitGroup
+			defer publisher.Wait()
+			publisher.Go(func() {
+				for range 4 {
+					time.Sleep(time.Millisecond)
+					_ = q.enqueue(1, []*publishRequest{{events: make([]state.NewEvent, c.events), size: c.size}})
+				}
+			})
+			q.gather(6, 10*time.Millisecond, nil)
+			if took := time.Since(began); took != c.want || len(q.ready) != 1 {
+				t.Errorf("%s: waited %v, want %v; ready: %t", c.name, took, c.want, len(q.ready) == 1)
+			}
+		})
 	}
 }

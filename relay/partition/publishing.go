@@ -15,6 +15,7 @@ type publishing struct {
 	p           *Partition
 	queue       *publishQueue
 	resultChans sync.Pool // of chan publishResult, empty
+	forwarding  forwarding
 }
 
 func (b *publishing) init() { b.queue = newPublishQueue(b.p.shared.opt.Clock.Now) }
@@ -164,21 +165,37 @@ func (b *publishing) waitResult(ctx context.Context, q *publishRequest) ([]state
 
 // commitLoop commits the publishes that were queued since the last log entry, one entry at a time. So an idle node adds
 // no delay, and a busy one shares each sync and each raft message among many publishes.
+//
+// Most publishers send their next event when they have the answer, just too late for the next entry. So while commits
+// are congested, the loop waits for the publishers that it has answered, and needs half as many entries.
 func (b *publishing) commitLoop() {
+	var congestion congestion
 	for {
 		select {
 		case <-b.queue.ready:
 		case <-b.p.stop:
 			return
 		}
-		if batch, count := b.queue.nextEntry(); count > 0 {
-			b.commit(batch, count)
+		batch, count := b.queue.nextEntry()
+		if count == 0 {
+			continue
+		}
+		began := time.Now()
+		accepted, err := b.commit(batch, count)
+		expected := count + b.queue.queuedEvents()
+		answer(batch, accepted, err)
+		if err != nil {
+			continue
+		}
+		congestion.observe(time.Since(began))
+		if delay := congestion.delay(); delay > 0 {
+			b.queue.gather(expected, min(3*delay, maxGather), b.p.stop)
 		}
 	}
 }
 
-// commit commits an entry and passes its results to the waiting publishers.
-func (b *publishing) commit(batch []*publishRequest, count int) {
+// commit commits an entry and returns the result of each event.
+func (b *publishing) commit(batch []*publishRequest, count int) ([]state.Accepted, error) {
 	c := state.Accept{Stamp: b.p.shared.stamp(), Events: make([]state.NewEvent, 0, count)}
 	for _, f := range batch {
 		c.Events = append(c.Events, f.events...)
@@ -186,18 +203,22 @@ func (b *publishing) commit(batch []*publishRequest, count int) {
 	state.Fit(&c, b.p.shared.meta.Format)
 	since := time.Now()
 	result, err := b.p.group.Propose(c.Encode()).Wait()
-	if committed := b.p.shared.opt.Committed; committed != nil && err == nil {
+	if err != nil {
+		return nil, peer.APIError(err)
+	}
+	if committed := b.p.shared.opt.Committed; committed != nil {
 		committed(time.Since(since))
 	}
-	err = peer.APIError(err)
-	at := 0
+	return result.(*state.Result).Accepted, nil
+}
+
+// answer passes the results of an entry to the waiting publishers.
+func answer(batch []*publishRequest, accepted []state.Accepted, err error) {
 	for _, f := range batch {
-		answer := publishResult{err: err}
-		if err == nil {
-			n := len(f.events)
-			answer.accepted = result.(*state.Result).Accepted[at : at+n : at+n]
-			at += n
+		result := publishResult{err: err}
+		if n := len(f.events); err == nil {
+			result.accepted, accepted = accepted[:n:n], accepted[n:]
 		}
-		f.done <- answer
+		f.done <- result
 	}
 }
