@@ -258,7 +258,7 @@ func TestBackup(t *testing.T) {
 	}
 	got["/api/audit?limit=200"] = audit[1:]
 	same(t, want, got)
-	if c := must(t, n, 200, "GET", "/api/cluster", "", s.header).object(t); len(c["nodes"].([]any)) != 1 || len(c["partitions"].([]any)) != 4 {
+	if c := must(t, n, 200, "GET", "/api/cluster", "", s.header).object(t); len(c["nodes"].([]any)) != 1 || len(c["partitions"].([]any)) != 3 {
 		t.Errorf("the new cluster: %v", c)
 	}
 	checkResumes(t, s, n)

@@ -207,7 +207,7 @@ func TestClusterEpochs(t *testing.T) {
 		})
 		return said
 	}
-	partitions(0, "3").want(t, 0, "3 new partitions accept events now. The 4 old ones", "closed")
+	partitions(0, "2").want(t, 0, "2 new partitions accept events now. The 3 old ones", "closed")
 	more()
 	ear.listen(r.at(1))
 	partitions(1, "6").want(t, 0, "6 new partitions", "closed", "open")

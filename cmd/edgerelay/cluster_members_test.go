@@ -136,7 +136,7 @@ func TestClusterMembers(t *testing.T) {
 	r.settled(0, "node-1", "node-3", "node-4")
 	eventually(t, "the new store has all that the lost one had", func() bool {
 		c := r.cluster(0)
-		return !slices.ContainsFunc(c.Nodes, func(n client.Node) bool { return n.Status != "ready" || n.Voters != 5 })
+		return !slices.ContainsFunc(c.Nodes, func(n client.Node) bool { return n.Status != "ready" || n.Voters != 4 })
 	})
 	close(stop)
 	publishing.Wait()

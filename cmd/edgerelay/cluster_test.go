@@ -159,7 +159,7 @@ func TestClusterKill(t *testing.T) {
 	for round := range *killRounds {
 		enough := acknowledged.Load() + 200 + rng.Int64N(500)
 		eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
-		victim := r.leader(round%3, rng.IntN(5))
+		victim := r.leader(round%3, rng.IntN(4))
 		r.at(victim).Kill()
 		began, others := time.Now(), acknowledged.Load()
 		eventually(t, "progress without it", func() bool { return acknowledged.Load() >= others+200 })
@@ -223,7 +223,7 @@ func TestClusterOneID(t *testing.T) {
 		}
 		dead := -1
 		if round%2 == 1 {
-			dead = r.leader(0, 1+round%4)
+			dead = r.leader(0, 1+round%3)
 			r.at(dead).Kill()
 		}
 		wg.Wait()
@@ -374,7 +374,7 @@ func TestClusterTransfer(t *testing.T) {
 	says("of partition 1 from node-3 to node-2, after", leads("node-3", "1"), "transfer", "1", "node-2")
 	command(t, r.at(0).URL, "cluster", "transfer", "1", "node-9").want(t, 1, "must be a node that holds")
 	for text, before := range map[string]func(){
-		" from node-2 to node-3": leads("node-2", "1", "2", "3", "4"), "the leaders are already spread evenly: nothing to do": func() {},
+		" from node-2 to node-3": leads("node-2", "1", "2", "3"), "the leaders are already spread evenly: nothing to do": func() {},
 	} {
 		leading := map[string]int{}
 		for _, p := range says(text, before, "rebalance").Partitions {

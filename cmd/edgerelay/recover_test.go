@@ -31,7 +31,7 @@ func TestRecover(t *testing.T) {
 		r.at(i).Kill()
 	}
 	dir := filepath.Join(r.Dir, child.NodeName(2))
-	command(t, "", "cluster", "recover", "--data-dir", dir).want(t, 1, "partition 4", "node-1,node-2,node-3", "nothing was changed", "--yes")
+	command(t, "", "cluster", "recover", "--data-dir", dir).want(t, 1, "partition 3", "node-1,node-2,node-3", "nothing was changed", "--yes")
 	before, err := os.ReadFile(filepath.Join(dir, "cluster.json"))
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestRecover(t *testing.T) {
 	for range 2 { // the second time changes nothing
 		start()
 		c := must(t, r.at(2), 200, "GET", "/api/cluster", "").object(t)
-		if nodes := c["nodes"].([]any); len(nodes) != 1 || len(c["partitions"].([]any)) != 4 {
+		if nodes := c["nodes"].([]any); len(nodes) != 1 || len(c["partitions"].([]any)) != 3 {
 			t.Errorf("the cluster: %v", c)
 		}
 		for i := range 40 {

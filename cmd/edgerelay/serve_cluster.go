@@ -187,7 +187,7 @@ func (c *serveCmd) joinCluster(ctx context.Context, node *cluster.Node, self rel
 		Authenticated: c.ClusterCA != "",
 		Token:         []byte(token),
 		Expect:        c.BootstrapExpect,
-		Partitions:    partitionsFor(c.BootstrapExpect),
+		Partitions:    c.BootstrapExpect, // each node leads one, so none has more work than another
 		Resolve:       c.peers,
 		Save:          c.saveClusterRecord,
 		Dir:           dir,
@@ -236,10 +236,6 @@ func (c *serveCmd) readLocalMasterKey(member string) ([]byte, error) {
 	keys, err := readSecret(path, false)
 	return access.JoinKeys(keys), err
 }
-
-// partitionsFor returns the number of partitions for a number of nodes. There are a few more partitions than nodes, so
-// that every node leads one, even after another node has joined.
-func partitionsFor(nodes int) int { return nodes + (nodes+2)/3 }
 
 // peers returns the addresses to which the hosts of --join resolve now.
 func (c *serveCmd) peers(ctx context.Context) (addresses []string) {

@@ -93,5 +93,5 @@ func joined(ctx context.Context, nodes *child.Cluster) (bool, error) {
 			held++
 		}
 	}
-	return held >= 3 && settled(now), nil
+	return held >= 3*len(now.Partitions)/4 && settled(now), nil
 }

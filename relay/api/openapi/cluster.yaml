@@ -180,7 +180,7 @@ components:
         connection_error: {type: [string, 'null'], description: "Why the node that answered has no connection to this one; null if it has one."}
         certificates: {type: array, items: {$ref: '#/components/schemas/Certificate'}, description: "The certificates that the node uses; empty if it uses none or runs an older version."}
         distrusts: {type: array, items: {type: string}, description: "The nodes whose certificates this node would reject at the next connection, because their CA is not in its `--cluster-ca`."}
-      example: {id: node-1, address: '10.0.0.1:7070', api_address: '10.0.0.1:8080', version: v1.0.0, status: ready, zone: eu-1, leaders: 2, voters: 5, disk_free_bytes: 52613349376, disk_short: false, cannot_reach: [], leaving: false, clock_offset_ms: 3, clock: agreed, connection_error: null, certificates: [{name: api, expires_at: '2027-03-01T00:00:00Z', renew_by: '2027-01-30T00:00:00Z', error: null}], distrusts: []}
+      example: {id: node-1, address: '10.0.0.1:7070', api_address: '10.0.0.1:8080', version: v1.0.0, status: ready, zone: eu-1, leaders: 2, voters: 4, disk_free_bytes: 52613349376, disk_short: false, cannot_reach: [], leaving: false, clock_offset_ms: 3, clock: agreed, connection_error: null, certificates: [{name: api, expires_at: '2027-03-01T00:00:00Z', renew_by: '2027-01-30T00:00:00Z', error: null}], distrusts: []}
     Certificate:
       type: object
       required: [name, expires_at, renew_by, error]
