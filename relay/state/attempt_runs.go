@@ -7,8 +7,8 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// A row of tableAttempt has one attempt, or a run: consecutive attempts of a webhook that one raft entry logged. Its key
-// has the log index of the first attempt. Under load most attempts are in runs, so they cost the database little.
+// A row of tableAttempt has one attempt, or a run: consecutive attempts of a webhook that one raft entry logged. Its
+// key has the log index of the first attempt. Under load most attempts are in runs, so they cost the database little.
 //
 // An attempt with an error or with details always has a row of its own, because an erasure may have to change it.
 const (

@@ -49,8 +49,8 @@ func (t *applier) flushTally() {
 	}
 }
 
-// counterList has the numbers of a bucket in sorted order, so that MergeCounters needs one pass and every replica writes
-// the same bytes.
+// counterList has the numbers of a bucket in sorted order, so that MergeCounters needs one pass and every replica
+// writes the same bytes.
 type counterList []counted
 
 type counted struct {
