@@ -31,7 +31,7 @@ type Placement struct {
 	Partitions       []PartitionPlacement `json:"partitions"`
 	PartitionSet     uint32               `json:"epoch,omitempty"`
 	DroppedCount     int                  `json:"retired,omitempty"` // earlier partitions that were empty and deleted
-	NodesAtPlacement int                  `json:"nodes,omitempty"`   // cluster size when the newest set was placed; 0: for the first set
+	NodesAtPlacement int                  `json:"nodes,omitempty"`   // cluster size when the newest set was placed; 0: not known
 }
 
 // PartitionPlacement is the placement of one partition.

@@ -29,6 +29,7 @@ func (r *Reconciler) ensurePlacement(ctx context.Context) (*relay.Placement, err
 			Replicas: metadata.NodesOf(r.Metadata.Raft()),
 		}
 	}
+	p.NodesAtPlacement = min(len(nodes), r.FirstPartitions) // founders don't count as nodes that joined
 	spreadLeaders(p, nodes)
 	result, err := r.Metadata.Propose(ctx, &state.PutPlacement{Placement: p})
 	if err != nil {

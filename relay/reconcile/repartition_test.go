@@ -152,6 +152,18 @@ func TestNewNodesGetMorePartitions(t *testing.T) {
 	})
 }
 
+func TestFoundersKeepTheirPartitions(t *testing.T) {
+	options := func(o *replica.Options) { o.Partitions, o.AutoRepartitionAfter = 3, 30*time.Second }
+	replicatest.WithOptions(t, options, func(r *replicatest.Cluster) {
+		time.Sleep(2 * time.Minute)
+		if n := len(r.Nodes["n1"].Service.Partitions.All()); n != 3 {
+			r.Errorf("%d partitions although no node has joined", n)
+		}
+		r.AddNode("n4")
+		r.WaitActive(r.Nodes["n4"], 8)
+	})
+}
+
 func TestRepartitionNeedsAValidCountAndNewNodes(t *testing.T) {
 	replicatest.WithThreeNodesOf(t, state.FormatPartitionSets-1, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"].Service
