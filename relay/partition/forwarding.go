@@ -17,8 +17,12 @@ type forwarding struct {
 
 	mu         sync.Mutex
 	open       map[uint32]*sharedCall // by tenant: the call that events can still join
-	inFlight   int                    // publishes, whether they share a call or not
+	inFlight   map[uint32]int         // publishes by tenant, whether they share a call or not
 	congestion congestion
+}
+
+func newForwarding(send func(context.Context, []state.NewEvent) ([]state.Accepted, error)) *forwarding {
+	return &forwarding{send: send, open: map[uint32]*sharedCall{}, inFlight: map[uint32]int{}}
 }
 
 // sharedCall is sent by the publish that opened it. The others read accepted and err after done is closed.
@@ -41,7 +45,7 @@ func (f *forwarding) forward(ctx context.Context, events []state.NewEvent) ([]st
 		return f.send(ctx, events)
 	}
 	call, position, wait := f.join(events[0])
-	defer f.leave()
+	defer f.leave(events[0].Event.Store)
 	if position == 0 {
 		f.run(ctx, call, wait)
 	} else {
@@ -64,11 +68,11 @@ func (f *forwarding) forward(ctx context.Context, events []state.NewEvent) ([]st
 func (f *forwarding) join(n state.NewEvent) (call *sharedCall, position int, wait time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.inFlight++
+	f.inFlight[n.Event.Store]++
 	call = f.open[n.Event.Store]
 	if call == nil || len(call.events) == maxSharedEvents {
 		call = &sharedCall{done: make(chan struct{})}
-		if delay := f.congestion.delay(); delay > 0 && f.inFlight > 1 {
+		if delay := f.congestion.delay(); delay > 0 && f.inFlight[n.Event.Store] > 1 {
 			f.open[n.Event.Store], wait = call, min(delay, maxGather)/2
 		}
 	}
@@ -76,10 +80,12 @@ func (f *forwarding) join(n state.NewEvent) (call *sharedCall, position int, wai
 	return call, len(call.events) - 1, wait
 }
 
-func (f *forwarding) leave() {
+func (f *forwarding) leave(tenant uint32) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.inFlight--
+	if f.inFlight[tenant]--; f.inFlight[tenant] == 0 {
+		delete(f.inFlight, tenant)
+	}
 }
 
 // run waits for more events, and sends the call.

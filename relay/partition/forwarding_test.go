@@ -43,7 +43,7 @@ func (l *slowLeader) accept(_ context.Context, events []state.NewEvent) (all []s
 func (l *slowLeader) forwardAll(t *testing.T, fastest time.Duration, tenants ...uint32) []string {
 	codes := make([]string, len(tenants))
 	synctest.Test(t, func(t *testing.T) {
-		f := forwarding{send: l.accept, open: map[uint32]*sharedCall{}}
+		f := newForwarding(l.accept)
 		f.congestion.observe(fastest)
 		for range f.congestion.last {
 			f.congestion.observe(20 * time.Millisecond)
@@ -73,7 +73,7 @@ func TestWhichEventsShareACall(t *testing.T) {
 	}{
 		{"no congestion", 20 * time.Millisecond, []uint32{1, 1, 1}, []int{1, 1, 1}},
 		{"the first does not wait", time.Millisecond, []uint32{1, 1, 1, 1}, []int{1, 3}},
-		{"two tenants", time.Millisecond, []uint32{1, 1, 2, 1, 2, 2}, []int{1, 2, 3}},
+		{"two tenants", time.Millisecond, []uint32{1, 1, 2, 1, 2, 2, 2}, []int{1, 1, 2, 3}},
 		{"a full call", time.Millisecond, slices.Repeat([]uint32{1}, 70), []int{1, maxSharedEvents, 5}},
 	} {
 		var l slowLeader

@@ -64,7 +64,7 @@ type Partition struct {
 func (s *Partitions) newPartition(id Identity) *Partition {
 	p := &Partition{Identity: id, shared: s, stop: make(chan struct{})}
 	p.publishing.p = p
-	p.publishing.forwarding = forwarding{send: p.publishing.publishAtLeader, open: map[uint32]*sharedCall{}}
+	p.publishing.forwarding = newForwarding(p.publishing.publishAtLeader)
 	p.leading = leading{p: p, mu: peer.NewMutex()}
 	p.outcomes = outcomes{p: p, building: peer.NewMutex(), sending: peer.NewMutex()}
 	return p

@@ -15,7 +15,7 @@ type publishing struct {
 	p           *Partition
 	queue       *publishQueue
 	resultChans sync.Pool // of chan publishResult, empty
-	forwarding  forwarding
+	forwarding  *forwarding
 }
 
 func (b *publishing) init() { b.queue = newPublishQueue(b.p.shared.opt.Clock.Now) }
@@ -184,7 +184,7 @@ func (b *publishing) commitLoop() {
 		accepted, err := b.commit(batch, count)
 		expected := count + b.queue.queuedEvents()
 		answer(batch, accepted, err)
-		if err != nil {
+		if err != nil || isLarge(batch) {
 			continue
 		}
 		congestion.observe(time.Since(began))
@@ -192,6 +192,16 @@ func (b *publishing) commitLoop() {
 			b.queue.gather(expected, min(3*delay, maxGather), b.p.stop)
 		}
 	}
+}
+
+// isLarge reports whether an entry is at least half full. It then takes longer without any congestion, and may be a part
+// of a request whose publisher still waits.
+func isLarge(batch []*publishRequest) bool {
+	size := 0
+	for _, p := range batch {
+		size += p.size
+	}
+	return size >= entryBytes/2
 }
 
 // commit commits an entry and returns the result of each event.
