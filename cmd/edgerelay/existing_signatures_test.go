@@ -89,6 +89,7 @@ func TestSecretOfASignature(t *testing.T) {
 	var rotated struct{ Secret string }
 	must(t, n, 200, "POST", path+"/secret/rotate", "").into(t, &rotated)
 	check("during a rotation")
+	must(t, n, 400, "PATCH", path, `{"signature":{"preset":"github","secret":"another"}}`)
 	must(t, n, 200, "POST", path+"/secret/rotate", `{"finish":true}`)
 	secret = rotated.Secret
 	check("after a rotation")

@@ -92,11 +92,16 @@ func (in *webhookInput) signature(raw []byte) error {
 		return err
 	}
 	in.h.Signature = s
+	if secret == mask && masked && was.Secret == nil { // the rotation has just replaced it
+		secret = ""
+	}
 	switch {
 	case secret == "" && s.SecretEncoding == "hex":
 		return relay.Invalid("signature.secret", "is required, because the webhook's signing secret is not in hex")
-	case secret == "", secret == mask && masked && was.Secret == nil:
+	case secret == "":
 		return nil
+	case secret != mask && in.h.NextSecret != nil && s.SecretEncoding != "hex":
+		return relay.Invalid("signature.secret", "can't be set during a rotation of the signing secret, which would replace it; finish the rotation first")
 	case secret == mask && (was == nil || was.Secret == nil):
 		return relay.Invalid("signature.secret", "is masked ("+mask+"), but no secret is stored; send the secret itself")
 	case secret == mask:
