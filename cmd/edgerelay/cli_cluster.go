@@ -139,7 +139,7 @@ func pendingTransfers(c *client.Cluster) (all []string) {
 
 type clusterPartitionsCmd struct {
 	Remote clientFlags `embed:""`
-	N      int         `arg:"" help:"New number of partitions: two to four per node."`
+	N      int         `arg:"" help:"New number of partitions: best a multiple of the number of nodes."`
 }
 
 // Run changes the number of partitions, and waits until the new partitions accept events. If the number is the same,

@@ -101,7 +101,7 @@ paths:
         Does nothing if the cluster already has this number of partitions, so it is safe to repeat. When nodes join and there are fewer than 1.3 partitions per node, the cluster changes the number by itself.
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, required: [partitions], additionalProperties: false, properties: {partitions: {type: integer, minimum: 1, maximum: 64, description: The new number of partitions. Two to four per node are recommended.}}}, example: {partitions: 8}}}
+        content: {application/json: {schema: {type: object, required: [partitions], additionalProperties: false, properties: {partitions: {type: integer, minimum: 1, maximum: 64, description: The new number of partitions. A multiple of the number of nodes gives each node the same work.}}}, example: {partitions: 8}}}
       responses:
         "200":
           description: "The cluster's current state."

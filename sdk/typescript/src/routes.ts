@@ -1041,7 +1041,7 @@ export interface RemoveNodeQuery {
 }
 
 export interface RepartitionClusterRequest {
-  /** The new number of partitions. Two to four per node are recommended. */
+  /** The new number of partitions. A multiple of the number of nodes gives each node the same work. */
   partitions: number;
 }
 

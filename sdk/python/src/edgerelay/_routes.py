@@ -1026,7 +1026,7 @@ class RemoveNodeQuery(TypedDict):
 
 class RepartitionClusterRequest(TypedDict):
     partitions: int
-    """The new number of partitions. Two to four per node are recommended."""
+    """The new number of partitions. A multiple of the number of nodes gives each node the same work."""
 
 
 class ReplayFailuresRequest(TypedDict):
