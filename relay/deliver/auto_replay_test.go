@@ -122,8 +122,8 @@ func TestRefusedEventDoesNotBlockItsKey(t *testing.T) {
 	})
 }
 
-// A receiver that has just started accepts some events and still fails others. Neither the first event of an ordering
-// key nor a replayed delivery is lost then.
+// A receiver that has just started accepts some events and still fails others. Ordered events and replayed
+// deliveries still arrive.
 func TestNothingIsLostWhileAReceiverWarmsUp(t *testing.T) {
 	for _, ordered := range []bool{true, false} {
 		t.Run(fmt.Sprint("ordered=", ordered), func(t *testing.T) {

@@ -41,7 +41,7 @@ const (
 	// urgentBatchWindow replaces batchWindow if an ordering key or a retry row waits for the outcome.
 	urgentBatchWindow = 4 * time.Millisecond
 	entryOutcomes     = 1024
-	// runsFrom is the number of outcomes in an entry from which shared rows for their attempts save anything.
+	// runsFrom is the smallest number of outcomes for which attempts share rows. With fewer, that saves little.
 	runsFrom = 16
 	// cursorLag is how long a new cursor may wait if there is no outcome to write. Events without a matching webhook
 	// move the cursor too, and expiry depends on it.

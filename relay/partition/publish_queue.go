@@ -92,7 +92,7 @@ func (q *publishQueue) gather(events int, patience time.Duration, stop <-chan st
 	}
 }
 
-// want sets from how many events on the queue is ready.
+// want sets the number of events that makes the queue ready.
 func (q *publishQueue) want(events int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

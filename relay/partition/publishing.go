@@ -194,8 +194,8 @@ func (b *publishing) commitLoop() {
 	}
 }
 
-// isLarge reports whether an entry is at least half full. It then takes longer without any congestion, and may be a part
-// of a request whose publisher still waits.
+// isLarge reports whether an entry is at least half full. Such an entry is slow even on an idle node. It may also be
+// one part of a request, whose publisher has no answer yet.
 func isLarge(batch []*publishRequest) bool {
 	size := 0
 	for _, p := range batch {

@@ -173,7 +173,7 @@ func TestRefusedTokenIsReplaced(t *testing.T) {
 	})
 }
 
-// A receiver that refuses every token neither delays the webhooks that share the token nor floods the provider.
+// If one receiver refuses every token, other webhooks keep using theirs, and the provider gets few requests.
 func TestRefusingReceiverDelaysNoOtherWebhook(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &provider{lifetime: 3600, takes: time.Second}
