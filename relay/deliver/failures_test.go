@@ -210,9 +210,10 @@ func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
 	if fail(6*day+time.Hour, 1) || fail(10*day, 1) {
 		t.Error("disabled 4 days after it was enabled")
 	}
+	s.Close(t) // before the clock moves, because a running node would probe and disable the webhook itself
 	s.clockOffset.Store(int64(11*day + time.Hour))
-	s.restart() // waiting deliveries are tried again
-	s.eventually(func() bool { return len(notices.ofType("webhook.disabled")) == 2 })
+	s.open() // waiting deliveries are tried again
+	s.eventually(func() bool { return len(notices.ofType("webhook.disabled")) >= 2 && still() })
 	on = *s.Registry.Webhook(h.Ordinal)
 	on.DisabledReason = ""
 	healthy.Store(true) // first, because a waiting delivery is tried at once
