@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -87,6 +88,39 @@ func TestTruncatedLogIsRemovedFromDisk(t *testing.T) {
 		<-tick.C
 	}
 	t.Errorf("a log of 250 MB takes %d MB of the disk, though it was cut every 48 MB", node.Metrics().LogBytes>>20)
+}
+
+// Entries are deleted before their memtable is flushed, and all groups share a flush of the state.
+func TestEntriesDoNotReachTables(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		opt := testOptions(t, vfs.NewMem())
+		opt.FlushBytes = defaultFlushBytes
+		node, groups := mustStart(t, opt, 3)
+		defer node.Close()
+		noise := rand.NewChaCha8([32]byte{})
+		n := uint64(0)
+		write := func(rounds int) (toTables uint64, stateFlushes int64) {
+			for range rounds * defaultFlushBytes / (64 << 10) {
+				n++
+				entry := append(number(n), make([]byte, 64<<10)...)
+				_, _ = noise.Read(entry[8:])
+				if _, err := groups[n%3].Propose(entry).Wait(); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(5 * time.Millisecond)
+			}
+			total := node.log.Metrics().Total()
+			return total.TableBytesFlushed - total.TableBytesIn + total.TableBytesCompacted, node.state.Metrics().Flush.Count
+		}
+		tablesBefore, flushesBefore := write(3) // memtables are small at first
+		tables, flushes := write(4)
+		if written := tables - tablesBefore; written > 4*defaultFlushBytes/10 {
+			t.Errorf("64 MB of entries caused %d MB of tables", written>>20)
+		}
+		if flushes-flushesBefore != 4 {
+			t.Errorf("%d flushes of the state for 4 truncations", flushes-flushesBefore)
+		}
+	})
 }
 
 // If one of the two databases is missing, data was lost. The node must not start as if nothing had happened.
@@ -309,6 +343,7 @@ func TestSnapshotReplacesTheLogDuringATruncation(t *testing.T) {
 	defer node.Close()
 	for group, since := range [][]*raft.Log{nil, {{Index: 20, Term: 1}}} {
 		s := &logStore{group: GroupID(group), db: node.log, onWrite: func(int) {}}
+		s.lastUnneeded = func() uint64 { return 100 }
 		if err := s.StoreLogs([]*raft.Log{{Index: 3, Term: 1}, {Index: 4, Term: 1}, {Index: 5, Term: 1}}); err != nil {
 			t.Fatal(err)
 		}
@@ -386,7 +421,7 @@ func FuzzDecodeEntry(f *testing.F) {
 func BenchmarkPropose(b *testing.B) {
 	opt := testOptions(b, vfs.Default)
 	opt.Dir = b.TempDir()
-	opt.FlushBytes = 96 << 20
+	opt.FlushBytes = defaultFlushBytes
 	node, groups, err := start(b, opt, testFaults{}, 1)
 	if err != nil {
 		b.Fatal(err)

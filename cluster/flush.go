@@ -1,17 +1,17 @@
 package cluster
 
 import (
-	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
 // flusher flushes the state of all groups together, so that their logs can be truncated. A flush covers the whole
 // database, so it runs for all groups at once, after a number of log bytes or an interval.
+//
+// The logs are truncated before the log database's memtable is full. So most entries are deleted while they are only in
+// memory and in the write-ahead log, and never reach a table.
 type flusher struct {
 	node   *Node
 	bytes  atomic.Int64  // of log since the last flush
@@ -21,9 +21,8 @@ type flusher struct {
 	wg     sync.WaitGroup
 	rounds atomic.Int64 // flushes since the start
 
-	mu      sync.Mutex
-	running *round
-	next    *round
+	mu   sync.Mutex
+	next *round // has not started, so it can be joined
 }
 
 // round is one flush that several groups wait for.
@@ -70,13 +69,18 @@ func (f *flusher) run() {
 		case <-f.quit:
 			return
 		}
-		f.bytes.Store(0)
+		full := f.bytes.Swap(0) >= f.node.opt.FlushBytes
 		f.snapshotAll()
+		if full { // now the memtable has the fewest entries that are not deleted
+			if _, err := f.node.log.AsyncFlush(); err != nil {
+				f.node.opt.Fatal(fmt.Errorf("flush log: %w", err))
+			}
+		}
 		f.rounds.Add(1)
 	}
 }
 
-// snapshotAll takes a snapshot of every group at the same time, so that they share one or two flushes.
+// snapshotAll takes a snapshot of every group at the same time, so that they share a flush.
 func (f *flusher) snapshotAll() {
 	f.node.mu.Lock()
 	groups := append([]*Group(nil), f.node.groups...)
@@ -84,10 +88,10 @@ func (f *flusher) snapshotAll() {
 	var wg sync.WaitGroup
 	for _, g := range groups {
 		wg.Go(func() {
-			if g.mustKeepLog() {
+			if g.mustKeepLog() || g.applied.Load() <= g.snapshots.applied() {
 				return
 			}
-			if err := g.snapshot(g.logs.recentCount()); err != nil {
+			if err := g.snapshot(truncateUnneeded); err != nil {
 				f.node.opt.Logger.Warn("snapshot failed", "group", g.id, "error", err)
 			}
 		})
@@ -95,66 +99,30 @@ func (f *flusher) snapshotAll() {
 	wg.Wait()
 }
 
-// snapshot flushes the group's state and truncates its log, except for the newest tail entries. Raft's own setting is a
-// fixed number of entries; setting it before each snapshot lets us limit the log by bytes.
-func (g *Group) snapshot(tail uint64) error {
-	g.snapshotting <- struct{}{}
-	defer func() { <-g.snapshotting }()
-	if g.applied.Load() <= g.snapshots.applied() && tail > 0 {
-		return nil
-	}
-	c := g.raft.ReloadableConfig()
-	c.TrailingLogs = tail
-	if err := g.raft.ReloadConfig(c); err != nil {
-		return fmt.Errorf("set trailing logs: %w", err)
-	}
-	err := g.raft.Snapshot().Error()
-	if errors.Is(err, raft.ErrNothingNewToSnapshot) || errors.Is(err, raft.ErrRaftShutdown) {
-		return nil
-	}
-	return err
-}
+// shareTime is how long a flush waits for other groups. A second flush would write a small table that overlaps the
+// first one's, and so bring the next compaction forward.
+const shareTime = 10 * time.Millisecond
 
-// flush returns when everything that was written to the state before the call is on disk. Calls that arrive during a
-// flush share the next one.
+// flush returns when everything that was written to the state before the call is on disk. Calls that arrive at about
+// the same time share a flush.
 func (f *flusher) flush() error {
 	f.mu.Lock()
-	if f.running == nil {
-		r := &round{done: make(chan struct{})}
-		f.running = r
+	if r := f.next; r != nil {
 		f.mu.Unlock()
-		f.runRound(r)
+		<-r.done
 		return r.err
 	}
-	if f.next == nil {
-		r := &round{done: make(chan struct{})}
-		f.next = r
-		before := f.running
-		f.mu.Unlock()
-		<-before.done
-		f.runRound(r)
-		return r.err
-	}
-	r := f.next
+	r := &round{done: make(chan struct{})}
+	defer close(r.done)
+	f.next = r
 	f.mu.Unlock()
-	<-r.done
-	return r.err
-}
-
-func (f *flusher) runRound(r *round) {
+	time.Sleep(shareTime)
 	f.mu.Lock()
-	if f.next == r {
-		f.running, f.next = r, nil
-	}
+	f.next = nil
 	f.mu.Unlock()
-	if r.err = f.node.state.Flush(); r.err != nil {
-		r.err = fmt.Errorf("flush state: %w", r.err)
+	if err := f.node.state.Flush(); err != nil {
+		r.err = fmt.Errorf("flush state: %w", err)
 		f.node.opt.Fatal(r.err)
 	}
-	f.mu.Lock()
-	if f.running == r {
-		f.running = nil
-	}
-	f.mu.Unlock()
-	close(r.done)
+	return r.err
 }

@@ -55,6 +55,10 @@ type Group struct {
 	// It is a channel because the holder waits for the disk: tests run in virtual time, which stops while a goroutine
 	// waits for a sync.Mutex.
 	snapshotting chan struct{}
+	// earlierSnapshots has the indexes of the last snapshots, oldest first. It is guarded by snapshotting.
+	earlierSnapshots [keptSnapshots]uint64
+	// keepAfter limits the log that is kept for other replicas. It is written by snapshot and read by raft's goroutine.
+	keepAfter atomic.Uint64
 
 	gate proposalGate
 
@@ -93,7 +97,10 @@ func (n *Node) StartGroupOf(id GroupID, m StateMachine, voters []string) (*Group
 	if at := g.snapshots.applied(); g.applied.Load() < at {
 		return nil, fmt.Errorf("group %d: the state stands at entry %d, but its log was cut at %d: restore the data directory from a backup", id, g.applied.Load(), at)
 	}
-	g.logs, err = openLogStore(&logStore{group: id, db: n.log, fatal: n.opt.Fatal, flushedIndex: g.snapshots.index, base: g.snapshots.base, onWrite: n.flusher.addBytes})
+	g.logs, err = openLogStore(&logStore{
+		group: id, db: n.log, fatal: n.opt.Fatal, onWrite: n.flusher.addBytes,
+		flushedIndex: g.snapshots.index, lastUnneeded: g.lastUnneeded, base: g.snapshots.base,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("open log of group %d: %w", id, err)
 	}

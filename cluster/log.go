@@ -23,6 +23,8 @@ type logStore struct {
 	fatal func(error)
 	// flushedIndex returns up to which entry the state is on disk. Later entries are never deleted from the front.
 	flushedIndex func() uint64
+	// lastUnneeded returns up to which entry no other replica needs the log. Later entries stay at the front.
+	lastUnneeded func() uint64
 	// base returns the last entry that the newest snapshot covers.
 	base func() (index, term uint64)
 	// onWrite reports the bytes written to the flusher.
@@ -143,6 +145,8 @@ func (s *logStore) GetLog(index uint64, l *raft.Log) error {
 
 func (s *logStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
 
+var entryBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
 // StoreLogs returns when the entries are on disk. A failure ends the process, because after a failed sync nobody knows
 // what the disk holds.
 func (s *logStore) StoreLogs(logs []*raft.Log) error {
@@ -153,11 +157,13 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	for _, l := range logs {
 		size += len(l.Data) + 64
 	}
-	b := s.db.NewBatchWithSize(size)
-	buf := make([]byte, 0, size)
+	b := s.db.NewBatch()
+	defer b.Close() // Pebble uses its memory again
+	buf := entryBuffers.Get().(*[]byte)
+	defer entryBuffers.Put(buf)
 	for _, l := range logs {
-		buf = encodeEntry(buf[:0], l)
-		if err := b.Set(logKey(s.group, l.Index), buf, nil); err != nil {
+		*buf = encodeEntry((*buf)[:0], l)
+		if err := b.Set(logKey(s.group, l.Index), *buf, nil); err != nil {
 			return s.fail(err)
 		}
 	}
@@ -184,31 +190,39 @@ func (s *logStore) fail(err error) error {
 	return err
 }
 
-// DeleteRange deletes the entries min..max: the oldest ones after a snapshot, or the newest ones if a new leader's log
-// differs. It refuses to delete old entries whose effects are not yet on disk. Other entries can be read while it waits
-// for the disk.
-func (s *logStore) DeleteRange(min, max uint64) error {
+// DeleteRange deletes the entries from..to: the oldest ones after a snapshot, or the newest ones if a new leader's log
+// differs. It refuses to delete old entries whose effects are not yet on disk, and leaves out those that other replicas
+// need. Other entries can be read while it waits for the disk.
+func (s *logStore) DeleteRange(from, to uint64) error {
 	first, last := s.bounds()
-	if first == 0 || min > max {
+	if first == 0 || from > to {
 		return nil
 	}
-	if flushed := s.flushedIndex(); max < last && max > flushed {
-		return fmt.Errorf("refuse to cut the log of group %d at %d: the state on disk stands at %d", s.group, max, flushed)
+	oldest := to < last
+	if oldest {
+		if flushed := s.flushedIndex(); to > flushed {
+			return fmt.Errorf("refuse to cut the log of group %d at %d: the state on disk stands at %d", s.group, to, flushed)
+		}
+		if to = min(to, s.lastUnneeded()); to < from {
+			return nil
+		}
 	}
-	if err := s.db.DeleteRange(logKey(s.group, min), logKey(s.group, max+1), pebble.Sync); err != nil {
+	if err := s.db.DeleteRange(logKey(s.group, from), logKey(s.group, to+1), pebble.Sync); err != nil {
 		return s.fail(err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.tail.drop(min, max)
-	switch suffix := max >= s.last; { // the log may have grown meanwhile
-	case max < s.first || s.first == 0: // a received snapshot has meanwhile replaced the whole log
-	case suffix && min <= s.first:
+	if !oldest { // the oldest entries are committed, so the tail can go on serving them
+		s.tail = tail{}
+	}
+	switch suffix := to >= s.last; { // the log may have grown meanwhile
+	case to < s.first || s.first == 0: // a received snapshot has meanwhile replaced the whole log
+	case suffix && from <= s.first:
 		s.first, s.last = 0, 0
 	case suffix:
-		s.last = min - 1
-	case min <= s.first:
-		s.first = max + 1
+		s.last = from - 1
+	case from <= s.first:
+		s.first = to + 1
 	}
 	return nil
 }
@@ -216,8 +230,7 @@ func (s *logStore) DeleteRange(min, max uint64) error {
 // IsMonotonic tells raft that the log has no gaps.
 func (s *logStore) IsMonotonic() bool { return true }
 
-// recentCount returns how many entries the in-memory tail holds. These stay in the log after a snapshot, so that a
-// replica that is slightly behind can catch up without a snapshot.
+// recentCount returns how many entries the in-memory tail holds.
 func (s *logStore) recentCount() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -249,7 +262,8 @@ func (s *logStore) GetUint64(key []byte) (uint64, error) {
 	return binary.BigEndian.Uint64(v), nil
 }
 
-// tail caches the newest entries, up to tailBytes.
+// tail caches the newest entries, up to tailBytes. It keeps them when a snapshot deletes them from disk, so that a new
+// leader can send them to a replica that is slightly behind.
 type tail struct {
 	logs  []*raft.Log // contiguous
 	bytes int
@@ -278,11 +292,4 @@ func (t *tail) add(logs []*raft.Log) {
 		t.logs[i] = nil
 	}
 	t.logs = t.logs[i:]
-}
-
-// drop clears the whole cache if the range overlaps it. This is simple, and rare.
-func (t *tail) drop(min, max uint64) {
-	if n := len(t.logs); n > 0 && max >= t.logs[0].Index && min <= t.logs[n-1].Index {
-		t.logs, t.bytes = nil, 0
-	}
 }

@@ -49,7 +49,7 @@ type Options struct {
 	// Fatal is called when the node can no longer trust its disk: a write failed, or an entry cannot be decoded. By
 	// default it ends the process.
 	Fatal func(error)
-	// The state is flushed and the log truncated after FlushBytes of log or after FlushInterval. The defaults are 96
+	// The state is flushed and the log truncated after FlushBytes of log or after FlushInterval. The defaults are 16
 	// MiB and 60 s.
 	FlushBytes    int64
 	FlushInterval time.Duration
@@ -211,7 +211,7 @@ func setDefaults(opt *Options) {
 		}
 	}
 	if opt.FlushBytes == 0 {
-		opt.FlushBytes = 96 << 20
+		opt.FlushBytes = defaultFlushBytes
 	}
 	if opt.FlushInterval == 0 {
 		opt.FlushInterval = time.Minute
@@ -314,8 +314,12 @@ func (n *Node) Metrics() Metrics {
 	return m
 }
 
-// logMemTable is the size of a memtable of the log database, and so also about the size of a write-ahead log.
-const logMemTable = 16 << 20
+const (
+	defaultFlushBytes = 16 << 20
+	// logMemTable is the size of a memtable of the log database. It holds the entries between two truncations, and has
+	// room for a flush of the state that takes longer than the one before.
+	logMemTable = defaultFlushBytes + 4<<20
+)
 
 func (n *Node) logOptions() *pebble.Options {
 	o := n.pebbleOptions()

@@ -49,7 +49,7 @@ func TestTermOfTheSnapshotsLastEntryIsKept(t *testing.T) {
 	for n := range uint64(50) {
 		propose(t, g, n)
 	}
-	if err := g.snapshot(0); err != nil {
+	if err := g.snapshot(truncateAll); err != nil {
 		t.Fatal(err)
 	}
 	at, term := g.snapshots.base()
@@ -78,7 +78,7 @@ func TestRepeatedEntriesBelowTheSnapshotAreAccepted(t *testing.T) {
 		}
 		sent = append(sent, l)
 	}
-	if err := g.snapshot(0); err != nil {
+	if err := g.snapshot(truncateAll); err != nil {
 		t.Fatal(err)
 	}
 	at, _ := g.snapshots.base()

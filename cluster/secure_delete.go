@@ -111,7 +111,7 @@ func (n *Node) secureDelete(ctx context.Context, spans map[*Group][]KeyRange) er
 		return err
 	}
 	for g := range spans {
-		if err := g.snapshot(0); err != nil { // this also flushes the state
+		if err := g.snapshot(truncateAll); err != nil { // this also flushes the state
 			return fmt.Errorf("cut the log of group %d: %w", g.id, err)
 		}
 	}

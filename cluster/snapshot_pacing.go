@@ -55,7 +55,7 @@ func (s *catchingUp) begin(server string, index uint64) (end func()) {
 }
 
 // needsLog reports whether any replica needs the log. It forgets replicas that only need the newest entries, which are
-// always kept, and those that have not answered for too long.
+// in memory, and those that have not answered for too long.
 func (s *catchingUp) needsLog(members []Member, last, newest uint64, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -144,7 +144,7 @@ func TestSecureDeleteTimesOutOnAStalledDisk(t *testing.T) {
 		c := make(chan struct{})
 		stall.Store(&c)
 		defer func() { stall.Store(nil); close(c) }()
-		go func() { _ = g.snapshot(0) }()
+		go func() { _ = g.snapshot(truncateAll) }()
 		synctest.Wait()
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()

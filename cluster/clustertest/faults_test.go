@@ -384,7 +384,7 @@ func TestSnapshotIsSentAfterTheLinkIsBack(t *testing.T) {
 // A leader was cut off with many entries that no other node has. If the others still have the entries that replace
 // them, they repair its log.
 func TestOldLeadersLogIsRepairedByEntries(t *testing.T) {
-	withIsolatedLeader(t, 256<<10, func(c *Cluster, old string) {
+	withIsolatedLeader(t, false, func(c *Cluster, old string) {
 		time.Sleep(5 * time.Second)
 	})
 }
@@ -392,7 +392,7 @@ func TestOldLeadersLogIsRepairedByEntries(t *testing.T) {
 // If the others have truncated their logs, they send a snapshot that ends before the old leader's log does. Raft would
 // remember the last index of that log and refuse every entry. So the node ends its process, and works after a restart.
 func TestOldLeadersLogIsReplacedByASnapshot(t *testing.T) {
-	withIsolatedLeader(t, 32<<10, func(c *Cluster, old string) {
+	withIsolatedLeader(t, true, func(c *Cluster, old string) {
 		select {
 		case <-c.Process(old).exited:
 			c.Crash(old, 0)
@@ -403,9 +403,9 @@ func TestOldLeadersLogIsReplacedByASnapshot(t *testing.T) {
 	})
 }
 
-func withIsolatedLeader(t *testing.T, flushBytes int64, healed func(c *Cluster, old string)) {
+func withIsolatedLeader(t *testing.T, truncated bool, healed func(c *Cluster, old string)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := New(t, 1, func(o *cluster.Options) { o.FlushBytes = flushBytes })
+		c := New(t, 1, nil)
 		defer c.Close()
 		for _, name := range Names(3) {
 			c.Add(name)
@@ -427,14 +427,11 @@ func withIsolatedLeader(t *testing.T, flushBytes int64, healed func(c *Cluster, 
 			c.Propose(0, 100+n)
 		}
 		for _, name := range Names(3) {
-			if name != old { // after a restart, their logs have no recent entries in memory
-				c.Crash(name, 100)
-				c.Restart(name)
-				c.Leader(0)
+			if truncated && name != old {
+				if err := c.Process(name).Group(0).SecureDelete(t.Context(), nil); err != nil {
+					t.Fatal(err)
+				}
 			}
-		}
-		for n := range uint64(600) {
-			c.Propose(0, 2000+n)
 		}
 		c.Net.Heal()
 		healed(c, old)
