@@ -83,7 +83,7 @@ func (p *Partition) start() error {
 	if err != nil {
 		return fmt.Errorf("start partition %d: %w", p.ID, err)
 	}
-	p.wg.Go(p.publishing.commitLoop)
+	p.wg.Go(func() { commitLoop(p.publishing.queue, p.publishing.commit, p.stop) })
 	return nil
 }
 

@@ -163,47 +163,6 @@ func (b *publishing) waitResult(ctx context.Context, q *publishRequest) ([]state
 	return nil, peer.ErrOutcomeUnknown() // The channel cannot be reused, because the result may still arrive.
 }
 
-// commitLoop commits the publishes that were queued since the last log entry, one entry at a time. So an idle node adds
-// no delay, and a busy one shares each sync and each raft message among many publishes.
-//
-// Most publishers send their next event when they have the answer, just too late for the next entry. So while commits
-// are congested, the loop waits for the publishers that it has answered, and needs half as many entries.
-func (b *publishing) commitLoop() {
-	var congestion congestion
-	for {
-		select {
-		case <-b.queue.ready:
-		case <-b.p.stop:
-			return
-		}
-		batch, count := b.queue.nextEntry()
-		if count == 0 {
-			continue
-		}
-		began := time.Now()
-		accepted, err := b.commit(batch, count)
-		expected := count + b.queue.queuedEvents()
-		answer(batch, accepted, err)
-		if err != nil || isLarge(batch) {
-			continue
-		}
-		congestion.observe(time.Since(began))
-		if delay := congestion.delay(); delay > 0 {
-			b.queue.gather(expected, min(3*delay, maxGather), b.p.stop)
-		}
-	}
-}
-
-// isLarge reports whether an entry is at least half full. Such an entry is slow even on an idle node. It may also be
-// one part of a request, whose publisher has no answer yet.
-func isLarge(batch []*publishRequest) bool {
-	size := 0
-	for _, p := range batch {
-		size += p.size
-	}
-	return size >= entryBytes/2
-}
-
 // commit commits an entry and returns the result of each event.
 func (b *publishing) commit(batch []*publishRequest, count int) ([]state.Accepted, error) {
 	c := state.Accept{Stamp: b.p.shared.stamp(), Events: make([]state.NewEvent, 0, count)}
@@ -220,15 +179,4 @@ func (b *publishing) commit(batch []*publishRequest, count int) ([]state.Accepte
 		committed(time.Since(since))
 	}
 	return result.(*state.Result).Accepted, nil
-}
-
-// answer passes the results of an entry to the waiting publishers.
-func answer(batch []*publishRequest, accepted []state.Accepted, err error) {
-	for _, f := range batch {
-		result := publishResult{err: err}
-		if n := len(f.events); err == nil {
-			result.accepted, accepted = accepted[:n:n], accepted[n:]
-		}
-		f.done <- result
-	}
 }
