@@ -110,7 +110,7 @@ func (c *Client) Do(req *Request, resp *Response) *Error {
 // closed it while the request was on its way. So the request is sent once more, on a new connection.
 func (c *Client) attempt(x *exchange) *Error {
 	key := keyOf(x.req)
-	if kept := c.reuse(key, x); kept != nil {
+	for kept := c.reuse(key, x); kept != nil; kept = c.reuse(key, x) {
 		x.resp.Reused = true
 		err, unanswered := x.run(kept)
 		if !unanswered {
@@ -119,6 +119,9 @@ func (c *Client) attempt(x *exchange) *Error {
 		}
 		_ = kept.raw.Close()
 		x.resp.reset()
+		if !x.sent.IsZero() {
+			break
+		}
 	}
 	fresh, err := c.dial(x)
 	if err != nil {
@@ -138,8 +141,8 @@ func (c *Client) putOrClose(key hostKey, x *exchange) {
 	}
 }
 
-// reuse returns the newest idle connection that can be used: policy and whitelist allow its address, the host still has
-// that address, and the receiver has not closed it or sent anything on it.
+// reuse returns the newest idle connection that can be used: policy and whitelist allow its address, and the host
+// still has that address.
 func (c *Client) reuse(key hostKey, x *exchange) *conn {
 	whitelist := x.req.Whitelist
 	for {
@@ -151,7 +154,7 @@ func (c *Client) reuse(key hostKey, x *exchange) *conn {
 			return nil
 		}
 		valid, err := c.addrStillValid(kept, x)
-		if valid && kept.isIdle() {
+		if valid {
 			return kept
 		}
 		_ = kept.raw.Close()

@@ -27,6 +27,9 @@ type exchange struct {
 	complete bool  // the whole request was sent and the whole response read
 	readErr  error // the error that ended reading
 
+	sent    time.Time // when sending ended; zero before that
+	sendErr error
+
 	received    bool // at least one byte was received
 	http11      bool // the response's version is HTTP/1.1
 	malformed   bool // part of the response is malformed, so its end is not certain
@@ -45,7 +48,7 @@ func newExchange() *exchange {
 }
 
 func (x *exchange) release() {
-	x.req, x.resp, x.conn, x.readErr = nil, nil, nil, nil
+	x.req, x.resp, x.conn, x.readErr, x.sendErr = nil, nil, nil, nil, nil
 	x.parts, x.vec = [2][]byte{}, nil
 }
 
@@ -63,39 +66,37 @@ func (x *exchange) Read(p []byte) (int, error) {
 }
 
 // run sends the request on c and reads the response. unanswered reports that the connection ended before a single byte
-// was received, even of an interim response.
+// was received, even of an interim response, or that a reused connection was not idle and nothing was sent.
 func (x *exchange) run(c *conn) (err *Error, unanswered bool) {
 	x.conn, x.reusable, x.complete, x.readErr = c, false, false, nil
 	x.received, x.http11, x.malformed, x.restLimited = false, false, false, false
+	x.sent, x.sendErr = time.Time{}, nil
 	x.in.Reset(x)
 	x.resp.Remote = c.remote
 	if err := c.raw.SetDeadline(x.deadline); err != nil {
 		return ioError(err, "sending the request"), true
 	}
-	var join func()
-	if len(x.req.Body) > longBody {
-		join = x.readStatusEarly()
+	if x.resp.Reused && !c.sendIfIdle(x) {
+		return nil, true
 	}
-	sendErr := x.send()
-	sent := time.Now()
-	if join != nil {
-		join()
+	if x.sent.IsZero() {
+		x.send()
 	}
 	if x.resp.Status == 0 {
-		if sendErr != nil && isTimeout(sendErr) {
-			return ioError(sendErr, "sending the request"), false
+		if x.sendErr != nil && isTimeout(x.sendErr) {
+			return ioError(x.sendErr, "sending the request"), false
 		}
 		// A receiver may respond and close the connection before it has read the whole body. Then sending fails, but
 		// there is a response.
 		if _, err := x.in.Peek(1); err != nil {
 			return ioError(x.readErr, "waiting for the answer"), !x.received && isEnd(x.readErr)
 		}
-		x.resp.FirstByte = time.Since(sent)
+		x.resp.FirstByte = time.Since(x.sent)
 		if err := x.readStatus(); err != nil {
 			return err, false
 		}
 	} else {
-		x.resp.FirstByte = time.Since(sent)
+		x.resp.FirstByte = time.Since(x.sent)
 	}
 	whole := x.readHeader()
 	if c.forwarder != nil {
@@ -107,15 +108,24 @@ func (x *exchange) run(c *conn) (err *Error, unanswered bool) {
 	if whole {
 		f := readFraming(x.resp)
 		atEnd := x.readBody(f)
-		x.complete = atEnd && sendErr == nil
+		x.complete = atEnd && x.sendErr == nil
 		x.reusable = x.complete && x.http11 && !x.malformed && !f.malformed && !f.close &&
 			x.in.Buffered() == 0 && c.drained()
 	}
 	return nil, false
 }
 
-// send writes the request with one call.
-func (x *exchange) send() error {
+// send sends the request, and sets sent and sendErr.
+func (x *exchange) send() {
+	if len(x.req.Body) > longBody {
+		defer x.readStatusEarly()()
+	}
+	x.sendErr = x.write()
+	x.sent = time.Now()
+}
+
+// write writes the request with one call.
+func (x *exchange) write() error {
 	b := append(x.out[:0], "POST "...)
 	if p := x.conn.forwarder; p != nil {
 		b = p.appendHead(b, x.req)

@@ -9,5 +9,6 @@ type idleChecker struct{}
 
 func newIdleChecker(net.Conn) *idleChecker { return nil }
 
-// isIdle always returns true here. If the peer has closed the connection, the request is sent on a new one.
-func (c *conn) isIdle() bool { return true }
+// sendIfIdle sends nothing and always returns true here. If the peer has closed the connection, the request is sent on
+// a new one.
+func (c *conn) sendIfIdle(*exchange) bool { return true }
