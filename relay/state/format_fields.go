@@ -106,8 +106,11 @@ func fit(c any, format int, needs *Needs) (removed bool, err error) {
 // RecordOutcomes, which the leader makes itself and in large numbers, so they are not checked. Without such fields, it
 // costs little and does not call format.
 func Fit(c any, format func() int) {
-	if fieldRulesOf(reflect.TypeOf(c)).used(reflect.ValueOf(c)) {
-		_, _ = fit(c, format(), &Needs{}) // the values need no check: the gateway set them
+	if !fieldRulesOf(reflect.TypeOf(c)).used(reflect.ValueOf(c)) {
+		return
+	}
+	if known := format(); known < Format {
+		_, _ = fit(c, known, &Needs{}) // the values need no check: the gateway set them
 	}
 }
 
