@@ -52,6 +52,7 @@ type resultRow struct {
 		EventsPerS float64 `json:"events_per_s"`
 		P50MS      float64 `json:"p50_ms"`
 		P99MS      float64 `json:"p99_ms"`
+		floorMS    float64 // of the p99, from the machine's own stalls
 	} `json:"open"`
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -48,6 +49,7 @@ var figures = []struct {
 	{"202 p99", "%.1f ms", func(r *resultRow) float64 { return r.AnswerP99MS }},
 	{"delivery p50", "%.1f ms", func(r *resultRow) float64 { return r.Open.P50MS }},
 	{"p99", "%.1f ms", func(r *resultRow) float64 { return r.Open.P99MS }},
+	{"p99 of the machine", "%.1f ms", func(r *resultRow) float64 { return r.Open.floorMS }},
 }
 
 // Run prints the median of each figure, and the median of its ratio to the first contender in the same round. It fails
@@ -116,7 +118,7 @@ func (c *compareCmd) measure(ctx context.Context, b *Runner, x *contender) error
 		return err
 	}
 	w.sum()
-	w.row.Open.P50MS, w.row.Open.P99MS = seen.P50MS, seen.P99MS
+	w.row.Open.P50MS, w.row.Open.P99MS, w.row.Open.floorMS = seen.P50MS, seen.P99MS, b.Stalls.P99MS
 	x.slices = append(x.slices, w.row)
 	x.events = max(int(w.row.AcceptedPerS*c.Slice.Seconds()), 1)
 	return nil
@@ -138,7 +140,11 @@ func (c *compareCmd) print(all []*contender) {
 				value, base := f.of(&x.slices[1+i]), f.of(&all[0].slices[1+i])
 				values, ratios = append(values, value), append(ratios, value/base)
 			}
-			fmt.Printf(" "+f.format+" (%.2f) |", median(values), median(ratios))
+			ratios = slices.DeleteFunc(ratios, func(r float64) bool { return math.IsNaN(r) || math.IsInf(r, 0) })
+			if fmt.Printf(" "+f.format, median(values)); len(ratios) > 0 {
+				fmt.Printf(" (%.2f)", median(ratios))
+			}
+			fmt.Print(" |")
 		}
 		fmt.Println()
 	}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime/debug"
+	"sort"
 	"time"
 )
 
@@ -18,6 +19,9 @@ type stallDetector struct {
 	Watched   time.Duration `json:"watched_ns"`
 	Stood     time.Duration `json:"stood_ns"`
 	LongestMS float64       `json:"longest_ms"`
+	// P99MS is the p99 latency that the stalls of the last open loop would cause in a program that takes no time.
+	P99MS  float64 `json:"p99_ms"`
+	stalls []time.Duration
 }
 
 // stallCmd watches for stalls until its stdin is closed, and prints the result as JSON. It is a separate process
@@ -35,6 +39,7 @@ func (stallCmd) Run(context.Context) error {
 		_, _ = io.Copy(io.Discard, os.Stdin) // until stdin is closed, for whatever reason
 	}()
 	s.run(over)
+	s.P99MS = s.p99().Seconds() * 1000
 	return json.NewEncoder(os.Stdout).Encode(s)
 }
 
@@ -56,6 +61,7 @@ func (s *stallDetector) watch() (end func()) {
 		var found stallDetector
 		if cmd.Wait() == nil && json.Unmarshal(out.Bytes(), &found) == nil {
 			s.Watched, s.Stood, s.LongestMS = s.Watched+found.Watched, s.Stood+found.Stood, max(s.LongestMS, found.LongestMS)
+			s.P99MS = found.P99MS
 		}
 	}
 }
@@ -64,7 +70,20 @@ func (s *stallDetector) add(step time.Duration) {
 	s.Watched += step
 	if step > time.Millisecond {
 		s.Stood, s.LongestMS = s.Stood+step, max(s.LongestMS, step.Seconds()*1000)
+		s.stalls = append(s.stalls, step)
 	}
+}
+
+// p99 returns the wait that 1 % of the watched time exceeds. An event that is due during a stall waits for its end.
+func (s *stallDetector) p99() time.Duration {
+	const step = 10 * time.Microsecond
+	return step * time.Duration(sort.Search(int(s.Stood/step), func(steps int) bool {
+		var longer time.Duration
+		for _, stall := range s.stalls {
+			longer += max(stall-step*time.Duration(steps), 0)
+		}
+		return longer <= s.Watched/100
+	}))
 }
 
 // Print prints the stalls, if there were any.
