@@ -63,6 +63,9 @@ func TestLogIsTruncatedOnlyUpToTheFlushedState(t *testing.T) {
 	if first, _ := g.logs.FirstIndex(); first != last {
 		t.Errorf("the log begins at %d, want %d", first, last)
 	}
+	if err := g.logs.GetLog(last-100, new(raft.Log)); err != nil {
+		t.Errorf("a recent entry is not in memory any more: %v", err)
+	}
 }
 
 func TestTruncatedLogIsRemovedFromDisk(t *testing.T) {
@@ -110,7 +113,8 @@ func TestEntriesDoNotReachTables(t *testing.T) {
 				time.Sleep(5 * time.Millisecond)
 			}
 			total := node.log.Metrics().Total()
-			return total.TableBytesFlushed - total.TableBytesIn + total.TableBytesCompacted, node.state.Metrics().Flush.Count
+			toTables = total.TableBytesFlushed - total.TableBytesIn + total.TableBytesCompacted
+			return toTables, node.state.Metrics().Flush.Count
 		}
 		tablesBefore, flushesBefore := write(3) // memtables are small at first
 		tables, flushes := write(4)

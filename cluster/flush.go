@@ -69,9 +69,10 @@ func (f *flusher) run() {
 		case <-f.quit:
 			return
 		}
-		full := f.bytes.Swap(0) >= f.node.opt.FlushBytes
+		written := f.bytes.Swap(0)
 		f.snapshotAll()
-		if full { // now the memtable has the fewest entries that are not deleted
+		// Now nearly all entries in the memtable are deleted. A few of them can stay, because it has room for them.
+		if written >= f.node.opt.FlushBytes/8 {
 			if _, err := f.node.log.AsyncFlush(); err != nil {
 				f.node.opt.Fatal(fmt.Errorf("flush log: %w", err))
 			}

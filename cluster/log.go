@@ -158,7 +158,7 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 		size += len(l.Data) + 64
 	}
 	b := s.db.NewBatch()
-	defer b.Close() // Pebble uses its memory again
+	defer b.Close() // returns the batch to Pebble's pool
 	buf := entryBuffers.Get().(*[]byte)
 	defer entryBuffers.Put(buf)
 	for _, l := range logs {
@@ -201,7 +201,7 @@ func (s *logStore) DeleteRange(from, to uint64) error {
 	oldest := to < last
 	if oldest {
 		if flushed := s.flushedIndex(); to > flushed {
-			return fmt.Errorf("refuse to cut the log of group %d at %d: the state on disk stands at %d", s.group, to, flushed)
+			return fmt.Errorf("cannot truncate log of group %d at %d: the state on disk is at %d", s.group, to, flushed)
 		}
 		if to = min(to, s.lastUnneeded()); to < from {
 			return nil
@@ -225,6 +225,12 @@ func (s *logStore) DeleteRange(from, to uint64) error {
 		s.first = to + 1
 	}
 	return nil
+}
+
+func (s *logStore) dropTail() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.tail = tail{}
 }
 
 // IsMonotonic tells raft that the log has no gaps.

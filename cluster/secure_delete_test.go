@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/hashicorp/raft"
 )
 
 // noteMachine is a state machine that stores entries of the form "key=text", and deletes the key if the text is empty.
@@ -98,6 +99,7 @@ func TestSecureDeleteLeavesNoTrace(t *testing.T) {
 	put(g, "flushed=marker-one")
 	node.flusher.snapshotAll()
 	put(g, "fresh=marker-two")
+	deleted := g.AppliedIndex()
 	put(g, "kept=marker-kept")
 	put(g, "flushed=")
 	put(g, "fresh=")
@@ -124,6 +126,9 @@ func TestSecureDeleteLeavesNoTrace(t *testing.T) {
 		})
 	}
 	deleting.Wait()
+	if err := g.logs.GetLog(deleted, new(raft.Log)); !errors.Is(err, raft.ErrLogNotFound) {
+		t.Errorf("a new replica could receive the deleted data: %v", err)
+	}
 	close(stop)
 	writing.Wait()
 	for range 2 {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -18,8 +19,12 @@ const (
 	truncateAll
 )
 
-// keptSnapshots is for how many snapshots the leader keeps an entry that another replica lacks.
-const keptSnapshots = 6
+const (
+	// keptSnapshots is for how many snapshots an entry is kept that another replica lacks.
+	keptSnapshots = 6
+	// catchUpTime is how long a node is assumed to lack entries after it has connected again.
+	catchUpTime = 10 * time.Second
+)
 
 // snapshot flushes the group's state and truncates its log.
 func (g *Group) snapshot(how truncation) error {
@@ -38,6 +43,9 @@ func (g *Group) snapshot(how truncation) error {
 		return fmt.Errorf("set trailing logs: %w", err)
 	}
 	err := g.raft.Snapshot().Error()
+	if how == truncateAll {
+		g.logs.dropTail() // otherwise a new replica could receive erased data from it
+	}
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) || errors.Is(err, raft.ErrRaftShutdown) {
 		return nil
 	}
@@ -45,11 +53,15 @@ func (g *Group) snapshot(how truncation) error {
 }
 
 // lastUnneeded returns the index up to which no entry is kept for other replicas. Only the leader knows what they lack.
+// A follower may become the leader, so it keeps entries while it cannot reach a member.
 func (g *Group) lastUnneeded() uint64 {
 	last := uint64(math.MaxUint64)
-	if g.IsLeader() {
-		for _, m := range g.Members() {
+	leads, peers := g.IsLeader(), g.node.Peers()
+	for _, m := range g.Members() {
+		if leads {
 			last = min(last, max(m.Match, 1)-1) // raft reads the entry before the first one that it sends
+		} else if p, ok := peers[m.Node]; ok && (!p.Connected || time.Since(p.Since) < catchUpTime) {
+			last = 0
 		}
 	}
 	return max(last, g.keepAfter.Load())

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -9,9 +10,8 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 )
 
-// snapshotsToCatchUp stops a follower while the others commit some megabytes and truncate their logs after each 2 MB.
-// It returns how many snapshots the follower needs afterwards.
-func snapshotsToCatchUp(t *testing.T, megabytes int, newLeader bool) (sent int64) {
+// withTruncations runs a test on three nodes that truncate their logs after each 2 MB.
+func withTruncations(t *testing.T, test func(c *Cluster, leader string, followers []string)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(t, 1, func(o *cluster.Options) { o.FlushBytes = 2 << 20 })
 		defer c.Close()
@@ -20,46 +20,78 @@ func snapshotsToCatchUp(t *testing.T, megabytes int, newLeader bool) (sent int64
 		}
 		c.Bootstrap(1, Names(3)...)
 		c.Propose(0, 0)
-		leader, g := c.Leader(0)
-		others := slices.DeleteFunc(Names(3), func(name string) bool { return name == leader })
-		c.Crash(others[0], 100)
-		for n := range uint64(megabytes * 8) {
-			if _, err := g.Propose(Number(1+n, 128<<10)).Wait(); err != nil {
-				t.Fatal(err)
-			}
-			c.Checker.Ack(0, 1+n)
-			time.Sleep(50 * time.Millisecond)
-		}
-		if newLeader {
-			c.Crash(leader, 100)
-		}
-		c.Restart(others[0])
-		c.Propose(0, 1000)
-		if newLeader {
-			c.Restart(leader)
-		}
-		c.WaitConverged()
-		for _, p := range c.Processes() {
-			sent += p.Metrics().SnapshotsSent
-		}
+		time.Sleep(time.Minute) // nodes that have just connected count as being behind
+		leader, _ := c.Leader(0)
+		test(c, leader, slices.DeleteFunc(Names(3), func(name string) bool { return name == leader }))
 	})
+}
+
+func (c *Cluster) writeMegabytes(megabytes uint64) {
+	_, g := c.Leader(0)
+	noise := rand.NewChaCha8([32]byte{})
+	for n := range megabytes * 8 {
+		entry := Number(1+n, 128<<10)
+		_, _ = noise.Read(entry[8:])
+		if _, err := g.Propose(entry).Wait(); err != nil {
+			c.T.Fatal(err)
+		}
+		c.Checker.Ack(0, 1+n)
+		time.Sleep(50 * time.Millisecond)
+	}
+}
+
+// snapshotsToConverge returns how many snapshots the running processes have sent when all replicas are equal.
+func (c *Cluster) snapshotsToConverge() (sent int64) {
+	c.WaitConverged()
+	for _, p := range c.Processes() {
+		sent += p.Metrics().SnapshotsSent
+	}
 	return sent
 }
 
+func TestLogsAreShortIfNoReplicaIsBehind(t *testing.T) {
+	withTruncations(t, func(c *Cluster, _ string, _ []string) {
+		c.writeMegabytes(17)
+		for _, p := range c.Processes() {
+			if size := p.Metrics().LogBytes; size > 6<<20 {
+				c.T.Errorf("a log has %d MB", size>>20)
+			}
+		}
+	})
+}
+
 func TestLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
-	if sent := snapshotsToCatchUp(t, 11, false); sent != 0 {
-		t.Errorf("%d snapshots", sent)
-	}
+	withTruncations(t, func(c *Cluster, _ string, followers []string) {
+		c.Crash(followers[0], 100)
+		c.writeMegabytes(11)
+		c.Restart(followers[0])
+		if sent := c.snapshotsToConverge(); sent != 0 {
+			c.T.Errorf("%d snapshots", sent)
+		}
+	})
+}
+
+func TestNextLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
+	withTruncations(t, func(c *Cluster, leader string, followers []string) {
+		c.Crash(followers[0], 100)
+		c.writeMegabytes(11)
+		c.Crash(leader, 100)
+		c.Restart(followers[0])
+		c.Propose(0, 1000)
+		c.Restart(leader)
+		if sent := c.snapshotsToConverge(); sent != 0 {
+			c.T.Errorf("%d snapshots", sent)
+		}
+	})
 }
 
 func TestLeaderKeepsOnlyALimitedLog(t *testing.T) {
-	if sent := snapshotsToCatchUp(t, 17, false); sent == 0 {
-		t.Error("the leader still had the whole log")
-	}
-}
-
-func TestNewLeaderSendsTruncatedEntriesFromMemory(t *testing.T) {
-	if sent := snapshotsToCatchUp(t, 3, true); sent != 0 {
-		t.Errorf("%d snapshots", sent)
-	}
+	withTruncations(t, func(c *Cluster, _ string, followers []string) {
+		c.Crash(followers[0], 100)
+		c.writeMegabytes(17)
+		c.Restart(followers[0])
+		if c.snapshotsToConverge() == 0 {
+			c.T.Error("the leader still had the whole log")
+		}
+	})
 }

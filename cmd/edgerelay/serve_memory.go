@@ -29,7 +29,7 @@ func shareMemory(limit uint64) memoryShares {
 	}
 	// Memory outside the Go heap also holds write buffers that are being flushed, and what the system needs for files
 	// and connections.
-	outside := uint64(2*s.caches) + 32<<20 + limit/10
+	outside := uint64(2*s.caches) + 40<<20 + limit/10
 	s.heap = int64(max(limit, outside+32<<20)-outside) + int64(s.ballast)
 	return s
 }

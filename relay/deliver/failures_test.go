@@ -213,7 +213,7 @@ func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
 	s.Close(t) // before the clock moves, because a running node would probe and disable the webhook itself
 	s.clockOffset.Store(int64(11*day + time.Hour))
 	s.open() // waiting deliveries are tried again
-	s.eventually(func() bool { return len(notices.ofType("webhook.disabled")) >= 2 && still() })
+	s.eventually(func() bool { return len(notices.ofType("webhook.disabled")) == 2 && still() })
 	on = *s.Registry.Webhook(h.Ordinal)
 	on.DisabledReason = ""
 	healthy.Store(true) // first, because a waiting delivery is tried at once

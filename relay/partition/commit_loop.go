@@ -6,8 +6,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/state"
 )
 
-// entrySpacing is the shortest time between the starts of two entries while several publishers are active. An entry
-// costs as much CPU as several events. On a fast disk, each event would otherwise get an entry of its own.
+// entrySpacing is how long after the start of an entry the next one waits for publishers, if there is no congestion. An
+// entry costs as much CPU as several events. On a fast disk, each event would otherwise get an entry of its own. Go's
+// timers can make the wait up to 1 ms longer.
 const entrySpacing = time.Millisecond
 
 // commitFunc commits an entry with a number of events, and returns the result of each event.

@@ -82,6 +82,17 @@ func TestPublishersThatWaitForAnswersAreNotSlowedDown(t *testing.T) {
 	})
 }
 
+// A publisher that does not come back delays the others once.
+func TestOccasionalPublisherCausesOneWait(t *testing.T) {
+	const commit = 200 * time.Microsecond
+	withLoop(t, commit, func(l *testLoop) {
+		time.AfterFunc(commit/2, func() { l.publish(100) })
+		if took := l.publishInTurns(1); took > 101*(commit+10*time.Microsecond)+entrySpacing {
+			l.t.Errorf("100 events took %v", took)
+		}
+	})
+}
+
 func TestSteadyStreamSharesEntries(t *testing.T) {
 	const commit = 300 * time.Microsecond
 	withLoop(t, commit, func(l *testLoop) {

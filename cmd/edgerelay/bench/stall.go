@@ -20,7 +20,7 @@ type stallDetector struct {
 	Stood     time.Duration `json:"stood_ns"`
 	LongestMS float64       `json:"longest_ms"`
 	// P99MS is the p99 latency that the stalls of the last open loop would cause in a program that takes no time.
-	P99MS  float64 `json:"p99_ms"`
+	P99MS  float64 `json:"last_p99_ms"`
 	stalls []time.Duration
 }
 
@@ -45,6 +45,7 @@ func (stallCmd) Run(context.Context) error {
 
 // watch measures stalls until the returned function is called. If the measurement can't run, it finds no stalls.
 func (s *stallDetector) watch() (end func()) {
+	s.P99MS = 0
 	self, err := os.Executable()
 	if err != nil {
 		return func() {}

@@ -3,6 +3,7 @@ package wire_test
 import (
 	"net"
 	"net/netip"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -137,6 +138,58 @@ func TestRedialIsDoneOnce(t *testing.T) {
 	mustFail(t, c, s.post(t), wire.CodeConnectionReset)
 	if n := s.conns.Load(); n != 2 {
 		t.Errorf("%d connections, want 2", n)
+	}
+}
+
+// After a request was lost on one idle connection, it is not tried on the others.
+func TestRequestIsLostOnOneIdleConnectionAtMost(t *testing.T) {
+	const idle = 3
+	var connected sync.WaitGroup
+	connected.Add(idle)
+	var lost atomic.Int32
+	s := serve(t, func(p *peer) {
+		if p.n > idle {
+			answers(ok200)(p)
+			return
+		}
+		p.request()
+		connected.Done()
+		connected.Wait()
+		p.say(ok200)
+		if _, _, ok := p.request(); ok {
+			lost.Add(1)
+		}
+	})
+	c := newClient(t, local())
+	var first sync.WaitGroup
+	for range idle {
+		first.Go(func() { mustAnswer(t, c, s.post(t)) })
+	}
+	first.Wait()
+	mustAnswer(t, c, s.post(t))
+	if n := lost.Load(); n != 1 {
+		t.Errorf("the request was sent on %d idle connections", n)
+	}
+}
+
+// A receiver may respond without reading a long body, also on a connection that was used before.
+func TestEarlyResponseOnAReusedConnection(t *testing.T) {
+	done := make(chan struct{})
+	defer close(done)
+	s := serve(t, func(p *peer) {
+		p.request()
+		p.say(ok200)
+		if _, err := p.r.Peek(1); err == nil {
+			p.say("HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n")
+		}
+		<-done
+	})
+	c := newClient(t, local())
+	mustAnswer(t, c, s.post(t))
+	req := s.post(t)
+	req.Body, req.Timeout = make([]byte, 64<<20), time.Minute // more than the buffers of the sockets hold
+	if resp := mustAnswer(t, c, req); resp.Status != 413 || !resp.Reused {
+		t.Errorf("status %d, reused: %v", resp.Status, resp.Reused)
 	}
 }
 
