@@ -339,7 +339,7 @@ func (n *Node) stateOptions() *pebble.Options {
 	// including filters.
 	o.CacheSize = n.opt.CacheBytes / 5 * 4
 	o.MemTableSize = uint64(o.CacheSize / 3)
-	o.L0CompactionThreshold = 4
+	o.L0CompactionThreshold = 6 // a compaction after three flushes, which is about 48 MB of entries
 	o.L0StopWritesThreshold = 48
 	o.Merger = n.merger()
 	o.CompactionConcurrencyRange = func() (int, int) { return 1, 2 }
