@@ -71,7 +71,8 @@ func (f *flusher) run() {
 		}
 		written := f.bytes.Swap(0)
 		f.snapshotAll()
-		// Now nearly all entries in the memtable are deleted. A few of them can stay, because it has room for them.
+		// Nearly all entries in the log's memtable are deleted now, so a flush writes little. After few writes no flush
+		// is needed, because the memtable has room for FlushBytes more.
 		if written >= f.node.opt.FlushBytes/8 {
 			if _, err := f.node.log.AsyncFlush(); err != nil {
 				f.node.opt.Fatal(fmt.Errorf("flush log: %w", err))

@@ -127,6 +127,10 @@ func (c *compareCmd) measure(ctx context.Context, b *Runner, x *contender) error
 func (c *compareCmd) print(all []*contender) {
 	fmt.Printf("Webhooks per event: %d, events per request: %d. Medians of %d slices of %v, and ratios\n\n",
 		c.Fanout, c.Batch, c.Rounds, c.Slice)
+	figures := figures
+	if c.Rate == 0 {
+		figures = figures[:len(figures)-1] // the machine's stalls are only measured at a fixed rate
+	}
 	fmt.Print("| program | nodes |")
 	for _, f := range figures {
 		fmt.Printf(" %s |", f.name)
