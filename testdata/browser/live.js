@@ -92,6 +92,14 @@ const stories = {
     await isOpen(5);
     await page.keyboard.press('ArrowUp');
     await isOpen(4);
+    // Keys that come faster than the page is painted count too.
+    await page.evaluate(async () => {
+      for (const key of ['ArrowDown', 'ArrowDown', 'ArrowDown', 'ArrowUp']) {
+        document.activeElement.dispatchEvent(new KeyboardEvent('keydown', {key, bubbles: true}));
+        await scheduler.postTask(() => {}, {priority: 'user-blocking'});
+      }
+    });
+    check('each key is a step', (await open()) === 6, await open());
     const id = new URL(page.url()).searchParams.get('attempt');
     await page.locator(`dialog [data-attempt="${id}"]`).waitFor();
     await page.goBack();
@@ -126,12 +134,13 @@ const stories = {
     await page.evaluate(id => document.querySelector(`tr[data-row="${id}"]`).click(), before.id);
     await page.getByRole('dialog').getByRole('link', {name: 'View event'}).click();
     await page.waitForURL('**/webhooks/events/*');
+    const isSame = after => after?.id === before.id && Math.abs(after.top - before.top) < 45;
     await page.goBack();
     await page.getByRole('dialog').waitFor();
+    await eventually('the place beside the drawer', seen, isSame);
     await page.goBack();
     await page.getByRole('dialog').waitFor({state: 'detached'});
-    await page.waitForFunction(id => document.querySelector(`tr[data-row="${id}"]`), before.id);
-    await eventually('the place', seen, after => after?.id === before.id && Math.abs(after.top - before.top) < 45);
+    await eventually('the place', seen, isSame);
   },
 
   // More tabs than a browser opens connections to one host.

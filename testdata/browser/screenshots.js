@@ -4,10 +4,14 @@ import {mkdirSync} from 'node:fs';
 
 const {HOOK: hook, EVENT: event, FOLDER: folder} = process.env;
 mkdirSync(folder, {recursive: true});
-// flat fails where a page or a table is wider than the phone.
+// flat fails where a page or a table is wider than the phone, or the current link of a bar is out of sight.
 const flat = async page => {
   const wide = await page.evaluate(() => [document.documentElement, ...document.querySelectorAll('.scroll')].filter(e => e.scrollWidth > e.clientWidth + 1).map(e => `${e.ariaLabel || 'the page'} by ${e.scrollWidth - e.clientWidth}`));
   if (wide.length > 0) throw new Error(`${page.url()} is too wide: ${wide.join(', ')}`);
+  for (const link of await page.locator('nav [aria-current]').all()) {
+    const {x, width} = await link.boundingBox();
+    if (x < -1 || x + width > page.viewportSize().width + 1) throw new Error(`${page.url()} hides its link`);
+  }
 };
 const pages = {
   webhooks: '/webhooks', create: '/webhooks/create', overview: `/webhooks/${hook}`, attempts: `/webhooks/${hook}/attempts`, failures: `/webhooks/${hook}/failures`, settings: `/webhooks/${hook}/settings`,

@@ -1,8 +1,12 @@
 // Everything that pages import besides components: drawing, the API, text, and the address bar.
-import {h, render, cloneElement} from './lib/preact.js';
+import {h, render, cloneElement, options} from './lib/preact.js';
 import {useState, useReducer, useEffect, useLayoutEffect, useRef, useMemo, useCallback} from './lib/hooks.js';
 import htm from './lib/htm.js';
 import {session} from './api.js';
+
+// Preact runs effects after the next paint. A key or click that comes before would meet the listeners of the last
+// state, so they run right after drawing.
+options.requestAnimationFrame = queueMicrotask;
 
 export const html = htm.bind(h);
 export {render, cloneElement};

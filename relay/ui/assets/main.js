@@ -118,7 +118,7 @@ function App() {
   const [, redraw] = useReducer(n => n + 1, 0);
   const main = useRef(),
     address = useAddress(main, isSearching);
-  const nav = useScrollToCurrent(state + address.split('?')[0]);
+  const side = useScrollToCurrent(state + address.split('?')[0]);
   const signOut = async () => {
     await apiRequest('DELETE', '/webhooks/session');
     session.token = '';
@@ -148,9 +148,9 @@ function App() {
   );
   return html`<a class="skip" href="#main" onClick=${skip}>Skip to main content</a>
     <div class="shell" inert=${state === 'expired'}>
-      <div class="side">
+      <div class="side" ref=${side}>
         <${Link} class="brand" href="/webhooks" aria-label="edgerelay">${logo}<span>edgerelay</span></>
-        <nav aria-label="Main" ref=${nav}>${links}</nav>
+        <nav aria-label="Main">${links}</nav>
         <div class="foot">
           <a href="/docs">Manual</a>
           <a href="/api/docs">API reference</a>

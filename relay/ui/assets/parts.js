@@ -250,11 +250,15 @@ export function CopyButton({text, label = 'Copy'}) {
   return html`<button type="button" class="mini" onClick=${copy}>${copied ? 'Copied' : label}</button>`;
 }
 
-// useScrollToCurrent scrolls a bar of links to the current one.
+// useScrollToCurrent scrolls a bar of links sideways to the current one.
 export function useScrollToCurrent(current) {
   const bar = useRef();
   useEffect(() => {
-    bar.current?.querySelector('[aria-current]')?.scrollIntoView({block: 'nearest', inline: 'nearest'});
+    const link = bar.current?.querySelector('[aria-current]')?.getBoundingClientRect();
+    if (!link) return;
+    // scrollIntoView would scroll the window too, away from the row that Back returns to.
+    const {left, right} = bar.current.getBoundingClientRect();
+    bar.current.scrollLeft += Math.min(link.left - left, Math.max(0, link.right - right));
   }, [current]);
   return bar;
 }
