@@ -250,7 +250,7 @@ export function CopyButton({text, label = 'Copy'}) {
   return html`<button type="button" class="mini" onClick=${copy}>${copied ? 'Copied' : label}</button>`;
 }
 
-// useScrollToCurrent scrolls a bar of links sideways to the current one.
+// useScrollToCurrent scrolls a bar of links sideways, so that the current one is in the middle.
 export function useScrollToCurrent(current) {
   const bar = useRef();
   useEffect(() => {
@@ -258,7 +258,7 @@ export function useScrollToCurrent(current) {
     if (!link) return;
     // scrollIntoView would scroll the window too, away from the row that Back returns to.
     const {left, right} = bar.current.getBoundingClientRect();
-    bar.current.scrollLeft += Math.min(link.left - left, Math.max(0, link.right - right));
+    bar.current.scrollLeft += (link.left + link.right - left - right) / 2;
   }, [current]);
   return bar;
 }
