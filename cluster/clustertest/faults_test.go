@@ -433,6 +433,12 @@ func withIsolatedLeader(t *testing.T, truncated bool, healed func(c *Cluster, ol
 				}
 			}
 		}
+		for _, name := range Names(3) {
+			if truncated && name != old { // a request that waits for the connection may still have the deleted entries
+				c.Crash(name, 100)
+				c.Restart(name)
+			}
+		}
 		c.Net.Heal()
 		healed(c, old)
 		c.WaitConverged()
