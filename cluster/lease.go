@@ -176,9 +176,10 @@ func (g *Group) hooks() transportHooks {
 			_, id := g.raft.LeaderWithID()
 			return id
 		},
-		revokeLease:  g.revokeLease,
-		snapshotEnd:  g.snapshots.installedBase,
-		onAck:        g.onAck,
-		paceSnapshot: g.paceSnapshot,
+		revokeLease:    g.revokeLease,
+		snapshotEnd:    g.snapshots.installedBase,
+		onAck:          g.onAck,
+		paceSnapshot:   g.paceSnapshot,
+		onSnapshotSent: func() { g.node.snapshotsSent.Add(1) },
 	}
 }

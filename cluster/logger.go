@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -17,9 +18,16 @@ func raftLogger(to *slog.Logger, g GroupID) hclog.Logger {
 	return hclog.New(&hclog.LoggerOptions{
 		Name: "raft", Level: hclog.Warn, DisableTime: true, Output: lineWriter{to.With("group", g)},
 		Exclude: func(_ hclog.Level, message string, args ...any) bool {
-			return slices.Contains(args, any(raft.ErrLogNotFound)) || slices.ContainsFunc(suppressed, func(p string) bool { return strings.HasPrefix(message, p) })
+			return slices.ContainsFunc(args, isExpectedError) ||
+				slices.ContainsFunc(suppressed, func(p string) bool { return strings.HasPrefix(message, p) })
 		},
 	})
+}
+
+// isExpectedError reports whether an argument of a log line is an error of normal operation.
+func isExpectedError(arg any) bool {
+	err, _ := arg.(error)
+	return errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, errReceiverBusy)
 }
 
 // suppressed lists the prefixes of raft's log lines that are not written, because they describe normal operation or are

@@ -90,7 +90,6 @@ func (g *Group) mustKeepLog() bool {
 
 // paceSnapshot is called when a snapshot is sent. It limits the rate of its data and keeps the log for the receiver.
 func (g *Group) paceSnapshot(server raft.ServerID, index uint64, data io.Reader) (paced io.Reader, end func()) {
-	g.node.snapshotsSent.Add(1)
 	return g.rateLimited(data, 1), g.catchingUp.begin(string(server), index)
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -22,6 +23,10 @@ const (
 	answerOK            = 1
 	answerError         = 2
 )
+
+// errReceiverBusy is a node's answer to one snapshot too many. Raft sends the snapshot again later. The sender
+// recognizes the answer by this text, so it must not change.
+var errReceiverBusy = fmt.Errorf("receives %d snapshots already", maxTransfers)
 
 // InstallSnapshot implements raft.Transport.
 func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
@@ -45,7 +50,11 @@ func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, args
 		// The receiver may have sent the reason before it closed the connection.
 		return errors.Join(fmt.Errorf("send snapshot: %w", err), readTransferAnswer(c, time.Second, resp))
 	}
-	return readTransferAnswer(c, installTimeout, resp)
+	if err := readTransferAnswer(c, installTimeout, resp); err != nil {
+		return err
+	}
+	t.hooks.onSnapshotSent()
+	return nil
 }
 
 func readTransferAnswer(c net.Conn, within time.Duration, resp *raft.InstallSnapshotResponse) error {
@@ -56,6 +65,8 @@ func readTransferAnswer(c net.Conn, within time.Duration, resp *raft.InstallSnap
 	switch {
 	case err != nil:
 		return fmt.Errorf("wait for the snapshot to be installed: %w", err)
+	case kind != answerOK && strings.HasSuffix(string(body), errReceiverBusy.Error()):
+		return errReceiverBusy
 	case kind != answerOK:
 		return errors.New(string(body))
 	}
@@ -89,7 +100,9 @@ func (n *Node) serveStream(from mux.Peer, c net.Conn) {
 	switch {
 	case err != nil:
 		kind, frame = answerError, append(make([]byte, mux.Headroom), err.Error()...)
-		n.opt.Logger.Warn("snapshot transfer failed", "with", from.Node, "error", err)
+		if !errors.Is(err, errReceiverBusy) {
+			n.opt.Logger.Warn("snapshot transfer failed", "with", from.Node, "error", err)
+		}
 	case frame == nil:
 		return
 	}
@@ -119,7 +132,7 @@ func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, body []byte) ([]byte, 
 	case n.receiveSlots <- struct{}{}:
 		defer func() { <-n.receiveSlots }()
 	default:
-		return nil, fmt.Errorf("node %q receives %d snapshots already", n.opt.NodeID, maxTransfers)
+		return nil, fmt.Errorf("node %q %w", n.opt.NodeID, errReceiverBusy)
 	}
 	id, command, err := decodeCommand(body, raft.ServerID(from.Server))
 	if err != nil {

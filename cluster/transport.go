@@ -54,6 +54,8 @@ type transportHooks struct {
 	onAck func(server raft.ServerID, term uint64, sent time.Time, match uint64)
 	// paceSnapshot limits the rate of a snapshot's data. end must be called when it was sent.
 	paceSnapshot func(server raft.ServerID, index uint64, data io.Reader) (paced io.Reader, end func())
+	// onSnapshotSent is called when the receiver has confirmed a snapshot.
+	onSnapshotSent func()
 }
 
 // consumeQueue is how many messages may wait for raft, per group.

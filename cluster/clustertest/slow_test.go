@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -77,6 +78,44 @@ func needsSnapshot(t *testing.T) (c *Cluster, leader string, others []string) {
 		t.Fatal(err)
 	}
 	return c, leader, others
+}
+
+// A node receives two snapshots at a time and refuses others. They are sent later, and nobody needs to be told.
+func TestRefusedSnapshotsAreNotLoggedOrCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const groups = 4
+		c := New(t, 1, func(o *cluster.Options) { o.SnapshotRate = 1 << 10 })
+		defer c.Close()
+		for _, name := range Names(3) {
+			c.Add(name)
+		}
+		c.Bootstrap(groups, Names(3)...)
+		c.Crash("n3", 100)
+		for id := range cluster.GroupID(groups) {
+			for n := range uint64(200) {
+				c.Propose(id, n)
+			}
+			if leader, g := c.Leader(id); leader != Names(2)[id%2] {
+				if err := g.TransferLeadership(t.Context(), Names(2)[id%2]); err != nil {
+					t.Fatal(err)
+				}
+			}
+			c.Propose(id, 200)
+			_, g := c.Leader(id)
+			if err := g.SecureDelete(t.Context(), nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.Restart("n3")
+		if sent := c.snapshotsToConverge(); sent != groups {
+			t.Errorf("%d snapshots for %d groups", sent, groups)
+		}
+		c.log.mu.Lock()
+		defer c.log.mu.Unlock()
+		if strings.Contains(c.log.lines.String(), "snapshots already") {
+			t.Error("a refusal was logged")
+		}
+	})
 }
 
 // The rate is not limited if nothing can be committed without the receiving replica.

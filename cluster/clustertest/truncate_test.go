@@ -43,6 +43,7 @@ func (c *Cluster) writeMegabytes(megabytes uint64) {
 // snapshotsToConverge returns how many snapshots the running processes have sent when all replicas are equal.
 func (c *Cluster) snapshotsToConverge() (sent int64) {
 	c.WaitConverged()
+	time.Sleep(time.Second) // a snapshot counts when the receiver's answer arrives
 	for _, p := range c.Processes() {
 		sent += p.Metrics().SnapshotsSent
 	}
