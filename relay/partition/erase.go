@@ -77,10 +77,16 @@ func (p *Partition) purgeAll(ctx context.Context, sequence uint64, request *purg
 		})
 	}
 	wg.Wait()
-	if err := errors.Join(errs...); err != nil {
-		if !errors.Is(err, context.DeadlineExceeded) {
-			p.shared.opt.Logger.Error("erased data may remain on a disk until the next purge", "partition", p.ID, "sequence", sequence, "error", err)
+	for i, err := range errs {
+		if errors.Is(err, peer.ErrNoLeader) { // Call's error for a request that was not sent
+			err = errors.New("the node is not reachable")
 		}
+		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
+			p.shared.opt.Logger.Error("erased data may remain on a disk until the next purge",
+				"partition", p.ID, "sequence", sequence, "peer", nodes[i], "error", err)
+		}
+	}
+	if errors.Join(errs...) != nil {
 		return &relay.Error{
 			Code:       relay.CodeUnavailable,
 			Message:    "the event's data is erased, but may still be on the disk of a node; send the DELETE again to wait until it is gone",
