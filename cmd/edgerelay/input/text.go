@@ -128,7 +128,7 @@ func foreign(b []byte) string {
 		return "a PDF"
 	case kind == "application/wasm":
 		return "a WebAssembly module"
-	case strings.HasPrefix(kind, "image/"):
+	case strings.HasPrefix(kind, "image/") && (bytes.IndexByte(b, 0) >= 0 || !utf8.Valid(b)): // a key may begin with BM
 		return "an image"
 	}
 	return ""

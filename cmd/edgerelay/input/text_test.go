@@ -54,6 +54,8 @@ func TestFilesThatAreNotText(t *testing.T) {
 		"a\x00:\x00":              "is UTF-16 without a byte order mark, or not text: save it as UTF-8",
 		"PK\x03\x04\x14\x00":      "is a ZIP archive or an Excel file, not a text file",
 		"\x00asm\x01\x00\x00\x00": "is a WebAssembly module, not a text file",
+		"BM\x3a\x00\x00\x00":      "is an image, not a text file",
+		"\x89PNG\r\n\x1a\n":       "is an image, not a text file",
 	} {
 		file := filepath.Join(t.TempDir(), "file")
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -61,6 +63,19 @@ func TestFilesThatAreNotText(t *testing.T) {
 		}
 		if got, err := ReadText(file); err == nil || err.Error() != file+" "+want {
 			t.Errorf("%q is %q, %v, want %s", text, got, err, want)
+		}
+	}
+}
+
+// One random key in 4,096 begins as a bitmap does.
+func TestTextMayBeginLikeAnImage(t *testing.T) {
+	for _, text := range []string{"BMq7Zk2xV0c9", "GIF89aZk2xV0c9", "RIFF0000WEBPVPc9"} {
+		file := filepath.Join(t.TempDir(), "file")
+		if err := os.WriteFile(file, []byte(text+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := ReadText(file); err != nil || string(got) != text {
+			t.Errorf("%q is %q, %v", text, got, err)
 		}
 	}
 }
