@@ -36,4 +36,8 @@ await browse(async page => {
   await page.getByLabel('Search webhooks').fill(one);
   await page.getByRole('link', {name: one, exact: true}).waitFor();
   console.log(`a search took ${Date.now() - asked} ms`);
+
+  // A filtered list loads one page without a match after the other, by itself.
+  await page.goto(node + '/webhooks/audit?q=nowhere');
+  await page.getByRole('button', {name: 'Clear filters'}).waitFor();
 });

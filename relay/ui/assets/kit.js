@@ -4,8 +4,8 @@ import {useState, useReducer, useEffect, useLayoutEffect, useRef, useMemo, useCa
 import htm from './lib/htm.js';
 import {session} from './api.js';
 
-// Preact runs effects after the next paint. A key or click that comes before would meet the listeners of the last
-// state, so they run right after drawing.
+// Run effects right after drawing. By default, Preact waits for the next paint, and an earlier key or click would reach
+// outdated listeners.
 options.requestAnimationFrame = queueMicrotask;
 
 export const html = htm.bind(h);

@@ -193,7 +193,11 @@ function LoadMore({more}) {
     }
   };
   useEffect(() => {
-    if (near && emptyPages.current < maxEmptyPages) load().catch(error => toast(errorText(error)));
+    // The timer lets the load end that has brought this page.
+    const timer = setTimeout(() => {
+      if (near && emptyPages.current < maxEmptyPages) load().catch(error => toast(errorText(error)));
+    });
+    return () => clearTimeout(timer);
   }, [near, more]);
   const click = () => {
     emptyPages.current = 0;
