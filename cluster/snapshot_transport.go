@@ -25,7 +25,7 @@ const (
 )
 
 // errReceiverBusy is a node's answer to one snapshot too many. Raft sends the snapshot again later. The sender
-// recognizes the answer by this text, so it must not change.
+// recognizes the answer by this text, so the text must not change.
 var errReceiverBusy = fmt.Errorf("receives %d snapshots already", maxTransfers)
 
 // InstallSnapshot implements raft.Transport.

@@ -78,8 +78,8 @@ func (p *Partition) purgeAll(ctx context.Context, sequence uint64, request *purg
 	}
 	wg.Wait()
 	for i, err := range errs {
-		if errors.Is(err, peer.ErrNoLeader) { // Call's error for a request that was not sent
-			err = errors.New("the node is not reachable")
+		if errors.Is(err, peer.ErrNoLeader) { // a purge needs no leader, so Call's text would mislead
+			err = errors.New("the node is not reachable or has not opened the partition")
 		}
 		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			p.shared.opt.Logger.Error("erased data may remain on a disk until the next purge",

@@ -18,7 +18,7 @@ func TestEraseFailsUntilEveryReplicaIsReachable(t *testing.T) {
 		if erase() == nil {
 			r.Fatal("erased while a replica is down")
 		}
-		if r.Nodes[r.LeaderOf(partition)].Log.Times(`peer=n3 error="the node is not reachable"`) == 0 {
+		if r.Nodes[r.LeaderOf(partition)].Log.Times(`peer=n3 error="the node is not reachable`) == 0 {
 			r.Error("the log does not name the node")
 		}
 		r.Restart("n3")
