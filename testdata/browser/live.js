@@ -109,6 +109,41 @@ const stories = {
     await page.waitForFunction(i => document.activeElement.closest('tr')?.dataset.row === i, id);
   },
 
+  // After many steps, the drawer closes at the row that was open last.
+  async steps(page) {
+    await page.goto(node + attemptsPage);
+    await isLive(page);
+    await rows(page).first().click();
+    await page.getByRole('dialog').waitFor();
+    for (let i = 0; i < 40; i++) await page.keyboard.press('ArrowDown');
+    const y = await page.evaluate(() => scrollY);
+    await page.keyboard.press('Escape');
+    await page.waitForURL(node + attemptsPage);
+    await page.evaluate(() => new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done))));
+    check('the window stays', y > 500 && Math.abs((await page.evaluate(() => scrollY)) - y) < 45, y);
+  },
+
+  // A filtered list goes on loading if it is loaded again while it waits for a page.
+  async filtered(page) {
+    const logs = `${node}/api/webhooks/${hook}/logs`;
+    const [newer, older] = (await (await page.request.get(logs)).json()).data;
+    const answers = {first: {data: [newer], next_cursor: 'a'}, a: {data: [], next_cursor: 'b'}, b: {data: [older]}};
+    let isWaiting = false;
+    await page.route(logs + '?*', route => {
+      const cursor = new URL(route.request().url()).searchParams.get('cursor') || 'first';
+      if (cursor === 'b' && !isWaiting) return void (isWaiting = true); // never answered
+      return route.fulfill({json: {success: true, ...answers[cursor]}});
+    });
+    await page.goto(node + attemptsPage + '?status=succeeded');
+    await isLive(page);
+    await eventually('the last page is requested', () => isWaiting, Boolean);
+    await setHidden(page, true);
+    await setHidden(page, false);
+    await page.locator(`tr[data-row="${older.id}"]`).waitFor();
+    await page.goto(node + eventsPage); // the node would refuse the waiting request's cursor
+    await page.unrouteAll();
+  },
+
   // Back returns to the same row, a thousand rows down.
   async place(page) {
     for (let i = 0; i < 12; i++) await publish(page, 100);

@@ -53,12 +53,14 @@ for (const colorScheme of ['light', 'dark']) await browse(async page => {
   await page.waitForSelector('.diff');
   await accessible(page);
   await shot('dry-run');
+  await page.setViewportSize({width: 1280, height: 500});
   await page.goto(node + pages.create);
   await page.getByLabel('Name').fill('Order Notifications');
   await page.getByLabel('URL').fill('https://your-app.com/webhooks/orders');
   await page.getByLabel('All order events').check();
   await page.getByRole('button', {name: 'Create Webhook'}).click();
   await page.waitForSelector('[data-secret]');
+  if ((await page.locator('h1').boundingBox()).y < 0) throw new Error('the secret page is not at its top');
   await shot('secret');
   await page.setViewportSize({width: 390, height: 844});
   for (const name of Object.keys(pages)) { await page.goto(node + pages[name]); await settle(); await flat(page); await shot('phone-' + name, false); }

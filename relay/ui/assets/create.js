@@ -2,6 +2,7 @@
 import {
   html,
   useState,
+  useEffect,
   useEventTypes,
   apiRequest,
   hasRole,
@@ -97,6 +98,10 @@ function CreateForm({onCreate}) {
 // Created shows the secret until it is saved. Back leads to the page before the form from then on.
 function Created({webhook, warnings}) {
   const allowLeaving = useLeaveQuestion('The secret is shown only once. Leave without saving it?');
+  useEffect(() => {
+    scrollTo(0, 0); // the address is still that of the form
+    document.querySelector('main').focus({preventScroll: true});
+  }, []);
   const onSaved = e => {
     e.preventDefault();
     if (isRepeatedClick(e)) return;

@@ -92,6 +92,8 @@ let askingAddress = '';
 export function navigate(page, replace) {
   const path = addressOf(page);
   if (leaveQuestion && !confirm(leaveQuestion)) return;
+  // When Back closes a drawer, the window stays at the row that was open last.
+  if (!replace) history.scrollRestoration = path.split('?')[0] === location.pathname ? 'manual' : 'auto';
   if (replace) history.replaceState(history.state, '', path);
   else history.pushState({from: location.pathname + location.search}, '', path);
   dispatchEvent(new Event('navigated'));

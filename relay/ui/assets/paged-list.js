@@ -68,7 +68,9 @@ export class PagedList {
       loaded.push(...page.data);
       next = page.next_cursor ? {cursor: page.next_cursor} : null;
     } while (next && page.data.length > 0 && loaded.length < wanted && !this.isClosed);
-    const refreshed = refreshRows(this.list, loaded, next, added, this.hold());
+    // A filtered list can begin with empty pages.
+    const before = !this.data && loaded.length === 0 ? {...this.list, next} : this.list;
+    const refreshed = refreshRows(before, loaded, next, added, this.hold());
     const list = updateRows(refreshed, this.recent, this.updateRow);
     this.change({list, data: loaded, total: page.total, warnings: page.warnings, error: undefined});
   }

@@ -178,26 +178,22 @@ const maxEmptyPages = 100;
 
 function LoadMore({more}) {
   const [element, near] = useVisible(600, false),
-    busy = useRef(false),
+    loading = useRef(), // the function whose page is loading; more is another one for each page
     emptyPages = useRef(0);
   const load = async () => {
-    if (busy.current) return;
-    busy.current = true;
+    if (loading.current === more) return;
+    loading.current = more;
     try {
       emptyPages.current = (await more()) ? 0 : emptyPages.current + 1;
     } catch (error) {
       emptyPages.current = maxEmptyPages;
       throw error;
     } finally {
-      busy.current = false;
+      if (loading.current === more) loading.current = undefined;
     }
   };
   useEffect(() => {
-    // The timer lets the load end that has brought this page.
-    const timer = setTimeout(() => {
-      if (near && emptyPages.current < maxEmptyPages) load().catch(error => toast(errorText(error)));
-    });
-    return () => clearTimeout(timer);
+    if (near && emptyPages.current < maxEmptyPages) load().catch(error => toast(errorText(error)));
   }, [near, more]);
   const click = () => {
     emptyPages.current = 0;

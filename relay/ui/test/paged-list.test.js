@@ -41,3 +41,12 @@ test('a reload while the list loads makes it load once more', async t => {
     ['evt_2', 'evt_1'],
   );
 });
+
+test('a list whose first page is empty goes on with the next one', async t => {
+  const respond = answer(t);
+  const list = new PagedList('/api/events?text=old', () => {});
+  const loaded = list.reload();
+  respond([], 'second');
+  await loaded;
+  assert.deepEqual(list.list.next, {cursor: 'second'});
+});
