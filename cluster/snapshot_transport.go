@@ -24,8 +24,8 @@ const (
 	answerError         = 2
 )
 
-// errReceiverBusy is a node's answer to one snapshot too many. Raft sends the snapshot again later. The sender
-// recognizes the answer by this text, so the text must not change.
+// errReceiverBusy refuses a snapshot while maxTransfers others are being received. Raft sends it again later. The
+// sender recognizes the refusal by its text, so the text must not change.
 var errReceiverBusy = fmt.Errorf("receives %d snapshots already", maxTransfers)
 
 // InstallSnapshot implements raft.Transport.

@@ -80,7 +80,7 @@ func needsSnapshot(t *testing.T) (c *Cluster, leader string, others []string) {
 	return c, leader, others
 }
 
-// A node receives two snapshots at a time and refuses others. They are sent later, and nobody needs to be told.
+// A node receives two snapshots at a time and refuses others. A refusal is normal, because raft tries again.
 func TestRefusedSnapshotsAreNotLoggedOrCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const groups = 4

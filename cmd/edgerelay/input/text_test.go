@@ -67,7 +67,7 @@ func TestFilesThatAreNotText(t *testing.T) {
 	}
 }
 
-// One random key in 4,096 begins as a bitmap does.
+// One random key in 4,096 begins with BM, the signature of a bitmap.
 func TestTextMayBeginLikeAnImage(t *testing.T) {
 	for _, text := range []string{"BMq7Zk2xV0c9", "GIF89aZk2xV0c9", "RIFF0000WEBPVPc9"} {
 		file := filepath.Join(t.TempDir(), "file")

@@ -99,7 +99,7 @@ function CreateForm({onCreate}) {
 function Created({webhook, warnings}) {
   const allowLeaving = useLeaveQuestion('The secret is shown only once. Leave without saving it?');
   useEffect(() => {
-    scrollTo(0, 0); // the address is still that of the form
+    scrollTo(0, 0); // useAddress does not scroll, because the address has not changed
     document.querySelector('main').focus({preventScroll: true});
   }, []);
   const onSaved = e => {

@@ -68,7 +68,7 @@ export class PagedList {
       loaded.push(...page.data);
       next = page.next_cursor ? {cursor: page.next_cursor} : null;
     } while (next && page.data.length > 0 && loaded.length < wanted && !this.isClosed);
-    // A filtered list can begin with empty pages.
+    // A filtered list can begin with an empty page. Keep its cursor, which refreshRows would ignore.
     const before = !this.data && loaded.length === 0 ? {...this.list, next} : this.list;
     const refreshed = refreshRows(before, loaded, next, added, this.hold());
     const list = updateRows(refreshed, this.recent, this.updateRow);

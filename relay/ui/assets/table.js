@@ -178,7 +178,7 @@ const maxEmptyPages = 100;
 
 function LoadMore({more}) {
   const [element, near] = useVisible(600, false),
-    loading = useRef(), // the function whose page is loading; more is another one for each page
+    loading = useRef(), // the call of more that is running; each page has its own function
     emptyPages = useRef(0);
   const load = async () => {
     if (loading.current === more) return;
