@@ -1,0 +1,65 @@
+import {defineConfig} from '@playwright/test';
+import {existsSync} from 'node:fs';
+import {delimiter, join} from 'node:path';
+
+// Waits are long because machines can be busy. Only a failing test waits that long.
+const wait = 120_000;
+
+// Playwright uses the Chromium of the system, and never downloads a browser.
+const onPath = process.env.PATH.split(delimiter).map(dir => join(dir, 'chromium'));
+const chromium = process.env.CHROMIUM || onPath.find(existsSync);
+if (!chromium) throw new Error('chromium is not on PATH: run testdata/browser/install, or set CHROMIUM');
+
+// Chromium would load the popups of its address bar for each context, which takes two seconds of CPU time. It reads
+// only the last --disable-features, so the features that Playwright disables are repeated here.
+const disabledFeatures = [
+  'WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup',
+  'AimEnabled,AvoidCorsURLLoaderRestartOnRedirect,AvoidUnnecessaryBeforeUnloadCheckSync',
+  'DestroyProfileOnBrowserClose,HttpsFirstBalancedModeAutoEnable,HttpsUpgrades,LensOverlay,MediaRouter',
+  'NetworkTimeServiceQuerying,OptimizationHints,PaintHolding,PreconnectToSearch,ThirdPartyStoragePartitioning',
+];
+
+export default defineConfig({
+  globalSetup: './fixtures/build.js',
+  outputDir: '../../bin/browser-tests',
+  reporter: 'list',
+  fullyParallel: true,
+  workers: 2,
+  retries: 0,
+  forbidOnly: true,
+  timeout: 5 * wait,
+  expect: {timeout: wait, toPass: {timeout: wait}},
+  use: {
+    actionTimeout: wait,
+    navigationTimeout: wait,
+    viewport: {width: 1280, height: 860},
+    timezoneId: 'Europe/Vienna',
+    locale: 'en-GB',
+    trace: {mode: 'retain-on-failure', screenshots: false},
+    launchOptions: {
+      executablePath: chromium,
+      args: [
+        '--disable-gpu',
+        '--disable-quic',
+        '--no-first-run',
+        '--disable-background-networking',
+        '--disable-component-update',
+        '--disable-sync',
+        '--disable-features=' + disabledFeatures.join(),
+      ],
+    },
+  },
+  projects: [
+    // The result of these tests doesn't depend on the speed of the machine.
+    {name: 'ui', grepInvert: /@slow/},
+    // These tests assert a time, a rate or a size of memory, and need an idle machine. Their traces have no snapshots
+    // of the page, because taking them would change the measurements.
+    {
+      name: 'slow',
+      grep: /@slow/,
+      workers: 1,
+      timeout: 30 * 60_000,
+      use: {trace: {mode: 'retain-on-failure', screenshots: false, snapshots: false}},
+    },
+  ],
+});
