@@ -1,0 +1,38 @@
+// Pages and their dialogs fit the screen and have no serious accessibility fault, in both themes.
+import {expectAccessibleInBothThemes} from './fixtures/axe.js';
+import {warehouseClosed} from './fixtures/data.js';
+import {desktop, expectLoaded, expectNoSidewaysScrolling, phone} from './fixtures/page.js';
+import {expect, test} from './fixtures/test.js';
+
+for (const [device, size] of Object.entries({phone, desktop})) {
+  test(`pages and dialogs are accessible on a ${device}`, async ({page, node, receiver}) => {
+    receiver.respond = ({event}) =>
+      event === 'order.created' ? warehouseClosed : {status: 422, body: 'Unknown order'};
+    await node.addPlugin('redact');
+    const hook = await node.addWebhook({url: receiver.url, max_retries: 1});
+    for (const event of ['order.created', 'order.refunded']) await node.publishMany(3, event);
+    await node.waitForFailures(hook, 6);
+    const dialogButtons = {
+      [`/webhooks/${hook}/failures`]: [/^Replay with options/, /^order\./],
+      '/webhooks/audit': [],
+      '/webhooks/cluster': [],
+      '/webhooks/event-types': [/^order\.created/],
+      '/webhooks/plugins': [/^Upload plugin/],
+      '/webhooks/plugins/redact': [],
+    };
+    await page.setViewportSize(size);
+    for (const [path, buttons] of Object.entries(dialogButtons)) {
+      await page.goto(path);
+      await expectLoaded(page);
+      await expectAccessibleInBothThemes(page);
+      await expectNoSidewaysScrolling(page);
+      for (const name of buttons) {
+        await page.getByRole('button', {name}).first().click();
+        await expect(page.getByRole('dialog')).toBeVisible();
+        await expectAccessibleInBothThemes(page);
+        await page.keyboard.press('Escape');
+        await expect(page.getByRole('dialog')).toHaveCount(0);
+      }
+    }
+  });
+}

@@ -1,0 +1,200 @@
+// The search, the list of events, the page of one event, and the event types.
+import {expectAccessible, expectAccessibleInBothThemes} from './fixtures/axe.js';
+import {
+  countClicks,
+  desktop,
+  expectLive,
+  expectLoaded,
+  expectNoSidewaysScrolling,
+  phone,
+} from './fixtures/page.js';
+import {expect, test} from './fixtures/test.js';
+
+/** @typedef {import('@playwright/test').Page} Page */
+
+const longName = 'CRM-' + 'without-a-space'.repeat(8);
+const searchField = (/** @type {Page} */ page) => page.getByRole('searchbox', {name: 'Search', exact: true});
+const results = (/** @type {Page} */ page) => page.locator('[data-result]');
+
+/** Publishes the orders 4709 to 4713, and returns the ID of the last event. Two of four webhooks fail. */
+async function addOrders(node, receiver) {
+  receiver.respond = ({path}) => {
+    if (path === '/erp') return {status: 500, body: '{"error":"database is locked"}'};
+    if (path === '/crm') return {status: 401, body: 'Invalid signature'};
+  };
+  const add = (name, path, more) =>
+    node.addWebhook({name, url: receiver.url + path, max_retries: 1, ...more});
+  const failing = [await add('ERP', '/erp'), await add(longName, '/crm')];
+  const shop = await add('Shop', '/shop', {events: ['order.*', 'customer.*']});
+  await add('Analytics', '/all', {paused: true});
+  let event;
+  for (let i = 4709; i <= 4713; i++) {
+    event = await node.publish('order.created', {order_id: 'ord_' + i, email: 'ada@shop.example'});
+  }
+  for (const hook of failing) await node.waitForFailures(hook, 5);
+  await node.waitForAttempts(shop, 5);
+  return event;
+}
+
+// The search first tries its text as the ID of an event.
+test.beforeEach(({guard}) => guard.allowErrors('status of 404'));
+
+test('a missing order is found, explained and resent in four clicks', async ({page, node, receiver}) => {
+  await addOrders(node, receiver);
+  const clicks = await countClicks(page);
+  await page.goto('/webhooks');
+  await expect(page.getByRole('heading', {name: 'Webhooks'})).toBeVisible();
+  await searchField(page).click();
+  await page.keyboard.type('4711');
+  await page.keyboard.press('Enter');
+  await expect(results(page).locator('mark')).toHaveText(['4711']);
+  await results(page).filter({hasText: '2 failed'}).click();
+  const erp = page.locator('.delivery', {hasText: 'ERP'});
+  await expect(erp.getByText(/HTTP 500.*database is locked/)).toBeVisible();
+  receiver.respond = ({body}) => ({status: body.includes('4711') ? 200 : 500});
+  await erp.getByRole('button', {name: 'Resend'}).click();
+  await expect(erp.getByText(/^200 in .+s$/)).toBeVisible();
+  await expect(erp.getByText('Succeeded')).toBeVisible();
+  await expect(erp.getByRole('button', {name: 'Send again anyway'})).toBeVisible();
+  expect(clicks.count).toBeLessThanOrEqual(4);
+});
+
+test('the search works with the keyboard, and Back returns to its results', async ({
+  page,
+  node,
+  receiver,
+}) => {
+  await addOrders(node, receiver);
+  const startPage = page.getByRole('heading', {name: 'Event types', exact: true});
+  await page.goto('/webhooks/event-types');
+  await expect(startPage).toBeVisible();
+  await page.keyboard.press('/');
+  await page.keyboard.type('ada@shop.example');
+  await page.keyboard.press('Enter');
+  await expect(page).toHaveURL('/webhooks/search?text=ada%40shop.example');
+  await expect(results(page).locator('mark')).toHaveText(Array(5).fill('ada@shop.example'));
+  await page.keyboard.press('ArrowDown');
+  await page.keyboard.press('ArrowDown');
+  await expect(results(page).nth(1)).toBeFocused();
+  await page.keyboard.press('ArrowUp');
+  await page.keyboard.press('Enter');
+  await expect(page.getByRole('heading', {name: 'Payload'})).toBeVisible();
+
+  await page.goBack();
+  await expect(results(page)).toHaveCount(5);
+  await expect(searchField(page)).toHaveValue('ada@shop.example');
+  await page.keyboard.press('/');
+  await page.keyboard.press('Escape');
+  expect(await page.evaluate(() => document.activeElement.tagName)).toBe('BODY');
+  await page.goBack();
+  await expect(startPage).toBeVisible();
+  await expect(searchField(page)).toHaveValue('');
+});
+
+test('the search opens an event by its ID, and finds a webhook by its name', async ({
+  page,
+  node,
+  receiver,
+}) => {
+  const event = await addOrders(node, receiver);
+  await page.goto('/webhooks/events');
+  await searchField(page).fill(event);
+  await page.keyboard.press('Enter');
+  await expect(page.getByRole('heading', {name: 'Payload'})).toBeVisible();
+  await expect(page).toHaveURL('/webhooks/events/' + event);
+  await expect(page).toHaveTitle('order.created · edgerelay');
+  await expect(page.locator('.delivery').getByText('Shop', {exact: true})).toBeVisible();
+  await expectAccessible(page);
+  await searchField(page).fill('erp');
+  await page.keyboard.press('Enter');
+  await results(page).filter({hasText: '/erp'}).click();
+  await expect(page.getByRole('heading', {name: 'ERP', exact: true})).toBeVisible();
+});
+
+test('the search stops after some results, and says how far it has come', async ({page, node}) => {
+  await node.publishMany(60);
+  await page.goto('/webhooks/search?text=ada');
+  await expect(page.getByText(/^Searched back to/)).toBeVisible();
+  expect(await results(page).count()).toBeGreaterThanOrEqual(25);
+  expect(await results(page).count()).toBeLessThan(60);
+  const further = page.getByRole('button', {name: 'Search further'});
+  for (let clicks = 0; clicks < 3 && (await further.isVisible()); clicks++) {
+    await further.click();
+    await expect(page.getByText(/^Searched (back to|all)/)).toBeVisible();
+  }
+  await expect(page.getByText('Searched all stored events')).toBeVisible();
+  await expect(results(page)).toHaveCount(60);
+
+  await searchField(page).fill('no such order'); // it searches without Enter
+  await expect(page.getByText('No stored event contains this')).toBeVisible();
+  await page.goto('/webhooks/search?text=ada&since=2020-01-01T00:00&until=2020-01-02T00:00');
+  await expect(page.getByText('Nothing found in this time')).toBeVisible();
+  await expect(page.locator('main')).not.toContainText('accepted');
+});
+
+test('an event shows what happened at each webhook', async ({page, node, receiver}) => {
+  const event = await addOrders(node, receiver);
+  const delivery = hasText => page.locator('.delivery', {hasText});
+  await page.goto('/webhooks/events/' + event);
+  await expect(delivery('Analytics').getByText(/webhook is paused/)).toBeVisible();
+  await expect(delivery('Analytics').getByRole('button', {name: /send/i})).toHaveCount(0);
+  await delivery('Shop').getByRole('button', {name: 'Send again anyway'}).click();
+  await expect(delivery('Shop').getByText(/^200 in/)).toBeVisible();
+  await expect(delivery(longName).getByText(/HTTP 401.*Invalid signature/)).toBeVisible();
+  await delivery(longName).getByRole('button', {name: longName}).click();
+  await expect(delivery(longName).getByRole('heading', {name: 'Response'})).toBeVisible();
+  expect(page.url()).toContain(event);
+  await page.setViewportSize(phone);
+  await expectNoSidewaysScrolling(page);
+});
+
+test('the list shows the outcome of new events, and filters them', async ({page, node, receiver}) => {
+  await addOrders(node, receiver);
+  await node.publish('customer.updated', {});
+  const rows = page.locator('tbody tr');
+  await page.goto('/webhooks/events');
+  await expectLive(page);
+  await node.publish('order.created', {order_id: 'ord_live'});
+  await expect(page.getByRole('row', {name: /ord_live/}).getByText('failed')).toBeVisible();
+  await page.getByLabel('Search payloads').fill('ORD_LIVE');
+  await expect(rows).toHaveText([/ord_live/]);
+  await expect(rows.locator('mark')).toBeVisible();
+  await node.publish('order.created', {order_id: 'ord_other'});
+  await node.publish('order.created', {order_id: 'ord_live_2'});
+  await expect(rows).toHaveText([/ord_live_2/, /ord_live/]);
+  await page.getByLabel('Search payloads').fill('');
+  await page.getByLabel('Delivery status').selectOption('With failures');
+  await expect(rows).toHaveText(Array(8).fill(/failed/i));
+});
+
+test('the list is filtered by event type and time', async ({page, node}) => {
+  await node.publish('order.created');
+  await node.publish('order.shipped');
+  await page.goto('/webhooks/events?event=order.shipped');
+  await expect(page.getByRole('link', {name: 'order.shipped'})).toBeVisible();
+  await expect(page.getByRole('link', {name: 'order.created'})).toHaveCount(0);
+  await page.getByLabel('Time range').selectOption('Custom …');
+  await page.getByLabel('To', {exact: true}).fill('2020-01-01T00:00:00');
+  await expect(page.getByText('No events match')).toBeVisible();
+});
+
+test('an event type is found, and shows its fields', async ({page}) => {
+  await page.goto('/webhooks/event-types');
+  await page.getByLabel('Search event types').fill('inventory');
+  await page.getByRole('button', {name: 'product.inventory_low'}).click();
+  await expect(page.getByRole('dialog').getByText('low_stock_threshold').first()).toBeVisible();
+  await expectAccessible(page);
+});
+
+for (const [device, size] of Object.entries({phone, desktop})) {
+  test(`the search and the events are accessible on a ${device}`, async ({page, node, receiver}) => {
+    const event = await addOrders(node, receiver);
+    await page.setViewportSize(size);
+    for (const path of ['search?text=4711', 'search', 'events', 'events/' + event]) {
+      await page.goto('/webhooks/' + path);
+      await expectLoaded(page);
+      if (path.endsWith(event)) await page.locator('.delivery button').first().click();
+      await expectAccessibleInBothThemes(page);
+    }
+  });
+}

@@ -1,0 +1,160 @@
+// Failed deliveries are found by cause and time, and replayed.
+import {expectAccessible} from './fixtures/axe.js';
+import {warehouseClosed} from './fixtures/data.js';
+import {countClicks} from './fixtures/page.js';
+import {expect, test} from './fixtures/test.js';
+
+let hook, failures;
+
+test.beforeEach(async ({node, receiver}) => {
+  hook = await node.addWebhook({url: receiver.url, max_retries: 1});
+  failures = `/webhooks/${hook}/failures`;
+});
+
+test.describe(() => {
+  // In this time zone it is 3 a.m. now. The names of these zones have the opposite sign of their offset.
+  const hoursAhead = ((3 - new Date().getUTCHours() + 24 + 11) % 24) - 11;
+  test.use({timezoneId: `Etc/GMT${hoursAhead > 0 ? '-' : '+'}${Math.abs(hoursAhead)}`});
+
+  test("last night's failures are replayed in four clicks", async ({page, node, receiver}) => {
+    receiver.respond = ({event}) =>
+      event === 'order.created'
+        ? {status: 500, body: 'duplicate key value violates unique constraint "orders_pkey"'}
+        : {status: 401, body: '{"error":"Invalid signature"}'};
+    await node.publishMany(12, 'order.created');
+    await node.publishMany(5, 'order.shipped');
+    await node.waitForFailures(hook, 17);
+    receiver.respond = () => {};
+    await page.clock.setSystemTime(Date.now() + 6 * 3600_000); // 9 a.m.
+
+    const clicks = await countClicks(page);
+    await page.goto('/webhooks');
+    await page.locator(`a[href="${failures}"]`).first().click();
+    await page.getByLabel('Time range').selectOption('night');
+    clicks.count += 2; // a user opens the list and chooses a line
+    const cause = hasText => page.getByRole('listitem').filter({hasText});
+    await expect(cause('duplicate key').getByText('Replay these 12')).toBeVisible();
+    await expect(cause('Invalid signature').getByText('Replay these 5')).toBeVisible();
+    await page.getByRole('button', {name: 'Replay all 17'}).click();
+    await expect(page.getByText('Replaying 17').first()).toBeVisible();
+    expect(clicks.count).toBeLessThanOrEqual(4);
+
+    await expect(page.getByText('No failed deliveries match')).toBeVisible();
+    const statuses = async () => (await node.get(`/api/webhooks/${hook}/replay`)).map(f => f.status);
+    await expect.poll(statuses).toEqual(Array(17).fill('replayed'));
+    await page.getByLabel('Show replayed').check();
+    await expect(page.getByRole('row', {name: /Replayed/})).toHaveCount(17);
+    await page.getByLabel('Time range').selectOption('15m');
+    await expect(page.getByText('No failed deliveries match')).toBeVisible();
+  });
+});
+
+test('new failures appear, and those of one cause are replayed', async ({page, node, receiver}) => {
+  receiver.respond = ({event}) =>
+    event === 'order.cancelled' ? {status: 503, body: 'busy'} : {status: 422, body: 'Unknown order'};
+  await page.goto(failures);
+  await expect(page.getByText('No failed deliveries', {exact: true})).toBeVisible();
+  await node.publishMany(130, 'order.cancelled');
+  await node.publishMany(3, 'order.refunded');
+  await expect(page.getByRole('heading', {name: '133 failed deliveries'})).toBeVisible();
+  await page.getByRole('button', {name: /^HTTP 422/}).click();
+  await expect(page.getByRole('heading', {name: '3 failed deliveries', exact: true})).toBeVisible();
+  await expect(page).toHaveURL(/error=status_422/);
+  await page.locator('tbody button', {hasText: 'order.refunded'}).first().click();
+  await expect(page.getByRole('dialog').getByText('HTTP 422 – Unknown order')).toBeVisible();
+  await page.goBack();
+  await expect(page.getByRole('dialog')).toHaveCount(0);
+  await page.getByRole('button', {name: 'Replay these 3'}).click();
+  await expect(page.getByText('Replaying 3').first()).toBeVisible();
+});
+
+test('"Select all" selects all matches, not only the loaded rows', async ({page, node, receiver}) => {
+  receiver.respond = () => warehouseClosed;
+  await node.publishMany(130, 'order.cancelled');
+  await node.publishMany(3, 'order.refunded');
+  await node.waitForFailures(hook, 133);
+  await page.goto(failures + '?event=order.cancelled');
+  await page.getByLabel('Select all').check();
+  await expect(page.getByText('All 130 selected')).toBeVisible();
+  await page.getByRole('button', {name: 'Replay selected'}).click();
+  await expect(page.getByText('Replaying 130').first()).toBeVisible();
+});
+
+test('a replay of a time range shows the count first, then the progress', async ({page, node, receiver}) => {
+  receiver.respond = () => warehouseClosed;
+  await node.publishMany(200, 'order.refunded'); // at one per second, the job outlasts the longest wait
+  await node.waitForFailures(hook, 200);
+  await page.goto(failures);
+  await page.getByRole('button', {name: 'Replay with options'}).click();
+  const dialog = page.getByRole('dialog');
+  const count = page.locator('[data-count]');
+  await dialog.getByLabel('Time range').selectOption('custom');
+  await dialog.getByLabel('From', {exact: true}).fill('2020-01-01T00:00:00');
+  await expect(count).toHaveText('200');
+  await dialog.getByLabel('To', {exact: true}).fill('2020-01-02T00:00:00');
+  await expect(count).toHaveText('0');
+  await expect(dialog.getByRole('button', {name: 'Replay 0 deliveries'})).toBeDisabled();
+  await dialog.getByLabel('To', {exact: true}).fill('');
+  await dialog.getByLabel('Event type').fill('order.shipped');
+  await expect(count).toHaveText('0');
+  await dialog.getByLabel('Event type').fill('order.refunded');
+  await expect(count).toHaveText('200');
+  await expectAccessible(page);
+  await dialog.getByLabel('from when the event was published').check();
+  await expect(count).toHaveText('200');
+  await dialog.getByLabel('Rate limit, per second').fill('1');
+  await dialog.getByRole('button', {name: 'Replay 200 deliveries'}).click();
+
+  await expect(page.locator('[data-job=running]')).toContainText('order.refunded');
+  expect(await node.get(`/api/webhooks/${hook}/jobs`)).toMatchObject([{as_accepted: true}]);
+  await expect(page.getByText(/[1-9]\d* of 200 checked/)).toBeVisible();
+  await page.getByRole('button', {name: 'Stop'}).click();
+  await expect(page.locator('[data-job=cancelled]')).toBeVisible();
+  await expectAccessible(page);
+  await page.getByRole('button', {name: /^Replay these \d/}).click();
+  await expect(page.getByText(/Replaying \d/).first()).toBeVisible();
+});
+
+test('a webhook without failed deliveries offers to send missed events', async ({page, node}) => {
+  await node.addWebhook({name: 'Old CRM', events: ['customer.*'], is_active: false});
+  await node.publish();
+  await page.goto('/webhooks');
+  await page.getByRole('link', {name: 'Old CRM'}).click();
+  await page.getByRole('link', {name: 'Failed deliveries'}).click();
+  await page.getByRole('button', {name: 'Send missed events'}).click();
+  await expect(page.locator('[data-count]')).toHaveText('0');
+});
+
+test('an address opens a failed delivery', async ({page, node, receiver, guard}) => {
+  guard.allowErrors('status of 404');
+  receiver.respond = () => warehouseClosed;
+  await node.publish();
+  await node.waitForFailures(hook, 1);
+  const [{id}] = await node.get(`/api/webhooks/${hook}/replay`);
+  await page.goto(failures + '?failure=' + id);
+  await expect(page.getByRole('dialog').getByText('Payload')).toBeVisible();
+  await page.goto(failures + '?failure=fail_none');
+  await expect(page.getByRole('dialog').getByText('No longer in this list')).toBeVisible();
+});
+
+test('after an outage, the list offers longer retries and a replay', async ({page, node, receiver}) => {
+  receiver.respond = () => ({status: 503});
+  await node.publishMany(3);
+  await expect.poll(() => node.get('/api/outages')).toMatchObject([{deliveries: 3}]);
+  let delivered = 0;
+  receiver.respond = () => void delivered++;
+
+  await page.goto('/webhooks');
+  await expect(page.getByText('3 deliveries')).toBeVisible();
+  await expectAccessible(page);
+  await page.getByRole('link', {name: 'Change retries'}).click();
+  await page.getByLabel('Preset').selectOption('1d');
+  await page.getByRole('button', {name: 'Save changes'}).click();
+  await expect(page.getByText('Saved', {exact: true})).toBeVisible();
+  const webhook = await node.get('/api/webhooks/' + hook);
+  expect(webhook).toMatchObject({max_retries: 10, retry: {initial_delay_ms: 5000}});
+  await page.getByRole('button', {name: 'Replay', exact: true}).click();
+  await expect(page.getByText('Replaying 3 deliveries')).toBeVisible();
+  await expect(page.locator('[data-outage]')).toHaveCount(0);
+  await expect.poll(() => delivered).toBe(3);
+});

@@ -1,0 +1,82 @@
+// Plugins are uploaded, tested and restarted, and their changes are shown.
+import {expectAccessible} from './fixtures/axe.js';
+import {addQuarantinedWebhook, addRedactingWebhook} from './fixtures/data.js';
+import {pluginFile} from './fixtures/node.js';
+import {recordChanges} from './fixtures/page.js';
+import {expect, test} from './fixtures/test.js';
+
+test('the upload checks its fields, and a double click uploads once', async ({page, guard}) => {
+  guard.allowErrors('status of 400');
+  await page.goto('/webhooks/plugins');
+  await page.getByRole('button', {name: 'Upload plugin'}).click();
+  const upload = page.getByRole('dialog').getByRole('button', {name: 'Upload'});
+  await upload.click();
+  await expect(page.getByText('Choose a .wasm or .js file')).toBeVisible();
+  await page.getByLabel('Name').fill('Not A Name');
+  await page.getByLabel('File (.wasm').setInputFiles(pluginFile('large_orders'));
+  await upload.click();
+  await expect(page.getByLabel('Name')).toHaveAttribute('aria-invalid', 'true');
+  await expect(page.getByRole('dialog').getByRole('alert')).toBeVisible();
+  await page.getByLabel('Name').fill('orders');
+  await expectAccessible(page);
+  const changes = recordChanges(page);
+  await upload.dblclick();
+  await expect(page.getByRole('heading', {name: 'orders'})).toBeVisible();
+  expect(changes).toHaveLength(1);
+});
+
+test('a test with a past event shows what the plugin changes', async ({page, node, receiver, guard}) => {
+  guard.allowErrors('status of 400', 'status of 404');
+  await addRedactingWebhook(node, {url: receiver.url});
+  const event = await node.publish('order.created', {email: 'ada@shop.example'});
+  await page.goto('/webhooks/plugins/redact');
+  await expect(page.getByText('Usage of the latest version')).toBeVisible();
+  await expect(page.getByRole('link', {name: 'Order Notifications'})).toBeVisible();
+  await page.getByLabel('or a past event').fill('evt_none');
+  await page.getByRole('button', {name: 'Run'}).click();
+  await expect(page.getByRole('alert')).toBeVisible();
+  await page.getByLabel('or a past event').fill(event);
+  await page.getByLabel('Config').fill('{"fields": ["email"]}');
+  await page.getByRole('button', {name: 'Run'}).click();
+  await expect(page.locator('[data-decision=output]')).toBeVisible();
+  await expect(page.locator('.diff .del', {hasText: 'ada@shop.example'})).toBeVisible();
+  await expectAccessible(page);
+});
+
+test('a quarantined plugin can be restarted', async ({page, node, receiver}) => {
+  await addQuarantinedWebhook(node, receiver);
+  await page.goto('/webhooks/plugins/probe');
+  await expect(page.getByText('keeps failing and was stopped')).toBeVisible();
+  await expectAccessible(page);
+  await page.getByRole('button', {name: 'Try plugin again'}).click();
+  await expect(page.getByText('Plugin restarted')).toBeVisible();
+});
+
+test("plugin changes are shown even if the attempt's details were not stored", async ({
+  page,
+  node,
+  receiver,
+}) => {
+  const hook = await addRedactingWebhook(node, {url: receiver.url});
+  let attempt;
+  await expect(async () => {
+    await node.publishMany(50);
+    attempt = (await node.list(`/api/webhooks/${hook}/logs`)).find(a => a.evidence === 'reduced');
+    expect(attempt).toBeDefined();
+  }).toPass();
+  await page.goto(`/webhooks/${hook}/attempts?attempt=${attempt.id}&of=${attempt.event_id}`);
+  const compare = page.getByRole('button', {name: 'Compare before and after'});
+  const removed = page.locator('.diff .del', {hasText: 'ada@shop.example'});
+  const notAvailable = page.getByText('Not available: ');
+  // A busy node refuses to run the plugin again, and asks the user to try later.
+  for (let clicks = 0; clicks < 10 && !(await removed.isVisible()); clicks++) {
+    await compare.click();
+    await expect(removed.or(notAvailable)).toBeVisible();
+  }
+  await expect(removed).toBeVisible();
+
+  await node.must(200, 'DELETE', `/api/events/${attempt.event_id}/data`);
+  await page.reload();
+  await compare.click();
+  await expect(notAvailable).toBeVisible();
+});

@@ -1,0 +1,177 @@
+// The customer portal, in a frame of a company's page and in a window of its own.
+import {readFileSync} from 'node:fs';
+import {expectAccessibleInBothThemes} from './fixtures/axe.js';
+import {expectLoaded, expectNoSidewaysScrolling, fillNewWebhook, screenshots} from './fixtures/page.js';
+import {startServer} from './fixtures/server.js';
+import {expect, test} from './fixtures/test.js';
+
+const customer = 'cus_green';
+const databaseDown = {status: 500, body: '{"error":"the database is down"}'};
+const companyPage = readFileSync(new URL('fixtures/company.html', import.meta.url), 'utf8');
+
+/** @type {import('./fixtures/server.js').Server} */
+let company;
+/** @type {import('@playwright/test').FrameLocator} */
+let portal;
+let site;
+
+const newLink = async node => (await node.must(201, 'POST', '/api/portal-links', {customer})).data.url;
+const publishOrder = node =>
+  node.must(202, 'POST', '/api/events', {event: 'order.created', customer, data: {order_id: 'ord_4711'}});
+
+/** Creates a webhook with the key of a portal link, as the customer would, and returns its ID. */
+async function addOwnWebhook(node, receiver) {
+  const headers = {Authorization: 'Bearer ' + (await newLink(node)).split('#')[1]};
+  const webhook = {name: 'Orders', url: receiver.url, events: ['order.*']};
+  return (await node.must(201, 'POST', '/api/webhooks', webhook, headers)).data.id;
+}
+
+test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8'}});
+
+test.beforeEach(async ({page, node, guard}) => {
+  company = await startServer();
+  company.respond = async ({path}) => {
+    if (path === '/orders') return void (await publishOrder(node));
+    const body = companyPage.replace('{{customer}}', customer).replace('{{portal}}', await newLink(node));
+    return {status: 200, body, headers: {'Content-Type': 'text/html'}};
+  };
+  site = 'http://localhost:' + company.port; // another site than the node, so the frame gets no SameSite cookies
+  portal = page.frameLocator('iframe');
+  guard.allowOrigin(site);
+  guard.allowOrigin('https://logo.example');
+  const logo =
+    '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 2 2"><circle cx="1" cy="1" r="1"/></svg>';
+  await page.route('https://logo.example/**', route =>
+    route.fulfill({contentType: 'image/svg+xml', body: logo}),
+  );
+
+  await node.addKey({name: 'Me', role: 'admin'});
+  for (const owner of [null, 'cus_blue']) {
+    await node.addWebhook({name: 'Hidden', events: ['product.*'], customer: owner});
+  }
+  await node.must(200, 'PATCH', '/api/settings', {
+    max_retries: 1,
+    header_prefix: 'X-Teahouse-',
+    portal: {name: 'Teahouse', logo: 'https://logo.example/tea.svg', color: '#e5b800', origins: [site]},
+  });
+  node.key = await node.addKey({name: 'Shop', role: 'manage', store: 'default'});
+});
+
+test.afterEach(() => company.close());
+
+test('a customer creates, breaks and repairs a webhook', {tag: '@screenshots'}, async ({page, receiver}) => {
+  await test.step('the customer creates a webhook', async () => {
+    await page.goto(site);
+    await expect(portal.getByText('No webhooks yet')).toBeVisible();
+    await portal.getByRole('link', {name: 'Create Webhook'}).click();
+    await fillNewWebhook(portal, 'Orders', receiver.url);
+    await portal.getByRole('button', {name: 'Create Webhook'}).click();
+    await expect(portal.locator('[data-secret]')).toContainText('whsec_');
+    await expect(portal.getByText('X-Teahouse-Signature').first()).toBeVisible();
+    await portal.getByRole('link', {name: 'I have saved the secret'}).click();
+    await expect(portal.getByText('No attempts yet')).toBeVisible();
+  });
+
+  await test.step('a failed attempt shows the response', async () => {
+    receiver.respond = () => databaseDown;
+    await page.getByRole('button', {name: 'Place an order'}).click();
+    const failed = portal.getByRole('row', {name: /Failed.*order.created/});
+    await failed.getByRole('button').click();
+    await expect(portal.getByRole('dialog').getByText('the database is down').first()).toBeVisible();
+    await screenshots(page, 'portal-frame');
+    await portal.getByRole('button', {name: 'Close'}).click();
+  });
+
+  await test.step('after a repair, the customer tests the webhook and resends the delivery', async () => {
+    receiver.respond = () => {};
+    await portal.getByRole('button', {name: 'Send Test'}).click();
+    await expect(portal.locator('[data-result=succeeded]')).toBeVisible();
+    await portal.getByRole('link', {name: /Failed deliveries/}).click();
+    await portal.getByRole('button', {name: 'Turn on'}).click();
+    await expect(portal.getByRole('button', {name: 'Turn on'})).toHaveCount(0);
+    await portal.getByRole('button', {name: 'Resend'}).click();
+    await expect(portal.getByText('No failed deliveries')).toBeVisible();
+    await portal.getByRole('link', {name: 'Attempts'}).click();
+    await expect(portal.getByRole('row', {name: /Succeeded.*order.created.*replay/})).toBeVisible();
+  });
+});
+
+test('a customer changes and deletes a webhook', async ({page, node, receiver}) => {
+  await addOwnWebhook(node, receiver);
+  await page.goto(site);
+  await portal.getByRole('link', {name: 'Orders'}).click();
+  await portal.getByRole('link', {name: 'Settings'}).click();
+  await portal.getByLabel('Description').fill('For the warehouse');
+  await portal.getByRole('button', {name: 'Save changes'}).click();
+  await expect(portal.getByText('Saved', {exact: true})).toBeVisible();
+  await portal.getByRole('button', {name: 'Rotate secret'}).click();
+  await portal.getByRole('button', {name: 'I have saved it'}).click();
+  await expect(portal.getByRole('button', {name: 'Retire the old secret now'})).toBeVisible();
+  await portal.getByRole('button', {name: /^Delete webhook/}).click();
+  await portal.getByRole('dialog').getByLabel('Name').fill('Orders');
+  await portal.getByRole('dialog').getByRole('button', {name: 'Delete webhook'}).click();
+  await expect(portal.getByText('No webhooks yet')).toBeVisible();
+});
+
+test("a reload needs no key in the address, and shows only the customer's webhooks", async ({
+  page,
+  node,
+  receiver,
+}) => {
+  await addOwnWebhook(node, receiver);
+  await page.goto(site);
+  await portal.getByRole('link', {name: 'Orders'}).click();
+  await expect(portal.getByRole('heading', {name: 'Orders'})).toBeVisible();
+  const frame = page.frames()[1];
+  expect(frame.url()).not.toContain('erk_');
+  await Promise.all([page.waitForEvent('framenavigated'), frame.evaluate(() => location.reload())]);
+  await expect(portal.getByRole('heading', {name: 'Orders'})).toBeVisible();
+  await portal.getByRole('link', {name: 'Webhooks', exact: true}).click();
+  await expect(portal.getByRole('row', {name: /Orders/})).toBeVisible();
+  await expect(portal.locator('body')).not.toContainText('Hidden');
+});
+
+test('a revoked link says what to do, and a new link continues', async ({page, node, receiver, guard}) => {
+  guard.allowErrors('status of 401');
+  await addOwnWebhook(node, receiver);
+  await page.goto(site);
+  await expect(portal.getByRole('row', {name: /Orders/})).toBeVisible();
+  for (const {id} of await node.get('/api/portal-links'))
+    await node.must(200, 'DELETE', '/api/portal-links/' + id);
+  await expect(portal.getByText('This link has expired. Open the page again in Teahouse.')).toBeVisible();
+  await page.locator('iframe').evaluate((frame, url) => frame.setAttribute('src', url), await newLink(node));
+  await expect(portal.getByText('This link has expired')).toHaveCount(0);
+  await expect(portal.getByRole('row', {name: /Orders/})).toBeVisible();
+});
+
+test(
+  'every page of the portal is accessible and fits',
+  {tag: '@screenshots'},
+  async ({page, node, receiver}) => {
+    receiver.respond = () => databaseDown;
+    const id = await addOwnWebhook(node, receiver);
+    await publishOrder(node);
+    await node.waitForFailures(id, 1);
+    await page.goto(await newLink(node));
+    await expect(page.getByRole('row', {name: /Orders/})).toBeVisible();
+    const paths = {
+      webhooks: '',
+      create: '/create',
+      attempts: '/' + id,
+      failures: `/${id}/failures`,
+      settings: `/${id}/settings`,
+    };
+    for (const [name, path] of Object.entries(paths)) {
+      for (const width of [1280, 390]) {
+        await page.setViewportSize({width, height: 844});
+        await page.emulateMedia({colorScheme: width === 390 ? 'light' : 'dark'}); // each page loads in both
+        await page.goto('/portal/default' + path);
+        await expectLoaded(page);
+        await expect(page.getByText('Teahouse', {exact: true})).toBeVisible();
+        await expectAccessibleInBothThemes(page);
+        await expectNoSidewaysScrolling(page);
+        await screenshots(page, `portal-${name}-${width}`, {fullPage: true});
+      }
+    }
+  },
+);

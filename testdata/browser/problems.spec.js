@@ -1,0 +1,148 @@
+// The admin UI shows problems first, explains them, and offers actions. Charts lead to the attempts of a period.
+import {expectAccessibleInBothThemes} from './fixtures/axe.js';
+import {desktop, expectNoSidewaysScrolling, phone} from './fixtures/page.js';
+import {expect, test} from './fixtures/test.js';
+
+const invalidSignature = {status: 401, body: 'Invalid signature'};
+const steadyRetries = {max_retries: 50, retry: {initial_delay_ms: 4000, max_delay_ms: 4000}};
+
+test.use({viewport: desktop});
+
+/** @param {import('@playwright/test').Page} page */
+async function expectUsableEverywhere(page) {
+  for (const size of [phone, desktop]) {
+    await page.setViewportSize(size);
+    await expectAccessibleInBothThemes(page);
+    await expectNoSidewaysScrolling(page);
+  }
+}
+
+// This is one test, because a circuit breaker opens only after 20 failed attempts over at least 30 seconds.
+test('an endpoint on hold is listed first, explained and released', async ({page, node, receiver}) => {
+  const responses = {'/erp': invalidSignature, '/inventory': {status: 500, body: 'duplicate key'}};
+  receiver.respond = ({path}) => responses[path];
+  const add = (name, path, event, more) =>
+    node.addWebhook({name, url: receiver.url + path, events: [event], ...more});
+  const erp = await add('ERP orders', '/erp', 'order.created', steadyRetries);
+  const inventory = await add('Inventory', '/inventory', 'order.refunded', {max_retries: 1});
+  for (const name of ['Analytics', 'Shop 10', 'Shop 9']) await add(name, '/works', 'order.shipped');
+  await node.publishMany(30, 'order.created');
+  await node.publishMany(3, 'order.refunded');
+  await node.waitForFailures(inventory, 3);
+  await expect.poll(async () => (await node.get('/api/webhooks/' + erp)).status).toBe('breaker_open');
+  const problems = page.getByRole('region', {name: 'Problems'});
+
+  await test.step('the page of the webhook explains the hold', async () => {
+    await page.goto('/webhooks/' + erp);
+    const status = page.getByRole('region', {name: 'Status'});
+    await expect(status.getByText('ends the hold and delivers everything')).toBeVisible();
+    await expectUsableEverywhere(page);
+  });
+
+  await test.step('the list begins with the problems', async () => {
+    await page.goto('/webhooks');
+    await expect(problems.getByRole('heading')).toHaveText(
+      /^1 endpoint is on hold, 1 has failed deliveries, 30 deliveries wait, the oldest/,
+    );
+    await expect(problems.locator('li')).toHaveText([
+      /ERP orders.*HTTP 401.*Invalid signature.*30 waiting.*next try/s,
+      /Inventory.*HTTP 500.*3 failed/s,
+    ]);
+    await expectUsableEverywhere(page);
+    await problems.getByRole('button', {name: 'Test'}).click();
+    await expect(page.getByText(/The test failed\. HTTP 401/)).toBeVisible();
+  });
+
+  await test.step('the list can be sorted, and filtered by problems', async () => {
+    const expectOrder = names => expect(page.locator('tbody .name')).toHaveText(names.split(', '));
+    const sortBy = name => page.getByRole('columnheader', {name}).getByRole('button').click();
+    await expectOrder('ERP orders, Analytics, Inventory, Shop 9, Shop 10');
+    await sortBy('Webhook');
+    await expectOrder('Analytics, ERP orders, Inventory, Shop 9, Shop 10');
+    await sortBy('Webhook');
+    await expectOrder('Shop 10, Shop 9, Inventory, ERP orders, Analytics');
+    await sortBy('Failed');
+    await expectOrder('Inventory, Analytics, ERP orders, Shop 9, Shop 10');
+    await sortBy('Pending');
+    await expectOrder('ERP orders, Analytics, Inventory, Shop 9, Shop 10');
+    await page.reload();
+    await expect(page.locator('th[aria-sort=descending]')).toContainText('Pending');
+    await page.getByLabel('Status', {exact: true}).selectOption('problem');
+    await expectOrder('ERP orders, Inventory');
+  });
+
+  await test.step('after a repair, the next attempt ends the hold', async () => {
+    await page.goto('/webhooks');
+    // The receiver works again from the test event on. Otherwise the button might disappear before the click.
+    receiver.respond = ({headers}) => {
+      if (!headers['x-webhook-test']) return invalidSignature;
+      receiver.respond = () => {};
+    };
+    await problems.getByRole('button', {name: 'Test'}).click();
+    await expect(page.getByText(/200 in/)).toBeVisible();
+    await expect(problems.getByRole('heading')).toHaveText(
+      '1 endpoint has failed deliveries, 3 deliveries failed',
+    );
+    await expect(page.getByRole('row', {name: /ERP orders.*Active/})).toBeVisible();
+  });
+});
+
+test('the sidebar counts the webhooks with problems', async ({page, node, receiver}) => {
+  receiver.respond = () => invalidSignature;
+  const hook = await node.addWebhook({url: receiver.url, max_retries: 1});
+  await node.publish();
+  await node.waitForFailures(hook, 1);
+  await page.goto('/webhooks/events');
+  await expect(page.getByRole('link', {name: /^Webhooks 1 with problems$/})).toBeVisible();
+});
+
+test('a chart shows the numbers of a period, and leads to its attempts', async ({page, node, receiver}) => {
+  receiver.respond = () => invalidSignature;
+  const hook = await node.addWebhook({url: receiver.url, ...steadyRetries});
+  await node.publishMany(30);
+  const series = async () => (await node.get(`/api/webhooks/${hook}/stats`)).series.map(p => p.deliveries);
+  await expect.poll(series).toContain(30);
+  await page.goto('/webhooks/' + hook);
+  const chart = page.getByRole('slider', {name: 'Deliveries'});
+  const plot = chart.locator('.u-over');
+  // The bar is the last one, or the one before it if the hour has changed.
+  const hoverBar = async () => {
+    const deliveries = await series();
+    const {width, height} = await plot.boundingBox();
+    const position = {x: (width * (deliveries.indexOf(30) + 0.5)) / deliveries.length, y: height - 3};
+    await plot.hover({position});
+    return position;
+  };
+
+  await test.step('both charts show the numbers under the pointer', async () => {
+    await hoverBar();
+    const tips = page.locator('.chart .tip');
+    await expect(tips.filter({hasText: /Deliveries30/})).toBeVisible();
+    await expect(tips).toHaveCount(2);
+    await expectUsableEverywhere(page);
+  });
+
+  await test.step('dragging selects a time range, and Back undoes that', async () => {
+    const {x, y} = await hoverBar();
+    const box = await plot.boundingBox();
+    await page.mouse.down();
+    await page.mouse.move(box.x + x - 60, box.y + y, {steps: 4});
+    await page.mouse.up();
+    await expect(page).toHaveURL(/since=.*until=/);
+    await expect(page.getByLabel('From', {exact: true})).toBeVisible();
+    await page.goBack();
+    await expect(page.getByLabel('From', {exact: true})).toHaveCount(0);
+  });
+
+  await test.step('a click or Enter opens the attempts of a period', async () => {
+    await plot.click({position: await hoverBar()});
+    await expect(page).toHaveURL(/attempts\?since=.*until=/);
+    await expect(page.getByRole('row', {name: /order\.created/}).first()).toBeVisible();
+    await page.goBack();
+    await expect(plot).toBeVisible();
+    await chart.focus();
+    await page.keyboard.press('ArrowLeft');
+    await page.keyboard.press('Enter');
+    await expect(page).toHaveURL(/attempts\?since=.*until=/);
+  });
+});

@@ -1,0 +1,61 @@
+// Pages refresh themselves, and recover without a click after the node was unreachable.
+import {expectAccessible} from './fixtures/axe.js';
+import {expect, test} from './fixtures/test.js';
+
+test.beforeEach(({guard}) => guard.allowErrors('ERR_FAILED'));
+
+test('a page that is opened while the node is unreachable loads by itself later', async ({page}) => {
+  const link = name => page.getByRole('navigation', {name: 'Main'}).getByRole('link', {name, exact: true});
+  const expectOpened = async name => {
+    await expect(page.getByRole('heading', {name, exact: true})).toBeVisible();
+    await expect(page).toHaveTitle(name + ' · edgerelay');
+    await expect(page.getByRole('main', {name, exact: true})).toBeFocused();
+  };
+  await page.goto('/webhooks');
+  await expect(page.getByRole('heading', {name: 'Webhooks', exact: true})).toBeVisible();
+
+  await test.step('the data of the page is unreachable', async () => {
+    await page.route('/api/plugins*', route => route.abort());
+    await link('Plugins').click();
+    await expect(page.getByRole('alert')).toContainText('Can’t reach the server');
+    await expectAccessible(page);
+    await page.unrouteAll();
+    await expect(page.getByText('No plugins yet')).toBeVisible();
+    await expectOpened('Plugins');
+  });
+
+  await test.step('the script of the page is unreachable too', async () => {
+    await page.route('/**', route => route.abort());
+    await link('Event types').click();
+    await expect(page.getByRole('alert').getByText('The node may be restarting')).toBeVisible();
+    await page.unrouteAll();
+    await expect(page.getByRole('button', {name: 'order.created', exact: true})).toBeVisible();
+    await expectOpened('Event types');
+  });
+
+  await page.goBack();
+  await expectOpened('Plugins');
+  await page.goForward();
+  await expectOpened('Event types');
+});
+
+test('an open page refreshes itself, and shows local time', async ({page, node}) => {
+  const hook = await node.addWebhook();
+  await page.goto('/webhooks/' + hook);
+  await expect(page.getByText('Active', {exact: true})).toBeVisible();
+  const onHold = {status: 'breaker_open', status_reason: 'Nothing arrived since 2026-01-02T03:04:05Z'};
+  const data = {...(await node.get('/api/webhooks/' + hook)), ...onHold};
+  await page.route('/api/webhooks/' + hook, route => route.fulfill({json: {success: true, data}}));
+  await expect(page.getByText('On hold', {exact: true})).toBeVisible();
+  await expect(page.locator('.note', {hasText: /since 2 Jan.*04:04:05/})).toBeVisible();
+});
+
+test('an open page keeps its data and warns while the node is unreachable', async ({page}) => {
+  await page.goto('/webhooks/cluster');
+  await expect(page.getByRole('heading', {name: 'Partitions'})).toBeVisible();
+  await page.route('/api/cluster', route => route.abort());
+  await expect(page.getByRole('alert')).toContainText('Can’t reach the server');
+  await expect(page.getByRole('heading', {name: 'Partitions'})).toBeVisible();
+  await page.unrouteAll();
+  await expect(page.getByRole('alert')).toHaveCount(0);
+});

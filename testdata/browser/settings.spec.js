@@ -1,0 +1,113 @@
+// The settings of a webhook.
+import {expectAccessible} from './fixtures/axe.js';
+import {addRedactingWebhook} from './fixtures/data.js';
+import {expectLive, expectOnlyConfirmationCloses, recordChanges, saveSettings} from './fixtures/page.js';
+import {expect, test} from './fixtures/test.js';
+
+test('a double click pauses, saves or rotates once', async ({page, node}) => {
+  await page.goto(`/webhooks/${await node.addWebhook()}/settings`);
+  const changes = recordChanges(page);
+  await page.getByRole('button', {name: 'Pause'}).dblclick();
+  await page.getByRole('button', {name: 'Resume'}).click();
+  await expect(page.getByRole('button', {name: 'Pause'})).toBeVisible();
+  expect(changes).toHaveLength(2);
+
+  await page.getByLabel('Description').fill('saved once');
+  await page.getByRole('button', {name: 'Save changes'}).dblclick();
+  await expect(page.getByText('Saved', {exact: true})).toBeVisible();
+  expect(changes).toHaveLength(3);
+
+  await page.getByRole('navigation', {name: 'Settings'}).getByRole('link', {name: 'Secret'}).click();
+  await page.getByRole('button', {name: 'Rotate secret'}).dblclick();
+  await expect(page.locator('[data-secret]')).toBeVisible();
+  await expectOnlyConfirmationCloses(page);
+  expect(changes).toHaveLength(4);
+});
+
+test('an invalid field gets the focus, and Enter saves the correction', async ({page, node, guard}) => {
+  guard.allowErrors('status of 400');
+  await page.goto(`/webhooks/${await node.addWebhook()}/settings`);
+  await page.getByLabel('Maximum attempts').fill('1');
+  await page.getByLabel('Timeout').fill('0');
+  await page.getByRole('button', {name: 'Save changes'}).click();
+  await expect(page.getByLabel('Timeout')).toHaveAttribute('aria-invalid', 'true');
+  await expect(page.getByLabel('Timeout')).toBeFocused();
+  await page.getByLabel('Timeout').fill('10');
+  await page.keyboard.press('Enter');
+  await expect(page.getByText('Unsaved changes')).toHaveCount(0);
+});
+
+test('a stored password is hidden, and other fields can be saved', async ({page, node, guard}) => {
+  guard.allowErrors('status of 400');
+  const hook = await node.addWebhook();
+  await page.goto(`/webhooks/${hook}/settings`);
+  await page.getByLabel('Authenticate with').selectOption('basic');
+  await page.getByLabel('User name').fill('shop');
+  await page.getByLabel('Password').fill('s3cret');
+  await saveSettings(page);
+  await page.reload();
+  await expect(page.getByLabel('Password')).toHaveValue('***');
+  await page.getByLabel('User name').fill('till');
+  await saveSettings(page);
+  expect((await node.get('/api/webhooks/' + hook)).auth.username).toBe('till');
+
+  await page.getByLabel('Authenticate with').selectOption('oauth2');
+  await page.getByRole('button', {name: 'Save changes'}).click();
+  await expect(page.getByLabel('Token URL')).toHaveAttribute('aria-invalid', 'true');
+  await expect(page.getByLabel('Token URL')).toBeFocused();
+  await expectAccessible(page);
+  await page.getByLabel('Authenticate with').selectOption('');
+  await saveSettings(page);
+});
+
+test('unsaved input survives a refusal, a pause and another page', async ({page, node, guard}) => {
+  guard.allowErrors('status of 400');
+  const hook = await node.addWebhook();
+  await page.goto(`/webhooks/${hook}/settings`);
+  await page.getByLabel('Description').fill('entered');
+  await page.getByLabel('Rate limit').fill('-1');
+  await page.getByRole('button', {name: 'Save changes'}).click();
+  await expect(page.getByText('must be').first()).toBeVisible();
+  await page.getByRole('button', {name: 'Pause'}).click();
+  await page.getByRole('button', {name: 'Resume'}).click();
+  await expect(page.getByRole('button', {name: 'Pause'})).toBeVisible();
+  await page.getByRole('link', {name: 'Attempts', exact: true}).click();
+  await expectLive(page);
+  await page.getByRole('link', {name: 'Settings'}).click();
+  await expect(page.getByLabel('Description')).toHaveValue('entered');
+  await expect(page.getByLabel('Rate limit')).toHaveValue('-1');
+  await page.getByLabel('Rate limit').fill('50');
+  await saveSettings(page);
+  expect((await node.get('/api/webhooks/' + hook)).description).toBe('entered');
+});
+
+test('limits and a tested filter are saved, and removed again', async ({page, node, guard}) => {
+  guard.allowErrors('status of 400');
+  const hook = await addRedactingWebhook(node);
+  await page.goto(`/webhooks/${hook}/settings`);
+  await expect(page.getByLabel('order.created', {exact: true})).toBeChecked(); // order.* includes it
+  await page.getByLabel('Rate limit').fill('50');
+  await page.getByLabel('One event at a time').check();
+  await page.getByLabel('delivery.dead', {exact: true}).check();
+  await page.getByLabel('Filter').fill('data.total >');
+  await page.getByRole('button', {name: 'Test filter'}).click();
+  await expect(page.getByRole('alert').first()).toBeVisible();
+  await page.getByLabel('Filter').fill('data.total > 1');
+  await page.getByRole('button', {name: 'Test filter'}).click();
+  await expect(page.getByText('sample matches')).toBeVisible();
+  await expectAccessible(page);
+  await saveSettings(page);
+  await expect(page.getByText('Saved', {exact: true})).toBeVisible();
+  expect(await node.get('/api/webhooks/' + hook)).toMatchObject({
+    rate_limit: {per_second: 50},
+    ordered: true,
+    filter: 'data.total > 1',
+    events: expect.arrayContaining(['delivery.dead']),
+  });
+
+  await page.getByLabel('Rate limit').fill('');
+  await page.getByLabel('Filter').fill('');
+  await page.getByLabel('delivery.dead', {exact: true}).uncheck();
+  await saveSettings(page);
+  expect(await node.get('/api/webhooks/' + hook)).toMatchObject({rate_limit: null, filter: null});
+});

@@ -1,0 +1,136 @@
+// The editor for transformations in JavaScript. This is one test, because each node compiles the JavaScript engine.
+import {expectAccessible} from './fixtures/axe.js';
+import {saveSettings} from './fixtures/page.js';
+import {expect, test} from './fixtures/test.js';
+
+const scriptWith = line => `export default function transform(event, ctx) {\n  ${line}\n  return event\n}`;
+const greeting = text => scriptWith(`event.data.greeting = '${text}'`);
+const broken = scriptWith('event.data.greeting = event.data.none.name');
+
+// Chains are built and compared as text, because JSON.parse would round their long numbers.
+const entry = (name, config, onError = 'retry') =>
+  `{"name":"${name}","config":${config},"on_error":"${onError}"}`;
+const other = entry('other', '{"id":1234567890123456789}');
+
+test('a transformation is written, tested, saved and attached', async ({page, node, receiver, guard}) => {
+  const received = [];
+  receiver.respond = ({body}) => void received.push(body);
+  const hook = await node.addWebhook({url: receiver.url});
+  const editor = page.getByRole('textbox', {name: 'Script'});
+  const save = page.getByRole('button', {name: 'Save'});
+  const attach = page.getByRole('button', {name: 'Attach', exact: true});
+  const attached = page.getByRole('listitem').getByRole('link', {name: 'Orders'});
+  const added = hasText => page.locator('.diff .add', {hasText});
+  const write = async text => {
+    await editor.click();
+    await page.keyboard.press('Control+a');
+    await page.keyboard.press('Delete'); // otherwise the new text would get the style of the old one
+    await page.keyboard.insertText(text);
+  };
+  const setChain = chain => node.must(200, 'PATCH', '/api/webhooks/' + hook, `{"plugins":[${chain}]}`);
+  const expectChain = async chain =>
+    expect((await node.must(200, 'GET', '/api/webhooks/' + hook)).text).toContain(`"plugins":[${chain}]`);
+
+  await test.step('an example runs without changes', async () => {
+    await page.goto('/webhooks/plugins');
+    await page.getByRole('link', {name: 'New transformation'}).click();
+    await expect(editor).toContainText('export default');
+    await expectAccessible(page);
+    await page.getByLabel('Start from').selectOption('Message for Slack');
+    await expect(editor).toContainText('Posts orders to Slack');
+    await page.getByRole('button', {name: 'Run'}).click();
+    await expect(added('order.created')).toBeVisible();
+  });
+
+  await test.step('an error leads to its place in the script', async () => {
+    const error = page.getByRole('button', {name: 'Error in line 2'});
+    await write(broken);
+    await page.keyboard.press('Control+Enter');
+    await expect(page.locator('[data-decision=error]')).toBeVisible();
+    await error.click();
+    await expect(editor).toBeFocused();
+    await page.keyboard.type('fixed = ');
+    await expect(editor).toContainText('greeting = fixed = event');
+    await expectAccessible(page);
+    await write(greeting('hello'));
+    await expect(error).toHaveCount(0);
+    await page.keyboard.press('Control+Enter');
+    await expect(added('greeting')).toBeVisible();
+  });
+
+  await test.step('the script is saved under a name, and attached to a webhook', async () => {
+    await save.click();
+    await expect(page.getByText('Enter a name.')).toBeVisible();
+    await page.getByLabel('Name').fill('greet');
+    await save.dblclick();
+    await expect(page.getByText('Saved as greet@1')).toBeVisible();
+    await expect(page).toHaveURL('/webhooks/editor/greet');
+    await attach.click();
+    await expect(attached).toBeVisible();
+    expect((await node.get('/api/webhooks/' + hook)).plugins).toMatchObject([{name: 'greet'}]);
+    await expectAccessible(page);
+  });
+
+  await test.step('a version that fails is not created unless the user accepts that', async () => {
+    guard.allowErrors('status of 409');
+    await write(broken);
+    await save.click();
+    await expect(page.getByRole('dialog').getByText('TypeError')).toBeVisible();
+    await expectAccessible(page);
+    await page.getByRole('button', {name: 'Don’t use it'}).click();
+    await expect(page.getByText('No version was created')).toBeVisible();
+    expect(await node.get('/api/plugins/greet/versions')).toHaveLength(1);
+  });
+
+  await test.step('deliveries use a new version, and the old one can be read', async () => {
+    await write(greeting('welcome'));
+    await save.click();
+    await expect(page.getByText('Saved as greet@2')).toBeVisible();
+    await node.publish();
+    await page.goto('/webhooks/plugins/greet');
+    await expect(page.getByRole('link', {name: 'Edit script'})).toBeVisible();
+    await page.getByRole('link', {name: 'greet@1'}).click();
+    await expect(editor).toContainText("'hello'");
+    const statuses = async () => (await node.get(`/api/webhooks/${hook}/logs`)).map(a => a.status);
+    await expect.poll(statuses).toContain('succeeded');
+    expect(received[0]).toContain('"greeting":"welcome"');
+  });
+
+  await test.step('long numbers keep their digits', async () => {
+    await node.must(201, 'POST', '/api/plugins?name=other', greeting('hello'), {
+      'Content-Type': 'text/javascript',
+    });
+    await setChain([other]);
+    const event = '{"id":"long","event":"order.created","data":{"n":12345678901234567890}}';
+    await node.must(202, 'POST', '/api/events', event);
+    await page.goto('/webhooks/editor/greet?event_id=long');
+    await page.getByLabel('Config').fill('{"ratio": 0.12345678901234567891}');
+    await page.getByRole('button', {name: 'Run'}).click();
+    await expect(added('12345678901234567890')).toBeVisible();
+    await attach.click();
+    await expect(attached).toBeVisible();
+    await expectChain([other, entry('greet', '{"ratio":0.12345678901234567891}')]);
+    await page.goto(`/webhooks/${hook}/settings`);
+    await page.getByLabel('Config of plugin 2').fill('{"id": 9007199254740993}');
+    await saveSettings(page);
+    await expectChain([other, entry('greet', '{"id":9007199254740993}')]);
+  });
+
+  await test.step('a webhook keeps its configs when it changes to the latest version', async () => {
+    const chain = name => [entry(name, '{"fields":["email"]}', 'drop'), other, entry(name, '{"fields":[]}')];
+    await setChain(chain('greet@2'));
+    await page.goto('/webhooks/editor/greet');
+    await expect(page.getByText('uses greet@2')).toBeVisible();
+    await write(greeting('good day'));
+    await expect(page.getByText('Save your changes first')).toBeVisible();
+    await expect(attach).toBeDisabled();
+    await save.click();
+    const note = 'keeps its own config, and always uses the latest version, now greet@3';
+    await expect(page.getByText(note)).toBeVisible();
+    await expect(page.getByLabel('Config')).toHaveValue(/email/);
+    await page.getByLabel('Config').fill('{"only": "a test"}');
+    await attach.click();
+    await expect(page.getByText('uses greet@2')).toHaveCount(0);
+    await expectChain(chain('greet'));
+  });
+});
