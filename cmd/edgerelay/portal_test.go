@@ -39,6 +39,20 @@ func TestPortalLinks(t *testing.T) {
 	must(t, n, 401, "GET", "/api/webhooks", "", "Authorization: Bearer "+key)
 }
 
+func TestPortalLinkFromTheCommandLineSignsInTheCustomer(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, t.TempDir())
+	var root madeKey
+	must(t, n, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).into(t, &root)
+	var link madeLink
+	command(t, n.URL, "portal", "create", "cus_1", "--api-key", root.Key, "-o", "json").want(t, 0).json(t, &link)
+	_, key, _ := strings.Cut(link.URL, "#")
+	_, session := fetch(t, n, "GET", "/webhooks/session", "", "Authorization: Bearer "+key)
+	if !strings.Contains(session, `"customer":"cus_1"`) {
+		t.Errorf("the session of %s is %s", link.URL, session)
+	}
+}
+
 // Only the sites in the settings may show the portal in a frame, and no site the admin UI.
 func TestPortalInFrames(t *testing.T) {
 	t.Parallel()

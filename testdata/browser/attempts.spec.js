@@ -134,7 +134,12 @@ test('a text filter also applies to attempts that arrive later', async ({page, n
   await expectAccessible(page);
 });
 
-test('a failing webhook leads to the response, which can be resent', async ({page, node, receiver}) => {
+test('a failing webhook leads to the response, which can be resent', async ({
+  page,
+  node,
+  receiver,
+  expectMessage,
+}) => {
   receiver.respond = () => warehouseClosed;
   const hook = await node.addWebhook({name: 'Warehouse', url: receiver.url, max_retries: 1});
   await node.publishMany(16);
@@ -146,7 +151,7 @@ test('a failing webhook leads to the response, which can be resent', async ({pag
   await page.getByRole('link', {name: response}).first().click();
   await expect(drawer.locator('.note', {hasText: response})).toBeVisible();
   await page.getByRole('button', {name: 'Resend'}).click();
-  await expect(page.getByText('Resending')).toBeVisible();
+  await expectMessage(/Resending/);
   await page.keyboard.press('Escape');
   await page.getByRole('link', {name: 'Failed deliveries'}).click();
   receiver.respond = () => {};
@@ -156,6 +161,7 @@ test('a failing webhook leads to the response, which can be resent', async ({pag
 });
 
 test('an error shows above the drawer, and a double click resends once', async ({
+  expectMessage,
   page,
   node,
   receiver,
@@ -180,6 +186,6 @@ test('an error shows above the drawer, and a double click resends once', async (
   await page.unrouteAll();
   const changes = recordChanges(page);
   await drawer.getByRole('button', {name: 'Resend'}).dblclick();
-  await expect(drawer.getByRole('button', {name: /✓|Resending|Already/}).or(toast.nth(1))).toBeVisible();
+  await expectMessage(/^(Resending|Already)/);
   expect(changes).toHaveLength(1);
 });

@@ -16,7 +16,7 @@ test.describe(() => {
   const hoursAhead = ((3 - new Date().getUTCHours() + 24 + 11) % 24) - 11;
   test.use({timezoneId: `Etc/GMT${hoursAhead > 0 ? '-' : '+'}${Math.abs(hoursAhead)}`});
 
-  test("last night's failures are replayed in four clicks", async ({page, node, receiver}) => {
+  test("last night's failures are replayed in four clicks", async ({page, node, receiver, expectMessage}) => {
     receiver.respond = ({event}) =>
       event === 'order.created'
         ? {status: 500, body: 'duplicate key value violates unique constraint "orders_pkey"'}
@@ -36,7 +36,7 @@ test.describe(() => {
     await expect(cause('duplicate key').getByText('Replay these 12')).toBeVisible();
     await expect(cause('Invalid signature').getByText('Replay these 5')).toBeVisible();
     await page.getByRole('button', {name: 'Replay all 17'}).click();
-    await expect(page.getByText('Replaying 17').first()).toBeVisible();
+    await expectMessage(/Replaying 17/);
     expect(clicks.count).toBeLessThanOrEqual(4);
 
     await expect(page.getByText('No failed deliveries match')).toBeVisible();
@@ -49,7 +49,12 @@ test.describe(() => {
   });
 });
 
-test('new failures appear, and those of one cause are replayed', async ({page, node, receiver}) => {
+test('new failures appear, and those of one cause are replayed', async ({
+  page,
+  node,
+  receiver,
+  expectMessage,
+}) => {
   receiver.respond = ({event}) =>
     event === 'order.cancelled' ? {status: 503, body: 'busy'} : {status: 422, body: 'Unknown order'};
   await page.goto(failures);
@@ -65,10 +70,15 @@ test('new failures appear, and those of one cause are replayed', async ({page, n
   await page.goBack();
   await expect(page.getByRole('dialog')).toHaveCount(0);
   await page.getByRole('button', {name: 'Replay these 3'}).click();
-  await expect(page.getByText('Replaying 3').first()).toBeVisible();
+  await expectMessage(/Replaying 3/);
 });
 
-test('"Select all" selects all matches, not only the loaded rows', async ({page, node, receiver}) => {
+test('"Select all" selects all matches, not only the loaded rows', async ({
+  page,
+  node,
+  receiver,
+  expectMessage,
+}) => {
   receiver.respond = () => warehouseClosed;
   await node.publishMany(130, 'order.cancelled');
   await node.publishMany(3, 'order.refunded');
@@ -77,10 +87,15 @@ test('"Select all" selects all matches, not only the loaded rows', async ({page,
   await page.getByLabel('Select all').check();
   await expect(page.getByText('All 130 selected')).toBeVisible();
   await page.getByRole('button', {name: 'Replay selected'}).click();
-  await expect(page.getByText('Replaying 130').first()).toBeVisible();
+  await expectMessage(/Replaying 130/);
 });
 
-test('a replay of a time range shows the count first, then the progress', async ({page, node, receiver}) => {
+test('a replay of a time range shows the count first, then the progress', async ({
+  page,
+  node,
+  receiver,
+  expectMessage,
+}) => {
   receiver.respond = () => warehouseClosed;
   await node.publishMany(200, 'order.refunded'); // at one per second, the job outlasts the longest wait
   await node.waitForFailures(hook, 200);
@@ -112,7 +127,7 @@ test('a replay of a time range shows the count first, then the progress', async 
   await expect(page.locator('[data-job=cancelled]')).toBeVisible();
   await expectAccessible(page);
   await page.getByRole('button', {name: /^Replay these \d/}).click();
-  await expect(page.getByText(/Replaying \d/).first()).toBeVisible();
+  await expectMessage(/Replaying \d/);
 });
 
 test('a webhook without failed deliveries offers to send missed events', async ({page, node}) => {
@@ -137,7 +152,12 @@ test('an address opens a failed delivery', async ({page, node, receiver, guard})
   await expect(page.getByRole('dialog').getByText('No longer in this list')).toBeVisible();
 });
 
-test('after an outage, the list offers longer retries and a replay', async ({page, node, receiver}) => {
+test('after an outage, the list offers longer retries and a replay', async ({
+  page,
+  node,
+  receiver,
+  expectMessage,
+}) => {
   receiver.respond = () => ({status: 503});
   await node.publishMany(3);
   await expect.poll(() => node.get('/api/outages')).toMatchObject([{deliveries: 3}]);
@@ -150,11 +170,11 @@ test('after an outage, the list offers longer retries and a replay', async ({pag
   await page.getByRole('link', {name: 'Change retries'}).click();
   await page.getByLabel('Preset').selectOption('1d');
   await page.getByRole('button', {name: 'Save changes'}).click();
-  await expect(page.getByText('Saved', {exact: true})).toBeVisible();
+  await expectMessage(/^Saved$/);
   const webhook = await node.get('/api/webhooks/' + hook);
   expect(webhook).toMatchObject({max_retries: 10, retry: {initial_delay_ms: 5000}});
   await page.getByRole('button', {name: 'Replay', exact: true}).click();
-  await expect(page.getByText('Replaying 3 deliveries')).toBeVisible();
+  await expectMessage(/Replaying 3 deliveries/);
   await expect(page.locator('[data-outage]')).toHaveCount(0);
   await expect.poll(() => delivered).toBe(3);
 });

@@ -22,9 +22,10 @@ async function firstVisit(browser, guard, path) {
   const urls = new Map();
   const sizes = new Map();
   session.on('Network.responseReceived', ({requestId, response}) => urls.set(requestId, response.url));
-  session.on('Network.loadingFinished', event =>
-    sizes.set(urls.get(event.requestId), event.encodedDataLength),
-  );
+  session.on('Network.loadingFinished', ({requestId, encodedDataLength}) => {
+    const url = urls.get(requestId);
+    sizes.set(url, Math.max(encodedDataLength, sizes.get(url) ?? 0));
+  });
   await fullLoader(page)(path);
   await expect(page.locator('h1')).toBeVisible();
   const entry = await page.waitForFunction(() => performance.getEntriesByType('paint')[0]);

@@ -51,7 +51,13 @@ test('one click sends a test event, and another type can be chosen', async ({pag
   await expect(page.getByText('X-Webhook-Test').first()).toBeVisible();
 });
 
-test('deliveries that run out of retries are listed and replayed', async ({page, node, receiver, guard}) => {
+test('deliveries that run out of retries are listed and replayed', async ({
+  page,
+  node,
+  receiver,
+  guard,
+  expectMessage,
+}) => {
   receiver.respond = ({path}) => ({status: path === '/fails' ? 500 : 200});
   const hook = await node.addWebhook({url: receiver.url + '/fails'});
   await page.goto('/webhooks/' + hook);
@@ -65,7 +71,7 @@ test('deliveries that run out of retries are listed and replayed', async ({page,
     await page.getByLabel('Maximum attempts').fill('2');
     await page.getByLabel('Initial delay (ms)').fill('1');
     await page.getByRole('button', {name: 'Save changes'}).click();
-    await expect(page.getByText('Saved', {exact: true})).toBeVisible();
+    await expectMessage(/^Saved$/);
     await expectAccessible(page);
   });
 

@@ -5,19 +5,10 @@ import {delimiter, join} from 'node:path';
 // Waits are long because machines can be busy. Only a failing test waits that long.
 const wait = 120_000;
 
-// Playwright uses the Chromium of the system, and never downloads a browser.
-const onPath = process.env.PATH.split(delimiter).map(dir => join(dir, 'chromium'));
+// Playwright uses the headless Chromium of the system, and never downloads a browser.
+const onPath = process.env.PATH.split(delimiter).map(dir => join(dir, 'chromium-headless-shell'));
 const chromium = process.env.CHROMIUM || onPath.find(existsSync);
-if (!chromium) throw new Error('chromium is not on PATH: run testdata/browser/install, or set CHROMIUM');
-
-// Chromium would load the popups of its address bar for each context, which takes two seconds of CPU time. It reads
-// only the last --disable-features, so the features that Playwright disables are repeated here.
-const disabledFeatures = [
-  'WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup',
-  'AimEnabled,AvoidCorsURLLoaderRestartOnRedirect,AvoidUnnecessaryBeforeUnloadCheckSync',
-  'DestroyProfileOnBrowserClose,HttpsFirstBalancedModeAutoEnable,HttpsUpgrades,LensOverlay,MediaRouter',
-  'NetworkTimeServiceQuerying,OptimizationHints,PaintHolding,PreconnectToSearch,ThirdPartyStoragePartitioning',
-];
+if (!chromium) throw new Error('Chromium was not found: run testdata/browser/install, or set CHROMIUM');
 
 export default defineConfig({
   globalSetup: './fixtures/build.js',
@@ -45,7 +36,6 @@ export default defineConfig({
         '--disable-background-networking',
         '--disable-component-update',
         '--disable-sync',
-        '--disable-features=' + disabledFeatures.join(),
       ],
     },
   },

@@ -43,13 +43,13 @@ test('a test with a past event shows what the plugin changes', async ({page, nod
   await expectAccessible(page);
 });
 
-test('a quarantined plugin can be restarted', async ({page, node, receiver}) => {
+test('a quarantined plugin can be restarted', async ({page, node, receiver, expectMessage}) => {
   await addQuarantinedWebhook(node, receiver);
   await page.goto('/webhooks/plugins/probe');
   await expect(page.getByText('keeps failing and was stopped')).toBeVisible();
   await expectAccessible(page);
   await page.getByRole('button', {name: 'Try plugin again'}).click();
-  await expect(page.getByText('Plugin restarted')).toBeVisible();
+  await expectMessage(/Plugin restarted/);
 });
 
 test("plugin changes are shown even if the attempt's details were not stored", async ({

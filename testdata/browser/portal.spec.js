@@ -26,6 +26,16 @@ async function addOwnWebhook(node, receiver) {
   return (await node.must(201, 'POST', '/api/webhooks', webhook, headers)).data.id;
 }
 
+/** Allows the logo, which the portal shows only in a window of its own. */
+async function serveLogo(page, guard) {
+  guard.allowOrigin('https://logo.example');
+  const logo =
+    '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 2 2"><circle cx="1" cy="1" r="1"/></svg>';
+  await page.route('https://logo.example/**', route =>
+    route.fulfill({contentType: 'image/svg+xml', body: logo}),
+  );
+}
+
 test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8'}});
 
 test.beforeEach(async ({page, node, guard}) => {
@@ -38,12 +48,6 @@ test.beforeEach(async ({page, node, guard}) => {
   site = 'http://localhost:' + company.port; // another site than the node, so the frame gets no SameSite cookies
   portal = page.frameLocator('iframe');
   guard.allowOrigin(site);
-  guard.allowOrigin('https://logo.example');
-  const logo =
-    '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 2 2"><circle cx="1" cy="1" r="1"/></svg>';
-  await page.route('https://logo.example/**', route =>
-    route.fulfill({contentType: 'image/svg+xml', body: logo}),
-  );
 
   await node.addKey({name: 'Me', role: 'admin'});
   for (const owner of [null, 'cus_blue']) {
@@ -96,14 +100,14 @@ test('a customer creates, breaks and repairs a webhook', {tag: '@screenshots'}, 
   });
 });
 
-test('a customer changes and deletes a webhook', async ({page, node, receiver}) => {
+test('a customer changes and deletes a webhook', async ({page, node, receiver, expectMessage}) => {
   await addOwnWebhook(node, receiver);
   await page.goto(site);
   await portal.getByRole('link', {name: 'Orders'}).click();
   await portal.getByRole('link', {name: 'Settings'}).click();
   await portal.getByLabel('Description').fill('For the warehouse');
   await portal.getByRole('button', {name: 'Save changes'}).click();
-  await expect(portal.getByText('Saved', {exact: true})).toBeVisible();
+  await expectMessage(/^Saved$/);
   await portal.getByRole('button', {name: 'Rotate secret'}).click();
   await portal.getByRole('button', {name: 'I have saved it'}).click();
   await expect(portal.getByRole('button', {name: 'Retire the old secret now'})).toBeVisible();
@@ -147,7 +151,8 @@ test('a revoked link says what to do, and a new link continues', async ({page, n
 test(
   'every page of the portal is accessible and fits',
   {tag: '@screenshots'},
-  async ({page, node, receiver}) => {
+  async ({page, node, receiver, guard}) => {
+    await serveLogo(page, guard);
     receiver.respond = () => databaseDown;
     const id = await addOwnWebhook(node, receiver);
     await publishOrder(node);

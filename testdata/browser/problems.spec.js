@@ -18,7 +18,12 @@ async function expectUsableEverywhere(page) {
 }
 
 // This is one test, because a circuit breaker opens only after 20 failed attempts over at least 30 seconds.
-test('an endpoint on hold is listed first, explained and released', async ({page, node, receiver}) => {
+test('an endpoint on hold is listed first, explained and released', async ({
+  page,
+  node,
+  receiver,
+  expectMessage,
+}) => {
   const responses = {'/erp': invalidSignature, '/inventory': {status: 500, body: 'duplicate key'}};
   receiver.respond = ({path}) => responses[path];
   const add = (name, path, event, more) =>
@@ -50,7 +55,7 @@ test('an endpoint on hold is listed first, explained and released', async ({page
     ]);
     await expectUsableEverywhere(page);
     await problems.getByRole('button', {name: 'Test'}).click();
-    await expect(page.getByText(/The test failed\. HTTP 401/)).toBeVisible();
+    await expectMessage(/The test failed\. HTTP 401/);
   });
 
   await test.step('the list can be sorted, and filtered by problems', async () => {
@@ -79,7 +84,7 @@ test('an endpoint on hold is listed first, explained and released', async ({page
       receiver.respond = () => {};
     };
     await problems.getByRole('button', {name: 'Test'}).click();
-    await expect(page.getByText(/200 in/)).toBeVisible();
+    await expectMessage(/200 in/);
     await expect(problems.getByRole('heading')).toHaveText(
       '1 endpoint has failed deliveries, 3 deliveries failed',
     );
@@ -98,10 +103,10 @@ test('the sidebar counts the webhooks with problems', async ({page, node, receiv
 
 test('a chart shows the numbers of a period, and leads to its attempts', async ({page, node, receiver}) => {
   receiver.respond = () => invalidSignature;
-  const hook = await node.addWebhook({url: receiver.url, ...steadyRetries});
-  await node.publishMany(30);
+  const hook = await node.addWebhook({url: receiver.url, max_retries: 1});
+  await node.publishMany(15); // fewer than open the circuit breaker
   const series = async () => (await node.get(`/api/webhooks/${hook}/stats`)).series.map(p => p.deliveries);
-  await expect.poll(series).toContain(30);
+  await expect.poll(series).toContain(15);
   await page.goto('/webhooks/' + hook);
   const chart = page.getByRole('slider', {name: 'Deliveries'});
   const plot = chart.locator('.u-over');
@@ -109,7 +114,7 @@ test('a chart shows the numbers of a period, and leads to its attempts', async (
   const hoverBar = async () => {
     const deliveries = await series();
     const {width, height} = await plot.boundingBox();
-    const position = {x: (width * (deliveries.indexOf(30) + 0.5)) / deliveries.length, y: height - 3};
+    const position = {x: (width * (deliveries.indexOf(15) + 0.5)) / deliveries.length, y: height - 3};
     await plot.hover({position});
     return position;
   };
@@ -117,7 +122,7 @@ test('a chart shows the numbers of a period, and leads to its attempts', async (
   await test.step('both charts show the numbers under the pointer', async () => {
     await hoverBar();
     const tips = page.locator('.chart .tip');
-    await expect(tips.filter({hasText: /Deliveries30/})).toBeVisible();
+    await expect(tips.filter({hasText: /Deliveries15/})).toBeVisible();
     await expect(tips).toHaveCount(2);
     await expectUsableEverywhere(page);
   });

@@ -4,7 +4,7 @@ import {addRedactingWebhook} from './fixtures/data.js';
 import {expectLive, expectOnlyConfirmationCloses, recordChanges, saveSettings} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
-test('a double click pauses, saves or rotates once', async ({page, node}) => {
+test('a double click pauses, saves or rotates once', async ({page, node, expectMessage}) => {
   await page.goto(`/webhooks/${await node.addWebhook()}/settings`);
   const changes = recordChanges(page);
   await page.getByRole('button', {name: 'Pause'}).dblclick();
@@ -14,7 +14,7 @@ test('a double click pauses, saves or rotates once', async ({page, node}) => {
 
   await page.getByLabel('Description').fill('saved once');
   await page.getByRole('button', {name: 'Save changes'}).dblclick();
-  await expect(page.getByText('Saved', {exact: true})).toBeVisible();
+  await expectMessage(/^Saved$/);
   expect(changes).toHaveLength(3);
 
   await page.getByRole('navigation', {name: 'Settings'}).getByRole('link', {name: 'Secret'}).click();
@@ -81,7 +81,12 @@ test('unsaved input survives a refusal, a pause and another page', async ({page,
   expect((await node.get('/api/webhooks/' + hook)).description).toBe('entered');
 });
 
-test('limits and a tested filter are saved, and removed again', async ({page, node, guard}) => {
+test('limits and a tested filter are saved, and removed again', async ({
+  page,
+  node,
+  guard,
+  expectMessage,
+}) => {
   guard.allowErrors('status of 400');
   const hook = await addRedactingWebhook(node);
   await page.goto(`/webhooks/${hook}/settings`);
@@ -97,7 +102,7 @@ test('limits and a tested filter are saved, and removed again', async ({page, no
   await expect(page.getByText('sample matches')).toBeVisible();
   await expectAccessible(page);
   await saveSettings(page);
-  await expect(page.getByText('Saved', {exact: true})).toBeVisible();
+  await expectMessage(/^Saved$/);
   expect(await node.get('/api/webhooks/' + hook)).toMatchObject({
     rate_limit: {per_second: 50},
     ordered: true,

@@ -12,7 +12,13 @@ const entry = (name, config, onError = 'retry') =>
   `{"name":"${name}","config":${config},"on_error":"${onError}"}`;
 const other = entry('other', '{"id":1234567890123456789}');
 
-test('a transformation is written, tested, saved and attached', async ({page, node, receiver, guard}) => {
+test('a transformation is written, tested, saved and attached', async ({
+  page,
+  node,
+  receiver,
+  guard,
+  expectMessage,
+}) => {
   const received = [];
   receiver.respond = ({body}) => void received.push(body);
   const hook = await node.addWebhook({url: receiver.url});
@@ -63,7 +69,7 @@ test('a transformation is written, tested, saved and attached', async ({page, no
     await expect(page.getByText('Enter a name.')).toBeVisible();
     await page.getByLabel('Name').fill('greet');
     await save.dblclick();
-    await expect(page.getByText('Saved as greet@1')).toBeVisible();
+    await expectMessage(/Saved as greet@1/);
     await expect(page).toHaveURL('/webhooks/editor/greet');
     await attach.click();
     await expect(attached).toBeVisible();
@@ -85,7 +91,7 @@ test('a transformation is written, tested, saved and attached', async ({page, no
   await test.step('deliveries use a new version, and the old one can be read', async () => {
     await write(greeting('welcome'));
     await save.click();
-    await expect(page.getByText('Saved as greet@2')).toBeVisible();
+    await expectMessage(/Saved as greet@2/);
     await node.publish();
     await page.goto('/webhooks/plugins/greet');
     await expect(page.getByRole('link', {name: 'Edit script'})).toBeVisible();

@@ -11,7 +11,7 @@ function installs(t, script, {isLink = false, isComplete = false}) {
   t.after(() => rmSync(dir, {recursive: true}));
   const commands = join(dir, 'commands');
   mkdirSync(commands);
-  writeFileSync(join(commands, 'chromium'), '#!/bin/sh\n', {mode: 0o755});
+  writeFileSync(join(commands, 'chromium-headless-shell'), '#!/bin/sh\n', {mode: 0o755});
   const npm = `#!/bin/sh\ncase $1 in ci) touch installed ;; ls) exit ${isComplete ? 0 : 1} ;; esac\n`;
   writeFileSync(join(commands, 'npm'), npm, {mode: 0o755});
   if (isLink) symlinkSync(commands, join(dir, 'node_modules'));
