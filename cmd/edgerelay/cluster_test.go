@@ -29,7 +29,14 @@ type trio struct {
 
 func startTrio(t testing.TB, flags ...string) *trio {
 	t.Helper()
-	c, err := child.StartCluster(t.Context(), t.TempDir(), 3, append([]string{"--log-level", "info"}, flags...)...)
+	return startTrioOf(t, "", flags...)
+}
+
+// startTrioOf does the same as startTrio with another executable.
+func startTrioOf(t testing.TB, program string, flags ...string) *trio {
+	t.Helper()
+	flags = append([]string{"--log-level", "info"}, flags...)
+	c, err := child.StartClusterOf(t.Context(), program, t.TempDir(), 3, flags...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -91,14 +91,19 @@ const refusalPause = 10 * time.Millisecond
 // publishUntilAcknowledged sends an event with the same id until it is accepted. It returns false if stop was closed
 // before.
 func publishUntilAcknowledged(node *atomic.Pointer[child.Process], id string, stop <-chan struct{}) bool {
-	body := []byte(`{"event":"order.created","id":"` + id + `","data":{"order_id":"` + id + `","status":"new"}}`)
+	event := `{"event":"order.created","id":"` + id + `","data":{"order_id":"` + id + `","status":"new"}}`
+	return postUntilAcknowledged(node, event, stop)
+}
+
+// postUntilAcknowledged does the same as publishUntilAcknowledged with any event that has an id.
+func postUntilAcknowledged(node *atomic.Pointer[child.Process], event string, stop <-chan struct{}) bool {
 	for {
 		select {
 		case <-stop:
 			return false
 		default:
 		}
-		resp, err := http.Post(node.Load().URL+"/api/events", "application/json", bytes.NewReader(body))
+		resp, err := http.Post(node.Load().URL+"/api/events", "application/json", strings.NewReader(event))
 		if err == nil {
 			_, err = io.Copy(io.Discard, resp.Body)
 			resp.Body.Close()

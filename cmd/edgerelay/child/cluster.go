@@ -17,7 +17,7 @@ import (
 type Cluster struct {
 	Dir     string
 	Peers   []string // their cluster addresses
-	program string   // the executable of the nodes; empty: this program
+	Program string   // the executable that Start runs; empty: this program
 	flags   []string
 	Nodes   []*Process
 }
@@ -31,7 +31,7 @@ func StartCluster(ctx context.Context, dir string, size int, flags ...string) (*
 // StartClusterOf does the same as StartCluster with the nodes of another build. program is its executable, or "" for
 // this program.
 func StartClusterOf(ctx context.Context, program, dir string, size int, flags ...string) (*Cluster, error) {
-	c := &Cluster{Dir: dir, program: program, flags: flags, Nodes: make([]*Process, size)}
+	c := &Cluster{Dir: dir, Program: program, flags: flags, Nodes: make([]*Process, size)}
 	var err error
 	if c.Peers, err = FreeAddresses(size); err != nil {
 		return nil, err
@@ -82,8 +82,8 @@ func NodeName(i int) string { return fmt.Sprintf("node-%d", i+1) }
 // Start starts or restarts a node.
 func (c *Cluster) Start(ctx context.Context, i int) (err error) {
 	start := func(cmd *exec.Cmd) error {
-		if c.program != "" {
-			cmd.Path, cmd.Args[0] = c.program, c.program
+		if c.Program != "" {
+			cmd.Path, cmd.Args[0] = c.Program, c.Program
 		}
 		return cmd.Start()
 	}

@@ -1,0 +1,150 @@
+//go:build slow
+
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"os"
+	"sync/atomic"
+	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/sdk/webhook"
+)
+
+// Three nodes of the previous release are replaced under load. One of them goes back before the last one is replaced.
+// No event is lost, counted twice or delivered out of order, and data from the previous release still works.
+func TestRollingUpgrade(t *testing.T) {
+	previous := os.Getenv("TEST_PREVIOUS_RELEASE")
+	if previous == "" {
+		t.Fatal("TEST_PREVIOUS_RELEASE must be the absolute path of the previous release's executable, as in make slow")
+	}
+	http.DefaultTransport = watch.RoundTripper // the releases have different API descriptions
+	t.Cleanup(func() { http.DefaultTransport = watch })
+	r := startTrioOf(t, previous)
+
+	seen := newArrivals()
+	rc := receiveFast(t, seen)
+	pushed(t, r.at(0), "review", "set_field")
+	plain := subscribe(t, r.at(0), rc.URL+"/a", "")
+	reviewed := subscribe(t, r.at(1), rc.URL+"/b", `,"plugins":[{"name":"review"}]`)
+	order := &inOrder{T: t, last: map[string]string{}, taken: map[string]bool{}}
+	must(t, r.at(2), 201, "POST", "/api/webhooks", `{"name":"ordered","url":"`+receive(t, order.take).URL+`",
+		"events":["payment.*"],"ordered":true,"max_retries":50,"retry":{"initial_delay_ms":10,"max_delay_ms":10}}`)
+	replayFailure := leaveFailure(r)
+	load := startUpgradeLoad(r, seen)
+
+	for _, step := range []struct {
+		node    int
+		program string
+	}{{0, ""}, {1, ""}, {1, previous}, {1, ""}, {2, ""}} {
+		load.waitForProgress()
+		r.at(step.node).Stop()
+		if state := r.at(step.node).Cmd.ProcessState; !state.Success() {
+			t.Fatalf("%s ended with %v", child.NodeName(step.node), state)
+		}
+		r.Program = step.program
+		r.again(step.node)
+	}
+	load.waitForProgress()
+	events := load.stop()
+
+	eventually(t, "every event at every webhook", func() bool {
+		return len(seen.missing()) == 0 && order.count() == int(events)
+	})
+	for _, w := range []made{plain, reviewed} {
+		eventually(t, "one successful delivery for each event", func() bool {
+			stats := must(t, r.at(0), 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").object(t)
+			return stats["deliveries"] == float64(events) && stats["succeeded"] == float64(events)
+		})
+	}
+	secrets := map[string]string{plain.ID: plain.Secret, reviewed.ID: reviewed.Secret}
+	for _, d := range rc.wait(t, 0) {
+		id := d.header.Get("X-Webhook-Id")
+		secret, err := webhook.ParseSecret(secrets[id])
+		if err == nil {
+			err = (&webhook.Verifier{Secrets: []*webhook.Secret{secret}}).Verify(d.header, d.body)
+		}
+		if err != nil || bytes.Contains(d.body, []byte(`"status":"reviewed"`)) != (id == reviewed.ID) {
+			t.Fatalf("webhook %s received %s: %v", id, d.body, err)
+		}
+	}
+	if !publishUntilAccepted(t, r.at(0), "node0-000000", "node0") {
+		t.Error("an event that the previous release accepted is accepted again")
+	}
+	replayFailure()
+	eventually(t, "doctor to find no problem", func() bool { return command(t, r.at(0).URL, "doctor").code == 0 })
+	t.Logf("%d events for each webhook, %d deliveries came twice", events, seen.doubled())
+}
+
+// leaveFailure makes a delivery fail permanently. The returned function replays it, and waits until it arrives.
+func leaveFailure(r *trio) (replay func()) {
+	var repaired, arrived atomic.Bool
+	rc := receive(r, func(*http.Request) int {
+		if !repaired.Load() {
+			return 500
+		}
+		arrived.Store(true)
+		return 200
+	})
+	var w made
+	must(r, r.at(0), 201, "POST", "/api/webhooks",
+		`{"name":"failing","url":"`+rc.URL+`","events":["customer.*"],"max_retries":1}`).into(r, &w)
+	must(r, r.at(0), 202, "POST", "/api/events", `{"event":"customer.created","data":{}}`)
+	path := "/api/webhooks/" + w.ID + "/replay"
+	var failures []string
+	eventually(r, "a failure", func() bool {
+		failures = ids(r, must(r, r.at(0), 200, "GET", path, ""))
+		return len(failures) == 1
+	})
+	return func() {
+		repaired.Store(true)
+		must(r, r.at(1), 200, "POST", path, `{"failure_id":"`+failures[0]+`"}`)
+		eventually(r, "the replayed delivery", arrived.Load)
+	}
+}
+
+// upgradeLoad has one publisher for each node. Each round publishes an order, and a payment with an ordering key.
+type upgradeLoad struct {
+	trio     *trio
+	rounds   [3]atomic.Int64 // number of completed rounds, by node
+	stopping atomic.Bool
+	stopped  atomic.Int64 // number of publishers
+}
+
+func startUpgradeLoad(r *trio, seen *arrivals) *upgradeLoad {
+	const payment = `{"event":"payment.received","id":%q,"ordering_key":"node%d","data":{"order_id":%[1]q}}`
+	l, abort := &upgradeLoad{trio: r}, r.Context().Done()
+	for i := range l.rounds {
+		go func() {
+			defer l.stopped.Add(1)
+			for !l.stopping.Load() {
+				id := fmt.Sprintf("node%d-%06d", i, l.rounds[i].Load())
+				if !publishUntilAcknowledged(&r.nodes[i], "order-"+id, abort) ||
+					!postUntilAcknowledged(&r.nodes[i], fmt.Sprintf(payment, id, i), abort) {
+					return
+				}
+				seen.promise("order-" + id)
+				l.rounds[i].Add(1)
+			}
+		}()
+	}
+	return l
+}
+
+// stop waits until each publisher has completed its round, and returns the number of all rounds.
+func (l *upgradeLoad) stop() int64 {
+	l.stopping.Store(true)
+	eventually(l.trio, "the last rounds", func() bool { return int(l.stopped.Load()) == len(l.rounds) })
+	return l.rounds[0].Load() + l.rounds[1].Load() + l.rounds[2].Load()
+}
+
+// waitForProgress waits until every node has acknowledged 200 more rounds.
+func (l *upgradeLoad) waitForProgress() {
+	for i := range l.rounds {
+		enough := l.rounds[i].Load() + 200
+		eventually(l.trio, "events accepted by "+child.NodeName(i), func() bool { return l.rounds[i].Load() >= enough })
+	}
+}
