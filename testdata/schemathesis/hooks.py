@@ -14,3 +14,9 @@ def damage(module: bytes, at: int, by: bytes) -> bytes:
 
 
 schemathesis.openapi.media_type("application/wasm", modules | st.builds(damage, modules, st.integers(0, 1 << 20), st.binary(max_size=4)))
+
+
+@schemathesis.serializer("application/x-ndjson")
+def ndjson(_context: schemathesis.SerializationContext, value: object) -> bytes | None:
+    """Send no body for a value that is not a string, because any text in its place would be a valid body."""
+    return value.encode(errors="surrogatepass") if isinstance(value, str) else None
