@@ -1,7 +1,29 @@
 .DEFAULT_GOAL := help
-.PHONY: help demo run quick test reference e2e screenshots torture bench lint fuzz build plugins release release-test
+.PHONY: help build demo run quick test race reference plugins e2e browser screenshots slow vulncheck release \
+	release-test torture bench lint fuzz
 
 FUZZTIME ?= 30s
+# The commit of the release from which make slow tests a rolling upgrade.
+PREVIOUS_RELEASE ?= ef99a25
+VULNDB ?= https://vuln.go.dev
+
+# Runs tests without go test's part of vet, because make test and make lint run all of vet.
+TEST = go test -vet=off -count=1 -timeout 30m
+
+# $(call test-tagged,TAG) runs the tests in the files whose only build constraint is TAG, and no others.
+tagged-files = $(shell grep -rlx --include='*_test.go' --exclude-dir=node_modules '//go:build $(1)' .)
+tagged-tests = $(shell grep -ho '^func Test[A-Za-z0-9_]*' $(tagged-files) | cut -c6- | paste -sd'|' -)
+test-tagged = $(TEST) -tags $(1) -run '^($(tagged-tests))$$' $(sort $(dir $(tagged-files)))
+
+# -cpu 1: if two timers of a synctest bubble fire in parallel, the race detector itself crashes (golang/go#78156). It
+# finds races by missing synchronization, so it doesn't need goroutines to run in parallel.
+RACE = CGO_ENABLED=1 $(TEST) -race -cpu 1 -tags pebblegozstd
+# Packages with goroutines or locks, except those that run whole nodes or only guard a cache.
+concurrent = $(filter-out $(engine) $(background) $(addprefix ./relay/,state/ canonical/ filter/ catalogue/), \
+	$(sort $(dir $(shell grep -rlE --include='*.go' '"sync"|go func' ./cluster ./plugins ./relay ./sdk \
+	| grep -vE '/(testdata|deploy|clustertest|node_modules)/'))))
+engine = $(addprefix ./relay/,deliver/ partition/ replica/ metadata/)
+background = $(addprefix ./relay/,alerts/ jobs/ peer/ reconcile/ retention/)
 
 help: ## List the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -23,6 +45,9 @@ test: ## Run the tests that need only Go
 	go vet ./...
 	go test -vet=off -timeout 30m ./...
 
+race: ## Run the short tests of concurrent packages with the race detector (needs a C compiler)
+	$(RACE) -short $(engine) $(concurrent)
+
 reference: ## Generate the manual's pages of commands and settings, the sample configuration, and the clients' types
 	go test ./relay/api -vet=off -count=1 -run '^TestClientsMatchTheDocument$$' -rewrite
 	go test ./cmd/edgerelay -vet=off -count=1 -run '^TestReference$$' -rewrite
@@ -32,15 +57,44 @@ plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.
 	testdata/plugins/install
 	testdata/plugins/build
 
-e2e: ## Run the end-to-end tests: guide, SDKs, plugins, admin UI in Chromium (needs Node.js, Python and apt)
+e2e: ## Run the end-to-end tests: guide, SDKs, plugins, Helm chart (needs Linux with apt, Node.js, Python)
 	testdata/receivers/install
 	testdata/schemathesis/install
 	testdata/plugins/install
-	testdata/browser/install
 	sdk/typescript/install
 	sdk/python/install
-	go test -tags e2e -vet=off -count=1 -run 'ECMAScript|SchedulePreview' ./relay/canonical ./relay/ui
-	go test -tags e2e -vet=off -count=1 -timeout 30m -run "Samples|GuideCurl|Schemathesis|Starters|Modules|TestClients$$|UI|Screenshots" ./cmd/edgerelay
+	cluster/deploy/install
+	$(call test-tagged,e2e)
+	$(TEST) -tags e2e -run 'ChartIsValid|ManifestsAreCurrent' ./cluster/deploy
+
+browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node.js and apt)
+	testdata/browser/install
+	npm --prefix testdata/browser test
+
+slow: bin/edgerelay-$(PREVIOUS_RELEASE) ## Run the checks that take long or need an idle machine (needs Linux)
+	testdata/schemathesis/install
+	testdata/browser/install
+	TEST_PREVIOUS_RELEASE=$(abspath $<) $(call test-tagged,slow) -p 1
+	$(TEST) ./cluster/clustertest -run Simulation -sim.time 2m
+	$(TEST) ./relay/deliver -run Simulation -sim.time 1m
+	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
+	$(RACE) $(concurrent)
+	npm --prefix testdata/browser run slow
+	$(MAKE) screenshots
+	$(MAKE) bench BENCHFLAGS='--fanout 1,10 --deliveries 20000'
+	$(MAKE) vulncheck
+
+# The program as it was at a commit.
+bin/edgerelay-%:
+	dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && git archive -o "$$dir/source.tar" $* && \
+		tar -xf "$$dir/source.tar" -C "$$dir" && go build -C "$$dir" -o $(abspath $@) ./cmd/edgerelay
+
+vulncheck: ## Look for known vulnerabilities in the dependencies, if VULNDB can be reached
+	@if curl -fsS --max-time 20 -o /dev/null $(VULNDB)/index/modules.json; then \
+		go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 -db $(VULNDB) ./...; \
+	else \
+		echo 'govulncheck was skipped, because $(VULNDB) cannot be reached'; \
+	fi
 
 release: ## Build archives, packages, SBOM and checksums of the last commit, into bin/release
 	@rm -rf bin/release
@@ -57,16 +111,19 @@ release-test: build release ## Test what installs edgerelay (needs root on Linux
 
 screenshots: ## Take pictures of every page of the admin UI, into bin/screenshots
 	testdata/browser/install
-	go test -tags e2e -count=1 -run 'Screenshots|ClusterInTheUI' ./cmd/edgerelay
+	@rm -rf bin/screenshots
+	npm --prefix testdata/browser run screenshots
+	test $$(ls bin/screenshots | wc -l) -ge 30
 
 torture: export TEST_SEED = random
 torture: ## Run the long tests: crashes, power cuts, bad networks, a million events (many hours; root on Linux)
 	go test -count=1 -timeout 60m -run 'Crash|PowerCut' ./cluster ./relay/replica -crash.rounds 500
 	go test -tags e2e -count=1 -timeout 60m -run Kill ./cmd/edgerelay -kill.rounds 50
-	go test -race -short -timeout 60m ./cmd/edgerelay ./cluster/clustertest ./relay/deliver $(addprefix ./relay/,alerts replica peer metadata partition jobs retention reconcile)
-	go test -tags e2e -count=5 -timeout 60m -run ClusterEpochs ./cmd/edgerelay
-	go test -count=1 -timeout 60m -run Hostile ./cmd/edgerelay -hostile.requests 100000
-	go test -count=1 -timeout 60m -run 'HeavyRestart|Idle|DeadReceivers|ReceiverComesBack' ./cmd/edgerelay -weight.events 1000000
+	$(RACE) -timeout 3h ./cluster/clustertest $(engine) $(background)
+	CGO_ENABLED=1 go test -race -short -timeout 60m ./cmd/edgerelay
+	go test -tags slow -count=5 -timeout 60m -run ClusterEpochs ./cmd/edgerelay
+	go test -tags slow -count=1 -timeout 2h -run 'Hostile|MalformedRequests' ./cmd/edgerelay -hostile.requests 100000
+	go test -tags slow -count=1 -timeout 60m -run 'HeavyRestart|Idle|DeadReceivers|ReceiverComesBack' ./cmd/edgerelay -weight.events 1000000
 	go test -C cluster/clustertest -count=1 -timeout 9h -run Simulation -sim.total 100000
 	GOGC=800 go test -C relay/deliver -count=1 -timeout 9h -run Simulation -sim.faults 60 -sim.total 100000
 	go test -tags e2e -count=1 ./cluster/nettest
@@ -76,18 +133,20 @@ torture: ## Run the long tests: crashes, power cuts, bad networks, a million eve
 	go test -count=1 -timeout 60m -run 'TestLife|TestDay' ./relay/deliver -life.runs 500 -life.hours 96
 	go test -count=1 -timeout 60m -run TestLimitsHoldThroughFaults ./relay/deliver/quota -quota.runs 500
 	testdata/browser/install
-	go test -tags e2e -count=1 -timeout 90m -run 'TasksInTheUI|LiveTailInTheUI|LongListInTheUI' ./cmd/edgerelay -parallel 1 -ui.pace -tail.minutes 60 -list.webhooks 100000
+	TAIL_MINUTES=60 LIST_WEBHOOKS=100000 npm --prefix testdata/browser run slow
 
 bench: build ## Measure throughput and latency on this machine
 	@bin/edgerelay bench $(BENCHFLAGS)
 
 lint: ## Run gofmt, vet, staticcheck, and check and test the scripts of the admin UI and the clients (needs Node.js, Python)
 	@test -z "$$(gofmt -l . | tee /dev/stderr)"
-	go vet -tags e2e ./...
-	go run honnef.co/go/tools/cmd/staticcheck@v0.8.2 -checks all -tags e2e ./...
+	go vet -tags e2e,slow ./...
+	go run honnef.co/go/tools/cmd/staticcheck@v0.8.2 -checks all -tags e2e,slow ./...
 	relay/ui/install
 	npm --prefix relay/ui run --silent lint
 	npm --prefix relay/ui run --silent test
+	CHROMIUM=unused testdata/browser/install
+	npm --prefix testdata/browser run --silent lint
 	sdk/typescript/install
 	npm --prefix sdk/typescript run --silent lint
 	npm --prefix sdk/typescript run --silent test

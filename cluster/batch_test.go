@@ -7,10 +7,13 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster/longtest"
 )
 
 // Random operations on batches give the same results as on a map, before and after the commit.
 func TestBatchReadsAndCommitsItsWrites(t *testing.T) {
+	longtest.Skip(t)
 	node, _ := mustStart(t, testOptions(t, vfs.NewMem()), 0)
 	want := map[string]uint64{}
 	checkAll := func(scan func(lower, upper []byte, reverse bool, fn func(key, value []byte) bool) error) error {

@@ -14,6 +14,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 	"go.uber.org/goleak"
+
+	"github.com/omnisales/edgerelay/cluster/longtest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -69,6 +71,7 @@ func TestLogIsTruncatedOnlyUpToTheFlushedState(t *testing.T) {
 }
 
 func TestTruncatedLogIsRemovedFromDisk(t *testing.T) {
+	longtest.Skip(t)
 	opt := testOptions(t, vfs.NewMem())
 	opt.FlushBytes = 48 << 20
 	node, groups := mustStart(t, opt, 1)
@@ -95,6 +98,7 @@ func TestTruncatedLogIsRemovedFromDisk(t *testing.T) {
 
 // Entries are deleted before their memtable is flushed, and all groups share a flush of the state.
 func TestEntriesDoNotReachTables(t *testing.T) {
+	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		opt := testOptions(t, vfs.NewMem())
 		opt.FlushBytes = defaultFlushBytes

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/testseed"
 )
 
@@ -24,6 +25,7 @@ var errLostOrDoubled = errors.New("lost or doubled")
 // TestPowerCut repeatedly cuts the power under load and restarts from what the disk would hold. Every acknowledged
 // entry must be there and applied once.
 func TestPowerCut(t *testing.T) {
+	longtest.Skip(t)
 	if err := powerCuts(t, testFaults{}, *crashRounds); err != nil {
 		t.Fatal(err)
 	}

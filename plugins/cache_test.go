@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -97,6 +98,7 @@ func TestWaitingForACompilationCanBeCancelled(t *testing.T) {
 // Cached code runs in the node's process. Code that is damaged, or was not made by this node, must be compiled again
 // and never loaded.
 func TestForeignOrDamagedCodeIsNotLoaded(t *testing.T) {
+	longtest.Skip(t)
 	for _, c := range []struct {
 		about string
 		spoil func(t *testing.T, dir, code string)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -104,6 +105,7 @@ func flood(name string, params int) []byte {
 }
 
 func TestHostileModules(t *testing.T) {
+	longtest.Skip(t)
 	// The clock stands still, so only fuel ends the calls, on any machine. The host reads the clock at each chunk of
 	// fuel. Between two of these reads a guest runs without interruption, and the garbage collector has to wait for it.
 	asked := int64(0)

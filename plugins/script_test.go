@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/plugins/javascript"
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -110,6 +111,7 @@ func TestScriptsLogAndSetHeaders(t *testing.T) {
 }
 
 func TestBrokenScriptsAreRefused(t *testing.T) {
+	longtest.Skip(t)
 	h := openHost(t)
 	for source, want := range map[string]string{
 		"export default function (event) {\n  return event.\n}": "SyntaxError: expecting field name at transform.js:3",
@@ -178,6 +180,7 @@ export default () => {
 }
 
 func TestHostileScriptsEnd(t *testing.T) {
+	longtest.Skip(t)
 	h := openHost(t)
 	for body, want := range map[string]string{
 		`for (;;) {}`:              endsFuel,
@@ -277,6 +280,7 @@ func TestScriptsNeedLittleMemory(t *testing.T) {
 
 // A script that runs out of memory or stack crashes like any other plugin, so it can be quarantined.
 func TestScriptsThatExceedLimitsCrash(t *testing.T) {
+	longtest.Skip(t)
 	h := openHost(t, func(o *Options) { o.Limits.Memory = 10 << 20 })
 	for source, want := range map[string]string{
 		`export default () => { const a = []; for (;;) a.push(new Array(1e5).fill(1)) }`: "InternalError: out of memory",

@@ -1,3 +1,5 @@
+//go:build slow
+
 package main
 
 import (
@@ -17,6 +19,86 @@ import (
 	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
+
+// Slow or hostile plugins delay only their own webhooks. Floods of uploads and dry runs delay no deliveries either, and
+// the node survives all of it.
+func TestBadPluginsDelayNoOtherDeliveries(t *testing.T) {
+	n := startNode(t, t.TempDir(), "--log-level", "info")
+	rc := receive(t, ok)
+	bad := receive(t, ok)
+	pushed(t, n, "probe", "probe")
+	pushed(t, n, "set", "set_field")
+	if a := push(t, n, "name=slow", spinning(20_000_000)); a.status != 201 {
+		t.Fatal(a.raw)
+	}
+	subscribe(t, n, rc.URL, "")
+	subscribe(t, n, rc.URL, `,"plugins":[{"name":"set"}]`)
+	const tickets = `{"name":"bad","url":"%s","events":["ticket.created"],"max_retries":2,"retry":{"initial_delay_ms":1},"plugins":[{"name":"%s","config":%s}]}`
+	var slow, hostile made
+	hostiles := map[string]made{}
+	must(t, n, 201, "POST", "/api/webhooks", fmt.Sprintf(tickets, bad.URL, "slow", "null")).into(t, &slow)
+	for _, config := range []string{`{"do":"spin"}`, `{"do":"recurse"}`, `{"do":"fill"}`, `{"do":"trap"}`, `{"do":"bulk","size":1000000}`, `{"do":"log","size":9999,"count":99999}`, `{"do":"headers","count":9999}`, `{"do":"grow","pages":65000}`} {
+		must(t, n, 201, "POST", "/api/webhooks", fmt.Sprintf(tickets, bad.URL, "probe", config)).into(t, &hostile)
+		hostiles[config] = hostile
+	}
+	// trips publishes one order after the other, and measures when both webhooks receive it.
+	trips := func(phase string, count int) (took []time.Duration) {
+		for i := range count {
+			before, began := len(rc.wait(t, 0)), time.Now()
+			must(t, n, 202, "POST", "/api/events", fmt.Sprintf(`{"event":"order.created","data":{"status":"new"},"id":"%s-%d"}`, phase, i))
+			rc.wait(t, before+2)
+			took = append(took, time.Since(began))
+		}
+		slices.Sort(took)
+		return took
+	}
+	trips("warm", 20)
+	before := trips("before", 100)
+	memory, now := measure(t, n).memory, 0
+	for range 20 {
+		must(t, n, 202, "POST", "/api/events", `{"event":"ticket.created","data":{"n":1}}`)
+	}
+	var stops []func()
+	for _, f := range floods(t, n) {
+		stops = append(stops, f.start(t.Context()))
+	}
+	after := trips("after", 100)
+	began := time.Now()
+	eventually(t, "a dry run among the others", func() bool {
+		return ask(t, n, "POST", pluginsPath+"/probe/test", `{"config":{"do":"spin"}}`).status == 200
+	})
+	spin := time.Since(began)
+	for _, stop := range stops {
+		stop()
+	}
+	pending := must(t, n, 200, "GET", "/api/webhooks/"+slow.ID+"/stats", "").object(t)["pending"].(float64)
+	t.Logf("p50 %v, then %v, p95 %v, then %v; a dry run took %v; %v slow deliveries were left", before[50], after[50], before[95], after[95], spin, pending)
+	// A call of slow takes 20 ms or more, a call of spin 250 ms, and an upload seconds, so waiting for any of them
+	// would show in the median. On a busy machine everything takes longer, a dry run too. BenchmarkBesidePlugins is
+	// more precise, but needs a quiet machine.
+	if after[50] > max(before[50]+100*time.Millisecond, spin/10) {
+		t.Errorf("p50 was %v, and %v beside bad plugins", before[50], after[50])
+	}
+	for config, w := range hostiles {
+		breaks := strings.Contains("spin recurse fill trap", strings.Split(config, `"`)[3])
+		eventually(t, config, func() bool {
+			if breaks && strings.Contains(must(t, n, 200, "GET", "/api/webhooks/"+w.ID, "").raw, `"quarantined":[{"plugin":"probe@1"`) {
+				return true
+			}
+			// On a busy machine, calls that exceed the time limit don't count as failures of the plugin.
+			return (!breaks || strings.Contains(config, "spin") || strings.Contains(config, "fill")) && must(t, n, 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").object(t)["pending"] == 0.0
+		})
+	}
+	defer func() { t.Logf("resident %d MiB, then %d MiB", memory>>20, now>>20) }()
+	eventually(t, "the memory to be as it was", func() bool {
+		now = measure(t, n).memory
+		return now < memory+160<<20 // the limit for malformed requests, and some garbage
+	})
+	n.Stop()
+	if bytes.Contains(n.Log, []byte("panic")) {
+		t.Errorf("the node's log:\n%s", n.Log)
+	}
+}
 
 // BenchmarkBesidePlugins measures how the plugins of some stores affect other stores. It publishes 1,000 events per
 // second to a webhook without plugins, alone and during each kind of load, in turns on one node. It needs a machine
@@ -126,6 +208,15 @@ func besides(b *testing.B, n *child.Process) []beside {
 	return append(append([]beside{{"alone", 0, nil}}, floods(b, n)...), beside{"slow-chains", 1, func(ctx context.Context, _ int) {
 		post(ctx, n, "/api/events/batch", "application/x-ndjson", `{"event":"ticket.created","data":{}}`)
 	}})
+}
+
+// spinning returns a module that counts up to a number for every event, and delivers the event unchanged.
+func spinning(to int) string {
+	count := []byte{0x03, 0x40, 0x20, 1, 0x41, 1, 0x6a, 0x22, 1, 0x41} // loop: n = n + 1
+	for ; to > 63; to >>= 7 {
+		count = append(count, byte(to)|0x80)
+	}
+	return guest(1, 0, append(count, byte(to), 0x49, 0x0d, 0, 0x0b)...) // again if n < to
 }
 
 // bomb returns a module in which every loop changes every local. The work of the compiler grows with the product of

@@ -1,6 +1,4 @@
-//go:build !race
-
-// The race detector changes the memory and time that the program uses.
+//go:build slow
 
 package main
 
@@ -63,6 +61,10 @@ func TestIdle(t *testing.T) {
 		t.Logf("%d MB, %.2f %% of a core", after.RSS>>20, 100*share)
 		return after.RSS <= 96<<20 && share <= 0.03
 	})
+}
+
+func TestMalformedRequestsLeaveNoMemoryBehind(t *testing.T) {
+	sendMalformed(t, func(added nodeUsage) bool { return added.memory <= (96+2*added.partitions)<<20 })
 }
 
 // TestDeadReceivers checks that pending deliveries to receivers that refuse connections or never respond use only disk

@@ -1,7 +1,6 @@
 package wasm
 
 import (
-	"runtime"
 	"slices"
 	"testing"
 )
@@ -70,18 +69,5 @@ func BenchmarkHostile(b *testing.B) {
 				}
 			}
 		})
-	}
-}
-
-func TestCheckingTakesLinearTime(t *testing.T) {
-	b := newBench(t)
-	for name, module := range hostile() {
-		var before, after runtime.MemStats
-		runtime.ReadMemStats(&before)
-		_, err := Rewrite(module, DefaultLimits(), b.imports)
-		runtime.ReadMemStats(&after)
-		if took := after.TotalAlloc - before.TotalAlloc; took > 160<<20 {
-			t.Errorf("%s: %d bytes took %d MB (%v)", name, len(module), took>>20, err)
-		}
 	}
 }

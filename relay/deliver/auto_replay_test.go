@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -60,6 +61,7 @@ func (r *testCluster) awaitAccepted(o *replayReceiver, n int) {
 // Receivers are down for ten minutes under load, and a node dies when they work again. With AutoReplay they get every
 // event, in order if the webhook is ordered, and few requests at first.
 func TestNothingIsLostInAnOutage(t *testing.T) {
+	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		plain, ordered := r.subscribeAutoReplay("plain", false), r.subscribeAutoReplay("ordered", true)
 		published := 0
@@ -90,6 +92,7 @@ func TestNothingIsLostInAnOutage(t *testing.T) {
 
 // A single event fails in an outage, and nothing else is sent that would show that the receiver works again.
 func TestLastEventBeforeAnOutageIsReplayed(t *testing.T) {
+	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		o := r.subscribeAutoReplay("quiet", false)
 		r.setDown(true, o)
@@ -106,6 +109,7 @@ func TestLastEventBeforeAnOutageIsReplayed(t *testing.T) {
 
 // An event that the receiver refuses while it accepts others becomes a dead letter. The next events of its key follow.
 func TestRefusedEventDoesNotBlockItsKey(t *testing.T) {
+	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		o := r.subscribeAutoReplay("picky", true)
 		r.mu.Lock()
@@ -125,6 +129,7 @@ func TestRefusedEventDoesNotBlockItsKey(t *testing.T) {
 // A receiver that has just started accepts some events and still fails others. Ordered events and replayed
 // deliveries still arrive.
 func TestNothingIsLostWhileAReceiverWarmsUp(t *testing.T) {
+	longtest.Skip(t)
 	for _, ordered := range []bool{true, false} {
 		t.Run(fmt.Sprint("ordered=", ordered), func(t *testing.T) {
 			startTestCluster(t, func(r *testCluster) {
@@ -177,6 +182,7 @@ func TestRefusalsNeedANewSuccessEach(t *testing.T) {
 
 // The first deliveries of an outage fail before a streak of failures shows that it is one.
 func TestShortOutageWithOtherErrorsLosesNothing(t *testing.T) {
+	longtest.Skip(t)
 	for _, status := range []int{http.StatusInternalServerError, http.StatusTooManyRequests} {
 		t.Run(fmt.Sprint(status), func(t *testing.T) {
 			startTestCluster(t, func(r *testCluster) {
@@ -224,6 +230,7 @@ func TestOnlyClientErrorsRejectAnEvent(t *testing.T) {
 
 // A webhook that was failing has recovered when it accepts a delivery again.
 func TestRecoveryOfAFailingWebhookIsReported(t *testing.T) {
+	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		o := r.subscribeAutoReplay("orders", false)
 		listener := r.subscribe("listener", func(h *watchedWebhook) { h.Events = []string{"webhook.recovered"} })

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/state"
 	"github.com/omnisales/edgerelay/sdk/webhook"
@@ -202,6 +203,7 @@ func TestClockThatWasAheadDelaysNothing(t *testing.T) {
 }
 
 func TestPausedWebhookKeepsDeliveries(t *testing.T) {
+	longtest.Skip(t)
 	s := newTestNode(t)
 	rc := newReceiver(t, nil)
 	h := s.subscribe(rc.URL, func(h *relay.Webhook) { h.Paused = true })
@@ -248,6 +250,7 @@ func TestDeletingWebhookCancelsDeliveries(t *testing.T) {
 
 // A receiver that never answers delays only its own deliveries, although its queue is much larger than the window.
 func TestHangingReceiverDelaysNoOther(t *testing.T) {
+	longtest.Skip(t)
 	s := newTestNode(t)
 	s.bounds = &bounds{events: 64, deliveries: 64, bytes: 1 << 20, laneParked: 16}
 	s.restart()
@@ -308,6 +311,7 @@ func TestSlowReceiversGetWorkersAtOnce(t *testing.T) {
 // When events with many webhooks are read back, the window exceeds its limit by one event at most, not by everything
 // that one read returns.
 func TestWindowIsBoundedForManyTargets(t *testing.T) {
+	longtest.Skip(t)
 	s := newTestNode(t)
 	s.bounds = &bounds{events: 1000, deliveries: 64, bytes: 1 << 20, laneParked: 2}
 	var doubt atomic.Bool
@@ -439,6 +443,7 @@ func TestTestEventIsSentOnce(t *testing.T) {
 
 // After restarts under load every accepted event is delivered or a dead letter, and the counters agree with the rows.
 func TestNothingIsLostDuringRestarts(t *testing.T) {
+	longtest.Skip(t)
 	s := newTestNode(t)
 	s.bounds = &bounds{events: 200, deliveries: 300, bytes: 1 << 20, laneParked: 20}
 	s.restart()

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/state"
 )
@@ -16,6 +17,7 @@ import (
 // slow, failing and paused webhooks. In the end no delivery of an erased event is pending, and no other delivery is
 // stuck.
 func TestEraseAndResendUnderLoad(t *testing.T) {
+	longtest.Skip(t)
 	s := newTestNode(t)
 	s.Close(t)
 	s.bounds = &bounds{events: 64, deliveries: 64, bytes: 1 << 20, laneParked: 16}

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/state"
 )
@@ -14,10 +15,8 @@ import (
 // a node uses must stop growing. Logs and statistics are deleted by whole days, so rows and disk usage must stop
 // growing from the second day on.
 func TestDay(t *testing.T) {
+	longtest.Skip(t)
 	hours := *lifeHours
-	if testing.Short() {
-		hours = min(hours, 15)
-	}
 	synctest.Test(t, func(t *testing.T) {
 		l := newLife(t, 1)
 		t.Cleanup(func() { l.Close(t) })

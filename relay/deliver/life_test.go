@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/deliver/wire"
@@ -415,6 +416,7 @@ func (l *life) end() {
 // An event that is kept past its retention because of a dead letter is deleted once the dead letter was replayed and
 // that attempt is past the retention too.
 func TestReplayedEventIsDeletedAfterRetention(t *testing.T) {
+	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		l, h := keyedLife(t, func(h *relay.Webhook) {
 			h.MaxRetries, h.Retry.InitialDelayMS, h.Retry.MaxDelayMS = 2, 70*60_000, 70*60_000
@@ -452,6 +454,7 @@ func TestReplayedEventIsDeletedAfterRetention(t *testing.T) {
 // Events are deleted after their retention although a receiver has been down for longer, and gets more events than the
 // circuit breaker sends probes.
 func TestLongOutageDelaysNoDeletion(t *testing.T) {
+	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		l, h := keyedLife(t, func(h *relay.Webhook) { h.Ordered = false })
 		defer l.Close(t)

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/deliver/chains"
 	"github.com/omnisales/edgerelay/relay/deliver/quota"
@@ -175,6 +176,7 @@ func TestAbandonedChainFreesSlot(t *testing.T) {
 
 // The deliveries of a deleted webhook are cancelled on every node, also if another node owned the webhook's quota.
 func TestDeletedWebhookCancelsOnEveryNode(t *testing.T) {
+	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		h := r.subscribe("gone", func(h *watchedWebhook) {
 			h.Retry = relay.Retry{InitialDelayMS: 60_000, MaxDelayMS: 60_000, Multiplier: 1}
@@ -205,6 +207,7 @@ func TestDeletedWebhookCancelsOnEveryNode(t *testing.T) {
 // Ordering keys whose first event waits for a retry delay no other key, however many they are and however many events
 // wait behind them.
 func TestRetryingKeyDelaysNoOtherKey(t *testing.T) {
+	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		l, h := keyedLife(t, func(h *relay.Webhook) {
 			h.Ordered, h.Paused = true, true

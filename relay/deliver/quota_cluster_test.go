@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/replica"
@@ -140,6 +141,7 @@ func (r *testCluster) moveLeader(i int) {
 
 // Concurrency and rate limits hold for all nodes together while leaders change.
 func TestLimitsHoldAcrossLeaders(t *testing.T) {
+	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		one := r.subscribe("one", func(h *watchedWebhook) { h.MaxInFlight = 1 })
 		fifty := r.subscribe(
@@ -224,6 +226,7 @@ func TestStoppedNodeReservesNoSlots(t *testing.T) {
 // The breaker opens on every node within a second. It allows one probe at a time in the whole cluster and stays open
 // while leaders change. Every node reports it.
 func TestBreakerHoldsAcrossNodes(t *testing.T) {
+	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		dead := true
 		h := r.subscribe("dead", func(h *watchedWebhook) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/deliver/health"
 	"github.com/omnisales/edgerelay/relay/state"
@@ -120,6 +121,7 @@ func (c *recoveringReceiver) answer(w http.ResponseWriter, _ *http.Request, _ []
 // A receiver that was down or disabled, with a large backlog and some failures, gets its events as fast as it answers
 // and no faster. The backlog is read about once.
 func TestRecovery(t *testing.T) {
+	longtest.Skip(t)
 	for name, away := range map[string]func(s *testNode, rc *receiver, h *relay.Webhook) (waiting int){
 		"breaker":  openBreaker,
 		"disabled": switchOff,

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/state"
@@ -39,6 +40,7 @@ func (r *testCluster) keyed(h *watchedWebhook, key string, n int) {
 // Events of an ordering key are delivered in order while their partition changes. Those pending in the old partition
 // come first and delay no other key.
 func TestOrderHoldsAfterRepartitioning(t *testing.T) {
+	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		flaky := r.subscribe("flaky", func(h *watchedWebhook) { h.Ordered = true })
 		requests := 0

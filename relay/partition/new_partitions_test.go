@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/state"
@@ -12,6 +13,7 @@ import (
 
 // A node that has not opened the new partitions yet lets publishers wait instead of rejecting them.
 func TestPublishWaitsForNewPartitions(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.NodeWithoutReplica()
 		n.Service.Partitions.ForgetLast()
@@ -23,6 +25,7 @@ func TestPublishWaitsForNewPartitions(t *testing.T) {
 
 // Events in new partitions can be read through a node that has not opened these yet.
 func TestReadWaitsForNewPartitions(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.NodeWithoutReplica()
 		r.Publish(r.Nodes["n1"], "evt_1")

@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/state"
@@ -18,6 +19,7 @@ import (
 // A planned stop records all outcomes of attempts in flight, even when the group is overloaded. Otherwise the
 // deliveries would be repeated.
 func TestStopRecordsOutcomesUnderOverload(t *testing.T) {
+	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)

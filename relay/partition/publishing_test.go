@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/partition"
@@ -112,6 +113,7 @@ func TestClosedServiceAcceptsNothing(t *testing.T) {
 // A node with a full disk transfers its leaderships, and no publish is rejected because of it. It leads again when
 // there is space.
 func TestNodeWithAFullDiskTransfersItsLeaderships(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		full := r.MetaLeader()
 		n := r.Nodes[full]

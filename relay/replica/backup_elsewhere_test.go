@@ -5,11 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay/replica/replicatest"
 )
 
 // A node with few or no replicas can make a backup, also while partitions move.
 func TestNodeWithoutReplicasMakesABackup(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		l := r.Load(replicatest.NodeNames...)
 		time.Sleep(time.Second)

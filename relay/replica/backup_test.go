@@ -14,6 +14,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/cluster/clustertest"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/backup"
 	"github.com/omnisales/edgerelay/relay/bootstrap"
@@ -74,6 +75,7 @@ func restoredDisk(t testing.TB, b []byte, deliver time.Time) (fs *vfs.MemFS, f *
 // A backup contains everything that was acknowledged before it, and every webhook that its events go to, even while the
 // number of partitions changes.
 func TestBackupContainsEverythingAcknowledged(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		var mu sync.Mutex
 		var acknowledged []string

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/state"
 )
@@ -16,6 +17,7 @@ import (
 // Leaders die and links fail. Every acknowledged event exists once in the end, and matches every webhook that was
 // created before it.
 func TestReadYourWritesThroughFaults(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		var mu sync.Mutex
 		acked := map[string]int{} // the minimum number of matching webhooks, by event id

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/state"
@@ -70,6 +71,7 @@ func TestPausedDeliveriesWait(t *testing.T) {
 
 // Pending deliveries do not age during a pause, however long it is.
 func TestPauseStopsTheRetention(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]
 		h := r.Put(n, "w")

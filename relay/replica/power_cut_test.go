@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/replica/replicatest"
@@ -25,6 +26,7 @@ var crashRounds = flag.Int("crash.rounds", 6, "power cuts a run")
 // Publishers run while the power fails again and again. Every acknowledged event exists once, and all are delivered in
 // the end.
 func TestAcknowledgedEventsSurvivePowerCuts(t *testing.T) {
+	longtest.Skip(t)
 	seed := testseed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	fs := vfs.NewCrashableMem()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/clustertest"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/access"
 	"github.com/omnisales/edgerelay/relay/replica/replicatest"
@@ -124,6 +125,7 @@ func TestEveryNodeStreamsAllEvents(t *testing.T) {
 
 // An isolated node comes back and reports that it is ready. A stream that starts there then has only new events.
 func TestStreamAfterIsolationHasOnlyNewEvents(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n1, n3 := r.Nodes["n1"], r.Nodes["n3"]
 		r.Net.Isolate("n3", "n1", "n2")

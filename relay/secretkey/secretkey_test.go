@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/access"
 	"github.com/omnisales/edgerelay/relay/peer"
@@ -156,6 +157,7 @@ func TestConcurrentRotations(t *testing.T) {
 
 // A rotation that was delayed for longer than its reservation goes on only if no other one has reserved the node since.
 func TestDelayedRotationDoesNotReplaceNewerKeys(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		for i, c := range []struct {
 			rotation string
@@ -249,6 +251,7 @@ func TestRotationIsNoChangeByAUser(t *testing.T) {
 
 // The old key is removed once no stored response and no request in progress needs it.
 func TestOldKeyIsRemovedWhenNothingNeedsIt(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]
 		seed, err := n.SecretFile.Keyring.Seal(rand.Reader, make([]byte, 32), nil)
