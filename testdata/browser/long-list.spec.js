@@ -52,20 +52,24 @@ test('a long list draws only the rows near the window, and can be searched', asy
   await expectSearchable(page);
 });
 
-test('a long list scrolls smoothly', {tag: '@slow'}, async ({page}) => {
-  const recorded = await page.evaluateHandle(() => {
-    const times = [performance.now()];
-    const record = now => times.push(now) && requestAnimationFrame(record);
-    requestAnimationFrame(record);
-    return times;
+test.describe(() => {
+  test.skip(!process.env.LIST_WEBHOOKS, 'make torture measures frames, with LIST_WEBHOOKS=100000');
+
+  test('a long list scrolls smoothly', {tag: '@slow'}, async ({page}) => {
+    const recorded = await page.evaluateHandle(() => {
+      const times = [performance.now()];
+      const record = now => times.push(now) && requestAnimationFrame(record);
+      requestAnimationFrame(record);
+      return times;
+    });
+    await scrollToEnd(page);
+    const times = await recorded.jsonValue();
+    const frames = times.slice(1).map((time, i) => Math.round(time - times[i]));
+    frames.sort((a, b) => a - b);
+    const [p50, p95, p99] = [0.5, 0.95, 0.99].map(q => frames[Math.floor(q * (frames.length - 1))]);
+    console.log(`${count} rows, a frame every ${p50} ms (p50), ${p95} ms (p95), ${p99} ms (p99)`);
+    expect.soft(p50).toBeLessThan(50);
+    expect.soft(p95).toBeLessThan(100);
+    await expectSearchable(page);
   });
-  await scrollToEnd(page);
-  const times = await recorded.jsonValue();
-  const frames = times.slice(1).map((time, i) => Math.round(time - times[i]));
-  frames.sort((a, b) => a - b);
-  const [p50, p95, p99] = [0.5, 0.95, 0.99].map(q => frames[Math.floor(q * (frames.length - 1))]);
-  console.log(`${count} rows, a frame every ${p50} ms (p50), ${p95} ms (p95), ${p99} ms (p99)`);
-  expect.soft(p50).toBeLessThan(50);
-  expect.soft(p95).toBeLessThan(100);
-  await expectSearchable(page);
 });
