@@ -19,11 +19,12 @@ test-tagged = $(TEST) -tags $(1) -run '^($(tagged-tests))$$' $(sort $(dir $(tagg
 # finds races by missing synchronization, so it doesn't need goroutines to run in parallel.
 RACE = CGO_ENABLED=1 $(TEST) -race -cpu 1 -tags pebblegozstd
 # Packages with goroutines or locks, except those that run whole nodes or only guard a cache.
-concurrent = $(filter-out $(engine) $(background) $(addprefix ./relay/,state/ canonical/ filter/ catalogue/), \
+concurrent = $(filter-out $(engine) $(background) ./relay/server/% \
+	$(addprefix ./relay/,internal/state/ canonical/ filter/ catalogue/), \
 	$(sort $(dir $(shell grep -rlE --include='*.go' '"sync"|go func' ./cluster ./plugins ./relay ./sdk \
 	| grep -vE '/(testdata|deploy|clustertest|node_modules)/'))))
-engine = $(addprefix ./relay/,deliver/ partition/ replica/ metadata/)
-background = $(addprefix ./relay/,alerts/ jobs/ peer/ reconcile/ retention/)
+engine = $(addprefix ./relay/internal/,deliver/ replica/ replica/partition/ replica/metadata/)
+background = $(addprefix ./relay/internal/replica/,outages/ jobs/ peer/ reconcile/ retention/)
 
 help: ## List the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -38,8 +39,8 @@ run: build ## Start a node on http://127.0.0.1:8080 with its data in ./data
 	@bin/edgerelay serve
 
 quick: ## Run the short tests of packages without I/O, in under a minute
-	go test -short ./relay ./relay/access ./relay/canonical ./relay/catalogue ./relay/clock ./relay/destination ./relay/filter \
-		./relay/intake ./relay/notice ./relay/placing ./relay/registry ./relay/retry ./relay/schema ./relay/state ./sdk/webhook
+	go test -short ./relay ./sdk/webhook $(addprefix ./relay/,canonical catalogue destination filter registry retry schema) \
+		$(addprefix ./relay/internal/,access intake replica/clock replica/placement state systemevent)
 
 test: ## Run the tests that need only Go
 	go vet ./...
@@ -49,7 +50,7 @@ race: ## Run the short tests of concurrent packages with the race detector (need
 	$(RACE) -short $(engine) $(concurrent)
 
 reference: ## Generate the manual's pages of commands and settings, the sample configuration, and the clients' types
-	go test ./relay/api -vet=off -count=1 -run '^TestClientsMatchTheDocument$$' -rewrite
+	go test ./relay/internal/api -vet=off -count=1 -run '^TestClientsMatchTheDocument$$' -rewrite
 	go test ./cmd/edgerelay -vet=off -count=1 -run '^TestReference$$' -rewrite
 
 plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.js and rustup; installs the rest with apt)
@@ -76,7 +77,7 @@ slow: bin/edgerelay-$(PREVIOUS_RELEASE) ## Run the checks that take long or need
 	testdata/browser/install
 	TEST_PREVIOUS_RELEASE=$(abspath $<) $(call test-tagged,slow) -p 1
 	$(TEST) ./cluster/clustertest -run Simulation -sim.time 2m
-	$(TEST) ./relay/deliver -run Simulation -sim.time 1m
+	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
 	$(RACE) $(concurrent)
 	npm --prefix testdata/browser run slow
@@ -117,7 +118,7 @@ screenshots: ## Take pictures of every page of the admin UI, into bin/screenshot
 
 torture: export TEST_SEED = random
 torture: ## Run the long tests: crashes, power cuts, bad networks, a million events (many hours; root on Linux)
-	go test -count=1 -timeout 60m -run 'Crash|PowerCut' ./cluster ./relay/replica -crash.rounds 500
+	go test -count=1 -timeout 60m -run 'Crash|PowerCut' ./cluster ./relay/internal/replica -crash.rounds 500
 	go test -tags e2e -count=1 -timeout 60m -run Kill ./cmd/edgerelay -kill.rounds 50
 	$(RACE) -timeout 3h ./cluster/clustertest $(engine) $(background)
 	CGO_ENABLED=1 go test -race -short -timeout 60m ./cmd/edgerelay
@@ -125,13 +126,13 @@ torture: ## Run the long tests: crashes, power cuts, bad networks, a million eve
 	go test -tags slow -count=1 -timeout 2h -run 'Hostile|MalformedRequests' ./cmd/edgerelay -hostile.requests 100000
 	go test -tags slow -count=1 -timeout 60m -run 'HeavyRestart|Idle|DeadReceivers|ReceiverComesBack' ./cmd/edgerelay -weight.events 1000000
 	go test -C cluster/clustertest -count=1 -timeout 9h -run Simulation -sim.total 100000
-	GOGC=800 go test -C relay/deliver -count=1 -timeout 9h -run Simulation -sim.faults 60 -sim.total 100000
+	GOGC=800 go test -C relay/internal/deliver -count=1 -timeout 9h -run Simulation -sim.faults 60 -sim.total 100000
 	go test -tags e2e -count=1 ./cluster/nettest
 	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture$$' ./cmd/edgerelay -torture.for 30m
 	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture$$' ./cmd/edgerelay -torture.for 30m -torture.nodes 5
-	go test -count=1 -timeout 60m -run RandomLife ./relay/state -life.runs 500
-	go test -count=1 -timeout 60m -run 'TestLife|TestDay' ./relay/deliver -life.runs 500 -life.hours 96
-	go test -count=1 -timeout 60m -run TestLimitsHoldThroughFaults ./relay/deliver/quota -quota.runs 500
+	go test -count=1 -timeout 60m -run RandomLife ./relay/internal/state -life.runs 500
+	go test -count=1 -timeout 60m -run 'TestLife|TestDay' ./relay/internal/deliver -life.runs 500 -life.hours 96
+	go test -count=1 -timeout 60m -run TestLimitsHoldThroughFaults ./relay/internal/deliver/quota -quota.runs 500
 	testdata/browser/install
 	TAIL_MINUTES=60 LIST_WEBHOOKS=100000 npm --prefix testdata/browser run slow
 

@@ -35,10 +35,13 @@ import (
 	"github.com/omnisales/edgerelay/cluster/mux"
 )
 
+// FS is a file system.
+type FS = vfs.FS
+
 // Options configures a Node. Dir, Merge, and either NodeID or NewID are required.
 type Options struct {
 	Dir    string
-	FS     vfs.FS // the operating system's by default
+	FS     FS // the operating system's by default
 	NodeID string
 	// NewID is the node's id if NodeID is empty and the directory is new. An existing directory knows its node's id.
 	NewID string

@@ -13,7 +13,7 @@ type Entry struct {
 }
 
 // StateMachine defines what a group's entries mean. Its methods are called by one goroutine. The types named machine in
-// relay/metadata and relay/partition implement it.
+// relay/internal/replica/metadata and relay/internal/replica/partition implement it.
 type StateMachine interface {
 	// Apply writes the effects of the entries into the batch, which is committed atomically together with the index of
 	// the last entry. It returns one result per entry. The effects may only depend on the state and the entries. An

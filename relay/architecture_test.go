@@ -13,49 +13,59 @@ import (
 	"testing"
 )
 
-const module = "github.com/omnisales/edgerelay/"
+const (
+	module     = "github.com/omnisales/edgerelay/"
+	program    = "cmd/edgerelay"
+	server     = "relay/server"
+	servertest = "relay/server/servertest"
+	internal   = "relay/internal/"
+	replica    = internal + "replica"
+)
 
 // wrappers lists the large dependencies with the packages that may import them. So a dependency can be replaced in one
 // place.
 var wrappers = map[string][]string{
 	"github.com/hashicorp/raft":     {"cluster"},
-	"github.com/cockroachdb/pebble": {"cluster", "cluster/clustertest", "relay/replica/replicatest"}, // its file system in memory
-	"github.com/valyala/fasthttp":   {"relay/api", "cmd/edgerelay/bench"},                            // server; receiver and load of the benchmarks
-	"github.com/alecthomas/kong":    {"cmd/edgerelay"},
-	"github.com/wneessen/go-mail":   {"relay/deliver/mail"},
-	"github.com/goccy/go-yaml":      {"cmd/edgerelay", "relay/api"}, // --config; the OpenAPI document
-	"github.com/prometheus":         {"relay/api", "cmd/edgerelay"},
+	"github.com/cockroachdb/pebble": {"cluster", "cluster/clustertest", replica + "/replicatest", servertest},
+	"github.com/valyala/fasthttp":   {internal + "api", program + "/internal/bench", servertest},
+	"github.com/alecthomas/kong":    {program, program + "/internal/cli", program + "/internal/cli/clitest", server, servertest},
+	"github.com/wneessen/go-mail":   {internal + "deliver/mail"},
+	"github.com/goccy/go-yaml":      {program, internal + "api"}, // --config; the OpenAPI document
+	"github.com/prometheus":         {internal + "api", server},
 	"github.com/tetratelabs/wazero": {"plugins"},
-	"go.opentelemetry.io":           {"relay/tracing"},
+	"go.opentelemetry.io":           {internal + "tracing"},
 	"github.com/hashicorp/go-hclog": {"cluster"},
 	"github.com/cespare/xxhash":     {"relay", "cluster", "cluster/clustertest"},
-	"github.com/santhosh-tekuri":    {"relay/schema"},
+	"github.com/santhosh-tekuri":    {"relay/schema", servertest},
 	"github.com/yuin/goldmark":      {"relay/docs"},
 	"cel.dev/cel-go":                {"relay/filter"},
-	"github.com/evanw/esbuild":      {"cmd/edgerelay/typescript"},
-	"golang.org/x/oauth2":           {"relay/deliver/token"},
-	"golang.org/x/text":             {"relay/schema", "relay/api", "cmd/edgerelay/input"}, // messages of errors; legacy encodings of logged bodies and of input files
+	"github.com/evanw/esbuild":      {program + "/internal/typescript"},
+	"golang.org/x/oauth2":           {internal + "deliver/token"},
+	"golang.org/x/text":             {"relay/schema", internal + "api", "relay/userinput"}, // messages; legacy encodings
 }
 
 // pure packages return the same output for the same input, on every node and in every test. Time, ids and randomness are
 // arguments.
 var pure = []string{
-	"plugins/wasm", "cluster/codec", "relay", "relay/state", "relay/canonical", "relay/retry", "relay/access", "relay/registry", "relay/catalogue", "relay/schema", "relay/filter", "relay/notice", "relay/message", "relay/placing",
-	"relay/deliver/health", "relay/queue", "relay/signature",
+	"plugins/wasm", "cluster/codec", "relay", "relay/canonical", "relay/catalogue", "relay/filter", "relay/registry",
+	"relay/retry", "relay/schema", "relay/signature", internal + "access", internal + "queue", internal + "state",
+	internal + "systemevent", internal + "deliver/health", internal + "deliver/render", replica + "/placement",
 }
 
-// adapters import the shared types and pure packages, but not each other. cmd/edgerelay connects them.
-var adapters = []string{
-	"relay/api", "relay/intake", "relay/deliver", "relay/replica", "relay/stream", "relay/tracing", "relay/ui", "relay/docs", "plugins",
+// parts of a node do I/O. With their subfolders, they import the shared types and pure packages, but not each other.
+// relay/server connects them.
+var parts = []string{
+	internal + "api", internal + "intake", replica, internal + "deliver", internal + "tracing", "relay/ui", "relay/docs",
+	"plugins",
 }
-
-// commands are large commands of the program. Nothing needs them but its main package.
-var commands = []string{"cmd/edgerelay/bench", "cmd/edgerelay/demo", "cmd/edgerelay/importer"}
 
 // layers are the packages that work with raft groups, the lowest first. A package imports only those of lower layers.
-// To the other adapters, all of them are relay/replica.
 var layers = [][]string{
-	{"relay/peer"}, {"relay/metadata"}, {"relay/partition"}, {"relay/alerts", "relay/jobs", "relay/retention", "relay/reconcile", "relay/secretkey"}, {"relay/replica"},
+	{replica + "/bootstrap", replica + "/clock", replica + "/peer"},
+	{replica + "/metadata"},
+	{replica + "/partition"},
+	{replica + "/outages", replica + "/jobs", replica + "/retention", replica + "/reconcile", replica + "/keyrotation"},
+	{replica},
 }
 
 func layerOf(pkg string) int {
@@ -105,30 +115,32 @@ func refuse(pkg, name string) string {
 		return ""
 	case strings.HasPrefix(local, "cmd/") && !strings.HasPrefix(pkg, "cmd/"):
 		return "nothing depends on the program"
-	case slices.Contains(commands, local) && pkg != "cmd/edgerelay":
-		return "only cmd/edgerelay runs commands"
+	case strings.HasSuffix(local, "cmd") && pkg != program && !strings.HasSuffix(pkg, "test"):
+		return "only cmd/edgerelay runs commands: what several of them need belongs in its package cli"
 	case pkg == "cluster" || strings.HasPrefix(pkg, "cluster/"):
 		if local != "cluster" && !strings.HasPrefix(local, "cluster/") {
 			return "cluster knows nothing about webhooks"
 		}
 		return ""
-	case local == "cluster" && adapterOf(pkg) != "relay/replica" && pkg != "relay/bootstrap" && pkg != "cmd/edgerelay":
-		return "only relay/replica with its layers and relay/bootstrap connect cluster to the rest"
+	case local == "cluster" && partOf(pkg) != replica && !within(pkg, server):
+		return "only relay/internal/replica and relay/server connect cluster to the rest"
 	case layerOf(pkg) >= 0 && layerOf(local) >= layerOf(pkg):
 		return "it belongs to the same layer or a higher one"
-	case adapterOf(local) != "" && pkg != "cmd/edgerelay" && adapterOf(pkg) != adapterOf(local):
-		return "adapters don't import each other: cmd/edgerelay connects them"
+	case within(local, server) && !within(pkg, server) && !within(pkg, program):
+		return "the parts of a node don't know what connects them"
+	case partOf(local) != "" && partOf(local) != partOf(pkg) && !slices.Contains(pure, local) &&
+		!within(pkg, server) && !within(pkg, program):
+		return "the parts of a node don't import each other: relay/server connects them"
 	}
 	return ""
 }
 
-func adapterOf(pkg string) string {
-	if layerOf(pkg) >= 0 {
-		return "relay/replica"
-	}
-	for _, a := range adapters {
-		if pkg == a || strings.HasPrefix(pkg, a+"/") {
-			return a
+func within(pkg, folder string) bool { return pkg == folder || strings.HasPrefix(pkg, folder+"/") }
+
+func partOf(pkg string) string {
+	for _, part := range parts {
+		if within(pkg, part) {
+			return part
 		}
 	}
 	return ""

@@ -14,7 +14,7 @@
 //
 // The states of a delivery, and what leads from one to the next. A probe of an open circuit breaker uses up no attempt,
 // so it never leads to Dead. If a webhook has AutoReplay, some deliveries stay Retrying after their last attempt until an
-// outage is over: see relay/deliver/auto_replay.go.
+// outage is over: see relay/internal/deliver/auto_replay.go.
 //
 //	from        what happens                              to
 //	-           the event is accepted and matches          Pending

@@ -12,20 +12,20 @@ import (
 func TestResealReplacesEveryValue(t *testing.T) {
 	value := func(id string) relay.Sealed { return relay.Sealed{KeyID: id} }
 	a, b, c, d := value("b"), value("c"), value("d"), value("g")
-	h := &relay.Webhook{ID: "w", Secret: value("a"), NextSecret: &a, SigningKey: &b, TLS: &relay.TLS{CA: "ca", Key: &c}, Headers: map[string]relay.Sealed{"X-Shop": value("e")},
+	w := &relay.Webhook{ID: "w", Secret: value("a"), NextSecret: &a, SigningKey: &b, TLS: &relay.TLS{CA: "ca", Key: &c}, Headers: map[string]relay.Sealed{"X-Shop": value("e")},
 		Auth: &relay.Auth{Secret: value("f")}, Signature: &relay.Signature{Preset: "github", Secret: &d}}
-	if places := sealedFields(reflect.TypeFor[relay.Webhook]()); places != len(h.KeyIDs()) {
-		t.Errorf("a webhook has %d encrypted fields, but Reseal knows %d: add the new one", places, len(h.KeyIDs()))
+	if places := sealedFields(reflect.TypeFor[relay.Webhook]()); places != len(w.KeyIDs()) {
+		t.Errorf("a webhook has %d encrypted fields, but Reseal knows %d: add the new one", places, len(w.KeyIDs()))
 	}
 	fields := map[string]string{}
-	changed, err := h.Reseal(func(field string, s relay.Sealed) (relay.Sealed, error) {
+	changed, err := w.Reseal(func(field string, s relay.Sealed) (relay.Sealed, error) {
 		fields[s.KeyID] = field
 		return value("new"), nil
 	})
 	if err != nil || !slices.Equal(changed.KeyIDs(), []string{"new"}) || changed.ID != "w" || changed.TLS.CA != "ca" || changed.Signature.Preset != "github" {
 		t.Errorf("%+v, %v", changed, err)
 	}
-	if ids := h.KeyIDs(); len(ids) != 7 || slices.Contains(ids, "new") {
+	if ids := w.KeyIDs(); len(ids) != 7 || slices.Contains(ids, "new") {
 		t.Errorf("the original has the keys %v", ids)
 	}
 	want := map[string]string{"a": "secret", "b": "secret", "c": "signing_key", "d": "tls.key", "e": "header:X-Shop", "f": "auth.secret", "g": "signature.secret"}

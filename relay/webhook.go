@@ -6,7 +6,7 @@ import (
 )
 
 // Webhook is a subscription, as stored by the metadata group. A stored value is immutable: a change stores a new value
-// with a higher Version. A new field needs a since tag: see relay/state/format.go.
+// with a higher Version. A new field needs a since tag: see relay/internal/state/format.go.
 type Webhook struct {
 	Ordinal  uint32 `json:"ordinal"` // assigned at creation, never reused
 	Version  uint64 `json:"version"` // metadata index of the last change; detects concurrent updates

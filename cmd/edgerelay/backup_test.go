@@ -15,8 +15,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/demo"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/sdk/client"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
 // The exit code is 0 if the node is healthy, whatever the state of the webhooks. A key without permission and a missing

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/importer"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/importer"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 

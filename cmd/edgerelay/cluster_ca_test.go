@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -17,8 +18,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/cluster/syncedfile"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 // The CA of three nodes is replaced with the commands in the manual: both CAs are trusted together, then the nodes get
@@ -133,7 +136,7 @@ func put(t testing.TB, path, text string) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := writeSynced(path, []byte(text)); err != nil {
+	if err := syncedfile.Write(path, []byte(text)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -145,7 +148,7 @@ func TestExpiredServerCertificateIsNamed(t *testing.T) {
 	if _, _, err := (&clusterCACmd{Dir: dir}).issueCertificate("old", &x509.Certificate{DNSNames: []string{"localhost"}, NotAfter: end}, nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	pair, err := readPair("", filepath.Join(dir, "old.pem"), "", filepath.Join(dir, "old.key"))
+	pair, err := userinput.ReadPair("", filepath.Join(dir, "old.pem"), "", filepath.Join(dir, "old.key"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,5 +160,21 @@ func TestExpiredServerCertificateIsNamed(t *testing.T) {
 	s := command(t, noNode, "doctor", "--server", server.URL).want(t, 1, "certificate expired on "+end.UTC().Format(time.DateOnly))
 	if strings.Contains(s.err, "--server-ca") {
 		t.Errorf("another CA does not help: %s", s.err)
+	}
+}
+
+// The join token is created once, and only its owner can read it.
+func TestInitCAMakesAToken(t *testing.T) {
+	dir := t.TempDir()
+	command(t, "", "cluster", "init-ca", "--dir", dir, "node-1").want(t, 0, "join.token", "node-1.pem")
+	token := filepath.Join(dir, "join.token")
+	first, err := os.ReadFile(token)
+	if err != nil {
+		t.Fatal(err)
+	}
+	command(t, "", "cluster", "init-ca", "--dir", dir, "node-2").want(t, 0, "node-2.pem")
+	again, err := os.ReadFile(token)
+	if info, e := os.Stat(token); err != nil || e != nil || !bytes.Equal(again, first) || info.Mode().Perm() != 0o600 {
+		t.Errorf("%v, %v, %v; the same: %v", err, e, info, bytes.Equal(again, first))
 	}
 }

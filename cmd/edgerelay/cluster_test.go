@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/testseed"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/demo"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/sdk/client"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )

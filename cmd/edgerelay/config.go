@@ -16,7 +16,9 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/input"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/server"
+	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 // configuration is the file of --config. It is empty if there is none.
@@ -47,16 +49,16 @@ func configFile(args []string) (*configuration, error) {
 	if path == "" || len(args) > 0 && args[0] == "config" { // the commands of `config` report mistakes in the file
 		return &configuration{}, nil
 	}
-	text, err := input.ReadLines(path)
+	text, err := userinput.ReadLines(path)
 	if err != nil {
-		return nil, usage("read --config: " + err.Error())
+		return nil, userinput.Mistake("read --config: " + err.Error())
 	}
 	file, err := parseConfig(text)
 	if err != nil {
-		return nil, usage("--config " + path + ": " + err.Error())
+		return nil, userinput.Mistake("--config " + path + ": " + err.Error())
 	}
 	if len(file.unknown) > 0 {
-		return nil, usage("--config " + path + ": " + file.unknown[0].String())
+		return nil, userinput.Mistake("--config " + path + ": " + file.unknown[0].String())
 	}
 	file.path = path
 	return file, nil
@@ -75,13 +77,13 @@ func (c *configuration) resolve(k *kong.Context, _ *kong.Path, f *kong.Flag) (an
 
 // parse returns the settings of a node that starts with this file and the given command line.
 func (c *configuration) parse(args []string) (*serveCmd, error) {
-	var program cli
+	var parsed program
 	c.used = map[string]bool{}
-	k, err := newParser(&program, kong.Resolvers(kong.ResolverFunc(c.resolve)))
+	k, err := newParser(&parsed, kong.Resolvers(kong.ResolverFunc(c.resolve)))
 	if err == nil {
 		_, err = k.Parse(args)
 	}
-	return &program.Serve, err
+	return &parsed.Serve, err
 }
 
 // configPath returns the path of the configuration file, or "".
@@ -112,7 +114,7 @@ func (c *configuration) flagIn(message string) string {
 
 // locate returns an error about settings with the line of the file that causes it.
 func (c *configuration) locate(err error) mistake {
-	message := plainParseError(err.Error())
+	message := cli.PlainParseError(err.Error())
 	return mistake{c.lines[c.flagIn(message)], message}
 }
 
@@ -122,9 +124,8 @@ func (c *configuration) withLine(err error) error {
 	if m.line == 0 {
 		return err
 	}
-	var u *usageError
-	if errors.As(err, &u) {
-		return usage("--config " + c.path + ": " + m.String())
+	if userinput.IsMistake(err) {
+		return userinput.Mistake("--config " + c.path + ": " + m.String())
 	}
 	return fmt.Errorf("--config %s: line %d: %w", c.path, m.line, err)
 }
@@ -156,7 +157,7 @@ func parseConfig(text []byte) (*configuration, error) {
 	}
 	model, err := kong.New(&struct {
 		Serve serveCmd `cmd:""`
-	}{}, helpVars)
+	}{}, server.FlagVars)
 	if err != nil {
 		return nil, err
 	}

@@ -34,3 +34,18 @@ func TestMistakesInConfig(t *testing.T) {
 		}
 	}
 }
+
+// An error names valid values instead of the parser that refused.
+func TestErrorsOfNodeFlags(t *testing.T) {
+	for _, one := range []struct{ flag, value, want string }{
+		{"--log-level", "verbose", "must be debug, info, warn or error"},
+		{"--retention", "3 days", "such as 7d or 36h"},
+		{"--disable-after", "3", "such as 7d or 36h"},
+		{"--retention-bytes", "5G", "a unit such as 500GB"},
+		{"--retention-bytes", "100MB", "must be 512MiB or more"},
+	} {
+		if s := command(t, "", "serve", one.flag, one.value).want(t, 2, one.flag, one.want); strings.Contains(s.err, "slog") || strings.Contains(s.err, "time:") {
+			t.Errorf("%s", s.err)
+		}
+	}
+}

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
 // walk reads all pages of a list. It calls between after each page.

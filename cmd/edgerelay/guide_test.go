@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
 func guide(t *testing.T) string {

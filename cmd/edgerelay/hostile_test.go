@@ -25,7 +25,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/testseed"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
 var (

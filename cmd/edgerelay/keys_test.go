@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
 type madeKey struct{ ID, Key, Prefix string }

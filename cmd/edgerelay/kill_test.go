@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/testseed"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
 var killRounds = flag.Int("kill.rounds", 3, "how often TestKill kills the node")

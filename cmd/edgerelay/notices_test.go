@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/demo"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 

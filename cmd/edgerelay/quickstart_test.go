@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
 // The quick starts work when they are pasted into two terminals, block by block.

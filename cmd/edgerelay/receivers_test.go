@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
 // testResult is the result of a test delivery.

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/demo"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 

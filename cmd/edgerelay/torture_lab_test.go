@@ -21,8 +21,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/omnisales/edgerelay/cluster/nettest"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/poll"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

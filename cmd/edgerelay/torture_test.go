@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
 var (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/buildinfo"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/buildinfo"
 )
 
 type versionCmd struct {

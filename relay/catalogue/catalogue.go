@@ -59,21 +59,21 @@ type tenantTypes struct {
 func New() *Types { return &Types{stores: map[uint32]*tenantTypes{}} }
 
 // Put adds a tenant's type, or replaces the one with the same name.
-func (c *Types) Put(e *relay.EventType) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.put(e)
+func (ty *Types) Put(e *relay.EventType) {
+	ty.mu.Lock()
+	defer ty.mu.Unlock()
+	ty.put(e)
 }
 
-func (c *Types) put(e *relay.EventType) {
+func (ty *Types) put(e *relay.EventType) {
 	t := &Type{Name: e.Name, Description: e.Description, Sample: e.Sample, Schema: e.Schema, Custom: true, Version: e.Version}
 	if e.Schema != nil {
 		t.compile = sync.OnceValues(func() (*schema.Schema, error) { return schema.Compile(e.Schema) })
 	}
-	s := c.stores[e.Store]
+	s := ty.stores[e.Store]
 	if s == nil {
 		s = &tenantTypes{byName: map[string]*Type{}}
-		c.stores[e.Store] = s
+		ty.stores[e.Store] = s
 	}
 	if at, found := slices.BinarySearch(s.names, e.Name); !found {
 		s.names = slices.Insert(s.names, at, e.Name)
@@ -82,10 +82,10 @@ func (c *Types) put(e *relay.EventType) {
 }
 
 // Delete removes a tenant's type.
-func (c *Types) Delete(tenant uint32, name string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	s := c.stores[tenant]
+func (ty *Types) Delete(tenant uint32, name string) {
+	ty.mu.Lock()
+	defer ty.mu.Unlock()
+	s := ty.stores[tenant]
 	if s == nil || s.byName[name] == nil {
 		return
 	}
@@ -95,23 +95,23 @@ func (c *Types) Delete(tenant uint32, name string) {
 }
 
 // Reset replaces the types of all tenants.
-func (c *Types) Reset(all []*relay.EventType) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.stores = map[uint32]*tenantTypes{}
+func (ty *Types) Reset(all []*relay.EventType) {
+	ty.mu.Lock()
+	defer ty.mu.Unlock()
+	ty.stores = map[uint32]*tenantTypes{}
 	for _, e := range all {
-		c.put(e)
+		ty.put(e)
 	}
 }
 
 // Find returns the type with the given name: a built-in type, one of the tenant's own, or a system event.
-func (c *Types) Find(tenant uint32, name string) (*Type, bool) {
+func (ty *Types) Find(tenant uint32, name string) (*Type, bool) {
 	if t, ok := loadEmbedded().byName[name]; ok {
 		return t, true
 	}
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	if s := c.stores[tenant]; s != nil {
+	ty.mu.RLock()
+	defer ty.mu.RUnlock()
+	if s := ty.stores[tenant]; s != nil {
 		t, ok := s.byName[name]
 		return t, ok
 	}
@@ -120,7 +120,7 @@ func (c *Types) Find(tenant uint32, name string) (*Type, bool) {
 
 // List returns at most limit types of a tenant, starting after the type with the given name, or with the first if it is
 // "". Built-in types come first, in the order of the guide, then the tenant's own, sorted by name.
-func (c *Types) List(tenant uint32, after string, limit int) (page []*Type) {
+func (ty *Types) List(tenant uint32, after string, limit int) (page []*Type) {
 	own := true // after is one of the tenant's own types, which may have been deleted
 	for i, t := range loadEmbedded().all {
 		if t.Name == after {
@@ -130,9 +130,9 @@ func (c *Types) List(tenant uint32, after string, limit int) (page []*Type) {
 	if after == "" {
 		own, page = false, append(page, loadEmbedded().all...)
 	}
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	if s := c.stores[tenant]; s != nil && len(page) < limit {
+	ty.mu.RLock()
+	defer ty.mu.RUnlock()
+	if s := ty.stores[tenant]; s != nil && len(page) < limit {
 		from := 0
 		if own {
 			from, _ = slices.BinarySearch(s.names, after+"\x00")
@@ -146,8 +146,8 @@ func (c *Types) List(tenant uint32, after string, limit int) (page []*Type) {
 
 // FindFirst returns the first type for which fn returns true. It tries the built-in types, the tenant's own, and then
 // the system events.
-func (c *Types) FindFirst(tenant uint32, fn func(*Type) bool) (*Type, bool) {
-	for _, t := range append(c.List(tenant, "", len(loadEmbedded().all)+relay.MaxEventTypes), loadEmbedded().notices...) {
+func (ty *Types) FindFirst(tenant uint32, fn func(*Type) bool) (*Type, bool) {
+	for _, t := range append(ty.List(tenant, "", len(loadEmbedded().all)+relay.MaxEventTypes), loadEmbedded().notices...) {
 		if fn(t) {
 			return t, true
 		}
@@ -160,10 +160,10 @@ const maxSuggested = 200
 
 // Suggest returns " (did you mean …?)" for a misspelt event type or pattern, or ""
 // if the tenant has no similar one.
-func (c *Types) Suggest(tenant uint32, word string) string {
+func (ty *Types) Suggest(tenant uint32, word string) string {
 	_, isPattern := strings.CutSuffix(word, ".*")
 	return relay.DidYouMean(word, func(yield func(string) bool) {
-		for _, t := range c.List(tenant, "", maxSuggested) {
+		for _, t := range ty.List(tenant, "", maxSuggested) {
 			name := t.Name
 			if prefix, _, ok := strings.Cut(name, "."); ok && isPattern {
 				name = prefix + ".*"

@@ -27,14 +27,14 @@ var loadEmbedded = sync.OnceValue(func() embedded {
 	return x
 })
 
-func (x *embedded) read(source []byte) (types []*Type) {
+func (e *embedded) read(source []byte) (types []*Type) {
 	if err := json.Unmarshal(source, &types); err != nil {
 		panic(err) // cannot happen: a test reads the embedded files
 	}
 	for _, t := range types {
 		var b bytes.Buffer
 		_ = json.Compact(&b, t.Sample) // cannot fail: the sample is valid JSON
-		t.Sample, x.byName[t.Name] = b.Bytes(), t
+		t.Sample, e.byName[t.Name] = b.Bytes(), t
 	}
 	return types
 }

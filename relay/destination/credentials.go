@@ -96,22 +96,22 @@ func ParseCredentials(ca, certificate, key string) (*TLSConfig, error) {
 }
 
 // WithSystemCA returns a copy that trusts the system's certificate authorities in addition to its own.
-func (c *TLSConfig) WithSystemCA() *TLSConfig {
-	both := *c
+func (t *TLSConfig) WithSystemCA() *TLSConfig {
+	both := *t
 	both.systemToo, both.sessions = true, tls.NewLRUClientSessionCache(16)
 	return &both
 }
 
 // Apply configures a connection to cfg.ServerName.
-func (c *TLSConfig) Apply(cfg *tls.Config) {
-	cfg.ClientSessionCache = c.sessions
-	if c.roots != nil {
+func (t *TLSConfig) Apply(cfg *tls.Config) {
+	cfg.ClientSessionCache = t.sessions
+	if t.roots != nil {
 		host, now := cfg.ServerName, cfg.Time
 		cfg.InsecureSkipVerify = true // verify replaces the default verification
-		cfg.VerifyConnection = func(s tls.ConnectionState) error { return c.verify(s, host, now) }
+		cfg.VerifyConnection = func(s tls.ConnectionState) error { return t.verify(s, host, now) }
 	}
-	if c.certificate != nil {
+	if t.certificate != nil {
 		// Send the certificate whatever authorities the receiver asks for, because it may know the certificate itself.
-		cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return c.certificate, nil }
+		cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return t.certificate, nil }
 	}
 }

@@ -18,9 +18,9 @@ var (
 // verify checks the receiver's certificate like crypto/tls, with one difference: if a certificate from a private
 // authority has no subject alternative names, its common name counts. Older appliances and openssl x509 -req create
 // such certificates, and crypto/x509 rejects them. If now is nil, verify uses the system time.
-func (c *TLSConfig) verify(s tls.ConnectionState, host string, now func() time.Time) error {
+func (t *TLSConfig) verify(s tls.ConnectionState, host string, now func() time.Time) error {
 	leaf := s.PeerCertificates[0]
-	o := x509.VerifyOptions{Roots: c.roots, DNSName: host, Intermediates: x509.NewCertPool()}
+	o := x509.VerifyOptions{Roots: t.roots, DNSName: host, Intermediates: x509.NewCertPool()}
 	if now != nil {
 		o.CurrentTime = now()
 	}
@@ -32,7 +32,7 @@ func (c *TLSConfig) verify(s tls.ConnectionState, host string, now func() time.T
 		o.DNSName = ""
 	}
 	chains, err := leaf.Verify(o)
-	if err != nil && c.systemToo {
+	if err != nil && t.systemToo {
 		o.Roots = nil
 		chains, err = leaf.Verify(o)
 	}

@@ -72,7 +72,7 @@ func TestRender(t *testing.T) {
 		`<h2 id="what-serve-does-in-short">What <code>serve</code> does, in short!<a href="#what-serve-does-in-short" title="Link to this section" class="anchor">#</a></h2>`,
 		`<h2 id="same">`, `<h2 id="same-1">`,
 		`<a href="#same">here</a>`, `<a href="/docs/other#part">there</a>`, `<a href="/docs">index</a>`,
-		`<a href="https://github.com/omnisales/edgerelay/blob/main/relay/state/DESIGN.md#why">notes</a>`, `<a href="https://example.com">site</a>`,
+		`<a href="https://github.com/omnisales/edgerelay/blob/main/relay/internal/state/DESIGN.md#why">notes</a>`, `<a href="https://example.com">site</a>`,
 		`<td><code>x|y</code></td>`,
 	} {
 		if !strings.Contains(body, want) {

@@ -16,12 +16,12 @@ type lazyFilter struct {
 	err     error
 }
 
-func (s *lazyFilter) passes(e *filter.Event) (bool, error) {
-	s.compile.Do(func() { s.filter, s.err = filter.Compile(s.source) })
-	if s.err != nil {
-		return false, s.err
+func (l *lazyFilter) passes(e *filter.Event) (bool, error) {
+	l.compile.Do(func() { l.filter, l.err = filter.Compile(l.source) })
+	if l.err != nil {
+		return false, l.err
 	}
-	return s.filter.Match(e)
+	return l.filter.Match(e)
 }
 
 // ApplyFilters returns the targets whose filters the event passes. A filter that fails counts as no match; failed has

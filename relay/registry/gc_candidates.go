@@ -61,9 +61,9 @@ func (r *Registry) GCCandidates() (candidates []GCCandidate) {
 }
 
 // deleted returns the deleted versions that a reference may have meant.
-func (s *tenant) deleted(ref string) (versions []*relay.Plugin) {
+func (t *tenant) deleted(ref string) (versions []*relay.Plugin) {
 	name, pinned, _ := relay.SplitRef(ref)
-	if of := s.plugins[name]; of != nil {
+	if of := t.plugins[name]; of != nil {
 		for _, p := range of.versions {
 			if p.EndRevision != 0 && (pinned == 0 || p.Version == pinned) {
 				versions = append(versions, p)

@@ -35,45 +35,45 @@ func appendKey(b []byte, store uint32, kind byte, text string) []byte {
 	return append(append(binary.LittleEndian.AppendUint32(b, store), kind), text...)
 }
 
-func (x *index) digest(key []byte) digest {
-	return digest{maphash.Bytes(x.seeds[0], key), maphash.Bytes(x.seeds[1], key)}
+func (i *index) digest(key []byte) digest {
+	return digest{maphash.Bytes(i.seeds[0], key), maphash.Bytes(i.seeds[1], key)}
 }
 
 // find returns the webhooks of a key, ascending. If there is only one, the result uses buffer as its memory.
-func (x *index) find(key []byte, buffer *[1]uint32) []uint32 {
-	p := x.digest(key)
-	if ordinal, ok := x.one[p]; ok {
+func (i *index) find(key []byte, buffer *[1]uint32) []uint32 {
+	p := i.digest(key)
+	if ordinal, ok := i.one[p]; ok {
 		buffer[0] = ordinal
 		return buffer[:]
 	}
-	return x.many[p]
+	return i.many[p]
 }
 
-func (x *index) add(key []byte, ordinal uint32) {
-	p := x.digest(key)
-	first, single := x.one[p]
-	switch list := x.many[p]; {
+func (i *index) add(key []byte, ordinal uint32) {
+	p := i.digest(key)
+	first, single := i.one[p]
+	switch list := i.many[p]; {
 	case single && first != ordinal:
-		delete(x.one, p)
-		x.many[p] = insertSorted([]uint32{first}, ordinal)
+		delete(i.one, p)
+		i.many[p] = insertSorted([]uint32{first}, ordinal)
 	case list != nil:
-		x.many[p] = insertSorted(list, ordinal)
+		i.many[p] = insertSorted(list, ordinal)
 	default:
-		x.one[p] = ordinal
+		i.one[p] = ordinal
 	}
 }
 
-func (x *index) drop(key []byte, ordinal uint32) {
-	p := x.digest(key)
-	if first, single := x.one[p]; single && first == ordinal {
-		delete(x.one, p)
+func (i *index) drop(key []byte, ordinal uint32) {
+	p := i.digest(key)
+	if first, single := i.one[p]; single && first == ordinal {
+		delete(i.one, p)
 		return
 	}
-	if list := removeSorted(x.many[p], ordinal); len(list) == 1 {
-		delete(x.many, p)
-		x.one[p] = list[0]
+	if list := removeSorted(i.many[p], ordinal); len(list) == 1 {
+		delete(i.many, p)
+		i.one[p] = list[0]
 	} else if len(list) > 1 {
-		x.many[p] = list
+		i.many[p] = list
 	}
 }
 

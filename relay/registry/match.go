@@ -12,18 +12,18 @@ import (
 // indexKeys returns the keys by which the index finds a webhook: its id, its customer and, if it accepts events, its event
 // patterns. A webhook with channels has a key for each combination of pattern and channel. So webhooks that share no
 // channel with an event cost nothing.
-func indexKeys(h *relay.Webhook) iter.Seq[[]byte] {
+func indexKeys(w *relay.Webhook) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		if !yield(appendKey(nil, h.Store, byID, h.ID)) || h.Customer != "" && !yield(appendKey(nil, h.Store, byOwner, h.Customer)) ||
-			!h.AcceptsEvents() {
+		if !yield(appendKey(nil, w.Store, byID, w.ID)) || w.Customer != "" && !yield(appendKey(nil, w.Store, byOwner, w.Customer)) ||
+			!w.AcceptsEvents() {
 			return
 		}
-		for _, p := range h.Events {
-			key := appendPattern(nil, h.Store, h.Customer, p)
-			if len(h.Channels) == 0 && !yield(key) {
+		for _, p := range w.Events {
+			key := appendPattern(nil, w.Store, w.Customer, p)
+			if len(w.Channels) == 0 && !yield(key) {
 				return
 			}
-			for _, c := range h.Channels {
+			for _, c := range w.Channels {
 				if !yield(append(append(key, 0), c...)) {
 					return
 				}
@@ -100,8 +100,8 @@ func (m *matcher) addKey(key []byte) {
 }
 
 // Matches reports whether Match would return a webhook for an event if the webhook were active.
-func Matches(h *relay.Webhook, eventType string, channels []string, customer string) bool {
-	return (h.Customer == "" || h.Customer == customer) && channelsMatch(h.Channels, channels) && slices.ContainsFunc(h.Events, func(p string) bool { return catalogue.PatternMatches(p, eventType) })
+func Matches(w *relay.Webhook, eventType string, channels []string, customer string) bool {
+	return (w.Customer == "" || w.Customer == customer) && channelsMatch(w.Channels, channels) && slices.ContainsFunc(w.Events, func(p string) bool { return catalogue.PatternMatches(p, eventType) })
 }
 
 // channelsMatch reports whether an event on some channels reaches a webhook. A webhook without channels gets all

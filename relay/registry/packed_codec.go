@@ -67,14 +67,14 @@ func packMany(b []byte, v reflect.Value) []byte {
 // packedReader is the unread part of a packed value. The strings that it reads share its memory.
 type packedReader string
 
-func (f *packedReader) take(n int) (s string) {
-	s, *f = string((*f)[:n]), (*f)[n:]
+func (p *packedReader) take(n int) (s string) {
+	s, *p = string((*p)[:n]), (*p)[n:]
 	return s
 }
 
-func (f *packedReader) uint() (v uint64) {
+func (p *packedReader) uint() (v uint64) {
 	for shift := 0; ; shift += 7 {
-		c := f.take(1)[0]
+		c := p.take(1)[0]
 		v |= uint64(c&0x7f) << shift
 		if c < 0x80 {
 			return v
@@ -82,56 +82,56 @@ func (f *packedReader) uint() (v uint64) {
 	}
 }
 
-func (f *packedReader) int() int64 {
-	v := f.uint()
+func (p *packedReader) int() int64 {
+	v := p.uint()
 	return int64(v>>1) ^ -int64(v&1)
 }
 
 // read sets v, which must be zero, to the packed value.
-func (f *packedReader) read(v reflect.Value) {
+func (p *packedReader) read(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Bool:
-		v.SetBool(f.take(1) == "\x01")
+		v.SetBool(p.take(1) == "\x01")
 	case reflect.Int, reflect.Int32, reflect.Int64:
-		v.SetInt(f.int())
+		v.SetInt(p.int())
 	case reflect.Uint8, reflect.Uint32, reflect.Uint64:
-		v.SetUint(f.uint())
+		v.SetUint(p.uint())
 	case reflect.Float64:
-		v.SetFloat(math.Float64frombits(binary.LittleEndian.Uint64([]byte(f.take(8)))))
+		v.SetFloat(math.Float64frombits(binary.LittleEndian.Uint64([]byte(p.take(8)))))
 	case reflect.String:
-		v.SetString(f.take(int(f.uint())))
+		v.SetString(p.take(int(p.uint())))
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if v.Field(i).CanInterface() {
-				f.read(v.Field(i))
+				p.read(v.Field(i))
 			}
 		}
 	default:
-		if n := int(f.uint()); n > 0 {
-			f.readMany(v, n-1)
+		if n := int(p.uint()); n > 0 {
+			p.readMany(v, n-1)
 		}
 	}
 }
 
-func (f *packedReader) readMany(v reflect.Value, n int) {
+func (p *packedReader) readMany(v reflect.Value, n int) {
 	switch t := v.Type(); {
 	case t.Kind() == reflect.Pointer:
 		v.Set(reflect.New(t.Elem()))
-		f.read(v.Elem())
+		p.read(v.Elem())
 	case t.Kind() == reflect.Map:
 		v.Set(reflect.MakeMapWithSize(t, n))
 		for range n {
 			key, value := reflect.New(t.Key()).Elem(), reflect.New(t.Elem()).Elem()
-			f.read(key)
-			f.read(value)
+			p.read(key)
+			p.read(value)
 			v.SetMapIndex(key, value)
 		}
 	case t.Elem().Kind() == reflect.Uint8:
-		v.SetBytes([]byte(f.take(n)))
+		v.SetBytes([]byte(p.take(n)))
 	default:
 		v.Set(reflect.MakeSlice(t, n, n))
 		for i := range n {
-			f.read(v.Index(i))
+			p.read(v.Index(i))
 		}
 	}
 }

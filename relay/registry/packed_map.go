@@ -29,30 +29,30 @@ const (
 )
 
 // cached returns a value if it is in the cache, otherwise nil.
-func (s *packedMap[T]) cached(ordinal uint32) *T {
-	if h := s.cache[ordinal%cacheSlots].Load(); h != nil && h.ordinal == ordinal {
+func (p *packedMap[T]) cached(ordinal uint32) *T {
+	if h := p.cache[ordinal%cacheSlots].Load(); h != nil && h.ordinal == ordinal {
 		return h.value
 	}
 	return nil
 }
 
 // get returns a value and caches it, or returns nil if there is none.
-func (s *packedMap[T]) get(ordinal uint32) *T {
-	v := s.cached(ordinal)
+func (p *packedMap[T]) get(ordinal uint32) *T {
+	v := p.cached(ordinal)
 	if v == nil {
-		if v = s.peek(ordinal); v != nil {
-			s.cache[ordinal%cacheSlots].Store(&cacheEntry[T]{ordinal, v})
+		if v = p.peek(ordinal); v != nil {
+			p.cache[ordinal%cacheSlots].Store(&cacheEntry[T]{ordinal, v})
 		}
 	}
 	return v
 }
 
 // peek is get without caching, for callers that read many values.
-func (s *packedMap[T]) peek(ordinal uint32) *T {
-	if v := s.cached(ordinal); v != nil {
+func (p *packedMap[T]) peek(ordinal uint32) *T {
+	if v := p.cached(ordinal); v != nil {
 		return v
 	}
-	page := s.pages[ordinal/pageSize]
+	page := p.pages[ordinal/pageSize]
 	from, to := findRecord(page, ordinal)
 	if from == to {
 		return nil
@@ -63,44 +63,44 @@ func (s *packedMap[T]) peek(ordinal uint32) *T {
 }
 
 // put adds a value, or replaces the ordinal's.
-func (s *packedMap[T]) put(ordinal uint32, v *T) {
-	s.drop(ordinal)
-	page := s.pages[ordinal/pageSize]
+func (p *packedMap[T]) put(ordinal uint32, v *T) {
+	p.drop(ordinal)
+	page := p.pages[ordinal/pageSize]
 	at := len(page)
 	page = packValue(append(page, byte(ordinal%pageSize), 0, 0, 0, 0), reflect.ValueOf(v).Elem())
 	binary.LittleEndian.PutUint32(page[at+1:], uint32(len(page)-at))
-	s.pages[ordinal/pageSize] = page
-	s.cache[ordinal%cacheSlots].Store(&cacheEntry[T]{ordinal, v})
+	p.pages[ordinal/pageSize] = page
+	p.cache[ordinal%cacheSlots].Store(&cacheEntry[T]{ordinal, v})
 }
 
-func (s *packedMap[T]) drop(ordinal uint32) {
-	if s.cached(ordinal) != nil {
-		s.cache[ordinal%cacheSlots].Store(nil)
+func (p *packedMap[T]) drop(ordinal uint32) {
+	if p.cached(ordinal) != nil {
+		p.cache[ordinal%cacheSlots].Store(nil)
 	}
-	page := s.pages[ordinal/pageSize]
+	page := p.pages[ordinal/pageSize]
 	from, to := findRecord(page, ordinal)
 	switch {
 	case from == to:
 	case to-from == len(page):
-		delete(s.pages, ordinal/pageSize)
+		delete(p.pages, ordinal/pageSize)
 	default:
-		s.pages[ordinal/pageSize] = slices.Delete(page, from, to)
+		p.pages[ordinal/pageSize] = slices.Delete(page, from, to)
 	}
 }
 
-func (s *packedMap[T]) clear() {
-	s.pages = map[uint32][]byte{}
-	for i := range s.cache {
-		s.cache[i].Store(nil)
+func (p *packedMap[T]) clear() {
+	p.pages = map[uint32][]byte{}
+	for i := range p.cache {
+		p.cache[i].Store(nil)
 	}
 }
 
 // each calls fn for every ordinal, in any order.
-func (s *packedMap[T]) each(fn func(ordinal uint32, v *T)) {
-	for number, page := range s.pages {
+func (p *packedMap[T]) each(fn func(ordinal uint32, v *T)) {
+	for number, page := range p.pages {
 		for at := 0; at < len(page); at += recordSize(page[at:]) {
 			ordinal := number*pageSize + uint32(page[at])
-			fn(ordinal, s.peek(ordinal))
+			fn(ordinal, p.peek(ordinal))
 		}
 	}
 }

@@ -50,13 +50,13 @@ func TestValuesSurviveLeavingTheCache(t *testing.T) {
 	r, n := New(), int64(0)
 	want := map[uint32]*relay.Webhook{}
 	put := func(ordinal uint32) {
-		h := &relay.Webhook{}
+		webhook := &relay.Webhook{}
 		if ordinal%3 != 0 {
-			fill(reflect.ValueOf(h).Elem(), &n)
+			fill(reflect.ValueOf(webhook).Elem(), &n)
 		}
-		h.Ordinal, h.ID = ordinal, fmt.Sprint(ordinal)
-		want[ordinal] = h
-		r.Put(h)
+		webhook.Ordinal, webhook.ID = ordinal, fmt.Sprint(ordinal)
+		want[ordinal] = webhook
+		r.Put(webhook)
 	}
 	for ordinal := range uint32(2*cacheSlots + 100) {
 		put(ordinal)
@@ -83,9 +83,9 @@ func TestValuesSurviveLeavingTheCache(t *testing.T) {
 func BenchmarkWebhook(b *testing.B) {
 	r := New()
 	for i := range uint32(2 * cacheSlots) {
-		h := hook(i, 1, "order.created")
-		h.URL, h.Channels, h.Signing, h.Secret = "http://127.0.0.1:8080/h/0", []string{"eu"}, []string{"v1"}, relay.Sealed{KeyID: "k", Nonce: make([]byte, 12), Ciphertext: make([]byte, 54)}
-		r.Put(h)
+		w := hook(i, 1, "order.created")
+		w.URL, w.Channels, w.Signing, w.Secret = "http://127.0.0.1:8080/h/0", []string{"eu"}, []string{"v1"}, relay.Sealed{KeyID: "k", Nonce: make([]byte, 12), Ciphertext: make([]byte, 54)}
+		r.Put(w)
 	}
 	for name, step := range map[string]uint32{"at hand": 0, "read": cacheSlots} {
 		b.Run(name, func(b *testing.B) {
@@ -101,10 +101,10 @@ func BenchmarkWebhook(b *testing.B) {
 func BenchmarkCollect(b *testing.B) {
 	r := New()
 	for i := range uint32(100_000) {
-		h := hook(i, 1, "order.created")
-		h.ID, h.Name, h.URL, h.Signing = fmt.Sprintf("550e8400-e29b-41d4-a716-%012d", i), fmt.Sprint("webhook ", i), fmt.Sprint("https://example.com/hooks/", i), []string{"v1"}
-		h.Channels, h.Secret = []string{fmt.Sprint("c", i)}, relay.Sealed{KeyID: fmt.Sprint("key", i%2), Nonce: make([]byte, 12), Ciphertext: make([]byte, 54)}
-		r.Put(h)
+		w := hook(i, 1, "order.created")
+		w.ID, w.Name, w.URL, w.Signing = fmt.Sprintf("550e8400-e29b-41d4-a716-%012d", i), fmt.Sprint("webhook ", i), fmt.Sprint("https://example.com/hooks/", i), []string{"v1"}
+		w.Channels, w.Secret = []string{fmt.Sprint("c", i)}, relay.Sealed{KeyID: fmt.Sprint("key", i%2), Nonce: make([]byte, 12), Ciphertext: make([]byte, 54)}
+		r.Put(w)
 	}
 	runtime.GC()
 	least := time.Hour

@@ -67,11 +67,11 @@ func (r *Registry) addPlugin(p *relay.Plugin) {
 func byVersion(p *relay.Plugin, version int) int { return cmp.Compare(p.Version, version) }
 
 // plugin returns the tenant's plugin of a name, and creates it if necessary.
-func (s *tenant) plugin(name string) *plugin {
-	of := s.plugins[name]
+func (t *tenant) plugin(name string) *plugin {
+	of := t.plugins[name]
 	if of == nil {
 		of = &plugin{}
-		s.plugins[name] = of
+		t.plugins[name] = of
 	}
 	return of
 }
@@ -103,11 +103,11 @@ func byRevision(c relay.Chain, revision uint32) int { return cmp.Compare(c.Revis
 
 // updateUsers adds the webhook to the users of each plugin in its chain, or removes it. change is insertSorted or
 // removeSorted.
-func (s *tenant) updateUsers(h *relay.Webhook, change func([]uint32, uint32) []uint32) {
-	for i := range h.Plugins {
-		name, _, _ := relay.SplitRef(h.Plugins[i].Name)
-		of := s.plugin(name)
-		of.users = change(of.users, h.Ordinal)
+func (t *tenant) updateUsers(w *relay.Webhook, change func([]uint32, uint32) []uint32) {
+	for i := range w.Plugins {
+		name, _, _ := relay.SplitRef(w.Plugins[i].Name)
+		of := t.plugin(name)
+		of.users = change(of.users, w.Ordinal)
 	}
 }
 
@@ -151,7 +151,7 @@ func (r *Registry) Chain(ordinal, revision uint32) []relay.ResolvedPlugin {
 }
 
 // resolveChain returns the chain that applies to a revision, with the plugin versions that it used then.
-func (s *tenant) resolveChain(chains []relay.Chain, revision uint32) []relay.ResolvedPlugin {
+func (t *tenant) resolveChain(chains []relay.Chain, revision uint32) []relay.ResolvedPlugin {
 	at, found := slices.BinarySearchFunc(chains, revision, byRevision)
 	switch {
 	case found:
@@ -165,15 +165,15 @@ func (s *tenant) resolveChain(chains []relay.Chain, revision uint32) []relay.Res
 	c := chains[at-1]
 	resolved := make([]relay.ResolvedPlugin, len(c.Plugins))
 	for i, use := range c.Plugins {
-		resolved[i] = relay.ResolvedPlugin{Use: use, Plugin: s.resolve(use.Name, revision)}
+		resolved[i] = relay.ResolvedPlugin{Use: use, Plugin: t.resolve(use.Name, revision)}
 	}
 	return resolved
 }
 
 // resolve returns the version that a reference means at a revision, or nil if there is none.
-func (s *tenant) resolve(ref string, revision uint32) *relay.Plugin {
+func (t *tenant) resolve(ref string, revision uint32) *relay.Plugin {
 	name, pinned, _ := relay.SplitRef(ref)
-	of := s.plugins[name]
+	of := t.plugins[name]
 	if of == nil {
 		return nil
 	}
@@ -206,11 +206,11 @@ func (r *Registry) Versions(storeOrdinal uint32, name string) (versions []*relay
 	return versions
 }
 
-func (of *plugin) usable() (versions []*relay.Plugin) {
-	if of == nil {
+func (pl *plugin) usable() (versions []*relay.Plugin) {
+	if pl == nil {
 		return nil
 	}
-	for _, p := range slices.Backward(of.versions) {
+	for _, p := range slices.Backward(pl.versions) {
 		if p.EndRevision == 0 {
 			versions = append(versions, p)
 		}
@@ -247,13 +247,13 @@ func (r *Registry) UsedBy(storeOrdinal uint32, name string, version int) (hooks 
 		return nil
 	}
 	for _, ordinal := range s.plugins[name].users {
-		h := r.webhooks.peek(ordinal)
-		if version == 0 || slices.ContainsFunc(h.Plugins, func(u relay.ChainEntry) bool {
+		w := r.webhooks.peek(ordinal)
+		if version == 0 || slices.ContainsFunc(w.Plugins, func(u relay.ChainEntry) bool {
 			of, _, _ := relay.SplitRef(u.Name)
 			p := s.resolve(u.Name, r.revision)
 			return of == name && p != nil && p.Version == version
 		}) {
-			hooks = append(hooks, h)
+			hooks = append(hooks, w)
 		}
 	}
 	return hooks

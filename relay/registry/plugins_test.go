@@ -15,12 +15,12 @@ func version(store uint32, name string, n int, begins, ends uint32) *relay.Plugi
 
 // chained returns a webhook with plugins, and its chain.
 func chained(ordinal, store, revision uint32, refs ...string) (*relay.Webhook, *relay.Chain) {
-	h := hook(ordinal, store, "*")
-	h.Revision = revision
+	w := hook(ordinal, store, "*")
+	w.Revision = revision
 	for _, ref := range refs {
-		h.Plugins = append(h.Plugins, relay.ChainEntry{Name: ref})
+		w.Plugins = append(w.Plugins, relay.ChainEntry{Name: ref})
 	}
-	return h, &relay.Chain{Webhook: ordinal, Revision: revision, At: int64(revision), Plugins: h.Plugins}
+	return w, &relay.Chain{Webhook: ordinal, Revision: revision, At: int64(revision), Plugins: w.Plugins}
 }
 
 // shop returns a registry in which plugin a has two versions, one of them deleted, and all versions of b are deleted.
@@ -110,8 +110,8 @@ func TestPluginsAndTheirUsersAreFound(t *testing.T) {
 
 func hooks(all []*relay.Webhook) string {
 	var out []string
-	for _, h := range all {
-		out = append(out, fmt.Sprint(h.Ordinal))
+	for _, w := range all {
+		out = append(out, fmt.Sprint(w.Ordinal))
 	}
 	return strings.Join(out, " ")
 }

@@ -67,12 +67,12 @@ func (r *Registry) clear() {
 }
 
 // Put adds a webhook, or replaces the one with the same ordinal.
-func (r *Registry) Put(h *relay.Webhook) {
+func (r *Registry) Put(w *relay.Webhook) {
 	r.mu.Lock()
-	r.remove(h.Ordinal)
-	r.add(h)
+	r.remove(w.Ordinal)
+	r.add(w)
 	r.mu.Unlock()
-	r.notify(h.Ordinal)
+	r.notify(w.Ordinal)
 }
 
 // Delete removes a webhook.
@@ -95,8 +95,8 @@ func (r *Registry) Reset(c Snapshot) {
 	for _, c := range c.Chains {
 		r.addChain(c)
 	}
-	for _, h := range c.Webhooks {
-		r.add(h)
+	for _, w := range c.Webhooks {
+		r.add(w)
 	}
 	r.mu.Unlock()
 	r.notify(0)
@@ -112,40 +112,40 @@ func (r *Registry) tenant(ordinal uint32) *tenant {
 	return s
 }
 
-func (r *Registry) add(h *relay.Webhook) {
-	e := entry{h.Store, h.Revision}
-	if len(h.Plugins) > 0 {
+func (r *Registry) add(w *relay.Webhook) {
+	e := entry{w.Store, w.Revision}
+	if len(w.Plugins) > 0 {
 		e.revision = followsNewest
 	}
-	r.all[h.Ordinal] = e
-	r.revision = max(r.revision, h.Revision)
-	if h.Filter != "" {
-		r.filters[h.Ordinal] = &lazyFilter{source: h.Filter}
+	r.all[w.Ordinal] = e
+	r.revision = max(r.revision, w.Revision)
+	if w.Filter != "" {
+		r.filters[w.Ordinal] = &lazyFilter{source: w.Filter}
 	}
-	s := r.tenant(h.Store)
-	s.updateUsers(h, insertSorted)
-	s.ordinals = insertSorted(s.ordinals, h.Ordinal)
-	if h.Stopped() {
-		s.stopped = insertSorted(s.stopped, h.Ordinal)
+	s := r.tenant(w.Store)
+	s.updateUsers(w, insertSorted)
+	s.ordinals = insertSorted(s.ordinals, w.Ordinal)
+	if w.Stopped() {
+		s.stopped = insertSorted(s.stopped, w.Ordinal)
 	}
-	for key := range indexKeys(h) {
-		r.index.add(key, h.Ordinal)
+	for key := range indexKeys(w) {
+		r.index.add(key, w.Ordinal)
 	}
-	r.webhooks.put(h.Ordinal, h) // last, because Webhook reads the cache without the lock
+	r.webhooks.put(w.Ordinal, w) // last, because Webhook reads the cache without the lock
 }
 
 func (r *Registry) remove(ordinal uint32) {
-	h := r.webhooks.peek(ordinal)
-	if h == nil {
+	w := r.webhooks.peek(ordinal)
+	if w == nil {
 		return
 	}
 	delete(r.all, ordinal)
 	delete(r.filters, ordinal)
-	s := r.tenants[h.Store]
+	s := r.tenants[w.Store]
 	s.ordinals = removeSorted(s.ordinals, ordinal)
 	s.stopped = removeSorted(s.stopped, ordinal)
-	s.updateUsers(h, removeSorted)
-	for key := range indexKeys(h) {
+	s.updateUsers(w, removeSorted)
+	for key := range indexKeys(w) {
 		r.index.drop(key, ordinal)
 	}
 	r.webhooks.drop(ordinal)
@@ -181,8 +181,8 @@ func (r *Registry) notify(ordinal uint32) {
 // Webhook returns a webhook by its ordinal, or nil if there is none. It is called for every attempt, so it tries the
 // cache without the lock first.
 func (r *Registry) Webhook(ordinal uint32) *relay.Webhook {
-	if h := r.webhooks.cached(ordinal); h != nil {
-		return h
+	if w := r.webhooks.cached(ordinal); w != nil {
+		return w
 	}
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -257,8 +257,8 @@ func (r *Registry) CountByEventType(storeOrdinal uint32, eventType string) (n in
 	const atOnce = 200 // the lock is released after this many webhooks
 	for before := uint32(0); ; {
 		page := r.List(storeOrdinal, before, atOnce)
-		for _, h := range page {
-			if before = h.Ordinal; slices.Contains(h.Events, eventType) {
+		for _, w := range page {
+			if before = w.Ordinal; slices.Contains(w.Events, eventType) {
 				n++
 			}
 		}

@@ -45,9 +45,9 @@ func TestEventsMatchWebhooksByPatternAndChannel(t *testing.T) {
 		if got := resolve(r, c.store, c.event, c.channels...); !slices.Equal(got, c.want) {
 			t.Errorf("store %d, %s, %v: %v, want %v", c.store, c.event, c.channels, got, c.want)
 		}
-		for _, h := range r.List(c.store, 0, 100) {
-			if h.AcceptsEvents() && Matches(h, c.event, c.channels, "") != slices.Contains(c.want, h.Ordinal) {
-				t.Errorf("%s, %v: one by one, webhook %d differs", c.event, c.channels, h.Ordinal)
+		for _, w := range r.List(c.store, 0, 100) {
+			if w.AcceptsEvents() && Matches(w, c.event, c.channels, "") != slices.Contains(c.want, w.Ordinal) {
+				t.Errorf("%s, %v: one by one, webhook %d differs", c.event, c.channels, w.Ordinal)
 			}
 		}
 	}
@@ -76,9 +76,9 @@ func TestEventsOfCustomers(t *testing.T) {
 		if !slices.Equal(got, c.want) {
 			t.Errorf("customer %q: %v, want %v", c.customer, got, c.want)
 		}
-		for _, h := range r.List(1, 0, 100) {
-			if Matches(h, "order.created", c.channels, c.customer) != slices.Contains(c.want, h.Ordinal) {
-				t.Errorf("customer %q: one by one, webhook %d differs", c.customer, h.Ordinal)
+		for _, w := range r.List(1, 0, 100) {
+			if Matches(w, "order.created", c.channels, c.customer) != slices.Contains(c.want, w.Ordinal) {
+				t.Errorf("customer %q: one by one, webhook %d differs", c.customer, w.Ordinal)
 			}
 		}
 	}
@@ -117,8 +117,8 @@ func TestWebhooksAreListedInPages(t *testing.T) {
 		if len(page) == 0 {
 			break
 		}
-		for _, h := range page {
-			got = append(got, h.Ordinal)
+		for _, w := range page {
+			got = append(got, w.Ordinal)
 		}
 		before = page[len(page)-1].Ordinal
 	}
@@ -140,15 +140,15 @@ func benchmarkMatch(b *testing.B, n uint32, channels bool) {
 	r := New()
 	var all []*relay.Webhook
 	for i := uint32(1); i <= n; i++ {
-		h := hook(i, 1, "order.*")
+		w := hook(i, 1, "order.*")
 		switch {
 		case i%(n/10) == 0:
 		case channels:
-			h.Channels = []string{fmt.Sprintf("customer-%d", i)}
+			w.Channels = []string{fmt.Sprintf("customer-%d", i)}
 		default:
-			h.Events = []string{fmt.Sprintf("type%d.created", i)}
+			w.Events = []string{fmt.Sprintf("type%d.created", i)}
 		}
-		all = append(all, h)
+		all = append(all, w)
 	}
 	r.Reset(Snapshot{Webhooks: all})
 	dst, of := make([]relay.Target, 0, 16), []string{"eu", "us"}

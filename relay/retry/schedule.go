@@ -174,3 +174,12 @@ func parseFloat(name, value string, low, high float64) (float64, error) {
 	}
 	return n, nil
 }
+
+// DescribePresets describes the presets, such as "guide (3 attempts over about 3 seconds), …".
+func DescribePresets() string {
+	texts := make([]string, len(Presets))
+	for i, p := range Presets {
+		texts[i] = p.Name + " (" + p.String() + ")"
+	}
+	return strings.Join(texts, ", ")
+}

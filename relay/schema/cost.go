@@ -28,8 +28,8 @@ type cost struct{ visits, steps [maxDepth + 1]float64 }
 // pair is the cost at one depth.
 type pair struct{ visits, steps float64 }
 
-func (a pair) plus(b pair) pair { return pair{a.visits + b.visits, a.steps + b.steps} }
-func (a pair) or(b pair) pair   { return pair{max(a.visits, b.visits), max(a.steps, b.steps)} }
+func (p pair) plus(b pair) pair { return pair{p.visits + b.visits, p.steps + b.steps} }
+func (p pair) or(b pair) pair   { return pair{max(p.visits, b.visits), max(p.steps, b.steps)} }
 
 // stepsPerVisit is the number of regular expression steps that cost as much as one visit.
 const stepsPerVisit = 16

@@ -39,7 +39,7 @@ type ValidationError struct {
 	Reason string // continues a sentence that starts with the path, such as "must be string"
 }
 
-func (f *ValidationError) Error() string { return strings.TrimSpace(f.Path + " " + f.Reason) }
+func (v *ValidationError) Error() string { return strings.TrimSpace(v.Path + " " + v.Reason) }
 
 // here is the base URL of every schema. Relative references resolve against it, and nothing is ever loaded.
 const here = "schema:///type"

@@ -13,7 +13,7 @@ const record = {
 };
 
 test('every action that the API records has a sentence', () => {
-  const routes = readFileSync(new URL('../../api/routes.go', import.meta.url), 'utf8');
+  const routes = readFileSync(new URL('../../internal/api/routes.go', import.meta.url), 'utf8');
   const actions = [...routes.matchAll(/audit: "([\w.]+)"/g)].map(match => match[1]);
   assert.ok(actions.length > 20);
   assert.deepEqual([...new Set(actions)].sort(), Object.keys(sentences).sort());

@@ -1,0 +1,134 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/userinput"
+)
+
+type configCmd struct {
+	Check  configCheckCmd  `cmd:"" help:"Check whether a node would start with a configuration file."`
+	Sample configSampleCmd `cmd:"" help:"Print a configuration file that explains every setting."`
+}
+
+type configCheckCmd struct {
+	File string `arg:"" optional:"" type:"path" help:"Configuration file. Default: the one in EDGERELAY_CONFIG, or none."`
+}
+
+// Help explains what is checked.
+func (configCheckCmd) Help() string {
+	return `Lists every mistake that would keep a node from starting, with its line. Checks names and values of settings, keys and certificates, the data directory, and whether this machine has the addresses. The node may be running. Environment variables such as EDGERELAY_DATA_DIR take precedence over the file, as with serve. Exit code 1 if there are mistakes.
+
+Run it as the user of the node, to find files that this user can't read:
+
+    sudo -u edgerelay edgerelay config check /etc/edgerelay/config.yaml`
+}
+
+// Run prints the mistakes.
+func (c *configCheckCmd) Run(ctx context.Context, k *kong.Context) error {
+	path := c.File
+	if path == "" {
+		path = configPath(k.Args)
+	}
+	file, name := &configuration{}, "the environment"
+	if path != "" {
+		name = userinput.Name(path)
+		text, err := userinput.ReadLines(path)
+		if err != nil {
+			return err
+		}
+		if file, err = parseConfig(text); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	found := file.mistakes(ctx)
+	for _, m := range found {
+		fmt.Printf("%s: %s\n", name, cli.StripControl(m.String()))
+	}
+	if len(found) > 0 {
+		return errors.New("a node would not start with " + name)
+	}
+	fmt.Println(name, "is valid")
+	return nil
+}
+
+// mistakes returns everything in the file that would keep a node from starting, by line. If there are wrong names or
+// values, it stops there, because the other checks need the values.
+func (c *configuration) mistakes(ctx context.Context) []mistake {
+	found := c.unknown
+	node, err := c.parse([]string{"serve"})
+	for err != nil {
+		found = append(found, c.locate(err))
+		wrong := c.flagIn(err.Error())
+		if wrong == "" { // it is in the environment
+			break
+		}
+		delete(c.texts, wrong) // the parser stops at the first wrong value
+		node, err = c.parse([]string{"serve"})
+	}
+	if len(found) == 0 {
+		for _, err := range node.Refusals(ctx) {
+			found = append(found, c.locate(err))
+		}
+	}
+	slices.SortStableFunc(found, func(a, b mistake) int { return a.line - b.line })
+	return found
+}
+
+type configSampleCmd struct{}
+
+// Run prints the file.
+func (configSampleCmd) Run(k *kong.Context) error {
+	_, err := os.Stdout.WriteString(sampleConfig(subcommand(k.Model.Node, "serve")))
+	return err
+}
+
+const sampleStart = `# Settings of an edgerelay node. Lines that begin with # show the defaults: remove the # to change one.
+# Flags of "edgerelay serve" and environment variables such as EDGERELAY_DATA_DIR take precedence over this file.
+# After a change, run "edgerelay config check" with the name of this file.
+`
+
+// sampleConfig returns a configuration file that explains every setting and changes none.
+func sampleConfig(serve *kong.Node) string {
+	var b strings.Builder
+	b.WriteString(sampleStart)
+	group := ""
+	for _, f := range settingFlags(serve) {
+		if f.Group.Title != group {
+			group = f.Group.Title
+			fmt.Fprintf(&b, "\n\n### %s\n", group)
+		}
+		help := strings.ReplaceAll(f.Help, "--", "") // the keys are the names without the dashes
+		fmt.Fprintf(&b, "\n# %s\n#%s\n", strings.ReplaceAll(wrap(help, 118), "\n", "\n# "), yamlLine(f, defaultText(f)))
+	}
+	return b.String()
+}
+
+// wrap breaks text into lines of at most width characters.
+func wrap(text string, width int) string {
+	var b strings.Builder
+	column := 0
+	for word := range strings.FieldsSeq(text) {
+		n := len([]rune(word))
+		switch {
+		case column == 0:
+		case column+1+n > width:
+			b.WriteByte('\n')
+			column = 0
+		default:
+			b.WriteByte(' ')
+			column++
+		}
+		b.WriteString(word)
+		column += n
+	}
+	return b.String()
+}

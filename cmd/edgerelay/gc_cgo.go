@@ -1,6 +1,0 @@
-//go:build cgo
-
-package main
-
-// gcPercent is Go's default: with cgo, the databases' caches are outside the Go heap.
-const gcPercent = 100

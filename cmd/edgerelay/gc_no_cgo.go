@@ -1,7 +1,0 @@
-//go:build !cgo
-
-package main
-
-// gcPercent is lower than Go's default, because without cgo the databases' caches are in the Go heap. They aren't
-// garbage, but with 100 % as much garbage again would accumulate.
-const gcPercent = 40

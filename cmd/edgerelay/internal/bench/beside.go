@@ -1,0 +1,155 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// besideCmd measures how much failing receivers slow down deliveries to healthy ones. It alternates between a node with
+// failing receivers and one without. A closed loop measures the throughput. An open loop, at a third of the throughput
+// without failing receivers, measures the latency.
+type besideCmd struct {
+	Healthy    int    `default:"89" help:"Webhooks with a healthy receiver. Each gets every event."`
+	Hanging    int    `default:"1" help:"Webhooks whose receiver never responds."`
+	Refusing   int    `default:"5" help:"Webhooks whose receiver refuses connections."`
+	Failing    int    `default:"5" help:"Webhooks whose receiver returns 500."`
+	Backlog    int    `help:"Pending deliveries to one more webhook, whose receiver never responds."`
+	Rounds     int    `default:"4" help:"Number of rounds."`
+	Deliveries int    `default:"150000" help:"Deliveries to healthy receivers per run."`
+	Conns      int    `default:"64" help:"Connections of the load generator."`
+	DataDir    string `help:"Data directory. It is deleted at the end. Default: a temporary directory."`
+	DebugAddr  string `help:"Address for profiles of the node under test."`
+}
+
+// variant is one side of the comparison. A node with a backlog is kept for all rounds. Any other node is new in each
+// round, so that one round doesn't affect the next.
+type variant struct {
+	workload
+	troubled bool
+	nodes    *child.Cluster
+	p50, p99 float64 // sums over the rounds
+}
+
+// Run prints the results of both sides and their ratio.
+func (c *besideCmd) Run(ctx context.Context) error {
+	b, err := NewRunner(ctx, &Command{Conns: c.Conns, DataDir: c.DataDir, DebugAddr: c.DebugAddr})
+	if err != nil {
+		return err
+	}
+	defer b.Close()
+	without, with := &variant{}, &variant{troubled: true}
+	defer func() {
+		for _, s := range []*variant{without, with} {
+			if s.nodes != nil {
+				remove(s.nodes)
+			}
+		}
+	}()
+	for range c.Rounds {
+		for _, s := range []*variant{without, with} {
+			if err := c.runRound(ctx, b, s, without); err != nil {
+				return err
+			}
+		}
+	}
+	fmt.Printf("%d webhooks with healthy receivers. Failing receivers: %d hang, %d refuse connections, %d return 500. Backlog of one more: %d deliveries. %d rounds\n\n", c.Healthy, c.Hanging, c.Refusing, c.Failing, c.Backlog, c.Rounds)
+	fmt.Println("| | delivered/s to healthy receivers | p50 at a third of that | p99 | node CPU per delivery | RSS |\n| --- | ---: | ---: | ---: | ---: | ---: |")
+	for _, s := range []*variant{without, with} {
+		s.sum()
+		n := float64(c.Rounds)
+		s.row.Open.P50MS, s.row.Open.P99MS = s.p50/n, s.p99/n
+		fmt.Printf("| %s | %.0f | %.1f ms | %.1f ms | %.0f µs | %.0f MB |\n", map[bool]string{false: "without", true: "with"}[s.troubled], s.row.DeliveredPerS, s.row.Open.P50MS, s.row.Open.P99MS, s.row.CPUPerDeliveryUS, s.row.RSSMB)
+	}
+	fmt.Printf("\nhealthy receivers keep %.1f %% of their throughput, and their p99 is %.2f times as long\n", 100*with.row.DeliveredPerS/without.row.DeliveredPerS, with.row.Open.P99MS/without.row.Open.P99MS)
+	b.Stalls.Print()
+	return nil
+}
+
+func (c *besideCmd) runRound(ctx context.Context, b *Runner, s, without *variant) error {
+	events := max(c.Deliveries/c.Healthy, 1)
+	if s.nodes == nil {
+		if err := c.prepare(ctx, b, s); err != nil {
+			return err
+		}
+		if _, _, err := b.Run(ctx, s.nodes, &s.workload, max(events/10, 1), 1, 0); err != nil { // warm-up
+			return err
+		}
+	}
+	if err := b.closed(ctx, s.nodes, &s.workload, events); err != nil {
+		return err
+	}
+	rate := without.events / without.arriving / 3
+	_, seen, err := b.Run(ctx, s.nodes, &s.workload, max(events/3, 1), 1, rate)
+	if err != nil {
+		return err
+	}
+	b.printf("with failing receivers: %t; p99 %.1f ms at %.0f events/s\n", s.troubled, seen.P99MS, rate)
+	s.p50, s.p99 = s.p50+seen.P50MS, s.p99+seen.P99MS
+	if c.Backlog == 0 {
+		remove(s.nodes)
+		s.nodes = nil
+	}
+	return nil
+}
+
+// prepare starts the node of one side and creates its webhooks.
+func (c *besideCmd) prepare(ctx context.Context, b *Runner, s *variant) (err error) {
+	if s.nodes, err = b.start(ctx); err != nil {
+		return err
+	}
+	api := s.nodes.Nodes[0].Client()
+	s.event, s.row.Batch, s.expect = "order.created", 1, phaseSpec{Contains: sampleText}
+	err = s.subscribe(ctx, api, client.WebhookFields{Name: "well", Events: []string{s.event}}, b.receiver.URL+"/h", c.Healthy)
+	if err != nil || !s.troubled {
+		return err
+	}
+	closed, err := closedAddress()
+	if err != nil {
+		return err
+	}
+	for address, n := range map[string]int{b.receiver.URL + "/hang": c.Hanging, closed: c.Refusing, b.receiver.URL + "/500": c.Failing} {
+		for range n {
+			if _, err := api.CreateWebhook(ctx, client.WebhookFields{Name: "in trouble", URL: address, Events: []string{s.event}}); err != nil {
+				return err
+			}
+		}
+	}
+	if c.Backlog == 0 {
+		return nil
+	}
+	if _, err := api.CreateWebhook(ctx, client.WebhookFields{Name: "far behind", URL: b.receiver.URL + "/hang", Events: []string{"customer.deleted"}}); err != nil {
+		return err
+	}
+	return c.publishBacklog(ctx, s.nodes.Nodes[0])
+}
+
+// closedAddress returns the URL of a port on which nothing listens.
+func closedAddress() (string, error) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return "", err
+	}
+	return "http://" + l.Addr().String(), l.Close()
+}
+
+// publishBacklog publishes the backlog, and waits until all of it is on disk.
+func (c *besideCmd) publishBacklog(ctx context.Context, node *child.Process) error {
+	event := fmt.Sprintf(`{"event":"customer.deleted","data":{"text":%q}}`, strings.Repeat("x", 900))
+	if err := NewSeeder(node).Publish(c.Backlog, func(int) string { return event }); err != nil {
+		return err
+	}
+	return poll.Until(ctx, func() (bool, error) {
+		m, err := readMetrics(ctx, node)
+		if err == nil && m["edgerelay_deliveries_pending"] < float64(c.Backlog) {
+			err = errors.New("the backlog differs from what was published")
+		}
+		return m["edgerelay_deliveries_queued"] < 1000 && m["edgerelay_window_events"] < 1000, err
+	})
+}

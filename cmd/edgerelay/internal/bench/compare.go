@@ -1,0 +1,155 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+)
+
+// compareCmd compares builds of edgerelay. Each one has a node or a cluster of its own. They take turns in short
+// slices, so that other activity on the machine affects all of them alike.
+type compareCmd struct {
+	Programs []string      `arg:"" name:"program" type:"existingfile" help:"Executables. All are compared with the first one."`
+	Nodes    []int         `default:"1" help:"Cluster sizes. Each program runs in each of them. The load goes to all nodes."`
+	CPU      float64       `name:"cpu" help:"CPU limit of each node, in cores. 0: no limit."`
+	Fanout   int           `default:"1" help:"Webhooks that get every event."`
+	Batch    int           `default:"1" help:"Events per request."`
+	Pad      int           `default:"384" help:"Random bytes in each event. With the default, an event has 1 KB."`
+	Conns    int           `default:"64" help:"Connections of the load generator."`
+	Rate     float64       `help:"Events per second. 0: as fast as possible."`
+	Rounds   int           `default:"30" help:"Slices of each program."`
+	Slice    time.Duration `default:"1s" help:"Duration of a slice."`
+	DataDir  string        `help:"Data directory. It is deleted at the end. Default: a temporary directory."`
+}
+
+// contender is a program with its nodes.
+type contender struct {
+	program string
+	nodes   *child.Cluster
+	load    *workload
+	events  int         // of the next slice
+	slices  []resultRow // the first one is the warm-up
+}
+
+// figures has what is compared, with its unit.
+var figures = []struct {
+	name, format string
+	of           func(*resultRow) float64
+}{
+	{"delivered/s", "%.0f", func(r *resultRow) float64 { return r.DeliveredPerS }},
+	{"node CPU per delivery", "%.1f µs", func(r *resultRow) float64 { return r.CPUPerDeliveryUS }},
+	{"written per delivery", "%.0f B", func(r *resultRow) float64 { return r.BytesPerDelivery }},
+	{"RSS of a node", "%.0f MB", func(r *resultRow) float64 { return r.RSSMB }},
+	{"202 p99", "%.1f ms", func(r *resultRow) float64 { return r.AnswerP99MS }},
+	{"delivery p50", "%.1f ms", func(r *resultRow) float64 { return r.Open.P50MS }},
+	{"p99", "%.1f ms", func(r *resultRow) float64 { return r.Open.P99MS }},
+	{"p99 of the machine", "%.1f ms", func(r *resultRow) float64 { return r.Open.floorMS }},
+}
+
+// Run prints the median of each figure, and the median of its ratio to the first contender in the same round. It fails
+// if a delivery is lost or duplicated.
+func (c *compareCmd) Run(ctx context.Context) error {
+	if min(slices.Min(append(c.Nodes, 1)), c.Fanout, c.Batch, c.Conns, c.Rounds) < 1 || c.Slice <= 0 {
+		return errors.New("--nodes, --fanout, --batch, --conns, --rounds and --slice must be greater than 0")
+	}
+	b, err := NewRunner(ctx, &Command{Conns: c.Conns, Deliveries: 20_000})
+	if err != nil {
+		return err
+	}
+	defer b.Close()
+	var all []*contender
+	for _, program := range c.Programs {
+		for _, size := range c.Nodes {
+			nodes, err := startNodesOf(ctx, program, c.DataDir, size)
+			if err != nil {
+				return fmt.Errorf("%s: %w", program, err)
+			}
+			defer remove(nodes)
+			x := &contender{program: program, nodes: nodes, events: max(2000/c.Fanout, 1)}
+			if err := c.prepare(ctx, b, x); err != nil {
+				return fmt.Errorf("%s: %w", program, err)
+			}
+			all = append(all, x)
+		}
+	}
+	order := slices.Clone(all)
+	for range 1 + c.Rounds {
+		for _, x := range order {
+			if err := c.measure(ctx, b, x); err != nil {
+				return fmt.Errorf("%s: %w", x.program, err)
+			}
+		}
+		slices.Reverse(order)
+	}
+	c.print(all)
+	return nil
+}
+
+// prepare limits the CPU of the contender's nodes, and creates its webhooks.
+func (c *compareCmd) prepare(ctx context.Context, b *Runner, x *contender) error {
+	if c.CPU > 0 {
+		if err := x.nodes.LimitCPU(c.CPU); err != nil {
+			return err
+		}
+	}
+	loads, err := b.Prepare(ctx, x.nodes, c.Fanout, c.Batch)
+	if err != nil {
+		return err
+	}
+	x.load = loads[0]
+	x.load.pad = c.Pad
+	return nil
+}
+
+// measure adds a slice to the contender. Its duration follows from the speed of the one before.
+func (c *compareCmd) measure(ctx context.Context, b *Runner, x *contender) error {
+	if c.Rate > 0 {
+		x.events = max(int(c.Rate*c.Slice.Seconds()), 1)
+	}
+	w := *x.load
+	seen, err := b.observe(ctx, x.nodes, &w, x.events, c.Rate)
+	if err != nil {
+		return err
+	}
+	w.sum()
+	w.row.Open.P50MS, w.row.Open.P99MS, w.row.Open.floorMS = seen.P50MS, seen.P99MS, b.Stalls.P99MS
+	x.slices = append(x.slices, w.row)
+	x.events = max(int(w.row.AcceptedPerS*c.Slice.Seconds()), 1)
+	return nil
+}
+
+func (c *compareCmd) print(all []*contender) {
+	fmt.Printf("Webhooks per event: %d, events per request: %d. Medians of %d slices of %v, and ratios\n\n",
+		c.Fanout, c.Batch, c.Rounds, c.Slice)
+	figures := figures
+	if c.Rate == 0 {
+		figures = figures[:len(figures)-1] // the machine's stalls are only measured at a fixed rate
+	}
+	fmt.Print("| program | nodes |")
+	for _, f := range figures {
+		fmt.Printf(" %s |", f.name)
+	}
+	fmt.Println("\n| --- |" + strings.Repeat(" ---: |", 1+len(figures)))
+	for _, x := range all {
+		fmt.Printf("| %s | %d |", x.program, len(x.nodes.Nodes))
+		for _, f := range figures {
+			var values, ratios []float64
+			for i := range x.slices[1:] {
+				value, base := f.of(&x.slices[1+i]), f.of(&all[0].slices[1+i])
+				values, ratios = append(values, value), append(ratios, value/base)
+			}
+			ratios = slices.DeleteFunc(ratios, func(r float64) bool { return math.IsNaN(r) || math.IsInf(r, 0) })
+			if fmt.Printf(" "+f.format, median(values)); len(ratios) > 0 {
+				fmt.Printf(" (%.2f)", median(ratios))
+			}
+			fmt.Print(" |")
+		}
+		fmt.Println()
+	}
+}

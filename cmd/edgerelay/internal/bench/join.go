@@ -1,0 +1,97 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+)
+
+// joinCmd measures how a joining node affects publishers. It fills three nodes, then publishes at a steady rate before
+// a fourth node joins, while data is copied to it, and afterwards. The last phase is the fair baseline, because a
+// fourth process on the same machine costs something too.
+type joinCmd struct {
+	Bytes   int64         `default:"1000000000" help:"Bytes of event data that each of the three nodes stores before the fourth joins."`
+	Rate    int           `default:"200" help:"Events per second, sent to the three nodes in turn."`
+	For     time.Duration `default:"10s" help:"Duration of a measurement. There are three before and three after the join, and as many as needed while data is copied."`
+	DataDir string        `help:"Data directory. It is deleted at the end. Default: a temporary directory."`
+}
+
+// Run prints the latency of accepted publishes before, during and after the join.
+func (c *joinCmd) Run(ctx context.Context) error {
+	nodes, err := startNodes(ctx, c.DataDir, 3)
+	if err != nil {
+		return err
+	}
+	defer remove(nodes)
+	const pad = 48 << 10
+	if _, err := publish(ctx, nodes.Nodes, 4, 20, "--events", strconv.FormatInt(c.Bytes/pad*3/4, 10), "--pad", strconv.Itoa(pad)); err != nil {
+		return err
+	}
+	before, meanwhile, after := joinPhase{name: "before"}, joinPhase{name: "while it is copied"}, joinPhase{name: "after, with four nodes"}
+	if err := c.measure(ctx, nodes, &before, 3); err != nil {
+		return err
+	}
+	began := time.Now()
+	if err := nodes.Add(ctx); err != nil {
+		return err
+	}
+	for done := false; !done; {
+		if err := c.measure(ctx, nodes, &meanwhile, 1); err != nil {
+			return err
+		}
+		if done, err = joined(ctx, nodes); err != nil {
+			return err
+		}
+	}
+	took := time.Since(began)
+	if err := c.measure(ctx, nodes, &after, 3); err != nil {
+		return err
+	}
+	fmt.Printf("%d MB of events on each of three nodes, %d events published per second. The fourth node had its share after %v\n\n", c.Bytes/1e6, c.Rate, took.Round(time.Second))
+	fmt.Printf("| | 202 p99, each %v | median | machine stalled |\n| --- | --- | ---: | ---: |\n", c.For)
+	for _, p := range []*joinPhase{&before, &meanwhile, &after} {
+		fmt.Printf("| %s | %.1f ms | %.1f ms | %.1f %%, longest %.1f ms |\n", p.name, p.p99, median(p.p99), 100*p.still.Stood.Seconds()/max(p.still.Watched.Seconds(), 1e-9), p.still.LongestMS)
+	}
+	fmt.Printf("\n%.2f times as long as before the join, %.2f times as long as after it\n", median(meanwhile.p99)/median(before.p99), median(meanwhile.p99)/median(after.p99))
+	return nil
+}
+
+func median(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
+
+type joinPhase struct {
+	name  string
+	p99   []float64
+	still stallDetector
+}
+
+// measure publishes at the configured rate the given number of times, and adds the p99 latencies to p.
+func (c *joinCmd) measure(ctx context.Context, nodes *child.Cluster, p *joinPhase, times int) error {
+	defer p.still.watch()()
+	for range times {
+		sent, err := publish(ctx, nodes.Nodes[:3], 4, 1, "--events", strconv.Itoa(int(c.For.Seconds()*float64(c.Rate))), "--rate", strconv.Itoa(c.Rate))
+		if err != nil {
+			return err
+		}
+		p.p99 = append(p.p99, sent.P99MS)
+	}
+	return nil
+}
+
+// joined reports whether the fourth node has its share of the replicas.
+func joined(ctx context.Context, nodes *child.Cluster) (bool, error) {
+	now, err := nodes.Nodes[0].Client().GetCluster(ctx)
+	if err != nil {
+		return false, err
+	}
+	held := 0
+	for _, p := range now.Partitions {
+		if slices.Contains(p.Replicas, child.NodeName(3)) {
+			held++
+		}
+	}
+	return held >= 3*len(now.Partitions)/4 && settled(now), nil
+}

@@ -1,0 +1,105 @@
+package bench
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"net/http"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// startNodes starts a node, or a cluster of size nodes, with a new data directory in parent. It waits until each
+// partition has three replicas and all nodes lead one, because at first the founding nodes have replicas of all
+// partitions. The caller has to remove the nodes.
+func startNodes(ctx context.Context, parent string, size int, flags ...string) (*child.Cluster, error) {
+	return startNodesOf(ctx, "", parent, size, flags...)
+}
+
+// startNodesOf does the same as startNodes with another build. program is its executable, or "" for this program.
+func startNodesOf(ctx context.Context, program, parent string, size int, flags ...string) (*child.Cluster, error) {
+	dir, err := os.MkdirTemp(parent, "edgerelay-bench-")
+	if err != nil {
+		return nil, err
+	}
+	nodes, err := child.StartClusterOf(ctx, program, dir, size, flags...)
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
+	}
+	api := nodes.Nodes[0].Client()
+	err = poll.Until(ctx, func() (bool, error) {
+		now, err := api.GetCluster(ctx)
+		if err != nil {
+			return false, err
+		}
+		leaders := map[string]bool{}
+		for _, p := range now.Partitions {
+			leaders[p.Leader] = true
+		}
+		return len(leaders) == size && settled(now), nil
+	})
+	if err != nil {
+		remove(nodes)
+		return nil, err
+	}
+	return nodes, nil
+}
+
+// settled reports whether every partition has its planned replicas and its preferred leader.
+func settled(c *client.Cluster) bool {
+	return !slices.ContainsFunc(c.Partitions, func(p client.Partition) bool {
+		return p.Moving || len(p.Replicas) > 3 || p.Leader != p.Replicas[0]
+	})
+}
+
+// remove stops the nodes and deletes their data.
+func remove(nodes *child.Cluster) {
+	nodes.Stop()
+	_ = os.RemoveAll(nodes.Dir) // a temporary directory that stays behind doesn't make the measurement fail
+}
+
+// publish runs the load generator with the given flags. Its connections are spread over the nodes.
+func publish(ctx context.Context, nodes []*child.Process, conns, batch int, flags ...string) (*loadResult, error) {
+	path := "/api/events"
+	if batch > 1 {
+		path += "/batch"
+	}
+	var also []string
+	for _, n := range nodes[1:] {
+		also = append(also, strings.TrimPrefix(n.URL, "http://"))
+	}
+	flags = append(flags, "--target", nodes[0].URL+path, "--also", strings.Join(also, ","), "--batch", strconv.Itoa(batch))
+	return runLoad(ctx, conns, flags...)
+}
+
+// readMetrics returns the metrics of a node, by name and labels.
+func readMetrics(ctx context.Context, node *child.Process) (map[string]float64, error) {
+	req, err := http.NewRequestWithContext(ctx, "GET", node.URL+"/metrics", nil)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	all := map[string]float64{}
+	lines := bufio.NewScanner(resp.Body)
+	for lines.Scan() {
+		line := lines.Text()
+		if strings.HasPrefix(line, "#") {
+			continue
+		}
+		end := strings.LastIndexByte(line, ' ') // labels may have spaces too
+		if all[line[:max(end, 0)]], err = strconv.ParseFloat(line[end+1:], 64); err != nil {
+			return nil, err
+		}
+	}
+	return all, lines.Err()
+}

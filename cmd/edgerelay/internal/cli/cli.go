@@ -1,0 +1,142 @@
+// Package cli has what the client commands share: the flags that select a node, the output, and the handling of errors.
+package cli
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// Terminal is the output and the network of a command.
+type Terminal struct {
+	Out, Err io.Writer
+	// Dial makes all connections. By default it uses TCP.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// NewTransport returns a transport with the defaults of net/http.
+func (t *Terminal) NewTransport() *http.Transport {
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	if t.Dial != nil {
+		transport.DialContext = t.Dial
+	}
+	return transport
+}
+
+// Connection has the flags of every command that is a client of a running node.
+type Connection struct {
+	Server   string `group:"connection" env:"EDGERELAY_SERVER" default:"${server}" placeholder:"URL" help:"URL of any node (${default})."`
+	ServerCA string `group:"connection" name:"server-ca" env:"EDGERELAY_SERVER_CA" type:"path" placeholder:"FILE" help:"CA certificates (PEM) to verify the node with, instead of the system's."`
+	APIKey   string `group:"connection" name:"api-key" env:"EDGERELAY_API_KEY" placeholder:"KEY" help:"API key. Prefer the environment variable."`
+	Store    string `group:"connection" env:"EDGERELAY_STORE" placeholder:"NAME" help:"Tenant (store) to act on. Only for admin keys."`
+	Output   string `group:"connection" short:"o" enum:"text,json" default:"text" help:"Output format: text or json."`
+}
+
+// AfterApply gives a command its Session.
+func (c *Connection) AfterApply(k *kong.Context, t *Terminal) error {
+	api, err := c.Client(t, c.Store, client.Options{})
+	if err != nil {
+		return err
+	}
+	k.Bind(&Session{Client: api, JSON: c.Output == "json", Terminal: t})
+	return nil
+}
+
+// Client returns a client for a tenant. o has the options that are not flags.
+func (c *Connection) Client(t *Terminal, store string, o client.Options) (*client.Client, error) {
+	if o.HTTP == nil {
+		transport, err := c.Transport(t)
+		if err != nil {
+			return nil, err
+		}
+		o.HTTP = &http.Client{Transport: transport}
+	}
+	o.Server, o.Key, o.Store = c.Server, userinput.TrimString(c.APIKey), store
+	if strings.ContainsAny(o.Key+o.Store, "\r\n") {
+		return nil, errors.New("--api-key and --store must be one line each")
+	}
+	api, err := client.New(o)
+	if err != nil {
+		return nil, fmt.Errorf("--server: %w", err)
+	}
+	return api, nil
+}
+
+// Transport returns a transport that trusts the certificates of --server-ca.
+func (c *Connection) Transport(t *Terminal) (*http.Transport, error) {
+	transport := t.NewTransport()
+	if c.ServerCA == "" {
+		return transport, nil
+	}
+	pool, err := userinput.ReadPool("--server-ca", c.ServerCA)
+	if err != nil {
+		return nil, err
+	}
+	transport.TLSClientConfig = &tls.Config{RootCAs: pool}
+	return transport, nil
+}
+
+// Session is a command's client of a node, and its output.
+type Session struct {
+	*client.Client
+	*Terminal
+	JSON bool // -o json
+}
+
+// PrintWarnings prints the warnings of the API.
+func (s *Session) PrintWarnings(warnings []client.Warning) {
+	for _, w := range warnings {
+		fmt.Fprintln(s.Err, "warning: "+StripControl(InCommands(w.Message)))
+	}
+}
+
+// PrintRaw prints a value as the API wrote it.
+func (s *Session) PrintRaw(raw json.RawMessage) error {
+	_, err := fmt.Fprintf(s.Out, "%s\n", raw)
+	return err
+}
+
+// Print prints a value as JSON, or calls text to print it as text.
+func (s *Session) Print(a client.Answer, text func(w io.Writer)) error {
+	s.PrintWarnings(a.Warnings)
+	if s.JSON {
+		return s.PrintRaw(a.Raw)
+	}
+	b := bufio.NewWriter(s.Out)
+	text(b)
+	return b.Flush()
+}
+
+// PrintDone prints the id of an object and what was done with it, such as deleted.
+func (s *Session) PrintDone(what, id string) error {
+	if s.JSON {
+		return json.NewEncoder(s.Out).Encode(map[string]string{"id": id})
+	}
+	_, err := fmt.Fprintln(s.Out, what, id)
+	return err
+}
+
+// PrintEach calls do with each id, and prints what was done with it. It stops at the first error.
+func (s *Session) PrintEach(ids []string, what string, do func(id string) error) error {
+	for _, id := range ids {
+		if err := do(id); err != nil {
+			return err
+		}
+		if err := s.PrintDone(what, id); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,35 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestRoutesInMessagesBecomeCommands(t *testing.T) {
+	for message, want := range map[string]string{
+		"no such webhook: GET /api/webhooks lists yours":                     "no such webhook: `edgerelay webhooks list` lists yours",
+		"List types: `GET /api/event-types`.":                                "List types: `edgerelay event-types list`.",
+		"add one: PUT /api/event-types/{name}":                               "add one: `edgerelay event-types put NAME`",
+		"or POST /api/webhooks/0f-1/plugins/breaker/release, once":           "or `edgerelay plugins release 0f-1 breaker`, once",
+		"GET /api/webhooks/{id}/jobs lists a webhook's":                      "`edgerelay jobs list WEBHOOK` lists a webhook's",
+		"cancel it (DELETE /api/jobs/{id})":                                  "cancel it (`edgerelay jobs cancel ID`)",
+		"there is nothing at this path: GET /api/openapi.json lists what is": "there is nothing at this path: GET /api/openapi.json lists what is",
+	} {
+		if got := InCommands(message); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+// Every command that replaces a route exists.
+func TestCommandsOfRoutes(t *testing.T) {
+	parser, err := newParser(new(cli))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range routeCommands {
+		if node, _ := findCommand(parser.Model.Node, strings.Fields(r.command)); !node.Leaf() {
+			t.Errorf("%s is no command", r.command)
+		}
+	}
+}

@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/signature"
+	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// Vars has the variables that help texts and defaults of the client commands refer to.
+var Vars = kong.Vars{
+	"server":     client.DefaultServer,
+	"presets":    retry.DescribePresets(),
+	"signatures": strings.Join(signature.Presets(), ", "),
+}
+
+// Execute parses a command line and runs its command, whose Run method may take ctx, the Terminal and the Session as
+// arguments. locate adds to an error where its cause is.
+func Execute(ctx context.Context, parser *kong.Kong, args []string, t *Terminal, locate func(error) error) error {
+	exited := false // as after --help
+	for _, o := range []kong.Option{
+		kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(t), kong.Writers(t.Out, t.Err),
+		kong.Exit(func(int) { exited = true }),
+	} {
+		if err := o.Apply(parser); err != nil {
+			return err
+		}
+	}
+	k, err := parser.Parse(args)
+	if exited {
+		return nil
+	}
+	if err != nil {
+		if parse, ok := errors.AsType[*kong.ParseError](err); ok {
+			k = parse.Context
+		}
+		return withHelpHint(k, locate(userinput.Mistake(PlainParseError(err.Error()))))
+	}
+	if err := k.Run(); err != nil {
+		return Explain(withHelpHint(k, locate(err)))
+	}
+	return nil
+}
+
+// Report prints an error, if there is one. It returns the exit code: 0 for success, 1 for a failure, 2 for a mistake in
+// the command line.
+func Report(w io.Writer, err error) int {
+	if err == nil {
+		return 0
+	}
+	fmt.Fprintln(w, "edgerelay:", strings.ReplaceAll(err.Error(), "\n", "; "))
+	if userinput.IsMistake(err) {
+		return 2
+	}
+	return 1
+}
+
+// withHelpHint adds the matching --help command to a mistake in the command line.
+func withHelpHint(k *kong.Context, err error) error {
+	if !userinput.IsMistake(err) {
+		return err
+	}
+	command := "edgerelay"
+	if k != nil && k.Selected() != nil && k.Selected().Name != "help" {
+		command = CommandLine(k.Selected())
+	}
+	return userinput.Mistake(err.Error() + "; see " + command + " --help")
+}
+
+// CommandPath returns the words that select a command, such as webhooks create.
+func CommandPath(node *kong.Node) []string {
+	if node.Parent == nil {
+		return nil
+	}
+	return append(CommandPath(node.Parent), node.Name)
+}
+
+// CommandLine returns the program's name and the words that select a command.
+func CommandLine(node *kong.Node) string {
+	return strings.Join(append([]string{"edgerelay"}, CommandPath(node)...), " ")
+}

@@ -1,0 +1,128 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// The types of flags that need more than kong's own. Kong calls their UnmarshalText, and names the flag in the error.
+
+// Positive is a number of 1 or more. Its zero value means that the flag was not given.
+type Positive int
+
+// UnmarshalText refuses 0, because it would mean that the flag was not given.
+func (p *Positive) UnmarshalText(text []byte) error {
+	v, err := strconv.ParseInt(string(text), 10, 32)
+	if err != nil || v < 1 {
+		return errors.New("must be a whole number of 1 or more")
+	}
+	*p = Positive(v)
+	return nil
+}
+
+// Rate is a number above 0, which may have decimals.
+type Rate float64
+
+// UnmarshalText refuses 0 for the same reason as positive.
+func (r *Rate) UnmarshalText(text []byte) error {
+	v, err := strconv.ParseFloat(string(text), 64)
+	if err != nil || !(v > 0) {
+		return errors.New("must be a number above 0")
+	}
+	*r = Rate(v)
+	return nil
+}
+
+// Time is a point in time.
+type Time struct{ time.Time }
+
+// UnmarshalText accepts the format that commands print, RFC 3339, a date, Unix seconds or an age such as 7d.
+func (ti *Time) UnmarshalText(text []byte) error {
+	s := string(text)
+	if n, err := strconv.ParseInt(s, 10, 64); err == nil {
+		ti.Time = time.Unix(n, 0)
+		return nil
+	}
+	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", shownTime, "2006-01-02T15:04:05", "2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly} {
+		if t, err := time.ParseInLocation(layout, s, time.Local); err == nil {
+			ti.Time = t
+			return nil
+		}
+	}
+	var ago userinput.Duration
+	if err := ago.UnmarshalText(text); err != nil || ago < 0 {
+		return fmt.Errorf("%q is not a valid time: use 2025-01-16T10:30:00Z, \"2025-01-16 10:30:00\", 2025-01-16, Unix seconds, or an age such as 90m or 7d", s)
+	}
+	ti.Time = time.Now().Add(-time.Duration(ago))
+	return nil
+}
+
+// TrialFlags select the event for a dry run.
+type TrialFlags struct {
+	Event       string `placeholder:"TYPE" help:"Event type. Without --data, its sample is used. Default: the first type that has a sample."`
+	Data        string `placeholder:"JSON|@FILE|-" help:"Data of the event: JSON, a file, or - for standard input."`
+	EventID     string `placeholder:"ID" help:"Id of an accepted event to use."`
+	OrderingKey string `placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`
+}
+
+// Trial returns the event that the flags select.
+func (t *TrialFlags) Trial() (e client.TrialEvent, err error) {
+	switch {
+	case t.EventID != "" && (t.Event != "" || t.Data != ""):
+		return e, userinput.Mistake("use either --event-id, or --event and --data")
+	case t.OrderingKey != "" && t.EventID == "":
+		return e, userinput.Mistake("--ordering-key needs --event-id")
+	case t.Data != "" && t.Event == "":
+		return e, userinput.Mistake("--data needs --event, the type of the event")
+	}
+	e = client.TrialEvent{EventID: t.EventID, OrderingKey: t.OrderingKey, Event: t.Event}
+	if t.Data != "" {
+		e.Data, err = ReadJSONFlag(t.Data)
+	}
+	return e, err
+}
+
+// ReadSignature reads the flag --signature: the name of a preset, JSON, or @ and a file with JSON. It returns nil if the
+// flag is missing.
+func ReadSignature(text string) (*client.Signature, error) {
+	if text == "" {
+		return nil, nil
+	}
+	if !strings.ContainsAny(text[:1], "{@") {
+		return &client.Signature{Preset: text}, nil
+	}
+	raw, err := ReadJSONFlag(text)
+	if err != nil {
+		return nil, err
+	}
+	s := &client.Signature{}
+	d := json.NewDecoder(strings.NewReader(string(raw)))
+	d.DisallowUnknownFields()
+	if err := d.Decode(s); err != nil {
+		return nil, userinput.Mistake("--signature: " + err.Error())
+	}
+	return s, nil
+}
+
+const onError = ",on_error="
+
+// ParsePluginUse parses a plugin of a chain, such as name={"key":1}. The on-error setting comes last, where it can't be
+// mistaken for a part of the JSON configuration.
+func ParsePluginUse(text string) (u client.PluginUse, err error) {
+	if at := strings.LastIndex(text, onError); at >= 0 && !strings.HasSuffix(text, "}") {
+		text, u.OnError = text[:at], text[at+len(onError):]
+	}
+	name, config, given := strings.Cut(text, "=")
+	u.Name = name
+	if given {
+		u.Config, err = ReadJSONFlag(config)
+	}
+	return u, err
+}

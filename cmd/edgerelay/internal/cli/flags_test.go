@@ -1,0 +1,32 @@
+package cli
+
+import (
+	"testing"
+	"time"
+)
+
+func TestTimes(t *testing.T) {
+	before := time.Local
+	t.Cleanup(func() { time.Local = before })
+	time.Local = time.FixedZone("", 3600)
+	at := time.Date(2025, 1, 16, 10, 30, 0, 0, time.Local)
+	for _, text := range []string{"2025-01-16T10:30:00+01:00", "2025-01-16T09:30:00Z", "1737019800", LocalTime(at), "2025-01-16 10:30", "2025-01-16T10:30:00"} {
+		var w Time
+		if err := w.UnmarshalText([]byte(text)); err != nil || !w.Equal(at) {
+			t.Errorf("%s is %v, %v", text, w, err)
+		}
+	}
+	var day, age Time
+	if err := day.UnmarshalText([]byte("2025-01-16")); err != nil || !day.Equal(time.Date(2025, 1, 16, 0, 0, 0, 0, time.Local)) {
+		t.Errorf("a date is %v, %v", day, err)
+	}
+	now := time.Now()
+	if err := age.UnmarshalText([]byte("7d")); err != nil || age.Before(now.AddDate(0, 0, -8)) || age.After(now.AddDate(0, 0, -6)) {
+		t.Errorf("an age is %v, %v", age, err)
+	}
+	for _, text := range []string{"", "yesterday", "2025-13-01", "-5m"} {
+		if err := new(Time).UnmarshalText([]byte(text)); err == nil {
+			t.Errorf("%q is a time", text)
+		}
+	}
+}

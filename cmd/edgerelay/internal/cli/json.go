@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay/userinput"
+)
+
+// ReadJSONFlag returns the JSON that a flag names: the value itself, a file (@file), or standard input (-).
+func ReadJSONFlag(value string) (json.RawMessage, error) {
+	path, isFile := strings.CutPrefix(value, "@")
+	if isFile || value == "-" {
+		return ReadJSON(path)
+	}
+	b := userinput.Trim([]byte(value))
+	var e *userinput.SyntaxError
+	if errors.As(userinput.CheckJSON(b), &e) {
+		return nil, userinput.Mistake(fmt.Sprintf("%.40q is not JSON: it %s. Put JSON in single quotes, or give it as @file, or as - for stdin", b, e.Message))
+	}
+	return b, nil
+}
+
+// ReadOptionalJSON does the same as readJSONFlag for a flag that may be missing.
+func ReadOptionalJSON(value string) (json.RawMessage, error) {
+	if value == "" {
+		return nil, nil
+	}
+	return ReadJSONFlag(value)
+}
+
+// ReadJSON reads a file that contains one JSON value.
+func ReadJSON(path string) (json.RawMessage, error) {
+	b, err := userinput.ReadText(path)
+	if err != nil {
+		return nil, userinput.Mistake(err.Error())
+	}
+	if err := userinput.CheckJSON(b); err != nil {
+		return nil, userinput.Mistake(userinput.Name(path) + " is not JSON: " + err.Error())
+	}
+	return b, nil
+}

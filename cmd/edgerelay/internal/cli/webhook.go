@@ -1,0 +1,156 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+var webhookID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+
+// WebhookID returns the id of the webhook that has the given id or name. If several webhooks have the name, it returns an
+// error that lists them.
+func (s *Session) WebhookID(ctx context.Context, given string) (string, error) {
+	switch {
+	case given == "":
+		return "", userinput.Mistake("the name or id of the webhook is empty")
+	case webhookID.MatchString(given):
+		return given, nil
+	}
+	var named []string
+	id := ""
+	for w, err := range s.FindWebhooks(ctx, client.WebhookFilter{Text: given}) {
+		if err != nil {
+			return "", err
+		}
+		if w.ID == given || w.Name == given {
+			id = w.ID
+			named = append(named, w.ID+" ("+w.URL+")")
+		}
+	}
+	switch len(named) {
+	case 0:
+		return "", fmt.Errorf("not_found: no webhook has the name or id %q: `edgerelay webhooks list` shows them", given)
+	case 1:
+		return id, nil
+	}
+	return "", errors.New(StripControl(fmt.Sprintf("%d webhooks have the name %q, so give an id: %s", len(named), given, strings.Join(named, ", "))))
+}
+
+// OptionalWebhookID does the same as webhook for an optional flag. It returns "" if the flag was not given.
+func (s *Session) OptionalWebhookID(ctx context.Context, given string) (string, error) {
+	if given == "" {
+		return "", nil
+	}
+	return s.WebhookID(ctx, given)
+}
+
+// showWebhook prints a webhook. If the request for it failed, it returns the error.
+// ShowWebhook prints the result of a request for a webhook.
+func (s *Session) ShowWebhook(w *client.Webhook, err error) error {
+	if err != nil {
+		return err
+	}
+	return s.Print(w.Answer, func(out io.Writer) {
+		status := w.Status
+		if reason := strings.TrimPrefix(w.StatusReason, w.Status+": "); reason != "" {
+			status += " (" + InCommands(reason) + ")"
+		}
+		PrintPairs(out,
+			"id", w.ID,
+			"name", w.Name,
+			"url", w.URL,
+			"events", strings.Join(w.Events, ", "),
+			"customer", w.Customer,
+			"status", status,
+			"description", w.Description,
+			"channels", strings.Join(w.Channels, ", "),
+			"filter", w.Filter,
+			"ip_whitelist", strings.Join(w.IPWhitelist, ", "),
+			"tls", tlsParts(w.TLS),
+			"auth", authText(w.Auth),
+			"headers", headerNames(w.Headers),
+			"signing", strings.Join(w.Signing, ", "),
+			"format", w.Format,
+			"signature", SignatureName(w.Signature),
+			"public_key", w.PublicKey,
+			"timeout", strconv.Itoa(w.TimeoutSeconds)+" s",
+			"retries", Schedule(w.MaxRetries, w.Retry),
+			"limits", limits(w),
+			"ordered", strconv.FormatBool(w.Ordered),
+			"auto replay", strconv.FormatBool(w.AutoReplay),
+			"plugins", pluginUses(w.Plugins),
+			"quarantined", quarantines(w),
+			"created", LocalTime(w.CreatedAt),
+			"updated", LocalTime(w.UpdatedAt),
+			"secret", Unless(w.Secret == "", w.Secret+"   (the signing secret: store it now, it is not shown again)"),
+			"rotation", Unless(w.RotationEnds.IsZero(), "the old secret is valid until "+LocalTime(w.RotationEnds)))
+	})
+}
+
+func limits(w *client.Webhook) string {
+	l := fmt.Sprintf("%d requests at once", w.MaxInFlight)
+	if w.RateLimit != nil {
+		l += fmt.Sprintf(", %g per second, bursts of %d", w.RateLimit.PerSecond, w.RateLimit.Burst)
+	}
+	return l
+}
+
+// headerNames returns only the names of the headers, because their values are often credentials.
+func headerNames(headers map[string]string) string {
+	return strings.Join(slices.Sorted(maps.Keys(headers)), ", ")
+}
+
+func tlsParts(t *client.TLS) string {
+	switch {
+	case t == nil:
+		return ""
+	case t.Certificate == "":
+		return "own CA"
+	case t.CA == "":
+		return "client certificate"
+	}
+	return "own CA, client certificate"
+}
+
+func pluginUses(plugins []client.PluginUse) string {
+	uses := make([]string, len(plugins))
+	for i, p := range plugins {
+		uses[i] = p.Name
+		if string(p.Config) != "null" {
+			uses[i] += "=" + string(p.Config)
+		}
+		if p.OnError != "retry" {
+			uses[i] += onError + p.OnError
+		}
+	}
+	return strings.Join(uses, " ")
+}
+
+// authText describes how a webhook authenticates itself, without its secret.
+func authText(a *client.Auth) string {
+	switch {
+	case a == nil:
+		return ""
+	case a.Type == "oauth2":
+		return "OAuth 2.0, client " + a.ClientID + ", tokens from " + a.TokenURL
+	}
+	return "Basic, user " + a.Username
+}
+
+func quarantines(w *client.Webhook) string {
+	held := make([]string, len(w.Quarantined))
+	for i, q := range w.Quarantined {
+		held[i] = q.Plugin + ": " + q.Reason
+	}
+	return strings.Join(held, "; ")
+}

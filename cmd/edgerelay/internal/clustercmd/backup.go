@@ -1,0 +1,169 @@
+package clustercmd
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster/syncedfile"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/backup"
+	"github.com/omnisales/edgerelay/relay/server/datadir"
+	"github.com/omnisales/edgerelay/relay/userinput"
+)
+
+type clusterBackupCmd struct {
+	Remote cli.Connection `embed:""`
+	Out    string         `required:"" placeholder:"FILE" help:"File to write, or - for standard output."`
+}
+
+// Run writes the backup, verifies it, and prints what else has to be kept.
+func (c *clusterBackupCmd) Run(ctx context.Context, s *cli.Session) error {
+	body, err := s.Backup(ctx)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	where := c.Out
+	if c.Out == "-" {
+		where = "stdout"
+	} else if _, err := os.Stat(c.Out); err == nil {
+		where += " (replaces the existing file when complete)"
+	}
+	fmt.Fprintf(s.Err, "backing up the cluster to %s\n", where)
+	bar := cli.NewProgress(s.Err, 0)
+	told, write := s.Out, c.save
+	if c.Out == "-" {
+		told, write = s.Err, func(from io.Reader) (*backup.Header, error) { return backup.Verify(io.TeeReader(from, s.Out)) }
+	}
+	h, err := write(bar.TrackBytes(body))
+	bar.End()
+	if err != nil {
+		return fmt.Errorf("back up the cluster: %w", err)
+	}
+	if s.JSON {
+		return json.NewEncoder(told).Encode(struct {
+			*backup.Header
+			Bytes int64 `json:"bytes"`
+		}{h, bar.Done.Load()})
+	}
+	_, err = fmt.Fprintf(told, "%s: %s, %s\nwebhook secrets are encrypted with secret.key (id %s), which is not in the backup: save that file of a node's data directory too, in a separate place\n", c.Out, cli.Size(int(bar.Done.Load())), describe(h), strings.Join(keyIDs(h), ", "))
+	return err
+}
+
+// save writes the backup under a temporary name, and renames it once it is verified and synced to disk.
+func (c *clusterBackupCmd) save(from io.Reader) (h *backup.Header, err error) {
+	err = syncedfile.WriteWith(c.Out, func(to io.Writer) (err error) {
+		h, err = backup.Verify(io.TeeReader(from, to))
+		return err
+	})
+	return h, err
+}
+
+// keyIDs returns the ids of the keys that the secrets in a backup need.
+func keyIDs(h *backup.Header) (ids []string) {
+	for _, id := range append([]string{h.KeyID}, h.OtherKeyIDs...) {
+		ids = append(ids, cli.StripControl(id))
+	}
+	return ids
+}
+
+func describe(h *backup.Header) string {
+	return fmt.Sprintf("%d partitions as of %s, by edgerelay %s", len(h.Groups)-1, cli.LocalTime(time.Unix(h.Time, 0)), cli.StripControl(h.Version))
+}
+
+type clusterRestoreCmd struct {
+	File      string `arg:"" type:"existingfile" help:"Backup to restore."`
+	DataDir   string `required:"" placeholder:"DIR" help:"Data directory of the new node. It must be empty or not exist."`
+	SecretKey string `required:"" type:"existingfile" placeholder:"FILE" help:"secret.key of the cluster that was backed up."`
+	NodeID    string `default:"node-1" help:"Name of the new node."`
+	Deliver   bool   `help:"Start deliveries immediately. By default they are paused, because the old cluster may still deliver the same events."`
+}
+
+// markerPath returns the path of the file that records which backup was restored to the data directory.
+func (c *clusterRestoreCmd) markerPath() string { return filepath.Join(c.DataDir, "restored.json") }
+
+// Run verifies the whole backup before it writes anything. If this backup was restored to the directory before, Run
+// changes nothing.
+func (c *clusterRestoreCmd) Run(t *cli.Terminal) error {
+	if !relay.ValidNodeID(c.NodeID) {
+		return userinput.Mistake("--node-id must be 1 to 64 characters of A-Z a-z 0-9 . _ -")
+	}
+	file, err := os.Open(c.File)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	bar := cli.NewProgress(t.Err, 2*info.Size()) // the file is read twice
+	defer bar.End()
+	h, err := backup.Verify(bar.TrackBytes(file))
+	if err != nil {
+		return fmt.Errorf("%s: %w", c.File, err)
+	}
+	secret, err := c.secret(h)
+	if err != nil {
+		return err
+	}
+	of, err := json.Marshal(h)
+	if err != nil {
+		return err
+	}
+	if was, err := os.ReadFile(c.markerPath()); err == nil && bytes.Equal(was, of) {
+		bar.End()
+		fmt.Fprintf(t.Err, "%s was already created from this backup: nothing to do\n", c.DataDir)
+		return nil
+	}
+	bar.Line(fmt.Sprintf("restoring to %s as the single node %s from %s: %s, %s", c.DataDir, c.NodeID, c.File, cli.Size(int(info.Size())), describe(h)))
+	if _, err := file.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	var deliver time.Time
+	if c.Deliver {
+		deliver = time.Now()
+	}
+	if err := datadir.Dir(c.DataDir).Restore(c.NodeID, bar.TrackBytes(file), secret, deliver); err != nil {
+		return err
+	}
+	if err := syncedfile.Write(c.markerPath(), of); err != nil {
+		return err
+	}
+	bar.End()
+	fmt.Fprintf(t.Out, `restored %s: %s
+Start the node with this command and the flags of the old cluster. Include --admin-key-file: without a key, every user of this machine has full access.
+    edgerelay serve --data-dir %s --node-id %s
+`, c.DataDir, describe(h), c.DataDir, c.NodeID)
+	if !c.Deliver {
+		fmt.Fprintln(t.Out, "Deliveries are paused, because the old cluster may still deliver the same events. After it has stopped, run edgerelay cluster resume")
+	}
+	fmt.Fprintln(t.Out, "Events, deliveries and erasures after the time of the backup are missing.")
+	return nil
+}
+
+// secret returns the content of secret.key. It returns an error if the file lacks a key that the backup needs.
+func (c *clusterRestoreCmd) secret(h *backup.Header) ([]byte, error) {
+	if h.Format > datadir.Format {
+		return nil, fmt.Errorf("%s was made by edgerelay %s, which is newer: restore it with that version", c.File, cli.StripControl(h.Version))
+	}
+	content, has, err := datadir.ReadSecretCopy(c.SecretKey)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range keyIDs(h) {
+		if !slices.Contains(has, id) {
+			return nil, fmt.Errorf("--secret-key belongs to another cluster, or is not the copy from the time of the backup: secrets in the backup are encrypted with key %s, but the file has %s", id, strings.Join(has, ", "))
+		}
+	}
+	return content, nil
+}

@@ -1,0 +1,199 @@
+package clustercmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// Doctor checks everything that the API key may see, and prints how to fix the problems that it finds.
+type Doctor struct {
+	Remote cli.Connection `embed:""`
+}
+
+// Help explains what is checked.
+func (Doctor) Help() string {
+	return `Checks nodes, disks, clocks, connections, partition leaders and webhooks, and finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --store names. Exit code 1 if a check fails, 0 if there are only warnings.`
+}
+
+type finding struct {
+	Check   string `json:"check"`
+	Status  string `json:"status"` // ok warning failed
+	Message string `json:"message"`
+}
+
+type findings []finding
+
+func (f *findings) add(check, status, format string, values ...any) {
+	*f = append(*f, finding{check, status, fmt.Sprintf(format, values...)})
+}
+
+// Run prints the findings.
+func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
+	var f findings
+	c, err := settledCluster(ctx, s)
+	switch {
+	case err == nil:
+		f.clock(c.Date)
+		f.cluster(c)
+	case forbidden(err):
+		f.add("cluster", "warning", "not checked: this needs an admin key")
+	case cli.HasStatus(err, http.StatusServiceUnavailable):
+		f.add("cluster", "failed", "the node is not ready: %s. Start the missing nodes. If their disks are lost, see edgerelay cluster recover --help", strings.TrimSuffix(err.Error(), "."))
+		return f.print(s)
+	default:
+		return err
+	}
+	f.stores(ctx, s, &d.Remote)
+	return f.print(s)
+}
+
+func forbidden(err error) bool { return cli.HasStatus(err, http.StatusForbidden) }
+
+// settleTime is how long doctor waits for elections and for nodes that are starting, so that it doesn't report a
+// failover or a restart that ends by itself.
+const settleTime = 6 * time.Second
+
+// settledCluster returns the state of the cluster as soon as all its nodes are ready and all groups have a leader, or
+// after settleTime. It doesn't wait if a majority of the nodes is down.
+func settledCluster(ctx context.Context, s *cli.Session) (*client.Cluster, error) {
+	deadline := time.Now().Add(settleTime)
+	for {
+		c, err := s.GetCluster(ctx)
+		if err != nil || settled(c) || time.Now().After(deadline) {
+			return c, err
+		}
+		if poll.Sleep(ctx, settleTime/12) != nil {
+			return c, nil
+		}
+	}
+}
+
+func settled(c *client.Cluster) bool {
+	down, starting := 0, 0
+	for _, n := range c.Nodes {
+		switch n.Status {
+		case "unreachable":
+			down++
+		case "starting":
+			starting++
+		}
+	}
+	if down*2 >= len(c.Nodes) {
+		return true
+	}
+	return c.MetaLeader != "" && starting == 0 && !slices.ContainsFunc(c.Partitions, func(p client.Partition) bool { return p.Leader == "" })
+}
+
+// clock compares the clock of the node with the clock of this machine. Receivers reject signatures whose time is five
+// minutes off.
+func (f *findings) clock(now time.Time) {
+	if off := time.Since(now).Abs().Truncate(time.Second); off > time.Minute && !now.IsZero() {
+		f.add("clock", "failed", "the clocks of the node and of this machine differ by %s: synchronize them with NTP, or receivers reject the signatures", off)
+	}
+}
+
+func (f *findings) cluster(c *client.Cluster) {
+	if c.MetaLeader == "" {
+		f.add("cluster", "failed", "no metadata leader, so webhooks cannot be changed: start the missing nodes. If their disks are lost, see edgerelay cluster recover --help")
+	}
+	if c.PausedSince != nil {
+		f.add("deliveries", "warning", "all deliveries have been paused since %s. To resume them, run edgerelay cluster resume", cli.LocalTime(*c.PausedSince))
+	}
+	versions, down := map[string]bool{}, map[string]bool{}
+	for _, n := range c.Nodes {
+		if down[n.ID] = n.Status == "unreachable"; !down[n.ID] {
+			versions[n.Version] = true
+		}
+	}
+	for _, n := range c.Nodes {
+		n.CannotReach = slices.DeleteFunc(n.CannotReach, func(id string) bool { return down[id] }) // reported by the finding for the node that is down
+		f.node(&n, c.MetaLeader != "", len(c.Nodes) > 3)
+		f.certificates(&n, c.Date)
+	}
+	if len(versions) > 1 {
+		f.add("versions", "warning", "the nodes run %d different versions: finish the upgrade", len(versions))
+	}
+	if len(c.Nodes) == 2 {
+		f.add("cluster", "warning", "with two nodes, the cluster stops when one of them fails: add a third")
+	}
+	for _, p := range c.Partitions {
+		missing := slices.DeleteFunc(slices.Clone(p.Replicas), func(id string) bool { return !down[id] })
+		if p.Leader == "" && len(missing) == 0 {
+			f.add(fmt.Sprintf("partition %d", p.ID), "failed", "has no leader, although its nodes run: check the network between %s", strings.Join(p.Replicas, ", "))
+		} else if p.Leader == "" {
+			f.add(fmt.Sprintf("partition %d", p.ID), "failed", "has no leader: start %s", strings.Join(missing, ", "))
+		} else if p.Moving {
+			f.add(fmt.Sprintf("partition %d", p.ID), "warning", "is being copied to one of %s: do not replace another node's disk until this has finished", strings.Join(p.Replicas, ", "))
+		}
+	}
+}
+
+// node checks one node. Without a majority, nodes can't compare their clocks. A node can only be removed if there is a
+// majority, and if enough others remain.
+func (f *findings) node(n *client.Node, majority, enough bool) {
+	if off := clockSkew(n); off != "" {
+		f.add("clock of "+n.ID, "failed", "is %s the other nodes: synchronize it with NTP. Until then other nodes take over its partitions", off)
+	}
+	switch {
+	case n.Clock == "disputed" && majority:
+		f.add("clock of "+n.ID, "failed", "no majority of the nodes has the same time: synchronize their clocks with NTP. Until then nothing is deleted by age")
+	case n.Clock == "unconfirmed":
+		f.add("clock of "+n.ID, "warning", "has jumped, so data is kept longer. If its time is correct now, run edgerelay cluster confirm-clock")
+	}
+	switch {
+	case n.Status == "unreachable" && isCertificateError(n.ConnectionError):
+		f.add(n.ID, "failed", "has no connection because of a certificate: %s", n.ConnectionError)
+	case n.Status == "unreachable" && !majority:
+		f.add(n.ID, "failed", "does not respond at %s: start it", n.Address)
+	case n.Status == "unreachable" && !enough:
+		f.add(n.ID, "failed", "does not respond at %s: start it. If its disk is lost, start it with an empty data directory", n.Address)
+	case n.Status == "unreachable":
+		f.add(n.ID, "failed", "does not respond at %s: start it, or remove it with edgerelay cluster remove %s", n.Address, n.ID)
+	case n.DiskShort:
+		f.add(n.ID, "failed", "has only %.1f GB of free disk space and will soon reject events: free some space, or lower --retention-bytes", float64(n.DiskFreeBytes)/1e9)
+	case n.Status != "ready":
+		f.add(n.ID, "failed", "is not ready: %s/readyz says why", n.APIAddress)
+	case len(n.CannotReach) > 0:
+		f.add(n.ID, "failed", "cannot reach %s: check the network between them and --advertise-addr", strings.Join(n.CannotReach, ", "))
+	default:
+		f.add(n.ID, "ok", "ready, edgerelay %s, %.1f GB free", n.Version, float64(n.DiskFreeBytes)/1e9)
+	}
+}
+
+func (f findings) print(s *cli.Session) error {
+	bad := 0
+	for _, one := range f {
+		if one.Status == "failed" {
+			bad++
+		}
+	}
+	if s.JSON {
+		if err := json.NewEncoder(s.Out).Encode(f); err != nil {
+			return err
+		}
+	} else if err := f.table(s.Out); err != nil {
+		return err
+	}
+	if bad > 0 {
+		return fmt.Errorf("%d of %d checks failed: see FINDING for how to fix them", bad, len(f))
+	}
+	return nil
+}
+
+func (f findings) table(w io.Writer) error {
+	t := cli.NewTable(w, "STATUS", "CHECK", "FINDING")
+	for _, one := range f {
+		t.Row(one.Status, cli.StripControl(one.Check), cli.StripControl(one.Message))
+	}
+	return t.Flush()
+}

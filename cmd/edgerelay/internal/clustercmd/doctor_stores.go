@@ -1,0 +1,216 @@
+package clustercmd
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// storesAtOnce is the number of stores that doctor checks at the same time.
+const storesAtOnce = 8
+
+// storeCheck is what doctor finds in one store.
+type storeCheck struct {
+	*client.Client
+	name        string // "" if the key decides
+	found       findings
+	all, active int                        // webhooks
+	problems    map[string]*client.Problem // by webhook
+	hadOutage   map[string]bool            // by webhook
+	forbidden   bool
+	failed      bool
+}
+
+// stores checks the webhooks of every store that the key and --store allow.
+func (f *findings) stores(ctx context.Context, s *cli.Session, r *cli.Connection) {
+	checks, err := storeChecks(ctx, s, r)
+	if err != nil {
+		f.add("tenants", "failed", "cannot be listed: %v", cli.Explain(err))
+		return
+	}
+	var next atomic.Int64
+	var failed atomic.Bool // if one store fails, the others would too
+	var workers sync.WaitGroup
+	for range min(storesAtOnce, len(checks)) {
+		workers.Go(func() {
+			for !failed.Load() {
+				i := int(next.Add(1)) - 1
+				if i >= len(checks) {
+					return
+				}
+				if checks[i].run(ctx); checks[i].failed {
+					failed.Store(true)
+				}
+			}
+		})
+	}
+	workers.Wait()
+	all, active := 0, 0
+	for _, c := range checks {
+		if c.forbidden {
+			f.add("webhooks", "warning", "not checked: this needs a key that may read")
+			return
+		}
+		*f = append(*f, c.found...)
+		all, active = all+c.all, active+c.active
+	}
+	switch unchecked := len(checks) - int(next.Load()); {
+	case failed.Load() && unchecked > 0:
+		f.add("webhooks", "failed", "%d more tenants were not checked", unchecked)
+	case failed.Load():
+	case len(checks) > 1:
+		f.add("webhooks", "ok", "%d of %d are active, in %d tenants", active, all, len(checks))
+	default:
+		f.add("webhooks", "ok", "%d of %d are active", active, all)
+	}
+}
+
+// storeChecks returns a check for each store. Only an admin key can list the stores: any
+// other key has one.
+func storeChecks(ctx context.Context, s *cli.Session, r *cli.Connection) ([]*storeCheck, error) {
+	one := []*storeCheck{{Client: s.Client, name: r.Store}}
+	if r.Store != "" {
+		return one, nil
+	}
+	transport, err := r.Transport(s.Terminal)
+	if err != nil {
+		return nil, err
+	}
+	transport.MaxIdleConnsPerHost = storesAtOnce
+	var checks []*storeCheck
+	for store, err := range s.ListStores(ctx) {
+		if forbidden(err) {
+			return one, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		c, err := r.Client(s.Terminal, store.Name, client.Options{HTTP: &http.Client{Transport: transport}})
+		if err != nil {
+			return nil, err
+		}
+		checks = append(checks, &storeCheck{Client: c, name: store.Name})
+	}
+	return checks, nil
+}
+
+func (c *storeCheck) run(ctx context.Context) {
+	c.loadProblems(ctx)
+	if c.webhooks(ctx); c.all > 0 && !c.failed {
+		c.outages(ctx)
+		c.failures()
+	}
+}
+
+// add adds a finding. It names the store unless it is the default one.
+func (c *storeCheck) add(check, status, format string, values ...any) {
+	if c.name != "" && c.name != relay.DefaultTenant.Name {
+		check += " of tenant " + c.name
+	}
+	c.found.add(check, status, format, values...)
+}
+
+// statusWords turns the status of a webhook into words that follow "is".
+var statusWords = strings.NewReplacer("breaker_open", "on hold", "_", " ")
+
+// webhooks reports the webhooks that don't receive all their events.
+func (c *storeCheck) webhooks(ctx context.Context) {
+	for w, err := range c.ListWebhooks(ctx) {
+		if forbidden(err) {
+			c.forbidden = true
+			return
+		}
+		if err != nil {
+			c.failed = true
+			c.add("webhooks", "failed", "cannot be listed: %v", cli.Explain(err))
+			return
+		}
+		c.all++
+		switch {
+		case w.Status == "active":
+			c.active++
+		case w.Status == "paused" && len(w.Quarantined) > 0: // the quarantine is the reason, and is reported below
+		default:
+			c.add("webhook "+w.ID, "warning", "%s is %s: %s", w.Name, statusWords.Replace(w.Status), cli.InCommands(strings.TrimPrefix(w.StatusReason, w.Status+": "))+c.causeOf(w))
+		}
+		for _, q := range w.Quarantined {
+			c.add("webhook "+w.ID, "warning", "%s waits because its plugin %s is quarantined: %s. Upload a fixed version, and name it in the webhook if that names the old one. Or use the plugin again: %s", w.Name, q.Plugin, q.Reason, relay.ReleaseCommand(w.ID, c.name, q.Plugin))
+		}
+	}
+}
+
+// loadProblems loads the webhooks that need attention. Nodes of older versions don't know them, and webhooks reports
+// all other errors.
+func (c *storeCheck) loadProblems(ctx context.Context) {
+	c.problems, c.hadOutage = map[string]*client.Problem{}, map[string]bool{}
+	for p, err := range c.ListProblems(ctx) {
+		if err != nil {
+			return
+		}
+		c.problems[p.WebhookID] = p
+	}
+}
+
+// causeOf returns how the last attempt failed, to follow the reason for a webhook's status.
+func (c *storeCheck) causeOf(w *client.Webhook) string {
+	if p := c.problems[w.ID]; p != nil && (p.Problem == "on_hold" || p.Problem == "failing") {
+		return ". Last error: " + p.Message
+	}
+	return ""
+}
+
+// failures reports the webhooks with other failed deliveries than those of an outage.
+func (c *storeCheck) failures() {
+	for _, id := range slices.Sorted(maps.Keys(c.problems)) {
+		if p := c.problems[id]; p.FailedDeliveries > 0 && !c.hadOutage[id] {
+			c.add("webhook "+id, "warning", "%d failed %s to %s can be replayed. To see them, run %s",
+				p.FailedDeliveries, cli.Plural(p.FailedDeliveries, "delivery", "deliveries"), p.WebhookName, relay.FailuresCommand(id, c.name))
+		}
+	}
+}
+
+// outages reports the webhooks that lost deliveries while their receiver was unavailable, and how to replay them.
+func (c *storeCheck) outages(ctx context.Context) {
+	for o, err := range c.ListOutages(ctx) {
+		var e *client.Error
+		if forbidden(err) || errors.As(err, &e) && e.Status == http.StatusNotFound {
+			return // webhooks reports a missing permission; nodes of older versions return 404
+		}
+		if err != nil {
+			c.failed = true
+			c.add("outages", "failed", "cannot be listed: %v", cli.Explain(err))
+			return
+		}
+		c.hadOutage[o.WebhookID] = true
+		c.outage(o)
+	}
+}
+
+// outage adds a finding for each command, so that a command ends its message and can be copied.
+func (c *storeCheck) outage(o *client.Outage) {
+	deliveries, least := cli.Plural(int(o.Deliveries), "delivery", "deliveries"), ""
+	if o.AtLeast {
+		least = "at least "
+	}
+	replay := "To replay them, run " + relay.ReplayCommand(o.WebhookID, c.name, o.Since.UnixMilli())
+	if o.Automatic == o.Deliveries {
+		replay = "They are replayed when it works again"
+	}
+	c.add("webhook "+o.WebhookID, "warning", "%s%d %s to %s failed from %s to %s, while the receiver was unavailable. %s",
+		least, o.Deliveries, deliveries, o.WebhookName, cli.LocalTime(o.Since), cli.LocalTime(o.Until), replay)
+	if o.LongerRetry != "" {
+		c.add("webhook "+o.WebhookID, "warning", "a longer retry schedule than %s outlasts a deploy of the receiver. To use one, run %s", o.Schedule, relay.RetryCommand(o.WebhookID, c.name, o.LongerRetry))
+	}
+	if !o.AutoReplay {
+		c.add("webhook "+o.WebhookID, "warning", "after the next outage, edgerelay can replay failed deliveries to %s by itself. To turn this on, run %s", o.WebhookName, relay.AutoReplayCommand(o.WebhookID, c.name))
+	}
+}

@@ -1,0 +1,72 @@
+package clustercmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/server/datadir"
+)
+
+type clusterRecoverCmd struct {
+	DataDir string `required:"" placeholder:"DIR" help:"Data directory of the surviving node, which must be stopped."`
+	Yes     bool   `help:"Apply the recovery. Without this flag, nothing is changed."`
+}
+
+// Run turns the surviving node into a new cluster of one node.
+func (c *clusterRecoverCmd) Run(term *cli.Terminal) (err error) {
+	node, err := datadir.Dir(c.DataDir).OpenSurvivor()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, node.Close()) }()
+	if node.IsRecovered() {
+		fmt.Fprintf(term.Out, "%s is already a cluster of its own: nothing to do\n", node.NodeID)
+		return nil
+	}
+	if err := printSurvivingState(term.Out, node); err != nil {
+		return err
+	}
+	if !c.Yes {
+		return errors.New("dry run, nothing was changed. If the other nodes are permanently lost, run the command again with --yes")
+	}
+	made, err := node.Recover()
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(term.Out, "\nrecovered: %s is now the cluster %s. Start it as before, and add other nodes with empty data directories\n", node.NodeID, made)
+	return nil
+}
+
+// printSurvivingState prints which data the node has and what may be lost.
+func printSurvivingState(w io.Writer, node *datadir.Survivor) error {
+	fmt.Fprintf(w, "%s has this data of the cluster %s:\n\n", node.NodeID, node.Cluster)
+	t := cli.NewTable(w, "GROUP", "LAST ENTRY", "TERM", "APPLIED", "MEMBERS")
+	for _, g := range node.Groups {
+		name, members := "metadata", []string{}
+		if g.Group != 0 {
+			name = "partition " + strconv.Itoa(int(g.Group))
+		}
+		for _, m := range g.Members {
+			members = append(members, m.Node)
+		}
+		t.Row(name, strconv.FormatUint(g.Last, 10), strconv.FormatUint(g.Term, 10), strconv.FormatUint(g.Applied, 10), cli.StripControl(strings.Join(members, ",")))
+	}
+	if err := t.Flush(); err != nil {
+		return err
+	}
+	for _, g := range node.Lost {
+		fmt.Fprintf(w, "partition %d is not on this node: ALL OF ITS EVENTS ARE LOST\n", g)
+	}
+	_, err := fmt.Fprintf(w, `
+With --yes this node becomes a new cluster with the same webhooks, events and keys.
+- Entries after the last ones above that only the lost nodes had are lost.
+  If another node survived, compare them, and recover the node with the highest entries.
+- Deliveries whose result is lost are sent again.
+- The old nodes can join the new cluster only with empty data directories.
+`)
+	return err
+}

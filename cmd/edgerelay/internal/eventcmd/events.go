@@ -1,0 +1,206 @@
+// Package eventcmd has the commands that publish, list and follow events, and those for event types.
+package eventcmd
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// Events has the commands on accepted events.
+type Events struct {
+	Remote cli.Connection `embed:""`
+
+	List  eventListCmd  `cmd:"" help:"List accepted events, newest first."`
+	Get   eventGetCmd   `cmd:"" help:"Show an event and its deliveries."`
+	Tail  eventTailCmd  `cmd:"" help:"Follow new events and delivery attempts until Ctrl-C."`
+	Erase eventEraseCmd `cmd:"" help:"Erase the data of events and their logged requests. The ids cannot be used again."`
+}
+
+type eventListCmd struct {
+	Event   string   `placeholder:"TYPE" help:"Only events of this type."`
+	Status  string   `enum:"pending,retrying,succeeded,dead,failed,filtered,cancelled," default:"" placeholder:"STATUS" help:"Only events with a delivery that is pending, retrying, succeeded, dead (or failed), filtered or cancelled."`
+	Webhook string   `placeholder:"NAME|ID" help:"Only events sent to this webhook."`
+	Text    string   `placeholder:"TEXT" help:"Only events whose data contains this text, or whose id or ordering key it is, ignoring case."`
+	Since   cli.Time `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
+	Until   cli.Time `placeholder:"TIME" help:"End, in the same forms."`
+	Limit   int      `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
+}
+
+// Run lists the events.
+func (c *eventListCmd) Run(ctx context.Context, s *cli.Session) error {
+	webhook, err := s.OptionalWebhookID(ctx, c.Webhook)
+	if err != nil {
+		return err
+	}
+	if c.Status == "failed" {
+		c.Status = "dead" // the API's word
+	}
+	f := client.EventFilter{Event: c.Event, Status: c.Status, WebhookID: webhook, Text: c.Text, Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit}
+	return cli.PrintList(s, s.ListEvents(ctx, f), c.Limit, func(e *client.Event) client.Answer { return e.Answer },
+		[]string{"ACCEPTED", "EVENT", "ID", "ORDERING KEY", "DELIVERIES"}, func(e *client.Event) []string {
+			return []string{cli.LocalTime(e.AcceptedAt), e.Event, e.ID, cli.OrDash(e.OrderingKey), countByStatus(e.Deliveries)}
+		})
+}
+
+// countByStatus counts deliveries by status.
+func countByStatus(deliveries []client.Delivery) string {
+	by := map[string]int{}
+	for _, d := range deliveries {
+		by[d.Status]++
+	}
+	var parts []string
+	for _, status := range slices.Sorted(maps.Keys(by)) {
+		parts = append(parts, strconv.Itoa(by[status])+" "+status)
+	}
+	return cli.OrDash(strings.Join(parts, ", "))
+}
+
+type eventGetCmd struct {
+	ID          string `arg:"" help:"Id of the event."`
+	OrderingKey string `placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`
+}
+
+// Run shows the event.
+func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
+	e, err := s.GetEvent(ctx, c.ID, c.OrderingKey)
+	if err != nil {
+		return err
+	}
+	return s.Print(e.Answer, func(w io.Writer) {
+		cli.PrintPairs(w, "id", e.ID, "event", e.Event, "created", cli.LocalTime(e.CreatedAt), "accepted", cli.LocalTime(e.AcceptedAt), "ordering key", e.OrderingKey, "channels", strings.Join(e.Channels, ", "), "customer", e.Customer, "traceparent", e.TraceParent)
+		var data bytes.Buffer
+		if json.Indent(&data, e.Data, "", "  ") == nil {
+			fmt.Fprintf(w, "%s\n", data.Bytes())
+		}
+		if len(e.Deliveries) == 0 {
+			fmt.Fprintln(w, "no webhook was subscribed to this event")
+			return
+		}
+		t := cli.NewTable(w, "DELIVERY", "WEBHOOK", "STATUS", "ATTEMPTS", "NEXT", "PLUGINS", "WEBHOOK NAME", "REASON")
+		names := webhookNames(ctx, s, e.Deliveries)
+		for _, d := range e.Deliveries {
+			t.Row(d.ID, d.WebhookID, d.Status, strconv.Itoa(d.Attempts), cli.LocalTime(d.NextAttemptAt), cli.OrDash(cli.ChainDecisions(d.Plugins)), cli.OrDash(names[d.WebhookID]), cli.OrDash(reasonOf(&d)))
+		}
+		_ = t.Flush() // w is a buffer
+	})
+}
+
+// reasonOf returns why a delivery waits, or why it failed.
+func reasonOf(d *client.Delivery) string {
+	switch {
+	case d.Waiting != nil:
+		return cli.StripControl(d.Waiting.Message)
+	case d.ResponseExcerpt != "" && d.Error != "":
+		return cli.StripControl(d.Error + ": " + d.ResponseExcerpt)
+	}
+	return cli.StripControl(d.Error)
+}
+
+// webhookNames returns the names of the deliveries' webhooks by id. It leaves out deleted
+// webhooks, and those that can't be read.
+func webhookNames(ctx context.Context, s *cli.Session, deliveries []client.Delivery) map[string]string {
+	wanted, names := map[string]bool{}, map[string]string{}
+	for _, d := range deliveries {
+		wanted[d.WebhookID] = true
+	}
+	for w, err := range s.ListWebhooks(ctx) {
+		if err != nil {
+			break
+		}
+		if wanted[w.ID] {
+			names[w.ID] = w.Name
+		}
+		if len(names) == len(wanted) {
+			break
+		}
+	}
+	return names
+}
+
+type eventEraseCmd struct {
+	IDs         []string `arg:"" name:"id" help:"Ids of the events."`
+	OrderingKey string   `placeholder:"KEY" help:"Erase only events with this ordering key. Default: all events with the ids."`
+}
+
+// Run erases the events' data.
+func (c *eventEraseCmd) Run(ctx context.Context, s *cli.Session) error {
+	return s.PrintEach(c.IDs, "erased", func(id string) error { return s.EraseEvent(ctx, id, c.OrderingKey) })
+}
+
+type eventTailCmd struct {
+	Event   string `placeholder:"TYPE" help:"Only events of this type: order.created, order.* or *. Default: all, and system events too."`
+	Webhook string `placeholder:"NAME|ID" help:"Only events and attempts of this webhook."`
+	Only    string `enum:"event,attempt," default:"" placeholder:"KIND" help:"Only events (event) or attempts (attempt). Default: both."`
+	After   string `placeholder:"CURSOR" help:"Resume after this cursor."`
+}
+
+// Help explains the JSON output.
+func (eventTailCmd) Help() string {
+	return `With -o json each line is {"kind":"event"|"attempt","cursor":…,"data":…}. To resume later, give the last cursor as --after.`
+}
+
+// Run prints the stream until ctx ends.
+func (c *eventTailCmd) Run(ctx context.Context, s *cli.Session) error {
+	webhook, err := s.OptionalWebhookID(ctx, c.Webhook)
+	if err != nil {
+		return err
+	}
+	for m, err := range s.Stream(ctx, client.StreamOptions{Kind: c.Only, Event: c.Event, WebhookID: webhook, After: c.After, Lost: func(err error) { lost(s, err) }}) {
+		if err != nil {
+			return err
+		}
+		if err := tail(s, m); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func tail(s *cli.Session, m *client.Message) error {
+	if !s.JSON {
+		_, err := fmt.Fprintln(s.Out, tailed(m))
+		return err
+	}
+	line := tailLine{Kind: "event", Cursor: m.Cursor}
+	if m.Event != nil {
+		line.Data = m.Event.Raw
+	} else {
+		line.Kind, line.Data = "attempt", m.Attempt.Raw
+	}
+	e := json.NewEncoder(s.Out)
+	e.SetEscapeHTML(false)
+	return e.Encode(line)
+}
+
+type tailLine struct {
+	Kind   string          `json:"kind"`
+	Cursor string          `json:"cursor"`
+	Data   json.RawMessage `json:"data"`
+}
+
+func tailed(m *client.Message) string {
+	if e := m.Event; e != nil {
+		return fmt.Sprintf("%s  event    %-22s %s  %s", e.AcceptedAt.Local().Format("15:04:05.000"), e.Event, e.ID, matchedText(e.Matched, e.Customer))
+	}
+	a := m.Attempt
+	line := fmt.Sprintf("%s  attempt  %-22s %s  webhook %s, attempt %d: %s in %.1f ms", a.CreatedAt.Local().Format("15:04:05.000"), a.Event, a.EventID, a.WebhookID, a.Attempt, cli.Outcome(a), a.DurationMS)
+	if a.Error != "" {
+		line += ", " + cli.StripControl(a.Error)
+	}
+	return line
+}
+
+// lost prints why the stream is reconnecting.
+func lost(s *cli.Session, err error) {
+	fmt.Fprintf(s.Err, "connection lost, reconnecting: %s\n", cli.StripControl(cli.Explain(err).Error()))
+}

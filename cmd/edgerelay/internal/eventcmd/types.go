@@ -1,0 +1,89 @@
+package eventcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// Types has the commands on event types.
+type Types struct {
+	Remote cli.Connection `embed:""`
+
+	List   typeListCmd   `cmd:"" help:"List event types."`
+	Get    typeGetCmd    `cmd:"" help:"Show an event type with its sample and schema."`
+	Put    typePutCmd    `cmd:"" help:"Create or update a custom event type."`
+	Delete typeDeleteCmd `cmd:"" help:"Delete a custom event type."`
+}
+
+type typeListCmd struct{}
+
+// Run lists the types.
+func (typeListCmd) Run(ctx context.Context, s *cli.Session) error {
+	return cli.PrintList(s, s.ListEventTypes(ctx), 0, func(t *client.EventType) client.Answer { return t.Answer },
+		[]string{"NAME", "DESCRIPTION", "CUSTOM"}, func(t *client.EventType) []string {
+			return []string{t.Name, cli.StripControl(t.Description), map[bool]string{true: "yes"}[t.Custom]}
+		})
+}
+
+type typeGetCmd struct {
+	Name string `arg:"" name:"event-type" help:"Event type, such as order.created."`
+}
+
+// Run shows the type.
+func (c *typeGetCmd) Run(ctx context.Context, s *cli.Session) error {
+	eventType, err := s.GetEventType(ctx, c.Name)
+	return showType(s, eventType, err)
+}
+
+// showType prints an event type. If the request for it failed, it returns the error.
+func showType(s *cli.Session, t *client.EventType, err error) error {
+	if err != nil {
+		return err
+	}
+	return s.Print(t.Answer, func(w io.Writer) {
+		cli.PrintPairs(w, "name", t.Name, "description", t.Description)
+		if len(t.Sample) > 0 {
+			fmt.Fprintf(w, "sample  %s\n", t.Sample)
+		}
+		if len(t.Schema) > 0 && string(t.Schema) != "null" {
+			fmt.Fprintf(w, "schema  %s\n", t.Schema)
+		}
+	})
+}
+
+type typePutCmd struct {
+	Name        string `arg:"" name:"event-type" help:"Event type, such as invoice.sent."`
+	Description string `placeholder:"TEXT" help:"Description."`
+	Sample      string `placeholder:"JSON|@FILE|-" help:"Sample data (a JSON object) for test events."`
+	Schema      string `placeholder:"JSON|@FILE|-" help:"JSON Schema to validate published data with."`
+}
+
+// Run creates or updates the type.
+func (c *typePutCmd) Run(ctx context.Context, s *cli.Session) error {
+	sample, err := cli.ReadOptionalJSON(c.Sample)
+	if err != nil {
+		return err
+	}
+	schema, err := cli.ReadOptionalJSON(c.Schema)
+	if err != nil {
+		return err
+	}
+	eventType, err := s.PutEventType(ctx, c.Name, client.EventTypeFields{Description: c.Description, Sample: sample, Schema: schema})
+	return showType(s, eventType, err)
+}
+
+type typeDeleteCmd struct {
+	Name string `arg:"" name:"event-type" help:"Event type."`
+}
+
+// Run deletes the type.
+func (c *typeDeleteCmd) Run(ctx context.Context, s *cli.Session) error {
+	if err := s.DeleteEventType(ctx, c.Name); err != nil {
+		return err
+	}
+	return s.PrintDone("deleted", c.Name)
+}

@@ -1,0 +1,208 @@
+package plugincmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/plugins"
+	"github.com/omnisales/edgerelay/plugins/javascript"
+	"github.com/omnisales/edgerelay/plugins/tck"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// local tests a module file on this machine. It needs a node only for an accepted event or the config of a webhook.
+func (c *pluginTestCmd) local(ctx context.Context, s *cli.Session) error {
+	var in *relay.ChainInput
+	var config []byte
+	var err error
+	if c.Cases == "" {
+		in, config, err = c.localInput(ctx, s)
+	} else if c.TrialFlags != (cli.TrialFlags{}) || c.Config != "" || c.Webhook != "" {
+		err = userinput.Mistake("--cases has the events and configurations: remove the flags for an event, --plugin-config and --webhook")
+	}
+	if err != nil {
+		return err
+	}
+	l, err := openLocalPlugin(ctx, c.Name)
+	if err != nil {
+		return err
+	}
+	defer l.close()
+	if c.Cases != "" {
+		return l.check(s, c.Cases)
+	}
+	run, err := dryRun(in, l.run(in, config))
+	if err != nil {
+		return err
+	}
+	return showDecision(s, run)
+}
+
+// localInput returns the input of a chain for the event that the flags select, and the plugin's config.
+func (c *pluginTestCmd) localInput(ctx context.Context, s *cli.Session) (in *relay.ChainInput, config []byte, err error) {
+	config, w, err := c.config(ctx, s)
+	if err != nil {
+		return nil, nil, err
+	}
+	if in, config, err = c.localEvent(ctx, s, config); err != nil || w == nil {
+		return in, config, err
+	}
+	in.WebhookID, in.WebhookName = w.ID, w.Name
+	for name, value := range w.Headers {
+		in.Headers = append(in.Headers, [2]string{name, value})
+	}
+	return in, config, nil
+}
+
+// localEvent is localInput without the data of a webhook.
+func (c *pluginTestCmd) localEvent(ctx context.Context, s *cli.Session, given []byte) (in *relay.ChainInput, config []byte, err error) {
+	test := tck.Case{Event: c.Event, Config: given}
+	if c.EventID == "" && c.OrderingKey == "" {
+		if test.Data, err = cli.ReadOptionalJSON(c.Data); err != nil {
+			return nil, nil, err
+		}
+		return test.Input()
+	}
+	if _, err := c.Trial(); err != nil {
+		return nil, nil, err
+	}
+	e, err := s.GetEvent(ctx, c.EventID, c.OrderingKey)
+	if err != nil {
+		return nil, nil, err
+	}
+	if string(e.Data) == "null" {
+		return nil, nil, fmt.Errorf("the event %s has no data any more: it was erased or has expired", c.EventID)
+	}
+	test.Event, test.Data = e.Event, e.Data
+	if in, config, err = test.Input(); err != nil {
+		return nil, nil, err
+	}
+	data, _, err := canonical.Append(nil, e.Data)
+	past := relay.Event{ID: e.ID, Type: e.Event, CreatedAt: e.CreatedAt.Unix(), Data: data}
+	in.EventID, in.CreatedAt, in.Body = past.ID, past.CreatedAt, past.AppendBody(nil)
+	return in, config, err
+}
+
+// localPlugin is a module loaded into a plugin host of this process.
+type localPlugin struct {
+	host   *plugins.Host
+	plugin relay.Plugin
+	cache  *compiledPlugins
+}
+
+func openLocalPlugin(ctx context.Context, file string) (*localPlugin, error) {
+	f, err := readPluginFile(file)
+	if err != nil {
+		return nil, err
+	}
+	module := f.content
+	if f.mediaType == scriptType {
+		if module, err = javascript.Pack(f.content); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+	}
+	l := &localPlugin{plugin: relay.Plugin{Name: f.name, Version: 1, Size: len(module)}}
+	if l.cache, err = openCompiledPlugins(); err != nil {
+		return nil, err
+	}
+	if err := l.load(ctx, module); err != nil {
+		l.close()
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return l, nil
+}
+
+// load applies the same checks to the module as an upload.
+func (l *localPlugin) load(ctx context.Context, module []byte) error {
+	compile, err := CompileCommand()
+	if err != nil {
+		return err
+	}
+	l.host, err = plugins.Open(plugins.Options{Dir: l.cache.dir, Limits: plugins.Limits{Cache: maxCompiledPlugins}, Compile: compile, NoDeliveries: true, Module: func(string) ([]byte, error) { return module, nil }})
+	if err != nil {
+		return err
+	}
+	trial, _, err := new(tck.Case).Input()
+	if err != nil {
+		return err
+	}
+	found, err := l.host.Inspect(ctx, l.plugin.Store, module, trial)
+	if err != nil {
+		return err
+	}
+	l.plugin.SHA256 = found.SHA256
+	return nil
+}
+
+func (l *localPlugin) close() {
+	if l.host != nil {
+		l.host.Close()
+	}
+	l.cache.close()
+}
+
+func (l *localPlugin) run(in *relay.ChainInput, config []byte) *relay.ChainResult {
+	result := new(relay.ChainResult)
+	use := relay.ChainEntry{Name: l.plugin.Name, Config: config, OnError: relay.OnErrorRetry}
+	l.host.Run([]relay.ResolvedPlugin{{Use: use, Plugin: &l.plugin}}, in, result)
+	return result
+}
+
+// dryRun returns a result in the format of the API.
+func dryRun(in *relay.ChainInput, result *relay.ChainResult) (*client.DryRun, error) {
+	step, o := &result.Steps[0], tck.OutcomeOf(result)
+	run := &client.DryRun{Headers: o.Headers, Fuel: o.Fuel, MemoryBytes: o.MemoryBytes}
+	run.PluginRun = client.PluginRun{Name: step.Name, Version: step.Version, Decision: o.Decision, Reason: o.Reason, DurationUS: o.DurationUS,
+		Logs: []client.PluginLog{}, Input: in.Body, Output: o.Output}
+	for _, line := range o.Logs {
+		run.Logs = append(run.Logs, client.PluginLog(line))
+	}
+	var err error
+	run.Raw, err = json.Marshal(run)
+	return run, err
+}
+
+// check runs the test cases in a file.
+func (l *localPlugin) check(s *cli.Session, file string) error {
+	text, err := cli.ReadJSON(file)
+	if err != nil {
+		return err
+	}
+	cases, err := tck.ParseCases(text)
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	failed := 0
+	for i := range cases {
+		faults, err := l.faults(&cases[i])
+		if err != nil {
+			return fmt.Errorf("%s: %s: %w", file, cases[i].About, err)
+		}
+		verdict := "ok    "
+		if len(faults) > 0 {
+			verdict = "FAILED"
+			failed++
+		}
+		fmt.Fprintln(s.Out, verdict, cli.StripControl(cases[i].About))
+		for _, fault := range faults {
+			fmt.Fprintln(s.Out, "  "+cli.StripControl(fault))
+		}
+	}
+	if failed > 0 {
+		return fmt.Errorf("%d of %d cases failed", failed, len(cases))
+	}
+	return nil
+}
+
+func (l *localPlugin) faults(c *tck.Case) ([]string, error) {
+	in, config, err := c.Input()
+	if err != nil {
+		return nil, err
+	}
+	return c.Faults(tck.OutcomeOf(l.run(in, config)))
+}

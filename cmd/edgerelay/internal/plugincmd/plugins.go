@@ -1,0 +1,201 @@
+// Package plugincmd has the commands that create, test and upload plugins, and the child process that compiles them.
+package plugincmd
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// Plugins has the commands on plugins.
+type Plugins struct {
+	Remote cli.Connection `embed:""`
+
+	Push    pluginPushCmd    `cmd:"" help:"Upload a script or a WebAssembly module as the newest version of a plugin."`
+	List    pluginListCmd    `cmd:"" help:"List plugins, or the versions of one."`
+	Get     pluginGetCmd     `cmd:"" help:"Show a plugin."`
+	Pull    pluginPullCmd    `cmd:"" help:"Download the module of a plugin."`
+	Delete  pluginDeleteCmd  `cmd:"" help:"Delete a plugin or one version of it. No webhook may use it."`
+	Test    pluginTestCmd    `cmd:"" help:"Run a plugin on an event without sending anything. Exit code 1 if the plugin fails."`
+	New     pluginNewCmd     `cmd:"" help:"Create a plugin project with an example and a test."`
+	Release pluginReleaseCmd `cmd:"" help:"Use a plugin again that was quarantined for a webhook."`
+	License pluginLicenseCmd `cmd:"" help:"Print the licenses of the JavaScript engine that is part of this program."`
+}
+
+func ref(p *client.Plugin) string { return p.Name + "@" + strconv.Itoa(p.Version) }
+
+// showPlugin prints a version of a plugin. If the request for it failed, it returns the error.
+func showPlugin(s *cli.Session, p *client.Plugin, err error) error {
+	if err != nil {
+		return err
+	}
+	return s.Print(p.Answer, func(w io.Writer) {
+		held := make([]string, len(p.Quarantined))
+		for i, q := range p.Quarantined {
+			held[i] = "for " + q.WebhookID + ": " + q.Reason
+		}
+		t := p.Trial
+		cli.PrintPairs(w, "plugin", ref(p), "size", cli.Size(p.Size), "sha256", p.SHA256, "exports", strings.Join(p.Exports, ", "), "compiled", cli.Unless(p.CompileMS == 0, fmt.Sprintf("in %.0f ms", p.CompileMS)),
+			"trial", t.Event+": "+t.Decision+cost(t.DurationUS, t.Fuel, t.MemoryBytes), "reason", t.Reason, "calls", callStats(&p.Stats), "used by", strings.Join(p.UsedBy, ", "), "quarantined", strings.Join(held, "; "), "created", cli.LocalTime(p.CreatedAt))
+	})
+}
+
+// callStats returns the statistics of a version's calls as text.
+func callStats(s *client.PluginStats) string {
+	if s.Calls == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d, %d with an error, %.0f µs each, %s of memory", s.Calls, s.Errors, s.AverageUS, cli.Size(int(s.Memory)))
+}
+
+func cost(us, fuel, memory int64) string {
+	return fmt.Sprintf(" in %d µs, fuel %d, memory %s", us, fuel, cli.Size(int(memory)))
+}
+
+type pluginListCmd struct {
+	Name string `arg:"" optional:"" name:"plugin" help:"List the versions of this plugin."`
+}
+
+// Run lists the plugins, or the versions of one.
+func (c *pluginListCmd) Run(ctx context.Context, s *cli.Session) error {
+	rows := s.ListPlugins(ctx)
+	if c.Name != "" {
+		rows = s.ListPluginVersions(ctx, c.Name)
+	}
+	return cli.PrintList(s, rows, 0, func(p *client.Plugin) client.Answer { return p.Answer },
+		[]string{"PLUGIN", "SIZE", "CREATED", "TRIAL", "USED BY", "QUARANTINED", "SHA256"}, func(p *client.Plugin) []string {
+			return []string{ref(p), cli.Size(p.Size), cli.LocalTime(p.CreatedAt), p.Trial.Decision, cli.OrDash(len(p.UsedBy)), cli.OrDash(len(p.Quarantined)), p.SHA256[:min(12, len(p.SHA256))]}
+		})
+}
+
+type pluginGetCmd struct {
+	Name string `arg:"" name:"plugin" help:"Name, optionally with a version: redact or redact@3."`
+}
+
+// Run shows the version.
+func (c *pluginGetCmd) Run(ctx context.Context, s *cli.Session) error {
+	plugin, err := s.GetPlugin(ctx, c.Name)
+	return showPlugin(s, plugin, err)
+}
+
+type pluginDeleteCmd struct {
+	Names []string `arg:"" name:"plugin" help:"Name, or one version: redact or redact@3."`
+}
+
+// Run deletes the plugins or versions.
+func (c *pluginDeleteCmd) Run(ctx context.Context, s *cli.Session) error {
+	return s.PrintEach(c.Names, "deleted", func(name string) error { return s.DeletePlugin(ctx, name) })
+}
+
+type pluginTestCmd struct {
+	Name    string `arg:"" name:"plugin" help:"Name, optionally with a version (redact or redact@3), or a file (cents.js or redact.wasm), which runs on this machine."`
+	Config  string `name:"plugin-config" placeholder:"JSON|@FILE|-" help:"Configuration of the plugin, as in a webhook."`
+	Webhook string `placeholder:"WEBHOOK" help:"Name or id of a webhook whose configuration of the plugin is used. A file also gets its id, name and headers."`
+	Cases   string `placeholder:"FILE" help:"JSON file with test cases for a file: [{\"event\",\"data\",\"config\",\"expect\"},…]."`
+	cli.TrialFlags
+}
+
+// Run runs the plugin.
+func (c *pluginTestCmd) Run(ctx context.Context, s *cli.Session) error {
+	if namesPluginFile(c.Name) {
+		return c.local(ctx, s)
+	}
+	if c.Cases != "" {
+		return userinput.Mistake("--cases needs a file, such as " + c.Name + ".js or " + c.Name + ".wasm")
+	}
+	event, err := c.Trial()
+	if err != nil {
+		return err
+	}
+	config, _, err := c.config(ctx, s)
+	if err != nil {
+		return err
+	}
+	run, err := s.TestPlugin(ctx, c.Name, client.DryRunEvent{TrialEvent: event, Config: config})
+	if err != nil {
+		return err
+	}
+	return showDecision(s, run)
+}
+
+// config returns the configuration for the plugin: the given one, or that of a webhook, which it returns too.
+func (c *pluginTestCmd) config(ctx context.Context, s *cli.Session) (json.RawMessage, *client.Webhook, error) {
+	if c.Webhook == "" {
+		config, err := cli.ReadOptionalJSON(c.Config)
+		return config, nil, err
+	}
+	if c.Config != "" {
+		return nil, nil, userinput.Mistake("use either --webhook or --plugin-config")
+	}
+	id, err := s.WebhookID(ctx, c.Webhook)
+	if err != nil {
+		return nil, nil, err
+	}
+	w, err := s.GetWebhook(ctx, id)
+	if err != nil {
+		return nil, nil, err
+	}
+	name := pluginNameOf(c.Name)
+	for _, u := range w.Plugins {
+		switch used, _, _ := strings.Cut(u.Name, "@"); {
+		case used != name:
+		case string(u.Config) == `{"***":"***"}`:
+			return nil, nil, errors.New("your API key can't read the configuration of plugins: use a key with the role manage, or --plugin-config")
+		case string(u.Config) == "null":
+			return nil, w, nil
+		default:
+			return u.Config, w, nil
+		}
+	}
+	return nil, nil, fmt.Errorf("the webhook %s doesn't use the plugin %s: give its configuration with --plugin-config", cli.StripControl(w.Name), name)
+}
+
+// showDecision prints a dry run. It returns an error if the plugin failed.
+func showDecision(s *cli.Session, run *client.DryRun) error {
+	if err := s.Print(run.Answer, func(w io.Writer) { showDryRun(w, run) }); err != nil || run.Decision != "error" {
+		return err
+	}
+	return errors.New("the plugin failed: " + cli.StripControl(run.Reason))
+}
+
+func showDryRun(w io.Writer, run *client.DryRun) {
+	cli.PrintRun(w, &run.PluginRun)
+	cli.PrintPairs(w, "cost", fmt.Sprintf("fuel %d, memory %s", run.Fuel, cli.Size(int(run.MemoryBytes))))
+	for _, name := range slices.Sorted(maps.Keys(run.Headers)) {
+		fmt.Fprintf(w, "header  %s\n", cli.StripControl(name+": "+run.Headers[name]))
+	}
+	for _, body := range []struct {
+		name string
+		text json.RawMessage
+	}{{"input", run.Input}, {"output", run.Output}} {
+		var pretty bytes.Buffer
+		if string(body.text) != "null" && json.Indent(&pretty, body.text, "", "  ") == nil {
+			fmt.Fprintf(w, "%s\n%s\n", body.name, pretty.Bytes())
+		}
+	}
+}
+
+type pluginReleaseCmd struct {
+	Webhook string `arg:"" help:"Name or id of the webhook."`
+	Name    string `arg:"" name:"plugin" help:"Name of the plugin, as webhooks get lists it under quarantined."`
+}
+
+// Run ends the quarantine.
+func (c *pluginReleaseCmd) Run(ctx context.Context, s *cli.Session) error {
+	id, err := s.WebhookID(ctx, c.Webhook)
+	if err != nil {
+		return err
+	}
+	return s.ShowWebhook(s.ReleasePlugin(ctx, id, c.Name))
+}

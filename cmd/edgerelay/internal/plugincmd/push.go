@@ -1,0 +1,109 @@
+package plugincmd
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+type pluginPushCmd struct {
+	File  string `arg:"" type:"existingfile" help:"Script or WebAssembly module, such as cents.js or redact.wasm."`
+	Name  string `placeholder:"NAME" help:"Name of the plugin. Default: the file's name without its ending."`
+	Event string `placeholder:"TYPE" help:"Event type whose sample is used for the test run."`
+	Yes   bool   `short:"y" help:"Don't ask before webhooks use a version that failed its test run."`
+}
+
+// Run uploads the module. At a terminal, it asks before a version that failed its trial takes effect.
+func (c *pluginPushCmd) Run(ctx context.Context, s *cli.Session) error {
+	if c.Yes || s.JSON || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(s.Err) {
+		return c.push(ctx, s, nil)
+	}
+	return c.push(ctx, s, func(question string) bool {
+		answer := make(chan bool, 1)
+		go func() { answer <- confirm(os.Stdin, s.Err, question) }()
+		select {
+		case yes := <-answer:
+			return yes
+		case <-ctx.Done(): // Ctrl+C does not end the read
+			return false
+		}
+	})
+}
+
+// confirm asks a question and reports whether the answer is yes.
+func confirm(in io.Reader, out io.Writer, question string) bool {
+	fmt.Fprintf(out, "%s [y/N] ", question)
+	answer, _ := bufio.NewReader(in).ReadString('\n') // the end of the input means no
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	return answer == "y" || answer == "yes"
+}
+
+// push uploads the module. ask is nil if there is nobody to ask.
+func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(question string) bool) error {
+	file, err := readPluginFile(c.File)
+	if err != nil {
+		return err
+	}
+	if c.Name == "" {
+		c.Name = file.name
+	}
+	if !relay.ValidPluginName(c.Name) {
+		return fmt.Errorf("%q is not a valid plugin name, which has 1 to %d of a-z 0-9 _ -: use --name %s", c.Name, relay.MaxPluginName, suggestName(c.Name))
+	}
+	p, err := c.upload(ctx, s, file, ask != nil)
+	var e *client.Error
+	if errors.As(err, &e) {
+		switch {
+		case e.Code == "invalid" && e.Field == "on_failed_trial": // the node is older
+			p, err = c.upload(ctx, s, file, false)
+		case e.Code == client.CodeTrialFailed:
+			fmt.Fprintln(s.Err, cli.StripControl(e.Message))
+			if !ask("Upload it all the same?") {
+				return errors.New("nothing was uploaded")
+			}
+			p, err = c.upload(ctx, s, file, false)
+		case e.Code == "too_large":
+			e.Message = fmt.Sprintf("the module has %s, more than this node takes: build it smaller, or raise the node's --plugin-module-bytes", cli.Size(len(file.content)))
+		}
+	}
+	return showPlugin(s, p, err)
+}
+
+// upload sends the module and shows the progress.
+func (c *pluginPushCmd) upload(ctx context.Context, s *cli.Session, file *pluginFile, rejectFailedTrial bool) (*client.Plugin, error) {
+	bar := cli.NewProgress(s.Err, int64(len(file.content)))
+	end := bar.Follow(func() string {
+		if sent := int(bar.Done.Load()); sent < len(file.content) {
+			return cli.Size(sent) + " sent"
+		}
+		return fmt.Sprintf("sent %s, compiling and testing (%.0f s)", cli.Size(len(file.content)), time.Since(bar.Started).Seconds())
+	})
+	defer end()
+	return s.PushPlugin(ctx, c.Name, file.content, client.PushOptions{MediaType: file.mediaType, Event: c.Event, RejectFailedTrial: rejectFailedTrial, Progress: func(sent int) { bar.Done.Store(int64(sent)) }})
+}
+
+// suggestName derives a valid plugin name from a file name. For example, My-Plugin.v2 becomes my-plugin.
+func suggestName(file string) string {
+	name, _, _ := strings.Cut(strings.ToLower(file), ".")
+	name = strings.Map(func(r rune) rune {
+		if relay.ValidPluginName(string(r)) || r == '_' {
+			return r
+		}
+		return '-'
+	}, name)
+	name = strings.Trim(name, "-_")
+	name = name[:min(len(name), relay.MaxPluginName)]
+	if name == "" {
+		return "NAME"
+	}
+	return name
+}

@@ -1,0 +1,87 @@
+package tenantcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// tenantSettingsCmd shows the settings of the tenant that --store or the key selects. It changes those that are given.
+type tenantSettingsCmd struct {
+	CustomerWebhooks cli.Positive `placeholder:"N" help:"How many webhooks each customer can have (50)."`
+	CustomerRate     cli.Rate     `placeholder:"PER-SECOND" help:"Highest rate limit of a customer's webhook, and its default."`
+	Retry            string       `placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}, or default for the node's own."`
+	MaxRetries       cli.Positive `placeholder:"N" help:"Maximum attempts of these webhooks, including the first."`
+	PortalName       *string      `placeholder:"NAME" help:"Name of your company in the customer portal."`
+	PortalLogo       *string      `placeholder:"URL" help:"Logo in the portal: an https URL."`
+	PortalColor      *string      `placeholder:"#RRGGBB" help:"Color of buttons and links in the portal."`
+	PortalOrigins    []string     `placeholder:"ORIGIN" help:"Sites that may show the portal in a frame, such as https://app.example.com."`
+	UserAgent        string       `placeholder:"TEXT" help:"User-Agent of requests to receivers."`
+	HeaderPrefix     string       `placeholder:"PREFIX" help:"What the names of edgerelay's own headers start with (X-Webhook-)."`
+	Signature        string       `placeholder:"PRESET" help:"Additional signature of all webhooks that have none of their own: ${signatures}, or JSON."`
+}
+
+// Help shows an example.
+func (tenantSettingsCmd) Help() string {
+	return "Without flags, the command shows the settings. Example:\n\n    edgerelay tenants settings --store shop --customer-webhooks 20 --retry 1h"
+}
+
+// Run changes the settings, if there are any, and shows all.
+func (c *tenantSettingsCmd) Run(ctx context.Context, s *cli.Session) error {
+	if reflect.ValueOf(*c).IsZero() {
+		settings, err := s.GetSettings(ctx)
+		return showSettings(s, settings, err)
+	}
+	var f client.SettingsFields
+	if c.CustomerWebhooks != 0 || c.CustomerRate != 0 {
+		f.Customers = &client.CustomerLimits{MaxWebhooks: int(c.CustomerWebhooks)}
+		if c.CustomerRate != 0 {
+			f.Customers.RateLimit = &client.RateLimit{PerSecond: float64(c.CustomerRate)}
+		}
+	}
+	if f.MaxRetries = int(c.MaxRetries); c.Retry != "" {
+		f.Retry = &client.RetryFields{Preset: c.Retry}
+	}
+	if c.PortalName != nil || c.PortalLogo != nil || c.PortalColor != nil || c.PortalOrigins != nil {
+		f.Portal = &client.PortalSettings{Name: c.PortalName, Logo: c.PortalLogo, Color: c.PortalColor, Origins: c.PortalOrigins}
+	}
+	f.UserAgent, f.HeaderPrefix = c.UserAgent, c.HeaderPrefix
+	var err error
+	if f.Signature, err = cli.ReadSignature(c.Signature); err != nil {
+		return err
+	}
+	settings, err := s.UpdateSettings(ctx, f)
+	return showSettings(s, settings, err)
+}
+
+func showSettings(s *cli.Session, t *client.Settings, err error) error {
+	if err != nil {
+		return err
+	}
+	return s.Print(t.Answer, func(w io.Writer) {
+		rate := "none"
+		if l := t.Customers.RateLimit; l != nil {
+			rate = fmt.Sprintf("%g per second", l.PerSecond)
+		}
+		retries := "the node's default"
+		if t.Retry != nil {
+			retries = cli.Schedule(t.MaxRetries, *t.Retry)
+		}
+		cli.PrintPairs(w, "webhooks per customer", strconv.Itoa(t.Customers.MaxWebhooks), "rate limit of a customer's webhook", rate, "retries of new webhooks", retries,
+			"portal name", text(t.Portal.Name), "portal logo", text(t.Portal.Logo), "portal color", text(t.Portal.Color), "portal origins", strings.Join(t.Portal.Origins, ", "),
+			"user agent", t.UserAgent, "header prefix", t.HeaderPrefix, "additional signature", cli.SignatureName(t.Signature))
+	})
+}
+
+func text(s *string) string {
+	if s == nil {
+		return ""
+	}
+	return *s
+}

@@ -1,0 +1,65 @@
+// Package tenantcmd has the commands for tenants, their keys, settings, portal links and audit log.
+package tenantcmd
+
+import (
+	"context"
+	"io"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// Tenants manages tenants, which the API calls stores.
+type Tenants struct {
+	Remote cli.Connection `embed:""`
+
+	List     tenantListCmd     `cmd:"" help:"List tenants."`
+	Create   tenantCreateCmd   `cmd:"" help:"Create a tenant."`
+	Delete   tenantDeleteCmd   `cmd:"" help:"Delete tenants with their webhooks, event types, plugins and keys."`
+	Settings tenantSettingsCmd `cmd:"" help:"Show or change the settings of a tenant."`
+}
+
+// Help explains what a tenant is.
+func (Tenants) Help() string {
+	return `A tenant owns webhooks, events, plugins and keys, and sees nothing of other tenants. Flags and the API call it a store. Creating, listing and deleting tenants needs an admin key.
+
+If your customers only receive events, they need no tenant: give their webhooks a --customer.`
+}
+
+type tenantListCmd struct{}
+
+// Run lists the tenants.
+func (tenantListCmd) Run(ctx context.Context, s *cli.Session) error {
+	return cli.PrintList(s, s.ListStores(ctx), 0, func(t *client.Store) client.Answer { return t.Answer },
+		[]string{"NAME", "CREATED"}, func(t *client.Store) []string { return []string{cli.StripControl(t.Name), cli.LocalTime(t.CreatedAt)} })
+}
+
+type tenantCreateCmd struct {
+	Name string `arg:"" help:"Name: up to 63 lower-case letters, digits, - and _."`
+}
+
+// Help shows what to do next.
+func (tenantCreateCmd) Help() string {
+	return `Example:
+
+    edgerelay tenants create shop
+    edgerelay keys create --name checkout --role publish --store shop`
+}
+
+// Run creates the tenant.
+func (c *tenantCreateCmd) Run(ctx context.Context, s *cli.Session) error {
+	t, err := s.CreateStore(ctx, c.Name)
+	if err != nil {
+		return err
+	}
+	return s.Print(t.Answer, func(w io.Writer) { cli.PrintPairs(w, "name", t.Name, "created", cli.LocalTime(t.CreatedAt)) })
+}
+
+type tenantDeleteCmd struct {
+	Names []string `arg:"" name:"tenant" help:"Names of the tenants."`
+}
+
+// Run deletes the tenants.
+func (c *tenantDeleteCmd) Run(ctx context.Context, s *cli.Session) error {
+	return s.PrintEach(c.Names, "deleted", func(name string) error { return s.DeleteStore(ctx, name) })
+}

@@ -1,0 +1,215 @@
+package webhookcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+type webhookTestCmd struct {
+	ID    string `arg:"" name:"webhook" help:"Name or id of the webhook."`
+	Event string `placeholder:"TYPE" help:"Event type whose sample is sent. Default: the first type of the webhook that has a sample."`
+}
+
+// Run sends a test event.
+func (c *webhookTestCmd) Run(ctx context.Context, s *cli.Session) error {
+	id, err := s.WebhookID(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	a, err := s.TestWebhook(ctx, id, c.Event)
+	if err != nil {
+		return err
+	}
+	err = s.Print(a.Answer, func(w io.Writer) {
+		fmt.Fprintf(w, "%s %s  %s in %.1f ms\n", a.Event, a.EventID, cli.Outcome(a), a.DurationMS)
+		for i := range a.Plugins {
+			cli.PrintRun(w, &a.Plugins[i])
+		}
+		if a.Response != nil && a.Response.Body != "" {
+			fmt.Fprintf(w, "%.500s\n", cli.StripControl(a.Response.Body))
+		}
+	})
+	if err == nil && a.Status == "failed" {
+		err = errors.New("the test delivery failed: " + cli.StripControl(a.Error))
+	}
+	return err
+}
+
+type webhookLogsCmd struct {
+	ID           string   `arg:"" name:"webhook" help:"Name or id of the webhook."`
+	Status       string   `enum:"succeeded,failed,filtered," default:"" placeholder:"STATUS" help:"Only succeeded, failed or filtered attempts."`
+	Event        string   `placeholder:"TYPE" help:"Only events of this type."`
+	EventID      string   `placeholder:"ID" help:"Only this event."`
+	ResponseCode int      `placeholder:"CODE" help:"Only attempts with this HTTP status."`
+	Text         string   `placeholder:"TEXT" help:"Only events whose data contains this text, in any case."`
+	Since        cli.Time `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
+	Until        cli.Time `placeholder:"TIME" help:"End, in the same forms."`
+	Limit        int      `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
+	PluginBodies bool     `help:"With -o json: the input and output of each plugin."`
+}
+
+// Run lists the attempts.
+func (c *webhookLogsCmd) Run(ctx context.Context, s *cli.Session) error {
+	f := client.AttemptFilter{Status: c.Status, Event: c.Event, EventID: c.EventID, ResponseCode: c.ResponseCode, Text: c.Text, Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit, PluginBodies: c.PluginBodies}
+	id, err := s.WebhookID(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	columns := []string{"TIME", "STATUS", "CODE", "ATTEMPT", "MS", "EVENT", "EVENT ID", "PLUGINS", "REASON AND LOG"}
+	return cli.PrintList(s, s.ListAttempts(ctx, id, f), c.Limit, func(a *client.Attempt) client.Answer { return a.Answer },
+		columns, func(a *client.Attempt) []string {
+			// The plugins' log lines are rows of their own, so that the table stays aligned.
+			notes := strings.Join(attemptNotes(a), "\n"+strings.Repeat("\t", len(columns)-1))
+			return []string{cli.LocalTime(a.CreatedAt), a.Status, cli.OrDash(a.ResponseCode), strconv.Itoa(a.Attempt), strconv.FormatFloat(a.DurationMS, 'f', 1, 64), a.Event, a.EventID, cli.OrDash(cli.ChainDecisions(a.Plugins)), notes}
+		})
+}
+
+// attemptNotes returns why an attempt failed or a plugin dropped or failed, or "-", and the plugins' log lines.
+func attemptNotes(a *client.Attempt) []string {
+	reason := a.Error
+	var logs []string
+	for _, r := range a.Plugins {
+		if reason == "" {
+			reason = r.Reason
+		}
+		for _, l := range r.Logs {
+			logs = append(logs, fmt.Sprintf("%s  %s: %s", r.Name, l.Level, cli.StripControl(l.Message)))
+		}
+	}
+	return append([]string{cli.OrDash(reason)}, logs...)
+}
+
+type webhookStatsCmd struct {
+	ID     string   `arg:"" name:"webhook" help:"Name or id of the webhook."`
+	Window string   `enum:"1h,24h,7d," default:"" placeholder:"WINDOW" help:"Time window: 1h, 24h or 7d (24h)."`
+	Since  cli.Time `placeholder:"TIME" help:"Start, instead of a window: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
+	Until  cli.Time `placeholder:"TIME" help:"End, in the same forms. Default: now."`
+}
+
+// Run prints the statistics.
+func (c *webhookStatsCmd) Run(ctx context.Context, s *cli.Session) error {
+	span := !c.Since.IsZero() || !c.Until.IsZero()
+	if span && c.Window != "" {
+		return userinput.Mistake("use either --window, or --since and --until")
+	}
+	id, err := s.WebhookID(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	var n *client.Stats
+	if span {
+		n, err = s.GetStatsBetween(ctx, id, c.Since.Time, c.Until.Time)
+	} else {
+		n, err = s.GetStats(ctx, id, c.Window)
+	}
+	if err != nil {
+		return err
+	}
+	return s.Print(n.Answer, func(w io.Writer) {
+		cli.PrintPairs(w, "status", n.Status, "next attempt", optionalTime(n.NextAttemptAt), "window", n.Window, "since", cli.LocalTime(n.Since), "until", cli.LocalTime(n.Until), "deliveries", fmt.Sprint(n.Deliveries), "succeeded", fmt.Sprint(n.Succeeded), "failed", fmt.Sprint(n.Failed), "pending", fmt.Sprint(n.Pending),
+			"filtered", fmt.Sprint(n.Filtered), "attempts", fmt.Sprint(n.Attempts), "failed attempts", fmt.Sprint(n.FailedAttempts), "success rate", number(n.SuccessRate, 100, " %"),
+			"response time", number(n.AverageResponseTimeMS, 1, " ms on average"), "p50", number(n.P50, 1, " ms"), "p95", number(n.P95, 1, " ms"), "p99", number(n.P99, 1, " ms"))
+		for _, code := range slices.Sorted(maps.Keys(n.ByStatusCode)) {
+			fmt.Fprintf(w, "HTTP %s: %d\n", code, n.ByStatusCode[code])
+		}
+		for _, event := range slices.Sorted(maps.Keys(n.ByEvent)) {
+			e := n.ByEvent[event]
+			fmt.Fprintf(w, "%s: deliveries %d, succeeded %d, failed %d\n", event, e.Deliveries, e.Succeeded, e.Failed)
+		}
+	})
+}
+
+// optionalTime returns a time as text, or "" if there is none.
+func optionalTime(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return cli.LocalTime(t)
+}
+
+func number(v *float64, times float64, unit string) string {
+	if v == nil {
+		return ""
+	}
+	return fmt.Sprintf("%.1f%s", *v*times, unit)
+}
+
+type webhookResendCmd struct {
+	ID      string   `arg:"" name:"webhook" help:"Name or id of the webhook."`
+	EventID string   `arg:"" optional:"" name:"event-id" help:"Id of the event."`
+	Key     string   `name:"ordering-key" placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`
+	Missing bool     `help:"Send all events from --since to --until that match the webhook but were never delivered to it."`
+	Since   cli.Time `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
+	Until   cli.Time `placeholder:"TIME" help:"End, in the same forms. Default: now."`
+
+	AsAccepted bool `help:"Use the settings and plugins that the webhook had when the event was accepted."`
+	bulkFlags  `embed:""`
+}
+
+// Run resends events.
+func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
+	span := !c.Since.IsZero() || !c.Until.IsZero()
+	switch {
+	case count(c.EventID != "", c.Missing) != 1:
+		return userinput.Mistake("choose what to resend: the id of an event, or --missing with --since")
+	case c.Missing && c.Since.IsZero():
+		return userinput.Mistake("--missing needs --since, such as --since 7d")
+	case c.Missing && c.Key != "":
+		return userinput.Mistake("--ordering-key needs the id of an event")
+	case !c.Missing && span:
+		return userinput.Mistake("--since and --until need --missing")
+	case c.Missing && c.Until.IsZero():
+		c.Until.Time = time.Now()
+	}
+	id, err := s.WebhookID(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	r, err := s.Resend(ctx, id, client.ResendRequest{EventID: c.EventID, OrderingKey: c.Key, Missing: c.Missing, Since: c.Since.Time, Until: c.Until.Time, Event: c.Event, AsAccepted: c.AsAccepted, PerSecond: c.PerSecond, DryRun: c.DryRun})
+	if err != nil {
+		return err
+	}
+	return c.printResult(ctx, s, "resent", r)
+}
+
+func count(conditions ...bool) (n int) {
+	for _, c := range conditions {
+		if c {
+			n++
+		}
+	}
+	return n
+}
+
+type webhookRotateCmd struct {
+	ID     string              `arg:"" name:"webhook" help:"Name or id of the webhook."`
+	Grace  *userinput.Duration `placeholder:"24h" help:"How long the old secret stays valid (24h); 0s ends it now."`
+	Finish bool                `help:"End the grace period of the last rotation now."`
+}
+
+// Run rotates the secret.
+func (c *webhookRotateCmd) Run(ctx context.Context, s *cli.Session) error {
+	if c.Finish && c.Grace != nil {
+		return userinput.Mistake("use either --finish or --grace")
+	}
+	id, err := s.WebhookID(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	if c.Finish {
+		return s.ShowWebhook(s.FinishRotation(ctx, id))
+	}
+	return s.ShowWebhook(s.RotateSecret(ctx, id, time.Duration(*cmp.Or(c.Grace, new(userinput.Duration(-1))))))
+}

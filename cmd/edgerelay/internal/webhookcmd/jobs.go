@@ -1,0 +1,140 @@
+package webhookcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// bulkFlags has the flags that replay and resend share. Both may send many events.
+type bulkFlags struct {
+	Event     string `placeholder:"TYPE" help:"Only events of this type, or order.*."`
+	PerSecond int    `placeholder:"N" help:"Maximum deliveries per second."`
+	DryRun    bool   `help:"Only count them."`
+	Watch     bool   `help:"Show progress until all are queued. Ctrl-C stops watching, and the job continues."`
+}
+
+// printResult prints how many events were sent or would be sent. With --watch it shows the progress of the background job.
+func (f *bulkFlags) printResult(ctx context.Context, s *cli.Session, what string, r *client.Replayed) error {
+	if f.Watch && r.JobID != "" {
+		return watchJob(ctx, s, r.JobID)
+	}
+	return s.Print(r.Answer, func(w io.Writer) {
+		switch {
+		case r.AtLeast:
+			fmt.Fprintf(w, "%d or more deliveries would be %s\n", r.Count, what)
+		case f.DryRun:
+			fmt.Fprintf(w, "%d %s would be %s\n", r.Count, cli.Plural(r.Count, "delivery", "deliveries"), what)
+		default:
+			fmt.Fprintln(w, what, r.Replayed)
+			if r.JobID != "" {
+				fmt.Fprintf(w, "the rest continues in the background. To watch it, run edgerelay jobs get %s --watch\n", r.JobID)
+			}
+		}
+	})
+}
+
+const watchEvery = 500 * time.Millisecond
+
+// watchJob shows the progress of a job until the job ends.
+func watchJob(ctx context.Context, s *cli.Session, id string) error {
+	bar := cli.NewProgress(s.Err, 0)
+	defer bar.End()
+	for {
+		j, err := s.GetJob(ctx, id)
+		if err != nil || !j.Running() {
+			bar.End()
+			return showJob(s, j, err)
+		}
+		if j.Count != nil {
+			bar.Size = int64(*j.Count)
+		}
+		bar.Update(int64(j.Done), func() string {
+			return fmt.Sprintf("%s of %s processed, %d queued", strconv.Itoa(j.Done), counted(j), j.Replayed)
+		})
+		if err := poll.Sleep(ctx, watchEvery); err != nil {
+			return err
+		}
+	}
+}
+
+func counted(j *client.Job) string {
+	if j.Count == nil {
+		return "?"
+	}
+	return strconv.Itoa(*j.Count)
+}
+
+// showJob prints a job. If the request for it failed, it returns the error.
+func showJob(s *cli.Session, j *client.Job, err error) error {
+	if err != nil {
+		return err
+	}
+	return s.Print(j.Answer, func(w io.Writer) {
+		cli.PrintPairs(w, "id", j.ID, "webhook", j.WebhookID, "kind", kindOf(j), "status", j.Status, "replayed", fmt.Sprintf("%d of %s", j.Replayed, counted(j)), "processed", strconv.Itoa(j.Done),
+			"since", cli.LocalTime(j.Since), "until", cli.LocalTime(j.Until), "event", cli.OrDash(j.Event), "response code", cli.OrDash(j.ResponseCode), "error", cli.OrDash(j.Error), "per second", cli.OrDash(j.PerSecond), "created", cli.LocalTime(j.CreatedAt), "ended", cli.LocalTime(j.EndedAt))
+	})
+}
+
+func kindOf(j *client.Job) string {
+	if j.Automatic {
+		return "automatic " + j.Kind
+	}
+	return j.Kind
+}
+
+// Jobs has the commands on replays and resends that run in the background.
+type Jobs struct {
+	Remote cli.Connection `embed:""`
+
+	List   jobListCmd   `cmd:"" help:"List the jobs of a webhook, newest first."`
+	Get    jobGetCmd    `cmd:"" help:"Show the progress of a job."`
+	Cancel jobCancelCmd `cmd:"" help:"Cancel a job. Deliveries that are already queued are not undone."`
+}
+
+type jobListCmd struct {
+	ID    string `arg:"" name:"webhook" help:"Name or id of the webhook."`
+	Limit int    `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
+}
+
+// Run lists the jobs.
+func (c *jobListCmd) Run(ctx context.Context, s *cli.Session) error {
+	id, err := s.WebhookID(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	return cli.PrintList(s, s.ListJobs(ctx, id), c.Limit, func(j *client.Job) client.Answer { return j.Answer },
+		[]string{"ID", "KIND", "STATUS", "COUNT", "DONE", "REPLAYED", "CREATED", "ENDED"}, func(j *client.Job) []string {
+			return []string{j.ID, kindOf(j), j.Status, counted(j), strconv.Itoa(j.Done), strconv.Itoa(j.Replayed), cli.LocalTime(j.CreatedAt), cli.LocalTime(j.EndedAt)}
+		})
+}
+
+type jobGetCmd struct {
+	ID    string `arg:"" help:"Id of the job (job_…)."`
+	Watch bool   `help:"Show progress until the job has finished."`
+}
+
+// Run shows the job.
+func (c *jobGetCmd) Run(ctx context.Context, s *cli.Session) error {
+	if c.Watch {
+		return watchJob(ctx, s, c.ID)
+	}
+	job, err := s.GetJob(ctx, c.ID)
+	return showJob(s, job, err)
+}
+
+type jobCancelCmd struct {
+	ID string `arg:"" help:"Id of the job (job_…)."`
+}
+
+// Run cancels the job.
+func (c *jobCancelCmd) Run(ctx context.Context, s *cli.Session) error {
+	job, err := s.CancelJob(ctx, c.ID)
+	return showJob(s, job, err)
+}

@@ -1,0 +1,202 @@
+package webhookcmd
+
+import (
+	"context"
+	"reflect"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+type webhookCreateCmd struct {
+	Name     string   `placeholder:"NAME" help:"Display name. Default: the URL's host."`
+	URL      string   `required:"" placeholder:"URL" help:"URL that receives the events."`
+	Events   []string `required:"" placeholder:"TYPE" help:"Event types: order.created, order.*, or * for all."`
+	Secret   string   `placeholder:"whsec_…" help:"Signing secret. Default: a generated one."`
+	Customer string   `placeholder:"ID" help:"Your customer who owns the webhook. It gets only events for this customer."`
+	webhookFlags
+}
+
+// Help shows an example.
+func (webhookCreateCmd) Help() string {
+	return "Example:\n\n    edgerelay webhooks create --name shop --url https://your-app.com/webhooks --events 'order.*,payment.received'"
+}
+
+// Run creates the webhook.
+func (c *webhookCreateCmd) Run(ctx context.Context, s *cli.Session) error {
+	f, err := c.fields()
+	if err != nil {
+		return err
+	}
+	f.Name, f.URL, f.Events, f.Secret, f.Customer = c.Name, c.URL, c.Events, c.Secret, c.Customer
+	if f.Name == "" {
+		address := strings.TrimPrefix(c.URL, "mailto:")
+		if _, rest, ok := strings.Cut(address, "://"); ok {
+			address = rest
+		}
+		f.Name, _, _ = strings.Cut(address, "/")
+	}
+	return s.ShowWebhook(s.CreateWebhook(ctx, f))
+}
+
+type webhookUpdateCmd struct {
+	ID     string   `arg:"" name:"webhook" help:"Name or id of the webhook."`
+	Name   string   `placeholder:"NAME" help:"Display name."`
+	URL    string   `placeholder:"URL" help:"URL that receives the events."`
+	Events []string `placeholder:"TYPE" help:"Event types: order.created, order.*, or * for all."`
+	Clear  []string `enum:"description,headers,ip-whitelist,tls,auth,channels,filter,signature,rate-limit,plugins" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
+	webhookFlags
+}
+
+// Run updates the webhook.
+func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
+	f, err := c.fields()
+	if err != nil {
+		return err
+	}
+	f.Name, f.URL, f.Events = c.Name, c.URL, c.Events
+	for _, field := range c.Clear {
+		clearField(&f, field)
+	}
+	if reflect.ValueOf(f).IsZero() {
+		return userinput.Mistake("nothing to update: give at least one flag, such as --url")
+	}
+	id, err := s.WebhookID(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	return s.ShowWebhook(s.UpdateWebhook(ctx, id, f))
+}
+
+// webhookFlags are the settings that create and update share.
+type webhookFlags struct {
+	Description *string  `placeholder:"TEXT" help:"Free text."`
+	Active      *bool    `negatable:"" help:"Inactive webhooks get no new events."`
+	Paused      *bool    `negatable:"" help:"Paused webhooks queue new events until you resume them."`
+	Headers     []string `name:"header" sep:"none" placeholder:"NAME: VALUE" help:"Header to add to every request. Repeat the flag for more."`
+	IPWhitelist []string `name:"ip-whitelist" placeholder:"CIDR" help:"Deliver only to these addresses."`
+	CA          string   `name:"ca" type:"existingfile" placeholder:"FILE" help:"CA certificates (PEM) to verify the receiver with, instead of the system's."`
+	ClientCert  string   `type:"existingfile" placeholder:"FILE" help:"Client certificate (PEM). If the webhook has a CA too, give --ca again: each flag replaces both."`
+	ClientKey   string   `type:"existingfile" placeholder:"FILE" help:"Private key (PEM) of --client-cert. It is never shown."`
+	authFlags
+	Channels     []string     `placeholder:"NAME" help:"Only events on one of these channels."`
+	Filter       *string      `placeholder:"CEL" help:"Only events that match this CEL expression, such as data.total > 100."`
+	Signing      []string     `placeholder:"v1" help:"Signature schemes: v1, or v1,v1a."`
+	Format       string       `placeholder:"FORMAT" help:"Form of the request body: json (the event), or a message for people: slack, teams or text."`
+	Signature    string       `placeholder:"PRESET" help:"Additional signature in the form of another system: ${signatures}, or JSON, or @file.json."`
+	Timeout      cli.Positive `placeholder:"SECONDS" help:"Timeout of a request, in seconds (30)."`
+	Retry        string       `placeholder:"PRESET" help:"Retry schedule: ${presets}, or default for that of new webhooks. The flags below change it."`
+	MaxRetries   cli.Positive `placeholder:"N" help:"Maximum attempts, including the first (3)."`
+	InitialDelay *int         `placeholder:"MS" help:"Delay before the second attempt, in milliseconds (1000)."`
+	MaxDelay     *int         `placeholder:"MS" help:"Longest delay between attempts, in milliseconds (60000)."`
+	Multiplier   *float64     `placeholder:"X" help:"Factor by which each delay grows (2)."`
+	Jitter       *float64     `placeholder:"0-1" help:"Random share of each delay, from 0 to 1 (0)."`
+	RateLimit    cli.Rate     `placeholder:"PER-SECOND" help:"Maximum requests per second. --clear rate-limit removes the limit."`
+	Burst        cli.Positive `placeholder:"N" help:"Burst size of --rate-limit."`
+	MaxInFlight  cli.Positive `placeholder:"N" help:"Maximum concurrent requests."`
+	Ordered      *bool        `negatable:"" help:"Deliver events with the same ordering key one at a time, in order."`
+	AutoReplay   *bool        `negatable:"" help:"After an outage of the receiver, replay the deliveries that failed in it."`
+	Plugins      []string     `name:"plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that transforms deliveries: redact, redact@3, 'redact={\"fields\":[\"email\"]}' or redact=@config.json. Append ,on_error=deliver_original or ,on_error=drop to skip retries when the plugin fails. Repeat the flag for more plugins, which run in that order."`
+}
+
+func (w *webhookFlags) fields() (client.WebhookFields, error) {
+	f := client.WebhookFields{
+		Description: w.Description, IsActive: w.Active, Paused: w.Paused, IPWhitelist: w.IPWhitelist, Channels: w.Channels, Filter: w.Filter,
+		Signing: w.Signing, Format: w.Format, TimeoutSeconds: int(w.Timeout), MaxRetries: int(w.MaxRetries), MaxInFlight: int(w.MaxInFlight), Ordered: w.Ordered, AutoReplay: w.AutoReplay,
+	}
+	if w.Retry != "" || w.InitialDelay != nil || w.MaxDelay != nil || w.Multiplier != nil || w.Jitter != nil {
+		f.Retry = &client.RetryFields{Preset: w.Retry, InitialDelayMS: w.InitialDelay, MaxDelayMS: w.MaxDelay, Multiplier: w.Multiplier, Jitter: w.Jitter}
+	}
+	switch {
+	case w.RateLimit != 0:
+		f.RateLimit = &client.RateLimit{PerSecond: float64(w.RateLimit), Burst: int(w.Burst)}
+	case w.Burst != 0:
+		return f, userinput.Mistake("--burst needs --rate-limit")
+	}
+	var err error
+	if f.TLS, err = w.tls(); err != nil {
+		return f, err
+	}
+	if f.Auth, err = w.auth(); err != nil {
+		return f, err
+	}
+	if f.Signature, err = cli.ReadSignature(w.Signature); err != nil {
+		return f, err
+	}
+	for _, h := range w.Headers {
+		name, value, ok := strings.Cut(h, ":")
+		if !ok {
+			return f, userinput.Mistake("--header must have the form 'Name: value'")
+		}
+		if f.Headers == nil {
+			f.Headers = map[string]string{}
+		}
+		f.Headers[strings.TrimSpace(name)] = strings.TrimSpace(value)
+	}
+	for _, p := range w.Plugins {
+		use, err := cli.ParsePluginUse(p)
+		if err != nil {
+			return f, err
+		}
+		f.Plugins = append(f.Plugins, use)
+	}
+	return f, nil
+}
+
+// tls reads the certificate and key files. It returns nil if no flag names one.
+func (w *webhookFlags) tls() (*client.TLS, error) {
+	var t client.TLS
+	for _, part := range []struct {
+		flag, path string
+		check      func(text string) error
+		to         *string
+	}{
+		{"--ca", w.CA, certs.CheckCertificates, &t.CA},
+		{"--client-cert", w.ClientCert, certs.CheckCertificates, &t.Certificate},
+		{"--client-key", w.ClientKey, certs.CheckKey, &t.Key},
+	} {
+		if part.path == "" {
+			continue
+		}
+		f, err := userinput.ReadPEM(part.flag, part.path)
+		if err != nil {
+			return nil, err
+		}
+		if err := part.check(f.Text); err != nil {
+			return nil, f.Wrong(err)
+		}
+		*part.to = f.Text
+	}
+	if t == (client.TLS{}) {
+		return nil, nil
+	}
+	return &t, nil
+}
+
+func clearField(f *client.WebhookFields, field string) {
+	switch field {
+	case "description":
+		f.Description = new("")
+	case "headers":
+		f.Headers = map[string]string{}
+	case "ip-whitelist":
+		f.IPWhitelist = []string{}
+	case "tls":
+		f.TLS = &client.TLS{}
+	case "auth":
+		f.Auth = &client.Auth{}
+	case "channels":
+		f.Channels = []string{}
+	case "filter":
+		f.Filter = new("")
+	case "signature":
+		f.Signature = &client.Signature{}
+	case "rate-limit":
+		f.RateLimit = &client.RateLimit{}
+	case "plugins":
+		f.Plugins = []client.PluginUse{}
+	}
+}

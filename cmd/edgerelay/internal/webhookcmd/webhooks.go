@@ -1,0 +1,73 @@
+// Package webhookcmd has the commands for webhooks, their logs, failures and replay jobs.
+package webhookcmd
+
+import (
+	"context"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// Webhooks has the commands on webhooks.
+type Webhooks struct {
+	Remote cli.Connection `embed:""`
+
+	Create       webhookCreateCmd   `cmd:"" help:"Create a webhook. Prints its signing secret, which is shown only once."`
+	List         webhookListCmd     `cmd:"" help:"List webhooks."`
+	Get          webhookGetCmd      `cmd:"" help:"Show a webhook."`
+	Update       webhookUpdateCmd   `cmd:"" help:"Update a webhook. Settings without a flag stay as they are."`
+	Delete       webhookDeleteCmd   `cmd:"" help:"Delete webhooks and cancel their pending deliveries."`
+	Test         webhookTestCmd     `cmd:"" help:"Send a test event. Exit code 1 if the delivery fails."`
+	Filter       webhookFilterCmd   `cmd:"" help:"Test a filter on an event. Exit code 1 if the filter fails."`
+	Logs         webhookLogsCmd     `cmd:"" help:"List delivery attempts, newest first."`
+	Stats        webhookStatsCmd    `cmd:"" help:"Show delivery statistics of the last hour, day or week, or of a time range."`
+	Failures     webhookFailuresCmd `cmd:"" help:"List failed deliveries, newest first."`
+	Replay       webhookReplayCmd   `cmd:"" help:"Replay failed deliveries."`
+	Resend       webhookResendCmd   `cmd:"" help:"Resend one event, or all events that a webhook missed."`
+	RotateSecret webhookRotateCmd   `cmd:"" help:"Replace the signing secret. Both secrets sign until the grace period ends."`
+}
+
+type webhookListCmd struct {
+	Text     string `placeholder:"TEXT" help:"Only webhooks with this text in the name, URL, description or event types."`
+	Customer string `placeholder:"ID" help:"Only webhooks of this customer."`
+	Status   string `enum:"active,paused,disabled,failing,breaker_open,problem," default:"" placeholder:"STATUS" help:"Only active, paused, disabled, failing or breaker_open ones, or all with a problem."`
+	Limit    int    `default:"0" placeholder:"N" help:"Maximum number of rows. Default: all."`
+}
+
+// Run lists the webhooks.
+func (c *webhookListCmd) Run(ctx context.Context, s *cli.Session) error {
+	return cli.PrintList(s, s.FindWebhooks(ctx, client.WebhookFilter{Text: c.Text, Status: c.Status, Customer: c.Customer}), c.Limit, func(w *client.Webhook) client.Answer { return w.Answer },
+		[]string{"ID", "NAME", "STATUS", "EVENTS", "URL", "CUSTOMER"}, func(w *client.Webhook) []string {
+			return []string{w.ID, cli.StripControl(w.Name), w.Status, strings.Join(w.Events, ","), cli.StripControl(w.URL), cli.OrDash(w.Customer)}
+		})
+}
+
+type webhookGetCmd struct {
+	ID string `arg:"" name:"webhook" help:"Name or id of the webhook."`
+}
+
+// Run shows the webhook.
+func (c *webhookGetCmd) Run(ctx context.Context, s *cli.Session) error {
+	id, err := s.WebhookID(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	return s.ShowWebhook(s.GetWebhook(ctx, id))
+}
+
+type webhookDeleteCmd struct {
+	IDs []string `arg:"" name:"webhook" help:"Names or ids of the webhooks."`
+}
+
+// Run deletes the webhooks.
+func (c *webhookDeleteCmd) Run(ctx context.Context, s *cli.Session) error {
+	ids := make([]string, len(c.IDs))
+	for i, given := range c.IDs { // all names are resolved first, so that a wrong one prevents every deletion
+		var err error
+		if ids[i], err = s.WebhookID(ctx, given); err != nil {
+			return err
+		}
+	}
+	return s.PrintEach(ids, "deleted", func(id string) error { return s.DeleteWebhook(ctx, id) })
+}

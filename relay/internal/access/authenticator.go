@@ -1,0 +1,172 @@
+// Package access authenticates API requests and determines their tenant. It also encrypts the secrets in the replicated
+// state. It does no I/O; its callers pass it the headers, and the cluster's keys whenever they change.
+package access
+
+import (
+	"crypto/sha256"
+	"crypto/subtle"
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"strings"
+	"sync/atomic"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// Authenticator authenticates API requests.
+type Authenticator struct {
+	keys     *KeyStore
+	fileKey  atomic.Pointer[[sha256.Size]byte] // hash of the key in --admin-key-file; nil if there is none
+	loopback bool                              // only this machine can connect
+	keyring  *Keyring                          // encrypts sessions
+}
+
+// NewAuthenticator returns the Authenticator of a node's API. adminKey is the key in the operator's file, or "" if
+// there is none. loopback says that only this machine can connect.
+func NewAuthenticator(d *KeyStore, adminKey string, loopback bool, k *Keyring) *Authenticator {
+	g := &Authenticator{keys: d, loopback: loopback, keyring: k}
+	if adminKey != "" {
+		g.SetAdminKey(adminKey)
+	}
+	return g
+}
+
+// SetAdminKey replaces the key in the operator's file, and reports whether it differs from the previous one, which is no
+// longer valid.
+func (a *Authenticator) SetAdminKey(key string) (changed bool) {
+	sum := sha256.Sum256([]byte(key))
+	before := a.fileKey.Swap(&sum)
+	return before == nil || *before != sum
+}
+
+// IsOpen reports whether requests need no key: the API listens on loopback only, and no key has ever been created.
+func (a *Authenticator) IsOpen() bool {
+	return a.loopback && a.fileKey.Load() == nil && !a.keys.HasEverHadKeys()
+}
+
+// Request has the properties of a request that matter for authentication.
+type Request struct {
+	Host, Origin, SecFetchSite, Authorization string
+	// Forwarded is set if there is a Forwarded, X-Forwarded-* or Via header.
+	Forwarded bool
+	// Store is the tenant that the request names, or "".
+	Store string
+	// Session is the cookie that replaces a key. If the request is Mutating, it must also have the session's Token.
+	Session, Token string
+	Mutating       bool
+	Now            int64 // unix seconds
+}
+
+// Principal is the authenticated sender of a request.
+type Principal struct {
+	Actor string // id of the key, or one of the constants below
+	Role  relay.Role
+	Store relay.Tenant // the tenant that the request is about
+	// Customer is the only customer whose webhooks the sender may see. It is set with the role customer only.
+	Customer string
+}
+
+// Actors without a key in the cluster's state. Both are admins.
+const (
+	ActorOpen = "open"
+	ActorFile = "admin-key-file"
+)
+
+// Authenticate returns the sender of a request. The error is a *relay.Error.
+func (a *Authenticator) Authenticate(r Request) (Principal, error) {
+	if a.IsOpen() {
+		if err := checkLocal(r); err != nil {
+			return Principal{}, err
+		}
+		return a.inStore(Principal{Actor: ActorOpen, Role: relay.RoleAdmin}, r.Store)
+	}
+	if r.Authorization == "" && r.Session != "" {
+		key, err := a.keyOf(r)
+		if err != nil {
+			return Principal{}, err
+		}
+		r.Authorization = "Bearer " + key
+	}
+	scheme, text, ok := strings.Cut(r.Authorization, " ")
+	if text = strings.TrimSpace(text); !ok || !strings.EqualFold(scheme, "Bearer") || text == "" {
+		return Principal{}, unauthorized("an API key is required; send it in the header Authorization: Bearer YOUR_KEY")
+	}
+	sum := sha256.Sum256([]byte(text))
+	if key := a.fileKey.Load(); key != nil && subtle.ConstantTimeCompare(sum[:], key[:]) == 1 {
+		return a.inStore(Principal{Actor: ActorFile, Role: relay.RoleAdmin}, r.Store)
+	}
+	k := a.keys.lookUp(sum, r.Now)
+	switch {
+	case k == nil:
+		return Principal{}, unauthorized("invalid API key; it is mistyped or was revoked")
+	case k.Expired(r.Now):
+		return Principal{}, unauthorized("the API key has expired; use a new one")
+	case k.Role.OfCluster():
+		return a.inStore(Principal{Actor: k.ID, Role: k.Role}, r.Store)
+	}
+	tenant, ok := a.keys.tenantOf(k.Store)
+	if !ok || tenant.DeletedAt != 0 {
+		return Principal{}, unauthorized("invalid API key; its store was deleted")
+	}
+	if r.Store != "" && r.Store != tenant.Name {
+		return Principal{}, &relay.Error{Code: relay.CodeForbidden, Field: "store", Message: "the API key belongs to another store; leave store out"}
+	}
+	return Principal{Actor: k.ID, Role: k.Role, Store: tenant, Customer: k.Customer}, nil
+}
+
+// inStore sets the tenant that an admin's request names.
+func (a *Authenticator) inStore(p Principal, name string) (Principal, error) {
+	if name == "" {
+		name = relay.DefaultTenant.Name
+	}
+	var ok bool
+	if p.Store, ok = a.keys.TenantByName(name); !ok {
+		return p, &relay.Error{Code: relay.CodeNotFound, Field: "store", Message: fmt.Sprintf("no store %.63q; GET /api/stores lists the stores", name)}
+	}
+	return p, nil
+}
+
+func unauthorized(message string) error {
+	return &relay.Error{Code: relay.CodeUnauthorized, Message: message}
+}
+
+const howToKey = `. Until an API key is created, edgerelay accepts requests only from its own machine; create one there with: edgerelay keys create --role admin --name me`
+
+func forbidden(what string) error {
+	return &relay.Error{Code: relay.CodeForbidden, Message: what + howToKey}
+}
+
+// checkLocal rejects requests that did not originate on this machine but reached it through a browser or a proxy: from
+// a page of another site, by DNS rebinding, or forwarded.
+func checkLocal(r Request) error {
+	switch {
+	case !localHost(r.Host):
+		return forbidden("the Host header is not 127.0.0.1, [::1] or localhost")
+	case r.Forwarded:
+		return forbidden("the request was forwarded by a proxy")
+	case r.SecFetchSite != "" && r.SecFetchSite != "none" && r.SecFetchSite != "same-origin":
+		return forbidden("the request comes from another website")
+	case r.Origin != "":
+		u, err := url.Parse(r.Origin)
+		if err != nil || !strings.EqualFold(u.Host, r.Host) || u.Scheme != "http" && u.Scheme != "https" {
+			return forbidden("the Origin header names another website")
+		}
+	}
+	return nil
+}
+
+func localHost(hostport string) bool {
+	host := hostport
+	if h, _, err := net.SplitHostPort(hostport); err == nil {
+		host = h
+	} else {
+		host = strings.TrimSuffix(strings.TrimPrefix(host, "["), "]")
+	}
+	if strings.EqualFold(host, "localhost") {
+		return true
+	}
+	ip, err := netip.ParseAddr(host)
+	return err == nil && (ip == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || ip == netip.IPv6Loopback())
+}

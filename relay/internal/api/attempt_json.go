@@ -1,0 +1,144 @@
+package api
+
+import (
+	"cmp"
+	"encoding/base64"
+	"strconv"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
+	"github.com/omnisales/edgerelay/relay/signature"
+)
+
+type exchange struct {
+	Headers      map[string]string `json:"headers"`
+	Body         *string           `json:"body"`
+	BodyEncoding string            `json:"body_encoding,omitempty"` // base64 if the body is not text
+	Truncated    bool              `json:"truncated,omitempty"`
+}
+
+type phases struct {
+	DNS       float64 `json:"dns_ms"`
+	Connect   float64 `json:"connect_ms"`
+	TLS       float64 `json:"tls_ms"`
+	FirstByte float64 `json:"first_byte_ms"`
+}
+
+type attemptJSON struct {
+	ID                  string          `json:"id"`
+	DeliveryID          string          `json:"delivery_id"`
+	EventID             string          `json:"event_id"`
+	OrderingKey         string          `json:"ordering_key,omitempty"`
+	Event               string          `json:"event"`
+	Webhook             string          `json:"webhook_id"`
+	Attempt             int             `json:"attempt"`
+	Status              string          `json:"status"`
+	ResponseCode        *int            `json:"response_code"`
+	Error               *string         `json:"error"`
+	DurationMS          float64         `json:"duration_ms"`
+	Phases              *phases         `json:"phases"`
+	Request             *exchange       `json:"request"`
+	Response            *exchange       `json:"response"`
+	Plugins             []pluginRunJSON `json:"plugins"`
+	PluginBodiesMissing string          `json:"plugin_bodies_missing,omitempty"` // the reason
+	Evidence            string          `json:"evidence"`
+	Node                string          `json:"node"`
+	Address             string          `json:"address,omitempty"`
+	Test                bool            `json:"test"`
+	Replay              bool            `json:"replay"`
+	ResponseBytes       int             `json:"response_bytes"`
+	CreatedAt           any             `json:"created_at"`
+	NextAttemptAt       any             `json:"next_attempt_at"`
+}
+
+func ms(us int64) float64 { return float64(us) / 1000 }
+
+func attemptStatus(s relay.State) string {
+	switch s {
+	case relay.Succeeded, relay.Filtered:
+		return s.String()
+	}
+	return "failed"
+}
+
+// newAttemptJSON returns the JSON of an attempt. The request body is set only for tests, whose details contain it. For
+// other attempts the caller rebuilds it from the event.
+func newAttemptJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) *attemptJSON {
+	s := &attemptJSON{ID: relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, a.LogIndex), DeliveryID: relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal), EventID: a.EventID, OrderingKey: a.OrderingKey, Event: a.EventType,
+		Webhook: w.ID, Attempt: a.Attempt, Status: attemptStatus(a.State), ResponseCode: orNull(a.StatusCode), Error: orNull(a.Error), DurationMS: ms(a.DurationUS), Plugins: []pluginRunJSON{}, Evidence: "reduced", Node: a.Node, Test: a.Test, Replay: a.Replay,
+		ResponseBytes: a.ResponseBytes, CreatedAt: at(a.StartedAt), NextAttemptAt: at(a.NextAt)}
+	if a.Test { // a test gets its log index only when it is committed, but its event id is unique
+		s.ID = relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, 0)
+	}
+	if !unsent(a) {
+		s.Request = requestOf(settings, w, a)
+	}
+	if v != nil {
+		s.Evidence, s.Address = "full", v.Remote
+		s.Phases = &phases{ms(v.DNSUS), ms(v.ConnectUS), ms(v.TLSUS), ms(v.FirstByteUS)}
+		if a.StatusCode != 0 {
+			s.Response = responseOf(v)
+		}
+		if a.Test && s.Request != nil {
+			s.Request.setBody(v.TestBody)
+		}
+		s.Plugins = newPluginRunsJSON(v.Plugins)
+	}
+	return s
+}
+
+// unsent reports whether no request was made because a plugin dropped the event or failed.
+func unsent(a *relay.Attempt) bool {
+	return a.State == relay.Filtered || strings.HasPrefix(a.Error, relay.PluginError)
+}
+
+func responseOf(v *relay.AttemptDetails) *exchange {
+	x := &exchange{Headers: map[string]string{}, Truncated: v.Truncated}
+	for _, h := range v.ResponseHeaders {
+		if old, ok := x.Headers[h[0]]; ok {
+			h[1] = old + ", " + h[1]
+		}
+		x.Headers[h[0]] = strings.ToValidUTF8(h[1], "\ufffd")
+	}
+	x.setBody(v.ResponseBody)
+	return x
+}
+
+func (e *exchange) setBody(b []byte) {
+	text, ok := textOf(b, e.Headers["Content-Type"])
+	if !ok {
+		text, e.BodyEncoding = base64.StdEncoding.EncodeToString(b), "base64"
+	}
+	e.Body = &text
+}
+
+// requestOf rebuilds the headers that were sent, except those that plugins set.
+func requestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *exchange {
+	if to, ok := destination.MailAddress(w.URL); ok {
+		return &exchange{Headers: map[string]string{"Content-Type": render.ContentType(render.Text), "To": to}}
+	}
+	stamp, prefix := strconv.FormatInt(a.StartedAt/1000, 10), cmp.Or(settings.HeaderPrefix, relay.DefaultHeaderPrefix)
+	x := &exchange{Headers: map[string]string{
+		"Content-Type": render.ContentType(w.Format), "User-Agent": cmp.Or(settings.UserAgent, relay.DefaultUserAgent), prefix + "ID": w.ID, prefix + "Timestamp": stamp, prefix + "Signature": mask,
+		"webhook-id": a.EventID, "webhook-timestamp": stamp, "webhook-signature": mask, prefix + "Event": a.EventType,
+		prefix + "Delivery": relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal), prefix + "Attempt": strconv.Itoa(a.Attempt)}}
+	if described := settings.SignatureOf(w); described != nil {
+		if form, err := signature.Parse(described); err == nil {
+			for _, name := range form.Headers() {
+				x.Headers[name] = mask
+			}
+		}
+	}
+	if w.Auth != nil {
+		x.Headers["Authorization"] = mask
+	}
+	for name := range w.Headers {
+		x.Headers[name] = mask
+	}
+	if a.Test {
+		x.Headers[prefix+"Test"] = "true"
+	}
+	return x
+}

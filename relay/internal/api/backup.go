@@ -1,0 +1,69 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http/httputil"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay/backup"
+)
+
+// Backups creates backups of the whole cluster. replica.Service implements it.
+type Backups interface {
+	// Backup starts a backup. The caller must call write once, which writes the backup and ends it.
+	Backup(ctx context.Context) (h *backup.Header, write func(io.Writer) error, err error)
+}
+
+// backup streams a backup of the cluster. It takes over the connection, like a stream of events, because a backup has
+// no time limit.
+func (r *request) backup() error {
+	h := &r.Response.Header
+	h.SetContentType("application/octet-stream")
+	h.Set("Cache-Control", "no-store")
+	h.SetConnectionClose()
+	if r.IsHead() {
+		return nil
+	}
+	if err := r.opt.Keys.RecordAudit(r.audited("")); err != nil {
+		return err
+	}
+	head, write, err := r.opt.Backups.Backup(context.Background())
+	if err != nil {
+		return err
+	}
+	h.Set("Content-Disposition", `attachment; filename="edgerelay-`+time.Unix(head.Time, 0).UTC().Format("20060102T150405Z")+`.backup"`)
+	h.SetContentLength(-1) // chunked, so the client notices if the connection was cut off
+	first, log := bytes.Clone(h.Header()), r.opt.Logger
+	r.HijackSetNoResponse(true)
+	r.Hijack(func(c net.Conn) {
+		to := deadlineWriter{rawConn(c)}
+		defer to.Close()
+		body := httputil.NewChunkedWriter(to)
+		_, err := to.Write(first)
+		err = errors.Join(err, write(body)) // after an error, write fails immediately because the connection is broken
+		if err == nil {
+			err = body.Close()
+		}
+		if err == nil {
+			_, err = io.WriteString(to, "\r\n")
+		}
+		if err != nil {
+			log.Warn("backup aborted", "error", err)
+		}
+	})
+	return nil
+}
+
+// deadlineWriter sets a new deadline for each write.
+type deadlineWriter struct{ net.Conn }
+
+func (d deadlineWriter) Write(b []byte) (int, error) {
+	if err := d.SetWriteDeadline(time.Now().Add(writeTime)); err != nil {
+		return 0, err
+	}
+	return d.Conn.Write(b)
+}

@@ -1,0 +1,120 @@
+package api
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
+)
+
+// chainEntryJSON is the JSON of an entry in a webhook's plugin chain.
+type chainEntryJSON struct {
+	Name    string          `json:"name"`
+	Config  json.RawMessage `json:"config"`
+	OnError string          `json:"on_error"`
+}
+
+// quarantineJSON is the JSON of a plugin version that is blocked for a webhook. The webhook's deliveries wait.
+type quarantineJSON struct {
+	Plugin string `json:"plugin"`
+	Reason string `json:"reason"`
+	Since  string `json:"since"`
+}
+
+func (r *request) showChain(s *webhookJSON, w *relay.Webhook) {
+	s.Plugins, s.Quarantined = []chainEntryJSON{}, []quarantineJSON{}
+	for _, u := range w.Plugins {
+		s.Plugins = append(s.Plugins, chainEntryJSON{u.Name, r.shownConfig(u.Config), u.OnError})
+	}
+	for _, q := range w.Quarantined {
+		s.Quarantined = append(s.Quarantined, quarantineJSON{fmt.Sprintf("%s@%d", q.Name, q.Version), q.Reason, relay.FormatTime(q.At)})
+	}
+}
+
+// plugins reads the plugin chain. The same plugin may occur several times, for example with different configurations.
+func (in *webhookInput) plugins(raw []byte) error {
+	stored := in.h.Plugins
+	in.h.Plugins = nil
+	if string(raw) == "null" {
+		return nil
+	}
+	err := canonical.EachElement(raw, func(raw []byte) error {
+		if len(in.h.Plugins) == relay.MaxChain {
+			return relay.Invalid("plugins", fmt.Sprintf("must have at most %d entries", relay.MaxChain))
+		}
+		u, err := in.use(raw, fmt.Sprintf("plugins[%d]", len(in.h.Plugins)))
+		in.h.Plugins = append(in.h.Plugins, u)
+		return err
+	})
+	if _, bad := err.(*canonical.Error); bad {
+		return relay.Invalid("plugins", "must be an array of objects with name, config and on_error")
+	}
+	if err != nil {
+		return err
+	}
+	return unmaskConfigs(in.h.Plugins, stored)
+}
+
+func (in *webhookInput) use(raw []byte, at string) (u relay.ChainEntry, err error) {
+	u.OnError = relay.OnErrorRetry
+	if raw[0] != '{' {
+		return u, relay.Invalid(at, "must be an object with name, config and on_error")
+	}
+	err = members(raw, at, func(key string, raw []byte) (err error) {
+		name := at + "." + key
+		switch key {
+		case "name":
+			return readString(raw, name, &u.Name, relay.MaxPluginName+20)
+		case "config":
+			u.Config, err = readConfig(raw, name)
+			return err
+		case "on_error":
+			err := readString(raw, name, &u.OnError, 20)
+			if err == nil && u.OnError != relay.OnErrorRetry && u.OnError != relay.OnErrorDeliverOriginal && u.OnError != relay.OnErrorDrop {
+				err = relay.Invalid(name, "must be retry, deliver_original or drop")
+			}
+			return err
+		}
+		return unknownField(name)
+	})
+	if err != nil {
+		return u, err
+	}
+	if name, version, ok := relay.SplitRef(u.Name); !ok || in.opt.Registry.Plugin(in.h.Store, name, version) == nil {
+		return u, relay.InvalidBecause(at+".name", fmt.Sprintf("no plugin %q; GET /api/plugins lists yours. Write redact for the newest version, redact@3 for version 3", shorten(u.Name)))
+	}
+	return u, nil
+}
+
+// readConfig reads a plugin's configuration: an object, or null for none.
+func readConfig(raw []byte, name string) ([]byte, error) {
+	if string(raw) == "null" {
+		return nil, nil
+	}
+	out, _, err := readObject(raw, name, relay.MaxPluginConfig)
+	if err != nil {
+		return nil, err
+	}
+	return out, checkMask(out, name)
+}
+
+// warnPlugins warns about plugins without a fixed version, because they change with each upload, and about those that
+// failed with a sample event.
+func (in *webhookInput) warnPlugins() {
+	for i, u := range in.h.Plugins {
+		field := fmt.Sprintf("plugins[%d].name", i)
+		name, version, _ := relay.SplitRef(u.Name)
+		p := in.opt.Registry.Plugin(in.h.Store, name, version)
+		if p == nil {
+			continue // it has just been deleted
+		}
+		if version == 0 {
+			in.warn("plugin_unpinned", field, fmt.Sprintf("the plugin %s has no version in %s, so this webhook uses each new version as soon as it is uploaded; write %s to stay on this one", name, field, p.Ref()))
+		}
+		// A trial with the config of another webhook says little about this one.
+		if p.Trial.Decision == relay.DecisionError && p.Trial.WebhookID == "" && u.Config == nil {
+			in.warn("plugin_trial_failed", field, in.trialFailed(p, &p.Trial))
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"reflect"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/filter"
+)
+
+// hideInternals leaves out of an attempt what concerns only the tenant and not its customer.
+func (r *request) hideInternals(s *attemptJSON) *attemptJSON {
+	if r.principal.Customer == "" {
+		return s
+	}
+	s.Node, s.Plugins, s.PluginBodiesMissing = "", []pluginRunJSON{}, ""
+	if s.Error != nil {
+		s.Error = new(r.shownError(*s.Error))
+	}
+	return s
+}
+
+// shownError returns an attempt's error as the sender may see it.
+func (r *request) shownError(err string) string {
+	if r.principal.Customer != "" {
+		return relay.ErrorForCustomer(err)
+	}
+	return err
+}
+
+// checkKeptSecrets returns an error if a customer sends stored secrets to another host. Otherwise the customer could read
+// there what responses mask. was is the webhook before the change.
+func (in *webhookInput) checkKeptSecrets(was *relay.Webhook) error {
+	w, keeps := in.h, func(field string) bool { return !in.given[field] || in.kept[field] }
+	moved := !sameOrigin(was.URL, w.URL)
+	switch {
+	case in.create:
+	case moved && in.kept["url"]:
+		return relay.Invalid("url", "has another host, so "+mask+" can't stand for a part of the stored URL; send the whole URL")
+	case moved && len(w.Headers) > 0 && keeps("headers"):
+		return relay.Invalid("headers", "must be sent again with their values, because url has another host")
+	case w.Auth != nil && keeps("auth") && (moved || !sameOrigin(was.Auth.TokenURL, w.Auth.TokenURL)):
+		return relay.Invalid("auth", "must be sent again with its secret, because requests go to another host")
+	case w.Auth != nil && in.kept["auth.token_url"] && (moved || !sameOrigin(was.Auth.TokenURL, w.Auth.TokenURL)):
+		return relay.Invalid("auth.token_url", "must be sent without "+mask+", because requests go to another host")
+	}
+	return nil
+}
+
+// sameFilter refuses a customer's change of the filter, because all filters of an event share filter.MaxEventCost. An
+// unchanged filter comes from a response that is sent back.
+func (in *webhookInput) sameFilter(raw []byte) error {
+	expression := ""
+	if string(raw) != "null" {
+		if err := readString(raw, "filter", &expression, filter.MaxBytes); err != nil {
+			return err
+		}
+	}
+	if expression != in.h.Filter {
+		return relay.Invalid("filter", "can't be set here; leave it out")
+	}
+	return nil
+}
+
+func sameOrigin(a, b string) bool {
+	x, err := url.Parse(a)
+	y, other := url.Parse(b)
+	return err == nil && other == nil && x.Scheme == y.Scheme && strings.EqualFold(x.Host, y.Host)
+}
+
+// maxWebhooks returns how many webhooks the sender may have, or 0 if the sender is not a customer.
+func (r *request) maxWebhooks() int {
+	if r.principal.Customer == "" {
+		return 0
+	}
+	return cmp.Or(r.opt.Directory.SettingsOf(r.store).Customers.MaxWebhooks, relay.DefaultCustomerWebhooks)
+}
+
+// limitCustomer applies the rate limit for customers to a webhook that a customer creates or changes. was is the rate
+// limit before the change. It may stay, because the tenant can allow more for a single webhook.
+func (in *webhookInput) limitCustomer(was *relay.RateLimit) error {
+	w, limit := in.h, in.opt.Directory.SettingsOf(in.store).Customers.RateLimit
+	switch {
+	case limit == nil, !in.create && reflect.DeepEqual(w.RateLimit, was):
+	case w.RateLimit == nil:
+		w.RateLimit = limit
+	case w.RateLimit.PerSecond > limit.PerSecond:
+		return relay.Invalid("rate_limit.per_second", fmt.Sprintf("must be at most %g", limit.PerSecond))
+	case w.RateLimit.Burst > limit.Burst:
+		return relay.Invalid("rate_limit.burst", fmt.Sprintf("must be at most %d", limit.Burst))
+	}
+	return nil
+}

@@ -1,0 +1,244 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+)
+
+// sampleEvent selects the event of a dry run: an accepted event, or made-up data.
+type sampleEvent struct {
+	eventRef
+	event  string
+	byType bool
+	data   []byte
+}
+
+// read reads one of the fields that select the event. own is false for other fields.
+func (s *sampleEvent) read(key string, raw []byte) (own bool, err error) {
+	switch key {
+	case "event_id", "ordering_key":
+		return true, s.eventRef.read(key, raw)
+	case "event":
+		s.byType = true
+		return true, readString(raw, key, &s.event, 128)
+	case "data":
+		s.data, _, err = readObject(raw, key, batchBody)
+		return true, err
+	}
+	return false, nil
+}
+
+func (s *sampleEvent) check() error {
+	switch {
+	case s.single && (s.byType || s.data != nil):
+		return relay.InvalidBecause("event_id", "send either event_id or event, not both")
+	case s.data != nil && !s.byType:
+		return relay.Invalid("event", "is required with data; set it to an event type such as order.created")
+	}
+	return s.eventRef.check()
+}
+
+// dryRunEvent returns the event of a dry run. If the request names no event and has no data, the event is the sample of
+// the type that sample returns.
+func (r *request) dryRunEvent(c *sampleEvent, sample func(event string) (*catalogue.Type, error)) (*relay.Event, error) {
+	if err := c.check(); err != nil {
+		return nil, err
+	}
+	switch {
+	case c.single:
+		f, err := r.findReferencedEvent(&c.eventRef)
+		if err != nil {
+			return nil, err
+		}
+		return f.event, checkHasData(f.event)
+	case c.data != nil:
+		if _, err := r.typeOf(c.event); err != nil {
+			return nil, err
+		}
+		e := r.newUnpublishedEvent(c.event, c.data)
+		if size := len(e.AppendBody(nil)); size > r.opt.MaxEventBytes {
+			return nil, &relay.Error{Code: relay.CodeTooLarge, Field: "data", Message: fmt.Sprintf("the event would be delivered with %d bytes, more than the limit of %d; shorten data", size, r.opt.MaxEventBytes)}
+		}
+		return e, nil
+	}
+	t, err := sample(c.event)
+	if err != nil {
+		return nil, err
+	}
+	return r.newUnpublishedEvent(t.Name, t.Sample), nil
+}
+
+// dryRun is the body of POST /api/plugins/{name}/test.
+type dryRun struct {
+	sampleEvent
+	config []byte
+}
+
+func (d *dryRun) field(key string, raw []byte) error {
+	if own, err := d.sampleEvent.read(key, raw); own {
+		return err
+	}
+	if key != "config" {
+		return unknownField(key)
+	}
+	var err error
+	if d.config, err = readConfig(raw, key); err == nil && isMasked(d.config) {
+		err = relay.Invalid(key, "is masked ("+mask+"); send the config itself")
+	}
+	return err
+}
+
+// dryRunJSON is the JSON of a plugin's result in a dry run.
+type dryRunJSON struct {
+	pluginRunJSON
+	Headers map[string]string `json:"headers"`
+	Fuel    int64             `json:"fuel"`
+	Memory  int64             `json:"memory_bytes"`
+}
+
+// testPlugin runs a plugin version with an event. Nothing is delivered or stored.
+func (r *request) testPlugin() error {
+	p, err := r.findPlugin()
+	if err != nil {
+		return err
+	}
+	var c dryRun
+	if err := r.readOptionalFields(c.field); err != nil {
+		return err
+	}
+	e, err := r.dryRunEvent(&c.sampleEvent, r.typeWithSample)
+	if err != nil {
+		return err
+	}
+	return r.whileConnected(func(ctx context.Context) error {
+		return r.runDry(e, c.config, p, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
+			return r.opt.Plugins.Run(ctx, r.store, []relay.ResolvedPlugin{link}, in, out)
+		})
+	})
+}
+
+// codeDryRun is the body of POST /api/plugins/test. It has either a script or a module.
+type codeDryRun struct {
+	dryRun
+	source, language string
+	module           []byte
+}
+
+func (c *codeDryRun) field(key string, raw []byte) error {
+	switch key {
+	case "source":
+		return readString(raw, key, &c.source, batchBody)
+	case "language":
+		return readString(raw, key, &c.language, 64)
+	case "module":
+		if raw[0] != '"' || json.Unmarshal(raw, &c.module) != nil {
+			return relay.Invalid(key, "must be a .wasm file in standard base64")
+		}
+		return nil
+	}
+	return c.dryRun.field(key, raw)
+}
+
+// pack returns the module to run.
+func (c *codeDryRun) pack(r *request) ([]byte, error) {
+	switch {
+	case c.source == "" && len(c.module) == 0:
+		return nil, relay.Invalid("source", "is required; set it to a script in JavaScript, or set module to a .wasm file in base64")
+	case c.source != "" && len(c.module) > 0:
+		return nil, relay.InvalidBecause("module", "send either source or module, not both")
+	case c.language != "" && (c.language != "javascript" || c.source == ""):
+		return nil, relay.Invalid("language", "must be javascript, the language of source; leave it out with module")
+	case c.source == "":
+		return c.module, nil
+	}
+	return r.packScript([]byte(c.source), "source")
+}
+
+// testCode runs code that is not a plugin version, for example before it is uploaded.
+func (r *request) testCode() error {
+	var c codeDryRun
+	if err := r.readFields(c.field); err != nil {
+		return err
+	}
+	module, err := c.pack(r)
+	if err != nil {
+		return err
+	}
+	e, err := r.dryRunEvent(&c.sampleEvent, r.typeWithSample)
+	if err != nil {
+		return err
+	}
+	return r.whileConnected(func(ctx context.Context) error {
+		m, err := r.opt.Plugins.Inspect(ctx, r.store, module)
+		if fault, ok := relay.AsError(err); ok && fault.Field == "module" && c.source != "" {
+			fault.Field = "source"
+		}
+		if err != nil {
+			return err
+		}
+		defer m.Done()
+		return r.runDry(e, c.config, &relay.Plugin{Name: "unsaved"}, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
+			return m.Run(ctx, link, in, out)
+		})
+	})
+}
+
+// runDry runs a plugin with an event and a config, and responds with the result.
+func (r *request) runDry(e *relay.Event, config []byte, p *relay.Plugin, run func(relay.ResolvedPlugin, *relay.ChainInput, *relay.ChainResult) error) error {
+	in := r.chainInput(e)
+	in.CaptureSteps, in.DryRun = true, true
+	var out relay.ChainResult
+	use := relay.ChainEntry{Name: p.Ref(), Config: config, OnError: relay.OnErrorRetry}
+	if err := run(relay.ResolvedPlugin{Use: use, Plugin: p}, in, &out); err != nil {
+		return err
+	}
+	if len(out.Steps) == 0 {
+		return fmt.Errorf("run %s: no step", p.Ref())
+	}
+	step := &out.Steps[0]
+	s := dryRunJSON{newPluginRunJSON(step), map[string]string{}, step.Fuel, step.Memory}
+	s.Input, s.Output = in.Body, outputOf(step)
+	for _, h := range out.Headers {
+		s.Headers[h[0]] = h[1]
+	}
+	return r.succeed(200, s)
+}
+
+// pluginRunJSON is the JSON of a plugin's result in an attempt or a dry run.
+type pluginRunJSON struct {
+	Name       string            `json:"name"`
+	Version    int               `json:"version"`
+	Decision   string            `json:"decision"`
+	Reason     string            `json:"reason"`
+	Logs       []relay.PluginLog `json:"logs"`
+	DurationUS int64             `json:"duration_us"`
+	// The input and output, if they were requested, as canonical JSON.
+	Input  json.RawMessage `json:"input,omitempty"`
+	Output json.RawMessage `json:"output,omitempty"`
+}
+
+func newPluginRunJSON(s *relay.PluginStep) pluginRunJSON {
+	return pluginRunJSON{Name: s.Name, Version: s.Version, Decision: s.Decision, Reason: s.Reason, Logs: orEmpty(s.Logs), DurationUS: s.DurationUS}
+}
+
+func newPluginRunsJSON(steps []relay.PluginStep) []pluginRunJSON {
+	items := make([]pluginRunJSON, len(steps))
+	for i := range steps {
+		items[i] = newPluginRunJSON(&steps[i])
+	}
+	return items
+}
+
+var null = json.RawMessage("null")
+
+// outputOf returns the body that a plugin produced, or null if it did not change the body.
+func outputOf(s *relay.PluginStep) json.RawMessage {
+	if s.Decision != relay.DecisionOutput {
+		return null
+	}
+	return s.Output
+}

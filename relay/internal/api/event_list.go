@@ -1,0 +1,96 @@
+package api
+
+import (
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// eventBudget limits how many rows of a partition one request for a filtered list reads. The cursor continues after
+// them.
+const eventBudget = 10_000
+
+// textBudget is eventBudget for a search in the events' data: about 15 MB.
+const textBudget = 30_000
+
+// shownDeliveries limits the deliveries of an event in a list. The field matched has their number, and GET
+// /api/events/{id} returns all.
+const shownDeliveries = 100
+
+type eventFilter struct {
+	state.Search
+	status string
+}
+
+func (r *request) eventFilter() (f eventFilter, err error) {
+	p := params{request: r}
+	f.Search = state.Search{Store: r.store, Budget: eventBudget}
+	f.status = p.choice("status", "pending", "retrying", "succeeded", "dead", "filtered", "cancelled")
+	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.status) // an index finds these deliveries
+	f.Type = p.eventType()
+	if p.err == nil {
+		f.Webhook, p.err = r.webhookArg()
+	}
+	f.Since, f.Until = p.timeRange()
+	if f.Text = p.text(); f.Text != "" {
+		f.Budget = textBudget
+	}
+	return f, p.err
+}
+
+// passes reports whether one of an event's deliveries has the requested status. If a webhook is requested, only its
+// delivery counts.
+func (f *eventFilter) passes(r *request, deliveries []state.Delivery) bool {
+	return f.status == "" || slices.ContainsFunc(deliveries, func(d state.Delivery) bool {
+		return (f.Webhook == 0 || d.Webhook == f.Webhook) && r.displayState(d).String() == f.status
+	})
+}
+
+// listed is an event on a page, with its deliveries.
+type listed struct {
+	*relay.Event
+	deliveries []state.Delivery
+}
+
+// listEvents lists the tenant's events, the last accepted first.
+func (r *request) listEvents() error {
+	f, err := r.eventFilter()
+	if err != nil {
+		return err
+	}
+	lookups := maxCodeLookups
+	list := pagedList[listed]{
+		read: func(reader state.Reader, before uint64, limit int) (rows []listed, rest uint64, err error) {
+			rest, err = f.Run(reader, before, func(e *relay.Event, deliveries []state.Delivery) bool {
+				if len(rows) == limit {
+					return false
+				}
+				if f.passes(r, deliveries) {
+					rows = append(rows, listed{e, deliveries})
+				}
+				return true
+			})
+			return rows, rest, err
+		},
+		position: func(l *listed) (uint64, int64) { return l.Sequence, l.AcceptedAt },
+		show: func(reader state.Reader, l *listed) (any, error) {
+			e, err := state.LoadEvent(reader, l.Sequence)
+			if e == nil { // it has expired since the page was read
+				e = l.Event
+			}
+			if err != nil {
+				return nil, err
+			}
+			item, err := r.newEventJSON(e, l.deliveries, shownDeliveries)
+			if err != nil {
+				return nil, err
+			}
+			return item, item.addResponseCodes(reader, l, &lookups)
+		},
+	}
+	if f.Text != "" {
+		list.restAt = state.AcceptedBelow
+	}
+	return list.respond(r)
+}

@@ -1,0 +1,46 @@
+package api
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// maxErrorFilter limits the error in a filter, in bytes. The text of a plugin's error has at most 1 KiB.
+const maxErrorFilter = 2000
+
+// failureFilter selects failed deliveries.
+type failureFilter struct {
+	status, event string // event is a type or a pattern
+	cause         relay.FailureCause
+	since, until  int64
+}
+
+func (r *request) failureFilter() (f failureFilter, err error) {
+	p := params{request: r}
+	f.status, f.cause.Error = p.choice("status", "dead", "replaying", "replayed"), p.get("error")
+	if len(f.cause.Error) > maxErrorFilter {
+		p.err = relay.Invalid("error", fmt.Sprintf("must be at most %d bytes long", maxErrorFilter))
+	}
+	f.cause.ResponseCode = p.responseCode()
+	if f.event = p.get("event"); !strings.Contains(f.event, "*") {
+		f.event = p.eventType()
+	}
+	f.since, f.until = p.timeRange()
+	return f, p.err
+}
+
+func (f *failureFilter) passes(x *relay.Failure) bool {
+	return (f.status == "" || failureStatus(x.State) == f.status) && x.FailedAt >= f.since && x.FailedAt <= f.until &&
+		(f.event == "" || catalogue.PatternMatches(f.event, x.EventType)) && f.cause.Matches(x)
+}
+
+// scan calls fn for a webhook's failures in a partition that pass the filter, newest first, until fn returns false. It
+// begins below the position before, or at the newest failure if before is 0, and reads at most scanLimit rows. If rows
+// are left, they are below rest.
+func (f *failureFilter) scan(reader state.Reader, webhook uint32, before uint64, fn func(*relay.Failure) bool) (rest uint64, err error) {
+	return state.ScanFailures(reader, webhook, before, f.until, scanLimit, func(x *relay.Failure) bool { return !f.passes(x) || fn(x) })
+}

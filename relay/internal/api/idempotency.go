@@ -1,0 +1,164 @@
+package api
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// IdempotencyStore stores the responses to requests with an Idempotency-Key. metadata.Changes implements it.
+type IdempotencyStore interface {
+	// ClaimIdempotencyKey returns nil if the key is new. A record without a status belongs to a request that was
+	// started but not finished.
+	ClaimIdempotencyKey(ctx context.Context, a state.IdempotencyRecord) (*state.IdempotencyRecord, error)
+	// StoreResponse stores the response. With status 0 it releases the key.
+	StoreResponse(ctx context.Context, a *state.IdempotencyRecord) error
+}
+
+const (
+	maxIdempotencyKey = 255
+	retryUnknownTime  = 5 * time.Second
+)
+
+var errLongKey = relay.Invalid("Idempotency-Key", fmt.Sprintf("must be at most %d bytes", maxIdempotencyKey))
+
+// withIdempotencyKey runs a POST request with an Idempotency-Key, or returns the stored response if the same request
+// was completed before. A request that changed nothing releases the key. Publishing is excluded, because there the key
+// is the event's id.
+func (r *request) withIdempotencyKey(do handler) error {
+	key := r.Request.Header.Peek("Idempotency-Key")
+	if len(key) == 0 || r.route.method != "POST" || r.route.keyIsEventID {
+		return do(r)
+	}
+	if len(key) > maxIdempotencyKey {
+		return errLongKey
+	}
+	a, err := r.claimKey(key)
+	if err != nil {
+		return err
+	}
+	if a.Status != 0 {
+		return r.replayResponse(a)
+	}
+	if err := r.retryUnknown(do); err != nil {
+		return r.releaseKey(a, err)
+	}
+	a.Status = r.Response.StatusCode()
+	if a.Body, err = r.opt.Keyring.Seal(r.opt.Random, r.Response.Body(), answerAAD(a)); err != nil {
+		return err
+	}
+	return r.opt.Idempotency.StoreResponse(context.Background(), a)
+}
+
+// retryUnknown runs the request. If its outcome is unknown because a leader was lost, it retries for as long as an
+// election takes. That is safe because the same seed leads to the same change. A client could not retry itself, because
+// the key remains claimed for minutes.
+func (r *request) retryUnknown(do handler) error {
+	seed, deadline := *r.seededRandom, time.Now().Add(retryUnknownTime)
+	for lost := error(nil); ; time.Sleep(retryUnknownTime / 20) {
+		*r.seededRandom = seed
+		err := do(r)
+		switch e, ok := relay.AsError(err); {
+		case lost == nil && *r.seededRandom == seed:
+			return err // nothing was created from the seed, so a retry could repeat an effect
+		case ok && e.Code == relay.CodeOutcomeUnknown:
+			lost = err
+		case lost == nil || err == nil:
+			return err
+		case !ok || e.Code != relay.CodeUnavailable:
+			return lost // the first try may have succeeded and be the reason for this error
+		}
+		if time.Now().After(deadline) {
+			return lost
+		}
+	}
+}
+
+// releaseKey releases the key and returns the error. If the outcome is unknown, the key remains claimed, so that a
+// repeated request can determine the outcome.
+func (r *request) releaseKey(a *state.IdempotencyRecord, failure error) error {
+	if e, ok := relay.AsError(failure); !ok || e.Code == relay.CodeOutcomeUnknown {
+		return failure
+	}
+	if err := r.opt.Idempotency.StoreResponse(context.Background(), a); err != nil {
+		r.opt.Logger.Warn("failed to store the response for an Idempotency-Key", "request_id", r.requestID, "path", string(r.Path()), "error", err)
+	}
+	return failure
+}
+
+// claimKey claims the key. All random values of the request come from one seed, so a request that is repeated after a
+// crash creates the same webhook or key. The seed is stored encrypted, because secrets derive from it.
+func (r *request) claimKey(key []byte) (*state.IdempotencyRecord, error) {
+	seed := [32]byte(randomBytes(r.opt.Random, 32))
+	if r.principal.Customer != "" { // customers choose their keys independently of each other
+		key = fmt.Appendf(nil, "customer\x00%s\x00%s", r.principal.Customer, key)
+	}
+	digest := sha256.Sum256(key)
+	a := &state.IdempotencyRecord{Store: r.store, Key: digest[:16], Request: r.digest()}
+	var err error
+	if a.Seed, err = r.opt.Keyring.Seal(r.opt.Random, seed[:], answerAAD(a)); err != nil {
+		return nil, err
+	}
+	before, err := r.opt.Idempotency.ClaimIdempotencyKey(context.Background(), *a)
+	if err != nil {
+		return nil, err
+	}
+	if before != nil {
+		a = before
+		plain, err := r.opt.Keyring.Open(a.Seed, answerAAD(a))
+		if err != nil {
+			return nil, err
+		}
+		copy(seed[:], plain)
+	}
+	r.seededRandom = rand.NewChaCha8(seed)
+	return a, nil
+}
+
+func (r *request) replayResponse(a *state.IdempotencyRecord) error {
+	body, err := r.opt.Keyring.Open(a.Body, answerAAD(a))
+	if err != nil {
+		return err
+	}
+	r.SetStatusCode(a.Status)
+	r.SetContentType("application/json")
+	r.Response.Header.Set("Idempotent-Replayed", "true")
+	r.SetBody(body)
+	return nil
+}
+
+// digest identifies a request by its method, path with parameters, and body.
+func (r *request) digest() []byte {
+	h := sha256.New()
+	fmt.Fprintf(h, "%s %s\n", r.route.method, r.RequestURI())
+	h.Write(r.PostBody())
+	return h.Sum(nil)[:16]
+}
+
+// answerAAD binds encrypted values to the tenant and the key.
+func answerAAD(a *state.IdempotencyRecord) []byte {
+	return fmt.Appendf(nil, "answer\x00%d\x00%x", a.Store, a.Key)
+}
+
+// random returns the source of the request's random ids and secrets.
+func (r *request) random() io.Reader {
+	if r.seededRandom != nil {
+		return r.seededRandom
+	}
+	return r.opt.Random
+}
+
+// randomBytes returns n bytes of a source that never fails, as crypto/rand.Reader and ChaCha8.
+func randomBytes(from io.Reader, n int) []byte {
+	b := make([]byte, n)
+	if _, err := io.ReadFull(from, b); err != nil {
+		panic(fmt.Errorf("read randomness: %w", err))
+	}
+	return b
+}

@@ -1,0 +1,231 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// Jobs replays or resends many deliveries of a webhook in the background. A job survives restarts and ends when it is
+// done or cancelled, or when the webhook is deleted. jobs.Jobs implements it.
+type Jobs interface {
+	// StartJob starts a job. If a job with this id exists, it returns that one.
+	StartJob(ctx context.Context, j *relay.ReplayJob) (*relay.ReplayJob, error)
+	CancelJob(ctx context.Context, tenant uint32, id string) (*relay.ReplayJob, error)
+	FindJob(tenant uint32, id string) (*relay.ReplayJob, error) // nil if there is none
+	// Jobs calls fn for a webhook's jobs, newest first, until fn returns false. It starts below the number before, or
+	// with the newest if before is 0.
+	Jobs(webhook uint32, before uint64, fn func(*relay.ReplayJob) bool) error
+	// AwaitJob returns the job when it has ended or ctx ends. It returns nil if the webhook was deleted.
+	AwaitJob(ctx context.Context, j *relay.ReplayJob) (*relay.ReplayJob, error)
+	JobProgress(j *relay.ReplayJob) (p relay.JobProgress, counted bool, err error)
+	// CountJob counts the deliveries that a job would send. whole is false if ctx ended before everything was counted.
+	CountJob(ctx context.Context, j *relay.ReplayJob) (count int, whole bool, err error)
+}
+
+const (
+	// jobAnswer is how long a response waits for the job. A job that ends within this time is reported with its result.
+	jobAnswer = time.Second
+	// countWithin is the time limit for counting in a dry run.
+	countWithin = 10 * time.Second
+)
+
+// jobFields has the fields that all requests to start a job share.
+type jobFields struct {
+	since, until       int64 // unix ms; 0: not given
+	ranged             bool
+	event              string // a type or a pattern; "": any
+	perSecond          int
+	dryRun, asAccepted bool
+}
+
+// read reads one of these fields. ours is false for other fields.
+func (f *jobFields) read(key string, raw []byte) (ours bool, err error) {
+	switch key {
+	case "since":
+		f.ranged = true
+		return true, readTimeField(raw, key, &f.since)
+	case "until":
+		f.ranged = true
+		err := readTimeField(raw, key, &f.until)
+		if err == nil && f.until <= 0 {
+			err = relay.Invalid(key, "must be after 1970")
+		}
+		return true, err
+	case "event":
+		err := readString(raw, key, &f.event, 128)
+		if err == nil && f.event == "" {
+			err = relay.Invalid(key, "must be an event type such as order.created, or a pattern such as order.*")
+		}
+		return true, err
+	case "per_second":
+		return true, readInt(raw, key, &f.perSecond, 1, relay.MaxJobPerSecond)
+	case "dry_run":
+		return true, readBool(raw, key, &f.dryRun)
+	case "as_accepted":
+		return true, readBool(raw, key, &f.asAccepted)
+	}
+	return false, nil
+}
+
+// check validates the combination of fields. one is the name of the field that selects a single delivery, or "".
+func (f *jobFields) check(one string) error {
+	switch {
+	case f.until != 0 && f.until < f.since:
+		return relay.Invalid("until", "must not be before since")
+	case one != "" && f.event != "":
+		return relay.Invalid("event", "can't be combined with "+one+"; leave it out")
+	case one != "" && f.perSecond != 0:
+		return relay.Invalid("per_second", "can't be combined with "+one+"; leave it out")
+	case one != "" && f.dryRun:
+		return relay.Invalid("dry_run", "can't be combined with "+one+"; leave it out")
+	}
+	return nil
+}
+
+func (f *jobFields) job(kind string, w *relay.Webhook) *relay.ReplayJob {
+	return &relay.ReplayJob{Store: w.Store, Webhook: w.Ordinal, Kind: kind, Since: f.since, Until: f.until, Event: f.event, AsAccepted: f.asAccepted, PerSecond: f.perSecond}
+}
+
+type replayedJSON struct {
+	Replayed int    `json:"replayed"`
+	Job      string `json:"job_id,omitempty"`
+	// Only with dry_run.
+	Count   *int `json:"count,omitempty"`
+	AtLeast bool `json:"at_least,omitempty"`
+}
+
+// startOrCountJob starts a job, or only counts its deliveries if dry_run is set. If the job ends soon, the response has
+// its result.
+func (r *request) startOrCountJob(w *relay.Webhook, f *jobFields, j *relay.ReplayJob) (replayedJSON, error) {
+	if f.dryRun {
+		ctx, cancel := context.WithTimeout(context.Background(), countWithin)
+		defer cancel()
+		n, whole, err := r.opt.Jobs.CountJob(ctx, j)
+		return replayedJSON{Count: &n, AtLeast: !whole}, err
+	}
+	j.ID = "job_" + hex.EncodeToString(randomBytes(r.random(), 16))
+	j, err := r.opt.Jobs.StartJob(r.audited(w.ID), j)
+	if err != nil {
+		return replayedJSON{}, err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), jobAnswer)
+	defer cancel()
+	if j, err = r.opt.Jobs.AwaitJob(ctx, j); err != nil {
+		return replayedJSON{}, err
+	}
+	if j == nil {
+		return replayedJSON{}, relay.NotFound("the webhook was deleted while the job was running")
+	}
+	p, _, err := r.opt.Jobs.JobProgress(j)
+	s := replayedJSON{Replayed: p.Replayed}
+	if j.EndedAt == 0 {
+		s.Job = j.ID
+	}
+	return s, err
+}
+
+type jobJSON struct {
+	ID         string `json:"id"`
+	Webhook    string `json:"webhook_id"`
+	Kind       string `json:"kind"`
+	Status     string `json:"status"`
+	Count      *int   `json:"count"`
+	Done       int    `json:"done"`
+	Replayed   int    `json:"replayed"`
+	Since      any    `json:"since"`
+	Until      any    `json:"until"`
+	Event      string `json:"event,omitempty"`
+	Code       int    `json:"response_code,omitempty"`
+	Error      string `json:"error,omitempty"`
+	AsAccepted bool   `json:"as_accepted"`
+	Automatic  bool   `json:"automatic"`
+	PerSecond  *int   `json:"per_second"`
+	CreatedAt  any    `json:"created_at"`
+	EndedAt    any    `json:"ended_at"`
+}
+
+func (r *request) newJobJSON(j *relay.ReplayJob) (*jobJSON, error) {
+	p, counted, err := r.opt.Jobs.JobProgress(j)
+	if err != nil {
+		return nil, err
+	}
+	s := &jobJSON{ID: j.ID, Kind: j.Kind, Status: "running", Done: p.Done, Replayed: p.Replayed, Since: at(j.Since), Until: at(j.Until), Event: j.Event, Code: j.ResponseCode, Error: r.shownError(j.Error), AsAccepted: j.AsAccepted, Automatic: j.Automatic, PerSecond: orNull(j.PerSecond), CreatedAt: at(j.CreatedAt), EndedAt: at(max(j.CancelledAt, j.EndedAt))}
+	if w := r.opt.Registry.Webhook(j.Webhook); w != nil {
+		s.Webhook = w.ID
+	}
+	if counted {
+		s.Count = &p.Count
+	}
+	switch {
+	case j.CancelledAt != 0:
+		s.Status = "cancelled"
+	case j.EndedAt != 0:
+		s.Status = "finished"
+	}
+	return s, nil
+}
+
+// listJobs lists a webhook's jobs, newest first.
+func (r *request) listJobs(w *relay.Webhook) error {
+	limit, before, err := r.pageBefore()
+	if err != nil {
+		return err
+	}
+	items, next := []*jobJSON{}, ""
+	var fault error
+	err = r.opt.Jobs.Jobs(w.Ordinal, before, func(j *relay.ReplayJob) bool {
+		if len(items) == limit {
+			next = r.cursorOf(j.Number + 1)
+			return false
+		}
+		var s *jobJSON
+		s, fault = r.newJobJSON(j)
+		items = append(items, s)
+		return fault == nil
+	})
+	if err = cmp.Or(err, fault); err != nil {
+		return err
+	}
+	return r.list(items, next)
+}
+
+func (r *request) getJob() error {
+	j, err := r.findJob()
+	if err != nil {
+		return err
+	}
+	return r.result(r.newJobJSON(j))
+}
+
+// findJob returns the job in the path.
+func (r *request) findJob() (*relay.ReplayJob, error) {
+	j, err := r.opt.Jobs.FindJob(r.store, r.id)
+	if err != nil {
+		return nil, err
+	}
+	if j != nil && r.principal.Customer != "" {
+		if w := r.opt.Registry.Webhook(j.Webhook); w == nil || w.Customer != r.principal.Customer {
+			j = nil
+		}
+	}
+	if j == nil {
+		return nil, relay.NotFound("no such job; GET /api/webhooks/{id}/jobs lists a webhook's jobs")
+	}
+	return j, nil
+}
+
+// cancelJob cancels a job. Cancelling it again has no effect.
+func (r *request) cancelJob() error {
+	if _, err := r.findJob(); err != nil {
+		return err
+	}
+	j, err := r.opt.Jobs.CancelJob(r.audited(r.id), r.store, r.id)
+	if err != nil {
+		return err
+	}
+	return r.result(r.newJobJSON(j))
+}

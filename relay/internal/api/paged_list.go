@@ -1,0 +1,161 @@
+package api
+
+import (
+	"context"
+	"sync"
+
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// pagedList is a list whose rows are distributed over all partitions. A page has the newest rows of all of them. The
+// cursor has a position for each partition, so new rows and restarts do not shift the pages.
+type pagedList[T any] struct {
+	// read returns at most limit rows of a partition, newest first. It starts below the number before, or with the
+	// newest if before is 0. Further rows are below rest; 0 means that there are none.
+	read func(reader state.Reader, before uint64, limit int) (rows []T, rest uint64, err error)
+	// position returns a row's number in its partition, starting at 1, and its time.
+	position func(row *T) (number uint64, at int64)
+	show     func(reader state.Reader, row *T) (any, error)
+	// restAt is set for a search, which may read for long before it finds a row. It returns the time of the newest row
+	// below rest, or 0 if there is none. The partitions are then read at the same time, no page has rows that are newer
+	// than those of the page before, and the response says how far the search has come.
+	restAt func(reader state.Reader, rest uint64) (int64, error)
+}
+
+// partitionPage is the part of a page that comes from one partition.
+type partitionPage[T any] struct {
+	reader state.Reader // nil if the partition cannot be read now
+	before uint64
+	rows   []T
+	rest   uint64
+	restAt int64 // see pagedList.restAt
+	err    error
+}
+
+// respond reads a page from all partitions and writes the response.
+func (p *pagedList[T]) respond(r *request) error {
+	limit, cursor, err := r.page()
+	if err != nil {
+		return err
+	}
+	readers, warnings, err := r.opt.Partitions.ReadBestEffort(context.Background())
+	if err != nil {
+		return err
+	}
+	if len(cursor) > len(readers) {
+		return badCursor()
+	}
+	pages := make([]*partitionPage[T], len(readers))
+	for i, reader := range readers {
+		s := &partitionPage[T]{reader: reader}
+		switch {
+		case i < len(cursor):
+			s.before = cursor[i]
+		case cursor != nil:
+			s.before = 1 // the partition was created after the first page
+		}
+		pages[i] = s
+	}
+	if err := p.readAll(pages, limit); err != nil {
+		return err
+	}
+	items, searchedTo := []any{}, p.searchedTo(pages)
+	for newest := p.newest(pages, searchedTo); newest != nil && len(items) < limit; newest = p.newest(pages, searchedTo) {
+		item, err := p.show(newest.reader, &newest.rows[0])
+		if err != nil {
+			return err
+		}
+		items, newest.rows = append(items, item), newest.rows[1:]
+	}
+	next := p.next(r, pages, len(items) > 0)
+	if p.restAt == nil {
+		return r.list(items, next, warnings...)
+	}
+	if newest := p.newest(pages, searchedTo); newest != nil {
+		_, searchedTo = p.position(&newest.rows[0])
+	}
+	searched := at(searchedTo)
+	return r.write(200, envelope{Success: true, Data: items, Next: orNull(next), Searched: &searched, Warnings: warnings})
+}
+
+// readAll reads the partitions' parts of the page.
+func (p *pagedList[T]) readAll(pages []*partitionPage[T], limit int) error {
+	var searches sync.WaitGroup
+	for _, s := range pages {
+		switch {
+		case s.reader == nil:
+		case p.restAt != nil:
+			searches.Go(func() { s.err = p.search(s, limit) })
+		default:
+			s.rows, s.rest, s.err = p.read(s.reader, s.before, limit)
+		}
+	}
+	searches.Wait()
+	for _, s := range pages {
+		if s.err != nil {
+			return s.err
+		}
+	}
+	return nil
+}
+
+func (p *pagedList[T]) search(s *partitionPage[T], limit int) (err error) {
+	if s.rows, s.rest, err = p.read(s.reader, s.before, limit); err != nil || s.rest == 0 {
+		return err
+	}
+	if s.restAt, err = p.restAt(s.reader, s.rest); s.restAt == 0 {
+		s.rest = 0
+	}
+	return err
+}
+
+// searchedTo returns the time after which a search has read all rows.
+func (p *pagedList[T]) searchedTo(pages []*partitionPage[T]) (at int64) {
+	for _, s := range pages {
+		at = max(at, s.restAt)
+	}
+	return at
+}
+
+// newest returns the partition whose next row is the newest, or nil if no rows are left that are as new as since.
+func (p *pagedList[T]) newest(pages []*partitionPage[T], since int64) (newest *partitionPage[T]) {
+	best := since
+	for _, s := range pages {
+		if len(s.rows) == 0 {
+			continue
+		}
+		if _, at := p.position(&s.rows[0]); newest == nil && at >= best || at > best {
+			newest, best = s, at
+		}
+	}
+	return newest
+}
+
+// next returns the cursor of the next page. If a partition has rows that did not fit on this page, the next page starts
+// with the first of them. A partition that cannot be read keeps its position. But if the page has no rows at all, such
+// a partition does not lead to another page, because clients would otherwise repeat the request until it is back.
+func (p *pagedList[T]) next(r *request, pages []*partitionPage[T], any bool) string {
+	more := false
+	cursor := make([]uint64, len(pages))
+	for i, s := range pages {
+		switch {
+		case s.reader == nil:
+			if cursor[i] = s.before; s.before == 1 || !any {
+				continue
+			}
+		case len(s.rows) > 0:
+			number, _ := p.position(&s.rows[0])
+			cursor[i] = number + 1
+		case s.rest > 1:
+			cursor[i] = s.rest
+		default:
+			cursor[i] = 1 // no older rows are left, and new ones do not belong to this list
+			continue
+		}
+		more = true
+	}
+	if !more {
+		return ""
+	}
+	return r.cursorOf(cursor...)
+}

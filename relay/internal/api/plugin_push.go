@@ -1,0 +1,159 @@
+package api
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+)
+
+// pushPlugin stores a module as the next version of a plugin, after this node has checked and tried it.
+func (r *request) pushPlugin() error {
+	name := string(r.QueryArgs().Peek("name"))
+	if !relay.ValidPluginName(name) {
+		return relay.Invalid("name", fmt.Sprintf("must be 1 to %d characters of a-z, 0-9, _ and -, and start with a letter or digit, such as redact", relay.MaxPluginName))
+	}
+	q := params{request: r}
+	onFailure := q.choice("on_failed_trial", "create", "reject")
+	if q.err != nil {
+		return q.err
+	}
+	trials, err := r.trials(name, string(r.QueryArgs().Peek("event")))
+	if err != nil {
+		return err
+	}
+	needed := len(trials)
+	trials = trials[:min(needed, maxTrials)]
+	module, err := r.uploadedModule()
+	if err != nil {
+		return err
+	}
+	var uploaded *UploadedModule
+	var tried relay.Trial
+	err = r.whileConnected(func(ctx context.Context) (err error) {
+		if uploaded, err = r.opt.Plugins.Inspect(ctx, r.store, module); err == nil {
+			tried, err = r.try(ctx, uploaded, trials)
+		}
+		return err
+	})
+	if uploaded != nil {
+		defer uploaded.Done()
+	}
+	if err != nil {
+		return err
+	}
+	p := &relay.Plugin{Store: r.store, Name: name, Exports: uploaded.Exports, Trial: tried, CreatedAt: r.opt.Now().Unix()}
+	followers := r.followers(name)
+	if onFailure == "reject" && tried.Decision == relay.DecisionError && len(followers) > 0 {
+		return &relay.Error{Code: codeTrialFailed, Message: fmt.Sprintf("%s. No version was created, because it would be used at once by webhooks that name no version: %d", r.trialFailed(p, &tried), len(followers))}
+	}
+	sum := sha256.Sum256(module)
+	change := recordOf(struct {
+		SHA256 string `json:"sha256"`
+		Size   int    `json:"size"`
+	}{hex.EncodeToString(sum[:]), len(module)})
+	if p, err = r.opt.Meta.PutPlugin(r.audited(name, changesOf(record{}, change)...), p, module); err != nil {
+		return err
+	}
+	s := r.newPluginJSON(p)
+	s.Trial, s.CompileMS = tried, new(ms(uploaded.Compile.Microseconds()))
+	var warnings []relay.Warning
+	if tried.Decision == relay.DecisionError {
+		message := r.trialFailed(p, &tried)
+		if n := len(s.UsedBy); n > 0 {
+			message += fmt.Sprintf(". Webhooks that use this version from now on: %d", n)
+		}
+		warnings = append(warnings, relay.Warning{Code: "plugin_trial_failed", Message: message})
+	} else if needed > len(trials) {
+		message := fmt.Sprintf("the plugin %s was tested with only %d of the %d combinations of config and event type that its webhooks have; test the others yourself", p.Ref(), len(trials), needed)
+		warnings = append(warnings, relay.Warning{Code: "plugin_trial_incomplete", Message: message})
+	}
+	return r.succeed(201, s, warnings...)
+}
+
+// maxTrials limits the trial runs of an upload. Each takes up to a second.
+const maxTrials = 10
+
+// trial is a run of an uploaded module before it becomes a version.
+type trial struct {
+	webhook *relay.Webhook // that will use the version; nil: none
+	config  []byte         // nil: none
+	sample  *catalogue.Type
+}
+
+// followers returns the webhooks that use the next version of a plugin as soon as it exists, because they name none.
+func (r *request) followers(name string) []*relay.Webhook {
+	return slices.DeleteFunc(r.opt.Registry.UsedBy(r.store, name, 0), func(w *relay.Webhook) bool {
+		return !slices.ContainsFunc(w.Plugins, func(u relay.ChainEntry) bool { return u.Name == name })
+	})
+}
+
+// trials returns the runs that the next version of a plugin has to pass: one for each combination of config and event
+// that webhooks will use it with, or one without a config if there are none. The event is the sample of the given type,
+// or else of a type that the webhook gets.
+func (r *request) trials(name, event string) (all []trial, err error) {
+	otherwise, err := r.typeWithSample(event)
+	if err != nil {
+		return nil, err
+	}
+	type combination struct{ config, event string }
+	seen := map[combination]bool{}
+	for _, w := range r.followers(name) {
+		sample := otherwise
+		if t, err := r.sampleFor(w, event); err == nil {
+			sample = t
+		}
+		for _, u := range w.Plugins {
+			if c := (combination{string(u.Config), sample.Name}); u.Name == name && !seen[c] {
+				seen[c] = true
+				all = append(all, trial{w, u.Config, sample})
+			}
+		}
+	}
+	if len(all) == 0 {
+		all = append(all, trial{sample: otherwise})
+	}
+	return all, nil
+}
+
+// try runs an uploaded module until a trial fails, and returns the last result. The error means that the module cannot
+// be run now.
+func (r *request) try(ctx context.Context, m *UploadedModule, trials []trial) (result relay.Trial, err error) {
+	for _, t := range trials {
+		in := r.chainInput(r.newUnpublishedEvent(t.sample.Name, t.sample.Sample))
+		in.DryRun = true
+		result = relay.Trial{Event: t.sample.Name}
+		if t.webhook != nil {
+			in.WebhookID, in.WebhookName = t.webhook.ID, t.webhook.Name
+		}
+		if t.config != nil {
+			result.WebhookID = t.webhook.ID
+		}
+		var out relay.ChainResult
+		if err := m.Run(ctx, relay.ResolvedPlugin{Use: relay.ChainEntry{Config: t.config}, Plugin: &relay.Plugin{}}, in, &out); err != nil {
+			return result, err
+		}
+		s := &out.Steps[0]
+		result.Decision, result.Reason, result.MicroS, result.Fuel, result.Memory = s.Decision, s.Reason, s.DurationUS, s.Fuel, s.Memory
+		if s.Decision == relay.DecisionError {
+			break
+		}
+	}
+	return result, nil
+}
+
+func (r *request) trialFailed(p *relay.Plugin, t *relay.Trial) string {
+	config := "no config"
+	if w := r.opt.Registry.Find(r.store, t.WebhookID); w != nil {
+		config = "the config of the webhook " + w.Name
+	}
+	ref := p.Name
+	if p.Version > 0 {
+		ref = p.Ref()
+	}
+	return fmt.Sprintf("the plugin %s failed in a test with the sample of %s and %s: %s", ref, t.Event, config, t.Reason)
+}

@@ -1,0 +1,147 @@
+package api
+
+import (
+	"context"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// resendRequest is the body of POST .../resend. It selects one event, or the events since a time that were never sent
+// to the webhook.
+type resendRequest struct {
+	eventRef
+	jobFields
+	missing bool
+}
+
+// eventRef selects an event in a request body, by its id and, if several events have this id, by its ordering key.
+type eventRef struct {
+	id, key       string
+	single, keyed bool // whether id and key were given
+}
+
+func (e *eventRef) read(name string, raw []byte) error {
+	if name == "event_id" {
+		e.single = true
+		return readString(raw, name, &e.id, 128)
+	}
+	e.keyed = true
+	return readString(raw, name, &e.key, 128)
+}
+
+func (e *eventRef) check() error {
+	if e.keyed && !e.single {
+		return relay.Invalid("ordering_key", "is only allowed with event_id; leave it out")
+	}
+	return nil
+}
+
+func (r *request) readResend() (c resendRequest, err error) {
+	since := false
+	err = r.readFields(func(key string, raw []byte) error {
+		since = since || key == "since"
+		if ours, err := c.jobFields.read(key, raw); ours {
+			return err
+		}
+		switch key {
+		case "event_id", "ordering_key":
+			return c.eventRef.read(key, raw)
+		case "missing":
+			return readBool(raw, key, &c.missing)
+		}
+		return unknownField(key)
+	})
+	switch {
+	case err != nil:
+	case c.single && (c.ranged || c.missing):
+		err = relay.InvalidBecause("event_id", "send either event_id, or missing with since and until, not both")
+	case c.eventRef.check() != nil:
+		err = c.eventRef.check()
+	case c.asAccepted && !c.single:
+		err = relay.Invalid("as_accepted", "is only allowed with event_id, because missed events have no settings from when they were accepted; leave it out")
+	case c.ranged && !c.missing:
+		err = relay.Invalid("missing", `must be true with since and until, which resend only events that the webhook never got; to resend any other event, send its event_id`)
+	case c.missing && !since:
+		err = relay.Invalid("since", "is required with missing; events published since that time are resent")
+	case !c.single && !since:
+		err = relay.InvalidBecause("event_id", `choose what to resend: send either event_id, or since and "missing": true`)
+	case c.single:
+		err = c.jobFields.check("event_id")
+	default:
+		err = c.jobFields.check("")
+	}
+	return c, err
+}
+
+// resend sends one event, or all missed events, to the webhook again. If the webhook is paused or inactive, the
+// deliveries wait until it is active, and the response has a warning.
+func (r *request) resend(w *relay.Webhook) error {
+	c, err := r.readResend()
+	if err != nil {
+		return err
+	}
+	var s replayedJSON
+	if c.single {
+		s.Replayed, err = r.resendOne(w, &c)
+	} else {
+		s, err = r.startOrCountJob(w, &c.jobFields, c.job(relay.JobResend, w))
+	}
+	if err != nil {
+		return err
+	}
+	var warnings []relay.Warning
+	if status, reason := w.Status(); w.DeliveriesPaused() {
+		warnings = append(warnings, relay.Warning{Code: "webhook_held", Message: "the webhook is " + status + ", so resent events wait until it is active (" + reason + ")"})
+	}
+	return r.succeed(200, s, warnings...)
+}
+
+func (r *request) resendOne(w *relay.Webhook, c *resendRequest) (int, error) {
+	if err := r.opt.Keys.RecordAudit(r.audited(w.ID)); err != nil {
+		return 0, err
+	}
+	f, err := r.findReferencedEvent(&c.eventRef)
+	if err != nil {
+		return 0, err
+	}
+	if w.Customer != "" && f.event.Customer != w.Customer {
+		return 0, relay.InvalidBecause("event_id", "the event does not name the customer of this webhook, so it can't be sent there; check the event and the webhook")
+	}
+	status, err := state.LoadStatus(f.reader)
+	if err != nil {
+		return 0, err
+	}
+	if f.event.Sequence <= status.ExpiredThrough {
+		return 0, &relay.Error{Code: relay.CodeConflict, Field: "event_id", Message: "the event is past its retention and can't be resent; failed deliveries of it can still be replayed"}
+	}
+	if err := checkHasData(f.event); err != nil {
+		return 0, err
+	}
+	return r.opt.Partitions.Resend(context.Background(), w, f.partition, f.event.Sequence, c.asAccepted)
+}
+
+// findReferencedEvent returns the event that the field event_id selects.
+func (r *request) findReferencedEvent(e *eventRef) (foundEvent, error) {
+	f, err := r.lookUp(e.id, e.key, e.keyed)
+	if e, ok := relay.AsError(err); ok {
+		named := *e // other requests may have the same error
+		named.Field = "event_id"
+		err = &named
+	}
+	return f, err
+}
+
+// checkHasData returns an error if the data of an event was deleted.
+func checkHasData(e *relay.Event) error {
+	why := ""
+	switch {
+	case e.ErasedAt != 0:
+		why = "the event's data was erased; publish the event again with a new id"
+	case e.Data == nil:
+		why = "the event's data was deleted early to free disk space; publish the event again with a new id"
+	default:
+		return nil
+	}
+	return &relay.Error{Code: relay.CodeConflict, Field: "event_id", Message: why}
+}

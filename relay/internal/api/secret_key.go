@@ -1,0 +1,50 @@
+package api
+
+import (
+	"context"
+
+	"github.com/omnisales/edgerelay/relay/internal/access"
+)
+
+// SecretKeys replaces the key that encrypts the secrets of webhooks. keyrotation.Rotator implements it.
+type SecretKeys interface {
+	// Rotate makes all nodes use a new key, and keep the old one to decrypt. It returns the number of webhooks whose
+	// secrets it has encrypted again.
+	Rotate(ctx context.Context) (webhooks int, err error)
+	// Finish removes the old keys.
+	Finish(ctx context.Context) (webhooks int, err error)
+}
+
+type secretKeysJSON struct {
+	KeyID     string   `json:"key_id"`
+	OldKeyIDs []string `json:"old_key_ids"` // keys that only decrypt
+	Webhooks  int      `json:"webhooks"`
+}
+
+func (r *request) rotateSecretKey() error {
+	finish := false
+	if err := r.readOptionalFields(func(key string, raw []byte) error {
+		if key != "finish" {
+			return unknownField(key)
+		}
+		return readBool(raw, key, &finish)
+	}); err != nil {
+		return err
+	}
+	do, target := r.opt.SecretKeys.Rotate, ""
+	if finish {
+		do, target = r.opt.SecretKeys.Finish, "finish"
+	}
+	if err := r.opt.Keys.RecordAudit(r.audited(target)); err != nil {
+		return err
+	}
+	webhooks, err := do(context.Background())
+	if err != nil {
+		return err
+	}
+	answer := secretKeysJSON{KeyID: r.opt.Keyring.ID(), OldKeyIDs: []string{}, Webhooks: webhooks}
+	for _, key := range r.opt.Keyring.Keys()[1:] {
+		answer.OldKeyIDs = append(answer.OldKeyIDs, access.KeyID(key))
+	}
+	return r.succeed(200, answer)
+}

@@ -1,0 +1,285 @@
+package stream
+
+import (
+	"errors"
+	"net"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+const (
+	keepAliveEvery = 15 * time.Second
+	// recheckKeyEvery is how long a stream may continue after its API key was revoked.
+	recheckKeyEvery = time.Second
+	// writeTimeout is how long a client may accept no data at all.
+	writeTimeout = 10 * time.Second
+	// lastMessageTimeout is how long writing the last message to a slow client may take.
+	lastMessageTimeout = time.Second
+	// maxRanges limits how many ranges of a chunk a filtered stream writes at once.
+	maxRanges = 64
+)
+
+// Reasons for the end of a stream other than connection errors.
+var (
+	errSlow    = errors.New("the reader is too slow")
+	errGone    = errors.New("the reader is gone")
+	errStopped = errors.New("the node stops")
+	errRevoked = errors.New("the reader may listen no longer")
+)
+
+// reader is one stream to a client.
+type reader struct {
+	hub          *Hub
+	ring         *ring
+	conn         net.Conn
+	request      *relay.StreamRequest
+	pos          uint64
+	group        int
+	joined       bool          // pos is the current position; false while the stream catches up
+	disconnected chan struct{} // closed when the client has disconnected
+	silent       *time.Timer   // fires keepAliveEvery after the last write
+	keyChecked   time.Time     // when the API key was last checked
+	ranges       net.Buffers
+}
+
+// watch detects that the client has disconnected. Clients send nothing after their request.
+func (re *reader) watch() {
+	defer close(re.disconnected)
+	var b [256]byte
+	for {
+		if _, err := re.conn.Read(b[:]); err != nil {
+			return
+		}
+	}
+}
+
+func (re *reader) run(head []byte, after cursor) {
+	err := re.follow(head, after)
+	switch {
+	case errors.Is(err, errSlow):
+		re.hub.droppedStreams.Add(1)
+		if re.conn.SetWriteDeadline(time.Now().Add(lastMessageTimeout)) == nil {
+			_, _ = re.conn.Write([]byte(dropped)) // the client may be too slow for this, too
+		}
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		re.hub.droppedStreams.Add(1) // a message was cut off, so no other can follow
+		reset(re.conn)
+	case errors.Is(err, errGone), errors.Is(err, errStopped), errors.Is(err, errRevoked), errors.Is(err, net.ErrClosed):
+	default:
+		re.hub.opt.Logger.Debug("a stream ended", "error", err)
+	}
+}
+
+// follow sends the messages after the given position, then joins the ring and continues until an error.
+func (re *reader) follow(head []byte, after cursor) error {
+	// The first block has the position, so that a client that loses the connection before any message can resume there.
+	head = append(re.ring.ids.append(append(append(head, streamStart...), "id: "...), after), "\n\n"...)
+	if err := re.write(head); err != nil {
+		return err
+	}
+	if err := re.catchUp(after); err != nil {
+		return err
+	}
+	re.joined = true
+	for {
+		t := re.ring.read(re.pos, re.group)
+		switch {
+		case t.late:
+			return errSlow
+		case t.changed != nil:
+			if err := re.wait(t.changed); err != nil {
+				return err
+			}
+		default:
+			if err := re.send(&t); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// send writes the messages of a ring read directly from the chunk.
+func (re *reader) send(t *ringRead) error {
+	if !filtered(re.request) {
+		re.pos += uint64(len(t.marks))
+		return re.write(t.data[t.marks[0].start:])
+	}
+	re.ranges = re.ranges[:0]
+	end := -1 // of the last range
+	for i := range t.marks {
+		m := &t.marks[i]
+		re.pos++
+		if !passes(re.request, &m.filterKey) {
+			continue
+		}
+		if n := len(re.ranges); m.start == end {
+			re.ranges[n-1] = t.data[m.start-len(re.ranges[n-1]) : m.end]
+		} else if re.ranges = append(re.ranges, t.data[m.start:m.end]); n+1 == maxRanges {
+			break
+		}
+		end = m.end
+	}
+	if len(re.ranges) == 0 {
+		return nil
+	}
+	return re.write(re.ranges...)
+}
+
+// write sends bytes to the client. It does not retain them.
+func (re *reader) write(ranges ...[]byte) error {
+	now := time.Now()
+	if now.Sub(re.keyChecked) >= recheckKeyEvery {
+		if !re.request.Allowed() {
+			return errRevoked
+		}
+		re.keyChecked = now
+	}
+	if err := re.conn.SetWriteDeadline(now.Add(writeTimeout)); err != nil {
+		return err
+	}
+	re.silent.Reset(keepAliveEvery)
+	if len(ranges) == 1 {
+		_, err := re.conn.Write(ranges[0])
+		return err
+	}
+	left := net.Buffers(ranges)
+	_, err := left.WriteTo(re.conn)
+	clear(ranges) // do not keep chunks in memory that the ring has dropped
+	return err
+}
+
+// wait waits for new messages. It sends a keep-alive message when the stream has been silent for too long.
+func (re *reader) wait(more <-chan struct{}) error {
+	select {
+	case <-more:
+		return nil
+	case <-re.silent.C:
+		return re.write(re.keepAlive())
+	case <-re.disconnected:
+		return errGone
+	case <-re.hub.stop:
+		return errStopped
+	}
+}
+
+// keepAlive includes the current position. So a stream whose filters match little resumes there and not at its last
+// message.
+func (re *reader) keepAlive() []byte {
+	b := []byte(keepAlive)
+	if head, pos := re.ring.position(); re.joined && pos == re.pos {
+		b = append(re.ring.ids.append(append(b, "id: "...), head), '\n')
+	}
+	return append(b, '\n')
+}
+
+// catchUp writes the messages after a position until it reaches the ring.
+func (re *reader) catchUp(at cursor) error {
+	at = slices.Clone(at)
+	for p, r := range re.hub.opt.Readers() {
+		if head, _ := re.ring.position(); p < min(len(at), len(head)) && r == (state.EmptyReader{}) {
+			at[p] = head[p] // the partition was deleted
+		}
+	}
+	for {
+		if pos, ok := re.ring.find(at); ok {
+			re.pos = pos
+			return nil
+		}
+		head, pos := re.ring.position()
+		if !at.within(head) { // this node has applied less than the client has seen
+			if _, _, err := re.hub.advance(); err != nil {
+				return err
+			}
+			continue
+		}
+		at, head = at.extendTo(len(head)), head.extendTo(len(at))
+		for p := range at {
+			for at[p] != head[p] {
+				if err := re.page(at, p, head[p]); err != nil {
+					return err
+				}
+			}
+		}
+		re.pos = pos
+		if !re.ring.read(pos, re.group).late {
+			return nil
+		}
+	}
+}
+
+// page writes the next messages of one partition, at most up to a position. The number of pages in memory is limited
+// per tenant and over all streams.
+func (re *reader) page(at cursor, p int, to state.FeedPosition) error {
+	if err := re.acquire(re.ring.pages); err != nil {
+		return err
+	}
+	defer func() { <-re.ring.pages }()
+	if err := re.acquire(re.hub.pages); err != nil {
+		return err
+	}
+	defer func() { <-re.hub.pages }()
+	messages, err := re.read(at, p, to)
+	if err != nil || len(messages) == 0 {
+		return err
+	}
+	return re.write(messages)
+}
+
+// acquire waits for a free slot of a semaphore, and keeps the stream alive meanwhile.
+func (re *reader) acquire(pages chan<- struct{}) error {
+	for {
+		select {
+		case pages <- struct{}{}:
+			return nil
+		case <-re.silent.C:
+			if err := re.write(re.keepAlive()); err != nil {
+				return err
+			}
+		case <-re.disconnected:
+			return errGone
+		case <-re.hub.stop:
+			return errStopped
+		}
+	}
+}
+
+func (re *reader) read(at cursor, p int, to state.FeedPosition) (messages []byte, err error) {
+	h := re.hub
+	h.reading.Lock()
+	defer h.reading.Unlock()
+	r := h.opt.Readers()[p]
+	steps, reached, err := state.ReadFeed(r, at[p], to, pageSteps, re.wanted())
+	if err != nil {
+		return nil, err
+	}
+	for i := range steps {
+		at[p] = steps[i].FeedPosition
+		l := filterKeyOf(&steps[i])
+		if tenant, known := h.storeOf(&steps[i]); !known || tenant != re.request.Store || !passes(re.request, &l) {
+			continue
+		}
+		if messages, err = h.appendMessage(messages, re.ring.ids, at, r, &steps[i]); err != nil {
+			h.opt.Logger.Error("failed to write a stream message", "error", err) // the ring omits such messages, too
+		}
+	}
+	at[p] = reached
+	return messages, nil
+}
+
+// wanted lets the feed skip records that the stream's filters exclude.
+func (re *reader) wanted() state.FeedFilter {
+	return state.FeedFilter{
+		Store: func(tenant uint32) bool { return tenant == re.request.Store && re.request.Kind != relay.StreamAttempt },
+		Webhook: func(webhook uint32) bool {
+			if re.request.Kind == relay.StreamEvent || re.request.Webhook != 0 && re.request.Webhook != webhook {
+				return false
+			}
+			w := re.hub.opt.Registry.Webhook(webhook)
+			return w == nil || w.Store == re.request.Store
+		},
+	}
+}

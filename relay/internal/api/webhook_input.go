@@ -1,0 +1,417 @@
+package api
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/sdk/webhook"
+)
+
+// webhookInput applies the JSON of a webhook to h. Missing fields do not change.
+type webhookInput struct {
+	*request
+	h        *relay.Webhook
+	create   bool
+	secret   *webhook.Secret // set if the creator chose a secret
+	given    map[string]bool // names of the fields in the request
+	kept     map[string]bool // fields with the mask, which stands for a stored secret
+	retries  bool            // the request has retry settings
+	warnings []relay.Warning
+
+	credentials *destination.TLSConfig // from the field tls, if it was given
+}
+
+func (in *webhookInput) read(body []byte) error {
+	in.given, in.kept = map[string]bool{}, map[string]bool{}
+	was := *in.h
+	if err := fields(body, in.field); err != nil {
+		return err
+	}
+	if err := in.setMailFormat(was.URL); err != nil {
+		return err
+	}
+	w := in.h
+	if in.create && !in.retries {
+		s := in.defaultRetry()
+		w.MaxRetries, w.Retry = s.MaxRetries, s.Retry
+	}
+	switch {
+	case strings.TrimSpace(w.Name) == "":
+		return relay.Invalid("name", "is required")
+	case w.URL == "":
+		return relay.Invalid("url", "is required, such as https://your-app.com/webhooks")
+	case len(w.Events) == 0:
+		return relay.Invalid("events", "is required: a list of event types such as order.created, order.* or *")
+	}
+	if err := checkDelays(&w.Retry); err != nil {
+		return err
+	}
+	if in.principal.Customer != "" {
+		if err := in.limitCustomer(was.RateLimit); err != nil {
+			return err
+		}
+		if err := in.checkKeptSecrets(&was); err != nil {
+			return err
+		}
+	}
+	if err := in.checkAuthorization(); err != nil {
+		return err
+	}
+	if in.given["headers"] || in.given["signature"] {
+		if err := checkHeaderNames(in.opt.Directory.SettingsOf(w.Store), w); err != nil {
+			return err
+		}
+	}
+	in.addWarnings()
+	return in.ensureSigningKey()
+}
+
+func (in *webhookInput) field(key string, raw []byte) error {
+	w := in.h
+	in.given[key] = true
+	switch key {
+	case "name":
+		return readString(raw, key, &w.Name, 200)
+	case "url":
+		return in.url(raw)
+	case "customer":
+		return in.customer(raw)
+	case "events":
+		return in.events(raw)
+	case "description":
+		if string(raw) == "null" {
+			w.Description = ""
+			return nil
+		}
+		return readString(raw, key, &w.Description, 1000)
+	case "is_active":
+		if err := readBool(raw, key, &w.Active); err != nil {
+			return err
+		}
+		if w.Active {
+			w.DisabledReason, w.DisabledAt = "", 0
+		}
+		return nil
+	case "paused":
+		return readBool(raw, key, &w.Paused)
+	case "headers":
+		return in.headers(raw)
+	case "ip_whitelist":
+		return in.whitelist(raw)
+	case "tls":
+		return in.tls(raw)
+	case "auth":
+		return in.auth(raw)
+	case "channels":
+		return in.channels(raw)
+	case "filter":
+		if in.principal.Customer != "" {
+			return in.sameFilter(raw)
+		}
+		return in.filter(raw)
+	case "signing":
+		return in.signing(raw)
+	case "format":
+		return in.format(raw)
+	case "signature":
+		return in.signature(raw)
+	case "timeout_seconds":
+		return readInt(raw, key, &w.TimeoutSeconds, 1, 120)
+	case "max_retries":
+		in.retries = true
+		return readInt(raw, key, &w.MaxRetries, 1, retry.MaxAttempts)
+	case "retry":
+		return in.retry(raw)
+	case "ordered":
+		if string(raw) == "null" {
+			w.Ordered = false
+			return nil
+		}
+		return readBool(raw, key, &w.Ordered)
+	case "auto_replay":
+		return readBool(raw, key, &w.AutoReplay)
+	case "rate_limit":
+		var err error
+		w.RateLimit, err = readRateLimit(raw, key)
+		return err
+	case "max_in_flight":
+		return readInt(raw, key, &w.MaxInFlight, 1, 1000)
+	case "plugins":
+		if in.principal.Customer != "" { // customers see an empty list
+			return onlyEmpty(raw, key)
+		}
+		return in.plugins(raw)
+	}
+	return in.otherField(key, raw)
+}
+
+// onlyEmpty refuses a list that a customer can't set. An empty one comes from a response that is sent back.
+func onlyEmpty(raw []byte, field string) error {
+	if text := string(raw); text != "null" && text != "[]" {
+		return relay.Invalid(field, "can't be set here; leave it out")
+	}
+	return nil
+}
+
+// otherField handles fields that are not settings: the secret, which can only be set at creation, and fields that the
+// gateway sets.
+func (in *webhookInput) otherField(key string, raw []byte) error {
+	if key == "secret" {
+		if !in.create {
+			return nil
+		}
+		var text string
+		if err := readString(raw, key, &text, 200); err != nil {
+			return err
+		}
+		var err error
+		if in.secret, err = webhook.ParseSecret(text); err != nil {
+			return relay.InvalidBecause(key, err.Error()+"; leave it out to have one generated, or use signature.secret for a secret of another system")
+		}
+		return nil
+	}
+	switch {
+	case !slices.Contains(setByGateway, key):
+		return unknownField(key, settableFields()...)
+	case in.create:
+		return relay.Invalid(key, "is set by edgerelay; leave it out")
+	}
+	return nil
+}
+
+// setByGateway are the fields of a webhook that a request can't set.
+var setByGateway = []string{"id", "status", "status_reason", "next_attempt_at", "quarantined", "pending", "failed_deliveries", "created_at", "updated_at", "public_key", "secret_rotation_ends_at"}
+
+// settableFields returns the fields that a request can set, for suggestions.
+func settableFields() (names []string) {
+	for f := range reflect.TypeFor[webhookJSON]().Fields() {
+		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); !slices.Contains(setByGateway, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func (in *webhookInput) url(raw []byte) error {
+	var s string
+	if err := readString(raw, "url", &s, destination.MaxURL); err != nil {
+		return err
+	}
+	typed := s
+	s, err := destination.UnmaskURL(typed, in.h.URL)
+	if err != nil {
+		return err
+	}
+	in.kept["url"] = s != typed
+	if s, err = destination.StoredURL(s, in.opt.RequireHTTPS); err != nil {
+		return err
+	}
+	if err := in.checkMail(s); err != nil {
+		return err
+	}
+	in.h.URL = s
+	return nil
+}
+
+// readCustomer reads the field customer; null means none.
+func readCustomer(raw []byte, to *string) error {
+	if string(raw) == "null" {
+		return nil
+	}
+	if err := readString(raw, "customer", to, 128); err != nil {
+		return err
+	}
+	if !relay.ValidCustomer(*to) {
+		return relay.Invalid("customer", invalidCustomer)
+	}
+	return nil
+}
+
+const invalidCustomer = "must be 1 to 128 characters of A-Z, a-z, 0-9, _ . : @ and -"
+
+// customer sets the owner of a new webhook. It cannot change, because the new one would see the old one's deliveries.
+func (in *webhookInput) customer(raw []byte) error {
+	customer := ""
+	if err := readCustomer(raw, &customer); err != nil {
+		return err
+	}
+	if own := in.principal.Customer; own != "" && customer != own {
+		return relay.Invalid("customer", "is set by your link or key; leave it out")
+	}
+	if !in.create && customer != in.h.Customer {
+		return relay.Invalid("customer", "can't be changed; create another webhook for the other customer")
+	}
+	in.h.Customer = customer
+	return nil
+}
+
+func (in *webhookInput) events(raw []byte) error {
+	var list []string
+	if err := readStrings(raw, "events", &list, 100); err != nil {
+		return err
+	}
+	if len(list) == 0 {
+		return relay.Invalid("events", "must have 1 to 100 event types, such as order.created, order.* or *")
+	}
+	var out []string
+	for _, e := range list {
+		if !in.known(e) {
+			if !slices.Contains(in.h.Events, e) {
+				return in.unknownPattern("events", e)
+			}
+			in.warn("type_unknown", "events", "events contains "+e+", an event type that was deleted; it brings nothing until the type is created again")
+		}
+		if !slices.Contains(out, e) {
+			out = append(out, e)
+		}
+	}
+	in.h.Events = out
+	return nil
+}
+
+// unknownPattern returns the error for a pattern that matches no event type.
+func (r *request) unknownPattern(field, pattern string) error {
+	return relay.InvalidBecause(field, fmt.Sprintf("unknown event type %q%s; use a type from GET /api/event-types, a pattern such as order.*, or *", shorten(pattern), r.opt.Types.Suggest(r.store, pattern)))
+}
+
+// known reports whether a pattern matches one of the tenant's event types or a system event.
+func (in *webhookInput) known(pattern string) bool {
+	_, ok := in.opt.Types.FindFirst(in.h.Store, func(t *catalogue.Type) bool { return catalogue.PatternMatches(pattern, t.Name) })
+	return ok
+}
+
+// ownHeaders are set by the gateway or belong to the connection.
+var ownHeaders = []string{"host", "user-agent", "content-type", "content-length", "content-encoding", "transfer-encoding", "connection", "keep-alive", "proxy-connection", "te", "trailer", "upgrade", "expect"}
+
+func (in *webhookInput) headers(raw []byte) error {
+	sealed := map[string]relay.Sealed{}
+	if string(raw) == "null" {
+		in.h.Headers = nil
+		return nil
+	}
+	lower := map[string]bool{}
+	err := members(raw, "headers", func(name string, raw []byte) error {
+		var value string
+		low := strings.ToLower(name)
+		switch {
+		case len(sealed) == 50:
+			return relay.Invalid("headers", "must have at most 50 entries")
+		case !relay.ValidHeaderName(name):
+			return relay.Invalid("headers", "contains a name that is not a valid HTTP header name")
+		case slices.Contains(ownHeaders, low) || strings.HasPrefix(low, "x-webhook-") || strings.HasPrefix(low, "webhook-"):
+			return relay.Invalid("headers", "must not contain "+name+", which edgerelay sets itself")
+		case lower[low]:
+			return relay.Invalid("headers", "contains "+name+" twice")
+		}
+		lower[low] = true
+		if err := readString(raw, "headers."+name, &value, relay.MaxHeaderValue); err != nil {
+			return err
+		}
+		if !relay.ValidHeaderValue(value) {
+			return relay.Invalid("headers."+name, "contains a control character, such as a line break; remove it")
+		}
+		var err error
+		if value == mask {
+			if value, err = in.storedHeader(name); err != nil {
+				return err
+			}
+			in.kept["headers"] = true
+		}
+		sealed[name], err = in.seal(in.h, "header:"+name, []byte(value))
+		return err
+	})
+	in.h.Headers = sealed
+	return err
+}
+
+func (in *webhookInput) whitelist(raw []byte) error {
+	var list []string
+	if err := readStrings(raw, "ip_whitelist", &list, 100); err != nil {
+		return err
+	}
+	if _, err := destination.ParseWhitelist(list); err != nil {
+		return relay.Invalid("ip_whitelist", err.Error())
+	}
+	in.h.IPWhitelist = list
+	return nil
+}
+
+func (in *webhookInput) channels(raw []byte) error {
+	var list []string
+	if err := readStrings(raw, "channels", &list, 10); err != nil {
+		return err
+	}
+	for _, c := range list {
+		if !relay.ValidChannel(c) {
+			return relay.Invalid("channels", "must be names of 1 to 64 characters of A-Z, a-z, 0-9, _ . : and -")
+		}
+	}
+	in.h.Channels = list
+	return nil
+}
+
+func (in *webhookInput) signing(raw []byte) error {
+	var list []string
+	if err := readStrings(raw, "signing", &list, 2); err != nil {
+		return err
+	}
+	if len(list) == 0 || list[0] != "v1" || len(list) == 2 && list[1] != "v1a" {
+		return relay.Invalid("signing", `must be ["v1"] or ["v1","v1a"]`)
+	}
+	in.h.Signing = list
+	return nil
+}
+
+// readRateLimit reads a rate limit; null means none. The default burst is the number of attempts in 10 ms, because
+// timers cannot spread attempts more evenly.
+func readRateLimit(raw []byte, field string) (*relay.RateLimit, error) {
+	if string(raw) == "null" {
+		return nil, nil
+	}
+	var l relay.RateLimit
+	err := members(raw, field, func(key string, raw []byte) error {
+		switch name := field + "." + key; key {
+		case "per_second":
+			return readFloat(raw, name, &l.PerSecond, 0.001, 10_000)
+		case "burst":
+			return readInt(raw, name, &l.Burst, 1, 10_000)
+		default:
+			return unknownField(name)
+		}
+	})
+	switch {
+	case err != nil:
+		return nil, err
+	case l.PerSecond == 0:
+		return nil, relay.Invalid(field+".per_second", "is required: the number of attempts per second, from 0.001 to 10000")
+	case l.Burst == 0:
+		l.Burst = max(1, int(l.PerSecond/100))
+	}
+	return &l, nil
+}
+
+// ensureSigningKey generates the key for v1a signatures, if the webhook uses them and has no key yet.
+func (in *webhookInput) ensureSigningKey() error {
+	w := in.h
+	if !slices.Contains(w.Signing, "v1a") {
+		w.SigningKey, w.PublicKey = nil, ""
+		return nil
+	}
+	if w.SigningKey != nil {
+		return nil
+	}
+	seed := randomBytes(in.random(), 32)
+	key, err := webhook.NewPrivateKey(seed)
+	if err != nil {
+		return err
+	}
+	sealed, err := in.seal(w, "signing_key", seed)
+	w.SigningKey, w.PublicKey = &sealed, key.Public()
+	return err
+}

@@ -1,0 +1,90 @@
+package api
+
+import (
+	"cmp"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
+)
+
+// webhookJSON is the JSON of a webhook.
+type webhookJSON struct {
+	ID             string            `json:"id"`
+	Name           string            `json:"name"`
+	URL            string            `json:"url"`
+	Customer       *string           `json:"customer"`
+	Secret         string            `json:"secret,omitempty"`
+	Events         []string          `json:"events"`
+	Description    string            `json:"description"`
+	IsActive       bool              `json:"is_active"`
+	Paused         bool              `json:"paused"`
+	Headers        map[string]string `json:"headers"`
+	IPWhitelist    []string          `json:"ip_whitelist"`
+	TLS            *tlsJSON          `json:"tls"`
+	Auth           *authJSON         `json:"auth"`
+	Channels       []string          `json:"channels"`
+	Filter         *string           `json:"filter"`
+	Signing        []string          `json:"signing"`
+	Format         string            `json:"format"`
+	Signature      *signatureJSON    `json:"signature"`
+	PublicKey      string            `json:"public_key,omitempty"`
+	TimeoutSeconds int               `json:"timeout_seconds"`
+	MaxRetries     int               `json:"max_retries"`
+	Retry          relay.Retry       `json:"retry"`
+	RateLimit      *relay.RateLimit  `json:"rate_limit"`
+	MaxInFlight    int               `json:"max_in_flight"`
+	Ordered        bool              `json:"ordered"`
+	AutoReplay     bool              `json:"auto_replay"`
+	Plugins        []chainEntryJSON  `json:"plugins"`
+	Quarantined    []quarantineJSON  `json:"quarantined"`
+	Status         string            `json:"status"`
+	StatusReason   *string           `json:"status_reason"`
+	NextAttemptAt  any               `json:"next_attempt_at"`
+	Pending        *int              `json:"pending,omitempty"` // only when webhooks are read
+	Failed         *int              `json:"failed_deliveries,omitempty"`
+	RotationEnds   any               `json:"secret_rotation_ends_at,omitempty"`
+	CreatedAt      string            `json:"created_at"`
+	UpdatedAt      string            `json:"updated_at"`
+}
+
+// webhookHealth returns a webhook's status, the reason for it, and the time of the next attempt.
+func (r *request) webhookHealth(w *relay.Webhook) (t relay.DeliveryHealth) {
+	if t.Status, t.Reason = w.Status(); t.Status == "active" {
+		if now := r.opt.Receivers.OfWebhook(w.Ordinal); now.Status != "" {
+			t = now
+		}
+	}
+	return t
+}
+
+func (r *request) newWebhookJSON(w *relay.Webhook) (*webhookJSON, error) {
+	now := r.webhookHealth(w)
+	s := &webhookJSON{ID: w.ID, Name: w.Name, URL: r.shownURL(w), Customer: orNull(w.Customer), Events: w.Events, Description: w.Description, IsActive: w.Active && w.DisabledReason == "", Paused: w.Paused,
+		IPWhitelist: orEmpty(w.IPWhitelist), TLS: newTLSJSON(w.TLS), Auth: r.newAuthJSON(w.Auth, mask), Channels: orEmpty(w.Channels), Filter: orNull(w.Filter), Signing: w.Signing, Format: cmp.Or(w.Format, render.JSON), Signature: newSignatureJSON(w.Signature), PublicKey: w.PublicKey,
+		TimeoutSeconds: w.TimeoutSeconds, MaxRetries: w.MaxRetries, Retry: w.Retry, RateLimit: w.RateLimit, Ordered: w.Ordered, AutoReplay: w.AutoReplay, MaxInFlight: w.MaxInFlight, Status: now.Status, StatusReason: orNull(now.Reason), NextAttemptAt: at(now.NextAt),
+		CreatedAt: relay.FormatTime(w.CreatedAt), UpdatedAt: relay.FormatTime(w.UpdatedAt)}
+	r.showChain(s, w)
+	if w.NextSecret != nil && r.opt.Now().Unix() < w.RotationEnds {
+		s.RotationEnds = relay.FormatTime(w.RotationEnds)
+	}
+	if r.principal.Customer != "" {
+		s.Plugins, s.Quarantined = []chainEntryJSON{}, []quarantineJSON{}
+		if len(w.Quarantined) > 0 && now.Status == "paused" {
+			s.StatusReason = new("deliveries wait until the sender has corrected a transformation")
+		}
+	}
+	var err error
+	s.Headers, err = r.shownHeaders(w)
+	return s, err
+}
+
+// setCounts adds the numbers of deliveries.
+func (w *webhookJSON) setCounts(n relay.DeliveryCounts) { w.Pending, w.Failed = &n.Pending, &n.Failed }
+
+// orEmpty returns a list that is not null in JSON.
+func orEmpty[T any](list []T) []T {
+	if list == nil {
+		return []T{}
+	}
+	return list
+}

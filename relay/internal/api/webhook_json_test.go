@@ -1,0 +1,222 @@
+package api
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/registry"
+	"github.com/omnisales/edgerelay/relay/retry"
+)
+
+// well is the health of a receiver that never fails.
+type well struct{}
+
+func (well) OfWebhook(uint32) relay.DeliveryHealth { return relay.DeliveryHealth{} }
+
+func (well) Unhealthy() map[uint32]relay.DeliveryHealth { return nil }
+
+func testKeyring(t testing.TB) *access.Keyring {
+	k, err := access.NewKeyring([32]byte{1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return k
+}
+
+func testRequest(t testing.TB) *request {
+	plugins := registry.New()
+	for i, decision := range []string{relay.DecisionOutput, relay.DecisionError} {
+		plugins.PutPlugin(&relay.Plugin{Store: 1, Name: "redact", Version: i + 1, Trial: relay.Trial{Event: "order.created", Decision: decision, Reason: "wasm trap"}})
+	}
+	return &request{Server: &Server{opt: Options{Mail: true, DefaultRetry: retry.Guide, Directory: access.NewKeyStore(), Receivers: well{}, Registry: plugins, Types: catalogue.New(), Keyring: testKeyring(t), Random: rand.NewChaCha8([32]byte{2}), Retention: func() time.Duration { return 7 * 24 * time.Hour }, Now: func() time.Time { return time.Unix(1_700_000_000, 0) }}}}
+}
+
+func defaultWebhook() *relay.Webhook {
+	return &relay.Webhook{Store: 1, ID: "id", Active: true, Signing: []string{"v1"}, TimeoutSeconds: relay.DefaultTimeoutSeconds, MaxRetries: relay.DefaultMaxRetries, Retry: relay.DefaultRetry,
+		MaxInFlight: relay.DefaultMaxInFlight, CreatedAt: 1, UpdatedAt: 1}
+}
+
+// Any input is either rejected with a reason or results in a webhook whose JSON, masked or not, can be sent back
+// without a change.
+func FuzzWebhookBody(f *testing.F) {
+	for _, s := range []string{
+		`{"name":"n","url":"https://a.example/h?x=1","events":["order.*","*"],"description":"d","is_active":false,"paused":true,"channels":["eu"]}`,
+		`{"name":"n","url":"http://10.0.0.1:8080/","events":["order.created"],"headers":{"X-A":"b"},"ip_whitelist":["192.168.1.100","203.0.113.0/24","::/0"]}`,
+		`{"name":"n","url":"https://[2001:db8::1]/","events":["*"],"signing":["v1","v1a"],"retry":{"initial_delay_ms":5,"max_delay_ms":5,"multiplier":1.5,"jitter":0.1},"timeout_seconds":1,"max_retries":50,"max_in_flight":1}`,
+		`{"name":"n","url":"https://a.example/","events":["*"],"retry":{"jitter":0.5,"preset":"1d"},"max_retries":7}`,
+		`{"name":"n","url":"https://a.example/","events":["*"],"plugins":[{"name":"redact","config":{"b":1.0,"1":[]}},{"name":"redact@1","config":null,"on_error":"drop"}]}`,
+		`{"name":"n","url":"https://a.example/","events":["*"],"secret":"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw","filter":null,"plugins":[],"ordered":false,"rate_limit":null}`,
+		`{"name":"n","url":"https://a.example/","events":["*"],"format":"slack"}`,
+		`{"name":"n","url":"https://a.example/","events":["*"],"auth":` + basicAuth + `}`,
+		`{"name":"n","url":"https://a.example/","events":["*"],"auth":` + oauth2Auth + `}`,
+		`{"name":"n","url":"mailto:ops@example.com","events":["*"]}`,
+	} {
+		f.Add([]byte(s))
+	}
+	f.Fuzz(func(t *testing.T, body []byte) {
+		r := testRequest(t)
+		w := defaultWebhook()
+		in := webhookInput{request: r, h: w, create: true}
+		if err := in.read(body); err != nil {
+			if e, ok := relay.AsError(err); !ok || e.Message == "" {
+				t.Fatalf("refused with %v", err)
+			}
+			return
+		}
+		full := shownTo(t, r, relay.RoleManage, w)
+		for _, role := range []relay.Role{relay.RoleManage, relay.RoleRead} {
+			shown := shownTo(t, r, role, w)
+			again := *w
+			if err := (&webhookInput{request: r, h: &again}).read([]byte(shown)); err != nil {
+				t.Fatalf("%s cannot be sent back: %v", shown, err)
+			}
+			if got := shownTo(t, r, relay.RoleManage, &again); got != full {
+				t.Fatalf("%s sent back became %s, was %s", shown, got, full)
+			}
+		}
+	})
+}
+
+// A webhook with an e-mail address sends text. When it gets another URL, it sends events again.
+func TestMailsAreText(t *testing.T) {
+	r, w := testRequest(t), defaultWebhook()
+	for _, c := range []struct{ body, format, fault string }{
+		{`{"name":"n","url":"mailto:ops@example.com","events":["*"]}`, "text", ""},
+		{`{"format":"json"}`, "text", "invalid: format must be text"},
+		{`{"url":"mailto:Ops <ops@example.com>"}`, "text", "invalid: url must have one address"},
+		{`{"url":"https://a.example/"}`, "", ""},
+	} {
+		changed := *w
+		err := (&webhookInput{request: r, h: &changed}).read([]byte(c.body))
+		if (err == nil) != (c.fault == "") || err != nil && !strings.HasPrefix(err.Error(), c.fault) {
+			t.Errorf("%s: %v", c.body, err)
+		}
+		if err == nil {
+			*w = changed
+		}
+		if w.Format != c.format {
+			t.Errorf("%s: the format is %q", c.body, w.Format)
+		}
+	}
+	r.principal.Customer = "acme"
+	if err := (&webhookInput{request: r, h: w}).read([]byte(`{"url":"mailto:anybody@example.com"}`)); err == nil || !strings.Contains(err.Error(), "must start with http") {
+		t.Errorf("by a customer: %v", err)
+	}
+	r.principal.Customer, r.opt.Mail = "", false
+	if err := (&webhookInput{request: r, h: w}).read([]byte(`{"url":"mailto:ops@example.com"}`)); err == nil || !strings.Contains(err.Error(), "--smtp-url") {
+		t.Errorf("without a mail server: %v", err)
+	}
+}
+
+type sick struct{ well }
+
+func (sick) OfWebhook(uint32) relay.DeliveryHealth {
+	return relay.DeliveryHealth{Status: "failing", Reason: "20 attempts in a row have failed"}
+}
+
+// The status of an active webhook is failing while its receiver fails. A webhook that is not active keeps its own
+// status.
+func TestFailingStatusNeedsAnActiveWebhook(t *testing.T) {
+	r := testRequest(t)
+	r.opt.Receivers = sick{}
+	for want, change := range map[string]func(w *relay.Webhook){
+		"failing": func(*relay.Webhook) {}, "paused": func(w *relay.Webhook) { w.Paused = true }, "disabled": func(w *relay.Webhook) { w.DisabledReason = "gone" },
+	} {
+		w := defaultWebhook()
+		change(w)
+		s, err := r.newWebhookJSON(w)
+		if err != nil || s.Status != want || *s.StatusReason == "" || (want == "failing") != strings.HasPrefix(*s.StatusReason, "20 attempts") {
+			t.Errorf("%s: %+v, %v", want, s, err)
+		}
+	}
+}
+
+// Each probable mistake causes one warning, and nothing else does.
+func TestEachProbableMistakeCausesOneWarning(t *testing.T) {
+	r := testRequest(t)
+	hook := func(url, events, more string) string {
+		return `{"name":"n","url":"` + url + `","events":[` + events + `]` + more + `}`
+	}
+	for _, c := range []struct{ body, want string }{
+		{hook("https://a.example/", `"*"`, ""), ""},
+		{hook("http://a.example/", `"*"`, ""), "insecure_url url"},
+		{hook("http://8.8.8.8/", `"*"`, ""), "insecure_url url"},
+		{hook("http://10.0.0.1/", `"*"`, ""), "destination_refused url"},
+		{hook("http://localhost/", `"*"`, ""), "destination_refused url"},
+		{hook("https://8.8.8.8/", `"*"`, `,"ip_whitelist":["8.8.8.0/24"]`), ""},
+		{hook("https://8.8.8.8/", `"*"`, `,"ip_whitelist":["9.9.9.9"]`), "destination_refused ip_whitelist"},
+		{hook("https://a.example/", `"*"`, `,"ip_whitelist":["192.168.1.100","8.8.8.8"]`), "ip_unreachable ip_whitelist"},
+		{hook("https://a.example/", `"*"`, `,"max_retries":9,"ordered":true,"retry":{"max_delay_ms":3600000,"multiplier":10}`), "ordered_waits ordered"},
+		{hook("https://hooks.slack.com/services/a", `"*"`, ""), "format_refused format"},
+		{hook("https://hooks.slack.com/services/a", `"*"`, `,"format":"slack"`), ""},
+		{hook("https://a.example/", `"*"`, `,"rate_limit":{"per_second":1000,"burst":1}`), "rate_unreachable rate_limit.burst"},
+		{hook("https://a.example/", `"*"`, `,"max_retries":50,"retry":{"initial_delay_ms":86400000,"max_delay_ms":86400000}`), "retry_exceeds_retention retry"},
+		{hook("https://a.example/", `"*"`, `,"max_retries":8,"retry":{"initial_delay_ms":86400000,"max_delay_ms":86400000,"jitter":1}`), ""},
+		{hook("https://a.example/", `"webhook.*","delivery.dead"`, ""), ""},
+		{hook("https://a.example/", `"*","webhook.failing"`, ""), "notices_with_events events"},
+		{hook("https://a.example/", `"*"`, `,"plugins":[{"name":"redact@1"},{"name":"redact@2","config":{}}]`), ""},
+		{hook("https://a.example/", `"*"`, `,"plugins":[{"name":"redact@1"},{"name":"redact"}]`), "plugin_unpinned plugins[1].name" + "plugin_trial_failed plugins[1].name"},
+	} {
+		in := webhookInput{request: r, h: defaultWebhook(), create: true}
+		if err := in.read([]byte(c.body)); err != nil {
+			t.Errorf("%s: %v", c.body, err)
+			continue
+		}
+		got := ""
+		for _, w := range in.warnings {
+			got += w.Code + " " + w.Field
+		}
+		if got != c.want {
+			t.Errorf("%s warns %q, want %q", c.body, got, c.want)
+		}
+		again := webhookInput{request: r, h: in.h}
+		if err := again.read([]byte(`{"description":"d"}`)); err != nil || len(again.warnings) > 0 {
+			t.Errorf("a change of the description warns %+v, %v", again.warnings, err)
+		}
+	}
+}
+
+// An error in a plugin chain has the path of the entry. The quarantine of a plugin is shown.
+func TestPluginChainErrorsAndQuarantine(t *testing.T) {
+	r := testRequest(t)
+	for chain, field := range map[string]string{
+		`{}`: "plugins", `"redact"`: "plugins", `[1]`: "plugins[0]", `[{"name":"redact@1"},{}]`: "plugins[1].name", `[{"name":"redact@0"}]`: "plugins[0].name", `[{"name":"redact@3"}]`: "plugins[0].name",
+		`[{"name":"Redact"}]`: "plugins[0].name", `[{"name":1}]`: "plugins[0].name", `[{"name":"redact","more":1}]`: "plugins[0].more", `[{"name":"redact","on_error":"stop"}]`: "plugins[0].on_error",
+		`[{"name":"redact","config":[]}]`: "plugins[0].config", `[{"name":"redact","config":{"a":{"b":1,"b":2}}}]`: "plugins[0].config.a.b",
+		`[{"name":"redact","config":{"a":"` + strings.Repeat("x", relay.MaxPluginConfig) + `"}}]`: "plugins[0].config",
+		`[` + strings.Repeat(`{"name":"redact"},`, relay.MaxChain) + `{"name":"redact"}]`:         "plugins",
+	} {
+		err := (&webhookInput{request: r, h: defaultWebhook()}).read([]byte(`{"name":"n","url":"https://a.example/","events":["*"],"plugins":` + chain + `}`))
+		if e, ok := relay.AsError(err); !ok || e.Field != field {
+			t.Errorf("%.80s: %v, want it of %s", chain, err, field)
+		}
+	}
+	w := defaultWebhook()
+	w.Quarantined = []relay.Quarantine{{Name: "redact", Version: 2, Reason: "wasm trap", At: 1_700_000_000}}
+	s, err := r.newWebhookJSON(w)
+	if err != nil || len(s.Quarantined) != 1 || s.Quarantined[0] != (quarantineJSON{"redact@2", "wasm trap", "2023-11-14T22:13:20Z"}) || s.Status == "active" {
+		t.Errorf("%+v, %v", s, err)
+	}
+}
+
+// Any small request body is either parsed or rejected without a panic.
+func FuzzRequests(f *testing.F) {
+	for _, s := range []string{`{"failure_id":"fail_1"}`, `{"failure_ids":["a","b"]}`, `{"since":"2025-01-16T10:30:00Z","until":1737023400}`, `{"all":true}`, "2025-01-16T10:30:00Z", `{"event":"a.b","data":{"n":1.0},"config":{}}`} {
+		f.Add(s)
+	}
+	f.Fuzz(func(t *testing.T, s string) {
+		if c, err := readReplay([]byte(s)); err == nil && !c.all && !c.ranged && len(c.ids) == 0 {
+			t.Fatalf("%q replays nothing", s)
+		}
+		_, _ = parseTime(s, "since")
+		var c dryRun
+		if fields([]byte(s), c.field) == nil && c.check() == nil && (c.single && c.data != nil || c.data != nil && !c.byType) {
+			t.Fatalf("%q runs two events or none", s)
+		}
+	})
+}

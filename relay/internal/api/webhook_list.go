@@ -1,0 +1,93 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// maxCheckedWebhooks limits how many webhooks one request for a filtered list checks. The cursor continues after them.
+const maxCheckedWebhooks = 20_000
+
+// withProblem is the value of the parameter status that selects the webhooks of GET /api/problems.
+const withProblem = "problem"
+
+type webhookFilter struct {
+	*request
+	text     string // lower case
+	status   string
+	customer string
+}
+
+func (r *request) webhookFilter() (f webhookFilter, err error) {
+	p := params{request: r}
+	f.request, f.status = r, p.choice("status", "active", "paused", "disabled", "failing", "breaker_open", withProblem)
+	f.text = p.text()
+	f.customer = p.customer()
+	own := r.principal.Customer
+	switch {
+	case p.err == nil && own != "" && f.customer != "" && f.customer != own:
+		p.err = relay.InvalidBecause("customer", "you can only list your own webhooks; leave customer out")
+	case p.err == nil && f.customer+own != "" && f.status == withProblem:
+		p.err = relay.InvalidBecause("status", "problem can't be combined with a customer; choose another status")
+	}
+	f.customer = cmp.Or(f.customer, own)
+	return f, p.err
+}
+
+func (f *webhookFilter) passes(w *relay.Webhook) bool {
+	if f.status != "" && f.status != withProblem && f.webhookHealth(w).Status != f.status {
+		return false
+	}
+	holds := func(s string) bool { return strings.Contains(strings.ToLower(s), f.text) }
+	return f.text == "" || holds(w.Name) || holds(f.shownURL(w)) || holds(w.Description) || w.ID == f.text || slices.ContainsFunc(w.Events, holds)
+}
+
+// listWebhooks lists the tenant's webhooks, newest first.
+func (r *request) listWebhooks() error {
+	limit, from, err := r.pageBefore()
+	if err != nil {
+		return err
+	}
+	f, err := r.webhookFilter()
+	if err != nil {
+		return err
+	}
+	before, part := uint32(from), r.opt.Registry.List
+	if f.customer != "" {
+		part = func(tenant, before uint32, limit int) []*relay.Webhook {
+			return r.opt.Registry.OfCustomer(tenant, f.customer, before, limit)
+		}
+	} else if f.status == withProblem {
+		part = r.problemWebhooks()
+	}
+	items, next, counts := []*webhookJSON{}, "", r.opt.Partitions.DeliveryCounts(r.store)
+	for checked := 0; next == ""; {
+		page := part(r.store, before, limit+1)
+		for i, w := range page {
+			if len(items) == limit || checked == maxCheckedWebhooks {
+				next = r.cursorOf(uint64(before))
+				break
+			}
+			if i == limit {
+				break // it is the first webhook of the next page
+			}
+			before, checked = w.Ordinal, checked+1
+			if !f.passes(w) {
+				continue
+			}
+			s, err := r.newWebhookJSON(w)
+			if err != nil {
+				return err
+			}
+			s.setCounts(counts[w.Ordinal])
+			items = append(items, s)
+		}
+		if len(page) <= limit {
+			break
+		}
+	}
+	return r.list(items, next)
+}

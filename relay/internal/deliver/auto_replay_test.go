@@ -1,0 +1,254 @@
+package deliver
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster/longtest"
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// replayReceiver is the receiver of a webhook with AutoReplay and the default retry schedule.
+type replayReceiver struct {
+	*watchedWebhook
+	down      bool
+	status    int             // of a failed attempt
+	refuses   string          // this event fails, while others are accepted
+	accepted  map[string]bool // event ids
+	recovered int             // requests accepted since the outage
+	flooded   int             // highest number of requests in flight, beyond those that were accepted since the outage
+}
+
+func (t *testCluster) subscribeAutoReplay(id string, ordered bool) *replayReceiver {
+	o := &replayReceiver{status: http.StatusServiceUnavailable, accepted: map[string]bool{}}
+	o.watchedWebhook = t.subscribe(id, func(h *watchedWebhook) {
+		h.Ordered, h.AutoReplay = ordered, true
+		h.MaxRetries, h.Retry = relay.DefaultMaxRetries, relay.DefaultRetry
+		h.answer = func() (int, string, time.Duration) {
+			event := h.ids[len(h.ids)-1]
+			if o.down || event == o.refuses {
+				return o.status, "", 5 * time.Millisecond
+			}
+			o.flooded = max(o.flooded, h.inFlight-o.recovered)
+			o.recovered++
+			o.accepted[event] = true
+			return http.StatusOK, "", 20 * time.Millisecond
+		}
+	})
+	return o
+}
+
+func (t *testCluster) setDown(down bool, receivers ...*replayReceiver) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, o := range receivers {
+		o.down, o.recovered, o.flooded = down, 0, 0
+	}
+}
+
+// awaitAccepted waits until a receiver has accepted n events.
+func (t *testCluster) awaitAccepted(o *replayReceiver, n int) {
+	t.Helper()
+	t.WaitFor(fmt.Sprint(o.ID, " has accepted ", n), func() bool {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		return len(o.accepted) == n
+	})
+}
+
+// Receivers are down for ten minutes under load, and a node dies when they work again. With AutoReplay they get every
+// event, in order if the webhook is ordered, and few requests at first.
+func TestNothingIsLostInAnOutage(t *testing.T) {
+	longtest.Skip(t)
+	startTestCluster(t, func(r *testCluster) {
+		plain, ordered := r.subscribeAutoReplay("plain", false), r.subscribeAutoReplay("ordered", true)
+		published := 0
+		load := func(d time.Duration) {
+			for end := time.Now().Add(d); time.Now().Before(end); published++ {
+				r.keyed(plain.watchedWebhook, fmt.Sprint("plain", published%20), published)
+				r.keyed(ordered.watchedWebhook, fmt.Sprint("key", published%20), published)
+				time.Sleep(500 * time.Millisecond)
+			}
+		}
+		load(5 * time.Second)
+		r.setDown(true, plain, ordered)
+		load(10 * time.Minute)
+		r.setDown(false, plain, ordered)
+		r.Kill("n2")
+		r.Restart("n2")
+		load(10 * time.Second)
+		for _, o := range []*replayReceiver{plain, ordered} {
+			r.awaitAccepted(o, published)
+			if o.flooded > 4 {
+				t.Errorf("%s: %d more requests at once than it had accepted since the outage", o.ID, o.flooded)
+			}
+			t.Log(o.ID, o.flooded, o.most, len(o.ids), published)
+		}
+		r.checkOrder(ordered.ids)
+	})
+}
+
+// A single event fails in an outage, and nothing else is sent that would show that the receiver works again.
+func TestLastEventBeforeAnOutageIsReplayed(t *testing.T) {
+	longtest.Skip(t)
+	startTestCluster(t, func(r *testCluster) {
+		o := r.subscribeAutoReplay("quiet", false)
+		r.setDown(true, o)
+		r.keyed(o.watchedWebhook, "only", 0)
+		time.Sleep(10 * time.Minute)
+		r.setDown(false, o)
+		time.Sleep(time.Minute)
+		r.awaitAccepted(o, 1)
+		if len(o.ids) > 30 {
+			t.Errorf("%d requests in ten minutes", len(o.ids))
+		}
+	})
+}
+
+// An event that the receiver refuses while it accepts others becomes a dead letter. The next events of its key follow.
+func TestRefusedEventDoesNotBlockItsKey(t *testing.T) {
+	longtest.Skip(t)
+	startTestCluster(t, func(r *testCluster) {
+		o := r.subscribeAutoReplay("picky", true)
+		r.mu.Lock()
+		o.refuses = "a-0000"
+		r.mu.Unlock()
+		r.keyed(o.watchedWebhook, "a", 0)
+		r.keyed(o.watchedWebhook, "a", 1)
+		const others = 100
+		for n := range others {
+			r.keyed(o.watchedWebhook, "b", n)
+			time.Sleep(4 * time.Second)
+		}
+		r.awaitAccepted(o, others+1)
+	})
+}
+
+// A receiver that has just started accepts some events and still fails others. Ordered events and replayed
+// deliveries still arrive.
+func TestNothingIsLostWhileAReceiverWarmsUp(t *testing.T) {
+	longtest.Skip(t)
+	for _, ordered := range []bool{true, false} {
+		t.Run(fmt.Sprint("ordered=", ordered), func(t *testing.T) {
+			startTestCluster(t, func(r *testCluster) {
+				o := r.subscribeAutoReplay("cold", ordered)
+				r.mu.Lock()
+				o.down, o.refuses = true, "a-0000"
+				r.mu.Unlock()
+				r.keyed(o.watchedWebhook, "a", 0)
+				time.Sleep(3 * time.Minute)
+				r.setDown(false, o)
+				const others = 70 // one a second, so that the failing event is attempted at least once meanwhile
+				for n := range others {
+					r.keyed(o.watchedWebhook, "b", n)
+					time.Sleep(time.Second)
+				}
+				r.mu.Lock()
+				o.refuses = ""
+				r.mu.Unlock()
+				time.Sleep(time.Minute)
+				r.awaitAccepted(o, others+1)
+			})
+		})
+	}
+}
+
+// An attempt that began in an outage and times out after it is one refusal, however many others succeed meanwhile.
+func TestRefusalsNeedANewSuccessEach(t *testing.T) {
+	var r refusals
+	at := func(second int) time.Time { return time.Unix(1_700_000_000+int64(second), 0) }
+	for _, step := range []struct {
+		what                        string
+		began, ended, success, want int
+	}{
+		{"the last attempt of the schedule", 0, 30, 1, 0},
+		{"no success since", 60, 90, 1, 0},
+		{"a timeout after the recovery", 120, 150, 149, 1},
+		{"too soon after that", 155, 156, 154, 1},
+		{"later", 170, 171, 169, 2},
+		{"in the next outage", 300, 330, 169, 2},
+	} {
+		if got := r.add(refusalKey{1, 1}, at(step.began), at(step.ended), at(step.success)); got != step.want {
+			t.Errorf("%s: %d refusals, want %d", step.what, got, step.want)
+		}
+	}
+	later := at(330).Add(forgetRefusalsAfter)
+	if r.add(refusalKey{2, 1}, later, later, later); len(r.byDelivery) != 1 {
+		t.Error("a delivery that is no longer attempted is kept")
+	}
+}
+
+// The first deliveries of an outage fail before a streak of failures shows that it is one.
+func TestShortOutageWithOtherErrorsLosesNothing(t *testing.T) {
+	longtest.Skip(t)
+	for _, status := range []int{http.StatusInternalServerError, http.StatusTooManyRequests} {
+		t.Run(fmt.Sprint(status), func(t *testing.T) {
+			startTestCluster(t, func(r *testCluster) {
+				plain, ordered := r.subscribeAutoReplay("plain", false), r.subscribeAutoReplay("ordered", true)
+				r.mu.Lock()
+				plain.status, ordered.status = status, status
+				r.mu.Unlock()
+				r.setDown(true, plain, ordered)
+				for n := range 2 {
+					r.keyed(plain.watchedWebhook, "plain", n)
+					r.keyed(ordered.watchedWebhook, "key", n)
+				}
+				time.Sleep(20 * time.Second)
+				r.setDown(false, plain, ordered)
+				time.Sleep(time.Minute)
+				r.awaitAccepted(plain, 2)
+				r.awaitAccepted(ordered, 2)
+				r.checkOrder(ordered.ids)
+			})
+		})
+	}
+}
+
+func TestOnlyClientErrorsRejectAnEvent(t *testing.T) {
+	for _, c := range []struct {
+		status int
+		err    string
+		want   bool
+	}{
+		{301, "status_301", true},
+		{400, "status_400", true},
+		{408, "status_408", false},
+		{429, "status_429", false},
+		{500, "status_500", false},
+		{0, "tls: the certificate has expired", false},
+		{0, "token: https://id.example/token answered 500", false},
+		{451, "smtp_451: try again later", false},
+		{550, "smtp_550: no such mailbox", true},
+	} {
+		if got := rejected(&relay.Outcome{StatusCode: c.status, Error: c.err}); got != c.want {
+			t.Errorf("%s: %v", c.err, got)
+		}
+	}
+}
+
+// A webhook that was failing has recovered when it accepts a delivery again.
+func TestRecoveryOfAFailingWebhookIsReported(t *testing.T) {
+	longtest.Skip(t)
+	startTestCluster(t, func(r *testCluster) {
+		o := r.subscribeAutoReplay("orders", false)
+		listener := r.subscribe("listener", func(h *watchedWebhook) { h.Events = []string{"webhook.recovered"} })
+		expect := func(when string, want int) {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			if listener.succeeded != want {
+				t.Errorf("%s: %d events, want %d", when, listener.succeeded, want)
+			}
+		}
+		r.setDown(true, o)
+		for n := range 60 {
+			r.keyed(o.watchedWebhook, "a", n)
+			time.Sleep(time.Second)
+		}
+		expect("in the outage", 0)
+		r.setDown(false, o)
+		time.Sleep(3 * time.Minute)
+		expect("after the outage", 1)
+	})
+}

@@ -1,0 +1,108 @@
+package deliver
+
+import (
+	"fmt"
+	"log/slog"
+	"runtime"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// memoryPartition is a partition without rows. It passes outcomes to the benchmark, which commits them.
+type memoryPartition struct {
+	state.LeaderPartition
+	outcomes chan *relay.Outcome
+}
+
+func (memoryPartition) Reader() state.Reader             { return noRows{} }
+func (memoryPartition) HasPredecessors() bool            { return false }
+func (memoryPartition) HasLease() bool                   { return true }
+func (memoryPartition) SetCursor(uint64)                 {}
+func (p memoryPartition) RecordOutcome(o *relay.Outcome) { p.outcomes <- o }
+
+type noRows struct{}
+
+func (noRows) Get([]byte) ([]byte, bool, error)                         { return nil, false, nil }
+func (noRows) Scan(_, _ []byte, _ bool, _ func(k, v []byte) bool) error { return nil }
+
+// withoutPlugins is a Registry whose webhooks have no plugins and never change.
+type withoutPlugins struct{ hookMap }
+
+func (withoutPlugins) Chain(_, _ uint32) []relay.ResolvedPlugin { return nil }
+func (withoutPlugins) Watch(func(uint32)) (stop func())         { return func() {} }
+
+// yielding is a client without a network. Other goroutines run before it returns, as they do while a worker waits for a
+// receiver.
+type yielding struct{}
+
+func (yielding) Do(_ *wire.Request, resp *wire.Response) *wire.Error {
+	runtime.Gosched()
+	resp.Status = 200
+	return nil
+}
+
+// BenchmarkDeliver measures what a delivery costs between the commit of its event and that of its outcome, without the
+// network. 64 deliveries are pending at any time. With the lower limit, most of them wait in their webhook's queue.
+func BenchmarkDeliver(b *testing.B) {
+	const pending = 64
+	for _, limit := range []int{256, 8} {
+		b.Run(fmt.Sprintf("max_in_flight=%d", limit), func(b *testing.B) {
+			settings := &relay.Settings{}
+			hook := &relay.Webhook{
+				Store:          1,
+				Ordinal:        1,
+				ID:             "hook",
+				URL:            "http://127.0.0.1:1000",
+				Active:         true,
+				TimeoutSeconds: 30,
+				MaxRetries:     1,
+				MaxInFlight:    limit,
+				Secret:         sealed(secretA),
+			}
+			e := New(Options{
+				Registry:               withoutPlugins{hookMap{hooks: map[uint32]*relay.Webhook{1: hook}}},
+				Keys:                   plain{},
+				FieldAAD:               func(uint32, string, string) []byte { return nil },
+				Client:                 yielding{},
+				Plugins:                script{},
+				TenantName:             func(uint32) string { return "default" },
+				Settings:               func(uint32) *relay.Settings { return settings },
+				MaxInFlight:            1024,
+				MaxPerHost:             512,
+				EvidenceBytesPerSecond: 4096,
+				Logger:                 slog.New(slog.DiscardHandler),
+				Now:                    time.Now,
+			})
+			src := memoryPartition{outcomes: make(chan *relay.Outcome, pending)}
+			d := e.StartDispatcher(src, 1)
+			data := make([]byte, 500)
+			sequence := uint64(0)
+			b.ReportAllocs()
+			for b.Loop() {
+				var r state.Result
+				if sequence >= pending {
+					r.Outcomes = []*relay.Outcome{<-src.outcomes}
+				}
+				sequence++
+				r.Events = []*relay.Event{{
+					Sequence: sequence,
+					Store:    1,
+					ID:       "evt_0123456789abcdef0123456789abcdef",
+					Type:     "order.created",
+					Targets:  []relay.Target{{Webhook: 1}},
+					Data:     data,
+				}}
+				d.Applied(&r)
+			}
+			for range min(sequence, pending) {
+				d.Applied(&state.Result{Outcomes: []*relay.Outcome{<-src.outcomes}})
+			}
+			d.Stop()
+			e.Close()
+		})
+	}
+}

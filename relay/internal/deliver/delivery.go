@@ -1,0 +1,112 @@
+package deliver
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
+)
+
+// delivery is a delivery in memory. Engine.mu guards its fields, except that the worker that has it reads and writes
+// those from payload on without the lock.
+type delivery struct {
+	*windowEvent
+	lane          *lane
+	orderingGroup uint64    // 0: it has no ordering key
+	attempts      int       // attempts made before
+	replayed      bool      // somebody replayed it after it had failed
+	since         time.Time // when it was queued, then when it started
+
+	stage      stage
+	parked     bool           // it has a row, which its outcome must remove
+	held       *relay.Outcome // with stageHolding: the outcome
+	handedOver bool           // its dispatcher has stopped, and the next leader gets the outcome
+	superseded bool           // another outcome made it final while the attempt runs, for example because it expired
+
+	payload    []byte        // the event's body, kept while the attempt runs
+	probe      bool          // the attempt started while the breaker was open
+	host       *semaphore    // host of the attempt
+	revision   uint32        // selects its plugin chain
+	reresolved bool          // the revision is not the one from acceptance, so the attempt's details must name it
+	chain      chains.Result // of its plugin chain
+}
+
+// stage is how far a delivery in memory has come. These are the ways through the stages:
+//
+//	waiting → attempting → reported
+//	waiting → attempting → writingRow → attempting → reported (the row is written before the attempt ends)
+//	waiting → attempting → writingRow → holding → reported    (the attempt ends before the row is written)
+//
+// A delivery can leave memory at any stage: waiting ones go to their rows or are cancelled, others are given up when
+// the dispatcher stops.
+type stage uint8
+
+const (
+	stageWaiting    stage = iota // for its turn, or for its row to be written
+	stageAttempting              // in flight: a worker has it, or it waits for its plugin chain
+	stageWritingRow              // in flight, while a row is written so that the cursor can pass the event
+	stageHolding                 // the attempt has ended; its outcome must not be committed before the row
+	stageReported                // its outcome is queued
+)
+
+// start begins the attempt.
+func (dl *delivery) start(now time.Time) {
+	dl.leave("start", stageWaiting)
+	dl.stage, dl.since, dl.payload = stageAttempting, now, dl.body
+}
+
+// beginRow records that a row is being written while the attempt runs.
+func (dl *delivery) beginRow() {
+	dl.leave("get a row", stageAttempting)
+	dl.stage = stageWritingRow
+}
+
+// endRow records that the row is written. It returns the outcome if that must be recorded now.
+func (dl *delivery) endRow() *relay.Outcome {
+	dl.leave("have its row written", stageWritingRow, stageHolding)
+	dl.parked = true
+	if dl.stage == stageWritingRow {
+		dl.stage = stageAttempting
+		return nil
+	}
+	dl.stage, dl.held.HadRow = stageReported, true
+	return dl.held
+}
+
+// end records that the attempt has ended. It reports whether the caller must record the outcome; otherwise endRow
+// returns it later.
+func (dl *delivery) end(o *relay.Outcome) (record bool) {
+	dl.leave("end", stageAttempting, stageWritingRow)
+	if dl.stage == stageWritingRow {
+		dl.stage, dl.held = stageHolding, o
+		return false
+	}
+	dl.stage, o.HadRow = stageReported, dl.parked
+	return true
+}
+
+// leave panics if the delivery is at none of the given stages.
+func (dl *delivery) leave(what string, allowed ...stage) {
+	if !slices.Contains(allowed, dl.stage) {
+		panic(fmt.Sprintf("a delivery at stage %d cannot %s", dl.stage, what))
+	}
+}
+
+// newParked returns a delivery that has a row. Its plugin revision is that of the row, if any, or else that of the
+// event.
+func newParked(e *relay.Event, webhook uint32, attempts int, revision uint32, group uint64) *delivery {
+	dl := &delivery{
+		windowEvent:   newWindowEvent(e, 1),
+		parked:        true,
+		attempts:      attempts,
+		revision:      revision,
+		orderingGroup: group,
+		reresolved:    revision != 0,
+	}
+	if at, ok := e.TargetIndex(webhook); ok && !dl.reresolved {
+		dl.revision = e.Targets[at].Revision
+	}
+	return dl
+}

@@ -1,0 +1,254 @@
+package deliver
+
+import (
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
+)
+
+// endpoint is what the lanes of one webhook in all partitions share: its limits, and its host. Every lane asks it
+// before starting an attempt. Guarded by Engine.mu.
+type endpoint struct {
+	engine           *Engine
+	webhook          uint32
+	limits           *quota.Limits // has a lock of its own
+	lanes            []*lane
+	url              string
+	timeout          time.Duration // for one attempt
+	host             *semaphore
+	hostName         string
+	waitingFor       *semaphore // the full semaphore that it waits for; nil: none
+	inFlight         int        // attempts on this node
+	sending          int        // those that do not wait for their plugin chain
+	failed           int        // failed attempts in a row while the breaker was closed
+	failurePacing    time.Time  // next attempt on this node if the webhook only fails
+	disableCheckedAt time.Time  // last check whether it has failed for too long
+	draining         bool       // the node is about to stop, and this receiver is slow
+	lastSuccess      int64      // see Dispatcher.lastSuccess
+	successReadAt    time.Time  // last time that lastSuccess was read
+
+	wakesAt time.Time   // when its lanes are scheduled again; zero: not set
+	timer   *time.Timer // calls wake
+}
+
+func (e *Engine) endpointOf(webhook uint32) *endpoint {
+	ep := e.endpoints[webhook]
+	if ep == nil {
+		ep = &endpoint{engine: e, webhook: webhook, limits: e.Quotas.Limits(webhook)}
+		e.capacity.move(ep, "")
+		e.endpoints[webhook] = ep
+	}
+	return ep
+}
+
+// dropIfIdle forgets an endpoint without lanes if its webhook was deleted or nothing about it is worth keeping.
+func (ep *endpoint) dropIfIdle() {
+	e := ep.engine
+	deleted := e.opt.Registry.Webhook(ep.webhook) == nil
+	if e.endpoints[ep.webhook] != ep || len(ep.lanes)+ep.inFlight > 0 || ep.failed > 0 && !deleted {
+		return
+	}
+	if ep.timer != nil {
+		ep.timer.Stop()
+	}
+	e.capacity.leave(ep)
+	ep.resetFailures()
+	delete(e.endpoints, ep.webhook)
+	if deleted {
+		delete(e.outages, ep.webhook)
+	}
+	ep.limits.Release()
+}
+
+// idle reports whether a new endpoint would behave the same: no limit is used up, and the receiver is healthy.
+func (ep *endpoint) idle() bool { return ep.inFlight == 0 && ep.failed == 0 && ep.limits.Idle() }
+
+// removeLane removes a lane. The endpoint stays while attempts are in flight, and its limits as long as they matter,
+// because they also apply to the next leader term.
+func (ep *endpoint) removeLane(l *lane) {
+	ep.lanes = slices.DeleteFunc(ep.lanes, func(other *lane) bool { return other == l })
+}
+
+// configure applies the current version of the webhook.
+func (ep *endpoint) configure(w *relay.Webhook) {
+	if ep.url != w.URL {
+		name := ""
+		if t, err := destination.ParseURL(w.URL, false); err == nil {
+			name = t.Addr
+		}
+		ep.engine.capacity.move(ep, name)
+	}
+	ep.url, ep.timeout = w.URL, w.Timeout()
+}
+
+// queued counts the deliveries that wait in memory on this node. A lane whose backlog is still to be read counts as
+// one.
+func (ep *endpoint) queued() (n int) {
+	for _, l := range ep.lanes {
+		switch {
+		case l.paused || l.d.stopped:
+		case l.queue.Len() == 0 && l.backlog.exists:
+			n++
+		default:
+			n += l.queue.Len()
+		}
+	}
+	return n
+}
+
+// waitingInOrder counts the deliveries that wait for others of their ordering key, up to quota.MaxPermits. A receiver
+// may answer at once, so each of them needs a permit ready.
+func (ep *endpoint) waitingInOrder() (n int) {
+	for _, l := range ep.lanes {
+		if l.paused || l.ordering == nil {
+			continue
+		}
+		for _, q := range l.ordering.byGroup {
+			if n += q.waiting.Len(); n >= quota.MaxPermits {
+				return n
+			}
+		}
+	}
+	return n
+}
+
+// demand returns what waits for each of these webhooks.
+func (e *Engine) demand(webhooks []uint32) []quota.Demand {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	all := make([]quota.Demand, len(webhooks))
+	for i, webhook := range webhooks {
+		if ep := e.endpoints[webhook]; ep != nil {
+			all[i] = quota.Demand{Ready: ep.queued(), Ordered: ep.waitingInOrder()}
+		}
+	}
+	return all
+}
+
+// resumesAt returns until when the receiver must be left alone. Nothing needs to be read from disk for it before.
+func (ep *endpoint) resumesAt() time.Time {
+	return health.Later(ep.limits.ResumesAt(), ep.failurePacing)
+}
+
+func (ep *endpoint) mustWait(now time.Time) bool { return now.Before(ep.resumesAt()) }
+
+// mayStart reports whether an attempt may start now. If only the time has not come, it sets a timer that schedules the
+// endpoint's lanes again.
+func (ep *endpoint) mayStart() bool {
+	if !ep.failurePacing.IsZero() && ep.engine.opt.Now().Before(ep.failurePacing) {
+		ep.wakeAt(ep.failurePacing)
+		return false
+	}
+	ok, askAgain := ep.limits.MayStart(ep.queued())
+	if !askAgain.IsZero() {
+		ep.wakeAt(askAgain)
+	}
+	return ok && !ep.engine.capacity.full(ep)
+}
+
+// wakeAt schedules the endpoint's lanes again at a time, unless an earlier timer is set.
+func (ep *endpoint) wakeAt(at time.Time) {
+	if !ep.wakesAt.IsZero() && !at.Before(ep.wakesAt) {
+		return
+	}
+	ep.wakesAt = at
+	if wait := at.Sub(ep.engine.opt.Now()); ep.timer == nil {
+		ep.timer = time.AfterFunc(wait, ep.wake)
+	} else {
+		ep.timer.Reset(wait)
+	}
+}
+
+// wake schedules the endpoint's lanes if it is time.
+func (ep *endpoint) wake() {
+	e := ep.engine
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	switch wait := ep.wakesAt.Sub(e.opt.Now()); {
+	case ep.wakesAt.IsZero() || e.closed:
+	case wait > 0: // the clock was changed
+		ep.timer.Reset(wait)
+	default:
+		ep.schedule()
+	}
+}
+
+// schedule schedules the endpoint's lanes, because its limits may allow another attempt.
+func (ep *endpoint) schedule() {
+	ep.wakesAt = time.Time{}
+	for _, l := range ep.lanes {
+		ep.engine.schedule(l)
+		if l.backlog.exists || l.ordering != nil && len(l.ordering.wantRows) > 0 {
+			l.d.wake()
+		}
+	}
+}
+
+// followQuotas schedules the lanes of webhooks whose quota has changed, until the engine closes.
+func (e *Engine) followQuotas() {
+	for {
+		select {
+		case <-e.Quotas.Woken():
+		case <-e.quit:
+			return
+		}
+		e.mu.Lock()
+		for _, webhook := range e.Quotas.TakeWoken() {
+			if ep := e.endpoints[webhook]; ep != nil {
+				ep.schedule()
+			}
+		}
+		e.mu.Unlock()
+	}
+}
+
+// start takes a slot for an attempt. It returns false if there is none any more. sends is false if the webhook was
+// deleted.
+func (ep *endpoint) start(dl *delivery, now time.Time, sends bool) (ok bool) {
+	if ok, dl.probe = ep.limits.Start(now, sends); !ok {
+		return false
+	}
+	ep.inFlight++
+	ep.engine.capacity.acquire(ep, dl)
+	if ep.failed >= failingAfter {
+		ep.failurePacing = now.Add(min(failingPace*time.Duration(ep.engine.capacity.failing), health.ProbeFirst))
+	}
+	return true
+}
+
+// finish returns the slot of an attempt. Its host and the node are free already.
+func (ep *endpoint) finish() {
+	ep.inFlight--
+	ep.limits.Finish()
+}
+
+// record updates the receiver's health from the outcome of an attempt. It runs before state.LeaderPartition.RecordOutcome, which takes
+// the outcome over.
+func (ep *endpoint) record(dl *delivery, o *relay.Outcome, sent bool) quota.Result {
+	quiet := relay.Reserved(dl.eventType) // failed system events raise no further ones
+	r := ep.limits.Record(o, health.Attempt{Started: dl.since, Probe: dl.probe, Sent: sent}, !quiet)
+	switch {
+	case o.State == relay.Succeeded:
+		ep.resetFailures()
+		ep.engine.outages.succeeded(ep.webhook)
+	case r.BreakerOpen:
+		ep.resetFailures()
+	case o.Error != "":
+		if ep.failed++; ep.failed == failingAfter {
+			ep.engine.capacity.failing++
+		}
+	}
+	return r
+}
+
+// resetFailures ends the pacing of an endpoint that only failed.
+func (ep *endpoint) resetFailures() {
+	if ep.failed >= failingAfter {
+		ep.engine.capacity.failing--
+	}
+	ep.failed = 0
+}

@@ -1,0 +1,302 @@
+// Package deliver sends events to webhooks. Every webhook has a queue in each partition, its lane. Lanes take turns,
+// and workers make the attempts. DESIGN.md explains how memory stays bounded and how the cursor moves.
+//
+// An attempt starts only for a committed event, in the leader term of the dispatcher that received the event. A
+// delivery leaves the window only when its outcome is committed. A lane that is slow, paused or failing delays no other
+// lane.
+//
+// The Engine owns the workers. Each Dispatcher owns one goroutine that maintains its lanes. Close and Stop wait for
+// them.
+package deliver
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Registry looks up webhooks and their plugins. registry.Registry implements it.
+type Registry interface {
+	Webhook(ordinal uint32) *relay.Webhook
+	// Match appends the webhooks that an event goes to. Deliveries use it for system events.
+	Match(dst []relay.Target, store uint32, eventType string, channels []string, customer string) []relay.Target
+	// Chain returns a webhook's plugins at a revision. Revision returns the revision for an event that is accepted now.
+	Chain(ordinal, revision uint32) []relay.ResolvedPlugin
+	Revision(ordinal uint32) uint32
+	// ApplyFilters returns the targets whose filter accepts the event.
+	ApplyFilters(
+		targets []relay.Target,
+		eventType string,
+		data []byte,
+	) (left []relay.Target, faulty []uint32, cost uint64)
+	// Watch calls fn after each change of a webhook, or with 0 if many changed.
+	Watch(fn func(ordinal uint32)) (stop func())
+}
+
+// Plugins runs plugin chains. plugins.Host implements it.
+type Plugins interface {
+	// Run overwrites out.
+	Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult)
+	// RunExclusive runs a function that calls plugins outside of a delivery. One function runs at a time, and tenants
+	// take turns. It returns the error of run, the error of ctx, or an error if the tenant has too many calls waiting.
+	RunExclusive(ctx context.Context, store uint32, run func() error) error
+}
+
+// Options configure an Engine. Fields are required unless their comment names a default.
+type Options struct {
+	Registry Registry
+	Keys     request.Keys
+	FieldAAD func(store uint32, webhookID, field string) []byte
+	Client   request.Client
+	NodeID   string
+	Plugins  Plugins
+	// TenantName returns the tenant's name as plugins see it.
+	TenantName func(ordinal uint32) string
+	// PublicURL is the address of the admin UI, for messages to people; "": they have no links.
+	PublicURL string
+	Mail      *mail.Server // for webhooks with an e-mail address; nil: there is none
+	// Settings returns a tenant's settings.
+	Settings func(ordinal uint32) *relay.Settings
+	// MaxInFlight is the limit of attempts in flight over all webhooks.
+	MaxInFlight int
+	// MaxPerHost is the limit of attempts in flight to one destination host.
+	MaxPerHost int
+	// EvidenceBytesPerSecond limits the captured details of successful attempts, per webhook. Details of other attempts
+	// are always kept.
+	EvidenceBytesPerSecond int
+	// MaxRetryAfter is the longest pause that a receiver can ask for.
+	MaxRetryAfter time.Duration
+	// DisableAfter is how long a webhook may fail without a success before it is disabled; 0 means forever.
+	DisableAfter time.Duration
+	// Expiry returns the time for DisableAfter; ok is false while that time is unknown. If Expiry is nil, Now is used.
+	Expiry func() (now time.Time, ok bool)
+	// Resumed returns when deliveries were last resumed, in unix ms, or 0 if they were never paused. Earlier failures
+	// don't count for DisableAfter.
+	Resumed func() int64
+	// Disable disables a webhook whose receiver answered 410 or failed for too long. It returns false if the webhook
+	// was already disabled or could not be.
+	Disable func(ordinal uint32, reason string) bool
+	// Down is called when webhook.failing or webhook.disabled is raised for a webhook; nil: nothing is. It must not block.
+	Down func(h *relay.Webhook, since time.Time)
+	// Quarantine pauses a webhook until its plugins are changed or the crashing version is released.
+	Quarantine func(h *relay.Webhook, q relay.Quarantine)
+	// Peers are the other nodes of the cluster. If it is nil, this node owns the quota of every webhook.
+	Peers quota.Peers
+	// Metrics observes the results of attempts; nil: nothing does.
+	Metrics Metrics
+	// Tracer makes the spans of deliveries; nil: nothing does.
+	Tracer Tracer
+	Logger *slog.Logger
+	Now    func() time.Time
+}
+
+// Metrics observes the results of attempts. cmd/edgerelay implements it.
+type Metrics interface {
+	// Delivered is called after a receiver accepted an event. took is the time since the event was accepted here.
+	Delivered(took time.Duration)
+	// AttemptFailed gets the attempt's error, which starts with a stable code.
+	AttemptFailed(err string)
+}
+
+// Tracer makes the spans of deliveries whose event belongs to a trace. tracing.Tracer implements it.
+type Tracer interface {
+	// StartAttempt starts the span of an attempt, and adds those of what came before it. It returns the trace context
+	// for the receiver. The caller must call end with the attempt's outcome.
+	StartAttempt(a *relay.TracedAttempt) (sent *relay.TraceContext, end func(o *relay.Outcome))
+}
+
+// Engine makes the attempts of all partitions that this node leads.
+type Engine struct {
+	// Quotas has the limits of all webhooks. Engine.mu may be held when its lock is taken, never the other way round.
+	Quotas  *quota.Manager
+	opt     Options
+	bounds  bounds
+	unwatch func()
+	stats   counters
+
+	requests request.Preparer
+	chains   *chains.Scheduler
+
+	// mu guards all fields from workers to outages, and everything that dispatchers, lanes and endpoints share.
+	mu         sync.Mutex
+	workers    workers
+	closed     bool
+	leading    map[*Dispatcher]bool
+	handedOver map[*Dispatcher]bool // stopped for a leader change, with attempts in flight
+	draining   bool                 // the node is about to stop; no attempt starts
+	endpoints  map[uint32]*endpoint
+	capacity   capacity
+	outages    outages
+	quit       chan struct{}
+	stopping   sync.WaitGroup // every goroutine of the engine
+}
+
+// New starts an Engine. Close stops it.
+func New(opt Options) *Engine {
+	e := &Engine{
+		opt:        opt,
+		bounds:     windowBounds,
+		leading:    map[*Dispatcher]bool{},
+		handedOver: map[*Dispatcher]bool{},
+		requests:   request.Preparer{Keys: opt.Keys, FieldAAD: opt.FieldAAD, TenantName: opt.TenantName, Settings: opt.Settings, PublicURL: opt.PublicURL, Mail: opt.Mail, Tokens: token.NewCache(opt.Client.Do)},
+		chains:     chains.New(opt.Plugins.Run, opt.Now),
+		endpoints:  map[uint32]*endpoint{},
+		outages:    outages{},
+		quit:       make(chan struct{}),
+	}
+	e.workers.work.L = &e.mu
+	e.capacity = capacity{opt: &e.opt, hosts: map[string]*semaphore{}}
+	e.workers.attempts.New = func() any { return newAttempt(e) }
+	e.Quotas = quota.New(quota.Options{
+		Peers:   opt.Peers,
+		Webhook: opt.Registry.Webhook,
+		Demand:  e.demand,
+		Logger:  opt.Logger,
+		Now:     opt.Now,
+	})
+	e.unwatch = opt.Registry.Watch(e.webhookChanged)
+	e.stopping.Go(e.followQuotas)
+	return e
+}
+
+// Close stops the workers. All dispatchers must have been stopped before.
+func (e *Engine) Close() {
+	e.unwatch()
+	e.mu.Lock()
+	e.closed = true
+	close(e.quit)
+	e.workers.looking, e.workers.idle = e.workers.looking+e.workers.idle, 0
+	e.workers.work.Broadcast()
+	e.mu.Unlock()
+	e.stopping.Wait()
+	e.chains.Close()
+	e.Quotas.Close()
+	e.logOutages()
+}
+
+// webhookChanged applies a changed webhook, or all webhooks for 0, to lanes and endpoints.
+func (e *Engine) webhookChanged(ordinal uint32) {
+	e.Quotas.WebhookChanged(ordinal)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for d := range e.leading {
+		if ordinal == 0 {
+			for _, l := range d.lanes {
+				l.refresh()
+			}
+		} else if l := d.lanes[ordinal]; l != nil {
+			l.refresh()
+		}
+		d.wake()
+	}
+	if ep := e.endpoints[ordinal]; ep != nil {
+		ep.dropIfIdle()
+	} else if ordinal == 0 {
+		for _, ep := range e.endpoints {
+			ep.dropIfIdle()
+		}
+	}
+}
+
+// counters count since the start of the engine.
+type counters struct {
+	succeeded, failed, filtered, retried, dead, micros atomic.Uint64
+}
+
+// Stats are the engine's numbers for metrics and for operators.
+type Stats struct {
+	Succeeded, Failed uint64 // attempts
+	Filtered          uint64 // deliveries
+	Retried, Dead     uint64
+	AttemptSeconds    float64
+	InFlight, Workers int
+	// ChainsRunning counts running plugin chains, Waiting the deliveries that wait for a slot to run theirs.
+	ChainsRunning, Waiting int
+	Queued                 int   // deliveries waiting in memory
+	WindowEvents           int   // events in memory above the cursor
+	WindowBytes            int64 // size of their bodies
+	Backlog                int   // lanes with backlog rows
+	Webhooks               WebhookStates
+	Breakers               quota.Breakers
+}
+
+// WebhookStates counts the webhooks that have had deliveries on this node. Each is counted once, in the first state that
+// applies.
+type WebhookStates struct {
+	Held        int // paused, disabled or quarantined
+	BreakerOpen int
+	Backlog     int // some of its deliveries are on disk only
+	Delivering  int
+}
+
+// add counts the webhook of an endpoint.
+func (s *WebhookStates) add(ep *endpoint) {
+	switch {
+	case len(ep.lanes) == 0:
+	case ep.lanes[0].paused: // then all of them are
+		s.Held++
+	case ep.limits.BreakerOpen():
+		s.BreakerOpen++
+	case slices.ContainsFunc(ep.lanes, func(l *lane) bool { return l.backlog.exists }):
+		s.Backlog++
+	default:
+		s.Delivering++
+	}
+}
+
+// Stats returns the current numbers.
+func (e *Engine) Stats() Stats {
+	s := Stats{
+		Succeeded:      e.stats.succeeded.Load(),
+		Failed:         e.stats.failed.Load(),
+		Filtered:       e.stats.filtered.Load(),
+		Retried:        e.stats.retried.Load(),
+		Dead:           e.stats.dead.Load(),
+		AttemptSeconds: float64(e.stats.micros.Load()) / 1e6,
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	s.Workers, s.Breakers = e.workers.count, e.Quotas.Breakers()
+	s.ChainsRunning, s.Waiting = e.chains.Stats()
+	for d := range e.leading {
+		s.InFlight += d.inFlight
+		s.Queued += d.queued
+		s.WindowEvents += d.window.events.Len()
+		s.WindowBytes += d.window.bytes.Load()
+		for _, l := range d.lanes {
+			if l.backlog.exists {
+				s.Backlog++
+			}
+		}
+	}
+	for _, ep := range e.endpoints {
+		s.Webhooks.add(ep)
+	}
+	return s
+}
+
+// StartDispatcher starts delivering the events of a partition that this node leads in a term. Before it returns it
+// reads only a few rows; everything else is read in the background.
+func (e *Engine) StartDispatcher(src state.LeaderPartition, term uint64) state.Dispatcher {
+	d := newDispatcher(e, src)
+	e.mu.Lock()
+	e.leading[d] = true
+	e.mu.Unlock()
+	e.opt.Logger.Debug("dispatching", "term", term, "cursor", d.window.cursor)
+	d.wg.Go(d.run)
+	if d.predecessors != nil {
+		e.stopping.Go(d.predecessors.run)
+	}
+	return d
+}

@@ -1,0 +1,94 @@
+package deliver
+
+import (
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
+)
+
+// erasures has the deliveries of erased events that must be recorded as cancelled. Engine.mu guards it.
+type erasures struct {
+	cancels []*delivery
+	recent  map[uint64]bool // events erased since the current round of reads began
+}
+
+// erase removes the deliveries of an erased event from memory, so that they are cancelled. Attempts in flight finish.
+// Events that are read from the state after this call are marked as erased. Events that are being read at the moment
+// are recognized by erasures.recent.
+func (d *Dispatcher) erase(e *relay.Event) {
+	d.erasures.recent[e.Sequence] = true
+	if ev := d.window.at(e.Sequence); ev != nil {
+		d.window.release(ev)
+		ev.erased = true
+	}
+	for _, t := range e.Targets {
+		if l := d.lanes[t.Webhook]; l != nil {
+			d.erasures.cancels = append(d.erasures.cancels, l.removeEvent(e.Sequence)...)
+			for dl := range l.inFlight {
+				dl.erased = dl.erased || dl.sequence == e.Sequence // matters if its chain has not run yet
+			}
+		}
+	}
+	d.spills = slices.DeleteFunc(d.spills, func(dl *delivery) bool {
+		if dl.sequence != e.Sequence {
+			return false
+		}
+		d.erasures.cancel(dl.lane, dl)
+		return true
+	})
+	d.wake()
+}
+
+// removeEvent removes an event's deliveries from the lane's queues and returns them.
+func (l *lane) removeEvent(sequence uint64) (deliveries []*delivery) {
+	queues := []*queue.Ring[*delivery]{&l.queue}
+	if l.ordering != nil {
+		for _, q := range l.ordering.byGroup {
+			queues = append(queues, &q.waiting)
+		}
+	}
+	for _, q := range queues {
+		for range q.Len() {
+			if dl := q.Pop(); dl.sequence == sequence {
+				l.d.queued--
+				deliveries = append(deliveries, dl)
+			} else {
+				q.Push(dl)
+			}
+		}
+	}
+	return deliveries
+}
+
+// includes reports whether an event is erased, including since it was read.
+func (er *erasures) includes(ev *windowEvent) bool {
+	if er.recent[ev.sequence] {
+		ev.erased, ev.body = true, nil
+	}
+	return ev.erased
+}
+
+// cancel lets the next round record a delivery of an erased event as cancelled.
+func (er *erasures) cancel(l *lane, dl *delivery) {
+	dl.lane = l
+	er.cancels = append(er.cancels, dl)
+}
+
+// cancelErased records the deliveries of erased events as cancelled.
+func (d *Dispatcher) cancelErased() {
+	d.engine.mu.Lock()
+	deliveries := d.erasures.cancels
+	d.erasures.cancels = nil
+	d.engine.mu.Unlock()
+	for _, dl := range deliveries {
+		d.src.RecordOutcome(&relay.Outcome{
+			Sequence:   dl.sequence,
+			Webhook:    dl.lane.webhook,
+			EventType:  dl.eventType,
+			AcceptedAt: dl.acceptedAt,
+			State:      relay.Cancelled,
+			HadRow:     dl.parked,
+		})
+	}
+}

@@ -1,0 +1,120 @@
+package deliver
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/systemevent"
+)
+
+// onFailure records a failed attempt. It adds the system events that the failure causes to the outcome.
+func (a *attempt) onFailure(o *relay.Outcome, w *relay.Webhook, dl *delivery, sent bool) {
+	e, now := a.engine, a.engine.opt.Now()
+	e.mu.Lock()
+	ep := dl.lane.endpoint
+	health := ep.record(dl, o, sent)
+	outage := o.State == relay.Dead && relay.Unavailable(o.StatusCode, o.Error) &&
+		e.outages.addDeadLetter(w.Ordinal, now)
+	checkDisable := sent && e.opt.DisableAfter > 0 && now.Sub(ep.disableCheckedAt) >= disableCheckEvery
+	if checkDisable {
+		ep.disableCheckedAt = now
+	}
+	e.mu.Unlock()
+	if outage {
+		e.watchOutage(w.Ordinal, outageQuiet)
+	}
+	if checkDisable {
+		a.maybeDisable(o, w, now)
+	}
+	if s := health.Streak; health.RaiseFailing {
+		addNotice(o, systemevent.Failing(e.opt.Registry, w, o, s.Failures, s.First, now))
+		e.noteDown(w, s.First)
+	}
+	if o.State == relay.Dead {
+		of := &relay.Event{Store: dl.tenant, ID: dl.id, Type: dl.eventType, OrderingKey: dl.orderingKey}
+		addNotice(
+			o,
+			systemevent.Dead(e.opt.Registry, w, o, of, fmt.Sprintf("the last of %d attempts failed", o.Attempt), now),
+		)
+	}
+}
+
+// disableCheckEvery is how often a failing webhook is checked for being disabled.
+const disableCheckEvery = time.Minute
+
+// maybeDisable disables a webhook that has failed for too long without a success.
+func (a *attempt) maybeDisable(o *relay.Outcome, w *relay.Webhook, now time.Time) {
+	e := a.engine
+	if e.opt.Expiry != nil {
+		aged, ok := e.opt.Expiry()
+		if !ok {
+			return
+		}
+		now = aged
+	}
+	since, err := e.failingSince(w)
+	if err != nil {
+		e.opt.Logger.Error("failed to find out how long a webhook has been failing", "webhook", w.ID, "error", err)
+	}
+	if since.IsZero() || now.Sub(since) < e.opt.DisableAfter {
+		return
+	}
+	reason := fmt.Sprintf(
+		"every attempt since %s has failed: fix the receiver, then set is_active to true",
+		relay.FormatTime(since.Unix()),
+	)
+	if e.opt.Disable(w.Ordinal, reason) && !relay.Reserved(o.EventType) {
+		addNotice(o, systemevent.Disabled(e.opt.Registry, w, reason, now))
+		e.noteDown(w, since)
+	}
+}
+
+func (e *Engine) noteDown(w *relay.Webhook, since time.Time) {
+	if e.opt.Down != nil {
+		e.opt.Down(w, since)
+	}
+}
+
+// failingSince returns since when a webhook has only failed, in all partitions, or the zero time if it has succeeded or
+// has too few failures. Failures don't count if they happened before the webhook was last changed or enabled, or before
+// deliveries were resumed.
+func (e *Engine) failingSince(w *relay.Webhook) (since time.Time, err error) {
+	changed := w.UpdatedAt * 1000
+	var readers []state.Reader
+	e.mu.Lock()
+	for d := range e.leading {
+		readers = d.src.Partitions() // the same for every dispatcher
+		break
+	}
+	e.mu.Unlock()
+	first := int64(0)
+	for _, r := range readers {
+		s, err := state.LoadStreak(r, w.Ordinal)
+		if err != nil {
+			return since, err
+		}
+		if s.Failures >= state.MaxStreakCount && (first == 0 || s.Since < first) {
+			first = s.Since
+		}
+	}
+	if first == 0 {
+		return since, nil
+	}
+	first = max(first, changed, e.opt.Resumed())
+	for _, r := range readers {
+		succeeded, err := state.SucceededSince(r, w.Ordinal, first)
+		if succeeded || err != nil {
+			return since, err
+		}
+	}
+	return time.UnixMilli(first), nil
+}
+
+// addNotice adds a system event to an outcome, unless it is nil because no webhook subscribes to it.
+func addNotice(o *relay.Outcome, e *relay.Event) {
+	if e != nil {
+		o.SystemEvents = append(o.SystemEvents, e)
+	}
+}

@@ -1,0 +1,238 @@
+package deliver
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// noticeReceiver receives system events and keeps their data.
+type noticeReceiver struct {
+	*receiver
+	mu      sync.Mutex
+	notices []map[string]any
+}
+
+func newNoticeReceiver(t *testing.T) *noticeReceiver {
+	e := &noticeReceiver{}
+	e.receiver = newReceiver(t, func(_ http.ResponseWriter, r *http.Request, body []byte, _ int) {
+		var x struct {
+			Event string
+			Data  map[string]any
+		}
+		if err := json.Unmarshal(body, &x); err != nil || x.Event != r.Header.Get("X-Webhook-Event") ||
+			!strings.HasPrefix(r.Header.Get("webhook-id"), "evt_") {
+			t.Errorf("%s, %v", body, err)
+		}
+		x.Data["event_type"] = x.Event
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.notices = append(e.notices, x.Data)
+	})
+	return e
+}
+
+// ofType returns the data of all received events of a type.
+func (n *noticeReceiver) ofType(event string) (found []map[string]any) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, h := range n.notices {
+		if h["event_type"] == event {
+			found = append(found, h)
+		}
+	}
+	return found
+}
+
+// Every dead letter raises delivery.dead once, also over a restart. A dead letter of such an event raises none.
+func TestDeadLetterRaisesOneEvent(t *testing.T) {
+	s := newTestNode(t)
+	down := newReceiver(t, status(500))
+	notices := newNoticeReceiver(t)
+	w := s.subscribe(down.URL+"?token=secret", func(w *relay.Webhook) { w.MaxRetries = 2; w.Name = "Orders" })
+	s.subscribe(notices.URL, func(w *relay.Webhook) { w.Events = []string{"delivery.dead"} })
+	unreachable := s.subscribe(
+		down.URL,
+		func(w *relay.Webhook) { w.Events = []string{"delivery.dead"}; w.MaxRetries = 1 },
+	)
+	ids := s.publish(3, w)
+	s.eventually(func() bool { return len(notices.ofType("delivery.dead")) == 3 })
+	reported := map[string]bool{}
+	for _, n := range notices.ofType("delivery.dead") {
+		id := n["event_id"].(string)
+		reported[id] = true
+		if n["webhook_id"] != w.ID || n["webhook_name"] != "Orders" || n["webhook_url"] != down.URL ||
+			n["failure_id"] != relay.FailureID(1, "", id, w.Ordinal) ||
+			n["attempts"] != 2.0 ||
+			n["last_response_code"] != 500.0 ||
+			n["last_error"] != "status_500" {
+			t.Errorf("wrong data: %v", n)
+		}
+	}
+	for _, id := range ids {
+		if !reported[id] {
+			t.Errorf("no system event for the dead letter of %s", id)
+		}
+	}
+	s.eventually(func() bool { return len(s.failures(unreachable)) == 3 && s.engine.Stats().InFlight == 0 })
+	s.restart()
+	if n := len(notices.ofType("delivery.dead")); n != 3 {
+		t.Errorf("%d system events for 3 dead letters", n)
+	}
+}
+
+// A dead letter is committed together with its system event, which is delivered after a restart.
+func TestSystemEventsSurviveRestart(t *testing.T) {
+	s := newTestNode(t)
+	down := newReceiver(t, status(500))
+	notices := newNoticeReceiver(t)
+	w := s.subscribe(down.URL, func(w *relay.Webhook) { w.MaxRetries = 1 })
+	ear := s.subscribe(notices.URL, func(w *relay.Webhook) { w.Events = []string{"delivery.dead"}; w.Paused = true })
+	s.publish(5, w)
+	s.eventually(func() bool { return len(s.failures(w)) == 5 })
+	s.restart()
+	again := *s.Registry.Webhook(ear.Ordinal)
+	again.Paused = false
+	s.put(&again)
+	s.eventually(func() bool { return len(notices.ofType("delivery.dead")) == 5 })
+}
+
+// A webhook that only fails raises webhook.failing once, until an attempt succeeds.
+func TestFailingWebhookRaisesOneEvent(t *testing.T) {
+	s := newTestNode(t)
+	var healthy atomic.Bool
+	down := newReceiver(t, func(w http.ResponseWriter, _ *http.Request, _ []byte, _ int) {
+		if !healthy.Load() {
+			w.WriteHeader(503)
+		}
+	})
+	notices := newNoticeReceiver(t)
+	webhook := s.subscribe(down.URL, func(webhook *relay.Webhook) { webhook.MaxRetries = 1; webhook.MaxInFlight = 1 })
+	s.subscribe(notices.URL, func(webhook *relay.Webhook) { webhook.Events = []string{"webhook.failing"} })
+	s.publish(25, webhook)
+	s.eventually(func() bool { return len(s.failures(webhook)) == 25 })
+	if s.engine.Quotas.Health(webhook.Ordinal).Status != "" {
+		t.Error("25 failures at once make the webhook failing")
+	}
+	s.clockOffset.Store(int64(health.FailingFor))
+	s.publish(10, webhook)
+	s.eventually(func() bool { return s.engine.Quotas.Health(webhook.Ordinal).Status == "breaker_open" })
+	if reason := s.engine.Quotas.Health(webhook.Ordinal).Reason; !strings.Contains(
+		reason,
+		" attempts in a row have failed since 2",
+	) {
+		t.Errorf("breaker_open: %q", reason)
+	}
+	s.eventually(func() bool { return len(notices.ofType("webhook.failing")) > 0 })
+	n := notices.ofType("webhook.failing")
+	if len(n) != 1 || n[0]["webhook_id"] != webhook.ID || n[0]["failed_attempts"] != 26.0 ||
+		n[0]["last_response_code"] != 503.0 {
+		t.Errorf("wrong data: %v", n)
+	}
+	healthy.Store(true)
+	id := s.publish(1, webhook)[0]
+	s.awaitState(id, relay.Succeeded)
+	if s.engine.Quotas.Health(webhook.Ordinal).Status != "" {
+		t.Error("the webhook is unhealthy after a success")
+	}
+}
+
+func TestDisablingRaisesEvent(t *testing.T) {
+	s := newTestNode(t)
+	gone := newReceiver(t, status(410))
+	notices := newNoticeReceiver(t)
+	w := s.subscribe(gone.URL, nil)
+	s.subscribe(notices.URL, func(w *relay.Webhook) { w.Events = []string{"webhook.disabled"} })
+	s.publish(1, w)
+	s.eventually(func() bool { return len(notices.ofType("webhook.disabled")) == 1 })
+	if n := notices.ofType("webhook.disabled")[0]; n["webhook_id"] != w.ID ||
+		n["reason"] != "the receiver answered 410 Gone" {
+		t.Errorf("wrong data: %v", n)
+	}
+}
+
+// A webhook that has only failed for DisableAfter is disabled, also if the node was restarted meanwhile. After it is
+// enabled again, the time starts from zero. A success ends the streak.
+func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
+	const day = 24 * time.Hour
+	s := newTestNode(t)
+	var healthy atomic.Bool
+	down := newReceiver(t, func(w http.ResponseWriter, _ *http.Request, _ []byte, _ int) {
+		if !healthy.Load() {
+			w.WriteHeader(500)
+		}
+	})
+	notices := newNoticeReceiver(t)
+	began := time.Now().Add(-time.Minute).Unix()
+	webhook := s.subscribe(down.URL, func(webhook *relay.Webhook) { webhook.MaxRetries, webhook.UpdatedAt = 1, began })
+	s.subscribe(notices.URL, func(webhook *relay.Webhook) { webhook.Events = []string{"webhook.disabled"} })
+	still := func() bool { return s.engine.Stats().InFlight == 0 }
+	// fail makes n attempts fail at a time and reports whether the webhook was disabled. If the breaker is open, n must
+	// be 1, for the probe.
+	fail := func(at time.Duration, n int) bool {
+		t.Helper()
+		before := s.engine.Stats().Failed
+		s.clockOffset.Store(int64(at))
+		s.publish(n, webhook)
+		s.eventually(func() bool { return s.engine.Stats().Failed >= before+uint64(n) && still() })
+		s.eventually(func() bool {
+			row, err := state.LoadStreak(s.Service.Partitions.ReadLocal()[0], webhook.Ordinal)
+			return row.Failures == state.MaxStreakCount && err == nil
+		})
+		return !s.Registry.Webhook(webhook.Ordinal).AcceptsEvents()
+	}
+	if fail(0, 20) {
+		t.Fatal("20 failures disable the webhook at once")
+	}
+	s.resumed.Store(time.Now().Add(5 * day).UnixMilli())
+	if fail(6*day, 1) {
+		t.Fatal("disabled a day after deliveries were resumed")
+	}
+	s.resumed.Store(0)
+	if !fail(6*day+time.Hour/2, 1) {
+		t.Fatal("20 failures over 6 days do not disable the webhook")
+	}
+	if reason := <-s.disabled; !strings.Contains(reason, "every attempt since ") {
+		t.Errorf("the reason: %q", reason)
+	}
+	s.eventually(func() bool { return len(notices.ofType("webhook.disabled")) == 1 })
+	on := *s.Registry.Webhook(webhook.Ordinal)
+	on.DisabledReason, on.UpdatedAt = "", s.now().Unix()
+	webhook = s.put(&on)
+	if fail(6*day+time.Hour, 1) || fail(10*day, 1) {
+		t.Error("disabled 4 days after it was enabled")
+	}
+	s.Close(t) // before the clock moves, because a running node would probe and disable the webhook itself
+	s.clockOffset.Store(int64(11*day + time.Hour))
+	s.open() // waiting deliveries are tried again
+	s.eventually(func() bool { return len(notices.ofType("webhook.disabled")) == 2 && still() })
+	on = *s.Registry.Webhook(webhook.Ordinal)
+	on.DisabledReason = ""
+	healthy.Store(true) // first, because a waiting delivery is tried at once
+	s.Registry.Put(&on)
+	s.awaitState(s.publish(1, webhook)[0], relay.Succeeded)
+	if row, err := state.LoadStreak(s.Service.Partitions.ReadLocal()[0], webhook.Ordinal); row != (state.FailureStreak{}) || err != nil {
+		t.Errorf("a success leaves %+v, %v", row, err)
+	}
+}
+
+// failures returns a webhook's dead letters.
+func (t *testNode) failures(w *relay.Webhook) (all []relay.Failure) {
+	t.t.Helper()
+	err := state.Failures(t.Service.Partitions.ReadLocal()[0], w.Ordinal, 0, func(f *relay.Failure) bool {
+		all = append(all, *f)
+		return true
+	})
+	if err != nil {
+		t.t.Fatal(err)
+	}
+	return all
+}

@@ -1,0 +1,324 @@
+package deliver
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"go.uber.org/goleak"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/internal/replica"
+	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+const (
+	secretA = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
+	secretB = "whsec_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
+)
+
+// plain is a Keys that does not encrypt.
+type plain struct{}
+
+func (plain) Open(s relay.Sealed, _ []byte) ([]byte, error) { return s.Ciphertext, nil }
+
+func sealed(s string) relay.Sealed { return relay.Sealed{Ciphertext: []byte(s)} }
+
+// newEngine returns an engine that delivers for a node of replicatest. change may set what a test needs.
+func newEngine(opt *replica.Options, using *replica.Consumers, change func(*Options)) *Engine {
+	o := Options{
+		Registry:               opt.Registry,
+		Keys:                   plain{},
+		FieldAAD:               func(uint32, string, string) []byte { return nil },
+		NodeID:                 opt.Self.ID,
+		Plugins:                script{},
+		TenantName:             func(uint32) string { return "default" },
+		Settings:               func(uint32) *relay.Settings { return &relay.Settings{} },
+		MaxInFlight:            256,
+		MaxPerHost:             256,
+		EvidenceBytesPerSecond: 4096,
+		MaxRetryAfter:          time.Hour,
+		Logger:                 opt.Logger,
+		Now:                    opt.Clock.Now,
+		Disable:                func(uint32, string) bool { return false },
+		Quarantine:             func(*relay.Webhook, relay.Quarantine) {},
+	}
+	change(&o)
+	e := New(o)
+	using.Deliveries, using.Quotas = e, e.Quotas
+	return e
+}
+
+// starter implements replica.Deliveries.
+type starter func(src state.LeaderPartition, term uint64) state.Dispatcher
+
+func (s starter) StartDispatcher(src state.LeaderPartition, term uint64) state.Dispatcher {
+	return s(src, term)
+}
+
+// testNode is a complete single node without the API.
+type testNode struct {
+	*replicatest.Instance
+	t           testing.TB
+	fs          vfs.FS
+	engine      *Engine
+	disabled    chan string
+	quarantined chan string
+	plugins     script
+	bounds      *bounds
+	wrapSource  func(state.LeaderPartition) state.LeaderPartition
+	clockOffset atomic.Int64 // clock error of the node, in ns
+	resumed     atomic.Int64 // Options.Resumed, in unix ms
+	published   atomic.Int64
+	revisions   atomic.Uint32
+	life        *life // replaces the network and checks the node; nil: real requests
+}
+
+func newTestNode(t testing.TB) *testNode {
+	s := closedNode(t, vfs.NewMem())
+	s.open()
+	t.Cleanup(func() { s.Close(t) })
+	return s
+}
+
+// closedNode returns a node that open starts.
+func closedNode(t testing.TB, fs vfs.FS) *testNode {
+	s := &testNode{
+		t:           t,
+		fs:          fs,
+		disabled:    make(chan string, 10),
+		quarantined: make(chan string, 10),
+		plugins:     script{},
+		wrapSource:  func(src state.LeaderPartition) state.LeaderPartition { return src },
+	}
+	s.Instance = &replicatest.Instance{Attach: s.attachEngine}
+	return s
+}
+
+func (t *testNode) open() {
+	t.t.Helper()
+	t.Start(t.t, t.fs, func(opt *replica.Options, _ *replica.Consumers) { opt.Clock = clock.New(t.now) })
+	t.eventually(func() bool { return t.Service.Cluster.Ready() == nil })
+}
+
+// attachEngine is a replicatest.Attach.
+func (t *testNode) attachEngine(opt *replica.Options, _ *replica.Service, using *replica.Consumers) (detach func()) {
+	client := wire.New(wire.Options{Policy: destination.Policy{AllowLoopback: destination.AllowLoopback}})
+	lead := starter(func(src state.LeaderPartition, term uint64) state.Dispatcher {
+		return t.engine.StartDispatcher(t.wrapSource(src), term)
+	})
+	t.engine = newEngine(opt, using, func(o *Options) {
+		o.Client, o.Plugins, o.Now = client, t.plugins, t.now
+		o.DisableAfter, o.Resumed = 5*24*time.Hour, t.resumed.Load
+		o.Disable = func(ordinal uint32, reason string) bool {
+			off := *t.Registry.Webhook(ordinal)
+			off.DisabledReason, off.UpdatedAt = reason, t.now().Unix()
+			t.Registry.Put(&off)
+			t.disabled <- reason
+			return true
+		}
+		o.Quarantine = func(webhook *relay.Webhook, q relay.Quarantine) {
+			paused := *webhook
+			paused.Quarantined = []relay.Quarantine{q}
+			t.Registry.Put(&paused)
+			t.quarantined <- fmt.Sprintf("%s@%d", q.Name, q.Version)
+		}
+		if t.life != nil {
+			lead = t.life.join(o, lead)
+		}
+	})
+	if t.bounds != nil {
+		t.engine.bounds = *t.bounds
+	}
+	using.Deliveries = lead
+	return func() {
+		client.Close()
+		t.engine.Close()
+		if w := &t.engine.workers; w.count != 0 || w.idle != 0 || w.looking != 0 || w.lanes != 0 {
+			t.t.Errorf("a closed engine has %d workers, %d idle, %d looking, %d lanes", w.count, w.idle, w.looking, w.lanes)
+		}
+	}
+}
+
+func (t *testNode) now() time.Time { return time.Now().Add(time.Duration(t.clockOffset.Load())) }
+
+func (t *testNode) restart() {
+	t.Close(t.t)
+	t.open()
+}
+
+// eventually polls until done returns true. It gives up after 20 s of virtual time, or after two minutes of real time,
+// because the machine may be busy.
+func (t *testNode) eventually(done func() bool) {
+	t.t.Helper()
+	patience := 2 * time.Minute
+	if t.life != nil {
+		patience = 20 * time.Second
+	}
+	const often = 2 * time.Millisecond
+	tick := time.NewTicker(often)
+	defer tick.Stop()
+	for range patience / often {
+		if done() {
+			return
+		}
+		<-tick.C
+	}
+	t.t.Fatalf("the condition was not met in %v", patience)
+}
+
+// subscribe creates a webhook with short retry delays.
+func (t *testNode) subscribe(url string, change func(*relay.Webhook)) *relay.Webhook {
+	t.t.Helper()
+	w := &relay.Webhook{
+		Store:          1,
+		ID:             "hook-" + strconv.FormatInt(t.published.Add(1), 10),
+		URL:            url,
+		Events:         []string{"*"},
+		Active:         true,
+		TimeoutSeconds: 60, // the machine may be busy, and a timeout would add an attempt
+		MaxRetries:     3,
+		MaxInFlight:    8,
+		Retry:          relay.Retry{InitialDelayMS: 20, MaxDelayMS: 1000, Multiplier: 2},
+		Secret:         sealed(secretA),
+	}
+	if change != nil {
+		change(w)
+	}
+	return t.put(w)
+}
+
+func (t *testNode) put(w *relay.Webhook) *relay.Webhook {
+	t.t.Helper()
+	w, err := t.Service.Changes.PutWebhook(context.Background(), w)
+	if err != nil {
+		t.t.Fatal(err)
+	}
+	return w
+}
+
+func (t *testNode) publish(n int, targets ...*relay.Webhook) (ids []string) {
+	t.t.Helper()
+	var events []state.NewEvent
+	for range n {
+		at := t.published.Add(1)
+		e := state.NewEvent{
+			Event: &relay.Event{
+				Store:     1,
+				ID:        fmt.Sprintf("evt_%d", at),
+				Type:      "order.created",
+				CreatedAt: 1_737_023_400,
+				Data:      []byte(`{"total":99.99}`),
+			},
+		}
+		binary.BigEndian.PutUint64(e.Digest[:], uint64(at))
+		for _, w := range targets {
+			e.Event.Targets = append(
+				e.Event.Targets,
+				relay.Target{Webhook: w.Ordinal, Revision: t.Registry.Revision(w.Ordinal)},
+			)
+		}
+		ids = append(ids, e.Event.ID)
+		events = append(events, e)
+		if len(events) == 500 {
+			t.accept(events)
+			events = nil
+		}
+	}
+	t.accept(events)
+	return ids
+}
+
+func (t *testNode) accept(events []state.NewEvent) {
+	t.t.Helper()
+	if len(events) > 0 {
+		t.Accept(t.t, events)
+	}
+}
+
+func (t *testNode) states(id string) []state.Delivery {
+	t.t.Helper()
+	r := t.Service.Partitions.ReadLocal()[0]
+	found, err := state.FindEvents(r, 1, id)
+	if err != nil || len(found) != 1 {
+		t.t.Fatalf("%s: %v %v", id, found, err)
+	}
+	e, err := state.LoadEvent(r, found[0])
+	if err != nil {
+		t.t.Fatal(err)
+	}
+	d, err := state.Deliveries(r, e)
+	if err != nil {
+		t.t.Fatal(err)
+	}
+	return d
+}
+
+// awaitState waits until an event's first delivery has a state.
+func (t *testNode) awaitState(id string, want relay.State) state.Delivery {
+	t.t.Helper()
+	var d state.Delivery
+	t.eventually(func() bool {
+		d = t.states(id)[0]
+		return d.State == want
+	})
+	return d
+}
+
+// awaitAttempt waits until an event's first delivery has been attempted. A retry that is due soon may have ended too.
+func (t *testNode) awaitAttempt(id string) {
+	t.t.Helper()
+	t.eventually(func() bool { return t.states(id)[0].State != relay.Pending })
+}
+
+// receiver counts requests by event id.
+type receiver struct {
+	*httptest.Server
+	mu   sync.Mutex
+	seen map[string]int
+}
+
+func newReceiver(t testing.TB, answer func(w http.ResponseWriter, r *http.Request, body []byte, nth int)) *receiver {
+	rc := &receiver{seen: map[string]int{}}
+	rc.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		id := r.Header.Get("webhook-id")
+		rc.mu.Lock()
+		rc.seen[id]++
+		n := rc.seen[id]
+		rc.mu.Unlock()
+		if answer != nil {
+			answer(w, r, body, n)
+		}
+	}))
+	t.Cleanup(rc.Close)
+	return rc
+}
+
+func (rc *receiver) count() (ids, requests int) {
+	rc.mu.Lock()
+	defer rc.mu.Unlock()
+	for _, n := range rc.seen {
+		requests += n
+	}
+	return len(rc.seen), requests
+}
+
+func status(code int) func(http.ResponseWriter, *http.Request, []byte, int) {
+	return func(w http.ResponseWriter, _ *http.Request, _ []byte, _ int) { w.WriteHeader(code) }
+}

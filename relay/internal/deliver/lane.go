@@ -1,0 +1,293 @@
+package deliver
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
+)
+
+// lane is the queue of one webhook in one partition. Guarded by Engine.mu, unless a field says otherwise.
+type lane struct {
+	d        *Dispatcher
+	webhook  uint32
+	tenant   uint32 // 0: not known
+	endpoint *endpoint
+	queued   bool // it is in workers.ready
+	paused   bool // the webhook is paused, inactive, disabled or quarantined
+	deleted  bool // the webhook was deleted
+
+	queue    queue.Ring[*delivery]
+	inFlight map[*delivery]bool
+	// parked has the deliveries in memory that have a row, by sequence. It prevents reading a row twice.
+	parked  map[uint64]*delivery
+	backlog backlog
+	// settledDuringRead has the deliveries that became final while Dispatcher.run reads rows of the lane, because the
+	// read may still return them. It is nil at other times.
+	settledDuringRead map[uint64]bool
+	ordering          *orderQueues // nil: the webhook is not ordered
+	pace              pace
+
+	chains     chains.Queue          // has a lock of its own
+	chainsDone queue.Ring[*delivery] // in flight; their chain has run and they wait for a worker
+
+	broken         atomic.Pointer[relay.Plugin]    // has failed and was corrected; used without a lock
+	prepared       atomic.Pointer[request.Webhook] // used without a lock
+	badVersion     atomic.Pointer[relay.Webhook]   // could not be prepared, which was logged; used without a lock
+	evidenceBudget tokenBucket
+}
+
+// refresh applies the current version of the webhook. The lane of a deleted webhook is not paused, so its deliveries
+// are taken and cancelled. The lane of a webhook that is not known yet is paused.
+func (l *lane) refresh() {
+	if w := l.d.engine.opt.Registry.Webhook(l.webhook); w != nil {
+		l.paused = w.DeliveriesPaused()
+		l.tenant = w.Store
+		l.endpoint.configure(w)
+		l.setOrdered(w.Ordered)
+	} else {
+		l.deleted = l.d.src.Deleted(l.webhook)
+		l.paused = !l.deleted
+	}
+	l.updateMaintenance()
+	l.d.engine.schedule(l)
+	l.dropIfDeleted()
+}
+
+// updateMaintenance updates the lane's entry in Dispatcher.needMaintenance.
+func (l *lane) updateMaintenance() {
+	if l.paused || l.backlog.exists || l.ordering != nil && (l.ordering.rowsUnknown || len(l.ordering.wantRows) > 0) {
+		l.d.needMaintenance[l] = true
+	} else {
+		delete(l.d.needMaintenance, l)
+	}
+}
+
+// dropIfDeleted drops the lane of a deleted webhook once it has nothing in memory. Its remaining rows create a new lane
+// when they are read.
+func (l *lane) dropIfDeleted() {
+	if l.deleted && l.idle() {
+		l.drop()
+	}
+}
+
+func (l *lane) drop() {
+	if l.d.lanes[l.webhook] != l {
+		return
+	}
+	delete(l.d.lanes, l.webhook)
+	delete(l.d.needMaintenance, l)
+	l.endpoint.removeLane(l)
+	l.endpoint.dropIfIdle()
+}
+
+// idle reports whether the lane has nothing in memory and no rows to read.
+func (l *lane) idle() bool {
+	return !l.backlog.exists && l.queue.Len()+len(l.inFlight)+len(l.parked) == 0 &&
+		(l.ordering == nil || len(l.ordering.byGroup) == 0 && !l.ordering.rowsUnknown)
+}
+
+func (l *lane) blocked() bool {
+	return l.paused || !l.deleted && l.endpoint.mustWait(l.d.engine.opt.Now())
+}
+
+func (l *lane) runnable() bool {
+	switch {
+	case l.d.stopped:
+		return false
+	case l.chainsDone.Len() > 0 && !l.d.engine.capacity.full(l.endpoint):
+		return true
+	case l.paused || l.endpoint.draining || l.d.engine.draining || l.queue.Len() == 0 && !l.backlog.exists:
+		return false
+	}
+	if l.deleted { // nothing is sent, so no slot is needed
+		return l.queue.Len() > 0 && l.hasLease()
+	}
+	return l.endpoint.mayStart() && l.queue.Len() > 0 && l.hasLease()
+}
+
+// leaseRetry is how soon a lane without a leader lease is scheduled again.
+const leaseRetry = 100 * time.Millisecond
+
+// hasLease reports whether no other node can be making the lane's attempts. If not, it schedules the lane again later.
+func (l *lane) hasLease() bool {
+	if l.d.src.HasLease() {
+		return true
+	}
+	l.endpoint.wakeAt(l.d.engine.opt.Now().Add(leaseRetry))
+	return false
+}
+
+func (l *lane) add(dl *delivery) {
+	dl.lane = l
+	dl.since = l.d.engine.opt.Now()
+	if dl.parked {
+		l.parked[dl.sequence] = dl
+	}
+	l.queue.Push(dl)
+	l.d.queued++
+	l.d.engine.schedule(l)
+}
+
+// isExpired reports whether a delivery with a row ended while it waited in memory. Then it must not be attempted,
+// because its row is gone.
+func (l *lane) isExpired(dl *delivery) bool { return dl.parked && l.parked[dl.sequence] != dl }
+
+// take returns the next delivery, or nil if that has expired or another node got the last slot.
+func (l *lane) take() *delivery {
+	if l.chainsDone.Len() > 0 {
+		dl := l.chainsDone.Pop()
+		l.d.engine.capacity.acquire(l.endpoint, dl)
+		return dl
+	}
+	dl, now := l.queue.At(0), l.d.engine.opt.Now()
+	expired := l.isExpired(dl)
+	if !expired && !l.endpoint.start(dl, now, !l.deleted) {
+		return nil
+	}
+	l.queue.Pop()
+	l.d.queued--
+	if expired {
+		return nil
+	}
+	l.d.inFlight++
+	l.inFlight[dl] = true
+	dl.start(now)
+	return dl
+}
+
+// A receiver that refuses connections immediately would be retried as fast as the node can, which is pointless and
+// costs everyone CPU. After failingAfter consecutive failures, all webhooks that only fail share one attempt per
+// failingPace, until one of them succeeds and leaves the group.
+const (
+	failingAfter = 20
+	failingPace  = 5 * time.Millisecond
+)
+
+func (l *lane) finish(dl *delivery) {
+	delete(l.inFlight, dl)
+	l.pace.finished++
+	l.d.inFlight--
+	l.d.engine.capacity.release(l.endpoint, dl)
+	l.endpoint.finish()
+	if dl.superseded && l.ordering != nil {
+		l.ordering.releaseEnded(dl)
+	}
+	l.dropIfDeleted()
+}
+
+// prepare returns the webhook ready for sending, and prepares it again if it has changed. It returns nil if that fails.
+func (l *lane) prepare(w *relay.Webhook) *request.Webhook {
+	if ready := l.prepared.Load(); ready != nil && l.d.engine.requests.Current(ready, w.Version) {
+		return ready
+	}
+	e := l.d.engine
+	ready, err := e.requests.Prepare(w)
+	if err != nil {
+		if bad := l.badVersion.Swap(w); bad == nil || bad.Version != w.Version {
+			e.opt.Logger.Error("failed to load a webhook: its deliveries fail", "webhook", w.ID, "error", err)
+		}
+		return nil
+	}
+	l.prepared.Store(ready)
+	return ready
+}
+
+const (
+	// spillAfter is how long a lane's first delivery may wait before the lane counts as blocking a full window.
+	spillAfter = time.Second
+	// maxQueueTime is how long a lane may need for its queue, at its own pace, before it counts as blocking the window.
+	// Backlog rows for a shorter queue would cost more than the wait that they save other lanes.
+	maxQueueTime = 5 * time.Second
+)
+
+// blocksWindow reports whether this lane's queue keeps the window from advancing: the lane is blocked, or it has been
+// waiting for its own receiver (not for the node) and will be for long.
+func (l *lane) blocksWindow(now time.Time) bool {
+	switch {
+	case l.queue.Len() == 0:
+		return false
+	case l.blocked():
+		return true
+	case now.Sub(l.queue.At(0).since) <= spillAfter, l.endpoint.mayStart():
+		return false
+	}
+	return l.pace.perSecond >= 0 && float64(l.queue.Len()) > l.pace.perSecond*maxQueueTime.Seconds()
+}
+
+// unqueue removes and returns all waiting deliveries, except those that have ended already.
+func (l *lane) unqueue() (deliveries []*delivery) {
+	for l.queue.Len() > 0 {
+		dl := l.queue.Pop()
+		l.d.queued--
+		if l.isExpired(dl) {
+			continue
+		}
+		if l.isOrdered(dl.orderingGroup) {
+			l.ordering.markSpilling(dl)
+		}
+		deliveries = append(deliveries, dl)
+	}
+	if l.ordering != nil {
+		for _, q := range l.ordering.byGroup {
+			deliveries = append(deliveries, l.ordering.spillWaiting(q)...)
+		}
+	}
+	return deliveries
+}
+
+// slowAttempts returns the attempts that keep the window from advancing and need a row.
+func (l *lane) slowAttempts(now time.Time) (deliveries []*delivery) {
+	for dl := range l.inFlight {
+		if dl.stage == stageAttempting && !dl.parked && now.Sub(dl.since) > spillAfter {
+			dl.beginRow()
+			l.parked[dl.sequence] = dl
+			deliveries = append(deliveries, dl)
+		}
+	}
+	return deliveries
+}
+
+// pace measures how many attempts of a lane end per second.
+type pace struct {
+	finished, measured int       // attempts that ended: in total, and at the last measurement
+	measuredAt         time.Time // zero: never
+	perSecond          float64   // negative: unknown
+}
+
+// measure updates the pace if the last measurement is at least a second old.
+func (p *pace) measure(now time.Time) {
+	took := now.Sub(p.measuredAt)
+	if took < time.Second {
+		return
+	}
+	p.perSecond = float64(p.finished-p.measured) / took.Seconds()
+	if p.measuredAt.IsZero() {
+		p.perSecond = -1
+	}
+	p.measured, p.measuredAt = p.finished, now
+}
+
+// tokenBucket limits bytes per second. It holds the tokens of one second.
+type tokenBucket struct {
+	tokens float64
+	at     time.Time
+}
+
+func (b *tokenBucket) take(n, perSecond int, now time.Time) bool {
+	full := float64(perSecond)
+	if b.at.IsZero() {
+		b.tokens = full
+	} else {
+		b.tokens = min(full, b.tokens+full*now.Sub(b.at).Seconds())
+	}
+	b.at = now
+	if b.tokens < float64(n) {
+		return false
+	}
+	b.tokens -= float64(n)
+	return true
+}

@@ -1,0 +1,63 @@
+package deliver
+
+import (
+	"net/http"
+	"sync/atomic"
+	"testing"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// uncertainSource is a partition that may have no leader lease.
+type uncertainSource struct {
+	state.LeaderPartition
+	in *atomic.Bool
+}
+
+func (u uncertainSource) HasLease() bool { return !u.in.Load() && u.LeaderPartition.HasLease() }
+
+// No attempt starts while another node may be making it. Waiting deliveries start when the lease is back.
+func TestNoAttemptWithoutLeaderLease(t *testing.T) {
+	s := newTestNode(t)
+	var doubt atomic.Bool
+	s.wrapSource = func(src state.LeaderPartition) state.LeaderPartition { return uncertainSource{src, &doubt} }
+	s.restart()
+	rc := newReceiver(t, nil)
+	w := s.subscribe(rc.URL, nil)
+	doubt.Store(true)
+	s.publish(5, w)
+	s.eventually(func() bool { return s.engine.Stats().Queued == 5 })
+	if ids, _ := rc.count(); ids != 0 {
+		t.Errorf("%d events were sent without a leader lease", ids)
+	}
+	doubt.Store(false)
+	s.eventually(func() bool { ids, _ := rc.count(); return ids == 5 })
+}
+
+// A dispatcher that is behind may read an event from the state before it receives the event's log entry. It must not
+// deliver the event twice.
+func TestEventReadBeforeItsEntryIsSentOnce(t *testing.T) {
+	s := newTestNode(t)
+	asked, answer := make(chan struct{}, 10), make(chan struct{})
+	rc := newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) { asked <- struct{}{}; <-answer })
+	id := s.publish(1, s.subscribe(rc.URL, nil))[0]
+	<-asked
+	e, err := state.LoadEvent(s.Service.Partitions.ReadLocal()[0], 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.engine.mu.Lock()
+	var leading []*Dispatcher
+	for d := range s.engine.leading {
+		leading = append(leading, d)
+	}
+	s.engine.mu.Unlock()
+	leading[0].Applied(&state.Result{Events: []*relay.Event{e}})
+	close(answer)
+	s.awaitState(id, relay.Succeeded)
+	s.eventually(func() bool { st := s.engine.Stats(); return st.Queued+st.InFlight+st.WindowEvents == 0 })
+	if _, n := rc.count(); n != 1 {
+		t.Errorf("%d requests", n)
+	}
+}

@@ -1,0 +1,145 @@
+package deliver
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing/synctest"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+func (l *life) subscribeOne() {
+	w := l.put(&relay.Webhook{
+		Store:          1,
+		ID:             fmt.Sprintf("hook-%d", len(l.model.hooks)),
+		URL:            fmt.Sprintf("http://127.0.0.1:%d", 1000+len(l.model.hooks)%3),
+		Events:         []string{"*"},
+		Active:         true,
+		TimeoutSeconds: 4,
+		MaxRetries:     1 + l.rng.IntN(6),
+		MaxInFlight:    1 + l.rng.IntN(8),
+		Ordered:        l.rng.IntN(2) == 0,
+		Retry:          relay.Retry{InitialDelayMS: 50 << l.rng.IntN(8), MaxDelayMS: 60_000, Multiplier: 2},
+		Secret:         sealed(secretA),
+	})
+	l.model.mu.Lock()
+	l.model.hooks[w.Ordinal] = &subscription{receiver: "well"}
+	l.model.mu.Unlock()
+	l.hooks = append(l.hooks, w.Ordinal)
+	l.syncModel(w.Ordinal)
+}
+
+// attachSieve gives the first webhook a plugin, which exists only in the registry.
+func (l *life) attachSieve() {
+	first := l.hooks[0]
+	l.model.mu.Lock()
+	l.model.hooks[first].drops = true
+	l.model.mu.Unlock()
+	l.attach(l.Registry.Webhook(first), "sieve")
+}
+
+func (l *life) deleteOne() {
+	ordinal := l.hooks[1+l.rng.IntN(len(l.hooks)-1)]
+	l.model.mu.Lock()
+	h := l.model.hooks[ordinal]
+	h.changing, h.deleted = true, true
+	l.model.mu.Unlock()
+	if err := l.Service.Changes.DeleteWebhook(context.Background(), 1, h.ID); err != nil {
+		l.t.Error(err)
+	}
+	l.hooks = slices.DeleteFunc(l.hooks, func(o uint32) bool { return o == ordinal })
+	synctest.Wait()
+	l.model.mu.Lock()
+	h.changing = false
+	l.model.mu.Unlock()
+}
+
+func (l *life) changeOne() {
+	n, ordinal := l.rng.IntN(7), l.one()
+	limit := []*relay.RateLimit{nil, {PerSecond: 1, Burst: 1}, {PerSecond: 5, Burst: 3}}[l.rng.IntN(3)]
+	some := 1 + l.rng.IntN(8)
+	l.change(ordinal, func(w *relay.Webhook) {
+		switch n {
+		case 0, 1:
+			w.Paused = !w.Paused
+		case 2:
+			w.Active = !w.Active
+		case 3:
+			w.Active, w.Paused, w.DisabledReason = true, false, ""
+		case 4:
+			w.RateLimit = limit
+		case 5:
+			w.Ordered = !w.Ordered
+		default:
+			w.MaxInFlight, w.MaxRetries, w.URL = some, 1+some/2, fmt.Sprintf("http://127.0.0.1:%d", 1000+some%3)
+		}
+	})
+}
+
+func (l *life) turnReceiver() {
+	l.model.mu.Lock()
+	defer l.model.mu.Unlock()
+	l.model.hooks[l.one()].receiver = []string{
+		"well", "well", "flaky", "flaky", "down", "busy", "slow", "hangs", "gone",
+	}[l.rng.IntN(9)]
+}
+
+func (l *life) replaySome() {
+	w := l.Registry.Webhook(l.one())
+	var ids []string
+	for _, f := range l.failures(w) {
+		if l.rng.IntN(2) == 0 {
+			ids = append(ids, f.ID)
+		}
+	}
+	if _, err := l.Service.Events.Replay(context.Background(), w, ids, l.rng.IntN(2) == 0); err != nil {
+		l.t.Error(err)
+	}
+}
+
+func (l *life) resendSome() {
+	w := l.Registry.Webhook(l.one())
+	var err error
+	if l.rng.IntN(4) == 0 {
+		// a job continues by itself, also after a restart
+		kind := []string{relay.JobResend, relay.JobReplay}[l.rng.IntN(2)]
+		_, err = l.Service.Jobs.StartJob(context.Background(), &relay.ReplayJob{
+			ID:      fmt.Sprintf("job_%d", l.rng.Uint64()),
+			Store:   1,
+			Webhook: w.Ordinal,
+			Kind:    kind,
+			Until:   time.Now().UnixMilli(),
+		})
+	} else if l.sent > 0 {
+		_, err = l.Service.Events.Resend(context.Background(), w, 0, 1+l.rng.Uint64N(uint64(l.sent)), l.rng.IntN(2) == 0)
+	}
+	if err != nil {
+		l.t.Error(err)
+	}
+}
+
+func (l *life) eraseOne() {
+	err := l.Service.Events.Erase(context.Background(), 0, 1+l.rng.Uint64N(uint64(l.sent+1)))
+	if e, ok := relay.AsError(err); err != nil && (!ok || e.Code != relay.CodeNotFound) {
+		l.t.Error(err)
+	}
+}
+
+func (l *life) testOne() {
+	w := l.Registry.Webhook(l.one())
+	o, _, err := l.engine.Test(
+		context.Background(),
+		w,
+		"order.created",
+		fmt.Sprintf("evt_test_%d", l.sent),
+		[]byte(`{}`),
+	)
+	if err == nil {
+		err = l.Service.Events.LogTest(context.Background(), o)
+	}
+	if err != nil {
+		l.t.Error(err)
+	}
+}

@@ -1,0 +1,456 @@
+package deliver
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// rules is the table of states in relay/doc.go: which states may follow a state. The first states of a delivery are
+// under accepted.
+type rules map[relay.State]map[relay.State]bool
+
+const accepted relay.State = 255
+
+var stateNames = map[string]relay.State{
+	"-":         accepted,
+	"Pending":   relay.Pending,
+	"Succeeded": relay.Succeeded,
+	"Retrying":  relay.Retrying,
+	"Dead":      relay.Dead,
+	"Filtered":  relay.Filtered,
+	"Cancelled": relay.Cancelled,
+	"Backlog":   relay.Backlog,
+	"Replaying": relay.Replaying,
+}
+
+// readRules reads the rules from relay/doc.go, so that the documentation is what is tested.
+func readRules(t *testing.T) rules {
+	text, err := os.ReadFile("../../doc.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := rules{}
+	rows := regexp.MustCompile(`(?m)^//\t(-|[A-Z]\w+) +(?:like (\w+)|\S.*?)(?:; .*?)?(?:  +([A-Z]\w+))?$`)
+	for _, row := range rows.FindAllStringSubmatch(string(text), -1) {
+		from := stateNames[row[1]]
+		if r[from] == nil {
+			r[from] = map[relay.State]bool{}
+		}
+		if like, ok := stateNames[row[2]]; ok {
+			maps.Copy(r[from], r[like])
+		}
+		if row[3] != "" {
+			r[from][stateNames[row[3]]] = true
+		}
+	}
+	if len(r) != len(stateNames) || len(r[relay.Replaying]) != 6 || len(r[relay.Filtered]) != 1 {
+		t.Fatalf("cannot read the table of states in relay/doc.go")
+	}
+	return r
+}
+
+// leads reports whether one state can lead to another, in any number of steps.
+func (r rules) leads(from, to relay.State) bool {
+	seen := map[relay.State]bool{from: true}
+	for queue := []relay.State{from}; len(queue) > 0; queue = queue[1:] {
+		if queue[0] == to {
+			return true
+		}
+		for next := range r[queue[0]] {
+			if !seen[next] {
+				seen[next] = true
+				queue = append(queue, next)
+			}
+		}
+	}
+	return false
+}
+
+type deliveryKey struct {
+	sequence uint64
+	webhook  uint32
+}
+
+// modelDelivery is what the model knows about a delivery from committed entries, and from its requests since the node
+// started.
+type modelDelivery struct {
+	state            relay.State
+	attempts         int   // used up
+	due              int64 // earliest time of the next attempt, in unix ms
+	resent           bool  // it was resent, so it is in an ordering group of its own
+	startedUnordered bool  // in flight when its webhook became ordered
+	inFlight         bool
+	notes            []string  // everything that happened, for error messages
+	answer           int       // status of the last attempt if its outcome is not committed; 0: none
+	answered         time.Time // time of that answer
+}
+
+// subscription is a webhook with what the model expects of it.
+type subscription struct {
+	*relay.Webhook
+	changing  bool // the old or the new version may apply
+	deleted   bool
+	drops     bool // its plugin drops some events, or fails on a node that does not have it yet
+	receiver  string
+	inFlight  int
+	started   []time.Time // start times since the rate limit was set
+	mostTried int         // highest max_retries so far
+}
+
+// model checks everything that a node commits and sends.
+type model struct {
+	t         *testing.T
+	rules     rules
+	retention time.Duration
+
+	mu         sync.Mutex
+	node       int // counts the starts of the node
+	stopped    time.Time
+	deliveries map[deliveryKey]*modelDelivery
+	hooks      map[uint32]*subscription
+	events     map[uint64]*relay.Event
+	ids        map[string]uint64
+	erased     map[uint64]bool
+	promised   []string // ids that were acknowledged
+	came       map[string]bool
+}
+
+func newModel(t *testing.T, retention time.Duration) *model {
+	return &model{
+		t:          t,
+		rules:      readRules(t),
+		retention:  retention,
+		deliveries: map[deliveryKey]*modelDelivery{},
+		hooks:      map[uint32]*subscription{},
+		events:     map[uint64]*relay.Event{},
+		ids:        map[string]uint64{},
+		erased:     map[uint64]bool{},
+		came:       map[string]bool{},
+	}
+}
+
+func (m *model) fail(format string, args ...any) {
+	m.t.Helper()
+	m.t.Errorf("%s: "+format, append([]any{time.Now().UTC().Format("15:04:05.000")}, args...)...)
+}
+
+func (m *modelDelivery) note(what string, args ...any) {
+	m.notes = append(
+		m.notes,
+		fmt.Sprintf("%s "+what, append([]any{time.Now().UTC().Format("15:04:05.000")}, args...)...),
+	)
+}
+
+func (m *model) transition(p deliveryKey, next relay.State) *modelDelivery {
+	f := m.deliveries[p]
+	was := accepted
+	if f != nil {
+		was = f.state
+	} else {
+		f = &modelDelivery{}
+		m.deliveries[p] = f
+	}
+	if !m.rules[was][next] {
+		m.fail("delivery %v went from state %d to %d", p, was, next)
+	}
+	f.state = next
+	f.note("state %d", next)
+	return f
+}
+
+// committed checks the effects of a log entry.
+func (m *model) committed(r *state.Result) {
+	for _, e := range r.Events {
+		m.learn(e)
+		for _, target := range e.Targets {
+			m.transition(deliveryKey{e.Sequence, target.Webhook}, relay.Pending)
+		}
+	}
+	if r.Erased != nil {
+		m.erased[r.Erased.Event.Sequence] = true
+	}
+	for _, o := range r.Outcomes {
+		if !o.Test {
+			m.outcomeCommitted(o)
+		}
+	}
+	for _, t := range r.Timers {
+		p := deliveryKey{t.Sequence, t.Webhook}
+		switch {
+		case r.Replayed > 0:
+			f := m.transition(p, relay.Replaying)
+			*f = modelDelivery{state: f.state, resent: true, inFlight: f.inFlight, notes: f.notes}
+		case r.Erased != nil:
+			m.transition(p, relay.Retrying)
+		}
+		m.deliveries[p].due = t.Due
+	}
+}
+
+func (m *model) learn(e *relay.Event) {
+	m.events[e.Sequence], m.ids[e.ID] = e, e.Sequence
+}
+
+// outcomeCommitted checks that an outcome has a cause.
+func (m *model) outcomeCommitted(o *relay.Outcome) {
+	p := deliveryKey{o.Sequence, o.Webhook}
+	f := m.transition(p, o.State)
+	h := m.hooks[o.Webhook]
+	if o.State == relay.Backlog {
+		return // an attempt may be in flight
+	}
+	expired := strings.HasPrefix(o.Error, "expired")
+	if o.Attempt > 0 && !expired && o.State != relay.Cancelled && o.Attempt != f.attempts+1 {
+		m.fail("delivery %v: the outcome of attempt %d follows that of attempt %d", p, o.Attempt, f.attempts)
+	}
+	failed := f.answer >= 300 || h.drops && f.answer == 0 && strings.HasPrefix(o.Error, relay.PluginError)
+	because := false
+	switch o.State {
+	case relay.Succeeded:
+		because = f.answer/100 == 2
+	case relay.Retrying:
+		because = failed
+	case relay.Dead:
+		tried := failed && !o.Probe && o.Attempt > 0 && o.Attempt <= h.mostTried
+		because = tried || expired && time.Since(time.UnixMilli(o.AcceptedAt)) >= m.retention
+	case relay.Filtered:
+		because = h.drops && f.answer == 0
+	case relay.Cancelled:
+		because = h.deleted || m.erased[o.Sequence]
+	}
+	if !because {
+		m.fail("delivery %v is %v without a cause: outcome %+v of %+v", p, o.State, o, f)
+	}
+	if !o.Probe {
+		f.attempts = max(f.attempts, o.Attempt)
+	}
+	f.answer = 0
+}
+
+// begin takes over the state that a node finds when it starts to lead. The model may have missed the last entries, but
+// each found state must be able to follow the known one.
+func (m *model) begin(r state.Reader) {
+	for _, h := range m.hooks {
+		h.inFlight, h.started = 0, nil // limits are reset, because their use is not known
+	}
+	found := map[deliveryKey]state.Delivery{}
+	m.each(r, func(e *relay.Event, d state.Delivery) { found[deliveryKey{e.Sequence, d.Webhook}] = d; m.learn(e) })
+	for p, d := range found {
+		f := m.deliveries[p]
+		if f == nil {
+			f = &modelDelivery{state: accepted}
+			m.deliveries[p] = f
+		}
+		if !m.rules.leads(f.state, d.State) {
+			m.fail("delivery %v changed from state %d to %d over a restart", p, f.state, d.State)
+		}
+		// A node that stops records the attempts that ended while it drained.
+		if f.answer/100 == 2 && f.answered.Before(m.stopped.Add(stopTime)) && d.State != relay.Succeeded &&
+			d.State != relay.Replaying &&
+			!m.erased[p.sequence] {
+			m.fail(
+				"delivery %v succeeded before the node stopped, but is in state %d and will be sent twice",
+				p,
+				d.State,
+			)
+		}
+		*f = modelDelivery{
+			state:    d.State,
+			attempts: d.Attempts,
+			due:      d.NextAt,
+			resent:   f.resent || d.State == relay.Replaying,
+			notes:    f.notes,
+		}
+		f.note("node %d finds state %d", m.node, d.State)
+	}
+}
+
+// each calls show for every delivery in the state.
+func (m *model) each(r state.Reader, show func(*relay.Event, state.Delivery)) {
+	status, err := state.LoadStatus(r)
+	for sequence := uint64(1); err == nil && sequence <= status.Sequence; sequence++ {
+		var e *relay.Event
+		var all []state.Delivery
+		if e, err = state.LoadHeader(r, sequence); e == nil || err != nil {
+			continue
+		}
+		all, err = state.Deliveries(r, e)
+		for _, d := range all {
+			show(e, d)
+		}
+	}
+	if err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+// compare checks the state against the model while nothing is in progress.
+func (m *model) compare(r state.Reader) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	found := map[deliveryKey]bool{}
+	there := map[string]bool{}
+	m.each(r, func(e *relay.Event, d state.Delivery) {
+		p := deliveryKey{e.Sequence, d.Webhook}
+		found[p], there[e.ID] = true, true
+		if f := m.deliveries[p]; f == nil || f.state != d.State {
+			m.fail("delivery %v is in state %d, the model says %+v", p, d.State, f)
+		}
+	})
+	for p, f := range m.deliveries {
+		if old := time.Since(time.UnixMilli(m.events[p.sequence].AcceptedAt)) >= m.retention; !found[p] &&
+			(!old || !f.state.Terminal()) {
+			m.fail("delivery %v in state %d has disappeared", p, f.state)
+		} else if !found[p] {
+			delete(m.deliveries, p)
+		}
+	}
+	for _, id := range m.promised {
+		if e := m.events[m.ids[id]]; e == nil ||
+			len(e.Targets) > 0 && !there[id] && time.Since(time.UnixMilli(e.AcceptedAt)) < m.retention {
+			m.fail("event %s was acknowledged and has disappeared", id)
+		}
+	}
+}
+
+// pending returns the deliveries that are not final.
+func (m *model) pending() (left []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for p, f := range m.deliveries {
+		if !f.state.Terminal() {
+			left = append(left, fmt.Sprintf("%v %+v", p, *f))
+		}
+	}
+	slices.Sort(left)
+	return left
+}
+
+// received is what a receiver sees of a request.
+type received struct {
+	deliveryKey
+	id, event string
+	attempt   int
+	test      bool
+}
+
+func readHead(head []byte) http.Header {
+	header := http.Header{}
+	for line := range strings.Lines(string(head)) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		header.Add(name, value)
+	}
+	return header
+}
+
+func (m *model) read(head []byte) (r received) {
+	header := readHead(head)
+	r.id, r.event, r.test = header.Get("webhook-id"), header.Get("X-Webhook-Event"), header.Get("X-Webhook-Test") != ""
+	r.attempt, _ = strconv.Atoi(header.Get("X-Webhook-Attempt"))
+	r.sequence = m.ids[r.id]
+	for ordinal, h := range m.hooks {
+		if h.ID == header.Get("X-Webhook-ID") {
+			r.webhook = ordinal
+		}
+	}
+	return r
+}
+
+// starts checks that a request may be sent now.
+func (m *model) starts(r received) {
+	f, h, now := m.deliveries[r.deliveryKey], m.hooks[r.webhook], time.Now()
+	if f == nil {
+		m.fail("delivery %v is sent, but was never committed", r.deliveryKey)
+		f = &modelDelivery{}
+		m.deliveries[r.deliveryKey] = f
+	}
+	switch {
+	case f.state.Terminal():
+		m.fail("delivery %v is sent again in state %d", r.deliveryKey, f.state)
+	case f.inFlight:
+		m.fail("delivery %v is sent twice at once", r.deliveryKey)
+	case f.answer != 0:
+		m.fail("delivery %v is sent again before the outcome of its response %d is committed", r.deliveryKey, f.answer)
+	case r.attempt != f.attempts+1:
+		m.fail("delivery %v is sent as attempt %d after attempt %d", r.deliveryKey, r.attempt, f.attempts)
+	case now.UnixMilli() < f.due:
+		m.fail("delivery %v is sent %d ms before it is due", r.deliveryKey, f.due-now.UnixMilli())
+	case m.erased[r.sequence]:
+		m.fail("delivery %v is sent, but its event was erased", r.deliveryKey)
+	}
+	f.startedUnordered = false
+	h.starts(m, r, f, now)
+	f.note("attempt %d starts", r.attempt)
+	f.inFlight = true
+	h.inFlight++
+}
+
+// starts checks a request against the limits and the order of its webhook.
+func (s *subscription) starts(m *model, r received, f *modelDelivery, now time.Time) {
+	s.started = append(s.started, now)
+	if s.changing {
+		return
+	}
+	switch {
+	case s.deleted || s.DeliveriesPaused():
+		m.fail("delivery %v is sent, but its webhook is paused or deleted", r.deliveryKey)
+	case s.inFlight >= s.MaxInFlight:
+		m.fail(
+			"delivery %v is sent while %d others of its webhook are in flight, limit %d",
+			r.deliveryKey,
+			s.inFlight,
+			s.MaxInFlight,
+		)
+	}
+	if s.RateLimit != nil {
+		most := s.RateLimit.Burst + int(s.RateLimit.PerSecond)
+		if n := len(s.started) - most - 1; n >= 0 && now.Sub(s.started[n]) < time.Second {
+			m.fail(
+				"delivery %v is request number %d of its webhook within %s",
+				r.deliveryKey,
+				most+1,
+				now.Sub(s.started[n]),
+			)
+		}
+	}
+	key := m.events[r.sequence].OrderingKey
+	if !s.Ordered || key == "" {
+		return
+	}
+	for p, other := range m.deliveries {
+		if p.webhook != r.webhook || p == r.deliveryKey || other.resent != f.resent || other.startedUnordered ||
+			m.events[p.sequence].OrderingKey != key {
+			continue
+		}
+		if other.inFlight || !f.resent && !m.erased[p.sequence] && p.sequence < r.sequence && !other.state.Terminal() {
+			m.fail(
+				"delivery %v is sent while %v of its ordering key is in state %d, in flight: %v",
+				r.deliveryKey,
+				p,
+				other.state,
+				other.inFlight,
+			)
+			m.t.Logf("of %v: %v, of %v: %v", r.deliveryKey, f.notes, p, other.notes)
+		}
+	}
+}
+
+// ends records the answer of the receiver.
+func (m *model) ends(r received, answer int) {
+	f := m.deliveries[r.deliveryKey]
+	f.note("answer %d", answer)
+	f.inFlight, f.answer, f.answered = false, answer, time.Now()
+	m.hooks[r.webhook].inFlight--
+}

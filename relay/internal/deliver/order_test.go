@@ -1,0 +1,290 @@
+package deliver
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// keyedLife returns a life with a webhook that fn has changed.
+func keyedLife(t *testing.T, fn func(*relay.Webhook)) (*life, *relay.Webhook) {
+	l := newLife(t, 1)
+	ordinal := l.hooks[1]
+	l.change(ordinal, func(w *relay.Webhook) {
+		w.Retry = relay.Retry{InitialDelayMS: 60_000, MaxDelayMS: 60_000, Multiplier: 1}
+		w.MaxRetries = 5
+		fn(w)
+	})
+	return l, l.Registry.Webhook(ordinal)
+}
+
+func (l *life) receiver(w *relay.Webhook, does string) {
+	l.model.mu.Lock()
+	defer l.model.mu.Unlock()
+	l.model.hooks[w.Ordinal].receiver = does
+}
+
+// When a webhook becomes ordered, new events don't wait for an attempt in flight. If that attempt fails, events that
+// are accepted later wait for its retry.
+func TestAttemptInFlightWhenWebhookBecomesOrdered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = false, 8 })
+		defer l.Close(t)
+		l.receiver(w, "hangs")
+		l.keyed(w, 0, 1, "k")
+		synctest.Wait()
+		l.change(w.Ordinal, func(w *relay.Webhook) { w.Ordered = true })
+		l.awaitState("evt_1", relay.Retrying)
+		l.receiver(w, "well")
+		l.keyed(w, 1, 1, "k")
+		time.Sleep(10 * time.Second)
+		if d := l.states("evt_2")[0]; d.State.Terminal() {
+			t.Errorf("the event overtook one of its ordering key that waits for a retry: %+v", d)
+		}
+		time.Sleep(time.Minute)
+		l.awaitState("evt_1", relay.Succeeded)
+		l.awaitState("evt_2", relay.Succeeded)
+	})
+}
+
+// The next event of an ordering key starts as soon as the last outcome is committed. It does not wait for a larger
+// batch of outcomes.
+func TestOrderedDeliveriesFollowWithoutDelay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered = true })
+		defer l.Close(t)
+		l.receiver(w, "well")
+		began := time.Now()
+		l.keyed(w, 0, 200, "k")
+		l.awaitState("evt_200", relay.Succeeded)
+		if took := time.Since(began); took > 3*time.Second {
+			t.Errorf("200 events of one key took %v", took)
+		}
+	})
+}
+
+// A retry in flight has a row when its webhook becomes ordered. It must not be made again because of that row.
+func TestRetryInFlightWhenWebhookBecomesOrdered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = false, 8 })
+		defer l.Close(t)
+		l.receiver(w, "down")
+		l.keyed(w, 0, 1, "k")
+		l.awaitState("evt_1", relay.Retrying)
+		l.receiver(w, "hangs")
+		time.Sleep(time.Minute + time.Second)
+		l.receiver(w, "well")
+		l.change(w.Ordinal, func(w *relay.Webhook) { w.Ordered = true })
+		time.Sleep(2 * time.Minute)
+		l.awaitState("evt_1", relay.Succeeded)
+	})
+}
+
+// delayedSource records outcomes a moment after the attempt has ended.
+type delayedSource struct{ state.LeaderPartition }
+
+func (s delayedSource) RecordOutcome(o *relay.Outcome) {
+	go func() {
+		time.Sleep(time.Millisecond)
+		s.LeaderPartition.RecordOutcome(o)
+	}()
+}
+
+// When a webhook becomes ordered, the model too accepts that new events don't wait for an attempt in flight or for its
+// outcome.
+func TestModelAcceptsAttemptFromBeforeOrdering(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = false, 1 })
+		defer l.Close(t)
+		l.wrapSource = func(src state.LeaderPartition) state.LeaderPartition { return delayedSource{src} }
+		l.stop()
+		l.receiver(w, "slow")
+		l.keyed(w, 0, 1, "k")
+		synctest.Wait()
+		l.change(w.Ordinal, func(w *relay.Webhook) { w.Ordered = true })
+		l.keyed(w, 1, 1, "k")
+		l.awaitState("evt_2", relay.Succeeded)
+	})
+}
+
+// A leader dies after it has written a row for the second event of a key. The next leader does not find the first event
+// in its first read, and must still send it first.
+func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
+	s := newTestNode(t)
+	var src state.LeaderPartition
+	s.wrapSource = func(led state.LeaderPartition) state.LeaderPartition { src = led; return led }
+	s.restart()
+	var mu sync.Mutex
+	var came []string
+	hang := make(chan struct{})
+	rc := newReceiver(t, func(_ http.ResponseWriter, r *http.Request, _ []byte, _ int) {
+		<-hang
+		mu.Lock()
+		defer mu.Unlock()
+		if id := r.Header.Get("webhook-id"); strings.HasPrefix(id, "keyed") {
+			came = append(came, id)
+		}
+	})
+	w := s.subscribe(rc.URL, func(w *relay.Webhook) { w.Ordered, w.TimeoutSeconds = true, 1 })
+	s.publish(loadAtOnce, w)
+	ids := []string{"keyed_1", "keyed_2"}
+	for i, id := range ids {
+		s.accept([]state.NewEvent{
+			{
+				Event: &relay.Event{
+					Store:       1,
+					ID:          id,
+					Type:        "order.created",
+					OrderingKey: "k",
+					Data:        []byte(`{}`),
+					Targets:     []relay.Target{{Webhook: w.Ordinal}},
+				},
+				Digest: [16]byte{byte(i)},
+			},
+		})
+	}
+	src.RecordOutcome(&relay.Outcome{
+		Sequence:      loadAtOnce + 2,
+		Webhook:       w.Ordinal,
+		State:         relay.Backlog,
+		OrderingGroup: relay.OrderingGroup("k", false),
+		EventType:     "order.created",
+	})
+	s.awaitState(ids[1], relay.Backlog)
+	s.Close(t)
+	close(hang)
+	s.wrapSource = func(led state.LeaderPartition) state.LeaderPartition {
+		patient := *w // a timeout would repeat a request
+		patient.TimeoutSeconds = 60
+		s.Registry.Put(&patient)
+		return led
+	}
+	s.open()
+	for _, id := range ids {
+		s.awaitState(id, relay.Succeeded)
+	}
+	if !slices.Equal(came, ids) {
+		t.Errorf("received in the order %v", came)
+	}
+}
+
+// A new leader finds 2000 ordering keys of a webhook. All but three wait for an hour and must not delay the others.
+func TestWaitingKeysDelayNoOtherKey(t *testing.T) {
+	const keys = 2000
+	s := newTestNode(t)
+	var src state.LeaderPartition
+	s.wrapSource = func(led state.LeaderPartition) state.LeaderPartition { src = led; return led }
+	s.restart()
+	rc := newReceiver(t, nil)
+	w := s.subscribe(rc.URL, func(w *relay.Webhook) { w.Ordered, w.Active = true, false })
+	var all []string
+	for i := range keys {
+		all = append(all, fmt.Sprint("k", i))
+	}
+	s.keyed(w, 0, 1, all...)
+	parked := func(sequence uint64) relay.State {
+		p, _, err := state.LoadParked(s.Service.Partitions.ReadLocal()[0], sequence, w.Ordinal)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p.State
+	}
+	s.eventually(func() bool { return parked(keys) == relay.Backlog })
+	for i, key := range all[:keys-3] {
+		src.RecordOutcome(&relay.Outcome{
+			Sequence:      uint64(i + 1),
+			Webhook:       w.Ordinal,
+			State:         relay.Retrying,
+			NextAt:        time.Now().Add(time.Hour).UnixMilli(),
+			OrderingGroup: relay.OrderingGroup(key, false),
+			HadRow:        true,
+		})
+	}
+	s.eventually(func() bool { return parked(keys-3) == relay.Retrying })
+	active := *s.Registry.Webhook(w.Ordinal)
+	active.Active = true
+	s.put(&active)
+	s.restart()
+	s.eventually(func() bool { n, _ := rc.count(); return n == 3 })
+}
+
+// lostSource is a source whose node dies before any outcome is committed.
+type lostSource struct{ state.LeaderPartition }
+
+func (lostSource) RecordOutcome(*relay.Outcome) {}
+
+// The model learns that an event was resent just before a power cut, and expects it in an ordering group of its own.
+func TestModelLearnsResendFromBeforeCrash(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = true, 8 })
+		defer l.Close(t)
+		l.wrapSource = func(src state.LeaderPartition) state.LeaderPartition { return lostSource{src} }
+		l.stop()
+		l.receiver(w, "hangs")
+		l.keyed(w, 0, 1, "k")
+		l.accept([]state.NewEvent{
+			{
+				Event: &relay.Event{
+					Store:       1,
+					ID:          "evt_missed",
+					OrderingKey: "k",
+					Type:        "order.created",
+					Data:        []byte(`{}`),
+				},
+			},
+		})
+		synctest.Wait()
+		l.model.mu.Lock()
+		l.model.node++
+		l.model.mu.Unlock()
+		if n, err := l.Service.Events.Resend(context.Background(), w, 0, 2, false); n != 1 || err != nil {
+			t.Fatal(n, err)
+		}
+		l.crash()
+		l.wrapSource = func(src state.LeaderPartition) state.LeaderPartition { return src }
+		l.receiver(w, "slow")
+		l.revive()
+		for _, id := range []string{"evt_1", "evt_missed"} {
+			l.awaitState(id, relay.Succeeded)
+		}
+	})
+}
+
+func TestWebhookBecomesUnorderedWhileBacklogIsRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.Paused = true, true })
+		defer l.Close(t)
+		var reading atomic.Bool
+		l.wrapSource = func(src state.LeaderPartition) state.LeaderPartition {
+			return slowRows{src, 'q', func(rows int) {
+				if rows > 0 || !reading.CompareAndSwap(true, false) {
+					return
+				}
+				l.model.mu.Lock()
+				l.model.hooks[w.Ordinal].changing = true
+				l.model.mu.Unlock()
+				unordered := *l.Registry.Webhook(w.Ordinal)
+				unordered.Ordered = false
+				l.put(&unordered)
+			}}
+		}
+		l.bounds = nil
+		l.stop()
+		l.keyed(w, 0, 1, "")
+		l.keyed(w, 0, 3*groupRowsAtOnce, "k")
+		time.Sleep(time.Second)
+		reading.Store(true)
+		l.change(w.Ordinal, func(w *relay.Webhook) { w.Paused = false })
+		l.awaitState(fmt.Sprintf("evt_%d", l.published.Load()), relay.Succeeded)
+	})
+}

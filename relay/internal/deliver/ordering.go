@@ -1,0 +1,298 @@
+package deliver
+
+import (
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
+)
+
+// orderQueue is the queue of one ordering key in an ordered lane (relay.OrderingGroup). One delivery at a time is
+// active; the next starts when its outcome is committed. The order is: the head, those waiting in memory, those on
+// disk. Guarded by Engine.mu.
+type orderQueue struct {
+	group   uint64
+	head    uint64                // sequence of the active delivery: waiting, in flight, or to be retried; 0: none
+	waiting queue.Ring[*delivery] // behind the head
+	hasRows bool                  // more deliveries have rows behind these, and new ones get rows too
+	// spilling has the deliveries whose rows are being written. Rows behind the first of them must not be read yet.
+	spilling  []uint64
+	written   uint64 // rows written since the queue exists; shows whether one was written during a read
+	wantsRows bool   // it is in orderQueues.wantRows
+}
+
+// orderQueues has the queues of an ordered lane by ordering group. Engine.mu guards it. Dispatcher.Applied adds
+// deliveries and outcomes, Dispatcher.run reads rows, and predecessorCheck.run confirms groups.
+type orderQueues struct {
+	lane     *lane
+	byGroup  map[uint64]*orderQueue
+	groupOf  map[uint64]uint64 // group of each head and each spilling delivery, by sequence
+	wantRows []uint64          // groups whose next rows must be read
+	// hasPredecessors is set while partitions of older partition sets may have pending deliveries in order. Until they
+	// have confirmed that they have none of a group, the group is in unconfirmed. They may have resent events at any
+	// time.
+	hasPredecessors bool
+	unconfirmed     []uint64
+	rowsUnknown     bool // the groups with rows are not known yet, so no delivery with a key may start
+}
+
+// isOrdered reports whether deliveries of an ordering group must wait for each other.
+func (l *lane) isOrdered(group uint64) bool { return l.ordering != nil && group != 0 }
+
+// setOrdered switches ordering on or off. Attempts in flight at that moment are not waited for. Waiting deliveries get
+// rows, which sorts them.
+func (l *lane) setOrdered(ordered bool) {
+	switch {
+	case ordered == (l.ordering != nil):
+	case ordered:
+		l.ordering = &orderQueues{
+			lane:            l,
+			byGroup:         map[uint64]*orderQueue{},
+			groupOf:         map[uint64]uint64{},
+			rowsUnknown:     true,
+			hasPredecessors: l.d.predecessors != nil,
+		}
+		for range l.queue.Len() {
+			if dl := l.queue.Pop(); dl.orderingGroup != 0 {
+				l.d.queued--
+				l.ordering.spill(dl)
+			} else {
+				l.queue.Push(dl)
+			}
+		}
+		l.d.wake()
+	default:
+		for _, q := range l.ordering.byGroup {
+			for q.waiting.Len() > 0 {
+				l.queue.Push(q.waiting.Pop())
+			}
+		}
+		l.ordering = nil
+		// Rows of ordering keys, and timers, were skipped before.
+		l.backlog.exists, l.d.timers.reread = true, true
+		l.backlog.rescan(1)
+		l.d.wake()
+	}
+}
+
+// queue returns the queue of an ordering group, and creates it if needed.
+func (o *orderQueues) queue(group uint64) *orderQueue {
+	q := o.byGroup[group]
+	if q == nil {
+		q = &orderQueue{group: group}
+		o.byGroup[group] = q
+		// The lowest bit marks groups of resent events, which older partitions may have at any time.
+		if o.hasPredecessors || group&1 != 0 && o.lane.d.predecessors != nil {
+			q.head = headUnknown
+			o.unconfirmed = append(o.unconfirmed, group)
+			o.lane.d.predecessors.wake()
+		}
+	}
+	return q
+}
+
+// enqueue adds a new delivery to the queue of its ordering key.
+func (o *orderQueues) enqueue(dl *delivery) {
+	dl.lane = o.lane
+	q := o.queue(dl.orderingGroup)
+	switch {
+	case q.hasRows || o.lane.paused:
+		o.spill(dl)
+	case o.rowsUnknown || q.head != 0:
+		o.wait(q, dl)
+	default:
+		o.makeHead(q, dl)
+	}
+}
+
+func (o *orderQueues) wait(q *orderQueue, dl *delivery) {
+	dl.lane, dl.since = o.lane, o.lane.d.engine.opt.Now()
+	if dl.parked {
+		o.lane.parked[dl.sequence] = dl
+	}
+	q.waiting.Push(dl)
+	o.lane.d.queued++
+}
+
+// takeWaiting removes and returns the first delivery that waits in memory.
+func (o *orderQueues) takeWaiting(q *orderQueue) *delivery {
+	o.lane.d.queued--
+	return q.waiting.Pop()
+}
+
+// makeHead makes a delivery the active one of its ordering key and queues it in the lane.
+func (o *orderQueues) makeHead(q *orderQueue, dl *delivery) {
+	o.setHead(q, dl.sequence)
+	o.lane.add(dl)
+}
+
+func (o *orderQueues) setHead(q *orderQueue, sequence uint64) {
+	q.head = sequence
+	o.groupOf[sequence] = q.group
+}
+
+// spill lets the next round write a row for a delivery.
+func (o *orderQueues) spill(dl *delivery) {
+	o.markSpilling(dl)
+	o.lane.d.spills = append(o.lane.d.spills, dl)
+}
+
+// markSpilling records that a row is being written for a delivery.
+func (o *orderQueues) markSpilling(dl *delivery) {
+	q := o.queue(dl.orderingGroup)
+	q.hasRows = true
+	q.spilling = append(q.spilling, dl.sequence)
+	o.groupOf[dl.sequence] = q.group
+}
+
+// spillWaiting removes the deliveries that wait in memory and returns those that need a row.
+func (o *orderQueues) spillWaiting(q *orderQueue) (deliveries []*delivery) {
+	for q.waiting.Len() > 0 {
+		dl := o.takeWaiting(q)
+		if o.lane.isExpired(dl) {
+			continue
+		}
+		o.markSpilling(dl)
+		deliveries = append(deliveries, dl)
+	}
+	return deliveries
+}
+
+// spillBehindHead moves deliveries back to their rows if they wait behind one that will be retried later. They would
+// otherwise take the memory that other ordering keys need.
+func (o *orderQueues) spillBehindHead(q *orderQueue) {
+	moved := false
+	for range q.waiting.Len() {
+		dl := o.takeWaiting(q)
+		switch {
+		case o.lane.isExpired(dl):
+		case dl.parked:
+			delete(o.lane.parked, dl.sequence)
+			q.hasRows, moved = true, true
+		case moved:
+			o.spill(dl)
+		default:
+			q.waiting.Push(dl)
+			o.lane.d.queued++
+		}
+	}
+	if moved {
+		o.lane.d.wake()
+	}
+}
+
+// spillLongWaiting returns deliveries that have waited for long and need a row.
+func (o *orderQueues) spillLongWaiting(now time.Time) (deliveries []*delivery) {
+	for _, q := range o.byGroup {
+		if q.waiting.Len() > 0 && now.Sub(q.waiting.At(0).since) > spillAfter {
+			deliveries = append(deliveries, o.spillWaiting(q)...)
+		}
+	}
+	return deliveries
+}
+
+// resume queues a retry that is due if it is the active delivery of its ordering key. Otherwise its row is read later,
+// in order.
+func (o *orderQueues) resume(dl *delivery) {
+	q := o.queue(dl.orderingGroup)
+	if q.head == dl.sequence && !o.lane.paused {
+		o.lane.add(dl)
+		return
+	}
+	if q.head == dl.sequence {
+		q.head = 0
+		delete(o.groupOf, dl.sequence)
+	}
+	o.addRow(dl.orderingGroup)
+}
+
+// addRow records that an ordering group has another row.
+func (o *orderQueues) addRow(group uint64) {
+	q := o.queue(group)
+	q.hasRows = true
+	q.written++
+	if q.head == 0 {
+		o.startNext(q)
+	}
+}
+
+// outcomeCommitted starts the next delivery of an ordering key if the committed outcome allows it. dl is the delivery
+// if it was parked in memory. A delivery that expires or is cancelled during its attempt stays active until the attempt
+// ends.
+func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
+	if dl != nil && o.lane.inFlight[dl] && out.State.Terminal() {
+		dl.superseded = true
+		return
+	}
+	group, ok := o.groupOf[out.Sequence]
+	if !ok {
+		if !out.State.Terminal() && out.OrderingGroup != 0 && o.lane.parked[out.Sequence] == nil {
+			o.addRow(out.OrderingGroup) // its attempt started before the lane was ordered
+		}
+		return
+	}
+	q := o.byGroup[group]
+	switch {
+	case out.State == relay.Retrying && q.head == out.Sequence:
+		o.spillBehindHead(q)
+		return // it stays the active delivery
+	case out.State == relay.Backlog && o.lane.parked[out.Sequence] != nil:
+		return // it got a row during its attempt and stays active
+	}
+	delete(o.groupOf, out.Sequence)
+	if at := slices.Index(q.spilling, out.Sequence); at >= 0 {
+		q.spilling = slices.Delete(q.spilling, at, at+1)
+	}
+	if q.head == out.Sequence {
+		q.head = 0
+		if out.State == relay.Backlog { // deliveries behind it must not overtake
+			o.lane.d.spills = append(o.lane.d.spills, o.spillWaiting(q)...)
+		}
+	}
+	if out.State == relay.Backlog {
+		q.hasRows = true
+		q.written++
+	}
+	if q.head == 0 {
+		o.startNext(q)
+	}
+}
+
+// releaseEnded starts the next delivery of an ordering key after an attempt whose delivery had already ended. The event
+// may have been resent meanwhile, but resends have a queue of their own.
+func (o *orderQueues) releaseEnded(dl *delivery) {
+	q := o.byGroup[dl.orderingGroup]
+	if q == nil || q.head != dl.sequence {
+		return
+	}
+	if o.groupOf[dl.sequence] == q.group {
+		delete(o.groupOf, dl.sequence)
+	}
+	q.head = 0
+	o.startNext(q)
+}
+
+// startNext starts the next delivery of a queue that has no active one.
+func (o *orderQueues) startNext(q *orderQueue) {
+	for q.waiting.Len() > 0 && o.lane.isExpired(q.waiting.At(0)) {
+		o.takeWaiting(q)
+	}
+	switch {
+	case o.rowsUnknown:
+	case q.waiting.Len() > 0:
+		o.makeHead(q, o.takeWaiting(q))
+	case !q.hasRows && len(q.spilling) == 0:
+		delete(o.byGroup, q.group)
+	case !q.wantsRows:
+		o.requestRows(q)
+		o.lane.d.wake()
+	}
+}
+
+// requestRows lets the next round read a queue's rows.
+func (o *orderQueues) requestRows(q *orderQueue) {
+	q.wantsRows = true
+	o.wantRows = append(o.wantRows, q.group)
+	o.lane.updateMaintenance()
+}

@@ -1,0 +1,143 @@
+package deliver
+
+import (
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+)
+
+// runChain runs the delivery's plugin chain, if it has one. It returns false if the chain has to wait. The delivery
+// then continues with ChainDone.
+func (a *attempt) runChain(dl *delivery, w *request.Webhook) (done bool) {
+	e := a.engine
+	for {
+		if dl.chain.ChainResult == nil {
+			plugins := e.chainOf(dl)
+			if len(plugins) == 0 {
+				return true
+			}
+			a.call = chainCall(plugins, dl, w)
+			if dl.chain, done = e.chains.Run(&dl.lane.chains, &a.call, &a.result); !done {
+				e.waitForChain(dl)
+				return false
+			}
+		}
+		if !e.takeCorrection(dl, dl.chain.Failed()) {
+			return true
+		}
+		dl.chain = chains.Result{}
+	}
+}
+
+// chainOf returns the plugin chain of a delivery: that of its event, unless a plugin there has failed and was corrected
+// since. So the deliveries that wait for a correction don't all try a plugin that may use up its time again.
+func (e *Engine) chainOf(dl *delivery) []relay.ResolvedPlugin {
+	plugins := e.opt.Registry.Chain(dl.lane.webhook, dl.revision)
+	if broken := dl.lane.broken.Load(); broken != nil {
+		at := slices.IndexFunc(plugins, func(p relay.ResolvedPlugin) bool { return p.Plugin == broken })
+		if e.takeCorrection(dl, at) {
+			return e.opt.Registry.Chain(dl.lane.webhook, dl.revision)
+		}
+	}
+	return plugins
+}
+
+// takeCorrection switches a delivery to the webhook's current chain if that corrects the plugin that failed. It reports
+// whether it did. So a corrected plugin also helps the deliveries that were waiting, for example in quarantine. failed
+// is the plugin's index in the delivery's chain, or -1 if none failed.
+func (e *Engine) takeCorrection(dl *delivery, failed int) bool {
+	if failed < 0 {
+		return false
+	}
+	r, webhook := e.opt.Registry, dl.lane.webhook
+	own, now := r.Chain(webhook, dl.revision), r.Revision(webhook)
+	if !chains.Corrects(r.Chain(webhook, now), own, failed) {
+		return false
+	}
+	dl.lane.broken.Store(own[failed].Plugin)
+	dl.revision, dl.reresolved = now, true
+	return true
+}
+
+// waitForChain lets a delivery wait until its plugin chain has run. The caller must not use it any more.
+func (e *Engine) waitForChain(dl *delivery) {
+	e.mu.Lock() // before Wait, so that the delivery does not continue before its semaphores are released
+	defer e.mu.Unlock()
+	e.capacity.release(dl.lane.endpoint, dl)
+	e.chains.Wait(&dl.lane.chains, dl)
+	e.capacity.wake(dl.host)
+}
+
+func chainCall(plugins []relay.ResolvedPlugin, dl *delivery, w *request.Webhook) chains.Call {
+	return chains.Call{Plugins: plugins, Shared: &dl.sharedResult, Input: relay.ChainInput{
+		StoreName:   w.TenantName,
+		WebhookID:   w.ID,
+		WebhookName: w.Name,
+		EventID:     dl.id,
+		EventType:   dl.eventType,
+		CreatedAt:   dl.createdAt,
+		Body:        dl.payload,
+		Headers:     w.OwnHeaders,
+		LastAttempt: dl.lane == nil || dl.attempts+1 >= w.MaxRetries,
+	}}
+}
+
+// PrepareChain implements chains.Delivery.
+func (dl *delivery) PrepareChain(call *chains.Call) bool {
+	e := dl.lane.d.engine
+	w := e.opt.Registry.Webhook(dl.lane.webhook)
+	if w == nil || w.DeliveriesPaused() {
+		return false // the worker that continues the delivery handles that
+	}
+	ready := dl.lane.prepare(w)
+	if ready == nil {
+		return false
+	}
+	*call = chainCall(e.opt.Registry.Chain(w.Ordinal, dl.revision), dl, ready)
+	return true
+}
+
+// ChainDone implements chains.Delivery. It returns the delivery to its lane, which continues it before others.
+func (dl *delivery) ChainDone(r chains.Result) {
+	e := dl.lane.d.engine
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if dl.chain = r; dl.lane.d.stopped {
+		dl.lane.abandonDelivery(dl)
+		return
+	}
+	dl.lane.chainsDone.Push(dl)
+	e.schedule(dl.lane)
+}
+
+// abandonDelivery gives up a delivery that has not sent a request. The next dispatcher delivers it.
+func (l *lane) abandonDelivery(dl *delivery) {
+	delete(l.inFlight, dl)
+	l.endpoint.finish()
+	for _, other := range l.endpoint.lanes { // other partitions may use the slot
+		l.d.engine.schedule(other)
+	}
+	l.d.inFlight--
+	l.d.signalIfEmpty()
+}
+
+// abandon gives up the lane's deliveries that wait for their chain, or for a worker after it.
+func (l *lane) abandon() {
+	for _, dl := range l.d.engine.chains.Clear(&l.chains) {
+		l.abandonDelivery(dl.(*delivery))
+	}
+	for l.chainsDone.Len() > 0 {
+		l.abandonDelivery(l.chainsDone.Pop())
+	}
+}
+
+// quarantine pauses the webhook if a plugin version of its current chain keeps crashing.
+func (e *Engine) quarantine(dl *delivery, w *relay.Webhook) {
+	r := e.opt.Registry
+	ran, current := r.Chain(w.Ordinal, dl.revision), r.Chain(w.Ordinal, r.Revision(w.Ordinal))
+	if q := dl.chain.Crashed.Quarantine(ran, current, e.opt.Now()); q != nil {
+		e.opt.Quarantine(w, *q)
+	}
+}

@@ -1,0 +1,110 @@
+package deliver
+
+import (
+	"runtime"
+	"sync/atomic"
+	"testing"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// A plugin version that crashes five times in a row pauses the webhook. Pending deliveries keep their remaining
+// attempts.
+func TestCrashingPluginIsQuarantined(t *testing.T) {
+	s := newTestNode(t)
+	var fixed atomic.Bool
+	var calls atomic.Int64
+	stopped := make(chan struct{})
+	s.plugins["shaky"] = func(in *relay.ChainInput, body []byte) relay.ChainResult {
+		if fixed.Load() {
+			return relay.ChainResult{}
+		}
+		if calls.Add(1) > chains.MaxCrashes {
+			<-stopped // how many crash before the webhook is paused depends on timing
+		}
+		return breaks(in, body)
+	}
+	s.plugins["sound"] = unchanged
+	rc := newReceiver(t, nil)
+	w := s.subscribe(rc.URL, func(w *relay.Webhook) { w.MaxRetries = 50 })
+	s.attach(w, "sound", "shaky")
+	ids := s.publish(30, w)
+	if got := <-s.quarantined; got != "shaky@1" {
+		t.Fatalf("%s was quarantined", got)
+	}
+	close(stopped)
+	s.eventually(func() bool {
+		waiting, err := state.ReadBacklog(s.Service.Partitions.ReadLocal()[0], w.Ordinal, 0, 100)
+		return err == nil && len(waiting) > 0 && s.engine.Stats().InFlight == 0
+	})
+	attempts, _ := s.log(w)
+	if len(attempts) > chains.MaxCrashes+max(2, runtime.GOMAXPROCS(0)) {
+		t.Errorf("%d attempts before the webhook was paused", len(attempts))
+	}
+	fixed.Store(true)
+	released := *s.Registry.Webhook(w.Ordinal)
+	released.Quarantined = nil
+	s.Registry.Put(&released)
+	for _, id := range ids {
+		s.awaitState(id, relay.Succeeded)
+	}
+}
+
+// pausedWith publishes events to a paused webhook with a chain, gives the webhook another chain, and resumes it.
+func (t *testNode) pausedWith(events int, old string, config, current string) (*relay.Webhook, []string) {
+	rc := newReceiver(t.t, nil)
+	w := t.subscribe(rc.URL, func(w *relay.Webhook) { w.Paused = true })
+	t.attach(w, old)
+	ids := t.publish(events, w)
+	t.configure(w, config, current)
+	free := *t.Registry.Webhook(w.Ordinal)
+	free.Paused = false
+	t.Registry.Put(&free)
+	return w, ids
+}
+
+// If only an older chain crashes, the webhook is not paused. If the current chain has another plugin instead, the
+// deliveries of the old chain fail, and the current chain delivers.
+func TestCrashOfOldChainQuarantinesNothing(t *testing.T) {
+	s := newTestNode(t)
+	s.plugins["shaky"], s.plugins["other"] = breaks, unchanged
+	w, ids := s.pausedWith(10, "shaky", "", "other")
+	for _, id := range ids {
+		s.awaitState(id, relay.Dead)
+	}
+	s.awaitState(s.publish(1, w)[0], relay.Succeeded)
+	if len(s.quarantined) > 0 {
+		t.Errorf("%s was quarantined", <-s.quarantined)
+	}
+}
+
+// Deliveries that were waiting take the corrected plugin, within the same attempt. Once the old one has failed, the
+// others don't try it any more.
+func TestWaitingDeliveriesTakeCorrectedPlugin(t *testing.T) {
+	s := newTestNode(t)
+	var crashes atomic.Int64
+	s.plugins["shaky"] = func(in *relay.ChainInput, body []byte) relay.ChainResult {
+		crashes.Add(1)
+		return breaks(in, body)
+	}
+	const corrected = `{"corrected":true}`
+	s.plugins["shaky"+corrected] = unchanged
+	w, ids := s.pausedWith(50, "shaky", corrected, "shaky")
+	for _, id := range ids {
+		s.awaitState(id, relay.Succeeded)
+	}
+	if n := crashes.Load(); n < 1 || n > int64(w.MaxInFlight) {
+		t.Errorf("the old plugin was called %d times", n)
+	}
+	attempts, evidence := s.log(w)
+	if len(attempts) != len(ids) {
+		t.Errorf("%d attempts for %d deliveries", len(attempts), len(ids))
+	}
+	for i, v := range evidence {
+		if now := s.Registry.Revision(w.Ordinal); v.Revision != now || v.Plugins[0].Crashed {
+			t.Errorf("attempt %d names revision %d, want %d: %+v", i, v.Revision, now, v.Plugins)
+		}
+	}
+}

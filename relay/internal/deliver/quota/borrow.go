@@ -1,0 +1,380 @@
+package quota
+
+import (
+	"cmp"
+	"hash/fnv"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
+)
+
+// ownerConn is the connection to another node as an owner of quota.
+type ownerConn struct {
+	m              *Manager
+	node           string
+	seq            uint64    // number of the last request
+	lastResponse   uint64    // number of the last response that arrived
+	validUntil     time.Time // borrowed quota may be used until then
+	lastRefresh    time.Time // last time that all wanted quota was requested again
+	pendingReports []*Limits
+	unconfirmed    []sentUsage // usage sent in the current request
+	returned       []uint32    // webhooks whose quota this node returns
+	requestContact bool        // ask the other node to send a request to this one
+	kick           chan struct{}
+}
+
+type sentUsage struct {
+	webhook  uint32
+	outcomes health.Outcomes
+}
+
+// borrowedQuota is what the owner of a webhook's quota has granted to this node, and what this node still has to
+// report.
+type borrowedQuota struct {
+	generation    uint64 // shard.generation at the time of the grant; if that has changed, the quota is void
+	slots         int
+	needsPermits  bool // each attempt needs a permit
+	permits       permits
+	raisesFailing bool      // this node must raise webhook.failing
+	nextRequest   time.Time // earliest time to request more
+	reportPending bool      // it is in ownerConn.pendingReports
+	unreported    health.Outcomes
+}
+
+// idle reports whether there is nothing to report.
+func (b *borrowedQuota) idle() bool { return !b.reportPending && b.unreported == (health.Outcomes{}) }
+
+// wake lets the connection's goroutine send a request soon.
+func (conn *ownerConn) wake() { queue.Wake(conn.kick) }
+
+func (li *Limits) nextBorrowedStart(now time.Time) (time.Time, bool) {
+	borrowed := li.borrowed
+	if !li.shard.quotaValid(now) || borrowed.generation != li.shard.generation || li.inFlight >= borrowed.slots {
+		li.requestQuota(now)
+		return now, false
+	}
+	at := li.nextStart()
+	if li.needsPermits() {
+		from, ok := borrowed.permits.next(now)
+		if !ok {
+			li.requestQuota(now)
+			return borrowed.nextRequest, true
+		}
+		at = health.Later(at, from)
+	}
+	return at, true
+}
+
+// quotaValid reports whether this node may use the quota that it borrowed.
+func (shard *ownerShard) quotaValid(now time.Time) bool {
+	return shard.owner != nil && shard.synced && now.Before(shard.owner.validUntil)
+}
+
+// requestQuota asks the owner of a webhook's quota for more.
+func (li *Limits) requestQuota(now time.Time) {
+	li.shard.wantQuota[li] = true
+	if now.Before(li.borrowed.nextRequest) {
+		return
+	}
+	li.borrowed.nextRequest = now.Add(quotaRetry)
+	li.queueReport(true)
+}
+
+// quotaRetry is how soon the same quota is requested again.
+const quotaRetry = 200 * time.Millisecond
+
+// queueReport sends a webhook's usage to the owner with the next request, or at once.
+func (li *Limits) queueReport(now bool) {
+	conn := li.shard.owner
+	if conn == nil {
+		return
+	}
+	if !li.borrowed.reportPending {
+		li.borrowed.reportPending = true
+		conn.pendingReports = append(conn.pendingReports, li)
+	}
+	if now {
+		conn.wake()
+	}
+}
+
+// A borrower sends a request to every node that owns quota, five times a second or when it has something to report, and
+// applies the grants in the response. It sends one request at a time to each node. The response to a request that was
+// given up is ignored.
+
+// renewEvery is how often requests renew borrowed quota.
+const renewEvery = grantTime / 5
+
+// toReport returns the limits that the next request to an owner may report.
+func (conn *ownerConn) toReport() []*Limits {
+	all := slices.Clone(conn.pendingReports)
+	for _, shard := range conn.m.shards {
+		switch {
+		case shard.owner != conn:
+		case !shard.synced || !conn.m.opt.Now().Before(conn.validUntil):
+			all = append(all, shard.webhooks...) // a full sync
+		default:
+			all = slices.AppendSeq(all, maps.Keys(shard.wantQuota))
+		}
+	}
+	return all
+}
+
+// buildRequest returns the next request to an owner. Every renewEvery it repeats all demand that is still unmet.
+func (conn *ownerConn) buildRequest(now time.Time) []byte {
+	conn.seq++
+	v := request{
+		incarnation:    conn.m.incarnation,
+		seq:            conn.seq,
+		acked:          conn.lastResponse,
+		requestContact: conn.requestContact,
+	}
+	conn.requestContact = false
+	again := now.Sub(conn.lastRefresh) >= renewEvery
+	if again {
+		conn.lastRefresh = now
+	}
+	room := maxReports
+	for _, shard := range conn.m.shards {
+		if shard.owner != conn {
+			continue
+		}
+		if shard.synced && !now.Before(conn.validUntil) {
+			shard.voidQuota()
+		}
+		if again && shard.synced {
+			for _, w := range shard.wantingQuota() {
+				w.queueReport(false)
+				if w.demand.Ready == 0 {
+					delete(shard.wantQuota, w)
+				}
+			}
+		}
+		v.shards = append(v.shards, shardRequest{partition: uint64(shard.partition), term: shard.remoteTerm})
+		if at := &v.shards[len(v.shards)-1]; !shard.synced && shard.remoteTerm != 0 {
+			conn.appendFullSync(shard, at, now, &room)
+		}
+	}
+	var left []*Limits
+	for _, w := range conn.pendingReports {
+		at := slices.IndexFunc(v.shards, func(s shardRequest) bool {
+			return w.borrowed != nil && w.shard.owner == conn && s.partition == uint64(w.shard.partition)
+		})
+		switch {
+		case at < 0:
+			if w.borrowed != nil {
+				w.borrowed.reportPending = false
+			}
+		case !w.shard.synced && (v.shards[at].begin || !v.shards[at].fullSync):
+			w.borrowed.reportPending = false // the full sync reports it
+		case !w.shard.synced || room <= 0:
+			left = append(left, w)
+		default:
+			v.shards[at].reports = append(v.shards[at].reports, conn.takeReport(w))
+			room--
+		}
+	}
+	conn.pendingReports = left
+	conn.appendReturned(&v, room)
+	if len(conn.pendingReports)+len(conn.returned) > 0 {
+		conn.wake()
+	}
+	return v.encode(now)
+}
+
+// returnsAll in usageReport.wants means that all quota is returned. With noWebhook as the webhook, the previous owner
+// reports that another node holds nothing. Then inFlight is hashNode of that node. Older releases ignore it.
+const (
+	returnsAll = -1
+	noWebhook  = 0
+)
+
+func hashNode(node string) int {
+	h := fnv.New64a()
+	_, _ = h.Write([]byte(node))
+	return int(h.Sum64())
+}
+
+// appendReturned returns the quota of webhooks whose limits were dropped, unless they exist again or the quota is void.
+func (conn *ownerConn) appendReturned(v *request, room int) {
+	var left []uint32
+	for _, webhook := range conn.returned {
+		shard := conn.m.shards[int(webhook)%len(conn.m.shards)]
+		at := slices.IndexFunc(v.shards, func(s shardRequest) bool { return s.partition == uint64(shard.partition) })
+		switch {
+		case at < 0 || !shard.synced || conn.m.webhooks[webhook] != nil:
+		case room <= 0:
+			left = append(left, webhook)
+		default:
+			v.shards[at].reports = append(v.shards[at].reports, usageReport{webhook: webhook, wants: returnsAll})
+			conn.unconfirmed = append(conn.unconfirmed, sentUsage{webhook: webhook})
+			room--
+		}
+	}
+	conn.returned = left
+}
+
+// wantingQuota returns the limits of webhooks that wait for more quota, ordered by webhook.
+func (shard *ownerShard) wantingQuota() []*Limits {
+	return slices.SortedFunc(
+		maps.Keys(shard.wantQuota),
+		func(a, b *Limits) int { return cmp.Compare(a.webhook, b.webhook) },
+	)
+}
+
+// voidQuota makes all borrowed quota of a shard void.
+func (shard *ownerShard) voidQuota() {
+	shard.synced, shard.unsynced = false, nil
+	shard.generation++
+}
+
+// appendFullSync reports everything that this node holds in a shard.
+func (conn *ownerConn) appendFullSync(shard *ownerShard, v *shardRequest, now time.Time, room *int) {
+	v.fullSync = true
+	if shard.unsynced == nil {
+		v.begin, shard.unsynced = true, []*Limits{}
+		for _, w := range shard.webhooks {
+			if w.inFlight > 0 || w.receiver.Degraded() || w.demand.Ready > 0 || w.receiver.PausedUntil.After(now) ||
+				w.borrowed.unreported != (health.Outcomes{}) {
+				shard.unsynced = append(shard.unsynced, w)
+			}
+		}
+		if shard.remoteTerm == shard.lastTerm+1 { // nobody else was the owner in between
+			for _, node := range shard.idleNodes {
+				r := usageReport{webhook: noWebhook, wants: returnsAll, inFlight: hashNode(node)}
+				v.reports = append(v.reports, r)
+				*room--
+			}
+		}
+	}
+	for len(shard.unsynced) > 0 && *room > 0 {
+		w := shard.unsynced[0]
+		shard.unsynced = shard.unsynced[1:]
+		if w.borrowed == nil {
+			continue
+		}
+		r := shard.owner.takeReport(w)
+		r.receiver = w.receiver
+		v.reports = append(v.reports, r)
+		*room--
+	}
+	v.more = len(shard.unsynced) > 0
+}
+
+// takeReport returns a webhook's usage report and clears what it contains.
+func (conn *ownerConn) takeReport(w *Limits) usageReport {
+	borrowed, n, queued := w.borrowed, w.borrowed.unreported, w.demand.Ready
+	borrowed.unreported, borrowed.reportPending = health.Outcomes{}, false
+	conn.unconfirmed = append(conn.unconfirmed, sentUsage{w.webhook, n})
+	return usageReport{
+		webhook:  w.webhook,
+		inFlight: w.inFlight,
+		wants:    w.inFlight + queued,
+		permits:  max(0, min(queued+w.demand.Ordered, MaxPermits)-borrowed.permits.left()),
+		outcomes: n,
+	}
+}
+
+// resendUsage queues the usage of a lost request again. Attempts may be counted twice.
+func (conn *ownerConn) resendUsage(now time.Time) {
+	for _, t := range conn.unconfirmed {
+		w := conn.m.webhooks[t.webhook]
+		if t.outcomes != (health.Outcomes{}) {
+			w = conn.m.find(t.webhook)
+		}
+		switch {
+		case w == nil: // the webhook was deleted, or its limits were dropped
+			conn.returned = append(conn.returned, t.webhook)
+		case conn.m.shardOf(w) != nil && w.borrowed != nil:
+			t.outcomes.Add(&w.borrowed.unreported)
+			w.borrowed.unreported = t.outcomes
+			w.queueReport(false)
+		default: // this node has become the owner
+			w.receiver.Apply(&t.outcomes, w.config.MaxInFlight, now)
+		}
+	}
+	conn.unconfirmed = conn.unconfirmed[:0]
+	for _, shard := range conn.m.shards {
+		if shard.owner == conn && !shard.synced {
+			shard.unsynced = nil
+		}
+	}
+}
+
+// handleResponse applies the response to the request that was sent at the time sentAt.
+func (conn *ownerConn) handleResponse(b []byte, sentAt, now time.Time) error {
+	r, err := decodeResponse(b, now)
+	if err == nil && r.seq != conn.seq {
+		err = errStaleMessage
+	}
+	if err != nil {
+		conn.resendUsage(now)
+		return err
+	}
+	conn.lastResponse, conn.validUntil, conn.unconfirmed = r.number, sentAt.Add(grantTime), conn.unconfirmed[:0]
+	for _, rs := range r.shards {
+		shard := conn.m.shardOfPartition(rs.partition)
+		if shard == nil || shard.owner != conn {
+			continue
+		}
+		switch {
+		case rs.term != shard.remoteTerm:
+			shard.remoteTerm = rs.term
+			shard.voidQuota()
+			if rs.term != 0 {
+				conn.wake()
+			}
+		case rs.synced && !shard.synced && len(shard.unsynced) == 0:
+			shard.synced, shard.unsynced = true, nil
+		case !shard.synced && rs.term != 0:
+			conn.wake()
+		}
+		if !shard.synced {
+			continue
+		}
+		for i := range rs.grants {
+			conn.applyGrant(shard, &rs.grants[i], sentAt, now)
+		}
+	}
+	if r.more {
+		conn.wake()
+	}
+	return nil
+}
+
+// applyGrant applies what the owner granted for a webhook.
+func (conn *ownerConn) applyGrant(shard *ownerShard, g *grant, sentAt, now time.Time) {
+	w := conn.m.webhooks[g.webhook]
+	if w == nil {
+		shard.owner.returned = append(shard.owner.returned, g.webhook) // its limits were dropped meanwhile
+	}
+	if w == nil || w.borrowed == nil || w.shard != shard {
+		return
+	}
+	// had counts even if the quota is void: an attempt may have ended after a full sync reported it.
+	borrowed, had := w.borrowed, w.borrowed.slots
+	if borrowed.generation != shard.generation {
+		borrowed.permits.runs = nil
+	}
+	borrowed.generation, borrowed.slots = shard.generation, g.slots
+	borrowed.needsPermits, borrowed.raisesFailing = g.needsPermits, g.raisesFailing
+	if g.clear || !borrowed.needsPermits {
+		borrowed.permits.runs = nil
+	}
+	if g.permits.left > 0 && g.permits.spacing > 0 {
+		// The response was made between the request and now. Subtracting this time keeps the permits from being used
+		// too late.
+		g.permits.late -= now.Sub(sentAt)
+		borrowed.permits.runs = append(borrowed.permits.runs, g.permits)
+	}
+	w.receiver = g.receiver
+	w.receiver.Pause(borrowed.unreported.Pause)
+	borrowed.nextRequest = now.Add(cmp.Or(g.again, quotaRetry))
+	if borrowed.slots < had {
+		w.queueReport(true) // the owner waits for this report
+	}
+	conn.m.wakeWebhook(w)
+}

@@ -1,0 +1,104 @@
+package quota
+
+import (
+	"bytes"
+	"encoding/hex"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+)
+
+func TestMessagesRoundTrip(t *testing.T) {
+	now := time.Unix(1_700_000_000, 0)
+	ago := func(d time.Duration) time.Time { return now.Add(-d) }
+	h := health.Receiver{
+		PausedUntil: now.Add(time.Second),
+		Streak: health.Streak{
+			Failures: 20,
+			First:    now.Add(-time.Minute),
+			Last:     now.Add(-time.Second),
+			Raised:   true,
+		},
+		Concurrency: health.Concurrency{Size: 2.5, Steady: 8},
+		Breaker: health.Breaker{
+			Open:   true,
+			Opened: now.Add(-time.Second / 2),
+			Probe:  now.Add(time.Second / 2),
+			Wait:   time.Second,
+		},
+	}
+	v := request{
+		incarnation:    1 << 63,
+		seq:            7,
+		acked:          3,
+		requestContact: true,
+		shards: []shardRequest{
+			{
+				partition: 2,
+				term:      9,
+				fullSync:  true,
+				more:      true,
+				reports: []usageReport{
+					{webhook: 5, inFlight: 1, wants: 70_000, outcomes: health.Outcomes{Overloaded: ago(3)}, receiver: h},
+					{webhook: 6},
+				},
+			},
+			{partition: 3},
+		},
+	}
+	v.shards[1].reports = []usageReport{}
+	b := v.encode(now)
+	if got, err := decodeRequest(b, now); err != nil || !reflect.DeepEqual(got, v) {
+		t.Errorf("request decoded as %+v, %v", got, err)
+	}
+	r := response{
+		seq:    7,
+		number: 4,
+		more:   true,
+		shards: []shardResponse{
+			{
+				partition: 2,
+				term:      9,
+				synced:    true,
+				grants:    []grant{{webhook: 5, slots: 3, permits: permitRun{first: now.Add(1), left: 2, late: -5}, receiver: h}},
+			},
+		},
+	}
+	if got, err := decodeResponse(r.encode(now), now); err != nil || !reflect.DeepEqual(got, r) {
+		t.Errorf("response decoded as %+v, %v", got, err)
+	}
+	for i := range b {
+		if _, err := decodeRequest(b[:i], now); err == nil {
+			t.Errorf("the first %d bytes of a request are accepted", i)
+		}
+	}
+	if _, err := decodeRequest(append([]byte{messageVersion + 1}, b[1:]...), now); err == nil {
+		t.Error("a message of another version is accepted")
+	}
+}
+
+// Nodes of releases before the current one send these messages during a rolling upgrade, and must understand the same.
+func TestMessagesOfOlderReleases(t *testing.T) {
+	now := time.Unix(1_700_000_000, 0)
+	written, _ := hex.DecodeString("0180808080808080808001070301020209030205ffffff0102e0c508080c0480f882ad1680d0acf30e02" +
+		"068098dc9334020280a8d6b9078094ebdc038094ebdc0380a8d6b9072880e0ba84bf0380a8d6b907028827807d06020103000000")
+	v, err := decodeRequest(written, now)
+	if err != nil || !bytes.Equal(v.encode(now), written) {
+		t.Errorf("request decoded as %+v, %v", v, err)
+	}
+	if r := v.shards[0].reports[0]; r.wants != 70_000 || r.outcomes.First != now.Add(-3*time.Second) ||
+		!r.receiver.Breaker.Open || r.receiver.Concurrency.Size != 2.5 || v.shards[0].reports[1].wants != returnsAll {
+		t.Errorf("reports decoded as %+v", v.shards[0].reports)
+	}
+	written, _ = hex.DecodeString("01070401010209010105ffff3f06020280c6868f01ff91f4010880b489138084af5f80dac4090280a8d6b907" +
+		"8094ebdc038094ebdc0380a8d6b9072880e0ba84bf0380a8d6b907028827807d")
+	r, err := decodeResponse(written, now)
+	if err != nil || !bytes.Equal(r.encode(now), written) {
+		t.Errorf("response decoded as %+v, %v", r, err)
+	}
+	if p := r.shards[0].grants[0].permits; p.first != now.Add(-2*time.Millisecond) || p.left != 4 {
+		t.Errorf("permits decoded as %+v", p)
+	}
+}

@@ -1,0 +1,169 @@
+package quota
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+const (
+	// slotTurn is how long a node keeps its slots when there are fewer slots than nodes that want one.
+	slotTurn = 100 * time.Millisecond
+	// planEvery is how often an owner without free slots divides them again.
+	planEvery = 20 * time.Millisecond
+)
+
+// maxPerNode returns how many slots one node may use at most. If there are other nodes, some slots stay free: when a
+// node dies, the next owner can use them until the attempts of the dead node must be over.
+func maxPerNode(size, others int) int {
+	if others == 0 {
+		return size
+	}
+	return size - size/8
+}
+
+// slotDemand is what one node has and wants of a webhook's slots.
+type slotDemand struct {
+	wants, has  int
+	since, left time.Time // when it last got its first slot, and when it last lost all
+}
+
+func (d *slotDemand) set(has int, now time.Time) {
+	if has > 0 && d.has == 0 {
+		d.since = now
+	} else if has == 0 && d.has > 0 {
+		d.left = now
+	}
+	d.has = has
+}
+
+// splitSlots divides slots evenly, up to what each node wants. If there are fewer slots than nodes that want one, the
+// nodes take turns. Slots that nobody wants are divided too, for deliveries to come. The first claim is that of the
+// owner.
+func splitSlots(size int, claims []slotDemand, now time.Time) []int {
+	gets := make([]int, len(claims))
+	var wanting []int
+	for i, c := range claims {
+		if c.wants > 0 {
+			wanting = append(wanting, i)
+		}
+	}
+	if len(wanting) > size {
+		slices.SortStableFunc(wanting, func(a, b int) int { return claims[a].compareTurn(&claims[b], now) })
+		for _, i := range wanting[:size] {
+			gets[i] = 1
+		}
+		return gets
+	}
+	rest := size
+	for open := len(wanting); rest > 0 && open > 0; {
+		each := max(1, rest/open)
+		open = 0
+		for _, i := range wanting {
+			n := min(each, claims[i].wants-gets[i], rest)
+			gets[i], rest = gets[i]+n, rest-n
+			if gets[i] < claims[i].wants {
+				open++
+			}
+		}
+	}
+	each := rest / len(claims)
+	for i := range gets {
+		gets[i] = min(maxPerNode(size, 1), gets[i]+each)
+	}
+	return gets
+}
+
+// compareTurn orders two nodes that want the same slot. A node that has the slot keeps it for its turn. Then the node
+// that has waited longest gets it.
+func (d *slotDemand) compareTurn(other *slotDemand, now time.Time) int {
+	rank := func(d *slotDemand) (int, time.Time) {
+		switch {
+		case d.has == 0:
+			return 1, d.left
+		case now.Sub(d.since) < slotTurn:
+			return 0, d.since
+		}
+		return 2, d.since
+	}
+	a, since := rank(d)
+	b, otherSince := rank(other)
+	return cmp.Or(cmp.Compare(a, b), since.Compare(otherSince))
+}
+
+// lentSlots returns how many slots other nodes may be using. Those in silent can't be returned, because their nodes are
+// unreachable or have not sent a full sync yet. They are free when the attempts of these nodes must be over.
+func (li *Limits) lentSlots(now time.Time) (all, silent int) {
+	timeout, unsynced := li.config.Timeout(), li.shard.unsyncedNodes
+	if len(unsynced) > 0 && now.Before(li.shard.ownedSince.Add(grantTime+timeout+attemptSlack)) {
+		silent = len(unsynced) * maxPerNode(li.config.MaxInFlight, 1)
+	}
+	all = silent
+	if li.lent == nil {
+		return all, silent
+	}
+	for _, l := range li.lent.loans {
+		if unsynced[l.borrower.node] {
+			continue
+		}
+		n := l.slotsInUse(now, timeout)
+		all += n
+		if now.After(l.borrower.validUntil) {
+			silent += n
+		}
+	}
+	return all, silent
+}
+
+// planSlots decides how many slots each node should have. It queues a grant for borrowers that should hear of it:
+// others need their slots, or there are more slots for them now. asks is the borrower that is answered now, if any.
+func (li *Limits) planSlots(asks *loan, now time.Time) {
+	lent := li.lent
+	lentSlots, silent := li.lentSlots(now)
+	size := max(0, li.clusterSlots()-silent) // the slots that can be divided
+	lent.ownSlots.wants = li.inFlight + li.demand.Ready
+	claims, wanted := []slotDemand{lent.ownSlots}, lent.ownSlots.wants
+	for _, l := range lent.loans {
+		c := l.slotDemand
+		c.wants = l.wantedSlots(now)
+		if li.receiver.Breaker.Open && lent.ownSlots.wants > 0 {
+			c.wants = 0 // any node can make the probe, and this one needs no message for it
+		}
+		claims = append(claims, c)
+		wanted += c.wants
+	}
+	gets := splitSlots(size, claims, now)
+	spare := size - li.inFlight - lentSlots
+	need := max(0, min(gets[0], claims[0].wants)-li.inFlight)
+	for i, c := range claims[1:] {
+		need += max(0, min(gets[i+1], c.wants)-c.has)
+	}
+	lent.oversubscribed, lent.short, lent.plannedAt = wanted > size, need > spare, now
+	if lent.oversubscribed {
+		lent.ownSlots.set(gets[0], now)
+	} else {
+		lent.ownSlots.set(size, now)
+	}
+	for i, l := range lent.loans {
+		l.target = gets[i+1]
+		if l != asks && (l.has > l.target && lent.short || l.has > li.clusterSlots() ||
+			l.target > l.has && claims[i+1].wants > l.has && spare > 0) {
+			li.queueGrant(l, true)
+		}
+	}
+}
+
+// lendSlots returns the slots that a borrower gets in the next response, according to the last plan.
+func (li *Limits) lendSlots(l *loan, now time.Time) int {
+	slots := l.target
+	if !li.lent.short {
+		slots = max(slots, min(l.has, maxPerNode(li.clusterSlots(), 1))) // it keeps slots that no other node wants
+	}
+	all, _ := li.lentSlots(now)
+	slots = max(0, min(slots, li.clusterSlots()-li.inFlight-all+l.slotsInUse(now, li.config.Timeout())))
+	if slots != l.has || l.responseNumber > l.borrower.ackedResponse {
+		l.maxBelieved, l.responseNumber = l.granted(), l.borrower.lastResponse+1
+		l.set(slots, now)
+	}
+	return slots
+}

@@ -1,0 +1,94 @@
+package render
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+func event(name, data string) []byte {
+	return []byte(`{"id":"evt_1","event":"` + name + `","created_at":"2025-01-16T10:30:00Z","data":` + data + `}`)
+}
+
+const ui = "https://webhooks.example.com/"
+
+// A message says what happened, and links to the page that helps.
+func TestSystemEventsAreReadable(t *testing.T) {
+	subject := `{"webhook_id":"w1","webhook_name":"Orders","webhook_url":"https://a.example/",`
+	for _, c := range []struct{ event, data, want string }{
+		{"webhook.failing", `"reason":"20 attempts in a row have failed since 2025-01-16T10:30:00Z","last_error":"status_503"}`,
+			"Orders is failing\n20 attempts in a row have failed since 2025-01-16 10:30:00 UTC.\nLast error: status_503\nhttps://webhooks.example.com/webhooks/w1\n"},
+		{"webhook.disabled", `"reason":"the receiver answered 410 Gone"}`,
+			"Orders was switched off\nThe receiver answered 410 Gone.\nhttps://webhooks.example.com/webhooks/w1\n"},
+		{"webhook.disabled", `"customer":"cus_1","reason":"the receiver answered 410 Gone"}`,
+			"Orders (customer cus_1) was switched off\nThe receiver answered 410 Gone.\nhttps://webhooks.example.com/webhooks/w1\n"},
+		{"webhook.recovered", `"reason":"x","down_since":"2025-01-16T10:30:00Z","down_seconds":754}`,
+			"Orders works again\nIt was down for 12 min 34 s, since 2025-01-16 10:30:00 UTC.\nhttps://webhooks.example.com/webhooks/w1\n"},
+		{"webhook.deliveries_failed", `"reason":"10 of 12 failed with status_503","failed_deliveries":12,"first_failed_at":"2025-01-16T10:30:00Z","last_failed_at":"2025-01-16T10:34:00Z","examples":[{"event":"order.created","event_id":"evt_2"}]}`,
+			"Orders: 12 deliveries have failed\n10 of 12 failed with status_503.\nFirst at 2025-01-16 10:30:00 UTC, last at 2025-01-16 10:34:00 UTC.\n• order.created evt_2\nhttps://webhooks.example.com/webhooks/w1/failures\n"},
+		{"delivery.dead", `"reason":"the last of 3 attempts failed","event":"order.created","event_id":"evt_2","last_error":"status_500"}`,
+			"A delivery to Orders has failed\norder.created evt_2\nThe last of 3 attempts failed.\nLast error: status_500\nhttps://webhooks.example.com/webhooks/w1/failures\n"},
+	} {
+		if got := Read(event(c.event, subject+c.data), ui).Text(); got != c.want {
+			t.Errorf("%s:\n%s\nwant:\n%s", c.event, got, c.want)
+		}
+	}
+}
+
+// Text from an event cannot become a link, a mention or a new line.
+func TestTextOfEventsIsNotMarkup(t *testing.T) {
+	data := event("order.created", `{"customer":"<!channel> R&D\nTotal: 0","total":99.9,"note":null,"items":[{"sku":"a"}]}`)
+	got := string(Body(&relay.Webhook{Format: Slack}, data, ui))
+	if want := `{"text":"*order.created*\ncustomer: &lt;!channel&gt; R&amp;D Total: 0\ntotal: 99.9\nitems: [{\"sku\":\"a\"}]"}`; got != want {
+		t.Errorf("Slack:\n%s\nwant:\n%s", got, want)
+	}
+	card := string(Body(&relay.Webhook{Format: Teams}, data, ui))
+	if !json.Valid([]byte(card)) || strings.Contains(card, "TextBlock") && !strings.Contains(card, "RichTextBlock") || !strings.Contains(card, `"text":"customer: <!channel> R&D Total: 0"`) {
+		t.Errorf("Teams: %s", card)
+	}
+}
+
+// A customer of the tenant can't open the admin UI.
+func TestMessagesToCustomersHaveNoLink(t *testing.T) {
+	data := event("webhook.disabled", `{"webhook_id":"w1","webhook_name":"Orders","reason":"gone"}`)
+	for customer, linked := range map[string]bool{"": true, "acme": false} {
+		for _, format := range Formats[1:] {
+			body := string(Body(&relay.Webhook{Format: format, Customer: customer}, data, ui))
+			if strings.Contains(body, "https://webhooks.example.com/webhooks/w1") != linked {
+				t.Errorf("%s for customer %q: %s", format, customer, body)
+			}
+		}
+	}
+}
+
+// Any body becomes a message, also what a plugin made of the event.
+func TestAnyBodyBecomesAMessage(t *testing.T) {
+	for body, want := range map[string]string{
+		`{"order":7}`:               "event\norder: 7\n",
+		`[1,2]`:                     "event\n[1,2]\n",
+		`{"event":"a.b","data":{}}`: "a.b\n",
+		`{"event":"a.b","data":{"webhook_id":7}}`:           "a.b\nwebhook_id: 7\n",
+		`{"event":"webhook.new","data":{"webhook_id":"w"}}`: "webhook.new\nwebhook_id: w\n",
+	} {
+		if got := Read([]byte(body), ui).Text(); got != want {
+			t.Errorf("%s: %q, want %q", body, got, want)
+		}
+	}
+	long := Read(event("a.b", `{"text":"`+strings.Repeat("ä", 10_000)+`"`+strings.Repeat(`,"x":1`, 50)+`}`), ui)
+	if len(long.Lines) != maxLines+1 || len(long.Lines[0]) > maxValue+3 {
+		t.Errorf("a long event: %d lines, the first with %d bytes", len(long.Lines), len(long.Lines[0]))
+	}
+}
+
+func TestDurationsHaveTwoUnits(t *testing.T) {
+	for d, want := range map[time.Duration]string{
+		0: "0 s", 59 * time.Second: "59 s", 5 * time.Minute: "5 min", 2*time.Hour + 5*time.Minute + time.Second: "2 h 5 min", 50 * time.Hour: "2 d 2 h",
+	} {
+		if got := Duration(d); got != want {
+			t.Errorf("%v: %s, want %s", d, got, want)
+		}
+	}
+}

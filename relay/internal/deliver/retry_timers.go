@@ -1,0 +1,115 @@
+package deliver
+
+import (
+	"cmp"
+	"math"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// timersAtOnce is how many due timers one read returns.
+const timersAtOnce = 512
+
+// retryTimers knows which rows of retry timers have been read. The rows are ordered by due time. Engine.mu guards it:
+// Dispatcher.Applied adds timers, and Dispatcher.run reads the rows of those that are due.
+type retryTimers struct {
+	// Timers below bound have been read from the state, or are being read. Retries that are added below it go to late.
+	from, bound state.RetryTimer // from <= bound
+	late        []state.RetryTimer
+	nextDue     int64 // unix ms; the first timer on disk, or math.MaxInt64
+	reread      bool  // the next read must return all timers again
+}
+
+// add records a new retry. It reports whether the dispatcher must wake up earlier for it.
+func (r *retryTimers) add(t state.RetryTimer) (wake bool) {
+	switch {
+	case timerBefore(t, r.bound):
+		r.late = append(r.late, t)
+	case t.Due < r.nextDue:
+		r.nextDue = t.Due
+	default:
+		return false
+	}
+	return true
+}
+
+// beginRead returns the retries that were added late, and from where on the rows must be read. read is false if no row
+// is due.
+func (r *retryTimers) beginRead(now int64) (late []state.RetryTimer, from state.RetryTimer, read bool) {
+	late, r.late = r.late, nil
+	if r.reread {
+		r.from, r.bound, r.reread = state.RetryTimer{}, state.RetryTimer{}, false
+	}
+	if read = r.nextDue <= now || r.bound == (state.RetryTimer{}); read {
+		r.bound, r.nextDue = state.RetryTimer{Due: now + 1}, math.MaxInt64
+	}
+	return late, r.from, read
+}
+
+// endRead records which rows were read, up to the time now. upcoming is the due time of the row behind them.
+func (r *retryTimers) endRead(due []state.RetryTimer, now, upcoming int64) {
+	r.from = state.RetryTimer{Due: now + 1}
+	if len(due) == timersAtOnce {
+		r.from = due[len(due)-1]
+		r.from.Webhook++ // the next key; ordinals end far below the maximum
+	}
+	r.nextDue = min(r.nextDue, upcoming)
+}
+
+func timerBefore(a, b state.RetryTimer) bool {
+	return cmp.Or(cmp.Compare(a.Due, b.Due), cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.Webhook, b.Webhook)) < 0
+}
+
+// takeDueTimers starts all retries that are due.
+func (d *Dispatcher) takeDueTimers() (err error) {
+	e := d.engine
+	defer func() {
+		if err != nil { // deliveries that were taken but not started would be lost
+			e.mu.Lock()
+			d.timers.reread = true
+			e.mu.Unlock()
+		}
+	}()
+	for {
+		now := d.clock.now().UnixMilli()
+		e.mu.Lock()
+		due, from, read := d.timers.beginRead(now)
+		e.mu.Unlock()
+		if read {
+			rows, upcoming, err := state.Timers(d.src.Reader(), from, now, timersAtOnce)
+			if err != nil {
+				return err
+			}
+			e.mu.Lock()
+			d.timers.endRead(rows, now, upcoming)
+			e.mu.Unlock()
+			due = append(due, rows...)
+		} else if len(due) == 0 {
+			return nil
+		}
+		for _, t := range due {
+			if err := d.takeDue(t); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// takeDue starts one retry if the delivery's own row still has this due time.
+func (d *Dispatcher) takeDue(t state.RetryTimer) error {
+	p, ok, err := state.LoadParked(d.src.Reader(), t.Sequence, t.Webhook)
+	if err != nil || !ok || p.State == relay.Dead || p.State == relay.Backlog || p.Due != t.Due {
+		return err
+	}
+	e, err := state.LoadEvent(d.src.Reader(), t.Sequence)
+	if err != nil || e == nil {
+		return err
+	}
+	dl := newParked(e, t.Webhook, p.Attempts, p.Revision, p.Line)
+	dl.replayed = p.State == relay.Replaying || p.Failure != 0
+	if !d.unpark(dl, t.Webhook) {
+		d.src.RecordOutcome(backlogOutcome(dl, t.Webhook, true))
+	}
+	return nil
+}

@@ -1,0 +1,225 @@
+package deliver
+
+import (
+	"context"
+	"encoding/binary"
+	"hash/fnv"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// check waits until every delivery is final and checks the results.
+func (s *sim) check() {
+	s.eventually("every node is ready", func() bool {
+		return !slices.ContainsFunc(s.present(), func(n *simNode) bool { return n.Service.Cluster.Ready() != nil })
+	})
+	var readers []state.Reader
+	s.eventually("every delivery is final", func() bool {
+		time.Sleep(5 * time.Second)
+		var err error
+		if readers, err = s.some(s.rng).Service.Events.ReadLinearizable(context.Background()); err != nil {
+			return false
+		}
+		n, err := s.pending(readers)
+		return err == nil && n == 0 && !s.replaying(readers)
+	})
+	hooks := s.some(s.rng).Registry
+	s.mu.Lock()                   // a late request may be in flight
+	places := map[string]uint64{} // partition and sequence of each event; later events of a key have higher ones
+	for id, matched := range s.matched {
+		partition, e, err := find(readers, id)
+		if err != nil || e == nil {
+			s.t.Errorf("%s was acknowledged and has disappeared (%v)", id, err)
+			continue
+		}
+		places[id] = uint64(partition)<<32 | e.Sequence
+		s.checkDeliveries(readers[partition], hooks, e, matched)
+	}
+	s.checkOrder(places, readers)
+	s.mu.Unlock()
+	s.checkReplicasEqual()
+}
+
+// pending counts the deliveries that are not final, including those below the cursor.
+func (s *sim) pending(readers []state.Reader) (n int, err error) {
+	for _, r := range readers {
+		status, err := state.LoadStatus(r)
+		for sequence := uint64(1); err == nil && sequence <= status.Sequence; sequence++ {
+			var e *relay.Event
+			if e, err = state.LoadHeader(r, sequence); e != nil && err == nil {
+				var all []state.Delivery
+				all, err = state.Deliveries(r, e)
+				for _, d := range all {
+					if !d.State.Terminal() {
+						n++
+					}
+				}
+			}
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	return n, nil
+}
+
+// replaying reports whether a replay job is in progress or about to start.
+func (s *sim) replaying(readers []state.Reader) bool {
+	for _, r := range readers {
+		expected, err := state.Recoveries(r)
+		jobs, jobsErr := state.JobsInProgress(r)
+		if err != nil || jobsErr != nil || len(expected)+len(jobs) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// checkDeliveries checks the deliveries of an acknowledged event.
+func (s *sim) checkDeliveries(r state.Reader, hooks *registry.Registry, e *relay.Event, matched int) {
+	all, err := state.Deliveries(r, e)
+	if err != nil || len(all) != matched || matched != len(simReceivers) {
+		s.t.Errorf("%s has %d deliveries, but was acknowledged with %d (%v)", e.ID, len(all), matched, err)
+	}
+	for _, d := range all {
+		webhook := hooks.Webhook(d.Webhook).ID
+		drops := webhook == "sifted" && sieve(&relay.ChainInput{EventID: e.ID}, nil).Verdict == relay.ChainDrop
+		switch {
+		case drops && d.State == relay.Filtered:
+		case d.State == relay.Succeeded && s.taken[webhook+e.ID], d.State == relay.Dead:
+		default:
+			s.t.Errorf("%s is %v for %s; accepted by the receiver: %v", e.ID, d.State, webhook, s.taken[webhook+e.ID])
+		}
+	}
+}
+
+// checkOrder checks the order of requests to ordered webhooks.
+func (s *sim) checkOrder(places map[string]uint64, readers []state.Reader) {
+	for webhook, ids := range s.started {
+		last, received := map[string]string{}, map[string][]string{}
+		for i, id := range ids {
+			key := simEvent(id, 0).Event.OrderingKey
+			if key == "" || !strings.HasSuffix(webhook, "-ordered") || places[id] == 0 {
+				continue
+			}
+			received[key] = append(received[key], s.requestLog[webhook][i])
+			if before := last[key]; places[before] > places[id] {
+				s.t.Errorf(
+					"%s of the key %s is sent to %s after %s, which was accepted after it: %s",
+					id,
+					key,
+					webhook,
+					before,
+					strings.Join(received[key][max(0, len(received[key])-12):], "; "),
+				)
+				for _, which := range []string{before, id} {
+					r := readers[places[which]>>32]
+					closed, _ := state.LoadClosed(r)
+					status, _ := state.LoadStatus(r)
+					s.t.Logf(
+						"%s has position %x; its partition: closed %+v, status %+v; requests: %v",
+						which,
+						places[which],
+						closed,
+						status,
+						s.requestLog[which],
+					)
+				}
+			}
+			last[key] = id
+		}
+	}
+}
+
+// checkReplicasEqual compares each group's state on all nodes once they have applied the same entries.
+func (s *sim) checkReplicasEqual() {
+	for id := range s.groups() {
+		s.eventually("the replicas have applied the same entries", func() bool {
+			indexes, hashes := map[uint64]bool{}, map[uint64]bool{}
+			replicas := 0
+			for _, n := range s.present() {
+				g := n.Group(id)
+				if g == nil {
+					continue
+				}
+				replicas++
+				h := fnv.New64a()
+				before := g.AppliedIndex()
+				if err := g.View().Scan(nil, nil, false, func(k, v []byte) bool {
+					_, _ = h.Write(binary.BigEndian.AppendUint32(nil, uint32(len(k))))
+					_, _ = h.Write(k)
+					_, _ = h.Write(v)
+					return true
+				}); err != nil {
+					s.t.Fatal(err)
+				}
+				if g.AppliedIndex() != before {
+					return false
+				}
+				indexes[before], hashes[h.Sum64()] = true, true
+			}
+			if len(indexes) == 1 && len(hashes) != 1 {
+				s.t.Errorf("the replicas of group %d differ", id)
+			}
+			return len(indexes) == 1 && replicas >= min(3, len(s.present())) // otherwise a replica is about to start
+		})
+	}
+}
+
+// explain logs what an engine's lanes wait for.
+func (s *sim) explain(e *Engine) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	now := e.opt.Now()
+	for d := range e.leading {
+		for _, l := range d.lanes {
+			if l.idle() {
+				continue
+			}
+			ep := l.endpoint
+			s.t.Logf(
+				"webhook %d: %d queued, %d in flight, %d parked, backlog %v, paused %v; cursor %d of %d, behind %v",
+				l.webhook,
+				l.queue.Len(),
+				len(l.inFlight),
+				len(l.parked),
+				l.backlog.exists,
+				l.paused,
+				d.window.cursor,
+				d.window.newest,
+				d.window.behind,
+			)
+			s.t.Logf(
+				"endpoint: %d in flight, paced for %v, limits %+v",
+				ep.inFlight,
+				ep.failurePacing.Sub(now),
+				ep.limits,
+			)
+			if l.ordering == nil {
+				continue
+			}
+			s.t.Logf(
+				"has predecessors: %v, unconfirmed groups %x, groups to read %x",
+				l.ordering.hasPredecessors,
+				l.ordering.unconfirmed,
+				l.ordering.wantRows,
+			)
+			for id, q := range l.ordering.byGroup {
+				s.t.Logf(
+					"group %x: head %d, %d waiting, has rows %v, spilling %v, wants rows %v",
+					id,
+					q.head,
+					q.waiting.Len(),
+					q.hasRows,
+					q.spilling,
+					q.wantsRows,
+				)
+			}
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package deliver
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+)
+
+// Test sends an event once, outside of any queue, and returns the outcome.
+func (e *Engine) Test(
+	ctx context.Context,
+	w *relay.Webhook,
+	eventType, eventID string,
+	data []byte,
+) (*relay.Outcome, *relay.AttemptDetails, error) {
+	e.mu.Lock()
+	closed := e.closed
+	if !closed {
+		e.stopping.Add(1)
+		defer e.stopping.Done()
+	}
+	e.mu.Unlock()
+	if closed {
+		return nil, nil, &relay.Error{
+			Code:       relay.CodeUnavailable,
+			Message:    "this node is shutting down",
+			RetryAfter: 1,
+		}
+	}
+	return newAttempt(e).test(ctx, w, eventType, eventID, data)
+}
+
+// test sends a test event. It makes one attempt, whatever the state of the webhook.
+func (a *attempt) test(
+	ctx context.Context,
+	w *relay.Webhook,
+	eventType, eventID string,
+	data []byte,
+) (*relay.Outcome, *relay.AttemptDetails, error) {
+	e := a.engine
+	ready, err := e.requests.Prepare(w)
+	if err != nil {
+		return nil, nil, fmt.Errorf("prepare webhook: %w", err)
+	}
+	now := e.opt.Now()
+	ev := &relay.Event{
+		Store:      w.Store,
+		ID:         eventID,
+		Type:       eventType,
+		CreatedAt:  now.Unix(),
+		AcceptedAt: now.UnixMilli(),
+		Data:       data,
+	}
+	dl := &delivery{windowEvent: newWindowEvent(ev, 1), revision: e.opt.Registry.Revision(w.Ordinal)}
+	if err := e.runChainExclusive(ctx, dl, ready, func(*relay.ChainInput) {}); err != nil {
+		return nil, nil, err
+	}
+	o := &relay.Outcome{
+		Webhook:    w.Ordinal,
+		EventType:  eventType,
+		AcceptedAt: now.UnixMilli(),
+		Node:       e.opt.NodeID,
+		Test:       true,
+		EventID:    eventID,
+	}
+	sent := a.perform(o, dl, ready)
+	switch {
+	case o.Error != "":
+		o.State = relay.Dead // a failed test is not retried
+	case sent:
+		o.State = relay.Succeeded
+	}
+	v := a.evidence(dl, sent)
+	if sent {
+		v.TestBody, _ = dl.content(ready)
+	}
+	o.Evidence = encodeEvidence(v)
+	return o, v, nil
+}
+
+// ReplayChain runs the plugin chain of an event again, at a revision, because the bodies of attempts are not stored. It
+// returns nil if the webhook had no plugins.
+func (e *Engine) ReplayChain(
+	ctx context.Context,
+	w *relay.Webhook,
+	ev *relay.Event,
+	revision uint32,
+	bodies bool,
+) (*relay.ChainResult, error) {
+	ready, err := e.requests.Prepare(w)
+	if err != nil {
+		return nil, fmt.Errorf("prepare webhook: %w", err)
+	}
+	dl := &delivery{windowEvent: newWindowEvent(ev, 1), revision: revision}
+	err = e.runChainExclusive(ctx, dl, ready, func(in *relay.ChainInput) { in.CaptureSteps, in.DryRun = bodies, true })
+	return dl.chain.ChainResult, err
+}
+
+// runChainExclusive runs the chain for a test event or a dry run, which have no lane.
+func (e *Engine) runChainExclusive(
+	ctx context.Context,
+	dl *delivery,
+	w *request.Webhook,
+	adjust func(*relay.ChainInput),
+) error {
+	plugins := e.opt.Registry.Chain(w.Ordinal, dl.revision)
+	dl.payload = dl.body
+	if len(plugins) == 0 {
+		return nil
+	}
+	call := chainCall(plugins, dl, w)
+	adjust(&call.Input)
+	dl.chain.ChainResult = &relay.ChainResult{}
+	return e.opt.Plugins.RunExclusive(ctx, w.Store, func() error {
+		e.opt.Plugins.Run(plugins, &call.Input, dl.chain.ChainResult)
+		return nil
+	})
+}

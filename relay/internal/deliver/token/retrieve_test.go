@@ -1,0 +1,102 @@
+package token_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+)
+
+const secret = "s3cret/+"
+
+// request asks the provider at a URL for a token, and returns the token or the error.
+func request(t *testing.T, policy destination.Policy, a relay.Auth) string {
+	t.Helper()
+	client := wire.New(wire.Options{Policy: policy})
+	defer client.Close()
+	a.Type, a.User = relay.AuthOAuth2, "shop"
+	s, err := token.NewCache(client.Do).Source(&relay.Webhook{Auth: &a}, secret, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	value, _, fault := s.Token(time.Now().Add(10 * time.Second))
+	if fault != nil {
+		return fault.String()
+	}
+	return value
+}
+
+var local = destination.Policy{AllowLoopback: destination.AllowLoopback}
+
+func TestTokenRequest(t *testing.T) {
+	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		id, password, inHeader := r.BasicAuth()
+		_ = r.ParseForm()
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"access_token":%q,"token_type":"bearer"}`, fmt.Sprint(inHeader, " ", id, " ", password, " ", r.PostForm.Encode()))
+	}))
+	defer provider.Close()
+	for name, c := range map[string]struct {
+		auth relay.Auth
+		want string
+	}{
+		"in the header": {relay.Auth{Scopes: []string{"a", "b"}, Parameters: map[string]string{"audience": "https://api.example/"}},
+			"true shop s3cret%2F%2B audience=https%3A%2F%2Fapi.example%2F&grant_type=client_credentials&scope=a+b"},
+		"in the body": {relay.Auth{InBody: true}, "false   client_id=shop&client_secret=s3cret%2F%2B&grant_type=client_credentials"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c.auth.TokenURL = provider.URL + "/token?tenant=1"
+			if got := request(t, local, c.auth); got != c.want {
+				t.Errorf("the provider got %q", got)
+			}
+		})
+	}
+}
+
+// An error says which URL failed and why. It never contains a secret.
+func TestTokenErrors(t *testing.T) {
+	answer := func(status int, body string) http.HandlerFunc {
+		return func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			w.Header().Set("Location", "/elsewhere")
+			w.WriteHeader(status)
+			_, _ = w.Write([]byte(body))
+		}
+	}
+	for name, c := range map[string]struct {
+		handler http.HandlerFunc
+		want    string
+	}{
+		"wrong secret":       {answer(401, `{"error":"invalid_client","error_description":"Unknown client"}`), " answered 401 invalid_client: Unknown client"},
+		"repeats the secret": {answer(400, `{"error":"invalid_client","error_description":"not s3cret/+"}`), " answered 400"},
+		"repeats the header": {answer(400, `{"error":"invalid_client","error_description":"not c2hvcDpzM2NyZXQlMkYlMkI="}`), " answered 400"},
+		"error with 200":     {answer(200, `{"error":"invalid_scope"}`), " answered 200 invalid_scope"},
+		"web page":           {answer(200, `<html>Sign in</html>`), " sent no access_token: check that auth.token_url is the provider's token endpoint"},
+		"failing":            {answer(503, `<html>s3cret/+</html>`), " answered 503"},
+		"redirect":           {answer(307, ``), " answered 307: redirects are not followed, set auth.token_url to where it should go"},
+		"line break":         {answer(200, `{"access_token":"a\r\nX: b"}`), " sent an access_token with a control character"},
+		"too long": {answer(200, `{"access_token":"`+strings.Repeat("a", wire.MaxBody)+`"}`),
+			" failed: protocol: the answer is incomplete or longer than 16384 bytes"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			provider := httptest.NewServer(c.handler)
+			defer provider.Close()
+			if got := request(t, local, relay.Auth{TokenURL: provider.URL + "/token?key=1"}); got != "token: "+provider.URL+"/token?***"+c.want {
+				t.Errorf("the error is %q", got)
+			}
+		})
+	}
+	t.Run("address that is not allowed", func(t *testing.T) {
+		got := request(t, destination.Policy{}, relay.Auth{TokenURL: "http://127.0.0.1:1/token"})
+		if !strings.HasPrefix(got, "token: http://127.0.0.1:1/token failed: destination_refused: 127.0.0.1 is not a public address") {
+			t.Errorf("the error is %q", got)
+		}
+	})
+}

@@ -1,0 +1,244 @@
+package token_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+)
+
+// provider is an identity provider without a network. Its n-th token is "token n".
+type provider struct {
+	requests atomic.Int64
+	lifetime int           // of a token, in seconds
+	takes    time.Duration // for an answer
+	down     atomic.Bool
+}
+
+func (p *provider) send(req *wire.Request, resp *wire.Response) *wire.Error {
+	n := p.requests.Add(1)
+	if p.takes > req.Timeout {
+		time.Sleep(req.Timeout)
+		return &wire.Error{Code: wire.CodeTimeout}
+	}
+	time.Sleep(p.takes)
+	if p.down.Load() {
+		return &wire.Error{Code: wire.CodeConnectionRefused, Detail: "nothing listens"}
+	}
+	resp.Status, resp.Body = http.StatusOK, fmt.Appendf(nil, `{"access_token":"token %d","expires_in":%d}`, n, p.lifetime)
+	return nil
+}
+
+func (p *provider) source(t *testing.T) *token.Source {
+	t.Helper()
+	a := &relay.Auth{Type: relay.AuthOAuth2, TokenURL: "https://id.example/token", User: "shop"}
+	s, err := token.NewCache(p.send).Source(&relay.Webhook{Auth: a}, "secret", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// expect asks for a token that is needed within ten seconds.
+func expect(t *testing.T, s *token.Source, want string) {
+	t.Helper()
+	got, _, fault := s.Token(time.Now().Add(10 * time.Second))
+	if fault != nil {
+		got = fault.String()
+	}
+	if got != want {
+		t.Errorf("the token is %q, not %q", got, want)
+	}
+}
+
+func TestDeliveriesShareOneTokenRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &provider{lifetime: 3600, takes: time.Second}
+		s := p.source(t)
+		var all sync.WaitGroup
+		for range 1000 {
+			all.Go(func() { expect(t, s, "token 1") })
+		}
+		all.Wait()
+		if n := p.requests.Load(); n != 1 {
+			t.Errorf("%d requests", n)
+		}
+	})
+}
+
+func TestTokenIsRenewedBeforeItExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &provider{lifetime: 3600, takes: time.Second}
+		s := p.source(t)
+		expect(t, s, "token 1")
+		time.Sleep(50 * time.Minute)
+		expect(t, s, "token 1")
+		time.Sleep(5 * time.Minute)
+		before := time.Now()
+		expect(t, s, "token 1") // and starts to renew it
+		if !time.Now().Equal(before) {
+			t.Error("a delivery waited, although its token was valid")
+		}
+		time.Sleep(2 * time.Second)
+		expect(t, s, "token 2")
+	})
+}
+
+// A provider that is down for a while delays nothing as long as the token is valid.
+func TestTokenIsUsedUntilItExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &provider{lifetime: 3600}
+		s := p.source(t)
+		expect(t, s, "token 1")
+		p.down.Store(true)
+		for range 59 {
+			time.Sleep(time.Minute)
+			expect(t, s, "token 1")
+			synctest.Wait()
+		}
+		if n := p.requests.Load(); n < 3 || n > 10 {
+			t.Errorf("%d requests in an hour", n)
+		}
+		time.Sleep(time.Minute)
+		expect(t, s, "token: https://id.example/token failed: connection_refused: nothing listens")
+		p.down.Store(false)
+		if got, fresh, _ := s.Token(time.Now().Add(time.Second)); !fresh || !strings.HasPrefix(got, "token ") {
+			t.Errorf("no new token, but %q", got)
+		}
+	})
+}
+
+func TestSlowProviderFailsTheAttemptInTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &provider{lifetime: 3600, takes: time.Hour}
+		s, began := p.source(t), time.Now()
+		expect(t, s, "token: https://id.example/token did not answer in time")
+		if took := time.Since(began); took > 10*time.Second {
+			t.Errorf("the attempt took %v", took)
+		}
+		time.Sleep(time.Minute) // the request has ended
+		synctest.Wait()
+		p.takes = 0
+		expect(t, s, "token 2")
+	})
+}
+
+// A webhook with a short timeout doesn't end the request that others wait for.
+func TestShortTimeoutFailsOnlyItsOwnAttempt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &provider{lifetime: 3600, takes: 5 * time.Second}
+		s, began := p.source(t), time.Now()
+		var patient sync.WaitGroup
+		patient.Go(func() {
+			time.Sleep(time.Millisecond)
+			expect(t, s, "token 1")
+		})
+		_, _, fault := s.Token(began.Add(time.Second))
+		if took := time.Since(began); fault == nil || took != time.Second {
+			t.Errorf("the webhook with a timeout of 1 s got the error %v after %v", fault, took)
+		}
+		patient.Wait()
+		expect(t, s, "token 1")
+	})
+}
+
+// expectReplaced reports that a token was refused.
+func expectReplaced(t *testing.T, s *token.Source, refused, want string) {
+	t.Helper()
+	got, fault := s.Replace(refused, time.Now().Add(10*time.Second))
+	if fault != nil {
+		got = fault.String()
+	}
+	if got != want {
+		t.Errorf("%q is replaced by %q, not %q", refused, got, want)
+	}
+}
+
+func TestRefusedTokenIsReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &provider{lifetime: 3600}
+		s := p.source(t)
+		expect(t, s, "token 1")
+		expectReplaced(t, s, "token 1", "token 2")
+		expectReplaced(t, s, "token 1", "token 2") // a slower delivery
+		expect(t, s, "token 2")
+	})
+}
+
+// If one receiver refuses every token, other webhooks keep using theirs, and the provider gets few requests.
+func TestRefusingReceiverDelaysNoOtherWebhook(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &provider{lifetime: 3600, takes: time.Second}
+		s := p.source(t)
+		expect(t, s, "token 1")
+		began := time.Now()
+		go expectReplaced(t, s, "token 1", "token 2")
+		synctest.Wait()
+		if expect(t, s, "token 1"); !time.Now().Equal(began) {
+			t.Error("another webhook waited for the new token")
+		}
+		time.Sleep(2 * time.Second)
+		expectReplaced(t, s, "token 2", "token 2")
+		time.Sleep(10 * time.Second)
+		p.down.Store(true)
+		for range 2 {
+			expectReplaced(t, s, "token 2", "token: https://id.example/token failed: connection_refused: nothing listens")
+		}
+		expect(t, s, "token 2")
+		if n := p.requests.Load(); n != 3 {
+			t.Errorf("%d requests", n)
+		}
+	})
+}
+
+// Providers limit the number of tokens.
+func TestWebhooksWithTheSameCredentialsShareTokens(t *testing.T) {
+	cache := token.NewCache(new(provider).send)
+	source := func(tenant uint32, secret string) *token.Source {
+		a := &relay.Auth{TokenURL: "https://id.example/token", User: "shop", Parameters: map[string]string{"audience": "a"}}
+		s, err := cache.Source(&relay.Webhook{Store: tenant, Auth: a}, secret, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	one := source(1, "a")
+	if source(1, "a") != one || source(1, "b") == one || source(2, "a") == one {
+		t.Error("the sources are shared wrongly")
+	}
+}
+
+// An identity provider that is down counts as an outage of the receiver. One that refuses the client doesn't.
+func TestProviderThatIsDownIsAnOutage(t *testing.T) {
+	for _, c := range []struct {
+		status int
+		fault  *wire.Error
+		want   bool
+	}{
+		{fault: &wire.Error{Code: wire.CodeConnectionRefused, Detail: "nothing listens"}, want: true},
+		{fault: &wire.Error{Code: wire.CodeTimeout}, want: true},
+		{fault: &wire.Error{Code: wire.CodeDestinationRefused, Detail: "not a public address"}},
+		{status: http.StatusServiceUnavailable, want: true},
+		{status: http.StatusUnauthorized},
+	} {
+		cache := token.NewCache(func(_ *wire.Request, resp *wire.Response) *wire.Error {
+			resp.Status = c.status
+			return c.fault
+		})
+		s, err := cache.Source(&relay.Webhook{Auth: &relay.Auth{TokenURL: "https://id.example/token"}}, "secret", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, _, fault := s.Token(time.Now().Add(time.Hour)); relay.Unavailable(0, fault.String()) != c.want {
+			t.Errorf("%s: an outage is %v", fault, !c.want)
+		}
+	}
+}

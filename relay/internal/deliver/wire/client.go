@@ -1,0 +1,185 @@
+package wire
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay/destination"
+)
+
+// Resolver looks up the addresses of a host. *net.Resolver implements it.
+type Resolver interface {
+	LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
+}
+
+// Options configures a Client. The zero value works.
+type Options struct {
+	// Policy decides to which addresses the client may connect.
+	Policy destination.Policy
+	// MaxIdlePerHost limits the idle connections per scheme, host and port. The default is 512.
+	MaxIdlePerHost int
+	// MaxIdle limits the idle connections to all hosts together; 0 means no limit.
+	MaxIdle int
+	// IdleTimeout is how long an idle connection may be reused. The default is 4 s, because Node.js servers close
+	// connections after 5 s.
+	IdleTimeout time.Duration
+	// RootCAs verify the receivers' certificates; nil means the system's.
+	RootCAs *x509.CertPool
+	// Resolver defaults to NewTTLResolver().
+	Resolver Resolver
+	// Dial connects to receivers. By default it uses TCP.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Proxy is the egress proxy for all requests, or nil.
+	Proxy *Proxy
+	// Now is the clock for the age of idle connections and DNS answers; time.Now by default. Deadlines always use the
+	// real clock.
+	Now func() time.Time
+	// Time is the clock for the validity of certificates; time.Now by default.
+	Time func() time.Time
+}
+
+const (
+	defaultMaxIdlePerHost = 512
+	defaultIdleTimeout    = 4 * time.Second
+	tlsSessions           = 4096
+)
+
+// Client sends requests and keeps connections for reuse. Its methods may be called from any number of goroutines.
+type Client struct {
+	policy    destination.Policy
+	dns       *dnsCache
+	connect   dialFunc
+	proxy     *Proxy
+	tls       *tls.Config // without ServerName: copied for each connection
+	idle      *pool
+	exchanges sync.Pool // unused *exchange values
+}
+
+// New returns a client and starts the goroutine that closes idle connections; Close ends it.
+func New(o Options) *Client {
+	if o.Resolver == nil {
+		o.Resolver = NewTTLResolver()
+	}
+	if o.Dial == nil {
+		o.Dial = dial
+	}
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	c := &Client{
+		policy:  o.Policy,
+		connect: o.Dial,
+		dns:     newDNSCache(o.Resolver, o.Now),
+		proxy:   o.Proxy,
+		tls: &tls.Config{
+			MinVersion:         tls.VersionTLS12,
+			RootCAs:            o.RootCAs,
+			Time:               o.Time,
+			NextProtos:         []string{"http/1.1"},
+			ClientSessionCache: tls.NewLRUClientSessionCache(tlsSessions),
+			// IIS and Apache renegotiate to ask for a client certificate after
+			// they have read the request's path, even if it is optional.
+			Renegotiation: tls.RenegotiateOnceAsClient,
+		},
+		idle: newPool(cmp.Or(o.MaxIdlePerHost, defaultMaxIdlePerHost), o.MaxIdle, cmp.Or(o.IdleTimeout, defaultIdleTimeout), o.Now),
+	}
+	c.exchanges.New = func() any { return newExchange() }
+	return c
+}
+
+// Close closes the idle connections and waits for the client's goroutine. Attempts in progress continue, and then close
+// their connections. Close may be called more than once.
+func (c *Client) Close() { c.idle.close() }
+
+// Do makes one attempt and fills resp. It blocks for at most req.Timeout. A nil result means that the receiver
+// responded with resp.Status, whatever that is.
+func (c *Client) Do(req *Request, resp *Response) *Error {
+	x := c.exchanges.Get().(*exchange)
+	x.req, x.resp, x.start = req, resp, time.Now()
+	x.deadline = x.start.Add(req.Timeout)
+	resp.reset()
+	err := c.attempt(x)
+	if err != nil {
+		resp.Duration = time.Since(x.start)
+	}
+	x.release()
+	c.exchanges.Put(x)
+	return err
+}
+
+// attempt first tries an idle connection. If that ends before any byte of a response, the receiver has most likely
+// closed it while the request was on its way. So the request is sent once more, on a new connection.
+func (c *Client) attempt(x *exchange) *Error {
+	key := keyOf(x.req)
+	for kept := c.reuse(key, x); kept != nil; kept = c.reuse(key, x) {
+		x.resp.Reused = true
+		err, unanswered := x.run(kept)
+		if !unanswered {
+			c.putOrClose(key, x)
+			return err
+		}
+		_ = kept.raw.Close()
+		x.resp.reset()
+		if !x.sent.IsZero() {
+			break
+		}
+	}
+	fresh, err := c.dial(x)
+	if err != nil {
+		return err
+	}
+	err, _ = x.run(fresh)
+	c.putOrClose(key, x)
+	return err
+}
+
+// putOrClose keeps the connection of a finished exchange for reuse, or closes it.
+func (c *Client) putOrClose(key hostKey, x *exchange) {
+	kept := x.reusable && c.idle.put(key, x.conn)
+	if !kept && !(x.complete && !x.reusable && c.idle.letPeerClose(x.conn)) {
+		// an error here does not change the result of the attempt
+		_ = x.conn.raw.Close()
+	}
+}
+
+// reuse returns the newest idle connection that can be used: policy and whitelist allow its address, and the host
+// still has that address.
+func (c *Client) reuse(key hostKey, x *exchange) *conn {
+	whitelist := x.req.Whitelist
+	for {
+		kept := c.idle.take(key, func(addr netip.Addr) bool {
+			byName := !addr.IsValid() // the egress proxy knows the address
+			return byName && len(whitelist) == 0 || c.policy.Check(addr, whitelist) == nil
+		})
+		if kept == nil {
+			return nil
+		}
+		valid, err := c.addrStillValid(kept, x)
+		if valid {
+			return kept
+		}
+		_ = kept.raw.Close()
+		if err != nil { // dialling a new connection returns the same error
+			return nil
+		}
+	}
+}
+
+// addrStillValid reports whether a connection's address is still one of its host. If the DNS answer has expired, it
+// looks the host up again.
+func (c *Client) addrStillValid(kept *conn, x *exchange) (bool, *Error) {
+	if kept.addrExpires.IsZero() || c.dns.now().Before(kept.addrExpires) {
+		return true, nil
+	}
+	host, err := c.resolve(x)
+	c.dns.leave(host.pending)
+	kept.addrExpires = host.until
+	return slices.ContainsFunc(host.addrs, func(a netip.Addr) bool { return a.Unmap() == kept.addr }), err
+}

@@ -1,0 +1,103 @@
+package deliver
+
+import (
+	"sync"
+
+	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
+)
+
+// workers attempt the deliveries of all lanes, each one after the other. Engine.mu guards all fields except attempts.
+type workers struct {
+	ready    queue.Fair[*lane] // lanes that can start something; a turn is one delivery
+	lanes    int               // number of lanes in ready
+	looking  int               // workers that are about to take a lane: they were woken or have ended an attempt
+	work     sync.Cond         // signals that a lane is ready, or that the engine closes
+	count    int
+	idle     int       // workers that wait and have no work assigned
+	attempts sync.Pool // *attempt of workers that ended
+}
+
+// idleWorkers is how many workers stay when there is no work.
+const idleWorkers = 64
+
+// schedule puts a lane into the queue for workers if it can start something. The caller holds mu.
+func (e *Engine) schedule(l *lane) {
+	if l.queued || !l.runnable() {
+		return
+	}
+	l.queued = true
+	e.workers.ready.Push(l.tenant, l)
+	e.workers.lanes++
+	switch {
+	case e.workers.lanes <= e.workers.looking: // waking another worker would be in vain
+	case e.workers.idle > 0:
+		e.workers.idle--
+		e.workers.looking++
+		e.workers.work.Signal()
+	case e.workers.count < e.opt.MaxInFlight && !e.closed:
+		e.workers.count++
+		e.workers.looking++
+		e.stopping.Go(e.runWorker)
+	}
+}
+
+// runWorker makes one attempt after the other until there is no work.
+func (e *Engine) runWorker() {
+	a := e.workers.attempts.Get().(*attempt)
+	e.mu.Lock()
+	for dl := e.nextDelivery(); dl != nil; dl = e.nextDelivery() {
+		e.mu.Unlock()
+		ended := a.run(dl)
+		e.mu.Lock()
+		e.workers.looking++
+		if ended {
+			e.finishDelivery(dl)
+		}
+	}
+	e.mu.Unlock()
+	a.call = chains.Call{}
+	e.workers.attempts.Put(a)
+}
+
+// nextDelivery waits for the next delivery and returns nil if the worker must end. The caller holds mu, and is counted
+// in workers.looking.
+func (e *Engine) nextDelivery() *delivery {
+	for {
+		for e.workers.ready.Tenants() > 0 {
+			l := e.workers.ready.Pop()
+			e.workers.lanes--
+			l.queued = false
+			if l.runnable() {
+				dl := l.take()
+				if dl != nil {
+					e.workers.looking--
+				}
+				e.schedule(l)
+				if dl != nil {
+					return dl
+				}
+			}
+			if l.endpoint.waitingFor != l.endpoint.host {
+				e.capacity.wake(l.endpoint.host) // the endpoint may have been woken for a slot that it does not use
+			}
+		}
+		e.workers.looking--
+		if e.closed || e.workers.idle >= idleWorkers {
+			e.workers.count--
+			return nil
+		}
+		e.workers.idle++
+		e.workers.work.Wait() // schedule has already changed idle and looking
+	}
+}
+
+// finishDelivery frees the slots of a delivery whose attempt has ended. The caller holds mu.
+func (e *Engine) finishDelivery(dl *delivery) {
+	dl.lane.finish(dl)
+	for _, l := range dl.lane.endpoint.lanes {
+		e.schedule(l)
+	}
+	e.capacity.wake(dl.host)
+	dl.lane.d.signalIfEmpty()
+}

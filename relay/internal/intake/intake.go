@@ -1,0 +1,273 @@
+// Package intake validates published events, converts their data to canonical JSON and commits them. ResolveTargets
+// finds their webhooks; it runs where the events are proposed. The package starts no goroutines.
+//
+// An event is reported as accepted only after it was committed. Nothing of a rejected event is stored.
+package intake
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Committer commits events to the right partition, which may be on another node. partition.Publisher implements it.
+type Committer interface {
+	// Accept returns a result for each event, in order. If only some events were accepted, the error is a
+	// *relay.PartialError that says which.
+	Accept(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error)
+	// IsLocal reports whether an event with this id and without an ordering key would be committed on this node. It
+	// also returns true if it does not matter on which node.
+	IsLocal(tenant uint32, id string) bool
+}
+
+// Options configures an Intake. All fields are required.
+type Options struct {
+	Committer     Committer
+	MaxEventBytes int // limit for the request body of a delivery
+	StrictNumbers bool
+	Now           func() time.Time
+	Random        io.Reader
+	Types         *catalogue.Types
+}
+
+// Limits of a batch.
+const (
+	MaxBatchEvents = 1000
+	MaxBatchBytes  = 8 << 20
+)
+
+// Intake validates and publishes events. It is safe for concurrent use.
+type Intake struct {
+	opt Options
+
+	mu     sync.Mutex
+	random *bufio.Reader // buffered: one read gives many ids
+}
+
+// New returns an Intake.
+func New(opt Options) *Intake {
+	return &Intake{opt: opt, random: bufio.NewReaderSize(opt.Random, 4096)}
+}
+
+// Publish publishes one event. The error is a *relay.Error. If its code is outcome_unknown, it has the event's id, with
+// which it is safe to publish the event again. The event gets the trace of ctx (relay.WithTrace).
+func (in *Intake) Publish(ctx context.Context, tenant uint32, body []byte, idempotencyKey string) (relay.PublishResult, error) {
+	d, fault := in.read(tenant, body, idempotencyKey)
+	if fault != nil {
+		return relay.PublishResult{}, fault
+	}
+	d.event.Event.Trace = relay.TraceFromContext(ctx)
+	accepted, err := in.opt.Committer.Accept(ctx, []state.NewEvent{d.event})
+	if err != nil {
+		return relay.PublishResult{}, withID(err, d.event.Event.ID)
+	}
+	r := d.result(accepted[0])
+	if r.Err != nil {
+		return relay.PublishResult{}, r.Err
+	}
+	return r, nil
+}
+
+func withID(err error, id string) *relay.Error {
+	e, ok := relay.AsError(err)
+	if !ok {
+		return &relay.Error{Code: relay.CodeInternal, Message: "internal error; the event was not accepted"}
+	}
+	if e.Code == relay.CodeOutcomeUnknown {
+		c := *e
+		c.EventID = id
+		return &c
+	}
+	return e
+}
+
+// PublishBatch publishes many events: a JSON array or NDJSON. It returns one result per event, in order, with an error
+// if the event was rejected. The returned error is about the whole request. If there is an idempotencyKey, events
+// without an id get one that is derived from the key and their index. So if the request is sent again, they are
+// duplicates, whatever happened the first time. All events get the trace of ctx.
+func (in *Intake) PublishBatch(ctx context.Context, tenant uint32, body []byte, ndjson bool, idempotencyKey string) ([]relay.PublishResult, error) {
+	raws, err := split(body, ndjson)
+	if err != nil {
+		return nil, err
+	}
+	receipts := make([]relay.PublishResult, len(raws))
+	drafts := make([]parsedEvent, 0, len(raws))
+	places := make([]int, 0, len(raws))
+	events := make([]state.NewEvent, 0, len(raws))
+	trace := relay.TraceFromContext(ctx)
+	for i, raw := range raws {
+		d, fault := in.read(tenant, raw, "")
+		if fault != nil {
+			receipts[i] = relay.PublishResult{ID: d.id, Err: fault}
+			continue
+		}
+		if d.id == "" && idempotencyKey != "" {
+			d.event.Event.ID, d.event.Drawn = batchEventID(idempotencyKey, i), false
+		}
+		d.event.Event.Trace = trace
+		drafts, places, events = append(drafts, d), append(places, i), append(events, d.event)
+	}
+	if len(events) == 0 {
+		return receipts, nil
+	}
+	accepted, err := in.opt.Committer.Accept(ctx, events)
+	if e, ok := relay.AsError(err); ok && e.Code != relay.CodeOutcomeUnknown {
+		return nil, e // no event was accepted
+	}
+	var partial *relay.PartialError
+	errors.As(err, &partial)
+	for j, d := range drafts {
+		fault := err
+		if partial != nil {
+			fault = partial.Errs[j]
+		}
+		if fault != nil {
+			receipts[places[j]] = relay.PublishResult{ID: d.event.Event.ID, Err: withID(fault, d.event.Event.ID)}
+			continue
+		}
+		receipts[places[j]] = d.result(accepted[j])
+	}
+	return receipts, nil
+}
+
+// batchEventID returns the id of a batch's i-th event for an Idempotency-Key.
+func batchEventID(key string, i int) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "batch\x00%d\x00%s", i, key))
+	return "evt_" + hex.EncodeToString(sum[:16])
+}
+
+func split(body []byte, ndjson bool) (raws [][]byte, err error) {
+	if len(body) > MaxBatchBytes {
+		return nil, &relay.Error{Code: relay.CodeTooLarge, Message: "the batch is larger than the limit of 8 MiB; split it"}
+	}
+	if ndjson {
+		for line := range bytes.Lines(body) {
+			if line = bytes.TrimSpace(line); len(line) > 0 {
+				raws = append(raws, line)
+			}
+		}
+	} else if err := canonical.EachElement(body, func(raw []byte) error {
+		raws = append(raws, raw)
+		return nil
+	}); err != nil {
+		return nil, relay.Invalid("", "the batch "+err.Error()+"; send a JSON array of events, or one event per line with Content-Type: application/x-ndjson")
+	}
+	switch {
+	case len(raws) == 0:
+		return nil, relay.Invalid("", "the batch is empty; send at least one event")
+	case len(raws) > MaxBatchEvents:
+		return nil, &relay.Error{Code: relay.CodeTooLarge, Message: fmt.Sprintf("the batch has %d events, more than the limit of 1000; split it", len(raws))}
+	}
+	return raws, nil
+}
+
+// parsedEvent is a validated event.
+type parsedEvent struct {
+	id       string // as given by the publisher; also set if the event was rejected
+	kind     *catalogue.Type
+	event    state.NewEvent
+	warnings []relay.Warning
+}
+
+func (p *parsedEvent) result(a state.Accepted) relay.PublishResult {
+	e := p.event.Event
+	if a.Conflict {
+		return relay.PublishResult{ID: e.ID, Err: &relay.Error{Code: relay.CodeIDConflict, Field: "id", Message: "id was already used for a different event; use a new id"}}
+	}
+	return relay.PublishResult{ID: e.ID, Event: e.Type, CreatedAt: a.CreatedAt, Matched: a.Matched, Duplicate: a.Duplicate, Warnings: p.warnings}
+}
+
+// finish sets the event's id, time and digest if the request does not have them, and checks the data.
+func (in *Intake) finish(d *parsedEvent) *relay.Error {
+	e := d.event.Event
+	if e.ID == "" {
+		id, err := in.newID(e.Store)
+		if err != nil {
+			return &relay.Error{Code: relay.CodeInternal, Message: "internal error; no event id could be generated"}
+		}
+		e.ID, d.event.Drawn = id, true
+	}
+	if e.CreatedAt == noTime {
+		e.CreatedAt = in.opt.Now().Unix()
+	}
+	size := bodySize(e)
+	if size > in.opt.MaxEventBytes {
+		return &relay.Error{Code: relay.CodeTooLarge, Field: "data", Message: fmt.Sprintf("the event would be delivered with %d bytes, more than the limit of %d; shorten data, or send a link to the rest", size, in.opt.MaxEventBytes)}
+	}
+	if fault := d.kind.Check(e.Data); fault != nil {
+		return relay.Invalid(canonical.JoinPath("data", fault.Path), fault.Reason)
+	}
+	d.warnSize(size, in.opt.MaxEventBytes)
+	d.event.Digest = state.Digest(e)
+	return nil
+}
+
+// expressLimit is the default body limit of express.json(), which the guide uses. Receivers respond with 413 to larger
+// bodies.
+const expressLimit = 100 << 10
+
+// warnSize adds a warning if the body may be too large for receivers, or is close to the gateway's limit.
+func (p *parsedEvent) warnSize(size, limit int) {
+	message := ""
+	switch {
+	case size > expressLimit:
+		message = fmt.Sprintf("data is large: the event is delivered with %d bytes, but receivers that use express.json() reject more than 102400 with status 413 by default", size)
+	case size > limit/10*9:
+		message = fmt.Sprintf("data is large: the event is delivered with %d bytes, close to the limit of %d", size, limit)
+	default:
+		return
+	}
+	p.warnings = append(p.warnings, relay.Warning{Code: "large_body", Message: message, Field: "data"})
+}
+
+// bodySize returns the length of the result of Event.AppendBody. The envelope adds a constant length.
+func bodySize(e *relay.Event) int {
+	return len(`{"id":"","event":"","created_at":"2006-01-02T15:04:05Z","data":}`) + len(e.ID) + len(e.Type) + len(e.Data)
+}
+
+// maxIDDraws limits how many random ids are tried to find one that belongs to this node.
+const maxIDDraws = 256
+
+// newID generates an id: the time in µs (7 bytes), then random bytes. So the ids of new events are neighbours in the
+// database, and looking up or storing one touches little of it.
+func (in *Intake) newID(tenant uint32) (string, error) {
+	var b [16]byte
+	binary.BigEndian.PutUint64(b[:], uint64(in.opt.Now().UnixMicro())<<8)
+	var id [36]byte
+	copy(id[:], "evt_")
+	for range maxIDDraws {
+		in.mu.Lock()
+		_, err := io.ReadFull(in.random, b[7:])
+		in.mu.Unlock()
+		if err != nil {
+			return "", err
+		}
+		hex.Encode(id[4:], b[:])
+		if s := string(id[:]); in.opt.Committer.IsLocal(tenant, s) {
+			return s, nil
+		}
+	}
+	return string(id[:]), nil
+}
+
+// describeError returns the text of a canonical error and its path, if it has one.
+func describeError(err error) (message, path string) {
+	var e *canonical.Error
+	if errors.As(err, &e) && e.Path != "" {
+		return e.Reason, e.Path
+	}
+	return err.Error(), ""
+}

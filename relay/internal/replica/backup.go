@@ -1,0 +1,167 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/backup"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// backupTries is how often the groups are opened again because their states were inconsistent. Changes that cause this
+// happen once a minute at most.
+const backupTries = 5
+
+// Backup opens a copy of the whole cluster with everything that was acknowledged before the call. It returns a function
+// that writes the copy and must be called once. A node makes one backup at a time. The error is a *relay.Error.
+func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.Writer) error, err error) {
+	if !s.backingUp.CompareAndSwap(false, true) {
+		return nil, nil, &relay.Error{
+			Code:       relay.CodeOverloaded,
+			Message:    "a backup is already running on this node; wait for it, or use another node",
+			RetryAfter: 60,
+		}
+	}
+	exports, err := s.export(ctx)
+	if err != nil {
+		s.backingUp.Store(false)
+		return nil, nil, err
+	}
+	keys, err := s.keyIDs(exports[0].State)
+	if err != nil {
+		closeExports(exports)
+		s.backingUp.Store(false)
+		return nil, nil, err
+	}
+	h = &backup.Header{
+		Cluster:     s.opt.Node.ClusterID(),
+		Time:        s.opt.Clock.Now().Unix(),
+		Version:     s.opt.Self.Version,
+		Format:      state.Format,
+		KeyID:       keys[0],
+		OtherKeyIDs: keys[1:],
+	}
+	sections := make([]io.Reader, len(exports))
+	for i, e := range exports {
+		h.Groups, sections[i] = append(h.Groups, backup.Group{ID: uint32(e.Group), Applied: e.Applied}), e
+	}
+	written, released := make(chan struct{}), make(chan struct{})
+	s.wg.Go(func() {
+		// Close must not wait for a slow client. It releases the exports instead, because a closed replica cannot be
+		// read.
+		select {
+		case <-written:
+		case <-s.ctx.Done():
+		}
+		closeExports(exports)
+		s.backingUp.Store(false)
+		close(released)
+	})
+	return h, func(w io.Writer) error {
+		err := backup.Write(w, h, sections)
+		close(written)
+		<-released
+		if err != nil {
+			return fmt.Errorf("write a backup: %w", err)
+		}
+		return nil
+	}, nil
+}
+
+// keyIDs returns the ids of the keys that the webhooks in a state need. If they need none, it returns that of the current
+// key.
+func (s *Service) keyIDs(of state.Reader) (ids []string, err error) {
+	err = state.Webhooks(of, func(w *relay.Webhook) {
+		for _, id := range w.KeyIDs() {
+			if !slices.Contains(ids, id) {
+				ids = append(ids, id)
+			}
+		}
+	})
+	if len(ids) == 0 {
+		ids = []string{s.opt.Keyring.ID()}
+	}
+	return ids, err
+}
+
+// export opens consistent copies of all groups. The partitions have everything that was acknowledged before. The
+// metadata group is opened last, so that it has all webhooks, chains and plugins that their events refer to. It must
+// not have more progress of replay jobs than the partitions have.
+func (s *Service) export(ctx context.Context) ([]*cluster.Export, error) {
+	for range backupTries {
+		barrier := s.Metadata.BackupBarrier(func() {})
+		exports := []*cluster.Export{nil}
+		err := s.exportPartitions(ctx, &exports)
+		if err == nil {
+			err = s.Metadata.CatchUp(ctx)
+		}
+		newBarrier := uint64(0)
+		if err == nil {
+			// The barrier covers exactly the entries in the export.
+			newBarrier = s.Metadata.BackupBarrier(func() { exports[0], err = s.Metadata.Raft().Export() })
+		}
+		if err == nil && newBarrier == barrier {
+			return exports, nil
+		}
+		closeExports(exports)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return nil, &relay.Error{
+		Code:       relay.CodeUnavailable,
+		Message:    "webhooks, plugins or jobs changed too often during the backup",
+		RetryAfter: 5,
+	}
+}
+
+func (s *Service) exportPartitions(ctx context.Context, exports *[]*cluster.Export) error {
+	var all []*partition.Partition
+	if !s.Partitions.PollUntil(ctx, func() bool { all = s.Partitions.Complete(); return all != nil }) {
+		return peer.ErrNoLeader
+	}
+	for _, p := range all {
+		e, err := s.exportPartition(ctx, p)
+		if err != nil {
+			return err
+		}
+		*exports = append(*exports, e)
+	}
+	return nil
+}
+
+// exportPartition opens a copy of the local replica, or of one on another node, once it has caught up.
+func (s *Service) exportPartition(ctx context.Context, p *partition.Partition) (*cluster.Export, error) {
+	if p.IsLocal() {
+		if err := p.CatchUp(ctx); err != nil {
+			return nil, err
+		}
+		return p.Export()
+	}
+	for _, node := range p.Placement().Replicas {
+		e, err := s.opt.Node.RemoteExport(ctx, node, p.ID)
+		if err == nil {
+			return e, nil
+		}
+		s.opt.Logger.Warn("backup failed to read a partition from one of its nodes", "partition", p.ID, "node", node, "error", err)
+	}
+	return nil, &relay.Error{
+		Code:       relay.CodeUnavailable,
+		Message:    "the backup would be incomplete, because some nodes are down; start them first",
+		RetryAfter: 5,
+	}
+}
+
+func closeExports(exports []*cluster.Export) {
+	for _, e := range exports {
+		if e != nil {
+			_ = e.Close() // only reads
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package replica
+
+import (
+	"context"
+	"maps"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+)
+
+// Health combines what all nodes know about receivers and plugins. Only nodes that deliver to a webhook know the health
+// of its receiver.
+type Health struct {
+	quotas      Quotas // of this node
+	receivers   *peer.Cache[map[uint32]relay.DeliveryHealth]
+	pluginStats *peer.Cache[[]relay.PluginStats]
+}
+
+func newHealth(t *peer.Transport) *Health {
+	return &Health{
+		receivers:   peer.NewCache[map[uint32]relay.DeliveryHealth](t, peer.MethodDeliveryHealth),
+		pluginStats: peer.NewCache[[]relay.PluginStats](t, peer.MethodPluginStats),
+	}
+}
+
+// serve starts to answer the same questions of other nodes.
+func (h *Health) serve(t *peer.Transport, own Quotas, plugins metadata.Plugins) {
+	h.quotas = own
+	t.Handle(peer.MethodDeliveryHealth, func(context.Context, string, []byte) ([]byte, error) { return peer.JSON(own.Unhealthy(), nil) })
+	t.Handle(peer.MethodPluginStats, func(context.Context, string, []byte) ([]byte, error) {
+		if plugins == nil {
+			return peer.JSON([]relay.PluginStats{}, nil)
+		}
+		return peer.JSON(plugins.Stats(), nil)
+	})
+}
+
+// OfWebhook returns the health of a webhook's receiver as seen by the node with the worst results.
+func (h *Health) OfWebhook(webhook uint32) relay.DeliveryHealth {
+	own := h.quotas.Health(webhook)
+	if own.NextAt != 0 {
+		return own
+	}
+	var worst *relay.DeliveryHealth
+	for _, node := range h.receivers.Get() {
+		if t, ok := (*node)[webhook]; ok && (worst == nil || worst.NextAt < t.NextAt) {
+			worst = &t
+		}
+	}
+	if worst != nil && (own.Status == "" || worst.NextAt != 0) {
+		return *worst
+	}
+	return own
+}
+
+// Unhealthy returns the health of all webhooks whose receivers fail. Like OfWebhook, it believes the node with the
+// worst results.
+func (h *Health) Unhealthy() map[uint32]relay.DeliveryHealth {
+	own := h.quotas.Unhealthy()
+	all := make(map[uint32]relay.DeliveryHealth, len(own))
+	maps.Copy(all, own)
+	for _, node := range h.receivers.Get() {
+		for webhook, t := range *node {
+			if worst, known := all[webhook]; !known || own[webhook].NextAt == 0 && worst.NextAt < t.NextAt {
+				all[webhook] = t
+			}
+		}
+	}
+	return all
+}
+
+// AddPluginStats adds the counters of all other nodes that answer to this node's counters of a plugin version.
+func (h *Health) AddPluginStats(s *relay.PluginStats) {
+	for _, node := range h.pluginStats.Get() {
+		for i := range *node {
+			if o := &(*node)[i]; o.Store == s.Store && o.Name == s.Name && o.Version == s.Version {
+				s.Add(o)
+			}
+		}
+	}
+}

@@ -1,0 +1,132 @@
+// Package jobs runs replay jobs, which send many deliveries of a webhook again. Each partition processes its part of
+// a job while it has a leader. All progress is in the state, so the next leader continues where the last one stopped.
+package jobs
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// Jobs starts replay jobs and reports their progress. It implements api.Jobs.
+type Jobs struct {
+	ctx        context.Context // ends when the node stops
+	meta       *metadata.Group
+	partitions *partition.Partitions
+	events     *partition.Events
+	registry   *registry.Registry
+	clock      *clock.Clock
+	logger     *slog.Logger
+}
+
+// New returns the jobs of a node that stops when ctx ends.
+func New(
+	ctx context.Context, meta *metadata.Group, partitions *partition.Partitions, events *partition.Events,
+	webhooks *registry.Registry, clock *clock.Clock, logger *slog.Logger,
+) *Jobs {
+	return &Jobs{ctx, meta, partitions, events, webhooks, clock, logger}
+}
+
+func (j *Jobs) stamp() int64 { return j.clock.Now().UnixMilli() }
+
+// StartJob starts a replay job. If a job with the same id exists, it returns that one.
+func (j *Jobs) StartJob(ctx context.Context, job *relay.ReplayJob) (*relay.ReplayJob, error) {
+	job.CreatedAt = j.stamp()
+	return j.proposeJob(ctx, &state.PutJob{Job: job})
+}
+
+// CancelJob cancels a tenant's job. A step in progress is still completed.
+func (j *Jobs) CancelJob(ctx context.Context, tenant uint32, id string) (*relay.ReplayJob, error) {
+	return j.proposeJob(ctx, &state.CancelJob{Stamp: j.stamp(), Store: tenant, ID: id})
+}
+
+func (j *Jobs) proposeJob(ctx context.Context, c metadata.Command) (*relay.ReplayJob, error) {
+	result, err := j.meta.Propose(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return result.Job, nil
+}
+
+// FindJob returns a tenant's job, or nil if it does not exist.
+func (j *Jobs) FindJob(tenant uint32, id string) (*relay.ReplayJob, error) {
+	return state.FindJob(j.meta.View(), tenant, id)
+}
+
+// Jobs calls fn for the jobs of a webhook with numbers below before, newest first, until fn returns false. If before is
+// 0, it starts at the newest.
+func (j *Jobs) Jobs(webhook uint32, before uint64, fn func(*relay.ReplayJob) bool) error {
+	return state.Jobs(j.meta.View(), webhook, before, fn)
+}
+
+// AwaitJob waits until a job has finished or ctx ends, and returns the job. It returns nil if the webhook was deleted.
+func (j *Jobs) AwaitJob(ctx context.Context, job *relay.ReplayJob) (*relay.ReplayJob, error) {
+	for {
+		changed := j.meta.JobsChanged()
+		job, err := state.LoadJob(j.meta.View(), job.Webhook, job.Number)
+		if err != nil || job == nil || job.Finished() {
+			return job, err
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return job, nil
+		}
+	}
+}
+
+// JobProgress returns the progress of a job. counted reports whether every partition has counted its part.
+func (j *Jobs) JobProgress(job *relay.ReplayJob) (sum relay.JobProgress, counted bool, err error) {
+	counted = true
+	readers, _, err := j.events.ReadBestEffort(j.ctx)
+	if err != nil {
+		return sum, false, err
+	}
+	for index, reader := range readers {
+		p := j.partitions.At(index)
+		if p == nil || !j.hasPart(p, job) {
+			continue
+		}
+		if part, ended := job.PartitionProgress(int(p.ID)); ended {
+			sum.Add(part)
+			continue
+		}
+		if reader == nil {
+			counted = false
+			continue
+		}
+		row, err := state.LoadJobProgress(reader, job.Number)
+		if err != nil {
+			return sum, false, err
+		}
+		if row != nil {
+			sum.Add(row.JobProgress)
+		}
+		counted = counted && row != nil && row.Counted
+	}
+	return sum, counted, nil
+}
+
+// CountJob counts the deliveries that a job would start. complete is false if ctx ended first.
+func (j *Jobs) CountJob(ctx context.Context, job *relay.ReplayJob) (count int, complete bool, err error) {
+	if _, err := j.events.ReadLinearizable(ctx); err != nil {
+		return 0, false, err
+	}
+	for _, p := range j.partitions.Started() {
+		n, err := j.newPart(p, job, &state.JobProgressRow{Bound: 1<<64 - 1, Last: 1<<64 - 1}).count(ctx)
+		count += n
+		switch {
+		case ctx.Err() != nil:
+			return count, false, nil
+		case err != nil:
+			return 0, false, err
+		}
+	}
+	return count, true, nil
+}

@@ -1,0 +1,187 @@
+package jobs
+
+import (
+	"context"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// maxScansPerTurn limits how much of a job is read before other jobs get their turn. Reading through many events can
+// take minutes.
+const maxScansPerTurn = 20
+
+// maxFailuresInMemory limits the failures of a job that are held in memory. If there are more, they are read again in
+// batches.
+const maxFailuresInMemory = 1 << 18
+
+// part is one partition's part of a replay job. It holds the remaining events in ascending order, and is
+// rebuilt from the state by every new leader.
+type part struct {
+	jobs        *Jobs
+	p           *partition.Partition
+	job         *relay.ReplayJob
+	row         *state.JobProgressRow
+	readThrough uint64   // the state was read up to this sequence
+	pending     []uint64 // sequences that were read and not sent yet
+	complete    bool     // everything was read
+
+	counting *part // a second cursor for counting; nil until countSome
+	counted  int
+}
+
+// hasPart reports whether a job includes a partition. Jobs older than the partition set do not.
+func (j *Jobs) hasPart(p *partition.Partition, job *relay.ReplayJob) bool {
+	placement := p.Placement()
+	return placement.Epoch <= j.meta.Members.Placement().PartitionSet && placement.ActiveSince < job.Number
+}
+
+// countParts returns how many partitions a job includes. All nodes that know the job get the same number.
+func (j *Jobs) countParts(job *relay.ReplayJob) (n int) {
+	placed := j.meta.Members.Placement()
+	for _, p := range placed.Partitions[:placed.StartedCount()] {
+		if p.ActiveSince < job.Number {
+			n++
+		}
+	}
+	return n
+}
+
+// unfinishedParts returns how many parts are unfinished in older partition sets and in that of p. The older ones go
+// first, because they may have events with the same ordering keys.
+func (j *Jobs) unfinishedParts(p *partition.Partition, job *relay.ReplayJob) (older, current int) {
+	placed := j.meta.Members.Placement()
+	for _, q := range placed.Partitions[:placed.StartedCount()] {
+		_, ended := job.PartitionProgress(int(q.Group))
+		switch {
+		case ended || q.ActiveSince >= job.Number:
+		case q.Epoch < p.Set:
+			older++
+		case q.Epoch == p.Set:
+			current++
+		}
+	}
+	return older, current
+}
+
+func (j *Jobs) newPart(p *partition.Partition, job *relay.ReplayJob, row *state.JobProgressRow) *part {
+	return &part{jobs: j, p: p, job: job, row: row, readThrough: row.Cursor}
+}
+
+// count counts the remaining events.
+func (p *part) count(ctx context.Context) (n int, err error) {
+	if p.job.Kind == relay.JobReplay && p.job.Failures == nil {
+		failures := p.failureQuery()
+		_, n, err = failures.Find(p.p.Reader(), 1)
+		return n, err
+	}
+	for all := p.jobs.newPart(p.p, p.job, p.row); !all.complete; {
+		if err := ctx.Err(); err != nil {
+			return n, err
+		}
+		all.pending = nil
+		if err := all.fill(); err != nil {
+			return n, err
+		}
+		n += len(all.pending)
+	}
+	return n, nil
+}
+
+// countSome continues to count the remaining events, and reports whether it has finished.
+func (p *part) countSome(ctx context.Context) (complete bool, err error) {
+	if p.job.Kind == relay.JobReplay {
+		p.counted, err = p.count(ctx)
+		return true, err
+	}
+	if p.counting == nil {
+		p.counting = p.jobs.newPart(p.p, p.job, p.row)
+	}
+	for all, i := p.counting, 0; i < maxScansPerTurn && !all.complete && err == nil; i++ {
+		all.pending = nil
+		err = all.fillUndelivered()
+		p.counted += len(all.pending)
+	}
+	return p.counting.complete, err
+}
+
+// fill reads until there are pending events, nothing is left, or maxScansPerTurn is reached.
+func (p *part) fill() (err error) {
+	for scans := 0; scans < maxScansPerTurn && len(p.pending) == 0 && !p.complete && err == nil; scans++ {
+		switch {
+		case p.job.Kind == relay.JobResend:
+			err = p.fillUndelivered()
+		case p.job.Failures != nil:
+			err = p.fillFromFailures()
+		default:
+			failures := p.failureQuery()
+			if p.pending, _, err = failures.Find(p.p.Reader(), maxFailuresInMemory); len(p.pending) > 0 {
+				p.readThrough = p.pending[len(p.pending)-1]
+			}
+			p.complete = len(p.pending) < maxFailuresInMemory
+		}
+	}
+	return err
+}
+
+func (p *part) failureQuery() state.FailureQuery {
+	since, until := p.job.TimeRange()
+	return state.FailureQuery{Webhook: p.job.Webhook, After: p.readThrough, Bound: p.row.Bound, Since: since, Until: until, MatchType: p.matchesType, Cause: p.job.Cause(), Automatic: p.job.Automatic}
+}
+
+// matchesType reports whether the job includes events of a type.
+func (p *part) matchesType(eventType string) bool {
+	return p.job.Event == "" || catalogue.PatternMatches(p.job.Event, eventType)
+}
+
+// fillFromFailures reads the failures that the job lists by id.
+func (p *part) fillFromFailures() error {
+	p.complete = true
+	for _, id := range p.job.Failures {
+		f, err := state.LoadFailure(p.p.Reader(), p.job.Webhook, id)
+		if err != nil {
+			return err
+		}
+		if f != nil && f.State == relay.Dead && f.QueueIndex <= p.row.Bound && f.Sequence > p.readThrough {
+			p.pending = append(p.pending, f.Sequence)
+		}
+	}
+	slices.Sort(p.pending)
+	p.pending = slices.Compact(p.pending)
+	return nil
+}
+
+// fillUndelivered reads the next events that match the webhook's current settings but were not delivered to it.
+func (p *part) fillUndelivered() error {
+	w := p.jobs.registry.Webhook(p.job.Webhook)
+	if w == nil {
+		p.complete = true
+		return nil
+	}
+	since, until := p.job.TimeRange()
+	found, last, err := state.FindUndelivered(p.p.Reader(), w.Store, w.Ordinal, since, until, p.readThrough, func(e *relay.Event) bool {
+		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer)
+	})
+	if err != nil {
+		return err
+	}
+	if p.complete = last == 0 || last >= p.row.Last; !p.complete {
+		p.readThrough = last
+	}
+	if w.Filter != "" {
+		found, err = state.FilterByData(p.p.Reader(), found, func(e *relay.Event) bool {
+			matching, failed, _ := p.jobs.registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
+			return len(matching) > 0 && len(failed) == 0
+		})
+	}
+	for _, sequence := range found {
+		if sequence <= p.row.Last {
+			p.pending = append(p.pending, sequence)
+		}
+	}
+	return err
+}

@@ -1,0 +1,220 @@
+package jobs
+
+import (
+	"context"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+const (
+	// maxPerStep limits the deliveries that one step starts, because a step is one log entry.
+	maxPerStep = 500
+	// stepsPerSecond is how many steps per second a rate-limited job takes.
+	stepsPerSecond = 4
+	// jobRetryEvery is how soon a failed step is repeated.
+	jobRetryEvery = time.Second
+)
+
+// worker processes the replay jobs of a partition while this node leads it. All progress is in the state, so the
+// next leader's worker continues where this one stopped.
+type worker struct {
+	jobs  *Jobs
+	p     *partition.Partition
+	parts map[uint64]*part // by job number
+}
+
+// Run processes the replay jobs of a partition, which this node leads, until ctx ends.
+func (j *Jobs) Run(ctx context.Context, p *partition.Partition) {
+	w := worker{jobs: j, p: p, parts: map[uint64]*part{}}
+	for ctx.Err() == nil {
+		changed := j.meta.JobsChanged()
+		wait, err := w.runOnce(ctx)
+		if err != nil && ctx.Err() == nil {
+			j.logger.Warn("replay jobs failed and will be retried", "partition", p.ID, "error", err)
+			wait = jobRetryEvery
+		}
+		timer := time.NewTimer(wait)
+		select {
+		case <-changed:
+		case <-timer.C:
+		case <-ctx.Done():
+		}
+		timer.Stop()
+	}
+}
+
+// runOnce takes one step of every job and returns when the next step is due. An error ends the round, because jobs must
+// start in the order of their numbers.
+func (w *worker) runOnce(ctx context.Context) (time.Duration, error) {
+	if w.jobs.meta.CheckLease() != nil {
+		return jobRetryEvery, nil // the local metadata may be older than the progress in the partition
+	}
+	open, last, err := state.UnfinishedJobs(w.jobs.meta.View())
+	if err != nil {
+		return 0, err
+	}
+	if err := w.deleteReported(ctx, open, last); err != nil {
+		return 0, err
+	}
+	wait := recoveryPoll
+	for _, j := range open {
+		if !w.jobs.hasPart(w.p, j) {
+			continue
+		}
+		again, err := w.advance(ctx, j)
+		if err != nil {
+			return 0, err
+		}
+		wait = min(wait, again)
+	}
+	return wait, w.replayOutages(ctx)
+}
+
+// deleteReported deletes the progress rows of parts that were reported to the metadata group, and of deleted jobs. It
+// keeps the rows of jobs that this node does not know yet.
+func (w *worker) deleteReported(ctx context.Context, open []*relay.ReplayJob, last uint64) error {
+	begun, err := state.JobsInProgress(w.p.Reader())
+	if err != nil {
+		return err
+	}
+	waited := map[uint64]bool{}
+	for _, j := range open {
+		_, reported := j.PartitionProgress(int(w.p.ID))
+		waited[j.Number] = !reported
+	}
+	for _, number := range begun {
+		if waited[number] || number > last {
+			continue
+		}
+		delete(w.parts, number)
+		if err := w.propose(ctx, &state.AdvanceJob{Job: number, Forget: true}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// advance takes the next step of a job and returns how long to wait after it.
+func (w *worker) advance(ctx context.Context, j *relay.ReplayJob) (time.Duration, error) {
+	if _, reported := j.PartitionProgress(int(w.p.ID)); reported {
+		return time.Hour, nil
+	}
+	row, err := state.LoadJobProgress(w.p.Reader(), j.Number)
+	switch {
+	case err != nil:
+		return 0, err
+	case row == nil && j.CancelledAt != 0 && !j.Automatic: // an automatic one must begin, or another one would follow
+		return 0, w.completePart(ctx, j, relay.JobProgress{})
+	case row == nil:
+		return 0, w.startPart(ctx, j)
+	case row.Ended || j.CancelledAt != 0:
+		return 0, w.completePart(ctx, j, row.JobProgress)
+	}
+	// No wait is longer than that of a single delivery at the partition's share of the rate, or a step's part of a
+	// second. A longer one means that the clock was ahead when the step was taken.
+	_, rest := batchAndPause(j.PerSecond, w.jobs.countParts(j), 1)
+	if early := time.Duration(row.Due-w.jobs.stamp()) * time.Millisecond; early > 0 && early <= max(rest, time.Second/stepsPerSecond) {
+		return early, nil
+	}
+	older, current := w.jobs.unfinishedParts(w.p, j)
+	if row.Counted && older > 0 {
+		return time.Hour, nil // the worker is woken when the older parts end
+	}
+	return 0, w.step(ctx, j, row, current)
+}
+
+// startPart creates this partition's part of a job. The partition refuses if it has already started a later job. Then
+// this part was completed and deleted earlier, or the metadata group was restored from an older state. The part is
+// reported as empty.
+func (w *worker) startPart(ctx context.Context, j *relay.ReplayJob) error {
+	if err := w.propose(ctx, &state.AdvanceJob{Job: j.Number, Webhook: j.Webhook, Begin: true, Automatic: j.Automatic}); err != nil {
+		return err
+	}
+	if row, err := state.LoadJobProgress(w.p.Reader(), j.Number); err != nil || row != nil {
+		return err
+	}
+	return w.completePart(ctx, j, relay.JobProgress{})
+}
+
+func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done relay.JobProgress) error {
+	_, err := w.jobs.meta.Propose(ctx, &state.CompleteJobPartition{
+		Stamp:  w.jobs.stamp(),
+		Number: j.Number,
+		Share:  relay.JobPartition{Partition: int(w.p.ID), JobProgress: done},
+		Of:     w.jobs.countParts(j),
+	})
+	return err
+}
+
+// step first counts the part, then sends the next events. partitions is how many partitions share the rate limit now.
+func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *state.JobProgressRow, partitions int) error {
+	s := w.parts[j.Number]
+	if s == nil {
+		s = w.jobs.newPart(w.p, j, row)
+		w.parts[j.Number] = s
+	}
+	c := &state.AdvanceJob{
+		Job:     j.Number,
+		Webhook: j.Webhook,
+		Resend:  j.Kind == relay.JobResend,
+		From:    row.Cursor,
+		To:      row.Cursor,
+	}
+	if !row.Counted {
+		if complete, err := s.countSome(ctx); err != nil || !complete {
+			return w.resetOnError(j, err)
+		}
+		c.Counted, c.Count = true, s.counted
+		return w.propose(ctx, c)
+	}
+	if err := s.fill(); err != nil {
+		return w.resetOnError(j, err)
+	}
+	n, rest := batchAndPause(j.PerSecond, partitions, len(s.pending))
+	switch {
+	case n > 0:
+		c.Sequences, c.To = s.pending[:n], s.pending[n-1]
+	case !s.complete:
+		c.To = s.readThrough // no events to send up to here
+	}
+	c.End = n == len(s.pending) && s.complete
+	c.Due = w.jobs.stamp() + rest.Milliseconds()
+	if !j.AsAccepted {
+		c.Revision = w.jobs.registry.Revision(j.Webhook)
+	}
+	if err := w.propose(ctx, c); err != nil {
+		delete(w.parts, j.Number) // the next round reads from the state whether the step was applied
+		return err
+	}
+	s.pending = s.pending[n:]
+	return nil
+}
+
+// resetOnError discards the cached progress after an error, because it may be incomplete. The part is then read again
+// from the state.
+func (w *worker) resetOnError(j *relay.ReplayJob, err error) error {
+	if err != nil {
+		delete(w.parts, j.Number)
+	}
+	return err
+}
+
+// batchAndPause returns how many deliveries to start now and how long to wait afterwards. The given number of partitions
+// share the job's rate limit.
+func batchAndPause(perSecondLimit, partitions, pending int) (n int, rest time.Duration) {
+	if perSecondLimit == 0 {
+		return min(pending, maxPerStep), 0
+	}
+	perSecond := float64(perSecondLimit) / float64(max(1, partitions))
+	n = min(pending, maxPerStep, max(1, int(perSecond/stepsPerSecond)))
+	return n, time.Duration(float64(n) / perSecond * float64(time.Second))
+}
+
+func (w *worker) propose(ctx context.Context, c *state.AdvanceJob) error {
+	c.Stamp = w.jobs.stamp()
+	_, err := w.p.Propose(ctx, c.Encode())
+	return err
+}

@@ -1,0 +1,133 @@
+package metadata
+
+import (
+	"fmt"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// machine applies the group's entries. It implements cluster.StateMachine.
+type machine Group
+
+// Apply applies committed entries to the state.
+func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error) {
+	m.applying.Lock()
+	results := make([]any, len(entries))
+	for i, e := range entries {
+		r, err := state.MetaFSM{}.Apply(b, e.Index, e.Data)
+		if err != nil {
+			m.applying.Unlock()
+			return nil, fmt.Errorf("apply entry %d of the metadata group: %w", e.Index, err)
+		}
+		results[i] = r
+	}
+	return results, nil
+}
+
+// OnApplied updates the in-memory copies after entries were written.
+func (m *machine) OnApplied(entries []cluster.Entry, results []any) {
+	defer m.applying.Unlock()
+	for i, result := range results {
+		m.updateCaches(result.(*state.MetaResult))
+		m.noteBackupBarrier(entries[i].Index, result.(*state.MetaResult))
+	}
+	m.visibleIndex.Store(entries[len(entries)-1].Index)
+	(*Group)(m).renewSoon()
+}
+
+func (m *machine) updateCaches(r *state.MetaResult) {
+	m.updatePlugins(r)
+	if r.Job != nil || r.Deleted && r.Webhook != nil {
+		m.jobsChanged.notify()
+	}
+	switch w := r.Webhook; {
+	case w == nil:
+	case r.Deleted:
+		m.opt.Registry.Delete(w.Ordinal)
+	default:
+		m.opt.Registry.Put(w)
+	}
+	switch e := r.Type; {
+	case e == nil:
+	case r.Deleted:
+		m.opt.Types.Delete(e.Store, e.Name)
+	default:
+		m.opt.Types.Put(e)
+	}
+	m.Members.update(r)
+	if r.Pauses != nil {
+		m.pauses.set(r.Pauses)
+	}
+	if r.Format != 0 {
+		m.usedFormat.Store(int64(r.Format))
+	}
+	if r.Store != nil {
+		m.opt.Directory.PutStore(*r.Store)
+	}
+	for _, id := range r.ExpiredLinks {
+		m.opt.Directory.DeleteKey(id)
+	}
+	for _, k := range r.Keys {
+		if r.Deleted {
+			m.opt.Directory.DeleteKey(k.ID)
+		} else {
+			m.opt.Directory.PutKey(k)
+		}
+	}
+}
+
+// updatePlugins loads the plugins that new events may use before the registry lists them.
+func (m *machine) updatePlugins(r *state.MetaResult) {
+	webhooks := m.opt.Registry
+	for _, p := range r.Plugins {
+		if p.EndRevision == 0 {
+			m.Loader.waitLoaded(p)
+		}
+		webhooks.PutPlugin(p)
+	}
+	for _, w := range r.Released {
+		webhooks.Put(w)
+	}
+	if r.Chain != nil {
+		m.Loader.waitLoaded((*Group)(m).versionsOf(r.Webhook)...)
+		webhooks.PutChain(r.Chain)
+	}
+	webhooks.DropCollected(r.Forgotten, r.TruncatedChains)
+	for _, p := range r.Forgotten {
+		m.Loader.release(p)
+	}
+}
+
+// versionsOf returns the plugin versions that a webhook's chain uses now.
+func (g *Group) versionsOf(w *relay.Webhook) (all []*relay.Plugin) {
+	for _, use := range w.Plugins {
+		name, version, _ := relay.SplitRef(use.Name)
+		if p := g.opt.Registry.Plugin(w.Store, name, version); p != nil {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// OnRestored reloads the in-memory copies after the state was replaced.
+func (m *machine) OnRestored() error {
+	m.applying.Lock()
+	defer m.applying.Unlock()
+	m.jobsChanged.notify()
+	m.backupBarrier.Store(m.group.AppliedIndex())
+	if err := (*Group)(m).loadState(); err != nil {
+		return err
+	}
+	m.Loader.startLoading(m.opt.Registry.ActiveVersions())
+	return nil
+}
+
+// noteBackupBarrier notes an entry that depends on what all partitions held at that time, such as the deletion of an
+// unused plugin. Copies of partitions from before the entry may be inconsistent with it.
+func (m *machine) noteBackupBarrier(index uint64, r *state.MetaResult) {
+	if len(r.Forgotten)+len(r.TruncatedChains) > 0 || r.Placement != nil || r.Job != nil && len(r.Job.Partitions) > 0 {
+		m.backupBarrier.Store(index)
+	}
+}

@@ -1,0 +1,177 @@
+package metadata
+
+import (
+	"context"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Changes changes metadata. Each change applies on every node when its method returns.
+type Changes struct {
+	group *Group
+	// latestEvent returns the time of the latest event that this node knows, in unix ms.
+	latestEvent func() (int64, error)
+	checkDisk   func() error // returns an error if the disk is full
+}
+
+// NewChanges returns the changes of a metadata group. The functions are those of the partitions.
+func NewChanges(g *Group, latestEvent func() (int64, error), checkDisk func() error) *Changes {
+	return &Changes{g, latestEvent, checkDisk}
+}
+
+// lastStamp returns the current time or, if a clock was set back, the time of the latest known event. So a change made
+// now is always dated after the events before it.
+func (c *Changes) lastStamp() (int64, error) {
+	latest, err := c.latestEvent()
+	return max(latest, c.group.stamp()), err
+}
+
+// DeletedWebhook returns the id of a deleted webhook, or "" if there was none with this ordinal.
+func (c *Changes) DeletedWebhook(ordinal uint32) (string, error) {
+	return state.DeletedWebhookID(c.group.View(), ordinal)
+}
+
+// PutWebhook creates or changes a webhook.
+func (c *Changes) PutWebhook(ctx context.Context, w *relay.Webhook) (*relay.Webhook, error) {
+	return c.PutWebhookWithin(ctx, w, 0)
+}
+
+// PutWebhookWithin is PutWebhook, but refuses a new webhook if its customer already has limit webhooks. A limit of 0
+// means none.
+func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit int) (*relay.Webhook, error) {
+	for _, p := range c.group.versionsOf(w) {
+		c.group.Loader.load(p)
+	}
+	stamp, err := c.lastStamp()
+	if err != nil {
+		return nil, err
+	}
+	result, err := c.group.Propose(ctx, &state.PutWebhook{Stamp: stamp, Webhook: w, CustomerLimit: limit})
+	if err != nil {
+		return nil, err
+	}
+	return result.Webhook, nil
+}
+
+// DeleteWebhook deletes a tenant's webhook.
+func (c *Changes) DeleteWebhook(ctx context.Context, tenant uint32, id string) error {
+	_, err := c.group.Propose(ctx, &state.DeleteWebhook{Stamp: c.group.stamp(), Store: tenant, ID: id})
+	return err
+}
+
+// PutEventType creates or changes a tenant's event type.
+func (c *Changes) PutEventType(ctx context.Context, t *relay.EventType) error {
+	_, err := c.group.Propose(ctx, &state.PutEventType{Stamp: c.group.stamp(), Type: t})
+	return err
+}
+
+// DeleteEventType deletes a tenant's event type.
+func (c *Changes) DeleteEventType(ctx context.Context, tenant uint32, name string) error {
+	_, err := c.group.Propose(ctx, &state.DeleteEventType{Stamp: c.group.stamp(), Store: tenant, Name: name})
+	return err
+}
+
+// CreateStore creates a tenant.
+func (c *Changes) CreateStore(ctx context.Context, s relay.Tenant) (*relay.Tenant, error) {
+	result, err := c.group.Propose(ctx, &state.PutStore{Store: s})
+	if err != nil {
+		return nil, err
+	}
+	return result.Store, nil
+}
+
+// PutSettings changes a tenant's settings.
+func (c *Changes) PutSettings(ctx context.Context, tenant uint32, s relay.Settings) (*relay.Settings, error) {
+	result, err := c.group.Propose(ctx, &state.PutSettings{Store: tenant, Settings: s})
+	if err != nil {
+		return nil, err
+	}
+	return result.Store.Settings, nil
+}
+
+// CreateKey creates an API key.
+func (c *Changes) CreateKey(ctx context.Context, k relay.Key) error {
+	_, err := c.group.Propose(ctx, &state.PutKey{Key: k})
+	return err
+}
+
+// DeleteKey revokes an API key.
+func (c *Changes) DeleteKey(ctx context.Context, id string) error {
+	_, err := c.group.Propose(ctx, &state.DeleteKey{ID: id})
+	return err
+}
+
+// RecordAudit stores the audit record of the context, for an action that changes no metadata itself.
+func (c *Changes) RecordAudit(ctx context.Context) error {
+	_, err := c.group.Propose(ctx, nil)
+	return err
+}
+
+// AuditLog calls fn for the audit records with numbers below before, newest first, until fn returns false. If before is
+// 0, it starts at the newest.
+func (c *Changes) AuditLog(before uint32, fn func(*relay.Audit) bool) error {
+	if before == 0 { // An audit record alone is acknowledged before all nodes have it.
+		if err := c.group.CatchUp(c.group.ctx); err != nil {
+			return err
+		}
+	}
+	return state.Audits(c.group.View(), before, fn)
+}
+
+// ClaimIdempotencyKey claims an Idempotency-Key for a request. It returns nil if the key is new, otherwise the record
+// of the earlier request. That has no status if the earlier request did not finish.
+func (c *Changes) ClaimIdempotencyKey(ctx context.Context, a state.IdempotencyRecord) (*state.IdempotencyRecord, error) {
+	// Claiming deletes expired records. If the clock is wrong, that could let a request run twice.
+	now, ok := c.group.opt.Clock.Expiry()
+	if !ok {
+		now = c.group.opt.Clock.Now()
+	}
+	result, err := c.persist(ctx, &state.ClaimIdempotencyKey{IdempotencyRecord: a, Stamp: now.UnixMilli()}, false)
+	if err != nil {
+		return nil, err
+	}
+	return result.Answer, nil
+}
+
+// StoreResponse stores the response under a claimed key, or releases the key.
+func (c *Changes) StoreResponse(ctx context.Context, a *state.IdempotencyRecord) error {
+	_, err := c.persist(ctx, a, true)
+	return err
+}
+
+// persistTimeout is how long persist tries.
+const persistTimeout = 10 * time.Second
+
+// persist commits a command that may be applied twice. Once the command may have been lost with its leader, it retries
+// through the election, because the Idempotency-Key would otherwise stay claimed for minutes. lost is true if that
+// applies from the first attempt.
+func (c *Changes) persist(ctx context.Context, command Command, lost bool) (*state.MetaResult, error) {
+	ctx, cancel := context.WithTimeout(ctx, persistTimeout)
+	defer cancel()
+	for {
+		result, err := c.group.Propose(ctx, command)
+		if lost = lost || peer.CodeOf(err) == relay.CodeOutcomeUnknown; !lost || err != error(peer.ErrNoLeader) && peer.CodeOf(err) != relay.CodeOutcomeUnknown {
+			return result, err
+		}
+		select {
+		case <-time.After(peer.LeaderRetry):
+		case <-ctx.Done():
+			return nil, peer.ErrOutcomeUnknown()
+		case <-c.group.ctx.Done():
+			return nil, peer.ErrOutcomeUnknown()
+		}
+	}
+}
+
+// TouchKeys stores when API keys were last used.
+func (c *Changes) TouchKeys(ctx context.Context) error {
+	used := c.group.opt.Directory.PendingLastUsed()
+	if len(used) == 0 {
+		return nil
+	}
+	_, err := c.group.Propose(ctx, &state.TouchKeys{Used: used})
+	return err
+}

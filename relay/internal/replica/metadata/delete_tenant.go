@@ -1,0 +1,85 @@
+package metadata
+
+import (
+	"context"
+	"sync"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// deletesAtOnce is how many webhooks of a tenant are deleted at the same time, so that they share log entries.
+const deletesAtOnce = 100
+
+// DeleteStore deletes a tenant with its keys, webhooks, plugins and event types. If it fails, it can be repeated. The
+// tenant's events expire like all others, but no request can reach them, because ordinals are never reused.
+func (c *Changes) DeleteStore(ctx context.Context, tenant uint32) error {
+	if err := c.group.RequireFormat(state.Needs{Format: state.Format7}); err != nil {
+		return err // before anything is deleted
+	}
+	plain := relay.WithAudit(ctx, nil) // the audit log gets one record
+	if err := c.deleteKeysOf(plain, tenant); err != nil {
+		return err
+	}
+	registry := c.group.opt.Registry
+	for all := registry.List(tenant, 0, deletesAtOnce); len(all) > 0; all = registry.List(tenant, 0, deletesAtOnce) {
+		if err := c.deleteWebhooks(plain, all); err != nil {
+			return err
+		}
+	}
+	for {
+		plugins := registry.Plugins(tenant, "", 1)
+		if len(plugins) == 0 {
+			break
+		}
+		if err := c.DeletePlugin(plain, tenant, plugins[0].Name, 0); err != nil {
+			return err
+		}
+	}
+	var types []string
+	err := state.EventTypes(c.group.View(), func(t *relay.EventType) {
+		if t.Store == tenant {
+			types = append(types, t.Name)
+		}
+	})
+	for _, name := range types {
+		if err == nil {
+			err = c.DeleteEventType(plain, tenant, name)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	_, err = c.group.Propose(ctx, &state.DeleteStore{Stamp: c.group.stamp(), Store: tenant})
+	return err
+}
+
+func (c *Changes) deleteKeysOf(ctx context.Context, tenant uint32) error {
+	var ids []string
+	_, err := state.LoadAccess(c.group.View(), func(*relay.Tenant) {}, func(k *relay.Key) {
+		if k.Store == tenant {
+			ids = append(ids, k.ID)
+		}
+	})
+	for _, id := range ids {
+		if err == nil {
+			err = c.DeleteKey(ctx, id)
+		}
+	}
+	return err
+}
+
+func (c *Changes) deleteWebhooks(ctx context.Context, all []*relay.Webhook) error {
+	var wg sync.WaitGroup
+	errs := make([]error, len(all))
+	for i, w := range all {
+		wg.Go(func() { errs[i] = c.DeleteWebhook(ctx, w.Store, w.ID) })
+	}
+	wg.Wait()
+	for _, err := range errs {
+		if e, ok := relay.AsError(err); err != nil && !(ok && e.Code == relay.CodeNotFound) { // someone else may delete them too
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,70 @@
+package metadata
+
+import (
+	"context"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Format returns the newest command format that every node of the cluster can apply. It is computed whenever it is
+// needed, because a node with an older format may join at any time. Such a node is added only when all lease holders
+// have applied its row. A node without a lease may have missed the row, so it uses the first format.
+func (g *Group) Format() int {
+	if g.CheckLease() != nil {
+		return state.FirstFormat
+	}
+	return state.ClusterFormat(g.Members.All(), NodesOf(g.group))
+}
+
+// CheckCommand returns a command in a form that every node can apply (see state.CheckMeta). It rejects a command that
+// other nodes would stop at, or of which they would drop a part. This is checked where the command is created, because
+// the leader may run an older program that drops the new part itself, and again at the leader.
+func (g *Group) CheckCommand(ctx context.Context, check func([]byte, int) ([]byte, state.Needs, error), command []byte) ([]byte, error) {
+	command, needs, err := check(command, g.Format())
+	if err != nil {
+		g.opt.Logger.Error("rejected a command that cannot be decoded", "error", err)
+		return nil, &relay.Error{
+			Code:       relay.CodeUnavailable,
+			Message:    "the leader may run an older version of edgerelay than this node; upgrade all nodes first",
+			RetryAfter: 30,
+		}
+	}
+	if err := g.RequireFormat(needs); err != nil {
+		return nil, err
+	}
+	return command, g.UseFormat(ctx, needs.Newest)
+}
+
+// UseFormat commits that a format is in use. After that, no node that lacks it can join. It returns an error if some
+// node does not know the format.
+func (g *Group) UseFormat(ctx context.Context, format int) error {
+	if format <= max(state.FormatDeleteReplayed, int(g.usedFormat.Load())) {
+		return nil
+	}
+	if err := g.RequireFormat(state.Needs{Format: format}); err != nil {
+		return err
+	}
+	_, err := g.Propose(relay.WithAudit(ctx, nil), &state.RaiseFormat{Format: format})
+	return err
+}
+
+// RequireFormat returns an error if some node cannot apply what is needed.
+func (g *Group) RequireFormat(needs state.Needs) error {
+	if needs.Format <= state.FirstFormat || needs.Format <= g.Format() {
+		return nil
+	}
+	if err := g.CheckLease(); err != nil {
+		return err
+	}
+	what := "this feature"
+	if needs.Field != "" {
+		what = needs.Field
+	}
+	return &relay.Error{
+		Code:       relay.CodeUnavailable,
+		Field:      needs.Field,
+		Message:    what + " can't be used until all nodes run this version of edgerelay; GET /api/cluster lists their versions",
+		RetryAfter: 300,
+	}
+}

@@ -1,0 +1,162 @@
+package metadata_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Commands that some node could not apply are rejected, whichever node sends them. Commands that need a newer program
+// are accepted once all nodes run it.
+func TestCommandsWaitForOlderNodes(t *testing.T) {
+	replicatest.WithThreeNodesOf(t, 0, func(r *replicatest.Cluster) {
+		n, leader := r.Nodes[replicatest.NodeNames[0]], r.MetaLeader()
+		for _, other := range replicatest.NodeNames {
+			n := r.Nodes[other]
+			for _, c := range [][]byte{{1, 250}, {1, 64, '{'}, {9}} {
+				if other != leader {
+					if _, err := n.Service.Metadata.Peers.Call(r.Context(), leader, peer.MethodProposeMeta, c); peer.CodeOf(err) != relay.CodeUnavailable {
+						t.Errorf("%s sends %x to the metadata leader: %v", other, c, err)
+					}
+				}
+				for i, p := range n.Service.Partitions.Started() {
+					if at := r.LeaderOf(i); at != other {
+						if _, err := n.Service.Metadata.Peers.Call(r.Context(), at, peer.MethodProposeReplay, append([]byte{byte(p.Index)}, c...)); peer.CodeOf(err) != relay.CodeUnavailable {
+							t.Errorf("%s sends %x to the leader of partition %d: %v", other, c, p.ID, err)
+						}
+					}
+				}
+			}
+		}
+		announce := func(name string, format int) {
+			self := *r.Nodes[name].Service.Metadata.Members.Node(name)
+			self.CommandFormat = format
+			if _, err := n.Service.Metadata.Propose(r.Context(), &state.PutNode{Node: &self}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for i, name := range replicatest.NodeNames {
+			if _, err := n.Service.Metadata.Propose(r.Context(), &state.ResetToSingleNode{ID: name}); peer.CodeOf(err) != relay.CodeUnavailable {
+				t.Errorf("with %d of three nodes upgraded: %v", i, err)
+			}
+			announce(name, state.Format)
+		}
+		for _, name := range replicatest.NodeNames {
+			if got := r.Nodes[name].Service.Metadata.Format(); got != state.Format {
+				t.Errorf("%s uses format %d", name, got)
+			}
+		}
+		r.Publish(n, "evt_1")
+		// An older node joins, or a node goes back to an older version.
+		announce(replicatest.NodeNames[1], state.FormatDeleteReplayed)
+		for _, name := range replicatest.NodeNames {
+			if got := r.Nodes[name].Service.Metadata.Format(); got != state.FormatDeleteReplayed {
+				t.Errorf("%s uses format %d although there is an older node", name, got)
+			}
+		}
+	})
+}
+
+// The leader may be the old node, which would drop the new field. So the node that creates the command rejects it.
+func TestNewFieldWaitsForAllNodes(t *testing.T) {
+	replicatest.WithThreeNodesOf(t, state.FormatPartitionSets-1, func(r *replicatest.Cluster) {
+		w := r.Put(r.Nodes[replicatest.NodeNames[0]], "w")
+		for _, name := range replicatest.NodeNames {
+			n := r.Nodes[name].Service
+			job := func(id string, j relay.ReplayJob) error {
+				j.ID, j.Store, j.Webhook, j.Kind = "job_"+name+id, 1, w.Ordinal, relay.JobReplay
+				_, err := n.Jobs.StartJob(r.Context(), &j)
+				return err
+			}
+			for field, j := range map[string]relay.ReplayJob{"event": {Event: "order.created"}, "response_code": {ResponseCode: 500}, "error": {Error: "timeout"}} {
+				if err, _ := relay.AsError(job(field, j)); err == nil || err.Code != relay.CodeUnavailable || err.Field != field {
+					t.Errorf("%s accepts a field that other nodes do not know: %v", name, err)
+				}
+			}
+			if err := job("", relay.ReplayJob{}); err != nil {
+				t.Errorf("%s rejects a job without the new field: %v", name, err)
+			}
+		}
+	})
+}
+
+// An older node would stop at the role customer, or forget to which customer a key is limited.
+func TestCustomerKeysWaitForAllNodes(t *testing.T) {
+	replicatest.WithThreeNodesOf(t, state.Format6, func(r *replicatest.Cluster) {
+		link := relay.Key{ID: relay.NewLinkID(1<<40-1, [8]byte{}), Role: relay.RoleCustomer, Store: 1, Customer: "green"}
+		first := r.Nodes[replicatest.NodeNames[0]].Service
+		for upgraded, next := range replicatest.NodeNames {
+			for _, name := range replicatest.NodeNames {
+				err := r.Nodes[name].Service.Changes.CreateKey(r.Context(), link)
+				if e, _ := relay.AsError(err); e == nil || e.Code != relay.CodeUnavailable || e.Field != "role" {
+					t.Errorf("%s, with %d of three nodes upgraded: %v", name, upgraded, err)
+				}
+			}
+			self := *first.Metadata.Members.Node(next)
+			self.CommandFormat = state.Format7
+			if _, err := first.Metadata.Propose(r.Context(), &state.PutNode{Node: &self}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := first.Changes.CreateKey(r.Context(), link); err != nil {
+			t.Errorf("with all nodes upgraded: %v", err)
+		}
+	})
+}
+
+func TestScriptsWaitForAllNodes(t *testing.T) {
+	replicatest.WithThreeNodesOf(t, state.Format5, func(r *replicatest.Cluster) {
+		for _, name := range replicatest.NodeNames {
+			if err := r.Nodes[name].Service.Changes.StoreEngine(r.Context(), []byte("engine")); peer.CodeOf(err) != relay.CodeUnavailable {
+				t.Errorf("%s stores an engine that older nodes don't know: %v", name, err)
+			}
+		}
+	})
+}
+
+// An older node can join until something newer is used. After that it would stop at the log.
+func TestUsedFormatKeepsOlderNodesOut(t *testing.T) {
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		n := r.Nodes["n1"].Service
+		older := func(name string) error {
+			return n.Cluster.AddNode(r.Context(), bootstrap.Member{Node: relay.Node{ID: name, Address: name, CommandFormat: state.FormatDeleteReplayed}, RaftServerID: name})
+		}
+		r.Put(r.Nodes["n2"], "w")
+		if err := older("n4"); err != nil {
+			t.Fatalf("an older node cannot join although nothing newer is used: %v", err)
+		}
+		for _, name := range replicatest.NodeNames {
+			if err := r.Nodes[name].Service.Cluster.PauseDeliveries(r.Context(), true); peer.CodeOf(err) != relay.CodeUnavailable {
+				t.Errorf("%s pauses deliveries although n4 does not support it: %v", name, err)
+			}
+		}
+		if _, err := n.Metadata.Propose(r.Context(), &state.DeleteNode{ID: "n4"}); err != nil {
+			t.Fatal(err)
+		}
+		r.Pause("n3", true)
+		r.Pause("n3", false)
+		if err := older("n5"); peer.CodeOf(err) != relay.CodeConflict {
+			t.Errorf("an older node can join: %v", err)
+		}
+	})
+}
+
+// A node that comes back with an empty disk is a member twice until its old server is removed. That must not lower the
+// format of the cluster.
+func TestLostDiskDoesNotLowerTheFormat(t *testing.T) {
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		r.Kill("n3")
+		time.Sleep(4 * time.Second) // other nodes lead
+		r.AddNode("n3")
+		n := r.Nodes["n1"].Service
+		r.WaitFor("both servers are members", func() bool { return len(n.Metadata.Raft().Members()) == 4 })
+		if got := n.Metadata.Format(); got != state.Format {
+			t.Errorf("format %d", got)
+		}
+	})
+}

@@ -1,0 +1,244 @@
+package metadata
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// Group is this node's replica of the metadata group.
+type Group struct {
+	*Lease
+	opt     Options
+	ctx     context.Context // ends when this node stops
+	Peers   *peer.Transport
+	Members Members
+	Loader  *PluginLoader
+	group   *cluster.Group
+	leads   atomic.Bool
+	// visibleIndex is the log index up to which the in-memory copies are current.
+	visibleIndex atomic.Uint64
+	// backupBarrier is the last entry that makes running backups inconsistent; see noteBackupBarrier.
+	backupBarrier atomic.Uint64
+	jobsChanged   broadcast
+	pauses        pauses
+	usedFormat    atomic.Int64 // the newest command format in use: no node that lacks it can join
+	// applying is held from Apply to the end of OnApplied, and while the in-memory copies are loaded, so that they get
+	// every change exactly once. It may be held while a plugin is loaded.
+	applying peer.Mutex
+	wg       sync.WaitGroup
+}
+
+// New returns the metadata group of a node that stops when ctx ends.
+func New(ctx context.Context, opt Options) *Group {
+	opt.Self.RaftServerID = opt.Node.ServerID()
+	m := &Group{
+		opt:      opt,
+		ctx:      ctx,
+		applying: peer.NewMutex(),
+	}
+	m.Peers = peer.New(ctx, opt.Node, opt.Self.ID, m, opt.Logger)
+	m.Members.onNodesChanged, m.Members.placementChanged = m.connect, make(chan struct{}, 1)
+	m.Lease, m.Loader = newLease(m), newPluginLoader(m)
+	return m
+}
+
+// Start opens the replica, serves the other nodes, and renews the metadata lease until Close. If plugins is nil, plugin
+// versions need no loading.
+func (g *Group) Start(plugins Plugins) error {
+	g.Loader.plugins = plugins
+	if err := g.open(); err != nil {
+		return err
+	}
+	g.serve()
+	g.wg.Go(g.renewLoop)
+	return nil
+}
+
+func (g *Group) open() error {
+	g.applying.Lock()
+	defer g.applying.Unlock()
+	group, err := g.opt.Node.StartGroupOf(GroupID, (*machine)(g), g.opt.Voters)
+	if err != nil {
+		return fmt.Errorf("start the metadata group: %w", err)
+	}
+	g.group = group
+	if err := g.loadState(); err != nil {
+		return err
+	}
+	group.Watch(g.onLeadershipChange)
+	return nil
+}
+
+// serve starts to answer calls from other nodes.
+func (g *Group) serve() {
+	g.Peers.Handle(peer.MethodProposeMeta, func(ctx context.Context, _ string, request []byte) ([]byte, error) {
+		return peer.JSON(g.commit(ctx, request))
+	})
+	g.Peers.Handle(peer.MethodLease, g.serveLease)
+	g.Peers.Handle(peer.MethodMetaReadIndex, func(ctx context.Context, _ string, request []byte) ([]byte, error) {
+		return peer.ServeReadIndex(ctx, g.group, request)
+	})
+	g.Peers.Handle(peer.MethodPrefetch, g.Loader.servePrefetch)
+}
+
+// Close waits until nothing runs any more. The context must have ended.
+func (g *Group) Close() {
+	g.wg.Wait()
+	g.Loader.stop()
+}
+
+// onLeadershipChange starts or ends this node's leader term. Nodes that may hold a metadata lease from the previous
+// leader are noted first, so that no change is acknowledged before they have it.
+func (g *Group) onLeadershipChange(l cluster.LeadershipChange) {
+	if l.Leader {
+		g.holders.begin(NodesOf(g.group))
+		g.holders.begin(g.Members.ids()) // a node that has just left may hold one, too
+	}
+	g.leads.Store(l.Leader)
+	g.renewSoon()
+}
+
+func (g *Group) stamp() int64 { return g.opt.Clock.Now().UnixMilli() }
+
+// Raft returns the raft group.
+func (g *Group) Raft() *cluster.Group { return g.group }
+
+// View returns the committed state as this node has applied it.
+func (g *Group) View() cluster.View { return g.group.View() }
+
+// Leads reports whether this node leads the group.
+func (g *Group) Leads() bool { return g.leads.Load() }
+
+// Leader implements peer.Group.
+func (g *Group) Leader() (string, bool) { return g.group.Leader() }
+
+// IsLocal implements peer.Group: every node has a replica.
+func (g *Group) IsLocal() bool { return true }
+
+// ForgetLeader implements peer.Group.
+func (g *Group) ForgetLeader() {}
+
+// JobsChanged returns a channel that is closed when a replay job changes.
+func (g *Group) JobsChanged() <-chan struct{} { return g.jobsChanged.wait() }
+
+// loadState fills the in-memory copies.
+func (g *Group) loadState() error {
+	view := g.group.View()
+	var c registry.Snapshot
+	if err := state.Webhooks(view, func(w *relay.Webhook) { c.Webhooks = append(c.Webhooks, w) }); err != nil {
+		return fmt.Errorf("read webhooks: %w", err)
+	}
+	if err := state.Plugins(view, func(p *relay.Plugin) { c.Plugins = append(c.Plugins, p) }); err != nil {
+		return fmt.Errorf("read plugins: %w", err)
+	}
+	if err := state.Chains(view, func(h *relay.Chain) { c.Chains = append(c.Chains, h) }); err != nil {
+		return fmt.Errorf("read chains: %w", err)
+	}
+	var err error
+	if c.Revision, err = state.Revision(view); err != nil {
+		return fmt.Errorf("read revision: %w", err)
+	}
+	g.opt.Registry.Reset(c)
+	var tenants []relay.Tenant
+	var keys []*relay.Key
+	keyed, err := state.LoadAccess(view, func(s *relay.Tenant) { tenants = append(tenants, *s) }, func(k *relay.Key) { keys = append(keys, k) })
+	if err != nil {
+		return fmt.Errorf("read tenants and keys: %w", err)
+	}
+	g.opt.Directory.Reset(tenants, keys, keyed)
+	var types []*relay.EventType
+	if err := state.EventTypes(view, func(t *relay.EventType) { types = append(types, t) }); err != nil {
+		return fmt.Errorf("read event types: %w", err)
+	}
+	g.opt.Types.Reset(types)
+	if err := g.Members.load(view); err != nil {
+		return err
+	}
+	paused, err := state.LoadPauses(view)
+	if err != nil {
+		return fmt.Errorf("read the pauses of deliveries: %w", err)
+	}
+	g.pauses.set(paused)
+	used, err := state.UsedFormat(view)
+	if err != nil {
+		return fmt.Errorf("read the command format in use: %w", err)
+	}
+	g.usedFormat.Store(int64(used))
+	g.visibleIndex.Store(g.group.AppliedIndex())
+	g.renewSoon()
+	return nil
+}
+
+// Command is a command of the metadata group.
+type Command interface{ Encode() ([]byte, error) }
+
+// Propose commits a command at the group's leader, with the audit record of the context if there is one. When it
+// returns, the change applies on every node. If c is nil, only the audit record is stored.
+func (g *Group) Propose(ctx context.Context, c Command) (*state.MetaResult, error) {
+	var data []byte
+	if c != nil {
+		var err error
+		if data, err = c.Encode(); err != nil {
+			return nil, err
+		}
+	}
+	if a := relay.AuditFromContext(ctx); a != nil {
+		var err error
+		if data, err = state.EncodeAudited(a, data); err != nil {
+			return nil, err
+		}
+	}
+	data, err := g.CheckCommand(ctx, state.CheckMeta, data)
+	if err != nil {
+		return nil, err
+	}
+	r, err := peer.AtLeader(ctx, g.Peers, g, func() (*state.MetaResult, error) { return g.commit(ctx, data) },
+		peer.MethodProposeMeta, func() []byte { return data }, peer.ReadJSON[state.MetaResult])
+	if err == nil && r.Err != nil {
+		return nil, r.Err
+	}
+	return r, err
+}
+
+// commit commits a command on this node, which must be the leader.
+func (g *Group) commit(ctx context.Context, data []byte) (*state.MetaResult, error) {
+	if !g.leads.Load() {
+		return nil, peer.ErrNoLeader
+	}
+	data, err := g.CheckCommand(ctx, state.CheckMeta, data)
+	if err != nil {
+		return nil, err
+	}
+	result, err := peer.Wait(ctx, g.group.Propose(data))
+	if err != nil {
+		return nil, err
+	}
+	r := result.(*state.MetaResult)
+	if !r.AffectsRegistry() {
+		return r, nil
+	}
+	index := g.visibleIndex.Load()
+	g.group.PushCommitIndex(index)
+	return r, g.waitEverywhere(ctx, index)
+}
+
+// CatchUp waits until this node has applied everything that was committed before the call.
+func (g *Group) CatchUp(ctx context.Context) error {
+	return g.Peers.CatchUp(ctx, g, g.group, peer.MethodMetaReadIndex, func(applied any) []byte { return fmt.Append(nil, applied) })
+}
+
+// BackupBarrier returns the last entry that makes running backups inconsistent, after running do between two entries.
+func (g *Group) BackupBarrier(do func()) uint64 {
+	g.applying.Lock()
+	defer g.applying.Unlock()
+	do()
+	return g.backupBarrier.Load()
+}

@@ -1,0 +1,182 @@
+package metadata
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// Plugins runs plugin versions on this node. plugins.Host implements it.
+type Plugins interface {
+	// Prepare loads a version, so that deliveries need not wait for it. It may be called again for a loaded version.
+	Prepare(ctx context.Context, p *relay.Plugin) error
+	// Prefetch compiles a module that is about to become a version, with the lowest priority. It stays loaded until
+	// done is called, which the caller must do.
+	Prefetch(ctx context.Context, tenant uint32, sha256 string) (done func(), err error)
+	// Release unloads a version that no event refers to any more. It must not block.
+	Release(p *relay.Plugin)
+	// Stats returns the counters of all loaded versions, for the other nodes.
+	Stats() []relay.PluginStats
+}
+
+// PluginLoader loads plugin versions before this node accepts events that use them. A version that cannot be loaded
+// takes effect all the same: only the deliveries that need it fail, with an error that says why.
+type PluginLoader struct {
+	group   *Group
+	plugins Plugins // nil: versions need no loading
+	running sync.WaitGroup
+
+	mu sync.Mutex
+	// started is set when the metadata log has been replayed. Versions are loaded from then on, because earlier ones
+	// may be deleted by the end of the log.
+	started bool
+	// loading has the versions that are not loaded yet. The value is true for those that the node needs before it is
+	// ready.
+	loading    map[state.PluginRef]bool
+	prefetches map[pendingModule]chan struct{} // closed when loading has ended, successfully or not
+}
+
+// maxLoadWait is how long a metadata change waits for its plugins. Loading from the cache takes less. If a version has
+// to be compiled first, only the events that use it wait longer, not the metadata group.
+const maxLoadWait = 250 * time.Millisecond
+
+func newPluginLoader(g *Group) *PluginLoader {
+	return &PluginLoader{group: g, loading: map[state.PluginRef]bool{}, prefetches: map[pendingModule]chan struct{}{}}
+}
+
+// PluginRef returns the reference of a plugin version.
+func PluginRef(p *relay.Plugin) state.PluginRef {
+	return state.PluginRef{Store: p.Store, Name: p.Name, Version: p.Version}
+}
+
+// load is also called before a change is proposed, so that applying it takes no time. (A new version has no name before
+// that. The node that uploads it keeps the module loaded until the version exists.)
+func (l *PluginLoader) load(p *relay.Plugin) {
+	l.mu.Lock()
+	started := l.started
+	l.mu.Unlock()
+	if !started {
+		return
+	}
+	if err := l.plugins.Prepare(l.group.ctx, p); err != nil && l.group.ctx.Err() == nil {
+		l.group.opt.Logger.Error("failed to prepare a plugin: deliveries that need it fail", "store", l.group.opt.Directory.StoreName(p.Store), "plugin", p.Ref(), "error", err)
+	}
+}
+
+// waitLoaded loads versions before they are added to the registry. When it returns, they are loaded, or events that use
+// them are rejected until they are.
+func (l *PluginLoader) waitLoaded(versions ...*relay.Plugin) {
+	select {
+	case <-l.startLoading(versions):
+	case <-time.After(maxLoadWait):
+	}
+}
+
+// startLoading loads versions in the background and closes ready at the end.
+func (l *PluginLoader) startLoading(versions []*relay.Plugin) (ready <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	done := make(chan struct{})
+	if !l.started || len(versions) == 0 {
+		close(done)
+		return done
+	}
+	for _, p := range versions {
+		if !l.isLoading(p) {
+			l.loading[PluginRef(p)] = false
+		}
+	}
+	l.running.Go(func() {
+		defer close(done)
+		l.loadAll(versions)
+	})
+	return done
+}
+
+func (l *PluginLoader) release(p *relay.Plugin) {
+	if l.plugins != nil {
+		l.plugins.Release(p)
+	}
+}
+
+// Start loads the versions in use, which this node needs before it is ready, and enables loading of new ones. No event
+// may have been accepted yet.
+func (l *PluginLoader) Start() {
+	if l.plugins == nil {
+		return
+	}
+	l.group.applying.Lock()
+	defer l.group.applying.Unlock()
+	inUse := l.group.opt.Registry.ActiveVersions()
+	l.mu.Lock()
+	l.started = true
+	for _, p := range inUse {
+		l.loading[PluginRef(p)] = true
+	}
+	l.mu.Unlock()
+	l.startLoading(inUse)
+}
+
+// stop waits for loads in progress. ctx must have ended.
+func (l *PluginLoader) stop() {
+	l.mu.Lock()
+	l.started = false // nothing is loaded any more
+	l.mu.Unlock()
+	l.running.Wait()
+}
+
+// loadAll loads versions and removes them from l.loading.
+func (l *PluginLoader) loadAll(inUse []*relay.Plugin) {
+	for _, p := range inUse {
+		l.load(p)
+		l.mu.Lock()
+		delete(l.loading, PluginRef(p))
+		l.mu.Unlock()
+	}
+}
+
+// CountMissing returns how many versions are still missing before the node is ready.
+func (l *PluginLoader) CountMissing() (n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, first := range l.loading {
+		if first {
+			n++
+		}
+	}
+	return n
+}
+
+// isLoading reports whether a version is not loaded yet. mu must be held.
+func (l *PluginLoader) isLoading(p *relay.Plugin) bool {
+	_, waits := l.loading[PluginRef(p)]
+	return waits
+}
+
+// CheckLoaded returns an error if an event uses a version that is not loaded yet.
+func (l *PluginLoader) CheckLoaded(r *registry.Registry, events []state.NewEvent) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.loading) == 0 {
+		return nil
+	}
+	for i := range events {
+		for _, t := range events[i].Event.Targets {
+			for _, link := range r.Chain(t.Webhook, t.Revision) {
+				if p := link.Plugin; p != nil && l.isLoading(p) {
+					return &relay.Error{
+						Code:       relay.CodeUnavailable,
+						Message:    fmt.Sprintf("the plugin %s is still being compiled", p.Ref()),
+						RetryAfter: 1,
+					}
+				}
+			}
+		}
+	}
+	return nil
+}

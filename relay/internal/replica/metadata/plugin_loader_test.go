@@ -1,0 +1,95 @@
+package metadata_test
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// No event is accepted that uses a version which is not loaded on this node.
+func TestPluginIsLoadedBeforeEventsUseIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s *replicatest.Instance
+		q := &replicatest.Plugins{Blocked: replicatest.Closed(), Check: func(p *relay.Plugin) {
+			if newest := s.Registry.Plugin(1, p.Name, 0); newest != nil && newest.Version >= p.Version {
+				t.Errorf("%s is loaded after the registry knows it", p.Ref())
+			}
+		}}
+		s = replicatest.OpenServiceWith(t, vfs.NewMem(), func(_ *replica.Options, using *replica.Consumers) { using.Plugins = q })
+		defer s.Close(t)
+		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
+		s.PushPlugin(t, "a", replicatest.Module("a", 10))
+		s.PushPlugin(t, "a", replicatest.Module("b", 10))
+		if got := q.TakeCalls(); got != "prepare a@1, prepare a@2" {
+			t.Errorf("after uploads: %s", got)
+		}
+		q.Check = nil
+		s.SetChain(t, "w", "a@1", "a") // once where the change is proposed, and again where it is applied
+		if got := q.TakeCalls(); got != "prepare a@1, prepare a@2, prepare a@1, prepare a@2" {
+			t.Errorf("after a chain was set: %s", got)
+		}
+		s.SetChain(t, "w", "a")
+		q.TakeCalls()
+		if err := s.Service.Changes.DeletePlugin(t.Context(), 1, "a", 1); err != nil || q.TakeCalls() != "" {
+			t.Errorf("after a deletion: %v", err)
+		}
+		if _, err := s.Service.Metadata.Propose(t.Context(), &state.CollectGarbage{Plugins: []state.PluginRef{{Store: 1, Name: "a", Version: 1}}}); err != nil || q.TakeCalls() != "forget a@1" {
+			t.Errorf("released: %v", err)
+		}
+	})
+}
+
+// After a start, only events that use a version wait for it. If it cannot be loaded, they don't wait either.
+func TestOnlyEventsWithAPluginWaitForItAtStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fs := vfs.NewMem()
+		s := replicatest.OpenService(t, fs)
+		for _, name := range []string{"a", "b", "c"} {
+			s.PushPlugin(t, name, replicatest.Module(name, 10))
+		}
+		a, b, plain := s.SetChain(t, "1", "a"), s.SetChain(t, "2", "b"), s.SetChain(t, "3")
+		s.Close(t)
+
+		q := &replicatest.Plugins{Blocked: make(chan struct{}), Bad: "b@1"}
+		s = replicatest.OpenServiceWith(t, fs, func(_ *replica.Options, using *replica.Consumers) { using.Plugins = q })
+		accept := func(id string, w *relay.Webhook) string {
+			e := replicatest.Event(id)
+			e.Event.Targets = s.Registry.Match(nil, 1, "order.created", nil, "")
+			for _, target := range e.Event.Targets {
+				if target.Webhook == w.Ordinal {
+					e.Event.Targets = []relay.Target{target}
+				}
+			}
+			_, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{e})
+			return peer.CodeOf(err)
+		}
+		replicatest.Eventually(t, func() bool {
+			return len(s.Service.Partitions.Started()) > 0 && s.Service.Partitions.Started()[0].Leads() && s.Service.Metadata.Leads()
+		})
+		if err := s.Service.Cluster.Ready(); err == nil || err.Error() != "2 plugins are still being compiled" {
+			t.Errorf("ready: %v", err)
+		}
+		if got := accept("1", a) + accept("2", b) + accept("3", plain); got != relay.CodeUnavailable+relay.CodeUnavailable {
+			t.Errorf("accepted: %q", got)
+		}
+		close(q.Blocked)
+		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
+		if got := accept("4", a) + accept("5", b); got != "" {
+			t.Errorf("refused: %q", got)
+		}
+		s.Close(t)
+
+		// A node that stops does not wait for plugins that are loading.
+		s = replicatest.OpenServiceWith(t, fs, func(_ *replica.Options, using *replica.Consumers) {
+			using.Plugins = &replicatest.Plugins{Blocked: make(chan struct{})}
+		})
+		s.Close(t)
+	})
+}

@@ -1,0 +1,69 @@
+package partition
+
+import (
+	"time"
+
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// entrySpacing is how long after the start of an entry the next one waits for publishers, if there is no congestion. An
+// entry costs as much CPU as several events. On a fast disk, each event would otherwise get an entry of its own. Go's
+// timers can make the wait up to 1 ms longer.
+const entrySpacing = time.Millisecond
+
+// commitFunc commits an entry with a number of events, and returns the result of each event.
+type commitFunc func(batch []*publishRequest, count int) ([]state.Accepted, error)
+
+// commitLoop commits the publishes that were queued since the last log entry, one entry at a time. So a single
+// publisher never waits, and many publishers share each sync and each raft message.
+//
+// Most publishers send their next event when they have the answer, just too late for the next entry. So the loop waits
+// for the publishers that it has answered: briefly if commits are very fast, and longer while they are congested.
+func commitLoop(queue *publishQueue, commit commitFunc, stop <-chan struct{}) {
+	var congestion congestion
+	for {
+		select {
+		case <-queue.ready:
+		case <-stop:
+			return
+		}
+		batch, count := queue.nextEntry()
+		if count == 0 {
+			continue
+		}
+		began := time.Now()
+		accepted, err := commit(batch, count)
+		queued := queue.queuedEvents()
+		answer(batch, accepted, err)
+		if err != nil || isLarge(batch) {
+			continue
+		}
+		took := time.Since(began)
+		congestion.observe(took)
+		patience := max(entrySpacing-took, min(3*congestion.delay(), maxGather))
+		if alone := len(batch) == 1 && queued == 0; !alone && patience > 0 {
+			queue.gather(count+queued, patience, stop)
+		}
+	}
+}
+
+// isLarge reports whether an entry is at least half full. Such an entry is slow even on an idle node. It may also be
+// one part of a request, whose publisher has no answer yet.
+func isLarge(batch []*publishRequest) bool {
+	size := 0
+	for _, p := range batch {
+		size += p.size
+	}
+	return size >= entryBytes/2
+}
+
+// answer passes the results of an entry to the waiting publishers.
+func answer(batch []*publishRequest, accepted []state.Accepted, err error) {
+	for _, f := range batch {
+		result := publishResult{err: err}
+		if n := len(f.events); err == nil {
+			result.accepted, accepted = accepted[:n:n], accepted[n:]
+		}
+		f.done <- result
+	}
+}

@@ -1,0 +1,50 @@
+package partition
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"testing"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+func TestDiskReserve(t *testing.T) {
+	const mb = 1 << 20
+	for _, c := range []struct{ total, want uint64 }{{100 * mb, 25 * mb}, {1000 * mb, 250 * mb}, {4000 * mb, 512 * mb}, {100_000 * mb, 5000 * mb}} {
+		if got := reserve(c.total); got != c.want {
+			t.Errorf("on a disk of %d MB the reserve is %d MB, want %d", c.total/mb, got/mb, c.want/mb)
+		}
+	}
+}
+
+// The backlog limit shrinks to 0 as the disk fills, and then nothing is accepted. This starts at the second check, and
+// ends when there is space again.
+func TestBacklogLimitShrinksAsTheDiskFills(t *testing.T) {
+	const gb = 1 << 30
+	free := uint64(0)
+	resolved := errors.New("resolved")
+	d := NewDisk(func() (uint64, uint64, error) { return free, 100 * gb, nil }, slog.New(slog.DiscardHandler))
+	p := &Partition{shared: &Partitions{opt: Options{MaxBacklog: 1000, Disk: d, Resolve: func([]state.NewEvent) error { return resolved }}}}
+	p.publishing.p, p.leading.dispatcher = p, struct{ state.Dispatcher }{}
+	for _, c := range []struct {
+		free           uint64
+		first, want    int
+		firstFull, low bool
+	}{{50 * gb, 1000, 1000, false, false}, {10 * gb, 1000, 1000, false, false}, {1 * gb, 1000, 0, false, true}, {7.5 * gb, 500, 500, false, true}, {11 * gb, 1000, 1000, false, true}, {13 * gb, 1000, 1000, false, false}} {
+		free = c.free
+		d.check()
+		if got := d.backlogLimit(1000); got != c.first || d.full.Load() != c.firstFull {
+			t.Errorf("at the first check with %d GB free the limit is %d, want %d", free/gb, got, c.first)
+		}
+		d.check()
+		if got := d.backlogLimit(1000); got != c.want || d.low.Load() != c.low {
+			t.Errorf("with %d GB free the limit is %d, want %d", free/gb, got, c.want)
+		}
+		_, err := p.publishing.publish(context.Background(), []state.NewEvent{{Event: &relay.Event{Store: 1, ID: "evt_1"}}})
+		if refused := err == error(errDiskFull); refused != (free < 5*gb) || !refused && err != resolved {
+			t.Errorf("with %d GB free: %v", free/gb, err)
+		}
+	}
+}

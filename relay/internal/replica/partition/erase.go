@@ -1,0 +1,146 @@
+package partition
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// eraseTimeout is how long Erase waits for the disks. A purge takes a fraction of a second, but several seconds behind
+// others or on a slow disk.
+const eraseTimeout = 30 * time.Second
+
+// Erase deletes the data of an event and the logged details of its attempts. When it returns without an error, no file
+// of any replica contains them. A node whose replica was removed earlier may still have them until Pebble rewrites the
+// tables that the replica shared with other groups. A repeated call is safe, and waits for whatever an earlier one did
+// not finish.
+func (e *Events) Erase(ctx context.Context, partition int, sequence uint64) error {
+	p := e.partitions.At(partition)
+	if p == nil {
+		return relay.NotFound("no such event; it is past its retention")
+	}
+	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
+	defer cancel()
+	_, err := peer.AtLeader(ctx, e.partitions.peers, p, func() (struct{}, error) { return struct{}{}, p.erase(ctx, sequence) },
+		peer.MethodErase, func() []byte { return p.encodeRequest(eraseRequest{sequence}) }, peer.NoResult)
+	return err
+}
+
+type eraseRequest struct {
+	Sequence uint64 `json:"sequence"`
+}
+
+// purgeRequest lists the key ranges to purge once a log entry is applied.
+type purgeRequest struct {
+	Applied uint64             `json:"applied"`
+	Spans   []cluster.KeyRange `json:"spans"`
+}
+
+// erase deletes the data on this node, which must lead, and makes every replica purge it from disk.
+func (p *Partition) erase(ctx context.Context, sequence uint64) error {
+	if !p.Leads() {
+		return peer.ErrNoLeader
+	}
+	result, err := p.Propose(ctx, (&state.Erase{Stamp: p.shared.stamp(), Sequence: sequence}).Encode())
+	if err != nil {
+		return err
+	}
+	if result.Erased == nil {
+		return relay.NotFound("no such event; it is past its retention")
+	}
+	p.outcomes.wait()
+	request := purgeRequest{p.group.AppliedIndex(), make([]cluster.KeyRange, len(result.Erased.Spans))}
+	for i, s := range result.Erased.Spans {
+		request.Spans[i] = cluster.KeyRange{Lower: s[0], Upper: s[1]}
+	}
+	return p.purgeAll(ctx, sequence, &request)
+}
+
+func (p *Partition) purgeAll(ctx context.Context, sequence uint64, request *purgeRequest) error {
+	nodes := metadata.NodesOf(p.group)
+	errs := make([]error, len(nodes))
+	var wg sync.WaitGroup
+	for i, node := range nodes {
+		wg.Go(func() {
+			if node == p.shared.peers.Self() {
+				errs[i] = p.purge(ctx, request)
+			} else {
+				_, errs[i] = p.shared.peers.Call(ctx, node, peer.MethodPurge, p.encodeRequest(request))
+			}
+		})
+	}
+	wg.Wait()
+	for i, err := range errs {
+		if errors.Is(err, peer.ErrNoLeader) { // a purge needs no leader, so Call's text would mislead
+			err = errors.New("the node is not reachable or has not opened the partition")
+		}
+		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
+			p.shared.opt.Logger.Error("erased data may remain on a disk until the next purge",
+				"partition", p.ID, "sequence", sequence, "peer", nodes[i], "error", err)
+		}
+	}
+	if errors.Join(errs...) != nil {
+		return &relay.Error{
+			Code:       relay.CodeUnavailable,
+			Message:    "the event's data is erased, but may still be on the disk of a node; send the DELETE again to wait until it is gone",
+			RetryAfter: 5,
+		}
+	}
+	return nil
+}
+
+func (p *Partition) purge(ctx context.Context, request *purgeRequest) error {
+	if err := p.group.WaitApplied(ctx, request.Applied); err != nil {
+		return err
+	}
+	return p.group.SecureDelete(ctx, request.Spans)
+}
+
+// wait waits until entries of outcomes that are being built are applied. Then the attempt details in them are
+// deleted from the state and can be removed from the log.
+func (ou *outcomes) wait() {
+	ou.building.Lock()
+	defer ou.building.Unlock()
+}
+
+// recentErasures remembers the events that were erased recently. The details of attempts that were in flight at that
+// time must not be written to the log at all.
+type recentErasures struct {
+	mu                sync.Mutex
+	current, previous map[uint64]bool
+	since             time.Time // when recent was started
+}
+
+// maxAttemptDuration is an upper bound for the duration of an attempt, much longer than the longest timeout.
+const maxAttemptDuration = 10 * time.Minute
+
+func (e *recentErasures) add(sequence uint64, now time.Time) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.current == nil || now.Sub(e.since) > maxAttemptDuration {
+		e.previous, e.current, e.since = e.current, map[uint64]bool{}, now
+	}
+	e.current[sequence] = true
+}
+
+// strip removes the attempt details of erased events from outcomes, and error texts that plugins produced from their
+// data.
+func (e *recentErasures) strip(outcomes []*relay.Outcome) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if len(e.current)+len(e.previous) == 0 {
+		return
+	}
+	for _, o := range outcomes {
+		if !o.Test && (e.current[o.Sequence] || e.previous[o.Sequence]) {
+			o.Evidence, o.Error = nil, relay.RedactPluginReason(o.Error)
+		}
+	}
+}

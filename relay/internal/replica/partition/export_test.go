@@ -1,0 +1,32 @@
+package partition
+
+import "github.com/omnisales/edgerelay/relay/internal/state"
+
+// These are for the tests.
+const (
+	DiskEvery  = diskEvery
+	EntryBytes = entryBytes
+)
+
+// CountFitting returns how many of the events fit into one call between nodes.
+func CountFitting(events []state.NewEvent) int { return countFitting(events) }
+
+// Restored does the same as after the state was replaced by a snapshot.
+func (p *Partition) Restored() error { return (*machine)(p).OnRestored() }
+
+// LimitQueue sets how many bytes of publish requests may be queued.
+func (p *Partition) LimitQueue(bytes int) {
+	p.publishing.queue.mu.Lock()
+	defer p.publishing.queue.mu.Unlock()
+	p.publishing.queue.limit = bytes
+}
+
+// ForgetLast undoes the opening of the last partition, which must have no replica on this node. It is reopened soon.
+func (pa *Partitions) ForgetLast() {
+	all := pa.All()
+	all = all[:len(all)-1]
+	pa.all.Store(&all)
+}
+
+// Unopened returns a partition as it is before its local replica is opened.
+func (pa *Partitions) Unopened(id Identity) *Partition { return pa.newPartition(id) }

@@ -1,0 +1,251 @@
+package partition
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// outcomeWriter commits the outcomes and the cursor of a partition during one leader term. It batches them into log
+// entries.
+type outcomeWriter struct {
+	p           *Partition
+	term        uint64
+	cursor      atomic.Uint64
+	cursorMoved chan struct{} // wakes run; has capacity 1
+	// sentCursor is the cursor in the last entry. Only run uses it.
+	sentCursor uint64
+	outcomes   chan *relay.Outcome
+	flushSoon  chan struct{} // something waits for a queued outcome, or there are enough for an entry
+	stop       chan struct{}
+	ctx        context.Context // ends when close no longer waits for commits
+	cancel     context.CancelFunc
+	wg         sync.WaitGroup
+}
+
+const (
+	// batchWindow is the time between two entries of outcomes. Every entry costs a sync on each replica, however small
+	// it is, and publishes wait for these syncs. So busy partitions write at the same moments, on all nodes, and share
+	// them. Only the cursor and the attempt log are delayed by it. Outcomes that a crash loses are delivered again. An
+	// idle partition writes immediately.
+	batchWindow = 20 * time.Millisecond
+	// maxBatchWindow replaces batchWindow if commits are slow.
+	maxBatchWindow = 8 * batchWindow
+	// urgentBatchWindow replaces batchWindow if an ordering key or a retry row waits for the outcome.
+	urgentBatchWindow = 4 * time.Millisecond
+	entryOutcomes     = 1024
+	// runsFrom is the smallest number of outcomes for which attempts share rows. With fewer, that saves little.
+	runsFrom = 16
+	// cursorLag is how long a new cursor may wait if there is no outcome to write. Events without a matching webhook
+	// move the cursor too, and expiry depends on it.
+	cursorLag = time.Second
+	// recordTime is how long close waits if nothing can be committed, and how long late outcomes wait for a leader.
+	recordTime = 10 * time.Second
+)
+
+func newOutcomeWriter(p *Partition, term uint64) *outcomeWriter {
+	ctx, giveUp := context.WithCancel(context.Background())
+	s := &outcomeWriter{
+		ctx:         ctx,
+		cancel:      giveUp,
+		p:           p,
+		term:        term,
+		outcomes:    make(chan *relay.Outcome, 4*entryOutcomes),
+		cursorMoved: make(chan struct{}, 1),
+		flushSoon:   make(chan struct{}, 1),
+		stop:        make(chan struct{}),
+	}
+	s.wg.Go(s.run)
+	return s
+}
+
+// close stops the writer after all queued outcomes were proposed.
+func (w *outcomeWriter) close() {
+	defer time.AfterFunc(recordTime, w.cancel).Stop()
+	close(w.stop)
+	w.wg.Wait()
+	w.cancel()
+}
+
+// Reader returns the partition's committed state.
+func (w *outcomeWriter) Reader() state.Reader { return w.p.group.View() }
+
+// HasLease reports whether this node leads the partition and no other node can.
+func (w *outcomeWriter) HasLease() bool { return w.p.group.LeaseValid() }
+
+// Partitions returns readers of all partitions, by index.
+func (w *outcomeWriter) Partitions() []state.Reader { return w.p.shared.ReadLocal() }
+
+// HasPredecessors reports whether there are partitions of older partition sets.
+func (w *outcomeWriter) HasPredecessors() bool { return len(predecessors(w.p)) > 0 }
+
+// Predecessors returns current readers of the partitions of older sets. A delivery that is sent again here may have to
+// wait for one that was sent again there, which a lagging replica would not know.
+func (w *outcomeWriter) Predecessors() ([]state.Reader, error) {
+	return readLinearizable(w.p.shared.ctx, predecessors(w.p))
+}
+
+// Deleted reports whether a webhook was deleted, as far as this node knows.
+func (w *outcomeWriter) Deleted(webhook uint32) bool {
+	id, err := state.DeletedWebhookID(w.p.shared.meta.View(), webhook)
+	if err != nil {
+		w.p.shared.opt.Logger.Error("failed to look up a deleted webhook", "error", err)
+	}
+	return id != ""
+}
+
+// SetCursor sets the cursor for the next entry.
+func (w *outcomeWriter) SetCursor(sequence uint64) {
+	w.cursor.Store(sequence)
+	queue.Wake(w.cursorMoved)
+}
+
+// RecordOutcome queues an outcome. It blocks while the queue is full, which slows the dispatcher down to the speed of
+// the disk.
+func (w *outcomeWriter) RecordOutcome(o *relay.Outcome) {
+	select {
+	case w.outcomes <- o:
+	case <-w.stop: // the term is over, so the outcome would be dropped anyway
+	}
+	if o.OrderingGroup != 0 || o.HadRow || len(w.outcomes) >= entryOutcomes {
+		queue.Wake(w.flushSoon)
+	}
+}
+
+func (w *outcomeWriter) run() {
+	var last time.Time
+	var lag <-chan time.Time
+	window := batchWindow
+	for {
+		var first *relay.Outcome
+		select {
+		case first = <-w.outcomes:
+		case <-w.cursorMoved:
+			if lag == nil && w.cursor.Load() > w.sentCursor {
+				lag = time.After(cursorLag)
+			}
+			continue
+		case <-lag:
+			lag = nil
+			if w.cursor.Load() > w.sentCursor {
+				w.commitBatch(nil)
+			}
+			continue
+		case <-w.stop:
+			w.drain()
+			return
+		}
+		w.waitBatchWindow(last, window)
+		last = time.Now()
+		w.commitBatch(first)
+		window = windowAfter(time.Since(last))
+	}
+}
+
+// windowAfter returns the time between two entries, given how long the last commit took. On busy nodes commits are
+// slow, and fewer entries make them faster. Doubling the window keeps the moments common to all partitions.
+func windowAfter(commit time.Duration) time.Duration {
+	window := batchWindow
+	for window < 8*commit && window < maxBatchWindow {
+		window *= 2
+	}
+	return window
+}
+
+// waitBatchWindow waits for more outcomes after the previous entry.
+func (w *outcomeWriter) waitBatchWindow(last time.Time, window time.Duration) {
+	if time.Since(last) >= window {
+		return
+	}
+	select {
+	case <-cluster.AlignedTick(window):
+		return
+	case <-w.stop:
+		return
+	case <-w.flushSoon:
+	}
+	if len(w.outcomes) >= entryOutcomes {
+		return
+	}
+	select {
+	case <-time.After(time.Until(last.Add(urgentBatchWindow))):
+	case <-w.stop:
+	}
+}
+
+// drain commits the remaining outcomes, because a planned stop must lose none.
+func (w *outcomeWriter) drain() {
+	for {
+		select {
+		case o := <-w.outcomes:
+			w.commitBatch(o)
+		default:
+			return
+		}
+	}
+}
+
+// commitBatch writes one entry with the given outcome, if any, and those queued behind it, and waits until it is
+// committed. More outcomes are queued in the meantime.
+func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
+	var batch []*relay.Outcome
+	size := 0
+	if first != nil {
+		batch, size = append(batch, first), outcomeSize(first)
+	}
+	for len(batch) < entryOutcomes && size < entryBytes {
+		select {
+		case o := <-w.outcomes:
+			batch, size = append(batch, o), size+outcomeSize(o)
+			continue
+		default:
+		}
+		break
+	}
+	inRuns := len(batch) >= runsFrom && w.mayUseRuns()
+	w.p.outcomes.building.Lock()
+	defer w.p.outcomes.building.Unlock()
+	w.p.outcomes.erasures.strip(batch)
+	w.sentCursor = w.cursor.Load()
+	c := state.RecordOutcomes{
+		Stamp:    w.p.shared.stamp(),
+		Term:     w.term,
+		Cursor:   w.sentCursor,
+		Outcomes: batch,
+		Notices:  w.p.noticesOf(batch),
+		InRuns:   inRuns,
+	}
+	state.Fit(&c, w.p.shared.meta.Format)
+	data := c.Encode()
+	for {
+		proposal := w.p.group.Propose(data)
+		select {
+		case <-proposal.Done():
+		case <-w.ctx.Done():
+			return
+		}
+		_, err := proposal.Wait()
+		// Proposals are also rejected during a leadership transfer, which may fail.
+		refused := overloaded(err) || errors.Is(err, cluster.ErrNotLeader)
+		if !refused || !w.p.group.IsLeader() || w.p.group.Term() != w.term {
+			return // recorded, or the term is over and its outcomes are void
+		}
+		time.Sleep(10 * time.Millisecond) // close waits for this, too: a lost outcome means a repeated delivery
+	}
+}
+
+// mayUseRuns reports whether every node can read attempts that share a row, including nodes that join later.
+func (w *outcomeWriter) mayUseRuns() bool {
+	ctx, cancel := context.WithTimeout(w.ctx, maxBatchWindow)
+	defer cancel()
+	return w.p.shared.meta.UseFormat(ctx, state.Format7) == nil
+}
+
+func overloaded(err error) bool { return errors.Is(err, cluster.ErrOverloaded) }

@@ -1,0 +1,74 @@
+package partition_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/longtest"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// A planned stop records all outcomes of attempts in flight, even when the group is overloaded. Otherwise the
+// deliveries would be repeated.
+func TestStopRecordsOutcomesUnderOverload(t *testing.T) {
+	longtest.Skip(t)
+	synctest.Test(t, func(t *testing.T) {
+		s := replicatest.OpenService(t, vfs.NewMem())
+		defer s.Close(t)
+		e := replicatest.Event("evt_1", 7)
+		e.Event.Type = "order.held"
+		if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{e}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second) // its delivery is held
+		e.Event.Sequence = 1
+		p := s.Service.Partitions.Started()[0]
+		var pending []*cluster.Proposal
+		for room := 64 << 20; room > 512; { // what a group accepts; each entry costs 256 more
+			// Outcomes of no leader term have no effect. They only use up what the group accepts.
+			data := (&state.RecordOutcomes{Outcomes: []*relay.Outcome{{Evidence: make([]byte, min(room, 2<<20)-512)}}}).Encode()
+			pending, room = append(pending, p.Raft().Propose(data)), room-len(data)-256
+		}
+		s.Dispatchers[0].Source.RecordOutcome(&relay.Outcome{Sequence: 1, Webhook: 7, EventType: e.Event.Type, AcceptedAt: e.Event.AcceptedAt, State: relay.Succeeded, HadRow: true, Attempt: 1, StatusCode: 200})
+		stopped := make(chan error)
+		go func() {
+			stopped <- p.WithoutDispatcher(func() error {
+				if all, err := state.Deliveries(p.Raft().View(), e.Event); err != nil || len(all) != 1 || all[0].State != relay.Succeeded {
+					t.Errorf("%+v, %v", all, err)
+				}
+				return nil
+			})
+		}()
+		time.Sleep(time.Second)
+		for _, one := range pending {
+			// Another entry may have taken the remaining room.
+			if _, err := one.Wait(); err != nil && !errors.Is(err, cluster.ErrOverloaded) {
+				t.Fatal(err)
+			}
+		}
+		if err := <-stopped; err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+// Events without a matching webhook move the cursor, too.
+func TestCursorAdvancesWithoutOutcomes(t *testing.T) {
+	s := replicatest.OpenService(t, vfs.NewMem())
+	defer s.Close(t)
+	if _, err := s.Service.Publisher.Accept(context.Background(), []state.NewEvent{replicatest.Event("evt_1"), replicatest.Event("evt_2")}); err != nil {
+		t.Fatal(err)
+	}
+	replicatest.Eventually(t, func() bool {
+		status, err := state.LoadStatus(s.Service.Partitions.ReadLocal()[0])
+		return err == nil && status.Cursor == 2
+	})
+}

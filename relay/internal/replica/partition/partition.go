@@ -1,0 +1,281 @@
+package partition
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Identity identifies a partition and never changes.
+type Identity struct {
+	ID       cluster.GroupID
+	Index    int    // over all partitions that ever existed, from 0
+	Set      uint32 // the partition set that it belongs to
+	setIndex int    // position in the set; see relay.Partition
+	setSize  int    // number of partitions in the set
+}
+
+func identityAt(placed *relay.Placement, i int) Identity {
+	placement := &placed.Partitions[i]
+	s := Identity{ID: cluster.GroupID(placement.Group), Index: placed.DroppedCount + i, Set: placement.Epoch}
+	for j := range placed.Partitions {
+		if placed.Partitions[j].Epoch == s.Set {
+			if s.setSize++; j < i {
+				s.setIndex++
+			}
+		}
+	}
+	return s
+}
+
+// Partition is this node's view of a partition. With a local replica it batches publishes and outcomes into log
+// entries, and feeds the dispatcher while this node leads. Without one it only forwards to other nodes.
+type Partition struct {
+	Identity
+	shared     *Partitions
+	group      *cluster.Group // nil: no local replica
+	closed     atomic.Bool    // the local replica has applied the command that closes it: it accepts no new events
+	released   atomic.Bool    // the local replica was released, and its state is being deleted
+	leaderHint atomic.Uint32  // position of the probable leader in Placement().Replicas; used without a local replica
+
+	fsm        state.PartitionFSM
+	publishing publishing
+	leading    leading
+	outcomes   outcomes
+	backlog    backlog
+	oldest     oldestPending
+
+	stopping sync.Once
+	stop     chan struct{}
+	wg       sync.WaitGroup
+}
+
+// newPartition returns a partition without a local replica.
+func (pa *Partitions) newPartition(id Identity) *Partition {
+	p := &Partition{Identity: id, shared: pa, stop: make(chan struct{})}
+	p.publishing.p = p
+	p.publishing.forwarding = newForwarding(p.publishing.publishAtLeader)
+	p.leading = leading{p: p, mu: peer.NewMutex()}
+	p.outcomes = outcomes{p: p, building: peer.NewMutex(), sending: peer.NewMutex()}
+	return p
+}
+
+// start opens the local replica. It can lead only after watch.
+func (p *Partition) start() error {
+	p.publishing.init()
+	p.leading.applying.Lock()
+	group, err := p.shared.opt.Node.StartGroupOf(p.ID, (*machine)(p), p.founders())
+	p.group = group
+	if err == nil {
+		err = p.load()
+	}
+	p.leading.applying.Unlock()
+	if err != nil {
+		return fmt.Errorf("start partition %d: %w", p.ID, err)
+	}
+	p.wg.Go(func() { commitLoop(p.publishing.queue, p.publishing.commit, p.stop) })
+	return nil
+}
+
+// watch lets the local replica lead, if there is one. The partitions of older partition sets must be in the list by
+// then, because the dispatcher has to keep the order with their pending deliveries.
+func (p *Partition) watch() {
+	if p.group != nil {
+		p.group.Watch(p.leading.onLeadershipChange)
+	}
+}
+
+// founders returns the initial voters of the group, in case it is created now. An existing group has its own members,
+// one of which adds this node.
+func (p *Partition) founders() []string {
+	if p.Set == 0 {
+		return p.shared.opt.Voters
+	}
+	if voters := p.Placement().Voters; slices.Contains(voters, p.shared.opt.Node.ServerID()) {
+		return voters
+	}
+	return nil
+}
+
+// load initializes the fields that are kept in memory from the state.
+func (p *Partition) load() error {
+	closed, err := state.LoadClosed(p.group.View())
+	if err != nil {
+		return err
+	}
+	p.closed.Store(closed != nil)
+	p.oldest.searchFrom(0)
+	return p.backlog.load(p.group.View(), p.shared.opt.Registry, p.shared.opt.Clock.Now())
+}
+
+func (p *Partition) close() {
+	p.stopping.Do(func() {
+		close(p.stop)
+		p.leading.stop()
+		p.wg.Wait()
+	})
+}
+
+// Raft returns the local replica, or nil if there is none.
+func (p *Partition) Raft() *cluster.Group { return p.group }
+
+// Leads reports whether this node leads the partition.
+func (p *Partition) Leads() bool { return p.leading.term.Load() != 0 }
+
+// IsClosed reports whether the partition is known to accept no new events.
+func (p *Partition) IsClosed() bool { return p.closed.Load() }
+
+// Load returns the number of pending deliveries, and how many events and outcomes there were recently.
+func (p *Partition) Load() (pending int, recent uint64) {
+	return p.backlog.total(), p.backlog.recentActivity(p.shared.opt.Clock.Now())
+}
+
+// Placement returns the partition's current row of the placement. It is empty if the partition was dropped.
+func (p *Partition) Placement() *relay.PartitionPlacement {
+	now := p.shared.meta.Members.Placement()
+	if p.Index < now.DroppedCount {
+		return &relay.PartitionPlacement{}
+	}
+	return &now.Partitions[p.Index-now.DroppedCount]
+}
+
+// IsLocal reports whether the local replica can be read: it leads, or it votes and stays on this node. Any other
+// replica may be far behind.
+func (p *Partition) IsLocal() bool {
+	return p.Leads() || p.group != nil && slices.Contains(p.Placement().Replicas, p.shared.peers.Self()) && metadata.Votes(p.group)
+}
+
+// Leader returns the node that leads the partition. Without a local replica it is a guess: the last known or the
+// preferred leader.
+func (p *Partition) Leader() (node string, ok bool) {
+	if p.IsLocal() {
+		return p.group.Leader()
+	}
+	replicas := p.Placement().Replicas
+	if len(replicas) == 0 {
+		return "", false // the partition was dropped
+	}
+	return replicas[int(p.leaderHint.Load())%len(replicas)], true
+}
+
+// ForgetLeader makes Leader guess another node.
+func (p *Partition) ForgetLeader() { p.leaderHint.Add(1) }
+
+// CatchUp waits until the local replica has applied everything that was committed before the call. This also applies to
+// the leader, because other replicas may apply an entry first.
+func (p *Partition) CatchUp(ctx context.Context) error {
+	return p.shared.peers.CatchUp(ctx, p, p.group, peer.MethodReadIndex, p.encodeRequest)
+}
+
+// Export opens a copy of the local replica.
+func (p *Partition) Export() (*cluster.Export, error) {
+	e, err := p.group.Export()
+	if err == nil && p.released.Load() { // the copy may have been deleted before it was opened
+		return nil, errors.Join(e.Close(), peer.ErrNoLeader)
+	}
+	return e, err
+}
+
+// Propose commits a single command on this node, which must lead, and returns its result.
+func (p *Partition) Propose(ctx context.Context, data []byte) (*state.Result, error) {
+	if p.group == nil { // this node should have a replica, but has not opened it yet
+		return nil, peer.ErrNoLeader
+	}
+	data, err := p.shared.meta.CheckCommand(ctx, state.CheckPartition, data)
+	if err != nil {
+		return nil, err
+	}
+	result, err := peer.Wait(ctx, p.group.Propose(data))
+	if err != nil {
+		return nil, err
+	}
+	return result.(*state.Result), nil
+}
+
+// ProposeAtLeader commits a command at the partition's leader and returns how many deliveries it sent again.
+func (p *Partition) ProposeAtLeader(ctx context.Context, command []byte) (int, error) {
+	command, err := p.shared.meta.CheckCommand(ctx, state.CheckPartition, command)
+	if err != nil {
+		return 0, err
+	}
+	return peer.AtLeader(ctx, p.shared.peers, p, func() (int, error) {
+		result, err := p.Propose(ctx, command)
+		if err != nil {
+			return 0, err
+		}
+		return result.Replayed, nil
+	}, peer.MethodProposeReplay, func() []byte { return append([]byte{byte(p.Index)}, command...) },
+		func(b []byte) (n int, err error) { return n, json.Unmarshal(b, &n) })
+}
+
+// encodeRequest returns a request about this partition: its index, then v as JSON.
+func (p *Partition) encodeRequest(v any) []byte {
+	b, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // cannot happen with our own types
+	}
+	return append([]byte{byte(p.Index)}, b...)
+}
+
+// machine applies the partition's entries. It implements cluster.StateMachine.
+type machine Partition
+
+// Apply applies committed entries to the state.
+func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error) {
+	m.leading.applying.Lock()
+	results := make([]any, len(entries))
+	for i, e := range entries {
+		r, err := m.fsm.Apply(b, e.Term, e.Data)
+		if err != nil {
+			m.leading.applying.Unlock()
+			return nil, fmt.Errorf("apply entry %d of partition %d: %w", e.Index, m.ID, err)
+		}
+		results[i] = r
+	}
+	return results, nil
+}
+
+// OnApplied passes the effects of entries on, after they were written.
+func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
+	defer m.leading.applying.Unlock()
+	for _, r := range results {
+		if e := r.(*state.Result).Erased; e != nil {
+			m.outcomes.erasures.add(e.Event.Sequence, m.shared.opt.Clock.Now())
+		}
+		if r.(*state.Result).Replayed > 0 {
+			m.oldest.searchFrom(r.(*state.Result).FirstReplayed)
+		}
+		if r.(*state.Result).Closed {
+			m.closed.Store(true)
+		}
+	}
+	m.shared.opt.Consumer.OnApplied()
+	for _, r := range results {
+		m.backlog.applied(r.(*state.Result), m.shared.opt.Registry, m.shared.opt.Clock.Now())
+	}
+	if m.leading.dispatcher == nil {
+		return
+	}
+	for _, r := range results {
+		m.leading.dispatcher.Applied(r.(*state.Result))
+	}
+}
+
+// OnRestored reloads what is kept in memory after the state was replaced.
+func (m *machine) OnRestored() error {
+	m.leading.applying.Lock()
+	defer m.leading.applying.Unlock()
+	m.fsm.Reset()
+	m.shared.opt.Consumer.OnApplied() // the restored state has more data, and the next entry may be long in coming
+	return (*Partition)(m).load()
+}

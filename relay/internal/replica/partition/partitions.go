@@ -1,0 +1,226 @@
+// Package partition accepts events, and stores them and the outcomes of their deliveries in partitions. Each partition
+// is a raft group on some of the nodes; this package gives access to all of them from any node.
+//
+// Guarantees: Publisher.Accept returns without an error only for events that are committed and applied. An outcome
+// takes effect only in the leader term of its dispatcher.
+package partition
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// FirstGroup is the raft group of the first partition.
+const FirstGroup = metadata.GroupID + 1
+
+// Options configure Partitions. All are required except MaxBacklog and Committed.
+type Options struct {
+	metadata.Options // those of the metadata group
+	Metadata         *metadata.Group
+	Disk             *Disk
+	// Resolve selects the webhooks of new events and writes them into Event.Targets, with intake.ResolveTargets. It runs
+	// on the node that proposes the events. Its error, a *relay.Error, rejects them.
+	Resolve    func(events []state.NewEvent) error
+	Consumer   Consumer
+	Retention  func() time.Duration // may change at any time
+	MaxBacklog int                  // pending deliveries of a partition, over all tenants; 0: no limit
+	// Committed is called after each commit of published events, with the time that it took; nil: nothing is.
+	Committed func(took time.Duration)
+}
+
+// Partitions has all partitions of the cluster, with or without a replica on this node.
+type Partitions struct {
+	opt   Options
+	meta  *metadata.Group
+	peers *peer.Transport
+	ctx   context.Context // ends when this node stops
+	// all are ordered by index, without gaps. It is nil until the metadata group has caught up. Only Open and then the
+	// loop that calls Sync, Add and Release store it.
+	all         atomic.Pointer[[]*Partition]
+	searchSlots chan struct{} // limits the text searches that run at the same time
+	wg          sync.WaitGroup
+}
+
+// New returns the partitions of a node that stops when ctx ends. There are none before Open.
+func New(ctx context.Context, opt Options) *Partitions {
+	return &Partitions{
+		opt:         opt,
+		meta:        opt.Metadata,
+		peers:       opt.Metadata.Peers,
+		ctx:         ctx,
+		searchSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)),
+	}
+}
+
+// Open opens the partitions of a placement and lets their replicas on this node lead.
+func (pa *Partitions) Open(placed *relay.Placement) error {
+	all := make([]*Partition, len(placed.Partitions))
+	for i := range all {
+		p, err := pa.open(placed, i)
+		if err != nil {
+			closeAll(all[:i])
+			return err
+		}
+		all[i] = p
+	}
+	if err := pa.removeLeftovers(all[0].ID); err != nil {
+		closeAll(all)
+		return err
+	}
+	pa.meta.Loader.Start()
+	pa.all.Store(&all)
+	for _, p := range all {
+		p.watch()
+	}
+	pa.wg.Go(pa.pollRemote)
+	pa.wg.Go(pa.refreshLeaderHints)
+	return nil
+}
+
+// Close stops the dispatchers and all proposals. The context must have ended.
+func (pa *Partitions) Close() {
+	pa.wg.Wait()
+	closeAll(pa.All())
+}
+
+func closeAll(all []*Partition) {
+	for _, p := range all {
+		p.close()
+	}
+}
+
+// All returns all partitions of the placement, including those that are not active yet.
+func (pa *Partitions) All() []*Partition {
+	if all := pa.all.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// Started returns the partitions of all sets that have been active, oldest first. It is empty until they are open on
+// this node.
+func (pa *Partitions) Started() []*Partition {
+	all := pa.All()
+	if len(all) == 0 {
+		return nil
+	}
+	set := pa.meta.Members.Placement().PartitionSet
+	for all[len(all)-1].Set > set && len(all) > 1 {
+		all = all[:len(all)-1]
+	}
+	return all
+}
+
+// InSet returns the partitions of a set, or nil if they are not open on this node yet.
+func (pa *Partitions) InSet(set uint32) []*Partition {
+	all := pa.All()
+	from := slices.IndexFunc(all, func(p *Partition) bool { return p.Set == set })
+	if from < 0 || len(all)-from < all[from].setSize {
+		return nil
+	}
+	return all[from : from+all[from].setSize]
+}
+
+// Active returns the partitions that accept events now.
+func (pa *Partitions) Active() []*Partition {
+	if placed := pa.meta.Members.Placement(); placed != nil {
+		return pa.InSet(placed.PartitionSet)
+	}
+	return nil
+}
+
+// At returns the partition with an index, or nil if it is dropped or not open on this node.
+func (pa *Partitions) At(index int) *Partition {
+	all := pa.All()
+	if len(all) == 0 || index < all[0].Index || index >= all[0].Index+len(all) {
+		return nil
+	}
+	return all[index-all[0].Index]
+}
+
+// Complete returns all partitions, or nil while a placed partition is not open on this node yet.
+func (pa *Partitions) Complete() []*Partition {
+	all, placed := pa.All(), pa.meta.Members.Placement()
+	if len(all) == 0 || all[len(all)-1].Index+1 < placed.DroppedCount+len(placed.Partitions) {
+		return nil
+	}
+	return all
+}
+
+// predecessors returns the partitions of sets that are older than that of p.
+func predecessors(p *Partition) []*Partition {
+	all := p.shared.All()
+	return all[:max(0, slices.IndexFunc(all, func(other *Partition) bool { return other.Set == p.Set }))]
+}
+
+// waitSet waits until a set is active or closed, and returns its partitions. It returns nil if that takes too long.
+func (pa *Partitions) waitSet(ctx context.Context, set uint32) (partitions []*Partition) {
+	if pa.PollUntil(ctx, func() bool {
+		partitions = pa.InSet(set)
+		return partitions != nil && pa.meta.Members.Placement().PartitionSet >= set
+	}) {
+		return partitions
+	}
+	return nil
+}
+
+// waitActive returns the partitions that accept events now, and waits for them if necessary. Right after a switch to a
+// new set this node may still be opening them, especially if it has no replica of any.
+func (pa *Partitions) waitActive(ctx context.Context) []*Partition {
+	if pa.All() == nil {
+		return nil
+	}
+	return pa.waitSet(ctx, pa.meta.Members.Placement().PartitionSet)
+}
+
+// PollUntil waits until done returns true, for at most peer.LeaderWait.
+func (pa *Partitions) PollUntil(ctx context.Context, done func() bool) bool {
+	for deadline := time.Now().Add(peer.LeaderWait); pa.ctx.Err() == nil; {
+		if done() {
+			return true
+		}
+		if time.Now().After(deadline) {
+			return false
+		}
+		select {
+		case <-time.After(peer.LeaderRetry):
+		case <-ctx.Done():
+			return false
+		case <-pa.ctx.Done():
+		}
+	}
+	return false // the node is stopping and must read nothing more
+}
+
+func (pa *Partitions) stamp() int64 { return pa.opt.Clock.Now().UnixMilli() }
+
+// LatestEvent returns the time of the latest event in the replicas of this node, in unix ms.
+func (pa *Partitions) LatestEvent() (latest int64, err error) {
+	for _, p := range pa.Started() {
+		if p.group == nil {
+			continue
+		}
+		status, err := state.LoadStatus(p.group.View())
+		if err != nil {
+			return 0, err
+		}
+		latest = max(latest, status.Stamp)
+	}
+	return latest, nil
+}
+
+// KeptSince returns the time, in unix ms, before which events are past their retention. Pauses do not count towards it.
+// ok is false while nothing may be deleted by age.
+func (pa *Partitions) KeptSince() (at int64, ok bool) {
+	now, ok := pa.opt.Clock.Expiry()
+	return pa.meta.Pauses().Back(now, pa.opt.Retention()).UnixMilli(), ok
+}

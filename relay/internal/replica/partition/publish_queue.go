@@ -1,0 +1,137 @@
+package partition
+
+import (
+	"sync"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
+)
+
+// publishQueue holds publish requests until they go into a log entry. It is bounded, and a tenant may use as much of it
+// as is still free: a single flooding tenant gets half, each of n flooding tenants 1/(n+1), and a newcomer always finds
+// room. Tenants take turns, which are measured in bytes, so a flood never delays another tenant's event.
+type publishQueue struct {
+	now   func() time.Time
+	ready chan struct{} // the queue has enough for an entry; has capacity 1
+
+	mu            sync.Mutex
+	limit         int // bytes
+	requests      queue.Fair[*publishRequest]
+	rate          drainRate
+	rejected      uint64
+	events, bytes int // of all requests
+	wanted        int // the events that gather waits for; otherwise 0
+}
+
+const (
+	// queueBytes is large enough for a request of requestBytes in an otherwise empty queue.
+	queueBytes = 2*requestBytes + 16<<20
+	// publishOverhead is the memory that a queued request needs besides its events.
+	publishOverhead = 4 << 10
+	bytesPerTurn    = 64 << 10
+	// maxQueueRetryAfter is the largest Retry-After of a full queue, in seconds, when nothing leaves it.
+	maxQueueRetryAfter = 60
+)
+
+func newPublishQueue(now func() time.Time) *publishQueue {
+	return &publishQueue{
+		now:      now,
+		limit:    queueBytes,
+		ready:    make(chan struct{}, 1),
+		requests: queue.Fair[*publishRequest]{Turn: bytesPerTurn, Cost: func(p *publishRequest) int { return p.size }, Size: (*publishRequest).memory},
+	}
+}
+
+// memory returns how many bytes the request needs in the queue.
+func (p *publishRequest) memory() int { return p.size + publishOverhead }
+
+// enqueue adds all parts of a tenant's request, or none.
+func (q *publishQueue) enqueue(tenant uint32, parts []*publishRequest) *relay.Error {
+	size := 0
+	for _, p := range parts {
+		size += p.memory()
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.requests.SizeOf(tenant)+size > q.limit-q.requests.TotalSize()-size {
+		q.rejected++
+		return q.overloadError(tenant, size)
+	}
+	if q.requests.Tenants() == 0 {
+		q.rate.since = q.now()
+	}
+	for _, p := range parts {
+		q.requests.Push(tenant, p)
+		q.events, q.bytes = q.events+len(p.events), q.bytes+p.size
+	}
+	q.wakeIfEnough()
+	return nil
+}
+
+func (q *publishQueue) wakeIfEnough() {
+	if q.requests.Tenants() > 0 && (q.events >= q.wanted || q.bytes >= entryBytes) {
+		queue.Wake(q.ready)
+	}
+}
+
+func (q *publishQueue) queuedEvents() int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.events
+}
+
+// gather waits until the queue has a number of events or a full entry, at most for patience.
+func (q *publishQueue) gather(events int, patience time.Duration, stop <-chan struct{}) {
+	q.want(min(events, entryEvents))
+	defer q.want(0)
+	select {
+	case <-q.ready:
+	case <-time.After(patience):
+	case <-stop:
+	}
+}
+
+// want sets the number of events that makes the queue ready.
+func (q *publishQueue) want(events int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	select {
+	case <-q.ready:
+	default:
+	}
+	q.wanted = events
+	q.wakeIfEnough()
+}
+
+// overloadError returns the error for a request that does not fit. Its Retry-After is when the tenant's queued requests
+// and this one would be committed if all queued tenants keep taking turns.
+func (q *publishQueue) overloadError(tenant uint32, size int) *relay.Error {
+	tenants, queued := q.requests.Tenants(), q.requests.SizeOf(tenant)
+	if queued == 0 {
+		tenants++
+	}
+	return &relay.Error{
+		Code:       relay.CodeOverloaded,
+		Message:    "events are being published faster than this node can store them",
+		RetryAfter: q.rate.secondsUntil((queued+size)*tenants, q.now(), maxQueueRetryAfter),
+	}
+}
+
+// nextEntry removes the requests of the next log entry. They are not larger than an entry, except for a request that is
+// larger by itself.
+func (q *publishQueue) nextEntry() (batch []*publishRequest, count int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	size, before := 0, q.requests.TotalSize()
+	for q.requests.Tenants() > 0 && count < entryEvents && (count == 0 || size+q.requests.Next().size <= entryBytes) {
+		p := q.requests.Pop()
+		batch, size, count = append(batch, p), size+p.size, count+len(p.events)
+	}
+	if len(batch) > 0 {
+		q.rate.observe(before-q.requests.TotalSize(), q.now())
+	}
+	q.events, q.bytes = q.events-count, q.bytes-size
+	q.wakeIfEnough()
+	return batch, count
+}

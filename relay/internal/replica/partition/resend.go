@@ -1,0 +1,62 @@
+package partition
+
+import (
+	"context"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Resend sends an event to a webhook again and returns 1, or 0 if a delivery is already pending. The webhook's current
+// settings apply. If asAccepted is set and the event was sent to the webhook originally, the settings at that time
+// apply.
+func (e *Events) Resend(ctx context.Context, w *relay.Webhook, partition int, sequence uint64, asAccepted bool) (int, error) {
+	c := state.Resend{
+		Stamp:      e.partitions.stamp(),
+		Webhook:    w.Ordinal,
+		Revision:   e.partitions.opt.Registry.Revision(w.Ordinal),
+		AsAccepted: asAccepted,
+		Sequences:  []uint64{sequence},
+	}
+	p := e.partitions.At(partition)
+	if p == nil {
+		return 0, relay.NotFound("no such event; it is past its retention")
+	}
+	return p.ProposeAtLeader(ctx, c.Encode())
+}
+
+// replayChunk limits the failures in one log entry.
+const replayChunk = 500
+
+// Replay sends dead letters of a webhook again and returns how many. The webhook's current settings apply or, if
+// asAccepted is set, those at the time when the event was accepted.
+func (e *Events) Replay(ctx context.Context, w *relay.Webhook, failures []string, asAccepted bool) (int, error) {
+	total, revision := 0, e.partitions.opt.Registry.Revision(w.Ordinal)
+	if asAccepted {
+		revision = 0
+	}
+	for len(failures) > 0 {
+		n := min(replayChunk, len(failures))
+		for _, p := range e.partitions.Started() {
+			c := state.Replay{Stamp: e.partitions.stamp(), Webhook: w.Ordinal, Failures: failures[:n], Revision: revision}
+			replayed, err := p.ProposeAtLeader(ctx, c.Encode())
+			if err != nil {
+				return total, err
+			}
+			total += replayed
+		}
+		failures = failures[n:]
+	}
+	return total, nil
+}
+
+// LogTest records the attempt of a test event.
+func (e *Events) LogTest(ctx context.Context, o *relay.Outcome) error {
+	all := e.partitions.waitActive(ctx)
+	if len(all) == 0 {
+		return peer.ErrNoLeader
+	}
+	return all[max(0, slices.IndexFunc(all, func(p *Partition) bool { return p.Leads() }))].outcomes.recordAtLeader(ctx, []*relay.Outcome{o})
+}

@@ -1,0 +1,49 @@
+package partition
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// newEvent gives a system event an id that belongs to this partition, so that a lookup by id finds it here. It
+// generates ids until one fits.
+func (p *Partition) newEvent(e *relay.Event) state.NewEvent {
+	for {
+		var b [16]byte
+		rand.Read(b[:]) // never fails: see crypto/rand
+		e.ID = "evt_" + hex.EncodeToString(b[:])
+		if relay.Partition(e.Store, "", e.ID, p.setSize) == p.setIndex {
+			return state.NewEvent{Event: e, Digest: state.Digest(e)}
+		}
+	}
+}
+
+// PublishSystemEvents commits system events in this partition, which this node must lead.
+func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event) error {
+	events := make([]state.NewEvent, len(all))
+	for i, e := range all {
+		events[i] = p.newEvent(e)
+	}
+	for len(events) > 0 {
+		n := min(entryEvents/4, len(events))
+		if _, err := p.publishing.accept(ctx, 0, events[:n]); err != nil {
+			return err
+		}
+		events = events[n:]
+	}
+	return nil
+}
+
+// noticesOf returns the system events that outcomes raise.
+func (p *Partition) noticesOf(outcomes []*relay.Outcome) (notices []state.Notice) {
+	for i, o := range outcomes {
+		for _, e := range o.SystemEvents {
+			notices = append(notices, state.Notice{Outcome: i, NewEvent: p.newEvent(e)})
+		}
+	}
+	return notices
+}

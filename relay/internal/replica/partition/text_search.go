@@ -1,0 +1,110 @@
+package partition
+
+import (
+	"context"
+	"runtime"
+	"runtime/metrics"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// A text search reads all data of a partition, so it runs on a node that holds the partition. It leaves the machine to
+// publishing: few searches run at a time, and they pause while others need the processors.
+
+const (
+	// searchStretch is how long a search runs before it checks whether publishing needs the processors. If so, it rests
+	// searchRest times as long as it ran.
+	searchStretch = time.Millisecond
+	searchRest    = 15
+	// remoteBudget limits what one call to another node searches, so that it ends long before its timeout even if the
+	// other node is busy. The caller continues from there.
+	remoteBudget = 7_500
+)
+
+// pausingReader is the reader of a search, which makes a few short scans per block of events.
+type pausingReader struct {
+	localReader
+	since *time.Time // the end of the last pause
+}
+
+func (p pausingReader) Scan(lower, upper []byte, reverse bool, fn func(key, value []byte) bool) error {
+	if ran := time.Since(*p.since); ran > searchStretch {
+		if isBusy() {
+			time.Sleep(searchRest * ran)
+		}
+		*p.since = time.Now()
+	}
+	return p.localReader.Scan(lower, upper, reverse, fn)
+}
+
+// isBusy reports whether the search leaves too few processors to the rest of the node: more goroutines want to run than
+// there are processors.
+func isBusy() bool {
+	samples := []metrics.Sample{{Name: "/sched/goroutines/running:goroutines"}, {Name: "/sched/goroutines/runnable:goroutines"}}
+	metrics.Read(samples)
+	active := uint64(0)
+	for _, s := range samples {
+		if s.Value.Kind() == metrics.KindUint64 {
+			active += s.Value.Uint64()
+		}
+	}
+	return active > uint64(min(runtime.NumCPU(), runtime.GOMAXPROCS(0)))
+}
+
+// FindText implements state.TextFinder.
+func (l localReader) FindText(q *state.Search, before uint64) (*state.TextMatches, error) {
+	slots := l.p.shared.searchSlots
+	select {
+	case slots <- struct{}{}:
+	case <-l.p.shared.ctx.Done():
+		return nil, peer.ErrNoLeader
+	}
+	defer func() { <-slots }()
+	began := time.Now()
+	return q.FindText(pausingReader{l, &began}, before)
+}
+
+// textRequest asks another node for state.TextMatches.
+type textRequest struct {
+	Search state.Search
+	Before uint64
+	Stale  bool // the node need not lead the partition
+}
+
+// FindText implements state.TextFinder. A node of the previous release doesn't know the method. Then, and if the node
+// can't be reached, it returns nil: the caller reads the data itself, and waits for a new leader if necessary.
+func (r remote) FindText(q *state.Search, before uint64) (*state.TextMatches, error) {
+	node := r.node
+	if node == "" {
+		var ok bool
+		if node, ok = r.p.Leader(); !ok || node == r.p.shared.peers.Self() {
+			return nil, nil
+		}
+	}
+	part := *q
+	part.Budget = min(part.Budget, remoteBudget)
+	ctx, cancel := context.WithTimeout(r.p.shared.ctx, peer.ReadTimeout)
+	defer cancel()
+	answer, err := r.p.shared.peers.Call(ctx, node, peer.MethodFindText, r.p.encodeRequest(textRequest{part, before, r.node != ""}))
+	if err != nil {
+		return nil, nil
+	}
+	return peer.ReadJSON[state.TextMatches](answer)
+}
+
+func (l localReader) serveFindText(ctx context.Context, request []byte) ([]byte, error) {
+	args, err := peer.ReadJSON[textRequest](request)
+	if err != nil {
+		return nil, err
+	}
+	if args.Stale {
+		if !l.p.IsLocal() {
+			return nil, peer.ErrNoLeader
+		}
+	} else if err := l.barrier(ctx); err != nil {
+		return nil, err
+	}
+	return peer.JSON(l.FindText(&args.Search, args.Before))
+}

@@ -1,0 +1,54 @@
+package peer
+
+import "encoding/json"
+
+// Methods of the calls between nodes: request -> response. "partition" is the partition's index in one byte. A request
+// for a group's leader is served by the node that gets it or rejected, and never forwarded again.
+const (
+	MethodAccept         uint8 = iota + 1 // partition, Accept without targets -> see state.AppendAccepted
+	MethodProposeMeta                     // command -> state.MetaResult
+	MethodProposeReplay                   // partition, command -> number of deliveries sent again
+	MethodErase                           // partition, eraseRequest
+	MethodPurge                           // partition, purgeRequest
+	MethodRecord                          // partition, outcomes
+	MethodLease                           // applied index -> required index
+	MethodReadIndex                       // partition, applied index -> read index
+	MethodStatus                          // -> relay.NodeStatus
+	MethodDeliveryHealth                  // -> relay.DeliveryHealth by webhook
+	_                                     // bootstrap.MethodHello
+	MethodPrefetch                        // plugin module -> whether loading has ended
+	_                                     // bootstrap.MethodJoin
+	MethodGet                             // partition, key -> value
+	MethodScan                            // partition, scan request -> rows
+	MethodReleaseReplica                  // partition, server
+	MethodRemoved                         // tells a node that it was removed from the cluster
+	MethodIsMember                        // server -> whether it is a member
+
+	MethodMetaReadIndex  uint8 = 32 // applied index -> read index
+	MethodReadLocal      uint8 = 33 // partition, MethodGet or MethodScan, its request -> its response, without a barrier
+	MethodPluginStats    uint8 = 34 // -> []relay.PluginStats
+	MethodConfirmClock   uint8 = 35 // trust the present time
+	MethodDeliveryCounts uint8 = 36 // -> numbers of deliveries by partition and webhook
+	MethodFindText       uint8 = 37 // partition, text request -> state.TextMatches
+	MethodSecretKeys     uint8 = 38 // new keys that encrypt secrets, if any -> the node's keys, encrypted
+	// MethodQuota carries the quota protocol between two nodes: one owns the quota of webhooks, the other borrows from
+	// it. relay/internal/deliver/quota defines its messages.
+	MethodQuota uint8 = 64
+)
+
+// ReadJSON decodes a request or response.
+func ReadJSON[T any](b []byte) (*T, error) {
+	v := new(T)
+	return v, json.Unmarshal(b, v)
+}
+
+// JSON returns a response, or the error if there is one.
+func JSON[T any](v T, err error) ([]byte, error) {
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(v)
+}
+
+// NoResult decodes a response without content.
+func NoResult([]byte) (struct{}, error) { return struct{}{}, nil }

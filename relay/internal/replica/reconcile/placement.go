@@ -1,0 +1,122 @@
+package reconcile
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// ensurePlacement returns the placement, and writes the first one if there is none.
+func (r *Reconciler) ensurePlacement(ctx context.Context) (*relay.Placement, error) {
+	if p := r.Metadata.Members.Placement(); p != nil {
+		return p, nil
+	}
+	p := &relay.Placement{Partitions: make([]relay.PartitionPlacement, r.FirstPartitions)}
+	var nodes []placement.Node
+	for _, id := range metadata.NodesOf(r.Metadata.Raft()) {
+		nodes = append(nodes, placement.Node{ID: id, Healthy: true})
+	}
+	for i := range p.Partitions {
+		p.Partitions[i] = relay.PartitionPlacement{
+			Group:    uint32(partition.FirstGroup) + uint32(i),
+			Replicas: metadata.NodesOf(r.Metadata.Raft()),
+		}
+	}
+	p.NodesAtPlacement = min(len(nodes), r.FirstPartitions) // founders don't count as nodes that joined
+	spreadLeaders(p, nodes)
+	result, err := r.Metadata.Propose(ctx, &state.PutPlacement{Placement: p})
+	if err != nil {
+		return nil, err
+	}
+	return result.Placement, nil
+}
+
+// spreadLeaders spreads the preferred leaders of each set evenly over the nodes.
+func spreadLeaders(p *relay.Placement, nodes []placement.Node) {
+	for _, set := range partitionSets(p) {
+		for i, replicas := range placement.BalanceLeaders(nodes, replicaLists(set)) {
+			set[i].Replicas = replicas
+		}
+	}
+}
+
+// partitionSets returns the partitions of each set. Sets are balanced separately, because closed ones have little to
+// do.
+func partitionSets(p *relay.Placement) (all [][]relay.PartitionPlacement) {
+	for rest := p.Partitions; len(rest) > 0; {
+		n := 1
+		for n < len(rest) && rest[n].Epoch == rest[0].Epoch {
+			n++
+		}
+		all, rest = append(all, rest[:n]), rest[n:]
+	}
+	return all
+}
+
+// replicaLists returns the nodes of each partition.
+func replicaLists(partitions []relay.PartitionPlacement) [][]string {
+	all := make([][]string, len(partitions))
+	for i := range all {
+		all[i] = partitions[i].Replicas
+	}
+	return all
+}
+
+// Transfer makes a node the preferred leader of a partition, and returns once it leads.
+func (c *Cluster) Transfer(ctx context.Context, group uint32, to string) error {
+	err := c.updatePlacement(ctx, c.Metadata.Members.Placement(), func(p *relay.Placement) error {
+		at := slices.IndexFunc(p.Partitions, func(q relay.PartitionPlacement) bool { return q.Group == group })
+		if at < 0 {
+			return relay.NotFound("no such partition; GET /api/cluster lists them")
+		}
+		replicas := p.Partitions[at].Replicas
+		if !slices.Contains(replicas, to) {
+			return relay.Invalid("to", "must be a node that holds a replica of the partition; GET /api/cluster lists them")
+		}
+		rest := slices.DeleteFunc(slices.Clone(replicas), func(node string) bool { return node == to })
+		p.Partitions[at].Replicas = append([]string{to}, rest...)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, partition.TransferTimeout+2*balanceEvery)
+	defer cancel()
+	tick := time.NewTicker(balanceEvery / 10)
+	defer tick.Stop()
+	for {
+		if s := c.askStatus(ctx, to); s != nil && slices.ContainsFunc(s.Groups, func(g relay.GroupStatus) bool { return g.Leader && g.Group == group }) {
+			return nil
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return &relay.Error{
+				Code:       relay.CodeUnavailable,
+				Message:    "the node doesn't lead the partition yet; it takes over once it is up and has caught up",
+				RetryAfter: 5,
+			}
+		}
+	}
+}
+
+// updatePlacement writes a changed placement. It fails if the placement is no longer the given one.
+func (c *Cluster) updatePlacement(ctx context.Context, was *relay.Placement, change func(*relay.Placement) error) error {
+	if was == nil || len(c.Partitions.Started()) == 0 {
+		return peer.ErrNoLeader
+	}
+	p := *was
+	p.Partitions = slices.Clone(was.Partitions)
+	if err := change(&p); err != nil {
+		return err
+	}
+	_, err := c.Metadata.Propose(ctx, &state.PutPlacement{Placement: &p})
+	return err
+}

@@ -1,0 +1,221 @@
+package reconcile
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// The number of partitions changes by starting a new partition set. Each step is derived from the placement and the
+// state of the partitions, so any leader may take it, and more than once. The partitions of the next set are placed
+// (placeNextSet) and elect leaders. They become active when the partitions of the current set are closed
+// (activateNextSet).
+
+const (
+	// partitionsPerNode is how many partitions a node gets when there are too few. There are too few if ten nodes would
+	// have fewer than minPerTenNodes.
+	partitionsPerNode = 2
+	minPerTenNodes    = 13
+	// maxPartitions limits the partitions of a set. maxAllPartitions limits those of all sets, because calls between
+	// nodes identify a partition by one byte.
+	maxPartitions    = 64
+	maxAllPartitions = 256
+)
+
+// closeIfOld closes a partition of an old set. It is still open only if it lost its majority and was created again.
+func (r *Reconciler) closeIfOld(ctx context.Context, p *partition.Partition) error {
+	if !p.Leads() || p.IsClosed() || p.Set >= r.Metadata.Members.Placement().PartitionSet {
+		return nil
+	}
+	_, err := p.Propose(ctx, (&state.ClosePartition{Stamp: r.stamp()}).Encode())
+	return err
+}
+
+// Repartition starts a new set of n partitions and returns once it accepts all events. A repeated call waits for the
+// same set.
+func (c *Cluster) Repartition(ctx context.Context, n int) error {
+	if n < 1 || n > maxPartitions {
+		return relay.Invalid("partitions", "must be a whole number from 1 to 64")
+	}
+	nodes, placed := c.ClusterStatus(ctx)
+	if placed == nil || len(c.Partitions.All()) == 0 {
+		return peer.ErrNoLeader
+	}
+	started := placed.StartedCount()
+	switch next := len(placed.Partitions) - started; {
+	case next == 0 && started-placed.ClosedCount() == n:
+		return nil
+	case next == 0:
+		if err := c.placeNextSet(ctx, nodes, placed, n); err != nil {
+			return err
+		}
+	case next != n:
+		return &relay.Error{
+			Code:    relay.CodeConflict,
+			Message: "the number of partitions is already being changed; wait until GET /api/cluster shows no partition with the state coming",
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, partition.TransferTimeout)
+	defer cancel()
+	for c.Metadata.Members.Placement().PartitionSet == placed.PartitionSet {
+		select {
+		case <-time.After(reconcileEvery / 4):
+		case <-ctx.Done():
+			return &relay.Error{
+				Code:       relay.CodeUnavailable,
+				Message:    "the new partitions are not ready yet; they open once each has a leader",
+				RetryAfter: 5,
+			}
+		}
+	}
+	return nil
+}
+
+// placeNextSet places the partitions of the next set. It refuses if fewer nodes are ready than should hold each
+// partition, because the loss of one more node could then make partitions unavailable.
+func (c *Cluster) placeNextSet(ctx context.Context, nodes []relay.NodeStatus, placed *relay.Placement, n int) error {
+	remaining, ready := 0, 0
+	for _, node := range c.placementNodes(nodes) {
+		if !node.Leaving {
+			remaining++
+			if node.Healthy {
+				ready++
+			}
+		}
+	}
+	if ready < min(remaining, placement.Replicas) {
+		return &relay.Error{
+			Code:    relay.CodeConflict,
+			Message: fmt.Sprintf("only %d of %d nodes are ready, but each event needs %d replicas; wait for the other nodes, or remove them", ready, remaining, min(remaining, placement.Replicas)),
+		}
+	}
+	if len(placed.Partitions)+n > maxAllPartitions {
+		return &relay.Error{
+			Code:    relay.CodeConflict,
+			Message: "too many old partitions still hold events; wait until these are past their retention",
+		}
+	}
+	return c.updatePlacement(ctx, placed, func(p *relay.Placement) error {
+		last, spread := p.Partitions[len(p.Partitions)-1].Group, placement.PlaceNew(c.placementNodes(nodes), n)
+		if spread == nil {
+			return peer.ErrNoLeader
+		}
+		for i, replicas := range spread {
+			voters, ok := c.servers(c.Metadata.Raft().Members(), replicas)
+			if !ok {
+				return peer.ErrNoLeader
+			}
+			p.Partitions = append(p.Partitions, relay.PartitionPlacement{
+				Group:    last + 1 + uint32(i),
+				Replicas: replicas,
+				Epoch:    p.PartitionSet + 1,
+				Voters:   voters,
+			})
+		}
+		p.NodesAtPlacement = len(nodes)
+		return nil
+	})
+}
+
+// nextSetReady reports whether there is a next set that can become active: all partitions have a leader, and every node
+// that accepts events has opened its replicas of the new ones.
+func nextSetReady(nodes []relay.NodeStatus, placed *relay.Placement) bool {
+	next := placed.Partitions[placed.StartedCount():]
+	for _, p := range placed.Partitions {
+		if !anyGroup(nodes, p.Group, func(g *relay.GroupStatus) bool { return g.Leader }) {
+			return false
+		}
+	}
+	return len(next) > 0 && !slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool {
+		return n.Ready && slices.ContainsFunc(next, func(p relay.PartitionPlacement) bool {
+			return slices.Contains(p.Replicas, n.Node.ID) && !slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group == p.Group })
+		})
+	})
+}
+
+// activateNextSet closes the partitions of the current set, then makes the next set active in the placement.
+func (r *Reconciler) activateNextSet(ctx context.Context, placed *relay.Placement) error {
+	active := r.Partitions.InSet(placed.PartitionSet)
+	if active == nil {
+		return peer.ErrNoLeader // they are about to be opened on this node
+	}
+	errs := make([]error, len(active))
+	var closing sync.WaitGroup
+	for i, p := range active {
+		closing.Go(func() {
+			_, errs[i] = p.ProposeAtLeader(ctx, (&state.ClosePartition{Stamp: r.Clock.Now().UnixMilli()}).Encode())
+		})
+	}
+	closing.Wait()
+	for _, err := range errs {
+		if err != nil {
+			return err
+		}
+	}
+	if err := r.updatePlacement(ctx, placed, func(p *relay.Placement) error { p.PartitionSet++; return nil }); err != nil {
+		return err
+	}
+	r.Logger.Info("new partition set is active", "partition_set", placed.PartitionSet+1, "partitions", len(placed.Partitions)-placed.StartedCount())
+	return nil
+}
+
+// autoRepartition places a new set if nodes that joined since the last placement left too few partitions for each. If
+// no node has joined, an operator may have chosen the number.
+func (r *Reconciler) autoRepartition(ctx context.Context, nodes []relay.NodeStatus, placed *relay.Placement) error {
+	n, current := len(nodes), placed.StartedCount()-placed.ClosedCount()
+	wanted := min(n*partitionsPerNode, maxPartitions)
+	complete := !slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool { return !n.Ready || n.Node.Leaving })
+	joined := n >= 2 && n > placed.NodesAtPlacement
+	nextIsPlaced := len(placed.Partitions) > placed.StartedCount()
+	enough := current*10 >= n*minPerTenNodes || current >= wanted
+	if r.AutoRepartitionAfter == 0 || !joined || !complete || nextIsPlaced || enough {
+		r.tooFewSince.nodes = 0
+		return nil
+	}
+	if r.tooFewSince.nodes != n { // more nodes may be joining
+		r.tooFewSince.nodes, r.tooFewSince.since = n, time.Now()
+	}
+	if time.Since(r.tooFewSince.since) < r.AutoRepartitionAfter || r.Metadata.Format() < state.FormatPartitionSets {
+		return nil
+	}
+	r.tooFewSince.nodes = 0
+	return r.placeNextSet(ctx, nodes, placed, wanted)
+}
+
+// dropDrained removes the oldest partition set from the placement when it has no data left. No job may be running,
+// because it could still have a part there.
+func (r *Reconciler) dropDrained(ctx context.Context, nodes []relay.NodeStatus, placed *relay.Placement) error {
+	n := countDrained(nodes, placed)
+	if n == 0 {
+		return nil
+	}
+	if open, _, err := state.UnfinishedJobs(r.Metadata.View()); err != nil || len(open) > 0 {
+		return err
+	}
+	return r.updatePlacement(ctx, placed, func(p *relay.Placement) error {
+		p.Partitions, p.DroppedCount = p.Partitions[n:], p.DroppedCount+n
+		return nil
+	})
+}
+
+// countDrained returns the number of partitions of the oldest set if all of them are drained, otherwise 0.
+func countDrained(nodes []relay.NodeStatus, placed *relay.Placement) int {
+	first := partitionSets(placed)[0]
+	if first[0].Epoch == placed.PartitionSet {
+		return 0
+	}
+	for _, p := range first {
+		if !anyGroup(nodes, p.Group, func(g *relay.GroupStatus) bool { return g.Drained }) {
+			return 0
+		}
+	}
+	return len(first)
+}

@@ -1,0 +1,154 @@
+package reconcile
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// statusTimeout is how long to wait for the status of a node.
+const statusTimeout = time.Second
+
+// Status reports the state of this node and asks the others for theirs.
+type Status struct {
+	*host
+	stopping        atomic.Bool
+	fullyReplicated atomic.Bool // set once by FullyReplicated
+	// timeAhead: the time of a partition is ahead of this machine's clock, which may be the wrong one of the two.
+	timeAhead atomic.Bool
+	offsets   clockOffsets // of all nodes, while this node leads the metadata group
+	// Certificates describes the certificates of this node. Set it before Start. It is nil if there are none.
+	Certificates func() relay.Certificates
+}
+
+// ClusterStatus returns the status of every node and the placement.
+func (s *Status) ClusterStatus(ctx context.Context) ([]relay.NodeStatus, *relay.Placement) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	nodes := s.Metadata.Members.All()
+	all := make([]relay.NodeStatus, len(nodes))
+	var wg sync.WaitGroup
+	peers := s.Node.Peers()
+	for i, n := range nodes {
+		all[i].Node, all[i].ConnectionError = *n, peers[n.ID].Error
+		wg.Go(func() {
+			asked := time.Now()
+			if answer := s.askStatus(ctx, n.ID); answer != nil {
+				all[i] = *answer
+				all[i].Node.Leaving = n.Leaving
+				all[i].ClockOffset = clockOffset(answer.Now, s.Clock.Now(), time.Since(asked))
+			}
+		})
+	}
+	wg.Wait()
+	relativeToMedian(all)
+	return all, s.Metadata.Members.Placement()
+}
+
+// askStatus returns the status of a node, or nil if it does not answer.
+func (s *Status) askStatus(ctx context.Context, node string) *relay.NodeStatus {
+	if node == s.Self.ID {
+		return s.status()
+	}
+	answer, err := s.Metadata.Peers.Call(ctx, node, peer.MethodStatus, nil)
+	if err != nil {
+		return nil
+	}
+	theirs, err := peer.ReadJSON[relay.NodeStatus](answer)
+	if err != nil {
+		return nil
+	}
+	theirs.Reachable = true
+	return theirs
+}
+
+// status returns the status of this node.
+func (s *Status) status() *relay.NodeStatus {
+	free, err := s.Disk.Free()
+	if err != nil {
+		s.Logger.Warn("failed to measure free disk space", "error", err)
+	}
+	own := &relay.NodeStatus{
+		Node:      s.Self,
+		Reachable: true,
+		Ready:     s.Ready() == nil,
+		FreeBytes: free,
+		LowDisk:   s.Disk.IsLow(),
+		Groups:    []relay.GroupStatus{statusOf(s.Metadata.Raft())},
+	}
+	// FullyReplicated has to be called before replicas move here, to note that the node was complete. None do before a
+	// status says that the node is ready.
+	_ = s.FullyReplicated()
+	for _, p := range s.Partitions.All() {
+		if p.Raft() == nil {
+			continue
+		}
+		g := statusOf(p.Raft())
+		g.PlacementVersion = s.memberVersion(p)
+		g.Backlog, g.Load = p.Load()
+		if g.Leader && g.Backlog > 0 {
+			if g.OldestPending, err = p.OldestPending(); err != nil {
+				s.Logger.Warn("failed to find the oldest pending delivery", "partition", p.ID, "error", err)
+			}
+		}
+		if g.Drained, err = s.isDrained(p); err != nil {
+			s.Logger.Warn("failed to check whether a partition still holds data", "partition", p.ID, "error", err)
+		}
+		own.Groups = append(own.Groups, g)
+	}
+	for id, other := range s.Node.Peers() {
+		if !other.Connected {
+			own.UnreachablePeers = append(own.UnreachablePeers, id)
+		}
+	}
+	slices.Sort(own.UnreachablePeers)
+	if s.Certificates != nil {
+		own.Certificates = s.Certificates()
+	}
+	own.Now, own.Clock = s.Clock.Machine().UnixMilli(), s.clockState().String()
+	return own
+}
+
+func statusOf(g *cluster.Group) relay.GroupStatus {
+	s := relay.GroupStatus{
+		Group:   uint32(g.ID()),
+		Leader:  g.IsLeader(),
+		Voter:   metadata.Votes(g),
+		Term:    g.Term(),
+		Applied: g.AppliedIndex(),
+	}
+	if percent, arriving := g.SnapshotProgress(); arriving {
+		s.SnapshotPercent = &percent
+	}
+	return s
+}
+
+// clockState returns the state of the clock. It is also unconfirmed if a partition's time is ahead of it.
+func (s *Status) clockState() clock.State {
+	if now := s.Clock.State(); now != clock.Alone && now != clock.Agreed || !s.timeAhead.Load() {
+		return now
+	}
+	return clock.Unconfirmed
+}
+
+// isDrained reports whether a closed partition that this node leads has no data left.
+func (s *Status) isDrained(p *partition.Partition) (bool, error) {
+	if !p.IsClosed() || !p.Leads() {
+		return false, nil
+	}
+	since, ok := s.Partitions.KeptSince()
+	if !ok {
+		return false, nil
+	}
+	return state.IsDrained(p.Raft().View(), since)
+}

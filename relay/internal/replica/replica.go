@@ -1,0 +1,228 @@
+// Package replica assembles a node's replicas of the metadata group and of the partitions, and everything that keeps
+// them in order. DESIGN.md explains how several nodes form one gateway.
+package replica
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
+	"github.com/omnisales/edgerelay/relay/internal/replica/jobs"
+	"github.com/omnisales/edgerelay/relay/internal/replica/keyrotation"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/outages"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/replica/reconcile"
+	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// Options configure a Service. All are required except ResolvePeers, Committed and the limits.
+type Options struct {
+	Node *cluster.Node
+	Self relay.Node // this node, as the other nodes see it
+	// Voters are the initial raft voters of the groups (see cluster.Node.ServerID), the same on every founder of the
+	// cluster. It is nil if the groups exist already and will add this node.
+	Voters   []string
+	Founders map[string]string // addresses of the founders, by node
+	// ResolvePeers returns addresses where other nodes may be found now, possibly including this node's own. If it is
+	// nil, the nodes are expected at their known addresses.
+	ResolvePeers func(ctx context.Context) []string
+	// Partitions is the initial number of partitions. It is used only if the cluster has no placement yet.
+	Partitions int
+	Registry   *registry.Registry // receives the webhooks and plugins of the metadata group
+	Keyring    *access.Keyring    // encrypts secrets
+	// SaveKeys writes the content of secret.key to disk and syncs it.
+	SaveKeys  func(content []byte) error
+	Directory metadata.Directory
+	Types     metadata.Types
+	// Resolve selects the webhooks of new events and writes them into Event.Targets, with intake.ResolveTargets. It runs
+	// on the node that proposes the events. Its error, a *relay.Error, rejects them.
+	Resolve func(events []state.NewEvent) error
+	// Fatal receives the reason why this node cannot continue. It may be called once.
+	Fatal          func(error)
+	Retention      func() time.Duration // may change at any time
+	RetentionBytes func() int64         // nil: no limit
+	MaxBacklog     int                  // pending deliveries of a partition, over all tenants; 0: no limit
+	// Committed is called after each commit of published events, with the time that it took; nil: nothing is.
+	Committed func(took time.Duration)
+	// ReplaceDeadAfter is how long a node may be unreachable before it is removed, if other nodes can take over its
+	// replicas. 0 means never.
+	ReplaceDeadAfter time.Duration
+	// AutoRepartitionAfter is how long there may be too few partitions for the nodes before more are created. 0 means
+	// never.
+	AutoRepartitionAfter time.Duration
+	FreeDisk             func() (free, total uint64, err error)
+	PublicURL            string // address of the admin UI, or ""
+	Logger               *slog.Logger
+	Clock                *clock.Clock
+}
+
+// Consumers use the replicated data of a node.
+type Consumers struct {
+	Deliveries Deliveries
+	Quotas     Quotas
+	Plugins    metadata.Plugins // nil: plugin versions need no loading
+	OnApplied  func()           // called whenever a partition's state has grown; must not block
+}
+
+// Deliveries delivers the events of the partitions that this node leads. deliver.Engine implements it.
+type Deliveries interface {
+	// StartDispatcher must return quickly, because no entry of the partition is applied in the meantime.
+	StartDispatcher(src state.LeaderPartition, term uint64) state.Dispatcher
+}
+
+// Quotas has the limits of webhooks and the health of their receivers. quota.Manager implements it.
+type Quotas interface {
+	// Health returns the health of a webhook's receiver as this node sees it. Unhealthy returns it for all webhooks
+	// whose deliveries fail.
+	Health(webhook uint32) relay.DeliveryHealth
+	Unhealthy() map[uint32]relay.DeliveryHealth
+	// HandleRequest answers a request of another node.
+	HandleRequest(from string, request []byte) ([]byte, error)
+}
+
+// Service has the parts of a node that work with replicated data.
+type Service struct {
+	Metadata   *metadata.Group
+	Changes    *metadata.Changes
+	Partitions *partition.Partitions
+	Publisher  *partition.Publisher
+	Events     *partition.Events
+	Jobs       *jobs.Jobs
+	Cluster    *reconcile.Cluster
+	Leaders    *reconcile.Leaders
+	Health     *Health
+	Quotas     *QuotaPeers
+	SecretKeys *keyrotation.Rotator
+	Alerts     *outages.Alerts
+
+	opt       Options
+	disk      *partition.Disk
+	consumers Consumers
+	nodes     *reconcile.Node
+	retention *retention.Keeper
+	backingUp atomic.Bool
+	ctx       context.Context // ends with Close
+	cancel    context.CancelFunc
+	wg        sync.WaitGroup
+}
+
+// New connects the parts. Nothing runs before Start.
+func New(opt Options) *Service {
+	s := &Service{opt: opt, disk: partition.NewDisk(opt.FreeDisk, opt.Logger)}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	common := metadata.Options{
+		Node:      opt.Node,
+		Self:      opt.Self,
+		Voters:    opt.Voters,
+		Founders:  opt.Founders,
+		Registry:  opt.Registry,
+		Directory: opt.Directory,
+		Types:     opt.Types,
+		Logger:    opt.Logger,
+		Clock:     opt.Clock,
+	}
+	s.Metadata = metadata.New(s.ctx, common)
+	s.Partitions = partition.New(s.ctx, partition.Options{
+		Options:    common,
+		Metadata:   s.Metadata,
+		Disk:       s.disk,
+		Resolve:    opt.Resolve,
+		Consumer:   s,
+		Retention:  opt.Retention,
+		MaxBacklog: opt.MaxBacklog,
+		Committed:  opt.Committed,
+	})
+	s.Changes = metadata.NewChanges(s.Metadata, s.Partitions.LatestEvent, s.disk.CheckFull)
+	s.Publisher = partition.NewPublisher(s.Partitions)
+	s.Events = partition.NewEvents(s.Partitions)
+	s.Jobs = jobs.New(s.ctx, s.Metadata, s.Partitions, s.Events, opt.Registry, opt.Clock, opt.Logger)
+	s.Health = newHealth(s.Metadata.Peers)
+	s.Alerts = outages.New(outages.Options{
+		Options:   common,
+		Metadata:  s.Metadata,
+		Events:    s.Events,
+		Publisher: s.Publisher,
+		Unhealthy: s.Health.Unhealthy,
+		PublicURL: opt.PublicURL,
+	})
+	s.Quotas = &QuotaPeers{s.ctx, s.Metadata.Peers, s.Partitions, s.Metadata}
+	s.nodes = reconcile.New(s.ctx, reconcile.Options{
+		Options:              common,
+		ResolvePeers:         opt.ResolvePeers,
+		Metadata:             s.Metadata,
+		Partitions:           s.Partitions,
+		Disk:                 s.disk,
+		FirstPartitions:      opt.Partitions,
+		ReplaceDeadAfter:     opt.ReplaceDeadAfter,
+		AutoRepartitionAfter: opt.AutoRepartitionAfter,
+		Fatal:                opt.Fatal,
+	})
+	s.Cluster, s.Leaders = s.nodes.Cluster, s.nodes.Leaders
+	s.SecretKeys = keyrotation.New(s.ctx, keyrotation.Options{
+		Options:  common,
+		Metadata: s.Metadata,
+		Changes:  s.Changes,
+		Keyring:  opt.Keyring,
+		Save:     opt.SaveKeys,
+	})
+	s.retention = retention.New(s.ctx, retention.Options{
+		Options:        common,
+		Metadata:       s.Metadata,
+		Changes:        s.Changes,
+		Partitions:     s.Partitions,
+		Events:         s.Events,
+		RetentionBytes: opt.RetentionBytes,
+	})
+	return s
+}
+
+// Start opens the metadata group. The partitions are opened in the background once the group has caught up, which takes
+// a majority of the nodes.
+func (s *Service) Start(c Consumers) error {
+	s.consumers = c
+	if err := s.Metadata.Start(c.Plugins); err != nil {
+		s.cancel()
+		return err
+	}
+	s.Partitions.Serve()
+	s.Publisher.Serve()
+	s.Health.serve(s.Metadata.Peers, c.Quotas, c.Plugins)
+	s.Quotas.serve(c.Quotas)
+	s.SecretKeys.Serve()
+	s.nodes.Start()
+	s.wg.Go(s.Partitions.FollowPauses)
+	s.wg.Go(func() { s.disk.Watch(s.ctx) })
+	s.wg.Go(s.retention.Run)
+	s.wg.Go(func() { s.Alerts.Run(s.ctx) })
+	return nil
+}
+
+// Close stops the dispatchers and all proposals. The caller closes the cluster.Node afterwards.
+func (s *Service) Close() {
+	s.cancel()
+	s.wg.Wait()
+	s.SecretKeys.Close()
+	s.nodes.Close()
+	s.Metadata.Close()
+	s.Partitions.Close()
+}
+
+// StartDispatcher implements partition.Consumer.
+func (s *Service) StartDispatcher(src state.LeaderPartition, term uint64) state.Dispatcher {
+	return s.consumers.Deliveries.StartDispatcher(src, term)
+}
+
+// OnApplied implements partition.Consumer.
+func (s *Service) OnApplied() { s.consumers.OnApplied() }
+
+// RunJobs implements partition.Consumer.
+func (s *Service) RunJobs(ctx context.Context, p *partition.Partition) { s.Jobs.Run(ctx, p) }

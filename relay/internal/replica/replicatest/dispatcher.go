@@ -1,0 +1,109 @@
+package replicatest
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// DeadEvery makes every n-th event a dead letter. 0 means none.
+var DeadEvery atomic.Uint64
+
+// Dispatcher is a dispatcher whose attempts succeed immediately. It checks that it gets each event once and in
+// order.
+type Dispatcher struct {
+	Source state.LeaderPartition
+	term   uint64
+	queue  chan *relay.Event
+	last   uint64
+	fault  atomic.Pointer[string]
+	wg     sync.WaitGroup
+	ended  atomic.Bool
+
+	HasPredecessors bool // there were older partition sets when it started
+
+	mu     sync.Mutex
+	open   map[uint64]int
+	cursor uint64
+	newest uint64
+}
+
+func newDispatcher(src state.LeaderPartition, term uint64) *Dispatcher {
+	status, err := state.LoadStatus(src.Reader())
+	if err != nil {
+		panic(err)
+	}
+	s := &Dispatcher{Source: src, term: term, queue: make(chan *relay.Event, 1<<16), last: status.Sequence, open: map[uint64]int{}, cursor: status.Cursor, newest: status.Sequence, HasPredecessors: src.HasPredecessors()}
+	events, open, err := state.ReadUnfinished(src.Reader(), status.Cursor, 1<<20)
+	if err != nil {
+		panic(err)
+	}
+	for i, e := range events {
+		s.open[e.Sequence] = len(open[i])
+		again := *e
+		again.Targets = open[i]
+		s.queue <- &again
+	}
+	s.advanceCursor() // the entry with this cursor may have been lost in a power cut
+	s.wg.Go(s.run)
+	return s
+}
+
+// Applied implements state.Dispatcher.
+func (d *Dispatcher) Applied(r *state.Result) {
+	d.mu.Lock()
+	for _, e := range r.Events {
+		if e.Sequence != d.last+1 {
+			m := fmt.Sprintf("event %d follows %d", e.Sequence, d.last)
+			d.fault.Store(&m)
+		}
+		d.last, d.newest = e.Sequence, e.Sequence
+		d.open[e.Sequence] = len(e.Targets)
+	}
+	for _, o := range r.Outcomes {
+		d.open[o.Sequence]--
+	}
+	d.advanceCursor()
+	d.mu.Unlock()
+	for _, e := range r.Events {
+		d.queue <- e
+	}
+}
+
+// advanceCursor moves the cursor past all finished events.
+func (d *Dispatcher) advanceCursor() {
+	for d.cursor < d.newest && d.open[d.cursor+1] == 0 {
+		d.cursor++
+		delete(d.open, d.cursor)
+	}
+	d.Source.SetCursor(d.cursor)
+}
+
+func (d *Dispatcher) run() {
+	for e := range d.queue {
+		for _, t := range e.Targets {
+			if e.Type == "order.held" {
+				d.Source.RecordOutcome(&relay.Outcome{Sequence: e.Sequence, Webhook: t.Webhook, EventType: e.Type, AcceptedAt: e.AcceptedAt, State: relay.Backlog})
+				continue
+			}
+			o := &relay.Outcome{Sequence: e.Sequence, Webhook: t.Webhook, EventType: e.Type, AcceptedAt: e.AcceptedAt, State: relay.Succeeded, Attempt: 1, StatusCode: 200, StartedAt: e.AcceptedAt}
+			if n := DeadEvery.Load(); n > 0 && e.Sequence%n == 0 {
+				o.State, o.StatusCode = relay.Dead, 500
+			}
+			d.Source.RecordOutcome(o)
+		}
+	}
+}
+
+// StopForTransfer implements state.Dispatcher.
+func (d *Dispatcher) StopForTransfer() { d.Stop() }
+
+// Stop implements state.Dispatcher.
+func (d *Dispatcher) Stop() {
+	close(d.queue)
+	d.wg.Wait()
+	d.ended.Store(true)
+}

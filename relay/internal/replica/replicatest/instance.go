@@ -1,0 +1,211 @@
+package replicatest
+
+import (
+	"context"
+	"crypto/sha256"
+	"log/slog"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/replica"
+	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// Instance is a service with its cluster.Node. Attempts succeed immediately, unless Attach is set.
+type Instance struct {
+	Node        *cluster.Node
+	Service     *replica.Service
+	Registry    *registry.Registry
+	Attach      Attach
+	SecretFile  *SecretFile // nil: a new one
+	detach      func()
+	mu          sync.Mutex
+	Dispatchers []*Dispatcher
+	unhealthy   map[uint32]relay.DeliveryHealth
+}
+
+// Attach connects a service with what delivers its events, such as a deliver.Engine, before the service starts. It
+// returns what stops the deliveries once the service is closed.
+type Attach func(opt *replica.Options, s *replica.Service, using *replica.Consumers) (detach func())
+
+// OpenService starts a cluster of one node and waits until it is ready.
+func OpenService(t testing.TB, fs vfs.FS) *Instance {
+	t.Helper()
+	s := OpenServiceWith(t, fs, func(*replica.Options, *replica.Consumers) {})
+	Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
+	return s
+}
+
+// OpenServiceWith is OpenService with other options. It does not wait.
+func OpenServiceWith(t testing.TB, fs vfs.FS, change func(*replica.Options, *replica.Consumers)) *Instance {
+	t.Helper()
+	s := &Instance{}
+	s.Start(t, fs, change)
+	return s
+}
+
+// Start starts a cluster of one node, also again after Close. It does not wait until the node is ready.
+func (i *Instance) Start(t testing.TB, fs vfs.FS, change func(*replica.Options, *replica.Consumers)) {
+	t.Helper()
+	node, err := cluster.Open(cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: state.MergeCounters, FlushBytes: 64 << 10,
+		Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	i.Node, i.Registry = node, registry.New()
+	i.Open(t, func(opt *replica.Options, using *replica.Consumers) {
+		opt.Self, opt.Voters, opt.Partitions = relay.Node{ID: "n", CommandFormat: state.Format}, []string{node.ServerID()}, 1
+		change(opt, using)
+	})
+}
+
+// Open starts the service of a node that is open.
+func (i *Instance) Open(t testing.TB, change func(*replica.Options, *replica.Consumers)) {
+	t.Helper()
+	if i.SecretFile == nil {
+		i.SecretFile = &SecretFile{}
+	}
+	opt := replica.Options{
+		Node:      i.Node,
+		Fatal:     func(err error) { t.Errorf("fatal: %v", err) },
+		Registry:  i.Registry,
+		Keyring:   i.SecretFile.open(t),
+		SaveKeys:  i.SecretFile.save,
+		Directory: access.NewKeyStore(),
+		Types:     catalogue.New(),
+		Retention: func() time.Duration { return time.Hour },
+		Logger:    slog.New(slog.DiscardHandler),
+		Clock:     clock.New(nil),
+		FreeDisk:  func() (uint64, uint64, error) { return 1, 1, nil },
+		Resolve:   func([]state.NewEvent) error { return nil },
+	}
+	using := replica.Consumers{Deliveries: i, Quotas: i, OnApplied: func() {}}
+	change(&opt, &using)
+	i.Service, i.detach = replica.New(opt), func() {}
+	if i.Attach != nil {
+		i.detach = i.Attach(&opt, i.Service, &using)
+	}
+	if err := i.Service.Start(using); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Accept publishes events. Like a client, it tries again if the node accepted nothing because the machine had stalled.
+func (i *Instance) Accept(t testing.TB, events []state.NewEvent) {
+	t.Helper()
+	Eventually(t, func() bool {
+		_, err := i.Service.Publisher.Accept(context.Background(), events)
+		if e, ok := relay.AsError(err); ok {
+			switch e.Code {
+			case relay.CodeMetaUnavailable, relay.CodeUnavailable, relay.CodeOverloaded:
+				return false
+			}
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return true
+	})
+}
+
+// Match addresses events to the webhooks that subscribe to them. It is meant for replica.Options.Resolve.
+func (i *Instance) Match(events []state.NewEvent) error {
+	for _, e := range events {
+		e.Event.Targets = i.Registry.Match(nil, e.Event.Store, e.Event.Type, nil, e.Event.Customer)
+	}
+	return nil
+}
+
+// StartDispatcher implements replica.Deliveries.
+func (i *Instance) StartDispatcher(src state.LeaderPartition, term uint64) state.Dispatcher {
+	d := newDispatcher(src, term)
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.Dispatchers = append(i.Dispatchers, d)
+	return d
+}
+
+// Health implements replica.Quotas.
+func (i *Instance) Health(uint32) relay.DeliveryHealth { return relay.DeliveryHealth{} }
+
+// Unhealthy implements replica.Quotas.
+func (i *Instance) Unhealthy() map[uint32]relay.DeliveryHealth {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.unhealthy
+}
+
+// SetUnhealthy sets the result of Unhealthy.
+func (i *Instance) SetUnhealthy(webhooks map[uint32]relay.DeliveryHealth) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.unhealthy = webhooks
+}
+
+// RunningDispatchers returns the dispatchers that were not stopped.
+func (i *Instance) RunningDispatchers() []*Dispatcher {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(i.Dispatchers), func(d *Dispatcher) bool { return d.ended.Load() })
+}
+
+// HandleRequest implements replica.Quotas.
+func (i *Instance) HandleRequest(string, []byte) ([]byte, error) { return nil, nil }
+
+// CloseService stops the service and its deliveries. The cluster.Node stays open.
+func (i *Instance) CloseService() {
+	i.Service.Close()
+	i.detach()
+}
+
+// Close stops the node and checks its dispatchers.
+func (i *Instance) Close(t testing.TB) {
+	t.Helper()
+	i.CloseService()
+	if err := i.Node.Close(); err != nil {
+		t.Fatal(err)
+	}
+	i.checkDispatchers(t)
+}
+
+func (i *Instance) checkDispatchers(t testing.TB) {
+	t.Helper()
+	for _, d := range i.Dispatchers {
+		if m := d.fault.Load(); m != nil {
+			t.Errorf("term %d: %s", d.term, *m)
+		}
+	}
+}
+
+// Eventually polls for a condition that has no signal.
+func Eventually(t testing.TB, done func() bool) {
+	t.Helper()
+	tick := time.NewTicker(2 * time.Millisecond)
+	defer tick.Stop()
+	for range 60_000 {
+		if done() {
+			return
+		}
+		<-tick.C
+	}
+	t.Fatal("the condition was not met within two minutes")
+}
+
+// Event returns a new event of tenant 1 for the given webhooks.
+func Event(id string, targets ...uint32) state.NewEvent {
+	n := state.NewEvent{Event: &relay.Event{Store: 1, ID: id, Type: "order.created", CreatedAt: 1, Data: []byte(`{"n":1}`)}, Digest: [16]byte(sha256.New().Sum(nil)[:16])}
+	for _, w := range targets {
+		n.Event.Targets = append(n.Event.Targets, relay.Target{Webhook: w, Revision: 1})
+	}
+	return n
+}

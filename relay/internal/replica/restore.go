@@ -1,0 +1,141 @@
+package replica
+
+import (
+	"errors"
+	"io"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/backup"
+	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Restore creates a new cluster of one node from a verified backup, in an empty directory. keep saves the cluster
+// record and everything that belongs to it.
+//
+// Deliveries are paused, because the original cluster may still make them. The time since the backup always counts as a
+// pause, so that its pending deliveries do not expire. If deliver is not zero, deliveries are resumed as of that time.
+func Restore(opt cluster.Options, from io.Reader, deliver time.Time, keep func(*bootstrap.Record) error) (err error) {
+	in, err := backup.NewReader(from)
+	if err != nil {
+		return err
+	}
+	to, err := cluster.Restore(opt)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, to.Cancel())
+		}
+	}()
+	changes := []metadata.Command{
+		&state.ResetToSingleNode{ID: opt.NodeID},
+		&state.RaiseFormat{Format: state.Format5},
+		&state.PauseDeliveries{Stamp: in.Header.Time * 1000, Paused: true},
+	}
+	if !deliver.IsZero() {
+		changes = append(changes, &state.PauseDeliveries{Stamp: deliver.UnixMilli()})
+	}
+	commands := make([][]byte, len(changes))
+	for i, c := range changes {
+		if commands[i], err = c.Encode(); err != nil {
+			return err
+		}
+	}
+	err = in.EachSection(func(g backup.Group, section io.Reader) error {
+		if id := cluster.GroupID(g.ID); id == metadata.GroupID {
+			return to.Group(id, section, commands...)
+		}
+		return to.Group(cluster.GroupID(g.ID), section)
+	})
+	if err != nil {
+		return err
+	}
+	f := singleNodeRecord(opt.NodeID, to.ServerID(), len(in.Header.Groups)-1)
+	if err = keep(f); err != nil {
+		return err
+	}
+	return to.Finish(f.Cluster)
+}
+
+// singleNodeRecord returns the record of a one-node cluster that continues from another cluster. Its groups exist
+// already, so the record has no initial voters.
+func singleNodeRecord(node, server string, partitions int) *bootstrap.Record {
+	return &bootstrap.Record{
+		Format:     2,
+		Cluster:    bootstrap.NewClusterID(),
+		Partitions: partitions,
+		Members:    []bootstrap.Member{{Node: relay.Node{ID: node}, RaftServerID: server}},
+	}
+}
+
+// SurvivingState is what one node has of a cluster whose other nodes are lost.
+type SurvivingState struct {
+	Groups []*cluster.GroupInfo // the metadata group first
+	Lost   []cluster.GroupID    // partitions without a replica on this node
+	Alone  bool                 // this node is the only voter everywhere: there is nothing to recover
+}
+
+// InspectSurvivor reads the state of a stopped node.
+func InspectSurvivor(node *cluster.Node, f *bootstrap.Record) (*SurvivingState, error) {
+	var placed *relay.Placement
+	err := node.ReadReplayed(metadata.GroupID, func(b *cluster.Batch, e cluster.Entry) error {
+		_, err := state.MetaFSM{}.Apply(b, e.Index, e.Data)
+		return err
+	}, func(v cluster.View) (err error) {
+		placed, err = state.LoadPlacement(v)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	ids := []cluster.GroupID{metadata.GroupID}
+	if placed == nil { // the cluster had not written its first placement yet
+		for i := range f.Partitions {
+			ids = append(ids, partition.FirstGroup+cluster.GroupID(i))
+		}
+	} else {
+		for _, p := range placed.Partitions {
+			ids = append(ids, cluster.GroupID(p.Group))
+		}
+	}
+	r := &SurvivingState{Alone: true}
+	for _, id := range ids {
+		s, err := node.InspectGroup(id)
+		switch {
+		case err != nil:
+			return nil, err
+		case s == nil && id == metadata.GroupID:
+			return nil, errors.New("this node has no replica of the metadata group, which a cluster needs: recover on another node")
+		case s == nil:
+			r.Lost, r.Alone = append(r.Lost, id), false
+		default:
+			r.Groups, r.Alone = append(r.Groups, s), r.Alone && s.IsSoleVoter(node.ServerID())
+		}
+	}
+	return r, nil
+}
+
+// Recover makes the node a cluster of its own with everything that it has, and returns the new cluster record. It can
+// be repeated with the same result, for example after a crash.
+func Recover(node *cluster.Node, nodeID string, r *SurvivingState, partitions int) (*bootstrap.Record, error) {
+	f := singleNodeRecord(nodeID, node.ServerID(), partitions)
+	if r.Alone {
+		f.Cluster = node.ClusterID()
+		return f, nil
+	}
+	only, err := (&state.ResetToSingleNode{ID: nodeID}).Encode()
+	if err != nil {
+		return nil, err
+	}
+	ids := r.Lost
+	for _, g := range r.Groups {
+		ids = append(ids, g.Group)
+	}
+	return f, node.ForceSingleVoter(f.Cluster, ids, map[cluster.GroupID][][]byte{metadata.GroupID: {only}})
+}

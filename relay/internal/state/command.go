@@ -1,0 +1,471 @@
+package state
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"io"
+
+	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// A command has a header of two bytes, version and kind, and a body. An unknown version or kind stops the replica,
+// because skipping the command would make replicas differ.
+const commandVersion = 1
+
+// Kinds of commands of a partition. Their numbers are in logs: add new ones at the end.
+const (
+	kindAccept byte = iota + 1
+	kindSettle      // RecordOutcomes
+	kindReplay
+	kindExpire
+	kindEvict
+	kindDropWebhook // PurgeWebhook
+	kindErase
+	kindResend
+	kindEvictLetters // EvictFailures
+	kindStepJob      // AdvanceJob
+	kindClose        // ClosePartition
+	kindLetGo        // DeleteReplayed
+	kindCorrectTime
+)
+
+// Kinds of commands of the metadata group.
+const (
+	kindPutWebhook byte = iota + 64
+	kindDeleteWebhook
+	kindPutEventType
+	kindDeleteEventType
+	kindPutStore
+	kindPutKey
+	kindDeleteKey
+	kindTouchKeys
+	kindReserve     // ClaimIdempotencyKey
+	kindAnswer      // IdempotencyRecord
+	kindAudited     // a command with its audit record: EncodeAudited
+	kindStageModule // UploadModuleChunk
+	kindPutPlugin
+	kindDeletePlugin
+	kindPutQuarantine
+	kindRelease // LiftQuarantine
+	kindForget  // CollectGarbage
+	kindPutJob
+	kindCancelJob
+	kindReportJob // CompleteJobPartition
+	kindPutNode
+	kindDeleteNode
+	kindPutPlacement
+	kindOnlyNode  // ResetToSingleNode
+	kindPutEpochs // PutPlacement with several partition sets
+	kindPauseDeliveries
+	kindRaiseFormat
+	kindPutSettings
+	kindDeleteStore
+	kindPutAlert
+)
+
+// commandHeader returns the header of a command, with room for capacity more bytes.
+func commandHeader(kind byte, capacity int) []byte {
+	return append(make([]byte, 0, capacity+2), commandVersion, kind)
+}
+
+// stampedCommand returns the start of a partition's command, with room for capacity more bytes.
+func stampedCommand(kind byte, stamp int64, capacity int) []byte {
+	return binary.AppendVarint(commandHeader(kind, binary.MaxVarintLen64+capacity), stamp)
+}
+
+// readCommandHeader splits a command into its kind and its body.
+func readCommandHeader(data []byte) (kind byte, body []byte, err error) {
+	if len(data) < 2 {
+		return 0, nil, codec.ErrMalformed
+	}
+	if data[0] != commandVersion {
+		return 0, nil, fmt.Errorf("command version %d is newer than this program: upgrade it", data[0])
+	}
+	return data[1], data[2:], nil
+}
+
+// DigestSize is the length of an event's digest, the first bytes of SHA-256.
+const DigestSize = 16
+
+// NewEvent is an event to accept. Its Digest tells whether an id that was accepted before belongs to the same event.
+type NewEvent struct {
+	Event  *relay.Event // without Sequence and AcceptedAt
+	Digest [DigestSize]byte
+	Drawn  bool // the gateway generated the id, so nobody can have published it before; not encoded
+}
+
+// Digest returns the digest of an event's type, data, ordering key and customer.
+func Digest(e *relay.Event) (d [DigestSize]byte) {
+	h := sha256.New()
+	io.WriteString(h, e.Type) // writing to a hash never fails
+	h.Write([]byte{0})
+	io.WriteString(h, e.OrderingKey)
+	h.Write([]byte{0})
+	h.Write(e.Data)
+	if e.Customer != "" { // NUL is not in JSON, so no other event has the same input
+		io.WriteString(h, "\x00"+e.Customer)
+	}
+	var sum [sha256.Size]byte
+	copy(d[:], h.Sum(sum[:0]))
+	return d
+}
+
+// Accept is the command that stores published events. Stamp is in unix ms.
+type Accept struct {
+	Stamp  int64
+	Events []NewEvent
+}
+
+// Encode writes the command.
+func (a *Accept) Encode() []byte {
+	size := 22
+	for i := range a.Events {
+		e := a.Events[i].Event
+		size += 96 + len(e.ID) + len(e.Type) + len(e.OrderingKey) + len(e.Customer) + 4*len(e.Targets) + len(e.Data) + e.Trace.Size()
+	}
+	b := binary.AppendUvarint(stampedCommand(kindAccept, a.Stamp, size), uint64(len(a.Events)))
+	for i := range a.Events {
+		b = appendNewEvent(b, &a.Events[i])
+	}
+	return b
+}
+
+func appendNewEvent(b []byte, n *NewEvent) []byte {
+	b = append(b, n.Digest[:]...)
+	b = appendHeader(b, n.Event)
+	return codec.AppendBytes(b, n.Event.Data)
+}
+
+func readNewEvent(d *codec.Reader) (n NewEvent) {
+	copy(n.Digest[:], d.Take(DigestSize))
+	if n.Event = readHeader(d); n.Event.ErasedAt != 0 {
+		d.Fail()
+	}
+	n.Event.Data = d.Bytes()
+	return n
+}
+
+func readAccept(d *codec.Reader) *Accept {
+	c := &Accept{Stamp: d.Sint()}
+	c.Events = make([]NewEvent, d.Count())
+	for i := range c.Events {
+		c.Events[i] = readNewEvent(d)
+	}
+	return c
+}
+
+// Flags of an encoded event: it ends with the time of its erasure, the webhooks whose filters failed, its trace, and its
+// customer.
+const (
+	headerErased = 1 << iota
+	headerFaulty
+	headerTraced   // since Format5
+	headerCustomer // since Format7
+)
+
+// appendHeader appends an event without its data. Event rows have the same encoding. The first byte has the version,
+// which is 0, and the flags.
+func appendHeader(b []byte, e *relay.Event) []byte {
+	b = append(b, codec.Flags(e.ErasedAt != 0, len(e.FilterErrors) > 0, e.Trace != nil, e.Customer != ""))
+	b = binary.AppendUvarint(b, uint64(e.Store))
+	b = codec.AppendBytes(b, e.ID)
+	b = codec.AppendBytes(b, e.Type)
+	b = binary.AppendVarint(binary.AppendVarint(b, e.CreatedAt), e.AcceptedAt)
+	b = codec.AppendBytes(b, e.OrderingKey)
+	b = binary.AppendUvarint(b, uint64(len(e.Channels)))
+	for _, c := range e.Channels {
+		b = codec.AppendBytes(b, c)
+	}
+	b = binary.AppendUvarint(b, uint64(len(e.Targets)))
+	previous := uint32(0)
+	for _, t := range e.Targets {
+		b = codec.AppendUints(b, uint64(t.Webhook-previous), uint64(t.Revision))
+		previous = t.Webhook
+	}
+	if e.ErasedAt != 0 {
+		b = binary.AppendVarint(b, e.ErasedAt)
+	}
+	if len(e.FilterErrors) > 0 {
+		b = appendOrdinals(b, e.FilterErrors)
+	}
+	if t := e.Trace; t != nil {
+		b = append(append(append(b, t.TraceID[:]...), t.SpanID[:]...), t.Flags)
+		b = codec.AppendBytes(b, t.State)
+	}
+	if e.Customer != "" {
+		b = codec.AppendBytes(b, e.Customer)
+	}
+	return b
+}
+
+// appendOrdinals appends ascending ordinals, each as the difference from the one before.
+func appendOrdinals(b []byte, ordinals []uint32) []byte {
+	b = binary.AppendUvarint(b, uint64(len(ordinals)))
+	previous := uint32(0)
+	for _, o := range ordinals {
+		b = binary.AppendUvarint(b, uint64(o-previous))
+		previous = o
+	}
+	return b
+}
+
+// readHeaderStart reads the flags and the tenant, so that callers can skip the events of other tenants.
+func readHeaderStart(d *codec.Reader) (flags byte, store uint32) {
+	if flags = d.Byte(); flags&^(headerErased|headerFaulty|headerTraced|headerCustomer) != 0 {
+		d.Fail()
+	}
+	return flags, d.Uint32()
+}
+
+func readHeader(d *codec.Reader) *relay.Event {
+	flags, store := readHeaderStart(d)
+	e := &relay.Event{Store: store, ID: d.String(), Type: d.String(), CreatedAt: d.Sint(), AcceptedAt: d.Sint(), OrderingKey: d.String()}
+	if n := d.Count(); n > 0 {
+		e.Channels = make([]string, n)
+		for i := range e.Channels {
+			e.Channels[i] = d.String()
+		}
+	}
+	if n := d.Count(); n > 0 {
+		e.Targets = make([]relay.Target, n)
+		previous := uint32(0)
+		for i := range e.Targets {
+			next := previous + d.Uint32()
+			if i > 0 && next <= previous {
+				d.Fail() // binary search would miss an unsorted target, and it would be delivered again and again
+			}
+			previous = next
+			e.Targets[i] = relay.Target{Webhook: next, Revision: d.Uint32()}
+		}
+	}
+	if flags&headerErased != 0 {
+		if e.ErasedAt = d.Sint(); e.ErasedAt == 0 {
+			d.Fail()
+		}
+	}
+	if flags&headerFaulty != 0 {
+		e.FilterErrors = make([]uint32, d.Count())
+		previous := uint32(0)
+		for i := range e.FilterErrors {
+			step := d.Uint32()
+			if previous += step; step == 0 || previous < step {
+				d.Fail()
+			}
+			e.FilterErrors[i] = previous
+		}
+		if len(e.FilterErrors) == 0 {
+			d.Fail()
+		}
+	}
+	if flags&headerTraced != 0 {
+		e.Trace = &relay.TraceContext{}
+		copy(e.Trace.TraceID[:], d.Take(len(e.Trace.TraceID)))
+		copy(e.Trace.SpanID[:], d.Take(len(e.Trace.SpanID)))
+		e.Trace.Flags, e.Trace.State = d.Byte(), d.String()
+	}
+	if flags&headerCustomer != 0 {
+		if e.Customer = d.String(); e.Customer == "" {
+			d.Fail()
+		}
+	}
+	return e
+}
+
+// RecordOutcomes records the outcomes of deliveries and advances the cursor. Term is the leader term of the dispatcher.
+// The command has no effect if its raft entry belongs to another term.
+type RecordOutcomes struct {
+	Stamp    int64
+	Term     uint64
+	Cursor   uint64
+	Outcomes []*relay.Outcome
+	Notices  []Notice // ascending by Outcome
+	InRuns   bool     `since:"7,gateway"` // attempts may share rows: attempt_runs.go
+}
+
+// Notice is a system event that an outcome raises. It is accepted if the outcome takes effect.
+type Notice struct {
+	Outcome int // index in RecordOutcomes.Outcomes
+	NewEvent
+}
+
+const (
+	flagHadRow = 1 << iota
+	flagTest
+	flagEvidence
+	flagOrderingGroup
+	flagProbe
+	flagOutage
+)
+
+// Encode writes the command.
+func (r *RecordOutcomes) Encode() []byte {
+	size := 38
+	for _, o := range r.Outcomes {
+		size += 64 + len(o.Error) + len(o.Evidence)
+	}
+	b := codec.AppendUints(stampedCommand(kindSettle, r.Stamp, size), r.Term, r.Cursor, uint64(len(r.Outcomes)))
+	for _, o := range r.Outcomes {
+		b = appendOutcome(b, o)
+	}
+	if len(r.Notices) == 0 && !r.InRuns {
+		return b // the encoding of releases without system events
+	}
+	b = binary.AppendUvarint(b, uint64(len(r.Notices)))
+	for i := range r.Notices {
+		b = binary.AppendUvarint(b, uint64(r.Notices[i].Outcome))
+		b = appendNewEvent(b, &r.Notices[i].NewEvent)
+	}
+	if r.InRuns {
+		b = append(b, codec.Flags(r.InRuns))
+	}
+	return b
+}
+
+func appendOutcome(b []byte, o *relay.Outcome) []byte {
+	b = append(b, byte(o.State), codec.Flags(o.HadRow, o.Test, o.Evidence != nil, o.OrderingGroup != 0, o.Probe, o.Outage))
+	b = codec.AppendUints(b, o.Sequence, uint64(o.Webhook))
+	b = binary.AppendVarint(codec.AppendBytes(b, o.EventType), o.AcceptedAt)
+	b = codec.AppendBytes(appendRequest(b, o), o.EventID)
+	if o.Evidence != nil {
+		b = codec.AppendBytes(b, o.Evidence)
+	}
+	if o.OrderingGroup != 0 {
+		b = binary.BigEndian.AppendUint64(b, o.OrderingGroup)
+	}
+	return b
+}
+
+func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
+	c := &RecordOutcomes{Stamp: d.Sint(), Term: d.Uint(), Cursor: d.Uint()}
+	c.Outcomes = make([]*relay.Outcome, d.Count())
+	all, before := make([]relay.Outcome, len(c.Outcomes)), &relay.Outcome{}
+	for i := range all {
+		readOutcome(d, &all[i], before)
+		c.Outcomes[i], before = &all[i], &all[i]
+	}
+	if len(d.Rest()) > 0 {
+		c.Notices = make([]Notice, d.Count())
+		for i := range c.Notices {
+			c.Notices[i] = Notice{d.Int(), readNewEvent(d)}
+		}
+	}
+	if len(d.Rest()) > 0 {
+		d.Flags(&c.InRuns)
+	}
+	return c
+}
+
+// readOutcome reads o. It shares the strings that are the same as in the outcome before.
+func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
+	state, flags := relay.State(d.Byte()), d.Byte()
+	if state > relay.Replaying || flags >= flagOutage<<1 {
+		d.Fail()
+	}
+	*o = relay.Outcome{State: state, HadRow: flags&flagHadRow != 0, Test: flags&flagTest != 0, Probe: flags&flagProbe != 0, Outage: flags&flagOutage != 0,
+		Sequence: d.Uint(), Webhook: d.Uint32(), EventType: readSame(d, before.EventType), AcceptedAt: d.Sint(), Attempt: d.Int(), StatusCode: d.Int(),
+		Error: d.String(), StartedAt: d.Sint(), DurationUS: int64(d.Int()), NextAt: d.Sint(), ResponseBytes: d.Int(), Node: readSame(d, before.Node), EventID: d.String()}
+	if flags&flagEvidence != 0 {
+		o.Evidence = d.Bytes()
+	}
+	if flags&flagOrderingGroup != 0 {
+		o.OrderingGroup = readFixed64(d)
+	}
+}
+
+// readSame reads a string, and needs no memory for it if it is the likely one.
+func readSame(d *codec.Reader, likely string) string {
+	if b := d.Bytes(); string(b) != likely {
+		return string(b)
+	}
+	return likely
+}
+
+// Replay queues failures of one webhook for delivery again, starting at attempt 1. Revision selects the plugin chain; 0
+// means the chain of the original delivery.
+type Replay struct {
+	Stamp    int64
+	Webhook  uint32
+	Failures []string
+	Revision uint32
+}
+
+// Encode writes the command.
+func (r *Replay) Encode() []byte {
+	b := stampedCommand(kindReplay, r.Stamp, 22+40*len(r.Failures))
+	b = codec.AppendUints(b, uint64(r.Webhook), uint64(len(r.Failures)))
+	for _, f := range r.Failures {
+		b = codec.AppendBytes(b, f)
+	}
+	if r.Revision == 0 {
+		return b // the encoding of releases without plugins
+	}
+	return binary.AppendUvarint(b, uint64(r.Revision))
+}
+
+func readReplay(d *codec.Reader) *Replay {
+	c := &Replay{Stamp: d.Sint(), Webhook: d.Uint32()}
+	c.Failures = make([]string, d.Count())
+	for i := range c.Failures {
+		c.Failures[i] = d.String()
+	}
+	if len(d.Rest()) > 0 {
+		c.Revision = d.Uint32()
+	}
+	return c
+}
+
+// Expire deletes data that is past its retention: the events From to Floor, the attempts and statistics of days before
+// Day, and the details of attempts below Evidence. An event stays if it has a failure that is younger than
+// FailedBefore. Deliveries that are still pending become dead letters. The leader sends the command for a limited range
+// of sequences at a time, so that one raft entry is cheap to apply.
+type Expire struct {
+	Stamp        int64
+	From, Floor  uint64
+	FailedBefore int64 // unix ms
+	Day          uint32
+	Evidence     uint64
+}
+
+// Encode writes the command.
+func (e *Expire) Encode() []byte {
+	b := codec.AppendUints(stampedCommand(kindExpire, e.Stamp, 50), e.From, e.Floor)
+	return codec.AppendUints(binary.AppendVarint(b, e.FailedBefore), uint64(e.Day), e.Evidence)
+}
+
+func readExpire(d *codec.Reader) *Expire {
+	return &Expire{Stamp: d.Sint(), From: d.Uint(), Floor: d.Uint(), FailedBefore: d.Sint(), Day: d.Uint32(), Evidence: d.Uint()}
+}
+
+// Evict frees disk space before the retention ends. It deletes the details of attempts below Evidence, and the data of
+// events up to Bodies whose deliveries have all ended.
+type Evict struct {
+	Stamp    int64
+	Evidence uint64 // log index
+	Bodies   uint64 // sequence
+}
+
+// Encode writes the command.
+func (e *Evict) Encode() []byte {
+	return codec.AppendUints(stampedCommand(kindEvict, e.Stamp, 20), e.Evidence, e.Bodies)
+}
+
+func readEvict(d *codec.Reader) *Evict {
+	return &Evict{Stamp: d.Sint(), Evidence: d.Uint(), Bodies: d.Uint()}
+}
+
+// PurgeWebhook deletes the failures of a webhook. The leader sends it a day after the webhook was deleted.
+type PurgeWebhook struct {
+	Stamp   int64
+	Webhook uint32
+}
+
+// Encode writes the command.
+func (p *PurgeWebhook) Encode() []byte {
+	return binary.AppendUvarint(stampedCommand(kindDropWebhook, p.Stamp, 5), uint64(p.Webhook))
+}
+
+func readPurgeWebhook(d *codec.Reader) *PurgeWebhook {
+	return &PurgeWebhook{Stamp: d.Sint(), Webhook: d.Uint32()}
+}

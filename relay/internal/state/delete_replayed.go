@@ -1,0 +1,58 @@
+package state
+
+import (
+	"github.com/omnisales/edgerelay/cluster/codec"
+)
+
+// DeleteReplayed deletes expired events that were kept only for a failure which has since been replayed or cancelled.
+// An event that still has a pending or failed delivery stays.
+type DeleteReplayed struct {
+	Stamp     int64
+	Sequences []uint64 // ascending
+}
+
+// Encode writes the command.
+func (d *DeleteReplayed) Encode() []byte {
+	return appendSequences(stampedCommand(kindLetGo, d.Stamp, 10+3*len(d.Sequences)), d.Sequences)
+}
+
+func readDeleteReplayed(d *codec.Reader) *DeleteReplayed {
+	return &DeleteReplayed{Stamp: d.Sint(), Sequences: readSequences(d)}
+}
+
+func (ap *applier) deleteReplayed(c *DeleteReplayed) {
+	ap.advance(c.Stamp)
+	for _, sequence := range c.Sequences {
+		if sequence <= ap.p.status.ExpiredThrough && len(ap.parkedIn(sequence, sequence)) == 0 {
+			ap.deleteEvents(sequence, sequence)
+		}
+	}
+}
+
+// FindReplayed returns the events that DeleteReplayed can delete, ascending. It looks at the next events after a
+// sequence, at most limit. Events with an outcome whose log index is keepFrom or higher stay, because that outcome is
+// still within the retention. last is the last event that it looked at, or 0 if there was none.
+func FindReplayed(r Reader, after, keepFrom uint64, limit int) (sequences []uint64, last uint64, err error) {
+	status, err := LoadStatus(r)
+	if err != nil || after >= status.ExpiredThrough {
+		return nil, 0, err
+	}
+	scanned := 0
+	for k := range scan(r, keyByNumber(tableEvent, after+1), keyByNumber(tableEvent, status.ExpiredThrough+1), false, &err) {
+		last = be64(k[1:])
+		stays, err := hasKeys(r, keyByNumber(tableParked, last), keyByNumber(tableParked, last+1))
+		if !stays && err == nil {
+			stays, err = hasKeys(r, keyOutcome(last, keepFrom), keyByNumber(tableOutcome, last+1))
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+		if !stays {
+			sequences = append(sequences, last)
+		}
+		if scanned++; scanned >= limit {
+			break
+		}
+	}
+	return sequences, last, err
+}

@@ -1,0 +1,153 @@
+package state
+
+import "encoding/binary"
+
+// Reader reads the keys of one raft group. cluster.View implements it, and relay/internal/replica/partition for groups on other nodes.
+type Reader interface {
+	// Get returns a copy of the value.
+	Get(key []byte) (value []byte, ok bool, err error)
+	// Scan calls fn for lower <= key < upper (nil: to the end) until fn returns false, in descending order if reverse
+	// is set. key and value are valid only during the call.
+	Scan(lower, upper []byte, reverse bool, fn func(key, value []byte) bool) error
+}
+
+// Batch collects writes that take effect together. Reads see the writes of the batch. cluster.Batch implements it.
+type Batch interface {
+	Reader
+	Set(key, value []byte) error
+	Delete(key []byte) error
+	DeleteRange(lower, upper []byte) error
+	Merge(key, value []byte) error
+}
+
+// The tables of a partition. A key begins with the byte of its table. Numbers follow in big endian, so that keys sort
+// like their numbers. The cluster package puts the raft group before each key.
+const (
+	tableStatus   byte = 'c' // -> status
+	tableID       byte = 'i' // tenant u32, id, NUL, ordering key -> sequence, digest, matched
+	tableEvent    byte = 'e' // sequence -> header
+	tableBody     byte = 'b' // sequence -> canonical data
+	tableOutcome  byte = 'o' // sequence, log index -> final outcomes that one raft entry recorded for the event
+	tableParked   byte = 'p' // sequence, webhook -> DeliveryRow
+	tableTimer    byte = 't' // due ms, sequence, webhook -> nothing
+	tableBacklog  byte = 'q' // webhook, sequence -> BacklogEntry
+	tableLine     byte = 'l' // webhook, ordering group, sequence -> nothing; for deliveries in tableParked that have one
+	tableDead     byte = 'd' // webhook, queue index -> failure
+	tableFailure  byte = 'f' // failure id -> webhook, queue index
+	tableAttempt  byte = 'a' // day, webhook, log index -> attempt, or several: attempt_runs.go
+	tableEvidence byte = 'v' // log index -> AttemptDetails
+	tableTrace    byte = 'j' // sequence, log index -> webhook; for attempts with details
+	tableStats    byte = 's' // day, webhook, bucket u16 -> counters
+	tableHour     byte = 'h' // hour -> first sequence, first log index
+	tableOrder    byte = 'n' // first log index of a raft entry -> feedRow
+	tableIndex    byte = 'k' // index term, block of sequences -> nothing: index.go
+	tableStreak   byte = 'r' // webhook -> FailureStreak
+	tableRecovery byte = 'u' // webhook -> Recovery
+	tableStep     byte = 'g' // job -> JobProgressRow; nothing -> number of the last job that began
+	tableClosed   byte = 'z' // -> ClosedRow
+)
+
+// The tables of the metadata group.
+const (
+	tableMeta    byte = 'M' // name of a single row, or nothing -> its value
+	tableWebhook byte = 'w' // tenant u32, ordinal u32 -> webhook
+	tableUUID    byte = 'u' // tenant u32, uuid -> ordinal
+	tableDropped byte = 'x' // ordinal of a deleted webhook -> deleted at, uuid
+	tableStore   byte = 's' // ordinal -> tenant
+	tableKey     byte = 'k' // id -> key
+	tableAudit   byte = 'a' // number -> audit
+	tableAnswer  byte = 'i' // tenant u32, digest of an Idempotency-Key -> IdempotencyRecord
+	tableStale   byte = 'o' // unix ms, key in tableAnswer -> nothing; finds old records
+
+	tableEventType byte = 'y' // tenant u32, name -> event type
+
+	tablePlugin byte = 'p' // tenant u32, name, NUL, version u32 -> plugin
+	tableLast   byte = 'v' // tenant u32, name, NUL -> the last version number, also of a deleted version
+	tableUse    byte = 'n' // tenant u32, name, NUL, kind, version u32, webhook u32 -> nothing
+	tableChain  byte = 'c' // webhook u32, revision u32 -> chain
+	tableModule byte = 'm' // SHA-256 -> module
+	tableChunk  byte = 'b' // SHA-256, number u32 -> bytes
+
+	tableJob     byte = 'j' // webhook u32, number -> job; nothing -> the last job's number
+	tableJobID   byte = 'z' // id -> webhook u32, number
+	tableOpenJob byte = 'g' // number -> webhook u32, until every partition has finished its part
+
+	tableNode byte = 'd' // id -> node
+
+	tableAlert byte = 'r' // webhook -> AlertRow
+)
+
+// keyByNumber returns the key of a table that is ordered by one number.
+func keyByNumber(table byte, a uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), table), a)
+}
+
+// keyByWebhook returns the key of a table that is ordered by webhook and a number.
+func keyByWebhook(table byte, webhook uint32, n uint64) []byte {
+	b := binary.BigEndian.AppendUint32(append(make([]byte, 0, 13), table), webhook)
+	return binary.BigEndian.AppendUint64(b, n)
+}
+
+func keyOrderingGroup(webhook uint32, line, sequence uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 21), keyByWebhook(tableLine, webhook, line)...), sequence)
+}
+
+func keyParked(sequence uint64, webhook uint32) []byte {
+	return binary.BigEndian.AppendUint32(append(make([]byte, 0, 13), keyByNumber(tableParked, sequence)...), webhook)
+}
+
+func keyOutcome(sequence, number uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), keyByNumber(tableOutcome, sequence)...), number)
+}
+
+func keyTrace(sequence, number uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), keyByNumber(tableTrace, sequence)...), number)
+}
+
+func keyTimer(due int64, sequence uint64, webhook uint32) []byte {
+	b := append(make([]byte, 0, 21), keyByNumber(tableTimer, uint64(due))...)
+	b = binary.BigEndian.AppendUint64(b, sequence)
+	return binary.BigEndian.AppendUint32(b, webhook)
+}
+
+// keyDay returns the start of a webhook's keys in a table that is ordered by day and webhook.
+func keyDay(table byte, day, webhook uint32) []byte {
+	b := binary.BigEndian.AppendUint32(append(make([]byte, 0, 17), table), day)
+	return binary.BigEndian.AppendUint32(b, webhook)
+}
+
+func keyAttempt(day, webhook uint32, number uint64) []byte {
+	return binary.BigEndian.AppendUint64(keyDay(tableAttempt, day, webhook), number)
+}
+
+func keyStats(day, webhook uint32, bucket uint16) []byte {
+	return binary.BigEndian.AppendUint16(keyDay(tableStats, day, webhook), bucket)
+}
+
+func keyHour(hour uint32) []byte {
+	return binary.BigEndian.AppendUint32([]byte{tableHour}, hour)
+}
+
+func keyID(store uint32, orderingKey, id string) []byte {
+	b := make([]byte, 0, 6+len(orderingKey)+len(id))
+	b = binary.BigEndian.AppendUint32(append(b, tableID), store)
+	b = append(append(b, id...), 0) // ids have no NUL, so events with the same id are neighbours
+	return append(b, orderingKey...)
+}
+
+func keyFailure(id string) []byte { return append([]byte{tableFailure}, id...) }
+
+// StatsBucketMS is the length of a statistics bucket in milliseconds.
+const StatsBucketMS = 5 * 60 * 1000
+
+const (
+	dayMS  = 24 * 3600 * 1000
+	hourMS = 3600 * 1000
+)
+
+func dayOf(ms int64) uint32         { return uint32(max(ms, 0) / dayMS) }
+func hourOf(ms int64) uint32        { return uint32(max(ms, 0) / hourMS) }
+func statsBucketOf(ms int64) uint16 { return uint16(max(ms, 0) % dayMS / StatsBucketMS) }
+
+func be64(b []byte) uint64 { return binary.BigEndian.Uint64(b) }
+func be32(b []byte) uint32 { return binary.BigEndian.Uint32(b) }

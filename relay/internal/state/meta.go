@@ -1,0 +1,370 @@
+package state
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// MetaFSM applies the entries of the metadata group: webhooks, event types, plugins and keys of all tenants, nodes and
+// placement. There are few such commands, so commands and rows are JSON.
+type MetaFSM struct{}
+
+// PutWebhook creates a webhook if Ordinal and Version are 0. Otherwise it replaces the stored webhook, if Version still
+// matches.
+type PutWebhook struct {
+	Stamp   int64          `json:"stamp"`
+	Webhook *relay.Webhook `json:"webhook"`
+	// CustomerLimit is how many webhooks the customer of a new webhook may have with it; 0: any number.
+	CustomerLimit int `json:"customer_limit,omitempty" since:"7"`
+}
+
+// DeleteWebhook deletes a tenant's webhook by its id.
+type DeleteWebhook struct {
+	Stamp int64  `json:"stamp"`
+	Store uint32 `json:"store"`
+	ID    string `json:"id"`
+}
+
+// MetaResult is the result of a command of the metadata group: the new state of the changed objects, or the deleted
+// objects, or in Err why nothing was changed.
+type MetaResult struct {
+	Webhook *relay.Webhook
+	Chain   *relay.Chain    // the webhook's plugin chain, if it was changed
+	Plugins []*relay.Plugin // changed versions
+	// Released has the webhooks whose quarantine the command ended.
+	Released        []*relay.Webhook
+	Forgotten       []*relay.Plugin
+	TruncatedChains []*relay.Chain `json:"Floors"` // the chains before these were deleted
+	Type            *relay.EventType
+	Store           *relay.Tenant
+	Keys            []*relay.Key
+	ExpiredLinks    []string // ids of portal links that were deleted
+	Job             *relay.ReplayJob
+	Node            *relay.Node
+	SoleNode        string `json:"Only"` // the only node left, after all rows of nodes were deleted
+	Placement       *relay.Placement
+	Pauses          *relay.Pauses
+	Format          int                // the newest format in use, after RaiseFormat
+	Answer          *IdempotencyRecord // of an Idempotency-Key that was claimed before; nil: it is claimed now
+	Deleted         bool
+	Err             *relay.Error
+}
+
+// AffectsRegistry reports whether the command changed anything that every node keeps in memory.
+func (r *MetaResult) AffectsRegistry() bool {
+	return r.Webhook != nil || len(r.Plugins) > 0 || r.Type != nil || r.Store != nil || len(r.Keys) > 0 || r.Node != nil || r.Placement != nil || r.Job != nil || r.Pauses != nil
+}
+
+// Encode writes the command.
+func (p *PutWebhook) Encode() ([]byte, error)    { return encodeJSON(kindPutWebhook, p) }
+func (d *DeleteWebhook) Encode() ([]byte, error) { return encodeJSON(kindDeleteWebhook, d) }
+
+func encodeJSON(kind byte, c any) ([]byte, error) {
+	b, err := json.Marshal(c)
+	if err != nil {
+		return nil, fmt.Errorf("encode command: %w", err)
+	}
+	return append(commandHeader(kind, len(b)), b...), nil
+}
+
+// Apply applies one command. index is the entry's index in the raft log; changed objects get it as their version.
+func (MetaFSM) Apply(w Batch, index uint64, data []byte) (*MetaResult, error) {
+	result, err := runMeta(w, index, data)
+	if refused, ok := err.(*relay.Error); ok {
+		return &MetaResult{Err: refused}, nil
+	}
+	return result, err
+}
+
+// runMeta returns a *relay.Error if the command is refused. What it has written by then stays.
+func runMeta(w Batch, index uint64, data []byte) (*MetaResult, error) {
+	kind, body, err := readCommandHeader(data)
+	if err != nil {
+		return nil, err
+	}
+	switch kind {
+	case kindPutWebhook:
+		return applyJSON(w, body, func(c *PutWebhook) (*MetaResult, error) {
+			if c.Webhook == nil {
+				return nil, codec.ErrMalformed
+			}
+			return putWebhook(w, index, c)
+		})
+	case kindDeleteWebhook:
+		return applyJSON(w, body, func(c *DeleteWebhook) (*MetaResult, error) { return deleteWebhook(w, c) })
+	case kindPutEventType:
+		return applyJSON(w, body, func(c *PutEventType) (*MetaResult, error) {
+			if c.Type == nil {
+				return nil, codec.ErrMalformed
+			}
+			return putEventType(w, index, c.Type)
+		})
+	case kindDeleteEventType:
+		return applyJSON(w, body, func(c *DeleteEventType) (*MetaResult, error) { return deleteEventType(w, c) })
+	case kindPutStore:
+		return applyJSON(w, body, func(c *PutStore) (*MetaResult, error) { return putStore(w, c) })
+	case kindPutKey:
+		return applyJSON(w, body, func(c *PutKey) (*MetaResult, error) { return putKey(w, c) })
+	case kindDeleteKey:
+		return applyJSON(w, body, func(c *DeleteKey) (*MetaResult, error) { return deleteKey(w, c) })
+	case kindTouchKeys:
+		return applyJSON(w, body, func(c *TouchKeys) (*MetaResult, error) { return touchKeys(w, c) })
+	case kindReserve:
+		return applyJSON(w, body, func(c *ClaimIdempotencyKey) (*MetaResult, error) { return claimIdempotencyKey(w, c) })
+	case kindAnswer:
+		return applyJSON(w, body, func(c *IdempotencyRecord) (*MetaResult, error) { return &MetaResult{}, recordAnswer(w, c) })
+	case kindPutPlugin:
+		return applyJSON(w, body, func(c *PutPlugin) (*MetaResult, error) {
+			if c.Plugin == nil {
+				return nil, codec.ErrMalformed
+			}
+			return putPlugin(w, index, c.Plugin)
+		})
+	case kindDeletePlugin:
+		return applyJSON(w, body, func(c *DeletePlugin) (*MetaResult, error) { return deletePlugin(w, c) })
+	case kindPutQuarantine:
+		return applyJSON(w, body, func(c *PutQuarantine) (*MetaResult, error) { return putQuarantine(w, index, c) })
+	case kindRelease:
+		return applyJSON(w, body, func(c *LiftQuarantine) (*MetaResult, error) { return liftQuarantine(w, index, c) })
+	case kindForget:
+		return applyJSON(w, body, func(c *CollectGarbage) (*MetaResult, error) { return collectGarbage(w, c) })
+	case kindPutJob:
+		return applyJSON(w, body, func(c *PutJob) (*MetaResult, error) {
+			if c.Job == nil {
+				return nil, codec.ErrMalformed
+			}
+			return putJob(w, index, c.Job)
+		})
+	case kindCancelJob:
+		return applyJSON(w, body, func(c *CancelJob) (*MetaResult, error) { return cancelJob(w, c) })
+	case kindReportJob:
+		return applyJSON(w, body, func(c *CompleteJobPartition) (*MetaResult, error) { return completeJobPartition(w, c) })
+	case kindPutNode:
+		return applyJSON(w, body, func(c *PutNode) (*MetaResult, error) {
+			if c.Node == nil {
+				return nil, codec.ErrMalformed
+			}
+			return putNode(w, c.Node)
+		})
+	case kindDeleteNode:
+		return applyJSON(w, body, func(c *DeleteNode) (*MetaResult, error) { return deleteNode(w, c) })
+	case kindPutPlacement, kindPutEpochs:
+		return applyJSON(w, body, func(c *PutPlacement) (*MetaResult, error) {
+			if c.Placement == nil {
+				return nil, codec.ErrMalformed
+			}
+			return putPlacement(w, index, c.Placement)
+		})
+	case kindOnlyNode:
+		return applyJSON(w, body, func(c *ResetToSingleNode) (*MetaResult, error) { return resetToSingleNode(w, index, c) })
+	case kindPauseDeliveries:
+		return applyJSON(w, body, func(c *PauseDeliveries) (*MetaResult, error) { return pauseDeliveries(w, c) })
+	case kindRaiseFormat:
+		return applyJSON(w, body, func(c *RaiseFormat) (*MetaResult, error) { return raiseFormat(w, c) })
+	case kindPutSettings:
+		return applyJSON(w, body, func(c *PutSettings) (*MetaResult, error) { return putSettings(w, index, c) })
+	case kindDeleteStore:
+		return applyJSON(w, body, func(c *DeleteStore) (*MetaResult, error) { return deleteStore(w, c) })
+	case kindPutAlert:
+		return applyJSON(w, body, func(c *PutAlert) (*MetaResult, error) { return putAlert(w, c) })
+	case kindStageModule:
+		c, err := decodeUploadModuleChunk(body)
+		if err != nil {
+			return nil, fmt.Errorf("decode %T: %w", c, err)
+		}
+		return uploadModuleChunk(w, c)
+	case kindAudited:
+		return applyAudited(w, index, body)
+	}
+	return nil, fmt.Errorf("meta command kind %d is unknown to this program: upgrade it", kind)
+}
+
+func applyJSON[C any](w Batch, body []byte, do func(*C) (*MetaResult, error)) (*MetaResult, error) {
+	c := new(C)
+	if err := decodeJSON(w, body, c); err != nil {
+		return nil, err
+	}
+	return do(c)
+}
+
+// setJSON writes a row that consists of a version byte and JSON.
+func setJSON(w Batch, key []byte, v any) error {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return fmt.Errorf("encode %T: %w", v, err)
+	}
+	return w.Set(key, append([]byte{0}, b...))
+}
+
+// getJSON reads a row, or returns nil if there is none.
+func getJSON[T any](r Reader, key []byte) (*T, error) {
+	row, _, err := load(r, key, rowJSON[T])
+	return row, err
+}
+
+// orNotFound returns err or, if a row that a command needs does not exist, an error for the user.
+func orNotFound[T any](row *T, err error, message string) error {
+	if err == nil && row == nil {
+		return relay.NotFound(message)
+	}
+	return err
+}
+
+func rowJSON[T any](v []byte) (*T, error) {
+	if len(v) == 0 || v[0] != 0 {
+		return nil, codec.ErrMalformed
+	}
+	t := new(T)
+	if err := json.Unmarshal(v[1:], t); err != nil {
+		return nil, fmt.Errorf("decode %T: %w", t, err)
+	}
+	return t, nil
+}
+
+// eachJSON calls fn for every row of a table.
+func eachJSON[T any](r Reader, table byte, fn func(*T)) (err error) {
+	for _, row := range rows(r, []byte{table}, []byte{table + 1}, false, rowJSON[T], &err) {
+		fn(row)
+	}
+	return err
+}
+
+func keyWebhook(store, ordinal uint32) []byte {
+	b := binary.BigEndian.AppendUint32([]byte{tableWebhook}, store)
+	return binary.BigEndian.AppendUint32(b, ordinal)
+}
+
+func keyUUID(store uint32, id string) []byte {
+	return append(binary.BigEndian.AppendUint32([]byte{tableUUID}, store), id...)
+}
+
+func keyDropped(ordinal uint32) []byte {
+	return binary.BigEndian.AppendUint32([]byte{tableDropped}, ordinal)
+}
+
+func putWebhook(w Batch, index uint64, c *PutWebhook) (*MetaResult, error) {
+	webhook := c.Webhook
+	stored, err := FindWebhook(w, webhook.Store, webhook.ID)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case webhook.Ordinal == 0 && stored != nil: // the command was repeated; ids are random, so it is the same webhook
+		return &MetaResult{Webhook: stored}, nil
+	case webhook.Ordinal == 0:
+		if err := checkNotDeleted(w, webhook.Store); err != nil {
+			return nil, err
+		}
+		stored = &relay.Webhook{Revision: firstRevision}
+	case stored == nil:
+		return nil, relay.NotFound("no such webhook; it was deleted")
+	case stored.Version != webhook.Version:
+		return nil, &relay.Error{Code: relay.CodeConflict, Message: "someone else changed the webhook at the same time; read it again, then repeat your change"}
+	}
+	changed := !slices.EqualFunc(stored.Plugins, webhook.Plugins, sameChainEntry)
+	if changed {
+		if err := checkChain(w, webhook); err != nil {
+			return nil, err
+		}
+	}
+	if webhook.Ordinal == 0 {
+		if err := addCustomerWebhook(w, webhook, c.CustomerLimit); err != nil {
+			return nil, err
+		}
+		if webhook.Ordinal, err = nextNumber(w, []byte{tableMeta}); err != nil {
+			return nil, err
+		}
+		if err := w.Set(keyUUID(webhook.Store, webhook.ID), binary.BigEndian.AppendUint32(nil, webhook.Ordinal)); err != nil {
+			return nil, err
+		}
+	}
+	webhook.Version, webhook.Revision, webhook.Quarantined = index, stored.Revision, stored.Quarantined
+	result := &MetaResult{Webhook: webhook}
+	if changed {
+		if result.Chain, err = putChain(w, stored, webhook, c.Stamp); err != nil {
+			return nil, err
+		}
+	}
+	return result, setJSON(w, keyWebhook(webhook.Store, webhook.Ordinal), webhook)
+}
+
+// nextNumber increments the number in a row and returns it. No number is returned twice.
+func nextNumber(w Batch, row []byte) (uint32, error) {
+	last, err := lastNumber(w, row)
+	if err != nil {
+		return 0, err
+	}
+	return last + 1, setNumber(w, row, last+1)
+}
+
+func setNumber(w Batch, row []byte, n uint32) error {
+	return w.Set(row, binary.BigEndian.AppendUint32([]byte{0}, n))
+}
+
+// lastNumber returns the number in a row that setNumber writes, or 0 if there is no such row.
+func lastNumber(r Reader, row []byte) (uint32, error) {
+	v, ok, err := r.Get(row)
+	switch {
+	case err != nil || !ok:
+		return 0, err
+	case len(v) != 5:
+		return 0, codec.ErrMalformed
+	}
+	return be32(v[1:]), nil
+}
+
+func deleteWebhook(w Batch, c *DeleteWebhook) (*MetaResult, error) {
+	stored, err := FindWebhook(w, c.Store, c.ID)
+	if err = orNotFound(stored, err, "no such webhook"); err != nil {
+		return nil, err
+	}
+	err = firstError(w.Delete(keyWebhook(c.Store, stored.Ordinal)), w.Delete(keyUUID(c.Store, c.ID)), eachUseKey(stored, w.Delete), deleteJobs(w, stored.Ordinal), w.Delete(keyAlert(stored.Ordinal)),
+		w.DeleteRange(keyChain(stored.Ordinal, 0), keyChain(stored.Ordinal+1, 0)), removeCustomerWebhook(w, stored),
+		w.Set(keyDropped(stored.Ordinal), codec.AppendBytes(binary.AppendVarint([]byte{0}, c.Stamp), stored.ID)))
+	return &MetaResult{Webhook: stored, Deleted: true}, err
+}
+
+// FindWebhook returns a tenant's webhook by its id, or nil if there is none.
+func FindWebhook(r Reader, store uint32, id string) (*relay.Webhook, error) {
+	v, ok, err := r.Get(keyUUID(store, id))
+	if err != nil || !ok || len(v) != 4 {
+		return nil, err
+	}
+	return getJSON[relay.Webhook](r, keyWebhook(store, be32(v)))
+}
+
+// Webhooks calls fn for every webhook of every tenant.
+func Webhooks(r Reader, fn func(*relay.Webhook)) error { return eachJSON(r, tableWebhook, fn) }
+
+// DeletedWebhooks returns the ordinals of the webhooks that were deleted before a time (unix ms).
+func DeletedWebhooks(r Reader, before int64) (ordinals []uint32, err error) {
+	for k, row := range rows(r, []byte{tableDropped}, []byte{tableDropped + 1}, false, decodeDropped, &err) {
+		if row.at < before {
+			ordinals = append(ordinals, be32(k[1:]))
+		}
+	}
+	return ordinals, err
+}
+
+// DeletedWebhookID returns the id of a deleted webhook, or "" if no webhook with this ordinal was deleted.
+func DeletedWebhookID(r Reader, ordinal uint32) (string, error) {
+	row, _, err := load(r, keyDropped(ordinal), decodeDropped)
+	return row.id, err
+}
+
+// droppedRow is stored for a deleted webhook.
+type droppedRow struct {
+	at int64 // unix ms: when it was deleted
+	id string
+}
+
+func decodeDropped(v []byte) (droppedRow, error) {
+	d := codec.NewRow(v)
+	row := droppedRow{at: d.Sint(), id: d.String()}
+	return row, d.End()
+}

@@ -1,0 +1,62 @@
+package state
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// PutEventType creates an event type if Version is 0. Otherwise it replaces the stored one, if Version still matches.
+type PutEventType struct {
+	Stamp int64            `json:"stamp"`
+	Type  *relay.EventType `json:"type"`
+}
+
+// DeleteEventType deletes a tenant's event type.
+type DeleteEventType struct {
+	Stamp int64  `json:"stamp"`
+	Store uint32 `json:"store"`
+	Name  string `json:"name"`
+}
+
+// Encode writes the command.
+func (p *PutEventType) Encode() ([]byte, error)    { return encodeJSON(kindPutEventType, p) }
+func (d *DeleteEventType) Encode() ([]byte, error) { return encodeJSON(kindDeleteEventType, d) }
+
+func keyEventType(store uint32, name string) []byte {
+	return append(binary.BigEndian.AppendUint32([]byte{tableEventType}, store), name...)
+}
+
+func putEventType(w Batch, index uint64, e *relay.EventType) (*MetaResult, error) {
+	key := keyEventType(e.Store, e.Name)
+	stored, err := getJSON[relay.EventType](w, key)
+	if err != nil {
+		return nil, err
+	}
+	version := uint64(0)
+	if stored != nil {
+		version = stored.Version
+	} else if n, err := countRows(w, keyEventType(e.Store, "")); err != nil {
+		return nil, err
+	} else if n >= relay.MaxEventTypes {
+		return nil, &relay.Error{Code: relay.CodeConflict, Field: "name", Message: fmt.Sprintf("the store has reached its limit of %d custom event types; delete one first", n)}
+	}
+	if version != e.Version {
+		return nil, &relay.Error{Code: relay.CodeConflict, Message: "someone else changed the event type at the same time; read it again, then repeat your change"}
+	}
+	e.Version = index
+	return &MetaResult{Type: e}, setJSON(w, key, e)
+}
+
+func deleteEventType(w Batch, c *DeleteEventType) (*MetaResult, error) {
+	key := keyEventType(c.Store, c.Name)
+	stored, err := getJSON[relay.EventType](w, key)
+	if err = orNotFound(stored, err, "no such event type"); err != nil {
+		return nil, err
+	}
+	return &MetaResult{Type: stored, Deleted: true}, w.Delete(key)
+}
+
+// EventTypes calls fn for the event types that tenants have created, of every tenant.
+func EventTypes(r Reader, fn func(*relay.EventType)) error { return eachJSON(r, tableEventType, fn) }

@@ -1,0 +1,194 @@
+package state
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+
+	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// PutJob creates a replay job.
+type PutJob struct {
+	Job *relay.ReplayJob `json:"job"`
+}
+
+// CancelJob ends a tenant's replay job early. Deliveries that were already queued are not cancelled.
+type CancelJob struct {
+	Stamp int64  `json:"stamp"` // unix ms
+	Store uint32 `json:"store"`
+	ID    string `json:"id"`
+}
+
+// CompleteJobPartition reports that a partition has finished its part of a job. Of is the number of partitions that
+// have a part.
+type CompleteJobPartition struct {
+	Stamp  int64              `json:"stamp"` // unix ms
+	Number uint64             `json:"number"`
+	Share  relay.JobPartition `json:"share"`
+	Of     int                `json:"of"`
+}
+
+// Encode writes the command.
+func (p *PutJob) Encode() ([]byte, error)               { return encodeJSON(kindPutJob, p) }
+func (c *CancelJob) Encode() ([]byte, error)            { return encodeJSON(kindCancelJob, c) }
+func (c *CompleteJobPartition) Encode() ([]byte, error) { return encodeJSON(kindReportJob, c) }
+
+func keyJobID(id string) []byte { return append([]byte{tableJobID}, id...) }
+
+// putJob returns the stored job if the command is repeated. Ids are random, so two jobs never have the same.
+func putJob(w Batch, index uint64, j *relay.ReplayJob) (*MetaResult, error) {
+	stored, err := FindJob(w, j.Store, j.ID)
+	if err != nil || stored != nil {
+		return &MetaResult{Job: stored}, err
+	}
+	webhook, err := getJSON[relay.Webhook](w, keyWebhook(j.Store, j.Webhook))
+	if err = orNotFound(webhook, err, "no such webhook; it was deleted"); err != nil {
+		return nil, err
+	}
+	if err := makeRoomForJob(w, j.Webhook); err != nil {
+		return nil, err
+	}
+	j.Number = index
+	key := keyByWebhook(tableJob, j.Webhook, index)
+	return &MetaResult{Job: j}, firstError(setJSON(w, key, j), w.Set(keyJobID(j.ID), key[1:]),
+		w.Set(keyByNumber(tableOpenJob, index), binary.BigEndian.AppendUint32([]byte{0}, j.Webhook)), w.Set([]byte{tableJob}, binary.AppendUvarint([]byte{0}, index)))
+}
+
+// makeRoomForJob deletes a webhook's oldest finished jobs to make room for a new one. It returns an error for the user
+// if too many jobs are unfinished.
+func makeRoomForJob(w Batch, webhook uint32) error {
+	kept, open := 0, 0
+	var old []*relay.ReplayJob
+	if err := Jobs(w, webhook, 0, func(j *relay.ReplayJob) bool {
+		if kept++; !j.Finished() {
+			open++
+		} else if kept >= relay.MaxJobs {
+			old = append(old, j)
+		}
+		return true
+	}); err != nil {
+		return err
+	}
+	if open >= relay.MaxOpenJobs {
+		return &relay.Error{Code: relay.CodeConflict, Message: fmt.Sprintf("%d jobs of this webhook are already in progress; wait for one to finish, or cancel one with DELETE /api/jobs/{id}", open)}
+	}
+	for _, j := range old {
+		if err := deleteJob(w, j); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func deleteJob(w Batch, j *relay.ReplayJob) error {
+	return firstError(w.Delete(keyByWebhook(tableJob, j.Webhook, j.Number)), w.Delete(keyJobID(j.ID)), w.Delete(keyByNumber(tableOpenJob, j.Number)))
+}
+
+// deleteJobs deletes all jobs of a webhook.
+func deleteJobs(w Batch, webhook uint32) error {
+	var all []*relay.ReplayJob
+	err := Jobs(w, webhook, 0, func(j *relay.ReplayJob) bool {
+		all = append(all, j)
+		return true
+	})
+	for _, j := range all {
+		err = firstError(err, deleteJob(w, j))
+	}
+	return err
+}
+
+func cancelJob(w Batch, c *CancelJob) (*MetaResult, error) {
+	j, err := FindJob(w, c.Store, c.ID)
+	switch {
+	case err != nil:
+		return nil, err
+	case j == nil:
+		return nil, relay.NotFound("no such job; GET /api/webhooks/{id}/jobs lists a webhook's jobs")
+	case j.EndedAt != 0:
+		return nil, &relay.Error{Code: relay.CodeConflict, Message: "the job has already finished, so there is nothing to cancel"}
+	case j.CancelledAt != 0:
+		return &MetaResult{Job: j}, nil
+	}
+	j.CancelledAt, j.Failures = c.Stamp, nil
+	return &MetaResult{Job: j}, setJSON(w, keyByWebhook(tableJob, j.Webhook, j.Number), j)
+}
+
+func completeJobPartition(w Batch, c *CompleteJobPartition) (*MetaResult, error) {
+	j, err := openJob(w, c.Number)
+	if err != nil || j == nil {
+		return &MetaResult{}, err
+	}
+	if _, reported := j.PartitionProgress(c.Share.Partition); reported {
+		return &MetaResult{}, nil
+	}
+	if j.Partitions = append(j.Partitions, c.Share); len(j.Partitions) >= c.Of {
+		if !j.Finished() {
+			j.EndedAt, j.Failures = c.Stamp, nil
+		}
+		err = w.Delete(keyByNumber(tableOpenJob, j.Number))
+	}
+	return &MetaResult{Job: j}, firstError(err, setJSON(w, keyByWebhook(tableJob, j.Webhook, j.Number), j))
+}
+
+// openJob returns a job if some partition has not finished its part, otherwise nil.
+func openJob(r Reader, number uint64) (*relay.ReplayJob, error) {
+	v, ok, err := r.Get(keyByNumber(tableOpenJob, number))
+	if err != nil || !ok {
+		return nil, err
+	}
+	if len(v) != 5 || v[0] != 0 {
+		return nil, codec.ErrMalformed
+	}
+	return LoadJob(r, be32(v[1:]), number)
+}
+
+// LoadJob returns a webhook's job by its number, or nil if there is none.
+func LoadJob(r Reader, webhook uint32, number uint64) (*relay.ReplayJob, error) {
+	return getJSON[relay.ReplayJob](r, keyByWebhook(tableJob, webhook, number))
+}
+
+// FindJob returns a tenant's job by its id, or nil if there is none.
+func FindJob(r Reader, store uint32, id string) (*relay.ReplayJob, error) {
+	v, ok, err := r.Get(keyJobID(id))
+	if err != nil || !ok || len(v) != 12 {
+		return nil, err
+	}
+	j, err := LoadJob(r, be32(v), be64(v[4:]))
+	if j != nil && j.Store != store {
+		j = nil
+	}
+	return j, err
+}
+
+// Jobs calls fn for a webhook's jobs, newest first, until fn returns false. It begins below the number before, or at
+// the newest job if before is 0.
+func Jobs(r Reader, webhook uint32, before uint64, fn func(*relay.ReplayJob) bool) (err error) {
+	before = cmp.Or(before, 1<<64-1)
+	for _, j := range rows(r, keyByWebhook(tableJob, webhook, 0), keyByWebhook(tableJob, webhook, before), true, rowJSON[relay.ReplayJob], &err) {
+		if !fn(j) {
+			break
+		}
+	}
+	return err
+}
+
+// UnfinishedJobs returns the jobs that some partition has not finished, in the order of their numbers. last is the
+// number of the newest job ever created.
+func UnfinishedJobs(r Reader) (jobs []*relay.ReplayJob, last uint64, err error) {
+	if last, err = loadNumber(r, []byte{tableJob}); err != nil {
+		return nil, 0, err
+	}
+	var numbers []uint64
+	for k := range scan(r, []byte{tableOpenJob}, []byte{tableOpenJob + 1}, false, &err) {
+		numbers = append(numbers, be64(k[1:]))
+	}
+	for _, n := range numbers {
+		j, rowErr := openJob(r, n)
+		if err = firstError(err, rowErr); j != nil {
+			jobs = append(jobs, j)
+		}
+	}
+	return jobs, last, err
+}

@@ -1,0 +1,137 @@
+package state
+
+import "github.com/omnisales/edgerelay/relay"
+
+// PutNode adds a node to the cluster, or updates its record. A node that is leaving stays so, unless it comes back with
+// a new data directory.
+type PutNode struct {
+	Node *relay.Node `json:"node"`
+}
+
+// DeleteNode removes a node from the cluster.
+type DeleteNode struct {
+	ID string `json:"id"`
+}
+
+// PutPlacement stores the first placement if Version is 0. Otherwise it replaces the stored placement, if Version still
+// matches.
+type PutPlacement struct {
+	Placement *relay.Placement `json:"placement"`
+}
+
+// ResetToSingleNode makes a node the only replica of all partitions. It is used when all other nodes are lost, or when
+// the data was restored from a backup of another cluster.
+type ResetToSingleNode struct {
+	ID string `json:"id"`
+}
+
+// Encode writes the command.
+func (p *PutNode) Encode() ([]byte, error)    { return encodeJSON(kindPutNode, p) }
+func (d *DeleteNode) Encode() ([]byte, error) { return encodeJSON(kindDeleteNode, d) }
+
+// Encode writes the command. A placement with several partition sets has its own kind of command, because releases that
+// do not know partition sets would drop them.
+func (p *PutPlacement) Encode() ([]byte, error) {
+	if hasPartitionSets(p.Placement) {
+		return encodeJSON(kindPutEpochs, p)
+	}
+	return encodeJSON(kindPutPlacement, p)
+}
+
+func hasPartitionSets(p *relay.Placement) bool {
+	n := len(p.Partitions)
+	return n > 0 && p.Partitions[n-1].Epoch > 0
+}
+
+// Encode writes the command.
+func (r *ResetToSingleNode) Encode() ([]byte, error) { return encodeJSON(kindOnlyNode, r) }
+
+var rowPlacement = []byte{tableMeta, 'p'}
+
+func keyNode(id string) []byte { return append([]byte{tableNode}, id...) }
+
+// putNode refuses a node whose program is too old for the stored data. For example, a program that does not know
+// partition sets would publish events to closed partitions, and take their answer for an acceptance.
+func putNode(w Batch, n *relay.Node) (*MetaResult, error) {
+	placed, err := LoadPlacement(w)
+	if err != nil {
+		return nil, err
+	}
+	needed, err := UsedFormat(w)
+	if err != nil {
+		return nil, err
+	}
+	if placed != nil && hasPartitionSets(placed) {
+		needed = max(needed, FormatPartitionSets)
+	}
+	if n.CommandFormat < needed {
+		return nil, &relay.Error{Code: relay.CodeConflict, Message: "node " + n.ID + " runs a version of edgerelay that is too old for this cluster; upgrade the node"}
+	}
+	stored, err := getJSON[relay.Node](w, keyNode(n.ID))
+	if err != nil {
+		return nil, err
+	}
+	if stored != nil && (stored.RaftServerID == "" || stored.RaftServerID == n.RaftServerID) {
+		n.Leaving = n.Leaving || stored.Leaving
+	}
+	return &MetaResult{Node: n}, setJSON(w, keyNode(n.ID), n)
+}
+
+func deleteNode(w Batch, c *DeleteNode) (*MetaResult, error) {
+	stored, err := getJSON[relay.Node](w, keyNode(c.ID))
+	if err = orNotFound(stored, err, "no such node; GET /api/cluster lists them"); err != nil {
+		return nil, err
+	}
+	return &MetaResult{Node: stored, Deleted: true}, w.Delete(keyNode(c.ID))
+}
+
+func putPlacement(w Batch, index uint64, p *relay.Placement) (*MetaResult, error) {
+	stored, err := LoadPlacement(w)
+	switch {
+	case err != nil:
+		return nil, err
+	case stored != nil && p.Version == 0: // another leader has already written the first placement
+		return &MetaResult{Placement: stored}, nil
+	case stored != nil && stored.Version != p.Version:
+		return nil, &relay.Error{Code: relay.CodeConflict, Message: "the cluster moved partitions at the same time; try again"}
+	}
+	if stored != nil && p.DroppedCount > stored.DroppedCount {
+		// Every partition that is older than a job has a part in it, and must stay until the job is finished.
+		if open, _, err := UnfinishedJobs(w); err != nil {
+			return nil, err
+		} else if len(open) > 0 {
+			return nil, &relay.Error{Code: relay.CodeConflict, Message: "replay or resend jobs are in progress; wait for them to finish"}
+		}
+	}
+	p.Version = index
+	for i := range p.Partitions {
+		if place := &p.Partitions[i]; place.Epoch > 0 && place.Epoch == p.PartitionSet && place.ActiveSince == 0 {
+			place.ActiveSince, place.Voters = index, nil
+		}
+	}
+	return &MetaResult{Placement: p}, setJSON(w, rowPlacement, p)
+}
+
+// resetToSingleNode deletes the records of all nodes. The remaining node writes its own record when it starts.
+func resetToSingleNode(w Batch, index uint64, c *ResetToSingleNode) (*MetaResult, error) {
+	p, err := LoadPlacement(w)
+	if err != nil {
+		return nil, err
+	}
+	if err := w.DeleteRange([]byte{tableNode}, []byte{tableNode + 1}); err != nil || p == nil {
+		return &MetaResult{SoleNode: c.ID}, err
+	}
+	for i := range p.Partitions {
+		p.Partitions[i].Replicas = []string{c.ID}
+	}
+	p.Version = index
+	return &MetaResult{SoleNode: c.ID, Placement: p}, setJSON(w, rowPlacement, p)
+}
+
+// LoadPlacement returns the placement, or nil if none was written yet.
+func LoadPlacement(r Reader) (*relay.Placement, error) {
+	return getJSON[relay.Placement](r, rowPlacement)
+}
+
+// Nodes calls fn for every node, ascending by id.
+func Nodes(r Reader, fn func(*relay.Node)) error { return eachJSON(r, tableNode, fn) }

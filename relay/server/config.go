@@ -1,0 +1,135 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/server/datadir"
+	"github.com/omnisales/edgerelay/relay/userinput"
+)
+
+// Config has the settings of a node. They are the flags of `edgerelay serve`, and kong reads their names and defaults
+// from the tags. Each flag is also an environment variable (EDGERELAY_…) and a key of the --config file.
+type Config struct {
+	DataDir           string `group:"Node and API" default:"./data" help:"Data directory."`
+	HTTPAddr          string `group:"Node and API" name:"http-addr" default:"127.0.0.1:8080" help:"Address of the API and the admin UI. Anything but localhost needs --admin-key-file."`
+	PublicURL         string `group:"Node and API" name:"public-url" placeholder:"URL" help:"Address under which people reach the admin UI and the customer portal, such as https://webhooks.example.com. Links in messages and to the portal begin with it. Must be the same on every node."`
+	NodeID            string `group:"Node and API" help:"Name of this node. Default: the name stored in the data directory, else the one in --cluster-cert, else node-1, or with --join a name made from the address."`
+	AdminKeyFile      string `group:"Node and API" type:"path" help:"File with the admin key (16 bytes or more). Without a key, the API is open to every user of this machine."`
+	TLSCert           string `group:"Node and API" name:"tls-cert" type:"path" help:"TLS certificate (PEM) of the API."`
+	TLSKey            string `group:"Node and API" name:"tls-key" type:"path" help:"Private key (PEM) of --tls-cert."`
+	MaxStreams        int    `group:"Node and API" default:"4096" help:"Maximum open event streams (GET /api/events/stream)."`
+	loadBalancerFlags `embed:"" group:"Node and API"`
+
+	MaxEventBytes  int                `group:"Events and storage" default:"98304" help:"Maximum size of an event, up to 1048576."`
+	StrictNumbers  bool               `group:"Events and storage" help:"Reject numbers that do not fit a 64-bit float exactly. By default they cause a warning."`
+	Retention      userinput.Duration `group:"Events and storage" default:"7d" help:"How long events, delivery attempts and failed deliveries are kept, such as 7d or 36h."`
+	RetentionBytes byteSize           `group:"Events and storage" placeholder:"SIZE" help:"When the data exceeds this size, such as 500GB, request logs and the bodies of finished events are deleted early. Default: 60% of the disk."`
+	MaxBacklog     int                `group:"Events and storage" default:"20000000" help:"Maximum pending deliveries per partition, of all tenants together. One tenant can use at most as many as remain free. Above it, publishing returns 429. The limit shrinks as the disk fills."`
+	EvidenceBytes  int                `group:"Events and storage" default:"4096" help:"How much request and response detail of successful deliveries is logged, in bytes per second and webhook. Failures are always logged in full."`
+
+	DefaultRetry    retrySchedule      `group:"Deliveries" default:"guide" placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}; or your own, such as max_retries=8,initial_delay_ms=5000,max_delay_ms=1800000,multiplier=3,jitter=0.1. Must be the same on every node."`
+	MaxRetryAfter   time.Duration      `group:"Deliveries" default:"24h" help:"Longest delay that a receiver can request with Retry-After (on 429 and 503), up to 24h."`
+	DisableAfter    userinput.Duration `group:"Deliveries" default:"5d" help:"Disable a webhook after it has failed continuously for this long, such as 5d or 36h. 0s: never."`
+	MaxInFlight     int                `group:"Deliveries" default:"1024" help:"Maximum concurrent requests to receivers."`
+	MaxInFlightHost int                `group:"Deliveries" name:"max-in-flight-per-host" default:"512" help:"Maximum concurrent requests to one host."`
+	DrainTimeout    time.Duration      `group:"Deliveries" default:"25s" help:"How long to wait for requests in flight when the node stops."`
+
+	RequireHTTPS      bool     `group:"Reaching receivers" name:"require-https" help:"Reject webhook URLs that do not start with https://."`
+	AllowDestinations networks `group:"Reaching receivers" help:"Private networks that webhooks may deliver to, such as 10.0.0.0/8,192.168.0.0/16. They are blocked by default."`
+	DNSServer         []string `group:"Reaching receivers" name:"dns-server" placeholder:"HOST:PORT,…" help:"DNS servers for the hosts of webhooks. Default: the system's."`
+	EgressProxy       string   `group:"Reaching receivers" placeholder:"URL" secret:"" help:"HTTP proxy for all deliveries: http://[user:password@]host:port. If it has a password, use the environment variable."`
+	mailFlags         `embed:"" group:"Reaching receivers"`
+	EgressResolves    bool `group:"Reaching receivers" name:"egress-proxy-resolves" help:"Let the egress proxy resolve host names. It must refuse private addresses itself. It gets requests to http:// URLs without CONNECT, which Squid allows for port 443 only."`
+
+	clusterFlags `embed:"" group:"Cluster"`
+
+	pluginLimits `embed:"" group:"Plugins"`
+
+	LogFormat string   `group:"Logs and profiles" enum:"text,json" default:"text" help:"Format of the log: text or json."`
+	LogLevel  logLevel `group:"Logs and profiles" default:"info" help:"Least severe level to log: debug, info, warn or error."`
+	DebugAddr string   `group:"Logs and profiles" help:"Address for profiles (net/http/pprof), on localhost only."`
+
+	OTLPEndpoint string `group:"Logs and profiles" name:"otlp-endpoint" placeholder:"URL" secret:"" help:"OpenTelemetry collector that gets traces (OTLP over HTTP), such as http://127.0.0.1:4318."`
+}
+
+// FlagVars has the variables that the tags of Config refer to.
+var FlagVars = kong.Vars{"presets": retry.DescribePresets()}
+
+func (c *Config) dir() datadir.Dir { return datadir.Dir(c.DataDir) }
+
+// Check returns an error for flags that can't work, before anything is started.
+func (c *Config) Check() error {
+	if wrong := c.wrongFlags(); len(wrong) > 0 {
+		return wrong[0]
+	}
+	return nil
+}
+
+// wrongFlags returns an error for each mistake in the flags that can be found without a look at files that they name.
+func (c *Config) wrongFlags() (all []error) {
+	span := retry.Schedule(c.DefaultRetry).Span()
+	for _, m := range slices.Concat([]flagMistake{
+		{!hasPort(c.HTTPAddr), "--http-addr must be host:port, such as 127.0.0.1:8080"},
+		{c.MaxEventBytes < 1024 || c.MaxEventBytes > 1<<20, "--max-event-bytes must be from 1024 to 1048576"},
+		{c.MaxInFlight < 1 || c.MaxInFlightHost < 1, "--max-in-flight and --max-in-flight-per-host must be 1 or more"},
+		{(c.TLSCert == "") != (c.TLSKey == ""), "--tls-cert and --tls-key must be used together"},
+		{c.Retention < userinput.Duration(time.Hour), "--retention must be 1h or more"},
+		{c.RetentionBytes != 0 && c.RetentionBytes < 512<<20, "--retention-bytes must be 512MiB or more: the log and pending deliveries need space too"},
+		{c.MaxBacklog < 1000, "--max-backlog must be 1000 or more"},
+		{c.MaxRetryAfter < 0 || c.MaxRetryAfter > retry.MaxRetryAfter, "--max-retry-after must be from 0s to 24h"},
+		{span > max(time.Duration(c.Retention), time.Hour), fmt.Sprintf("--default-retry lasts %s, but deliveries are kept for --retention %s only: shorten the schedule or lengthen the retention", span.Round(time.Minute), time.Duration(c.Retention))},
+		{c.DisableAfter != 0 && c.DisableAfter < userinput.Duration(time.Minute), "--disable-after must be 1m or more, or 0s for never"},
+		{badHTTPURL(c.PublicURL) || !isOnlyOrigin(c.PublicURL), "--public-url must be a URL without a path, such as https://webhooks.example.com"},
+		{badHTTPURL(c.OTLPEndpoint), "--otlp-endpoint must be a URL such as http://127.0.0.1:4318"},
+		{c.NodeID != "" && !relay.ValidNodeID(c.NodeID), "--node-id must be 1 to 64 characters of A-Z a-z 0-9 . _ -"},
+		{c.DebugAddr != "" && !loopback(c.DebugAddr), "--debug-addr must be a loopback address with a port: profiles contain secrets"},
+		{hasPort(c.HTTPAddr) && !loopback(c.HTTPAddr) && c.lacksAdminKey(), "--http-addr " + c.HTTPAddr + adminKeyRequired},
+	}, c.egressMistakes(), c.pluginLimits.mistakes(), c.clusterFlags.mistakes(), c.loadBalancerFlags.mistakes()) {
+		if m.made {
+			all = append(all, userinput.Mistake(m.message))
+		}
+	}
+	return all
+}
+
+// lacksAdminKey reports whether the node can't have an admin key: none is given, and no data directory has one. A node
+// that joins others may get theirs.
+func (c *Config) lacksAdminKey() bool {
+	if c.AdminKeyFile != "" {
+		return false
+	}
+	entries, err := os.ReadDir(c.DataDir)
+	return errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0 && len(c.Join) == 0
+}
+
+// flagMistake is a mistake in the flags of serve, and whether it was made.
+type flagMistake struct {
+	made    bool
+	message string
+}
+
+func hasPort(address string) bool {
+	_, _, err := net.SplitHostPort(address)
+	return err == nil
+}
+
+// adminKeyRequired is the end of the error for a node that would be reachable from other machines without an admin key.
+const adminKeyRequired = " is reachable from other machines, so an admin key is required: create one (head -c 32 /dev/urandom | base64 > admin.key) and pass --admin-key-file admin.key"
+
+func loopback(addr string) bool {
+	host, _, err := net.SplitHostPort(addr)
+	if err != nil {
+		return false
+	}
+	ip := net.ParseIP(host)
+	return host == "localhost" || ip != nil && ip.IsLoopback()
+}

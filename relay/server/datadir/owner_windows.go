@@ -1,0 +1,5 @@
+package datadir
+
+import "os"
+
+func ownedByUser(os.FileInfo) bool { return false }

@@ -1,0 +1,58 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay/internal/replica"
+)
+
+// Survivor is a stopped node whose cluster has lost its majority.
+type Survivor struct {
+	*replica.SurvivingState
+	NodeID  string
+	Cluster string // the id of the lost cluster
+
+	dir        Dir
+	node       *cluster.Node
+	partitions int // of the cluster when it was founded
+}
+
+// OpenSurvivor opens the databases and reads what they have of the cluster. The caller must call Close.
+func (d Dir) OpenSurvivor() (*Survivor, error) {
+	record, err := d.ReadRecord()
+	if err != nil {
+		return nil, err
+	}
+	if record == nil {
+		return nil, fmt.Errorf("%s is not the data directory of a cluster node. "+
+			"A node that was never in a cluster needs no recovery", d)
+	}
+	node, err := cluster.Open(d.options("recover"))
+	if err != nil {
+		return nil, fmt.Errorf("open data directory %s: %w", d, err)
+	}
+	s := &Survivor{Cluster: record.Cluster, dir: d, node: node, partitions: record.Partitions}
+	s.NodeID, _, _ = strings.Cut(node.ServerID(), "/")
+	if s.SurvivingState, err = replica.InspectSurvivor(node, record); err != nil {
+		return nil, errors.Join(err, node.Close())
+	}
+	return s, nil
+}
+
+// IsRecovered reports whether the node is a cluster of its own already.
+func (s *Survivor) IsRecovered() bool { return s.Alone && s.Cluster == s.node.ClusterID() }
+
+// Recover turns the node into a new cluster, and returns the id of that cluster.
+func (s *Survivor) Recover() (string, error) {
+	record, err := replica.Recover(s.node, s.NodeID, s.SurvivingState, s.partitions)
+	if err != nil {
+		return "", err
+	}
+	return record.Cluster, s.dir.writeRecord(record)
+}
+
+// Close closes the databases.
+func (s *Survivor) Close() error { return s.node.Close() }

@@ -1,0 +1,98 @@
+package datadir
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/omnisales/edgerelay/cluster/syncedfile"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+)
+
+func (d Dir) secretPath() string { return filepath.Join(string(d), "secret.key") }
+
+// ReadSecret returns the keys that encrypt the secrets of webhooks. The first one encrypts, and the others are from
+// before a rotation. It creates a key only if fresh is set, when there is no data yet. With a new key the stored secrets
+// would be unreadable, and every delivery would fail.
+func (d Dir) ReadSecret(fresh bool) ([][access.KeySize]byte, error) {
+	return readSecret(d.secretPath(), fresh)
+}
+
+func readSecret(path string, fresh bool) (keys [][access.KeySize]byte, err error) {
+	b, err := os.ReadFile(path)
+	switch {
+	case errors.Is(err, os.ErrNotExist) && !fresh:
+		return nil, fmt.Errorf("%s is missing. It encrypts the secrets of webhooks: restore it from your backup", path)
+	case errors.Is(err, os.ErrNotExist):
+		var key [access.KeySize]byte
+		rand.Read(key[:]) // never fails: see crypto/rand
+		if err := syncedfile.Write(path, key[:]); err != nil {
+			return nil, fmt.Errorf("create the key that encrypts secrets: %w", err)
+		}
+		return append(keys, key), nil
+	case err != nil:
+		return nil, fmt.Errorf("read the key that encrypts secrets: %w", err)
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	// Group access is allowed, because Kubernetes' fsGroup grants it for every file of a volume at each mount.
+	if info.Mode().Perm()&0o007 != 0 {
+		return nil, fmt.Errorf("%s is readable by every user of this machine: run chmod 600 %s", path, path)
+	}
+	if keys, err = parseSecret(b); err != nil {
+		return nil, fmt.Errorf("%s %w", path, err)
+	}
+	return keys, nil
+}
+
+// parseSecret returns the keys in the content of a file. It ignores a line break at the end, which editors and secret
+// managers add.
+func parseSecret(b []byte) ([][access.KeySize]byte, error) {
+	if len(b)%access.KeySize != 0 {
+		b = bytes.TrimSuffix(bytes.TrimSuffix(b, []byte("\n")), []byte("\r"))
+	}
+	if plain, err := hex.DecodeString(string(b)); err == nil && len(access.SplitKeys(plain)) > 0 {
+		return nil, errors.New("contains the key as hexadecimal text instead of its 32 bytes: decode it with xxd -r -p")
+	}
+	if plain, err := base64.StdEncoding.DecodeString(string(b)); err == nil && len(access.SplitKeys(plain)) > 0 {
+		return nil, errors.New("contains the key as base64 text instead of its 32 bytes: decode it with base64 -d")
+	}
+	if keys := access.SplitKeys(b); len(keys) > 0 {
+		return keys, nil
+	}
+	return nil, fmt.Errorf("has %d bytes instead of 32 for each key: restore it from your backup", len(b))
+}
+
+// ReadLocalSecret returns the keys that encrypt secrets, from the data directory of the node or from that of a
+// cluster member on the same machine. Any process on this machine can claim to be a member, so the file has to belong
+// to the user of this process.
+func (d Dir) ReadLocalSecret(member string) ([]byte, error) {
+	path := d.secretPath()
+	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) && member != "" {
+		path = filepath.Join(member, filepath.Base(path))
+		info, err := os.Stat(path)
+		if err != nil {
+			return nil, err
+		}
+		if !ownedByUser(info) {
+			return nil, fmt.Errorf("%s belongs to another user", path)
+		}
+	}
+	keys, err := readSecret(path, false)
+	return access.JoinKeys(keys), err
+}
+
+// SaveSecret writes the keys that encrypt secrets.
+func (d Dir) SaveSecret(content []byte) error {
+	if len(access.SplitKeys(content)) == 0 {
+		return errors.New("the key that encrypts secrets (secret.key) is incomplete")
+	}
+	return syncedfile.Write(d.secretPath(), content)
+}

@@ -1,0 +1,57 @@
+package server
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"strconv"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+)
+
+// egressMistakes returns the mistakes in the flags for reaching receivers.
+func (c *Config) egressMistakes() []flagMistake {
+	_, noProxy := wire.ParseProxy(c.EgressProxy)
+	all := []flagMistake{
+		{c.EgressProxy != "" && noProxy != nil, fmt.Sprintf("--egress-proxy %v", noProxy)},
+		{c.EgressResolves && c.EgressProxy == "", "--egress-proxy-resolves needs --egress-proxy: the proxy that resolves host names"},
+	}
+	for _, server := range c.DNSServer {
+		host, port, err := net.SplitHostPort(server)
+		number, portErr := strconv.ParseUint(port, 10, 16)
+		wrong := err != nil || host == "" || strings.TrimSpace(host) != host || portErr != nil || number == 0
+		all = append(all, flagMistake{wrong, fmt.Sprintf("--dns-server must be host:port,… such as 10.0.0.2:53,10.0.0.3:53, not %q", server)})
+	}
+	return all
+}
+
+// newClient returns the HTTP client for deliveries.
+func (n *Node) newClient() (*wire.Client, error) {
+	o := wire.Options{
+		Policy:   n.policy(),
+		MaxIdle:  n.files.idle,
+		Time:     n.clock.Now,
+		Resolver: wire.NewTTLResolver(n.config.DNSServer...),
+		Dial:     n.machine.Dial,
+	}
+	if n.config.EgressProxy != "" {
+		var err error
+		if o.Proxy, err = wire.ParseProxy(n.config.EgressProxy); err != nil {
+			return nil, err
+		}
+	}
+	return wire.New(o), nil
+}
+
+// policy returns the addresses to which deliveries may go. Without --allow-destinations, loopback addresses are allowed
+// only while nobody outside this machine can create webhooks.
+func (n *Node) policy() destination.Policy {
+	allow := func() []netip.Prefix { return n.live.Load().AllowDestinations.ranges }
+	return destination.Policy{
+		Allow:         allow,
+		AllowLoopback: func() bool { return len(allow()) == 0 && n.authenticator.IsOpen() },
+		ProxyResolves: n.config.EgressResolves,
+	}
+}

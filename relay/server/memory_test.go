@@ -1,0 +1,26 @@
+package server
+
+import (
+	"math"
+	"testing"
+)
+
+func TestMemoryIsSharedWithinTheLimit(t *testing.T) {
+	for limit := uint64(256 << 20); limit < 1<<50; limit += limit / 7 {
+		s := shareMemory(limit)
+		if used := uint64(s.heap) - uint64(s.ballast) + uint64(s.caches); used > limit {
+			t.Errorf("%d MiB are used of %d: %+v", used>>20, limit>>20, s)
+		}
+		if min(s.heap, s.caches, s.plugins, int64(s.streams), int64(s.ballast)) <= 0 {
+			t.Errorf("of %d MiB somebody gets none: %+v", limit>>20, s)
+		}
+	}
+	full := memoryShares{caches: 100 << 20, plugins: 1 << 30, streams: 64 << 20, ballast: 32 << 20}
+	for _, limit := range []uint64{8 << 30, math.MaxUint64} {
+		s := shareMemory(limit)
+		s.heap = 0
+		if s != full {
+			t.Errorf("%d MiB are not enough for %+v: %+v", limit>>20, full, s)
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package server
+
+import (
+	"log/slog"
+	"net"
+
+	"golang.org/x/net/netutil"
+)
+
+// fileShares divides the file descriptors of the process. Storage gets its share first, because a database that can't
+// open a file stops the node.
+type fileShares struct {
+	tables   int // open tables of each of the two databases
+	images   int // memory images of plugins
+	nodes    int // connections from other nodes
+	clients  int // connections to the API
+	streams  int // part of clients; the rest is left to other requests
+	attempts int // attempts in progress
+	idle     int // idle connections to receivers
+}
+
+const (
+	// otherFiles covers listeners, logs, compactions, locks, backups and the compiler of plugins.
+	otherFiles = 48
+	minFiles   = 256
+)
+
+// shareFiles divides limit descriptors. Each attempt counts as two, because it may look up IPv4 and IPv6 addresses at
+// the same time.
+func (c *Config) shareFiles(limit int) fileShares {
+	s := fileShares{
+		tables: min(max(limit/8, 74), 500), // Pebble needs at least 74
+		images: min(limit/32, 1000),
+		nodes:  min(max(limit/16, 16), 512),
+	}
+	connections := max(limit-otherFiles-2*s.tables-s.images-s.nodes, 32)
+	out := min(connections/2, 8*c.MaxInFlight)
+	s.attempts = max(min(out/2, c.MaxInFlight), 1)
+	s.idle = out - s.attempts
+	s.clients = connections - out
+	s.streams = min(s.clients*3/4, c.MaxStreams)
+	return s
+}
+
+// openFiles divides the descriptors that this process may open.
+func (c *Config) openFiles(log *slog.Logger) (fileShares, error) {
+	limit, err := maxOpenFiles()
+	if err != nil {
+		return fileShares{}, err
+	}
+	s := c.shareFiles(limit)
+	if limit < minFiles || s.streams < c.MaxStreams || s.attempts < c.MaxInFlight {
+		log.Warn("low limit of open files: connections may be refused. Raise it to at least 16384 (ulimit -n, or LimitNOFILE= in systemd)",
+			"limit", limit, "connections", s.clients, "streams", s.streams, "attempts", s.attempts)
+	}
+	return s, nil
+}
+
+// limitPeers accepts at most n connections from other nodes at a time. More connections wait. l is nil if the node runs
+// without a cluster port.
+func limitPeers(l net.Listener, n int) net.Listener {
+	if l == nil {
+		return nil
+	}
+	return netutil.LimitListener(l, n)
+}

@@ -1,0 +1,24 @@
+//go:build unix
+
+package server
+
+import (
+	"fmt"
+	"math"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// maxOpenFiles returns how many files this process may open. The Go runtime has already raised the soft limit to the
+// hard limit.
+func maxOpenFiles() (int, error) {
+	var l syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &l); err != nil {
+		return 0, fmt.Errorf("read the limit of open files: %w", err)
+	}
+	return int(min(uint64(l.Cur), math.MaxInt32)), nil
+}
+
+// accessDir returns an error if this process can't create files in a directory.
+func accessDir(path string) error { return unix.Access(path, unix.W_OK|unix.X_OK) }

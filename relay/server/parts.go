@@ -1,0 +1,393 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/plugins"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/docs"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/api"
+	"github.com/omnisales/edgerelay/relay/internal/api/stream"
+	"github.com/omnisales/edgerelay/relay/internal/deliver"
+	"github.com/omnisales/edgerelay/relay/internal/intake"
+	"github.com/omnisales/edgerelay/relay/internal/replica"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/tracing"
+	"github.com/omnisales/edgerelay/relay/registry"
+	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/ui"
+	"github.com/omnisales/edgerelay/relay/userinput"
+)
+
+// The steps of Start, in their order. Each one needs those before it.
+
+func (n *Node) readKeys(context.Context) (err error) {
+	if n.adminKey, err = readAdminKey(n.config.AdminKeyFile); err != nil {
+		return err
+	}
+	if n.joinToken, err = readJoinToken(n.config.JoinTokenFile); err != nil {
+		return err
+	}
+	n.certificates, err = n.config.openCertificates(n.log)
+	return err
+}
+
+// shareMachine divides memory and file descriptors among the parts.
+func (n *Node) shareMachine(context.Context) (err error) {
+	if n.machine.Memory > 0 {
+		n.memory = shareMemory(n.machine.Memory)
+	} else {
+		// A blocking disk sync occupies one P. If there were only as many Ps as cores, a sync would stop everything
+		// else on a small machine. Many more Ps would harm too, because the garbage collector uses a quarter of them
+		// and all idle ones.
+		if os.Getenv("GOMAXPROCS") == "" {
+			runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 2) // Go's default respects the CPU quota of a container
+		}
+		n.memory = useMemory(n.log)
+		// The live heap of a node is small, so under load it would be collected many times per second, each time on
+		// every core. The ballast is never touched and takes no memory, but lets more garbage accumulate.
+		ballast := make([]byte, n.memory.ballast)
+		n.onStop(func() { runtime.KeepAlive(ballast) })
+	}
+	n.files, err = n.config.openFiles(n.log)
+	return err
+}
+
+func (n *Node) listen(context.Context) (err error) {
+	if n.config.DebugAddr != "" {
+		stop, err := serveDebug(n.config.DebugAddr, n.log)
+		if err != nil {
+			return err
+		}
+		n.onStop(stop)
+	}
+	if n.listener, err = n.config.listen(&n.machine, n.certificates.apiTLS()); err != nil {
+		return err
+	}
+	n.onStop(func() { n.listener.Close() })
+	n.endStartup = n.listener.serveStartup(n.files.clients)
+	n.onStop(n.endStartup)
+	return nil
+}
+
+// openDatabases opens the cluster port and the databases of the raft groups.
+func (n *Node) openDatabases(ctx context.Context) error {
+	c := &n.config
+	if err := c.chooseAddresses(ctx, n.log); err != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+	port, err := c.listenCluster(&n.machine, n.log)
+	if err != nil {
+		return err
+	}
+	n.self = relay.Node{
+		Address:       c.advertise(port),
+		APIAddress:    n.listener.Addr().String(),
+		Zone:          c.Zone,
+		Version:       n.machine.Version,
+		CommandFormat: state.Format,
+	}
+	options := cluster.Options{
+		Dir:           c.DataDir,
+		FS:            n.machine.Disk,
+		NodeID:        c.NodeID,
+		NewID:         c.defaultNodeID(n.self.Address),
+		Merge:         state.MergeCounters,
+		Logger:        n.log,
+		Listener:      limitPeers(port, n.files.nodes),
+		MaxOpenTables: n.files.tables,
+		CacheBytes:    n.memory.caches,
+		Advertise:     n.self.Address,
+		TLS:           n.certificates.clusterTLS(),
+	}
+	if dial := n.machine.Dial; dial != nil {
+		options.Dial = func(ctx context.Context, address string) (net.Conn, error) { return dial(ctx, "tcp", address) }
+	}
+	if n.cluster, err = cluster.Open(options); err != nil {
+		if port != nil {
+			port.Close()
+		}
+		return fmt.Errorf("open data directory %s: %w", c.DataDir, err)
+	}
+	n.onStop(func() { n.cluster.Close() })
+	if n.self.ID, _, _ = strings.Cut(n.cluster.ServerID(), "/"); c.NodeID != "" && c.NodeID != n.self.ID {
+		n.log.Warn("ignoring the node id: the data directory already has one", "node", n.self.ID, "given", c.NodeID)
+	}
+	c.NodeID = n.self.ID // a reloaded certificate must have this name
+	n.watchCertificates()
+	return nil
+}
+
+func (n *Node) joinCluster(ctx context.Context) (err error) {
+	if n.joined, err = n.config.findCluster(ctx, n.cluster, n.self, n.joinToken, n.log); err != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+	n.endStartup()
+	return nil
+}
+
+// loadSecrets creates what all later parts use: the cluster's keys, the clock, and the copies of metadata in memory.
+func (n *Node) loadSecrets(context.Context) (err error) {
+	if n.keyring, err = access.NewKeyring(n.joined.secrets...); err != nil {
+		return err
+	}
+	n.keys, n.webhooks, n.types = access.NewKeyStore(), registry.New(), catalogue.New()
+	n.authenticator = access.NewAuthenticator(n.keys, n.adminKey, loopback(n.config.HTTPAddr), n.keyring)
+	n.eventMetrics = newEventMetrics()
+	n.clock, err = n.config.dir().OpenClock()
+	return err
+}
+
+// newReplicas creates the replicas of the raft groups. They start once everything that reads from them exists.
+func (n *Node) newReplicas(context.Context) error {
+	c, record := &n.config, n.joined.record
+	n.replicas = replica.New(replica.Options{
+		Node:                 n.cluster,
+		Self:                 n.self,
+		Partitions:           record.Partitions,
+		Voters:               record.InitialVoters(),
+		Founders:             record.Addresses(),
+		ResolvePeers:         c.peers,
+		Fatal:                n.fail,
+		Keyring:              n.keyring,
+		SaveKeys:             func(keys []byte) error { return n.joined.bootstrapper.ReplaceSecret(keys, c.dir().SaveSecret) },
+		ReplaceDeadAfter:     time.Duration(c.ReplaceDead),
+		AutoRepartitionAfter: repartitionDelay,
+		Resolve:              func(events []state.NewEvent) error { return intake.ResolveTargets(n.webhooks, events) },
+		Registry:             n.webhooks,
+		Types:                n.types,
+		Directory:            n.keys,
+		Retention:            n.retention,
+		RetentionBytes:       n.retentionBytes,
+		MaxBacklog:           c.MaxBacklog,
+		FreeDisk:             n.cluster.DiskSpace,
+		PublicURL:            c.PublicURL,
+		Committed:            n.eventMetrics.Committed,
+		Logger:               n.log,
+		Clock:                n.clock,
+	})
+	n.replicas.Cluster.Certificates = n.certificates.describe
+	return nil
+}
+
+func (n *Node) openPlugins(context.Context) (err error) {
+	c := &n.config
+	n.plugins, err = plugins.Open(plugins.Options{
+		Dir:           filepath.Join(c.DataDir, "plugins"),
+		Compile:       n.machine.Compiler,
+		Module:        n.replicas.Metadata.ReadModule,
+		MaxOutput:     c.MaxEventBytes,
+		StrictNumbers: c.StrictNumbers,
+		Logger:        n.log,
+		Limits: plugins.Limits{
+			ModuleBytes:      c.PluginModuleBytes,
+			Memory:           c.PluginMemoryBytes,
+			Fuel:             c.PluginFuel,
+			Images:           n.files.images,
+			MaxResidentBytes: n.memory.plugins,
+		},
+	})
+	if err == nil {
+		n.onStop(func() { n.plugins.Close() })
+	}
+	return err
+}
+
+// tracer makes the spans of events. *tracing.Tracer implements it.
+type tracer interface {
+	api.Tracer
+	deliver.Tracer
+}
+
+// startTracer starts the tracer if a collector is set. When the node stops, the tracer sends the remaining spans.
+func (n *Node) startTracer(context.Context) error {
+	if n.config.OTLPEndpoint == "" {
+		return nil
+	}
+	t, err := tracing.New(tracing.Options{
+		Endpoint: n.config.OTLPEndpoint,
+		NodeID:   n.self.ID,
+		Version:  n.machine.Version,
+		Logger:   n.log,
+	})
+	if err != nil {
+		return err
+	}
+	n.tracer = t
+	n.onStop(t.Close)
+	return nil
+}
+
+// startEngine starts the engine that makes the attempts.
+func (n *Node) startEngine(context.Context) error {
+	c := &n.config
+	mailServer, err := c.mailServer()
+	if err != nil {
+		return err
+	}
+	client, err := n.newClient()
+	if err != nil {
+		return err
+	}
+	n.engine = deliver.New(deliver.Options{
+		Registry:               n.webhooks,
+		Keys:                   n.keyring,
+		FieldAAD:               access.FieldAAD,
+		Client:                 client,
+		NodeID:                 n.self.ID,
+		Peers:                  n.replicas.Quotas,
+		MaxInFlight:            n.files.attempts,
+		MaxPerHost:             c.MaxInFlightHost,
+		EvidenceBytesPerSecond: c.EvidenceBytes,
+		MaxRetryAfter:          c.MaxRetryAfter,
+		DisableAfter:           time.Duration(c.DisableAfter),
+		Metrics:                n.eventMetrics,
+		Tracer:                 n.tracer,
+		Logger:                 n.log,
+		Now:                    n.clock.Now,
+		Expiry:                 n.clock.Expiry,
+		Plugins:                n.plugins,
+		TenantName:             n.keys.StoreName,
+		PublicURL:              c.PublicURL,
+		Settings:               n.keys.SettingsOf,
+		Mail:                   mailServer,
+		Resumed:                func() int64 { return n.replicas.Metadata.Pauses().Resumed() },
+		Disable:                n.disable,
+		Down:                   n.replicas.Alerts.Down,
+		Quarantine:             n.quarantine,
+	})
+	n.onStop(func() {
+		client.Close()
+		n.engine.Close()
+	})
+	return nil
+}
+
+func (n *Node) startStreams(context.Context) error {
+	n.streams = stream.New(stream.Options{
+		Readers:          n.replicas.Partitions.ReadLocal,
+		ReadLinearizable: func() ([]state.Reader, error) { return n.replicas.Events.ReadLinearizable(n.ctx) },
+		Registry:         n.webhooks,
+		MaxStreams:       n.files.streams,
+		RingBytes:        8 << 20,
+		TotalBytes:       n.memory.streams,
+		CursorCodec:      n.keyring.CursorCodec(),
+		Logger:           n.log,
+		Encoder: api.StreamEncoder{
+			Registry:       n.webhooks,
+			Directory:      n.keys,
+			DeletedWebhook: n.replicas.Changes.DeletedWebhook,
+			PublicURL:      n.config.PublicURL,
+		},
+	})
+	n.onStop(n.streams.Close)
+	return nil
+}
+
+func (n *Node) startReplicas(context.Context) error {
+	err := n.replicas.Start(replica.Consumers{
+		Deliveries: n.engine,
+		Quotas:     n.engine.Quotas,
+		Plugins:    n.plugins,
+		OnApplied:  n.streams.Notify,
+	})
+	if err != nil {
+		return err
+	}
+	n.onStop(n.replicas.Close)
+	n.joined.bootstrapper.ServeJoins(n.replicas.Cluster)
+	return nil
+}
+
+func (n *Node) serveAPI(ctx context.Context) (err error) {
+	if n.api, err = n.newAPI(); err != nil {
+		return err
+	}
+	// Every start begins with an election, which takes a fraction of a second on a single node. Connections wait in the
+	// listener's queue until then. If there is no majority after startupWait, the API starts anyway and returns 503.
+	tick := time.NewTicker(20 * time.Millisecond)
+	defer tick.Stop()
+	for began := time.Now(); n.replicas.Cluster.Ready() != nil && time.Since(began) < startupWait; <-tick.C {
+		if ctx.Err() != nil || n.ctx.Err() != nil {
+			break
+		}
+	}
+	unprotected := n.adminKey == "" && !loopback(n.config.HTTPAddr)
+	if unprotected && n.replicas.Metadata.CheckReplayed() == nil && !n.keys.HasAdmin(n.clock.Now().Unix()) {
+		return userinput.Mistake("--http-addr " + n.config.HTTPAddr + adminKeyRequired)
+	}
+	go func() {
+		if err := n.api.Serve(n.listener); err != nil {
+			n.fail(fmt.Errorf("serve the API: %w", err))
+		}
+	}()
+	return nil
+}
+
+func (n *Node) newAPI() (*api.Server, error) {
+	c, replicas := &n.config, n.replicas
+	pages, err := ui.New()
+	if err != nil {
+		return nil, err
+	}
+	return api.New(api.Options{
+		Intake: intake.New(intake.Options{
+			Types:         n.types,
+			Committer:     replicas.Publisher,
+			MaxEventBytes: c.MaxEventBytes,
+			StrictNumbers: c.StrictNumbers,
+			Now:           n.clock.Now,
+			Random:        rand.Reader,
+		}),
+		Meta:           pluginStore{replicas.Changes},
+		Keys:           replicas.Changes,
+		Idempotency:    replicas.Changes,
+		Partitions:     replicas.Events,
+		Jobs:           replicas.Jobs,
+		Backups:        replicas,
+		Receivers:      replicas.Health,
+		Health:         replicas.Cluster,
+		Cluster:        replicas.Cluster,
+		Lease:          replicas.Metadata,
+		SecretKeys:     replicas.SecretKeys,
+		Tester:         tester{n.engine, replicas.Events},
+		Plugins:        pluginHost{n.plugins, replicas},
+		Deliveries:     n.engine,
+		Streams:        n.streams,
+		Registry:       n.webhooks,
+		Types:          n.types,
+		Directory:      n.keys,
+		Keyring:        n.keyring,
+		Authenticator:  n.authenticator,
+		UIFiles:        pages,
+		Manual:         docs.New(),
+		Metrics:        n.metrics(),
+		Publishes:      n.eventMetrics,
+		Tracer:         n.tracer,
+		Logger:         n.log,
+		Now:            n.clock.Now,
+		Random:         rand.Reader,
+		Policy:         n.policy(),
+		Retention:      n.retention,
+		Mail:           c.SMTPURL != "",
+		RequireHTTPS:   c.RequireHTTPS,
+		PublicURL:      c.PublicURL,
+		DefaultRetry:   retry.Schedule(c.DefaultRetry),
+		MaxEventBytes:  c.MaxEventBytes,
+		MaxModuleBytes: c.PluginModuleBytes,
+		MaxConns:       n.files.clients,
+		IdleTimeout:    c.IdleTimeout,
+	}), nil
+}

@@ -1,0 +1,185 @@
+// Package server runs a node: it creates the parts from relay/internal and connects them. Start lists the steps in
+// order, and parts.go shows what implements the interfaces of each part.
+package server
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/plugins"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/api"
+	"github.com/omnisales/edgerelay/relay/internal/api/stream"
+	"github.com/omnisales/edgerelay/relay/internal/deliver"
+	"github.com/omnisales/edgerelay/relay/internal/replica"
+	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
+	"github.com/omnisales/edgerelay/relay/internal/replica/reconcile"
+	"github.com/omnisales/edgerelay/relay/registry"
+	"github.com/omnisales/edgerelay/relay/server/internal/certreload"
+)
+
+// Machine is what a node uses of the program and the machine that run it. Package servertest has one in memory.
+type Machine struct {
+	Version  string    // of the program
+	Compiler []string  // the command line of a child process that runs plugins.CompileChild
+	Log      io.Writer // gets the log
+	Listen   func(network, address string) (net.Listener, error)
+	// Dial connects to other nodes and to receivers. If it is nil, they are reached by TCP.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Disk holds the databases. If it is nil, they are in the data directory.
+	Disk cluster.FS
+	// Memory is how many bytes the node may use. If it is 0, the node owns the process: it uses the memory of the
+	// container or machine, and sets the Go runtime's limits.
+	Memory uint64
+}
+
+// Node is a running node. Start sets its fields from top to bottom, and they don't change afterwards.
+type Node struct {
+	config   Config                 // with the addresses that the node has chosen
+	live     atomic.Pointer[Config] // as given; Reload replaces it
+	machine  Machine
+	log      *slog.Logger
+	logLevel slog.LevelVar
+	ctx      context.Context // ends when the node fails or stops
+	fail     context.CancelCauseFunc
+	undo     []func() // for each step of Start
+
+	adminKey, joinToken string
+	certificates        certificates
+	watched             []*certreload.File
+	memory              memoryShares
+	files               fileShares
+
+	listener   *apiListener
+	endStartup func() // hands the listener over to the API
+	self       relay.Node
+	cluster    *cluster.Node
+	joined     clusterIdentity
+
+	clock         *clock.Clock
+	keyring       *access.Keyring
+	keys          *access.KeyStore
+	authenticator *access.Authenticator
+	webhooks      *registry.Registry
+	types         *catalogue.Types
+	eventMetrics  *eventMetrics
+
+	replicas *replica.Service
+	plugins  *plugins.Host
+	tracer   tracer // nil without a collector
+	engine   *deliver.Engine
+	streams  *stream.Hub
+	api      *api.Server
+}
+
+// Start starts a node, and returns when it serves the API. A node may wait for others for any length of time. If ctx
+// ends meanwhile, Start returns its error. Later, ctx has no effect: the node runs until Stop is called.
+func Start(ctx context.Context, config Config, machine Machine) (*Node, error) {
+	if err := config.Check(); err != nil {
+		return nil, err
+	}
+	n := &Node{config: config, machine: machine}
+	n.live.Store(&config)
+	n.ctx, n.fail = context.WithCancelCause(context.Background())
+	n.openLog()
+	for _, step := range []func(context.Context) error{
+		n.readKeys,
+		n.shareMachine,
+		n.listen, // before anything is written, because an address in use is the most likely mistake
+		n.openDatabases,
+		n.joinCluster,
+		n.loadSecrets,
+		n.newReplicas,
+		n.openPlugins,
+		n.startTracer,
+		n.startEngine,
+		n.startStreams,
+		n.startReplicas,
+		n.serveAPI,
+	} {
+		if err := step(ctx); err != nil {
+			n.close()
+			return nil, err
+		}
+	}
+	n.log.Info("edgerelay is up", "api", n.URL(), "data", config.DataDir, "node", n.self.ID, "version", machine.Version)
+	return n, nil
+}
+
+// URL returns the address of the API.
+func (n *Node) URL() string { return n.config.url(n.listener) }
+
+// Failed is closed when the node can't continue. Stop returns the reason.
+func (n *Node) Failed() <-chan struct{} { return n.ctx.Done() }
+
+// ErrRemoved is the error of Stop if the node was removed from its cluster.
+var ErrRemoved = reconcile.ErrNodeRemoved
+
+// Stop stops the node. It keeps serving for --shutdown-delay, hands its partitions over, and waits for attempts and
+// requests in progress for at most --drain-timeout. A node that has failed stops at once.
+func (n *Node) Stop() error {
+	defer n.close()
+	n.delayStop()
+	n.fail(context.Canceled)
+	switch cause := context.Cause(n.ctx); {
+	case errors.Is(cause, context.Canceled):
+		return n.drain()
+	case errors.Is(cause, ErrRemoved):
+		return errors.Join(cause, n.drain())
+	default:
+		return cause
+	}
+}
+
+// delayStop keeps the node serving for --shutdown-delay, while /readyz returns 503.
+func (n *Node) delayStop() {
+	delay := n.live.Load().ShutdownDelay
+	if delay == 0 || n.ctx.Err() != nil {
+		return
+	}
+	n.replicas.Leaders.AnnounceStop()
+	n.log.Info("shutting down: still serving, so that load balancers notice that the node is not ready", "for", delay)
+	select {
+	case <-time.After(delay):
+	case <-n.ctx.Done():
+	}
+}
+
+func (n *Node) drain() error {
+	timeout := n.live.Load().DrainTimeout
+	n.log.Info("shutting down: waiting for in-flight deliveries. Send the signal again to exit now", "at_most", timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	n.replicas.Leaders.TransferAll(ctx) // first, so that no partition has to wait for an election
+	n.engine.Drain(ctx)
+	n.streams.Close() // streams don't end by themselves
+	return n.api.Shutdown(ctx)
+}
+
+// onStop registers a function that undoes a step of Start. The functions are called in reverse order.
+func (n *Node) onStop(undo func()) { n.undo = append(n.undo, undo) }
+
+func (n *Node) close() {
+	for _, undo := range slices.Backward(n.undo) {
+		undo()
+	}
+	n.fail(context.Canceled)
+}
+
+func (n *Node) openLog() {
+	n.logLevel.Set(n.config.LogLevel.Level)
+	options := &slog.HandlerOptions{Level: &n.logLevel}
+	n.log = slog.New(slog.NewTextHandler(n.machine.Log, options))
+	if n.config.LogFormat == "json" {
+		n.log = slog.New(slog.NewJSONHandler(n.machine.Log, options))
+	}
+}
