@@ -7,9 +7,11 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"os"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -140,11 +142,15 @@ type listener struct {
 	queue   chan net.Conn
 	once    sync.Once
 	closed  chan struct{}
+
+	mu      sync.Mutex
+	expired chan struct{} // closed while the deadline has passed
 }
 
 // Listen listens at an address, which can be any name.
 func (h *Host) Listen(address string) net.Listener {
 	l := &listener{host: h, address: address, queue: make(chan net.Conn, 16), closed: make(chan struct{})}
+	l.expired = make(chan struct{})
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	h.net.listeners[address] = l
@@ -152,12 +158,29 @@ func (h *Host) Listen(address string) net.Listener {
 }
 
 func (l *listener) Accept() (net.Conn, error) {
+	l.mu.Lock()
+	expired := l.expired
+	l.mu.Unlock()
 	select {
+	case <-expired:
+		return nil, os.ErrDeadlineExceeded
 	case c := <-l.queue:
 		return c, nil
 	case <-l.closed:
 		return nil, net.ErrClosed
 	}
+}
+
+// SetDeadline must be called alternately with a time in the past, which interrupts Accept, and with the zero time.
+func (l *listener) SetDeadline(t time.Time) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if t.IsZero() {
+		l.expired = make(chan struct{})
+	} else {
+		close(l.expired)
+	}
+	return nil
 }
 
 func (l *listener) Close() error {
@@ -171,7 +194,15 @@ func (l *listener) Close() error {
 	return nil
 }
 
-func (l *listener) Addr() net.Addr { return name(l.address) }
+func (l *listener) Addr() net.Addr { return addressOf(l.address) }
+
+// addressOf returns a TCP address if text is one, and else a name.
+func addressOf(text string) net.Addr {
+	if a, err := netip.ParseAddrPort(text); err == nil {
+		return net.TCPAddrFromAddrPort(a)
+	}
+	return name(text)
+}
 
 type name string
 
@@ -190,11 +221,11 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 		return nil, ctx.Err()
 	}
 	if l == nil {
-		return nil, fmt.Errorf("dial %s: connection refused", address)
+		return nil, fmt.Errorf("dial %s: %w", address, syscall.ECONNREFUSED)
 	}
 	there, back := newPipe(n, h.name, l.host.name), newPipe(n, l.host.name, h.name)
-	a := &conn{in: back, out: there, local: name(h.name), remote: name(address)}
-	b := &conn{in: there, out: back, local: name(address), remote: name(h.name)}
+	a := &conn{in: back, out: there, local: addressOf(h.name), remote: addressOf(address)}
+	b := &conn{in: there, out: back, local: addressOf(address), remote: addressOf(h.name)}
 	if !h.addConn(a) || !l.host.addConn(b) {
 		return nil, fmt.Errorf("dial %s: connection reset", address)
 	}
@@ -202,7 +233,7 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	case l.queue <- b:
 		return a, nil
 	case <-l.closed:
-		return nil, fmt.Errorf("dial %s: connection refused", address)
+		return nil, fmt.Errorf("dial %s: %w", address, syscall.ECONNREFUSED)
 	}
 }
 
@@ -224,6 +255,12 @@ func (c *conn) Write(p []byte) (int, error) {
 // Close closes the connection. Data that was already written still arrives.
 func (c *conn) Close() error {
 	c.in.abort()
+	c.out.finish()
+	return nil
+}
+
+// CloseWrite ends this direction only.
+func (c *conn) CloseWrite() error {
 	c.out.finish()
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -24,29 +25,29 @@ import (
 // the node survives all of it.
 func TestBadPluginsDelayNoOtherDeliveries(t *testing.T) {
 	n := startNode(t, t.TempDir(), "--log-level", "info")
-	rc := receive(t, ok)
-	bad := receive(t, ok)
-	pushed(t, n, "probe", "probe")
-	pushed(t, n, "set", "set_field")
-	if a := push(t, n, "name=slow", spinning(20_000_000)); a.status != 201 {
-		t.Fatal(a.raw)
+	rc := servertest.Receive(t, servertest.OK)
+	bad := servertest.Receive(t, servertest.OK)
+	apiOf(n).Pushed(t, "probe", "probe")
+	apiOf(n).Pushed(t, "set", "set_field")
+	if a := apiOf(n).Push(t, "name=slow", spinning(20_000_000)); a.status != 201 {
+		t.Fatal(a.Raw)
 	}
-	subscribe(t, n, rc.URL, "")
-	subscribe(t, n, rc.URL, `,"plugins":[{"name":"set"}]`)
+	apiOf(n).Subscribe(t, rc.URL, "")
+	apiOf(n).Subscribe(t, rc.URL, `,"plugins":[{"name":"set"}]`)
 	const tickets = `{"name":"bad","url":"%s","events":["ticket.created"],"max_retries":2,"retry":{"initial_delay_ms":1},"plugins":[{"name":"%s","config":%s}]}`
-	var slow, hostile made
-	hostiles := map[string]made{}
-	must(t, n, 201, "POST", "/api/webhooks", fmt.Sprintf(tickets, bad.URL, "slow", "null")).into(t, &slow)
+	var slow, hostile servertest.Created
+	hostiles := map[string]servertest.Created{}
+	apiOf(n).Must(t, 201, "POST", "/api/webhooks", fmt.Sprintf(tickets, bad.URL, "slow", "null")).Into(t, &slow)
 	for _, config := range []string{`{"do":"spin"}`, `{"do":"recurse"}`, `{"do":"fill"}`, `{"do":"trap"}`, `{"do":"bulk","size":1000000}`, `{"do":"log","size":9999,"count":99999}`, `{"do":"headers","count":9999}`, `{"do":"grow","pages":65000}`} {
-		must(t, n, 201, "POST", "/api/webhooks", fmt.Sprintf(tickets, bad.URL, "probe", config)).into(t, &hostile)
+		apiOf(n).Must(t, 201, "POST", "/api/webhooks", fmt.Sprintf(tickets, bad.URL, "probe", config)).Into(t, &hostile)
 		hostiles[config] = hostile
 	}
 	// trips publishes one order after the other, and measures when both webhooks receive it.
 	trips := func(phase string, count int) (took []time.Duration) {
 		for i := range count {
-			before, began := len(rc.wait(t, 0)), time.Now()
-			must(t, n, 202, "POST", "/api/events", fmt.Sprintf(`{"event":"order.created","data":{"status":"new"},"id":"%s-%d"}`, phase, i))
-			rc.wait(t, before+2)
+			before, began := len(rc.Wait(t, 0)), time.Now()
+			apiOf(n).Must(t, 202, "POST", "/api/events", fmt.Sprintf(`{"event":"order.created","data":{"status":"new"},"id":"%s-%d"}`, phase, i))
+			rc.Wait(t, before+2)
 			took = append(took, time.Since(began))
 		}
 		slices.Sort(took)
@@ -56,7 +57,7 @@ func TestBadPluginsDelayNoOtherDeliveries(t *testing.T) {
 	before := trips("before", 100)
 	memory, now := measure(t, n).memory, 0
 	for range 20 {
-		must(t, n, 202, "POST", "/api/events", `{"event":"ticket.created","data":{"n":1}}`)
+		apiOf(n).Must(t, 202, "POST", "/api/events", `{"event":"ticket.created","data":{"n":1}}`)
 	}
 	var stops []func()
 	for _, f := range floods(t, n) {
@@ -64,14 +65,14 @@ func TestBadPluginsDelayNoOtherDeliveries(t *testing.T) {
 	}
 	after := trips("after", 100)
 	began := time.Now()
-	eventually(t, "a dry run among the others", func() bool {
-		return ask(t, n, "POST", pluginsPath+"/probe/test", `{"config":{"do":"spin"}}`).status == 200
+	servertest.Eventually(t, "a dry run among the others", func() bool {
+		return apiOf(n).Ask(t, "POST", "/api/plugins/probe/test", `{"config":{"do":"spin"}}`).status == 200
 	})
 	spin := time.Since(began)
 	for _, stop := range stops {
 		stop()
 	}
-	pending := must(t, n, 200, "GET", "/api/webhooks/"+slow.ID+"/stats", "").object(t)["pending"].(float64)
+	pending := apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+slow.ID+"/stats", "").Object(t)["pending"].(float64)
 	t.Logf("p50 %v, then %v, p95 %v, then %v; a dry run took %v; %v slow deliveries were left", before[50], after[50], before[95], after[95], spin, pending)
 	// A call of slow takes 20 ms or more, a call of spin 250 ms, and an upload seconds, so waiting for any of them
 	// would show in the median. On a busy machine everything takes longer, a dry run too. BenchmarkBesidePlugins is
@@ -81,16 +82,16 @@ func TestBadPluginsDelayNoOtherDeliveries(t *testing.T) {
 	}
 	for config, w := range hostiles {
 		breaks := strings.Contains("spin recurse fill trap", strings.Split(config, `"`)[3])
-		eventually(t, config, func() bool {
-			if breaks && strings.Contains(must(t, n, 200, "GET", "/api/webhooks/"+w.ID, "").raw, `"quarantined":[{"plugin":"probe@1"`) {
+		servertest.Eventually(t, config, func() bool {
+			if breaks && strings.Contains(apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+w.ID, "").Raw, `"quarantined":[{"plugin":"probe@1"`) {
 				return true
 			}
 			// On a busy machine, calls that exceed the time limit don't count as failures of the plugin.
-			return (!breaks || strings.Contains(config, "spin") || strings.Contains(config, "fill")) && must(t, n, 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").object(t)["pending"] == 0.0
+			return (!breaks || strings.Contains(config, "spin") || strings.Contains(config, "fill")) && apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").Object(t)["pending"] == 0.0
 		})
 	}
 	defer func() { t.Logf("resident %d MiB, then %d MiB", memory>>20, now>>20) }()
-	eventually(t, "the memory to be as it was", func() bool {
+	servertest.Eventually(t, "the memory to be as it was", func() bool {
 		now = measure(t, n).memory
 		return now < memory+160<<20 // the limit for malformed requests, and some garbage
 	})
@@ -186,24 +187,24 @@ func floods(t testing.TB, n *child.Process) []beside {
 	var salt atomic.Int32
 	return []beside{
 		{"uploads", 10, func(ctx context.Context, i int) {
-			hostile := [...]string{bomb(700, 700, int(salt.Add(1))), spinning(1<<30 + int(salt.Add(1))), module(t, "probe") + "x", bomb(300, 300, int(salt.Add(1)))}
-			post(ctx, n, fmt.Sprintf("%s?name=bad-%d", pluginsPath, i), "application/wasm", hostile[i%len(hostile)])
+			hostile := [...]string{bomb(700, 700, int(salt.Add(1))), spinning(1<<30 + int(salt.Add(1))), servertest.Module(t, "probe") + "x", bomb(300, 300, int(salt.Add(1)))}
+			post(ctx, n, fmt.Sprintf("%s?name=bad-%d", "/api/plugins", i), "application/wasm", hostile[i%len(hostile)])
 		}},
 		{"dry-runs", 10, func(ctx context.Context, _ int) {
-			post(ctx, n, pluginsPath+"/probe/test", "application/json", `{"config":{"do":"spin"}}`)
+			post(ctx, n, "/api/plugins/probe/test", "application/json", `{"config":{"do":"spin"}}`)
 		}},
 	}
 }
 
 func besides(b *testing.B, n *child.Process) []beside {
 	api := n.Client()
-	for name, module := range map[string]string{"probe": module(b, "probe"), "slow": spinning(20_000_000)} {
+	for name, module := range map[string]string{"probe": servertest.Module(b, "probe"), "slow": spinning(20_000_000)} {
 		if _, err := api.PushPlugin(b.Context(), name, []byte(module), client.PushOptions{}); err != nil {
 			b.Fatal(err)
 		}
 	}
 	for i, plugin := range []string{`{"name":"slow"}`, `{"name":"probe","config":{"do":"spin"}}`, `{"name":"probe","config":{"do":"fill"}}`} {
-		must(b, n, 201, "POST", "/api/webhooks", fmt.Sprintf(`{"name":"%d","url":"http://127.0.0.1:1/","events":["ticket.created"],"max_retries":1,"plugins":[%s]}`, i, plugin))
+		apiOf(n).Must(b, 201, "POST", "/api/webhooks", fmt.Sprintf(`{"name":"%d","url":"http://127.0.0.1:1/","events":["ticket.created"],"max_retries":1,"plugins":[%s]}`, i, plugin))
 	}
 	return append(append([]beside{{"alone", 0, nil}}, floods(b, n)...), beside{"slow-chains", 1, func(ctx context.Context, _ int) {
 		post(ctx, n, "/api/events/batch", "application/x-ndjson", `{"event":"ticket.created","data":{}}`)
@@ -216,7 +217,7 @@ func spinning(to int) string {
 	for ; to > 63; to >>= 7 {
 		count = append(count, byte(to)|0x80)
 	}
-	return guest(1, 0, append(count, byte(to), 0x49, 0x0d, 0, 0x0b)...) // again if n < to
+	return servertest.Guest(1, 0, append(count, byte(to), 0x49, 0x0d, 0, 0x0b)...) // again if n < to
 }
 
 // bomb returns a module in which every loop changes every local. The work of the compiler grows with the product of
@@ -226,5 +227,5 @@ func bomb(loops, locals, salt int) string {
 	for i := range loops {
 		body = binary.AppendUvarint(append(body, 0x03, 0x40, 0x20, 0, 0x21), uint64(1+i%locals)) // loop: local = parameter
 	}
-	return guest(locals, salt, append(body, bytes.Repeat([]byte{0x0b}, loops)...)...)
+	return servertest.Guest(locals, salt, append(body, bytes.Repeat([]byte{0x0b}, loops)...)...)
 }

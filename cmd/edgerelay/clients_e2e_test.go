@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 // The clients in TypeScript and Python can be packaged, and installed from the file into a new project. A program there
@@ -52,7 +54,7 @@ func TestClients(t *testing.T) {
 				t.Fatalf("sdk/README.md has no example in %s", client.language)
 			}
 			for name, text := range map[string]string{
-				"package.json": `{"type":"module"}`, "story." + client.extension: string(story), "readme." + client.extension: example, "admin.key": hostileKey + "\n",
+				"package.json": `{"type":"module"}`, "story." + client.extension: string(story), "readme." + client.extension: example, "admin.key": servertest.AdminKey + "\n",
 			} {
 				if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 					t.Fatal(err)
@@ -61,7 +63,7 @@ func TestClients(t *testing.T) {
 			n := startNode(t, t.TempDir(), "--admin-key-file", filepath.Join(dir, "admin.key"))
 			cmd := exec.CommandContext(t.Context(), "bash", "-ec", strings.ReplaceAll(client.commands, "SDK", filepath.Join(root, "sdk", client.language)))
 			cmd.Dir = dir
-			cmd.Env = append(os.Environ(), "EDGERELAY_API_KEY="+hostileKey, "EDGERELAY_SERVER="+n.URL, "EDGERELAY_BUSY_SERVER="+busyProxy(t, n.URL))
+			cmd.Env = append(os.Environ(), "EDGERELAY_API_KEY="+servertest.AdminKey, "EDGERELAY_SERVER="+n.URL, "EDGERELAY_BUSY_SERVER="+busyProxy(t, n.URL))
 			if out, err := cmd.CombinedOutput(); err != nil {
 				t.Errorf("%v\n%s", err, out)
 			}

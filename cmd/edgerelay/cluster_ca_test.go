@@ -1,14 +1,8 @@
 package main
 
 import (
-	"bytes"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
-	"io"
-	"log"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -16,12 +10,11 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/omnisales/edgerelay/cluster/syncedfile"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/relay/certs"
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 // The CA of three nodes is replaced with the commands in the manual: both CAs are trusted together, then the nodes get
@@ -31,7 +24,7 @@ func TestClusterCAIsReplacedWithoutDowntime(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name ...string) string { return filepath.Join(append([]string{dir}, name...)...) }
 	for _, certs := range []string{"certs", "certs-new"} {
-		command(t, "", "cluster", "init-ca", "--dir", file(certs), "node-1", "node-2", "node-3").want(t, 0)
+		command(t, "", "cluster", "init-ca", "--dir", file(certs), "node-1", "node-2", "node-3").Want(t, 0)
 	}
 	install := func(node, from, cas string) {
 		put(t, file(node, "ca.pem"), cas)
@@ -45,8 +38,8 @@ func TestClusterCAIsReplacedWithoutDowntime(t *testing.T) {
 	r := startTrio(t, "--cluster-ca", file("{node}", "ca.pem"), "--cluster-cert", file("{node}", "node.pem"), "--cluster-key", file("{node}", "node.key"))
 	seen := newArrivals()
 	rc := receiveFast(t, seen)
-	subscribe(t, r.at(0), rc.URL+"/a", "")
-	subscribe(t, r.at(0), rc.URL+"/b", "")
+	apiOf(r.at(0)).Subscribe(t, rc.URL+"/a", "")
+	apiOf(r.at(0)).Subscribe(t, rc.URL+"/b", "")
 	stop := make(chan struct{})
 	var publishing sync.WaitGroup
 	var acknowledged atomic.Int64
@@ -67,13 +60,13 @@ func TestClusterCAIsReplacedWithoutDowntime(t *testing.T) {
 				t.Fatal(err)
 			}
 			issuers := strings.Count(s.cas, "BEGIN")
-			eventually(t, "the node uses the new files", func() bool {
+			servertest.Eventually(t, "the node uses the new files", func() bool {
 				own, trusted := presented(r.Peers[i])
 				return trusted == issuers && own == readText(t, file(s.from, child.NodeName(i)+".pem"))
 			})
 		}
 		enough := acknowledged.Load() + 30
-		eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
+		servertest.Eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
 	}
 	r.at(1).Stop()
 	r.again(1) // its connections use the new certificates
@@ -83,7 +76,7 @@ func TestClusterCAIsReplacedWithoutDowntime(t *testing.T) {
 	}
 	close(stop)
 	publishing.Wait()
-	eventually(t, "every acknowledged event arrives", func() bool { return len(seen.missing()) == 0 })
+	servertest.Eventually(t, "every acknowledged event arrives", func() bool { return len(seen.missing()) == 0 })
 }
 
 // presented returns the certificate that a node sends to other nodes, as PEM, and how many CAs it accepts.
@@ -97,28 +90,6 @@ func presented(address string) (own string, trusted int) {
 	}
 	defer c.Close()
 	return certs.Encode(c.ConnectionState().PeerCertificates[:1]), trusted
-}
-
-// A node that lacks the CA of another one is found before their connection ends, and an expired certificate is named.
-func TestDoctorChecksCertificates(t *testing.T) {
-	t.Parallel()
-	const cluster = `{"success":true,"data":{"meta_leader":"n1","nodes":[
-		{"id":"n1","status":"ready","certificates":[{"name":"api","expires_at":"2001-01-01T00:00:00Z","renew_by":"2000-12-01T00:00:00Z"}]},
-		{"id":"n2","status":"ready","distrusts":["n1","n3"],"certificates":[{"name":"cluster","expires_at":"2999-01-01T00:00:00Z","renew_by":"2001-01-01T00:00:00Z"}]},
-		{"id":"n3","status":"unreachable","connection_error":"the certificate of node n3 expired on 2001-01-01: replace it"}],"partitions":[]}}`
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/api/cluster" {
-			fmt.Fprint(w, `{"success":true,"data":[],"next_cursor":null}`)
-			return
-		}
-		fmt.Fprint(w, cluster)
-	}))
-	defer server.Close()
-	s := command(t, server.URL, "doctor").want(t, 1, "certificate api of n1", "expired on 2001-01-01", "certificate cluster of n2", "expires on 2999-01-01",
-		"n2 would reject the certificate of n1, n3", "the certificate of node n3 expired")
-	if strings.Contains(s.out, "cluster remove") {
-		t.Errorf("removing the node does not help:\n%s", s.out)
-	}
 }
 
 func readText(t testing.TB, path string) string {
@@ -138,43 +109,5 @@ func put(t testing.TB, path, text string) {
 	}
 	if err := syncedfile.Write(path, []byte(text)); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// If a client fails because the API's certificate has expired, the error says so instead of asking for a CA.
-func TestExpiredServerCertificateIsNamed(t *testing.T) {
-	t.Parallel()
-	dir, end := t.TempDir(), time.Now().Add(-time.Minute)
-	if _, _, err := (&clusterCACmd{Dir: dir}).issueCertificate("old", &x509.Certificate{DNSNames: []string{"localhost"}, NotAfter: end}, nil, nil); err != nil {
-		t.Fatal(err)
-	}
-	pair, err := userinput.ReadPair("", filepath.Join(dir, "old.pem"), "", filepath.Join(dir, "old.key"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := httptest.NewUnstartedServer(http.NotFoundHandler())
-	server.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
-	server.Config.ErrorLog = log.New(io.Discard, "", 0)
-	server.StartTLS()
-	defer server.Close()
-	s := command(t, noNode, "doctor", "--server", server.URL).want(t, 1, "certificate expired on "+end.UTC().Format(time.DateOnly))
-	if strings.Contains(s.err, "--server-ca") {
-		t.Errorf("another CA does not help: %s", s.err)
-	}
-}
-
-// The join token is created once, and only its owner can read it.
-func TestInitCAMakesAToken(t *testing.T) {
-	dir := t.TempDir()
-	command(t, "", "cluster", "init-ca", "--dir", dir, "node-1").want(t, 0, "join.token", "node-1.pem")
-	token := filepath.Join(dir, "join.token")
-	first, err := os.ReadFile(token)
-	if err != nil {
-		t.Fatal(err)
-	}
-	command(t, "", "cluster", "init-ca", "--dir", dir, "node-2").want(t, 0, "node-2.pem")
-	again, err := os.ReadFile(token)
-	if info, e := os.Stat(token); err != nil || e != nil || !bytes.Equal(again, first) || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v, %v; the same: %v", err, e, info, bytes.Equal(again, first))
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 // inOrder is a receiver of ordered events with ids <key>-<n>. It rejects some of them at first.
@@ -56,7 +58,7 @@ func publishUntilAccepted(t *testing.T, node *child.Process, id, key string) (du
 	if key != "" {
 		body = fmt.Sprintf(`{"event":"payment.received","id":%q,"ordering_key":%q,"data":{"order_id":%q}}`, id, key, id)
 	}
-	for began := time.Now(); time.Since(began) < testTimeout; {
+	for began := time.Now(); time.Since(began) < servertest.Timeout; {
 		resp, err := http.Post(node.URL+"/api/events", "application/json", strings.NewReader(body))
 		if err != nil {
 			t.Error(err)
@@ -80,18 +82,18 @@ type streamFollower struct {
 	heard map[string]bool
 	last  string // id of a message
 	ended chan struct{}
-	on    *eventStream
+	on    *servertest.Stream
 }
 
 // getWithLeaders sends the request once all partitions have leaders. On a busy machine leaders may change.
-func getWithLeaders(t *testing.T, node *child.Process, path string) (a *answer) {
+func getWithLeaders(t *testing.T, node *child.Process, path string) (a *servertest.Response) {
 	t.Helper()
-	eventually(t, "leaders", func() bool {
-		a = ask(t, node, "GET", path, "")
+	servertest.Eventually(t, "leaders", func() bool {
+		a = apiOf(node).Ask(t, "GET", path, "")
 		return a.status != 503
 	})
 	if a.status != 200 {
-		t.Fatalf("GET %s: %s", path, a.raw)
+		t.Fatalf("GET %s: %s", path, a.Raw)
 	}
 	return a
 }
@@ -106,7 +108,7 @@ func (a *streamFollower) listen(node *child.Process) {
 		<-a.ended
 		headers = append(headers, "Last-Event-ID: "+a.last)
 	}
-	a.on, a.ended = openStream(a.T, node, "?kind=event", headers...), make(chan struct{})
+	a.on, a.ended = apiOf(node).OpenStream(a.T, "?kind=event", headers...), make(chan struct{})
 	go func() {
 		defer close(a.ended)
 		for m, ok := a.on.next(); ok; m, ok = a.on.next() {
@@ -134,11 +136,11 @@ func TestClusterEpochs(t *testing.T) {
 	r := startTrio(t)
 	seen := newArrivals()
 	rc := receiveFast(t, seen)
-	hook := subscribe(t, r.at(0), rc.URL+"/a", "")
-	subscribe(t, r.at(1), rc.URL+"/b", "")
+	hook := apiOf(r.at(0)).Subscribe(t, rc.URL+"/a", "")
+	apiOf(r.at(1)).Subscribe(t, rc.URL+"/b", "")
 	order := &inOrder{T: t, last: map[string]string{}, taken: map[string]bool{}}
-	ordered := receive(t, order.take)
-	must(t, r.at(2), 201, "POST", "/api/webhooks", `{"name":"ordered","url":"`+ordered.URL+`","events":["payment.*"],"ordered":true,"max_retries":50,"retry":{"initial_delay_ms":200,"max_delay_ms":200}}`, "Idempotency-Key: ordered")
+	ordered := servertest.Receive(t, order.take)
+	apiOf(r.at(2)).Must(t, 201, "POST", "/api/webhooks", `{"name":"ordered","url":"`+ordered.URL+`","events":["payment.*"],"ordered":true,"max_retries":50,"retry":{"initial_delay_ms":200,"max_delay_ms":200}}`, "Idempotency-Key: ordered")
 
 	ear := streamFollower{T: t, heard: map[string]bool{}}
 	ear.listen(r.at(0))
@@ -179,7 +181,7 @@ func TestClusterEpochs(t *testing.T) {
 	}
 	more := func() {
 		enough, inLine := acknowledged.Load()+100, keyed.Load()+100
-		eventually(t, "progress", func() bool { return acknowledged.Load() >= enough && keyed.Load() >= inLine })
+		servertest.Eventually(t, "progress", func() bool { return acknowledged.Load() >= enough && keyed.Load() >= inLine })
 	}
 	more()
 	var page struct {
@@ -189,7 +191,7 @@ func TestClusterEpochs(t *testing.T) {
 	read := func(node int, cursor string) {
 		a := getWithLeaders(t, r.at(node), "/api/events?limit=20&event=order.created&cursor="+cursor)
 		page.Data, page.Next = nil, ""
-		if err := json.Unmarshal([]byte(a.raw), &page); err != nil {
+		if err := json.Unmarshal([]byte(a.Raw), &page); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -199,20 +201,20 @@ func TestClusterEpochs(t *testing.T) {
 		listed[e.ID] = true
 	}
 	more()
-	partitions := func(through int, n string) (said commandResult) {
+	partitions := func(through int, n string) (said clitest.Result) {
 		t.Helper()
-		eventually(t, "every node is ready", func() bool { // not while a node is slow to answer
+		servertest.Eventually(t, "every node is ready", func() bool { // not while a node is slow to answer
 			said = command(t, r.at(through).URL, "cluster", "partitions", n)
 			return !strings.Contains(said.err, "nodes are ready")
 		})
 		return said
 	}
-	partitions(0, "2").want(t, 0, "2 new partitions accept events now. The 3 old ones", "closed")
+	partitions(0, "2").Want(t, 0, "2 new partitions accept events now. The 3 old ones", "closed")
 	more()
 	ear.listen(r.at(1))
-	partitions(1, "6").want(t, 0, "6 new partitions", "closed", "open")
-	partitions(2, "6").want(t, 0, "nothing to do")
-	command(t, r.at(2).URL, "cluster", "partitions", "65").want(t, 1, "64")
+	partitions(1, "6").Want(t, 0, "6 new partitions", "closed", "open")
+	partitions(2, "6").Want(t, 0, "nothing to do")
+	command(t, r.at(2).URL, "cluster", "partitions", "65").Want(t, 1, "64")
 	more()
 	first := len(listed)
 	for page.Next != "" { // the list continues without the events that were added since the first page
@@ -234,16 +236,16 @@ func TestClusterEpochs(t *testing.T) {
 	close(stop)
 	publishing.Wait()
 
-	eventually(t, "every acknowledged event at its webhooks", func() bool { return len(seen.missing()) == 0 })
-	eventually(t, "every event on the streams", func() bool { return ear.count() == int(acknowledged.Load()+keyed.Load()) })
-	eventually(t, "every event of a key", func() bool { return order.count() == int(keyed.Load()) })
-	eventually(t, "every outcome, through the new node", func() bool {
-		s := getWithLeaders(t, r.at(3), "/api/webhooks/"+hook.ID+"/stats").object(t)
+	servertest.Eventually(t, "every acknowledged event at its webhooks", func() bool { return len(seen.missing()) == 0 })
+	servertest.Eventually(t, "every event on the streams", func() bool { return ear.count() == int(acknowledged.Load()+keyed.Load()) })
+	servertest.Eventually(t, "every event of a key", func() bool { return order.count() == int(keyed.Load()) })
+	servertest.Eventually(t, "every outcome, through the new node", func() bool {
+		s := getWithLeaders(t, r.at(3), "/api/webhooks/"+hook.ID+"/stats").Object(t)
 		return s["pending"] == 0.0 && s["deliveries"] == float64(acknowledged.Load())
 	})
 	if !publishUntilAccepted(t, r.at(3), "epoch-0-0", "") || !publishUntilAccepted(t, r.at(3), "key4-000000", "key4") {
 		t.Error("the new node accepts an id of the first epoch again")
 	}
-	must(t, r.at(3), 409, "POST", "/api/events", `{"event":"order.created","id":"epoch-1-0","data":{"order_id":"another"}}`)
+	apiOf(r.at(3)).Must(t, 409, "POST", "/api/events", `{"event":"order.created","id":"epoch-1-0","data":{"order_id":"another"}}`)
 	t.Logf("%d events acknowledged, %d of them again, %d in order; %d deliveries came twice", acknowledged.Load(), repeated.Load(), keyed.Load(), seen.doubled())
 }

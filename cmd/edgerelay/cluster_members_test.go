@@ -16,13 +16,15 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // settled waits until no partition moves and each has replicas on three of these nodes.
 func (r *trio) settled(through int, nodes ...string) {
 	r.Helper()
-	eventually(r, "every partition is on three of "+strings.Join(nodes, ", "), func() bool {
+	servertest.Eventually(r, "every partition is on three of "+strings.Join(nodes, ", "), func() bool {
 		c := r.cluster(through)
 		for _, p := range c.Partitions {
 			if p.Leader == "" || p.Moving || len(p.Replicas) != 3 || slices.ContainsFunc(p.Replicas, func(n string) bool { return !slices.Contains(nodes, n) }) {
@@ -41,14 +43,14 @@ func (r *trio) settled(through int, nodes ...string) {
 
 func (r *trio) cluster(through int) (c client.Cluster) {
 	r.Helper()
-	must(r, r.at(through), 200, "GET", "/api/cluster", "").into(r, &c)
+	apiOf(r.at(through)).Must(r, 200, "GET", "/api/cluster", "").Into(r, &c)
 	return c
 }
 
 // comes waits until a node gets a replica of a partition, whether the replica has caught up or not.
 func (r *trio) comes(through int, node string) (partition client.Partition) {
 	r.Helper()
-	eventually(r, "a partition comes to "+node, func() bool {
+	servertest.Eventually(r, "a partition comes to "+node, func() bool {
 		for _, p := range r.cluster(through).Partitions {
 			if p.Moving && slices.Contains(p.Replicas, node) {
 				partition = p
@@ -70,8 +72,8 @@ func TestClusterMembers(t *testing.T) {
 	r := startTrio(t)
 	seen := newArrivals()
 	rc := receiveFast(t, seen)
-	hook := subscribe(t, r.at(0), rc.URL+"/a", `,"max_retries":50`)
-	subscribe(t, r.at(1), rc.URL+"/b", `,"max_retries":50`)
+	hook := apiOf(r.at(0)).Subscribe(t, rc.URL+"/a", `,"max_retries":50`)
+	apiOf(r.at(1)).Subscribe(t, rc.URL+"/b", `,"max_retries":50`)
 	stop := make(chan struct{})
 	var publishing sync.WaitGroup
 	var acknowledged atomic.Int64
@@ -92,7 +94,7 @@ func TestClusterMembers(t *testing.T) {
 	}
 	more := func() {
 		enough := acknowledged.Load() + 100
-		eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
+		servertest.Eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
 	}
 	more()
 
@@ -109,23 +111,23 @@ func TestClusterMembers(t *testing.T) {
 	r.settled(0, "node-1", "node-2", "node-3", "node-4")
 	more()
 
-	command(t, r.at(0).URL, "cluster", "remove", "node-9").want(t, 1, "no such node")
-	remove := func(node string) (said commandResult) {
+	command(t, r.at(0).URL, "cluster", "remove", "node-9").Want(t, 1, "no such node")
+	remove := func(node string) (said clitest.Result) {
 		t.Helper()
-		eventually(t, "every other node answers", func() bool { // not while a node that has just started is slow
+		servertest.Eventually(t, "every other node answers", func() bool { // not while a node that has just started is slow
 			said = command(t, r.at(0).URL, "cluster", "remove", node)
 			return !strings.Contains(said.err, "has lost its majority") && !strings.Contains(said.err, "nodes are ready")
 		})
 		return said
 	}
-	remove("node-2").want(t, 0, "draining node-2", "removed node-2")
+	remove("node-2").Want(t, 0, "draining node-2", "removed node-2")
 	<-r.at(1).Done
 	if log := string(r.at(1).Log); !strings.Contains(log, "removed from the cluster") {
 		t.Errorf("the removed node ended with\n%s", log)
 	}
-	command(t, r.at(0).URL, r.Args(1)...).want(t, 3, "removed from the cluster") // every time it is started
+	command(t, r.at(0).URL, r.Args(1)...).Want(t, 3, "removed from the cluster") // every time it is started
 	r.settled(0, "node-1", "node-3", "node-4")
-	remove("node-4").want(t, 1, "only 2 nodes would remain")
+	remove("node-4").Want(t, 1, "only 2 nodes would remain")
 	more()
 
 	follow(0, 3)
@@ -134,16 +136,16 @@ func TestClusterMembers(t *testing.T) {
 	r.again(2)
 	more()
 	r.settled(0, "node-1", "node-3", "node-4")
-	eventually(t, "the new store has all that the lost one had", func() bool {
+	servertest.Eventually(t, "the new store has all that the lost one had", func() bool {
 		c := r.cluster(0)
 		return !slices.ContainsFunc(c.Nodes, func(n client.Node) bool { return n.Status != "ready" || n.Voters != 4 })
 	})
 	close(stop)
 	publishing.Wait()
-	eventually(t, "every acknowledged event at the webhook", func() bool { return len(seen.missing()) == 0 })
+	servertest.Eventually(t, "every acknowledged event at the webhook", func() bool { return len(seen.missing()) == 0 })
 	for _, i := range []int{0, 2, 3} {
-		eventually(t, "every outcome", func() bool {
-			s := must(t, r.at(i), 200, "GET", "/api/webhooks/"+hook.ID+"/stats", "").object(t)
+		servertest.Eventually(t, "every outcome", func() bool {
+			s := apiOf(r.at(i)).Must(t, 200, "GET", "/api/webhooks/"+hook.ID+"/stats", "").Object(t)
 			return s["pending"] == 0.0 && s["deliveries"].(float64) >= float64(acknowledged.Load())
 		})
 	}
@@ -163,30 +165,30 @@ func TestClusterOfOneGrows(t *testing.T) {
 	alone := func() { r.Cluster.Nodes[0] = startNode(t, r.DataDir(0), "--cluster-addr", peers[0]) }
 	r.Cluster.Nodes = make([]*child.Process, 1)
 	alone()
-	rc := receive(t, ok)
-	hook := subscribe(t, r.Cluster.Nodes[0], rc.URL, "")
-	publish := func(n *child.Process, id string) *answer {
-		return ask(t, n, "POST", "/api/events", `{"event":"order.created","id":"`+id+`","data":{}}`)
+	rc := servertest.Receive(t, servertest.OK)
+	hook := apiOf(r.Cluster.Nodes[0]).Subscribe(t, rc.URL, "")
+	publish := func(n *child.Process, id string) *servertest.Response {
+		return apiOf(n).Ask(t, "POST", "/api/events", `{"event":"order.created","id":"`+id+`","data":{}}`)
 	}
 	publish(r.Cluster.Nodes[0], "before")
 	r.add()
 	r.add()
 	r.settled(1, "node-1", "node-2", "node-3")
-	eventually(t, "every node votes", func() bool {
+	servertest.Eventually(t, "every node votes", func() bool {
 		return !slices.ContainsFunc(r.cluster(1).Nodes, func(n client.Node) bool { return n.Voters != 2 })
 	})
 	r.at(0).Kill()
-	eventually(t, "it is accepted without the first node", func() bool { return publish(r.at(1), "after").status == 202 })
+	servertest.Eventually(t, "it is accepted without the first node", func() bool { return publish(r.at(1), "after").status == 202 })
 	for _, id := range []string{"before", "after"} {
-		eventually(t, id+" is delivered", func() bool {
-			a := ask(t, r.at(2), "GET", "/api/events/"+id, "")
-			return a.status == 200 && strings.Contains(a.raw, hook.ID) && strings.Contains(a.raw, `"succeeded"`)
+		servertest.Eventually(t, id+" is delivered", func() bool {
+			a := apiOf(r.at(2)).Ask(t, "GET", "/api/events/"+id, "")
+			return a.status == 200 && strings.Contains(a.Raw, hook.ID) && strings.Contains(a.Raw, `"succeeded"`)
 		})
 	}
 	alone()
 	r.know()
 	r.ready()
-	eventually(t, "the first node is back", func() bool {
+	servertest.Eventually(t, "the first node is back", func() bool {
 		return !slices.ContainsFunc(r.cluster(0).Nodes, func(n client.Node) bool { return n.Status != "ready" })
 	})
 }
@@ -213,7 +215,7 @@ func (r *trio) wipe(i int) {
 // balanced returns the state of the cluster once every partition is led by its preferred node.
 func (r *trio) balanced(through int) (c client.Cluster) {
 	r.Helper()
-	eventually(r, "the preferred nodes lead", func() bool {
+	servertest.Eventually(r, "the preferred nodes lead", func() bool {
 		c = r.cluster(through)
 		return !slices.ContainsFunc(c.Partitions, func(p client.Partition) bool { return p.Leader != p.Replicas[0] })
 	})
@@ -245,7 +247,7 @@ func TestClusterRestarts(t *testing.T) {
 	var mu sync.Mutex
 	came := map[string]int{}
 	var answer atomic.Pointer[chan struct{}]
-	rc := receive(t, func(q *http.Request) int {
+	rc := servertest.Receive(t, func(q *http.Request) int {
 		gate := *answer.Load()
 		mu.Lock()
 		came[q.URL.Path+" "+q.Header.Get("webhook-id")]++
@@ -255,8 +257,8 @@ func TestClusterRestarts(t *testing.T) {
 		}
 		return 200
 	})
-	subscribe(t, r.at(0), rc.URL+"/quick", "")
-	subscribe(t, r.at(0), rc.URL+"/patient", `,"timeout_seconds":120`) // it responds after the leadership has moved, even on a slow machine
+	apiOf(r.at(0)).Subscribe(t, rc.URL+"/quick", "")
+	apiOf(r.at(0)).Subscribe(t, rc.URL+"/patient", `,"timeout_seconds":120`) // it responds after the leadership has moved, even on a slow machine
 	published := 0
 	var refused []string
 	publish := func() {
@@ -278,7 +280,7 @@ func TestClusterRestarts(t *testing.T) {
 				if try > 0 {
 					refused = append(refused, fmt.Sprintf("event %d is not accepted at try %d: %v %v", published, try+1, resp, err))
 				}
-				if time.Since(began) > testTimeout {
+				if time.Since(began) > servertest.Timeout {
 					t.Fatal(refused)
 				}
 				if seconds, err := strconv.Atoi(wait); err == nil {
@@ -286,7 +288,7 @@ func TestClusterRestarts(t *testing.T) {
 				}
 			}
 		}
-		eventually(t, "every event", func() bool { mu.Lock(); defer mu.Unlock(); return len(came) == 2*published })
+		servertest.Eventually(t, "every event", func() bool { mu.Lock(); defer mu.Unlock(); return len(came) == 2*published })
 	}
 	over := make(chan struct{})
 	close(over)
@@ -303,7 +305,7 @@ func TestClusterRestarts(t *testing.T) {
 		if err := node.Cmd.Process.Signal(syscall.SIGTERM); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "others lead", func() bool {
+		servertest.Eventually(t, "others lead", func() bool {
 			return !slices.ContainsFunc(r.cluster((i+1)%3).Partitions, func(p client.Partition) bool { return p.Leader == "" || r.Index(p.Leader) == i })
 		})
 		publish()

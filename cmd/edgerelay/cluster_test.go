@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -15,9 +14,8 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
-	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
 // trio is a cluster of three nodes, each a process of its own.
@@ -68,7 +66,7 @@ func (r *trio) at(i int) *child.Process { return r.nodes[i].Load() }
 // ready waits until every node reports that it is ready.
 func (r *trio) ready() {
 	r.Helper()
-	eventually(r, "every node is ready", func() bool {
+	servertest.Eventually(r, "every node is ready", func() bool {
 		for i := range r.nodes {
 			select {
 			case <-r.at(i).Done:
@@ -107,17 +105,17 @@ func (r *trio) again(dead ...int) {
 }
 
 // repeat sends a request that may take effect twice, until its outcome is known: the leader may be lost at any time.
-func (r *trio) repeat(i int, method, path, body string, headers ...string) (a *answer) {
+func (r *trio) repeat(i int, method, path, body string, headers ...string) (a *servertest.Response) {
 	r.Helper()
 	tries := 0
-	eventually(r, method+" "+path, func() bool {
-		a = ask(r, r.at(i), method, path, body, headers...)
+	servertest.Eventually(r, method+" "+path, func() bool {
+		a = apiOf(r.at(i)).Ask(r, method, path, body, headers...)
 		tries++
 		return a.status != http.StatusServiceUnavailable
 	})
 	deleted := method == "DELETE" && tries > 1 && a.status == http.StatusNotFound
 	if a.status != http.StatusOK && !deleted {
-		r.Fatalf("%s %s %s: %d %s", method, path, body, a.status, a.raw)
+		r.Fatalf("%s %s %s: %d %s", method, path, body, a.status, a.Raw)
 	}
 	return a
 }
@@ -125,9 +123,9 @@ func (r *trio) repeat(i int, method, path, body string, headers ...string) (a *a
 // leader returns the leader of a group, as node i reports it. Group 0 is the metadata group, the others are partitions.
 func (r *trio) leader(i, group int) (leader int) {
 	r.Helper()
-	eventually(r, "a leader", func() bool {
+	servertest.Eventually(r, "a leader", func() bool {
 		var c client.Cluster
-		must(r, r.at(i), 200, "GET", "/api/cluster", "").into(r, &c)
+		apiOf(r.at(i)).Must(r, 200, "GET", "/api/cluster", "").Into(r, &c)
 		name := c.MetaLeader
 		if group > 0 {
 			name = c.Partitions[group-1].Leader
@@ -147,7 +145,7 @@ func TestClusterKill(t *testing.T) {
 	r := startTrio(t)
 	seen := newArrivals()
 	rc := receiveFast(t, seen)
-	hooks := []made{subscribe(t, r.at(0), rc.URL+"/a", ""), subscribe(t, r.at(1), rc.URL+"/b", `,"max_retries":50`)}
+	hooks := []servertest.Created{apiOf(r.at(0)).Subscribe(t, rc.URL+"/a", ""), apiOf(r.at(1)).Subscribe(t, rc.URL+"/b", `,"max_retries":50`)}
 	stop := make(chan struct{})
 	var publishing sync.WaitGroup
 	var acknowledged atomic.Int64
@@ -165,11 +163,11 @@ func TestClusterKill(t *testing.T) {
 	}
 	for round := range *killRounds {
 		enough := acknowledged.Load() + 200 + rng.Int64N(500)
-		eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
+		servertest.Eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
 		victim := r.leader(round%3, rng.IntN(4))
 		r.at(victim).Kill()
 		began, others := time.Now(), acknowledged.Load()
-		eventually(t, "progress without it", func() bool { return acknowledged.Load() >= others+200 })
+		servertest.Eventually(t, "progress without it", func() bool { return acknowledged.Load() >= others+200 })
 		t.Logf("%s died; 200 more were acknowledged in %v", child.NodeName(victim), time.Since(began).Round(time.Millisecond))
 		r.again(victim)
 	}
@@ -178,158 +176,21 @@ func TestClusterKill(t *testing.T) {
 	}
 	r.again(0, 1, 2)
 	enough := acknowledged.Load() + 100
-	eventually(t, "progress after all were killed", func() bool { return acknowledged.Load() >= enough })
+	servertest.Eventually(t, "progress after all were killed", func() bool { return acknowledged.Load() >= enough })
 	close(stop)
 	publishing.Wait()
-	eventually(t, "every acknowledged event at every webhook", func() bool { return len(seen.missing()) == 0 })
+	servertest.Eventually(t, "every acknowledged event at every webhook", func() bool { return len(seen.missing()) == 0 })
 	for i, h := range hooks {
-		eventually(t, "every outcome", func() bool {
-			s := must(t, r.at(2-i), 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").object(t)
+		servertest.Eventually(t, "every outcome", func() bool {
+			s := apiOf(r.at(2-i)).Must(t, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").Object(t)
 			return s["pending"] == 0.0 && s["deliveries"].(float64) >= float64(acknowledged.Load())
 		})
-		s := must(t, r.at(i), 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").object(t)
+		s := apiOf(r.at(i)).Must(t, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").Object(t)
 		if got := int64(s["deliveries"].(float64)); got > acknowledged.Load()+6 {
 			t.Errorf("%d deliveries of %d acknowledged events: some were applied twice", got, acknowledged.Load())
 		}
 	}
 	t.Logf("%d events acknowledged, %d deliveries came twice around %d kills", acknowledged.Load(), seen.doubled(), *killRounds+3)
-}
-
-// An event that is published 64 times at once through three nodes is accepted only once, even if the leader of its
-// partition is killed.
-func TestClusterOneID(t *testing.T) {
-	t.Parallel()
-	r := startTrio(t)
-	var lost atomic.Int32 // lost responses that may have been the first
-	publish := func(node int, id string) (fresh bool) {
-		for ; ; node = (node + 1) % 3 { // a node that is down or knows no leader
-			resp, err := http.Post(r.at(node).URL+"/api/events", "application/json", strings.NewReader(`{"event":"order.created","id":"`+id+`","data":{"n":1}}`))
-			if err == nil {
-				var a struct{ Data struct{ Duplicate bool } }
-				err = json.NewDecoder(resp.Body).Decode(&a)
-				resp.Body.Close()
-				if err == nil && resp.StatusCode == 202 {
-					return !a.Data.Duplicate
-				}
-			}
-			lost.Add(1)
-			<-time.After(refusalPause)
-		}
-	}
-	for round := range 4 {
-		id := fmt.Sprintf("once-%d", round)
-		var fresh atomic.Int32
-		lost.Store(0)
-		var wg sync.WaitGroup
-		for i := range 64 {
-			wg.Go(func() {
-				if publish(i%3, id) {
-					fresh.Add(1)
-				}
-			})
-		}
-		dead := -1
-		if round%2 == 1 {
-			dead = r.leader(0, 1+round%3)
-			r.at(dead).Kill()
-		}
-		wg.Wait()
-		if n := fresh.Load(); n > 1 || n == 0 && lost.Load() == 0 {
-			t.Errorf("%s was new %d times", id, n)
-		}
-		if dead >= 0 {
-			r.again(dead)
-		}
-	}
-	for i := range r.nodes {
-		r.at(i).Kill()
-	}
-	r.again(0, 1, 2)
-	for round := range 4 {
-		if publish(round%3, fmt.Sprintf("once-%d", round)) {
-			t.Errorf("once-%d was forgotten", round)
-		}
-	}
-}
-
-// An acknowledged change applies on every node, and reads through any node return the latest write.
-func TestClusterReadsItsWrites(t *testing.T) {
-	t.Parallel()
-	r := startTrio(t)
-	rc := receive(t, func(*http.Request) int { return 200 })
-	for i := range 9 {
-		made, other, third := r.at(i%3), r.at((i+1)%3), r.at((i+2)%3)
-		must(t, made, 200, "PUT", fmt.Sprintf("/api/event-types/blue.made%d", i), `{"description":"d"}`)
-		var h struct{ ID string }
-		body := fmt.Sprintf(`{"name":"w","url":"%s","events":["blue.made%d"]}`, rc.URL, i)
-		must(t, made, 201, "POST", "/api/webhooks", body, fmt.Sprint("Idempotency-Key: ", i)).into(t, &h)
-		id := fmt.Sprintf("blue-%d", i)
-		a := must(t, other, 202, "POST", "/api/events", fmt.Sprintf(`{"event":"blue.made%d","id":"%s","data":{}}`, i, id))
-		if got := a.object(t); got["matched"] != 1.0 {
-			t.Fatalf("the webhook made through another node did not match: %s", a.raw)
-		}
-		must(t, third, 200, "GET", "/api/events/"+id, "")
-		r.repeat((i+2)%3, "DELETE", "/api/webhooks/"+h.ID, "")
-		a = must(t, other, 202, "POST", "/api/events", fmt.Sprintf(`{"event":"blue.made%d","id":"%s-late","data":{}}`, i, id))
-		if got := a.object(t); got["matched"] != 0.0 {
-			t.Fatalf("the webhook deleted through another node matched: %s", a.raw)
-		}
-		must(t, other, 404, "GET", "/api/webhooks/"+h.ID, "")
-	}
-	// Each page of the list comes from another node. Events are sorted newest first, and each appears once.
-	var ids []string
-	cursor := ""
-	for page := 0; ; page++ {
-		a := must(t, r.at(page%3), 200, "GET", "/api/events?limit=4&cursor="+cursor, "")
-		var events []struct {
-			ID         string
-			AcceptedAt string `json:"accepted_at"`
-		}
-		a.into(t, &events)
-		for _, e := range events {
-			ids = append(ids, e.ID)
-		}
-		if a.body.Next == nil {
-			break
-		}
-		cursor = *a.body.Next
-	}
-	slices.Sort(ids)
-	if len(ids) != 18 || len(slices.Compact(ids)) != 18 {
-		t.Errorf("%d events in the list: %v", len(ids), ids)
-	}
-}
-
-// All nodes have the same key for encryption, so any node can decrypt the secret of a webhook and a response stored for
-// an Idempotency-Key.
-func TestClusterSharesItsKey(t *testing.T) {
-	t.Parallel()
-	r := startTrio(t)
-	rc := receive(t, func(*http.Request) int { return 200 })
-	body := `{"name":"w","url":"` + rc.URL + `","events":["order.*"]}`
-	first := must(t, r.at(0), 201, "POST", "/api/webhooks", body, "Idempotency-Key: k1")
-	for i := range 3 {
-		if again := must(t, r.at(i), 201, "POST", "/api/webhooks", body, "Idempotency-Key: k1"); again.raw != first.raw {
-			t.Errorf("node %d answers %s, not %s", i+1, again.raw, first.raw)
-		}
-	}
-	var h made
-	first.into(t, &h)
-	for i := range 3 {
-		a := r.repeat(i, "POST", "/api/webhooks/"+h.ID+"/test", "")
-		if got := a.object(t); got["status"] != "succeeded" {
-			t.Errorf("node %d cannot sign: %s", i+1, a.raw)
-		}
-	}
-	secret, err := webhook.ParseSecret(h.Secret)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, d := range rc.wait(t, 3) {
-		if err := demo.VerifyBoth(secret, d.header, d.body); err != nil {
-			t.Error(err)
-		}
-	}
 }
 
 // A partition is led by the node that an operator chooses, until the next rebalance.
@@ -339,28 +200,28 @@ func TestClusterTransfer(t *testing.T) {
 	to := (r.leader(0, 1) + 1) % 3
 	r.repeat(0, "POST", "/api/cluster/partitions/1/transfer", `{"to":"`+child.NodeName(to)+`"}`)
 	// An election may come in between. Then the node gets the leadership back.
-	eventually(t, child.NodeName(to)+" leads partition 1", func() bool { return r.leader(2, 1) == to })
-	eventually(t, "the leader tells how far the others are behind", func() bool {
-		return strings.Count(readMetrics(t, r.at(to)), "\nedgerelay_follower_lag_entries{group=\"1\"") == 2
+	servertest.Eventually(t, child.NodeName(to)+" leads partition 1", func() bool { return r.leader(2, 1) == to })
+	servertest.Eventually(t, "the leader tells how far the others are behind", func() bool {
+		return strings.Count(apiOf(r.at(to)).Metrics(t), "\nedgerelay_follower_lag_entries{group=\"1\"") == 2
 	})
 	for path, status := range map[string]int{"/api/cluster/partitions/9/transfer": 404, "/api/cluster/partitions/x/transfer": 404, "/api/cluster/partitions/1/transfer": 400} {
-		must(t, r.at(1), status, "POST", path, `{"to":"nobody"}`)
+		apiOf(r.at(1)).Must(t, status, "POST", path, `{"to":"nobody"}`)
 	}
 	r.repeat(1, "POST", "/api/cluster/rebalance", "")
-	eventually(t, "every node leads a partition", func() bool {
+	servertest.Eventually(t, "every node leads a partition", func() bool {
 		var c client.Cluster
-		must(t, r.at(2), 200, "GET", "/api/cluster", "").into(t, &c)
+		apiOf(r.at(2)).Must(t, 200, "GET", "/api/cluster", "").Into(t, &c)
 		leads := map[string]bool{}
 		for _, p := range c.Partitions {
 			leads[p.Leader] = true
 		}
 		return len(leads) == 3 && !leads[""]
 	})
-	command(t, r.at(0).URL, "cluster", "status").want(t, 0, "node-1", "node-2", "node-3", "ready", "PARTITION")
+	command(t, r.at(0).URL, "cluster", "status").Want(t, 0, "node-1", "node-2", "node-3", "ready", "PARTITION")
 	leads := func(node string, partitions ...string) func() {
 		return func() {
 			for _, partition := range partitions {
-				command(t, r.at(0).URL, "cluster", "transfer", partition, node).want(t, 0, "PARTITION")
+				command(t, r.at(0).URL, "cluster", "transfer", partition, node).Want(t, 0, "PARTITION")
 			}
 			r.balanced(0)
 		}
@@ -368,10 +229,10 @@ func TestClusterTransfer(t *testing.T) {
 	// An election may change a leader just before the command. So the state before it is restored, and it runs again.
 	says := func(text string, before func(), args ...string) (c client.Cluster) {
 		t.Helper()
-		eventually(t, fmt.Sprintf("%v says %q", args, text), func() bool {
+		servertest.Eventually(t, fmt.Sprintf("%v says %q", args, text), func() bool {
 			before()
-			said := command(t, r.at(0).URL, append([]string{"cluster"}, append(args, "-o", "json")...)...).want(t, 0)
-			said.json(t, &c)
+			said := command(t, r.at(0).URL, append([]string{"cluster"}, append(args, "-o", "json")...)...).Want(t, 0)
+			said.JSON(t, &c)
 			return strings.Contains(said.err, text)
 		})
 		return c
@@ -379,7 +240,7 @@ func TestClusterTransfer(t *testing.T) {
 	says("node-2 already leads partition 1: nothing to do", leads("node-2", "1"), "transfer", "1", "node-2")
 	says("of partition 1 from node-2 to node-3, after", leads("node-2", "1"), "transfer", "1", "node-3")
 	says("of partition 1 from node-3 to node-2, after", leads("node-3", "1"), "transfer", "1", "node-2")
-	command(t, r.at(0).URL, "cluster", "transfer", "1", "node-9").want(t, 1, "must be a node that holds")
+	command(t, r.at(0).URL, "cluster", "transfer", "1", "node-9").Want(t, 1, "must be a node that holds")
 	for text, before := range map[string]func(){
 		" from node-2 to node-3": leads("node-2", "1", "2", "3"), "the leaders are already spread evenly: nothing to do": func() {},
 	} {

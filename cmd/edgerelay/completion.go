@@ -44,8 +44,8 @@ func (completionCmd) Help() string {
 }
 
 // Run prints the script.
-func (c *completionCmd) Run() error {
-	_, err := fmt.Print(map[string]string{"bash": bashCompletion, "zsh": zshCompletion, "fish": fishCompletion}[c.Shell])
+func (c *completionCmd) Run(t *cli.Terminal) error {
+	_, err := fmt.Fprint(t.Out, map[string]string{"bash": bashCompletion, "zsh": zshCompletion, "fish": fishCompletion}[c.Shell])
 	return err
 }
 
@@ -65,7 +65,7 @@ func (c *completeCmd) Run(ctx context.Context, k *kong.Context) error {
 	for _, candidate := range l.complete(c.Words) {
 		fmt.Fprintln(&out, candidate)
 	}
-	_, err := os.Stdout.Write(out.Bytes())
+	_, err := k.Stdout.Write(out.Bytes())
 	return err
 }
 
@@ -239,7 +239,7 @@ func (l *typedLine) client() (*client.Client, error) {
 		return os.Getenv(envar(flag))
 	}
 	r := cli.Connection{Server: value("server"), ServerCA: value("server-ca"), APIKey: value("api-key"), Store: value("store")}
-	return r.Client(&cli.Terminal{}, r.Store, client.Options{Retries: -1})
+	return r.Client(r.Store, client.Options{Retries: -1})
 }
 
 func appendCandidate(all []string, prefix, name, help string) []string {

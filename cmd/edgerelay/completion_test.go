@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 )
 
 func completions(t *testing.T, server string, words ...string) (names []string) {
 	t.Helper()
-	for line := range strings.Lines(command(t, server, append([]string{"__complete"}, words...)...).want(t, 0).out) {
+	for line := range strings.Lines(command(t, server, append([]string{"__complete"}, words...)...).Want(t, 0).out) {
 		name, _, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
 		names = append(names, name)
 	}
@@ -34,7 +36,7 @@ func TestCompletion(t *testing.T) {
 		{"webhooks update w --clear tls,fil", "tls,filter"},
 		{"completion zsh ", ""},
 	} {
-		if got := completions(t, noNode, strings.Split(c.words, " ")...); !slices.Equal(got, strings.Fields(c.want)) {
+		if got := completions(t, clitest.NoNode, strings.Split(c.words, " ")...); !slices.Equal(got, strings.Fields(c.want)) {
 			t.Errorf("%q is completed by %q, want %q", c.words, got, c.want)
 		}
 	}

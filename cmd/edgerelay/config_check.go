@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"slices"
 	"strings"
 
@@ -51,12 +51,12 @@ func (c *configCheckCmd) Run(ctx context.Context, k *kong.Context) error {
 	}
 	found := file.mistakes(ctx)
 	for _, m := range found {
-		fmt.Printf("%s: %s\n", name, cli.StripControl(m.String()))
+		fmt.Fprintf(k.Stdout, "%s: %s\n", name, cli.StripControl(m.String()))
 	}
 	if len(found) > 0 {
 		return errors.New("a node would not start with " + name)
 	}
-	fmt.Println(name, "is valid")
+	fmt.Fprintln(k.Stdout, name, "is valid")
 	return nil
 }
 
@@ -87,7 +87,7 @@ type configSampleCmd struct{}
 
 // Run prints the file.
 func (configSampleCmd) Run(k *kong.Context) error {
-	_, err := os.Stdout.WriteString(sampleConfig(subcommand(k.Model.Node, "serve")))
+	_, err := io.WriteString(k.Stdout, sampleConfig(subcommand(k.Model.Node, "serve")))
 	return err
 }
 

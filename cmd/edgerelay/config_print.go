@@ -32,7 +32,7 @@ func (p printConfigFlag) AfterApply(k *kong.Context, file *configuration) error 
 		}
 		fmt.Fprintf(&out, "%s # %s\n", yamlLine(f, text), source)
 	}
-	_, err := os.Stdout.Write(out.Bytes())
+	_, err := k.Stdout.Write(out.Bytes())
 	k.Exit(0)
 	return err
 }

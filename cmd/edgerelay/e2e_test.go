@@ -17,6 +17,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
@@ -55,18 +56,18 @@ func python(module ...string) func(file, port string) []string {
 // verify signatures with the published libraries.
 var samples = []sample{
 	{"express", "sample-express.js", "/webhooks/omni", func(t *testing.T, port, _ string) string {
-		return swap(t, block(t, "### Node.js (Express)", "javascript", 0), "3000", port)
+		return servertest.Swap(t, servertest.GuideBlock(t, "### Node.js (Express)", "javascript", 0), "3000", port)
 	}, node, 200},
 	{"express middleware", "sample-middleware.js", "/webhooks", func(t *testing.T, port, secret string) string {
 		// The guide shows only a part of the program. The rest is the same in every Express program.
-		part := swap(t, block(t, "#### Verifying the Signature", "javascript", 0), "YOUR_WEBHOOK_SECRET", "'"+secret+"'")
+		part := servertest.Swap(t, servertest.GuideBlock(t, "#### Verifying the Signature", "javascript", 0), "YOUR_WEBHOOK_SECRET", "'"+secret+"'")
 		return "const app = require('express')();\napp.use(require('express').json());\n" + part + "app.listen(" + port + ");\n"
 	}, node, 200},
 	{"flask", "sample_flask.py", "/webhooks", func(t *testing.T, _, secret string) string {
-		return swap(t, block(t, "#### Verifying the Signature", "python", 0), "YOUR_SECRET", "'"+secret+"'")
+		return servertest.Swap(t, servertest.GuideBlock(t, "#### Verifying the Signature", "python", 0), "YOUR_SECRET", "'"+secret+"'")
 	}, python("flask", "--app", "FILE", "run", "--port", "PORT"), 200},
 	{"fastapi", "sample_fastapi.py", "/webhooks/omni", func(t *testing.T, _, secret string) string {
-		return swap(t, block(t, "### Python (FastAPI)", "python", 0), "your_webhook_secret", secret)
+		return servertest.Swap(t, servertest.GuideBlock(t, "### Python (FastAPI)", "python", 0), "your_webhook_secret", secret)
 	}, python("uvicorn", "FILE:app", "--port", "PORT", "--log-level", "warning"), 200},
 	{"admin UI for Node.js", "sample-ui.mjs", "/webhooks", fromTheUI("node"), node, 200},
 	{"admin UI for Python", "sample_ui.py", "/webhooks", fromTheUI("python"), python("flask", "--app", "FILE", "run", "--port", "PORT"), 200},
@@ -123,7 +124,7 @@ func (s *sample) start(t *testing.T, secret string) (url string) {
 			t.Logf("%s said:\n%s", s.name, out.String())
 		}
 	})
-	eventually(t, s.name+" to listen", func() bool {
+	servertest.Eventually(t, s.name+" to listen", func() bool {
 		c, err := net.Dial("tcp", addresses[0])
 		if err == nil {
 			c.Close()
@@ -154,9 +155,9 @@ func TestSamplesVerifyWhatArrives(t *testing.T) {
 			}
 			url := s.start(t, fresh.Reveal())
 			channel := strings.NewReplacer(" ", "-").Replace(s.name)
-			hook := subscribe(t, n, url, `,"max_retries":1,"channels":["`+channel+`"],"secret":"`+fresh.Reveal()+`"`)
-			must(t, n, 200, "PATCH", "/api/webhooks/"+hook.ID, `{"events":["*"]}`)
-			wrong := subscribe(t, n, url, `,"max_retries":1,"channels":["`+channel+`"]`)
+			hook := apiOf(n).Subscribe(t, url, `,"max_retries":1,"channels":["`+channel+`"],"secret":"`+fresh.Reveal()+`"`)
+			apiOf(n).Must(t, 200, "PATCH", "/api/webhooks/"+hook.ID, `{"events":["*"]}`)
+			wrong := apiOf(n).Subscribe(t, url, `,"max_retries":1,"channels":["`+channel+`"]`)
 			var events []string
 			for _, typ := range catalogue.AllBuiltIn() {
 				events = append(events, fmt.Sprintf(`{"event":%q,"data":%s,"channels":[%q]}`, typ.Name, typ.Sample, channel))
@@ -165,7 +166,7 @@ func TestSamplesVerifyWhatArrives(t *testing.T) {
 				events = append(events, fmt.Sprintf(`{"event":"email.sent","data":%s,"channels":[%q]}`, data, channel))
 			}
 			for _, e := range events {
-				must(t, n, 202, "POST", "/api/events", e)
+				apiOf(n).Must(t, 202, "POST", "/api/events", e)
 			}
 			var rows []struct {
 				Status       string
@@ -174,8 +175,8 @@ func TestSamplesVerifyWhatArrives(t *testing.T) {
 				Error        *string
 				Response     struct{ Body string }
 			}
-			eventually(t, "all attempts", func() bool {
-				must(t, n, 200, "GET", "/api/webhooks/"+hook.ID+"/logs?limit=200", "").into(t, &rows)
+			servertest.Eventually(t, "all attempts", func() bool {
+				apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+hook.ID+"/logs?limit=200", "").Into(t, &rows)
 				return len(rows) == len(events)
 			})
 			for _, row := range rows {
@@ -183,8 +184,8 @@ func TestSamplesVerifyWhatArrives(t *testing.T) {
 					t.Errorf("%s: %s with %d %s", row.Event, row.Status, row.ResponseCode, row.Response.Body)
 				}
 			}
-			eventually(t, "the refusal of a wrong signature", func() bool {
-				must(t, n, 200, "GET", "/api/webhooks/"+wrong.ID+"/logs?status=failed", "").into(t, &rows)
+			servertest.Eventually(t, "the refusal of a wrong signature", func() bool {
+				apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+wrong.ID+"/logs?status=failed", "").Into(t, &rows)
 				return len(rows) > 0
 			})
 			if rows[0].ResponseCode != 401 {
@@ -197,7 +198,7 @@ func TestSamplesVerifyWhatArrives(t *testing.T) {
 // curl runs a command of the guide. Only the host is changed.
 func curl(t *testing.T, n *child.Process, line string) map[string]any {
 	t.Helper()
-	line = swap(t, line, "https://your-domain.com", n.URL)
+	line = servertest.Swap(t, line, "https://your-domain.com", n.URL)
 	out, err := exec.Command("bash", "-c", strings.Replace(line, "curl ", "curl -sS ", 1)).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s: %v: %s", line, err, out)
@@ -212,8 +213,8 @@ func curl(t *testing.T, n *child.Process, line string) map[string]any {
 // The curl commands of the guide work. guide_test.go checks the responses.
 func TestGuideCurl(t *testing.T) {
 	n := startNode(t, t.TempDir())
-	made := curl(t, n, block(t, "#### Via API", "bash", 0))["data"].(map[string]any)
-	test := curl(t, n, strings.ReplaceAll(block(t, "### Using the API", "bash", 0), "{webhook_id}", made["id"].(string)))
+	made := curl(t, n, servertest.GuideBlock(t, "#### Via API", "bash", 0))["data"].(map[string]any)
+	test := curl(t, n, strings.ReplaceAll(servertest.GuideBlock(t, "### Using the API", "bash", 0), "{webhook_id}", made["id"].(string)))
 	if test["success"] != true {
 		t.Errorf("test: %v", test)
 	}

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"testing"
 
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/relay/signature"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -34,22 +35,22 @@ func TestSamplesOfOtherSystems(t *testing.T) {
 				url = convoy
 			}
 			settings := `,"signature":{"preset":"` + preset + `"},"headers":{"X-Shopify-Shop-Domain":"shop.example","X-Shopify-API-Version":"2026-10"}`
-			status := func(hook made) (code int) {
+			status := func(hook servertest.Created) (code int) {
 				var tested struct {
 					ResponseCode int `json:"response_code"`
 				}
-				must(t, n, 200, "POST", "/api/webhooks/"+hook.ID+"/test", "").into(t, &tested)
+				apiOf(n).Must(t, 200, "POST", "/api/webhooks/"+hook.ID+"/test", "").Into(t, &tested)
 				return tested.ResponseCode
 			}
-			hook := subscribe(t, n, url+"/"+preset, settings+`,"secret":"`+secret.Reveal()+`"`)
+			hook := apiOf(n).Subscribe(t, url+"/"+preset, settings+`,"secret":"`+secret.Reveal()+`"`)
 			if got := status(hook); got != 204 {
 				t.Errorf("a signed event was answered %d", got)
 			}
-			must(t, n, 200, "POST", "/api/webhooks/"+hook.ID+"/secret/rotate", "")
+			apiOf(n).Must(t, 200, "POST", "/api/webhooks/"+hook.ID+"/secret/rotate", "")
 			if got := status(hook); got != 204 {
 				t.Errorf("while the secret is being changed, the old one was answered %d", got)
 			}
-			if got := status(subscribe(t, n, url+"/"+preset, settings)); got != 401 {
+			if got := status(apiOf(n).Subscribe(t, url+"/"+preset, settings)); got != 401 {
 				t.Errorf("another secret was answered %d", got)
 			}
 		})

@@ -17,6 +17,7 @@ import (
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 // The limits in these tests also hold for a million events, which make torture stores.
@@ -26,7 +27,7 @@ var weightEvents = flag.Int("weight.events", 20_000, "events that the tests of a
 func TestHeavyRestart(t *testing.T) {
 	dir := t.TempDir()
 	n := startNode(t, dir)
-	subscribe(t, n, receive(t, ok).URL, `,"max_in_flight":512`)
+	apiOf(n).Subscribe(t, servertest.Receive(t, servertest.OK).URL, `,"max_in_flight":512`)
 	f := bench.NewSeeder(n)
 	fill(t, f, *weightEvents)
 	if err := f.WaitUntilAttempted(t.Context(), *weightEvents); err != nil {
@@ -40,7 +41,7 @@ func TestHeavyRestart(t *testing.T) {
 	if min(took, weight.CPU) > 5*time.Second || weight.RSS > 300<<20 { // on a busy machine it takes longer, but uses no more CPU time
 		t.Errorf("ready in %v, %v of work, with %d MB, want 5 s and 300 MB", took, weight.CPU, weight.RSS>>20)
 	}
-	if again := must(t, n, 202, "POST", "/api/events", fillEvent(0)).object(t); again["duplicate"] != true {
+	if again := apiOf(n).Must(t, 202, "POST", "/api/events", fillEvent(0)).Object(t); again["duplicate"] != true {
 		t.Errorf("the first event is not known: %v", again)
 	}
 }
@@ -48,12 +49,12 @@ func TestHeavyRestart(t *testing.T) {
 // TestIdle measures a node that has nothing left to deliver.
 func TestIdle(t *testing.T) {
 	n := startNode(t, t.TempDir())
-	rc := receive(t, ok)
-	subscribe(t, n, rc.URL, "")
-	must(t, n, 202, "POST", "/api/events", order)
-	rc.wait(t, 1)
+	rc := servertest.Receive(t, servertest.OK)
+	apiOf(n).Subscribe(t, rc.URL, "")
+	apiOf(n).Must(t, 202, "POST", "/api/events", servertest.Order)
+	rc.Wait(t, 1)
 	const long = 5 * time.Second
-	eventually(t, "an idle node to have 96 MB and take 3 % of a core", func() bool { // repeated, because work takes longer on a busy machine
+	servertest.Eventually(t, "an idle node to have 96 MB and take 3 % of a core", func() bool { // repeated, because work takes longer on a busy machine
 		before := weigh(t, n)
 		<-time.After(long)
 		after := weigh(t, n)
@@ -72,7 +73,7 @@ func TestMalformedRequestsLeaveNoMemoryBehind(t *testing.T) {
 func TestDeadReceivers(t *testing.T) {
 	laden, free := newProbed(t), newProbed(t)
 	for _, address := range []string{closedPort(t), silent(t)} {
-		subscribe(t, laden.node, address, `,"max_retries":50`)
+		apiOf(laden.node).Subscribe(t, address, `,"max_retries":50`)
 	}
 	fill(t, bench.NewSeeder(laden.node), *weightEvents/2)
 	with, without := make([]time.Duration, 501), make([]time.Duration, 501)
@@ -97,12 +98,12 @@ func TestDeadReceivers(t *testing.T) {
 func TestReceiverComesBack(t *testing.T) {
 	p := newProbed(t)
 	address := closedPort(t)
-	w := subscribe(t, p.node, address, `,"max_retries":50,"max_in_flight":32,"retry":{"max_delay_ms":5000}`)
+	w := apiOf(p.node).Subscribe(t, address, `,"max_retries":50,"max_in_flight":32,"retry":{"max_delay_ms":5000}`)
 	n := *weightEvents
 	fill(t, bench.NewSeeder(p.node), n)
 	if n > 100_000 { // takes half a minute of failures
-		eventually(t, "an open breaker", func() bool {
-			return must(t, p.node, 200, "GET", "/api/webhooks/"+w.ID, "").object(t)["status"] == "breaker_open"
+		servertest.Eventually(t, "an open breaker", func() bool {
+			return apiOf(p.node).Must(t, 200, "GET", "/api/webhooks/"+w.ID, "").Object(t)["status"] == "breaker_open"
 		})
 	}
 	var flying, most, came atomic.Int64
@@ -143,8 +144,8 @@ type probed struct {
 
 func newProbed(t *testing.T) *probed {
 	p := &probed{startNode(t, t.TempDir()), make(chan string, 1)}
-	well := receive(t, func(r *http.Request) int { p.arrived <- r.Header.Get("webhook-id"); return 200 })
-	must(t, p.node, 201, "POST", "/api/webhooks", `{"name":"well","url":"`+well.URL+`","events":["customer.*"]}`)
+	well := servertest.Receive(t, func(r *http.Request) int { p.arrived <- r.Header.Get("webhook-id"); return 200 })
+	apiOf(p.node).Must(t, 201, "POST", "/api/webhooks", `{"name":"well","url":"`+well.URL+`","events":["customer.*"]}`)
 	p.probe(t) // opens the connections
 	return p
 }
@@ -152,13 +153,13 @@ func newProbed(t *testing.T) *probed {
 // probe returns the time from publishing an event to its arrival.
 func (p *probed) probe(t *testing.T) time.Duration {
 	started := time.Now()
-	id := must(t, p.node, 202, "POST", "/api/events", `{"event":"customer.created","data":{}}`).object(t)["id"]
+	id := apiOf(p.node).Must(t, 202, "POST", "/api/events", `{"event":"customer.created","data":{}}`).Object(t)["id"]
 	select {
 	case got := <-p.arrived:
 		if got != id {
 			t.Fatalf("%s came, not %s", got, id)
 		}
-	case <-time.After(testTimeout):
+	case <-time.After(servertest.Timeout):
 		t.Fatalf("%s does not come", id)
 	}
 	return time.Since(started)

@@ -26,13 +26,12 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 var (
 	hostileRequests = flag.Int("hostile.requests", 4000, "how many malformed requests a test sends")
 )
-
-const hostileKey = "0123456789abcdef-key"
 
 // TestHostile sends malformed requests to every route: HTTP requests with meaningless values, and bytes that aren't
 // HTTP. The API description allows each response, none is a 5xx, and no goroutines are left behind.
@@ -46,12 +45,12 @@ func TestHostile(t *testing.T) {
 func sendMalformed(t *testing.T, acceptable func(added nodeUsage) bool) {
 	seed := testseed.New(t)
 	key := filepath.Join(t.TempDir(), "admin.key")
-	if err := os.WriteFile(key, []byte(hostileKey+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(key, []byte(servertest.AdminKey+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	n := startNode(t, t.TempDir(), "--admin-key-file", key, "--log-level", "info")
-	pushed(t, n, "redact", "probe", "Authorization: Bearer "+hostileKey)
-	w := must(t, n, 201, "POST", "/api/webhooks", `{"name":"n","url":"http://127.0.0.1:1/","events":["order.*"]}`, "Authorization: Bearer "+hostileKey).object(t)["id"].(string)
+	apiOf(n).Pushed(t, "redact", "probe", "Authorization: Bearer "+servertest.AdminKey)
+	w := apiOf(n).Must(t, 201, "POST", "/api/webhooks", `{"name":"n","url":"http://127.0.0.1:1/","events":["order.*"]}`, "Authorization: Bearer "+servertest.AdminKey).Object(t)["id"].(string)
 	routes := hostileRoutes(t, watch.contract)
 	var answered [600]atomic.Int64
 	run := func(part uint64, requests int) {
@@ -76,7 +75,7 @@ func sendMalformed(t *testing.T, acceptable func(added nodeUsage) bool) {
 	defer func() {
 		t.Logf("goroutines %d, then %d; resident %d MiB, then %d MiB", before.goroutines, after.goroutines, before.memory>>20, after.memory>>20)
 	}()
-	eventually(t, "the node to be as it was", func() bool {
+	servertest.Eventually(t, "the node to be as it was", func() bool {
 		after = measure(t, n)
 		return acceptable(nodeUsage{
 			goroutines: after.goroutines - before.goroutines,
@@ -106,7 +105,7 @@ func measure(t *testing.T, n *child.Process) (l nodeUsage) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	req.Header.Set("Authorization", "Bearer "+hostileKey)
+	req.Header.Set("Authorization", "Bearer "+servertest.AdminKey)
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		t.Fatal(err)
@@ -168,7 +167,7 @@ func hostileRoutes(t *testing.T, c *contract) (out []hostileRoute) {
 					r.bodies = append(r.bodies, e)
 				}
 				if mediaType == "application/wasm" {
-					r.bodies = append(r.bodies, module(t, "echo"), module(t, "set_field"), module(t, "probe"))
+					r.bodies = append(r.bodies, servertest.Module(t, "echo"), servertest.Module(t, "set_field"), servertest.Module(t, "probe"))
 				}
 				more, _ := media["examples"].(object)
 				for _, e := range byKey(more) {
@@ -263,7 +262,7 @@ func (h *hostile) exchange(text []byte, broken bool, method string) (*http.Respo
 		}
 		h.conn, h.in = conn, bufio.NewReader(conn)
 	}
-	if err := h.conn.SetDeadline(time.Now().Add(testTimeout)); err != nil {
+	if err := h.conn.SetDeadline(time.Now().Add(servertest.Timeout)); err != nil {
 		return nil, nil, err
 	}
 	_, err := h.conn.Write(text)
@@ -314,7 +313,7 @@ func (h *hostile) request(r *hostileRoute) (*http.Request, []byte) {
 		query.Add(pick(h, append(r.query, "limit", "cursor", "x", "store", h.word())...), h.word())
 	}
 	req := &http.Request{Method: method, URL: &url.URL{Path: path, RawQuery: query.Encode()}, Header: http.Header{}}
-	req.Header.Set("Authorization", "Bearer "+hostileKey)
+	req.Header.Set("Authorization", "Bearer "+servertest.AdminKey)
 	for h.often(15) {
 		req.Header.Set(pick(h, "Idempotency-Key", "X-Request-Id", "Edgerelay-Store", "Accept-Encoding", "Authorization", "Origin", "X-Forwarded-For", "Sec-Fetch-Site", "Accept", "Connection"), strings.Map(printable, h.word()))
 	}

@@ -7,8 +7,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,6 +15,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 var killRounds = flag.Int("kill.rounds", 3, "how often TestKill kills the node")
@@ -32,8 +31,8 @@ func TestKill(t *testing.T) {
 	node.Store(startNode(t, dir))
 	seen := newArrivals()
 	rc := receiveFast(t, seen)
-	pushed(t, node.Load(), "review", "set_field")
-	hooks := []made{subscribe(t, node.Load(), rc.URL+"/a", ""), subscribe(t, node.Load(), rc.URL+"/b", `,"max_retries":50,"plugins":[{"name":"review"}]`)}
+	apiOf(node.Load()).Pushed(t, "review", "set_field")
+	hooks := []servertest.Created{apiOf(node.Load()).Subscribe(t, rc.URL+"/a", ""), apiOf(node.Load()).Subscribe(t, rc.URL+"/b", `,"max_retries":50,"plugins":[{"name":"review"}]`)}
 	stop := make(chan struct{})
 	var publishing sync.WaitGroup
 	var acknowledged atomic.Int64
@@ -50,7 +49,7 @@ func TestKill(t *testing.T) {
 	}
 	for range *killRounds {
 		enough := acknowledged.Load() + 300 + rng.Int64N(1500)
-		eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
+		servertest.Eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
 		node.Load().Kill()
 		node.Store(startNode(t, dir))
 	}
@@ -59,22 +58,22 @@ func TestKill(t *testing.T) {
 	n := node.Load()
 	defer func() {
 		for _, id := range seen.missing() {
-			t.Logf("missing: %s", must(t, n, 200, "GET", "/api/events/"+id, "").raw)
+			t.Logf("missing: %s", apiOf(n).Must(t, 200, "GET", "/api/events/"+id, "").Raw)
 		}
 	}()
-	eventually(t, "every acknowledged event at every webhook", func() bool { return len(seen.missing()) == 0 })
+	servertest.Eventually(t, "every acknowledged event at every webhook", func() bool { return len(seen.missing()) == 0 })
 	for _, h := range hooks {
-		eventually(t, "every outcome", func() bool {
-			s := must(t, n, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").object(t)
+		servertest.Eventually(t, "every outcome", func() bool {
+			s := apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").Object(t)
 			// An event whose response was lost may have been accepted too.
 			return s["pending"] == 0.0 && s["succeeded"] == s["deliveries"] && s["deliveries"].(float64) >= float64(acknowledged.Load())
 		})
-		s := must(t, n, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").object(t)
+		s := apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").Object(t)
 		if got := int(s["deliveries"].(float64)); got > int(acknowledged.Load())+8 {
 			t.Errorf("%d deliveries of %d acknowledged events: some were applied twice", got, acknowledged.Load())
 		}
 	}
-	for _, d := range rc.wait(t, 0) {
+	for _, d := range rc.Wait(t, 0) {
 		if reviewed := bytes.Contains(d.body, []byte(`"status":"reviewed"`)); reviewed != (d.header.Get("X-Webhook-Id") == hooks[1].ID) {
 			t.Fatalf("%s got %s", d.header.Get("X-Webhook-Id"), d.body)
 		}
@@ -159,29 +158,11 @@ func (a *arrivals) doubled() int {
 }
 
 // receiveFast starts a receiver that returns 200 and records the requests.
-func receiveFast(t *testing.T, seen *arrivals) *testReceiver {
-	return receive(t, func(r *http.Request) int {
+func receiveFast(t *testing.T, seen *arrivals) *servertest.Receiver {
+	return servertest.Receive(t, func(r *http.Request) int {
 		seen.take(r.URL.Path, r.Header.Get("webhook-id"))
 		return 200
 	})
-}
-
-// A node whose secret.key is missing doesn't start with a new key.
-func TestMissingSecretKey(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	startNode(t, dir).Stop()
-	if err := os.Remove(filepath.Join(dir, "secret.key")); err != nil {
-		t.Fatal(err)
-	}
-	c, err := child.Start(t.Context(), "serve", "--data-dir", dir, "--http-addr", "127.0.0.1:0", "--log-format", "json")
-	if err == nil {
-		c.Stop()
-		t.Fatal("it started without the key of its secrets")
-	}
-	if !strings.Contains(err.Error(), "restore it from your backup") {
-		t.Error(err)
-	}
 }
 
 // TestGracefulStop checks that a node finishes and records its deliveries in progress when it stops, so that nothing is
@@ -191,21 +172,21 @@ func TestGracefulStop(t *testing.T) {
 	dir := t.TempDir()
 	n := startNode(t, dir)
 	entered, release := make(chan struct{}, 100), make(chan struct{})
-	rc := receive(t, func(*http.Request) int {
+	rc := servertest.Receive(t, func(*http.Request) int {
 		entered <- struct{}{}
 		<-release
 		return 200
 	})
-	w := subscribe(t, n, rc.URL, "")
+	w := apiOf(n).Subscribe(t, rc.URL, "")
 	for range 5 {
-		must(t, n, 202, "POST", "/api/events", order)
+		apiOf(n).Must(t, 202, "POST", "/api/events", servertest.Order)
 	}
 	for range 5 {
 		<-entered
 	}
 	stopped := make(chan struct{})
 	go func() { n.Stop(); close(stopped) }()
-	eventually(t, "the node says that it stops", func() bool {
+	servertest.Eventually(t, "the node says that it stops", func() bool {
 		resp, err := http.Get(n.URL + "/readyz")
 		if err == nil {
 			resp.Body.Close()
@@ -215,14 +196,14 @@ func TestGracefulStop(t *testing.T) {
 	close(release)
 	select {
 	case <-stopped:
-	case <-time.After(testTimeout):
+	case <-time.After(servertest.Timeout):
 		t.Fatal("the node does not stop")
 	}
 	n = startNode(t, dir)
-	if s := must(t, n, 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").object(t); s["succeeded"] != 5.0 || s["pending"] != 0.0 {
+	if s := apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").Object(t); s["succeeded"] != 5.0 || s["pending"] != 0.0 {
 		t.Errorf("after the restart: %v", s)
 	}
-	if got := len(rc.wait(t, 5)); got != 5 {
+	if got := len(rc.Wait(t, 5)); got != 5 {
 		t.Errorf("%d requests for 5 deliveries", got)
 	}
 }
@@ -235,14 +216,14 @@ func TestStopUnderLoad(t *testing.T) {
 	var node atomic.Pointer[child.Process]
 	node.Store(startNode(t, dir))
 	seen := newArrivals()
-	rc := receive(t, func(r *http.Request) int {
+	rc := servertest.Receive(t, func(r *http.Request) int {
 		if r.Header.Get("X-Webhook-Attempt") == "1" && r.Header.Get("webhook-id")[len("stop-0-")]%4 == 0 {
 			return 500
 		}
 		seen.take(r.URL.Path, r.Header.Get("webhook-id"))
 		return 200
 	})
-	hooks := []made{subscribe(t, node.Load(), rc.URL+"/a", `,"retry":{"initial_delay_ms":50}`), subscribe(t, node.Load(), rc.URL+"/b", `,"ordered":true`)}
+	hooks := []servertest.Created{apiOf(node.Load()).Subscribe(t, rc.URL+"/a", `,"retry":{"initial_delay_ms":50}`), apiOf(node.Load()).Subscribe(t, rc.URL+"/b", `,"ordered":true`)}
 	stop := make(chan struct{})
 	var publishing sync.WaitGroup
 	var acknowledged atomic.Int64
@@ -260,23 +241,23 @@ func TestStopUnderLoad(t *testing.T) {
 	}
 	for range 5 {
 		enough := acknowledged.Load() + 500
-		eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
+		servertest.Eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
 		node.Load().Stop()
 		node.Store(startNode(t, dir))
 	}
 	close(stop)
 	publishing.Wait()
 	n := node.Load()
-	eventually(t, "every acknowledged event at every webhook", func() bool { return len(seen.missing()) == 0 })
+	servertest.Eventually(t, "every acknowledged event at every webhook", func() bool { return len(seen.missing()) == 0 })
 	attempts := 0.0
 	for _, h := range hooks {
-		eventually(t, "every outcome", func() bool {
-			s := must(t, n, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").object(t)
+		servertest.Eventually(t, "every outcome", func() bool {
+			s := apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").Object(t)
 			return s["pending"] == 0.0 && s["succeeded"] == s["deliveries"]
 		})
-		attempts += must(t, n, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").object(t)["attempts"].(float64)
+		attempts += apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").Object(t)["attempts"].(float64)
 	}
-	if requests := len(rc.wait(t, 0)); seen.doubled() != 0 || int(attempts) != requests {
+	if requests := len(rc.Wait(t, 0)); seen.doubled() != 0 || int(attempts) != requests {
 		t.Errorf("%d deliveries came twice; %d requests came, %d attempts are recorded", seen.doubled(), requests, int(attempts))
 	}
 }

@@ -75,7 +75,7 @@ func run(args []string) int {
 	// A second signal stops the program immediately. Signals within a second count as one,
 	// because a terminal sends them to all processes, which pass them on.
 	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, stop) })
-	err := execute(ctx, args)
+	err := execute(ctx, args, &cli.Terminal{Out: os.Stdout, Err: os.Stderr})
 	code := cli.Report(os.Stderr, err)
 	if errors.Is(err, server.ErrRemoved) {
 		return 3
@@ -83,7 +83,7 @@ func run(args []string) int {
 	return code
 }
 
-func execute(ctx context.Context, args []string) error {
+func execute(ctx context.Context, args []string, t *cli.Terminal) error {
 	config, err := configFile(args)
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func execute(ctx context.Context, args []string) error {
 	if needsHelp(parser.Model.Node, args) {
 		args = append(args, "--help")
 	}
-	return cli.Execute(ctx, parser, args, &cli.Terminal{Out: os.Stdout, Err: os.Stderr}, config.withLine)
+	return cli.Execute(ctx, parser, args, t, config.withLine)
 }
 
 func newParser(c *program, options ...kong.Option) (*kong.Kong, error) {

@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 // The quick starts work when they are pasted into two terminals, block by block.
@@ -186,7 +187,7 @@ func (term *terminal) paste(text string) {
 // eventually waits for a condition while the shell runs.
 func (term *terminal) eventually(what string, ready func() bool) {
 	term.t.Helper()
-	eventually(term.t, what, func() bool {
+	servertest.Eventually(term.t, what, func() bool {
 		select {
 		case <-term.done:
 			term.t.Fatalf("a command failed before: %s\n%s", what, term)

@@ -6,9 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 // TestRecover loses two of three nodes permanently. The third becomes a cluster of its own with all acknowledged data
@@ -17,33 +20,33 @@ func TestRecover(t *testing.T) {
 	t.Parallel()
 	r := startTrio(t)
 	rc := receiveOnceRepaired(t)
-	w := subscribe(t, r.at(0), rc.URL, `,"max_retries":50,"retry":{"initial_delay_ms":2000,"max_delay_ms":2000,"multiplier":1}`)
+	w := apiOf(r.at(0)).Subscribe(t, rc.URL, `,"max_retries":50,"retry":{"initial_delay_ms":2000,"max_delay_ms":2000,"multiplier":1}`)
 	publish := func(n *child.Process, from, to int) {
 		for i := from; i < to; i++ {
-			must(t, n, 202, "POST", "/api/events", fmt.Sprintf(`{"event":"order.created","id":"left-%d","data":{"n":%d}}`, i, i))
+			apiOf(n).Must(t, 202, "POST", "/api/events", fmt.Sprintf(`{"event":"order.created","id":"left-%d","data":{"n":%d}}`, i, i))
 		}
 	}
 	publish(r.at(0), 0, 40)
 	for i := range 40 { // the third node has received them
-		must(t, r.at(2), 200, "GET", fmt.Sprintf("/api/events/left-%d", i), "")
+		apiOf(r.at(2)).Must(t, 200, "GET", fmt.Sprintf("/api/events/left-%d", i), "")
 	}
 	for i := range r.nodes {
 		r.at(i).Kill()
 	}
 	dir := filepath.Join(r.Dir, child.NodeName(2))
-	command(t, "", "cluster", "recover", "--data-dir", dir).want(t, 1, "partition 3", "node-1,node-2,node-3", "nothing was changed", "--yes")
+	command(t, "", "cluster", "recover", "--data-dir", dir).Want(t, 1, "partition 3", "node-1,node-2,node-3", "nothing was changed", "--yes")
 	before, err := os.ReadFile(filepath.Join(dir, "cluster.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	yes := []string{"cluster", "recover", "--data-dir", dir, "--yes"}
-	command(t, "", yes...).want(t, 0, "recovered")
+	command(t, "", yes...).Want(t, 0, "recovered")
 	// As if the node had been killed before it wrote the cluster record.
 	if err := os.WriteFile(filepath.Join(dir, "cluster.json"), before, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	command(t, "", yes...).want(t, 0, "recovered")
-	command(t, "", yes...).want(t, 0, "nothing to do")
+	command(t, "", yes...).Want(t, 0, "recovered")
+	command(t, "", yes...).Want(t, 0, "nothing to do")
 	after, err := os.ReadFile(filepath.Join(dir, "cluster.json"))
 	if err != nil || strings.Contains(string(after), child.NodeName(0)) {
 		t.Errorf("the founding is %s, %v", after, err)
@@ -54,7 +57,7 @@ func TestRecover(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.know()
-		eventually(t, "the node is ready", func() bool {
+		servertest.Eventually(t, "the node is ready", func() bool {
 			resp, err := http.Get(r.at(2).URL + "/readyz")
 			if err != nil {
 				return false
@@ -65,12 +68,12 @@ func TestRecover(t *testing.T) {
 	}
 	for range 2 { // the second time changes nothing
 		start()
-		c := must(t, r.at(2), 200, "GET", "/api/cluster", "").object(t)
+		c := apiOf(r.at(2)).Must(t, 200, "GET", "/api/cluster", "").Object(t)
 		if nodes := c["nodes"].([]any); len(nodes) != 1 || len(c["partitions"].([]any)) != 3 {
 			t.Errorf("the cluster: %v", c)
 		}
 		for i := range 40 {
-			must(t, r.at(2), 200, "GET", fmt.Sprintf("/api/events/left-%d", i), "")
+			apiOf(r.at(2)).Must(t, 200, "GET", fmt.Sprintf("/api/events/left-%d", i), "")
 		}
 		r.at(2).Kill()
 	}
@@ -78,9 +81,44 @@ func TestRecover(t *testing.T) {
 	rc.repaired.Store(true)
 	publish(r.at(2), 40, 60)
 	publish(r.at(2), 0, 10) // duplicates
-	eventually(t, "every event is delivered", func() bool { events, _ := rc.counts(); return events == 60 })
-	eventually(t, "every outcome is known", func() bool {
-		s := must(t, r.at(2), 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").object(t)
+	servertest.Eventually(t, "every event is delivered", func() bool { events, _ := rc.counts(); return events == 60 })
+	servertest.Eventually(t, "every outcome is known", func() bool {
+		s := apiOf(r.at(2)).Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").Object(t)
 		return s["succeeded"] == 60.0 && s["deliveries"] == 60.0
 	})
+}
+
+// repairableReceiver is a receiver that fails until it is repaired, and counts the requests afterwards. It always accepts
+// completed orders, and doesn't count them.
+type repairableReceiver struct {
+	*servertest.Receiver
+	repaired atomic.Bool
+	mu       sync.Mutex
+	came     map[string]int
+}
+
+func receiveOnceRepaired(t testing.TB) *repairableReceiver {
+	m := &repairableReceiver{came: map[string]int{}}
+	m.testReceiver = servertest.Receive(t, func(r *http.Request) int {
+		if r.Header.Get("X-Webhook-Event") == "order.completed" {
+			return 200
+		}
+		if !m.repaired.Load() {
+			return 500
+		}
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.came[r.Header.Get("webhook-id")]++
+		return 200
+	})
+	return m
+}
+
+func (m *repairableReceiver) counts() (events, requests int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, n := range m.came {
+		requests += n
+	}
+	return len(m.came), requests
 }

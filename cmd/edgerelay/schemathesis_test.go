@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 // The seed and the number of requests are fixed, so that a test run fails because of a change and not by chance. Other
@@ -30,7 +32,7 @@ func TestSchemathesis(t *testing.T) {
 	}
 	dir := t.TempDir()
 	key := filepath.Join(dir, "admin.key")
-	if err := os.WriteFile(key, []byte(hostileKey+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(key, []byte(servertest.AdminKey+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	n := startNode(t, filepath.Join(dir, "data"), "--admin-key-file", key, "--log-level", "info")
@@ -38,7 +40,7 @@ func TestSchemathesis(t *testing.T) {
 	if *schemathesisTime > 0 {
 		limit = fmt.Sprintf("--max-time=%.0f", schemathesisTime.Seconds())
 	}
-	cmd := exec.CommandContext(t.Context(), filepath.Join(home, ".venv/bin/schemathesis"), "--config-file", filepath.Join(home, "schemathesis.toml"), "run", n.URL+"/api/openapi.json", "--header", "Authorization: Bearer "+hostileKey,
+	cmd := exec.CommandContext(t.Context(), filepath.Join(home, ".venv/bin/schemathesis"), "--config-file", filepath.Join(home, "schemathesis.toml"), "run", n.URL+"/api/openapi.json", "--header", "Authorization: Bearer "+servertest.AdminKey,
 		"--exclude-path", "/api/events/stream", "--continue-on-failure", limit, "--workers", "1", "--seed", fmt.Sprint(*schemathesisSeed), "--no-color")
 	cmd.Dir = dir // for its files
 	cmd.Env = append(os.Environ(), "SCHEMATHESIS_HOOKS="+filepath.Join(home, "hooks.py"))

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/tls"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
@@ -13,10 +12,10 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 // logText collects the log of a node.
@@ -49,7 +48,7 @@ func startReloaded(t testing.TB, config string) *reloadedNode {
 	t.Helper()
 	r := &reloadedNode{TB: t, dir: t.TempDir()}
 	for _, name := range []string{"one", "two"} { // each has a CA of its own
-		command(t, "", "cluster", "init-ca", "--dir", r.file(name), "localhost").want(t, 0)
+		command(t, "", "cluster", "init-ca", "--dir", r.file(name), "localhost").Want(t, 0)
 	}
 	r.copy("one/localhost.pem", "api.pem")
 	r.copy("one/localhost.key", "api.key")
@@ -79,7 +78,7 @@ func (r *reloadedNode) hangUp() {
 	if err := r.node.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		r.Fatal(err)
 	}
-	eventually(r, "the node reloads", func() bool { return strings.Contains(r.log.String()[before:], "reloaded certificates") })
+	servertest.Eventually(r, "the node reloads", func() bool { return strings.Contains(r.log.String()[before:], "reloaded certificates") })
 }
 
 // client returns a client that trusts only the CA in a directory. It keeps its connection open.
@@ -118,7 +117,7 @@ func TestHangUpReloadsFiles(t *testing.T) {
 	t.Parallel()
 	r := startReloaded(t, "log-level: info\nretention: 7d\n")
 	old := r.client("one")
-	eventually(t, "the node responds", func() bool { return r.status(old, "GET", "/api/cluster", "first-admin-key-1234", "") == 200 })
+	servertest.Eventually(t, "the node responds", func() bool { return r.status(old, "GET", "/api/cluster", "first-admin-key-1234", "") == 200 })
 
 	r.copy("two/localhost.pem", "api.pem") // the key follows later
 	put(t, r.file("admin.key"), "short-secret")
@@ -163,23 +162,23 @@ func TestHangUpChangesRetentionAndDestinations(t *testing.T) {
 	put(t, config, "retention: 7d\nallow-destinations: 127.0.0.0/8\n")
 	n := startNode(t, t.TempDir(), "--config", config)
 	slow := `,"max_retries":9,"retry":{"initial_delay_ms":3600000,"max_delay_ms":3600000}`
-	create := func() *answer {
-		return must(t, n, 201, "POST", "/api/webhooks", `{"name":"n","url":"`+receiver.URL+`","events":["*"]`+slow+`}`)
+	create := func() *servertest.Response {
+		return apiOf(n).Must(t, 201, "POST", "/api/webhooks", `{"name":"n","url":"`+receiver.URL+`","events":["*"]`+slow+`}`)
 	}
 	created := create()
-	if w := created.body.Warnings; len(w) > 0 {
+	if w := created.Body.Warnings; len(w) > 0 {
 		t.Errorf("with a long retention: %+v", w)
 	}
-	var webhook made
-	created.into(t, &webhook)
+	var webhook servertest.Created
+	created.Into(t, &webhook)
 	for _, networks := range []string{"10.0.0.0/8", "127.0.0.0/8", ""} { // without any, the open API allows loopback addresses
 		put(t, config, "retention: 2h\nretention-bytes: 1GB\nallow-destinations: "+networks+"\n")
 		if err := n.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "deliveries with "+networks, func() bool { return (try(t, n, webhook.ID).Code == 200) == (networks != "10.0.0.0/8") })
+		servertest.Eventually(t, "deliveries with "+networks, func() bool { return (try(t, n, webhook.ID).Code == 200) == (networks != "10.0.0.0/8") })
 	}
-	if w := create().body.Warnings; len(w) != 1 || w[0].Code != "retry_exceeds_retention" {
+	if w := create().Body.Warnings; len(w) != 1 || w[0].Code != "retry_exceeds_retention" {
 		t.Errorf("with a short retention: %+v", w)
 	}
 }
@@ -190,8 +189,8 @@ func (r *reloadedNode) hangUpQuietly() {
 	if err := r.node.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		r.Fatal(err)
 	}
-	eventually(r, "the changed settings are logged", func() bool { return strings.Contains(r.log.String(), `"settings":["max-backlog"]`) })
-	eventually(r, "the new key is valid", func() bool {
+	servertest.Eventually(r, "the changed settings are logged", func() bool { return strings.Contains(r.log.String(), `"settings":["max-backlog"]`) })
+	servertest.Eventually(r, "the new key is valid", func() bool {
 		return r.status(r.client("two"), "GET", "/api/cluster", "second-admin-key-1234", "") == 200
 	})
 }
@@ -203,8 +202,8 @@ func TestShutdownDelay(t *testing.T) {
 	if err := n.Cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the node is not ready", func() bool { return ask(t, n, "GET", "/readyz", "").status == 503 })
-	must(t, n, 202, "POST", "/api/events", order)
+	servertest.Eventually(t, "the node is not ready", func() bool { return apiOf(n).Ask(t, "GET", "/readyz", "").status == 503 })
+	apiOf(n).Must(t, 202, "POST", "/api/events", servertest.Order)
 	n.Kill()
 	n = startNode(t, t.TempDir(), "--shutdown-delay", "10ms")
 	if n.Stop(); n.Cmd.ProcessState.ExitCode() != 0 {
@@ -212,22 +211,15 @@ func TestShutdownDelay(t *testing.T) {
 	}
 }
 
-// A connection to the API stays open for --idle-timeout.
-func TestIdleTimeout(t *testing.T) {
-	t.Parallel()
-	n := startNode(t, t.TempDir(), "--idle-timeout", "1s")
-	c, err := net.Dial("tcp", strings.TrimPrefix(n.URL, "http://"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	if _, err := io.WriteString(c, "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.SetReadDeadline(time.Now().Add(60 * time.Second)); err != nil { // less than the default of 75 s
-		t.Fatal(err)
-	}
-	if _, err := io.Copy(io.Discard, c); err != nil {
-		t.Errorf("the node keeps the connection open: %v", err)
-	}
+// testResult is the result of a test delivery.
+type testResult struct {
+	Status, Error string
+	Code          int     `json:"response_code"`
+	Duration      float64 `json:"duration_ms"`
+}
+
+func try(t *testing.T, n *child.Process, webhook string) (a testResult) {
+	t.Helper()
+	apiOf(n).Must(t, 200, "POST", "/api/webhooks/"+webhook+"/test", "").Into(t, &a)
+	return a
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 // A node that waits for the other nodes of its cluster reports that. Its API starts when they have arrived.
@@ -24,7 +25,7 @@ func TestRespondsWhileWaitingForCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	api, peers := addresses[:2], addresses[2:]
-	ctx, giveUp := context.WithTimeout(t.Context(), testTimeout)
+	ctx, giveUp := context.WithTimeout(t.Context(), servertest.Timeout)
 	defer giveUp()
 	nodes := make(chan *child.Process, 2)
 	start := func(i int) {
@@ -44,18 +45,18 @@ func TestRespondsWhileWaitingForCluster(t *testing.T) {
 		return resp.StatusCode, string(b)
 	}
 	go start(0)
-	eventually(t, "it is alive", func() bool { status, _ := get("/healthz"); return status == 200 })
+	servertest.Eventually(t, "it is alive", func() bool { status, _ := get("/healthz"); return status == 200 })
 	if status, body := get("/readyz"); status != 503 || !strings.Contains(body, "waiting for other nodes") {
 		t.Errorf("%d %s", status, body)
 	}
-	command(t, "http://"+api[0], "cluster", "status").want(t, 1, "waiting for other nodes")
+	command(t, "http://"+api[0], "cluster", "status").Want(t, 1, "waiting for other nodes")
 	go start(1)
 	for range 2 {
 		if n := <-nodes; n != nil {
 			t.Cleanup(n.Stop)
 		}
 	}
-	eventually(t, "it is ready", func() bool { status, _ := get("/readyz"); return status == 200 })
+	servertest.Eventually(t, "it is ready", func() bool { status, _ := get("/readyz"); return status == 200 })
 }
 
 // A node that is stopped while it waits exits without an error. Every line of its log is JSON, even if a client doesn't
@@ -66,7 +67,7 @@ func TestStopWhileWaitingForCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	command(t, "", "cluster", "init-ca", "--dir", dir, "n").want(t, 0)
+	command(t, "", "cluster", "init-ca", "--dir", dir, "n").Want(t, 0)
 	node := exec.CommandContext(t.Context(), os.Args[0], "serve", "--data-dir", filepath.Join(dir, "data"), "--http-addr", addresses[0], "--tls-cert", filepath.Join(dir, "n.pem"), "--tls-key", filepath.Join(dir, "n.key"),
 		"--log-format", "json", "--cluster-addr", addresses[1], "--join", addresses[1]+","+addresses[2])
 	var log bytes.Buffer
@@ -74,7 +75,7 @@ func TestStopWhileWaitingForCluster(t *testing.T) {
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it answers", func() bool {
+	servertest.Eventually(t, "it answers", func() bool {
 		resp, err := http.Get("http://" + addresses[0])
 		if err == nil {
 			resp.Body.Close()

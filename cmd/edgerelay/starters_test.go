@@ -49,7 +49,7 @@ func TestStarters(t *testing.T) {
 			}
 			in(folder, "make")
 			in(folder, "make", "test")
-			command(t, n.URL, "plugins", "push", filepath.Join(folder, name+".wasm")).want(t, 0, name+"@1", "transform", "edgerelay_abi_v1")
+			command(t, n.URL, "plugins", "push", filepath.Join(folder, name+".wasm")).Want(t, 0, name+"@1", "transform", "edgerelay_abi_v1")
 		})
 	}
 }

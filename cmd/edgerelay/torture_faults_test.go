@@ -87,8 +87,10 @@ func (l *lab) nodeWithDisk() (victim int, suffering []int) {
 	return l.disk, suffering
 }
 
-func (l *lab) killed(victim int)       { l.nodes[victim].Kill() }
-func (l *lab) stopped(victim int)      { l.nodes[victim].Stop() }
+func (l *lab) killed(victim int) { l.nodes[victim].Kill() }
+
+func (l *lab) stopped(victim int) { l.nodes[victim].Stop() }
+
 func (l *lab) startedAgain(victim int) { l.check(l.startNode(victim)) }
 
 // wiped deletes all data of the node, which then restarts with the same id.

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
@@ -27,11 +28,11 @@ func TestRollingUpgrade(t *testing.T) {
 
 	seen := newArrivals()
 	rc := receiveFast(t, seen)
-	pushed(t, r.at(0), "review", "set_field")
-	plain := subscribe(t, r.at(0), rc.URL+"/a", "")
-	reviewed := subscribe(t, r.at(1), rc.URL+"/b", `,"plugins":[{"name":"review"}]`)
+	apiOf(r.at(0)).Pushed(t, "review", "set_field")
+	plain := apiOf(r.at(0)).Subscribe(t, rc.URL+"/a", "")
+	reviewed := apiOf(r.at(1)).Subscribe(t, rc.URL+"/b", `,"plugins":[{"name":"review"}]`)
 	order := &inOrder{T: t, last: map[string]string{}, taken: map[string]bool{}}
-	must(t, r.at(2), 201, "POST", "/api/webhooks", `{"name":"ordered","url":"`+receive(t, order.take).URL+`",
+	apiOf(r.at(2)).Must(t, 201, "POST", "/api/webhooks", `{"name":"ordered","url":"`+servertest.Receive(t, order.take).URL+`",
 		"events":["payment.*"],"ordered":true,"max_retries":50,"retry":{"initial_delay_ms":10,"max_delay_ms":10}}`)
 	replayFailure := leaveFailure(r)
 	load := startUpgradeLoad(r, seen)
@@ -51,17 +52,17 @@ func TestRollingUpgrade(t *testing.T) {
 	load.waitForProgress()
 	events := load.stop()
 
-	eventually(t, "every event at every webhook", func() bool {
+	servertest.Eventually(t, "every event at every webhook", func() bool {
 		return len(seen.missing()) == 0 && order.count() == int(events)
 	})
-	for _, w := range []made{plain, reviewed} {
-		eventually(t, "one successful delivery for each event", func() bool {
-			stats := must(t, r.at(0), 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").object(t)
+	for _, w := range []servertest.Created{plain, reviewed} {
+		servertest.Eventually(t, "one successful delivery for each event", func() bool {
+			stats := apiOf(r.at(0)).Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").Object(t)
 			return stats["deliveries"] == float64(events) && stats["succeeded"] == float64(events)
 		})
 	}
 	secrets := map[string]string{plain.ID: plain.Secret, reviewed.ID: reviewed.Secret}
-	for _, d := range rc.wait(t, 0) {
+	for _, d := range rc.Wait(t, 0) {
 		id := d.header.Get("X-Webhook-Id")
 		secret, err := webhook.ParseSecret(secrets[id])
 		if err == nil {
@@ -75,34 +76,34 @@ func TestRollingUpgrade(t *testing.T) {
 		t.Error("an event that the previous release accepted is accepted again")
 	}
 	replayFailure()
-	eventually(t, "doctor to find no problem", func() bool { return command(t, r.at(0).URL, "doctor").code == 0 })
+	servertest.Eventually(t, "doctor to find no problem", func() bool { return command(t, r.at(0).URL, "doctor").code == 0 })
 	t.Logf("%d events for each webhook, %d deliveries came twice", events, seen.doubled())
 }
 
 // leaveFailure makes a delivery fail permanently. The returned function replays it, and waits until it arrives.
 func leaveFailure(r *trio) (replay func()) {
 	var repaired, arrived atomic.Bool
-	rc := receive(r, func(*http.Request) int {
+	rc := servertest.Receive(r, func(*http.Request) int {
 		if !repaired.Load() {
 			return 500
 		}
 		arrived.Store(true)
 		return 200
 	})
-	var w made
-	must(r, r.at(0), 201, "POST", "/api/webhooks",
-		`{"name":"failing","url":"`+rc.URL+`","events":["customer.*"],"max_retries":1}`).into(r, &w)
-	must(r, r.at(0), 202, "POST", "/api/events", `{"event":"customer.created","data":{}}`)
+	var w servertest.Created
+	apiOf(r.at(0)).Must(r, 201, "POST", "/api/webhooks",
+		`{"name":"failing","url":"`+rc.URL+`","events":["customer.*"],"max_retries":1}`).Into(r, &w)
+	apiOf(r.at(0)).Must(r, 202, "POST", "/api/events", `{"event":"customer.created","data":{}}`)
 	path := "/api/webhooks/" + w.ID + "/replay"
 	var failures []string
-	eventually(r, "a failure", func() bool {
-		failures = ids(r, must(r, r.at(0), 200, "GET", path, ""))
+	servertest.Eventually(r, "a failure", func() bool {
+		failures = apiOf(r.at(0)).Must(r, 200, "GET", path, "").IDs(r)
 		return len(failures) == 1
 	})
 	return func() {
 		repaired.Store(true)
-		must(r, r.at(1), 200, "POST", path, `{"failure_id":"`+failures[0]+`"}`)
-		eventually(r, "the replayed delivery", arrived.Load)
+		apiOf(r.at(1)).Must(r, 200, "POST", path, `{"failure_id":"`+failures[0]+`"}`)
+		servertest.Eventually(r, "the replayed delivery", arrived.Load)
 	}
 }
 
@@ -137,7 +138,7 @@ func startUpgradeLoad(r *trio, seen *arrivals) *upgradeLoad {
 // stop waits until each publisher has completed its round, and returns the number of all rounds.
 func (l *upgradeLoad) stop() int64 {
 	l.stopping.Store(true)
-	eventually(l.trio, "the last rounds", func() bool { return int(l.stopped.Load()) == len(l.rounds) })
+	servertest.Eventually(l.trio, "the last rounds", func() bool { return int(l.stopped.Load()) == len(l.rounds) })
 	return l.rounds[0].Load() + l.rounds[1].Load() + l.rounds[2].Load()
 }
 
@@ -145,6 +146,6 @@ func (l *upgradeLoad) stop() int64 {
 func (l *upgradeLoad) waitForProgress() {
 	for i := range l.rounds {
 		enough := l.rounds[i].Load() + 200
-		eventually(l.trio, "events accepted by "+child.NodeName(i), func() bool { return l.rounds[i].Load() >= enough })
+		servertest.Eventually(l.trio, "events accepted by "+child.NodeName(i), func() bool { return l.rounds[i].Load() >= enough })
 	}
 }

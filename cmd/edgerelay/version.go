@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 
 	"github.com/alecthomas/kong"
 
@@ -15,12 +14,12 @@ type versionCmd struct {
 }
 
 // Run prints the version.
-func (c *versionCmd) Run() error {
+func (c *versionCmd) Run(k *kong.Kong) error {
 	if c.Output == "json" {
 		commit, date := buildinfo.Commit()
-		return json.NewEncoder(os.Stdout).Encode(map[string]string{"version": buildinfo.Version(), "commit": commit, "date": date})
+		return json.NewEncoder(k.Stdout).Encode(map[string]string{"version": buildinfo.Version(), "commit": commit, "date": date})
 	}
-	_, err := fmt.Println("edgerelay", buildinfo.Version())
+	_, err := fmt.Fprintln(k.Stdout, "edgerelay", buildinfo.Version())
 	return err
 }
 
@@ -29,7 +28,7 @@ type versionFlag bool
 
 // BeforeReset prints the version and ends the program.
 func (versionFlag) BeforeReset(k *kong.Kong) error {
-	err := new(versionCmd).Run()
+	err := new(versionCmd).Run(k)
 	k.Exit(0)
 	return err
 }

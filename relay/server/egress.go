@@ -33,8 +33,11 @@ func (n *Node) newClient() (*wire.Client, error) {
 		Policy:   n.policy(),
 		MaxIdle:  n.files.idle,
 		Time:     n.clock.Now,
-		Resolver: wire.NewTTLResolver(n.config.DNSServer...),
+		Resolver: n.machine.Resolver,
 		Dial:     n.machine.Dial,
+	}
+	if o.Resolver == nil {
+		o.Resolver = wire.NewTTLResolver(n.config.DNSServer...)
 	}
 	if n.config.EgressProxy != "" {
 		var err error

@@ -20,6 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api"
 	"github.com/omnisales/edgerelay/relay/internal/api/stream"
 	"github.com/omnisales/edgerelay/relay/internal/deliver"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/reconcile"
@@ -35,6 +36,8 @@ type Machine struct {
 	Listen   func(network, address string) (net.Listener, error)
 	// Dial connects to other nodes and to receivers. If it is nil, they are reached by TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Resolver looks up the hosts of receivers. If it is nil, the node asks --dns-server or the system's servers.
+	Resolver wire.Resolver
 	// Disk holds the databases. If it is nil, they are in the data directory.
 	Disk cluster.FS
 	// Memory is how many bytes the node may use. If it is 0, the node owns the process: it uses the memory of the

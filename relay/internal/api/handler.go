@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/klauspost/compress/gzip"
 	"github.com/valyala/fasthttp"
 )
 
@@ -117,11 +118,11 @@ func (r *request) compress() {
 	h.Set("Vary", "Accept-Encoding")
 	if takesGzip(r.Request.Header.PeekAll("Accept-Encoding")) {
 		h.Set("Content-Encoding", "gzip")
-		level := fasthttp.CompressBestSpeed
+		level := gzip.BestSpeed
 		if bytes.Contains(h.Peek("Cache-Control"), []byte("immutable")) { // a browser loads the file once
-			level = fasthttp.CompressBestCompression
+			level = gzip.BestCompression
 		}
-		r.Response.SetBodyRaw(fasthttp.AppendGzipBytesLevel(nil, r.Response.Body(), level))
+		r.Response.SetBodyRaw(gzipped(r.Response.Body(), level))
 	}
 }
 

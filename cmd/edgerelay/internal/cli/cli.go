@@ -3,13 +3,11 @@ package cli
 
 import (
 	"bufio"
-	"context"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 
@@ -19,21 +17,8 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// Terminal is the output and the network of a command.
-type Terminal struct {
-	Out, Err io.Writer
-	// Dial makes all connections. By default it uses TCP.
-	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-}
-
-// NewTransport returns a transport with the defaults of net/http.
-func (t *Terminal) NewTransport() *http.Transport {
-	transport := http.DefaultTransport.(*http.Transport).Clone()
-	if t.Dial != nil {
-		transport.DialContext = t.Dial
-	}
-	return transport
-}
+// Terminal is the output of a command.
+type Terminal struct{ Out, Err io.Writer }
 
 // Connection has the flags of every command that is a client of a running node.
 type Connection struct {
@@ -46,7 +31,7 @@ type Connection struct {
 
 // AfterApply gives a command its Session.
 func (c *Connection) AfterApply(k *kong.Context, t *Terminal) error {
-	api, err := c.Client(t, c.Store, client.Options{})
+	api, err := c.Client(c.Store, client.Options{})
 	if err != nil {
 		return err
 	}
@@ -55,9 +40,9 @@ func (c *Connection) AfterApply(k *kong.Context, t *Terminal) error {
 }
 
 // Client returns a client for a tenant. o has the options that are not flags.
-func (c *Connection) Client(t *Terminal, store string, o client.Options) (*client.Client, error) {
+func (c *Connection) Client(store string, o client.Options) (*client.Client, error) {
 	if o.HTTP == nil {
-		transport, err := c.Transport(t)
+		transport, err := c.Transport()
 		if err != nil {
 			return nil, err
 		}
@@ -75,8 +60,8 @@ func (c *Connection) Client(t *Terminal, store string, o client.Options) (*clien
 }
 
 // Transport returns a transport that trusts the certificates of --server-ca.
-func (c *Connection) Transport(t *Terminal) (*http.Transport, error) {
-	transport := t.NewTransport()
+func (c *Connection) Transport() (*http.Transport, error) {
+	transport := http.DefaultTransport.(*http.Transport).Clone()
 	if c.ServerCA == "" {
 		return transport, nil
 	}

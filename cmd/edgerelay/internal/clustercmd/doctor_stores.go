@@ -81,7 +81,7 @@ func storeChecks(ctx context.Context, s *cli.Session, r *cli.Connection) ([]*sto
 	if r.Store != "" {
 		return one, nil
 	}
-	transport, err := r.Transport(s.Terminal)
+	transport, err := r.Transport()
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func storeChecks(ctx context.Context, s *cli.Session, r *cli.Connection) ([]*sto
 		if err != nil {
 			return nil, err
 		}
-		c, err := r.Client(s.Terminal, store.Name, client.Options{HTTP: &http.Client{Transport: transport}})
+		c, err := r.Client(store.Name, client.Options{HTTP: &http.Client{Transport: transport}})
 		if err != nil {
 			return nil, err
 		}

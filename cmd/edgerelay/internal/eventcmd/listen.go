@@ -47,7 +47,7 @@ Forwards each new event once, without retries, with the body and headers that a 
 
 // Run forwards until ctx ends.
 func (l *Listen) Run(ctx context.Context, s *cli.Session) error {
-	f, err := l.forwarder(s.Terminal)
+	f, err := l.forwarder()
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ type forwarder struct {
 	webhooks *registry.Registry // has only this webhook, so that events are matched as in the gateway
 }
 
-func (l *Listen) forwarder(t *cli.Terminal) (*forwarder, error) {
+func (l *Listen) forwarder() (*forwarder, error) {
 	forward := destination.EncodeURL(l.Forward)
 	u, err := url.Parse(forward)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
@@ -105,7 +105,7 @@ func (l *Listen) forwarder(t *cli.Terminal) (*forwarder, error) {
 	}
 	f.webhooks.Put(&relay.Webhook{Ordinal: 1, ID: f.id, Store: 1, Active: true, Events: l.Events, Channels: l.Channels})
 	// Like deliveries of the gateway: HTTP/1.1, without redirects and compression.
-	transport := t.NewTransport()
+	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DisableCompression, transport.ForceAttemptHTTP2 = true, false
 	f.http = &http.Client{Transport: transport, Timeout: l.Timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	return f, nil

@@ -46,7 +46,7 @@ type importFlags struct {
 }
 
 // source returns the API to read from. system is the prefix of the variable that has the token.
-func (i *importFlags) source(t *cli.Terminal, system string) (*Source, error) {
+func (i *importFlags) source(system string) (*Source, error) {
 	token := ""
 	variable := cmp.Or(i.TokenEnv, system+"_TOKEN")
 	if i.TokenFile != "" {
@@ -64,7 +64,7 @@ func (i *importFlags) source(t *cli.Terminal, system string) (*Source, error) {
 	if strings.ContainsAny(token, "\r\n") {
 		return nil, userinput.Mistake("the API token must be one line")
 	}
-	return NewSource(i.From, token, t.NewTransport()), nil
+	return NewSource(i.From, token), nil
 }
 
 // checkFrom checks the URL of the source.
@@ -103,7 +103,7 @@ func (c *importSvixCmd) Run(ctx context.Context, s *cli.Session) error {
 		}
 		return c.run(ctx, s, func() string { return "" }, func() (*Account, error) { return account, nil })
 	}
-	from, err := c.source(s.Terminal, "SVIX")
+	from, err := c.source("SVIX")
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (c *importConvoyCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err := checkFrom(c.From, "https://us.getconvoy.cloud"); err != nil {
 		return err
 	}
-	from, err := c.source(s.Terminal, "CONVOY")
+	from, err := c.source("CONVOY")
 	if err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ func (c *importOutpostCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err := checkFrom(c.From, "http://localhost:3333/api/v1"); err != nil {
 		return err
 	}
-	from, err := c.source(s.Terminal, "OUTPOST")
+	from, err := c.source("OUTPOST")
 	if err != nil {
 		return err
 	}

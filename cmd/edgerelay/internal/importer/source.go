@@ -31,7 +31,8 @@ type Source struct {
 }
 
 // NewSource returns the API at an address.
-func NewSource(address, token string, transport *http.Transport) *Source {
+func NewSource(address, token string) *Source {
+	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = workers
 	return &Source{URL: address, Token: token, HTTP: &http.Client{Transport: transport}}
 }

@@ -1,0 +1,123 @@
+package plugincmd_test
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/sdk"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// A new folder of each example passes its test cases as it is.
+func TestExamplesInJavaScript(t *testing.T) {
+	self, err := filepath.Abs(os.Args[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	os.Args[0] = self
+	t.Chdir(t.TempDir())
+	for i, e := range sdk.Examples() {
+		args := []string{"plugins", "new", "my-" + e.Name}
+		if i > 0 {
+			args = append(args, "--example", e.Name)
+		}
+		file, cases := filepath.Join("my-"+e.Name, "my-"+e.Name+".js"), filepath.Join("my-"+e.Name, "cases.json")
+		clitest.Run(t, clitest.NoNode, args...).Want(t, 0, file, cases, "plugins push my-"+e.Name+".js")
+		s := clitest.Run(t, clitest.NoNode, "plugins", "test", file, "--cases", cases).Want(t, 0)
+		if n := strings.Count(s.out, "ok     "); n < 2 || strings.Count(s.out, "\n") != n {
+			t.Errorf("%s:\n%s", e.Name, s.out)
+		}
+	}
+}
+
+// Scripts are tested and uploaded by the commands that take modules.
+func TestScriptsOnTheCommandLine(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		dir := t.TempDir()
+		write := func(name, text string) string {
+			path := filepath.Join(dir, name)
+			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			return path
+		}
+		script := write("cents.js", "export default ({data}) => { data.cents = Math.round(data.total * 100) }\n")
+		clitest.Run(t, clitest.NoNode, "plugins", "test", script, "--data", `{"total":1.5}`, "--event", "order.created").Want(t, 0, "cents@1  output in ", `"cents": 150`)
+		clitest.Run(t, n.URL, "plugins", "push", script).Want(t, 0, "cents@1", "order.created: output")
+		clitest.Run(t, n.URL, "plugins", "test", "cents", "--data", `{"total":2}`, "--event", "order.created").Want(t, 0, `"cents": 200`)
+
+		typed := write("cents.ts", `import type { Order } from './types';
+
+interface Total { cents: number }
+export default function transform(event: any): Total {
+  const order: Order = event.data;
+  if (!order.total) throw new Error('no total');
+  return { cents: order.total * 100 };
+}
+`)
+		clitest.Run(t, n.URL, "plugins", "push", typed).Want(t, 0, "cents@2")
+		clitest.Run(t, n.URL, "plugins", "test", "cents@2", "--data", `{"total":3}`, "--event", "order.created").Want(t, 0, `"cents": 300`)
+		clitest.Run(t, clitest.NoNode, "plugins", "test", typed, "--data", `{}`, "--event", "order.created").Want(t, 1, "no total", ":6:")
+
+		for name, text := range map[string]string{"broken.js": "export default function (event) {\n  return {;\n}\n", "broken.ts": "const a: number = 1;\nconst b = ;\n"} {
+			file := write(name, text)
+			clitest.Run(t, clitest.NoNode, "plugins", "test", file).Want(t, 1, name)
+			clitest.Run(t, n.URL, "plugins", "push", file).Want(t, 1, ":2:")
+		}
+	})
+}
+
+// A script is recognized by its ending in any case. With another ending, the error says which one it needs.
+func TestEndingsOfScripts(t *testing.T) {
+	self, err := filepath.Abs(os.Args[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	os.Args[0] = self
+	t.Chdir(t.TempDir())
+	test := func(file, text string) clitest.Result {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return clitest.Run(t, clitest.NoNode, "plugins", "test", file)
+	}
+	test("a.JS", "export default e => e").Want(t, 0, "a@1  output")
+	test("b.cjs", "module.exports = e => e").Want(t, 1, "write export default")
+	test("c.js.txt", "export default e => e").Want(t, 1, "give it the ending .js")
+}
+
+// With a past event and a webhook, a file returns what the webhook has received.
+func TestFileRunsAsInTheWebhook(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		received := make(chan []byte, 10)
+		rc := servertest.NewServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			received <- body
+		}))
+		file := filepath.Join(t.TempDir(), "facts.js")
+		const script = "export default (e, ctx) => [ctx.webhook.id, ctx.webhook.name, ctx.header('x-shop'), ctx.config, Math.random(), Date.now()]"
+		if err := os.WriteFile(file, []byte(script), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		clitest.Run(t, n.URL, "plugins", "push", file).Want(t, 0)
+		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"Orders","url":"`+rc.URL+`","events":["order.*"],"headers":{"X-Shop":"north"},"plugins":[{"name":"facts","config":{"a":1}}]}`)
+		clitest.Run(t, n.URL, "publish", "order.created", "--data", `{}`, "--id", "past").Want(t, 0)
+		var run client.DryRun
+		clitest.Run(t, n.URL, "plugins", "test", file, "--event-id", "past", "--webhook", "Orders", "-o", "json").Want(t, 0).JSON(t, &run)
+		if body := <-received; string(body) != string(run.Output) {
+			t.Errorf("the webhook received %s, the test returned %s", body, run.Output)
+		}
+	})
+}
+
+func TestLicenseOfTheEngineIsInTheProgram(t *testing.T) {
+	clitest.Run(t, clitest.NoNode, "plugins", "license").Want(t, 0, "QuickJS", "Permission is hereby granted")
+}

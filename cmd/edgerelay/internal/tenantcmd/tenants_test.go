@@ -1,0 +1,18 @@
+package tenantcmd_test
+
+import (
+	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+)
+
+func TestVerbsOnTenants(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		clitest.Run(t, n.URL, "tenants", "create", "acme").Want(t, 0, "acme")
+		clitest.Run(t, n.URL, "tenants", "create", "acme").Want(t, 1, "conflict")
+		clitest.Run(t, n.URL, "stores", "list").Want(t, 0, "NAME", "default", "acme")
+		clitest.Run(t, n.URL, "webhooks", "list", "--store", "acm").Want(t, 1, "edgerelay tenants list")
+	})
+}

@@ -1,0 +1,51 @@
+package webhookcmd_test
+
+import (
+	"crypto/x509"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// Every field of a webhook can be set with a flag and in the admin UI.
+func TestWebhookFieldsHaveFlagsAndInputs(t *testing.T) {
+	receiver := httptest.NewTLSServer(nil)
+	defer receiver.Close()
+	ca := filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(ca, []byte(certs.Encode([]*x509.Certificate{receiver.Certificate()})), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	yes, text := true, "text"
+	flags := webhookFlags{
+		Description: &text, Active: &yes, Paused: &yes, Headers: []string{"A: b"}, IPWhitelist: []string{"10.0.0.0/8"}, CA: ca,
+		authFlags: authFlags{BasicAuth: "user:password"},
+		Channels:  []string{"eu"}, Filter: &text, Signing: []string{"v1"}, Format: "text", Timeout: 1, Retry: "1d", MaxRetries: 1, RateLimit: 1,
+		MaxInFlight: 1, Ordered: &yes, AutoReplay: &yes, Signature: "svix", Plugins: []string{"redact"},
+	}
+	fields, err := flags.fields()
+	if err != nil {
+		t.Fatal(err)
+	}
+	form, err := os.ReadFile("../../../../relay/ui/assets/settings-fields.js")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ownFlags := []string{"name", "url", "events", "secret", "customer"} // of create and update, or only of create
+	elsewhere := []string{"secret", "paused", "tls", "customer"}        // in the UI: in another dialog, a button, and not at all
+	for i, f := range reflect.VisibleFields(reflect.TypeFor[client.WebhookFields]()) {
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		if reflect.ValueOf(fields).Field(i).IsZero() && !slices.Contains(ownFlags, name) {
+			t.Errorf("no flag in webhookFlags sets %s, or this test does not use it", name)
+		}
+		if !strings.Contains(string(form), name) && !slices.Contains(elsewhere, name) {
+			t.Errorf("relay/ui/assets/settings-fields.js has no input for %s", name)
+		}
+	}
+}

@@ -1,0 +1,154 @@
+package servertest
+
+import (
+	"context"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/alecthomas/kong"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/relay/server"
+)
+
+// Node is one run of a node. It stops when the test ends.
+type Node struct {
+	API
+	Dir string // has the node's files, such as secret.key; the databases are in memory
+
+	t        testing.TB
+	server   *server.Node
+	host     host
+	disk     *vfs.MemFS // nil: the databases are in Dir
+	flags    []string
+	log      logBuffer
+	stopOnce sync.Once
+}
+
+// Start starts a node with flags of `edgerelay serve`, and waits until it is ready.
+func Start(t testing.TB, flags ...string) *Node {
+	t.Helper()
+	return newNode(t, t.TempDir(), vfs.NewCrashableMem(), flags).mustStart()
+}
+
+// StartOnDisk does the same as Start with the databases in a real directory, for tests that look at them.
+func StartOnDisk(t testing.TB, dir string, flags ...string) *Node {
+	t.Helper()
+	return newNode(t, dir, nil, flags).mustStart()
+}
+
+// Refusal returns the error of a node that must not start.
+func Refusal(t testing.TB, dir string, flags ...string) error {
+	t.Helper()
+	err := newNode(t, dir, nil, flags).start()
+	if err == nil {
+		t.Fatal("the node has started")
+	}
+	return err
+}
+
+// Restart starts the node again with its data and the given flags. It stops the node first if it is running.
+func (n *Node) Restart(flags ...string) *Node {
+	n.t.Helper()
+	n.Stop()
+	return newNode(n.t, n.Dir, n.disk, flags).mustStart()
+}
+
+func newNode(t testing.TB, dir string, disk *vfs.MemFS, flags []string) *Node {
+	flags = append([]string{"--data-dir", dir, "--http-addr", "127.0.0.1:0", "--cluster-addr", FreeAddress(),
+		"--log-format", "json", "--log-level", "debug"}, flags...)
+	return &Node{Dir: dir, t: t, host: newHost(), disk: disk, flags: flags}
+}
+
+func (n *Node) mustStart() *Node {
+	n.t.Helper()
+	if err := n.start(); err != nil {
+		n.t.Fatal(err)
+	}
+	n.WaitReady(n.t)
+	return n
+}
+
+func (n *Node) start() error {
+	var config server.Config
+	if _, err := kong.Must(&config, server.FlagVars).Parse(n.flags); err != nil {
+		return err
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	machine := server.Machine{
+		Version:  "test",
+		Compiler: []string{self, "compile-plugin"},
+		Log:      &n.log,
+		Listen:   n.host.listen,
+		Dial:     n.host.dial,
+		Resolver: resolver{},
+		Memory:   4 << 30,
+	}
+	if n.disk != nil {
+		machine.Disk = roomyDisk{n.disk}
+	}
+	ctx, cancel := context.WithTimeout(n.t.Context(), Timeout)
+	defer cancel()
+	if n.server, err = server.Start(ctx, config, machine); err != nil {
+		return err
+	}
+	n.URL = n.server.URL()
+	n.t.Cleanup(func() {
+		n.Stop()
+		if log := n.Log(); n.t.Failed() {
+			n.t.Logf("the log of the node at %s ends with\n%s", n.URL, log[max(0, len(log)-4<<10):])
+		}
+	})
+	return nil
+}
+
+// Stop stops the node as SIGTERM does. The test fails if the node does.
+func (n *Node) Stop() {
+	n.stopOnce.Do(func() {
+		if err := n.server.Stop(); err != nil {
+			n.t.Errorf("the node at %s has failed: %v", n.URL, err)
+		}
+	})
+}
+
+// Kill acts like kill -9: all connections break, and the disk keeps what was written until now.
+func (n *Node) Kill() {
+	n.stopOnce.Do(func() {
+		n.host.Kill()
+		n.disk = n.disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))})
+		var stopping sync.WaitGroup
+		stopping.Go(func() { _ = n.server.Stop() }) // nobody sees what it does
+		n.t.Cleanup(stopping.Wait)
+	})
+}
+
+// Log returns everything that the node has logged, as lines of JSON.
+func (n *Node) Log() string {
+	n.log.mu.Lock()
+	defer n.log.mu.Unlock()
+	return n.log.text.String()
+}
+
+type logBuffer struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *logBuffer) Write(b []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(b)
+}
+
+// roomyDisk is a disk in memory that reports plenty of free space.
+type roomyDisk struct{ *vfs.MemFS }
+
+func (roomyDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{AvailBytes: 90 << 30, TotalBytes: 100 << 30, UsedBytes: 10 << 30}, nil
+}

@@ -1,0 +1,122 @@
+package servertest
+
+import (
+	"bytes"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"sync"
+	"testing"
+	"time"
+)
+
+// NewServer does the same as httptest.NewServer on the network of the nodes. The server stops when the test ends.
+func NewServer(t testing.TB, h http.Handler) *httptest.Server {
+	s := NewUnstartedServer(t, "127.0.0.1:0", h)
+	s.Start()
+	return s
+}
+
+// NewUnstartedServer does the same as NewServer at a given address. The caller calls Start or StartTLS.
+func NewUnstartedServer(t testing.TB, address string, h http.Handler) *httptest.Server {
+	s := &httptest.Server{Listener: Listen(t, address), Config: &http.Server{Handler: h}}
+	t.Cleanup(s.Close)
+	return s
+}
+
+// Checked returns the URL of a proxy to a node, so that Contract also checks clients with a transport of their own. If
+// nothing listens at the node's address, it returns that address.
+func Checked(t testing.TB, node string) string {
+	t.Helper()
+	to, err := url.Parse(node)
+	if err != nil {
+		return node
+	}
+	conn, err := Dial(t.Context(), "tcp", to.Host)
+	if err != nil {
+		return node
+	}
+	conn.Close()
+	// Director would add X-Forwarded-For, which the API refuses without a key.
+	rewrite := func(r *httputil.ProxyRequest) {
+		sent, err := io.ReadAll(r.In.Body)
+		if err != nil {
+			panic(http.ErrAbortHandler) // the client went away
+		}
+		r.Out.Body = io.NopCloser(bytes.NewReader(sent))
+		r.Out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(sent)), nil }
+		r.SetURL(to)
+	}
+	quiet := log.New(io.Discard, "", 0)
+	return NewServer(t, &httputil.ReverseProxy{Transport: Contract, FlushInterval: -1, ErrorLog: quiet, Rewrite: rewrite}).URL
+}
+
+// Delivery is a request that a receiver got.
+type Delivery struct {
+	Header http.Header
+	Body   []byte
+}
+
+// Receiver records requests, and responds as the test determines.
+type Receiver struct {
+	*httptest.Server
+	mu   sync.Mutex
+	got  []Delivery
+	came chan struct{}
+}
+
+// Wait waits until n requests have arrived in total.
+func (rc *Receiver) Wait(t testing.TB, n int) []Delivery {
+	t.Helper()
+	limit := time.After(Timeout)
+	for {
+		rc.mu.Lock()
+		got := rc.got
+		rc.mu.Unlock()
+		if len(got) >= n {
+			return got
+		}
+		select {
+		case <-rc.came:
+		case <-limit:
+			t.Fatalf("%d requests came, not %d", len(got), n)
+		}
+	}
+}
+
+// Receive starts a receiver. It stops when the test ends.
+func Receive(t testing.TB, status func(r *http.Request) int) *Receiver {
+	return ReceiveAt(t, "127.0.0.1:0", status)
+}
+
+// ReceiveAt does the same as Receive, at a given address.
+func ReceiveAt(t testing.TB, address string, status func(r *http.Request) int) *Receiver {
+	rc := &Receiver{came: make(chan struct{}, 1)}
+	rc.Server = NewUnstartedServer(t, address, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		rc.mu.Lock()
+		rc.got = append(rc.got, Delivery{r.Header, body})
+		rc.mu.Unlock()
+		w.WriteHeader(status(r))
+		select {
+		case rc.came <- struct{}{}:
+		default: // a waiting test checks the count anyway
+		}
+	}))
+	rc.Start()
+	return rc
+}
+
+// OK responds with 200.
+func OK(*http.Request) int { return 200 }
+
+// Respond starts a receiver that always gives the same response.
+func Respond(t testing.TB, status int, text string) string {
+	return NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(status)
+		_, _ = io.WriteString(w, text)
+	})).URL
+}
