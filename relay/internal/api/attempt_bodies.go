@@ -20,16 +20,16 @@ const rebuildTime = time.Second
 // running the same plugin chain again gives the same body.
 type bodies struct {
 	*request
-	h         *relay.Webhook
+	webhook   *relay.Webhook
 	steps     bool // the input and output of each plugin were requested
 	until     time.Time
 	clientCtx context.Context // from clientContext
 	stop      func()
 }
 
-// bodies returns a bodies for a page of attempts. Unless it returns an error, the caller must call stop.
-func (r *request) bodies(w *relay.Webhook) (*bodies, error) {
-	b := &bodies{request: r, h: w, until: r.opt.Now().Add(rebuildTime)}
+// newBodies returns a bodies for a page of attempts. Unless it returns an error, the caller must call stop.
+func newBodies(r *request, w *relay.Webhook) (*bodies, error) {
+	b := &bodies{request: r, webhook: w, until: r.opt.Now().Add(rebuildTime)}
 	if v := r.QueryArgs().Peek("plugin_bodies"); len(v) > 0 {
 		if err := readBool(v, "plugin_bodies", &b.steps); err != nil {
 			return nil, err
@@ -40,11 +40,11 @@ func (r *request) bodies(w *relay.Webhook) (*bodies, error) {
 }
 
 func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*attemptJSON, error) {
-	v, err := loadEvidence(reader, a)
+	v, err := loadDetails(reader, a)
 	if err != nil {
 		return nil, err
 	}
-	s := newAttemptJSON(b.opt.Directory.SettingsOf(b.h.Store), b.h, a, v)
+	s := newAttemptJSON(b.opt.Directory.SettingsOf(b.webhook.Store), b.webhook, a, v)
 	if a.Test {
 		b.explainMissing(s, len(s.Plugins) > 0, "the input and output of plugins are not kept for test events")
 		return s, nil
@@ -72,7 +72,7 @@ func (b *bodies) explainMissing(s *attemptJSON, chained bool, why string) {
 func (b *bodies) rebuild(s *attemptJSON, a *relay.Attempt, v *relay.AttemptDetails, e *relay.Event) error {
 	revision, chained := chainOf(b.opt.Registry, a, v, e)
 	if !chained {
-		s.setRequestBody(render.Body(b.h, e.AppendBody(nil), b.opt.PublicURL))
+		s.setRequestBody(render.Body(b.webhook, e.AppendBody(nil), b.opt.PublicURL))
 		return nil
 	}
 	if s.Request == nil && !b.steps {
@@ -80,7 +80,7 @@ func (b *bodies) rebuild(s *attemptJSON, a *relay.Attempt, v *relay.AttemptDetai
 	}
 	ctx, cancel := context.WithTimeout(b.clientCtx, b.until.Sub(b.opt.Now()))
 	defer cancel()
-	out, err := b.opt.Deliveries.ReplayChain(ctx, b.h, e, revision, b.steps)
+	out, err := b.opt.Deliveries.ReplayChain(ctx, b.webhook, e, revision, b.steps)
 	busy, ok := relay.AsError(err)
 	switch {
 	case errors.Is(err, context.Canceled):
@@ -94,7 +94,7 @@ func (b *bodies) rebuild(s *attemptJSON, a *relay.Attempt, v *relay.AttemptDetai
 	case err != nil || out == nil:
 		return err
 	}
-	out.Body = render.Body(b.h, out.Body, b.opt.PublicURL)
+	out.Body = render.Body(b.webhook, out.Body, b.opt.PublicURL)
 	b.show(s, v, e.AppendBody(nil), out)
 	return nil
 }
@@ -106,7 +106,9 @@ func (b *bodies) show(s *attemptJSON, v *relay.AttemptDetails, body []byte, out 
 	if v != nil {
 		same = commonSteps(v.Plugins, out.Steps)
 		if same < len(v.Plugins) {
-			b.explainMissing(s, true, fmt.Sprintf("%s@%d gave another result when it ran again, because the webhook was changed, the plugin had run out of time, or this version was deleted", v.Plugins[same].Name, v.Plugins[same].Version))
+			b.explainMissing(s, true, fmt.Sprintf("%s@%d gave another result when it ran again, "+
+				"because the webhook was changed, the plugin had run out of time, or this version was deleted",
+				v.Plugins[same].Name, v.Plugins[same].Version))
 			out = &relay.ChainResult{Verdict: relay.ChainFail}
 		}
 	} else if b.steps {

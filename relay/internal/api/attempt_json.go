@@ -66,9 +66,14 @@ func attemptStatus(s relay.State) string {
 // newAttemptJSON returns the JSON of an attempt. The request body is set only for tests, whose details contain it. For
 // other attempts the caller rebuilds it from the event.
 func newAttemptJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) *attemptJSON {
-	s := &attemptJSON{ID: relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, a.LogIndex), DeliveryID: relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal), EventID: a.EventID, OrderingKey: a.OrderingKey, Event: a.EventType,
-		Webhook: w.ID, Attempt: a.Attempt, Status: attemptStatus(a.State), ResponseCode: orNull(a.StatusCode), Error: orNull(a.Error), DurationMS: ms(a.DurationUS), Plugins: []pluginRunJSON{}, Evidence: "reduced", Node: a.Node, Test: a.Test, Replay: a.Replay,
-		ResponseBytes: a.ResponseBytes, CreatedAt: at(a.StartedAt), NextAttemptAt: at(a.NextAt)}
+	s := &attemptJSON{
+		ID:         relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, a.LogIndex),
+		DeliveryID: relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal), EventID: a.EventID,
+		OrderingKey: a.OrderingKey, Event: a.EventType, Webhook: w.ID, Attempt: a.Attempt,
+		Status: attemptStatus(a.State), ResponseCode: orNull(a.StatusCode), Error: orNull(a.Error),
+		DurationMS: ms(a.DurationUS), Plugins: []pluginRunJSON{}, Evidence: "reduced", Node: a.Node, Test: a.Test,
+		Replay: a.Replay, ResponseBytes: a.ResponseBytes, CreatedAt: at(a.StartedAt), NextAttemptAt: at(a.NextAt),
+	}
 	if a.Test { // a test gets its log index only when it is committed, but its event id is unique
 		s.ID = relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, 0)
 	}
@@ -121,9 +126,18 @@ func requestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *ex
 	}
 	stamp, prefix := strconv.FormatInt(a.StartedAt/1000, 10), cmp.Or(settings.HeaderPrefix, relay.DefaultHeaderPrefix)
 	x := &exchange{Headers: map[string]string{
-		"Content-Type": render.ContentType(w.Format), "User-Agent": cmp.Or(settings.UserAgent, relay.DefaultUserAgent), prefix + "ID": w.ID, prefix + "Timestamp": stamp, prefix + "Signature": mask,
-		"webhook-id": a.EventID, "webhook-timestamp": stamp, "webhook-signature": mask, prefix + "Event": a.EventType,
-		prefix + "Delivery": relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal), prefix + "Attempt": strconv.Itoa(a.Attempt)}}
+		"Content-Type":       render.ContentType(w.Format),
+		"User-Agent":         cmp.Or(settings.UserAgent, relay.DefaultUserAgent),
+		prefix + "ID":        w.ID,
+		prefix + "Timestamp": stamp,
+		prefix + "Signature": mask,
+		"webhook-id":         a.EventID,
+		"webhook-timestamp":  stamp,
+		"webhook-signature":  mask,
+		prefix + "Event":     a.EventType,
+		prefix + "Delivery":  relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal),
+		prefix + "Attempt":   strconv.Itoa(a.Attempt),
+	}}
 	if described := settings.SignatureOf(w); described != nil {
 		if form, err := signature.Parse(described); err == nil {
 			for _, name := range form.Headers() {
@@ -141,4 +155,16 @@ func requestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *ex
 		x.Headers[prefix+"Test"] = "true"
 	}
 	return x
+}
+
+// hideInternals leaves out of an attempt what concerns only the tenant and not its customer.
+func (a *attemptJSON) hideInternals(r *request) *attemptJSON {
+	if r.principal.Customer == "" {
+		return a
+	}
+	a.Node, a.Plugins, a.PluginBodiesMissing = "", []pluginRunJSON{}, ""
+	if a.Error != nil {
+		a.Error = new(r.shownError(*a.Error))
+	}
+	return a
 }

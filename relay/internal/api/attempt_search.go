@@ -46,7 +46,7 @@ func (s *textSearch) data(a *relay.Attempt) ([]byte, error) {
 	if !a.Test {
 		return state.LoadData(s.reader, a.Sequence)
 	}
-	v, err := loadEvidence(s.reader, a)
+	v, err := loadDetails(s.reader, a)
 	if v == nil || err != nil {
 		return nil, err
 	}

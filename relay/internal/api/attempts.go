@@ -8,6 +8,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
+// attemptHandler serves the log of a webhook's attempts.
+type attemptHandler struct{ *request }
+
 const (
 	// scanLimit limits how many rows of a partition one request for a filtered log reads. The cursor continues after
 	// them.
@@ -26,7 +29,7 @@ type logFilter struct {
 	ownEventsOnly bool
 }
 
-func (r *request) logFilter() (f logFilter, err error) {
+func readLogFilter(r *request) (f logFilter, err error) {
 	p := params{request: r}
 	f.eventID, f.status = p.get("event_id"), p.choice("status", "succeeded", "failed", "filtered")
 	f.code, f.event = p.responseCode(), p.eventType()
@@ -47,12 +50,12 @@ func (f *logFilter) passesNamed(a *relay.Attempt) bool {
 	return (f.event == "" || a.EventType == f.event) && (f.eventID == "" || a.EventID == f.eventID)
 }
 
-func (r *request) logs(w *relay.Webhook) error {
-	f, err := r.logFilter()
+func (h attemptHandler) list(w *relay.Webhook) error {
+	f, err := readLogFilter(h.request)
 	if err != nil {
 		return err
 	}
-	bodies, err := r.bodies(w)
+	bodies, err := newBodies(h.request, w)
 	if err != nil {
 		return err
 	}
@@ -67,10 +70,10 @@ func (r *request) logs(w *relay.Webhook) error {
 			if err != nil {
 				return nil, err
 			}
-			return r.hideInternals(s), nil
+			return s.hideInternals(h.request), nil
 		},
 	}
-	return list.respond(r)
+	return list.respond(h.request)
 }
 
 // placeOfAttempt sorts attempts by their end, which is their order in a partition's log. If they were sorted by their
@@ -83,7 +86,7 @@ func placeOfAttempt(a *relay.Attempt) (number uint64, at int64) {
 func (f *logFilter) read(reader state.Reader, w *relay.Webhook, before uint64, limit int) (rows []relay.Attempt, rest uint64, err error) {
 	checked, last := 0, uint64(0)
 	names, text := state.NewAttemptEnricher(reader), textSearch{text: f.text, reader: reader}
-	var fault error
+	var rowErr error
 	err = f.walk(reader, w, before, func(a *relay.Attempt) bool {
 		if len(rows) == limit || checked+text.rows >= scanLimit {
 			rest = last
@@ -94,16 +97,16 @@ func (f *logFilter) read(reader state.Reader, w *relay.Webhook, before uint64, l
 		if f.passes(a) {
 			checked += eventHeaderRows
 			found := false
-			if fault = names.Enrich(a); fault == nil && f.passesNamed(a) {
-				found, fault = text.in(a)
+			if rowErr = names.Enrich(a); rowErr == nil && f.passesNamed(a) {
+				found, rowErr = text.in(a)
 			}
 			if found {
 				rows = append(rows, *a)
 			}
 		}
-		return fault == nil
+		return rowErr == nil
 	})
-	return rows, rest, errors.Join(err, fault)
+	return rows, rest, errors.Join(err, rowErr)
 }
 
 // walk calls fn for the attempts that may pass the filter. Events of tests are not stored, so for an unknown event id
@@ -149,15 +152,15 @@ func (f *logFilter) findEvents(reader state.Reader, w *relay.Webhook) ([]uint64,
 	return nil, nil
 }
 
-func loadEvidence(reader state.Reader, a *relay.Attempt) (*relay.AttemptDetails, error) {
+func loadDetails(reader state.Reader, a *relay.Attempt) (*relay.AttemptDetails, error) {
 	if !a.HasDetails {
 		return nil, nil
 	}
-	return evidenceAt(reader, a.LogIndex)
+	return detailsAt(reader, a.LogIndex)
 }
 
-// evidenceAt returns nil if the details were deleted before the attempt.
-func evidenceAt(reader state.Reader, number uint64) (*relay.AttemptDetails, error) {
+// detailsAt returns nil if the details were deleted before the attempt.
+func detailsAt(reader state.Reader, number uint64) (*relay.AttemptDetails, error) {
 	row, err := state.LoadEvidence(reader, number)
 	if err != nil || row == nil {
 		return nil, err

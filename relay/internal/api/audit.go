@@ -8,10 +8,13 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
+// auditHandler serves the audit log.
+type auditHandler struct{ *request }
+
 // audited returns the context of a change, with its audit record: who changes target, and which fields. The record
 // belongs to the request's tenant, or to none if the cluster is changed.
 func (r *request) audited(target string, changes ...relay.Change) context.Context {
-	tenant := r.store
+	tenant := r.tenant
 	if strings.HasPrefix(r.route.audit, "cluster.") {
 		tenant = 0
 	}
@@ -20,9 +23,12 @@ func (r *request) audited(target string, changes ...relay.Change) context.Contex
 
 // auditedIn is like audited, for a change in a tenant other than the request's.
 func (r *request) auditedIn(tenant uint32, target string, changes []relay.Change) context.Context {
-	return relay.WithAudit(context.Background(), &relay.Audit{At: r.opt.Now().UnixMilli(), Actor: r.principal.Actor, Action: r.route.audit, Store: tenant, Target: target, TargetName: r.nameOf(tenant, target, changes),
-		Address: r.RemoteIP().String(), RequestID: string(r.Response.Header.Peek("X-Request-Id")), Changes: changes,
-		Portal: r.principal.Customer != "" || r.route.audit == "portal_link.create"})
+	return relay.WithAudit(context.Background(), &relay.Audit{
+		At: r.opt.Now().UnixMilli(), Actor: r.principal.Actor, Action: r.route.audit, Store: tenant, Target: target,
+		TargetName: r.nameOf(tenant, target, changes), Address: r.RemoteIP().String(),
+		RequestID: string(r.Response.Header.Peek("X-Request-Id")), Changes: changes,
+		Portal: r.principal.Customer != "" || r.route.audit == "portal_link.create",
+	})
 }
 
 // nameOf returns the name of the webhook or key that an audit record is about. If it is just being created, only
@@ -58,32 +64,32 @@ type auditJSON struct {
 // maxAuditRecords limits how many records one request reads.
 const maxAuditRecords = 5000
 
-// listAudit lists the changes, newest first. Without a tenant in the request, it lists those of all tenants.
-func (r *request) listAudit() error {
-	limit, before, err := r.pageBefore()
+// list lists the changes, newest first. Without a tenant in the request, it lists those of all tenants.
+func (h auditHandler) list() error {
+	limit, before, err := h.pageBefore()
 	if err != nil {
 		return err
 	}
 	items, next, checked := []auditJSON{}, "", 0
-	err = r.opt.Keys.AuditLog(uint32(before), func(a *relay.Audit) bool {
+	err = h.opt.Keys.AuditLog(uint32(before), func(a *relay.Audit) bool {
 		if len(items) == limit || checked == maxAuditRecords {
-			next = r.cursorOf(before)
+			next = h.cursorOf(before)
 			return false
 		}
 		checked++
 		before = a.Number
-		if !r.storeNamed || a.Store == r.store {
-			items = append(items, r.newAuditJSON(a))
+		if !h.tenantNamed || a.Store == h.tenant {
+			items = append(items, h.newJSON(a))
 		}
 		return true
 	})
 	if err != nil {
 		return err
 	}
-	return r.list(items, next)
+	return h.respondPage(items, next)
 }
 
-func (r *request) newAuditJSON(a *relay.Audit) auditJSON {
-	return auditJSON{ID: fmt.Sprintf("aud_%d", a.Number), At: at(a.At), Actor: a.Actor, Action: a.Action, Store: r.opt.Directory.StoreName(a.Store),
+func (h auditHandler) newJSON(a *relay.Audit) auditJSON {
+	return auditJSON{ID: fmt.Sprintf("aud_%d", a.Number), At: at(a.At), Actor: a.Actor, Action: a.Action, Store: h.opt.Directory.StoreName(a.Store),
 		Target: orNull(a.Target), Name: orNull(a.TargetName), Changes: orEmpty(a.Changes), Address: a.Address, RequestID: orNull(a.RequestID)}
 }

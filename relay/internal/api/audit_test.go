@@ -35,23 +35,25 @@ func TestAuditRecordHasChangesWithoutSecrets(t *testing.T) {
 		`{"plugins":[{"name":"redact@1","config":{"key":"s3cret2"}}]}`:       `plugins=[{"name":"redact@1","config":{"***":"***"},"on_error":"retry"},{"name":"redact@2","config":{"***":"***"},"on_error":"dro… plugins=[{"name":"redact@1","config":{"***":"***"},"on_error":"retry"}] `,
 	} {
 		r, w := secretiveWebhook(t)
+		h := webhookHandler{r}
 		changed := *w
-		if err := (&webhookInput{request: r, h: &changed}).read([]byte(body)); err != nil {
+		if err := (&webhookInput{request: r, webhook: &changed}).read([]byte(body)); err != nil {
 			t.Fatal(err)
 		}
-		if got := saying(changesOf(r.webhookRecord(w), r.webhookRecord(&changed))); got != want {
+		if got := saying(changesOf(h.auditRecord(w), h.auditRecord(&changed))); got != want {
 			t.Errorf("%s is recorded as %s", body, got)
 		}
 	}
 	r, w := secretiveWebhook(t)
-	for name, changes := range map[string][]relay.Change{"created": r.createdWebhook(w), "deleted": r.deletedWebhook(w)} {
+	h := webhookHandler{r}
+	for name, changes := range map[string][]relay.Change{"created": h.creationChanges(w), "deleted": h.deletionChanges(w)} {
 		if got := saying(changes); strings.Contains(got, "s3cret") || !strings.Contains(got, "headers.X-Tenant=***") || !strings.Contains(got, "name=n") || strings.Contains(got, "timeout") {
 			t.Errorf("%s: %s", name, got)
 		}
 	}
 	rotated := *w
 	rotated.NextSecret = &relay.Sealed{KeyID: "k", Nonce: []byte("new")}
-	if got := saying(changesOf(r.webhookRecord(w), r.webhookRecord(&rotated))); !strings.Contains(got, "secret=***") {
+	if got := saying(changesOf(h.auditRecord(w), h.auditRecord(&rotated))); !strings.Contains(got, "secret=***") {
 		t.Errorf("a rotation is recorded as %s", got)
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
+// clusterHandler serves the state and the operations of the cluster.
+type clusterHandler struct{ *request }
+
 // Cluster returns the state of the cluster and changes it. reconcile.Cluster implements it.
 type Cluster interface {
 	ClusterStatus(ctx context.Context) ([]relay.NodeStatus, *relay.Placement)
@@ -39,7 +42,7 @@ type nodeJSON struct {
 	Leaving       bool     `json:"leaving"`
 	ClockOffsetMS *int64   `json:"clock_offset_ms"` // relative to most nodes
 	Clock         *string  `json:"clock"`           // clock.State
-	// ConnectionError is why the answering node has no connection to this one; null if it has one.
+	// ConnectionError is why the responding node has no connection to this one; null if it has one.
 	ConnectionError *string           `json:"connection_error"`
 	Certificates    []certificateJSON `json:"certificates"`
 	// Distrusts lists the nodes whose certificates this node would reject.
@@ -83,10 +86,10 @@ type clusterJSON struct {
 	PausedSince *string `json:"deliveries_paused_since"`
 }
 
-func (r *request) showCluster() error {
-	nodes, placed := r.opt.Cluster.ClusterStatus(context.Background())
+func (h clusterHandler) get() error {
+	nodes, placed := h.opt.Cluster.ClusterStatus(context.Background())
 	s := clusterJSON{Nodes: []nodeJSON{}, Partitions: []partitionJSON{}}
-	if p := r.opt.Cluster.Pauses(); p.Paused() {
+	if p := h.opt.Cluster.Pauses(); p.Paused() {
 		s.PausedSince = timeOrNull(max(p.Since/1000, 1))
 	}
 	for i := range nodes {
@@ -112,38 +115,40 @@ func (r *request) showCluster() error {
 			s.Partitions = append(s.Partitions, p)
 		}
 	}
-	return r.succeed(200, s)
+	return h.succeed(200, s)
 }
 
-// changeCluster records a change, makes it, and responds with the state of the cluster.
-func (r *request) changeCluster(target string, change func(ctx context.Context) error) error {
-	if err := r.opt.Keys.RecordAudit(r.audited(target)); err != nil {
+// change records a change, makes it, and responds with the state of the cluster.
+func (h clusterHandler) change(target string, change func(ctx context.Context) error) error {
+	if err := h.opt.Keys.RecordAudit(h.audited(target)); err != nil {
 		return err
 	}
 	if err := change(context.Background()); err != nil {
 		return err
 	}
-	return r.showCluster()
+	return h.get()
 }
 
-func (r *request) rebalance() error    { return r.changeCluster("", r.opt.Cluster.Rebalance) }
-func (r *request) confirmClock() error { return r.changeCluster("", r.opt.Cluster.ConfirmClock) }
+func (h clusterHandler) rebalance() error    { return h.change("", h.opt.Cluster.Rebalance) }
+func (h clusterHandler) confirmClock() error { return h.change("", h.opt.Cluster.ConfirmClock) }
 
-func (r *request) transfer() error {
+func (h clusterHandler) transfer() error {
 	to := ""
-	if err := r.readFields(onlyText("to", &to, 64)); err != nil {
+	if err := h.readFields(onlyText("to", &to, 64)); err != nil {
 		return err
 	}
-	id, err := strconv.ParseUint(r.id, 10, 32)
+	id, err := strconv.ParseUint(h.id, 10, 32)
 	if err != nil {
 		return relay.NotFound("no such partition; GET /api/cluster lists them")
 	}
-	return r.changeCluster(r.id+" to "+to, func(ctx context.Context) error { return r.opt.Cluster.Transfer(ctx, uint32(id), to) })
+	return h.change(h.id+" to "+to, func(ctx context.Context) error {
+		return h.opt.Cluster.Transfer(ctx, uint32(id), to)
+	})
 }
 
-func (r *request) repartition() error {
+func (h clusterHandler) repartition() error {
 	n := 0
-	if err := r.readFields(func(key string, raw []byte) error {
+	if err := h.readFields(func(key string, raw []byte) error {
 		if key != "partitions" {
 			return unknownField(key)
 		}
@@ -151,34 +156,38 @@ func (r *request) repartition() error {
 	}); err != nil {
 		return err
 	}
-	return r.changeCluster(strconv.Itoa(n), func(ctx context.Context) error { return r.opt.Cluster.Repartition(ctx, n) })
+	return h.change(strconv.Itoa(n), func(ctx context.Context) error { return h.opt.Cluster.Repartition(ctx, n) })
 }
 
-func (r *request) pauseDeliveries() error  { return r.setPaused(true) }
-func (r *request) resumeDeliveries() error { return r.setPaused(false) }
+func (h clusterHandler) pause() error  { return h.setPaused(true) }
+func (h clusterHandler) resume() error { return h.setPaused(false) }
 
-func (r *request) setPaused(paused bool) error {
-	if err := r.opt.Cluster.PauseDeliveries(r.audited(""), paused); err != nil {
+func (h clusterHandler) setPaused(paused bool) error {
+	if err := h.opt.Cluster.PauseDeliveries(h.audited(""), paused); err != nil {
 		return err
 	}
-	return r.showCluster()
+	return h.get()
 }
 
-func (r *request) removeNode() error {
+func (h clusterHandler) removeNode() error {
 	force := false
-	if v := r.QueryArgs().Peek("force"); len(v) > 0 {
+	if v := h.QueryArgs().Peek("force"); len(v) > 0 {
 		if err := readBool(v, "force", &force); err != nil {
 			return err
 		}
 	}
-	if err := r.opt.Cluster.RemoveNode(r.audited(r.id), r.id, force); err != nil {
+	if err := h.opt.Cluster.RemoveNode(h.audited(h.id), h.id, force); err != nil {
 		return err
 	}
-	return r.succeed(200, map[string]string{"id": r.id})
+	return h.succeed(200, map[string]string{"id": h.id})
 }
 
 func newNodeJSON(n *relay.NodeStatus) nodeJSON {
-	s := nodeJSON{ID: n.Node.ID, Address: n.Node.Address, APIAddress: n.Node.APIAddress, Version: n.Node.Version, Zone: n.Node.Zone, Status: "unreachable", CannotReach: orEmpty(n.UnreachablePeers), Leaving: n.Node.Leaving, Certificates: []certificateJSON{}, Distrusts: []string{}}
+	s := nodeJSON{
+		ID: n.Node.ID, Address: n.Node.Address, APIAddress: n.Node.APIAddress, Version: n.Node.Version,
+		Zone: n.Node.Zone, Status: "unreachable", CannotReach: orEmpty(n.UnreachablePeers), Leaving: n.Node.Leaving,
+		Certificates: []certificateJSON{}, Distrusts: []string{},
+	}
 	if !n.Reachable {
 		if n.ConnectionError != "" {
 			s.ConnectionError = &n.ConnectionError

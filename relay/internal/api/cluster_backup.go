@@ -20,26 +20,27 @@ type Backups interface {
 
 // backup streams a backup of the cluster. It takes over the connection, like a stream of events, because a backup has
 // no time limit.
-func (r *request) backup() error {
-	h := &r.Response.Header
-	h.SetContentType("application/octet-stream")
-	h.Set("Cache-Control", "no-store")
-	h.SetConnectionClose()
-	if r.IsHead() {
+func (h clusterHandler) backup() error {
+	header := &h.Response.Header
+	header.SetContentType("application/octet-stream")
+	header.Set("Cache-Control", "no-store")
+	header.SetConnectionClose()
+	if h.IsHead() {
 		return nil
 	}
-	if err := r.opt.Keys.RecordAudit(r.audited("")); err != nil {
+	if err := h.opt.Keys.RecordAudit(h.audited("")); err != nil {
 		return err
 	}
-	head, write, err := r.opt.Backups.Backup(context.Background())
+	head, write, err := h.opt.Backups.Backup(context.Background())
 	if err != nil {
 		return err
 	}
-	h.Set("Content-Disposition", `attachment; filename="edgerelay-`+time.Unix(head.Time, 0).UTC().Format("20060102T150405Z")+`.backup"`)
-	h.SetContentLength(-1) // chunked, so the client notices if the connection was cut off
-	first, log := bytes.Clone(h.Header()), r.opt.Logger
-	r.HijackSetNoResponse(true)
-	r.Hijack(func(c net.Conn) {
+	header.Set("Content-Disposition",
+		`attachment; filename="edgerelay-`+time.Unix(head.Time, 0).UTC().Format("20060102T150405Z")+`.backup"`)
+	header.SetContentLength(-1) // chunked, so the client notices if the connection was cut off
+	first, log := bytes.Clone(header.Header()), h.opt.Logger
+	h.HijackSetNoResponse(true)
+	h.Hijack(func(c net.Conn) {
 		to := deadlineWriter{rawConn(c)}
 		defer to.Close()
 		body := httputil.NewChunkedWriter(to)

@@ -21,9 +21,9 @@ type secretKeysJSON struct {
 	Webhooks  int      `json:"webhooks"`
 }
 
-func (r *request) rotateSecretKey() error {
+func (h clusterHandler) rotateSecretKey() error {
 	finish := false
-	if err := r.readOptionalFields(func(key string, raw []byte) error {
+	if err := h.readOptionalFields(func(key string, raw []byte) error {
 		if key != "finish" {
 			return unknownField(key)
 		}
@@ -31,20 +31,20 @@ func (r *request) rotateSecretKey() error {
 	}); err != nil {
 		return err
 	}
-	do, target := r.opt.SecretKeys.Rotate, ""
+	do, target := h.opt.SecretKeys.Rotate, ""
 	if finish {
-		do, target = r.opt.SecretKeys.Finish, "finish"
+		do, target = h.opt.SecretKeys.Finish, "finish"
 	}
-	if err := r.opt.Keys.RecordAudit(r.audited(target)); err != nil {
+	if err := h.opt.Keys.RecordAudit(h.audited(target)); err != nil {
 		return err
 	}
 	webhooks, err := do(context.Background())
 	if err != nil {
 		return err
 	}
-	answer := secretKeysJSON{KeyID: r.opt.Keyring.ID(), OldKeyIDs: []string{}, Webhooks: webhooks}
-	for _, key := range r.opt.Keyring.Keys()[1:] {
-		answer.OldKeyIDs = append(answer.OldKeyIDs, access.KeyID(key))
+	response := secretKeysJSON{KeyID: h.opt.Keyring.ID(), OldKeyIDs: []string{}, Webhooks: webhooks}
+	for _, key := range h.opt.Keyring.Keys()[1:] {
+		response.OldKeyIDs = append(response.OldKeyIDs, access.KeyID(key))
 	}
-	return r.succeed(200, answer)
+	return h.succeed(200, response)
 }

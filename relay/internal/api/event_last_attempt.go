@@ -148,10 +148,6 @@ func (j *eventJSON) addLastAttempts(r *request, f foundEvent, deliveries []state
 	return nil
 }
 
-// readsLogs reports whether the request's key may read the logs of webhooks. Other keys learn how an attempt ended, but
-// not what the endpoint or the network said.
-func (r *request) readsLogs() bool { return r.principal.Role.Allows(read) }
-
 // hideLogs leaves out what only the logs show.
 func (j *deliveryJSON) hideLogs() {
 	if j.Excerpt = nil; j.Error != nil {
@@ -169,7 +165,7 @@ func (j *deliveryJSON) addLastAttempt(f foundEvent, d state.Delivery, a *relay.A
 	var details *relay.AttemptDetails
 	if logIndex, ok := newest[d.Webhook]; ok {
 		var err error
-		if details, err = evidenceAt(f.reader, logIndex); err != nil {
+		if details, err = detailsAt(f.reader, logIndex); err != nil {
 			return err
 		}
 		if details != nil {

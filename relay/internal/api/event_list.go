@@ -23,9 +23,9 @@ type eventFilter struct {
 	status string
 }
 
-func (r *request) eventFilter() (f eventFilter, err error) {
+func readEventFilter(r *request) (f eventFilter, err error) {
 	p := params{request: r}
-	f.Search = state.Search{Store: r.store, Budget: eventBudget}
+	f.Search = state.Search{Store: r.tenant, Budget: eventBudget}
 	f.status = p.choice("status", "pending", "retrying", "succeeded", "dead", "filtered", "cancelled")
 	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.status) // an index finds these deliveries
 	f.Type = p.eventType()
@@ -43,7 +43,7 @@ func (r *request) eventFilter() (f eventFilter, err error) {
 // delivery counts.
 func (f *eventFilter) passes(r *request, deliveries []state.Delivery) bool {
 	return f.status == "" || slices.ContainsFunc(deliveries, func(d state.Delivery) bool {
-		return (f.Webhook == 0 || d.Webhook == f.Webhook) && r.displayState(d).String() == f.status
+		return (f.Webhook == 0 || d.Webhook == f.Webhook) && displayState(r.opt.Registry, d).String() == f.status
 	})
 }
 
@@ -53,9 +53,9 @@ type listed struct {
 	deliveries []state.Delivery
 }
 
-// listEvents lists the tenant's events, the last accepted first.
-func (r *request) listEvents() error {
-	f, err := r.eventFilter()
+// list lists the tenant's events, the last accepted first.
+func (h eventHandler) list() error {
+	f, err := readEventFilter(h.request)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (r *request) listEvents() error {
 				if len(rows) == limit {
 					return false
 				}
-				if f.passes(r, deliveries) {
+				if f.passes(h.request, deliveries) {
 					rows = append(rows, listed{e, deliveries})
 				}
 				return true
@@ -82,7 +82,7 @@ func (r *request) listEvents() error {
 			if err != nil {
 				return nil, err
 			}
-			item, err := r.newEventJSON(e, l.deliveries, shownDeliveries)
+			item, err := h.newJSON(e, l.deliveries, shownDeliveries)
 			if err != nil {
 				return nil, err
 			}
@@ -92,5 +92,5 @@ func (r *request) listEvents() error {
 	if f.Text != "" {
 		list.restAt = state.AcceptedBelow
 	}
-	return list.respond(r)
+	return list.respond(h.request)
 }

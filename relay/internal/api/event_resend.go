@@ -37,7 +37,7 @@ func (e *eventRef) check() error {
 	return nil
 }
 
-func (r *request) readResend() (c resendRequest, err error) {
+func readResend(r *request) (c resendRequest, err error) {
 	since := false
 	err = r.readFields(func(key string, raw []byte) error {
 		since = since || key == "since"
@@ -61,7 +61,8 @@ func (r *request) readResend() (c resendRequest, err error) {
 	case c.asAccepted && !c.single:
 		err = relay.Invalid("as_accepted", "is only allowed with event_id, because missed events have no settings from when they were accepted; leave it out")
 	case c.ranged && !c.missing:
-		err = relay.Invalid("missing", `must be true with since and until, which resend only events that the webhook never got; to resend any other event, send its event_id`)
+		err = relay.Invalid("missing", "must be true with since and until, "+
+			"which resend only events that the webhook never got; to resend any other event, send its event_id")
 	case c.missing && !since:
 		err = relay.Invalid("since", "is required with missing; events published since that time are resent")
 	case !c.single && !since:
@@ -76,54 +77,63 @@ func (r *request) readResend() (c resendRequest, err error) {
 
 // resend sends one event, or all missed events, to the webhook again. If the webhook is paused or inactive, the
 // deliveries wait until it is active, and the response has a warning.
-func (r *request) resend(w *relay.Webhook) error {
-	c, err := r.readResend()
+func (h eventHandler) resend(w *relay.Webhook) error {
+	c, err := readResend(h.request)
 	if err != nil {
 		return err
 	}
 	var s replayedJSON
 	if c.single {
-		s.Replayed, err = r.resendOne(w, &c)
+		s.Replayed, err = h.resendOne(w, &c)
 	} else {
-		s, err = r.startOrCountJob(w, &c.jobFields, c.job(relay.JobResend, w))
+		s, err = c.startOrCount(h.request, w, c.job(relay.JobResend, w))
 	}
 	if err != nil {
 		return err
 	}
 	var warnings []relay.Warning
 	if status, reason := w.Status(); w.DeliveriesPaused() {
-		warnings = append(warnings, relay.Warning{Code: "webhook_held", Message: "the webhook is " + status + ", so resent events wait until it is active (" + reason + ")"})
+		warnings = append(warnings, relay.Warning{
+			Code:    "webhook_held",
+			Message: "the webhook is " + status + ", so resent events wait until it is active (" + reason + ")",
+		})
 	}
-	return r.succeed(200, s, warnings...)
+	return h.succeed(200, s, warnings...)
 }
 
-func (r *request) resendOne(w *relay.Webhook, c *resendRequest) (int, error) {
-	if err := r.opt.Keys.RecordAudit(r.audited(w.ID)); err != nil {
+func (h eventHandler) resendOne(w *relay.Webhook, c *resendRequest) (int, error) {
+	if err := h.opt.Keys.RecordAudit(h.audited(w.ID)); err != nil {
 		return 0, err
 	}
-	f, err := r.findReferencedEvent(&c.eventRef)
+	f, err := c.eventRef.find(h.request)
 	if err != nil {
 		return 0, err
 	}
 	if w.Customer != "" && f.event.Customer != w.Customer {
-		return 0, relay.InvalidBecause("event_id", "the event does not name the customer of this webhook, so it can't be sent there; check the event and the webhook")
+		return 0, relay.InvalidBecause("event_id", "the event does not name the customer of this webhook, "+
+			"so it can't be sent there; check the event and the webhook")
 	}
 	status, err := state.LoadStatus(f.reader)
 	if err != nil {
 		return 0, err
 	}
 	if f.event.Sequence <= status.ExpiredThrough {
-		return 0, &relay.Error{Code: relay.CodeConflict, Field: "event_id", Message: "the event is past its retention and can't be resent; failed deliveries of it can still be replayed"}
+		return 0, &relay.Error{
+			Code:  relay.CodeConflict,
+			Field: "event_id",
+			Message: "the event is past its retention and can't be resent; " +
+				"failed deliveries of it can still be replayed",
+		}
 	}
 	if err := checkHasData(f.event); err != nil {
 		return 0, err
 	}
-	return r.opt.Partitions.Resend(context.Background(), w, f.partition, f.event.Sequence, c.asAccepted)
+	return h.opt.Partitions.Resend(context.Background(), w, f.partition, f.event.Sequence, c.asAccepted)
 }
 
-// findReferencedEvent returns the event that the field event_id selects.
-func (r *request) findReferencedEvent(e *eventRef) (foundEvent, error) {
-	f, err := r.lookUp(e.id, e.key, e.keyed)
+// find returns the event that the field event_id selects.
+func (e *eventRef) find(r *request) (foundEvent, error) {
+	f, err := lookUpEvent(r.opt.Partitions, r.tenant, e.id, e.key, e.keyed)
 	if e, ok := relay.AsError(err); ok {
 		named := *e // other requests may have the same error
 		named.Field = "event_id"

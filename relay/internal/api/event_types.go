@@ -10,18 +10,21 @@ import (
 	"github.com/omnisales/edgerelay/relay/schema"
 )
 
-// listTypes lists the built-in types in the order of the guide, then the tenant's own, sorted by name.
-func (r *request) listTypes() error {
-	read := func(after string, limit int) []*catalogue.Type { return r.opt.Types.List(r.store, after, limit) }
-	return listNamed(r, read, func(t *catalogue.Type) string { return t.Name }, func(t *catalogue.Type) *catalogue.Type { return t })
+// eventTypeHandler serves the built-in event types and the tenant's own.
+type eventTypeHandler struct{ *request }
+
+// list lists the built-in types in the order of the guide, then the tenant's own, sorted by name.
+func (h eventTypeHandler) list() error {
+	read := func(after string, limit int) []*catalogue.Type { return h.opt.Types.List(h.tenant, after, limit) }
+	return listNamed(h.request, read, func(t *catalogue.Type) string { return t.Name }, func(t *catalogue.Type) *catalogue.Type { return t })
 }
 
-func (r *request) getType() error {
-	t, ok := r.opt.Types.Find(r.store, r.id)
+func (h eventTypeHandler) get() error {
+	t, ok := h.opt.Types.Find(h.tenant, h.id)
 	if !ok {
 		return errNoType
 	}
-	return r.succeed(200, t)
+	return h.succeed(200, t)
 }
 
 var errNoType = relay.NotFound("no such event type; GET /api/event-types lists them")
@@ -35,23 +38,27 @@ func ownType(name string) error {
 		return relay.Invalid("name", "must not start with webhook. or delivery., which are reserved for system events")
 	}
 	if _, taken := catalogue.BuiltIn(name); taken {
-		return &relay.Error{Code: relay.CodeConflict, Field: "name", Message: name + " is a built-in event type and can't be changed or deleted; choose another name"}
+		return &relay.Error{
+			Code:    relay.CodeConflict,
+			Field:   "name",
+			Message: name + " is a built-in event type and can't be changed or deleted; choose another name",
+		}
 	}
 	return nil
 }
 
-// putType creates an event type, or changes the given fields of an existing one.
-func (r *request) putType() error {
-	body, _, err := r.body()
+// put creates an event type, or changes the given fields of an existing one.
+func (h eventTypeHandler) put() error {
+	body, _, err := h.body()
 	if err != nil {
 		return err
 	}
-	if err := ownType(r.id); err != nil {
+	if err := ownType(h.id); err != nil {
 		return err
 	}
 	for try := 0; ; try++ {
-		t, was := &relay.EventType{Store: r.store, Name: r.id}, record{}
-		if old, ok := r.opt.Types.Find(r.store, r.id); ok {
+		t, was := &relay.EventType{Store: h.tenant, Name: h.id}, record{}
+		if old, ok := h.opt.Types.Find(h.tenant, h.id); ok {
 			t.Version, t.Description, t.Sample, t.Schema = old.Version, old.Description, old.Sample, old.Schema
 			was = recordOf(old)
 		}
@@ -60,14 +67,14 @@ func (r *request) putType() error {
 			return err
 		}
 		item := &catalogue.Type{Name: t.Name, Description: t.Description, Sample: t.Sample, Schema: t.Schema, Custom: true}
-		err := r.opt.Meta.PutEventType(r.audited(r.id, changesOf(was, recordOf(item))...), t)
+		err := h.opt.Meta.PutEventType(h.audited(h.id, changesOf(was, recordOf(item))...), t)
 		if e, ok := relay.AsError(err); ok && e.Code == relay.CodeConflict && try < 10 {
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		return r.succeed(200, item, in.warnings...)
+		return h.succeed(200, item, in.warnings...)
 	}
 }
 
@@ -113,9 +120,9 @@ func (in *typeInput) read(body []byte) error {
 // check compiles the schema, so that no invalid one is stored, and validates the sample with it.
 func (in *typeInput) check() error {
 	s, err := schema.Compile(in.t.Schema)
-	var fault *schema.ValidationError
-	if errors.As(err, &fault) {
-		return relay.Invalid(canonical.JoinPath("schema", fault.Path), fault.Reason)
+	var invalid *schema.ValidationError
+	if errors.As(err, &invalid) {
+		return relay.Invalid(canonical.JoinPath("schema", invalid.Path), invalid.Reason)
 	}
 	if err != nil {
 		return err
@@ -123,29 +130,10 @@ func (in *typeInput) check() error {
 	if in.t.Sample == nil {
 		return nil
 	}
-	if fault := s.Check(in.t.Sample); fault != nil {
-		return relay.Invalid(canonical.JoinPath("sample", fault.Path), fault.Reason+", according to schema")
+	if invalid := s.Check(in.t.Sample); invalid != nil {
+		return relay.Invalid(canonical.JoinPath("sample", invalid.Path), invalid.Reason+", according to schema")
 	}
 	return nil
-}
-
-// readObject converts an object to canonical JSON. inexact has the paths of numbers that a double cannot represent
-// exactly.
-func readObject(raw []byte, name string, maxBytes int) (out []byte, inexact []string, err error) {
-	if raw[0] != '{' {
-		return nil, nil, relay.Invalid(name, "must be an object")
-	}
-	out, inexact, err = canonical.AppendNested(nil, raw)
-	var fault *canonical.Error
-	switch {
-	case errors.As(err, &fault):
-		return nil, nil, relay.Invalid(canonical.JoinPath(name, fault.Path), fault.Reason)
-	case err != nil:
-		return nil, nil, err
-	case len(out) > maxBytes:
-		return nil, nil, relay.Invalid(name, fmt.Sprintf("must be at most %d bytes long", maxBytes))
-	}
-	return out, inexact, nil
 }
 
 func (in *typeInput) object(raw []byte, name string, maxBytes int) ([]byte, error) {
@@ -155,28 +143,38 @@ func (in *typeInput) object(raw []byte, name string, maxBytes int) ([]byte, erro
 	}
 	if name == "sample" {
 		for _, path := range inexact {
-			in.warnings = append(in.warnings, relay.Warning{Code: "number_not_exact", Field: canonical.JoinPath(name, path), Message: canonical.JoinPath(name, path) + " has a number that loses precision in JavaScript and other JSON parsers; make it a string"})
+			in.warnings = append(in.warnings, relay.Warning{
+				Code:  "number_not_exact",
+				Field: canonical.JoinPath(name, path),
+				Message: canonical.JoinPath(name, path) + " has a number that loses precision in JavaScript and " +
+					"other JSON parsers; make it a string",
+			})
 		}
 	}
 	return out, nil
 }
 
-// deleteType deletes one of the tenant's own event types. Webhooks keep the type in their lists and events that were
+// delete deletes one of the tenant's own event types. Webhooks keep the type in their lists and events that were
 // already accepted are still delivered. They get no new events of this type until it is created again.
-func (r *request) deleteType() error {
-	t, ok := r.opt.Types.Find(r.store, r.id)
+func (h eventTypeHandler) delete() error {
+	t, ok := h.opt.Types.Find(h.tenant, h.id)
 	if !ok {
 		return errNoType
 	}
-	if err := ownType(r.id); err != nil {
+	if err := ownType(h.id); err != nil {
 		return err
 	}
-	if err := r.opt.Meta.DeleteEventType(r.audited(r.id, changesOf(recordOf(t), record{})...), r.store, r.id); err != nil {
+	if err := h.opt.Meta.DeleteEventType(h.audited(h.id, changesOf(recordOf(t), record{})...), h.tenant, h.id); err != nil {
 		return err
 	}
 	var warnings []relay.Warning
-	if n := r.opt.Registry.CountByEventType(r.store, r.id); n > 0 {
-		warnings = append(warnings, relay.Warning{Code: "type_in_use", Field: "name", Message: fmt.Sprintf("%d webhooks still subscribe to this event type by name; they get no events of it until you create it again", n)})
+	if n := h.opt.Registry.CountByEventType(h.tenant, h.id); n > 0 {
+		warnings = append(warnings, relay.Warning{
+			Code:  "type_in_use",
+			Field: "name",
+			Message: fmt.Sprintf("%d webhooks still subscribe to this event type by name; "+
+				"they get no events of it until you create it again", n),
+		})
 	}
-	return r.succeed(200, map[string]string{"id": r.id, "name": r.id}, warnings...)
+	return h.succeed(200, map[string]string{"id": h.id, "name": h.id}, warnings...)
 }

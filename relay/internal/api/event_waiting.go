@@ -80,7 +80,9 @@ func heldBack(w *relay.Webhook) *waitingJSON {
 		return &waitingJSON{waitsInactive, "The webhook is switched off; the delivery continues when is_active is true again.", nil}
 	case len(w.Quarantined) > 0:
 		q := &w.Quarantined[0]
-		message := fmt.Sprintf("Plugin %s@%d was stopped because it kept failing: %s. The delivery continues when the webhook uses a corrected version.", q.Name, q.Version, strings.TrimSuffix(q.Reason, "."))
+		message := fmt.Sprintf("Plugin %s@%d was stopped because it kept failing: %s. "+
+			"The delivery continues when the webhook uses a corrected version.",
+			q.Name, q.Version, strings.TrimSuffix(q.Reason, "."))
 		return &waitingJSON{waitsPlugin, message, relay.FormatTime(q.At)}
 	case w.Paused:
 		return &waitingJSON{waitsPaused, "The webhook is paused; the delivery continues when it is resumed.", nil}

@@ -84,7 +84,7 @@ func TestCauseOfAFailure(t *testing.T) {
 func BenchmarkProblems(b *testing.B) {
 	find := func(healthy int) func() {
 		r := testRequest(b)
-		r.store = 1
+		r.tenant = 1
 		r.opt.Receivers, r.opt.Partitions = well{}, noFailures{}
 		webhooks := r.opt.Registry
 		for i := range healthy {
@@ -93,7 +93,7 @@ func BenchmarkProblems(b *testing.B) {
 			webhooks.Put(w)
 		}
 		return func() {
-			if n := len(r.problems()); n != 0 {
+			if n := len(findProblems(&r.opt, r.tenant)); n != 0 {
 				b.Fatal(n)
 			}
 		}

@@ -39,20 +39,20 @@ func (g *failureGroup) add(reader state.Reader, f *relay.Failure) {
 
 // listCauses groups a webhook's failed deliveries by cause, the largest group first. It counts the newest scanLimit
 // failures of each partition.
-func (r *request) listCauses(w *relay.Webhook) error {
-	filter, err := r.failureFilter()
+func (h failureHandler) listCauses(w *relay.Webhook) error {
+	filter, err := readFailureFilter(h.request)
 	if err != nil {
 		return err
 	}
 	filter.status = cmp.Or(filter.status, "dead")
-	readers, warnings, err := r.readers()
+	readers, warnings, err := h.readers()
 	if err != nil {
 		return err
 	}
 	groups, partial := map[relay.FailureCause]*failureGroup{}, false
 	for _, reader := range readers {
 		rest, err := filter.scan(reader, w.Ordinal, 0, func(f *relay.Failure) bool {
-			f.Error = r.shownError(f.Error)
+			f.Error = h.shownError(f.Error)
 			cause := relay.FailureCause{ResponseCode: f.StatusCode, Error: relay.CommonError(f.Error)}
 			if groups[cause] == nil {
 				groups[cause] = &failureGroup{}
@@ -69,7 +69,7 @@ func (r *request) listCauses(w *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
-	return r.write(200, envelope{Success: true, Data: causes, AtLeast: partial || len(causes) < len(groups), Warnings: warnings})
+	return h.write(200, envelope{Success: true, Data: causes, AtLeast: partial || len(causes) < len(groups), Warnings: warnings})
 }
 
 func newCausesJSON(groups map[relay.FailureCause]*failureGroup) ([]causeJSON, error) {
@@ -100,6 +100,6 @@ func failureExcerpt(reader state.Reader, f *relay.Failure) (*string, error) {
 	if err != nil || newest[f.Webhook] == 0 {
 		return nil, err
 	}
-	details, err := evidenceAt(reader, newest[f.Webhook])
+	details, err := detailsAt(reader, newest[f.Webhook])
 	return responseExcerpt(details), err
 }

@@ -19,7 +19,7 @@ type failureFilter struct {
 	since, until  int64
 }
 
-func (r *request) failureFilter() (f failureFilter, err error) {
+func readFailureFilter(r *request) (f failureFilter, err error) {
 	p := params{request: r}
 	f.status, f.cause.Error = p.choice("status", "dead", "replaying", "replayed"), p.get("error")
 	if len(f.cause.Error) > maxErrorFilter {

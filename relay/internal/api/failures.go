@@ -8,6 +8,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
+// failureHandler serves a webhook's failed deliveries and their replay.
+type failureHandler struct{ *request }
+
 type failureJSON struct {
 	ID               string          `json:"id"`
 	EventID          string          `json:"event_id"`
@@ -34,8 +37,11 @@ func failureStatus(s relay.State) string {
 }
 
 func newFailureJSON(reader state.Reader, w *relay.Webhook, f *relay.Failure) (*failureJSON, error) {
-	s := &failureJSON{ID: f.ID, EventID: f.EventID, Event: f.EventType, Webhook: w.ID, Attempts: f.Attempts,
-		LastResponseCode: orNull(f.StatusCode), LastError: orNull(f.Error), Status: failureStatus(f.State), CreatedAt: relay.FormatTime(f.CreatedAt), FailedAt: at(f.FailedAt)}
+	s := &failureJSON{
+		ID: f.ID, EventID: f.EventID, Event: f.EventType, Webhook: w.ID, Attempts: f.Attempts,
+		LastResponseCode: orNull(f.StatusCode), LastError: orNull(f.Error), Status: failureStatus(f.State),
+		CreatedAt: relay.FormatTime(f.CreatedAt), FailedAt: at(f.FailedAt),
+	}
 	ev, err := state.LoadEvent(reader, f.Sequence)
 	if err != nil {
 		return nil, err
@@ -49,9 +55,9 @@ func newFailureJSON(reader state.Reader, w *relay.Webhook, f *relay.Failure) (*f
 	return s, nil
 }
 
-// listFailures lists the dead-letter queue, newest first.
-func (r *request) listFailures(w *relay.Webhook) error {
-	filter, err := r.failureFilter()
+// list lists the dead-letter queue, newest first.
+func (h failureHandler) list(w *relay.Webhook) error {
+	filter, err := readFailureFilter(h.request)
 	if err != nil {
 		return err
 	}
@@ -61,7 +67,7 @@ func (r *request) listFailures(w *relay.Webhook) error {
 				if len(rows) == limit {
 					return false
 				}
-				f.Error = r.shownError(f.Error)
+				f.Error = h.shownError(f.Error)
 				rows = append(rows, *f)
 				return true
 			})
@@ -70,7 +76,7 @@ func (r *request) listFailures(w *relay.Webhook) error {
 		position: func(f *relay.Failure) (uint64, int64) { return f.QueueIndex, f.FailedAt },
 		show:     func(reader state.Reader, f *relay.Failure) (any, error) { return newFailureJSON(reader, w, f) },
 	}
-	return list.respond(r)
+	return list.respond(h.request)
 }
 
 // replayRequest is the body of POST .../replay. It has exactly one of the ways to select failures.
@@ -133,23 +139,11 @@ func readReplay(body []byte) (c replayRequest, err error) {
 	return c, err
 }
 
-func readTimeField(raw []byte, name string, to *int64) (err error) {
-	if raw[0] != '"' {
-		*to, err = parseTime(string(raw), name)
-		return err
-	}
-	var s string
-	if err = readString(raw, name, &s, 64); err == nil {
-		*to, err = parseDate(s, name) // in a string, "2025" is an invalid date, not a second of 1970
-	}
-	return err
-}
-
 // replayAtOnce is how many failures are replayed before the response. For more, a job is started.
 const replayAtOnce = 500
 
-func (r *request) replay(w *relay.Webhook) error {
-	body, _, err := r.body()
+func (h failureHandler) replay(w *relay.Webhook) error {
+	body, _, err := h.body()
 	if err != nil {
 		return err
 	}
@@ -158,28 +152,28 @@ func (r *request) replay(w *relay.Webhook) error {
 		return err
 	}
 	if c.single {
-		if err := r.mustExist(w, c.ids[0]); err != nil {
+		if err := h.mustExist(w, c.ids[0]); err != nil {
 			return err
 		}
 	}
 	if len(c.ids) > 0 && len(c.ids) <= replayAtOnce && c.perSecond == 0 && !c.dryRun {
-		return r.result(r.replayNow(w, &c))
+		return h.result(h.replayNow(w, &c))
 	}
 	j := c.job(relay.JobReplay, w)
 	j.Failures, j.ResponseCode, j.Error = c.ids, c.cause.ResponseCode, c.cause.Error
-	return r.result(r.startOrCountJob(w, &c.jobFields, j))
+	return h.result(c.startOrCount(h.request, w, j))
 }
 
-func (r *request) replayNow(w *relay.Webhook, c *replayRequest) (s replayedJSON, err error) {
-	if err := r.opt.Keys.RecordAudit(r.audited(w.ID)); err != nil {
+func (h failureHandler) replayNow(w *relay.Webhook, c *replayRequest) (s replayedJSON, err error) {
+	if err := h.opt.Keys.RecordAudit(h.audited(w.ID)); err != nil {
 		return s, err
 	}
-	s.Replayed, err = r.opt.Partitions.Replay(context.Background(), w, c.ids, c.asAccepted)
+	s.Replayed, err = h.opt.Partitions.Replay(context.Background(), w, c.ids, c.asAccepted)
 	return s, err
 }
 
-func (r *request) mustExist(w *relay.Webhook, id string) error {
-	readers, err := r.opt.Partitions.ReadLinearizable(context.Background())
+func (h failureHandler) mustExist(w *relay.Webhook, id string) error {
+	readers, err := h.opt.Partitions.ReadLinearizable(context.Background())
 	if err != nil {
 		return err
 	}
@@ -188,5 +182,9 @@ func (r *request) mustExist(w *relay.Webhook, id string) error {
 			return err
 		}
 	}
-	return &relay.Error{Code: relay.CodeNotFound, Field: "failure_id", Message: "no such failed delivery; GET /api/webhooks/{id}/replay lists those of the webhook"}
+	return &relay.Error{
+		Code:    relay.CodeNotFound,
+		Field:   "failure_id",
+		Message: "no such failed delivery; GET /api/webhooks/{id}/replay lists those of the webhook",
+	}
 }

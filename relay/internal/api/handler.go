@@ -13,50 +13,104 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/valyala/fasthttp"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
-func (s *Server) handle(ctx *fasthttp.RequestCtx) { s.answer(ctx, (*request).serve) }
+// handle takes a request through all its steps: begin, dispatch and finish.
+func (s *Server) handle(ctx *fasthttp.RequestCtx) {
+	r := s.begin(ctx)
+	defer r.finish()
+	defer r.failOnPanic()
+	if err := r.dispatch(); err != nil {
+		r.fail(err)
+	}
+}
 
-// answer runs do, writes the response and logs the request once.
-func (s *Server) answer(ctx *fasthttp.RequestCtx, do handler) {
-	r := &request{Server: s, RequestCtx: ctx}
+// reject responds with an error to a request that was not read to its end, and therefore doesn't reach handle.
+func (s *Server) reject(ctx *fasthttp.RequestCtx, err error) {
+	drain(ctx)
+	r := s.begin(ctx)
+	r.fail(err)
+	r.finish()
+}
+
+// begin gives a request its id and sets the headers that every response has.
+func (s *Server) begin(ctx *fasthttp.RequestCtx) *request {
+	r := &request{Server: s, RequestCtx: ctx, requestID: requestID(ctx.Request.Header.Peek("X-Request-Id"))}
 	h := &ctx.Response.Header
-	r.requestID = requestID(ctx.Request.Header.Peek("X-Request-Id"))
 	h.Set("X-Request-Id", r.requestID)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")
-	r.run(do)
-	r.measurePublish()
-	if r.endSpan != nil {
-		r.endSpan(r.Response.StatusCode(), r.code, r.published)
-	}
-	r.compress()
-	ctx.Response.SkipBody = ctx.IsHead()
-	r.log()
+	return r
 }
 
-// measurePublish passes the result of a publish request to the metrics. Errors of single events in a batch are there
-// already.
-func (r *request) measurePublish() {
-	switch {
-	case r.opt.Publishes == nil || r.route == nil || r.route.role != publish:
-	case r.code != "":
-		r.opt.Publishes.PublishFailed(r.code)
-	case r.Response.StatusCode() == fasthttp.StatusAccepted:
-		r.opt.Publishes.Published(r.published, time.Since(r.Time()))
+// dispatch serves a file of the UI, or admits the request and calls the handler of its route.
+func (r *request) dispatch() error {
+	if (pageHandler{r}).showFile() {
+		return nil
 	}
-}
-
-// run calls do and responds with 500 if it panics, so that a bug in one request does not end others.
-func (r *request) run(do handler) {
-	defer func() {
-		if p := recover(); p != nil {
-			r.fail(fmt.Errorf("panic: %v\n%s", p, debug.Stack()))
+	if err := r.admit(); err != nil {
+		return err
+	}
+	if r.route.audit != "" {
+		if err := r.checkCustomerRate(&r.changeRates, &customerChanges, "changes"); err != nil {
+			return err
 		}
-	}()
-	if err := do(r); err != nil {
-		r.fail(err)
 	}
+	return r.withIdempotencyKey(r.route.handler)
+}
+
+// admit finds the route, authenticates the sender and validates everything that the route table describes. So handlers
+// only get requests that they can process.
+func (r *request) admit() error {
+	r.methods, r.variables = r.routes.find(string(r.Path()))
+	method := string(r.Method())
+	if method == fasthttp.MethodHead {
+		method = fasthttp.MethodGet // the server omits the body
+	}
+	r.route = r.methods[method]
+	if r.route == nil || !r.route.public {
+		if err := r.authenticate(); err != nil {
+			return err
+		}
+	}
+	switch {
+	case r.methods == nil:
+		return relay.NotFound("no such endpoint; see /api/docs")
+	case r.route == nil && method == fasthttp.MethodOptions:
+		r.route = &route{handler: respondAllowed}
+	case r.route == nil:
+		r.Response.Header.Set("Allow", r.allowed())
+		return &relay.Error{Code: codeMethod, Message: "this endpoint supports only " + r.allowed()}
+	case !r.route.public && !r.route.permits(r.principal.Role):
+		return &relay.Error{
+			Code: relay.CodeForbidden,
+			Message: "this request needs an API key with the role " + r.route.roles() +
+				"; yours has the role " + string(r.principal.Role),
+		}
+	}
+	if err := r.checkQuery(); err != nil {
+		return err
+	}
+	_, err := r.mediaType()
+	return err
+}
+
+// failOnPanic turns a panic into the response 500, so that a bug in one request does not end others. It must be
+// deferred.
+func (r *request) failOnPanic() {
+	if p := recover(); p != nil {
+		r.fail(fmt.Errorf("panic: %v\n%s", p, debug.Stack()))
+	}
+}
+
+// finish measures, compresses and logs the response.
+func (r *request) finish() {
+	publishHandler{r}.measure()
+	r.compress()
+	r.Response.SkipBody = r.IsHead()
+	r.log()
 }
 
 // requestID returns the caller's request id if it is valid, so that the logs of both sides can be matched. Otherwise it
@@ -86,14 +140,16 @@ func (r *request) log() {
 	if !r.opt.Logger.Enabled(context.Background(), level) {
 		return
 	}
-	attrs := append(make([]slog.Attr, 0, 10), slog.String("request_id", r.requestID), slog.String("method", shorten(string(r.Method()))), slog.String("path", shorten(string(r.Path()))), slog.Int("status", status))
+	attrs := append(make([]slog.Attr, 0, 10), slog.String("request_id", r.requestID),
+		slog.String("method", shorten(string(r.Method()))), slog.String("path", shorten(string(r.Path()))),
+		slog.Int("status", status))
 	if !r.Response.IsBodyStream() {
 		attrs = append(attrs, slog.Int("received_bytes", len(r.Request.Body())), slog.Int("sent_bytes", len(r.Response.Body())))
 	}
 	if began := r.Time(); !began.IsZero() {
 		attrs = append(attrs, slog.Float64("duration_ms", ms(time.Since(began).Microseconds())))
 	}
-	if r.store != 0 {
+	if r.tenant != 0 {
 		attrs = append(attrs, slog.String("store", r.principal.Store.Name))
 	}
 	if r.code != "" {

@@ -9,6 +9,9 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
+// jobHandler serves replay jobs. jobFields.startOrCount starts them.
+type jobHandler struct{ *request }
+
 // Jobs replays or resends many deliveries of a webhook in the background. A job survives restarts and ends when it is
 // done or cancelled, or when the webhook is deleted. jobs.Jobs implements it.
 type Jobs interface {
@@ -27,8 +30,9 @@ type Jobs interface {
 }
 
 const (
-	// jobAnswer is how long a response waits for the job. A job that ends within this time is reported with its result.
-	jobAnswer = time.Second
+	// awaitJobTime is how long a response waits for the job. A job that ends within this time is reported with its
+	// result.
+	awaitJobTime = time.Second
 	// countWithin is the time limit for counting in a dry run.
 	countWithin = 10 * time.Second
 )
@@ -87,7 +91,10 @@ func (f *jobFields) check(one string) error {
 }
 
 func (f *jobFields) job(kind string, w *relay.Webhook) *relay.ReplayJob {
-	return &relay.ReplayJob{Store: w.Store, Webhook: w.Ordinal, Kind: kind, Since: f.since, Until: f.until, Event: f.event, AsAccepted: f.asAccepted, PerSecond: f.perSecond}
+	return &relay.ReplayJob{
+		Store: w.Store, Webhook: w.Ordinal, Kind: kind, Since: f.since, Until: f.until, Event: f.event,
+		AsAccepted: f.asAccepted, PerSecond: f.perSecond,
+	}
 }
 
 type replayedJSON struct {
@@ -98,9 +105,9 @@ type replayedJSON struct {
 	AtLeast bool `json:"at_least,omitempty"`
 }
 
-// startOrCountJob starts a job, or only counts its deliveries if dry_run is set. If the job ends soon, the response has
+// startOrCount starts a job, or only counts its deliveries if dry_run is set. If the job ends soon, the response has
 // its result.
-func (r *request) startOrCountJob(w *relay.Webhook, f *jobFields, j *relay.ReplayJob) (replayedJSON, error) {
+func (f *jobFields) startOrCount(r *request, w *relay.Webhook, j *relay.ReplayJob) (replayedJSON, error) {
 	if f.dryRun {
 		ctx, cancel := context.WithTimeout(context.Background(), countWithin)
 		defer cancel()
@@ -112,7 +119,7 @@ func (r *request) startOrCountJob(w *relay.Webhook, f *jobFields, j *relay.Repla
 	if err != nil {
 		return replayedJSON{}, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), jobAnswer)
+	ctx, cancel := context.WithTimeout(context.Background(), awaitJobTime)
 	defer cancel()
 	if j, err = r.opt.Jobs.AwaitJob(ctx, j); err != nil {
 		return replayedJSON{}, err
@@ -148,13 +155,18 @@ type jobJSON struct {
 	EndedAt    any    `json:"ended_at"`
 }
 
-func (r *request) newJobJSON(j *relay.ReplayJob) (*jobJSON, error) {
-	p, counted, err := r.opt.Jobs.JobProgress(j)
+func (h jobHandler) newJSON(j *relay.ReplayJob) (*jobJSON, error) {
+	p, counted, err := h.opt.Jobs.JobProgress(j)
 	if err != nil {
 		return nil, err
 	}
-	s := &jobJSON{ID: j.ID, Kind: j.Kind, Status: "running", Done: p.Done, Replayed: p.Replayed, Since: at(j.Since), Until: at(j.Until), Event: j.Event, Code: j.ResponseCode, Error: r.shownError(j.Error), AsAccepted: j.AsAccepted, Automatic: j.Automatic, PerSecond: orNull(j.PerSecond), CreatedAt: at(j.CreatedAt), EndedAt: at(max(j.CancelledAt, j.EndedAt))}
-	if w := r.opt.Registry.Webhook(j.Webhook); w != nil {
+	s := &jobJSON{
+		ID: j.ID, Kind: j.Kind, Status: "running", Done: p.Done, Replayed: p.Replayed, Since: at(j.Since),
+		Until: at(j.Until), Event: j.Event, Code: j.ResponseCode, Error: h.shownError(j.Error),
+		AsAccepted: j.AsAccepted, Automatic: j.Automatic, PerSecond: orNull(j.PerSecond),
+		CreatedAt: at(j.CreatedAt), EndedAt: at(max(j.CancelledAt, j.EndedAt)),
+	}
+	if w := h.opt.Registry.Webhook(j.Webhook); w != nil {
 		s.Webhook = w.ID
 	}
 	if counted {
@@ -169,46 +181,46 @@ func (r *request) newJobJSON(j *relay.ReplayJob) (*jobJSON, error) {
 	return s, nil
 }
 
-// listJobs lists a webhook's jobs, newest first.
-func (r *request) listJobs(w *relay.Webhook) error {
-	limit, before, err := r.pageBefore()
+// list lists a webhook's jobs, newest first.
+func (h jobHandler) list(w *relay.Webhook) error {
+	limit, before, err := h.pageBefore()
 	if err != nil {
 		return err
 	}
 	items, next := []*jobJSON{}, ""
-	var fault error
-	err = r.opt.Jobs.Jobs(w.Ordinal, before, func(j *relay.ReplayJob) bool {
+	var jobErr error
+	err = h.opt.Jobs.Jobs(w.Ordinal, before, func(j *relay.ReplayJob) bool {
 		if len(items) == limit {
-			next = r.cursorOf(j.Number + 1)
+			next = h.cursorOf(j.Number + 1)
 			return false
 		}
 		var s *jobJSON
-		s, fault = r.newJobJSON(j)
+		s, jobErr = h.newJSON(j)
 		items = append(items, s)
-		return fault == nil
+		return jobErr == nil
 	})
-	if err = cmp.Or(err, fault); err != nil {
+	if err = cmp.Or(err, jobErr); err != nil {
 		return err
 	}
-	return r.list(items, next)
+	return h.respondPage(items, next)
 }
 
-func (r *request) getJob() error {
-	j, err := r.findJob()
+func (h jobHandler) get() error {
+	j, err := h.find()
 	if err != nil {
 		return err
 	}
-	return r.result(r.newJobJSON(j))
+	return h.result(h.newJSON(j))
 }
 
-// findJob returns the job in the path.
-func (r *request) findJob() (*relay.ReplayJob, error) {
-	j, err := r.opt.Jobs.FindJob(r.store, r.id)
+// find returns the job in the path.
+func (h jobHandler) find() (*relay.ReplayJob, error) {
+	j, err := h.opt.Jobs.FindJob(h.tenant, h.id)
 	if err != nil {
 		return nil, err
 	}
-	if j != nil && r.principal.Customer != "" {
-		if w := r.opt.Registry.Webhook(j.Webhook); w == nil || w.Customer != r.principal.Customer {
+	if j != nil && h.principal.Customer != "" {
+		if w := h.opt.Registry.Webhook(j.Webhook); w == nil || w.Customer != h.principal.Customer {
 			j = nil
 		}
 	}
@@ -218,14 +230,14 @@ func (r *request) findJob() (*relay.ReplayJob, error) {
 	return j, nil
 }
 
-// cancelJob cancels a job. Cancelling it again has no effect.
-func (r *request) cancelJob() error {
-	if _, err := r.findJob(); err != nil {
+// cancel cancels a job. Cancelling it again has no effect.
+func (h jobHandler) cancel() error {
+	if _, err := h.find(); err != nil {
 		return err
 	}
-	j, err := r.opt.Jobs.CancelJob(r.audited(r.id), r.store, r.id)
+	j, err := h.opt.Jobs.CancelJob(h.audited(h.id), h.tenant, h.id)
 	if err != nil {
 		return err
 	}
-	return r.result(r.newJobJSON(j))
+	return h.result(h.newJSON(j))
 }

@@ -158,41 +158,11 @@ func (r *route) errors() []sharedResponse {
 	if r.body > 0 {
 		all = append(all, sharedResponse{"415", "UnsupportedMediaType"})
 	}
-	return append(all, sharedResponse{"429", "Overloaded"}, sharedResponse{"431", "HeadersTooLarge"}, sharedResponse{"500", "Internal"}, sharedResponse{"503", "Unavailable"})
+	return append(all, sharedResponse{"429", "Overloaded"}, sharedResponse{"431", "HeadersTooLarge"},
+		sharedResponse{"500", "Internal"}, sharedResponse{"503", "Unavailable"})
 }
 
 // openAPI returns a function that builds the document at the first call.
 func openAPI(all []route) func() ([]byte, error) {
 	return sync.OnceValues(func() ([]byte, error) { return document(all) })
-}
-
-func (r *request) showDocument() error {
-	doc, err := r.document()
-	if err != nil {
-		return err
-	}
-	r.SetContentType("application/json")
-	r.Response.SetBodyRaw(doc)
-	return nil
-}
-
-//go:embed docs/page.html docs/page.js docs/page.css
-var page embed.FS
-
-// pagePolicy lets the page load only files from this node.
-const pagePolicy = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
-
-// showPage returns a handler for one of the files of the page that displays the OpenAPI document.
-func showPage(name, mediaType string) handler {
-	return func(r *request) error {
-		text, err := page.ReadFile("docs/" + name)
-		if err != nil {
-			return err
-		}
-		r.Response.Header.Set("Content-Security-Policy", pagePolicy)
-		r.Response.Header.Set("Referrer-Policy", "no-referrer")
-		r.SetContentType(mediaType)
-		r.Response.SetBodyRaw(text)
-		return nil
-	}
 }

@@ -9,14 +9,14 @@ type Manual interface {
 	File(path string) (text []byte, mediaType, tag string, found bool)
 }
 
-func (r *request) showManual() error {
-	text, mediaType, tag, found := r.opt.Manual.File(string(r.Path()))
+func (h pageHandler) showManual() error {
+	text, mediaType, tag, found := h.opt.Manual.File(string(h.Path()))
 	if !found {
-		r.Request.Header.Del("If-None-Match") // the answer is 404, not 304
+		h.Request.Header.Del("If-None-Match") // the response is 404, not 304
 	}
-	r.sendFile(text, mediaType, tag, false)
+	h.sendFile(text, mediaType, tag, false)
 	if !found {
-		r.SetStatusCode(fasthttp.StatusNotFound)
+		h.SetStatusCode(fasthttp.StatusNotFound)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func listNamed[T, S any](r *request, read func(after string, limit int) []T, nam
 	for i, t := range page {
 		items[i] = toJSON(t)
 	}
-	return r.list(items, next)
+	return r.respondPage(items, next)
 }
 
 // cursorOfName is the start of a cursor that has a name.

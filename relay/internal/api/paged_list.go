@@ -69,7 +69,7 @@ func (p *pagedList[T]) respond(r *request) error {
 	}
 	next := p.next(r, pages, len(items) > 0)
 	if p.restAt == nil {
-		return r.list(items, next, warnings...)
+		return r.respondPage(items, next, warnings...)
 	}
 	if newest := p.newest(pages, searchedTo); newest != nil {
 		_, searchedTo = p.position(&newest.rows[0])

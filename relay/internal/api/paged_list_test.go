@@ -154,18 +154,18 @@ func TestSearchStaysInOrder(t *testing.T) {
 		if err := search.respond(r); err != nil || page > 100 {
 			t.Fatalf("page %d: %v", page, err)
 		}
-		var answer struct {
+		var response struct {
 			Data  []int64
 			Next  string     `json:"next_cursor"`
 			Since *time.Time `json:"searched_since"`
 		}
-		if err := json.Unmarshal(r.Response.Body(), &answer); err != nil {
+		if err := json.Unmarshal(r.Response.Body(), &response); err != nil {
 			t.Fatal(err)
 		}
-		got, cursor = append(got, answer.Data...), answer.Next
+		got, cursor = append(got, response.Data...), response.Next
 		since := int64(0)
-		if answer.Since != nil {
-			since = answer.Since.UnixMilli()
+		if response.Since != nil {
+			since = response.Since.UnixMilli()
 		}
 		newer := len(slices.DeleteFunc(slices.Clone(want), func(at int64) bool { return at <= since }))
 		if (since == 0) != (cursor == "") || newer > len(got) {

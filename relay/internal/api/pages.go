@@ -8,6 +8,9 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
+// pageHandler serves the files for browsers: the admin UI, the portal, the manual and the API reference.
+type pageHandler struct{ *request }
+
 // UIFiles has the files of the admin UI. ui.UI implements it.
 type UIFiles interface {
 	// File returns the file at a path, or nil if there is none. The path of an immutable file changes with its content.
@@ -16,37 +19,38 @@ type UIFiles interface {
 
 // uiPolicy lets the pages run scripts and send requests only from and to this node. It forbids inline scripts and
 // frames.
-const uiPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+const uiPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; " +
+	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
 // showFile responds to a request for a file of the admin UI, and returns false for other requests. The files need no
 // authentication. They get all data from the API, with the user's key.
-func (r *request) showFile() bool {
-	if !r.IsGet() && !r.IsHead() {
+func (h pageHandler) showFile() bool {
+	if !h.IsGet() && !h.IsHead() {
 		return false
 	}
-	h := &r.Response.Header
-	if to := map[string]string{"/": "/webhooks", "/docs/": "/docs"}[string(r.Path())]; to != "" {
-		h.Set("Location", to)
-		r.SetStatusCode(fasthttp.StatusFound)
+	header := &h.Response.Header
+	if to := map[string]string{"/": "/webhooks", "/docs/": "/docs"}[string(h.Path())]; to != "" {
+		header.Set("Location", to)
+		h.SetStatusCode(fasthttp.StatusFound)
 		return true
 	}
-	text, mediaType, tag, immutable := r.opt.UIFiles.File(string(r.Path()))
+	text, mediaType, tag, immutable := h.opt.UIFiles.File(string(h.Path()))
 	if text == nil {
 		return false
 	}
 	policy := uiPolicy
-	if rest, ok := strings.CutPrefix(string(r.Path()), "/portal/"); ok {
+	if rest, ok := strings.CutPrefix(string(h.Path()), "/portal/"); ok {
 		tenant, _, _ := strings.Cut(rest, "/")
-		policy = r.portalPolicy(tenant)
+		policy = h.portalPolicy(tenant)
 	}
-	r.sendFile(text, mediaType, tag, immutable)
-	h.Set("Content-Security-Policy", policy)
+	h.sendFile(text, mediaType, tag, immutable)
+	header.Set("Content-Security-Policy", policy)
 	return true
 }
 
 // portalPolicy returns the policy for the portal of a tenant, which the tenant's sites may show in a frame.
-func (r *request) portalPolicy(tenant string) string {
-	s, ok := r.opt.Directory.TenantByName(tenant)
+func (h pageHandler) portalPolicy(tenant string) string {
+	s, ok := h.opt.Directory.TenantByName(tenant)
 	if !ok || s.Settings == nil {
 		return uiPolicy
 	}
@@ -61,19 +65,19 @@ func (r *request) portalPolicy(tenant string) string {
 }
 
 // sendFile responds with a file, or with 304 if the browser already has it.
-func (r *request) sendFile(text []byte, mediaType, tag string, immutable bool) {
-	h := &r.Response.Header
-	h.Set("Content-Security-Policy", uiPolicy)
-	h.Set("Referrer-Policy", "no-referrer")
-	h.Set("ETag", tag)
-	h.Set("Cache-Control", "no-cache") // the browser must check for a new version
+func (h pageHandler) sendFile(text []byte, mediaType, tag string, immutable bool) {
+	header := &h.Response.Header
+	header.Set("Content-Security-Policy", uiPolicy)
+	header.Set("Referrer-Policy", "no-referrer")
+	header.Set("ETag", tag)
+	header.Set("Cache-Control", "no-cache") // the browser must check for a new version
 	if immutable {
-		h.Set("Cache-Control", "public, max-age=31536000, immutable")
+		header.Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
-	if bytes.Contains(r.Request.Header.Peek("If-None-Match"), []byte(tag)) {
-		r.SetStatusCode(fasthttp.StatusNotModified)
+	if bytes.Contains(h.Request.Header.Peek("If-None-Match"), []byte(tag)) {
+		h.SetStatusCode(fasthttp.StatusNotModified)
 		return
 	}
-	r.SetContentType(mediaType)
-	r.Response.SetBodyRaw(text)
+	h.SetContentType(mediaType)
+	h.Response.SetBodyRaw(text)
 }

@@ -42,34 +42,39 @@ func (s *sampleEvent) check() error {
 	return s.eventRef.check()
 }
 
-// dryRunEvent returns the event of a dry run. If the request names no event and has no data, the event is the sample of
+// load returns the event of a dry run. If the request names no event and has no data, the event is the sample of
 // the type that sample returns.
-func (r *request) dryRunEvent(c *sampleEvent, sample func(event string) (*catalogue.Type, error)) (*relay.Event, error) {
-	if err := c.check(); err != nil {
+func (s *sampleEvent) load(r *request, sample func(event string) (*catalogue.Type, error)) (*relay.Event, error) {
+	if err := s.check(); err != nil {
 		return nil, err
 	}
 	switch {
-	case c.single:
-		f, err := r.findReferencedEvent(&c.eventRef)
+	case s.single:
+		f, err := s.find(r)
 		if err != nil {
 			return nil, err
 		}
 		return f.event, checkHasData(f.event)
-	case c.data != nil:
-		if _, err := r.typeOf(c.event); err != nil {
+	case s.data != nil:
+		if _, err := r.eventTypes().find(s.event); err != nil {
 			return nil, err
 		}
-		e := r.newUnpublishedEvent(c.event, c.data)
+		e := newUnpublishedEvent(r, s.event, s.data)
 		if size := len(e.AppendBody(nil)); size > r.opt.MaxEventBytes {
-			return nil, &relay.Error{Code: relay.CodeTooLarge, Field: "data", Message: fmt.Sprintf("the event would be delivered with %d bytes, more than the limit of %d; shorten data", size, r.opt.MaxEventBytes)}
+			return nil, &relay.Error{
+				Code:  relay.CodeTooLarge,
+				Field: "data",
+				Message: fmt.Sprintf("the event would be delivered with %d bytes, more than the limit of %d; "+
+					"shorten data", size, r.opt.MaxEventBytes),
+			}
 		}
 		return e, nil
 	}
-	t, err := sample(c.event)
+	t, err := sample(s.event)
 	if err != nil {
 		return nil, err
 	}
-	return r.newUnpublishedEvent(t.Name, t.Sample), nil
+	return newUnpublishedEvent(r, t.Name, t.Sample), nil
 }
 
 // dryRun is the body of POST /api/plugins/{name}/test.
@@ -100,23 +105,23 @@ type dryRunJSON struct {
 	Memory  int64             `json:"memory_bytes"`
 }
 
-// testPlugin runs a plugin version with an event. Nothing is delivered or stored.
-func (r *request) testPlugin() error {
-	p, err := r.findPlugin()
+// test runs a plugin version with an event. Nothing is delivered or stored.
+func (h pluginHandler) test() error {
+	p, err := h.find()
 	if err != nil {
 		return err
 	}
 	var c dryRun
-	if err := r.readOptionalFields(c.field); err != nil {
+	if err := h.readOptionalFields(c.field); err != nil {
 		return err
 	}
-	e, err := r.dryRunEvent(&c.sampleEvent, r.typeWithSample)
+	e, err := c.load(h.request, h.eventTypes().withSample)
 	if err != nil {
 		return err
 	}
-	return r.whileConnected(func(ctx context.Context) error {
-		return r.runDry(e, c.config, p, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
-			return r.opt.Plugins.Run(ctx, r.store, []relay.ResolvedPlugin{link}, in, out)
+	return h.whileConnected(func(ctx context.Context) error {
+		return h.runDry(e, c.config, p, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
+			return h.opt.Plugins.Run(ctx, h.tenant, []relay.ResolvedPlugin{link}, in, out)
 		})
 	})
 }
@@ -144,7 +149,7 @@ func (c *codeDryRun) field(key string, raw []byte) error {
 }
 
 // pack returns the module to run.
-func (c *codeDryRun) pack(r *request) ([]byte, error) {
+func (c *codeDryRun) pack(host PluginHost) ([]byte, error) {
 	switch {
 	case c.source == "" && len(c.module) == 0:
 		return nil, relay.Invalid("source", "is required; set it to a script in JavaScript, or set module to a .wasm file in base64")
@@ -155,41 +160,44 @@ func (c *codeDryRun) pack(r *request) ([]byte, error) {
 	case c.source == "":
 		return c.module, nil
 	}
-	return r.packScript([]byte(c.source), "source")
+	return packScript(host, []byte(c.source), "source")
 }
 
 // testCode runs code that is not a plugin version, for example before it is uploaded.
-func (r *request) testCode() error {
+func (h pluginHandler) testCode() error {
 	var c codeDryRun
-	if err := r.readFields(c.field); err != nil {
+	if err := h.readFields(c.field); err != nil {
 		return err
 	}
-	module, err := c.pack(r)
+	module, err := c.pack(h.opt.Plugins)
 	if err != nil {
 		return err
 	}
-	e, err := r.dryRunEvent(&c.sampleEvent, r.typeWithSample)
+	e, err := c.load(h.request, h.eventTypes().withSample)
 	if err != nil {
 		return err
 	}
-	return r.whileConnected(func(ctx context.Context) error {
-		m, err := r.opt.Plugins.Inspect(ctx, r.store, module)
-		if fault, ok := relay.AsError(err); ok && fault.Field == "module" && c.source != "" {
-			fault.Field = "source"
+	return h.whileConnected(func(ctx context.Context) error {
+		m, err := h.opt.Plugins.Inspect(ctx, h.tenant, module)
+		if invalid, ok := relay.AsError(err); ok && invalid.Field == "module" && c.source != "" {
+			invalid.Field = "source"
 		}
 		if err != nil {
 			return err
 		}
 		defer m.Done()
-		return r.runDry(e, c.config, &relay.Plugin{Name: "unsaved"}, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
+		return h.runDry(e, c.config, &relay.Plugin{Name: "unsaved"}, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
 			return m.Run(ctx, link, in, out)
 		})
 	})
 }
 
+// runPlugin runs one plugin as a whole chain.
+type runPlugin func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
+
 // runDry runs a plugin with an event and a config, and responds with the result.
-func (r *request) runDry(e *relay.Event, config []byte, p *relay.Plugin, run func(relay.ResolvedPlugin, *relay.ChainInput, *relay.ChainResult) error) error {
-	in := r.chainInput(e)
+func (h pluginHandler) runDry(e *relay.Event, config []byte, p *relay.Plugin, run runPlugin) error {
+	in := h.chainInput(e)
 	in.CaptureSteps, in.DryRun = true, true
 	var out relay.ChainResult
 	use := relay.ChainEntry{Name: p.Ref(), Config: config, OnError: relay.OnErrorRetry}
@@ -202,10 +210,10 @@ func (r *request) runDry(e *relay.Event, config []byte, p *relay.Plugin, run fun
 	step := &out.Steps[0]
 	s := dryRunJSON{newPluginRunJSON(step), map[string]string{}, step.Fuel, step.Memory}
 	s.Input, s.Output = in.Body, outputOf(step)
-	for _, h := range out.Headers {
-		s.Headers[h[0]] = h[1]
+	for _, header := range out.Headers {
+		s.Headers[header[0]] = header[1]
 	}
-	return r.succeed(200, s)
+	return h.succeed(200, s)
 }
 
 // pluginRunJSON is the JSON of a plugin's result in an attempt or a dry run.
@@ -241,4 +249,14 @@ func outputOf(s *relay.PluginStep) json.RawMessage {
 		return null
 	}
 	return s.Output
+}
+
+// newUnpublishedEvent returns an event that was never published.
+func newUnpublishedEvent(r *request, eventType string, data []byte) *relay.Event {
+	return &relay.Event{ID: testID(r.random()), Type: eventType, CreatedAt: r.opt.Now().Unix(), Data: data}
+}
+
+// chainInput returns an event as input for a plugin chain.
+func (h pluginHandler) chainInput(e *relay.Event) *relay.ChainInput {
+	return &relay.ChainInput{StoreName: h.opt.Directory.StoreName(h.tenant), EventID: e.ID, EventType: e.Type, CreatedAt: e.CreatedAt, Body: e.AppendBody(nil)}
 }

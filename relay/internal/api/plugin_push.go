@@ -9,34 +9,36 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-// pushPlugin stores a module as the next version of a plugin, after this node has checked and tried it.
-func (r *request) pushPlugin() error {
-	name := string(r.QueryArgs().Peek("name"))
+// push stores a module as the next version of a plugin, after this node has checked and tried it.
+func (h pluginHandler) push() error {
+	name := string(h.QueryArgs().Peek("name"))
 	if !relay.ValidPluginName(name) {
-		return relay.Invalid("name", fmt.Sprintf("must be 1 to %d characters of a-z, 0-9, _ and -, and start with a letter or digit, such as redact", relay.MaxPluginName))
+		return relay.Invalid("name", fmt.Sprintf("must be 1 to %d characters of a-z, 0-9, _ and -, "+
+			"and start with a letter or digit, such as redact", relay.MaxPluginName))
 	}
-	q := params{request: r}
+	q := params{request: h.request}
 	onFailure := q.choice("on_failed_trial", "create", "reject")
 	if q.err != nil {
 		return q.err
 	}
-	trials, err := r.trials(name, string(r.QueryArgs().Peek("event")))
+	trials, err := h.trials(name, string(h.QueryArgs().Peek("event")))
 	if err != nil {
 		return err
 	}
 	needed := len(trials)
 	trials = trials[:min(needed, maxTrials)]
-	module, err := r.uploadedModule()
+	module, err := h.uploadedModule()
 	if err != nil {
 		return err
 	}
 	var uploaded *UploadedModule
 	var tried relay.Trial
-	err = r.whileConnected(func(ctx context.Context) (err error) {
-		if uploaded, err = r.opt.Plugins.Inspect(ctx, r.store, module); err == nil {
-			tried, err = r.try(ctx, uploaded, trials)
+	err = h.whileConnected(func(ctx context.Context) (err error) {
+		if uploaded, err = h.opt.Plugins.Inspect(ctx, h.tenant, module); err == nil {
+			tried, err = h.try(ctx, uploaded, trials)
 		}
 		return err
 	})
@@ -46,33 +48,38 @@ func (r *request) pushPlugin() error {
 	if err != nil {
 		return err
 	}
-	p := &relay.Plugin{Store: r.store, Name: name, Exports: uploaded.Exports, Trial: tried, CreatedAt: r.opt.Now().Unix()}
-	followers := r.followers(name)
+	p := &relay.Plugin{Store: h.tenant, Name: name, Exports: uploaded.Exports, Trial: tried, CreatedAt: h.opt.Now().Unix()}
+	followers := h.followers(name)
 	if onFailure == "reject" && tried.Decision == relay.DecisionError && len(followers) > 0 {
-		return &relay.Error{Code: codeTrialFailed, Message: fmt.Sprintf("%s. No version was created, because it would be used at once by webhooks that name no version: %d", r.trialFailed(p, &tried), len(followers))}
+		return &relay.Error{
+			Code: codeTrialFailed,
+			Message: fmt.Sprintf("%s. No version was created, because it would be used at once by webhooks that name "+
+				"no version: %d", trialFailed(h.opt.Registry, h.tenant, p, &tried), len(followers)),
+		}
 	}
 	sum := sha256.Sum256(module)
 	change := recordOf(struct {
 		SHA256 string `json:"sha256"`
 		Size   int    `json:"size"`
 	}{hex.EncodeToString(sum[:]), len(module)})
-	if p, err = r.opt.Meta.PutPlugin(r.audited(name, changesOf(record{}, change)...), p, module); err != nil {
+	if p, err = h.opt.Meta.PutPlugin(h.audited(name, changesOf(record{}, change)...), p, module); err != nil {
 		return err
 	}
-	s := r.newPluginJSON(p)
+	s := h.newJSON(p)
 	s.Trial, s.CompileMS = tried, new(ms(uploaded.Compile.Microseconds()))
 	var warnings []relay.Warning
 	if tried.Decision == relay.DecisionError {
-		message := r.trialFailed(p, &tried)
+		message := trialFailed(h.opt.Registry, h.tenant, p, &tried)
 		if n := len(s.UsedBy); n > 0 {
 			message += fmt.Sprintf(". Webhooks that use this version from now on: %d", n)
 		}
 		warnings = append(warnings, relay.Warning{Code: "plugin_trial_failed", Message: message})
 	} else if needed > len(trials) {
-		message := fmt.Sprintf("the plugin %s was tested with only %d of the %d combinations of config and event type that its webhooks have; test the others yourself", p.Ref(), len(trials), needed)
+		message := fmt.Sprintf("the plugin %s was tested with only %d of the %d combinations of config and event "+
+			"type that its webhooks have; test the others yourself", p.Ref(), len(trials), needed)
 		warnings = append(warnings, relay.Warning{Code: "plugin_trial_incomplete", Message: message})
 	}
-	return r.succeed(201, s, warnings...)
+	return h.succeed(201, s, warnings...)
 }
 
 // maxTrials limits the trial runs of an upload. Each takes up to a second.
@@ -86,8 +93,8 @@ type trial struct {
 }
 
 // followers returns the webhooks that use the next version of a plugin as soon as it exists, because they name none.
-func (r *request) followers(name string) []*relay.Webhook {
-	return slices.DeleteFunc(r.opt.Registry.UsedBy(r.store, name, 0), func(w *relay.Webhook) bool {
+func (h pluginHandler) followers(name string) []*relay.Webhook {
+	return slices.DeleteFunc(h.opt.Registry.UsedBy(h.tenant, name, 0), func(w *relay.Webhook) bool {
 		return !slices.ContainsFunc(w.Plugins, func(u relay.ChainEntry) bool { return u.Name == name })
 	})
 }
@@ -95,16 +102,16 @@ func (r *request) followers(name string) []*relay.Webhook {
 // trials returns the runs that the next version of a plugin has to pass: one for each combination of config and event
 // that webhooks will use it with, or one without a config if there are none. The event is the sample of the given type,
 // or else of a type that the webhook gets.
-func (r *request) trials(name, event string) (all []trial, err error) {
-	otherwise, err := r.typeWithSample(event)
+func (h pluginHandler) trials(name, event string) (all []trial, err error) {
+	otherwise, err := h.eventTypes().withSample(event)
 	if err != nil {
 		return nil, err
 	}
 	type combination struct{ config, event string }
 	seen := map[combination]bool{}
-	for _, w := range r.followers(name) {
+	for _, w := range h.followers(name) {
 		sample := otherwise
-		if t, err := r.sampleFor(w, event); err == nil {
+		if t, err := h.eventTypes().sampleFor(w, event); err == nil {
 			sample = t
 		}
 		for _, u := range w.Plugins {
@@ -122,9 +129,9 @@ func (r *request) trials(name, event string) (all []trial, err error) {
 
 // try runs an uploaded module until a trial fails, and returns the last result. The error means that the module cannot
 // be run now.
-func (r *request) try(ctx context.Context, m *UploadedModule, trials []trial) (result relay.Trial, err error) {
+func (h pluginHandler) try(ctx context.Context, m *UploadedModule, trials []trial) (result relay.Trial, err error) {
 	for _, t := range trials {
-		in := r.chainInput(r.newUnpublishedEvent(t.sample.Name, t.sample.Sample))
+		in := h.chainInput(newUnpublishedEvent(h.request, t.sample.Name, t.sample.Sample))
 		in.DryRun = true
 		result = relay.Trial{Event: t.sample.Name}
 		if t.webhook != nil {
@@ -146,9 +153,10 @@ func (r *request) try(ctx context.Context, m *UploadedModule, trials []trial) (r
 	return result, nil
 }
 
-func (r *request) trialFailed(p *relay.Plugin, t *relay.Trial) string {
+// trialFailed returns the message about a failed trial.
+func trialFailed(webhooks *registry.Registry, tenant uint32, p *relay.Plugin, t *relay.Trial) string {
 	config := "no config"
-	if w := r.opt.Registry.Find(r.store, t.WebhookID); w != nil {
+	if w := webhooks.Find(tenant, t.WebhookID); w != nil {
 		config = "the config of the webhook " + w.Name
 	}
 	ref := p.Name

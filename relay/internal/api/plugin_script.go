@@ -10,8 +10,8 @@ import (
 var asScript = []string{"text/javascript", "application/javascript"}
 
 // uploadedModule returns the module in a request's body. A script becomes a module.
-func (r *request) uploadedModule() ([]byte, error) {
-	body, mediaType, err := r.payload()
+func (h pluginHandler) uploadedModule() ([]byte, error) {
+	body, mediaType, err := h.payload()
 	if err != nil {
 		return nil, err
 	}
@@ -19,14 +19,14 @@ func (r *request) uploadedModule() ([]byte, error) {
 		return nil, relay.InvalidBecause("module", "the request body is empty; send the plugin's .wasm or .js file")
 	}
 	if slices.Contains(asScript, mediaType) {
-		return r.packScript(body, "module")
+		return packScript(h.opt.Plugins, body, "module")
 	}
 	return body, nil
 }
 
 // packScript returns the module of a script. field is the one that the script came in.
-func (r *request) packScript(script []byte, field string) ([]byte, error) {
-	module, err := r.opt.Plugins.Pack(script)
+func packScript(host PluginHost, script []byte, field string) ([]byte, error) {
+	module, err := host.Pack(script)
 	if err != nil {
 		return nil, relay.InvalidBecause(field, err.Error())
 	}

@@ -4,12 +4,13 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
 )
+
+// pluginHandler serves plugins, their versions and dry runs.
+type pluginHandler struct{ *request }
 
 // PluginHost checks plugin modules and runs plugin chains. cmd/edgerelay implements it with plugins.Host.
 type PluginHost interface {
@@ -89,13 +90,16 @@ func newPluginStatsJSON(s relay.PluginStats) pluginStatsJSON {
 	return item
 }
 
-func (r *request) newPluginJSON(p *relay.Plugin) *pluginJSON {
-	s := &pluginJSON{Name: p.Name, Version: p.Version, SHA256: p.SHA256, Size: p.Size, Exports: orEmpty(p.Exports), UsedBy: []string{}, Quarantined: []pluginQuarantineJSON{},
-		Trial: p.Trial, Stats: newPluginStatsJSON(r.opt.Plugins.StatsOf(p)), CreatedAt: relay.FormatTime(p.CreatedAt)}
+func (h pluginHandler) newJSON(p *relay.Plugin) *pluginJSON {
+	s := &pluginJSON{
+		Name: p.Name, Version: p.Version, SHA256: p.SHA256, Size: p.Size, Exports: orEmpty(p.Exports),
+		UsedBy: []string{}, Quarantined: []pluginQuarantineJSON{}, Trial: p.Trial,
+		Stats: newPluginStatsJSON(h.opt.Plugins.StatsOf(p)), CreatedAt: relay.FormatTime(p.CreatedAt),
+	}
 	if p.Engine != "" {
 		s.Language = "javascript"
 	}
-	for _, w := range r.opt.Registry.UsedBy(p.Store, p.Name, p.Version) {
+	for _, w := range h.opt.Registry.UsedBy(p.Store, p.Name, p.Version) {
 		s.UsedBy = append(s.UsedBy, w.ID)
 		for _, q := range w.Quarantined {
 			if q.Name == p.Name && q.Version == p.Version {
@@ -108,105 +112,55 @@ func (r *request) newPluginJSON(p *relay.Plugin) *pluginJSON {
 
 var errNoPlugin = relay.NotFound("no such plugin; GET /api/plugins lists yours")
 
-// findPlugin returns the plugin version that the path names.
-func (r *request) findPlugin() (*relay.Plugin, error) {
-	name, version, ok := relay.SplitRef(r.name)
+// find returns the plugin version that the path names.
+func (h pluginHandler) find() (*relay.Plugin, error) {
+	name, version, ok := relay.SplitRef(h.name)
 	if !ok {
 		return nil, errNoPlugin
 	}
-	p := r.opt.Registry.Plugin(r.store, name, version)
+	p := h.opt.Registry.Plugin(h.tenant, name, version)
 	if p == nil {
 		return nil, errNoPlugin
 	}
 	return p, nil
 }
 
-func (r *request) getPlugin() error {
-	p, err := r.findPlugin()
+func (h pluginHandler) get() error {
+	p, err := h.find()
 	if err != nil {
 		return err
 	}
-	return r.succeed(200, r.newPluginJSON(p))
+	return h.succeed(200, h.newJSON(p))
 }
 
-// listPlugins lists the newest version of each plugin.
-func (r *request) listPlugins() error {
-	read := func(after string, limit int) []*relay.Plugin { return r.opt.Registry.Plugins(r.store, after, limit) }
-	return listNamed(r, read, func(p *relay.Plugin) string { return p.Name }, r.newPluginJSON)
+// list lists the newest version of each plugin.
+func (h pluginHandler) list() error {
+	read := func(after string, limit int) []*relay.Plugin { return h.opt.Registry.Plugins(h.tenant, after, limit) }
+	return listNamed(h.request, read, func(p *relay.Plugin) string { return p.Name }, h.newJSON)
 }
 
 // listVersions lists the versions of a plugin, newest first, or only the version in the path.
-func (r *request) listVersions() error {
-	p, err := r.findPlugin()
+func (h pluginHandler) listVersions() error {
+	p, err := h.find()
 	if err != nil {
 		return err
 	}
-	all := r.opt.Registry.Versions(r.store, p.Name)
-	if p.Name != r.name {
+	all := h.opt.Registry.Versions(h.tenant, p.Name)
+	if p.Name != h.name {
 		all = []*relay.Plugin{p}
 	}
 	newestFirst := func(p *relay.Plugin) string { return fmt.Sprintf("%010d", 1<<31-p.Version) }
-	return listSorted(r, all, newestFirst, r.newPluginJSON)
+	return listSorted(h.request, all, newestFirst, h.newJSON)
 }
 
-// typeWithSample returns the event type with the given name, or the first one that has a sample.
-func (r *request) typeWithSample(event string) (*catalogue.Type, error) {
-	if event == "" {
-		if t, ok := r.opt.Types.FindFirst(r.store, func(t *catalogue.Type) bool { return t.Sample != nil }); ok {
-			return t, nil
-		}
-	}
-	t, err := r.typeOf(event)
-	if err == nil && t.Sample == nil {
-		err = relay.InvalidBecause("event", fmt.Sprintf("the event type %s has no sample; add one with PUT /api/event-types/%s", t.Name, t.Name))
-	}
-	return t, err
-}
-
-func (r *request) unknownType(name string) error {
-	return relay.InvalidBecause("event", fmt.Sprintf("unknown event type %q%s; GET /api/event-types lists the types", shorten(name), r.opt.Types.Suggest(r.store, name)))
-}
-
-// typeOf returns the event type that a request's event field names.
-func (r *request) typeOf(event string) (*catalogue.Type, error) {
-	t, ok := r.opt.Types.Find(r.store, event)
-	if !ok {
-		return nil, r.unknownType(event)
-	}
-	return t, nil
-}
-
-// newUnpublishedEvent returns an event that was never published.
-func (r *request) newUnpublishedEvent(eventType string, data []byte) *relay.Event {
-	return &relay.Event{ID: testID(r.random()), Type: eventType, CreatedAt: r.opt.Now().Unix(), Data: data}
-}
-
-// chainInput returns an event as input for a plugin chain.
-func (r *request) chainInput(e *relay.Event) *relay.ChainInput {
-	return &relay.ChainInput{StoreName: r.opt.Directory.StoreName(r.store), EventID: e.ID, EventType: e.Type, CreatedAt: e.CreatedAt, Body: e.AppendBody(nil)}
-}
-
-// deletePlugin deletes one version or all versions of a plugin.
-func (r *request) deletePlugin() error {
-	if _, err := r.findPlugin(); err != nil {
+// delete deletes one version or all versions of a plugin.
+func (h pluginHandler) delete() error {
+	if _, err := h.find(); err != nil {
 		return err
 	}
-	name, version, _ := relay.SplitRef(r.name)
-	if err := r.opt.Meta.DeletePlugin(r.audited(r.name), r.store, name, version); err != nil {
+	name, version, _ := relay.SplitRef(h.name)
+	if err := h.opt.Meta.DeletePlugin(h.audited(h.name), h.tenant, name, version); err != nil {
 		return err
 	}
-	return r.succeed(200, map[string]string{"id": r.name})
-}
-
-// releasePlugin lifts the quarantine of a plugin.
-func (r *request) releasePlugin(w *relay.Webhook) error {
-	name, version, _ := relay.SplitRef(r.name)
-	if !slices.ContainsFunc(w.Quarantined, func(q relay.Quarantine) bool { return q.Name == name && (version == 0 || q.Version == version) }) {
-		return relay.NotFound("this plugin is not quarantined for this webhook; the webhook's field quarantined lists those that are")
-	}
-	w, err := r.opt.Meta.LiftQuarantine(r.audited(w.ID), r.store, w.ID, name)
-	if err != nil {
-		return err
-	}
-	return r.result(r.newWebhookJSON(w))
+	return h.succeed(200, map[string]string{"id": h.name})
 }

@@ -12,6 +12,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 )
 
+// portalHandler serves links to the customer portal.
+type portalHandler struct{ *request }
+
 // A portal link lets a customer of a tenant manage its own webhooks. It contains a key with the role customer, which is
 // stored like any other key, so it expires and can be revoked.
 
@@ -30,14 +33,20 @@ type portalLinkJSON struct {
 }
 
 func newPortalLinkJSON(k *relay.Key) portalLinkJSON {
-	return portalLinkJSON{ID: k.ID, Customer: k.Customer, CreatedAt: relay.FormatTime(k.CreatedAt), LastUsedAt: timeOrNull(k.LastUsedAt), ExpiresAt: relay.FormatTime(k.ExpiresAt)}
+	return portalLinkJSON{
+		ID:         k.ID,
+		Customer:   k.Customer,
+		CreatedAt:  relay.FormatTime(k.CreatedAt),
+		LastUsedAt: timeOrNull(k.LastUsedAt),
+		ExpiresAt:  relay.FormatTime(k.ExpiresAt),
+	}
 }
 
-// createPortalLink creates a link. Only this response contains it, because only the hash of its key is stored.
-func (r *request) createPortalLink() error {
-	now := r.opt.Now().Unix()
-	k := relay.Key{Role: relay.RoleCustomer, Store: r.store, CreatedAt: now, ExpiresAt: now + portalLinkSeconds}
-	err := r.readFields(func(key string, raw []byte) error {
+// createLink creates a link. Only this response contains it, because only the hash of its key is stored.
+func (h portalHandler) createLink() error {
+	now := h.opt.Now().Unix()
+	k := relay.Key{Role: relay.RoleCustomer, Store: h.tenant, CreatedAt: now, ExpiresAt: now + portalLinkSeconds}
+	err := h.readFields(func(key string, raw []byte) error {
 		switch key {
 		case "customer":
 			return readCustomer(raw, &k.Customer)
@@ -49,62 +58,66 @@ func (r *request) createPortalLink() error {
 	switch {
 	case err != nil:
 		return err
-	case r.principal.Actor == access.ActorOpen:
-		return &relay.Error{Code: relay.CodeConflict, Message: "create an admin key first (edgerelay keys create --name me --role admin), because the link ends the access without a key"}
+	case h.principal.Actor == access.ActorOpen:
+		return &relay.Error{
+			Code: relay.CodeConflict,
+			Message: "create an admin key first (edgerelay keys create --name me --role admin), " +
+				"because the link ends the access without a key",
+		}
 	case k.Customer == "":
 		return relay.Invalid("customer", "is required: your id of the customer, as in its webhooks")
 	case k.ExpiresAt > now+maxPortalLinkSeconds:
 		return relay.Invalid("expires_at", "must be within 30 days")
 	}
-	random := randomBytes(r.random(), 40)
+	random := randomBytes(h.random(), 40)
 	text := "erk_" + base64.RawURLEncoding.EncodeToString(random[:32])
 	k.ID, k.Name, k.Prefix, k.Hash = relay.NewLinkID(k.ExpiresAt, [8]byte(random[32:])), "portal of "+k.Customer, text[:10], sha256.Sum256([]byte(text))
 	s := newPortalLinkJSON(&k)
-	if err := r.opt.Keys.CreateKey(r.audited(k.ID, changesOf(record{}, recordOf(s))...), k); err != nil {
+	if err := h.opt.Keys.CreateKey(h.audited(k.ID, changesOf(record{}, recordOf(s))...), k); err != nil {
 		return err
 	}
-	s.URL = fmt.Sprintf("%s/portal/%s#%s", r.baseURL(), r.principal.Store.Name, text)
-	return r.succeed(201, s)
+	s.URL = fmt.Sprintf("%s/portal/%s#%s", h.baseURL(), h.principal.Store.Name, text)
+	return h.succeed(201, s)
 }
 
 // baseURL returns the address under which people reach the node, or else the one under which the client did.
-func (r *request) baseURL() string {
-	if r.opt.PublicURL != "" {
-		return strings.TrimRight(r.opt.PublicURL, "/")
+func (h portalHandler) baseURL() string {
+	if h.opt.PublicURL != "" {
+		return strings.TrimRight(h.opt.PublicURL, "/")
 	}
 	scheme := "http"
-	if r.IsTLS() || strings.EqualFold(string(r.Request.Header.Peek("X-Forwarded-Proto")), "https") {
+	if h.IsTLS() || strings.EqualFold(string(h.Request.Header.Peek("X-Forwarded-Proto")), "https") {
 		scheme = "https"
 	}
-	return scheme + "://" + string(r.Host())
+	return scheme + "://" + string(h.Host())
 }
 
-// portalLinks returns the tenant's links, newest first.
-func (r *request) portalLinks() []*relay.Key {
-	return slices.DeleteFunc(r.opt.Directory.Keys(), func(k *relay.Key) bool {
-		return k.Role != relay.RoleCustomer || k.Store != r.store || k.Expired(r.opt.Now().Unix())
+// links returns the tenant's links, newest first.
+func (h portalHandler) links() []*relay.Key {
+	return slices.DeleteFunc(h.opt.Directory.Keys(), func(k *relay.Key) bool {
+		return k.Role != relay.RoleCustomer || k.Store != h.tenant || k.Expired(h.opt.Now().Unix())
 	})
 }
 
-func (r *request) listPortalLinks() error {
-	p := params{request: r}
+func (h portalHandler) listLinks() error {
+	p := params{request: h.request}
 	customer := p.customer()
 	if p.err != nil {
 		return p.err
 	}
-	links := slices.DeleteFunc(r.portalLinks(), func(k *relay.Key) bool { return customer != "" && k.Customer != customer })
+	links := slices.DeleteFunc(h.links(), func(k *relay.Key) bool { return customer != "" && k.Customer != customer })
 	newestFirst := func(k *relay.Key) string { return fmt.Sprintf("%020d %s", math.MaxInt64-k.CreatedAt, k.ID) }
-	return listSorted(r, links, newestFirst, newPortalLinkJSON)
+	return listSorted(h.request, links, newestFirst, newPortalLinkJSON)
 }
 
-func (r *request) deletePortalLink() error {
-	links := r.portalLinks()
-	i := slices.IndexFunc(links, func(k *relay.Key) bool { return k.ID == r.id })
+func (h portalHandler) deleteLink() error {
+	links := h.links()
+	i := slices.IndexFunc(links, func(k *relay.Key) bool { return k.ID == h.id })
 	if i < 0 {
 		return relay.NotFound("no such portal link; GET /api/portal-links lists them")
 	}
-	if err := r.opt.Keys.DeleteKey(r.audited(r.id, changesOf(recordOf(newPortalLinkJSON(links[i])), record{})...), r.id); err != nil {
+	if err := h.opt.Keys.DeleteKey(h.audited(h.id, changesOf(recordOf(newPortalLinkJSON(links[i])), record{})...), h.id); err != nil {
 		return err
 	}
-	return r.succeed(200, map[string]string{"id": r.id})
+	return h.succeed(200, map[string]string{"id": h.id})
 }

@@ -32,16 +32,16 @@ const (
 
 // listOutages lists the webhooks that lost deliveries because their receivers were unavailable. Replayed failures do
 // not count.
-func (r *request) listOutages() error {
-	limit, first, err := r.pageBefore()
+func (h problemHandler) listOutages() error {
+	limit, first, err := h.pageBefore()
 	if err != nil {
 		return err
 	}
-	only, err := r.webhookArg()
+	only, err := h.webhookArg()
 	if err != nil {
 		return err
 	}
-	readers, warnings, err := r.readers()
+	readers, warnings, err := h.readers()
 	if err != nil {
 		return err
 	}
@@ -56,12 +56,12 @@ func (r *request) listOutages() error {
 			break
 		}
 		if len(items) == limit || cost >= maxOutageCost {
-			next = r.cursorOf(uint64(webhook))
+			next = h.cursorOf(uint64(webhook))
 			break
 		}
 		from = webhook + 1
-		w := r.opt.Registry.Webhook(webhook)
-		if cost++; w == nil || w.Store != r.store {
+		w := h.opt.Registry.Webhook(webhook)
+		if cost++; w == nil || w.Store != h.tenant {
 			continue
 		}
 		cost += queueCost
@@ -73,12 +73,15 @@ func (r *request) listOutages() error {
 			items = append(items, newOutageJSON(w, &o))
 		}
 	}
-	return r.list(items, next, warnings...)
+	return h.respondPage(items, next, warnings...)
 }
 
 func newOutageJSON(w *relay.Webhook, o *relay.Outage) *outageJSON {
 	schedule := retry.Schedule{MaxRetries: w.MaxRetries, Retry: w.Retry}
-	s := &outageJSON{Webhook: w.ID, Name: w.Name, Deliveries: o.Deliveries, AtLeast: o.More, Since: at(o.Since), Until: at(o.Until), Schedule: schedule.String(), AutoReplay: w.AutoReplay}
+	s := &outageJSON{
+		Webhook: w.ID, Name: w.Name, Deliveries: o.Deliveries, AtLeast: o.More, Since: at(o.Since),
+		Until: at(o.Until), Schedule: schedule.String(), AutoReplay: w.AutoReplay,
+	}
 	if w.AutoReplay {
 		s.Automatic = o.Automatic
 	}

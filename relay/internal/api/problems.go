@@ -11,6 +11,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
+// problemHandler serves the lists of webhooks that need attention or had an outage.
+type problemHandler struct{ *request }
+
 // problemJSON is the JSON of a webhook that needs attention.
 type problemJSON struct {
 	Webhook          string `json:"webhook_id"`
@@ -54,14 +57,15 @@ func (p *problem) place() []uint64 {
 	return []uint64{uint64(p.kind), order, uint64(p.webhook.Ordinal)}
 }
 
-// problems returns the tenant's webhooks that need attention, the worst first. Its cost doesn't depend on the number of
-// healthy webhooks. A webhook that a person paused or switched off is a problem only if it has failed deliveries.
-func (r *request) problems() []problem {
-	counts, unhealthy := r.opt.Partitions.DeliveryCounts(r.store), r.opt.Receivers.Unhealthy()
+// findProblems returns the tenant's webhooks that need attention, the worst first. Its cost doesn't depend on the
+// number of healthy webhooks. A webhook that a person paused or switched off is a problem only if it has
+// failed deliveries.
+func findProblems(opt *Options, tenant uint32) []problem {
+	counts, unhealthy := opt.Partitions.DeliveryCounts(tenant), opt.Receivers.Unhealthy()
 	found := map[uint32]problem{}
 	add := func(ordinal uint32) {
-		w := r.opt.Registry.Webhook(ordinal)
-		if _, known := found[ordinal]; known || w == nil || w.Store != r.store {
+		w := opt.Registry.Webhook(ordinal)
+		if _, known := found[ordinal]; known || w == nil || w.Store != tenant {
 			return
 		}
 		p := problem{webhook: w, kind: problemFailures, failed: counts[ordinal].Failed}
@@ -80,7 +84,7 @@ func (r *request) problems() []problem {
 		}
 		found[ordinal] = p
 	}
-	for _, ordinal := range r.opt.Registry.Stopped(r.store) {
+	for _, ordinal := range opt.Registry.Stopped(tenant) {
 		add(ordinal)
 	}
 	for ordinal := range unhealthy {
@@ -98,9 +102,9 @@ func (r *request) problems() []problem {
 }
 
 // problemWebhooks returns a function like Registry.List for the webhooks that need attention.
-func (r *request) problemWebhooks() func(tenant, before uint32, limit int) []*relay.Webhook {
+func problemWebhooks(problems []problem) func(tenant, before uint32, limit int) []*relay.Webhook {
 	var webhooks []*relay.Webhook
-	for _, p := range r.problems() {
+	for _, p := range problems {
 		webhooks = append(webhooks, p.webhook)
 	}
 	slices.SortFunc(webhooks, func(a, b *relay.Webhook) int { return cmp.Compare(b.Ordinal, a.Ordinal) })
@@ -109,17 +113,17 @@ func (r *request) problemWebhooks() func(tenant, before uint32, limit int) []*re
 	}
 }
 
-// listProblems lists the webhooks that need attention, the worst first.
-func (r *request) listProblems() error {
-	limit, cursor, err := r.page()
+// list lists the webhooks that need attention, the worst first.
+func (h problemHandler) list() error {
+	limit, cursor, err := h.page()
 	if err != nil {
 		return err
 	}
-	only, err := r.webhookArg()
+	only, err := h.webhookArg()
 	if err != nil {
 		return err
 	}
-	all := r.problems()
+	all := findProblems(&h.opt, h.tenant)
 	if only != 0 {
 		all = slices.DeleteFunc(all, func(p problem) bool { return p.webhook.Ordinal != only })
 	}
@@ -130,27 +134,27 @@ func (r *request) listProblems() error {
 	}
 	page, next := rest[:min(limit, len(rest))], ""
 	if len(page) < len(rest) {
-		next = r.cursorOf(rest[len(page)].place()...)
+		next = h.cursorOf(rest[len(page)].place()...)
 	}
 	items := make([]*problemJSON, len(page))
 	var warnings []relay.Warning
 	if len(page) > 0 {
 		var readers []state.Reader
-		if readers, warnings, err = r.readers(); err != nil {
+		if readers, warnings, err = h.readers(); err != nil {
 			return err
 		}
 		for i := range page {
-			if items[i], err = r.newProblemJSON(readers, &page[i]); err != nil {
+			if items[i], err = h.newJSON(readers, &page[i]); err != nil {
 				return err
 			}
 		}
 	}
-	return r.write(200, envelope{Success: true, Data: items, Next: orNull(next), Total: &total, Warnings: warnings})
+	return h.write(200, envelope{Success: true, Data: items, Next: orNull(next), Total: &total, Warnings: warnings})
 }
 
-func (r *request) newProblemJSON(readers []state.Reader, p *problem) (*problemJSON, error) {
+func (h problemHandler) newJSON(readers []state.Reader, p *problem) (*problemJSON, error) {
 	w := p.webhook
-	s := &problemJSON{Webhook: w.ID, Name: w.Name, URL: r.shownURL(w), Problem: problemNames[p.kind], Since: at(p.health.Since),
+	s := &problemJSON{Webhook: w.ID, Name: w.Name, URL: h.shownURL(w), Problem: problemNames[p.kind], Since: at(p.health.Since),
 		NextAttemptAt: at(p.health.NextAt), FailedDeliveries: p.failed}
 	wait, err := pendingOf(readers, w.Ordinal)
 	if err != nil {
@@ -178,7 +182,7 @@ func (j *problemJSON) describeHealth(readers []state.Reader, p *problem) error {
 	if last == nil || err != nil {
 		return err
 	}
-	details, err := loadEvidence(reader, last)
+	details, err := loadDetails(reader, last)
 	j.Message = causeOf(last.StatusCode, last.Error, responseExcerpt(details))
 	return err
 }

@@ -7,17 +7,17 @@ import (
 // A change of a disabled webhook doesn't move the time since when it has been disabled. Older releases didn't store it.
 func TestDisabledWebhookIsAProblemSinceItWasDisabled(t *testing.T) {
 	r := testRequest(t)
-	r.store = 1
+	r.tenant = 1
 	r.opt.Receivers, r.opt.Partitions = well{}, noFailures{}
 	for disabledAt, since := range map[int64]any{1_700_000_000: "2023-11-14T22:13:20.000Z", 0: nil} {
 		w := defaultWebhook()
-		w.Ordinal, w.Store, w.DisabledReason, w.DisabledAt, w.UpdatedAt = 7, r.store, "gone", disabledAt, 1_800_000_000
+		w.Ordinal, w.Store, w.DisabledReason, w.DisabledAt, w.UpdatedAt = 7, r.tenant, "gone", disabledAt, 1_800_000_000
 		r.opt.Registry.Put(w)
-		all := r.problems()
+		all := findProblems(&r.opt, r.tenant)
 		if len(all) != 1 {
 			t.Fatalf("%d problems", len(all))
 		}
-		if p, err := r.newProblemJSON(nil, &all[0]); err != nil || p.Since != since {
+		if p, err := (problemHandler{r}).newJSON(nil, &all[0]); err != nil || p.Since != since {
 			t.Errorf("since %v, %v, want %v", p.Since, err, since)
 		}
 	}

@@ -19,14 +19,14 @@ type Tracer interface {
 // EndPublish ends the span of a publish request.
 type EndPublish = func(status int, code string, accepted int)
 
-// publishContext returns the context for publishing the request's events. It has their trace, if they belong to one.
-func (r *request) publishContext() context.Context {
+// traceContext returns the context for publishing the request's events. It has their trace, if they belong to one.
+func (h publishHandler) traceContext() context.Context {
 	var trace *relay.TraceContext
-	if parent := r.Request.Header.Peek("traceparent"); len(parent) > 0 {
-		trace = relay.ParseTraceContext(parent, bytes.Join(r.Request.Header.PeekAll("tracestate"), []byte(",")))
+	if parent := h.Request.Header.Peek("traceparent"); len(parent) > 0 {
+		trace = relay.ParseTraceContext(parent, bytes.Join(h.Request.Header.PeekAll("tracestate"), []byte(",")))
 	}
-	if r.opt.Tracer != nil {
-		trace, r.endSpan = r.opt.Tracer.StartPublish(trace, r.route.path, r.Time())
+	if h.opt.Tracer != nil {
+		trace, h.endSpan = h.opt.Tracer.StartPublish(trace, h.route.path, h.Time())
 	}
 	if trace == nil {
 		return context.Background()

@@ -45,5 +45,5 @@ func (r *request) whileConnected(do func(ctx context.Context) error) error {
 	return err
 }
 
-// errClientGone is nobody's fault and nobody's answer.
+// errClientGone ends a request whose client has disconnected. It is not logged as an error, and nobody receives it.
 var errClientGone = &relay.Error{Code: relay.CodeOverloaded, Message: "the client closed the connection before the plugin could run", RetryAfter: 1}

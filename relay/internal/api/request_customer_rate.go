@@ -51,7 +51,7 @@ func (r *request) checkCustomerRate(rates *customerRates, limit *relay.RateLimit
 	if r.principal.Customer == "" || limit == nil {
 		return nil
 	}
-	wait := rates.take(customerOfTenant{r.store, r.principal.Customer}, *limit, r.opt.Now())
+	wait := rates.take(customerOfTenant{r.tenant, r.principal.Customer}, *limit, r.opt.Now())
 	if wait == 0 {
 		return nil
 	}

@@ -31,7 +31,7 @@ var errLongKey = relay.Invalid("Idempotency-Key", fmt.Sprintf("must be at most %
 // withIdempotencyKey runs a POST request with an Idempotency-Key, or returns the stored response if the same request
 // was completed before. A request that changed nothing releases the key. Publishing is excluded, because there the key
 // is the event's id.
-func (r *request) withIdempotencyKey(do handler) error {
+func (r *request) withIdempotencyKey(do handlerFunc) error {
 	key := r.Request.Header.Peek("Idempotency-Key")
 	if len(key) == 0 || r.route.method != "POST" || r.route.keyIsEventID {
 		return do(r)
@@ -50,7 +50,7 @@ func (r *request) withIdempotencyKey(do handler) error {
 		return r.releaseKey(a, err)
 	}
 	a.Status = r.Response.StatusCode()
-	if a.Body, err = r.opt.Keyring.Seal(r.opt.Random, r.Response.Body(), answerAAD(a)); err != nil {
+	if a.Body, err = r.opt.Keyring.Seal(r.opt.Random, r.Response.Body(), responseAAD(a)); err != nil {
 		return err
 	}
 	return r.opt.Idempotency.StoreResponse(context.Background(), a)
@@ -59,7 +59,7 @@ func (r *request) withIdempotencyKey(do handler) error {
 // retryUnknown runs the request. If its outcome is unknown because a leader was lost, it retries for as long as an
 // election takes. That is safe because the same seed leads to the same change. A client could not retry itself, because
 // the key remains claimed for minutes.
-func (r *request) retryUnknown(do handler) error {
+func (r *request) retryUnknown(do handlerFunc) error {
 	seed, deadline := *r.seededRandom, time.Now().Add(retryUnknownTime)
 	for lost := error(nil); ; time.Sleep(retryUnknownTime / 20) {
 		*r.seededRandom = seed
@@ -100,9 +100,9 @@ func (r *request) claimKey(key []byte) (*state.IdempotencyRecord, error) {
 		key = fmt.Appendf(nil, "customer\x00%s\x00%s", r.principal.Customer, key)
 	}
 	digest := sha256.Sum256(key)
-	a := &state.IdempotencyRecord{Store: r.store, Key: digest[:16], Request: r.digest()}
+	a := &state.IdempotencyRecord{Store: r.tenant, Key: digest[:16], Request: r.digest()}
 	var err error
-	if a.Seed, err = r.opt.Keyring.Seal(r.opt.Random, seed[:], answerAAD(a)); err != nil {
+	if a.Seed, err = r.opt.Keyring.Seal(r.opt.Random, seed[:], responseAAD(a)); err != nil {
 		return nil, err
 	}
 	before, err := r.opt.Idempotency.ClaimIdempotencyKey(context.Background(), *a)
@@ -111,7 +111,7 @@ func (r *request) claimKey(key []byte) (*state.IdempotencyRecord, error) {
 	}
 	if before != nil {
 		a = before
-		plain, err := r.opt.Keyring.Open(a.Seed, answerAAD(a))
+		plain, err := r.opt.Keyring.Open(a.Seed, responseAAD(a))
 		if err != nil {
 			return nil, err
 		}
@@ -122,7 +122,7 @@ func (r *request) claimKey(key []byte) (*state.IdempotencyRecord, error) {
 }
 
 func (r *request) replayResponse(a *state.IdempotencyRecord) error {
-	body, err := r.opt.Keyring.Open(a.Body, answerAAD(a))
+	body, err := r.opt.Keyring.Open(a.Body, responseAAD(a))
 	if err != nil {
 		return err
 	}
@@ -141,8 +141,8 @@ func (r *request) digest() []byte {
 	return h.Sum(nil)[:16]
 }
 
-// answerAAD binds encrypted values to the tenant and the key.
-func answerAAD(a *state.IdempotencyRecord) []byte {
+// responseAAD binds encrypted values to the tenant and the key.
+func responseAAD(a *state.IdempotencyRecord) []byte {
 	return fmt.Appendf(nil, "answer\x00%d\x00%x", a.Store, a.Key)
 }
 

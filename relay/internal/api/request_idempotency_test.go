@@ -31,9 +31,9 @@ func (k *oneKey) StoreResponse(_ context.Context, a *state.IdempotencyRecord) er
 // for five minutes, because the key remains claimed.
 func TestRequestWithUnknownOutcomeIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		answers := &oneKey{}
+		responses := &oneKey{}
 		s := bareServer()
-		s.opt.Keyring, s.opt.Random, s.opt.Idempotency = testKeyring(t), rand.Reader, answers
+		s.opt.Keyring, s.opt.Random, s.opt.Idempotency = testKeyring(t), rand.Reader, responses
 		r := &request{Server: s, RequestCtx: &fasthttp.RequestCtx{}, route: &route{method: "POST"}}
 		r.Request.Header.Set("Idempotency-Key", "key")
 		began, ids := time.Now(), map[[16]byte]int{}
@@ -53,8 +53,8 @@ func TestRequestWithUnknownOutcomeIsRetried(t *testing.T) {
 		}); err != nil {
 			t.Fatal(err)
 		}
-		if answers.kept == nil || answers.kept.Status != 201 || len(ids) != 1 {
-			t.Errorf("kept %+v, made %d different things", answers.kept, len(ids))
+		if responses.kept == nil || responses.kept.Status != 201 || len(ids) != 1 {
+			t.Errorf("kept %+v, made %d different things", responses.kept, len(ids))
 		}
 	})
 }

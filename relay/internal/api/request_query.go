@@ -38,7 +38,7 @@ func badCursor() error {
 
 // cursorOf returns a cursor, which is opaque to users and valid only for this list and tenant.
 func (r *request) cursorOf(positions ...uint64) string {
-	return string(r.opt.Keyring.CursorCodec().Append(nil, r.store, string(r.Path()), positions...))
+	return string(r.opt.Keyring.CursorCodec().Append(nil, r.tenant, string(r.Path()), positions...))
 }
 
 // cursor returns the positions in the parameter cursor, or nil if there is none.
@@ -47,7 +47,7 @@ func (r *request) cursor() ([]uint64, error) {
 	if s == "" {
 		return nil, nil
 	}
-	positions, ok := r.opt.Keyring.CursorCodec().Read(s, r.store, string(r.Path()))
+	positions, ok := r.opt.Keyring.CursorCodec().Read(s, r.tenant, string(r.Path()))
 	if !ok {
 		return nil, badCursor()
 	}
@@ -155,7 +155,7 @@ func (p *params) text() string {
 // eventType returns the parameter event. A deleted type is accepted if it still has events.
 func (p *params) eventType() string {
 	name := p.get("event")
-	if _, known := p.opt.Types.Find(p.store, name); known || name == "" {
+	if _, known := p.opt.Types.Find(p.tenant, name); known || name == "" {
 		return name
 	}
 	readers, warnings, err := p.opt.Partitions.ReadBestEffort(context.Background())
@@ -164,12 +164,12 @@ func (p *params) eventType() string {
 		return name
 	}
 	for _, reader := range readers {
-		if has, err := state.HasType(reader, p.store, name); err != nil || has {
+		if has, err := state.HasType(reader, p.tenant, name); err != nil || has {
 			p.err = err
 			return name
 		}
 	}
-	p.err = p.unknownType(name)
+	p.err = p.eventTypes().unknownType(name)
 	return name
 }
 
@@ -179,17 +179,9 @@ func (r *request) webhookArg() (ordinal uint32, err error) {
 	if id == "" {
 		return 0, nil
 	}
-	w := r.opt.Registry.Find(r.store, id)
+	w := r.opt.Registry.Find(r.tenant, id)
 	if w == nil {
 		return 0, &relay.Error{Code: relay.CodeNotFound, Field: "webhook_id", Message: "no such webhook; GET /api/webhooks lists yours"}
 	}
 	return w.Ordinal, nil
-}
-
-// at formats unix ms with milliseconds. It returns nil for 0.
-func at(ms int64) any {
-	if ms == 0 {
-		return nil
-	}
-	return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z")
 }

@@ -4,19 +4,18 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"math"
-	"slices"
 	"strconv"
-	"strings"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/canonical"
 )
 
 // statuses maps error codes to HTTP statuses. No other place does that.
 var statuses = map[string]int{
-	relay.CodeInvalid: 400, relay.CodeUnauthorized: 401, relay.CodeForbidden: 403, relay.CodeNotFound: 404, codeMethod: 405, codeSlow: 408, relay.CodeConflict: 409, relay.CodeIDConflict: 409, codeTrialFailed: 409,
-	relay.CodeTooLarge: 413, codeMedia: 415, codeHeaders: 431, relay.CodeOverloaded: 429, relay.CodeUnavailable: 503, relay.CodeMetaUnavailable: 503, relay.CodeOutcomeUnknown: 503, relay.CodeInternal: 500,
+	relay.CodeInvalid: 400, relay.CodeUnauthorized: 401, relay.CodeForbidden: 403, relay.CodeNotFound: 404,
+	codeMethod: 405, codeSlow: 408, relay.CodeConflict: 409, relay.CodeIDConflict: 409, codeTrialFailed: 409,
+	relay.CodeTooLarge: 413, codeMedia: 415, codeHeaders: 431, relay.CodeOverloaded: 429, relay.CodeUnavailable: 503,
+	relay.CodeMetaUnavailable: 503, relay.CodeOutcomeUnknown: 503, relay.CodeInternal: 500,
 }
 
 // Error codes of the HTTP layer.
@@ -99,8 +98,8 @@ func (r *request) result(data any, err error) error {
 	return r.succeed(200, data)
 }
 
-// list responds with one page of a list. next is the cursor of the next page, or "" at the end.
-func (r *request) list(data any, next string, warnings ...relay.Warning) error {
+// respondPage responds with one page of a list. next is the cursor of the next page, or "" at the end.
+func (r *request) respondPage(data any, next string, warnings ...relay.Warning) error {
 	return r.write(200, envelope{Success: true, Data: data, Next: orNull(next), Warnings: warnings})
 }
 
@@ -139,107 +138,26 @@ func (r *request) fail(err error) {
 	_ = r.write(status, envelope{Error: newErrorJSON(e)}) // text can always be encoded
 }
 
-// fields calls fn for each field of a JSON object. Syntax errors become 400 responses that name the field.
-func fields(body []byte, fn func(key string, raw []byte) error) error {
-	err := canonical.EachMember(body, fn)
-	if e, ok := err.(*canonical.Error); ok {
-		if e.Path != "" {
-			return relay.Invalid(e.Path, e.Reason)
-		}
-		return relay.Invalid("", "the request body "+e.Error())
-	}
-	return err
-}
-
-// members is like fields, for an object inside the request body. Its errors have the full path.
-func members(raw []byte, name string, fn func(key string, raw []byte) error) error {
-	if raw[0] != '{' {
-		return relay.Invalid(name, "must be an object")
-	}
-	err := canonical.EachMember(raw, fn)
-	if e, ok := err.(*canonical.Error); ok {
-		return relay.Invalid(canonical.JoinPath(name, e.Path), e.Reason)
-	}
-	return err
-}
-
-// unknownField returns the error for an unknown field of a request. It suggests one of the known fields, if they are
-// given.
-func unknownField(key string, known ...string) error {
-	key = shorten(key)
-	return relay.InvalidBecause(key, fmt.Sprintf("unknown field %q%s; correct or remove it", key, relay.DidYouMean(key, slices.Values(known))))
-}
-
-// shorten limits how much of the user's input is repeated in a response.
-func shorten(s string) string {
-	if len(s) > 64 {
-		s = s[:64] + "…"
-	}
-	return strings.ToValidUTF8(s, "\ufffd")
-}
-
-func readString(raw []byte, name string, to *string, maxLen int) error {
-	var s string
-	if raw[0] != '"' || json.Unmarshal(raw, &s) != nil {
-		return relay.Invalid(name, "must be a string in double quotes")
-	}
-	if len(s) > maxLen {
-		return relay.Invalid(name, fmt.Sprintf("must be at most %d bytes long", maxLen))
-	}
-	*to = s
-	return nil
-}
-
-func readStrings(raw []byte, name string, to *[]string, maxLen int) error {
-	if string(raw) == "null" {
-		*to = nil
+// at formats unix ms with milliseconds. It returns nil for 0.
+func at(ms int64) any {
+	if ms == 0 {
 		return nil
 	}
-	out := []string{}
-	err := canonical.EachElement(raw, func(raw []byte) error {
-		var s string
-		if raw[0] != '"' || json.Unmarshal(raw, &s) != nil || len(out) == maxLen {
-			return relay.Invalid(name, fmt.Sprintf("must be an array of at most %d strings", maxLen))
-		}
-		out = append(out, s)
+	return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z")
+}
+
+func timeOrNull(unix int64) *string {
+	if unix == 0 {
 		return nil
-	})
-	if _, bad := err.(*canonical.Error); bad {
-		return relay.Invalid(name, fmt.Sprintf("must be an array of at most %d strings", maxLen))
 	}
-	*to = out
-	return err
+	s := relay.FormatTime(unix)
+	return &s
 }
 
-func readInt[T int | int64](raw []byte, name string, to *T, low, high int64) error {
-	n, err := strconv.ParseInt(string(raw), 10, 64)
-	if f, e := strconv.ParseFloat(string(raw), 64); err != nil && e == nil && f == math.Trunc(f) && math.Abs(f) < 1<<53 {
-		n, err = int64(f), nil // 3.0 and 3e1 are whole numbers, too
+// orEmpty returns a list that is not null in JSON.
+func orEmpty[T any](list []T) []T {
+	if list == nil {
+		return []T{}
 	}
-	if err != nil || n < low || n > high {
-		return relay.Invalid(name, fmt.Sprintf("must be a whole number from %d to %d", low, high))
-	}
-	*to = T(n)
-	return nil
-}
-
-func readFloat(raw []byte, name string, to *float64, low, high float64) error {
-	var f float64
-	if json.Unmarshal(raw, &f) != nil || string(raw) == "null" || !(f >= low && f <= high) {
-		return relay.Invalid(name, fmt.Sprintf("must be a number from %g to %g", low, high))
-	}
-	*to = f
-	return nil
-}
-
-func readBool(raw []byte, name string, to *bool) error {
-	switch string(raw) {
-	case "true":
-		*to = true
-	case "false":
-		*to = false
-	default:
-		return relay.Invalid(name, "must be true or false")
-	}
-	return nil
+	return list
 }

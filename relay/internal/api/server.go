@@ -7,15 +7,12 @@ import (
 	"context"
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/valyala/fasthttp"
-	"github.com/valyala/fasthttp/fasthttpadaptor"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
@@ -30,9 +27,9 @@ import (
 // metadata.Changes implements it.
 type MetaWriter interface {
 	DeletedWebhook(ordinal uint32) (id string, err error)
-	PutWebhook(ctx context.Context, h *relay.Webhook) (*relay.Webhook, error)
+	PutWebhook(ctx context.Context, w *relay.Webhook) (*relay.Webhook, error)
 	// PutWebhookWithin refuses a new webhook if its customer already has limit webhooks. A limit of 0 means none.
-	PutWebhookWithin(ctx context.Context, h *relay.Webhook, limit int) (*relay.Webhook, error)
+	PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit int) (*relay.Webhook, error)
 	DeleteWebhook(ctx context.Context, tenant uint32, id string) error
 	PutEventType(ctx context.Context, t *relay.EventType) error
 	DeleteEventType(ctx context.Context, tenant uint32, name string) error
@@ -50,10 +47,11 @@ type EventStore interface {
 	// returns the reader of some replica, or nil if none is reachable, and a warning.
 	ReadBestEffort(ctx context.Context) ([]state.Reader, []relay.Warning, error)
 	// FindEvent calls find for the partitions until it returns true, starting with the one that the event hashes to.
-	FindEvent(ctx context.Context, tenant uint32, orderingKey, id string, find func(reader int, r state.Reader) (found bool, err error)) ([]relay.Warning, error)
-	Replay(ctx context.Context, h *relay.Webhook, failures []string, asAccepted bool) (int, error)
+	FindEvent(ctx context.Context, tenant uint32, orderingKey, id string, find func(reader int,
+		r state.Reader) (found bool, err error)) ([]relay.Warning, error)
+	Replay(ctx context.Context, w *relay.Webhook, failures []string, asAccepted bool) (int, error)
 	// Resend sends an event to a webhook again. reader is the index of its partition, and sequence its number there.
-	Resend(ctx context.Context, h *relay.Webhook, reader int, sequence uint64, asAccepted bool) (int, error)
+	Resend(ctx context.Context, w *relay.Webhook, reader int, sequence uint64, asAccepted bool) (int, error)
 	// DeliveryCounts counts the unfinished and the failed deliveries of a tenant's webhooks, without reading the state.
 	DeliveryCounts(tenant uint32) map[uint32]relay.DeliveryCounts
 	// Erase deletes an event's data and the details of its attempts, also from the disk.
@@ -79,7 +77,8 @@ type Lease interface {
 
 // Tester sends a test event and logs the attempt. cmd/edgerelay implements it with deliver.Engine.
 type Tester interface {
-	Test(ctx context.Context, h *relay.Webhook, eventType, eventID string, data []byte) (*relay.Attempt, *relay.AttemptDetails, error)
+	Test(ctx context.Context, w *relay.Webhook, eventType, eventID string, data []byte) (*relay.Attempt,
+		*relay.AttemptDetails, error)
 }
 
 // Receivers knows the health of the webhooks' receivers. replica.Health implements it.
@@ -93,7 +92,8 @@ type Receivers interface {
 type Deliveries interface {
 	// ReplayChain runs the plugin chain of a delivery again, at the given revision. With bodies, it returns the output
 	// of every step. It returns nil if there is no such chain.
-	ReplayChain(ctx context.Context, h *relay.Webhook, e *relay.Event, revision uint32, bodies bool) (*relay.ChainResult, error)
+	ReplayChain(ctx context.Context, w *relay.Webhook, e *relay.Event, revision uint32,
+		bodies bool) (*relay.ChainResult, error)
 }
 
 // Intake publishes events. intake.Intake implements it.
@@ -211,44 +211,4 @@ func (s *Server) Serve(l net.Listener) error {
 // Shutdown stops listening and waits for the requests in progress.
 func (s *Server) Shutdown(ctx context.Context) error {
 	return s.http.ShutdownWithContext(ctx)
-}
-
-// request is the state of one request.
-type request struct {
-	*Server
-	*fasthttp.RequestCtx
-	route        *route
-	methods      map[string]*route // of the path, by method
-	principal    access.Principal
-	store        uint32
-	storeNamed   bool          // the request names a tenant
-	variables                  // of the path
-	seededRandom *rand.ChaCha8 // set if there is an Idempotency-Key
-	requestID    string        // the X-Request-Id
-	code         string        // error code of the response
-	published    int           // events that it published, without duplicates
-	endSpan      EndPublish    // of a publish; nil: it has no span
-	cause        error         // reason for a 5xx response, which is only logged
-}
-
-type handler func(r *request) error
-
-func (r *request) healthy() error {
-	return r.succeed(200, map[string]string{"status": "ok"})
-}
-
-func (r *request) showMetrics() error {
-	var only *relay.Tenant
-	if !r.principal.Role.OfCluster() {
-		only = &r.principal.Store
-	}
-	fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(r.opt.Metrics(only), promhttp.HandlerOpts{}))(r.RequestCtx)
-	return nil
-}
-
-func (r *request) ready() error {
-	if err := r.opt.Health.FullyReplicated(); err != nil {
-		return &relay.Error{Code: relay.CodeUnavailable, Message: err.Error(), RetryAfter: 1}
-	}
-	return r.succeed(200, map[string]string{"status": "ready"})
 }

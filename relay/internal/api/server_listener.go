@@ -68,7 +68,9 @@ func (l *drainListener) Accept() (net.Conn, error) {
 // refuse responds with 429 and closes the connection.
 func (l *drainListener) refuse(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok && tcp.SetWriteDeadline(time.Now().Add(time.Second)) == nil {
-		fmt.Fprintf(tcp, "HTTP/1.1 429 Too Many Requests\r\nContent-Type: application/json\r\nRetry-After: 1\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s", len(full), full) // this never blocks, because the socket's buffer is empty
+		// This never blocks, because the socket's buffer is empty.
+		fmt.Fprintf(tcp, "HTTP/1.1 429 Too Many Requests\r\nContent-Type: application/json\r\nRetry-After: 1\r\n"+
+			"Connection: close\r\nContent-Length: %d\r\n\r\n%s", len(full), full)
 	}
 	if l.refusing.Add(1) > maxRefusing {
 		l.refusing.Add(-1)

@@ -95,9 +95,9 @@ func TestConnectionsAreLimited(t *testing.T) {
 	dialled := time.Now()
 	c := dial()
 	defer c.Close()
-	answer, err := bufio.NewReader(c).ReadString('\n')
-	if err != nil || !strings.HasPrefix(answer, "HTTP/1.1 429 ") {
-		t.Errorf("one client too many gets %q, %v", answer, err)
+	response, err := bufio.NewReader(c).ReadString('\n')
+	if err != nil || !strings.HasPrefix(response, "HTTP/1.1 429 ") {
+		t.Errorf("one client too many gets %q, %v", response, err)
 	}
 	for range 2 { // the second write would fail if the connection had been closed
 		if _, err := io.WriteString(c, "POST /api/events HTTP/1.1\r\n"); err != nil && time.Since(dialled) < drainTime {

@@ -7,6 +7,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
+// statsHandler serves a webhook's statistics.
+type statsHandler struct{ *request }
+
 type statsJSON struct {
 	Window      *string `json:"window"` // null if the request has since or until
 	Since       any     `json:"since"`
@@ -63,14 +66,14 @@ type backlogJSON struct {
 	Since   any   `json:"since"`
 }
 
-func (r *request) stats(webhook *relay.Webhook) error {
-	w, err := r.statsRange()
+func (h statsHandler) get(webhook *relay.Webhook) error {
+	w, err := readStatsRange(h.request)
 	if err != nil {
 		return err
 	}
 	total := state.Counters{}
 	points := map[int64]state.Counters{}
-	readers, warnings, err := r.readers()
+	readers, warnings, err := h.readers()
 	if err != nil {
 		return err
 	}
@@ -95,12 +98,12 @@ func (r *request) stats(webhook *relay.Webhook) error {
 	s := summary(total)
 	s.Window, s.Series = orNull(w.name), []point{}
 	s.Since, s.Until, s.StepSeconds, s.Backlog = at(w.since), at(w.until), w.step/1000, backlogJSON{wait.Pending, at(wait.Since)}
-	trouble := r.webhookHealth(webhook)
+	trouble := webhookHealth(h.opt.Receivers, webhook)
 	s.Status, s.Next = trouble.Status, at(trouble.NextAt)
 	for step := w.since - w.since%w.step; step <= w.last; step += w.step {
 		s.Series = append(s.Series, point{at(step), countsOf(points[step])})
 	}
-	return r.succeed(200, s, warnings...)
+	return h.succeed(200, s, warnings...)
 }
 
 // pendingOf summarizes a webhook's pending deliveries over all partitions.
@@ -118,7 +121,13 @@ func pendingOf(readers []state.Reader, webhook uint32) (all state.PendingSummary
 }
 
 func summary(c state.Counters) *statsJSON {
-	s := &statsJSON{countsJSON: countsOf(c), Cancelled: c.Count(relay.Cancelled), FilterErrors: c[state.Counter{Kind: state.CountFilterErrors}], ByEvent: map[string]*typeStats{}, ByStatusCode: map[string]int64{}}
+	s := &statsJSON{
+		countsJSON:   countsOf(c),
+		Cancelled:    c.Count(relay.Cancelled),
+		FilterErrors: c[state.Counter{Kind: state.CountFilterErrors}],
+		ByEvent:      map[string]*typeStats{},
+		ByStatusCode: map[string]int64{},
+	}
 	if ended := s.Succeeded + s.Failed; ended > 0 {
 		s.SuccessRate = new(float64(s.Succeeded) / float64(ended))
 	}
@@ -169,8 +178,12 @@ func failedAttempts(c state.Counters) int64 {
 }
 
 func countsOf(c state.Counters) countsJSON {
-	n := countsJSON{Deliveries: c[state.Counter{Kind: state.CountCreated}], Succeeded: c.Count(relay.Succeeded), Failed: c.Count(relay.Dead), Filtered: c.Count(relay.Filtered),
-		Attempts: c[state.Counter{Kind: state.CountAttempts}], FailedAttempts: failedAttempts(c), latency: latencyOf(c)}
+	n := countsJSON{
+		Deliveries: c[state.Counter{Kind: state.CountCreated}], Succeeded: c.Count(relay.Succeeded),
+		Failed: c.Count(relay.Dead), Filtered: c.Count(relay.Filtered),
+		Attempts: c[state.Counter{Kind: state.CountAttempts}], FailedAttempts: failedAttempts(c),
+		latency: latencyOf(c),
+	}
 	n.Pending = max(0, n.Deliveries-n.Succeeded-n.Failed-n.Filtered-c.Count(relay.Cancelled))
 	return n
 }

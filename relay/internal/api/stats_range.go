@@ -41,8 +41,8 @@ func stepFor(span time.Duration) time.Duration {
 	return days * day
 }
 
-// statsRange reads the parameters window, since and until.
-func (r *request) statsRange() (s statsRange, err error) {
+// readStatsRange reads the parameters window, since and until.
+func readStatsRange(r *request) (s statsRange, err error) {
 	q, now := r.QueryArgs(), r.opt.Now().UnixMilli()
 	s.name = string(q.Peek("window"))
 	if len(q.Peek("since"))+len(q.Peek("until")) == 0 {

@@ -14,41 +14,44 @@ import (
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
+// streamHandler serves live streams of events and attempts.
+type streamHandler struct{ *request }
+
 // Streams sends events and attempts to clients as they happen. stream.Hub implements it.
 type Streams interface {
 	// Subscribe admits a stream. serve writes head and then the stream until it ends.
 	Subscribe(q relay.StreamRequest) (serve func(conn net.Conn, head []byte), err error)
 }
 
-// streamEvents hands the connection over to the stream, without the timeouts and buffers of a request.
-func (r *request) streamEvents() error {
-	q, err := r.streamRequest()
+// subscribe hands the connection over to the stream, without the timeouts and buffers of a request.
+func (h streamHandler) subscribe() error {
+	q, err := h.readRequest()
 	if err != nil {
 		return err
 	}
-	if err := r.opt.Health.Ready(); err != nil { // an outdated node would repeat messages
+	if err := h.opt.Health.Ready(); err != nil { // an outdated node would repeat messages
 		return &relay.Error{Code: relay.CodeUnavailable, Message: err.Error(), RetryAfter: 1}
 	}
 	var serve func(net.Conn, []byte)
-	if !r.IsHead() {
-		if serve, err = r.opt.Streams.Subscribe(q); err != nil {
-			if e, ok := relay.AsError(err); ok && e.Field != "" && len(r.Request.Header.Peek(e.Field)) == 0 {
+	if !h.IsHead() {
+		if serve, err = h.opt.Streams.Subscribe(q); err != nil {
+			if e, ok := relay.AsError(err); ok && e.Field != "" && len(h.Request.Header.Peek(e.Field)) == 0 {
 				err = relay.InvalidBecause("last_event_id", strings.Replace(e.Message, e.Field, "last_event_id", 1)) // the id came from the query parameter
 			}
 			return err
 		}
 	}
-	h := &r.Response.Header
-	h.SetContentType("text/event-stream")
-	h.Set("Cache-Control", "no-store")
-	h.Set("X-Accel-Buffering", "no")
-	h.SetConnectionClose() // the end of the connection ends the body
+	header := &h.Response.Header
+	header.SetContentType("text/event-stream")
+	header.Set("Cache-Control", "no-store")
+	header.Set("X-Accel-Buffering", "no")
+	header.SetConnectionClose() // the end of the connection ends the body
 	if serve == nil {
 		return nil
 	}
-	head := bytes.Clone(h.Header())
-	r.HijackSetNoResponse(true)
-	r.Hijack(func(c net.Conn) { serve(rawConn(c), head) })
+	head := bytes.Clone(header.Header())
+	h.HijackSetNoResponse(true)
+	h.Hijack(func(c net.Conn) { serve(rawConn(c), head) })
 	return nil
 }
 
@@ -67,10 +70,10 @@ func rawConn(c net.Conn) net.Conn {
 // cluster doesn't get the events of other nodes, and doesn't know whether a key was revoked. Elections are shorter.
 const maxSilence = 20 * time.Second
 
-func (r *request) streamRequest() (q relay.StreamRequest, err error) {
-	args := r.QueryArgs()
-	auth, opt, lastReady := r.access(), r.opt, r.opt.Now() // copied because the request ends before the stream
-	q = relay.StreamRequest{Store: r.store, After: string(r.Request.Header.Peek("Last-Event-ID")), Allowed: func() bool {
+func (h streamHandler) readRequest() (q relay.StreamRequest, err error) {
+	args := h.QueryArgs()
+	auth, opt, lastReady := h.access(), h.opt, h.opt.Now() // copied because the request ends before the stream
+	q = relay.StreamRequest{Store: h.tenant, After: string(h.Request.Header.Peek("Last-Event-ID")), Allowed: func() bool {
 		now := opt.Now()
 		if opt.Health.Ready() == nil {
 			lastReady = now
@@ -95,12 +98,12 @@ func (r *request) streamRequest() (q relay.StreamRequest, err error) {
 	}
 	if pattern := string(args.Peek("event")); pattern != "" {
 		covers := func(name string) bool { return catalogue.PatternMatches(pattern, name) }
-		if _, ok := opt.Types.FindFirst(r.store, func(t *catalogue.Type) bool { return covers(t.Name) }); !ok {
-			return q, r.unknownPattern("event", pattern)
+		if _, ok := opt.Types.FindFirst(h.tenant, func(t *catalogue.Type) bool { return covers(t.Name) }); !ok {
+			return q, h.eventTypes().unknownPattern("event", pattern)
 		}
 		q.Type = covers
 	}
-	q.Webhook, err = r.webhookArg()
+	q.Webhook, err = h.webhookArg()
 	return q, err
 }
 
@@ -133,7 +136,7 @@ func (se StreamEncoder) Attempt(dst []byte, r state.Reader, a *relay.Attempt, e 
 			w.Store = e.Store
 		}
 	}
-	v, err := loadEvidence(r, a)
+	v, err := loadDetails(r, a)
 	if err != nil {
 		return dst, err
 	}

@@ -29,9 +29,9 @@ func TestStreamsEndOnANodeThatIsCutOff(t *testing.T) {
 	now, since := time.Unix(1e9, 0), time.Time{}
 	s := bareServer()
 	s.opt.Now, s.opt.Health = func() time.Time { return now }, deaf{since: &since}
-	r := &request{Server: s, RequestCtx: &fasthttp.RequestCtx{}, store: relay.DefaultTenant.Ordinal}
+	r := &request{Server: s, RequestCtx: &fasthttp.RequestCtx{}, tenant: relay.DefaultTenant.Ordinal}
 	r.Request.Header.SetHost("localhost")
-	q, err := r.streamRequest()
+	q, err := streamHandler{r}.readRequest()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,7 @@ var authFields = map[string][]string{
 }
 
 // newAuthJSON returns the settings with secret in place of the password or the client secret.
-func (r *request) newAuthJSON(a *relay.Auth, secret string) *authJSON {
+func (h webhookHandler) newAuthJSON(a *relay.Auth, secret string) *authJSON {
 	switch {
 	case a == nil:
 		return nil
@@ -40,7 +40,7 @@ func (r *request) newAuthJSON(a *relay.Auth, secret string) *authJSON {
 		Type: a.Type, TokenURL: a.TokenURL, ClientID: a.User, ClientSecret: secret,
 		Scopes: orEmpty(a.Scopes), Parameters: a.Parameters, CredentialsIn: "header",
 	}
-	if !r.seesSecrets() {
+	if !h.seesSecrets() {
 		s.TokenURL = destination.MaskURL(a.TokenURL)
 	}
 	if a.Parameters == nil {
@@ -60,8 +60,8 @@ const (
 
 // auth replaces how the webhook authenticates itself. A masked secret keeps the stored one.
 func (in *webhookInput) auth(raw []byte) error {
-	was := in.h.Auth
-	if in.h.Auth = nil; string(raw) == "null" {
+	was := in.webhook.Auth
+	if in.webhook.Auth = nil; string(raw) == "null" {
 		return nil
 	}
 	var s authJSON
@@ -92,9 +92,9 @@ func (in *webhookInput) auth(raw []byte) error {
 	if err != nil {
 		return err
 	}
-	in.h.Auth = a
+	in.webhook.Auth = a
 	if secret != mask {
-		a.Secret, err = in.seal(in.h, "auth.secret", []byte(secret))
+		a.Secret, err = sealField(&in.opt, in.webhook, "auth.secret", []byte(secret))
 		return err
 	}
 	if was == nil || was.Type != a.Type {
@@ -208,10 +208,10 @@ func (in *webhookInput) oauth2(a *relay.Auth, s *authJSON, was *relay.Auth) erro
 
 // checkAuthorization refuses a webhook that sets the header Authorization twice.
 func (in *webhookInput) checkAuthorization() error {
-	if in.h.Auth == nil {
+	if in.webhook.Auth == nil {
 		return nil
 	}
-	for name := range in.h.Headers {
+	for name := range in.webhook.Headers {
 		if strings.EqualFold(name, "Authorization") {
 			return relay.InvalidBecause("auth", "auth can't be combined with the header "+name+", because both set it; remove one of them")
 		}
@@ -221,10 +221,10 @@ func (in *webhookInput) checkAuthorization() error {
 
 // warnTokenURL warns about a token URL that can't be reached, or that secrets should not be sent to.
 func (in *webhookInput) warnTokenURL() {
-	if in.h.Auth == nil || in.h.Auth.Type != relay.AuthOAuth2 {
+	if in.webhook.Auth == nil || in.webhook.Auth.Type != relay.AuthOAuth2 {
 		return
 	}
-	t, err := destination.ParseURL(in.h.Auth.TokenURL, false)
+	t, err := destination.ParseURL(in.webhook.Auth.TokenURL, false)
 	if err != nil {
 		return // cannot happen: the URL has been validated
 	}

@@ -19,7 +19,7 @@ func withAuth(t *testing.T, auth string) (*request, *relay.Webhook) {
 	t.Helper()
 	r, w := testRequest(t), defaultWebhook()
 	body := `{"name":"n","url":"https://a.example/","events":["*"],"auth":` + auth + `}`
-	if err := (&webhookInput{request: r, h: w, create: true}).read([]byte(body)); err != nil {
+	if err := (&webhookInput{request: r, webhook: w, create: true}).read([]byte(body)); err != nil {
 		t.Fatal(err)
 	}
 	return r, w
@@ -46,7 +46,7 @@ func TestAuthIsMasked(t *testing.T) {
 				t.Errorf("%s reads %s", role, shown.Auth)
 			}
 			again := *w
-			if err := (&webhookInput{request: r, h: &again}).read([]byte(`{"auth":` + string(shown.Auth) + `}`)); err != nil {
+			if err := (&webhookInput{request: r, webhook: &again}).read([]byte(`{"auth":` + string(shown.Auth) + `}`)); err != nil {
 				t.Error(err)
 			}
 			if !reflect.DeepEqual(w.Auth, again.Auth) {
@@ -77,7 +77,7 @@ func TestAuthMistakes(t *testing.T) {
 		`{"headers":{"authorization":"Bearer a"}}`:                                                                                   "auth",
 	} {
 		r, w := withAuth(t, oauth2Auth)
-		e, ok := relay.AsError((&webhookInput{request: r, h: w}).read([]byte(body)))
+		e, ok := relay.AsError((&webhookInput{request: r, webhook: w}).read([]byte(body)))
 		if !ok || e.Field != field || !strings.HasPrefix(e.Message, field) && !strings.HasPrefix(e.Message, "unknown field") {
 			t.Errorf("%s: %v, want it of %s", body, e, field)
 		}
@@ -92,10 +92,10 @@ func TestAuditOfAuth(t *testing.T) {
 		strings.Replace(strings.Replace(oauth2Auth, `"s3cret"`, `"***"`, 1), `"shop"`, `"till"`, 1): "auth.client_id=shop auth.client_id=till ",
 	} {
 		changed := *w
-		if err := (&webhookInput{request: r, h: &changed}).read([]byte(`{"auth":` + body + `}`)); err != nil {
+		if err := (&webhookInput{request: r, webhook: &changed}).read([]byte(`{"auth":` + body + `}`)); err != nil {
 			t.Fatal(err)
 		}
-		if got := saying(changesOf(r.webhookRecord(w), r.webhookRecord(&changed))); got != want {
+		if got := saying(changesOf((webhookHandler{r}).auditRecord(w), (webhookHandler{r}).auditRecord(&changed))); got != want {
 			t.Errorf("%s is recorded as %s", body, got)
 		}
 	}
@@ -111,7 +111,7 @@ func TestWarningsAboutTokenURL(t *testing.T) {
 	} {
 		r := testRequest(t)
 		r.opt.Policy = destination.Policy{}
-		in := webhookInput{request: r, h: defaultWebhook(), create: true}
+		in := webhookInput{request: r, webhook: defaultWebhook(), create: true}
 		body := `{"name":"n","url":"https://a.example/","events":["*"],"auth":{"type":"oauth2","token_url":"` + address + `","client_id":"a","client_secret":"b"}}`
 		if err := in.read([]byte(body)); err != nil {
 			t.Fatal(err)

@@ -11,30 +11,10 @@ import (
 	"github.com/omnisales/edgerelay/relay/filter"
 )
 
-// hideInternals leaves out of an attempt what concerns only the tenant and not its customer.
-func (r *request) hideInternals(s *attemptJSON) *attemptJSON {
-	if r.principal.Customer == "" {
-		return s
-	}
-	s.Node, s.Plugins, s.PluginBodiesMissing = "", []pluginRunJSON{}, ""
-	if s.Error != nil {
-		s.Error = new(r.shownError(*s.Error))
-	}
-	return s
-}
-
-// shownError returns an attempt's error as the sender may see it.
-func (r *request) shownError(err string) string {
-	if r.principal.Customer != "" {
-		return relay.ErrorForCustomer(err)
-	}
-	return err
-}
-
 // checkKeptSecrets returns an error if a customer sends stored secrets to another host. Otherwise the customer could read
 // there what responses mask. was is the webhook before the change.
 func (in *webhookInput) checkKeptSecrets(was *relay.Webhook) error {
-	w, keeps := in.h, func(field string) bool { return !in.given[field] || in.kept[field] }
+	w, keeps := in.webhook, func(field string) bool { return !in.given[field] || in.kept[field] }
 	moved := !sameOrigin(was.URL, w.URL)
 	switch {
 	case in.create:
@@ -59,7 +39,7 @@ func (in *webhookInput) sameFilter(raw []byte) error {
 			return err
 		}
 	}
-	if expression != in.h.Filter {
+	if expression != in.webhook.Filter {
 		return relay.Invalid("filter", "can't be set here; leave it out")
 	}
 	return nil
@@ -72,17 +52,17 @@ func sameOrigin(a, b string) bool {
 }
 
 // maxWebhooks returns how many webhooks the sender may have, or 0 if the sender is not a customer.
-func (r *request) maxWebhooks() int {
-	if r.principal.Customer == "" {
+func (h webhookHandler) maxWebhooks() int {
+	if h.principal.Customer == "" {
 		return 0
 	}
-	return cmp.Or(r.opt.Directory.SettingsOf(r.store).Customers.MaxWebhooks, relay.DefaultCustomerWebhooks)
+	return cmp.Or(h.opt.Directory.SettingsOf(h.tenant).Customers.MaxWebhooks, relay.DefaultCustomerWebhooks)
 }
 
 // limitCustomer applies the rate limit for customers to a webhook that a customer creates or changes. was is the rate
 // limit before the change. It may stay, because the tenant can allow more for a single webhook.
 func (in *webhookInput) limitCustomer(was *relay.RateLimit) error {
-	w, limit := in.h, in.opt.Directory.SettingsOf(in.store).Customers.RateLimit
+	w, limit := in.webhook, in.opt.Directory.SettingsOf(in.tenant).Customers.RateLimit
 	switch {
 	case limit == nil, !in.create && reflect.DeepEqual(w.RateLimit, was):
 	case w.RateLimit == nil:

@@ -15,7 +15,7 @@ import (
 // A customer can't read secrets that the API masks by having them sent to a server of its own.
 func TestCustomersCannotMoveSecrets(t *testing.T) {
 	r, w := withAuth(t, oauth2Auth)
-	if err := (&webhookInput{request: r, h: w}).read([]byte(`{"url":"https://a.example/hook?key=s3cret","headers":{"X-Key":"s3cret"}}`)); err != nil {
+	if err := (&webhookInput{request: r, webhook: w}).read([]byte(`{"url":"https://a.example/hook?key=s3cret","headers":{"X-Key":"s3cret"}}`)); err != nil {
 		t.Fatal(err)
 	}
 	const auth = `{"type":"oauth2","token_url":"https://other.example/t","client_id":"shop","client_secret":`
@@ -37,7 +37,7 @@ func TestCustomersCannotMoveSecrets(t *testing.T) {
 	} {
 		changed := *w
 		r.principal.Customer, r.principal.Role = "green", relay.RoleCustomer
-		err := (&webhookInput{request: r, h: &changed}).read([]byte(body))
+		err := (&webhookInput{request: r, webhook: &changed}).read([]byte(body))
 		if e, _ := relay.AsError(err); (err == nil) != (field == "") || e != nil && e.Field != field {
 			t.Errorf("%s: %v, want an error about %q", body, err, field)
 		}
@@ -60,7 +60,7 @@ func TestCustomersCannotChangeFilters(t *testing.T) {
 	} {
 		w := defaultWebhook()
 		w.Name, w.URL, w.Events, w.Filter = "n", "https://a.example/", []string{"*"}, c.stored
-		err := (&webhookInput{request: r, h: w}).read([]byte(`{"filter":` + c.sent + `}`))
+		err := (&webhookInput{request: r, webhook: w}).read([]byte(`{"filter":` + c.sent + `}`))
 		if e, _ := relay.AsError(err); (err == nil) != c.allowed || e != nil && e.Field != "filter" {
 			t.Errorf("%q changed to %s: %v", c.stored, c.sent, err)
 		}
@@ -82,7 +82,7 @@ func TestCustomersCannotMoveAMaskedTokenURL(t *testing.T) {
 	} {
 		changed := *w
 		auth := `{"type":"oauth2","token_url":"` + c.tokenURL + `","client_id":"shop","client_secret":"new"}`
-		err := (&webhookInput{request: r, h: &changed}).read([]byte(`{"url":"` + c.url + `","auth":` + auth + `}`))
+		err := (&webhookInput{request: r, webhook: &changed}).read([]byte(`{"url":"` + c.url + `","auth":` + auth + `}`))
 		if e, _ := relay.AsError(err); (err == nil) != c.allowed || e != nil && e.Field != "auth.token_url" {
 			t.Errorf("%s with tokens from %s: %v", c.url, c.tokenURL, err)
 		}

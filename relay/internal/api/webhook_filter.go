@@ -12,9 +12,9 @@ import (
 
 // filter reads the filter expression. With null or "", every event passes.
 func (in *webhookInput) filter(raw []byte) (err error) {
-	in.h.Filter = ""
+	in.webhook.Filter = ""
 	if string(raw) != "null" {
-		in.h.Filter, err = readFilter(raw)
+		in.webhook.Filter, err = readFilter(raw)
 	}
 	return err
 }
@@ -32,13 +32,13 @@ func readFilter(raw []byte) (expression string, err error) {
 // warnFilter tries the filter with the samples of the webhook's event types, and warns if it fails. An event for
 // which the filter fails does not match.
 func (in *webhookInput) warnFilter() {
-	f, err := filter.Compile(in.h.Filter)
-	if in.h.Filter == "" || err != nil {
+	f, err := filter.Compile(in.webhook.Filter)
+	if in.webhook.Filter == "" || err != nil {
 		return
 	}
-	in.opt.Types.FindFirst(in.h.Store, func(t *catalogue.Type) bool {
+	in.opt.Types.FindFirst(in.webhook.Store, func(t *catalogue.Type) bool {
 		covers := func(pattern string) bool { return catalogue.PatternMatches(pattern, t.Name) }
-		if t.Sample == nil || !slices.ContainsFunc(in.h.Events, covers) {
+		if t.Sample == nil || !slices.ContainsFunc(in.webhook.Events, covers) {
 			return false
 		}
 		_, err := matches(f, t.Name, t.Sample)
@@ -67,9 +67,9 @@ type filterTrialJSON struct {
 }
 
 // testFilter tries the webhook's filter, or the given one, with an event. Nothing is delivered or stored.
-func (r *request) testFilter(w *relay.Webhook) error {
+func (h webhookHandler) testFilter(w *relay.Webhook) error {
 	expression, sample := w.Filter, sampleEvent{}
-	if err := r.readOptionalFields(func(key string, raw []byte) (err error) {
+	if err := h.readOptionalFields(func(key string, raw []byte) (err error) {
 		if own, err := sample.read(key, raw); own {
 			return err
 		}
@@ -81,7 +81,9 @@ func (r *request) testFilter(w *relay.Webhook) error {
 	}); err != nil {
 		return err
 	}
-	e, err := r.dryRunEvent(&sample, func(event string) (*catalogue.Type, error) { return r.sampleFor(w, event) })
+	e, err := sample.load(h.request, func(event string) (*catalogue.Type, error) {
+		return h.eventTypes().sampleFor(w, event)
+	})
 	if err != nil {
 		return err
 	}
@@ -89,10 +91,10 @@ func (r *request) testFilter(w *relay.Webhook) error {
 	if s.Filter != "" {
 		s.Matches, s.Error, err = tryFilter(s.Filter, e)
 	}
-	return r.result(s, err)
+	return h.result(s, err)
 }
 
-func tryFilter(expression string, e *relay.Event) (passes bool, fault *string, err error) {
+func tryFilter(expression string, e *relay.Event) (passes bool, message *string, err error) {
 	f, err := filter.Compile(expression)
 	if err != nil {
 		return false, nil, fmt.Errorf("compile a filter that was accepted: %w", err)
@@ -117,14 +119,14 @@ func (j *eventJSON) addFilterErrors(r *request, e *relay.Event) error {
 		if w == nil {
 			continue // it was deleted
 		}
-		fault := filterErrorJSON{WebhookID: w.ID}
+		item := filterErrorJSON{WebhookID: w.ID}
 		if w.Filter != "" && e.Data != nil {
 			var err error
-			if _, fault.Error, err = tryFilter(w.Filter, e); err != nil {
+			if _, item.Error, err = tryFilter(w.Filter, e); err != nil {
 				return err
 			}
 		}
-		j.FilterErrors = append(j.FilterErrors, fault)
+		j.FilterErrors = append(j.FilterErrors, item)
 	}
 	return nil
 }

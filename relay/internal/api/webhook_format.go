@@ -19,8 +19,8 @@ func (in *webhookInput) format(raw []byte) error {
 	if !slices.Contains(render.Formats, format) {
 		return relay.Invalid("format", "must be one of "+strings.Join(render.Formats, ", "))
 	}
-	if in.h.Format = format; format == render.JSON {
-		in.h.Format = ""
+	if in.webhook.Format = format; format == render.JSON {
+		in.webhook.Format = ""
 	}
 	return nil
 }
@@ -29,7 +29,7 @@ func (in *webhookInput) format(raw []byte) error {
 func (in *webhookInput) checkMail(url string) error {
 	_, mails := destination.MailAddress(url)
 	switch {
-	case !mails || url == in.h.URL:
+	case !mails || url == in.webhook.URL:
 		return nil
 	case in.principal.Customer != "": // they could send mails to anybody in the operator's name
 		return relay.Invalid("url", "must start with http:// or https://")
@@ -42,14 +42,14 @@ func (in *webhookInput) checkMail(url string) error {
 // setMailFormat makes a webhook with an e-mail address send text.
 func (in *webhookInput) setMailFormat(was string) error {
 	_, mailed := destination.MailAddress(was)
-	_, mails := destination.MailAddress(in.h.URL)
+	_, mails := destination.MailAddress(in.webhook.URL)
 	switch {
-	case mails && in.given["format"] && in.h.Format != render.Text:
+	case mails && in.given["format"] && in.webhook.Format != render.Text:
 		return relay.Invalid("format", "must be text for a mailto: URL")
 	case mails:
-		in.h.Format = render.Text
+		in.webhook.Format = render.Text
 	case mailed && !in.given["format"]:
-		in.h.Format = ""
+		in.webhook.Format = ""
 	}
 	return nil
 }

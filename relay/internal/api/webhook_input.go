@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -13,10 +12,10 @@ import (
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
-// webhookInput applies the JSON of a webhook to h. Missing fields do not change.
+// webhookInput applies the JSON of a webhook to the field webhook. Missing fields do not change.
 type webhookInput struct {
 	*request
-	h        *relay.Webhook
+	webhook  *relay.Webhook
 	create   bool
 	secret   *webhook.Secret // set if the creator chose a secret
 	given    map[string]bool // names of the fields in the request
@@ -29,16 +28,16 @@ type webhookInput struct {
 
 func (in *webhookInput) read(body []byte) error {
 	in.given, in.kept = map[string]bool{}, map[string]bool{}
-	was := *in.h
+	was := *in.webhook
 	if err := fields(body, in.field); err != nil {
 		return err
 	}
 	if err := in.setMailFormat(was.URL); err != nil {
 		return err
 	}
-	w := in.h
+	w := in.webhook
 	if in.create && !in.retries {
-		s := in.defaultRetry()
+		s := defaultRetry(&in.opt, in.tenant)
 		w.MaxRetries, w.Retry = s.MaxRetries, s.Retry
 	}
 	switch {
@@ -73,7 +72,7 @@ func (in *webhookInput) read(body []byte) error {
 }
 
 func (in *webhookInput) field(key string, raw []byte) error {
-	w := in.h
+	w := in.webhook
 	in.given[key] = true
 	switch key {
 	case "name":
@@ -186,7 +185,10 @@ func (in *webhookInput) otherField(key string, raw []byte) error {
 }
 
 // setByGateway are the fields of a webhook that a request can't set.
-var setByGateway = []string{"id", "status", "status_reason", "next_attempt_at", "quarantined", "pending", "failed_deliveries", "created_at", "updated_at", "public_key", "secret_rotation_ends_at"}
+var setByGateway = []string{
+	"id", "status", "status_reason", "next_attempt_at", "quarantined", "pending", "failed_deliveries", "created_at",
+	"updated_at", "public_key", "secret_rotation_ends_at",
+}
 
 // settableFields returns the fields that a request can set, for suggestions.
 func settableFields() (names []string) {
@@ -204,7 +206,7 @@ func (in *webhookInput) url(raw []byte) error {
 		return err
 	}
 	typed := s
-	s, err := destination.UnmaskURL(typed, in.h.URL)
+	s, err := destination.UnmaskURL(typed, in.webhook.URL)
 	if err != nil {
 		return err
 	}
@@ -215,7 +217,7 @@ func (in *webhookInput) url(raw []byte) error {
 	if err := in.checkMail(s); err != nil {
 		return err
 	}
-	in.h.URL = s
+	in.webhook.URL = s
 	return nil
 }
 
@@ -244,10 +246,10 @@ func (in *webhookInput) customer(raw []byte) error {
 	if own := in.principal.Customer; own != "" && customer != own {
 		return relay.Invalid("customer", "is set by your link or key; leave it out")
 	}
-	if !in.create && customer != in.h.Customer {
+	if !in.create && customer != in.webhook.Customer {
 		return relay.Invalid("customer", "can't be changed; create another webhook for the other customer")
 	}
-	in.h.Customer = customer
+	in.webhook.Customer = customer
 	return nil
 }
 
@@ -262,8 +264,8 @@ func (in *webhookInput) events(raw []byte) error {
 	var out []string
 	for _, e := range list {
 		if !in.known(e) {
-			if !slices.Contains(in.h.Events, e) {
-				return in.unknownPattern("events", e)
+			if !slices.Contains(in.webhook.Events, e) {
+				return in.eventTypes().unknownPattern("events", e)
 			}
 			in.warn("type_unknown", "events", "events contains "+e+", an event type that was deleted; it brings nothing until the type is created again")
 		}
@@ -271,28 +273,26 @@ func (in *webhookInput) events(raw []byte) error {
 			out = append(out, e)
 		}
 	}
-	in.h.Events = out
+	in.webhook.Events = out
 	return nil
-}
-
-// unknownPattern returns the error for a pattern that matches no event type.
-func (r *request) unknownPattern(field, pattern string) error {
-	return relay.InvalidBecause(field, fmt.Sprintf("unknown event type %q%s; use a type from GET /api/event-types, a pattern such as order.*, or *", shorten(pattern), r.opt.Types.Suggest(r.store, pattern)))
 }
 
 // known reports whether a pattern matches one of the tenant's event types or a system event.
 func (in *webhookInput) known(pattern string) bool {
-	_, ok := in.opt.Types.FindFirst(in.h.Store, func(t *catalogue.Type) bool { return catalogue.PatternMatches(pattern, t.Name) })
+	_, ok := in.opt.Types.FindFirst(in.webhook.Store, func(t *catalogue.Type) bool { return catalogue.PatternMatches(pattern, t.Name) })
 	return ok
 }
 
 // ownHeaders are set by the gateway or belong to the connection.
-var ownHeaders = []string{"host", "user-agent", "content-type", "content-length", "content-encoding", "transfer-encoding", "connection", "keep-alive", "proxy-connection", "te", "trailer", "upgrade", "expect"}
+var ownHeaders = []string{
+	"host", "user-agent", "content-type", "content-length", "content-encoding", "transfer-encoding", "connection",
+	"keep-alive", "proxy-connection", "te", "trailer", "upgrade", "expect",
+}
 
 func (in *webhookInput) headers(raw []byte) error {
 	sealed := map[string]relay.Sealed{}
 	if string(raw) == "null" {
-		in.h.Headers = nil
+		in.webhook.Headers = nil
 		return nil
 	}
 	lower := map[string]bool{}
@@ -323,10 +323,10 @@ func (in *webhookInput) headers(raw []byte) error {
 			}
 			in.kept["headers"] = true
 		}
-		sealed[name], err = in.seal(in.h, "header:"+name, []byte(value))
+		sealed[name], err = sealField(&in.opt, in.webhook, "header:"+name, []byte(value))
 		return err
 	})
-	in.h.Headers = sealed
+	in.webhook.Headers = sealed
 	return err
 }
 
@@ -338,7 +338,7 @@ func (in *webhookInput) whitelist(raw []byte) error {
 	if _, err := destination.ParseWhitelist(list); err != nil {
 		return relay.Invalid("ip_whitelist", err.Error())
 	}
-	in.h.IPWhitelist = list
+	in.webhook.IPWhitelist = list
 	return nil
 }
 
@@ -352,7 +352,7 @@ func (in *webhookInput) channels(raw []byte) error {
 			return relay.Invalid("channels", "must be names of 1 to 64 characters of A-Z, a-z, 0-9, _ . : and -")
 		}
 	}
-	in.h.Channels = list
+	in.webhook.Channels = list
 	return nil
 }
 
@@ -364,7 +364,7 @@ func (in *webhookInput) signing(raw []byte) error {
 	if len(list) == 0 || list[0] != "v1" || len(list) == 2 && list[1] != "v1a" {
 		return relay.Invalid("signing", `must be ["v1"] or ["v1","v1a"]`)
 	}
-	in.h.Signing = list
+	in.webhook.Signing = list
 	return nil
 }
 
@@ -398,7 +398,7 @@ func readRateLimit(raw []byte, field string) (*relay.RateLimit, error) {
 
 // ensureSigningKey generates the key for v1a signatures, if the webhook uses them and has no key yet.
 func (in *webhookInput) ensureSigningKey() error {
-	w := in.h
+	w := in.webhook
 	if !slices.Contains(w.Signing, "v1a") {
 		w.SigningKey, w.PublicKey = nil, ""
 		return nil
@@ -411,7 +411,7 @@ func (in *webhookInput) ensureSigningKey() error {
 	if err != nil {
 		return err
 	}
-	sealed, err := in.seal(w, "signing_key", seed)
+	sealed, err := sealField(&in.opt, w, "signing_key", seed)
 	w.SigningKey, w.PublicKey = &sealed, key.Public()
 	return err
 }

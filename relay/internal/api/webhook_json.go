@@ -48,43 +48,42 @@ type webhookJSON struct {
 }
 
 // webhookHealth returns a webhook's status, the reason for it, and the time of the next attempt.
-func (r *request) webhookHealth(w *relay.Webhook) (t relay.DeliveryHealth) {
+func webhookHealth(receivers Receivers, w *relay.Webhook) (t relay.DeliveryHealth) {
 	if t.Status, t.Reason = w.Status(); t.Status == "active" {
-		if now := r.opt.Receivers.OfWebhook(w.Ordinal); now.Status != "" {
+		if now := receivers.OfWebhook(w.Ordinal); now.Status != "" {
 			t = now
 		}
 	}
 	return t
 }
 
-func (r *request) newWebhookJSON(w *relay.Webhook) (*webhookJSON, error) {
-	now := r.webhookHealth(w)
-	s := &webhookJSON{ID: w.ID, Name: w.Name, URL: r.shownURL(w), Customer: orNull(w.Customer), Events: w.Events, Description: w.Description, IsActive: w.Active && w.DisabledReason == "", Paused: w.Paused,
-		IPWhitelist: orEmpty(w.IPWhitelist), TLS: newTLSJSON(w.TLS), Auth: r.newAuthJSON(w.Auth, mask), Channels: orEmpty(w.Channels), Filter: orNull(w.Filter), Signing: w.Signing, Format: cmp.Or(w.Format, render.JSON), Signature: newSignatureJSON(w.Signature), PublicKey: w.PublicKey,
-		TimeoutSeconds: w.TimeoutSeconds, MaxRetries: w.MaxRetries, Retry: w.Retry, RateLimit: w.RateLimit, Ordered: w.Ordered, AutoReplay: w.AutoReplay, MaxInFlight: w.MaxInFlight, Status: now.Status, StatusReason: orNull(now.Reason), NextAttemptAt: at(now.NextAt),
-		CreatedAt: relay.FormatTime(w.CreatedAt), UpdatedAt: relay.FormatTime(w.UpdatedAt)}
-	r.showChain(s, w)
-	if w.NextSecret != nil && r.opt.Now().Unix() < w.RotationEnds {
+func (h webhookHandler) newJSON(w *relay.Webhook) (*webhookJSON, error) {
+	now := webhookHealth(h.opt.Receivers, w)
+	s := &webhookJSON{
+		ID: w.ID, Name: w.Name, URL: h.shownURL(w), Customer: orNull(w.Customer), Events: w.Events,
+		Description: w.Description, IsActive: w.Active && w.DisabledReason == "", Paused: w.Paused,
+		IPWhitelist: orEmpty(w.IPWhitelist), TLS: newTLSJSON(w.TLS), Auth: h.newAuthJSON(w.Auth, mask),
+		Channels: orEmpty(w.Channels), Filter: orNull(w.Filter), Signing: w.Signing,
+		Format: cmp.Or(w.Format, render.JSON), Signature: newSignatureJSON(w.Signature), PublicKey: w.PublicKey,
+		TimeoutSeconds: w.TimeoutSeconds, MaxRetries: w.MaxRetries, Retry: w.Retry, RateLimit: w.RateLimit,
+		Ordered: w.Ordered, AutoReplay: w.AutoReplay, MaxInFlight: w.MaxInFlight, Status: now.Status,
+		StatusReason: orNull(now.Reason), NextAttemptAt: at(now.NextAt), CreatedAt: relay.FormatTime(w.CreatedAt),
+		UpdatedAt: relay.FormatTime(w.UpdatedAt),
+	}
+	h.showChain(s, w)
+	if w.NextSecret != nil && h.opt.Now().Unix() < w.RotationEnds {
 		s.RotationEnds = relay.FormatTime(w.RotationEnds)
 	}
-	if r.principal.Customer != "" {
+	if h.principal.Customer != "" {
 		s.Plugins, s.Quarantined = []chainEntryJSON{}, []quarantineJSON{}
 		if len(w.Quarantined) > 0 && now.Status == "paused" {
 			s.StatusReason = new("deliveries wait until the sender has corrected a transformation")
 		}
 	}
 	var err error
-	s.Headers, err = r.shownHeaders(w)
+	s.Headers, err = h.shownHeaders(w)
 	return s, err
 }
 
 // setCounts adds the numbers of deliveries.
 func (w *webhookJSON) setCounts(n relay.DeliveryCounts) { w.Pending, w.Failed = &n.Pending, &n.Failed }
-
-// orEmpty returns a list that is not null in JSON.
-func orEmpty[T any](list []T) []T {
-	if list == nil {
-		return []T{}
-	}
-	return list
-}

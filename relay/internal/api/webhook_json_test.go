@@ -61,7 +61,7 @@ func FuzzWebhookBody(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		r := testRequest(t)
 		w := defaultWebhook()
-		in := webhookInput{request: r, h: w, create: true}
+		in := webhookInput{request: r, webhook: w, create: true}
 		if err := in.read(body); err != nil {
 			if e, ok := relay.AsError(err); !ok || e.Message == "" {
 				t.Fatalf("refused with %v", err)
@@ -72,7 +72,7 @@ func FuzzWebhookBody(f *testing.F) {
 		for _, role := range []relay.Role{relay.RoleManage, relay.RoleRead} {
 			shown := shownTo(t, r, role, w)
 			again := *w
-			if err := (&webhookInput{request: r, h: &again}).read([]byte(shown)); err != nil {
+			if err := (&webhookInput{request: r, webhook: &again}).read([]byte(shown)); err != nil {
 				t.Fatalf("%s cannot be sent back: %v", shown, err)
 			}
 			if got := shownTo(t, r, relay.RoleManage, &again); got != full {
@@ -85,15 +85,15 @@ func FuzzWebhookBody(f *testing.F) {
 // A webhook with an e-mail address sends text. When it gets another URL, it sends events again.
 func TestMailsAreText(t *testing.T) {
 	r, w := testRequest(t), defaultWebhook()
-	for _, c := range []struct{ body, format, fault string }{
+	for _, c := range []struct{ body, format, err string }{
 		{`{"name":"n","url":"mailto:ops@example.com","events":["*"]}`, "text", ""},
 		{`{"format":"json"}`, "text", "invalid: format must be text"},
 		{`{"url":"mailto:Ops <ops@example.com>"}`, "text", "invalid: url must have one address"},
 		{`{"url":"https://a.example/"}`, "", ""},
 	} {
 		changed := *w
-		err := (&webhookInput{request: r, h: &changed}).read([]byte(c.body))
-		if (err == nil) != (c.fault == "") || err != nil && !strings.HasPrefix(err.Error(), c.fault) {
+		err := (&webhookInput{request: r, webhook: &changed}).read([]byte(c.body))
+		if (err == nil) != (c.err == "") || err != nil && !strings.HasPrefix(err.Error(), c.err) {
 			t.Errorf("%s: %v", c.body, err)
 		}
 		if err == nil {
@@ -104,11 +104,11 @@ func TestMailsAreText(t *testing.T) {
 		}
 	}
 	r.principal.Customer = "acme"
-	if err := (&webhookInput{request: r, h: w}).read([]byte(`{"url":"mailto:anybody@example.com"}`)); err == nil || !strings.Contains(err.Error(), "must start with http") {
+	if err := (&webhookInput{request: r, webhook: w}).read([]byte(`{"url":"mailto:anybody@example.com"}`)); err == nil || !strings.Contains(err.Error(), "must start with http") {
 		t.Errorf("by a customer: %v", err)
 	}
 	r.principal.Customer, r.opt.Mail = "", false
-	if err := (&webhookInput{request: r, h: w}).read([]byte(`{"url":"mailto:ops@example.com"}`)); err == nil || !strings.Contains(err.Error(), "--smtp-url") {
+	if err := (&webhookInput{request: r, webhook: w}).read([]byte(`{"url":"mailto:ops@example.com"}`)); err == nil || !strings.Contains(err.Error(), "--smtp-url") {
 		t.Errorf("without a mail server: %v", err)
 	}
 }
@@ -129,7 +129,7 @@ func TestFailingStatusNeedsAnActiveWebhook(t *testing.T) {
 	} {
 		w := defaultWebhook()
 		change(w)
-		s, err := r.newWebhookJSON(w)
+		s, err := webhookHandler{r}.newJSON(w)
 		if err != nil || s.Status != want || *s.StatusReason == "" || (want == "failing") != strings.HasPrefix(*s.StatusReason, "20 attempts") {
 			t.Errorf("%s: %+v, %v", want, s, err)
 		}
@@ -139,30 +139,30 @@ func TestFailingStatusNeedsAnActiveWebhook(t *testing.T) {
 // Each probable mistake causes one warning, and nothing else does.
 func TestEachProbableMistakeCausesOneWarning(t *testing.T) {
 	r := testRequest(t)
-	hook := func(url, events, more string) string {
+	webhook := func(url, events, more string) string {
 		return `{"name":"n","url":"` + url + `","events":[` + events + `]` + more + `}`
 	}
 	for _, c := range []struct{ body, want string }{
-		{hook("https://a.example/", `"*"`, ""), ""},
-		{hook("http://a.example/", `"*"`, ""), "insecure_url url"},
-		{hook("http://8.8.8.8/", `"*"`, ""), "insecure_url url"},
-		{hook("http://10.0.0.1/", `"*"`, ""), "destination_refused url"},
-		{hook("http://localhost/", `"*"`, ""), "destination_refused url"},
-		{hook("https://8.8.8.8/", `"*"`, `,"ip_whitelist":["8.8.8.0/24"]`), ""},
-		{hook("https://8.8.8.8/", `"*"`, `,"ip_whitelist":["9.9.9.9"]`), "destination_refused ip_whitelist"},
-		{hook("https://a.example/", `"*"`, `,"ip_whitelist":["192.168.1.100","8.8.8.8"]`), "ip_unreachable ip_whitelist"},
-		{hook("https://a.example/", `"*"`, `,"max_retries":9,"ordered":true,"retry":{"max_delay_ms":3600000,"multiplier":10}`), "ordered_waits ordered"},
-		{hook("https://hooks.slack.com/services/a", `"*"`, ""), "format_refused format"},
-		{hook("https://hooks.slack.com/services/a", `"*"`, `,"format":"slack"`), ""},
-		{hook("https://a.example/", `"*"`, `,"rate_limit":{"per_second":1000,"burst":1}`), "rate_unreachable rate_limit.burst"},
-		{hook("https://a.example/", `"*"`, `,"max_retries":50,"retry":{"initial_delay_ms":86400000,"max_delay_ms":86400000}`), "retry_exceeds_retention retry"},
-		{hook("https://a.example/", `"*"`, `,"max_retries":8,"retry":{"initial_delay_ms":86400000,"max_delay_ms":86400000,"jitter":1}`), ""},
-		{hook("https://a.example/", `"webhook.*","delivery.dead"`, ""), ""},
-		{hook("https://a.example/", `"*","webhook.failing"`, ""), "notices_with_events events"},
-		{hook("https://a.example/", `"*"`, `,"plugins":[{"name":"redact@1"},{"name":"redact@2","config":{}}]`), ""},
-		{hook("https://a.example/", `"*"`, `,"plugins":[{"name":"redact@1"},{"name":"redact"}]`), "plugin_unpinned plugins[1].name" + "plugin_trial_failed plugins[1].name"},
+		{webhook("https://a.example/", `"*"`, ""), ""},
+		{webhook("http://a.example/", `"*"`, ""), "insecure_url url"},
+		{webhook("http://8.8.8.8/", `"*"`, ""), "insecure_url url"},
+		{webhook("http://10.0.0.1/", `"*"`, ""), "destination_refused url"},
+		{webhook("http://localhost/", `"*"`, ""), "destination_refused url"},
+		{webhook("https://8.8.8.8/", `"*"`, `,"ip_whitelist":["8.8.8.0/24"]`), ""},
+		{webhook("https://8.8.8.8/", `"*"`, `,"ip_whitelist":["9.9.9.9"]`), "destination_refused ip_whitelist"},
+		{webhook("https://a.example/", `"*"`, `,"ip_whitelist":["192.168.1.100","8.8.8.8"]`), "ip_unreachable ip_whitelist"},
+		{webhook("https://a.example/", `"*"`, `,"max_retries":9,"ordered":true,"retry":{"max_delay_ms":3600000,"multiplier":10}`), "ordered_waits ordered"},
+		{webhook("https://hooks.slack.com/services/a", `"*"`, ""), "format_refused format"},
+		{webhook("https://hooks.slack.com/services/a", `"*"`, `,"format":"slack"`), ""},
+		{webhook("https://a.example/", `"*"`, `,"rate_limit":{"per_second":1000,"burst":1}`), "rate_unreachable rate_limit.burst"},
+		{webhook("https://a.example/", `"*"`, `,"max_retries":50,"retry":{"initial_delay_ms":86400000,"max_delay_ms":86400000}`), "retry_exceeds_retention retry"},
+		{webhook("https://a.example/", `"*"`, `,"max_retries":8,"retry":{"initial_delay_ms":86400000,"max_delay_ms":86400000,"jitter":1}`), ""},
+		{webhook("https://a.example/", `"webhook.*","delivery.dead"`, ""), ""},
+		{webhook("https://a.example/", `"*","webhook.failing"`, ""), "notices_with_events events"},
+		{webhook("https://a.example/", `"*"`, `,"plugins":[{"name":"redact@1"},{"name":"redact@2","config":{}}]`), ""},
+		{webhook("https://a.example/", `"*"`, `,"plugins":[{"name":"redact@1"},{"name":"redact"}]`), "plugin_unpinned plugins[1].name" + "plugin_trial_failed plugins[1].name"},
 	} {
-		in := webhookInput{request: r, h: defaultWebhook(), create: true}
+		in := webhookInput{request: r, webhook: defaultWebhook(), create: true}
 		if err := in.read([]byte(c.body)); err != nil {
 			t.Errorf("%s: %v", c.body, err)
 			continue
@@ -174,7 +174,7 @@ func TestEachProbableMistakeCausesOneWarning(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s warns %q, want %q", c.body, got, c.want)
 		}
-		again := webhookInput{request: r, h: in.h}
+		again := webhookInput{request: r, webhook: in.webhook}
 		if err := again.read([]byte(`{"description":"d"}`)); err != nil || len(again.warnings) > 0 {
 			t.Errorf("a change of the description warns %+v, %v", again.warnings, err)
 		}
@@ -191,14 +191,14 @@ func TestPluginChainErrorsAndQuarantine(t *testing.T) {
 		`[{"name":"redact","config":{"a":"` + strings.Repeat("x", relay.MaxPluginConfig) + `"}}]`: "plugins[0].config",
 		`[` + strings.Repeat(`{"name":"redact"},`, relay.MaxChain) + `{"name":"redact"}]`:         "plugins",
 	} {
-		err := (&webhookInput{request: r, h: defaultWebhook()}).read([]byte(`{"name":"n","url":"https://a.example/","events":["*"],"plugins":` + chain + `}`))
+		err := (&webhookInput{request: r, webhook: defaultWebhook()}).read([]byte(`{"name":"n","url":"https://a.example/","events":["*"],"plugins":` + chain + `}`))
 		if e, ok := relay.AsError(err); !ok || e.Field != field {
 			t.Errorf("%.80s: %v, want it of %s", chain, err, field)
 		}
 	}
 	w := defaultWebhook()
 	w.Quarantined = []relay.Quarantine{{Name: "redact", Version: 2, Reason: "wasm trap", At: 1_700_000_000}}
-	s, err := r.newWebhookJSON(w)
+	s, err := webhookHandler{r}.newJSON(w)
 	if err != nil || len(s.Quarantined) != 1 || s.Quarantined[0] != (quarantineJSON{"redact@2", "wasm trap", "2023-11-14T22:13:20Z"}) || s.Status == "active" {
 		t.Errorf("%+v, %v", s, err)
 	}

@@ -21,7 +21,7 @@ type webhookFilter struct {
 	customer string
 }
 
-func (r *request) webhookFilter() (f webhookFilter, err error) {
+func readWebhookFilter(r *request) (f webhookFilter, err error) {
 	p := params{request: r}
 	f.request, f.status = r, p.choice("status", "active", "paused", "disabled", "failing", "breaker_open", withProblem)
 	f.text = p.text()
@@ -38,37 +38,37 @@ func (r *request) webhookFilter() (f webhookFilter, err error) {
 }
 
 func (f *webhookFilter) passes(w *relay.Webhook) bool {
-	if f.status != "" && f.status != withProblem && f.webhookHealth(w).Status != f.status {
+	if f.status != "" && f.status != withProblem && webhookHealth(f.opt.Receivers, w).Status != f.status {
 		return false
 	}
 	holds := func(s string) bool { return strings.Contains(strings.ToLower(s), f.text) }
 	return f.text == "" || holds(w.Name) || holds(f.shownURL(w)) || holds(w.Description) || w.ID == f.text || slices.ContainsFunc(w.Events, holds)
 }
 
-// listWebhooks lists the tenant's webhooks, newest first.
-func (r *request) listWebhooks() error {
-	limit, from, err := r.pageBefore()
+// list lists the tenant's webhooks, newest first.
+func (h webhookHandler) list() error {
+	limit, from, err := h.pageBefore()
 	if err != nil {
 		return err
 	}
-	f, err := r.webhookFilter()
+	f, err := readWebhookFilter(h.request)
 	if err != nil {
 		return err
 	}
-	before, part := uint32(from), r.opt.Registry.List
+	before, part := uint32(from), h.opt.Registry.List
 	if f.customer != "" {
 		part = func(tenant, before uint32, limit int) []*relay.Webhook {
-			return r.opt.Registry.OfCustomer(tenant, f.customer, before, limit)
+			return h.opt.Registry.OfCustomer(tenant, f.customer, before, limit)
 		}
 	} else if f.status == withProblem {
-		part = r.problemWebhooks()
+		part = problemWebhooks(findProblems(&h.opt, h.tenant))
 	}
-	items, next, counts := []*webhookJSON{}, "", r.opt.Partitions.DeliveryCounts(r.store)
+	items, next, counts := []*webhookJSON{}, "", h.opt.Partitions.DeliveryCounts(h.tenant)
 	for checked := 0; next == ""; {
-		page := part(r.store, before, limit+1)
+		page := part(h.tenant, before, limit+1)
 		for i, w := range page {
 			if len(items) == limit || checked == maxCheckedWebhooks {
-				next = r.cursorOf(uint64(before))
+				next = h.cursorOf(uint64(before))
 				break
 			}
 			if i == limit {
@@ -78,7 +78,7 @@ func (r *request) listWebhooks() error {
 			if !f.passes(w) {
 				continue
 			}
-			s, err := r.newWebhookJSON(w)
+			s, err := h.newJSON(w)
 			if err != nil {
 				return err
 			}
@@ -89,5 +89,5 @@ func (r *request) listWebhooks() error {
 			break
 		}
 	}
-	return r.list(items, next)
+	return h.respondPage(items, next)
 }

@@ -20,25 +20,14 @@ const mask = destination.Mask
 // text, for example as the replacement for email addresses.
 var maskedConfig = json.RawMessage(`{"` + mask + `":"` + mask + `"}`)
 
-// seesSecrets reports whether the request's key may read the secrets of webhooks.
-func (r *request) seesSecrets() bool { return r.principal.Role.Allows(manage) }
-
-// shownURL returns a webhook's URL as the request's key may see it.
-func (r *request) shownURL(w *relay.Webhook) string {
-	if r.seesSecrets() {
-		return w.URL
-	}
-	return destination.MaskURL(w.URL)
-}
-
 // shownHeaders returns a webhook's headers as the request's key may see them.
-func (r *request) shownHeaders(w *relay.Webhook) (map[string]string, error) {
+func (h webhookHandler) shownHeaders(w *relay.Webhook) (map[string]string, error) {
 	shown := make(map[string]string, len(w.Headers))
 	for name, sealed := range w.Headers {
-		if shown[name] = mask; !r.seesSecrets() {
+		if shown[name] = mask; !h.seesSecrets() {
 			continue
 		}
-		value, err := r.open(w, "header:"+name, sealed)
+		value, err := openField(&h.opt, w, "header:"+name, sealed)
 		if err != nil {
 			return nil, fmt.Errorf("open header: %w", err)
 		}
@@ -49,9 +38,9 @@ func (r *request) shownHeaders(w *relay.Webhook) (map[string]string, error) {
 
 // storedHeader returns the stored value of a header that was sent masked. The case of its name does not matter.
 func (in *webhookInput) storedHeader(name string) (string, error) {
-	for was, sealed := range in.h.Headers {
+	for was, sealed := range in.webhook.Headers {
 		if strings.EqualFold(was, name) {
-			value, err := in.open(in.h, "header:"+was, sealed)
+			value, err := openField(&in.opt, in.webhook, "header:"+was, sealed)
 			return string(value), err
 		}
 	}
@@ -59,11 +48,11 @@ func (in *webhookInput) storedHeader(name string) (string, error) {
 }
 
 // shownConfig returns a plugin's config as the request's key may see it.
-func (r *request) shownConfig(config []byte) json.RawMessage {
+func (h webhookHandler) shownConfig(config []byte) json.RawMessage {
 	switch {
 	case config == nil:
 		return null
-	case r.seesSecrets() || !hasMembers(config):
+	case h.seesSecrets() || !hasMembers(config):
 		return config
 	}
 	return maskedConfig
@@ -80,7 +69,8 @@ func checkMask(config []byte, name string) error {
 	}
 	return canonical.EachMember(config, func(key string, _ []byte) error {
 		if key == mask {
-			return relay.Invalid(name, "contains "+mask+", which stands for the whole stored config; send either {\""+mask+"\":\""+mask+"\"} or the whole config")
+			return relay.Invalid(name, "contains "+mask+", which stands for the whole stored config; "+
+				"send either {\""+mask+"\":\""+mask+"\"} or the whole config")
 		}
 		return nil
 	})
@@ -120,7 +110,9 @@ func unmaskConfigs(chain, stored []relay.ChainEntry) error {
 			masked := slices.DeleteFunc(slices.Clone(chain), func(u relay.ChainEntry) bool { return !isMasked(u.Config) || !fits(u) })
 			differs := func(u relay.ChainEntry) bool { return !bytes.Equal(u.Config, found[0].Config) }
 			if len(found) != len(masked) && slices.ContainsFunc(found, differs) {
-				return relay.Invalid(fmt.Sprintf("plugins[%d].config", i), "is masked ("+mask+"), but several configs are stored for "+pluginOf(&chain[i])+"; send the config itself")
+				return relay.Invalid(fmt.Sprintf("plugins[%d].config", i),
+					"is masked ("+mask+"), but several configs are stored for "+pluginOf(&chain[i])+
+						"; send the config itself")
 			}
 			chain[i].Config = found[0].Config
 			first := slices.IndexFunc(left, fits)

@@ -14,7 +14,7 @@ import (
 func shownTo(t testing.TB, r *request, role relay.Role, w *relay.Webhook) string {
 	t.Helper()
 	r.principal.Role = role
-	item, err := r.newWebhookJSON(w)
+	item, err := webhookHandler{r}.newJSON(w)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ const secretive = `{"name":"n","url":"https://a.example/hook/s3cret-0123456789ab
 func secretiveWebhook(t *testing.T) (*request, *relay.Webhook) {
 	t.Helper()
 	r, w := testRequest(t), defaultWebhook()
-	if err := (&webhookInput{request: r, h: w, create: true}).read([]byte(secretive)); err != nil {
+	if err := (&webhookInput{request: r, webhook: w, create: true}).read([]byte(secretive)); err != nil {
 		t.Fatal(err)
 	}
 	return r, w
@@ -79,7 +79,7 @@ func TestMaskedValuesKeepTheStoredOnes(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			r, w := secretiveWebhook(t)
 			before := *w
-			err := (&webhookInput{request: r, h: w}).read([]byte(c.body))
+			err := (&webhookInput{request: r, webhook: w}).read([]byte(c.body))
 			if c.url+c.headers+c.configs == "" {
 				if e, ok := relay.AsError(err); !ok || e.Field != "plugins[1].config" || !strings.Contains(e.Message, "several") {
 					t.Fatalf("guessed: %v", err)
@@ -121,12 +121,12 @@ func TestMaskWithoutStoredValueIsRejected(t *testing.T) {
 		`{"plugins":[{"name":"redact","config":{"***":"***"}},{"name":"redact","config":{"***":"***"}},{"name":"redact","config":{"***":"***"}}]}`: "plugins[0].config",
 	} {
 		r, w := secretiveWebhook(t)
-		if e, ok := relay.AsError((&webhookInput{request: r, h: w}).read([]byte(body))); !ok || e.Field != field {
+		if e, ok := relay.AsError((&webhookInput{request: r, webhook: w}).read([]byte(body))); !ok || e.Field != field {
 			t.Errorf("%s: %v, want it of %s", body, e, field)
 		}
 	}
 	for more, field := range map[string]string{`"headers":{"A":"***"}`: "headers.A", `"url":"https://a.example/?***"`: "url", `"url":"https://a.example/***"`: "url", `"plugins":[{"name":"redact","config":{"***":"***"}}]`: "plugins[0].config"} {
-		e, ok := relay.AsError((&webhookInput{request: testRequest(t), h: defaultWebhook(), create: true}).read([]byte(`{"name":"n","events":["*"],` + more + `}`)))
+		e, ok := relay.AsError((&webhookInput{request: testRequest(t), webhook: defaultWebhook(), create: true}).read([]byte(`{"name":"n","events":["*"],` + more + `}`)))
 		if !ok || e.Field != field {
 			t.Errorf("created with %s: %v", more, e)
 		}

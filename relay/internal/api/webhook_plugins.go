@@ -3,6 +3,7 @@ package api
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
@@ -22,10 +23,10 @@ type quarantineJSON struct {
 	Since  string `json:"since"`
 }
 
-func (r *request) showChain(s *webhookJSON, w *relay.Webhook) {
+func (h webhookHandler) showChain(s *webhookJSON, w *relay.Webhook) {
 	s.Plugins, s.Quarantined = []chainEntryJSON{}, []quarantineJSON{}
 	for _, u := range w.Plugins {
-		s.Plugins = append(s.Plugins, chainEntryJSON{u.Name, r.shownConfig(u.Config), u.OnError})
+		s.Plugins = append(s.Plugins, chainEntryJSON{u.Name, h.shownConfig(u.Config), u.OnError})
 	}
 	for _, q := range w.Quarantined {
 		s.Quarantined = append(s.Quarantined, quarantineJSON{fmt.Sprintf("%s@%d", q.Name, q.Version), q.Reason, relay.FormatTime(q.At)})
@@ -34,17 +35,17 @@ func (r *request) showChain(s *webhookJSON, w *relay.Webhook) {
 
 // plugins reads the plugin chain. The same plugin may occur several times, for example with different configurations.
 func (in *webhookInput) plugins(raw []byte) error {
-	stored := in.h.Plugins
-	in.h.Plugins = nil
+	stored := in.webhook.Plugins
+	in.webhook.Plugins = nil
 	if string(raw) == "null" {
 		return nil
 	}
 	err := canonical.EachElement(raw, func(raw []byte) error {
-		if len(in.h.Plugins) == relay.MaxChain {
+		if len(in.webhook.Plugins) == relay.MaxChain {
 			return relay.Invalid("plugins", fmt.Sprintf("must have at most %d entries", relay.MaxChain))
 		}
-		u, err := in.use(raw, fmt.Sprintf("plugins[%d]", len(in.h.Plugins)))
-		in.h.Plugins = append(in.h.Plugins, u)
+		u, err := in.use(raw, fmt.Sprintf("plugins[%d]", len(in.webhook.Plugins)))
+		in.webhook.Plugins = append(in.webhook.Plugins, u)
 		return err
 	})
 	if _, bad := err.(*canonical.Error); bad {
@@ -53,7 +54,7 @@ func (in *webhookInput) plugins(raw []byte) error {
 	if err != nil {
 		return err
 	}
-	return unmaskConfigs(in.h.Plugins, stored)
+	return unmaskConfigs(in.webhook.Plugins, stored)
 }
 
 func (in *webhookInput) use(raw []byte, at string) (u relay.ChainEntry, err error) {
@@ -81,8 +82,10 @@ func (in *webhookInput) use(raw []byte, at string) (u relay.ChainEntry, err erro
 	if err != nil {
 		return u, err
 	}
-	if name, version, ok := relay.SplitRef(u.Name); !ok || in.opt.Registry.Plugin(in.h.Store, name, version) == nil {
-		return u, relay.InvalidBecause(at+".name", fmt.Sprintf("no plugin %q; GET /api/plugins lists yours. Write redact for the newest version, redact@3 for version 3", shorten(u.Name)))
+	if name, version, ok := relay.SplitRef(u.Name); !ok || in.opt.Registry.Plugin(in.webhook.Store, name, version) == nil {
+		return u, relay.InvalidBecause(at+".name",
+			fmt.Sprintf("no plugin %q; GET /api/plugins lists yours. Write redact for the newest version, "+
+				"redact@3 for version 3", shorten(u.Name)))
 	}
 	return u, nil
 }
@@ -102,19 +105,34 @@ func readConfig(raw []byte, name string) ([]byte, error) {
 // warnPlugins warns about plugins without a fixed version, because they change with each upload, and about those that
 // failed with a sample event.
 func (in *webhookInput) warnPlugins() {
-	for i, u := range in.h.Plugins {
+	for i, u := range in.webhook.Plugins {
 		field := fmt.Sprintf("plugins[%d].name", i)
 		name, version, _ := relay.SplitRef(u.Name)
-		p := in.opt.Registry.Plugin(in.h.Store, name, version)
+		p := in.opt.Registry.Plugin(in.webhook.Store, name, version)
 		if p == nil {
 			continue // it has just been deleted
 		}
 		if version == 0 {
-			in.warn("plugin_unpinned", field, fmt.Sprintf("the plugin %s has no version in %s, so this webhook uses each new version as soon as it is uploaded; write %s to stay on this one", name, field, p.Ref()))
+			in.warn("plugin_unpinned", field, fmt.Sprintf("the plugin %s has no version in %s, "+
+				"so this webhook uses each new version as soon as it is uploaded; write %s to stay on this one",
+				name, field, p.Ref()))
 		}
 		// A trial with the config of another webhook says little about this one.
 		if p.Trial.Decision == relay.DecisionError && p.Trial.WebhookID == "" && u.Config == nil {
-			in.warn("plugin_trial_failed", field, in.trialFailed(p, &p.Trial))
+			in.warn("plugin_trial_failed", field, trialFailed(in.opt.Registry, in.tenant, p, &p.Trial))
 		}
 	}
+}
+
+// releasePlugin lifts the quarantine of a plugin.
+func (h webhookHandler) releasePlugin(w *relay.Webhook) error {
+	name, version, _ := relay.SplitRef(h.name)
+	if !slices.ContainsFunc(w.Quarantined, func(q relay.Quarantine) bool { return q.Name == name && (version == 0 || q.Version == version) }) {
+		return relay.NotFound("this plugin is not quarantined for this webhook; the webhook's field quarantined lists those that are")
+	}
+	w, err := h.opt.Meta.LiftQuarantine(h.audited(w.ID), h.tenant, w.ID, name)
+	if err != nil {
+		return err
+	}
+	return h.result(h.newJSON(w))
 }

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"encoding/json"
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -11,38 +10,22 @@ import (
 // defaultPreset is the name of the schedule of new webhooks without one.
 const defaultPreset = "default"
 
-type presetJSON struct {
-	Name        string `json:"name"`
-	Description string `json:"description"`
-	retry.Schedule
-}
-
-// defaultRetry returns the schedule of new webhooks without one: the store's, or else this node's default.
-func (r *request) defaultRetry() retry.Schedule {
-	if s := r.opt.Directory.SettingsOf(r.store); s.Retry != nil {
+// defaultRetry returns the schedule of new webhooks without one: the tenant's, or else this node's default.
+func defaultRetry(opt *Options, tenant uint32) retry.Schedule {
+	if s := opt.Directory.SettingsOf(tenant); s.Retry != nil {
 		return retry.Schedule{MaxRetries: s.MaxRetries, Retry: *s.Retry}
 	}
-	return r.opt.DefaultRetry
-}
-
-// listPresets lists the named retry schedules, the default first.
-func (r *request) listPresets() error {
-	presets := append([]retry.Preset{{Name: defaultPreset, Schedule: r.defaultRetry()}}, retry.Presets...)
-	items := make([]presetJSON, len(presets))
-	for i, p := range presets {
-		items[i] = presetJSON{p.Name, p.String(), p.Schedule}
-	}
-	return r.succeed(200, items)
+	return opt.DefaultRetry
 }
 
 // retry reads the retry schedule. max_retries overrides that of a preset.
 func (in *webhookInput) retry(raw []byte) error {
-	s := retry.Schedule{MaxRetries: in.h.MaxRetries, Retry: in.h.Retry}
-	given, err := readRetry(raw, &s, in.defaultRetry())
+	s := retry.Schedule{MaxRetries: in.webhook.MaxRetries, Retry: in.webhook.Retry}
+	given, err := readRetry(raw, &s, defaultRetry(&in.opt, in.tenant))
 	in.retries = in.retries || given
-	in.h.Retry = s.Retry
+	in.webhook.Retry = s.Retry
 	if !in.given["max_retries"] { // otherwise it was read before
-		in.h.MaxRetries = s.MaxRetries
+		in.webhook.MaxRetries = s.MaxRetries
 	}
 	return err
 }
@@ -98,48 +81,4 @@ func checkDelays(c *relay.Retry) error {
 		return relay.Invalid("retry.max_delay_ms", "must not be less than retry.initial_delay_ms")
 	}
 	return nil
-}
-
-// changeDefaultRetry applies max_retries and retry of a settings request. The node's default applies again if they are
-// null, or if retry is only the preset default.
-func (r *request) changeDefaultRetry(to *relay.Settings, body []byte) error {
-	given, reset := map[string][]byte{}, false
-	err := fields(body, func(key string, raw []byte) error {
-		switch {
-		case key != "max_retries" && key != "retry":
-		case string(raw) == "null" || key == "retry" && isDefaultPreset(raw):
-			reset = true
-		default:
-			given[key] = raw
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	s := retry.Schedule{MaxRetries: to.MaxRetries}
-	if reset || to.Retry == nil {
-		s, to.MaxRetries, to.Retry = r.opt.DefaultRetry, 0, nil
-	} else {
-		s.Retry = *to.Retry
-	}
-	if raw := given["retry"]; raw != nil {
-		if _, err := readRetry(raw, &s, r.opt.DefaultRetry); err != nil {
-			return err
-		}
-	}
-	if raw := given["max_retries"]; raw != nil {
-		if err := readInt(raw, "max_retries", &s.MaxRetries, 1, retry.MaxAttempts); err != nil {
-			return err
-		}
-	}
-	if len(given) > 0 {
-		to.MaxRetries, to.Retry = s.MaxRetries, &s.Retry
-	}
-	return checkDelays(&s.Retry)
-}
-
-func isDefaultPreset(raw []byte) bool {
-	var only map[string]any
-	return json.Unmarshal(raw, &only) == nil && len(only) == 1 && only["preset"] == defaultPreset
 }

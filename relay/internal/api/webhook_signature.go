@@ -23,7 +23,14 @@ func newSignatureJSON(s *relay.Signature) *signatureJSON {
 	if s == nil {
 		return nil
 	}
-	shown := &signatureJSON{Preset: s.Preset, Headers: s.Headers, Content: s.Content, Algorithm: s.Algorithm, Encoding: s.Encoding, SecretEncoding: s.SecretEncoding}
+	shown := &signatureJSON{
+		Preset:         s.Preset,
+		Headers:        s.Headers,
+		Content:        s.Content,
+		Algorithm:      s.Algorithm,
+		Encoding:       s.Encoding,
+		SecretEncoding: s.SecretEncoding,
+	}
 	if s.Secret != nil {
 		shown.Secret = mask
 	}
@@ -69,7 +76,8 @@ func readSignature(raw []byte) (s *relay.Signature, form *signature.Form, secret
 		return nil, nil, "", err
 	}
 	for _, name := range form.Headers() {
-		if low := strings.ToLower(name); slices.Contains(ownHeaders, low) || strings.HasPrefix(low, "webhook-") || slices.Contains([]string{"authorization", "traceparent", "tracestate"}, low) {
+		if low := strings.ToLower(name); slices.Contains(ownHeaders, low) || strings.HasPrefix(low, "webhook-") ||
+			slices.Contains([]string{"authorization", "traceparent", "tracestate"}, low) {
 			return nil, nil, "", relay.Invalid("signature.headers."+name, "can't be used, because edgerelay sets this header itself")
 		}
 	}
@@ -79,19 +87,19 @@ func readSignature(raw []byte) (s *relay.Signature, form *signature.Form, secret
 	return s, form, secret, nil
 }
 
-// signature replaces the additional signature. Null stands for that of the store's settings.
+// signature replaces the additional signature. Null stands for that of the tenant's settings.
 func (in *webhookInput) signature(raw []byte) error {
-	masked := in.h.Signature != nil && in.h.Signature.Secret != nil
-	finishRotation(in.h, in.opt.Now().Unix()) // a rotation that is over must not replace a secret that is set now
-	was := in.h.Signature
-	if in.h.Signature = nil; string(raw) == "null" {
+	masked := in.webhook.Signature != nil && in.webhook.Signature.Secret != nil
+	finishRotation(in.webhook, in.opt.Now().Unix()) // a rotation that is over must not replace a secret that is set now
+	was := in.webhook.Signature
+	if in.webhook.Signature = nil; string(raw) == "null" {
 		return nil
 	}
 	s, form, secret, err := readSignature(raw)
 	if err != nil {
 		return err
 	}
-	in.h.Signature = s
+	in.webhook.Signature = s
 	if secret == mask && masked && was.Secret == nil { // the rotation has just replaced it
 		secret = ""
 	}
@@ -100,12 +108,12 @@ func (in *webhookInput) signature(raw []byte) error {
 		return relay.Invalid("signature.secret", "is required, because the webhook's signing secret is not in hex")
 	case secret == "":
 		return nil
-	case secret != mask && in.h.NextSecret != nil && s.SecretEncoding != "hex":
+	case secret != mask && in.webhook.NextSecret != nil && s.SecretEncoding != "hex":
 		return relay.Invalid("signature.secret", "can't be set during a rotation of the signing secret, which would replace it; finish the rotation first")
 	case secret == mask && (was == nil || was.Secret == nil):
 		return relay.Invalid("signature.secret", "is masked ("+mask+"), but no secret is stored; send the secret itself")
 	case secret == mask:
-		plain, err := in.open(in.h, "signature.secret", *was.Secret)
+		plain, err := openField(&in.opt, in.webhook, "signature.secret", *was.Secret)
 		if err != nil {
 			return err
 		}
@@ -117,7 +125,7 @@ func (in *webhookInput) signature(raw []byte) error {
 	if s.Secret != nil {
 		return nil
 	}
-	sealed, err := in.seal(in.h, "signature.secret", []byte(secret))
+	sealed, err := sealField(&in.opt, in.webhook, "signature.secret", []byte(secret))
 	s.Secret = &sealed
 	return err
 }
@@ -134,7 +142,8 @@ func checkHeaderNames(s *relay.Settings, w *relay.Webhook) error {
 	}
 	for _, name := range added {
 		if s.SetsHeader(name) {
-			return relay.Invalid("signature.headers."+name, "is a header that edgerelay sets itself; choose another header_prefix in the store's settings first")
+			return relay.Invalid("signature.headers."+name,
+				"is a header that edgerelay sets itself; choose another header_prefix in the store's settings first")
 		}
 	}
 	for name := range w.Headers {
@@ -143,60 +152,4 @@ func checkHeaderNames(s *relay.Settings, w *relay.Webhook) error {
 		}
 	}
 	return nil
-}
-
-// requestSettings reads a setting of the requests to receivers.
-func requestSettings(s *relay.Settings, key string, raw []byte) error {
-	isNull := string(raw) == "null"
-	if isNull && key != "signature" {
-		raw = []byte(`""`)
-	}
-	switch key {
-	case "user_agent":
-		if err := readString(raw, key, &s.UserAgent, 200); err != nil {
-			return err
-		}
-		if !relay.ValidHeaderValue(s.UserAgent) {
-			return relay.Invalid(key, "contains a control character, such as a line break; remove it")
-		}
-	case "header_prefix":
-		if err := readString(raw, key, &s.HeaderPrefix, 50); err != nil {
-			return err
-		}
-		if s.HeaderPrefix != "" && !relay.ValidHeaderName(s.HeaderPrefix) || strings.EqualFold(s.HeaderPrefix, "webhook-") {
-			return relay.Invalid(key, "must be the start of a header's name, such as X-Shop-, and not webhook-, which Standard Webhooks uses")
-		}
-	case "signature":
-		if s.Signature = nil; isNull {
-			return nil
-		}
-		read, _, secret, err := readSignature(raw)
-		if err != nil {
-			return err
-		}
-		if secret != "" || read.SecretEncoding == "hex" {
-			return relay.Invalid("signature", "can't have a secret here, because each webhook signs with its own; set signature.secret of the webhook")
-		}
-		s.Signature = read
-	}
-	return nil
-}
-
-// checkAllHeaderNames returns an error if a webhook would send a header twice after a change of the store's settings.
-func (r *request) checkAllHeaderNames(s *relay.Settings) error {
-	if err := checkHeaderNames(s, &relay.Webhook{}); err != nil {
-		return err
-	}
-	for before := uint32(0); ; {
-		page := r.opt.Registry.List(r.store, before, 1000)
-		for _, w := range page {
-			if e, ok := relay.AsError(checkHeaderNames(s, w)); ok {
-				return relay.InvalidBecause("", "the webhook "+w.ID+" would send a header twice; change it first: "+e.Message)
-			}
-			before = w.Ordinal
-		}
-		if len(page) < 1000 {
-			return nil
-		}
-	}
 }

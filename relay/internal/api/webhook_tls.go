@@ -26,8 +26,8 @@ func newTLSJSON(t *relay.TLS) *tlsJSON {
 // tls replaces the TLS settings. If the certificate does not change, the stored key remains, so that the result of a
 // GET can be sent back.
 func (in *webhookInput) tls(raw []byte) error {
-	was := in.h.TLS
-	if in.h.TLS = nil; string(raw) == "null" {
+	was := in.webhook.TLS
+	if in.webhook.TLS = nil; string(raw) == "null" {
 		return nil
 	}
 	t, key := &relay.TLS{}, ""
@@ -50,7 +50,7 @@ func (in *webhookInput) tls(raw []byte) error {
 		return nil
 	}
 	if key == "" && was != nil && was.Key != nil && certs.Same(was.Certificate, t.Certificate) {
-		plain, err := in.open(in.h, "tls.key", *was.Key)
+		plain, err := openField(&in.opt, in.webhook, "tls.key", *was.Key)
 		if err != nil {
 			return err
 		}
@@ -59,11 +59,11 @@ func (in *webhookInput) tls(raw []byte) error {
 	if in.credentials, err = destination.ParseCredentials(t.CA, t.Certificate, key); err != nil {
 		return err
 	}
-	t.CA, t.Certificate, in.h.TLS = in.credentials.CA, in.credentials.Certificate, t
+	t.CA, t.Certificate, in.webhook.TLS = in.credentials.CA, in.credentials.Certificate, t
 	if in.credentials.Key == "" || t.Key != nil {
 		return nil
 	}
-	sealed, err := in.seal(in.h, "tls.key", []byte(in.credentials.Key))
+	sealed, err := sealField(&in.opt, in.webhook, "tls.key", []byte(in.credentials.Key))
 	t.Key = &sealed
 	return err
 }
@@ -77,10 +77,10 @@ func readPEM(raw []byte, name string, to *string) error {
 
 // warnTLS warns about a certificate that will not be used or expires soon.
 func (in *webhookInput) warnTLS() {
-	if in.h.TLS == nil {
+	if in.webhook.TLS == nil {
 		return
 	}
-	if target, err := destination.ParseURL(in.h.URL, false); err == nil && !target.TLS {
+	if target, err := destination.ParseURL(in.webhook.URL, false); err == nil && !target.TLS {
 		in.warn("tls_unused", "tls", "tls has no effect, because url uses http://")
 	}
 	if c := in.credentials; c != nil && !c.Expires.IsZero() && c.Expires.Before(in.opt.Now().Add(certificateSoon)) {

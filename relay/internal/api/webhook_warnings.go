@@ -40,18 +40,18 @@ func (in *webhookInput) addWarnings() {
 }
 
 func (in *webhookInput) warnAddress() {
-	t, err := destination.ParseURL(in.h.URL, false)
+	t, err := destination.ParseURL(in.webhook.URL, false)
 	if err != nil {
 		return // cannot happen: the URL has been validated
 	}
-	allowed, err := destination.ParseWhitelist(in.h.IPWhitelist)
+	allowed, err := destination.ParseWhitelist(in.webhook.IPWhitelist)
 	if err != nil {
 		return
 	}
 	ip := addressIn(t)
 	for i, p := range allowed {
 		if in.opt.Policy.AlwaysRefused(p) {
-			in.warn("ip_unreachable", "ip_whitelist", "ip_whitelist contains "+in.h.IPWhitelist[i]+", but edgerelay is not allowed to deliver there")
+			in.warn("ip_unreachable", "ip_whitelist", "ip_whitelist contains "+in.webhook.IPWhitelist[i]+", but edgerelay is not allowed to deliver there")
 		}
 	}
 	switch {
@@ -70,8 +70,8 @@ func (in *webhookInput) warnAddress() {
 
 // warnFormat warns if a chat service would refuse the events, because it expects messages.
 func (in *webhookInput) warnFormat() {
-	t, err := destination.ParseURL(in.h.URL, false)
-	if err == nil && t.Host == "hooks.slack.com" && in.h.Format == "" && len(in.h.Plugins) == 0 {
+	t, err := destination.ParseURL(in.webhook.URL, false)
+	if err == nil && t.Host == "hooks.slack.com" && in.webhook.Format == "" && len(in.webhook.Plugins) == 0 {
 		in.warn("format_refused", "format", "deliveries will fail: Slack refuses the JSON of events; set format to slack")
 	}
 }
@@ -89,21 +89,27 @@ func isNear(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsPrivate() }
 
 // warnRetries warns if the retries of a failing delivery take too long.
 func (in *webhookInput) warnRetries() {
-	whole := retry.Schedule{MaxRetries: in.h.MaxRetries, Retry: in.h.Retry}.Span()
-	if in.h.Ordered && whole > time.Hour {
-		in.warn("ordered_waits", "ordered", fmt.Sprintf("ordered is true, so a failing event delays later events with the same ordering_key for up to %s; shorten the retry schedule if they can't wait that long", whole.Round(time.Minute)))
+	whole := retry.Schedule{MaxRetries: in.webhook.MaxRetries, Retry: in.webhook.Retry}.Span()
+	if in.webhook.Ordered && whole > time.Hour {
+		in.warn("ordered_waits", "ordered", fmt.Sprintf("ordered is true, "+
+			"so a failing event delays later events with the same ordering_key for up to %s; "+
+			"shorten the retry schedule if they can't wait that long", whole.Round(time.Minute)))
 	}
 	if kept := in.opt.Retention(); whole > kept {
-		in.warn("retry_exceeds_retention", "retry", fmt.Sprintf("the retry schedule is too long: the last of %d attempts would be made after %s, but deliveries fail for good after %s, the retention of events; shorten the schedule",
-			in.h.MaxRetries, whole.Round(time.Minute), kept))
+		in.warn("retry_exceeds_retention", "retry", fmt.Sprintf("the retry schedule is too long: "+
+			"the last of %d attempts would be made after %s, but deliveries fail for good after %s, "+
+			"the retention of events; shorten the schedule",
+			in.webhook.MaxRetries, whole.Round(time.Minute), kept))
 	}
 }
 
 // warnRate warns about a burst that is too small for the rate. Attempts start at timers, which have a resolution of a
 // millisecond at best.
 func (in *webhookInput) warnRate() {
-	if l := in.h.RateLimit; l != nil && l.PerSecond > float64(500*l.Burst) {
-		in.warn("rate_unreachable", "rate_limit.burst", fmt.Sprintf("rate_limit.burst is %d, which allows only about %d deliveries per second; set it to at least %.0f or leave it out", l.Burst, 500*l.Burst, math.Ceil(l.PerSecond/500)))
+	if l := in.webhook.RateLimit; l != nil && l.PerSecond > float64(500*l.Burst) {
+		in.warn("rate_unreachable", "rate_limit.burst", fmt.Sprintf("rate_limit.burst is %d, "+
+			"which allows only about %d deliveries per second; set it to at least %.0f or leave it out",
+			l.Burst, 500*l.Burst, math.Ceil(l.PerSecond/500)))
 	}
 }
 
@@ -111,7 +117,9 @@ func (in *webhookInput) warnRate() {
 // about its failure.
 func (in *webhookInput) warnEvents() {
 	notice := func(pattern string) bool { return relay.Reserved(pattern) }
-	if i := slices.IndexFunc(in.h.Events, notice); i >= 0 && slices.ContainsFunc(in.h.Events, func(p string) bool { return !notice(p) }) {
-		in.warn("notices_with_events", "events", "events contains the system event "+in.h.Events[i]+", which can't be delivered while this same receiver is failing; create a separate webhook for system events")
+	if i := slices.IndexFunc(in.webhook.Events, notice); i >= 0 && slices.ContainsFunc(in.webhook.Events, func(p string) bool { return !notice(p) }) {
+		in.warn("notices_with_events", "events",
+			"events contains the system event "+in.webhook.Events[i]+", which can't be delivered while this same "+
+				"receiver is failing; create a separate webhook for system events")
 	}
 }

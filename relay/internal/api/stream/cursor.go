@@ -20,8 +20,8 @@ func (c cursor) extendTo(partitions int) cursor {
 
 // idCodec encodes the cursors of one tenant as message ids, which are opaque to users.
 type idCodec struct {
-	codec *access.CursorCodec
-	store uint32
+	codec  *access.CursorCodec
+	tenant uint32
 }
 
 const cursorPurpose = "stream" // separates these cursors from those of other APIs
@@ -44,13 +44,13 @@ func (i idCodec) append(dst []byte, c cursor) []byte {
 	for _, p := range c[first:last] {
 		numbers = append(numbers, p.Sequence, p.Number)
 	}
-	return i.codec.Append(dst, i.store, cursorPurpose, numbers...)
+	return i.codec.Append(dst, i.tenant, cursorPurpose, numbers...)
 }
 
 // parse ignores positions of partitions that do not exist, because the state may have been restored from an older
 // backup.
 func (i idCodec) parse(s string, partitions int) (cursor, error) {
-	numbers, ok := i.codec.Read(s, i.store, cursorPurpose)
+	numbers, ok := i.codec.Read(s, i.tenant, cursorPurpose)
 	first := 0
 	if len(numbers)%2 == 1 {
 		first, numbers = int(min(numbers[0], uint64(partitions))), numbers[1:]

@@ -23,7 +23,7 @@ func TestIDsSurviveNewAndDeletedPartitions(t *testing.T) {
 				t.Errorf("%v with %d partitions more is %v, %v", c.at, more, got, err)
 			}
 		}
-		if positions, ok := names.codec.Read(id, names.store, cursorPurpose); !ok || len(positions)/2 != c.positions {
+		if positions, ok := names.codec.Read(id, names.tenant, cursorPurpose); !ok || len(positions)/2 != c.positions {
 			t.Errorf("%v is written as %v", c.at, positions)
 		}
 	}

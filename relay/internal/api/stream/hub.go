@@ -57,7 +57,7 @@ type Hub struct {
 
 	mu        sync.Mutex
 	position  cursor           // how far the tail goroutine has read, for all tenants
-	stores    map[uint32]*ring // of the tenants that have streams
+	tenants   map[uint32]*ring // of the tenants that have streams
 	lastGroup int              // wake group of the newest stream
 	conns     map[net.Conn]struct{}
 	closed    bool
@@ -73,7 +73,14 @@ const maxPages = 64
 
 // New returns a Hub and starts reading.
 func New(opt Options) *Hub {
-	h := &Hub{opt: opt, wake: make(chan struct{}, 1), stop: make(chan struct{}), stores: map[uint32]*ring{}, conns: map[net.Conn]struct{}{}, pages: make(chan struct{}, maxPages)}
+	h := &Hub{
+		opt:     opt,
+		wake:    make(chan struct{}, 1),
+		stop:    make(chan struct{}),
+		tenants: map[uint32]*ring{},
+		conns:   map[net.Conn]struct{}{},
+		pages:   make(chan struct{}, maxPages),
+	}
 	h.wg.Go(h.tail)
 	return h
 }
@@ -115,7 +122,7 @@ func (h *Hub) Stats() Stats {
 	s := Stats{Open: int(h.openStreams.Load()), Dropped: h.droppedStreams.Load()}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, r := range h.stores {
+	for _, r := range h.tenants {
 		s.RingBytes += r.size()
 	}
 	return s
@@ -130,7 +137,12 @@ func (h *Hub) Subscribe(q relay.StreamRequest) (serve func(conn net.Conn, head [
 	}
 	if h.openStreams.Add(1) > int64(h.opt.MaxStreams) {
 		h.openStreams.Add(-1)
-		return nil, &relay.Error{Code: relay.CodeUnavailable, Message: fmt.Sprintf("this node already serves its maximum of %d streams; close one, or connect to another node", h.opt.MaxStreams), RetryAfter: 5}
+		return nil, &relay.Error{
+			Code: relay.CodeUnavailable,
+			Message: fmt.Sprintf("this node already serves its maximum of %d streams; close one, "+
+				"or connect to another node", h.opt.MaxStreams),
+			RetryAfter: 5,
+		}
 	}
 	return func(conn net.Conn, head []byte) {
 		defer h.openStreams.Add(-1)
@@ -183,7 +195,10 @@ func (h *Hub) serve(conn net.Conn, head []byte, q *relay.StreamRequest, after cu
 		after, pos = ring.position()
 	}
 	boundBuffer(conn)
-	s := &reader{hub: h, ring: ring, conn: conn, request: q, pos: pos, group: group, disconnected: make(chan struct{}), silent: time.NewTimer(keepAliveEvery), keyChecked: time.Now()}
+	s := &reader{
+		hub: h, ring: ring, conn: conn, request: q, pos: pos, group: group, disconnected: make(chan struct{}),
+		silent: time.NewTimer(keepAliveEvery), keyChecked: time.Now(),
+	}
 	defer s.silent.Stop()
 	h.wg.Go(s.watch)
 	s.run(head, after)
@@ -197,17 +212,17 @@ func (h *Hub) enter(conn net.Conn, tenant uint32) (r *ring, pos uint64, group in
 	if h.closed {
 		return nil, 0, 0, nil
 	}
-	if len(h.stores) == 0 {
+	if len(h.tenants) == 0 {
 		// Set listening before reading the ends: entries applied after them then wake the tail.
 		h.listening.Store(true)
 		if h.position, err = ends(h.opt.Readers()); err != nil {
 			return nil, 0, 0, err
 		}
 	}
-	r = h.stores[tenant]
+	r = h.tenants[tenant]
 	if r == nil {
 		r = newRing(idCodec{h.opt.CursorCodec, tenant}, h.position)
-		h.stores[tenant] = r
+		h.tenants[tenant] = r
 	}
 	r.readers++
 	h.conns[conn] = struct{}{}
@@ -221,10 +236,10 @@ func (h *Hub) leave(conn net.Conn, tenant uint32) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.conns, conn)
-	r := h.stores[tenant]
+	r := h.tenants[tenant]
 	if r.readers--; r.readers == 0 {
-		delete(h.stores, tenant)
-		h.listening.Store(len(h.stores) > 0)
+		delete(h.tenants, tenant)
+		h.listening.Store(len(h.tenants) > 0)
 	}
 	h.wg.Done()
 }
@@ -309,7 +324,7 @@ func (h *Hub) readAll() (any bool) {
 func (h *Hub) wakeGroup(i int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, r := range h.stores {
+	for _, r := range h.tenants {
 		r.wake(i)
 	}
 }
@@ -318,16 +333,17 @@ func (h *Hub) wakeGroup(i int) {
 func (h *Hub) advance() (filled, more bool, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if len(h.stores) == 0 {
+	if len(h.tenants) == 0 {
 		return false, false, nil
 	}
 	rings, readers := map[*ring]bool{}, h.opt.Readers()
 	h.position = h.position.extendTo(len(readers))
 	for p, r := range readers {
-		again, fault := h.advanceIn(p, r, rings)
-		more, err = more || again, errors.Join(err, fault) // a partition without a leader does not block the others
+		again, partitionErr := h.advanceIn(p, r, rings)
+		// A partition without a leader does not block the others.
+		more, err = more || again, errors.Join(err, partitionErr)
 	}
-	for _, r := range h.stores {
+	for _, r := range h.tenants {
 		r.publish(h.position, rings[r])
 	}
 	return len(rings) > 0, more, err
@@ -359,18 +375,18 @@ func (h *Hub) advanceIn(p int, r state.Reader, rings map[*ring]bool) (more bool,
 
 func (h *Hub) wanted() state.FeedFilter {
 	return state.FeedFilter{
-		Store: func(tenant uint32) bool { return h.stores[tenant] != nil },
+		Store: func(tenant uint32) bool { return h.tenants[tenant] != nil },
 		Webhook: func(webhook uint32) bool {
 			w := h.opt.Registry.Webhook(webhook)
-			return w == nil || h.stores[w.Store] != nil
+			return w == nil || h.tenants[w.Store] != nil
 		},
 	}
 }
 
 // fill adds a record to its tenant's ring and returns the ring, or nil if the tenant has no streams.
 func (h *Hub) fill(r state.Reader, s *state.FeedRecord) *ring {
-	tenant, known := h.storeOf(s)
-	to := h.stores[tenant]
+	tenant, known := h.tenantOf(s)
+	to := h.tenants[tenant]
 	if !known || to == nil {
 		return nil
 	}
@@ -380,6 +396,6 @@ func (h *Hub) fill(r state.Reader, s *state.FeedRecord) *ring {
 		h.opt.Logger.Error("failed to write a stream message", "error", err) // the details are unreadable, so a retry would not help
 		return nil
 	}
-	to.add(message, filterKeyOf(s), h.position.total(), min(h.opt.RingBytes, h.opt.TotalBytes/len(h.stores)))
+	to.add(message, filterKeyOf(s), h.position.total(), min(h.opt.RingBytes, h.opt.TotalBytes/len(h.tenants)))
 	return to
 }

@@ -11,7 +11,8 @@ import (
 const (
 	streamStart = "retry: 1000\n"
 	keepAlive   = ": keep-alive\n"
-	dropped     = "event: dropped\ndata: {\"reason\":\"too slow: more came than was read. Connect again with the last id as Last-Event-ID: nothing is lost\"}\n\n"
+	dropped     = "event: dropped\ndata: {\"reason\":\"too slow: more came than was read. " +
+		"Connect again with the last id as Last-Event-ID: nothing is lost\"}\n\n"
 )
 
 // filterKey has the properties of a message that stream filters compare.
@@ -61,8 +62,8 @@ func (h *Hub) appendMessage(dst []byte, ids idCodec, at cursor, r state.Reader, 
 	return append(dst, "\n\n"...), nil
 }
 
-// storeOf returns the tenant of a record. It is unknown for the test delivery of a webhook that has been deleted.
-func (h *Hub) storeOf(s *state.FeedRecord) (tenant uint32, known bool) {
+// tenantOf returns the tenant of a record. It is unknown for the test delivery of a webhook that has been deleted.
+func (h *Hub) tenantOf(s *state.FeedRecord) (tenant uint32, known bool) {
 	if s.Event != nil {
 		return s.Event.Store, true
 	}

@@ -259,7 +259,7 @@ func (re *reader) read(at cursor, p int, to state.FeedPosition) (messages []byte
 	for i := range steps {
 		at[p] = steps[i].FeedPosition
 		l := filterKeyOf(&steps[i])
-		if tenant, known := h.storeOf(&steps[i]); !known || tenant != re.request.Store || !passes(re.request, &l) {
+		if tenant, known := h.tenantOf(&steps[i]); !known || tenant != re.request.Store || !passes(re.request, &l) {
 			continue
 		}
 		if messages, err = h.appendMessage(messages, re.ring.ids, at, r, &steps[i]); err != nil {

@@ -1,0 +1,52 @@
+package api
+
+import (
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// tenantHandler serves tenants, which the API calls stores.
+type tenantHandler struct{ *request }
+
+type tenantJSON struct {
+	Name      string  `json:"name"`
+	CreatedAt *string `json:"created_at"` // null for the default tenant
+}
+
+func newTenantJSON(t relay.Tenant) tenantJSON {
+	return tenantJSON{t.Name, timeOrNull(t.CreatedAt)}
+}
+
+func (h tenantHandler) list() error {
+	return listSorted(h.request, h.opt.Directory.Stores(), func(t relay.Tenant) string { return t.Name }, newTenantJSON)
+}
+
+func (h tenantHandler) create() error {
+	t := relay.Tenant{CreatedAt: h.opt.Now().Unix()}
+	if err := h.readFields(onlyText("name", &t.Name, 63)); err != nil {
+		return err
+	}
+	if !relay.ValidStore(t.Name) {
+		return relay.Invalid("name", "must be 1 to 63 characters of a-z, 0-9, _ and -, and start with a letter or digit")
+	}
+	ctx := h.audited(t.Name)
+	relay.AuditFromContext(ctx).OfNewStore = true
+	stored, err := h.opt.Keys.CreateStore(ctx, t)
+	if err != nil {
+		return err
+	}
+	return h.succeed(201, newTenantJSON(*stored))
+}
+
+func (h tenantHandler) delete() error {
+	t, ok := h.opt.Directory.TenantByName(h.id)
+	switch {
+	case !ok:
+		return relay.NotFound("no such store; GET /api/stores lists them")
+	case t.Ordinal == relay.DefaultTenant.Ordinal:
+		return &relay.Error{Code: relay.CodeConflict, Message: "the store default can't be deleted, because every cluster has it"}
+	}
+	if err := h.opt.Keys.DeleteStore(h.auditedIn(t.Ordinal, t.Name, nil), t.Ordinal); err != nil {
+		return err
+	}
+	return h.succeed(200, map[string]string{"id": t.Name})
+}

@@ -1,0 +1,122 @@
+package api
+
+import (
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/sdk/webhook"
+)
+
+// sealField encrypts a secret field of a webhook.
+func sealField(opt *Options, w *relay.Webhook, field string, plain []byte) (relay.Sealed, error) {
+	return opt.Keyring.Seal(opt.Random, plain, access.FieldAAD(w.Store, w.ID, field))
+}
+
+// openField decrypts a secret field of a webhook.
+func openField(opt *Options, w *relay.Webhook, field string, s relay.Sealed) ([]byte, error) {
+	return opt.Keyring.Open(s, access.FieldAAD(w.Store, w.ID, field))
+}
+
+// rotation is the body of POST .../secret/rotate.
+type rotation struct {
+	grace  int64
+	finish bool
+}
+
+func readRotation(r *request) (c rotation, err error) {
+	c.grace = 86_400
+	given := false
+	err = r.readOptionalFields(func(key string, raw []byte) error {
+		switch key {
+		case "grace_seconds":
+			given = true
+			return readInt(raw, key, &c.grace, 0, 30*86_400)
+		case "finish":
+			return readBool(raw, key, &c.finish)
+		}
+		return unknownField(key)
+	})
+	if err == nil && given && c.finish {
+		err = relay.InvalidBecause("finish", "send either finish or grace_seconds, not both")
+	}
+	return c, err
+}
+
+func (h webhookHandler) rotateSecret() error {
+	c, err := readRotation(h.request)
+	if err != nil {
+		return err
+	}
+	now := h.opt.Now().Unix()
+	var fresh *webhook.Secret
+	if !c.finish {
+		if fresh, err = webhook.NewSecret(h.random()); err != nil {
+			return err
+		}
+	}
+	var warnings []relay.Warning
+	w, err := h.change(func(w *relay.Webhook) error {
+		warnings = nil
+		if c.finish {
+			if w.NextSecret == nil {
+				return relay.InvalidBecause("finish", "no secret rotation is in progress, so there is nothing to finish")
+			}
+			finishRotation(w, w.RotationEnds)
+			return nil
+		}
+		if finishRotation(w, now); w.NextSecret != nil {
+			warnings = []relay.Warning{{
+				Code:  "secret_replaced",
+				Field: "secret",
+				Message: "the secret from the previous rotation is no longer valid, " +
+					"because that rotation was still in progress; configure the receiver with this new secret",
+			}}
+		}
+		if s := w.Signature; s != nil && s.Secret != nil && !s.SecretIsRotated() {
+			warnings = append(warnings, relay.Warning{
+				Code:  "secret_kept",
+				Field: "signature.secret",
+				Message: "the additional signature keeps its own secret, because that is in hex; " +
+					"set signature.secret to change it",
+			})
+		}
+		sealed, err := sealField(&h.opt, w, "secret", []byte(fresh.Reveal()))
+		if err != nil {
+			return err
+		}
+		w.NextSecret, w.RotationEnds = &sealed, now+c.grace
+		finishRotation(w, now)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	s, err := h.newJSON(w)
+	if err != nil {
+		return err
+	}
+	secret, err := openField(&h.opt, w, "secret", newestSecret(w))
+	if err != nil {
+		return err
+	}
+	s.Secret = string(secret)
+	return h.succeed(200, s, warnings...)
+}
+
+// finishRotation replaces the secret with the next one if the grace period is over.
+func finishRotation(w *relay.Webhook, now int64) {
+	if w.NextSecret != nil && now >= w.RotationEnds {
+		w.Secret, w.NextSecret, w.RotationEnds = *w.NextSecret, nil, 0
+		if w.Signature.SecretIsRotated() {
+			without := *w.Signature // the stored webhook has the same pointer
+			without.Secret = nil
+			w.Signature = &without
+		}
+	}
+}
+
+func newestSecret(w *relay.Webhook) relay.Sealed {
+	if w.NextSecret != nil {
+		return *w.NextSecret
+	}
+	return w.Secret
+}
