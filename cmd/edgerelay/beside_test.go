@@ -29,7 +29,7 @@ func TestBadPluginsDelayNoOtherDeliveries(t *testing.T) {
 	bad := servertest.Receive(t, servertest.OK)
 	apiOf(n).Pushed(t, "probe", "probe")
 	apiOf(n).Pushed(t, "set", "set_field")
-	if a := apiOf(n).Push(t, "name=slow", spinning(20_000_000)); a.status != 201 {
+	if a := apiOf(n).Push(t, "name=slow", spinning(20_000_000)); a.Status != 201 {
 		t.Fatal(a.Raw)
 	}
 	apiOf(n).Subscribe(t, rc.URL, "")
@@ -66,7 +66,7 @@ func TestBadPluginsDelayNoOtherDeliveries(t *testing.T) {
 	after := trips("after", 100)
 	began := time.Now()
 	servertest.Eventually(t, "a dry run among the others", func() bool {
-		return apiOf(n).Ask(t, "POST", "/api/plugins/probe/test", `{"config":{"do":"spin"}}`).status == 200
+		return apiOf(n).Ask(t, "POST", "/api/plugins/probe/test", `{"config":{"do":"spin"}}`).Status == 200
 	})
 	spin := time.Since(began)
 	for _, stop := range stops {
@@ -106,8 +106,6 @@ func TestBadPluginsDelayNoOtherDeliveries(t *testing.T) {
 // that does nothing else.
 func BenchmarkBesidePlugins(b *testing.B) {
 	ctx := b.Context()
-	http.DefaultTransport = watch.RoundTripper // the client clones the transport
-	b.Cleanup(func() { http.DefaultTransport = watch })
 	run, err := bench.NewRunner(ctx, &bench.Command{Conns: 64, Deliveries: 20_000})
 	if err != nil {
 		b.Fatal(err)
@@ -177,7 +175,7 @@ func post(ctx context.Context, n *child.Process, path, mediaType, body string) {
 		return
 	}
 	req.Header.Set("Content-Type", mediaType)
-	if resp, err := watch.RoundTripper.RoundTrip(req); err == nil {
+	if resp, err := http.DefaultTransport.RoundTrip(req); err == nil {
 		resp.Body.Close()
 	}
 }

@@ -1,36 +1,14 @@
 package main
 
 import (
-	"bytes"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 )
-
-// command runs the program against a node.
-func command(t testing.TB, server string, args ...string) clitest.Result {
-	t.Helper()
-	return commandIn(t, server, "", args...)
-}
-
-func commandIn(t testing.TB, server, stdin string, args ...string) clitest.Result {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
-	// go test removes the folder of its program, and so the compiled plugins in it.
-	cmd.Env = append(os.Environ(), "EDGERELAY_SERVER="+watch.through(t, server), "XDG_CACHE_HOME="+filepath.Dir(os.Args[0]))
-	cmd.Stdin = strings.NewReader(stdin)
-	var out, errs bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &errs
-	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
-		t.Fatal(err)
-	}
-	return clitest.Result{cmd.ProcessState.ExitCode(), out.String(), errs.String()}
-}
 
 // The exit code is 2 for a mistake in the command line and 1 for any other error. The message has one line.
 func TestVerbsFail(t *testing.T) {
@@ -71,8 +49,8 @@ func TestVerbsFail(t *testing.T) {
 		{2, n.URL, "--secret: .*", []string{"listen", "--forward", "http://localhost:3000", "--secret", "x"}},
 	} {
 		s := command(t, c.server, c.args...)
-		if s.code != c.code || !regexp.MustCompile("^edgerelay: "+c.want+"\n$").MatchString(s.err) {
-			t.Errorf("%v: exit code %d, want %d: %q", c.args, s.code, c.code, s.err)
+		if s.Code != c.code || !regexp.MustCompile("^edgerelay: "+c.want+"\n$").MatchString(s.Err) {
+			t.Errorf("%v: exit code %d, want %d: %q", c.args, s.Code, c.code, s.Err)
 		}
 	}
 	key, _ := os.ReadFile(keyFile(t))
@@ -111,7 +89,7 @@ func TestEnvironmentAppliesToServeOnly(t *testing.T) {
 // version supports -o json like other commands.
 func TestVersionAsJSON(t *testing.T) {
 	var v struct{ Version string }
-	if command(t, clitest.NoNode, "version", "-o", "json").Want(t, 0).JSON(t, &v); v.Version == "" {
+	if local(t, "version", "-o", "json").Want(t, 0).JSON(t, &v); v.Version == "" {
 		t.Error("it is empty")
 	}
 }
@@ -131,5 +109,32 @@ func TestConfigFileIsYAML(t *testing.T) {
 	}
 	if c := apiOf(n).Must(t, 200, "GET", "/api/cluster", "").Raw; !strings.Contains(c, `"zone":""`) {
 		t.Errorf("the zone was left empty: %s", c)
+	}
+}
+
+// A mistake in the command line prints one helpful line, and the exit code is 2.
+func TestUsage(t *testing.T) {
+	for _, args := range [][]string{{"serve", "--http-addr", "0.0.0.0:0"}, {"serve", "--http-addr", "8080"}, {"serve", "--retention", "x"}, {"serve", "--no-such"}, {"serve", "--max-event-bytes", "5"}, {"serve", "--tls-cert", "c"}, {"serve", "--plugin-module-bytes", "33554433"}, {"serve", "--plugin-memory-bytes", "65535"}, {"serve", "--plugin-fuel", "8000000001"},
+		{"serve", "--debug-addr", "0.0.0.0:1", "--http-addr", "127.0.0.1:0"}, {"no-such"}} {
+		args = append(args, "--data-dir", t.TempDir())
+		if code := local(t, args...).Code; code != 2 {
+			t.Errorf("%v exits with %d", args, code)
+		}
+	}
+	if code := local(t, "version").Code; code != 0 {
+		t.Errorf("version exits with %d", code)
+	}
+}
+
+// Every command that replaces a route exists.
+func TestCommandsOfRoutes(t *testing.T) {
+	parser, err := newParser(new(program))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range cli.RouteCommands {
+		if node, _ := findCommand(parser.Model.Node, strings.Fields(r.Command)); !node.Leaf() {
+			t.Errorf("%s is not a command", r.Command)
+		}
 	}
 }

@@ -24,7 +24,7 @@ func TestClusterCAIsReplacedWithoutDowntime(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name ...string) string { return filepath.Join(append([]string{dir}, name...)...) }
 	for _, certs := range []string{"certs", "certs-new"} {
-		command(t, "", "cluster", "init-ca", "--dir", file(certs), "node-1", "node-2", "node-3").Want(t, 0)
+		local(t, "cluster", "init-ca", "--dir", file(certs), "node-1", "node-2", "node-3").Want(t, 0)
 	}
 	install := func(node, from, cas string) {
 		put(t, file(node, "ca.pem"), cas)
@@ -71,7 +71,7 @@ func TestClusterCAIsReplacedWithoutDowntime(t *testing.T) {
 	r.at(1).Stop()
 	r.again(1) // its connections use the new certificates
 	// On a busy machine, doctor may find a partition without a leader.
-	if findings := command(t, r.at(0).URL, "doctor").out; !strings.Contains(findings, "node-3") || strings.Contains(findings, "certificate") {
+	if findings := command(t, r.at(0).URL, "doctor").Out; !strings.Contains(findings, "node-3") || strings.Contains(findings, "certificate") {
 		t.Errorf("nothing is wrong with the certificates, and it says\n%s", findings)
 	}
 	close(stop)

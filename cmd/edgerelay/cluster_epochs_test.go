@@ -90,9 +90,9 @@ func getWithLeaders(t *testing.T, node *child.Process, path string) (a *serverte
 	t.Helper()
 	servertest.Eventually(t, "leaders", func() bool {
 		a = apiOf(node).Ask(t, "GET", path, "")
-		return a.status != 503
+		return a.Status != 503
 	})
-	if a.status != 200 {
+	if a.Status != 200 {
 		t.Fatalf("GET %s: %s", path, a.Raw)
 	}
 	return a
@@ -104,17 +104,17 @@ func (a *streamFollower) listen(node *child.Process) {
 	getWithLeaders(a.T, node, "/api/events?limit=1")
 	var headers []string
 	if a.on != nil {
-		a.on.body.Close()
+		a.on.Body.Close()
 		<-a.ended
 		headers = append(headers, "Last-Event-ID: "+a.last)
 	}
 	a.on, a.ended = apiOf(node).OpenStream(a.T, "?kind=event", headers...), make(chan struct{})
 	go func() {
 		defer close(a.ended)
-		for m, ok := a.on.next(); ok; m, ok = a.on.next() {
+		for m, ok := a.on.Next(); ok; m, ok = a.on.Next() {
 			a.mu.Lock()
-			id := fmt.Sprint(m.data["id"])
-			if a.last = m.id; a.heard[id] {
+			id := fmt.Sprint(m.Data["id"])
+			if a.last = m.ID; a.heard[id] {
 				a.Errorf("the stream has %s twice", id)
 			}
 			a.heard[id] = true
@@ -205,7 +205,7 @@ func TestClusterEpochs(t *testing.T) {
 		t.Helper()
 		servertest.Eventually(t, "every node is ready", func() bool { // not while a node is slow to answer
 			said = command(t, r.at(through).URL, "cluster", "partitions", n)
-			return !strings.Contains(said.err, "nodes are ready")
+			return !strings.Contains(said.Err, "nodes are ready")
 		})
 		return said
 	}

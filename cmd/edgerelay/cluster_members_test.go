@@ -116,7 +116,7 @@ func TestClusterMembers(t *testing.T) {
 		t.Helper()
 		servertest.Eventually(t, "every other node answers", func() bool { // not while a node that has just started is slow
 			said = command(t, r.at(0).URL, "cluster", "remove", node)
-			return !strings.Contains(said.err, "has lost its majority") && !strings.Contains(said.err, "nodes are ready")
+			return !strings.Contains(said.Err, "has lost its majority") && !strings.Contains(said.Err, "nodes are ready")
 		})
 		return said
 	}
@@ -178,11 +178,11 @@ func TestClusterOfOneGrows(t *testing.T) {
 		return !slices.ContainsFunc(r.cluster(1).Nodes, func(n client.Node) bool { return n.Voters != 2 })
 	})
 	r.at(0).Kill()
-	servertest.Eventually(t, "it is accepted without the first node", func() bool { return publish(r.at(1), "after").status == 202 })
+	servertest.Eventually(t, "it is accepted without the first node", func() bool { return publish(r.at(1), "after").Status == 202 })
 	for _, id := range []string{"before", "after"} {
 		servertest.Eventually(t, id+" is delivered", func() bool {
 			a := apiOf(r.at(2)).Ask(t, "GET", "/api/events/"+id, "")
-			return a.status == 200 && strings.Contains(a.Raw, hook.ID) && strings.Contains(a.Raw, `"succeeded"`)
+			return a.Status == 200 && strings.Contains(a.Raw, hook.ID) && strings.Contains(a.Raw, `"succeeded"`)
 		})
 	}
 	alone()

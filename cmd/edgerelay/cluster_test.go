@@ -111,11 +111,11 @@ func (r *trio) repeat(i int, method, path, body string, headers ...string) (a *s
 	servertest.Eventually(r, method+" "+path, func() bool {
 		a = apiOf(r.at(i)).Ask(r, method, path, body, headers...)
 		tries++
-		return a.status != http.StatusServiceUnavailable
+		return a.Status != http.StatusServiceUnavailable
 	})
-	deleted := method == "DELETE" && tries > 1 && a.status == http.StatusNotFound
-	if a.status != http.StatusOK && !deleted {
-		r.Fatalf("%s %s %s: %d %s", method, path, body, a.status, a.Raw)
+	deleted := method == "DELETE" && tries > 1 && a.Status == http.StatusNotFound
+	if a.Status != http.StatusOK && !deleted {
+		r.Fatalf("%s %s %s: %d %s", method, path, body, a.Status, a.Raw)
 	}
 	return a
 }
@@ -233,7 +233,7 @@ func TestClusterTransfer(t *testing.T) {
 			before()
 			said := command(t, r.at(0).URL, append([]string{"cluster"}, append(args, "-o", "json")...)...).Want(t, 0)
 			said.JSON(t, &c)
-			return strings.Contains(said.err, text)
+			return strings.Contains(said.Err, text)
 		})
 		return c
 	}

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-func completions(t *testing.T, server string, words ...string) (names []string) {
+func completions(t *testing.T, words ...string) (names []string) {
 	t.Helper()
-	for line := range strings.Lines(command(t, server, append([]string{"__complete"}, words...)...).Want(t, 0).out) {
+	for line := range strings.Lines(local(t, append([]string{"__complete"}, words...)...).Want(t, 0).Out) {
 		name, _, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
 		names = append(names, name)
 	}
@@ -36,7 +36,7 @@ func TestCompletion(t *testing.T) {
 		{"webhooks update w --clear tls,fil", "tls,filter"},
 		{"completion zsh ", ""},
 	} {
-		if got := completions(t, clitest.NoNode, strings.Split(c.words, " ")...); !slices.Equal(got, strings.Fields(c.want)) {
+		if got := completions(t, strings.Split(c.words, " ")...); !slices.Equal(got, strings.Fields(c.want)) {
 			t.Errorf("%q is completed by %q, want %q", c.words, got, c.want)
 		}
 	}
@@ -69,4 +69,15 @@ func TestCompletionScripts(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestCompletionOfWebhookNames(t *testing.T) {
+	n := startNode(t, t.TempDir())
+	for _, name := range []string{"shop", "shop-2", "other"} {
+		apiOf(n).Must(t, 201, "POST", "/api/webhooks", `{"name":"`+name+`","url":"http://127.0.0.1:1/","events":["*"]}`)
+	}
+	t.Setenv("EDGERELAY_SERVER", n.URL)
+	servertest.Eventually(t, "the names", func() bool { // there are none if the node takes more than two seconds
+		return slices.Equal(completions(t, "webhooks", "get", "s"), []string{"shop-2", "shop"})
+	})
 }

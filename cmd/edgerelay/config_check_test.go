@@ -4,11 +4,10 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 )
 
 // writeConfig writes a configuration file whose data directory doesn't exist, and returns the paths of both.
@@ -25,11 +24,11 @@ func writeConfig(t *testing.T, text string) (path, data string) {
 // config check reports all wrong names and values at once, in the order of their lines.
 func TestConfigCheckFindsWrongValues(t *testing.T) {
 	path, _ := writeConfig(t, "retention: never\ncolour: red\nmax-streams: many\nlog-format: xml\nzone: a\n")
-	got := command(t, clitest.NoNode, "config", "check", path).Want(t, 1, "a node would not start with "+path)
+	got := local(t, "config", "check", path).Want(t, 1, "a node would not start with "+path)
 	want := []string{"line 1: --retention: ", "line 2: there is no flag colour", "line 3: --max-streams: ", "line 4: --log-format must be "}
-	lines := strings.Split(strings.TrimSpace(got.out), "\n")
+	lines := strings.Split(strings.TrimSpace(got.Out), "\n")
 	if len(lines) != len(want) {
-		t.Fatalf("%d mistakes, want %d:\n%s", len(lines), len(want), got.out)
+		t.Fatalf("%d mistakes, want %d:\n%s", len(lines), len(want), got.Out)
 	}
 	for i, line := range lines {
 		if !strings.HasPrefix(line, path+": "+want[i]) {
@@ -41,10 +40,10 @@ func TestConfigCheckFindsWrongValues(t *testing.T) {
 // serve names the line of a wrong value, unless the value comes from the command line.
 func TestServeNamesTheLine(t *testing.T) {
 	path, _ := writeConfig(t, "zone: a\ndrain-timeout: 1 day\n")
-	command(t, clitest.NoNode, "serve", "--config", path).Want(t, 2, "--config "+path+`: line 2: --drain-timeout: "1 day" is not a duration such as`)
-	command(t, clitest.NoNode, "serve", "--config", path, "--drain-timeout", "soon").Want(t, 2, `edgerelay: --drain-timeout: "soon" is not`)
+	local(t, "serve", "--config", path).Want(t, 2, "--config "+path+`: line 2: --drain-timeout: "1 day" is not a duration such as`)
+	local(t, "serve", "--config", path, "--drain-timeout", "soon").Want(t, 2, `edgerelay: --drain-timeout: "soon" is not`)
 	path, _ = writeConfig(t, "zone: a\nretention: 1m\n")
-	command(t, clitest.NoNode, "serve", "--config", path).Want(t, 2, "--config "+path+": line 2: --retention must be 1h or more")
+	local(t, "serve", "--config", path).Want(t, 2, "--config "+path+": line 2: --retention must be 1h or more")
 }
 
 // config check finds what serve refuses, and names the line.
@@ -64,14 +63,14 @@ func TestConfigCheckFindsWhatServeRefuses(t *testing.T) {
 		"http-addr: 127.0.0.1:0\njoin: [127.0.0.1]\nbootstrap-expect: 3\n": "line 2: --join must be host:port",
 	} {
 		path, data := writeConfig(t, text)
-		if got := command(t, clitest.NoNode, "config", "check", path).Want(t, 1); !strings.Contains(got.out, path+": "+want) {
-			t.Errorf("%q: %s, want %s", text, got.out, want)
+		if got := local(t, "config", "check", path).Want(t, 1); !strings.Contains(got.Out, path+": "+want) {
+			t.Errorf("%q: %s, want %s", text, got.Out, want)
 		}
 		if _, err := os.Stat(data); err == nil {
 			t.Errorf("%q: the check creates the data directory", text)
 		}
-		if got := command(t, clitest.NoNode, "serve", "--config", path); got.code != 1 && got.code != 2 {
-			t.Errorf("%q: serve exits with %d\n%s", text, got.code, got.err)
+		if got := local(t, "serve", "--config", path); got.Code != 1 && got.Code != 2 {
+			t.Errorf("%q: serve exits with %d\n%s", text, got.Code, got.Err)
 		}
 	}
 }
@@ -84,7 +83,7 @@ func TestConfigCheckLooksAtTheDataDirectory(t *testing.T) {
 	for data, want := range map[string]string{"file": "not a directory", "file/data": "not a directory", "old": "secret.key is missing"} {
 		path := filepath.Join(dir, "node.yaml")
 		put(t, path, "data-dir: "+filepath.Join(dir, data)+"\n")
-		command(t, clitest.NoNode, "config", "check", path).Want(t, 1, path+": line 1: --data-dir: ", want)
+		local(t, "config", "check", path).Want(t, 1, path+": line 1: --data-dir: ", want)
 	}
 }
 
@@ -96,11 +95,11 @@ func TestConfigCheckOfARunningNode(t *testing.T) {
 	}
 	defer running.Close()
 	path, _ := writeConfig(t, "http-addr: "+running.Addr().String()+"\n")
-	command(t, clitest.NoNode, "config", "check", path).Want(t, 0, path+" is valid")
+	local(t, "config", "check", path).Want(t, 0, path+" is valid")
 	t.Setenv("EDGERELAY_CONFIG", path)
-	command(t, clitest.NoNode, "config", "check").Want(t, 0, path+" is valid")
+	local(t, "config", "check").Want(t, 0, path+" is valid")
 	t.Setenv("EDGERELAY_RETENTION", "never")
-	command(t, clitest.NoNode, "config", "check").Want(t, 1, path+": --retention: ", "EDGERELAY_RETENTION")
+	local(t, "config", "check").Want(t, 1, path+": --retention: ", "EDGERELAY_RETENTION")
 }
 
 // A node that uses the sample has the default settings, whether its lines are comments or not.
@@ -109,7 +108,7 @@ func TestSampleHasTheDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sample := command(t, clitest.NoNode, "config", "sample").Want(t, 0).out
+	sample := local(t, "config", "sample").Want(t, 0).Out
 	for _, text := range []string{sample, regexp.MustCompile(`(?m)^#([a-z])`).ReplaceAllString(sample, "$1")} {
 		file, err := parseConfig([]byte(text))
 		if err != nil || len(file.unknown) > 0 {
@@ -119,8 +118,8 @@ func TestSampleHasTheDefaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if changed := changedFlags(defaults, node); len(changed) > 0 {
-			t.Errorf("the sample changes %v", changed)
+		if !reflect.DeepEqual(defaults, node) {
+			t.Errorf("the defaults are\n%+v, but the sample sets\n%+v", defaults, node)
 		}
 	}
 }
@@ -130,7 +129,7 @@ func TestPrintConfig(t *testing.T) {
 	path, data := writeConfig(t, "zone: a\nretention: 3d\nnode-id: 007\nlog-level: debug\nmax-backlog: 5000\n")
 	t.Setenv("EDGERELAY_LOG_LEVEL", "warn")
 	t.Setenv("EDGERELAY_EGRESS_PROXY", "http://user:s3cret@proxy.example:3128")
-	got := command(t, clitest.NoNode, "serve", "--config", path, "--print-config", "--join", "127.0.0.1:1,127.0.0.1:2", "--join=127.0.0.1:3", "--strict-numbers", "--http-addr", "[::1]:0", "--max-backlog", "6000", "--otlp-endpoint", "http://user:s3cret@collector.example")
+	got := local(t, "serve", "--config", path, "--print-config", "--join", "127.0.0.1:1,127.0.0.1:2", "--join=127.0.0.1:3", "--strict-numbers", "--http-addr", "[::1]:0", "--max-backlog", "6000", "--otlp-endpoint", "http://user:s3cret@collector.example")
 	got.Want(t, 0,
 		"zone: a # "+path+", line 1\n",
 		"retention: 3d # "+path+", line 2\n",
@@ -144,10 +143,10 @@ func TestPrintConfig(t *testing.T) {
 		`node-id: "007" # `+path+", line 3\n",
 		`http-addr: "[::1]:0" # flag`,
 		"admin-key-file: # default\n")
-	if strings.Contains(got.out+got.err, "s3cret") {
-		t.Errorf("the password is shown:\n%s", got.out)
+	if strings.Contains(got.Out+got.Err, "s3cret") {
+		t.Errorf("the password is shown:\n%s", got.Out)
 	}
-	if file, err := parseConfig([]byte(got.out)); err != nil || len(file.unknown) > 0 || file.texts["data-dir"] != data {
+	if file, err := parseConfig([]byte(got.Out)); err != nil || len(file.unknown) > 0 || file.texts["data-dir"] != data {
 		t.Errorf("it is not a configuration file: %+v, %v", file, err)
 	}
 }

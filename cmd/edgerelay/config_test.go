@@ -44,8 +44,8 @@ func TestErrorsOfNodeFlags(t *testing.T) {
 		{"--retention-bytes", "5G", "a unit such as 500GB"},
 		{"--retention-bytes", "100MB", "must be 512MiB or more"},
 	} {
-		if s := command(t, "", "serve", one.flag, one.value).Want(t, 2, one.flag, one.want); strings.Contains(s.err, "slog") || strings.Contains(s.err, "time:") {
-			t.Errorf("%s", s.err)
+		if s := local(t, "serve", one.flag, one.value).Want(t, 2, one.flag, one.want); strings.Contains(s.Err, "slog") || strings.Contains(s.Err, "time:") {
+			t.Errorf("%s", s.Err)
 		}
 	}
 }
@@ -57,7 +57,7 @@ func TestDefaultRetryIsRefused(t *testing.T) {
 		"max_retries=8,delay=5":     "\"delay\" is not a field of a schedule",
 		"max_retries=8,jitter=high": "jitter is \"high\"",
 	} {
-		command(t, "", "serve", "--data-dir", t.TempDir(), "--http-addr", "127.0.0.1:0", "--default-retry", flag).Want(t, 2, want)
+		local(t, "serve", "--data-dir", t.TempDir(), "--http-addr", "127.0.0.1:0", "--default-retry", flag).Want(t, 2, want)
 	}
-	command(t, "", "serve", "--data-dir", t.TempDir(), "--http-addr", "127.0.0.1:0", "--default-retry", "3d", "--retention", "24h").Want(t, 2, "--default-retry lasts 67h35m0s", "--retention 24h")
+	local(t, "serve", "--data-dir", t.TempDir(), "--http-addr", "127.0.0.1:0", "--default-retry", "3d", "--retention", "24h").Want(t, 2, "--default-retry lasts 67h35m0s", "--retention 24h")
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/relay/server/servertest/contract"
 )
 
 var (
@@ -51,7 +52,7 @@ func sendMalformed(t *testing.T, acceptable func(added nodeUsage) bool) {
 	n := startNode(t, t.TempDir(), "--admin-key-file", key, "--log-level", "info")
 	apiOf(n).Pushed(t, "redact", "probe", "Authorization: Bearer "+servertest.AdminKey)
 	w := apiOf(n).Must(t, 201, "POST", "/api/webhooks", `{"name":"n","url":"http://127.0.0.1:1/","events":["order.*"]}`, "Authorization: Bearer "+servertest.AdminKey).Object(t)["id"].(string)
-	routes := hostileRoutes(t, watch.contract)
+	routes := hostileRoutes(t, apiOf(n).Document(t))
 	var answered [600]atomic.Int64
 	run := func(part uint64, requests int) {
 		var senders sync.WaitGroup
@@ -143,35 +144,35 @@ type hostileRoute struct {
 	bodies       []any
 }
 
-func hostileRoutes(t *testing.T, c *contract) (out []hostileRoute) {
-	for path, item := range byKey(c.doc["paths"].(object)) {
-		for method, o := range byKey(item.(object)) {
+func hostileRoutes(t *testing.T, c *contract.Document) (out []hostileRoute) {
+	for path, item := range byKey(c.Root["paths"].(contract.Object)) {
+		for method, o := range byKey(item.(contract.Object)) {
 			if method == "parameters" {
 				continue
 			}
 			r := hostileRoute{method: strings.ToUpper(method), path: path, needs: url.Values{}}
-			where := "#/paths/" + escape(path) + "/" + method
-			for i := range o.(object)["parameters"].([]any) {
-				if p, _ := c.object(fmt.Sprintf("%s/parameters/%d", where, i)); p["in"] == "query" {
+			where := "#/paths/" + contract.Escape(path) + "/" + method
+			for i := range o.(contract.Object)["parameters"].([]any) {
+				if p, _ := c.ObjectAt(fmt.Sprintf("%s/parameters/%d", where, i)); p["in"] == "query" {
 					r.query = append(r.query, p["name"].(string))
 					if p["required"] == true {
 						r.needs.Set(p["name"].(string), p["example"].(string))
 					}
 				}
 			}
-			content, _ := c.object(where + "/requestBody/content")
+			content, _ := c.ObjectAt(where + "/requestBody/content")
 			for mediaType, m := range byKey(content) {
 				r.types = append(r.types, mediaType)
-				media := m.(object)
+				media := m.(contract.Object)
 				if e, ok := media["example"]; ok {
 					r.bodies = append(r.bodies, e)
 				}
 				if mediaType == "application/wasm" {
 					r.bodies = append(r.bodies, servertest.Module(t, "echo"), servertest.Module(t, "set_field"), servertest.Module(t, "probe"))
 				}
-				more, _ := media["examples"].(object)
+				more, _ := media["examples"].(contract.Object)
 				for _, e := range byKey(more) {
-					r.bodies = append(r.bodies, e.(object)["value"])
+					r.bodies = append(r.bodies, e.(contract.Object)["value"])
 				}
 			}
 			out = append(out, r)
@@ -229,7 +230,7 @@ func (h *hostile) one() int {
 		}
 		return 0
 	}
-	x := exchange{contract: watch.contract, req: req, sent: body, resp: resp, got: got}
+	x := contract.Exchange{Document: apiOf(h.node).Document(h.t), Request: req, Sent: body, Response: resp, Received: got}
 	var faults []string
 	switch {
 	case resp.StatusCode >= 500:
@@ -237,14 +238,14 @@ func (h *hostile) one() int {
 	case !broken && r.path == "/api/events/batch" && resp.StatusCode == 202 && !json.Valid(body):
 		// An item that isn't JSON is refused without affecting the other items.
 	case !broken:
-		_, faults = x.check()
+		_, faults = x.Check()
 	case resp.StatusCode == 404 && strings.HasPrefix(resp.Header.Get("Content-Type"), "text/html"):
 		// The damaged path is one of the manual's or the UI's, whose errors are pages.
 	case resp.StatusCode >= 400 && resp.Request.Method != "HEAD":
-		if x.req = resp.Request; faultNames[resp.StatusCode] != "" {
-			x.answer("#/components/responses/" + faultNames[resp.StatusCode])
+		if x.Request = resp.Request; contract.ErrorNames[resp.StatusCode] != "" {
+			x.CheckResponse("#/components/responses/" + contract.ErrorNames[resp.StatusCode])
 		}
-		faults = x.faults
+		faults = x.Faults
 	}
 	for _, f := range faults {
 		h.t.Errorf("%.1500q answered %d: %s\n%.500s", text, resp.StatusCode, f, got)
@@ -345,7 +346,7 @@ func (h *hostile) word() string {
 
 // body returns an example that was changed in some places.
 func (h *hostile) body(r *hostileRoute) []byte {
-	var value any = object{h.word(): h.value(3)}
+	var value any = contract.Object{h.word(): h.value(3)}
 	if len(r.bodies) > 0 {
 		value = h.mutate(pick(h, r.bodies...), 0)
 	}
@@ -381,8 +382,8 @@ func (h *hostile) mutate(value any, depth int) any {
 		return h.value(3)
 	}
 	switch v := value.(type) {
-	case object:
-		out := object{}
+	case contract.Object:
+		out := contract.Object{}
 		for name, inner := range byKey(v) {
 			switch {
 			case h.often(8): // the member is left out
@@ -428,7 +429,7 @@ func (h *hostile) value(depth int) any {
 		}
 	case 6:
 		if depth > 0 {
-			return object{h.word(): h.value(depth - 1), "a": h.value(depth - 1)}
+			return contract.Object{h.word(): h.value(depth - 1), "a": h.value(depth - 1)}
 		}
 	}
 	return h.word()

@@ -87,7 +87,7 @@ func TestPublishFollowsALog(t *testing.T) {
 		if _, err := io.WriteString(log, `{"id":"`+id+`","event":"order.created","data":{}}`+"\n"); err != nil {
 			t.Fatal(err)
 		}
-		servertest.Eventually(t, "line "+id, func() bool { return apiOf(n).Ask(t, "GET", "/api/events/"+id, "").status == 200 })
+		servertest.Eventually(t, "line "+id, func() bool { return apiOf(n).Ask(t, "GET", "/api/events/"+id, "").Status == 200 })
 	}
 	log.Close()
 	if err := cmd.Wait(); err != nil || out.String() != "3 accepted, 0 duplicates, 0 failed\n" {

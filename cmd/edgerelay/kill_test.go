@@ -74,8 +74,8 @@ func TestKill(t *testing.T) {
 		}
 	}
 	for _, d := range rc.Wait(t, 0) {
-		if reviewed := bytes.Contains(d.body, []byte(`"status":"reviewed"`)); reviewed != (d.header.Get("X-Webhook-Id") == hooks[1].ID) {
-			t.Fatalf("%s got %s", d.header.Get("X-Webhook-Id"), d.body)
+		if reviewed := bytes.Contains(d.Body, []byte(`"status":"reviewed"`)); reviewed != (d.Header.Get("X-Webhook-Id") == hooks[1].ID) {
+			t.Fatalf("%s got %s", d.Header.Get("X-Webhook-Id"), d.Body)
 		}
 	}
 	t.Logf("%d events acknowledged, %d deliveries came twice around %d kills", acknowledged.Load(), seen.doubled(), *killRounds)

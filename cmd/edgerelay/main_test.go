@@ -1,32 +1,27 @@
 package main
 
 import (
-	"flag"
-	"fmt"
-	"net/http"
+	"bytes"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
+// Tests belong here only if they need a process or the whole tree of commands. The others use package servertest.
+//
 // The test binary also acts as the program, so that child.Start can run it as a separate process that can be killed.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
 		os.Exit(run(os.Args[1:]))
 	}
-	http.DefaultTransport = watch
-	code := m.Run()
-	if code == 0 && flag.Lookup("test.run").Value.String() == "" && !testing.Short() {
-		watch.faults = append(watch.faults, watch.unseen()...)
-	}
-	for _, fault := range watch.faults {
-		fmt.Fprintln(os.Stderr, fault)
-		code = 1
-	}
-	os.Exit(code)
+	os.Exit(servertest.MainWithTCP(m))
 }
 
 // startNode runs `edgerelay serve` on a free port of loopback.
@@ -38,14 +33,35 @@ func startNode(t testing.TB, dir string, flags ...string) *child.Process {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Stop)
-	// On a very busy machine the node serves requests before its election has ended.
-	servertest.Eventually(t, "a leader", func() bool {
-		resp, err := http.Get(c.URL + "/readyz")
-		if err != nil {
-			return false
-		}
-		resp.Body.Close()
-		return resp.StatusCode == 200
-	})
+	apiOf(c).WaitReady(t) // on a very busy machine, the node serves requests before its election has ended
 	return c
+}
+
+func apiOf(n *child.Process) servertest.API { return servertest.API{URL: n.URL} }
+
+// local runs a command that needs no node, in this process.
+func local(t testing.TB, args ...string) clitest.Result {
+	var out, errs strings.Builder
+	code := cli.Report(&errs, execute(t.Context(), args, &cli.Terminal{Out: &out, Err: &errs}))
+	return clitest.Result{Code: code, Out: out.String(), Err: errs.String()}
+}
+
+// command runs the program as a process against a node.
+func command(t testing.TB, server string, args ...string) clitest.Result {
+	t.Helper()
+	return commandIn(t, server, "", args...)
+}
+
+func commandIn(t testing.TB, server, stdin string, args ...string) clitest.Result {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
+	// go test removes the folder of its program, and so the compiled plugins in it.
+	cmd.Env = append(os.Environ(), "EDGERELAY_SERVER="+servertest.Checked(t, server), "XDG_CACHE_HOME="+filepath.Dir(os.Args[0]))
+	cmd.Stdin = strings.NewReader(stdin)
+	var out, errs bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
+		t.Fatal(err)
+	}
+	return clitest.Result{Code: cmd.ProcessState.ExitCode(), Out: out.String(), Err: errs.String()}
 }

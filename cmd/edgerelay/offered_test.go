@@ -11,7 +11,7 @@ import (
 // Users call the program in scripts and service files, which have to keep working. testdata/offered.txt lists the
 // commands, flags, values and environment variables of an earlier version. Lines may only be added.
 func TestOfferedCommandsStillWork(t *testing.T) {
-	parser, err := newParser(new(cli))
+	parser, err := newParser(new(program))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,19 +34,19 @@ func TestRecover(t *testing.T) {
 		r.at(i).Kill()
 	}
 	dir := filepath.Join(r.Dir, child.NodeName(2))
-	command(t, "", "cluster", "recover", "--data-dir", dir).Want(t, 1, "partition 3", "node-1,node-2,node-3", "nothing was changed", "--yes")
+	local(t, "cluster", "recover", "--data-dir", dir).Want(t, 1, "partition 3", "node-1,node-2,node-3", "nothing was changed", "--yes")
 	before, err := os.ReadFile(filepath.Join(dir, "cluster.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	yes := []string{"cluster", "recover", "--data-dir", dir, "--yes"}
-	command(t, "", yes...).Want(t, 0, "recovered")
+	local(t, yes...).Want(t, 0, "recovered")
 	// As if the node had been killed before it wrote the cluster record.
 	if err := os.WriteFile(filepath.Join(dir, "cluster.json"), before, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	command(t, "", yes...).Want(t, 0, "recovered")
-	command(t, "", yes...).Want(t, 0, "nothing to do")
+	local(t, yes...).Want(t, 0, "recovered")
+	local(t, yes...).Want(t, 0, "nothing to do")
 	after, err := os.ReadFile(filepath.Join(dir, "cluster.json"))
 	if err != nil || strings.Contains(string(after), child.NodeName(0)) {
 		t.Errorf("the founding is %s, %v", after, err)
@@ -99,7 +99,7 @@ type repairableReceiver struct {
 
 func receiveOnceRepaired(t testing.TB) *repairableReceiver {
 	m := &repairableReceiver{came: map[string]int{}}
-	m.testReceiver = servertest.Receive(t, func(r *http.Request) int {
+	m.Receiver = servertest.Receive(t, func(r *http.Request) int {
 		if r.Header.Get("X-Webhook-Event") == "order.completed" {
 			return 200
 		}

@@ -16,7 +16,7 @@ var rewrite = flag.Bool("rewrite", false, "write the files that are generated fr
 
 // The manual's reference of flags and commands, and the configuration file that packages install, match the program.
 func TestReference(t *testing.T) {
-	parser, err := newParser(&cli{})
+	parser, err := newParser(&program{})
 	if err != nil {
 		t.Fatal(err)
 	}

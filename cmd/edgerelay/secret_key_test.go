@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -82,8 +81,8 @@ func TestSecretKeyIsReplacedWithoutDowntime(t *testing.T) {
 		}
 	}
 	for _, d := range rc.Wait(t, 1) {
-		if err := demo.VerifyBoth(secrets[d.header.Get("X-Webhook-ID")], d.header, d.body); err != nil || !strings.HasPrefix(d.header.Get("X-Token"), "token of /") {
-			t.Fatalf("%v, with the header %q", err, d.header.Get("X-Token"))
+		if err := d.Verify(secrets[d.Header.Get("X-Webhook-ID")]); err != nil || !strings.HasPrefix(d.Header.Get("X-Token"), "token of /") {
+			t.Fatalf("%v, with the header %q", err, d.Header.Get("X-Token"))
 		}
 	}
 }

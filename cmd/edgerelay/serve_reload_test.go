@@ -48,7 +48,7 @@ func startReloaded(t testing.TB, config string) *reloadedNode {
 	t.Helper()
 	r := &reloadedNode{TB: t, dir: t.TempDir()}
 	for _, name := range []string{"one", "two"} { // each has a CA of its own
-		command(t, "", "cluster", "init-ca", "--dir", r.file(name), "localhost").Want(t, 0)
+		local(t, "cluster", "init-ca", "--dir", r.file(name), "localhost").Want(t, 0)
 	}
 	r.copy("one/localhost.pem", "api.pem")
 	r.copy("one/localhost.key", "api.key")
@@ -202,7 +202,7 @@ func TestShutdownDelay(t *testing.T) {
 	if err := n.Cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	servertest.Eventually(t, "the node is not ready", func() bool { return apiOf(n).Ask(t, "GET", "/readyz", "").status == 503 })
+	servertest.Eventually(t, "the node is not ready", func() bool { return apiOf(n).Ask(t, "GET", "/readyz", "").Status == 503 })
 	apiOf(n).Must(t, 202, "POST", "/api/events", servertest.Order)
 	n.Kill()
 	n = startNode(t, t.TempDir(), "--shutdown-delay", "10ms")

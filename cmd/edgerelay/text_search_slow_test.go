@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"sync"
 	"testing"
 	"time"
@@ -19,7 +18,7 @@ import (
 // accepts during searches compared with before. It needs a machine that does nothing else.
 func BenchmarkSearch(b *testing.B) {
 	n := startNode(b, b.TempDir(), "--log-level", "info")
-	api, err := client.New(client.Options{Server: n.URL, HTTP: &http.Client{Transport: watch.RoundTripper}})
+	api, err := client.New(client.Options{Server: n.URL})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -64,7 +64,7 @@ func newLab(t testing.TB, size int, seed uint64) *lab {
 		l.check(err)
 		l.logs = append(l.logs, log)
 	}
-	l.check((&clusterCACmd{Dir: l.dir, Nodes: names}).Run())
+	local(t, append([]string{"cluster", "init-ca", "--dir", l.dir}, names...)...).Want(t, 0)
 	l.check(os.WriteFile(filepath.Join(l.dir, "admin.key"), []byte(labKey), 0o600))
 	l.makeDisk()
 	l.start(l.all()...)

@@ -22,8 +22,8 @@ func TestRollingUpgrade(t *testing.T) {
 	if previous == "" {
 		t.Fatal("TEST_PREVIOUS_RELEASE must be the absolute path of the previous release's executable, as in make slow")
 	}
-	http.DefaultTransport = watch.RoundTripper // the releases have different API descriptions
-	t.Cleanup(func() { http.DefaultTransport = watch })
+	http.DefaultClient.Transport = nil // the releases have different API descriptions
+	t.Cleanup(func() { http.DefaultClient.Transport = servertest.Contract })
 	r := startTrioOf(t, previous)
 
 	seen := newArrivals()
@@ -63,20 +63,20 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	secrets := map[string]string{plain.ID: plain.Secret, reviewed.ID: reviewed.Secret}
 	for _, d := range rc.Wait(t, 0) {
-		id := d.header.Get("X-Webhook-Id")
+		id := d.Header.Get("X-Webhook-Id")
 		secret, err := webhook.ParseSecret(secrets[id])
 		if err == nil {
-			err = (&webhook.Verifier{Secrets: []*webhook.Secret{secret}}).Verify(d.header, d.body)
+			err = (&webhook.Verifier{Secrets: []*webhook.Secret{secret}}).Verify(d.Header, d.Body)
 		}
-		if err != nil || bytes.Contains(d.body, []byte(`"status":"reviewed"`)) != (id == reviewed.ID) {
-			t.Fatalf("webhook %s received %s: %v", id, d.body, err)
+		if err != nil || bytes.Contains(d.Body, []byte(`"status":"reviewed"`)) != (id == reviewed.ID) {
+			t.Fatalf("webhook %s received %s: %v", id, d.Body, err)
 		}
 	}
 	if !publishUntilAccepted(t, r.at(0), "node0-000000", "node0") {
 		t.Error("an event that the previous release accepted is accepted again")
 	}
 	replayFailure()
-	servertest.Eventually(t, "doctor to find no problem", func() bool { return command(t, r.at(0).URL, "doctor").code == 0 })
+	servertest.Eventually(t, "doctor to find no problem", func() bool { return command(t, r.at(0).URL, "doctor").Code == 0 })
 	t.Logf("%d events for each webhook, %d deliveries came twice", events, seen.doubled())
 }
 

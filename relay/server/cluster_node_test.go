@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -20,11 +19,11 @@ import (
 // partition is killed.
 func TestClusterOneID(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		r := startTrio(t)
+		c := servertest.StartCluster(t, 3)
 		var lost atomic.Int32 // lost responses that may have been the first
 		publish := func(node int, id string) (fresh bool) {
 			for ; ; node = (node + 1) % 3 { // a node that is down or knows no leader
-				resp, err := http.Post(r.at(node).URL+"/api/events", "application/json", strings.NewReader(`{"event":"order.created","id":"`+id+`","data":{"n":1}}`))
+				resp, err := http.Post(c.Node(node).URL+"/api/events", "application/json", strings.NewReader(`{"event":"order.created","id":"`+id+`","data":{"n":1}}`))
 				if err == nil {
 					var a struct{ Data struct{ Duplicate bool } }
 					err = json.NewDecoder(resp.Body).Decode(&a)
@@ -51,21 +50,21 @@ func TestClusterOneID(t *testing.T) {
 			}
 			dead := -1
 			if round%2 == 1 {
-				dead = r.leader(0, 1+round%3)
-				r.at(dead).Kill()
+				dead = c.Node(0).Leader(t, 1+round%3)
+				c.Node(dead).Kill()
 			}
 			wg.Wait()
 			if n := fresh.Load(); n > 1 || n == 0 && lost.Load() == 0 {
 				t.Errorf("%s was new %d times", id, n)
 			}
 			if dead >= 0 {
-				r.again(dead)
+				c.Restart(dead)
 			}
 		}
-		for i := range r.nodes {
-			r.at(i).Kill()
+		for i := range 3 {
+			c.Node(i).Kill()
 		}
-		r.again(0, 1, 2)
+		c.Restart(0, 1, 2)
 		for round := range 4 {
 			if publish(round%3, fmt.Sprintf("once-%d", round)) {
 				t.Errorf("once-%d was forgotten", round)
@@ -77,10 +76,10 @@ func TestClusterOneID(t *testing.T) {
 // An acknowledged change applies on every node, and reads through any node return the latest write.
 func TestClusterReadsItsWrites(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		r := startTrio(t)
+		c := servertest.StartCluster(t, 3)
 		rc := servertest.Receive(t, func(*http.Request) int { return 200 })
 		for i := range 9 {
-			made, other, third := r.at(i%3), r.at((i+1)%3), r.at((i+2)%3)
+			made, other, third := c.Node(i%3), c.Node((i+1)%3), c.Node((i+2)%3)
 			made.Must(t, 200, "PUT", fmt.Sprintf("/api/event-types/blue.made%d", i), `{"description":"d"}`)
 			var h struct{ ID string }
 			body := fmt.Sprintf(`{"name":"w","url":"%s","events":["blue.made%d"]}`, rc.URL, i)
@@ -91,7 +90,7 @@ func TestClusterReadsItsWrites(t *testing.T) {
 				t.Fatalf("the webhook made through another node did not match: %s", a.Raw)
 			}
 			third.Must(t, 200, "GET", "/api/events/"+id, "")
-			r.repeat((i+2)%3, "DELETE", "/api/webhooks/"+h.ID, "")
+			third.Must(t, 200, "DELETE", "/api/webhooks/"+h.ID, "")
 			a = other.Must(t, 202, "POST", "/api/events", fmt.Sprintf(`{"event":"blue.made%d","id":"%s-late","data":{}}`, i, id))
 			if got := a.Object(t); got["matched"] != 0.0 {
 				t.Fatalf("the webhook deleted through another node matched: %s", a.Raw)
@@ -102,7 +101,7 @@ func TestClusterReadsItsWrites(t *testing.T) {
 		var ids []string
 		cursor := ""
 		for page := 0; ; page++ {
-			a := r.at(page%3).Must(t, 200, "GET", "/api/events?limit=4&cursor="+cursor, "")
+			a := c.Node(page%3).Must(t, 200, "GET", "/api/events?limit=4&cursor="+cursor, "")
 			var events []struct {
 				ID         string
 				AcceptedAt string `json:"accepted_at"`
@@ -127,19 +126,19 @@ func TestClusterReadsItsWrites(t *testing.T) {
 // an Idempotency-Key.
 func TestClusterSharesItsKey(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		r := startTrio(t)
+		c := servertest.StartCluster(t, 3)
 		rc := servertest.Receive(t, func(*http.Request) int { return 200 })
 		body := `{"name":"w","url":"` + rc.URL + `","events":["order.*"]}`
-		first := r.at(0).Must(t, 201, "POST", "/api/webhooks", body, "Idempotency-Key: k1")
+		first := c.Node(0).Must(t, 201, "POST", "/api/webhooks", body, "Idempotency-Key: k1")
 		for i := range 3 {
-			if again := r.at(i).Must(t, 201, "POST", "/api/webhooks", body, "Idempotency-Key: k1"); again.Raw != first.Raw {
+			if again := c.Node(i).Must(t, 201, "POST", "/api/webhooks", body, "Idempotency-Key: k1"); again.Raw != first.Raw {
 				t.Errorf("node %d answers %s, not %s", i+1, again.Raw, first.Raw)
 			}
 		}
 		var h servertest.Created
 		first.Into(t, &h)
 		for i := range 3 {
-			a := r.repeat(i, "POST", "/api/webhooks/"+h.ID+"/test", "")
+			a := c.Node(i).Must(t, 200, "POST", "/api/webhooks/"+h.ID+"/test", "")
 			if got := a.Object(t); got["status"] != "succeeded" {
 				t.Errorf("node %d cannot sign: %s", i+1, a.Raw)
 			}
@@ -149,7 +148,7 @@ func TestClusterSharesItsKey(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, d := range rc.Wait(t, 3) {
-			if err := demo.VerifyBoth(secret, d.header, d.body); err != nil {
+			if err := d.Verify(secret); err != nil {
 				t.Error(err)
 			}
 		}

@@ -76,7 +76,7 @@ func checkNames(t *testing.T, metrics string) {
 	metrics += "\nedgerelay_follower_lag_entries{\n" // needs a second node: TestClusterTransfer
 	named := regexp.MustCompile(`\b(?:edgerelay|process|go)_[a-z_]+\b`)
 	for _, name := range named.FindAllString(rules+dashboard+manual+read("relay/docs/operations.md"), -1) {
-		if strings.Contains(descExpiry.String()+descRenewBy.String(), `"`+name+`"`) {
+		if name == "edgerelay_certificate_expiry_timestamp_seconds" || name == "edgerelay_certificate_renew_timestamp_seconds" {
 			continue // needs a certificate
 		}
 		if !strings.Contains(metrics, "\n"+name+" ") && !strings.Contains(metrics, "\n"+name+"{") && !strings.Contains(metrics, "\n# TYPE "+name+" histogram\n") {

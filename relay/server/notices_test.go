@@ -7,7 +7,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -33,17 +32,17 @@ func TestNotices(t *testing.T) {
 			ID, Event string
 			Data      map[string]any
 		}
-		if err := json.Unmarshal(got.body, &e); err != nil {
+		if err := json.Unmarshal(got.Body, &e); err != nil {
 			t.Fatal(err)
 		}
 		if e.Event != "delivery.dead" || e.Data["event_id"] != "ord-1" || e.Data["webhook_id"] != w.ID || e.Data["webhook_url"] != down.URL+"/x" {
-			t.Errorf("%s", got.body)
+			t.Errorf("%s", got.Body)
 		}
 		secret, err := webhook.ParseSecret(listening.Secret)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := demo.VerifyBoth(secret, got.header, got.body); err != nil {
+		if err := got.Verify(secret); err != nil {
 			t.Error(err)
 		}
 		var letters []struct{ ID string }
@@ -60,11 +59,11 @@ func TestNotices(t *testing.T) {
 		// They have samples for test deliveries.
 		for i, name := range []string{"webhook.failing", "webhook.disabled", "webhook.recovered", "webhook.deliveries_failed", "delivery.dead"} {
 			n.Must(t, 200, "POST", "/api/webhooks/"+listening.ID+"/test", `{"event":"`+name+`"}`)
-			if h := ear.Wait(t, i+2)[i+1].header.Get("X-Webhook-Event"); h != name {
+			if h := ear.Wait(t, i+2)[i+1].Header.Get("X-Webhook-Event"); h != name {
 				t.Errorf("a test of %s sent %s", name, h)
 			}
 		}
-		if got := all.Wait(t, 1); len(got) != 1 || got[0].header.Get("X-Webhook-Event") != "order.created" {
+		if got := all.Wait(t, 1); len(got) != 1 || got[0].Header.Get("X-Webhook-Event") != "order.created" {
 			t.Errorf("* gets %d events", len(got))
 		}
 	})
@@ -83,8 +82,8 @@ func TestDisabledNotice(t *testing.T) {
 		n.Must(t, 202, "POST", "/api/events", servertest.Order)
 		got := ear.Wait(t, 1)[0]
 		var e struct{ Data map[string]any }
-		if err := json.Unmarshal(got.body, &e); err != nil || e.Data["webhook_id"] != w.ID || e.Data["reason"] != "the receiver answered 410 Gone" {
-			t.Errorf("%s, %v", got.body, err)
+		if err := json.Unmarshal(got.Body, &e); err != nil || e.Data["webhook_id"] != w.ID || e.Data["reason"] != "the receiver answered 410 Gone" {
+			t.Errorf("%s, %v", got.Body, err)
 		}
 		if s := n.Must(t, 200, "GET", "/api/webhooks/"+w.ID, "").Object(t); s["status"] != "disabled" {
 			t.Errorf("the webhook is %v", s["status"])
@@ -110,7 +109,7 @@ func TestNoticesOverKills(t *testing.T) {
 			defer mu.Unlock()
 			for _, d := range ear.Wait(t, 0) {
 				var e struct{ Data map[string]any }
-				if err := json.Unmarshal(d.body, &e); err != nil {
+				if err := json.Unmarshal(d.Body, &e); err != nil {
 					t.Fatal(err)
 				}
 				told[fmt.Sprint(e.Data["event_id"])] = true

@@ -87,8 +87,8 @@ func TestSlowProviderDelaysNoOtherWebhook(t *testing.T) {
 			n.PublishOrder(t)
 		}
 		for _, d := range rc.Wait(t, 200) {
-			if d.header.Get("Authorization") != "Basic YTpi" {
-				t.Errorf("the receiver got %s", d.header)
+			if d.Header.Get("Authorization") != "Basic YTpi" {
+				t.Errorf("the receiver got %s", d.Header)
 			}
 		}
 	})

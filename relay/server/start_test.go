@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -17,7 +16,7 @@ import (
 func TestReachableNeedsAdmin(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		dir := t.TempDir()
-		if _, err := child.Start(t.Context(), "serve", "--data-dir", dir, "--http-addr", "0.0.0.0:0"); err == nil || !strings.Contains(err.Error(), "an admin key is required") {
+		if err := servertest.Refusal(t, dir, "--http-addr", "0.0.0.0:0"); !strings.Contains(err.Error(), "an admin key is required") {
 			t.Fatalf("started: %v", err)
 		}
 		n := servertest.StartOnDisk(t, dir)
@@ -31,7 +30,6 @@ func TestReachableNeedsAdmin(t *testing.T) {
 		}
 		n.Stop()
 		n = servertest.StartOnDisk(t, dir, "--http-addr", "0.0.0.0:0")
-		n.URL = strings.Replace(n.URL, "[::]", "127.0.0.1", 1)
 		n.Must(t, 401, "GET", "/api/webhooks", "")
 		n.Must(t, http.StatusOK, "GET", "/api/webhooks", "", root.Header())
 	})
@@ -45,12 +43,7 @@ func TestMissingSecretKey(t *testing.T) {
 		if err := os.Remove(filepath.Join(dir, "secret.key")); err != nil {
 			t.Fatal(err)
 		}
-		c, err := child.Start(t.Context(), "serve", "--data-dir", dir, "--http-addr", "127.0.0.1:0", "--log-format", "json")
-		if err == nil {
-			c.Stop()
-			t.Fatal("it started without the key of its secrets")
-		}
-		if !strings.Contains(err.Error(), "restore it from your backup") {
+		if err := servertest.Refusal(t, dir); !strings.Contains(err.Error(), "restore it from your backup") {
 			t.Error(err)
 		}
 	})

@@ -37,7 +37,7 @@ func TestTraceReachesReceivers(t *testing.T) {
 		n.Subscribe(t, own.URL, `,"headers":{"Traceparent":"mine"}`)
 		check := func(d servertest.Delivery, parent, state string) {
 			t.Helper()
-			if got := d.header; got.Get("traceparent") != parent || got.Get("tracestate") != state {
+			if got := d.Header; got.Get("traceparent") != parent || got.Get("tracestate") != state {
 				t.Errorf("traceparent %q, tracestate %q, want %q and %q", got["Traceparent"], got["Tracestate"], parent, state)
 			}
 		}
@@ -47,7 +47,7 @@ func TestTraceReachesReceivers(t *testing.T) {
 			t.Errorf("the event has the trace %v", got)
 		}
 		check(rc.Wait(t, 1)[0], traceparent, "a=1")
-		if got := own.Wait(t, 1)[0].header["Traceparent"]; len(got) != 1 || got[0] != "mine" {
+		if got := own.Wait(t, 1)[0].Header["Traceparent"]; len(got) != 1 || got[0] != "mine" {
 			t.Errorf("the webhook's own header became %q", got)
 		}
 		servertest.Eventually(t, "the failure", func() bool {
@@ -114,9 +114,9 @@ func TestSpansReachTheCollector(t *testing.T) {
 		n.Pushed(t, "copy", "echo")
 		n.Subscribe(t, rc.URL, `,"plugins":[{"name":"copy"}]`)
 		n.Must(t, 202, "POST", "/api/events", servertest.Order, "traceparent: "+traceparent)
-		sent := rc.Wait(t, 1)[0].header.Get("traceparent")
+		sent := rc.Wait(t, 1)[0].Header.Get("traceparent")
 		n.Must(t, 202, "POST", "/api/events", servertest.Order)
-		untraced := rc.Wait(t, 2)[1].header.Get("traceparent")
+		untraced := rc.Wait(t, 2)[1].Header.Get("traceparent")
 		n.Stop() // it sends the last spans
 		published := c.named(publisherTrace, "publish")
 		if len(published) != 1 || hex.EncodeToString(published[0].ParentSpanId) != publisherSpan {

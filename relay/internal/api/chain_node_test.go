@@ -48,16 +48,16 @@ func TestSameBytesAlways(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, d := range got {
-			want := got[0].body
+			want := got[0].Body
 			if i >= accepted {
 				want = []byte(`"status":"reviewed"`)
 			}
-			if v := (webhook.Verifier{Secrets: []*webhook.Secret{secret}}); v.Verify(d.header, d.body) != nil || !bytes.Contains(d.body, want) {
-				t.Errorf("request %d: %s", i+1, d.body)
+			if v := (webhook.Verifier{Secrets: []*webhook.Secret{secret}}); v.Verify(d.Header, d.Body) != nil || !bytes.Contains(d.Body, want) {
+				t.Errorf("request %d: %s", i+1, d.Body)
 			}
 		}
-		if !bytes.Contains(got[0].body, []byte(`{"clock":[`)) || len(slices.CompactFunc(got, func(a, b servertest.Delivery) bool { return bytes.Equal(a.body, b.body) })) != 2 {
-			t.Errorf("the first was %s", got[0].body)
+		if !bytes.Contains(got[0].Body, []byte(`{"clock":[`)) || len(slices.CompactFunc(got, func(a, b servertest.Delivery) bool { return bytes.Equal(a.Body, b.Body) })) != 2 {
+			t.Errorf("the first was %s", got[0].Body)
 		}
 	})
 }

@@ -88,7 +88,7 @@ func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 			for _, path := range documented(t, n) {
 				if strings.HasPrefix(path, "/api/") && !strings.HasPrefix(path, "/api/docs") && !strings.Contains(path, "{") {
 					a := n.Ask(t, "GET", path, "", green)
-					all[path] = fmt.Sprint(a.status, " ", a.Raw)
+					all[path] = fmt.Sprint(a.Status, " ", a.Raw)
 				}
 			}
 			return all
@@ -166,12 +166,12 @@ func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 				}
 				got := n.Ask(t, method, path, body, who.key)
 				want := n.Ask(t, method, missing.Replace(path), missing.Replace(body), who.key)
-				differs := got.status != 201 && missing.Replace(got.Raw) != missing.Replace(want.Raw) // new ids are random
-				if got.status != want.status || got.status == 429 || differs {
+				differs := got.Status != 201 && missing.Replace(got.Raw) != missing.Replace(want.Raw) // new ids are random
+				if got.Status != want.Status || got.Status == 429 || differs {
 					t.Errorf("%s: %s %s %s: %d %s, but %d %s for what doesn't exist",
-						who.name, method, path, body, got.status, got.Raw, want.status, want.Raw)
+						who.name, method, path, body, got.Status, got.Raw, want.Status, want.Raw)
 				}
-				return got.status
+				return got.Status
 			}
 			for _, operation := range operations {
 				method, pattern, _ := strings.Cut(operation, " ")
@@ -241,7 +241,7 @@ func documentedOperations(t testing.TB, n *servertest.Node) (all []string) {
 func TestCustomersSeeNoPlugins(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		if a := pushScript(t, n, "ledger", "export default event => { if (event.data.total) throw Error('overdrawn') }"); a.status != 201 {
+		if a := pushScript(t, n, "ledger", "export default event => { if (event.data.total) throw Error('overdrawn') }"); a.Status != 201 {
 			t.Fatal(a.Raw)
 		}
 		n.Must(t, 200, "PATCH", "/api/settings", `{"customers":{"rate_limit":{"per_second":10}}}`)
@@ -324,7 +324,7 @@ func TestLimitOfWebhooksPerCustomer(t *testing.T) {
 			all.Go(func() { n.Ask(t, "POST", "/api/webhooks", create, key) })
 		}
 		all.Wait()
-		servertest.Eventually(t, "the limit", func() bool { return n.Ask(t, "POST", "/api/webhooks", create, key).status == 409 })
+		servertest.Eventually(t, "the limit", func() bool { return n.Ask(t, "POST", "/api/webhooks", create, key).Status == 409 })
 		if got := n.Must(t, 200, "GET", "/api/webhooks", "", key).IDs(t); len(got) != 3 {
 			t.Errorf("the customer has %d webhooks", len(got))
 		}

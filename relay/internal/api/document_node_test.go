@@ -2,7 +2,6 @@ package api_test
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,6 +14,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/relay/server/servertest/contract"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -23,35 +23,37 @@ func TestContractSeesFaults(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		w := n.Subscribe(t, "http://127.0.0.1:1/", "")
-		good := func() exchange {
+		good := func() contract.Exchange {
 			req, _ := http.NewRequest("GET", n.URL+"/api/webhooks/"+w.ID, nil)
 			a := n.Must(t, 200, "GET", "/api/webhooks/"+w.ID, "")
-			return exchange{contract: watch.contract, req: req, got: []byte(a.Raw), resp: &http.Response{StatusCode: 200, Header: a.header.Clone()}}
+			return contract.Exchange{Document: n.Document(t), Request: req, Received: []byte(a.Raw), Response: &http.Response{StatusCode: 200, Header: a.Header.Clone()}}
 		}
 		x := good()
-		if _, faults := x.check(); len(faults) > 0 {
+		if _, faults := x.Check(); len(faults) > 0 {
 			t.Fatal(faults)
 		}
-		for name, spoil := range map[string]func(x *exchange){
-			"another member":   func(x *exchange) { x.got = bytes.Replace(x.got, []byte(`"name"`), []byte(`"more":1,"name"`), 1) },
-			"a member missing": func(x *exchange) { x.got = bytes.Replace(x.got, []byte(`"name":"test",`), nil, 1) },
-			"another type": func(x *exchange) {
-				x.got = bytes.Replace(x.got, []byte(`"max_retries":3`), []byte(`"max_retries":"3"`), 1)
+		for name, spoil := range map[string]func(x *contract.Exchange){
+			"another member": func(x *contract.Exchange) {
+				x.Received = bytes.Replace(x.Received, []byte(`"name"`), []byte(`"more":1,"name"`), 1)
 			},
-			"a secret": func(x *exchange) {
-				x.got = bytes.Replace(x.got, []byte(`"name"`), []byte(`"secret":"whsec_AAAA","name"`), 1)
+			"a member missing": func(x *contract.Exchange) { x.Received = bytes.Replace(x.Received, []byte(`"name":"test",`), nil, 1) },
+			"another type": func(x *contract.Exchange) {
+				x.Received = bytes.Replace(x.Received, []byte(`"max_retries":3`), []byte(`"max_retries":"3"`), 1)
 			},
-			"another status":    func(x *exchange) { x.resp.StatusCode = 206 },
-			"another header":    func(x *exchange) { x.resp.Header.Set("Retry-After", "1") },
-			"a header missing":  func(x *exchange) { x.resp.Header.Del("X-Request-Id") },
-			"another type said": func(x *exchange) { x.resp.Header.Set("Content-Type", "text/plain") },
-			"a parameter":       func(x *exchange) { x.req.URL.RawQuery = "limit=1" },
-			"a path":            func(x *exchange) { x.req.URL.Path = "/api/webhook" },
-			"a method":          func(x *exchange) { x.req.Method = "POST" },
+			"a secret": func(x *contract.Exchange) {
+				x.Received = bytes.Replace(x.Received, []byte(`"name"`), []byte(`"secret":"whsec_AAAA","name"`), 1)
+			},
+			"another status":    func(x *contract.Exchange) { x.Response.StatusCode = 206 },
+			"another header":    func(x *contract.Exchange) { x.Response.Header.Set("Retry-After", "1") },
+			"a header missing":  func(x *contract.Exchange) { x.Response.Header.Del("X-Request-Id") },
+			"another type said": func(x *contract.Exchange) { x.Response.Header.Set("Content-Type", "text/plain") },
+			"a parameter":       func(x *contract.Exchange) { x.Request.URL.RawQuery = "limit=1" },
+			"a path":            func(x *contract.Exchange) { x.Request.URL.Path = "/api/webhook" },
+			"a method":          func(x *contract.Exchange) { x.Request.Method = "POST" },
 		} {
 			x := good()
 			spoil(&x)
-			if _, faults := x.check(); len(faults) == 0 {
+			if _, faults := x.Check(); len(faults) == 0 {
 				t.Errorf("%s is not noticed", name)
 			}
 		}
@@ -62,6 +64,7 @@ func TestContractSeesFaults(t *testing.T) {
 func TestDocumentExamples(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
+		document := n.Document(t)
 		n.Must(t, 200, "GET", "/healthz", "")
 		checked := 0
 		var walk func(pointer string, v any)
@@ -71,38 +74,38 @@ func TestDocumentExamples(t *testing.T) {
 				for i := range v {
 					walk(fmt.Sprintf("%s/%d", pointer, i), v[i])
 				}
-			case object:
-				examples, _ := v["examples"].(object)
+			case contract.Object:
+				examples, _ := v["examples"].(contract.Object)
 				for name, e := range examples {
 					checked++
-					if err := watch.contract.validate(pointer+"/schema", e.(object)["value"]); err != nil {
-						t.Errorf("%s: example %s: %s", pointer, name, detail(err))
+					if err := document.Validate(pointer+"/schema", e.(contract.Object)["value"]); err != nil {
+						t.Errorf("%s: example %s: %s", pointer, name, contract.Detail(err))
 					}
 				}
 				if e, ok := v["example"]; ok && v["schema"] != nil {
 					checked++
-					if err := watch.contract.validate(pointer+"/schema", e); err != nil {
-						t.Errorf("%s: example: %s", pointer, detail(err))
+					if err := document.Validate(pointer+"/schema", e); err != nil {
+						t.Errorf("%s: example: %s", pointer, contract.Detail(err))
 					}
 				}
 				if list, ok := v["examples"].([]any); ok {
 					for _, e := range list {
 						checked++
-						if err := watch.contract.validate(pointer, e); err != nil {
-							t.Errorf("%s: %v: %s", pointer, e, detail(err))
+						if err := document.Validate(pointer, e); err != nil {
+							t.Errorf("%s: %v: %s", pointer, e, contract.Detail(err))
 						}
 					}
 				}
 				for name, inner := range v {
 					if name != "example" && name != "examples" {
-						walk(pointer+"/"+escape(name), inner)
+						walk(pointer+"/"+contract.Escape(name), inner)
 					}
 				}
 			}
 		}
-		walk("#", watch.contract.doc)
+		walk("#", document.Root)
 		sent := words(servertest.GuideBlock(t, "#### Via API", "bash", 0))
-		shown, _ := watch.contract.at("#/paths/~1api~1webhooks/post/requestBody/content/application~1json/examples/guide/value")
+		shown, _ := document.At("#/paths/~1api~1webhooks/post/requestBody/content/application~1json/examples/guide/value")
 		if want, err := jsonschema.UnmarshalJSON(strings.NewReader(sent[len(sent)-1])); err != nil || !reflect.DeepEqual(shown, want) {
 			t.Errorf("the example is %v, the guide has %v: %v", shown, want, err)
 		}
@@ -115,8 +118,7 @@ func TestDocumentExamples(t *testing.T) {
 // The Go client has a field for every member of the responses that it reads.
 func TestClientHasEveryDocumentedMember(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		servertest.Start(t).Must(t, 200, "GET", "/healthz", "")
-		c := watch.contract
+		c := servertest.Start(t).Document(t)
 
 		for pointer, read := range map[string]any{
 			"Webhook": client.Webhook{}, "Retry": client.Retry{}, "Event": client.Event{}, "Delivery": client.Delivery{}, "Waiting": client.Waiting{}, "Problem": client.Problem{}, "Receipt": client.Receipt{}, "Attempt": client.Attempt{}, "Message": client.Exchange{},
@@ -130,7 +132,7 @@ func TestClientHasEveryDocumentedMember(t *testing.T) {
 				name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 				known[name] = true
 			}
-			members, _ := c.object("#" + pointer + "/properties")
+			members, _ := c.ObjectAt("#" + pointer + "/properties")
 			if len(members) == 0 {
 				t.Errorf("%s has no members", pointer)
 			}
@@ -178,7 +180,7 @@ func TestManual(t *testing.T) {
 		n := servertest.Start(t, "--admin-key-file", key)
 		get := func(method, path, tag string) (*http.Response, string) {
 			t.Helper()
-			req, err := http.NewRequestWithContext(context.WithValue(t.Context(), askedBy{}, t), method, n.URL+path, nil)
+			req, err := http.NewRequestWithContext(contract.Context(t), method, n.URL+path, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

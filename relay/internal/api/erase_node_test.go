@@ -142,14 +142,14 @@ func TestErase(t *testing.T) {
 		if found := grep(t, dir, marker); len(found) != 0 {
 			t.Errorf("the duplicate stands in %v", found)
 		}
-		if a := n.Ask(t, "POST", "/api/webhooks/"+hooks["dead"].ID+"/resend", `{"event_id":"e1"}`); a.status != 409 || a.Body.Error.Field != "event_id" {
-			t.Errorf("sent again: %d %s", a.status, a.Raw)
+		if a := n.Ask(t, "POST", "/api/webhooks/"+hooks["dead"].ID+"/resend", `{"event_id":"e1"}`); a.Status != 409 || a.Body.Error.Field != "event_id" {
+			t.Errorf("sent again: %d %s", a.Status, a.Raw)
 		}
 		if got := resent(t, n, hooks["dead"], `{"since":0,"missing":true}`); got != 1 {
 			t.Errorf("%d missed, want the other event", got)
 		}
-		if a := n.Ask(t, "DELETE", "/api/events/none/data", ""); a.status != 404 {
-			t.Errorf("%d %s", a.status, a.Raw)
+		if a := n.Ask(t, "DELETE", "/api/events/none/data", ""); a.Status != 404 {
+			t.Errorf("%d %s", a.Status, a.Raw)
 		}
 	})
 }

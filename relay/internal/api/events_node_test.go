@@ -75,8 +75,8 @@ func TestEventList(t *testing.T) {
 		}
 		for query, status := range map[string]int{"event=no.such": 400, "status=odd": 400, "since=now": 400, "webhook_id=nobody": 404, "cursor=MQ": 400, "limit=0": 400, "more=1": 400} {
 			field, _, _ := strings.Cut(query, "=")
-			if a := n.Ask(t, "GET", "/api/events?"+query, ""); a.status != status || a.Body.Error.Field != field {
-				t.Errorf("%s: %d %s", query, a.status, a.Raw)
+			if a := n.Ask(t, "GET", "/api/events?"+query, ""); a.Status != status || a.Body.Error.Field != field {
+				t.Errorf("%s: %d %s", query, a.Status, a.Raw)
 			}
 		}
 	})
@@ -145,8 +145,8 @@ func TestResend(t *testing.T) {
 			t.Errorf("%d sent again", got)
 		}
 		second := rc.Wait(t, 2)[1]
-		if string(second.body) != string(first.body) || second.header.Get("webhook-id") != "e1" || second.header.Get("X-Webhook-Attempt") != "1" {
-			t.Errorf("sent again: %v %s", second.header, second.body)
+		if string(second.Body) != string(first.Body) || second.Header.Get("webhook-id") != "e1" || second.Header.Get("X-Webhook-Attempt") != "1" {
+			t.Errorf("sent again: %v %s", second.Header, second.Body)
 		}
 		settled("succeeded")
 		// The delivery fails again, and the failure has the same id.
@@ -184,12 +184,12 @@ func TestResend(t *testing.T) {
 		}
 		for body, field := range map[string]string{`{}`: "event_id", `{"event_id":"e1","missing":true}`: "event_id", `{"missing":true}`: "since", `{"since":1}`: "missing", `{"since":"x","missing":true}`: "since",
 			`{"since":1,"missing":true,"ordering_key":"k"}`: "ordering_key", `{"event_id":1}`: "event_id", `{"all":true}`: "all"} {
-			if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/resend", body); a.status != 400 || a.Body.Error.Field != field {
-				t.Errorf("%s: %d %s", body, a.status, a.Raw)
+			if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/resend", body); a.Status != 400 || a.Body.Error.Field != field {
+				t.Errorf("%s: %d %s", body, a.Status, a.Raw)
 			}
 		}
-		if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/resend", `{"event_id":"none"}`); a.status != 404 || a.Body.Error.Field != "event_id" {
-			t.Errorf("%d %s", a.status, a.Raw)
+		if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/resend", `{"event_id":"none"}`); a.Status != 404 || a.Body.Error.Field != "event_id" {
+			t.Errorf("%d %s", a.Status, a.Raw)
 		}
 	})
 }
@@ -220,7 +220,7 @@ func TestResendMissed(t *testing.T) {
 		}
 		var came []string
 		for _, d := range late.Wait(t, 3) {
-			came = append(came, d.header.Get("webhook-id"))
+			came = append(came, d.Header.Get("webhook-id"))
 		}
 		slices.Sort(came)
 		if !slices.Equal(came, []string{"got", "m1", "m4"}) {

@@ -13,9 +13,7 @@ import (
 // sent publishes an event and returns the request that it causes.
 func sent(t *testing.T, n *servertest.Node, rc *servertest.Receiver) servertest.Delivery {
 	t.Helper()
-	rc.mu.Lock()
-	before := len(rc.got)
-	rc.mu.Unlock()
+	before := len(rc.Wait(t, 0))
 	n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{}}`)
 	return rc.Wait(t, before+1)[before]
 }
@@ -26,11 +24,11 @@ func TestSettingsOfRequests(t *testing.T) {
 		n := servertest.Start(t)
 		rc := servertest.Receive(t, servertest.OK)
 		hook := n.Subscribe(t, rc.URL, `,"headers":{"X-Green-Version":"2"}`)
-		if h := sent(t, n, rc).header; h.Get("X-Webhook-Id") != hook.ID || h.Get("User-Agent") != "OmniSales-Webhook/1.0" || h.Get("Stripe-Signature") != "" {
+		if h := sent(t, n, rc).Header; h.Get("X-Webhook-Id") != hook.ID || h.Get("User-Agent") != "OmniSales-Webhook/1.0" || h.Get("Stripe-Signature") != "" {
 			t.Errorf("by default, the header is %v", h)
 		}
 		n.Must(t, 200, "PATCH", "/api/settings", `{"user_agent":"Shop/2","header_prefix":"X-Shop-","signature":{"preset":"stripe"}}`)
-		h := sent(t, n, rc).header
+		h := sent(t, n, rc).Header
 		if h.Get("X-Shop-Id") != hook.ID || h.Get("X-Shop-Signature") == "" || h.Get("User-Agent") != "Shop/2" || h.Get("Webhook-Id") == "" || !strings.HasPrefix(h.Get("Stripe-Signature"), "t=") {
 			t.Errorf("with the settings, the header is %v", h)
 		}
@@ -48,11 +46,11 @@ func TestSettingsOfRequests(t *testing.T) {
 		}
 
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+hook.ID, `{"signature":{"preset":"none"}}`)
-		if h := sent(t, n, rc).header; h.Get("Stripe-Signature") != "" {
+		if h := sent(t, n, rc).Header; h.Get("Stripe-Signature") != "" {
 			t.Errorf("a webhook without the signature sends %v", h)
 		}
 		n.Must(t, 200, "PUT", "/api/settings", `{"user_agent":null,"header_prefix":null,"signature":null}`)
-		if h := sent(t, n, rc).header; h.Get("X-Webhook-Id") != hook.ID || h.Get("User-Agent") != "OmniSales-Webhook/1.0" {
+		if h := sent(t, n, rc).Header; h.Get("X-Webhook-Id") != hook.ID || h.Get("User-Agent") != "OmniSales-Webhook/1.0" {
 			t.Errorf("with the defaults again, the header is %v", h)
 		}
 	})
@@ -70,8 +68,8 @@ func TestSecretOfASignature(t *testing.T) {
 			t.Helper()
 			d := sent(t, n, rc)
 			mac := hmac.New(sha256.New, []byte(secret))
-			mac.Write(d.body)
-			if got := d.header.Get("X-Shop"); got != hex.EncodeToString(mac.Sum(nil)) {
+			mac.Write(d.Body)
+			if got := d.Header.Get("X-Shop"); got != hex.EncodeToString(mac.Sum(nil)) {
 				t.Errorf("%s, an event is signed as %q", when, got)
 			}
 		}

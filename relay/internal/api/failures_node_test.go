@@ -121,8 +121,8 @@ func TestFailureFilterMistakes(t *testing.T) {
 		w := n.Subscribe(t, "http://127.0.0.1:9/x", "")
 		for _, path := range []string{"/replay", "/replay/causes"} {
 			for query, field := range map[string]string{"status=failed": "status", "response_code=5": "response_code", "event=order.creatd": "event", "since=soon": "since", "until=soon": "until", "error=" + strings.Repeat("x", 2001): "error"} {
-				if a := n.Ask(t, "GET", "/api/webhooks/"+w.ID+path+"?"+query, ""); a.status != 400 || a.Body.Error.Field != field {
-					t.Errorf("%s?%s: %d %s", path, query, a.status, a.Raw)
+				if a := n.Ask(t, "GET", "/api/webhooks/"+w.ID+path+"?"+query, ""); a.Status != 400 || a.Body.Error.Field != field {
+					t.Errorf("%s?%s: %d %s", path, query, a.Status, a.Raw)
 				}
 			}
 		}
@@ -130,8 +130,8 @@ func TestFailureFilterMistakes(t *testing.T) {
 			`{"response_code":500}`: "failure_id", `{"all":true,"response_code":null}`: "response_code", `{"all":true,"response_code":99}`: "response_code", `{"all":true,"error":""}`: "error",
 			`{"failure_id":"fail_1","error":"timeout"}`: "error", `{"failure_ids":["fail_1"],"response_code":500}`: "response_code",
 		} {
-			if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/replay", body); a.status != 400 || a.Body.Error.Field != field {
-				t.Errorf("%s: %d %s", body, a.status, a.Raw)
+			if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/replay", body); a.Status != 400 || a.Body.Error.Field != field {
+				t.Errorf("%s: %d %s", body, a.Status, a.Raw)
 			}
 		}
 	})
@@ -191,8 +191,8 @@ func TestStatsOfRange(t *testing.T) {
 			}
 		}
 		for query, field := range map[string]string{"window=1h&since=0": "window", "since=20&until=10": "since", "since=4000000000": "since", "until=soon": "until"} {
-			if a := n.Ask(t, "GET", "/api/webhooks/"+w.ID+"/stats?"+query, ""); a.status != 400 || a.Body.Error.Field != field {
-				t.Errorf("%s: %d %s", query, a.status, a.Raw)
+			if a := n.Ask(t, "GET", "/api/webhooks/"+w.ID+"/stats?"+query, ""); a.Status != 400 || a.Body.Error.Field != field {
+				t.Errorf("%s: %d %s", query, a.Status, a.Raw)
 			}
 		}
 	})

@@ -37,8 +37,8 @@ func TestFilter(t *testing.T) {
 		if matchedSmall != 0 || matchedLarge != 1 || matchedOdd != 0 {
 			t.Errorf("matched %d, %d, %d", matchedSmall, matchedLarge, matchedOdd)
 		}
-		if d := rc.Wait(t, 1); !strings.Contains(string(d[0].body), `"total":100.5`) {
-			t.Errorf("delivered %s", d[0].body)
+		if d := rc.Wait(t, 1); !strings.Contains(string(d[0].Body), `"total":100.5`) {
+			t.Errorf("delivered %s", d[0].Body)
 		}
 		servertest.Eventually(t, "its outcome to be kept", func() bool { return len(attempts(t, n, w.ID)) == 1 }) // otherwise it would be delivered again
 		n.Kill()
@@ -55,8 +55,8 @@ func TestFilter(t *testing.T) {
 		if got := resent(t, n, servertest.Created{ID: w.ID}, `{"missing":true,"since":"2020-01-01T00:00:00Z"}`); got != 1 {
 			t.Errorf("sent again: %d", got)
 		}
-		if d := rc.Wait(t, 2)[1]; d.header.Get("webhook-id") != small {
-			t.Errorf("sent again %s", d.body)
+		if d := rc.Wait(t, 2)[1]; d.Header.Get("webhook-id") != small {
+			t.Errorf("sent again %s", d.Body)
 		}
 		// Without a filter every event passes.
 		n.Must(t, 200, "PATCH", path, `{"filter":null}`)
@@ -94,8 +94,8 @@ func TestFilterTrials(t *testing.T) {
 			{`{"event_id":"nope"}`, 404, `"field":"event_id"`},
 			{`{"more":1}`, 400, `"field":"more"`},
 		} {
-			if a := n.Ask(t, "POST", path+"/filter/test", c.body); a.status != c.status || !strings.Contains(a.Raw, c.says) {
-				t.Errorf("%s: %d %s", c.body, a.status, a.Raw)
+			if a := n.Ask(t, "POST", path+"/filter/test", c.body); a.Status != c.status || !strings.Contains(a.Raw, c.says) {
+				t.Errorf("%s: %d %s", c.body, a.Status, a.Raw)
 			}
 		}
 		for filter, says := range map[string]string{

@@ -59,8 +59,8 @@ func TestGuideCreate(t *testing.T) {
 			t.Fatal(err)
 		}
 		data := got.Object(t)
-		if got.status != 201 || got.Body.Success != want.Success || len(want.Data) < 7 {
-			t.Fatalf("%d %s", got.status, got.Raw)
+		if got.Status != 201 || got.Body.Success != want.Success || len(want.Data) < 7 {
+			t.Fatalf("%d %s", got.Status, got.Raw)
 		}
 		forms := map[string]string{"id": `^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`, "secret": `^whsec_`, "created_at": `^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$`}
 		for field, shown := range want.Data {
@@ -166,8 +166,8 @@ func TestGuidePayloads(t *testing.T) {
 			// The receiver gets every member exactly as published.
 			n.Must(t, 202, "POST", "/api/events", shown)
 			got := rc.Wait(t, i+1)[i]
-			if string(got.body) != shown {
-				t.Errorf("%s: sent\n%s, the guide shows\n%s", heading, got.body, shown)
+			if string(got.Body) != shown {
+				t.Errorf("%s: sent\n%s, the guide shows\n%s", heading, got.Body, shown)
 			}
 			for line := range strings.Lines(servertest.GuideBlock(t, "#### Headers Sent", "", 0)) {
 				name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
@@ -175,8 +175,8 @@ func TestGuidePayloads(t *testing.T) {
 				if want == "" {
 					want = "^" + regexp.QuoteMeta(value) + "$"
 				}
-				if !regexp.MustCompile(want).MatchString(got.header.Get(name)) {
-					t.Errorf("%s is %q, the guide shows %q", name, got.header.Get(name), value)
+				if !regexp.MustCompile(want).MatchString(got.Header.Get(name)) {
+					t.Errorf("%s is %q, the guide shows %q", name, got.Header.Get(name), value)
 				}
 			}
 		}

@@ -49,9 +49,9 @@ func overSocket(t testing.TB, n *servertest.Node, request string) (answers []*se
 		if err != nil {
 			t.Fatalf("%.80q: %v", request, err)
 		}
-		a := &servertest.Response{status: resp.StatusCode, header: resp.Header, raw: string(raw)}
+		a := &servertest.Response{Status: resp.StatusCode, Header: resp.Header, Raw: string(raw)}
 		if len(raw) > 0 {
-			if err := json.Unmarshal(raw, &a.body); err != nil {
+			if err := json.Unmarshal(raw, &a.Body); err != nil {
 				t.Fatalf("%.80q: %s: %v", request, raw, err)
 			}
 		}
@@ -61,7 +61,7 @@ func overSocket(t testing.TB, n *servertest.Node, request string) (answers []*se
 
 func codes(answers []*servertest.Response) (out []int) {
 	for _, a := range answers {
-		out = append(out, a.status)
+		out = append(out, a.Status)
 	}
 	return out
 }
@@ -122,8 +122,8 @@ func TestFraming(t *testing.T) {
 				t.Errorf("%s: %v, want %v", c.name, got, c.want)
 			}
 			for _, a := range answers {
-				if a.status >= 200 && (a.header.Get("X-Request-Id") == "" || a.header.Get("Content-Type") != "application/json" || a.status >= 400 && (a.Body.Success || a.Body.Error.Code == "" || a.Body.Error.Message == "")) {
-					t.Errorf("%s: %d %v %s", c.name, a.status, a.header, a.Raw)
+				if a.Status >= 200 && (a.Header.Get("X-Request-Id") == "" || a.Header.Get("Content-Type") != "application/json" || a.Status >= 400 && (a.Body.Success || a.Body.Error.Code == "" || a.Body.Error.Message == "")) {
+					t.Errorf("%s: %d %v %s", c.name, a.Status, a.Header, a.Raw)
 				}
 			}
 		}
@@ -135,23 +135,23 @@ func TestMethods(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		head := overSocket(t, n, "HEAD /api/event-types HTTP/1.1\r\nHost: localhost\r\n\r\n")[0]
-		if get := n.Must(t, 200, "GET", "/api/event-types", "", "Accept-Encoding: identity"); head.status != 200 || head.Raw != "" || head.header.Get("Content-Length") != fmt.Sprint(len(get.Raw)) {
-			t.Errorf("HEAD: %d %v", head.status, head.header)
+		if get := n.Must(t, 200, "GET", "/api/event-types", "", "Accept-Encoding: identity"); head.Status != 200 || head.Raw != "" || head.Header.Get("Content-Length") != fmt.Sprint(len(get.Raw)) {
+			t.Errorf("HEAD: %d %v", head.Status, head.Header)
 		}
 		for request, want := range map[string]int{"OPTIONS /api/events": 204, "BREW /api/events": 405, "TRACE /api/events": 405, "OPTIONS /api/nothing": 404} {
 			a := overSocket(t, n, request+" HTTP/1.1\r\nHost: localhost\r\n\r\n")[0]
-			if a.status != want || want != 404 && !strings.Contains(a.header.Get("Allow"), "OPTIONS") || a.header.Get("Access-Control-Allow-Origin") != "" {
-				t.Errorf("%s: %d %v", request, a.status, a.header)
+			if a.Status != want || want != 404 && !strings.Contains(a.Header.Get("Allow"), "OPTIONS") || a.Header.Get("Access-Control-Allow-Origin") != "" {
+				t.Errorf("%s: %d %v", request, a.Status, a.Header)
 			}
 		}
-		if a := n.Ask(t, "GET", "/api/webhooks?limit=1&limit=2", ""); a.status != 400 || a.Body.Error.Field != "limit" {
-			t.Errorf("a parameter twice: %d %s", a.status, a.Raw)
+		if a := n.Ask(t, "GET", "/api/webhooks?limit=1&limit=2", ""); a.Status != 400 || a.Body.Error.Field != "limit" {
+			t.Errorf("a parameter twice: %d %s", a.Status, a.Raw)
 		}
-		if a := n.Ask(t, "GET", "/api/webhooks?limit=", ""); a.status != 400 || a.Body.Error.Field != "limit" {
-			t.Errorf("an empty parameter: %d %s", a.status, a.Raw)
+		if a := n.Ask(t, "GET", "/api/webhooks?limit=", ""); a.Status != 400 || a.Body.Error.Field != "limit" {
+			t.Errorf("an empty parameter: %d %s", a.Status, a.Raw)
 		}
-		if a := n.Ask(t, "GET", "/api/webhooks?cursor=%ff", ""); a.status != 400 || a.Body.Error.Field != "cursor" {
-			t.Errorf("not UTF-8: %d %s", a.status, a.Raw)
+		if a := n.Ask(t, "GET", "/api/webhooks?cursor=%ff", ""); a.Status != 400 || a.Body.Error.Field != "cursor" {
+			t.Errorf("not UTF-8: %d %s", a.Status, a.Raw)
 		}
 	})
 }
@@ -213,11 +213,11 @@ func TestBodyEncodings(t *testing.T) {
 			{"Latin-1", "{\"event\":\"order.created\",\"data\":{\"name\":\"M\xfcller\"}}", nil, 400, "data.name", "UTF-8"},
 		} {
 			a := n.Ask(t, "POST", "/api/events", c.body, c.headers...)
-			if a.status != c.status || a.Body.Error.Field != c.field || !strings.Contains(a.Body.Error.Message, c.why) {
-				t.Errorf("%s: %d %s, want %d of %q with %q", c.name, a.status, a.Raw, c.status, c.field, c.why)
+			if a.Status != c.status || a.Body.Error.Field != c.field || !strings.Contains(a.Body.Error.Message, c.why) {
+				t.Errorf("%s: %d %s, want %d of %q with %q", c.name, a.Status, a.Raw, c.status, c.field, c.why)
 			}
-			if c.status == 415 && strings.HasPrefix(strings.Join(c.headers, ""), "Content-Encoding") != (a.header.Get("Accept-Encoding") == "gzip") {
-				t.Errorf("%s: %v", c.name, a.header)
+			if c.status == 415 && strings.HasPrefix(strings.Join(c.headers, ""), "Content-Encoding") != (a.Header.Get("Accept-Encoding") == "gzip") {
+				t.Errorf("%s: %v", c.name, a.Header)
 			}
 		}
 	})
@@ -228,17 +228,17 @@ func TestCompressedAnswers(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		small := overSocket(t, n, "GET /api/webhooks HTTP/1.1\r\nHost: localhost\r\nAccept-Encoding: gzip\r\n\r\n")[0]
-		if small.header.Get("Content-Encoding") != "" || small.header.Get("Vary") != "" {
-			t.Errorf("a small answer: %v", small.header)
+		if small.Header.Get("Content-Encoding") != "" || small.Header.Get("Vary") != "" {
+			t.Errorf("a small answer: %v", small.Header)
 		}
 		plain := n.Must(t, 200, "GET", "/api/event-types", "", "Accept-Encoding: identity")
 		packed := n.Must(t, 200, "GET", "/api/event-types", "") // Go requests gzip and decompresses the response
-		if plain.Raw != packed.Raw || plain.header.Get("Vary") != "Accept-Encoding" || packed.header.Get("Vary") != "Accept-Encoding" {
-			t.Errorf("%v, %v", plain.header, packed.header)
+		if plain.Raw != packed.Raw || plain.Header.Get("Vary") != "Accept-Encoding" || packed.Header.Get("Vary") != "Accept-Encoding" {
+			t.Errorf("%v, %v", plain.Header, packed.Header)
 		}
 		head := overSocket(t, n, "HEAD /api/event-types HTTP/1.1\r\nHost: localhost\r\nAccept-Encoding: gzip\r\n\r\n")[0]
-		if head.header.Get("Content-Encoding") != "gzip" {
-			t.Errorf("HEAD: %v", head.header)
+		if head.Header.Get("Content-Encoding") != "gzip" {
+			t.Errorf("HEAD: %v", head.Header)
 		}
 	})
 }
@@ -247,22 +247,22 @@ func TestCompressedAnswers(t *testing.T) {
 func TestRequestIDs(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		if id := n.Must(t, 404, "GET", "/api/webhooks/nobody", "", "X-Request-Id: trace-4711", "X-Secret: hidden").header.Get("X-Request-Id"); id != "trace-4711" {
+		if id := n.Must(t, 404, "GET", "/api/webhooks/nobody", "", "X-Request-Id: trace-4711", "X-Secret: hidden").Header.Get("X-Request-Id"); id != "trace-4711" {
 			t.Errorf("the request's own id became %q", id)
 		}
-		given := n.Ask(t, "GET", "/api/webhooks?hidden=hidden", "", "X-Request-Id: a b").header.Get("X-Request-Id")
+		given := n.Ask(t, "GET", "/api/webhooks?hidden=hidden", "", "X-Request-Id: a b").Header.Get("X-Request-Id")
 		if !strings.HasPrefix(given, "req_") {
 			t.Errorf("instead of an ill-formed id %q", given)
 		}
 		a := n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"hidden":1}}`)
 		for name, want := range map[string]string{"X-Content-Type-Options": "nosniff", "Cache-Control": "no-store", "Server": "edgerelay"} {
-			if got := a.header.Get(name); got != want {
+			if got := a.Header.Get(name); got != want {
 				t.Errorf("%s: %q, want %q", name, got, want)
 			}
 		}
 		n.Stop()
 		lines := map[string]map[string]any{}
-		for line := range bytes.Lines(n.Log()) {
+		for line := range bytes.Lines([]byte(n.Log())) {
 			var fields map[string]any
 			if json.Unmarshal(line, &fields) == nil && fields["msg"] == "request" && fields["path"] != "/readyz" { // requested by startNode
 				lines[fields["request_id"].(string)] = fields
@@ -271,7 +271,7 @@ func TestRequestIDs(t *testing.T) {
 		if l := lines["trace-4711"]; l["status"] != 404.0 || l["path"] != "/api/webhooks/nobody" || l["code"] != "not_found" || l["level"] != "DEBUG" {
 			t.Errorf("logged %v", l)
 		}
-		if l := lines[a.header.Get("X-Request-Id")]; l["status"] != 202.0 || l["method"] != "POST" || l["received_bytes"] == 0.0 || l["duration_ms"] == nil {
+		if l := lines[a.Header.Get("X-Request-Id")]; l["status"] != 202.0 || l["method"] != "POST" || l["received_bytes"] == 0.0 || l["duration_ms"] == nil {
 			t.Errorf("logged %v", l)
 		}
 		if lines[given]["status"] != 400.0 || strings.Contains(n.Log(), "hidden") {

@@ -64,7 +64,7 @@ type repairableReceiver struct {
 
 func receiveOnceRepaired(t testing.TB) *repairableReceiver {
 	m := &repairableReceiver{came: map[string]int{}}
-	m.testReceiver = servertest.Receive(t, func(r *http.Request) int {
+	m.Receiver = servertest.Receive(t, func(r *http.Request) int {
 		if r.Header.Get("X-Webhook-Event") == "order.completed" {
 			return 200
 		}
@@ -170,8 +170,8 @@ func TestCancelJob(t *testing.T) {
 		}
 		var jobs []jobView
 		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/jobs", "").Into(t, &jobs)
-		if a := n.Ask(t, "DELETE", "/api/jobs/"+jobs[0].ID, ""); a.status != 409 || a.Body.Error.Code != "conflict" {
-			t.Errorf("cancelled after its end: %d %s", a.status, a.Raw)
+		if a := n.Ask(t, "DELETE", "/api/jobs/"+jobs[0].ID, ""); a.Status != 409 || a.Body.Error.Code != "conflict" {
+			t.Errorf("cancelled after its end: %d %s", a.Status, a.Raw)
 		}
 		n.Must(t, 200, "DELETE", "/api/webhooks/"+w.ID, "")
 		for _, method := range []string{"GET", "DELETE"} {
@@ -197,11 +197,11 @@ func TestJobsAtOnce(t *testing.T) {
 			started.Go(func() { sendAgain(t, n, w, "resend", `{"since":0,"missing":true,"per_second":1}`) })
 		}
 		started.Wait()
-		if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/replay", `{"all":true}`); a.status != 409 || !strings.Contains(a.Body.Error.Message, "DELETE /api/jobs/") {
-			t.Errorf("one more: %d %s", a.status, a.Raw)
+		if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/replay", `{"all":true}`); a.Status != 409 || !strings.Contains(a.Body.Error.Message, "DELETE /api/jobs/") {
+			t.Errorf("one more: %d %s", a.Status, a.Raw)
 		}
-		if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/resend", `{"since":0,"missing":true}`); a.status != 409 {
-			t.Errorf("one more: %d %s", a.status, a.Raw)
+		if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/resend", `{"since":0,"missing":true}`); a.Status != 409 {
+			t.Errorf("one more: %d %s", a.Status, a.Raw)
 		}
 	})
 }
@@ -271,8 +271,8 @@ func TestJobMistakes(t *testing.T) {
 			{"resend", `{"event_id":"e","per_second":5}`, "per_second"}, {"resend", `{"event_id":"e","dry_run":true}`, "dry_run"}, {"resend", `{"since":20,"until":10,"missing":true}`, "until"},
 			{"resend", `{"dry_run":true}`, "event_id"}, {"resend", `{"until":10,"missing":true}`, "since"},
 		} {
-			if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/"+c.what, c.body); a.status != 400 || a.Body.Error.Field != c.field {
-				t.Errorf("%s %s: %d %s", c.what, c.body, a.status, a.Raw)
+			if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/"+c.what, c.body); a.Status != 400 || a.Body.Error.Field != c.field {
+				t.Errorf("%s %s: %d %s", c.what, c.body, a.Status, a.Raw)
 			}
 		}
 		for path, status := range map[string]int{"/api/jobs/job_none": 404, "/api/webhooks/none/jobs": 404, "/api/webhooks/" + w.ID + "/jobs?limit=0": 400, "/api/webhooks/" + w.ID + "/jobs?cursor=x": 400} {
@@ -299,7 +299,7 @@ func TestJobKeepsOrder(t *testing.T) {
 		servertest.Eventually(t, "the job's end", func() bool { return viewJob(t, n, s.Job).Status == "finished" })
 		last := map[byte]string{}
 		for _, d := range rc.Wait(t, before+keys*each)[before:] {
-			id := d.header.Get("webhook-id")
+			id := d.Header.Get("webhook-id")
 			key := (id[1]-'0')*10 + id[2] - '0'
 			if key %= keys; id <= last[key] {
 				t.Errorf("%s came behind %s", id, last[key])

@@ -12,8 +12,8 @@ import (
 func TestKeysAndStores(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		if a := n.Ask(t, "POST", "/api/keys", `{"name":"shop","role":"publish"}`); a.status != 400 || a.Body.Error.Field != "role" {
-			t.Errorf("a first key that is no admin's: %d %s", a.status, a.Raw)
+		if a := n.Ask(t, "POST", "/api/keys", `{"name":"shop","role":"publish"}`); a.Status != 400 || a.Body.Error.Field != "role" {
+			t.Errorf("a first key that is no admin's: %d %s", a.Status, a.Raw)
 		}
 		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"n","url":"https://a.example/","events":["*"]}`)
 		created := n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`)
@@ -42,7 +42,7 @@ func TestKeysAndStores(t *testing.T) {
 			t.Errorf("keys are listed as %s", a.Raw)
 		}
 		var w servertest.Created
-		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"blue","url":"https://b.example/","events":["*"]}`, bearer(keys["manage"])).Into(t, &w)
+		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"blue","url":"https://b.example/","events":["*"]}`, keys["manage"].Header()).Into(t, &w)
 		for _, c := range []struct {
 			role, method, path, body string
 			status                   int
@@ -51,8 +51,8 @@ func TestKeysAndStores(t *testing.T) {
 			{"publish", "POST", "/api/events", servertest.Order, 202}, {"publish", "GET", "/api/webhooks", "", 403}, {"publish", "GET", "/api/event-types", "", 200}, {"publish", "DELETE", "/api/webhooks/" + w.ID, "", 403},
 			{"read", "GET", "/api/webhooks", "", 200}, {"read", "POST", "/api/events", servertest.Order, 403}, {"read", "PATCH", "/api/webhooks/" + w.ID, `{"name":"x"}`, 403},
 		} {
-			if a := n.Ask(t, c.method, c.path, c.body, bearer(keys[c.role])); a.status != c.status {
-				t.Errorf("%s: %s %s: %d %s", c.role, c.method, c.path, a.status, a.Raw)
+			if a := n.Ask(t, c.method, c.path, c.body, keys[c.role].Header()); a.Status != c.status {
+				t.Errorf("%s: %s %s: %d %s", c.role, c.method, c.path, a.Status, a.Raw)
 			}
 		}
 		// Objects of another store don't appear in lists or by id, and can't be published to.
@@ -63,15 +63,15 @@ func TestKeysAndStores(t *testing.T) {
 		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID, "", root.Header(), "Edgerelay-Store: blue")
 		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"?store=blue", "", root.Header())
 		n.Must(t, 404, "GET", "/api/webhooks?store=red", "", root.Header())
-		n.Must(t, 403, "GET", "/api/webhooks?store=default", "", bearer(keys["read"]))
+		n.Must(t, 403, "GET", "/api/webhooks?store=default", "", keys["read"].Header())
 		// A revoked key no longer works. All keys survive a restart.
 		n.Must(t, 200, "DELETE", "/api/keys/"+keys["read"].ID, "", root.Header())
-		n.Must(t, 401, "GET", "/api/webhooks", "", bearer(keys["read"]))
+		n.Must(t, 401, "GET", "/api/webhooks", "", keys["read"].Header())
 		n.Must(t, 409, "DELETE", "/api/keys/"+root.ID, "", root.Header())
 		n = n.Restart()
 		n.Must(t, 401, "GET", "/api/webhooks", "")
-		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID, "", bearer(keys["manage"]))
-		n.Must(t, 401, "GET", "/api/webhooks", "", bearer(keys["read"]))
+		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID, "", keys["manage"].Header())
+		n.Must(t, 401, "GET", "/api/webhooks", "", keys["read"].Header())
 		audit := n.Must(t, 200, "GET", "/api/audit", "", root.Header())
 		var rows []struct{ Actor, Action, Store, Target string }
 		audit.Into(t, &rows)
@@ -124,19 +124,19 @@ func TestIdempotencyKey(t *testing.T) {
 		var same sync.WaitGroup
 		for range 8 {
 			same.Go(func() {
-				if a := n.Ask(t, "POST", "/api/webhooks", hook, key); a.status != 201 || a.Raw != first.Raw {
-					t.Errorf("again: %d %s", a.status, a.Raw)
+				if a := n.Ask(t, "POST", "/api/webhooks", hook, key); a.Status != 201 || a.Raw != first.Raw {
+					t.Errorf("again: %d %s", a.Status, a.Raw)
 				}
 			})
 		}
 		same.Wait()
-		if a := n.Ask(t, "POST", "/api/webhooks", strings.Replace(hook, `"n"`, `"m"`, 1), key); a.status != 409 || a.Body.Error.Field != "Idempotency-Key" {
-			t.Errorf("another body: %d %s", a.status, a.Raw)
+		if a := n.Ask(t, "POST", "/api/webhooks", strings.Replace(hook, `"n"`, `"m"`, 1), key); a.Status != 409 || a.Body.Error.Field != "Idempotency-Key" {
+			t.Errorf("another body: %d %s", a.Status, a.Raw)
 		}
 		n.Must(t, 400, "POST", "/api/webhooks", `{"name":""}`, "Idempotency-Key: create-2")
 		second := n.Must(t, 201, "POST", "/api/webhooks", hook, "Idempotency-Key: create-2")
-		if a := n.Ask(t, "POST", "/api/webhooks", hook, "Idempotency-Key: "+strings.Repeat("x", 256)); a.status != 400 {
-			t.Errorf("a long key: %d", a.status)
+		if a := n.Ask(t, "POST", "/api/webhooks", hook, "Idempotency-Key: "+strings.Repeat("x", 256)); a.Status != 400 {
+			t.Errorf("a long key: %d", a.Status)
 		}
 		var created int
 		var racing sync.WaitGroup
@@ -146,10 +146,10 @@ func TestIdempotencyKey(t *testing.T) {
 				a := n.Ask(t, "POST", "/api/webhooks", hook, "Idempotency-Key: race")
 				mu.Lock()
 				defer mu.Unlock()
-				if a.status == 201 {
+				if a.Status == 201 {
 					created++
-				} else if a.status != 409 || a.header.Get("Retry-After") == "" {
-					t.Errorf("at once: %d %s", a.status, a.Raw)
+				} else if a.Status != 409 || a.Header.Get("Retry-After") == "" {
+					t.Errorf("at once: %d %s", a.Status, a.Raw)
 				}
 			})
 		}
@@ -158,7 +158,7 @@ func TestIdempotencyKey(t *testing.T) {
 			t.Errorf("%d webhooks, %d answers", len(list), created)
 		}
 		n = n.Restart()
-		if a := n.Must(t, 201, "POST", "/api/webhooks", hook, "Idempotency-Key: create-2"); a.Raw != second.Raw || a.header.Get("Idempotent-Replayed") != "true" {
+		if a := n.Must(t, 201, "POST", "/api/webhooks", hook, "Idempotency-Key: create-2"); a.Raw != second.Raw || a.Header.Get("Idempotent-Replayed") != "true" {
 			t.Errorf("after a restart: %s", a.Raw)
 		}
 	})

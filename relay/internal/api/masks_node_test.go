@@ -37,8 +37,8 @@ func TestReadKeysSeeNoSecrets(t *testing.T) {
 			servertest.Eventually(t, "the delivery of "+id, func() bool {
 				return len(n.Must(t, 200, "GET", hook+"/logs?status=succeeded&event_id="+id, "", reader).IDs(t)) == 1
 			})
-			if got := rc.Wait(t, 1); strings.Contains(string(got[len(got)-1].body), "a@b.example") {
-				t.Errorf("%s was delivered as %s", id, got[len(got)-1].body)
+			if got := rc.Wait(t, 1); strings.Contains(string(got[len(got)-1].Body), "a@b.example") {
+				t.Errorf("%s was delivered as %s", id, got[len(got)-1].Body)
 			}
 		}
 		delivered("e1")

@@ -22,11 +22,11 @@ func TestPluginLimits(t *testing.T) {
 			{[]string{"--plugin-module-bytes", "10000000", "--plugin-memory-bytes", "67108864", "--plugin-fuel", "100000"}, 201, 201, 1e5},
 		} {
 			n := servertest.Start(t, c.flags...)
-			if a := n.Push(t, "name=large", large); a.status != c.large {
-				t.Errorf("%v: 9 MiB: %d %s", c.flags, a.status, a.Raw)
+			if a := n.Push(t, "name=large", large); a.Status != c.large {
+				t.Errorf("%v: 9 MiB: %d %s", c.flags, a.Status, a.Raw)
 			}
-			if a := n.Push(t, "name=wide", wide); a.status != c.wide {
-				t.Errorf("%v: 600 pages: %d %s", c.flags, a.status, a.Raw)
+			if a := n.Push(t, "name=wide", wide); a.Status != c.wide {
+				t.Errorf("%v: 600 pages: %d %s", c.flags, a.Status, a.Raw)
 			}
 			n.Pushed(t, "probe", "probe")
 			servertest.Eventually(t, "an endless module uses its fuel", func() bool {

@@ -16,7 +16,7 @@ func TestTrialUsesConfigsOfWebhooks(t *testing.T) {
 		n.Pushed(t, "shape", "echo")
 		pinned := n.Subscribe(t, "http://127.0.0.1:1/", `,"plugins":[{"name":"shape@1","config":{"do":"trap"}}]`)
 		probe := servertest.Module(t, "probe")
-		if a := n.Push(t, "name=shape&on_failed_trial=reject", probe); a.status != 201 || !strings.Contains(a.Raw, "and no config: ") {
+		if a := n.Push(t, "name=shape&on_failed_trial=reject", probe); a.Status != 201 || !strings.Contains(a.Raw, "and no config: ") {
 			t.Errorf("no webhook would use it: %s", a.Raw)
 		}
 		follower := n.Subscribe(t, "http://127.0.0.1:1/", `,"plugins":[{"name":"shape","config":{"do":"return","code":3,"reason":"no luck"}}]`)
@@ -24,16 +24,16 @@ func TestTrialUsesConfigsOfWebhooks(t *testing.T) {
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+pinned.ID, `{"plugins":[{"name":"shape","config":{"do":"log"}}]}`)
 		n.Push(t, "name=shape", servertest.Module(t, "echo"))
 		a := n.Push(t, "name=shape&on_failed_trial=reject", probe)
-		if a.status != 409 || a.Body.Error.Code != client.CodeTrialFailed || !strings.Contains(a.Raw, "sample of ticket.closed and the config of the webhook test: no luck. No version was created") || !strings.HasSuffix(a.Body.Error.Message, ": 2") {
+		if a.Status != 409 || a.Body.Error.Code != client.CodeTrialFailed || !strings.Contains(a.Raw, "sample of ticket.closed and the config of the webhook test: no luck. No version was created") || !strings.HasSuffix(a.Body.Error.Message, ": 2") {
 			t.Errorf("rejected: %s", a.Raw)
 		}
 		if got := n.Must(t, 200, "GET", "/api/plugins/shape", "").Object(t)["version"]; got != 3.0 {
 			t.Errorf("after the rejection, the newest version is %v", got)
 		}
-		if a := n.Push(t, "name=shape", probe); a.status != 201 || !strings.Contains(a.Raw, `"trial":{"event":"ticket.closed","webhook_id":"`+follower.ID+`","decision":"error","reason":"no luck"`) {
+		if a := n.Push(t, "name=shape", probe); a.Status != 201 || !strings.Contains(a.Raw, `"trial":{"event":"ticket.closed","webhook_id":"`+follower.ID+`","decision":"error","reason":"no luck"`) {
 			t.Errorf("pushed all the same: %s", a.Raw)
 		}
-		if a := n.Push(t, "name=shape&on_failed_trial=ignore", probe); a.status != 400 || a.Body.Error.Field != "on_failed_trial" {
+		if a := n.Push(t, "name=shape&on_failed_trial=ignore", probe); a.Status != 400 || a.Body.Error.Field != "on_failed_trial" {
 			t.Errorf("a mistake: %s", a.Raw)
 		}
 	})

@@ -24,8 +24,8 @@ func replayed(t *testing.T, n *servertest.Node, rc *servertest.Receiver, w serve
 		return strings.Count(a.Raw, `"reason":"no luck"`) == 3 && strings.Contains(n.Must(t, 200, "GET", path+"/replay", "").Raw, `"status":"dead"`)
 	})
 	n.Must(t, 200, "POST", path+"/replay", `{"failure_id":"`+letters[0].ID+`"}`)
-	if got := rc.Wait(t, before+1)[before]; got.header.Get("X-Webhook-Id") != w.ID || !strings.Contains(string(got.body), `"status":"reviewed"`) {
-		t.Errorf("replayed %s", got.body)
+	if got := rc.Wait(t, before+1)[before]; got.Header.Get("X-Webhook-Id") != w.ID || !strings.Contains(string(got.Body), `"status":"reviewed"`) {
+		t.Errorf("replayed %s", got.Body)
 	}
 }
 

@@ -39,17 +39,17 @@ func TestPlugins(t *testing.T) {
 		first := n.Push(t, "name=shape&event=customer.created", echo)
 		p := first.Object(t)
 		trial, _ := p["trial"].(map[string]any)
-		if first.status != 201 || p["name"] != "shape" || p["version"] != 1.0 || p["size"] != float64(len(echo)) || p["compile_ms"].(float64) <= 0 || !strings.Contains(fmt.Sprint(p["exports"]), "transform") ||
+		if first.Status != 201 || p["name"] != "shape" || p["version"] != 1.0 || p["size"] != float64(len(echo)) || p["compile_ms"].(float64) <= 0 || !strings.Contains(fmt.Sprint(p["exports"]), "transform") ||
 			trial["event"] != "customer.created" || trial["decision"] != "output" || trial["fuel"].(float64) <= 0 || trial["memory_bytes"].(float64) <= 0 {
 			t.Errorf("pushed %s", first.Raw)
 		}
-		if again := n.Push(t, "name=shape", echo); again.status != 201 || again.Object(t)["version"] != 1.0 {
+		if again := n.Push(t, "name=shape", echo); again.Status != 201 || again.Object(t)["version"] != 1.0 {
 			t.Errorf("the same bytes again: %s", again.Raw)
 		}
-		if bad := n.Push(t, "name=shape", echo[:100]); bad.status != 400 || bad.Body.Error.Field != "module" {
+		if bad := n.Push(t, "name=shape", echo[:100]); bad.Status != 400 || bad.Body.Error.Field != "module" {
 			t.Errorf("half a module: %s", bad.Raw)
 		}
-		if next := n.Push(t, "name=shape", set); next.status != 201 || next.Object(t)["version"] != 2.0 {
+		if next := n.Push(t, "name=shape", set); next.Status != 201 || next.Object(t)["version"] != 2.0 {
 			t.Errorf("other bytes: %s", next.Raw)
 		}
 		if back := n.Push(t, "name=shape", echo); back.Object(t)["version"] != 3.0 {
@@ -187,8 +187,8 @@ func TestPluginMistakes(t *testing.T) {
 			if strings.HasPrefix(c.path, "?") || c.path == "" {
 				headers = []string{"Content-Type: application/wasm"}
 			}
-			if a := n.Ask(t, c.method, "/api/plugins"+c.path, c.body, headers...); a.status != c.status || a.Body.Error.Field != c.field || a.Body.Error.Message == "" {
-				t.Errorf("%s %.60s %.60q: %d %s", c.method, c.path, c.body, a.status, a.Raw)
+			if a := n.Ask(t, c.method, "/api/plugins"+c.path, c.body, headers...); a.Status != c.status || a.Body.Error.Field != c.field || a.Body.Error.Message == "" {
+				t.Errorf("%s %.60s %.60q: %d %s", c.method, c.path, c.body, a.Status, a.Raw)
 			}
 		}
 		n.Must(t, 415, "POST", "/api/plugins?name=shape", "{}")
@@ -267,17 +267,17 @@ func TestPluginChain(t *testing.T) {
 		got := rc.Wait(t, 4)
 		const body = `{"returned":0}`
 		for _, d := range got {
-			switch d.header.Get("X-Webhook-Id") {
+			switch d.Header.Get("X-Webhook-Id") {
 			case chained.ID:
-				if string(d.body) != body || d.header.Get("X-Kind") != "very-secret" {
-					t.Errorf("delivered %s with %v", d.body, d.header)
+				if string(d.Body) != body || d.Header.Get("X-Kind") != "very-secret" {
+					t.Errorf("delivered %s with %v", d.Body, d.Header)
 				}
 			case original.ID:
-				if !strings.Contains(string(d.body), `"status":"new"`) {
-					t.Errorf("delivered %s", d.body)
+				if !strings.Contains(string(d.Body), `"status":"new"`) {
+					t.Errorf("delivered %s", d.Body)
 				}
 			default:
-				t.Errorf("delivered %s to %s", d.body, d.header.Get("X-Webhook-Id"))
+				t.Errorf("delivered %s to %s", d.Body, d.Header.Get("X-Webhook-Id"))
 			}
 		}
 		logs := func(w servertest.Created, query string, rows int) *servertest.Response {
@@ -366,7 +366,7 @@ func TestPluginsOfStores(t *testing.T) {
 			n.Must(t, 201, "POST", "/api/keys", `{"name":"k","role":"`+role+`","store":"blue"}`, root.Header()).Into(t, &k)
 			keys[role] = k
 		}
-		blue := bearer(keys["manage"])
+		blue := keys["manage"].Header()
 		n.Pushed(t, "shape", "echo", root.Header())
 		n.Pushed(t, "only", "echo", root.Header())
 		ours := n.Pushed(t, "shape", "set_field", blue)
@@ -395,8 +395,8 @@ func TestPluginsOfStores(t *testing.T) {
 			{"read", "GET", "/shape", 200}, {"read", "GET", "", 200}, {"read", "GET", "/shape/versions", 200}, {"read", "POST", "/shape/test", 403}, {"read", "DELETE", "/shape", 403}, {"read", "POST", "?name=x", 403},
 			{"publish", "GET", "", 403}, {"publish", "POST", "/shape/test", 403}, {"manage", "POST", "/shape/test", 200},
 		} {
-			if a := n.Ask(t, c.method, "/api/plugins"+c.path, "", bearer(keys[c.role])); a.status != c.status {
-				t.Errorf("%s: %s %s: %d %s", c.role, c.method, c.path, a.status, a.Raw)
+			if a := n.Ask(t, c.method, "/api/plugins"+c.path, "", keys[c.role].Header()); a.Status != c.status {
+				t.Errorf("%s: %s %s: %d %s", c.role, c.method, c.path, a.Status, a.Raw)
 			}
 		}
 		audit := n.Must(t, 200, "GET", "/api/audit", "", root.Header()).Raw
@@ -414,10 +414,10 @@ func TestPushOnce(t *testing.T) {
 		n := servertest.Start(t)
 		first := n.Push(t, "name=shape", servertest.Module(t, "echo"), "Idempotency-Key: k")
 		n.Pushed(t, "shape", "set_field")
-		if again := n.Push(t, "name=shape", servertest.Module(t, "echo"), "Idempotency-Key: k"); again.Raw != first.Raw || again.header.Get("Idempotent-Replayed") != "true" {
+		if again := n.Push(t, "name=shape", servertest.Module(t, "echo"), "Idempotency-Key: k"); again.Raw != first.Raw || again.Header.Get("Idempotent-Replayed") != "true" {
 			t.Errorf("again: %s", again.Raw)
 		}
-		if a := n.Push(t, "name=shape", servertest.Module(t, "probe"), "Idempotency-Key: k"); a.status != 409 {
+		if a := n.Push(t, "name=shape", servertest.Module(t, "probe"), "Idempotency-Key: k"); a.Status != 409 {
 			t.Errorf("another module: %s", a.Raw)
 		}
 	})

@@ -72,7 +72,7 @@ func TestRecoveryOfADisabledWebhookIsReported(t *testing.T) {
 		status.Store(http.StatusOK)
 		n.Must(t, 200, "PATCH", path, `{"is_active":true}`)
 		n.Must(t, 202, "POST", "/api/events", servertest.Order)
-		if got := string(ear.Wait(t, 1)[0].body); !strings.Contains(got, `"webhook_id":"`+w.ID+`"`) {
+		if got := string(ear.Wait(t, 1)[0].Body); !strings.Contains(got, `"webhook_id":"`+w.ID+`"`) {
 			t.Error("the event is", got)
 		}
 	})

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -33,20 +32,20 @@ func TestRotation(t *testing.T) {
 		}
 		n.Must(t, 202, "POST", "/api/events", servertest.Order)
 		got := rc.Wait(t, 1)[0]
-		if err := demo.VerifyBoth(old, got.header, got.body); err != nil {
+		if err := got.Verify(old); err != nil {
 			t.Errorf("by the old secret: %v", err)
 		}
-		if h := got.header.Get("X-Webhook-Signature-Next"); h != string(next.AppendHex(nil, got.body)) {
+		if h := got.Header.Get("X-Webhook-Signature-Next"); h != string(next.AppendHex(nil, got.Body)) {
 			t.Errorf("X-Webhook-Signature-Next is %q", h)
 		}
-		if err := (&webhook.Verifier{Secrets: []*webhook.Secret{next}}).Verify(got.header, got.body); err != nil {
+		if err := (&webhook.Verifier{Secrets: []*webhook.Secret{next}}).Verify(got.Header, got.Body); err != nil {
 			t.Errorf("by the new secret: %v", err)
 		}
 		n.Must(t, 200, "POST", "/api/webhooks/"+w.ID+"/secret/rotate", `{"finish":true}`)
 		n.Must(t, 202, "POST", "/api/events", servertest.Order)
 		got = rc.Wait(t, 2)[1]
-		if err := demo.VerifyBoth(next, got.header, got.body); err != nil || got.header.Get("X-Webhook-Signature-Next") != "" {
-			t.Errorf("after the grace: %v, %v", err, got.header)
+		if err := got.Verify(next); err != nil || got.Header.Get("X-Webhook-Signature-Next") != "" {
+			t.Errorf("after the grace: %v, %v", err, got.Header)
 		}
 	})
 }
@@ -56,8 +55,8 @@ func TestAccess(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		open := servertest.Start(t)
 		for _, header := range []string{"Host: gateway.example", "X-Forwarded-For: 1.2.3.4", "Forwarded: for=1.2.3.4", "Via: 1.1 proxy", "Origin: https://evil.example", "Sec-Fetch-Site: cross-site"} {
-			if a := open.Ask(t, "GET", "/api/webhooks", "", header); a.status != 403 || !strings.Contains(a.Body.Error.Message, "edgerelay keys create") {
-				t.Errorf("%s: %d %s", header, a.status, a.Raw)
+			if a := open.Ask(t, "GET", "/api/webhooks", "", header); a.Status != 403 || !strings.Contains(a.Body.Error.Message, "edgerelay keys create") {
+				t.Errorf("%s: %d %s", header, a.Status, a.Raw)
 			}
 		}
 		open.Must(t, 200, "GET", "/api/webhooks", "", "Host: localhost:8080")
@@ -67,8 +66,8 @@ func TestAccess(t *testing.T) {
 		}
 		closed := servertest.Start(t, "--admin-key-file", key)
 		for _, header := range []string{"X-None: 1", "Authorization: Bearer wrong", "Authorization: Basic 0123456789abcdef-key"} {
-			if a := closed.Ask(t, "GET", "/api/webhooks", "", header); a.status != 401 {
-				t.Errorf("%s: %d %s", header, a.status, a.Raw)
+			if a := closed.Ask(t, "GET", "/api/webhooks", "", header); a.Status != 401 {
+				t.Errorf("%s: %d %s", header, a.Status, a.Raw)
 			}
 		}
 		closed.Must(t, 200, "GET", "/api/webhooks", "", "Authorization: Bearer 0123456789abcdef-key")

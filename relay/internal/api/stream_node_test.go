@@ -2,15 +2,12 @@ package api_test
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
@@ -27,26 +24,26 @@ func TestStreamShapes(t *testing.T) {
 		w := n.Subscribe(t, rc.URL, "")
 		s := n.OpenStream(t, "")
 		n.Must(t, 202, "POST", "/api/events", order1("one", `,"ordering_key":"k","channels":["eu"]`))
-		got := s.expect("event one", "attempt one")
+		got := s.Expect("event one", "attempt one")
 		e := n.Must(t, 200, "GET", "/api/events/one", "").Object(t)
 		delete(e, "deliveries")
 		e["matched"] = 1.0
-		if !reflect.DeepEqual(got[0].data, e) {
-			t.Errorf("the stream says %v, the event is %v", got[0].data, e)
+		if !reflect.DeepEqual(got[0].Data, e) {
+			t.Errorf("the stream says %v, the event is %v", got[0].Data, e)
 		}
 		var log []map[string]any
 		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/logs", "").Into(t, &log)
-		if len(log) != 1 || !reflect.DeepEqual(got[1].data, log[0]) {
-			t.Errorf("the stream says\n%v, the log\n%v", got[1].data, log)
+		if len(log) != 1 || !reflect.DeepEqual(got[1].Data, log[0]) {
+			t.Errorf("the stream says\n%v, the log\n%v", got[1].Data, log)
 		}
 		// A test delivery is an attempt without an event. The attempts of a deleted webhook keep its id.
 		test := n.Must(t, 200, "POST", "/api/webhooks/"+w.ID+"/test", "").Object(t)
-		if m := s.expect("attempt " + test["event_id"].(string))[0]; m.data["test"] != true || m.data["id"] != test["id"] || m.data["webhook_id"] != w.ID {
-			t.Errorf("of the test it says %v", m.data)
+		if m := s.Expect("attempt " + test["event_id"].(string))[0]; m.Data["test"] != true || m.Data["id"] != test["id"] || m.Data["webhook_id"] != w.ID {
+			t.Errorf("of the test it says %v", m.Data)
 		}
 		n.Must(t, 200, "DELETE", "/api/webhooks/"+w.ID, "")
-		again := n.OpenStream(t, "", "Last-Event-ID: "+got[0].id).expect("attempt one")[0]
-		if again.data["webhook_id"] != w.ID || again.data["id"] != got[1].data["id"] || again.id != got[1].id {
+		again := n.OpenStream(t, "", "Last-Event-ID: "+got[0].ID).Expect("attempt one")[0]
+		if again.Data["webhook_id"] != w.ID || again.Data["id"] != got[1].Data["id"] || again.ID != got[1].ID {
 			t.Errorf("after the webhook is gone: %v", again)
 		}
 	})
@@ -65,19 +62,19 @@ func TestStreamResumes(t *testing.T) {
 			n.Must(t, 202, "POST", "/api/events", fmt.Sprintf(`{"id":"p%d","event":"product.created","data":{},"channels":["eu"]}`, i))
 			servertest.Eventually(t, "the attempt", func() bool { return len(attempts(t, n, a.ID)) == i+1 }) // waits, because the next attempt could overtake it
 		}
-		first := s.expect("event o0", "event p0", "event o1")
-		n.OpenStream(t, "?kind=event&last_event_id="+first[0].id).expect("event p0", "event o1", "event p1", "event o2", "event p2")
+		first := s.Expect("event o0", "event p0", "event o1")
+		n.OpenStream(t, "?kind=event&last_event_id="+first[0].ID).Expect("event p0", "event o1", "event p1", "event o2", "event p2")
 		// A client that reconnects uses the same URL, so the header with the last id takes precedence.
-		n.OpenStream(t, "?kind=event&last_event_id="+first[0].id, "Last-Event-ID: "+first[2].id).expect("event p1", "event o2")
-		n.OpenStream(t, "?event=product.*&last_event_id="+first[0].id).expect("event p0", "event p1", "event p2")
-		n.OpenStream(t, "?event=order.created&kind=event&webhook_id="+a.ID+"&last_event_id="+first[0].id).expect("event o1", "event o2")
-		n.OpenStream(t, "?kind=attempt&webhook_id="+a.ID+"&last_event_id="+first[0].id).expect("attempt o0", "attempt o1", "attempt o2")
+		n.OpenStream(t, "?kind=event&last_event_id="+first[0].ID, "Last-Event-ID: "+first[2].ID).Expect("event p1", "event o2")
+		n.OpenStream(t, "?event=product.*&last_event_id="+first[0].ID).Expect("event p0", "event p1", "event p2")
+		n.OpenStream(t, "?event=order.created&kind=event&webhook_id="+a.ID+"&last_event_id="+first[0].ID).Expect("event o1", "event o2")
+		n.OpenStream(t, "?kind=attempt&webhook_id="+a.ID+"&last_event_id="+first[0].ID).Expect("attempt o0", "attempt o1", "attempt o2")
 		n.Kill()
 		n = n.Restart()
-		s = n.OpenStream(t, "?kind=event", "Last-Event-ID: "+first[1].id)
-		s.expect("event o1", "event p1", "event o2", "event p2")
+		s = n.OpenStream(t, "?kind=event", "Last-Event-ID: "+first[1].ID)
+		s.Expect("event o1", "event p1", "event o2", "event p2")
 		n.Must(t, 202, "POST", "/api/events", order1("o3", ""))
-		s.expect("event o3")
+		s.Expect("event o3")
 	})
 }
 
@@ -98,7 +95,7 @@ func TestStreamEdges(t *testing.T) {
 			{"?event=odd.*", "", "event"},
 			{"?types=order.*", "", "types"},
 		} {
-			if a := n.Ask(t, "GET", "/api/events/stream"+c.query, "", "Last-Event-ID: "+c.last); a.status != 400 || a.Body.Error.Field != c.field {
+			if a := n.Ask(t, "GET", "/api/events/stream"+c.query, "", "Last-Event-ID: "+c.last); a.Status != 400 || a.Body.Error.Field != c.field {
 				t.Errorf("%s %s: %s", c.query, c.last, a.Raw)
 			}
 		}
@@ -109,29 +106,16 @@ func TestStreamEdges(t *testing.T) {
 			t.Errorf("HEAD: %+v %v", resp, err)
 		}
 		one, two := n.OpenStream(t, ""), n.OpenStream(t, "?last_event_id=")
-		if a := n.Must(t, 503, "GET", "/api/events/stream", ""); a.header.Get("Retry-After") == "" || a.Body.Error.Code != "unavailable" {
+		if a := n.Must(t, 503, "GET", "/api/events/stream", ""); a.Header.Get("Retry-After") == "" || a.Body.Error.Code != "unavailable" {
 			t.Errorf("one too many: %s", a.Raw)
 		}
-		two.body.Close()
+		two.Body.Close()
 		servertest.Eventually(t, "the place of a client that went away", func() bool {
-			resp, err := http.Get(n.URL + "/metrics")
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer resp.Body.Close()
-			numbers, err := io.ReadAll(resp.Body)
-			return err == nil && strings.Contains(string(numbers), "\nedgerelay_streams_open 1\n")
+			return strings.Contains(n.Metrics(t), "\nedgerelay_streams_open 1\n")
 		})
-		if err := n.Cmd.Process.Signal(syscall.SIGTERM); err != nil {
-			t.Fatal(err)
-		}
-		if m, ok := one.next(); ok {
+		n.Stop()
+		if m, ok := one.Next(); ok {
 			t.Errorf("instead of an end came %v", m)
-		}
-		select {
-		case <-n.Done:
-		case <-time.After(servertest.Timeout):
-			t.Error("it does not stop")
 		}
 	})
 }
@@ -161,8 +145,8 @@ func TestStreamOfAStore(t *testing.T) {
 		n.Must(t, 202, "POST", "/api/events", order1("theirs", ""), asAdmin)
 		n.Must(t, 202, "POST", "/api/events?store=other", order1("mine", ""), asAdmin)
 		n.Must(t, 202, "POST", "/api/events", order1("theirs-2", ""), asAdmin)
-		first := theirs.expect("event theirs", "event theirs-2")[0]
-		mine.expect("event mine")
-		n.Must(t, 400, "GET", "/api/events/stream?last_event_id="+first.id, "", reads) // cursor of another store
+		first := theirs.Expect("event theirs", "event theirs-2")[0]
+		mine.Expect("event mine")
+		n.Must(t, 400, "GET", "/api/events/stream?last_event_id="+first.ID, "", reads) // cursor of another store
 	})
 }

@@ -51,7 +51,7 @@ func TestStoresSeeNothingOfEachOther(t *testing.T) {
 		} {
 			got := func(id string) string {
 				a := n.Ask(t, c.method, strings.ReplaceAll(c.path, "{}", id), strings.ReplaceAll(c.body, "{}", id), mine)
-				if a.status == 200 && !strings.Contains(a.Raw, `"replayed":0`) && !strings.Contains(a.Raw, `"data":[]`) {
+				if a.Status == 200 && !strings.Contains(a.Raw, `"replayed":0`) && !strings.Contains(a.Raw, `"data":[]`) {
 					t.Errorf("%s %s: %s", c.method, c.path, a.Raw)
 				}
 				return strings.ReplaceAll(a.Raw, id, "{}")

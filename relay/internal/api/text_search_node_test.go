@@ -44,8 +44,8 @@ func TestEventsAreFoundByText(t *testing.T) {
 		if a := n.Must(t, 200, "GET", "/api/events?text=none", ""); !strings.Contains(a.Raw, `"next_cursor":null,"searched_since":null`) {
 			t.Errorf("the end of a search is %s", a.Raw)
 		}
-		if a := n.Ask(t, "GET", "/api/events?text="+strings.Repeat("a", 201), ""); a.status != 400 || a.Body.Error.Field != "text" {
-			t.Errorf("too long a text: %d %s", a.status, a.Raw)
+		if a := n.Ask(t, "GET", "/api/events?text="+strings.Repeat("a", 201), ""); a.Status != 400 || a.Body.Error.Field != "text" {
+			t.Errorf("too long a text: %d %s", a.Status, a.Raw)
 		}
 	})
 }

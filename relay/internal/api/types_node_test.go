@@ -28,8 +28,8 @@ func TestOwnEventTypes(t *testing.T) {
 		var w struct{ ID string }
 		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"n","url":"`+rc.URL+`","events":["invoice.line.added","invoice.*"]}`).Into(t, &w)
 		n.Must(t, 202, "POST", "/api/events", `{"event":"invoice.line.added","data":{"price":9.99}}`)
-		if d := rc.Wait(t, 1)[0]; d.header.Get("X-Webhook-Event") != "invoice.line.added" || !strings.Contains(string(d.body), `"data":{"price":9.99}`) {
-			t.Errorf("delivered %s", d.body)
+		if d := rc.Wait(t, 1)[0]; d.Header.Get("X-Webhook-Event") != "invoice.line.added" || !strings.Contains(string(d.Body), `"data":{"price":9.99}`) {
+			t.Errorf("delivered %s", d.Body)
 		}
 		bad := n.Must(t, 400, "POST", "/api/events", `{"event":"invoice.line.added","data":{"price":"9.99"}}`)
 		if e := bad.Body.Error; e.Field != "data.price" || !strings.Contains(e.Message, "must be number") {
@@ -37,8 +37,8 @@ func TestOwnEventTypes(t *testing.T) {
 		}
 		// A test delivery sends the sample.
 		n.Must(t, 200, "POST", "/api/webhooks/"+w.ID+"/test", "")
-		if d := rc.Wait(t, 2)[1]; !strings.Contains(string(d.body), `"event":"invoice.line.added"`) || !strings.HasSuffix(string(d.body), `"data":{"price":1,"note":"<b>"}}`) {
-			t.Errorf("the test was %s", d.body)
+		if d := rc.Wait(t, 2)[1]; !strings.Contains(string(d.Body), `"event":"invoice.line.added"`) || !strings.HasSuffix(string(d.Body), `"data":{"price":1,"note":"<b>"}}`) {
+			t.Errorf("the test was %s", d.Body)
 		}
 		// A response of GET can be sent back with PUT. null removes a field.
 		if back := n.Must(t, 200, "PUT", path, string(n.Must(t, 200, "GET", path, "").Body.Data)); string(back.Body.Data) != shape {
@@ -109,8 +109,8 @@ func TestEventTypeMistakes(t *testing.T) {
 			{"POST", "a.b", `{}`, 405, "", "PUT"},
 		} {
 			a := n.Ask(t, c.method, typesPath+"/"+c.name, c.body)
-			if a.status != c.status || a.Body.Error.Field != c.field || !strings.Contains(a.Body.Error.Message, c.says) {
-				t.Errorf("%s %.40s %.60s: %d %s", c.method, c.name, c.body, a.status, a.Raw)
+			if a.Status != c.status || a.Body.Error.Field != c.field || !strings.Contains(a.Body.Error.Message, c.says) {
+				t.Errorf("%s %.40s %.60s: %d %s", c.method, c.name, c.body, a.Status, a.Raw)
 			}
 		}
 		if a := n.Must(t, 200, "PUT", typesPath+"/a.b", `{"sample":{"n":12345678901234567890}}`); len(a.Body.Warnings) != 1 || a.Body.Warnings[0].Field != "sample.n" {

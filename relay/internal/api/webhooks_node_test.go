@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -70,8 +69,8 @@ func TestConcurrentChanges(t *testing.T) {
 		var changing sync.WaitGroup
 		for i := range 40 {
 			changing.Go(func() {
-				if a := n.Ask(t, "PATCH", "/api/webhooks/"+w.ID, fmt.Sprintf(`{"headers":{"X-%d":"1"}}`, i)); a.status != 200 {
-					t.Errorf("%d %s", a.status, a.Raw)
+				if a := n.Ask(t, "PATCH", "/api/webhooks/"+w.ID, fmt.Sprintf(`{"headers":{"X-%d":"1"}}`, i)); a.Status != 200 {
+					t.Errorf("%d %s", a.Status, a.Raw)
 				}
 			})
 		}
@@ -161,11 +160,11 @@ func TestMistakes(t *testing.T) {
 			{"GET", "/api/events/evt_unknown", "", "", 404, "not_found", ""},
 		} {
 			a := n.Ask(t, c.method, c.path, c.body, slices.DeleteFunc([]string{c.headers}, func(h string) bool { return h == "" })...)
-			if a.status != c.status || a.Body.Error.Code != c.code || a.Body.Error.Field != c.field || a.Body.Error.Message == "" {
-				t.Errorf("%s %s %.80s: %d %s, want %d %s of %q", c.method, c.path, c.body, a.status, a.Raw, c.status, c.code, c.field)
+			if a.Status != c.status || a.Body.Error.Code != c.code || a.Body.Error.Field != c.field || a.Body.Error.Message == "" {
+				t.Errorf("%s %s %.80s: %d %s, want %d %s of %q", c.method, c.path, c.body, a.Status, a.Raw, c.status, c.code, c.field)
 			}
-			if c.status == 405 && a.header.Get("Allow") != "DELETE, GET, HEAD, OPTIONS, PATCH, PUT" {
-				t.Errorf("Allow: %q", a.header.Get("Allow"))
+			if c.status == 405 && a.Header.Get("Allow") != "DELETE, GET, HEAD, OPTIONS, PATCH, PUT" {
+				t.Errorf("Allow: %q", a.Header.Get("Allow"))
 			}
 		}
 		if list := n.Must(t, 200, "GET", "/api/webhooks", "").IDs(t); len(list) != 1 {
@@ -182,8 +181,8 @@ func TestTooLargeBodyGetsResponse(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		for range 20 {
-			if a := n.Ask(t, "POST", "/api/events", strings.Repeat(" ", 8<<20)); a.status != 413 || a.Body.Error.Code != "too_large" {
-				t.Fatalf("%d %s", a.status, a.Raw)
+			if a := n.Ask(t, "POST", "/api/events", strings.Repeat(" ", 8<<20)); a.Status != 413 || a.Body.Error.Code != "too_large" {
+				t.Fatalf("%d %s", a.Status, a.Raw)
 			}
 		}
 	})
@@ -207,23 +206,23 @@ func TestDeliveryOnTheWire(t *testing.T) {
 		}
 		got := rc.Wait(t, 1)[0]
 		const body = `{"id":"evt_550e8400e29b41d4a716446655440000","event":"order.created","created_at":"2025-01-16T10:30:00Z","data":{"1":"<one>","2":"two","b":1,"n":[100,0,12345678901234567890],"u":"` + "\u2028" + `\ud800"}}`
-		if string(got.body) != body {
-			t.Errorf("body\n%s, want\n%s", got.body, body)
+		if string(got.Body) != body {
+			t.Errorf("body\n%s, want\n%s", got.Body, body)
 		}
 		for name, want := range map[string]string{"Content-Type": "application/json", "User-Agent": "OmniSales-Webhook/1.0", "X-Webhook-Id": w.ID, "Webhook-Id": "evt_550e8400e29b41d4a716446655440000",
 			"X-Webhook-Event": "order.created", "X-Webhook-Attempt": "1", "X-Tenant": "blue"} {
-			if got.header.Get(name) != want {
-				t.Errorf("%s: %q, want %q", name, got.header.Get(name), want)
+			if got.Header.Get(name) != want {
+				t.Errorf("%s: %q, want %q", name, got.Header.Get(name), want)
 			}
 		}
-		if got.header.Get("X-Webhook-Timestamp") != got.header.Get("webhook-timestamp") || !strings.Contains(got.header.Get("webhook-signature"), " v1a,") {
-			t.Errorf("headers %v", got.header)
+		if got.Header.Get("X-Webhook-Timestamp") != got.Header.Get("webhook-timestamp") || !strings.Contains(got.Header.Get("webhook-signature"), " v1a,") {
+			t.Errorf("headers %v", got.Header)
 		}
 		secret, err := webhook.ParseSecret(w.Secret)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := demo.VerifyBoth(secret, got.header, got.body); err != nil {
+		if err := got.Verify(secret); err != nil {
 			t.Error(err)
 		}
 		// The event lists its deliveries, the log has their details.
@@ -238,7 +237,7 @@ func TestDeliveryOnTheWire(t *testing.T) {
 		})
 		row := logs[0]
 		if row["webhook_id"] != w.ID || row["event_id"] != "evt_550e8400e29b41d4a716446655440000" || row["status"] != "succeeded" || row["response_code"] != 200.0 || row["evidence"] != "full" || row["attempt"] != 1.0 ||
-			row["request"].(map[string]any)["body"] != body || row["delivery_id"] != got.header.Get("X-Webhook-Delivery") || row["phases"].(map[string]any)["first_byte_ms"] == nil {
+			row["request"].(map[string]any)["body"] != body || row["delivery_id"] != got.Header.Get("X-Webhook-Delivery") || row["phases"].(map[string]any)["first_byte_ms"] == nil {
 			t.Errorf("log row %v", row)
 		}
 	})
@@ -349,11 +348,11 @@ func TestTestEvents(t *testing.T) {
 		if a["status"] != "failed" || a["response_code"] != 503.0 || a["test"] != true || a["event"] != "order.created" || a["next_attempt_at"] != nil {
 			t.Errorf("answer %v", a)
 		}
-		if got.header.Get("X-Webhook-Test") != "true" || !strings.HasPrefix(got.header.Get("webhook-id"), "evt_test_") {
-			t.Errorf("headers %v", got.header)
+		if got.Header.Get("X-Webhook-Test") != "true" || !strings.HasPrefix(got.Header.Get("webhook-id"), "evt_test_") {
+			t.Errorf("headers %v", got.Header)
 		}
 		n.Must(t, 200, "POST", path+"/test", `{"event":"customer.created"}`)
-		if e := rc.Wait(t, 2)[1].header.Get("X-Webhook-Event"); e != "customer.created" {
+		if e := rc.Wait(t, 2)[1].Header.Get("X-Webhook-Event"); e != "customer.created" {
 			t.Errorf("event %s", e)
 		}
 		if s := n.Must(t, 200, "GET", path+"/stats", "").Object(t); s["deliveries"] != 0.0 || s["attempts"] != 0.0 {
@@ -366,20 +365,6 @@ func TestTestEvents(t *testing.T) {
 			t.Errorf("dead letters %v", letters)
 		}
 	})
-}
-
-// A mistake in the command line prints one helpful line, and the exit code is 2.
-func TestUsage(t *testing.T) {
-	for _, args := range [][]string{{"serve", "--http-addr", "0.0.0.0:0"}, {"serve", "--http-addr", "8080"}, {"serve", "--retention", "x"}, {"serve", "--no-such"}, {"serve", "--max-event-bytes", "5"}, {"serve", "--tls-cert", "c"}, {"serve", "--plugin-module-bytes", "33554433"}, {"serve", "--plugin-memory-bytes", "65535"}, {"serve", "--plugin-fuel", "8000000001"},
-		{"serve", "--debug-addr", "0.0.0.0:1", "--http-addr", "127.0.0.1:0"}, {"no-such"}} {
-		args = append(args, "--data-dir", t.TempDir())
-		if code := run(args); code != 2 {
-			t.Errorf("%v exits with %d", args, code)
-		}
-	}
-	if code := run([]string{"version"}); code != 0 {
-		t.Errorf("version exits with %d", code)
-	}
 }
 
 // Events and the results of their deliveries survive a restart.

@@ -89,6 +89,16 @@ func (a API) WaitReady(t testing.TB) {
 	})
 }
 
+// Document returns the API description.
+func (a API) Document(t testing.TB) *contract.Document {
+	t.Helper()
+	d, err := Contract.Document(a.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
 // Ask sends a request. Each header has the form "Name: value".
 func (a API) Ask(t testing.TB, method, path, body string, headers ...string) *Response {
 	t.Helper()

@@ -2,6 +2,7 @@ package servertest
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"log"
 	"net/http"
@@ -11,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
 // NewServer does the same as httptest.NewServer on the network of the nodes. The server stops when the test ends.
@@ -58,6 +61,14 @@ func Checked(t testing.TB, node string) string {
 type Delivery struct {
 	Header http.Header
 	Body   []byte
+}
+
+// Verify checks both signatures. A webhook.Verifier accepts a request if one of them is valid.
+func (d Delivery) Verify(secret *webhook.Secret) error {
+	without := d.Header.Clone()
+	without.Del("webhook-signature")
+	v := webhook.Verifier{Secrets: []*webhook.Secret{secret}}
+	return errors.Join(v.Verify(d.Header, d.Body), v.Verify(without, d.Body))
 }
 
 // Receiver records requests, and responds as the test determines.

@@ -47,9 +47,9 @@ func expired(chain []*x509.Certificate) bool {
 	return len(chain) > 0 && time.Now().After(chain[0].NotAfter)
 }
 
-// routeCommands maps routes of the API to the commands that do the same. Messages of the API mention routes, which
+// RouteCommands maps routes of the API to the commands that do the same. Messages of the API mention routes, which
 // users of the command line don't call.
-var routeCommands = []struct{ route, command string }{
+var RouteCommands = []struct{ Route, Command string }{
 	{"GET /api/webhooks", "webhooks list"},
 	{"GET /api/webhooks/{id}", "webhooks get {id}"},
 	{"GET /api/webhooks/{id}/replay", "webhooks failures {id}"},
@@ -79,8 +79,8 @@ var namedRoute = regexp.MustCompile("`?\\b(GET|POST|PUT|DELETE) /api/[A-Za-z0-9_
 func InCommands(message string) string {
 	return namedRoute.ReplaceAllStringFunc(message, func(quoted string) string {
 		route := strings.Split(strings.Trim(quoted, "`"), "/")
-		for _, r := range routeCommands {
-			if command, ok := commandFor(r.command, strings.Split(r.route, "/"), route); ok {
+		for _, r := range RouteCommands {
+			if command, ok := commandFor(r.Command, strings.Split(r.Route, "/"), route); ok {
 				return "`edgerelay " + command + "`"
 			}
 		}

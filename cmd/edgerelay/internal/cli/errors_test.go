@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -17,19 +16,6 @@ func TestRoutesInMessagesBecomeCommands(t *testing.T) {
 	} {
 		if got := InCommands(message); got != want {
 			t.Errorf("%q, want %q", got, want)
-		}
-	}
-}
-
-// Every command that replaces a route exists.
-func TestCommandsOfRoutes(t *testing.T) {
-	parser, err := newParser(new(cli))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, r := range routeCommands {
-		if node, _ := findCommand(parser.Model.Node, strings.Fields(r.command)); !node.Leaf() {
-			t.Errorf("%s is no command", r.command)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package cli
 import (
 	"testing"
 	"time"
+
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 func TestTimes(t *testing.T) {
@@ -28,5 +30,22 @@ func TestTimes(t *testing.T) {
 		if err := new(Time).UnmarshalText([]byte(text)); err == nil {
 			t.Errorf("%q is a time", text)
 		}
+	}
+}
+
+func TestPluginUse(t *testing.T) {
+	for text, want := range map[string]client.PluginUse{
+		"redact":                        {Name: "redact"},
+		"redact@3,on_error=drop":        {Name: "redact@3", OnError: "drop"},
+		`a={"x":",on_error=drop"}`:      {Name: "a", Config: []byte(`{"x":",on_error=drop"}`)},
+		`a={"x":"="},on_error=nonsense`: {Name: "a", Config: []byte(`{"x":"="}`), OnError: "nonsense"}, // the API reports the valid values
+		"a=" + `{}` + ",on_error=drop":  {Name: "a", Config: []byte(`{}`), OnError: "drop"},
+	} {
+		if got, err := ParsePluginUse(text); err != nil || got.Name != want.Name || string(got.Config) != string(want.Config) || got.OnError != want.OnError {
+			t.Errorf("%s is %+v, %v", text, got, err)
+		}
+	}
+	if _, err := ParsePluginUse("a=b"); err == nil {
+		t.Error("a config that is not JSON is accepted")
 	}
 }

@@ -15,9 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
 	"github.com/omnisales/edgerelay/sdk/webhook"
@@ -149,23 +147,24 @@ func same(t testing.TB, want, got map[string]any) {
 
 // shop is a cluster that has objects of every kind and no deliveries in progress.
 type shop struct {
-	*trio
+	testing.TB
+	*servertest.Cluster
 	header         string
 	well, ill      *servertest.Receiver
-	mended         atomic.Bool
+	repaired       atomic.Bool
 	good, bad, off servertest.Created
 }
 
 func openShop(t *testing.T) *shop {
-	s := &shop{trio: startTrio(t, servertest.AllowLoopback...)}
+	s := &shop{TB: t, Cluster: servertest.StartCluster(t, 3, servertest.AllowLoopback...)}
 	s.well = servertest.Receive(t, servertest.OK)
 	s.ill = servertest.Receive(t, func(*http.Request) int {
-		if s.mended.Load() {
+		if s.repaired.Load() {
 			return 200
 		}
 		return 500
 	})
-	n := s.at(0)
+	n := s.Node(0)
 	create := func(path, body string) *servertest.Response {
 		headers := []string{"Idempotency-Key: " + rand.Text()} // so that the node repeats the change if its leader is lost
 		if s.header != "" {
@@ -183,7 +182,7 @@ func openShop(t *testing.T) *shop {
 		create("/api/keys", key)
 	}
 	for _, guest := range []string{"echo", "set_field"} {
-		servertest.Eventually(t, guest+" is pushed", func() bool { return n.Push(t, "name=shape", servertest.Module(t, guest), s.header).status == 201 })
+		servertest.Eventually(t, guest+" is pushed", func() bool { return n.Push(t, "name=shape", servertest.Module(t, guest), s.header).Status == 201 })
 	}
 	n.Must(t, 200, "PUT", "/api/event-types/loyalty.earned", `{"description":"points","schema":{"type":"object"}}`, s.header)
 	hook := func(at *servertest.Receiver, more string) (m servertest.Created) {
@@ -198,7 +197,7 @@ func openShop(t *testing.T) *shop {
 	s.rest(20)
 	n.Must(t, 200, "POST", "/api/webhooks/"+s.bad.ID+"/replay", `{"all":true,"per_second":1000}`, s.header, "Idempotency-Key: replay")
 	s.rest(40)
-	s.repeat(0, "DELETE", "/api/events/shop-3/data?ordering_key=k0", "", s.header)
+	n.Must(t, 200, "DELETE", "/api/events/shop-3/data?ordering_key=k0", "", s.header)
 	servertest.Eventually(t, "the record of it has reached this node", func() bool {
 		return strings.Contains(n.Must(t, 200, "GET", "/api/audit?limit=1", "", s.header).Raw, "event.erase")
 	})
@@ -220,15 +219,15 @@ func (s *shop) command(n *servertest.Node, args ...string) clitest.Result {
 // have failed after the given number of attempts. The third is inactive, and its retries wait.
 func (s *shop) rest(attempts float64) {
 	s.Helper()
-	s.at(1).Must(s, 200, "PATCH", "/api/webhooks/"+s.off.ID, `{"is_active":false}`, s.header)
+	s.Node(1).Must(s, 200, "PATCH", "/api/webhooks/"+s.off.ID, `{"is_active":false}`, s.header)
 	servertest.Eventually(s, "everything is at rest", func() bool {
 		for id, want := range map[string]float64{s.good.ID: 20, s.bad.ID: attempts} {
-			if got := s.at(2).Must(s, 200, "GET", "/api/webhooks/"+id+"/stats", "", s.header).Object(s); got["attempts"] != want || got["pending"] != 0.0 {
+			if got := s.Node(2).Must(s, 200, "GET", "/api/webhooks/"+id+"/stats", "", s.header).Object(s); got["attempts"] != want || got["pending"] != 0.0 {
 				return false
 			}
 		}
 		var jobs []jobView
-		s.at(2).Must(s, 200, "GET", "/api/webhooks/"+s.bad.ID+"/jobs", "", s.header).Into(s, &jobs)
+		s.Node(2).Must(s, 200, "GET", "/api/webhooks/"+s.bad.ID+"/jobs", "", s.header).Into(s, &jobs)
 		return !slices.ContainsFunc(jobs, func(j jobView) bool { return j.Status != "finished" })
 	})
 }
@@ -237,20 +236,20 @@ func (s *shop) rest(attempts float64) {
 func TestBackup(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		s := openShop(t)
-		want := allResponses(t, s.at(0), s.header)
+		want := allResponses(t, s.Node(0), s.header)
 		dir := t.TempDir()
 		file := filepath.Join(dir, "shop.backup")
-		s.command(s.at(1), "backup", "--out", file).Want(t, 0, "backing up the cluster to "+file+"\n", "partitions", "secret.key")
+		s.command(s.Node(1), "backup", "--out", file).Want(t, 0, "backing up the cluster to "+file+"\n", "partitions", "secret.key")
 		if left, _ := filepath.Glob(file + ".*"); len(left) > 0 {
 			t.Errorf("left behind: %v", left)
 		}
-		secret := filepath.Join(s.Dir, child.NodeName(2), "secret.key")
+		secret := filepath.Join(s.Node(2).Dir, "secret.key")
 		to := filepath.Join(dir, "restored")
 		checkRefusals(t, file, secret)
 		clitest.Run(t, "", "cluster", "restore", file, "--data-dir", to, "--secret-key", secret).Want(t, 0, "restoring to "+to+" as the single node node-1 from "+file, "--admin-key-file", "edgerelay serve --data-dir "+to+" --node-id node-1\n", "edgerelay cluster resume\n")
 		clitest.Run(t, "", "cluster", "restore", file, "--data-dir", to, "--secret-key", secret).Want(t, 0, "nothing to do")
 		clitest.Run(t, "", "cluster", "restore", file, "--data-dir", dir, "--secret-key", secret).Want(t, 1, "not empty")
-		n := servertest.StartOnDisk(t, to, append(servertest.AllowLoopback, "--cluster-addr", "127.0.0.1:0")...)
+		n := servertest.StartOnDisk(t, to, append(servertest.AllowLoopback)...)
 		got := allResponses(t, n, s.header)
 		audit := got["/api/audit?limit=200"].([]any)
 		if first := audit[0].(map[string]any); first["action"] != "cluster.backup" {
@@ -273,7 +272,7 @@ func checkResumes(t *testing.T, s *shop, n *servertest.Node) {
 	came := len(s.well.Wait(t, 20))
 	n.Must(t, 202, "POST", "/api/events", servertest.Order, s.header)
 	n.Must(t, 200, "POST", "/api/webhooks/"+s.good.ID+"/test", "", s.header)
-	if all := s.well.Wait(t, came+1); len(all) != came+1 || !strings.Contains(string(all[came].body), "evt_test_") {
+	if all := s.well.Wait(t, came+1); len(all) != came+1 || !strings.Contains(string(all[came].Body), "evt_test_") {
 		t.Errorf("with deliveries paused, more came than the test event: %d", len(all)-came)
 	}
 	s.command(n, "status").Want(t, 0, "all deliveries have been paused since", "edgerelay cluster resume")
@@ -298,7 +297,7 @@ func checkGrows(t *testing.T, s *shop, n *servertest.Node, dir string) {
 		if err := errors.Join(os.Mkdir(to, 0o700), os.WriteFile(filepath.Join(to, "secret.key"), key, 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		joins := servertest.StartOnDisk(t, to, append(servertest.AllowLoopback, "--node-id", name, "--cluster-addr", "127.0.0.1:0", "--join", c.Nodes[0].Address)...)
+		joins := servertest.StartOnDisk(t, to, append(servertest.AllowLoopback, "--node-id", name, "--join", c.Nodes[0].Address)...)
 		for i := range 20 {
 			joins.Must(t, 200, "GET", fmt.Sprintf("/api/events/shop-%d?ordering_key=k%d", i, i%3), "", s.header)
 		}
@@ -324,10 +323,10 @@ func checkContinues(t *testing.T, s *shop, n *servertest.Node) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := s.well.Wait(t, came+1)[came]; demo.VerifyBoth(secret, d.header, d.body) != nil {
+	if d := s.well.Wait(t, came+1)[came]; d.Verify(secret) != nil {
 		t.Error("the secret that was given at creation does not verify")
 	}
-	s.mended.Store(true)
+	s.repaired.Store(true)
 	n.Must(t, 200, "PATCH", "/api/webhooks/"+s.off.ID, `{"is_active":true}`, s.header)
 	servertest.Eventually(t, "pending retries go on", func() bool {
 		got := n.Must(t, 200, "GET", "/api/webhooks/"+s.off.ID+"/stats", "", s.header).Object(t)

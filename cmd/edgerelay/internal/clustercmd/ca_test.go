@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/clustercmd"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/relay/userinput"
 )
@@ -55,8 +56,8 @@ func TestDoctorChecksCertificates(t *testing.T) {
 		}))
 		s := clitest.Run(t, server.URL, "doctor").Want(t, 1, "certificate api of n1", "expired on 2001-01-01", "certificate cluster of n2", "expires on 2999-01-01",
 			"n2 would reject the certificate of n1, n3", "the certificate of node n3 expired")
-		if strings.Contains(s.out, "cluster remove") {
-			t.Errorf("removing the node does not help:\n%s", s.out)
+		if strings.Contains(s.Out, "cluster remove") {
+			t.Errorf("removing the node does not help:\n%s", s.Out)
 		}
 	})
 }
@@ -65,7 +66,7 @@ func TestDoctorChecksCertificates(t *testing.T) {
 func TestExpiredServerCertificateIsNamed(t *testing.T) {
 	t.Parallel()
 	dir, end := t.TempDir(), time.Now().Add(-time.Minute)
-	if _, _, err := (&clusterCACmd{Dir: dir}).issueCertificate("old", &x509.Certificate{DNSNames: []string{"localhost"}, NotAfter: end}, nil, nil); err != nil {
+	if err := clustercmd.IssueSelfSigned(dir, "old", &x509.Certificate{DNSNames: []string{"localhost"}, NotAfter: end}); err != nil {
 		t.Fatal(err)
 	}
 	pair, err := userinput.ReadPair("", filepath.Join(dir, "old.pem"), "", filepath.Join(dir, "old.key"))
@@ -77,8 +78,8 @@ func TestExpiredServerCertificateIsNamed(t *testing.T) {
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.StartTLS()
 	s := clitest.Run(t, clitest.NoNode, "doctor", "--server", server.URL).Want(t, 1, "certificate expired on "+end.UTC().Format(time.DateOnly))
-	if strings.Contains(s.err, "--server-ca") {
-		t.Errorf("another CA does not help: %s", s.err)
+	if strings.Contains(s.Err, "--server-ca") {
+		t.Errorf("another CA does not help: %s", s.Err)
 	}
 }
 

@@ -21,17 +21,17 @@ func TestDoctor(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		w := n.Subscribe(t, "https://example.com/h", "")
-		if s := clitest.Run(t, n.URL, "doctor").Want(t, 0, "node-1", "ready, edgerelay", "1 of 1 are active"); strings.Contains(s.out, "warning") {
-			t.Errorf("nothing is wrong, and it says\n%s", s.out)
+		if s := clitest.Run(t, n.URL, "doctor").Want(t, 0, "node-1", "ready, edgerelay", "1 of 1 are active"); strings.Contains(s.Out, "warning") {
+			t.Errorf("nothing is wrong, and it says\n%s", s.Out)
 		}
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"paused":true}`)
-		var f findings
+		var f []struct{ Check, Status, Message string }
 		clitest.Run(t, n.URL, "doctor", "-o", "json").Want(t, 0).JSON(t, &f)
 		if len(f) != 3 || f[1].Status != "warning" || f[1].Check != "webhook "+w.ID || !strings.Contains(f[1].Message, "deliveries wait") {
 			t.Errorf("of a paused webhook: %+v", f)
 		}
-		if s := clitest.Run(t, "http://127.0.0.1:1", "doctor").Want(t, 1, "cannot connect"); s.out != "" || strings.Count(s.err, "\n") != 1 {
-			t.Errorf("%q %q", s.out, s.err)
+		if s := clitest.Run(t, "http://127.0.0.1:1", "doctor").Want(t, 1, "cannot connect"); s.Out != "" || strings.Count(s.Err, "\n") != 1 {
+			t.Errorf("%q %q", s.Out, s.Err)
 		}
 	})
 }
@@ -52,12 +52,12 @@ func TestDoctorChecksEveryStore(t *testing.T) {
 		t.Setenv("EDGERELAY_API_KEY", servertest.AdminKey)
 		lost := []string{"webhook " + w.ID + " of tenant theirs", "1 delivery to shop failed from", "edgerelay webhooks replay " + w.ID + " --since ", " --store theirs"}
 		clitest.Run(t, n.URL, "doctor").Want(t, 0, append(lost, "idle is paused", "of tenant mine", "1 of 2 are active, in 3 tenants")...)
-		if s := clitest.Run(t, n.URL, "doctor", "--store", "theirs").Want(t, 0, append(lost, "1 of 1 are active")...); strings.Contains(s.out, "idle") {
-			t.Errorf("another store than the one named:\n%s", s.out)
+		if s := clitest.Run(t, n.URL, "doctor", "--store", "theirs").Want(t, 0, append(lost, "1 of 1 are active")...); strings.Contains(s.Out, "idle") {
+			t.Errorf("another store than the one named:\n%s", s.Out)
 		}
 		t.Setenv("EDGERELAY_API_KEY", strings.TrimPrefix(theirs, "Authorization: Bearer "))
-		if s := clitest.Run(t, n.URL, "doctor").Want(t, 0, "1 delivery to shop", "1 of 1 are active"); strings.Contains(s.out, "--store") {
-			t.Errorf("a store's own key needs no --store:\n%s", s.out)
+		if s := clitest.Run(t, n.URL, "doctor").Want(t, 0, "1 delivery to shop", "1 of 1 are active"); strings.Contains(s.Out, "--store") {
+			t.Errorf("a store's own key needs no --store:\n%s", s.Out)
 		}
 	})
 }
@@ -95,8 +95,8 @@ func TestDoctorReportsQuarantineOnce(t *testing.T) {
 			}
 		}))
 		s := clitest.Run(t, server.URL, "doctor").Want(t, 0, "greet@1 is quarantined: it crashed", "plugins release w1 greet")
-		if strings.Count(s.out, "quarantine") != 1 {
-			t.Error(s.out)
+		if strings.Count(s.Out, "quarantine") != 1 {
+			t.Error(s.Out)
 		}
 	})
 }
@@ -130,8 +130,8 @@ func TestDoctorWithoutMajority(t *testing.T) {
 			{"id":"n2","status":"unreachable","address":"10.0.0.2:7070"},{"id":"n3","status":"unreachable","address":"10.0.0.3:7070"}],"partitions":[{"id":1,"leader":null,"replicas":["n1","n2","n3"]}]}}`)
 		}))
 		s := clitest.Run(t, server.URL, "doctor").Want(t, 1, "If their disks are lost, see edgerelay cluster recover", "10.0.0.1:8080/readyz says why", "at 10.0.0.2:7070: start it\n", "has no leader: start n2, n3\n")
-		if strings.Contains(s.out, "cluster remove") || strings.Contains(s.out, "NTP") {
-			t.Errorf("advice that can't help:\n%s", s.out)
+		if strings.Contains(s.Out, "cluster remove") || strings.Contains(s.Out, "NTP") {
+			t.Errorf("advice that can't help:\n%s", s.Out)
 		}
 	})
 }
@@ -143,7 +143,7 @@ func TestManualExplainsDoctorFindings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sources, err := filepath.Glob("cli_doctor*.go")
+	sources, err := filepath.Glob("doctor*.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -58,7 +57,7 @@ func TestBackupsAroundARotation(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, d := range rc.Wait(t, 3) {
-			if err := demo.VerifyBoth(secret, d.header, d.body); err != nil {
+			if err := d.Verify(secret); err != nil {
 				t.Error(err)
 			}
 		}

@@ -134,7 +134,7 @@ func (r *exampleReceiver) take(req *http.Request, body []byte) receivedRequest {
 		h.gap = now.Sub(before)
 	}
 	r.last[delivery] = now
-	if h.fault = VerifyBoth(r.secrets[h.hook], req.Header, body); h.fault != nil {
+	if h.fault = verifyBoth(r.secrets[h.hook], req.Header, body); h.fault != nil {
 		h.status = http.StatusUnauthorized
 		return h
 	}
@@ -148,8 +148,8 @@ func (r *exampleReceiver) take(req *http.Request, body []byte) receivedRequest {
 	return h
 }
 
-// VerifyBoth checks both signature schemes. A Verifier alone accepts a request if one of them is valid.
-func VerifyBoth(secret *webhook.Secret, h http.Header, body []byte) error {
+// verifyBoth checks both signature schemes. A Verifier alone accepts a request if one of them is valid.
+func verifyBoth(secret *webhook.Secret, h http.Header, body []byte) error {
 	v := webhook.Verifier{Secrets: []*webhook.Secret{secret}}
 	if err := v.Verify(h, body); err != nil {
 		return fmt.Errorf("webhook-signature: %w", err)

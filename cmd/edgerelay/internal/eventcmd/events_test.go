@@ -13,8 +13,8 @@ func TestVerbsOnEvents(t *testing.T) {
 	servertest.RunAlone(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		one := clitest.Run(t, n.URL, "publish", "order.created", "--sample", "--id", "mine", "--channels", "eu").Want(t, 0, "mine", "matched 0")
-		if strings.Contains(one.out, "duplicate") {
-			t.Error(one.out)
+		if strings.Contains(one.Out, "duplicate") {
+			t.Error(one.Out)
 		}
 		clitest.Run(t, n.URL, "publish", "order.created", "--sample", "--id", "mine").Want(t, 0, "duplicate")
 		clitest.Run(t, n.URL, "publish", "order.created", "--data", "{}", "--id", "mine").Want(t, 1, "id_conflict")

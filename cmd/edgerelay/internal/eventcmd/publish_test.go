@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/eventcmd"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -35,7 +36,7 @@ func TestPublishFile(t *testing.T) {
 		}
 		s := clitest.RunWithInput(t, n.URL, strings.Join(lines, "\n"), "publish", "-o", "json").Want(t, 1)
 		if s.JSON(t, &sum); sum.Duplicates != 1497 || sum.Failed != 3 || len(sum.Failures) != 3 || sum.Failures[1].Line != 1201 || sum.Failures[1].Text != "not JSON" {
-			t.Errorf("%s", s.out)
+			t.Errorf("%s", s.Out)
 		}
 		clitest.RunWithInput(t, n.URL, `{"event":"order.created","data":{}}`, "publish", "-f", "-").Want(t, 0, "1 accepted", `warning: 1 accepted events have no "id"`)
 		clitest.Run(t, n.URL, "publish", "--file", file, "--skip", "1301").Want(t, 0, "0 accepted, 199 duplicates, 0 failed\n")
@@ -60,11 +61,14 @@ func TestPublishStopsEarly(t *testing.T) {
 				t.Fatal(err)
 			}
 			s := clitest.Run(t, n.URL, "publish", "--file", file).Want(t, 1, c.err)
-			if !strings.HasPrefix(s.out, c.out) || c.out == "" && s.out != "" || strings.Count(s.err, "\n") > 1+maxFailuresInARow {
-				t.Errorf("%.40q: %s%s", c.text, s.out, s.err)
+			if !strings.HasPrefix(s.Out, c.out) || c.out == "" && s.Out != "" || strings.Count(s.Err, "\n") > 1+eventcmd.MaxFailuresInARow {
+				t.Errorf("%.40q: %s%s", c.text, s.Out, s.Err)
 			}
 		}
-		var sum published
+		var sum struct {
+			Failed   int
+			Failures []struct{ Line int }
+		}
 		clitest.RunWithInput(t, n.URL, "[{'id': 'c'}]", "publish", "-o", "json").Want(t, 1).JSON(t, &sum)
 		if sum.Failed != 1 || len(sum.Failures) != 1 || sum.Failures[0].Line != 1 {
 			t.Errorf("%+v", sum)

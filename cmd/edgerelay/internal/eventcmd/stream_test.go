@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/demo"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -126,11 +125,11 @@ func TestListen(t *testing.T) {
 			t.Errorf("said %q\n%s", out, errs)
 		}
 		got := rc.Wait(t, 2)
-		if want := "{\"id\":\"evt_1\",\"event\":\"order.created\",\"created_at\":\"2025-01-16T10:30:00Z\",\"data\":{\"b\":1,\"a\":\"<\u2028\"}}"; string(got[0].body) != want {
-			t.Errorf("sent %s, want %s", got[0].body, want)
+		if want := "{\"id\":\"evt_1\",\"event\":\"order.created\",\"created_at\":\"2025-01-16T10:30:00Z\",\"data\":{\"b\":1,\"a\":\"<\u2028\"}}"; string(got[0].Body) != want {
+			t.Errorf("sent %s, want %s", got[0].Body, want)
 		}
 		for _, d := range got {
-			if err := demo.VerifyBoth(secret, d.header, d.body); err != nil {
+			if err := d.Verify(secret); err != nil {
 				t.Error(err)
 			}
 		}
@@ -138,14 +137,14 @@ func TestListen(t *testing.T) {
 		n := servertest.Start(t)
 		n.Subscribe(t, rc.URL+"/real", "")
 		n.Must(t, 202, "POST", "/api/events", servertest.Order, "traceparent: "+traceparent)
-		real := rc.Wait(t, 3)[2].header
+		real := rc.Wait(t, 3)[2].Header
 		for name := range real {
-			if got[0].header.Get(name) == "" {
+			if got[0].Header.Get(name) == "" {
 				t.Errorf("listen sends no %s", name)
 			}
 		}
-		if len(got[0].header) != len(real) {
-			t.Errorf("listen sends %v, a delivery %v", got[0].header, real)
+		if len(got[0].Header) != len(real) {
+			t.Errorf("listen sends %v, a delivery %v", got[0].Header, real)
 		}
 		if out, _ := follow(t, c.URL, 1, "listen", "--forward", rc.URL, "--channels", "eu"); !strings.Contains(out[0], "evt_4") {
 			t.Errorf("of channel eu came %q", out)
@@ -177,7 +176,7 @@ func TestListenMakesASecret(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := rc.Wait(t, 1)[0]
-		if err := demo.VerifyBoth(secret, d.header, d.body); err != nil {
+		if err := d.Verify(secret); err != nil {
 			t.Error(err)
 		}
 	})

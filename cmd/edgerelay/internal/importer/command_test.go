@@ -51,13 +51,13 @@ func TestImport(t *testing.T) {
 		}
 
 		run("--dry-run").Want(t, 0, "invoice.paid", "Billing", "Left out: metadata\n  keep it", "new: 1 event type, 3 webhooks", "left out: 0 event types, 1 webhook", "a/b", "Nothing was created")
-		if s := clitest.Run(t, n.URL, "webhooks", "list").Want(t, 0); strings.Contains(s.out, "Billing") {
-			t.Errorf("a dry run created a webhook:\n%s", s.out)
+		if s := clitest.Run(t, n.URL, "webhooks", "list").Want(t, 0); strings.Contains(s.Out, "Billing") {
+			t.Errorf("a dry run created a webhook:\n%s", s.Out)
 		}
 		var r importer.Report
 		s := run("-o", "json", "--data-only").Want(t, 1, "1 event types and webhooks were refused")
-		if s.JSON(t, &r); len(r.Webhooks) != 4 || r.Webhooks[0].Result != importer.Created || r.Webhooks[0].ID == "" || r.Webhooks[3].Result != importer.Failed || !strings.Contains(r.Webhooks[3].Reason, "Webhook-Team") || strings.Contains(s.out, secret) {
-			t.Errorf("%s", s.out)
+		if s.JSON(t, &r); len(r.Webhooks) != 4 || r.Webhooks[0].Result != importer.Created || r.Webhooks[0].ID == "" || r.Webhooks[3].Result != importer.Failed || !strings.Contains(r.Webhooks[3].Reason, "Webhook-Team") || strings.Contains(s.Out, secret) {
+			t.Errorf("%s", s.Out)
 		}
 		clitest.Run(t, n.URL, "webhooks", "get", r.Webhooks[0].ID).Want(t, 0, "Billing", "[svix ep_1]", "acme", "10 attempts", "X-Team")
 
@@ -69,12 +69,12 @@ func TestImport(t *testing.T) {
 			t.Fatal(err)
 		}
 		verifier := webhook.Verifier{Secrets: []*webhook.Secret{known}}
-		if err := verifier.Verify(got.header, got.body); err != nil {
-			t.Errorf("%v\n%v", err, got.header)
+		if err := verifier.Verify(got.Header, got.Body); err != nil {
+			t.Errorf("%v\n%v", err, got.Header)
 		}
 
-		if string(got.body) != `{"id":"in_1"}` || got.header.Get("Svix-Id") == "" {
-			t.Errorf("%s %v", got.body, got.header)
+		if string(got.Body) != `{"id":"in_1"}` || got.Header.Get("Svix-Id") == "" {
+			t.Errorf("%s %v", got.Body, got.Header)
 		}
 
 		run().Want(t, 1, "exists: 1 event type, 2 webhooks", "failed: 0 event types, 1 webhook")

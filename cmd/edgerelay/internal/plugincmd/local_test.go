@@ -30,8 +30,8 @@ func TestExamplesOfPlugins(t *testing.T) {
 	}
 	for sdk, file := range files {
 		s := clitest.Run(t, clitest.NoNode, "plugins", "test", file, "--cases", "../../../../sdk/"+sdk+"/example/cases.json").Want(t, 0)
-		if n := strings.Count(s.out, "ok     "); n < 7 || strings.Count(s.out, "\n") != n {
-			t.Errorf("%s:\n%s", sdk, s.out)
+		if n := strings.Count(s.Out, "ok     "); n < 7 || strings.Count(s.Out, "\n") != n {
+			t.Errorf("%s:\n%s", sdk, s.Out)
 		}
 	}
 }
@@ -62,7 +62,7 @@ func TestPluginWithoutNode(t *testing.T) {
 		check(`[{"about":"first","config":{"do":"return","code":2,"reason":"why"},"expect":{"decision":"drop","reason":"why","output":null,"logs":[],"headers":{}}},
 			{"about":"second","body":[1.0],"config":{"do":"return","code":0},"expect":{"decision":"unchanged","output":null}}]`).Want(t, 0, "ok     first\nok     second\n")
 		check(`[{"about":"first","config":{"do":"output","text":"[1,2]"},"expect":{"decision":"unchanged","output":[1]}},{"about":"second","expect":{"decision":"error"}}]`).
-			want(t, 1, "FAILED first\n  decision is \"output\", expected \"unchanged\"\n  output is [1,2], expected [1]\nok     second\n", "1 of 2 cases failed")
+			Want(t, 1, "FAILED first\n  decision is \"output\", expected \"unchanged\"\n  output is [1,2], expected [1]\nok     second\n", "1 of 2 cases failed")
 	})
 	t.Run("mistakes", func(t *testing.T) {
 		check(`[{"about":"a","expect":{}}]`).Want(t, 1, "cases.json: a: expects nothing")

@@ -42,8 +42,8 @@ func TestVerbsOnPlugins(t *testing.T) {
 			t.Errorf("listed %+v", rows)
 		}
 		s := clitest.Run(t, n.URL, "plugins", "test", "mark", "--event", "order.created", "--data", `{"status":"new"}`).Want(t, 0, "mark@1  output in ", "cost", `"status": "reviewed"`, `"status": "new"`)
-		if strings.Index(s.out, "input\n") > strings.Index(s.out, "output\n") {
-			t.Errorf("%s", s.out)
+		if strings.Index(s.Out, "input\n") > strings.Index(s.Out, "output\n") {
+			t.Errorf("%s", s.Out)
 		}
 		clitest.Run(t, n.URL, "plugins", "test", "probe", "--plugin-config", `{"do":"header","name":"X-A","value":"b"}`).Want(t, 0, "header  X-A: b")
 		clitest.Run(t, n.URL, "plugins", "test", "probe", "--plugin-config", "@"+config).Want(t, 0, "unchanged", "info  xx")
@@ -69,33 +69,16 @@ func TestVerbsOnPlugins(t *testing.T) {
 			clitest.Run(t, n.URL, "publish", "order.created", "--data", `{"status":"new"}`).Want(t, 0, "matched 1")
 		}
 		servertest.Eventually(t, "the quarantine", func() bool {
-			return strings.Contains(clitest.Run(t, n.URL, "webhooks", "get", w.ID).Want(t, 0).out, "quarantined")
+			return strings.Contains(clitest.Run(t, n.URL, "webhooks", "get", w.ID).Want(t, 0).Out, "quarantined")
 		})
 		clitest.Run(t, n.URL, "webhooks", "update", w.ID, "--plugin", `probe@1={"do":"log","size":2}`, "--plugin", `probe={"do":"return","code":2,"reason":"none of it"}`).Want(t, 0, "probe=")
 		clitest.Run(t, n.URL, "publish", "order.created", "--data", `{}`).Want(t, 0)
 		servertest.Eventually(t, "the drop with its reason and the log", func() bool {
-			out := clitest.Run(t, n.URL, "webhooks", "logs", w.ID, "--status", "filtered").Want(t, 0).out
+			out := clitest.Run(t, n.URL, "webhooks", "logs", w.ID, "--status", "filtered").Want(t, 0).Out
 			return strings.Contains(out, "probe@1 drop  none of it\n") && strings.Contains(out, "  probe  info: xx\n")
 		})
 		clitest.Run(t, n.URL, "plugins", "release", w.ID, "probe").Want(t, 1, "not_found")
 		clitest.Run(t, n.URL, "webhooks", "update", w.ID, "--clear", "plugins").Want(t, 0)
 		clitest.Run(t, n.URL, "plugins", "delete", "mark", "probe@1").Want(t, 0, "deleted mark", "deleted probe@1")
 	})
-}
-
-func TestPluginUse(t *testing.T) {
-	for text, want := range map[string]client.PluginUse{
-		"redact":                        {Name: "redact"},
-		"redact@3,on_error=drop":        {Name: "redact@3", OnError: "drop"},
-		`a={"x":",on_error=drop"}`:      {Name: "a", Config: []byte(`{"x":",on_error=drop"}`)},
-		`a={"x":"="},on_error=nonsense`: {Name: "a", Config: []byte(`{"x":"="}`), OnError: "nonsense"}, // the API reports the valid values
-		"a=" + `{}` + ",on_error=drop":  {Name: "a", Config: []byte(`{}`), OnError: "drop"},
-	} {
-		if got, err := parsePluginUse(text); err != nil || got.Name != want.Name || string(got.Config) != string(want.Config) || got.OnError != want.OnError {
-			t.Errorf("%s is %+v, %v", text, got, err)
-		}
-	}
-	if _, err := parsePluginUse("a=b"); err == nil {
-		t.Error("a config that is no JSON is taken")
-	}
 }

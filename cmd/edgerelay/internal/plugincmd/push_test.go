@@ -1,7 +1,6 @@
 package plugincmd_test
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"net/http"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
-	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // Webhooks with the same config get a trial each if their event types differ. An upload warns if it leaves trials out.
@@ -40,36 +38,11 @@ func TestTrialsCoverEventTypesOfWebhooks(t *testing.T) {
 		for config := range 9 { // the first one is known
 			follow("order.created", config)
 		}
-		if s := pushScript("export default e => 1").Want(t, 0); s.err != "" {
-			t.Errorf("with ten trials: %s", s.err)
+		if s := pushScript("export default e => 1").Want(t, 0); s.Err != "" {
+			t.Errorf("with ten trials: %s", s.Err)
 		}
 		follow("ticket.closed", 1)
 		pushScript("export default e => 2").Want(t, 0, "only 10 of the 11 combinations")
-	})
-}
-
-// At a terminal, plugins push asks before a version that fails takes effect.
-func TestPushAsksBeforeFailingVersion(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		n.Pushed(t, "probe", "echo")
-		n.Subscribe(t, "http://127.0.0.1:1/", `,"plugins":[{"name":"probe"}]`)
-		c, err := client.New(client.Options{Server: n.URL, HTTP: http.DefaultClient})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, answer := range []string{"", "n\n", "yes\n"} {
-			var out, errs bytes.Buffer
-			s := &cliContext{Client: c, out: &out, err: &errs}
-			cmd := pluginPushCmd{File: "../../../../testdata/plugins/probe.wasm"}
-			err := cmd.push(t.Context(), s, func(question string) bool { return confirm(strings.NewReader(answer), &errs, question) })
-			if !strings.Contains(errs.String(), "the plugin probe failed in a test") || !strings.Contains(errs.String(), "[y/N]") {
-				t.Errorf("asked %s", errs.String())
-			}
-			if yes := answer == "yes\n"; yes != (err == nil) || yes != strings.Contains(out.String(), "probe@2") {
-				t.Errorf("%q: %v\n%s", answer, err, out.String())
-			}
-		}
 	})
 }
 
@@ -103,8 +76,8 @@ func TestPulledPluginCanBePushedAgain(t *testing.T) {
 			t.Errorf("the link points to %q: %v", at, err)
 		}
 		clitest.Run(t, n.URL, "plugins", "push", file).Want(t, 0, "shape@3")
-		if s := clitest.Run(t, n.URL, "plugins", "pull", "shape", "--out", "-").Want(t, 0); s.out != servertest.Module(t, "echo") {
-			t.Errorf("%d bytes on standard output", len(s.out))
+		if s := clitest.Run(t, n.URL, "plugins", "pull", "shape", "--out", "-").Want(t, 0); s.Out != servertest.Module(t, "echo") {
+			t.Errorf("%d bytes on standard output", len(s.Out))
 		}
 		clitest.Run(t, n.URL, "plugins", "pull", "none").Want(t, 1, "no such plugin")
 	})

@@ -30,8 +30,8 @@ func TestExamplesInJavaScript(t *testing.T) {
 		file, cases := filepath.Join("my-"+e.Name, "my-"+e.Name+".js"), filepath.Join("my-"+e.Name, "cases.json")
 		clitest.Run(t, clitest.NoNode, args...).Want(t, 0, file, cases, "plugins push my-"+e.Name+".js")
 		s := clitest.Run(t, clitest.NoNode, "plugins", "test", file, "--cases", cases).Want(t, 0)
-		if n := strings.Count(s.out, "ok     "); n < 2 || strings.Count(s.out, "\n") != n {
-			t.Errorf("%s:\n%s", e.Name, s.out)
+		if n := strings.Count(s.Out, "ok     "); n < 2 || strings.Count(s.Out, "\n") != n {
+			t.Errorf("%s:\n%s", e.Name, s.Out)
 		}
 	}
 }

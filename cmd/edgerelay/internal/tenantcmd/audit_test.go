@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/tenantcmd"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -38,7 +39,7 @@ func TestAuditBelongsToTheStore(t *testing.T) {
 				}
 				text := e.Action + " " + e.Store
 				if e.Action == "webhook.change" || e.Action == "key.delete" {
-					text += " " + changes(e.Changes)
+					text += " " + tenantcmd.Changes(e.Changes)
 				}
 				all = append(all, text)
 			}

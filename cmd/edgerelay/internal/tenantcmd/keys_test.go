@@ -19,7 +19,7 @@ func TestVerbsOnKeys(t *testing.T) {
 		t.Setenv("EDGERELAY_API_KEY", admin.Key)
 		clitest.Run(t, n.URL, "keys", "create", "--name", "ci", "--role", "publish", "--expires-in", "30d", "-o", "json").Want(t, 0).JSON(t, &ci)
 		list := clitest.Run(t, n.URL, "keys", "list").Want(t, 0, "ops", "publish", "never", ci.ID)
-		if strings.Contains(list.out, admin.Key) || strings.Contains(list.out, ci.Key) {
+		if strings.Contains(list.Out, admin.Key) || strings.Contains(list.Out, ci.Key) {
 			t.Error("a key is listed")
 		}
 		clitest.Run(t, n.URL, "webhooks", "list", "--api-key", ci.Key).Want(t, 1, "forbidden")

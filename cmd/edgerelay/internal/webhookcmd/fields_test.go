@@ -1,4 +1,4 @@
-package webhookcmd_test
+package webhookcmd
 
 import (
 	"crypto/x509"

@@ -98,8 +98,8 @@ func TestAutoReplay(t *testing.T) {
 			n.Must(t, 202, "POST", "/api/events", servertest.Order, "Idempotency-Key: "+id)
 		}
 		servertest.Eventually(t, "all deliveries to fail", func() bool { return failed() == 4 })
-		if s := clitest.Run(t, n.URL, "doctor").Want(t, 0); strings.Contains(s.out, "--auto-replay") {
-			t.Errorf("doctor recommends what is on:\n%s", s.out)
+		if s := clitest.Run(t, n.URL, "doctor").Want(t, 0); strings.Contains(s.Out, "--auto-replay") {
+			t.Errorf("doctor recommends what is on:\n%s", s.Out)
 		}
 		if n := outage().Automatic; n != 3 {
 			t.Errorf("%d deliveries wait for the replay, want the 3 since the change", n)

@@ -3,7 +3,6 @@ package webhookcmd_test
 import (
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 
@@ -28,8 +27,8 @@ func TestVerbsOnWebhooks(t *testing.T) {
 		}
 		clitest.Run(t, n.URL, "webhooks", "list").Want(t, 0, "EVENTS", w.ID, "order.*,payment.received")
 		raw := clitest.Run(t, n.URL, "webhooks", "get", w.ID, "-o", "json").Want(t, 0)
-		if got := n.Must(t, 200, "GET", "/api/webhooks/"+w.ID, "").Body.Data; string(got)+"\n" != raw.out {
-			t.Errorf("-o json is not the API's data:\n%s%s", got, raw.out)
+		if got := n.Must(t, 200, "GET", "/api/webhooks/"+w.ID, "").Body.Data; string(got)+"\n" != raw.Out {
+			t.Errorf("-o json is not the API's data:\n%s%s", got, raw.Out)
 		}
 		clitest.Run(t, n.URL, "webhooks", "update", w.ID, "--name", "shop", "--no-active", "--clear", "description").Want(t, 0, "shop", "X-Team")
 		if u := n.Must(t, 200, "GET", "/api/webhooks/"+w.ID, "").Object(t); u["name"] != "shop" || u["is_active"] != false || u["description"] != "" || fmt.Sprint(u["headers"]) != "map[X-Team:a,b]" || u["max_retries"] != 1.0 {
@@ -40,12 +39,12 @@ func TestVerbsOnWebhooks(t *testing.T) {
 		clitest.Run(t, n.URL, "webhooks", "test", w.ID, "--event", "order.cancelled").Want(t, 1, "the test delivery failed: status_500")
 		clitest.Run(t, n.URL, "publish", "order.cancelled", "--data", `{"order_id":"1"}`).Want(t, 0, "matched 1")
 		servertest.Eventually(t, "the dead letter", func() bool {
-			return strings.Contains(clitest.Run(t, n.URL, "webhooks", "failures", w.ID).Want(t, 0).out, "fail_")
+			return strings.Contains(clitest.Run(t, n.URL, "webhooks", "failures", w.ID).Want(t, 0).Out, "fail_")
 		})
 		var dead []struct{ ID, Status string }
 		clitest.Run(t, n.URL, "webhooks", "failures", w.ID, "-o", "json").Want(t, 0).JSON(t, &dead)
 		clitest.Run(t, n.URL, "webhooks", "failures", w.ID, "--response-code", "500", "--since", "1h").Want(t, 0, dead[0].ID)
-		if out := clitest.Run(t, n.URL, "webhooks", "failures", w.ID, "--error", "timeout").Want(t, 0, "EVENT ID").out; strings.Contains(out, dead[0].ID) {
+		if out := clitest.Run(t, n.URL, "webhooks", "failures", w.ID, "--error", "timeout").Want(t, 0, "EVENT ID").Out; strings.Contains(out, dead[0].ID) {
 			t.Errorf("a failure with another error is listed: %s", out)
 		}
 		clitest.Run(t, n.URL, "webhooks", "failures", w.ID, "--causes").Want(t, 0, "COUNT", "500", "status_500")
@@ -58,7 +57,7 @@ func TestVerbsOnWebhooks(t *testing.T) {
 		clitest.Run(t, n.URL, "publish", "order.created", "--data", `{}`, "--id", "again", "--ordering-key", "k").Want(t, 0, "matched 1")
 		rc.Wait(t, 5)
 		servertest.Eventually(t, "it is sent again", func() bool { // possible once the attempt is recorded
-			return strings.Contains(clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "again", "--ordering-key", "k").Want(t, 0).out, "resent 1")
+			return strings.Contains(clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "again", "--ordering-key", "k").Want(t, 0).Out, "resent 1")
 		})
 		clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "--missing", "--since", "1h", "-o", "json").Want(t, 0, `{"replayed":`)
 		clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "again", "--ordering-key", "other").Want(t, 1, "not_found")
@@ -71,7 +70,7 @@ func TestVerbsOnWebhooks(t *testing.T) {
 		clitest.Run(t, n.URL, "webhooks", "rotate-secret", w.ID, "--finish").Want(t, 0)
 		clitest.Run(t, n.URL, "webhooks", "delete", w.ID).Want(t, 0, "deleted "+w.ID)
 		clitest.Run(t, n.URL, "webhooks", "get", w.ID).Want(t, 1, "not_found")
-		if out := clitest.Run(t, n.URL, "webhooks", "list", "-o", "json").Want(t, 0).out; strings.Join(strings.Fields(out), "") != "[]" {
+		if out := clitest.Run(t, n.URL, "webhooks", "list", "-o", "json").Want(t, 0).Out; strings.Join(strings.Fields(out), "") != "[]" {
 			t.Errorf("an empty list is %q", out)
 		}
 	})
@@ -83,8 +82,8 @@ func TestOutputIsClean(t *testing.T) {
 		server := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprint(w, `{"success":true,"data":[{"id":"w1","name":"\u001b[2Jgone\r\n","url":"http://x","events":["*"],"status":"active"}],"next_cursor":null,"warnings":[{"code":"partition_unavailable","message":"\u001bsome is away"}]}`)
 		}))
-		if s := clitest.Run(t, server.URL, "webhooks", "list").Want(t, 0, "w1", "warning: ", "some is away"); strings.ContainsAny(s.out+s.err, "\x1b\r") {
-			t.Errorf("%q", s.out+s.err)
+		if s := clitest.Run(t, server.URL, "webhooks", "list").Want(t, 0, "w1", "warning: ", "some is away"); strings.ContainsAny(s.Out+s.Err, "\x1b\r") {
+			t.Errorf("%q", s.Out+s.Err)
 		}
 	})
 }
@@ -104,9 +103,6 @@ func TestWebhooksByName(t *testing.T) {
 		clitest.Run(t, n.URL, "jobs", "list", "shop").Want(t, 0, "KIND")
 		clitest.Run(t, n.URL, "events", "list", "--webhook", "shop").Want(t, 0, "ACCEPTED")
 		clitest.Run(t, n.URL, "webhooks", "delete", "shop-2", "sho").Want(t, 1, `no webhook has the name or id "sho"`, "edgerelay webhooks list")
-		servertest.Eventually(t, "the names complete the argument", func() bool { // without names if the node takes more than two seconds
-			return slices.Equal(completions(t, n.URL, "webhooks", "get", "s"), []string{"shop-2", "shop"})
-		})
 		twin := create("shop")
 		clitest.Run(t, n.URL, "webhooks", "get", "shop").Want(t, 1, `2 webhooks have the name "shop"`, shop.ID+" (https://example.com/shop)", twin.ID)
 		clitest.Run(t, n.URL, "webhooks", "delete", "shop-2", shop.ID).Want(t, 0, "deleted "+shop.ID)
@@ -120,13 +116,4 @@ func TestNumbersThatMustBePositive(t *testing.T) {
 		name, _, _ := strings.Cut(flag, "=")
 		clitest.Run(t, clitest.NoNode, "webhooks", "update", "w", flag).Want(t, 2, name+": must be a")
 	}
-}
-
-func completions(t *testing.T, server string, words ...string) (names []string) {
-	t.Helper()
-	for line := range strings.Lines(clitest.Run(t, server, append([]string{"__complete"}, words...)...).Want(t, 0).out) {
-		name, _, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
-		names = append(names, name)
-	}
-	return names
 }

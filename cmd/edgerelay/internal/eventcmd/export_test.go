@@ -1,0 +1,3 @@
+package eventcmd
+
+const MaxFailuresInARow = maxFailuresInARow

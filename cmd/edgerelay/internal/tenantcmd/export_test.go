@@ -1,0 +1,3 @@
+package tenantcmd
+
+var Changes = changes
