@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 	"github.com/omnisales/edgerelay/relay/retry"
 )
@@ -16,14 +16,14 @@ import (
 // attempt makes attempts for one worker, one after the other, and reuses its memory.
 type attempt struct {
 	engine *Engine
-	sender *request.Sender
+	sender *sender.Sender
 	jitter maphash.Hash
-	call   chains.Call
+	call   pluginchain.Call
 	result relay.ChainResult
 }
 
 func newAttempt(e *Engine) *attempt {
-	return &attempt{engine: e, sender: request.NewSender(e.opt.Client)}
+	return &attempt{engine: e, sender: sender.NewSender(e.opt.Client)}
 }
 
 // maxKeptBody is the largest buffer for a plugin's output, in bytes, that a worker keeps.
@@ -57,9 +57,9 @@ func (a *attempt) run(dl *delivery) (ended bool) {
 	switch {
 	case !record:
 	case handedOver:
-		dl.lane.d.src.RecordLateOutcome(o)
+		dl.lane.d.partition.RecordLateOutcome(o)
 	default:
-		dl.lane.d.src.RecordOutcome(o)
+		dl.lane.d.partition.RecordOutcome(o)
 	}
 	return true
 }
@@ -90,7 +90,7 @@ func (a *attempt) outcome(dl *delivery) *relay.Outcome {
 	}
 	w := e.opt.Registry.Webhook(dl.lane.webhook)
 	switch {
-	case a.eventErased(dl) || w == nil && dl.lane.d.src.Deleted(dl.lane.webhook):
+	case a.eventErased(dl) || w == nil && dl.lane.d.partition.Deleted(dl.lane.webhook):
 		o.State = relay.Cancelled
 		return o
 	case w == nil || w.DeliveriesPaused():
@@ -128,7 +128,7 @@ func (a *attempt) outcome(dl *delivery) *relay.Outcome {
 	if o.State == relay.Retrying {
 		o.OrderingGroup = dl.orderingGroup
 	}
-	a.keepEvidence(o, dl, sent)
+	a.keepDetails(o, dl, sent)
 	if o.Error != "" {
 		a.onFailure(o, w, dl, sent)
 	}
@@ -146,7 +146,7 @@ func (a *attempt) eventErased(dl *delivery) bool {
 }
 
 // perform makes the request unless the plugin chain dropped or failed the delivery.
-func (a *attempt) perform(o *relay.Outcome, dl *delivery, w *request.Webhook) (sent bool) {
+func (a *attempt) perform(o *relay.Outcome, dl *delivery, w *sender.Webhook) (sent bool) {
 	now, trace := a.engine.opt.Now(), dl.trace
 	if tracer := a.engine.opt.Tracer; tracer != nil && trace != nil {
 		var end func(*relay.Outcome)
@@ -155,7 +155,7 @@ func (a *attempt) perform(o *relay.Outcome, dl *delivery, w *request.Webhook) (s
 	}
 	if dl.chain.ChainResult == nil || dl.chain.Verdict == relay.ChainDeliver {
 		body, headers := dl.content(w)
-		a.sender.Send(w, &request.Message{
+		a.sender.Send(w, &sender.Message{
 			EventID:     dl.id,
 			EventType:   dl.eventType,
 			OrderingKey: dl.orderingKey,
@@ -199,7 +199,7 @@ func (dl *delivery) traced(w *relay.Webhook, now time.Time) *relay.TracedAttempt
 }
 
 // content returns the body to send and the headers that plugins have set.
-func (dl *delivery) content(w *request.Webhook) ([]byte, [][2]string) {
+func (dl *delivery) content(w *sender.Webhook) ([]byte, [][2]string) {
 	if dl.chain.ChainResult == nil {
 		return w.Body(dl.payload), nil
 	}
@@ -211,7 +211,7 @@ func (a *attempt) applyReceiverHints(o *relay.Outcome, w *relay.Webhook, l *lane
 	e := a.engine
 	const gone = "the receiver answered 410 Gone"
 	if o.StatusCode == http.StatusGone && e.opt.Disable(l.webhook, gone) && !relay.Reserved(o.EventType) {
-		addNotice(o, systemevent.Disabled(e.opt.Registry, w, gone, e.opt.Now()))
+		addSystemEvent(o, systemevent.Disabled(e.opt.Registry, w, gone, e.opt.Now()))
 		e.noteDown(w, e.opt.Now())
 	}
 	if o.StatusCode != http.StatusTooManyRequests && o.StatusCode != http.StatusServiceUnavailable {
@@ -256,10 +256,10 @@ func (a *attempt) nextState(o *relay.Outcome, w *relay.Webhook, dl *delivery, se
 	o.NextAt = dl.lane.d.clock.now().Add(max(wait, atLeast) + time.Millisecond - 1).UnixMilli() // rounded up, so that the retry is never early
 }
 
-// keepEvidence adds the captured details to the outcome. Details of successful attempts are only kept within the
+// keepDetails adds the captured details to the outcome. Details of successful attempts are only kept within the
 // webhook's budget, unless the delivery uses another plugin revision than the event (reresolved). Only the details
 // record that revision.
-func (a *attempt) keepEvidence(o *relay.Outcome, dl *delivery, sent bool) {
+func (a *attempt) keepDetails(o *relay.Outcome, dl *delivery, sent bool) {
 	e, l := a.engine, dl.lane
 	if o.State == relay.Succeeded && !dl.reresolved {
 		size := a.sender.DetailsSize()
@@ -267,16 +267,16 @@ func (a *attempt) keepEvidence(o *relay.Outcome, dl *delivery, sent bool) {
 			size += stepsSize(dl.chain.Steps)
 		}
 		e.mu.Lock()
-		kept := l.evidenceBudget.take(size, e.opt.EvidenceBytesPerSecond, e.opt.Now())
+		kept := l.detailsBudget.take(size, e.opt.EvidenceBytesPerSecond, e.opt.Now())
 		e.mu.Unlock()
 		if !kept {
 			return
 		}
 	}
-	o.Evidence = encodeEvidence(a.evidence(dl, sent))
+	o.Evidence = encodeDetails(a.details(dl, sent))
 }
 
-func (a *attempt) evidence(dl *delivery, sent bool) *relay.AttemptDetails {
+func (a *attempt) details(dl *delivery, sent bool) *relay.AttemptDetails {
 	v := &relay.AttemptDetails{}
 	if sent {
 		v = a.sender.Details()
@@ -298,7 +298,7 @@ func stepsSize(steps []relay.PluginStep) (size int) {
 	return size
 }
 
-func encodeEvidence(v *relay.AttemptDetails) []byte {
+func encodeDetails(v *relay.AttemptDetails) []byte {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return []byte("{}") // cannot happen: it has only strings and numbers

@@ -27,7 +27,7 @@ func outageWait(delay time.Duration) time.Duration {
 // happens automatically only once. It sets Outcome.Outage for other deliveries that fail in an outage. The webhook has
 // AutoReplay, and a request was sent.
 func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook) bool {
-	streak, err := state.LoadStreak(dl.lane.d.src.Reader(), w.Ordinal)
+	streak, err := state.LoadStreak(dl.lane.d.partition.Reader(), w.Ordinal)
 	if err != nil {
 		dl.lane.d.engine.opt.Logger.Error("failed to read how long a webhook has been failing", "webhook", w.ID, "error", err)
 	}
@@ -135,7 +135,7 @@ func (d *Dispatcher) lastSuccess(ep *endpoint) int64 {
 	}
 	ep.successReadAt = now
 	e.mu.Unlock()
-	for _, r := range d.src.Partitions() {
+	for _, r := range d.partition.Partitions() {
 		read := 0
 		err := state.Attempts(r, ep.webhook, 0, 0, func(a *relay.Attempt) bool {
 			if read++; a.StartedAt > last && a.State == relay.Succeeded && !a.Test {

@@ -26,7 +26,7 @@ func (t *testCluster) subscribeAutoReplay(id string, ordered bool) *replayReceiv
 	o.watchedWebhook = t.subscribe(id, func(h *watchedWebhook) {
 		h.Ordered, h.AutoReplay = ordered, true
 		h.MaxRetries, h.Retry = relay.DefaultMaxRetries, relay.DefaultRetry
-		h.answer = func() (int, string, time.Duration) {
+		h.respond = func() (int, string, time.Duration) {
 			event := h.ids[len(h.ids)-1]
 			if o.down || event == o.refuses {
 				return o.status, "", 5 * time.Millisecond

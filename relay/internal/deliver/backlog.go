@@ -93,7 +93,7 @@ func (l *lane) refill() error {
 func (l *lane) readLateRows(sequences []uint64) (left []uint64, err error) {
 	slices.Sort(sequences)
 	sequences = slices.Compact(sequences)
-	rows, err := state.ReadBacklogAt(l.d.src.Reader(), l.webhook, sequences)
+	rows, err := state.ReadBacklogAt(l.d.partition.Reader(), l.webhook, sequences)
 	if err != nil {
 		return sequences, err
 	}
@@ -107,7 +107,7 @@ func (l *lane) readLateRows(sequences []uint64) (left []uint64, err error) {
 
 // readBacklog queues the next rows and returns the last sequence that it read, or after if there are no more rows.
 func (l *lane) readBacklog(after uint64) (uint64, error) {
-	rows, err := state.ReadBacklog(l.d.src.Reader(), l.webhook, after, l.d.engine.bounds.laneParked/2)
+	rows, err := state.ReadBacklog(l.d.partition.Reader(), l.webhook, after, l.d.engine.bounds.laneParked/2)
 	if err != nil || len(rows) == 0 {
 		return after, err
 	}
@@ -134,7 +134,7 @@ func (l *lane) queueRows(rows []state.BacklogEntry) (left uint64, err error) {
 	for i, row := range rows {
 		sequences[i], bySequence[row.Sequence] = row.Sequence, row
 	}
-	events, err := state.LoadEvents(l.d.src.Reader(), sequences)
+	events, err := state.LoadEvents(l.d.partition.Reader(), sequences)
 	if err != nil {
 		return 0, err
 	}

@@ -30,7 +30,7 @@ func (noRows) Get([]byte) ([]byte, bool, error)                         { return
 func (noRows) Scan(_, _ []byte, _ bool, _ func(k, v []byte) bool) error { return nil }
 
 // withoutPlugins is a Registry whose webhooks have no plugins and never change.
-type withoutPlugins struct{ hookMap }
+type withoutPlugins struct{ webhookMap }
 
 func (withoutPlugins) Chain(_, _ uint32) []relay.ResolvedPlugin { return nil }
 func (withoutPlugins) Watch(func(uint32)) (stop func())         { return func() {} }
@@ -52,7 +52,7 @@ func BenchmarkDeliver(b *testing.B) {
 	for _, limit := range []int{256, 8} {
 		b.Run(fmt.Sprintf("max_in_flight=%d", limit), func(b *testing.B) {
 			settings := &relay.Settings{}
-			hook := &relay.Webhook{
+			webhook := &relay.Webhook{
 				Store:          1,
 				Ordinal:        1,
 				ID:             "hook",
@@ -64,7 +64,7 @@ func BenchmarkDeliver(b *testing.B) {
 				Secret:         sealed(secretA),
 			}
 			e := New(Options{
-				Registry:               withoutPlugins{hookMap{hooks: map[uint32]*relay.Webhook{1: hook}}},
+				Registry:               withoutPlugins{webhookMap{webhooks: map[uint32]*relay.Webhook{1: webhook}}},
 				Keys:                   plain{},
 				FieldAAD:               func(uint32, string, string) []byte { return nil },
 				Client:                 yielding{},
@@ -77,15 +77,15 @@ func BenchmarkDeliver(b *testing.B) {
 				Logger:                 slog.New(slog.DiscardHandler),
 				Now:                    time.Now,
 			})
-			src := memoryPartition{outcomes: make(chan *relay.Outcome, pending)}
-			d := e.StartDispatcher(src, 1)
+			partition := memoryPartition{outcomes: make(chan *relay.Outcome, pending)}
+			d := e.StartDispatcher(partition, 1)
 			data := make([]byte, 500)
 			sequence := uint64(0)
 			b.ReportAllocs()
 			for b.Loop() {
 				var r state.Result
 				if sequence >= pending {
-					r.Outcomes = []*relay.Outcome{<-src.outcomes}
+					r.Outcomes = []*relay.Outcome{<-partition.outcomes}
 				}
 				sequence++
 				r.Events = []*relay.Event{{
@@ -99,7 +99,7 @@ func BenchmarkDeliver(b *testing.B) {
 				d.Applied(&r)
 			}
 			for range min(sequence, pending) {
-				d.Applied(&state.Result{Outcomes: []*relay.Outcome{<-src.outcomes}})
+				d.Applied(&state.Result{Outcomes: []*relay.Outcome{<-partition.outcomes}})
 			}
 			d.Stop()
 			e.Close()

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 )
 
 // delivery is a delivery in memory. Engine.mu guards its fields, except that the worker that has it reads and writes
@@ -25,12 +25,12 @@ type delivery struct {
 	handedOver bool           // its dispatcher has stopped, and the next leader gets the outcome
 	superseded bool           // another outcome made it final while the attempt runs, for example because it expired
 
-	payload    []byte        // the event's body, kept while the attempt runs
-	probe      bool          // the attempt started while the breaker was open
-	host       *semaphore    // host of the attempt
-	revision   uint32        // selects its plugin chain
-	reresolved bool          // the revision is not the one from acceptance, so the attempt's details must name it
-	chain      chains.Result // of its plugin chain
+	payload    []byte             // the event's body, kept while the attempt runs
+	probe      bool               // the attempt started while the breaker was open
+	host       *semaphore         // host of the attempt
+	revision   uint32             // selects its plugin chain
+	reresolved bool               // the revision is not the one from acceptance, so the attempt's details must name it
+	chain      pluginchain.Result // of its plugin chain
 }
 
 // stage is how far a delivery in memory has come. These are the ways through the stages:

@@ -18,7 +18,7 @@ import (
 // return them.
 type Dispatcher struct {
 	engine       *Engine
-	src          state.LeaderPartition
+	partition    state.LeaderPartition
 	clock        monotonicClock
 	predecessors *predecessorCheck // nil: there are no older partition sets
 	kick         chan struct{}     // wakes run
@@ -58,10 +58,10 @@ type bounds struct {
 
 var windowBounds = bounds{events: 65_536, deliveries: 262_144, bytes: 64 << 20, laneParked: 512, idleLanes: 2048}
 
-func newDispatcher(e *Engine, src state.LeaderPartition) *Dispatcher {
+func newDispatcher(e *Engine, partition state.LeaderPartition) *Dispatcher {
 	d := &Dispatcher{
 		engine:          e,
-		src:             src,
+		partition:       partition,
 		lanes:           map[uint32]*lane{},
 		needMaintenance: map[*lane]bool{},
 		erasures:        erasures{recent: map[uint64]bool{}},
@@ -70,7 +70,7 @@ func newDispatcher(e *Engine, src state.LeaderPartition) *Dispatcher {
 		empty:           make(chan struct{}),
 		timers:          retryTimers{nextDue: math.MaxInt64},
 	}
-	status, err := state.LoadStatus(src.Reader())
+	status, err := state.LoadStatus(partition.Reader())
 	if err != nil {
 		panic(fmt.Errorf("read the status of a led partition: %w", err)) // the disk failed
 	}
@@ -78,12 +78,12 @@ func newDispatcher(e *Engine, src state.LeaderPartition) *Dispatcher {
 	w := &d.window
 	w.cursor, w.loaded, w.newest = status.Cursor, status.Cursor, status.Sequence
 	w.behind = w.newest > w.loaded
-	if closed, err := state.LoadClosed(src.Reader()); err != nil {
+	if closed, err := state.LoadClosed(partition.Reader()); err != nil {
 		panic(fmt.Errorf("read whether a led partition is closed: %w", err)) // the disk failed
 	} else if closed != nil {
 		w.closedAt = closed.Sequence
 	}
-	if src.HasPredecessors() {
+	if partition.HasPredecessors() {
 		d.predecessors = &predecessorCheck{d: d, kick: make(chan struct{}, 1)}
 	}
 	return d
@@ -271,7 +271,7 @@ func (d *Dispatcher) advanceCursor() {
 	if !d.window.advance() {
 		return
 	}
-	d.src.SetCursor(d.window.cursor)
+	d.partition.SetCursor(d.window.cursor)
 	if d.window.behind {
 		d.wake()
 	}

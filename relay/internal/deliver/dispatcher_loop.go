@@ -68,7 +68,7 @@ func (d *Dispatcher) nextRound() time.Duration {
 }
 
 func (d *Dispatcher) findBacklogs() error {
-	webhooks, err := state.BacklogWebhooks(d.src.Reader())
+	webhooks, err := state.BacklogWebhooks(d.partition.Reader())
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (d *Dispatcher) spill() {
 	}
 	e.mu.Unlock()
 	for _, dl := range deliveries {
-		d.src.RecordOutcome(backlogOutcome(dl, dl.lane.webhook, dl.parked))
+		d.partition.RecordOutcome(backlogOutcome(dl, dl.lane.webhook, dl.parked))
 	}
 	for _, dl := range inFlight {
 		d.spillInFlight(dl, backlogOutcome(dl, dl.lane.webhook, false))
@@ -137,12 +137,12 @@ func (d *Dispatcher) spill() {
 // spillInFlight writes a row for a delivery that is being attempted, so that the cursor can pass it. The attempt's
 // outcome is recorded after the row.
 func (d *Dispatcher) spillInFlight(dl *delivery, row *relay.Outcome) {
-	d.src.RecordOutcome(row)
+	d.partition.RecordOutcome(row)
 	d.engine.mu.Lock()
 	held := dl.endRow()
 	d.engine.mu.Unlock()
 	if held != nil {
-		d.src.RecordOutcome(held)
+		d.partition.RecordOutcome(held)
 	}
 }
 
@@ -194,7 +194,7 @@ func (d *Dispatcher) loadWindow() error {
 	if !ready {
 		return nil
 	}
-	events, open, err := state.ReadUnfinished(d.src.Reader(), after, loadAtOnce)
+	events, open, err := state.ReadUnfinished(d.partition.Reader(), after, loadAtOnce)
 	if err != nil {
 		return err
 	}

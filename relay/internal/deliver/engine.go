@@ -18,10 +18,10 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -30,7 +30,7 @@ import (
 type Registry interface {
 	Webhook(ordinal uint32) *relay.Webhook
 	// Match appends the webhooks that an event goes to. Deliveries use it for system events.
-	Match(dst []relay.Target, store uint32, eventType string, channels []string, customer string) []relay.Target
+	Match(dst []relay.Target, tenant uint32, eventType string, channels []string, customer string) []relay.Target
 	// Chain returns a webhook's plugins at a revision. Revision returns the revision for an event that is accepted now.
 	Chain(ordinal, revision uint32) []relay.ResolvedPlugin
 	Revision(ordinal uint32) uint32
@@ -50,15 +50,15 @@ type Plugins interface {
 	Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult)
 	// RunExclusive runs a function that calls plugins outside of a delivery. One function runs at a time, and tenants
 	// take turns. It returns the error of run, the error of ctx, or an error if the tenant has too many calls waiting.
-	RunExclusive(ctx context.Context, store uint32, run func() error) error
+	RunExclusive(ctx context.Context, tenant uint32, run func() error) error
 }
 
 // Options configure an Engine. Fields are required unless their comment names a default.
 type Options struct {
 	Registry Registry
-	Keys     request.Keys
-	FieldAAD func(store uint32, webhookID, field string) []byte
-	Client   request.Client
+	Keys     sender.Keys
+	FieldAAD func(tenant uint32, webhookID, field string) []byte
+	Client   sender.Client
 	NodeID   string
 	Plugins  Plugins
 	// TenantName returns the tenant's name as plugins see it.
@@ -88,9 +88,9 @@ type Options struct {
 	// was already disabled or could not be.
 	Disable func(ordinal uint32, reason string) bool
 	// Down is called when webhook.failing or webhook.disabled is raised for a webhook; nil: nothing is. It must not block.
-	Down func(h *relay.Webhook, since time.Time)
+	Down func(w *relay.Webhook, since time.Time)
 	// Quarantine pauses a webhook until its plugins are changed or the crashing version is released.
-	Quarantine func(h *relay.Webhook, q relay.Quarantine)
+	Quarantine func(w *relay.Webhook, q relay.Quarantine)
 	// Peers are the other nodes of the cluster. If it is nil, this node owns the quota of every webhook.
 	Peers quota.Peers
 	// Metrics observes the results of attempts; nil: nothing does.
@@ -125,8 +125,8 @@ type Engine struct {
 	unwatch func()
 	stats   counters
 
-	requests request.Preparer
-	chains   *chains.Scheduler
+	requests sender.Preparer
+	chains   *pluginchain.Scheduler
 
 	// mu guards all fields from workers to outages, and everything that dispatchers, lanes and endpoints share.
 	mu         sync.Mutex
@@ -149,8 +149,8 @@ func New(opt Options) *Engine {
 		bounds:     windowBounds,
 		leading:    map[*Dispatcher]bool{},
 		handedOver: map[*Dispatcher]bool{},
-		requests:   request.Preparer{Keys: opt.Keys, FieldAAD: opt.FieldAAD, TenantName: opt.TenantName, Settings: opt.Settings, PublicURL: opt.PublicURL, Mail: opt.Mail, Tokens: token.NewCache(opt.Client.Do)},
-		chains:     chains.New(opt.Plugins.Run, opt.Now),
+		requests:   sender.Preparer{Keys: opt.Keys, FieldAAD: opt.FieldAAD, TenantName: opt.TenantName, Settings: opt.Settings, PublicURL: opt.PublicURL, Mail: opt.Mail, Tokens: token.NewCache(opt.Client.Do)},
+		chains:     pluginchain.New(opt.Plugins.Run, opt.Now),
 		endpoints:  map[uint32]*endpoint{},
 		outages:    outages{},
 		quit:       make(chan struct{}),
@@ -288,8 +288,8 @@ func (e *Engine) Stats() Stats {
 
 // StartDispatcher starts delivering the events of a partition that this node leads in a term. Before it returns it
 // reads only a few rows; everything else is read in the background.
-func (e *Engine) StartDispatcher(src state.LeaderPartition, term uint64) state.Dispatcher {
-	d := newDispatcher(e, src)
+func (e *Engine) StartDispatcher(partition state.LeaderPartition, term uint64) state.Dispatcher {
+	d := newDispatcher(e, partition)
 	e.mu.Lock()
 	e.leading[d] = true
 	e.mu.Unlock()

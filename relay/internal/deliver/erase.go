@@ -62,17 +62,17 @@ func (l *lane) removeEvent(sequence uint64) (deliveries []*delivery) {
 }
 
 // includes reports whether an event is erased, including since it was read.
-func (er *erasures) includes(ev *windowEvent) bool {
-	if er.recent[ev.sequence] {
+func (e *erasures) includes(ev *windowEvent) bool {
+	if e.recent[ev.sequence] {
 		ev.erased, ev.body = true, nil
 	}
 	return ev.erased
 }
 
 // cancel lets the next round record a delivery of an erased event as cancelled.
-func (er *erasures) cancel(l *lane, dl *delivery) {
+func (e *erasures) cancel(l *lane, dl *delivery) {
 	dl.lane = l
-	er.cancels = append(er.cancels, dl)
+	e.cancels = append(e.cancels, dl)
 }
 
 // cancelErased records the deliveries of erased events as cancelled.
@@ -82,7 +82,7 @@ func (d *Dispatcher) cancelErased() {
 	d.erasures.cancels = nil
 	d.engine.mu.Unlock()
 	for _, dl := range deliveries {
-		d.src.RecordOutcome(&relay.Outcome{
+		d.partition.RecordOutcome(&relay.Outcome{
 			Sequence:   dl.sequence,
 			Webhook:    dl.lane.webhook,
 			EventType:  dl.eventType,

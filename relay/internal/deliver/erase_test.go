@@ -35,7 +35,7 @@ func TestEraseAndResendUnderLoad(t *testing.T) {
 		case <-r.Context().Done():
 		}
 	})
-	hooks := []*relay.Webhook{
+	webhooks := []*relay.Webhook{
 		s.subscribe(fast.URL, nil),
 		s.subscribe(slow.URL, func(webhook *relay.Webhook) { webhook.MaxInFlight = 1 }),
 		s.subscribe(broken.URL, func(webhook *relay.Webhook) { webhook.MaxRetries = 1 }),
@@ -47,7 +47,7 @@ func TestEraseAndResendUnderLoad(t *testing.T) {
 	erased := map[uint64]bool{}
 	var changing sync.WaitGroup
 	for first := uint64(1); first <= events; first += 60 {
-		s.publish(60, hooks...)
+		s.publish(60, webhooks...)
 		for sequence := first; sequence < first+60; sequence++ {
 			if sequence%5 != 0 {
 				continue
@@ -60,7 +60,7 @@ func TestEraseAndResendUnderLoad(t *testing.T) {
 				})
 			}
 			changing.Go(func() {
-				for _, webhook := range []*relay.Webhook{hooks[0], late} {
+				for _, webhook := range []*relay.Webhook{webhooks[0], late} {
 					if _, err := s.Service.Events.Resend(ctx, webhook, 0, sequence, false); err != nil {
 						t.Error(err)
 					}
@@ -74,9 +74,9 @@ func TestEraseAndResendUnderLoad(t *testing.T) {
 	}
 	changing.Wait()
 	s.allSettled(events, func(e *relay.Event, d state.Delivery) bool {
-		return d.Webhook == hooks[3].Ordinal && !erased[e.Sequence]
+		return d.Webhook == webhooks[3].Ordinal && !erased[e.Sequence]
 	})
-	free := *hooks[3]
+	free := *webhooks[3]
 	free.Paused = false
 	s.put(&free)
 	s.allSettled(events, func(*relay.Event, state.Delivery) bool { return false })
@@ -91,7 +91,7 @@ func TestEraseAndResendUnderLoad(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, d := range deliveries {
-			ended := d.State == relay.Succeeded || d.State == relay.Dead && d.Webhook == hooks[2].Ordinal
+			ended := d.State == relay.Succeeded || d.State == relay.Dead && d.Webhook == webhooks[2].Ordinal
 			if !ended && (d.State != relay.Cancelled || !erased[sequence]) ||
 				sequence%5 == 0 && !erased[sequence] && len(deliveries) != 5 {
 				t.Errorf("event %d: %+v of %d", sequence, d, len(deliveries))

@@ -29,12 +29,12 @@ func (a *attempt) onFailure(o *relay.Outcome, w *relay.Webhook, dl *delivery, se
 		a.maybeDisable(o, w, now)
 	}
 	if s := health.Streak; health.RaiseFailing {
-		addNotice(o, systemevent.Failing(e.opt.Registry, w, o, s.Failures, s.First, now))
+		addSystemEvent(o, systemevent.Failing(e.opt.Registry, w, o, s.Failures, s.First, now))
 		e.noteDown(w, s.First)
 	}
 	if o.State == relay.Dead {
 		of := &relay.Event{Store: dl.tenant, ID: dl.id, Type: dl.eventType, OrderingKey: dl.orderingKey}
-		addNotice(
+		addSystemEvent(
 			o,
 			systemevent.Dead(e.opt.Registry, w, o, of, fmt.Sprintf("the last of %d attempts failed", o.Attempt), now),
 		)
@@ -66,7 +66,7 @@ func (a *attempt) maybeDisable(o *relay.Outcome, w *relay.Webhook, now time.Time
 		relay.FormatTime(since.Unix()),
 	)
 	if e.opt.Disable(w.Ordinal, reason) && !relay.Reserved(o.EventType) {
-		addNotice(o, systemevent.Disabled(e.opt.Registry, w, reason, now))
+		addSystemEvent(o, systemevent.Disabled(e.opt.Registry, w, reason, now))
 		e.noteDown(w, since)
 	}
 }
@@ -85,7 +85,7 @@ func (e *Engine) failingSince(w *relay.Webhook) (since time.Time, err error) {
 	var readers []state.Reader
 	e.mu.Lock()
 	for d := range e.leading {
-		readers = d.src.Partitions() // the same for every dispatcher
+		readers = d.partition.Partitions() // the same for every dispatcher
 		break
 	}
 	e.mu.Unlock()
@@ -112,8 +112,8 @@ func (e *Engine) failingSince(w *relay.Webhook) (since time.Time, err error) {
 	return time.UnixMilli(first), nil
 }
 
-// addNotice adds a system event to an outcome, unless it is nil because no webhook subscribes to it.
-func addNotice(o *relay.Outcome, e *relay.Event) {
+// addSystemEvent adds a system event to an outcome, unless it is nil because no webhook subscribes to it.
+func addSystemEvent(o *relay.Outcome, e *relay.Event) {
 	if e != nil {
 		o.SystemEvents = append(o.SystemEvents, e)
 	}

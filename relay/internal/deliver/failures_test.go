@@ -14,15 +14,15 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// noticeReceiver receives system events and keeps their data.
-type noticeReceiver struct {
+// systemEventReceiver receives system events and keeps their data.
+type systemEventReceiver struct {
 	*receiver
-	mu      sync.Mutex
-	notices []map[string]any
+	mu           sync.Mutex
+	systemEvents []map[string]any
 }
 
-func newNoticeReceiver(t *testing.T) *noticeReceiver {
-	e := &noticeReceiver{}
+func newSystemEventReceiver(t *testing.T) *systemEventReceiver {
+	e := &systemEventReceiver{}
 	e.receiver = newReceiver(t, func(_ http.ResponseWriter, r *http.Request, body []byte, _ int) {
 		var x struct {
 			Event string
@@ -35,16 +35,16 @@ func newNoticeReceiver(t *testing.T) *noticeReceiver {
 		x.Data["event_type"] = x.Event
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		e.notices = append(e.notices, x.Data)
+		e.systemEvents = append(e.systemEvents, x.Data)
 	})
 	return e
 }
 
 // ofType returns the data of all received events of a type.
-func (n *noticeReceiver) ofType(event string) (found []map[string]any) {
+func (n *systemEventReceiver) ofType(event string) (found []map[string]any) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, h := range n.notices {
+	for _, h := range n.systemEvents {
 		if h["event_type"] == event {
 			found = append(found, h)
 		}
@@ -56,17 +56,17 @@ func (n *noticeReceiver) ofType(event string) (found []map[string]any) {
 func TestDeadLetterRaisesOneEvent(t *testing.T) {
 	s := newTestNode(t)
 	down := newReceiver(t, status(500))
-	notices := newNoticeReceiver(t)
+	systemEvents := newSystemEventReceiver(t)
 	w := s.subscribe(down.URL+"?token=secret", func(w *relay.Webhook) { w.MaxRetries = 2; w.Name = "Orders" })
-	s.subscribe(notices.URL, func(w *relay.Webhook) { w.Events = []string{"delivery.dead"} })
+	s.subscribe(systemEvents.URL, func(w *relay.Webhook) { w.Events = []string{"delivery.dead"} })
 	unreachable := s.subscribe(
 		down.URL,
 		func(w *relay.Webhook) { w.Events = []string{"delivery.dead"}; w.MaxRetries = 1 },
 	)
 	ids := s.publish(3, w)
-	s.eventually(func() bool { return len(notices.ofType("delivery.dead")) == 3 })
+	s.eventually(func() bool { return len(systemEvents.ofType("delivery.dead")) == 3 })
 	reported := map[string]bool{}
-	for _, n := range notices.ofType("delivery.dead") {
+	for _, n := range systemEvents.ofType("delivery.dead") {
 		id := n["event_id"].(string)
 		reported[id] = true
 		if n["webhook_id"] != w.ID || n["webhook_name"] != "Orders" || n["webhook_url"] != down.URL ||
@@ -84,7 +84,7 @@ func TestDeadLetterRaisesOneEvent(t *testing.T) {
 	}
 	s.eventually(func() bool { return len(s.failures(unreachable)) == 3 && s.engine.Stats().InFlight == 0 })
 	s.restart()
-	if n := len(notices.ofType("delivery.dead")); n != 3 {
+	if n := len(systemEvents.ofType("delivery.dead")); n != 3 {
 		t.Errorf("%d system events for 3 dead letters", n)
 	}
 }
@@ -93,16 +93,16 @@ func TestDeadLetterRaisesOneEvent(t *testing.T) {
 func TestSystemEventsSurviveRestart(t *testing.T) {
 	s := newTestNode(t)
 	down := newReceiver(t, status(500))
-	notices := newNoticeReceiver(t)
+	systemEvents := newSystemEventReceiver(t)
 	w := s.subscribe(down.URL, func(w *relay.Webhook) { w.MaxRetries = 1 })
-	ear := s.subscribe(notices.URL, func(w *relay.Webhook) { w.Events = []string{"delivery.dead"}; w.Paused = true })
+	ear := s.subscribe(systemEvents.URL, func(w *relay.Webhook) { w.Events = []string{"delivery.dead"}; w.Paused = true })
 	s.publish(5, w)
 	s.eventually(func() bool { return len(s.failures(w)) == 5 })
 	s.restart()
 	again := *s.Registry.Webhook(ear.Ordinal)
 	again.Paused = false
 	s.put(&again)
-	s.eventually(func() bool { return len(notices.ofType("delivery.dead")) == 5 })
+	s.eventually(func() bool { return len(systemEvents.ofType("delivery.dead")) == 5 })
 }
 
 // A webhook that only fails raises webhook.failing once, until an attempt succeeds.
@@ -114,9 +114,9 @@ func TestFailingWebhookRaisesOneEvent(t *testing.T) {
 			w.WriteHeader(503)
 		}
 	})
-	notices := newNoticeReceiver(t)
+	systemEvents := newSystemEventReceiver(t)
 	webhook := s.subscribe(down.URL, func(webhook *relay.Webhook) { webhook.MaxRetries = 1; webhook.MaxInFlight = 1 })
-	s.subscribe(notices.URL, func(webhook *relay.Webhook) { webhook.Events = []string{"webhook.failing"} })
+	s.subscribe(systemEvents.URL, func(webhook *relay.Webhook) { webhook.Events = []string{"webhook.failing"} })
 	s.publish(25, webhook)
 	s.eventually(func() bool { return len(s.failures(webhook)) == 25 })
 	if s.engine.Quotas.Health(webhook.Ordinal).Status != "" {
@@ -131,8 +131,8 @@ func TestFailingWebhookRaisesOneEvent(t *testing.T) {
 	) {
 		t.Errorf("breaker_open: %q", reason)
 	}
-	s.eventually(func() bool { return len(notices.ofType("webhook.failing")) > 0 })
-	n := notices.ofType("webhook.failing")
+	s.eventually(func() bool { return len(systemEvents.ofType("webhook.failing")) > 0 })
+	n := systemEvents.ofType("webhook.failing")
 	if len(n) != 1 || n[0]["webhook_id"] != webhook.ID || n[0]["failed_attempts"] != 26.0 ||
 		n[0]["last_response_code"] != 503.0 {
 		t.Errorf("wrong data: %v", n)
@@ -148,12 +148,12 @@ func TestFailingWebhookRaisesOneEvent(t *testing.T) {
 func TestDisablingRaisesEvent(t *testing.T) {
 	s := newTestNode(t)
 	gone := newReceiver(t, status(410))
-	notices := newNoticeReceiver(t)
+	systemEvents := newSystemEventReceiver(t)
 	w := s.subscribe(gone.URL, nil)
-	s.subscribe(notices.URL, func(w *relay.Webhook) { w.Events = []string{"webhook.disabled"} })
+	s.subscribe(systemEvents.URL, func(w *relay.Webhook) { w.Events = []string{"webhook.disabled"} })
 	s.publish(1, w)
-	s.eventually(func() bool { return len(notices.ofType("webhook.disabled")) == 1 })
-	if n := notices.ofType("webhook.disabled")[0]; n["webhook_id"] != w.ID ||
+	s.eventually(func() bool { return len(systemEvents.ofType("webhook.disabled")) == 1 })
+	if n := systemEvents.ofType("webhook.disabled")[0]; n["webhook_id"] != w.ID ||
 		n["reason"] != "the receiver answered 410 Gone" {
 		t.Errorf("wrong data: %v", n)
 	}
@@ -170,10 +170,10 @@ func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
 			w.WriteHeader(500)
 		}
 	})
-	notices := newNoticeReceiver(t)
+	systemEvents := newSystemEventReceiver(t)
 	began := time.Now().Add(-time.Minute).Unix()
 	webhook := s.subscribe(down.URL, func(webhook *relay.Webhook) { webhook.MaxRetries, webhook.UpdatedAt = 1, began })
-	s.subscribe(notices.URL, func(webhook *relay.Webhook) { webhook.Events = []string{"webhook.disabled"} })
+	s.subscribe(systemEvents.URL, func(webhook *relay.Webhook) { webhook.Events = []string{"webhook.disabled"} })
 	still := func() bool { return s.engine.Stats().InFlight == 0 }
 	// fail makes n attempts fail at a time and reports whether the webhook was disabled. If the breaker is open, n must
 	// be 1, for the probe.
@@ -203,7 +203,7 @@ func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
 	if reason := <-s.disabled; !strings.Contains(reason, "every attempt since ") {
 		t.Errorf("the reason: %q", reason)
 	}
-	s.eventually(func() bool { return len(notices.ofType("webhook.disabled")) == 1 })
+	s.eventually(func() bool { return len(systemEvents.ofType("webhook.disabled")) == 1 })
 	on := *s.Registry.Webhook(webhook.Ordinal)
 	on.DisabledReason, on.UpdatedAt = "", s.now().Unix()
 	webhook = s.put(&on)
@@ -213,7 +213,7 @@ func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
 	s.Close(t) // before the clock moves, because a running node would probe and disable the webhook itself
 	s.clockOffset.Store(int64(11*day + time.Hour))
 	s.open() // waiting deliveries are tried again
-	s.eventually(func() bool { return len(notices.ofType("webhook.disabled")) == 2 && still() })
+	s.eventually(func() bool { return len(systemEvents.ofType("webhook.disabled")) == 2 && still() })
 	on = *s.Registry.Webhook(webhook.Ordinal)
 	on.DisabledReason = ""
 	healthy.Store(true) // first, because a waiting delivery is tried at once

@@ -79,14 +79,14 @@ func TestLeaderChangeDuringSlowAttempt(t *testing.T) {
 	}
 }
 
-// blockedSource holds back successful outcomes of a webhook until it is released.
-type blockedSource struct {
+// blockedPartition holds back successful outcomes of a webhook until it is released.
+type blockedPartition struct {
 	state.LeaderPartition
 	webhook                   *atomic.Uint32
 	ended, release, persisted chan struct{}
 }
 
-func (b blockedSource) RecordOutcome(o *relay.Outcome) {
+func (b blockedPartition) RecordOutcome(o *relay.Outcome) {
 	switch {
 	case o.State == relay.Succeeded && o.Webhook == b.webhook.Load():
 		close(b.ended)
@@ -100,13 +100,13 @@ func (b blockedSource) RecordOutcome(o *relay.Outcome) {
 // An attempt that has ended gets no retry row at a leader change, even if its outcome is still being recorded.
 func TestLeaderChangeAfterResponse(t *testing.T) {
 	s := newTestNode(t)
-	h := blockedSource{
+	h := blockedPartition{
 		webhook: &atomic.Uint32{}, ended: make(chan struct{}), release: make(chan struct{}), persisted: make(chan struct{}),
 	}
-	s.wrapSource = func(src state.LeaderPartition) state.LeaderPartition { h.LeaderPartition = src; return h }
+	s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { h.LeaderPartition = partition; return h }
 	s.restart()
-	answer, taken := make(chan struct{}), newReceiver(t, nil)
-	slow := newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) { <-answer })
+	respond, taken := make(chan struct{}), newReceiver(t, nil)
+	slow := newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) { <-respond })
 	a, b := s.subscribe(taken.URL, nil), s.subscribe(slow.URL, nil)
 	h.webhook.Store(a.Ordinal)
 	id := s.publish(1, a, b)[0]
@@ -129,14 +129,14 @@ func TestLeaderChangeAfterResponse(t *testing.T) {
 	if all := s.states(id); all[0].State != relay.Succeeded {
 		t.Errorf("%+v", all)
 	}
-	close(answer)
+	close(respond)
 }
 
 // A node that prepares to stop waits for slow receivers and serves the others meanwhile. Then it starts nothing more.
 func TestDrainWaitsForSlowReceivers(t *testing.T) {
 	s := newTestNode(t)
-	answer, quick := make(chan struct{}), newReceiver(t, nil)
-	slow := newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) { <-answer })
+	respond, quick := make(chan struct{}), newReceiver(t, nil)
+	slow := newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) { <-respond })
 	a, b := s.subscribe(quick.URL, nil), s.subscribe(slow.URL, func(w *relay.Webhook) { w.MaxInFlight = 2 })
 	s.publish(1, b)
 	s.eventually(func() bool { n, _ := slow.count(); return n == 1 })
@@ -148,7 +148,7 @@ func TestDrainWaitsForSlowReceivers(t *testing.T) {
 		return s.engine.draining || s.engine.endpoints[b.Ordinal].draining
 	})
 	s.awaitState(s.publish(1, a, b)[0], relay.Succeeded)
-	close(answer)
+	close(respond)
 	<-over
 	late := s.publish(1, a, b)[0]
 	s.restart()

@@ -65,28 +65,28 @@ func newEngine(opt *replica.Options, using *replica.Consumers, change func(*Opti
 }
 
 // starter implements replica.Deliveries.
-type starter func(src state.LeaderPartition, term uint64) state.Dispatcher
+type starter func(partition state.LeaderPartition, term uint64) state.Dispatcher
 
-func (s starter) StartDispatcher(src state.LeaderPartition, term uint64) state.Dispatcher {
-	return s(src, term)
+func (s starter) StartDispatcher(partition state.LeaderPartition, term uint64) state.Dispatcher {
+	return s(partition, term)
 }
 
 // testNode is a complete single node without the API.
 type testNode struct {
 	*replicatest.Instance
-	t           testing.TB
-	fs          vfs.FS
-	engine      *Engine
-	disabled    chan string
-	quarantined chan string
-	plugins     script
-	bounds      *bounds
-	wrapSource  func(state.LeaderPartition) state.LeaderPartition
-	clockOffset atomic.Int64 // clock error of the node, in ns
-	resumed     atomic.Int64 // Options.Resumed, in unix ms
-	published   atomic.Int64
-	revisions   atomic.Uint32
-	life        *life // replaces the network and checks the node; nil: real requests
+	t             testing.TB
+	fs            vfs.FS
+	engine        *Engine
+	disabled      chan string
+	quarantined   chan string
+	plugins       script
+	bounds        *bounds
+	wrapPartition func(state.LeaderPartition) state.LeaderPartition
+	clockOffset   atomic.Int64 // clock error of the node, in ns
+	resumed       atomic.Int64 // Options.Resumed, in unix ms
+	published     atomic.Int64
+	revisions     atomic.Uint32
+	life          *life // replaces the network and checks the node; nil: real requests
 }
 
 func newTestNode(t testing.TB) *testNode {
@@ -99,12 +99,12 @@ func newTestNode(t testing.TB) *testNode {
 // closedNode returns a node that open starts.
 func closedNode(t testing.TB, fs vfs.FS) *testNode {
 	s := &testNode{
-		t:           t,
-		fs:          fs,
-		disabled:    make(chan string, 10),
-		quarantined: make(chan string, 10),
-		plugins:     script{},
-		wrapSource:  func(src state.LeaderPartition) state.LeaderPartition { return src },
+		t:             t,
+		fs:            fs,
+		disabled:      make(chan string, 10),
+		quarantined:   make(chan string, 10),
+		plugins:       script{},
+		wrapPartition: func(partition state.LeaderPartition) state.LeaderPartition { return partition },
 	}
 	s.Instance = &replicatest.Instance{Attach: s.attachEngine}
 	return s
@@ -119,8 +119,8 @@ func (t *testNode) open() {
 // attachEngine is a replicatest.Attach.
 func (t *testNode) attachEngine(opt *replica.Options, _ *replica.Service, using *replica.Consumers) (detach func()) {
 	client := wire.New(wire.Options{Policy: destination.Policy{AllowLoopback: destination.AllowLoopback}})
-	lead := starter(func(src state.LeaderPartition, term uint64) state.Dispatcher {
-		return t.engine.StartDispatcher(t.wrapSource(src), term)
+	lead := starter(func(partition state.LeaderPartition, term uint64) state.Dispatcher {
+		return t.engine.StartDispatcher(t.wrapPartition(partition), term)
 	})
 	t.engine = newEngine(opt, using, func(o *Options) {
 		o.Client, o.Plugins, o.Now = client, t.plugins, t.now
@@ -293,7 +293,7 @@ type receiver struct {
 	seen map[string]int
 }
 
-func newReceiver(t testing.TB, answer func(w http.ResponseWriter, r *http.Request, body []byte, nth int)) *receiver {
+func newReceiver(t testing.TB, respond func(w http.ResponseWriter, r *http.Request, body []byte, nth int)) *receiver {
 	rc := &receiver{seen: map[string]int{}}
 	rc.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -302,8 +302,8 @@ func newReceiver(t testing.TB, answer func(w http.ResponseWriter, r *http.Reques
 		rc.seen[id]++
 		n := rc.seen[id]
 		rc.mu.Unlock()
-		if answer != nil {
-			answer(w, r, body, n)
+		if respond != nil {
+			respond(w, r, body, n)
 		}
 	}))
 	t.Cleanup(rc.Close)

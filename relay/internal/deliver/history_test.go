@@ -28,10 +28,10 @@ type question struct {
 	read    bool
 }
 
-type answer int
+type respond int
 
 const (
-	fresh answer = iota
+	fresh respond = iota
 	duplicate
 	conflict
 	unanswered // it may take effect at any later time
@@ -46,7 +46,7 @@ const none = -1
 var idModel = porcupine.Model{
 	Init: func() any { return none },
 	Step: func(was, in, out any) (bool, any) {
-		has, q, a := was.(int), in.(question), out.(answer)
+		has, q, a := was.(int), in.(question), out.(respond)
 		switch {
 		case q.read:
 			return a == missing && has == none || a >= there && int(a-there) == has, has
@@ -71,7 +71,7 @@ func (h *history) begin() int64 {
 	return h.clock
 }
 
-func (h *history) add(call int64, id string, q question, a answer) {
+func (h *history) add(call int64, id string, q question, a respond) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.clock++
@@ -108,7 +108,7 @@ func (h *history) found(call int64, id string, e *relay.Event) {
 		if _, err := fmt.Sscanf(string(e.Data), `{"content":%d}`, &content); err != nil {
 			panic(err)
 		}
-		a = there + answer(content)
+		a = there + respond(content)
 	}
 	h.add(call, id, question{read: true}, a)
 }
@@ -144,7 +144,7 @@ func TestHistoryModelRejectsImpossibleAnswers(t *testing.T) {
 	publish, read := question{content: 0}, question{read: true}
 	for name, c := range map[string]struct {
 		first, second question
-		a, b          answer
+		a, b          respond
 		legal         bool
 	}{
 		"published twice":                       {publish, publish, fresh, duplicate, true},

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
@@ -31,13 +31,13 @@ type lane struct {
 	ordering          *orderQueues // nil: the webhook is not ordered
 	pace              pace
 
-	chains     chains.Queue          // has a lock of its own
+	chains     pluginchain.Queue     // has a lock of its own
 	chainsDone queue.Ring[*delivery] // in flight; their chain has run and they wait for a worker
 
-	broken         atomic.Pointer[relay.Plugin]    // has failed and was corrected; used without a lock
-	prepared       atomic.Pointer[request.Webhook] // used without a lock
-	badVersion     atomic.Pointer[relay.Webhook]   // could not be prepared, which was logged; used without a lock
-	evidenceBudget tokenBucket
+	broken        atomic.Pointer[relay.Plugin]   // has failed and was corrected; used without a lock
+	prepared      atomic.Pointer[sender.Webhook] // used without a lock
+	badVersion    atomic.Pointer[relay.Webhook]  // could not be prepared, which was logged; used without a lock
+	detailsBudget tokenBucket
 }
 
 // refresh applies the current version of the webhook. The lane of a deleted webhook is not paused, so its deliveries
@@ -49,7 +49,7 @@ func (l *lane) refresh() {
 		l.endpoint.configure(w)
 		l.setOrdered(w.Ordered)
 	} else {
-		l.deleted = l.d.src.Deleted(l.webhook)
+		l.deleted = l.d.partition.Deleted(l.webhook)
 		l.paused = !l.deleted
 	}
 	l.updateMaintenance()
@@ -94,7 +94,7 @@ func (l *lane) blocked() bool {
 	return l.paused || !l.deleted && l.endpoint.mustWait(l.d.engine.opt.Now())
 }
 
-func (l *lane) runnable() bool {
+func (l *lane) canStart() bool {
 	switch {
 	case l.d.stopped:
 		return false
@@ -114,7 +114,7 @@ const leaseRetry = 100 * time.Millisecond
 
 // hasLease reports whether no other node can be making the lane's attempts. If not, it schedules the lane again later.
 func (l *lane) hasLease() bool {
-	if l.d.src.HasLease() {
+	if l.d.partition.HasLease() {
 		return true
 	}
 	l.endpoint.wakeAt(l.d.engine.opt.Now().Add(leaseRetry))
@@ -180,7 +180,7 @@ func (l *lane) finish(dl *delivery) {
 }
 
 // prepare returns the webhook ready for sending, and prepares it again if it has changed. It returns nil if that fails.
-func (l *lane) prepare(w *relay.Webhook) *request.Webhook {
+func (l *lane) prepare(w *relay.Webhook) *sender.Webhook {
 	if ready := l.prepared.Load(); ready != nil && l.d.engine.requests.Current(ready, w.Version) {
 		return ready
 	}

@@ -9,19 +9,21 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// uncertainSource is a partition that may have no leader lease.
-type uncertainSource struct {
+// uncertainPartition is a partition that may have no leader lease.
+type uncertainPartition struct {
 	state.LeaderPartition
 	in *atomic.Bool
 }
 
-func (u uncertainSource) HasLease() bool { return !u.in.Load() && u.LeaderPartition.HasLease() }
+func (u uncertainPartition) HasLease() bool { return !u.in.Load() && u.LeaderPartition.HasLease() }
 
 // No attempt starts while another node may be making it. Waiting deliveries start when the lease is back.
 func TestNoAttemptWithoutLeaderLease(t *testing.T) {
 	s := newTestNode(t)
 	var doubt atomic.Bool
-	s.wrapSource = func(src state.LeaderPartition) state.LeaderPartition { return uncertainSource{src, &doubt} }
+	s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition {
+		return uncertainPartition{partition, &doubt}
+	}
 	s.restart()
 	rc := newReceiver(t, nil)
 	w := s.subscribe(rc.URL, nil)
@@ -39,8 +41,8 @@ func TestNoAttemptWithoutLeaderLease(t *testing.T) {
 // deliver the event twice.
 func TestEventReadBeforeItsEntryIsSentOnce(t *testing.T) {
 	s := newTestNode(t)
-	asked, answer := make(chan struct{}, 10), make(chan struct{})
-	rc := newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) { asked <- struct{}{}; <-answer })
+	asked, respond := make(chan struct{}, 10), make(chan struct{})
+	rc := newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) { asked <- struct{}{}; <-respond })
 	id := s.publish(1, s.subscribe(rc.URL, nil))[0]
 	<-asked
 	e, err := state.LoadEvent(s.Service.Partitions.ReadLocal()[0], 1)
@@ -54,7 +56,7 @@ func TestEventReadBeforeItsEntryIsSentOnce(t *testing.T) {
 	}
 	s.engine.mu.Unlock()
 	leading[0].Applied(&state.Result{Events: []*relay.Event{e}})
-	close(answer)
+	close(respond)
 	s.awaitState(id, relay.Succeeded)
 	s.eventually(func() bool { st := s.engine.Stats(); return st.Queued+st.InFlight+st.WindowEvents == 0 })
 	if _, n := rc.count(); n != 1 {

@@ -13,8 +13,8 @@ import (
 func (l *life) subscribeOne() {
 	w := l.put(&relay.Webhook{
 		Store:          1,
-		ID:             fmt.Sprintf("hook-%d", len(l.model.hooks)),
-		URL:            fmt.Sprintf("http://127.0.0.1:%d", 1000+len(l.model.hooks)%3),
+		ID:             fmt.Sprintf("hook-%d", len(l.model.webhooks)),
+		URL:            fmt.Sprintf("http://127.0.0.1:%d", 1000+len(l.model.webhooks)%3),
 		Events:         []string{"*"},
 		Active:         true,
 		TimeoutSeconds: 4,
@@ -25,31 +25,31 @@ func (l *life) subscribeOne() {
 		Secret:         sealed(secretA),
 	})
 	l.model.mu.Lock()
-	l.model.hooks[w.Ordinal] = &subscription{receiver: "well"}
+	l.model.webhooks[w.Ordinal] = &subscription{receiver: "well"}
 	l.model.mu.Unlock()
-	l.hooks = append(l.hooks, w.Ordinal)
+	l.webhooks = append(l.webhooks, w.Ordinal)
 	l.syncModel(w.Ordinal)
 }
 
 // attachSieve gives the first webhook a plugin, which exists only in the registry.
 func (l *life) attachSieve() {
-	first := l.hooks[0]
+	first := l.webhooks[0]
 	l.model.mu.Lock()
-	l.model.hooks[first].drops = true
+	l.model.webhooks[first].drops = true
 	l.model.mu.Unlock()
 	l.attach(l.Registry.Webhook(first), "sieve")
 }
 
 func (l *life) deleteOne() {
-	ordinal := l.hooks[1+l.rng.IntN(len(l.hooks)-1)]
+	ordinal := l.webhooks[1+l.rng.IntN(len(l.webhooks)-1)]
 	l.model.mu.Lock()
-	h := l.model.hooks[ordinal]
+	h := l.model.webhooks[ordinal]
 	h.changing, h.deleted = true, true
 	l.model.mu.Unlock()
 	if err := l.Service.Changes.DeleteWebhook(context.Background(), 1, h.ID); err != nil {
 		l.t.Error(err)
 	}
-	l.hooks = slices.DeleteFunc(l.hooks, func(o uint32) bool { return o == ordinal })
+	l.webhooks = slices.DeleteFunc(l.webhooks, func(o uint32) bool { return o == ordinal })
 	synctest.Wait()
 	l.model.mu.Lock()
 	h.changing = false
@@ -81,7 +81,7 @@ func (l *life) changeOne() {
 func (l *life) turnReceiver() {
 	l.model.mu.Lock()
 	defer l.model.mu.Unlock()
-	l.model.hooks[l.one()].receiver = []string{
+	l.model.webhooks[l.one()].receiver = []string{
 		"well", "well", "flaky", "flaky", "down", "busy", "slow", "hangs", "gone",
 	}[l.rng.IntN(9)]
 }

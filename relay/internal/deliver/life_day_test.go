@@ -29,7 +29,7 @@ func TestDay(t *testing.T) {
 			}
 			usage = append(usage, l.footprint())
 			l.replaySome()
-			for _, ordinal := range l.hooks { // enable those that answered 410
+			for _, ordinal := range l.webhooks { // enable those that answered 410
 				l.change(ordinal, func(w *relay.Webhook) { w.DisabledReason = "" })
 			}
 			l.model.compare(l.Service.Partitions.ReadLocal()[0])

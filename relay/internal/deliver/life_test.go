@@ -46,12 +46,12 @@ func TestLife(t *testing.T) {
 // life is a node with a model that checks it, and its receivers.
 type life struct {
 	*testNode
-	model *model
-	seed  uint64
-	rng   *rand.Rand
-	disk  *vfs.MemFS
-	hooks []uint32 // not deleted
-	sent  int      // number of events
+	model    *model
+	seed     uint64
+	rng      *rand.Rand
+	disk     *vfs.MemFS
+	webhooks []uint32 // not deleted
+	sent     int      // number of events
 }
 
 func newLife(t *testing.T, seed uint64) *life {
@@ -82,12 +82,12 @@ func (l *life) join(o *Options, lead starter) starter {
 	m.node++
 	node := m.node
 	o.Client, o.Disable = receivers{l, node}, l.disable
-	return func(src state.LeaderPartition, term uint64) state.Dispatcher {
+	return func(partition state.LeaderPartition, term uint64) state.Dispatcher {
 		m.mu.Lock()
-		m.begin(src.Reader())
+		m.begin(partition.Reader())
 		m.stopped = time.Time{}
 		m.mu.Unlock()
-		return watched{lead(src, term), m, node}
+		return watched{lead(partition, term), m, node}
 	}
 }
 
@@ -128,23 +128,23 @@ func (r receivers) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	if !q.test {
 		m.starts(q)
 	}
-	does := m.hooks[q.webhook].receiver
+	does := m.webhooks[q.webhook].receiver
 	m.mu.Unlock()
 	lot := rand.New(rand.NewPCG(r.seed^uint64(q.webhook)<<32, q.sequence<<8|uint64(q.attempt)))
-	took, answer := time.Duration(1+lot.IntN(20))*time.Millisecond, 200
+	took, respond := time.Duration(1+lot.IntN(20))*time.Millisecond, 200
 	switch does {
 	case "flaky":
-		answer = []int{200, 201, 500, 404}[lot.IntN(4)]
+		respond = []int{200, 201, 500, 404}[lot.IntN(4)]
 	case "down":
-		answer = 500
+		respond = 500
 	case "busy":
-		answer, resp.RetryAfter = 503, "2"
+		respond, resp.RetryAfter = 503, "2"
 	case "slow":
 		took = time.Duration(500+lot.IntN(3000)) * time.Millisecond
 	case "hangs":
-		took, answer = req.Timeout, 599
+		took, respond = req.Timeout, 599
 	case "gone":
-		answer = 410
+		respond = 410
 	}
 	time.Sleep(took)
 	m.mu.Lock()
@@ -153,12 +153,12 @@ func (r receivers) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 		return errDead
 	}
 	if !q.test {
-		m.ends(q, answer)
+		m.ends(q, respond)
 	}
-	if answer == 599 {
+	if respond == 599 {
 		return &wire.Error{Code: wire.CodeTimeout, Detail: "the time ran out"}
 	}
-	resp.Status = answer
+	resp.Status = respond
 	return nil
 }
 
@@ -208,7 +208,7 @@ func (l *life) step() {
 		l.turnReceiver()
 	case n == 19:
 		l.subscribeOne()
-	case n == 20 && len(l.hooks) > 2:
+	case n == 20 && len(l.webhooks) > 2:
 		l.deleteOne()
 	case n < 23:
 		l.replaySome()
@@ -242,7 +242,7 @@ func (l *life) draw() (events []state.NewEvent) {
 			},
 		}
 		binary.BigEndian.PutUint64(e.Digest[:], uint64(l.sent))
-		for _, ordinal := range l.hooks {
+		for _, ordinal := range l.webhooks {
 			if w := l.Registry.Webhook(ordinal); w.AcceptsEvents() && l.rng.IntN(2) == 0 {
 				e.Event.Targets = append(
 					e.Event.Targets,
@@ -274,7 +274,7 @@ func (l *life) acknowledge(events []state.NewEvent, node int) {
 // change updates a webhook. Until that is done, the model accepts the old and the new version.
 func (l *life) change(ordinal uint32, fn func(*relay.Webhook)) {
 	l.model.mu.Lock()
-	h := l.model.hooks[ordinal]
+	h := l.model.webhooks[ordinal]
 	h.changing = true
 	l.model.mu.Unlock()
 	for {
@@ -299,10 +299,10 @@ func (l *life) syncModel(ordinal uint32) {
 	m := l.model
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	h := m.hooks[ordinal]
+	h := m.webhooks[ordinal]
 	if now := l.Registry.Webhook(ordinal); now.Ordered && h.Webhook != nil && !h.Ordered {
 		for p, f := range m.deliveries {
-			f.startedUnordered = f.startedUnordered || p.webhook == ordinal && (f.inFlight || f.answer != 0)
+			f.startedUnordered = f.startedUnordered || p.webhook == ordinal && (f.inFlight || f.respond != 0)
 		}
 	}
 	h.Webhook, h.changing, h.started = l.Registry.Webhook(ordinal), false, nil
@@ -312,7 +312,7 @@ func (l *life) syncModel(ordinal uint32) {
 // disable is Options.Disable.
 func (l *life) disable(ordinal uint32, reason string) bool {
 	l.model.mu.Lock()
-	l.model.hooks[ordinal].changing = true
+	l.model.webhooks[ordinal].changing = true
 	l.model.mu.Unlock()
 	w := l.Registry.Webhook(ordinal)
 	if w == nil || !w.AcceptsEvents() {
@@ -324,7 +324,7 @@ func (l *life) disable(ordinal uint32, reason string) bool {
 	return err == nil
 }
 
-func (l *life) one() uint32 { return l.hooks[l.rng.IntN(len(l.hooks))] }
+func (l *life) one() uint32 { return l.webhooks[l.rng.IntN(len(l.webhooks))] }
 
 // stop restarts the node in an orderly way.
 func (l *life) stop() {
@@ -370,20 +370,20 @@ func (l *life) revive() {
 func (l *life) restarted() {
 	l.attachSieve()
 	synctest.Wait()
-	for _, ordinal := range l.hooks {
+	for _, ordinal := range l.webhooks {
 		l.syncModel(ordinal)
 	}
 }
 
 // end makes all receivers healthy and checks that every delivery becomes final.
 func (l *life) end() {
-	for _, ordinal := range l.hooks {
+	for _, ordinal := range l.webhooks {
 		l.model.mu.Lock()
-		l.model.hooks[ordinal].receiver = "well"
+		l.model.webhooks[ordinal].receiver = "well"
 		l.model.mu.Unlock()
 	}
 	time.Sleep(5 * time.Second) // the last answer may have been 410
-	for _, ordinal := range l.hooks {
+	for _, ordinal := range l.webhooks {
 		l.change(
 			ordinal,
 			func(w *relay.Webhook) { w.Active, w.Paused, w.DisabledReason, w.RateLimit = true, false, "", nil },
@@ -407,7 +407,7 @@ func (l *life) end() {
 	l.engine.mu.Lock()
 	defer l.engine.mu.Unlock()
 	for ordinal := range l.engine.endpoints {
-		if !slices.Contains(l.hooks, ordinal) {
+		if !slices.Contains(l.webhooks, ordinal) {
 			l.t.Errorf("webhook %d was deleted, but its endpoint was kept", ordinal)
 		}
 	}

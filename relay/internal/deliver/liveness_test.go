@@ -12,7 +12,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -21,43 +21,43 @@ import (
 
 // newEngineWithoutWorkers returns an engine without workers and without slots for plugin chains, so that a test can
 // take the next delivery itself. All webhooks send to one host.
-func newEngineWithoutWorkers(perHost int, hooks ...relay.Webhook) (*Engine, map[uint32]*relay.Webhook) {
+func newEngineWithoutWorkers(perHost int, webhooks ...relay.Webhook) (*Engine, map[uint32]*relay.Webhook) {
 	all := map[uint32]*relay.Webhook{}
-	for i, w := range hooks {
+	for i, w := range webhooks {
 		w.Store, w.Ordinal, w.URL, w.Active = 1, uint32(i), "http://127.0.0.1:1000", true
 		all[w.Ordinal] = &w
 	}
 	e := &Engine{
-		opt:        Options{Registry: hookMap{hooks: all}, MaxInFlight: 100, MaxPerHost: perHost, Now: time.Now},
+		opt:        Options{Registry: webhookMap{webhooks: all}, MaxInFlight: 100, MaxPerHost: perHost, Now: time.Now},
 		bounds:     windowBounds,
 		leading:    map[*Dispatcher]bool{},
 		handedOver: map[*Dispatcher]bool{},
 		endpoints:  map[uint32]*endpoint{},
 		closed:     true,
-		chains:     &chains.Scheduler{}, // without slots
+		chains:     &pluginchain.Scheduler{}, // without slots
 	}
 	e.capacity = capacity{opt: &e.opt, hosts: map[string]*semaphore{}}
 	e.Quotas = quota.New(quota.Options{Webhook: e.opt.Registry.Webhook, Now: time.Now})
 	return e, all
 }
 
-// hookMap is a Registry that only looks up webhooks.
-type hookMap struct {
+// webhookMap is a Registry that only looks up webhooks.
+type webhookMap struct {
 	Registry
-	hooks map[uint32]*relay.Webhook
+	webhooks map[uint32]*relay.Webhook
 }
 
-func (h hookMap) Webhook(ordinal uint32) *relay.Webhook { return h.hooks[ordinal] }
+func (h webhookMap) Webhook(ordinal uint32) *relay.Webhook { return h.webhooks[ordinal] }
 
-// leasedSource is a state.LeaderPartition that only has a leader lease.
-type leasedSource struct{ state.LeaderPartition }
+// leasedPartition is a state.LeaderPartition that only has a leader lease.
+type leasedPartition struct{ state.LeaderPartition }
 
-func (leasedSource) HasLease() bool { return true }
+func (leasedPartition) HasLease() bool { return true }
 
 func (e *Engine) leadPartition() *Dispatcher {
 	return &Dispatcher{
 		engine:          e,
-		src:             leasedSource{},
+		partition:       leasedPartition{},
 		lanes:           map[uint32]*lane{},
 		needMaintenance: map[*lane]bool{},
 		kick:            make(chan struct{}, 1),
@@ -69,9 +69,9 @@ func (e *Engine) leadPartition() *Dispatcher {
 // waitForEachOther gives 20 webhooks one delivery each, for a host with one slot. The first delivery has ended, so the
 // next endpoint has been woken.
 func waitForEachOther(t *testing.T) (*Engine, *Dispatcher, map[uint32]*relay.Webhook) {
-	e, hooks := newEngineWithoutWorkers(1, slices.Repeat([]relay.Webhook{{MaxInFlight: 1}}, 20)...)
+	e, webhooks := newEngineWithoutWorkers(1, slices.Repeat([]relay.Webhook{{MaxInFlight: 1}}, 20)...)
 	d := e.leadPartition()
-	for ordinal := range uint32(len(hooks)) {
+	for ordinal := range uint32(len(webhooks)) {
 		d.lane(ordinal).add(&delivery{windowEvent: &windowEvent{sequence: uint64(ordinal)}})
 	}
 	under := e.nextDelivery()
@@ -79,16 +79,16 @@ func waitForEachOther(t *testing.T) (*Engine, *Dispatcher, map[uint32]*relay.Web
 		t.Fatal("more than one attempt at a time")
 	}
 	e.finishDelivery(under)
-	return e, d, hooks
+	return e, d, webhooks
 }
 
 // An endpoint that was woken for a free host slot but can't use it passes the slot on, even if nothing else is in
 // flight to the host.
 func TestFreeHostSlotGoesToEndpointThatCanUseIt(t *testing.T) {
-	e, d, hooks := waitForEachOther(t)
-	last := uint32(len(hooks) - 1)
+	e, d, webhooks := waitForEachOther(t)
+	last := uint32(len(webhooks) - 1)
 	for ordinal := range last {
-		hooks[ordinal].Paused = true
+		webhooks[ordinal].Paused = true
 		d.lanes[ordinal].refresh()
 	}
 	if dl := e.nextDelivery(); dl == nil || dl.lane.webhook != last {
@@ -97,10 +97,10 @@ func TestFreeHostSlotGoesToEndpointThatCanUseIt(t *testing.T) {
 }
 
 func TestEndpointThatMovedFreesHostSlot(t *testing.T) {
-	e, d, hooks := waitForEachOther(t)
-	moved := *hooks[1]
+	e, d, webhooks := waitForEachOther(t)
+	moved := *webhooks[1]
 	moved.URL = "http://127.0.0.1:2000"
-	hooks[1] = &moved
+	webhooks[1] = &moved
 	d.lanes[1].refresh()
 	for range 2 { // the one that moved, and the next one
 		if e.nextDelivery() == nil {
@@ -111,9 +111,9 @@ func TestEndpointThatMovedFreesHostSlot(t *testing.T) {
 
 // An endpoint that was woken for a host slot passes it on if it may not use another slot of the node.
 func TestHostSlotSkipsEndpointAtNodeLimit(t *testing.T) {
-	e, hooks := newEngineWithoutWorkers(2, slices.Repeat([]relay.Webhook{{MaxInFlight: 8}}, 5)...)
+	e, webhooks := newEngineWithoutWorkers(2, slices.Repeat([]relay.Webhook{{MaxInFlight: 8}}, 5)...)
 	e.opt.MaxInFlight = 4
-	hooks[3].URL, hooks[4].URL = "http://127.0.0.1:2000", "http://127.0.0.1:3000"
+	webhooks[3].URL, webhooks[4].URL = "http://127.0.0.1:2000", "http://127.0.0.1:3000"
 	d := e.leadPartition()
 	add := func(ordinal uint32) { d.lane(ordinal).add(&delivery{windowEvent: &windowEvent{sequence: 1}}) }
 	add(0)
@@ -180,7 +180,7 @@ func TestDeletedWebhookCancelsOnEveryNode(t *testing.T) {
 	startTestCluster(t, func(r *testCluster) {
 		h := r.subscribe("gone", func(h *watchedWebhook) {
 			h.Retry = relay.Retry{InitialDelayMS: 60_000, MaxDelayMS: 60_000, Multiplier: 1}
-			h.answer = func() (int, string, time.Duration) { return 500, "", time.Millisecond }
+			h.respond = func() (int, string, time.Duration) { return 500, "", time.Millisecond }
 		})
 		time.Sleep(15 * time.Second) // leaders have moved to their preferred nodes
 		n := r.Nodes["n1"].Service
@@ -457,12 +457,12 @@ func TestBacklogContinuesAfterPause(t *testing.T) {
 	w := s.subscribe(newReceiver(t, nil).URL, func(w *relay.Webhook) { w.Paused = true })
 	ids := s.publish(2, w)
 	s.awaitState(ids[1], relay.Backlog)
-	s.wrapSource = func(src state.LeaderPartition) state.LeaderPartition {
+	s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition {
 		resumed := *w
 		resumed.Paused = false
 		s.Registry.Put(&resumed)
 		s.engine.Quotas.Limits(w.Ordinal).Pause(w.URL, s.now().Add(300*time.Millisecond))
-		return src
+		return partition
 	}
 	s.restart()
 	s.awaitState(ids[1], relay.Succeeded)

@@ -93,7 +93,7 @@ type modelDelivery struct {
 	startedUnordered bool  // in flight when its webhook became ordered
 	inFlight         bool
 	notes            []string  // everything that happened, for error messages
-	answer           int       // status of the last attempt if its outcome is not committed; 0: none
+	respond          int       // status of the last attempt if its outcome is not committed; 0: none
 	answered         time.Time // time of that answer
 }
 
@@ -119,7 +119,7 @@ type model struct {
 	node       int // counts the starts of the node
 	stopped    time.Time
 	deliveries map[deliveryKey]*modelDelivery
-	hooks      map[uint32]*subscription
+	webhooks   map[uint32]*subscription
 	events     map[uint64]*relay.Event
 	ids        map[string]uint64
 	erased     map[uint64]bool
@@ -133,7 +133,7 @@ func newModel(t *testing.T, retention time.Duration) *model {
 		rules:      readRules(t),
 		retention:  retention,
 		deliveries: map[deliveryKey]*modelDelivery{},
-		hooks:      map[uint32]*subscription{},
+		webhooks:   map[uint32]*subscription{},
 		events:     map[uint64]*relay.Event{},
 		ids:        map[string]uint64{},
 		erased:     map[uint64]bool{},
@@ -207,7 +207,7 @@ func (m *model) learn(e *relay.Event) {
 func (m *model) outcomeCommitted(o *relay.Outcome) {
 	p := deliveryKey{o.Sequence, o.Webhook}
 	f := m.transition(p, o.State)
-	h := m.hooks[o.Webhook]
+	h := m.webhooks[o.Webhook]
 	if o.State == relay.Backlog {
 		return // an attempt may be in flight
 	}
@@ -215,18 +215,18 @@ func (m *model) outcomeCommitted(o *relay.Outcome) {
 	if o.Attempt > 0 && !expired && o.State != relay.Cancelled && o.Attempt != f.attempts+1 {
 		m.fail("delivery %v: the outcome of attempt %d follows that of attempt %d", p, o.Attempt, f.attempts)
 	}
-	failed := f.answer >= 300 || h.drops && f.answer == 0 && strings.HasPrefix(o.Error, relay.PluginError)
+	failed := f.respond >= 300 || h.drops && f.respond == 0 && strings.HasPrefix(o.Error, relay.PluginError)
 	because := false
 	switch o.State {
 	case relay.Succeeded:
-		because = f.answer/100 == 2
+		because = f.respond/100 == 2
 	case relay.Retrying:
 		because = failed
 	case relay.Dead:
 		tried := failed && !o.Probe && o.Attempt > 0 && o.Attempt <= h.mostTried
 		because = tried || expired && time.Since(time.UnixMilli(o.AcceptedAt)) >= m.retention
 	case relay.Filtered:
-		because = h.drops && f.answer == 0
+		because = h.drops && f.respond == 0
 	case relay.Cancelled:
 		because = h.deleted || m.erased[o.Sequence]
 	}
@@ -236,13 +236,13 @@ func (m *model) outcomeCommitted(o *relay.Outcome) {
 	if !o.Probe {
 		f.attempts = max(f.attempts, o.Attempt)
 	}
-	f.answer = 0
+	f.respond = 0
 }
 
 // begin takes over the state that a node finds when it starts to lead. The model may have missed the last entries, but
 // each found state must be able to follow the known one.
 func (m *model) begin(r state.Reader) {
-	for _, h := range m.hooks {
+	for _, h := range m.webhooks {
 		h.inFlight, h.started = 0, nil // limits are reset, because their use is not known
 	}
 	found := map[deliveryKey]state.Delivery{}
@@ -257,7 +257,7 @@ func (m *model) begin(r state.Reader) {
 			m.fail("delivery %v changed from state %d to %d over a restart", p, f.state, d.State)
 		}
 		// A node that stops records the attempts that ended while it drained.
-		if f.answer/100 == 2 && f.answered.Before(m.stopped.Add(stopTime)) && d.State != relay.Succeeded &&
+		if f.respond/100 == 2 && f.answered.Before(m.stopped.Add(stopTime)) && d.State != relay.Succeeded &&
 			d.State != relay.Replaying &&
 			!m.erased[p.sequence] {
 			m.fail(
@@ -360,7 +360,7 @@ func (m *model) read(head []byte) (r received) {
 	r.id, r.event, r.test = header.Get("webhook-id"), header.Get("X-Webhook-Event"), header.Get("X-Webhook-Test") != ""
 	r.attempt, _ = strconv.Atoi(header.Get("X-Webhook-Attempt"))
 	r.sequence = m.ids[r.id]
-	for ordinal, h := range m.hooks {
+	for ordinal, h := range m.webhooks {
 		if h.ID == header.Get("X-Webhook-ID") {
 			r.webhook = ordinal
 		}
@@ -370,7 +370,7 @@ func (m *model) read(head []byte) (r received) {
 
 // starts checks that a request may be sent now.
 func (m *model) starts(r received) {
-	f, h, now := m.deliveries[r.deliveryKey], m.hooks[r.webhook], time.Now()
+	f, h, now := m.deliveries[r.deliveryKey], m.webhooks[r.webhook], time.Now()
 	if f == nil {
 		m.fail("delivery %v is sent, but was never committed", r.deliveryKey)
 		f = &modelDelivery{}
@@ -381,8 +381,8 @@ func (m *model) starts(r received) {
 		m.fail("delivery %v is sent again in state %d", r.deliveryKey, f.state)
 	case f.inFlight:
 		m.fail("delivery %v is sent twice at once", r.deliveryKey)
-	case f.answer != 0:
-		m.fail("delivery %v is sent again before the outcome of its response %d is committed", r.deliveryKey, f.answer)
+	case f.respond != 0:
+		m.fail("delivery %v is sent again before the outcome of its response %d is committed", r.deliveryKey, f.respond)
 	case r.attempt != f.attempts+1:
 		m.fail("delivery %v is sent as attempt %d after attempt %d", r.deliveryKey, r.attempt, f.attempts)
 	case now.UnixMilli() < f.due:
@@ -448,9 +448,9 @@ func (s *subscription) starts(m *model, r received, f *modelDelivery, now time.T
 }
 
 // ends records the answer of the receiver.
-func (m *model) ends(r received, answer int) {
+func (m *model) ends(r received, respond int) {
 	f := m.deliveries[r.deliveryKey]
-	f.note("answer %d", answer)
-	f.inFlight, f.answer, f.answered = false, answer, time.Now()
-	m.hooks[r.webhook].inFlight--
+	f.note("answer %d", respond)
+	f.inFlight, f.respond, f.answered = false, respond, time.Now()
+	m.webhooks[r.webhook].inFlight--
 }

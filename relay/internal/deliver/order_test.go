@@ -19,7 +19,7 @@ import (
 // keyedLife returns a life with a webhook that fn has changed.
 func keyedLife(t *testing.T, fn func(*relay.Webhook)) (*life, *relay.Webhook) {
 	l := newLife(t, 1)
-	ordinal := l.hooks[1]
+	ordinal := l.webhooks[1]
 	l.change(ordinal, func(w *relay.Webhook) {
 		w.Retry = relay.Retry{InitialDelayMS: 60_000, MaxDelayMS: 60_000, Multiplier: 1}
 		w.MaxRetries = 5
@@ -31,7 +31,7 @@ func keyedLife(t *testing.T, fn func(*relay.Webhook)) (*life, *relay.Webhook) {
 func (l *life) receiver(w *relay.Webhook, does string) {
 	l.model.mu.Lock()
 	defer l.model.mu.Unlock()
-	l.model.hooks[w.Ordinal].receiver = does
+	l.model.webhooks[w.Ordinal].receiver = does
 }
 
 // When a webhook becomes ordered, new events don't wait for an attempt in flight. If that attempt fails, events that
@@ -90,10 +90,10 @@ func TestRetryInFlightWhenWebhookBecomesOrdered(t *testing.T) {
 	})
 }
 
-// delayedSource records outcomes a moment after the attempt has ended.
-type delayedSource struct{ state.LeaderPartition }
+// delayedPartition records outcomes a moment after the attempt has ended.
+type delayedPartition struct{ state.LeaderPartition }
 
-func (s delayedSource) RecordOutcome(o *relay.Outcome) {
+func (s delayedPartition) RecordOutcome(o *relay.Outcome) {
 	go func() {
 		time.Sleep(time.Millisecond)
 		s.LeaderPartition.RecordOutcome(o)
@@ -106,7 +106,7 @@ func TestModelAcceptsAttemptFromBeforeOrdering(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = false, 1 })
 		defer l.Close(t)
-		l.wrapSource = func(src state.LeaderPartition) state.LeaderPartition { return delayedSource{src} }
+		l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return delayedPartition{partition} }
 		l.stop()
 		l.receiver(w, "slow")
 		l.keyed(w, 0, 1, "k")
@@ -121,8 +121,8 @@ func TestModelAcceptsAttemptFromBeforeOrdering(t *testing.T) {
 // in its first read, and must still send it first.
 func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 	s := newTestNode(t)
-	var src state.LeaderPartition
-	s.wrapSource = func(led state.LeaderPartition) state.LeaderPartition { src = led; return led }
+	var partition state.LeaderPartition
+	s.wrapPartition = func(led state.LeaderPartition) state.LeaderPartition { partition = led; return led }
 	s.restart()
 	var mu sync.Mutex
 	var came []string
@@ -153,7 +153,7 @@ func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 			},
 		})
 	}
-	src.RecordOutcome(&relay.Outcome{
+	partition.RecordOutcome(&relay.Outcome{
 		Sequence:      loadAtOnce + 2,
 		Webhook:       w.Ordinal,
 		State:         relay.Backlog,
@@ -163,7 +163,7 @@ func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 	s.awaitState(ids[1], relay.Backlog)
 	s.Close(t)
 	close(hang)
-	s.wrapSource = func(led state.LeaderPartition) state.LeaderPartition {
+	s.wrapPartition = func(led state.LeaderPartition) state.LeaderPartition {
 		patient := *w // a timeout would repeat a request
 		patient.TimeoutSeconds = 60
 		s.Registry.Put(&patient)
@@ -182,8 +182,8 @@ func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 func TestWaitingKeysDelayNoOtherKey(t *testing.T) {
 	const keys = 2000
 	s := newTestNode(t)
-	var src state.LeaderPartition
-	s.wrapSource = func(led state.LeaderPartition) state.LeaderPartition { src = led; return led }
+	var partition state.LeaderPartition
+	s.wrapPartition = func(led state.LeaderPartition) state.LeaderPartition { partition = led; return led }
 	s.restart()
 	rc := newReceiver(t, nil)
 	w := s.subscribe(rc.URL, func(w *relay.Webhook) { w.Ordered, w.Active = true, false })
@@ -201,7 +201,7 @@ func TestWaitingKeysDelayNoOtherKey(t *testing.T) {
 	}
 	s.eventually(func() bool { return parked(keys) == relay.Backlog })
 	for i, key := range all[:keys-3] {
-		src.RecordOutcome(&relay.Outcome{
+		partition.RecordOutcome(&relay.Outcome{
 			Sequence:      uint64(i + 1),
 			Webhook:       w.Ordinal,
 			State:         relay.Retrying,
@@ -228,7 +228,7 @@ func TestModelLearnsResendFromBeforeCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = true, 8 })
 		defer l.Close(t)
-		l.wrapSource = func(src state.LeaderPartition) state.LeaderPartition { return lostSource{src} }
+		l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return lostSource{partition} }
 		l.stop()
 		l.receiver(w, "hangs")
 		l.keyed(w, 0, 1, "k")
@@ -251,7 +251,7 @@ func TestModelLearnsResendFromBeforeCrash(t *testing.T) {
 			t.Fatal(n, err)
 		}
 		l.crash()
-		l.wrapSource = func(src state.LeaderPartition) state.LeaderPartition { return src }
+		l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return partition }
 		l.receiver(w, "slow")
 		l.revive()
 		for _, id := range []string{"evt_1", "evt_missed"} {
@@ -265,13 +265,13 @@ func TestWebhookBecomesUnorderedWhileBacklogIsRead(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.Paused = true, true })
 		defer l.Close(t)
 		var reading atomic.Bool
-		l.wrapSource = func(src state.LeaderPartition) state.LeaderPartition {
-			return slowRows{src, 'q', func(rows int) {
+		l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition {
+			return slowRows{partition, 'q', func(rows int) {
 				if rows > 0 || !reading.CompareAndSwap(true, false) {
 					return
 				}
 				l.model.mu.Lock()
-				l.model.hooks[w.Ordinal].changing = true
+				l.model.webhooks[w.Ordinal].changing = true
 				l.model.mu.Unlock()
 				unordered := *l.Registry.Webhook(w.Ordinal)
 				unordered.Ordered = false

@@ -63,7 +63,7 @@ func (c *predecessorCheck) confirmGroups() (retry bool) {
 	if len(toCheck) == 0 {
 		return false
 	}
-	predecessors, err := d.src.Predecessors()
+	predecessors, err := d.partition.Predecessors()
 	if err != nil {
 		e.opt.Logger.Debug("failed to ask earlier partitions", "error", err)
 	}

@@ -49,7 +49,7 @@ func (d *Dispatcher) readOrderedRows() error {
 // findOrderedRows finds the ordering groups that have rows. Deliveries that were accepted meanwhile for such a group
 // get rows too, because they may belong before or behind the existing ones.
 func (l *lane) findOrderedRows() error {
-	groups, err := state.OrderingGroups(l.d.src.Reader(), l.webhook)
+	groups, err := state.OrderingGroups(l.d.partition.Reader(), l.webhook)
 	if err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ func (o *orderQueues) admitRow(q *orderQueue, dl *delivery) {
 
 // readGroup reads the first rows of an ordering group.
 func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
-	r, now := l.d.src.Reader(), l.d.clock.now().UnixMilli()
+	r, now := l.d.partition.Reader(), l.d.clock.now().UnixMilli()
 	rows, err := state.ReadOrderingGroup(r, l.webhook, group, limit)
 	if err != nil {
 		return groupRows{}, err

@@ -240,10 +240,10 @@ func TestRowWrittenDuringReadIsNotOvertaken(t *testing.T) {
 	s := newTestNode(t)
 	var mu sync.Mutex
 	var came []string
-	answer, asked := make(chan int), make(chan struct{}, 100)
+	respond, asked := make(chan int), make(chan struct{}, 100)
 	rc := newReceiver(t, func(w http.ResponseWriter, r *http.Request, body []byte, _ int) {
 		asked <- struct{}{}
-		if code, open := <-answer; open {
+		if code, open := <-respond; open {
 			w.WriteHeader(code)
 		} else {
 			mu.Lock()
@@ -257,13 +257,13 @@ func TestRowWrittenDuringReadIsNotOvertaken(t *testing.T) {
 	s.keyed(webhook, 0, 2, "k")
 	first := fmt.Sprintf("evt_%d", s.published.Load()-1)
 	<-asked
-	answer <- 500 // from now on the first event has a row
+	respond <- 500 // from now on the first event has a row
 	s.awaitState(first, relay.Retrying)
 	s.Close(t)
 	s.clockOffset.Add(int64(2 * time.Minute)) // the retry is due when the node is back
 	read := make(chan struct{}, 100)
-	s.wrapSource = func(src state.LeaderPartition) state.LeaderPartition {
-		return slowRows{src, 'l', func(int) {
+	s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition {
+		return slowRows{partition, 'l', func(int) {
 			s.eventually(func() bool { return s.spilling(webhook) == 0 })
 			read <- struct{}{}
 		}}
@@ -272,7 +272,7 @@ func TestRowWrittenDuringReadIsNotOvertaken(t *testing.T) {
 	<-read
 	<-asked // the first event is being sent
 	s.keyed(webhook, 2, 1, "k")
-	close(answer) // all requests succeed from now on
+	close(respond) // all requests succeed from now on
 	s.eventually(func() bool { mu.Lock(); defer mu.Unlock(); return len(came) == 3 })
 	last := s.published.Load()
 	if want := []string{first, fmt.Sprintf("evt_%d", last-1), fmt.Sprintf("evt_%d", last)}; !slices.Equal(came, want) {

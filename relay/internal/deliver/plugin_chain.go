@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
 
 // runChain runs the delivery's plugin chain, if it has one. It returns false if the chain has to wait. The delivery
 // then continues with ChainDone.
-func (a *attempt) runChain(dl *delivery, w *request.Webhook) (done bool) {
+func (a *attempt) runChain(dl *delivery, w *sender.Webhook) (done bool) {
 	e := a.engine
 	for {
 		if dl.chain.ChainResult == nil {
@@ -27,7 +27,7 @@ func (a *attempt) runChain(dl *delivery, w *request.Webhook) (done bool) {
 		if !e.takeCorrection(dl, dl.chain.Failed()) {
 			return true
 		}
-		dl.chain = chains.Result{}
+		dl.chain = pluginchain.Result{}
 	}
 }
 
@@ -53,7 +53,7 @@ func (e *Engine) takeCorrection(dl *delivery, failed int) bool {
 	}
 	r, webhook := e.opt.Registry, dl.lane.webhook
 	own, now := r.Chain(webhook, dl.revision), r.Revision(webhook)
-	if !chains.Corrects(r.Chain(webhook, now), own, failed) {
+	if !pluginchain.Corrects(r.Chain(webhook, now), own, failed) {
 		return false
 	}
 	dl.lane.broken.Store(own[failed].Plugin)
@@ -70,8 +70,8 @@ func (e *Engine) waitForChain(dl *delivery) {
 	e.capacity.wake(dl.host)
 }
 
-func chainCall(plugins []relay.ResolvedPlugin, dl *delivery, w *request.Webhook) chains.Call {
-	return chains.Call{Plugins: plugins, Shared: &dl.sharedResult, Input: relay.ChainInput{
+func chainCall(plugins []relay.ResolvedPlugin, dl *delivery, w *sender.Webhook) pluginchain.Call {
+	return pluginchain.Call{Plugins: plugins, Shared: &dl.sharedResult, Input: relay.ChainInput{
 		StoreName:   w.TenantName,
 		WebhookID:   w.ID,
 		WebhookName: w.Name,
@@ -84,8 +84,8 @@ func chainCall(plugins []relay.ResolvedPlugin, dl *delivery, w *request.Webhook)
 	}}
 }
 
-// PrepareChain implements chains.Delivery.
-func (dl *delivery) PrepareChain(call *chains.Call) bool {
+// PrepareChain implements pluginchain.Delivery.
+func (dl *delivery) PrepareChain(call *pluginchain.Call) bool {
 	e := dl.lane.d.engine
 	w := e.opt.Registry.Webhook(dl.lane.webhook)
 	if w == nil || w.DeliveriesPaused() {
@@ -99,8 +99,8 @@ func (dl *delivery) PrepareChain(call *chains.Call) bool {
 	return true
 }
 
-// ChainDone implements chains.Delivery. It returns the delivery to its lane, which continues it before others.
-func (dl *delivery) ChainDone(r chains.Result) {
+// ChainDone implements pluginchain.Delivery. It returns the delivery to its lane, which continues it before others.
+func (dl *delivery) ChainDone(r pluginchain.Result) {
 	e := dl.lane.d.engine
 	e.mu.Lock()
 	defer e.mu.Unlock()

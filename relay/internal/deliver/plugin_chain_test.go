@@ -93,7 +93,7 @@ func (t *testNode) configure(w *relay.Webhook, config string, names ...string) u
 }
 
 // log returns a webhook's attempts, oldest first, and their captured details.
-func (t *testNode) log(w *relay.Webhook) (all []relay.Attempt, evidence []*relay.AttemptDetails) {
+func (t *testNode) log(w *relay.Webhook) (all []relay.Attempt, details []*relay.AttemptDetails) {
 	t.t.Helper()
 	r := t.Service.Partitions.ReadLocal()[0]
 	err := state.Attempts(r, w.Ordinal, 0, 0, func(a *relay.Attempt) bool {
@@ -110,9 +110,9 @@ func (t *testNode) log(w *relay.Webhook) (all []relay.Attempt, evidence []*relay
 		if err != nil || row != nil && json.Unmarshal(row, v) != nil {
 			t.t.Fatalf("evidence %s: %v", row, err)
 		}
-		evidence = append(evidence, v)
+		details = append(details, v)
 	}
-	return all, evidence
+	return all, details
 }
 
 // The result of a chain shows at the receiver, in the state and in the attempt log.
@@ -123,7 +123,7 @@ func TestChainDecidesDelivery(t *testing.T) {
 		chain   []string
 		state   relay.State
 		tried   int
-		fault   string // error of the last attempt
+		err     string // error of the last attempt
 		body    string // end of the body that arrives
 		headers map[string]string
 		steps   string
@@ -151,7 +151,7 @@ func TestChainDecidesDelivery(t *testing.T) {
 			steps: "drop drop too small",
 		},
 		{
-			name: "failed", chain: []string{"fail"}, state: relay.Dead, tried: 3, fault: "plugin: fail@1: no rate",
+			name: "failed", chain: []string{"fail"}, state: relay.Dead, tried: 3, err: "plugin: fail@1: no rate",
 			steps: "fail error no rate",
 		},
 		{
@@ -160,7 +160,7 @@ func TestChainDecidesDelivery(t *testing.T) {
 		},
 		{
 			name: "deleted", chain: []string{"gone"}, state: relay.Dead, tried: 3,
-			fault: "plugin: gone: there is no such plugin",
+			err: "plugin: gone: there is no such plugin",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -216,22 +216,22 @@ func TestChainDecidesDelivery(t *testing.T) {
 			if !strings.HasSuffix(got, c.body) || len(came) != 0 {
 				t.Errorf("received %q and %d more", got, len(came))
 			}
-			attempts, evidence := s.log(w)
+			attempts, details := s.log(w)
 			if len(attempts) != c.tried {
 				t.Fatalf("%d attempts", len(attempts))
 			}
 			for i, a := range attempts {
-				if !a.HasDetails || evidence[i].Revision != revision ||
-					(evidence[i].Remote != "") != (a.StatusCode == 200) {
-					t.Errorf("attempt %d: %+v %+v", i+1, a, evidence[i])
+				if !a.HasDetails || details[i].Revision != revision ||
+					(details[i].Remote != "") != (a.StatusCode == 200) {
+					t.Errorf("attempt %d: %+v %+v", i+1, a, details[i])
 				}
 			}
 			last := attempts[c.tried-1]
-			if last.State != c.state || last.Error != c.fault {
+			if last.State != c.state || last.Error != c.err {
 				t.Errorf("the last attempt: %+v", last)
 			}
 			var steps []string
-			for _, step := range evidence[c.tried-1].Plugins {
+			for _, step := range details[c.tried-1].Plugins {
 				steps = append(steps, strings.TrimSpace(step.Name+" "+step.Decision+" "+step.Reason))
 			}
 			if got := strings.Join(steps, ", "); got != c.steps {
@@ -262,7 +262,7 @@ func TestChainResultIsReusedForSameChain(t *testing.T) {
 					wrong.Add(1)
 				}
 			})
-			var hooks []*relay.Webhook
+			var webhooks []*relay.Webhook
 			for i := range 32 {
 				w := s.subscribe(rc.URL, nil)
 				s.attach(w, "count")
@@ -275,9 +275,9 @@ func TestChainResultIsReusedForSameChain(t *testing.T) {
 						&relay.Chain{Webhook: w.Ordinal, Revision: s.revisions.Add(1) + 1, Plugins: chained.Plugins},
 					)
 				}
-				hooks = append(hooks, w)
+				webhooks = append(webhooks, w)
 			}
-			for _, id := range s.publish(1, hooks...) { // afterwards the lanes count as quick
+			for _, id := range s.publish(1, webhooks...) { // afterwards the lanes count as quick
 				s.eventually(func() bool {
 					return !slices.ContainsFunc(
 						s.states(id),
@@ -286,7 +286,7 @@ func TestChainResultIsReusedForSameChain(t *testing.T) {
 				})
 			}
 			before := calls.Load()
-			id := s.publish(1, hooks...)[0]
+			id := s.publish(1, webhooks...)[0]
 			s.eventually(func() bool {
 				return !slices.ContainsFunc(
 					s.states(id),
@@ -315,16 +315,16 @@ func TestReusedResultKeepsLaneQuick(t *testing.T) {
 	defer close(release)
 	s.plugins["hangs"] = func(*relay.ChainInput, []byte) relay.ChainResult { <-release; return relay.ChainResult{} }
 	rc := newReceiver(t, nil)
-	var hooks []*relay.Webhook
+	var webhooks []*relay.Webhook
 	for range 32 {
 		w := s.subscribe(rc.URL, nil)
 		s.attach(w, "quick")
-		hooks = append(hooks, w)
+		webhooks = append(webhooks, w)
 	}
 	slow := s.subscribe(rc.URL, nil)
 	s.attach(slow, "hangs")
 	deliver := func() {
-		id := s.publish(1, hooks...)[0]
+		id := s.publish(1, webhooks...)[0]
 		s.eventually(func() bool {
 			return !slices.ContainsFunc(s.states(id), func(d state.Delivery) bool { return d.State != relay.Succeeded })
 		})
@@ -387,9 +387,9 @@ func TestDeliveryUsesChainOfItsRevision(t *testing.T) {
 		t.Fatalf("sent %d: %v", n, err)
 	}
 	s.awaitState(id, relay.Succeeded)
-	attempts, evidence := s.log(webhook)
+	attempts, details := s.log(webhook)
 	want := []uint32{old, old, now, now, old, old, now, now, old, old, now}
-	for i, v := range evidence {
+	for i, v := range details {
 		if v.Revision != want[i] || !attempts[i].HasDetails {
 			t.Errorf("attempt %d used revision %d, want %d", i, v.Revision, want[i])
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -21,7 +21,7 @@ func TestCrashingPluginIsQuarantined(t *testing.T) {
 		if fixed.Load() {
 			return relay.ChainResult{}
 		}
-		if calls.Add(1) > chains.MaxCrashes {
+		if calls.Add(1) > pluginchain.MaxCrashes {
 			<-stopped // how many crash before the webhook is paused depends on timing
 		}
 		return breaks(in, body)
@@ -40,7 +40,7 @@ func TestCrashingPluginIsQuarantined(t *testing.T) {
 		return err == nil && len(waiting) > 0 && s.engine.Stats().InFlight == 0
 	})
 	attempts, _ := s.log(w)
-	if len(attempts) > chains.MaxCrashes+max(2, runtime.GOMAXPROCS(0)) {
+	if len(attempts) > pluginchain.MaxCrashes+max(2, runtime.GOMAXPROCS(0)) {
 		t.Errorf("%d attempts before the webhook was paused", len(attempts))
 	}
 	fixed.Store(true)
@@ -98,11 +98,11 @@ func TestWaitingDeliveriesTakeCorrectedPlugin(t *testing.T) {
 	if n := crashes.Load(); n < 1 || n > int64(w.MaxInFlight) {
 		t.Errorf("the old plugin was called %d times", n)
 	}
-	attempts, evidence := s.log(w)
+	attempts, details := s.log(w)
 	if len(attempts) != len(ids) {
 		t.Errorf("%d attempts for %d deliveries", len(attempts), len(ids))
 	}
-	for i, v := range evidence {
+	for i, v := range details {
 		if now := s.Registry.Revision(w.Ordinal); v.Revision != now || v.Plugins[0].Crashed {
 			t.Errorf("attempt %d names revision %d, want %d: %+v", i, v.Revision, now, v.Plugins)
 		}

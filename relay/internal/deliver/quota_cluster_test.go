@@ -20,9 +20,9 @@ import (
 // testCluster is three nodes with an engine each, and the receiver of their requests.
 type testCluster struct {
 	*replicatest.Cluster
-	engines map[string]*Engine // by node
-	mu      sync.Mutex
-	hooks   map[string]*watchedWebhook // by id
+	engines  map[string]*Engine // by node
+	mu       sync.Mutex
+	webhooks map[string]*watchedWebhook // by id
 }
 
 // watchedWebhook is a webhook with everything that its receiver saw. Guarded by testCluster.mu.
@@ -31,19 +31,19 @@ type watchedWebhook struct {
 	inFlight, most, succeeded int
 	starts                    []time.Time
 	ids                       []string // events in the order of their requests
-	answer                    func() (status int, retryAfter string, took time.Duration)
+	respond                   func() (status int, retryAfter string, took time.Duration)
 }
 
 // Do is the receiver of every webhook.
 func (t *testCluster) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	header := readHead(req.HeaderLines)
 	t.mu.Lock()
-	h := t.hooks[header.Get("X-Webhook-ID")]
+	h := t.webhooks[header.Get("X-Webhook-ID")]
 	h.ids = append(h.ids, header.Get("webhook-id"))
 	h.inFlight++
 	h.most = max(h.most, h.inFlight)
 	h.starts = append(h.starts, time.Now())
-	status, after, took := h.answer()
+	status, after, took := h.respond()
 	t.mu.Unlock()
 	time.Sleep(took)
 	t.mu.Lock()
@@ -59,7 +59,7 @@ func (t *testCluster) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 // startTestCluster runs a test with three nodes and four partitions.
 func startTestCluster(t *testing.T, fn func(r *testCluster)) {
 	t.Helper()
-	r := &testCluster{engines: map[string]*Engine{}, hooks: map[string]*watchedWebhook{}}
+	r := &testCluster{engines: map[string]*Engine{}, webhooks: map[string]*watchedWebhook{}}
 	replicatest.WithDeliveries(t, r.attachEngine, func(c *replicatest.Cluster) {
 		r.Cluster = c
 		fn(r)
@@ -92,14 +92,14 @@ func (t *testCluster) subscribe(id string, change func(*watchedWebhook)) *watche
 			Retry:          relay.Retry{InitialDelayMS: 300, MaxDelayMS: 1000, Multiplier: 2},
 			Secret:         sealed(secretA),
 		},
-		answer: func() (int, string, time.Duration) { return 200, "", 20 * time.Millisecond },
+		respond: func() (int, string, time.Duration) { return 200, "", 20 * time.Millisecond },
 	}
 	change(h)
 	var err error
 	if h.Webhook, err = t.Nodes["n1"].Service.Changes.PutWebhook(t.Context(), h.Webhook); err != nil {
 		t.Fatal(err)
 	}
-	t.hooks[id] = h
+	t.webhooks[id] = h
 	return h
 }
 
@@ -230,7 +230,7 @@ func TestBreakerHoldsAcrossNodes(t *testing.T) {
 	startTestCluster(t, func(r *testCluster) {
 		dead := true
 		h := r.subscribe("dead", func(h *watchedWebhook) {
-			h.answer = func() (int, string, time.Duration) {
+			h.respond = func() (int, string, time.Duration) {
 				if dead {
 					return 500, "", 50 * time.Millisecond
 				}
@@ -278,7 +278,7 @@ func TestRetryAfterHoldsOnEveryNode(t *testing.T) {
 	startTestCluster(t, func(r *testCluster) {
 		var asked time.Time
 		h := r.subscribe("busy", func(h *watchedWebhook) {
-			h.answer = func() (int, string, time.Duration) {
+			h.respond = func() (int, string, time.Duration) {
 				if len(h.starts) == 40 {
 					asked = time.Now().Add(20 * time.Millisecond)
 					return 503, "6", 20 * time.Millisecond
@@ -309,7 +309,7 @@ func TestOrderedDeliveriesReachRateLimit(t *testing.T) {
 	startTestCluster(t, func(r *testCluster) {
 		h := r.subscribe("line", func(h *watchedWebhook) {
 			h.Ordered, h.RateLimit = true, &relay.RateLimit{PerSecond: 60, Burst: 5}
-			h.answer = func() (int, string, time.Duration) { return 200, "", time.Millisecond }
+			h.respond = func() (int, string, time.Duration) { return 200, "", time.Millisecond }
 		})
 		time.Sleep(10 * time.Second)                                     // leaders have moved to their preferred nodes
 		for round, key := range []string{"a", "b", "c", "d", "e", "f"} { // these are in several partitions

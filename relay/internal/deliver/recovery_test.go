@@ -90,7 +90,7 @@ type recoveringReceiver struct {
 	over  int // requests that arrived while more were in flight than had succeeded before, plus one
 }
 
-func (r *recoveringReceiver) answer(w http.ResponseWriter, _ *http.Request, _ []byte, nth int) {
+func (r *recoveringReceiver) respond(w http.ResponseWriter, _ *http.Request, _ []byte, nth int) {
 	r.mu.Lock()
 	r.came++
 	if r.down {
@@ -130,10 +130,10 @@ func TestRecovery(t *testing.T) {
 			s := newTestNode(t)
 			s.bounds = &bounds{events: 2000, deliveries: 3000, bytes: 1 << 20, laneParked: 24}
 			var reads reads
-			s.wrapSource = func(src state.LeaderPartition) state.LeaderPartition { return counting{src, &reads} }
+			s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return counting{partition, &reads} }
 			s.restart()
 			watch := &recoveringReceiver{down: true, limit: 16, takes: 2 * time.Millisecond}
-			rc := newReceiver(t, watch.answer)
+			rc := newReceiver(t, watch.respond)
 			w := s.subscribe(rc.URL, func(w *relay.Webhook) {
 				w.MaxRetries, w.MaxInFlight, w.Retry = 50, watch.limit, relay.Retry{
 					InitialDelayMS: 500,

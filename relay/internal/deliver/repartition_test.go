@@ -44,7 +44,7 @@ func TestOrderHoldsAfterRepartitioning(t *testing.T) {
 	startTestCluster(t, func(r *testCluster) {
 		flaky := r.subscribe("flaky", func(h *watchedWebhook) { h.Ordered = true })
 		requests := 0
-		flaky.answer = func() (int, string, time.Duration) {
+		flaky.respond = func() (int, string, time.Duration) {
 			if requests++; requests%4 == 0 {
 				return http.StatusInternalServerError, "", time.Millisecond
 			}
@@ -52,12 +52,12 @@ func TestOrderHoldsAfterRepartitioning(t *testing.T) {
 		}
 		slow := r.subscribe("slow", func(h *watchedWebhook) { h.TimeoutSeconds = 30 })
 		// Keeps the cursor of its partition from advancing.
-		slow.answer = func() (int, string, time.Duration) { return http.StatusOK, "", 25 * time.Second }
+		slow.respond = func() (int, string, time.Duration) { return http.StatusOK, "", 25 * time.Second }
 		stuck := r.subscribe(
 			"stuck",
 			func(h *watchedWebhook) { h.Ordered, h.Retry.MaxDelayMS, h.Retry.InitialDelayMS = true, 60_000, 60_000 },
 		)
-		stuck.answer = func() (int, string, time.Duration) {
+		stuck.respond = func() (int, string, time.Duration) {
 			if len(stuck.ids) == 1 {
 				return http.StatusInternalServerError, "", time.Millisecond
 			}
@@ -132,7 +132,7 @@ func (t *testCluster) checkOrder(ids []string) {
 func TestReplayKeepsOrderAfterRepartitioning(t *testing.T) {
 	startTestCluster(t, func(r *testCluster) {
 		h := r.subscribe("letters", func(h *watchedWebhook) { h.Ordered, h.MaxRetries = true, 2 })
-		h.answer = func() (int, string, time.Duration) { return http.StatusInternalServerError, "", time.Millisecond }
+		h.respond = func() (int, string, time.Duration) { return http.StatusInternalServerError, "", time.Millisecond }
 		job := &relay.ReplayJob{ID: "job_1", Store: 1, Webhook: h.Ordinal, Kind: relay.JobReplay, PerSecond: 20}
 		for set := range 3 {
 			if set > 0 {
@@ -150,7 +150,7 @@ func TestReplayKeepsOrderAfterRepartitioning(t *testing.T) {
 		}
 		r.mu.Lock()
 		h.ids = nil
-		h.answer = func() (int, string, time.Duration) {
+		h.respond = func() (int, string, time.Duration) {
 			// The first attempt of each event fails.
 			if last := len(h.ids) - 1; slices.Index(h.ids, h.ids[last]) == last {
 				return http.StatusInternalServerError, "", time.Millisecond
@@ -190,8 +190,8 @@ func TestStopDoesNotWaitForPredecessors(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered = true })
 		defer l.Close(t)
 		before := silentPredecessors{called: make(chan struct{}, 1), over: make(chan struct{})}
-		l.wrapSource = func(src state.LeaderPartition) state.LeaderPartition {
-			return silentPredecessors{src, before.called, before.over}
+		l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition {
+			return silentPredecessors{partition, before.called, before.over}
 		}
 		l.stop()
 		l.keyed(w, 0, 1, "k")

@@ -77,7 +77,7 @@ func (d *Dispatcher) takeDueTimers() (err error) {
 		due, from, read := d.timers.beginRead(now)
 		e.mu.Unlock()
 		if read {
-			rows, upcoming, err := state.Timers(d.src.Reader(), from, now, timersAtOnce)
+			rows, upcoming, err := state.Timers(d.partition.Reader(), from, now, timersAtOnce)
 			if err != nil {
 				return err
 			}
@@ -98,18 +98,18 @@ func (d *Dispatcher) takeDueTimers() (err error) {
 
 // takeDue starts one retry if the delivery's own row still has this due time.
 func (d *Dispatcher) takeDue(t state.RetryTimer) error {
-	p, ok, err := state.LoadParked(d.src.Reader(), t.Sequence, t.Webhook)
+	p, ok, err := state.LoadParked(d.partition.Reader(), t.Sequence, t.Webhook)
 	if err != nil || !ok || p.State == relay.Dead || p.State == relay.Backlog || p.Due != t.Due {
 		return err
 	}
-	e, err := state.LoadEvent(d.src.Reader(), t.Sequence)
+	e, err := state.LoadEvent(d.partition.Reader(), t.Sequence)
 	if err != nil || e == nil {
 		return err
 	}
 	dl := newParked(e, t.Webhook, p.Attempts, p.Revision, p.Line)
 	dl.replayed = p.State == relay.Replaying || p.Failure != 0
 	if !d.unpark(dl, t.Webhook) {
-		d.src.RecordOutcome(backlogOutcome(dl, t.Webhook, true))
+		d.partition.RecordOutcome(backlogOutcome(dl, t.Webhook, true))
 	}
 	return nil
 }

@@ -120,12 +120,12 @@ func simulate(t *testing.T, seed uint64, faults int) (sum clustertest.SimStats) 
 }
 
 // dispatcherStarted checks that a partition's term has only one dispatcher.
-func (s *sim) dispatcherStarted(n *simNode, src state.LeaderPartition, term uint64) {
+func (s *sim) dispatcherStarted(n *simNode, partition state.LeaderPartition, term uint64) {
 	if !n.Alive() {
 		return
 	}
 	for id := range s.groups() {
-		if g := n.Group(id); g != nil && src.Reader() == state.Reader(g.View()) {
+		if g := n.Group(id); g != nil && partition.Reader() == state.Reader(g.View()) {
 			key := fmt.Sprintf("partition %d in term %d", id, term)
 			s.mu.Lock()
 			// a dispatcher starts again on the same node after a failed transfer
@@ -363,8 +363,8 @@ func (s *sim) read(rng *rand.Rand) {
 
 func (s *sim) readOne(n *simNode, rng *rand.Rand) {
 	defer func() {
-		if fault := recover(); fault != nil && n.Alive() { // a node that dies may close its store during a read
-			panic(fault)
+		if err := recover(); err != nil && n.Alive() { // a node that dies may close its store during a read
+			panic(err)
 		}
 	}()
 	s.mu.Lock()

@@ -28,7 +28,7 @@ func (s *sim) check() {
 		n, err := s.pending(readers)
 		return err == nil && n == 0 && !s.replaying(readers)
 	})
-	hooks := s.some(s.rng).Registry
+	webhooks := s.some(s.rng).Registry
 	s.mu.Lock()                   // a late request may be in flight
 	places := map[string]uint64{} // partition and sequence of each event; later events of a key have higher ones
 	for id, matched := range s.matched {
@@ -38,7 +38,7 @@ func (s *sim) check() {
 			continue
 		}
 		places[id] = uint64(partition)<<32 | e.Sequence
-		s.checkDeliveries(readers[partition], hooks, e, matched)
+		s.checkDeliveries(readers[partition], webhooks, e, matched)
 	}
 	s.checkOrder(places, readers)
 	s.mu.Unlock()
@@ -81,13 +81,13 @@ func (s *sim) replaying(readers []state.Reader) bool {
 }
 
 // checkDeliveries checks the deliveries of an acknowledged event.
-func (s *sim) checkDeliveries(r state.Reader, hooks *registry.Registry, e *relay.Event, matched int) {
+func (s *sim) checkDeliveries(r state.Reader, webhooks *registry.Registry, e *relay.Event, matched int) {
 	all, err := state.Deliveries(r, e)
 	if err != nil || len(all) != matched || matched != len(simReceivers) {
 		s.t.Errorf("%s has %d deliveries, but was acknowledged with %d (%v)", e.ID, len(all), matched, err)
 	}
 	for _, d := range all {
-		webhook := hooks.Webhook(d.Webhook).ID
+		webhook := webhooks.Webhook(d.Webhook).ID
 		drops := webhook == "sifted" && sieve(&relay.ChainInput{EventID: e.ID}, nil).Verdict == relay.ChainDrop
 		switch {
 		case drops && d.State == relay.Filtered:

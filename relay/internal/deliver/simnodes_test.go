@@ -119,9 +119,9 @@ func (s *sim) begin(l *clustertest.Process) *simNode {
 			o.Client, o.Peers, o.Plugins = simClient{s, n}, service.Quotas, script{"sieve": sieve}
 			o.MaxInFlight, o.MaxPerHost, o.Expiry = 64, 64, opt.Clock.Expiry
 		})
-		using.Deliveries = starter(func(src state.LeaderPartition, term uint64) state.Dispatcher {
-			s.dispatcherStarted(n, src, term)
-			return n.engine.StartDispatcher(src, term)
+		using.Deliveries = starter(func(partition state.LeaderPartition, term uint64) state.Dispatcher {
+			s.dispatcherStarted(n, partition, term)
+			return n.engine.StartDispatcher(partition, term)
 		})
 		return n.engine.Close
 	}

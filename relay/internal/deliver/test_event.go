@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
 
 // Test sends an event once, outside of any queue, and returns the outcome.
@@ -72,11 +72,11 @@ func (a *attempt) test(
 	case sent:
 		o.State = relay.Succeeded
 	}
-	v := a.evidence(dl, sent)
+	v := a.details(dl, sent)
 	if sent {
 		v.TestBody, _ = dl.content(ready)
 	}
-	o.Evidence = encodeEvidence(v)
+	o.Evidence = encodeDetails(v)
 	return o, v, nil
 }
 
@@ -102,7 +102,7 @@ func (e *Engine) ReplayChain(
 func (e *Engine) runChainExclusive(
 	ctx context.Context,
 	dl *delivery,
-	w *request.Webhook,
+	w *sender.Webhook,
 	adjust func(*relay.ChainInput),
 ) error {
 	plugins := e.opt.Registry.Chain(w.Ordinal, dl.revision)

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
@@ -19,7 +19,7 @@ type window struct {
 	newest   uint64                   // last event applied; the state may be read ahead, so loaded can be later
 	closedAt uint64                   // last event of a closed partition; 0: it is open
 	behind   bool                     // the events after loaded must be read from the state
-	// bytes is the size of the bodies in the window, and of results that package chains shares between deliveries.
+	// bytes is the size of the bodies in the window, and of results that package pluginchain shares between deliveries.
 	bytes atomic.Int64
 }
 
@@ -36,7 +36,7 @@ type windowEvent struct {
 	body            []byte              // what is sent; nil when no longer needed
 	remaining       int                 // new deliveries without a committed outcome
 	erased          bool                // its data is gone and its deliveries are cancelled
-	sharedResult    chains.SharedResult
+	sharedResult    pluginchain.SharedResult
 }
 
 // newWindowEvent copies what is sent, because the bytes of e belong to a whole log entry.

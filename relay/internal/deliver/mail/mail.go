@@ -82,21 +82,21 @@ type Mail struct {
 	Timeout time.Duration
 }
 
-// Send sends a mail. Like wire.Client.Do, it records the server's answer in resp. Its status is that of SMTP, such as 250
+// Send sends a mail. Like wire.Client.Do, it records the server's reply in resp. Its status is that of SMTP, such as 250
 // or 550.
 func (s *Server) Send(m *Mail, resp *wire.Response) *wire.Error {
 	*resp = wire.Response{} // without the server's address, which webhook owners should not learn
 	began := time.Now()
-	answer, err := s.send(m)
+	reply, err := s.send(m)
 	resp.Duration = time.Since(began)
 	if err == nil {
-		resp.Status, resp.Body = 250, []byte(answer)
+		resp.Status, resp.Body = 250, []byte(reply)
 		return nil
 	}
 	return describe(err, resp)
 }
 
-func (s *Server) send(m *Mail) (answer string, err error) {
+func (s *Server) send(m *Mail) (reply string, err error) {
 	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
 	if err := errors.Join(msg.From(s.from), msg.To(m.To)); err != nil {
 		return "", err
@@ -136,7 +136,7 @@ func (s *Server) send(m *Mail) (answer string, err error) {
 	return msg.ServerResponse(), err
 }
 
-// describe returns why a mail was not sent. If the server has answered, the answer is in resp.
+// describe returns why a mail was not sent. If the server has replied, the reply is in resp.
 func describe(err error, resp *wire.Response) *wire.Error {
 	code, text := 0, err.Error()
 	var refused *gomail.SendError

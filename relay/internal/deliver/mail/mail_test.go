@@ -1,62 +1,14 @@
 package mail
 
 import (
-	"bufio"
-	"fmt"
 	"net"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay/internal/deliver/mail/mailtest"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
-
-// mailbox is an SMTP server that takes one connection. It answers the command refuse with the given reply.
-func mailbox(t *testing.T, refuse, reply string) (address string, received <-chan string) {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	out := make(chan string, 1)
-	go func() {
-		c, err := l.Accept()
-		if err != nil {
-			return
-		}
-		defer c.Close()
-		var all strings.Builder
-		defer func() { out <- all.String() }()
-		in := bufio.NewReader(c)
-		fmt.Fprint(c, "220 mail.example\r\n")
-		for data := false; ; {
-			line, err := in.ReadString('\n')
-			if err != nil {
-				return
-			}
-			all.WriteString(line)
-			command := strings.ToUpper(strings.TrimSpace(line))
-			switch {
-			case data && command != ".":
-			case data:
-				data = false
-				fmt.Fprint(c, "250 2.0.0 queued as 7\r\n")
-			case refuse != "" && strings.HasPrefix(command, refuse):
-				fmt.Fprint(c, reply+"\r\n")
-			case command == "DATA":
-				data = true
-				fmt.Fprint(c, "354 go on\r\n")
-			case command == "QUIT":
-				fmt.Fprint(c, "221 bye\r\n")
-				return
-			default:
-				fmt.Fprint(c, "250 ok\r\n")
-			}
-		}
-	}()
-	return l.Addr().String(), out
-}
 
 func send(t *testing.T, address, text string) (*wire.Response, *wire.Error) {
 	t.Helper()
@@ -69,10 +21,10 @@ func send(t *testing.T, address, text string) (*wire.Response, *wire.Error) {
 }
 
 func TestMailHasSubjectAndText(t *testing.T) {
-	address, received := mailbox(t, "", "")
-	resp, fault := send(t, address, "Orders is failing\nLast error: status_503\n")
-	if fault != nil || resp.Status != 250 || !strings.Contains(string(resp.Body), "queued as 7") || resp.Duration == 0 {
-		t.Errorf("%v, %+v", fault, resp)
+	address, received := mailtest.Serve(t, "", "")
+	resp, err := send(t, address, "Orders is failing\nLast error: status_503\n")
+	if err != nil || resp.Status != 250 || !strings.Contains(string(resp.Body), "queued as 7") || resp.Duration == 0 {
+		t.Errorf("%v, %+v", err, resp)
 	}
 	got := <-received
 	for _, want := range []string{
@@ -87,9 +39,9 @@ func TestMailHasSubjectAndText(t *testing.T) {
 
 // Text of an event can't add a header or a recipient.
 func TestTextStaysInItsPlace(t *testing.T) {
-	address, received := mailbox(t, "", "")
-	if _, fault := send(t, address, "A\rBcc: all@example.com\x00\n.\r\nRCPT TO:<all@example.com>\n"); fault != nil {
-		t.Error(fault)
+	address, received := mailtest.Serve(t, "", "")
+	if _, err := send(t, address, "A\rBcc: all@example.com\x00\n.\r\nRCPT TO:<all@example.com>\n"); err != nil {
+		t.Error(err)
 	}
 	for line := range strings.Lines(<-received) {
 		if strings.HasPrefix(line, "Bcc:") || strings.Contains(line, "\r") && !strings.HasSuffix(line, "\r\n") {
@@ -98,7 +50,7 @@ func TestTextStaysInItsPlace(t *testing.T) {
 	}
 }
 
-// The error has the server's answer, or says why there is none.
+// The error has the server's reply, or says why there is none.
 func TestRefusedMail(t *testing.T) {
 	for _, c := range []struct {
 		command, reply string
@@ -108,10 +60,10 @@ func TestRefusedMail(t *testing.T) {
 		{"RCPT", "550 5.1.1 no such user", 550, "smtp_550: "},
 		{"MAIL", "451 4.3.0 try again later", 451, "smtp_451: "},
 	} {
-		address, _ := mailbox(t, c.command, c.reply)
-		resp, fault := send(t, address, "A\n")
-		if fault == nil || !strings.HasPrefix(fault.String(), c.want) || !strings.Contains(fault.Detail, c.reply[4:]) || resp.Status != c.status || !strings.Contains(string(resp.Body), c.reply[4:]) {
-			t.Errorf("%s: %v, %d %s", c.reply, fault, resp.Status, resp.Body)
+		address, _ := mailtest.Serve(t, c.command, c.reply)
+		resp, err := send(t, address, "A\n")
+		if err == nil || !strings.HasPrefix(err.String(), c.want) || !strings.Contains(err.Detail, c.reply[4:]) || resp.Status != c.status || !strings.Contains(string(resp.Body), c.reply[4:]) {
+			t.Errorf("%s: %v, %d %s", c.reply, err, resp.Status, resp.Body)
 		}
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -119,21 +71,21 @@ func TestRefusedMail(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.Close()
-	if resp, fault := send(t, l.Addr().String(), "A\n"); fault == nil || fault.Code != wire.CodeConnectionRefused || resp.Status != 0 {
-		t.Errorf("without a server: %v", fault)
+	if resp, err := send(t, l.Addr().String(), "A\n"); err == nil || err.Code != wire.CodeConnectionRefused || resp.Status != 0 {
+		t.Errorf("without a server: %v", err)
 	}
 }
 
 // By default, nothing is sent to a server that doesn't encrypt.
 func TestServersMustEncrypt(t *testing.T) {
-	address, received := mailbox(t, "", "")
+	address, received := mailtest.Serve(t, "", "")
 	s, err := NewServer("smtp://"+address, "", "alerts@example.com")
 	if err != nil {
 		t.Fatal(err)
 	}
-	fault := s.Send(&Mail{To: "ops@example.com", Text: []byte("A\n"), Timeout: 10 * time.Second}, &wire.Response{})
-	if fault == nil || !strings.Contains(fault.Detail, "STARTTLS") || strings.Contains(<-received, "MAIL") {
-		t.Error(fault)
+	sendErr := s.Send(&Mail{To: "ops@example.com", Text: []byte("A\n"), Timeout: 10 * time.Second}, &wire.Response{})
+	if sendErr == nil || !strings.Contains(sendErr.Detail, "STARTTLS") || strings.Contains(<-received, "MAIL") {
+		t.Error(sendErr)
 	}
 }
 

@@ -50,17 +50,17 @@ func (b *borrowedQuota) idle() bool { return !b.reportPending && b.unreported ==
 // wake lets the connection's goroutine send a request soon.
 func (conn *ownerConn) wake() { queue.Wake(conn.kick) }
 
-func (li *Limits) nextBorrowedStart(now time.Time) (time.Time, bool) {
-	borrowed := li.borrowed
-	if !li.shard.quotaValid(now) || borrowed.generation != li.shard.generation || li.inFlight >= borrowed.slots {
-		li.requestQuota(now)
+func (l *Limits) nextBorrowedStart(now time.Time) (time.Time, bool) {
+	borrowed := l.borrowed
+	if !l.shard.quotaValid(now) || borrowed.generation != l.shard.generation || l.inFlight >= borrowed.slots {
+		l.requestQuota(now)
 		return now, false
 	}
-	at := li.nextStart()
-	if li.needsPermits() {
+	at := l.nextStart()
+	if l.needsPermits() {
 		from, ok := borrowed.permits.next(now)
 		if !ok {
-			li.requestQuota(now)
+			l.requestQuota(now)
 			return borrowed.nextRequest, true
 		}
 		at = health.Later(at, from)
@@ -74,29 +74,29 @@ func (shard *ownerShard) quotaValid(now time.Time) bool {
 }
 
 // requestQuota asks the owner of a webhook's quota for more.
-func (li *Limits) requestQuota(now time.Time) {
-	li.shard.wantQuota[li] = true
-	if now.Before(li.borrowed.nextRequest) {
+func (l *Limits) requestQuota(now time.Time) {
+	l.shard.wantQuota[l] = true
+	if now.Before(l.borrowed.nextRequest) {
 		return
 	}
-	li.borrowed.nextRequest = now.Add(quotaRetry)
-	li.queueReport(true)
+	l.borrowed.nextRequest = now.Add(quotaRetry)
+	l.queueReport(true)
 }
 
 // quotaRetry is how soon the same quota is requested again.
 const quotaRetry = 200 * time.Millisecond
 
 // queueReport sends a webhook's usage to the owner with the next request, or at once.
-func (li *Limits) queueReport(now bool) {
-	conn := li.shard.owner
+func (l *Limits) queueReport(urgent bool) {
+	conn := l.shard.owner
 	if conn == nil {
 		return
 	}
-	if !li.borrowed.reportPending {
-		li.borrowed.reportPending = true
-		conn.pendingReports = append(conn.pendingReports, li)
+	if !l.borrowed.reportPending {
+		l.borrowed.reportPending = true
+		conn.pendingReports = append(conn.pendingReports, l)
 	}
-	if now {
+	if urgent {
 		conn.wake()
 	}
 }
@@ -146,10 +146,10 @@ func (conn *ownerConn) buildRequest(now time.Time) []byte {
 			shard.voidQuota()
 		}
 		if again && shard.synced {
-			for _, w := range shard.wantingQuota() {
-				w.queueReport(false)
-				if w.demand.Ready == 0 {
-					delete(shard.wantQuota, w)
+			for _, limits := range shard.wantingQuota() {
+				limits.queueReport(false)
+				if limits.demand.Ready == 0 {
+					delete(shard.wantQuota, limits)
 				}
 			}
 		}
@@ -159,21 +159,21 @@ func (conn *ownerConn) buildRequest(now time.Time) []byte {
 		}
 	}
 	var left []*Limits
-	for _, w := range conn.pendingReports {
+	for _, limits := range conn.pendingReports {
 		at := slices.IndexFunc(v.shards, func(s shardRequest) bool {
-			return w.borrowed != nil && w.shard.owner == conn && s.partition == uint64(w.shard.partition)
+			return limits.borrowed != nil && limits.shard.owner == conn && s.partition == uint64(limits.shard.partition)
 		})
 		switch {
 		case at < 0:
-			if w.borrowed != nil {
-				w.borrowed.reportPending = false
+			if limits.borrowed != nil {
+				limits.borrowed.reportPending = false
 			}
-		case !w.shard.synced && (v.shards[at].begin || !v.shards[at].fullSync):
-			w.borrowed.reportPending = false // the full sync reports it
-		case !w.shard.synced || room <= 0:
-			left = append(left, w)
+		case !limits.shard.synced && (v.shards[at].begin || !v.shards[at].fullSync):
+			limits.borrowed.reportPending = false // the full sync reports it
+		case !limits.shard.synced || room <= 0:
+			left = append(left, limits)
 		default:
-			v.shards[at].reports = append(v.shards[at].reports, conn.takeReport(w))
+			v.shards[at].reports = append(v.shards[at].reports, conn.takeReport(limits))
 			room--
 		}
 	}
@@ -236,10 +236,10 @@ func (conn *ownerConn) appendFullSync(shard *ownerShard, v *shardRequest, now ti
 	v.fullSync = true
 	if shard.unsynced == nil {
 		v.begin, shard.unsynced = true, []*Limits{}
-		for _, w := range shard.webhooks {
-			if w.inFlight > 0 || w.receiver.Degraded() || w.demand.Ready > 0 || w.receiver.PausedUntil.After(now) ||
-				w.borrowed.unreported != (health.Outcomes{}) {
-				shard.unsynced = append(shard.unsynced, w)
+		for _, limits := range shard.webhooks {
+			if limits.inFlight > 0 || limits.receiver.Degraded() || limits.demand.Ready > 0 || limits.receiver.PausedUntil.After(now) ||
+				limits.borrowed.unreported != (health.Outcomes{}) {
+				shard.unsynced = append(shard.unsynced, limits)
 			}
 		}
 		if shard.remoteTerm == shard.lastTerm+1 { // nobody else was the owner in between
@@ -251,13 +251,13 @@ func (conn *ownerConn) appendFullSync(shard *ownerShard, v *shardRequest, now ti
 		}
 	}
 	for len(shard.unsynced) > 0 && *room > 0 {
-		w := shard.unsynced[0]
+		limits := shard.unsynced[0]
 		shard.unsynced = shard.unsynced[1:]
-		if w.borrowed == nil {
+		if limits.borrowed == nil {
 			continue
 		}
-		r := shard.owner.takeReport(w)
-		r.receiver = w.receiver
+		r := shard.owner.takeReport(limits)
+		r.receiver = limits.receiver
 		v.reports = append(v.reports, r)
 		*room--
 	}
@@ -265,15 +265,15 @@ func (conn *ownerConn) appendFullSync(shard *ownerShard, v *shardRequest, now ti
 }
 
 // takeReport returns a webhook's usage report and clears what it contains.
-func (conn *ownerConn) takeReport(w *Limits) usageReport {
-	borrowed, n, queued := w.borrowed, w.borrowed.unreported, w.demand.Ready
+func (conn *ownerConn) takeReport(limits *Limits) usageReport {
+	borrowed, n, queued := limits.borrowed, limits.borrowed.unreported, limits.demand.Ready
 	borrowed.unreported, borrowed.reportPending = health.Outcomes{}, false
-	conn.unconfirmed = append(conn.unconfirmed, sentUsage{w.webhook, n})
+	conn.unconfirmed = append(conn.unconfirmed, sentUsage{limits.webhook, n})
 	return usageReport{
-		webhook:  w.webhook,
-		inFlight: w.inFlight,
-		wants:    w.inFlight + queued,
-		permits:  max(0, min(queued+w.demand.Ordered, MaxPermits)-borrowed.permits.left()),
+		webhook:  limits.webhook,
+		inFlight: limits.inFlight,
+		wants:    limits.inFlight + queued,
+		permits:  max(0, min(queued+limits.demand.Ordered, MaxPermits)-borrowed.permits.left()),
 		outcomes: n,
 	}
 }
@@ -281,19 +281,19 @@ func (conn *ownerConn) takeReport(w *Limits) usageReport {
 // resendUsage queues the usage of a lost request again. Attempts may be counted twice.
 func (conn *ownerConn) resendUsage(now time.Time) {
 	for _, t := range conn.unconfirmed {
-		w := conn.m.webhooks[t.webhook]
+		limits := conn.m.webhooks[t.webhook]
 		if t.outcomes != (health.Outcomes{}) {
-			w = conn.m.find(t.webhook)
+			limits = conn.m.find(t.webhook)
 		}
 		switch {
-		case w == nil: // the webhook was deleted, or its limits were dropped
+		case limits == nil: // the webhook was deleted, or its limits were dropped
 			conn.returned = append(conn.returned, t.webhook)
-		case conn.m.shardOf(w) != nil && w.borrowed != nil:
-			t.outcomes.Add(&w.borrowed.unreported)
-			w.borrowed.unreported = t.outcomes
-			w.queueReport(false)
+		case conn.m.shardOf(limits) != nil && limits.borrowed != nil:
+			t.outcomes.Add(&limits.borrowed.unreported)
+			limits.borrowed.unreported = t.outcomes
+			limits.queueReport(false)
 		default: // this node has become the owner
-			w.receiver.Apply(&t.outcomes, w.config.MaxInFlight, now)
+			limits.receiver.Apply(&t.outcomes, limits.config.MaxInFlight, now)
 		}
 	}
 	conn.unconfirmed = conn.unconfirmed[:0]
@@ -347,15 +347,15 @@ func (conn *ownerConn) handleResponse(b []byte, sentAt, now time.Time) error {
 
 // applyGrant applies what the owner granted for a webhook.
 func (conn *ownerConn) applyGrant(shard *ownerShard, g *grant, sentAt, now time.Time) {
-	w := conn.m.webhooks[g.webhook]
-	if w == nil {
+	limits := conn.m.webhooks[g.webhook]
+	if limits == nil {
 		shard.owner.returned = append(shard.owner.returned, g.webhook) // its limits were dropped meanwhile
 	}
-	if w == nil || w.borrowed == nil || w.shard != shard {
+	if limits == nil || limits.borrowed == nil || limits.shard != shard {
 		return
 	}
 	// had counts even if the quota is void: an attempt may have ended after a full sync reported it.
-	borrowed, had := w.borrowed, w.borrowed.slots
+	borrowed, had := limits.borrowed, limits.borrowed.slots
 	if borrowed.generation != shard.generation {
 		borrowed.permits.runs = nil
 	}
@@ -370,11 +370,11 @@ func (conn *ownerConn) applyGrant(shard *ownerShard, g *grant, sentAt, now time.
 		g.permits.late -= now.Sub(sentAt)
 		borrowed.permits.runs = append(borrowed.permits.runs, g.permits)
 	}
-	w.receiver = g.receiver
-	w.receiver.Pause(borrowed.unreported.Pause)
+	limits.receiver = g.receiver
+	limits.receiver.Pause(borrowed.unreported.Pause)
 	borrowed.nextRequest = now.Add(cmp.Or(g.again, quotaRetry))
 	if borrowed.slots < had {
-		w.queueReport(true) // the owner waits for this report
+		limits.queueReport(true) // the owner waits for this report
 	}
-	conn.m.wakeWebhook(w)
+	conn.m.wakeWebhook(limits)
 }

@@ -98,18 +98,18 @@ func (lent *lentQuota) idle(now time.Time) bool {
 	})
 }
 
-func (li *Limits) loanTo(b *borrower) *loan {
-	if li.lent == nil {
-		li.lent = &lentQuota{ownSlots: slotDemand{has: li.clusterSlots()}}
+func (l *Limits) loanTo(b *borrower) *loan {
+	if l.lent == nil {
+		l.lent = &lentQuota{ownSlots: slotDemand{has: l.clusterSlots()}}
 	}
-	for _, l := range li.lent.loans {
-		if l.borrower == b {
-			return l
+	for _, loan := range l.lent.loans {
+		if loan.borrower == b {
+			return loan
 		}
 	}
-	l := &loan{borrower: b}
-	li.lent.loans = append(li.lent.loans, l)
-	return l
+	loan := &loan{borrower: b}
+	l.lent.loans = append(l.lent.loans, loan)
+	return loan
 }
 
 var errStaleMessage = &relay.Error{
@@ -139,15 +139,15 @@ func (m *Manager) HandleRequest(from string, request []byte) ([]byte, error) {
 		b = &borrower{m: m, node: from}
 		m.borrowers[from] = b
 	}
-	r, err := b.answer(&v, now)
+	r, err := b.respond(&v, now)
 	if err != nil {
 		return nil, err
 	}
 	return r.encode(now), nil
 }
 
-// answer applies a borrower's request and returns what it gets.
-func (b *borrower) answer(v *request, now time.Time) (*response, error) {
+// respond applies a borrower's request and returns what it gets.
+func (b *borrower) respond(v *request, now time.Time) (*response, error) {
 	m := b.m
 	switch {
 	case v.incarnation == b.incarnation && v.seq <= b.seq, v.incarnation == b.previousIncarnation:
@@ -156,10 +156,10 @@ func (b *borrower) answer(v *request, now time.Time) (*response, error) {
 		b.incarnation, b.previousIncarnation, b.ackedResponse = v.incarnation, b.incarnation, 0
 	}
 	b.seq, b.ackedResponse = v.seq, min(v.acked, b.lastResponse)
-	for _, w := range b.sentGrants {
-		if loan := w.loanTo(b); loan.responseNumber > b.ackedResponse { // that response was lost
+	for _, limits := range b.sentGrants {
+		if loan := limits.loanTo(b); loan.responseNumber > b.ackedResponse { // that response was lost
 			loan.maxBelieved, loan.responseNumber = loan.granted(), lostResponse
-			w.queueGrant(loan, false)
+			limits.queueGrant(loan, false)
 		}
 	}
 	b.sentGrants = nil
@@ -177,8 +177,8 @@ func (b *borrower) answer(v *request, now time.Time) (*response, error) {
 	b.lastResponse, b.validUntil = r.number, now.Add(grantTime)
 	for i := range v.shards {
 		for j := range v.shards[i].reports {
-			if w := m.webhooks[v.shards[i].reports[j].webhook]; w != nil {
-				m.wakeWebhook(w)
+			if limits := m.webhooks[v.shards[i].reports[j].webhook]; limits != nil {
+				m.wakeWebhook(limits)
 			}
 		}
 	}
@@ -197,8 +197,8 @@ func (b *borrower) handleShardRequest(shard *ownerShard, v *shardRequest, now ti
 		return r
 	}
 	if v.begin {
-		for _, w := range shard.webhooks {
-			w.resetLoan(b)
+		for _, limits := range shard.webhooks {
+			limits.resetLoan(b)
 		}
 	}
 	for i := range v.reports {
@@ -211,14 +211,14 @@ func (b *borrower) handleShardRequest(shard *ownerShard, v *shardRequest, now ti
 }
 
 // resetLoan forgets what a borrower has of a webhook.
-func (li *Limits) resetLoan(b *borrower) {
-	if li.lent == nil {
+func (l *Limits) resetLoan(b *borrower) {
+	if l.lent == nil {
 		return
 	}
-	loan := li.loanTo(b)
+	loan := l.loanTo(b)
 	loan.has, loan.maxBelieved, loan.inFlight, loan.wants, loan.wantsPermits = 0, 0, 0, 0, 0
-	if li.lent.failingReporter == b {
-		li.lent.failingReporter = nil
+	if l.lent.failingReporter == b {
+		l.lent.failingReporter = nil
 	}
 }
 
@@ -228,31 +228,31 @@ func (b *borrower) handleReport(shard *ownerShard, r *usageReport, fullSync bool
 	if r.wants == returnsAll {
 		if r.webhook == noWebhook {
 			shard.nodesSynced(func(node string) bool { return hashNode(node) == r.inFlight })
-		} else if w := m.webhooks[r.webhook]; w != nil {
-			w.resetLoan(b)
-			m.dropIfUnused(w)
+		} else if limits := m.webhooks[r.webhook]; limits != nil {
+			limits.resetLoan(b)
+			m.dropIfUnused(limits)
 		}
 		return
 	}
-	w := m.find(r.webhook)
-	if w == nil || m.shardOf(w) != shard {
+	limits := m.find(r.webhook)
+	if limits == nil || m.shardOf(limits) != shard {
 		return // not known here yet, or deleted
 	}
-	was := w.summary()
-	loan := w.loanTo(b)
+	was := limits.summary()
+	loan := limits.loanTo(b)
 	if fullSync && shard.unsyncedNodes[b.node] {
-		w.receiver.Merge(&r.receiver)
+		limits.receiver.Merge(&r.receiver)
 	}
-	w.receiver.Apply(&r.outcomes, w.config.MaxInFlight, now)
-	if lent := w.lent; r.outcomes.Failed > 0 && (lent.failingReporter == nil || now.After(lent.failingReporter.validUntil)) {
+	limits.receiver.Apply(&r.outcomes, limits.config.MaxInFlight, now)
+	if lent := limits.lent; r.outcomes.Failed > 0 && (lent.failingReporter == nil || now.After(lent.failingReporter.validUntil)) {
 		lent.failingReporter = b
 	}
 	loan.inFlight, loan.wants, loan.wantsPermits, loan.wantedAt = r.inFlight, r.wants, r.permits, now
 	if loan.wantsPermits > 0 {
-		w.lent.wait(&loan.turn, now)
+		limits.lent.wait(&loan.turn, now)
 	}
-	w.notifyBorrowers(was)
-	w.queueGrant(loan, false)
+	limits.notifyBorrowers(was)
+	limits.queueGrant(loan, false)
 }
 
 // appendGrants adds the pending grants of a borrower to the response, for shards that are in sync. more is true if some
@@ -260,65 +260,65 @@ func (b *borrower) handleReport(shard *ownerShard, r *usageReport, fullSync bool
 func (b *borrower) appendGrants(shards []shardResponse, now time.Time) (more bool) {
 	room, listed := maxGrants, b.pendingGrants
 	b.pendingGrants = nil
-	for _, w := range listed {
+	for _, limits := range listed {
 		at := -1
-		if w.lent != nil {
+		if limits.lent != nil {
 			at = slices.IndexFunc(
 				shards,
-				func(r shardResponse) bool { return r.partition == uint64(w.shard.partition) && r.synced },
+				func(r shardResponse) bool { return r.partition == uint64(limits.shard.partition) && r.synced },
 			)
 		}
 		switch {
-		case w.lent == nil:
+		case limits.lent == nil:
 		case at < 0 || room == 0:
 			more = more || at >= 0
-			b.pendingGrants = append(b.pendingGrants, w)
+			b.pendingGrants = append(b.pendingGrants, limits)
 		default:
 			room--
-			l := w.loanTo(b)
+			l := limits.loanTo(b)
 			l.grantPending = false
-			w.planSlots(l, now)
-			shards[at].grants = append(shards[at].grants, w.grantFor(l, now))
-			b.sentGrants = append(b.sentGrants, w)
+			limits.planSlots(l, now)
+			shards[at].grants = append(shards[at].grants, limits.grantFor(l, now))
+			b.sentGrants = append(b.sentGrants, limits)
 		}
 	}
 	return more
 }
 
 // grantFor returns what a borrower gets of a webhook's quota now.
-func (li *Limits) grantFor(l *loan, now time.Time) grant {
-	breaker := &li.receiver.Breaker
-	g := grant{webhook: li.webhook, slots: li.lendSlots(l, now), needsPermits: breaker.Open || li.rate.Interval > 0}
+func (l *Limits) grantFor(loan *loan, now time.Time) grant {
+	breaker := &l.receiver.Breaker
+	g := grant{webhook: l.webhook, slots: l.lendSlots(loan, now), needsPermits: breaker.Open || l.rate.Interval > 0}
 	probe := false
 	switch {
 	case breaker.Open:
-		probe = g.slots > 0 && l.inFlight == 0 && l.wants > 0 && !now.Before(li.receiver.ResumesAt())
+		probe = g.slots > 0 && loan.inFlight == 0 && loan.wants > 0 && !now.Before(l.receiver.ResumesAt())
 		g.clear, g.again = true, max(breaker.Probe.Sub(now), ownerPoll)
 		if probe {
 			g.permits = permitRun{first: now, left: 1, spacing: grantTime, late: grantTime}
 			breaker.Probe = now.Add(breaker.Wait + grantTime) // in case the result of the probe is never reported
 		}
-	case li.rate.Interval > 0 && g.slots > 0 && l.wantsPermits > 0:
-		g.permits, g.again = li.issuePermits(l, now)
+	case l.rate.Interval > 0 && g.slots > 0 && loan.wantsPermits > 0:
+		g.permits, g.again = l.issuePermits(loan, now)
 	}
-	if l.wantsPermits -= g.permits.left; l.wantsPermits <= 0 {
-		l.turn.waitedAt = time.Time{}
+	if loan.wantsPermits -= g.permits.left; loan.wantsPermits <= 0 {
+		loan.turn.waitedAt = time.Time{}
 	}
-	g.raisesFailing = li.receiver.Streak.Failing() && !li.receiver.Streak.Raised &&
-		(probe || !breaker.Open && li.lent.failingReporter == l.borrower)
-	g.receiver = li.receiver
+	g.raisesFailing = l.receiver.Streak.Failing() && !l.receiver.Streak.Raised &&
+		(probe || !breaker.Open && l.lent.failingReporter == loan.borrower)
+	g.receiver = l.receiver
 	return g
 }
 
 // queueGrant sends a webhook's quota and health to a borrower with the next response. If it is urgent, the borrower is
 // asked to contact this node at once.
-func (li *Limits) queueGrant(l *loan, now bool) {
-	if !l.grantPending {
-		l.grantPending = true
-		l.borrower.pendingGrants = append(l.borrower.pendingGrants, li)
+func (l *Limits) queueGrant(loan *loan, urgent bool) {
+	if !loan.grantPending {
+		loan.grantPending = true
+		loan.borrower.pendingGrants = append(loan.borrower.pendingGrants, l)
 	}
-	if now {
-		conn := li.m.connTo(l.borrower.node)
+	if urgent {
+		conn := l.m.connTo(loan.borrower.node)
 		conn.requestContact = true
 		conn.wake()
 	}
@@ -331,21 +331,21 @@ type summary struct {
 	until          time.Time
 }
 
-func (li *Limits) summary() summary {
-	return summary{li.receiver.Breaker.Open, li.receiver.Degraded(), li.clusterSlots(), li.receiver.PausedUntil}
+func (l *Limits) summary() summary {
+	return summary{l.receiver.Breaker.Open, l.receiver.Degraded(), l.clusterSlots(), l.receiver.PausedUntil}
 }
 
 // notifyBorrowers sends the limits to all borrowers if it has changed.
-func (li *Limits) notifyBorrowers(was summary) {
-	if li.lent == nil {
+func (l *Limits) notifyBorrowers(was summary) {
+	if l.lent == nil {
 		return
 	}
-	is := li.summary()
+	is := l.summary()
 	if is == was {
 		return
 	}
-	now := is.open && !was.open || is.slots < was.slots || is.until != was.until
-	for _, loan := range li.lent.loans {
-		li.queueGrant(loan, now)
+	urgent := is.open && !was.open || is.slots < was.slots || is.until != was.until
+	for _, loan := range l.lent.loans {
+		l.queueGrant(loan, urgent)
 	}
 }

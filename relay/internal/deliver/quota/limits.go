@@ -28,14 +28,14 @@ type Limits struct {
 
 // MayStart reports whether the webhook may start an attempt now. waiting counts its deliveries that could start. If the
 // answer is no, the caller asks again at a time, when an attempt has ended, or when Manager.Woken reports the webhook.
-func (li *Limits) MayStart(waiting int) (ok bool, askAgain time.Time) {
-	m := li.m
+func (l *Limits) MayStart(waiting int) (ok bool, askAgain time.Time) {
+	m := l.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	li.demand.Ready = waiting
-	li.asked++
+	l.demand.Ready = waiting
+	l.asked++
 	now := m.opt.Now()
-	at, known := m.nextStart(li, now)
+	at, known := m.nextStart(l, now)
 	if known && now.Before(at) {
 		return false, at
 	}
@@ -45,49 +45,49 @@ func (li *Limits) MayStart(waiting int) (ok bool, askAgain time.Time) {
 // Start counts an attempt that starts at the time now. ok is false if another node has got the last slot since MayStart
 // returned true. That isn't checked if nothing will be sent. probe means that the attempt tests a receiver whose breaker
 // is open.
-func (li *Limits) Start(now time.Time, sends bool) (ok, probe bool) {
-	li.m.mu.Lock()
-	defer li.m.mu.Unlock()
-	if sends && li.m.opt.Peers != nil && !li.m.stillAllows(li, now) {
+func (l *Limits) Start(now time.Time, sends bool) (ok, probe bool) {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	if sends && l.m.opt.Peers != nil && !l.m.stillAllows(l, now) {
 		return false, false
 	}
-	li.inFlight++
-	li.demand.Ready = max(0, li.demand.Ready-1)
-	li.asked++
+	l.inFlight++
+	l.demand.Ready = max(0, l.demand.Ready-1)
+	l.asked++
 	switch {
-	case li.borrowed == nil:
-		li.rate.Take(1, now)
-		if li.lent != nil {
-			li.lent.ownTurn.taken++
-			if li.demand.Ready == 0 {
-				li.lent.ownTurn.waitedAt = time.Time{}
+	case l.borrowed == nil:
+		l.rate.Take(1, now)
+		if l.lent != nil {
+			l.lent.ownTurn.taken++
+			if l.demand.Ready == 0 {
+				l.lent.ownTurn.waitedAt = time.Time{}
 			}
 		}
-	case li.needsPermits() && li.borrowed.permits.left() > 0: // there may be none if the webhook was deleted
-		li.borrowed.permits.take()
+	case l.needsPermits() && l.borrowed.permits.left() > 0: // there may be none if the webhook was deleted
+		l.borrowed.permits.take()
 	}
-	return true, li.receiver.Breaker.Open
+	return true, l.receiver.Breaker.Open
 }
 
 // Finish counts an attempt that has ended. It informs another node that may need the slot.
-func (li *Limits) Finish() {
-	m := li.m
+func (l *Limits) Finish() {
+	m := l.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	li.inFlight--
+	l.inFlight--
 	switch {
-	case li.borrowed != nil:
-		n := &li.borrowed.unreported
-		if n.Failed == 0 && !n.Urgent() && !li.receiver.Degraded() {
+	case l.borrowed != nil:
+		n := &l.borrowed.unreported
+		if n.Failed == 0 && !n.Urgent() && !l.receiver.Degraded() {
 			*n = health.Outcomes{} // the owner already knows that the receiver is healthy
 		} else {
-			li.queueReport(n.Urgent())
+			l.queueReport(n.Urgent())
 		}
-		if li.inFlight >= li.borrowed.slots {
-			li.queueReport(true)
+		if l.inFlight >= l.borrowed.slots {
+			l.queueReport(true)
 		}
-	case li.lent != nil && li.lent.oversubscribed && li.inFlight >= li.lent.ownSlots.has:
-		li.planSlots(nil, m.opt.Now())
+	case l.lent != nil && l.lent.oversubscribed && l.inFlight >= l.lent.ownSlots.has:
+		l.planSlots(nil, m.opt.Now())
 	}
 }
 
@@ -100,147 +100,147 @@ type Result struct {
 
 // Record updates the health of the webhook's receiver after an attempt. The caller can raise webhook.failing if
 // mayRaise is set.
-func (li *Limits) Record(o *relay.Outcome, a health.Attempt, mayRaise bool) (r Result) {
-	m := li.m
+func (l *Limits) Record(o *relay.Outcome, a health.Attempt, mayRaise bool) (r Result) {
+	m := l.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if li.borrowed == nil && o.State == relay.Succeeded && !li.receiver.Degraded() {
+	if l.borrowed == nil && o.State == relay.Succeeded && !l.receiver.Degraded() {
 		return r // as most attempts
 	}
-	now, was := m.opt.Now(), li.summary()
+	now, was := m.opt.Now(), l.summary()
 	of := health.Of(o, a, now)
-	if li.borrowed == nil {
-		li.receiver.Apply(&of, li.config.MaxInFlight, now)
+	if l.borrowed == nil {
+		l.receiver.Apply(&of, l.config.MaxInFlight, now)
 	} else if of.Failed > 0 { // the owner decides what a success means
-		li.receiver.Streak.Apply(&of)
+		l.receiver.Streak.Apply(&of)
 	}
-	s := &li.receiver.Streak
+	s := &l.receiver.Streak
 	r.RaiseFailing = mayRaise && of.Failed > 0 && s.Failing() && !s.Raised &&
-		(li.borrowed == nil || li.borrowed.raisesFailing)
+		(l.borrowed == nil || l.borrowed.raisesFailing)
 	of.FailingRaised = r.RaiseFailing
 	s.Raised = s.Raised || r.RaiseFailing
-	if li.borrowed != nil {
-		li.borrowed.unreported.Add(&of)
+	if l.borrowed != nil {
+		l.borrowed.unreported.Add(&of)
 	}
-	li.notifyBorrowers(was)
-	r.BreakerOpen, r.Streak = li.receiver.Breaker.Open, *s
+	l.notifyBorrowers(was)
+	r.BreakerOpen, r.Streak = l.receiver.Breaker.Open, *s
 	return r
 }
 
 // Pause applies a pause that a receiver asked for, and informs the other nodes. It returns false if the webhook has a
 // new URL, because the pause is for the old receiver.
-func (li *Limits) Pause(url string, until time.Time) bool {
-	m := li.m
+func (l *Limits) Pause(url string, until time.Time) bool {
+	m := l.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if li.config.URL != url {
+	if l.config.URL != url {
 		return false
 	}
-	was := li.summary()
-	li.receiver.Pause(until)
-	if li.borrowed != nil {
-		li.borrowed.unreported.Add(&health.Outcomes{Pause: until})
+	was := l.summary()
+	l.receiver.Pause(until)
+	if l.borrowed != nil {
+		l.borrowed.unreported.Add(&health.Outcomes{Pause: until})
 	}
-	li.notifyBorrowers(was)
+	l.notifyBorrowers(was)
 	return true
 }
 
 // SlotExpired reports whether the owner may have given the slots of attempts in flight to another node.
-func (li *Limits) SlotExpired() bool {
-	li.m.mu.Lock()
-	defer li.m.mu.Unlock()
-	return li.borrowed != nil && !li.shard.quotaValid(li.m.opt.Now())
+func (l *Limits) SlotExpired() bool {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	return l.borrowed != nil && !l.shard.quotaValid(l.m.opt.Now())
 }
 
 // ResumesAt returns until when the receiver must be left alone.
-func (li *Limits) ResumesAt() time.Time {
-	li.m.mu.Lock()
-	defer li.m.mu.Unlock()
-	return li.receiver.ResumesAt()
+func (l *Limits) ResumesAt() time.Time {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	return l.receiver.ResumesAt()
 }
 
 // BreakerOpen reports whether the circuit breaker is open or half open, as far as this node knows.
-func (li *Limits) BreakerOpen() bool {
-	li.m.mu.Lock()
-	defer li.m.mu.Unlock()
-	return li.receiver.Breaker.Open
+func (l *Limits) BreakerOpen() bool {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	return l.receiver.Breaker.Open
 }
 
 // Idle reports whether new limits would behave the same: nothing is used up, and the receiver is healthy.
-func (li *Limits) Idle() bool {
-	li.m.mu.Lock()
-	defer li.m.mu.Unlock()
-	return li.idle(li.m.opt.Now())
+func (l *Limits) Idle() bool {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	return l.idle(l.m.opt.Now())
 }
 
 // Release ends the use of the limits. The Manager keeps them as long as they matter.
-func (li *Limits) Release() {
-	li.m.mu.Lock()
-	defer li.m.mu.Unlock()
-	li.held, li.demand = false, Demand{}
-	li.m.dropIfUnused(li)
+func (l *Limits) Release() {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	l.held, l.demand = false, Demand{}
+	l.m.dropIfUnused(l)
 }
 
-func (li *Limits) idle(now time.Time) bool {
-	return li.inFlight == 0 && !li.receiver.Degraded() && !li.receiver.PausedUntil.After(now) && !li.rate.Due.After(now) &&
-		(li.borrowed == nil || li.borrowed.idle()) &&
-		(li.lent == nil || li.lent.idle(now))
+func (l *Limits) idle(now time.Time) bool {
+	return l.inFlight == 0 && !l.receiver.Degraded() && !l.receiver.PausedUntil.After(now) && !l.rate.Due.After(now) &&
+		(l.borrowed == nil || l.borrowed.idle()) &&
+		(l.lent == nil || l.lent.idle(now))
 }
 
 // configure applies the current version of the webhook.
-func (li *Limits) configure(config *relay.Webhook) {
-	now, old, was := li.m.opt.Now(), li.config, li.summary()
+func (l *Limits) configure(config *relay.Webhook) {
+	now, old, was := l.m.opt.Now(), l.config, l.summary()
 	moved, resumed := old.URL != config.URL, old.DeliveriesPaused() && !config.DeliveriesPaused()
-	li.config = config
+	l.config = config
 	if moved && old.URL != "" { // the pause was for the old receiver
-		li.receiver.PausedUntil = time.Time{}
-		if li.borrowed != nil {
-			li.borrowed.unreported.Pause = time.Time{}
+		l.receiver.PausedUntil = time.Time{}
+		if l.borrowed != nil {
+			l.borrowed.unreported.Pause = time.Time{}
 		}
 	}
 	if resumed {
-		li.receiver.Concurrency.Begin(config.MaxInFlight) // deliveries that waited must not arrive all at once
+		l.receiver.Concurrency.Begin(config.MaxInFlight) // deliveries that waited must not arrive all at once
 	}
-	if li.receiver.Breaker.Open && (resumed || moved) {
-		li.receiver.Breaker.Probe = now
+	if l.receiver.Breaker.Open && (resumed || moved) {
+		l.receiver.Breaker.Probe = now
 	}
 	ahead := time.Duration(0)
-	if li.shard != nil && li.shard.otherNodes > 0 {
+	if l.shard != nil && l.shard.otherNodes > 0 {
 		ahead = permitLead
 	}
-	li.rate.Configure(config.RateLimit, now, ahead)
-	li.notifyBorrowers(was)
+	l.rate.Configure(config.RateLimit, now, ahead)
+	l.notifyBorrowers(was)
 }
 
 // nextStart returns when the limits that depend on time allow the next attempt. A time that is not in the future means
 // now.
-func (li *Limits) nextStart() time.Time {
-	at := li.receiver.PausedUntil
+func (l *Limits) nextStart() time.Time {
+	at := l.receiver.PausedUntil
 	switch {
-	case li.borrowed == nil:
-		at = health.Later(li.receiver.ResumesAt(), li.rate.NextStart())
-	case li.needsPermits() && li.borrowed.permits.left() == 0:
-		at = health.Later(at, li.borrowed.nextRequest)
+	case l.borrowed == nil:
+		at = health.Later(l.receiver.ResumesAt(), l.rate.NextStart())
+	case l.needsPermits() && l.borrowed.permits.left() == 0:
+		at = health.Later(at, l.borrowed.nextRequest)
 	}
 	return at
 }
 
 // clusterSlots returns how many attempts may be in flight now, over all nodes.
-func (li *Limits) clusterSlots() int { return li.receiver.Slots(li.config.MaxInFlight) }
+func (l *Limits) clusterSlots() int { return l.receiver.Slots(l.config.MaxInFlight) }
 
 // localSlots returns how many attempts may be in flight now on this node, which owns the quota.
-func (li *Limits) localSlots(now time.Time) int {
-	most := maxPerNode(li.clusterSlots(), li.shard.otherNodes)
-	if li.lent == nil && len(li.shard.unsyncedNodes) == 0 {
+func (l *Limits) localSlots(now time.Time) int {
+	most := maxPerNode(l.clusterSlots(), l.shard.otherNodes)
+	if l.lent == nil && len(l.shard.unsyncedNodes) == 0 {
 		return most
 	}
-	lent, _ := li.lentSlots(now)
-	slots := min(most, li.clusterSlots()-lent)
-	if li.lent != nil {
-		slots = min(slots, li.lent.ownSlots.has)
+	lent, _ := l.lentSlots(now)
+	slots := min(most, l.clusterSlots()-lent)
+	if l.lent != nil {
+		slots = min(slots, l.lent.ownSlots.has)
 	}
 	return slots
 }
 
 // needsPermits reports whether attempts with borrowed quota need a permit each.
-func (li *Limits) needsPermits() bool { return li.borrowed.needsPermits || li.rate.Interval > 0 }
+func (l *Limits) needsPermits() bool { return l.borrowed.needsPermits || l.rate.Interval > 0 }

@@ -98,10 +98,10 @@ func (conn *ownerConn) finishExchange(response []byte, err error, sentAt time.Ti
 // Options.Demand may take locks that callers of the Manager hold.
 func (m *Manager) updateDemand(list func() []*Limits) {
 	m.mu.Lock()
-	webhooks := slices.DeleteFunc(list(), func(w *Limits) bool { return w == nil || !w.held })
+	webhooks := slices.DeleteFunc(list(), func(limits *Limits) bool { return limits == nil || !limits.held })
 	ordinals, asked := make([]uint32, len(webhooks)), make([]int, len(webhooks))
-	for i, w := range webhooks {
-		ordinals[i], asked[i] = w.webhook, w.asked
+	for i, limits := range webhooks {
+		ordinals[i], asked[i] = limits.webhook, limits.asked
 	}
 	m.mu.Unlock()
 	if len(webhooks) == 0 {
@@ -110,14 +110,14 @@ func (m *Manager) updateDemand(list func() []*Limits) {
 	demand := m.opt.Demand(ordinals)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for i, w := range webhooks {
-		if !w.held {
+	for i, limits := range webhooks {
+		if !limits.held {
 			continue
 		}
-		if w.asked != asked[i] {
-			demand[i].Ready = w.demand.Ready // MayStart was called meanwhile, so this is newer
+		if limits.asked != asked[i] {
+			demand[i].Ready = limits.demand.Ready // MayStart was called meanwhile, so this is newer
 		}
-		w.demand = demand[i]
+		limits.demand = demand[i]
 	}
 }
 

@@ -43,39 +43,39 @@ func (lent *lentQuota) wait(self *rateTurn, now time.Time) {
 }
 
 // issuePermits returns permits for a borrower according to its queue, and when it should ask for more.
-func (li *Limits) issuePermits(l *loan, now time.Time) (r permitRun, again time.Duration) {
-	early := max(0, li.rate.Due.Sub(now)) - li.rate.Tolerance
+func (l *Limits) issuePermits(loan *loan, now time.Time) (r permitRun, again time.Duration) {
+	early := max(0, l.rate.Due.Sub(now)) - l.rate.Tolerance
 	if early > permitLead {
 		return permitRun{}, early - permitLead/2
 	}
-	others, least := li.lent.othersWaiting(&l.turn, now)
-	part := max(1, (int((permitLead-early)/li.rate.Interval)+1)/(others+1))
-	n := min(l.wantsPermits, part, MaxPermits)
+	others, least := l.lent.othersWaiting(&loan.turn, now)
+	part := max(1, (int((permitLead-early)/l.rate.Interval)+1)/(others+1))
+	n := min(loan.wantsPermits, part, MaxPermits)
 	if others > 0 {
-		n = min(n, least+part-l.turn.taken)
+		n = min(n, least+part-loan.turn.taken)
 	}
 	if n <= 0 {
 		return permitRun{}, permitLead / 6
 	}
-	l.turn.taken += n
+	loan.turn.taken += n
 	return permitRun{
-		first:   li.rate.Take(n, now),
+		first:   l.rate.Take(n, now),
 		left:    n,
-		spacing: li.rate.Interval,
-		early:   li.rate.Tolerance,
-		late:    li.rate.Interval / 8 * 7,
+		spacing: l.rate.Interval,
+		early:   l.rate.Tolerance,
+		late:    l.rate.Interval / 8 * 7,
 	}, permitLead / 2
 }
 
 // deferToPeer reports whether this node must leave the next start of the rate limiter to a borrower that has had fewer.
-func (li *Limits) deferToPeer(now time.Time) bool {
-	if li.lent == nil || li.rate.Interval == 0 {
+func (l *Limits) deferToPeer(now time.Time) bool {
+	if l.lent == nil || l.rate.Interval == 0 {
 		return false
 	}
-	own := &li.lent.ownTurn
-	li.lent.wait(own, now)
-	others, least := li.lent.othersWaiting(own, now)
-	return others > 0 && own.taken >= least+max(1, int(permitLead/li.rate.Interval)/(others+1))
+	own := &l.lent.ownTurn
+	l.lent.wait(own, now)
+	others, least := l.lent.othersWaiting(own, now)
+	return others > 0 && own.taken >= least+max(1, int(permitLead/l.rate.Interval)/(others+1))
 }
 
 // permits are start times for attempts, taken from the owner's rate limiter. No two nodes get the same one.

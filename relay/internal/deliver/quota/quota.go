@@ -110,11 +110,11 @@ func (m *Manager) TakeWoken() []uint32 {
 	return woken
 }
 
-func (m *Manager) wakeWebhook(w *Limits) {
-	if !w.held {
+func (m *Manager) wakeWebhook(limits *Limits) {
+	if !limits.held {
 		return
 	}
-	m.woken = append(m.woken, w.webhook)
+	m.woken = append(m.woken, limits.webhook)
 	queue.Wake(m.wake)
 }
 
@@ -122,18 +122,18 @@ func (m *Manager) wakeWebhook(w *Limits) {
 func (m *Manager) Limits(webhook uint32) *Limits {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	w := m.find(webhook)
-	if w == nil {
-		w = m.add(webhook, &relay.Webhook{Active: true, MaxInFlight: relay.DefaultMaxInFlight})
+	limits := m.find(webhook)
+	if limits == nil {
+		limits = m.add(webhook, &relay.Webhook{Active: true, MaxInFlight: relay.DefaultMaxInFlight})
 	}
-	w.held = true
-	return w
+	limits.held = true
+	return limits
 }
 
 // find returns the limits of a webhook, or nil if the webhook is not known.
 func (m *Manager) find(webhook uint32) *Limits {
-	if w := m.webhooks[webhook]; w != nil {
-		return w
+	if limits := m.webhooks[webhook]; limits != nil {
+		return limits
 	}
 	if config := m.opt.Webhook(webhook); config != nil {
 		return m.add(webhook, config)
@@ -142,10 +142,10 @@ func (m *Manager) find(webhook uint32) *Limits {
 }
 
 func (m *Manager) add(webhook uint32, config *relay.Webhook) *Limits {
-	w := &Limits{m: m, webhook: webhook, config: config}
-	w.rate.Configure(config.RateLimit, m.opt.Now(), 0)
-	m.webhooks[webhook] = w
-	return w
+	limits := &Limits{m: m, webhook: webhook, config: config}
+	limits.rate.Configure(config.RateLimit, m.opt.Now(), 0)
+	m.webhooks[webhook] = limits
+	return limits
 }
 
 // WebhookChanged applies the current version of a webhook, or of all webhooks for 0.
@@ -156,37 +156,37 @@ func (m *Manager) WebhookChanged(ordinal uint32) {
 		m.refresh(m.webhooks[ordinal])
 		return
 	}
-	for _, w := range m.webhooks {
-		m.refresh(w)
+	for _, limits := range m.webhooks {
+		m.refresh(limits)
 	}
 }
 
-func (m *Manager) refresh(w *Limits) {
-	if w == nil {
+func (m *Manager) refresh(limits *Limits) {
+	if limits == nil {
 		return
 	}
-	if config := m.opt.Webhook(w.webhook); config != nil {
-		w.configure(config)
+	if config := m.opt.Webhook(limits.webhook); config != nil {
+		limits.configure(config)
 	}
-	m.dropIfUnused(w)
+	m.dropIfUnused(limits)
 }
 
 // dropIfUnused forgets a webhook's limits if nobody uses them and they are not worth keeping.
-func (m *Manager) dropIfUnused(w *Limits) {
+func (m *Manager) dropIfUnused(limits *Limits) {
 	now := m.opt.Now()
-	if w.held || w.inFlight > 0 || !w.idle(now) && m.opt.Webhook(w.webhook) != nil {
+	if limits.held || limits.inFlight > 0 || !limits.idle(now) && m.opt.Webhook(limits.webhook) != nil {
 		return
 	}
-	delete(m.webhooks, w.webhook)
-	m.leaveShard(w)
+	delete(m.webhooks, limits.webhook)
+	m.leaveShard(limits)
 }
 
 // Health returns the health of a webhook's receiver if this node owns the webhook's quota.
 func (m *Manager) Health(webhook uint32) (h relay.DeliveryHealth) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if w := m.webhooks[webhook]; w != nil && w.borrowed == nil {
-		h = w.receiver.Describe(w.nextStart())
+	if limits := m.webhooks[webhook]; limits != nil && limits.borrowed == nil {
+		h = limits.receiver.Describe(limits.nextStart())
 	}
 	return h
 }
@@ -196,11 +196,11 @@ func (m *Manager) Unhealthy() map[uint32]relay.DeliveryHealth {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all := map[uint32]relay.DeliveryHealth{}
-	for webhook, w := range m.webhooks {
-		if w.borrowed != nil {
+	for webhook, limits := range m.webhooks {
+		if limits.borrowed != nil {
 			continue
 		}
-		if h := w.receiver.Describe(w.nextStart()); h.Status != "" {
+		if h := limits.receiver.Describe(limits.nextStart()); h.Status != "" {
 			all[webhook] = h
 		}
 	}
@@ -215,12 +215,12 @@ func (m *Manager) Breakers() (n Breakers) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.opt.Now()
-	for _, w := range m.webhooks {
+	for _, limits := range m.webhooks {
 		switch {
-		case w.borrowed != nil:
-		case !w.receiver.Breaker.Open:
+		case limits.borrowed != nil:
+		case !limits.receiver.Breaker.Open:
 			n.Closed++
-		case now.Before(w.receiver.Breaker.Probe):
+		case now.Before(limits.receiver.Breaker.Probe):
 			n.Open++
 		default:
 			n.HalfOpen++

@@ -35,15 +35,15 @@ func TestLimitsHoldThroughFaults(t *testing.T) {
 			&relay.Webhook{MaxInFlight: 16},
 		)
 		s.loss, s.slow = 0.05, 0.05
-		jam := s.hooks[7]
-		jam.answer = func() (int, int, time.Duration) {
+		jam := s.webhooks[7]
+		jam.respond = func() (int, int, time.Duration) {
 			if s.rng.IntN(20) == 0 {
 				return http.StatusServiceUnavailable, s.rng.IntN(2), s.millis(1, 20)
 			}
 			return 200, 0, s.millis(1, 100)
 		}
-		dead := s.hooks[6]
-		dead.answer = func() (int, int, time.Duration) {
+		dead := s.webhooks[6]
+		dead.respond = func() (int, int, time.Duration) {
 			if s.noFaults {
 				return 200, 0, s.millis(1, 50)
 			}
@@ -81,7 +81,7 @@ func TestLimitsHoldThroughFaults(t *testing.T) {
 				}
 			}
 		}
-		for _, h := range s.hooks {
+		for _, h := range s.webhooks {
 			h.checkRate(t)
 		}
 		if t.Failed() {
@@ -94,15 +94,15 @@ func TestLimitsHoldThroughFaults(t *testing.T) {
 func TestSlotThatIsGoneIsNotUsed(t *testing.T) {
 	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 1})
 	s.noFaults = true
-	hook, owner, borrower := s.hooks[1], s.nodes[0], s.nodes[1]
-	hook.answer = func() (int, int, time.Duration) { return 200, 0, time.Second }
+	webhook, owner, borrower := s.webhooks[1], s.nodes[0], s.nodes[1]
+	webhook.respond = func() (int, int, time.Duration) { return 200, 0, time.Second }
 	s.run(time.Second)
 	owner.publish(1, 0)
 	limits := owner.queues[1].limits
 	if ok, _ := limits.MayStart(0); !ok {
 		t.Fatal("the owner may not start")
 	}
-	for borrower.publish(1, 1); hook.inFlight == 0; {
+	for borrower.publish(1, 1); webhook.inFlight == 0; {
 		s.run(time.Millisecond)
 	}
 	if ok, _ := limits.Start(s.now, true); ok {
@@ -122,7 +122,7 @@ func TestDeletedWebhookDuringRepartitioning(t *testing.T) {
 		t.Fatal("the owner has not synced with the borrower")
 	}
 	limits.queueReport(false)
-	delete(s.hooks, 1)
+	delete(s.webhooks, 1)
 	limits.Release()
 	s.startPartitionSet()
 	for _, n := range s.nodes {
@@ -132,8 +132,8 @@ func TestDeletedWebhookDuringRepartitioning(t *testing.T) {
 	for _, n := range s.nodes {
 		n.publish(2, 5)
 	}
-	if s.run(10 * time.Second); s.queued() > 0 || s.hooks[2].done != 10 {
-		t.Errorf("%d of 10 deliveries ended", s.hooks[2].done)
+	if s.run(10 * time.Second); s.queued() > 0 || s.webhooks[2].done != 10 {
+		t.Errorf("%d of 10 deliveries ended", s.webhooks[2].done)
 	}
 }
 
@@ -142,22 +142,22 @@ func TestDeletedWebhookDuringRepartitioning(t *testing.T) {
 func TestLostUsageReportIsSentAgain(t *testing.T) {
 	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 1})
 	s.noFaults = true
-	hook, owner, borrower := s.hooks[1], s.nodes[0], s.nodes[1]
-	hook.answer = func() (int, int, time.Duration) { return 200, 0, 500 * time.Millisecond }
+	webhook, owner, borrower := s.webhooks[1], s.nodes[0], s.nodes[1]
+	webhook.respond = func() (int, int, time.Duration) { return 200, 0, 500 * time.Millisecond }
 	s.run(time.Second)
-	for borrower.publish(1, 1); hook.inFlight == 0; {
+	for borrower.publish(1, 1); webhook.inFlight == 0; {
 		s.run(time.Millisecond)
 	}
 	owner.publish(1, 5)
 	s.run(400 * time.Millisecond)
 	s.loss, s.noFaults = 1, false
 	s.run(200 * time.Millisecond)
-	if hook.inFlight > 0 {
+	if webhook.inFlight > 0 {
 		t.Fatal("the borrower's attempt has not ended")
 	}
 	s.loss, s.noFaults = 0, true
-	if s.run(20 * time.Second); hook.done != 6 {
-		t.Errorf("%d of 6 deliveries ended", hook.done)
+	if s.run(20 * time.Second); webhook.done != 6 {
+		t.Errorf("%d of 6 deliveries ended", webhook.done)
 	}
 }
 
@@ -168,7 +168,7 @@ func TestAttemptEndsDuringOwnerChange(t *testing.T) {
 	s.noFaults = true
 	s.run(time.Second)
 	borrower := s.nodes[1].m
-	for s.nodes[1].publish(1, 1); s.hooks[1].inFlight == 0; {
+	for s.nodes[1].publish(1, 1); s.webhooks[1].inFlight == 0; {
 		s.run(time.Millisecond)
 	}
 	w := borrower.webhooks[1]
@@ -223,19 +223,19 @@ func TestNewOwnerIgnoresRemovedNodes(t *testing.T) {
 	s := newSimulation(t, 1, 3, 1, &relay.Webhook{MaxInFlight: 1, TimeoutSeconds: 120})
 	s.noFaults = true
 	s.run(time.Second)
-	s.hooks[1].answer = func() (int, int, time.Duration) { return 200, 0, time.Hour }
+	s.webhooks[1].respond = func() (int, int, time.Duration) { return 200, 0, time.Hour }
 	s.nodes[2].publish(1, 1)
 	s.run(time.Second)
-	s.hooks[1].answer = func() (int, int, time.Duration) { return 200, 0, time.Millisecond }
+	s.webhooks[1].respond = func() (int, int, time.Duration) { return 200, 0, time.Millisecond }
 	s.crash(2, time.Hour)
 	s.elect(s.leaders[0], 10*time.Millisecond)
 	s.run(time.Second)
 	s.nodes[0].publish(1, 1)
-	if s.run(time.Second); s.hooks[1].done > 0 {
+	if s.run(time.Second); s.webhooks[1].done > 0 {
 		t.Fatal("the reserved slot was used")
 	}
 	s.nodes[2].left = true
-	if s.run(time.Second); s.hooks[1].done != 1 {
+	if s.run(time.Second); s.webhooks[1].done != 1 {
 		t.Error("the owner still reserves the slot")
 	}
 }
@@ -258,8 +258,8 @@ func TestNewOwnerKnowsThatStoppedNodeHoldsNothing(t *testing.T) {
 		for _, n := range s.nodes[:2] {
 			n.publish(1, 1)
 		}
-		if s.run(2 * time.Second); s.hooks[1].done != 5+2*(round+1) {
-			t.Fatalf("%d of %d deliveries ended after leader change %d", s.hooks[1].done, 5+2*(round+1), round+1)
+		if s.run(2 * time.Second); s.webhooks[1].done != 5+2*(round+1) {
+			t.Fatalf("%d of %d deliveries ended after leader change %d", s.webhooks[1].done, 5+2*(round+1), round+1)
 		}
 	}
 }
@@ -280,8 +280,8 @@ func TestRemainingSlotsAreUsedAfterNodeDies(t *testing.T) {
 	for _, n := range s.nodes[:2] {
 		n.publish(1, 20)
 	}
-	if s.run(5 * time.Second); s.hooks[1].done != 240 {
-		t.Errorf("%d of 240 deliveries ended", s.hooks[1].done)
+	if s.run(5 * time.Second); s.webhooks[1].done != 240 {
+		t.Errorf("%d of 240 deliveries ended", s.webhooks[1].done)
 	}
 }
 
@@ -310,17 +310,17 @@ func TestNodesShareTheSlotsThatADeadNodeLeaves(t *testing.T) {
 func TestAbandonedAttemptReturnsBorrowedSlot(t *testing.T) {
 	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 1, TimeoutSeconds: 3600})
 	s.noFaults = true
-	hook, owner, borrower := s.hooks[1], s.nodes[0], s.nodes[1]
-	hook.answer = func() (int, int, time.Duration) { return 200, 0, time.Hour }
+	webhook, owner, borrower := s.webhooks[1], s.nodes[0], s.nodes[1]
+	webhook.respond = func() (int, int, time.Duration) { return 200, 0, time.Hour }
 	s.run(time.Second)
-	for borrower.publish(1, 1); hook.inFlight == 0; {
+	for borrower.publish(1, 1); webhook.inFlight == 0; {
 		s.run(time.Millisecond)
 	}
-	hook.answer = func() (int, int, time.Duration) { return 200, 0, time.Millisecond }
+	webhook.respond = func() (int, int, time.Duration) { return 200, 0, time.Millisecond }
 	owner.publish(1, 1)
 	s.run(time.Second) // the borrower must return the slot as soon as it can
 	borrower.finish(1, borrower.queues[1])
-	if s.run(time.Minute); hook.done != 1 {
-		t.Errorf("%d of 1 deliveries ended", hook.done)
+	if s.run(time.Minute); webhook.done != 1 {
+		t.Errorf("%d of 1 deliveries ended", webhook.done)
 	}
 }

@@ -30,19 +30,19 @@ type ownerShard struct {
 }
 
 // shardOf returns the owner shard of a webhook, or nil if the owner partitions are not known yet.
-func (m *Manager) shardOf(w *Limits) *ownerShard {
-	if w.shard == nil && m.shards != nil {
-		w.shard = m.shards[int(w.webhook)%len(m.shards)]
-		w.shardIndex = len(w.shard.webhooks)
-		w.shard.webhooks = append(w.shard.webhooks, w)
+func (m *Manager) shardOf(limits *Limits) *ownerShard {
+	if limits.shard == nil && m.shards != nil {
+		limits.shard = m.shards[int(limits.webhook)%len(m.shards)]
+		limits.shardIndex = len(limits.shard.webhooks)
+		limits.shard.webhooks = append(limits.shard.webhooks, limits)
 		switch {
-		case w.shard.localTerm == 0:
-			w.borrowed = &borrowedQuota{}
-		case w.shard.otherNodes > 0:
-			w.rate.TakeAll(w.shard.ownedSince.Add(permitLead))
+		case limits.shard.localTerm == 0:
+			limits.borrowed = &borrowedQuota{}
+		case limits.shard.otherNodes > 0:
+			limits.rate.TakeAll(limits.shard.ownedSince.Add(permitLead))
 		}
 	}
-	return w.shard
+	return limits.shard
 }
 
 // refreshOwners updates which node owns which shard.
@@ -62,8 +62,8 @@ func (m *Manager) refreshOwners(now time.Time) {
 		if shard.localTerm != 0 {
 			shard.lastTerm, shard.idleNodes = shard.localTerm, shard.findIdleNodes(m.opt.Peers.OtherNodes(), now)
 			shard.localTerm, shard.unsyncedNodes = 0, nil
-			for _, w := range shard.webhooks {
-				w.lent, w.borrowed = nil, &borrowedQuota{}
+			for _, limits := range shard.webhooks {
+				limits.lent, limits.borrowed = nil, &borrowedQuota{}
 			}
 		}
 		shard.owner, shard.remoteTerm, shard.synced = m.connTo(leader), 0, false
@@ -85,8 +85,8 @@ func (shard *ownerShard) nodesSynced(is func(node string) bool) {
 	before := len(shard.unsyncedNodes)
 	maps.DeleteFunc(shard.unsyncedNodes, func(node string, _ bool) bool { return is(node) })
 	if len(shard.unsyncedNodes) < before {
-		for _, w := range shard.webhooks {
-			w.m.wakeWebhook(w)
+		for _, limits := range shard.webhooks {
+			limits.m.wakeWebhook(limits)
 		}
 	}
 }
@@ -96,12 +96,12 @@ func (shard *ownerShard) nodesSynced(is func(node string) bool) {
 func (shard *ownerShard) findIdleNodes(others []string, now time.Time) []string {
 	busy := map[string]bool{}
 	maps.Copy(busy, shard.unsyncedNodes)
-	for _, w := range shard.webhooks {
-		if w.lent == nil {
+	for _, limits := range shard.webhooks {
+		if limits.lent == nil {
 			continue
 		}
-		for _, l := range w.lent.loans {
-			if l.slotsInUse(now, w.config.Timeout()) > 0 {
+		for _, l := range limits.lent.loans {
+			if l.slotsInUse(now, limits.config.Timeout()) > 0 {
 				busy[l.borrower.node] = true
 			}
 		}
@@ -123,15 +123,15 @@ func (m *Manager) setOwnerPartitions(first, n int) {
 		m.shards[i] = &ownerShard{partition: first + i, generation: generation, wantQuota: map[*Limits]bool{}}
 	}
 	for _, webhook := range slices.Sorted(maps.Keys(m.webhooks)) {
-		w := m.webhooks[webhook]
-		if w.shard == nil {
+		limits := m.webhooks[webhook]
+		if limits.shard == nil {
 			continue // shardOf assigns it later
 		}
-		w.shard, w.lent = m.shards[int(webhook)%n], nil
-		w.shardIndex = len(w.shard.webhooks)
-		w.shard.webhooks = append(w.shard.webhooks, w)
-		if w.borrowed == nil {
-			w.borrowed = &borrowedQuota{}
+		limits.shard, limits.lent = m.shards[int(webhook)%n], nil
+		limits.shardIndex = len(limits.shard.webhooks)
+		limits.shard.webhooks = append(limits.shard.webhooks, limits)
+		if limits.borrowed == nil {
+			limits.borrowed = &borrowedQuota{}
 		}
 	}
 }
@@ -168,15 +168,15 @@ func (m *Manager) owns(shard *ownerShard, now time.Time) bool {
 		conn.requestContact = true
 		conn.wake()
 	}
-	for _, w := range shard.webhooks {
-		if w.borrowed != nil {
-			w.receiver.Apply(&w.borrowed.unreported, w.config.MaxInFlight, now)
+	for _, limits := range shard.webhooks {
+		if limits.borrowed != nil {
+			limits.receiver.Apply(&limits.borrowed.unreported, limits.config.MaxInFlight, now)
 		}
-		w.borrowed, w.lent = nil, nil
+		limits.borrowed, limits.lent = nil, nil
 		if shard.otherNodes > 0 {
-			w.rate.TakeAll(now.Add(permitLead))
+			limits.rate.TakeAll(now.Add(permitLead))
 		}
-		m.wakeWebhook(w)
+		m.wakeWebhook(limits)
 	}
 	return true
 }
@@ -195,53 +195,53 @@ const ownerPoll = 50 * time.Millisecond
 
 // nextStart returns when the next attempt may start. ok is false if that is not known; then another event wakes the
 // webhook.
-func (m *Manager) nextStart(w *Limits, now time.Time) (at time.Time, ok bool) {
+func (m *Manager) nextStart(limits *Limits, now time.Time) (at time.Time, ok bool) {
 	if m.opt.Peers == nil {
-		return w.nextStart(), w.inFlight < w.clusterSlots()
+		return limits.nextStart(), limits.inFlight < limits.clusterSlots()
 	}
-	switch shard := m.shardOf(w); {
+	switch shard := m.shardOf(limits); {
 	case shard == nil:
 		return now.Add(ownerPoll), true
-	case w.borrowed != nil:
-		return w.nextBorrowedStart(now)
+	case limits.borrowed != nil:
+		return limits.nextBorrowedStart(now)
 	case !m.owns(shard, now):
 		return now.Add(ownerPoll), true
-	case w.inFlight >= w.clusterSlots():
+	case limits.inFlight >= limits.clusterSlots():
 		return at, false // the end of an attempt wakes it
-	case w.inFlight >= w.localSlots(now):
-		if w.lent != nil && now.Sub(w.lent.plannedAt) >= planEvery {
-			w.planSlots(nil, now)
+	case limits.inFlight >= limits.localSlots(now):
+		if limits.lent != nil && now.Sub(limits.lent.plannedAt) >= planEvery {
+			limits.planSlots(nil, now)
 		}
-		if w.inFlight >= w.localSlots(now) {
+		if limits.inFlight >= limits.localSlots(now) {
 			return now.Add(planEvery), true
 		}
 	}
-	at = w.nextStart()
-	if !now.Before(at) && !w.receiver.Breaker.Open && w.deferToPeer(now) { // another node gets no slot for the probe
+	at = limits.nextStart()
+	if !now.Before(at) && !limits.receiver.Breaker.Open && limits.deferToPeer(now) { // another node gets no slot for the probe
 		return now.Add(planEvery), true
 	}
 	return at, true
 }
 
 // stillAllows reports whether a webhook may still start an attempt for which MayStart has returned true.
-func (m *Manager) stillAllows(w *Limits, now time.Time) bool {
-	shard := m.shardOf(w)
-	if shard != nil && w.borrowed != nil {
-		at, ok := w.nextBorrowedStart(now)
+func (m *Manager) stillAllows(limits *Limits, now time.Time) bool {
+	shard := m.shardOf(limits)
+	if shard != nil && limits.borrowed != nil {
+		at, ok := limits.nextBorrowedStart(now)
 		return ok && !now.Before(at)
 	}
-	return shard != nil && m.owns(shard, now) && w.inFlight < w.localSlots(now) && !now.Before(w.nextStart())
+	return shard != nil && m.owns(shard, now) && limits.inFlight < limits.localSlots(now) && !now.Before(limits.nextStart())
 }
 
 // leaveShard removes dropped limits from their shard and returns the quota that was borrowed for them.
-func (m *Manager) leaveShard(w *Limits) {
-	if shard := w.shard; shard != nil {
-		if w.borrowed != nil && w.borrowed.generation == shard.generation && shard.owner != nil {
-			shard.owner.returned = append(shard.owner.returned, w.webhook)
+func (m *Manager) leaveShard(limits *Limits) {
+	if shard := limits.shard; shard != nil {
+		if limits.borrowed != nil && limits.borrowed.generation == shard.generation && shard.owner != nil {
+			shard.owner.returned = append(shard.owner.returned, limits.webhook)
 		}
-		delete(shard.wantQuota, w)
+		delete(shard.wantQuota, limits)
 		last := shard.webhooks[len(shard.webhooks)-1]
-		shard.webhooks[w.shardIndex], last.shardIndex = last, w.shardIndex
+		shard.webhooks[limits.shardIndex], last.shardIndex = last, limits.shardIndex
 		shard.webhooks = shard.webhooks[:len(shard.webhooks)-1]
 	}
 }

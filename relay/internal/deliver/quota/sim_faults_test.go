@@ -41,7 +41,7 @@ func (s *simulation) crash(i int, back time.Duration) {
 	n.alive = false
 	left := map[uint32]int{}
 	for webhook, q := range n.queues {
-		h := s.hooks[webhook]
+		h := s.webhooks[webhook]
 		h.inFlight -= q.inFlight
 		h.probes -= q.probes
 		left[webhook] = q.waiting + q.inFlight

@@ -27,7 +27,7 @@ type simulation struct {
 	nodes      []*simPeer
 	partitions int          // number of partitions in a partition set
 	leaders    []*simLeader // of all partitions; those of the newest set are the last
-	hooks      map[uint32]*simWebhook
+	webhooks   map[uint32]*simWebhook
 	loss       float64 // share of messages that are lost
 	slow       float64 // share of messages that arrive after their timeout
 	noFaults   bool    // no faults any more
@@ -71,7 +71,7 @@ type simWebhook struct {
 	starts                 []time.Time
 	by                     map[string]int // attempts by node
 	done                   int
-	answer                 func() (status, retryAfter int, took time.Duration)
+	respond                func() (status, retryAfter int, took time.Duration)
 }
 
 type simEventAt struct {
@@ -94,22 +94,22 @@ func (s *simEvents) Pop() any {
 	return last
 }
 
-func newSimulation(t testing.TB, seed uint64, nodes, partitions int, hooks ...*relay.Webhook) *simulation {
+func newSimulation(t testing.TB, seed uint64, nodes, partitions int, webhooks ...*relay.Webhook) *simulation {
 	s := &simulation{
 		t:          t,
 		partitions: partitions,
 		rng:        rand.New(rand.NewPCG(seed, 1)),
 		now:        time.Unix(1_700_000_000, 0),
-		hooks:      map[uint32]*simWebhook{},
+		webhooks:   map[uint32]*simWebhook{},
 	}
-	for i, w := range hooks {
+	for i, w := range webhooks {
 		w.Ordinal, w.ID, w.Active = uint32(i+1), fmt.Sprint("w", i+1), true
 		if w.TimeoutSeconds == 0 {
 			w.TimeoutSeconds = 2
 		}
 		h := &simWebhook{Webhook: w, by: map[string]int{}}
-		h.answer = func() (int, int, time.Duration) { return 200, 0, s.millis(1, 50) }
-		s.hooks[w.Ordinal] = h
+		h.respond = func() (int, int, time.Duration) { return 200, 0, s.millis(1, 50) }
+		s.webhooks[w.Ordinal] = h
 	}
 	for i := range nodes {
 		s.nodes = append(s.nodes, s.newPeer(fmt.Sprint("n", i+1)))
@@ -199,7 +199,7 @@ func (s *simulation) newPeer(name string) *simPeer {
 	n.m = newManager(Options{
 		Peers: n,
 		Webhook: func(ordinal uint32) *relay.Webhook {
-			if h := s.hooks[ordinal]; h != nil {
+			if h := s.webhooks[ordinal]; h != nil {
 				return h.Webhook
 			}
 			return nil
@@ -281,7 +281,7 @@ func (p *simPeer) startAttempts(webhook uint32, q *simQueue) {
 }
 
 func (p *simPeer) attempt(webhook uint32, q *simQueue) {
-	s, h, started := p.sim, p.sim.hooks[webhook], p.sim.now
+	s, h, started := p.sim, p.sim.webhooks[webhook], p.sim.now
 	ok, probe := q.limits.Start(started, true)
 	if !ok {
 		s.t.Errorf("%s: an attempt cannot start although it may", h.ID)
@@ -300,7 +300,7 @@ func (p *simPeer) attempt(webhook uint32, q *simQueue) {
 			s.t.Errorf("%s: %d probes at once at %s", h.ID, h.probes, s.at())
 		}
 	}
-	status, retryAfter, took := h.answer()
+	status, retryAfter, took := h.respond()
 	s.in(min(took, h.Timeout()), func() {
 		if !p.alive {
 			return // the attempt ended with the node
@@ -325,7 +325,7 @@ func (p *simPeer) attempt(webhook uint32, q *simQueue) {
 
 // finish returns the slot of an attempt.
 func (p *simPeer) finish(webhook uint32, q *simQueue) {
-	p.sim.hooks[webhook].inFlight--
+	p.sim.webhooks[webhook].inFlight--
 	q.inFlight--
 	q.limits.Finish()
 	q.ask = true
@@ -432,7 +432,9 @@ func (s *simulation) queued() (n int) {
 }
 
 // each returns the webhooks in order.
-func (s *simulation) each() iter.Seq[uint32] { return slices.Values(slices.Sorted(maps.Keys(s.hooks))) }
+func (s *simulation) each() iter.Seq[uint32] {
+	return slices.Values(slices.Sorted(maps.Keys(s.webhooks)))
+}
 
 // checkRate checks that no second had more attempts than the webhook's rate limit allows.
 func (s *simWebhook) checkRate(t testing.TB) {

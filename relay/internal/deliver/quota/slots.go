@@ -93,22 +93,22 @@ func (d *slotDemand) compareTurn(other *slotDemand, now time.Time) int {
 
 // lentSlots returns how many slots other nodes may be using. Those in silent can't be returned, because their nodes are
 // unreachable or have not sent a full sync yet. They are free when the attempts of these nodes must be over.
-func (li *Limits) lentSlots(now time.Time) (all, silent int) {
-	timeout, unsynced := li.config.Timeout(), li.shard.unsyncedNodes
-	if len(unsynced) > 0 && now.Before(li.shard.ownedSince.Add(grantTime+timeout+attemptSlack)) {
-		silent = len(unsynced) * maxPerNode(li.config.MaxInFlight, 1)
+func (l *Limits) lentSlots(now time.Time) (all, silent int) {
+	timeout, unsynced := l.config.Timeout(), l.shard.unsyncedNodes
+	if len(unsynced) > 0 && now.Before(l.shard.ownedSince.Add(grantTime+timeout+attemptSlack)) {
+		silent = len(unsynced) * maxPerNode(l.config.MaxInFlight, 1)
 	}
 	all = silent
-	if li.lent == nil {
+	if l.lent == nil {
 		return all, silent
 	}
-	for _, l := range li.lent.loans {
-		if unsynced[l.borrower.node] {
+	for _, loan := range l.lent.loans {
+		if unsynced[loan.borrower.node] {
 			continue
 		}
-		n := l.slotsInUse(now, timeout)
+		n := loan.slotsInUse(now, timeout)
 		all += n
-		if now.After(l.borrower.validUntil) {
+		if now.After(loan.borrower.validUntil) {
 			silent += n
 		}
 	}
@@ -117,24 +117,24 @@ func (li *Limits) lentSlots(now time.Time) (all, silent int) {
 
 // planSlots decides how many slots each node should have. It queues a grant for borrowers that should hear of it:
 // others need their slots, or there are more slots for them now. asks is the borrower that is answered now, if any.
-func (li *Limits) planSlots(asks *loan, now time.Time) {
-	lent := li.lent
-	lentSlots, silent := li.lentSlots(now)
-	size := max(0, li.clusterSlots()-silent) // the slots that can be divided
-	lent.ownSlots.wants = li.inFlight + li.demand.Ready
+func (l *Limits) planSlots(asks *loan, now time.Time) {
+	lent := l.lent
+	lentSlots, silent := l.lentSlots(now)
+	size := max(0, l.clusterSlots()-silent) // the slots that can be divided
+	lent.ownSlots.wants = l.inFlight + l.demand.Ready
 	claims, wanted := []slotDemand{lent.ownSlots}, lent.ownSlots.wants
-	for _, l := range lent.loans {
-		c := l.slotDemand
-		c.wants = l.wantedSlots(now)
-		if li.receiver.Breaker.Open && lent.ownSlots.wants > 0 {
+	for _, loan := range lent.loans {
+		c := loan.slotDemand
+		c.wants = loan.wantedSlots(now)
+		if l.receiver.Breaker.Open && lent.ownSlots.wants > 0 {
 			c.wants = 0 // any node can make the probe, and this one needs no message for it
 		}
 		claims = append(claims, c)
 		wanted += c.wants
 	}
 	gets := splitSlots(size, claims, now)
-	spare := size - li.inFlight - lentSlots
-	need := max(0, min(gets[0], claims[0].wants)-li.inFlight)
+	spare := size - l.inFlight - lentSlots
+	need := max(0, min(gets[0], claims[0].wants)-l.inFlight)
 	for i, c := range claims[1:] {
 		need += max(0, min(gets[i+1], c.wants)-c.has)
 	}
@@ -144,26 +144,26 @@ func (li *Limits) planSlots(asks *loan, now time.Time) {
 	} else {
 		lent.ownSlots.set(size, now)
 	}
-	for i, l := range lent.loans {
-		l.target = gets[i+1]
-		if l != asks && (l.has > l.target && lent.short || l.has > li.clusterSlots() ||
-			l.target > l.has && claims[i+1].wants > l.has && spare > 0) {
-			li.queueGrant(l, true)
+	for i, loan := range lent.loans {
+		loan.target = gets[i+1]
+		if loan != asks && (loan.has > loan.target && lent.short || loan.has > l.clusterSlots() ||
+			loan.target > loan.has && claims[i+1].wants > loan.has && spare > 0) {
+			l.queueGrant(loan, true)
 		}
 	}
 }
 
 // lendSlots returns the slots that a borrower gets in the next response, according to the last plan.
-func (li *Limits) lendSlots(l *loan, now time.Time) int {
-	slots := l.target
-	if !li.lent.short {
-		slots = max(slots, min(l.has, maxPerNode(li.clusterSlots(), 1))) // it keeps slots that no other node wants
+func (l *Limits) lendSlots(loan *loan, now time.Time) int {
+	slots := loan.target
+	if !l.lent.short {
+		slots = max(slots, min(loan.has, maxPerNode(l.clusterSlots(), 1))) // it keeps slots that no other node wants
 	}
-	all, _ := li.lentSlots(now)
-	slots = max(0, min(slots, li.clusterSlots()-li.inFlight-all+l.slotsInUse(now, li.config.Timeout())))
-	if slots != l.has || l.responseNumber > l.borrower.ackedResponse {
-		l.maxBelieved, l.responseNumber = l.granted(), l.borrower.lastResponse+1
-		l.set(slots, now)
+	all, _ := l.lentSlots(now)
+	slots = max(0, min(slots, l.clusterSlots()-l.inFlight-all+loan.slotsInUse(now, l.config.Timeout())))
+	if slots != loan.has || loan.responseNumber > loan.borrower.ackedResponse {
+		loan.maxBelieved, loan.responseNumber = loan.granted(), loan.borrower.lastResponse+1
+		loan.set(slots, now)
 	}
 	return slots
 }

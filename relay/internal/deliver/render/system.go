@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// systemData has the fields of all system events: see package notice.
+// systemData has the fields of all system events: see package systemevent.
 type systemData struct {
 	Webhook  string `json:"webhook_id"`
 	Name     string `json:"webhook_name"`

@@ -23,8 +23,8 @@ import (
 // maxShownURL limits the token URL in an error, in bytes.
 const maxShownURL = 100
 
-// fault returns an error that names the token URL.
-func (s *Source) fault(reason string) *wire.Error {
+// newError returns an error that names the token URL.
+func (s *Source) newError(reason string) *wire.Error {
 	shown := destination.MaskURL(s.config.TokenURL)
 	if len(shown) > maxShownURL {
 		shown = shown[:maxShownURL] + "..."
@@ -39,16 +39,16 @@ func (s *Source) retrieve(deadline time.Time) (*oauth2.Token, *wire.Error) {
 	fresh, err := s.config.Token(context.WithValue(context.Background(), oauth2.HTTPClient, client))
 	var refused *oauth2.RetrieveError
 	switch {
-	case t.fault != nil && t.fault.Code == wire.CodeTimeout:
-		return nil, s.fault("did not answer in time")
-	case t.fault != nil:
-		return nil, s.fault("failed: " + t.fault.String())
+	case t.err != nil && t.err.Code == wire.CodeTimeout:
+		return nil, s.newError("did not answer in time")
+	case t.err != nil:
+		return nil, s.newError("failed: " + t.err.String())
 	case errors.As(err, &refused):
-		return nil, s.fault(s.refusal(refused))
+		return nil, s.newError(s.refusal(refused))
 	case err != nil:
-		return nil, s.fault("sent no access_token: check that auth.token_url is the provider's token endpoint")
+		return nil, s.newError("sent no access_token: check that auth.token_url is the provider's token endpoint")
 	case !httpguts.ValidHeaderFieldValue(fresh.AccessToken):
-		return nil, s.fault("sent an access_token with a control character")
+		return nil, s.newError("sent an access_token with a control character")
 	}
 	return fresh, nil
 }
@@ -86,7 +86,7 @@ func (s *Source) containsSecret(text string) bool {
 type transport struct {
 	source   *Source
 	deadline time.Time
-	fault    *wire.Error // why there was no response
+	err      *wire.Error // why there was no response
 }
 
 var errNoResponse = errors.New("no response")
@@ -104,21 +104,21 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err := header.Write(lines); err != nil {
 		return nil, err
 	}
-	var answer wire.Response
-	t.fault = t.source.send(&wire.Request{
+	var resp wire.Response
+	t.err = t.source.send(&wire.Request{
 		Target:      t.source.endpoint,
 		HeaderLines: lines.Bytes(),
 		Body:        body,
 		Timeout:     time.Until(t.deadline),
 		Credentials: t.source.tls,
-	}, &answer)
-	if t.fault == nil && answer.Truncated {
-		t.fault = wire.NewError(wire.CodeProtocol, fmt.Sprintf("the answer is incomplete or longer than %d bytes", wire.MaxBody))
+	}, &resp)
+	if t.err == nil && resp.Truncated {
+		t.err = wire.NewError(wire.CodeProtocol, fmt.Sprintf("the answer is incomplete or longer than %d bytes", wire.MaxBody))
 	}
-	if t.fault != nil {
+	if t.err != nil {
 		return nil, errNoResponse
 	}
-	response := &http.Response{StatusCode: answer.Status, Header: http.Header{}, Body: io.NopCloser(bytes.NewReader(answer.Body)), Request: r}
-	answer.VisitHeader(func(name, value []byte) { response.Header.Add(string(name), string(value)) })
+	response := &http.Response{StatusCode: resp.Status, Header: http.Header{}, Body: io.NopCloser(bytes.NewReader(resp.Body)), Request: r}
+	resp.VisitHeader(func(name, value []byte) { response.Header.Add(string(name), string(value)) })
 	return response, nil
 }

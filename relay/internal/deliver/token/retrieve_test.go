@@ -26,9 +26,9 @@ func request(t *testing.T, policy destination.Policy, a relay.Auth) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	value, _, fault := s.Token(time.Now().Add(10 * time.Second))
-	if fault != nil {
-		return fault.String()
+	value, _, tokenErr := s.Token(time.Now().Add(10 * time.Second))
+	if tokenErr != nil {
+		return tokenErr.String()
 	}
 	return value
 }
@@ -62,7 +62,7 @@ func TestTokenRequest(t *testing.T) {
 
 // An error says which URL failed and why. It never contains a secret.
 func TestTokenErrors(t *testing.T) {
-	answer := func(status int, body string) http.HandlerFunc {
+	respond := func(status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
 			w.Header().Set("Location", "/elsewhere")
@@ -74,15 +74,15 @@ func TestTokenErrors(t *testing.T) {
 		handler http.HandlerFunc
 		want    string
 	}{
-		"wrong secret":       {answer(401, `{"error":"invalid_client","error_description":"Unknown client"}`), " answered 401 invalid_client: Unknown client"},
-		"repeats the secret": {answer(400, `{"error":"invalid_client","error_description":"not s3cret/+"}`), " answered 400"},
-		"repeats the header": {answer(400, `{"error":"invalid_client","error_description":"not c2hvcDpzM2NyZXQlMkYlMkI="}`), " answered 400"},
-		"error with 200":     {answer(200, `{"error":"invalid_scope"}`), " answered 200 invalid_scope"},
-		"web page":           {answer(200, `<html>Sign in</html>`), " sent no access_token: check that auth.token_url is the provider's token endpoint"},
-		"failing":            {answer(503, `<html>s3cret/+</html>`), " answered 503"},
-		"redirect":           {answer(307, ``), " answered 307: redirects are not followed, set auth.token_url to where it should go"},
-		"line break":         {answer(200, `{"access_token":"a\r\nX: b"}`), " sent an access_token with a control character"},
-		"too long": {answer(200, `{"access_token":"`+strings.Repeat("a", wire.MaxBody)+`"}`),
+		"wrong secret":       {respond(401, `{"error":"invalid_client","error_description":"Unknown client"}`), " answered 401 invalid_client: Unknown client"},
+		"repeats the secret": {respond(400, `{"error":"invalid_client","error_description":"not s3cret/+"}`), " answered 400"},
+		"repeats the header": {respond(400, `{"error":"invalid_client","error_description":"not c2hvcDpzM2NyZXQlMkYlMkI="}`), " answered 400"},
+		"error with 200":     {respond(200, `{"error":"invalid_scope"}`), " answered 200 invalid_scope"},
+		"web page":           {respond(200, `<html>Sign in</html>`), " sent no access_token: check that auth.token_url is the provider's token endpoint"},
+		"failing":            {respond(503, `<html>s3cret/+</html>`), " answered 503"},
+		"redirect":           {respond(307, ``), " answered 307: redirects are not followed, set auth.token_url to where it should go"},
+		"line break":         {respond(200, `{"access_token":"a\r\nX: b"}`), " sent an access_token with a control character"},
+		"too long": {respond(200, `{"access_token":"`+strings.Repeat("a", wire.MaxBody)+`"}`),
 			" failed: protocol: the answer is incomplete or longer than 16384 bytes"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -106,7 +106,7 @@ type Source struct {
 type request struct {
 	done  chan struct{}
 	token string
-	fault *wire.Error
+	err   *wire.Error
 }
 
 // requestTimeout limits a token request. It is the default timeout of a webhook.
@@ -115,7 +115,7 @@ const requestTimeout = 30 * time.Second
 // Token returns an access token. If there is no valid token, it requests one, and fresh is true. All callers that need a
 // new token wait for the same request, each until its own deadline, which doesn't end the request. A token that expires
 // soon is renewed in the background.
-func (s *Source) Token(deadline time.Time) (token string, fresh bool, fault *wire.Error) {
+func (s *Source) Token(deadline time.Time) (token string, fresh bool, err *wire.Error) {
 	s.mu.Lock()
 	now := time.Now()
 	if token = s.token; !s.expires.IsZero() && !now.Before(s.expires) {
@@ -129,8 +129,8 @@ func (s *Source) Token(deadline time.Time) (token string, fresh bool, fault *wir
 	if token != "" {
 		return token, false, nil
 	}
-	token, fault = s.await(r, deadline)
-	return token, true, fault
+	token, err = s.await(r, deadline)
+	return token, true, err
 }
 
 // replaceEvery is the shortest time between two token requests that receivers cause by refusing a token.
@@ -139,12 +139,12 @@ const replaceEvery = 10 * time.Second
 // Replace returns the token to try after a receiver has refused one. Within replaceEvery of the last replacement, it
 // returns the result of the last request, which may be the refused token. Token keeps returning the old token until
 // there is a new one, because the receivers of other webhooks may accept it.
-func (s *Source) Replace(refused string, deadline time.Time) (token string, fault *wire.Error) {
+func (s *Source) Replace(refused string, deadline time.Time) (token string, err *wire.Error) {
 	s.mu.Lock()
 	if s.token != refused {
 		s.mu.Unlock()
-		token, _, fault = s.Token(deadline)
-		return token, fault
+		token, _, err = s.Token(deadline)
+		return token, err
 	}
 	if now := time.Now(); now.Sub(s.forcedAt) >= replaceEvery {
 		s.forcedAt = now
@@ -165,26 +165,26 @@ func (s *Source) start() {
 }
 
 // await returns the result of a request, or an error at the deadline.
-func (s *Source) await(r *request, deadline time.Time) (token string, fault *wire.Error) {
+func (s *Source) await(r *request, deadline time.Time) (token string, err *wire.Error) {
 	late := time.NewTimer(time.Until(deadline))
 	defer late.Stop()
 	select {
 	case <-r.done:
-		return r.token, r.fault
+		return r.token, r.err
 	case <-late.C:
-		return "", s.fault("did not answer in time")
+		return "", s.newError("did not answer in time")
 	}
 }
 
 // request requests a token and ends r.
 func (s *Source) request(r *request) {
 	began := time.Now()
-	fresh, fault := s.retrieve(began.Add(requestTimeout))
+	fresh, err := s.retrieve(began.Add(requestTimeout))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer close(r.done)
 	s.running = nil
-	if r.fault = fault; fault != nil {
+	if r.err = err; err != nil {
 		// The token may still be valid. Until it expires, try again after shorter and shorter times.
 		now := time.Now()
 		s.renewAt = now.Add(max(s.expires.Sub(now)/4, time.Second))

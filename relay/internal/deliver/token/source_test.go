@@ -50,9 +50,9 @@ func (p *provider) source(t *testing.T) *token.Source {
 // expect asks for a token that is needed within ten seconds.
 func expect(t *testing.T, s *token.Source, want string) {
 	t.Helper()
-	got, _, fault := s.Token(time.Now().Add(10 * time.Second))
-	if fault != nil {
-		got = fault.String()
+	got, _, err := s.Token(time.Now().Add(10 * time.Second))
+	if err != nil {
+		got = err.String()
 	}
 	if got != want {
 		t.Errorf("the token is %q, not %q", got, want)
@@ -141,9 +141,9 @@ func TestShortTimeoutFailsOnlyItsOwnAttempt(t *testing.T) {
 			time.Sleep(time.Millisecond)
 			expect(t, s, "token 1")
 		})
-		_, _, fault := s.Token(began.Add(time.Second))
-		if took := time.Since(began); fault == nil || took != time.Second {
-			t.Errorf("the webhook with a timeout of 1 s got the error %v after %v", fault, took)
+		_, _, err := s.Token(began.Add(time.Second))
+		if took := time.Since(began); err == nil || took != time.Second {
+			t.Errorf("the webhook with a timeout of 1 s got the error %v after %v", err, took)
 		}
 		patient.Wait()
 		expect(t, s, "token 1")
@@ -153,9 +153,9 @@ func TestShortTimeoutFailsOnlyItsOwnAttempt(t *testing.T) {
 // expectReplaced reports that a token was refused.
 func expectReplaced(t *testing.T, s *token.Source, refused, want string) {
 	t.Helper()
-	got, fault := s.Replace(refused, time.Now().Add(10*time.Second))
-	if fault != nil {
-		got = fault.String()
+	got, err := s.Replace(refused, time.Now().Add(10*time.Second))
+	if err != nil {
+		got = err.String()
 	}
 	if got != want {
 		t.Errorf("%q is replaced by %q, not %q", refused, got, want)
@@ -220,25 +220,25 @@ func TestWebhooksWithTheSameCredentialsShareTokens(t *testing.T) {
 func TestProviderThatIsDownIsAnOutage(t *testing.T) {
 	for _, c := range []struct {
 		status int
-		fault  *wire.Error
+		err    *wire.Error
 		want   bool
 	}{
-		{fault: &wire.Error{Code: wire.CodeConnectionRefused, Detail: "nothing listens"}, want: true},
-		{fault: &wire.Error{Code: wire.CodeTimeout}, want: true},
-		{fault: &wire.Error{Code: wire.CodeDestinationRefused, Detail: "not a public address"}},
+		{err: &wire.Error{Code: wire.CodeConnectionRefused, Detail: "nothing listens"}, want: true},
+		{err: &wire.Error{Code: wire.CodeTimeout}, want: true},
+		{err: &wire.Error{Code: wire.CodeDestinationRefused, Detail: "not a public address"}},
 		{status: http.StatusServiceUnavailable, want: true},
 		{status: http.StatusUnauthorized},
 	} {
 		cache := token.NewCache(func(_ *wire.Request, resp *wire.Response) *wire.Error {
 			resp.Status = c.status
-			return c.fault
+			return c.err
 		})
 		s, err := cache.Source(&relay.Webhook{Auth: &relay.Auth{TokenURL: "https://id.example/token"}}, "secret", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, _, fault := s.Token(time.Now().Add(time.Hour)); relay.Unavailable(0, fault.String()) != c.want {
-			t.Errorf("%s: an outage is %v", fault, !c.want)
+		if _, _, err := s.Token(time.Now().Add(time.Hour)); relay.Unavailable(0, err.String()) != c.want {
+			t.Errorf("%s: an outage is %v", err, !c.want)
 		}
 	}
 }

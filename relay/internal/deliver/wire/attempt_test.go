@@ -25,7 +25,7 @@ func TestRequestIsSentAsGiven(t *testing.T) {
 			})
 			req := s.post(t)
 			req.Body = []byte(repeat(size))
-			resp := mustAnswer(t, newClient(t, local()), req)
+			resp := mustRespond(t, newClient(t, local()), req)
 			g := <-seen
 			want := "POST /hook?a=1 HTTP/1.1\r\nHost: " + s.addr +
 				"\r\nContent-Type: application/json\r\nContent-Length: " + fmt.Sprint(size) + "\r\n\r\n"
@@ -55,7 +55,7 @@ func TestEveryStatusCodeIsAResult(t *testing.T) {
 	for _, status := range []int{200, 204, 301, 302, 307, 404, 410, 500, 599} {
 		s := serve(t, answers(fmt.Sprintf(
 			"HTTP/1.1 %d X\r\nLocation: /elsewhere\r\nContent-Length: 0\r\n\r\n", status)))
-		if resp := mustAnswer(t, newClient(t, local()), s.post(t)); resp.Status != status {
+		if resp := mustRespond(t, newClient(t, local()), s.post(t)); resp.Status != status {
 			t.Errorf("status %d, want %d", resp.Status, status)
 		}
 		if n := s.conns.Load(); n != 1 {
@@ -128,7 +128,7 @@ func TestResponseDuringTheRequestIsRead(t *testing.T) {
 		})
 		req := s.post(t)
 		req.Body = make([]byte, 16<<20) // more than the socket buffers can hold
-		resp := mustAnswer(t, newClient(t, local()), req)
+		resp := mustRespond(t, newClient(t, local()), req)
 		if resp.Status != 413 {
 			t.Fatalf("status %d", resp.Status)
 		}
@@ -140,7 +140,7 @@ func TestInterimResponsesAreSkipped(t *testing.T) {
 	s := serve(t, answers(interim+ok200))
 	c := newClient(t, local())
 	for i := range 2 {
-		resp := mustAnswer(t, c, s.post(t))
+		resp := mustRespond(t, c, s.post(t))
 		if resp.Status != 200 || string(resp.Body) != "ok" || resp.Reused != (i == 1) {
 			t.Errorf("%d %q reused=%v", resp.Status, resp.Body, resp.Reused)
 		}
@@ -158,25 +158,25 @@ func TestInterimResponsesAreSkipped(t *testing.T) {
 
 // Shell scripts with nc send such responses.
 func TestResponseWithoutCRIsAccepted(t *testing.T) {
-	const answer = "HTTP/1.1 100 Continue\n\nHTTP/1.1 201 Created\nRetry-After: 7\nContent-Length: 2\n\nok"
-	whole := serve(t, answers(answer))
+	const response = "HTTP/1.1 100 Continue\n\nHTTP/1.1 201 Created\nRetry-After: 7\nContent-Length: 2\n\nok"
+	whole := serve(t, answers(response))
 	bytewise := serve(t, func(p *peer) {
 		for _, _, ok := p.request(); ok; _, _, ok = p.request() {
-			for i := range answer {
-				p.say(answer[i : i+1])
+			for i := range response {
+				p.say(response[i : i+1])
 			}
 		}
 	})
 	c := newClient(t, local())
 	for _, s := range []*server{whole, whole, bytewise, bytewise} {
-		if resp := mustAnswer(t, c, s.post(t)); resp.Status != 201 || string(resp.Body) != "ok" || resp.RetryAfter != "7" {
+		if resp := mustRespond(t, c, s.post(t)); resp.Status != 201 || string(resp.Body) != "ok" || resp.RetryAfter != "7" {
 			t.Errorf("%d %q, Retry-After %q", resp.Status, resp.Body, resp.RetryAfter)
 		}
 	}
 }
 
 func TestResponseWithoutAStatusCodeFails(t *testing.T) {
-	for name, answer := range map[string]string{
+	for name, response := range map[string]string{
 		"garbage":        "hello there, no status line\r\n\r\n",
 		"other protocol": "SSH-2.0-OpenSSH_9.6\r\n\r\n",
 		"http/2":         "HTTP/2.0 200 OK\r\n\r\n",
@@ -189,7 +189,7 @@ func TestResponseWithoutAStatusCodeFails(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := serve(t, func(p *peer) {
 				p.request()
-				p.say(answer)
+				p.say(response)
 				p.hold()
 			})
 			err, _ := mustFail(t, newClient(t, local()), s.post(t), wire.CodeProtocol)

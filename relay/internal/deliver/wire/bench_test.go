@@ -13,7 +13,7 @@ import (
 
 // lean responds to every request with 200 and allocates no memory.
 func lean(p *peer) {
-	answer, name := []byte(ok200), []byte("Content-Length: ")
+	response, name := []byte(ok200), []byte("Content-Length: ")
 	for {
 		length := 0
 		for {
@@ -31,7 +31,7 @@ func lean(p *peer) {
 		if _, err := p.r.Discard(length); err != nil {
 			return
 		}
-		if _, err := p.Write(answer); err != nil {
+		if _, err := p.Write(response); err != nil {
 			return
 		}
 	}

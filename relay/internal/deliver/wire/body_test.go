@@ -63,11 +63,11 @@ func TestBodyIsReadUpToItsLimit(t *testing.T) {
 				}
 			})
 			c := newClient(t, local())
-			resp := mustAnswer(t, c, s.post(t))
+			resp := mustRespond(t, c, s.post(t))
 			if len(resp.Body) != tc.size || resp.Truncated != tc.truncated {
 				t.Errorf("%d bytes, truncated=%v", len(resp.Body), resp.Truncated)
 			}
-			if again := mustAnswer(t, c, s.post(t)); again.Reused != tc.reused {
+			if again := mustRespond(t, c, s.post(t)); again.Reused != tc.reused {
 				t.Errorf("reused=%v", again.Reused)
 			}
 		})

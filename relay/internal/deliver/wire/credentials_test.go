@@ -112,7 +112,7 @@ func TestCredentialsOnlyApplyToTheirWebhook(t *testing.T) {
 		name string
 	}{{credentials(t, receivers.pem(), "", ""), "nobody"}, {credentials(t, receivers.pem(), ownCertificate, ownKey), "webhook 1"}} {
 		for i := range 2 {
-			if resp := mustAnswer(t, c, with(step.own)); resp.Reused != (i == 1) {
+			if resp := mustRespond(t, c, with(step.own)); resp.Reused != (i == 1) {
 				t.Errorf("%s: reused=%v at %d", step.name, resp.Reused, i)
 			}
 		}

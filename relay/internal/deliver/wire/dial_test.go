@@ -53,7 +53,7 @@ func TestAddressesAreTriedInOrder(t *testing.T) {
 	o := local()
 	o.Resolver = resolver
 	c := newClient(t, o)
-	resp := mustAnswer(t, c, post(t, "http://last.test:"+s.port+"/"))
+	resp := mustRespond(t, c, post(t, "http://last.test:"+s.port+"/"))
 	if resp.Remote != s.addr || resp.DNS <= 0 {
 		t.Errorf("remote %q dns %v", resp.Remote, resp.DNS)
 	}
@@ -107,13 +107,13 @@ func TestTLSConnectionIsReused(t *testing.T) {
 			o.RootCAs = pool
 			c := newClient(t, o)
 			for i := range 2 {
-				resp := mustAnswer(t, c, post(t, s.URL+"/"))
+				resp := mustRespond(t, c, post(t, s.URL+"/"))
 				if string(resp.Body) != `{"id":"evt_1"}` || resp.Reused != (i == 1) || (resp.TLS > 0) != (i == 0) {
 					t.Errorf("%d: %q reused=%v tls=%v", i, resp.Body, resp.Reused, resp.TLS)
 				}
 			}
 			s.CloseClientConnections()
-			if resp := mustAnswer(t, c, post(t, s.URL+"/")); resp.Reused {
+			if resp := mustRespond(t, c, post(t, s.URL+"/")); resp.Reused {
 				t.Error("reused a closed connection")
 			}
 		})

@@ -94,7 +94,7 @@ func TestChangedDNSRecordIsFollowed(t *testing.T) {
 		before := z.asked.Load()
 		post := func(reused bool, to string, lookups int32) {
 			t.Helper()
-			resp := mustAnswer(t, client, post(t, "http://shop.example.test:"+first.port+"/"))
+			resp := mustRespond(t, client, post(t, "http://shop.example.test:"+first.port+"/"))
 			if resp.Reused != reused || resp.Remote != to || z.asked.Load()-before != lookups {
 				t.Errorf("ttl %d: reused=%v remote=%s lookups=%d, want %v %s %d", c.ttl, resp.Reused, resp.Remote, z.asked.Load()-before, reused, to, lookups)
 			}
@@ -122,12 +122,12 @@ func TestAnswersWithoutTTLExpire(t *testing.T) {
 	o.Now, o.Resolver, o.IdleTimeout = k.now, known, time.Hour
 	c := newClient(t, o)
 	url := "http://shop.test:" + s.port + "/"
-	mustAnswer(t, c, post(t, url))
+	mustRespond(t, c, post(t, url))
 	delete(known, "shop.test")
 	k.advance(30*time.Second - 1)
-	mustAnswer(t, c, post(t, url))
+	mustRespond(t, c, post(t, url))
 	k.advance(1)
 	mustFail(t, c, post(t, url), wire.CodeDNS)
 	known["shop.test"] = []string{"127.0.0.1"}
-	mustAnswer(t, c, post(t, url))
+	mustRespond(t, c, post(t, url))
 }

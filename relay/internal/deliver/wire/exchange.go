@@ -100,7 +100,7 @@ func (e *exchange) run(c *conn) (err *Error, unanswered bool) {
 	}
 	whole := e.readHeader()
 	if c.forwarder != nil {
-		if err := c.forwarder.rejectOwnAnswer(e.resp); err != nil {
+		if err := c.forwarder.rejectOwnResponse(e.resp); err != nil {
 			return err, false
 		}
 	}

@@ -80,10 +80,10 @@ func (p *Proxy) appendHead(b []byte, req *Request) []byte {
 	return b
 }
 
-// rejectOwnAnswer returns an error if the response comes from the proxy itself. It recognizes such responses by status
+// rejectOwnResponse returns an error if the response comes from the proxy itself. It recognizes such responses by status
 // 407 and by the headers of Squid, smokescreen, tinyproxy and RFC 9209. The response is dropped, because it may name
 // addresses of the operator's network.
-func (p *Proxy) rejectOwnAnswer(r *Response) *Error {
+func (p *Proxy) rejectOwnResponse(r *Response) *Error {
 	switch {
 	case r.Status < 400:
 		return nil

@@ -33,7 +33,7 @@ func TestHTTPRequestIsForwardedByName(t *testing.T) {
 	req.HeaderLines = append(req.HeaderLines, "PROXY-authorization: Basic AAAA\r\nWebhook-Signature: v1,abc\r\n"...)
 	for i, body := range []string{`{"id":"evt_1"}`, repeat(64 << 10)} {
 		req.Body = []byte(body)
-		if resp := mustAnswer(t, c, req); resp.Status != 200 || resp.Reused != (i == 1) || resp.Remote != "shop.test:8080" {
+		if resp := mustRespond(t, c, req); resp.Status != 200 || resp.Reused != (i == 1) || resp.Remote != "shop.test:8080" {
 			t.Errorf("%d: status %d of %s, reused=%v", i, resp.Status, resp.Remote, resp.Reused)
 		}
 		want := "POST http://shop.test:8080/hook?a=1 HTTP/1.1\r\nProxy-Authorization: Basic dXNlcjpzZWNyZXQ=\r\n" +
@@ -65,14 +65,14 @@ func TestRefusedRequestsDoNotReachTheProxy(t *testing.T) {
 		mustFail(t, c, post(t, url), wire.CodeDestinationRefused)
 	}
 	narrow := post(t, "http://shop.test/")
-	mustAnswer(t, c, narrow) // leaves an idle connection, which must not be reused
+	mustRespond(t, c, narrow) // leaves an idle connection, which must not be reused
 	narrow.Whitelist = []netip.Prefix{netip.MustParsePrefix("8.8.8.8/32")}
 	if err, _ := mustFail(t, c, narrow, wire.CodeDestinationRefused); !strings.Contains(err.Detail, "ip_whitelist") {
 		t.Errorf("%s", err)
 	}
 	literal := post(t, "http://8.8.8.8/")
 	literal.Whitelist = narrow.Whitelist
-	mustAnswer(t, c, literal)
+	mustRespond(t, c, literal)
 	if n := proxy.conns.Load(); n != 2 {
 		t.Errorf("%d connections, want 2", n)
 	}
@@ -97,7 +97,7 @@ func TestResponsesOfTheProxyItselfAreErrors(t *testing.T) {
 			client := clientOfNameProxy(t, serve(t, answers("HTTP/1.1 "+c.head+"Content-Length: 0\r\n\r\n")), "")
 			req := post(t, "http://shop.test/")
 			if c.detail == "" {
-				mustAnswer(t, client, req)
+				mustRespond(t, client, req)
 				return
 			}
 			err, resp := mustFail(t, client, req, wire.CodeProxy)

@@ -46,7 +46,7 @@ func TestNextAddressIsTriedAfterAFailedHandshake(t *testing.T) {
 			}}
 			req := post(t, "https://example.com:"+port+"/")
 			req.Timeout = 20 * time.Second
-			resp := mustAnswer(t, newClient(t, o), req)
+			resp := mustRespond(t, newClient(t, o), req)
 			if resp.Remote != good.Listener.Addr().String() || bad.conns.Load() != 1 {
 				t.Errorf("answered by %s, %d connections to the bad address", resp.Remote, bad.conns.Load())
 			}
@@ -77,8 +77,8 @@ func connectProxy(t *testing.T, say func(to, head string) string, script func(*p
 			t.Errorf("no CONNECT: %q", head)
 			return
 		}
-		if answer := say(to, head); answer != "" {
-			p.say(answer)
+		if response := say(to, head); response != "" {
+			p.say(response)
 			script(p)
 		} else {
 			p.hold()
@@ -109,7 +109,7 @@ func TestProxyReceivesCheckedAddresses(t *testing.T) {
 	o.Resolver = fakeResolver{"shop.test": {"8.8.8.8"}, "inner.test": {"10.0.0.1"}}
 	c := newClient(t, o)
 	for i := range 2 {
-		if resp := mustAnswer(t, c, post(t, "http://shop.test/hook")); resp.Remote != "8.8.8.8:80" || resp.Reused != (i == 1) {
+		if resp := mustRespond(t, c, post(t, "http://shop.test/hook")); resp.Remote != "8.8.8.8:80" || resp.Reused != (i == 1) {
 			t.Errorf("%d: %s reused=%v", i, resp.Remote, resp.Reused)
 		}
 	}
@@ -125,17 +125,17 @@ func TestProxyReceivesCheckedAddresses(t *testing.T) {
 
 // If the proxy cannot reach an address, or that address hangs, the next one is tried.
 func TestNextAddressIsTriedThroughTheProxy(t *testing.T) {
-	for name, answer := range map[string]string{"refuses": "HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n", "hangs": ""} {
+	for name, response := range map[string]string{"refuses": "HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n", "hangs": ""} {
 		t.Run(name, func(t *testing.T) {
 			proxy := connectProxy(t, func(to, _ string) string {
 				if to == "[2001:4860:4860::8844]:80" {
 					return established
 				}
-				return answer
+				return response
 			}, answers(ok200))
 			o := through(t, proxy, "")
 			o.Resolver = fakeResolver{"shop.test": {"8.8.8.8", "8.8.4.4", "2001:4860:4860::8888", "2001:4860:4860::8844"}}
-			if resp := mustAnswer(t, newClient(t, o), post(t, "http://shop.test/")); resp.Remote != "[2001:4860:4860::8844]:80" {
+			if resp := mustRespond(t, newClient(t, o), post(t, "http://shop.test/")); resp.Remote != "[2001:4860:4860::8844]:80" {
 				t.Errorf("answered by %s", resp.Remote)
 			}
 		})
@@ -144,7 +144,7 @@ func TestNextAddressIsTriedThroughTheProxy(t *testing.T) {
 
 func TestProxyFailuresAreExplainedWithoutThePassword(t *testing.T) {
 	gone := serve(t, answers(ok200))
-	for name, c := range map[string]struct{ answer, code, detail string }{
+	for name, c := range map[string]struct{ response, code, detail string }{
 		"credentials":  {"HTTP/1.1 407 Proxy Authentication Required\r\nContent-Length: 0\r\n\r\n", wire.CodeProxy, "407"},
 		"forbidden":    {"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n", wire.CodeProxy, "--egress-proxy-resolves"},
 		"no proxy":     {"SSH-2.0-OpenSSH_9\r\n\r\n", wire.CodeProxy, "not an HTTP proxy"},
@@ -153,7 +153,7 @@ func TestProxyFailuresAreExplainedWithoutThePassword(t *testing.T) {
 		"silence":      {"", wire.CodeTimeout, "egress proxy"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			proxy := connectProxy(t, func(string, string) string { return c.answer }, (*peer).hold)
+			proxy := connectProxy(t, func(string, string) string { return c.response }, (*peer).hold)
 			req := post(t, "http://8.8.8.8/")
 			if c.code == wire.CodeTimeout {
 				req.Timeout = 500 * time.Millisecond

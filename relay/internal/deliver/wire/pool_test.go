@@ -29,7 +29,7 @@ func TestIdleConnectionExpires(t *testing.T) {
 		reused bool
 	}{{0, false}, {0, true}, {4*time.Second - 1, true}, {4 * time.Second, false}, {0, true}} {
 		k.advance(step.wait)
-		if resp := mustAnswer(t, c, s.post(t)); resp.Reused != step.reused {
+		if resp := mustRespond(t, c, s.post(t)); resp.Reused != step.reused {
 			t.Errorf("after %v: reused=%v", step.wait, resp.Reused)
 		}
 	}
@@ -45,7 +45,7 @@ func TestExpiredConnectionIsClosed(t *testing.T) {
 	})
 	o := local()
 	o.IdleTimeout = 20 * time.Millisecond
-	mustAnswer(t, newClient(t, o), s.post(t))
+	mustRespond(t, newClient(t, o), s.post(t))
 	wait(t, closed)
 }
 
@@ -91,11 +91,11 @@ func TestCloseEndsIdleConnections(t *testing.T) {
 		closed <- struct{}{}
 	})
 	c := wire.New(local())
-	mustAnswer(t, c, s.post(t))
+	mustRespond(t, c, s.post(t))
 	c.Close()
 	c.Close()
 	wait(t, closed)
-	mustAnswer(t, c, s.post(t)) // not kept, because no goroutine would close it
+	mustRespond(t, c, s.post(t)) // not kept, because no goroutine would close it
 	wait(t, closed)
 }
 
@@ -122,8 +122,8 @@ func TestReusedConnectionThatEndsIsRedialled(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := serve(t, redialScript(end, answers(ok200)))
 			c := newClient(t, local())
-			mustAnswer(t, c, s.post(t))
-			resp := mustAnswer(t, c, s.post(t))
+			mustRespond(t, c, s.post(t))
+			resp := mustRespond(t, c, s.post(t))
 			if resp.Reused || resp.Connect <= 0 || s.conns.Load() != 2 {
 				t.Errorf("reused=%v connect=%v connections=%d", resp.Reused, resp.Connect, s.conns.Load())
 			}
@@ -134,7 +134,7 @@ func TestReusedConnectionThatEndsIsRedialled(t *testing.T) {
 func TestRedialIsDoneOnce(t *testing.T) {
 	s := serve(t, redialScript(func(*peer) {}, func(p *peer) { p.request() }))
 	c := newClient(t, local())
-	mustAnswer(t, c, s.post(t))
+	mustRespond(t, c, s.post(t))
 	mustFail(t, c, s.post(t), wire.CodeConnectionReset)
 	if n := s.conns.Load(); n != 2 {
 		t.Errorf("%d connections, want 2", n)
@@ -163,10 +163,10 @@ func TestRequestIsLostOnOneIdleConnectionAtMost(t *testing.T) {
 	c := newClient(t, local())
 	var first sync.WaitGroup
 	for range idle {
-		first.Go(func() { mustAnswer(t, c, s.post(t)) })
+		first.Go(func() { mustRespond(t, c, s.post(t)) })
 	}
 	first.Wait()
-	mustAnswer(t, c, s.post(t))
+	mustRespond(t, c, s.post(t))
 	if n := lost.Load(); n != 1 {
 		t.Errorf("the request was sent on %d idle connections", n)
 	}
@@ -185,18 +185,18 @@ func TestEarlyResponseOnAReusedConnection(t *testing.T) {
 		<-done
 	})
 	c := newClient(t, local())
-	mustAnswer(t, c, s.post(t))
+	mustRespond(t, c, s.post(t))
 	req := s.post(t)
 	req.Body, req.Timeout = make([]byte, 64<<20), time.Minute // more than the buffers of the sockets hold
-	if resp := mustAnswer(t, c, req); resp.Status != 413 || !resp.Reused {
+	if resp := mustRespond(t, c, req); resp.Status != 413 || !resp.Reused {
 		t.Errorf("status %d, reused: %v", resp.Status, resp.Reused)
 	}
 }
 
-func TestNoRedialAfterAByteOfAnswer(t *testing.T) {
+func TestNoRedialAfterAByteOfTheResponse(t *testing.T) {
 	s := serve(t, redialScript(func(p *peer) { p.say("H") }, answers(ok200)))
 	c := newClient(t, local())
-	mustAnswer(t, c, s.post(t))
+	mustRespond(t, c, s.post(t))
 	mustFail(t, c, s.post(t), wire.CodeConnectionReset)
 	if n := s.conns.Load(); n != 1 {
 		t.Errorf("%d connections, want 1", n)
@@ -215,7 +215,7 @@ func TestNoRedialAfterANewConnectionEnds(t *testing.T) {
 func TestNoRedialAfterTimeout(t *testing.T) {
 	s := serve(t, redialScript((*peer).hold, answers(ok200)))
 	c := newClient(t, local())
-	mustAnswer(t, c, s.post(t))
+	mustRespond(t, c, s.post(t))
 	req := s.post(t)
 	req.Timeout = 50 * time.Millisecond
 	mustFail(t, c, req, wire.CodeTimeout)
@@ -240,10 +240,10 @@ func TestStrayResponseIsIgnored(t *testing.T) {
 		p.hold()
 	})
 	c := newClient(t, local())
-	mustAnswer(t, c, s.post(t))
+	mustRespond(t, c, s.post(t))
 	close(answered)
 	wait(t, strayed)
-	if resp := mustAnswer(t, c, s.post(t)); resp.Status != 200 || resp.Reused {
+	if resp := mustRespond(t, c, s.post(t)); resp.Status != 200 || resp.Reused {
 		t.Errorf("status %d reused=%v", resp.Status, resp.Reused)
 	}
 }
@@ -254,7 +254,7 @@ func TestWhitelistAppliesToIdleConnections(t *testing.T) {
 	o.Resolver = fakeResolver{"shop.test": {"127.0.0.1"}}
 	c := newClient(t, o)
 	url := "http://shop.test:" + s.port + "/"
-	mustAnswer(t, c, post(t, url))
+	mustRespond(t, c, post(t, url))
 
 	narrow := post(t, url)
 	narrow.Whitelist = []netip.Prefix{netip.MustParsePrefix("127.0.0.2/32")}
@@ -262,7 +262,7 @@ func TestWhitelistAppliesToIdleConnections(t *testing.T) {
 
 	wide := post(t, url)
 	wide.Whitelist = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
-	if resp := mustAnswer(t, c, wide); !resp.Reused {
+	if resp := mustRespond(t, c, wide); !resp.Reused {
 		t.Error("an allowed kept connection was not used")
 	}
 }
@@ -274,11 +274,11 @@ func TestPolicyAppliesToIdleConnections(t *testing.T) {
 	allowed := true
 	o.Policy = destination.Policy{AllowLoopback: func() bool { return allowed }}
 	c := newClient(t, o)
-	mustAnswer(t, c, s.post(t))
+	mustRespond(t, c, s.post(t))
 	allowed = false
 	mustFail(t, c, s.post(t), wire.CodeDestinationRefused)
 	allowed = true
-	if resp := mustAnswer(t, c, s.post(t)); !resp.Reused {
+	if resp := mustRespond(t, c, s.post(t)); !resp.Reused {
 		t.Error("an allowed kept connection was not used")
 	}
 }
@@ -289,8 +289,8 @@ func TestNoReuseAcrossHosts(t *testing.T) {
 	o := local()
 	o.Resolver = fakeResolver{"a.test": {"127.0.0.1"}, "b.test": {"127.0.0.1"}}
 	c := newClient(t, o)
-	mustAnswer(t, c, post(t, "http://a.test:"+s.port+"/"))
-	if resp := mustAnswer(t, c, post(t, "http://b.test:"+s.port+"/")); resp.Reused {
+	mustRespond(t, c, post(t, "http://a.test:"+s.port+"/"))
+	if resp := mustRespond(t, c, post(t, "http://b.test:"+s.port+"/")); resp.Reused {
 		t.Error("reused another host's connection")
 	}
 }
@@ -302,7 +302,7 @@ func TestIdleConnectionsOfAllHostsAreLimited(t *testing.T) {
 	servers := []*server{serve(t, answers(ok200)), serve(t, answers(ok200)), serve(t, answers(ok200))}
 	for round := range 2 {
 		for i, s := range servers {
-			if resp := mustAnswer(t, c, s.post(t)); resp.Reused != (round == 1 && i < 2) {
+			if resp := mustRespond(t, c, s.post(t)); resp.Reused != (round == 1 && i < 2) {
 				t.Errorf("round %d, host %d: reused=%v", round, i, resp.Reused)
 			}
 		}
@@ -325,7 +325,7 @@ func TestReceiverClosesFirst(t *testing.T) {
 	o.Now, o.IdleTimeout = k.now, 20*time.Millisecond // the client checks for expired connections all the time
 	c := newClient(t, o)
 	for range 2 {
-		if resp := mustAnswer(t, c, s.post(t)); resp.Reused {
+		if resp := mustRespond(t, c, s.post(t)); resp.Reused {
 			t.Error("a connection that ends was used again")
 		}
 	}
@@ -350,11 +350,11 @@ func TestReusableConnectionReplacesAClosingOne(t *testing.T) {
 	o.MaxIdle, o.Now = 2, new(clock).now
 	c := newClient(t, o)
 	for range 2 {
-		mustAnswer(t, c, leaving.post(t))
+		mustRespond(t, c, leaving.post(t))
 	}
 	good := serve(t, answers(ok200))
 	for _, reused := range []bool{false, true} {
-		if resp := mustAnswer(t, c, good.post(t)); resp.Reused != reused {
+		if resp := mustRespond(t, c, good.post(t)); resp.Reused != reused {
 			t.Fatalf("reused=%v, want %v", resp.Reused, reused)
 		}
 	}

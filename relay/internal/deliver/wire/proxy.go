@@ -68,12 +68,12 @@ func (p *Proxy) tunnel(c net.Conn, to string) *Error {
 		return proxyError(err)
 	}
 	in := bufio.NewReader(io.LimitReader(c, maxProxyHead))
-	answer, err := http.ReadResponse(in, &http.Request{Method: http.MethodConnect})
+	resp, err := http.ReadResponse(in, &http.Request{Method: http.MethodConnect})
 	switch {
 	case err != nil:
 		return proxyError(err)
-	case answer.StatusCode < 200 || answer.StatusCode > 299:
-		return proxyRefusal(answer.StatusCode, answer.Header.Get(squidError))
+	case resp.StatusCode < 200 || resp.StatusCode > 299:
+		return proxyRefusal(resp.StatusCode, resp.Header.Get(squidError))
 	case in.Buffered() > 0:
 		return NewError(CodeProxy, "the egress proxy sent more than its answer")
 	}

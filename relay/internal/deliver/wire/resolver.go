@@ -156,7 +156,8 @@ func (q *query) exchange(server net.Conn) reply {
 		if err != nil || asked.Type != q.question.Type || !strings.EqualFold(asked.Name.String(), q.question.Name.String()) || p.SkipAllQuestions() != nil {
 			continue
 		}
-		return reply{message: b[:n], rcode: header.RCode, answers: p, found: header.RCode == dnsmessage.RCodeSuccess && (header.Truncated || hasAnswer(p, q.question.Type))}
+		found := header.RCode == dnsmessage.RCodeSuccess && (header.Truncated || hasAnswer(p, q.question.Type))
+		return reply{message: b[:n], rcode: header.RCode, answers: p, found: found}
 	}
 }
 

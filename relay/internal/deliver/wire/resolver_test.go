@@ -83,7 +83,7 @@ func reach(t *testing.T, receiver *server, nameServers ...string) {
 func reachWith(t *testing.T, o wire.Options, receiver *server, nameServers ...string) {
 	t.Helper()
 	o.Resolver = wire.NewTTLResolver(nameServers...)
-	resp := mustAnswer(t, newClient(t, o), post(t, "http://shop.example.test:"+receiver.port+"/"))
+	resp := mustRespond(t, newClient(t, o), post(t, "http://shop.example.test:"+receiver.port+"/"))
 	if resp.Remote != receiver.addr || resp.DNS > 4*time.Second {
 		t.Errorf("reached %s after a lookup of %v", resp.Remote, resp.DNS)
 	}
@@ -237,7 +237,7 @@ func TestSlowLookupDelaysOnlyItsHost(t *testing.T) {
 		})
 	}
 	wait(t, h.asked)
-	mustAnswer(t, c, post(t, "http://shop.test:"+r.port+"/"))
+	mustRespond(t, c, post(t, "http://shop.test:"+r.port+"/"))
 	close(h.release)
 	waiting.Wait()
 	if n := h.lookups.Load(); n != 1 {

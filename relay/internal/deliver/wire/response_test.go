@@ -50,62 +50,62 @@ func TestStatusCodeDecidesTheAttempt(t *testing.T) {
 	const chunked = "2\r\nok\r\n0\r\n\r\n"
 	long := strings.Repeat("x", 100<<10)
 	for name, tc := range map[string]struct {
-		answer string
-		body   string
-		open   bool // the end of the response is clear even if the receiver does not close the connection
-		kept   bool // the connection can be reused
+		response string
+		body     string
+		open     bool // the end of the response is clear even if the receiver does not close the connection
+		kept     bool // the connection can be reused
 	}{
-		"chunked twice":                 {answer: ok + "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n\r\n" + chunked, body: "ok", open: true},
-		"chunked in a list":             {answer: ok + "Transfer-Encoding: chunked, chunked\r\n\r\n" + chunked, body: "ok", open: true},
-		"gzip, chunked":                 {answer: ok + "Transfer-Encoding: gzip, chunked\r\n\r\n" + chunked, body: "ok", open: true},
-		"gzip":                          {answer: ok + "Transfer-Encoding: gzip\r\nContent-Length: 1\r\n\r\nok", body: "ok"},
-		"identity":                      {answer: ok + "Transfer-Encoding: identity\r\n\r\nok", body: "ok"},
-		"identity and a length":         {answer: ok + "Transfer-Encoding: identity\r\n" + sized, body: "ok", open: true},
-		"chunked and a length":          {answer: ok + "Content-Length: 9\r\nTransfer-Encoding: chunked\r\n\r\n" + chunked, body: "ok", open: true},
-		"chunked, HTTP/1.0":             {answer: "HTTP/1.0 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + chunked, body: "ok", open: true},
-		"the same length twice":         {answer: ok + "Content-Length: 2\r\n" + sized, body: "ok", open: true},
-		"the same length in a list":     {answer: ok + "Content-Length: 2, 2\r\n\r\nok", body: "ok", open: true},
-		"different lengths":             {answer: ok + "Content-Length: 0\r\n" + sized, body: "ok", open: true},
-		"a length that is not a number": {answer: ok + "Content-Length: -1\r\n\r\nok", body: "ok"},
-		"a length beyond all numbers":   {answer: ok + "Content-Length: 99999999999999999999999\r\n\r\nok", body: "ok"},
-		"an empty length":               {answer: ok + "Content-Length:\r\n\r\nok", body: "ok"},
-		"a control character":           {answer: ok + "X: a\x01b\x00\r\n" + sized, body: "ok", open: true},
-		"a bare CR":                     {answer: ok + "X: a\rb\r\n" + sized, body: "ok", open: true},
-		"bare LF":                       {answer: "HTTP/1.1 200 OK\nContent-Length: 2\n\nok", body: "ok", open: true},
-		"bare LF in the header":         {answer: ok + "Content-Length: 2\n\nok", body: "ok", open: true},
-		"bare LF in the body":           {answer: ok + "Transfer-Encoding: chunked\r\n\r\n2\nok\n0\n\n", body: "ok", open: true},
-		"no colon":                      {answer: ok + "<br />\r\n" + sized, body: "ok", open: true},
-		"no name":                       {answer: ok + ": x\r\n" + sized, body: "ok", open: true},
-		"a name with spaces":            {answer: ok + "PHP Warning:  x in y on line 0\r\n" + sized, body: "ok", open: true},
-		"a space before the colon":      {answer: ok + "Content-Length : 2\r\n\r\nok", body: "ok", open: true},
-		"a folded field":                {answer: ok + "X-Long: one\r\n two\r\n" + sized, body: "ok", open: true},
-		"a folded length":               {answer: ok + "Content-Length:\r\n 2\r\n\r\nok", body: "ok", open: true},
-		"a fold that continues nothing": {answer: ok + " two\r\n" + sized, body: "ok", open: true},
-		"Latin-1":                       {answer: ok + "X-Ort: M\xfcnchen\r\n" + sized, body: "ok", open: true, kept: true},
-		"no reason phrase":              {answer: "HTTP/1.1 200\r\n" + sized, body: "ok", open: true, kept: true},
-		"no space before the reason":    {answer: "HTTP/1.1 200OK\r\n" + sized, body: "ok", open: true},
-		"two spaces":                    {answer: "HTTP/1.1  200  OK\r\n" + sized, body: "ok", open: true},
-		"a long reason phrase":          {answer: "HTTP/1.1 200 " + long + "\r\n" + sized},
-		"an empty line first":           {answer: "\r\n\n" + ok + sized, body: "ok", open: true},
-		"many interim answers":          {answer: strings.Repeat("HTTP/1.1 102 Processing\r\n\r\n", 1000) + ok + sized, body: "ok", open: true, kept: true},
-		"an interim answer without end": {answer: "HTTP/1.1 100 Continue\r\n" + ok + sized, body: "ok", open: true},
-		"a long field":                  {answer: ok + "X: " + long + "\r\n" + sized},
-		"many fields":                   {answer: ok + strings.Repeat("X: y\r\n", 20<<10) + sized},
-		"only a status code":            {answer: "HTTP/1.1 200 "},
-		"only half a status line":       {answer: "HTTP/1.1 200 O"},
-		"only a status line":            {answer: ok},
-		"half a header":                 {answer: ok + "Content-Le"},
-		"half a body":                   {answer: ok + "Content-Length: 100\r\n\r\nhalf", body: "half"},
-		"half a chunk":                  {answer: ok + "Transfer-Encoding: chunked\r\n\r\n9\r\nhalf", body: "half"},
-		"no length":                     {answer: ok + "\r\nok", body: "ok"},
-		"204 with a body":               {answer: "HTTP/1.1 204 No Content\r\n" + sized, open: true},
-		"304 with chunks":               {answer: "HTTP/1.1 304 Not Modified\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", open: true},
+		"chunked twice":                 {response: ok + "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n\r\n" + chunked, body: "ok", open: true},
+		"chunked in a list":             {response: ok + "Transfer-Encoding: chunked, chunked\r\n\r\n" + chunked, body: "ok", open: true},
+		"gzip, chunked":                 {response: ok + "Transfer-Encoding: gzip, chunked\r\n\r\n" + chunked, body: "ok", open: true},
+		"gzip":                          {response: ok + "Transfer-Encoding: gzip\r\nContent-Length: 1\r\n\r\nok", body: "ok"},
+		"identity":                      {response: ok + "Transfer-Encoding: identity\r\n\r\nok", body: "ok"},
+		"identity and a length":         {response: ok + "Transfer-Encoding: identity\r\n" + sized, body: "ok", open: true},
+		"chunked and a length":          {response: ok + "Content-Length: 9\r\nTransfer-Encoding: chunked\r\n\r\n" + chunked, body: "ok", open: true},
+		"chunked, HTTP/1.0":             {response: "HTTP/1.0 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + chunked, body: "ok", open: true},
+		"the same length twice":         {response: ok + "Content-Length: 2\r\n" + sized, body: "ok", open: true},
+		"the same length in a list":     {response: ok + "Content-Length: 2, 2\r\n\r\nok", body: "ok", open: true},
+		"different lengths":             {response: ok + "Content-Length: 0\r\n" + sized, body: "ok", open: true},
+		"a length that is not a number": {response: ok + "Content-Length: -1\r\n\r\nok", body: "ok"},
+		"a length beyond all numbers":   {response: ok + "Content-Length: 99999999999999999999999\r\n\r\nok", body: "ok"},
+		"an empty length":               {response: ok + "Content-Length:\r\n\r\nok", body: "ok"},
+		"a control character":           {response: ok + "X: a\x01b\x00\r\n" + sized, body: "ok", open: true},
+		"a bare CR":                     {response: ok + "X: a\rb\r\n" + sized, body: "ok", open: true},
+		"bare LF":                       {response: "HTTP/1.1 200 OK\nContent-Length: 2\n\nok", body: "ok", open: true},
+		"bare LF in the header":         {response: ok + "Content-Length: 2\n\nok", body: "ok", open: true},
+		"bare LF in the body":           {response: ok + "Transfer-Encoding: chunked\r\n\r\n2\nok\n0\n\n", body: "ok", open: true},
+		"no colon":                      {response: ok + "<br />\r\n" + sized, body: "ok", open: true},
+		"no name":                       {response: ok + ": x\r\n" + sized, body: "ok", open: true},
+		"a name with spaces":            {response: ok + "PHP Warning:  x in y on line 0\r\n" + sized, body: "ok", open: true},
+		"a space before the colon":      {response: ok + "Content-Length : 2\r\n\r\nok", body: "ok", open: true},
+		"a folded field":                {response: ok + "X-Long: one\r\n two\r\n" + sized, body: "ok", open: true},
+		"a folded length":               {response: ok + "Content-Length:\r\n 2\r\n\r\nok", body: "ok", open: true},
+		"a fold that continues nothing": {response: ok + " two\r\n" + sized, body: "ok", open: true},
+		"Latin-1":                       {response: ok + "X-Ort: M\xfcnchen\r\n" + sized, body: "ok", open: true, kept: true},
+		"no reason phrase":              {response: "HTTP/1.1 200\r\n" + sized, body: "ok", open: true, kept: true},
+		"no space before the reason":    {response: "HTTP/1.1 200OK\r\n" + sized, body: "ok", open: true},
+		"two spaces":                    {response: "HTTP/1.1  200  OK\r\n" + sized, body: "ok", open: true},
+		"a long reason phrase":          {response: "HTTP/1.1 200 " + long + "\r\n" + sized},
+		"an empty line first":           {response: "\r\n\n" + ok + sized, body: "ok", open: true},
+		"many interim answers":          {response: strings.Repeat("HTTP/1.1 102 Processing\r\n\r\n", 1000) + ok + sized, body: "ok", open: true, kept: true},
+		"an interim answer without end": {response: "HTTP/1.1 100 Continue\r\n" + ok + sized, body: "ok", open: true},
+		"a long field":                  {response: ok + "X: " + long + "\r\n" + sized},
+		"many fields":                   {response: ok + strings.Repeat("X: y\r\n", 20<<10) + sized},
+		"only a status code":            {response: "HTTP/1.1 200 "},
+		"only half a status line":       {response: "HTTP/1.1 200 O"},
+		"only a status line":            {response: ok},
+		"half a header":                 {response: ok + "Content-Le"},
+		"half a body":                   {response: ok + "Content-Length: 100\r\n\r\nhalf", body: "half"},
+		"half a chunk":                  {response: ok + "Transfer-Encoding: chunked\r\n\r\n9\r\nhalf", body: "half"},
+		"no length":                     {response: ok + "\r\nok", body: "ok"},
+		"204 with a body":               {response: "HTTP/1.1 204 No Content\r\n" + sized, open: true},
+		"304 with chunks":               {response: "HTTP/1.1 304 Not Modified\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", open: true},
 	} {
 		for _, open := range []bool{false, true} {
 			run(t, name, func(t *testing.T) {
 				x := newExchange()
 				err, took := attemptAgainst(t, x, time.Minute, func(peer net.Conn) {
-					_, _ = io.WriteString(peer, tc.answer)
+					_, _ = io.WriteString(peer, tc.response)
 					if open {
 						_, _ = io.Copy(io.Discard, peer)
 					}
@@ -161,11 +161,11 @@ func TestSlowRestOfAResponseIsCutOff(t *testing.T) {
 // A receiver may respond without reading the request, and leave the connection open.
 func TestResponseBeforeTheEndOfTheRequest(t *testing.T) {
 	for name, c := range map[string]struct {
-		answer string
-		slow   time.Duration // how long the receiver pauses before it reads on
-		status int
-		took   time.Duration
-		kept   bool
+		response string
+		slow     time.Duration // how long the receiver pauses before it reads on
+		status   int
+		took     time.Duration
+		kept     bool
 	}{
 		"never read":     {"HTTP/1.1 413 No\r\nContent-Length: 0\r\n\r\n", time.Hour, 413, 2 * maxRest, false},
 		"read after all": {"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", 1500 * time.Millisecond, 200, 1500 * time.Millisecond, true},
@@ -185,11 +185,11 @@ func TestResponseBeforeTheEndOfTheRequest(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				if _, err := io.WriteString(server, c.answer); err != nil {
+				if _, err := io.WriteString(server, c.response); err != nil {
 					t.Error(err)
 				}
 				time.Sleep(c.slow - time.Since(began))
-				if _, err := io.Copy(io.Discard, req.Body); err == nil && c.status == 200 && !strings.Contains(c.answer, "200") {
+				if _, err := io.Copy(io.Discard, req.Body); err == nil && c.status == 200 && !strings.Contains(c.response, "200") {
 					_, _ = io.WriteString(server, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
 				}
 			})
@@ -211,7 +211,7 @@ func TestResponseBeforeTheEndOfTheRequest(t *testing.T) {
 
 // A request whose receiver has sent an interim answer must not be sent again.
 func TestNoRetryAfterAnInterimResponse(t *testing.T) {
-	for name, answer := range map[string]string{"nothing": "", "an interim answer": "HTTP/1.1 102 Processing\r\n\r\n"} {
+	for name, response := range map[string]string{"nothing": "", "an interim answer": "HTTP/1.1 102 Processing\r\n\r\n"} {
 		run(t, name, func(t *testing.T) {
 			client, server := net.Pipe()
 			defer client.Close()
@@ -221,14 +221,14 @@ func TestNoRetryAfterAnInterimResponse(t *testing.T) {
 					t.Error(err)
 				}
 				time.Sleep(2 * maxRest) // the body is still being sent
-				_, _ = io.WriteString(server, answer)
+				_, _ = io.WriteString(server, response)
 			}()
 			x := newExchange()
 			x.req, x.resp = &Request{Target: &destination.Target{RequestURI: "/"}, HeaderLines: []byte("Host: a.b\r\n"), Body: make([]byte, longBody+1)}, new(Response)
 			x.start = time.Now()
 			x.deadline = x.start.Add(time.Minute)
 			err, unanswered := x.run(&conn{raw: client, rw: client})
-			if err == nil || err.Code != CodeConnectionReset || unanswered != (answer == "") {
+			if err == nil || err.Code != CodeConnectionReset || unanswered != (response == "") {
 				t.Errorf("%v, unanswered=%v", err, unanswered)
 			}
 		})
@@ -282,8 +282,8 @@ func FuzzAnswer(f *testing.F) {
 		if rest != "" && isDigit(rest[0]) {
 			return
 		}
-		answer := "HTTP/1.1 200" + rest
-		c := recordedConn{sent: bytes.NewReader([]byte(answer))}
+		response := "HTTP/1.1 200" + rest
+		c := recordedConn{sent: bytes.NewReader([]byte(response))}
 		x.req, x.resp = &Request{Target: new(destination.Target)}, new(Response)
 		x.start = time.Now()
 		x.deadline = x.start.Add(time.Minute)
@@ -298,7 +298,7 @@ func FuzzAnswer(f *testing.F) {
 		if !x.reusable {
 			return
 		}
-		in := bufio.NewReader(strings.NewReader(answer))
+		in := bufio.NewReader(strings.NewReader(response))
 		other, err := http.ReadResponse(in, nil)
 		if err != nil {
 			t.Fatalf("kept after an answer that net/http refuses: %v", err)

@@ -170,8 +170,8 @@ func (s *server) post(t testing.TB) *wire.Request {
 	return post(t, "http://"+s.addr+"/hook?a=1")
 }
 
-// mustAnswer makes an attempt that must get a status code.
-func mustAnswer(t testing.TB, c *wire.Client, req *wire.Request) *wire.Response {
+// mustRespond makes an attempt that must get a status code.
+func mustRespond(t testing.TB, c *wire.Client, req *wire.Request) *wire.Response {
 	t.Helper()
 	resp := new(wire.Response)
 	if err := c.Do(req, resp); err != nil {

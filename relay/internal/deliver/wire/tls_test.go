@@ -105,10 +105,10 @@ func TestSurplusDataOverTLSIsNotTheNextResponse(t *testing.T) {
 				o := local()
 				o.RootCAs = pool
 				client, req := newClient(t, o), post(t, "https://"+s.addr+"/")
-				if resp := mustAnswer(t, client, req); resp.Status != 200 {
+				if resp := mustRespond(t, client, req); resp.Status != 200 {
 					t.Errorf("first: status %d", resp.Status)
 				}
-				if resp := mustAnswer(t, client, req); resp.Status != 503 || resp.Reused != c.reused {
+				if resp := mustRespond(t, client, req); resp.Status != 503 || resp.Reused != c.reused {
 					t.Errorf("second: status %d reused=%v", resp.Status, resp.Reused)
 				}
 			})
@@ -145,7 +145,7 @@ func TestCommonNameIsAcceptedFromAPrivateCA(t *testing.T) {
 			req := post(t, "https://shop.test:"+port(t, s.Listener.Addr().String())+"/")
 			req.Credentials = credentials(t, a.pem(), "", "")
 			if c.ok {
-				mustAnswer(t, newClient(t, o), req)
+				mustRespond(t, newClient(t, o), req)
 			} else {
 				mustFail(t, newClient(t, o), req, wire.CodeTLS)
 			}
@@ -245,7 +245,7 @@ func renegotiate(t *testing.T, clients *authority, ownCertificate, ownKey string
 	o.Resolver = fakeResolver{"shop.test": {"127.0.0.1"}}
 	req := post(t, "https://shop.test:"+port(t, address[1])+"/")
 	req.Credentials = credentials(t, receivers.pem(), ownCertificate, ownKey)
-	if resp := mustAnswer(t, newClient(t, o), req); resp.Status != 200 {
+	if resp := mustRespond(t, newClient(t, o), req); resp.Status != 200 {
 		t.Errorf("status %d", resp.Status)
 	}
 	wait(t, answered)

@@ -1,4 +1,4 @@
-package request_test
+package sender_test
 
 import (
 	"bufio"
@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -31,7 +31,7 @@ func (r *recorder) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 // header returns the header of a request that a webhook sends at a time.
 func header(t *testing.T, w *relay.Webhook, s *relay.Settings, at int64, plugins ...[2]string) textproto.MIMEHeader {
 	t.Helper()
-	p := request.Preparer{
+	p := sender.Preparer{
 		Keys:       plain{},
 		FieldAAD:   func(uint32, string, string) []byte { return nil },
 		TenantName: func(uint32) string { return "" },
@@ -42,8 +42,8 @@ func header(t *testing.T, w *relay.Webhook, s *relay.Settings, at int64, plugins
 		t.Fatal(err)
 	}
 	r := &recorder{}
-	m := &request.Message{EventID: "order-1", Body: []byte("{}"), Headers: plugins}
-	request.NewSender(r).Send(ready, m, time.Unix(at, 0), &relay.Outcome{})
+	m := &sender.Message{EventID: "order-1", Body: []byte("{}"), Headers: plugins}
+	sender.NewSender(r).Send(ready, m, time.Unix(at, 0), &relay.Outcome{})
 	h, err := textproto.NewReader(bufio.NewReader(bytes.NewReader(r.lines))).ReadMIMEHeader()
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package request
+package sender
 
 import (
 	"fmt"
@@ -52,17 +52,17 @@ func (s *Sender) Send(w *Webhook, m *Message, now time.Time, o *relay.Outcome) {
 		Timeout:     w.Timeout(),
 		HeaderLines: w.appendHeader(s.request.HeaderLines[:0], m, now),
 	}
-	var fault *wire.Error
+	var err *wire.Error
 	if w.tokens == nil || hasHeader(m.Headers, "Authorization") {
-		fault = s.client.Do(&s.request, &s.response)
+		err = s.client.Do(&s.request, &s.response)
 	} else {
-		fault = s.sendWithToken(w.tokens)
+		err = s.sendWithToken(w.tokens)
 	}
 	s.request.Body = nil
 	o.Attempt, o.StartedAt = m.Attempt, now.UnixMilli()
 	o.DurationUS = min(s.response.Duration.Microseconds(), 1<<31-1)
-	if fault != nil {
-		o.Error = fault.Code + ": " + fault.Detail
+	if err != nil {
+		o.Error = err.Code + ": " + err.Detail
 		return
 	}
 	o.StatusCode, o.ResponseBytes = s.response.Status, len(s.response.Body)
@@ -74,22 +74,22 @@ func (s *Sender) Send(w *Webhook, m *Message, now time.Time, o *relay.Outcome) {
 // duration.
 func (s *Sender) sendWithToken(tokens *token.Source) *wire.Error {
 	began, timeout, header := time.Now(), s.request.Timeout, s.request.HeaderLines
-	value, fresh, fault := tokens.Token(began.Add(timeout))
+	value, fresh, err := tokens.Token(began.Add(timeout))
 	for second := false; ; second = true {
 		waited := time.Since(began)
-		if fault != nil {
+		if err != nil {
 			s.response = wire.Response{Duration: waited}
-			return fault
+			return err
 		}
 		s.request.HeaderLines = headerLine(header, "Authorization", "Bearer "+value)
 		s.request.Timeout = timeout - waited
-		fault = s.client.Do(&s.request, &s.response)
+		err = s.client.Do(&s.request, &s.response)
 		s.response.Duration += waited
-		if fault != nil || s.response.Status != http.StatusUnauthorized || fresh || second {
-			return fault
+		if err != nil || s.response.Status != http.StatusUnauthorized || fresh || second {
+			return err
 		}
 		refused := value
-		if value, fault = tokens.Replace(refused, began.Add(timeout)); value == refused {
+		if value, err = tokens.Replace(refused, began.Add(timeout)); value == refused {
 			return nil
 		}
 	}
@@ -97,17 +97,17 @@ func (s *Sender) sendWithToken(tokens *token.Source) *wire.Error {
 
 // sendMail sends the message as an e-mail.
 func (s *Sender) sendMail(w *Webhook, m *Message, now time.Time, o *relay.Outcome) {
-	fault := wire.NewError("mail", "this node has no mail server: start it with --smtp-url")
+	err := wire.NewError("mail", "this node has no mail server: start it with --smtp-url")
 	s.response = wire.Response{}
 	if w.mail != nil {
 		id := relay.DeliveryID(w.Store, m.OrderingKey, m.EventID, w.Ordinal)
-		fault = w.mail.Send(&mail.Mail{To: w.mailTo, ID: id, Text: m.Body, Timeout: w.Timeout()}, &s.response)
+		err = w.mail.Send(&mail.Mail{To: w.mailTo, ID: id, Text: m.Body, Timeout: w.Timeout()}, &s.response)
 	}
 	o.Attempt, o.StartedAt = m.Attempt, now.UnixMilli()
 	o.DurationUS = min(s.response.Duration.Microseconds(), 1<<31-1)
 	o.StatusCode, o.ResponseBytes = s.response.Status, len(s.response.Body)
-	if fault != nil {
-		o.Error = fault.String()
+	if err != nil {
+		o.Error = err.String()
 	}
 }
 

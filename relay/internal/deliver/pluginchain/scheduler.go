@@ -1,10 +1,10 @@
-// Package chains runs the plugin chains of deliveries. Its Scheduler limits how many run at once, so that other
+// Package pluginchain runs the plugin chains of deliveries. Its Scheduler limits how many run at once, so that other
 // attempts and the rest of the node don't wait for plugins. It reuses results that don't depend on the webhook, and
 // counts crashes of plugins.
 //
 // Locks: deliver.Engine.mu may be held when a function of this package is called, except for Scheduler.Run. The
 // scheduler holds its own lock for list operations only. It never holds it when it runs a chain or calls a Delivery.
-package chains
+package pluginchain
 
 import (
 	"container/heap"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -66,7 +66,7 @@ func TestUnavailableErrorCodes(t *testing.T) {
 	for status, want := range map[int]bool{
 		400: false, 404: false, 429: false, 500: false, 501: false, 502: true, 503: true, 504: true,
 	} {
-		if got := relay.Unavailable(status, request.StatusError(status)); got != want {
+		if got := relay.Unavailable(status, sender.StatusError(status)); got != want {
 			t.Errorf("%d: %v", status, got)
 		}
 	}

@@ -3,7 +3,7 @@ package deliver
 import (
 	"sync"
 
-	"github.com/omnisales/edgerelay/relay/internal/deliver/chains"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
@@ -23,7 +23,7 @@ const idleWorkers = 64
 
 // schedule puts a lane into the queue for workers if it can start something. The caller holds mu.
 func (e *Engine) schedule(l *lane) {
-	if l.queued || !l.runnable() {
+	if l.queued || !l.canStart() {
 		return
 	}
 	l.queued = true
@@ -56,7 +56,7 @@ func (e *Engine) runWorker() {
 		}
 	}
 	e.mu.Unlock()
-	a.call = chains.Call{}
+	a.call = pluginchain.Call{}
 	e.workers.attempts.Put(a)
 }
 
@@ -68,7 +68,7 @@ func (e *Engine) nextDelivery() *delivery {
 			l := e.workers.ready.Pop()
 			e.workers.lanes--
 			l.queued = false
-			if l.runnable() {
+			if l.canStart() {
 				dl := l.take()
 				if dl != nil {
 					e.workers.looking--

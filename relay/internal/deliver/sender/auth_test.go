@@ -1,4 +1,4 @@
-package request_test
+package sender_test
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/request"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
@@ -64,7 +64,7 @@ func sending(t *testing.T, to *receiver, a *relay.Auth) func(headers ...[2]strin
 	t.Helper()
 	client := wire.New(wire.Options{Policy: destination.Policy{AllowLoopback: destination.AllowLoopback}})
 	t.Cleanup(client.Close)
-	p := request.Preparer{
+	p := sender.Preparer{
 		Keys:       plain{},
 		FieldAAD:   func(uint32, string, string) []byte { return nil },
 		TenantName: func(uint32) string { return "" },
@@ -77,10 +77,10 @@ func sending(t *testing.T, to *receiver, a *relay.Auth) func(headers ...[2]strin
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := request.NewSender(client)
+	s := sender.NewSender(client)
 	return func(headers ...[2]string) *relay.Outcome {
 		o := &relay.Outcome{}
-		s.Send(w, &request.Message{Attempt: 1, Body: []byte("{}"), Headers: headers}, time.Now(), o)
+		s.Send(w, &sender.Message{Attempt: 1, Body: []byte("{}"), Headers: headers}, time.Now(), o)
 		return o
 	}
 }

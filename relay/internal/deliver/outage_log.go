@@ -28,39 +28,39 @@ const (
 )
 
 // addDeadLetter counts a dead letter. It reports whether an outage begins with it.
-func (ou outages) addDeadLetter(webhook uint32, now time.Time) (began bool) {
-	o := ou[webhook]
-	if o == nil {
-		o = &outage{first: now}
-		ou[webhook] = o
+func (o outages) addDeadLetter(webhook uint32, now time.Time) (began bool) {
+	current := o[webhook]
+	if current == nil {
+		current = &outage{first: now}
+		o[webhook] = current
 		began = true
 	}
-	o.deliveries, o.last, o.over = o.deliveries+1, now, false
+	current.deliveries, current.last, current.over = current.deliveries+1, now, false
 	return began
 }
 
 // succeeded records that the receiver is available again.
-func (ou outages) succeeded(webhook uint32) {
-	if o := ou[webhook]; o != nil {
-		if o.over = true; o.logged {
-			delete(ou, webhook)
+func (o outages) succeeded(webhook uint32) {
+	if current := o[webhook]; current != nil {
+		if current.over = true; current.logged {
+			delete(o, webhook)
 		}
 	}
 }
 
 // dueForLog returns the outage if it must be logged now. Otherwise it returns how long to wait before the next call; 0
 // means no further call.
-func (ou outages) dueForLog(webhook uint32, now time.Time) (report outage, again time.Duration) {
-	o := ou[webhook]
+func (o outages) dueForLog(webhook uint32, now time.Time) (report outage, again time.Duration) {
+	current := o[webhook]
 	switch {
-	case o == nil || o.logged:
+	case current == nil || current.logged:
 		return outage{}, 0
-	case o.over && now.Sub(o.last) >= outageQuiet:
-		delete(ou, webhook)
-		return *o, 0
-	case now.Sub(o.first) >= outageMaxWait:
-		o.logged = true
-		return *o, 0
+	case current.over && now.Sub(current.last) >= outageQuiet:
+		delete(o, webhook)
+		return *current, 0
+	case now.Sub(current.first) >= outageMaxWait:
+		current.logged = true
+		return *current, 0
 	}
 	return outage{}, outageQuiet
 }
@@ -97,13 +97,13 @@ func (e *Engine) watchOutage(webhook uint32, after time.Duration) {
 }
 
 func (e *Engine) logOutage(w *relay.Webhook, o *outage) {
-	store := e.opt.TenantName(w.Store)
+	tenant := e.opt.TenantName(w.Store)
 	attributes := []any{
 		"webhook", w.ID,
 		"deliveries", o.deliveries,
 		"since", relay.FormatTime(o.first.Unix()),
 		"until", relay.FormatTime(o.last.Unix()),
-		"replay", relay.ReplayCommand(w.ID, store, o.first.UnixMilli()),
+		"replay", relay.ReplayCommand(w.ID, tenant, o.first.UnixMilli()),
 	}
 	if w.AutoReplay {
 		attributes[len(attributes)-1] = "automatic"
@@ -116,7 +116,7 @@ func (e *Engine) logOutage(w *relay.Webhook, o *outage) {
 			fmt.Sprintf(
 				"a longer retry schedule than %s outlasts a deploy: %s",
 				schedule,
-				relay.RetryCommand(w.ID, store, p.Name),
+				relay.RetryCommand(w.ID, tenant, p.Name),
 			),
 		)
 	}

@@ -1,6 +1,6 @@
-// Package request signs and sends the HTTP request of one attempt. It needs no locks: a Webhook never changes, and each
+// Package sender signs and sends the HTTP request of one attempt. It needs no locks: a Webhook never changes, and each
 // worker has a Sender of its own.
-package request
+package sender
 
 import (
 	"cmp"
@@ -30,7 +30,7 @@ type Keys interface {
 type Preparer struct {
 	Keys Keys
 	// FieldAAD returns the additional data with which a field was sealed.
-	FieldAAD func(store uint32, webhookID, field string) []byte
+	FieldAAD func(tenant uint32, webhookID, field string) []byte
 	// TenantName returns the tenant's name as plugins see it.
 	TenantName func(ordinal uint32) string
 	// PublicURL is the address of the admin UI, or "".

@@ -13,7 +13,7 @@ func TestManyHangingReceiversDelayNoOther(t *testing.T) {
 	s := newTestNode(t)
 	release := make(chan struct{})
 	defer close(release)
-	var hooks []*relay.Webhook
+	var webhooks []*relay.Webhook
 	var hanging [4]atomic.Int32
 	for i := range hanging {
 		rc := newReceiver(t, func(_ http.ResponseWriter, r *http.Request, _ []byte, _ int) {
@@ -24,14 +24,14 @@ func TestManyHangingReceiversDelayNoOther(t *testing.T) {
 			}
 		})
 		for range 5 {
-			hooks = append(
-				hooks,
+			webhooks = append(
+				webhooks,
 				s.subscribe(rc.URL, func(w *relay.Webhook) { w.MaxInFlight = 64; w.TimeoutSeconds = 60 }),
 			)
 		}
 	}
 	s.engine.opt.MaxPerHost = 60
-	s.publish(200, hooks...)
+	s.publish(200, webhooks...)
 	s.eventually(func() bool { return s.engine.Stats().InFlight >= 4*48 })
 	well := newReceiver(t, nil)
 	healthy := s.subscribe(well.URL, nil)
