@@ -2,8 +2,6 @@ package deliver
 
 import (
 	"maps"
-	"net/http"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -26,13 +24,15 @@ func outageWait(delay time.Duration) time.Duration {
 // again. Such a delivery belongs to an ordering key, whose next events would overtake it, or was replayed, which
 // happens automatically only once. It sets Outcome.Outage for other deliveries that fail in an outage. The webhook has
 // AutoReplay, and a request was sent.
-func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook) bool {
-	streak, err := state.LoadStreak(dl.lane.d.partition.Reader(), w.Ordinal)
+func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook, class relay.Class) bool {
+	d := dl.lane.d
+	streak, err := state.LoadStreak(d.partition.Reader(), w.Ordinal)
 	if err != nil {
-		dl.lane.d.engine.opt.Logger.Error("failed to read how long a webhook has been failing", "webhook", w.ID, "error", err)
+		d.engine.opt.Logger.Error("failed to read how long a webhook has been failing", "webhook", w.ID, "error", err)
 	}
-	// If a receiver rejects many deliveries in a row, it is out of order too.
-	if rejected(o) && streak.Failures < state.MaxStreakCount {
+	// Any failure but a rejection may be the first one of an outage. If a receiver rejects many deliveries in a row, it
+	// is out of order too.
+	if class.Has(relay.ClassRejected) && streak.Failures < state.MaxStreakCount {
 		return false
 	}
 	if !dl.replayed && (!w.Ordered || dl.orderingGroup == 0) {
@@ -40,19 +40,6 @@ func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook) bool {
 		return false
 	}
 	return !dl.refusedRepeatedly()
-}
-
-// rejected reports whether the receiver answered that it doesn't want the event. Any other failure may be the first one
-// of an outage: a server error, a request to slow down, or no answer, also for lack of an access token.
-func rejected(o *relay.Outcome) bool {
-	switch status := o.StatusCode; {
-	case strings.HasPrefix(o.Error, "smtp_"): // a mail server's 4xx replies are temporary
-		return status >= 500
-	case status == http.StatusRequestTimeout || status == http.StatusTooManyRequests:
-		return false
-	default:
-		return status >= 300 && status < 500
-	}
 }
 
 // A receiver that has just started may accept some deliveries and fail others. So an event is to blame only after

@@ -206,28 +206,6 @@ func TestShortOutageWithOtherErrorsLosesNothing(t *testing.T) {
 	}
 }
 
-func TestOnlyClientErrorsRejectAnEvent(t *testing.T) {
-	for _, c := range []struct {
-		status int
-		err    string
-		want   bool
-	}{
-		{301, "status_301", true},
-		{400, "status_400", true},
-		{408, "status_408", false},
-		{429, "status_429", false},
-		{500, "status_500", false},
-		{0, "tls: the certificate has expired", false},
-		{0, "token: https://id.example/token answered 500", false},
-		{451, "smtp_451: try again later", false},
-		{550, "smtp_550: no such mailbox", true},
-	} {
-		if got := rejected(&relay.Outcome{StatusCode: c.status, Error: c.err}); got != c.want {
-			t.Errorf("%s: %v", c.err, got)
-		}
-	}
-}
-
 // A webhook that was failing has recovered when it accepts a delivery again.
 func TestRecoveryOfAFailingWebhookIsReported(t *testing.T) {
 	longtest.Skip(t)

@@ -226,11 +226,12 @@ func (ep *endpoint) finish() {
 	ep.limits.Finish()
 }
 
-// record updates the receiver's health from the outcome of an attempt. It runs before state.LeaderPartition.RecordOutcome, which takes
-// the outcome over.
-func (ep *endpoint) record(dl *delivery, o *relay.Outcome, sent bool) quota.Result {
+// record updates the receiver's health from the outcome of an attempt. It runs before
+// state.LeaderPartition.RecordOutcome, which takes the outcome over.
+func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult) quota.Result {
 	quiet := relay.Reserved(dl.eventType) // failed system events raise no further ones
-	r := ep.limits.Record(o, health.Attempt{Started: dl.since, Probe: dl.probe, Sent: sent}, !quiet)
+	attempt := health.Attempt{Started: dl.since, Probe: dl.probe, Sent: result.sent, Class: result.Class}
+	r := ep.limits.Record(o, attempt, !quiet)
 	switch {
 	case o.State == relay.Succeeded:
 		ep.resetFailures()

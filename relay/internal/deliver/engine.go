@@ -84,7 +84,7 @@ type Options struct {
 	// Resumed returns when deliveries were last resumed, in unix ms, or 0 if they were never paused. Earlier failures
 	// don't count for DisableAfter.
 	Resumed func() int64
-	// Disable disables a webhook whose receiver answered 410 or failed for too long. It returns false if the webhook
+	// Disable disables a webhook whose receiver is gone or has failed for too long. It returns false if the webhook
 	// was already disabled or could not be.
 	Disable func(ordinal uint32, reason string) bool
 	// Down is called when webhook.failing or webhook.disabled is raised for a webhook; nil: nothing is. It must not block.
@@ -101,7 +101,7 @@ type Options struct {
 	Now    func() time.Time
 }
 
-// Metrics observes the results of attempts. cmd/edgerelay implements it.
+// Metrics observes the results of attempts. relay/server implements it.
 type Metrics interface {
 	// Delivered is called after a receiver accepted an event. took is the time since the event was accepted here.
 	Delivered(took time.Duration)
@@ -125,12 +125,12 @@ type Engine struct {
 	unwatch func()
 	stats   counters
 
-	requests sender.Preparer
+	preparer sender.Preparer
 	chains   *pluginchain.Scheduler
 
 	// mu guards all fields from workers to outages, and everything that dispatchers, lanes and endpoints share.
 	mu         sync.Mutex
-	workers    workers
+	workers    workerPool
 	closed     bool
 	leading    map[*Dispatcher]bool
 	handedOver map[*Dispatcher]bool // stopped for a leader change, with attempts in flight
@@ -149,7 +149,6 @@ func New(opt Options) *Engine {
 		bounds:     windowBounds,
 		leading:    map[*Dispatcher]bool{},
 		handedOver: map[*Dispatcher]bool{},
-		requests:   sender.Preparer{Keys: opt.Keys, FieldAAD: opt.FieldAAD, TenantName: opt.TenantName, Settings: opt.Settings, PublicURL: opt.PublicURL, Mail: opt.Mail, Tokens: token.NewCache(opt.Client.Do)},
 		chains:     pluginchain.New(opt.Plugins.Run, opt.Now),
 		endpoints:  map[uint32]*endpoint{},
 		outages:    outages{},
@@ -157,7 +156,17 @@ func New(opt Options) *Engine {
 	}
 	e.workers.work.L = &e.mu
 	e.capacity = capacity{opt: &e.opt, hosts: map[string]*semaphore{}}
-	e.workers.attempts.New = func() any { return newAttempt(e) }
+	e.workers.spare.New = func() any { return &worker{engine: e} }
+	e.preparer = sender.Preparer{
+		Keys:       opt.Keys,
+		FieldAAD:   opt.FieldAAD,
+		TenantName: opt.TenantName,
+		Settings:   opt.Settings,
+		PublicURL:  opt.PublicURL,
+		Client:     opt.Client,
+		Mail:       opt.Mail,
+		Tokens:     token.NewCache(opt.Client.Do),
+	}
 	e.Quotas = quota.New(quota.Options{
 		Peers:   opt.Peers,
 		Webhook: opt.Registry.Webhook,

@@ -10,34 +10,32 @@ import (
 )
 
 // onFailure records a failed attempt. It adds the system events that the failure causes to the outcome.
-func (a *attempt) onFailure(o *relay.Outcome, w *relay.Webhook, dl *delivery, sent bool) {
-	e, now := a.engine, a.engine.opt.Now()
+func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *delivery, result *attemptResult) {
+	e, now := w.engine, w.engine.opt.Now()
 	e.mu.Lock()
 	ep := dl.lane.endpoint
-	health := ep.record(dl, o, sent)
-	outage := o.State == relay.Dead && relay.Unavailable(o.StatusCode, o.Error) &&
-		e.outages.addDeadLetter(w.Ordinal, now)
-	checkDisable := sent && e.opt.DisableAfter > 0 && now.Sub(ep.disableCheckedAt) >= disableCheckEvery
+	health := ep.record(dl, o, result)
+	outage := o.State == relay.Dead && result.Class.Has(relay.ClassUnavailable) &&
+		e.outages.addDeadLetter(webhook.Ordinal, now)
+	checkDisable := result.sent && e.opt.DisableAfter > 0 && now.Sub(ep.disableCheckedAt) >= disableCheckEvery
 	if checkDisable {
 		ep.disableCheckedAt = now
 	}
 	e.mu.Unlock()
 	if outage {
-		e.watchOutage(w.Ordinal, outageQuiet)
+		e.watchOutage(webhook.Ordinal, outageQuiet)
 	}
 	if checkDisable {
-		a.maybeDisable(o, w, now)
+		e.maybeDisable(o, webhook, now)
 	}
 	if s := health.Streak; health.RaiseFailing {
-		addSystemEvent(o, systemevent.Failing(e.opt.Registry, w, o, s.Failures, s.First, now))
-		e.noteDown(w, s.First)
+		addSystemEvent(o, systemevent.Failing(e.opt.Registry, webhook, o, s.Failures, s.First, now))
+		e.noteDown(webhook, s.First)
 	}
 	if o.State == relay.Dead {
 		of := &relay.Event{Store: dl.tenant, ID: dl.id, Type: dl.eventType, OrderingKey: dl.orderingKey}
-		addSystemEvent(
-			o,
-			systemevent.Dead(e.opt.Registry, w, o, of, fmt.Sprintf("the last of %d attempts failed", o.Attempt), now),
-		)
+		reason := fmt.Sprintf("the last of %d attempts failed", o.Attempt)
+		addSystemEvent(o, systemevent.Dead(e.opt.Registry, webhook, o, of, reason, now))
 	}
 }
 
@@ -45,8 +43,7 @@ func (a *attempt) onFailure(o *relay.Outcome, w *relay.Webhook, dl *delivery, se
 const disableCheckEvery = time.Minute
 
 // maybeDisable disables a webhook that has failed for too long without a success.
-func (a *attempt) maybeDisable(o *relay.Outcome, w *relay.Webhook, now time.Time) {
-	e := a.engine
+func (e *Engine) maybeDisable(o *relay.Outcome, w *relay.Webhook, now time.Time) {
 	if e.opt.Expiry != nil {
 		aged, ok := e.opt.Expiry()
 		if !ok {
@@ -65,6 +62,11 @@ func (a *attempt) maybeDisable(o *relay.Outcome, w *relay.Webhook, now time.Time
 		"every attempt since %s has failed: fix the receiver, then set is_active to true",
 		relay.FormatTime(since.Unix()),
 	)
+	e.disable(o, w, reason, since, now)
+}
+
+// disable disables a webhook that has been down since a time, and adds webhook.disabled to the outcome.
+func (e *Engine) disable(o *relay.Outcome, w *relay.Webhook, reason string, since, now time.Time) {
 	if e.opt.Disable(w.Ordinal, reason) && !relay.Reserved(o.EventType) {
 		addSystemEvent(o, systemevent.Disabled(e.opt.Registry, w, reason, now))
 		e.noteDown(w, since)

@@ -103,7 +103,7 @@ func TestLeaderChangeAfterResponse(t *testing.T) {
 	h := blockedPartition{
 		webhook: &atomic.Uint32{}, ended: make(chan struct{}), release: make(chan struct{}), persisted: make(chan struct{}),
 	}
-	s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { h.LeaderPartition = partition; return h }
+	s.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { h.LeaderPartition = p; return h }
 	s.restart()
 	respond, taken := make(chan struct{}), newReceiver(t, nil)
 	slow := newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) { <-respond })

@@ -94,6 +94,8 @@ func (l *lane) blocked() bool {
 	return l.paused || !l.deleted && l.endpoint.mustWait(l.d.engine.opt.Now())
 }
 
+// canStart reports whether a worker can take a delivery from the lane now. If a limit forbids that, the lane is
+// scheduled again when the limit may allow it.
 func (l *lane) canStart() bool {
 	switch {
 	case l.d.stopped:
@@ -181,11 +183,11 @@ func (l *lane) finish(dl *delivery) {
 
 // prepare returns the webhook ready for sending, and prepares it again if it has changed. It returns nil if that fails.
 func (l *lane) prepare(w *relay.Webhook) *sender.Webhook {
-	if ready := l.prepared.Load(); ready != nil && l.d.engine.requests.Current(ready, w.Version) {
+	if ready := l.prepared.Load(); ready != nil && l.d.engine.preparer.Current(ready, w.Version) {
 		return ready
 	}
 	e := l.d.engine
-	ready, err := e.requests.Prepare(w)
+	ready, err := e.preparer.Prepare(w)
 	if err != nil {
 		if bad := l.badVersion.Swap(w); bad == nil || bad.Version != w.Version {
 			e.opt.Logger.Error("failed to load a webhook: its deliveries fail", "webhook", w.ID, "error", err)

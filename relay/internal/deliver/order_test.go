@@ -106,7 +106,7 @@ func TestModelAcceptsAttemptFromBeforeOrdering(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = false, 1 })
 		defer l.Close(t)
-		l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return delayedPartition{partition} }
+		l.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return delayedPartition{p} }
 		l.stop()
 		l.receiver(w, "slow")
 		l.keyed(w, 0, 1, "k")
@@ -228,7 +228,7 @@ func TestModelLearnsResendFromBeforeCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = true, 8 })
 		defer l.Close(t)
-		l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return lostSource{partition} }
+		l.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return lostSource{p} }
 		l.stop()
 		l.receiver(w, "hangs")
 		l.keyed(w, 0, 1, "k")
@@ -251,7 +251,7 @@ func TestModelLearnsResendFromBeforeCrash(t *testing.T) {
 			t.Fatal(n, err)
 		}
 		l.crash()
-		l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return partition }
+		l.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return p }
 		l.receiver(w, "slow")
 		l.revive()
 		for _, id := range []string{"evt_1", "evt_missed"} {

@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
 // An outage is logged when it is over and nothing more fails, or after a minute.
@@ -44,30 +42,11 @@ func TestOutageIsLoggedOnce(t *testing.T) {
 	}
 }
 
-// The error code of a failed request decides whether the receiver was unavailable.
-func TestUnavailableErrorCodes(t *testing.T) {
-	for code, want := range map[string]bool{
-		wire.CodeTimeout:            true,
-		wire.CodeConnectionRefused:  true,
-		wire.CodeConnectionReset:    true,
-		wire.CodeConnectionFailed:   true,
-		wire.CodeDNS:                true,
-		wire.CodeProxy:              true,
-		wire.CodeTLS:                false,
-		wire.CodeDestinationRefused: false,
-		wire.CodeProtocol:           false,
-		relay.PluginError:           false,
-		"expired":                   false,
-	} {
-		if got := relay.Unavailable(0, code+": why"); got != want {
-			t.Errorf("%s: %v", code, got)
-		}
-	}
-	for status, want := range map[int]bool{
-		400: false, 404: false, 429: false, 500: false, 501: false, 502: true, 503: true, 504: true,
-	} {
-		if got := relay.Unavailable(status, sender.StatusError(status)); got != want {
-			t.Errorf("%d: %v", status, got)
+// Failures for which nothing was sent say nothing about the receiver.
+func TestFailureWithoutARequestIsNotAnOutage(t *testing.T) {
+	for _, err := range []string{relay.PluginError + "timeout", "expired: why"} {
+		if relay.Unavailable(0, err) {
+			t.Errorf("%q counts as an outage", err)
 		}
 	}
 }

@@ -10,16 +10,16 @@ import (
 
 // runChain runs the delivery's plugin chain, if it has one. It returns false if the chain has to wait. The delivery
 // then continues with ChainDone.
-func (a *attempt) runChain(dl *delivery, w *sender.Webhook) (done bool) {
-	e := a.engine
+func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
+	e := w.engine
 	for {
 		if dl.chain.ChainResult == nil {
 			plugins := e.chainOf(dl)
 			if len(plugins) == 0 {
 				return true
 			}
-			a.call = chainCall(plugins, dl, w)
-			if dl.chain, done = e.chains.Run(&dl.lane.chains, &a.call, &a.result); !done {
+			w.chainCall = newChainCall(plugins, dl, webhook)
+			if dl.chain, done = e.chains.Run(&dl.lane.chains, &w.chainCall, &w.chainResult); !done {
 				e.waitForChain(dl)
 				return false
 			}
@@ -70,7 +70,7 @@ func (e *Engine) waitForChain(dl *delivery) {
 	e.capacity.wake(dl.host)
 }
 
-func chainCall(plugins []relay.ResolvedPlugin, dl *delivery, w *sender.Webhook) pluginchain.Call {
+func newChainCall(plugins []relay.ResolvedPlugin, dl *delivery, w *sender.Webhook) pluginchain.Call {
 	return pluginchain.Call{Plugins: plugins, Shared: &dl.sharedResult, Input: relay.ChainInput{
 		StoreName:   w.TenantName,
 		WebhookID:   w.ID,
@@ -95,7 +95,7 @@ func (dl *delivery) PrepareChain(call *pluginchain.Call) bool {
 	if ready == nil {
 		return false
 	}
-	*call = chainCall(e.opt.Registry.Chain(w.Ordinal, dl.revision), dl, ready)
+	*call = newChainCall(e.opt.Registry.Chain(w.Ordinal, dl.revision), dl, ready)
 	return true
 }
 

@@ -47,7 +47,7 @@ func TestRetryIsMadeAfterReadError(t *testing.T) {
 				l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered = false })
 				defer l.Close(t)
 				var times atomic.Int64
-				l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return faulty{partition, table, &times} }
+				l.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return faulty{p, table, &times} }
 				l.stop()
 				l.receiver(w, "down")
 				l.keyed(w, 0, 1, "")
@@ -71,7 +71,7 @@ func TestBacklogIsFoundAfterReadError(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.Paused = false, true })
 		defer l.Close(t)
 		var times atomic.Int64
-		l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return faulty{partition, 'q', &times} }
+		l.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return faulty{p, 'q', &times} }
 		l.receiver(w, "well")
 		l.keyed(w, 0, 1, "")
 		l.awaitState("evt_1", relay.Backlog)
@@ -87,7 +87,7 @@ func TestBacklogIsFoundAfterReadError(t *testing.T) {
 func TestOrderedRowsContinueAfterReadError(t *testing.T) {
 	s := newTestNode(t)
 	var times atomic.Int64
-	s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return faulty{partition, 'l', &times} }
+	s.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return faulty{p, 'l', &times} }
 	s.restart()
 	rc := newReceiver(t, nil)
 	w := s.subscribe(rc.URL, func(w *relay.Webhook) { w.Ordered, w.Active = true, false })

@@ -130,7 +130,7 @@ func TestRecovery(t *testing.T) {
 			s := newTestNode(t)
 			s.bounds = &bounds{events: 2000, deliveries: 3000, bytes: 1 << 20, laneParked: 24}
 			var reads reads
-			s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return counting{partition, &reads} }
+			s.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return counting{p, &reads} }
 			s.restart()
 			watch := &recoveringReceiver{down: true, limit: 16, takes: 2 * time.Millisecond}
 			rc := newReceiver(t, watch.respond)

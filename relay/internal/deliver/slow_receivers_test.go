@@ -93,7 +93,7 @@ func TestWindowIsBoundedForManyTargets(t *testing.T) {
 		webhooks = append(webhooks, s.subscribe(hanging.URL, func(w *relay.Webhook) { w.MaxInFlight = 1 }))
 	}
 	ids := s.publish(30, webhooks...)
-	s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition { return partition }
+	s.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return p }
 	s.restart()
 	// Queued deliveries, those of one more event, and those from the backlogs.
 	most, bound := 0, 64+len(webhooks)+2*len(webhooks)

@@ -29,50 +29,50 @@ func (e *Engine) Test(
 			RetryAfter: 1,
 		}
 	}
-	return newAttempt(e).test(ctx, w, eventType, eventID, data)
+	return (&worker{engine: e}).test(ctx, w, eventType, eventID, data)
 }
 
 // test sends a test event. It makes one attempt, whatever the state of the webhook.
-func (a *attempt) test(
+func (w *worker) test(
 	ctx context.Context,
-	w *relay.Webhook,
+	webhook *relay.Webhook,
 	eventType, eventID string,
 	data []byte,
 ) (*relay.Outcome, *relay.AttemptDetails, error) {
-	e := a.engine
-	ready, err := e.requests.Prepare(w)
+	e := w.engine
+	ready, err := e.preparer.Prepare(webhook)
 	if err != nil {
 		return nil, nil, fmt.Errorf("prepare webhook: %w", err)
 	}
 	now := e.opt.Now()
 	ev := &relay.Event{
-		Store:      w.Store,
+		Store:      webhook.Store,
 		ID:         eventID,
 		Type:       eventType,
 		CreatedAt:  now.Unix(),
 		AcceptedAt: now.UnixMilli(),
 		Data:       data,
 	}
-	dl := &delivery{windowEvent: newWindowEvent(ev, 1), revision: e.opt.Registry.Revision(w.Ordinal)}
+	dl := &delivery{windowEvent: newWindowEvent(ev, 1), revision: e.opt.Registry.Revision(webhook.Ordinal)}
 	if err := e.runChainExclusive(ctx, dl, ready, func(*relay.ChainInput) {}); err != nil {
 		return nil, nil, err
 	}
 	o := &relay.Outcome{
-		Webhook:    w.Ordinal,
+		Webhook:    webhook.Ordinal,
 		EventType:  eventType,
 		AcceptedAt: now.UnixMilli(),
 		Node:       e.opt.NodeID,
 		Test:       true,
 		EventID:    eventID,
 	}
-	sent := a.perform(o, dl, ready)
+	sent := w.send(o, dl, ready).sent
 	switch {
 	case o.Error != "":
 		o.State = relay.Dead // a failed test is not retried
 	case sent:
 		o.State = relay.Succeeded
 	}
-	v := a.details(dl, sent)
+	v := w.details(dl, sent)
 	if sent {
 		v.TestBody, _ = dl.content(ready)
 	}
@@ -89,7 +89,7 @@ func (e *Engine) ReplayChain(
 	revision uint32,
 	bodies bool,
 ) (*relay.ChainResult, error) {
-	ready, err := e.requests.Prepare(w)
+	ready, err := e.preparer.Prepare(w)
 	if err != nil {
 		return nil, fmt.Errorf("prepare webhook: %w", err)
 	}
@@ -110,7 +110,7 @@ func (e *Engine) runChainExclusive(
 	if len(plugins) == 0 {
 		return nil
 	}
-	call := chainCall(plugins, dl, w)
+	call := newChainCall(plugins, dl, w)
 	adjust(&call.Input)
 	dl.chain.ChainResult = &relay.ChainResult{}
 	return e.opt.Plugins.RunExclusive(ctx, w.Store, func() error {

@@ -7,15 +7,15 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
-// workers attempt the deliveries of all lanes, each one after the other. Engine.mu guards all fields except attempts.
-type workers struct {
-	ready    queue.Fair[*lane] // lanes that can start something; a turn is one delivery
-	lanes    int               // number of lanes in ready
-	looking  int               // workers that are about to take a lane: they were woken or have ended an attempt
-	work     sync.Cond         // signals that a lane is ready, or that the engine closes
-	count    int
-	idle     int       // workers that wait and have no work assigned
-	attempts sync.Pool // *attempt of workers that ended
+// workerPool has the goroutines that attempt the deliveries of all lanes. Engine.mu guards all fields except spare.
+type workerPool struct {
+	ready   queue.Fair[*lane] // lanes that can start something; a turn is one delivery
+	lanes   int               // number of lanes in ready
+	looking int               // workers that are about to take a lane: they were woken or have ended an attempt
+	work    sync.Cond         // signals that a lane is ready, or that the engine closes
+	count   int
+	idle    int       // workers that wait and have no work assigned
+	spare   sync.Pool // the *worker of goroutines that have ended
 }
 
 // idleWorkers is how many workers stay when there is no work.
@@ -44,11 +44,11 @@ func (e *Engine) schedule(l *lane) {
 
 // runWorker makes one attempt after the other until there is no work.
 func (e *Engine) runWorker() {
-	a := e.workers.attempts.Get().(*attempt)
+	w := e.workers.spare.Get().(*worker)
 	e.mu.Lock()
 	for dl := e.nextDelivery(); dl != nil; dl = e.nextDelivery() {
 		e.mu.Unlock()
-		ended := a.run(dl)
+		ended := w.deliver(dl)
 		e.mu.Lock()
 		e.workers.looking++
 		if ended {
@@ -56,8 +56,8 @@ func (e *Engine) runWorker() {
 		}
 	}
 	e.mu.Unlock()
-	a.call = pluginchain.Call{}
-	e.workers.attempts.Put(a)
+	w.chainCall = pluginchain.Call{}
+	e.workers.spare.Put(w)
 }
 
 // nextDelivery waits for the next delivery and returns nil if the worker must end. The caller holds mu, and is counted

@@ -12,7 +12,7 @@ type Outcomes struct {
 	Failed        int       // since the last success
 	First, Last   time.Time // first and last of these failures
 	Sent          bool      // at least one of them sent a request
-	Overloaded    time.Time // start of an attempt that got an overload response
+	Overloaded    time.Time // start of an attempt that found the receiver overloaded
 	Pause         time.Time // the receiver asked for a pause until then
 	Probed        ProbeResult
 	FailingRaised bool // webhook.failing was raised
@@ -29,8 +29,9 @@ const (
 // Attempt is what Of needs to know about an attempt beside its outcome.
 type Attempt struct {
 	Started time.Time
-	Probe   bool // it started while the breaker was open
-	Sent    bool // it sent a request
+	Probe   bool        // it started while the breaker was open
+	Sent    bool        // it sent a request
+	Class   relay.Class // of its result, if it has failed
 }
 
 // Of returns the outcome of one attempt that has ended now.
@@ -41,8 +42,7 @@ func Of(o *relay.Outcome, a Attempt, now time.Time) (of Outcomes) {
 	case o.Error != "":
 		of = Outcomes{Failed: 1, First: now, Last: now, Sent: a.Sent}
 	}
-	switch o.StatusCode {
-	case 429, 502, 503, 504: // too many requests, bad gateway, service unavailable, gateway timeout
+	if a.Class.Has(relay.ClassOverloaded) {
 		of.Overloaded = a.Started
 	}
 	switch {

@@ -11,11 +11,11 @@ var start = time.Unix(1_700_000_000, 0)
 
 // attempt applies the outcome of an attempt that has ended now, and returns the slots for a max_in_flight of 64.
 func (r *Receiver) attempt(status int, started, now time.Time) int {
-	o := &relay.Outcome{StatusCode: status, State: relay.Succeeded}
+	o := &relay.Outcome{State: relay.Succeeded}
 	if status >= 300 {
 		o.State, o.Error = relay.Retrying, "status"
 	}
-	of := Of(o, Attempt{Started: started, Probe: r.Breaker.Open, Sent: true}, now)
+	of := Of(o, Attempt{Started: started, Probe: r.Breaker.Open, Sent: true, Class: relay.HTTPClass(status)}, now)
 	r.Apply(&of, 64, now)
 	return r.Slots(64)
 }

@@ -5,15 +5,16 @@ package mail
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/textproto"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
 	gomail "github.com/wneessen/go-mail"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -82,8 +83,8 @@ type Mail struct {
 	Timeout time.Duration
 }
 
-// Send sends a mail. Like wire.Client.Do, it records the server's reply in resp. Its status is that of SMTP, such as 250
-// or 550.
+// Send sends a mail. Like wire.Client.Do, it records the server's reply in resp. Its status is that of SMTP, such as
+// 250 or 550.
 func (s *Server) Send(m *Mail, resp *wire.Response) *wire.Error {
 	*resp = wire.Response{} // without the server's address, which webhook owners should not learn
 	began := time.Now()
@@ -150,7 +151,7 @@ func describe(err error, resp *wire.Response) *wire.Error {
 	}
 	if code != 0 {
 		resp.Status, resp.Body = code, []byte(text)
-		return wire.NewError(fmt.Sprintf("smtp_%d", code), text)
+		return wire.NewError(relay.SMTPError+strconv.Itoa(code), text)
 	}
 	var connection net.Error
 	if errors.As(err, &connection) || errors.Is(err, context.DeadlineExceeded) {

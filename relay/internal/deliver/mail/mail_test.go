@@ -62,7 +62,8 @@ func TestRefusedMail(t *testing.T) {
 	} {
 		address, _ := mailtest.Serve(t, c.command, c.reply)
 		resp, err := send(t, address, "A\n")
-		if err == nil || !strings.HasPrefix(err.String(), c.want) || !strings.Contains(err.Detail, c.reply[4:]) || resp.Status != c.status || !strings.Contains(string(resp.Body), c.reply[4:]) {
+		if err == nil || !strings.HasPrefix(err.String(), c.want) || !strings.Contains(err.Detail, c.reply[4:]) ||
+			resp.Status != c.status || !strings.Contains(string(resp.Body), c.reply[4:]) {
 			t.Errorf("%s: %v, %d %s", c.reply, err, resp.Status, resp.Body)
 		}
 	}

@@ -237,8 +237,8 @@ func (conn *ownerConn) appendFullSync(shard *ownerShard, v *shardRequest, now ti
 	if shard.unsynced == nil {
 		v.begin, shard.unsynced = true, []*Limits{}
 		for _, limits := range shard.webhooks {
-			if limits.inFlight > 0 || limits.receiver.Degraded() || limits.demand.Ready > 0 || limits.receiver.PausedUntil.After(now) ||
-				limits.borrowed.unreported != (health.Outcomes{}) {
+			if limits.inFlight > 0 || limits.receiver.Degraded() || limits.demand.Ready > 0 ||
+				limits.receiver.PausedUntil.After(now) || limits.borrowed.unreported != (health.Outcomes{}) {
 				shard.unsynced = append(shard.unsynced, limits)
 			}
 		}

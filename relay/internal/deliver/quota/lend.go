@@ -244,12 +244,13 @@ func (b *borrower) handleReport(shard *ownerShard, r *usageReport, fullSync bool
 		limits.receiver.Merge(&r.receiver)
 	}
 	limits.receiver.Apply(&r.outcomes, limits.config.MaxInFlight, now)
-	if lent := limits.lent; r.outcomes.Failed > 0 && (lent.failingReporter == nil || now.After(lent.failingReporter.validUntil)) {
+	lent := limits.lent
+	if r.outcomes.Failed > 0 && (lent.failingReporter == nil || now.After(lent.failingReporter.validUntil)) {
 		lent.failingReporter = b
 	}
 	loan.inFlight, loan.wants, loan.wantsPermits, loan.wantedAt = r.inFlight, r.wants, r.permits, now
 	if loan.wantsPermits > 0 {
-		limits.lent.wait(&loan.turn, now)
+		lent.wait(&loan.turn, now)
 	}
 	limits.notifyBorrowers(was)
 	limits.queueGrant(loan, false)

@@ -217,7 +217,8 @@ func (m *Manager) nextStart(limits *Limits, now time.Time) (at time.Time, ok boo
 		}
 	}
 	at = limits.nextStart()
-	if !now.Before(at) && !limits.receiver.Breaker.Open && limits.deferToPeer(now) { // another node gets no slot for the probe
+	// Another node gets no slot for the probe.
+	if !now.Before(at) && !limits.receiver.Breaker.Open && limits.deferToPeer(now) {
 		return now.Add(planEvery), true
 	}
 	return at, true
@@ -230,7 +231,8 @@ func (m *Manager) stillAllows(limits *Limits, now time.Time) bool {
 		at, ok := limits.nextBorrowedStart(now)
 		return ok && !now.Before(at)
 	}
-	return shard != nil && m.owns(shard, now) && limits.inFlight < limits.localSlots(now) && !now.Before(limits.nextStart())
+	return shard != nil && m.owns(shard, now) &&
+		limits.inFlight < limits.localSlots(now) && !now.Before(limits.nextStart())
 }
 
 // leaveShard removes dropped limits from their shard and returns the quota that was borrowed for them.

@@ -318,7 +318,8 @@ func (p *simPeer) attempt(webhook uint32, q *simQueue) {
 			o.State, o.Error, o.Probe = relay.Retrying, fmt.Sprint("status_", status), probe
 			q.waiting++ // the retry
 		}
-		q.limits.Record(o, health.Attempt{Started: started, Probe: probe, Sent: true}, true)
+		attempt := health.Attempt{Started: started, Probe: probe, Sent: true, Class: relay.HTTPClass(status)}
+		q.limits.Record(o, attempt, true)
 		p.finish(webhook, q)
 	})
 }

@@ -1,19 +1,20 @@
+// Package sender sends the message of one attempt, by HTTP or by mail, and classifies the result. It needs no locks: a
+// Sender never changes, and each worker has Buffers of its own.
 package sender
 
 import (
-	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
-// Client makes requests. *wire.Client implements it for the network.
-type Client interface {
-	Do(req *wire.Request, resp *wire.Response) *wire.Error
+// Sender sends messages to the receiver of one webhook. httpSender and mailSender implement it, and Preparer.Prepare
+// chooses between them.
+type Sender interface {
+	// Send makes one attempt, within the webhook's timeout. It leaves the response in b. Several workers may call it at
+	// the same time.
+	Send(m Message, b *Buffers) Result
 }
 
 // Message is what one attempt sends.
@@ -21,122 +22,48 @@ type Message struct {
 	EventID     string
 	EventType   string
 	OrderingKey string
-	Attempt     int // starts at 1
+	Attempt     int       // starts at 1
+	Time        time.Time // start of the attempt
 	Test        bool
 	Body        []byte
 	Headers     [][2]string         // set by plugins; they replace those of the webhook
 	Trace       *relay.TraceContext // nil: the event belongs to no trace
 }
 
-// Sender makes requests, one after the other, and reuses its memory.
-type Sender struct {
-	client   Client
+// Result is how an attempt has ended. The engine decides by Class and RetryAfter. It only records the other fields.
+type Result struct {
+	Class      relay.Class
+	RetryAfter string // the pause that the receiver asks for, as in the header Retry-After; "": none
+	GoneReason string // with relay.ClassGone: why the webhook is disabled
+
+	StatusCode    int    // in the sender's protocol; 0: there was no response
+	Error         string // starts with a stable code; "" with relay.ClassAccepted
+	Duration      time.Duration
+	ResponseBytes int
+}
+
+// noResponse returns the result of an attempt that got no response.
+func noResponse(err *wire.Error, took time.Duration) Result {
+	text := err.String()
+	return Result{Class: relay.ErrorClass(text), Error: text, Duration: took}
+}
+
+// Buffers is the memory that the attempts of one worker reuse. The zero value is ready for use.
+type Buffers struct {
 	request  wire.Request
 	response wire.Response
 }
 
-// NewSender returns a Sender.
-func NewSender(client Client) *Sender { return &Sender{client: client} }
-
-// Send makes a request and records its result in the outcome.
-func (s *Sender) Send(w *Webhook, m *Message, now time.Time, o *relay.Outcome) {
-	if w.mailTo != "" {
-		s.sendMail(w, m, now, o)
-		return
-	}
-	s.request = wire.Request{
-		Target:      w.target,
-		Whitelist:   w.whitelist,
-		Credentials: w.credentials,
-		Body:        m.Body,
-		Timeout:     w.Timeout(),
-		HeaderLines: w.appendHeader(s.request.HeaderLines[:0], m, now),
-	}
-	var err *wire.Error
-	if w.tokens == nil || hasHeader(m.Headers, "Authorization") {
-		err = s.client.Do(&s.request, &s.response)
-	} else {
-		err = s.sendWithToken(w.tokens)
-	}
-	s.request.Body = nil
-	o.Attempt, o.StartedAt = m.Attempt, now.UnixMilli()
-	o.DurationUS = min(s.response.Duration.Microseconds(), 1<<31-1)
-	if err != nil {
-		o.Error = err.Code + ": " + err.Detail
-		return
-	}
-	o.StatusCode, o.ResponseBytes = s.response.Status, len(s.response.Body)
-	o.Error = StatusError(o.StatusCode)
-}
-
-// sendWithToken makes the request with an access token. If the receiver refuses a token that was in use before, the
-// request is sent a second time if there is a new one. The webhook's timeout covers everything, and so does the
-// duration.
-func (s *Sender) sendWithToken(tokens *token.Source) *wire.Error {
-	began, timeout, header := time.Now(), s.request.Timeout, s.request.HeaderLines
-	value, fresh, err := tokens.Token(began.Add(timeout))
-	for second := false; ; second = true {
-		waited := time.Since(began)
-		if err != nil {
-			s.response = wire.Response{Duration: waited}
-			return err
-		}
-		s.request.HeaderLines = headerLine(header, "Authorization", "Bearer "+value)
-		s.request.Timeout = timeout - waited
-		err = s.client.Do(&s.request, &s.response)
-		s.response.Duration += waited
-		if err != nil || s.response.Status != http.StatusUnauthorized || fresh || second {
-			return err
-		}
-		refused := value
-		if value, err = tokens.Replace(refused, began.Add(timeout)); value == refused {
-			return nil
-		}
-	}
-}
-
-// sendMail sends the message as an e-mail.
-func (s *Sender) sendMail(w *Webhook, m *Message, now time.Time, o *relay.Outcome) {
-	err := wire.NewError("mail", "this node has no mail server: start it with --smtp-url")
-	s.response = wire.Response{}
-	if w.mail != nil {
-		id := relay.DeliveryID(w.Store, m.OrderingKey, m.EventID, w.Ordinal)
-		err = w.mail.Send(&mail.Mail{To: w.mailTo, ID: id, Text: m.Body, Timeout: w.Timeout()}, &s.response)
-	}
-	o.Attempt, o.StartedAt = m.Attempt, now.UnixMilli()
-	o.DurationUS = min(s.response.Duration.Microseconds(), 1<<31-1)
-	o.StatusCode, o.ResponseBytes = s.response.Status, len(s.response.Body)
-	if err != nil {
-		o.Error = err.String()
-	}
-}
-
-// StatusError returns the error for a response status, or "" for success.
-func StatusError(code int) string {
-	switch {
-	case code >= 200 && code < 300:
-		return ""
-	case code >= 300 && code < 400:
-		return fmt.Sprintf("status_%d: redirects are not followed, set the webhook's url to where it should go", code)
-	case code == http.StatusRequestEntityTooLarge:
-		return "status_413: the receiver refuses a body of this size, raise its limit or lower --max-event-bytes"
-	}
-	return fmt.Sprintf("status_%d", code)
-}
-
-// RetryAfter returns the Retry-After header of the last response, or "".
-func (s *Sender) RetryAfter() string { return s.response.RetryAfter }
-
 // DetailsSize estimates the size of Details, in bytes.
-func (s *Sender) DetailsSize() int {
-	size := 96 + len(s.response.Body)
-	s.response.VisitHeader(func(k, v []byte) { size += len(k) + len(v) + 6 })
+func (b *Buffers) DetailsSize() int {
+	size := 96 + len(b.response.Body)
+	b.response.VisitHeader(func(k, v []byte) { size += len(k) + len(v) + 6 })
 	return size
 }
 
-// Details returns the captured details of the last request and its response.
-func (s *Sender) Details() *relay.AttemptDetails {
-	r := &s.response
+// Details returns the captured details of the last attempt.
+func (b *Buffers) Details() *relay.AttemptDetails {
+	r := &b.response
 	d := &relay.AttemptDetails{
 		Remote:       r.Remote,
 		Truncated:    r.Truncated,

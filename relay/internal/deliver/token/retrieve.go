@@ -113,12 +113,18 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		Credentials: t.source.tls,
 	}, &resp)
 	if t.err == nil && resp.Truncated {
-		t.err = wire.NewError(wire.CodeProtocol, fmt.Sprintf("the answer is incomplete or longer than %d bytes", wire.MaxBody))
+		detail := fmt.Sprintf("the answer is incomplete or longer than %d bytes", wire.MaxBody)
+		t.err = wire.NewError(wire.CodeProtocol, detail)
 	}
 	if t.err != nil {
 		return nil, errNoResponse
 	}
-	response := &http.Response{StatusCode: resp.Status, Header: http.Header{}, Body: io.NopCloser(bytes.NewReader(resp.Body)), Request: r}
+	response := &http.Response{
+		StatusCode: resp.Status,
+		Header:     http.Header{},
+		Body:       io.NopCloser(bytes.NewReader(resp.Body)),
+		Request:    r,
+	}
 	resp.VisitHeader(func(name, value []byte) { response.Header.Add(string(name), string(value)) })
 	return response, nil
 }

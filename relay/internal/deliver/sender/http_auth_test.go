@@ -60,7 +60,7 @@ type plain struct{}
 func (plain) Open(s relay.Sealed, _ []byte) ([]byte, error) { return s.Ciphertext, nil }
 
 // sending returns a function that sends a delivery of a webhook, with the headers that plugins set.
-func sending(t *testing.T, to *receiver, a *relay.Auth) func(headers ...[2]string) *relay.Outcome {
+func sending(t *testing.T, to *receiver, a *relay.Auth) func(headers ...[2]string) sender.Result {
 	t.Helper()
 	client := wire.New(wire.Options{Policy: destination.Policy{AllowLoopback: destination.AllowLoopback}})
 	t.Cleanup(client.Close)
@@ -69,6 +69,7 @@ func sending(t *testing.T, to *receiver, a *relay.Auth) func(headers ...[2]strin
 		FieldAAD:   func(uint32, string, string) []byte { return nil },
 		TenantName: func(uint32) string { return "" },
 		Settings:   func(uint32) *relay.Settings { return &relay.Settings{} },
+		Client:     client,
 		Tokens:     token.NewCache(client.Do),
 	}
 	key := relay.Sealed{Ciphertext: []byte("whsec_" + strings.Repeat("a", 32))}
@@ -77,20 +78,19 @@ func sending(t *testing.T, to *receiver, a *relay.Auth) func(headers ...[2]strin
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := sender.NewSender(client)
-	return func(headers ...[2]string) *relay.Outcome {
-		o := &relay.Outcome{}
-		s.Send(w, &sender.Message{Attempt: 1, Body: []byte("{}"), Headers: headers}, time.Now(), o)
-		return o
+	var buffers sender.Buffers
+	return func(headers ...[2]string) sender.Result {
+		m := sender.Message{Attempt: 1, Time: time.Now(), Body: []byte("{}"), Headers: headers}
+		return w.Sender.Send(m, &buffers)
 	}
 }
 
-func expect(t *testing.T, r *receiver, o *relay.Outcome, err string, got ...string) {
+func expect(t *testing.T, r *receiver, result sender.Result, err string, got ...string) {
 	t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if o.Error != err || !slices.Equal(r.got, got) {
-		t.Errorf("error %q, not %q; the receiver got %q, not %q", o.Error, err, r.got, got)
+	if result.Error != err || !slices.Equal(r.got, got) {
+		t.Errorf("error %q, not %q; the receiver got %q, not %q", result.Error, err, r.got, got)
 	}
 	r.got = nil
 }
@@ -131,15 +131,15 @@ func TestNewTokenIsNotReplaced(t *testing.T) {
 	expect(t, r, send(), "status_401", "Bearer token-1", "Bearer token-2")
 }
 
-// A provider that doesn't answer leaves nothing of the last response in the outcome.
+// A provider that doesn't answer leaves nothing of the last response in the result.
 func TestDeliveryWithoutToken(t *testing.T) {
 	r, provider := newReceiver(t, anyone), newProvider(t)
 	address := provider.URL
 	provider.Close()
 	send := sending(t, r, &relay.Auth{Type: relay.AuthOAuth2, TokenURL: address})
-	o := send()
-	expect(t, r, o, "token: "+address+" failed: connection_refused: nothing listens at the address")
-	if o.StatusCode != 0 {
-		t.Errorf("the status is %d", o.StatusCode)
+	result := send()
+	expect(t, r, result, "token: "+address+" failed: connection_refused: nothing listens at the address")
+	if result.StatusCode != 0 {
+		t.Errorf("the status is %d", result.StatusCode)
 	}
 }

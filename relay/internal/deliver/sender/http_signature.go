@@ -14,8 +14,8 @@ type addedSignature struct {
 }
 
 // openSignature returns the webhook's additional signature, or nil if it has none.
-func (p *Preparer) openSignature(w *Webhook) (*addedSignature, error) {
-	described := w.settings.SignatureOf(w.Webhook)
+func (p *Preparer) openSignature(h *httpSender) (*addedSignature, error) {
+	described := h.settings.SignatureOf(h.webhook)
 	if described == nil {
 		return nil, nil
 	}
@@ -24,15 +24,15 @@ func (p *Preparer) openSignature(w *Webhook) (*addedSignature, error) {
 		return nil, err
 	}
 	s := &addedSignature{form: form}
-	secret := []byte(w.secret.Reveal())
+	secret := []byte(h.secret.Reveal())
 	if described.Secret != nil {
-		if secret, err = p.open(w.Webhook, "signature.secret", *described.Secret); err != nil {
+		if secret, err = p.open(h.webhook, "signature.secret", *described.Secret); err != nil {
 			return nil, err
 		}
 	}
 	s.key, err = form.Key(string(secret))
-	if err == nil && w.next != nil && (described.Secret == nil || described.SecretIsRotated()) {
-		s.next, err = form.Key(w.next.Reveal())
+	if err == nil && h.next != nil && (described.Secret == nil || described.SecretIsRotated()) {
+		s.next, err = form.Key(h.next.Reveal())
 	}
 	return s, err
 }
@@ -49,13 +49,12 @@ func (s *addedSignature) append(b []byte, m *Message, at, rotationEnds int64) []
 
 // removeReserved removes the headers of plugins that the gateway sets itself for this webhook. The plugin host refuses
 // only those that it sets for all webhooks.
-func (w *Webhook) removeReserved(plugins [][2]string) [][2]string {
-	if w.names == defaultNames && w.added == nil {
+func (h *httpSender) removeReserved(plugins [][2]string) [][2]string {
+	if h.names == defaultNames && h.added == nil {
 		return plugins
 	}
-	return slices.DeleteFunc(slices.Clone(plugins), func(h [2]string) bool {
-		return w.settings.SetsHeader(h[0]) || w.added != nil && slices.ContainsFunc(w.added.form.Headers(), func(name string) bool {
-			return strings.EqualFold(name, h[0])
-		})
+	return slices.DeleteFunc(slices.Clone(plugins), func(header [2]string) bool {
+		same := func(name string) bool { return strings.EqualFold(name, header[0]) }
+		return h.settings.SetsHeader(header[0]) || h.added != nil && slices.ContainsFunc(h.added.form.Headers(), same)
 	})
 }

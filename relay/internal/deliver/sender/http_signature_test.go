@@ -31,7 +31,9 @@ func (r *recorder) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 // header returns the header of a request that a webhook sends at a time.
 func header(t *testing.T, w *relay.Webhook, s *relay.Settings, at int64, plugins ...[2]string) textproto.MIMEHeader {
 	t.Helper()
+	r := &recorder{}
 	p := sender.Preparer{
+		Client:     r,
 		Keys:       plain{},
 		FieldAAD:   func(uint32, string, string) []byte { return nil },
 		TenantName: func(uint32) string { return "" },
@@ -41,9 +43,8 @@ func header(t *testing.T, w *relay.Webhook, s *relay.Settings, at int64, plugins
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &recorder{}
-	m := &sender.Message{EventID: "order-1", Body: []byte("{}"), Headers: plugins}
-	sender.NewSender(r).Send(ready, m, time.Unix(at, 0), &relay.Outcome{})
+	m := sender.Message{EventID: "order-1", Time: time.Unix(at, 0), Body: []byte("{}"), Headers: plugins}
+	ready.Sender.Send(m, &sender.Buffers{})
 	h, err := textproto.NewReader(bufio.NewReader(bytes.NewReader(r.lines))).ReadMIMEHeader()
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,216 @@
+package deliver
+
+import (
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/mail/mailtest"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// effects are what the engine does after the only attempt of a delivery, if the webhook has AutoReplay.
+type effects struct {
+	succeeds bool // the delivery has succeeded
+	replays  bool // an automatic replay will send the dead letter again
+	outage   bool // the dead letter is logged and listed as part of an outage
+	halves   bool // the webhook's concurrency is halved
+	pauses   bool // Retry-After is respected
+	disables bool // the webhook is disabled
+}
+
+func TestEffectsOfHTTPStatuses(t *testing.T) {
+	// The first row that has a status applies.
+	table := []struct {
+		from, to int
+		want     effects
+	}{
+		{200, 299, effects{succeeds: true}},
+		{408, 408, effects{replays: true}},
+		{410, 410, effects{disables: true}},
+		{429, 429, effects{replays: true, halves: true, pauses: true}},
+		{300, 499, effects{}},
+		{503, 503, effects{replays: true, outage: true, halves: true, pauses: true}},
+		{502, 504, effects{replays: true, outage: true, halves: true}},
+		{500, 999, effects{replays: true}},
+	}
+	tested := map[int]bool{}
+	for _, row := range table {
+		for status := row.from; status <= row.to; status++ {
+			if tested[status] {
+				continue
+			}
+			tested[status] = true
+			got, _ := effectsOf(t, httpWebhook(), Options{Client: fixedClient{status: status}})
+			if got != row.want {
+				t.Errorf("status %d: got %+v, want %+v", status, got, row.want)
+			}
+		}
+	}
+}
+
+func TestEffectsOfTransportErrors(t *testing.T) {
+	down, other := effects{replays: true, outage: true}, effects{replays: true}
+	for text, want := range map[string]effects{
+		wire.CodeTimeout:           down,
+		wire.CodeConnectionRefused: down,
+		wire.CodeConnectionReset:   down,
+		wire.CodeConnectionFailed:  down,
+		wire.CodeDNS:               down,
+		wire.CodeProxy:             down,
+		"tls: the peer ended the connection during the handshake": down,
+		"tls: the certificate has expired":                        other,
+		wire.CodeDestinationRefused:                               other,
+		wire.CodeProtocol:                                         other,
+	} {
+		code, detail, _ := strings.Cut(text, ": ")
+		got, _ := effectsOf(t, httpWebhook(), Options{Client: fixedClient{err: wire.NewError(code, detail)}})
+		if got != want {
+			t.Errorf("%s: got %+v, want %+v", text, got, want)
+		}
+	}
+}
+
+// An identity provider can be down, but it cannot reject an event, slow a webhook down or disable it.
+func TestEffectsOfTokenErrors(t *testing.T) {
+	down, other := effects{replays: true, outage: true}, effects{replays: true}
+	for provider, want := range map[fixedClient]effects{
+		{err: wire.NewError(wire.CodeTimeout, "")}:            down,
+		{err: wire.NewError(wire.CodeConnectionRefused, "")}:  down,
+		{err: wire.NewError(wire.CodeDestinationRefused, "")}: other,
+		{status: 200}: other, // without a token
+		{status: 302}: other,
+		{status: 401}: other,
+		{status: 410}: other,
+		{status: 429}: other,
+		{status: 500}: other,
+		{status: 502}: down,
+		{status: 503}: down,
+		{status: 504}: down,
+	} {
+		w := httpWebhook()
+		w.Auth = &relay.Auth{Type: relay.AuthOAuth2, TokenURL: "https://id.example/token", Secret: sealed("secret")}
+		if got, o := effectsOf(t, w, Options{Client: provider}); got != want || o.StatusCode != 0 {
+			t.Errorf("%s: got %+v and status %d, want %+v", o.Error, got, o.StatusCode, want)
+		}
+	}
+}
+
+// SMTP's codes look like HTTP's, but 4xx is temporary and 5xx is permanent.
+func TestEffectsOfSMTPReplies(t *testing.T) {
+	down, busy := effects{replays: true, outage: true}, effects{replays: true, outage: true, halves: true}
+	for _, c := range []struct {
+		command string
+		code    int
+		want    effects
+	}{
+		{"", 250, effects{succeeds: true}},
+		{mailtest.Greeting, 421, busy},
+		{"MAIL", 421, busy},
+		{"RCPT", 450, down},
+		{"MAIL", 451, down},
+		{"DATA", 452, busy},
+		{"RCPT", 455, down},
+		{"RCPT", 410, down},
+		{"MAIL", 502, effects{}},
+		{"RCPT", 503, effects{}},
+		{"MAIL", 504, effects{}},
+		{"RCPT", 550, effects{}},
+		{mailtest.Greeting, 554, effects{}},
+		{mailtest.Greeting, 250, effects{replays: true}}, // not a valid greeting, so no mail is sent
+	} {
+		address, _ := mailtest.Serve(t, c.command, fmt.Sprint(c.code, " because"))
+		server, err := mail.NewServer("smtp://"+address+"?tls=off", "", "alerts@example.com")
+		if err != nil {
+			t.Fatal(err)
+		}
+		w := &relay.Webhook{URL: "mailto:ops@example.com", Format: "text"}
+		got, o := effectsOf(t, w, Options{Client: fixedClient{}, Mail: server})
+		if got != c.want || o.StatusCode != c.code {
+			t.Errorf("%d to %s: got %+v and code %d, want %+v", c.code, c.command, got, o.StatusCode, c.want)
+		}
+	}
+}
+
+func TestMailFailsWithoutAMailServer(t *testing.T) {
+	got, o := effectsOf(t, &relay.Webhook{URL: "mailto:ops@example.com"}, Options{Client: fixedClient{}})
+	if got != (effects{replays: true}) || !strings.Contains(o.Error, "--smtp-url") {
+		t.Errorf("got %+v and the error %q", got, o.Error)
+	}
+}
+
+func httpWebhook() *relay.Webhook {
+	return &relay.Webhook{URL: "https://receiver.example/", Secret: sealed(secretA)}
+}
+
+// fixedClient ends every request in the same way. Every response asks for a pause of a minute.
+type fixedClient struct {
+	status int
+	err    *wire.Error
+}
+
+func (c fixedClient) Do(_ *wire.Request, resp *wire.Response) *wire.Error {
+	resp.Status, resp.RetryAfter = c.status, "60"
+	return c.err
+}
+
+// withoutSubscribers is a Registry in which no webhook receives system events.
+type withoutSubscribers struct{ withoutPlugins }
+
+func (withoutSubscribers) Match([]relay.Target, uint32, string, []string, string) []relay.Target {
+	return nil
+}
+
+func (withoutSubscribers) ApplyFilters([]relay.Target, string, []byte) ([]relay.Target, []uint32, uint64) {
+	return nil, nil, 0
+}
+
+// effectsOf delivers one event with a new engine. opt has the engine's Client and Mail.
+func effectsOf(t *testing.T, w *relay.Webhook, opt Options) (got effects, o *relay.Outcome) {
+	t.Helper()
+	w.Store, w.Ordinal, w.Active, w.AutoReplay = 1, 1, true, true
+	w.TimeoutSeconds, w.MaxRetries, w.MaxInFlight = 600, 1, 2
+	var now atomic.Int64 // in unix seconds
+	now.Store(1_700_000_000)
+	opt.Now = func() time.Time { return time.Unix(now.Load(), 0) }
+	opt.Registry = withoutSubscribers{withoutPlugins{webhookMap{webhooks: map[uint32]*relay.Webhook{1: w}}}}
+	opt.Keys, opt.FieldAAD = plain{}, func(uint32, string, string) []byte { return nil }
+	opt.TenantName = func(uint32) string { return "default" }
+	opt.Settings = func(uint32) *relay.Settings { return &relay.Settings{} }
+	opt.Plugins, opt.Logger = script{}, slog.New(slog.DiscardHandler)
+	opt.MaxInFlight, opt.MaxPerHost, opt.MaxRetryAfter = 8, 8, time.Hour
+	opt.Disable = func(uint32, string) bool { got.disables = true; return true }
+	e := New(opt)
+	defer e.Close()
+
+	partition := memoryPartition{outcomes: make(chan *relay.Outcome, 1)}
+	d := e.StartDispatcher(partition, 1).(*Dispatcher)
+	event := &relay.Event{Sequence: 1, Store: 1, ID: "evt_1", Type: "order.created", Data: []byte("{}")}
+	event.Targets = []relay.Target{{Webhook: 1}}
+	d.Applied(&state.Result{Events: []*relay.Event{event}})
+	o = <-partition.outcomes
+	d.Stop()
+	<-d.empty
+
+	got.succeeds, got.replays = o.State == relay.Succeeded, o.Outage
+	e.mu.Lock()
+	got.outage = e.outages[1] != nil
+	e.mu.Unlock()
+	if stored := relay.Unavailable(o.StatusCode, o.Error); stored != got.outage {
+		t.Errorf("%q is an outage for the engine: %v, but as a stored failure: %v", o.Error, got.outage, stored)
+	}
+	limits := e.Quotas.Limits(1)
+	got.pauses = limits.ResumesAt().After(opt.Now())
+	now.Add(3600)
+	limits.Start(opt.Now(), true)
+	secondSlot, _ := limits.MayStart(1)
+	got.halves = !secondSlot
+	limits.Finish()
+	return got, o
+}

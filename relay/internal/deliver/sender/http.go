@@ -1,0 +1,114 @@
+package sender
+
+import (
+	"fmt"
+	"net/http"
+	"net/netip"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/sdk/webhook"
+)
+
+// Client makes requests. *wire.Client implements it for the network.
+type Client interface {
+	Do(req *wire.Request, resp *wire.Response) *wire.Error
+}
+
+// httpSender is the Sender for http and https URLs. It sends a message as a signed POST request.
+type httpSender struct {
+	webhook      *relay.Webhook
+	client       Client
+	settings     *relay.Settings
+	names        *headerNames
+	added        *addedSignature // nil: none
+	target       *destination.Target
+	whitelist    []netip.Prefix
+	credentials  *destination.TLSConfig // nil: the defaults
+	fixedLines   []byte                 // header lines that plugins cannot change
+	headers      [][2]string            // headers that plugins can replace: the defaults, then ownHeaders
+	ownHeaders   [][2]string            // the webhook's own headers
+	headerLines  []byte                 // headers, as they are sent
+	secret, next *webhook.Secret
+	key          *webhook.PrivateKey
+	tokens       *token.Source // nil: the webhook does not use OAuth 2.0
+}
+
+// Send implements Sender.
+func (h *httpSender) Send(m Message, b *Buffers) Result {
+	req, resp := &b.request, &b.response
+	*req = wire.Request{
+		Target:      h.target,
+		Whitelist:   h.whitelist,
+		Credentials: h.credentials,
+		Body:        m.Body,
+		Timeout:     h.webhook.Timeout(),
+		HeaderLines: h.appendHeader(req.HeaderLines[:0], &m),
+	}
+	var err *wire.Error
+	if h.tokens == nil || hasHeader(m.Headers, "Authorization") {
+		err = h.client.Do(req, resp)
+	} else {
+		err = h.sendWithToken(req, resp)
+	}
+	req.Body = nil
+	if err != nil {
+		return noResponse(err, resp.Duration)
+	}
+	r := Result{
+		Class:         relay.HTTPClass(resp.Status),
+		StatusCode:    resp.Status,
+		Error:         statusError(resp.Status),
+		Duration:      resp.Duration,
+		ResponseBytes: len(resp.Body),
+	}
+	switch resp.Status {
+	case http.StatusTooManyRequests, http.StatusServiceUnavailable:
+		r.RetryAfter = resp.RetryAfter
+	case http.StatusGone:
+		r.GoneReason = "the receiver answered 410 Gone"
+	}
+	return r
+}
+
+// sendWithToken makes the request with an access token. If the receiver refuses a token that was in use before, the
+// request is sent a second time if there is a new one. The webhook's timeout covers everything, and so does the
+// duration.
+func (h *httpSender) sendWithToken(req *wire.Request, resp *wire.Response) *wire.Error {
+	began, timeout, header := time.Now(), req.Timeout, req.HeaderLines
+	value, fresh, err := h.tokens.Token(began.Add(timeout))
+	for second := false; ; second = true {
+		waited := time.Since(began)
+		if err != nil {
+			*resp = wire.Response{Duration: waited}
+			return err
+		}
+		req.HeaderLines = headerLine(header, "Authorization", "Bearer "+value)
+		req.Timeout = timeout - waited
+		err = h.client.Do(req, resp)
+		resp.Duration += waited
+		if err != nil || resp.Status != http.StatusUnauthorized || fresh || second {
+			return err
+		}
+		refused := value
+		if value, err = h.tokens.Replace(refused, began.Add(timeout)); value == refused {
+			return nil
+		}
+	}
+}
+
+// statusError returns the error for a response status, or "" for success.
+func statusError(code int) string {
+	switch {
+	case code >= 200 && code < 300:
+		return ""
+	case code >= 300 && code < 400:
+		return fmt.Sprintf("status_%d: redirects are not followed, set the webhook's url to where it should go", code)
+	case code == http.StatusRequestEntityTooLarge:
+		return "status_413: the receiver refuses a body of this size, raise its limit or lower --max-event-bytes"
+	}
+	return fmt.Sprintf("status_%d", code)
+}

@@ -1,0 +1,124 @@
+package sender
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// appendHeader appends all header lines of a request. It signs the body in both schemes, and during a secret rotation
+// with both secrets.
+func (h *httpSender) appendHeader(b []byte, m *Message) []byte {
+	at := m.Time.Unix()
+	b = h.appendHeaders(append(b, h.fixedLines...), m.Headers)
+	b = numberHeader(b, h.names.timestamp, at)
+	secret, next := h.secret, h.next
+	if next != nil && at >= h.webhook.RotationEnds {
+		secret, next = next, nil
+	}
+	b = append(append(b, h.names.signature...), ": "...)
+	b = append(secret.AppendHex(b, m.Body), "\r\n"...)
+	if next != nil {
+		b = append(append(b, h.names.nextSignature...), ": "...)
+		b = append(next.AppendHex(b, m.Body), "\r\n"...)
+	}
+	b = headerLine(b, "webhook-id", m.EventID)
+	b = numberHeader(b, "webhook-timestamp", at)
+	b = append(b, "webhook-signature: "...)
+	b = secret.AppendV1(b, m.EventID, at, m.Body)
+	if next != nil {
+		b = next.AppendV1(append(b, ' '), m.EventID, at, m.Body)
+	}
+	if h.key != nil {
+		b = h.key.AppendV1a(append(b, ' '), m.EventID, at, m.Body)
+	}
+	b = append(b, "\r\n"...)
+	b = headerLine(b, h.names.event, m.EventType)
+	b = append(append(b, h.names.delivery...), ": "...)
+	b = relay.AppendDeliveryID(b, h.webhook.Store, m.OrderingKey, m.EventID, h.webhook.Ordinal)
+	b = append(b, "\r\n"...)
+	b = numberHeader(b, h.names.attempt, int64(m.Attempt))
+	if m.Test {
+		b = headerLine(b, h.names.test, "true")
+	}
+	if h.added != nil {
+		b = h.added.append(b, m, at, h.webhook.RotationEnds)
+	}
+	return h.appendTrace(b, m)
+}
+
+// appendHeaders appends the headers that plugins can replace, and those that plugins have set.
+func (h *httpSender) appendHeaders(b []byte, plugins [][2]string) []byte {
+	if len(plugins) == 0 {
+		return append(b, h.headerLines...)
+	}
+	plugins = h.removeReserved(plugins)
+	for _, usual := range h.headers {
+		if !hasHeader(plugins, usual[0]) {
+			b = headerLine(b, usual[0], usual[1])
+		}
+	}
+	return appendLines(b, plugins)
+}
+
+// appendTrace appends the headers of the event's trace, unless the webhook or a plugin sets its own.
+func (h *httpSender) appendTrace(b []byte, m *Message) []byte {
+	if m.Trace == nil || hasHeader(h.ownHeaders, "traceparent") || hasHeader(m.Headers, "traceparent") {
+		return b
+	}
+	b = append(m.Trace.AppendParent(append(b, "traceparent: "...)), "\r\n"...)
+	if m.Trace.State == "" || hasHeader(h.ownHeaders, "tracestate") || hasHeader(m.Headers, "tracestate") {
+		return b
+	}
+	return headerLine(b, "tracestate", m.Trace.State)
+}
+
+func hasHeader(headers [][2]string, name string) bool {
+	return slices.ContainsFunc(headers, func(header [2]string) bool { return strings.EqualFold(header[0], name) })
+}
+
+func headerLine(b []byte, name, value string) []byte {
+	b = append(append(b, name...), ": "...)
+	return append(append(b, value...), "\r\n"...)
+}
+
+func numberHeader(b []byte, name string, n int64) []byte {
+	b = append(append(b, name...), ": "...)
+	return append(strconv.AppendInt(b, n, 10), "\r\n"...)
+}
+
+func appendLines(b []byte, headers [][2]string) []byte {
+	for _, header := range headers {
+		b = headerLine(b, header[0], header[1])
+	}
+	return b
+}
+
+// headerNames are the names of the headers that start with the prefix from the tenant's settings.
+type headerNames struct{ id, timestamp, signature, nextSignature, event, delivery, attempt, test string }
+
+var defaultNames = newHeaderNames(relay.DefaultHeaderPrefix)
+
+func newHeaderNames(prefix string) *headerNames {
+	return &headerNames{
+		id:            prefix + "ID",
+		timestamp:     prefix + "Timestamp",
+		signature:     prefix + "Signature",
+		nextSignature: prefix + "Signature-Next",
+		event:         prefix + "Event",
+		delivery:      prefix + "Delivery",
+		attempt:       prefix + "Attempt",
+		test:          prefix + "Test",
+	}
+}
+
+// namesOf returns the names for a tenant. Tenants without a prefix of their own share them.
+func namesOf(s *relay.Settings) *headerNames {
+	if cmp.Or(s.HeaderPrefix, relay.DefaultHeaderPrefix) == relay.DefaultHeaderPrefix {
+		return defaultNames
+	}
+	return newHeaderNames(s.HeaderPrefix)
+}

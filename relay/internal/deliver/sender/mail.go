@@ -1,0 +1,35 @@
+package sender
+
+import (
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+)
+
+// mailSender is the Sender for mailto URLs. It sends a message as a mail, through the operator's SMTP server.
+type mailSender struct {
+	webhook *relay.Webhook
+	server  *mail.Server // nil: there is none
+	to      string
+}
+
+// Send implements Sender.
+func (s *mailSender) Send(m Message, b *Buffers) Result {
+	w, resp := s.webhook, &b.response
+	if s.server == nil {
+		*resp = wire.Response{}
+		return noResponse(wire.NewError("mail", "this node has no mail server: start it with --smtp-url"), 0)
+	}
+	id := relay.DeliveryID(w.Store, m.OrderingKey, m.EventID, w.Ordinal)
+	err := s.server.Send(&mail.Mail{To: s.to, ID: id, Text: m.Body, Timeout: w.Timeout()}, resp)
+	if resp.Status == 0 {
+		return noResponse(err, resp.Duration)
+	}
+	r := Result{StatusCode: resp.Status, Duration: resp.Duration, ResponseBytes: len(resp.Body)}
+	if err == nil {
+		r.Class = relay.ClassAccepted
+	} else {
+		r.Class, r.Error = relay.SMTPClass(resp.Status), err.String()
+	}
+	return r
+}

@@ -1,0 +1,70 @@
+package deliver
+
+import (
+	"hash/maphash"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+)
+
+// worker has the memory that one goroutine of the workerPool reuses for its attempts.
+type worker struct {
+	engine      *Engine
+	buffers     sender.Buffers
+	jitter      maphash.Hash
+	chainCall   pluginchain.Call
+	chainResult relay.ChainResult
+}
+
+// maxKeptBody is the largest buffer for a plugin's output, in bytes, that a worker keeps.
+const maxKeptBody = 64 << 10
+
+// deliver attempts a delivery and records the outcome. If the delivery's plugin chain has to wait, it returns false
+// without an outcome, and another worker continues the delivery.
+func (w *worker) deliver(dl *delivery) (ended bool) {
+	o := w.attempt(dl)
+	if o == nil {
+		return false
+	}
+	w.observe(o, dl)
+	if cap(w.chainResult.Body) > maxKeptBody {
+		w.chainResult = relay.ChainResult{}
+	}
+	e := w.engine
+	e.mu.Lock()
+	if o.Error == "" { // otherwise onFailure has done so
+		dl.lane.endpoint.record(dl, o, &attemptResult{sent: true})
+	}
+	if dl.lane.isOrdered(dl.orderingGroup) {
+		// The next delivery of the ordering key waits for this outcome, whatever it is.
+		o.OrderingGroup = dl.orderingGroup
+	}
+	if o.State != relay.Retrying && o.State != relay.Backlog {
+		delete(dl.lane.d.refusals.byDelivery, refusalKey{dl.sequence, dl.lane.webhook})
+	}
+	record, handedOver := dl.end(o), dl.handedOver
+	e.mu.Unlock()
+	switch {
+	case !record:
+	case handedOver:
+		dl.lane.d.partition.RecordLateOutcome(o)
+	default:
+		dl.lane.d.partition.RecordOutcome(o)
+	}
+	return true
+}
+
+// observe passes the result of an attempt to the metrics. A delivery that somebody replayed was not slow, however old
+// its event is.
+func (w *worker) observe(o *relay.Outcome, dl *delivery) {
+	switch m := w.engine.opt.Metrics; {
+	case m == nil:
+	case o.Error != "":
+		m.AttemptFailed(o.Error)
+	case o.State == relay.Succeeded && !dl.replayed:
+		took := time.Duration(o.StartedAt-o.AcceptedAt)*time.Millisecond + time.Duration(o.DurationUS)*time.Microsecond
+		m.Delivered(max(took, 0))
+	}
+}
