@@ -81,8 +81,8 @@ func (p *Proxy) appendHead(b []byte, req *Request) []byte {
 }
 
 // rejectOwnResponse returns an error if the response comes from the proxy itself. It recognizes such responses by
-// status 407 and by the headers of Squid, smokescreen, tinyproxy and RFC 9209. The response is dropped, because it may name
-// addresses of the operator's network.
+// status 407 and by the headers of Squid, smokescreen, tinyproxy and RFC 9209. The response is dropped, because it
+// may name addresses of the operator's network.
 func (p *Proxy) rejectOwnResponse(r *Response) *Error {
 	switch {
 	case r.Status < 400:

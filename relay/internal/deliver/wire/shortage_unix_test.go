@@ -16,8 +16,10 @@ func TestAttemptWaitsForAFileDescriptor(t *testing.T) {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}
+	client := New(Options{})
+	defer client.Close()
 	for name, connect := range map[string]func(ctx context.Context){
-		"to the receiver": func(ctx context.Context) { new(Client).dialAddr(ctx, netip.MustParseAddr("127.0.0.1"), "9") },
+		"to the receiver": func(ctx context.Context) { client.dialAddr(ctx, netip.MustParseAddr("127.0.0.1"), "9") },
 		"to the proxy":    func(ctx context.Context) { _, _ = (&Proxy{addr: "127.0.0.1:9"}).dial(ctx, "") },
 		"to name servers": func(ctx context.Context) { _, _ = NewTTLResolver().Dial(ctx, "udp", "127.0.0.1:9") },
 	} {
