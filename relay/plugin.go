@@ -121,6 +121,11 @@ type ChainInput struct {
 	CaptureSteps bool
 	// DryRun leaves the run out of all statistics. It is set for tests of a plugin, and when a past delivery is shown.
 	DryRun bool
+
+	// Deprecated: Use CaptureSteps. The conformance kit, plugins/tck, sets both.
+	Bodies bool
+	// Deprecated: Use DryRun. The conformance kit sets neither.
+	Again bool
 }
 
 // ChainResult is the result of running a chain on an event.
@@ -133,10 +138,18 @@ type ChainResult struct {
 	// Reusable is true if no plugin failed or read anything about the webhook. Other webhooks with the same chain then
 	// get the same result for this event.
 	Reusable bool
+
+	// Deprecated: Use Reusable. The conformance kit reads neither.
+	Shared bool
 }
 
 // ChainAction is what a chain decided about the delivery.
 type ChainAction uint8
+
+// Verdict is another name for ChainAction.
+//
+// Deprecated: Use ChainAction.
+type Verdict = ChainAction
 
 // The actions of a chain.
 const (
@@ -156,8 +169,10 @@ type PluginStep struct {
 	Fuel       int64       `json:"fuel,omitempty"`
 	Memory     int64       `json:"memory_bytes,omitempty"`
 	// Crashed is true if the plugin trapped or used up its budget. Crashes lead to quarantine.
-	Crashed bool   `json:"broken,omitempty"`
-	Output  []byte `json:"-"`
+	Crashed bool `json:"broken,omitempty"`
+	// Deprecated: Use Crashed. The conformance kit reads both.
+	Broken bool   `json:"-" since:"-"`
+	Output []byte `json:"-"`
 }
 
 // PluginError is the start of an attempt's error if a plugin failed before the request was sent. The version's Ref and

@@ -73,6 +73,8 @@ func (c *Case) Input() (in *relay.ChainInput, config []byte, err error) {
 		return nil, nil, fmt.Errorf("%q is no event type, such as order.created", e.Type)
 	}
 	in = &relay.ChainInput{StoreName: "default", WebhookID: "00000000-0000-4000-8000-000000000000", WebhookName: "test", EventID: e.ID, EventType: e.Type, CreatedAt: e.CreatedAt, CaptureSteps: true}
+	//lint:ignore SA1019 Hosts may read either name.
+	in.Bodies = in.CaptureSteps
 	if c.Config != nil {
 		if config, err = object("config", c.Config); err != nil {
 			return nil, nil, err

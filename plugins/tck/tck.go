@@ -175,7 +175,8 @@ func (c *checker) answer(one *Case) *Outcome {
 		c.fault("%s: %v", one.About, err)
 		return nil
 	}
-	if r.Steps[0].Crashed {
+	//lint:ignore SA1019 Hosts may set either name.
+	if r.Steps[0].Crashed || r.Steps[0].Broken {
 		c.fault("%s, config %s: %s: return 3 with a reason", one.About, config, r.Reason)
 	}
 	o := OutcomeOf(r)
