@@ -150,7 +150,7 @@ func codeFile(dir string) (name string, size int64, err error) {
 		return "", 0, err
 	}
 	if !info.Mode().IsRegular() {
-		return "", 0, errors.New("compiled code is no regular file")
+		return "", 0, errors.New("compiled code is not a regular file")
 	}
 	name, err = filepath.Rel(dir, files[0])
 	return name, info.Size(), err

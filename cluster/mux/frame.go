@@ -115,7 +115,7 @@ func readHandshake(r *bufio.Reader, prefix string) (h handshake, err error) {
 		return h, err
 	}
 	if string(got) != prefix {
-		return h, errors.New("the other end is no node of edgerelay")
+		return h, errors.New("the peer is not an edgerelay node")
 	}
 	_, _, body, err := readFrame(r)
 	if err != nil {

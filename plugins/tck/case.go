@@ -70,7 +70,7 @@ func (c *Case) Input() (in *relay.ChainInput, config []byte, err error) {
 		e.Type = "order.created"
 	}
 	if !relay.ValidTypeName(e.Type) {
-		return nil, nil, fmt.Errorf("%q is no event type, such as order.created", e.Type)
+		return nil, nil, fmt.Errorf("%q is not an event type, such as order.created", e.Type)
 	}
 	in = &relay.ChainInput{StoreName: "default", WebhookID: "00000000-0000-4000-8000-000000000000", WebhookName: "test", EventID: e.ID, EventType: e.Type, CreatedAt: e.CreatedAt, CaptureSteps: true}
 	//lint:ignore SA1019 Hosts may read either name.
@@ -128,7 +128,8 @@ func (c *Case) Faults(o *Outcome) (faults []string, err error) {
 	}
 	for _, field := range slices.Sorted(maps.Keys(c.Expect)) {
 		if got[field] == nil {
-			return nil, fmt.Errorf("expect.%s is no field of an outcome: %s", field, strings.Join(slices.Sorted(maps.Keys(got)), " "))
+			return nil, fmt.Errorf("expect.%s is not a field of an outcome: %s",
+				field, strings.Join(slices.Sorted(maps.Keys(got)), " "))
 		}
 		if !same(got[field], c.Expect[field]) {
 			faults = append(faults, fmt.Sprintf("%s is %s, expected %s", field, got[field], c.Expect[field]))

@@ -53,7 +53,7 @@ func TestUnsupportedModulesAreRejected(t *testing.T) {
 		"an import":                     {with(func(m *build) { m.imports = []funcImport{{"env", "socket", 0}} }), `needs the function "socket" of "env", which edgerelay does not have`},
 		"an import of another type":     {with(func(m *build) { m.imports = []funcImport{{"edgerelay", "input", 0}} }), `import "edgerelay.input" is declared as () -> (), and is (i32, i32) -> (i32)`},
 		"our import":                    {with(func(m *build) { m.imports = []funcImport{{HostModule, HostRefuel, 0}} }), `needs the function "refuel" of "edgerelay.host"`},
-		"a memory imported":             {[]byte("\x00asm\x01\x00\x00\x00\x02\x0f\x01\x03env\x06memory\x02\x00\x01"), `import "env.memory" is no function`},
+		"a memory imported":             {[]byte("\x00asm\x01\x00\x00\x00\x02\x0f\x01\x03env\x06memory\x02\x00\x01"), `import "env.memory" is not a function`},
 		"a reserved name":               {with(func(m *build) { m.export("edgerelay.fuel", 0) }), `export "edgerelay.fuel" is reserved`},
 		"an export twice":               {with(func(m *build) { m.export("transform", 0) }), `export "transform" is there twice`},
 		"no memory exported":            {with(func(m *build) { m.exports = m.exports[1:] }), `exports no memory under the name "memory"`},

@@ -27,7 +27,7 @@ func (b *bench) hold(t *testing.T, module []byte) (accepted bool) {
 	m, err := Rewrite(module, small(), b.imports)
 	if err != nil {
 		if subject, _, _ := strings.Cut(err.Error(), " "); !slices.Contains([]string{"the", "function", "import", "export", "type", "global", "table", "element", "data"}, subject) {
-			t.Errorf("%q is no sentence about the module", err)
+			t.Errorf("%q is not a sentence about the module", err)
 		}
 		return false
 	}

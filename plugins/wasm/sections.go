@@ -42,7 +42,7 @@ func (s *source) readImports(r *reader) error {
 		im := funcImport{module: r.name(), name: r.name()}
 		full := im.module + "." + im.name
 		if kind := r.byte(); r.err == nil && kind != kindFunction {
-			return fmt.Errorf("import %.100q is no function: only functions are provided", full)
+			return fmt.Errorf("import %.100q is not a function: only functions are provided", full)
 		}
 		im.typ = r.u32()
 		if r.err != nil {

@@ -92,7 +92,7 @@ func rawItem(text []byte) item {
 	}
 	var b bytes.Buffer
 	if len(text) == 0 || text[0] != '{' {
-		return item{err: invalid(errors.New(`is no JSON object: an event is {"event":"order.created","data":{…}}`))}
+		return item{err: invalid(errors.New(`is not a JSON object: an event is {"event":"order.created","data":{…}}`))}
 	}
 	if err := json.Compact(&b, text); err != nil {
 		return item{err: invalid(err)}

@@ -93,7 +93,7 @@ func decode(raw []byte, v any) error {
 // do sends the request. It retries if that is safe and may help.
 func (c *Client) do(ctx context.Context, k call) (*page, error) {
 	if strings.Contains(k.path+"/", "//") {
-		return nil, invalid(errors.New("an id is empty: name what is meant"))
+		return nil, invalid(errors.New("id must not be empty"))
 	}
 	idempotencyKey := ""
 	if k.method == http.MethodPost && !k.idempotent {
@@ -115,7 +115,7 @@ func (c *Client) do(ctx context.Context, k call) (*page, error) {
 
 // needsOperator reports whether the node rejects a change until an operator acts, for example until every node is
 // upgraded. Such a response asks for a long wait, and its message says what to do, so the caller gets it immediately.
-// Events are different: they are published again until the node accepts them.
+// Events are different: they are retried in this case too, up to Options.Retries times.
 func (k *call) needsOperator(err *Error) bool {
 	return !k.idempotent && err.Code == CodeUnavailable && err.RetryAfter > longestOutage
 }

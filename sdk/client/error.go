@@ -109,7 +109,7 @@ func responseError(resp *http.Response, body []byte) *Error {
 		e = a.Error.err()
 	} else {
 		text := strings.Join(strings.Fields(string(body[:min(len(body), 200)])), " ")
-		e.Message = fmt.Sprintf("%s is no answer of edgerelay's API: %q", resp.Status, text)
+		e.Message = fmt.Sprintf("%s is not a response of edgerelay's API: %q", resp.Status, text)
 	}
 	e.Status, e.RequestID, e.RetryAfter = resp.StatusCode, requestID(resp), retryAfter(resp.Header)
 	return e

@@ -65,7 +65,7 @@ func (e *Event) Data(v any) error {
 			return decode(value, v)
 		}
 	}
-	return errors.New("the body is no event with data: an earlier plugin reshaped it")
+	return errors.New("the body is not an event with data: an earlier plugin reshaped it")
 }
 
 // With returns the event with different data, for Deliver.

@@ -28,8 +28,8 @@ func TestCall(t *testing.T) {
 			return Deliver(data)
 		}, body, Result{code: output, text: `{"n":12345678901234567890}`}},
 		"no JSON":    {func(*Event) Result { return Deliver(math.NaN()) }, body, Result{code: fail, text: "encode the output: json: unsupported value: NaN"}},
-		"no data":    {func(e *Event) Result { return Fail(e.Data(new(any))) }, `{"text":"hello"}`, Result{code: fail, text: "the body is no event with data: an earlier plugin reshaped it"}},
-		"no object":  {func(e *Event) Result { return Fail(e.Data(new(any))) }, `[1]`, Result{code: fail, text: "the body is no event with data: an earlier plugin reshaped it"}},
+		"no data":    {func(e *Event) Result { return Fail(e.Data(new(any))) }, `{"text":"hello"}`, Result{code: fail, text: "the body is not an event with data: an earlier plugin reshaped it"}},
+		"no object":  {func(e *Event) Result { return Fail(e.Data(new(any))) }, `[1]`, Result{code: fail, text: "the body is not an event with data: an earlier plugin reshaped it"}},
 		"panic":      {func(*Event) Result { panic("oops") }, body, Result{code: fail, text: "panic: oops"}},
 		"no result":  {func(*Event) Result { return Result{} }, body, Result{code: fail, text: "the plugin gave no result: return Unchanged, Deliver, Drop or Fail"}},
 		"unregister": {registered, body, Result{code: fail, text: "no function is registered: call plugin.Register from init"}},
@@ -55,7 +55,7 @@ func TestEventWithOtherData(t *testing.T) {
 		}
 	}
 	if r := Deliver((&Event{}).With(math.NaN())); r.code != fail {
-		t.Errorf("NaN is no JSON: %d %s", r.code, r.text)
+		t.Errorf("NaN is not JSON: %d %s", r.code, r.text)
 	}
 	if err := SetHeader("Host", "x"); err == nil || !strings.Contains(err.Error(), "Host") {
 		t.Errorf("a refused header: %v", err)

@@ -80,8 +80,7 @@ export class Caller {
     {signal}: CallOptions = {},
     read: (response: Response, tries: number) => Promise<T>,
   ): Promise<T> {
-    if (/\/\.{0,2}(\/|$)/.test(path))
-      throw new EdgerelayError('invalid', 'an id is empty or a dot: name what is meant');
+    if (/\/\.{0,2}(\/|$)/.test(path)) throw new EdgerelayError('invalid', 'id must not be empty, "." or ".."');
     const headers: Record<string, string> = {};
     const request: Request = {method, path, query: parts.query, headers};
     if (method === 'POST' && !parts.publishes) headers['Idempotency-Key'] = crypto.randomUUID();

@@ -10,8 +10,8 @@ const longestWait = 60;
 const longestOutage = 10;
 
 /**
- * Repeats a call that fails temporarily. `call` gets the number of tries before. Events are published again until the
- * node accepts them, even if an operator has to act first.
+ * Repeats a call that fails temporarily, up to `retries` times. `call` gets the number of earlier tries. A call that
+ * publishes events is repeated even if an operator has to act first.
  */
 export async function repeated<T>(
   retries: number,

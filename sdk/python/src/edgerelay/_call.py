@@ -176,6 +176,6 @@ def path(template: str, *ids: str) -> str:
     """Fills a path with ids."""
     for id in ids:
         if id in ("", ".", ".."):
-            raise ValueError("an id is empty or a dot: name what is meant")
+            raise ValueError('id must not be empty, "." or ".."')
     rest = iter(ids)
     return re.sub(r"{\w+}", lambda _: quote(next(rest), safe=""), template)

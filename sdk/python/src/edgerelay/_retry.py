@@ -21,9 +21,9 @@ asks for more rejects a change until an operator acts. Its message says what to 
 
 
 def repeated(retries: int, publishes: bool, call: Callable[[int], T]) -> T:
-    """Repeats a call that fails temporarily. The call gets the number of tries before.
+    """Repeats a call that fails temporarily, up to `retries` times. The call gets the number of earlier tries.
 
-    Events are published again until the node accepts them, even if an operator has to act first.
+    A call that publishes events is repeated even if an operator has to act first.
     """
     tries = 0
     while True:
