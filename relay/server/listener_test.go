@@ -21,8 +21,9 @@ func TestEarlyConnectionGetsResponse(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer before.Close()
+	tcp := &http.Client{Transport: &http.Transport{}}
 	get := func() int {
-		resp, err := http.Get("http://" + f.Addr().String())
+		resp, err := tcp.Get("http://" + f.Addr().String())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -58,30 +58,29 @@ func takeMail(c net.Conn, refuse bool, taken chan<- string) {
 // A webhook with an e-mail address sends each event as a mail. A refused one is sent again, and the log has the answer of
 // the mail server.
 func TestEventsAreSentByMail(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		address, mails := takeMails(t)
-		n := servertest.Start(t, "--smtp-url", "smtp://"+address+"?tls=off", "--smtp-from", "alerts@example.com")
-		w := n.Subscribe(t, "mailto:ops@example.com", `,"retry":{"initial_delay_ms":10}`)
-		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"order_id":"ord_7"}}`)
-		if mail := <-mails; !strings.Contains(mail, "To: <ops@example.com>\n") || !strings.Contains(mail, "Subject: order.created\n") || !strings.Contains(mail, "order_id: ord_7\n") {
-			t.Errorf("%s", mail)
-		}
-		var log []struct {
-			Status   string
-			Code     int    `json:"response_code"`
-			Error    string `json:"error"`
-			Response struct{ Body string }
-			Request  struct{ Body string }
-		}
-		servertest.Eventually(t, "both attempts in the log", func() bool {
-			n.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/logs", "").Into(t, &log)
-			return len(log) == 2
-		})
-		if last := log[0]; last.Status != "succeeded" || last.Code != 250 || !strings.Contains(last.Response.Body, "queued") || !strings.HasPrefix(last.Request.Body, "order.created\n") {
-			t.Errorf("the second attempt is %+v", last)
-		}
-		if first := log[1]; first.Code != 451 || !strings.HasPrefix(first.Error, "smtp_451: ") || !strings.Contains(first.Response.Body, "greylisted") {
-			t.Errorf("the first attempt is %+v", first)
-		}
+	t.Parallel() // in real time, because mails are sent by TCP
+	address, mails := takeMails(t)
+	n := servertest.Start(t, "--smtp-url", "smtp://"+address+"?tls=off", "--smtp-from", "alerts@example.com")
+	w := n.Subscribe(t, "mailto:ops@example.com", `,"retry":{"initial_delay_ms":10}`)
+	n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"order_id":"ord_7"}}`)
+	if mail := <-mails; !strings.Contains(mail, "To: <ops@example.com>\n") || !strings.Contains(mail, "Subject: order.created\n") || !strings.Contains(mail, "order_id: ord_7\n") {
+		t.Errorf("%s", mail)
+	}
+	var log []struct {
+		Status   string
+		Code     int    `json:"response_code"`
+		Error    string `json:"error"`
+		Response struct{ Body string }
+		Request  struct{ Body string }
+	}
+	servertest.Eventually(t, "both attempts in the log", func() bool {
+		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/logs", "").Into(t, &log)
+		return len(log) == 2
 	})
+	if last := log[0]; last.Status != "succeeded" || last.Code != 250 || !strings.Contains(last.Response.Body, "queued") || !strings.HasPrefix(last.Request.Body, "order.created\n") {
+		t.Errorf("the second attempt is %+v", last)
+	}
+	if first := log[1]; first.Code != 451 || !strings.HasPrefix(first.Error, "smtp_451: ") || !strings.Contains(first.Response.Body, "greylisted") {
+		t.Errorf("the first attempt is %+v", first)
+	}
 }

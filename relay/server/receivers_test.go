@@ -239,10 +239,7 @@ func TestHostileReceivers(t *testing.T) {
 			"redirect":        {"HTTP/1.1 308 Go\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n", "", false, "308 status_308: redirects are not followed, set the webhook's url to where it should go"},
 			"says nothing":    {"", "", true, "0 timeout: the time ran out while waiting for the answer"},
 		}
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		l := servertest.Listen(t, "127.0.0.1:0")
 		go func() { // ends with the listener; each connection ends with its client
 			for {
 				c, err := l.Accept()
@@ -267,19 +264,16 @@ func TestHostileReceivers(t *testing.T) {
 			}
 		}()
 		n := servertest.Start(t)
-		t.Cleanup(func() { l.Close() })
 		for name, s := range scripts {
-			t.Run(name, func(t *testing.T) {
-				timeout := 20
-				if s.head+s.more == "" {
-					timeout = 4 // the attempt lasts that long
-				}
-				w := n.Subscribe(t, "http://"+l.Addr().String()+"/"+strings.ReplaceAll(name, " ", "-"), fmt.Sprintf(`,"timeout_seconds":%d`, timeout))
-				a := try(t, n, w.ID)
-				if got := fmt.Sprint(a.Code, " ", a.Error); got != s.want || a.Duration > 30_000 { // without the timeout, most would never end
-					t.Errorf("%q after %.0f ms, want %q", got, a.Duration, s.want)
-				}
-			})
+			timeout := 20
+			if s.head+s.more == "" {
+				timeout = 4 // the attempt lasts that long
+			}
+			w := n.Subscribe(t, "http://"+l.Addr().String()+"/"+strings.ReplaceAll(name, " ", "-"), fmt.Sprintf(`,"timeout_seconds":%d`, timeout))
+			a := try(t, n, w.ID)
+			if got := fmt.Sprint(a.Code, " ", a.Error); got != s.want || a.Duration > 30_000 { // without the timeout, most would never end
+				t.Errorf("%s: %q after %.0f ms, want %q", name, got, a.Duration, s.want)
+			}
 		}
 	})
 }

@@ -187,7 +187,7 @@ func TestManual(t *testing.T) {
 			if tag != "" {
 				req.Header.Set("If-None-Match", tag)
 			}
-			resp, err := http.DefaultTransport.RoundTrip(req) // doesn't follow redirects
+			resp, err := servertest.Contract.RoundTrip(req) // doesn't follow redirects
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -199,3 +199,14 @@ func TestStatsOfRange(t *testing.T) {
 }
 
 func nothing(int) string { return "" }
+
+func TestOutagesListAnUnreachableReceiver(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		w := n.Subscribe(t, "http://"+servertest.FreeAddress(), `,"max_retries":1`)
+		n.PublishOrder(t)
+		servertest.Eventually(t, "the outage", func() bool {
+			return strings.Contains(n.Must(t, 200, "GET", "/api/outages", "").Raw, w.ID)
+		})
+	})
+}

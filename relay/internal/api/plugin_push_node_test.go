@@ -38,3 +38,13 @@ func TestTrialUsesConfigsOfWebhooks(t *testing.T) {
 		}
 	})
 }
+
+func TestModuleCanBeDownloaded(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Pushed(t, "shape", "echo")
+		if got := download(t, n.URL+"/api/plugins/shape@1/module"); string(got) != servertest.Module(t, "echo") {
+			t.Errorf("the %d bytes are not the uploaded module", len(got))
+		}
+	})
+}

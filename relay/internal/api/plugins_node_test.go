@@ -33,72 +33,71 @@ func warned(a *servertest.Response) (out []string) {
 // Versions of a plugin are immutable, and its name means the newest version. A version that a webhook uses can't be
 // deleted. All of this survives a restart.
 func TestPlugins(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		echo, set := servertest.Module(t, "echo"), servertest.Module(t, "set_field")
-		first := n.Push(t, "name=shape&event=customer.created", echo)
-		p := first.Object(t)
-		trial, _ := p["trial"].(map[string]any)
-		if first.Status != 201 || p["name"] != "shape" || p["version"] != 1.0 || p["size"] != float64(len(echo)) || p["compile_ms"].(float64) <= 0 || !strings.Contains(fmt.Sprint(p["exports"]), "transform") ||
-			trial["event"] != "customer.created" || trial["decision"] != "output" || trial["fuel"].(float64) <= 0 || trial["memory_bytes"].(float64) <= 0 {
-			t.Errorf("pushed %s", first.Raw)
+	t.Parallel() // in real time, because compiling takes no virtual time
+	n := servertest.Start(t)
+	echo, set := servertest.Module(t, "echo"), servertest.Module(t, "set_field")
+	first := n.Push(t, "name=shape&event=customer.created", echo)
+	p := first.Object(t)
+	trial, _ := p["trial"].(map[string]any)
+	if first.Status != 201 || p["name"] != "shape" || p["version"] != 1.0 || p["size"] != float64(len(echo)) || p["compile_ms"].(float64) <= 0 || !strings.Contains(fmt.Sprint(p["exports"]), "transform") ||
+		trial["event"] != "customer.created" || trial["decision"] != "output" || trial["fuel"].(float64) <= 0 || trial["memory_bytes"].(float64) <= 0 {
+		t.Errorf("pushed %s", first.Raw)
+	}
+	if again := n.Push(t, "name=shape", echo); again.Status != 201 || again.Object(t)["version"] != 1.0 {
+		t.Errorf("the same bytes again: %s", again.Raw)
+	}
+	if bad := n.Push(t, "name=shape", echo[:100]); bad.Status != 400 || bad.Body.Error.Field != "module" {
+		t.Errorf("half a module: %s", bad.Raw)
+	}
+	if next := n.Push(t, "name=shape", set); next.Status != 201 || next.Object(t)["version"] != 2.0 {
+		t.Errorf("other bytes: %s", next.Raw)
+	}
+	if back := n.Push(t, "name=shape", echo); back.Object(t)["version"] != 3.0 {
+		t.Errorf("the first bytes again, which are not the newest: %s", back.Raw)
+	}
+	n.Pushed(t, "other", "probe")
+	for path, want := range map[string]string{"": "other@1 shape@3", "?limit=1": "other@1", "/shape/versions": "shape@3 shape@2 shape@1", "/shape@2/versions": "shape@2", "/shape/versions?limit=2": "shape@3 shape@2"} {
+		if got := strings.Join(refs(t, n.Must(t, 200, "GET", "/api/plugins"+path, "")), " "); got != want {
+			t.Errorf("%s lists %s, want %s", path, got, want)
 		}
-		if again := n.Push(t, "name=shape", echo); again.Status != 201 || again.Object(t)["version"] != 1.0 {
-			t.Errorf("the same bytes again: %s", again.Raw)
+	}
+	page := n.Must(t, 200, "GET", "/api/plugins/shape/versions?limit=2", "")
+	if rest := refs(t, n.Must(t, 200, "GET", "/api/plugins/shape/versions?cursor="+*page.Body.Next, "")); !slices.Equal(rest, []string{"shape@1"}) {
+		t.Errorf("the second page: %v", rest)
+	}
+	pinned := n.Subscribe(t, "http://127.0.0.1:1/", `,"plugins":[{"name":"shape@2"}]`)
+	floating := n.Subscribe(t, "http://127.0.0.1:1/", `,"plugins":[{"name":"shape","config":{"b":1.0,"1":2},"on_error":"drop"}]`)
+	users := func(ref string) string {
+		return fmt.Sprint(n.Must(t, 200, "GET", "/api/plugins/"+ref, "").Object(t)["used_by"])
+	}
+	for ref, want := range map[string]string{"shape@1": "[]", "shape@2": "[" + pinned.ID + "]", "shape": "[" + floating.ID + "]", "shape@3": "[" + floating.ID + "]"} {
+		if got := users(ref); got != want {
+			t.Errorf("%s is used by %s, want %s", ref, got, want)
 		}
-		if bad := n.Push(t, "name=shape", echo[:100]); bad.Status != 400 || bad.Body.Error.Field != "module" {
-			t.Errorf("half a module: %s", bad.Raw)
+	}
+	for _, ref := range []string{"shape", "shape@2", "shape@3"} {
+		if a := n.Must(t, 409, "DELETE", "/api/plugins/"+ref, ""); a.Body.Error.Message == "" {
+			t.Errorf("delete of %s: %s", ref, a.Raw)
 		}
-		if next := n.Push(t, "name=shape", set); next.Status != 201 || next.Object(t)["version"] != 2.0 {
-			t.Errorf("other bytes: %s", next.Raw)
-		}
-		if back := n.Push(t, "name=shape", echo); back.Object(t)["version"] != 3.0 {
-			t.Errorf("the first bytes again, which are not the newest: %s", back.Raw)
-		}
-		n.Pushed(t, "other", "probe")
-		for path, want := range map[string]string{"": "other@1 shape@3", "?limit=1": "other@1", "/shape/versions": "shape@3 shape@2 shape@1", "/shape@2/versions": "shape@2", "/shape/versions?limit=2": "shape@3 shape@2"} {
-			if got := strings.Join(refs(t, n.Must(t, 200, "GET", "/api/plugins"+path, "")), " "); got != want {
-				t.Errorf("%s lists %s, want %s", path, got, want)
-			}
-		}
-		page := n.Must(t, 200, "GET", "/api/plugins/shape/versions?limit=2", "")
-		if rest := refs(t, n.Must(t, 200, "GET", "/api/plugins/shape/versions?cursor="+*page.Body.Next, "")); !slices.Equal(rest, []string{"shape@1"}) {
-			t.Errorf("the second page: %v", rest)
-		}
-		pinned := n.Subscribe(t, "http://127.0.0.1:1/", `,"plugins":[{"name":"shape@2"}]`)
-		floating := n.Subscribe(t, "http://127.0.0.1:1/", `,"plugins":[{"name":"shape","config":{"b":1.0,"1":2},"on_error":"drop"}]`)
-		users := func(ref string) string {
-			return fmt.Sprint(n.Must(t, 200, "GET", "/api/plugins/"+ref, "").Object(t)["used_by"])
-		}
-		for ref, want := range map[string]string{"shape@1": "[]", "shape@2": "[" + pinned.ID + "]", "shape": "[" + floating.ID + "]", "shape@3": "[" + floating.ID + "]"} {
-			if got := users(ref); got != want {
-				t.Errorf("%s is used by %s, want %s", ref, got, want)
-			}
-		}
-		for _, ref := range []string{"shape", "shape@2", "shape@3"} {
-			if a := n.Must(t, 409, "DELETE", "/api/plugins/"+ref, ""); a.Body.Error.Message == "" {
-				t.Errorf("delete of %s: %s", ref, a.Raw)
-			}
-		}
-		if a := n.Must(t, 200, "DELETE", "/api/plugins/shape@1", ""); string(a.Body.Data) != `{"id":"shape@1"}` {
-			t.Errorf("deleted %s", a.Raw)
-		}
-		n.Must(t, 404, "GET", "/api/plugins/shape@1", "")
-		n.Kill()
-		n = n.Restart()
-		if got := refs(t, n.Must(t, 200, "GET", "/api/plugins/shape/versions", "")); !slices.Equal(got, []string{"shape@3", "shape@2"}) || users("shape") != "["+floating.ID+"]" {
-			t.Errorf("after a restart: %v", got)
-		}
-		n.Must(t, 200, "DELETE", "/api/webhooks/"+pinned.ID, "")
-		n.Must(t, 200, "PATCH", "/api/webhooks/"+floating.ID, `{"plugins":[]}`)
-		n.Must(t, 200, "DELETE", "/api/plugins/shape", "")
-		for _, path := range []string{"/shape", "/shape@3", "/shape/versions"} {
-			n.Must(t, 404, "GET", "/api/plugins"+path, "")
-		}
-		if p := n.Pushed(t, "shape", "echo"); p["version"] != 4.0 {
-			t.Errorf("a deleted number is used again: %v", p)
-		}
-	})
+	}
+	if a := n.Must(t, 200, "DELETE", "/api/plugins/shape@1", ""); string(a.Body.Data) != `{"id":"shape@1"}` {
+		t.Errorf("deleted %s", a.Raw)
+	}
+	n.Must(t, 404, "GET", "/api/plugins/shape@1", "")
+	n.Kill()
+	n = n.Restart()
+	if got := refs(t, n.Must(t, 200, "GET", "/api/plugins/shape/versions", "")); !slices.Equal(got, []string{"shape@3", "shape@2"}) || users("shape") != "["+floating.ID+"]" {
+		t.Errorf("after a restart: %v", got)
+	}
+	n.Must(t, 200, "DELETE", "/api/webhooks/"+pinned.ID, "")
+	n.Must(t, 200, "PATCH", "/api/webhooks/"+floating.ID, `{"plugins":[]}`)
+	n.Must(t, 200, "DELETE", "/api/plugins/shape", "")
+	for _, path := range []string{"/shape", "/shape@3", "/shape/versions"} {
+		n.Must(t, 404, "GET", "/api/plugins"+path, "")
+	}
+	if p := n.Pushed(t, "shape", "echo"); p["version"] != 4.0 {
+		t.Errorf("a deleted number is used again: %v", p)
+	}
 }
 
 // The plugin chain in the response to a GET can be sent back. Problems are reported as warnings.

@@ -36,13 +36,10 @@ func TestVerbsOnEvents(t *testing.T) {
 // Without an ordering key, all of them are erased.
 func TestEraseEveryEventOfAnID(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		var n *servertest.Node
+		n := servertest.Start(t)
 		keys := []string{"", "a", "b"}
 		for _, key := range keys {
-			if n != nil {
-				n.Stop()
-			}
-			n = servertest.Start(t)
+			n = n.Restart()
 			body := `{"event":"order.created","id":"e1","data":{"secret":1}}`
 			if key != "" {
 				body = strings.Replace(body, "{", `{"ordering_key":"`+key+`",`, 1)

@@ -2,19 +2,18 @@ package eventcmd_test
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/webhook"
@@ -77,27 +76,21 @@ func (c *cannedAPI) requests() (asked, after []string) {
 // follow runs a command that doesn't end by itself until it has printed the given number of lines, then interrupts it.
 func follow(t testing.TB, server string, lines int, args ...string) (out []string, errs string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
-	cmd.Env = append(os.Environ(), "EDGERELAY_SERVER="+server)
+	ctx, interrupt := context.WithTimeout(t.Context(), servertest.Timeout)
+	defer interrupt()
 	var said strings.Builder
-	cmd.Stderr = &said
-	stdout, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	stuck := time.AfterFunc(servertest.Timeout, func() { cmd.Process.Kill() })
-	defer stuck.Stop()
-	in := bufio.NewScanner(stdout)
-	for len(out) < lines && in.Scan() {
+	stdout, printed := io.Pipe()
+	code := 0
+	go func() {
+		code = clitest.Execute(ctx, server, &cli.Terminal{Out: printed, Err: &said}, args...)
+		printed.Close()
+	}()
+	for in := bufio.NewScanner(stdout); len(out) < lines && in.Scan(); {
 		out = append(out, in.Text())
 	}
-	cmd.Process.Signal(os.Interrupt)
-	io.Copy(io.Discard, stdout)
-	if err := cmd.Wait(); err != nil || len(out) < lines {
-		t.Fatalf("%v: %v after %q\n%s", args, err, out, said.String())
+	interrupt()
+	if _, err := io.Copy(io.Discard, stdout); err != nil || code != 0 || len(out) < lines {
+		t.Fatalf("%v: exit code %d after %q\n%s", args, code, out, said.String())
 	}
 	return out, said.String()
 }
@@ -143,6 +136,7 @@ func TestListen(t *testing.T) {
 				t.Errorf("listen sends no %s", name)
 			}
 		}
+		got[0].Header.Del("Connection") // the clients of tests keep no connections
 		if len(got[0].Header) != len(real) {
 			t.Errorf("listen sends %v, a delivery %v", got[0].Header, real)
 		}

@@ -66,11 +66,11 @@ func TestPluginWithoutNode(t *testing.T) {
 	})
 	t.Run("mistakes", func(t *testing.T) {
 		check(`[{"about":"a","expect":{}}]`).Want(t, 1, "cases.json: a: expects nothing")
-		check(`[{"about":"a","expect":{"decided":1}}]`).Want(t, 1, "expect.decided is no field of an outcome: decision ")
+		check(`[{"about":"a","expect":{"decided":1}}]`).Want(t, 1, "expect.decided is not a field of an outcome: decision ")
 		check(`[{"about":"a","expects":{}}]`).Want(t, 1, `unknown field "expects"`)
 		check(`[{"about":"a","data":[],"expect":{"decision":"drop"}}]`).Want(t, 1, "data must be an object")
 		check(`[{"about":"a","event":"own.type","expect":{"decision":"drop"}}]`).Want(t, 1, "no sample of own.type")
-		test("--event", "a\"b", "--data", "{}").Want(t, 1, "is no event type")
+		test("--event", "a\"b", "--data", "{}").Want(t, 1, "is not an event type")
 		test("--data", "{}", "--cases", cases).Want(t, 2, "--cases has the events")
 		test("--event-id", "evt_1").Want(t, 1, "cannot connect")
 		test("--event-id", "evt_1", "--event", "order.created").Want(t, 2, "use either --event-id")
@@ -84,11 +84,6 @@ func TestPluginWithoutNode(t *testing.T) {
 }
 
 func TestNewPlugin(t *testing.T) {
-	self, err := filepath.Abs(os.Args[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	os.Args[0] = self
 	t.Chdir(t.TempDir())
 	clitest.Run(t, clitest.NoNode, "plugins", "new", "--lang", "c", "2fa").Want(t, 0, filepath.Join("2fa", "edgerelay.h"), "cd 2fa && make && make test", "(needs clang and lld)", "plugins push 2fa.wasm")
 	clitest.Run(t, clitest.NoNode, "plugins", "new", "--lang", "go", "2fa").Want(t, 1, "2fa already exists")

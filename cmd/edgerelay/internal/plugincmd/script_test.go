@@ -16,11 +16,6 @@ import (
 
 // A new folder of each example passes its test cases as it is.
 func TestExamplesInJavaScript(t *testing.T) {
-	self, err := filepath.Abs(os.Args[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	os.Args[0] = self
 	t.Chdir(t.TempDir())
 	for i, e := range sdk.Examples() {
 		args := []string{"plugins", "new", "my-" + e.Name}
@@ -76,11 +71,6 @@ export default function transform(event: any): Total {
 
 // A script is recognized by its ending in any case. With another ending, the error says which one it needs.
 func TestEndingsOfScripts(t *testing.T) {
-	self, err := filepath.Abs(os.Args[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	os.Args[0] = self
 	t.Chdir(t.TempDir())
 	test := func(file, text string) clitest.Result {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

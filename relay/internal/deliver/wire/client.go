@@ -34,7 +34,7 @@ type Options struct {
 	RootCAs *x509.CertPool
 	// Resolver defaults to NewTTLResolver().
 	Resolver Resolver
-	// Dial connects to receivers. By default it uses TCP.
+	// Dial connects to receivers and to the proxy. By default it uses TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Proxy is the egress proxy for all requests, or nil.
 	Proxy *Proxy

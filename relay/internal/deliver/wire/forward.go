@@ -27,7 +27,7 @@ func (c *Client) dialByName(x *exchange) (*conn, *Error) {
 		tunnel = t.Addr
 	}
 	began := time.Now()
-	raw, err := c.proxy.dial(ctx, tunnel)
+	raw, err := c.proxy.dial(ctx, c.connect, tunnel)
 	x.resp.Connect = time.Since(began)
 	if err != nil {
 		if t.TLS && t.Port != "443" && strings.Contains(err.Detail, "answered 403") {

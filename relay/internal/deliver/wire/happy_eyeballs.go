@@ -157,7 +157,7 @@ func (c *Client) race(addrs []netip.Addr, late *lateAddrs, port string, deadline
 func (c *Client) dialAddr(ctx context.Context, addr netip.Addr, port string) dialResult {
 	to := net.JoinHostPort(addr.String(), port)
 	if c.proxy != nil {
-		raw, err := c.proxy.dial(ctx, to)
+		raw, err := c.proxy.dial(ctx, c.connect, to)
 		if err != nil && strings.Contains(err.Detail, "answered 403") {
 			err = NewError(err.Code, err.Detail+" to CONNECT: if it allows port 443 only, or checks host names, start the nodes with --egress-proxy-resolves")
 		}

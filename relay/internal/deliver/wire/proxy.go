@@ -39,8 +39,8 @@ func ParseProxy(raw string) (*Proxy, error) {
 
 // dial opens a tunnel to an address, or to a host name if the proxy resolves names. If to is empty, it returns a
 // connection to the proxy itself.
-func (p *Proxy) dial(ctx context.Context, to string) (net.Conn, *Error) {
-	c, err := dial(ctx, "tcp", p.addr)
+func (p *Proxy) dial(ctx context.Context, connect dialFunc, to string) (net.Conn, *Error) {
+	c, err := connect(ctx, "tcp", p.addr)
 	if err != nil {
 		if isTimeout(err) {
 			return nil, NewError(CodeTimeout, "the time ran out while connecting to the egress proxy")

@@ -32,7 +32,7 @@ type commands struct {
 	Plugins    plugincmd.Plugins   `cmd:""`
 	Keys       tenantcmd.Keys      `cmd:""`
 	Portal     tenantcmd.Portal    `cmd:""`
-	Tenants    tenantcmd.Tenants   `cmd:""`
+	Tenants    tenantcmd.Tenants   `cmd:"" aliases:"stores"`
 	Audit      tenantcmd.Audit     `cmd:""`
 	Import     importer.Command    `cmd:""`
 	Cluster    clustercmd.Cluster  `cmd:""`
@@ -42,9 +42,11 @@ type commands struct {
 // NoNode is an address on which nothing listens, for commands that need no node.
 const NoNode = "http://127.0.0.1:1"
 
-// Main does the same as servertest.Main. It keeps compiled plugins out of the user's cache.
+// Main does the same as servertest.Main. It keeps compiled plugins out of the user's cache, and ignores the
+// user's node.
 func Main(m *testing.M) int {
 	os.Setenv("XDG_CACHE_HOME", filepath.Dir(os.Args[0])) // go test removes this folder
+	os.Unsetenv("EDGERELAY_SERVER")
 	return servertest.Main(m)
 }
 
