@@ -19,7 +19,7 @@ test-tagged = $(TEST) -tags $(1) -run '^($(tagged-tests))$$' $(sort $(dir $(tagg
 # finds races by missing synchronization, so it doesn't need goroutines to run in parallel.
 RACE = CGO_ENABLED=1 $(TEST) -race -cpu 1 -tags pebblegozstd
 # Packages with goroutines or locks, except those that run whole nodes or only guard a cache.
-concurrent = $(filter-out $(engine) $(background) ./relay/server/% \
+concurrent = $(filter-out $(engine) $(background) ./relay/server/servertest/% \
 	$(addprefix ./relay/,internal/state/ canonical/ filter/ catalogue/), \
 	$(sort $(dir $(shell grep -rlE --include='*.go' '"sync"|go func' ./cluster ./plugins ./relay ./sdk \
 	| grep -vE '/(testdata|deploy|clustertest|node_modules)/'))))
@@ -121,6 +121,7 @@ torture: ## Run the long tests: crashes, power cuts, bad networks, a million eve
 	go test -count=1 -timeout 60m -run 'Crash|PowerCut' ./cluster ./relay/internal/replica -crash.rounds 500
 	go test -tags e2e -count=1 -timeout 60m -run Kill ./cmd/edgerelay -kill.rounds 50
 	$(RACE) -timeout 3h ./cluster/clustertest $(engine) $(background)
+	CGO_ENABLED=1 go test -race -cpu 1 -timeout 60m ./cmd/edgerelay/internal/...
 	CGO_ENABLED=1 go test -race -short -timeout 60m ./cmd/edgerelay
 	go test -tags slow -count=5 -timeout 60m -run ClusterEpochs ./cmd/edgerelay
 	go test -tags slow -count=1 -timeout 2h -run 'Hostile|MalformedRequests' ./cmd/edgerelay -hostile.requests 100000

@@ -60,7 +60,7 @@ func TestRender(t *testing.T) {
 	pages, err := readPages(fstest.MapFS{
 		"README.md": {Data: []byte("# Index\n\n## Use\n\n[First](first.md) [again](first.md#a)\n")},
 		"first.md": {Data: []byte("# First\n\n## What `serve` does, in short!\n\n## Same\n\n## Same\n\n" +
-			"[here](#same) [there](other.md#part) [index](README.md) [notes](../state/DESIGN.md#why) [site](https://example.com)\n\n" +
+			"[here](#same) [there](other.md#part) [index](README.md) [notes](../internal/state/DESIGN.md#why) [site](https://example.com)\n\n" +
 			"| a | b |\n| --- | --- |\n| 1 | `x\\|y` |\n")},
 		"other.md": {Data: []byte("# Other\n\nText.\n")},
 	})

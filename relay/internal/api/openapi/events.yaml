@@ -27,9 +27,9 @@ paths:
       summary: Publish an event
       description: |
         202 means that the event is stored on a majority of the nodes. It is delivered to every matching webhook at least once, or ends up in the webhook's list of failed deliveries.
-        Give each event an `id` of your own, or an `Idempotency-Key`, which becomes the id. Then you can safely publish the event again: the response has `duplicate: true`, and nothing is delivered twice because of it. The same id with another event type, data or ordering key returns 409 `id_conflict`.
+        Give each event an `id` of your own, or an `Idempotency-Key`, which becomes the id. Then you can safely publish the event again: the response has `duplicate: true`, and nothing is delivered twice because of it. The same id and ordering key with another event type or data returns 409 `id_conflict`.
 
-        The id must be unique within your store, even for events with different ordering keys. Each delivery carries it as `webhook-id`, and receivers that follow Standard Webhooks ignore a second event with the same id. edgerelay returns 409 if it notices that the id was used with another ordering key, but it doesn't check every node.
+        The id must be unique within your store, even for events with different ordering keys. Each delivery carries it as `webhook-id`, and receivers that follow Standard Webhooks ignore a second event with the same id. edgerelay returns 409 if it notices that the id was used with another ordering key, but that check is best effort.
       parameters:
         - name: Idempotency-Key
           in: header
@@ -138,7 +138,7 @@ components:
           type: object
           description: "The event's data. It is delivered in the form that JavaScript's JSON.stringify(JSON.parse(…)) returns. Numbers that lose precision as a double cause a warning, or an error with the flag `--strict-numbers`. At most 511 levels deep."
           examples: [{order_id: ord_789, total: 99.99}]
-        id: {type: [string, 'null'], pattern: '^[A-Za-z0-9_-]{1,128}$', description: "Your id for the event, unique within your store. By default one is generated: `evt_` and 32 hex digits. Within the retention, an id is accepted only once."}
+        id: {type: [string, 'null'], pattern: '^[A-Za-z0-9_-]{1,128}$', description: "Your id for the event, unique within your store. By default one is generated: `evt_` and 32 hex digits. Within the retention, an id is accepted only once with the same ordering key."}
         created_at: {type: [string, 'null'], format: date-time, description: "When the event happened; by default the current time. It doesn't affect order or retention."}
         ordering_key: {type: [string, 'null'], minLength: 1, maxLength: 128, description: "Webhooks with `ordered` receive events with the same key in order. 1 to 128 bytes, without NUL characters."}
         channels: {type: [array, 'null'], maxItems: 10, items: {$ref: '#/components/schemas/Channel'}, description: Webhooks with channels receive the event only if they have one of these. Webhooks without channels receive all events.}
