@@ -165,7 +165,6 @@ func (n *Node) newReplicas(context.Context) error {
 		SaveKeys:             func(keys []byte) error { return n.joined.bootstrapper.ReplaceSecret(keys, c.dir().SaveSecret) },
 		ReplaceDeadAfter:     time.Duration(c.ReplaceDead),
 		AutoRepartitionAfter: repartitionDelay,
-		Resolve:              func(events []state.NewEvent) error { return intake.ResolveTargets(n.webhooks, events) },
 		Registry:             n.webhooks,
 		Types:                n.types,
 		Directory:            n.keys,
@@ -345,7 +344,7 @@ func (n *Node) newAPI() (*api.Server, error) {
 	return api.New(api.Options{
 		Intake: intake.New(intake.Options{
 			Types:         n.types,
-			Committer:     replicas.Publisher,
+			Acceptor:      replicas.Publisher,
 			MaxEventBytes: c.MaxEventBytes,
 			StrictNumbers: c.StrictNumbers,
 			Now:           n.clock.Now,

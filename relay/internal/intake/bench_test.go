@@ -19,14 +19,14 @@ func (nowhere) Accept(_ context.Context, events []state.NewEvent) ([]state.Accep
 	return make([]state.Accepted, len(events)), nil
 }
 
-func (nowhere) IsLocal(uint32, string) bool { return true }
+func (nowhere) PrefersID(uint32, string) bool { return true }
 
 func benchIntake(b *testing.B, body string) {
 	types := catalogue.New()
 	types.Put(&relay.EventType{Store: 1, Name: "order.plain"})
 	types.Put(&relay.EventType{Store: 1, Name: "order.checked", Schema: []byte(`{"type":"object","required":["order_id","total","items"],"properties":{"order_id":{"type":"string"},"total":{"type":"number","minimum":0},"currency":{"enum":["USD","EUR"]},
 		"items":{"type":"array","items":{"type":"object","required":["price","quantity"],"properties":{"price":{"type":"number"},"quantity":{"type":"integer"}}}}}}`)})
-	in := New(Options{Committer: nowhere{}, MaxEventBytes: 98304, Now: func() time.Time { return now }, Random: io.Reader(rand.NewChaCha8([32]byte{1})), Types: types})
+	in := New(Options{Acceptor: nowhere{}, MaxEventBytes: 98304, Now: func() time.Time { return now }, Random: io.Reader(rand.NewChaCha8([32]byte{1})), Types: types})
 	b.ReportAllocs()
 	b.SetBytes(int64(len(body)))
 	for b.Loop() {

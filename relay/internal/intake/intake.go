@@ -1,5 +1,5 @@
-// Package intake validates published events, converts their data to canonical JSON and commits them. ResolveTargets
-// finds their webhooks; it runs where the events are proposed. The package starts no goroutines.
+// Package intake validates published events, converts their data to canonical JSON and passes them to the partitions.
+// It starts no goroutines.
 //
 // An event is reported as accepted only after it was committed. Nothing of a rejected event is stored.
 package intake
@@ -23,19 +23,19 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// Committer commits events to the right partition, which may be on another node. partition.Publisher implements it.
-type Committer interface {
+// Acceptor stores events in their partitions, which may be on other nodes. partition.Publisher implements it.
+type Acceptor interface {
 	// Accept returns a result for each event, in order. If only some events were accepted, the error is a
 	// *relay.PartialError that says which.
 	Accept(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error)
-	// IsLocal reports whether an event with this id and without an ordering key would be committed on this node. It
-	// also returns true if it does not matter on which node.
-	IsLocal(tenant uint32, id string) bool
+	// PrefersID reports whether id is a good choice for an event without an ordering key: the event need not be
+	// forwarded to another node, or no other id would avoid that.
+	PrefersID(tenant uint32, id string) bool
 }
 
 // Options configures an Intake. All fields are required.
 type Options struct {
-	Committer     Committer
+	Acceptor      Acceptor
 	MaxEventBytes int // limit for the request body of a delivery
 	StrictNumbers bool
 	Now           func() time.Time
@@ -64,23 +64,26 @@ func New(opt Options) *Intake {
 
 // Publish publishes one event. The error is a *relay.Error. If its code is outcome_unknown, it has the event's id, with
 // which it is safe to publish the event again. The event gets the trace of ctx (relay.WithTrace).
-func (in *Intake) Publish(ctx context.Context, tenant uint32, body []byte, idempotencyKey string) (relay.PublishResult, error) {
-	d, fault := in.read(tenant, body, idempotencyKey)
-	if fault != nil {
-		return relay.PublishResult{}, fault
+func (in *Intake) Publish(
+	ctx context.Context, tenant uint32, body []byte, idempotencyKey string,
+) (relay.PublishResult, error) {
+	p, parseErr := in.parse(tenant, body, idempotencyKey)
+	if parseErr != nil {
+		return relay.PublishResult{}, parseErr
 	}
-	d.event.Event.Trace = relay.TraceFromContext(ctx)
-	accepted, err := in.opt.Committer.Accept(ctx, []state.NewEvent{d.event})
+	p.Event.Trace = relay.TraceFromContext(ctx)
+	accepted, err := in.opt.Acceptor.Accept(ctx, []state.NewEvent{p.NewEvent})
 	if err != nil {
-		return relay.PublishResult{}, withID(err, d.event.Event.ID)
+		return relay.PublishResult{}, withID(err, p.Event.ID)
 	}
-	r := d.result(accepted[0])
+	r := p.result(accepted[0])
 	if r.Err != nil {
 		return relay.PublishResult{}, r.Err
 	}
 	return r, nil
 }
 
+// withID returns err as an error for the publisher. If the outcome is unknown, the error has the event's id.
 func withID(err error, id string) *relay.Error {
 	e, ok := relay.AsError(err)
 	if !ok {
@@ -98,49 +101,52 @@ func withID(err error, id string) *relay.Error {
 // if the event was rejected. The returned error is about the whole request. If there is an idempotencyKey, events
 // without an id get one that is derived from the key and their index. So if the request is sent again, they are
 // duplicates, whatever happened the first time. All events get the trace of ctx.
-func (in *Intake) PublishBatch(ctx context.Context, tenant uint32, body []byte, ndjson bool, idempotencyKey string) ([]relay.PublishResult, error) {
+func (in *Intake) PublishBatch(
+	ctx context.Context, tenant uint32, body []byte, ndjson bool, idempotencyKey string,
+) ([]relay.PublishResult, error) {
 	raws, err := split(body, ndjson)
 	if err != nil {
 		return nil, err
 	}
-	receipts := make([]relay.PublishResult, len(raws))
-	drafts := make([]parsedEvent, 0, len(raws))
-	places := make([]int, 0, len(raws))
+	results := make([]relay.PublishResult, len(raws))
+	// These have the valid events only.
+	parsed := make([]parsedEvent, 0, len(raws))
+	positions := make([]int, 0, len(raws))
 	events := make([]state.NewEvent, 0, len(raws))
 	trace := relay.TraceFromContext(ctx)
-	for i, raw := range raws {
-		d, fault := in.read(tenant, raw, "")
-		if fault != nil {
-			receipts[i] = relay.PublishResult{ID: d.id, Err: fault}
+	for position, raw := range raws {
+		p, parseErr := in.parse(tenant, raw, "")
+		if parseErr != nil {
+			results[position] = relay.PublishResult{ID: p.givenID, Err: parseErr}
 			continue
 		}
-		if d.id == "" && idempotencyKey != "" {
-			d.event.Event.ID, d.event.Drawn = batchEventID(idempotencyKey, i), false
+		if p.givenID == "" && idempotencyKey != "" {
+			p.Event.ID, p.GeneratedID = batchEventID(idempotencyKey, position), false
 		}
-		d.event.Event.Trace = trace
-		drafts, places, events = append(drafts, d), append(places, i), append(events, d.event)
+		p.Event.Trace = trace
+		parsed, positions, events = append(parsed, p), append(positions, position), append(events, p.NewEvent)
 	}
 	if len(events) == 0 {
-		return receipts, nil
+		return results, nil
 	}
-	accepted, err := in.opt.Committer.Accept(ctx, events)
+	accepted, err := in.opt.Acceptor.Accept(ctx, events)
 	if e, ok := relay.AsError(err); ok && e.Code != relay.CodeOutcomeUnknown {
 		return nil, e // no event was accepted
 	}
 	var partial *relay.PartialError
 	errors.As(err, &partial)
-	for j, d := range drafts {
-		fault := err
+	for j, p := range parsed {
+		eventErr := err
 		if partial != nil {
-			fault = partial.Errs[j]
+			eventErr = partial.Errs[j]
 		}
-		if fault != nil {
-			receipts[places[j]] = relay.PublishResult{ID: d.event.Event.ID, Err: withID(fault, d.event.Event.ID)}
+		if eventErr != nil {
+			results[positions[j]] = relay.PublishResult{ID: p.Event.ID, Err: withID(eventErr, p.Event.ID)}
 			continue
 		}
-		receipts[places[j]] = d.result(accepted[j])
+		results[positions[j]] = p.result(accepted[j])
 	}
-	return receipts, nil
+	return results, nil
 }
 
 // batchEventID returns the id of a batch's i-th event for an Idempotency-Key.
@@ -176,42 +182,52 @@ func split(body []byte, ndjson bool) (raws [][]byte, err error) {
 
 // parsedEvent is a validated event.
 type parsedEvent struct {
-	id       string // as given by the publisher; also set if the event was rejected
-	kind     *catalogue.Type
-	event    state.NewEvent
-	warnings []relay.Warning
+	state.NewEvent
+	givenID   string // the id in the body; also set if the event was rejected
+	eventType *catalogue.Type
+	warnings  []relay.Warning
 }
 
 func (p *parsedEvent) result(a state.Accepted) relay.PublishResult {
-	e := p.event.Event
+	e := p.Event
 	if a.Conflict {
-		return relay.PublishResult{ID: e.ID, Err: &relay.Error{Code: relay.CodeIDConflict, Field: "id", Message: "id was already used for a different event; use a new id"}}
+		const message = "id was already used for a different event; use a new id"
+		return relay.PublishResult{ID: e.ID, Err: &relay.Error{Code: relay.CodeIDConflict, Field: "id", Message: message}}
 	}
-	return relay.PublishResult{ID: e.ID, Event: e.Type, CreatedAt: a.CreatedAt, Matched: a.Matched, Duplicate: a.Duplicate, Warnings: p.warnings}
+	return relay.PublishResult{
+		ID:        e.ID,
+		Event:     e.Type,
+		CreatedAt: a.CreatedAt,
+		Matched:   a.Matched,
+		Duplicate: a.Duplicate,
+		Warnings:  p.warnings,
+	}
 }
 
 // finish sets the event's id, time and digest if the request does not have them, and checks the data.
-func (in *Intake) finish(d *parsedEvent) *relay.Error {
-	e := d.event.Event
+func (in *Intake) finish(p *parsedEvent) *relay.Error {
+	e := p.Event
 	if e.ID == "" {
 		id, err := in.newID(e.Store)
 		if err != nil {
 			return &relay.Error{Code: relay.CodeInternal, Message: "internal error; no event id could be generated"}
 		}
-		e.ID, d.event.Drawn = id, true
+		e.ID, p.GeneratedID = id, true
 	}
 	if e.CreatedAt == noTime {
 		e.CreatedAt = in.opt.Now().Unix()
 	}
 	size := bodySize(e)
 	if size > in.opt.MaxEventBytes {
-		return &relay.Error{Code: relay.CodeTooLarge, Field: "data", Message: fmt.Sprintf("the event would be delivered with %d bytes, more than the limit of %d; shorten data, or send a link to the rest", size, in.opt.MaxEventBytes)}
+		message := fmt.Sprintf("the event would be delivered with %d bytes, more than the limit of %d; "+
+			"shorten data, or send a link to the rest", size, in.opt.MaxEventBytes)
+		return &relay.Error{Code: relay.CodeTooLarge, Field: "data", Message: message}
 	}
-	if fault := d.kind.Check(e.Data); fault != nil {
-		return relay.Invalid(canonical.JoinPath("data", fault.Path), fault.Reason)
+	if err := p.eventType.Check(e.Data); err != nil {
+		return relay.Invalid(canonical.JoinPath("data", err.Path), err.Reason)
 	}
-	d.warnSize(size, in.opt.MaxEventBytes)
-	d.event.Digest = state.Digest(e)
+	p.warnSize(size, in.opt.MaxEventBytes)
+	p.Digest = state.Digest(e)
 	return nil
 }
 
@@ -238,8 +254,8 @@ func bodySize(e *relay.Event) int {
 	return len(`{"id":"","event":"","created_at":"2006-01-02T15:04:05Z","data":}`) + len(e.ID) + len(e.Type) + len(e.Data)
 }
 
-// maxIDDraws limits how many random ids are tried to find one that belongs to this node.
-const maxIDDraws = 256
+// maxIDTries limits how many random ids are tried to find one that the Acceptor prefers.
+const maxIDTries = 256
 
 // newID generates an id: the time in µs (7 bytes), then random bytes. So the ids of new events are neighbours in the
 // database, and looking up or storing one touches little of it.
@@ -248,7 +264,7 @@ func (in *Intake) newID(tenant uint32) (string, error) {
 	binary.BigEndian.PutUint64(b[:], uint64(in.opt.Now().UnixMicro())<<8)
 	var id [36]byte
 	copy(id[:], "evt_")
-	for range maxIDDraws {
+	for range maxIDTries {
 		in.mu.Lock()
 		_, err := io.ReadFull(in.random, b[7:])
 		in.mu.Unlock()
@@ -256,7 +272,7 @@ func (in *Intake) newID(tenant uint32) (string, error) {
 			return "", err
 		}
 		hex.Encode(id[4:], b[:])
-		if s := string(id[:]); in.opt.Committer.IsLocal(tenant, s) {
+		if s := string(id[:]); in.opt.Acceptor.PrefersID(tenant, s) {
 			return s, nil
 		}
 	}

@@ -18,25 +18,24 @@ import (
 
 // acceptor records the accepted events.
 type acceptor struct {
-	hooks Matcher
-	here  func(id string) bool
-	got   []state.NewEvent
-	err   error
+	webhooks *registry.Registry
+	here     func(id string) bool
+	got      []state.NewEvent
+	err      error
 }
 
-func (a *acceptor) IsLocal(_ uint32, id string) bool { return a.here == nil || a.here(id) }
+func (a *acceptor) PrefersID(_ uint32, id string) bool { return a.here == nil || a.here(id) }
 
 func (a *acceptor) Accept(_ context.Context, events []state.NewEvent) ([]state.Accepted, error) {
 	if a.err != nil {
 		return nil, a.err
 	}
-	if err := ResolveTargets(a.hooks, events); err != nil {
-		return nil, err
-	}
 	a.got = append(a.got, events...)
 	out := make([]state.Accepted, len(events))
-	for i, e := range events {
-		out[i] = state.Accepted{Sequence: uint64(i + 1), CreatedAt: e.Event.CreatedAt, Matched: len(e.Event.Targets)}
+	for i := range events {
+		e := events[i].Event
+		matched := len(a.webhooks.Match(nil, e.Store, e.Type, e.Channels, e.Customer))
+		out[i] = state.Accepted{Sequence: uint64(i + 1), CreatedAt: e.CreatedAt, Matched: matched}
 	}
 	return out, nil
 }
@@ -44,11 +43,11 @@ func (a *acceptor) Accept(_ context.Context, events []state.NewEvent) ([]state.A
 var now = time.Date(2025, 1, 16, 10, 30, 0, 500, time.UTC)
 
 func newIntake(to *acceptor, change ...func(*Options)) *Intake {
-	hooks := registry.New()
-	hooks.Put(&relay.Webhook{Ordinal: 1, ID: "all", Store: 1, Active: true, Events: []string{"*"}})
-	hooks.Put(&relay.Webhook{Ordinal: 2, ID: "eu", Store: 1, Active: true, Events: []string{"order.*"}, Channels: []string{"eu"}})
-	opt := Options{Committer: to, MaxEventBytes: 1000, Now: func() time.Time { return now }, Random: rand.NewChaCha8([32]byte{1}), Types: catalogue.New()}
-	to.hooks = hooks
+	webhooks := registry.New()
+	webhooks.Put(&relay.Webhook{Ordinal: 1, ID: "all", Store: 1, Active: true, Events: []string{"*"}})
+	webhooks.Put(&relay.Webhook{Ordinal: 2, ID: "eu", Store: 1, Active: true, Events: []string{"order.*"}, Channels: []string{"eu"}})
+	opt := Options{Acceptor: to, MaxEventBytes: 1000, Now: func() time.Time { return now }, Random: rand.NewChaCha8([32]byte{1}), Types: catalogue.New()}
+	to.webhooks = webhooks
 	for _, c := range change {
 		c(&opt)
 	}
@@ -88,50 +87,22 @@ func TestGeneratedIDsSortByTime(t *testing.T) {
 	}
 }
 
-// asked counts the searches for webhooks.
-type asked struct {
-	Matcher
-	times int
-}
-
-func (a *asked) Match(dst []relay.Target, tenant uint32, eventType string, channels []string, customer string) []relay.Target {
-	a.times++
-	return a.Matcher.Match(dst, tenant, eventType, channels, customer)
-}
-
-// The events of a batch with the same type share one search and one slice of targets. Events with channels are resolved
-// one by one.
-func TestBatchSharesTargetsOfAType(t *testing.T) {
-	var to acceptor
-	in := newIntake(&to)
-	hooks := &asked{Matcher: to.hooks}
-	to.hooks = hooks
-	rs, err := in.PublishBatch(t.Context(), 1, []byte(strings.Repeat(`{"event":"order.created","data":{}}`+"\n", 50)+`{"event":"order.created","data":{},"channels":["eu"]}`), true, "")
-	if err != nil || rs[0].Matched != 1 || rs[49].Matched != 1 || rs[50].Matched != 2 {
-		t.Fatalf("%+v, %v", rs, err)
-	}
-	if hooks.times != 2 || &to.got[0].Event.Targets[0] != &to.got[49].Event.Targets[0] {
-		t.Errorf("looked %d times", hooks.times)
+// A batch has a result for each event, at the event's position. An invalid event does not fail the others.
+func TestBatchResultsKeepTheirOrder(t *testing.T) {
+	const plain, inEU = `{"event":"order.created","data":{}}`, `{"event":"order.created","data":{},"channels":["eu"]}`
+	results, err := newIntake(&acceptor{}).PublishBatch(t.Context(), 1, []byte(plain+"\n{}\n"+inEU), true, "")
+	if err != nil || results[0].Matched != 1 || results[1].Err == nil || results[2].Matched != 2 {
+		t.Errorf("%+v, %v", results, err)
 	}
 }
 
-// A batch with filters that would block the node is rejected as a whole, so that it can be sent in parts.
-func TestBatchWithExpensiveFiltersIsRejected(t *testing.T) {
-	var to acceptor
-	hooks := registry.New()
-	for i := range uint32(60) {
-		hooks.Put(&relay.Webhook{Ordinal: i + 1, ID: strings.Repeat("x", int(i)+1), Store: 1, Active: true, Events: []string{"*"}, Filter: strings.Repeat(`data.s.contains("ab") || `, 12) + "true"})
-	}
-	in := newIntake(&to, func(o *Options) { o.MaxEventBytes = 40_000 })
-	to.hooks = hooks
-	event := `{"event":"order.created","data":{"s":"` + strings.Repeat("a", 30_000) + `"}}`
-	if r, err := in.Publish(t.Context(), 1, []byte(event), ""); err != nil || r.Matched == 0 || r.Matched == 60 {
-		t.Errorf("one event went to %d of 60, %v", r.Matched, err)
-	}
-	to.got = nil
-	_, err := in.PublishBatch(t.Context(), 1, []byte("["+strings.Repeat(event+",", 9)+event+"]"), false, "")
-	if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeTooLarge || len(to.got) > 0 {
-		t.Errorf("%v, %d events accepted", err, len(to.got))
+// If the partitions reject a batch, the publisher gets their error for the whole request.
+func TestRejectedBatchHasNoResults(t *testing.T) {
+	tooLarge := &relay.Error{Code: relay.CodeTooLarge}
+	in := newIntake(&acceptor{err: tooLarge})
+	results, err := in.PublishBatch(t.Context(), 1, []byte(`[{"event":"order.created","data":{}}]`), false, "")
+	if err != error(tooLarge) || results != nil {
+		t.Errorf("%+v, %v", results, err)
 	}
 }
 

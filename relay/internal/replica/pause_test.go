@@ -126,7 +126,8 @@ func TestRestoredBackupIsPaused(t *testing.T) {
 			if !deliver.IsZero() {
 				return
 			}
-			if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{replicatest.Event("evt_2", 1)}); err != nil {
+			s.Subscribe("*", 1)
+			if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{replicatest.Event("evt_2")}); err != nil {
 				t.Error(err)
 			}
 			if len(s.Dispatchers) > 0 {

@@ -46,9 +46,12 @@ func TestAcknowledgedEventsSurvivePowerCuts(t *testing.T) {
 }
 
 func publishUntilCut(t *testing.T, s *replicatest.Instance, fs *vfs.MemFS, acked map[string]changed, round int, rng *rand.Rand) *vfs.MemFS {
+	s.Subscribe("order.created", 1, 2)
 	return untilCut(fs, rng, 6, int64(100+rng.IntN(800)), acked, func(w, i int, ack func(string, changed)) bool {
 		id := fmt.Sprintf("evt_%d_%d_%d", round, w, i)
-		got, err := s.Service.Publisher.Accept(context.Background(), []state.NewEvent{replicatest.Event(id, 1, 2), replicatest.Event(id + "b")})
+		unmatched := replicatest.Event(id + "b")
+		unmatched.Event.Type = "order.updated"
+		got, err := s.Service.Publisher.Accept(context.Background(), []state.NewEvent{replicatest.Event(id), unmatched})
 		if err != nil || got[0].Duplicate || got[1].Duplicate {
 			t.Errorf("accept %s: %v %v", id, got, err)
 			return false

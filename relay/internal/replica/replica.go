@@ -43,9 +43,6 @@ type Options struct {
 	SaveKeys  func(content []byte) error
 	Directory metadata.Directory
 	Types     metadata.Types
-	// Resolve selects the webhooks of new events and writes them into Event.Targets, with intake.ResolveTargets. It runs
-	// on the node that proposes the events. Its error, a *relay.Error, rejects them.
-	Resolve func(events []state.NewEvent) error
 	// Fatal receives the reason why this node cannot continue. It may be called once.
 	Fatal          func(error)
 	Retention      func() time.Duration // may change at any time
@@ -135,7 +132,6 @@ func New(opt Options) *Service {
 		Options:    common,
 		Metadata:   s.Metadata,
 		Disk:       s.disk,
-		Resolve:    opt.Resolve,
 		Consumer:   s,
 		Retention:  opt.Retention,
 		MaxBacklog: opt.MaxBacklog,

@@ -93,7 +93,8 @@ const DigestSize = 16
 type NewEvent struct {
 	Event  *relay.Event // without Sequence and AcceptedAt
 	Digest [DigestSize]byte
-	Drawn  bool // the gateway generated the id, so nobody can have published it before; not encoded
+	// GeneratedID is true if the gateway generated the id, so nobody can have published it before. It is not encoded.
+	GeneratedID bool
 }
 
 // Digest returns the digest of an event's type, data, ordering key and customer.

@@ -51,12 +51,16 @@ func (r *Result) countReplayed(sequence uint64) {
 
 // Accepted is the result of publishing one event.
 type Accepted struct {
-	Sequence  uint64 // 0: the partition is closed and does not have the event
+	Sequence  uint64 // of the event that has the id; see Known
 	CreatedAt int64
 	Matched   int  // webhooks that the event goes to
 	Duplicate bool // the same event was accepted before
 	Conflict  bool // a different event has the same id
 }
+
+// Known reports whether the partition has an event with the id, from this publish or an earlier one. If it does not,
+// the partition is closed, and the event belongs to the next partition set.
+func (a Accepted) Known() bool { return a.Sequence != 0 }
 
 // RetryTimer says when a delivery is due.
 type RetryTimer struct {
@@ -189,7 +193,7 @@ func (ap *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	key := keyID(e.Store, e.OrderingKey, e.ID)
 	duplicate, err := findDuplicate(ap, key, n)
 	ap.setErr(err)
-	if duplicate.Sequence != 0 || ap.p.closed && !relay.Reserved(e.Type) {
+	if duplicate.Known() || ap.p.closed && !relay.Reserved(e.Type) {
 		return duplicate
 	}
 	ap.p.status.Sequence++

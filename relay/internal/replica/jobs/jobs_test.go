@@ -84,7 +84,7 @@ func TestLastPartitionUsesTheWholeRateOfAJob(t *testing.T) {
 				missed = append(missed, replicatest.Event(id))
 			}
 		}
-		if _, err := s.Service.Publisher.Accept(t.Context(), missed); err != nil {
+		if _, err := s.Enqueue(t.Context(), missed); err != nil {
 			t.Fatal(err)
 		}
 		began := time.Now()

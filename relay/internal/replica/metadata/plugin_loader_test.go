@@ -55,18 +55,19 @@ func TestOnlyEventsWithAPluginWaitForItAtStart(t *testing.T) {
 			s.PushPlugin(t, name, replicatest.Module(name, 10))
 		}
 		a, b, plain := s.SetChain(t, "1", "a"), s.SetChain(t, "2", "b"), s.SetChain(t, "3")
+		for _, w := range []relay.Webhook{*a, *b, *plain} {
+			w.Channels = []string{w.ID} // so that an event can go to one of them
+			if _, err := s.Service.Changes.PutWebhook(t.Context(), &w); err != nil {
+				t.Fatal(err)
+			}
+		}
 		s.Close(t)
 
 		q := &replicatest.Plugins{Blocked: make(chan struct{}), Bad: "b@1"}
 		s = replicatest.OpenServiceWith(t, fs, func(_ *replica.Options, using *replica.Consumers) { using.Plugins = q })
 		accept := func(id string, w *relay.Webhook) string {
 			e := replicatest.Event(id)
-			e.Event.Targets = s.Registry.Match(nil, 1, "order.created", nil, "")
-			for _, target := range e.Event.Targets {
-				if target.Webhook == w.Ordinal {
-					e.Event.Targets = []relay.Target{target}
-				}
-			}
+			e.Event.Channels = []string{w.ID}
 			_, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{e})
 			return peer.CodeOf(err)
 		}

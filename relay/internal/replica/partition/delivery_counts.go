@@ -21,7 +21,7 @@ func (e *Events) DeliveryCounts(tenant uint32) map[uint32]relay.DeliveryCounts {
 	all := map[uint32]relay.DeliveryCounts{}
 	e.eachPartition(func(p *partitionCounts) {
 		for webhook, n := range p.Webhooks {
-			if store, ok := e.partitions.opt.Registry.TenantOf(webhook); ok && store == tenant {
+			if store, ok := e.opt.Registry.TenantOf(webhook); ok && store == tenant {
 				sum := all[webhook]
 				all[webhook] = relay.DeliveryCounts{Pending: sum.Pending + n.Pending, Failed: sum.Failed + n.Failed}
 			}

@@ -2,12 +2,15 @@ package partition
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 func TestDiskReserve(t *testing.T) {
@@ -24,10 +27,10 @@ func TestDiskReserve(t *testing.T) {
 func TestBacklogLimitShrinksAsTheDiskFills(t *testing.T) {
 	const gb = 1 << 30
 	free := uint64(0)
-	resolved := errors.New("resolved")
 	d := NewDisk(func() (uint64, uint64, error) { return free, 100 * gb, nil }, slog.New(slog.DiscardHandler))
-	p := &Partition{shared: &Partitions{opt: Options{MaxBacklog: 1000, Disk: d, Resolve: func([]state.NewEvent) error { return resolved }}}}
-	p.publishing.p, p.leading.dispatcher = p, struct{ state.Dispatcher }{}
+	opt := Options{Options: metadata.Options{Registry: registry.New(), Clock: clock.New(nil)}, MaxBacklog: 1000, Disk: d}
+	p := &Partition{host: &host{opt: opt, meta: &metadata.Group{Loader: &metadata.PluginLoader{}}}}
+	p.leading.dispatcher = struct{ state.Dispatcher }{}
 	for _, c := range []struct {
 		free           uint64
 		first, want    int
@@ -42,8 +45,9 @@ func TestBacklogLimitShrinksAsTheDiskFills(t *testing.T) {
 		if got := d.backlogLimit(1000); got != c.want || d.low.Load() != c.low {
 			t.Errorf("with %d GB free the limit is %d, want %d", free/gb, got, c.want)
 		}
-		_, err := p.publishing.publish(context.Background(), []state.NewEvent{{Event: &relay.Event{Store: 1, ID: "evt_1"}}})
-		if refused := err == error(errDiskFull); refused != (free < 5*gb) || !refused && err != resolved {
+		_, err := p.admit(context.Background(), []state.NewEvent{{Event: &relay.Event{Store: 1, ID: "evt_1"}}})
+		// An admitted event reaches Enqueue, which finds that this node does not lead.
+		if refused := err == error(errDiskFull); refused != (free < 5*gb) || !refused && err != error(peer.ErrNoLeader) {
 			t.Errorf("with %d GB free: %v", free/gb, err)
 		}
 	}

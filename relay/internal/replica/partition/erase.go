@@ -28,7 +28,7 @@ func (e *Events) Erase(ctx context.Context, partition int, sequence uint64) erro
 	}
 	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
 	defer cancel()
-	_, err := peer.AtLeader(ctx, e.partitions.peers, p, func() (struct{}, error) { return struct{}{}, p.erase(ctx, sequence) },
+	_, err := peer.AtLeader(ctx, e.peers, p, func() (struct{}, error) { return struct{}{}, p.erase(ctx, sequence) },
 		peer.MethodErase, func() []byte { return p.encodeRequest(eraseRequest{sequence}) }, peer.NoResult)
 	return err
 }
@@ -48,7 +48,7 @@ func (p *Partition) erase(ctx context.Context, sequence uint64) error {
 	if !p.Leads() {
 		return peer.ErrNoLeader
 	}
-	result, err := p.Propose(ctx, (&state.Erase{Stamp: p.shared.stamp(), Sequence: sequence}).Encode())
+	result, err := p.Propose(ctx, (&state.Erase{Stamp: p.stamp(), Sequence: sequence}).Encode())
 	if err != nil {
 		return err
 	}
@@ -69,10 +69,10 @@ func (p *Partition) purgeAll(ctx context.Context, sequence uint64, request *purg
 	var wg sync.WaitGroup
 	for i, node := range nodes {
 		wg.Go(func() {
-			if node == p.shared.peers.Self() {
+			if node == p.peers.Self() {
 				errs[i] = p.purge(ctx, request)
 			} else {
-				_, errs[i] = p.shared.peers.Call(ctx, node, peer.MethodPurge, p.encodeRequest(request))
+				_, errs[i] = p.peers.Call(ctx, node, peer.MethodPurge, p.encodeRequest(request))
 			}
 		})
 	}
@@ -82,7 +82,7 @@ func (p *Partition) purgeAll(ctx context.Context, sequence uint64, request *purg
 			err = errors.New("the node is not reachable or has not opened the partition")
 		}
 		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
-			p.shared.opt.Logger.Error("erased data may remain on a disk until the next purge",
+			p.opt.Logger.Error("erased data may remain on a disk until the next purge",
 				"partition", p.ID, "sequence", sequence, "peer", nodes[i], "error", err)
 		}
 	}

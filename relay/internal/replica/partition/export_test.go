@@ -16,9 +16,9 @@ func (p *Partition) Restored() error { return (*machine)(p).OnRestored() }
 
 // LimitQueue sets how many bytes of publish requests may be queued.
 func (p *Partition) LimitQueue(bytes int) {
-	p.publishing.queue.mu.Lock()
-	defer p.publishing.queue.mu.Unlock()
-	p.publishing.queue.limit = bytes
+	p.queue.mu.Lock()
+	defer p.queue.mu.Unlock()
+	p.queue.limit = bytes
 }
 
 // ForgetLast undoes the opening of the last partition, which must have no replica on this node. It is reopened soon.

@@ -27,9 +27,9 @@ type leading struct {
 	p    *Partition
 	term atomic.Uint64 // the leader term in which this node dispatches; 0: it does not lead
 
-	// applying is held while log entries are applied. So a dispatcher starts between two entries: the state that it
-	// reads and the entries that it gets afterwards have no gap and no overlap. It guards dispatcher, writer and
-	// stopJobs.
+	// applying is held while log entries are applied, from machine.Apply to machine.OnApplied. So a dispatcher starts
+	// between two entries: the state that it reads and the entries that it gets afterwards have no gap and no overlap.
+	// It guards dispatcher, writer and stopJobs.
 	applying   sync.Mutex
 	dispatcher state.Dispatcher
 	writer     *outcomeWriter
@@ -58,16 +58,16 @@ func (l *leading) startDispatcher(term uint64) {
 		return
 	default:
 	}
-	if l.paused = l.p.shared.meta.Pauses().Paused(); l.paused {
+	if l.paused = l.p.meta.Pauses().Paused(); l.paused {
 		l.term.Store(term)
 		return
 	}
 	l.writer = newOutcomeWriter(l.p, term)
-	l.dispatcher = l.p.shared.opt.Consumer.StartDispatcher(l.writer, term)
+	l.dispatcher = l.p.opt.Consumer.StartDispatcher(l.writer, term)
 	l.term.Store(term)
-	ctx, cancel := context.WithCancel(l.p.shared.ctx)
+	ctx, cancel := context.WithCancel(l.p.ctx)
 	var worker sync.WaitGroup
-	worker.Go(func() { l.p.shared.opt.Consumer.RunJobs(ctx, l.p) })
+	worker.Go(func() { l.p.opt.Consumer.RunJobs(ctx, l.p) })
 	l.stopJobs = func() { cancel(); worker.Wait() }
 }
 
@@ -109,7 +109,7 @@ func (l *leading) leadsIn(term uint64) bool { return l.p.group.IsLeader() && l.p
 func (l *leading) applyPause() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	term, paused := l.term.Load(), l.p.shared.meta.Pauses().Paused()
+	term, paused := l.term.Load(), l.p.meta.Pauses().Paused()
 	switch {
 	case term == 0 || paused == l.paused:
 	case paused && !l.dispatcherStopped():

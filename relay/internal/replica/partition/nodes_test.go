@@ -120,10 +120,10 @@ func TestPublishIsRepeatedWhenTheLeaderIsLost(t *testing.T) {
 			for i := range accepted {
 				waiting.Go(func() {
 					e := replicatest.Event(id(i))
-					e.Drawn = i%4 != 0
+					e.GeneratedID = i%4 != 0
 					got, err := r.Nodes[cut].Service.Publisher.Accept(r.Context(), []state.NewEvent{e})
 					accepted[i] = err == nil
-					if e.Drawn && peer.CodeOf(err) == relay.CodeOutcomeUnknown || err == nil && got[0].Duplicate {
+					if e.GeneratedID && peer.CodeOf(err) == relay.CodeOutcomeUnknown || err == nil && got[0].Duplicate {
 						r.Errorf("round %d, %s: %+v, %v", round, e.Event.ID, got, err)
 					}
 				})

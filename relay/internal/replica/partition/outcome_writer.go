@@ -81,7 +81,7 @@ func (w *outcomeWriter) Reader() state.Reader { return w.p.group.View() }
 func (w *outcomeWriter) HasLease() bool { return w.p.group.LeaseValid() }
 
 // Partitions returns readers of all partitions, by index.
-func (w *outcomeWriter) Partitions() []state.Reader { return w.p.shared.ReadLocal() }
+func (w *outcomeWriter) Partitions() []state.Reader { return w.p.partitions.ReadLocal() }
 
 // HasPredecessors reports whether there are partitions of older partition sets.
 func (w *outcomeWriter) HasPredecessors() bool { return len(predecessors(w.p)) > 0 }
@@ -89,14 +89,14 @@ func (w *outcomeWriter) HasPredecessors() bool { return len(predecessors(w.p)) >
 // Predecessors returns current readers of the partitions of older sets. A delivery that is sent again here may have to
 // wait for one that was sent again there, which a lagging replica would not know.
 func (w *outcomeWriter) Predecessors() ([]state.Reader, error) {
-	return readLinearizable(w.p.shared.ctx, predecessors(w.p))
+	return readLinearizable(w.p.ctx, predecessors(w.p))
 }
 
 // Deleted reports whether a webhook was deleted, as far as this node knows.
 func (w *outcomeWriter) Deleted(webhook uint32) bool {
-	id, err := state.DeletedWebhookID(w.p.shared.meta.View(), webhook)
+	id, err := state.DeletedWebhookID(w.p.meta.View(), webhook)
 	if err != nil {
-		w.p.shared.opt.Logger.Error("failed to look up a deleted webhook", "error", err)
+		w.p.opt.Logger.Error("failed to look up a deleted webhook", "error", err)
 	}
 	return id != ""
 }
@@ -215,14 +215,14 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 	w.p.outcomes.erasures.strip(batch)
 	w.sentCursor = w.cursor.Load()
 	c := state.RecordOutcomes{
-		Stamp:    w.p.shared.stamp(),
+		Stamp:    w.p.stamp(),
 		Term:     w.term,
 		Cursor:   w.sentCursor,
 		Outcomes: batch,
 		Notices:  w.p.noticesOf(batch),
 		InRuns:   inRuns,
 	}
-	state.Fit(&c, w.p.shared.meta.Format)
+	state.Fit(&c, w.p.meta.Format)
 	data := c.Encode()
 	for {
 		proposal := w.p.group.Propose(data)
@@ -245,7 +245,7 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 func (w *outcomeWriter) mayUseRuns() bool {
 	ctx, cancel := context.WithTimeout(w.ctx, maxBatchWindow)
 	defer cancel()
-	return w.p.shared.meta.UseFormat(ctx, state.Format7) == nil
+	return w.p.meta.UseFormat(ctx, state.Format7) == nil
 }
 
 func overloaded(err error) bool { return errors.Is(err, cluster.ErrOverloaded) }

@@ -25,7 +25,7 @@ type outcomes struct {
 
 // recordAtLeader records outcomes at the partition's leader.
 func (ou *outcomes) recordAtLeader(ctx context.Context, all []*relay.Outcome) error {
-	_, err := peer.AtLeader(ctx, ou.p.shared.peers, ou.p, func() (struct{}, error) { return struct{}{}, ou.recordLocally(ctx, all) },
+	_, err := peer.AtLeader(ctx, ou.p.peers, ou.p, func() (struct{}, error) { return struct{}{}, ou.recordLocally(ctx, all) },
 		peer.MethodRecord, func() []byte { return ou.p.encodeRequest(all) }, peer.NoResult)
 	return err
 }
@@ -34,7 +34,7 @@ func (ou *outcomes) recordLocally(ctx context.Context, all []*relay.Outcome) err
 	ou.building.Lock()
 	defer ou.building.Unlock()
 	ou.erasures.strip(all)
-	now := ou.p.shared.stamp()
+	now := ou.p.stamp()
 	for _, o := range all {
 		ou.correctRetryTime(o, now)
 	}
@@ -72,7 +72,7 @@ func (w *outcomeWriter) RecordLateOutcome(o *relay.Outcome) {
 
 // sendLate records outcomes at the leader. During an election it keeps trying.
 func (ou *outcomes) sendLate(batch []*relay.Outcome) {
-	ctx, cancel := context.WithTimeout(ou.p.shared.ctx, recordTime)
+	ctx, cancel := context.WithTimeout(ou.p.ctx, recordTime)
 	defer cancel()
 	for len(batch) > 0 {
 		err := ou.recordAtLeader(ctx, batch)
@@ -86,7 +86,7 @@ func (ou *outcomes) sendLate(batch []*relay.Outcome) {
 		select {
 		case <-time.After(peer.LeaderRetry):
 		case <-ctx.Done():
-			ou.p.shared.opt.Logger.Warn("failed to record the outcomes of attempts: these deliveries will be repeated", "partition", ou.p.ID, "attempts", len(batch), "error", err)
+			ou.p.opt.Logger.Warn("failed to record the outcomes of attempts: these deliveries will be repeated", "partition", ou.p.ID, "attempts", len(batch), "error", err)
 			return
 		}
 	}

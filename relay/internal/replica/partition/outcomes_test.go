@@ -25,7 +25,7 @@ func TestStopRecordsOutcomesUnderOverload(t *testing.T) {
 		defer s.Close(t)
 		e := replicatest.Event("evt_1", 7)
 		e.Event.Type = "order.held"
-		if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{e}); err != nil {
+		if _, err := s.Enqueue(t.Context(), []state.NewEvent{e}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second) // its delivery is held

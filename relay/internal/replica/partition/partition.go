@@ -42,18 +42,22 @@ func identityAt(placed *relay.Placement, i int) Identity {
 // entries, and feeds the dispatcher while this node leads. Without one it only forwards to other nodes.
 type Partition struct {
 	Identity
-	shared     *Partitions
+	*host
+	partitions *Partitions
 	group      *cluster.Group // nil: no local replica
 	closed     atomic.Bool    // the local replica has applied the command that closes it: it accepts no new events
 	released   atomic.Bool    // the local replica was released, and its state is being deleted
 	leaderHint atomic.Uint32  // position of the probable leader in Placement().Replicas; used without a local replica
 
-	fsm        state.PartitionFSM
-	publishing publishing
-	leading    leading
-	outcomes   outcomes
-	backlog    backlog
-	oldest     oldestPending
+	fsm         state.PartitionFSM
+	sharedCalls *sharedCalls  // forwards events to the leader
+	queue       *publishQueue // admitted events until they are committed; nil: no local replica
+	resultChans sync.Pool     // of chan publishResult, empty
+
+	leading  leading
+	outcomes outcomes
+	backlog  backlog
+	oldest   oldestPending
 
 	stopping sync.Once
 	stop     chan struct{}
@@ -62,9 +66,8 @@ type Partition struct {
 
 // newPartition returns a partition without a local replica.
 func (pa *Partitions) newPartition(id Identity) *Partition {
-	p := &Partition{Identity: id, shared: pa, stop: make(chan struct{})}
-	p.publishing.p = p
-	p.publishing.forwarding = newForwarding(p.publishing.publishAtLeader)
+	p := &Partition{Identity: id, host: &pa.host, partitions: pa, stop: make(chan struct{})}
+	p.sharedCalls = newSharedCalls(p.callLeader)
 	p.leading = leading{p: p, mu: peer.NewMutex()}
 	p.outcomes = outcomes{p: p, building: peer.NewMutex(), sending: peer.NewMutex()}
 	return p
@@ -72,9 +75,9 @@ func (pa *Partitions) newPartition(id Identity) *Partition {
 
 // start opens the local replica. It can lead only after watch.
 func (p *Partition) start() error {
-	p.publishing.init()
+	p.queue = newPublishQueue(p.opt.Clock.Now)
 	p.leading.applying.Lock()
-	group, err := p.shared.opt.Node.StartGroupOf(p.ID, (*machine)(p), p.founders())
+	group, err := p.opt.Node.StartGroupOf(p.ID, (*machine)(p), p.founders())
 	p.group = group
 	if err == nil {
 		err = p.load()
@@ -83,7 +86,7 @@ func (p *Partition) start() error {
 	if err != nil {
 		return fmt.Errorf("start partition %d: %w", p.ID, err)
 	}
-	p.wg.Go(func() { commitLoop(p.publishing.queue, p.publishing.commit, p.stop) })
+	p.wg.Go(func() { commitLoop(p.queue, p.commit, p.stop) })
 	return nil
 }
 
@@ -99,9 +102,9 @@ func (p *Partition) watch() {
 // one of which adds this node.
 func (p *Partition) founders() []string {
 	if p.Set == 0 {
-		return p.shared.opt.Voters
+		return p.opt.Voters
 	}
-	if voters := p.Placement().Voters; slices.Contains(voters, p.shared.opt.Node.ServerID()) {
+	if voters := p.Placement().Voters; slices.Contains(voters, p.opt.Node.ServerID()) {
 		return voters
 	}
 	return nil
@@ -115,7 +118,7 @@ func (p *Partition) load() error {
 	}
 	p.closed.Store(closed != nil)
 	p.oldest.searchFrom(0)
-	return p.backlog.load(p.group.View(), p.shared.opt.Registry, p.shared.opt.Clock.Now())
+	return p.backlog.load(p.group.View(), p.opt.Registry, p.opt.Clock.Now())
 }
 
 func (p *Partition) close() {
@@ -137,12 +140,15 @@ func (p *Partition) IsClosed() bool { return p.closed.Load() }
 
 // Load returns the number of pending deliveries, and how many events and outcomes there were recently.
 func (p *Partition) Load() (pending int, recent uint64) {
-	return p.backlog.total(), p.backlog.recentActivity(p.shared.opt.Clock.Now())
+	return p.backlog.total(), p.backlog.recentActivity(p.opt.Clock.Now())
 }
+
+// isDropped reports whether the partition was removed from the placement, because it had no data left.
+func (p *Partition) isDropped() bool { return p.Index < p.meta.Members.Placement().DroppedCount }
 
 // Placement returns the partition's current row of the placement. It is empty if the partition was dropped.
 func (p *Partition) Placement() *relay.PartitionPlacement {
-	now := p.shared.meta.Members.Placement()
+	now := p.meta.Members.Placement()
 	if p.Index < now.DroppedCount {
 		return &relay.PartitionPlacement{}
 	}
@@ -152,7 +158,7 @@ func (p *Partition) Placement() *relay.PartitionPlacement {
 // IsLocal reports whether the local replica can be read: it leads, or it votes and stays on this node. Any other
 // replica may be far behind.
 func (p *Partition) IsLocal() bool {
-	return p.Leads() || p.group != nil && slices.Contains(p.Placement().Replicas, p.shared.peers.Self()) && metadata.Votes(p.group)
+	return p.Leads() || p.group != nil && slices.Contains(p.Placement().Replicas, p.peers.Self()) && metadata.Votes(p.group)
 }
 
 // Leader returns the node that leads the partition. Without a local replica it is a guess: the last known or the
@@ -174,7 +180,7 @@ func (p *Partition) ForgetLeader() { p.leaderHint.Add(1) }
 // CatchUp waits until the local replica has applied everything that was committed before the call. This also applies to
 // the leader, because other replicas may apply an entry first.
 func (p *Partition) CatchUp(ctx context.Context) error {
-	return p.shared.peers.CatchUp(ctx, p, p.group, peer.MethodReadIndex, p.encodeRequest)
+	return p.peers.CatchUp(ctx, p, p.group, peer.MethodReadIndex, p.encodeRequest)
 }
 
 // Export opens a copy of the local replica.
@@ -191,7 +197,7 @@ func (p *Partition) Propose(ctx context.Context, data []byte) (*state.Result, er
 	if p.group == nil { // this node should have a replica, but has not opened it yet
 		return nil, peer.ErrNoLeader
 	}
-	data, err := p.shared.meta.CheckCommand(ctx, state.CheckPartition, data)
+	data, err := p.meta.CheckCommand(ctx, state.CheckPartition, data)
 	if err != nil {
 		return nil, err
 	}
@@ -204,11 +210,11 @@ func (p *Partition) Propose(ctx context.Context, data []byte) (*state.Result, er
 
 // ProposeAtLeader commits a command at the partition's leader and returns how many deliveries it sent again.
 func (p *Partition) ProposeAtLeader(ctx context.Context, command []byte) (int, error) {
-	command, err := p.shared.meta.CheckCommand(ctx, state.CheckPartition, command)
+	command, err := p.meta.CheckCommand(ctx, state.CheckPartition, command)
 	if err != nil {
 		return 0, err
 	}
-	return peer.AtLeader(ctx, p.shared.peers, p, func() (int, error) {
+	return peer.AtLeader(ctx, p.peers, p, func() (int, error) {
 		result, err := p.Propose(ctx, command)
 		if err != nil {
 			return 0, err
@@ -230,7 +236,8 @@ func (p *Partition) encodeRequest(v any) []byte {
 // machine applies the partition's entries. It implements cluster.StateMachine.
 type machine Partition
 
-// Apply applies committed entries to the state.
+// Apply applies committed entries to the state. Unless it fails, it returns with leading.applying locked. The cluster
+// package then writes the batch and calls OnApplied, which unlocks it.
 func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error) {
 	m.leading.applying.Lock()
 	results := make([]any, len(entries))
@@ -245,29 +252,29 @@ func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error
 	return results, nil
 }
 
-// OnApplied passes the effects of entries on, after they were written.
+// OnApplied passes the effects of entries on, after they were written. It unlocks leading.applying, which Apply locked.
 func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
 	defer m.leading.applying.Unlock()
-	for _, r := range results {
-		if e := r.(*state.Result).Erased; e != nil {
-			m.outcomes.erasures.add(e.Event.Sequence, m.shared.opt.Clock.Now())
+	for _, result := range results {
+		r := result.(*state.Result)
+		if r.Erased != nil {
+			m.outcomes.erasures.add(r.Erased.Event.Sequence, m.opt.Clock.Now())
 		}
-		if r.(*state.Result).Replayed > 0 {
-			m.oldest.searchFrom(r.(*state.Result).FirstReplayed)
+		if r.Replayed > 0 {
+			m.oldest.searchFrom(r.FirstReplayed)
 		}
-		if r.(*state.Result).Closed {
+		if r.Closed {
 			m.closed.Store(true)
 		}
 	}
-	m.shared.opt.Consumer.OnApplied()
+	m.opt.Consumer.OnApplied()
 	for _, r := range results {
-		m.backlog.applied(r.(*state.Result), m.shared.opt.Registry, m.shared.opt.Clock.Now())
+		m.backlog.applied(r.(*state.Result), m.opt.Registry, m.opt.Clock.Now())
 	}
-	if m.leading.dispatcher == nil {
-		return
-	}
-	for _, r := range results {
-		m.leading.dispatcher.Applied(r.(*state.Result))
+	if dispatcher := m.leading.dispatcher; dispatcher != nil {
+		for _, r := range results {
+			dispatcher.Applied(r.(*state.Result))
+		}
 	}
 }
 
@@ -276,6 +283,6 @@ func (m *machine) OnRestored() error {
 	m.leading.applying.Lock()
 	defer m.leading.applying.Unlock()
 	m.fsm.Reset()
-	m.shared.opt.Consumer.OnApplied() // the restored state has more data, and the next entry may be long in coming
+	m.opt.Consumer.OnApplied() // the restored state has more data, and the next entry may be long in coming
 	return (*Partition)(m).load()
 }

@@ -1,6 +1,9 @@
 // Package partition accepts events, and stores them and the outcomes of their deliveries in partitions. Each partition
 // is a raft group on some of the nodes; this package gives access to all of them from any node.
 //
+// A published event takes these steps, each in the file of its name: accept, route to a partition, forward to its
+// leader, admit, match webhooks, enqueue, commit.
+//
 // Guarantees: Publisher.Accept returns without an error only for events that are committed and applied. An outcome
 // takes effect only in the leader term of its dispatcher.
 package partition
@@ -27,22 +30,26 @@ type Options struct {
 	metadata.Options // those of the metadata group
 	Metadata         *metadata.Group
 	Disk             *Disk
-	// Resolve selects the webhooks of new events and writes them into Event.Targets, with intake.ResolveTargets. It runs
-	// on the node that proposes the events. Its error, a *relay.Error, rejects them.
-	Resolve    func(events []state.NewEvent) error
-	Consumer   Consumer
-	Retention  func() time.Duration // may change at any time
-	MaxBacklog int                  // pending deliveries of a partition, over all tenants; 0: no limit
+	Consumer         Consumer
+	Retention        func() time.Duration // may change at any time
+	MaxBacklog       int                  // pending deliveries of a partition, over all tenants; 0: no limit
 	// Committed is called after each commit of published events, with the time that it took; nil: nothing is.
 	Committed func(took time.Duration)
 }
 
-// Partitions has all partitions of the cluster, with or without a replica on this node.
-type Partitions struct {
+// host is the node on which the partitions run.
+type host struct {
 	opt   Options
 	meta  *metadata.Group
 	peers *peer.Transport
 	ctx   context.Context // ends when this node stops
+}
+
+func (h *host) stamp() int64 { return h.opt.Clock.Now().UnixMilli() }
+
+// Partitions has all partitions of the cluster, with or without a replica on this node.
+type Partitions struct {
+	host
 	// all are ordered by index, without gaps. It is nil until the metadata group has caught up. Only Open and then the
 	// loop that calls Sync, Add and Release store it.
 	all         atomic.Pointer[[]*Partition]
@@ -53,10 +60,7 @@ type Partitions struct {
 // New returns the partitions of a node that stops when ctx ends. There are none before Open.
 func New(ctx context.Context, opt Options) *Partitions {
 	return &Partitions{
-		opt:         opt,
-		meta:        opt.Metadata,
-		peers:       opt.Metadata.Peers,
-		ctx:         ctx,
+		host:        host{opt: opt, meta: opt.Metadata, peers: opt.Metadata.Peers, ctx: ctx},
 		searchSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)),
 	}
 }
@@ -158,7 +162,7 @@ func (pa *Partitions) Complete() []*Partition {
 
 // predecessors returns the partitions of sets that are older than that of p.
 func predecessors(p *Partition) []*Partition {
-	all := p.shared.All()
+	all := p.partitions.All()
 	return all[:max(0, slices.IndexFunc(all, func(other *Partition) bool { return other.Set == p.Set }))]
 }
 
@@ -200,8 +204,6 @@ func (pa *Partitions) PollUntil(ctx context.Context, done func() bool) bool {
 	}
 	return false // the node is stopping and must read nothing more
 }
-
-func (pa *Partitions) stamp() int64 { return pa.opt.Clock.Now().UnixMilli() }
 
 // LatestEvent returns the time of the latest event in the replicas of this node, in unix ms.
 func (pa *Partitions) LatestEvent() (latest int64, err error) {

@@ -150,9 +150,9 @@ func (b *backlog) recentActivity(now time.Time) uint64 {
 	return uint64(b.activity.count(now))
 }
 
-// admit returns an error if a tenant's events, which go to n webhooks in total, exceed the limit. If nothing is
+// checkLimit returns an error if a tenant's events, which go to n webhooks in total, exceed the limit. If nothing is
 // pending, they are accepted however many there are, because waiting would not help.
-func (b *backlog) admit(tenant uint32, n, limit int, now time.Time) *relay.Error {
+func (b *backlog) checkLimit(tenant uint32, n, limit int, now time.Time) *relay.Error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	s := b.tenants[tenant]

@@ -21,7 +21,7 @@ func TestBacklogRetryAfterMatchesItsSpeed(t *testing.T) {
 		want     int
 	}{{1, 0, 0, 0}, {1, 10, 2000, 0}, {1, 100, 1905, 10}, {2, 100, 1005, 10}, {1, 1, 0, 181}} {
 		got := 0
-		if err := b.admit(c.tenant, c.n, c.limit, now); err != nil {
+		if err := b.checkLimit(c.tenant, c.n, c.limit, now); err != nil {
 			got = err.RetryAfter
 		}
 		if got != c.want {
@@ -29,7 +29,7 @@ func TestBacklogRetryAfterMatchesItsSpeed(t *testing.T) {
 		}
 	}
 	now = now.Add(24 * time.Hour)
-	if err := b.admit(1, 1, 0, now); err.RetryAfter != maxBacklogRetryAfter {
+	if err := b.checkLimit(1, 1, 0, now); err.RetryAfter != maxBacklogRetryAfter {
 		t.Errorf("while nothing is delivered, Retry-After is %d s", err.RetryAfter)
 	}
 }
@@ -51,14 +51,14 @@ func TestBacklogDropsDeletedWebhooks(t *testing.T) {
 func TestEmptyBacklogAcceptsALargeRequest(t *testing.T) {
 	b := backlog{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
 	now := time.Unix(1_800_000_000, 0)
-	if err := b.admit(1, 600, 1000, now); err != nil {
+	if err := b.checkLimit(1, 600, 1000, now); err != nil {
 		t.Errorf("600 of 1000, and nothing is pending: %v", err)
 	}
-	if err := b.admit(1, 1, 0, now); err == nil {
+	if err := b.checkLimit(1, 1, 0, now); err == nil {
 		t.Error("accepted although the disk is full")
 	}
 	b.add(2, 2, 1, now)
-	if err := b.admit(1, 600, 1000, now); err == nil {
+	if err := b.checkLimit(1, 600, 1000, now); err == nil {
 		t.Error("accepted although another tenant has pending deliveries")
 	}
 }

@@ -46,8 +46,8 @@ func newPublishQueue(now func() time.Time) *publishQueue {
 // memory returns how many bytes the request needs in the queue.
 func (p *publishRequest) memory() int { return p.size + publishOverhead }
 
-// enqueue adds all parts of a tenant's request, or none.
-func (q *publishQueue) enqueue(tenant uint32, parts []*publishRequest) *relay.Error {
+// push adds all parts of a tenant's request, or none.
+func (q *publishQueue) push(tenant uint32, parts []*publishRequest) *relay.Error {
 	size := 0
 	for _, p := range parts {
 		size += p.memory()

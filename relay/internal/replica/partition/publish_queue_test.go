@@ -23,7 +23,7 @@ func TestFloodingTenantsShareTheQueue(t *testing.T) {
 		for going := n; going > 0; {
 			going = 0
 			for tenant := range uint32(n) {
-				if q.enqueue(tenant+1, waiting(64<<10)) == nil {
+				if q.push(tenant+1, waiting(64<<10)) == nil {
 					going++
 				}
 			}
@@ -34,7 +34,7 @@ func TestFloodingTenantsShareTheQueue(t *testing.T) {
 				t.Errorf("store %d of %d flooding ones has %d bytes queued, an equal part is %d", tenant+1, n, queued, fair)
 			}
 		}
-		if err := q.enqueue(99, waiting(64<<10)); err != nil {
+		if err := q.push(99, waiting(64<<10)); err != nil {
 			t.Errorf("beside %d flooding tenants another one is rejected: %v", n, err)
 		}
 		if q.requests.TotalSize() > q.limit {
@@ -47,12 +47,12 @@ func TestFloodingTenantsShareTheQueue(t *testing.T) {
 func TestTenantsTakeTurns(t *testing.T) {
 	q := newPublishQueue(time.Now)
 	for range 1000 {
-		if err := q.enqueue(1, waiting(8<<10)); err != nil {
+		if err := q.push(1, waiting(8<<10)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	alone := waiting(64 << 10)
-	if err := q.enqueue(2, alone); err != nil {
+	if err := q.push(2, alone); err != nil {
 		t.Fatal(err)
 	}
 	total := 0
@@ -81,7 +81,7 @@ func TestRetryAfterIsAccurate(t *testing.T) {
 	q.limit = 40 << 20
 	fill := func(tenant uint32) (err *relay.Error) {
 		for err == nil {
-			err = q.enqueue(tenant, waiting(64<<10))
+			err = q.push(tenant, waiting(64<<10))
 		}
 		return err
 	}
@@ -100,7 +100,7 @@ func TestRetryAfterIsAccurate(t *testing.T) {
 		t.Errorf("Retry-After is %d s, but the queued %d bytes take %.1f s", err.RetryAfter, q.requests.SizeOf(2), alone)
 	}
 	drain(err.RetryAfter)
-	if err := q.enqueue(2, waiting(64<<10)); err != nil {
+	if err := q.push(2, waiting(64<<10)); err != nil {
 		t.Errorf("rejected again after that time: %v", err)
 	}
 	now = now.Add(time.Hour)
@@ -126,7 +126,7 @@ func TestGatherEndsWithEnoughEventsOrPatience(t *testing.T) {
 			publisher.Go(func() {
 				for range 4 {
 					time.Sleep(time.Millisecond)
-					_ = q.enqueue(1, []*publishRequest{{events: make([]state.NewEvent, c.events), size: c.size}})
+					_ = q.push(1, []*publishRequest{{events: make([]state.NewEvent, c.events), size: c.size}})
 				}
 			})
 			q.gather(6, 10*time.Millisecond, nil)

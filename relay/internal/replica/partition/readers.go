@@ -87,12 +87,12 @@ func (r remote) Scan(lower, upper []byte, reverse bool, fn func(key, value []byt
 }
 
 func (r remote) request(method uint8, here func(localReader, context.Context, []byte) ([]byte, error), request []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(r.p.shared.ctx, peer.ReadTimeout)
+	ctx, cancel := context.WithTimeout(r.p.ctx, peer.ReadTimeout)
 	defer cancel()
 	if r.node != "" {
-		return r.p.shared.peers.Call(ctx, r.node, peer.MethodReadLocal, append([]byte{byte(r.p.Index), method}, request...))
+		return r.p.peers.Call(ctx, r.node, peer.MethodReadLocal, append([]byte{byte(r.p.Index), method}, request...))
 	}
-	return peer.AtLeader(ctx, r.p.shared.peers, r.p, func() ([]byte, error) {
+	return peer.AtLeader(ctx, r.p.peers, r.p, func() ([]byte, error) {
 		if r.p.group == nil {
 			return nil, peer.ErrNoLeader // this node should have a replica, but has not opened it yet
 		}

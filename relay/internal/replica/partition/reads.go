@@ -14,13 +14,15 @@ import (
 
 // Events reads committed events and their deliveries, and sends them again. It implements api.EventStore.
 type Events struct {
+	*host
 	partitions *Partitions
 	peerCounts *peer.Cache[[]partitionCounts]
 }
 
 // NewEvents returns the events of all partitions.
-func NewEvents(s *Partitions) *Events {
-	return &Events{s, peer.NewCache[[]partitionCounts](s.peers, peer.MethodDeliveryCounts)}
+func NewEvents(partitions *Partitions) *Events {
+	peerCounts := peer.NewCache[[]partitionCounts](partitions.peers, peer.MethodDeliveryCounts)
+	return &Events{&partitions.host, partitions, peerCounts}
 }
 
 // ReadLinearizable returns readers of all partitions, by index, with everything that was committed before the call. An
@@ -62,7 +64,7 @@ func (e *Events) FindEvent(
 		for _, partitions := range searchOrder(all, tenant, orderingKey, id) {
 			found := openReaders(ctx, partitions)
 			for i, s := range found {
-				if s.reader == nil || e.partitions.ctx.Err() != nil {
+				if s.reader == nil || e.ctx.Err() != nil {
 					continue
 				}
 				if ok, err := find(s.Index, s.reader); ok || err != nil {
@@ -105,7 +107,7 @@ func searchOrder(all []*Partition, tenant uint32, orderingKey, id string) (order
 // this node has opened it. All partitions of the old set are closed before, so any one of them that was read from its
 // leader can tell.
 func (e *Events) setChanged(ctx context.Context, set uint32, found []partitionRead) (bool, error) {
-	if e.partitions.ctx.Err() != nil {
+	if e.ctx.Err() != nil {
 		return false, peer.ErrNoLeader // the service is closing and must read nothing more
 	}
 	i := slices.IndexFunc(found, func(s partitionRead) bool { return s.Set == set && !s.stale })
@@ -116,10 +118,10 @@ func (e *Events) setChanged(ctx context.Context, set uint32, found []partitionRe
 	if err != nil || closed == nil {
 		return false, err
 	}
-	if err := e.partitions.meta.CatchUp(ctx); err != nil {
+	if err := e.meta.CatchUp(ctx); err != nil {
 		return false, err
 	}
-	placed, err := state.LoadPlacement(e.partitions.meta.View())
+	placed, err := state.LoadPlacement(e.meta.View())
 	if err != nil || placed.PartitionSet == set {
 		return false, err // the new set is not active yet
 	}

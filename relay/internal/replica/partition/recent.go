@@ -1,7 +1,6 @@
 package partition
 
 import (
-	"errors"
 	"hash/maphash"
 	"slices"
 	"sync"
@@ -11,13 +10,15 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// maxRecent is how many ids a node remembers.
-const maxRecent = 1 << 16
+// recentSlots is the size of the cache of recent ids.
+const recentSlots = 1 << 16
 
 // recentIDs remembers which ordering keys recently accepted ids were used with. An id must be unique within its tenant,
 // but a partition knows only its own ordering keys. So each node remembers what it accepted for clients and as a
-// leader. This is a cache: after a restart, or between nodes that share no publish, an id can still be accepted twice.
-// Generated ids are unique and not included.
+// leader. Generated ids are unique and not included.
+//
+// The check is best effort. The hash of an id selects its only slot, so any later id may replace it, long before all
+// slots are in use. An id can also be accepted twice after a restart, or on nodes that share no publish.
 type recentIDs struct {
 	seed maphash.Seed
 	mu   sync.Mutex
@@ -31,102 +32,64 @@ type recentID struct {
 }
 
 func newRecentIDs() *recentIDs {
-	return &recentIDs{seed: maphash.MakeSeed(), all: make([]recentID, maxRecent)}
+	return &recentIDs{seed: maphash.MakeSeed(), all: make([]recentID, recentSlots)}
 }
 
 // find returns the slot of an event's id, and the hashes of its id and ordering key.
 func (r *recentIDs) find(e *relay.Event) (slot *recentID, id, orderingKey uint64) {
 	// Equal ids of different tenants get different hashes.
 	id = maphash.String(r.seed, e.ID) + uint64(e.Store)*0x9e3779b97f4a7c15
-	return &r.all[id%maxRecent], id, maphash.String(r.seed, e.OrderingKey)
+	return &r.all[id%recentSlots], id, maphash.String(r.seed, e.OrderingKey)
 }
 
-// clashes returns conflicts for the events whose id belongs to an event with another ordering key. The other results
+// conflicts returns conflicts for the events whose id belongs to an event with another ordering key. The other results
 // are empty. It returns nil if there is no conflict.
-func (r *recentIDs) clashes(events []state.NewEvent, now time.Time) (answers []state.Accepted) {
+func (r *recentIDs) conflicts(events []state.NewEvent, now time.Time) (results []state.Accepted) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	clash := func(i int, sequence uint64) {
-		if answers == nil {
-			answers = make([]state.Accepted, len(events))
+	conflict := func(i int, sequence uint64) {
+		if results == nil {
+			results = make([]state.Accepted, len(events))
 		}
-		answers[i] = state.Accepted{Sequence: sequence, Conflict: true}
+		results[i] = state.Accepted{Sequence: sequence, Conflict: true}
 	}
 	for i := range events {
-		if events[i].Drawn {
+		if events[i].GeneratedID {
 			continue
 		}
-		if p, id, key := r.find(events[i].Event); p.id == id && p.orderingKey != key && now.Unix() < p.until {
-			clash(i, p.sequence)
+		slot, id, key := r.find(events[i].Event)
+		if slot.id == id && slot.orderingKey != key && now.Unix() < slot.until {
+			conflict(i, slot.sequence)
 		}
 	}
 	first := events[0].Event.OrderingKey
 	if !slices.ContainsFunc(events, func(n state.NewEvent) bool { return n.Event.OrderingKey != first }) {
-		return answers
+		return results
 	}
 	keys := make(map[string]string, len(events)) // ordering keys in this request, by id
 	for i := range events {
 		e := events[i].Event
-		if answers != nil && answers[i].Conflict {
+		if results != nil && results[i].Conflict {
 			continue // a rejected event does not use the id
 		}
 		if key, given := keys[e.ID]; given && key != e.OrderingKey {
-			clash(i, 1) // the other event has no sequence yet
+			conflict(i, 1) // the other event has no sequence yet
 		} else {
 			keys[e.ID] = e.OrderingKey
 		}
 	}
-	return answers
+	return results
 }
 
 // remember stores the ids of events that were accepted, now or earlier. Conflicts are not stored, because their id may
 // belong to another ordering key.
-func (r *recentIDs) remember(events []state.NewEvent, answers []state.Accepted, until time.Time) {
+func (r *recentIDs) remember(events []state.NewEvent, results []state.Accepted, until time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for i, a := range answers {
-		if a.Sequence != 0 && !a.Conflict && !events[i].Drawn {
-			p, id, key := r.find(events[i].Event)
-			*p = recentID{id, key, a.Sequence, until.Unix()}
+	for i, a := range results {
+		if a.Known() && !a.Conflict && !events[i].GeneratedID {
+			slot, id, key := r.find(events[i].Event)
+			*slot = recentID{id, key, a.Sequence, until.Unix()}
 		}
 	}
-}
-
-// acceptUnique calls accept for all events except those with a conflicting id, which get the same result as a partition
-// returns for a conflict.
-func (pu *Publisher) acceptUnique(events []state.NewEvent, accept func([]state.NewEvent) ([]state.Accepted, error)) ([]state.Accepted, error) {
-	now := pu.partitions.opt.Clock.Now()
-	until := now.Add(pu.partitions.opt.Retention())
-	answers := pu.recent.clashes(events, now)
-	if answers == nil {
-		accepted, err := accept(events)
-		pu.recent.remember(events, accepted, until)
-		return accepted, err
-	}
-	var left subBatch
-	for i := range events {
-		if !answers[i].Conflict {
-			left.add(events[i], i)
-		}
-	}
-	if len(left.events) == 0 {
-		return answers, nil
-	}
-	accepted, err := accept(left.events)
-	pu.recent.remember(left.events, accepted, until)
-	var partial *relay.PartialError
-	if err != nil && !errors.As(err, &partial) {
-		return nil, err
-	}
-	for i, position := range left.positions {
-		answers[position] = accepted[i]
-	}
-	if partial == nil {
-		return answers, nil
-	}
-	errs := make([]error, len(events))
-	for i, position := range left.positions {
-		errs[position] = partial.Errs[i]
-	}
-	return answers, &relay.PartialError{Errs: errs}
 }

@@ -14,9 +14,9 @@ import (
 // apply.
 func (e *Events) Resend(ctx context.Context, w *relay.Webhook, partition int, sequence uint64, asAccepted bool) (int, error) {
 	c := state.Resend{
-		Stamp:      e.partitions.stamp(),
+		Stamp:      e.stamp(),
 		Webhook:    w.Ordinal,
-		Revision:   e.partitions.opt.Registry.Revision(w.Ordinal),
+		Revision:   e.opt.Registry.Revision(w.Ordinal),
 		AsAccepted: asAccepted,
 		Sequences:  []uint64{sequence},
 	}
@@ -33,14 +33,14 @@ const replayChunk = 500
 // Replay sends dead letters of a webhook again and returns how many. The webhook's current settings apply or, if
 // asAccepted is set, those at the time when the event was accepted.
 func (e *Events) Replay(ctx context.Context, w *relay.Webhook, failures []string, asAccepted bool) (int, error) {
-	total, revision := 0, e.partitions.opt.Registry.Revision(w.Ordinal)
+	total, revision := 0, e.opt.Registry.Revision(w.Ordinal)
 	if asAccepted {
 		revision = 0
 	}
 	for len(failures) > 0 {
 		n := min(replayChunk, len(failures))
 		for _, p := range e.partitions.Started() {
-			c := state.Replay{Stamp: e.partitions.stamp(), Webhook: w.Ordinal, Failures: failures[:n], Revision: revision}
+			c := state.Replay{Stamp: e.stamp(), Webhook: w.Ordinal, Failures: failures[:n], Revision: revision}
 			replayed, err := p.ProposeAtLeader(ctx, c.Encode())
 			if err != nil {
 				return total, err

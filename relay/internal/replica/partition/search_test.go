@@ -86,7 +86,7 @@ func fillSearch(b *testing.B, s *replicatest.Instance) {
 			batch[i].Event.Type = types[n%len(types)].Name
 			n++
 		}
-		if _, err := s.Service.Publisher.Accept(context.Background(), batch); err != nil {
+		if _, err := s.Enqueue(context.Background(), batch); err != nil {
 			b.Fatal(err)
 		}
 	}

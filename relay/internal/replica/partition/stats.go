@@ -26,11 +26,11 @@ func (pa *Partitions) Stats() Stats {
 		if p.group == nil {
 			continue
 		}
-		p.publishing.queue.mu.Lock()
-		all.QueueBytes += p.publishing.queue.requests.TotalSize()
-		all.QueueTenants += p.publishing.queue.requests.Tenants()
-		all.RefusedQueue += p.publishing.queue.rejected
-		p.publishing.queue.mu.Unlock()
+		p.queue.mu.Lock()
+		all.QueueBytes += p.queue.requests.TotalSize()
+		all.QueueTenants += p.queue.requests.Tenants()
+		all.RefusedQueue += p.queue.rejected
+		p.queue.mu.Unlock()
 		if p.Leads() {
 			all.Backlog += p.backlog.total() // each partition is counted once, by its leader
 			at, err := p.OldestPending()

@@ -30,7 +30,7 @@ func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event)
 	}
 	for len(events) > 0 {
 		n := min(entryEvents/4, len(events))
-		if _, err := p.publishing.accept(ctx, 0, events[:n]); err != nil {
+		if _, err := p.Enqueue(ctx, systemTenant, events[:n]); err != nil {
 			return err
 		}
 		events = events[n:]

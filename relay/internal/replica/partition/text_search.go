@@ -55,10 +55,10 @@ func isBusy() bool {
 
 // FindText implements state.TextFinder.
 func (l localReader) FindText(q *state.Search, before uint64) (*state.TextMatches, error) {
-	slots := l.p.shared.searchSlots
+	slots := l.p.partitions.searchSlots
 	select {
 	case slots <- struct{}{}:
-	case <-l.p.shared.ctx.Done():
+	case <-l.p.ctx.Done():
 		return nil, peer.ErrNoLeader
 	}
 	defer func() { <-slots }()
@@ -79,15 +79,15 @@ func (r remote) FindText(q *state.Search, before uint64) (*state.TextMatches, er
 	node := r.node
 	if node == "" {
 		var ok bool
-		if node, ok = r.p.Leader(); !ok || node == r.p.shared.peers.Self() {
+		if node, ok = r.p.Leader(); !ok || node == r.p.peers.Self() {
 			return nil, nil
 		}
 	}
 	part := *q
 	part.Budget = min(part.Budget, remoteBudget)
-	ctx, cancel := context.WithTimeout(r.p.shared.ctx, peer.ReadTimeout)
+	ctx, cancel := context.WithTimeout(r.p.ctx, peer.ReadTimeout)
 	defer cancel()
-	answer, err := r.p.shared.peers.Call(ctx, node, peer.MethodFindText, r.p.encodeRequest(textRequest{part, before, r.node != ""}))
+	answer, err := r.p.peers.Call(ctx, node, peer.MethodFindText, r.p.encodeRequest(textRequest{part, before, r.node != ""}))
 	if err != nil {
 		return nil, nil
 	}

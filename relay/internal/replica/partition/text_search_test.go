@@ -85,7 +85,7 @@ func BenchmarkTextSearch(b *testing.B) {
 			batch[j] = replicatest.Event(fmt.Sprintf("evt_%032d", i+j), 1)
 			batch[j].Event.Data = all[i+j]
 		}
-		if _, err := s.Service.Publisher.Accept(context.Background(), batch); err != nil {
+		if _, err := s.Enqueue(context.Background(), batch); err != nil {
 			b.Fatal(err)
 		}
 	}

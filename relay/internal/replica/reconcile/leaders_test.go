@@ -33,8 +33,8 @@ func TestEveryNodeLeadsPartitions(t *testing.T) {
 		})
 		n := r.Nodes["n1"].Service
 		for i := range 1000 {
-			if id := fmt.Sprint("evt_", i); n.Publisher.IsLocal(1, id) && !n.Partitions.Started()[relay.Partition(1, "", id, 4)].Leads() {
-				r.Fatalf("IsLocal is true for %s, but another node leads its partition", id)
+			if id := fmt.Sprint("evt_", i); n.Publisher.PrefersID(1, id) && !n.Partitions.Started()[relay.Partition(1, "", id, 4)].Leads() {
+				r.Fatalf("PrefersID is true for %s, but another node leads its partition", id)
 			}
 		}
 	})

@@ -182,7 +182,6 @@ func (c *Cluster) Join(name string) {
 				c.Errorf("%s: fatal: %v", name, err)
 			}
 		}
-		opt.Resolve = n.Match
 		c.change(opt)
 	})
 	c.mu.Lock()

@@ -3,6 +3,7 @@ package replicatest
 import (
 	"context"
 	"crypto/sha256"
+	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
@@ -17,6 +18,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -87,7 +89,6 @@ func (i *Instance) Open(t testing.TB, change func(*replica.Options, *replica.Con
 		Logger:    slog.New(slog.DiscardHandler),
 		Clock:     clock.New(nil),
 		FreeDisk:  func() (uint64, uint64, error) { return 1, 1, nil },
-		Resolve:   func([]state.NewEvent) error { return nil },
 	}
 	using := replica.Consumers{Deliveries: i, Quotas: i, OnApplied: func() {}}
 	change(&opt, &using)
@@ -100,14 +101,25 @@ func (i *Instance) Open(t testing.TB, change func(*replica.Options, *replica.Con
 	}
 }
 
-// Accept publishes events. Like a client, it tries again if the node accepted nothing because the machine had stalled.
+// Enqueue commits a tenant's events with the Targets that they have, whichever webhooks subscribe to them. This node must
+// lead their partition, which is that of the first event.
+func (i *Instance) Enqueue(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
+	active, first := i.Service.Partitions.Active(), events[0].Event
+	if len(active) == 0 {
+		return nil, peer.ErrNoLeader
+	}
+	p := active[relay.Partition(first.Store, first.OrderingKey, first.ID, len(active))]
+	return p.Enqueue(ctx, first.Store, events)
+}
+
+// Accept calls Enqueue. Like a client, it tries again if the node accepted nothing because the machine had stalled.
 func (i *Instance) Accept(t testing.TB, events []state.NewEvent) {
 	t.Helper()
 	Eventually(t, func() bool {
-		_, err := i.Service.Publisher.Accept(context.Background(), events)
+		_, err := i.Enqueue(context.Background(), events)
 		if e, ok := relay.AsError(err); ok {
 			switch e.Code {
-			case relay.CodeMetaUnavailable, relay.CodeUnavailable, relay.CodeOverloaded:
+			case relay.CodeUnavailable, relay.CodeOverloaded:
 				return false
 			}
 		}
@@ -118,12 +130,13 @@ func (i *Instance) Accept(t testing.TB, events []state.NewEvent) {
 	})
 }
 
-// Match addresses events to the webhooks that subscribe to them. It is meant for replica.Options.Resolve.
-func (i *Instance) Match(events []state.NewEvent) error {
-	for _, e := range events {
-		e.Event.Targets = i.Registry.Match(nil, e.Event.Store, e.Event.Type, nil, e.Event.Customer)
+// Subscribe adds webhooks of tenant 1 for an event pattern. They exist only in this node's memory, until it stops.
+func (i *Instance) Subscribe(pattern string, ordinals ...uint32) {
+	for _, ordinal := range ordinals {
+		w := NewWebhook(fmt.Sprint("subscriber_", ordinal))
+		w.Ordinal, w.Revision, w.Events = ordinal, 1, []string{pattern}
+		i.Registry.Put(w)
 	}
-	return nil
 }
 
 // StartDispatcher implements replica.Deliveries.
@@ -201,7 +214,8 @@ func Eventually(t testing.TB, done func() bool) {
 	t.Fatal("the condition was not met within two minutes")
 }
 
-// Event returns a new event of tenant 1 for the given webhooks.
+// Event returns a new event of tenant 1 with the given targets. Enqueue keeps them. Publisher.Accept replaces them with
+// the webhooks that subscribe to the event.
 func Event(id string, targets ...uint32) state.NewEvent {
 	n := state.NewEvent{Event: &relay.Event{Store: 1, ID: id, Type: "order.created", CreatedAt: 1, Data: []byte(`{"n":1}`)}, Digest: [16]byte(sha256.New().Sum(nil)[:16])}
 	for _, w := range targets {

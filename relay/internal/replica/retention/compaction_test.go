@@ -46,8 +46,9 @@ func TestDiskIsCheckedDuringACompaction(t *testing.T) {
 		})
 		defer s.Close(t)
 		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
+		s.Subscribe("*", 1)
 		publish := func(id string) error {
-			_, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{replicatest.Event(id, 1)})
+			_, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{replicatest.Event(id)})
 			return err
 		}
 		for i := range 100 {
@@ -79,8 +80,9 @@ func TestCloseDoesNotWaitForACompaction(t *testing.T) {
 			o.RetentionBytes, o.Partitions = func() int64 { return 1 }, 4
 		})
 		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
+		s.Subscribe("*", 1)
 		for i := range 100 {
-			if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{replicatest.Event(fmt.Sprint("evt_", i), 1)}); err != nil {
+			if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{replicatest.Event(fmt.Sprint("evt_", i))}); err != nil {
 				t.Fatal(err)
 			}
 		}

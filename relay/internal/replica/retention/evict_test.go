@@ -21,15 +21,16 @@ import (
 // deliveries and event ids are always kept.
 func TestSizeLimitDeletesTheOldestDataFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const events, perLetter = 1200, 4
-		replicatest.DeadEvery.Store(perLetter)
+		const events, deadEvery = 1200, 4
+		replicatest.DeadEvery.Store(deadEvery)
 		defer replicatest.DeadEvery.Store(0)
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)
+		s.Subscribe("*", 1)
 		p := s.Service.Partitions.Started()[0]
 		noise := rand.NewChaCha8([32]byte{1})
 		for i := range events {
-			e := replicatest.Event(fmt.Sprint("evt_", i+1), 1)
+			e := replicatest.Event(fmt.Sprint("evt_", i+1))
 			e.Event.Data = make([]byte, 8<<10)
 			_, _ = noise.Read(e.Event.Data)
 			if i%100 == 50 {
@@ -93,7 +94,7 @@ func TestSizeLimitDeletesTheOldestDataFirst(t *testing.T) {
 		if pending != events/100 {
 			t.Errorf("%d bodies are left, want the %d of pending deliveries", pending, events/100)
 		}
-		e := replicatest.Event("evt_1", 1)
+		e := replicatest.Event("evt_1")
 		if got, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{e}); err != nil || !got[0].Duplicate {
 			t.Errorf("the id of a deleted event was accepted again: %+v, %v", got, err)
 		}
@@ -110,10 +111,11 @@ func TestSizeLimitKeepsDeadLettersDuringAPause(t *testing.T) {
 		s := replicatest.OpenServiceWith(t, vfs.NewMem(), func(o *replica.Options, _ *replica.Consumers) { o.RetentionBytes = func() int64 { return 1 } })
 		defer s.Close(t)
 		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
+		s.Subscribe("*", 1)
 		p := s.Service.Partitions.Started()[0]
 		publish := func(sequence int) {
 			t.Helper()
-			e := replicatest.Event(fmt.Sprint("evt_", sequence), 1)
+			e := replicatest.Event(fmt.Sprint("evt_", sequence))
 			if sequence == pending {
 				e.Event.Type = "order.held"
 			}

@@ -52,7 +52,7 @@ func TestExpiredDeliveriesRaiseSystemEvents(t *testing.T) {
 		held, _ := put("held", "order.held"), put("ear", "delivery.dead")
 		e := replicatest.Event("evt_1", held.Ordinal)
 		e.Event.Type = "order.held"
-		if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{e, replicatest.Event("evt_4", held.Ordinal)}); err != nil {
+		if _, err := s.Enqueue(t.Context(), []state.NewEvent{e, replicatest.Event("evt_4", held.Ordinal)}); err != nil {
 			t.Fatal(err)
 		}
 		index := relay.Partition(1, "", "evt_1", 4) // evt_4 belongs to it, too
@@ -89,8 +89,8 @@ func TestUnusedPluginsAreDeleted(t *testing.T) {
 		s.PushPlugin(t, "unused", b)
 		w := s.SetChain(t, "w", "a@1")
 		revision := s.Registry.Revision(w.Ordinal)
-		held := state.NewEvent{Event: &relay.Event{Store: 1, ID: "held", Type: "order.held", Data: []byte(`{}`), Targets: []relay.Target{{Webhook: w.Ordinal, Revision: revision}}}}
-		sent := state.NewEvent{Event: &relay.Event{Store: 1, ID: "sent", Type: "order.created", Data: []byte(`{}`), Targets: held.Event.Targets}}
+		held := state.NewEvent{Event: &relay.Event{Store: 1, ID: "held", Type: "order.held", Data: []byte(`{}`)}}
+		sent := state.NewEvent{Event: &relay.Event{Store: 1, ID: "sent", Type: "order.created", Data: []byte(`{}`)}}
 		if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{held, sent}); err != nil {
 			t.Fatal(err)
 		}

@@ -3,6 +3,7 @@ package partition
 import (
 	"time"
 
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -17,8 +18,8 @@ type commitFunc func(batch []*publishRequest, count int) ([]state.Accepted, erro
 // commitLoop commits the publishes that were queued since the last log entry, one entry at a time. So a single
 // publisher never waits, and many publishers share each sync and each raft message.
 //
-// Most publishers send their next event when they have the answer, just too late for the next entry. So the loop waits
-// for the publishers that it has answered: briefly if commits are very fast, and longer while they are congested.
+// Most publishers send their next event when they have the response, just too late for the next entry. So the loop waits
+// for the publishers of the last entry: briefly if commits are very fast, and longer while they are congested.
 func commitLoop(queue *publishQueue, commit commitFunc, stop <-chan struct{}) {
 	var congestion congestion
 	for {
@@ -34,7 +35,7 @@ func commitLoop(queue *publishQueue, commit commitFunc, stop <-chan struct{}) {
 		began := time.Now()
 		accepted, err := commit(batch, count)
 		queued := queue.queuedEvents()
-		answer(batch, accepted, err)
+		respond(batch, accepted, err)
 		if err != nil || isLarge(batch) {
 			continue
 		}
@@ -47,23 +48,42 @@ func commitLoop(queue *publishQueue, commit commitFunc, stop <-chan struct{}) {
 	}
 }
 
+// commit writes queued requests to the raft log as one entry, waits until it is applied, and returns
+// the result of each event.
+func (p *Partition) commit(batch []*publishRequest, count int) ([]state.Accepted, error) {
+	c := state.Accept{Stamp: p.stamp(), Events: make([]state.NewEvent, 0, count)}
+	for _, request := range batch {
+		c.Events = append(c.Events, request.events...)
+	}
+	state.Fit(&c, p.meta.Format)
+	since := time.Now()
+	result, err := p.group.Propose(c.Encode()).Wait()
+	if err != nil {
+		return nil, peer.APIError(err)
+	}
+	if committed := p.opt.Committed; committed != nil {
+		committed(time.Since(since))
+	}
+	return result.(*state.Result).Accepted, nil
+}
+
 // isLarge reports whether an entry is at least half full. Such an entry is slow even on an idle node. It may also be
-// one part of a request, whose publisher has no answer yet.
+// one part of a request, whose publisher has no response yet.
 func isLarge(batch []*publishRequest) bool {
 	size := 0
-	for _, p := range batch {
-		size += p.size
+	for _, request := range batch {
+		size += request.size
 	}
 	return size >= entryBytes/2
 }
 
-// answer passes the results of an entry to the waiting publishers.
-func answer(batch []*publishRequest, accepted []state.Accepted, err error) {
-	for _, f := range batch {
+// respond passes the results of an entry to the waiting publishers.
+func respond(batch []*publishRequest, accepted []state.Accepted, err error) {
+	for _, request := range batch {
 		result := publishResult{err: err}
-		if n := len(f.events); err == nil {
+		if n := len(request.events); err == nil {
 			result.accepted, accepted = accepted[:n:n], accepted[n:]
 		}
-		f.done <- result
+		request.done <- result
 	}
 }

@@ -43,16 +43,16 @@ func (l *slowLeader) accept(_ context.Context, events []state.NewEvent) (all []s
 func (l *slowLeader) forwardAll(t *testing.T, fastest time.Duration, tenants ...uint32) []string {
 	codes := make([]string, len(tenants))
 	synctest.Test(t, func(t *testing.T) {
-		f := newForwarding(l.accept)
-		f.congestion.observe(fastest)
-		for range f.congestion.last {
-			f.congestion.observe(20 * time.Millisecond)
+		calls := newSharedCalls(l.accept)
+		calls.congestion.observe(fastest)
+		for range calls.congestion.last {
+			calls.congestion.observe(20 * time.Millisecond)
 		}
 		var wg sync.WaitGroup
 		for i, tenant := range tenants {
 			wg.Go(func() {
 				e := &relay.Event{Store: tenant, CreatedAt: int64(i)}
-				accepted, err := f.forward(t.Context(), []state.NewEvent{{Event: e}})
+				accepted, err := calls.call(t.Context(), []state.NewEvent{{Event: e}})
 				if codes[i] = peer.CodeOf(err); err == nil && (len(accepted) != 1 || accepted[0].Sequence != uint64(i)) {
 					t.Errorf("event %d got the result %+v", i, accepted)
 				}

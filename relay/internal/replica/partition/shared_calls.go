@@ -10,9 +10,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// forwarding sends publishes to a partition's leader. While the leader is congested, single events of a tenant that
+// sharedCalls combines calls to a partition's leader. While the leader is congested, single events of a tenant that
 // arrive at about the same time share a call, because a call costs both nodes more CPU than its event.
-type forwarding struct {
+type sharedCalls struct {
 	send func(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error)
 
 	mu         sync.Mutex
@@ -21,8 +21,8 @@ type forwarding struct {
 	congestion congestion
 }
 
-func newForwarding(send func(context.Context, []state.NewEvent) ([]state.Accepted, error)) *forwarding {
-	return &forwarding{send: send, open: map[uint32]*sharedCall{}, inFlight: map[uint32]int{}}
+func newSharedCalls(send func(context.Context, []state.NewEvent) ([]state.Accepted, error)) *sharedCalls {
+	return &sharedCalls{send: send, open: map[uint32]*sharedCall{}, inFlight: map[uint32]int{}}
 }
 
 // sharedCall is sent by the publish that opened it. The others read accepted and err after done is closed.
@@ -39,15 +39,15 @@ const (
 	maxSharedData   = 16 << 10 // of each event
 )
 
-// forward returns the same as send would.
-func (f *forwarding) forward(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
+// call returns the same as send would.
+func (s *sharedCalls) call(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
 	if e := events[0].Event; len(events) > 1 || len(e.Data) > maxSharedData || relay.Reserved(e.Type) {
-		return f.send(ctx, events)
+		return s.send(ctx, events)
 	}
-	call, position, wait := f.join(events[0])
-	defer f.leave(events[0].Event.Store)
+	call, position, wait := s.join(events[0])
+	defer s.leave(events[0].Event.Store)
 	if position == 0 {
-		f.run(ctx, call, wait)
+		s.run(ctx, call, wait)
 	} else {
 		select {
 		case <-call.done:
@@ -61,48 +61,49 @@ func (f *forwarding) forward(ctx context.Context, events []state.NewEvent) ([]st
 	case len(call.events) == 1, call.err == error(peer.ErrNoLeader), peer.CodeOf(call.err) == relay.CodeOutcomeUnknown:
 		return nil, call.err
 	}
-	return f.send(ctx, events) // nothing was accepted, and the reason may be another event
+	return s.send(ctx, events) // nothing was accepted, and the reason may be another event
 }
 
 // join adds an event to its tenant's open call, or to a new one. wait is how long a new call stays open.
-func (f *forwarding) join(n state.NewEvent) (call *sharedCall, position int, wait time.Duration) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.inFlight[n.Event.Store]++
-	call = f.open[n.Event.Store]
+func (s *sharedCalls) join(n state.NewEvent) (call *sharedCall, position int, wait time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	tenant := n.Event.Store
+	s.inFlight[tenant]++
+	call = s.open[tenant]
 	if call == nil || len(call.events) == maxSharedEvents {
 		call = &sharedCall{done: make(chan struct{})}
-		if delay := f.congestion.delay(); delay > 0 && f.inFlight[n.Event.Store] > 1 {
-			f.open[n.Event.Store], wait = call, min(delay, maxGather)/2
+		if delay := s.congestion.delay(); delay > 0 && s.inFlight[tenant] > 1 {
+			s.open[tenant], wait = call, min(delay, maxGather)/2
 		}
 	}
 	call.events = append(call.events, n)
 	return call, len(call.events) - 1, wait
 }
 
-func (f *forwarding) leave(tenant uint32) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.inFlight[tenant]--; f.inFlight[tenant] == 0 {
-		delete(f.inFlight, tenant)
+func (s *sharedCalls) leave(tenant uint32) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.inFlight[tenant]--; s.inFlight[tenant] == 0 {
+		delete(s.inFlight, tenant)
 	}
 }
 
 // run waits for more events, and sends the call.
-func (f *forwarding) run(ctx context.Context, call *sharedCall, wait time.Duration) {
+func (s *sharedCalls) run(ctx context.Context, call *sharedCall, wait time.Duration) {
 	defer close(call.done)
 	if wait > 0 {
 		time.Sleep(wait)
-		f.mu.Lock()
-		if tenant := call.events[0].Event.Store; f.open[tenant] == call {
-			delete(f.open, tenant)
+		s.mu.Lock()
+		if tenant := call.events[0].Event.Store; s.open[tenant] == call {
+			delete(s.open, tenant)
 		}
-		f.mu.Unlock()
+		s.mu.Unlock()
 	}
 	began := time.Now()
-	if call.accepted, call.err = f.send(ctx, call.events); call.err == nil {
-		f.mu.Lock()
-		f.congestion.observe(time.Since(began))
-		f.mu.Unlock()
+	if call.accepted, call.err = s.send(ctx, call.events); call.err == nil {
+		s.mu.Lock()
+		s.congestion.observe(time.Since(began))
+		s.mu.Unlock()
 	}
 }

@@ -28,9 +28,12 @@ import (
 func TestAcceptKnowsDuplicatesAndConflicts(t *testing.T) {
 	s := replicatest.OpenService(t, vfs.NewMem())
 	defer s.Close(t)
-	other := replicatest.Event("evt_1")
+	s.Subscribe("order.created", 7)
+	s.Subscribe("order.updated", 8, 9)
+	first, again, other := replicatest.Event("evt_1"), replicatest.Event("evt_1"), replicatest.Event("evt_1")
+	again.Event.Type = "order.updated" // it matches two webhooks, but a duplicate reports those of the first event
 	other.Digest[0]++
-	got, err := s.Service.Publisher.Accept(context.Background(), []state.NewEvent{replicatest.Event("evt_1", 7), replicatest.Event("evt_1", 8, 9), other})
+	got, err := s.Service.Publisher.Accept(context.Background(), []state.NewEvent{first, again, other})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +55,7 @@ func TestLargeRequestIsSplit(t *testing.T) {
 		e.Event.Data = bytes.Repeat([]byte{' '}, 20_000)
 		events, hooks = append(events, e), append(hooks, uint32(i+1))
 	}
-	got, err := s.Service.Publisher.Accept(context.Background(), events)
+	got, err := s.Enqueue(context.Background(), events)
 	if err != nil || len(got) != len(events) {
 		t.Fatalf("%d results, %v", len(got), err)
 	}
@@ -94,7 +97,7 @@ func TestRequestWithTooManyDeliveriesIsRejected(t *testing.T) {
 		e.Event.Targets = targets
 		events = append(events, e)
 	}
-	if _, err := s.Service.Publisher.Accept(context.Background(), events); peer.CodeOf(err) != relay.CodeTooLarge {
+	if _, err := s.Enqueue(context.Background(), events); peer.CodeOf(err) != relay.CodeTooLarge {
 		t.Errorf("got %v", err)
 	}
 	if st, err := state.LoadStatus(s.Service.Partitions.ReadLocal()[0]); err != nil || st.Sequence != 0 {
@@ -156,14 +159,16 @@ func TestFullBacklogRejectsOnlyItsTenant(t *testing.T) {
 		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
 		hooks := map[uint32]uint32{}
 		for tenant := uint32(1); tenant <= 2; tenant++ {
-			w, err := s.Service.Changes.PutWebhook(t.Context(), &relay.Webhook{ID: fmt.Sprint(tenant), Store: tenant, Name: "n", Events: []string{"*"}})
+			w := replicatest.NewWebhook(fmt.Sprint(tenant))
+			w.Store = tenant
+			w, err := s.Service.Changes.PutWebhook(t.Context(), w)
 			if err != nil {
 				t.Fatal(err)
 			}
 			hooks[tenant] = w.Ordinal
 		}
 		publish := func(tenant uint32, kind, id string) error {
-			e := replicatest.Event(id, hooks[tenant])
+			e := replicatest.Event(id)
 			e.Event.Store, e.Event.Type = tenant, kind
 			_, err := s.Service.Publisher.Accept(context.Background(), []state.NewEvent{e})
 			return err
@@ -292,22 +297,21 @@ func TestWaitingPublishesShareAnEntry(t *testing.T) {
 	})
 }
 
-// BenchmarkAccept measures the cost of an event from Accept to its commit, 16 in a request, and its size in the
-// database.
+// BenchmarkAccept measures the cost of an event from Accept to its commit.
 func BenchmarkAccept(b *testing.B) {
-	for _, fanout := range []uint32{1, 10, 100} {
-		b.Run(fmt.Sprintf("fanout=%d", fanout), func(b *testing.B) {
+	for _, c := range []struct{ events, fanout int }{{1, 1}, {16, 1}, {16, 10}, {16, 100}} {
+		b.Run(fmt.Sprintf("events=%d/fanout=%d", c.events, c.fanout), func(b *testing.B) {
 			s := replicatest.OpenService(b, vfs.NewMem())
 			types := catalogue.AllBuiltIn()
-			targets := make([]uint32, fanout)
-			for i := range targets {
-				targets[i] = uint32(i + 1)
+			for i := range c.fanout {
+				s.Subscribe("*", uint32(i+1))
 			}
 			n := 0
+			b.ReportAllocs()
 			for b.Loop() {
-				batch := make([]state.NewEvent, 16)
+				batch := make([]state.NewEvent, c.events)
 				for i := range batch {
-					batch[i] = replicatest.Event(fmt.Sprint("evt_", n), targets...)
+					batch[i] = replicatest.Event(fmt.Sprint("evt_", n))
 					batch[i].Event.Type = types[n%len(types)].Name
 					n++
 				}
@@ -341,7 +345,7 @@ func BenchmarkBacklogLoad(b *testing.B) {
 			events[i] = replicatest.Event(fmt.Sprint("evt_", n+i), hooks...)
 			events[i].Event.Type = "order.held"
 		}
-		if _, err := s.Service.Publisher.Accept(b.Context(), events); err != nil {
+		if _, err := s.Enqueue(b.Context(), events); err != nil {
 			b.Fatal(err)
 		}
 		replicatest.Eventually(b, func() bool {

@@ -37,7 +37,7 @@ func withLoop(t *testing.T, commit time.Duration, test func(l *testLoop)) {
 func (l *testLoop) publish(events int) time.Duration {
 	began := time.Now()
 	p := &publishRequest{events: make([]state.NewEvent, events), size: 100, done: make(chan publishResult, 1)}
-	if err := l.queue.enqueue(1, []*publishRequest{p}); err != nil {
+	if err := l.queue.push(1, []*publishRequest{p}); err != nil {
 		l.t.Error(err)
 		return 0
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 const (
@@ -19,11 +20,10 @@ const (
 	maxChannels = 10
 )
 
-// read parses and validates one published event. The caller may reuse body afterwards.
-func (in *Intake) read(tenant uint32, body []byte, idempotencyKey string) (parsedEvent, *relay.Error) {
+// parse reads and validates one published event. The caller may reuse body afterwards.
+func (in *Intake) parse(tenant uint32, body []byte, idempotencyKey string) (parsedEvent, *relay.Error) {
 	e := &relay.Event{Store: tenant, CreatedAt: noTime}
-	d := parsedEvent{}
-	d.event.Event = e
+	p := parsedEvent{NewEvent: state.NewEvent{Event: e}}
 	var data []byte
 	err := canonical.EachMember(body, func(key string, raw []byte) error {
 		switch key {
@@ -38,7 +38,7 @@ func (in *Intake) read(tenant uint32, body []byte, idempotencyKey string) (parse
 				err = checkID(key, e.ID)
 			}
 			if err == nil {
-				d.id = e.ID
+				p.givenID = e.ID
 			}
 			return err
 		case "created_at":
@@ -53,28 +53,26 @@ func (in *Intake) read(tenant uint32, body []byte, idempotencyKey string) (parse
 		return unknownField(key)
 	})
 	if err == nil {
-		d.kind, err = in.findType(tenant, e.Type)
+		p.eventType, err = in.findType(tenant, e.Type)
 	}
 	if err == nil {
 		err = takeIdempotencyKey(e, idempotencyKey)
 	}
 	if err == nil {
-		err = in.readData(&d, data)
+		err = in.readData(&p, data)
 	}
 	if err == nil {
-		if fault := in.finish(&d); fault != nil {
-			return d, fault
-		}
-		return d, nil
+		finishErr := in.finish(&p)
+		return p, finishErr
 	}
 	if e, ok := relay.AsError(err); ok {
-		return d, e
+		return p, e
 	}
 	why, path := describeError(err)
 	if path == "" {
 		why = "the request body " + why
 	}
-	return d, relay.Invalid(path, why)
+	return p, relay.Invalid(path, why)
 }
 
 var eventFields = []string{"id", "event", "created_at", "ordering_key", "channels", "customer", "data"}
@@ -143,11 +141,11 @@ func (in *Intake) findType(tenant uint32, name string) (*catalogue.Type, error) 
 	case relay.Reserved(name):
 		return nil, relay.Invalid("event", "must not start with webhook. or delivery., which are reserved for system events")
 	}
-	kind, known := in.opt.Types.Find(tenant, name)
+	eventType, known := in.opt.Types.Find(tenant, name)
 	if !known {
 		return nil, relay.InvalidBecause("event", fmt.Sprintf("unknown event type %q%s; GET /api/event-types lists the types, PUT /api/event-types/{name} adds one", shorten(name), in.opt.Types.Suggest(tenant, name)))
 	}
-	return kind, nil
+	return eventType, nil
 }
 
 func readTime(raw []byte, to *int64) error {
@@ -202,7 +200,7 @@ func readCustomer(raw []byte, to *string) error {
 	return nil
 }
 
-func (in *Intake) readData(d *parsedEvent, raw []byte) error {
+func (in *Intake) readData(p *parsedEvent, raw []byte) error {
 	switch {
 	case len(raw) == 0:
 		return relay.Invalid("data", "is required and must be an object")
@@ -214,13 +212,13 @@ func (in *Intake) readData(d *parsedEvent, raw []byte) error {
 		why, path := describeError(err)
 		return relay.Invalid(canonical.JoinPath("data", path), why)
 	}
-	d.event.Event.Data = data
+	p.Event.Data = data
 	for _, path := range inexact {
-		fault := relay.Invalid(canonical.JoinPath("data", path), "has a number that loses precision in JavaScript and other JSON parsers; send it as a string")
+		invalid := relay.Invalid(canonical.JoinPath("data", path), "has a number that loses precision in JavaScript and other JSON parsers; send it as a string")
 		if in.opt.StrictNumbers {
-			return fault
+			return invalid
 		}
-		d.warnings = append(d.warnings, relay.Warning{Code: "number_not_exact", Message: fault.Message, Field: fault.Field})
+		p.warnings = append(p.warnings, relay.Warning{Code: "number_not_exact", Message: invalid.Message, Field: invalid.Field})
 	}
 	return nil
 }

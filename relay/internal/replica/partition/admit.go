@@ -1,0 +1,68 @@
+package partition
+
+import (
+	"context"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// admit decides at the leader whether the partition takes a tenant's events. It matches their webhooks and enqueues
+// them, unless the disk is full, one of their plugins is still loading, or the tenant has too many pending deliveries.
+func (p *Partition) admit(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
+	if p.closed.Load() {
+		return p.lookupDuplicates(events)
+	}
+	if err := p.checkDisk(); err != nil {
+		return nil, err
+	}
+	if err := p.meta.RequireFormat(state.EventNeeds(events)); err != nil {
+		return nil, err
+	}
+	webhooks := p.opt.Registry
+	if err := matchWebhooks(webhooks, events); err != nil {
+		return nil, err
+	}
+	if err := p.meta.Loader.CheckLoaded(webhooks, events); err != nil {
+		return nil, err
+	}
+	first := events[0].Event
+	if relay.Reserved(first.Type) { // a system event may be about the pending deliveries, so they must not block it
+		return p.Enqueue(ctx, systemTenant, events)
+	}
+	deliveries := 0
+	for i := range events {
+		deliveries += len(events[i].Event.Targets)
+	}
+	limit := p.opt.Disk.backlogLimit(p.opt.MaxBacklog)
+	if err := p.backlog.checkLimit(first.Store, deliveries, limit, p.opt.Clock.Now()); err != nil {
+		return nil, err
+	}
+	return p.Enqueue(ctx, first.Store, events)
+}
+
+// checkDisk returns an error if the disk is full. If another node is about to lead, it returns peer.ErrNoLeader
+// instead, so that the caller looks for the new leader.
+func (p *Partition) checkDisk() error {
+	disk := p.opt.Disk
+	switch err := disk.CheckFull(); {
+	case err == nil:
+		return nil
+	case p.leading.dispatcherStopped() && !p.meta.Pauses().Paused():
+		return peer.ErrNoLeader
+	default:
+		disk.rejected.Add(1)
+		return err
+	}
+}
+
+// lookupDuplicates returns the results of a closed partition from its local replica, whose events no longer change.
+func (p *Partition) lookupDuplicates(events []state.NewEvent) ([]state.Accepted, error) {
+	accepted, err := state.LookupDuplicates(p.localReader(), events)
+	if err != nil {
+		p.opt.Logger.Error("failed to look up event ids in an earlier partition", "partition", p.ID, "error", err)
+		return nil, peer.ErrNoLeader
+	}
+	return accepted, nil
+}

@@ -1,0 +1,56 @@
+package partition
+
+import (
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/filter"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// maxBatchCost limits the cost of all filters for one batch, because other publishes wait for it.
+const maxBatchCost = 2 * filter.MaxEventCost
+
+// matchWebhooks sets the Targets and FilterErrors of a tenant's events, by event type, channels, customer and filter.
+// The error is a *relay.Error that rejects all of the events.
+func matchWebhooks(webhooks *registry.Registry, events []state.NewEvent) error {
+	if len(events) == 1 {
+		e := events[0].Event
+		e.Targets, e.FilterErrors, _ = webhooks.ApplyFilters(subscribers(webhooks, e), e.Type, e.Data)
+		return nil
+	}
+	cache, spent := subscribersByType{}, uint64(0)
+	for i := range events {
+		if spent > maxBatchCost {
+			return &relay.Error{
+				Code:    relay.CodeTooLarge,
+				Message: "the webhooks' filters take too long for a batch of this size; split it",
+			}
+		}
+		e := events[i].Event
+		var cost uint64
+		e.Targets, e.FilterErrors, cost = webhooks.ApplyFilters(cache.get(webhooks, e), e.Type, e.Data)
+		spent += cost
+	}
+	return nil
+}
+
+// subscribers returns the webhooks of an event before their filters are applied.
+func subscribers(webhooks *registry.Registry, e *relay.Event) []relay.Target {
+	return webhooks.Match(nil, e.Store, e.Type, e.Channels, e.Customer)
+}
+
+// subscribersByType caches the subscribers of events without channels and customer. So the events of a batch share one
+// slice if their type has many webhooks. The slices are never changed.
+type subscribersByType map[string][]relay.Target
+
+func (s subscribersByType) get(webhooks *registry.Registry, e *relay.Event) []relay.Target {
+	if len(e.Channels) > 0 || e.Customer != "" {
+		return subscribers(webhooks, e)
+	}
+	targets, ok := s[e.Type]
+	if !ok {
+		targets = subscribers(webhooks, e)
+		s[e.Type] = targets
+	}
+	return targets
+}
