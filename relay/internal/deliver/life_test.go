@@ -257,7 +257,7 @@ func (l *life) draw() (events []state.NewEvent) {
 
 // acknowledge publishes events. If the node is still alive afterwards, the model expects that they are kept.
 func (l *life) acknowledge(events []state.NewEvent, node int) {
-	_, err := l.Service.Publisher.Accept(context.Background(), events)
+	_, err := l.Enqueue(context.Background(), events)
 	l.model.mu.Lock()
 	defer l.model.mu.Unlock()
 	if node != l.model.node {

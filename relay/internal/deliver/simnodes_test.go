@@ -127,7 +127,7 @@ func (s *sim) begin(l *clustertest.Process) *simNode {
 	}
 	n.Open(s.t, func(opt *replica.Options, _ *replica.Consumers) {
 		opt.Self = relay.Node{ID: l.Name, Address: l.Name, CommandFormat: state.Format}
-		opt.Founders, opt.Partitions, opt.Resolve = s.peers, simPartitions, n.Match
+		opt.Founders, opt.Partitions = s.peers, simPartitions
 		opt.Retention = func() time.Duration { return 24 * time.Hour }
 		opt.Logger, opt.Clock = s.Logger(l.Name), clock.New(func() time.Time { return s.now(l.Name) })
 		opt.Fatal = func(err error) {
