@@ -42,7 +42,7 @@ func (r *Registry) GCCandidates() (candidates []GCCandidate) {
 				end = h.Chains[i+1].Revision
 			}
 			for _, use := range c.Plugins {
-				for _, p := range r.tenants[e.store].deleted(use.Name) {
+				for _, p := range r.tenants[e.tenant].deleted(use.Name) {
 					if s := (RevisionRange{webhook, max(c.Revision, p.FirstRevision), min(end, p.EndRevision)}); s.From < s.To {
 						references[p] = append(references[p], s)
 					}
@@ -61,7 +61,7 @@ func (r *Registry) GCCandidates() (candidates []GCCandidate) {
 }
 
 // deleted returns the deleted versions that a reference may have meant.
-func (t *tenant) deleted(ref string) (versions []*relay.Plugin) {
+func (t *tenantData) deleted(ref string) (versions []*relay.Plugin) {
 	name, pinned, _ := relay.SplitRef(ref)
 	if of := t.plugins[name]; of != nil {
 		for _, p := range of.versions {
@@ -80,7 +80,7 @@ func (r *Registry) ActiveVersions() []*relay.Plugin {
 	versions := map[*relay.Plugin]bool{}
 	r.chains.each(func(webhook uint32, h *chainHistory) {
 		if e, known := r.all[webhook]; known {
-			for _, resolved := range r.tenants[e.store].resolveChain(h.Chains, r.revision) {
+			for _, resolved := range r.tenants[e.tenant].resolveChain(h.Chains, r.revision) {
 				if resolved.Plugin != nil {
 					versions[resolved.Plugin] = true
 				}

@@ -31,8 +31,8 @@ const (
 )
 
 // appendKey appends the key of a text, or the start of it.
-func appendKey(b []byte, store uint32, kind byte, text string) []byte {
-	return append(append(binary.LittleEndian.AppendUint32(b, store), kind), text...)
+func appendKey(b []byte, tenant uint32, kind byte, text string) []byte {
+	return append(append(binary.LittleEndian.AppendUint32(b, tenant), kind), text...)
 }
 
 func (i *index) digest(key []byte) digest {

@@ -9,9 +9,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 )
 
-// indexKeys returns the keys by which the index finds a webhook: its id, its customer and, if it accepts events, its event
-// patterns. A webhook with channels has a key for each combination of pattern and channel. So webhooks that share no
-// channel with an event cost nothing.
+// indexKeys returns the keys by which the index finds a webhook: its id, its customer and, if it accepts events, its
+// event patterns. A webhook with channels has a key for each combination of pattern and channel. So webhooks that share
+// no channel with an event cost nothing.
 func indexKeys(w *relay.Webhook) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		if !yield(appendKey(nil, w.Store, byID, w.ID)) || w.Customer != "" && !yield(appendKey(nil, w.Store, byOwner, w.Customer)) ||
@@ -33,22 +33,22 @@ func indexKeys(w *relay.Webhook) iter.Seq[[]byte] {
 }
 
 // appendPattern appends the key of an event pattern of a customer's webhooks, or of the tenant's own if customer is "".
-func appendPattern(b []byte, store uint32, customer, pattern string) []byte {
+func appendPattern(b []byte, tenant uint32, customer, pattern string) []byte {
 	if customer == "" {
-		return appendKey(b, store, byPattern, pattern)
+		return appendKey(b, tenant, byPattern, pattern)
 	}
-	return append(append(appendKey(b, store, byCustomer, customer), 0), pattern...)
+	return append(append(appendKey(b, tenant, byCustomer, customer), 0), pattern...)
 }
 
 // Match appends the webhooks that an event goes to, ascending by ordinal, with their revisions. These are the tenant's
 // own and, if the event has a customer, those of the customer.
-func (r *Registry) Match(dst []relay.Target, storeOrdinal uint32, eventType string, channels []string, customer string) []relay.Target {
+func (r *Registry) Match(dst []relay.Target, tenant uint32, eventType string, channels []string, customer string) []relay.Target {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	m := matcher{r: r, channels: channels, targets: dst}
-	m.addOwner(storeOrdinal, "", eventType)
+	m.addOwner(tenant, "", eventType)
 	if customer != "" {
-		m.addOwner(storeOrdinal, customer, eventType)
+		m.addOwner(tenant, customer, eventType)
 	}
 	if m.nonEmptyLists > 1 {
 		found := m.targets[len(dst):]
@@ -69,15 +69,15 @@ type matcher struct {
 }
 
 // addOwner adds the webhooks of a customer, or the tenant's own if customer is "".
-func (m *matcher) addOwner(store uint32, customer, eventType string) {
-	m.add(appendPattern(m.key[:0], store, customer, eventType))
+func (m *matcher) addOwner(tenant uint32, customer, eventType string) {
+	m.add(appendPattern(m.key[:0], tenant, customer, eventType))
 	for i := len(eventType) - 1; i > 0; i-- {
 		if eventType[i] == '.' {
-			m.add(append(appendPattern(m.key[:0], store, customer, eventType[:i]), ".*"...))
+			m.add(append(appendPattern(m.key[:0], tenant, customer, eventType[:i]), ".*"...))
 		}
 	}
 	if !relay.Reserved(eventType) {
-		m.add(appendPattern(m.key[:0], store, customer, "*"))
+		m.add(appendPattern(m.key[:0], tenant, customer, "*"))
 	}
 }
 
@@ -101,11 +101,12 @@ func (m *matcher) addKey(key []byte) {
 
 // Matches reports whether Match would return a webhook for an event if the webhook were active.
 func Matches(w *relay.Webhook, eventType string, channels []string, customer string) bool {
-	return (w.Customer == "" || w.Customer == customer) && channelsMatch(w.Channels, channels) && slices.ContainsFunc(w.Events, func(p string) bool { return catalogue.PatternMatches(p, eventType) })
+	return (w.Customer == "" || w.Customer == customer) && channelsMatch(w.Channels, channels) &&
+		slices.ContainsFunc(w.Events, func(p string) bool { return catalogue.PatternMatches(p, eventType) })
 }
 
 // channelsMatch reports whether an event on some channels reaches a webhook. A webhook without channels gets all
 // events.
-func channelsMatch(hook, event []string) bool {
-	return len(hook) == 0 || slices.ContainsFunc(event, func(c string) bool { return slices.Contains(hook, c) })
+func channelsMatch(webhook, event []string) bool {
+	return len(webhook) == 0 || slices.ContainsFunc(event, func(c string) bool { return slices.Contains(webhook, c) })
 }

@@ -67,7 +67,7 @@ func (r *Registry) addPlugin(p *relay.Plugin) {
 func byVersion(p *relay.Plugin, version int) int { return cmp.Compare(p.Version, version) }
 
 // plugin returns the tenant's plugin of a name, and creates it if necessary.
-func (t *tenant) plugin(name string) *plugin {
+func (t *tenantData) plugin(name string) *plugin {
 	of := t.plugins[name]
 	if of == nil {
 		of = &plugin{}
@@ -103,7 +103,7 @@ func byRevision(c relay.Chain, revision uint32) int { return cmp.Compare(c.Revis
 
 // updateUsers adds the webhook to the users of each plugin in its chain, or removes it. change is insertSorted or
 // removeSorted.
-func (t *tenant) updateUsers(w *relay.Webhook, change func([]uint32, uint32) []uint32) {
+func (t *tenantData) updateUsers(w *relay.Webhook, change func([]uint32, uint32) []uint32) {
 	for i := range w.Plugins {
 		name, _, _ := relay.SplitRef(w.Plugins[i].Name)
 		of := t.plugin(name)
@@ -145,13 +145,13 @@ func (r *Registry) Chain(ordinal, revision uint32) []relay.ResolvedPlugin {
 	if last := h.last.Load(); last != nil && last.revision == revision {
 		return last.resolved
 	}
-	resolved := r.tenants[e.store].resolveChain(h.Chains, revision)
+	resolved := r.tenants[e.tenant].resolveChain(h.Chains, revision)
 	h.last.Store(&resolvedChain{revision, resolved})
 	return resolved
 }
 
 // resolveChain returns the chain that applies to a revision, with the plugin versions that it used then.
-func (t *tenant) resolveChain(chains []relay.Chain, revision uint32) []relay.ResolvedPlugin {
+func (t *tenantData) resolveChain(chains []relay.Chain, revision uint32) []relay.ResolvedPlugin {
 	at, found := slices.BinarySearchFunc(chains, revision, byRevision)
 	switch {
 	case found:
@@ -171,7 +171,7 @@ func (t *tenant) resolveChain(chains []relay.Chain, revision uint32) []relay.Res
 }
 
 // resolve returns the version that a reference means at a revision, or nil if there is none.
-func (t *tenant) resolve(ref string, revision uint32) *relay.Plugin {
+func (t *tenantData) resolve(ref string, revision uint32) *relay.Plugin {
 	name, pinned, _ := relay.SplitRef(ref)
 	of := t.plugins[name]
 	if of == nil {
@@ -187,8 +187,8 @@ func (t *tenant) resolve(ref string, revision uint32) *relay.Plugin {
 
 // Plugin returns a version of a tenant's plugin, or the newest if version is 0. It returns nil if there is none, or if
 // it was deleted.
-func (r *Registry) Plugin(storeOrdinal uint32, name string, version int) *relay.Plugin {
-	for _, p := range r.Versions(storeOrdinal, name) {
+func (r *Registry) Plugin(tenant uint32, name string, version int) *relay.Plugin {
+	for _, p := range r.Versions(tenant, name) {
 		if version == 0 || p.Version == version {
 			return p
 		}
@@ -197,22 +197,22 @@ func (r *Registry) Plugin(storeOrdinal uint32, name string, version int) *relay.
 }
 
 // Versions returns the versions of a plugin that were not deleted, newest first.
-func (r *Registry) Versions(storeOrdinal uint32, name string) (versions []*relay.Plugin) {
+func (r *Registry) Versions(tenant uint32, name string) (versions []*relay.Plugin) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if s := r.tenants[storeOrdinal]; s != nil {
+	if s := r.tenants[tenant]; s != nil {
 		versions = s.plugins[name].usable()
 	}
 	return versions
 }
 
-func (pl *plugin) usable() (versions []*relay.Plugin) {
-	if pl == nil {
+func (p *plugin) usable() (versions []*relay.Plugin) {
+	if p == nil {
 		return nil
 	}
-	for _, p := range slices.Backward(pl.versions) {
-		if p.EndRevision == 0 {
-			versions = append(versions, p)
+	for _, version := range slices.Backward(p.versions) {
+		if version.EndRevision == 0 {
+			versions = append(versions, version)
 		}
 	}
 	return versions
@@ -220,10 +220,10 @@ func (pl *plugin) usable() (versions []*relay.Plugin) {
 
 // Plugins returns the newest version of each of a tenant's plugins, at most limit, ascending by name, beginning after a
 // name.
-func (r *Registry) Plugins(storeOrdinal uint32, after string, limit int) (page []*relay.Plugin) {
+func (r *Registry) Plugins(tenant uint32, after string, limit int) (page []*relay.Plugin) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	s := r.tenants[storeOrdinal]
+	s := r.tenants[tenant]
 	if s == nil {
 		return nil
 	}
@@ -239,10 +239,10 @@ func (r *Registry) Plugins(storeOrdinal uint32, after string, limit int) (page [
 }
 
 // UsedBy returns the webhooks whose chain uses a plugin version now, ascending by ordinal. version 0 means any version.
-func (r *Registry) UsedBy(storeOrdinal uint32, name string, version int) (hooks []*relay.Webhook) {
+func (r *Registry) UsedBy(tenant uint32, name string, version int) (webhooks []*relay.Webhook) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	s := r.tenants[storeOrdinal]
+	s := r.tenants[tenant]
 	if s == nil || s.plugins[name] == nil {
 		return nil
 	}
@@ -253,8 +253,8 @@ func (r *Registry) UsedBy(storeOrdinal uint32, name string, version int) (hooks 
 			p := s.resolve(u.Name, r.revision)
 			return of == name && p != nil && p.Version == version
 		}) {
-			hooks = append(hooks, w)
+			webhooks = append(webhooks, w)
 		}
 	}
-	return hooks
+	return webhooks
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-func version(store uint32, name string, n int, begins, ends uint32) *relay.Plugin {
-	return &relay.Plugin{Store: store, Name: name, Version: n, FirstRevision: begins, EndRevision: ends, DeletedAt: int64(ends)}
+func version(tenant uint32, name string, n int, begins, ends uint32) *relay.Plugin {
+	return &relay.Plugin{Store: tenant, Name: name, Version: n, FirstRevision: begins, EndRevision: ends, DeletedAt: int64(ends)}
 }
 
 // chained returns a webhook with plugins, and its chain.
-func chained(ordinal, store, revision uint32, refs ...string) (*relay.Webhook, *relay.Chain) {
-	w := hook(ordinal, store, "*")
+func chained(ordinal, tenant, revision uint32, refs ...string) (*relay.Webhook, *relay.Chain) {
+	w := hook(ordinal, tenant, "*")
 	w.Revision = revision
 	for _, ref := range refs {
 		w.Plugins = append(w.Plugins, relay.ChainEntry{Name: ref})

@@ -22,7 +22,7 @@ type Registry struct {
 	all      map[uint32]entry
 	webhooks packedMap[relay.Webhook]
 	index    index
-	tenants  map[uint32]*tenant
+	tenants  map[uint32]*tenantData
 	revision uint32                  // the newest; 1 before the first change
 	chains   packedMap[chainHistory] // of webhooks that have, or had, plugins
 	filters  map[uint32]*lazyFilter  // by webhook
@@ -32,14 +32,14 @@ type Registry struct {
 
 // entry has the properties of a webhook that Match needs.
 type entry struct {
-	store    uint32
+	tenant   uint32
 	revision uint32 // followsNewest: the webhook has plugins, whose versions may change
 }
 
 const followsNewest = math.MaxUint32
 
-// tenant has the webhooks and plugins of one tenant.
-type tenant struct {
+// tenantData has the webhooks and plugins of one tenant.
+type tenantData struct {
 	ordinals []uint32           // of its webhooks, ascending
 	stopped  []uint32           // of those that the gateway has stopped, ascending
 	plugins  map[string]*plugin // by name
@@ -61,7 +61,7 @@ func New() *Registry {
 }
 
 func (r *Registry) clear() {
-	r.all, r.index, r.tenants, r.filters, r.revision = map[uint32]entry{}, newIndex(), map[uint32]*tenant{}, map[uint32]*lazyFilter{}, 1
+	r.all, r.index, r.tenants, r.filters, r.revision = map[uint32]entry{}, newIndex(), map[uint32]*tenantData{}, map[uint32]*lazyFilter{}, 1
 	r.webhooks.clear()
 	r.chains.clear()
 }
@@ -103,10 +103,10 @@ func (r *Registry) Reset(c Snapshot) {
 }
 
 // tenant returns a tenant's content, and creates it if necessary.
-func (r *Registry) tenant(ordinal uint32) *tenant {
+func (r *Registry) tenant(ordinal uint32) *tenantData {
 	s := r.tenants[ordinal]
 	if s == nil {
-		s = &tenant{plugins: map[string]*plugin{}}
+		s = &tenantData{plugins: map[string]*plugin{}}
 		r.tenants[ordinal] = s
 	}
 	return s
@@ -194,15 +194,15 @@ func (r *Registry) TenantOf(ordinal uint32) (tenant uint32, ok bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	e, ok := r.all[ordinal]
-	return e.store, ok
+	return e.tenant, ok
 }
 
 // Find returns a tenant's webhook by its id, or nil if there is none.
-func (r *Registry) Find(storeOrdinal uint32, id string) *relay.Webhook {
+func (r *Registry) Find(tenant uint32, id string) *relay.Webhook {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var buffer [1]uint32
-	for _, ordinal := range r.index.find(appendKey(nil, storeOrdinal, byID, id), &buffer) {
+	for _, ordinal := range r.index.find(appendKey(nil, tenant, byID, id), &buffer) {
 		return r.webhooks.get(ordinal)
 	}
 	return nil
@@ -210,10 +210,10 @@ func (r *Registry) Find(storeOrdinal uint32, id string) *relay.Webhook {
 
 // List returns at most limit of a tenant's webhooks, newest first. It begins below the ordinal before, or at the newest
 // webhook if before is 0.
-func (r *Registry) List(storeOrdinal, before uint32, limit int) []*relay.Webhook {
+func (r *Registry) List(tenant, before uint32, limit int) []*relay.Webhook {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	s := r.tenants[storeOrdinal]
+	s := r.tenants[tenant]
 	if s == nil {
 		return nil
 	}
@@ -221,11 +221,11 @@ func (r *Registry) List(storeOrdinal, before uint32, limit int) []*relay.Webhook
 }
 
 // OfCustomer is List for the webhooks of one customer.
-func (r *Registry) OfCustomer(storeOrdinal uint32, customer string, before uint32, limit int) []*relay.Webhook {
+func (r *Registry) OfCustomer(tenant uint32, customer string, before uint32, limit int) []*relay.Webhook {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var buffer [1]uint32
-	return r.page(r.index.find(appendKey(nil, storeOrdinal, byOwner, customer), &buffer), before, limit)
+	return r.page(r.index.find(appendKey(nil, tenant, byOwner, customer), &buffer), before, limit)
 }
 
 // page returns the last webhooks of an ascending list below the ordinal before, in descending order.
@@ -243,20 +243,20 @@ func (r *Registry) page(ordinals []uint32, before uint32, limit int) []*relay.We
 }
 
 // Stopped returns the tenant's webhooks that the gateway has stopped, ascending.
-func (r *Registry) Stopped(storeOrdinal uint32) []uint32 {
+func (r *Registry) Stopped(tenant uint32) []uint32 {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if s := r.tenants[storeOrdinal]; s != nil {
+	if s := r.tenants[tenant]; s != nil {
 		return slices.Clone(s.stopped)
 	}
 	return nil
 }
 
 // CountByEventType counts the tenant's webhooks that name an event type. Patterns that match the type do not count.
-func (r *Registry) CountByEventType(storeOrdinal uint32, eventType string) (n int) {
+func (r *Registry) CountByEventType(tenant uint32, eventType string) (n int) {
 	const atOnce = 200 // the lock is released after this many webhooks
 	for before := uint32(0); ; {
-		page := r.List(storeOrdinal, before, atOnce)
+		page := r.List(tenant, before, atOnce)
 		for _, w := range page {
 			if before = w.Ordinal; slices.Contains(w.Events, eventType) {
 				n++

@@ -8,13 +8,13 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-func hook(ordinal, store uint32, events ...string) *relay.Webhook {
-	return &relay.Webhook{Ordinal: ordinal, Store: store, ID: fmt.Sprintf("id-%d", ordinal), Revision: 7, Events: events, Active: true}
+func hook(ordinal, tenant uint32, events ...string) *relay.Webhook {
+	return &relay.Webhook{Ordinal: ordinal, Store: tenant, ID: fmt.Sprintf("id-%d", ordinal), Revision: 7, Events: events, Active: true}
 }
 
-func resolve(r *Registry, store uint32, event string, channels ...string) []uint32 {
+func resolve(r *Registry, tenant uint32, event string, channels ...string) []uint32 {
 	var out []uint32
-	for _, t := range r.Match(nil, store, event, channels, "") {
+	for _, t := range r.Match(nil, tenant, event, channels, "") {
 		out = append(out, t.Webhook)
 	}
 	return out

@@ -64,15 +64,15 @@ func New(opt Options) *Intake {
 
 // Publish publishes one event. The error is a *relay.Error. If its code is outcome_unknown, it has the event's id, with
 // which it is safe to publish the event again. The event gets the trace of ctx (relay.WithTrace).
-func (in *Intake) Publish(
+func (i *Intake) Publish(
 	ctx context.Context, tenant uint32, body []byte, idempotencyKey string,
 ) (relay.PublishResult, error) {
-	p, parseErr := in.parse(tenant, body, idempotencyKey)
+	p, parseErr := i.parse(tenant, body, idempotencyKey)
 	if parseErr != nil {
 		return relay.PublishResult{}, parseErr
 	}
 	p.Event.Trace = relay.TraceFromContext(ctx)
-	accepted, err := in.opt.Acceptor.Accept(ctx, []state.NewEvent{p.NewEvent})
+	accepted, err := i.opt.Acceptor.Accept(ctx, []state.NewEvent{p.NewEvent})
 	if err != nil {
 		return relay.PublishResult{}, withID(err, p.Event.ID)
 	}
@@ -101,7 +101,7 @@ func withID(err error, id string) *relay.Error {
 // if the event was rejected. The returned error is about the whole request. If there is an idempotencyKey, events
 // without an id get one that is derived from the key and their index. So if the request is sent again, they are
 // duplicates, whatever happened the first time. All events get the trace of ctx.
-func (in *Intake) PublishBatch(
+func (i *Intake) PublishBatch(
 	ctx context.Context, tenant uint32, body []byte, ndjson bool, idempotencyKey string,
 ) ([]relay.PublishResult, error) {
 	raws, err := split(body, ndjson)
@@ -115,7 +115,7 @@ func (in *Intake) PublishBatch(
 	events := make([]state.NewEvent, 0, len(raws))
 	trace := relay.TraceFromContext(ctx)
 	for position, raw := range raws {
-		p, parseErr := in.parse(tenant, raw, "")
+		p, parseErr := i.parse(tenant, raw, "")
 		if parseErr != nil {
 			results[position] = relay.PublishResult{ID: p.givenID, Err: parseErr}
 			continue
@@ -129,7 +129,7 @@ func (in *Intake) PublishBatch(
 	if len(events) == 0 {
 		return results, nil
 	}
-	accepted, err := in.opt.Acceptor.Accept(ctx, events)
+	accepted, err := i.opt.Acceptor.Accept(ctx, events)
 	if e, ok := relay.AsError(err); ok && e.Code != relay.CodeOutcomeUnknown {
 		return nil, e // no event was accepted
 	}
@@ -205,28 +205,28 @@ func (p *parsedEvent) result(a state.Accepted) relay.PublishResult {
 }
 
 // finish sets the event's id, time and digest if the request does not have them, and checks the data.
-func (in *Intake) finish(p *parsedEvent) *relay.Error {
+func (i *Intake) finish(p *parsedEvent) *relay.Error {
 	e := p.Event
 	if e.ID == "" {
-		id, err := in.newID(e.Store)
+		id, err := i.newID(e.Store)
 		if err != nil {
 			return &relay.Error{Code: relay.CodeInternal, Message: "internal error; no event id could be generated"}
 		}
 		e.ID, p.GeneratedID = id, true
 	}
 	if e.CreatedAt == noTime {
-		e.CreatedAt = in.opt.Now().Unix()
+		e.CreatedAt = i.opt.Now().Unix()
 	}
 	size := bodySize(e)
-	if size > in.opt.MaxEventBytes {
+	if size > i.opt.MaxEventBytes {
 		message := fmt.Sprintf("the event would be delivered with %d bytes, more than the limit of %d; "+
-			"shorten data, or send a link to the rest", size, in.opt.MaxEventBytes)
+			"shorten data, or send a link to the rest", size, i.opt.MaxEventBytes)
 		return &relay.Error{Code: relay.CodeTooLarge, Field: "data", Message: message}
 	}
 	if err := p.eventType.Check(e.Data); err != nil {
 		return relay.Invalid(canonical.JoinPath("data", err.Path), err.Reason)
 	}
-	p.warnSize(size, in.opt.MaxEventBytes)
+	p.warnSize(size, i.opt.MaxEventBytes)
 	p.Digest = state.Digest(e)
 	return nil
 }
@@ -240,7 +240,8 @@ func (p *parsedEvent) warnSize(size, limit int) {
 	message := ""
 	switch {
 	case size > expressLimit:
-		message = fmt.Sprintf("data is large: the event is delivered with %d bytes, but receivers that use express.json() reject more than 102400 with status 413 by default", size)
+		message = fmt.Sprintf("data is large: the event is delivered with %d bytes, "+
+			"but receivers that use express.json() reject more than 102400 with status 413 by default", size)
 	case size > limit/10*9:
 		message = fmt.Sprintf("data is large: the event is delivered with %d bytes, close to the limit of %d", size, limit)
 	default:
@@ -259,20 +260,20 @@ const maxIDTries = 256
 
 // newID generates an id: the time in µs (7 bytes), then random bytes. So the ids of new events are neighbours in the
 // database, and looking up or storing one touches little of it.
-func (in *Intake) newID(tenant uint32) (string, error) {
+func (i *Intake) newID(tenant uint32) (string, error) {
 	var b [16]byte
-	binary.BigEndian.PutUint64(b[:], uint64(in.opt.Now().UnixMicro())<<8)
+	binary.BigEndian.PutUint64(b[:], uint64(i.opt.Now().UnixMicro())<<8)
 	var id [36]byte
 	copy(id[:], "evt_")
 	for range maxIDTries {
-		in.mu.Lock()
-		_, err := io.ReadFull(in.random, b[7:])
-		in.mu.Unlock()
+		i.mu.Lock()
+		_, err := io.ReadFull(i.random, b[7:])
+		i.mu.Unlock()
 		if err != nil {
 			return "", err
 		}
 		hex.Encode(id[4:], b[:])
-		if s := string(id[:]); in.opt.Acceptor.PrefersID(tenant, s) {
+		if s := string(id[:]); i.opt.Acceptor.PrefersID(tenant, s) {
 			return s, nil
 		}
 	}

@@ -21,7 +21,7 @@ const (
 )
 
 // parse reads and validates one published event. The caller may reuse body afterwards.
-func (in *Intake) parse(tenant uint32, body []byte, idempotencyKey string) (parsedEvent, *relay.Error) {
+func (i *Intake) parse(tenant uint32, body []byte, idempotencyKey string) (parsedEvent, *relay.Error) {
 	e := &relay.Event{Store: tenant, CreatedAt: noTime}
 	p := parsedEvent{NewEvent: state.NewEvent{Event: e}}
 	var data []byte
@@ -53,16 +53,16 @@ func (in *Intake) parse(tenant uint32, body []byte, idempotencyKey string) (pars
 		return unknownField(key)
 	})
 	if err == nil {
-		p.eventType, err = in.findType(tenant, e.Type)
+		p.eventType, err = i.findType(tenant, e.Type)
 	}
 	if err == nil {
 		err = takeIdempotencyKey(e, idempotencyKey)
 	}
 	if err == nil {
-		err = in.readData(&p, data)
+		err = i.readData(&p, data)
 	}
 	if err == nil {
-		finishErr := in.finish(&p)
+		finishErr := i.finish(&p)
 		return p, finishErr
 	}
 	if e, ok := relay.AsError(err); ok {
@@ -134,16 +134,19 @@ func takeIdempotencyKey(e *relay.Event, key string) error {
 	return checkID("Idempotency-Key", key)
 }
 
-func (in *Intake) findType(tenant uint32, name string) (*catalogue.Type, error) {
+func (i *Intake) findType(tenant uint32, name string) (*catalogue.Type, error) {
 	switch {
 	case name == "":
 		return nil, relay.Invalid("event", "is required: an event type such as order.created")
 	case relay.Reserved(name):
 		return nil, relay.Invalid("event", "must not start with webhook. or delivery., which are reserved for system events")
 	}
-	eventType, known := in.opt.Types.Find(tenant, name)
+	eventType, known := i.opt.Types.Find(tenant, name)
 	if !known {
-		return nil, relay.InvalidBecause("event", fmt.Sprintf("unknown event type %q%s; GET /api/event-types lists the types, PUT /api/event-types/{name} adds one", shorten(name), in.opt.Types.Suggest(tenant, name)))
+		message := fmt.Sprintf("unknown event type %q%s; "+
+			"GET /api/event-types lists the types, PUT /api/event-types/{name} adds one",
+			shorten(name), i.opt.Types.Suggest(tenant, name))
+		return nil, relay.InvalidBecause("event", message)
 	}
 	return eventType, nil
 }
@@ -200,7 +203,7 @@ func readCustomer(raw []byte, to *string) error {
 	return nil
 }
 
-func (in *Intake) readData(p *parsedEvent, raw []byte) error {
+func (i *Intake) readData(p *parsedEvent, raw []byte) error {
 	switch {
 	case len(raw) == 0:
 		return relay.Invalid("data", "is required and must be an object")
@@ -215,7 +218,7 @@ func (in *Intake) readData(p *parsedEvent, raw []byte) error {
 	p.Event.Data = data
 	for _, path := range inexact {
 		invalid := relay.Invalid(canonical.JoinPath("data", path), "has a number that loses precision in JavaScript and other JSON parsers; send it as a string")
-		if in.opt.StrictNumbers {
+		if i.opt.StrictNumbers {
 			return invalid
 		}
 		p.warnings = append(p.warnings, relay.Warning{Code: "number_not_exact", Message: invalid.Message, Field: invalid.Field})

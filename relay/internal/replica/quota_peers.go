@@ -17,7 +17,7 @@ type QuotaPeers struct {
 	meta       *metadata.Group
 }
 
-// quotaTimeout limits a quota request, because the answer is not worth waiting longer.
+// quotaTimeout limits a quota request, because the response is not worth waiting longer.
 const quotaTimeout = 500 * time.Millisecond
 
 // serve passes quota requests from other nodes to this node's quota manager.

@@ -40,14 +40,14 @@ type Options struct {
 	Registry   *registry.Registry // receives the webhooks and plugins of the metadata group
 	Keyring    *access.Keyring    // encrypts secrets
 	// SaveKeys writes the content of secret.key to disk and syncs it.
-	SaveKeys  func(content []byte) error
-	Directory metadata.Directory
-	Types     metadata.Types
+	SaveKeys func(content []byte) error
+	KeyStore metadata.KeyStore
+	Types    metadata.Types
 	// Fatal receives the reason why this node cannot continue. It may be called once.
 	Fatal          func(error)
 	Retention      func() time.Duration // may change at any time
 	RetentionBytes func() int64         // nil: no limit
-	MaxBacklog     int                  // pending deliveries of a partition, over all tenants; 0: no limit
+	MaxPending     int                  // pending deliveries of a partition, over all tenants; 0: no limit
 	// Committed is called after each commit of published events, with the time that it took; nil: nothing is.
 	Committed func(took time.Duration)
 	// ReplaceDeadAfter is how long a node may be unreachable before it is removed, if other nodes can take over its
@@ -82,7 +82,7 @@ type Quotas interface {
 	// whose deliveries fail.
 	Health(webhook uint32) relay.DeliveryHealth
 	Unhealthy() map[uint32]relay.DeliveryHealth
-	// HandleRequest answers a request of another node.
+	// HandleRequest responds to a request of another node.
 	HandleRequest(from string, request []byte) ([]byte, error)
 }
 
@@ -99,7 +99,7 @@ type Service struct {
 	Health     *Health
 	Quotas     *QuotaPeers
 	SecretKeys *keyrotation.Rotator
-	Alerts     *outages.Alerts
+	Alerts     *outages.Reporter
 
 	opt       Options
 	disk      *partition.Disk
@@ -117,15 +117,15 @@ func New(opt Options) *Service {
 	s := &Service{opt: opt, disk: partition.NewDisk(opt.FreeDisk, opt.Logger)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	common := metadata.Options{
-		Node:      opt.Node,
-		Self:      opt.Self,
-		Voters:    opt.Voters,
-		Founders:  opt.Founders,
-		Registry:  opt.Registry,
-		Directory: opt.Directory,
-		Types:     opt.Types,
-		Logger:    opt.Logger,
-		Clock:     opt.Clock,
+		Node:     opt.Node,
+		Self:     opt.Self,
+		Voters:   opt.Voters,
+		Founders: opt.Founders,
+		Registry: opt.Registry,
+		KeyStore: opt.KeyStore,
+		Types:    opt.Types,
+		Logger:   opt.Logger,
+		Clock:    opt.Clock,
 	}
 	s.Metadata = metadata.New(s.ctx, common)
 	s.Partitions = partition.New(s.ctx, partition.Options{
@@ -134,7 +134,7 @@ func New(opt Options) *Service {
 		Disk:       s.disk,
 		Consumer:   s,
 		Retention:  opt.Retention,
-		MaxBacklog: opt.MaxBacklog,
+		MaxPending: opt.MaxPending,
 		Committed:  opt.Committed,
 	})
 	s.Changes = metadata.NewChanges(s.Metadata, s.Partitions.LatestEvent, s.disk.CheckFull)

@@ -25,8 +25,8 @@ func DecodeAccept(b []byte) (*Accept, error) {
 
 // Flags of an encoded Accepted.
 const (
-	answerDuplicate = 1 << iota
-	answerConflict
+	acceptedDuplicate = 1 << iota
+	acceptedConflict
 )
 
 // AppendAccepted appends the encoded results of a forwarded publish to b.
@@ -46,7 +46,13 @@ func DecodeAccepted(b []byte) ([]Accepted, error) {
 	all := make([]Accepted, d.Count())
 	for i := range all {
 		flags := d.Byte()
-		all[i] = Accepted{Sequence: d.Uint(), CreatedAt: d.Sint(), Matched: d.Int(), Duplicate: flags&answerDuplicate != 0, Conflict: flags&answerConflict != 0}
+		all[i] = Accepted{
+			Sequence:  d.Uint(),
+			CreatedAt: d.Sint(),
+			Matched:   d.Int(),
+			Duplicate: flags&acceptedDuplicate != 0,
+			Conflict:  flags&acceptedConflict != 0,
+		}
 	}
 	return all, d.End()
 }

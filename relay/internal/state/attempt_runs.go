@@ -32,28 +32,28 @@ func (r *attemptRun) add(logIndex uint64, attempt []byte) {
 }
 
 // writeAttempt stores an attempt under the newest log index.
-func (ap *applier) writeAttempt(day uint32, o *relay.Outcome, replay bool) {
+func (a *applier) writeAttempt(day uint32, o *relay.Outcome, replay bool) {
 	var buf [128]byte
-	logIndex, row := ap.p.status.LastAttempt, appendAttempt(buf[:0], o, replay)
-	run := ap.runs[o.Webhook]
-	if ap.runs == nil || o.Error != "" || o.Evidence != nil {
-		ap.endRun(day, o.Webhook, run)
-		ap.set(keyAttempt(day, o.Webhook, logIndex), append([]byte(nil), row...))
+	logIndex, row := a.fsm.status.LastAttempt, appendAttempt(buf[:0], o, replay)
+	run := a.runs[o.Webhook]
+	if a.runs == nil || o.Error != "" || o.Evidence != nil {
+		a.endRun(day, o.Webhook, run)
+		a.set(keyAttempt(day, o.Webhook, logIndex), append([]byte(nil), row...))
 		return
 	}
 	if run == nil {
 		run = &attemptRun{}
-		ap.runs[o.Webhook] = run
+		a.runs[o.Webhook] = run
 	}
 	if run.add(logIndex, row); run.count == maxRun {
-		ap.endRun(day, o.Webhook, run)
+		a.endRun(day, o.Webhook, run)
 	}
 }
 
 // endRun writes a webhook's run, if it has one.
-func (ap *applier) endRun(day, webhook uint32, run *attemptRun) {
+func (a *applier) endRun(day, webhook uint32, run *attemptRun) {
 	if run != nil && run.count > 0 {
-		ap.set(keyAttempt(day, webhook, run.first), run.row)
+		a.set(keyAttempt(day, webhook, run.first), run.row)
 		*run = attemptRun{}
 	}
 }

@@ -65,23 +65,23 @@ func NewAttemptEnricher(r Reader) *AttemptEnricher {
 
 // Enrich sets EventID, EventType and OrderingKey if the event is still stored. The attempt of a test has its own id and
 // type.
-func (ae *AttemptEnricher) Enrich(a *relay.Attempt) error {
-	if a.Test {
+func (a *AttemptEnricher) Enrich(attempt *relay.Attempt) error {
+	if attempt.Test {
 		return nil
 	}
-	e, ok := ae.events[a.Sequence]
+	e, ok := a.events[attempt.Sequence]
 	if !ok {
 		var err error
-		if e, err = LoadHeader(ae.r, a.Sequence); err != nil {
+		if e, err = LoadHeader(a.r, attempt.Sequence); err != nil {
 			return err
 		}
-		if len(ae.events) > 256 {
-			clear(ae.events)
+		if len(a.events) > 256 {
+			clear(a.events)
 		}
-		ae.events[a.Sequence] = e
+		a.events[attempt.Sequence] = e
 	}
 	if e != nil {
-		a.EventID, a.EventType, a.OrderingKey = e.ID, e.Type, e.OrderingKey
+		attempt.EventID, attempt.EventType, attempt.OrderingKey = e.ID, e.Type, e.OrderingKey
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func AttemptRange(r Reader, since, until int64) (from, before uint64, err error)
 		return 0, 0, err
 	}
 	afterEvent := func(sequence uint64) (old, first uint64, err error) {
-		return searchByTime(r, tableOrder, 0, status.LastAttempt+1, func(_ uint64, v []byte) (bool, error) {
+		return searchByTime(r, tableFeed, 0, status.LastAttempt+1, func(_ uint64, v []byte) (bool, error) {
 			row, err := decodeFeedRow(v)
 			return row.sequence >= sequence, err
 		})
@@ -154,7 +154,7 @@ func searchByTime(r Reader, table byte, low, high uint64, later func(key uint64,
 // AttemptsOf is Attempts for the attempts of some events only. Every attempt either ended its delivery or left details,
 // so the rows of both lead to all raft entries that logged attempts of these events.
 func AttemptsOf(r Reader, webhook uint32, sequences []uint64, before uint64, fn func(*relay.Attempt) bool) error {
-	logIndexes, err := attemptNumbers(r, sequences)
+	logIndexes, err := attemptLogIndexes(r, sequences)
 	if err != nil {
 		return err
 	}
@@ -183,10 +183,10 @@ func AttemptsOf(r Reader, webhook uint32, sequences []uint64, before uint64, fn 
 	return nil
 }
 
-// attemptNumbers returns a log index from each raft entry that has attempts of the events, ascending.
-func attemptNumbers(r Reader, sequences []uint64) (logIndexes []uint64, err error) {
+// attemptLogIndexes returns a log index from each raft entry that has attempts of the events, ascending.
+func attemptLogIndexes(r Reader, sequences []uint64) (logIndexes []uint64, err error) {
 	for _, sequence := range sequences {
-		for _, table := range []byte{tableOutcome, tableTrace} {
+		for _, table := range []byte{tableOutcome, tableDetailsIndex} {
 			for k := range scan(r, keyByNumber(table, sequence), keyByNumber(table, sequence+1), false, &err) {
 				logIndexes = append(logIndexes, be64(k[9:]))
 			}
@@ -198,7 +198,7 @@ func attemptNumbers(r Reader, sequences []uint64) (logIndexes []uint64, err erro
 
 // feedRowOf returns the feed row that covers a log index. If none does, it returns the row before.
 func feedRowOf(r Reader, logIndex uint64) (entry numberedFeedRow, err error) {
-	k, v, err := firstRow(r, []byte{tableOrder}, keyByNumber(tableOrder, logIndex+1), true)
+	k, v, err := firstRow(r, []byte{tableFeed}, keyByNumber(tableFeed, logIndex+1), true)
 	if err != nil || k == nil {
 		return entry, err
 	}

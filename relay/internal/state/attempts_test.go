@@ -11,9 +11,9 @@ import (
 )
 
 // attempts returns the log indexes, from <= n < before, of the webhook's attempts for which keep returns true.
-func (r *rig) attempts(hook uint32, from, before uint64, keep func(*relay.Attempt) bool) (numbers []uint64) {
+func (r *rig) attempts(webhook uint32, from, before uint64, keep func(*relay.Attempt) bool) (numbers []uint64) {
 	r.t.Helper()
-	if err := Attempts(r.rows, hook, from, before, func(a *relay.Attempt) bool {
+	if err := Attempts(r.rows, webhook, from, before, func(a *relay.Attempt) bool {
 		if keep(a) {
 			numbers = append(numbers, a.LogIndex)
 		}
@@ -33,7 +33,7 @@ func TestAttemptsAreFoundByTimeAndByEvent(t *testing.T) {
 				m.step()
 			}
 			began := m.stamp - 150*10*60_000
-			for hook := uint32(1); hook <= 4; hook++ {
+			for webhook := uint32(1); webhook <= 4; webhook++ {
 				for range 50 {
 					since, until := began+m.rng.Int64N(m.stamp-began), int64(math.MaxInt64)
 					if m.rng.IntN(3) > 0 {
@@ -41,21 +41,21 @@ func TestAttemptsAreFoundByTimeAndByEvent(t *testing.T) {
 					}
 					within := func(a *relay.Attempt) bool { return a.StartedAt >= since && a.StartedAt <= until }
 					from, before, err := AttemptRange(m.rows, since, until)
-					if want, got := m.attempts(hook, 0, 0, within), m.attempts(hook, from, before, within); err != nil || !slices.Equal(got, want) {
+					if want, got := m.attempts(webhook, 0, 0, within), m.attempts(webhook, from, before, within); err != nil || !slices.Equal(got, want) {
 						t.Fatalf("from %d to %d: %v, want %v: %v", since, until, got, want, err)
 					}
 				}
-				m.attemptsOfEvents(hook)
+				m.attemptsOfEvents(webhook)
 			}
 		})
 	}
 }
 
 // attemptsOfEvents compares AttemptsOf with a full scan, for a few events at a time.
-func (m *model) attemptsOfEvents(hook uint32) {
+func (m *model) attemptsOfEvents(webhook uint32) {
 	m.t.Helper()
 	kept := uint64(math.MaxUint64) // feed rows expire before the attempts do
-	if err := m.rows.Scan([]byte{tableOrder}, []byte{tableOrder + 1}, false, func(k, _ []byte) bool { kept = be64(k[1:]); return false }); err != nil {
+	if err := m.rows.Scan([]byte{tableFeed}, []byte{tableFeed + 1}, false, func(k, _ []byte) bool { kept = be64(k[1:]); return false }); err != nil {
 		m.t.Fatal(err)
 	}
 	for range 50 {
@@ -66,9 +66,9 @@ func (m *model) attemptsOfEvents(hook uint32) {
 			}
 		}
 		before := []uint64{0, 1 + m.rng.Uint64N(m.status().LastAttempt)}[m.rng.IntN(2)]
-		want := m.attempts(hook, kept, before, func(a *relay.Attempt) bool { return slices.Contains(sequences, a.Sequence) })
+		want := m.attempts(webhook, kept, before, func(a *relay.Attempt) bool { return slices.Contains(sequences, a.Sequence) })
 		var got []uint64
-		if err := AttemptsOf(m.rows, hook, sequences, before, func(a *relay.Attempt) bool {
+		if err := AttemptsOf(m.rows, webhook, sequences, before, func(a *relay.Attempt) bool {
 			got = append(got, a.LogIndex)
 			return len(got) < 5
 		}); err != nil || !slices.Equal(got, want[:min(5, len(want))]) {
@@ -88,7 +88,7 @@ func TestAttemptRangeExcludesDistantAttempts(t *testing.T) {
 	for i := range uint64(events) {
 		r.stamp += 60_000
 		r.accept(r.event(fmt.Sprint("e", i), 1))
-		r.settle(i+1, r.outcome(i+1, 1, relay.Succeeded, 1))
+		r.record(i+1, r.outcome(i+1, 1, relay.Succeeded, 1))
 	}
 	every := func(*relay.Attempt) bool { return true }
 	for _, c := range []struct{ since, until, most int64 }{{5, 0, 7}, {500, 490, 23}, {math.MaxInt16, 900, 115}} { // minutes ago

@@ -44,18 +44,18 @@ func decodeFeedRow(v []byte) (r feedRow, err error) {
 }
 
 // noteAttempt records that the newest log index belongs to an attempt of webhook.
-func (ap *applier) noteAttempt(webhook uint32) {
-	n := ap.p.status.LastAttempt - ap.firstAttempt
-	for uint64(len(ap.loggedWebhooks)) < n {
-		ap.loggedWebhooks = append(ap.loggedWebhooks, 0)
+func (a *applier) noteAttempt(webhook uint32) {
+	n := a.fsm.status.LastAttempt - a.firstAttempt
+	for uint64(len(a.loggedWebhooks)) < n {
+		a.loggedWebhooks = append(a.loggedWebhooks, 0)
 	}
-	ap.loggedWebhooks = append(ap.loggedWebhooks, webhook)
+	a.loggedWebhooks = append(a.loggedWebhooks, webhook)
 }
 
 // attemptKey returns the key of a logged attempt and its webhook.
-func (ap *applier) attemptKey(logIndex uint64) (key []byte, webhook uint32, ok bool) {
-	row, err := feedRowOf(ap, logIndex)
-	if ap.setErr(err); !row.covers(logIndex) {
+func (a *applier) attemptKey(logIndex uint64) (key []byte, webhook uint32, ok bool) {
+	row, err := feedRowOf(a, logIndex)
+	if a.setErr(err); !row.covers(logIndex) {
 		return nil, 0, false
 	}
 	webhook = row.webhooks[logIndex-row.first]
@@ -64,10 +64,10 @@ func (ap *applier) attemptKey(logIndex uint64) (key []byte, webhook uint32, ok b
 
 // writeFeedRow writes the feed row of the raft entry. System events that the entry accepts come after its attempts in
 // the feed.
-func (ap *applier) writeFeedRow(stamp int64) {
-	if len(ap.loggedWebhooks) > 0 {
-		row := feedRow{day: dayOf(stamp), sequence: ap.lastEvent, webhooks: ap.loggedWebhooks}
-		ap.set(keyByNumber(tableOrder, ap.firstAttempt), row.encode())
+func (a *applier) writeFeedRow(stamp int64) {
+	if len(a.loggedWebhooks) > 0 {
+		row := feedRow{day: dayOf(stamp), sequence: a.lastEvent, webhooks: a.loggedWebhooks}
+		a.set(keyByNumber(tableFeed, a.firstAttempt), row.encode())
 	}
 }
 
@@ -83,7 +83,7 @@ type FeedRecord struct {
 // FeedFilter selects records by tenant and webhook. Webhook must also return true if the tenant of the webhook is
 // unknown.
 type FeedFilter struct {
-	Store   func(store uint32) bool
+	Store   func(tenant uint32) bool
 	Webhook func(webhook uint32) bool
 }
 
@@ -148,15 +148,15 @@ func (f *feedReader) rows() (found []numberedFeedRow, all bool, err error) {
 		return nil, true, nil
 	}
 	// Begin with the row of the next log index, or the one before it.
-	lower, _, err := firstRow(f.r, []byte{tableOrder}, keyByNumber(tableOrder, f.at.Number+2), true)
+	lower, _, err := firstRow(f.r, []byte{tableFeed}, keyByNumber(tableFeed, f.at.Number+2), true)
 	if err != nil {
 		return nil, false, err
 	}
 	if lower == nil {
-		lower = keyByNumber(tableOrder, f.at.Number+1)
+		lower = keyByNumber(tableFeed, f.at.Number+1)
 	}
 	attempts := uint64(0)
-	for k, row := range rows(f.r, lower, keyByNumber(tableOrder, f.to.Number+1), false, decodeFeedRow, &err) {
+	for k, row := range rows(f.r, lower, keyByNumber(tableFeed, f.to.Number+1), false, decodeFeedRow, &err) {
 		if attempts >= uint64(f.left) {
 			return found, false, nil
 		}
@@ -176,9 +176,9 @@ func (f *feedReader) headers(last uint64) (err error) {
 	}
 	for k, v := range scan(f.r, keyByNumber(tableEvent, f.at.Sequence+1), keyByNumber(tableEvent, last+1), false, &err) {
 		d := codec.NewReader(v)
-		_, store := readHeaderStart(&d)
-		e := &relay.Event{Sequence: be64(k[1:]), Store: store}
-		if d.Malformed() || f.want.Store(store) {
+		_, tenant := readHeaderStart(&d)
+		e := &relay.Event{Sequence: be64(k[1:]), Store: tenant}
+		if d.Malformed() || f.want.Store(tenant) {
 			if e, err = decodeEvent(e.Sequence, v); err != nil {
 				return err
 			}

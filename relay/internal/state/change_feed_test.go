@@ -44,13 +44,13 @@ func describeFeed(steps []FeedRecord) (out []string) {
 func TestChangeFeedHasEventsAndAttemptsInCommitOrder(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("a", 3, 9), r.event("b", 3))
-	r.settle(0, r.outcome(1, 3, relay.Succeeded, 1), r.outcome(1, 9, relay.Backlog, 0), r.outcome(2, 3, relay.Retrying, 1))
-	r.settle(2, r.outcome(1, 9, relay.Cancelled, 0)) // logs nothing
+	r.record(0, r.outcome(1, 3, relay.Succeeded, 1), r.outcome(1, 9, relay.Backlog, 0), r.outcome(2, 3, relay.Retrying, 1))
+	r.record(2, r.outcome(1, 9, relay.Cancelled, 0)) // logs nothing
 	other := r.event("c", 4)
 	other.Event.Store = 2
 	r.accept(other)
 	test := &relay.Outcome{Webhook: 9, Test: true, EventID: "evt_test_1", EventType: "order.created", StatusCode: 204, State: relay.Succeeded, Attempt: 1, StartedAt: r.stamp}
-	r.settle(2, parked(r.outcome(2, 3, relay.Succeeded, 2)), test)
+	r.record(2, withRow(r.outcome(2, 3, relay.Succeeded, 2)), test)
 	want := []string{`a {"of":"a"}`, `b {"of":"b"}`, "a at 3: 200", "b at 3: 500", `c {"of":"c"}`, "b at 3: 200", "evt_test_1 at 9: 204"}
 	for limit := 1; limit < 9; limit++ {
 		steps, _ := r.readFeed(FeedPosition{}, fixed(limit), everyone)
@@ -140,7 +140,7 @@ func (m *model) isStored(s FeedRecord) bool {
 		return ok
 	}
 	found := false
-	err := m.rows.Scan([]byte{tableOrder}, keyByNumber(tableOrder, s.Number+1), true, func(k, v []byte) bool {
+	err := m.rows.Scan([]byte{tableFeed}, keyByNumber(tableFeed, s.Number+1), true, func(k, v []byte) bool {
 		row, err := decodeFeedRow(v)
 		i := s.Number - be64(k[1:])
 		found = err == nil && i < uint64(len(row.webhooks)) && row.webhooks[i] == s.Attempt.Webhook

@@ -11,7 +11,7 @@ import (
 type ClosePartition struct{ Stamp int64 }
 
 // Encode writes the command.
-func (c *ClosePartition) Encode() []byte { return stampedCommand(kindClose, c.Stamp, 0) }
+func (c *ClosePartition) Encode() []byte { return stampedCommand(kindClosePartition, c.Stamp, 0) }
 
 func readClosePartition(d *codec.Reader) *ClosePartition { return &ClosePartition{Stamp: d.Sint()} }
 
@@ -31,12 +31,12 @@ func decodeClosed(v []byte) (*ClosedRow, error) {
 	return c, d.End()
 }
 
-func (ap *applier) closePartition(c *ClosePartition) {
-	stamp := ap.advance(c.Stamp)
-	ap.result.Closed = true
-	if !ap.p.closed {
-		ap.p.closed = true
-		ap.set([]byte{tableClosed}, (&ClosedRow{stamp, ap.p.status.Sequence}).encode())
+func (a *applier) closePartition(c *ClosePartition) {
+	stamp := a.advance(c.Stamp)
+	a.result.Closed = true
+	if !a.fsm.closed {
+		a.fsm.closed = true
+		a.set([]byte{tableClosed}, (&ClosedRow{stamp, a.fsm.status.Sequence}).encode())
 	}
 }
 
@@ -54,7 +54,13 @@ func findDuplicate(r Reader, key []byte, n *NewEvent) (Accepted, error) {
 		return Accepted{}, err
 	}
 	row, err := decodeIDRow(v)
-	return Accepted{Sequence: row.sequence, CreatedAt: row.created, Matched: row.matched, Duplicate: row.digest == n.Digest, Conflict: row.digest != n.Digest}, err
+	return Accepted{
+		Sequence:  row.sequence,
+		CreatedAt: row.created,
+		Matched:   row.matched,
+		Duplicate: row.digest == n.Digest,
+		Conflict:  row.digest != n.Digest,
+	}, err
 }
 
 // LookupDuplicates returns the results of publishing events to a closed partition: duplicates, and zero for new events.
@@ -84,7 +90,7 @@ func PendingGroups(r Reader, webhook uint32, groups []uint64) (pending []uint64,
 	if err != nil || status.Cursor < closed.Sequence {
 		return groups, true, err
 	}
-	any, err = hasKeys(r, keyByWebhook(tableLine, webhook, 0), keyByWebhook(tableLine, webhook+1, 0))
+	any, err = hasKeys(r, keyByWebhook(tableOrderingGroup, webhook, 0), keyByWebhook(tableOrderingGroup, webhook+1, 0))
 	switch {
 	case err != nil:
 		return groups, true, err
@@ -116,7 +122,7 @@ func IsDrained(r Reader, since int64) (bool, error) {
 		return false, err
 	}
 	for _, rows := range [][2][]byte{
-		{{tableParked}, {tableParked + 1}},
+		{{tableDelivery}, {tableDelivery + 1}},
 		{keyDay(tableAttempt, dayOf(since), 0), {tableAttempt + 1}},
 		{keyDay(tableStats, dayOf(since), 0), {tableStats + 1}},
 	} {

@@ -59,11 +59,11 @@ func TestClosedPartitionAcceptsOnlySystemEvents(t *testing.T) {
 		}
 		r.p.Reset() // as after a restart
 	}
-	notice := r.event("n", 3)
-	notice.Event.Type = "delivery.dead"
+	systemEvent := r.event("n", 3)
+	systemEvent.Event.Type = "delivery.dead"
 	other := keyed("a", "cart")
 	other.Digest[0]++
-	got := r.accept(keyed("a", "cart"), other, keyed("new", "cart"), notice).Accepted
+	got := r.accept(keyed("a", "cart"), other, keyed("new", "cart"), systemEvent).Accepted
 	if !got[0].Duplicate || !got[1].Conflict || got[2] != (Accepted{}) || got[3].Sequence != 4 {
 		t.Errorf("%+v", got)
 	}
@@ -73,14 +73,14 @@ func TestClosedPartitionAcceptsOnlySystemEvents(t *testing.T) {
 	if closed, err := LoadClosed(r.rows); err != nil || closed.Sequence != 3 {
 		t.Errorf("%+v, %v", closed, err)
 	}
-	line := func(sequence uint64, s relay.State, attempt int) *relay.Outcome {
+	ordered := func(sequence uint64, s relay.State, attempt int) *relay.Outcome {
 		o := r.outcome(sequence, 3, s, attempt)
 		o.OrderingGroup = lines[sequence/3]
 		return o
 	}
-	r.settle(2, line(1, relay.Succeeded, 1), line(2, relay.Retrying, 1))
+	r.record(2, ordered(1, relay.Succeeded, 1), ordered(2, relay.Retrying, 1))
 	owes(lines...)
-	r.settle(3, line(3, relay.Dead, 1))
+	r.record(3, ordered(3, relay.Dead, 1))
 	owes(lines[0])
 	for reads := 0; ; reads++ {
 		owed, any, err := PendingGroups(&failingReader{r.rows, reads}, 3, lines)
@@ -91,7 +91,7 @@ func TestClosedPartitionAcceptsOnlySystemEvents(t *testing.T) {
 			t.Errorf("after %d reads it cannot be read, and owes %v, %v", reads, owed, any)
 		}
 	}
-	r.settle(3, parked(line(2, relay.Succeeded, 2)))
+	r.record(3, withRow(ordered(2, relay.Succeeded, 2)))
 	owes()
 	spent := func(since int64, want bool) {
 		t.Helper()
@@ -100,7 +100,7 @@ func TestClosedPartitionAcceptsOnlySystemEvents(t *testing.T) {
 		}
 	}
 	later := r.stamp + dayMS
-	r.settle(4, r.outcome(4, 3, relay.Succeeded, 1))
+	r.record(4, r.outcome(4, 3, relay.Succeeded, 1))
 	spent(later, false) // its events have not expired
 	r.apply((&Expire{Stamp: r.stamp, From: 1, Floor: 4, FailedBefore: r.stamp}).Encode())
 	spent(later, false) // the dead letter has not expired

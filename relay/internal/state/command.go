@@ -17,17 +17,17 @@ const commandVersion = 1
 // Kinds of commands of a partition. Their numbers are in logs: add new ones at the end.
 const (
 	kindAccept byte = iota + 1
-	kindSettle      // RecordOutcomes
+	kindRecordOutcomes
 	kindReplay
 	kindExpire
 	kindEvict
-	kindDropWebhook // PurgeWebhook
+	kindPurgeWebhook
 	kindErase
 	kindResend
-	kindEvictLetters // EvictFailures
-	kindStepJob      // AdvanceJob
-	kindClose        // ClosePartition
-	kindLetGo        // DeleteReplayed
+	kindEvictFailures
+	kindAdvanceJob
+	kindClosePartition
+	kindDeleteReplayed
 	kindCorrectTime
 )
 
@@ -37,32 +37,32 @@ const (
 	kindDeleteWebhook
 	kindPutEventType
 	kindDeleteEventType
-	kindPutStore
+	kindPutTenant
 	kindPutKey
 	kindDeleteKey
 	kindTouchKeys
-	kindReserve     // ClaimIdempotencyKey
-	kindAnswer      // IdempotencyRecord
-	kindAudited     // a command with its audit record: EncodeAudited
-	kindStageModule // UploadModuleChunk
+	kindClaimIdempotencyKey
+	kindIdempotencyRecord
+	kindAudited // a command with its audit record: EncodeAudited
+	kindUploadModuleChunk
 	kindPutPlugin
 	kindDeletePlugin
 	kindPutQuarantine
-	kindRelease // LiftQuarantine
-	kindForget  // CollectGarbage
+	kindLiftQuarantine
+	kindCollectGarbage
 	kindPutJob
 	kindCancelJob
-	kindReportJob // CompleteJobPartition
+	kindCompleteJobPartition
 	kindPutNode
 	kindDeleteNode
 	kindPutPlacement
-	kindOnlyNode  // ResetToSingleNode
-	kindPutEpochs // PutPlacement with several partition sets
+	kindResetToSingleNode
+	kindPutPlacementWithSets // the placement has several partition sets
 	kindPauseDeliveries
 	kindRaiseFormat
 	kindPutSettings
-	kindDeleteStore
-	kindPutAlert
+	kindDeleteTenant
+	kindPutOutageReport
 )
 
 // commandHeader returns the header of a command, with room for capacity more bytes.
@@ -157,11 +157,11 @@ func readAccept(d *codec.Reader) *Accept {
 	return c
 }
 
-// Flags of an encoded event: it ends with the time of its erasure, the webhooks whose filters failed, its trace, and its
-// customer.
+// Flags of an encoded event: it ends with the time of its erasure, the webhooks whose filters failed, its trace, and
+// its customer.
 const (
 	headerErased = 1 << iota
-	headerFaulty
+	headerFilterErrors
 	headerTraced   // since Format5
 	headerCustomer // since Format7
 )
@@ -213,16 +213,16 @@ func appendOrdinals(b []byte, ordinals []uint32) []byte {
 }
 
 // readHeaderStart reads the flags and the tenant, so that callers can skip the events of other tenants.
-func readHeaderStart(d *codec.Reader) (flags byte, store uint32) {
-	if flags = d.Byte(); flags&^(headerErased|headerFaulty|headerTraced|headerCustomer) != 0 {
+func readHeaderStart(d *codec.Reader) (flags byte, tenant uint32) {
+	if flags = d.Byte(); flags&^(headerErased|headerFilterErrors|headerTraced|headerCustomer) != 0 {
 		d.Fail()
 	}
 	return flags, d.Uint32()
 }
 
 func readHeader(d *codec.Reader) *relay.Event {
-	flags, store := readHeaderStart(d)
-	e := &relay.Event{Store: store, ID: d.String(), Type: d.String(), CreatedAt: d.Sint(), AcceptedAt: d.Sint(), OrderingKey: d.String()}
+	flags, tenant := readHeaderStart(d)
+	e := &relay.Event{Store: tenant, ID: d.String(), Type: d.String(), CreatedAt: d.Sint(), AcceptedAt: d.Sint(), OrderingKey: d.String()}
 	if n := d.Count(); n > 0 {
 		e.Channels = make([]string, n)
 		for i := range e.Channels {
@@ -246,7 +246,7 @@ func readHeader(d *codec.Reader) *relay.Event {
 			d.Fail()
 		}
 	}
-	if flags&headerFaulty != 0 {
+	if flags&headerFilterErrors != 0 {
 		e.FilterErrors = make([]uint32, d.Count())
 		previous := uint32(0)
 		for i := range e.FilterErrors {
@@ -277,16 +277,16 @@ func readHeader(d *codec.Reader) *relay.Event {
 // RecordOutcomes records the outcomes of deliveries and advances the cursor. Term is the leader term of the dispatcher.
 // The command has no effect if its raft entry belongs to another term.
 type RecordOutcomes struct {
-	Stamp    int64
-	Term     uint64
-	Cursor   uint64
-	Outcomes []*relay.Outcome
-	Notices  []Notice // ascending by Outcome
-	InRuns   bool     `since:"7,gateway"` // attempts may share rows: attempt_runs.go
+	Stamp        int64
+	Term         uint64
+	Cursor       uint64
+	Outcomes     []*relay.Outcome
+	SystemEvents []SystemEvent // ascending by Outcome
+	InRuns       bool          `since:"7,gateway"` // attempts may share rows: attempt_runs.go
 }
 
-// Notice is a system event that an outcome raises. It is accepted if the outcome takes effect.
-type Notice struct {
+// SystemEvent is an event that an outcome raises. It is accepted if the outcome takes effect.
+type SystemEvent struct {
 	Outcome int // index in RecordOutcomes.Outcomes
 	NewEvent
 }
@@ -294,7 +294,7 @@ type Notice struct {
 const (
 	flagHadRow = 1 << iota
 	flagTest
-	flagEvidence
+	flagDetails
 	flagOrderingGroup
 	flagProbe
 	flagOutage
@@ -306,17 +306,17 @@ func (r *RecordOutcomes) Encode() []byte {
 	for _, o := range r.Outcomes {
 		size += 64 + len(o.Error) + len(o.Evidence)
 	}
-	b := codec.AppendUints(stampedCommand(kindSettle, r.Stamp, size), r.Term, r.Cursor, uint64(len(r.Outcomes)))
+	b := codec.AppendUints(stampedCommand(kindRecordOutcomes, r.Stamp, size), r.Term, r.Cursor, uint64(len(r.Outcomes)))
 	for _, o := range r.Outcomes {
 		b = appendOutcome(b, o)
 	}
-	if len(r.Notices) == 0 && !r.InRuns {
+	if len(r.SystemEvents) == 0 && !r.InRuns {
 		return b // the encoding of releases without system events
 	}
-	b = binary.AppendUvarint(b, uint64(len(r.Notices)))
-	for i := range r.Notices {
-		b = binary.AppendUvarint(b, uint64(r.Notices[i].Outcome))
-		b = appendNewEvent(b, &r.Notices[i].NewEvent)
+	b = binary.AppendUvarint(b, uint64(len(r.SystemEvents)))
+	for i := range r.SystemEvents {
+		b = binary.AppendUvarint(b, uint64(r.SystemEvents[i].Outcome))
+		b = appendNewEvent(b, &r.SystemEvents[i].NewEvent)
 	}
 	if r.InRuns {
 		b = append(b, codec.Flags(r.InRuns))
@@ -347,9 +347,9 @@ func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 		c.Outcomes[i], before = &all[i], &all[i]
 	}
 	if len(d.Rest()) > 0 {
-		c.Notices = make([]Notice, d.Count())
-		for i := range c.Notices {
-			c.Notices[i] = Notice{d.Int(), readNewEvent(d)}
+		c.SystemEvents = make([]SystemEvent, d.Count())
+		for i := range c.SystemEvents {
+			c.SystemEvents[i] = SystemEvent{d.Int(), readNewEvent(d)}
 		}
 	}
 	if len(d.Rest()) > 0 {
@@ -364,10 +364,27 @@ func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 	if state > relay.Replaying || flags >= flagOutage<<1 {
 		d.Fail()
 	}
-	*o = relay.Outcome{State: state, HadRow: flags&flagHadRow != 0, Test: flags&flagTest != 0, Probe: flags&flagProbe != 0, Outage: flags&flagOutage != 0,
-		Sequence: d.Uint(), Webhook: d.Uint32(), EventType: readSame(d, before.EventType), AcceptedAt: d.Sint(), Attempt: d.Int(), StatusCode: d.Int(),
-		Error: d.String(), StartedAt: d.Sint(), DurationUS: int64(d.Int()), NextAt: d.Sint(), ResponseBytes: d.Int(), Node: readSame(d, before.Node), EventID: d.String()}
-	if flags&flagEvidence != 0 {
+	*o = relay.Outcome{
+		State:         state,
+		HadRow:        flags&flagHadRow != 0,
+		Test:          flags&flagTest != 0,
+		Probe:         flags&flagProbe != 0,
+		Outage:        flags&flagOutage != 0,
+		Sequence:      d.Uint(),
+		Webhook:       d.Uint32(),
+		EventType:     readSame(d, before.EventType),
+		AcceptedAt:    d.Sint(),
+		Attempt:       d.Int(),
+		StatusCode:    d.Int(),
+		Error:         d.String(),
+		StartedAt:     d.Sint(),
+		DurationUS:    int64(d.Int()),
+		NextAt:        d.Sint(),
+		ResponseBytes: d.Int(),
+		Node:          readSame(d, before.Node),
+		EventID:       d.String(),
+	}
+	if flags&flagDetails != 0 {
 		o.Evidence = d.Bytes()
 	}
 	if flags&flagOrderingGroup != 0 {
@@ -418,7 +435,7 @@ func readReplay(d *codec.Reader) *Replay {
 }
 
 // Expire deletes data that is past its retention: the events From to Floor, the attempts and statistics of days before
-// Day, and the details of attempts below Evidence. An event stays if it has a failure that is younger than
+// Day, and the details of attempts below Details. An event stays if it has a failure that is younger than
 // FailedBefore. Deliveries that are still pending become dead letters. The leader sends the command for a limited range
 // of sequences at a time, so that one raft entry is cheap to apply.
 type Expire struct {
@@ -426,34 +443,34 @@ type Expire struct {
 	From, Floor  uint64
 	FailedBefore int64 // unix ms
 	Day          uint32
-	Evidence     uint64
+	Details      uint64
 }
 
 // Encode writes the command.
 func (e *Expire) Encode() []byte {
 	b := codec.AppendUints(stampedCommand(kindExpire, e.Stamp, 50), e.From, e.Floor)
-	return codec.AppendUints(binary.AppendVarint(b, e.FailedBefore), uint64(e.Day), e.Evidence)
+	return codec.AppendUints(binary.AppendVarint(b, e.FailedBefore), uint64(e.Day), e.Details)
 }
 
 func readExpire(d *codec.Reader) *Expire {
-	return &Expire{Stamp: d.Sint(), From: d.Uint(), Floor: d.Uint(), FailedBefore: d.Sint(), Day: d.Uint32(), Evidence: d.Uint()}
+	return &Expire{Stamp: d.Sint(), From: d.Uint(), Floor: d.Uint(), FailedBefore: d.Sint(), Day: d.Uint32(), Details: d.Uint()}
 }
 
-// Evict frees disk space before the retention ends. It deletes the details of attempts below Evidence, and the data of
+// Evict frees disk space before the retention ends. It deletes the details of attempts below Details, and the data of
 // events up to Bodies whose deliveries have all ended.
 type Evict struct {
-	Stamp    int64
-	Evidence uint64 // log index
-	Bodies   uint64 // sequence
+	Stamp   int64
+	Details uint64 // log index
+	Bodies  uint64 // sequence
 }
 
 // Encode writes the command.
 func (e *Evict) Encode() []byte {
-	return codec.AppendUints(stampedCommand(kindEvict, e.Stamp, 20), e.Evidence, e.Bodies)
+	return codec.AppendUints(stampedCommand(kindEvict, e.Stamp, 20), e.Details, e.Bodies)
 }
 
 func readEvict(d *codec.Reader) *Evict {
-	return &Evict{Stamp: d.Sint(), Evidence: d.Uint(), Bodies: d.Uint()}
+	return &Evict{Stamp: d.Sint(), Details: d.Uint(), Bodies: d.Uint()}
 }
 
 // PurgeWebhook deletes the failures of a webhook. The leader sends it a day after the webhook was deleted.
@@ -464,7 +481,7 @@ type PurgeWebhook struct {
 
 // Encode writes the command.
 func (p *PurgeWebhook) Encode() []byte {
-	return binary.AppendUvarint(stampedCommand(kindDropWebhook, p.Stamp, 5), uint64(p.Webhook))
+	return binary.AppendUvarint(stampedCommand(kindPurgeWebhook, p.Stamp, 5), uint64(p.Webhook))
 }
 
 func readPurgeWebhook(d *codec.Reader) *PurgeWebhook {

@@ -75,7 +75,7 @@ func TestCorrectedPartitionContinuesAsIfTheClockHadBeenRight(t *testing.T) {
 	first := r.accept(r.event("first", 7)).Accepted[0].Sequence
 	second := r.accept(r.event("second", 7)).Accepted[0].Sequence
 	third := r.accept(r.event("third", 7)).Accepted[0].Sequence
-	r.settle(second, r.outcome(before, 7, relay.Succeeded, 1), r.outcome(first, 7, relay.Retrying, 1), r.outcome(second, 7, relay.Dead, 3))
+	r.record(second, r.outcome(before, 7, relay.Succeeded, 1), r.outcome(first, 7, relay.Retrying, 1), r.outcome(second, 7, relay.Dead, 3))
 	inFlight := r.outcome(third, 7, relay.Succeeded, 1) // its event still has a future time
 
 	r.stamp = right + 60_000
@@ -84,8 +84,8 @@ func TestCorrectedPartitionContinuesAsIfTheClockHadBeenRight(t *testing.T) {
 	if d := r.delivery(first, 7); d.NextAt != r.stamp+1000 {
 		t.Errorf("the retry comes in %d ms, not in a second", d.NextAt-r.stamp)
 	}
-	if letters := r.failures(7); len(letters) != 1 || letters[0].FailedAt != r.stamp {
-		t.Errorf("dead letters %+v", letters)
+	if failures := r.failures(7); len(failures) != 1 || failures[0].FailedAt != r.stamp {
+		t.Errorf("dead letters %+v", failures)
 	}
 	var logged []uint64
 	if err := Attempts(r.rows, 7, 0, 0, func(a *relay.Attempt) bool {
@@ -94,7 +94,7 @@ func TestCorrectedPartitionContinuesAsIfTheClockHadBeenRight(t *testing.T) {
 	}); err != nil || len(logged) != 3 || logged[0] < logged[2] {
 		t.Errorf("attempts in the log, newest first: %v, %v", logged, err)
 	}
-	r.settle(0, inFlight)
+	r.record(0, inFlight)
 	r.p = PartitionFSM{} // a restart
 	r.accept(r.event("after", 7))
 	slots, err := Stats(r.rows, 7, right-hourMS, r.stamp)

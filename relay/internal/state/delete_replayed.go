@@ -13,18 +13,18 @@ type DeleteReplayed struct {
 
 // Encode writes the command.
 func (d *DeleteReplayed) Encode() []byte {
-	return appendSequences(stampedCommand(kindLetGo, d.Stamp, 10+3*len(d.Sequences)), d.Sequences)
+	return appendSequences(stampedCommand(kindDeleteReplayed, d.Stamp, 10+3*len(d.Sequences)), d.Sequences)
 }
 
 func readDeleteReplayed(d *codec.Reader) *DeleteReplayed {
 	return &DeleteReplayed{Stamp: d.Sint(), Sequences: readSequences(d)}
 }
 
-func (ap *applier) deleteReplayed(c *DeleteReplayed) {
-	ap.advance(c.Stamp)
+func (a *applier) deleteReplayed(c *DeleteReplayed) {
+	a.advance(c.Stamp)
 	for _, sequence := range c.Sequences {
-		if sequence <= ap.p.status.ExpiredThrough && len(ap.parkedIn(sequence, sequence)) == 0 {
-			ap.deleteEvents(sequence, sequence)
+		if sequence <= a.fsm.status.ExpiredThrough && len(a.deliveryRowsIn(sequence, sequence)) == 0 {
+			a.deleteEvents(sequence, sequence)
 		}
 	}
 }
@@ -40,7 +40,7 @@ func FindReplayed(r Reader, after, keepFrom uint64, limit int) (sequences []uint
 	scanned := 0
 	for k := range scan(r, keyByNumber(tableEvent, after+1), keyByNumber(tableEvent, status.ExpiredThrough+1), false, &err) {
 		last = be64(k[1:])
-		stays, err := hasKeys(r, keyByNumber(tableParked, last), keyByNumber(tableParked, last+1))
+		stays, err := hasKeys(r, keyByNumber(tableDelivery, last), keyByNumber(tableDelivery, last+1))
 		if !stays && err == nil {
 			stays, err = hasKeys(r, keyOutcome(last, keepFrom), keyByNumber(tableOutcome, last+1))
 		}

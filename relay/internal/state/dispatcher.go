@@ -2,8 +2,8 @@ package state
 
 import "github.com/omnisales/edgerelay/relay"
 
-// LeaderPartition is a partition as its dispatcher sees it, during one leader term of this node: its committed state, and
-// the way to commit outcomes. relay/internal/replica/partition implements it with outcomeWriter.
+// LeaderPartition is a partition as its dispatcher sees it, during one leader term of this node: its committed state,
+// and the way to commit outcomes. relay/internal/replica/partition implements it with outcomeWriter.
 type LeaderPartition interface {
 	Reader() Reader
 	// Partitions returns the replicas of all partitions on this node, whichever node leads them.

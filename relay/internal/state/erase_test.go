@@ -22,7 +22,7 @@ func TestErasedEventKeepsOnlyItsIDAndTargets(t *testing.T) {
 		}
 		return o
 	}
-	r.settle(0, echo(r.outcome(1, 1, relay.Succeeded, 1)), echo(r.outcome(1, 2, relay.Dead, 3)), echo(r.outcome(1, 3, relay.Retrying, 1)), r.outcome(1, 4, relay.Backlog, 0), echo(r.outcome(2, 1, relay.Succeeded, 1)))
+	r.record(0, echo(r.outcome(1, 1, relay.Succeeded, 1)), echo(r.outcome(1, 2, relay.Dead, 3)), echo(r.outcome(1, 3, relay.Retrying, 1)), r.outcome(1, 4, relay.Backlog, 0), echo(r.outcome(2, 1, relay.Succeeded, 1)))
 	got := r.apply((&Erase{Stamp: r.stamp, Sequence: 1}).Encode())
 	if got.Erased == nil || got.Erased.Event.ID != "a" || len(got.Erased.Spans) != 5 || len(got.Timers) != 2 {
 		t.Fatalf("erased: %+v", got)
@@ -32,18 +32,18 @@ func TestErasedEventKeepsOnlyItsIDAndTargets(t *testing.T) {
 			t.Errorf("what is pending is due at %d, not now", timer.Due)
 		}
 	}
-	r.settle(1, echo(r.outcome(1, 5, relay.Dead, 1)), parked(echo(r.outcome(1, 3, relay.Succeeded, 2))), parked(r.outcome(1, 4, relay.Backlog, 0)))
-	for hook, want := range map[uint32]relay.State{1: relay.Succeeded, 2: relay.Cancelled, 3: relay.Succeeded, 4: relay.Cancelled, 5: relay.Cancelled} {
-		if d := r.delivery(1, hook); d.State != want {
-			t.Errorf("webhook %d: %v, want %v", hook, d.State, want)
+	r.record(1, echo(r.outcome(1, 5, relay.Dead, 1)), withRow(echo(r.outcome(1, 3, relay.Succeeded, 2))), withRow(r.outcome(1, 4, relay.Backlog, 0)))
+	for webhook, want := range map[uint32]relay.State{1: relay.Succeeded, 2: relay.Cancelled, 3: relay.Succeeded, 4: relay.Cancelled, 5: relay.Cancelled} {
+		if d := r.delivery(1, webhook); d.State != want {
+			t.Errorf("webhook %d: %v, want %v", webhook, d.State, want)
 		}
-		c := r.stats(hook)
+		c := r.stats(webhook)
 		if c[Counter{Kind: CountCreated}] != c.Count(relay.Succeeded)+c.Count(relay.Cancelled) || c.Count(relay.Dead) != 0 {
-			t.Errorf("webhook %d: statistics %v", hook, c)
+			t.Errorf("webhook %d: statistics %v", webhook, c)
 		}
 	}
 	for k, v := range r.rows.rows {
-		if bytes.Contains(v, []byte("marker")) && !bytes.Equal([]byte(k), keyByNumber(tableEvidence, 5)) {
+		if bytes.Contains(v, []byte("marker")) && !bytes.Equal([]byte(k), keyByNumber(tableDetails, 5)) {
 			t.Errorf("row %x holds %s", k, v)
 		}
 	}
@@ -66,7 +66,7 @@ func TestErasedEventKeepsOnlyItsIDAndTargets(t *testing.T) {
 		t.Errorf("published again: %+v", again)
 	}
 	if got := r.apply((&Resend{Stamp: r.stamp, Webhook: 1, Sequences: []uint64{1}}).Encode()); got.Replayed != 0 || len(r.failures(2)) != 0 {
-		t.Errorf("sent again: %+v; letters %v", got, r.failures(2))
+		t.Errorf("sent again: %+v; failures %v", got, r.failures(2))
 	}
 	// Readers of the change feed pass the event, whether its tenant is selected or not.
 	for _, wanted := range []bool{true, false} {
@@ -86,17 +86,18 @@ func TestErasedEventKeepsOnlyItsIDAndTargets(t *testing.T) {
 	r.check()
 }
 
-// A plugin's text in the failure of a replayed delivery may contain event data. The failure keeps its place in the queue.
+// A plugin's text in the failure of a replayed delivery may contain event data. The failure keeps its place in the
+// queue.
 func TestErasedEventLeavesNoFailureOfAReplayOnDisk(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("a", 2))
-	r.settle(1, r.outcome(1, 2, relay.Dead, 3))
+	r.record(1, r.outcome(1, 2, relay.Dead, 3))
 	if got := r.apply((&Replay{Stamp: r.stamp, Webhook: 2, Failures: []string{r.failures(2)[0].ID}}).Encode()); got.Replayed != 1 {
 		t.Fatalf("replayed %+v", got)
 	}
-	again := parked(r.outcome(1, 2, relay.Dead, 1))
+	again := withRow(r.outcome(1, 2, relay.Dead, 1))
 	again.StatusCode, again.Error, again.Evidence = 0, relay.PluginError+"redact@3: marker", []byte(`{}`)
-	r.settle(1, again)
+	r.record(1, again)
 	failure := r.failures(2)[0]
 	if failure.Error != again.Error {
 		t.Fatalf("the failure is %+v", failure)
@@ -116,7 +117,7 @@ func TestErasedEventLeavesNoFailureOfAReplayOnDisk(t *testing.T) {
 func TestErasedEventExpiresWithPendingDeliveries(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("a", 1, 2), r.event("b", 1))
-	r.settle(2, r.outcome(1, 1, relay.Backlog, 0), r.outcome(1, 2, relay.Succeeded, 1), r.outcome(2, 1, relay.Succeeded, 1))
+	r.record(2, r.outcome(1, 1, relay.Backlog, 0), r.outcome(1, 2, relay.Succeeded, 1), r.outcome(2, 1, relay.Succeeded, 1))
 	r.apply((&Erase{Stamp: r.stamp, Sequence: 1}).Encode())
 	got := r.apply((&Expire{Stamp: r.stamp, From: 1, Floor: 1, FailedBefore: r.stamp}).Encode())
 	if len(got.Outcomes) != 1 || got.Outcomes[0].Webhook != 1 || got.Outcomes[0].State != relay.Cancelled {
@@ -126,7 +127,7 @@ func TestErasedEventExpiresWithPendingDeliveries(t *testing.T) {
 		t.Errorf("the event stays: %+v, %v", e, err)
 	}
 	if c := r.stats(1); c[Counter{Kind: CountCreated}] != 2 || c.Count(relay.Cancelled) != 1 || c.Count(relay.Succeeded) != 1 || len(r.failures(1)) != 0 {
-		t.Errorf("statistics %v, letters %v", c, r.failures(1))
+		t.Errorf("statistics %v, failures %v", c, r.failures(1))
 	}
 	r.check()
 }
@@ -136,10 +137,10 @@ func TestLatestDetailsAreFound(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("a", 1, 900), r.event("b", 1))
 	with := func(o *relay.Outcome) *relay.Outcome { o.Evidence = []byte("{}"); return o }
-	r.settle(0, with(r.outcome(1, 1, relay.Retrying, 1)), with(r.outcome(1, 900, relay.Filtered, 1)), with(r.outcome(2, 1, relay.Succeeded, 1)))
-	r.settle(2, parked(with(r.outcome(1, 1, relay.Retrying, 2))))
-	r.settle(2, parked(r.outcome(1, 1, relay.Succeeded, 3)))
-	_ = r.rows.Set(keyTrace(1, 99), nil)
+	r.record(0, with(r.outcome(1, 1, relay.Retrying, 1)), with(r.outcome(1, 900, relay.Filtered, 1)), with(r.outcome(2, 1, relay.Succeeded, 1)))
+	r.record(2, withRow(with(r.outcome(1, 1, relay.Retrying, 2))))
+	r.record(2, withRow(r.outcome(1, 1, relay.Succeeded, 3)))
+	_ = r.rows.Set(keyDetailsIndex(1, 99), nil)
 	if got, err := LatestDetails(r.rows, 1); err != nil || !maps.Equal(got, map[uint32]uint64{1: 4, 900: 2}) {
 		t.Errorf("%v, %v", got, err)
 	}

@@ -15,22 +15,22 @@ type EvictFailures struct {
 
 // Encode writes the command.
 func (e *EvictFailures) Encode() []byte {
-	return codec.AppendUints(stampedCommand(kindEvictLetters, e.Stamp, 20), e.From, e.To)
+	return codec.AppendUints(stampedCommand(kindEvictFailures, e.Stamp, 20), e.From, e.To)
 }
 
 func readEvictFailures(d *codec.Reader) *EvictFailures {
 	return &EvictFailures{Stamp: d.Sint(), From: d.Uint(), To: d.Uint()}
 }
 
-func (ap *applier) evictFailures(c *EvictFailures) {
-	ap.advance(c.Stamp)
-	s := &ap.p.status
+func (a *applier) evictFailures(c *EvictFailures) {
+	a.advance(c.Stamp)
+	s := &a.fsm.status
 	to := min(c.To, s.Cursor)
 	if c.From > to {
 		return
 	}
 	pending := map[uint64]bool{}
-	rows := ap.parkedIn(c.From, to)
+	rows := a.deliveryRowsIn(c.From, to)
 	for _, r := range rows {
 		if r.State != relay.Dead {
 			pending[r.sequence] = true
@@ -38,21 +38,21 @@ func (ap *applier) evictFailures(c *EvictFailures) {
 	}
 	for _, r := range rows {
 		if r.State == relay.Dead {
-			ap.dropFailure(r.sequence, r.webhook, r.Failure)
+			a.dropFailure(r.sequence, r.webhook, r.Failure)
 		}
 		switch {
 		case pending[r.sequence]:
 		case r.sequence <= s.ExpiredThrough:
-			ap.deleteEvents(r.sequence, r.sequence)
+			a.deleteEvents(r.sequence, r.sequence)
 		default:
-			ap.delete(keyByNumber(tableBody, r.sequence))
+			a.delete(keyByNumber(tableBody, r.sequence))
 		}
 	}
 }
 
-// EvidenceSpan returns the key range, lower <= key < upper, of the details of the attempts in [from, to].
-func EvidenceSpan(from, to uint64) (lower, upper []byte) {
-	return keyByNumber(tableEvidence, from), keyByNumber(tableEvidence, to+1)
+// DetailsSpan returns the key range, lower <= key < upper, of the details of the attempts in [from, to].
+func DetailsSpan(from, to uint64) (lower, upper []byte) {
+	return keyByNumber(tableDetails, from), keyByNumber(tableDetails, to+1)
 }
 
 // BodySpan returns the key range of the data of the events in [from, to].

@@ -49,25 +49,25 @@ func loadStreaks(r Reader) (streaks map[uint32]FailureStreak, err error) {
 
 // updateStreak updates the webhook's failure streak with the outcome of an attempt. An attempt that a plugin stopped
 // does not count, because it says nothing about the receiver.
-func (ap *applier) updateStreak(stamp int64, o *relay.Outcome) {
-	s, failing := ap.p.streaks[o.Webhook]
+func (a *applier) updateStreak(stamp int64, o *relay.Outcome) {
+	s, failing := a.fsm.streaks[o.Webhook]
 	switch {
 	case o.Test || o.Attempt == 0:
 	case o.State == relay.Succeeded && failing:
-		ap.endStreak(o.Webhook)
+		a.endStreak(o.Webhook)
 	case o.Error != "" && !strings.HasPrefix(o.Error, relay.PluginError) && s.Failures < MaxStreakCount:
 		if !failing {
 			s.Since = stamp
 		}
 		s.Failures++
-		ap.p.streaks[o.Webhook] = s
-		ap.set(keyStreak(o.Webhook), s.encode())
+		a.fsm.streaks[o.Webhook] = s
+		a.set(keyStreak(o.Webhook), s.encode())
 	}
 }
 
-func (ap *applier) endStreak(webhook uint32) {
-	delete(ap.p.streaks, webhook)
-	ap.delete(keyStreak(webhook))
+func (a *applier) endStreak(webhook uint32) {
+	delete(a.fsm.streaks, webhook)
+	a.delete(keyStreak(webhook))
 }
 
 // SucceededSince reports whether an attempt of a webhook succeeded in this partition, in a statistics bucket that began

@@ -18,7 +18,7 @@ func TestFailureStreakEndsWithASuccess(t *testing.T) {
 		if change != nil {
 			change(o)
 		}
-		r.settle(0, o)
+		r.record(0, o)
 	}
 	plain := func(n int) {
 		for range n {
@@ -51,9 +51,9 @@ func TestFailureStreakEndsWithASuccess(t *testing.T) {
 	if some, err := SucceededSince(r.rows, 3, begin-StatsBucketMS); err != nil || !some {
 		t.Errorf("it succeeded: %v, %v", some, err)
 	}
-	for _, hook := range []uint32{3, 4} {
-		if some, err := SucceededSince(r.rows, hook, math.MaxInt64-2*StatsBucketMS); err != nil || some {
-			t.Errorf("%d succeeded later: %v, %v", hook, some, err)
+	for _, webhook := range []uint32{3, 4} {
+		if some, err := SucceededSince(r.rows, webhook, math.MaxInt64-2*StatsBucketMS); err != nil || some {
+			t.Errorf("%d succeeded later: %v, %v", webhook, some, err)
 		}
 	}
 }

@@ -50,16 +50,16 @@ const (
 
 // introducedIn has the format of each kind of command that did not come with the first format.
 var introducedIn = map[byte]int{
-	kindOnlyNode:        2,
-	kindClose:           FormatPartitionSets,
-	kindPutEpochs:       FormatPartitionSets,
-	kindLetGo:           FormatDeleteReplayed,
-	kindPauseDeliveries: Format5,
-	kindRaiseFormat:     Format5,
-	kindCorrectTime:     Format5,
-	kindPutSettings:     Format7,
-	kindDeleteStore:     Format7,
-	kindPutAlert:        Format7,
+	kindResetToSingleNode:    2,
+	kindClosePartition:       FormatPartitionSets,
+	kindPutPlacementWithSets: FormatPartitionSets,
+	kindDeleteReplayed:       FormatDeleteReplayed,
+	kindPauseDeliveries:      Format5,
+	kindRaiseFormat:          Format5,
+	kindCorrectTime:          Format5,
+	kindPutSettings:          Format7,
+	kindDeleteTenant:         Format7,
+	kindPutOutageReport:      Format7,
 }
 
 // ClusterFormat returns the newest format that every member can apply. A member counts as having the first format if it
@@ -127,15 +127,15 @@ func CheckMeta(data []byte, format int) ([]byte, Needs, error) {
 
 // CheckPartition is CheckMeta for a command of a partition.
 func CheckPartition(data []byte, format int) ([]byte, Needs, error) {
-	t := &applier{checked: &commandCheck{needs: Needs{Format: FirstFormat}, format: format}}
-	if err := t.run(0, data); err != nil {
+	a := &applier{checked: &commandCheck{needs: Needs{Format: FirstFormat}, format: format}}
+	if err := a.run(0, data); err != nil {
 		return nil, Needs{}, err
 	}
-	t.checked.needs.add(introducedIn[data[1]], "")
-	if t.checked.command != nil {
-		data = t.checked.command
+	a.checked.needs.add(introducedIn[data[1]], "")
+	if a.checked.command != nil {
+		data = a.checked.command
 	}
-	return data, t.checked.needs, nil
+	return data, a.checked.needs, nil
 }
 
 // commandCheck checks a partition's command instead of applying it.
@@ -145,10 +145,10 @@ type commandCheck struct {
 	command []byte // without the fields that nodes of the format do not know; nil: it has no such fields
 }
 
-func (cc *commandCheck) check(c any) error {
-	removed, err := fit(c, cc.format, &cc.needs)
+func (c *commandCheck) check(command any) error {
+	removed, err := fit(command, c.format, &c.needs)
 	if err == nil && removed {
-		cc.command = c.(interface{ Encode() []byte }).Encode()
+		c.command = command.(interface{ Encode() []byte }).Encode()
 	}
 	return err
 }

@@ -161,10 +161,10 @@ func TestAuditedCommandIsUnchangedIfNothingIsLeftOut(t *testing.T) {
 func stored() (all []reflect.Type) {
 	for _, v := range []any{
 		Accept{}, RecordOutcomes{}, Replay{}, Expire{}, Evict{}, PurgeWebhook{}, Erase{}, Resend{}, EvictFailures{}, AdvanceJob{}, ClosePartition{}, DeleteReplayed{},
-		PutWebhook{}, DeleteWebhook{}, PutEventType{}, DeleteEventType{}, PutStore{}, PutKey{}, DeleteKey{}, TouchKeys{}, ClaimIdempotencyKey{}, IdempotencyRecord{}, relay.Audit{}, UploadModuleChunk{}, PutPlugin{},
-		DeletePlugin{}, PutQuarantine{}, LiftQuarantine{}, CollectGarbage{}, PutJob{}, CancelJob{}, CompleteJobPartition{}, PutNode{}, DeleteNode{}, PutPlacement{}, ResetToSingleNode{}, PauseDeliveries{}, RaiseFormat{}, PutSettings{}, DeleteStore{}, relay.Pauses{},
+		PutWebhook{}, DeleteWebhook{}, PutEventType{}, DeleteEventType{}, PutTenant{}, PutKey{}, DeleteKey{}, TouchKeys{}, ClaimIdempotencyKey{}, IdempotencyRecord{}, relay.Audit{}, UploadModuleChunk{}, PutPlugin{},
+		DeletePlugin{}, PutQuarantine{}, LiftQuarantine{}, CollectGarbage{}, PutJob{}, CancelJob{}, CompleteJobPartition{}, PutNode{}, DeleteNode{}, PutPlacement{}, ResetToSingleNode{}, PauseDeliveries{}, RaiseFormat{}, PutSettings{}, DeleteTenant{}, relay.Pauses{},
 		PartitionStatus{}, idRow{}, DeliveryRow{}, BacklogEntry{}, relay.Attempt{}, relay.AttemptDetails{}, relay.Failure{}, JobProgressRow{}, hourRow{}, FailureStreak{}, Recovery{}, feedRow{}, ClosedRow{}, relay.Chain{}, Module{},
-		PutAlert{}, AlertRow{},
+		PutOutageReport{}, OutageReport{},
 	} {
 		all = append(all, reflect.TypeOf(v))
 	}
@@ -250,7 +250,7 @@ func TestKindsNameTheirFormat(t *testing.T) {
 		if !sampled[kind] {
 			t.Errorf("no sample of command kind %d in formats()", kind)
 		}
-		if since := introducedIn[kind]; kind > kindLetGo && kind < kindPutWebhook || kind > kindPutEpochs {
+		if since := introducedIn[kind]; kind > kindDeleteReplayed && kind < kindPutWebhook || kind > kindPutPlacementWithSets {
 			if since <= FormatDeleteReplayed || since > Format {
 				t.Errorf("command kind %d is in introducedIn with format %d", kind, since)
 			}
@@ -278,7 +278,7 @@ func TestAcceptedValuesAreListed(t *testing.T) {
 		o.State = state
 		d := codec.NewReader((&RecordOutcomes{Outcomes: []*relay.Outcome{o}}).Encode()[2:])
 		if readRecordOutcomes(&d); d.End() == nil {
-			t.Errorf("a settled delivery may have state %d", state)
+			t.Errorf("a finished delivery may have state %d", state)
 		}
 	}
 	if relay.Replaying != 7 {

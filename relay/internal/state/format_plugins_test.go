@@ -28,8 +28,8 @@ func pluginFormats(t testing.TB) map[string][]byte {
 		{"put quarantine", &PutQuarantine{1, "w", relay.Quarantine{Name: "redact", Version: 1, Reason: "r", At: 7}}, map[string][]byte{"webhook chain": keyWebhook(1, 1)}},
 		{"release", &LiftQuarantine{1, "w", "redact"}, nil},
 		{"put webhook", &PutWebhook{Stamp: 7, Webhook: &relay.Webhook{ID: "w", Store: 1, Ordinal: 1, Version: 6}}, nil},
-		{"forget chains", &CollectGarbage{Floors: []ChainRef{{1, 4}}}, map[string][]byte{"chain floor": keyChain(1, 4)}},
-		{"delete plugin", &DeletePlugin{Stamp: 9, Store: 1, Name: "redact", Version: 1}, map[string][]byte{"plugin deleted": keyPlugin(1, "redact", 1)}},
+		{"forget chains", &CollectGarbage{OldestChains: []ChainRef{{1, 4}}}, map[string][]byte{"chain floor": keyChain(1, 4)}},
+		{"delete plugin", &DeletePlugin{Stamp: 9, Tenant: 1, Name: "redact", Version: 1}, map[string][]byte{"plugin deleted": keyPlugin(1, "redact", 1)}},
 		{"forget plugin", &CollectGarbage{Plugins: []PluginRef{{1, "redact", 1}}, Modules: [][]byte{large.Sum[:]}, StagedBefore: 8}, nil},
 	} {
 		b, err := c.command.Encode()

@@ -32,7 +32,7 @@ func formats(t testing.TB) map[string][]byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	del, err := (&DeleteWebhook{Stamp: 7, Store: 1, ID: "w"}).Encode()
+	del, err := (&DeleteWebhook{Stamp: 7, Tenant: 1, ID: "w"}).Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,12 +54,12 @@ func formats(t testing.TB) map[string][]byte {
 		t.Fatal(err)
 	}
 	access := metaFormats(t, meta)
-	dropped := meta.rows[string(keyDropped(1))]
+	dropped := meta.rows[string(keyDeletedWebhook(1))]
 	putType, err := (&PutEventType{Stamp: 7, Type: &relay.EventType{Store: 1, Name: "invoice.paid", Description: "d", Sample: []byte(`{"a":"<"}`), Schema: []byte(`{"type":"object"}`)}}).Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
-	delType, err := (&DeleteEventType{Stamp: 7, Store: 1, Name: "invoice.paid"}).Encode()
+	delType, err := (&DeleteEventType{Stamp: 7, Tenant: 1, Name: "invoice.paid"}).Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,11 +74,11 @@ func formats(t testing.TB) map[string][]byte {
 		"command accept traced":  (&Accept{Stamp: 7, Events: []NewEvent{{Event: traced, Digest: [DigestSize]byte{1, 2}}}}).Encode(),
 		"command settle":         (&RecordOutcomes{Stamp: 7, Term: 2, Cursor: 4, Outcomes: []*relay.Outcome{o}}).Encode(),
 		"command settle in line": (&RecordOutcomes{Stamp: 7, Term: 2, Cursor: 4, Outcomes: []*relay.Outcome{inLine}}).Encode(),
-		"command settle notice":  (&RecordOutcomes{Stamp: 7, Term: 2, Cursor: 4, Outcomes: []*relay.Outcome{o}, Notices: []Notice{{0, NewEvent{Event: e, Digest: [DigestSize]byte{1, 2}}}}}).Encode(),
+		"command settle notice":  (&RecordOutcomes{Stamp: 7, Term: 2, Cursor: 4, Outcomes: []*relay.Outcome{o}, SystemEvents: []SystemEvent{{0, NewEvent{Event: e, Digest: [DigestSize]byte{1, 2}}}}}).Encode(),
 		"command replay":         (&Replay{Stamp: 7, Webhook: 3, Failures: []string{"fail_1"}}).Encode(),
 		"command replay anew":    (&Replay{Stamp: 7, Webhook: 3, Failures: []string{"fail_1"}, Revision: 300}).Encode(),
-		"command expire":         (&Expire{Stamp: 7, From: 1, Floor: 2, FailedBefore: -3, Day: 4, Evidence: 5}).Encode(),
-		"command evict":          (&Evict{Stamp: 7, Evidence: 8, Bodies: 9}).Encode(),
+		"command expire":         (&Expire{Stamp: 7, From: 1, Floor: 2, FailedBefore: -3, Day: 4, Details: 5}).Encode(),
+		"command evict":          (&Evict{Stamp: 7, Details: 8, Bodies: 9}).Encode(),
 		"command evict letters":  (&EvictFailures{Stamp: 7, From: 8, To: 9}).Encode(),
 		"command drop webhook":   (&PurgeWebhook{Stamp: 7, Webhook: 3}).Encode(),
 		"command resend":         (&Resend{Stamp: 7, Webhook: 3, Revision: 2, Missing: true, Sequences: []uint64{5, 300}}).Encode(),
@@ -111,7 +111,7 @@ func formats(t testing.TB) map[string][]byte {
 		"row outage failure":     encodeFailure(&relay.Failure{ID: "fail_1", State: relay.Dead, FailedAt: 7, Outage: true}),
 		"row recovery":           (&Recovery{First: 1_736_000_000_123, Last: 1_736_000_000_456}).encode(),
 		"row streak":             (&FailureStreak{Since: 1_736_000_000_123, Failures: 7}).encode(),
-		"row trace":              encodeTrace(900),
+		"row trace":              encodeDetailsIndex(900),
 		"row order":              (&feedRow{day: 20_000, sequence: 5, webhooks: []uint32{3, 0, 900}}).encode(),
 		"row statistics":         Counters{{Kind: CountCreated}: 3, {Kind: CountState, Arg: 1}: 2, {Kind: CountTypeState, Arg: 1, Type: "a.b"}: 2}.encode(),
 		"row attempt run":        run.row,
@@ -123,26 +123,26 @@ func formats(t testing.TB) map[string][]byte {
 		"key event type":         keyEventType(1, "invoice.paid"),
 		"key id":                 keyID(1, "cart", "evt_1"),
 		"key event":              keyByNumber(tableEvent, 5),
-		"key parked":             keyParked(5, 3),
+		"key parked":             keyDelivery(5, 3),
 		"key line":               keyOrderingGroup(3, 4, 5),
 		"key outcome":            keyOutcome(5, 6),
 		"key streak":             keyStreak(3),
 		"key recovery":           keyRecovery(3),
-		"key trace":              keyTrace(5, 6),
+		"key trace":              keyDetailsIndex(5, 6),
 		"key timer":              keyTimer(1_736_000_000_123, 5, 3),
 		"key backlog":            keyByWebhook(tableBacklog, 3, 5),
 		"key attempt":            keyAttempt(20_000, 3, 6),
 		"key statistics":         keyStats(20_000, 3, 287),
 		"key failure":            keyFailure("fail_1"),
 		"key hour":               keyHour(480_000),
-		"key job step":           keyByNumber(tableStep, 300),
-		"key order":              keyByNumber(tableOrder, 6),
-		"key index of store":     indexTerm{indexStore, 1, ""}.key(2),
+		"key job step":           keyByNumber(tableJobProgress, 300),
+		"key order":              keyByNumber(tableFeed, 6),
+		"key index of store":     indexTerm{indexTenant, 1, ""}.key(2),
 		"key index of type":      indexTerm{indexType, 1, "order.created"}.key(2),
 		"key index of webhook":   indexTerm{indexWebhook, 3, ""}.key(2),
 		"key webhook":            keyWebhook(1, 3),
 		"key uuid":               keyUUID(1, "w"),
-		"key dropped":            keyDropped(3),
+		"key dropped":            keyDeletedWebhook(3),
 	}
 	maps.Copy(all, access)
 	maps.Copy(all, pluginFormats(t))
@@ -163,15 +163,15 @@ func metaFormats(t testing.TB, meta *memory) map[string][]byte {
 		key       []byte
 		command   interface{ Encode() ([]byte, error) }
 	}{
-		{"put store", "store", keyStore(2), &PutStore{Store: relay.Tenant{Name: "blue", CreatedAt: 7}}},
+		{"put store", "store", keyTenant(2), &PutTenant{Tenant: relay.Tenant{Name: "blue", CreatedAt: 7}}},
 		{"put key", "key", keyKey("key_1"), &PutKey{Key: relay.Key{ID: "key_1", Name: "n", Role: relay.RoleRead, Store: 2, Prefix: "erk_1", Hash: [32]byte{5}, CreatedAt: 7, ExpiresAt: 8}}},
 		{"touch keys", "used key", keyKey("key_1"), &TouchKeys{Used: map[string]int64{"key_1": 9}}},
 		{"reserve", "reserved", keyIdempotency(1, a.Key), &ClaimIdempotencyKey{IdempotencyRecord: a, Stamp: 7}},
 		{"answer", "answer", keyIdempotency(1, a.Key), &IdempotencyRecord{Store: 1, Key: a.Key, Request: a.Request, Status: 201, Body: sealed}},
 		{"delete key", "", nil, &DeleteKey{ID: "key_1"}},
 		{"put job", "job", keyByWebhook(tableJob, 1, 9), &PutJob{&relay.ReplayJob{ID: "job_1", Store: 1, Webhook: 1, Kind: relay.JobReplay, Since: 5, Until: 6, Failures: []string{"fail_1"}, AsAccepted: true, PerSecond: 50, CreatedAt: 7}}},
-		{"cancel job", "job cancelled", keyByWebhook(tableJob, 1, 9), &CancelJob{Stamp: 8, Store: 1, ID: "job_1"}},
-		{"report job", "job reported", keyByWebhook(tableJob, 1, 9), &CompleteJobPartition{Stamp: 9, Number: 9, Share: relay.JobPartition{Partition: 1, JobProgress: relay.JobProgress{Count: 3, Done: 2, Replayed: 1}}, Of: 2}},
+		{"cancel job", "job cancelled", keyByWebhook(tableJob, 1, 9), &CancelJob{Stamp: 8, Tenant: 1, ID: "job_1"}},
+		{"report job", "job reported", keyByWebhook(tableJob, 1, 9), &CompleteJobPartition{Stamp: 9, Number: 9, Progress: relay.JobPartition{Partition: 1, JobProgress: relay.JobProgress{Count: 3, Done: 2, Replayed: 1}}, Of: 2}},
 		{"put node that leaves", "node that leaves", keyNode("n-2"), &PutNode{Node: &relay.Node{ID: "n-2", Address: "10.0.0.2:7070", RaftServerID: "n-2/01234567", Leaving: true}}},
 		{"put node", "node", keyNode("n-1"), &PutNode{Node: &relay.Node{ID: "n-1", Address: "10.0.0.1:7070", APIAddress: "10.0.0.1:8080", Zone: "a", Version: "v1"}}},
 		{"put placement", "placement", rowPlacement, &PutPlacement{Placement: &relay.Placement{Partitions: []relay.PartitionPlacement{{Group: 1, Replicas: []string{"n-1", "n-2"}}}}}},
@@ -181,9 +181,9 @@ func metaFormats(t testing.TB, meta *memory) map[string][]byte {
 			{Group: 3, Replicas: []string{"n-1"}}, {Group: 4, Replicas: []string{"n-1"}, Epoch: 1, Voters: []string{"n-1/01234567"}}, {Group: 5, Replicas: []string{"n-1"}, Epoch: 2, Voters: []string{"n-1/01234567"}}}}}},
 		{"pause deliveries", "pause", rowPauses, &PauseDeliveries{Stamp: 7, Paused: true}},
 		{"resume deliveries", "pauses of before", rowPauses, &PauseDeliveries{Stamp: 9}},
-		{"put settings", "settings", keyStore(1), &PutSettings{Store: 1, Settings: relay.Settings{Customers: relay.CustomerLimits{MaxWebhooks: 5, RateLimit: &relay.RateLimit{PerSecond: 9, Burst: 1}}}}},
-		{"delete store", "", nil, &DeleteStore{Stamp: 7, Store: 2}},
-		{"put alert", "alert", keyAlert(3), &PutAlert{Webhook: 3, From: 5, Until: 6, DownSince: 7}},
+		{"put settings", "settings", keyTenant(1), &PutSettings{Tenant: 1, Settings: relay.Settings{Customers: relay.CustomerLimits{MaxWebhooks: 5, RateLimit: &relay.RateLimit{PerSecond: 9, Burst: 1}}}}},
+		{"delete store", "", nil, &DeleteTenant{Stamp: 7, Tenant: 2}},
+		{"put alert", "alert", keyOutageReport(3), &PutOutageReport{Webhook: 3, From: 5, Until: 6, DownSince: 7}},
 		{"raise format", "used format", rowFormat, &RaiseFormat{Format: Format5}},
 	} {
 		b, err := c.command.Encode()
@@ -207,7 +207,7 @@ func metaFormats(t testing.TB, meta *memory) map[string][]byte {
 	all["row audit"] = meta.rows[string(keyAudit(1))]
 	all["key job"], all["key job id"], all["key open job"] = keyByWebhook(tableJob, 1, 9), keyJobID("job_1"), keyByNumber(tableOpenJob, 9)
 	all["row job id"], all["row open job"], all["row last job"] = meta.rows[string(keyJobID("job_1"))], meta.rows[string(keyByNumber(tableOpenJob, 9))], meta.rows[string([]byte{tableJob})]
-	all["key answer"], all["key stale"], all["key audit"] = keyIdempotency(1, a.Key), keyStale(7, keyIdempotency(1, a.Key)), keyAudit(1)
+	all["key answer"], all["key stale"], all["key audit"] = keyIdempotency(1, a.Key), keyClaimTime(7, keyIdempotency(1, a.Key)), keyAudit(1)
 	return all
 }
 
@@ -254,7 +254,7 @@ func FuzzCommand(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r := newRig(t)
 		r.accept(r.event("a", 3, 9), r.event("b", 3), r.event("c", 9))
-		r.settle(1, r.outcome(1, 3, relay.Dead, 3), r.outcome(1, 9, relay.Retrying, 1))
+		r.record(1, r.outcome(1, 3, relay.Dead, 3), r.outcome(1, 9, relay.Retrying, 1))
 		_, checked := needs(CheckPartition, data)
 		if _, err := r.p.Apply(r.rows, r.term, data); (err == nil) != (checked == nil) {
 			t.Fatalf("the check says %v, the replica %v", checked, err)
@@ -355,7 +355,7 @@ func FuzzKeyOrder(f *testing.F) {
 		if s1 != s2 {
 			less := s1 < s2
 			for _, keys := range [][2][]byte{
-				{keyByNumber(tableEvent, s1), keyByNumber(tableEvent, s2)}, {keyParked(s1, h1), keyParked(s2, h2)},
+				{keyByNumber(tableEvent, s1), keyByNumber(tableEvent, s2)}, {keyDelivery(s1, h1), keyDelivery(s2, h2)},
 				{keyOutcome(s1, uint64(h1)), keyOutcome(s2, uint64(h2))}, {keyByWebhook(tableDead, h1, s1), keyByWebhook(tableDead, h1, s2)},
 				{keyOrderingGroup(h1, 7, s1), keyOrderingGroup(h1, 7, s2)}, {keyTimer(max(due, 0), s1, h1), keyTimer(max(due, 0), s2, h2)}, {keyAttempt(h1, h2, s1), keyAttempt(h1, h2, s2)},
 			} {
@@ -364,7 +364,7 @@ func FuzzKeyOrder(f *testing.F) {
 				}
 			}
 		}
-		if be64(keyParked(s1, h1)[1:]) != s1 || be32(keyParked(s1, h1)[9:]) != h1 {
+		if be64(keyDelivery(s1, h1)[1:]) != s1 || be32(keyDelivery(s1, h1)[9:]) != h1 {
 			t.Fatal("a key is not read as it was written")
 		}
 	})

@@ -8,15 +8,15 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// encodeTrace encodes the row that marks an attempt with stored details.
-func encodeTrace(webhook uint32) []byte {
+// encodeDetailsIndex encodes the row that marks an attempt with stored details.
+func encodeDetailsIndex(webhook uint32) []byte {
 	return binary.AppendUvarint([]byte{0}, uint64(webhook))
 }
 
 // LatestDetails returns, for each webhook of an event, the log index of its newest attempt with stored details.
 func LatestDetails(r Reader, sequence uint64) (newest map[uint32]uint64, err error) {
 	newest = map[uint32]uint64{}
-	for k, v := range scan(r, keyTrace(sequence, 0), keyByNumber(tableTrace, sequence+1), false, &err) {
+	for k, v := range scan(r, keyDetailsIndex(sequence, 0), keyByNumber(tableDetailsIndex, sequence+1), false, &err) {
 		if len(v) == 0 {
 			continue // older releases stored no webhook here
 		}
@@ -30,8 +30,8 @@ func LatestDetails(r Reader, sequence uint64) (newest map[uint32]uint64, err err
 }
 
 // LoadEvidence returns the encoded details of an attempt, or nil if there are none.
-func LoadEvidence(r Reader, number uint64) ([]byte, error) {
-	v, _, err := r.Get(keyByNumber(tableEvidence, number))
+func LoadEvidence(r Reader, logIndex uint64) ([]byte, error) {
+	v, _, err := r.Get(keyByNumber(tableDetails, logIndex))
 	return v, err
 }
 
@@ -47,8 +47,8 @@ func Failures(r Reader, webhook uint32, before uint64, fn func(*relay.Failure) b
 	return err
 }
 
-// ScanFailures is Failures with a limit on the rows that it reads. If rows are left, beginning with the one for which fn
-// returned false, they are below rest. It skips newer rows that cannot have failed until a time (unix ms).
+// ScanFailures is Failures with a limit on the rows that it reads. If rows are left, beginning with the one for which
+// fn returned false, they are below rest. It skips newer rows that cannot have failed until a time (unix ms).
 func ScanFailures(r Reader, webhook uint32, before uint64, until int64, limit int, fn func(*relay.Failure) bool) (rest uint64, err error) {
 	// A failure's position is the log index of the attempt with which it first failed.
 	_, end, err := AttemptRange(r, 0, until)
@@ -139,19 +139,19 @@ func (c Counters) Add(other Counters) {
 
 // SeekTime returns the first sequence and the first log index of the hour that contains at (unix ms), or of the next
 // hour that has any. ok is false if nothing is that new.
-func SeekTime(r Reader, at int64) (sequence, number uint64, ok bool, err error) {
+func SeekTime(r Reader, at int64) (sequence, logIndex uint64, ok bool, err error) {
 	k, v, err := firstRow(r, keyHour(hourOf(at)), []byte{tableHour + 1}, false)
 	if err != nil || k == nil {
 		return 0, 0, false, err
 	}
 	h, err := decodeHour(v)
-	return h.sequence, h.number, err == nil, err
+	return h.sequence, h.logIndex, err == nil, err
 }
 
 // EventsWithRows returns the sequences of at most limit events after a sequence that have a delivery with a row,
 // ascending. The search for old failures uses it.
 func EventsWithRows(r Reader, after uint64, limit int) (sequences []uint64, err error) {
-	for k := range scan(r, keyByNumber(tableParked, after+1), []byte{tableParked + 1}, false, &err) {
+	for k := range scan(r, keyByNumber(tableDelivery, after+1), []byte{tableDelivery + 1}, false, &err) {
 		if s := be64(k[1:]); len(sequences) == 0 || sequences[len(sequences)-1] != s {
 			sequences = append(sequences, s)
 		}

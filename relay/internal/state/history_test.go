@@ -18,8 +18,8 @@ func TestScanFailuresContinues(t *testing.T) {
 				m.step()
 			}
 			found := 0
-			for hook := uint32(1); hook <= 4; hook++ {
-				all := m.failures(hook)
+			for webhook := uint32(1); webhook <= 4; webhook++ {
+				all := m.failures(webhook)
 				for range 20 {
 					until := m.stamp - m.rng.Int64N(150*10*60_000)
 					var want, got []string
@@ -31,7 +31,7 @@ func TestScanFailuresContinues(t *testing.T) {
 					limit, rest, scans := 1+m.rng.IntN(5), uint64(0), 0
 					for scans == 0 || rest != 0 {
 						rows, err := 0, error(nil)
-						if rest, err = ScanFailures(m.rows, hook, rest, until, limit, func(f *relay.Failure) bool {
+						if rest, err = ScanFailures(m.rows, webhook, rest, until, limit, func(f *relay.Failure) bool {
 							if f.FailedAt <= until {
 								got = append(got, f.ID)
 							}

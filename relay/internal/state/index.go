@@ -20,7 +20,7 @@ func blockSpan(block uint64) (first, last uint64) {
 
 // Kinds of index rows. The row of a webhook needs no tenant, because ordinals are unique across tenants.
 const (
-	indexStore   byte = 'a' // tenant u32
+	indexTenant  byte = 'a' // tenant u32
 	indexType    byte = 't' // tenant u32, type, NUL
 	indexWebhook byte = 'w' // webhook u32
 )
@@ -43,15 +43,15 @@ func (i indexTerm) key(block uint64) []byte {
 }
 
 // HasType reports whether any event of a type is stored.
-func HasType(r Reader, store uint32, name string) (bool, error) {
-	x := indexTerm{indexType, store, name}
+func HasType(r Reader, tenant uint32, name string) (bool, error) {
+	x := indexTerm{indexType, tenant, name}
 	_, ok, err := lastBlock(r, x.key(0), x.key(1<<64-1), 0)
 	return ok, err
 }
 
 // eachIndexTerm calls fn for each term by which the event can be found.
 func eachIndexTerm(e *relay.Event, fn func(indexTerm)) {
-	fn(indexTerm{indexStore, e.Store, ""})
+	fn(indexTerm{indexTenant, e.Store, ""})
 	fn(indexTerm{indexType, e.Store, e.Type})
 	for _, t := range e.Targets {
 		fn(indexTerm{indexWebhook, t.Webhook, ""})
@@ -86,18 +86,18 @@ func (i *indexCache) isNew(block uint64, x indexTerm) bool {
 }
 
 // index adds an event to the index.
-func (ap *applier) index(e *relay.Event) {
+func (a *applier) index(e *relay.Event) {
 	block := blockOf(e.Sequence)
 	eachIndexTerm(e, func(x indexTerm) {
-		if ap.p.block.isNew(block, x) {
-			ap.set(x.key(block), nil)
+		if a.fsm.block.isNew(block, x) {
+			a.set(x.key(block), nil)
 		}
 	})
 }
 
 // unindex deletes the index rows to which no remaining event belongs. deleted must be ascending.
-func (ap *applier) unindex(deleted []*relay.Event) {
-	ap.p.block = indexCache{}
+func (a *applier) unindex(deleted []*relay.Event) {
+	a.fsm.block = indexCache{}
 	for len(deleted) > 0 {
 		block := blockOf(deleted[0].Sequence)
 		first, last := blockSpan(block)
@@ -106,14 +106,14 @@ func (ap *applier) unindex(deleted []*relay.Event) {
 			n++
 		}
 		keep := map[indexTerm]bool{} // also rows that were deleted already
-		for _, e := range ap.headers(first, last) {
+		for _, e := range a.headers(first, last) {
 			eachIndexTerm(e, func(x indexTerm) { keep[x] = true })
 		}
 		for _, e := range deleted[:n] {
 			eachIndexTerm(e, func(x indexTerm) {
 				if !keep[x] {
 					keep[x] = true
-					ap.delete(x.key(block))
+					a.delete(x.key(block))
 				}
 			})
 		}

@@ -19,10 +19,10 @@ type AdvanceJob struct {
 	Job     uint64 // relay.ReplayJob.Number
 	Webhook uint32
 
-	Begin, End, Forget bool
-	Counted            bool // Count is set
-	Automatic          bool `since:"7"` // with Begin: the job is an automatic replay
-	Count              int
+	Begin, End, DeleteProgress bool
+	Counted                    bool // Count is set
+	Automatic                  bool `since:"7"` // with Begin: the job is an automatic replay
+	Count                      int
 
 	// Resend selects events that were never delivered to the webhook, instead of its failures.
 	Resend    bool
@@ -34,15 +34,15 @@ type AdvanceJob struct {
 
 // Encode writes the command.
 func (a *AdvanceJob) Encode() []byte {
-	b := codec.AppendUints(stampedCommand(kindStepJob, a.Stamp, 54+3*len(a.Sequences)), a.Job, uint64(a.Webhook))
-	b = append(b, codec.Flags(a.Begin, a.End, a.Forget, a.Counted, a.Resend, a.Automatic))
+	b := codec.AppendUints(stampedCommand(kindAdvanceJob, a.Stamp, 54+3*len(a.Sequences)), a.Job, uint64(a.Webhook))
+	b = append(b, codec.Flags(a.Begin, a.End, a.DeleteProgress, a.Counted, a.Resend, a.Automatic))
 	b = codec.AppendUints(b, uint64(a.Count), uint64(a.Revision), a.From, a.To)
 	return appendSequences(binary.AppendVarint(b, a.Due), a.Sequences)
 }
 
 func readAdvanceJob(d *codec.Reader) *AdvanceJob {
 	c := &AdvanceJob{Stamp: d.Sint(), Job: d.Uint(), Webhook: d.Uint32()}
-	d.Flags(&c.Begin, &c.End, &c.Forget, &c.Counted, &c.Resend, &c.Automatic)
+	d.Flags(&c.Begin, &c.End, &c.DeleteProgress, &c.Counted, &c.Resend, &c.Automatic)
 	c.Count, c.Revision, c.From, c.To, c.Due = d.Int(), d.Uint32(), d.Uint(), d.Uint(), d.Sint()
 	c.Sequences = readSequences(d)
 	return c
@@ -78,13 +78,13 @@ func decodeJobProgressRow(v []byte) (*JobProgressRow, error) {
 // LoadJobProgress returns the partition's progress with a job. It is nil if the job has not begun here, or if its
 // progress was deleted.
 func LoadJobProgress(r Reader, job uint64) (*JobProgressRow, error) {
-	row, _, err := load(r, keyByNumber(tableStep, job), decodeJobProgressRow)
+	row, _, err := load(r, keyByNumber(tableJobProgress, job), decodeJobProgressRow)
 	return row, err
 }
 
 // JobsInProgress returns the numbers of the jobs that have a progress row.
 func JobsInProgress(r Reader) (jobs []uint64, err error) {
-	for k := range scan(r, keyByNumber(tableStep, 0), []byte{tableStep + 1}, false, &err) {
+	for k := range scan(r, keyByNumber(tableJobProgress, 0), []byte{tableJobProgress + 1}, false, &err) {
 		jobs = append(jobs, be64(k[1:]))
 	}
 	return jobs, err
@@ -92,34 +92,34 @@ func JobsInProgress(r Reader) (jobs []uint64, err error) {
 
 // advanceJob begins jobs only in the order of their numbers. So a job whose progress was deleted does not begin again,
 // even if the leader does not know yet that it ended.
-func (ap *applier) advanceJob(c *AdvanceJob) {
-	stamp := ap.advance(c.Stamp)
-	row, err := LoadJobProgress(ap, c.Job)
-	ap.setErr(err)
+func (a *applier) advanceJob(c *AdvanceJob) {
+	stamp := a.advance(c.Stamp)
+	row, err := LoadJobProgress(a, c.Job)
+	a.setErr(err)
 	switch {
-	case row == nil && c.Begin && c.Job > ap.lastJob():
-		ap.set([]byte{tableStep}, binary.AppendUvarint([]byte{0}, c.Job))
-		row = &JobProgressRow{Bound: ap.p.status.LastAttempt, Last: ap.p.status.Sequence}
+	case row == nil && c.Begin && c.Job > a.lastJob():
+		a.set([]byte{tableJobProgress}, binary.AppendUvarint([]byte{0}, c.Job))
+		row = &JobProgressRow{Bound: a.fsm.status.LastAttempt, Last: a.fsm.status.Sequence}
 		if c.Automatic {
-			ap.delete(keyRecovery(c.Webhook))
+			a.delete(keyRecovery(c.Webhook))
 		}
 	case row == nil || c.Begin:
 		return
-	case c.Forget:
-		ap.delete(keyByNumber(tableStep, c.Job))
+	case c.DeleteProgress:
+		a.delete(keyByNumber(tableJobProgress, c.Job))
 		return
 	case row.Ended || c.From != row.Cursor:
 		return
 	default:
-		ap.takeStep(stamp, c, row)
+		a.takeStep(stamp, c, row)
 	}
-	ap.set(keyByNumber(tableStep, c.Job), row.encode())
+	a.set(keyByNumber(tableJobProgress, c.Job), row.encode())
 }
 
 // lastJob returns the number of the last job that began in this partition.
-func (ap *applier) lastJob() uint64 {
-	last, err := loadNumber(ap, []byte{tableStep})
-	ap.setErr(err)
+func (a *applier) lastJob() uint64 {
+	last, err := loadNumber(a, []byte{tableJobProgress})
+	a.setErr(err)
 	return last
 }
 
@@ -133,13 +133,13 @@ func loadNumber(r Reader, key []byte) (uint64, error) {
 }
 
 // takeStep queues the deliveries of one step and updates the progress.
-func (ap *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
+func (a *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
 	again := &Resend{Webhook: c.Webhook, Revision: c.Revision, Missing: true}
 	for _, sequence := range c.Sequences {
 		if c.Resend {
-			ap.resendOne(stamp, again, sequence)
+			a.resendOne(stamp, again, sequence)
 		} else {
-			ap.replayOne(stamp, c, row.Bound, sequence)
+			a.replayOne(stamp, c, row.Bound, sequence)
 		}
 	}
 	if c.Counted {
@@ -148,18 +148,18 @@ func (ap *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
 	row.Cursor, row.Ended = max(row.Cursor, c.To), c.End
 	row.Due = c.Due
 	row.Done += len(c.Sequences)
-	row.Replayed += ap.result.Replayed
+	row.Replayed += a.result.Replayed
 }
 
 // replayOne replays a delivery if it had failed when the job began.
-func (ap *applier) replayOne(stamp int64, c *AdvanceJob, bound, sequence uint64) {
-	p, ok, err := LoadParked(ap, sequence, c.Webhook)
-	ap.setErr(err)
+func (a *applier) replayOne(stamp int64, c *AdvanceJob, bound, sequence uint64) {
+	p, ok, err := LoadParked(a, sequence, c.Webhook)
+	a.setErr(err)
 	if !ok || p.State != relay.Dead || p.Failure > bound {
 		return
 	}
-	if f, ok := ap.failureAt(c.Webhook, p.Failure); ok {
-		ap.requeueFailure(stamp, c.Webhook, c.Revision, p.Failure, &f)
+	if f, ok := a.failureAt(c.Webhook, p.Failure); ok {
+		a.requeueFailure(stamp, c.Webhook, c.Revision, p.Failure, &f)
 	}
 }
 
@@ -179,8 +179,9 @@ type FailureQuery struct {
 // be replayed in the order of its events.
 func (q *FailureQuery) Find(r Reader, limit int) (sequences []uint64, count int, err error) {
 	highest := uint64(1<<64 - 1)
-	for _, f := range rows(r, keyByWebhook(tableDead, q.Webhook, 0), keyByWebhook(tableDead, q.Webhook, min(q.Bound, 1<<64-2)+1), false, decodeFailure, &err) {
-		if f.State != relay.Dead || f.Sequence <= q.After || f.FailedAt < q.Since || f.FailedAt > q.Until || q.MatchType != nil && !q.MatchType(f.EventType) || !q.Cause.Matches(&f) || q.Automatic && !f.Outage {
+	lower, upper := keyByWebhook(tableDead, q.Webhook, 0), keyByWebhook(tableDead, q.Webhook, min(q.Bound, 1<<64-2)+1)
+	for _, f := range rows(r, lower, upper, false, decodeFailure, &err) {
+		if !q.selects(&f) {
 			continue
 		}
 		if count++; f.Sequence < highest {
@@ -194,4 +195,12 @@ func (q *FailureQuery) Find(r Reader, limit int) (sequences []uint64, count int,
 	}
 	slices.Sort(sequences)
 	return sequences[:min(limit, len(sequences))], count, err
+}
+
+func (q *FailureQuery) selects(f *relay.Failure) bool {
+	return f.State == relay.Dead && f.Sequence > q.After &&
+		q.Since <= f.FailedAt && f.FailedAt <= q.Until &&
+		(q.MatchType == nil || q.MatchType(f.EventType)) &&
+		q.Cause.Matches(f) &&
+		(!q.Automatic || f.Outage)
 }

@@ -12,15 +12,15 @@ import (
 )
 
 // addFailures adds n failures of a webhook. Those of events with an even sequence failed last.
-func (r *rig) addFailures(hook uint32, n int) {
+func (r *rig) addFailures(webhook uint32, n int) {
 	var outcomes [2][]*relay.Outcome
 	for i := range n {
-		a := r.accept(r.event(fmt.Sprint(hook, "-", i), hook)).Accepted[0]
-		outcomes[a.Sequence%2] = append(outcomes[a.Sequence%2], r.outcome(a.Sequence, hook, relay.Dead, 3))
+		a := r.accept(r.event(fmt.Sprint(webhook, "-", i), webhook)).Accepted[0]
+		outcomes[a.Sequence%2] = append(outcomes[a.Sequence%2], r.outcome(a.Sequence, webhook, relay.Dead, 3))
 	}
-	r.settle(0, outcomes[1]...)
+	r.record(0, outcomes[1]...)
 	r.stamp += 1000
-	r.settle(r.status().Sequence, outcomes[0]...)
+	r.record(r.status().Sequence, outcomes[0]...)
 }
 
 func (r *rig) step(c AdvanceJob) *Result {
@@ -68,7 +68,7 @@ func TestJobStepCountsOnce(t *testing.T) {
 		{"a letter goes by itself", AdvanceJob{Job: 4}, 0, half},
 		{"the last step", AdvanceJob{Job: 4, Webhook: 7, From: 3, To: 6, End: true, Sequences: []uint64{4, 5, 6}}, 2, whole},
 		{"a step after the end", AdvanceJob{Job: 4, Webhook: 7, From: 6, To: 9, Sequences: []uint64{7}}, 0, whole},
-		{"it is forgotten", AdvanceJob{Job: 4, Forget: true}, 0, JobProgressRow{}},
+		{"it is forgotten", AdvanceJob{Job: 4, DeleteProgress: true}, 0, JobProgressRow{}},
 		{"and does not begin again", AdvanceJob{Job: 4, Webhook: 7, Begin: true}, 0, JobProgressRow{}},
 		{"nor does one before it", AdvanceJob{Job: 3, Webhook: 7, Begin: true}, 0, JobProgressRow{}},
 	} {
@@ -131,7 +131,7 @@ func TestFailuresAreFoundByCause(t *testing.T) {
 	late := r.accept(r.event("late", 7)).Accepted[0].Sequence
 	o := r.outcome(late, 7, relay.Dead, 3)
 	o.StatusCode, o.Error = 0, "timeout: the time ran out after 5s"
-	r.settle(late, o)
+	r.record(late, o)
 	for _, c := range []struct {
 		cause relay.FailureCause
 		want  []uint64

@@ -2,7 +2,8 @@ package state
 
 import "encoding/binary"
 
-// Reader reads the keys of one raft group. cluster.View implements it, and relay/internal/replica/partition for groups on other nodes.
+// Reader reads the keys of one raft group. cluster.View implements it, and package partition does
+// for groups on other nodes.
 type Reader interface {
 	// Get returns a copy of the value.
 	Get(key []byte) (value []byte, ok bool, err error)
@@ -23,41 +24,41 @@ type Batch interface {
 // The tables of a partition. A key begins with the byte of its table. Numbers follow in big endian, so that keys sort
 // like their numbers. The cluster package puts the raft group before each key.
 const (
-	tableStatus   byte = 'c' // -> status
-	tableID       byte = 'i' // tenant u32, id, NUL, ordering key -> sequence, digest, matched
-	tableEvent    byte = 'e' // sequence -> header
-	tableBody     byte = 'b' // sequence -> canonical data
-	tableOutcome  byte = 'o' // sequence, log index -> final outcomes that one raft entry recorded for the event
-	tableParked   byte = 'p' // sequence, webhook -> DeliveryRow
-	tableTimer    byte = 't' // due ms, sequence, webhook -> nothing
-	tableBacklog  byte = 'q' // webhook, sequence -> BacklogEntry
-	tableLine     byte = 'l' // webhook, ordering group, sequence -> nothing; for deliveries in tableParked that have one
-	tableDead     byte = 'd' // webhook, queue index -> failure
-	tableFailure  byte = 'f' // failure id -> webhook, queue index
-	tableAttempt  byte = 'a' // day, webhook, log index -> attempt, or several: attempt_runs.go
-	tableEvidence byte = 'v' // log index -> AttemptDetails
-	tableTrace    byte = 'j' // sequence, log index -> webhook; for attempts with details
-	tableStats    byte = 's' // day, webhook, bucket u16 -> counters
-	tableHour     byte = 'h' // hour -> first sequence, first log index
-	tableOrder    byte = 'n' // first log index of a raft entry -> feedRow
-	tableIndex    byte = 'k' // index term, block of sequences -> nothing: index.go
-	tableStreak   byte = 'r' // webhook -> FailureStreak
-	tableRecovery byte = 'u' // webhook -> Recovery
-	tableStep     byte = 'g' // job -> JobProgressRow; nothing -> number of the last job that began
-	tableClosed   byte = 'z' // -> ClosedRow
+	tableStatus        byte = 'c' // -> status
+	tableID            byte = 'i' // tenant u32, id, NUL, ordering key -> sequence, digest, matched
+	tableEvent         byte = 'e' // sequence -> header
+	tableBody          byte = 'b' // sequence -> canonical data
+	tableOutcome       byte = 'o' // sequence, log index -> final outcomes that one raft entry recorded for the event
+	tableDelivery      byte = 'p' // sequence, webhook -> DeliveryRow
+	tableTimer         byte = 't' // due ms, sequence, webhook -> nothing
+	tableBacklog       byte = 'q' // webhook, sequence -> BacklogEntry
+	tableOrderingGroup byte = 'l' // webhook, ordering group, sequence -> nothing; for deliveries in tableDelivery that have one
+	tableDead          byte = 'd' // webhook, queue index -> failure
+	tableFailure       byte = 'f' // failure id -> webhook, queue index
+	tableAttempt       byte = 'a' // day, webhook, log index -> attempt, or several: attempt_runs.go
+	tableDetails       byte = 'v' // log index -> AttemptDetails
+	tableDetailsIndex  byte = 'j' // sequence, log index -> webhook; for attempts with details
+	tableStats         byte = 's' // day, webhook, bucket u16 -> counters
+	tableHour          byte = 'h' // hour -> first sequence, first log index
+	tableFeed          byte = 'n' // first log index of a raft entry -> feedRow
+	tableIndex         byte = 'k' // index term, block of sequences -> nothing: index.go
+	tableStreak        byte = 'r' // webhook -> FailureStreak
+	tableRecovery      byte = 'u' // webhook -> Recovery
+	tableJobProgress   byte = 'g' // job -> JobProgressRow; nothing -> number of the last job that began
+	tableClosed        byte = 'z' // -> ClosedRow
 )
 
 // The tables of the metadata group.
 const (
-	tableMeta    byte = 'M' // name of a single row, or nothing -> its value
-	tableWebhook byte = 'w' // tenant u32, ordinal u32 -> webhook
-	tableUUID    byte = 'u' // tenant u32, uuid -> ordinal
-	tableDropped byte = 'x' // ordinal of a deleted webhook -> deleted at, uuid
-	tableStore   byte = 's' // ordinal -> tenant
-	tableKey     byte = 'k' // id -> key
-	tableAudit   byte = 'a' // number -> audit
-	tableAnswer  byte = 'i' // tenant u32, digest of an Idempotency-Key -> IdempotencyRecord
-	tableStale   byte = 'o' // unix ms, key in tableAnswer -> nothing; finds old records
+	tableMeta           byte = 'M' // name of a single row, or nothing -> its value
+	tableWebhook        byte = 'w' // tenant u32, ordinal u32 -> webhook
+	tableUUID           byte = 'u' // tenant u32, uuid -> ordinal
+	tableDeletedWebhook byte = 'x' // ordinal of a deleted webhook -> deleted at, uuid
+	tableTenant         byte = 's' // ordinal -> tenant
+	tableKey            byte = 'k' // id -> key
+	tableAudit          byte = 'a' // number -> audit
+	tableIdempotency    byte = 'i' // tenant u32, digest of an Idempotency-Key -> IdempotencyRecord
+	tableClaimTime      byte = 'o' // unix ms, key in tableIdempotency -> nothing; finds old records
 
 	tableEventType byte = 'y' // tenant u32, name -> event type
 
@@ -74,7 +75,7 @@ const (
 
 	tableNode byte = 'd' // id -> node
 
-	tableAlert byte = 'r' // webhook -> AlertRow
+	tableOutageReport byte = 'r' // webhook -> OutageReport
 )
 
 // keyByNumber returns the key of a table that is ordered by one number.
@@ -88,20 +89,20 @@ func keyByWebhook(table byte, webhook uint32, n uint64) []byte {
 	return binary.BigEndian.AppendUint64(b, n)
 }
 
-func keyOrderingGroup(webhook uint32, line, sequence uint64) []byte {
-	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 21), keyByWebhook(tableLine, webhook, line)...), sequence)
+func keyOrderingGroup(webhook uint32, orderingGroup, sequence uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 21), keyByWebhook(tableOrderingGroup, webhook, orderingGroup)...), sequence)
 }
 
-func keyParked(sequence uint64, webhook uint32) []byte {
-	return binary.BigEndian.AppendUint32(append(make([]byte, 0, 13), keyByNumber(tableParked, sequence)...), webhook)
+func keyDelivery(sequence uint64, webhook uint32) []byte {
+	return binary.BigEndian.AppendUint32(append(make([]byte, 0, 13), keyByNumber(tableDelivery, sequence)...), webhook)
 }
 
-func keyOutcome(sequence, number uint64) []byte {
-	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), keyByNumber(tableOutcome, sequence)...), number)
+func keyOutcome(sequence, logIndex uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), keyByNumber(tableOutcome, sequence)...), logIndex)
 }
 
-func keyTrace(sequence, number uint64) []byte {
-	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), keyByNumber(tableTrace, sequence)...), number)
+func keyDetailsIndex(sequence, logIndex uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), keyByNumber(tableDetailsIndex, sequence)...), logIndex)
 }
 
 func keyTimer(due int64, sequence uint64, webhook uint32) []byte {
@@ -116,8 +117,8 @@ func keyDay(table byte, day, webhook uint32) []byte {
 	return binary.BigEndian.AppendUint32(b, webhook)
 }
 
-func keyAttempt(day, webhook uint32, number uint64) []byte {
-	return binary.BigEndian.AppendUint64(keyDay(tableAttempt, day, webhook), number)
+func keyAttempt(day, webhook uint32, logIndex uint64) []byte {
+	return binary.BigEndian.AppendUint64(keyDay(tableAttempt, day, webhook), logIndex)
 }
 
 func keyStats(day, webhook uint32, bucket uint16) []byte {
@@ -128,9 +129,9 @@ func keyHour(hour uint32) []byte {
 	return binary.BigEndian.AppendUint32([]byte{tableHour}, hour)
 }
 
-func keyID(store uint32, orderingKey, id string) []byte {
+func keyID(tenant uint32, orderingKey, id string) []byte {
 	b := make([]byte, 0, 6+len(orderingKey)+len(id))
-	b = binary.BigEndian.AppendUint32(append(b, tableID), store)
+	b = binary.BigEndian.AppendUint32(append(b, tableID), tenant)
 	b = append(append(b, id...), 0) // ids have no NUL, so events with the same id are neighbours
 	return append(b, orderingKey...)
 }

@@ -102,9 +102,9 @@ func (r *rig) apply(data []byte) *Result {
 	return result
 }
 
-func (r *rig) event(id string, hooks ...uint32) NewEvent {
+func (r *rig) event(id string, webhooks ...uint32) NewEvent {
 	e := &relay.Event{Store: 1, ID: id, Type: "order.created", CreatedAt: r.stamp / 1000, Data: []byte(`{"of":"` + id + `"}`)}
-	for _, h := range hooks {
+	for _, h := range webhooks {
 		e.Targets = append(e.Targets, relay.Target{Webhook: h, Revision: 1})
 	}
 	return NewEvent{Event: e, Digest: [DigestSize]byte{1}}
@@ -115,8 +115,8 @@ func (r *rig) accept(events ...NewEvent) *Result {
 	return r.apply((&Accept{Stamp: r.stamp, Events: events}).Encode())
 }
 
-func (r *rig) outcome(sequence uint64, hook uint32, s relay.State, attempt int) *relay.Outcome {
-	o := &relay.Outcome{Sequence: sequence, Webhook: hook, EventType: "order.created", AcceptedAt: r.stamp, State: s, OrderingGroup: 2 * (sequence % 3), Attempt: attempt, StartedAt: r.stamp, DurationUS: 1500, Node: "n"}
+func (r *rig) outcome(sequence uint64, webhook uint32, s relay.State, attempt int) *relay.Outcome {
+	o := &relay.Outcome{Sequence: sequence, Webhook: webhook, EventType: "order.created", AcceptedAt: r.stamp, State: s, OrderingGroup: 2 * (sequence % 3), Attempt: attempt, StartedAt: r.stamp, DurationUS: 1500, Node: "n"}
 	if e, _ := LoadHeader(r.rows, sequence); e != nil {
 		o.AcceptedAt = e.AcceptedAt
 	}
@@ -131,7 +131,7 @@ func (r *rig) outcome(sequence uint64, hook uint32, s relay.State, attempt int) 
 	return o
 }
 
-func (r *rig) settle(cursor uint64, outcomes ...*relay.Outcome) *Result {
+func (r *rig) record(cursor uint64, outcomes ...*relay.Outcome) *Result {
 	r.t.Helper()
 	return r.apply((&RecordOutcomes{Stamp: r.stamp, Term: r.term, Cursor: cursor, Outcomes: outcomes, InRuns: true}).Encode())
 }
@@ -144,7 +144,7 @@ func (r *rig) status() PartitionStatus {
 	return s
 }
 
-func (r *rig) delivery(sequence uint64, hook uint32) Delivery {
+func (r *rig) delivery(sequence uint64, webhook uint32) Delivery {
 	r.t.Helper()
 	e, err := LoadHeader(r.rows, sequence)
 	if err != nil || e == nil {
@@ -155,24 +155,24 @@ func (r *rig) delivery(sequence uint64, hook uint32) Delivery {
 		r.t.Fatal(err)
 	}
 	for _, d := range ds {
-		if d.Webhook == hook {
+		if d.Webhook == webhook {
 			return d
 		}
 	}
-	r.t.Fatalf("event %d does not go to %d", sequence, hook)
+	r.t.Fatalf("event %d does not go to %d", sequence, webhook)
 	return Delivery{}
 }
 
-func (r *rig) failures(hook uint32) (out []relay.Failure) {
-	if err := Failures(r.rows, hook, 0, func(f *relay.Failure) bool { out = append(out, *f); return true }); err != nil {
+func (r *rig) failures(webhook uint32) (out []relay.Failure) {
+	if err := Failures(r.rows, webhook, 0, func(f *relay.Failure) bool { out = append(out, *f); return true }); err != nil {
 		r.t.Fatal(err)
 	}
 	return out
 }
 
-func (r *rig) stats(hook uint32) Counters {
+func (r *rig) stats(webhook uint32) Counters {
 	sum := Counters{}
-	slots, err := Stats(r.rows, hook, rigStart-dayMS, r.stamp+dayMS)
+	slots, err := Stats(r.rows, webhook, rigStart-dayMS, r.stamp+dayMS)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -182,7 +182,7 @@ func (r *rig) stats(hook uint32) Counters {
 	return sum
 }
 
-func parked(o *relay.Outcome) *relay.Outcome { o.HadRow = true; return o }
+func withRow(o *relay.Outcome) *relay.Outcome { o.HadRow = true; return o }
 
 // encode returns the counters as a statistics row.
 func (c Counters) encode() []byte {

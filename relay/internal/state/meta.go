@@ -25,39 +25,40 @@ type PutWebhook struct {
 
 // DeleteWebhook deletes a tenant's webhook by its id.
 type DeleteWebhook struct {
-	Stamp int64  `json:"stamp"`
-	Store uint32 `json:"store"`
-	ID    string `json:"id"`
+	Stamp  int64  `json:"stamp"`
+	Tenant uint32 `json:"store"`
+	ID     string `json:"id"`
 }
 
 // MetaResult is the result of a command of the metadata group: the new state of the changed objects, or the deleted
-// objects, or in Err why nothing was changed.
+// objects, or in Err why nothing was changed. Nodes exchange it as JSON.
 type MetaResult struct {
 	Webhook *relay.Webhook
 	Chain   *relay.Chain    // the webhook's plugin chain, if it was changed
 	Plugins []*relay.Plugin // changed versions
 	// Released has the webhooks whose quarantine the command ended.
-	Released        []*relay.Webhook
-	Forgotten       []*relay.Plugin
-	TruncatedChains []*relay.Chain `json:"Floors"` // the chains before these were deleted
-	Type            *relay.EventType
-	Store           *relay.Tenant
-	Keys            []*relay.Key
-	ExpiredLinks    []string // ids of portal links that were deleted
-	Job             *relay.ReplayJob
-	Node            *relay.Node
-	SoleNode        string `json:"Only"` // the only node left, after all rows of nodes were deleted
-	Placement       *relay.Placement
-	Pauses          *relay.Pauses
-	Format          int                // the newest format in use, after RaiseFormat
-	Answer          *IdempotencyRecord // of an Idempotency-Key that was claimed before; nil: it is claimed now
-	Deleted         bool
-	Err             *relay.Error
+	Released         []*relay.Webhook
+	CollectedPlugins []*relay.Plugin `json:"Forgotten"`
+	TruncatedChains  []*relay.Chain  `json:"Floors"` // the chains before these were deleted
+	Type             *relay.EventType
+	Tenant           *relay.Tenant `json:"Store"`
+	Keys             []*relay.Key
+	ExpiredLinks     []string // ids of portal links that were deleted
+	Job              *relay.ReplayJob
+	Node             *relay.Node
+	SoleNode         string `json:"Only"` // the only node left, after all rows of nodes were deleted
+	Placement        *relay.Placement
+	Pauses           *relay.Pauses
+	Format           int                // the newest format in use, after RaiseFormat
+	EarlierClaim     *IdempotencyRecord `json:"Answer"` // of the Idempotency-Key; nil: it is claimed now
+	Deleted          bool
+	Err              *relay.Error
 }
 
 // AffectsRegistry reports whether the command changed anything that every node keeps in memory.
 func (r *MetaResult) AffectsRegistry() bool {
-	return r.Webhook != nil || len(r.Plugins) > 0 || r.Type != nil || r.Store != nil || len(r.Keys) > 0 || r.Node != nil || r.Placement != nil || r.Job != nil || r.Pauses != nil
+	return r.Webhook != nil || len(r.Plugins) > 0 || r.Type != nil || r.Tenant != nil || len(r.Keys) > 0 ||
+		r.Node != nil || r.Placement != nil || r.Job != nil || r.Pauses != nil
 }
 
 // Encode writes the command.
@@ -106,18 +107,18 @@ func runMeta(w Batch, index uint64, data []byte) (*MetaResult, error) {
 		})
 	case kindDeleteEventType:
 		return applyJSON(w, body, func(c *DeleteEventType) (*MetaResult, error) { return deleteEventType(w, c) })
-	case kindPutStore:
-		return applyJSON(w, body, func(c *PutStore) (*MetaResult, error) { return putStore(w, c) })
+	case kindPutTenant:
+		return applyJSON(w, body, func(c *PutTenant) (*MetaResult, error) { return putTenant(w, c) })
 	case kindPutKey:
 		return applyJSON(w, body, func(c *PutKey) (*MetaResult, error) { return putKey(w, c) })
 	case kindDeleteKey:
 		return applyJSON(w, body, func(c *DeleteKey) (*MetaResult, error) { return deleteKey(w, c) })
 	case kindTouchKeys:
 		return applyJSON(w, body, func(c *TouchKeys) (*MetaResult, error) { return touchKeys(w, c) })
-	case kindReserve:
+	case kindClaimIdempotencyKey:
 		return applyJSON(w, body, func(c *ClaimIdempotencyKey) (*MetaResult, error) { return claimIdempotencyKey(w, c) })
-	case kindAnswer:
-		return applyJSON(w, body, func(c *IdempotencyRecord) (*MetaResult, error) { return &MetaResult{}, recordAnswer(w, c) })
+	case kindIdempotencyRecord:
+		return applyJSON(w, body, func(c *IdempotencyRecord) (*MetaResult, error) { return &MetaResult{}, recordResponse(w, c) })
 	case kindPutPlugin:
 		return applyJSON(w, body, func(c *PutPlugin) (*MetaResult, error) {
 			if c.Plugin == nil {
@@ -129,9 +130,9 @@ func runMeta(w Batch, index uint64, data []byte) (*MetaResult, error) {
 		return applyJSON(w, body, func(c *DeletePlugin) (*MetaResult, error) { return deletePlugin(w, c) })
 	case kindPutQuarantine:
 		return applyJSON(w, body, func(c *PutQuarantine) (*MetaResult, error) { return putQuarantine(w, index, c) })
-	case kindRelease:
+	case kindLiftQuarantine:
 		return applyJSON(w, body, func(c *LiftQuarantine) (*MetaResult, error) { return liftQuarantine(w, index, c) })
-	case kindForget:
+	case kindCollectGarbage:
 		return applyJSON(w, body, func(c *CollectGarbage) (*MetaResult, error) { return collectGarbage(w, c) })
 	case kindPutJob:
 		return applyJSON(w, body, func(c *PutJob) (*MetaResult, error) {
@@ -142,7 +143,7 @@ func runMeta(w Batch, index uint64, data []byte) (*MetaResult, error) {
 		})
 	case kindCancelJob:
 		return applyJSON(w, body, func(c *CancelJob) (*MetaResult, error) { return cancelJob(w, c) })
-	case kindReportJob:
+	case kindCompleteJobPartition:
 		return applyJSON(w, body, func(c *CompleteJobPartition) (*MetaResult, error) { return completeJobPartition(w, c) })
 	case kindPutNode:
 		return applyJSON(w, body, func(c *PutNode) (*MetaResult, error) {
@@ -153,14 +154,14 @@ func runMeta(w Batch, index uint64, data []byte) (*MetaResult, error) {
 		})
 	case kindDeleteNode:
 		return applyJSON(w, body, func(c *DeleteNode) (*MetaResult, error) { return deleteNode(w, c) })
-	case kindPutPlacement, kindPutEpochs:
+	case kindPutPlacement, kindPutPlacementWithSets:
 		return applyJSON(w, body, func(c *PutPlacement) (*MetaResult, error) {
 			if c.Placement == nil {
 				return nil, codec.ErrMalformed
 			}
 			return putPlacement(w, index, c.Placement)
 		})
-	case kindOnlyNode:
+	case kindResetToSingleNode:
 		return applyJSON(w, body, func(c *ResetToSingleNode) (*MetaResult, error) { return resetToSingleNode(w, index, c) })
 	case kindPauseDeliveries:
 		return applyJSON(w, body, func(c *PauseDeliveries) (*MetaResult, error) { return pauseDeliveries(w, c) })
@@ -168,11 +169,11 @@ func runMeta(w Batch, index uint64, data []byte) (*MetaResult, error) {
 		return applyJSON(w, body, func(c *RaiseFormat) (*MetaResult, error) { return raiseFormat(w, c) })
 	case kindPutSettings:
 		return applyJSON(w, body, func(c *PutSettings) (*MetaResult, error) { return putSettings(w, index, c) })
-	case kindDeleteStore:
-		return applyJSON(w, body, func(c *DeleteStore) (*MetaResult, error) { return deleteStore(w, c) })
-	case kindPutAlert:
-		return applyJSON(w, body, func(c *PutAlert) (*MetaResult, error) { return putAlert(w, c) })
-	case kindStageModule:
+	case kindDeleteTenant:
+		return applyJSON(w, body, func(c *DeleteTenant) (*MetaResult, error) { return deleteTenant(w, c) })
+	case kindPutOutageReport:
+		return applyJSON(w, body, func(c *PutOutageReport) (*MetaResult, error) { return putOutageReport(w, c) })
+	case kindUploadModuleChunk:
 		c, err := decodeUploadModuleChunk(body)
 		if err != nil {
 			return nil, fmt.Errorf("decode %T: %w", c, err)
@@ -234,17 +235,17 @@ func eachJSON[T any](r Reader, table byte, fn func(*T)) (err error) {
 	return err
 }
 
-func keyWebhook(store, ordinal uint32) []byte {
-	b := binary.BigEndian.AppendUint32([]byte{tableWebhook}, store)
+func keyWebhook(tenant, ordinal uint32) []byte {
+	b := binary.BigEndian.AppendUint32([]byte{tableWebhook}, tenant)
 	return binary.BigEndian.AppendUint32(b, ordinal)
 }
 
-func keyUUID(store uint32, id string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableUUID}, store), id...)
+func keyUUID(tenant uint32, id string) []byte {
+	return append(binary.BigEndian.AppendUint32([]byte{tableUUID}, tenant), id...)
 }
 
-func keyDropped(ordinal uint32) []byte {
-	return binary.BigEndian.AppendUint32([]byte{tableDropped}, ordinal)
+func keyDeletedWebhook(ordinal uint32) []byte {
+	return binary.BigEndian.AppendUint32([]byte{tableDeletedWebhook}, ordinal)
 }
 
 func putWebhook(w Batch, index uint64, c *PutWebhook) (*MetaResult, error) {
@@ -319,23 +320,30 @@ func lastNumber(r Reader, row []byte) (uint32, error) {
 }
 
 func deleteWebhook(w Batch, c *DeleteWebhook) (*MetaResult, error) {
-	stored, err := FindWebhook(w, c.Store, c.ID)
+	stored, err := FindWebhook(w, c.Tenant, c.ID)
 	if err = orNotFound(stored, err, "no such webhook"); err != nil {
 		return nil, err
 	}
-	err = firstError(w.Delete(keyWebhook(c.Store, stored.Ordinal)), w.Delete(keyUUID(c.Store, c.ID)), eachUseKey(stored, w.Delete), deleteJobs(w, stored.Ordinal), w.Delete(keyAlert(stored.Ordinal)),
-		w.DeleteRange(keyChain(stored.Ordinal, 0), keyChain(stored.Ordinal+1, 0)), removeCustomerWebhook(w, stored),
-		w.Set(keyDropped(stored.Ordinal), codec.AppendBytes(binary.AppendVarint([]byte{0}, c.Stamp), stored.ID)))
+	err = firstError(
+		w.Delete(keyWebhook(c.Tenant, stored.Ordinal)),
+		w.Delete(keyUUID(c.Tenant, c.ID)),
+		eachUseKey(stored, w.Delete),
+		deleteJobs(w, stored.Ordinal),
+		w.Delete(keyOutageReport(stored.Ordinal)),
+		w.DeleteRange(keyChain(stored.Ordinal, 0), keyChain(stored.Ordinal+1, 0)),
+		removeCustomerWebhook(w, stored),
+		w.Set(keyDeletedWebhook(stored.Ordinal), codec.AppendBytes(binary.AppendVarint([]byte{0}, c.Stamp), stored.ID)),
+	)
 	return &MetaResult{Webhook: stored, Deleted: true}, err
 }
 
 // FindWebhook returns a tenant's webhook by its id, or nil if there is none.
-func FindWebhook(r Reader, store uint32, id string) (*relay.Webhook, error) {
-	v, ok, err := r.Get(keyUUID(store, id))
+func FindWebhook(r Reader, tenant uint32, id string) (*relay.Webhook, error) {
+	v, ok, err := r.Get(keyUUID(tenant, id))
 	if err != nil || !ok || len(v) != 4 {
 		return nil, err
 	}
-	return getJSON[relay.Webhook](r, keyWebhook(store, be32(v)))
+	return getJSON[relay.Webhook](r, keyWebhook(tenant, be32(v)))
 }
 
 // Webhooks calls fn for every webhook of every tenant.
@@ -343,7 +351,7 @@ func Webhooks(r Reader, fn func(*relay.Webhook)) error { return eachJSON(r, tabl
 
 // DeletedWebhooks returns the ordinals of the webhooks that were deleted before a time (unix ms).
 func DeletedWebhooks(r Reader, before int64) (ordinals []uint32, err error) {
-	for k, row := range rows(r, []byte{tableDropped}, []byte{tableDropped + 1}, false, decodeDropped, &err) {
+	for k, row := range rows(r, []byte{tableDeletedWebhook}, []byte{tableDeletedWebhook + 1}, false, decodeDeletedWebhook, &err) {
 		if row.at < before {
 			ordinals = append(ordinals, be32(k[1:]))
 		}
@@ -353,18 +361,18 @@ func DeletedWebhooks(r Reader, before int64) (ordinals []uint32, err error) {
 
 // DeletedWebhookID returns the id of a deleted webhook, or "" if no webhook with this ordinal was deleted.
 func DeletedWebhookID(r Reader, ordinal uint32) (string, error) {
-	row, _, err := load(r, keyDropped(ordinal), decodeDropped)
+	row, _, err := load(r, keyDeletedWebhook(ordinal), decodeDeletedWebhook)
 	return row.id, err
 }
 
-// droppedRow is stored for a deleted webhook.
-type droppedRow struct {
+// deletedWebhookRow is stored for a deleted webhook.
+type deletedWebhookRow struct {
 	at int64 // unix ms: when it was deleted
 	id string
 }
 
-func decodeDropped(v []byte) (droppedRow, error) {
+func decodeDeletedWebhook(v []byte) (deletedWebhookRow, error) {
 	d := codec.NewRow(v)
-	row := droppedRow{at: d.Sint(), id: d.String()}
+	row := deletedWebhookRow{at: d.Sint(), id: d.String()}
 	return row, d.End()
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// PutStore creates a tenant. The command assigns its ordinal.
-type PutStore struct {
-	Store relay.Tenant `json:"store"`
+// PutTenant creates a tenant. The command assigns its ordinal.
+type PutTenant struct {
+	Tenant relay.Tenant `json:"store"`
 }
 
 // PutKey creates an API key.
@@ -32,16 +32,16 @@ type TouchKeys struct {
 }
 
 // Encode writes the command.
-func (p *PutStore) Encode() ([]byte, error)  { return encodeJSON(kindPutStore, p) }
+func (p *PutTenant) Encode() ([]byte, error) { return encodeJSON(kindPutTenant, p) }
 func (p *PutKey) Encode() ([]byte, error)    { return encodeJSON(kindPutKey, p) }
 func (d *DeleteKey) Encode() ([]byte, error) { return encodeJSON(kindDeleteKey, d) }
 func (t *TouchKeys) Encode() ([]byte, error) { return encodeJSON(kindTouchKeys, t) }
 
 // Single rows of the metadata group.
 var (
-	rowLastStore = []byte{tableMeta, 's'}
-	rowKeyed     = []byte{tableMeta, 'k'} // exists once a key was created
-	rowLastAudit = []byte{tableMeta, 'a'}
+	rowLastTenant = []byte{tableMeta, 's'}
+	rowKeyed      = []byte{tableMeta, 'k'} // exists once a key was created
+	rowLastAudit  = []byte{tableMeta, 'a'}
 	// These exist once there is an audit record with Portal. They have the number of such records that were ever
 	// written, and the numbers of the last deleted records with and without Portal.
 	rowPortalAudits       = []byte{tableMeta, 'a', 'n'}
@@ -49,27 +49,27 @@ var (
 	rowDeletedOtherAudit  = []byte{tableMeta, 'a', 'o'}
 )
 
-func keyStore(ordinal uint32) []byte {
-	return binary.BigEndian.AppendUint32([]byte{tableStore}, ordinal)
+func keyTenant(ordinal uint32) []byte {
+	return binary.BigEndian.AppendUint32([]byte{tableTenant}, ordinal)
 }
 func keyKey(id string) []byte       { return append([]byte{tableKey}, id...) }
 func keyAudit(number uint32) []byte { return binary.BigEndian.AppendUint32([]byte{tableAudit}, number) }
 
-func putStore(w Batch, c *PutStore) (*MetaResult, error) {
-	taken := c.Store.Name == relay.DefaultTenant.Name
-	if err := eachJSON(w, tableStore, func(s *relay.Tenant) { taken = taken || s.Name == c.Store.Name && s.DeletedAt == 0 }); err != nil {
+func putTenant(w Batch, c *PutTenant) (*MetaResult, error) {
+	taken := c.Tenant.Name == relay.DefaultTenant.Name
+	if err := eachJSON(w, tableTenant, func(s *relay.Tenant) { taken = taken || s.Name == c.Tenant.Name && s.DeletedAt == 0 }); err != nil {
 		return nil, err
 	}
 	if taken {
 		return nil, &relay.Error{Code: relay.CodeConflict, Field: "name", Message: "a store with this name already exists; choose another name"}
 	}
-	n, err := nextNumber(w, rowLastStore)
+	n, err := nextNumber(w, rowLastTenant)
 	if err != nil {
 		return nil, err
 	}
-	s := c.Store
+	s := c.Tenant
 	s.Ordinal = relay.DefaultTenant.Ordinal + n
-	return &MetaResult{Store: &s}, setJSON(w, keyStore(s.Ordinal), &s)
+	return &MetaResult{Tenant: &s}, setJSON(w, keyTenant(s.Ordinal), &s)
 }
 
 func putKey(w Batch, c *PutKey) (*MetaResult, error) {
@@ -134,10 +134,10 @@ func touchKeys(w Batch, c *TouchKeys) (*MetaResult, error) {
 	return result, nil
 }
 
-// LoadAccess calls store for every tenant, except the default one if it has no settings, and key for every key. keyed
+// LoadAccess calls tenant for every tenant, except the default one if it has no settings, and key for every key. keyed
 // reports whether a key was ever created.
-func LoadAccess(r Reader, store func(*relay.Tenant), key func(*relay.Key)) (keyed bool, err error) {
-	if err := firstError(eachJSON(r, tableStore, store), eachJSON(r, tableKey, key)); err != nil {
+func LoadAccess(r Reader, tenant func(*relay.Tenant), key func(*relay.Key)) (keyed bool, err error) {
+	if err := firstError(eachJSON(r, tableTenant, tenant), eachJSON(r, tableKey, key)); err != nil {
 		return false, err
 	}
 	_, keyed, err = r.Get(rowKeyed)
@@ -194,8 +194,8 @@ func applyAudited(w Batch, index uint64, body []byte) (*MetaResult, error) {
 		return nil, err
 	}
 	a.Number = uint64(n)
-	if a.OfNewStore && result.Store != nil {
-		a.Store, a.OfNewStore = result.Store.Ordinal, false
+	if a.OfNewStore && result.Tenant != nil {
+		a.Store, a.OfNewStore = result.Tenant.Ordinal, false
 	}
 	if err := makeRoomForAudit(w, n, a.Portal); err != nil {
 		return nil, err

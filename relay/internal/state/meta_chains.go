@@ -11,21 +11,21 @@ import (
 
 // PutQuarantine pauses a webhook's deliveries because of a plugin version that its chain uses.
 type PutQuarantine struct {
-	Store uint32 `json:"store"`
-	ID    string `json:"id"` // of the webhook
+	Tenant uint32 `json:"store"`
+	ID     string `json:"id"` // of the webhook
 	relay.Quarantine
 }
 
 // LiftQuarantine ends a webhook's quarantine for all versions of a plugin.
 type LiftQuarantine struct {
-	Store uint32 `json:"store"`
-	ID    string `json:"id"`
-	Name  string `json:"name"`
+	Tenant uint32 `json:"store"`
+	ID     string `json:"id"`
+	Name   string `json:"name"`
 }
 
 // Encode writes the command.
 func (p *PutQuarantine) Encode() ([]byte, error)  { return encodeJSON(kindPutQuarantine, p) }
-func (l *LiftQuarantine) Encode() ([]byte, error) { return encodeJSON(kindRelease, l) }
+func (l *LiftQuarantine) Encode() ([]byte, error) { return encodeJSON(kindLiftQuarantine, l) }
 
 func keyChain(webhook, revision uint32) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32([]byte{tableChain}, webhook), revision)
@@ -39,8 +39,8 @@ const (
 
 // keyUse returns the key of a row that leads from a plugin version to a webhook. With these rows, adding or deleting a
 // version does not have to read every webhook.
-func keyUse(kind byte, store uint32, name string, version int, webhook uint32) []byte {
-	b := append(keyName(tableUse, store, name), kind)
+func keyUse(kind byte, tenant uint32, name string, version int, webhook uint32) []byte {
+	b := append(keyName(tableUse, tenant, name), kind)
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, uint32(version)), webhook)
 }
 
@@ -67,12 +67,12 @@ func checkChain(r Reader, w *relay.Webhook) error {
 }
 
 // resolvePlugin returns the version that a reference such as "redact" or "redact@3" means now, or nil if there is none.
-func resolvePlugin(r Reader, store uint32, ref string) (*relay.Plugin, error) {
+func resolvePlugin(r Reader, tenant uint32, ref string) (*relay.Plugin, error) {
 	name, version, ok := relay.SplitRef(ref)
 	if !ok {
 		return nil, nil
 	}
-	versions, err := usableVersions(r, store, name)
+	versions, err := usableVersions(r, tenant, name)
 	for _, p := range slices.Backward(versions) {
 		if version == 0 || p.Version == version {
 			return p, err
@@ -143,7 +143,7 @@ func usersOf(r Reader, p *relay.Plugin, newest bool) (ids []string, err error) {
 }
 
 func putQuarantine(w Batch, index uint64, c *PutQuarantine) (*MetaResult, error) {
-	webhook, err := FindWebhook(w, c.Store, c.ID)
+	webhook, err := FindWebhook(w, c.Tenant, c.ID)
 	if err = orNotFound(webhook, err, "no such webhook; it was deleted"); err != nil {
 		return nil, err
 	}
@@ -157,7 +157,10 @@ func putQuarantine(w Batch, index uint64, c *PutQuarantine) (*MetaResult, error)
 		}
 		if p != nil && p.Name == c.Name && p.Version == c.Version {
 			webhook.Quarantined, webhook.Version = append(webhook.Quarantined, c.Quarantine), index
-			return &MetaResult{Webhook: webhook}, firstError(setJSON(w, keyWebhook(webhook.Store, webhook.Ordinal), webhook), eachUseKey(webhook, func(key []byte) error { return w.Set(key, nil) }))
+			return &MetaResult{Webhook: webhook}, firstError(
+				setJSON(w, keyWebhook(webhook.Store, webhook.Ordinal), webhook),
+				eachUseKey(webhook, func(key []byte) error { return w.Set(key, nil) }),
+			)
 		}
 	}
 	return nil, &relay.Error{Code: relay.CodeConflict, Message: fmt.Sprintf("the webhook no longer uses %s@%d", c.Name, c.Version)}
@@ -168,12 +171,15 @@ func (p *PutQuarantine) same(q relay.Quarantine) bool {
 }
 
 func liftQuarantine(w Batch, index uint64, c *LiftQuarantine) (*MetaResult, error) {
-	webhook, err := FindWebhook(w, c.Store, c.ID)
+	webhook, err := FindWebhook(w, c.Tenant, c.ID)
 	if err = orNotFound(webhook, err, "no such webhook"); err != nil {
 		return nil, err
 	}
 	if !slices.ContainsFunc(webhook.Quarantined, func(q relay.Quarantine) bool { return q.Name == c.Name }) {
-		return nil, &relay.Error{Code: relay.CodeConflict, Message: "the plugin " + c.Name + " is not quarantined for this webhook, so there is nothing to release"}
+		return nil, &relay.Error{
+			Code:    relay.CodeConflict,
+			Message: "the plugin " + c.Name + " is not quarantined for this webhook, so there is nothing to release",
+		}
 	}
 	return &MetaResult{Webhook: webhook}, endQuarantine(w, index, webhook, func(q relay.Quarantine) bool { return q.Name == c.Name })
 }
@@ -193,13 +199,13 @@ func endQuarantine(w Batch, index uint64, webhook *relay.Webhook, of func(relay.
 
 // endQuarantines ends quarantines after a new version of a plugin was added. Chains that name the version in quarantine
 // stay in it, because they do not use the new one.
-func endQuarantines(w Batch, index uint64, store uint32, name string) (released []*relay.Webhook, err error) {
+func endQuarantines(w Batch, index uint64, tenant uint32, name string) (released []*relay.Webhook, err error) {
 	type held struct {
 		version int
 		webhook uint32
 	}
 	var all []held
-	prefix := append(keyName(tableUse, store, name), useQuarantined)
+	prefix := append(keyName(tableUse, tenant, name), useQuarantined)
 	for k := range scan(w, prefix, prefixEnd(prefix), false, &err) {
 		all = append(all, held{int(be32(k[len(k)-8:])), be32(k[len(k)-4:])})
 	}
@@ -207,14 +213,14 @@ func endQuarantines(w Batch, index uint64, store uint32, name string) (released 
 		return nil, err
 	}
 	for _, of := range all {
-		_, pinned, err := w.Get(keyUse(useNamed, store, name, of.version, of.webhook))
+		_, pinned, err := w.Get(keyUse(useNamed, tenant, name, of.version, of.webhook))
 		if err != nil {
 			return nil, err
 		}
 		if pinned {
 			continue
 		}
-		webhook, err := getJSON[relay.Webhook](w, keyWebhook(store, of.webhook))
+		webhook, err := getJSON[relay.Webhook](w, keyWebhook(tenant, of.webhook))
 		if err != nil {
 			return nil, err
 		}

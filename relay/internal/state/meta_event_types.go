@@ -15,17 +15,17 @@ type PutEventType struct {
 
 // DeleteEventType deletes a tenant's event type.
 type DeleteEventType struct {
-	Stamp int64  `json:"stamp"`
-	Store uint32 `json:"store"`
-	Name  string `json:"name"`
+	Stamp  int64  `json:"stamp"`
+	Tenant uint32 `json:"store"`
+	Name   string `json:"name"`
 }
 
 // Encode writes the command.
 func (p *PutEventType) Encode() ([]byte, error)    { return encodeJSON(kindPutEventType, p) }
 func (d *DeleteEventType) Encode() ([]byte, error) { return encodeJSON(kindDeleteEventType, d) }
 
-func keyEventType(store uint32, name string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableEventType}, store), name...)
+func keyEventType(tenant uint32, name string) []byte {
+	return append(binary.BigEndian.AppendUint32([]byte{tableEventType}, tenant), name...)
 }
 
 func putEventType(w Batch, index uint64, e *relay.EventType) (*MetaResult, error) {
@@ -40,7 +40,11 @@ func putEventType(w Batch, index uint64, e *relay.EventType) (*MetaResult, error
 	} else if n, err := countRows(w, keyEventType(e.Store, "")); err != nil {
 		return nil, err
 	} else if n >= relay.MaxEventTypes {
-		return nil, &relay.Error{Code: relay.CodeConflict, Field: "name", Message: fmt.Sprintf("the store has reached its limit of %d custom event types; delete one first", n)}
+		return nil, &relay.Error{
+			Code:    relay.CodeConflict,
+			Field:   "name",
+			Message: fmt.Sprintf("the store has reached its limit of %d custom event types; delete one first", n),
+		}
 	}
 	if version != e.Version {
 		return nil, &relay.Error{Code: relay.CodeConflict, Message: "someone else changed the event type at the same time; read it again, then repeat your change"}
@@ -50,7 +54,7 @@ func putEventType(w Batch, index uint64, e *relay.EventType) (*MetaResult, error
 }
 
 func deleteEventType(w Batch, c *DeleteEventType) (*MetaResult, error) {
-	key := keyEventType(c.Store, c.Name)
+	key := keyEventType(c.Tenant, c.Name)
 	stored, err := getJSON[relay.EventType](w, key)
 	if err = orNotFound(stored, err, "no such event type"); err != nil {
 		return nil, err

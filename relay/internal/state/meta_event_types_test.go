@@ -22,9 +22,9 @@ func applyMeta(t *testing.T, w Batch, index uint64, c interface{ Encode() ([]byt
 
 func TestEventTypesAreCreatedChangedAndDeleted(t *testing.T) {
 	w := newMemory()
-	put := func(index, version uint64, store uint32, name, description string) *MetaResult {
+	put := func(index, version uint64, tenant uint32, name, description string) *MetaResult {
 		t.Helper()
-		return applyMeta(t, w, index, &PutEventType{Type: &relay.EventType{Store: store, Version: version, Name: name, Description: description, Sample: []byte(`{"a":"<"}`)}})
+		return applyMeta(t, w, index, &PutEventType{Type: &relay.EventType{Store: tenant, Version: version, Name: name, Description: description, Sample: []byte(`{"a":"<"}`)}})
 	}
 	list := func() (all []string) {
 		if err := EventTypes(w, func(e *relay.EventType) {
@@ -48,10 +48,10 @@ func TestEventTypesAreCreatedChangedAndDeleted(t *testing.T) {
 	if got := fmt.Sprint(list()); got != `[1invoice.paidsecond4{"a":"<"} 2invoice.paidanother store's2{"a":"<"}]` {
 		t.Error(got)
 	}
-	if r := applyMeta(t, w, 6, &DeleteEventType{Store: 1, Name: "invoice.paid"}); r.Err != nil || !r.Deleted || r.Type.Name != "invoice.paid" {
+	if r := applyMeta(t, w, 6, &DeleteEventType{Tenant: 1, Name: "invoice.paid"}); r.Err != nil || !r.Deleted || r.Type.Name != "invoice.paid" {
 		t.Errorf("deleted: %+v", r)
 	}
-	if r := applyMeta(t, w, 7, &DeleteEventType{Store: 1, Name: "invoice.paid"}); r.Err == nil || r.Err.Code != relay.CodeNotFound {
+	if r := applyMeta(t, w, 7, &DeleteEventType{Tenant: 1, Name: "invoice.paid"}); r.Err == nil || r.Err.Code != relay.CodeNotFound {
 		t.Errorf("deleted twice: %+v", r)
 	}
 	if r := put(8, 4, 1, "invoice.paid", "back from the dead"); r.Err == nil {

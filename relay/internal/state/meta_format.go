@@ -1,8 +1,6 @@
 package state
 
 import (
-	"fmt"
-
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -32,7 +30,8 @@ func raiseFormat(w Batch, c *RaiseFormat) (*MetaResult, error) {
 		return nil, err
 	}
 	if older != "" {
-		return nil, &relay.Error{Code: relay.CodeUnavailable, Message: fmt.Sprintf("node %s has just joined with an older version of edgerelay; upgrade it first", older), RetryAfter: 1}
+		message := "node " + older + " has just joined with an older version of edgerelay; upgrade it first"
+		return nil, &relay.Error{Code: relay.CodeUnavailable, Message: message, RetryAfter: 1}
 	}
 	return &MetaResult{Format: c.Format}, w.Set(rowFormat, []byte{0, byte(c.Format)})
 }

@@ -10,16 +10,16 @@ import (
 // is still in use.
 type CollectGarbage struct {
 	Plugins []PluginRef `json:"plugins,omitempty"`
-	// Floors names a chain per webhook. The webhook's older chains are deleted.
-	Floors  []ChainRef `json:"floors,omitempty"`
-	Modules [][]byte   `json:"modules,omitempty"` // SHA-256
+	// OldestChains names a chain per webhook. The webhook's older chains are deleted.
+	OldestChains []ChainRef `json:"floors,omitempty"`
+	Modules      [][]byte   `json:"modules,omitempty"` // SHA-256
 	// StagedBefore, unix ms, protects modules that were uploaded at that time or later.
 	StagedBefore int64 `json:"staged_before,omitempty"`
 }
 
 // PluginRef identifies a plugin version.
 type PluginRef struct {
-	Store   uint32 `json:"store"`
+	Tenant  uint32 `json:"store"`
 	Name    string `json:"name"`
 	Version int    `json:"version"`
 }
@@ -31,7 +31,7 @@ type ChainRef struct {
 }
 
 // Encode writes the command.
-func (c *CollectGarbage) Encode() ([]byte, error) { return encodeJSON(kindForget, c) }
+func (c *CollectGarbage) Encode() ([]byte, error) { return encodeJSON(kindCollectGarbage, c) }
 
 func collectGarbage(w Batch, c *CollectGarbage) (*MetaResult, error) {
 	result := &MetaResult{}
@@ -41,22 +41,23 @@ func collectGarbage(w Batch, c *CollectGarbage) (*MetaResult, error) {
 			return nil, err
 		}
 		if p != nil {
-			result.Forgotten = append(result.Forgotten, p)
+			result.CollectedPlugins = append(result.CollectedPlugins, p)
 		}
 	}
-	for _, id := range c.Floors {
-		floor, err := getJSON[relay.Chain](w, keyChain(id.Webhook, id.Revision))
+	for _, id := range c.OldestChains {
+		oldest, err := getJSON[relay.Chain](w, keyChain(id.Webhook, id.Revision))
 		if err != nil {
 			return nil, err
 		}
-		if floor == nil { // the webhook was deleted
+		if oldest == nil { // the webhook was deleted
 			continue
 		}
-		floor.Truncated = true
-		if err := firstError(w.DeleteRange(keyChain(id.Webhook, 0), keyChain(id.Webhook, id.Revision)), setJSON(w, keyChain(id.Webhook, id.Revision), floor)); err != nil {
+		oldest.Truncated = true
+		key := keyChain(id.Webhook, id.Revision)
+		if err := firstError(w.DeleteRange(keyChain(id.Webhook, 0), key), setJSON(w, key, oldest)); err != nil {
 			return nil, err
 		}
-		result.TruncatedChains = append(result.TruncatedChains, floor)
+		result.TruncatedChains = append(result.TruncatedChains, oldest)
 	}
 	for _, sum := range c.Modules {
 		m, err := LoadModule(w, sum)
@@ -75,7 +76,7 @@ func collectGarbage(w Batch, c *CollectGarbage) (*MetaResult, error) {
 // collectPlugin deletes the row of a plugin version. If no other version uses its module, a later command deletes that,
 // like any module without a version.
 func collectPlugin(w Batch, id PluginRef) (*relay.Plugin, error) {
-	p, err := getJSON[relay.Plugin](w, keyPlugin(id.Store, id.Name, id.Version))
+	p, err := getJSON[relay.Plugin](w, keyPlugin(id.Tenant, id.Name, id.Version))
 	if err != nil || p == nil || p.EndRevision == 0 {
 		return nil, err
 	}
@@ -90,5 +91,5 @@ func collectPlugin(w Batch, id PluginRef) (*relay.Plugin, error) {
 		m.Referenced--
 		err = firstError(err, setJSON(w, keyModule(m.sum), m.Module))
 	}
-	return p, firstError(err, w.Delete(keyPlugin(id.Store, id.Name, id.Version)))
+	return p, firstError(err, w.Delete(keyPlugin(id.Tenant, id.Name, id.Version)))
 }

@@ -28,8 +28,8 @@ type ClaimIdempotencyKey struct {
 }
 
 // Encode writes the command.
-func (i *IdempotencyRecord) Encode() ([]byte, error)   { return encodeJSON(kindAnswer, i) }
-func (c *ClaimIdempotencyKey) Encode() ([]byte, error) { return encodeJSON(kindReserve, c) }
+func (i *IdempotencyRecord) Encode() ([]byte, error)   { return encodeJSON(kindIdempotencyRecord, i) }
+func (c *ClaimIdempotencyKey) Encode() ([]byte, error) { return encodeJSON(kindClaimIdempotencyKey, c) }
 
 const (
 	// idempotencyRetention is how long a key keeps its response.
@@ -40,12 +40,12 @@ const (
 	maxStaleDeletes = 16
 )
 
-func keyIdempotency(store uint32, key []byte) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableAnswer}, store), key...)
+func keyIdempotency(tenant uint32, key []byte) []byte {
+	return append(binary.BigEndian.AppendUint32([]byte{tableIdempotency}, tenant), key...)
 }
 
-func keyStale(reservedAt int64, answer []byte) []byte {
-	return append(binary.BigEndian.AppendUint64([]byte{tableStale}, uint64(reservedAt)), answer...)
+func keyClaimTime(reservedAt int64, recordKey []byte) []byte {
+	return append(binary.BigEndian.AppendUint64([]byte{tableClaimTime}, uint64(reservedAt)), recordKey...)
 }
 
 func claimIdempotencyKey(w Batch, c *ClaimIdempotencyKey) (*MetaResult, error) {
@@ -60,29 +60,38 @@ func claimIdempotencyKey(w Batch, c *ClaimIdempotencyKey) (*MetaResult, error) {
 	case row == nil || row.ReservedAt <= c.Stamp-idempotencyRetention:
 		row := c.IdempotencyRecord
 		row.ReservedAt, row.TakenAt, row.Status = c.Stamp, c.Stamp, 0
-		return &MetaResult{}, firstError(setJSON(w, key, &row), w.Set(keyStale(c.Stamp, key), nil))
+		return &MetaResult{}, firstError(setJSON(w, key, &row), w.Set(keyClaimTime(c.Stamp, key), nil))
 	case !bytes.Equal(row.Request, c.Request):
-		return nil, &relay.Error{Code: relay.CodeConflict, Field: "Idempotency-Key", Message: "this Idempotency-Key was used for a different request in the last 24 hours; use a new one"}
+		return nil, &relay.Error{
+			Code:    relay.CodeConflict,
+			Field:   "Idempotency-Key",
+			Message: "this Idempotency-Key was used for a different request in the last 24 hours; use a new one",
+		}
 	case row.Status != 0:
-		return &MetaResult{Answer: row}, nil
+		return &MetaResult{EarlierClaim: row}, nil
 	case len(c.Seed.Nonce) > 0 && bytes.Equal(row.Seed.Nonce, c.Seed.Nonce):
-		return &MetaResult{}, nil // the command was repeated because its sender got no answer
+		return &MetaResult{}, nil // the command was repeated because its sender got no response
 	case row.TakenAt > c.Stamp-claimTimeout:
-		return nil, &relay.Error{Code: relay.CodeConflict, Field: "Idempotency-Key", Message: "a request with this Idempotency-Key is still in progress", RetryAfter: 1}
+		return nil, &relay.Error{
+			Code:       relay.CodeConflict,
+			Field:      "Idempotency-Key",
+			Message:    "a request with this Idempotency-Key is still in progress",
+			RetryAfter: 1,
+		}
 	}
 	row.TakenAt = c.Stamp
-	return &MetaResult{Answer: row}, setJSON(w, key, row)
+	return &MetaResult{EarlierClaim: row}, setJSON(w, key, row)
 }
 
-// recordAnswer stores the response of a request, or releases its key.
-func recordAnswer(w Batch, c *IdempotencyRecord) error {
+// recordResponse stores the response of a request, or releases its key.
+func recordResponse(w Batch, c *IdempotencyRecord) error {
 	key := keyIdempotency(c.Store, c.Key)
 	row, err := getJSON[IdempotencyRecord](w, key)
 	if err != nil || row == nil || row.Status != 0 || !bytes.Equal(row.Request, c.Request) {
 		return err
 	}
 	if c.Status == 0 {
-		return firstError(w.Delete(key), w.Delete(keyStale(row.ReservedAt, key)))
+		return firstError(w.Delete(key), w.Delete(keyClaimTime(row.ReservedAt, key)))
 	}
 	row.Status, row.Body = c.Status, c.Body
 	return setJSON(w, key, row)
@@ -92,7 +101,7 @@ func recordAnswer(w Batch, c *IdempotencyRecord) error {
 // new record stays.
 func deleteStaleRecords(w Batch, before int64) (err error) {
 	var keys [][]byte
-	for k := range scan(w, []byte{tableStale}, keyStale(max(before, 0), nil), false, &err) {
+	for k := range scan(w, []byte{tableClaimTime}, keyClaimTime(max(before, 0), nil), false, &err) {
 		if keys = append(keys, bytes.Clone(k)); len(keys) >= maxStaleDeletes {
 			break
 		}
@@ -110,7 +119,7 @@ func deleteStaleRecords(w Batch, before int64) (err error) {
 // needed.
 func ResponseKeys(r Reader) (until map[string]int64, err error) {
 	until = map[string]int64{}
-	err = eachJSON(r, tableAnswer, func(a *IdempotencyRecord) {
+	err = eachJSON(r, tableIdempotency, func(a *IdempotencyRecord) {
 		for _, id := range []string{a.Seed.KeyID, a.Body.KeyID} {
 			until[id] = max(until[id], a.ReservedAt+idempotencyRetention)
 		}

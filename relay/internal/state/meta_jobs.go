@@ -16,24 +16,26 @@ type PutJob struct {
 
 // CancelJob ends a tenant's replay job early. Deliveries that were already queued are not cancelled.
 type CancelJob struct {
-	Stamp int64  `json:"stamp"` // unix ms
-	Store uint32 `json:"store"`
-	ID    string `json:"id"`
+	Stamp  int64  `json:"stamp"` // unix ms
+	Tenant uint32 `json:"store"`
+	ID     string `json:"id"`
 }
 
 // CompleteJobPartition reports that a partition has finished its part of a job. Of is the number of partitions that
 // have a part.
 type CompleteJobPartition struct {
-	Stamp  int64              `json:"stamp"` // unix ms
-	Number uint64             `json:"number"`
-	Share  relay.JobPartition `json:"share"`
-	Of     int                `json:"of"`
+	Stamp    int64              `json:"stamp"` // unix ms
+	Number   uint64             `json:"number"`
+	Progress relay.JobPartition `json:"share"`
+	Of       int                `json:"of"`
 }
 
 // Encode writes the command.
-func (p *PutJob) Encode() ([]byte, error)               { return encodeJSON(kindPutJob, p) }
-func (c *CancelJob) Encode() ([]byte, error)            { return encodeJSON(kindCancelJob, c) }
-func (c *CompleteJobPartition) Encode() ([]byte, error) { return encodeJSON(kindReportJob, c) }
+func (p *PutJob) Encode() ([]byte, error)    { return encodeJSON(kindPutJob, p) }
+func (c *CancelJob) Encode() ([]byte, error) { return encodeJSON(kindCancelJob, c) }
+func (c *CompleteJobPartition) Encode() ([]byte, error) {
+	return encodeJSON(kindCompleteJobPartition, c)
+}
 
 func keyJobID(id string) []byte { return append([]byte{tableJobID}, id...) }
 
@@ -52,8 +54,12 @@ func putJob(w Batch, index uint64, j *relay.ReplayJob) (*MetaResult, error) {
 	}
 	j.Number = index
 	key := keyByWebhook(tableJob, j.Webhook, index)
-	return &MetaResult{Job: j}, firstError(setJSON(w, key, j), w.Set(keyJobID(j.ID), key[1:]),
-		w.Set(keyByNumber(tableOpenJob, index), binary.BigEndian.AppendUint32([]byte{0}, j.Webhook)), w.Set([]byte{tableJob}, binary.AppendUvarint([]byte{0}, index)))
+	return &MetaResult{Job: j}, firstError(
+		setJSON(w, key, j),
+		w.Set(keyJobID(j.ID), key[1:]),
+		w.Set(keyByNumber(tableOpenJob, index), binary.BigEndian.AppendUint32([]byte{0}, j.Webhook)),
+		w.Set([]byte{tableJob}, binary.AppendUvarint([]byte{0}, index)),
+	)
 }
 
 // makeRoomForJob deletes a webhook's oldest finished jobs to make room for a new one. It returns an error for the user
@@ -72,7 +78,11 @@ func makeRoomForJob(w Batch, webhook uint32) error {
 		return err
 	}
 	if open >= relay.MaxOpenJobs {
-		return &relay.Error{Code: relay.CodeConflict, Message: fmt.Sprintf("%d jobs of this webhook are already in progress; wait for one to finish, or cancel one with DELETE /api/jobs/{id}", open)}
+		return &relay.Error{
+			Code: relay.CodeConflict,
+			Message: fmt.Sprintf("%d jobs of this webhook are already in progress; "+
+				"wait for one to finish, or cancel one with DELETE /api/jobs/{id}", open),
+		}
 	}
 	for _, j := range old {
 		if err := deleteJob(w, j); err != nil {
@@ -100,7 +110,7 @@ func deleteJobs(w Batch, webhook uint32) error {
 }
 
 func cancelJob(w Batch, c *CancelJob) (*MetaResult, error) {
-	j, err := FindJob(w, c.Store, c.ID)
+	j, err := FindJob(w, c.Tenant, c.ID)
 	switch {
 	case err != nil:
 		return nil, err
@@ -120,10 +130,10 @@ func completeJobPartition(w Batch, c *CompleteJobPartition) (*MetaResult, error)
 	if err != nil || j == nil {
 		return &MetaResult{}, err
 	}
-	if _, reported := j.PartitionProgress(c.Share.Partition); reported {
+	if _, reported := j.PartitionProgress(c.Progress.Partition); reported {
 		return &MetaResult{}, nil
 	}
-	if j.Partitions = append(j.Partitions, c.Share); len(j.Partitions) >= c.Of {
+	if j.Partitions = append(j.Partitions, c.Progress); len(j.Partitions) >= c.Of {
 		if !j.Finished() {
 			j.EndedAt, j.Failures = c.Stamp, nil
 		}
@@ -150,13 +160,13 @@ func LoadJob(r Reader, webhook uint32, number uint64) (*relay.ReplayJob, error) 
 }
 
 // FindJob returns a tenant's job by its id, or nil if there is none.
-func FindJob(r Reader, store uint32, id string) (*relay.ReplayJob, error) {
+func FindJob(r Reader, tenant uint32, id string) (*relay.ReplayJob, error) {
 	v, ok, err := r.Get(keyJobID(id))
 	if err != nil || !ok || len(v) != 12 {
 		return nil, err
 	}
 	j, err := LoadJob(r, be32(v), be64(v[4:]))
-	if j != nil && j.Store != store {
+	if j != nil && j.Store != tenant {
 		j = nil
 	}
 	return j, err

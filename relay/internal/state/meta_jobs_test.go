@@ -13,14 +13,14 @@ func (b *metaBench) hook(id string) uint32 {
 	return b.apply((&PutWebhook{Webhook: &relay.Webhook{ID: id, Store: 1}}).Encode()).Webhook.Ordinal
 }
 
-func (b *metaBench) job(id string, hook uint32) *MetaResult {
+func (b *metaBench) job(id string, webhook uint32) *MetaResult {
 	b.Helper()
-	return b.apply((&PutJob{&relay.ReplayJob{ID: id, Store: 1, Webhook: hook, Kind: relay.JobReplay, Failures: []string{"fail_1"}, CreatedAt: 7}}).Encode())
+	return b.apply((&PutJob{&relay.ReplayJob{ID: id, Store: 1, Webhook: webhook, Kind: relay.JobReplay, Failures: []string{"fail_1"}, CreatedAt: 7}}).Encode())
 }
 
 func (b *metaBench) report(number uint64, partition, replayed, of int) *MetaResult {
 	b.Helper()
-	return b.apply((&CompleteJobPartition{Stamp: 9, Number: number, Share: relay.JobPartition{Partition: partition, JobProgress: relay.JobProgress{Count: 5, Done: 4, Replayed: replayed}}, Of: of}).Encode())
+	return b.apply((&CompleteJobPartition{Stamp: 9, Number: number, Progress: relay.JobPartition{Partition: partition, JobProgress: relay.JobProgress{Count: 5, Done: 4, Replayed: replayed}}, Of: of}).Encode())
 }
 
 func (b *metaBench) open() (ids []string) {
@@ -41,9 +41,9 @@ func (b *metaBench) open() (ids []string) {
 // A cancelled job ends immediately, although its partitions have yet to report.
 func TestJobEndsWhenAllPartitionsHaveReported(t *testing.T) {
 	b := &metaBench{t, newMemory(), 0}
-	hook := b.hook("w")
-	first, second := b.job("job_1", hook).Job, b.job("job_2", hook).Job
-	if again := b.job("job_1", hook).Job; again.Number != first.Number {
+	webhook := b.hook("w")
+	first, second := b.job("job_1", webhook).Job, b.job("job_2", webhook).Job
+	if again := b.job("job_1", webhook).Job; again.Number != first.Number {
 		t.Errorf("started again, it is %d, not %d", again.Number, first.Number)
 	}
 	if got := b.job("job_3", 99); got.Err == nil || got.Err.Code != relay.CodeNotFound {
@@ -63,8 +63,8 @@ func TestJobEndsWhenAllPartitionsHaveReported(t *testing.T) {
 	if share, ok := done.PartitionProgress(2); !ok || share.Replayed != 4 {
 		t.Errorf("the second's share: %+v", share)
 	}
-	cancel := func(store uint32, id string) string {
-		return b.code((&CancelJob{Stamp: 8, Store: store, ID: id}).Encode())
+	cancel := func(tenant uint32, id string) string {
+		return b.code((&CancelJob{Stamp: 8, Tenant: tenant, ID: id}).Encode())
 	}
 	if got := cancel(1, "job_1"); got != relay.CodeConflict {
 		t.Errorf("cancelled after its end: %q", got)
@@ -90,27 +90,27 @@ func TestJobEndsWhenAllPartitionsHaveReported(t *testing.T) {
 // Unfinished and stored jobs are limited, and all of them are deleted with their webhook.
 func TestJobsPerWebhookAreLimited(t *testing.T) {
 	b := &metaBench{t, newMemory(), 0}
-	hook, other := b.hook("w"), b.hook("v")
+	webhook, other := b.hook("w"), b.hook("v")
 	b.job("kept", other)
 	rows := len(b.rows.rows)
 	for i := range relay.MaxOpenJobs {
-		b.job(fmt.Sprint("open", i), hook)
+		b.job(fmt.Sprint("open", i), webhook)
 	}
-	if got := b.job("more", hook); got.Err == nil || got.Err.Code != relay.CodeConflict {
+	if got := b.job("more", webhook); got.Err == nil || got.Err.Code != relay.CodeConflict {
 		t.Errorf("one more: %+v", got)
 	}
 	for i := range 2 * relay.MaxJobs {
 		if i < relay.MaxOpenJobs {
-			b.apply((&CancelJob{Stamp: 8, Store: 1, ID: fmt.Sprint("open", i)}).Encode())
+			b.apply((&CancelJob{Stamp: 8, Tenant: 1, ID: fmt.Sprint("open", i)}).Encode())
 		}
-		if j := b.job(fmt.Sprint("job", i), hook).Job; j == nil {
+		if j := b.job(fmt.Sprint("job", i), webhook).Job; j == nil {
 			t.Fatalf("job %d is refused", i)
 		} else {
 			b.report(j.Number, 1, 0, 1)
 		}
 	}
 	var ids []string
-	if err := Jobs(b.rows, hook, 0, func(j *relay.ReplayJob) bool { ids = append(ids, j.ID); return true }); err != nil {
+	if err := Jobs(b.rows, webhook, 0, func(j *relay.ReplayJob) bool { ids = append(ids, j.ID); return true }); err != nil {
 		t.Fatal(err)
 	}
 	if len(ids) != relay.MaxJobs || ids[0] != fmt.Sprint("job", 2*relay.MaxJobs-1) {
@@ -119,8 +119,8 @@ func TestJobsPerWebhookAreLimited(t *testing.T) {
 	if j, err := FindJob(b.rows, 1, "open0"); j != nil || err != nil {
 		t.Errorf("the oldest: %+v, %v", j, err)
 	}
-	b.job("last", hook)
-	b.apply((&DeleteWebhook{Store: 1, ID: "w"}).Encode())
+	b.job("last", webhook)
+	b.apply((&DeleteWebhook{Tenant: 1, ID: "w"}).Encode())
 	// The webhook had two rows, and its deletion added one.
 	if got := b.open(); !slices.Equal(got, []string{"kept"}) || len(b.rows.rows) != rows-1 {
 		t.Errorf("open: %v; %d rows, were %d", got, len(b.rows.rows), rows)

@@ -52,7 +52,7 @@ func (m *Module) chunk(number int) (lower, upper int) {
 
 // Encode writes the command in binary, because JSON would make it a third larger.
 func (c *UploadModuleChunk) Encode() ([]byte, error) {
-	b := append(stampedCommand(kindStageModule, c.Stamp, 54+len(c.Bytes)), c.Sum[:]...)
+	b := append(stampedCommand(kindUploadModuleChunk, c.Stamp, 54+len(c.Bytes)), c.Sum[:]...)
 	return codec.AppendBytes(codec.AppendUints(b, uint64(c.Size), uint64(c.Number)), c.Bytes), nil
 }
 
@@ -92,7 +92,8 @@ func uploadModuleChunk(w Batch, c *UploadModuleChunk) (*MetaResult, error) {
 		if fits, err := m.complete(w, c.Sum); err != nil {
 			return nil, err
 		} else if !fits {
-			return nil, firstError(deleteModule(w, c.Sum[:]), relay.InvalidBecause("module", "the plugin was damaged during the upload (checksum mismatch); upload it again"))
+			const message = "the plugin was damaged during the upload (checksum mismatch); upload it again"
+			return nil, firstError(deleteModule(w, c.Sum[:]), relay.InvalidBecause("module", message))
 		}
 	}
 	return &MetaResult{}, setJSON(w, keyModule(c.Sum[:]), m)

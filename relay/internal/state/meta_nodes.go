@@ -33,7 +33,7 @@ func (d *DeleteNode) Encode() ([]byte, error) { return encodeJSON(kindDeleteNode
 // do not know partition sets would drop them.
 func (p *PutPlacement) Encode() ([]byte, error) {
 	if hasPartitionSets(p.Placement) {
-		return encodeJSON(kindPutEpochs, p)
+		return encodeJSON(kindPutPlacementWithSets, p)
 	}
 	return encodeJSON(kindPutPlacement, p)
 }
@@ -44,14 +44,14 @@ func hasPartitionSets(p *relay.Placement) bool {
 }
 
 // Encode writes the command.
-func (r *ResetToSingleNode) Encode() ([]byte, error) { return encodeJSON(kindOnlyNode, r) }
+func (r *ResetToSingleNode) Encode() ([]byte, error) { return encodeJSON(kindResetToSingleNode, r) }
 
 var rowPlacement = []byte{tableMeta, 'p'}
 
 func keyNode(id string) []byte { return append([]byte{tableNode}, id...) }
 
 // putNode refuses a node whose program is too old for the stored data. For example, a program that does not know
-// partition sets would publish events to closed partitions, and take their answer for an acceptance.
+// partition sets would publish events to closed partitions, and take their response for an acceptance.
 func putNode(w Batch, n *relay.Node) (*MetaResult, error) {
 	placed, err := LoadPlacement(w)
 	if err != nil {
@@ -65,7 +65,10 @@ func putNode(w Batch, n *relay.Node) (*MetaResult, error) {
 		needed = max(needed, FormatPartitionSets)
 	}
 	if n.CommandFormat < needed {
-		return nil, &relay.Error{Code: relay.CodeConflict, Message: "node " + n.ID + " runs a version of edgerelay that is too old for this cluster; upgrade the node"}
+		return nil, &relay.Error{
+			Code:    relay.CodeConflict,
+			Message: "node " + n.ID + " runs a version of edgerelay that is too old for this cluster; upgrade the node",
+		}
 	}
 	stored, err := getJSON[relay.Node](w, keyNode(n.ID))
 	if err != nil {

@@ -20,7 +20,7 @@ type PutPlugin struct {
 // until garbage collection.
 type DeletePlugin struct {
 	Stamp   int64  `json:"stamp"`
-	Store   uint32 `json:"store"`
+	Tenant  uint32 `json:"store"`
 	Name    string `json:"name"`
 	Version int    `json:"version,omitempty"`
 }
@@ -46,20 +46,20 @@ func Revision(r Reader) (uint32, error) {
 	return firstRevision + n, err
 }
 
-func keyName(table byte, store uint32, name string) []byte {
-	return append(append(binary.BigEndian.AppendUint32([]byte{table}, store), name...), 0) // names have no NUL
+func keyName(table byte, tenant uint32, name string) []byte {
+	return append(append(binary.BigEndian.AppendUint32([]byte{table}, tenant), name...), 0) // names have no NUL
 }
 
-func keyPlugin(store uint32, name string, version int) []byte {
-	return binary.BigEndian.AppendUint32(keyName(tablePlugin, store, name), uint32(version))
+func keyPlugin(tenant uint32, name string, version int) []byte {
+	return binary.BigEndian.AppendUint32(keyName(tablePlugin, tenant, name), uint32(version))
 }
 
 // Plugins calls fn for every plugin version of every tenant, ascending.
 func Plugins(r Reader, fn func(*relay.Plugin)) error { return eachJSON(r, tablePlugin, fn) }
 
 // usableVersions returns the versions of a plugin that were not deleted, ascending.
-func usableVersions(r Reader, store uint32, name string) (versions []*relay.Plugin, err error) {
-	prefix := keyName(tablePlugin, store, name)
+func usableVersions(r Reader, tenant uint32, name string) (versions []*relay.Plugin, err error) {
+	prefix := keyName(tablePlugin, tenant, name)
 	for _, p := range rows(r, prefix, prefixEnd(prefix), false, rowJSON[relay.Plugin], &err) {
 		if p.EndRevision == 0 {
 			versions = append(versions, p)
@@ -93,7 +93,12 @@ func putPlugin(w Batch, index uint64, p *relay.Plugin) (*MetaResult, error) {
 	if n, err := countRows(w, keyName(tablePlugin, p.Store, "")[:5]); err != nil {
 		return nil, err
 	} else if n >= relay.MaxStorePlugins {
-		return nil, &relay.Error{Code: relay.CodeConflict, Field: "name", Message: fmt.Sprintf("the store has reached its limit of %d plugin versions; delete some. Deleted versions count until the events that used them have expired", n)}
+		return nil, &relay.Error{
+			Code:  relay.CodeConflict,
+			Field: "name",
+			Message: fmt.Sprintf("the store has reached its limit of %d plugin versions; delete some. "+
+				"Deleted versions count until the events that used them have expired", n),
+		}
 	}
 	modules, err := modulesOf(w, p)
 	if err != nil {
@@ -101,7 +106,11 @@ func putPlugin(w Batch, index uint64, p *relay.Plugin) (*MetaResult, error) {
 	}
 	for _, m := range modules {
 		if m.Module == nil || !m.Complete {
-			return nil, &relay.Error{Code: relay.CodeUnavailable, Message: "the uploaded plugin was removed before it became a version; upload it again", RetryAfter: 1}
+			return nil, &relay.Error{
+				Code:       relay.CodeUnavailable,
+				Message:    "the uploaded plugin was removed before it became a version; upload it again",
+				RetryAfter: 1,
+			}
 		}
 	}
 	return addPluginVersion(w, index, p, modules)
@@ -162,7 +171,7 @@ func countRows(r Reader, prefix []byte) (n int, err error) {
 }
 
 func deletePlugin(w Batch, c *DeletePlugin) (*MetaResult, error) {
-	versions, err := usableVersions(w, c.Store, c.Name)
+	versions, err := usableVersions(w, c.Tenant, c.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +187,11 @@ func deletePlugin(w Batch, c *DeletePlugin) (*MetaResult, error) {
 			return nil, err
 		}
 		if len(users) > 0 {
-			return nil, &relay.Error{Code: relay.CodeConflict, Message: fmt.Sprintf("%s is in use by webhooks %s; remove it from their plugins first", p.Ref(), strings.Join(users, ", "))}
+			return nil, &relay.Error{
+				Code: relay.CodeConflict,
+				Message: fmt.Sprintf("%s is in use by webhooks %s; remove it from their plugins first",
+					p.Ref(), strings.Join(users, ", ")),
+			}
 		}
 	}
 	if len(deleted) == 0 {

@@ -27,26 +27,26 @@ func (b *metaBench) stage(module []byte, stamp int64, numbers ...int) (last *Met
 }
 
 // push creates a plugin version from a small module.
-func (b *metaBench) push(store uint32, name, content string) *MetaResult {
+func (b *metaBench) push(tenant uint32, name, content string) *MetaResult {
 	b.Helper()
 	b.stage([]byte(content), 1)
-	return b.apply((&PutPlugin{&relay.Plugin{Store: store, Name: name, SHA256: digest([]byte(content))}}).Encode())
+	return b.apply((&PutPlugin{&relay.Plugin{Store: tenant, Name: name, SHA256: digest([]byte(content))}}).Encode())
 }
 
-func (b *metaBench) delete(store uint32, name string, version int) *MetaResult {
+func (b *metaBench) delete(tenant uint32, name string, version int) *MetaResult {
 	b.Helper()
-	return b.apply((&DeletePlugin{Stamp: 5, Store: store, Name: name, Version: version}).Encode())
+	return b.apply((&DeletePlugin{Stamp: 5, Tenant: tenant, Name: name, Version: version}).Encode())
 }
 
 // chain sets the plugins of a webhook, which it creates if necessary.
-func (b *metaBench) chain(store uint32, id string, refs ...string) *MetaResult {
+func (b *metaBench) chain(tenant uint32, id string, refs ...string) *MetaResult {
 	b.Helper()
-	w, err := FindWebhook(b.rows, store, id)
+	w, err := FindWebhook(b.rows, tenant, id)
 	if err != nil {
 		b.Fatal(err)
 	}
 	if w == nil {
-		w = &relay.Webhook{Store: store, ID: id}
+		w = &relay.Webhook{Store: tenant, ID: id}
 	}
 	w.Plugins = nil
 	for _, ref := range refs {
@@ -175,9 +175,9 @@ func TestPluginVersionsAreNumberedAndDeleted(t *testing.T) {
 			t.Errorf("step %d: %q, want %q", i, got, c.want)
 		}
 	}
-	forgotten := b.apply((&CollectGarbage{Plugins: []PluginRef{{1, "redact", 1}, {1, "redact", 5}, {1, "redact", 9}}}).Encode()).Forgotten
-	if len(forgotten) != 1 || forgotten[0].Ref() != "redact@1" {
-		t.Errorf("forgotten: %+v", forgotten)
+	collected := b.apply((&CollectGarbage{Plugins: []PluginRef{{1, "redact", 1}, {1, "redact", 5}, {1, "redact", 9}}}).Encode()).CollectedPlugins
+	if len(collected) != 1 || collected[0].Ref() != "redact@1" {
+		t.Errorf("collected: %+v", collected)
 	}
 	sum := sha256.Sum256([]byte("one"))
 	// The module belongs to versions 3, 4 and 5, to another tenant's version, and to plugin re.
@@ -262,7 +262,7 @@ func TestPluginVersionsInUseCannotBeDeleted(t *testing.T) {
 	if got := b.refs(b.delete(1, "a", 2)); got != "a@2" {
 		t.Errorf("not the newest any more: %q", got)
 	}
-	b.apply((&DeleteWebhook{Store: 1, ID: "newest"}).Encode())
+	b.apply((&DeleteWebhook{Tenant: 1, ID: "newest"}).Encode())
 	if got := b.refs(b.delete(1, "a", 0)); got != "a@3" {
 		t.Errorf("of a webhook that is gone: %q", got)
 	}
@@ -301,7 +301,7 @@ func TestQuarantineEndsWhenTheVersionIsNoLongerUsed(t *testing.T) {
 		{"another store's release", []string{"a"}, func(b *metaBench) *MetaResult { return b.apply((&LiftQuarantine{2, "w", "a"}).Encode()) }, "a@2"},
 		{"release of another", []string{"a"}, func(b *metaBench) *MetaResult { return b.apply((&LiftQuarantine{1, "w", "b"}).Encode()) }, "a@2"},
 		{"once more", []string{"a"}, func(b *metaBench) *MetaResult { return b.quarantine("w", "a", 2) }, "a@2"},
-		{"the webhook goes", []string{"a"}, func(b *metaBench) *MetaResult { return b.apply((&DeleteWebhook{Store: 1, ID: "w"}).Encode()) }, ""},
+		{"the webhook goes", []string{"a"}, func(b *metaBench) *MetaResult { return b.apply((&DeleteWebhook{Tenant: 1, ID: "w"}).Encode()) }, ""},
 	} {
 		b := &metaBench{t, newMemory(), 0}
 		b.push(1, "a", "1")

@@ -37,12 +37,12 @@ func (b *metaBench) code(data []byte, err error) string {
 
 func TestTenantsAndKeysAreCreatedAndDeleted(t *testing.T) {
 	b := &metaBench{t, newMemory(), 0}
-	blue := b.apply((&PutStore{Store: relay.Tenant{Name: "blue"}}).Encode())
-	if blue.Store == nil || blue.Store.Ordinal == relay.DefaultTenant.Ordinal || blue.Store.Ordinal == 0 {
+	blue := b.apply((&PutTenant{Tenant: relay.Tenant{Name: "blue"}}).Encode())
+	if blue.Tenant == nil || blue.Tenant.Ordinal == relay.DefaultTenant.Ordinal || blue.Tenant.Ordinal == 0 {
 		t.Fatalf("%+v", blue)
 	}
 	for _, taken := range []string{"blue", "default"} {
-		if got := b.code((&PutStore{Store: relay.Tenant{Name: taken}}).Encode()); got != relay.CodeConflict {
+		if got := b.code((&PutTenant{Tenant: relay.Tenant{Name: taken}}).Encode()); got != relay.CodeConflict {
 			t.Errorf("%s again: %q", taken, got)
 		}
 	}
@@ -79,7 +79,7 @@ func TestChangeAndAuditRecordTakeEffectTogether(t *testing.T) {
 		}
 		return data
 	}
-	b.apply(audited("store.create", command(&PutStore{Store: relay.Tenant{Name: "blue"}}), nil))
+	b.apply(audited("store.create", command(&PutTenant{Tenant: relay.Tenant{Name: "blue"}}), nil))
 	if got := b.code(audited("key.delete", command(&DeleteKey{ID: "nobody"}), nil)); got != relay.CodeNotFound {
 		t.Errorf("refused with %q", got)
 	}
@@ -113,18 +113,18 @@ func TestIdempotencyKeyKeepsItsResponseForADay(t *testing.T) {
 	end := func(key, request byte, status int) {
 		b.apply((&IdempotencyRecord{Store: 1, Key: []byte{key}, Request: []byte{request}, Status: status}).Encode())
 	}
-	if r := ask(0, 1, 1, "first"); r.Answer != nil || r.Err != nil {
+	if r := ask(0, 1, 1, "first"); r.EarlierClaim != nil || r.Err != nil {
 		t.Fatalf("new: %+v", r)
 	}
 	if r := ask(1000, 1, 1, "second"); r.Err == nil || r.Err.RetryAfter == 0 {
 		t.Errorf("under way: %+v", r)
 	}
-	if r := ask(claimTimeout, 1, 1, "third"); r.Answer == nil || r.Answer.Status != 0 || r.Answer.Seed.KeyID != "first" {
+	if r := ask(claimTimeout, 1, 1, "third"); r.EarlierClaim == nil || r.EarlierClaim.Status != 0 || r.EarlierClaim.Seed.KeyID != "first" {
 		t.Errorf("came to no end: %+v", r)
 	}
 	end(1, 1, 201)
 	end(1, 1, 0) // too late: the response is stored already
-	if r := ask(hour, 1, 1, ""); r.Answer == nil || r.Answer.Status != 201 {
+	if r := ask(hour, 1, 1, ""); r.EarlierClaim == nil || r.EarlierClaim.Status != 201 {
 		t.Errorf("answered: %+v", r)
 	}
 	if r := ask(hour, 1, 2, ""); r.Err == nil || r.Err.Code != relay.CodeConflict {
@@ -132,14 +132,14 @@ func TestIdempotencyKeyKeepsItsResponseForADay(t *testing.T) {
 	}
 	ask(hour, 2, 1, "")
 	end(2, 1, 0)
-	if r := ask(hour, 2, 9, ""); r.Answer != nil || r.Err != nil {
+	if r := ask(hour, 2, 9, ""); r.EarlierClaim != nil || r.Err != nil {
 		t.Errorf("given back: %+v", r)
 	}
-	if r := ask(idempotencyRetention, 1, 7, ""); r.Answer != nil || r.Err != nil {
+	if r := ask(idempotencyRetention, 1, 7, ""); r.EarlierClaim != nil || r.Err != nil {
 		t.Errorf("a day later: %+v", r)
 	}
 	ask(idempotencyRetention+2*hour, 3, 1, "")
-	if rows := len(b.rows.rows); rows != 4 { // keys 1 and 3, each with its row in tableStale
+	if rows := len(b.rows.rows); rows != 4 { // keys 1 and 3, each with its row in tableClaimTime
 		t.Errorf("%d rows are left", rows)
 	}
 }
@@ -147,8 +147,8 @@ func TestIdempotencyKeyKeepsItsResponseForADay(t *testing.T) {
 // A request may be authenticated before its tenant is deleted, and be applied afterwards.
 func TestDeletedTenantGetsNoKeysOrWebhooks(t *testing.T) {
 	b := &metaBench{t, newMemory(), 0}
-	blue := b.apply((&PutStore{Store: relay.Tenant{Name: "blue"}}).Encode()).Store.Ordinal
-	b.apply((&DeleteStore{Stamp: 7000, Store: blue}).Encode())
+	blue := b.apply((&PutTenant{Tenant: relay.Tenant{Name: "blue"}}).Encode()).Tenant.Ordinal
+	b.apply((&DeleteTenant{Stamp: 7000, Tenant: blue}).Encode())
 	if got := b.code((&PutKey{Key: relay.Key{ID: "key_1", Store: blue}}).Encode()); got != relay.CodeNotFound {
 		t.Errorf("a new key: %q", got)
 	}
@@ -173,9 +173,9 @@ func TestWebhooksOfACustomerAreLimited(t *testing.T) {
 	create("c", "green", 2, relay.CodeConflict)
 	create("d", "blue", 2, "")
 	create("e", "green", 0, "") // the tenant may create more
-	b.apply((&DeleteWebhook{Store: 1, ID: "a"}).Encode())
+	b.apply((&DeleteWebhook{Tenant: 1, ID: "a"}).Encode())
 	create("c", "green", 2, relay.CodeConflict)
-	b.apply((&DeleteWebhook{Store: 1, ID: "b"}).Encode())
+	b.apply((&DeleteWebhook{Tenant: 1, ID: "b"}).Encode())
 	create("c", "green", 2, "")
 }
 

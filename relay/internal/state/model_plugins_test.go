@@ -56,61 +56,61 @@ func TestChainsOfPastEventsNeverChange(t *testing.T) {
 	}
 }
 
-func (ch *chains) step() {
-	store := uint32(1 + ch.rng.IntN(2))
-	name := []string{"a", "b"}[ch.rng.IntN(2)]
-	hook := fmt.Sprintf("w%d", ch.rng.IntN(3))
-	switch n := ch.rng.IntN(20); {
+func (c *chains) step() {
+	tenant := uint32(1 + c.rng.IntN(2))
+	name := []string{"a", "b"}[c.rng.IntN(2)]
+	webhook := fmt.Sprintf("w%d", c.rng.IntN(3))
+	switch n := c.rng.IntN(20); {
 	case n < 6:
-		ch.pushSome(store, name)
+		c.pushSome(tenant, name)
 	case n < 9:
-		ch.deleteSome(store, name)
+		c.deleteSome(tenant, name)
 	case n < 14:
-		ch.chainSome(store, hook)
+		c.chainSome(tenant, webhook)
 	case n < 16:
-		ch.holdSome(store, hook, name)
+		c.holdSome(tenant, webhook, name)
 	case n == 16:
-		ch.show(ch.apply((&LiftQuarantine{store, hook, name}).Encode()))
-		maps.DeleteFunc(ch.held, func(at string, _ int) bool { return at == ch.hold(store, hook, name) })
+		c.show(c.apply((&LiftQuarantine{tenant, webhook, name}).Encode()))
+		maps.DeleteFunc(c.held, func(at string, _ int) bool { return at == c.hold(tenant, webhook, name) })
 	case n == 17:
-		ch.show(ch.apply((&DeleteWebhook{Store: store, ID: hook}).Encode()))
-		ch.drop(store, hook)
+		c.show(c.apply((&DeleteWebhook{Tenant: tenant, ID: webhook}).Encode()))
+		c.drop(tenant, webhook)
 	default:
-		ch.forgetSome()
+		c.collectSome()
 	}
 }
 
-func (ch *chains) at(store uint32, name string) string { return fmt.Sprintf("%d/%s", store, name) }
-func (ch *chains) hold(store uint32, hook, name string) string {
-	return ch.at(store, hook) + "/" + name
+func (c *chains) at(tenant uint32, name string) string { return fmt.Sprintf("%d/%s", tenant, name) }
+func (c *chains) hold(tenant uint32, webhook, name string) string {
+	return c.at(tenant, webhook) + "/" + name
 }
 
 // show updates the registry with a result, as the replica package does.
-func (ch *chains) show(r *MetaResult) *MetaResult {
+func (c *chains) show(r *MetaResult) *MetaResult {
 	for _, p := range r.Plugins {
-		ch.live.PutPlugin(p)
+		c.live.PutPlugin(p)
 	}
 	for _, w := range r.Released {
-		ch.live.Put(w)
+		c.live.Put(w)
 	}
 	if r.Chain != nil {
-		ch.live.PutChain(r.Chain)
+		c.live.PutChain(r.Chain)
 	}
-	ch.live.DropCollected(r.Forgotten, r.TruncatedChains)
+	c.live.DropCollected(r.CollectedPlugins, r.TruncatedChains)
 	switch {
 	case r.Webhook != nil && r.Deleted:
-		ch.live.Delete(r.Webhook.Ordinal)
+		c.live.Delete(r.Webhook.Ordinal)
 	case r.Webhook != nil:
-		ch.live.Put(r.Webhook)
+		c.live.Put(r.Webhook)
 	}
 	return r
 }
 
 // leads returns the version that a reference means now, according to the model. 0: none.
-func (ch *chains) leads(store uint32, ref string) int {
+func (c *chains) leads(tenant uint32, ref string) int {
 	name, pinned, _ := relay.SplitRef(ref)
 	found := 0
-	for _, v := range ch.versions[ch.at(store, name)] {
+	for _, v := range c.versions[c.at(tenant, name)] {
 		if !v.deleted && (pinned == 0 || v.number == pinned) {
 			found = v.number
 		}
@@ -118,57 +118,57 @@ func (ch *chains) leads(store uint32, ref string) int {
 	return found
 }
 
-func (ch *chains) pushSome(store uint32, name string) {
-	content := ch.rng.IntN(4)
-	at := ch.at(store, name)
-	ch.show(ch.push(store, name, fmt.Sprint("content ", content)))
-	if n := ch.leads(store, name); n != 0 {
-		for _, v := range ch.versions[at] {
+func (c *chains) pushSome(tenant uint32, name string) {
+	content := c.rng.IntN(4)
+	at := c.at(tenant, name)
+	c.show(c.push(tenant, name, fmt.Sprint("content ", content)))
+	if n := c.leads(tenant, name); n != 0 {
+		for _, v := range c.versions[at] {
 			if v.number == n && v.content == content {
 				return
 			}
 		}
 	}
-	ch.last[at]++
-	ch.versions[at] = append(ch.versions[at], version{ch.last[at], content, false})
-	ch.settle()
+	c.last[at]++
+	c.versions[at] = append(c.versions[at], version{c.last[at], content, false})
+	c.endQuarantines()
 }
 
-// settle ends quarantines of versions that no chain uses any longer.
-func (ch *chains) settle() {
-	maps.DeleteFunc(ch.held, func(at string, number int) bool {
-		var store uint32
-		var hook, name string
-		if _, err := fmt.Sscanf(strings.ReplaceAll(at, "/", " "), "%d %s %s", &store, &hook, &name); err != nil {
-			ch.Fatal(err)
+// endQuarantines ends quarantines of versions that no chain uses any longer.
+func (c *chains) endQuarantines() {
+	maps.DeleteFunc(c.held, func(at string, number int) bool {
+		var tenant uint32
+		var webhook, name string
+		if _, err := fmt.Sscanf(strings.ReplaceAll(at, "/", " "), "%d %s %s", &tenant, &webhook, &name); err != nil {
+			c.Fatal(err)
 		}
-		return !ch.used(store, hook, name, number)
+		return !c.used(tenant, webhook, name, number)
 	})
 }
 
-func (ch *chains) used(store uint32, hook, name string, number int) bool {
-	return slices.ContainsFunc(ch.hooks[ch.at(store, hook)], func(ref string) bool {
+func (c *chains) used(tenant uint32, webhook, name string, number int) bool {
+	return slices.ContainsFunc(c.hooks[c.at(tenant, webhook)], func(ref string) bool {
 		of, _, _ := relay.SplitRef(ref)
-		return of == name && ch.leads(store, ref) == number
+		return of == name && c.leads(tenant, ref) == number
 	})
 }
 
-func (ch *chains) deleteSome(store uint32, name string) {
-	number := ch.rng.IntN(ch.last[ch.at(store, name)] + 1)
-	versions, going := ch.versions[ch.at(store, name)], 0
+func (c *chains) deleteSome(tenant uint32, name string) {
+	number := c.rng.IntN(c.last[c.at(tenant, name)] + 1)
+	versions, going := c.versions[c.at(tenant, name)], 0
 	inUse := false
 	for _, v := range versions {
 		if v.deleted || number != 0 && v.number != number {
 			continue
 		}
 		going++
-		for _, hook := range []string{"w0", "w1", "w2"} {
-			inUse = inUse || ch.used(store, hook, name, v.number)
+		for _, webhook := range []string{"w0", "w1", "w2"} {
+			inUse = inUse || c.used(tenant, webhook, name, v.number)
 		}
 	}
-	r := ch.show(ch.delete(store, name, number))
+	r := c.show(c.delete(tenant, name, number))
 	if refused := r.Err != nil; refused != (inUse || going == 0) {
-		ch.Fatalf("delete %d of %s@%d: %+v, in use %v, %d would go", store, name, number, r.Err, inUse, going)
+		c.Fatalf("delete %d of %s@%d: %+v, in use %v, %d would go", tenant, name, number, r.Err, inUse, going)
 	}
 	for i := range versions {
 		if v := &versions[i]; !inUse && (number == 0 || v.number == number) {
@@ -177,88 +177,88 @@ func (ch *chains) deleteSome(store uint32, name string) {
 	}
 }
 
-func (ch *chains) chainSome(store uint32, hook string) {
+func (c *chains) chainSome(tenant uint32, webhook string) {
 	var refs []string
 	leads := true
-	for range ch.rng.IntN(3) {
-		ref := []string{"a", "b"}[ch.rng.IntN(2)]
-		if ch.rng.IntN(2) == 0 {
-			ref += fmt.Sprintf("@%d", 1+ch.rng.IntN(4))
+	for range c.rng.IntN(3) {
+		ref := []string{"a", "b"}[c.rng.IntN(2)]
+		if c.rng.IntN(2) == 0 {
+			ref += fmt.Sprintf("@%d", 1+c.rng.IntN(4))
 		}
-		refs, leads = append(refs, ref), leads && ch.leads(store, ref) != 0
+		refs, leads = append(refs, ref), leads && c.leads(tenant, ref) != 0
 	}
-	at := ch.at(store, hook)
-	r := ch.show(ch.chain(store, hook, refs...))
-	if !slices.Equal(refs, ch.hooks[at]) && (r.Err == nil) != leads {
-		ch.Fatalf("chain %s of %s: %+v", refs, at, r.Err)
+	at := c.at(tenant, webhook)
+	r := c.show(c.chain(tenant, webhook, refs...))
+	if !slices.Equal(refs, c.hooks[at]) && (r.Err == nil) != leads {
+		c.Fatalf("chain %s of %s: %+v", refs, at, r.Err)
 	}
 	if r.Err != nil {
 		return
 	}
-	if ch.ordinals[at] != 0 && r.Webhook.Ordinal != ch.ordinals[at] || r.Chain == nil != slices.Equal(refs, ch.hooks[at]) {
-		ch.Fatalf("chain %s of %s, which was %s: %+v", refs, at, ch.hooks[at], r)
+	if c.ordinals[at] != 0 && r.Webhook.Ordinal != c.ordinals[at] || r.Chain == nil != slices.Equal(refs, c.hooks[at]) {
+		c.Fatalf("chain %s of %s, which was %s: %+v", refs, at, c.hooks[at], r)
 	}
 	if r.Chain != nil {
-		maps.DeleteFunc(ch.held, func(h string, _ int) bool { return strings.HasPrefix(h, at+"/") })
+		maps.DeleteFunc(c.held, func(h string, _ int) bool { return strings.HasPrefix(h, at+"/") })
 	}
-	ch.ordinals[at], ch.hooks[at] = r.Webhook.Ordinal, refs
+	c.ordinals[at], c.hooks[at] = r.Webhook.Ordinal, refs
 }
 
-func (ch *chains) holdSome(store uint32, hook, name string) {
-	number := ch.leads(store, name)
-	if ch.rng.IntN(3) == 0 {
-		number = 1 + ch.rng.IntN(3)
+func (c *chains) holdSome(tenant uint32, webhook, name string) {
+	number := c.leads(tenant, name)
+	if c.rng.IntN(3) == 0 {
+		number = 1 + c.rng.IntN(3)
 	}
-	r := ch.show(ch.apply((&PutQuarantine{store, hook, relay.Quarantine{Name: name, Version: number}}).Encode()))
-	if used := number != 0 && ch.used(store, hook, name, number); used != (r.Err == nil) {
-		ch.Fatalf("quarantine of %s@%d for %s, used %v: %+v", name, number, ch.at(store, hook), used, r.Err)
+	r := c.show(c.apply((&PutQuarantine{tenant, webhook, relay.Quarantine{Name: name, Version: number}}).Encode()))
+	if used := number != 0 && c.used(tenant, webhook, name, number); used != (r.Err == nil) {
+		c.Fatalf("quarantine of %s@%d for %s, used %v: %+v", name, number, c.at(tenant, webhook), used, r.Err)
 	}
-	if at := ch.hold(store, hook, name); r.Err == nil && ch.held[at] == 0 {
-		ch.held[at] = number
-	} else if r.Err == nil && ch.held[at] != number { // the chain names the plugin twice, and the model tracks one
-		ch.show(ch.apply((&LiftQuarantine{store, hook, name}).Encode()))
-		delete(ch.held, at)
+	if at := c.hold(tenant, webhook, name); r.Err == nil && c.held[at] == 0 {
+		c.held[at] = number
+	} else if r.Err == nil && c.held[at] != number { // the chain names the plugin twice, and the model tracks one
+		c.show(c.apply((&LiftQuarantine{tenant, webhook, name}).Encode()))
+		delete(c.held, at)
 	}
 }
 
-func (ch *chains) drop(store uint32, hook string) {
-	at := ch.at(store, hook)
-	delete(ch.hooks, at)
-	maps.DeleteFunc(ch.held, func(h string, _ int) bool { return strings.HasPrefix(h, at+"/") })
-	maps.DeleteFunc(ch.was, func(w moment, _ string) bool { return w.webhook == ch.ordinals[at] })
-	delete(ch.ordinals, at)
+func (c *chains) drop(tenant uint32, webhook string) {
+	at := c.at(tenant, webhook)
+	delete(c.hooks, at)
+	maps.DeleteFunc(c.held, func(h string, _ int) bool { return strings.HasPrefix(h, at+"/") })
+	maps.DeleteFunc(c.was, func(w moment, _ string) bool { return w.webhook == c.ordinals[at] })
+	delete(c.ordinals, at)
 }
 
-// forgetSome deletes random garbage-collection candidates, as if no event used them. The model forgets the chains that
+// collectSome deletes random garbage-collection candidates, as if no event used them. The model forgets the chains that
 // they belonged to, and nothing else.
-func (ch *chains) forgetSome() {
-	c := &CollectGarbage{}
-	for _, past := range ch.pastByLot() {
+func (c *chains) collectSome() {
+	other := &CollectGarbage{}
+	for _, past := range c.pastByLot() {
 		if past.Plugin != nil {
-			c.Plugins = append(c.Plugins, PluginRef{past.Plugin.Store, past.Plugin.Name, past.Plugin.Version})
+			other.Plugins = append(other.Plugins, PluginRef{past.Plugin.Store, past.Plugin.Name, past.Plugin.Version})
 		} else {
-			c.Floors = append(c.Floors, ChainRef{past.FirstKeptChain.Webhook, past.FirstKeptChain.Revision})
-			ch.floors[past.FirstKeptChain.Webhook] = max(ch.floors[past.FirstKeptChain.Webhook], past.FirstKeptChain.Revision)
+			other.OldestChains = append(other.OldestChains, ChainRef{past.FirstKeptChain.Webhook, past.FirstKeptChain.Revision})
+			c.floors[past.FirstKeptChain.Webhook] = max(c.floors[past.FirstKeptChain.Webhook], past.FirstKeptChain.Revision)
 		}
-		maps.DeleteFunc(ch.was, func(at moment, _ string) bool {
+		maps.DeleteFunc(c.was, func(at moment, _ string) bool {
 			return slices.ContainsFunc(past.References, func(s registry.RevisionRange) bool {
 				return s.Webhook == at.webhook && s.From <= at.revision && at.revision < s.To
 			})
 		})
 	}
-	r := ch.show(ch.apply(c.Encode()))
-	if len(r.Forgotten) != len(c.Plugins) {
-		ch.Fatalf("%d of %d versions are forgotten", len(r.Forgotten), len(c.Plugins))
+	r := c.show(c.apply(other.Encode()))
+	if len(r.CollectedPlugins) != len(other.Plugins) {
+		c.Fatalf("%d of %d versions are collected", len(r.CollectedPlugins), len(other.Plugins))
 	}
 }
 
-func (ch *chains) pastByLot() (lot []registry.GCCandidate) {
-	all := ch.live.GCCandidates()
+func (c *chains) pastByLot() (lot []registry.GCCandidate) {
+	all := c.live.GCCandidates()
 	slices.SortFunc(all, func(a, b registry.GCCandidate) int {
 		return cmp.Compare(fmt.Sprint(a.Plugin, a.FirstKeptChain), fmt.Sprint(b.Plugin, b.FirstKeptChain))
 	})
 	for _, past := range all {
-		if ch.rng.IntN(3) == 0 {
+		if c.rng.IntN(3) == 0 {
 			lot = append(lot, past)
 		}
 	}
@@ -266,52 +266,52 @@ func (ch *chains) pastByLot() (lot []registry.GCCandidate) {
 }
 
 // write notes the revision and the chain that an event accepted now would get.
-func (ch *chains) write() {
-	for at, ordinal := range ch.ordinals {
-		var store uint32
-		if _, err := fmt.Sscanf(at, "%d/", &store); err != nil {
-			ch.Fatal(err)
+func (c *chains) write() {
+	for at, ordinal := range c.ordinals {
+		var tenant uint32
+		if _, err := fmt.Sscanf(at, "%d/", &tenant); err != nil {
+			c.Fatal(err)
 		}
 		var links []string
-		for _, ref := range ch.hooks[at] {
+		for _, ref := range c.hooks[at] {
 			name, _, _ := relay.SplitRef(ref)
-			links = append(links, fmt.Sprintf("%s=%s@%d", ref, name, ch.leads(store, ref)))
+			links = append(links, fmt.Sprintf("%s=%s@%d", ref, name, c.leads(tenant, ref)))
 		}
-		now := moment{ordinal, ch.live.Revision(ordinal)}
+		now := moment{ordinal, c.live.Revision(ordinal)}
 		chain := strings.Join(links, " ")
-		if before, ok := ch.was[now]; ok && before != chain {
-			ch.Fatalf("webhook %s at revision %d was %q and is %q", at, now.revision, before, chain)
+		if before, ok := c.was[now]; ok && before != chain {
+			c.Fatalf("webhook %s at revision %d was %q and is %q", at, now.revision, before, chain)
 		}
-		ch.was[now] = chain
+		c.was[now] = chain
 	}
 }
 
-func (ch *chains) compare(r *registry.Registry) {
-	ch.Helper()
-	for at, want := range ch.was {
+func (c *chains) compare(r *registry.Registry) {
+	c.Helper()
+	for at, want := range c.was {
 		if got := describe(r.Chain(at.webhook, at.revision)); got != want {
-			ch.Fatalf("webhook %d at revision %d: %q, want %q", at.webhook, at.revision, got, want)
+			c.Fatalf("webhook %d at revision %d: %q, want %q", at.webhook, at.revision, got, want)
 		}
 	}
-	for webhook, floor := range ch.floors {
+	for webhook, floor := range c.floors {
 		if got := describe(r.Chain(webhook, floor-1)); got != "forgotten=" {
-			ch.Fatalf("webhook %d below its floor at %d: %q", webhook, floor, got)
+			c.Fatalf("webhook %d below its floor at %d: %q", webhook, floor, got)
 		}
 	}
 	held := map[string]int{}
-	for at, ordinal := range ch.ordinals {
+	for at, ordinal := range c.ordinals {
 		for _, q := range r.Webhook(ordinal).Quarantined {
 			held[at+"/"+q.Name] = q.Version
 		}
 	}
-	if !maps.Equal(held, ch.held) {
-		ch.Fatalf("in quarantine %v, want %v", held, ch.held)
+	if !maps.Equal(held, c.held) {
+		c.Fatalf("in quarantine %v, want %v", held, c.held)
 	}
-	for at, versions := range ch.versions {
-		var store uint32
+	for at, versions := range c.versions {
+		var tenant uint32
 		name := at[2:]
-		if _, err := fmt.Sscanf(at, "%d/", &store); err != nil {
-			ch.Fatal(err)
+		if _, err := fmt.Sscanf(at, "%d/", &tenant); err != nil {
+			c.Fatal(err)
 		}
 		var want, got []int
 		for _, v := range slices.Backward(versions) {
@@ -319,11 +319,11 @@ func (ch *chains) compare(r *registry.Registry) {
 				want = append(want, v.number)
 			}
 		}
-		for _, p := range r.Versions(store, name) {
+		for _, p := range r.Versions(tenant, name) {
 			got = append(got, p.Version)
 		}
 		if !slices.Equal(got, want) {
-			ch.Fatalf("versions of %s: %d, want %d", at, got, want)
+			c.Fatalf("versions of %s: %d, want %d", at, got, want)
 		}
 	}
 }
@@ -341,22 +341,22 @@ func describe(chain []relay.ResolvedPlugin) string {
 }
 
 // restarted returns a registry that is loaded from the rows.
-func (ch *chains) restarted() *registry.Registry {
-	var c registry.Snapshot
-	err := firstError(Webhooks(ch.rows, func(w *relay.Webhook) { c.Webhooks = append(c.Webhooks, w) }), Plugins(ch.rows, func(p *relay.Plugin) { c.Plugins = append(c.Plugins, p) }),
-		Chains(ch.rows, func(h *relay.Chain) { c.Chains = append(c.Chains, h) }))
+func (c *chains) restarted() *registry.Registry {
+	var other registry.Snapshot
+	err := firstError(Webhooks(c.rows, func(w *relay.Webhook) { other.Webhooks = append(other.Webhooks, w) }), Plugins(c.rows, func(p *relay.Plugin) { other.Plugins = append(other.Plugins, p) }),
+		Chains(c.rows, func(h *relay.Chain) { other.Chains = append(other.Chains, h) }))
 	if err != nil {
-		ch.Fatal(err)
+		c.Fatal(err)
 	}
-	if c.Revision, err = Revision(ch.rows); err != nil {
-		ch.Fatal(err)
+	if other.Revision, err = Revision(c.rows); err != nil {
+		c.Fatal(err)
 	}
-	for _, h := range c.Chains {
-		if !slices.Contains(slices.Collect(maps.Values(ch.ordinals)), h.Webhook) {
-			ch.Fatalf("a chain of webhook %d, which was deleted", h.Webhook)
+	for _, h := range other.Chains {
+		if !slices.Contains(slices.Collect(maps.Values(c.ordinals)), h.Webhook) {
+			c.Fatalf("a chain of webhook %d, which was deleted", h.Webhook)
 		}
 	}
 	r := registry.New()
-	r.Reset(c)
+	r.Reset(other)
 	return r
 }

@@ -82,7 +82,7 @@ func (m *model) step() {
 	case n == 17:
 		m.expireSome()
 	case n == 18:
-		m.apply((&Evict{Stamp: m.stamp, Evidence: m.rng.Uint64N(m.status().LastAttempt + 1), Bodies: m.rng.Uint64N(m.status().Sequence + 1)}).Encode())
+		m.apply((&Evict{Stamp: m.stamp, Details: m.rng.Uint64N(m.status().LastAttempt + 1), Bodies: m.rng.Uint64N(m.status().Sequence + 1)}).Encode())
 	case n < 21:
 		m.resendSome()
 	case n == 21:
@@ -100,13 +100,13 @@ func (m *model) publish() {
 	var events []NewEvent
 	for range 1 + m.rng.IntN(4) {
 		m.ids++
-		var hooks []uint32
+		var webhooks []uint32
 		for h := uint32(1); h <= 4; h++ {
 			if m.rng.IntN(2) == 0 {
-				hooks = append(hooks, h)
+				webhooks = append(webhooks, h)
 			}
 		}
-		events = append(events, m.event(fmt.Sprint("evt-", m.ids), hooks...))
+		events = append(events, m.event(fmt.Sprint("evt-", m.ids), webhooks...))
 	}
 	for _, e := range m.accept(events...).Events {
 		for _, target := range e.Targets {
@@ -163,12 +163,12 @@ func (m *model) deliver() {
 	for i, o := range outcomes {
 		if o.State == relay.Dead && m.rng.IntN(2) == 0 { // a dead letter may raise a system event
 			m.ids++
-			c.Notices = append(c.Notices, Notice{i, m.event(fmt.Sprint("notice-", m.ids), uint32(1+m.rng.IntN(4)))})
+			c.SystemEvents = append(c.SystemEvents, SystemEvent{i, m.event(fmt.Sprint("system-", m.ids), uint32(1+m.rng.IntN(4)))})
 		}
 	}
 	result := m.apply(c.Encode())
-	if len(result.Events) != len(c.Notices) {
-		m.t.Fatalf("%d notices became %d events", len(c.Notices), len(result.Events))
+	if len(result.Events) != len(c.SystemEvents) {
+		m.t.Fatalf("%d system events became %d events", len(c.SystemEvents), len(result.Events))
 	}
 	for _, e := range result.Events {
 		m.state[place{e.Sequence, e.Targets[0].Webhook}] = relay.Pending
@@ -176,13 +176,13 @@ func (m *model) deliver() {
 }
 
 func (m *model) replaySome() {
-	hook := uint32(1 + m.rng.IntN(4))
-	c := &Replay{Stamp: m.stamp, Webhook: hook, Revision: uint32(m.rng.IntN(3))}
-	for _, f := range m.failures(hook) {
+	webhook := uint32(1 + m.rng.IntN(4))
+	c := &Replay{Stamp: m.stamp, Webhook: webhook, Revision: uint32(m.rng.IntN(3))}
+	for _, f := range m.failures(webhook) {
 		if m.rng.IntN(2) == 0 {
 			c.Failures = append(c.Failures, f.ID)
 			if f.State == relay.Dead {
-				m.state[place{f.Sequence, hook}] = relay.Replaying
+				m.state[place{f.Sequence, webhook}] = relay.Replaying
 			}
 		}
 	}
@@ -225,8 +225,8 @@ func (m *model) eraseOne() {
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	for hook := uint32(1); hook <= 4; hook++ {
-		p := place{sequence, hook}
+	for webhook := uint32(1); webhook <= 4; webhook++ {
+		p := place{sequence, webhook}
 		switch was, ok := m.state[p]; {
 		case !ok || e == nil || m.erased[sequence]:
 		case was == relay.Dead && m.deadLetter(p):
@@ -245,7 +245,7 @@ func (m *model) eraseOne() {
 // events may disappear.
 func (m *model) expireSome() {
 	s := m.status()
-	c := &Expire{Stamp: m.stamp, From: 1, Floor: m.rng.Uint64N(s.Sequence + 1), FailedBefore: m.stamp - 2*3600_000, Evidence: m.rng.Uint64N(s.LastAttempt + 1)}
+	c := &Expire{Stamp: m.stamp, From: 1, Floor: m.rng.Uint64N(s.Sequence + 1), FailedBefore: m.stamp - 2*3600_000, Details: m.rng.Uint64N(s.LastAttempt + 1)}
 	m.apply(c.Encode())
 	floor := min(c.Floor, s.Cursor)
 	for p, was := range m.state {
@@ -286,7 +286,7 @@ func (m *model) evictSome() {
 			m.t.Fatal(err)
 		}
 		if p.sequence >= from && p.sequence <= min(to, s.Cursor) && m.deadLetter(p) {
-			m.t.Fatalf("delivery %v keeps its letter", p)
+			m.t.Fatalf("delivery %v keeps its failure", p)
 		}
 		if e == nil {
 			if !was.Terminal() || p.sequence > s.ExpiredThrough {
@@ -305,17 +305,17 @@ func (m *model) compare() {
 			m.t.Fatalf("delivery %v is %v, want %v", p, got, want)
 		}
 	}
-	for hook := uint32(1); hook <= 4; hook++ {
-		c := m.stats(hook)
+	for webhook := uint32(1); webhook <= 4; webhook++ {
+		c := m.stats(webhook)
 		ended := c.Count(relay.Succeeded) + c.Count(relay.Dead) + c.Count(relay.Filtered) + c.Count(relay.Cancelled)
 		pending := int64(0)
 		for p, s := range m.state {
-			if p.webhook == hook && !s.Terminal() {
+			if p.webhook == webhook && !s.Terminal() {
 				pending++
 			}
 		}
 		if created := c[Counter{Kind: CountCreated}]; created != ended+pending {
-			m.t.Fatalf("webhook %d: %d created, %d ended, %d pending", hook, created, ended, pending)
+			m.t.Fatalf("webhook %d: %d created, %d ended, %d pending", webhook, created, ended, pending)
 		}
 	}
 }
@@ -335,50 +335,50 @@ func (r *rig) check() {
 	for k, v := range r.rows.rows {
 		key := []byte(k)
 		switch key[0] {
-		case tableParked:
+		case tableDelivery:
 			p, err := decodeDeliveryRow(v)
-			sequence, hook := be64(key[1:]), be32(key[9:])
+			sequence, webhook := be64(key[1:]), be32(key[9:])
 			e, fault := LoadHeader(r.rows, sequence)
 			ok := err == nil && fault == nil && e != nil && has(keyByNumber(tableBody, sequence)) == (e.ErasedAt == 0)
-			ok = ok && has(keyOrderingGroup(hook, p.Line, sequence)) == (p.Line != 0)
+			ok = ok && has(keyOrderingGroup(webhook, p.Line, sequence)) == (p.Line != 0)
 			switch p.State {
 			case relay.Retrying, relay.Replaying:
-				ok = ok && has(keyTimer(p.Due, sequence, hook))
+				ok = ok && has(keyTimer(p.Due, sequence, webhook))
 			case relay.Backlog:
-				ok = ok && has(keyByWebhook(tableBacklog, hook, sequence))
+				ok = ok && has(keyByWebhook(tableBacklog, webhook, sequence))
 			case relay.Dead:
 				ok = ok && p.Failure != 0 && e.ErasedAt == 0
 			}
 			if p.Failure != 0 {
-				ok = ok && has(keyByWebhook(tableDead, hook, p.Failure))
+				ok = ok && has(keyByWebhook(tableDead, webhook, p.Failure))
 			}
 			if !ok {
-				r.t.Fatalf("parked row %x %+v stands alone", key, p)
+				r.t.Fatalf("delivery row %x %+v stands alone", key, p)
 			}
-		case tableOrder:
+		case tableFeed:
 			row, err := decodeFeedRow(v)
-			for i, hook := range row.webhooks {
+			for i, webhook := range row.webhooks {
 				entry := &numberedFeedRow{be64(key[1:]), row}
 				n := entry.first + uint64(i)
-				attempt, readErr := attemptCache{}.read(r.rows, entry, hook, n)
-				if err := firstError(err, readErr); err != nil || hook != 0 && attempt == nil {
-					r.t.Fatalf("attempt %d of %d is in the order and nowhere else: %v", n, hook, err)
+				attempt, readErr := attemptCache{}.read(r.rows, entry, webhook, n)
+				if err := firstError(err, readErr); err != nil || webhook != 0 && attempt == nil {
+					r.t.Fatalf("attempt %d of %d is in the order and nowhere else: %v", n, webhook, err)
 				}
 			}
 		case tableTimer:
-			v, ok := r.rows.rows[string(keyParked(be64(key[9:]), be32(key[17:])))]
+			v, ok := r.rows.rows[string(keyDelivery(be64(key[9:]), be32(key[17:])))]
 			if p, err := decodeDeliveryRow(v); !ok || err != nil || uint64(p.Due) != be64(key[1:]) || p.State == relay.Backlog || p.State == relay.Dead {
-				r.t.Fatalf("timer %x without its parked row", key)
+				r.t.Fatalf("timer %x without its delivery row", key)
 			}
-		case tableLine:
-			v, ok := r.rows.rows[string(keyParked(be64(key[13:]), be32(key[1:])))]
+		case tableOrderingGroup:
+			v, ok := r.rows.rows[string(keyDelivery(be64(key[13:]), be32(key[1:])))]
 			if p, err := decodeDeliveryRow(v); !ok || err != nil || p.Line != be64(key[5:]) {
-				r.t.Fatalf("line row %x without its parked row", key)
+				r.t.Fatalf("ordering group row %x without its delivery row", key)
 			}
 		case tableBacklog:
-			v, ok := r.rows.rows[string(keyParked(be64(key[5:]), be32(key[1:])))]
+			v, ok := r.rows.rows[string(keyDelivery(be64(key[5:]), be32(key[1:])))]
 			if p, err := decodeDeliveryRow(v); !ok || err != nil || p.State != relay.Backlog {
-				r.t.Fatalf("backlog row %x without its parked row", key)
+				r.t.Fatalf("backlog row %x without its delivery row", key)
 			}
 		case tableDead:
 			f, err := decodeFailure(v)
@@ -386,7 +386,7 @@ func (r *rig) check() {
 			if err != nil || !bytes.Equal(r.rows.rows[string(keyFailure(f.ID))], want) {
 				r.t.Fatalf("dead letter %x cannot be found by its id %s", key, f.ID)
 			}
-			if !has(keyByNumber(tableEvent, f.Sequence)) || f.State != relay.Succeeded && !has(keyParked(f.Sequence, be32(key[1:]))) {
+			if !has(keyByNumber(tableEvent, f.Sequence)) || f.State != relay.Succeeded && !has(keyDelivery(f.Sequence, be32(key[1:]))) {
 				r.t.Fatalf("dead letter %+v without its event or delivery", f)
 			}
 		case tableFailure:
@@ -405,9 +405,9 @@ func (r *rig) check() {
 			eachIndexTerm(e, func(x indexTerm) { index[string(x.key(blockOf(e.Sequence)))] = true })
 		case tableIndex:
 			rows++
-		case tableTrace:
+		case tableDetailsIndex:
 			e, err := LoadHeader(r.rows, be64(key[1:]))
-			if err != nil || e == nil || e.ErasedAt != 0 && has(keyByNumber(tableEvidence, be64(key[9:]))) {
+			if err != nil || e == nil || e.ErasedAt != 0 && has(keyByNumber(tableDetails, be64(key[9:]))) {
 				r.t.Fatalf("evidence %x of an event that is gone or erased", key)
 			}
 		}

@@ -9,23 +9,23 @@ import (
 )
 
 // die adds failures of a webhook that all have the same error.
-func (r *rig) die(hook uint32, n, statusCode int, fault string) {
+func (r *rig) die(webhook uint32, n, statusCode int, fault string) {
 	events := make([]NewEvent, n)
 	for i := range events {
-		events[i] = r.event(fmt.Sprint(hook, "-", r.status().Sequence, "-", i), hook)
+		events[i] = r.event(fmt.Sprint(webhook, "-", r.status().Sequence, "-", i), webhook)
 	}
 	var outcomes []*relay.Outcome
 	for _, a := range r.accept(events...).Accepted {
-		o := r.outcome(a.Sequence, hook, relay.Dead, 3)
+		o := r.outcome(a.Sequence, webhook, relay.Dead, 3)
 		o.StatusCode, o.Error = statusCode, fault
 		outcomes = append(outcomes, o)
 	}
-	r.settle(r.status().Sequence, outcomes...)
+	r.record(r.status().Sequence, outcomes...)
 }
 
-func (r *rig) outage(hook uint32) relay.Outage {
+func (r *rig) outage(webhook uint32) relay.Outage {
 	r.t.Helper()
-	o, err := OutageOf(r.rows, hook)
+	o, err := OutageOf(r.rows, webhook)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -41,21 +41,21 @@ func TestOutageSummarizesUnavailableReceivers(t *testing.T) {
 		fault string
 	}{{0, "connection_refused: nothing listens at the address"}, {503, "status_503"}, {500, "status_500"}, {0, "plugin: it broke"}}
 	for range 60 {
-		hook, end := 1+rng.Uint32N(4), ends[rng.IntN(len(ends))]
-		r.die(hook, 1+rng.IntN(5), end.code, end.fault)
+		webhook, end := 1+rng.Uint32N(4), ends[rng.IntN(len(ends))]
+		r.die(webhook, 1+rng.IntN(5), end.code, end.fault)
 		r.stamp += rng.Int64N(3_600_000)
-		if all := r.failures(hook); rng.IntN(3) == 0 {
-			r.apply((&Replay{Stamp: r.stamp, Webhook: hook, Failures: []string{all[rng.IntN(len(all))].ID, all[0].ID}}).Encode())
+		if all := r.failures(webhook); rng.IntN(3) == 0 {
+			r.apply((&Replay{Stamp: r.stamp, Webhook: webhook, Failures: []string{all[rng.IntN(len(all))].ID, all[0].ID}}).Encode())
 		}
-		for hook := uint32(1); hook <= 5; hook++ {
+		for webhook := uint32(1); webhook <= 5; webhook++ {
 			var want relay.Outage
-			for _, f := range r.failures(hook) {
+			for _, f := range r.failures(webhook) {
 				if f.State == relay.Dead && (f.StatusCode == 503 || f.StatusCode == 0 && f.Error == ends[0].fault) {
 					want.Add(relay.Outage{Deliveries: 1, Since: f.FailedAt, Until: f.FailedAt})
 				}
 			}
-			if got := r.outage(hook); got != want {
-				t.Fatalf("webhook %d: %+v, want %+v", hook, got, want)
+			if got := r.outage(webhook); got != want {
+				t.Fatalf("webhook %d: %+v, want %+v", webhook, got, want)
 			}
 		}
 	}
@@ -92,8 +92,8 @@ func TestLongOutageIsReadInPart(t *testing.T) {
 
 func TestNextFailedFindsWebhooksWithDeadLetters(t *testing.T) {
 	r := newRig(t)
-	for _, hook := range []uint32{3, 9} {
-		r.die(hook, 2, 500, "status_500")
+	for _, webhook := range []uint32{3, 9} {
+		r.die(webhook, 2, 500, "status_500")
 	}
 	for from, want := range map[uint32]uint32{0: 3, 3: 3, 4: 9, 10: 0} {
 		if got, ok, err := NextFailed(r.rows, from); got != want || ok != (want != 0) || err != nil {

@@ -89,14 +89,14 @@ func (p *PartitionFSM) Apply(w Batch, term uint64, data []byte) (*Result, error)
 		}
 		p.status, p.loaded, p.closed = s, true, closed != nil
 	}
-	t := &applier{Batch: w, p: p, result: &Result{}, tally: tally{buckets: map[statsKey]*counterList{}}}
-	if err := t.run(term, data); err != nil {
+	a := &applier{Batch: w, fsm: p, result: &Result{}, tally: tally{buckets: map[statsKey]*counterList{}}}
+	if err := a.run(term, data); err != nil {
 		return nil, err
 	}
-	t.flushTally()
-	t.set([]byte{tableStatus}, p.status.encode())
-	t.result.Cursor, t.result.Time = p.status.Cursor, p.status.Stamp
-	return t.result, t.err
+	a.flushTally()
+	a.set([]byte{tableStatus}, p.status.encode())
+	a.result.Cursor, a.result.Time = p.status.Cursor, p.status.Stamp
+	return a.result, a.err
 }
 
 // applier applies one entry. Its methods set, get and delete remember the first error, so that the code of each command
@@ -104,7 +104,7 @@ func (p *PartitionFSM) Apply(w Batch, term uint64, data []byte) (*Result, error)
 type applier struct {
 	Batch
 	checked        *commandCheck // if set, the command is only checked, and there is no state
-	p              *PartitionFSM
+	fsm            *PartitionFSM
 	result         *Result
 	err            error
 	tally          tally
@@ -119,126 +119,126 @@ type applier struct {
 	}
 }
 
-func (ap *applier) run(term uint64, data []byte) error {
+func (a *applier) run(term uint64, data []byte) error {
 	kind, body, err := readCommandHeader(data)
 	if err != nil {
 		return err
 	}
 	switch kind {
 	case kindAccept:
-		return apply(ap, body, readAccept, ap.accept)
-	case kindSettle:
-		return apply(ap, body, readRecordOutcomes, func(c *RecordOutcomes) { ap.recordOutcomes(term, c) })
+		return apply(a, body, readAccept, a.accept)
+	case kindRecordOutcomes:
+		return apply(a, body, readRecordOutcomes, func(c *RecordOutcomes) { a.recordOutcomes(term, c) })
 	case kindReplay:
-		return apply(ap, body, readReplay, ap.replay)
+		return apply(a, body, readReplay, a.replay)
 	case kindExpire:
-		return apply(ap, body, readExpire, ap.expire)
+		return apply(a, body, readExpire, a.expire)
 	case kindEvict:
-		return apply(ap, body, readEvict, ap.evict)
-	case kindDropWebhook:
-		return apply(ap, body, readPurgeWebhook, ap.purgeWebhook)
+		return apply(a, body, readEvict, a.evict)
+	case kindPurgeWebhook:
+		return apply(a, body, readPurgeWebhook, a.purgeWebhook)
 	case kindErase:
-		return apply(ap, body, readErase, ap.erase)
+		return apply(a, body, readErase, a.erase)
 	case kindResend:
-		return apply(ap, body, readResend, ap.resend)
-	case kindEvictLetters:
-		return apply(ap, body, readEvictFailures, ap.evictFailures)
-	case kindStepJob:
-		return apply(ap, body, readAdvanceJob, ap.advanceJob)
-	case kindClose:
-		return apply(ap, body, readClosePartition, ap.closePartition)
-	case kindLetGo:
-		return apply(ap, body, readDeleteReplayed, ap.deleteReplayed)
+		return apply(a, body, readResend, a.resend)
+	case kindEvictFailures:
+		return apply(a, body, readEvictFailures, a.evictFailures)
+	case kindAdvanceJob:
+		return apply(a, body, readAdvanceJob, a.advanceJob)
+	case kindClosePartition:
+		return apply(a, body, readClosePartition, a.closePartition)
+	case kindDeleteReplayed:
+		return apply(a, body, readDeleteReplayed, a.deleteReplayed)
 	case kindCorrectTime:
-		return apply(ap, body, readCorrectTime, ap.correctTime)
+		return apply(a, body, readCorrectTime, a.correctTime)
 	}
 	return fmt.Errorf("command kind %d is unknown to this program: upgrade it", kind)
 }
 
-func apply[C any](t *applier, body []byte, read func(*codec.Reader) *C, do func(*C)) error {
-	t.body = codec.NewReader(body)
-	c := read(&t.body)
-	if err := t.body.End(); err != nil {
+func apply[C any](a *applier, body []byte, read func(*codec.Reader) *C, do func(*C)) error {
+	a.body = codec.NewReader(body)
+	c := read(&a.body)
+	if err := a.body.End(); err != nil {
 		return fmt.Errorf("decode %T: %w", c, err)
 	}
-	if t.checked != nil {
-		return t.checked.check(c)
+	if a.checked != nil {
+		return a.checked.check(c)
 	}
 	do(c)
-	return t.err
+	return a.err
 }
 
 // advance moves the partition's time forward, never back, and returns it. It also records where each hour begins.
-func (ap *applier) advance(stamp int64) int64 {
-	s := &ap.p.status
+func (a *applier) advance(stamp int64) int64 {
+	s := &a.fsm.status
 	s.Stamp = max(s.Stamp, stamp)
 	if h := hourOf(s.Stamp); h > s.Hour {
 		s.Hour = h
-		ap.set(keyHour(h), hourRow{s.Sequence + 1, s.LastAttempt + 1}.encode())
+		a.set(keyHour(h), hourRow{s.Sequence + 1, s.LastAttempt + 1}.encode())
 	}
 	return s.Stamp
 }
 
-func (ap *applier) accept(c *Accept) {
-	stamp := ap.advance(c.Stamp)
-	ap.result.Accepted = make([]Accepted, len(c.Events))
-	ap.result.Events = make([]*relay.Event, 0, len(c.Events))
+func (a *applier) accept(c *Accept) {
+	stamp := a.advance(c.Stamp)
+	a.result.Accepted = make([]Accepted, len(c.Events))
+	a.result.Events = make([]*relay.Event, 0, len(c.Events))
 	for i := range c.Events {
-		ap.result.Accepted[i] = ap.acceptOne(stamp, &c.Events[i])
+		a.result.Accepted[i] = a.acceptOne(stamp, &c.Events[i])
 	}
 }
 
-func (ap *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
+func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	e := n.Event
 	key := keyID(e.Store, e.OrderingKey, e.ID)
-	duplicate, err := findDuplicate(ap, key, n)
-	ap.setErr(err)
-	if duplicate.Known() || ap.p.closed && !relay.Reserved(e.Type) {
+	duplicate, err := findDuplicate(a, key, n)
+	a.setErr(err)
+	if duplicate.Known() || a.fsm.closed && !relay.Reserved(e.Type) {
 		return duplicate
 	}
-	ap.p.status.Sequence++
-	e.Sequence, e.AcceptedAt = ap.p.status.Sequence, stamp
+	a.fsm.status.Sequence++
+	e.Sequence, e.AcceptedAt = a.fsm.status.Sequence, stamp
 	row := idRow{e.Sequence, n.Digest, len(e.Targets), e.CreatedAt}
-	ap.set(key, row.encode())
-	ap.set(keyByNumber(tableEvent, e.Sequence), appendHeader(make([]byte, 0, 96+4*len(e.Targets)), e))
-	ap.set(keyByNumber(tableBody, e.Sequence), e.Data)
-	ap.index(e)
+	a.set(key, row.encode())
+	a.set(keyByNumber(tableEvent, e.Sequence), appendHeader(make([]byte, 0, 96+4*len(e.Targets)), e))
+	a.set(keyByNumber(tableBody, e.Sequence), e.Data)
+	a.index(e)
 	for _, target := range e.Targets {
-		ap.count(target.Webhook, stamp, Counter{Kind: CountCreated}, 1)
-		ap.count(target.Webhook, stamp, Counter{Kind: CountType, Type: e.Type}, 1)
+		a.count(target.Webhook, stamp, Counter{Kind: CountCreated}, 1)
+		a.count(target.Webhook, stamp, Counter{Kind: CountType, Type: e.Type}, 1)
 	}
 	for _, webhook := range e.FilterErrors {
-		ap.count(webhook, stamp, Counter{Kind: CountFilterErrors}, 1)
+		a.count(webhook, stamp, Counter{Kind: CountFilterErrors}, 1)
 	}
-	ap.result.Events = append(ap.result.Events, e)
+	a.result.Events = append(a.result.Events, e)
 	return Accepted{Sequence: e.Sequence, CreatedAt: e.CreatedAt, Matched: len(e.Targets)}
 }
 
 // countFailed notes that the number of a webhook's failed deliveries has changed by n.
-func (ap *applier) countFailed(webhook uint32, n int) {
-	if ap.result.Failed == nil {
-		ap.result.Failed = map[uint32]int{}
+func (a *applier) countFailed(webhook uint32, n int) {
+	if a.result.Failed == nil {
+		a.result.Failed = map[uint32]int{}
 	}
-	ap.result.Failed[webhook] += n
+	a.result.Failed[webhook] += n
 }
 
 // setErr remembers the first error.
-func (ap *applier) setErr(err error) {
-	if ap.err == nil {
-		ap.err = err
+func (a *applier) setErr(err error) {
+	if a.err == nil {
+		a.err = err
 	}
 }
 
-func (ap *applier) set(key, value []byte) { ap.setErr(ap.Batch.Set(key, value)) }
-func (ap *applier) delete(key []byte)     { ap.setErr(ap.Batch.Delete(key)) }
+func (a *applier) set(key, value []byte) { a.setErr(a.Batch.Set(key, value)) }
+func (a *applier) delete(key []byte)     { a.setErr(a.Batch.Delete(key)) }
 
 // deleteRange deletes lower <= key < upper.
-func (ap *applier) deleteRange(lower, upper []byte) {
-	ap.setErr(ap.Batch.DeleteRange(lower, upper))
+func (a *applier) deleteRange(lower, upper []byte) {
+	a.setErr(a.Batch.DeleteRange(lower, upper))
 }
 
-func (ap *applier) get(key []byte) ([]byte, bool) {
-	v, ok, err := ap.Batch.Get(key)
-	ap.setErr(err)
+func (a *applier) get(key []byte) ([]byte, bool) {
+	v, ok, err := a.Batch.Get(key)
+	a.setErr(err)
 	return v, ok && err == nil
 }

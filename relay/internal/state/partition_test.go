@@ -40,7 +40,7 @@ func TestEventIDIsAcceptedOnce(t *testing.T) {
 func TestDeliveryIsRetriedFailsAndIsReplayed(t *testing.T) {
 	r := newRig(t)
 	s := r.accept(r.event("a", 7)).Accepted[0].Sequence
-	r.settle(0, r.outcome(s, 7, relay.Retrying, 1))
+	r.record(0, r.outcome(s, 7, relay.Retrying, 1))
 	if d := r.delivery(s, 7); d.State != relay.Retrying || d.Attempts != 1 || d.NextAt != r.stamp+1000 {
 		t.Fatalf("after a failure: %+v", d)
 	}
@@ -48,33 +48,33 @@ func TestDeliveryIsRetriedFailsAndIsReplayed(t *testing.T) {
 	if timers, _, _ := Timers(r.rows, RetryTimer{}, r.stamp+1000, 10); len(timers) != 1 || timers[0] != due {
 		t.Fatalf("timers %v", timers)
 	}
-	r.settle(s, parked(r.outcome(s, 7, relay.Dead, 2)))
-	letters := r.failures(7)
-	if len(letters) != 1 || letters[0].Attempts != 2 || letters[0].Error != "status_500" || letters[0].ID != relay.FailureID(1, "", "a", 7) {
-		t.Fatalf("dead letters %+v", letters)
+	r.record(s, withRow(r.outcome(s, 7, relay.Dead, 2)))
+	failures := r.failures(7)
+	if len(failures) != 1 || failures[0].Attempts != 2 || failures[0].Error != "status_500" || failures[0].ID != relay.FailureID(1, "", "a", 7) {
+		t.Fatalf("dead letters %+v", failures)
 	}
 	if timers, _, _ := Timers(r.rows, RetryTimer{}, r.stamp+9999, 10); len(timers) != 0 {
 		t.Fatalf("timers of the dead: %v", timers)
 	}
-	replay := &Replay{Stamp: r.stamp, Webhook: 7, Failures: []string{letters[0].ID, "fail_unknown", letters[0].ID}}
+	replay := &Replay{Stamp: r.stamp, Webhook: 7, Failures: []string{failures[0].ID, "fail_unknown", failures[0].ID}}
 	if got := r.apply(replay.Encode()); got.Replayed != 1 || len(got.Timers) != 1 {
 		t.Fatalf("replay: %+v", got)
 	}
-	wrong := &Replay{Stamp: r.stamp, Webhook: 8, Failures: []string{letters[0].ID}}
+	wrong := &Replay{Stamp: r.stamp, Webhook: 8, Failures: []string{failures[0].ID}}
 	if got := r.apply(wrong.Encode()); got.Replayed != 0 {
 		t.Fatal("another webhook's failure was replayed")
 	}
-	r.settle(s, parked(r.outcome(s, 7, relay.Dead, 1)))
-	if l := r.failures(7); len(l) != 1 || l[0].State != relay.Dead || l[0].ID != letters[0].ID {
+	r.record(s, withRow(r.outcome(s, 7, relay.Dead, 1)))
+	if l := r.failures(7); len(l) != 1 || l[0].State != relay.Dead || l[0].ID != failures[0].ID {
 		t.Fatalf("a replay that dies returns to its place: %+v", l)
 	}
 	r.apply(replay.Encode())
-	r.settle(s, parked(r.outcome(s, 7, relay.Succeeded, 1)))
+	r.record(s, withRow(r.outcome(s, 7, relay.Succeeded, 1)))
 	if d := r.delivery(s, 7); d.State != relay.Succeeded {
 		t.Fatalf("after the replay: %+v", d)
 	}
 	if l := r.failures(7); l[0].State != relay.Succeeded {
-		t.Fatalf("its letter: %+v", l)
+		t.Fatalf("its failure: %+v", l)
 	}
 	c := r.stats(7)
 	if c.Count(relay.Succeeded) != 1 || c.Count(relay.Dead) != 0 || c[Counter{Kind: CountAttempts}] != 4 || c[Counter{Kind: CountCreated}] != 1 {
@@ -91,29 +91,29 @@ func TestOutcomesCountOnce(t *testing.T) {
 	if got := r.apply(stale.Encode()); len(got.Outcomes) != 0 || r.status().Cursor != 0 {
 		t.Fatal("an outcome of another term took effect")
 	}
-	r.settle(s, r.outcome(s, 7, relay.Succeeded, 1), r.outcome(s, 8, relay.Backlog, 0))
-	if got := r.settle(s, r.outcome(s, 7, relay.Dead, 1)); len(got.Outcomes) != 0 {
+	r.record(s, r.outcome(s, 7, relay.Succeeded, 1), r.outcome(s, 8, relay.Backlog, 0))
+	if got := r.record(s, r.outcome(s, 7, relay.Dead, 1)); len(got.Outcomes) != 0 {
 		t.Fatal("a fresh outcome below the cursor took effect")
 	}
-	r.settle(s, parked(r.outcome(s, 8, relay.Succeeded, 1)))
-	if got := r.settle(s, parked(r.outcome(s, 8, relay.Dead, 2))); len(got.Outcomes) != 0 {
+	r.record(s, withRow(r.outcome(s, 8, relay.Succeeded, 1)))
+	if got := r.record(s, withRow(r.outcome(s, 8, relay.Dead, 2))); len(got.Outcomes) != 0 {
 		t.Fatal("an outcome of a row that is gone took effect")
 	}
 	if n := r.stats(8)[Counter{Kind: CountAttempts}]; n != 1 {
 		t.Fatalf("%d attempts counted", n)
 	}
-	if r.settle(99); r.status().Cursor != s {
+	if r.record(99); r.status().Cursor != s {
 		t.Fatalf("the cursor passed the last event: %d", r.status().Cursor)
 	}
 }
 
 func TestExpiredEventsAreDeleted(t *testing.T) {
 	r := newRig(t)
-	r.accept(r.event("settled", 7), r.event("dead", 7), r.event("pending", 7), r.event("young", 7))
-	r.settle(4, r.outcome(1, 7, relay.Succeeded, 1), r.outcome(2, 7, relay.Dead, 3), r.outcome(3, 7, relay.Retrying, 1), r.outcome(4, 7, relay.Succeeded, 1))
+	r.accept(r.event("delivered", 7), r.event("dead", 7), r.event("pending", 7), r.event("young", 7))
+	r.record(4, r.outcome(1, 7, relay.Succeeded, 1), r.outcome(2, 7, relay.Dead, 3), r.outcome(3, 7, relay.Retrying, 1), r.outcome(4, 7, relay.Succeeded, 1))
 	r.stamp += 8 * dayMS
 	r.apply((&Expire{Stamp: r.stamp, From: 1, Floor: 3, FailedBefore: r.stamp - 9*dayMS}).Encode())
-	for id, want := range map[string]int{"settled": 0, "dead": 1, "pending": 1, "young": 1} {
+	for id, want := range map[string]int{"delivered": 0, "dead": 1, "pending": 1, "young": 1} {
 		if found, _ := FindEvents(r.rows, 1, id); len(found) != want {
 			t.Errorf("%s: %d events stay, want %d", id, len(found), want)
 		}
@@ -121,9 +121,9 @@ func TestExpiredEventsAreDeleted(t *testing.T) {
 	if d := r.delivery(3, 7); d.State != relay.Dead {
 		t.Fatalf("what was held past the retention is %v, not a dead letter", d.State)
 	}
-	letters := r.failures(7)
-	if len(letters) != 2 || letters[0].EventID != "pending" || letters[0].Error != expiredError {
-		t.Fatalf("dead letters %+v", letters)
+	failures := r.failures(7)
+	if len(failures) != 2 || failures[0].EventID != "pending" || failures[0].Error != expiredError {
+		t.Fatalf("dead letters %+v", failures)
 	}
 	if e, err := LoadEvent(r.rows, 3); err != nil || e.Data == nil {
 		t.Fatal("a dead letter without its body cannot be replayed")
@@ -138,7 +138,7 @@ func TestExpiredEventsAreDeleted(t *testing.T) {
 			t.Errorf("event %d stays", s)
 		}
 	}
-	if got := r.accept(r.event("settled", 7)).Accepted[0]; got.Duplicate {
+	if got := r.accept(r.event("delivered", 7)).Accepted[0]; got.Duplicate {
 		t.Error("an id is remembered past the retention")
 	}
 }
@@ -146,16 +146,16 @@ func TestExpiredEventsAreDeleted(t *testing.T) {
 func TestReplayedFailuresExpireWithTheirEvent(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("a", 7), r.event("b", 7))
-	r.settle(2, r.outcome(1, 7, relay.Dead, 3), r.outcome(2, 7, relay.Dead, 3))
+	r.record(2, r.outcome(1, 7, relay.Dead, 3), r.outcome(2, 7, relay.Dead, 3))
 	r.apply((&Replay{Stamp: r.stamp, Webhook: 7, Failures: []string{r.failures(7)[1].ID}}).Encode())
-	r.settle(2, parked(r.outcome(1, 7, relay.Succeeded, 1)))
+	r.record(2, withRow(r.outcome(1, 7, relay.Succeeded, 1)))
 	if l := r.failures(7); len(l) != 2 || l[1].State != relay.Succeeded {
-		t.Fatalf("letters %+v", l)
+		t.Fatalf("failures %+v", l)
 	}
 	r.stamp += 8 * dayMS
 	r.apply((&Expire{Stamp: r.stamp, From: 1, Floor: 2, FailedBefore: r.stamp - 9*dayMS}).Encode())
 	if l := r.failures(7); len(l) != 1 || l[0].EventID != "b" {
-		t.Errorf("letters %+v, want b's", l)
+		t.Errorf("failures %+v, want b's", l)
 	}
 	r.check()
 }
@@ -165,8 +165,8 @@ func TestEvictionKeepsDataOfPendingDeliveries(t *testing.T) {
 	r.accept(r.event("a", 7), r.event("b", 7), r.event("c", 7), r.event("open", 7))
 	full := r.outcome(1, 7, relay.Succeeded, 1)
 	full.Evidence = []byte("{}")
-	r.settle(3, full, r.outcome(2, 7, relay.Dead, 3), r.outcome(3, 7, relay.Succeeded, 1))
-	r.apply((&Evict{Stamp: r.stamp, Evidence: 99, Bodies: 99}).Encode())
+	r.record(3, full, r.outcome(2, 7, relay.Dead, 3), r.outcome(3, 7, relay.Succeeded, 1))
+	r.apply((&Evict{Stamp: r.stamp, Details: 99, Bodies: 99}).Encode())
 	for s, want := range map[uint64]bool{1: false, 2: true, 3: false, 4: true} {
 		e, err := LoadEvent(r.rows, s)
 		if err != nil || e == nil {
@@ -177,7 +177,7 @@ func TestEvictionKeepsDataOfPendingDeliveries(t *testing.T) {
 		}
 	}
 	if v, _ := LoadEvidence(r.rows, 1); v != nil {
-		t.Error("evidence stays")
+		t.Error("the details stay")
 	}
 	if got := r.accept(r.event("a", 7)).Accepted[0]; !got.Duplicate {
 		t.Error("an id was forgotten")
@@ -188,8 +188,8 @@ func TestEvictionKeepsDataOfPendingDeliveries(t *testing.T) {
 func TestFailuresAreEvictedLast(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("dead", 7), r.event("half", 7, 8), r.event("pending", 7))
-	r.settle(3, r.outcome(1, 7, relay.Dead, 3), r.outcome(2, 7, relay.Dead, 3), r.outcome(2, 8, relay.Backlog, 0), r.outcome(3, 7, relay.Retrying, 1))
-	r.apply((&Evict{Stamp: r.stamp, Evidence: 99, Bodies: 99}).Encode())
+	r.record(3, r.outcome(1, 7, relay.Dead, 3), r.outcome(2, 7, relay.Dead, 3), r.outcome(2, 8, relay.Backlog, 0), r.outcome(3, 7, relay.Retrying, 1))
+	r.apply((&Evict{Stamp: r.stamp, Details: 99, Bodies: 99}).Encode())
 	r.apply((&EvictFailures{Stamp: r.stamp, From: 1, To: 99}).Encode())
 	for s, want := range map[uint64]bool{1: false, 2: true, 3: true} {
 		e, err := LoadEvent(r.rows, s)
@@ -198,7 +198,7 @@ func TestFailuresAreEvictedLast(t *testing.T) {
 		}
 	}
 	if l := r.failures(7); len(l) != 0 {
-		t.Errorf("letters %+v", l)
+		t.Errorf("failures %+v", l)
 	}
 	if d := r.delivery(1, 7); d.State != relay.Dead {
 		t.Errorf("the delivery is %v, not dead", d.State)
@@ -209,10 +209,10 @@ func TestFailuresAreEvictedLast(t *testing.T) {
 func TestDeletedWebhookLosesItsFailures(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("a", 7, 8))
-	r.settle(1, r.outcome(1, 7, relay.Dead, 3), r.outcome(1, 8, relay.Dead, 3))
+	r.record(1, r.outcome(1, 7, relay.Dead, 3), r.outcome(1, 8, relay.Dead, 3))
 	r.apply((&PurgeWebhook{Stamp: r.stamp, Webhook: 7}).Encode())
 	if len(r.failures(7)) != 0 || len(r.failures(8)) != 1 {
-		t.Fatalf("letters %v and %v", r.failures(7), r.failures(8))
+		t.Fatalf("failures %v and %v", r.failures(7), r.failures(8))
 	}
 	r.check()
 }

@@ -15,7 +15,7 @@ import (
 
 // LoadParked returns the row of a delivery. ok is false if it has none.
 func LoadParked(r Reader, sequence uint64, webhook uint32) (p DeliveryRow, ok bool, err error) {
-	return load(r, keyParked(sequence, webhook), decodeDeliveryRow)
+	return load(r, keyDelivery(sequence, webhook), decodeDeliveryRow)
 }
 
 // maxTargetsPerRead bounds a read of events that go to many webhooks.
@@ -137,22 +137,22 @@ func decodeBacklogEntry(sequence uint64, v []byte) (BacklogEntry, error) {
 }
 
 // ReadBacklog returns at most limit deliveries of a webhook's backlog, from the first one after a sequence.
-func ReadBacklog(r Reader, webhook uint32, after uint64, limit int) (waiters []BacklogEntry, err error) {
+func ReadBacklog(r Reader, webhook uint32, after uint64, limit int) (entries []BacklogEntry, err error) {
 	for k, v := range scan(r, keyByWebhook(tableBacklog, webhook, after+1), keyByWebhook(tableBacklog, webhook+1, 0), false, &err) {
 		w, err := decodeBacklogEntry(be64(k[5:]), v)
 		if err != nil {
 			return nil, err
 		}
-		if waiters = append(waiters, w); len(waiters) >= limit {
+		if entries = append(entries, w); len(entries) >= limit {
 			break
 		}
 	}
-	return waiters, err
+	return entries, err
 }
 
 // ReadBacklogAt returns the deliveries of some events in a webhook's backlog. Events without such a delivery are left
 // out.
-func ReadBacklogAt(r Reader, webhook uint32, sequences []uint64) (waiters []BacklogEntry, err error) {
+func ReadBacklogAt(r Reader, webhook uint32, sequences []uint64) (entries []BacklogEntry, err error) {
 	for _, sequence := range sequences {
 		v, ok, err := r.Get(keyByWebhook(tableBacklog, webhook, sequence))
 		if err != nil {
@@ -163,10 +163,10 @@ func ReadBacklogAt(r Reader, webhook uint32, sequences []uint64) (waiters []Back
 			if err != nil {
 				return nil, err
 			}
-			waiters = append(waiters, w)
+			entries = append(entries, w)
 		}
 	}
-	return waiters, nil
+	return entries, nil
 }
 
 // OrderedEntry is a delivery of an ordering group that has a row.
@@ -201,7 +201,7 @@ func ReadOrderingGroup(r Reader, webhook uint32, group uint64, limit int) (found
 // OrderingGroups returns the ordering groups of a webhook that have a delivery with a row. It takes one seek per group.
 func OrderingGroups(r Reader, webhook uint32) (groups []uint64, err error) {
 	for next := uint64(0); ; {
-		k, _, err := firstRow(r, keyOrderingGroup(webhook, next, 0), keyByWebhook(tableLine, webhook+1, 0), false)
+		k, _, err := firstRow(r, keyOrderingGroup(webhook, next, 0), keyByWebhook(tableOrderingGroup, webhook+1, 0), false)
 		if err != nil || k == nil {
 			return groups, err
 		}
@@ -233,7 +233,7 @@ const pendingChunk = 1024
 // the events after the cursor.
 func CountByWebhook(r Reader) (pending, failed map[uint32]uint32, err error) {
 	pending, failed = map[uint32]uint32{}, map[uint32]uint32{}
-	for k, p := range rows(r, []byte{tableParked}, []byte{tableParked + 1}, false, decodeDeliveryRow, &err) {
+	for k, p := range rows(r, []byte{tableDelivery}, []byte{tableDelivery + 1}, false, decodeDeliveryRow, &err) {
 		if p.State == relay.Dead {
 			failed[be32(k[9:])]++
 		} else {

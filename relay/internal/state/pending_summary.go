@@ -60,9 +60,9 @@ func countPending(bucket []byte) (n int64, err error) {
 	return n, nil
 }
 
-// OldestPending returns when the first event with a pending delivery was accepted (unix ms; 0: there is none). The search
-// begins at the event from. No event from there to next has a pending delivery, so the next search can begin at next. It
-// must, if complete is false: then the search has ended early, because it took too many reads.
+// OldestPending returns when the first event with a pending delivery was accepted (unix ms; 0: there is none). The
+// search begins at the event from. No event from there to next has a pending delivery, so the next search can begin at
+// next. It must, if complete is false: then the search has ended early, because it took too many reads.
 func OldestPending(r Reader, from uint64) (next uint64, at int64, complete bool, err error) {
 	status, err := LoadStatus(r)
 	from = max(from, 1)
@@ -84,8 +84,8 @@ func OldestPending(r Reader, from uint64) (next uint64, at int64, complete bool,
 	return from, 0, false, err
 }
 
-// firstPending returns the first event from a sequence on with a pending delivery, or 0. webhook 0 means any. complete is
-// false if the search stopped at the returned event because it took too many reads.
+// firstPending returns the first event from a sequence on with a pending delivery, or 0. webhook 0 means any. complete
+// is false if the search stopped at the returned event because it took too many reads.
 func firstPending(r Reader, webhook uint32, from, cursor uint64) (sequence uint64, complete bool, err error) {
 	sequence, complete, err = firstPendingRow(r, webhook, from, cursor+1)
 	if err == nil && sequence == 0 {
@@ -94,8 +94,8 @@ func firstPending(r Reader, webhook uint32, from, cursor uint64) (sequence uint6
 	return sequence, complete, err
 }
 
-// oldestPendingSince returns when the event of a webhook's first pending delivery was accepted. start is the start of the
-// statistics bucket in which the event is known to be.
+// oldestPendingSince returns when the event of a webhook's first pending delivery was accepted. start is the start of
+// the statistics bucket in which the event is known to be.
 func oldestPendingSince(r Reader, webhook uint32, start int64, status PartitionStatus) (at int64, err error) {
 	first, _, err := searchEventsByTime(r, start, status.Sequence+1)
 	if err != nil {
@@ -119,7 +119,7 @@ func oldestPendingSince(r Reader, webhook uint32, start int64, status PartitionS
 // if the search stopped at the returned event because it took too many reads.
 func firstPendingRow(r Reader, webhook uint32, from, to uint64) (sequence uint64, complete bool, err error) {
 	scanned := 0
-	for k, p := range rows(r, keyByNumber(tableParked, from), keyByNumber(tableParked, to), false, decodeDeliveryRow, &err) {
+	for k, p := range rows(r, keyByNumber(tableDelivery, from), keyByNumber(tableDelivery, to), false, decodeDeliveryRow, &err) {
 		scanned++
 		other := webhook != 0 && be32(k[9:]) != webhook
 		if scanned > maxOldestRows || !other && p.State != relay.Dead {

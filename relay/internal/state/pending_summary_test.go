@@ -24,7 +24,7 @@ func TestPendingSummaryHasCountAndOldest(t *testing.T) {
 		r.stamp += rng.Int64N(20_000)
 		r.accept(e)
 	}
-	r.settleSome(500, rng)
+	r.recordSome(500, rng)
 	var oldest int64
 	for webhook := uint32(1); webhook <= 5; webhook++ {
 		var want PendingSummary
@@ -64,7 +64,7 @@ func TestPendingSummaryHasCountAndOldest(t *testing.T) {
 func TestPendingSinceIgnoresFinishedAndOtherDeliveries(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("delivered", 1), r.event("slow", 2))
-	r.settle(0, r.outcome(1, 1, relay.Succeeded, 1)) // the cursor passes the event with a later entry
+	r.record(0, r.outcome(1, 1, relay.Succeeded, 1)) // the cursor passes the event with a later entry
 	r.stamp += 4 * 60_000
 	r.accept(r.event("new", 1))
 	got, err := SummarizePending(r.rows, 1)
@@ -94,7 +94,7 @@ func TestOldestPendingIsFoundBehindManyFailures(t *testing.T) {
 		for _, w := range webhooks {
 			failed = append(failed, r.outcome(s, w, relay.Dead, 1))
 		}
-		r.settle(s, failed...)
+		r.record(s, failed...)
 	}
 	r.stamp += 60_000
 	r.accept(r.event("waiting", 1))
@@ -106,7 +106,7 @@ func TestOldestPendingIsFoundBehindManyFailures(t *testing.T) {
 	if err != nil || !complete || at != r.stamp || next != failures+1 {
 		t.Errorf("event %d of %d, %v, %v; want event %d of %d", next, at, complete, err, failures+1, r.stamp)
 	}
-	r.settle(next, r.outcome(next, 1, relay.Succeeded, 1))
+	r.record(next, r.outcome(next, 1, relay.Succeeded, 1))
 	if next, at, complete, err = OldestPending(r.rows, next); err != nil || !complete || at != 0 || next != failures+2 {
 		t.Errorf("with nothing pending: event %d of %d, %v, %v", next, at, complete, err)
 	}

@@ -53,17 +53,17 @@ func LoadData(r Reader, sequence uint64) (data []byte, err error) {
 
 // FindEvents returns the sequences of a tenant's events with an id, at most 100. Older releases accepted one id under
 // several ordering keys. The event without a key comes first.
-func FindEvents(r Reader, store uint32, id string) (sequences []uint64, err error) {
-	return findEvents(r, store, id, 100)
+func FindEvents(r Reader, tenant uint32, id string) (sequences []uint64, err error) {
+	return findEvents(r, tenant, id, 100)
 }
 
 // AllEvents is FindEvents without its limit of 100 events.
-func AllEvents(r Reader, store uint32, id string) (sequences []uint64, err error) {
-	return findEvents(r, store, id, math.MaxInt)
+func AllEvents(r Reader, tenant uint32, id string) (sequences []uint64, err error) {
+	return findEvents(r, tenant, id, math.MaxInt)
 }
 
-func findEvents(r Reader, store uint32, id string, limit int) (sequences []uint64, err error) {
-	lower := keyID(store, "", id)
+func findEvents(r Reader, tenant uint32, id string, limit int) (sequences []uint64, err error) {
+	lower := keyID(tenant, "", id)
 	upper := append(append([]byte{}, lower[:len(lower)-1]...), 1)
 	for _, row := range rows(r, lower, upper, false, decodeIDRow, &err) {
 		if sequences = append(sequences, row.sequence); len(sequences) >= limit {
@@ -140,7 +140,7 @@ func deliveriesScanned(r Reader, events []*relay.Event) (out [][]Delivery, err e
 	if err != nil {
 		return nil, err
 	}
-	for k, p := range rows(r, keyParked(first, 0), keyByNumber(tableParked, last+1), false, decodeDeliveryRow, &err) {
+	for k, p := range rows(r, keyDelivery(first, 0), keyByNumber(tableDelivery, last+1), false, decodeDeliveryRow, &err) {
 		if at := find(be64(k[1:]), be32(k[9:])); at != nil {
 			at.State, at.Attempts = p.State, p.Attempts
 			if p.State == relay.Retrying {

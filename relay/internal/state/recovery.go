@@ -38,21 +38,21 @@ func Recoveries(r Reader) (all []Recovery, err error) {
 }
 
 // expectRecovery records that a delivery has failed in an outage.
-func (ap *applier) expectRecovery(stamp int64, webhook uint32) {
-	s, ok, err := load(ap, keyRecovery(webhook), decodeRecovery)
-	if ap.setErr(err); !ok {
+func (a *applier) expectRecovery(stamp int64, webhook uint32) {
+	s, ok, err := load(a, keyRecovery(webhook), decodeRecovery)
+	if a.setErr(err); !ok {
 		s.First = stamp
 	}
 	s.Last = stamp
-	ap.set(keyRecovery(webhook), s.encode())
+	a.set(keyRecovery(webhook), s.encode())
 }
 
 // correctRecoveries corrects times that a clock ahead of the others has set.
-func (ap *applier) correctRecoveries(stamp int64) {
-	all, err := Recoveries(ap)
-	ap.setErr(err)
+func (a *applier) correctRecoveries(stamp int64) {
+	all, err := Recoveries(a)
+	a.setErr(err)
 	for _, s := range all {
 		s.First, s.Last = min(s.First, stamp), min(s.Last, stamp)
-		ap.set(keyRecovery(s.Webhook), s.encode())
+		a.set(keyRecovery(s.Webhook), s.encode())
 	}
 }

@@ -16,7 +16,7 @@ func TestAutomaticJobReplaysFailuresOfAnOutageOnce(t *testing.T) {
 	fail := func(sequence uint64, outage bool) {
 		o := r.outcome(sequence, hook, relay.Dead, 3)
 		o.Outage = outage
-		r.settle(r.status().Cursor, o)
+		r.record(r.status().Cursor, o)
 	}
 	replay := func() (replayed []uint64) {
 		job++
@@ -55,7 +55,7 @@ func TestAutomaticJobReplaysFailuresOfAnOutageOnce(t *testing.T) {
 	fail(3, true)
 	again := r.outcome(1, hook, relay.Dead, 3)
 	again.HadRow, again.Outage = true, true
-	r.settle(r.status().Cursor, again)
+	r.record(r.status().Cursor, again)
 	if got := replay(); !slices.Equal(got, []uint64{3}) {
 		t.Errorf("replayed %v, want only the failure that was not replayed before", got)
 	}

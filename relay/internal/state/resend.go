@@ -58,60 +58,60 @@ func readResend(d *codec.Reader) *Resend {
 	return c
 }
 
-func (ap *applier) resend(c *Resend) {
-	stamp := ap.advance(c.Stamp)
+func (a *applier) resend(c *Resend) {
+	stamp := a.advance(c.Stamp)
 	for _, sequence := range c.Sequences {
-		ap.resendOne(stamp, c, sequence)
+		a.resendOne(stamp, c, sequence)
 	}
 }
 
 // resendOne resends an event, unless it has expired or lost its data.
-func (ap *applier) resendOne(stamp int64, c *Resend, sequence uint64) {
-	e, err := LoadHeader(ap, sequence)
-	ap.setErr(err)
-	if e == nil || sequence <= ap.p.status.ExpiredThrough {
+func (a *applier) resendOne(stamp int64, c *Resend, sequence uint64) {
+	e, err := LoadHeader(a, sequence)
+	a.setErr(err)
+	if e == nil || sequence <= a.fsm.status.ExpiredThrough {
 		return
 	}
-	if _, there := ap.get(keyByNumber(tableBody, sequence)); there {
-		ap.sendAgain(stamp, c, e)
+	if _, there := a.get(keyByNumber(tableBody, sequence)); there {
+		a.sendAgain(stamp, c, e)
 	}
 }
 
 // sendAgain queues a delivery, due immediately, whatever its last outcome was. If it ever became a dead letter, it is
 // queued as a replay of that failure, so that it keeps the failure's id if it fails again.
-func (ap *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
+func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 	p := DeliveryRow{State: relay.Replaying, Due: stamp, Accepted: e.AcceptedAt, Line: relay.OrderingGroup(e.OrderingKey, true)}
 	target, targeted := e.TargetIndex(c.Webhook)
 	if targeted {
-		was, err := deliveryTo(ap, e, c.Webhook)
-		ap.setErr(err)
+		was, err := deliveryTo(a, e, c.Webhook)
+		a.setErr(err)
 		if !was.State.Terminal() || c.Missing && !was.State.Undelivered() {
 			return
 		}
-		ap.countState(c.Webhook, e.AcceptedAt, was.State, e.Type, -1)
+		a.countState(c.Webhook, e.AcceptedAt, was.State, e.Type, -1)
 		if !c.AsAccepted {
 			p.Revision = c.Revision
 		}
 	} else {
 		e.Targets = slices.Insert(e.Targets, target, relay.Target{Webhook: c.Webhook, Revision: c.Revision})
-		ap.set(keyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
-		ap.set(indexTerm{indexWebhook, c.Webhook, ""}.key(blockOf(e.Sequence)), nil)
-		ap.count(c.Webhook, e.AcceptedAt, Counter{Kind: CountCreated}, 1)
-		ap.count(c.Webhook, e.AcceptedAt, Counter{Kind: CountType, Type: e.Type}, 1)
+		a.set(keyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
+		a.set(indexTerm{indexWebhook, c.Webhook, ""}.key(blockOf(e.Sequence)), nil)
+		a.count(c.Webhook, e.AcceptedAt, Counter{Kind: CountCreated}, 1)
+		a.count(c.Webhook, e.AcceptedAt, Counter{Kind: CountType, Type: e.Type}, 1)
 	}
-	if f, err := LoadFailure(ap, c.Webhook, relay.FailureID(e.Store, e.OrderingKey, e.ID, c.Webhook)); f != nil {
+	if f, err := LoadFailure(a, c.Webhook, relay.FailureID(e.Store, e.OrderingKey, e.ID, c.Webhook)); f != nil {
 		p.Failure = f.QueueIndex
-		ap.setFailure(c.Webhook, f.QueueIndex, func(f *relay.Failure) { f.State, f.Outage = relay.Replaying, false })
+		a.setFailure(c.Webhook, f.QueueIndex, func(f *relay.Failure) { f.State, f.Outage = relay.Replaying, false })
 	} else {
-		ap.setErr(err)
+		a.setErr(err)
 	}
-	if was, _, err := LoadParked(ap, e.Sequence, c.Webhook); was.State == relay.Dead {
-		ap.countFailed(c.Webhook, -1)
+	if was, _, err := LoadParked(a, e.Sequence, c.Webhook); was.State == relay.Dead {
+		a.countFailed(c.Webhook, -1)
 	} else {
-		ap.setErr(err)
+		a.setErr(err)
 	}
-	ap.park(e.Sequence, c.Webhook, p)
-	ap.result.countReplayed(e.Sequence)
+	a.writeDeliveryRow(e.Sequence, c.Webhook, p)
+	a.result.countReplayed(e.Sequence)
 }
 
 // deliveryTo returns the state of an event's delivery to one of its targets.
@@ -129,7 +129,9 @@ func deliveryTo(r Reader, e *relay.Event, webhook uint32) (Delivery, error) {
 // delivered to a webhook of the tenant: the webhook was no target, or the delivery is dead or cancelled. They are
 // ascending and come after the sequence after. It reads a few hundred events and returns the last sequence that it
 // read; 0 means that there are no more events.
-func FindUndelivered(r Reader, store, webhook uint32, since, until int64, after uint64, match func(*relay.Event) bool) (sequences []uint64, last uint64, err error) {
+func FindUndelivered(
+	r Reader, tenant, webhook uint32, since, until int64, after uint64, match func(*relay.Event) bool,
+) (sequences []uint64, last uint64, err error) {
 	status, err := LoadStatus(r)
 	if err != nil {
 		return nil, 0, err
@@ -145,7 +147,7 @@ func FindUndelivered(r Reader, store, webhook uint32, since, until int64, after 
 			break
 		}
 		switch {
-		case e.Store != store || !match(e):
+		case e.Store != tenant || !match(e):
 		case e.HasTarget(webhook):
 			e.Targets = []relay.Target{{Webhook: webhook}}
 			targeted = append(targeted, e)

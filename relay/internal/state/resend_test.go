@@ -12,10 +12,10 @@ import (
 func TestResentDeliveryCountsOnce(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("a", 3, 9), r.event("b", 3), r.event("c"))
-	r.settle(2, r.outcome(1, 3, relay.Succeeded, 1), r.outcome(1, 9, relay.Dead, 3), r.outcome(2, 3, relay.Retrying, 1))
-	send := func(hook uint32, missing bool, sequences ...uint64) *Result {
+	r.record(2, r.outcome(1, 3, relay.Succeeded, 1), r.outcome(1, 9, relay.Dead, 3), r.outcome(2, 3, relay.Retrying, 1))
+	send := func(webhook uint32, missing bool, sequences ...uint64) *Result {
 		t.Helper()
-		got := r.apply((&Resend{Stamp: r.stamp, Webhook: hook, Revision: 2, Missing: missing, Sequences: sequences}).Encode())
+		got := r.apply((&Resend{Stamp: r.stamp, Webhook: webhook, Revision: 2, Missing: missing, Sequences: sequences}).Encode())
 		r.check()
 		return got
 	}
@@ -38,14 +38,14 @@ func TestResentDeliveryCountsOnce(t *testing.T) {
 	if c := r.stats(3); c[Counter{Kind: CountCreated}] != 3 || c.Count(relay.Succeeded) != 0 {
 		t.Fatalf("statistics of what is sent again: %v", c)
 	}
-	r.settle(3, parked(r.outcome(1, 3, relay.Dead, 3)), parked(r.outcome(1, 5, relay.Succeeded, 1)))
-	letter := r.failures(3)
+	r.record(3, withRow(r.outcome(1, 3, relay.Dead, 3)), withRow(r.outcome(1, 5, relay.Succeeded, 1)))
+	failure := r.failures(3)
 	send(3, false, 1)
-	r.settle(3, parked(r.outcome(1, 3, relay.Succeeded, 1)))
+	r.record(3, withRow(r.outcome(1, 3, relay.Succeeded, 1)))
 	send(3, false, 1)
-	r.settle(3, parked(r.outcome(1, 3, relay.Dead, 3)))
-	if l := r.failures(3); len(l) != 1 || l[0].ID != letter[0].ID || l[0].State != relay.Dead {
-		t.Fatalf("a letter that was replayed dies elsewhere: %+v", l)
+	r.record(3, withRow(r.outcome(1, 3, relay.Dead, 3)))
+	if l := r.failures(3); len(l) != 1 || l[0].ID != failure[0].ID || l[0].State != relay.Dead {
+		t.Fatalf("a failure that was replayed dies elsewhere: %+v", l)
 	}
 	if got := r.accept(r.event("a", 3)).Accepted[0]; !got.Duplicate || got.Matched != 2 {
 		t.Fatalf("published again: %+v", got)
@@ -79,7 +79,7 @@ func TestUndeliveredEventsAreFound(t *testing.T) {
 			outcomes = append(outcomes, r.outcome(s, 7, relay.Cancelled, 0))
 		}
 	}
-	r.settle(1200, outcomes...)
+	r.record(1200, outcomes...)
 	var got []uint64
 	for after, more := uint64(0), true; more; {
 		some, last, err := FindUndelivered(r.rows, 1, 7, begin+100_000, math.MaxInt64, after, func(e *relay.Event) bool { return e.Type == "order.created" })
@@ -104,14 +104,14 @@ func TestUndeliveredEventsAreFound(t *testing.T) {
 func TestReplayKeepsItsChainRevision(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		send func(r *rig, letter string) []byte
+		send func(r *rig, failure string) []byte
 		want uint32
 	}{
-		{"replay", func(r *rig, letter string) []byte {
-			return (&Replay{Stamp: r.stamp, Webhook: 3, Failures: []string{letter}, Revision: 7}).Encode()
+		{"replay", func(r *rig, failure string) []byte {
+			return (&Replay{Stamp: r.stamp, Webhook: 3, Failures: []string{failure}, Revision: 7}).Encode()
 		}, 7},
-		{"replay as accepted", func(r *rig, letter string) []byte {
-			return (&Replay{Stamp: r.stamp, Webhook: 3, Failures: []string{letter}}).Encode()
+		{"replay as accepted", func(r *rig, failure string) []byte {
+			return (&Replay{Stamp: r.stamp, Webhook: 3, Failures: []string{failure}}).Encode()
 		}, 0},
 		{"resend", func(r *rig, _ string) []byte {
 			return (&Resend{Stamp: r.stamp, Webhook: 3, Revision: 7, Sequences: []uint64{1}}).Encode()
@@ -123,13 +123,13 @@ func TestReplayKeepsItsChainRevision(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			r := newRig(t)
 			r.accept(r.event("a", 3))
-			r.settle(1, r.outcome(1, 3, relay.Dead, 3))
+			r.record(1, r.outcome(1, 3, relay.Dead, 3))
 			r.apply(c.send(r, r.failures(3)[0].ID))
 			for _, next := range []relay.State{relay.Retrying, relay.Backlog, relay.Retrying} {
 				if p, ok, err := LoadParked(r.rows, 1, 3); err != nil || !ok || p.Revision != c.want {
 					t.Fatalf("before %v: %+v, %v", next, p, err)
 				}
-				r.settle(1, parked(r.outcome(1, 3, next, 1)))
+				r.record(1, withRow(r.outcome(1, 3, next, 1)))
 				if waiting, err := ReadBacklog(r.rows, 3, 0, 9); err != nil || len(waiting) > 0 && waiting[0] != (BacklogEntry{Sequence: 1, Attempts: 1, Revision: c.want}) {
 					t.Fatalf("backlog %+v, %v", waiting, err)
 				}
@@ -137,7 +137,7 @@ func TestReplayKeepsItsChainRevision(t *testing.T) {
 			if e, err := LoadHeader(r.rows, 1); err != nil || e.Targets[0].Revision != 1 {
 				t.Errorf("targets %v, %v", e.Targets, err)
 			}
-			r.settle(1, parked(r.outcome(1, 3, relay.Dead, 3)))
+			r.record(1, withRow(r.outcome(1, 3, relay.Dead, 3)))
 			if p, _, err := LoadParked(r.rows, 1, 3); err != nil || p.Revision != 0 {
 				t.Errorf("dead: %+v, %v", p, err)
 			}
@@ -150,12 +150,12 @@ func TestReplayKeepsItsChainRevision(t *testing.T) {
 func TestFilteredDeliveryEndsWithoutARequest(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("a", 3), r.event("b", 3))
-	r.settle(2, r.outcome(1, 3, relay.Filtered, 1), r.outcome(2, 3, relay.Dead, 1))
+	r.record(2, r.outcome(1, 3, relay.Filtered, 1), r.outcome(2, 3, relay.Dead, 1))
 	r.apply((&Replay{Stamp: r.stamp, Webhook: 3, Failures: []string{r.failures(3)[0].ID}, Revision: 2}).Encode())
-	r.settle(2, parked(r.outcome(2, 3, relay.Filtered, 1)))
+	r.record(2, withRow(r.outcome(2, 3, relay.Filtered, 1)))
 	r.check()
 	if f := r.failures(3); f[0].State != relay.Succeeded {
-		t.Errorf("the replayed letter is %+v", f[0])
+		t.Errorf("the replayed failure is %+v", f[0])
 	}
 	if c := r.stats(3); c.Count(relay.Filtered) != 2 || c.Count(relay.Dead) != 0 || c[Counter{Kind: CountAttempts}] != 1 {
 		t.Errorf("statistics %v", c)

@@ -23,7 +23,7 @@ func ExpiredReferences(r Reader, fn func(webhook, revision uint32)) error {
 		return err
 	}
 	last := uint64(0)
-	for k, p := range rows(r, keyByNumber(tableParked, 0), keyByNumber(tableParked, status.ExpiredThrough+1), false, decodeDeliveryRow, &err) {
+	for k, p := range rows(r, keyByNumber(tableDelivery, 0), keyByNumber(tableDelivery, status.ExpiredThrough+1), false, decodeDeliveryRow, &err) {
 		if p.Revision != 0 {
 			fn(be32(k[9:]), p.Revision)
 		}

@@ -28,7 +28,16 @@ func (s *PartitionStatus) encode() []byte {
 
 func decodeStatus(v []byte) (PartitionStatus, error) {
 	d := codec.NewRow(v)
-	s := PartitionStatus{Sequence: d.Uint(), LastAttempt: d.Uint(), Cursor: d.Uint(), Stamp: d.Sint(), Hour: d.Uint32(), ExpiredThrough: d.Uint(), DetailsFrom: d.Uint(), BodiesEvictedThrough: d.Uint()}
+	s := PartitionStatus{
+		Sequence:             d.Uint(),
+		LastAttempt:          d.Uint(),
+		Cursor:               d.Uint(),
+		Stamp:                d.Sint(),
+		Hour:                 d.Uint32(),
+		ExpiredThrough:       d.Uint(),
+		DetailsFrom:          d.Uint(),
+		BodiesEvictedThrough: d.Uint(),
+	}
 	return s, d.End()
 }
 
@@ -53,30 +62,32 @@ func (d *DeliveryRow) encode() []byte {
 }
 
 // tailVersion returns the version byte of a row that may end with a revision (bit 0) and an ordering group (bit 1).
-func tailVersion(revision uint32, line uint64) byte { return codec.Flags(revision != 0, line != 0) }
+func tailVersion(revision uint32, orderingGroup uint64) byte {
+	return codec.Flags(revision != 0, orderingGroup != 0)
+}
 
-func appendTail(b []byte, revision uint32, line uint64) []byte {
+func appendTail(b []byte, revision uint32, orderingGroup uint64) []byte {
 	if revision != 0 {
 		b = binary.AppendUvarint(b, uint64(revision))
 	}
-	if line != 0 {
-		b = binary.BigEndian.AppendUint64(b, line)
+	if orderingGroup != 0 {
+		b = binary.BigEndian.AppendUint64(b, orderingGroup)
 	}
 	return b
 }
 
 // readTail reads the revision and the ordering group at the end of a row.
-func readTail(d *codec.Reader, version byte) (revision uint32, line uint64) {
+func readTail(d *codec.Reader, version byte) (revision uint32, orderingGroup uint64) {
 	if version&1 != 0 {
 		revision = d.Uint32()
 	}
 	if version&2 != 0 {
-		line = readFixed64(d)
+		orderingGroup = readFixed64(d)
 	}
-	if tailVersion(revision, line) != version {
+	if tailVersion(revision, orderingGroup) != version {
 		d.Fail()
 	}
-	return revision, line
+	return revision, orderingGroup
 }
 
 // readFixed64 reads a number of eight bytes.
@@ -121,7 +132,7 @@ func decodeIDRow(v []byte) (r idRow, err error) {
 }
 
 const (
-	attemptFull = 1 << iota
+	attemptHasDetails = 1 << iota
 	attemptTest
 	attemptReplay
 )
@@ -163,7 +174,7 @@ func decodeAttempt(v []byte) (a relay.Attempt, err error) {
 		d.Fail()
 	}
 	flags := d.Byte()
-	a.HasDetails, a.Test, a.Replay = flags&attemptFull != 0, flags&attemptTest != 0, flags&attemptReplay != 0
+	a.HasDetails, a.Test, a.Replay = flags&attemptHasDetails != 0, flags&attemptTest != 0, flags&attemptReplay != 0
 	a.Sequence, a.Attempt, a.StatusCode, a.Error = d.Uint(), d.Int(), d.Int(), d.String()
 	a.StartedAt, a.DurationUS, a.NextAt, a.ResponseBytes, a.Node = d.Sint(), int64(d.Int()), d.Sint(), d.Int(), d.String()
 	if a.Test {

@@ -31,8 +31,8 @@ func rows[T any](r Reader, lower, upper []byte, reverse bool, decode func([]byte
 	}
 }
 
-// eventsBetween returns the events with from <= sequence < end, ascending and without their data. It handles errors like
-// scan.
+// eventsBetween returns the events with from <= sequence < end, ascending and without their data. It handles errors
+// like scan.
 func eventsBetween(r Reader, from, end uint64, err *error) iter.Seq[*relay.Event] {
 	return func(yield func(*relay.Event) bool) {
 		for k, v := range scan(r, keyByNumber(tableEvent, from), keyByNumber(tableEvent, end), false, err) {

@@ -101,7 +101,7 @@ func (c *searchCursor) bounds(before uint64) error {
 		c.terms = append(c.terms, indexTerm{indexWebhook, c.Webhook, ""})
 	}
 	if c.terms == nil {
-		c.terms = append(c.terms, indexTerm{indexStore, c.Store, ""})
+		c.terms = append(c.terms, indexTerm{indexTenant, c.Store, ""})
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func (c *searchCursor) nextBlock(block uint64) (uint64, bool, error) {
 			agreed, block = agreed && at == block, at
 		}
 		if _, last := blockSpan(block); c.Open && last <= c.cursor {
-			at, ok, err := lastBlock(c.r, keyByNumber(tableParked, 0), keyByNumber(tableParked, last+1), block)
+			at, ok, err := lastBlock(c.r, keyByNumber(tableDelivery, 0), keyByNumber(tableDelivery, last+1), block)
 			if err != nil || !ok {
 				return 0, false, err
 			}
@@ -148,7 +148,7 @@ func lastBlock(r Reader, lower, upper []byte, most uint64) (block uint64, ok boo
 	switch {
 	case err != nil || k == nil:
 		return 0, false, err
-	case k[0] == tableParked:
+	case k[0] == tableDelivery:
 		block = blockOf(be64(k[1:]))
 	default:
 		block = be64(k[len(k)-8:])
@@ -189,7 +189,7 @@ func (c *searchCursor) readBlock(block uint64) (events []*relay.Event, err error
 	first, last := blockSpan(block)
 	first, last = max(first, c.floor), min(last, c.top)
 	if c.Open && first <= c.cursor {
-		if events, err = c.parked(first, min(last, c.cursor)); err != nil {
+		if events, err = c.eventsWithRows(first, min(last, c.cursor)); err != nil {
 			return nil, err
 		}
 		first = c.cursor + 1
@@ -202,10 +202,10 @@ func (c *searchCursor) readBlock(block uint64) (events []*relay.Event, err error
 	return events, err
 }
 
-// parked returns the matching events that have a delivery with a row.
-func (c *searchCursor) parked(first, last uint64) (events []*relay.Event, err error) {
+// eventsWithRows returns the matching events that have a delivery with a row.
+func (c *searchCursor) eventsWithRows(first, last uint64) (events []*relay.Event, err error) {
 	var sequences []uint64
-	for k := range scan(c.r, keyByNumber(tableParked, first), keyByNumber(tableParked, last+1), false, &err) {
+	for k := range scan(c.r, keyByNumber(tableDelivery, first), keyByNumber(tableDelivery, last+1), false, &err) {
 		c.cost++
 		if s := be64(k[1:]); len(sequences) == 0 || sequences[len(sequences)-1] != s {
 			sequences = append(sequences, s)

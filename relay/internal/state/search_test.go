@@ -68,7 +68,7 @@ func TestSearchFindsMatchingEventsInPages(t *testing.T) {
 		r.stamp += rng.Int64N(3000)
 		r.accept(e)
 	}
-	r.settleSome(700, rng)
+	r.recordSome(700, rng)
 	begin, end := r.stamp-1_000_000, r.stamp-300_000
 	for name, q := range map[string]Search{
 		"all": {}, "type": {Type: "order.updated"}, "rare": {Type: "rare.type"}, "webhook": {Webhook: 3}, "both": {Type: "rare.type", Webhook: 3}, "nothing": {Type: "no.such"},
@@ -117,7 +117,7 @@ func TestTextSearchFindsWhatDataContains(t *testing.T) {
 		r.stamp += rng.Int64N(3000)
 		r.accept(e)
 	}
-	r.settleSome(700, rng)
+	r.recordSome(700, rng)
 	for range 30 {
 		r.apply((&Erase{Stamp: r.stamp, Sequence: 1 + rng.Uint64N(900)}).Encode())
 	}
@@ -140,8 +140,8 @@ func TestTextSearchFindsWhatDataContains(t *testing.T) {
 	}
 }
 
-// settleSome ends or parks all deliveries up to a sequence.
-func (r *rig) settleSome(cursor uint64, rng *rand.Rand) {
+// recordSome ends or stores all deliveries up to a sequence.
+func (r *rig) recordSome(cursor uint64, rng *rand.Rand) {
 	r.t.Helper()
 	var outcomes []*relay.Outcome
 	for s := uint64(1); s <= cursor; s++ {
@@ -157,7 +157,7 @@ func (r *rig) settleSome(cursor uint64, rng *rand.Rand) {
 			outcomes = append(outcomes, r.outcome(s, target.Webhook, state, 1))
 		}
 	}
-	r.settle(cursor, outcomes...)
+	r.record(cursor, outcomes...)
 }
 
 // matching returns the ids that a full scan finds.
@@ -182,8 +182,8 @@ func (r *rig) matching(q Search) (ids []string) {
 		}
 		open := s > status.Cursor
 		for _, target := range e.Targets {
-			_, parked, _ := LoadParked(r.rows, s, target.Webhook)
-			open = open || parked
+			_, hasRow, _ := LoadParked(r.rows, s, target.Webhook)
+			open = open || hasRow
 		}
 		if !q.Open || open {
 			ids = append(ids, e.ID)

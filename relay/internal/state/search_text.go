@@ -24,7 +24,8 @@ type TextMatches struct {
 	Cost      int      // in rows
 }
 
-// TextFinder is a Reader that runs text searches where its data is. The readers of relay/internal/replica/partition implement it.
+// TextFinder is a Reader that runs text searches where its data is. The readers of relay/internal/replica/partition
+// implement it.
 type TextFinder interface {
 	Reader
 	// FindText returns what Search.FindText returns there, or nil if that node can't search.

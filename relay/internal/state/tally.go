@@ -23,9 +23,9 @@ type statsKey struct {
 
 // count adds n to a counter of a webhook. A delivery that was in progress during CorrectTime may still have a future
 // time; it is counted in the present bucket.
-func (ap *applier) count(webhook uint32, at int64, c Counter, n int64) {
-	at = min(at, ap.p.status.Stamp)
-	s := &ap.tally
+func (a *applier) count(webhook uint32, at int64, c Counter, n int64) {
+	at = min(at, a.fsm.status.Stamp)
+	s := &a.tally
 	if k := (statsKey{webhook, dayOf(at), statsBucketOf(at)}); s.last == nil || s.lastKey != k {
 		if s.lastKey, s.last = k, s.buckets[k]; s.last == nil {
 			s.last = &counterList{}
@@ -35,16 +35,16 @@ func (ap *applier) count(webhook uint32, at int64, c Counter, n int64) {
 	s.last.add(c, n)
 }
 
-func (ap *applier) countState(webhook uint32, accepted int64, s relay.State, eventType string, n int64) {
-	ap.count(webhook, accepted, Counter{Kind: CountState, Arg: uint32(s)}, n)
-	ap.count(webhook, accepted, Counter{Kind: CountTypeState, Arg: uint32(s), Type: eventType}, n)
+func (a *applier) countState(webhook uint32, accepted int64, s relay.State, eventType string, n int64) {
+	a.count(webhook, accepted, Counter{Kind: CountState, Arg: uint32(s)}, n)
+	a.count(webhook, accepted, Counter{Kind: CountTypeState, Arg: uint32(s), Type: eventType}, n)
 }
 
 // flushTally writes the counted changes. The order does not matter, because each key is written once and sums commute.
-func (ap *applier) flushTally() {
-	for k, bucket := range ap.tally.buckets {
+func (a *applier) flushTally() {
+	for k, bucket := range a.tally.buckets {
 		if v := bucket.encode(); len(v) > 0 {
-			ap.setErr(ap.Merge(keyStats(k.day, k.webhook, k.bucket), v))
+			a.setErr(a.Merge(keyStats(k.day, k.webhook, k.bucket), v))
 		}
 	}
 }

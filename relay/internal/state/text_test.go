@@ -8,7 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/testseed"
 )
 
-// appendLower returns the same as bytes.ToLower for any text, also for letters whose lower case has another length.
+// appendLower returns the same as bytes.ToLower for any text, also for failures whose lower case has another length.
 func TestLowerCaseIsThatOfTheStandardLibrary(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.New(t), 0))
 	pieces := []string{"A", "Z", "@", "[", "`", "a", "z", "{", "0", `\"`, "ORDER_", "É", "ß", "İ", "\u212a", "Ⱥ", "日本", "😀", "\x00", "\x7f", "\xff"}

@@ -23,7 +23,7 @@ import (
 type Matcher interface {
 	Match(dst []relay.Target, tenant uint32, eventType string, channels []string, customer string) []relay.Target
 	// ApplyFilters returns the targets whose filter accepts the event, and those whose filter failed.
-	ApplyFilters(targets []relay.Target, eventType string, data []byte) (left []relay.Target, faulty []uint32, cost uint64)
+	ApplyFilters(targets []relay.Target, eventType string, data []byte) (left []relay.Target, failed []uint32, cost uint64)
 }
 
 // subject identifies the webhook that a system event is about, and the reason for the event.
@@ -49,8 +49,8 @@ func lastOf(w *relay.Webhook, code int, err string) (l last) {
 	return l
 }
 
-// shownError returns an attempt's error as all receivers of an event about w may see it. The customer who owns a webhook
-// may be one of them.
+// shownError returns an attempt's error as all receivers of an event about w may see it. The customer who owns a
+// webhook may be one of them.
 func shownError(w *relay.Webhook, err string) string {
 	if w.Customer != "" {
 		return relay.ErrorForCustomer(err)
@@ -73,7 +73,15 @@ func Dead(to Matcher, w *relay.Webhook, o *relay.Outcome, e *relay.Event, reason
 			Attempts int    `json:"attempts"`
 			last
 			At string `json:"failed_at"`
-		}{subjectOf(w, reason), relay.FailureID(e.Store, e.OrderingKey, e.ID, w.Ordinal), e.ID, e.Type, o.Attempt, lastOf(w, o.StatusCode, o.Error), relay.FormatTime(at.Unix())}
+		}{
+			subject:  subjectOf(w, reason),
+			Failure:  relay.FailureID(e.Store, e.OrderingKey, e.ID, w.Ordinal),
+			Event:    e.ID,
+			Type:     e.Type,
+			Attempts: o.Attempt,
+			last:     lastOf(w, o.StatusCode, o.Error),
+			At:       relay.FormatTime(at.Unix()),
+		}
 	})
 }
 
@@ -200,9 +208,18 @@ func newEvent(to Matcher, w *relay.Webhook, eventType string, at time.Time, data
 	if err != nil {
 		return nil // cannot happen: plain is valid JSON
 	}
-	targets, faulty, _ := to.ApplyFilters(targets, eventType, body)
-	if len(targets)+len(faulty) == 0 {
+	targets, failed, _ := to.ApplyFilters(targets, eventType, body)
+	if len(targets)+len(failed) == 0 {
 		return nil
 	}
-	return &relay.Event{Store: w.Store, Type: eventType, CreatedAt: at.Unix(), Channels: w.Channels, Customer: w.Customer, Targets: targets, FilterErrors: faulty, Data: body}
+	return &relay.Event{
+		Store:        w.Store,
+		Type:         eventType,
+		CreatedAt:    at.Unix(),
+		Channels:     w.Channels,
+		Customer:     w.Customer,
+		Targets:      targets,
+		FilterErrors: failed,
+		Data:         body,
+	}
 }

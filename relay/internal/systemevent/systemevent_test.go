@@ -49,7 +49,7 @@ func TestOnlySubscribersOfTheTenantAndChannelGetSystemEvents(t *testing.T) {
 		}
 	}
 	if e := Dead(r, about1, &relay.Outcome{}, &relay.Event{Type: "delivery.dead"}, "", at); e != nil {
-		t.Error("a notice that died raised another")
+		t.Error("a failed system event raised another")
 	}
 }
 

@@ -141,8 +141,8 @@ const (
 
 // New returns a Bootstrapper that already answers other nodes.
 func New(opt Options) *Bootstrapper {
-	d := &Bootstrapper{opt: opt, seen: []string{opt.Self.ID}}
-	d.token.Store(string(opt.Token))
+	b := &Bootstrapper{opt: opt, seen: []string{opt.Self.ID}}
+	b.token.Store(string(opt.Token))
 	opt.Node.Handle(MethodHello, func(_ context.Context, from string, request []byte) ([]byte, error) {
 		caller, err := decode[hello](request)
 		if err != nil {
@@ -151,8 +151,8 @@ func New(opt Options) *Bootstrapper {
 		if caller.Node.ID != from {
 			return nil, fmt.Errorf("node %s says that it is %s", from, caller.Node.ID)
 		}
-		h := d.answerHello(caller)
-		if h.Record == nil && !d.checkToken(caller.Member, caller.Token) {
+		h := b.handleHello(caller)
+		if h.Record == nil && !b.checkToken(caller.Member, caller.Token) {
 			// If there is a cluster record, the join request is rejected instead.
 			return nil, errors.New(tokenMismatch)
 		}
@@ -166,13 +166,13 @@ func New(opt Options) *Bootstrapper {
 		if caller.Node.ID != from {
 			return nil, fmt.Errorf("node %s says that it is %s", from, caller.Node.ID)
 		}
-		answer, err := d.admit(ctx, caller)
+		response, err := b.admit(ctx, caller)
 		if err != nil {
 			return nil, err
 		}
-		return json.Marshal(answer)
+		return json.Marshal(response)
 	})
-	return d
+	return b
 }
 
 // SetToken replaces the join token, and reports whether it differs from the previous one. From then on, only nodes with
@@ -212,7 +212,7 @@ func (b *Bootstrapper) ownHello() hello {
 	return h
 }
 
-func (b *Bootstrapper) answerHello(caller *hello) hello {
+func (b *Bootstrapper) handleHello(caller *hello) hello {
 	h := b.ownHello()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -258,14 +258,14 @@ func (b *Bootstrapper) Bootstrap(ctx context.Context) (*Record, error) {
 func (b *Bootstrapper) tryBootstrap(ctx context.Context) (*Record, []byte, error) {
 	own := b.ownHello()
 	seen := map[string]hello{own.Node.ID: own}
-	answers, taken := b.contactPeers(ctx, own)
+	responses, taken := b.contactPeers(ctx, own)
 	if taken {
 		return nil, nil, fmt.Errorf("two nodes are called %s: start one on an empty data directory, with a --node-id of its own", own.Node.ID)
 	}
-	if err := b.checkSingleCluster(answers); err != nil {
+	if err := b.checkSingleCluster(responses); err != nil {
 		return nil, nil, err
 	}
-	for address, h := range answers {
+	for address, h := range responses {
 		switch invited := b.checkToken(h.Member, h.Token); {
 		case !invited && h.Record != nil:
 			return nil, nil, fmt.Errorf("this node cannot join the cluster of node %s: %s", h.Node.ID, tokenMismatch)
@@ -274,7 +274,8 @@ func (b *Bootstrapper) tryBootstrap(ctx context.Context) (*Record, []byte, error
 		case h.Record != nil && h.Record.hasServer(own.RaftServerID) && len(h.Secret) > 0:
 			return h.Record, h.Secret, nil
 		case h.Record != nil && h.Record.hasServer(own.RaftServerID):
-			return nil, nil, fmt.Errorf("node %s no longer sends the secret key: stop that node, and copy its cluster.json and secret.key into this node's data directory", h.Node.ID)
+			return nil, nil, fmt.Errorf("node %s no longer sends the secret key: "+
+				"stop that node, and copy its cluster.json and secret.key into this node's data directory", h.Node.ID)
 		case h.Record != nil:
 			return b.join(ctx, address, &h)
 		default:
@@ -304,10 +305,10 @@ func (b *Bootstrapper) tryBootstrap(ctx context.Context) (*Record, []byte, error
 
 // checkSingleCluster returns an error if the peers belong to different clusters, because it would be chance which one
 // this node joins.
-func (b *Bootstrapper) checkSingleCluster(answers map[string]hello) error {
+func (b *Bootstrapper) checkSingleCluster(responses map[string]hello) error {
 	first := hello{}
-	for _, address := range slices.Sorted(maps.Keys(answers)) {
-		switch h := answers[address]; {
+	for _, address := range slices.Sorted(maps.Keys(responses)) {
+		switch h := responses[address]; {
 		case h.Record == nil || !b.checkToken(h.Member, h.Token):
 		case first.Record == nil:
 			first = h
@@ -340,7 +341,7 @@ func NewClusterID() string {
 }
 
 // contactPeers sends a hello to every address. taken reports whether another node has this one's name.
-func (b *Bootstrapper) contactPeers(ctx context.Context, own hello) (answers map[string]hello, taken bool) {
+func (b *Bootstrapper) contactPeers(ctx context.Context, own hello) (responses map[string]hello, taken bool) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	request, err := json.Marshal(own)
@@ -348,20 +349,20 @@ func (b *Bootstrapper) contactPeers(ctx context.Context, own hello) (answers map
 		panic(err) // cannot happen with our own types
 	}
 	var mu sync.Mutex
-	answers, b.peerErrors = map[string]hello{}, map[string]string{}
+	responses, b.peerErrors = map[string]hello{}, map[string]string{}
 	var wg sync.WaitGroup
 	for _, address := range b.opt.Resolve(ctx) {
 		wg.Go(func() {
-			_, answer, err := b.opt.Node.CallAt(ctx, address, MethodHello, request)
+			_, response, err := b.opt.Node.CallAt(ctx, address, MethodHello, request)
 			var h *hello
 			if err == nil {
-				h, err = decode[hello](answer)
+				h, err = decode[hello](response)
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			switch {
 			case err == nil:
-				answers[address] = *h
+				responses[address] = *h
 			case errors.Is(err, cluster.ErrNameTaken):
 				taken = true
 			case !errors.Is(err, cluster.ErrDialedSelf):
@@ -370,5 +371,5 @@ func (b *Bootstrapper) contactPeers(ctx context.Context, own hello) (answers map
 		})
 	}
 	wg.Wait()
-	return answers, taken
+	return responses, taken
 }

@@ -39,7 +39,7 @@ func TestNodesFoundOneCluster(t *testing.T) {
 				later := time.Duration(rng.IntN(1+int(seed%2)*5000)) * time.Millisecond // or all at once
 				wg.Go(func() {
 					time.Sleep(later)
-					d := New(Options{Node: node, Self: relay.Node{ID: name, Address: name}, Expect: 3, Partitions: 4, Authenticated: true, Logger: slog.New(slog.DiscardHandler),
+					b := New(Options{Node: node, Self: relay.Node{ID: name, Address: name}, Expect: 3, Partitions: 4, Authenticated: true, Logger: slog.New(slog.DiscardHandler),
 						Resolve: func(context.Context) []string {
 							if seed == 0 && name > "n3" {
 								return names[3:] // an outdated DNS answer that would be enough for a second cluster
@@ -52,10 +52,10 @@ func TestNodesFoundOneCluster(t *testing.T) {
 							kept[name], keys[name] = f, string(secret)
 							return nil
 						}})
-					if _, err := d.Bootstrap(t.Context()); err != nil {
+					if _, err := b.Bootstrap(t.Context()); err != nil {
 						t.Errorf("seed %d: %s: %v", seed, name, err)
 					}
-					d.ServeJoins(&fakeJoiner{})
+					b.ServeJoins(&fakeJoiner{})
 				})
 			}
 			wg.Wait()
@@ -72,11 +72,11 @@ func TestNodesFoundOneCluster(t *testing.T) {
 			// Other users of the machine could ask for the key, too, so it is only available for a while.
 			door := New(Options{Node: nodes[0], Self: relay.Node{ID: "n1"}})
 			door.SetRecord(founding, []byte(keys["n1"]))
-			if h := door.answerHello(&hello{Member: founding.Members[1]}); len(h.Secret) == 0 {
+			if h := door.handleHello(&hello{Member: founding.Members[1]}); len(h.Secret) == 0 {
 				t.Error("a founder that restarts right after the founding does not get the key")
 			}
 			time.Sleep(secretWindow)
-			if h := door.answerHello(&hello{Member: founding.Members[1]}); len(h.Secret) > 0 {
+			if h := door.handleHello(&hello{Member: founding.Members[1]}); len(h.Secret) > 0 {
 				t.Error("the key is still available after secretWindow")
 			}
 		})
@@ -191,12 +191,12 @@ func TestNodesWithDifferentTokensStayApart(t *testing.T) {
 		var wg sync.WaitGroup
 		for name, token := range tokens {
 			node := openBootstrapNode(t, net, name)
-			d := New(Options{Node: node, Self: relay.Node{ID: name, Address: name}, Expect: 2, Partitions: 3, Authenticated: true, Token: []byte(token), Logger: slog.New(slog.DiscardHandler),
+			b := New(Options{Node: node, Self: relay.Node{ID: name, Address: name}, Expect: 2, Partitions: 3, Authenticated: true, Token: []byte(token), Logger: slog.New(slog.DiscardHandler),
 				Resolve: func(context.Context) []string { return []string{"n1", "n2", "n3", "n4"} }, Save: func(*Record, []byte) error { return nil }})
-			doors[name] = d
+			doors[name] = b
 			wg.Go(func() {
-				f, err := d.Bootstrap(t.Context())
-				d.ServeJoins(&fakeJoiner{})
+				f, err := b.Bootstrap(t.Context())
+				b.ServeJoins(&fakeJoiner{})
 				if (err != nil) != (token != "token") || err != nil && !strings.Contains(err.Error(), "the join tokens differ") {
 					t.Errorf("%s: %v", name, err)
 				}
@@ -211,10 +211,10 @@ func TestNodesWithDifferentTokensStayApart(t *testing.T) {
 			t.Fatalf("founded: %+v", f)
 		}
 		caller := doors["n4"].ownHello()
-		if h := doors["n3"].answerHello(&caller); len(h.Secret) == 0 {
+		if h := doors["n3"].handleHello(&caller); len(h.Secret) == 0 {
 			t.Error("a founder does not get the secret key")
 		}
-		if h := doors["n3"].answerHello(&hello{Member: caller.Member}); len(h.Secret) > 0 {
+		if h := doors["n3"].handleHello(&hello{Member: caller.Member}); len(h.Secret) > 0 {
 			t.Error("a node with a founder's name gets the secret key without the join token")
 		}
 	})
@@ -225,11 +225,11 @@ func TestWaitingNodeLogsUnreachablePeers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := openBootstrapNode(t, clustertest.NewNetwork(1), "n1")
 		var log bytes.Buffer
-		d := New(Options{Node: node, Self: relay.Node{ID: "n1", Address: "n1"}, Expect: 3, Logger: slog.New(slog.NewTextHandler(&log, nil)),
+		b := New(Options{Node: node, Self: relay.Node{ID: "n1", Address: "n1"}, Expect: 3, Logger: slog.New(slog.NewTextHandler(&log, nil)),
 			Resolve: func(context.Context) []string { return []string{"n1", "nowhere"} }})
 		ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second)
 		defer cancel()
-		if _, err := d.Bootstrap(ctx); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := b.Bootstrap(ctx); !errors.Is(err, context.DeadlineExceeded) {
 			t.Error(err)
 		}
 		if logged := strings.Count(log.String(), `error="nowhere: dial nowhere: connection refused"`); logged != 3 {

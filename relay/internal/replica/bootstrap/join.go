@@ -21,7 +21,7 @@ type joinRequest struct {
 	Proof []byte `json:"proof,omitempty"`
 }
 
-// joinResponse is the answer to a joinRequest.
+// joinResponse is the response to a joinRequest.
 type joinResponse struct {
 	Record *Record `json:"founding,omitempty"`
 	Secret []byte  `json:"secret,omitempty"` // only with TLS
@@ -70,23 +70,23 @@ func (b *Bootstrapper) admit(ctx context.Context, caller *joinRequest) (*joinRes
 	if err != nil {
 		return nil, err
 	}
-	answer := &joinResponse{Record: &Record{
+	response := &joinResponse{Record: &Record{
 		Format:     2,
 		Cluster:    f.Cluster,
 		Partitions: f.Partitions,
 		Members:    c.Members(),
 	}}
 	if b.opt.Authenticated {
-		answer.Secret = secret
-		return answer, nil
+		response.Secret = secret
+		return response, nil
 	}
 	sealed, err := proven.SealKeys(rand.Reader, access.SplitKeys(secret))
-	answer.Sealed = &sealed
-	return answer, err
+	response.Sealed = &sealed
+	return response, err
 }
 
-// currentSecret returns the content of secret.key. A cluster of one node has not stored its record yet, so that is saved
-// first.
+// currentSecret returns the content of secret.key. A cluster of one node has not stored its record yet, so that is
+// saved first.
 func (b *Bootstrapper) currentSecret(f *Record) ([]byte, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -135,7 +135,9 @@ func (b *Bootstrapper) join(ctx context.Context, address string, member *hello) 
 	if !b.opt.Authenticated {
 		var err error
 		if secret, err = b.opt.Secret(member.Dir); err != nil {
-			return nil, nil, fmt.Errorf("to join the cluster of node %s without certificates this node must read its key (%w): start it as the same user, copy secret.key into its data directory, or give all nodes certificates (edgerelay cluster init-ca)", member.Node.ID, err)
+			return nil, nil, fmt.Errorf("to join the cluster of node %s without certificates this node must read its "+
+				"key (%w): start it as the same user, copy secret.key into its data directory, "+
+				"or give all nodes certificates (edgerelay cluster init-ca)", member.Node.ID, err)
 		}
 		request.Proof = joinProof(secret[:min(len(secret), access.KeySize)], member.Record.Cluster, request.RaftServerID)
 	}
@@ -150,25 +152,25 @@ func (b *Bootstrapper) join(ctx context.Context, address string, member *hello) 
 		b.peerErrors[address] = err.Error()
 		return nil, nil, nil
 	}
-	answer, err := decode[joinResponse](raw)
+	response, err := decode[joinResponse](raw)
 	switch {
 	case err != nil:
 		return nil, nil, fmt.Errorf("read the answer of node %s: %w", member.Node.ID, err)
-	case answer.Refused != nil:
-		return nil, nil, fmt.Errorf("node %s refuses to add this node: %s", member.Node.ID, answer.Refused.Message)
-	case answer.Record == nil:
+	case response.Refused != nil:
+		return nil, nil, fmt.Errorf("node %s refuses to add this node: %s", member.Node.ID, response.Refused.Message)
+	case response.Record == nil:
 		return nil, nil, fmt.Errorf("node %s sent no cluster record: it may run another version", member.Node.ID)
 	case b.opt.Authenticated:
-		return answer.Record, answer.Secret, nil
-	case answer.Sealed == nil: // the member runs an older version
-		return answer.Record, secret, nil
+		return response.Record, response.Secret, nil
+	case response.Sealed == nil: // the member runs an older version
+		return response.Record, secret, nil
 	}
 	ring, err := access.NewKeyring(access.SplitKeys(secret)...)
 	if err != nil {
 		return nil, nil, err
 	}
-	keys, err := ring.OpenKeys(*answer.Sealed)
-	return answer.Record, access.JoinKeys(keys), err
+	keys, err := ring.OpenKeys(*response.Sealed)
+	return response.Record, access.JoinKeys(keys), err
 }
 
 // decode decodes a request or response.

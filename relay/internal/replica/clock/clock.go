@@ -163,7 +163,7 @@ func (c *Clock) Compare(others []time.Duration, nodes int) {
 	case (own - ahead).Abs() <= relay.MaxClockSkew:
 		s = reference{Agreed, origin}
 	default:
-		if ahead.Abs() > relay.MaxClockSkew/4 { // a smaller difference may be the time that the answers took
+		if ahead.Abs() > relay.MaxClockSkew/4 { // a smaller difference may be the time that the responses took
 			s.origin += int64(ahead)
 		}
 		if s.state = Agreed; (own - ahead).Abs() > MaxOffset {

@@ -14,8 +14,8 @@ const (
 	saveEvery   = 10 * time.Minute
 )
 
-// trust tracks jumps of the time that the node uses. Like reference.origin, its points in time are those at which the
-// Clock was created, in unix ns. So they change only when a clock is set.
+// trust tracks jumps of the time that the node uses. Times are stored as origins, in unix ns: wall time minus the time
+// elapsed since the Clock was created. An origin changes only when a clock is set.
 type trust struct {
 	origin   int64
 	jumpedTo int64         // where the clock jumped ahead to; the earliest of several times
@@ -121,12 +121,12 @@ func (c *Clock) Certain() bool {
 
 // record is the stored form of trust. Its times are in unix ms, as of when it was written.
 type record struct {
-	Now     int64 `json:"now"`             // the time that the node used
-	Trusted int64 `json:"trusted"`         // the time by which data is deleted
-	Later   int64 `json:"later,omitempty"` // the time to which the clock jumped ahead, if that is not trusted yet
-	Before  int64 `json:"before,omitempty"`
-	Held    int64 `json:"held_ms"` // time since the last jump
-	Strayed bool  `json:"strayed,omitempty"`
+	Now         int64 `json:"now"`              // the time that the node used
+	Trusted     int64 `json:"trusted"`          // the time by which data is deleted
+	JumpedTo    int64 `json:"later,omitempty"`  // the time to which the clock jumped ahead, if that is not trusted yet
+	SetBackFrom int64 `json:"before,omitempty"` // the time from which the clock was set back
+	SinceJump   int64 `json:"held_ms"`          // time since the last jump
+	WasAhead    bool  `json:"strayed,omitempty"`
 }
 
 // Resume restores what an earlier run of the node has recorded, and sets the function that records it from now on.
@@ -148,18 +148,18 @@ func (c *Clock) Resume(recorded []byte, write func([]byte) error) {
 func (r *record) resume(now int64) trust {
 	const ms = int64(time.Millisecond)
 	since := func(then int64) time.Duration { return time.Duration(now-then) * time.Millisecond }
-	held := -time.Duration(r.Held) * time.Millisecond
+	lastJump := -time.Duration(r.SinceJump) * time.Millisecond
 	switch {
 	case possibleDowntime(since(r.Trusted)):
-		return trust{origin: now * ms, setBackFrom: r.Before * ms, lastJump: held, wasAhead: r.Strayed}
+		return trust{origin: now * ms, setBackFrom: r.SetBackFrom * ms, lastJump: lastJump, wasAhead: r.WasAhead}
 	case now < r.Trusted:
-		return trust{origin: now * ms, setBackFrom: max(r.Trusted, r.Before) * ms}
-	case r.Before != 0 && possibleDowntime(since(r.Before)):
+		return trust{origin: now * ms, setBackFrom: max(r.Trusted, r.SetBackFrom) * ms}
+	case r.SetBackFrom != 0 && possibleDowntime(since(r.SetBackFrom)):
 		return trust{origin: now * ms}
 	}
 	t := trust{origin: r.Trusted * ms, jumpedTo: now * ms, jumpedAt: 1, wasAhead: true}
-	if r.Later != 0 && now >= r.Now { // the clock is still ahead, and trustedAfter continues to run
-		t.jumpedTo, t.jumpedAt, t.lastJump = r.Later*ms, min(held, -1), held
+	if r.JumpedTo != 0 && now >= r.Now { // the clock is still ahead, and trustedAfter continues to run
+		t.jumpedTo, t.jumpedAt, t.lastJump = r.JumpedTo*ms, min(lastJump, -1), lastJump
 		if possibleDowntime(since(r.Now)) {
 			down := now - r.Now
 			t.origin, t.jumpedTo = t.origin+down*ms, t.jumpedTo+down*ms
@@ -182,9 +182,15 @@ func (c *Clock) save(origin int64, elapsed time.Duration) {
 		return (origin + int64(elapsed)) / int64(time.Millisecond)
 	}
 	t := &c.trust
-	r := record{Now: ms(origin), Trusted: ms(min(origin, t.origin)), Before: ms(t.setBackFrom), Held: (elapsed - t.lastJump).Milliseconds(), Strayed: t.wasAhead}
+	r := record{
+		Now:         ms(origin),
+		Trusted:     ms(min(origin, t.origin)),
+		SetBackFrom: ms(t.setBackFrom),
+		SinceJump:   (elapsed - t.lastJump).Milliseconds(),
+		WasAhead:    t.wasAhead,
+	}
 	if t.jumpedAt != 0 {
-		r.Later = ms(t.jumpedTo)
+		r.JumpedTo = ms(t.jumpedTo)
 	}
 	if b, err := json.Marshal(&r); err == nil {
 		_ = c.write(b)

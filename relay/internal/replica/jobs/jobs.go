@@ -43,7 +43,7 @@ func (j *Jobs) StartJob(ctx context.Context, job *relay.ReplayJob) (*relay.Repla
 
 // CancelJob cancels a tenant's job. A step in progress is still completed.
 func (j *Jobs) CancelJob(ctx context.Context, tenant uint32, id string) (*relay.ReplayJob, error) {
-	return j.proposeJob(ctx, &state.CancelJob{Stamp: j.stamp(), Store: tenant, ID: id})
+	return j.proposeJob(ctx, &state.CancelJob{Stamp: j.stamp(), Tenant: tenant, ID: id})
 }
 
 func (j *Jobs) proposeJob(ctx context.Context, c metadata.Command) (*relay.ReplayJob, error) {

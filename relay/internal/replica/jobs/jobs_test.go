@@ -112,7 +112,7 @@ func TestJobPartThatCannotStartIsFinished(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, c := range []state.AdvanceJob{{Job: 1000, Begin: true}, {Job: 1000, Forget: true}} {
+		for _, c := range []state.AdvanceJob{{Job: 1000, Begin: true}, {Job: 1000, DeleteProgress: true}} {
 			if _, err := s.Service.Partitions.All()[0].Propose(t.Context(), c.Encode()); err != nil {
 				t.Fatal(err)
 			}

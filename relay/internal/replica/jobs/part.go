@@ -130,7 +130,16 @@ func (p *part) fill() (err error) {
 
 func (p *part) failureQuery() state.FailureQuery {
 	since, until := p.job.TimeRange()
-	return state.FailureQuery{Webhook: p.job.Webhook, After: p.readThrough, Bound: p.row.Bound, Since: since, Until: until, MatchType: p.matchesType, Cause: p.job.Cause(), Automatic: p.job.Automatic}
+	return state.FailureQuery{
+		Webhook:   p.job.Webhook,
+		After:     p.readThrough,
+		Bound:     p.row.Bound,
+		Since:     since,
+		Until:     until,
+		MatchType: p.matchesType,
+		Cause:     p.job.Cause(),
+		Automatic: p.job.Automatic,
+	}
 }
 
 // matchesType reports whether the job includes events of a type.

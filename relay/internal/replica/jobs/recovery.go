@@ -67,15 +67,15 @@ func (w *worker) isOver(o *state.Recovery) (bool, error) {
 	return true, nil
 }
 
-// within reports whether less than d has passed since a time (unix ms). A time in the future comes from a clock that was
-// ahead, and counts as long ago.
+// within reports whether less than d has passed since a time (unix ms). A time in the future comes from a clock that
+// was ahead, and counts as long ago.
 func (j *Jobs) within(d time.Duration, since int64) bool {
 	passed := time.Duration(j.stamp()-since) * time.Millisecond
 	return passed >= 0 && passed < d
 }
 
-// startAutomatic starts an automatic replay job, unless one is in progress or was started less than a minute ago. Its id
-// follows from the automatic job before it. So if several partitions see the recovery, they start one job.
+// startAutomatic starts an automatic replay job, unless one is in progress or was started less than a minute ago. Its
+// id follows from the automatic job before it. So if several partitions see the recovery, they start one job.
 func (j *Jobs) startAutomatic(ctx context.Context, w *relay.Webhook) error {
 	var last *relay.ReplayJob
 	err := j.Jobs(w.Ordinal, 0, func(job *relay.ReplayJob) bool {

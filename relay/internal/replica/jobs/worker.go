@@ -90,7 +90,7 @@ func (w *worker) deleteReported(ctx context.Context, open []*relay.ReplayJob, la
 			continue
 		}
 		delete(w.parts, number)
-		if err := w.propose(ctx, &state.AdvanceJob{Job: number, Forget: true}); err != nil {
+		if err := w.propose(ctx, &state.AdvanceJob{Job: number, DeleteProgress: true}); err != nil {
 			return err
 		}
 	}
@@ -141,10 +141,10 @@ func (w *worker) startPart(ctx context.Context, j *relay.ReplayJob) error {
 
 func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done relay.JobProgress) error {
 	_, err := w.jobs.meta.Propose(ctx, &state.CompleteJobPartition{
-		Stamp:  w.jobs.stamp(),
-		Number: j.Number,
-		Share:  relay.JobPartition{Partition: int(w.p.ID), JobProgress: done},
-		Of:     w.jobs.countParts(j),
+		Stamp:    w.jobs.stamp(),
+		Number:   j.Number,
+		Progress: relay.JobPartition{Partition: int(w.p.ID), JobProgress: done},
+		Of:       w.jobs.countParts(j),
 	})
 	return err
 }
@@ -202,8 +202,8 @@ func (w *worker) resetOnError(j *relay.ReplayJob, err error) error {
 	return err
 }
 
-// batchAndPause returns how many deliveries to start now and how long to wait afterwards. The given number of partitions
-// share the job's rate limit.
+// batchAndPause returns how many deliveries to start now and how long to wait afterwards. The given number of
+// partitions share the job's rate limit.
 func batchAndPause(perSecondLimit, partitions, pending int) (n int, rest time.Duration) {
 	if perSecondLimit == 0 {
 		return min(pending, maxPerStep), 0

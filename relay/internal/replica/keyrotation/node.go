@@ -36,14 +36,14 @@ type response struct {
 // Serve starts to answer the other nodes.
 func (r *Rotator) Serve() {
 	r.Metadata.Peers.Handle(peer.MethodSecretKeys, func(ctx context.Context, _ string, body []byte) ([]byte, error) {
-		return r.answer(ctx, body)
+		return r.handle(ctx, body)
 	})
 }
 
-// answer answers a node that rotates the key. Keys can only be replaced by the rotation for which this node is reserved.
-// Because a rotation has to reserve all nodes first, there is only one at a time. A rotation that was delayed can't
-// reserve a node again after another one had it, because the keys that it has read are outdated.
-func (r *Rotator) answer(ctx context.Context, body []byte) ([]byte, error) {
+// handle responds to a node that rotates the key. Keys can only be replaced by the rotation for which this node is
+// reserved. Because a rotation has to reserve all nodes first, there is only one at a time. A rotation that was delayed
+// can't reserve a node again after another one had it, because the keys that it has read are outdated.
+func (r *Rotator) handle(ctx context.Context, body []byte) ([]byte, error) {
 	q, err := peer.ReadJSON[request](body)
 	if err != nil {
 		return nil, err

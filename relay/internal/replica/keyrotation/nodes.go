@@ -75,8 +75,8 @@ func (c *change) nodes() []string {
 	return slices.Compact(nodes)
 }
 
-// replace gives every node the keys that want returns for its present ones. A node that joins gets the keys of a member,
-// which may be from before the change. So replace ends only when it has found all nodes as they should be.
+// replace gives every node the keys that want returns for its present ones. A node that joins gets the keys of a
+// member, which may be from before the change. So replace ends only when it has found all nodes as they should be.
 func (c *change) replace(ctx context.Context, want func(has keys) keys) error {
 	for range maxRounds {
 		found, err := c.readAll(ctx)
@@ -112,23 +112,24 @@ func (c *change) ask(ctx context.Context, node string, replace keys) (has nodeKe
 		}
 		q.Keys = &sealed
 	}
-	answer, err := c.call(ctx, node, q)
+	resp, err := c.call(ctx, node, q)
 	for begin := time.Now(); ctx.Err() == nil && peer.CodeOf(err) == relay.CodeUnavailable && time.Since(begin) < connectTime; {
 		time.Sleep(peer.LeaderRetry)
-		answer, err = c.call(ctx, node, q)
+		resp, err = c.call(ctx, node, q)
 	}
 	if err == nil {
 		c.reserved[node] = true
-		has.recent = answer.Recent
-		has.keys, err = c.Keyring.OpenKeys(answer.Keys)
+		has.recent = resp.Recent
+		has.keys, err = c.Keyring.OpenKeys(resp.Keys)
 	}
 	if err == nil || peer.CodeOf(err) == relay.CodeConflict {
 		return has, err
 	}
 	c.Logger.Warn("failed to replace the secret key, because a node did not take part", "node", node, "error", err)
 	return has, &relay.Error{
-		Code:    relay.CodeConflict,
-		Message: "node " + node + " can't be reached, or its log says why it can't change its secret.key; repeat the request when all nodes are up, or remove the node first",
+		Code: relay.CodeConflict,
+		Message: "node " + node + " can't be reached, or its log says why it can't change its secret.key; " +
+			"repeat the request when all nodes are up, or remove the node first",
 	}
 }
 
@@ -139,16 +140,16 @@ func (c *change) call(ctx context.Context, node string, q request) (*response, e
 	if err != nil {
 		return nil, err
 	}
-	var answer []byte
+	var resp []byte
 	if node == c.Self.ID {
-		answer, err = c.answer(ctx, body)
+		resp, err = c.handle(ctx, body)
 	} else {
-		answer, err = c.Metadata.Peers.Call(ctx, node, peer.MethodSecretKeys, body)
+		resp, err = c.Metadata.Peers.Call(ctx, node, peer.MethodSecretKeys, body)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return peer.ReadJSON[response](answer)
+	return peer.ReadJSON[response](resp)
 }
 
 // end ends the reservation of the nodes. A node that it does not reach waits until the reservation expires.

@@ -63,17 +63,17 @@ func (m *machine) updateCaches(r *state.MetaResult) {
 	if r.Format != 0 {
 		m.usedFormat.Store(int64(r.Format))
 	}
-	if r.Store != nil {
-		m.opt.Directory.PutStore(*r.Store)
+	if r.Tenant != nil {
+		m.opt.KeyStore.PutStore(*r.Tenant)
 	}
 	for _, id := range r.ExpiredLinks {
-		m.opt.Directory.DeleteKey(id)
+		m.opt.KeyStore.DeleteKey(id)
 	}
 	for _, k := range r.Keys {
 		if r.Deleted {
-			m.opt.Directory.DeleteKey(k.ID)
+			m.opt.KeyStore.DeleteKey(k.ID)
 		} else {
-			m.opt.Directory.PutKey(k)
+			m.opt.KeyStore.PutKey(k)
 		}
 	}
 }
@@ -94,8 +94,8 @@ func (m *machine) updatePlugins(r *state.MetaResult) {
 		m.Loader.waitLoaded((*Group)(m).versionsOf(r.Webhook)...)
 		webhooks.PutChain(r.Chain)
 	}
-	webhooks.DropCollected(r.Forgotten, r.TruncatedChains)
-	for _, p := range r.Forgotten {
+	webhooks.DropCollected(r.CollectedPlugins, r.TruncatedChains)
+	for _, p := range r.CollectedPlugins {
 		m.Loader.release(p)
 	}
 }
@@ -127,7 +127,7 @@ func (m *machine) OnRestored() error {
 // noteBackupBarrier notes an entry that depends on what all partitions held at that time, such as the deletion of an
 // unused plugin. Copies of partitions from before the entry may be inconsistent with it.
 func (m *machine) noteBackupBarrier(index uint64, r *state.MetaResult) {
-	if len(r.Forgotten)+len(r.TruncatedChains) > 0 || r.Placement != nil || r.Job != nil && len(r.Job.Partitions) > 0 {
+	if len(r.CollectedPlugins)+len(r.TruncatedChains) > 0 || r.Placement != nil || r.Job != nil && len(r.Job.Partitions) > 0 {
 		m.backupBarrier.Store(index)
 	}
 }

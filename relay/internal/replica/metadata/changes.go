@@ -58,7 +58,7 @@ func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit 
 
 // DeleteWebhook deletes a tenant's webhook.
 func (c *Changes) DeleteWebhook(ctx context.Context, tenant uint32, id string) error {
-	_, err := c.group.Propose(ctx, &state.DeleteWebhook{Stamp: c.group.stamp(), Store: tenant, ID: id})
+	_, err := c.group.Propose(ctx, &state.DeleteWebhook{Stamp: c.group.stamp(), Tenant: tenant, ID: id})
 	return err
 }
 
@@ -70,26 +70,26 @@ func (c *Changes) PutEventType(ctx context.Context, t *relay.EventType) error {
 
 // DeleteEventType deletes a tenant's event type.
 func (c *Changes) DeleteEventType(ctx context.Context, tenant uint32, name string) error {
-	_, err := c.group.Propose(ctx, &state.DeleteEventType{Stamp: c.group.stamp(), Store: tenant, Name: name})
+	_, err := c.group.Propose(ctx, &state.DeleteEventType{Stamp: c.group.stamp(), Tenant: tenant, Name: name})
 	return err
 }
 
 // CreateStore creates a tenant.
 func (c *Changes) CreateStore(ctx context.Context, s relay.Tenant) (*relay.Tenant, error) {
-	result, err := c.group.Propose(ctx, &state.PutStore{Store: s})
+	result, err := c.group.Propose(ctx, &state.PutTenant{Tenant: s})
 	if err != nil {
 		return nil, err
 	}
-	return result.Store, nil
+	return result.Tenant, nil
 }
 
 // PutSettings changes a tenant's settings.
 func (c *Changes) PutSettings(ctx context.Context, tenant uint32, s relay.Settings) (*relay.Settings, error) {
-	result, err := c.group.Propose(ctx, &state.PutSettings{Store: tenant, Settings: s})
+	result, err := c.group.Propose(ctx, &state.PutSettings{Tenant: tenant, Settings: s})
 	if err != nil {
 		return nil, err
 	}
-	return result.Store.Settings, nil
+	return result.Tenant.Settings, nil
 }
 
 // CreateKey creates an API key.
@@ -133,7 +133,7 @@ func (c *Changes) ClaimIdempotencyKey(ctx context.Context, a state.IdempotencyRe
 	if err != nil {
 		return nil, err
 	}
-	return result.Answer, nil
+	return result.EarlierClaim, nil
 }
 
 // StoreResponse stores the response under a claimed key, or releases the key.
@@ -168,7 +168,7 @@ func (c *Changes) persist(ctx context.Context, command Command, lost bool) (*sta
 
 // TouchKeys stores when API keys were last used.
 func (c *Changes) TouchKeys(ctx context.Context) error {
-	used := c.group.opt.Directory.PendingLastUsed()
+	used := c.group.opt.KeyStore.PendingLastUsed()
 	if len(used) == 0 {
 		return nil
 	}

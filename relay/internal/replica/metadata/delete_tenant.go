@@ -50,7 +50,7 @@ func (c *Changes) DeleteStore(ctx context.Context, tenant uint32) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.group.Propose(ctx, &state.DeleteStore{Stamp: c.group.stamp(), Store: tenant})
+	_, err = c.group.Propose(ctx, &state.DeleteTenant{Stamp: c.group.stamp(), Tenant: tenant})
 	return err
 }
 

@@ -153,7 +153,7 @@ func (g *Group) loadState() error {
 	if err != nil {
 		return fmt.Errorf("read tenants and keys: %w", err)
 	}
-	g.opt.Directory.Reset(tenants, keys, keyed)
+	g.opt.KeyStore.Reset(tenants, keys, keyed)
 	var types []*relay.EventType
 	if err := state.EventTypes(view, func(t *relay.EventType) { types = append(types, t) }); err != nil {
 		return fmt.Errorf("read event types: %w", err)

@@ -151,11 +151,11 @@ func (l *Lease) requestLease(ctx context.Context, shown uint64) (needs uint64, e
 	if err != nil {
 		return 0, err
 	}
-	answer, err := l.group.Peers.CallLeader(ctx, l.group, to, peer.MethodLease, request)
+	response, err := l.group.Peers.CallLeader(ctx, l.group, to, peer.MethodLease, request)
 	if err != nil {
 		return 0, err
 	}
-	granted, err := peer.ReadJSON[leaseResponse](answer)
+	granted, err := peer.ReadJSON[leaseResponse](response)
 	return granted.RequiredIndex, err
 }
 

@@ -23,17 +23,17 @@ type Options struct {
 	Self relay.Node // this node, as the other nodes see it
 	// Voters are the initial raft voters of all groups (see cluster.Node.ServerID), the same on every founder of the
 	// cluster. It is nil if the groups exist already and will add this node.
-	Voters    []string
-	Founders  map[string]string  // addresses of the founders, by node
-	Registry  *registry.Registry // receives the webhooks and plugins
-	Directory Directory
-	Types     Types
-	Logger    *slog.Logger
-	Clock     *clock.Clock
+	Voters   []string
+	Founders map[string]string  // addresses of the founders, by node
+	Registry *registry.Registry // receives the webhooks and plugins
+	KeyStore KeyStore
+	Types    Types
+	Logger   *slog.Logger
+	Clock    *clock.Clock
 }
 
-// Directory is the in-memory copy of the tenants and API keys. access.KeyStore implements it.
-type Directory interface {
+// KeyStore is the in-memory copy of the tenants and API keys. access.KeyStore implements it.
+type KeyStore interface {
 	Reset(tenants []relay.Tenant, keys []*relay.Key, keyed bool)
 	PutStore(s relay.Tenant)
 	PutKey(k *relay.Key)

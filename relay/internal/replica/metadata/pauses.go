@@ -14,9 +14,9 @@ type pauses struct {
 	changed broadcast
 }
 
-func (pa *pauses) set(p *relay.Pauses) {
-	pa.current.Store(p)
-	pa.changed.notify()
+func (p *pauses) set(current *relay.Pauses) {
+	p.current.Store(current)
+	p.changed.notify()
 }
 
 // Pauses returns the current and past pauses of deliveries.

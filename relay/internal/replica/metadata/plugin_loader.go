@@ -51,7 +51,7 @@ func newPluginLoader(g *Group) *PluginLoader {
 
 // PluginRef returns the reference of a plugin version.
 func PluginRef(p *relay.Plugin) state.PluginRef {
-	return state.PluginRef{Store: p.Store, Name: p.Name, Version: p.Version}
+	return state.PluginRef{Tenant: p.Store, Name: p.Name, Version: p.Version}
 }
 
 // load is also called before a change is proposed, so that applying it takes no time. (A new version has no name before
@@ -64,7 +64,9 @@ func (l *PluginLoader) load(p *relay.Plugin) {
 		return
 	}
 	if err := l.plugins.Prepare(l.group.ctx, p); err != nil && l.group.ctx.Err() == nil {
-		l.group.opt.Logger.Error("failed to prepare a plugin: deliveries that need it fail", "store", l.group.opt.Directory.StoreName(p.Store), "plugin", p.Ref(), "error", err)
+		opt := &l.group.opt
+		opt.Logger.Error("failed to prepare a plugin: deliveries that need it fail",
+			"store", opt.KeyStore.StoreName(p.Store), "plugin", p.Ref(), "error", err)
 	}
 }
 

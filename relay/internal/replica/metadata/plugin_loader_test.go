@@ -40,7 +40,7 @@ func TestPluginIsLoadedBeforeEventsUseIt(t *testing.T) {
 		if err := s.Service.Changes.DeletePlugin(t.Context(), 1, "a", 1); err != nil || q.TakeCalls() != "" {
 			t.Errorf("after a deletion: %v", err)
 		}
-		if _, err := s.Service.Metadata.Propose(t.Context(), &state.CollectGarbage{Plugins: []state.PluginRef{{Store: 1, Name: "a", Version: 1}}}); err != nil || q.TakeCalls() != "forget a@1" {
+		if _, err := s.Service.Metadata.Propose(t.Context(), &state.CollectGarbage{Plugins: []state.PluginRef{{Tenant: 1, Name: "a", Version: 1}}}); err != nil || q.TakeCalls() != "release a@1" {
 			t.Errorf("released: %v", err)
 		}
 	})

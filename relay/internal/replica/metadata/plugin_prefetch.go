@@ -11,7 +11,7 @@ import (
 
 // pendingModule is a module that is about to become a plugin version.
 type pendingModule struct {
-	Store  uint32 `json:"store"`
+	Tenant uint32 `json:"store"`
 	SHA256 string `json:"sha256"`
 }
 
@@ -50,8 +50,8 @@ func (l *PluginLoader) prefetchOnPeers(ctx context.Context, module pendingModule
 func (l *PluginLoader) stillPrefetching(ctx context.Context, node string, request []byte) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*prefetchPoll)
 	defer cancel()
-	answer, err := l.group.Peers.Call(ctx, node, peer.MethodPrefetch, request)
-	return err == nil && string(answer) == "false"
+	response, err := l.group.Peers.Call(ctx, node, peer.MethodPrefetch, request)
+	return err == nil && string(response) == "false"
 }
 
 func (l *PluginLoader) servePrefetch(ctx context.Context, _ string, request []byte) ([]byte, error) {
@@ -92,11 +92,11 @@ func (l *PluginLoader) runPrefetch(module pendingModule, ready chan<- struct{}) 
 	done := func() {}
 	err := l.waitModule(ctx, module.SHA256)
 	if err == nil {
-		done, err = l.plugins.Prefetch(ctx, module.Store, module.SHA256)
+		done, err = l.plugins.Prefetch(ctx, module.Tenant, module.SHA256)
 	}
 	close(ready)
 	if err != nil {
-		l.group.opt.Logger.Warn("failed to prepare a plugin module", "store", l.group.opt.Directory.StoreName(module.Store), "module", module.SHA256, "error", err)
+		l.group.opt.Logger.Warn("failed to prepare a plugin module", "store", l.group.opt.KeyStore.StoreName(module.Tenant), "module", module.SHA256, "error", err)
 	} else {
 		select {
 		case <-time.After(prefetchKept):

@@ -78,20 +78,20 @@ func (c *Changes) DeletePlugin(ctx context.Context, tenant uint32, name string, 
 	if err != nil {
 		return err
 	}
-	_, err = c.group.Propose(ctx, &state.DeletePlugin{Stamp: stamp, Store: tenant, Name: name, Version: version})
+	_, err = c.group.Propose(ctx, &state.DeletePlugin{Stamp: stamp, Tenant: tenant, Name: name, Version: version})
 	return err
 }
 
 // Quarantine stops the deliveries of a webhook because of a plugin version in its chain. It fails with a conflict if
 // the chain does not use that version (any more).
 func (c *Changes) Quarantine(ctx context.Context, tenant uint32, webhookID string, q relay.Quarantine) error {
-	_, err := c.group.Propose(ctx, &state.PutQuarantine{Store: tenant, ID: webhookID, Quarantine: q})
+	_, err := c.group.Propose(ctx, &state.PutQuarantine{Tenant: tenant, ID: webhookID, Quarantine: q})
 	return err
 }
 
 // LiftQuarantine ends the quarantine of a webhook's plugin, whatever its version.
 func (c *Changes) LiftQuarantine(ctx context.Context, tenant uint32, webhookID, name string) (*relay.Webhook, error) {
-	result, err := c.group.Propose(ctx, &state.LiftQuarantine{Store: tenant, ID: webhookID, Name: name})
+	result, err := c.group.Propose(ctx, &state.LiftQuarantine{Tenant: tenant, ID: webhookID, Name: name})
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ const (
 	interval = 5 * time.Second
 )
 
-// Options configure Alerts. All are required except PublicURL.
+// Options configure a Reporter. All are required except PublicURL.
 type Options struct {
 	metadata.Options // those of the metadata group
 	Metadata         *metadata.Group
@@ -44,8 +44,8 @@ type Options struct {
 	PublicURL string // address of the admin UI, or ""
 }
 
-// Alerts publishes system events about outages.
-type Alerts struct {
+// Reporter publishes system events about outages.
+type Reporter struct {
 	Options
 	wake chan struct{}
 
@@ -54,12 +54,12 @@ type Alerts struct {
 
 	// Only the goroutine of Run uses these.
 	begun     map[uint32]int64 // first failure after the last summary
-	published map[uint32]int64 // AlertRow.Until of the last summary that was published
+	published map[uint32]int64 // OutageReport.Until of the last summary that was published
 }
 
-// New returns the alerts of a node.
-func New(opt Options) *Alerts {
-	return &Alerts{
+// New returns the Reporter of a node.
+func New(opt Options) *Reporter {
+	return &Reporter{
 		Options:   opt,
 		wake:      make(chan struct{}, 1),
 		down:      map[uint32]int64{},
@@ -70,15 +70,15 @@ func New(opt Options) *Alerts {
 
 // Down notes that webhook.failing or webhook.disabled was raised for a webhook, so that its recovery is reported too.
 // It doesn't block.
-func (a *Alerts) Down(w *relay.Webhook, since time.Time) {
-	if !systemevent.Wanted(a.Registry, w, recovered) {
+func (r *Reporter) Down(w *relay.Webhook, since time.Time) {
+	if !systemevent.Wanted(r.Registry, w, recovered) {
 		return
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.down[w.Ordinal] = since.UnixMilli()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.down[w.Ordinal] = since.UnixMilli()
 	select {
-	case a.wake <- struct{}{}:
+	case r.wake <- struct{}{}:
 	default:
 	}
 }
@@ -89,68 +89,68 @@ const (
 )
 
 // Run publishes events until ctx ends.
-func (a *Alerts) Run(ctx context.Context) {
+func (r *Reporter) Run(ctx context.Context) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-a.wake:
-			a.recordDown(ctx)
+		case <-r.wake:
+			r.recordDown(ctx)
 		case <-tick.C:
-			a.recordDown(ctx)
-			if !a.Metadata.Leads() {
-				clear(a.begun)
-				clear(a.published)
-			} else if err := a.report(ctx); err != nil && ctx.Err() == nil {
-				a.Logger.Warn("failed to publish system events about failures; trying again", "error", err)
+			r.recordDown(ctx)
+			if !r.Metadata.Leads() {
+				clear(r.begun)
+				clear(r.published)
+			} else if err := r.report(ctx); err != nil && ctx.Err() == nil {
+				r.Logger.Warn("failed to publish system events about failures; trying again", "error", err)
 			}
 		}
 	}
 }
 
 // recordDown records the webhooks that are down. What fails is repeated with the next tick.
-func (a *Alerts) recordDown(ctx context.Context) {
-	a.mu.Lock()
-	all := make(map[uint32]int64, len(a.down))
-	for webhook, since := range a.down {
+func (r *Reporter) recordDown(ctx context.Context) {
+	r.mu.Lock()
+	all := make(map[uint32]int64, len(r.down))
+	for webhook, since := range r.down {
 		all[webhook] = since
 	}
-	a.mu.Unlock()
+	r.mu.Unlock()
 	for webhook, since := range all {
-		if a.put(ctx, &state.PutAlert{Webhook: webhook, DownSince: since}) != nil {
+		if r.put(ctx, &state.PutOutageReport{Webhook: webhook, DownSince: since}) != nil {
 			return
 		}
-		a.mu.Lock()
-		if a.down[webhook] == since {
-			delete(a.down, webhook)
+		r.mu.Lock()
+		if r.down[webhook] == since {
+			delete(r.down, webhook)
 		}
-		a.mu.Unlock()
+		r.mu.Unlock()
 	}
 }
 
-func (a *Alerts) put(ctx context.Context, c *state.PutAlert) error {
+func (r *Reporter) put(ctx context.Context, c *state.PutOutageReport) error {
 	ctx, cancel := context.WithTimeout(ctx, interval)
 	defer cancel()
-	_, err := a.Metadata.Propose(ctx, c)
+	_, err := r.Metadata.Propose(ctx, c)
 	return err
 }
 
 // report publishes what is due.
-func (a *Alerts) report(ctx context.Context) error {
-	if a.Metadata.Format() < state.Format7 {
+func (r *Reporter) report(ctx context.Context) error {
+	if r.Metadata.Format() < state.Format7 {
 		return nil
 	}
-	if err := a.beginSummaries(ctx); err != nil {
+	if err := r.beginSummaries(ctx); err != nil {
 		return err
 	}
-	now := a.Clock.Now()
-	var due []*state.AlertRow
-	unhealthy := a.Unhealthy()
-	err := state.Alerts(a.Metadata.View(), func(row *state.AlertRow) {
-		summary := row.Until > a.published[row.Webhook] && now.Sub(time.UnixMilli(row.Until)) < maxAge
-		w := a.Registry.Webhook(row.Webhook)
+	now := r.Clock.Now()
+	var due []*state.OutageReport
+	unhealthy := r.Unhealthy()
+	err := state.OutageReports(r.Metadata.View(), func(row *state.OutageReport) {
+		summary := row.Until > r.published[row.Webhook] && now.Sub(time.UnixMilli(row.Until)) < maxAge
+		w := r.Registry.Webhook(row.Webhook)
 		if _, sick := unhealthy[row.Webhook]; summary || row.DownSince != 0 && !sick && w != nil && !w.DeliveriesPaused() {
 			due = append(due, row)
 		}
@@ -158,20 +158,20 @@ func (a *Alerts) report(ctx context.Context) error {
 	if err != nil || len(due) == 0 {
 		return err
 	}
-	readers, err := a.Events.ReadLinearizable(ctx)
+	readers, err := r.Events.ReadLinearizable(ctx)
 	if err != nil {
 		return err
 	}
 	for _, row := range due {
-		w := a.Registry.Webhook(row.Webhook)
+		w := r.Registry.Webhook(row.Webhook)
 		if w == nil {
 			continue
 		}
-		if err := a.publishSummary(ctx, w, row, readers); err != nil {
+		if err := r.publishSummary(ctx, w, row, readers); err != nil {
 			return err
 		}
 		if _, sick := unhealthy[row.Webhook]; row.DownSince != 0 && !sick && !w.DeliveriesPaused() {
-			if err := a.publishRecovery(ctx, w, row, readers); err != nil {
+			if err := r.publishRecovery(ctx, w, row, readers); err != nil {
 				return err
 			}
 		}
@@ -180,30 +180,30 @@ func (a *Alerts) report(ctx context.Context) error {
 }
 
 // beginSummaries records the windows that have ended.
-func (a *Alerts) beginSummaries(ctx context.Context) error {
-	now := a.Clock.Now()
-	for webhook, last := range a.Events.LastFailures() {
-		w := a.Registry.Webhook(webhook)
-		if w == nil || now.Sub(time.UnixMilli(last)) > maxAge || !systemevent.Wanted(a.Registry, w, failed) {
+func (r *Reporter) beginSummaries(ctx context.Context) error {
+	now := r.Clock.Now()
+	for webhook, last := range r.Events.LastFailures() {
+		w := r.Registry.Webhook(webhook)
+		if w == nil || now.Sub(time.UnixMilli(last)) > maxAge || !systemevent.Wanted(r.Registry, w, failed) {
 			continue
 		}
-		row, err := state.LoadAlert(a.Metadata.View(), webhook)
+		row, err := state.LoadOutageReport(r.Metadata.View(), webhook)
 		if err != nil {
 			return err
 		}
 		if last <= row.Until {
 			continue
 		}
-		if a.begun[webhook] <= row.Until {
-			a.begun[webhook] = last
+		if r.begun[webhook] <= row.Until {
+			r.begun[webhook] = last
 		}
-		first := a.begun[webhook]
+		first := r.begun[webhook]
 		until := first + window.Milliseconds()
 		if now.Sub(time.UnixMilli(until)) < commitDelay {
 			continue
 		}
 		// Others may have failed shortly before the failure that was seen first.
-		if err := a.put(ctx, &state.PutAlert{Webhook: webhook, From: first - window.Milliseconds(), Until: until}); err != nil {
+		if err := r.put(ctx, &state.PutOutageReport{Webhook: webhook, From: first - window.Milliseconds(), Until: until}); err != nil {
 			return err
 		}
 	}
@@ -211,8 +211,8 @@ func (a *Alerts) beginSummaries(ctx context.Context) error {
 }
 
 // publishSummary publishes the last summary of a webhook, unless this node has done so.
-func (a *Alerts) publishSummary(ctx context.Context, w *relay.Webhook, row *state.AlertRow, readers []state.Reader) error {
-	if row.Until <= a.published[w.Ordinal] {
+func (r *Reporter) publishSummary(ctx context.Context, w *relay.Webhook, row *state.OutageReport, readers []state.Reader) error {
+	if row.Until <= r.published[w.Ordinal] {
 		return nil
 	}
 	s, err := summarize(readers, row)
@@ -220,37 +220,37 @@ func (a *Alerts) publishSummary(ctx context.Context, w *relay.Webhook, row *stat
 		return err
 	}
 	if s.Count > 0 {
-		if a.PublicURL != "" {
-			s.Page = render.PageOf(a.PublicURL, w.ID, true)
+		if r.PublicURL != "" {
+			s.Page = render.PageOf(r.PublicURL, w.ID, true)
 		}
-		if err := a.publish(ctx, systemevent.DeliveriesFailed(a.Registry, w, s, time.UnixMilli(row.Until)), w, row.Until); err != nil {
+		if err := r.publish(ctx, systemevent.DeliveriesFailed(r.Registry, w, s, time.UnixMilli(row.Until)), w, row.Until); err != nil {
 			return err
 		}
 	}
-	a.published[w.Ordinal] = row.Until
+	r.published[w.Ordinal] = row.Until
 	return nil
 }
 
 // publishRecovery publishes that a webhook works again, if an attempt has succeeded.
-func (a *Alerts) publishRecovery(ctx context.Context, w *relay.Webhook, row *state.AlertRow, readers []state.Reader) error {
+func (r *Reporter) publishRecovery(ctx context.Context, w *relay.Webhook, row *state.OutageReport, readers []state.Reader) error {
 	at, err := recoveredAt(readers, row)
 	if at == 0 || err != nil {
 		return err
 	}
 	page := ""
-	if a.PublicURL != "" {
-		page = render.PageOf(a.PublicURL, w.ID, false)
+	if r.PublicURL != "" {
+		page = render.PageOf(r.PublicURL, w.ID, false)
 	}
-	e := systemevent.Recovered(a.Registry, w, time.UnixMilli(row.DownSince), time.UnixMilli(at), page)
-	if err := a.publish(ctx, e, w, row.DownSince); err != nil {
+	e := systemevent.Recovered(r.Registry, w, time.UnixMilli(row.DownSince), time.UnixMilli(at), page)
+	if err := r.publish(ctx, e, w, row.DownSince); err != nil {
 		return err
 	}
-	return a.put(ctx, &state.PutAlert{Webhook: w.Ordinal, Recovered: row.DownSince})
+	return r.put(ctx, &state.PutOutageReport{Webhook: w.Ordinal, Recovered: row.DownSince})
 }
 
 // publish publishes an event about a webhook and a time, unless a previous leader has done so. e is nil if nobody
 // subscribes to the event.
-func (a *Alerts) publish(ctx context.Context, e *relay.Event, w *relay.Webhook, at int64) error {
+func (r *Reporter) publish(ctx context.Context, e *relay.Event, w *relay.Webhook, at int64) error {
 	if e == nil {
 		return nil
 	}
@@ -259,6 +259,6 @@ func (a *Alerts) publish(ctx context.Context, e *relay.Event, w *relay.Webhook, 
 	e.ID = "evt_" + hex.EncodeToString(sum[:16])
 	ctx, cancel := context.WithTimeout(ctx, interval)
 	defer cancel()
-	_, err := a.Publisher.Accept(ctx, []state.NewEvent{{Event: e, Digest: state.Digest(e)}})
+	_, err := r.Publisher.Accept(ctx, []state.NewEvent{{Event: e, Digest: state.Digest(e)}})
 	return err
 }

@@ -46,13 +46,13 @@ func raised(r *replicatest.Cluster, eventType string) (all []map[string]any) {
 	return all
 }
 
-// subscribe creates a webhook for orders, and one for alerts.
+// subscribe creates a webhook for orders, and one for system events.
 func subscribe(r *replicatest.Cluster) *relay.Webhook {
 	r.Helper()
 	orders := r.Put(r.Nodes["n1"], "orders")
 	listener := replicatest.NewWebhook("alerts")
 	listener.Events = []string{"webhook.*"}
-	r.WaitFor("the webhook for alerts is created", func() bool {
+	r.WaitFor("the webhook for system events is created", func() bool {
 		_, err := r.Nodes["n1"].Service.Changes.PutWebhook(r.Context(), listener)
 		return err == nil
 	})
@@ -98,7 +98,7 @@ func TestNextLeaderPublishesWhatIsRecorded(t *testing.T) {
 		time.Sleep(time.Minute)
 		now := time.Now().UnixMilli()
 		leader := r.MetaLeader()
-		if _, err := r.Nodes[leader].Service.Metadata.Propose(r.Context(), &state.PutAlert{Webhook: w.Ordinal, From: now - 120_000, Until: now}); err != nil {
+		if _, err := r.Nodes[leader].Service.Metadata.Propose(r.Context(), &state.PutOutageReport{Webhook: w.Ordinal, From: now - 120_000, Until: now}); err != nil {
 			r.Fatal(err)
 		}
 		r.Kill(leader)

@@ -25,7 +25,7 @@ type cause struct {
 // summarize summarizes the deliveries of a webhook that failed in the window of its last summary, also if they were
 // replayed since. If all of them have succeeded since, there is nothing to report, and the count is 0. Failed system
 // events don't count, because they would cause further ones.
-func summarize(readers []state.Reader, row *state.AlertRow) (*systemevent.Summary, error) {
+func summarize(readers []state.Reader, row *state.OutageReport) (*systemevent.Summary, error) {
 	var s systemevent.Summary
 	open := false
 	first, last := row.Until, int64(0)
@@ -74,7 +74,7 @@ func summarize(readers []state.Reader, row *state.AlertRow) (*systemevent.Summar
 }
 
 // recoveredAt returns when a webhook first succeeded after it went down (unix ms), or 0 if it hasn't.
-func recoveredAt(readers []state.Reader, row *state.AlertRow) (first int64, err error) {
+func recoveredAt(readers []state.Reader, row *state.OutageReport) (first int64, err error) {
 	for _, r := range readers {
 		rows := 0
 		err := state.Attempts(r, row.Webhook, 0, 0, func(a *relay.Attempt) bool {

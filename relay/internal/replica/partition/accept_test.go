@@ -49,11 +49,11 @@ func TestLargeRequestIsSplit(t *testing.T) {
 	group := s.Service.Partitions.Started()[0].Raft()
 	before := group.AppliedIndex()
 	var events []state.NewEvent
-	var hooks []uint32
+	var webhooks []uint32
 	for i := range 100 {
-		e := replicatest.Event(fmt.Sprintf("evt_%d", i), hooks...)
+		e := replicatest.Event(fmt.Sprintf("evt_%d", i), webhooks...)
 		e.Event.Data = bytes.Repeat([]byte{' '}, 20_000)
-		events, hooks = append(events, e), append(hooks, uint32(i+1))
+		events, webhooks = append(events, e), append(webhooks, uint32(i+1))
 	}
 	got, err := s.Enqueue(context.Background(), events)
 	if err != nil || len(got) != len(events) {
@@ -148,16 +148,16 @@ func TestNodeWithAFullDiskTransfersItsLeaderships(t *testing.T) {
 	})
 }
 
-// A tenant whose receivers are down is rejected at its part of the backlog, but others are not. Pending deliveries are
-// counted again after a restart. Dead letters don't count, and finished deliveries make room.
-func TestFullBacklogRejectsOnlyItsTenant(t *testing.T) {
+// A tenant whose receivers are down is rejected at its share of the pending limit, but others are not. Pending
+// deliveries are counted again after a restart. Dead letters don't count, and finished deliveries make room.
+func TestPendingLimitRejectsOnlyItsTenant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		replicatest.DeadEvery.Store(7)
 		defer replicatest.DeadEvery.Store(0)
 		fs := vfs.NewMem()
-		s := replicatest.OpenServiceWith(t, fs, func(o *replica.Options, _ *replica.Consumers) { o.MaxBacklog = 200 })
+		s := replicatest.OpenServiceWith(t, fs, func(o *replica.Options, _ *replica.Consumers) { o.MaxPending = 200 })
 		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
-		hooks := map[uint32]uint32{}
+		webhooks := map[uint32]uint32{}
 		for tenant := uint32(1); tenant <= 2; tenant++ {
 			w := replicatest.NewWebhook(fmt.Sprint(tenant))
 			w.Store = tenant
@@ -165,7 +165,7 @@ func TestFullBacklogRejectsOnlyItsTenant(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			hooks[tenant] = w.Ordinal
+			webhooks[tenant] = w.Ordinal
 		}
 		publish := func(tenant uint32, kind, id string) error {
 			e := replicatest.Event(id)
@@ -190,7 +190,7 @@ func TestFullBacklogRejectsOnlyItsTenant(t *testing.T) {
 			}
 		}
 		s.Close(t)
-		s = replicatest.OpenServiceWith(t, fs, func(o *replica.Options, _ *replica.Consumers) { o.MaxBacklog = 200 })
+		s = replicatest.OpenServiceWith(t, fs, func(o *replica.Options, _ *replica.Consumers) { o.MaxPending = 200 })
 		defer s.Close(t)
 		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
 		if st := s.Service.Partitions.Stats(); st.Backlog != held {
@@ -203,7 +203,7 @@ func TestFullBacklogRejectsOnlyItsTenant(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.Dispatchers[0].Source.RecordOutcome(&relay.Outcome{Sequence: found[0], Webhook: hooks[1], EventType: "order.held", State: relay.Dead, HadRow: true, Attempt: 1})
+		s.Dispatchers[0].Source.RecordOutcome(&relay.Outcome{Sequence: found[0], Webhook: webhooks[1], EventType: "order.held", State: relay.Dead, HadRow: true, Attempt: 1})
 		replicatest.Eventually(t, func() bool { return s.Service.Partitions.Stats().Backlog == held-1 })
 		if err := publish(1, "order.held", "evt_more"); err != nil {
 			t.Errorf("after one delivery was finished: %v", err)
@@ -325,24 +325,24 @@ func BenchmarkAccept(b *testing.B) {
 	}
 }
 
-// BenchmarkBacklogLoad measures what a node does at its start with a million pending deliveries.
-func BenchmarkBacklogLoad(b *testing.B) {
+// BenchmarkLoadDeliveryCounts measures what a node does at its start with a million pending deliveries.
+func BenchmarkLoadDeliveryCounts(b *testing.B) {
 	s := replicatest.OpenService(b, vfs.NewMem())
 	defer s.Close(b)
 	const batch, fanout, rows = 500, 10, 1_000_000
-	var hooks []uint32
+	var webhooks []uint32
 	for i := range fanout {
 		w, err := s.Service.Changes.PutWebhook(b.Context(), &relay.Webhook{ID: fmt.Sprint(i), Store: 1, Name: "n", Events: []string{"*"}})
 		if err != nil {
 			b.Fatal(err)
 		}
-		hooks = append(hooks, w.Ordinal)
+		webhooks = append(webhooks, w.Ordinal)
 	}
 	p := s.Service.Partitions.Started()[0]
 	for n := 0; n < rows/fanout; n += batch {
 		events := make([]state.NewEvent, batch)
 		for i := range events {
-			events[i] = replicatest.Event(fmt.Sprint("evt_", n+i), hooks...)
+			events[i] = replicatest.Event(fmt.Sprint("evt_", n+i), webhooks...)
 			events[i].Event.Type = "order.held"
 		}
 		if _, err := s.Enqueue(b.Context(), events); err != nil {

@@ -35,8 +35,8 @@ func (p *Partition) admit(ctx context.Context, events []state.NewEvent) ([]state
 	for i := range events {
 		deliveries += len(events[i].Event.Targets)
 	}
-	limit := p.opt.Disk.backlogLimit(p.opt.MaxBacklog)
-	if err := p.backlog.checkLimit(first.Store, deliveries, limit, p.opt.Clock.Now()); err != nil {
+	limit := p.opt.Disk.pendingLimit(p.opt.MaxPending)
+	if err := p.deliveries.checkLimit(first.Store, deliveries, limit, p.opt.Clock.Now()); err != nil {
 		return nil, err
 	}
 	return p.Enqueue(ctx, first.Store, events)

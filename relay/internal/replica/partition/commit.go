@@ -18,8 +18,8 @@ type commitFunc func(batch []*publishRequest, count int) ([]state.Accepted, erro
 // commitLoop commits the publishes that were queued since the last log entry, one entry at a time. So a single
 // publisher never waits, and many publishers share each sync and each raft message.
 //
-// Most publishers send their next event when they have the response, just too late for the next entry. So the loop waits
-// for the publishers of the last entry: briefly if commits are very fast, and longer while they are congested.
+// Most publishers send their next event when they have the response, just too late for the next entry. So the loop
+// waits for the publishers of the last entry: briefly if commits are very fast, and longer while they are congested.
 func commitLoop(queue *publishQueue, commit commitFunc, stop <-chan struct{}) {
 	var congestion congestion
 	for {

@@ -21,7 +21,7 @@ func (e *Events) DeliveryCounts(tenant uint32) map[uint32]relay.DeliveryCounts {
 	all := map[uint32]relay.DeliveryCounts{}
 	e.eachPartition(func(p *partitionCounts) {
 		for webhook, n := range p.Webhooks {
-			if store, ok := e.opt.Registry.TenantOf(webhook); ok && store == tenant {
+			if owner, ok := e.opt.Registry.TenantOf(webhook); ok && owner == tenant {
 				sum := all[webhook]
 				all[webhook] = relay.DeliveryCounts{Pending: sum.Pending + n.Pending, Failed: sum.Failed + n.Failed}
 			}
@@ -66,38 +66,38 @@ func (e *Events) eachPartition(fn func(*partitionCounts)) {
 }
 
 func (p *Partition) counts() *partitionCounts {
-	return &partitionCounts{p.Index, p.backlog.byWebhook(), p.backlog.lastFailures()}
+	return &partitionCounts{p.Index, p.deliveries.byWebhook(), p.deliveries.lastFailures()}
 }
 
 // serveDeliveryCounts returns the numbers of deliveries of all partitions that this node leads.
-func (pa *Partitions) serveDeliveryCounts(context.Context, string, []byte) ([]byte, error) {
+func (p *Partitions) serveDeliveryCounts(context.Context, string, []byte) ([]byte, error) {
 	led := []*partitionCounts{}
-	for _, p := range pa.Started() {
-		if p.Leads() {
-			led = append(led, p.counts())
+	for _, partition := range p.Started() {
+		if partition.Leads() {
+			led = append(led, partition.counts())
 		}
 	}
 	return peer.JSON(led, nil)
 }
 
 // lastFailures returns when a delivery of each webhook last failed.
-func (b *backlog) lastFailures() map[uint32]int64 {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return maps.Clone(b.failedAt)
+func (d *deliveryCounter) lastFailures() map[uint32]int64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return maps.Clone(d.failedAt)
 }
 
 // byWebhook returns the numbers of pending and failed deliveries by webhook.
-func (b *backlog) byWebhook() map[uint32]relay.DeliveryCounts {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	all := make(map[uint32]relay.DeliveryCounts, len(b.webhooks)+len(b.failed))
-	for webhook, p := range b.webhooks {
+func (d *deliveryCounter) byWebhook() map[uint32]relay.DeliveryCounts {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	all := make(map[uint32]relay.DeliveryCounts, len(d.webhooks)+len(d.failed))
+	for webhook, p := range d.webhooks {
 		if p.n > 0 {
 			all[webhook] = relay.DeliveryCounts{Pending: int(p.n)}
 		}
 	}
-	for webhook, n := range b.failed {
+	for webhook, n := range d.failed {
 		all[webhook] = relay.DeliveryCounts{Pending: all[webhook].Pending, Failed: n}
 	}
 	return all

@@ -127,8 +127,8 @@ func (d *Disk) CheckFull() error {
 	return nil
 }
 
-// backlogLimit returns how many deliveries may be pending, of at most the given number.
-func (d *Disk) backlogLimit(most int) int {
+// pendingLimit returns how many deliveries may be pending, of at most the given number.
+func (d *Disk) pendingLimit(most int) int {
 	if most == 0 {
 		return math.MaxInt32 // far below an overflow of the sums
 	}

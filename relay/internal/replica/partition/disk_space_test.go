@@ -22,13 +22,13 @@ func TestDiskReserve(t *testing.T) {
 	}
 }
 
-// The backlog limit shrinks to 0 as the disk fills, and then nothing is accepted. This starts at the second check, and
+// The pending limit shrinks to 0 as the disk fills, and then nothing is accepted. This starts at the second check, and
 // ends when there is space again.
-func TestBacklogLimitShrinksAsTheDiskFills(t *testing.T) {
+func TestPendingLimitShrinksAsTheDiskFills(t *testing.T) {
 	const gb = 1 << 30
 	free := uint64(0)
 	d := NewDisk(func() (uint64, uint64, error) { return free, 100 * gb, nil }, slog.New(slog.DiscardHandler))
-	opt := Options{Options: metadata.Options{Registry: registry.New(), Clock: clock.New(nil)}, MaxBacklog: 1000, Disk: d}
+	opt := Options{Options: metadata.Options{Registry: registry.New(), Clock: clock.New(nil)}, MaxPending: 1000, Disk: d}
 	p := &Partition{host: &host{opt: opt, meta: &metadata.Group{Loader: &metadata.PluginLoader{}}}}
 	p.leading.dispatcher = struct{ state.Dispatcher }{}
 	for _, c := range []struct {
@@ -38,11 +38,11 @@ func TestBacklogLimitShrinksAsTheDiskFills(t *testing.T) {
 	}{{50 * gb, 1000, 1000, false, false}, {10 * gb, 1000, 1000, false, false}, {1 * gb, 1000, 0, false, true}, {7.5 * gb, 500, 500, false, true}, {11 * gb, 1000, 1000, false, true}, {13 * gb, 1000, 1000, false, false}} {
 		free = c.free
 		d.check()
-		if got := d.backlogLimit(1000); got != c.first || d.full.Load() != c.firstFull {
+		if got := d.pendingLimit(1000); got != c.first || d.full.Load() != c.firstFull {
 			t.Errorf("at the first check with %d GB free the limit is %d, want %d", free/gb, got, c.first)
 		}
 		d.check()
-		if got := d.backlogLimit(1000); got != c.want || d.low.Load() != c.low {
+		if got := d.pendingLimit(1000); got != c.want || d.low.Load() != c.low {
 			t.Errorf("with %d GB free the limit is %d, want %d", free/gb, got, c.want)
 		}
 		_, err := p.admit(context.Background(), []state.NewEvent{{Event: &relay.Event{Store: 1, ID: "evt_1"}}})

@@ -105,9 +105,9 @@ func (p *Partition) purge(ctx context.Context, request *purgeRequest) error {
 
 // wait waits until entries of outcomes that are being built are applied. Then the attempt details in them are
 // deleted from the state and can be removed from the log.
-func (ou *outcomes) wait() {
-	ou.building.Lock()
-	defer ou.building.Unlock()
+func (o *outcomes) wait() {
+	o.building.Lock()
+	defer o.building.Unlock()
 }
 
 // recentErasures remembers the events that were erased recently. The details of attempts that were in flight at that
@@ -115,7 +115,7 @@ func (ou *outcomes) wait() {
 type recentErasures struct {
 	mu                sync.Mutex
 	current, previous map[uint64]bool
-	since             time.Time // when recent was started
+	since             time.Time // when current was started
 }
 
 // maxAttemptDuration is an upper bound for the duration of an attempt, much longer than the longest timeout.

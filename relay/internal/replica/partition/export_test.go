@@ -22,11 +22,11 @@ func (p *Partition) LimitQueue(bytes int) {
 }
 
 // ForgetLast undoes the opening of the last partition, which must have no replica on this node. It is reopened soon.
-func (pa *Partitions) ForgetLast() {
-	all := pa.All()
+func (p *Partitions) ForgetLast() {
+	all := p.All()
 	all = all[:len(all)-1]
-	pa.all.Store(&all)
+	p.all.Store(&all)
 }
 
 // Unopened returns a partition as it is before its local replica is opened.
-func (pa *Partitions) Unopened(id Identity) *Partition { return pa.newPartition(id) }
+func (p *Partitions) Unopened(id Identity) *Partition { return p.newPartition(id) }

@@ -176,7 +176,7 @@ func TestConcurrentPublishesAcceptAnIDOnce(t *testing.T) {
 				r.Kill(dead)
 			}
 			wg.Wait()
-			// A publish without an answer may have been the first.
+			// A publish without a response may have been the first.
 			if n := fresh.Load(); n > 1 || n == 0 && unknowns.Load() == 0 && dead == "" {
 				r.Errorf("%s was accepted as new %d times", id, n)
 			}

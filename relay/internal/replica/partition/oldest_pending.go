@@ -26,7 +26,7 @@ func (o *oldestPending) searchFrom(sequence uint64) {
 // OldestPending returns when the event of the oldest pending delivery was accepted (unix ms), or 0 if none is pending.
 // Behind very many failed deliveries, it takes several calls to find. Until then they return the previous result.
 func (p *Partition) OldestPending() (at int64, err error) {
-	if p.backlog.total() == 0 {
+	if p.deliveries.total() == 0 {
 		return 0, nil
 	}
 	o := &p.oldest

@@ -215,12 +215,12 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 	w.p.outcomes.erasures.strip(batch)
 	w.sentCursor = w.cursor.Load()
 	c := state.RecordOutcomes{
-		Stamp:    w.p.stamp(),
-		Term:     w.term,
-		Cursor:   w.sentCursor,
-		Outcomes: batch,
-		Notices:  w.p.noticesOf(batch),
-		InRuns:   inRuns,
+		Stamp:        w.p.stamp(),
+		Term:         w.term,
+		Cursor:       w.sentCursor,
+		Outcomes:     batch,
+		SystemEvents: w.p.systemEventsOf(batch),
+		InRuns:       inRuns,
 	}
 	state.Fit(&c, w.p.meta.Format)
 	data := c.Encode()

@@ -24,33 +24,33 @@ type outcomes struct {
 }
 
 // recordAtLeader records outcomes at the partition's leader.
-func (ou *outcomes) recordAtLeader(ctx context.Context, all []*relay.Outcome) error {
-	_, err := peer.AtLeader(ctx, ou.p.peers, ou.p, func() (struct{}, error) { return struct{}{}, ou.recordLocally(ctx, all) },
-		peer.MethodRecord, func() []byte { return ou.p.encodeRequest(all) }, peer.NoResult)
+func (o *outcomes) recordAtLeader(ctx context.Context, all []*relay.Outcome) error {
+	_, err := peer.AtLeader(ctx, o.p.peers, o.p, func() (struct{}, error) { return struct{}{}, o.recordLocally(ctx, all) },
+		peer.MethodRecord, func() []byte { return o.p.encodeRequest(all) }, peer.NoResult)
 	return err
 }
 
-func (ou *outcomes) recordLocally(ctx context.Context, all []*relay.Outcome) error {
-	ou.building.Lock()
-	defer ou.building.Unlock()
-	ou.erasures.strip(all)
-	now := ou.p.stamp()
-	for _, o := range all {
-		ou.correctRetryTime(o, now)
+func (o *outcomes) recordLocally(ctx context.Context, all []*relay.Outcome) error {
+	o.building.Lock()
+	defer o.building.Unlock()
+	o.erasures.strip(all)
+	now := o.p.stamp()
+	for _, outcome := range all {
+		o.correctRetryTime(outcome, now)
 	}
-	c := state.RecordOutcomes{Stamp: now, Term: ou.p.leading.term.Load(), Outcomes: all, Notices: ou.p.noticesOf(all)}
+	c := state.RecordOutcomes{Stamp: now, Term: o.p.leading.term.Load(), Outcomes: all, SystemEvents: o.p.systemEventsOf(all)}
 	if c.Term == 0 {
 		return peer.ErrNoLeader
 	}
-	_, err := ou.p.Propose(ctx, c.Encode())
+	_, err := o.p.Propose(ctx, c.Encode())
 	return err
 }
 
 // correctRetryTime corrects the retry time of an attempt that began before the partition's time was set back, because
 // its dispatcher used the old time.
-func (ou *outcomes) correctRetryTime(o *relay.Outcome, now int64) {
-	if by := ou.correctedBy.Load(); by > 0 && o.NextAt > now+by {
-		o.NextAt -= by
+func (o *outcomes) correctRetryTime(outcome *relay.Outcome, now int64) {
+	if by := o.correctedBy.Load(); by > 0 && outcome.NextAt > now+by {
+		outcome.NextAt -= by
 	}
 }
 
@@ -71,22 +71,23 @@ func (w *outcomeWriter) RecordLateOutcome(o *relay.Outcome) {
 }
 
 // sendLate records outcomes at the leader. During an election it keeps trying.
-func (ou *outcomes) sendLate(batch []*relay.Outcome) {
-	ctx, cancel := context.WithTimeout(ou.p.ctx, recordTime)
+func (o *outcomes) sendLate(batch []*relay.Outcome) {
+	ctx, cancel := context.WithTimeout(o.p.ctx, recordTime)
 	defer cancel()
 	for len(batch) > 0 {
-		err := ou.recordAtLeader(ctx, batch)
+		err := o.recordAtLeader(ctx, batch)
 		if err == nil {
 			return
 		}
 		if e, ok := relay.AsError(err); ok && e.Code == relay.CodeOutcomeUnknown {
 			// Repeating an outcome that is not final would count the attempt twice.
-			batch = slices.DeleteFunc(batch, func(o *relay.Outcome) bool { return !o.State.Terminal() })
+			batch = slices.DeleteFunc(batch, func(outcome *relay.Outcome) bool { return !outcome.State.Terminal() })
 		}
 		select {
 		case <-time.After(peer.LeaderRetry):
 		case <-ctx.Done():
-			ou.p.opt.Logger.Warn("failed to record the outcomes of attempts: these deliveries will be repeated", "partition", ou.p.ID, "attempts", len(batch), "error", err)
+			o.p.opt.Logger.Warn("failed to record the outcomes of attempts: these deliveries will be repeated",
+				"partition", o.p.ID, "attempts", len(batch), "error", err)
 			return
 		}
 	}

@@ -54,10 +54,10 @@ type Partition struct {
 	queue       *publishQueue // admitted events until they are committed; nil: no local replica
 	resultChans sync.Pool     // of chan publishResult, empty
 
-	leading  leading
-	outcomes outcomes
-	backlog  backlog
-	oldest   oldestPending
+	leading    leading
+	outcomes   outcomes
+	deliveries deliveryCounter
+	oldest     oldestPending
 
 	stopping sync.Once
 	stop     chan struct{}
@@ -65,12 +65,12 @@ type Partition struct {
 }
 
 // newPartition returns a partition without a local replica.
-func (pa *Partitions) newPartition(id Identity) *Partition {
-	p := &Partition{Identity: id, host: &pa.host, partitions: pa, stop: make(chan struct{})}
-	p.sharedCalls = newSharedCalls(p.callLeader)
-	p.leading = leading{p: p, mu: peer.NewMutex()}
-	p.outcomes = outcomes{p: p, building: peer.NewMutex(), sending: peer.NewMutex()}
-	return p
+func (p *Partitions) newPartition(id Identity) *Partition {
+	partition := &Partition{Identity: id, host: &p.host, partitions: p, stop: make(chan struct{})}
+	partition.sharedCalls = newSharedCalls(partition.callLeader)
+	partition.leading = leading{p: partition, mu: peer.NewMutex()}
+	partition.outcomes = outcomes{p: partition, building: peer.NewMutex(), sending: peer.NewMutex()}
+	return partition
 }
 
 // start opens the local replica. It can lead only after watch.
@@ -118,7 +118,7 @@ func (p *Partition) load() error {
 	}
 	p.closed.Store(closed != nil)
 	p.oldest.searchFrom(0)
-	return p.backlog.load(p.group.View(), p.opt.Registry, p.opt.Clock.Now())
+	return p.deliveries.load(p.group.View(), p.opt.Registry, p.opt.Clock.Now())
 }
 
 func (p *Partition) close() {
@@ -140,7 +140,7 @@ func (p *Partition) IsClosed() bool { return p.closed.Load() }
 
 // Load returns the number of pending deliveries, and how many events and outcomes there were recently.
 func (p *Partition) Load() (pending int, recent uint64) {
-	return p.backlog.total(), p.backlog.recentActivity(p.opt.Clock.Now())
+	return p.deliveries.total(), p.deliveries.recentActivity(p.opt.Clock.Now())
 }
 
 // isDropped reports whether the partition was removed from the placement, because it had no data left.
@@ -269,7 +269,7 @@ func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
 	}
 	m.opt.Consumer.OnApplied()
 	for _, r := range results {
-		m.backlog.applied(r.(*state.Result), m.opt.Registry, m.opt.Clock.Now())
+		m.deliveries.applied(r.(*state.Result), m.opt.Registry, m.opt.Clock.Now())
 	}
 	if dispatcher := m.leading.dispatcher; dispatcher != nil {
 		for _, r := range results {

@@ -25,14 +25,14 @@ import (
 // FirstGroup is the raft group of the first partition.
 const FirstGroup = metadata.GroupID + 1
 
-// Options configure Partitions. All are required except MaxBacklog and Committed.
+// Options configure Partitions. All are required except MaxPending and Committed.
 type Options struct {
 	metadata.Options // those of the metadata group
 	Metadata         *metadata.Group
 	Disk             *Disk
 	Consumer         Consumer
 	Retention        func() time.Duration // may change at any time
-	MaxBacklog       int                  // pending deliveries of a partition, over all tenants; 0: no limit
+	MaxPending       int                  // pending deliveries of a partition, over all tenants; 0: no limit
 	// Committed is called after each commit of published events, with the time that it took; nil: nothing is.
 	Committed func(took time.Duration)
 }
@@ -51,7 +51,7 @@ func (h *host) stamp() int64 { return h.opt.Clock.Now().UnixMilli() }
 type Partitions struct {
 	host
 	// all are ordered by index, without gaps. It is nil until the metadata group has caught up. Only Open and then the
-	// loop that calls Sync, Add and Release store it.
+	// loop that calls Sync store it.
 	all         atomic.Pointer[[]*Partition]
 	searchSlots chan struct{} // limits the text searches that run at the same time
 	wg          sync.WaitGroup
@@ -66,34 +66,34 @@ func New(ctx context.Context, opt Options) *Partitions {
 }
 
 // Open opens the partitions of a placement and lets their replicas on this node lead.
-func (pa *Partitions) Open(placed *relay.Placement) error {
+func (p *Partitions) Open(placed *relay.Placement) error {
 	all := make([]*Partition, len(placed.Partitions))
 	for i := range all {
-		p, err := pa.open(placed, i)
+		partition, err := p.open(placed, i)
 		if err != nil {
 			closeAll(all[:i])
 			return err
 		}
-		all[i] = p
+		all[i] = partition
 	}
-	if err := pa.removeLeftovers(all[0].ID); err != nil {
+	if err := p.removeLeftovers(all[0].ID); err != nil {
 		closeAll(all)
 		return err
 	}
-	pa.meta.Loader.Start()
-	pa.all.Store(&all)
-	for _, p := range all {
-		p.watch()
+	p.meta.Loader.Start()
+	p.all.Store(&all)
+	for _, partition := range all {
+		partition.watch()
 	}
-	pa.wg.Go(pa.pollRemote)
-	pa.wg.Go(pa.refreshLeaderHints)
+	p.wg.Go(p.pollRemote)
+	p.wg.Go(p.refreshLeaderHints)
 	return nil
 }
 
 // Close stops the dispatchers and all proposals. The context must have ended.
-func (pa *Partitions) Close() {
-	pa.wg.Wait()
-	closeAll(pa.All())
+func (p *Partitions) Close() {
+	p.wg.Wait()
+	closeAll(p.All())
 }
 
 func closeAll(all []*Partition) {
@@ -103,8 +103,8 @@ func closeAll(all []*Partition) {
 }
 
 // All returns all partitions of the placement, including those that are not active yet.
-func (pa *Partitions) All() []*Partition {
-	if all := pa.all.Load(); all != nil {
+func (p *Partitions) All() []*Partition {
+	if all := p.all.Load(); all != nil {
 		return *all
 	}
 	return nil
@@ -112,12 +112,12 @@ func (pa *Partitions) All() []*Partition {
 
 // Started returns the partitions of all sets that have been active, oldest first. It is empty until they are open on
 // this node.
-func (pa *Partitions) Started() []*Partition {
-	all := pa.All()
+func (p *Partitions) Started() []*Partition {
+	all := p.All()
 	if len(all) == 0 {
 		return nil
 	}
-	set := pa.meta.Members.Placement().PartitionSet
+	set := p.meta.Members.Placement().PartitionSet
 	for all[len(all)-1].Set > set && len(all) > 1 {
 		all = all[:len(all)-1]
 	}
@@ -125,9 +125,9 @@ func (pa *Partitions) Started() []*Partition {
 }
 
 // InSet returns the partitions of a set, or nil if they are not open on this node yet.
-func (pa *Partitions) InSet(set uint32) []*Partition {
-	all := pa.All()
-	from := slices.IndexFunc(all, func(p *Partition) bool { return p.Set == set })
+func (p *Partitions) InSet(set uint32) []*Partition {
+	all := p.All()
+	from := slices.IndexFunc(all, func(partition *Partition) bool { return partition.Set == set })
 	if from < 0 || len(all)-from < all[from].setSize {
 		return nil
 	}
@@ -135,16 +135,16 @@ func (pa *Partitions) InSet(set uint32) []*Partition {
 }
 
 // Active returns the partitions that accept events now.
-func (pa *Partitions) Active() []*Partition {
-	if placed := pa.meta.Members.Placement(); placed != nil {
-		return pa.InSet(placed.PartitionSet)
+func (p *Partitions) Active() []*Partition {
+	if placed := p.meta.Members.Placement(); placed != nil {
+		return p.InSet(placed.PartitionSet)
 	}
 	return nil
 }
 
 // At returns the partition with an index, or nil if it is dropped or not open on this node.
-func (pa *Partitions) At(index int) *Partition {
-	all := pa.All()
+func (p *Partitions) At(index int) *Partition {
+	all := p.All()
 	if len(all) == 0 || index < all[0].Index || index >= all[0].Index+len(all) {
 		return nil
 	}
@@ -152,8 +152,8 @@ func (pa *Partitions) At(index int) *Partition {
 }
 
 // Complete returns all partitions, or nil while a placed partition is not open on this node yet.
-func (pa *Partitions) Complete() []*Partition {
-	all, placed := pa.All(), pa.meta.Members.Placement()
+func (p *Partitions) Complete() []*Partition {
+	all, placed := p.All(), p.meta.Members.Placement()
 	if len(all) == 0 || all[len(all)-1].Index+1 < placed.DroppedCount+len(placed.Partitions) {
 		return nil
 	}
@@ -167,10 +167,10 @@ func predecessors(p *Partition) []*Partition {
 }
 
 // waitSet waits until a set is active or closed, and returns its partitions. It returns nil if that takes too long.
-func (pa *Partitions) waitSet(ctx context.Context, set uint32) (partitions []*Partition) {
-	if pa.PollUntil(ctx, func() bool {
-		partitions = pa.InSet(set)
-		return partitions != nil && pa.meta.Members.Placement().PartitionSet >= set
+func (p *Partitions) waitSet(ctx context.Context, set uint32) (partitions []*Partition) {
+	if p.PollUntil(ctx, func() bool {
+		partitions = p.InSet(set)
+		return partitions != nil && p.meta.Members.Placement().PartitionSet >= set
 	}) {
 		return partitions
 	}
@@ -179,16 +179,16 @@ func (pa *Partitions) waitSet(ctx context.Context, set uint32) (partitions []*Pa
 
 // waitActive returns the partitions that accept events now, and waits for them if necessary. Right after a switch to a
 // new set this node may still be opening them, especially if it has no replica of any.
-func (pa *Partitions) waitActive(ctx context.Context) []*Partition {
-	if pa.All() == nil {
+func (p *Partitions) waitActive(ctx context.Context) []*Partition {
+	if p.All() == nil {
 		return nil
 	}
-	return pa.waitSet(ctx, pa.meta.Members.Placement().PartitionSet)
+	return p.waitSet(ctx, p.meta.Members.Placement().PartitionSet)
 }
 
 // PollUntil waits until done returns true, for at most peer.LeaderWait.
-func (pa *Partitions) PollUntil(ctx context.Context, done func() bool) bool {
-	for deadline := time.Now().Add(peer.LeaderWait); pa.ctx.Err() == nil; {
+func (p *Partitions) PollUntil(ctx context.Context, done func() bool) bool {
+	for deadline := time.Now().Add(peer.LeaderWait); p.ctx.Err() == nil; {
 		if done() {
 			return true
 		}
@@ -199,19 +199,19 @@ func (pa *Partitions) PollUntil(ctx context.Context, done func() bool) bool {
 		case <-time.After(peer.LeaderRetry):
 		case <-ctx.Done():
 			return false
-		case <-pa.ctx.Done():
+		case <-p.ctx.Done():
 		}
 	}
 	return false // the node is stopping and must read nothing more
 }
 
 // LatestEvent returns the time of the latest event in the replicas of this node, in unix ms.
-func (pa *Partitions) LatestEvent() (latest int64, err error) {
-	for _, p := range pa.Started() {
-		if p.group == nil {
+func (p *Partitions) LatestEvent() (latest int64, err error) {
+	for _, partition := range p.Started() {
+		if partition.group == nil {
 			continue
 		}
-		status, err := state.LoadStatus(p.group.View())
+		status, err := state.LoadStatus(partition.group.View())
 		if err != nil {
 			return 0, err
 		}
@@ -222,7 +222,7 @@ func (pa *Partitions) LatestEvent() (latest int64, err error) {
 
 // KeptSince returns the time, in unix ms, before which events are past their retention. Pauses do not count towards it.
 // ok is false while nothing may be deleted by age.
-func (pa *Partitions) KeptSince() (at int64, ok bool) {
-	now, ok := pa.opt.Clock.Expiry()
-	return pa.meta.Pauses().Back(now, pa.opt.Retention()).UnixMilli(), ok
+func (p *Partitions) KeptSince() (at int64, ok bool) {
+	now, ok := p.opt.Clock.Expiry()
+	return p.meta.Pauses().Back(now, p.opt.Retention()).UnixMilli(), ok
 }

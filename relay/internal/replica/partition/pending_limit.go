@@ -9,10 +9,10 @@ import (
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-// backlog counts the pending deliveries of a partition, and the failed ones. A tenant may have as many pending ones as
-// are still free below the limit, as in the publish queue. So if the receivers of one tenant are down, only its own
-// events are rejected.
-type backlog struct {
+// deliveryCounter counts the pending deliveries of a partition, and the failed ones. A tenant may have as many pending
+// ones as are still free below the limit, as in the publish queue. So if the receivers of one tenant are down, only its
+// own events are rejected.
+type deliveryCounter struct {
 	mu       sync.Mutex
 	all      pendingCounter
 	webhooks map[uint32]webhookPending // by webhook
@@ -39,18 +39,18 @@ func (p *pendingCounter) add(n int, now time.Time) {
 	p.n += n
 }
 
-func (p *pendingCounter) settled(now time.Time) {
+func (p *pendingCounter) finish(now time.Time) {
 	p.n--
 	p.rate.observe(1, now)
 }
 
-// maxBacklogRetryAfter is the largest Retry-After of a full backlog, in seconds, because nobody knows when unavailable
-// receivers come back.
-const maxBacklogRetryAfter = 600
+// maxPendingRetryAfter is the largest Retry-After of a tenant with too many pending deliveries, in seconds. Nobody
+// knows when unavailable receivers come back.
+const maxPendingRetryAfter = 600
 
-// load counts the pending deliveries in the state. No entry is applied in the meantime. A million rows take 0.3 s (go
-// test -run '^$' -bench BacklogLoad ./relay/internal/replica/partition).
-func (b *backlog) load(r state.Reader, webhooks *registry.Registry, now time.Time) error {
+// load counts the pending deliveries in the state. No entry is applied in the meantime. A million rows take 0.3 s
+// (BenchmarkLoadDeliveryCounts).
+func (d *deliveryCounter) load(r state.Reader, webhooks *registry.Registry, now time.Time) error {
 	pending, failed, err := state.CountByWebhook(r)
 	if err != nil {
 		return err
@@ -65,108 +65,108 @@ func (b *backlog) load(r state.Reader, webhooks *registry.Registry, now time.Tim
 			failedAt[webhook] = last.FailedAt
 		}
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.all, b.webhooks, b.tenants = pendingCounter{}, map[uint32]webhookPending{}, map[uint32]*pendingCounter{}
-	b.failed, b.failedAt = make(map[uint32]int, len(failed)), failedAt
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.all, d.webhooks, d.tenants = pendingCounter{}, map[uint32]webhookPending{}, map[uint32]*pendingCounter{}
+	d.failed, d.failedAt = make(map[uint32]int, len(failed)), failedAt
 	for webhook, n := range failed {
-		b.failed[webhook] = int(n)
+		d.failed[webhook] = int(n)
 	}
 	for webhook, n := range pending {
 		if w := webhooks.Webhook(webhook); w != nil {
 			// The deliveries of deleted webhooks are about to be cancelled, so they are not counted.
-			b.add(w.Store, webhook, n, now)
+			d.add(w.Store, webhook, n, now)
 		}
 	}
 	return nil
 }
 
 // applied adds the effects of a log entry.
-func (b *backlog) applied(r *state.Result, webhooks *registry.Registry, now time.Time) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.activity.add(len(r.Events)+len(r.Outcomes), now)
+func (d *deliveryCounter) applied(r *state.Result, webhooks *registry.Registry, now time.Time) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.activity.add(len(r.Events)+len(r.Outcomes), now)
 	for _, e := range r.Events {
 		for _, t := range e.Targets {
-			b.add(e.Store, t.Webhook, 1, now)
+			d.add(e.Store, t.Webhook, 1, now)
 		}
 	}
 	if r.Replayed > 0 { // replay commands create timers for their deliveries only
 		for _, t := range r.Timers {
 			if w := webhooks.Webhook(t.Webhook); w != nil {
-				b.add(w.Store, t.Webhook, 1, now)
+				d.add(w.Store, t.Webhook, 1, now)
 			}
 		}
 	}
 	for _, o := range r.Outcomes {
 		if o.State.Terminal() && !o.Test {
-			b.settled(o.Webhook, now)
+			d.finish(o.Webhook, now)
 		}
 		if o.State == relay.Dead && !o.Test && !relay.Reserved(o.EventType) {
-			b.failedAt[o.Webhook] = r.Time
+			d.failedAt[o.Webhook] = r.Time
 		}
 	}
 	for webhook, n := range r.Failed {
-		if b.failed[webhook] += n; b.failed[webhook] == 0 {
-			delete(b.failed, webhook)
+		if d.failed[webhook] += n; d.failed[webhook] == 0 {
+			delete(d.failed, webhook)
 		}
 	}
 }
 
-func (b *backlog) add(tenant, webhook, n uint32, now time.Time) {
-	s := b.tenants[tenant]
+func (d *deliveryCounter) add(tenant, webhook, n uint32, now time.Time) {
+	s := d.tenants[tenant]
 	if s == nil {
 		s = &pendingCounter{}
-		b.tenants[tenant] = s
+		d.tenants[tenant] = s
 	}
 	s.add(int(n), now)
-	b.all.add(int(n), now)
-	b.webhooks[webhook] = webhookPending{tenant, b.webhooks[webhook].n + n}
+	d.all.add(int(n), now)
+	d.webhooks[webhook] = webhookPending{tenant, d.webhooks[webhook].n + n}
 }
 
-func (b *backlog) settled(webhook uint32, now time.Time) {
-	o := b.webhooks[webhook]
+func (d *deliveryCounter) finish(webhook uint32, now time.Time) {
+	o := d.webhooks[webhook]
 	if o.n == 0 {
 		return // the webhook was deleted before load
 	}
-	b.tenants[o.tenant].settled(now)
-	b.all.settled(now)
+	d.tenants[o.tenant].finish(now)
+	d.all.finish(now)
 	if o.n--; o.n == 0 {
-		delete(b.webhooks, webhook)
+		delete(d.webhooks, webhook)
 		return
 	}
-	b.webhooks[webhook] = o
+	d.webhooks[webhook] = o
 }
 
-func (b *backlog) total() int {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.all.n
+func (d *deliveryCounter) total() int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.all.n
 }
 
-func (b *backlog) recentActivity(now time.Time) uint64 {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return uint64(b.activity.count(now))
+func (d *deliveryCounter) recentActivity(now time.Time) uint64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return uint64(d.activity.count(now))
 }
 
 // checkLimit returns an error if a tenant's events, which go to n webhooks in total, exceed the limit. If nothing is
 // pending, they are accepted however many there are, because waiting would not help.
-func (b *backlog) checkLimit(tenant uint32, n, limit int, now time.Time) *relay.Error {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	s := b.tenants[tenant]
+func (d *deliveryCounter) checkLimit(tenant uint32, n, limit int, now time.Time) *relay.Error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	s := d.tenants[tenant]
 	if s == nil || s.n == 0 {
-		s = &pendingCounter{rate: b.all.rate} // the tenant waits for the deliveries of others
+		s = &pendingCounter{rate: d.all.rate} // the tenant waits for the deliveries of others
 	}
-	over := s.n + n - (limit - b.all.n - n)
-	if n == 0 || over <= 0 || b.all.n == 0 && limit > 0 {
+	over := s.n + n - (limit - d.all.n - n)
+	if n == 0 || over <= 0 || d.all.n == 0 && limit > 0 {
 		return nil
 	}
-	b.rejected++
+	d.rejected++
 	return &relay.Error{
 		Code:       relay.CodeOverloaded,
 		Message:    "this store has too many pending deliveries; check its webhooks for failing receivers",
-		RetryAfter: s.rate.secondsUntil(over, now, maxBacklogRetryAfter),
+		RetryAfter: s.rate.secondsUntil(over, now, maxPendingRetryAfter),
 	}
 }

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// The Retry-After of a full backlog matches the speed of the tenant's receivers or, if the tenant has nothing pending,
-// that of the others.
-func TestBacklogRetryAfterMatchesItsSpeed(t *testing.T) {
+// The Retry-After at the pending limit matches the speed of the tenant's receivers or, if the tenant has nothing
+// pending, that of the others.
+func TestPendingLimitRetryAfterMatchesItsSpeed(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	b := backlog{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
+	b := deliveryCounter{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
 	b.add(1, 1, 1000, now)
 	for range 100 { // 10 per second
 		now = now.Add(100 * time.Millisecond)
-		b.settled(1, now)
+		b.finish(1, now)
 	}
 	for _, c := range []struct {
 		tenant   uint32
@@ -29,18 +29,18 @@ func TestBacklogRetryAfterMatchesItsSpeed(t *testing.T) {
 		}
 	}
 	now = now.Add(24 * time.Hour)
-	if err := b.checkLimit(1, 1, 0, now); err.RetryAfter != maxBacklogRetryAfter {
+	if err := b.checkLimit(1, 1, 0, now); err.RetryAfter != maxPendingRetryAfter {
 		t.Errorf("while nothing is delivered, Retry-After is %d s", err.RetryAfter)
 	}
 }
 
 // The counters of deleted webhooks are removed.
-func TestBacklogDropsDeletedWebhooks(t *testing.T) {
-	b := backlog{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
+func TestPendingLimitDropsDeletedWebhooks(t *testing.T) {
+	b := deliveryCounter{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
 	now := time.Now()
 	for webhook := range uint32(1000) {
 		b.add(1, webhook+1, 1, now)
-		b.settled(webhook+1, now)
+		b.finish(webhook+1, now)
 	}
 	if len(b.webhooks) > 0 {
 		t.Errorf("%d webhooks without pending deliveries are left", len(b.webhooks))
@@ -48,8 +48,8 @@ func TestBacklogDropsDeletedWebhooks(t *testing.T) {
 }
 
 // A request with many deliveries is accepted if nothing is pending.
-func TestEmptyBacklogAcceptsALargeRequest(t *testing.T) {
-	b := backlog{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
+func TestEmptyPendingLimitAcceptsALargeRequest(t *testing.T) {
+	b := deliveryCounter{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
 	now := time.Unix(1_800_000_000, 0)
 	if err := b.checkLimit(1, 600, 1000, now); err != nil {
 		t.Errorf("600 of 1000, and nothing is pending: %v", err)

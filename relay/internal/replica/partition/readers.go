@@ -51,20 +51,20 @@ type remote struct {
 }
 
 func (r remote) Get(key []byte) (value []byte, ok bool, err error) {
-	answer, err := r.request(peer.MethodGet, localReader.serveGet, key)
-	if err != nil || len(answer) == 0 {
+	response, err := r.request(peer.MethodGet, localReader.serveGet, key)
+	if err != nil || len(response) == 0 {
 		return nil, false, err
 	}
-	return answer[1:], true, nil
+	return response[1:], true, nil
 }
 
 func (r remote) Scan(lower, upper []byte, reverse bool, fn func(key, value []byte) bool) error {
 	for size := firstScanBytes; ; size = min(4*size, maxScanBytes) {
-		answer, err := r.request(peer.MethodScan, localReader.serveScan, appendScan(nil, lower, upper, reverse, size))
+		response, err := r.request(peer.MethodScan, localReader.serveScan, appendScan(nil, lower, upper, reverse, size))
 		if err != nil {
 			return err
 		}
-		rows := codec.NewReader(answer)
+		rows := codec.NewReader(response)
 		more := rows.Byte() != 0
 		var last []byte
 		for len(rows.Rest()) > 0 {
@@ -177,14 +177,14 @@ func (l localReader) scan(request []byte) ([]byte, error) {
 	if args.Malformed() {
 		return nil, errors.New("the scan request cannot be decoded")
 	}
-	answer := []byte{0}
+	response := []byte{0}
 	err := l.Scan(lower, upper, reverse, func(key, value []byte) bool {
-		if len(answer) > 1 && len(answer)+len(key)+len(value) > size {
-			answer[0] = 1
+		if len(response) > 1 && len(response)+len(key)+len(value) > size {
+			response[0] = 1
 			return false
 		}
-		answer = appendBytes(appendBytes(answer, append([]byte{}, key...)), append([]byte{}, value...))
+		response = appendBytes(appendBytes(response, append([]byte{}, key...)), append([]byte{}, value...))
 		return true
 	})
-	return answer, err
+	return response, err
 }

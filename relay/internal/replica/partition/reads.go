@@ -35,7 +35,7 @@ func (e *Events) ReadLinearizable(ctx context.Context) ([]state.Reader, error) {
 	return readers, err
 }
 
-// ReadBestEffort is like ReadLinearizable, for callers that prefer a partial answer to none. If a partition has no
+// ReadBestEffort is like ReadLinearizable, for callers that prefer a partial result to none. If a partition has no
 // leader, its reader shows the state of one of its replicas. The reader is nil if none answers.
 func (e *Events) ReadBestEffort(ctx context.Context) ([]state.Reader, []relay.Warning, error) {
 	for e.partitions.waitActive(ctx) != nil {
@@ -205,14 +205,14 @@ func warningsOf(found []partitionRead) (warnings []relay.Warning) {
 
 // ReadLocal returns readers of all partitions that ever accepted events, by index. They read the local replica without
 // a barrier, or the leader if there is no local replica.
-func (pa *Partitions) ReadLocal() []state.Reader {
-	all := pa.Started()
+func (p *Partitions) ReadLocal() []state.Reader {
+	all := p.Started()
 	if len(all) == 0 {
 		return nil
 	}
 	readers := make([]state.Reader, len(all))
-	for i, p := range all {
-		readers[i] = p.Reader()
+	for i, partition := range all {
+		readers[i] = partition.Reader()
 	}
 	return withDropped(all, readers)
 }

@@ -139,7 +139,7 @@ func search(r *replicatest.Cluster, n *partition.Events, id string) (partition i
 	return partition, warnings, err
 }
 
-// A read without an answer changes nothing, so it is repeated.
+// A read without a response changes nothing, so it is repeated.
 func TestFailedReadIsRepeated(t *testing.T) {
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		away := r.NodeWithoutReplica()

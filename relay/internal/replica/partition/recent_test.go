@@ -35,21 +35,21 @@ func TestIDsAreUniquePerTenant(t *testing.T) {
 		for _, n := range events {
 			offered += n.Event.ID + "/" + n.Event.OrderingKey + " "
 		}
-		answers := make([]state.Accepted, len(events))
-		for i := range answers {
-			answers[i].Sequence = uint64(i) + 7
+		results := make([]state.Accepted, len(events))
+		for i := range results {
+			results[i].Sequence = uint64(i) + 7
 		}
 		var partial *relay.PartialError
 		if errors.As(down, &partial) {
 			for i, err := range partial.Errs {
 				if err != nil {
-					answers[i] = state.Accepted{}
+					results[i] = state.Accepted{}
 				}
 			}
 		} else if down != nil {
 			return nil, down
 		}
-		return answers, down
+		return results, down
 	}
 	generated := keyed(1, "z", "k")
 	generated.GeneratedID = true
@@ -76,11 +76,11 @@ func TestIDsAreUniquePerTenant(t *testing.T) {
 		{"past the retention", []state.NewEvent{keyed(1, "a", "l")}, nil, time.Hour, "a/l ", "-"},
 	} {
 		now, down, offered = now.Add(c.after), c.down, ""
-		answers, err := r.withoutReusedIDs(c.events, accept)
+		results, err := r.withoutReusedIDs(c.events, accept)
 		var partial *relay.PartialError
 		errors.As(err, &partial)
 		got := ""
-		for i, a := range answers {
+		for i, a := range results {
 			switch {
 			case a.Conflict && a.Known():
 				got += "C"
@@ -120,9 +120,9 @@ func TestConflictDoesNotClaimTheID(t *testing.T) {
 		{"the follower", atFollower, "k2", true},
 		{"the follower", atFollower, "k1", false},
 	} {
-		answers, err := c.accept([]state.NewEvent{keyed(1, "x", c.key)})
-		if err != nil || answers[0].Conflict != c.conflict {
-			t.Errorf("x/%s at %s: %+v, %v", c.key, c.at, answers, err)
+		results, err := c.accept([]state.NewEvent{keyed(1, "x", c.key)})
+		if err != nil || results[0].Conflict != c.conflict {
+			t.Errorf("x/%s at %s: %+v, %v", c.key, c.at, results, err)
 		}
 	}
 }
@@ -131,14 +131,14 @@ func TestConflictDoesNotClaimTheID(t *testing.T) {
 func BenchmarkRecentIDs(b *testing.B) {
 	r := publisherAt(nil)
 	for _, n := range []int{1, 100} {
-		events, answers := make([]state.NewEvent, n), make([]state.Accepted, n)
+		events, results := make([]state.NewEvent, n), make([]state.Accepted, n)
 		for i := range events {
-			events[i], answers[i].Sequence = keyed(1, fmt.Sprint("order-created-", i), fmt.Sprint("ord_", i)), 1
+			events[i], results[i].Sequence = keyed(1, fmt.Sprint("order-created-", i), fmt.Sprint("ord_", i)), 1
 		}
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				if _, err := r.withoutReusedIDs(events, func([]state.NewEvent) ([]state.Accepted, error) { return answers, nil }); err != nil {
+				if _, err := r.withoutReusedIDs(events, func([]state.NewEvent) ([]state.Accepted, error) { return results, nil }); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -14,36 +14,36 @@ type Stats struct {
 }
 
 // Stats returns the current values.
-func (pa *Partitions) Stats() Stats {
-	all := Stats{RefusedDisk: pa.opt.Disk.rejected.Load()}
+func (p *Partitions) Stats() Stats {
+	all := Stats{RefusedDisk: p.opt.Disk.rejected.Load()}
 	var err error
-	if all.Disk, err = pa.opt.Disk.Space(); err != nil {
-		pa.opt.Logger.Warn("failed to measure free disk space", "error", err)
+	if all.Disk, err = p.opt.Disk.Space(); err != nil {
+		p.opt.Logger.Warn("failed to measure free disk space", "error", err)
 	}
-	all.ActivePartitions = len(pa.Active())
-	all.Closed = len(pa.Started()) - all.ActivePartitions
-	for _, p := range pa.Started() {
-		if p.group == nil {
+	all.ActivePartitions = len(p.Active())
+	all.Closed = len(p.Started()) - all.ActivePartitions
+	for _, partition := range p.Started() {
+		if partition.group == nil {
 			continue
 		}
-		p.queue.mu.Lock()
-		all.QueueBytes += p.queue.requests.TotalSize()
-		all.QueueTenants += p.queue.requests.Tenants()
-		all.RefusedQueue += p.queue.rejected
-		p.queue.mu.Unlock()
-		if p.Leads() {
-			all.Backlog += p.backlog.total() // each partition is counted once, by its leader
-			at, err := p.OldestPending()
+		partition.queue.mu.Lock()
+		all.QueueBytes += partition.queue.requests.TotalSize()
+		all.QueueTenants += partition.queue.requests.Tenants()
+		all.RefusedQueue += partition.queue.rejected
+		partition.queue.mu.Unlock()
+		if partition.Leads() {
+			all.Backlog += partition.deliveries.total() // each partition is counted once, by its leader
+			at, err := partition.OldestPending()
 			if err != nil {
-				pa.opt.Logger.Warn("failed to find the oldest pending delivery", "partition", p.ID, "error", err)
+				p.opt.Logger.Warn("failed to find the oldest pending delivery", "partition", partition.ID, "error", err)
 			}
 			if at != 0 && (all.OldestPending == 0 || at < all.OldestPending) {
 				all.OldestPending = at
 			}
 		}
-		p.backlog.mu.Lock()
-		all.RefusedBacklog += p.backlog.rejected
-		p.backlog.mu.Unlock()
+		partition.deliveries.mu.Lock()
+		all.RefusedBacklog += partition.deliveries.rejected
+		partition.deliveries.mu.Unlock()
 	}
 	return all
 }

@@ -38,12 +38,12 @@ func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event)
 	return nil
 }
 
-// noticesOf returns the system events that outcomes raise.
-func (p *Partition) noticesOf(outcomes []*relay.Outcome) (notices []state.Notice) {
+// systemEventsOf returns the system events that outcomes raise.
+func (p *Partition) systemEventsOf(outcomes []*relay.Outcome) (events []state.SystemEvent) {
 	for i, o := range outcomes {
 		for _, e := range o.SystemEvents {
-			notices = append(notices, state.Notice{Outcome: i, NewEvent: p.newEvent(e)})
+			events = append(events, state.SystemEvent{Outcome: i, NewEvent: p.newEvent(e)})
 		}
 	}
-	return notices
+	return events
 }

@@ -87,11 +87,11 @@ func (r remote) FindText(q *state.Search, before uint64) (*state.TextMatches, er
 	part.Budget = min(part.Budget, remoteBudget)
 	ctx, cancel := context.WithTimeout(r.p.ctx, peer.ReadTimeout)
 	defer cancel()
-	answer, err := r.p.peers.Call(ctx, node, peer.MethodFindText, r.p.encodeRequest(textRequest{part, before, r.node != ""}))
+	response, err := r.p.peers.Call(ctx, node, peer.MethodFindText, r.p.encodeRequest(textRequest{part, before, r.node != ""}))
 	if err != nil {
 		return nil, nil
 	}
-	return peer.ReadJSON[state.TextMatches](answer)
+	return peer.ReadJSON[state.TextMatches](response)
 }
 
 func (l localReader) serveFindText(ctx context.Context, request []byte) ([]byte, error) {

@@ -19,14 +19,14 @@ type Worst struct {
 
 // Worst returns up to n webhooks and tenants of each kind, from the partitions that this node leads. tenant selects a
 // single one; 0 means all.
-func (pa *Partitions) Worst(tenant uint32, n int) Worst {
+func (p *Partitions) Worst(tenant uint32, n int) Worst {
 	pending, failed, tenants := map[uint32]int{}, map[uint32]int{}, map[uint32]int{}
-	for _, p := range pa.Started() {
-		if !p.Leads() {
+	for _, partition := range p.Started() {
+		if !partition.Leads() {
 			continue
 		}
-		for webhook, count := range p.backlog.byWebhook() {
-			owner, ok := pa.opt.Registry.TenantOf(webhook)
+		for webhook, count := range partition.deliveries.byWebhook() {
+			owner, ok := p.opt.Registry.TenantOf(webhook)
 			if !ok || tenant != 0 && tenant != owner {
 				continue
 			}

@@ -39,11 +39,11 @@ func (c *Cache[T]) Get() []*T {
 	var wg sync.WaitGroup
 	for _, node := range c.transport.members.OtherNodes() {
 		wg.Go(func() {
-			answer, err := c.transport.Call(ctx, node, c.method, nil)
+			response, err := c.transport.Call(ctx, node, c.method, nil)
 			if err != nil {
 				return
 			}
-			if v, err := ReadJSON[T](answer); err == nil {
+			if v, err := ReadJSON[T](response); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				c.replies = append(c.replies, v)

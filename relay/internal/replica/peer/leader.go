@@ -42,9 +42,9 @@ func AtLeader[T any](
 			if body == nil {
 				body = request()
 			}
-			var answer []byte
-			if answer, err = t.CallLeader(ctx, g, to, method, body); err == nil {
-				if v, err = read(answer); err != nil {
+			var response []byte
+			if response, err = t.CallLeader(ctx, g, to, method, body); err == nil {
+				if v, err = read(response); err != nil {
 					return v, fmt.Errorf("read the answer of node %s: %w", to, err)
 				}
 			}

@@ -16,9 +16,9 @@ import (
 
 // The first byte of a response.
 const (
-	answerDone      byte = iota // the method's response follows
-	answerRefused               // a relay.Error follows, as JSON
-	answerNotLeader             // nothing was done
+	responseDone      byte = iota // the method's response follows
+	responseRefused               // a relay.Error follows, as JSON
+	responseNotLeader             // nothing was done
 )
 
 // Transport sends requests to other nodes and serves theirs.
@@ -50,15 +50,15 @@ func (t *Transport) Handle(method uint8, do func(ctx context.Context, from strin
 		if from == t.self || !t.members.IsMember(from) {
 			return nil, fmt.Errorf("node %s is not a member of this cluster", from)
 		}
-		answer, err := do(ctx, from, request)
+		response, err := do(ctx, from, request)
 		switch e, ok := relay.AsError(err); {
 		case err == nil:
-			return append([]byte{answerDone}, answer...), nil
+			return append([]byte{responseDone}, response...), nil
 		case errors.Is(err, ErrNoLeader):
-			return []byte{answerNotLeader}, nil
+			return []byte{responseNotLeader}, nil
 		case ok:
 			b, err := json.Marshal(e)
-			return append([]byte{answerRefused}, b...), err
+			return append([]byte{responseRefused}, b...), err
 		}
 		t.logger.Error("failed to answer another node", "node", from, "method", method, "error", err)
 		return nil, err
@@ -70,21 +70,21 @@ var readOnlyMethods = []uint8{MethodReadIndex, MethodMetaReadIndex, MethodGet, M
 
 // Call sends a request to another node. The error is a *relay.Error, and ErrNoLeader if nothing was done.
 func (t *Transport) Call(ctx context.Context, to string, method uint8, request []byte) ([]byte, error) {
-	answer, err := t.node.Call(ctx, to, method, request)
+	response, err := t.node.Call(ctx, to, method, request)
 	switch {
 	case errors.Is(err, cluster.ErrNotSent), err != nil && slices.Contains(readOnlyMethods, method):
 		return nil, ErrNoLeader
-	case err != nil || len(answer) == 0:
+	case err != nil || len(response) == 0:
 		return nil, ErrOutcomeUnknown()
-	case answer[0] == answerDone:
-		return answer[1:], nil
-	case answer[0] == answerNotLeader:
+	case response[0] == responseDone:
+		return response[1:], nil
+	case response[0] == responseNotLeader:
 		return nil, ErrNoLeader
-	case answer[0] != answerRefused:
+	case response[0] != responseRefused:
 		return nil, ErrOutcomeUnknown()
 	}
 	refused := &relay.Error{}
-	if err := json.Unmarshal(answer[1:], refused); err != nil {
+	if err := json.Unmarshal(response[1:], refused); err != nil {
 		return nil, ErrOutcomeUnknown()
 	}
 	return nil, refused

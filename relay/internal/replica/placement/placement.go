@@ -1,5 +1,5 @@
 // Package placement decides which nodes hold which partitions, which node leads each, and which nodes vote in the
-// metadata group. Its functions are pure: the same nodes and placement always give the same answer.
+// metadata group. Its functions are pure: the same nodes and placement always give the same result.
 //
 // It guarantees:
 //

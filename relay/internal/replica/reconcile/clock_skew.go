@@ -64,7 +64,8 @@ func (c *clockOffsets) check(nodes []relay.NodeStatus, logger *slog.Logger) {
 			off[id]++
 		}
 		if off[id] == 2 && c.wrongChecks[id] < 2 {
-			logger.Warn("a node's clock is off: set it by NTP, or receivers refuse its signatures", "node", id, "ahead_of_others", n.ClockOffset.Round(time.Millisecond))
+			logger.Warn("a node's clock is off: set it by NTP, or receivers refuse its signatures",
+				"node", id, "ahead_of_others", n.ClockOffset.Round(time.Millisecond))
 		}
 	}
 	c.ahead, c.wrongChecks = by, off

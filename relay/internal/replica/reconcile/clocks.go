@@ -45,7 +45,7 @@ func (c *Clocks) watch() {
 			return
 		}
 		if c.Clock.Tick() || n%compareEvery == 0 {
-			_ = c.compare(c.ctx) // without answers the clock counts as disputed
+			_ = c.compare(c.ctx) // without responses the clock counts as disputed
 		}
 		if now := c.Clock.State(); now != was {
 			was = now
@@ -59,12 +59,14 @@ func (c *Clocks) logClockState(now clock.State) {
 	machine, log := c.Clock, c.Logger
 	switch now {
 	case clock.Off:
-		log.Warn("this machine's clock is wrong: this node uses the cluster's time and hands over its partitions. Set the clock by NTP", "clock", machine.Machine().UTC(), "time", machine.Now().UTC())
+		log.Warn("this machine's clock is wrong: this node uses the cluster's time and hands over its partitions. "+
+			"Set the clock by NTP", "clock", machine.Machine().UTC(), "time", machine.Now().UTC())
 		wake(c.changed)
 	case clock.Disputed:
 		log.Warn("no majority of the nodes has the same time: nothing is deleted by age until one has. Set their clocks by NTP")
 	case clock.Unconfirmed:
-		log.Warn("the clock has jumped ahead: nothing is deleted by the new time for a day. If the time is right, run edgerelay cluster confirm-clock", "by", machine.Unconfirmed().Round(time.Second))
+		log.Warn("the clock has jumped ahead: nothing is deleted by the new time for a day. "+
+			"If the time is right, run edgerelay cluster confirm-clock", "by", machine.Unconfirmed().Round(time.Second))
 	case clock.Agreed:
 		log.Info("this machine's clock agrees with the other nodes")
 	}
@@ -85,7 +87,7 @@ func (c *Clocks) compare(ctx context.Context) error {
 	defer cancel()
 	var mu sync.Mutex
 	var others []time.Duration
-	answered := 1
+	responded := 1
 	var wg sync.WaitGroup
 	for _, id := range nodes {
 		if id == c.Self.ID {
@@ -100,13 +102,13 @@ func (c *Clocks) compare(ctx context.Context) error {
 			theirs := clockOffset(s.Now, c.Clock.Now(), time.Since(asked))
 			mu.Lock()
 			defer mu.Unlock()
-			if answered++; theirs != nil {
+			if responded++; theirs != nil {
 				others = append(others, *theirs)
 			}
 		})
 	}
 	wg.Wait()
-	if answered <= len(nodes)/2 && c.Clock.State() == clock.Starting {
+	if responded <= len(nodes)/2 && c.Clock.State() == clock.Starting {
 		return errors.New("the time of a majority of the nodes is not known yet")
 	}
 	c.Clock.Compare(others, len(nodes))

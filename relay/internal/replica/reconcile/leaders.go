@@ -114,8 +114,8 @@ func isCandidate(g *cluster.Group, node string) bool {
 	return false
 }
 
-// AnnounceStop makes this node report that it is not ready, although it still serves. From then on, it transfers what it
-// leads to other nodes, and they transfer nothing to it.
+// AnnounceStop makes this node report that it is not ready, although it still serves. From then on, it transfers what
+// it leads to other nodes, and they transfer nothing to it.
 func (l *Leaders) AnnounceStop() { l.status.stopping.Store(true) }
 
 // TransferAll transfers everything that this node leads, before a planned stop.

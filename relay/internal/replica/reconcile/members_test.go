@@ -212,8 +212,8 @@ func TestLaggingMemberDoesNotReportANewNodeAsRemoved(t *testing.T) {
 		r.Net.Isolate(lags, replicatest.NodeNames...)
 		n := r.AddNode("n4")
 		ask := func() (bool, error) {
-			_, answer, err := n.Node.CallAt(r.Context(), lags, peer.MethodIsMember, []byte(n.Node.ServerID()))
-			return string(answer) == "true", err
+			_, response, err := n.Node.CallAt(r.Context(), lags, peer.MethodIsMember, []byte(n.Node.ServerID()))
+			return string(response) == "true", err
 		}
 		if belongs, err := ask(); err == nil {
 			r.Errorf("%s is isolated, but answers %v", lags, belongs)

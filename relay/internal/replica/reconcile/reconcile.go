@@ -31,8 +31,8 @@ type Reconciler struct {
 	unreachableSince map[string]time.Time
 	// readIndexes has the read index at the previous membership step of each partition that needs another one.
 	readIndexes map[cluster.GroupID]uint64
-	// tooFewSince is since when that many nodes have had too few partitions.
-	tooFewSince struct {
+	// shortage records the node count and the time when partitions became too few.
+	shortage struct {
 		nodes int
 		since time.Time
 	}

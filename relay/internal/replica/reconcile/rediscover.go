@@ -68,8 +68,8 @@ func (r *Reconciler) wasRemoved() bool {
 	var wg sync.WaitGroup
 	for _, address := range slices.Compact(addresses) {
 		wg.Go(func() {
-			_, answer, err := r.Node.CallAt(ctx, address, peer.MethodIsMember, []byte(r.Self.RaftServerID))
-			if err == nil && string(answer) == "false" {
+			_, response, err := r.Node.CallAt(ctx, address, peer.MethodIsMember, []byte(r.Self.RaftServerID))
+			if err == nil && string(response) == "false" {
 				removed.Store(true)
 			}
 		})

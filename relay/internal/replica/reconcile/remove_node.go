@@ -112,9 +112,11 @@ func refuseRemoval(placed *relay.Placement, id string, up map[string]bool, rest,
 	case force:
 		return ""
 	case rest < placement.Replicas:
-		return fmt.Sprintf("only %d nodes would remain, but each event needs %d replicas; add a node first, or remove this one with force", rest, placement.Replicas)
+		return fmt.Sprintf("only %d nodes would remain, but each event needs %d replicas; "+
+			"add a node first, or remove this one with force", rest, placement.Replicas)
 	case ready < placement.Replicas:
-		return fmt.Sprintf("only %d of the other nodes are ready, but each event needs %d replicas; wait for them, or remove this node with force", ready, placement.Replicas)
+		return fmt.Sprintf("only %d of the other nodes are ready, but each event needs %d replicas; "+
+			"wait for them, or remove this node with force", ready, placement.Replicas)
 	}
 	return ""
 }

@@ -93,8 +93,9 @@ func (c *Cluster) placeNextSet(ctx context.Context, nodes []relay.NodeStatus, pl
 	}
 	if ready < min(remaining, placement.Replicas) {
 		return &relay.Error{
-			Code:    relay.CodeConflict,
-			Message: fmt.Sprintf("only %d of %d nodes are ready, but each event needs %d replicas; wait for the other nodes, or remove them", ready, remaining, min(remaining, placement.Replicas)),
+			Code: relay.CodeConflict,
+			Message: fmt.Sprintf("only %d of %d nodes are ready, but each event needs %d replicas; "+
+				"wait for the other nodes, or remove them", ready, remaining, min(remaining, placement.Replicas)),
 		}
 	}
 	if len(placed.Partitions)+n > maxAllPartitions {
@@ -177,16 +178,16 @@ func (r *Reconciler) autoRepartition(ctx context.Context, nodes []relay.NodeStat
 	nextIsPlaced := len(placed.Partitions) > placed.StartedCount()
 	enough := current*10 >= n*minPerTenNodes || current >= wanted
 	if r.AutoRepartitionAfter == 0 || !joined || !complete || nextIsPlaced || enough {
-		r.tooFewSince.nodes = 0
+		r.shortage.nodes = 0
 		return nil
 	}
-	if r.tooFewSince.nodes != n { // more nodes may be joining
-		r.tooFewSince.nodes, r.tooFewSince.since = n, time.Now()
+	if r.shortage.nodes != n { // more nodes may be joining
+		r.shortage.nodes, r.shortage.since = n, time.Now()
 	}
-	if time.Since(r.tooFewSince.since) < r.AutoRepartitionAfter || r.Metadata.Format() < state.FormatPartitionSets {
+	if time.Since(r.shortage.since) < r.AutoRepartitionAfter || r.Metadata.Format() < state.FormatPartitionSets {
 		return nil
 	}
-	r.tooFewSince.nodes = 0
+	r.shortage.nodes = 0
 	return r.placeNextSet(ctx, nodes, placed, wanted)
 }
 

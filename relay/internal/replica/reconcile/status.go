@@ -43,10 +43,10 @@ func (s *Status) ClusterStatus(ctx context.Context) ([]relay.NodeStatus, *relay.
 		all[i].Node, all[i].ConnectionError = *n, peers[n.ID].Error
 		wg.Go(func() {
 			asked := time.Now()
-			if answer := s.askStatus(ctx, n.ID); answer != nil {
-				all[i] = *answer
+			if response := s.askStatus(ctx, n.ID); response != nil {
+				all[i] = *response
 				all[i].Node.Leaving = n.Leaving
-				all[i].ClockOffset = clockOffset(answer.Now, s.Clock.Now(), time.Since(asked))
+				all[i].ClockOffset = clockOffset(response.Now, s.Clock.Now(), time.Since(asked))
 			}
 		})
 	}
@@ -60,11 +60,11 @@ func (s *Status) askStatus(ctx context.Context, node string) *relay.NodeStatus {
 	if node == s.Self.ID {
 		return s.status()
 	}
-	answer, err := s.Metadata.Peers.Call(ctx, node, peer.MethodStatus, nil)
+	response, err := s.Metadata.Peers.Call(ctx, node, peer.MethodStatus, nil)
 	if err != nil {
 		return nil
 	}
-	theirs, err := peer.ReadJSON[relay.NodeStatus](answer)
+	theirs, err := peer.ReadJSON[relay.NodeStatus](response)
 	if err != nil {
 		return nil
 	}

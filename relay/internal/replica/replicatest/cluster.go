@@ -137,8 +137,17 @@ func (c *Cluster) Open(name string) {
 	}
 	n.Host, n.Dead, n.Instance = c.Net.Host(name), false, &Instance{Registry: registry.New(), Attach: c.attach, SecretFile: secrets}
 	var err error
-	if n.Node, err = cluster.Open(cluster.Options{Dir: "data", FS: n.FS, NodeID: name, Merge: state.MergeCounters, Listener: n.Host.Listen(name + c.AddressSuffix), Advertise: name + c.AddressSuffix, Dial: n.Host.Dial,
-		Fatal: func(err error) { c.Logf("%s: fatal: %v", name, err) }}); err != nil {
+	n.Node, err = cluster.Open(cluster.Options{
+		Dir:       "data",
+		FS:        n.FS,
+		NodeID:    name,
+		Merge:     state.MergeCounters,
+		Listener:  n.Host.Listen(name + c.AddressSuffix),
+		Advertise: name + c.AddressSuffix,
+		Dial:      n.Host.Dial,
+		Fatal:     func(err error) { c.Logf("%s: fatal: %v", name, err) },
+	})
+	if err != nil {
 		c.Fatal(err)
 	}
 	if err := n.Node.SetCluster("test"); err != nil {

@@ -15,13 +15,13 @@ var DeadEvery atomic.Uint64
 // Dispatcher is a dispatcher whose attempts succeed immediately. It checks that it gets each event once and in
 // order.
 type Dispatcher struct {
-	Source state.LeaderPartition
-	term   uint64
-	queue  chan *relay.Event
-	last   uint64
-	fault  atomic.Pointer[string]
-	wg     sync.WaitGroup
-	ended  atomic.Bool
+	Source    state.LeaderPartition
+	term      uint64
+	queue     chan *relay.Event
+	last      uint64
+	violation atomic.Pointer[string]
+	wg        sync.WaitGroup
+	ended     atomic.Bool
 
 	HasPredecessors bool // there were older partition sets when it started
 
@@ -36,7 +36,16 @@ func newDispatcher(src state.LeaderPartition, term uint64) *Dispatcher {
 	if err != nil {
 		panic(err)
 	}
-	s := &Dispatcher{Source: src, term: term, queue: make(chan *relay.Event, 1<<16), last: status.Sequence, open: map[uint64]int{}, cursor: status.Cursor, newest: status.Sequence, HasPredecessors: src.HasPredecessors()}
+	s := &Dispatcher{
+		Source:          src,
+		term:            term,
+		queue:           make(chan *relay.Event, 1<<16),
+		last:            status.Sequence,
+		open:            map[uint64]int{},
+		cursor:          status.Cursor,
+		newest:          status.Sequence,
+		HasPredecessors: src.HasPredecessors(),
+	}
 	events, open, err := state.ReadUnfinished(src.Reader(), status.Cursor, 1<<20)
 	if err != nil {
 		panic(err)
@@ -58,7 +67,7 @@ func (d *Dispatcher) Applied(r *state.Result) {
 	for _, e := range r.Events {
 		if e.Sequence != d.last+1 {
 			m := fmt.Sprintf("event %d follows %d", e.Sequence, d.last)
-			d.fault.Store(&m)
+			d.violation.Store(&m)
 		}
 		d.last, d.newest = e.Sequence, e.Sequence
 		d.open[e.Sequence] = len(e.Targets)
@@ -89,7 +98,16 @@ func (d *Dispatcher) run() {
 				d.Source.RecordOutcome(&relay.Outcome{Sequence: e.Sequence, Webhook: t.Webhook, EventType: e.Type, AcceptedAt: e.AcceptedAt, State: relay.Backlog})
 				continue
 			}
-			o := &relay.Outcome{Sequence: e.Sequence, Webhook: t.Webhook, EventType: e.Type, AcceptedAt: e.AcceptedAt, State: relay.Succeeded, Attempt: 1, StatusCode: 200, StartedAt: e.AcceptedAt}
+			o := &relay.Outcome{
+				Sequence:   e.Sequence,
+				Webhook:    t.Webhook,
+				EventType:  e.Type,
+				AcceptedAt: e.AcceptedAt,
+				State:      relay.Succeeded,
+				Attempt:    1,
+				StatusCode: 200,
+				StartedAt:  e.AcceptedAt,
+			}
 			if n := DeadEvery.Load(); n > 0 && e.Sequence%n == 0 {
 				o.State, o.StatusCode = relay.Dead, 500
 			}

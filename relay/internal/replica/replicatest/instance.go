@@ -83,7 +83,7 @@ func (i *Instance) Open(t testing.TB, change func(*replica.Options, *replica.Con
 		Registry:  i.Registry,
 		Keyring:   i.SecretFile.open(t),
 		SaveKeys:  i.SecretFile.save,
-		Directory: access.NewKeyStore(),
+		KeyStore:  access.NewKeyStore(),
 		Types:     catalogue.New(),
 		Retention: func() time.Duration { return time.Hour },
 		Logger:    slog.New(slog.DiscardHandler),
@@ -101,8 +101,8 @@ func (i *Instance) Open(t testing.TB, change func(*replica.Options, *replica.Con
 	}
 }
 
-// Enqueue commits a tenant's events with the Targets that they have, whichever webhooks subscribe to them. This node must
-// lead their partition, which is that of the first event.
+// Enqueue commits a tenant's events with the Targets that they have, whichever webhooks subscribe to them. This node
+// must lead their partition, which is that of the first event.
 func (i *Instance) Enqueue(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
 	active, first := i.Service.Partitions.Active(), events[0].Event
 	if len(active) == 0 {
@@ -194,7 +194,7 @@ func (i *Instance) Close(t testing.TB) {
 func (i *Instance) checkDispatchers(t testing.TB) {
 	t.Helper()
 	for _, d := range i.Dispatchers {
-		if m := d.fault.Load(); m != nil {
+		if m := d.violation.Load(); m != nil {
 			t.Errorf("term %d: %s", d.term, *m)
 		}
 	}
@@ -217,7 +217,10 @@ func Eventually(t testing.TB, done func() bool) {
 // Event returns a new event of tenant 1 with the given targets. Enqueue keeps them. Publisher.Accept replaces them with
 // the webhooks that subscribe to the event.
 func Event(id string, targets ...uint32) state.NewEvent {
-	n := state.NewEvent{Event: &relay.Event{Store: 1, ID: id, Type: "order.created", CreatedAt: 1, Data: []byte(`{"n":1}`)}, Digest: [16]byte(sha256.New().Sum(nil)[:16])}
+	n := state.NewEvent{
+		Event:  &relay.Event{Store: 1, ID: id, Type: "order.created", CreatedAt: 1, Data: []byte(`{"n":1}`)},
+		Digest: [16]byte(sha256.New().Sum(nil)[:16]),
+	}
 	for _, w := range targets {
 		n.Event.Targets = append(n.Event.Targets, relay.Target{Webhook: w, Revision: 1})
 	}

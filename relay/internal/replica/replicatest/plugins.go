@@ -26,70 +26,70 @@ type Plugins struct {
 }
 
 // Stats implements metadata.Plugins.
-func (pl *Plugins) Stats() []relay.PluginStats {
-	pl.mu.Lock()
-	defer pl.mu.Unlock()
-	return pl.Calls
+func (p *Plugins) Stats() []relay.PluginStats {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.Calls
 }
 
 // Prepare implements metadata.Plugins.
-func (pl *Plugins) Prepare(ctx context.Context, p *relay.Plugin) error {
-	pl.addWaiting(1)
-	defer pl.addWaiting(-1)
+func (p *Plugins) Prepare(ctx context.Context, plugin *relay.Plugin) error {
+	p.addWaiting(1)
+	defer p.addWaiting(-1)
 	select {
-	case <-pl.Blocked:
+	case <-p.Blocked:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	pl.note("prepare " + p.Ref())
-	if pl.Check != nil {
-		pl.Check(p)
+	p.note("prepare " + plugin.Ref())
+	if p.Check != nil {
+		p.Check(plugin)
 	}
-	if p.Ref() == pl.Bad {
+	if plugin.Ref() == p.Bad {
 		return errors.New("it cannot be compiled")
 	}
 	return nil
 }
 
 // Prefetch implements metadata.Plugins.
-func (pl *Plugins) Prefetch(ctx context.Context, tenant uint32, sha string) (done func(), err error) {
+func (p *Plugins) Prefetch(ctx context.Context, tenant uint32, sha string) (done func(), err error) {
 	select {
-	case <-pl.Blocked:
+	case <-p.Blocked:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	pl.note("expect")
-	return func() { pl.note("done") }, nil
+	p.note("expect")
+	return func() { p.note("done") }, nil
 }
 
 // Release implements metadata.Plugins.
-func (pl *Plugins) Release(p *relay.Plugin) { pl.note("forget " + p.Ref()) }
+func (p *Plugins) Release(plugin *relay.Plugin) { p.note("release " + plugin.Ref()) }
 
-func (pl *Plugins) addWaiting(n int) {
-	pl.mu.Lock()
-	defer pl.mu.Unlock()
-	pl.waiting += n
+func (p *Plugins) addWaiting(n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.waiting += n
 }
 
 // Preparing returns how many calls of Prepare are in progress.
-func (pl *Plugins) Preparing() int {
-	pl.mu.Lock()
-	defer pl.mu.Unlock()
-	return pl.waiting
+func (p *Plugins) Preparing() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.waiting
 }
 
-func (pl *Plugins) note(what string) {
-	pl.mu.Lock()
-	defer pl.mu.Unlock()
-	pl.said = append(pl.said, what)
+func (p *Plugins) note(what string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.said = append(p.said, what)
 }
 
 // TakeCalls returns the calls since the last TakeCalls.
-func (pl *Plugins) TakeCalls() string {
-	pl.mu.Lock()
-	defer pl.mu.Unlock()
-	all := strings.Join(pl.said, ", ")
-	pl.said = nil
+func (p *Plugins) TakeCalls() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	all := strings.Join(p.said, ", ")
+	p.said = nil
 	return all
 }
 

@@ -31,7 +31,7 @@ func (k *Keeper) enforceSizeLimit(ctx context.Context, p *partition.Partition) e
 	if err != nil {
 		return err
 	}
-	if err := p.Raft().Compact(ctx, keyRange(state.EvidenceSpan(0, s.DetailsFrom))); err != nil {
+	if err := p.Raft().Compact(ctx, keyRange(state.DetailsSpan(0, s.DetailsFrom))); err != nil {
 		return err
 	}
 	if err := p.Raft().Compact(ctx, keyRange(state.BodySpan(0, s.BodiesEvictedThrough))); err != nil {
@@ -52,12 +52,12 @@ func (k *Keeper) evict(ctx context.Context, p *partition.Partition, wanted int64
 		return err
 	}
 	c := state.Evict{Stamp: k.stamp()}
-	evidence, err := diskUsage(p, keyRange(state.EvidenceSpan(s.DetailsFrom, s.LastAttempt)))
+	details, err := diskUsage(p, keyRange(state.DetailsSpan(s.DetailsFrom, s.LastAttempt)))
 	if err != nil {
 		return err
 	}
-	c.Evidence = s.DetailsFrom + proportion(s.LastAttempt+1-s.DetailsFrom, wanted, evidence)
-	wanted -= evidence
+	c.Details = s.DetailsFrom + proportion(s.LastAttempt+1-s.DetailsFrom, wanted, details)
+	wanted -= details
 	if from := max(s.BodiesEvictedThrough, s.ExpiredThrough); wanted > 0 && from < s.Cursor {
 		bodies, err := diskUsage(p, keyRange(state.BodySpan(from+1, s.Cursor)))
 		if err != nil {

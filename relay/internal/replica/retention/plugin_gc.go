@@ -40,7 +40,7 @@ func (k *Keeper) collectGarbage(ctx context.Context) error {
 			if p.Plugin != nil {
 				c.Plugins = append(c.Plugins, metadata.PluginRef(p.Plugin))
 			} else {
-				c.Floors = append(c.Floors, state.ChainRef{Webhook: p.FirstKeptChain.Webhook, Revision: p.FirstKeptChain.Revision})
+				c.OldestChains = append(c.OldestChains, state.ChainRef{Webhook: p.FirstKeptChain.Webhook, Revision: p.FirstKeptChain.Revision})
 			}
 		}
 		if _, err := k.Metadata.Propose(ctx, c); err != nil {

@@ -149,7 +149,7 @@ func (k *Keeper) expire(ctx context.Context, p *partition.Partition, status stat
 			Floor:        min(from+expireChunk-1, floor),
 			FailedBefore: at,
 			Day:          day,
-			Evidence:     number,
+			Details:      number,
 		}
 		if err := k.proposeExpiry(ctx, p, &c); err != nil {
 			return err

@@ -10,33 +10,33 @@ import (
 func TestSystemEventsAreAcceptedWithTheirOutcome(t *testing.T) {
 	r := newRig(t)
 	a := r.accept(r.event("a", 7)).Accepted[0].Sequence
-	settle := func(term uint64, outcomes ...*relay.Outcome) *Result {
+	record := func(term uint64, outcomes ...*relay.Outcome) *Result {
 		t.Helper()
 		c := &RecordOutcomes{Stamp: r.stamp, Term: term, Outcomes: outcomes}
 		for i, o := range outcomes {
 			if o.State == relay.Dead {
-				n := r.event("notice-"+string(rune('0'+len(r.log)))+string(rune('a'+i)), 9)
+				n := r.event("system-"+string(rune('0'+len(r.log)))+string(rune('a'+i)), 9)
 				n.Event.Type = "delivery.dead"
-				c.Notices = append(c.Notices, Notice{i, n})
+				c.SystemEvents = append(c.SystemEvents, SystemEvent{i, n})
 			}
 		}
 		return r.apply(c.Encode())
 	}
-	if got := settle(r.term-1, r.outcome(a, 7, relay.Dead, 3)); len(got.Events) != 0 {
+	if got := record(r.term-1, r.outcome(a, 7, relay.Dead, 3)); len(got.Events) != 0 {
 		t.Errorf("of another term: %+v", got.Events)
 	}
-	if got := settle(r.term, parked(r.outcome(a, 7, relay.Dead, 3))); len(got.Events) != 0 {
+	if got := record(r.term, withRow(r.outcome(a, 7, relay.Dead, 3))); len(got.Events) != 0 {
 		t.Errorf("of an outcome without effect: %+v", got.Events)
 	}
-	got := settle(r.term, r.outcome(99, 8, relay.Retrying, 1), r.outcome(a, 7, relay.Dead, 3))
+	got := record(r.term, r.outcome(99, 8, relay.Retrying, 1), r.outcome(a, 7, relay.Dead, 3))
 	if len(got.Events) != 1 || got.Events[0].Type != "delivery.dead" || got.Events[0].Sequence != a+1 || got.Events[0].AcceptedAt != r.stamp || len(got.Accepted) != 0 {
 		t.Fatalf("with its outcome: %+v", got.Events)
 	}
 	if d := r.delivery(a+1, 9); d.State != relay.Pending {
-		t.Errorf("the notice is %v", d.State)
+		t.Errorf("the system event is %v", d.State)
 	}
 	if found, err := FindEvents(r.rows, 1, got.Events[0].ID); err != nil || len(found) != 1 {
-		t.Errorf("the notice is not found: %v %v", found, err)
+		t.Errorf("the system event is not found: %v %v", found, err)
 	}
 	if events, _, err := ReadUnfinished(r.rows, a, 10); err != nil || len(events) != 1 || string(events[0].Data) == "" {
 		t.Errorf("a new dispatcher sees %v, %v", events, err)
