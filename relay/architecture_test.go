@@ -36,7 +36,7 @@ var wrappers = map[string][]string{
 	"go.opentelemetry.io":           {internal + "tracing"},
 	"github.com/hashicorp/go-hclog": {"cluster"},
 	"github.com/cespare/xxhash":     {"relay", "cluster", "cluster/clustertest"},
-	"github.com/santhosh-tekuri":    {"relay/schema", servertest},
+	"github.com/santhosh-tekuri":    {"relay/schema", servertest + "/contract"},
 	"github.com/yuin/goldmark":      {"relay/docs"},
 	"cel.dev/cel-go":                {"relay/filter"},
 	"github.com/evanw/esbuild":      {program + "/internal/typescript"},

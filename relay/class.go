@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Class says what the result of an attempt means, whatever protocol was used. It is a set, because a result can mean two
-// things: a receiver that answers 503 is unavailable and overloaded. The empty set is a failure that means none of them,
-// such as the status 500 or an invalid certificate. Classes are not stored.
+// Class says what the result of an attempt means, whatever protocol was used. It is a set, because a result can mean
+// two things: a receiver that answers 503 is unavailable and overloaded. The empty set is a failure that means none of
+// them, such as the status 500 or an invalid certificate. Classes are not stored.
 type Class uint8
 
 const (

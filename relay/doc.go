@@ -1,16 +1,7 @@
 // Package relay defines the types, states and errors that all other packages share. It does no I/O and starts no
 // goroutines.
 //
-// relay/docs/architecture.md has the glossary, the packages, and the path of an event through them. A few words are
-// used in the code only:
-//
-//	store      a tenant
-//	ordinal    the small number by which the replicated state names a webhook
-//	evidence   what is kept of an attempt beside its outcome, encoded: AttemptDetails
-//	epoch      the number of a partition set
-//	sequence   an event's place in its partition's commit order
-//	cursor     the sequence below which every delivery has ended or is parked
-//	parked     pending, with a row of its own: a retry timer or a backlog row
+// relay/docs/architecture.md has the glossary, the packages, and the path of an event through them.
 //
 // The states of a delivery, and what leads from one to the next. A probe of an open circuit breaker uses up no attempt,
 // so it never leads to Dead. If a webhook has AutoReplay, some deliveries stay Retrying after their last attempt until an

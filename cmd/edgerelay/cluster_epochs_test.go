@@ -51,8 +51,8 @@ func (o *inOrder) count() int {
 }
 
 // publishUntilAccepted publishes an event until it is accepted, and reports whether it was a duplicate. On a busy
-// machine leaders change by themselves, so the number of refusals isn't checked here. The simulations of relay/internal/replica
-// check it in virtual time.
+// machine leaders change by themselves, so the number of refusals isn't checked here. The simulations of
+// relay/internal/replica check it in virtual time.
 func publishUntilAccepted(t *testing.T, node *child.Process, id, key string) (duplicate bool) {
 	body := fmt.Sprintf(`{"event":"order.created","id":%q,"data":{"order_id":%q}}`, id, id)
 	if key != "" {

@@ -15,7 +15,7 @@ type tester struct {
 }
 
 func (t tester) Test(ctx context.Context, w *relay.Webhook, eventType, eventID string, data []byte) (*relay.Attempt, *relay.AttemptDetails, error) {
-	o, evidence, err := t.engine.Test(ctx, w, eventType, eventID, data)
+	o, details, err := t.engine.Test(ctx, w, eventType, eventID, data)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -36,7 +36,7 @@ func (t tester) Test(ctx context.Context, w *relay.Webhook, eventType, eventID s
 		HasDetails:    true,
 		Test:          true,
 		Node:          o.Node,
-	}, evidence, nil
+	}, details, nil
 }
 
 // disable disables a webhook permanently. It returns false if the webhook was disabled or deleted in the meantime, or

@@ -13,8 +13,8 @@ import (
 	"syscall"
 )
 
-// Refusals returns every reason for which Start would refuse to start, as far as it can be found without starting anything.
-// Each error names the flag that causes it.
+// Refusals returns every reason for which Start would refuse to start, as far as it can be found without starting
+// anything. Each error names the flag that causes it.
 func (c *Config) Refusals(ctx context.Context) []error {
 	all := c.wrongFlags()
 	_, adminKey := readAdminKey(c.AdminKeyFile)

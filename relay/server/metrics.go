@@ -152,7 +152,7 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 }
 
 // collectPlugins sends the metrics of plugins, either of one store or of all.
-func collectPlugins(ch chan<- prometheus.Metric, modules *plugins.Host, stores *access.KeyStore, only *relay.Tenant) {
+func collectPlugins(ch chan<- prometheus.Metric, modules *plugins.Host, keys *access.KeyStore, only *relay.Tenant) {
 	labels := []string{"store", "plugin", "version"}
 	calls := desc("plugin_call_seconds", "Duration of plugin calls.", labels...)
 	failed := desc("plugin_errors_total", "Plugin calls that ended in an error.", labels...)
@@ -161,7 +161,7 @@ func collectPlugins(ch chan<- prometheus.Metric, modules *plugins.Host, stores *
 		if only != nil && only.Ordinal != s.Store {
 			continue
 		}
-		values := []string{stores.StoreName(s.Store), s.Name, strconv.Itoa(s.Version)}
+		values := []string{keys.TenantName(s.Store), s.Name, strconv.Itoa(s.Version)}
 		buckets, below := map[float64]uint64{}, uint64(0)
 		for i, bound := range relay.PluginLatencyBuckets {
 			below += s.Buckets[i]

@@ -15,7 +15,7 @@ const maxWorst = 10
 
 // collectWorst sends the webhooks and stores with the most deliveries that wait or have failed, either of one store or of
 // all.
-func collectWorst(ch chan<- prometheus.Metric, partitions *partition.Partitions, webhooks *registry.Registry, stores *access.KeyStore, only *relay.Tenant) {
+func collectWorst(ch chan<- prometheus.Metric, partitions *partition.Partitions, webhooks *registry.Registry, keys *access.KeyStore, only *relay.Tenant) {
 	tenant := uint32(0)
 	if only != nil {
 		tenant = only.Ordinal
@@ -27,7 +27,7 @@ func collectWorst(ch chan<- prometheus.Metric, partitions *partition.Partitions,
 	ofWebhooks := func(send sendValue, all []partition.Ranked) {
 		for _, r := range all {
 			if w := webhooks.Webhook(r.Ordinal); w != nil { // else it was just deleted
-				send(float64(r.Deliveries), stores.StoreName(w.Store), w.ID)
+				send(float64(r.Deliveries), keys.TenantName(w.Store), w.ID)
 			}
 		}
 	}
@@ -35,6 +35,6 @@ func collectWorst(ch chan<- prometheus.Metric, partitions *partition.Partitions,
 	ofWebhooks(gauge("worst_webhooks_failed", "Failed deliveries that were not replayed, of the ten webhooks with the most, in the partitions that this node leads.", "store", "webhook"), worst.Failed)
 	pending := gauge("worst_stores_pending", "Pending deliveries of the ten stores with the most, in the partitions that this node leads.", "store")
 	for _, r := range worst.Tenants {
-		pending(float64(r.Deliveries), stores.StoreName(r.Ordinal))
+		pending(float64(r.Deliveries), keys.TenantName(r.Ordinal))
 	}
 }

@@ -58,8 +58,8 @@ func (p pluginHost) Module(sha256 string) ([]byte, error) {
 }
 
 // Inspect checks, compiles and starts an uploaded module.
-func (p pluginHost) Inspect(ctx context.Context, store uint32, module []byte) (*api.UploadedModule, error) {
-	found, err := p.Host.Inspect(ctx, store, module, nil)
+func (p pluginHost) Inspect(ctx context.Context, tenant uint32, module []byte) (*api.UploadedModule, error) {
+	found, err := p.Host.Inspect(ctx, tenant, module, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -67,8 +67,8 @@ func (p pluginHost) Inspect(ctx context.Context, store uint32, module []byte) (*
 }
 
 // Run runs a chain outside of deliveries. Only one such run is in progress at a time, so others wait.
-func (p pluginHost) Run(ctx context.Context, store uint32, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
-	return p.RunExclusive(ctx, store, func() error {
+func (p pluginHost) Run(ctx context.Context, tenant uint32, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
+	return p.RunExclusive(ctx, tenant, func() error {
 		p.Host.Run(chain, in, out)
 		return nil
 	})

@@ -27,7 +27,7 @@ func TestAPIWithoutKeysAcceptsOnlyLocalRequests(t *testing.T) {
 		"curl": {Host: "127.0.0.1:8080"}, "name": {Host: "localhost:8080"}, "ipv6": {Host: "[::1]:8080"}, "no port": {Host: "localhost"}, "bare ipv6": {Host: "[::1]"},
 		"own page": {Host: "localhost:8080", Origin: "http://localhost:8080", SecFetchSite: "same-origin"}, "typed": {Host: "127.0.0.1:8080", SecFetchSite: "none"},
 	} {
-		if p, err := g.Authenticate(r); err != nil || p.Store != relay.DefaultTenant || p.Role != relay.RoleAdmin {
+		if p, err := g.Authenticate(r); err != nil || p.Tenant != relay.DefaultTenant || p.Role != relay.RoleAdmin {
 			t.Errorf("%s: %v, %v", name, p, err)
 		}
 	}
@@ -61,7 +61,7 @@ func TestFirstKeyEndsOpenAccess(t *testing.T) {
 
 func TestRolesAndTenantsOfKeys(t *testing.T) {
 	d := NewKeyStore()
-	d.PutStore(relay.Tenant{Ordinal: 2, Name: "blue"})
+	d.PutTenant(relay.Tenant{Ordinal: 2, Name: "blue"})
 	for _, k := range []relay.Key{{ID: "key_admin", Role: relay.RoleAdmin}, {ID: "key_blue", Role: relay.RoleRead, Store: 2}, {ID: "key_old", Role: relay.RoleRead, Store: 2, ExpiresAt: 50}} {
 		k.Hash = sha256.Sum256([]byte(k.ID))
 		d.PutKey(&k)
@@ -74,8 +74,8 @@ func TestRolesAndTenantsOfKeys(t *testing.T) {
 		{"key_admin", "red", "", "", relay.CodeNotFound}, {"key_blue", "", "key_blue", "blue", ""}, {"key_blue", "blue", "key_blue", "blue", ""},
 		{"key_blue", "default", "", "", relay.CodeForbidden}, {"key_blue", "red", "", "", relay.CodeForbidden}, {"key_old", "", "", "", relay.CodeUnauthorized}, {"0123456789abcde", "", "", "", relay.CodeUnauthorized},
 	} {
-		p, err := g.Authenticate(Request{Host: "anything", Authorization: "Bearer " + c.bearer, Store: c.tenant, Forwarded: true, Now: 100})
-		if code(err) != c.code || err == nil && (p.Actor != c.actor || p.Store.Name != c.in) {
+		p, err := g.Authenticate(Request{Host: "anything", Authorization: "Bearer " + c.bearer, Tenant: c.tenant, Forwarded: true, Now: 100})
+		if code(err) != c.code || err == nil && (p.Actor != c.actor || p.Tenant.Name != c.in) {
 			t.Errorf("%s in %q: %v, %v", c.bearer, c.tenant, p, err)
 		}
 		if err != nil && strings.Contains(err.Error(), "0123456789abcde") {
@@ -161,7 +161,7 @@ func TestCursorsAreBoundToTenantAndPurpose(t *testing.T) {
 // A key that was created while its tenant was being deleted is not deleted with it.
 func TestKeyOfADeletedTenantIsRefused(t *testing.T) {
 	d := NewKeyStore()
-	d.PutStore(relay.Tenant{Ordinal: 2, Name: "blue", DeletedAt: 7})
+	d.PutTenant(relay.Tenant{Ordinal: 2, Name: "blue", DeletedAt: 7})
 	d.PutKey(&relay.Key{ID: "key_late", Role: relay.RoleManage, Store: 2, Hash: sha256.Sum256([]byte("late"))})
 	_, err := NewAuthenticator(d, "", true, nil).Authenticate(Request{Authorization: "Bearer late"})
 	if code(err) != relay.CodeUnauthorized {

@@ -52,7 +52,7 @@ type Request struct {
 	// Forwarded is set if there is a Forwarded, X-Forwarded-* or Via header.
 	Forwarded bool
 	// Store is the tenant that the request names, or "".
-	Store string
+	Tenant string
 	// Session is the cookie that replaces a key. If the request is Mutating, it must also have the session's Token.
 	Session, Token string
 	Mutating       bool
@@ -61,9 +61,9 @@ type Request struct {
 
 // Principal is the authenticated sender of a request.
 type Principal struct {
-	Actor string // id of the key, or one of the constants below
-	Role  relay.Role
-	Store relay.Tenant // the tenant that the request is about
+	Actor  string // id of the key, or one of the constants below
+	Role   relay.Role
+	Tenant relay.Tenant // the tenant that the request is about
 	// Customer is the only customer whose webhooks the sender may see. It is set with the role customer only.
 	Customer string
 }
@@ -80,7 +80,7 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 		if err := checkLocal(r); err != nil {
 			return Principal{}, err
 		}
-		return a.inStore(Principal{Actor: ActorOpen, Role: relay.RoleAdmin}, r.Store)
+		return a.inTenant(Principal{Actor: ActorOpen, Role: relay.RoleAdmin}, r.Tenant)
 	}
 	if r.Authorization == "" && r.Session != "" {
 		key, err := a.keyOf(r)
@@ -95,7 +95,7 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 	}
 	sum := sha256.Sum256([]byte(text))
 	if key := a.fileKey.Load(); key != nil && subtle.ConstantTimeCompare(sum[:], key[:]) == 1 {
-		return a.inStore(Principal{Actor: ActorFile, Role: relay.RoleAdmin}, r.Store)
+		return a.inTenant(Principal{Actor: ActorFile, Role: relay.RoleAdmin}, r.Tenant)
 	}
 	k := a.keys.lookUp(sum, r.Now)
 	switch {
@@ -104,25 +104,25 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 	case k.Expired(r.Now):
 		return Principal{}, unauthorized("the API key has expired; use a new one")
 	case k.Role.OfCluster():
-		return a.inStore(Principal{Actor: k.ID, Role: k.Role}, r.Store)
+		return a.inTenant(Principal{Actor: k.ID, Role: k.Role}, r.Tenant)
 	}
 	tenant, ok := a.keys.tenantOf(k.Store)
 	if !ok || tenant.DeletedAt != 0 {
 		return Principal{}, unauthorized("invalid API key; its store was deleted")
 	}
-	if r.Store != "" && r.Store != tenant.Name {
+	if r.Tenant != "" && r.Tenant != tenant.Name {
 		return Principal{}, &relay.Error{Code: relay.CodeForbidden, Field: "store", Message: "the API key belongs to another store; leave store out"}
 	}
-	return Principal{Actor: k.ID, Role: k.Role, Store: tenant, Customer: k.Customer}, nil
+	return Principal{Actor: k.ID, Role: k.Role, Tenant: tenant, Customer: k.Customer}, nil
 }
 
-// inStore sets the tenant that an admin's request names.
-func (a *Authenticator) inStore(p Principal, name string) (Principal, error) {
+// inTenant sets the tenant that an admin's request names.
+func (a *Authenticator) inTenant(p Principal, name string) (Principal, error) {
 	if name == "" {
 		name = relay.DefaultTenant.Name
 	}
 	var ok bool
-	if p.Store, ok = a.keys.TenantByName(name); !ok {
+	if p.Tenant, ok = a.keys.TenantByName(name); !ok {
 		return p, &relay.Error{Code: relay.CodeNotFound, Field: "store", Message: fmt.Sprintf("no store %.63q; GET /api/stores lists the stores", name)}
 	}
 	return p, nil

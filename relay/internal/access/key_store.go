@@ -12,7 +12,7 @@ import (
 // concurrent use and starts no goroutines. Its values are immutable.
 type KeyStore struct {
 	mu          sync.RWMutex
-	stores      map[uint32]relay.Tenant
+	tenants     map[uint32]relay.Tenant
 	names       map[string]uint32
 	byHash      map[[32]byte]*relay.Key
 	byID        map[string]*relay.Key
@@ -29,22 +29,22 @@ func NewKeyStore() *KeyStore {
 }
 
 // Reset replaces all data. keyed says whether a key has ever been created.
-func (ks *KeyStore) Reset(stores []relay.Tenant, keys []*relay.Key, keyed bool) {
+func (ks *KeyStore) Reset(tenants []relay.Tenant, keys []*relay.Key, keyed bool) {
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
-	ks.stores, ks.names = map[uint32]relay.Tenant{}, map[string]uint32{}
+	ks.tenants, ks.names = map[uint32]relay.Tenant{}, map[string]uint32{}
 	ks.byHash, ks.byID, ks.everHadKeys = map[[32]byte]*relay.Key{}, map[string]*relay.Key{}, keyed
-	ks.putStore(relay.DefaultTenant)
-	for _, s := range stores {
-		ks.putStore(s)
+	ks.putTenant(relay.DefaultTenant)
+	for _, s := range tenants {
+		ks.putTenant(s)
 	}
 	for _, k := range keys {
 		ks.byHash[k.Hash], ks.byID[k.ID] = k, k
 	}
 }
 
-func (ks *KeyStore) putStore(s relay.Tenant) {
-	ks.stores[s.Ordinal] = s
+func (ks *KeyStore) putTenant(s relay.Tenant) {
+	ks.tenants[s.Ordinal] = s
 	if s.DeletedAt == 0 {
 		ks.names[s.Name] = s.Ordinal
 	} else if ks.names[s.Name] == s.Ordinal {
@@ -52,11 +52,11 @@ func (ks *KeyStore) putStore(s relay.Tenant) {
 	}
 }
 
-// PutStore adds a tenant, or replaces the one with the same ordinal.
-func (ks *KeyStore) PutStore(s relay.Tenant) {
+// PutTenant adds a tenant, or replaces the one with the same ordinal.
+func (ks *KeyStore) PutTenant(s relay.Tenant) {
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
-	ks.putStore(s)
+	ks.putTenant(s)
 }
 
 // PutKey adds a key, or replaces the one with the same id.
@@ -132,19 +132,19 @@ func (ks *KeyStore) PendingLastUsed() map[string]int64 {
 func (ks *KeyStore) TenantByName(name string) (relay.Tenant, bool) {
 	ks.mu.RLock()
 	defer ks.mu.RUnlock()
-	s, ok := ks.stores[ks.names[name]]
+	s, ok := ks.tenants[ks.names[name]]
 	return s, ok
 }
 
 func (ks *KeyStore) tenantOf(ordinal uint32) (relay.Tenant, bool) {
 	ks.mu.RLock()
 	defer ks.mu.RUnlock()
-	s, ok := ks.stores[ordinal]
+	s, ok := ks.tenants[ordinal]
 	return s, ok
 }
 
-// StoreName returns a tenant's name, also if it was deleted, or "" if there never was such a tenant.
-func (ks *KeyStore) StoreName(ordinal uint32) string {
+// TenantName returns a tenant's name, also if it was deleted, or "" if there never was such a tenant.
+func (ks *KeyStore) TenantName(ordinal uint32) string {
 	s, _ := ks.tenantOf(ordinal)
 	return s.Name
 }
@@ -159,12 +159,12 @@ func (ks *KeyStore) SettingsOf(ordinal uint32) *relay.Settings {
 	return defaultSettings
 }
 
-// Stores returns the tenants, sorted by name.
-func (ks *KeyStore) Stores() []relay.Tenant {
+// Tenants returns the tenants, sorted by name.
+func (ks *KeyStore) Tenants() []relay.Tenant {
 	ks.mu.RLock()
 	defer ks.mu.RUnlock()
-	all := make([]relay.Tenant, 0, len(ks.stores))
-	for _, s := range ks.stores {
+	all := make([]relay.Tenant, 0, len(ks.tenants))
+	for _, s := range ks.tenants {
 		if s.DeletedAt == 0 {
 			all = append(all, s)
 		}

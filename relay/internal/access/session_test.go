@@ -15,7 +15,7 @@ func TestSessionActsAsItsKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := NewKeyStore()
-	d.PutStore(relay.Tenant{Ordinal: 7, Name: "blue"})
+	d.PutTenant(relay.Tenant{Ordinal: 7, Name: "blue"})
 	d.PutKey(&relay.Key{ID: "key_1", Role: relay.RoleManage, Store: 7, Hash: sha256.Sum256([]byte("erk_blue"))})
 	g := NewAuthenticator(d, "0123456789abcdef", true, ring)
 	if _, err := g.SignIn(rand.Reader, "erk_red", 1000); err == nil {
@@ -44,14 +44,14 @@ func TestSessionActsAsItsKey(t *testing.T) {
 		"a damaged one":           {Request{Session: string(flipped), Now: 2000}, relay.CodeUnauthorized},
 		"none at all":             {Request{Session: "x", Now: 2000}, relay.CodeUnauthorized},
 		"a key that wins":         {Request{Session: session, Authorization: "Bearer no", Now: 2000}, relay.CodeUnauthorized},
-		"another store":           {Request{Session: session, Store: "default", Now: 2000}, relay.CodeForbidden},
+		"another store":           {Request{Session: session, Tenant: "default", Now: 2000}, relay.CodeForbidden},
 	} {
 		p, err := g.Authenticate(c.r)
 		code := ""
 		if e, ok := relay.AsError(err); ok {
 			code = e.Code
 		}
-		if code != c.code || code == "" && (p.Actor != "key_1" || p.Store.Name != "blue") {
+		if code != c.code || code == "" && (p.Actor != "key_1" || p.Tenant.Name != "blue") {
 			t.Errorf("%s: %+v %v", name, p, err)
 		}
 	}

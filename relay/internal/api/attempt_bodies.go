@@ -44,7 +44,7 @@ func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*attemptJSON, erro
 	if err != nil {
 		return nil, err
 	}
-	s := newAttemptJSON(b.opt.Directory.SettingsOf(b.webhook.Store), b.webhook, a, v)
+	s := newAttemptJSON(b.opt.KeyStore.SettingsOf(b.webhook.Store), b.webhook, a, v)
 	if a.Test {
 		b.explainMissing(s, len(s.Plugins) > 0, "the input and output of plugins are not kept for test events")
 		return s, nil

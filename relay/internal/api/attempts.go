@@ -161,7 +161,7 @@ func loadDetails(reader state.Reader, a *relay.Attempt) (*relay.AttemptDetails, 
 
 // detailsAt returns nil if the details were deleted before the attempt.
 func detailsAt(reader state.Reader, number uint64) (*relay.AttemptDetails, error) {
-	row, err := state.LoadEvidence(reader, number)
+	row, err := state.LoadDetails(reader, number)
 	if err != nil || row == nil {
 		return nil, err
 	}

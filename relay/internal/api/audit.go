@@ -90,6 +90,6 @@ func (h auditHandler) list() error {
 }
 
 func (h auditHandler) newJSON(a *relay.Audit) auditJSON {
-	return auditJSON{ID: fmt.Sprintf("aud_%d", a.Number), At: at(a.At), Actor: a.Actor, Action: a.Action, Store: h.opt.Directory.StoreName(a.Store),
+	return auditJSON{ID: fmt.Sprintf("aud_%d", a.Number), At: at(a.At), Actor: a.Actor, Action: a.Action, Store: h.opt.KeyStore.TenantName(a.Store),
 		Target: orNull(a.Target), Name: orNull(a.TargetName), Changes: orEmpty(a.Changes), Address: a.Address, RequestID: orNull(a.RequestID)}
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 )
 
-// SecretKeys replaces the key that encrypts the secrets of webhooks. keyrotation.Rotator implements it.
-type SecretKeys interface {
+// KeyRotation replaces the key that encrypts the secrets of webhooks. keyrotation.Rotator implements it.
+type KeyRotation interface {
 	// Rotate makes all nodes use a new key, and keep the old one to decrypt. It returns the number of webhooks whose
 	// secrets it has encrypted again.
 	Rotate(ctx context.Context) (webhooks int, err error)
@@ -31,9 +31,9 @@ func (h clusterHandler) rotateSecretKey() error {
 	}); err != nil {
 		return err
 	}
-	do, target := h.opt.SecretKeys.Rotate, ""
+	do, target := h.opt.KeyRotation.Rotate, ""
 	if finish {
-		do, target = h.opt.SecretKeys.Finish, "finish"
+		do, target = h.opt.KeyRotation.Finish, "finish"
 	}
 	if err := h.opt.Keys.RecordAudit(h.audited(target)); err != nil {
 		return err

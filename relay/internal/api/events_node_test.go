@@ -163,8 +163,8 @@ func TestResend(t *testing.T) {
 		if now := n.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/replay", "").IDs(t); len(letters) != 1 || !slices.Equal(now, letters) {
 			t.Errorf("dead letters %v, then %v", letters, now)
 		}
-		// A webhook that never received the event, because it was created later, gets it too. The webhook is paused, so the
-		// delivery waits.
+		// A webhook that never received the event, because it was created later, gets it too. The webhook is paused, so
+		// the delivery waits.
 		late := n.Subscribe(t, rc.URL, `,"paused":true,"channels":["eu"]`)
 		a := n.Must(t, 200, "POST", "/api/webhooks/"+late.ID+"/resend", again)
 		if len(a.Body.Warnings) != 1 || a.Body.Warnings[0].Code != "webhook_held" {

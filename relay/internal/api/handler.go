@@ -150,7 +150,7 @@ func (r *request) log() {
 		attrs = append(attrs, slog.Float64("duration_ms", ms(time.Since(began).Microseconds())))
 	}
 	if r.tenant != 0 {
-		attrs = append(attrs, slog.String("store", r.principal.Store.Name))
+		attrs = append(attrs, slog.String("store", r.principal.Tenant.Name))
 	}
 	if r.code != "" {
 		attrs = append(attrs, slog.String("code", r.code))

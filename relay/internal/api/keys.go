@@ -21,8 +21,8 @@ type keyHandler struct{ *request }
 // Keys changes tenants and API keys. When a method returns, the change is effective on all nodes. The context has the
 // audit record of the change. metadata.Changes implements it.
 type Keys interface {
-	CreateStore(ctx context.Context, s relay.Tenant) (*relay.Tenant, error)
-	DeleteStore(ctx context.Context, tenant uint32) error
+	CreateTenant(ctx context.Context, s relay.Tenant) (*relay.Tenant, error)
+	DeleteTenant(ctx context.Context, tenant uint32) error
 	PutSettings(ctx context.Context, tenant uint32, s relay.Settings) (*relay.Settings, error)
 	CreateKey(ctx context.Context, k relay.Key) error
 	DeleteKey(ctx context.Context, id string) error
@@ -45,7 +45,7 @@ type keyJSON struct {
 
 func (h keyHandler) newJSON(k *relay.Key) keyJSON {
 	return keyJSON{
-		ID: k.ID, Name: k.Name, Role: k.Role, Store: orNull(h.opt.Directory.StoreName(k.Store)), Prefix: k.Prefix,
+		ID: k.ID, Name: k.Name, Role: k.Role, Store: orNull(h.opt.KeyStore.TenantName(k.Store)), Prefix: k.Prefix,
 		CreatedAt: relay.FormatTime(k.CreatedAt), LastUsedAt: timeOrNull(k.LastUsedAt),
 		ExpiresAt: timeOrNull(k.ExpiresAt),
 	}
@@ -54,7 +54,7 @@ func (h keyHandler) newJSON(k *relay.Key) keyJSON {
 func (h keyHandler) list() error {
 	newestFirst := func(k *relay.Key) string { return fmt.Sprintf("%020d %s", math.MaxInt64-k.CreatedAt, k.ID) }
 	links := func(k *relay.Key) bool { return k.Role == relay.RoleCustomer }
-	return listSorted(h.request, slices.DeleteFunc(h.opt.Directory.Keys(), links), newestFirst, h.newJSON)
+	return listSorted(h.request, slices.DeleteFunc(h.opt.KeyStore.Keys(), links), newestFirst, h.newJSON)
 }
 
 // create creates an API key. Only this response contains it, because only its hash is stored.
@@ -103,7 +103,7 @@ func (h keyHandler) readField(k *relay.Key, key string, raw []byte) error {
 		if err := readString(raw, key, &name, 63); err != nil {
 			return err
 		}
-		s, ok := h.opt.Directory.TenantByName(name)
+		s, ok := h.opt.KeyStore.TenantByName(name)
 		if !ok {
 			return relay.InvalidBecause(key, fmt.Sprintf("no store %q; GET /api/stores lists the stores, POST /api/stores creates one", name))
 		}
@@ -139,7 +139,7 @@ func (h keyHandler) delete() error {
 	if h.principal.Actor != access.ActorFile && h.isLastAdmin(h.id) {
 		return &relay.Error{Code: relay.CodeConflict, Message: "this is the last admin key; create another one before you revoke it"}
 	}
-	all := h.opt.Directory.Keys()
+	all := h.opt.KeyStore.Keys()
 	i := slices.IndexFunc(all, func(k *relay.Key) bool { return k.ID == h.id && k.Role != relay.RoleCustomer })
 	if i < 0 {
 		return relay.NotFound("no such API key; GET /api/keys lists them")
@@ -153,7 +153,7 @@ func (h keyHandler) delete() error {
 
 func (h keyHandler) isLastAdmin(id string) bool {
 	last := false
-	for _, k := range h.opt.Directory.Keys() {
+	for _, k := range h.opt.KeyStore.Keys() {
 		if k.Role == relay.RoleAdmin && !k.Expired(h.opt.Now().Unix()) {
 			if k.ID != id {
 				return false

@@ -24,7 +24,7 @@ func (h nodeHandler) ready() error {
 func (h nodeHandler) metrics() error {
 	var only *relay.Tenant
 	if !h.principal.Role.OfCluster() {
-		only = &h.principal.Store
+		only = &h.principal.Tenant
 	}
 	fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(h.opt.Metrics(only), promhttp.HandlerOpts{}))(h.RequestCtx)
 	return nil

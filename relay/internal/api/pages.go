@@ -50,7 +50,7 @@ func (h pageHandler) showFile() bool {
 
 // portalPolicy returns the policy for the portal of a tenant, which the tenant's sites may show in a frame.
 func (h pageHandler) portalPolicy(tenant string) string {
-	s, ok := h.opt.Directory.TenantByName(tenant)
+	s, ok := h.opt.KeyStore.TenantByName(tenant)
 	if !ok || s.Settings == nil {
 		return uiPolicy
 	}

@@ -258,5 +258,5 @@ func newUnpublishedEvent(r *request, eventType string, data []byte) *relay.Event
 
 // chainInput returns an event as input for a plugin chain.
 func (h pluginHandler) chainInput(e *relay.Event) *relay.ChainInput {
-	return &relay.ChainInput{StoreName: h.opt.Directory.StoreName(h.tenant), EventID: e.ID, EventType: e.Type, CreatedAt: e.CreatedAt, Body: e.AppendBody(nil)}
+	return &relay.ChainInput{StoreName: h.opt.KeyStore.TenantName(h.tenant), EventID: e.ID, EventType: e.Type, CreatedAt: e.CreatedAt, Body: e.AppendBody(nil)}
 }

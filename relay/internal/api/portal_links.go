@@ -76,7 +76,7 @@ func (h portalHandler) createLink() error {
 	if err := h.opt.Keys.CreateKey(h.audited(k.ID, changesOf(record{}, recordOf(s))...), k); err != nil {
 		return err
 	}
-	s.URL = fmt.Sprintf("%s/portal/%s#%s", h.baseURL(), h.principal.Store.Name, text)
+	s.URL = fmt.Sprintf("%s/portal/%s#%s", h.baseURL(), h.principal.Tenant.Name, text)
 	return h.succeed(201, s)
 }
 
@@ -94,7 +94,7 @@ func (h portalHandler) baseURL() string {
 
 // links returns the tenant's links, newest first.
 func (h portalHandler) links() []*relay.Key {
-	return slices.DeleteFunc(h.opt.Directory.Keys(), func(k *relay.Key) bool {
+	return slices.DeleteFunc(h.opt.KeyStore.Keys(), func(k *relay.Key) bool {
 		return k.Role != relay.RoleCustomer || k.Store != h.tenant || k.Expired(h.opt.Now().Unix())
 	})
 }

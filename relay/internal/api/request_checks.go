@@ -25,7 +25,7 @@ func (r *request) authenticate() (err error) {
 	if r.principal, err = r.opt.Authenticator.Authenticate(a); err != nil {
 		return err
 	}
-	r.tenant, r.tenantNamed = r.principal.Store.Ordinal, a.Store != ""
+	r.tenant, r.tenantNamed = r.principal.Tenant.Ordinal, a.Tenant != ""
 	return nil
 }
 
@@ -138,7 +138,7 @@ func (s *Server) accessOf(h *fasthttp.RequestHeader, query *fasthttp.Args) acces
 	}
 	all := func(name string) string { return string(bytes.Join(h.PeekAll(name), []byte(", "))) } // a header that is sent twice becomes an invalid value
 	a := access.Request{
-		Store: tenant, Now: s.opt.Now().Unix(), Host: host(h), Origin: all("Origin"),
+		Tenant: tenant, Now: s.opt.Now().Unix(), Host: host(h), Origin: all("Origin"),
 		SecFetchSite: all("Sec-Fetch-Site"), Authorization: all("Authorization"),
 		Session: string(h.Cookie(sessionCookie)), Token: string(h.Peek("X-CSRF-Token")),
 		Mutating: !h.IsGet() && !h.IsHead() && !h.IsOptions(),

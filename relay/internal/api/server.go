@@ -118,7 +118,7 @@ type Options struct {
 	Health        Health
 	Lease         Lease
 	Cluster       Cluster
-	SecretKeys    SecretKeys
+	KeyRotation   KeyRotation
 	Backups       Backups
 	Tester        Tester
 	Plugins       PluginHost
@@ -132,7 +132,7 @@ type Options struct {
 	Authenticator *access.Authenticator
 	UIFiles       UIFiles
 	Manual        Manual
-	Directory     *access.KeyStore
+	KeyStore      *access.KeyStore
 	Keys          Keys
 	Idempotency   IdempotencyStore
 	Policy        destination.Policy

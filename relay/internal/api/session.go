@@ -28,9 +28,9 @@ type sessionJSON struct {
 }
 
 func (h sessionHandler) get() error {
-	s := sessionJSON{Open: h.opt.Authenticator.IsOpen(), Role: h.principal.Role, Store: h.principal.Store.Name}
+	s := sessionJSON{Open: h.opt.Authenticator.IsOpen(), Role: h.principal.Role, Store: h.principal.Tenant.Name}
 	if s.Customer = h.principal.Customer; s.Customer != "" {
-		settings := h.opt.Directory.SettingsOf(h.tenant)
+		settings := h.opt.KeyStore.SettingsOf(h.tenant)
 		s.Portal, s.HeaderPrefix = newPortalJSON(settings), cmp.Or(settings.HeaderPrefix, relay.DefaultHeaderPrefix)
 	}
 	if !s.Open {

@@ -42,7 +42,7 @@ func newSettingsJSON(s *relay.Settings) settingsJSON {
 }
 
 func (h settingsHandler) get() error {
-	return h.succeed(200, newSettingsJSON(h.opt.Directory.SettingsOf(h.tenant)))
+	return h.succeed(200, newSettingsJSON(h.opt.KeyStore.SettingsOf(h.tenant)))
 }
 
 // update changes the given settings. It retries if another node has changed them in the meantime.
@@ -52,7 +52,7 @@ func (h settingsHandler) update() error {
 		return err
 	}
 	for try := 0; ; try++ {
-		stored := h.opt.Directory.SettingsOf(h.tenant)
+		stored := h.opt.KeyStore.SettingsOf(h.tenant)
 		changed := *stored
 		if err := fields(body, func(key string, raw []byte) error { return settingsField(&changed, key, raw) }); err != nil {
 			return err
@@ -66,7 +66,7 @@ func (h settingsHandler) update() error {
 			}
 		}
 		changes := changesOf(recordOf(newSettingsJSON(stored)), recordOf(newSettingsJSON(&changed)))
-		now, err := h.opt.Keys.PutSettings(h.audited(h.principal.Store.Name, changes...), h.tenant, changed)
+		now, err := h.opt.Keys.PutSettings(h.audited(h.principal.Tenant.Name, changes...), h.tenant, changed)
 		if e, ok := relay.AsError(err); ok && e.Code == relay.CodeConflict && try < 10 {
 			continue
 		}

@@ -82,7 +82,7 @@ func (h streamHandler) readRequest() (q relay.StreamRequest, err error) {
 		}
 		auth.Now = now.Unix()
 		p, err := opt.Authenticator.Authenticate(auth)
-		return err == nil && p.Role.Allows(read) && p.Store.Ordinal == q.Store
+		return err == nil && p.Role.Allows(read) && p.Tenant.Ordinal == q.Store
 	}}
 	if q.After == "" { // the header is newer, because a client that reconnects keeps the URL
 		q.After = string(args.Peek("last_event_id"))
@@ -109,8 +109,8 @@ func (h streamHandler) readRequest() (q relay.StreamRequest, err error) {
 
 // StreamEncoder encodes the messages of streams in the JSON format of this API. It implements stream.Encoder.
 type StreamEncoder struct {
-	Registry  *registry.Registry
-	Directory *access.KeyStore
+	Registry *registry.Registry
+	KeyStore *access.KeyStore
 	// DeletedWebhook returns the id of a deleted webhook.
 	DeletedWebhook func(ordinal uint32) (id string, err error)
 	PublicURL      string // see Options
@@ -140,7 +140,7 @@ func (se StreamEncoder) Attempt(dst []byte, r state.Reader, a *relay.Attempt, e 
 	if err != nil {
 		return dst, err
 	}
-	s := newAttemptJSON(se.Directory.SettingsOf(w.Store), w, a, v)
+	s := newAttemptJSON(se.KeyStore.SettingsOf(w.Store), w, a, v)
 	// If plugins changed the body, it is omitted: running the plugins again for every stream would be too expensive.
 	if e != nil && e.Data != nil && !a.Test {
 		if _, chained := chainOf(se.Registry, a, v, e); !chained {

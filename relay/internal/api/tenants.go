@@ -17,7 +17,7 @@ func newTenantJSON(t relay.Tenant) tenantJSON {
 }
 
 func (h tenantHandler) list() error {
-	return listSorted(h.request, h.opt.Directory.Stores(), func(t relay.Tenant) string { return t.Name }, newTenantJSON)
+	return listSorted(h.request, h.opt.KeyStore.Tenants(), func(t relay.Tenant) string { return t.Name }, newTenantJSON)
 }
 
 func (h tenantHandler) create() error {
@@ -30,7 +30,7 @@ func (h tenantHandler) create() error {
 	}
 	ctx := h.audited(t.Name)
 	relay.AuditFromContext(ctx).OfNewStore = true
-	stored, err := h.opt.Keys.CreateStore(ctx, t)
+	stored, err := h.opt.Keys.CreateTenant(ctx, t)
 	if err != nil {
 		return err
 	}
@@ -38,14 +38,14 @@ func (h tenantHandler) create() error {
 }
 
 func (h tenantHandler) delete() error {
-	t, ok := h.opt.Directory.TenantByName(h.id)
+	t, ok := h.opt.KeyStore.TenantByName(h.id)
 	switch {
 	case !ok:
 		return relay.NotFound("no such store; GET /api/stores lists them")
 	case t.Ordinal == relay.DefaultTenant.Ordinal:
 		return &relay.Error{Code: relay.CodeConflict, Message: "the store default can't be deleted, because every cluster has it"}
 	}
-	if err := h.opt.Keys.DeleteStore(h.auditedIn(t.Ordinal, t.Name, nil), t.Ordinal); err != nil {
+	if err := h.opt.Keys.DeleteTenant(h.auditedIn(t.Ordinal, t.Name, nil), t.Ordinal); err != nil {
 		return err
 	}
 	return h.succeed(200, map[string]string{"id": t.Name})

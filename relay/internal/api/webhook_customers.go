@@ -56,13 +56,13 @@ func (h webhookHandler) maxWebhooks() int {
 	if h.principal.Customer == "" {
 		return 0
 	}
-	return cmp.Or(h.opt.Directory.SettingsOf(h.tenant).Customers.MaxWebhooks, relay.DefaultCustomerWebhooks)
+	return cmp.Or(h.opt.KeyStore.SettingsOf(h.tenant).Customers.MaxWebhooks, relay.DefaultCustomerWebhooks)
 }
 
 // limitCustomer applies the rate limit for customers to a webhook that a customer creates or changes. was is the rate
 // limit before the change. It may stay, because the tenant can allow more for a single webhook.
 func (in *webhookInput) limitCustomer(was *relay.RateLimit) error {
-	w, limit := in.webhook, in.opt.Directory.SettingsOf(in.tenant).Customers.RateLimit
+	w, limit := in.webhook, in.opt.KeyStore.SettingsOf(in.tenant).Customers.RateLimit
 	switch {
 	case limit == nil, !in.create && reflect.DeepEqual(w.RateLimit, was):
 	case w.RateLimit == nil:

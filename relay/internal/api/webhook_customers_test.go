@@ -127,9 +127,9 @@ func TestChangesOfACustomerAreLimited(t *testing.T) {
 	opt := testRequest(t).opt
 	for _, k := range []relay.Key{{Role: relay.RoleCustomer, Customer: "green"}, {Role: relay.RoleManage}} {
 		k.ID, k.Store, k.Hash = string(k.Role), 1, sha256.Sum256([]byte(k.Role))
-		opt.Directory.PutKey(&k)
+		opt.KeyStore.PutKey(&k)
 	}
-	opt.Authenticator = access.NewAuthenticator(opt.Directory, "", false, opt.Keyring)
+	opt.Authenticator = access.NewAuthenticator(opt.KeyStore, "", false, opt.Keyring)
 	opt.Lease, opt.UIFiles, opt.Logger = leased{}, noFiles{}, slog.New(slog.DiscardHandler)
 	s := New(opt)
 	expect := func(role relay.Role, method string, want int) {

@@ -63,7 +63,7 @@ func (in *webhookInput) read(body []byte) error {
 		return err
 	}
 	if in.given["headers"] || in.given["signature"] {
-		if err := checkHeaderNames(in.opt.Directory.SettingsOf(w.Store), w); err != nil {
+		if err := checkHeaderNames(in.opt.KeyStore.SettingsOf(w.Store), w); err != nil {
 			return err
 		}
 	}

@@ -12,7 +12,7 @@ const defaultPreset = "default"
 
 // defaultRetry returns the schedule of new webhooks without one: the tenant's, or else this node's default.
 func defaultRetry(opt *Options, tenant uint32) retry.Schedule {
-	if s := opt.Directory.SettingsOf(tenant); s.Retry != nil {
+	if s := opt.KeyStore.SettingsOf(tenant); s.Retry != nil {
 		return retry.Schedule{MaxRetries: s.MaxRetries, Retry: *s.Retry}
 	}
 	return opt.DefaultRetry

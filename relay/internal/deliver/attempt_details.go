@@ -17,7 +17,7 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, sent bool) {
 			size += stepsSize(dl.chain.Steps)
 		}
 		e.mu.Lock()
-		kept := l.detailsBudget.take(size, e.opt.EvidenceBytesPerSecond, e.opt.Now())
+		kept := l.detailsBudget.take(size, e.opt.DetailBytesPerSecond, e.opt.Now())
 		e.mu.Unlock()
 		if !kept {
 			return

@@ -140,7 +140,7 @@ func (l *lane) queueRows(rows []state.BacklogEntry) (left uint64, err error) {
 	}
 	for _, ev := range events {
 		row := bySequence[ev.Sequence]
-		if !l.d.unpark(newParked(ev, l.webhook, row.Attempts, row.Revision, row.Line), l.webhook) {
+		if !l.d.unpark(newParked(ev, l.webhook, row.Attempts, row.Revision, row.OrderingGroup), l.webhook) {
 			return ev.Sequence, nil
 		}
 	}
@@ -152,10 +152,10 @@ func (l *lane) skipOrdered(rows []state.BacklogEntry) []state.BacklogEntry {
 	l.d.engine.mu.Lock()
 	defer l.d.engine.mu.Unlock()
 	return slices.DeleteFunc(rows, func(row state.BacklogEntry) bool {
-		if !l.isOrdered(row.Line) {
+		if !l.isOrdered(row.OrderingGroup) {
 			return false
 		}
-		l.ordering.addRow(row.Line)
+		l.ordering.addRow(row.OrderingGroup)
 		return true
 	})
 }

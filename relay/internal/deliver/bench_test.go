@@ -64,18 +64,18 @@ func BenchmarkDeliver(b *testing.B) {
 				Secret:         sealed(secretA),
 			}
 			e := New(Options{
-				Registry:               withoutPlugins{webhookMap{webhooks: map[uint32]*relay.Webhook{1: webhook}}},
-				Keys:                   plain{},
-				FieldAAD:               func(uint32, string, string) []byte { return nil },
-				Client:                 yielding{},
-				Plugins:                script{},
-				TenantName:             func(uint32) string { return "default" },
-				Settings:               func(uint32) *relay.Settings { return settings },
-				MaxInFlight:            1024,
-				MaxPerHost:             512,
-				EvidenceBytesPerSecond: 4096,
-				Logger:                 slog.New(slog.DiscardHandler),
-				Now:                    time.Now,
+				Registry:             withoutPlugins{webhookMap{webhooks: map[uint32]*relay.Webhook{1: webhook}}},
+				Keys:                 plain{},
+				FieldAAD:             func(uint32, string, string) []byte { return nil },
+				Client:               yielding{},
+				Plugins:              script{},
+				TenantName:           func(uint32) string { return "default" },
+				Settings:             func(uint32) *relay.Settings { return settings },
+				MaxInFlight:          1024,
+				MaxPerHost:           512,
+				DetailBytesPerSecond: 4096,
+				Logger:               slog.New(slog.DiscardHandler),
+				Now:                  time.Now,
 			})
 			partition := memoryPartition{outcomes: make(chan *relay.Outcome, pending)}
 			d := e.StartDispatcher(partition, 1)

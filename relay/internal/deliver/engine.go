@@ -72,9 +72,9 @@ type Options struct {
 	MaxInFlight int
 	// MaxPerHost is the limit of attempts in flight to one destination host.
 	MaxPerHost int
-	// EvidenceBytesPerSecond limits the captured details of successful attempts, per webhook. Details of other attempts
+	// DetailBytesPerSecond limits the captured details of successful attempts, per webhook. Details of other attempts
 	// are always kept.
-	EvidenceBytesPerSecond int
+	DetailBytesPerSecond int
 	// MaxRetryAfter is the longest pause that a receiver can ask for.
 	MaxRetryAfter time.Duration
 	// DisableAfter is how long a webhook may fail without a success before it is disabled; 0 means forever.

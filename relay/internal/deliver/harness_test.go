@@ -42,21 +42,21 @@ func sealed(s string) relay.Sealed { return relay.Sealed{Ciphertext: []byte(s)} 
 // newEngine returns an engine that delivers for a node of replicatest. change may set what a test needs.
 func newEngine(opt *replica.Options, using *replica.Consumers, change func(*Options)) *Engine {
 	o := Options{
-		Registry:               opt.Registry,
-		Keys:                   plain{},
-		FieldAAD:               func(uint32, string, string) []byte { return nil },
-		NodeID:                 opt.Self.ID,
-		Plugins:                script{},
-		TenantName:             func(uint32) string { return "default" },
-		Settings:               func(uint32) *relay.Settings { return &relay.Settings{} },
-		MaxInFlight:            256,
-		MaxPerHost:             256,
-		EvidenceBytesPerSecond: 4096,
-		MaxRetryAfter:          time.Hour,
-		Logger:                 opt.Logger,
-		Now:                    opt.Clock.Now,
-		Disable:                func(uint32, string) bool { return false },
-		Quarantine:             func(*relay.Webhook, relay.Quarantine) {},
+		Registry:             opt.Registry,
+		Keys:                 plain{},
+		FieldAAD:             func(uint32, string, string) []byte { return nil },
+		NodeID:               opt.Self.ID,
+		Plugins:              script{},
+		TenantName:           func(uint32) string { return "default" },
+		Settings:             func(uint32) *relay.Settings { return &relay.Settings{} },
+		MaxInFlight:          256,
+		MaxPerHost:           256,
+		DetailBytesPerSecond: 4096,
+		MaxRetryAfter:        time.Hour,
+		Logger:               opt.Logger,
+		Now:                  opt.Clock.Now,
+		Disable:              func(uint32, string) bool { return false },
+		Quarantine:           func(*relay.Webhook, relay.Quarantine) {},
 	}
 	change(&o)
 	e := New(o)

@@ -193,7 +193,7 @@ func TestWaitingKeysDelayNoOtherKey(t *testing.T) {
 	}
 	s.keyed(w, 0, 1, all...)
 	parked := func(sequence uint64) relay.State {
-		p, _, err := state.LoadParked(s.Service.Partitions.ReadLocal()[0], sequence, w.Ordinal)
+		p, _, err := state.LoadDeliveryRow(s.Service.Partitions.ReadLocal()[0], sequence, w.Ordinal)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -95,7 +95,7 @@ func (c *predecessorCheck) pending(
 ) (left []uint64, any bool) {
 	pending := map[uint64]bool{}
 	for _, r := range predecessors {
-		groups, more, err := state.PendingGroups(r, webhook, ids)
+		groups, more, err := state.PendingOrderingGroups(r, webhook, ids)
 		if err != nil {
 			c.d.engine.opt.Logger.Debug("failed to ask an earlier partition", "webhook", webhook, "error", err)
 		}

@@ -105,7 +105,7 @@ func (t *testNode) log(w *relay.Webhook) (all []relay.Attempt, details []*relay.
 	}
 	slices.Reverse(all)
 	for i := range all {
-		row, err := state.LoadEvidence(r, all[i].LogIndex)
+		row, err := state.LoadDetails(r, all[i].LogIndex)
 		v := &relay.AttemptDetails{}
 		if err != nil || row != nil && json.Unmarshal(row, v) != nil {
 			t.t.Fatalf("evidence %s: %v", row, err)

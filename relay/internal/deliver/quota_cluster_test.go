@@ -70,7 +70,7 @@ func startTestCluster(t *testing.T, fn func(r *testCluster)) {
 func (t *testCluster) attachEngine(opt *replica.Options, s *replica.Service, using *replica.Consumers) (detach func()) {
 	e := newEngine(opt, using, func(o *Options) {
 		o.Client, o.Peers = t, s.Quotas
-		o.Down = func(w *relay.Webhook, since time.Time) { s.Alerts.Down(w, since) }
+		o.Down = func(w *relay.Webhook, since time.Time) { s.Outages.Down(w, since) }
 	})
 	t.engines[opt.Self.ID] = e
 	return e.Close

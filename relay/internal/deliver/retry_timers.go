@@ -98,7 +98,7 @@ func (d *Dispatcher) takeDueTimers() (err error) {
 
 // takeDue starts one retry if the delivery's own row still has this due time.
 func (d *Dispatcher) takeDue(t state.RetryTimer) error {
-	p, ok, err := state.LoadParked(d.partition.Reader(), t.Sequence, t.Webhook)
+	p, ok, err := state.LoadDeliveryRow(d.partition.Reader(), t.Sequence, t.Webhook)
 	if err != nil || !ok || p.State == relay.Dead || p.State == relay.Backlog || p.Due != t.Due {
 		return err
 	}
@@ -106,7 +106,7 @@ func (d *Dispatcher) takeDue(t state.RetryTimer) error {
 	if err != nil || e == nil {
 		return err
 	}
-	dl := newParked(e, t.Webhook, p.Attempts, p.Revision, p.Line)
+	dl := newParked(e, t.Webhook, p.Attempts, p.Revision, p.OrderingGroup)
 	dl.replayed = p.State == relay.Replaying || p.Failure != 0
 	if !d.unpark(dl, t.Webhook) {
 		d.partition.RecordOutcome(backlogOutcome(dl, t.Webhook, true))

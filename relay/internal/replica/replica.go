@@ -88,18 +88,18 @@ type Quotas interface {
 
 // Service has the parts of a node that work with replicated data.
 type Service struct {
-	Metadata   *metadata.Group
-	Changes    *metadata.Changes
-	Partitions *partition.Partitions
-	Publisher  *partition.Publisher
-	Events     *partition.Events
-	Jobs       *jobs.Jobs
-	Cluster    *reconcile.Cluster
-	Leaders    *reconcile.Leaders
-	Health     *Health
-	Quotas     *QuotaPeers
-	SecretKeys *keyrotation.Rotator
-	Alerts     *outages.Reporter
+	Metadata    *metadata.Group
+	Changes     *metadata.Changes
+	Partitions  *partition.Partitions
+	Publisher   *partition.Publisher
+	Events      *partition.Events
+	Jobs        *jobs.Jobs
+	Cluster     *reconcile.Cluster
+	Leaders     *reconcile.Leaders
+	Health      *Health
+	Quotas      *QuotaPeers
+	KeyRotation *keyrotation.Rotator
+	Outages     *outages.Reporter
 
 	opt       Options
 	disk      *partition.Disk
@@ -142,7 +142,7 @@ func New(opt Options) *Service {
 	s.Events = partition.NewEvents(s.Partitions)
 	s.Jobs = jobs.New(s.ctx, s.Metadata, s.Partitions, s.Events, opt.Registry, opt.Clock, opt.Logger)
 	s.Health = newHealth(s.Metadata.Peers)
-	s.Alerts = outages.New(outages.Options{
+	s.Outages = outages.New(outages.Options{
 		Options:   common,
 		Metadata:  s.Metadata,
 		Events:    s.Events,
@@ -163,7 +163,7 @@ func New(opt Options) *Service {
 		Fatal:                opt.Fatal,
 	})
 	s.Cluster, s.Leaders = s.nodes.Cluster, s.nodes.Leaders
-	s.SecretKeys = keyrotation.New(s.ctx, keyrotation.Options{
+	s.KeyRotation = keyrotation.New(s.ctx, keyrotation.Options{
 		Options:  common,
 		Metadata: s.Metadata,
 		Changes:  s.Changes,
@@ -193,12 +193,12 @@ func (s *Service) Start(c Consumers) error {
 	s.Publisher.Serve()
 	s.Health.serve(s.Metadata.Peers, c.Quotas, c.Plugins)
 	s.Quotas.serve(c.Quotas)
-	s.SecretKeys.Serve()
+	s.KeyRotation.Serve()
 	s.nodes.Start()
 	s.wg.Go(s.Partitions.FollowPauses)
 	s.wg.Go(func() { s.disk.Watch(s.ctx) })
 	s.wg.Go(s.retention.Run)
-	s.wg.Go(func() { s.Alerts.Run(s.ctx) })
+	s.wg.Go(func() { s.Outages.Run(s.ctx) })
 	return nil
 }
 
@@ -206,7 +206,7 @@ func (s *Service) Start(c Consumers) error {
 func (s *Service) Close() {
 	s.cancel()
 	s.wg.Wait()
-	s.SecretKeys.Close()
+	s.KeyRotation.Close()
 	s.nodes.Close()
 	s.Metadata.Close()
 	s.Partitions.Close()

@@ -76,12 +76,12 @@ func LookupDuplicates(r Reader, events []NewEvent) ([]Accepted, error) {
 	return all, nil
 }
 
-// PendingGroups returns those of a webhook's ordering groups that may still have pending deliveries in a closed
+// PendingOrderingGroups returns those of a webhook's ordering groups that may still have pending deliveries in a closed
 // partition. any reports whether there may be any ordered delivery for the webhook.
 //
 // The partition knows its pending deliveries once its cursor has passed its last event, because all of them have rows
 // then. Until that, or if the partition cannot be read, all groups are returned.
-func PendingGroups(r Reader, webhook uint32, groups []uint64) (pending []uint64, any bool, err error) {
+func PendingOrderingGroups(r Reader, webhook uint32, groups []uint64) (pending []uint64, any bool, err error) {
 	closed, err := LoadClosed(r)
 	if err != nil || closed == nil {
 		return groups, true, err

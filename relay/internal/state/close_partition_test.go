@@ -48,7 +48,7 @@ func TestClosedPartitionAcceptsOnlySystemEvents(t *testing.T) {
 	lines := []uint64{relay.OrderingGroup("cart", false), relay.OrderingGroup("shop", false)}
 	owes := func(want ...uint64) {
 		t.Helper()
-		if owed, any, err := PendingGroups(r.rows, 3, lines); err != nil || !slices.Equal(owed, want) || any != (len(want) > 0) {
+		if owed, any, err := PendingOrderingGroups(r.rows, 3, lines); err != nil || !slices.Equal(owed, want) || any != (len(want) > 0) {
 			t.Errorf("it owes %v, %v, not %v (%v)", owed, any, want, err)
 		}
 	}
@@ -83,7 +83,7 @@ func TestClosedPartitionAcceptsOnlySystemEvents(t *testing.T) {
 	r.record(3, ordered(3, relay.Dead, 1))
 	owes(lines[0])
 	for reads := 0; ; reads++ {
-		owed, any, err := PendingGroups(&failingReader{r.rows, reads}, 3, lines)
+		owed, any, err := PendingOrderingGroups(&failingReader{r.rows, reads}, 3, lines)
 		if err == nil {
 			break
 		}

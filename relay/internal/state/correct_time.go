@@ -156,7 +156,7 @@ func (a *applier) correctTimers(now, ahead int64) {
 	timers, _, err := Timers(a, RetryTimer{Due: now + 1}, math.MaxInt64, math.MaxInt)
 	a.setErr(err)
 	for _, timer := range timers {
-		p, ok, err := LoadParked(a, timer.Sequence, timer.Webhook)
+		p, ok, err := LoadDeliveryRow(a, timer.Sequence, timer.Webhook)
 		a.setErr(err)
 		a.delete(keyTimer(timer.Due, timer.Sequence, timer.Webhook))
 		if ok && p.Due == timer.Due {

@@ -47,7 +47,7 @@ func TestErasedEventKeepsOnlyItsIDAndTargets(t *testing.T) {
 			t.Errorf("row %x holds %s", k, v)
 		}
 	}
-	if v, err := LoadEvidence(r.rows, 5); err != nil || v == nil {
+	if v, err := LoadDetails(r.rows, 5); err != nil || v == nil {
 		t.Errorf("another event's evidence: %s, %v", v, err)
 	}
 	if err := Attempts(r.rows, 2, 0, 0, func(a *relay.Attempt) bool {

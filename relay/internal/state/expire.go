@@ -132,7 +132,7 @@ func (a *applier) dropFailure(sequence uint64, webhook uint32, index uint64) {
 		a.delete(keyFailure(f.ID))
 	}
 	a.delete(keyByWebhook(tableDead, webhook, index))
-	if was, _, err := LoadParked(a, sequence, webhook); was.State == relay.Dead { // it was not replayed
+	if was, _, err := LoadDeliveryRow(a, sequence, webhook); was.State == relay.Dead { // it was not replayed
 		a.countFailed(webhook, -1)
 	} else {
 		a.setErr(err)
@@ -244,7 +244,7 @@ func (a *applier) purgeWebhook(c *PurgeWebhook) {
 		failures = append(failures, failure{be64(k[5:]), f.Sequence})
 	}
 	for _, f := range failures {
-		p, ok, err := LoadParked(a, f.sequence, c.Webhook)
+		p, ok, err := LoadDeliveryRow(a, f.sequence, c.Webhook)
 		if a.setErr(err); ok && p.State != relay.Dead {
 			continue // it is being replayed; the dispatcher has to cancel it first
 		}

@@ -29,8 +29,8 @@ func LatestDetails(r Reader, sequence uint64) (newest map[uint32]uint64, err err
 	return newest, err
 }
 
-// LoadEvidence returns the encoded details of an attempt, or nil if there are none.
-func LoadEvidence(r Reader, logIndex uint64) ([]byte, error) {
+// LoadDetails returns the encoded details of an attempt, or nil if there are none.
+func LoadDetails(r Reader, logIndex uint64) ([]byte, error) {
 	v, _, err := r.Get(keyByNumber(tableDetails, logIndex))
 	return v, err
 }

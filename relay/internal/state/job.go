@@ -153,7 +153,7 @@ func (a *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
 
 // replayOne replays a delivery if it had failed when the job began.
 func (a *applier) replayOne(stamp int64, c *AdvanceJob, bound, sequence uint64) {
-	p, ok, err := LoadParked(a, sequence, c.Webhook)
+	p, ok, err := LoadDeliveryRow(a, sequence, c.Webhook)
 	a.setErr(err)
 	if !ok || p.State != relay.Dead || p.Failure > bound {
 		return

@@ -323,7 +323,7 @@ func (m *model) compare() {
 // deadLetter reports whether a dead delivery still has its failure. Old failures are deleted, and the event then keeps
 // only the outcome.
 func (m *model) deadLetter(p place) bool {
-	row, ok, err := LoadParked(m.rows, p.sequence, p.webhook)
+	row, ok, err := LoadDeliveryRow(m.rows, p.sequence, p.webhook)
 	return err == nil && ok && row.State == relay.Dead
 }
 
@@ -340,7 +340,7 @@ func (r *rig) check() {
 			sequence, webhook := be64(key[1:]), be32(key[9:])
 			e, fault := LoadHeader(r.rows, sequence)
 			ok := err == nil && fault == nil && e != nil && has(keyByNumber(tableBody, sequence)) == (e.ErasedAt == 0)
-			ok = ok && has(keyOrderingGroup(webhook, p.Line, sequence)) == (p.Line != 0)
+			ok = ok && has(keyOrderingGroup(webhook, p.OrderingGroup, sequence)) == (p.OrderingGroup != 0)
 			switch p.State {
 			case relay.Retrying, relay.Replaying:
 				ok = ok && has(keyTimer(p.Due, sequence, webhook))
@@ -372,7 +372,7 @@ func (r *rig) check() {
 			}
 		case tableOrderingGroup:
 			v, ok := r.rows.rows[string(keyDelivery(be64(key[13:]), be32(key[1:])))]
-			if p, err := decodeDeliveryRow(v); !ok || err != nil || p.Line != be64(key[5:]) {
+			if p, err := decodeDeliveryRow(v); !ok || err != nil || p.OrderingGroup != be64(key[5:]) {
 				r.t.Fatalf("ordering group row %x without its delivery row", key)
 			}
 		case tableBacklog:

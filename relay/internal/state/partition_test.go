@@ -176,7 +176,7 @@ func TestEvictionKeepsDataOfPendingDeliveries(t *testing.T) {
 			t.Errorf("event %d has its body: %v, want %v", s, e.Data != nil, want)
 		}
 	}
-	if v, _ := LoadEvidence(r.rows, 1); v != nil {
+	if v, _ := LoadDetails(r.rows, 1); v != nil {
 		t.Error("the details stay")
 	}
 	if got := r.accept(r.event("a", 7)).Accepted[0]; !got.Duplicate {

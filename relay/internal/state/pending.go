@@ -13,8 +13,8 @@ import (
 // This file has what a dispatcher reads when it starts: the events after the cursor, and the deliveries that have a
 // row.
 
-// LoadParked returns the row of a delivery. ok is false if it has none.
-func LoadParked(r Reader, sequence uint64, webhook uint32) (p DeliveryRow, ok bool, err error) {
+// LoadDeliveryRow returns the row of a delivery. ok is false if it has none.
+func LoadDeliveryRow(r Reader, sequence uint64, webhook uint32) (p DeliveryRow, ok bool, err error) {
 	return load(r, keyDelivery(sequence, webhook), decodeDeliveryRow)
 }
 
@@ -118,21 +118,21 @@ func Timers(r Reader, from RetryTimer, until int64, limit int) (out []RetryTimer
 
 // BacklogEntry is a delivery in a webhook's backlog.
 type BacklogEntry struct {
-	Sequence uint64
-	Attempts int    // already made
-	Revision uint32 // DeliveryRow.Revision
-	Line     uint64 // DeliveryRow.Line
+	Sequence      uint64
+	Attempts      int    // already made
+	Revision      uint32 // DeliveryRow.Revision
+	OrderingGroup uint64 // DeliveryRow.Line
 }
 
 func (b *BacklogEntry) encode() []byte {
-	return appendTail(binary.AppendUvarint([]byte{tailVersion(b.Revision, b.Line)}, uint64(b.Attempts)), b.Revision, b.Line)
+	return appendTail(binary.AppendUvarint([]byte{tailVersion(b.Revision, b.OrderingGroup)}, uint64(b.Attempts)), b.Revision, b.OrderingGroup)
 }
 
 func decodeBacklogEntry(sequence uint64, v []byte) (BacklogEntry, error) {
 	d := codec.NewReader(v)
 	version := d.Byte()
 	w := BacklogEntry{Sequence: sequence, Attempts: d.Int()}
-	w.Revision, w.Line = readTail(&d, version)
+	w.Revision, w.OrderingGroup = readTail(&d, version)
 	return w, d.End()
 }
 
@@ -188,7 +188,7 @@ func ReadOrderingGroup(r Reader, webhook uint32, group uint64, limit int) (found
 	kept := found[:0]
 	for _, entry := range found {
 		var there bool
-		if entry.DeliveryRow, there, err = LoadParked(r, entry.Sequence, webhook); err != nil {
+		if entry.DeliveryRow, there, err = LoadDeliveryRow(r, entry.Sequence, webhook); err != nil {
 			return nil, err
 		}
 		if there { // otherwise the delivery ended between the two reads

@@ -100,16 +100,16 @@ func (a *applier) recordOutcome(stamp int64, o *relay.Outcome, ends *finalOutcom
 	switch o.State {
 	case relay.Retrying, relay.Backlog, relay.Replaying:
 		p := DeliveryRow{
-			State:    o.State,
-			Attempts: max(attempts, was.Attempts),
-			Due:      o.NextAt,
-			Failure:  was.Failure,
-			Accepted: o.AcceptedAt,
-			Revision: was.Revision,
-			Line:     was.Line,
+			State:         o.State,
+			Attempts:      max(attempts, was.Attempts),
+			Due:           o.NextAt,
+			Failure:       was.Failure,
+			Accepted:      o.AcceptedAt,
+			Revision:      was.Revision,
+			OrderingGroup: was.OrderingGroup,
 		}
 		if !o.HadRow {
-			p.Line = o.OrderingGroup
+			p.OrderingGroup = o.OrderingGroup
 		}
 		a.writeDeliveryRow(o.Sequence, o.Webhook, p)
 	case relay.Dead:
@@ -155,11 +155,11 @@ func (a *applier) logAttempt(stamp int64, o *relay.Outcome, replay bool) {
 // writeDeliveryRow writes the row of a pending delivery, and its timer or backlog entry.
 func (a *applier) writeDeliveryRow(sequence uint64, webhook uint32, p DeliveryRow) {
 	a.set(keyDelivery(sequence, webhook), p.encode())
-	if p.Line != 0 {
-		a.set(keyOrderingGroup(webhook, p.Line, sequence), nil)
+	if p.OrderingGroup != 0 {
+		a.set(keyOrderingGroup(webhook, p.OrderingGroup, sequence), nil)
 	}
 	if p.State == relay.Backlog {
-		a.set(keyByWebhook(tableBacklog, webhook, sequence), (&BacklogEntry{Attempts: p.Attempts, Revision: p.Revision, Line: p.Line}).encode())
+		a.set(keyByWebhook(tableBacklog, webhook, sequence), (&BacklogEntry{Attempts: p.Attempts, Revision: p.Revision, OrderingGroup: p.OrderingGroup}).encode())
 		return
 	}
 	a.set(keyTimer(p.Due, sequence, webhook), nil)
@@ -168,14 +168,14 @@ func (a *applier) writeDeliveryRow(sequence uint64, webhook uint32, p DeliveryRo
 
 // deleteDeliveryRow deletes the rows of a pending delivery. ok is false if it had none, or if it is a dead letter.
 func (a *applier) deleteDeliveryRow(sequence uint64, webhook uint32) (DeliveryRow, bool) {
-	p, ok, err := LoadParked(a, sequence, webhook)
+	p, ok, err := LoadDeliveryRow(a, sequence, webhook)
 	a.setErr(err)
 	if !ok || p.State == relay.Dead {
 		return p, false
 	}
 	a.delete(keyDelivery(sequence, webhook))
-	if p.Line != 0 {
-		a.delete(keyOrderingGroup(webhook, p.Line, sequence))
+	if p.OrderingGroup != 0 {
+		a.delete(keyOrderingGroup(webhook, p.OrderingGroup, sequence))
 	}
 	if p.State == relay.Backlog {
 		a.delete(keyByWebhook(tableBacklog, webhook, sequence))
@@ -243,7 +243,7 @@ func (a *applier) replay(c *Replay) {
 
 // requeueFailure queues one failure for delivery, due immediately.
 func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueIndex uint64, f *relay.Failure) {
-	was, ok, err := LoadParked(a, f.Sequence, webhook)
+	was, ok, err := LoadDeliveryRow(a, f.Sequence, webhook)
 	if a.setErr(err); !ok {
 		return
 	}
@@ -255,12 +255,12 @@ func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueInd
 	f.State, f.Outage = relay.Replaying, false
 	a.set(keyByWebhook(tableDead, webhook, queueIndex), encodeFailure(f))
 	a.writeDeliveryRow(f.Sequence, webhook, DeliveryRow{
-		State:    relay.Replaying,
-		Due:      stamp,
-		Failure:  queueIndex,
-		Accepted: was.Accepted,
-		Revision: revision,
-		Line:     relay.OrderingGroup(e.OrderingKey, true),
+		State:         relay.Replaying,
+		Due:           stamp,
+		Failure:       queueIndex,
+		Accepted:      was.Accepted,
+		Revision:      revision,
+		OrderingGroup: relay.OrderingGroup(e.OrderingKey, true),
 	})
 	a.countState(webhook, was.Accepted, relay.Dead, f.EventType, -1)
 	a.countFailed(webhook, -1)

@@ -80,7 +80,7 @@ func (a *applier) resendOne(stamp int64, c *Resend, sequence uint64) {
 // sendAgain queues a delivery, due immediately, whatever its last outcome was. If it ever became a dead letter, it is
 // queued as a replay of that failure, so that it keeps the failure's id if it fails again.
 func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
-	p := DeliveryRow{State: relay.Replaying, Due: stamp, Accepted: e.AcceptedAt, Line: relay.OrderingGroup(e.OrderingKey, true)}
+	p := DeliveryRow{State: relay.Replaying, Due: stamp, Accepted: e.AcceptedAt, OrderingGroup: relay.OrderingGroup(e.OrderingKey, true)}
 	target, targeted := e.TargetIndex(c.Webhook)
 	if targeted {
 		was, err := deliveryTo(a, e, c.Webhook)
@@ -105,7 +105,7 @@ func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 	} else {
 		a.setErr(err)
 	}
-	if was, _, err := LoadParked(a, e.Sequence, c.Webhook); was.State == relay.Dead {
+	if was, _, err := LoadDeliveryRow(a, e.Sequence, c.Webhook); was.State == relay.Dead {
 		a.countFailed(c.Webhook, -1)
 	} else {
 		a.setErr(err)

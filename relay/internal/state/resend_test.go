@@ -126,7 +126,7 @@ func TestReplayKeepsItsChainRevision(t *testing.T) {
 			r.record(1, r.outcome(1, 3, relay.Dead, 3))
 			r.apply(c.send(r, r.failures(3)[0].ID))
 			for _, next := range []relay.State{relay.Retrying, relay.Backlog, relay.Retrying} {
-				if p, ok, err := LoadParked(r.rows, 1, 3); err != nil || !ok || p.Revision != c.want {
+				if p, ok, err := LoadDeliveryRow(r.rows, 1, 3); err != nil || !ok || p.Revision != c.want {
 					t.Fatalf("before %v: %+v, %v", next, p, err)
 				}
 				r.record(1, withRow(r.outcome(1, 3, next, 1)))
@@ -138,7 +138,7 @@ func TestReplayKeepsItsChainRevision(t *testing.T) {
 				t.Errorf("targets %v, %v", e.Targets, err)
 			}
 			r.record(1, withRow(r.outcome(1, 3, relay.Dead, 3)))
-			if p, _, err := LoadParked(r.rows, 1, 3); err != nil || p.Revision != 0 {
+			if p, _, err := LoadDeliveryRow(r.rows, 1, 3); err != nil || p.Revision != 0 {
 				t.Errorf("dead: %+v, %v", p, err)
 			}
 			r.check()

@@ -44,21 +44,21 @@ func decodeStatus(v []byte) (PartitionStatus, error) {
 // DeliveryRow is the row of a delivery that waits for a retry, is in the backlog, is being replayed, or is a dead
 // letter.
 type DeliveryRow struct {
-	State    relay.State // Retrying, Backlog, Replaying or Dead
-	Attempts int
-	Due      int64  // unix ms: when its timer is due, if Retrying or Replaying
-	Failure  uint64 // position in the dead-letter queue; 0: none. A pending delivery with a position is a replay
-	Accepted int64  // when the event was accepted, unix ms; selects the statistics bucket
-	Revision uint32 // of the plugin chain, if a replay selected another than the target's; otherwise 0
-	Line     uint64 // relay.OrderingGroup; 0: no ordering key
+	State         relay.State // Retrying, Backlog, Replaying or Dead
+	Attempts      int
+	Due           int64  // unix ms: when its timer is due, if Retrying or Replaying
+	Failure       uint64 // position in the dead-letter queue; 0: none. A pending delivery with a position is a replay
+	Accepted      int64  // when the event was accepted, unix ms; selects the statistics bucket
+	Revision      uint32 // of the plugin chain, if a replay selected another than the target's; otherwise 0
+	OrderingGroup uint64 // relay.OrderingGroup; 0: no ordering key
 }
 
 func (d *DeliveryRow) encode() []byte {
-	b := append(make([]byte, 0, 32), tailVersion(d.Revision, d.Line), byte(d.State))
+	b := append(make([]byte, 0, 32), tailVersion(d.Revision, d.OrderingGroup), byte(d.State))
 	b = binary.AppendUvarint(b, uint64(d.Attempts))
 	b = binary.AppendVarint(b, d.Due)
 	b = binary.AppendUvarint(b, d.Failure)
-	return appendTail(binary.AppendVarint(b, d.Accepted), d.Revision, d.Line)
+	return appendTail(binary.AppendVarint(b, d.Accepted), d.Revision, d.OrderingGroup)
 }
 
 // tailVersion returns the version byte of a row that may end with a revision (bit 0) and an ordering group (bit 1).
@@ -102,7 +102,7 @@ func decodeDeliveryRow(v []byte) (DeliveryRow, error) {
 	d := codec.NewReader(v)
 	version := d.Byte()
 	p := DeliveryRow{State: relay.State(d.Byte()), Attempts: d.Int(), Due: d.Sint(), Failure: d.Uint(), Accepted: d.Sint()}
-	p.Revision, p.Line = readTail(&d, version)
+	p.Revision, p.OrderingGroup = readTail(&d, version)
 	if p.State > relay.Replaying {
 		d.Fail()
 	}

@@ -182,7 +182,7 @@ func (r *rig) matching(q Search) (ids []string) {
 		}
 		open := s > status.Cursor
 		for _, target := range e.Targets {
-			_, hasRow, _ := LoadParked(r.rows, s, target.Webhook)
+			_, hasRow, _ := LoadDeliveryRow(r.rows, s, target.Webhook)
 			open = open || hasRow
 		}
 		if !q.Open || open {

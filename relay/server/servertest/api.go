@@ -113,8 +113,8 @@ func (a API) Ask(t testing.TB, method, path, body string, headers ...string) *Re
 	return r
 }
 
-// Must sends a request, and fails the test if the response has another status. It repeats a request as clients do if the
-// node or its cluster had no leader for a moment, as after a pause of the machine.
+// Must sends a request, and fails the test if the response has another status. It repeats a request as clients do if
+// the node or its cluster had no leader for a moment, as after a pause of the machine.
 func (a API) Must(t testing.TB, status int, method, path, body string, headers ...string) *Response {
 	t.Helper()
 	r := a.Ask(t, method, path, body, headers...)

@@ -89,8 +89,8 @@ func (t *TrialFlags) Trial() (e client.TrialEvent, err error) {
 	return e, err
 }
 
-// ReadSignature reads the flag --signature: the name of a preset, JSON, or @ and a file with JSON. It returns nil if the
-// flag is missing.
+// ReadSignature reads the flag --signature: the name of a preset, JSON, or @ and a file with JSON. It returns nil if
+// the flag is missing.
 func ReadSignature(text string) (*client.Signature, error) {
 	if text == "" {
 		return nil, nil

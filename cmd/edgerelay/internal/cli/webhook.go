@@ -17,8 +17,8 @@ import (
 
 var webhookID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// WebhookID returns the id of the webhook that has the given id or name. If several webhooks have the name, it returns an
-// error that lists them.
+// WebhookID returns the id of the webhook that has the given id or name. If several webhooks have the name, it returns
+// an error that lists them.
 func (s *Session) WebhookID(ctx context.Context, given string) (string, error) {
 	switch {
 	case given == "":

@@ -20,7 +20,7 @@ func TestAttemptWaitsForAFileDescriptor(t *testing.T) {
 	defer client.Close()
 	for name, connect := range map[string]func(ctx context.Context){
 		"to the receiver": func(ctx context.Context) { client.dialAddr(ctx, netip.MustParseAddr("127.0.0.1"), "9") },
-		"to the proxy":    func(ctx context.Context) { _, _ = (&Proxy{addr: "127.0.0.1:9"}).dial(ctx, "") },
+		"to the proxy":    func(ctx context.Context) { _, _ = (&Proxy{addr: "127.0.0.1:9"}).dial(ctx, dial, "") },
 		"to name servers": func(ctx context.Context) { _, _ = NewTTLResolver().Dial(ctx, "udp", "127.0.0.1:9") },
 	} {
 		run(t, name, func(t *testing.T) {

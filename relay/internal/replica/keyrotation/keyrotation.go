@@ -37,7 +37,7 @@ type Options struct {
 }
 
 // Rotator replaces the keys of the cluster, and those of this node when another node asks for it. It implements
-// api.SecretKeys.
+// api.KeyRotation.
 type Rotator struct {
 	Options
 	closing context.Context

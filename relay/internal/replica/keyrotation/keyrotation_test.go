@@ -83,7 +83,7 @@ func TestInterruptedRotationLeavesSecretsReadable(t *testing.T) {
 			by := r.Nodes[replicatest.NodeNames[fails%3]]
 			var err error
 			r.WaitFor("a rotation that writes", func() bool { // the cluster may have no leader after a restart
-				_, err = by.Service.SecretKeys.Rotate(r.Context())
+				_, err = by.Service.KeyRotation.Rotate(r.Context())
 				return err == nil || writes.Load() > 0
 			})
 			if writes.Load() < fails {
@@ -133,12 +133,12 @@ func TestConcurrentRotations(t *testing.T) {
 		for range 3 {
 			for _, n := range r.Nodes {
 				wg.Go(func() {
-					if _, err := n.Service.SecretKeys.Rotate(r.Context()); err != nil && peer.CodeOf(err) != relay.CodeConflict {
+					if _, err := n.Service.KeyRotation.Rotate(r.Context()); err != nil && peer.CodeOf(err) != relay.CodeConflict {
 						r.Error(err)
 					}
 				})
 				wg.Go(func() {
-					if _, err := n.Service.SecretKeys.Finish(r.Context()); err != nil && peer.CodeOf(err) != relay.CodeConflict {
+					if _, err := n.Service.KeyRotation.Finish(r.Context()); err != nil && peer.CodeOf(err) != relay.CodeConflict {
 						r.Error(err)
 					}
 				})
@@ -148,7 +148,7 @@ func TestConcurrentRotations(t *testing.T) {
 			time.Sleep(afterRotation)
 		}
 		r.WaitFor("a rotation", func() bool {
-			_, err := r.Nodes["n2"].Service.SecretKeys.Rotate(r.Context())
+			_, err := r.Nodes["n2"].Service.KeyRotation.Rotate(r.Context())
 			return err == nil
 		})
 		checkReadable(r, "at the end", ids)
@@ -174,7 +174,7 @@ func TestDelayedRotationDoesNotReplaceNewerKeys(t *testing.T) {
 		} {
 			time.Sleep(c.after)
 			request := fmt.Appendf(nil, `{"rotation":%q,"reserve":%t}`, c.rotation, c.reserve)
-			_, err := r.Nodes["n2"].Service.Metadata.Peers.Call(r.Context(), "n1", peer.MethodSecretKeys, request)
+			_, err := r.Nodes["n2"].Service.Metadata.Peers.Call(r.Context(), "n1", peer.MethodKeyRotation, request)
 			if refused := peer.CodeOf(err) == relay.CodeConflict; refused != c.refused || !refused && err != nil {
 				r.Errorf("request %d of the %s rotation: %v", i, c.rotation, err)
 			}
@@ -195,7 +195,7 @@ func TestRotationEndsBeforeItsNodeStops(t *testing.T) {
 		var err error
 		go func() {
 			defer close(ended)
-			_, err = n.Service.SecretKeys.Rotate(r.Context())
+			_, err = n.Service.KeyRotation.Rotate(r.Context())
 		}()
 		<-writing
 		n.Stop(r)
@@ -218,7 +218,7 @@ func TestRotationNeedsAllNodes(t *testing.T) {
 		before := r.Nodes["n1"].SecretFile.Keyring.Keys()
 		r.Kill("n3")
 		r.WaitFor("the rotation is refused", func() bool {
-			_, err := r.Nodes["n1"].Service.SecretKeys.Rotate(r.Context())
+			_, err := r.Nodes["n1"].Service.KeyRotation.Rotate(r.Context())
 			if err == nil {
 				r.Fatal("it rotates without n3")
 			}
@@ -236,7 +236,7 @@ func TestRotationIsNoChangeByAUser(t *testing.T) {
 		n := r.Nodes["n2"]
 		seal(r, n, "w")
 		before := *n.Registry.Find(1, "w")
-		if webhooks, err := n.Service.SecretKeys.Rotate(r.Context()); err != nil || webhooks != 1 {
+		if webhooks, err := n.Service.KeyRotation.Rotate(r.Context()); err != nil || webhooks != 1 {
 			r.Fatalf("%d webhooks, %v", webhooks, err)
 		}
 		after := n.Registry.Find(1, "w")
@@ -264,12 +264,12 @@ func TestOldKeyIsRemovedWhenNothingNeedsIt(t *testing.T) {
 		}
 		wantRefusal := func(reason string) {
 			r.Helper()
-			if _, err := n.Service.SecretKeys.Finish(r.Context()); err == nil || !strings.Contains(err.Error(), reason) {
+			if _, err := n.Service.KeyRotation.Finish(r.Context()); err == nil || !strings.Contains(err.Error(), reason) {
 				r.Errorf("%v instead of %q", err, reason)
 			}
 		}
 		for old := 1; old <= 2; old++ {
-			if _, err := n.Service.SecretKeys.Rotate(r.Context()); err != nil || len(n.SecretFile.Keyring.Keys()) != 1+old {
+			if _, err := n.Service.KeyRotation.Rotate(r.Context()); err != nil || len(n.SecretFile.Keyring.Keys()) != 1+old {
 				r.Errorf("%d keys after rotation %d, %v", len(n.SecretFile.Keyring.Keys()), old, err)
 			}
 		}
@@ -278,7 +278,7 @@ func TestOldKeyIsRemovedWhenNothingNeedsIt(t *testing.T) {
 		wantRefusal("responses to requests with an Idempotency-Key need it until ")
 		r.ClockAhead.Store(int64(25 * time.Hour))
 		r.WaitFor("the old keys are removed", func() bool {
-			_, err := n.Service.SecretKeys.Finish(r.Context())
+			_, err := n.Service.KeyRotation.Finish(r.Context())
 			return err == nil
 		})
 		for name, n := range r.Nodes {

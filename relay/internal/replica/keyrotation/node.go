@@ -35,7 +35,7 @@ type response struct {
 
 // Serve starts to answer the other nodes.
 func (r *Rotator) Serve() {
-	r.Metadata.Peers.Handle(peer.MethodSecretKeys, func(ctx context.Context, _ string, body []byte) ([]byte, error) {
+	r.Metadata.Peers.Handle(peer.MethodKeyRotation, func(ctx context.Context, _ string, body []byte) ([]byte, error) {
 		return r.handle(ctx, body)
 	})
 }

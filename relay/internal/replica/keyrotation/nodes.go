@@ -144,7 +144,7 @@ func (c *change) call(ctx context.Context, node string, q request) (*response, e
 	if node == c.Self.ID {
 		resp, err = c.handle(ctx, body)
 	} else {
-		resp, err = c.Metadata.Peers.Call(ctx, node, peer.MethodSecretKeys, body)
+		resp, err = c.Metadata.Peers.Call(ctx, node, peer.MethodKeyRotation, body)
 	}
 	if err != nil {
 		return nil, err

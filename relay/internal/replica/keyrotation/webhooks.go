@@ -90,7 +90,7 @@ func (r *Rotator) encrypt(ctx context.Context, ordinal uint32) (changed bool, er
 			return r.Keyring.Seal(rand.Reader, plain, aad)
 		})
 		if err != nil {
-			r.Logger.Error("failed to encrypt the secrets of a webhook with the new key", "store", r.KeyStore.StoreName(w.Store), "webhook", w.ID, "error", err)
+			r.Logger.Error("failed to encrypt the secrets of a webhook with the new key", "store", r.KeyStore.TenantName(w.Store), "webhook", w.ID, "error", err)
 			return false, nil
 		}
 		if _, err = r.Changes.PutWebhook(ctx, again); err == nil {

@@ -64,7 +64,7 @@ func (m *machine) updateCaches(r *state.MetaResult) {
 		m.usedFormat.Store(int64(r.Format))
 	}
 	if r.Tenant != nil {
-		m.opt.KeyStore.PutStore(*r.Tenant)
+		m.opt.KeyStore.PutTenant(*r.Tenant)
 	}
 	for _, id := range r.ExpiredLinks {
 		m.opt.KeyStore.DeleteKey(id)

@@ -74,8 +74,8 @@ func (c *Changes) DeleteEventType(ctx context.Context, tenant uint32, name strin
 	return err
 }
 
-// CreateStore creates a tenant.
-func (c *Changes) CreateStore(ctx context.Context, s relay.Tenant) (*relay.Tenant, error) {
+// CreateTenant creates a tenant.
+func (c *Changes) CreateTenant(ctx context.Context, s relay.Tenant) (*relay.Tenant, error) {
 	result, err := c.group.Propose(ctx, &state.PutTenant{Tenant: s})
 	if err != nil {
 		return nil, err

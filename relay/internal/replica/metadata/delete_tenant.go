@@ -11,9 +11,9 @@ import (
 // deletesAtOnce is how many webhooks of a tenant are deleted at the same time, so that they share log entries.
 const deletesAtOnce = 100
 
-// DeleteStore deletes a tenant with its keys, webhooks, plugins and event types. If it fails, it can be repeated. The
+// DeleteTenant deletes a tenant with its keys, webhooks, plugins and event types. If it fails, it can be repeated. The
 // tenant's events expire like all others, but no request can reach them, because ordinals are never reused.
-func (c *Changes) DeleteStore(ctx context.Context, tenant uint32) error {
+func (c *Changes) DeleteTenant(ctx context.Context, tenant uint32) error {
 	if err := c.group.RequireFormat(state.Needs{Format: state.Format7}); err != nil {
 		return err // before anything is deleted
 	}

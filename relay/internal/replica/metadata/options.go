@@ -35,11 +35,11 @@ type Options struct {
 // KeyStore is the in-memory copy of the tenants and API keys. access.KeyStore implements it.
 type KeyStore interface {
 	Reset(tenants []relay.Tenant, keys []*relay.Key, keyed bool)
-	PutStore(s relay.Tenant)
+	PutTenant(s relay.Tenant)
 	PutKey(k *relay.Key)
 	DeleteKey(id string)
-	// StoreName returns the name of a tenant, for the log.
-	StoreName(ordinal uint32) string
+	// TenantName returns the name of a tenant, for the log.
+	TenantName(ordinal uint32) string
 	// PendingLastUsed returns the keys whose last use is much later than the time recorded in the state.
 	PendingLastUsed() map[string]int64
 }

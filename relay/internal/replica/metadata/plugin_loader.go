@@ -66,7 +66,7 @@ func (l *PluginLoader) load(p *relay.Plugin) {
 	if err := l.plugins.Prepare(l.group.ctx, p); err != nil && l.group.ctx.Err() == nil {
 		opt := &l.group.opt
 		opt.Logger.Error("failed to prepare a plugin: deliveries that need it fail",
-			"store", opt.KeyStore.StoreName(p.Store), "plugin", p.Ref(), "error", err)
+			"store", opt.KeyStore.TenantName(p.Store), "plugin", p.Ref(), "error", err)
 	}
 }
 

@@ -96,7 +96,7 @@ func (l *PluginLoader) runPrefetch(module pendingModule, ready chan<- struct{}) 
 	}
 	close(ready)
 	if err != nil {
-		l.group.opt.Logger.Warn("failed to prepare a plugin module", "store", l.group.opt.KeyStore.StoreName(module.Tenant), "module", module.SHA256, "error", err)
+		l.group.opt.Logger.Warn("failed to prepare a plugin module", "store", l.group.opt.KeyStore.TenantName(module.Tenant), "module", module.SHA256, "error", err)
 	} else {
 		select {
 		case <-time.After(prefetchKept):

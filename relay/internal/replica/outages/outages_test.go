@@ -119,8 +119,8 @@ func TestRecoveryIsReportedOnce(t *testing.T) {
 		r.Publish(r.Nodes["n1"], "evt_before")
 		time.Sleep(time.Minute)
 		down := time.Now()
-		r.Nodes["n2"].Service.Alerts.Down(w, down)
-		r.Nodes["n3"].Service.Alerts.Down(w, down.Add(time.Second))
+		r.Nodes["n2"].Service.Outages.Down(w, down)
+		r.Nodes["n3"].Service.Outages.Down(w, down.Add(time.Second))
 		time.Sleep(10 * time.Minute)
 		if got := raised(r, "webhook.recovered"); len(got) != 0 {
 			r.Fatalf("raised while the webhook was down: %v", got)

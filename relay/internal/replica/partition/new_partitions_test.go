@@ -87,7 +87,7 @@ func TestPredecessorsAreCurrent(t *testing.T) {
 			if err != nil {
 				return false, err
 			}
-			pending, _, err := state.PendingGroups(before[old], w.Ordinal, []uint64{relay.OrderingGroup("k", true)})
+			pending, _, err := state.PendingOrderingGroups(before[old], w.Ordinal, []uint64{relay.OrderingGroup("k", true)})
 			return len(pending) == 1, err
 		}
 		r.WaitFor("nothing is pending in the old partition", func() bool {

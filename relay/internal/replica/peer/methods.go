@@ -30,7 +30,7 @@ const (
 	MethodConfirmClock   uint8 = 35 // trust the present time
 	MethodDeliveryCounts uint8 = 36 // -> numbers of deliveries by partition and webhook
 	MethodFindText       uint8 = 37 // partition, text request -> state.TextMatches
-	MethodSecretKeys     uint8 = 38 // new keys that encrypt secrets, if any -> the node's keys, encrypted
+	MethodKeyRotation    uint8 = 38 // new keys that encrypt secrets, if any -> the node's keys, encrypted
 	// MethodQuota carries the quota protocol between two nodes: one owns the quota of webhooks, the other borrows from
 	// it. relay/internal/deliver/quota defines its messages.
 	MethodQuota uint8 = 64

@@ -87,7 +87,7 @@ type File struct {
 	log  *slog.Logger
 	used atomic.Pointer[Content]
 	// fault is why the present files can't be used, as logged; nil if they are in use. Refresh writes it.
-	fault atomic.Pointer[string]
+	problem atomic.Pointer[string]
 
 	mu     sync.Mutex
 	warned time.Time // when the last warning about the expiry was logged
@@ -124,12 +124,12 @@ func (f *File) Refresh(now time.Time) {
 	switch {
 	case err != nil:
 		reason := err.Error()
-		if before := f.fault.Swap(&reason); before == nil || *before != reason {
+		if before := f.problem.Swap(&reason); before == nil || *before != reason {
 			f.log.Warn("the files of the certificate cannot be used, so the previous certificate stays in use", "certificate", f.name, "error", err)
 		}
 	case !c.equal(f.used.Load()):
 		before := f.used.Swap(c)
-		f.fault.Store(nil)
+		f.problem.Store(nil)
 		f.warned = time.Time{}
 		if c.Pair.Leaf.Equal(before.Pair.Leaf) {
 			f.log.Info("using the new CA file", "certificate", f.name, "trusted", len(c.CAs))
@@ -137,7 +137,7 @@ func (f *File) Refresh(now time.Time) {
 			f.log.Info("using the new certificate", "certificate", f.name, "expires", c.Pair.Leaf.NotAfter.UTC())
 		}
 	default:
-		f.fault.Store(nil)
+		f.problem.Store(nil)
 	}
 	f.warn(now)
 }
@@ -166,8 +166,8 @@ func (f *File) warn(now time.Time) {
 func (f *File) Describe(to *relay.Certificates) {
 	c := f.Content()
 	own := expiryOf(f.name, c.Pair.Leaf)
-	if fault := f.fault.Load(); fault != nil {
-		own.Fault = *fault
+	if problem := f.problem.Load(); problem != nil {
+		own.Fault = *problem
 	}
 	to.Expiries = append(to.Expiries, own)
 	if len(c.CAs) == 0 {

@@ -61,13 +61,13 @@ func content(own *issued, cas ...*issued) *Content {
 // disk stands for the files.
 type disk struct {
 	content *Content
-	fault   error
+	problem error
 	log     bytes.Buffer
 }
 
 func open(t *testing.T, d *disk) *File {
 	t.Helper()
-	f, err := Open("cluster", slog.New(slog.NewTextHandler(&d.log, nil)), func() (*Content, error) { return d.content, d.fault }, func(c *Content) error {
+	f, err := Open("cluster", slog.New(slog.NewTextHandler(&d.log, nil)), func() (*Content, error) { return d.content, d.problem }, func(c *Content) error {
 		if !c.Trusted() {
 			return errors.New("not signed by a CA")
 		}
@@ -85,28 +85,28 @@ func TestOldCertificateStaysUntilNewFilesFit(t *testing.T) {
 	first, second := content(issue(t, "n", ca, 1000*day), ca), content(issue(t, "n", ca, 1000*day), ca)
 	d := &disk{content: first}
 	f := open(t, d)
-	for _, wrong := range []disk{{fault: errors.New("the key doesn't belong to the certificate")}, {content: content(issue(t, "n", other, 1000*day), ca)}} {
-		d.content, d.fault = wrong.content, wrong.fault
+	for _, wrong := range []disk{{problem: errors.New("the key doesn't belong to the certificate")}, {content: content(issue(t, "n", other, 1000*day), ca)}} {
+		d.content, d.problem = wrong.content, wrong.problem
 		d.log.Reset()
 		f.Refresh(start)
 		f.Refresh(start.Add(time.Minute))
 		if f.Content() != first || strings.Count(d.log.String(), "\n") != 1 || !strings.Contains(d.log.String(), "stays in use") {
 			t.Errorf("with wrong files: replaced %v, logged\n%s", f.Content() != first, &d.log)
 		}
-		if fault := fault(f); fault == "" || !strings.Contains(d.log.String(), fault) {
-			t.Errorf("with wrong files, the description has the fault %q, and the log\n%s", fault, &d.log)
+		if problem := problem(f); problem == "" || !strings.Contains(d.log.String(), problem) {
+			t.Errorf("with wrong files, the description has the fault %q, and the log\n%s", problem, &d.log)
 		}
 	}
-	d.content, d.fault = second, nil
+	d.content, d.problem = second, nil
 	if f.Refresh(start); f.Content() != second || !strings.Contains(d.log.String(), "using the new certificate") {
 		t.Errorf("the new files fit, but are not used:\n%s", &d.log)
 	}
-	if fault := fault(f); fault != "" {
-		t.Errorf("the new files fit, and the description has the fault %q", fault)
+	if problem := problem(f); problem != "" {
+		t.Errorf("the new files fit, and the description has the fault %q", problem)
 	}
 }
 
-func fault(f *File) string {
+func problem(f *File) string {
 	var all relay.Certificates
 	f.Describe(&all)
 	return all.Expiries[0].Fault
