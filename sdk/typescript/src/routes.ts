@@ -556,7 +556,7 @@ export interface NewEvent {
   data: Record<string, any>;
   /**
    * Your id for the event, unique within your store. By default one is generated: `evt_` and 32 hex digits. Within the
-   * retention, an id is accepted only once.
+   * retention, an id is accepted only once with the same ordering key.
    */
   id?: string | null;
   /** When the event happened; by default the current time. It doesn't affect order or retention. */

@@ -54,7 +54,6 @@ func (s *Session) OptionalWebhookID(ctx context.Context, given string) (string, 
 	return s.WebhookID(ctx, given)
 }
 
-// showWebhook prints a webhook. If the request for it failed, it returns the error.
 // ShowWebhook prints the result of a request for a webhook.
 func (s *Session) ShowWebhook(w *client.Webhook, err error) error {
 	if err != nil {

@@ -249,7 +249,7 @@ func TestBackup(t *testing.T) {
 		clitest.Run(t, "", "cluster", "restore", file, "--data-dir", to, "--secret-key", secret).Want(t, 0, "restoring to "+to+" as the single node node-1 from "+file, "--admin-key-file", "edgerelay serve --data-dir "+to+" --node-id node-1\n", "edgerelay cluster resume\n")
 		clitest.Run(t, "", "cluster", "restore", file, "--data-dir", to, "--secret-key", secret).Want(t, 0, "nothing to do")
 		clitest.Run(t, "", "cluster", "restore", file, "--data-dir", dir, "--secret-key", secret).Want(t, 1, "not empty")
-		n := servertest.StartOnDisk(t, to, append(servertest.AllowLoopback)...)
+		n := servertest.StartOnDisk(t, to, servertest.AllowLoopback...)
 		got := allResponses(t, n, s.header)
 		audit := got["/api/audit?limit=200"].([]any)
 		if first := audit[0].(map[string]any); first["action"] != "cluster.backup" {

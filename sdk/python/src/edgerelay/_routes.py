@@ -573,7 +573,7 @@ class NewEvent(TypedDict):
     """
     id: NotRequired[str | None]
     """Your id for the event, unique within your store. By default one is generated: `evt_` and 32 hex digits. Within
-    the retention, an id is accepted only once.
+    the retention, an id is accepted only once with the same ordering key.
     """
     created_at: NotRequired[str | datetime | None]
     """When the event happened; by default the current time. It doesn't affect order or retention."""
