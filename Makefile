@@ -123,7 +123,7 @@ torture: ## Run the long tests: crashes, power cuts, bad networks, a million eve
 	$(RACE) -timeout 3h ./cluster/clustertest $(engine) $(background)
 	CGO_ENABLED=1 go test -race -cpu 1 -timeout 60m ./cmd/edgerelay/internal/...
 	CGO_ENABLED=1 go test -race -short -timeout 60m ./cmd/edgerelay
-	go test -tags slow -count=5 -timeout 60m -run ClusterEpochs ./cmd/edgerelay
+	go test -tags slow -count=5 -timeout 60m -run RepartitionUnderLoad ./cmd/edgerelay
 	go test -tags slow -count=1 -timeout 2h -run 'Hostile|MalformedRequests' ./cmd/edgerelay -hostile.requests 100000
 	go test -tags slow -count=1 -timeout 60m -run 'HeavyRestart|Idle|DeadReceivers|ReceiverComesBack' ./cmd/edgerelay -weight.events 1000000
 	go test -C cluster/clustertest -count=1 -timeout 9h -run Simulation -sim.total 100000

@@ -56,9 +56,9 @@ type Outcome struct {
 	NextAt     int64 // of the next attempt, unix ms; only if State is Retrying
 	// ResponseBytes is the number of bytes read of the response body.
 	ResponseBytes int
-	// Evidence is the encoded AttemptDetails; nil: no details are kept.
-	Evidence []byte
-	Node     string
+	// Details is the encoded AttemptDetails; nil: no details are kept.
+	Details []byte `json:"Evidence"`
+	Node    string
 	// Test marks an attempt of POST .../test, which is only logged. The event of a test isn't stored, so EventID has its
 	// id.
 	Test    bool

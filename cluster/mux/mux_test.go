@@ -256,7 +256,7 @@ func TestUnsupportedVersionsAreReported(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	go func() { _, _ = a.Write([]byte("GET / HTTP/1.1\r\nHost: example.com\r\n\r\n")) }()
-	if _, err := readHandshake(bufio.NewReader(b), magic); err == nil || !strings.Contains(err.Error(), "no node") {
+	if _, err := readHandshake(bufio.NewReader(b), magic); err == nil || !strings.Contains(err.Error(), "not an edgerelay node") {
 		t.Errorf("got %v", err)
 	}
 }

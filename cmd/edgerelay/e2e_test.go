@@ -210,7 +210,7 @@ func curl(t *testing.T, n *child.Process, line string) map[string]any {
 	return got
 }
 
-// The curl commands of the guide work. guide_test.go checks the responses.
+// The curl commands of the guide work. TestGuideCreate and others check the responses.
 func TestGuideCurl(t *testing.T) {
 	n := startNode(t, t.TempDir())
 	made := curl(t, n, servertest.GuideBlock(t, "#### Via API", "bash", 0))["data"].(map[string]any)

@@ -6,8 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
@@ -19,7 +17,7 @@ import (
 func TestRecover(t *testing.T) {
 	t.Parallel()
 	r := startTrio(t)
-	rc := receiveOnceRepaired(t)
+	rc := servertest.ReceiveOnceRepaired(t)
 	w := apiOf(r.at(0)).Subscribe(t, rc.URL, `,"max_retries":50,"retry":{"initial_delay_ms":2000,"max_delay_ms":2000,"multiplier":1}`)
 	publish := func(n *child.Process, from, to int) {
 		for i := from; i < to; i++ {
@@ -78,47 +76,12 @@ func TestRecover(t *testing.T) {
 		r.at(2).Kill()
 	}
 	start()
-	rc.repaired.Store(true)
+	rc.Repaired.Store(true)
 	publish(r.at(2), 40, 60)
 	publish(r.at(2), 0, 10) // duplicates
-	servertest.Eventually(t, "every event is delivered", func() bool { events, _ := rc.counts(); return events == 60 })
+	servertest.Eventually(t, "every event is delivered", func() bool { events, _ := rc.Counts(); return events == 60 })
 	servertest.Eventually(t, "every outcome is known", func() bool {
 		s := apiOf(r.at(2)).Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").Object(t)
 		return s["succeeded"] == 60.0 && s["deliveries"] == 60.0
 	})
-}
-
-// repairableReceiver is a receiver that fails until it is repaired, and counts the requests afterwards. It always accepts
-// completed orders, and doesn't count them.
-type repairableReceiver struct {
-	*servertest.Receiver
-	repaired atomic.Bool
-	mu       sync.Mutex
-	came     map[string]int
-}
-
-func receiveOnceRepaired(t testing.TB) *repairableReceiver {
-	m := &repairableReceiver{came: map[string]int{}}
-	m.Receiver = servertest.Receive(t, func(r *http.Request) int {
-		if r.Header.Get("X-Webhook-Event") == "order.completed" {
-			return 200
-		}
-		if !m.repaired.Load() {
-			return 500
-		}
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.came[r.Header.Get("webhook-id")]++
-		return 200
-	})
-	return m
-}
-
-func (m *repairableReceiver) counts() (events, requests int) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, n := range m.came {
-		requests += n
-	}
-	return len(m.came), requests
 }

@@ -38,16 +38,21 @@ func (c *serveCmd) Run(ctx context.Context, k *kong.Context) error {
 		}
 		return err
 	}
-	for {
-		select {
-		case <-hangups:
-			node.Reload(configPath(k.Args), func() (*server.Config, error) { return readSettings(k.Args) })
-		case <-ctx.Done():
-			return node.Stop()
-		case <-node.Failed():
-			return node.Stop()
+	go func() {
+		for {
+			select {
+			case <-hangups:
+				node.Reload(configPath(k.Args), func() (*server.Config, error) { return readSettings(k.Args) })
+			case <-node.Done():
+				return
+			}
 		}
+	}()
+	select {
+	case <-ctx.Done():
+	case <-node.Done():
 	}
+	return node.Stop()
 }
 
 // readSettings returns the settings that a node would start with now.

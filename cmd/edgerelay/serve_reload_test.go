@@ -176,7 +176,7 @@ func TestHangUpChangesRetentionAndDestinations(t *testing.T) {
 		if err := n.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
-		servertest.Eventually(t, "deliveries with "+networks, func() bool { return (try(t, n, webhook.ID).Code == 200) == (networks != "10.0.0.0/8") })
+		servertest.Eventually(t, "deliveries with "+networks, func() bool { return (apiOf(n).Try(t, webhook.ID).Code == 200) == (networks != "10.0.0.0/8") })
 	}
 	if w := create().Body.Warnings; len(w) != 1 || w[0].Code != "retry_exceeds_retention" {
 		t.Errorf("with a short retention: %+v", w)
@@ -209,17 +209,4 @@ func TestShutdownDelay(t *testing.T) {
 	if n.Stop(); n.Cmd.ProcessState.ExitCode() != 0 {
 		t.Errorf("exit code %d\n%s", n.Cmd.ProcessState.ExitCode(), n.Log)
 	}
-}
-
-// testResult is the result of a test delivery.
-type testResult struct {
-	Status, Error string
-	Code          int     `json:"response_code"`
-	Duration      float64 `json:"duration_ms"`
-}
-
-func try(t *testing.T, n *child.Process, webhook string) (a testResult) {
-	t.Helper()
-	apiOf(n).Must(t, 200, "POST", "/api/webhooks/"+webhook+"/test", "").Into(t, &a)
-	return a
 }

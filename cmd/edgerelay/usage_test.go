@@ -41,7 +41,7 @@ func TestVerbsFail(t *testing.T) {
 		{2, n.URL, "--data needs --event.*", []string{"plugins", "test", "p", "--data", "{}"}},
 		{2, n.URL, ".*is not JSON.*", []string{"webhooks", "update", "w", "--plugin", "redact=x"}},
 		{2, n.URL, "the event needs data.*", []string{"publish", "order.created"}},
-		{2, n.URL, "to publish the events of a file, use --file cli_test.go; .*", []string{"publish", "cli_test.go"}},
+		{2, n.URL, "to publish the events of a file, use --file main.go; .*", []string{"publish", "main.go"}},
 		{2, n.URL, ".*is not JSON.*", []string{"publish", "order.created", "--data", "{a:1}"}},
 		{2, n.URL, "--file has complete events.*", []string{"publish", "order.created", "--file", "-"}},
 		{2, n.URL, "open --file: .*", []string{"publish", "--file", "/nowhere"}},

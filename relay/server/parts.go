@@ -328,9 +328,7 @@ func (n *Node) serveAPI(ctx context.Context) (err error) {
 		return userinput.Mistake("--http-addr " + n.config.HTTPAddr + adminKeyRequired)
 	}
 	go func() {
-		if err := n.api.Serve(n.listener); err != nil {
-			n.fail(fmt.Errorf("serve the API: %w", err))
-		}
+		n.fail(fmt.Errorf("serve the API: %w", cmp.Or(n.api.Serve(n.listener), net.ErrClosed))) // no effect after Stop
 	}()
 	return nil
 }

@@ -53,12 +53,12 @@ func TestReceiverGetsAccessToken(t *testing.T) {
 		rc.Wait(t, 30)
 		shown := n.Must(t, 200, "GET", "/api/webhooks/"+id, "")
 		n.Must(t, 200, "PUT", "/api/webhooks/"+id, string(shown.Body.Data))
-		if a := try(t, n, id); a.Code != 200 || tokens.Load() != 1 {
+		if a := n.Try(t, id); a.Code != 200 || tokens.Load() != 1 {
 			t.Errorf("%+v with %d tokens", a, tokens.Load())
 		}
 		log := n.Must(t, 200, "GET", "/api/webhooks/"+id+"/logs", "")
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"auth":`+settings("wr0ng")+`}`)
-		a := try(t, n, id)
+		a := n.Try(t, id)
 		if want := "token: " + tokenURL + " answered 401 invalid_client"; a.Error != want {
 			t.Errorf("the test ended with %+v, not %s", a, want)
 		}

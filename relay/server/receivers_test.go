@@ -19,19 +19,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-// testResult is the result of a test delivery.
-type testResult struct {
-	Status, Error string
-	Code          int     `json:"response_code"`
-	Duration      float64 `json:"duration_ms"`
-}
-
-func try(t *testing.T, n *servertest.Node, webhook string) (a testResult) {
-	t.Helper()
-	n.Must(t, 200, "POST", "/api/webhooks/"+webhook+"/test", "").Into(t, &a)
-	return a
-}
-
 func quoted(t *testing.T, text string) string {
 	t.Helper()
 	b, err := json.Marshal(text)
@@ -62,7 +49,7 @@ func TestOwnAuthorityAndCertificate(t *testing.T) {
 		}
 		fails := func(id, why string) {
 			t.Helper()
-			if a := try(t, n, id); !strings.HasPrefix(a.Error, "tls: ") || !strings.Contains(a.Error, why) {
+			if a := n.Try(t, id); !strings.HasPrefix(a.Error, "tls: ") || !strings.Contains(a.Error, why) {
 				t.Errorf("%+v, want a tls error of %s", a, why)
 			}
 		}
@@ -81,7 +68,7 @@ func TestOwnAuthorityAndCertificate(t *testing.T) {
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"tls":`+whole+`}`)
 		succeeds := func() {
 			t.Helper()
-			if a := try(t, n, id); a.Code != 200 {
+			if a := n.Try(t, id); a.Code != 200 {
 				t.Errorf("%+v", a)
 			}
 		}
@@ -146,17 +133,17 @@ func TestEgressProxy(t *testing.T) {
 		})
 		servertest.Eventually(t, "a delivery uses the idle connection", func() bool { // which the node closes after some seconds
 			before := tunnels.Load()
-			if a := try(t, n, w.ID); a.Code != 200 || before == 0 {
+			if a := n.Try(t, w.ID); a.Code != 200 || before == 0 {
 				t.Errorf("%+v, after %d tunnels", a, before)
 			}
 			return tunnels.Load() == before
 		})
 		other := n.Subscribe(t, "http://127.0.0.1:1/", "")
-		if a := try(t, n, other.ID); a.Error != "proxy: the egress proxy answered 502" {
+		if a := n.Try(t, other.ID); a.Error != "proxy: the egress proxy answered 502" {
 			t.Errorf("%+v", a)
 		}
 		private := n.Subscribe(t, "http://10.0.0.1/", "")
-		if a := try(t, n, private.ID); !strings.HasPrefix(a.Error, "destination_refused") {
+		if a := n.Try(t, private.ID); !strings.HasPrefix(a.Error, "destination_refused") {
 			t.Errorf("%+v", a)
 		}
 		n.Stop()
@@ -190,11 +177,11 @@ func TestEgressProxyResolves(t *testing.T) {
 		w := n.Subscribe(t, "http://"+host+"/", "")
 		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{}}`)
 		rc.Wait(t, 1)
-		if a := try(t, n, w.ID); a.Code != 200 {
+		if a := n.Try(t, w.ID); a.Code != 200 {
 			t.Errorf("%+v", a)
 		}
 		other := n.Subscribe(t, "https://other.example/", "")
-		if a := try(t, n, other.ID); !strings.HasPrefix(a.Error, "proxy: ") || !strings.Contains(a.Error, "407") {
+		if a := n.Try(t, other.ID); !strings.HasPrefix(a.Error, "proxy: ") || !strings.Contains(a.Error, "407") {
 			t.Errorf("%+v", a)
 		}
 		if a := n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"ip_whitelist":["8.8.8.8"]}`); !strings.Contains(a.Raw, "can't be checked") {
@@ -270,7 +257,7 @@ func TestHostileReceivers(t *testing.T) {
 				timeout = 4 // the attempt lasts that long
 			}
 			w := n.Subscribe(t, "http://"+l.Addr().String()+"/"+strings.ReplaceAll(name, " ", "-"), fmt.Sprintf(`,"timeout_seconds":%d`, timeout))
-			a := try(t, n, w.ID)
+			a := n.Try(t, w.ID)
 			if got := fmt.Sprint(a.Code, " ", a.Error); got != s.want || a.Duration > 30_000 { // without the timeout, most would never end
 				t.Errorf("%s: %q after %.0f ms, want %q", name, got, a.Duration, s.want)
 			}

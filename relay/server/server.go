@@ -121,8 +121,9 @@ func Start(ctx context.Context, config Config, machine Machine) (*Node, error) {
 // URL returns the address of the API.
 func (n *Node) URL() string { return n.config.url(n.listener) }
 
-// Failed is closed when the node can't continue. Stop returns the reason.
-func (n *Node) Failed() <-chan struct{} { return n.ctx.Done() }
+// Done is closed when the node stops serving: because it has failed, or in Stop after --shutdown-delay. Stop returns
+// the reason of a failure.
+func (n *Node) Done() <-chan struct{} { return n.ctx.Done() }
 
 // ErrRemoved is the error of Stop if the node was removed from its cluster.
 var ErrRemoved = reconcile.ErrNodeRemoved

@@ -85,7 +85,7 @@ func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 		green, blue := portalKey(t, n, root, "green"), portalKey(t, n, root, "blue")
 		seen := func() map[string]string {
 			all := map[string]string{}
-			for _, path := range documented(t, n) {
+			for _, path := range n.Document(t).PathsWithGET() {
 				if strings.HasPrefix(path, "/api/") && !strings.HasPrefix(path, "/api/docs") && !strings.Contains(path, "{") {
 					a := n.Ask(t, "GET", path, "", green)
 					all[path] = fmt.Sprint(a.Status, " ", a.Raw)
@@ -414,24 +414,4 @@ func TestDeleteStore(t *testing.T) {
 		}
 		n.Must(t, 404, "GET", "/api/event-types/a.b", "", blue...)
 	})
-}
-
-// documented returns the paths that have a GET.
-func documented(t testing.TB, n *servertest.Node) (paths []string) {
-	t.Helper()
-	resp, err := http.Get(n.URL + "/api/openapi.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	var doc struct{ Paths map[string]map[string]any }
-	if err := json.NewDecoder(resp.Body).Decode(&doc); err != nil {
-		t.Fatal(err)
-	}
-	for path, methods := range doc.Paths {
-		if methods["get"] != nil {
-			paths = append(paths, path)
-		}
-	}
-	return paths
 }

@@ -141,10 +141,10 @@ func TestFailureFilterMistakes(t *testing.T) {
 func TestStatsOfRange(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		rc := receiveOnceRepaired(t)
+		rc := servertest.ReceiveOnceRepaired(t)
 		w := n.Subscribe(t, rc.URL, `,"max_retries":2`)
 		makeDeadLetters(t, n, w, 4)
-		rc.repaired.Store(true)
+		rc.Repaired.Store(true)
 		sendAgain(t, n, w, "replay", `{"all":true}`)
 		type numbers struct {
 			Window                                  *string

@@ -2,11 +2,9 @@ package api_test
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -53,41 +51,6 @@ func (s sentAgain) whole(t testing.TB, n *servertest.Node) int {
 	return viewJob(t, n, s.Job).Replayed
 }
 
-// repairableReceiver is a receiver that fails until it is repaired, and counts the requests afterwards. It always accepts
-// completed orders, and doesn't count them.
-type repairableReceiver struct {
-	*servertest.Receiver
-	repaired atomic.Bool
-	mu       sync.Mutex
-	came     map[string]int
-}
-
-func receiveOnceRepaired(t testing.TB) *repairableReceiver {
-	m := &repairableReceiver{came: map[string]int{}}
-	m.Receiver = servertest.Receive(t, func(r *http.Request) int {
-		if r.Header.Get("X-Webhook-Event") == "order.completed" {
-			return 200
-		}
-		if !m.repaired.Load() {
-			return 500
-		}
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.came[r.Header.Get("webhook-id")]++
-		return 200
-	})
-	return m
-}
-
-func (m *repairableReceiver) counts() (events, requests int) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, n := range m.came {
-		requests += n
-	}
-	return len(m.came), requests
-}
-
 // makeDeadLetters publishes n events whose deliveries end as dead letters. After every hundred, a delivery succeeds.
 // Otherwise the webhook would be put on hold if the failures took 30 seconds.
 func makeDeadLetters(t testing.TB, c *servertest.Node, w servertest.Created, n int) {
@@ -108,10 +71,10 @@ func makeDeadLetters(t testing.TB, c *servertest.Node, w servertest.Created, n i
 func TestJob(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		rc := receiveOnceRepaired(t)
+		rc := servertest.ReceiveOnceRepaired(t)
 		w := n.Subscribe(t, rc.URL, `,"max_retries":1,"max_in_flight":100`)
 		makeDeadLetters(t, n, w, 900)
-		rc.repaired.Store(true)
+		rc.Repaired.Store(true)
 		began := time.Now()
 		s := sendAgain(t, n, w, "replay", `{"all":true,"per_second":200}`)
 		if s.Job == "" {
@@ -133,8 +96,8 @@ func TestJob(t *testing.T) {
 		if j := viewJob(t, n, s.Job); *j.Count != 900 || j.Done != 900 || j.Replayed != 900 || j.EndedAt == nil {
 			t.Errorf("at the end: %+v", j)
 		}
-		servertest.Eventually(t, "every event", func() bool { events, _ := rc.counts(); return events == 900 })
-		if _, requests := rc.counts(); requests > 900+2*200 { // deliveries in progress during a kill are repeated
+		servertest.Eventually(t, "every event", func() bool { events, _ := rc.Counts(); return events == 900 })
+		if _, requests := rc.Counts(); requests > 900+2*200 { // deliveries in progress during a kill are repeated
 			t.Errorf("%d requests for 900 letters", requests)
 		}
 		if got := sendAgain(t, n, w, "replay", `{"all":true}`).whole(t, n); got != 0 {
@@ -150,10 +113,10 @@ func TestJob(t *testing.T) {
 func TestCancelJob(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		rc := receiveOnceRepaired(t)
+		rc := servertest.ReceiveOnceRepaired(t)
 		w := n.Subscribe(t, rc.URL, `,"max_retries":1`)
 		makeDeadLetters(t, n, w, 100)
-		rc.repaired.Store(true)
+		rc.Repaired.Store(true)
 		s := sendAgain(t, n, w, "replay", `{"since":0,"per_second":4}`)
 		servertest.Eventually(t, "the count", func() bool { return viewJob(t, n, s.Job).Count != nil })
 		for range 2 { // the second time changes nothing
@@ -163,7 +126,7 @@ func TestCancelJob(t *testing.T) {
 				t.Errorf("cancelled: %+v", j)
 			}
 		}
-		servertest.Eventually(t, "what it sent", func() bool { events, _ := rc.counts(); return events == viewJob(t, n, s.Job).Replayed })
+		servertest.Eventually(t, "what it sent", func() bool { events, _ := rc.Counts(); return events == viewJob(t, n, s.Job).Replayed })
 		rest := sendAgain(t, n, w, "replay", `{"until":32503680000}`).whole(t, n) // everything that was not sent before
 		if rest+viewJob(t, n, s.Job).Replayed != 100 {
 			t.Errorf("the rest: %d", rest)
@@ -184,7 +147,7 @@ func TestCancelJob(t *testing.T) {
 func TestJobsAtOnce(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		rc := receiveOnceRepaired(t)
+		rc := servertest.ReceiveOnceRepaired(t)
 		w := n.Subscribe(t, rc.URL, `,"max_retries":1`)
 		makeDeadLetters(t, n, w, 50)
 		first := n.Must(t, 200, "POST", "/api/webhooks/"+w.ID+"/replay", `{"all":true,"per_second":1}`, "Idempotency-Key: k1")
@@ -210,7 +173,7 @@ func TestJobsAtOnce(t *testing.T) {
 func TestReplayOfSelectedFailures(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		rc := receiveOnceRepaired(t)
+		rc := servertest.ReceiveOnceRepaired(t)
 		w := n.Subscribe(t, rc.URL, `,"max_retries":1`)
 		makeDeadLetters(t, n, w, 600)
 		all := walk(t, &n, "/api/webhooks/"+w.ID+"/replay?limit=200", func() {})
@@ -218,14 +181,14 @@ func TestReplayOfSelectedFailures(t *testing.T) {
 		if s := sendAgain(t, n, w, "replay", names(append(slices.Clone(all[:20]), all[0], "fail_none"))+`,"dry_run":true}`); s.Count == nil || *s.Count != 20 || s.Replayed != 0 {
 			t.Errorf("counted: %+v", s)
 		}
-		rc.repaired.Store(true)
+		rc.Repaired.Store(true)
 		if s := sendAgain(t, n, w, "replay", names(all[:3])+`,"per_second":1000}`).whole(t, n); s != 3 {
 			t.Errorf("three: %d", s)
 		}
 		if s := sendAgain(t, n, w, "replay", names(all)+"}").whole(t, n); s != 597 {
 			t.Errorf("the rest: %d", s)
 		}
-		servertest.Eventually(t, "all of them", func() bool { events, _ := rc.counts(); return events == 600 })
+		servertest.Eventually(t, "all of them", func() bool { events, _ := rc.Counts(); return events == 600 })
 	})
 }
 
@@ -233,7 +196,7 @@ func TestReplayOfSelectedFailures(t *testing.T) {
 func TestJobOfSomeTypes(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		rc := receiveOnceRepaired(t)
+		rc := servertest.ReceiveOnceRepaired(t)
 		w := n.Subscribe(t, rc.URL, `,"max_retries":1`)
 		types := []string{"order.created", "order.updated", "order.cancelled"}
 		for _, event := range types {
@@ -249,11 +212,11 @@ func TestJobOfSomeTypes(t *testing.T) {
 				}
 			}
 		}
-		rc.repaired.Store(true)
+		rc.Repaired.Store(true)
 		if got := sendAgain(t, n, w, "replay", `{"since":0,"event":"order.updated"}`).whole(t, n); got != 1 {
 			t.Errorf("replayed: %d", got)
 		}
-		servertest.Eventually(t, "it", func() bool { events, _ := rc.counts(); return events == 1 })
+		servertest.Eventually(t, "it", func() bool { events, _ := rc.Counts(); return events == 1 })
 	})
 }
 
@@ -286,14 +249,14 @@ func TestJobMistakes(t *testing.T) {
 func TestJobKeepsOrder(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		rc := receiveOnceRepaired(t)
+		rc := servertest.ReceiveOnceRepaired(t)
 		w := n.Subscribe(t, rc.URL, `,"ordered":true,"max_retries":1`)
 		const keys, each = 5, 8
 		n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(keys*each, func(i int) string { return fmt.Sprintf(`,"id":"%03d","ordering_key":"k%d"`, i, i%keys) }))
 		servertest.Eventually(t, "dead letters", func() bool {
 			return *sendAgain(t, n, w, "replay", `{"all":true,"dry_run":true}`).Count == keys*each
 		})
-		rc.repaired.Store(true)
+		rc.Repaired.Store(true)
 		before := len(rc.Wait(t, keys*each))
 		s := sendAgain(t, n, w, "replay", `{"all":true,"per_second":25}`)
 		servertest.Eventually(t, "the job's end", func() bool { return viewJob(t, n, s.Job).Status == "finished" })

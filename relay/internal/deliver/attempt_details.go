@@ -23,7 +23,7 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, sent bool) {
 			return
 		}
 	}
-	o.Evidence = encodeDetails(w.details(dl, sent))
+	o.Details = encodeDetails(w.details(dl, sent))
 }
 
 func (w *worker) details(dl *delivery, sent bool) *relay.AttemptDetails {

@@ -76,7 +76,7 @@ func (w *worker) test(
 	if sent {
 		v.TestBody, _ = dl.content(ready)
 	}
-	o.Evidence = encodeDetails(v)
+	o.Details = encodeDetails(v)
 	return o, v, nil
 }
 

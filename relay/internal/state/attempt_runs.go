@@ -36,7 +36,7 @@ func (a *applier) writeAttempt(day uint32, o *relay.Outcome, replay bool) {
 	var buf [128]byte
 	logIndex, row := a.fsm.status.LastAttempt, appendAttempt(buf[:0], o, replay)
 	run := a.runs[o.Webhook]
-	if a.runs == nil || o.Error != "" || o.Evidence != nil {
+	if a.runs == nil || o.Error != "" || o.Details != nil {
 		a.endRun(day, o.Webhook, run)
 		a.set(keyAttempt(day, o.Webhook, logIndex), append([]byte(nil), row...))
 		return

@@ -21,7 +21,7 @@ func logAttempts(t *testing.T, inRuns bool) *rig {
 				o := r.outcome(sequence, webhook, relay.Succeeded, 1)
 				switch rare := rng.IntN(10) == 0; {
 				case rare && webhook == 2:
-					o.Evidence = []byte("{}")
+					o.Details = []byte("{}")
 				case rare && webhook == 3:
 					o = r.outcome(sequence, webhook, relay.Dead, 1)
 				}

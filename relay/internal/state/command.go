@@ -304,7 +304,7 @@ const (
 func (r *RecordOutcomes) Encode() []byte {
 	size := 38
 	for _, o := range r.Outcomes {
-		size += 64 + len(o.Error) + len(o.Evidence)
+		size += 64 + len(o.Error) + len(o.Details)
 	}
 	b := codec.AppendUints(stampedCommand(kindRecordOutcomes, r.Stamp, size), r.Term, r.Cursor, uint64(len(r.Outcomes)))
 	for _, o := range r.Outcomes {
@@ -325,12 +325,12 @@ func (r *RecordOutcomes) Encode() []byte {
 }
 
 func appendOutcome(b []byte, o *relay.Outcome) []byte {
-	b = append(b, byte(o.State), codec.Flags(o.HadRow, o.Test, o.Evidence != nil, o.OrderingGroup != 0, o.Probe, o.Outage))
+	b = append(b, byte(o.State), codec.Flags(o.HadRow, o.Test, o.Details != nil, o.OrderingGroup != 0, o.Probe, o.Outage))
 	b = codec.AppendUints(b, o.Sequence, uint64(o.Webhook))
 	b = binary.AppendVarint(codec.AppendBytes(b, o.EventType), o.AcceptedAt)
 	b = codec.AppendBytes(appendRequest(b, o), o.EventID)
-	if o.Evidence != nil {
-		b = codec.AppendBytes(b, o.Evidence)
+	if o.Details != nil {
+		b = codec.AppendBytes(b, o.Details)
 	}
 	if o.OrderingGroup != 0 {
 		b = binary.BigEndian.AppendUint64(b, o.OrderingGroup)
@@ -385,7 +385,7 @@ func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 		EventID:       d.String(),
 	}
 	if flags&flagDetails != 0 {
-		o.Evidence = d.Bytes()
+		o.Details = d.Bytes()
 	}
 	if flags&flagOrderingGroup != 0 {
 		o.OrderingGroup = readFixed64(d)

@@ -173,10 +173,10 @@ func (a *applier) cancelled(o *relay.Outcome, ends *finalOutcomes) {
 // and a delivery that would continue is cancelled.
 func (a *applier) scrubErased(o *relay.Outcome) {
 	goesOn := !o.State.Terminal() || o.State == relay.Dead
-	if o.Test || o.Evidence == nil && !goesOn || !a.isErased(o.Sequence) {
+	if o.Test || o.Details == nil && !goesOn || !a.isErased(o.Sequence) {
 		return
 	}
-	o.Evidence, o.Error = nil, relay.RedactPluginReason(o.Error)
+	o.Details, o.Error = nil, relay.RedactPluginReason(o.Error)
 	if goesOn {
 		o.State, o.NextAt = relay.Cancelled, 0
 	}

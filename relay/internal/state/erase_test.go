@@ -16,7 +16,7 @@ func TestErasedEventKeepsOnlyItsIDAndTargets(t *testing.T) {
 	n.Event.Data = []byte(`{"secret":"marker"}`)
 	r.accept(n, r.event("b", 1))
 	echo := func(o *relay.Outcome) *relay.Outcome {
-		o.Evidence = []byte(`{"b":"marker"}`)
+		o.Details = []byte(`{"b":"marker"}`)
 		if o.Error != "" {
 			o.StatusCode, o.Error = 0, relay.PluginError+"redact@3: marker: refused"
 		}
@@ -96,7 +96,7 @@ func TestErasedEventLeavesNoFailureOfAReplayOnDisk(t *testing.T) {
 		t.Fatalf("replayed %+v", got)
 	}
 	again := withRow(r.outcome(1, 2, relay.Dead, 1))
-	again.StatusCode, again.Error, again.Evidence = 0, relay.PluginError+"redact@3: marker", []byte(`{}`)
+	again.StatusCode, again.Error, again.Details = 0, relay.PluginError+"redact@3: marker", []byte(`{}`)
 	r.record(1, again)
 	failure := r.failures(2)[0]
 	if failure.Error != again.Error {
@@ -136,7 +136,7 @@ func TestErasedEventExpiresWithPendingDeliveries(t *testing.T) {
 func TestLatestDetailsAreFound(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("a", 1, 900), r.event("b", 1))
-	with := func(o *relay.Outcome) *relay.Outcome { o.Evidence = []byte("{}"); return o }
+	with := func(o *relay.Outcome) *relay.Outcome { o.Details = []byte("{}"); return o }
 	r.record(0, with(r.outcome(1, 1, relay.Retrying, 1)), with(r.outcome(1, 900, relay.Filtered, 1)), with(r.outcome(2, 1, relay.Succeeded, 1)))
 	r.record(2, withRow(with(r.outcome(1, 1, relay.Retrying, 2))))
 	r.record(2, withRow(r.outcome(1, 1, relay.Succeeded, 3)))

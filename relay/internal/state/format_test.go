@@ -23,7 +23,7 @@ func sampleEvent() *relay.Event {
 
 func sampleOutcome() *relay.Outcome {
 	return &relay.Outcome{Sequence: 5, Webhook: 3, EventType: "order.created", AcceptedAt: 1_736_000_000_123, State: relay.Retrying, HadRow: true, Attempt: 2, StatusCode: 503,
-		Error: "status_503", StartedAt: 1_736_000_001_000, DurationUS: 1500, NextAt: 1_736_000_003_000, ResponseBytes: 12, Evidence: []byte("{}"), Node: "node-1"}
+		Error: "status_503", StartedAt: 1_736_000_001_000, DurationUS: 1500, NextAt: 1_736_000_003_000, ResponseBytes: 12, Details: []byte("{}"), Node: "node-1"}
 }
 
 // formats returns a sample of everything that is written to a disk or a log.

@@ -144,7 +144,7 @@ func (m *model) deliver() {
 			o.Attempt = 0
 		}
 		if m.rng.IntN(4) == 0 || o.State == relay.Retrying { // as the dispatcher does
-			o.Evidence = []byte(`{"b":"eA=="}`)
+			o.Details = []byte(`{"b":"eA=="}`)
 		}
 		o.HadRow = m.state[p] != relay.Pending
 		m.state[p] = o.State

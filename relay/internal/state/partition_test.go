@@ -164,7 +164,7 @@ func TestEvictionKeepsDataOfPendingDeliveries(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("a", 7), r.event("b", 7), r.event("c", 7), r.event("open", 7))
 	full := r.outcome(1, 7, relay.Succeeded, 1)
-	full.Evidence = []byte("{}")
+	full.Details = []byte("{}")
 	r.record(3, full, r.outcome(2, 7, relay.Dead, 3), r.outcome(3, 7, relay.Succeeded, 1))
 	r.apply((&Evict{Stamp: r.stamp, Details: 99, Bodies: 99}).Encode())
 	for s, want := range map[uint64]bool{1: false, 2: true, 3: false, 4: true} {

@@ -121,7 +121,7 @@ type BacklogEntry struct {
 	Sequence      uint64
 	Attempts      int    // already made
 	Revision      uint32 // DeliveryRow.Revision
-	OrderingGroup uint64 // DeliveryRow.Line
+	OrderingGroup uint64 // DeliveryRow.OrderingGroup
 }
 
 func (b *BacklogEntry) encode() []byte {

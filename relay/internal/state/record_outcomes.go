@@ -134,13 +134,13 @@ func (a *applier) logAttempt(stamp int64, o *relay.Outcome, replay bool) {
 	logIndex := a.fsm.status.LastAttempt
 	a.noteAttempt(o.Webhook)
 	a.writeAttempt(dayOf(stamp), o, replay)
-	if o.Evidence != nil {
-		a.set(keyByNumber(tableDetails, logIndex), o.Evidence)
+	if o.Details != nil {
+		a.set(keyByNumber(tableDetails, logIndex), o.Details)
 	}
 	if o.Test {
 		return
 	}
-	if o.Evidence != nil {
+	if o.Details != nil {
 		a.set(keyDetailsIndex(o.Sequence, logIndex), encodeDetailsIndex(o.Webhook))
 	}
 	if o.State == relay.Filtered {

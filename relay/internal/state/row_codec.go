@@ -140,7 +140,7 @@ const (
 // appendAttempt appends the log row of an attempt. The event's id and type are not included, because they are read from
 // the event's row. Only the event of a test has no row.
 func appendAttempt(b []byte, o *relay.Outcome, replay bool) []byte {
-	b = append(b, 0, byte(o.State), codec.Flags(o.Evidence != nil, o.Test, replay))
+	b = append(b, 0, byte(o.State), codec.Flags(o.Details != nil, o.Test, replay))
 	b = appendRequest(binary.AppendUvarint(b, o.Sequence), o)
 	if o.Test {
 		b = codec.AppendBytes(b, o.EventID)
@@ -162,7 +162,7 @@ func encodeAttempt(a *relay.Attempt) []byte {
 	o := relay.Outcome{Sequence: a.Sequence, State: a.State, Test: a.Test, Attempt: a.Attempt, StatusCode: a.StatusCode, Error: a.Error, StartedAt: a.StartedAt,
 		DurationUS: a.DurationUS, NextAt: a.NextAt, ResponseBytes: a.ResponseBytes, Node: a.Node, EventID: a.EventID, EventType: a.EventType}
 	if a.HasDetails {
-		o.Evidence = []byte{}
+		o.Details = []byte{}
 	}
 	return appendAttempt(nil, &o, a.Replay)
 }

@@ -211,3 +211,17 @@ func send(t testing.TB, client *http.Client, req *http.Request) (*http.Response,
 	}
 	return resp, string(text)
 }
+
+// TestResult is the attempt of a test event.
+type TestResult struct {
+	Status, Error string
+	Code          int     `json:"response_code"`
+	Duration      float64 `json:"duration_ms"`
+}
+
+// Try sends a test event to a webhook.
+func (a API) Try(t testing.TB, webhook string) (result TestResult) {
+	t.Helper()
+	a.Must(t, 200, "POST", "/api/webhooks/"+webhook+"/test", "").Into(t, &result)
+	return result
+}

@@ -10,6 +10,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -130,4 +131,41 @@ func Respond(t testing.TB, status int, text string) string {
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, text)
 	})).URL
+}
+
+// BrokenReceiver is a receiver that fails until it is repaired, and counts the requests afterwards. It always accepts
+// completed orders, and doesn't count them.
+type BrokenReceiver struct {
+	*Receiver
+	Repaired atomic.Bool
+	mu       sync.Mutex
+	came     map[string]int
+}
+
+// ReceiveOnceRepaired starts a BrokenReceiver.
+func ReceiveOnceRepaired(t testing.TB) *BrokenReceiver {
+	b := &BrokenReceiver{came: map[string]int{}}
+	b.Receiver = Receive(t, func(r *http.Request) int {
+		if r.Header.Get("X-Webhook-Event") == "order.completed" {
+			return 200
+		}
+		if !b.Repaired.Load() {
+			return 500
+		}
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.came[r.Header.Get("webhook-id")]++
+		return 200
+	})
+	return b
+}
+
+// Counts returns how many events have arrived since the repair, and in how many requests.
+func (b *BrokenReceiver) Counts() (events, requests int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, n := range b.came {
+		requests += n
+	}
+	return len(b.came), requests
 }

@@ -23,7 +23,7 @@ func ReadJSONFlag(value string) (json.RawMessage, error) {
 	return b, nil
 }
 
-// ReadOptionalJSON does the same as readJSONFlag for a flag that may be missing.
+// ReadOptionalJSON does the same as ReadJSONFlag for a flag that may be missing.
 func ReadOptionalJSON(value string) (json.RawMessage, error) {
 	if value == "" {
 		return nil, nil

@@ -76,7 +76,7 @@ func allResponses(t testing.TB, n *servertest.Node, header string) map[string]an
 	}
 	get("/api/retry-presets", "/api/retry-presets")
 	get("/api/settings", "/api/settings")
-	for _, path := range documented(t, n) {
+	for _, path := range n.Document(t).PathsWithGET() {
 		if !forms[path] && !slices.Contains(momentaryPaths, path) {
 			t.Errorf("GET %s is not compared", path)
 		}
@@ -87,26 +87,6 @@ func allResponses(t testing.TB, n *servertest.Node, header string) map[string]an
 func slice(v any) []any {
 	rows, _ := v.([]any)
 	return rows
-}
-
-// documented returns the paths that have a GET.
-func documented(t testing.TB, n *servertest.Node) (paths []string) {
-	t.Helper()
-	resp, err := http.Get(n.URL + "/api/openapi.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	var doc struct{ Paths map[string]map[string]any }
-	if err := json.NewDecoder(resp.Body).Decode(&doc); err != nil {
-		t.Fatal(err)
-	}
-	for path, methods := range doc.Paths {
-		if methods["get"] != nil {
-			paths = append(paths, path)
-		}
-	}
-	return paths
 }
 
 // stored removes the fields that depend on the time of the request, or on the pause of a restored cluster.
@@ -226,9 +206,10 @@ func (s *shop) rest(attempts float64) {
 				return false
 			}
 		}
-		var jobs []jobView
+		type job struct{ Status string }
+		var jobs []job
 		s.Node(2).Must(s, 200, "GET", "/api/webhooks/"+s.bad.ID+"/jobs", "", s.header).Into(s, &jobs)
-		return !slices.ContainsFunc(jobs, func(j jobView) bool { return j.Status != "finished" })
+		return !slices.ContainsFunc(jobs, func(j job) bool { return j.Status != "finished" })
 	})
 }
 
@@ -388,14 +369,4 @@ func TestBackupAccess(t *testing.T) {
 			t.Error("a file was written all the same")
 		}
 	})
-}
-
-// jobView is a job as the API returns it.
-type jobView struct {
-	ID, Kind, Status string
-	Webhook          string `json:"webhook_id"`
-	Count            *int
-	Done, Replayed   int
-	PerSecond        *int    `json:"per_second"`
-	EndedAt          *string `json:"ended_at"`
 }

@@ -140,7 +140,7 @@ func (e *recentErasures) strip(outcomes []*relay.Outcome) {
 	}
 	for _, o := range outcomes {
 		if !o.Test && (e.current[o.Sequence] || e.previous[o.Sequence]) {
-			o.Evidence, o.Error = nil, relay.RedactPluginReason(o.Error)
+			o.Details, o.Error = nil, relay.RedactPluginReason(o.Error)
 		}
 	}
 }

@@ -118,7 +118,7 @@ func (q *outcomeQueue) take() (batch []*relay.Outcome) {
 }
 
 func outcomeSize(o *relay.Outcome) int {
-	size := 64 + len(o.Evidence)
+	size := 64 + len(o.Details)
 	for _, e := range o.SystemEvents {
 		size += 128 + len(e.Data) + 4*len(e.Targets)
 	}

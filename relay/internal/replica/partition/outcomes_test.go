@@ -34,7 +34,7 @@ func TestStopRecordsOutcomesUnderOverload(t *testing.T) {
 		var pending []*cluster.Proposal
 		for room := 64 << 20; room > 512; { // what a group accepts; each entry costs 256 more
 			// Outcomes of no leader term have no effect. They only use up what the group accepts.
-			data := (&state.RecordOutcomes{Outcomes: []*relay.Outcome{{Evidence: make([]byte, min(room, 2<<20)-512)}}}).Encode()
+			data := (&state.RecordOutcomes{Outcomes: []*relay.Outcome{{Details: make([]byte, min(room, 2<<20)-512)}}}).Encode()
 			pending, room = append(pending, p.Raft().Propose(data)), room-len(data)-256
 		}
 		s.Dispatchers[0].Source.RecordOutcome(&relay.Outcome{Sequence: 1, Webhook: 7, EventType: e.Event.Type, AcceptedAt: e.Event.AcceptedAt, State: relay.Succeeded, HadRow: true, Attempt: 1, StatusCode: 200})

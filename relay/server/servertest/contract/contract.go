@@ -104,3 +104,13 @@ func (d *Document) path(method, path string) string {
 	}
 	return ""
 }
+
+// PathsWithGET returns the paths that have the method GET.
+func (d *Document) PathsWithGET() (paths []string) {
+	for path, item := range d.Root["paths"].(Object) {
+		if item.(Object)["get"] != nil {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}

@@ -13,7 +13,7 @@ import (
 
 // System events are signed, delivered and logged like any other event, and can be read by id. The pattern "*" doesn't
 // include them, and nobody can publish them.
-func TestNotices(t *testing.T) {
+func TestSystemEvents(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		down := servertest.Receive(t, func(*http.Request) int { return 500 })
@@ -70,7 +70,7 @@ func TestNotices(t *testing.T) {
 }
 
 // A webhook.disabled event is sent if the gateway disables a webhook, but not if a user does.
-func TestDisabledNotice(t *testing.T) {
+func TestSystemEventOfADisabledWebhook(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		gone := servertest.Receive(t, func(*http.Request) int { return 410 })
@@ -95,7 +95,7 @@ func TestDisabledNotice(t *testing.T) {
 }
 
 // Every dead letter is reported by an event, even if the node is killed at any time.
-func TestNoticesOverKills(t *testing.T) {
+func TestSystemEventsSurviveKills(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		down := servertest.Receive(t, func(*http.Request) int { return 500 })
