@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay/backup"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
@@ -57,18 +58,31 @@ func TestRebalanceUndoesATransfer(t *testing.T) {
 	})
 }
 
+// waitUntilSettled waits until the cluster has that many nodes, and each partition is at rest on three of them.
+func waitUntilSettled(t *testing.T, n *servertest.Node, nodes int) {
+	t.Helper()
+	servertest.Eventually(t, "the partitions to settle", func() bool {
+		now := cluster(t, n, "GET", "", "")
+		return len(now.Nodes) == nodes && !slices.ContainsFunc(now.Partitions, func(p client.Partition) bool {
+			return len(p.Replicas) != 3 || p.Moving || p.Leader == ""
+		})
+	})
+}
+
 func TestDeadNodeCanBeRemoved(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		c := servertest.StartCluster(t, 4)
 		n := c.Node(0)
+		waitUntilSettled(t, n, 4) // at first, all four founders vote in each partition, so three must be alive
 		c.Node(3).Kill()
+		<-time.After(30 * time.Second) // until the others have elected new leaders, they don't count as healthy
 		n.Must(t, 200, "DELETE", "/api/cluster/nodes/node-4?force=true", "")
-		servertest.Eventually(t, "three nodes to have all partitions", func() bool {
-			now := cluster(t, n, "GET", "", "")
-			return len(now.Nodes) == 3 && !slices.ContainsFunc(now.Partitions, func(p client.Partition) bool {
-				return len(p.Replicas) != 3 || slices.Contains(p.Replicas, "node-4")
-			})
-		})
+		waitUntilSettled(t, n, 3)
+		for _, p := range cluster(t, n, "GET", "", "").Partitions {
+			if slices.Contains(p.Replicas, "node-4") {
+				t.Errorf("partition %d is on %v", p.ID, p.Replicas)
+			}
+		}
 	})
 }
 
