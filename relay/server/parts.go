@@ -186,6 +186,7 @@ func (n *Node) openPlugins(context.Context) (err error) {
 	n.plugins, err = plugins.Open(plugins.Options{
 		Dir:           filepath.Join(c.DataDir, "plugins"),
 		Compile:       n.machine.Compiler,
+		NoDeliveries:  n.machine.EagerCompiler,
 		Module:        n.replicas.Metadata.ReadModule,
 		MaxOutput:     c.MaxEventBytes,
 		StrictNumbers: c.StrictNumbers,

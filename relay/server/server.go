@@ -34,6 +34,8 @@ type Machine struct {
 	Compiler []string  // the command line of a child process that runs plugins.CompileChild
 	Log      io.Writer // gets the log
 	Listen   func(network, address string) (net.Listener, error)
+	// EagerCompiler runs the compiler at normal priority. By default, deliveries have priority over it.
+	EagerCompiler bool
 	// Dial connects to other nodes and to receivers. If it is nil, they are reached by TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Resolver looks up the hosts of receivers. If it is nil, the node asks --dns-server or the system's servers.

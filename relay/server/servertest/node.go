@@ -91,6 +91,8 @@ func (n *Node) start() error {
 		Dial:     n.host.dial,
 		Resolver: resolver{},
 		Memory:   4 << 30,
+		// A compiler that gets too little CPU time is started again after a timeout, but not in virtual time.
+		EagerCompiler: true,
 	}
 	if n.disk != nil {
 		machine.Disk = roomyDisk{n.disk}
