@@ -36,12 +36,14 @@ func TestSchemathesis(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := startNode(t, filepath.Join(dir, "data"), "--admin-key-file", key, "--log-level", "info")
-	limit := "--max-examples=5"
+	// On a busy machine, compiling the engine of scripts takes longer than the 10 s that Schemathesis waits by default.
+	limits := []string{"--max-examples=5", fmt.Sprint("--request-timeout=", servertest.Timeout.Seconds())}
 	if *schemathesisTime > 0 {
-		limit = fmt.Sprintf("--max-time=%.0f", schemathesisTime.Seconds())
+		limits = []string{fmt.Sprintf("--max-time=%.0f", schemathesisTime.Seconds())}
 	}
 	cmd := exec.CommandContext(t.Context(), filepath.Join(home, ".venv/bin/schemathesis"), "--config-file", filepath.Join(home, "schemathesis.toml"), "run", n.URL+"/api/openapi.json", "--header", "Authorization: Bearer "+servertest.AdminKey,
-		"--exclude-path", "/api/events/stream", "--continue-on-failure", limit, "--workers", "1", "--seed", fmt.Sprint(*schemathesisSeed), "--no-color")
+		"--exclude-path", "/api/events/stream", "--continue-on-failure", "--workers", "1", "--seed", fmt.Sprint(*schemathesisSeed), "--no-color")
+	cmd.Args = append(cmd.Args, limits...)
 	cmd.Dir = dir // for its files
 	cmd.Env = append(os.Environ(), "SCHEMATHESIS_HOOKS="+filepath.Join(home, "hooks.py"))
 	out, err := cmd.CombinedOutput()
