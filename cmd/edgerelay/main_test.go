@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -64,4 +65,14 @@ func commandIn(t testing.TB, server, stdin string, args ...string) clitest.Resul
 		t.Fatal(err)
 	}
 	return clitest.Result{Code: cmd.ProcessState.ExitCode(), Out: out.String(), Err: errs.String()}
+}
+
+// The tests of the client commands can't import the program, so they have a tree of their own.
+func TestClientCommandsAreTestedUnderTheirNames(t *testing.T) {
+	for tested := range reflect.TypeFor[clitest.Commands]().Fields() {
+		offered, _ := reflect.TypeFor[program]().FieldByName(tested.Name)
+		if offered.Type != tested.Type || offered.Tag.Get("name") != "" || offered.Tag.Get("aliases") != tested.Tag.Get("aliases") {
+			t.Errorf("clitest has %s %v `%s`, and the program %v `%s`", tested.Name, tested.Type, tested.Tag, offered.Type, offered.Tag)
+		}
+	}
 }

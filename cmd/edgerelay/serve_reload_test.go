@@ -210,3 +210,15 @@ func TestShutdownDelay(t *testing.T) {
 		t.Errorf("exit code %d\n%s", n.Cmd.ProcessState.ExitCode(), n.Log)
 	}
 }
+
+func TestHangUpDuringTheShutdownDelay(t *testing.T) {
+	t.Parallel()
+	r := startReloaded(t, "shutdown-delay: 1h\n")
+	defer r.node.Kill()
+	if err := r.node.Cmd.Process.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	c := r.client("one")
+	servertest.Eventually(t, "the node is not ready", func() bool { return r.status(c, "GET", "/readyz", "", "") == 503 })
+	r.hangUp()
+}

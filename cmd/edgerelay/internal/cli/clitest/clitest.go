@@ -21,8 +21,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-// commands are the client commands of the program.
-type commands struct {
+// Commands are the client commands of the program.
+type Commands struct {
 	Publish    eventcmd.Publish    `cmd:""`
 	Events     eventcmd.Events     `cmd:""`
 	Listen     eventcmd.Listen     `cmd:""`
@@ -80,7 +80,7 @@ func RunWithInput(t testing.TB, server, input string, args ...string) Result {
 
 // Execute runs a command until it ends or ctx does, and returns its exit code.
 func Execute(ctx context.Context, server string, t *cli.Terminal, args ...string) int {
-	parser := kong.Must(&commands{}, kong.Name("edgerelay"), cli.Vars, kong.Vars{"server": server})
+	parser := kong.Must(&Commands{}, kong.Name("edgerelay"), cli.Vars, kong.Vars{"server": server})
 	return cli.Report(t.Err, cli.Execute(ctx, parser, args, t, func(err error) error { return err }))
 }
 
