@@ -77,11 +77,23 @@ func (n *Node) Call(ctx context.Context, to string, method uint8, request []byte
 
 // CallAt is Call for a node of which only the address is known, such as one to join. It also returns that node's name.
 func (n *Node) CallAt(ctx context.Context, address string, method uint8, request []byte) (node string, answer []byte, err error) {
+	return n.callAs(ctx, n.mesh.Self(), address, method, request)
+}
+
+// CallAsNewcomer is CallAt as if this node had no cluster, so that a node of another cluster answers too.
+func (n *Node) CallAsNewcomer(ctx context.Context, address string, method uint8, request []byte) ([]byte, error) {
+	self := n.mesh.Self()
+	self.Cluster = ""
+	_, answer, err := n.callAs(ctx, self, address, method, request)
+	return answer, err
+}
+
+func (n *Node) callAs(ctx context.Context, self mux.Peer, address string, method uint8, request []byte) (string, []byte, error) {
 	frame, timeout, err := callFrame(ctx, method, request)
 	if err != nil {
 		return "", nil, err
 	}
-	peer, answer, err := n.mesh.CallAddr(ctx, address, kindCall, frame, timeout)
+	peer, answer, err := n.mesh.CallAddr(ctx, self, address, kindCall, frame, timeout)
 	return peer.Node, answer, err
 }
 

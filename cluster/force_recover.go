@@ -104,20 +104,34 @@ func (n *Node) ReadReplayed(id GroupID, apply func(b *Batch, e Entry) error, rea
 func (n *Node) ForceSingleVoter(cluster string, groups []GroupID, commands map[GroupID][][]byte) error {
 	all := make([]forcedTail, len(groups))
 	for i, id := range groups {
-		s, err := n.InspectGroup(id)
+		last, err := n.lastToKeep(id)
 		if err != nil {
 			return err
 		}
-		if s == nil {
-			s = &GroupInfo{}
-		}
-		term, err := (&logStore{group: id, db: n.log}).GetUint64([]byte(raftTerm))
+		term, err := n.StoredTerm(id)
 		if err != nil {
 			return err
 		}
-		all[i] = forcedTail{id, lastEntry{s.Last, s.Term}, max(term, s.Term), commands[id]}
+		all[i] = forcedTail{id, last, max(term, last.term), commands[id]}
 	}
 	return n.writeForcedTails(all, cluster)
+}
+
+// lastToKeep returns the entry after which the log of a stopped replica continues. If the state is ahead of the log,
+// it records a snapshot there, because new entries with lower indexes would be skipped as applied.
+func (n *Node) lastToKeep(id GroupID) (last lastEntry, err error) {
+	g, err := n.openStopped(id)
+	if err != nil {
+		return last, err
+	}
+	if last.term, last.index, err = n.LastEntry(id); err != nil {
+		return last, err
+	}
+	if m := g.snapshots.newest(); last.index > max(m.Index, g.logs.last) {
+		m.Index, m.Term, m.Applied = last.index, last.term, last.index
+		err = g.snapshots.put(&m)
+	}
+	return last, err
 }
 
 // raftTerm is the key under which raft stores the newest term that a server has seen.
@@ -157,7 +171,7 @@ func (n *Node) writeForcedTails(all []forcedTail, cluster string) error {
 		}
 	}
 	if cluster != "" {
-		err = errors.Join(err, b.Set(nodeKey('c'), append([]byte{0}, cluster...), nil))
+		err = errors.Join(err, b.Set(nodeKey('c'), clusterRow(cluster, n.identity.format), nil))
 	}
 	if err = errors.Join(err, b.Commit(pebble.Sync)); err != nil {
 		return fmt.Errorf("write logs: %w", err)

@@ -32,6 +32,7 @@ type LeadershipChange struct {
 // Group is this node's replica of a raft group.
 type Group struct {
 	id          GroupID
+	generation  uint32
 	node        *Node
 	machine     StateMachine
 	raft        *raft.Raft
@@ -42,7 +43,7 @@ type Group struct {
 	broken      error        // set and read by raft's apply goroutine
 	transport   *transport
 	lease       leaderLease
-	removedEnd  logEnd      // where the log ended when this node's replica was last removed
+	removedEnd  logEnd      // where the log ended when the replica was last removed, or its generation began
 	rejoining   atomic.Bool // the log ends before removedEnd: see allowElection
 	waiters     applyWaiters
 	catchingUp  catchingUp
@@ -149,6 +150,15 @@ func (g *Group) startRaft(voters []string) error {
 	var err error
 	if g.removedEnd, err = g.node.removedEnd(g.id); err != nil {
 		return err
+	}
+	term, err := g.node.StoredTerm(g.id)
+	if err != nil {
+		return err
+	}
+	// While a replica receives the log of earlier generations, it may see itself as a voter of their configurations.
+	g.generation = GenerationOf(term)
+	if begin := (logEnd{term: firstTerm(g.generation)}); g.removedEnd.before(begin) {
+		g.removedEnd = begin
 	}
 	end, err := g.node.logEnd(g.id)
 	if err != nil {

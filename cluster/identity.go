@@ -15,9 +15,10 @@ import (
 type identity struct {
 	diskID string // 32 random hex digits
 	server string // raft's ServerID: node id / first 8 digits of the disk id
-	// cluster is the id of the cluster that the node has joined, or empty. It has a row of its own in the log database:
-	// 'c' -> version 0, id.
+	// cluster is the id of the cluster that the node had joined when it was opened, or empty. format is the format that
+	// a program must know to open the directory. They have a row of their own in the log database: 'c' -> format, id.
 	cluster string
+	format  byte
 }
 
 type identityRow struct {
@@ -38,8 +39,8 @@ func loadIdentity(log, state *pebble.DB, nodeID string) (identity, error) {
 	}
 	switch {
 	case okLog && okState && inLog.DiskID == inState.DiskID:
-		cluster, err := readCluster(log)
-		return identity{inLog.DiskID, inLog.Server, cluster}, err
+		cluster, format, err := readCluster(log)
+		return identity{inLog.DiskID, inLog.Server, cluster, format}, err
 	case okLog && okState:
 		return identity{}, errors.New("log and state are of different stores: restore both from the same backup")
 	case okLog:
@@ -68,18 +69,38 @@ func loadIdentity(log, state *pebble.DB, nodeID string) (identity, error) {
 	if err := log.Set(key, row, pebble.Sync); err != nil {
 		return identity{}, fmt.Errorf("write identity: %w", err)
 	}
-	return identity{created.DiskID, created.Server, ""}, nil
+	return identity{diskID: created.DiskID, server: created.Server}, nil
 }
 
-func readCluster(log *pebble.DB) (string, error) {
-	row, ok, err := get(log, nodeKey('c'))
-	if err != nil || !ok {
-		return "", err
+func readCluster(log *pebble.DB) (id string, format byte, err error) {
+	row, _, err := get(log, nodeKey('c'))
+	if len(row) == 0 {
+		return "", 0, err
 	}
-	if len(row) == 0 || row[0] != 0 {
-		return "", errors.New("the cluster's id was written by a newer program: upgrade this one")
+	return string(row[1:]), row[0], nil
+}
+
+func clusterRow(id string, format byte) []byte { return append([]byte{format}, id...) }
+
+// writeCluster stores the cluster's id and the required format.
+func (n *Node) writeCluster(id string, format byte) error {
+	if err := n.log.Set(nodeKey('c'), clusterRow(id, format), pebble.Sync); err != nil {
+		err = fmt.Errorf("write the cluster's id: %w", err)
+		n.opt.Fatal(err)
+		return err
 	}
-	return string(row[1:]), nil
+	n.identity.format = format
+	n.mesh.SetCluster(id)
+	return nil
+}
+
+// RequireFormat records that only programs with at least this Options.Format may open the directory. Releases without
+// that option refuse every format except 0. Calls must not overlap with each other, or with changes of the cluster.
+func (n *Node) RequireFormat(format int) error {
+	if format <= int(n.identity.format) {
+		return nil
+	}
+	return n.writeCluster(n.ClusterID(), byte(format))
 }
 
 // SetCluster makes this node a member of a cluster, permanently. Only nodes of the same cluster exchange entries and
@@ -92,14 +113,15 @@ func (n *Node) SetCluster(id string) error {
 	default:
 		return fmt.Errorf("this node is of the cluster %s: it needs an empty data directory to join %s", own, id)
 	}
-	if err := n.log.Set(nodeKey('c'), append([]byte{0}, id...), pebble.Sync); err != nil {
-		err = fmt.Errorf("write the cluster's id: %w", err)
-		n.opt.Fatal(err)
-		return err
-	}
-	n.mesh.SetCluster(id)
-	return nil
+	return n.writeCluster(id, n.identity.format)
 }
+
+// ChangeCluster makes this node a member of the cluster that was recovered from its own. The caller must have removed
+// the replicas that conflict with those of that cluster.
+func (n *Node) ChangeCluster(id string) error { return n.writeCluster(id, n.identity.format) }
+
+// SetOrigin tells nodes of other clusters which cluster this one was recovered from.
+func (n *Node) SetOrigin(o Origin) { n.mesh.SetOrigin(o) }
 
 // ClusterID returns the id set by SetCluster, or an empty string if this node has not joined a cluster.
 func (n *Node) ClusterID() string { return n.mesh.Self().Cluster }

@@ -140,6 +140,9 @@ func (g *Group) hooks() transportHooks {
 	return transportHooks{
 		muted: g.node.disk.err,
 		checkCommand: func(command any) error {
+			if err := g.checkGeneration(command); err != nil {
+				return err
+			}
 			var candidate logEnd
 			transfer := false
 			switch c := command.(type) {

@@ -25,6 +25,12 @@ type Member struct {
 // Status describes the connection to another node.
 type Status = mux.Status
 
+// Stranger is a node of another cluster, and Origin is what a cluster was recovered from.
+type (
+	Stranger = mux.Stranger
+	Origin   = mux.Origin
+)
+
 // SetPeers sets the addresses of the other nodes by their ids. This node connects to each of them and to no others.
 func (n *Node) SetPeers(addresses map[string]string) { n.mesh.SetPeers(addresses) }
 

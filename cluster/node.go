@@ -49,6 +49,8 @@ type Options struct {
 	// part of the disk format.
 	Merge  func(dst, a, b []byte) []byte
 	Logger *slog.Logger
+	// Format is the newest format of the state machines' data that the program knows. See RequireFormat.
+	Format int
 	// Fatal is called when the node can no longer trust its disk: a write failed, or an entry cannot be decoded. By
 	// default it ends the process.
 	Fatal func(error)
@@ -78,6 +80,8 @@ type Options struct {
 	// TLS returns the configuration of a new connection. It contains this node's certificate, with NodeID among its DNS
 	// names, and the cluster's CA as RootCAs. Without TLS, all nodes must be on loopback.
 	TLS func() *tls.Config
+	// OnStranger is called whenever a node of another cluster connects or answers. It must not block, and may be nil.
+	OnStranger func(Stranger)
 }
 
 // Node runs this process's replicas of raft groups.
@@ -146,6 +150,11 @@ func open(opt Options, f testFaults) (*Node, error) {
 	if n.identity, err = loadIdentity(n.log, n.state, cmp.Or(opt.NodeID, opt.NewID)); err != nil {
 		return nil, errors.Join(err, n.state.Close(), n.log.Close())
 	}
+	if format := int(n.identity.format); format > opt.Format {
+		err = fmt.Errorf("a newer version has written data of format %d, and this one knows format %d: "+
+			"start the newer version, or restore a backup from before the upgrade", format, opt.Format)
+		return nil, errors.Join(err, n.state.Close(), n.log.Close())
+	}
 	n.opt.NodeID = nodeOf(raft.ServerID(n.identity.server)) // the name in the groups' configurations counts
 	opt = n.opt
 	used, err := hasGroups(n.log)
@@ -161,6 +170,7 @@ func open(opt Options, f testFaults) (*Node, error) {
 	n.mesh = mux.New(mux.Options{
 		Self:     mux.Peer{Cluster: n.identity.cluster, Node: opt.NodeID, Server: n.identity.server, Address: opt.Advertise},
 		Listener: opt.Listener, Dial: opt.Dial, TLS: opt.TLS, Logger: opt.Logger, Idle: opt.HeartbeatTimeout,
+		OnStranger: opt.OnStranger,
 	})
 	n.mesh.Handle(kindRaft, n.serveRaft)
 	n.mesh.Handle(kindCall, n.serveCall)

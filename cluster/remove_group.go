@@ -18,17 +18,22 @@ import (
 // in a term; and the end of its log, so that it does not vote for a candidate that lacks entries which this server has
 // acknowledged.
 func (n *Node) RemoveGroup(id GroupID) error {
-	g := n.Group(id)
 	if err := n.log.Set(removalKey(id), []byte{0}, pebble.Sync); err != nil {
 		return n.removalFailed(err)
 	}
+	n.StopGroup(id)
+	return n.removeData(id)
+}
+
+// StopGroup stops this node's replica of a group if it is running, and keeps its data.
+func (n *Node) StopGroup(id GroupID) {
+	g := n.Group(id)
 	n.mu.Lock()
 	n.groups = slices.DeleteFunc(slices.Clone(n.groups), func(other *Group) bool { return other == g })
 	n.mu.Unlock()
 	if g != nil {
 		g.shutdown()
 	}
-	return n.removeData(id)
 }
 
 // removalKey returns the key of the row that marks a group as being removed.

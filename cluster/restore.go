@@ -68,6 +68,9 @@ func (n *Node) checkRestored() error {
 // ServerID returns the id that the node will have as a member of groups.
 func (r *Restorer) ServerID() string { return r.node.ServerID() }
 
+// RequireFormat does the same as Node.RequireFormat.
+func (r *Restorer) RequireFormat(format int) error { return r.node.RequireFormat(format) }
+
 // Group restores a group's state, with this node as its only voter. The commands are applied when the node starts.
 func (r *Restorer) Group(id GroupID, stream io.Reader, commands ...[]byte) error {
 	g := &Group{id: id, node: r.node}

@@ -143,6 +143,9 @@ func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, body []byte) ([]byte, 
 	if !ok || g == nil {
 		return nil, fmt.Errorf("node %q has no replica of group %d", n.opt.NodeID, id)
 	}
+	if err := g.checkGeneration(request); err != nil {
+		return nil, err
+	}
 	data, end := g.trackIncoming(deadlineConn{c}, request.Size)
 	defer end()
 	return g.transport.install(request, c, data)

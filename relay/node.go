@@ -32,7 +32,18 @@ type Placement struct {
 	PartitionSet     uint32               `json:"epoch,omitempty"`
 	DroppedCount     int                  `json:"retired,omitempty"` // earlier partitions that were empty and deleted
 	NodesAtPlacement int                  `json:"nodes,omitempty"`   // cluster size when the newest set was placed; 0: not known
+	// Replicas is how many replicas each partition should have; 0: DefaultReplicas.
+	Replicas int `json:"replicas,omitempty" since:"8"`
 }
+
+// A partition has DefaultReplicas or MaxReplicas replicas, or one per node in a smaller cluster.
+const (
+	DefaultReplicas = 3
+	MaxReplicas     = 5
+)
+
+// WantedReplicas returns how many replicas each partition should have if there are enough nodes.
+func (p *Placement) WantedReplicas() int { return max(p.Replicas, DefaultReplicas) }
 
 // PartitionPlacement is the placement of one partition.
 type PartitionPlacement struct {
@@ -43,7 +54,17 @@ type PartitionPlacement struct {
 	// with which the raft group starts.
 	ActiveSince uint64   `json:"since,omitempty"`
 	Voters      []string `json:"voters,omitempty"`
+	// Generation counts the repairs of the partition. Replicas of an earlier generation serve nothing. Source is the
+	// server from whose replica the generation begins, or empty while that is not chosen.
+	Generation uint32 `json:"generation,omitempty" since:"8"`
+	Source     string `json:"source,omitempty" since:"8"`
 }
+
+// AwaitsSource reports whether all replicas are stopped until a repair has chosen one of them.
+func (p *PartitionPlacement) AwaitsSource() bool { return p.Generation > 0 && p.Source == "" }
+
+// StopReplicas begins a repair.
+func (p *PartitionPlacement) StopReplicas() { p.Generation, p.Source = p.Generation+1, "" }
 
 // StartedCount returns how many partitions have ever accepted events. They are the first in the list.
 func (p *Placement) StartedCount() int {
@@ -81,6 +102,20 @@ type NodeStatus struct {
 	// ConnectionError is why the asking node has no connection to this one, or "".
 	ConnectionError string       `json:"-"`
 	Certificates    Certificates `json:"certificates,omitzero"`
+	// CatchingUp means that the node may not know all partitions yet, so Groups and Leaderless may be incomplete.
+	CatchingUp bool `json:"catching_up,omitempty"`
+	// Leaderless has the node's replicas of partitions, running or not, that have no contact with a leader.
+	Leaderless  []ReplicaLog `json:"leaderless,omitempty"`
+	WithoutJoin bool         `json:"without_join,omitempty"` // the node was started without --join
+}
+
+// ReplicaLog describes how far a replica reaches.
+type ReplicaLog struct {
+	Group uint32 `json:"group"`
+	Term  uint64 `json:"term"` // of the last entry
+	Index uint64 `json:"index"`
+	// Voters are the servers that vote by this log. It is empty if the log is of an earlier generation.
+	Voters []string `json:"voters,omitempty"`
 }
 
 // Certificates describe the certificates that a node uses. The value is empty if it uses none or runs an older release.
@@ -111,6 +146,7 @@ func (c *Certificates) Accept(other *Certificates) bool {
 type GroupStatus struct {
 	Group   uint32 `json:"group"` // 0: the metadata group
 	Leader  bool   `json:"leader"`
+	Led     bool   `json:"led,omitempty"` // it leads, or its node is connected to its leader
 	Voter   bool   `json:"voter"`
 	Term    uint64 `json:"term"`
 	Applied uint64 `json:"applied"`

@@ -86,11 +86,25 @@ type Peer struct {
 	Node    string `json:"node"`
 	Server  string `json:"server"` // node name and disk id
 	Address string `json:"address,omitempty"`
+	Origin  Origin `json:"origin,omitzero"`
+}
+
+// Origin is the cluster from which another one was recovered. It is empty if there is none.
+type Origin struct {
+	Cluster string `json:"cluster"`
+	Index   uint64 `json:"index"` // the last entry of its first group that was recovered
+}
+
+// Stranger is a node of a cluster to which this node doesn't belong.
+type Stranger struct {
+	Peer
+	CallsMember bool // it has connected to this node's name, as to a member of its cluster
 }
 
 // handshake is the first message of each end, the dialling one first.
 type handshake struct {
 	Peer
+	To       string `json:"to,omitempty"` // the node that the dialling end expects
 	Versions []int  `json:"versions"`
 	Stream   bool   `json:"stream,omitempty"`  // the connection is for one stream, without frames
 	Refused  string `json:"refused,omitempty"` // why the connection is refused

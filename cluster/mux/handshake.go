@@ -13,13 +13,13 @@ import (
 )
 
 // dial connects to an address and exchanges handshakes. If node is not empty, that node must answer.
-func (m *Mesh) dial(ctx context.Context, address, node string, stream bool) (*conn, error) {
+func (m *Mesh) dial(ctx context.Context, self Peer, address, node string, stream bool) (*conn, error) {
 	nc, err := m.opt.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
 	stop := context.AfterFunc(ctx, func() { _ = nc.SetDeadline(time.Unix(1, 0)) })
-	c, err := m.clientHandshake(ctx, nc, address, node, stream)
+	c, err := m.clientHandshake(ctx, nc, self, address, node, stream)
 	if !stop() && err == nil {
 		err = ctx.Err()
 	}
@@ -33,7 +33,7 @@ func (m *Mesh) dial(ctx context.Context, address, node string, stream bool) (*co
 	return c, nil
 }
 
-func (m *Mesh) clientHandshake(ctx context.Context, nc net.Conn, address, node string, stream bool) (*conn, error) {
+func (m *Mesh) clientHandshake(ctx context.Context, nc net.Conn, self Peer, address, node string, stream bool) (*conn, error) {
 	if err := nc.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return nil, err
 	}
@@ -41,30 +41,37 @@ func (m *Mesh) clientHandshake(ctx context.Context, nc net.Conn, address, node s
 	if err != nil {
 		return nil, err
 	}
-	if err := writeHandshake(nc, handshake{Peer: m.Self(), Versions: versions, Stream: stream}, magic); err != nil {
+	if err := writeHandshake(nc, handshake{Peer: self, To: node, Versions: versions, Stream: stream}, magic); err != nil {
 		return nil, fmt.Errorf("greet: %w", err)
 	}
 	r := bufio.NewReaderSize(nc, 64<<10)
 	h, err := readHandshake(r, "")
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, fmt.Errorf("no answer from a node (is this the --cluster-addr of a node, and do both nodes use certificates?): %w", err)
+	}
+	m.reportStranger(&h)
+	switch {
 	case h.Node == m.opt.Self.Node && node == "":
-		return nil, m.checkPeer(nc, h.Peer)
+		return nil, checkPeer(nc, self, h.Peer)
 	case h.Refused != "":
 		return nil, errors.New(h.Refused)
 	case node != "" && h.Node != node:
 		return nil, fmt.Errorf("at %s is node %q, not %q", address, h.Node, node)
 	}
-	if err := m.checkPeer(nc, h.Peer); err != nil {
+	if err := checkPeer(nc, self, h.Peer); err != nil {
 		return nil, err
 	}
 	return newConn(nc, r, h.Peer, true, m.opt.Idle), nc.SetDeadline(time.Time{})
 }
 
+func (m *Mesh) reportStranger(h *handshake) {
+	if self := m.Self(); m.opt.OnStranger != nil && h.Cluster != "" && h.Cluster != self.Cluster {
+		m.opt.OnStranger(Stranger{h.Peer, h.To == self.Node})
+	}
+}
+
 // checkPeer returns an error if a peer must be refused.
-func (m *Mesh) checkPeer(nc net.Conn, p Peer) error {
-	self := m.Self()
+func checkPeer(nc net.Conn, self, p Peer) error {
 	switch {
 	case p.Node == "" || p.Server == "":
 		return errors.New("the other end does not say who it is")
@@ -148,7 +155,8 @@ func (m *Mesh) acceptHandshake(raw net.Conn) (c *conn, stream func(Peer, net.Con
 	r := bufio.NewReaderSize(nc, 64<<10)
 	h, err := readHandshake(r, magic)
 	if err == nil {
-		err = m.checkPeer(nc, h.Peer)
+		m.reportStranger(&h)
+		err = checkPeer(nc, m.Self(), h.Peer)
 	}
 	m.mu.Lock()
 	answer := handshake{Peer: m.self, Versions: versions}

@@ -40,6 +40,8 @@ type Options struct {
 	Logger *slog.Logger
 	// Idle is the interval of pings. A connection without any data for three times as long is closed.
 	Idle time.Duration
+	// OnStranger is called for each handshake with a node of another cluster. It must not block, and may be nil.
+	OnStranger func(Stranger)
 }
 
 // Mesh manages a node's connections to all other nodes.
@@ -130,6 +132,13 @@ func (m *Mesh) SetCluster(id string) {
 	for _, p := range m.peers {
 		p.reconnect()
 	}
+}
+
+// SetOrigin sets the origin of this node's cluster for later connections.
+func (m *Mesh) SetOrigin(o Origin) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.self.Origin = o
 }
 
 // SetPeers sets the addresses of the other nodes by name. The mesh keeps a connection to each of them and closes those
@@ -261,12 +270,12 @@ func (m *Mesh) Call(ctx context.Context, node, server string, kind uint8, frame 
 	return w.wait(ctx)
 }
 
-// CallAddr is Call for a node of which only the address is known. It also returns who answered. The timeout includes
-// the time to connect.
-func (m *Mesh) CallAddr(ctx context.Context, address string, kind uint8, frame []byte, timeout time.Duration) (Peer, []byte, error) {
+// CallAddr is Call for a node of which only the address is known. This node introduces itself as self. It also returns
+// who answered. The timeout includes the time to connect.
+func (m *Mesh) CallAddr(ctx context.Context, self Peer, address string, kind uint8, frame []byte, timeout time.Duration) (Peer, []byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	c, err := m.dial(ctx, address, "", false)
+	c, err := m.dial(ctx, self, address, "", false)
 	if err != nil {
 		return Peer{}, nil, notSent(err)
 	}
@@ -310,7 +319,7 @@ func (m *Mesh) Stream(ctx context.Context, node, server string) (net.Conn, error
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout) // a lost handshake would never be answered
 	defer cancel()
-	c, err := m.dial(ctx, p.currentAddress(), node, true)
+	c, err := m.dial(ctx, m.Self(), p.currentAddress(), node, true)
 	if err != nil {
 		return nil, err
 	}

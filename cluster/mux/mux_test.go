@@ -118,7 +118,7 @@ func TestHandshakeAcceptsOnlyNodesOfTheCluster(t *testing.T) {
 		b, address := mesh(t, Peer{Cluster: "one", Node: "b", Server: "b/1"}, ours.config(t, "b"))
 		b.Handle(kindEcho, echo)
 		a, _ := mesh(t, c.self, c.config)
-		peer, got, err := a.CallAddr(context.Background(), address, kindEcho, frame("hello"), 20*time.Second)
+		peer, got, err := a.CallAddr(context.Background(), a.Self(), address, kindEcho, frame("hello"), 20*time.Second)
 		switch {
 		case c.config == nil && err == nil:
 			t.Errorf("%s: answered", name)
@@ -138,7 +138,7 @@ func TestExpiredCertificateIsNamedAsTheCause(t *testing.T) {
 	old, oldAddress := mesh(t, Peer{Node: "old", Server: "old/1"}, ca.configUntil(t, "old", expired))
 	want := `the certificate of node "old" expired on ` + expired.UTC().Format(time.DateOnly)
 	for from, to := range map[*Mesh]string{valid: oldAddress, old: address} {
-		if _, _, err := from.CallAddr(t.Context(), to, kindEcho, frame("hello"), 20*time.Second); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := from.CallAddr(t.Context(), from.Self(), to, kindEcho, frame("hello"), 20*time.Second); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", from.Self().Node, err, want)
 		}
 	}
@@ -159,7 +159,7 @@ func TestNewCertificateIsUsedForNewConnections(t *testing.T) {
 	if _, err := a.Call(t.Context(), "b", "", kindEcho, frame("hello"), false, 20*time.Second); err != nil {
 		t.Errorf("the existing connection: %v", err)
 	}
-	if _, _, err := a.CallAddr(t.Context(), address, kindEcho, frame("hello"), 20*time.Second); err == nil || !strings.Contains(err.Error(), "certificate") {
+	if _, _, err := a.CallAddr(t.Context(), a.Self(), address, kindEcho, frame("hello"), 20*time.Second); err == nil || !strings.Contains(err.Error(), "certificate") {
 		t.Errorf("a new connection with a certificate of another CA: %v", err)
 	}
 }

@@ -46,7 +46,7 @@ func (p *peer) run() {
 	pause := minPause
 	for p.ctx.Err() == nil {
 		ctx, cancel := context.WithTimeout(p.ctx, dialTimeout)
-		c, err := p.mesh.dial(ctx, p.currentAddress(), p.node, false)
+		c, err := p.mesh.dial(ctx, p.mesh.Self(), p.currentAddress(), p.node, false)
 		cancel()
 		if err == nil {
 			pause = minPause

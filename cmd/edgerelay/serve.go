@@ -31,6 +31,14 @@ func (c *serveCmd) Run(ctx context.Context, k *kong.Context) error {
 		return err
 	}
 	machine := server.Machine{Version: buildinfo.Version(), Compiler: compiler, Log: os.Stderr, Listen: net.Listen}
+	for {
+		if err := c.serve(ctx, machine, hangups, k.Args); !errors.Is(err, server.ErrRestart) {
+			return err
+		}
+	}
+}
+
+func (c *serveCmd) serve(ctx context.Context, machine server.Machine, hangups <-chan os.Signal, args []string) error {
 	node, err := server.Start(ctx, c.Config, machine)
 	if err != nil {
 		if errors.Is(err, ctx.Err()) { // it was told to stop while it waited for others
@@ -42,7 +50,7 @@ func (c *serveCmd) Run(ctx context.Context, k *kong.Context) error {
 		for {
 			select {
 			case <-hangups:
-				node.Reload(configPath(k.Args), func() (*server.Config, error) { return readSettings(k.Args) })
+				node.Reload(configPath(args), func() (*server.Config, error) { return readSettings(args) })
 			case <-node.Done():
 				return
 			}

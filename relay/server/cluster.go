@@ -15,9 +15,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/omnisales/edgerelay/cluster"
-	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
 	"github.com/omnisales/edgerelay/relay/userinput"
 )
@@ -38,9 +37,9 @@ type clusterFlags struct {
 
 const defaultClusterAddr = "127.0.0.1:7070"
 
-// repartitionDelay is how long after the last join the number of partitions is increased if it is too low. It avoids a change
-// for every join, because the previous partitions remain for the whole retention time.
-const repartitionDelay = 5 * time.Minute
+// repartitionDelay is how long after the last join the number of partitions is increased if it is too low. Nodes
+// that join together cause one change, because the previous partitions remain for the whole retention time.
+const repartitionDelay = 20 * time.Second
 
 func (c *clusterFlags) mistakes() []flagMistake {
 	host, _, _ := net.SplitHostPort(c.ClusterAddr)
@@ -164,8 +163,13 @@ type clusterIdentity struct {
 }
 
 // findCluster determines the cluster of the node. A new node with --join forms a cluster with the others or joins
-// theirs. Any other node keeps its cluster, or starts as a cluster of its own.
-func (c *Config) findCluster(ctx context.Context, node *cluster.Node, self relay.Node, token string, log *slog.Logger) (m clusterIdentity, err error) {
+// theirs. A new node without it joins a cluster that calls it as a member. Any other node keeps its cluster, or starts
+// as a cluster of its own.
+func (n *Node) findCluster(ctx context.Context) (m clusterIdentity, err error) {
+	c, node, self, log := &n.config, n.cluster, n.self, n.log
+	if err := c.dir().CheckSecondCluster(); err != nil {
+		return m, err
+	}
 	if m.record, err = c.dir().ReadRecord(); err != nil {
 		return m, err
 	}
@@ -173,14 +177,20 @@ func (c *Config) findCluster(ctx context.Context, node *cluster.Node, self relay
 	if err != nil {
 		return m, err
 	}
+	isNew, joins, resolve := m.record == nil && node.IsNew(), len(c.Join) > 0, c.peers
+	if isNew && !joins {
+		if address := n.waitFormerPeer(ctx); address != "" {
+			joins, resolve = true, func(context.Context) []string { return []string{address} }
+		}
+	}
 	m.bootstrapper = bootstrap.New(bootstrap.Options{
 		Node:          node,
 		Self:          self,
 		Authenticated: c.ClusterCA != "",
-		Token:         []byte(token),
+		Token:         []byte(n.joinToken),
 		Expect:        c.BootstrapExpect,
 		Partitions:    c.BootstrapExpect, // each node leads one, so none has more work than another
-		Resolve:       c.peers,
+		Resolve:       resolve,
 		Save:          c.dir().SaveRecord,
 		Dir:           dir,
 		Secret:        c.dir().ReadLocalSecret,
@@ -189,13 +199,13 @@ func (c *Config) findCluster(ctx context.Context, node *cluster.Node, self relay
 	alone := false
 	switch {
 	case m.record != nil:
-	case len(c.Join) > 0 && node.IsNew():
+	case joins && isNew:
 		if m.record, err = m.bootstrapper.Bootstrap(ctx); err != nil {
 			return m, fmt.Errorf("found or join the cluster: %w", err)
 		}
 		log.Info("joined cluster", "cluster", m.record.Cluster, "nodes", len(m.record.Members), "partitions", m.record.Partitions)
 	default:
-		if len(c.Join) > 0 {
+		if joins {
 			log.Warn("ignoring --join: this node already has data. Other nodes with empty data directories can join it")
 		}
 		if m.record, err = bootstrap.Single(node, self); err != nil {
@@ -207,7 +217,7 @@ func (c *Config) findCluster(ctx context.Context, node *cluster.Node, self relay
 		return m, err
 	}
 	m.bootstrapper.SetRecord(m.record, access.JoinKeys(m.secrets))
-	return m, node.SetCluster(m.record.Cluster)
+	return m, replica.EnterCluster(node, m.record)
 }
 
 // peers returns the addresses to which the hosts of --join resolve now.

@@ -53,7 +53,8 @@ func (n *Node) shareMachine(context.Context) (err error) {
 		// else on a small machine. Many more Ps would harm too, because the garbage collector uses a quarter of them
 		// and all idle ones.
 		if os.Getenv("GOMAXPROCS") == "" {
-			runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 2) // Go's default respects the CPU quota of a container
+			runtime.SetDefaultGOMAXPROCS() // it respects the CPU quota of a container
+			runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 2)
 		}
 		n.memory = useMemory(n.log)
 		// The live heap of a node is small, so under load it would be collected many times per second, each time on
@@ -105,6 +106,8 @@ func (n *Node) openDatabases(ctx context.Context) error {
 		NodeID:        c.NodeID,
 		NewID:         c.defaultNodeID(n.self.Address),
 		Merge:         state.MergeCounters,
+		Format:        state.Format,
+		OnStranger:    n.onStranger,
 		Logger:        n.log,
 		Listener:      limitPeers(port, n.files.nodes),
 		MaxOpenTables: n.files.tables,
@@ -131,7 +134,7 @@ func (n *Node) openDatabases(ctx context.Context) error {
 }
 
 func (n *Node) joinCluster(ctx context.Context) (err error) {
-	if n.joined, err = n.config.findCluster(ctx, n.cluster, n.self, n.joinToken, n.log); err != nil {
+	if n.joined, err = n.findCluster(ctx); err != nil {
 		return cmp.Or(ctx.Err(), err)
 	}
 	n.endStartup()
@@ -177,7 +180,7 @@ func (n *Node) newReplicas(context.Context) error {
 		Logger:               n.log,
 		Clock:                n.clock,
 	})
-	n.replicas.Cluster.Certificates = n.certificates.describe
+	n.replicas.Cluster.Certificates, n.replicas.Cluster.WithoutJoin = n.certificates.describe, len(c.Join) == 0
 	return nil
 }
 

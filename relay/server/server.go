@@ -68,6 +68,7 @@ type Node struct {
 	endStartup func() // hands the listener over to the API
 	self       relay.Node
 	cluster    *cluster.Node
+	strangers  chan cluster.Stranger // nodes of other clusters that this one has met
 	joined     clusterIdentity
 
 	clock         *clock.Clock
@@ -92,7 +93,7 @@ func Start(ctx context.Context, config Config, machine Machine) (*Node, error) {
 	if err := config.Check(); err != nil {
 		return nil, err
 	}
-	n := &Node{config: config, machine: machine}
+	n := &Node{config: config, machine: machine, strangers: make(chan cluster.Stranger, 1)}
 	n.live.Store(&config)
 	n.ctx, n.fail = context.WithCancelCause(context.Background())
 	n.openLog()
@@ -109,6 +110,7 @@ func Start(ctx context.Context, config Config, machine Machine) (*Node, error) {
 		n.startEngine,
 		n.startStreams,
 		n.startReplicas,
+		n.watchStrangers,
 		n.serveAPI,
 	} {
 		if err := step(ctx); err != nil {

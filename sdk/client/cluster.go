@@ -16,6 +16,7 @@ type Cluster struct {
 	MetaLeader string      `json:"meta_leader"` // "" if there is none
 	Nodes      []Node      `json:"nodes"`
 	Partitions []Partition `json:"partitions"`
+	Replicas   int         `json:"replicas"` // that each partition has if there are enough nodes
 	// PausedSince is when all deliveries were paused; nil if they are not.
 	PausedSince *time.Time `json:"deliveries_paused_since"`
 }
@@ -42,7 +43,8 @@ type Node struct {
 	ConnectionError string        `json:"connection_error"`
 	Certificates    []Certificate `json:"certificates"`
 	// Distrusts lists the nodes whose certificates this node would reject, because it lacks their CA.
-	Distrusts []string `json:"distrusts"`
+	Distrusts   []string `json:"distrusts"`
+	WithoutJoin bool     `json:"without_join"` // it was started without --join
 }
 
 // Certificate tells when a certificate of a node expires.
@@ -66,9 +68,27 @@ type Partition struct {
 	// unknown.
 	BacklogSince *time.Time `json:"backlog_since"`
 	Lag          uint64     `json:"lag"`             // log entries that the slowest replica is behind
-	Moving       bool       `json:"moving"`          // a replica is moving to another node
+	Moving       bool       `json:"moving"`          // replicas are being moved, added or removed
 	Arrived      *int       `json:"arrived_percent"` // progress of copying the replica's data; nil if none is copied
 	State        string     `json:"state"`           // open; closed: only delivers its remaining events; coming: about to open
+	// MajorityLost is nil unless too few replicas are available to elect a leader.
+	MajorityLost *LostPartition `json:"majority_lost"`
+}
+
+// LostPartition is a partition that has lost its majority.
+type LostPartition struct {
+	Partition int      `json:"partition"`
+	Missing   []string `json:"missing"`    // nodes that are down or have lost their disks
+	Survivor  string   `json:"survivor"`   // the node with the most advanced replica; "" if none has one
+	LastIndex uint64   `json:"last_index"` // of the survivor's log
+}
+
+// Repair lists the partitions that were rebuilt, or would be.
+type Repair struct {
+	Answer `json:"-"`
+
+	DryRun     bool            `json:"dry_run"`
+	Partitions []LostPartition `json:"partitions"`
 }
 
 // GetCluster returns the state of the cluster. It needs an admin key.
@@ -85,6 +105,18 @@ func (c *Client) TransferPartition(ctx context.Context, partition int, to string
 // their remaining events. It needs an admin key.
 func (c *Client) Repartition(ctx context.Context, partitions int) (*Cluster, error) {
 	return one[Cluster](ctx, c, call{method: http.MethodPost, path: "/api/cluster/partitions"}, map[string]int{"partitions": partitions})
+}
+
+// SetReplicas sets how many nodes hold each partition: 3 or 5. Partitions are Moving until they have their replicas. It
+// needs an admin key.
+func (c *Client) SetReplicas(ctx context.Context, replicas int) (*Cluster, error) {
+	return one[Cluster](ctx, c, call{method: http.MethodPost, path: "/api/cluster/replicas"}, map[string]int{"replicas": replicas})
+}
+
+// RepairCluster rebuilds each partition that has lost its majority from its most advanced replica. Events that only the
+// missing nodes had are lost. With dryRun, it changes nothing. It needs an admin key.
+func (c *Client) RepairCluster(ctx context.Context, dryRun bool) (*Repair, error) {
+	return one[Repair](ctx, c, call{method: http.MethodPost, path: "/api/cluster/repair"}, map[string]bool{"dry_run": dryRun})
 }
 
 // Rebalance distributes the leaders evenly over the nodes. It needs an admin key.
@@ -134,8 +166,8 @@ func (c *Client) RotateSecretKey(ctx context.Context, finish bool) (*SecretKeys,
 }
 
 // RemoveNode starts to remove a node from the cluster. Its data moves to the other nodes, and then the node is no
-// longer listed. With force, the node is removed even if fewer than three replicas of each event remain. It needs an
-// admin key.
+// longer listed. With force, the node is removed even if too few nodes remain for all replicas. It needs an admin
+// key.
 func (c *Client) RemoveNode(ctx context.Context, id string, force bool) error {
 	ask := call{method: http.MethodDelete, path: "/api/cluster/nodes/" + segment(id)}
 	if force {

@@ -2,9 +2,11 @@ package api
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
 )
 
 // clusterHandler serves the state and the operations of the cluster.
@@ -18,6 +20,11 @@ type Cluster interface {
 	Rebalance(ctx context.Context) error
 	// Repartition sets the number of partitions for all events accepted from now on.
 	Repartition(ctx context.Context, n int) error
+	// SetReplicas sets the number of replicas of each partition.
+	SetReplicas(ctx context.Context, n int) error
+	// FindLost returns the partitions that have lost their majority. Repair also rebuilds them.
+	FindLost(ctx context.Context) ([]placement.Lost, error)
+	Repair(ctx context.Context) ([]placement.Lost, error)
 	// ConfirmClock accepts the nodes' current time as correct.
 	ConfirmClock(ctx context.Context) error
 	// RemoveNode starts to remove a node from the cluster.
@@ -46,7 +53,8 @@ type nodeJSON struct {
 	ConnectionError *string           `json:"connection_error"`
 	Certificates    []certificateJSON `json:"certificates"`
 	// Distrusts lists the nodes whose certificates this node would reject.
-	Distrusts []string `json:"distrusts"`
+	Distrusts   []string `json:"distrusts"`
+	WithoutJoin bool     `json:"without_join"` // it was started without --join
 }
 
 type certificateJSON struct {
@@ -74,6 +82,8 @@ type partitionJSON struct {
 	Arrived *int `json:"arrived_percent"`
 	// State is open, closed (accepts no more events) or coming (does not accept events yet).
 	State string `json:"state"`
+	// MajorityLost is null unless the partition can't elect a leader.
+	MajorityLost *lostJSON `json:"majority_lost"`
 
 	settled uint64
 }
@@ -82,13 +92,14 @@ type clusterJSON struct {
 	MetaLeader *string         `json:"meta_leader"`
 	Nodes      []nodeJSON      `json:"nodes"`
 	Partitions []partitionJSON `json:"partitions"`
+	Replicas   int             `json:"replicas"` // that each partition should have
 	// PausedSince is when all deliveries were paused; null if they are not.
 	PausedSince *string `json:"deliveries_paused_since"`
 }
 
 func (h clusterHandler) get() error {
 	nodes, placed := h.opt.Cluster.ClusterStatus(context.Background())
-	s := clusterJSON{Nodes: []nodeJSON{}, Partitions: []partitionJSON{}}
+	s := clusterJSON{Nodes: []nodeJSON{}, Partitions: []partitionJSON{}, Replicas: relay.DefaultReplicas}
 	if p := h.opt.Cluster.Pauses(); p.Paused() {
 		s.PausedSince = timeOrNull(max(p.Since/1000, 1))
 	}
@@ -103,9 +114,15 @@ func (h clusterHandler) get() error {
 	}
 	s.MetaLeader = newPartitionJSON(nodes, 0).Leader
 	if placed != nil {
-		for i, placement := range placed.Partitions {
-			p := newPartitionJSON(nodes, placement.Group)
-			p.Replicas, p.Moving = placement.Replicas, p.Leader != nil && p.settled != placed.Version
+		s.Replicas = placed.WantedReplicas()
+		lost := placement.FindLost(nodes, placed)
+		for i, place := range placed.Partitions {
+			p := newPartitionJSON(nodes, place.Group)
+			p.Replicas = place.Replicas
+			p.Moving = p.Leader != nil && (p.settled != placed.Version || willResize(nodes, p.Replicas, s.Replicas))
+			if at := slices.IndexFunc(lost, func(l placement.Lost) bool { return l.Group == p.ID }); at >= 0 {
+				p.MajorityLost = newLostJSON(&lost[at])
+			}
 			switch p.State = "open"; {
 			case i < placed.ClosedCount():
 				p.State = "closed"
@@ -116,6 +133,13 @@ func (h clusterHandler) get() error {
 		}
 	}
 	return h.succeed(200, s)
+}
+
+// willResize reports whether a partition has too many replicas, or too few while a node could take one.
+func willResize(nodes []relay.NodeStatus, replicas []string, wanted int) bool {
+	return len(replicas) > wanted || len(replicas) < wanted && slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool {
+		return n.Ready && !n.Node.Leaving && !slices.Contains(replicas, n.Node.ID)
+	})
 }
 
 // change records a change, makes it, and responds with the state of the cluster.
@@ -159,6 +183,20 @@ func (h clusterHandler) repartition() error {
 	return h.change(strconv.Itoa(n), func(ctx context.Context) error { return h.opt.Cluster.Repartition(ctx, n) })
 }
 
+func (h clusterHandler) setReplicas() error {
+	n := 0
+	if err := h.readFields(func(key string, raw []byte) error {
+		if key != "replicas" {
+			return unknownField(key)
+		}
+		n, _ = strconv.Atoi(string(raw)) // SetReplicas names the valid numbers
+		return nil
+	}); err != nil {
+		return err
+	}
+	return h.change(strconv.Itoa(n), func(ctx context.Context) error { return h.opt.Cluster.SetReplicas(ctx, n) })
+}
+
 func (h clusterHandler) pause() error  { return h.setPaused(true) }
 func (h clusterHandler) resume() error { return h.setPaused(false) }
 
@@ -186,7 +224,7 @@ func newNodeJSON(n *relay.NodeStatus) nodeJSON {
 	s := nodeJSON{
 		ID: n.Node.ID, Address: n.Node.Address, APIAddress: n.Node.APIAddress, Version: n.Node.Version,
 		Zone: n.Node.Zone, Status: "unreachable", CannotReach: orEmpty(n.UnreachablePeers), Leaving: n.Node.Leaving,
-		Certificates: []certificateJSON{}, Distrusts: []string{},
+		Certificates: []certificateJSON{}, Distrusts: []string{}, WithoutJoin: n.WithoutJoin,
 	}
 	if !n.Reachable {
 		if n.ConnectionError != "" {

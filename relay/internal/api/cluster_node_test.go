@@ -58,27 +58,15 @@ func TestRebalanceUndoesATransfer(t *testing.T) {
 	})
 }
 
-// waitUntilSettled waits until the cluster has that many nodes, and each partition is at rest on three of them.
-func waitUntilSettled(t *testing.T, n *servertest.Node, nodes int) {
-	t.Helper()
-	servertest.Eventually(t, "the partitions to settle", func() bool {
-		now := cluster(t, n, "GET", "", "")
-		return len(now.Nodes) == nodes && !slices.ContainsFunc(now.Partitions, func(p client.Partition) bool {
-			return len(p.Replicas) != 3 || p.Moving || p.Leader == ""
-		})
-	})
-}
-
 func TestDeadNodeCanBeRemoved(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		c := servertest.StartCluster(t, 4)
 		n := c.Node(0)
-		waitUntilSettled(t, n, 4) // at first, all four founders vote in each partition, so three must be alive
-		c.Node(3).Kill()
-		<-time.After(30 * time.Second) // until the others have elected new leaders, they don't count as healthy
+		c.Node(3).Kill() // at once: all four founders may still vote in each partition
+		<-time.After(10 * time.Second)
 		n.Must(t, 200, "DELETE", "/api/cluster/nodes/node-4?force=true", "")
-		waitUntilSettled(t, n, 3)
-		for _, p := range cluster(t, n, "GET", "", "").Partitions {
+		servertest.Eventually(t, "the node to leave", func() bool { return len(n.Cluster(t).Nodes) == 3 })
+		for _, p := range n.Settled(t, 3).Partitions {
 			if slices.Contains(p.Replicas, "node-4") {
 				t.Errorf("partition %d is on %v", p.ID, p.Replicas)
 			}
@@ -113,6 +101,23 @@ func TestClusterShowsAPause(t *testing.T) {
 		}
 		if since := cluster(t, n, "POST", "/resume", "").PausedSince; since != nil {
 			t.Errorf("the deliveries are still paused since %v", since)
+		}
+	})
+}
+
+func TestOneNodeHasNothingToRepairAndTooFewNodesForFiveReplicas(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		var repair client.Repair
+		if n.Must(t, 200, "POST", "/api/cluster/repair", "").Into(t, &repair); len(repair.Partitions) > 0 {
+			t.Errorf("repaired %+v", repair.Partitions)
+		}
+		n.Must(t, 409, "POST", "/api/cluster/replicas", `{"replicas":5}`)
+		for _, body := range []string{`{"replicas":4}`, `{"replicas":"5"}`, `{}`} {
+			n.Must(t, 400, "POST", "/api/cluster/replicas", body)
+		}
+		if c := cluster(t, n, "POST", "/replicas", `{"replicas":3}`); c.Replicas != 3 {
+			t.Errorf("%d replicas", c.Replicas)
 		}
 	})
 }

@@ -62,7 +62,7 @@ func restoredDisk(t testing.TB, b []byte, deliver time.Time) (fs *vfs.MemFS, f *
 	if _, err := backup.Verify(bytes.NewReader(b)); err != nil {
 		t.Fatal(err)
 	}
-	err := replica.Restore(cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: state.MergeCounters}, bytes.NewReader(b), deliver, func(made *bootstrap.Record) error {
+	err := replica.Restore(cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: state.MergeCounters, Format: state.Format}, bytes.NewReader(b), deliver, func(made *bootstrap.Record) error {
 		f = made
 		return nil
 	})

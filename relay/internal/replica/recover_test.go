@@ -30,7 +30,7 @@ func TestRecoveryIncludesNewPartitions(t *testing.T) {
 			r.Kill(name)
 		}
 		fs := r.Nodes["n3"].FS
-		node, err := cluster.Open(cluster.Options{Dir: "data", FS: fs, NodeID: "n3", Merge: state.MergeCounters})
+		node, err := cluster.Open(cluster.Options{Dir: "data", FS: fs, NodeID: "n3", Merge: state.MergeCounters, Format: state.Format})
 		if err != nil {
 			r.Fatal(err)
 		}
@@ -41,7 +41,7 @@ func TestRecoveryIncludesNewPartitions(t *testing.T) {
 		if len(remains.Groups) != 11 || len(remains.Lost) != 0 {
 			r.Errorf("%d groups are left, and %v are lost", len(remains.Groups), remains.Lost)
 		}
-		if _, err := replica.Recover(node, "n3", remains, 4); err != nil {
+		if _, err := replica.Recover(node, "n3", remains, &bootstrap.Record{Partitions: 4}); err != nil {
 			r.Fatal(err)
 		}
 		if err := node.Close(); err != nil {

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
@@ -34,18 +35,16 @@ func Restore(opt cluster.Options, from io.Reader, deliver time.Time, keep func(*
 		}
 	}()
 	changes := []metadata.Command{
-		&state.ResetToSingleNode{ID: opt.NodeID},
+		&state.ResetToSingleNode{ID: opt.NodeID, Server: to.ServerID()},
 		&state.RaiseFormat{Format: state.Format5},
 		&state.PauseDeliveries{Stamp: in.Header.Time * 1000, Paused: true},
 	}
 	if !deliver.IsZero() {
 		changes = append(changes, &state.PauseDeliveries{Stamp: deliver.UnixMilli()})
 	}
-	commands := make([][]byte, len(changes))
-	for i, c := range changes {
-		if commands[i], err = c.Encode(); err != nil {
-			return err
-		}
+	commands, err := encodeAll(changes)
+	if err != nil {
+		return err
 	}
 	err = in.EachSection(func(g backup.Group, section io.Reader) error {
 		if id := cluster.GroupID(g.ID); id == metadata.GroupID {
@@ -55,6 +54,11 @@ func Restore(opt cluster.Options, from io.Reader, deliver time.Time, keep func(*
 	})
 	if err != nil {
 		return err
+	}
+	if in.Header.Format >= state.Format8 { // older releases refuse the mark even for their own format
+		if err = to.RequireFormat(in.Header.Format); err != nil {
+			return err
+		}
 	}
 	f := singleNodeRecord(opt.NodeID, to.ServerID(), len(in.Header.Groups)-1)
 	if err = keep(f); err != nil {
@@ -74,11 +78,14 @@ func singleNodeRecord(node, server string, partitions int) *bootstrap.Record {
 	}
 }
 
-// SurvivingState is what one node has of a cluster whose other nodes are lost.
+// SurvivingState is what one node has of a cluster whose metadata group has lost its majority.
 type SurvivingState struct {
 	Groups []*cluster.GroupInfo // the metadata group first
 	Lost   []cluster.GroupID    // partitions without a replica on this node
 	Alone  bool                 // this node is the only voter everywhere: there is nothing to recover
+	// AwaitsSurvivors means that other nodes may have survived too, because the cluster had more than three. Then only
+	// the metadata group is recovered from this node, and the partitions are repaired when the others have joined.
+	AwaitsSurvivors bool
 }
 
 // InspectSurvivor reads the state of a stopped node.
@@ -118,24 +125,65 @@ func InspectSurvivor(node *cluster.Node, f *bootstrap.Record) (*SurvivingState, 
 			r.Groups, r.Alone = append(r.Groups, s), r.Alone && s.IsSoleVoter(node.ServerID())
 		}
 	}
+	meta := r.Groups[0]
+	r.AwaitsSurvivors = placed != nil && (len(meta.Members) > relay.DefaultReplicas ||
+		slices.ContainsFunc(placed.Partitions, func(p relay.PartitionPlacement) bool { return p.AwaitsSource() }))
+	if r.AwaitsSurvivors {
+		r.Alone = meta.IsSoleVoter(node.ServerID())
+	}
 	return r, nil
 }
 
 // Recover makes the node a cluster of its own with everything that it has, and returns the new cluster record. It can
 // be repeated with the same result, for example after a crash.
-func Recover(node *cluster.Node, nodeID string, r *SurvivingState, partitions int) (*bootstrap.Record, error) {
-	f := singleNodeRecord(nodeID, node.ServerID(), partitions)
+func Recover(node *cluster.Node, nodeID string, r *SurvivingState, lost *bootstrap.Record) (*bootstrap.Record, error) {
+	f := singleNodeRecord(nodeID, node.ServerID(), lost.Partitions)
+	changes := []metadata.Command{
+		&state.ResetToSingleNode{ID: nodeID, Server: node.ServerID(), AwaitSurvivors: r.AwaitsSurvivors},
+	}
+	ids := []cluster.GroupID{metadata.GroupID}
+	if r.AwaitsSurvivors {
+		f.Origin = cluster.Origin{Cluster: lost.Cluster, Index: r.Groups[0].Last}
+		changes = append(changes, &state.RaiseFormat{Format: state.Format8})
+		if err := node.RequireFormat(state.Format8); err != nil {
+			return nil, err
+		}
+	} else {
+		ids = append(ids, r.Lost...)
+		for _, g := range r.Groups[1:] {
+			ids = append(ids, g.Group)
+		}
+	}
 	if r.Alone {
 		f.Cluster = node.ClusterID()
 		return f, nil
 	}
-	only, err := (&state.ResetToSingleNode{ID: nodeID}).Encode()
+	commands, err := encodeAll(changes)
 	if err != nil {
 		return nil, err
 	}
-	ids := r.Lost
-	for _, g := range r.Groups {
-		ids = append(ids, g.Group)
+	return f, node.ForceSingleVoter(f.Cluster, ids, map[cluster.GroupID][][]byte{metadata.GroupID: commands})
+}
+
+// EnterCluster makes the node a member of the cluster in its record. If that was recovered from the node's previous
+// one, it deletes the previous metadata group. The replicas of partitions stay, for their repair.
+func EnterCluster(node *cluster.Node, f *bootstrap.Record) error {
+	node.SetOrigin(f.Origin)
+	if own := node.ClusterID(); own == "" || own != f.Origin.Cluster {
+		return node.SetCluster(f.Cluster)
 	}
-	return f, node.ForceSingleVoter(f.Cluster, ids, map[cluster.GroupID][][]byte{metadata.GroupID: {only}})
+	if err := node.RemoveGroup(metadata.GroupID); err != nil {
+		return err
+	}
+	return node.ChangeCluster(f.Cluster)
+}
+
+func encodeAll(changes []metadata.Command) (commands [][]byte, err error) {
+	commands = make([][]byte, len(changes))
+	for i, c := range changes {
+		if commands[i], err = c.Encode(); err != nil {
+			return nil, err
+		}
+	}
+	return commands, nil
 }

@@ -31,7 +31,7 @@ import (
 
 // Format is the newest command format that this program can apply. Every node reports its own
 // (relay.Node.CommandFormat).
-const Format = Format7
+const Format = Format8
 
 const (
 	// FirstFormat is the format of releases that did not report one.
@@ -46,6 +46,8 @@ const (
 	// Format7 introduced customers and settings of tenants, automatic replays, summaries of failures, attempts that
 	// share a row, and more settings of webhooks, such as auth and signature.
 	Format7 = 7
+	// Format8 introduced the number of replicas, and repairs of partitions.
+	Format8 = 8
 )
 
 // introducedIn has the format of each kind of command that did not come with the first format.

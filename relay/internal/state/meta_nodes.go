@@ -19,10 +19,14 @@ type PutPlacement struct {
 	Placement *relay.Placement `json:"placement"`
 }
 
-// ResetToSingleNode makes a node the only replica of all partitions. It is used when all other nodes are lost, or when
-// the data was restored from a backup of another cluster.
+// ResetToSingleNode makes a node the only member, and the only replica of all partitions. It is used when the metadata
+// group has lost its majority, or when the data was restored from a backup of another cluster.
 type ResetToSingleNode struct {
 	ID string `json:"id"`
+	// Server is the node's raft server. It becomes the source of partitions that were ever repaired.
+	Server string `json:"server,omitempty" since:"8,gateway"`
+	// AwaitSurvivors leaves the partitions to a repair, because other nodes may return with better replicas.
+	AwaitSurvivors bool `json:"await_survivors,omitempty" since:"8"`
 }
 
 // Encode writes the command.
@@ -125,7 +129,14 @@ func resetToSingleNode(w Batch, index uint64, c *ResetToSingleNode) (*MetaResult
 		return &MetaResult{SoleNode: c.ID}, err
 	}
 	for i := range p.Partitions {
-		p.Partitions[i].Replicas = []string{c.ID}
+		switch place := &p.Partitions[i]; {
+		case c.AwaitSurvivors:
+			place.StopReplicas()
+		case place.Generation > 0: // the node's copy may be from before the last repair
+			place.Replicas, place.Generation, place.Source = []string{c.ID}, place.Generation+1, c.Server
+		default:
+			place.Replicas = []string{c.ID}
+		}
 	}
 	p.Version = index
 	return &MetaResult{SoleNode: c.ID, Placement: p}, setJSON(w, rowPlacement, p)

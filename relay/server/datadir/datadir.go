@@ -69,3 +69,28 @@ func (d Dir) OpenClock() (*clock.Clock, error) {
 	agreed.Resume(recorded, func(b []byte) error { return syncedfile.Write(path, b) })
 	return agreed, nil
 }
+
+func (d Dir) secondClusterPath() string { return filepath.Join(string(d), "second-cluster") }
+
+// MarkSecondCluster records that the node must not start, because it is a cluster of its own although another cluster
+// has it as a member. It returns the error of CheckSecondCluster.
+func (d Dir) MarkSecondCluster(caller, address string) error {
+	if err := syncedfile.Write(d.secondClusterPath(), fmt.Appendf(nil, "%q at %q", caller, address)); err != nil {
+		return err
+	}
+	return d.CheckSecondCluster()
+}
+
+// CheckSecondCluster returns an error if MarkSecondCluster was called.
+func (d Dir) CheckSecondCluster() error {
+	caller, err := os.ReadFile(d.secondClusterPath())
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return fmt.Errorf("this node has founded a second cluster: node %s has it as a member of the first. "+
+		"Start it with an empty data directory and --join. If the first cluster is obsolete, stop its nodes and delete %s",
+		caller, d.secondClusterPath())
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
+	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
 )
 
 // Survivor is a stopped node whose cluster has lost its majority.
@@ -15,13 +16,14 @@ type Survivor struct {
 	NodeID  string
 	Cluster string // the id of the lost cluster
 
-	dir        Dir
-	node       *cluster.Node
-	partitions int // of the cluster when it was founded
+	dir    Dir
+	node   *cluster.Node
+	record *bootstrap.Record
 }
 
-// OpenSurvivor opens the databases and reads what they have of the cluster. The caller must call Close.
-func (d Dir) OpenSurvivor() (*Survivor, error) {
+// OpenSurvivor opens the databases and reads what they have of the cluster. If disk is not nil, it holds the
+// databases. The caller must call Close.
+func (d Dir) OpenSurvivor(disk cluster.FS) (*Survivor, error) {
 	record, err := d.ReadRecord()
 	if err != nil {
 		return nil, err
@@ -30,11 +32,13 @@ func (d Dir) OpenSurvivor() (*Survivor, error) {
 		return nil, fmt.Errorf("%s is not the data directory of a cluster node. "+
 			"A node that was never in a cluster needs no recovery", d)
 	}
-	node, err := cluster.Open(d.options("recover"))
+	options := d.options("recover")
+	options.FS = disk
+	node, err := cluster.Open(options)
 	if err != nil {
 		return nil, fmt.Errorf("open data directory %s: %w", d, err)
 	}
-	s := &Survivor{Cluster: record.Cluster, dir: d, node: node, partitions: record.Partitions}
+	s := &Survivor{Cluster: record.Cluster, dir: d, node: node, record: record}
 	s.NodeID, _, _ = strings.Cut(node.ServerID(), "/")
 	if s.SurvivingState, err = replica.InspectSurvivor(node, record); err != nil {
 		return nil, errors.Join(err, node.Close())
@@ -47,7 +51,7 @@ func (s *Survivor) IsRecovered() bool { return s.Alone && s.Cluster == s.node.Cl
 
 // Recover turns the node into a new cluster, and returns the id of that cluster.
 func (s *Survivor) Recover() (string, error) {
-	record, err := replica.Recover(s.node, s.NodeID, s.SurvivingState, s.partitions)
+	record, err := replica.Recover(s.node, s.NodeID, s.SurvivingState, s.record)
 	if err != nil {
 		return "", err
 	}

@@ -32,5 +32,5 @@ func (d Dir) Restore(nodeID string, backup io.Reader, secret []byte, deliver tim
 }
 
 func (d Dir) options(nodeID string) cluster.Options {
-	return cluster.Options{Dir: string(d), NodeID: nodeID, Merge: state.MergeCounters}
+	return cluster.Options{Dir: string(d), NodeID: nodeID, Merge: state.MergeCounters, Format: Format}
 }

@@ -3,14 +3,17 @@ package servertest
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/relay/server/datadir"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -43,15 +46,51 @@ func nodeName(i int) string { return "node-" + strconv.Itoa(i+1) }
 // Node returns the current run of a node by its index. Any goroutine may call it.
 func (c *Cluster) Node(i int) *Node { return c.nodes[i].Load() }
 
-// Restart starts nodes again that were stopped or killed, and waits until all are ready.
+// Restart starts nodes again that were stopped or killed, and waits until they are ready.
 func (c *Cluster) Restart(indexes ...int) {
 	c.t.Helper()
 	nodes := make([]*Node, len(c.nodes))
 	for _, i := range indexes {
-		nodes[i] = newNode(c.t, c.Node(i).Dir, c.Node(i).disk, nil)
-		nodes[i].flags = c.Node(i).flags
+		nodes[i] = c.Node(i).nextRun()
 	}
 	c.start(nodes)
+}
+
+func (n *Node) nextRun() *Node {
+	next := newNode(n.t, n.Dir, n.disk, nil)
+	next.flags = n.flags
+	return next
+}
+
+// LoseDisk kills a node, and leaves it an empty data directory for its next run.
+func (n *Node) LoseDisk() {
+	n.Kill()
+	n.Dir, n.disk = n.t.TempDir(), vfs.NewCrashableMem()
+	n.flags = append(slices.Clip(n.flags), "--data-dir", n.Dir)
+}
+
+// Recover does what `edgerelay cluster recover --yes` does with a node that was stopped or killed.
+func (n *Node) Recover() {
+	n.t.Helper()
+	survivor, err := datadir.Dir(n.Dir).OpenSurvivor(n.disk)
+	if err == nil {
+		_, err = survivor.Recover()
+		err = errors.Join(err, survivor.Close())
+	}
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+// RestartToEnd starts a node again that must end by itself, and returns the reason.
+func (c *Cluster) RestartToEnd(i int) error {
+	c.t.Helper()
+	n := c.Node(i).nextRun()
+	if err := n.start(); err != nil {
+		return err
+	}
+	c.nodes[i].Store(n)
+	return n.Failure()
 }
 
 // start starts the nodes that are not nil. They start together, because each may wait for the others.
@@ -71,9 +110,45 @@ func (c *Cluster) start(nodes []*Node) {
 	if err := errors.Join(errs...); err != nil {
 		c.t.Fatal(err)
 	}
-	for i := range c.nodes {
-		c.Node(i).WaitReady(c.t)
+	for _, n := range nodes {
+		if n != nil {
+			n.WaitReady(c.t)
+		}
 	}
+}
+
+// GrowCluster starts a node without --join, and lets the others join it.
+func GrowCluster(t testing.TB, size int) *Cluster {
+	t.Helper()
+	c, first := &Cluster{t: t, nodes: make([]atomic.Pointer[Node], size)}, FreeAddress()
+	c.nodes[0].Store(Start(t, "--node-id", nodeName(0), "--cluster-addr", first))
+	for i := 1; i < size; i++ {
+		c.nodes[i].Store(Start(t, "--node-id", nodeName(i), "--join", first))
+	}
+	return c
+}
+
+// Cluster returns the state of the cluster.
+func (a API) Cluster(t testing.TB) (c client.Cluster) {
+	t.Helper()
+	a.Must(t, 200, "GET", "/api/cluster", "").Into(t, &c)
+	return c
+}
+
+// Settled waits until each partition has a leader and is at rest on that many nodes, and returns the cluster.
+func (a API) Settled(t testing.TB, replicas int) (c client.Cluster) {
+	t.Helper()
+	var since time.Time
+	Eventually(t, "the partitions to settle", func() bool {
+		c = a.Cluster(t)
+		if since.IsZero() || len(c.Partitions) == 0 || slices.ContainsFunc(c.Partitions, func(p client.Partition) bool {
+			return len(p.Replicas) != replicas || p.Moving || p.Leader == ""
+		}) {
+			since = time.Now()
+		}
+		return time.Since(since) > 3*time.Second // the metadata leader plans the next move within two seconds
+	})
+	return c
 }
 
 // Leader waits until a group has a leader, and returns its index in the Cluster. Group 0 is the metadata group, and
@@ -81,8 +156,7 @@ func (c *Cluster) start(nodes []*Node) {
 func (a API) Leader(t testing.TB, group int) (leader int) {
 	t.Helper()
 	Eventually(t, "a leader", func() bool {
-		var c client.Cluster
-		a.Must(t, 200, "GET", "/api/cluster", "").Into(t, &c)
+		c := a.Cluster(t)
 		name := c.MetaLeader
 		if group > 0 {
 			name = c.Partitions[group-1].Leader

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/alecthomas/kong"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -125,11 +126,28 @@ func (n *Node) Stop() {
 func (n *Node) Kill() {
 	n.stopOnce.Do(func() {
 		n.host.Kill()
-		n.disk = n.disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))})
+		n.disk = n.Disk()
 		var stopping sync.WaitGroup
 		stopping.Go(func() { _ = n.server.Stop() }) // nobody sees what it does
 		n.t.Cleanup(stopping.Wait)
 	})
+}
+
+// Failure waits until the node ends by itself, and returns the reason.
+func (n *Node) Failure() (err error) {
+	n.t.Helper()
+	select {
+	case <-n.server.Done():
+	case <-time.After(Timeout):
+		n.t.Fatal("the node still runs")
+	}
+	n.stopOnce.Do(func() { err = n.server.Stop() })
+	return err
+}
+
+// Disk returns a copy of the disk with the node's databases, as it is now.
+func (n *Node) Disk() *vfs.MemFS {
+	return n.disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))})
 }
 
 // Log returns everything that the node has logged, as lines of JSON.

@@ -22,6 +22,8 @@ export const sentences = {
   'cluster.pause': 'Paused all deliveries',
   'cluster.rebalance': 'Rebalanced the leaders',
   'cluster.remove': 'Removed node',
+  'cluster.repair': 'Repaired lost partitions',
+  'cluster.replicas': 'Changed the number of replicas to',
   'cluster.resume': 'Resumed all deliveries',
   'cluster.rotate_secret_key': 'Replaced the key that encrypts secrets',
   'cluster.transfer': 'Moved the leader of partition',

@@ -26,13 +26,12 @@ function Transfer({partition, onClose, onChange}) {
       Transfer</></div></>`;
 }
 
-// Remove asks for a confirmation if the remaining nodes can't store each event three times.
-const replicas = 3;
+// Remove asks for a confirmation if the remaining nodes can't hold all replicas.
 function Remove({node, cluster, onClose, onChange}) {
   const [confirmed, setConfirmed] = useState(false);
   const stored = cluster.partitions.filter(p => p.replicas.includes(node.id)).length;
   const remaining = cluster.nodes.filter(n => n.id !== node.id && !n.leaving && n.status === 'ready').length;
-  const tooFew = remaining < replicas;
+  const tooFew = remaining < cluster.replicas;
   const remove = async () => {
     await apiRequest(
       'DELETE',
@@ -50,7 +49,7 @@ function Remove({node, cluster, onClose, onChange}) {
     ${
       tooFew &&
       html`<${Checkbox} checked=${confirmed} onChange=${setConfirmed}>
-      I understand that each event will be stored on fewer than three nodes</>`
+      I understand that each event will be stored on fewer than ${cluster.replicas} nodes</>`
     }
     <div class="row"><${ActionButton} class="danger" disabled=${tooFew && !confirmed} success="Removing node …"
       action=${remove}>Remove node</></div></>`;

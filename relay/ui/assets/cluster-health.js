@@ -3,12 +3,13 @@
 import {exactTime} from './format.js';
 
 /** @typedef {{id: string, status: 'ready' | 'starting' | 'unreachable'}} Node */
-/** @typedef {{id: number, leader: string | null, replicas: string[], state: string}} Partition */
+/** @typedef {{id: number, leader: string | null, replicas: string[], state: string, majority_lost?: {}}} Partition */
 /** @typedef {'api' | 'cluster' | 'cluster-ca'} CertificateName */
 /** @typedef {{name: CertificateName, expires_at: string, renew_by: string, error: string | null}} Certificate */
 /** @typedef {{level: 'good' | 'warn' | 'bad', title: string, text: string}} Health */
 
 const listed = new Intl.ListFormat('en');
+const repair = 'If disks are lost, run edgerelay cluster repair.';
 
 /**
  * clusterHealth returns null for a single node, which the page explains in another place.
@@ -33,8 +34,13 @@ export function clusterHealth({nodes, partitions}) {
     return {level: 'bad', title: 'No events are accepted.', text};
   }
   if (stopped.length > 0) {
-    const text = `${absence}. ${stopped.length} of ${open.length} partitions accept nothing. Nothing is lost.`;
+    const text = `${absence}. ${stopped.length} of ${open.length} partitions accept nothing. ${repair}`;
     return {level: 'bad', title: 'Some events are not accepted.', text};
+  }
+  const lost = partitions.filter(p => p.majority_lost).length;
+  if (lost > 0) {
+    const text = `${lost} of ${partitions.length} partitions accept and deliver nothing. ${repair}`;
+    return {level: 'bad', title: 'Partitions have lost their majority.', text};
   }
   if (missing.length > 0) {
     const next =

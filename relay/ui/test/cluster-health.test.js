@@ -45,6 +45,14 @@ test('with five nodes, a second loss affects some partitions only', () => {
   assert.match(text, /2 of 5 partitions/);
 });
 
+test('lost disks are named although their nodes are ready again', () => {
+  const c = cluster(5);
+  Object.assign(c.partitions[1], {leader: null, majority_lost: {}});
+  const {level, text} = clusterHealth(c);
+  assert.equal(level, 'bad');
+  assert.match(text, /^1 of 5 partitions .* edgerelay cluster repair\.$/);
+});
+
 test('two nodes need each other', () => {
   assert.equal(clusterHealth(cluster(2)).title, 'All 2 nodes are needed.');
 });

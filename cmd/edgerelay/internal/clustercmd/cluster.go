@@ -25,12 +25,14 @@ type Cluster struct {
 	Transfer     clusterTransferCmd     `cmd:"" help:"Move a partition's leadership to a node."`
 	Rebalance    clusterRebalanceCmd    `cmd:"" help:"Spread partition leaders evenly over the nodes."`
 	Partitions   clusterPartitionsCmd   `cmd:"" help:"Change the number of partitions of the running cluster."`
+	Replicas     clusterReplicasCmd     `cmd:"" help:"Change how many nodes hold each partition: 3 or 5."`
 	ConfirmClock clusterConfirmClockCmd `cmd:"" help:"Confirm that the time is correct after a clock has jumped."`
 	Pause        clusterPauseCmd        `cmd:"" help:"Pause all deliveries. Events are still accepted."`
 	Resume       clusterResumeCmd       `cmd:"" help:"Resume all deliveries, for example after a restore."`
 	Backup       clusterBackupCmd       `cmd:"" help:"Back up the running cluster to a file."`
 	Restore      clusterRestoreCmd      `cmd:"" help:"Create a new single-node cluster from a backup."`
-	Recover      clusterRecoverCmd      `cmd:"" help:"Rebuild the cluster from one surviving node after a majority is permanently lost."`
+	Repair       clusterRepairCmd       `cmd:"" help:"Rebuild partitions whose majority is permanently lost."`
+	Recover      clusterRecoverCmd      `cmd:"" help:"Rebuild the cluster after a majority of its nodes is permanently lost."`
 	InitCA       clusterCACmd           `cmd:"" name:"init-ca" help:"Create the TLS certificates of the nodes."`
 	RotateSecret clusterRotateSecretCmd `cmd:"" name:"rotate-secret-key" help:"Replace the key that encrypts webhook secrets."`
 }
@@ -252,6 +254,14 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 			partitions.Row(strconv.Itoa(p.ID), cli.OrDash(cli.StripControl(p.State)), cli.OrDash(cli.StripControl(p.Leader)), cli.StripControl(replicas), strconv.FormatUint(p.Term, 10), strconv.FormatUint(p.AppliedIndex, 10), strconv.FormatUint(p.Lag, 10), strconv.Itoa(p.Load), strconv.Itoa(p.Backlog), oldest)
 		}
 		partitions.Flush()
+		if c.MetaLeader == "" {
+			fmt.Fprintf(w, "\n%s\n", noMetadataLeader)
+		}
+		for _, p := range c.Partitions {
+			if p.MajorityLost != nil {
+				fmt.Fprintf(w, "partition %d %s\n", p.ID, lostAdvice(c, p.MajorityLost))
+			}
+		}
 	})
 }
 

@@ -91,7 +91,9 @@ func settled(c *client.Cluster) bool {
 	if down*2 >= len(c.Nodes) {
 		return true
 	}
-	return c.MetaLeader != "" && starting == 0 && !slices.ContainsFunc(c.Partitions, func(p client.Partition) bool { return p.Leader == "" })
+	return c.MetaLeader != "" && starting == 0 && !slices.ContainsFunc(c.Partitions, func(p client.Partition) bool {
+		return p.Leader == "" && p.MajorityLost == nil
+	})
 }
 
 // clock compares the clock of the node with the clock of this machine. Receivers reject signatures whose time is five
@@ -104,7 +106,7 @@ func (f *findings) clock(now time.Time) {
 
 func (f *findings) cluster(c *client.Cluster) {
 	if c.MetaLeader == "" {
-		f.add("cluster", "failed", "no metadata leader, so webhooks cannot be changed: start the missing nodes. If their disks are lost, see edgerelay cluster recover --help")
+		f.add("cluster", "failed", noMetadataLeader)
 	}
 	if c.PausedSince != nil {
 		f.add("deliveries", "warning", "all deliveries have been paused since %s. To resume them, run edgerelay cluster resume", cli.LocalTime(*c.PausedSince))
@@ -115,9 +117,13 @@ func (f *findings) cluster(c *client.Cluster) {
 			versions[n.Version] = true
 		}
 	}
+	removable := len(c.Nodes) > max(c.Replicas, 3) && !slices.ContainsFunc(c.Partitions, func(p client.Partition) bool { return p.MajorityLost != nil })
 	for _, n := range c.Nodes {
 		n.CannotReach = slices.DeleteFunc(n.CannotReach, func(id string) bool { return down[id] }) // reported by the finding for the node that is down
-		f.node(&n, c.MetaLeader != "", len(c.Nodes) > 3)
+		f.node(&n, c.MetaLeader != "", removable)
+		if n.WithoutJoin && len(c.Nodes) > 1 {
+			f.add(n.ID, "warning", "was started without --join: add it with the addresses of the other nodes, so that it finds them after the loss of its disk")
+		}
 		f.certificates(&n, c.Date)
 	}
 	if len(versions) > 1 {
@@ -128,18 +134,23 @@ func (f *findings) cluster(c *client.Cluster) {
 	}
 	for _, p := range c.Partitions {
 		missing := slices.DeleteFunc(slices.Clone(p.Replicas), func(id string) bool { return !down[id] })
-		if p.Leader == "" && len(missing) == 0 {
-			f.add(fmt.Sprintf("partition %d", p.ID), "failed", "has no leader, although its nodes run: check the network between %s", strings.Join(p.Replicas, ", "))
-		} else if p.Leader == "" {
-			f.add(fmt.Sprintf("partition %d", p.ID), "failed", "has no leader: start %s", strings.Join(missing, ", "))
-		} else if p.Moving {
-			f.add(fmt.Sprintf("partition %d", p.ID), "warning", "is being copied to one of %s: do not replace another node's disk until this has finished", strings.Join(p.Replicas, ", "))
+		switch check := fmt.Sprintf("partition %d", p.ID); {
+		case p.MajorityLost != nil:
+			f.add(check, "failed", "%s", lostAdvice(c, p.MajorityLost))
+		case p.Leader == "" && len(missing) == 0:
+			f.add(check, "failed", "has no leader, although its nodes run: check the network between %s", strings.Join(p.Replicas, ", "))
+		case p.Leader == "":
+			f.add(check, "failed", "has no leader: start %s", strings.Join(missing, ", "))
+		case p.Moving:
+			f.add(check, "warning", "is being copied to one of %s: do not replace another node's disk until this has finished", strings.Join(p.Replicas, ", "))
+		case len(p.Replicas) < min(c.Replicas, len(c.Nodes)):
+			f.add(check, "warning", "has only %d of %d replicas: start the nodes that are down, or add others", len(p.Replicas), c.Replicas)
 		}
 	}
 }
 
 // node checks one node. Without a majority, nodes can't compare their clocks. A node can only be removed if there is a
-// majority, and if enough others remain.
+// majority, if enough others remain, and if no partition is lost.
 func (f *findings) node(n *client.Node, majority, enough bool) {
 	if off := clockSkew(n); off != "" {
 		f.add("clock of "+n.ID, "failed", "is %s the other nodes: synchronize it with NTP. Until then other nodes take over its partitions", off)

@@ -16,9 +16,14 @@ type clusterRecoverCmd struct {
 	Yes     bool   `help:"Apply the recovery. Without this flag, nothing is changed."`
 }
 
+// Help explains which node to choose.
+func (clusterRecoverCmd) Help() string {
+	return `Use it only if the cluster has no metadata leader, and the missing disks are lost. Otherwise see edgerelay cluster repair. If several nodes have survived, recover the one with the highest LAST ENTRY of the metadata group. The others join it with their data when they are started.`
+}
+
 // Run turns the surviving node into a new cluster of one node.
 func (c *clusterRecoverCmd) Run(term *cli.Terminal) (err error) {
-	node, err := datadir.Dir(c.DataDir).OpenSurvivor()
+	node, err := datadir.Dir(c.DataDir).OpenSurvivor(nil)
 	if err != nil {
 		return err
 	}
@@ -37,7 +42,12 @@ func (c *clusterRecoverCmd) Run(term *cli.Terminal) (err error) {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(term.Out, "\nrecovered: %s is now the cluster %s. Start it as before, and add other nodes with empty data directories\n", node.NodeID, made)
+	next := "Start it as before, and add other nodes with empty data directories"
+	if node.AwaitsSurvivors {
+		next = "Start it and the other survivors as before, and the lost nodes with empty data directories. " +
+			"The partitions work again when all nodes are back, or after edgerelay cluster repair --yes"
+	}
+	fmt.Fprintf(term.Out, "\nrecovered: %s is now the cluster %s. %s\n", node.NodeID, made, next)
 	return nil
 }
 
@@ -58,13 +68,21 @@ func printSurvivingState(w io.Writer, node *datadir.Survivor) error {
 	if err := t.Flush(); err != nil {
 		return err
 	}
+	if node.AwaitsSurvivors {
+		_, err := fmt.Fprintf(w, `
+With --yes this node becomes a new cluster with the same webhooks and keys.
+- If another node survived, recover the one with the highest LAST ENTRY of the metadata group, and no other.
+- The other survivors join with their data. Each partition is rebuilt from its most advanced replica among them.
+- Events that only the lost nodes had are lost. Deliveries whose result is lost are sent again.
+`)
+		return err
+	}
 	for _, g := range node.Lost {
 		fmt.Fprintf(w, "partition %d is not on this node: ALL OF ITS EVENTS ARE LOST\n", g)
 	}
 	_, err := fmt.Fprintf(w, `
 With --yes this node becomes a new cluster with the same webhooks, events and keys.
 - Entries after the last ones above that only the lost nodes had are lost.
-  If another node survived, compare them, and recover the node with the highest entries.
 - Deliveries whose result is lost are sent again.
 - The old nodes can join the new cluster only with empty data directories.
 `)

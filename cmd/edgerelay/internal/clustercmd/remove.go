@@ -14,7 +14,7 @@ import (
 type clusterRemoveCmd struct {
 	Remote cli.Connection `embed:""`
 	Node   string         `arg:"" help:"Name of the node."`
-	Force  bool           `help:"Remove the node even if fewer than three replicas of each event remain."`
+	Force  bool           `help:"Remove the node even if too few nodes remain for all replicas of each event."`
 }
 
 const removalLook = 500 * time.Millisecond

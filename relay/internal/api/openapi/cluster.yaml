@@ -83,9 +83,9 @@ paths:
       summary: Remove a node
       description: |
         Moves the node's data and leaderships to the other nodes, then removes the node from the cluster and stops its process. The response doesn't wait for that: the node is `leaving` until it is removed, and then no longer listed. Safe to repeat.
-        You can also remove a node that is down. Returns 409 if fewer than three ready nodes would remain, unless `force` is true, and always if a partition would lose its data.
+        You can also remove a node that is down. Returns 409 if fewer ready nodes would remain than a partition has `replicas`, unless `force` is true, and always if one of its partitions has lost its majority.
       parameters:
-        - {name: force, in: query, description: Remove the node even if fewer than three ready nodes remain., schema: {type: boolean, default: false}, example: false}
+        - {name: force, in: query, description: Remove the node even if too few ready nodes remain., schema: {type: boolean, default: false}, example: false}
       responses:
         "200":
           description: The node is being removed.
@@ -106,6 +106,37 @@ paths:
         "200":
           description: "The cluster's current state."
           content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Cluster'}}}}}
+        "409": {$ref: '#/components/responses/Conflict'}
+  /api/cluster/replicas:
+    post:
+      operationId: setReplicas
+      tags: [Node]
+      summary: Change the number of replicas
+      description: |
+        Sets how many nodes hold each partition. With five replicas, any two nodes may fail. Replicas are added or removed one at a time, while the cluster keeps working. The response doesn't wait for that: partitions are `moving` until they have their replicas. Safe to repeat.
+        Returns 409 if the cluster has fewer than five nodes for five replicas.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [replicas], additionalProperties: false, properties: {replicas: {type: integer, enum: [3, 5]}}}, example: {replicas: 3}}}
+      responses:
+        "200":
+          description: "The cluster's current state."
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Cluster'}}}}}
+        "409": {$ref: '#/components/responses/Conflict'}
+  /api/cluster/repair:
+    post:
+      operationId: repairCluster
+      tags: [Node]
+      summary: Rebuild partitions that have lost their majority
+      description: |
+        Rebuilds each partition that has lost its majority from its most advanced surviving replica. Events that only the missing nodes had are lost, even if these nodes return later. So start every node that still has its disk first.
+        The other partitions keep working. The response doesn't wait until the rebuilt partitions are copied to other nodes: they are `moving` until then. Safe to repeat.
+      requestBody:
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {dry_run: {type: boolean, default: false, description: "Only list the partitions, and change nothing."}}}, example: {dry_run: true}}}
+      responses:
+        "200":
+          description: The partitions that were rebuilt, or would be.
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Repair'}}}}}
         "409": {$ref: '#/components/responses/Conflict'}
   /api/cluster/confirm-clock:
     post:
@@ -137,13 +168,31 @@ components:
   schemas:
     Cluster:
       type: object
-      required: [meta_leader, nodes, partitions, deliveries_paused_since]
+      required: [meta_leader, nodes, partitions, replicas, deliveries_paused_since]
       additionalProperties: false
       properties:
         meta_leader: {type: [string, 'null'], description: "The leader of the metadata group, which stores webhooks, API keys, event types and plugins."}
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
+        replicas: {type: integer, enum: [3, 5], description: "How many replicas each partition has if there are enough nodes."}
         deliveries_paused_since: {type: [string, 'null'], format: date-time, description: "When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a restored cluster this is the time of the backup."}
+    Repair:
+      type: object
+      required: [dry_run, partitions]
+      additionalProperties: false
+      properties:
+        dry_run: {type: boolean}
+        partitions: {type: array, items: {$ref: '#/components/schemas/LostPartition'}}
+    LostPartition:
+      type: object
+      required: [partition, missing, survivor, last_index]
+      additionalProperties: false
+      properties:
+        partition: {type: integer, minimum: 1}
+        missing: {type: array, items: {type: string}, description: The nodes that are down or have lost their disks.}
+        survivor: {type: [string, 'null'], description: "The node with the most advanced replica; null if no node has one, so that a repair loses all events of the partition."}
+        last_index: {type: integer, minimum: 0, description: "The last log entry that the survivor has."}
+      example: {partition: 2, missing: [node-4, node-5], survivor: node-3, last_index: 90210}
     SecretKeys:
       type: object
       required: [key_id, old_key_ids, webhooks]
@@ -155,7 +204,7 @@ components:
       example: {key_id: 5f0c1a9e, old_key_ids: [c03d77b2], webhooks: 214}
     Node:
       type: object
-      required: [id, address, api_address, version, status, zone, leaders, voters, disk_free_bytes, disk_short, cannot_reach, leaving, clock_offset_ms, clock, connection_error, certificates, distrusts]
+      required: [id, address, api_address, version, status, zone, leaders, voters, disk_free_bytes, disk_short, cannot_reach, leaving, clock_offset_ms, clock, connection_error, certificates, distrusts, without_join]
       additionalProperties: false
       properties:
         id: {type: string}
@@ -180,7 +229,8 @@ components:
         connection_error: {type: [string, 'null'], description: "Why the node that answered has no connection to this one; null if it has one."}
         certificates: {type: array, items: {$ref: '#/components/schemas/Certificate'}, description: "The certificates that the node uses; empty if it uses none or runs an older version."}
         distrusts: {type: array, items: {type: string}, description: "The nodes whose certificates this node would reject at the next connection, because their CA is not in its `--cluster-ca`."}
-      example: {id: node-1, address: '10.0.0.1:7070', api_address: '10.0.0.1:8080', version: v1.0.0, status: ready, zone: eu-1, leaders: 2, voters: 4, disk_free_bytes: 52613349376, disk_short: false, cannot_reach: [], leaving: false, clock_offset_ms: 3, clock: agreed, connection_error: null, certificates: [{name: api, expires_at: '2027-03-01T00:00:00Z', renew_by: '2027-01-30T00:00:00Z', error: null}], distrusts: []}
+        without_join: {type: boolean, description: "The node was started without `--join`. If it loses its disk while the other nodes are down, it can't find its cluster again."}
+      example: {id: node-1, address: '10.0.0.1:7070', api_address: '10.0.0.1:8080', version: v1.0.0, status: ready, zone: eu-1, leaders: 2, voters: 4, disk_free_bytes: 52613349376, disk_short: false, cannot_reach: [], leaving: false, clock_offset_ms: 3, clock: agreed, connection_error: null, certificates: [{name: api, expires_at: '2027-03-01T00:00:00Z', renew_by: '2027-01-30T00:00:00Z', error: null}], distrusts: [], without_join: false}
     Certificate:
       type: object
       required: [name, expires_at, renew_by, error]
@@ -192,7 +242,7 @@ components:
         error: {type: [string, 'null'], description: "Why the node can't use the present files. It still uses what they contained before, but only until it restarts. Null if it uses them."}
     Partition:
       type: object
-      required: [id, leader, replicas, term, applied_index, backlog, backlog_since, lag, moving, arrived_percent, state, load]
+      required: [id, leader, replicas, term, applied_index, backlog, backlog_since, lag, moving, arrived_percent, state, load, majority_lost]
       additionalProperties: false
       properties:
         id: {type: integer, minimum: 1}
@@ -204,7 +254,8 @@ components:
         load: {type: integer, minimum: 0, description: The approximate number of events and attempts in the last minute. Leaders are balanced by it.}
         backlog_since: {type: [string, 'null'], format: date-time, description: "When the event of the oldest pending delivery was published; null if there is none or it is unknown."}
         lag: {type: integer, minimum: 0, description: The number of log entries that the slowest replica has not applied yet.}
-        moving: {type: boolean, description: True while a replica is being moved to another node.}
+        moving: {type: boolean, description: "True while replicas are being moved, added or removed."}
         arrived_percent: {type: [integer, 'null'], minimum: 0, maximum: 100, description: "Progress of copying the replica's data."}
         state: {enum: [open, closed, coming], description: "`open`: accepts and delivers events. `closed`: replaced by newer partitions; finishes its deliveries. `coming`: not open yet."}
-      example: {id: 1, leader: node-1, replicas: [node-1, node-2, node-3], term: 3, applied_index: 90210, backlog: 12, backlog_since: '2026-01-02T15:04:05Z', lag: 0, moving: false, arrived_percent: null, state: open, load: 5400}
+        majority_lost: {oneOf: [{$ref: '#/components/schemas/LostPartition'}, {type: 'null'}], description: "Null unless too few replicas are available to elect a leader. Start the missing nodes, or use `POST /api/cluster/repair` if their disks are lost."}
+      example: {id: 1, leader: node-1, replicas: [node-1, node-2, node-3], term: 3, applied_index: 90210, backlog: 12, backlog_since: '2026-01-02T15:04:05Z', lag: 0, moving: false, arrived_percent: null, state: open, load: 5400, majority_lost: null}

@@ -29,6 +29,8 @@ type Record struct {
 	Partitions int      `json:"partitions"`
 	Members    []Member `json:"members"`      // sorted by node
 	At         int64    `json:"at,omitempty"` // unix seconds
+	// Origin is the cluster that this one was recovered from, if its other nodes may join with their data.
+	Origin cluster.Origin `json:"origin,omitzero"`
 }
 
 // Member is a node with the id of its disk.
@@ -95,7 +97,7 @@ type Options struct {
 type Bootstrapper struct {
 	opt Options
 
-	// peerErrors is why other nodes could not be reached, by address. Only the goroutine of Bootstrap uses it.
+	// peerErrors is why other nodes could not be reached, by address. Only Bootstrap and then Rejoin use it.
 	peerErrors map[string]string
 
 	token  atomic.Value // string: the join token, or ""
@@ -141,7 +143,7 @@ const (
 
 // New returns a Bootstrapper that already answers other nodes.
 func New(opt Options) *Bootstrapper {
-	b := &Bootstrapper{opt: opt, seen: []string{opt.Self.ID}}
+	b := &Bootstrapper{opt: opt, seen: []string{opt.Self.ID}, peerErrors: map[string]string{}}
 	b.token.Store(string(opt.Token))
 	opt.Node.Handle(MethodHello, func(_ context.Context, from string, request []byte) ([]byte, error) {
 		caller, err := decode[hello](request)

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 )
@@ -75,6 +76,7 @@ func (b *Bootstrapper) admit(ctx context.Context, caller *joinRequest) (*joinRes
 		Cluster:    f.Cluster,
 		Partitions: f.Partitions,
 		Members:    c.Members(),
+		Origin:     f.Origin,
 	}}
 	if b.opt.Authenticated {
 		response.Secret = secret
@@ -147,7 +149,7 @@ func (b *Bootstrapper) join(ctx context.Context, address string, member *hello) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, JoinTimeout)
 	defer cancel()
-	_, raw, err := b.opt.Node.CallAt(ctx, address, MethodJoin, body)
+	raw, err := b.opt.Node.CallAsNewcomer(ctx, address, MethodJoin, body)
 	if err != nil {
 		b.peerErrors[address] = err.Error()
 		return nil, nil, nil
@@ -171,6 +173,17 @@ func (b *Bootstrapper) join(ctx context.Context, address string, member *hello) 
 	}
 	keys, err := ring.OpenKeys(*response.Sealed)
 	return response.Record, access.JoinKeys(keys), err
+}
+
+// Rejoin asks a node of the cluster that was recovered from this node's own to add it, and saves the new record. It
+// reports whether that was possible now.
+func (b *Bootstrapper) Rejoin(ctx context.Context, to cluster.Stranger) (bool, error) {
+	member := &hello{Member: Member{Node: relay.Node{ID: to.Node}}, Record: &Record{Cluster: to.Cluster}}
+	f, secret, err := b.join(ctx, to.Address, member)
+	if f == nil || err != nil {
+		return false, err
+	}
+	return true, b.opt.Save(f, secret)
 }
 
 // decode decodes a request or response.

@@ -63,6 +63,9 @@ func (m *machine) updateCaches(r *state.MetaResult) {
 	if r.Format != 0 {
 		m.usedFormat.Store(int64(r.Format))
 	}
+	if r.Format != 0 || r.Node != nil {
+		(*Group)(m).lockOutOlderReleases()
+	}
 	if r.Tenant != nil {
 		m.opt.KeyStore.PutTenant(*r.Tenant)
 	}

@@ -68,3 +68,13 @@ func (g *Group) RequireFormat(needs state.Needs) error {
 		RetryAfter: 300,
 	}
 }
+
+// lockOutOlderReleases makes the data directory unreadable for programs that lack the format in use. They would drop
+// fields, such as the customer of a webhook. Releases before format 8 refuse any such mark, even for a format that they
+// know. So it is not written while one of them is a member, and the others may still go back to it.
+func (g *Group) lockOutOlderReleases() {
+	used := int(g.usedFormat.Load())
+	if used >= state.Format8 || state.ClusterFormat(g.Members.All(), NodesOf(g.group)) >= state.Format8 {
+		_ = g.opt.Node.RequireFormat(used) // a failed write ends the process
+	}
+}

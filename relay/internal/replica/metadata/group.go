@@ -172,6 +172,7 @@ func (g *Group) loadState() error {
 		return fmt.Errorf("read the command format in use: %w", err)
 	}
 	g.usedFormat.Store(int64(used))
+	g.lockOutOlderReleases()
 	g.visibleIndex.Store(g.group.AppliedIndex())
 	g.renewSoon()
 	return nil

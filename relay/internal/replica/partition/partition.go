@@ -132,8 +132,14 @@ func (p *Partition) close() {
 // Raft returns the local replica, or nil if there is none.
 func (p *Partition) Raft() *cluster.Group { return p.group }
 
+// HasReplica reports whether a local replica runs that may serve. One from before a repair must not, from the moment
+// when this node knows of the repair: the other lost replicas may have returned too, and elected it.
+func (p *Partition) HasReplica() bool {
+	return p.group != nil && p.group.Generation() >= p.Placement().Generation
+}
+
 // Leads reports whether this node leads the partition.
-func (p *Partition) Leads() bool { return p.leading.term.Load() != 0 }
+func (p *Partition) Leads() bool { return p.leading.term.Load() != 0 && p.HasReplica() }
 
 // IsClosed reports whether the partition is known to accept no new events.
 func (p *Partition) IsClosed() bool { return p.closed.Load() }
@@ -158,7 +164,7 @@ func (p *Partition) Placement() *relay.PartitionPlacement {
 // IsLocal reports whether the local replica can be read: it leads, or it votes and stays on this node. Any other
 // replica may be far behind.
 func (p *Partition) IsLocal() bool {
-	return p.Leads() || p.group != nil && slices.Contains(p.Placement().Replicas, p.peers.Self()) && metadata.Votes(p.group)
+	return p.Leads() || p.HasReplica() && slices.Contains(p.Placement().Replicas, p.peers.Self()) && metadata.Votes(p.group)
 }
 
 // Leader returns the node that leads the partition. Without a local replica it is a guess: the last known or the
@@ -194,7 +200,7 @@ func (p *Partition) Export() (*cluster.Export, error) {
 
 // Propose commits a single command on this node, which must lead, and returns its result.
 func (p *Partition) Propose(ctx context.Context, data []byte) (*state.Result, error) {
-	if p.group == nil { // this node should have a replica, but has not opened it yet
+	if !p.HasReplica() { // this node should have a replica, but has not opened it yet
 		return nil, peer.ErrNoLeader
 	}
 	data, err := p.meta.CheckCommand(ctx, state.CheckPartition, data)

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -53,6 +54,7 @@ type Partitions struct {
 	// all are ordered by index, without gaps. It is nil until the metadata group has caught up. Only Open and then the
 	// loop that calls Sync store it.
 	all         atomic.Pointer[[]*Partition]
+	lost        atomic.Pointer[[]cluster.GroupID]
 	searchSlots chan struct{} // limits the text searches that run at the same time
 	wg          sync.WaitGroup
 }
@@ -100,6 +102,15 @@ func closeAll(all []*Partition) {
 	for _, p := range all {
 		p.close()
 	}
+}
+
+// SetLost sets the partitions that have lost their majority.
+func (p *Partitions) SetLost(ids []cluster.GroupID) { p.lost.Store(&ids) }
+
+// IsLost reports whether the partition has lost its majority, as of a moment ago.
+func (p *Partition) IsLost() bool {
+	lost := p.partitions.lost.Load()
+	return lost != nil && slices.Contains(*lost, p.ID)
 }
 
 // All returns all partitions of the placement, including those that are not active yet.

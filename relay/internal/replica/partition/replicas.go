@@ -16,7 +16,7 @@ import (
 // The replicas on this node follow the placement. Only one goroutine may call Sync.
 
 // open opens a partition of the placement. It opens a local replica if this node should have one, still has one that
-// was not released, or is one of the partition's initial voters.
+// was not released, or is an initial voter that has not taken part yet: the others may need its vote to remove it.
 func (p *Partitions) open(placed *relay.Placement, i int) (*Partition, error) {
 	placement := &placed.Partitions[i]
 	partition := p.newPartition(identityAt(placed, i))
@@ -24,7 +24,11 @@ func (p *Partitions) open(placed *relay.Placement, i int) (*Partition, error) {
 	if err != nil {
 		return nil, err
 	}
-	if holds || slices.Contains(placement.Replicas, p.peers.Self()) || slices.Contains(placement.Voters, p.opt.Node.ServerID()) {
+	term, err := p.opt.Node.StoredTerm(partition.ID)
+	if err != nil || cluster.GenerationOf(term) < placement.Generation { // Sync takes it through the repair
+		return partition, err
+	}
+	if holds || slices.Contains(placement.Replicas, p.peers.Self()) || term == 0 && len(partition.founders()) > 0 {
 		return partition, partition.start()
 	}
 	return partition, nil
@@ -37,7 +41,14 @@ func (p *Partitions) Sync(ctx context.Context) (fatal, err error) {
 		return err, nil
 	}
 	for _, partition := range p.All() {
-		switch assigned := slices.Contains(partition.Placement().Replicas, p.peers.Self()); {
+		placement := partition.Placement()
+		current, fatal := p.followRepair(ctx, partition, placement)
+		if fatal != nil {
+			return fatal, nil
+		}
+		partition = p.At(partition.Index)
+		switch assigned := slices.Contains(placement.Replicas, p.peers.Self()); {
+		case !current:
 		case assigned && partition.group == nil:
 			opened := p.newPartition(partition.Identity)
 			if err := opened.start(); err != nil {
@@ -62,11 +73,54 @@ func (p *Partitions) release(ctx context.Context, partition *Partition) error {
 		}
 		return err // the next round repeats it
 	}
+	p.stopReplica(partition)
+	p.opt.Logger.Info("partition replica removed", "partition", partition.ID)
+	return p.opt.Node.RemoveGroup(partition.ID)
+}
+
+// stopReplica ends all use of a local replica, and keeps its data.
+func (p *Partitions) stopReplica(partition *Partition) {
 	p.replace(p.newPartition(partition.Identity))
 	partition.released.Store(true)
 	partition.close()
-	p.opt.Logger.Info("partition replica removed", "partition", partition.ID)
-	return p.opt.Node.RemoveGroup(partition.ID)
+	p.opt.Node.StopGroup(partition.ID)
+}
+
+// followRepair brings this node to a partition's generation, and reports whether it is there. The source of the
+// generation keeps its replica. Other nodes delete theirs, but only when the source leads, because a second repair
+// needs them if it doesn't.
+func (p *Partitions) followRepair(ctx context.Context, partition *Partition, to *relay.PartitionPlacement) (bool, error) {
+	if to.Generation == 0 {
+		return true, nil
+	}
+	node := p.opt.Node
+	if term, err := node.StoredTerm(partition.ID); err != nil || cluster.GenerationOf(term) >= to.Generation {
+		return true, err
+	}
+	if partition.group != nil {
+		p.stopReplica(partition)
+	}
+	switch to.Source {
+	case "":
+		return false, nil
+	case node.ServerID():
+		p.opt.Logger.Warn("rebuilding a partition from the replica of this node", "partition", partition.ID)
+		return true, node.BeginGeneration(partition.ID, to.Generation)
+	}
+	holds, err := node.HasGroup(partition.ID)
+	if err != nil {
+		return false, err
+	}
+	if holds {
+		if !slices.ContainsFunc(to.Replicas, func(leader string) bool {
+			_, err := p.peers.Call(ctx, leader, peer.MethodReadIndex, partition.encodeRequest(0))
+			return err == nil
+		}) {
+			return false, nil
+		}
+		p.opt.Logger.Warn("deleting a replica from before the repair of its partition", "partition", partition.ID)
+	}
+	return true, node.FollowGeneration(partition.ID, to.Generation)
 }
 
 // syncList opens partitions that are new in the placement, and closes those that were dropped.

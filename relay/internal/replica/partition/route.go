@@ -43,13 +43,14 @@ func partitionIndex(n *state.NewEvent, of int) int {
 }
 
 // PrefersID reports whether id is a good choice for an event without an ordering key, because this node leads its
-// partition. It also returns true if no id would be better: there is only one partition, or this node leads none.
+// partition. If there is only one partition, any id is. If this node leads none, any id is whose partition is not lost.
 func (p *Publisher) PrefersID(tenant uint32, id string) bool {
 	active := p.partitions.Active()
-	if len(active) < 2 || active[relay.Partition(tenant, "", id, len(active))].Leads() {
+	if len(active) < 2 {
 		return true
 	}
-	return !slices.ContainsFunc(active, (*Partition).Leads)
+	its := active[relay.Partition(tenant, "", id, len(active))]
+	return its.Leads() || !its.IsLost() && !slices.ContainsFunc(active, (*Partition).Leads)
 }
 
 // subBatch is the part of a request that goes to one partition.

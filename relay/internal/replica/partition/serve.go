@@ -62,7 +62,7 @@ func (p *Partitions) Handle(method uint8, do func(ctx context.Context, partition
 	p.peers.Handle(method, func(ctx context.Context, _ string, request []byte) ([]byte, error) {
 		all := p.All()
 		i := slices.IndexFunc(all, func(partition *Partition) bool { return len(request) > 0 && byte(partition.Index) == request[0] })
-		if i < 0 || all[i].group == nil {
+		if i < 0 || !all[i].HasReplica() {
 			return nil, peer.ErrNoLeader // not open yet, or on other nodes only
 		}
 		return do(ctx, all[i], request[1:])

@@ -11,7 +11,7 @@ func ExampleNextStep() {
 	nodes := []placement.Node{{ID: "a", Healthy: true}, {ID: "b", Healthy: true}, {ID: "c", Healthy: true}, {ID: "d", Healthy: true}}
 	now := [][]string{{"a", "b", "c"}, {"b", "c", "a"}, {"c", "a", "b"}, {"a", "b", "c"}}
 	for {
-		next, ok := placement.NextStep(nodes, now, make([]uint64, len(now)))
+		next, ok := placement.NextStep(nodes, 3, now, make([]uint64, len(now)))
 		if !ok {
 			break
 		}

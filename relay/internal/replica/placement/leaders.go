@@ -20,12 +20,12 @@ func BalanceLeadersByLoad(nodes []Node, now [][]string, load []uint64) [][]strin
 }
 
 // PlaceNew places n new partitions. It returns nil if no node is healthy.
-func PlaceNew(nodes []Node, n int) [][]string {
+func PlaceNew(nodes []Node, replicas, n int) [][]string {
 	if !slices.ContainsFunc(nodes, func(n Node) bool { return n.Healthy && !n.Leaving }) {
 		return nil
 	}
 	p := newPlan(nodes, make([][]string, n), make([]uint64, n))
-	p.assignReplicas()
+	p.assignReplicas(replicas)
 	p.assignLeaders()
 	return p.replicas
 }

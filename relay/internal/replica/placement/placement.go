@@ -3,7 +3,7 @@
 //
 // It guarantees:
 //
-//   - A partition has three replicas, or one per node in a smaller cluster, in as many zones as possible.
+//   - A partition has the wanted number of replicas, or one per node in a smaller cluster, spread evenly over zones.
 //   - No node holds two replicas more than another, unless zones or health require it.
 //   - No more replicas move than necessary.
 //   - A step changes one replica of one partition, and adds the new one before it removes the old one.
@@ -18,9 +18,6 @@ import (
 	"slices"
 )
 
-// Replicas is the number of replicas of a partition in a cluster of at least three nodes.
-const Replicas = 3
-
 // Node is a node that can hold partitions.
 type Node struct {
 	ID, Zone string
@@ -34,16 +31,16 @@ type Node struct {
 
 // NextStep returns the next step from the current placement towards the best one. now lists the nodes of each
 // partition, the preferred leader first. load has the work of each partition in the last minute. The step changes one
-// replica of one partition, the lightest first, and adapts the leaders.
+// replica of one partition and adapts the leaders. Partitions with the fewest replicas come first, then the lightest.
 //
 // ok is false if every replica is where it should be. Leaders do not change then, because an operator may have moved
 // them.
-func NextStep(nodes []Node, now [][]string, load []uint64) (next [][]string, ok bool) {
+func NextStep(nodes []Node, replicas int, now [][]string, load []uint64) (next [][]string, ok bool) {
 	p := newPlan(nodes, now, load)
-	p.assignReplicas()
+	p.assignReplicas(replicas)
 	at := -1
 	for i := range now {
-		if !sameNodes(now[i], p.replicas[i]) && (at < 0 || p.compareLoad(i, at) < 0) {
+		if !sameNodes(now[i], p.replicas[i]) && (at < 0 || cmp.Or(len(now[i])-len(now[at]), p.compareLoad(i, at)) < 0) {
 			at = i
 		}
 	}
@@ -120,9 +117,9 @@ func (p *plan) compareLoad(a, b int) int {
 }
 
 // assignReplicas chooses the nodes of every partition.
-func (p *plan) assignReplicas() {
+func (p *plan) assignReplicas(replicas int) {
 	for i := range p.replicas {
-		p.fillReplicas(i)
+		p.fillReplicas(i, min(replicas, len(p.nodeIDs)))
 	}
 	for i := range p.replicas {
 		for p.spreadZones(i) {
@@ -134,8 +131,7 @@ func (p *plan) assignReplicas() {
 
 // fillReplicas gives a partition the right number of replicas. A leaving node is removed when another has taken its
 // place, or if there are too few nodes for that.
-func (p *plan) fillReplicas(i int) {
-	want := min(Replicas, len(p.nodeIDs))
+func (p *plan) fillReplicas(i, want int) {
 	for {
 		gone := slices.IndexFunc(p.replicas[i], func(n string) bool { _, stays := p.nodes[n]; return !stays })
 		switch n := len(p.replicas[i]); {
@@ -166,17 +162,14 @@ func (p *plan) drop(i int, node string) {
 }
 
 // bestNode returns the best node for another replica of a partition, or "". It prefers nodes with enough disk space,
-// then zones without a replica, then nodes with few replicas.
+// then zones with few replicas of it, then nodes with few replicas.
 func (p *plan) bestNode(i int, may func(Node) bool) (best string) {
 	rank := func(id string) int {
 		r := p.replicaCount[id]
 		if p.nodes[id].LowDisk {
-			r += 1 << 21
+			r += 1 << 24
 		}
-		if p.inZone(i, p.nodes[id].Zone) > 0 {
-			r += 1 << 20
-		}
-		return r
+		return r + p.inZone(i, p.nodes[id].Zone)<<20
 	}
 	for _, id := range p.nodeIDs {
 		if n := p.nodes[id]; n.Healthy && may(n) && !slices.Contains(p.replicas[i], id) && (best == "" || rank(id) < rank(best)) {
@@ -208,13 +201,14 @@ func (p *plan) inZone(i int, zone string) (n int) {
 	return n
 }
 
-// spreadZones moves a replica from a zone with two to a zone with none. It reports whether there was one to move.
+// spreadZones moves a replica to a zone that has at least two fewer. It reports whether there was one to move.
 func (p *plan) spreadZones(i int) bool {
 	spare := p.pickVictim(i)
-	if spare == "" || p.inZone(i, p.nodes[spare].Zone) < 2 {
+	if spare == "" {
 		return false
 	}
-	to := p.bestNode(i, func(n Node) bool { return !n.LowDisk && p.inZone(i, n.Zone) == 0 })
+	crowd := p.inZone(i, p.nodes[spare].Zone)
+	to := p.bestNode(i, func(n Node) bool { return !n.LowDisk && p.inZone(i, n.Zone)+2 <= crowd })
 	if to == "" {
 		return false
 	}
@@ -224,7 +218,7 @@ func (p *plan) spreadZones(i int) bool {
 }
 
 // evenOut moves a replica from one node to another that holds at least two fewer. It chooses the pair with the largest
-// difference, and reports whether there was one. No partition loses a zone.
+// difference, and reports whether there was one. No partition's zones become less even.
 func (p *plan) evenOut() bool {
 	var from, to string
 	part, most := -1, 1
@@ -255,7 +249,7 @@ func (p *plan) movablePartition(a, b string) int {
 		if !slices.Contains(replicas, a) || slices.Contains(replicas, b) {
 			continue
 		}
-		if from, to := p.nodes[a].Zone, p.nodes[b].Zone; from != to && p.inZone(i, from) == 1 && p.inZone(i, to) > 0 {
+		if from, to := p.nodes[a].Zone, p.nodes[b].Zone; from != to && p.inZone(i, to) >= p.inZone(i, from) {
 			continue
 		}
 		if found < 0 || rank(found) && !rank(i) || rank(found) == rank(i) && p.compareLoad(i, found) < 0 {

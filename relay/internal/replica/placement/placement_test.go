@@ -49,7 +49,7 @@ func settled(t testing.TB, nodes []Node, now [][]string, load []uint64) ([][]str
 		load = make([]uint64, len(now))
 	}
 	for steps := 0; ; steps++ {
-		next, ok := NextStep(nodes, now, load)
+		next, ok := NextStep(nodes, 3, now, load)
 		if !ok {
 			return next, steps
 		}
@@ -127,7 +127,7 @@ func sorted(at [][]string) string {
 }
 
 func TestLightestPartitionMovesFirst(t *testing.T) {
-	next, ok := NextStep(nodes("a b c d"), places("abc bca cab abc"), []uint64{9, 8, 1, 7})
+	next, ok := NextStep(nodes("a b c d"), 3, places("abc bca cab abc"), []uint64{9, 8, 1, 7})
 	if !ok || !slices.Contains(next[2], "d") {
 		t.Errorf("%s", spell(next))
 	}
@@ -228,12 +228,12 @@ func TestNewPlacementIsStable(t *testing.T) {
 		nodes string
 		n     int
 	}{{"a", 3}, {"a b", 3}, {"a b c", 4}, {"a b c d e", 10}, {"a/1 b/1 c/2 d/3", 5}, {"a b c !d -e", 6}, {"!a b", 2}} {
-		at := PlaceNew(nodes(c.nodes), c.n)
+		at := PlaceNew(nodes(c.nodes), 3, c.n)
 		if _, steps := settled(t, nodes(c.nodes), at, nil); steps > 0 || len(at) != c.n || spell(BalanceLeaders(nodes(c.nodes), at)) != spell(at) {
 			t.Errorf("%d partitions on %s: %s", c.n, c.nodes, spell(at))
 		}
 	}
-	if at := PlaceNew(nodes("!a -b"), 2); at != nil {
+	if at := PlaceNew(nodes("!a -b"), 3, 2); at != nil {
 		t.Errorf("on nodes that are not fit: %s", spell(at))
 	}
 }

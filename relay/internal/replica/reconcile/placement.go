@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -72,16 +73,16 @@ func replicaLists(partitions []relay.PartitionPlacement) [][]string {
 // Transfer makes a node the preferred leader of a partition, and returns once it leads.
 func (c *Cluster) Transfer(ctx context.Context, group uint32, to string) error {
 	err := c.updatePlacement(ctx, c.Metadata.Members.Placement(), func(p *relay.Placement) error {
-		at := slices.IndexFunc(p.Partitions, func(q relay.PartitionPlacement) bool { return q.Group == group })
-		if at < 0 {
+		place := placeOf(p, group)
+		if place == nil {
 			return relay.NotFound("no such partition; GET /api/cluster lists them")
 		}
-		replicas := p.Partitions[at].Replicas
+		replicas := place.Replicas
 		if !slices.Contains(replicas, to) {
 			return relay.Invalid("to", "must be a node that holds a replica of the partition; GET /api/cluster lists them")
 		}
 		rest := slices.DeleteFunc(slices.Clone(replicas), func(node string) bool { return node == to })
-		p.Partitions[at].Replicas = append([]string{to}, rest...)
+		place.Replicas = append([]string{to}, rest...)
 		return nil
 	})
 	if err != nil {
@@ -105,6 +106,28 @@ func (c *Cluster) Transfer(ctx context.Context, group uint32, to string) error {
 			}
 		}
 	}
+}
+
+// SetReplicas sets how many replicas each partition has. It returns before they are added or removed.
+func (c *Cluster) SetReplicas(ctx context.Context, n int) error {
+	if n != relay.DefaultReplicas && n != relay.MaxReplicas {
+		return relay.Invalid("replicas", "must be 3 or 5")
+	}
+	placed := c.Metadata.Members.Placement()
+	if placed != nil && placed.WantedReplicas() == n {
+		return nil
+	}
+	staying := slices.DeleteFunc(c.Metadata.Members.All(), func(node *relay.Node) bool { return node.Leaving })
+	if n == relay.MaxReplicas && len(staying) < n {
+		return &relay.Error{
+			Code:    relay.CodeConflict,
+			Message: fmt.Sprintf("%d replicas need %d nodes, but the cluster has %d; add nodes first", n, n, len(staying)),
+		}
+	}
+	return c.updatePlacement(ctx, placed, func(p *relay.Placement) error {
+		p.Replicas = n
+		return nil
+	})
 }
 
 // updatePlacement writes a changed placement. It fails if the placement is no longer the given one.

@@ -106,6 +106,13 @@ func (r *Reconciler) reconcileStep(ctx context.Context) (changes bool, err error
 	if err := r.reconcileMetadata(ctx, metaGroupNodes(candidates, nodes, placed)); err != nil {
 		return true, err
 	}
+	if awaitsSources(placed) { // the lists of replicas name the nodes to wait for, so they must stay
+		return true, r.finishRepair(ctx, nodes, placed)
+	}
+	// This comes before the moves, which take as long as their data needs. New partitions have none.
+	if r.needsMorePartitions(nodes, placed) {
+		return true, r.placeNextSet(ctx, nodes, placed, min(len(nodes)*partitionsPerNode, maxPartitions))
+	}
 	if countMoving(nodes, placed, candidates) >= maxConcurrentMoves {
 		return true, nil
 	}
@@ -118,9 +125,6 @@ func (r *Reconciler) reconcileStep(ctx context.Context) (changes bool, err error
 	if placed.StartedCount() < len(placed.Partitions) {
 		return true, nil
 	}
-	if err := r.autoRepartition(ctx, nodes, placed); err != nil {
-		return false, err
-	}
 	leaving := slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool { return n.Node.Leaving })
 	if err := r.deleteDeparted(ctx, nodes); err != nil {
 		return leaving, err
@@ -132,7 +136,7 @@ func (r *Reconciler) reconcileStep(ctx context.Context) (changes bool, err error
 func nextPlacement(nodes []relay.NodeStatus, candidates []placement.Node, placed *relay.Placement) []relay.PartitionPlacement {
 	all := &relay.Placement{Partitions: slices.Clone(placed.Partitions)}
 	for _, set := range partitionSets(all) {
-		if next, ok := placement.NextStep(candidates, replicaLists(set), loads(nodes, set)); ok {
+		if next, ok := placement.NextStep(candidates, placed.WantedReplicas(), replicaLists(set), loads(nodes, set)); ok {
 			for i := range set {
 				set[i].Replicas = next[i]
 			}

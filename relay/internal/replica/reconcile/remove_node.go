@@ -11,7 +11,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -29,6 +28,15 @@ func (c *Cluster) AddNode(ctx context.Context, m bootstrap.Member) error {
 	}
 	if known := c.Metadata.Members.Node(m.Node.ID); known != nil && known.RaftServerID != m.RaftServerID {
 		if p := c.Node.Peers()[m.Node.ID]; m.Node.ID == c.Self.ID || p.Connected && p.Server != m.RaftServerID {
+			ask, cancel := context.WithTimeout(ctx, statusTimeout)
+			defer cancel()
+			if c.askStatus(ask, m.Node.ID) == nil { // the node that joins tries again
+				return &relay.Error{
+					Code:       relay.CodeUnavailable,
+					Message:    "the connection to the previous " + m.Node.ID + " has not timed out yet",
+					RetryAfter: 1,
+				}
+			}
 			return &relay.Error{
 				Code:    relay.CodeConflict,
 				Message: "another node with the name " + m.Node.ID + " is running; start this one with an empty data directory and a --node-id of its own",
@@ -50,7 +58,7 @@ func (c *Cluster) Members() (all []bootstrap.Member) {
 }
 
 // RemoveNode marks a node as leaving, and returns before its replicas have moved. The node is listed until that is
-// done. Without force, it is refused if fewer than three replicas of each event would be available.
+// done. Without force, it is refused if fewer nodes would be available than each event needs.
 func (c *Cluster) RemoveNode(ctx context.Context, id string, force bool) error {
 	nodes, placed := c.ClusterStatus(ctx)
 	leaving, err := c.findNode(id)
@@ -105,18 +113,22 @@ func refuseRemoval(placed *relay.Placement, id string, up map[string]bool, rest,
 			}
 		}
 		if alive <= len(p.Replicas)/2 && slices.Contains(p.Replicas, id) {
-			return fmt.Sprintf("partition %d has lost its majority and would lose its data; bring its other nodes back first", p.Group)
+			return fmt.Sprintf("partition %d has lost its majority; bring its other nodes back first, "+
+				"or run edgerelay cluster repair if their disks are lost", p.Group)
 		}
 	}
-	switch {
+	switch replicas := placed.WantedReplicas(); {
 	case force:
 		return ""
-	case rest < placement.Replicas:
+	case rest < replicas && rest >= relay.DefaultReplicas:
 		return fmt.Sprintf("only %d nodes would remain, but each event needs %d replicas; "+
-			"add a node first, or remove this one with force", rest, placement.Replicas)
-	case ready < placement.Replicas:
+			"add a node first, or run edgerelay cluster replicas 3", rest, replicas)
+	case rest < replicas:
+		return fmt.Sprintf("only %d nodes would remain, but each event needs %d replicas; "+
+			"add a node first, or remove this one with force", rest, replicas)
+	case ready < replicas:
 		return fmt.Sprintf("only %d of the other nodes are ready, but each event needs %d replicas; "+
-			"wait for them, or remove this node with force", ready, placement.Replicas)
+			"wait for them, or remove this node with force", ready, replicas)
 	}
 	return ""
 }

@@ -91,11 +91,11 @@ func (c *Cluster) placeNextSet(ctx context.Context, nodes []relay.NodeStatus, pl
 			}
 		}
 	}
-	if ready < min(remaining, placement.Replicas) {
+	if ready < min(remaining, placed.WantedReplicas()) {
 		return &relay.Error{
 			Code: relay.CodeConflict,
 			Message: fmt.Sprintf("only %d of %d nodes are ready, but each event needs %d replicas; "+
-				"wait for the other nodes, or remove them", ready, remaining, min(remaining, placement.Replicas)),
+				"wait for the other nodes, or remove them", ready, remaining, min(remaining, placed.WantedReplicas())),
 		}
 	}
 	if len(placed.Partitions)+n > maxAllPartitions {
@@ -105,7 +105,8 @@ func (c *Cluster) placeNextSet(ctx context.Context, nodes []relay.NodeStatus, pl
 		}
 	}
 	return c.updatePlacement(ctx, placed, func(p *relay.Placement) error {
-		last, spread := p.Partitions[len(p.Partitions)-1].Group, placement.PlaceNew(c.placementNodes(nodes), n)
+		last := p.Partitions[len(p.Partitions)-1].Group
+		spread := placement.PlaceNew(c.placementNodes(nodes), p.WantedReplicas(), n)
 		if spread == nil {
 			return peer.ErrNoLeader
 		}
@@ -168,27 +169,38 @@ func (r *Reconciler) activateNextSet(ctx context.Context, placed *relay.Placemen
 	return nil
 }
 
-// autoRepartition places a new set if nodes that joined since the last placement left too few partitions for each. If
+// needsMorePartitions reports whether nodes that joined since the last set was placed need a new one. They do if there
+// are too few partitions for each, or if a node still waits for the data of the first partition that it will lead. If
 // no node has joined, an operator may have chosen the number.
-func (r *Reconciler) autoRepartition(ctx context.Context, nodes []relay.NodeStatus, placed *relay.Placement) error {
-	n, current := len(nodes), placed.StartedCount()-placed.ClosedCount()
-	wanted := min(n*partitionsPerNode, maxPartitions)
+func (r *Reconciler) needsMorePartitions(nodes []relay.NodeStatus, placed *relay.Placement) bool {
+	n, active := len(nodes), placed.Partitions[placed.ClosedCount():placed.StartedCount()]
 	complete := !slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool { return !n.Ready || n.Node.Leaving })
 	joined := n >= 2 && n > placed.NodesAtPlacement
 	nextIsPlaced := len(placed.Partitions) > placed.StartedCount()
-	enough := current*10 >= n*minPerTenNodes || current >= wanted
-	if r.AutoRepartitionAfter == 0 || !joined || !complete || nextIsPlaced || enough {
+	enough := len(active)*10 >= n*minPerTenNodes || len(active) >= maxPartitions
+	if r.AutoRepartitionAfter == 0 || !joined || !complete || nextIsPlaced || enough && !waitsForShare(nodes, placed) {
 		r.shortage.nodes = 0
-		return nil
+		return false
 	}
 	if r.shortage.nodes != n { // more nodes may be joining
 		r.shortage.nodes, r.shortage.since = n, time.Now()
 	}
 	if time.Since(r.shortage.since) < r.AutoRepartitionAfter || r.Metadata.Format() < state.FormatPartitionSets {
-		return nil
+		return false
 	}
 	r.shortage.nodes = 0
-	return r.placeNextSet(ctx, nodes, placed, wanted)
+	return true
+}
+
+// waitsForShare reports whether partitions are moving while some node leads no active one.
+func waitsForShare(nodes []relay.NodeStatus, placed *relay.Placement) bool {
+	moving := slices.ContainsFunc(placed.Partitions, func(p relay.PartitionPlacement) bool {
+		return !membersMatch(nodes, &p, placed.Version)
+	})
+	first := placed.Partitions[placed.ClosedCount()].Group
+	return moving && slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool {
+		return !n.LowDisk && !slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group >= first && g.Leader })
+	})
 }
 
 // dropDrained removes the oldest partition set from the placement when it has no data left. No job may be running,

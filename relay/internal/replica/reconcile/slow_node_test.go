@@ -96,7 +96,7 @@ func TestNodeWithASlowConnectionCatchesUp(t *testing.T) {
 		r.Nodes["n4"] = n
 		n.Host, n.Instance = r.Net.Host("n4"), &replicatest.Instance{Registry: registry.New()}
 		var err error
-		if n.Node, err = cluster.Open(cluster.Options{Dir: "data", FS: n.FS, NodeID: "n4", Merge: state.MergeCounters, Listener: slowListener{n.Host.Listen("n4")}, Advertise: "n4", Dial: n.Host.Dial}); err != nil {
+		if n.Node, err = cluster.Open(cluster.Options{Dir: "data", FS: n.FS, NodeID: "n4", Merge: state.MergeCounters, Format: state.Format, Listener: slowListener{n.Host.Listen("n4")}, Advertise: "n4", Dial: n.Host.Dial}); err != nil {
 			r.Fatal(err)
 		}
 		if err := n.Node.SetCluster("test"); err != nil {

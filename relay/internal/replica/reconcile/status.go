@@ -23,12 +23,16 @@ const statusTimeout = time.Second
 type Status struct {
 	*host
 	stopping        atomic.Bool
-	fullyReplicated atomic.Bool // set once by FullyReplicated
+	foundLeaders    atomic.Bool           // set once by Ready
+	fullyReplicated atomic.Bool           // set once by FullyReplicated
+	cutOff          atomic.Pointer[error] // written by watchLeaders; nil: this node reaches what the others reach
 	// timeAhead: the time of a partition is ahead of this machine's clock, which may be the wrong one of the two.
 	timeAhead atomic.Bool
 	offsets   clockOffsets // of all nodes, while this node leads the metadata group
 	// Certificates describes the certificates of this node. Set it before Start. It is nil if there are none.
 	Certificates func() relay.Certificates
+	// WithoutJoin means that this node was started without --join. Set it before Start.
+	WithoutJoin bool
 }
 
 // ClusterStatus returns the status of every node and the placement.
@@ -79,21 +83,29 @@ func (s *Status) status() *relay.NodeStatus {
 		s.Logger.Warn("failed to measure free disk space", "error", err)
 	}
 	own := &relay.NodeStatus{
-		Node:      s.Self,
-		Reachable: true,
-		Ready:     s.Ready() == nil,
-		FreeBytes: free,
-		LowDisk:   s.Disk.IsLow(),
-		Groups:    []relay.GroupStatus{statusOf(s.Metadata.Raft())},
+		Node:        s.Self,
+		Reachable:   true,
+		Ready:       s.Ready() == nil,
+		FreeBytes:   free,
+		LowDisk:     s.Disk.IsLow(),
+		Groups:      []relay.GroupStatus{statusOf(s.Metadata.Raft())},
+		CatchingUp:  s.Metadata.CheckLease() != nil || s.Partitions.Complete() == nil,
+		WithoutJoin: s.WithoutJoin,
 	}
 	// FullyReplicated has to be called before replicas move here, to note that the node was complete. None do before a
 	// status says that the node is ready.
 	_ = s.FullyReplicated()
+	peers := s.Node.Peers()
 	for _, p := range s.Partitions.All() {
-		if p.Raft() == nil {
+		led := s.isLed(p, peers)
+		if !led {
+			own.Leaderless = s.appendLog(own.Leaderless, p)
+		}
+		if !p.HasReplica() {
 			continue
 		}
 		g := statusOf(p.Raft())
+		g.Led = led
 		g.PlacementVersion = s.memberVersion(p)
 		g.Backlog, g.Load = p.Load()
 		if g.Leader && g.Backlog > 0 {
@@ -106,7 +118,7 @@ func (s *Status) status() *relay.NodeStatus {
 		}
 		own.Groups = append(own.Groups, g)
 	}
-	for id, other := range s.Node.Peers() {
+	for id, other := range peers {
 		if !other.Connected {
 			own.UnreachablePeers = append(own.UnreachablePeers, id)
 		}
@@ -117,6 +129,35 @@ func (s *Status) status() *relay.NodeStatus {
 	}
 	own.Now, own.Clock = s.Clock.Machine().UnixMilli(), s.clockState().String()
 	return own
+}
+
+// isLed reports whether the local replica of a partition leads, or this node is connected to its leader.
+func (s *Status) isLed(p *partition.Partition, peers map[string]cluster.Status) bool {
+	if !p.HasReplica() {
+		return false
+	}
+	leader, ok := p.Raft().Leader()
+	return ok && (leader == s.Self.ID || peers[leader].Connected)
+}
+
+// appendLog appends how far the local replica of a partition reaches, if there is one.
+func (s *Status) appendLog(logs []relay.ReplicaLog, p *partition.Partition) []relay.ReplicaLog {
+	term, index, err := s.Node.LastEntry(p.ID)
+	if err != nil {
+		s.Logger.Error("failed to read the last entry of a partition", "partition", p.ID, "error", err)
+	}
+	if index == 0 {
+		return logs
+	}
+	log := relay.ReplicaLog{Group: uint32(p.ID), Term: term, Index: index}
+	if p.HasReplica() && cluster.GenerationOf(term) == p.Raft().Generation() {
+		for _, m := range p.Raft().Members() {
+			if m.Voter {
+				log.Voters = append(log.Voters, m.Server)
+			}
+		}
+	}
+	return append(logs, log)
 }
 
 func statusOf(g *cluster.Group) relay.GroupStatus {

@@ -142,6 +142,7 @@ func (c *Cluster) Open(name string) {
 		FS:        n.FS,
 		NodeID:    name,
 		Merge:     state.MergeCounters,
+		Format:    state.Format,
 		Listener:  n.Host.Listen(name + c.AddressSuffix),
 		Advertise: name + c.AddressSuffix,
 		Dial:      n.Host.Dial,

@@ -59,7 +59,7 @@ func OpenServiceWith(t testing.TB, fs vfs.FS, change func(*replica.Options, *rep
 // Start starts a cluster of one node, also again after Close. It does not wait until the node is ready.
 func (i *Instance) Start(t testing.TB, fs vfs.FS, change func(*replica.Options, *replica.Consumers)) {
 	t.Helper()
-	node, err := cluster.Open(cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: state.MergeCounters, FlushBytes: 64 << 10,
+	node, err := cluster.Open(cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: state.MergeCounters, Format: state.Format, FlushBytes: 64 << 10,
 		Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,93 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster"
+)
+
+// Nodes of another cluster are refused. In two cases they also show that this node is in the wrong cluster: it has lost
+// its disk and founded a second one, or its own was recovered by another node.
+
+// ErrRestart is the error of Stop if the node has joined a recovered cluster, and must be started again.
+var ErrRestart = errors.New("this node has joined the recovered cluster: start it again")
+
+// formerPeersWait is how long a new node waits before it founds a cluster. It is a little longer than the longest time
+// between two attempts of another node to connect.
+const formerPeersWait = 2500 * time.Millisecond
+
+// onStranger passes a node of another cluster to waitFormerPeer or watchStrangers. It keeps calling, so it may be
+// dropped.
+func (n *Node) onStranger(s cluster.Stranger) {
+	if s.CallsMember || s.Origin.Cluster != "" {
+		select {
+		case n.strangers <- s:
+		default:
+		}
+	}
+}
+
+// waitFormerPeer returns the address of a node that calls this new one as a member of its cluster, or "". It waits only
+// if the flags are those of a node in a cluster.
+func (n *Node) waitFormerPeer(ctx context.Context) string {
+	if c := n.live.Load(); c.ClusterAddr == "" && c.ClusterCA == "" {
+		return ""
+	}
+	for timeout := time.After(formerPeersWait); ; {
+		select {
+		case s := <-n.strangers:
+			if s.CallsMember {
+				n.log.Warn("joining the cluster that has this node as a member. Add --join to its flags", "peer", s.Node)
+				return s.Address
+			}
+		case <-timeout:
+			return ""
+		case <-ctx.Done():
+			return ""
+		}
+	}
+}
+
+// watchStrangers ends the node when a node of another cluster shows that it is in the wrong one.
+func (n *Node) watchStrangers(context.Context) error {
+	ctx, cancel := context.WithCancel(n.ctx)
+	var watching sync.WaitGroup
+	n.onStop(func() { cancel(); watching.Wait() })
+	watching.Go(func() {
+		for ctx.Err() == nil {
+			select {
+			case s := <-n.strangers:
+				if err := n.checkStranger(ctx, s); err != nil {
+					n.fail(err)
+				}
+			case <-ctx.Done():
+			}
+		}
+	})
+	return nil
+}
+
+// checkStranger returns the reason why the node must stop, if there is one.
+func (n *Node) checkStranger(ctx context.Context, s cluster.Stranger) error {
+	meta, own := n.replicas.Metadata, n.cluster.ClusterID()
+	switch {
+	case s.Cluster == own: // it called before this node had joined
+		return nil
+	case s.CallsMember && !n.config.dir().HasRecord():
+		return n.config.dir().MarkSecondCluster(s.Node, s.Address)
+	case s.Origin.Cluster != own || meta.CheckLease() == nil: // with a lease, this cluster has its majority
+		return nil
+	case meta.Raft().AppliedIndex() > s.Origin.Index:
+		return fmt.Errorf("this node has newer webhooks and keys than the cluster of node %s was recovered with, "+
+			"so its events don't fit there. Recover this node instead: see edgerelay cluster recover --help", s.Node)
+	}
+	if joined, err := n.joined.bootstrapper.Rejoin(ctx, s); err != nil || !joined {
+		return err
+	}
+	n.log.Warn("joining the recovered cluster with the partitions of this node", "peer", s.Node)
+	return ErrRestart
+}
