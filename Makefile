@@ -78,6 +78,7 @@ slow: bin/edgerelay-$(PREVIOUS_RELEASE) ## Run the checks that take long or need
 	TEST_PREVIOUS_RELEASE=$(abspath $<) $(call test-tagged,slow) -p 1
 	$(TEST) ./cluster/clustertest -run Simulation -sim.time 2m
 	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m
+	$(TEST) ./relay/server -run Simulation -sim.time 1m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
 	$(RACE) $(concurrent)
 	npm --prefix testdata/browser run slow

@@ -124,6 +124,34 @@ type Failure struct {
 	Outage     bool  `since:"7"` // an automatic replay must send it again
 }
 
+// GivenUp is the error of a failure that a user has made of a waiting delivery.
+const GivenUp = "given_up: a user gave it up"
+
+// DeletedFailures counts failures that were deleted although nobody had replayed them, so their events never arrive.
+// The count starts again after a day without such a deletion.
+type DeletedFailures struct {
+	Reason string `json:"reason"`
+	Count  int    `json:"count"`
+	Since  int64  `json:"since"` // unix ms
+	Until  int64  `json:"until"`
+}
+
+// Reasons for which failures are deleted.
+const (
+	DeletedForSpace    = "disk_space"
+	DeletedByAge       = "retention"
+	DeletedWithWebhook = "webhook_deleted"
+)
+
+// Recent reports whether the last deletion was at most a day before a time (unix ms).
+func (d *DeletedFailures) Recent(now int64) bool { return now-d.Until <= 24*3600*1000 }
+
+// BlockedKey is an ordering key whose events wait for one that keeps failing.
+type BlockedKey struct {
+	OrderingKey, EventID string
+	Since                int64 // unix ms; about when the event first failed
+}
+
 // FailureID returns the id of a delivery's failure. A delivery that fails again gets the same id.
 func FailureID(store uint32, orderingKey, eventID string, webhook uint32) string {
 	return string(derive([]byte("fail_"), 'f', store, orderingKey, eventID, webhook, 0))

@@ -14,7 +14,7 @@
 //	Pending     a plugin drops it                          Filtered
 //	Pending     an attempt fails                           Retrying
 //	Pending     the leader changes during an attempt       Retrying
-//	Pending     the last attempt fails                     Dead
+//	Pending     the last attempt fails, a user gives up    Dead
 //	Pending     the webhook is paused, or memory is full   Backlog
 //	Pending     the webhook is deleted, the event erased   Cancelled
 //	Retrying    like Pending; also: past the retention     Dead

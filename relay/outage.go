@@ -52,6 +52,11 @@ func AutoReplayCommand(webhookID, tenant string) string {
 	return "edgerelay webhooks update " + webhookID + " --auto-replay" + storeFlag(tenant)
 }
 
+// GiveUpCommand returns the command line that gives up the delivery of an event. An event id needs no quotes.
+func GiveUpCommand(webhookID, tenant, eventID string) string {
+	return "edgerelay webhooks give-up " + webhookID + " " + eventID + storeFlag(tenant)
+}
+
 // ReleaseCommand returns the command line that ends the quarantine of a webhook's plugin.
 func ReleaseCommand(webhookID, tenant, plugin string) string {
 	return "edgerelay plugins release " + webhookID + " " + plugin + storeFlag(tenant)

@@ -4,11 +4,15 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
@@ -78,6 +82,15 @@ func TestRollingUpgrade(t *testing.T) {
 	replayFailure()
 	servertest.Eventually(t, "doctor to find no problem", func() bool { return command(t, r.at(0).URL, "doctor").Code == 0 })
 	t.Logf("%d events for each webhook, %d deliveries came twice", events, seen.doubled())
+
+	r.at(0).Stop()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	back := exec.CommandContext(ctx, previous, "serve", "--data-dir", filepath.Join(r.Dir, child.NodeName(0)),
+		"--http-addr", "127.0.0.1:0", "--cluster-addr", "127.0.0.1:0")
+	if out, _ := back.CombinedOutput(); !bytes.Contains(out, []byte("newer")) {
+		t.Errorf("the previous release doesn't refuse the upgraded directory: %s", out)
+	}
 }
 
 // leaveFailure makes a delivery fail permanently. The returned function replays it, and waits until it arrives.

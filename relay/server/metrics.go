@@ -73,6 +73,10 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 	count("attempt_seconds_total", "Time spent in attempts.")(s.AttemptSeconds)
 	count("deliveries_retried_total", "Failed attempts that were scheduled for a retry.")(float64(s.Retried))
 	count("deliveries_dead_total", "Failed deliveries: they have used up their attempts.")(float64(s.Dead))
+	deleted := count("failures_deleted_total", "Failed deliveries that were deleted although nobody had replayed them.", "reason")
+	for reason, failures := range n.replicas.Retention.DeletedFailures() {
+		deleted(float64(failures), reason)
+	}
 	count("deliveries_filtered_total", "Deliveries that a plugin dropped.")(float64(s.Filtered))
 	gauge("attempts_in_flight", "Attempts in flight.")(float64(s.InFlight))
 	gauge("plugin_chains_running", "Plugin chains running.")(float64(s.ChainsRunning))

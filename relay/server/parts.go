@@ -301,10 +301,11 @@ func (n *Node) startStreams(context.Context) error {
 
 func (n *Node) startReplicas(context.Context) error {
 	err := n.replicas.Start(replica.Consumers{
-		Deliveries: n.engine,
-		Quotas:     n.engine.Quotas,
-		Plugins:    n.plugins,
-		OnApplied:  n.streams.Notify,
+		Deliveries:  n.engine,
+		BlockedKeys: n.engine.BlockedKeys,
+		Quotas:      n.engine.Quotas,
+		Plugins:     n.plugins,
+		OnApplied:   n.streams.Notify,
 	})
 	if err != nil {
 		return err

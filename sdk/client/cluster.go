@@ -19,6 +19,16 @@ type Cluster struct {
 	Replicas   int         `json:"replicas"` // that each partition has if there are enough nodes
 	// PausedSince is when all deliveries were paused; nil if they are not.
 	PausedSince *time.Time `json:"deliveries_paused_since"`
+	// DeletedFailures has an entry for each reason that occurred in the last day.
+	DeletedFailures []DeletedFailures `json:"deleted_failures"`
+}
+
+// DeletedFailures counts failed deliveries that were deleted although nobody had replayed them.
+type DeletedFailures struct {
+	Reason string    `json:"reason"` // disk_space retention webhook_deleted
+	Count  int       `json:"count"`
+	Since  time.Time `json:"since"`
+	Until  time.Time `json:"until"`
 }
 
 // Node is a member of the cluster.

@@ -86,6 +86,8 @@ type Event struct {
 	AcceptedAt time.Time `json:"accepted_at"`
 	// Data is null after it was erased or has expired.
 	Data json.RawMessage `json:"data"`
+	// DataDeleted is why Data is null: erased or disk_space. Only GetEvent returns it.
+	DataDeleted string `json:"data_deleted"`
 	// ErasedAt is zero if the event was not erased.
 	ErasedAt    time.Time `json:"erased_at"`
 	OrderingKey string    `json:"ordering_key"`

@@ -159,7 +159,8 @@ type ResendRequest struct {
 	DryRun     bool `json:"dry_run,omitzero"`    // with Missing: only count the events
 }
 
-// Resend delivers events again. By default the webhook's current settings decide how.
+// Resend delivers events again. By default the webhook's current settings decide how. If the delivery of a single event
+// waits for its retry, it is attempted now.
 func (c *Client) Resend(ctx context.Context, webhookID string, r ResendRequest) (*Replayed, error) {
 	type plain ResendRequest
 	in := struct {
@@ -167,6 +168,19 @@ func (c *Client) Resend(ctx context.Context, webhookID string, r ResendRequest) 
 		span
 	}{plain(r), spanOf(r.Since, r.Until)}
 	return one[Replayed](ctx, c, call{method: http.MethodPost, path: webhookPath(webhookID, "/resend")}, in)
+}
+
+// GivenUp is a delivery that was given up.
+type GivenUp struct {
+	Answer `json:"-"`
+	Delivery
+}
+
+// GiveUp turns a waiting delivery into a failure, which frees its ordering key and can be replayed later. orderingKey
+// selects one of several events with the same id; "" selects any.
+func (c *Client) GiveUp(ctx context.Context, webhookID, eventID, orderingKey string) (*GivenUp, error) {
+	in := ResendRequest{EventID: eventID, OrderingKey: orderingKey}
+	return one[GivenUp](ctx, c, call{method: http.MethodPost, path: webhookPath(webhookID, "/give-up")}, in)
 }
 
 // span is a time range in a request. An open end is omitted.

@@ -13,7 +13,7 @@ type Problem struct {
 	WebhookID   string    `json:"webhook_id"`
 	WebhookName string    `json:"webhook_name"`
 	URL         string    `json:"url"`
-	Problem     string    `json:"problem"` // on_hold disabled plugin_stopped failing failed_deliveries
+	Problem     string    `json:"problem"` // on_hold disabled plugin_stopped failing key_blocked failed_deliveries
 	Message     string    `json:"message"` // the cause, such as "HTTP 401: Invalid signature"
 	Since       time.Time `json:"since"`
 	// NextAttemptAt is zero unless the endpoint is on hold.
@@ -21,6 +21,9 @@ type Problem struct {
 	Pending          int64     `json:"pending"`
 	OldestPendingAt  time.Time `json:"oldest_pending_at"`
 	FailedDeliveries int       `json:"failed_deliveries"` // that were not replayed
+	// With key_blocked, EventID is the event that holds up OrderingKey.
+	EventID     string `json:"event_id"`
+	OrderingKey string `json:"ordering_key"`
 }
 
 // ListProblems lists the webhooks that need attention, the worst first.

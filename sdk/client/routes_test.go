@@ -76,6 +76,9 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 		`GET /api/webhooks/w/stats?since=2025-01-16T10%3A30%3A00Z `: func(ctx context.Context, c *Client) error {
 			return second(c.GetStatsBetween(ctx, "w", at, time.Time{}))
 		},
+		`POST /api/webhooks/w/give-up {"event_id":"e"}`: func(ctx context.Context, c *Client) error {
+			return second(c.GiveUp(ctx, "w", "e", ""))
+		},
 		`POST /api/webhooks/w/resend {"event_id":"e","ordering_key":"k"}`: func(ctx context.Context, c *Client) error {
 			return second(c.Resend(ctx, "w", ResendRequest{EventID: "e", OrderingKey: "k"}))
 		},

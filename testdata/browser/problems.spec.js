@@ -151,3 +151,29 @@ test('a chart shows the numbers of a period, and leads to its attempts', async (
     await expect(page).toHaveURL(/attempts\?since=.*until=/);
   });
 });
+
+test('the event that blocks an ordering key is attempted now, then given up', async ({
+  page,
+  node,
+  receiver,
+}) => {
+  receiver.respond = ({headers}) => (headers['webhook-id'] === 'poison' ? {status: 500} : undefined);
+  const retry = {initial_delay_ms: 3_600_000, max_delay_ms: 3_600_000};
+  const settings = {name: 'ERP', url: receiver.url, events: ['order.created'], ordered: true};
+  await node.addWebhook({...settings, max_retries: 5, retry});
+  for (const id of ['poison', 'next'])
+    await node.post('/api/events', {event: 'order.created', id, ordering_key: 'order-7', data: {}});
+  const delivery = async id => (await node.get('/api/events/' + id)).deliveries[0];
+  await expect.poll(async () => (await node.get('/api/problems')).length).toBe(1); // after 30 seconds
+
+  await page.goto('/webhooks');
+  const problems = page.getByRole('region', {name: 'Problems'});
+  await expect(problems).toContainText('Event poison keeps failing, and holds up the ordering key order-7.');
+  await problems.getByRole('link', {name: 'View event'}).click();
+  await page.getByRole('button', {name: 'Attempt now'}).click();
+  await expect.poll(async () => (await delivery('poison')).attempts).toBe(2);
+  await expectUsableEverywhere(page);
+  await page.getByRole('button', {name: 'Give up'}).click();
+  await expect(page.getByRole('button', {name: 'Resend'})).toBeVisible();
+  await expect.poll(async () => (await delivery('next')).status).toBe('succeeded');
+});

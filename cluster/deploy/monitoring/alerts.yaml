@@ -79,6 +79,12 @@ groups:
         annotations:
           summary: "About {{ $value | printf `%.0f` }} deliveries failed for good in the last hour"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydeliveriesfailed
+      - alert: EdgerelayFailuresDeleted
+        expr: 'sum by (job, reason) (increase(edgerelay_failures_deleted_total[1h])) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "About {{ $value | printf `%.0f` }} failed deliveries were deleted without a replay ({{ $labels.reason }})"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayfailuresdeleted
       - alert: EdgerelayDeliveriesPaused
         expr: 'max by (job) (edgerelay_deliveries_paused) == 1'
         for: 1h

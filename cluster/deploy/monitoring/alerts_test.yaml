@@ -14,6 +14,7 @@ tests:
       - {series: 'edgerelay_disk_limit_bytes{job="edgerelay", instance="a", limit="full"}', values: '5x60'}
       - {series: 'edgerelay_group_leader{job="edgerelay", instance="a", group="1"}', values: '1x30 0x30'}
       - {series: 'edgerelay_group_leader{job="edgerelay", instance="b", group="1"}', values: '0x30 1x30'}
+      - {series: 'edgerelay_failures_deleted_total{job="edgerelay", instance="a", reason="disk_space"}', values: '0x30 2000x30'}
     promql_expr_test:
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 30m, exp_samples: [{value: 0}]}
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
@@ -23,6 +24,7 @@ tests:
           - {labels: '{alertname="EdgerelayReceiverDown"}', value: 1}
           - {labels: '{alertname="EdgerelayPublishErrors"}', value: 1}
           - {labels: '{alertname="EdgerelayDiskLow"}', value: 1}
+          - {labels: '{alertname="EdgerelayFailuresDeleted"}', value: 1}
 
   # The errors of a failover, which end within a minute, cause no alert.
   - interval: 15s

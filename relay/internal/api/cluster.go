@@ -32,6 +32,8 @@ type Cluster interface {
 	// PauseDeliveries pauses or resumes all deliveries. Pauses returns whether they are paused.
 	PauseDeliveries(ctx context.Context, paused bool) error
 	Pauses() *relay.Pauses
+	// DeletedFailures returns the recent deletions of failures that nobody had replayed.
+	DeletedFailures() ([]relay.DeletedFailures, error)
 }
 
 type nodeJSON struct {
@@ -94,12 +96,28 @@ type clusterJSON struct {
 	Partitions []partitionJSON `json:"partitions"`
 	Replicas   int             `json:"replicas"` // that each partition should have
 	// PausedSince is when all deliveries were paused; null if they are not.
-	PausedSince *string `json:"deliveries_paused_since"`
+	PausedSince     *string               `json:"deliveries_paused_since"`
+	DeletedFailures []deletedFailuresJSON `json:"deleted_failures"`
+}
+
+type deletedFailuresJSON struct {
+	Reason string `json:"reason"`
+	Count  int    `json:"count"`
+	Since  any    `json:"since"`
+	Until  any    `json:"until"`
 }
 
 func (h clusterHandler) get() error {
 	nodes, placed := h.opt.Cluster.ClusterStatus(context.Background())
 	s := clusterJSON{Nodes: []nodeJSON{}, Partitions: []partitionJSON{}, Replicas: relay.DefaultReplicas}
+	deleted, err := h.opt.Cluster.DeletedFailures()
+	if err != nil {
+		return err
+	}
+	s.DeletedFailures = make([]deletedFailuresJSON, len(deleted))
+	for i, d := range deleted {
+		s.DeletedFailures[i] = deletedFailuresJSON{d.Reason, d.Count, at(d.Since), at(d.Until)}
+	}
 	if p := h.opt.Cluster.Pauses(); p.Paused() {
 		s.PausedSince = timeOrNull(max(p.Since/1000, 1))
 	}

@@ -41,6 +41,7 @@ var failureTexts = map[string]struct {
 	"connection_reset":    {"the endpoint closed the connection", false},
 	"destination_refused": {"the address is not allowed", true},
 	"dns":                 {"the host name was not found", true},
+	"given_up":            {"it was given up", false},
 	"expired":             {"the retention ended before it was delivered", false},
 	"internal":            {"internal error", true},
 	"plugin":              {"a plugin failed", true},

@@ -83,42 +83,47 @@ func (h eventHandler) resend(w *relay.Webhook) error {
 		return err
 	}
 	var s replayedJSON
+	var warnings []relay.Warning
 	if c.single {
-		s.Replayed, err = h.resendOne(w, &c)
+		s.Replayed, warnings, err = h.resendOne(w, &c)
 	} else {
 		s, err = c.startOrCount(h.request, w, c.job(relay.JobResend, w))
 	}
 	if err != nil {
 		return err
 	}
-	var warnings []relay.Warning
 	if status, reason := w.Status(); w.DeliveriesPaused() {
-		warnings = append(warnings, relay.Warning{
+		warnings = []relay.Warning{{
 			Code:    "webhook_held",
 			Message: "the webhook is " + status + ", so resent events wait until it is active (" + reason + ")",
-		})
+		}}
 	}
 	return h.succeed(200, s, warnings...)
 }
 
-func (h eventHandler) resendOne(w *relay.Webhook, c *resendRequest) (int, error) {
+func (h eventHandler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.Warning, error) {
 	if err := h.opt.Keys.RecordAudit(h.audited(w.ID)); err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	f, err := c.eventRef.find(h.request)
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	if w.Customer != "" && f.event.Customer != w.Customer {
-		return 0, relay.InvalidBecause("event_id", "the event does not name the customer of this webhook, "+
+		return 0, nil, relay.InvalidBecause("event_id", "the event does not name the customer of this webhook, "+
 			"so it can't be sent there; check the event and the webhook")
+	}
+	if d, err := deliveryTo(f, w); err != nil {
+		return 0, nil, err
+	} else if d != nil && !d.State.Terminal() && f.event.ErasedAt == 0 {
+		return h.attemptNow(w, f, *d)
 	}
 	status, err := state.LoadStatus(f.reader)
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	if f.event.Sequence <= status.ExpiredThrough {
-		return 0, &relay.Error{
+		return 0, nil, &relay.Error{
 			Code:  relay.CodeConflict,
 			Field: "event_id",
 			Message: "the event is past its retention and can't be resent; " +
@@ -126,9 +131,27 @@ func (h eventHandler) resendOne(w *relay.Webhook, c *resendRequest) (int, error)
 		}
 	}
 	if err := checkHasData(f.event); err != nil {
-		return 0, err
+		return 0, nil, err
 	}
-	return h.opt.Partitions.Resend(context.Background(), w, f.partition, f.event.Sequence, c.asAccepted)
+	n, err := h.opt.Partitions.Resend(context.Background(), w, f.partition, f.event.Sequence, c.asAccepted)
+	return n, nil, err
+}
+
+// attemptNow brings the retry of an unfinished delivery forward, and returns 1 if there was one. A warning says what
+// else the delivery waits for.
+func (h eventHandler) attemptNow(w *relay.Webhook, f foundEvent, d state.Delivery) (n int, _ []relay.Warning, err error) {
+	if d.State == relay.Retrying && d.NextAt > h.opt.Now().UnixMilli() {
+		if err := h.opt.Partitions.EndWait(context.Background(), w.Ordinal, f.partition, f.event.Sequence, false); err != nil {
+			return 0, nil, err
+		}
+		n, d.NextAt = 1, 0
+	}
+	reasons := waitingReasons{request: h.request, event: f.event, reader: f.reader}
+	waits, err := reasons.of(d, &deliveryJSON{}, nil, true)
+	if err != nil || waits == nil || n == 1 && waits.Reason == waitsQueued {
+		return n, nil, err
+	}
+	return n, []relay.Warning{{Code: "delivery_waits", Message: waits.Message}}, nil
 }
 
 // find returns the event that the field event_id selects.

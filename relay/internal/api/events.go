@@ -44,6 +44,8 @@ func newEventHeadJSON(e *relay.Event, matched int) eventHeadJSON {
 type eventJSON struct {
 	eventHeadJSON
 	Deliveries []deliveryJSON `json:"deliveries"`
+	// DataDeleted is why the data is null: erased or disk_space. It is not set in lists.
+	DataDeleted string `json:"data_deleted,omitempty"`
 	// FilterErrors has the webhooks whose filter failed. It is not set in lists.
 	FilterErrors []filterErrorJSON `json:"filter_errors,omitempty"`
 }
@@ -72,6 +74,11 @@ func (h eventHandler) get() error {
 	s, err := h.newJSON(f.event, deliveries, len(deliveries))
 	if err != nil {
 		return err
+	}
+	if f.event.ErasedAt != 0 {
+		s.DataDeleted = "erased"
+	} else if f.event.Data == nil {
+		s.DataDeleted = relay.DeletedForSpace
 	}
 	if err := s.addLastAttempts(h.request, f, deliveries); err != nil {
 		return err

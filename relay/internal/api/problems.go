@@ -26,6 +26,9 @@ type problemJSON struct {
 	Pending          int64  `json:"pending"`
 	OldestPendingAt  any    `json:"oldest_pending_at"`
 	FailedDeliveries int    `json:"failed_deliveries"`
+	// EventID and OrderingKey name the event that blocks its key.
+	EventID     string `json:"event_id,omitempty"`
+	OrderingKey string `json:"ordering_key,omitempty"`
 }
 
 // Kinds of problems, the worst first.
@@ -34,16 +37,18 @@ const (
 	problemDisabled
 	problemPlugin
 	problemFailing
+	problemKeyBlocked
 	problemFailures
 )
 
-var problemNames = [...]string{"on_hold", "disabled", "plugin_stopped", "failing", "failed_deliveries"}
+var problemNames = [...]string{"on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "failed_deliveries"}
 
 // problem is a webhook that needs attention, as far as that is known without reading the state.
 type problem struct {
 	webhook *relay.Webhook
 	kind    int
 	health  relay.DeliveryHealth
+	blocked relay.BlockedKey
 	failed  int // failed deliveries that were not replayed
 }
 
@@ -62,7 +67,7 @@ func (p *problem) place() []uint64 {
 // failed deliveries.
 func findProblems(opt *Options, tenant uint32) []problem {
 	counts, unhealthy := opt.Partitions.DeliveryCounts(tenant), opt.Receivers.Unhealthy()
-	found := map[uint32]problem{}
+	found, blocked := map[uint32]problem{}, opt.Receivers.BlockedKeys()
 	add := func(ordinal uint32) {
 		w := opt.Registry.Webhook(ordinal)
 		if _, known := found[ordinal]; known || w == nil || w.Store != tenant {
@@ -79,6 +84,8 @@ func findProblems(opt *Options, tenant uint32) []problem {
 			if p.health.Status == "breaker_open" {
 				p.kind = problemOnHold
 			}
+		case status == "active" && blocked[ordinal].EventID != "":
+			p.kind, p.blocked, p.health.Since = problemKeyBlocked, blocked[ordinal], blocked[ordinal].Since
 		case p.failed == 0:
 			return
 		}
@@ -90,7 +97,7 @@ func findProblems(opt *Options, tenant uint32) []problem {
 	for ordinal := range unhealthy {
 		add(ordinal)
 	}
-	for ordinal := range counts {
+	for ordinal := range counts { // includes those with a blocked key
 		add(ordinal)
 	}
 	all := make([]problem, 0, len(found))
@@ -167,6 +174,9 @@ func (h problemHandler) newJSON(readers []state.Reader, p *problem) (*problemJSO
 	case problemPlugin:
 		held := heldBack(w)
 		s.Message, s.Since = held.Message, held.Since
+	case problemKeyBlocked:
+		s.EventID, s.OrderingKey = p.blocked.EventID, p.blocked.OrderingKey
+		s.Message = fmt.Sprintf("Event %s keeps failing, and holds up the ordering key %s.", s.EventID, s.OrderingKey)
 	case problemFailures:
 		return s, s.describeFailures(readers, p)
 	default:

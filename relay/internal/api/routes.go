@@ -143,6 +143,8 @@ func routes(opt *Options) []route {
 			role: manage, customer: true, body: webhookBody, types: asJSON, audit: "webhook.replay"},
 		{method: "POST", path: "/api/webhooks/{id}/resend", handler: onWebhook(eventHandler.resend),
 			role: manage, body: smallBody, types: asJSON, audit: "webhook.resend"},
+		{method: "POST", path: "/api/webhooks/{id}/give-up", handler: onWebhook(eventHandler.giveUp),
+			role: manage, body: smallBody, types: asJSON, audit: "webhook.give_up"},
 		{method: "GET", path: "/api/webhooks/{id}/jobs", handler: onWebhook(jobHandler.list),
 			role: read, customer: true, query: paged},
 		{method: "GET", path: "/api/outages", handler: on(problemHandler.listOutages),

@@ -52,6 +52,8 @@ type EventStore interface {
 	Replay(ctx context.Context, w *relay.Webhook, failures []string, asAccepted bool) (int, error)
 	// Resend sends an event to a webhook again. reader is the index of its partition, and sequence its number there.
 	Resend(ctx context.Context, w *relay.Webhook, reader int, sequence uint64, asAccepted bool) (int, error)
+	// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one.
+	EndWait(ctx context.Context, webhook uint32, reader int, sequence uint64, giveUp bool) error
 	// DeliveryCounts counts the unfinished and the failed deliveries of a tenant's webhooks, without reading the state.
 	DeliveryCounts(tenant uint32) map[uint32]relay.DeliveryCounts
 	// Erase deletes an event's data and the details of its attempts, also from the disk.
@@ -86,6 +88,8 @@ type Receivers interface {
 	OfWebhook(webhook uint32) relay.DeliveryHealth
 	// Unhealthy returns the health of all webhooks whose receivers fail, of any tenant.
 	Unhealthy() map[uint32]relay.DeliveryHealth
+	// BlockedKeys returns a blocked ordering key of each webhook that has one, of any tenant.
+	BlockedKeys() map[uint32]relay.BlockedKey
 }
 
 // Deliveries repeats plugin runs. deliver.Engine implements it.

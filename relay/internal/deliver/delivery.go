@@ -23,6 +23,7 @@ type delivery struct {
 	parked     bool           // it has a row, which its outcome must remove
 	held       *relay.Outcome // with stageHolding: the outcome
 	handedOver bool           // its dispatcher has stopped, and the next leader gets the outcome
+	givenUp    bool           // it is recorded as a failure without an attempt
 	superseded bool           // another outcome made it final while the attempt runs, for example because it expired
 
 	payload    []byte             // the event's body, kept while the attempt runs

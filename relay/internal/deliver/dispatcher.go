@@ -41,10 +41,12 @@ type Dispatcher struct {
 	spills          []*delivery // new deliveries that need a backlog row, which run writes
 	erasures        erasures
 	refusals        refusals
-	queued          int           // deliveries that wait in memory
-	inFlight        int           // deliveries that workers have taken and not returned
-	stopped         bool          // set by Stop; no attempt starts any more
-	empty           chan struct{} // closed when stopped and nothing is in flight
+	// streaks has the stored failure streaks, from the start of the term, of webhooks that have no lane yet.
+	streaks  map[uint32]state.FailureStreak
+	queued   int           // deliveries that wait in memory
+	inFlight int           // deliveries that workers have taken and not returned
+	stopped  bool          // set by Stop; no attempt starts any more
+	empty    chan struct{} // closed when stopped and nothing is in flight
 }
 
 // bounds limit what the engine keeps in memory: the window, the parked deliveries of one lane (laneParked), and the
@@ -109,6 +111,9 @@ func (d *Dispatcher) Applied(r *state.Result) {
 	}
 	if r.Erased != nil {
 		d.erase(r.Erased.Event)
+	}
+	if r.GiveUp != nil {
+		d.giveUp(r.GiveUp.Sequence, r.GiveUp.Webhook)
 	}
 	if r.Closed && w.closedAt == 0 {
 		w.closedAt = w.newest
@@ -239,6 +244,7 @@ func (d *Dispatcher) lane(webhook uint32) *lane {
 			endpoint: d.engine.endpointOf(webhook),
 		}
 		l.endpoint.lanes = append(l.endpoint.lanes, l)
+		l.restoreBreaker()
 		l.refresh()
 		d.lanes[webhook] = l
 		d.lanesByAge.Push(l)

@@ -14,6 +14,7 @@ func (d *Dispatcher) run() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	backlogsFound := false
+	d.restoreBreakers()
 	for {
 		select {
 		case <-d.kick:

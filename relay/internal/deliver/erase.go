@@ -7,7 +7,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
-// erasures has the deliveries of erased events that must be recorded as cancelled. Engine.mu guards it.
+// erasures has the deliveries of erased events that must be recorded as cancelled, and those that were given up.
+// Engine.mu guards it.
 type erasures struct {
 	cancels []*delivery
 	recent  map[uint64]bool // events erased since the current round of reads began
@@ -37,6 +38,19 @@ func (d *Dispatcher) erase(e *relay.Event) {
 		d.erasures.cancel(dl.lane, dl)
 		return true
 	})
+	d.wake()
+}
+
+// giveUp removes a delivery that waits in memory, so that it is recorded as a failure. An attempt in flight continues.
+func (d *Dispatcher) giveUp(sequence uint64, webhook uint32) {
+	l := d.lanes[webhook]
+	if l == nil {
+		return
+	}
+	for _, dl := range l.removeEvent(sequence) {
+		dl.givenUp = true
+		d.erasures.cancel(l, dl)
+	}
 	d.wake()
 }
 
@@ -75,20 +89,24 @@ func (e *erasures) cancel(l *lane, dl *delivery) {
 	e.cancels = append(e.cancels, dl)
 }
 
-// cancelErased records the deliveries of erased events as cancelled.
+// cancelErased records the deliveries of erased events as cancelled, and those that were given up as failures.
 func (d *Dispatcher) cancelErased() {
 	d.engine.mu.Lock()
 	deliveries := d.erasures.cancels
 	d.erasures.cancels = nil
 	d.engine.mu.Unlock()
 	for _, dl := range deliveries {
-		d.partition.RecordOutcome(&relay.Outcome{
+		o := &relay.Outcome{
 			Sequence:   dl.sequence,
 			Webhook:    dl.lane.webhook,
 			EventType:  dl.eventType,
 			AcceptedAt: dl.acceptedAt,
 			State:      relay.Cancelled,
 			HadRow:     dl.parked,
-		})
+		}
+		if dl.givenUp {
+			o.State, o.Error = relay.Dead, relay.GivenUp
+		}
+		d.partition.RecordOutcome(o)
 	}
 }

@@ -39,6 +39,28 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 	}
 }
 
+// restoreBreakers opens the circuit breakers that were open before this leader term. Their state is in memory, which a
+// restart loses, so it is derived from the stored failure streaks. If a streak is out of date, the first probe succeeds.
+func (d *Dispatcher) restoreBreakers() {
+	streaks, err := d.partition.Streaks()
+	if err != nil {
+		d.engine.opt.Logger.Error("failed to read which webhooks have been failing", "error", err)
+	}
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+	d.streaks = streaks
+	for _, l := range d.lanes {
+		l.restoreBreaker()
+	}
+}
+
+func (l *lane) restoreBreaker() {
+	if s, ok := l.d.streaks[l.webhook]; ok {
+		delete(l.d.streaks, l.webhook)
+		l.endpoint.limits.RestoreStreak(s.Failures, time.UnixMilli(s.Since))
+	}
+}
+
 // disableCheckEvery is how often a failing webhook is checked for being disabled.
 const disableCheckEvery = time.Minute
 

@@ -20,6 +20,9 @@ type orderQueue struct {
 	spilling  []uint64
 	written   uint64 // rows written since the queue exists; shows whether one was written during a read
 	wantsRows bool   // it is in orderQueues.wantRows
+	// failed is the sequence of the last head that waited for a retry, and failedAt since when: see noteFailed.
+	failed   uint64
+	failedAt time.Time
 }
 
 // orderQueues has the queues of an ordered lane by ordering group. Engine.mu guards it. Dispatcher.Applied adds
@@ -235,6 +238,11 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 	q := o.byGroup[group]
 	switch {
 	case out.State == relay.Retrying && q.head == out.Sequence:
+		if out.Attempt == 1 {
+			q.noteFailed(out.StartedAt)
+		} else {
+			q.noteFailed(out.AcceptedAt)
+		}
 		o.spillBehindHead(q)
 		return // it stays the active delivery
 	case out.State == relay.Backlog && o.lane.parked[out.Sequence] != nil:

@@ -82,9 +82,10 @@ const groupRowsAtOnce = 8
 
 // groupRows are the first rows of an ordering group.
 type groupRows struct {
-	deliveries []*delivery // they may start now
-	later      uint64      // sequence of the one behind them that waits for a retry; 0: none
-	whole      bool        // there are no more rows
+	deliveries    []*delivery // they may start now
+	later         uint64      // sequence of the one behind them that waits for a retry; 0: none
+	laterAccepted int64       // when its event was accepted, unix ms
+	whole         bool        // there are no more rows
 }
 
 // readNextOfGroup reads the next rows of an ordering group into memory.
@@ -143,6 +144,7 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 	}
 	if q.head == 0 && rows.whole && rows.later != 0 && rows.later < first && !settled[rows.later] {
 		o.setHead(q, rows.later)
+		q.noteFailed(rows.laterAccepted)
 	}
 	if rows.whole && rows.later == 0 && len(q.spilling) == 0 {
 		q.hasRows = false
@@ -178,7 +180,7 @@ func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
 	}
 	for _, row := range rows {
 		if row.State != relay.Backlog && row.Due > now {
-			found.later, found.whole = row.Sequence, true
+			found.later, found.laterAccepted, found.whole = row.Sequence, row.Accepted, true
 			return found, nil
 		}
 		e, err := state.LoadEvent(r, row.Sequence)

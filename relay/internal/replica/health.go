@@ -5,7 +5,6 @@ import (
 	"maps"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 )
 
@@ -13,6 +12,8 @@ import (
 // of its receiver.
 type Health struct {
 	quotas      Quotas // of this node
+	blockedHere func() map[uint32]relay.BlockedKey
+	blocked     *peer.Cache[map[uint32]relay.BlockedKey]
 	receivers   *peer.Cache[map[uint32]relay.DeliveryHealth]
 	pluginStats *peer.Cache[[]relay.PluginStats]
 }
@@ -20,13 +21,18 @@ type Health struct {
 func newHealth(t *peer.Transport) *Health {
 	return &Health{
 		receivers:   peer.NewCache[map[uint32]relay.DeliveryHealth](t, peer.MethodDeliveryHealth),
+		blocked:     peer.NewCache[map[uint32]relay.BlockedKey](t, peer.MethodBlockedKeys),
 		pluginStats: peer.NewCache[[]relay.PluginStats](t, peer.MethodPluginStats),
 	}
 }
 
 // serve starts to answer the same questions of other nodes.
-func (h *Health) serve(t *peer.Transport, own Quotas, plugins metadata.Plugins) {
-	h.quotas = own
+func (h *Health) serve(t *peer.Transport, c Consumers) {
+	own, plugins := c.Quotas, c.Plugins
+	if h.quotas, h.blockedHere = own, c.BlockedKeys; h.blockedHere == nil {
+		h.blockedHere = func() map[uint32]relay.BlockedKey { return map[uint32]relay.BlockedKey{} }
+	}
+	t.Handle(peer.MethodBlockedKeys, func(context.Context, string, []byte) ([]byte, error) { return peer.JSON(h.blockedHere(), nil) })
 	t.Handle(peer.MethodDeliveryHealth, func(context.Context, string, []byte) ([]byte, error) { return peer.JSON(own.Unhealthy(), nil) })
 	t.Handle(peer.MethodPluginStats, func(context.Context, string, []byte) ([]byte, error) {
 		if plugins == nil {
@@ -64,6 +70,19 @@ func (h *Health) Unhealthy() map[uint32]relay.DeliveryHealth {
 		for webhook, t := range *node {
 			if worst, known := all[webhook]; !known || own[webhook].NextAt == 0 && worst.NextAt < t.NextAt {
 				all[webhook] = t
+			}
+		}
+	}
+	return all
+}
+
+// BlockedKeys returns for each webhook the ordering key that has been blocked longest, if there is one.
+func (h *Health) BlockedKeys() map[uint32]relay.BlockedKey {
+	all := h.blockedHere()
+	for _, node := range h.blocked.Get() {
+		for webhook, key := range *node {
+			if oldest, known := all[webhook]; !known || key.Since < oldest.Since {
+				all[webhook] = key
 			}
 		}
 	}

@@ -67,7 +67,9 @@ type Consumers struct {
 	Deliveries Deliveries
 	Quotas     Quotas
 	Plugins    metadata.Plugins // nil: plugin versions need no loading
-	OnApplied  func()           // called whenever a partition's state has grown; must not block
+	// BlockedKeys returns a blocked ordering key of each webhook that has one on this node; nil: none has.
+	BlockedKeys func() map[uint32]relay.BlockedKey
+	OnApplied   func() // called whenever a partition's state has grown; must not block
 }
 
 // Deliveries delivers the events of the partitions that this node leads. deliver.Engine implements it.
@@ -100,12 +102,12 @@ type Service struct {
 	Quotas      *QuotaPeers
 	KeyRotation *keyrotation.Rotator
 	Outages     *outages.Reporter
+	Retention   *retention.Keeper
 
 	opt       Options
 	disk      *partition.Disk
 	consumers Consumers
 	nodes     *reconcile.Node
-	retention *retention.Keeper
 	backingUp atomic.Bool
 	ctx       context.Context // ends with Close
 	cancel    context.CancelFunc
@@ -170,7 +172,7 @@ func New(opt Options) *Service {
 		Keyring:  opt.Keyring,
 		Save:     opt.SaveKeys,
 	})
-	s.retention = retention.New(s.ctx, retention.Options{
+	s.Retention = retention.New(s.ctx, retention.Options{
 		Options:        common,
 		Metadata:       s.Metadata,
 		Changes:        s.Changes,
@@ -191,13 +193,13 @@ func (s *Service) Start(c Consumers) error {
 	}
 	s.Partitions.Serve()
 	s.Publisher.Serve()
-	s.Health.serve(s.Metadata.Peers, c.Quotas, c.Plugins)
+	s.Health.serve(s.Metadata.Peers, c)
 	s.Quotas.serve(c.Quotas)
 	s.KeyRotation.Serve()
 	s.nodes.Start()
 	s.wg.Go(s.Partitions.FollowPauses)
 	s.wg.Go(func() { s.disk.Watch(s.ctx) })
-	s.wg.Go(s.retention.Run)
+	s.wg.Go(s.Retention.Run)
 	s.wg.Go(func() { s.Outages.Run(s.ctx) })
 	return nil
 }

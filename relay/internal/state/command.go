@@ -29,6 +29,7 @@ const (
 	kindClosePartition
 	kindDeleteReplayed
 	kindCorrectTime
+	kindEndWait
 )
 
 // Kinds of commands of the metadata group.
@@ -63,6 +64,7 @@ const (
 	kindPutSettings
 	kindDeleteTenant
 	kindPutOutageReport
+	kindNoteDeletedFailures
 )
 
 // commandHeader returns the header of a command, with room for capacity more bytes.

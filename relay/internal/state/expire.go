@@ -64,33 +64,11 @@ func (a *applier) expireDeliveryRows(stamp int64, from, to uint64, failedBefore 
 	ends := finalOutcomes{}
 	for _, r := range a.deliveryRowsIn(from, to) {
 		if r.State != relay.Dead {
-			a.deleteDeliveryRow(r.sequence, r.webhook)
-			a.fsm.status.LastAttempt++
-			e, err := LoadHeader(a, r.sequence)
-			a.setErr(err)
-			if e == nil {
-				continue
-			}
-			o := &relay.Outcome{
-				Sequence:   r.sequence,
-				Webhook:    r.webhook,
-				EventType:  e.Type,
-				AcceptedAt: r.Accepted,
-				State:      relay.Dead,
-				Attempt:    r.Attempts,
-				Error:      expiredError,
-				StartedAt:  stamp,
-			}
-			if e.ErasedAt != 0 { // the dispatcher has not cancelled it yet
-				o.State = relay.Cancelled
-				a.countState(r.webhook, r.Accepted, o.State, e.Type, 1)
-				freed = append(freed, r.sequence)
-			} else {
-				a.deadLetter(stamp, o, r.DeliveryRow)
+			if a.failPending(stamp, &r, expiredError, &ends) {
 				held[r.sequence] = true
+			} else {
+				freed = append(freed, r.sequence)
 			}
-			ends.add(a.fsm.status.LastAttempt, o, o.Attempt) // still has the state if the failure is deleted before the event
-			a.result.Outcomes = append(a.result.Outcomes, o)
 			continue
 		}
 		if f, ok := a.failureAt(r.webhook, r.Failure); ok && f.FailedAt >= failedBefore {
@@ -102,6 +80,37 @@ func (a *applier) expireDeliveryRows(stamp int64, from, to uint64, failedBefore 
 	}
 	a.writeFinalOutcomes(ends)
 	return held, freed
+}
+
+// failPending ends a pending delivery that has a row with an error, and reports whether it became a failure. It is
+// cancelled instead if its event was erased.
+func (a *applier) failPending(stamp int64, r *storedDelivery, reason string, ends *finalOutcomes) bool {
+	a.deleteDeliveryRow(r.sequence, r.webhook)
+	a.fsm.status.LastAttempt++
+	e, err := LoadHeader(a, r.sequence)
+	if a.setErr(err); e == nil {
+		return false
+	}
+	o := &relay.Outcome{
+		Sequence:   r.sequence,
+		Webhook:    r.webhook,
+		EventType:  e.Type,
+		AcceptedAt: r.Accepted,
+		State:      relay.Dead,
+		HadRow:     true,
+		Attempt:    r.Attempts,
+		Error:      reason,
+		StartedAt:  stamp,
+	}
+	if e.ErasedAt != 0 { // the dispatcher has not cancelled it yet
+		o.State = relay.Cancelled
+		a.countState(r.webhook, r.Accepted, o.State, e.Type, 1)
+	} else {
+		a.deadLetter(stamp, o, r.DeliveryRow)
+	}
+	ends.add(a.fsm.status.LastAttempt, o, o.Attempt) // still has the state if the failure is deleted before the event
+	a.result.Outcomes = append(a.result.Outcomes, o)
+	return o.State == relay.Dead
 }
 
 // storedDelivery is a delivery that has a row.
@@ -134,11 +143,11 @@ func (a *applier) dropFailure(sequence uint64, webhook uint32, index uint64) {
 	a.delete(keyByWebhook(tableDead, webhook, index))
 	if was, _, err := LoadDeliveryRow(a, sequence, webhook); was.State == relay.Dead { // it was not replayed
 		a.countFailed(webhook, -1)
+		a.result.Dropped++
 	} else {
 		a.setErr(err)
 	}
 	a.delete(keyDelivery(sequence, webhook))
-	a.result.Dropped++
 }
 
 // deleteUnheld deletes the events in [from, to], except the held ones.

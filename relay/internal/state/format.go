@@ -46,7 +46,7 @@ const (
 	// Format7 introduced customers and settings of tenants, automatic replays, summaries of failures, attempts that
 	// share a row, and more settings of webhooks, such as auth and signature.
 	Format7 = 7
-	// Format8 introduced the number of replicas, and repairs of partitions.
+	// Format8 introduced the number of replicas, repairs of partitions, the record of deleted failures, and EndWait.
 	Format8 = 8
 )
 
@@ -62,6 +62,8 @@ var introducedIn = map[byte]int{
 	kindPutSettings:          Format7,
 	kindDeleteTenant:         Format7,
 	kindPutOutageReport:      Format7,
+	kindEndWait:              Format8,
+	kindNoteDeletedFailures:  Format8,
 }
 
 // ClusterFormat returns the newest format that every member can apply. A member counts as having the first format if it

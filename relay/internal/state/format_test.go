@@ -86,6 +86,7 @@ func formats(t testing.TB) map[string][]byte {
 		"command step job":       (&AdvanceJob{Stamp: 7, Job: 300, Webhook: 3, End: true, Counted: true, Count: 400, Resend: true, Revision: 2, From: 4, To: 300, Due: 8, Sequences: []uint64{5, 300}}).Encode(),
 		"command erase":          (&Erase{Stamp: 7, Sequence: 5}).Encode(),
 		"command close":          (&ClosePartition{Stamp: 7}).Encode(),
+		"command end wait":       (&EndWait{Stamp: 7, Sequence: 300, Webhook: 3, GiveUp: true}).Encode(),
 		"command correct time":   (&CorrectTime{Stamp: 7, Events: 5, Attempts: 300, Most: 4000, Last: true}).Encode(),
 		"command let go":         (&DeleteReplayed{Stamp: 7, Sequences: []uint64{5, 300}}).Encode(),
 		"row closed":             (&ClosedRow{Stamp: 7, Sequence: 300}).encode(),
@@ -184,6 +185,7 @@ func metaFormats(t testing.TB, meta *memory) map[string][]byte {
 		{"put settings", "settings", keyTenant(1), &PutSettings{Tenant: 1, Settings: relay.Settings{Customers: relay.CustomerLimits{MaxWebhooks: 5, RateLimit: &relay.RateLimit{PerSecond: 9, Burst: 1}}}}},
 		{"delete store", "", nil, &DeleteTenant{Stamp: 7, Tenant: 2}},
 		{"put alert", "alert", keyOutageReport(3), &PutOutageReport{Webhook: 3, From: 5, Until: 6, DownSince: 7}},
+		{"note deleted failures", "deleted failures", keyDeletedFailures("disk_space"), &NoteDeletedFailures{Stamp: 7, Reason: "disk_space", Count: 2}},
 		{"raise format", "used format", rowFormat, &RaiseFormat{Format: Format5}},
 	} {
 		b, err := c.command.Encode()

@@ -75,7 +75,8 @@ const (
 
 	tableNode byte = 'd' // id -> node
 
-	tableOutageReport byte = 'r' // webhook -> OutageReport
+	tableOutageReport    byte = 'r' // webhook -> OutageReport
+	tableDeletedFailures byte = 'f' // reason -> relay.DeletedFailures
 )
 
 // keyByNumber returns the key of a table that is ordered by one number.

@@ -173,6 +173,8 @@ func runMeta(w Batch, index uint64, data []byte) (*MetaResult, error) {
 		return applyJSON(w, body, func(c *DeleteTenant) (*MetaResult, error) { return deleteTenant(w, c) })
 	case kindPutOutageReport:
 		return applyJSON(w, body, func(c *PutOutageReport) (*MetaResult, error) { return putOutageReport(w, c) })
+	case kindNoteDeletedFailures:
+		return applyJSON(w, body, func(c *NoteDeletedFailures) (*MetaResult, error) { return noteDeletedFailures(w, c) })
 	case kindUploadModuleChunk:
 		c, err := decodeUploadModuleChunk(body)
 		if err != nil {

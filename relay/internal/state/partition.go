@@ -33,7 +33,8 @@ type Result struct {
 	Outcomes []*relay.Outcome // the outcomes that took effect
 	Erased   *Erased          // by Erase, if the event exists
 	Replayed int              // deliveries that were queued again
-	Dropped  int              // failures that were deleted
+	Dropped  int              // failures that were deleted, without those that were replayed
+	GiveUp   *EndWait         // for the dispatcher, if the delivery has no row
 	Failed   map[uint32]int   // changes of the number of failed deliveries, by webhook
 	Closed   bool             // by ClosePartition
 	Cursor   uint64
@@ -80,7 +81,7 @@ func (p *PartitionFSM) Apply(w Batch, term uint64, data []byte) (*Result, error)
 		if err != nil {
 			return nil, err
 		}
-		if p.streaks, err = loadStreaks(w); err != nil {
+		if p.streaks, err = LoadStreaks(w); err != nil {
 			return nil, err
 		}
 		closed, err := LoadClosed(w)
@@ -151,6 +152,8 @@ func (a *applier) run(term uint64, data []byte) error {
 		return apply(a, body, readDeleteReplayed, a.deleteReplayed)
 	case kindCorrectTime:
 		return apply(a, body, readCorrectTime, a.correctTime)
+	case kindEndWait:
+		return apply(a, body, readEndWait, a.endWait)
 	}
 	return fmt.Errorf("command kind %d is unknown to this program: upgrade it", kind)
 }

@@ -55,7 +55,13 @@ func Checked(t testing.TB, node string) string {
 		r.SetURL(to)
 	}
 	quiet := log.New(io.Discard, "", 0)
-	return NewServer(t, &httputil.ReverseProxy{Transport: Contract, FlushInterval: -1, ErrorLog: quiet, Rewrite: rewrite}).URL
+	redate := func(r *http.Response) error {
+		r.Header.Del("Date") // fasthttp's is in real time; the proxy adds one in the time of the test
+		return nil
+	}
+	return NewServer(t, &httputil.ReverseProxy{
+		Transport: Contract, FlushInterval: -1, ErrorLog: quiet, Rewrite: rewrite, ModifyResponse: redate,
+	}).URL
 }
 
 // Delivery is a request that a receiver got.

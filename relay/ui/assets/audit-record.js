@@ -45,6 +45,7 @@ export const sentences = {
   'webhook.create': 'Created webhook',
   'webhook.delete': 'Deleted webhook',
   'webhook.replay': 'Replayed failed deliveries of',
+  'webhook.give_up': 'Gave up a delivery to',
   'webhook.resend': 'Resent events to',
   'webhook.rotate_secret': 'Rotated the secret of',
   'webhook.test': 'Sent a test to',

@@ -7,6 +7,7 @@ const texts = {
   connection_reset: 'Connection closed by the endpoint',
   destination_refused: 'Blocked',
   dns: 'DNS',
+  given_up: 'Given up',
   internal: 'Internal error',
   mail: 'E-mail',
   plugin: 'Plugin error',
@@ -16,7 +17,7 @@ const texts = {
   tls: 'TLS',
   token: 'Access token',
 };
-const complete = ['connection_refused', 'connection_reset', 'timeout']; // these need no detail
+const complete = ['connection_refused', 'connection_reset', 'given_up', 'timeout']; // these need no detail
 
 /**
  * errorTitle returns an error in words: "HTTP 500" or "Timed out after 10 s".

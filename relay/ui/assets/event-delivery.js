@@ -71,8 +71,8 @@ const maxChecks = 40; // for the outcome of a resend
 const checkEvery = 500; // milliseconds
 
 /**
- * Resend sends the event again and then shows the outcome. A delivery that waits has no button, because
- * it is sent anyway.
+ * Resend sends the event again and then shows the outcome. A delivery that waits can be given up, and
+ * attempted now if it only waits for its retry.
  */
 function Resend({d, e, onChange}) {
   const [isSent, setSent] = useState(false);
@@ -99,9 +99,10 @@ function Resend({d, e, onChange}) {
       await new Promise(done => setTimeout(done, checkEvery));
     }
   };
+  const body = {event_id: e.id, ...(e.ordering_key && {ordering_key: e.ordering_key})};
+  const giveUp = () => apiRequest('POST', `/api/webhooks/${d.webhook_id}/give-up`, body).then(onChange);
   const resend = async () => {
     const before = (await lastAttempt())?.id;
-    const body = {event_id: e.id, ...(e.ordering_key && {ordering_key: e.ordering_key})};
     await apiRequest('POST', `/api/webhooks/${d.webhook_id}/resend`, body);
     setOutcome(null);
     setSent(true);
@@ -113,9 +114,14 @@ function Resend({d, e, onChange}) {
   };
   return html`<div class="resend">
     ${
-      (!isWaiting(d) || isSent) &&
+      (!isWaiting(d) || isSent || d.waiting?.reason === 'retry') &&
       html`<${ActionButton} class="mini" action=${resend} success="Queued">
-      ${d.status === 'succeeded' ? 'Send again anyway' : 'Resend'}</>`
+      ${d.status === 'succeeded' ? 'Send again anyway' : isWaiting(d) ? 'Attempt now' : 'Resend'}</>`
+    }
+    ${
+      isWaiting(d) &&
+      !isSent &&
+      html`<${ActionButton} class="mini" action=${giveUp} success="Moved to the failed deliveries">Give up</>`
     }
     <span role="status" class=${'small ' + (outcome?.status === 'succeeded' ? 'good' : 'bad')}>${
       outcome?.attempt >= d.attempts &&

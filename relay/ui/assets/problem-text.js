@@ -4,8 +4,8 @@ import {count, duration, plural} from './format.js';
 
 /**
  * @typedef {{webhook_id: string, webhook_name: string, url: string, problem: string, message: string, since: string,
- *   next_attempt_at: string | null, pending: number, oldest_pending_at: string | null, failed_deliveries: number
- * }} Problem
+ *   next_attempt_at: string | null, pending: number, oldest_pending_at: string | null, failed_deliveries: number,
+ *   event_id?: string, ordering_key?: string}} Problem
  */
 
 /** @type {[problem: string, one: string, many: string][]} */
@@ -14,6 +14,7 @@ const kinds = [
   ['plugin_stopped', 'waits for a stopped plugin', 'wait for stopped plugins'],
   ['disabled', 'was disabled', 'were disabled'],
   ['failing', 'is failing', 'are failing'],
+  ['key_blocked', 'has a blocked ordering key', 'have blocked ordering keys'],
   ['failed_deliveries', 'has failed deliveries', 'have failed deliveries'],
 ];
 

@@ -8,6 +8,7 @@ import {
   query,
   count,
   duration,
+  eventAddress,
   hasRole,
   Age,
   Link,
@@ -62,7 +63,9 @@ function Line({p, onChange}) {
         ? html`<${OutageActions} outage=${outage} onReplay=${onChange}/>`
         : hasFailures
           ? !outages.loading && html`<${Link} class="button mini" href=${base + '/failures'}>View</>`
-          : hasRole('manage') && html`<${Actions} p=${p}/>`
+          : p.event_id
+            ? html`<${Link} class="button mini" href=${eventAddress(p.event_id, p.ordering_key)}>View event</>`
+            : hasRole('manage') && html`<${Actions} p=${p}/>`
     }</span></li>`;
 }
 

@@ -1,6 +1,6 @@
 // @ts-check
 // The panel on a webhook's page that says what is wrong, since when, what happens next, and what a person can do.
-import {html, apiRequest, hasRole, plural, Age, ApiText, Text, TimeUntil} from './kit.js';
+import {html, apiRequest, eventAddress, hasRole, plural, Age, ApiText, Link, Text, TimeUntil} from './kit.js';
 import {ActionButton, webhookState} from './parts.js';
 import {OutageActions, OutageText} from './outages.js';
 
@@ -62,6 +62,14 @@ const canTest = () => hasRole('customer');
 
 /** @type {Record<string, (w: any, problem?: Problem) => any>} */
 const texts = {
+  active: (w, problem) =>
+    problem?.event_id &&
+    html`${cause('An ordering key has been blocked', w, problem, 'key_blocked')}
+    ${
+      hasRole('manage') &&
+      html`<p><${Link} href=${eventAddress(problem.event_id, problem.ordering_key)}>View the event</>
+        ${' '}to attempt it now or give it up.</p>`
+    }`,
   breaker_open: (w, problem) => html`${cause('On hold', w, problem, 'on_hold')}
     <p>${waiting(problem)}${nextTry(w)}Deliveries continue as soon as a try succeeds. Waiting uses up no retries.</p>
     ${

@@ -155,11 +155,18 @@ export interface Cluster {
   meta_leader: string | null;
   nodes: Node[];
   partitions: Partition[];
+  /** How many replicas each partition has if there are enough nodes. */
+  replicas: 3 | 5;
   /**
    * When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a
    * restored cluster this is the time of the backup.
    */
   deliveries_paused_since: string | null;
+  /**
+   * Failed deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last
+   * day.
+   */
+  deleted_failures: DeletedFailures[];
 }
 
 export interface CreateKeyRequest {
@@ -184,6 +191,15 @@ export interface CreatePortalLinkRequest {
 
 export interface CreateStoreRequest {
   name: string;
+}
+
+export interface DeletedFailures {
+  reason: 'disk_space' | 'retention' | 'webhook_deleted';
+  count: number;
+  /** The first deletion after a day without any. */
+  since: string;
+  /** The last deletion. */
+  until: string;
 }
 
 /** One event on its way to one webhook. */
@@ -259,6 +275,11 @@ export interface Event {
   data: Record<string, any> | null;
   /** Only if the data was erased. */
   erased_at?: string;
+  /**
+   * Why `data` is null; not in lists. `disk_space`: the data was larger than `--retention-bytes`. Failed deliveries of
+   * the event were deleted with it.
+   */
+  data_deleted?: 'erased' | 'disk_space';
   /**
    * The number of webhooks that the event matched. Lists return the first 100 deliveries of an event; a request for the
    * event returns all.
@@ -349,6 +370,13 @@ export interface GetStatsQuery {
   since?: string | Date | number;
   /** End of the time range, in the same forms. By default the current time. */
   until?: string | Date | number;
+}
+
+export interface GiveUpDeliveryRequest {
+  /** The id of the event. */
+  event_id: string;
+  /** Only needed if several events have the same id with different ordering keys. */
+  ordering_key?: string;
 }
 
 /**
@@ -536,6 +564,19 @@ export interface ListWebhooksQuery {
   customer?: string;
 }
 
+export interface LostPartition {
+  partition: number;
+  /** The nodes that are down or have lost their disks. */
+  missing: string[];
+  /**
+   * The node with the most advanced replica; null if no node has one, so that a repair loses all events of the
+   * partition.
+   */
+  survivor: string | null;
+  /** The last log entry that the survivor has. */
+  last_index: number;
+}
+
 export interface Message {
   headers: Record<string, string>;
   body: string | null;
@@ -708,6 +749,11 @@ export interface Node {
    * `--cluster-ca`.
    */
   distrusts: string[];
+  /**
+   * The node was started without `--join`. If it loses its disk while the other nodes are down, it can't find its
+   * cluster again.
+   */
+  without_join: boolean;
 }
 
 export interface OAuth2 {
@@ -760,7 +806,7 @@ export interface Partition {
   backlog_since: string | null;
   /** The number of log entries that the slowest replica has not applied yet. */
   lag: number;
-  /** True while a replica is being moved to another node. */
+  /** True while replicas are being moved, added or removed. */
   moving: boolean;
   /** Progress of copying the replica's data. */
   arrived_percent: number | null;
@@ -769,6 +815,11 @@ export interface Partition {
    * open yet.
    */
   state: 'open' | 'closed' | 'coming';
+  /**
+   * Null unless too few replicas are available to elect a leader. Start the missing nodes, or use `POST
+   * /api/cluster/repair` if their disks are lost.
+   */
+  majority_lost: LostPartition | null;
 }
 
 /** The body that a receiver gets, with the fields in this order. */
@@ -960,9 +1011,10 @@ export interface Problem {
   /**
    * `on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the
    * webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have
-   * failed. `failed_deliveries`: deliveries have used up their attempts.
+   * failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails.
+   * `failed_deliveries`: deliveries have used up their attempts.
    */
-  problem: 'on_hold' | 'disabled' | 'plugin_stopped' | 'failing' | 'failed_deliveries';
+  problem: 'on_hold' | 'disabled' | 'plugin_stopped' | 'failing' | 'key_blocked' | 'failed_deliveries';
   /** The cause. */
   message: string;
   /**
@@ -978,6 +1030,10 @@ export interface Problem {
   oldest_pending_at: string | null;
   /** Deliveries that have used up their attempts and were not replayed. */
   failed_deliveries: number;
+  /** Only with `key_blocked`: the event that fails. Resend it or give it up. */
+  event_id?: string;
+  /** Only with `key_blocked`: the key that has been blocked longest. */
+  ordering_key?: string;
 }
 
 export interface PushPluginQuery {
@@ -1036,8 +1092,18 @@ export interface Receipt {
 }
 
 export interface RemoveNodeQuery {
-  /** Remove the node even if fewer than three ready nodes remain. */
+  /** Remove the node even if too few ready nodes remain. */
   force?: boolean;
+}
+
+export interface Repair {
+  dry_run: boolean;
+  partitions: LostPartition[];
+}
+
+export interface RepairClusterRequest {
+  /** Only list the partitions, and change nothing. */
+  dry_run?: boolean;
 }
 
 export interface RepartitionClusterRequest {
@@ -1177,6 +1243,10 @@ export interface SecretKeys {
   old_key_ids: string[];
   /** The number of webhooks whose secrets were encrypted again. */
   webhooks: number;
+}
+
+export interface SetReplicasRequest {
+  replicas: 3 | 5;
 }
 
 /**
@@ -1443,9 +1513,9 @@ export interface Warning {
   /** For programs; never changes. */
   code: 'destination_refused' | 'insecure_url' | 'format_refused' | 'ip_unreachable' | 'number_not_exact' |
   'retry_exceeds_retention' | 'rate_unreachable' | 'ordered_waits' | 'notices_with_events' | 'type_in_use' |
-  'type_unknown' | 'api_closed' | 'webhook_held' | 'large_body' | 'plugin_unpinned' | 'plugin_trial_failed' |
-  'plugin_trial_incomplete' | 'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused' | 'certificate_expires'
-  | 'partition_unavailable';
+  'type_unknown' | 'api_closed' | 'webhook_held' | 'delivery_waits' | 'large_body' | 'plugin_unpinned' |
+  'plugin_trial_failed' | 'plugin_trial_incomplete' | 'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused'
+  | 'certificate_expires' | 'partition_unavailable';
   message: string;
   field?: string;
 }
@@ -1944,8 +2014,8 @@ export class Routes extends Caller {
    * Moves the node's data and leaderships to the other nodes, then removes the node from the cluster and stops its
    * process. The response doesn't wait for that: the node is `leaving` until it is removed, and then no longer listed.
    * Safe to repeat.
-   * You can also remove a node that is down. Returns 409 if fewer than three ready nodes would remain, unless `force`
-   * is true, and always if a partition would lose its data.
+   * You can also remove a node that is down. Returns 409 if fewer ready nodes would remain than a partition has
+   * `replicas`, unless `force` is true, and always if one of its partitions has lost its majority.
    */
   removeNode(id: string, query?: RemoveNodeQuery, options?: CallOptions): Promise<void> {
     return this.delete(path`/api/cluster/nodes/${id}`, {query}, options);
@@ -1962,6 +2032,30 @@ export class Routes extends Caller {
    */
   repartitionCluster(body: RepartitionClusterRequest, options?: CallOptions): Promise<Cluster> {
     return this.one('POST', '/api/cluster/partitions', {body}, options);
+  }
+
+  /**
+   * Change the number of replicas.
+   *
+   * Sets how many nodes hold each partition. With five replicas, any two nodes may fail. Replicas are added or removed
+   * one at a time, while the cluster keeps working. The response doesn't wait for that: partitions are `moving` until
+   * they have their replicas. Safe to repeat.
+   * Returns 409 if the cluster has fewer than five nodes for five replicas.
+   */
+  setReplicas(body: SetReplicasRequest, options?: CallOptions): Promise<Cluster> {
+    return this.one('POST', '/api/cluster/replicas', {body}, options);
+  }
+
+  /**
+   * Rebuild partitions that have lost their majority.
+   *
+   * Rebuilds each partition that has lost its majority from its most advanced surviving replica. Events that only the
+   * missing nodes had are lost, even if these nodes return later. So start every node that still has its disk first.
+   * The other partitions keep working. The response doesn't wait until the rebuilt partitions are copied to other
+   * nodes: they are `moving` until then. Safe to repeat.
+   */
+  repairCluster(body?: RepairClusterRequest, options?: CallOptions): Promise<Repair> {
+    return this.one('POST', '/api/cluster/repair', {body}, options);
   }
 
   /**
@@ -2108,14 +2202,26 @@ export class Routes extends Caller {
    * (`event_id`), whatever its state and even if it never matched this webhook, or all events that match the webhook
    * but were never delivered to it (`since` and `missing`), for example because the webhook was created later or the
    * deliveries failed.
-   * Deliveries that are still pending are left alone and not counted. Events that are past their retention or erased
-   * can't be resent: with `event_id` this returns 409. If the webhook is paused or inactive, the events wait until it
-   * is active, and the response has the warning `webhook_held`.
+   * With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for
+   * something else, the warning `delivery_waits` says for what. Other pending deliveries are left alone and not
+   * counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the
+   * webhook is paused or inactive, the events wait until it is active, and the response has the warning `webhook_held`.
    *
    * Use either `event_id`, or `since` and `missing`.
    */
   resendEvents(id: string, body: ResendEventsRequest, options?: CallOptions): Promise<Replayed> {
     return this.one('POST', path`/api/webhooks/${id}/resend`, {body}, options);
+  }
+
+  /**
+   * Give up a delivery.
+   *
+   * Turns a delivery that waits into a failed delivery with the error `given_up`. The next event of its ordering key is
+   * sent, and you can replay the delivery later. No `delivery.dead` is published. Safe to repeat.
+   * Returns 409 if the delivery has ended in another way, or if its first attempt is in progress.
+   */
+  giveUpDelivery(id: string, body: GiveUpDeliveryRequest, options?: CallOptions): Promise<Delivery> {
+    return this.one('POST', path`/api/webhooks/${id}/give-up`, {body}, options);
   }
 
   /**

@@ -255,11 +255,11 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 		}
 		partitions.Flush()
 		if c.MetaLeader == "" {
-			fmt.Fprintf(w, "\n%s\n", noMetadataLeader)
+			fmt.Fprintf(w, "\nno metadata leader: %s\n", recoverAdvice)
 		}
 		for _, p := range c.Partitions {
 			if p.MajorityLost != nil {
-				fmt.Fprintf(w, "partition %d %s\n", p.ID, lostAdvice(c, p.MajorityLost))
+				fmt.Fprintf(w, "partition %d has lost its majority: %s\n", p.ID, lostAdvice(c, p.MajorityLost))
 			}
 		}
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -104,12 +105,22 @@ func (f *findings) clock(now time.Time) {
 	}
 }
 
+var whyDeleted = map[string]string{
+	relay.DeletedForSpace:    "the data exceeded --retention-bytes. Replay failures sooner, or give the nodes more disk space",
+	relay.DeletedByAge:       "they were older than --retention. Replay failures sooner, or keep them longer",
+	relay.DeletedWithWebhook: "their webhooks were deleted",
+}
+
 func (f *findings) cluster(c *client.Cluster) {
 	if c.MetaLeader == "" {
-		f.add("cluster", "failed", noMetadataLeader)
+		f.add("cluster", "failed", "no metadata leader, so nothing is accepted: %s", recoverAdvice)
 	}
 	if c.PausedSince != nil {
 		f.add("deliveries", "warning", "all deliveries have been paused since %s. To resume them, run edgerelay cluster resume", cli.LocalTime(*c.PausedSince))
+	}
+	for _, d := range c.DeletedFailures {
+		f.add("retention", "warning", "%d failed %s deleted from %s to %s without a replay: %s", d.Count,
+			cli.Plural(d.Count, "delivery was", "deliveries were"), cli.LocalTime(d.Since), cli.LocalTime(d.Until), whyDeleted[d.Reason])
 	}
 	versions, down := map[string]bool{}, map[string]bool{}
 	for _, n := range c.Nodes {
@@ -136,7 +147,7 @@ func (f *findings) cluster(c *client.Cluster) {
 		missing := slices.DeleteFunc(slices.Clone(p.Replicas), func(id string) bool { return !down[id] })
 		switch check := fmt.Sprintf("partition %d", p.ID); {
 		case p.MajorityLost != nil:
-			f.add(check, "failed", "%s", lostAdvice(c, p.MajorityLost))
+			f.add(check, "failed", "has lost its majority: %s", lostAdvice(c, p.MajorityLost))
 		case p.Leader == "" && len(missing) == 0:
 			f.add(check, "failed", "has no leader, although its nodes run: check the network between %s", strings.Join(p.Replicas, ", "))
 		case p.Leader == "":

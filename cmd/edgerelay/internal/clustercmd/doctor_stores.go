@@ -142,6 +142,10 @@ func (c *storeCheck) webhooks(ctx context.Context) {
 		default:
 			c.add("webhook "+w.ID, "warning", "%s is %s: %s", w.Name, statusWords.Replace(w.Status), cli.InCommands(strings.TrimPrefix(w.StatusReason, w.Status+": "))+c.causeOf(w))
 		}
+		if p := c.problems[w.ID]; p != nil && p.Problem == "key_blocked" {
+			c.add("webhook "+w.ID, "warning", "event %s keeps failing at %s, and holds up the ordering key %s. Repair the receiver, or run %s",
+				p.EventID, w.Name, p.OrderingKey, relay.GiveUpCommand(w.ID, c.name, p.EventID))
+		}
 		for _, q := range w.Quarantined {
 			c.add("webhook "+w.ID, "warning", "%s waits because its plugin %s is quarantined: %s. Upload a fixed version, and name it in the webhook if that names the old one. Or use the plugin again: %s", w.Name, q.Plugin, q.Reason, relay.ReleaseCommand(w.ID, c.name, q.Plugin))
 		}

@@ -27,7 +27,7 @@ func (clusterRepairCmd) Help() string {
 func (c *clusterRepairCmd) Run(ctx context.Context, s *cli.Session) error {
 	repair, err := s.RepairCluster(ctx, !c.Yes)
 	if now, statusErr := s.GetCluster(ctx); err != nil && statusErr == nil && now.MetaLeader == "" {
-		return errors.New(noMetadataLeader)
+		return errors.New("no metadata leader: " + recoverAdvice)
 	}
 	if err != nil {
 		return err
@@ -68,20 +68,20 @@ func printRepair(w io.Writer, repair *client.Repair) {
 `)
 }
 
-const noMetadataLeader = "no metadata leader, so nothing is accepted: start the missing nodes. " +
-	"If their disks are lost, see edgerelay cluster recover --help"
+// recoverAdvice says what to do about a metadata group without a leader.
+const recoverAdvice = "start the missing nodes. If their disks are lost, see edgerelay cluster recover --help"
 
 // lostAdvice says what to do about a partition that has lost its majority.
 func lostAdvice(c *client.Cluster, lost *client.LostPartition) string {
 	if c.MetaLeader == "" {
-		return "has lost its majority, like the metadata group"
+		return "start the missing nodes, as for the metadata group"
 	}
 	down := slices.DeleteFunc(slices.Clone(lost.Missing), func(id string) bool {
 		return slices.ContainsFunc(c.Nodes, func(n client.Node) bool { return n.ID == id && n.Status != "unreachable" })
 	})
 	if len(down) == 0 {
-		return "has lost its majority, because disks were lost: run edgerelay cluster repair"
+		return "disks were lost. Run edgerelay cluster repair"
 	}
-	return fmt.Sprintf("has lost its majority: start %s. If the disks are lost, run edgerelay cluster repair",
+	return fmt.Sprintf("start %s. If the disks are lost, run edgerelay cluster repair",
 		cli.StripControl(strings.Join(down, ", ")))
 }

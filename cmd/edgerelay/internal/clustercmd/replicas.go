@@ -47,7 +47,7 @@ func waitReplicated(ctx context.Context, s *cli.Session) (*client.Cluster, error
 		left := 0
 		for _, p := range now.Partitions {
 			if p.MajorityLost != nil {
-				return nil, fmt.Errorf("partition %d %s", p.ID, lostAdvice(now, p.MajorityLost))
+				return nil, fmt.Errorf("partition %d has lost its majority: %s", p.ID, lostAdvice(now, p.MajorityLost))
 			}
 			if p.Moving || p.Leader == "" {
 				left++

@@ -70,6 +70,11 @@ type eventGetCmd struct {
 	OrderingKey string `placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`
 }
 
+var whyDataDeleted = map[string]string{
+	"erased":     "the data was erased",
+	"disk_space": "the data was deleted early, with any failed deliveries, to stay within --retention-bytes",
+}
+
 // Run shows the event.
 func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
 	e, err := s.GetEvent(ctx, c.ID, c.OrderingKey)
@@ -79,7 +84,9 @@ func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
 	return s.Print(e.Answer, func(w io.Writer) {
 		cli.PrintPairs(w, "id", e.ID, "event", e.Event, "created", cli.LocalTime(e.CreatedAt), "accepted", cli.LocalTime(e.AcceptedAt), "ordering key", e.OrderingKey, "channels", strings.Join(e.Channels, ", "), "customer", e.Customer, "traceparent", e.TraceParent)
 		var data bytes.Buffer
-		if json.Indent(&data, e.Data, "", "  ") == nil {
+		if e.DataDeleted != "" {
+			fmt.Fprintln(w, whyDataDeleted[e.DataDeleted])
+		} else if json.Indent(&data, e.Data, "", "  ") == nil {
 			fmt.Fprintf(w, "%s\n", data.Bytes())
 		}
 		if len(e.Deliveries) == 0 {

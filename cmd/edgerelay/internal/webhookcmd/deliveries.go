@@ -184,6 +184,27 @@ func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
 	return c.printResult(ctx, s, "resent", r)
 }
 
+type webhookGiveUpCmd struct {
+	ID      string `arg:"" name:"webhook" help:"Name or id of the webhook."`
+	EventID string `arg:"" name:"event-id" help:"Id of the event."`
+	Key     string `name:"ordering-key" placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`
+}
+
+// Run gives up a delivery.
+func (c *webhookGiveUpCmd) Run(ctx context.Context, s *cli.Session) error {
+	id, err := s.WebhookID(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	d, err := s.GiveUp(ctx, id, c.EventID, c.Key)
+	if err != nil {
+		return err
+	}
+	return s.Print(d.Answer, func(w io.Writer) {
+		fmt.Fprintf(w, "gave up %s. It is a failed delivery now, which you can replay\n", cli.StripControl(c.EventID))
+	})
+}
+
 func count(conditions ...bool) (n int) {
 	for _, c := range conditions {
 		if c {

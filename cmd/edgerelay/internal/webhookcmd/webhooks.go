@@ -24,7 +24,8 @@ type Webhooks struct {
 	Stats        webhookStatsCmd    `cmd:"" help:"Show delivery statistics of the last hour, day or week, or of a time range."`
 	Failures     webhookFailuresCmd `cmd:"" help:"List failed deliveries, newest first."`
 	Replay       webhookReplayCmd   `cmd:"" help:"Replay failed deliveries."`
-	Resend       webhookResendCmd   `cmd:"" help:"Resend one event, or all events that a webhook missed."`
+	Resend       webhookResendCmd   `cmd:"" help:"Resend one event or retry it now, or send all events that a webhook missed."`
+	GiveUp       webhookGiveUpCmd   `cmd:"" help:"Turn a waiting delivery into a failed one, which frees its ordering key."`
 	RotateSecret webhookRotateCmd   `cmd:"" help:"Replace the signing secret. Both secrets sign until the grace period ends."`
 }
 

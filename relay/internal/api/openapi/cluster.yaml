@@ -168,7 +168,7 @@ components:
   schemas:
     Cluster:
       type: object
-      required: [meta_leader, nodes, partitions, replicas, deliveries_paused_since]
+      required: [meta_leader, nodes, partitions, replicas, deliveries_paused_since, deleted_failures]
       additionalProperties: false
       properties:
         meta_leader: {type: [string, 'null'], description: "The leader of the metadata group, which stores webhooks, API keys, event types and plugins."}
@@ -176,6 +176,16 @@ components:
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
         replicas: {type: integer, enum: [3, 5], description: "How many replicas each partition has if there are enough nodes."}
         deliveries_paused_since: {type: [string, 'null'], format: date-time, description: "When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a restored cluster this is the time of the backup."}
+        deleted_failures: {type: array, items: {$ref: '#/components/schemas/DeletedFailures'}, description: "Failed deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last day."}
+    DeletedFailures:
+      type: object
+      required: [reason, count, since, until]
+      additionalProperties: false
+      properties:
+        reason: {enum: [disk_space, retention, webhook_deleted]}
+        count: {type: integer, minimum: 1}
+        since: {$ref: '#/components/schemas/Milliseconds', description: The first deletion after a day without any.}
+        until: {$ref: '#/components/schemas/Milliseconds', description: The last deletion.}
     Repair:
       type: object
       required: [dry_run, partitions]

@@ -240,7 +240,7 @@ paths:
       summary: Resend events
       description: |
         Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event (`event_id`), whatever its state and even if it never matched this webhook, or all events that match the webhook but were never delivered to it (`since` and `missing`), for example because the webhook was created later or the deliveries failed.
-        Deliveries that are still pending are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or inactive, the events wait until it is active, and the response has the warning `webhook_held`.
+        With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for something else, the warning `delivery_waits` says for what. Other pending deliveries are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or inactive, the events wait until it is active, and the response has the warning `webhook_held`.
       requestBody:
         required: true
         description: "Use either `event_id`, or `since` and `missing`. At most 64 KiB."
@@ -272,6 +272,32 @@ paths:
             application/json:
               schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Replayed'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
               example: {success: true, data: {replayed: 1}}
+        "409": {$ref: '#/components/responses/Conflict'}
+  /api/webhooks/{id}/give-up:
+    parameters: [{$ref: '#/components/parameters/WebhookId'}]
+    post:
+      operationId: giveUpDelivery
+      tags: [Deliveries]
+      summary: Give up a delivery
+      description: |
+        Turns a delivery that waits into a failed delivery with the error `given_up`. The next event of its ordering key is sent, and you can replay the delivery later. No `delivery.dead` is published. Safe to repeat.
+        Returns 409 if the delivery has ended in another way, or if its first attempt is in progress.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [event_id]
+              additionalProperties: false
+              properties:
+                event_id: {type: string, maxLength: 128, description: The id of the event.}
+                ordering_key: {type: string, maxLength: 128, description: Only needed if several events have the same id with different ordering keys.}
+            example: {event_id: evt_550e8400e29b41d4a716446655440000}
+      responses:
+        "200":
+          description: The delivery, which has failed.
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Delivery'}}}}}
         "409": {$ref: '#/components/responses/Conflict'}
 components:
   parameters:
@@ -397,13 +423,15 @@ components:
         webhook_id: {type: string, format: uuid}
         webhook_name: {type: string}
         url: {type: string}
-        problem: {enum: [on_hold, disabled, plugin_stopped, failing, failed_deliveries], description: "`on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed. `failed_deliveries`: deliveries have used up their attempts."}
+        problem: {enum: [on_hold, disabled, plugin_stopped, failing, key_blocked, failed_deliveries], description: "`on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `failed_deliveries`: deliveries have used up their attempts."}
         message: {type: string, description: The cause., examples: ['HTTP 401: Invalid signature']}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When it began. For `failed_deliveries`: when the oldest of them failed. Null if it isn't known, as for webhooks that an older release disabled."}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "With `on_hold`: when the next attempt is made."}
         pending: {type: integer, minimum: 0, description: The number of pending deliveries.}
         oldest_pending_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: When the oldest pending event was published.}
         failed_deliveries: {type: integer, minimum: 0, description: Deliveries that have used up their attempts and were not replayed.}
+        event_id: {type: string, description: "Only with `key_blocked`: the event that fails. Resend it or give it up."}
+        ordering_key: {type: string, description: "Only with `key_blocked`: the key that has been blocked longest."}
     Failure:
       type: object
       description: A failed delivery. It has used up its attempts.

@@ -174,6 +174,7 @@ components:
         accepted_at: {$ref: '#/components/schemas/Milliseconds'}
         data: {type: [object, 'null'], description: "Null if the data was erased, or deleted early to free disk space."}
         erased_at: {$ref: '#/components/schemas/Milliseconds', description: Only if the data was erased.}
+        data_deleted: {enum: [erased, disk_space], description: "Why `data` is null; not in lists. `disk_space`: the data was larger than `--retention-bytes`. Failed deliveries of the event were deleted with it."}
         matched: {type: integer, minimum: 0, description: "The number of webhooks that the event matched. Lists return the first 100 deliveries of an event; a request for the event returns all."}
         traceparent: {type: string, description: "The trace that the event belongs to (W3C Trace Context); its id is the second part. Only if there is one."}
         ordering_key: {type: [string, 'null']}

@@ -127,6 +127,24 @@ func (l *Limits) Record(o *relay.Outcome, a health.Attempt, mayRaise bool) (r Re
 	return r
 }
 
+// RestoreStreak applies stored failures that this node may not know of. If they are enough, the breaker opens.
+func (l *Limits) RestoreStreak(failures int, since time.Time) {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	now, was := l.m.opt.Now(), l.summary()
+	stored := health.Streak{Failures: failures, First: since, Last: now}
+	if !stored.Failing() || l.receiver.Streak.Failing() {
+		return
+	}
+	of := health.Outcomes{Failed: failures, First: since, Last: now, Sent: true}
+	l.receiver.Apply(&of, l.config.MaxInFlight, now)
+	if l.borrowed != nil {
+		l.borrowed.unreported.Add(&of)
+		l.queueReport(true)
+	}
+	l.notifyBorrowers(was)
+}
+
 // Pause applies a pause that a receiver asked for, and informs the other nodes. It returns false if the webhook has a
 // new URL, because the pause is for the old receiver.
 func (l *Limits) Pause(url string, until time.Time) bool {

@@ -27,6 +27,16 @@ func (e *Events) Resend(ctx context.Context, w *relay.Webhook, partition int, se
 	return p.ProposeAtLeader(ctx, c.Encode())
 }
 
+// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one. See state.EndWait.
+func (e *Events) EndWait(ctx context.Context, webhook uint32, partition int, sequence uint64, giveUp bool) error {
+	p := e.partitions.At(partition)
+	if p == nil {
+		return relay.NotFound("no such event; it is past its retention")
+	}
+	_, err := p.ProposeAtLeader(ctx, (&state.EndWait{Stamp: e.stamp(), Sequence: sequence, Webhook: webhook, GiveUp: giveUp}).Encode())
+	return err
+}
+
 // replayChunk limits the failures in one log entry.
 const replayChunk = 500
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/omnisales/edgerelay/relay"
+
 	"github.com/omnisales/edgerelay/cluster/testseed"
 )
 
@@ -53,7 +55,7 @@ func settled(t testing.TB, nodes []Node, now [][]string, load []uint64) ([][]str
 		if !ok {
 			return next, steps
 		}
-		if steps > Replicas*len(now)+10 {
+		if steps > relay.DefaultReplicas*len(now)+10 {
 			t.Fatalf("no end: %s of %+v", spell(now), nodes)
 		}
 		checkStep(t, nodes, now, next)
@@ -79,7 +81,7 @@ func checkStep(t testing.TB, nodes []Node, now, next [][]string) {
 		if kept < len(now[i])-1 || len(next[i])-kept > 1 {
 			t.Fatalf("from %s to %s in one step", spell(now), spell(next))
 		}
-		if len(next[i]) < len(now[i]) && len(next[i]) < Replicas && len(next[i]) < len(stay(nodes)) {
+		if len(next[i]) < len(now[i]) && len(next[i]) < relay.DefaultReplicas && len(next[i]) < len(stay(nodes)) {
 			t.Fatalf("%s leaves partition %d with %d replicas", spell(next), i, len(next[i]))
 		}
 	}
@@ -173,7 +175,7 @@ func TestStepsEndInABalancedPlacement(t *testing.T) {
 			var steps int
 			now, steps = settled(t, all, now, nil)
 			checkSettled(t, all, now)
-			if n := len(stay(all)); joined && zones == 1 && n > Replicas && steps > (Replicas*parts+n-1)/n {
+			if n := len(stay(all)); joined && zones == 1 && n > relay.DefaultReplicas && steps > (relay.DefaultReplicas*parts+n-1)/n {
 				t.Fatalf("a join of %d nodes and %d partitions took %d moves", n, parts, steps)
 			}
 		}
@@ -189,7 +191,7 @@ func checkSettled(t *testing.T, all []Node, now [][]string) {
 		zones[n.ID], distinct[n.Zone], held[n.ID], leads[n.ID] = n.Zone, true, 0, 0
 	}
 	for i, replicas := range now {
-		if len(replicas) != min(Replicas, len(staying)) {
+		if len(replicas) != min(relay.DefaultReplicas, len(staying)) {
 			t.Fatalf("partition %d has %v of %d nodes", i, replicas, len(staying))
 		}
 		in := map[string]bool{}
@@ -202,7 +204,7 @@ func checkSettled(t *testing.T, all []Node, now [][]string) {
 			held[n]++
 		}
 		leads[replicas[0]]++
-		if len(in) != min(Replicas, len(distinct)) {
+		if len(in) != min(relay.DefaultReplicas, len(distinct)) {
 			t.Fatalf("partition %d is in %d of %d zones", i, len(in), len(distinct))
 		}
 	}
@@ -296,7 +298,7 @@ func TestLoadBalancingIsStable(t *testing.T) {
 		all := nodes("a b c d e f g"[:2*(2+rng.IntN(6))-1])
 		now, load := make([][]string, 1+rng.IntN(24)), []uint64{}
 		for i := range now {
-			for _, n := range rng.Perm(len(all))[:min(Replicas, len(all))] {
+			for _, n := range rng.Perm(len(all))[:min(relay.DefaultReplicas, len(all))] {
 				now[i] = append(now[i], all[n].ID)
 			}
 			load = append(load, uint64(math.Exp(12*rng.Float64())))
@@ -331,4 +333,26 @@ func mostLoaded(at [][]string, load []uint64) (most uint64) {
 		most = max(most, by[replicas[0]])
 	}
 	return most
+}
+
+// No zone may have three of five replicas, because its loss would stop the partition.
+func TestFiveReplicasAreSpreadOverThreeZones(t *testing.T) {
+	all := nodes("a/1 b/1 c/1 d/2 e/2 f/3 g/3")
+	for _, now := range [][][]string{places("abcdf abcde"), places("a b c d")} {
+		for again := true; again; {
+			now, again = NextStep(all, 5, now, make([]uint64, len(now)))
+		}
+		for _, replicas := range now {
+			if inFirst := slices.DeleteFunc(slices.Clone(replicas), func(n string) bool { return n > "c" }); len(replicas) != 5 || len(inFirst) > 2 {
+				t.Errorf("the placement is %s", spell(now))
+			}
+		}
+	}
+}
+
+func TestPartitionWithOneReplicaGrowsFirst(t *testing.T) {
+	next, _ := NextStep(nodes("a b c d e"), 3, places("abc abc abc a"), []uint64{1, 1, 1, 9})
+	if len(next[3]) != 2 {
+		t.Errorf("the next step is %s", spell(next))
+	}
 }

@@ -19,3 +19,8 @@ func (c *Cluster) PauseDeliveries(ctx context.Context, paused bool) error {
 
 // Pauses returns the current and past pauses of deliveries.
 func (c *Cluster) Pauses() *relay.Pauses { return c.Metadata.Pauses() }
+
+// DeletedFailures returns the recent deletions of failures that nobody had replayed.
+func (c *Cluster) DeletedFailures() ([]relay.DeletedFailures, error) {
+	return state.RecentlyDeletedFailures(c.Metadata.View(), c.stamp())
+}

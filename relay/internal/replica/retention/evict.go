@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -66,6 +67,9 @@ func (k *Keeper) evict(ctx context.Context, p *partition.Partition, wanted int64
 		c.Bodies = from + proportion(s.Cursor-from, wanted, bodies)
 		wanted -= bodies
 	}
+	if c.Bodies > s.BodiesEvictedThrough {
+		k.Logger.Info("deleting the data of delivered events early, to stay within --retention-bytes", "partition", p.ID)
+	}
 	if _, err := p.Propose(ctx, c.Encode()); err != nil || k.Metadata.Pauses().Paused() {
 		return err
 	}
@@ -92,7 +96,7 @@ func (k *Keeper) evictFailures(ctx context.Context, p *partition.Partition, want
 		if err != nil {
 			return err
 		}
-		result, err := p.Propose(ctx, c.Encode())
+		result, err := k.deleteFailures(ctx, p, relay.DeletedForSpace, c.Encode())
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
@@ -93,6 +94,10 @@ func TestSizeLimitDeletesTheOldestDataFirst(t *testing.T) {
 		}
 		if pending != events/100 {
 			t.Errorf("%d bodies are left, want the %d of pending deliveries", pending, events/100)
+		}
+		counted := k.DeletedFailures()[relay.DeletedForSpace]
+		if noted, err := s.Service.Cluster.DeletedFailures(); counted != events/deadEvery || len(noted) != 1 || noted[0].Count != counted {
+			t.Errorf("of %d deleted failures, %d were counted and %+v noted: %v", events/deadEvery, counted, noted, err)
 		}
 		e := replicatest.Event("evt_1")
 		if got, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{e}); err != nil || !got[0].Duplicate {

@@ -37,6 +37,7 @@ type Keeper struct {
 	Options
 	ctx      context.Context
 	progress map[cluster.GroupID]*progress
+	deleted  deletedFailures
 }
 
 // progress is what Keeper remembers about a partition between two rounds.
@@ -48,7 +49,9 @@ type progress struct {
 
 // New returns the Keeper of a node that stops when ctx ends.
 func New(ctx context.Context, opt Options) *Keeper {
-	return &Keeper{Options: opt, ctx: ctx, progress: map[cluster.GroupID]*progress{}}
+	k := &Keeper{Options: opt, ctx: ctx, progress: map[cluster.GroupID]*progress{}}
+	k.deleted.byReason = map[string]int{}
+	return k
 }
 
 func (k *Keeper) stamp() int64 { return k.Clock.Now().UnixMilli() }
@@ -159,7 +162,7 @@ func (k *Keeper) expire(ctx context.Context, p *partition.Partition, status stat
 }
 
 func (k *Keeper) proposeExpiry(ctx context.Context, p *partition.Partition, c *state.Expire) error {
-	result, err := p.Propose(ctx, c.Encode())
+	result, err := k.deleteFailures(ctx, p, relay.DeletedByAge, c.Encode())
 	if err != nil {
 		return err
 	}
@@ -228,7 +231,7 @@ func (k *Keeper) dropDeleted(ctx context.Context, p *partition.Partition) error 
 			continue
 		}
 		c := state.PurgeWebhook{Stamp: k.stamp(), Webhook: webhook}
-		if _, err := p.Propose(ctx, c.Encode()); err != nil {
+		if _, err := k.deleteFailures(ctx, p, relay.DeletedWithWebhook, c.Encode()); err != nil {
 			return err
 		}
 	}

@@ -16,16 +16,17 @@ elif TYPE_CHECKING:
     from typing_extensions import NotRequired, Unpack
 
 __all__ = ["Attempt", "AttemptPhases", "Audit", "AuditChange", "Auth", "BasicAuth", "Certificate", "Cluster",
-"CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "Delivery", "DryRun", "EraseEventDataQuery",
-"Event", "EventFilterError", "EventType", "Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery",
-"Job", "Key", "KeyWithKey", "ListAttemptsQuery", "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery",
-"ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListWebhooksQuery", "Message",
-"NewEvent", "NewWebhook", "Node", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog",
-"PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput",
-"PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Problem", "PushPluginQuery", "PutEventTypeRequest",
-"RateLimit", "RateLimitWithBurst", "Receipt", "RemoveNodeQuery", "RepartitionClusterRequest", "ReplayFailuresRequest",
-"Replayed", "ResendEventsRequest", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest",
-"RotateSecretRequest", "SecretKeys", "Signature", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store",
+"CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "DeletedFailures", "Delivery", "DryRun",
+"EraseEventDataQuery", "Event", "EventFilterError", "EventType", "Failure", "FailureCause", "FilterTrial",
+"GetEventQuery", "GetStatsQuery", "GiveUpDeliveryRequest", "Job", "Key", "KeyWithKey", "ListAttemptsQuery",
+"ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
+"ListProblemsQuery", "ListQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent", "NewWebhook", "Node",
+"OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog", "PluginQuarantined", "PluginRun",
+"PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink",
+"PortalLinkWithUrl", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
+"RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest", "ReplayFailuresRequest", "Replayed",
+"ResendEventsRequest", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest",
+"SecretKeys", "SetReplicasRequest", "Signature", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store",
 "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
 "TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "TransferPartitionRequest", "Waiting", "Warning",
 "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookWithSecret"]
@@ -185,9 +186,15 @@ class Cluster(TypedDict):
     """The leader of the metadata group, which stores webhooks, API keys, event types and plugins."""
     nodes: list[Node]
     partitions: list[Partition]
+    replicas: Literal[3, 5]
+    """How many replicas each partition has if there are enough nodes."""
     deliveries_paused_since: str | None
     """When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a
     restored cluster this is the time of the backup.
+    """
+    deleted_failures: list[DeletedFailures]
+    """Failed deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last
+    day.
     """
 
 
@@ -212,6 +219,15 @@ class CreatePortalLinkRequest(TypedDict):
 
 class CreateStoreRequest(TypedDict):
     name: str
+
+
+class DeletedFailures(TypedDict):
+    reason: Literal["disk_space", "retention", "webhook_deleted"]
+    count: int
+    since: str
+    """The first deletion after a day without any."""
+    until: str
+    """The last deletion."""
 
 
 class Delivery(TypedDict):
@@ -283,6 +299,10 @@ class Event(TypedDict):
     """Null if the data was erased, or deleted early to free disk space."""
     erased_at: NotRequired[str]
     """Only if the data was erased."""
+    data_deleted: NotRequired[Literal["erased", "disk_space"]]
+    """Why `data` is null; not in lists. `disk_space`: the data was larger than `--retention-bytes`. Failed deliveries
+    of the event were deleted with it.
+    """
     matched: int
     """The number of webhooks that the event matched. Lists return the first 100 deliveries of an event; a request for
     the event returns all.
@@ -371,6 +391,13 @@ class GetStatsQuery(TypedDict):
     """
     until: NotRequired[str | datetime | int]
     """End of the time range, in the same forms. By default the current time."""
+
+
+class GiveUpDeliveryRequest(TypedDict):
+    event_id: str
+    """The id of the event."""
+    ordering_key: NotRequired[str]
+    """Only needed if several events have the same id with different ordering keys."""
 
 
 class Job(TypedDict):
@@ -554,6 +581,18 @@ class ListWebhooksQuery(TypedDict):
     """Only webhooks of this customer."""
 
 
+class LostPartition(TypedDict):
+    partition: int
+    missing: list[str]
+    """The nodes that are down or have lost their disks."""
+    survivor: str | None
+    """The node with the most advanced replica; null if no node has one, so that a repair loses all events of the
+    partition.
+    """
+    last_index: int
+    """The last log entry that the survivor has."""
+
+
 class Message(TypedDict):
     headers: dict[str, str]
     body: str | None
@@ -708,6 +747,10 @@ class Node(TypedDict):
     """The nodes whose certificates this node would reject at the next connection, because their CA is not in its
     `--cluster-ca`.
     """
+    without_join: bool
+    """The node was started without `--join`. If it loses its disk while the other nodes are down, it can't find its
+    cluster again.
+    """
 
 
 class OAuth2(TypedDict):
@@ -761,12 +804,16 @@ class Partition(TypedDict):
     lag: int
     """The number of log entries that the slowest replica has not applied yet."""
     moving: bool
-    """True while a replica is being moved to another node."""
+    """True while replicas are being moved, added or removed."""
     arrived_percent: int | None
     """Progress of copying the replica's data."""
     state: Literal["open", "closed", "coming"]
     """`open`: accepts and delivers events. `closed`: replaced by newer partitions; finishes its deliveries. `coming`:
     not open yet.
+    """
+    majority_lost: LostPartition | None
+    """Null unless too few replicas are available to elect a leader. Start the missing nodes, or use `POST
+    /api/cluster/repair` if their disks are lost.
     """
 
 
@@ -945,10 +992,11 @@ class Problem(TypedDict):
     webhook_id: str
     webhook_name: str
     url: str
-    problem: Literal["on_hold", "disabled", "plugin_stopped", "failing", "failed_deliveries"]
+    problem: Literal["on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "failed_deliveries"]
     """`on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the
     webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have
-    failed. `failed_deliveries`: deliveries have used up their attempts.
+    failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails.
+    `failed_deliveries`: deliveries have used up their attempts.
     """
     message: str
     """The cause."""
@@ -964,6 +1012,10 @@ class Problem(TypedDict):
     """When the oldest pending event was published."""
     failed_deliveries: int
     """Deliveries that have used up their attempts and were not replayed."""
+    event_id: NotRequired[str]
+    """Only with `key_blocked`: the event that fails. Resend it or give it up."""
+    ordering_key: NotRequired[str]
+    """Only with `key_blocked`: the key that has been blocked longest."""
 
 
 class PushPluginQuery(TypedDict):
@@ -1021,7 +1073,17 @@ class Receipt(TypedDict):
 
 class RemoveNodeQuery(TypedDict):
     force: NotRequired[bool]
-    """Remove the node even if fewer than three ready nodes remain."""
+    """Remove the node even if too few ready nodes remain."""
+
+
+class Repair(TypedDict):
+    dry_run: bool
+    partitions: list[LostPartition]
+
+
+class RepairClusterRequest(TypedDict):
+    dry_run: NotRequired[bool]
+    """Only list the partitions, and change nothing."""
 
 
 class RepartitionClusterRequest(TypedDict):
@@ -1154,6 +1216,10 @@ class SecretKeys(TypedDict):
     """The keys that only decrypt."""
     webhooks: int
     """The number of webhooks whose secrets were encrypted again."""
+
+
+class SetReplicasRequest(TypedDict):
+    replicas: Literal[3, 5]
 
 
 class Signature(TypedDict):
@@ -1408,9 +1474,9 @@ class Waiting(TypedDict):
 class Warning(TypedDict):
     code: Literal["destination_refused", "insecure_url", "format_refused", "ip_unreachable", "number_not_exact",
     "retry_exceeds_retention", "rate_unreachable", "ordered_waits", "notices_with_events", "type_in_use",
-    "type_unknown", "api_closed", "webhook_held", "large_body", "plugin_unpinned", "plugin_trial_failed",
-    "plugin_trial_incomplete", "filter_fails", "secret_replaced", "secret_kept", "tls_unused", "certificate_expires",
-    "partition_unavailable"]
+    "type_unknown", "api_closed", "webhook_held", "delivery_waits", "large_body", "plugin_unpinned",
+    "plugin_trial_failed", "plugin_trial_incomplete", "filter_fails", "secret_replaced", "secret_kept", "tls_unused",
+    "certificate_expires", "partition_unavailable"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]
@@ -1846,8 +1912,8 @@ class Routes(Caller):
         Moves the node's data and leaderships to the other nodes, then removes the node from the cluster and stops its
         process. The response doesn't wait for that: the node is `leaving` until it is removed, and then no longer
         listed. Safe to repeat.
-        You can also remove a node that is down. Returns 409 if fewer than three ready nodes would remain, unless
-        `force` is true, and always if a partition would lose its data.
+        You can also remove a node that is down. Returns 409 if fewer ready nodes would remain than a partition has
+        `replicas`, unless `force` is true, and always if one of its partitions has lost its majority.
         """
         self._delete(path("/api/cluster/nodes/{id}", id), query=query)
 
@@ -1861,6 +1927,27 @@ class Routes(Caller):
         there are fewer than 1.3 partitions per node, the cluster changes the number by itself.
         """
         return cast("Cluster", self._one("POST", "/api/cluster/partitions", body=body))
+
+    def set_replicas(self, **body: Unpack[SetReplicasRequest]) -> Cluster:
+        """Change the number of replicas.
+
+        Sets how many nodes hold each partition. With five replicas, any two nodes may fail. Replicas are added or
+        removed one at a time, while the cluster keeps working. The response doesn't wait for that: partitions are
+        `moving` until they have their replicas. Safe to repeat.
+        Returns 409 if the cluster has fewer than five nodes for five replicas.
+        """
+        return cast("Cluster", self._one("POST", "/api/cluster/replicas", body=body))
+
+    def repair_cluster(self, **body: Unpack[RepairClusterRequest]) -> Repair:
+        """Rebuild partitions that have lost their majority.
+
+        Rebuilds each partition that has lost its majority from its most advanced surviving replica. Events that only
+        the missing nodes had are lost, even if these nodes return later. So start every node that still has its disk
+        first.
+        The other partitions keep working. The response doesn't wait until the rebuilt partitions are copied to other
+        nodes: they are `moving` until then. Safe to repeat.
+        """
+        return cast("Repair", self._one("POST", "/api/cluster/repair", body=body))
 
     def confirm_clock(self) -> Cluster:
         """Confirm the time after a clock jump.
@@ -1980,13 +2067,24 @@ class Routes(Caller):
         (`event_id`), whatever its state and even if it never matched this webhook, or all events that match the webhook
         but were never delivered to it (`since` and `missing`), for example because the webhook was created later or the
         deliveries failed.
-        Deliveries that are still pending are left alone and not counted. Events that are past their retention or erased
-        can't be resent: with `event_id` this returns 409. If the webhook is paused or inactive, the events wait until
-        it is active, and the response has the warning `webhook_held`.
+        With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for
+        something else, the warning `delivery_waits` says for what. Other pending deliveries are left alone and not
+        counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If
+        the webhook is paused or inactive, the events wait until it is active, and the response has the warning
+        `webhook_held`.
 
         Use either `event_id`, or `since` and `missing`.
         """
         return cast("Replayed", self._one("POST", path("/api/webhooks/{id}/resend", id), body=body))
+
+    def give_up_delivery(self, id: str, /, **body: Unpack[GiveUpDeliveryRequest]) -> Delivery:
+        """Give up a delivery.
+
+        Turns a delivery that waits into a failed delivery with the error `given_up`. The next event of its ordering key
+        is sent, and you can replay the delivery later. No `delivery.dead` is published. Safe to repeat.
+        Returns 409 if the delivery has ended in another way, or if its first attempt is in progress.
+        """
+        return cast("Delivery", self._one("POST", path("/api/webhooks/{id}/give-up", id), body=body))
 
     def list_events(self, **query: Unpack[ListEventsQuery]) -> Iterator[Event]:
         """List events.

@@ -1,0 +1,76 @@
+package api
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// A delivery can't be given up during its first attempt, so giveUp tries it several times.
+const (
+	giveUpTries = 8
+	giveUpEvery = 250 * time.Millisecond
+)
+
+// giveUp turns an unfinished delivery into a failure, which frees its ordering key and can be replayed later.
+func (h eventHandler) giveUp(w *relay.Webhook) error {
+	var ref eventRef
+	if err := h.readFields(func(key string, raw []byte) error {
+		if key != "event_id" && key != "ordering_key" {
+			return unknownField(key)
+		}
+		return ref.read(key, raw)
+	}); err != nil {
+		return err
+	}
+	if !ref.single {
+		return relay.Invalid("event_id", "is required")
+	}
+	if err := h.opt.Keys.RecordAudit(h.audited(w.ID)); err != nil {
+		return err
+	}
+	for try := 0; ; try++ {
+		f, err := ref.find(h.request)
+		if err != nil {
+			return err
+		}
+		d, err := deliveryTo(f, w)
+		switch {
+		case err != nil:
+			return err
+		case d == nil:
+			return &relay.Error{Code: relay.CodeNotFound, Field: "event_id", Message: "the event has no delivery to this webhook"}
+		case d.State == relay.Dead:
+			s, err := h.newDeliveryJSON(f.event, *d)
+			if err != nil {
+				return err
+			}
+			return h.succeed(200, s)
+		case d.State.Terminal():
+			return &relay.Error{Code: relay.CodeConflict, Field: "event_id", Message: "the delivery has ended already: it is " + d.State.String()}
+		case try == giveUpTries:
+			return &relay.Error{
+				Code:    relay.CodeConflict,
+				Field:   "event_id",
+				Message: "the delivery is being attempted, or its partition has not reached it yet; try again later",
+			}
+		case try > 0:
+			<-time.After(giveUpEvery)
+		}
+		if err := h.opt.Partitions.EndWait(context.Background(), w.Ordinal, f.partition, f.event.Sequence, true); err != nil {
+			return err
+		}
+	}
+}
+
+// deliveryTo returns an event's delivery to a webhook, or nil if it has none.
+func deliveryTo(f foundEvent, w *relay.Webhook) (*state.Delivery, error) {
+	all, err := state.Deliveries(f.reader, f.event)
+	if i := slices.IndexFunc(all, func(d state.Delivery) bool { return d.Webhook == w.Ordinal }); i >= 0 {
+		return &all[i], err
+	}
+	return nil, err
+}

@@ -1,0 +1,56 @@
+package retention
+
+import (
+	"context"
+	"maps"
+	"sync"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// deletedFailures counts the failures that this node has deleted since its start, by reason.
+type deletedFailures struct {
+	mu       sync.Mutex
+	byReason map[string]int
+}
+
+// DeletedFailures returns how many failures this node has deleted that nobody had replayed, by reason.
+func (k *Keeper) DeletedFailures() map[string]int {
+	k.deleted.mu.Lock()
+	defer k.deleted.mu.Unlock()
+	all := map[string]int{relay.DeletedForSpace: 0, relay.DeletedByAge: 0, relay.DeletedWithWebhook: 0}
+	maps.Copy(all, k.deleted.byReason)
+	return all
+}
+
+// maxLoggedWebhooks is how many webhooks a log line about deleted failures names.
+const maxLoggedWebhooks = 10
+
+// deleteFailures commits a command that may delete failures. Their events will never arrive, so it reports them in the
+// log, in the metrics and in the metadata group.
+func (k *Keeper) deleteFailures(ctx context.Context, p *partition.Partition, reason string, command []byte) (*state.Result, error) {
+	result, err := p.Propose(ctx, command)
+	if err != nil || result.Dropped == 0 {
+		return result, err
+	}
+	var webhooks []string
+	for ordinal, change := range result.Failed {
+		if w := k.Registry.Webhook(ordinal); w != nil && change < 0 && len(webhooks) < maxLoggedWebhooks {
+			webhooks = append(webhooks, w.ID)
+		}
+	}
+	k.Logger.Warn("deleted failed deliveries that were never replayed",
+		"reason", reason, "deliveries", result.Dropped, "partition", p.ID, "webhooks", webhooks)
+	k.deleted.mu.Lock()
+	k.deleted.byReason[reason] += result.Dropped
+	k.deleted.mu.Unlock()
+	if k.Metadata.Format() >= state.Format8 {
+		note := &state.NoteDeletedFailures{Stamp: k.stamp(), Reason: reason, Count: result.Dropped}
+		if _, err := k.Metadata.Propose(ctx, note); err != nil {
+			k.Logger.Warn("failed to record deleted failures for edgerelay doctor", "error", err)
+		}
+	}
+	return result, nil
+}
