@@ -3,6 +3,7 @@ package server_test
 import (
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"slices"
@@ -233,6 +234,7 @@ func TestNodesThatReturnAfterARepairDoNotForkThePartition(t *testing.T) {
 		l := startFive(t, 3)
 		nodes := l.holders()
 		l.Node(nodes[2]).Stop()
+		stream := l.Node(nodes[3]).OpenStream(t, "")
 		for range 5 {
 			l.publish(nodes[3])
 		}
@@ -243,6 +245,9 @@ func TestNodesThatReturnAfterARepairDoNotForkThePartition(t *testing.T) {
 		l.repair(nodes[2], "")
 		l.Node(nodes[2]).Settled(t, 3)
 		l.publish(nodes[2])
+		limit := time.AfterFunc(time.Minute, func() { t.Error("a stream is ahead of the partition"); stream.Body.Close() })
+		_, _ = io.Copy(io.Discard, stream.Reader)
+		limit.Stop()
 		l.Restart(nodes[0], nodes[1])
 		l.publish(nodes[0])
 		l.Node(0).Settled(t, 3)

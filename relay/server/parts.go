@@ -282,6 +282,7 @@ func (n *Node) startStreams(context.Context) error {
 	n.streams = stream.New(stream.Options{
 		Readers:          n.replicas.Partitions.ReadLocal,
 		ReadLinearizable: func() ([]state.Reader, error) { return n.replicas.Events.ReadLinearizable(n.ctx) },
+		Repairs:          n.replicas.Partitions.Repairs,
 		Registry:         n.webhooks,
 		MaxStreams:       n.files.streams,
 		RingBytes:        8 << 20,

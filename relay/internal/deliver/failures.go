@@ -40,7 +40,8 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 }
 
 // restoreBreakers opens the circuit breakers that were open before this leader term. Their state is in memory, which a
-// restart loses, so it is derived from the stored failure streaks. If a streak is out of date, the first probe succeeds.
+// restart loses, so it is derived from the stored failure streaks. If a streak is out of date, the first probe
+// succeeds.
 func (d *Dispatcher) restoreBreakers() {
 	streaks, err := d.partition.Streaks()
 	if err != nil {

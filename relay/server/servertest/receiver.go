@@ -56,7 +56,9 @@ func Checked(t testing.TB, node string) string {
 	}
 	quiet := log.New(io.Discard, "", 0)
 	redate := func(r *http.Response) error {
-		r.Header.Del("Date") // fasthttp's is in real time; the proxy adds one in the time of the test
+		if r.Header.Get("X-Request-Id") != "" { // a node's date is in real time; the proxy adds the time of the test
+			r.Header.Del("Date")
+		}
 		return nil
 	}
 	return NewServer(t, &httputil.ReverseProxy{

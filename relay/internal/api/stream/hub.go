@@ -29,20 +29,22 @@ type Encoder interface {
 	Attempt(dst []byte, r state.Reader, a *relay.Attempt, e *relay.Event) ([]byte, error)
 }
 
-// Options configures a Hub. All fields are required.
+// Options configures a Hub. All fields except Repairs are required.
 type Options struct {
 	// Readers returns the partitions, always in the same order. New ones are appended, and a deleted one keeps its
 	// index as a state.EmptyReader.
 	Readers func() []state.Reader
 	// ReadLinearizable is like Readers, and the readers have everything that any node has already shown.
 	ReadLinearizable func() ([]state.Reader, error)
-	Registry         *registry.Registry
-	Encoder          Encoder
-	MaxStreams       int // per node
-	RingBytes        int // limit for the newest messages of one tenant
-	TotalBytes       int // limit for those of all tenants together
-	CursorCodec      *access.CursorCodec
-	Logger           *slog.Logger
+	// Repairs returns a number that changes when a partition is repaired; nil: none ever is.
+	Repairs     func() uint32
+	Registry    *registry.Registry
+	Encoder     Encoder
+	MaxStreams  int // per node
+	RingBytes   int // limit for the newest messages of one tenant
+	TotalBytes  int // limit for those of all tenants together
+	CursorCodec *access.CursorCodec
+	Logger      *slog.Logger
 }
 
 // Hub serves the streams of one node.
@@ -58,6 +60,7 @@ type Hub struct {
 	mu        sync.Mutex
 	position  cursor           // how far the tail goroutine has read, for all tenants
 	tenants   map[uint32]*ring // of the tenants that have streams
+	repairs   uint32           // Options.Repairs when position was set
 	lastGroup int              // wake group of the newest stream
 	conns     map[net.Conn]struct{}
 	closed    bool
@@ -73,6 +76,9 @@ const maxPages = 64
 
 // New returns a Hub and starts reading.
 func New(opt Options) *Hub {
+	if opt.Repairs == nil {
+		opt.Repairs = func() uint32 { return 0 }
+	}
 	h := &Hub{
 		opt:     opt,
 		wake:    make(chan struct{}, 1),
@@ -190,7 +196,7 @@ func (h *Hub) serve(conn net.Conn, head []byte, q *relay.StreamRequest, after cu
 	if ring == nil {
 		return // the hub is closed
 	}
-	defer h.leave(conn, q.Store)
+	defer h.leave(conn, q.Store, ring)
 	if after == nil {
 		after, pos = ring.position()
 	}
@@ -215,6 +221,7 @@ func (h *Hub) enter(conn net.Conn, tenant uint32) (r *ring, pos uint64, group in
 	if len(h.tenants) == 0 {
 		// Set listening before reading the ends: entries applied after them then wake the tail.
 		h.listening.Store(true)
+		h.repairs = h.opt.Repairs()
 		if h.position, err = ends(h.opt.Readers()); err != nil {
 			return nil, 0, 0, err
 		}
@@ -232,12 +239,11 @@ func (h *Hub) enter(conn net.Conn, tenant uint32) (r *ring, pos uint64, group in
 	return r, pos, h.lastGroup, nil
 }
 
-func (h *Hub) leave(conn net.Conn, tenant uint32) {
+func (h *Hub) leave(conn net.Conn, tenant uint32, r *ring) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.conns, conn)
-	r := h.tenants[tenant]
-	if r.readers--; r.readers == 0 {
+	if r.readers--; r.readers == 0 && h.tenants[tenant] == r {
 		delete(h.tenants, tenant)
 		h.listening.Store(len(h.tenants) > 0)
 	}
@@ -310,6 +316,7 @@ func (h *Hub) tail() {
 
 // readAll reads until the end of the state. It reports whether any ring got a message.
 func (h *Hub) readAll() (any bool) {
+	h.endAfterRepair()
 	for {
 		filled, more, err := h.advance()
 		if err != nil {
@@ -318,6 +325,21 @@ func (h *Hub) readAll() (any bool) {
 		if any = any || filled; !more {
 			return any
 		}
+	}
+}
+
+// endAfterRepair ends all streams if a partition was repaired. It may have less than they have seen, so they would miss
+// its new messages. Clients resume with their last id, which begin limits to the new end.
+func (h *Hub) endAfterRepair() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.tenants) == 0 || h.repairs == h.opt.Repairs() {
+		return
+	}
+	clear(h.tenants)
+	h.listening.Store(false)
+	for c := range h.conns {
+		_ = c.Close()
 	}
 }
 

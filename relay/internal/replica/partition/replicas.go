@@ -123,6 +123,16 @@ func (p *Partitions) followRepair(ctx context.Context, partition *Partition, to 
 	return true, node.FollowGeneration(partition.ID, to.Generation)
 }
 
+// Repairs returns a number that changes when a repair has chosen the replica from which a partition continues.
+func (p *Partitions) Repairs() (n uint32) {
+	for _, partition := range p.All() {
+		if placement := partition.Placement(); !placement.AwaitsSource() {
+			n += placement.Generation
+		}
+	}
+	return n
+}
+
 // syncList opens partitions that are new in the placement, and closes those that were dropped.
 func (p *Partitions) syncList() error {
 	placed, old := p.meta.Members.Placement(), p.All()
