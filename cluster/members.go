@@ -49,6 +49,12 @@ func (g *Group) Leader() (node string, ok bool) {
 	return nodeOf(id), id != ""
 }
 
+// HeardFromLeader reports whether this replica leads, or has had a message of its leader within the last few heartbeat
+// timeouts. Leader alone doesn't tell, because a replica that may not start elections never forgets its leader.
+func (g *Group) HeardFromLeader() bool {
+	return g.IsLeader() || time.Since(g.raft.LastContact()) < 3*g.node.opt.HeartbeatTimeout
+}
+
 // Members returns the group's servers by the newest configuration in its log, committed or not.
 func (g *Group) Members() []Member {
 	servers := g.raft.GetConfiguration().Configuration().Servers

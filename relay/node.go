@@ -31,7 +31,7 @@ type Placement struct {
 	Partitions       []PartitionPlacement `json:"partitions"`
 	PartitionSet     uint32               `json:"epoch,omitempty"`
 	DroppedCount     int                  `json:"retired,omitempty"` // earlier partitions that were empty and deleted
-	NodesAtPlacement int                  `json:"nodes,omitempty"`   // cluster size when the newest set was placed; 0: not known
+	NodesAtPlacement int                  `json:"nodes,omitempty"`   // cluster size that the newest set is placed for; 0: not known
 	// Replicas is how many replicas each partition should have; 0: DefaultReplicas.
 	Replicas int `json:"replicas,omitempty" since:"8"`
 }

@@ -92,7 +92,9 @@ type Peer struct {
 // Origin is the cluster from which another one was recovered. It is empty if there is none.
 type Origin struct {
 	Cluster string `json:"cluster"`
-	Index   uint64 `json:"index"` // the last entry of its first group that was recovered
+	// Term and Index identify the last entry of its first group that was recovered.
+	Term  uint64 `json:"term"`
+	Index uint64 `json:"index"`
 }
 
 // Stranger is a node of a cluster to which this node doesn't belong.

@@ -178,6 +178,13 @@ func (r *Registry) notify(ordinal uint32) {
 	}
 }
 
+// IsEmpty reports whether no tenant has a webhook.
+func (r *Registry) IsEmpty() bool {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return len(r.all) == 0
+}
+
 // Webhook returns a webhook by its ordinal, or nil if there is none. It is called for every attempt, so it tries the
 // cache without the lock first.
 func (r *Registry) Webhook(ordinal uint32) *relay.Webhook {

@@ -217,6 +217,7 @@ func TestLostPartitionsAreNamedAndStopNoNode(t *testing.T) {
 		if len(plan) == 0 || plan[0].Partition != 1 || plan[0].Survivor != fmt.Sprint("node-", nodes[2]+1) || len(plan[0].Missing) != 2 {
 			t.Fatalf("the plan is %+v", plan)
 		}
+		l.Node(0).Must(t, 409, "DELETE", "/api/cluster/nodes/"+plan[0].Survivor+"?force=true", "")
 		if l.Node(0).Cluster(t).Partitions[0].MajorityLost == nil {
 			t.Error("a dry run has repaired the partition")
 		}
@@ -289,7 +290,7 @@ func TestSurvivorWithNewerMetadataStaysOut(t *testing.T) {
 			c.Node(1).Subscribe(t, "http://127.0.0.1:1", "")
 		}
 		for i := range 5 {
-			c.Node(i).Stop()
+			c.Node(i).Kill()
 		}
 		c.Node(0).Recover()
 		c.Restart(0)

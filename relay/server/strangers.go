@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 )
 
 // Nodes of another cluster are refused. In two cases they also show that this node is in the wrong cluster: it has lost
@@ -31,10 +32,12 @@ func (n *Node) onStranger(s cluster.Stranger) {
 	}
 }
 
-// waitFormerPeer returns the address of a node that calls this new one as a member of its cluster, or "". It waits only
-// if the flags are those of a node in a cluster.
+// meantForCluster reports whether the flags are those of a node that other nodes connect to.
+func (c *clusterFlags) meantForCluster() bool { return c.ClusterAddr != "" || c.ClusterCA != "" }
+
+// waitFormerPeer returns the address of a node that calls this new one as a member of its cluster, or "".
 func (n *Node) waitFormerPeer(ctx context.Context) string {
-	if c := n.live.Load(); c.ClusterAddr == "" && c.ClusterCA == "" {
+	if !n.live.Load().meantForCluster() {
 		return ""
 	}
 	for timeout := time.After(formerPeersWait); ; {
@@ -77,11 +80,16 @@ func (n *Node) checkStranger(ctx context.Context, s cluster.Stranger) error {
 	switch {
 	case s.Cluster == own: // it called before this node had joined
 		return nil
-	case s.CallsMember && !n.config.dir().HasRecord():
+	case s.CallsMember && n.mayBeSecondCluster():
 		return n.config.dir().MarkSecondCluster(s.Node, s.Address)
 	case s.Origin.Cluster != own || meta.CheckLease() == nil: // with a lease, this cluster has its majority
 		return nil
-	case meta.Raft().AppliedIndex() > s.Origin.Index:
+	}
+	term, index, err := n.cluster.LastEntry(metadata.GroupID) // after a crash, the state may be far behind the log
+	if err != nil {
+		return err
+	}
+	if term > s.Origin.Term || term == s.Origin.Term && index > s.Origin.Index {
 		return fmt.Errorf("this node has newer webhooks and keys than the cluster of node %s was recovered with, "+
 			"so its events don't fit there. Recover this node instead: see edgerelay cluster recover --help", s.Node)
 	}
@@ -90,4 +98,14 @@ func (n *Node) checkStranger(ctx context.Context, s cluster.Stranger) error {
 	}
 	n.log.Warn("joining the recovered cluster with the partitions of this node", "peer", s.Node)
 	return ErrRestart
+}
+
+// mayBeSecondCluster reports whether this node has founded its cluster alone, and must yield to one that has it as a
+// member. A cluster with webhooks yields only if it is still waiting for other nodes, so that a forgotten node of an
+// earlier cluster can't stop one that is in use.
+func (n *Node) mayBeSecondCluster() bool {
+	if len(n.joined.record.InitialVoters()) != 1 || n.replicas.Metadata.CheckLease() != nil {
+		return false
+	}
+	return n.webhooks.IsEmpty() || n.live.Load().meantForCluster() && !n.config.dir().HasRecord()
 }

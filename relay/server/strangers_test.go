@@ -44,6 +44,22 @@ func TestSecondClusterEndsWhenTheFirstReturns(t *testing.T) {
 	})
 }
 
+func TestForgottenNodeCannotStopAClusterInUse(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		c := servertest.GrowCluster(t, 4)
+		c.Node(3).Settled(t, 3)
+		c.Node(3).Kill()
+		for i := range 3 {
+			c.Node(i).LoseDisk()
+		}
+		c.Restart(0, 1, 2)
+		c.Node(0).Subscribe(t, servertest.Receive(t, servertest.OK).URL, "")
+		c.Node(3).RestartAlone()
+		<-time.After(10 * time.Second)
+		c.Node(0).PublishOrder(t)
+	})
+}
+
 func TestNodesThatJoinLeadPartitionsWithinAMinute(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.GrowCluster(t, 3).Node(0)

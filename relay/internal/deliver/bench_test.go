@@ -24,6 +24,8 @@ func (memoryPartition) HasLease() bool                   { return true }
 func (memoryPartition) SetCursor(uint64)                 {}
 func (p memoryPartition) RecordOutcome(o *relay.Outcome) { p.outcomes <- o }
 
+func (memoryPartition) Streaks() (map[uint32]state.FailureStreak, error) { return nil, nil }
+
 type noRows struct{}
 
 func (noRows) Get([]byte) ([]byte, bool, error)                         { return nil, false, nil }

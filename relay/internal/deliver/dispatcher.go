@@ -41,12 +41,10 @@ type Dispatcher struct {
 	spills          []*delivery // new deliveries that need a backlog row, which run writes
 	erasures        erasures
 	refusals        refusals
-	// streaks has the stored failure streaks, from the start of the term, of webhooks that have no lane yet.
-	streaks  map[uint32]state.FailureStreak
-	queued   int           // deliveries that wait in memory
-	inFlight int           // deliveries that workers have taken and not returned
-	stopped  bool          // set by Stop; no attempt starts any more
-	empty    chan struct{} // closed when stopped and nothing is in flight
+	queued          int           // deliveries that wait in memory
+	inFlight        int           // deliveries that workers have taken and not returned
+	stopped         bool          // set by Stop; no attempt starts any more
+	empty           chan struct{} // closed when stopped and nothing is in flight
 }
 
 // bounds limit what the engine keeps in memory: the window, the parked deliveries of one lane (laneParked), and the
@@ -244,7 +242,6 @@ func (d *Dispatcher) lane(webhook uint32) *lane {
 			endpoint: d.engine.endpointOf(webhook),
 		}
 		l.endpoint.lanes = append(l.endpoint.lanes, l)
-		l.restoreBreaker()
 		l.refresh()
 		d.lanes[webhook] = l
 		d.lanesByAge.Push(l)

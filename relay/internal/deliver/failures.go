@@ -40,8 +40,7 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 }
 
 // restoreBreakers opens the circuit breakers that were open before this leader term. Their state is in memory, which a
-// restart loses, so it is derived from the stored failure streaks. If a streak is out of date, the first probe
-// succeeds.
+// restart loses, so it is derived from the stored failure streaks.
 func (d *Dispatcher) restoreBreakers() {
 	streaks, err := d.partition.Streaks()
 	if err != nil {
@@ -49,16 +48,10 @@ func (d *Dispatcher) restoreBreakers() {
 	}
 	d.engine.mu.Lock()
 	defer d.engine.mu.Unlock()
-	d.streaks = streaks
-	for _, l := range d.lanes {
-		l.restoreBreaker()
-	}
-}
-
-func (l *lane) restoreBreaker() {
-	if s, ok := l.d.streaks[l.webhook]; ok {
-		delete(l.d.streaks, l.webhook)
-		l.endpoint.limits.RestoreStreak(s.Failures, time.UnixMilli(s.Since))
+	for webhook, s := range streaks {
+		if d.engine.opt.Registry.Webhook(webhook) != nil {
+			d.lane(webhook).endpoint.limits.RestoreStreak(s.Failures, time.UnixMilli(s.Since))
+		}
 	}
 }
 

@@ -30,7 +30,9 @@ const simMost = 5
 
 // newSim starts three nodes.
 func newSim(t *testing.T, seed uint64) *sim {
-	c := clustertest.New(t, seed, func(o *cluster.Options) { o.FlushBytes, o.Merge = 128<<10, state.MergeCounters })
+	c := clustertest.New(t, seed, func(o *cluster.Options) {
+		o.FlushBytes, o.Merge, o.Format = 128<<10, state.MergeCounters, state.Format
+	})
 	s := &sim{
 		Cluster:     c,
 		t:           t,

@@ -143,7 +143,7 @@ func Recover(node *cluster.Node, nodeID string, r *SurvivingState, lost *bootstr
 	}
 	ids := []cluster.GroupID{metadata.GroupID}
 	if r.AwaitsSurvivors {
-		f.Origin = cluster.Origin{Cluster: lost.Cluster, Index: r.Groups[0].Last}
+		f.Origin = cluster.Origin{Cluster: lost.Cluster, Term: r.Groups[0].Term, Index: r.Groups[0].Last}
 		changes = append(changes, &state.RaiseFormat{Format: state.Format8})
 		if err := node.RequireFormat(state.Format8); err != nil {
 			return nil, err

@@ -22,7 +22,7 @@ type LeaderPartition interface {
 	SetCursor(sequence uint64)
 	// HasLease reports whether this node leads the partition and no other node can. Attempts start only then.
 	HasLease() bool
-	// Streaks estimates the failure streaks of webhooks over all partitions, without asking other nodes.
+	// Streaks estimates the streaks of MaxStreakCount or more over all partitions, without asking other nodes.
 	Streaks() (map[uint32]FailureStreak, error)
 	// Deleted reports whether a webhook that is missing from the registry was deleted. Otherwise this node may only not
 	// know it yet.

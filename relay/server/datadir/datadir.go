@@ -91,6 +91,6 @@ func (d Dir) CheckSecondCluster() error {
 		return err
 	}
 	return fmt.Errorf("this node has founded a second cluster: node %s has it as a member of the first. "+
-		"Start it with an empty data directory and --join. If the first cluster is obsolete, stop its nodes and delete %s",
+		"Move its data directory aside, and start it with --join. If the first cluster is obsolete, stop its nodes and delete %s",
 		caller, d.secondClusterPath())
 }

@@ -62,6 +62,14 @@ func (n *Node) nextRun() *Node {
 	return next
 }
 
+// RestartAlone starts a node again that can't become ready.
+func (n *Node) RestartAlone() {
+	n.t.Helper()
+	if err := n.nextRun().start(); err != nil {
+		n.t.Fatal(err)
+	}
+}
+
 // LoseDisk kills a node, and leaves it an empty data directory for its next run.
 func (n *Node) LoseDisk() {
 	n.Kill()

@@ -18,7 +18,7 @@ type clusterRecoverCmd struct {
 
 // Help explains which node to choose.
 func (clusterRecoverCmd) Help() string {
-	return `Use it only if the cluster has no metadata leader, and the missing disks are lost. Otherwise see edgerelay cluster repair. If several nodes have survived, recover the one with the highest LAST ENTRY of the metadata group. The others join it with their data when they are started.`
+	return `Use it only if the cluster has no metadata leader, and the missing disks are lost. Otherwise see edgerelay cluster repair. If several nodes have survived, recover the one with the highest LAST ENTRY of the metadata group. In a cluster of more than three nodes, the others join it with their data when they are started.`
 }
 
 // Run turns the surviving node into a new cluster of one node.
@@ -42,9 +42,9 @@ func (c *clusterRecoverCmd) Run(term *cli.Terminal) (err error) {
 	if err != nil {
 		return err
 	}
-	next := "Start it as before, and add other nodes with empty data directories"
+	next := "Start it as before, and add other nodes with empty data directories and --join"
 	if node.AwaitsSurvivors {
-		next = "Start it and the other survivors as before, and the lost nodes with empty data directories. " +
+		next = "Start it and the other survivors as before, and the lost nodes with empty data directories and --join. " +
 			"The partitions work again when all nodes are back, or after edgerelay cluster repair --yes"
 	}
 	fmt.Fprintf(term.Out, "\nrecovered: %s is now the cluster %s. %s\n", node.NodeID, made, next)

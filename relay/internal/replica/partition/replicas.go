@@ -87,8 +87,8 @@ func (p *Partitions) stopReplica(partition *Partition) {
 }
 
 // followRepair brings this node to a partition's generation, and reports whether it is there. The source of the
-// generation keeps its replica. Other nodes delete theirs, but only when the source leads, because a second repair
-// needs them if it doesn't.
+// generation keeps its replica. Other nodes keep theirs for a second repair: until the new generation has a leader,
+// and has either all its replicas or one on this node.
 func (p *Partitions) followRepair(ctx context.Context, partition *Partition, to *relay.PartitionPlacement) (bool, error) {
 	if to.Generation == 0 {
 		return true, nil
@@ -112,7 +112,8 @@ func (p *Partitions) followRepair(ctx context.Context, partition *Partition, to 
 		return false, err
 	}
 	if holds {
-		if !slices.ContainsFunc(to.Replicas, func(leader string) bool {
+		spare := slices.Contains(to.Replicas, p.peers.Self()) || len(to.Replicas) >= p.meta.Members.Placement().WantedReplicas()
+		if !spare || !slices.ContainsFunc(to.Replicas, func(leader string) bool {
 			_, err := p.peers.Call(ctx, leader, peer.MethodReadIndex, partition.encodeRequest(0))
 			return err == nil
 		}) {

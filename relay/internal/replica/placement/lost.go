@@ -67,22 +67,22 @@ func findLost(nodes []relay.NodeStatus, p *relay.PartitionPlacement) (lost Lost,
 			}
 		}
 	}
-	voters := lost.Log.Voters
+	voters, started := lost.Log.Voters, len(lost.Log.Voters) > 0
 	switch {
 	case p.AwaitsSource():
 		voters = nil
-	case len(voters) > 0:
-	case p.Source != "": // its generation is about to begin
+	case started:
+	case p.Source != "" && len(p.Replicas) == 1: // its generation is about to begin
 		voters = []string{p.Source}
 	default: // the partition may be about to start
 		voters = p.Voters
 	}
 	alive, wanted := 0, slices.Clone(p.Replicas)
 	for _, server := range voters {
-		if up[server] {
+		node, _, _ := strings.Cut(server, "/")
+		if up[server] && (holds[node] || !started) { // an old log may name voters that have released their replicas
 			alive++
 		}
-		node, _, _ := strings.Cut(server, "/")
 		wanted = append(wanted, node)
 	}
 	slices.Sort(wanted)

@@ -113,8 +113,7 @@ func (c *Cluster) SetReplicas(ctx context.Context, n int) error {
 	if n != relay.DefaultReplicas && n != relay.MaxReplicas {
 		return relay.Invalid("replicas", "must be 3 or 5")
 	}
-	placed := c.Metadata.Members.Placement()
-	if placed != nil && placed.WantedReplicas() == n {
+	if placed := c.Metadata.Members.Placement(); placed != nil && placed.WantedReplicas() == n {
 		return nil
 	}
 	staying := slices.DeleteFunc(c.Metadata.Members.All(), func(node *relay.Node) bool { return node.Leaving })
@@ -124,10 +123,21 @@ func (c *Cluster) SetReplicas(ctx context.Context, n int) error {
 			Message: fmt.Sprintf("%d replicas need %d nodes, but the cluster has %d; add nodes first", n, n, len(staying)),
 		}
 	}
-	return c.updatePlacement(ctx, placed, func(p *relay.Placement) error {
-		p.Replicas = n
-		return nil
+	return c.repeatOnConflict(ctx, func() error {
+		return c.updatePlacement(ctx, c.Metadata.Members.Placement(), func(p *relay.Placement) error { p.Replicas = n; return nil })
 	})
+}
+
+// repeatOnConflict calls change again, a few times, if the planner has changed the placement at the same time.
+func (c *Cluster) repeatOnConflict(ctx context.Context, change func() error) error {
+	for try := 1; ; try++ {
+		if err := change(); peer.CodeOf(err) != relay.CodeConflict || try == 5 {
+			return err
+		}
+		if err := c.Metadata.CatchUp(ctx); err != nil {
+			return err
+		}
+	}
 }
 
 // updatePlacement writes a changed placement. It fails if the placement is no longer the given one.

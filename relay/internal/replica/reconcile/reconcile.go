@@ -111,7 +111,8 @@ func (r *Reconciler) reconcileStep(ctx context.Context) (changes bool, err error
 	}
 	// This comes before the moves, which take as long as their data needs. New partitions have none.
 	if r.needsMorePartitions(nodes, placed) {
-		return true, r.placeNextSet(ctx, nodes, placed, min(len(nodes)*partitionsPerNode, maxPartitions))
+		wanted := max(len(nodes)*partitionsPerNode, placed.StartedCount()-placed.ClosedCount())
+		return true, r.placeNextSet(ctx, nodes, placed, min(wanted, maxPartitions))
 	}
 	if countMoving(nodes, placed, candidates) >= maxConcurrentMoves {
 		return true, nil
@@ -124,6 +125,9 @@ func (r *Reconciler) reconcileStep(ctx context.Context) (changes bool, err error
 	}
 	if placed.StartedCount() < len(placed.Partitions) {
 		return true, nil
+	}
+	if haveJoined(nodes, placed) && hasEnoughPartitions(nodes, placed) { // they have their share; later moves are not theirs
+		return true, r.updatePlacement(ctx, placed, func(p *relay.Placement) error { p.NodesAtPlacement = len(nodes); return nil })
 	}
 	leaving := slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool { return n.Node.Leaving })
 	if err := r.deleteDeparted(ctx, nodes); err != nil {

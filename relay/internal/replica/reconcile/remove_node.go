@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -80,6 +81,11 @@ func (c *Cluster) RemoveNode(ctx context.Context, id string, force bool) error {
 			}
 		}
 	}
+	for _, l := range placement.FindLost(nodes, placed) {
+		if slices.Contains(placeOf(placed, l.Group).Replicas, id) {
+			return &relay.Error{Code: relay.CodeConflict, Message: fmt.Sprintf(lostMajority, l.Group)}
+		}
+	}
 	if why := refuseRemoval(placed, id, up, rest, ready, force); why != "" {
 		return &relay.Error{Code: relay.CodeConflict, Message: why}
 	}
@@ -100,6 +106,9 @@ func (c *Cluster) findNode(id string) (*relay.Node, error) {
 	return &relay.Node{ID: id, Address: c.Founders[id]}, nil
 }
 
+const lostMajority = "partition %d has lost its majority; bring its other nodes back first, " +
+	"or run edgerelay cluster repair if their disks are lost"
+
 // refuseRemoval returns the reason why a node must not be removed, or "".
 func refuseRemoval(placed *relay.Placement, id string, up map[string]bool, rest, ready int, force bool) string {
 	if rest == 0 {
@@ -113,8 +122,7 @@ func refuseRemoval(placed *relay.Placement, id string, up map[string]bool, rest,
 			}
 		}
 		if alive <= len(p.Replicas)/2 && slices.Contains(p.Replicas, id) {
-			return fmt.Sprintf("partition %d has lost its majority; bring its other nodes back first, "+
-				"or run edgerelay cluster repair if their disks are lost", p.Group)
+			return fmt.Sprintf(lostMajority, p.Group)
 		}
 	}
 	switch replicas := placed.WantedReplicas(); {

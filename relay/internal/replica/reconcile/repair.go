@@ -26,31 +26,33 @@ func (c *Cluster) FindLost(ctx context.Context) ([]placement.Lost, error) {
 
 // Repair rebuilds each partition that has lost its majority from its most advanced replica, and returns these
 // partitions. It returns before they have all their replicas again. It can be repeated.
-func (c *Cluster) Repair(ctx context.Context) ([]placement.Lost, error) {
-	nodes, placed, err := c.clearStatus(ctx)
-	lost := placement.FindLost(nodes, placed)
-	if len(lost) == 0 {
-		return nil, err
-	}
-	if err := c.updatePlacement(ctx, placed, func(p *relay.Placement) error {
-		for _, l := range lost {
-			placeOf(p, l.Group).StopReplicas()
+func (c *Cluster) Repair(ctx context.Context) (lost []placement.Lost, err error) {
+	if err := c.repeatOnConflict(ctx, func() error {
+		nodes, placed, err := c.clearStatus(ctx)
+		if lost = placement.FindLost(nodes, placed); len(lost) == 0 {
+			return err
 		}
-		return nil
-	}); err != nil {
+		return c.updatePlacement(ctx, placed, func(p *relay.Placement) error {
+			for _, l := range lost {
+				placeOf(p, l.Group).StopReplicas()
+			}
+			return nil
+		})
+	}); err != nil || len(lost) == 0 {
 		return nil, err
 	}
-	if nodes, placed, err = c.clearStatus(ctx); err != nil {
-		return nil, err
-	}
-	if !awaitsSources(placed) { // the metadata leader was faster
-		return lost, nil
-	}
-	rebuilt, err := c.chooseSources(ctx, nodes, placed)
-	if err != nil && !awaitsSources(c.Metadata.Members.Placement()) {
-		return lost, nil
-	}
-	return rebuilt, err
+	err = c.repeatOnConflict(ctx, func() error {
+		nodes, placed, err := c.clearStatus(ctx)
+		if err != nil || !awaitsSources(placed) { // the metadata leader may have been faster
+			return err
+		}
+		rebuilt, err := c.chooseSources(ctx, nodes, placed)
+		if err == nil {
+			lost = rebuilt
+		}
+		return err
+	})
+	return lost, err
 }
 
 // clearStatus returns the status of the cluster as soon as every node that runs tells which replicas it has.

@@ -173,12 +173,9 @@ func (r *Reconciler) activateNextSet(ctx context.Context, placed *relay.Placemen
 // are too few partitions for each, or if a node still waits for the data of the first partition that it will lead. If
 // no node has joined, an operator may have chosen the number.
 func (r *Reconciler) needsMorePartitions(nodes []relay.NodeStatus, placed *relay.Placement) bool {
-	n, active := len(nodes), placed.Partitions[placed.ClosedCount():placed.StartedCount()]
-	complete := !slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool { return !n.Ready || n.Node.Leaving })
-	joined := n >= 2 && n > placed.NodesAtPlacement
-	nextIsPlaced := len(placed.Partitions) > placed.StartedCount()
-	enough := len(active)*10 >= n*minPerTenNodes || len(active) >= maxPartitions
-	if r.AutoRepartitionAfter == 0 || !joined || !complete || nextIsPlaced || enough && !waitsForShare(nodes, placed) {
+	n, nextIsPlaced := len(nodes), len(placed.Partitions) > placed.StartedCount()
+	enough := hasEnoughPartitions(nodes, placed) && !waitsForShare(nodes, placed)
+	if r.AutoRepartitionAfter == 0 || !haveJoined(nodes, placed) || nextIsPlaced || enough {
 		r.shortage.nodes = 0
 		return false
 	}
@@ -190,6 +187,17 @@ func (r *Reconciler) needsMorePartitions(nodes []relay.NodeStatus, placed *relay
 	}
 	r.shortage.nodes = 0
 	return true
+}
+
+// haveJoined reports whether there are more nodes than the partitions were placed for, and all of them are ready.
+func haveJoined(nodes []relay.NodeStatus, placed *relay.Placement) bool {
+	return len(nodes) > max(placed.NodesAtPlacement, 1) &&
+		!slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool { return !n.Ready || n.Node.Leaving })
+}
+
+func hasEnoughPartitions(nodes []relay.NodeStatus, placed *relay.Placement) bool {
+	active := placed.StartedCount() - placed.ClosedCount()
+	return active*10 >= len(nodes)*minPerTenNodes || active >= maxPartitions
 }
 
 // waitsForShare reports whether partitions are moving while some node leads no active one.

@@ -137,7 +137,7 @@ func (s *Status) isLed(p *partition.Partition, peers map[string]cluster.Status) 
 		return false
 	}
 	leader, ok := p.Raft().Leader()
-	return ok && (leader == s.Self.ID || peers[leader].Connected)
+	return ok && p.Raft().HeardFromLeader() && (leader == s.Self.ID || peers[leader].Connected)
 }
 
 // appendLog appends how far the local replica of a partition reaches, if there is one.
