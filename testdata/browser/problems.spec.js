@@ -162,7 +162,12 @@ test('the event that blocks an ordering key is attempted now, then given up', as
   const settings = {name: 'ERP', url: receiver.url, events: ['order.created'], ordered: true};
   await node.addWebhook({...settings, max_retries: 5, retry});
   for (const id of ['poison', 'next'])
-    await node.must(202, 'POST', '/api/events', {event: 'order.created', id, ordering_key: 'order-7', data: {}});
+    await node.must(202, 'POST', '/api/events', {
+      event: 'order.created',
+      id,
+      ordering_key: 'order-7',
+      data: {},
+    });
   const delivery = async id => (await node.get('/api/events/' + id)).deliveries[0];
   await expect.poll(async () => (await node.get('/api/problems')).length).toBe(1); // after 30 seconds
 

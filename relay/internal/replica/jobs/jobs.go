@@ -101,16 +101,31 @@ func (j *Jobs) JobProgress(job *relay.ReplayJob) (sum relay.JobProgress, counted
 			counted = false
 			continue
 		}
-		row, err := state.LoadJobProgress(reader, job.Number)
+		part, partCounted, err := j.partProgress(job, p, reader)
 		if err != nil {
 			return sum, false, err
 		}
-		if row != nil {
-			sum.Add(row.JobProgress)
-		}
-		counted = counted && row != nil && row.Counted
+		sum.Add(part)
+		counted = counted && partCounted
 	}
 	return sum, counted, nil
+}
+
+// partProgress returns the progress of a part that had not ended when the job was read. Without a row, it has not begun
+// yet, or it has ended since and its progress is in the job now.
+func (j *Jobs) partProgress(job *relay.ReplayJob, p *partition.Partition, r state.Reader) (relay.JobProgress, bool, error) {
+	row, err := state.LoadJobProgress(r, job.Number)
+	if row != nil {
+		return row.JobProgress, row.Counted, err
+	}
+	if err == nil {
+		job, err = state.LoadJob(j.meta.View(), job.Webhook, job.Number)
+	}
+	if err != nil || job == nil {
+		return relay.JobProgress{}, false, err
+	}
+	part, ended := job.PartitionProgress(int(p.ID))
+	return part, ended, nil
 }
 
 // CountJob counts the deliveries that a job would start. complete is false if ctx ended first.

@@ -62,7 +62,10 @@ func TestLargeJobDoesNotDelayOthers(t *testing.T) {
 			t.Error("a small job waits for a large one")
 		}
 	}
-	if sum, _, err := s.Service.Jobs.JobProgress(jobs[0]); err != nil || sum.Count != events || sum.Replayed != events {
+	if err := runOnce(t.Context()); err != nil { // deletes the row of the progress, which jobs[0] doesn't have
+		t.Fatal(err)
+	}
+	if sum, counted, err := s.Service.Jobs.JobProgress(jobs[0]); err != nil || !counted || sum.Count != events || sum.Replayed != events {
 		j, _ := s.Service.Jobs.FindJob(1, jobs[0].ID)
 		t.Errorf("of %d events: %+v, %+v, %v", events, sum, j, err)
 	}
