@@ -79,6 +79,8 @@ func checkPeer(nc net.Conn, self, p Peer) error {
 		return ErrDialedSelf
 	case p.Node == self.Node:
 		return fmt.Errorf("%w: %q", ErrNameTaken, p.Node)
+	case p.Cluster != "" && self.Cluster != "" && (p.Origin.Cluster == self.Cluster || self.Origin.Cluster == p.Cluster):
+		return fmt.Errorf("the cluster was recovered, and node %q or %q has not joined it yet: keep its data", p.Node, self.Node)
 	case p.Cluster != "" && self.Cluster != "" && p.Cluster != self.Cluster:
 		return fmt.Errorf("node %q is of the cluster %s, node %q of %s: it needs an empty data directory to join", p.Node, p.Cluster, self.Node, self.Cluster)
 	}

@@ -270,10 +270,18 @@ func TestFiveReplicasSurviveTwoDeadNodes(t *testing.T) {
 		l.Node(0).Settled(t, 5)
 		l.Node(0).Must(t, 409, "DELETE", "/api/cluster/nodes/node-5", "")
 		nodes := l.holders()
+		rc := servertest.Receive(t, servertest.OK)
+		for range 5 { // each partition's leader owns the quota of one of them
+			l.Node(0).Subscribe(t, rc.URL, "")
+		}
 		l.Node(nodes[0]).Kill()
 		l.Node(nodes[1]).Kill()
 		<-time.After(10 * time.Second)
+		began := time.Now()
 		l.deliverAll(nodes[2])
+		if rc.Wait(t, 5*20); time.Since(began) > 10*time.Second { // in virtual time
+			t.Errorf("deliveries have waited %v for the attempts of the dead nodes", time.Since(began))
+		}
 		l.Restart(nodes[0], nodes[1])
 		l.Node(0).Must(t, 200, "POST", "/api/cluster/replicas", `{"replicas":3}`)
 		l.Node(0).Settled(t, 3)

@@ -24,6 +24,7 @@ func TestOpenBreakerSurvivesARestartOfAllNodes(t *testing.T) {
 				c.Node(0).Must(t, 202, "POST", "/api/events/batch", servertest.Batch(100, func(i int) string {
 					return fmt.Sprintf(`,"id":"held-%d"`, i)
 				}))
+				<-time.After(3 * time.Second) // the first probe has failed
 				for _, i := range all {
 					c.Node(i).Kill()
 				}

@@ -174,7 +174,9 @@ test('the event that blocks an ordering key is attempted now, then given up', as
   await page.goto('/webhooks');
   const problems = page.getByRole('region', {name: 'Problems'});
   await expect(problems).toContainText('Event poison keeps failing, and holds up the ordering key order-7.');
-  await problems.getByRole('link', {name: 'View event'}).click();
+  await expect(problems.getByRole('link', {name: 'View event'})).toHaveAttribute('href', /events\/poison/);
+  await problems.getByRole('link', {name: 'ERP'}).click();
+  await page.getByRole('region', {name: 'Status'}).getByRole('link', {name: 'View the event'}).click();
   await page.getByRole('button', {name: 'Attempt now'}).click();
   await expect.poll(async () => (await delivery('poison')).attempts).toBe(2);
   await expectUsableEverywhere(page);

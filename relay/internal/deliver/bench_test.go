@@ -24,7 +24,7 @@ func (memoryPartition) HasLease() bool                   { return true }
 func (memoryPartition) SetCursor(uint64)                 {}
 func (p memoryPartition) RecordOutcome(o *relay.Outcome) { p.outcomes <- o }
 
-func (memoryPartition) Streaks() (map[uint32]state.FailureStreak, error) { return nil, nil }
+func (memoryPartition) DownSince() (map[uint32]int64, error) { return nil, nil }
 
 type noRows struct{}
 

@@ -39,18 +39,18 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 	}
 }
 
-// restoreBreakers opens the circuit breakers that were open before this leader term. Their state is in memory, which a
-// restart loses, so it is derived from the stored failure streaks.
+// restoreBreakers opens the circuit breakers of webhooks that are down. Their state is in memory, and every node that
+// had it may have restarted.
 func (d *Dispatcher) restoreBreakers() {
-	streaks, err := d.partition.Streaks()
+	down, err := d.partition.DownSince()
 	if err != nil {
-		d.engine.opt.Logger.Error("failed to read which webhooks have been failing", "error", err)
+		d.engine.opt.Logger.Error("failed to read which webhooks are down", "error", err)
 	}
 	d.engine.mu.Lock()
 	defer d.engine.mu.Unlock()
-	for webhook, s := range streaks {
-		if d.engine.opt.Registry.Webhook(webhook) != nil {
-			d.lane(webhook).endpoint.limits.RestoreStreak(s.Failures, time.UnixMilli(s.Since))
+	for webhook, since := range down {
+		if w := d.engine.opt.Registry.Webhook(webhook); w != nil && w.Active {
+			d.lane(webhook).endpoint.limits.OpenBreaker(time.UnixMilli(since))
 		}
 	}
 }

@@ -68,5 +68,13 @@ func (q *QuotaPeers) Leader(index int) string {
 // OtherNodes returns all members except this node.
 func (q *QuotaPeers) OtherNodes() []string { return q.meta.OtherNodes() }
 
+// MayFail returns how many nodes may die at once without stopping a partition.
+func (q *QuotaPeers) MayFail() int {
+	if placed := q.meta.Members.Placement(); placed != nil {
+		return placed.WantedReplicas() / 2
+	}
+	return 1
+}
+
 // Self returns the id of this node.
 func (q *QuotaPeers) Self() string { return q.peers.Self() }

@@ -22,8 +22,8 @@ type LeaderPartition interface {
 	SetCursor(sequence uint64)
 	// HasLease reports whether this node leads the partition and no other node can. Attempts start only then.
 	HasLease() bool
-	// Streaks estimates the streaks of MaxStreakCount or more over all partitions, without asking other nodes.
-	Streaks() (map[uint32]FailureStreak, error)
+	// DownSince returns since when webhooks have been failing or disabled without a success, in unix ms.
+	DownSince() (map[uint32]int64, error)
 	// Deleted reports whether a webhook that is missing from the registry was deleted. Otherwise this node may only not
 	// know it yet.
 	Deleted(webhook uint32) bool

@@ -38,8 +38,8 @@ func LoadStreak(r Reader, webhook uint32) (FailureStreak, error) {
 	return s, err
 }
 
-// LoadStreaks reads all failure streaks. The state machine keeps them in memory, so that successes need no read.
-func LoadStreaks(r Reader) (streaks map[uint32]FailureStreak, err error) {
+// loadStreaks reads all failure streaks. They are kept in memory so that the many successful attempts need no read.
+func loadStreaks(r Reader) (streaks map[uint32]FailureStreak, err error) {
 	streaks = map[uint32]FailureStreak{}
 	for k, s := range rows(r, []byte{tableStreak}, []byte{tableStreak + 1}, false, decodeStreak, &err) {
 		streaks[be32(k[1:])] = s

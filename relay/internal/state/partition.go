@@ -81,7 +81,7 @@ func (p *PartitionFSM) Apply(w Batch, term uint64, data []byte) (*Result, error)
 		if err != nil {
 			return nil, err
 		}
-		if p.streaks, err = LoadStreaks(w); err != nil {
+		if p.streaks, err = loadStreaks(w); err != nil {
 			return nil, err
 		}
 		closed, err := LoadClosed(w)

@@ -14,7 +14,9 @@ const tabs = [
   ['settings', 'Settings', Settings],
 ];
 
-const isWell = w => w?.status === 'active' && w.quarantined.length === 0 && w.failed_deliveries === 0;
+// An ordered webhook may have a blocked key, which its status doesn't show.
+const isWell = w =>
+  w?.status === 'active' && w.quarantined.length === 0 && w.failed_deliveries === 0 && !w.ordered;
 
 export function Webhook({id, tab}) {
   const webhook = useApi('/api/webhooks/' + encodeURIComponent(id)),

@@ -143,7 +143,7 @@ func (c *storeCheck) webhooks(ctx context.Context) {
 			c.add("webhook "+w.ID, "warning", "%s is %s: %s", w.Name, statusWords.Replace(w.Status), cli.InCommands(strings.TrimPrefix(w.StatusReason, w.Status+": "))+c.causeOf(w))
 		}
 		if p := c.problems[w.ID]; p != nil && p.Problem == "key_blocked" {
-			c.add("webhook "+w.ID, "warning", "event %s keeps failing at %s, and holds up the ordering key %s. Repair the receiver, or run %s",
+			c.add("webhook "+w.ID, "warning", "event %s keeps failing at %s, and holds up the ordering key %s. Other keys may be blocked too. Resend it when the receiver is repaired, or run %s",
 				p.EventID, w.Name, p.OrderingKey, relay.GiveUpCommand(w.ID, c.name, p.EventID))
 		}
 		for _, q := range w.Quarantined {

@@ -73,7 +73,9 @@ func printSurvivingState(w io.Writer, node *datadir.Survivor) error {
 With --yes this node becomes a new cluster with the same webhooks and keys.
 - If another node survived, recover the one with the highest LAST ENTRY of the metadata group, and no other.
 - The other survivors join with their data. Each partition is rebuilt from its most advanced replica among them.
-- Events that only the lost nodes had are lost. Deliveries whose result is lost are sent again.
+- Events that only the lost nodes had are lost: ALL EVENTS of a partition that no survivor has.
+  When the survivors run, edgerelay cluster repair lists such partitions.
+- Deliveries whose result is lost are sent again.
 `)
 		return err
 	}

@@ -42,7 +42,7 @@ func (c *clusterRepairCmd) Run(ctx context.Context, s *cli.Session) error {
 	if _, err := waitReplicated(ctx, s); err != nil {
 		return err
 	}
-	fmt.Fprintf(s.Err, "repaired %d partitions. Start the missing nodes with empty data directories, or remove them\n", len(repair.Partitions))
+	fmt.Fprintf(s.Err, "repaired %d partitions. If nodes are still missing, start them with empty data directories, or remove them\n", len(repair.Partitions))
 	return nil
 }
 

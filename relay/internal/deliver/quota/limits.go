@@ -127,16 +127,15 @@ func (l *Limits) Record(o *relay.Outcome, a health.Attempt, mayRaise bool) (r Re
 	return r
 }
 
-// RestoreStreak applies stored failures that this node may not know of. If they are enough, the breaker opens.
-func (l *Limits) RestoreStreak(failures int, since time.Time) {
+// OpenBreaker opens the breaker of a receiver that has been failing since a time, unless this node knows that already.
+func (l *Limits) OpenBreaker(since time.Time) {
 	l.m.mu.Lock()
 	defer l.m.mu.Unlock()
 	now, was := l.m.opt.Now(), l.summary()
-	stored := health.Streak{Failures: failures, First: since, Last: now}
-	if !stored.Failing() || l.receiver.Streak.Failing() {
+	if l.receiver.Streak.Failing() || now.Sub(since) < health.FailingFor {
 		return
 	}
-	of := health.Outcomes{Failed: failures, First: since, Last: now, Sent: true}
+	of := health.Outcomes{Failed: health.FailingAttempts, First: since, Last: now, Sent: true, FailingRaised: true}
 	l.receiver.Apply(&of, l.config.MaxInFlight, now)
 	if l.borrowed != nil {
 		l.borrowed.unreported.Add(&of)
@@ -248,7 +247,10 @@ func (l *Limits) clusterSlots() int { return l.receiver.Slots(l.config.MaxInFlig
 
 // localSlots returns how many attempts may be in flight now on this node, which owns the quota.
 func (l *Limits) localSlots(now time.Time) int {
-	most := maxPerNode(l.clusterSlots(), l.shard.otherNodes)
+	most := l.clusterSlots()
+	if l.shard.otherNodes > 0 {
+		most = l.m.maxPerNode(most)
+	}
 	if l.lent == nil && len(l.shard.unsyncedNodes) == 0 {
 		return most
 	}

@@ -48,6 +48,8 @@ type Peers interface {
 	Leader(partition int) string
 	// OtherNodes returns all members of the cluster except this node.
 	OtherNodes() []string
+	// MayFail returns how many nodes may die at once without stopping a partition, at least 1.
+	MayFail() int
 	// Self returns this node's name.
 	Self() string
 	// SendQuotaRequest sends a request to another node's Manager.HandleRequest and returns the response.

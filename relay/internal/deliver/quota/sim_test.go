@@ -410,6 +410,8 @@ func (p *simPeer) LeaderTerm(partition int) (uint64, bool) {
 }
 func (p *simPeer) Leader(partition int) string { return p.sim.leaders[partition].seen[p.name] }
 func (p *simPeer) Self() string                { return p.name }
+func (p *simPeer) MayFail() int                { return 1 }
+
 func (p *simPeer) OtherNodes() (others []string) {
 	for _, o := range p.sim.nodes {
 		if o.name != p.name && !o.left {

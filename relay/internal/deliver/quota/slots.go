@@ -13,13 +13,10 @@ const (
 	planEvery = 20 * time.Millisecond
 )
 
-// maxPerNode returns how many slots one node may use at most. If there are other nodes, some slots stay free: when a
-// node dies, the next owner can use them until the attempts of the dead node must be over.
-func maxPerNode(size, others int) int {
-	if others == 0 {
-		return size
-	}
-	return size - size/8
+// maxPerNode returns how many slots one of several nodes may use at most. Some slots stay free: when as many nodes die
+// as the cluster survives, the next owner can use them until the attempts of the dead nodes must be over.
+func (m *Manager) maxPerNode(size int) int {
+	return min(size, max(1, (size-size/8)/m.opt.Peers.MayFail()))
 }
 
 // slotDemand is what one node has and wants of a webhook's slots.
@@ -39,8 +36,8 @@ func (d *slotDemand) set(has int, now time.Time) {
 
 // splitSlots divides slots evenly, up to what each node wants. If there are fewer slots than nodes that want one, the
 // nodes take turns. Slots that nobody wants are divided too, for deliveries to come. The first claim is that of the
-// owner.
-func splitSlots(size int, claims []slotDemand, now time.Time) []int {
+// owner. No node gets more than most.
+func splitSlots(size, most int, claims []slotDemand, now time.Time) []int {
 	gets := make([]int, len(claims))
 	var wanting []int
 	for i, c := range claims {
@@ -69,7 +66,7 @@ func splitSlots(size int, claims []slotDemand, now time.Time) []int {
 	}
 	each := rest / len(claims)
 	for i := range gets {
-		gets[i] = min(maxPerNode(size, 1), gets[i]+each)
+		gets[i] = min(most, gets[i]+each)
 	}
 	return gets
 }
@@ -96,7 +93,7 @@ func (d *slotDemand) compareTurn(other *slotDemand, now time.Time) int {
 func (l *Limits) lentSlots(now time.Time) (all, silent int) {
 	timeout, unsynced := l.config.Timeout(), l.shard.unsyncedNodes
 	if len(unsynced) > 0 && now.Before(l.shard.ownedSince.Add(grantTime+timeout+attemptSlack)) {
-		silent = len(unsynced) * maxPerNode(l.config.MaxInFlight, 1)
+		silent = len(unsynced) * l.m.maxPerNode(l.config.MaxInFlight)
 	}
 	all = silent
 	if l.lent == nil {
@@ -132,7 +129,7 @@ func (l *Limits) planSlots(asks *loan, now time.Time) {
 		claims = append(claims, c)
 		wanted += c.wants
 	}
-	gets := splitSlots(size, claims, now)
+	gets := splitSlots(size, l.m.maxPerNode(size), claims, now)
 	spare := size - l.inFlight - lentSlots
 	need := max(0, min(gets[0], claims[0].wants)-l.inFlight)
 	for i, c := range claims[1:] {
@@ -157,7 +154,7 @@ func (l *Limits) planSlots(asks *loan, now time.Time) {
 func (l *Limits) lendSlots(loan *loan, now time.Time) int {
 	slots := loan.target
 	if !l.lent.short {
-		slots = max(slots, min(loan.has, maxPerNode(l.clusterSlots(), 1))) // it keeps slots that no other node wants
+		slots = max(slots, min(loan.has, l.m.maxPerNode(l.clusterSlots()))) // it keeps slots that no other node wants
 	}
 	all, _ := l.lentSlots(now)
 	slots = max(0, min(slots, l.clusterSlots()-l.inFlight-all+loan.slotsInUse(now, l.config.Timeout())))

@@ -35,7 +35,7 @@ func TestSplitSlots(t *testing.T) {
 		},
 		"one slot, nobody else wants": {1, []slotDemand{{}, {wants: 9, has: 1, since: ago(time.Hour)}}, []int{0, 1}},
 	} {
-		if got := splitSlots(c.size, c.claims, now); !slices.Equal(got, c.want) {
+		if got := splitSlots(c.size, c.size-c.size/8, c.claims, now); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}

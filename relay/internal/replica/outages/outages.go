@@ -68,10 +68,10 @@ func New(opt Options) *Reporter {
 	}
 }
 
-// Down notes that webhook.failing or webhook.disabled was raised for a webhook, so that its recovery is reported too.
-// It doesn't block.
+// Down notes that webhook.failing or webhook.disabled was raised for a webhook, so that its recovery is reported too,
+// and its breaker stays open after a restart. It doesn't block.
 func (r *Reporter) Down(w *relay.Webhook, since time.Time) {
-	if !systemevent.Wanted(r.Registry, w, recovered) {
+	if r.Metadata.Format() < state.Format7 && !systemevent.Wanted(r.Registry, w, recovered) {
 		return
 	}
 	r.mu.Lock()
