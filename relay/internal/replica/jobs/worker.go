@@ -139,6 +139,8 @@ func (w *worker) startPart(ctx context.Context, j *relay.ReplayJob) error {
 	return w.completePart(ctx, j, relay.JobProgress{})
 }
 
+// completePart reports a part to the metadata group and waits until this node knows of the report. The next round
+// would otherwise send it again, as fast as the network allows, while the node's replica lags.
 func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done relay.JobProgress) error {
 	_, err := w.jobs.meta.Propose(ctx, &state.CompleteJobPartition{
 		Stamp:    w.jobs.stamp(),
@@ -146,7 +148,10 @@ func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done rela
 		Progress: relay.JobPartition{Partition: int(w.p.ID), JobProgress: done},
 		Of:       w.jobs.countParts(j),
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	return w.jobs.meta.CatchUp(ctx)
 }
 
 // step first counts the part, then sends the next events. partitions is how many partitions share the rate limit now.
