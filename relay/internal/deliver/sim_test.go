@@ -362,11 +362,7 @@ func (s *sim) read(rng *rand.Rand) {
 }
 
 func (s *sim) readOne(n *simNode, rng *rand.Rand) {
-	defer func() {
-		if err := recover(); err != nil && n.Alive() { // a node that dies may close its store during a read
-			panic(err)
-		}
-	}()
+	defer n.recoverIfDead()
 	s.mu.Lock()
 	id := fmt.Sprint("evt_", s.ids-rng.IntN(min(s.ids, 20)+1))
 	s.mu.Unlock()

@@ -2,12 +2,12 @@ package deliver
 
 import (
 	"context"
-	"encoding/binary"
-	"hash/fnv"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
@@ -140,34 +140,41 @@ func (s *sim) checkOrder(places map[string]uint64, readers []state.Reader) {
 func (s *sim) checkReplicasEqual() {
 	for id := range s.groups() {
 		s.eventually("the replicas have applied the same entries", func() bool {
-			indexes, hashes := map[uint64]bool{}, map[uint64]bool{}
-			replicas := 0
+			indexes, states := map[string]bool{}, map[string]map[string]string{}
 			for _, n := range s.present() {
 				g := n.Group(id)
 				if g == nil {
 					continue
 				}
-				replicas++
-				h := fnv.New64a()
-				before := g.AppliedIndex()
+				rows := map[string]string{}
 				if err := g.View().Scan(nil, nil, false, func(k, v []byte) bool {
-					_, _ = h.Write(binary.BigEndian.AppendUint32(nil, uint32(len(k))))
-					_, _ = h.Write(k)
-					_, _ = h.Write(v)
+					rows[string(k)] = string(v)
 					return true
 				}); err != nil {
 					s.t.Fatal(err)
 				}
-				if g.AppliedIndex() != before {
-					return false
-				}
-				indexes[before], hashes[h.Sum64()] = true, true
+				// The key 0 has the last applied entry. AppliedIndex changes only after the rows have.
+				indexes[rows["\x00"]], states[n.Name] = true, rows
 			}
-			if len(indexes) == 1 && len(hashes) != 1 {
-				s.t.Errorf("the replicas of group %d differ", id)
+			if len(indexes) == 1 {
+				s.checkRowsEqual(id, states)
 			}
-			return len(indexes) == 1 && replicas >= min(3, len(s.present())) // otherwise a replica is about to start
+			return len(indexes) == 1 && len(states) >= min(3, len(s.present())) // otherwise a replica is about to start
 		})
+	}
+}
+
+// checkRowsEqual reports the first row that each replica of a group has and another one doesn't.
+func (s *sim) checkRowsEqual(id cluster.GroupID, states map[string]map[string]string) {
+	for node, rows := range states {
+		for other, theirs := range states {
+			for _, k := range slices.Sorted(maps.Keys(rows)) {
+				if v, ok := theirs[k]; !ok || v != rows[k] {
+					s.t.Errorf("group %d, key %q: %s has %x, but %s has %x", id, k, node, rows[k], other, v)
+					break
+				}
+			}
+		}
 	}
 }
 

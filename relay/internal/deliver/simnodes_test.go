@@ -97,10 +97,7 @@ func (s *sim) admit(ctx context.Context, l *clustertest.Process) bool {
 			return is
 		}
 		for _, n := range s.present() {
-			within, cancel := context.WithTimeout(ctx, 5*time.Second)
-			err := n.Service.Cluster.AddNode(within, member)
-			cancel()
-			if err == nil && n.Alive() {
+			if n.addNode(ctx, member) {
 				s.mu.Lock()
 				s.members[member.RaftServerID] = true
 				s.mu.Unlock()
@@ -111,6 +108,22 @@ func (s *sim) admit(ctx context.Context, l *clustertest.Process) bool {
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():
 		}
+	}
+}
+
+// addNode reports whether the node has added a member and is still running.
+func (n *simNode) addNode(ctx context.Context, member bootstrap.Member) bool {
+	defer n.recoverIfDead()
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	return n.Service.Cluster.AddNode(ctx, member) == nil && n.Alive()
+}
+
+// recoverIfDead is deferred by calls that read a node's stores. The simulation closes those of a dead node without
+// waiting for such calls.
+func (n *simNode) recoverIfDead() {
+	if err := recover(); err != nil && n.Alive() {
+		panic(err)
 	}
 }
 
@@ -198,7 +211,11 @@ func (s *sim) join(ctx context.Context) {
 
 // whole reports whether every node is ready and each partition is where it should be.
 func (s *sim) whole(ctx context.Context) bool {
-	nodes, placed := s.some(s.rng).Service.Cluster.ClusterStatus(ctx)
+	n := s.some(s.rng)
+	if !n.Alive() {
+		return false
+	}
+	nodes, placed := n.Service.Cluster.ClusterStatus(ctx)
 	if placed == nil || len(nodes) != simMost {
 		return false
 	}
