@@ -13,9 +13,12 @@ import (
 type KeyStore struct {
 	mu          sync.RWMutex
 	tenants     map[uint32]relay.Tenant
-	names       map[string]uint32
+	names       map[string]uint32 // of the tenants that are not deleted
+	sortedNames []string          // the keys of names
+	lastTenant  uint32            // the highest ordinal
 	byHash      map[[32]byte]*relay.Key
 	byID        map[string]*relay.Key
+	lists       map[keyList][]*relay.Key
 	everHadKeys bool
 	// used has the time when each key was last used on this node, in unix seconds, by key id.
 	used map[string]int64
@@ -34,21 +37,28 @@ func (ks *KeyStore) Reset(tenants []relay.Tenant, keys []*relay.Key, keyed bool)
 	defer ks.mu.Unlock()
 	ks.tenants, ks.names = map[uint32]relay.Tenant{}, map[string]uint32{}
 	ks.byHash, ks.byID, ks.everHadKeys = map[[32]byte]*relay.Key{}, map[string]*relay.Key{}, keyed
+	ks.sortedNames, ks.lastTenant, ks.lists = nil, 0, map[keyList][]*relay.Key{}
 	ks.putTenant(relay.DefaultTenant)
-	for _, s := range tenants {
+	// In these orders, most elements are inserted at the end of their lists.
+	byName := func(a, b relay.Tenant) int { return cmp.Compare(a.Name, b.Name) }
+	for _, s := range slices.SortedFunc(slices.Values(tenants), byName) {
 		ks.putTenant(s)
 	}
-	for _, k := range keys {
-		ks.byHash[k.Hash], ks.byID[k.ID] = k, k
+	for _, k := range slices.SortedFunc(slices.Values(keys), compareAge) {
+		ks.putKey(k)
 	}
 }
 
 func (ks *KeyStore) putTenant(s relay.Tenant) {
-	ks.tenants[s.Ordinal] = s
+	ks.tenants[s.Ordinal], ks.lastTenant = s, max(ks.lastTenant, s.Ordinal)
+	at, listed := slices.BinarySearch(ks.sortedNames, s.Name)
 	if s.DeletedAt == 0 {
-		ks.names[s.Name] = s.Ordinal
-	} else if ks.names[s.Name] == s.Ordinal {
+		if ks.names[s.Name] = s.Ordinal; !listed {
+			ks.sortedNames = slices.Insert(ks.sortedNames, at, s.Name)
+		}
+	} else if listed && ks.names[s.Name] == s.Ordinal {
 		delete(ks.names, s.Name)
+		ks.sortedNames = slices.Delete(ks.sortedNames, at, at+1)
 	}
 }
 
@@ -63,7 +73,8 @@ func (ks *KeyStore) PutTenant(s relay.Tenant) {
 func (ks *KeyStore) PutKey(k *relay.Key) {
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
-	ks.byHash[k.Hash], ks.byID[k.ID], ks.everHadKeys = k, k, true
+	ks.putKey(k)
+	ks.everHadKeys = true
 }
 
 // DeleteKey removes a key.
@@ -74,6 +85,7 @@ func (ks *KeyStore) DeleteKey(id string) {
 		delete(ks.byHash, k.Hash)
 		delete(ks.byID, id)
 		delete(ks.used, id)
+		ks.unlist(k)
 	}
 }
 
@@ -85,15 +97,15 @@ func (ks *KeyStore) HasEverHadKeys() bool {
 }
 
 // HasAdmin reports whether there is an admin key that has not expired.
-func (ks *KeyStore) HasAdmin(now int64) bool {
+func (ks *KeyStore) HasAdmin(now int64) bool { return ks.HasAdminExcept("", now) }
+
+// HasAdminExcept is HasAdmin without the key that has the given id.
+func (ks *KeyStore) HasAdminExcept(id string, now int64) bool {
 	ks.mu.RLock()
 	defer ks.mu.RUnlock()
-	for _, k := range ks.byID {
-		if k.Role == relay.RoleAdmin && !k.Expired(now) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(ks.lists[keyList{kind: keysOfTenant}], func(k *relay.Key) bool {
+		return k.Role == relay.RoleAdmin && !k.Expired(now) && k.ID != id
+	})
 }
 
 // lookUp returns the key with the given hash, or nil, and records its use.
@@ -159,35 +171,28 @@ func (ks *KeyStore) SettingsOf(ordinal uint32) *relay.Settings {
 	return defaultSettings
 }
 
-// Tenants returns the tenants, sorted by name.
-func (ks *KeyStore) Tenants() []relay.Tenant {
+// Tenants returns at most limit tenants whose names follow after, sorted by name.
+func (ks *KeyStore) Tenants(after string, limit int) (page []relay.Tenant) {
 	ks.mu.RLock()
 	defer ks.mu.RUnlock()
-	all := make([]relay.Tenant, 0, len(ks.tenants))
-	for _, s := range ks.tenants {
-		if s.DeletedAt == 0 {
-			all = append(all, s)
-		}
+	first, found := slices.BinarySearch(ks.sortedNames, after)
+	if found {
+		first++
 	}
-	slices.SortFunc(all, func(a, b relay.Tenant) int { return cmp.Compare(a.Name, b.Name) })
-	return all
+	rest := ks.sortedNames[first:]
+	for _, name := range rest[:min(limit, len(rest))] {
+		page = append(page, ks.tenants[ks.names[name]])
+	}
+	return page
 }
 
-// Keys returns the keys, newest first. Their last use includes the uses on this node.
-func (ks *KeyStore) Keys() []*relay.Key {
+// NameFreeUpTo returns an ordinal up to which no tenant has the name, except deleted ones. That stays true, because
+// tenants are never renamed or restored.
+func (ks *KeyStore) NameFreeUpTo(name string) uint32 {
 	ks.mu.RLock()
 	defer ks.mu.RUnlock()
-	all := make([]*relay.Key, 0, len(ks.byID))
-	for _, k := range ks.byID {
-		if at := ks.used[k.ID]; at > k.LastUsedAt {
-			later := *k
-			later.LastUsedAt = at
-			k = &later
-		}
-		all = append(all, k)
+	if ordinal, taken := ks.names[name]; taken {
+		return ordinal - 1
 	}
-	slices.SortFunc(all, func(a, b *relay.Key) int {
-		return cmp.Or(cmp.Compare(b.CreatedAt, a.CreatedAt), cmp.Compare(a.ID, b.ID))
-	})
-	return all
+	return ks.lastTenant
 }

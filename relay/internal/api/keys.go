@@ -6,9 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
-	"math"
 	"net/netip"
-	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -52,9 +50,7 @@ func (h keyHandler) newJSON(k *relay.Key) keyJSON {
 }
 
 func (h keyHandler) list() error {
-	newestFirst := func(k *relay.Key) string { return fmt.Sprintf("%020d %s", math.MaxInt64-k.CreatedAt, k.ID) }
-	links := func(k *relay.Key) bool { return k.Role == relay.RoleCustomer }
-	return listSorted(h.request, slices.DeleteFunc(h.opt.KeyStore.Keys(), links), newestFirst, h.newJSON)
+	return listNamed(h.request, h.opt.KeyStore.Keys, access.KeyPosition, h.newJSON)
 }
 
 // create creates an API key. Only this response contains it, because only its hash is stored.
@@ -136,30 +132,17 @@ func (h keyHandler) check(k *relay.Key) error {
 }
 
 func (h keyHandler) delete() error {
-	if h.principal.Actor != access.ActorFile && h.isLastAdmin(h.id) {
-		return &relay.Error{Code: relay.CodeConflict, Message: "this is the last admin key; create another one before you revoke it"}
-	}
-	all := h.opt.KeyStore.Keys()
-	i := slices.IndexFunc(all, func(k *relay.Key) bool { return k.ID == h.id && k.Role != relay.RoleCustomer })
-	if i < 0 {
+	k, now := h.opt.KeyStore.Key(h.id), h.opt.Now().Unix()
+	if k == nil || k.Role == relay.RoleCustomer {
 		return relay.NotFound("no such API key; GET /api/keys lists them")
 	}
-	ctx := h.auditedIn(all[i].Store, h.id, changesOf(recordOf(h.newJSON(all[i])), record{}))
+	lastAdmin := k.Role == relay.RoleAdmin && !k.Expired(now) && !h.opt.KeyStore.HasAdminExcept(k.ID, now)
+	if lastAdmin && h.principal.Actor != access.ActorFile {
+		return &relay.Error{Code: relay.CodeConflict, Message: "this is the last admin key; create another one before you revoke it"}
+	}
+	ctx := h.auditedIn(k.Store, h.id, changesOf(recordOf(h.newJSON(k)), record{}))
 	if err := h.opt.Keys.DeleteKey(ctx, h.id); err != nil {
 		return err
 	}
 	return h.succeed(200, map[string]string{"id": h.id})
-}
-
-func (h keyHandler) isLastAdmin(id string) bool {
-	last := false
-	for _, k := range h.opt.KeyStore.Keys() {
-		if k.Role == relay.RoleAdmin && !k.Expired(h.opt.Now().Unix()) {
-			if k.ID != id {
-				return false
-			}
-			last = true
-		}
-	}
-	return last
 }

@@ -4,8 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
-	"math"
-	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -92,31 +90,23 @@ func (h portalHandler) baseURL() string {
 	return scheme + "://" + string(h.Host())
 }
 
-// links returns the tenant's links, newest first.
-func (h portalHandler) links() []*relay.Key {
-	return slices.DeleteFunc(h.opt.KeyStore.Keys(), func(k *relay.Key) bool {
-		return k.Role != relay.RoleCustomer || k.Store != h.tenant || k.Expired(h.opt.Now().Unix())
-	})
-}
-
 func (h portalHandler) listLinks() error {
 	p := params{request: h.request}
 	customer := p.customer()
 	if p.err != nil {
 		return p.err
 	}
-	links := slices.DeleteFunc(h.links(), func(k *relay.Key) bool { return customer != "" && k.Customer != customer })
-	newestFirst := func(k *relay.Key) string { return fmt.Sprintf("%020d %s", math.MaxInt64-k.CreatedAt, k.ID) }
-	return listSorted(h.request, links, newestFirst, newPortalLinkJSON)
+	return listNamed(h.request, func(after string, limit int) []*relay.Key {
+		return h.opt.KeyStore.Links(h.tenant, customer, after, limit, h.opt.Now().Unix())
+	}, access.KeyPosition, newPortalLinkJSON)
 }
 
 func (h portalHandler) deleteLink() error {
-	links := h.links()
-	i := slices.IndexFunc(links, func(k *relay.Key) bool { return k.ID == h.id })
-	if i < 0 {
+	k := h.opt.KeyStore.Key(h.id)
+	if k == nil || k.Role != relay.RoleCustomer || k.Store != h.tenant || k.Expired(h.opt.Now().Unix()) {
 		return relay.NotFound("no such portal link; GET /api/portal-links lists them")
 	}
-	if err := h.opt.Keys.DeleteKey(h.audited(h.id, changesOf(recordOf(newPortalLinkJSON(links[i])), record{})...), h.id); err != nil {
+	if err := h.opt.Keys.DeleteKey(h.audited(h.id, changesOf(recordOf(newPortalLinkJSON(k)), record{})...), h.id); err != nil {
 		return err
 	}
 	return h.succeed(200, map[string]string{"id": h.id})

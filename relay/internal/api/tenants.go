@@ -17,7 +17,7 @@ func newTenantJSON(t relay.Tenant) tenantJSON {
 }
 
 func (h tenantHandler) list() error {
-	return listSorted(h.request, h.opt.KeyStore.Tenants(), func(t relay.Tenant) string { return t.Name }, newTenantJSON)
+	return listNamed(h.request, h.opt.KeyStore.Tenants, func(t relay.Tenant) string { return t.Name }, newTenantJSON)
 }
 
 func (h tenantHandler) create() error {
