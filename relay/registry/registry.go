@@ -249,6 +249,16 @@ func (r *Registry) page(ordinals []uint32, before uint32, limit int) []*relay.We
 	return out
 }
 
+// OfTenant returns the set of a tenant's webhooks.
+func (r *Registry) OfTenant(tenant uint32) (set relay.WebhookSet) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	if s := r.tenants[tenant]; s != nil {
+		set.Ordinals = slices.Clone(s.ordinals)
+	}
+	return set
+}
+
 // Stopped returns the tenant's webhooks that the gateway has stopped, ascending.
 func (r *Registry) Stopped(tenant uint32) []uint32 {
 	r.mu.RLock()

@@ -112,4 +112,4 @@ func BenchmarkProblems(b *testing.B) {
 
 type noFailures struct{ EventStore }
 
-func (noFailures) DeliveryCounts(uint32) map[uint32]relay.DeliveryCounts { return nil }
+func (noFailures) DeliveryCounts(relay.WebhookSet) map[uint32]relay.DeliveryCounts { return nil }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -24,8 +25,8 @@ type outageJSON struct {
 }
 
 const (
-	// maxOutageCost limits the work of one request. The cursor continues after it. A webhook of another tenant costs 1,
-	// reading a dead-letter queue queueCost.
+	// maxOutageCost limits the work of one request. The cursor continues after it. Skipping to the tenant's next
+	// webhook costs 1, reading a dead-letter queue queueCost.
 	maxOutageCost = 20_000
 	queueCost     = 100
 )
@@ -47,8 +48,13 @@ func (h problemHandler) listOutages() error {
 	}
 	from := cmp.Or(uint32(first), only)
 	items, next := []*outageJSON{}, ""
+	own := h.opt.Registry.OfTenant(h.tenant).Ordinals
 	for cost := 0; ; {
-		webhook, ok, err := nextFailed(readers, from)
+		i, _ := slices.BinarySearch(own, from)
+		if i == len(own) {
+			break
+		}
+		webhook, ok, err := nextFailed(readers, own[i])
 		if err != nil {
 			return err
 		}

@@ -62,15 +62,16 @@ func (p *problem) place() []uint64 {
 	return []uint64{uint64(p.kind), order, uint64(p.webhook.Ordinal)}
 }
 
-// findProblems returns the tenant's webhooks that need attention, the worst first. Its cost doesn't depend on the
-// number of healthy webhooks. A webhook that a person paused or switched off is a problem only if it has
+// findProblems returns the tenant's webhooks that need attention, the worst first. It reads neither idle webhooks nor
+// those of other tenants. A webhook that a person paused or switched off is a problem only if it has
 // failed deliveries.
 func findProblems(opt *Options, tenant uint32) []problem {
-	counts, unhealthy := opt.Partitions.DeliveryCounts(tenant), opt.Receivers.Unhealthy()
-	found, blocked := map[uint32]problem{}, opt.Receivers.BlockedKeys()
+	own := opt.Registry.OfTenant(tenant)
+	counts, unhealthy := opt.Partitions.DeliveryCounts(own), opt.Receivers.Unhealthy(own)
+	found, blocked := map[uint32]problem{}, opt.Receivers.BlockedKeys(own)
 	add := func(ordinal uint32) {
 		w := opt.Registry.Webhook(ordinal)
-		if _, known := found[ordinal]; known || w == nil || w.Store != tenant {
+		if _, known := found[ordinal]; known || w == nil {
 			return
 		}
 		p := problem{webhook: w, kind: problemFailures, failed: counts[ordinal].Failed}

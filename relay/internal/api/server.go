@@ -54,8 +54,8 @@ type EventStore interface {
 	Resend(ctx context.Context, w *relay.Webhook, reader int, sequence uint64, asAccepted bool) (int, error)
 	// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one.
 	EndWait(ctx context.Context, webhook uint32, reader int, sequence uint64, giveUp bool) error
-	// DeliveryCounts counts the unfinished and the failed deliveries of a tenant's webhooks, without reading the state.
-	DeliveryCounts(tenant uint32) map[uint32]relay.DeliveryCounts
+	// DeliveryCounts counts the unfinished and the failed deliveries of some webhooks, without reading the state.
+	DeliveryCounts(relay.WebhookSet) map[uint32]relay.DeliveryCounts
 	// Erase deletes an event's data and the details of its attempts, also from the disk.
 	Erase(ctx context.Context, reader int, sequence uint64) error
 }
@@ -86,10 +86,10 @@ type Tester interface {
 // Receivers knows the health of the webhooks' receivers. replica.Health implements it.
 type Receivers interface {
 	OfWebhook(webhook uint32) relay.DeliveryHealth
-	// Unhealthy returns the health of all webhooks whose receivers fail, of any tenant.
-	Unhealthy() map[uint32]relay.DeliveryHealth
-	// BlockedKeys returns a blocked ordering key of each webhook that has one, of any tenant.
-	BlockedKeys() map[uint32]relay.BlockedKey
+	// Unhealthy returns the health of those webhooks whose receivers fail.
+	Unhealthy(relay.WebhookSet) map[uint32]relay.DeliveryHealth
+	// BlockedKeys returns a blocked ordering key of each webhook that has one.
+	BlockedKeys(relay.WebhookSet) map[uint32]relay.BlockedKey
 }
 
 // Deliveries repeats plugin runs. deliver.Engine implements it.

@@ -63,7 +63,7 @@ func (h webhookHandler) list() error {
 	} else if f.status == withProblem {
 		part = problemWebhooks(findProblems(&h.opt, h.tenant))
 	}
-	items, next, counts := []*webhookJSON{}, "", h.opt.Partitions.DeliveryCounts(h.tenant)
+	items, next, ordinals := []*webhookJSON{}, "", []uint32(nil)
 	for checked := 0; next == ""; {
 		page := part(h.tenant, before, limit+1)
 		for i, w := range page {
@@ -82,12 +82,15 @@ func (h webhookHandler) list() error {
 			if err != nil {
 				return err
 			}
-			s.setCounts(counts[w.Ordinal])
-			items = append(items, s)
+			items, ordinals = append(items, s), append(ordinals, w.Ordinal)
 		}
 		if len(page) <= limit {
 			break
 		}
+	}
+	counts := h.opt.Partitions.DeliveryCounts(relay.WebhookSet{Ordinals: slices.Sorted(slices.Values(ordinals))})
+	for i, s := range items {
+		s.setCounts(counts[ordinals[i]])
 	}
 	return h.respondPage(items, next)
 }

@@ -29,7 +29,7 @@ func (h webhookHandler) show(w *relay.Webhook, warnings ...relay.Warning) error 
 	if err != nil {
 		return err
 	}
-	s.setCounts(h.opt.Partitions.DeliveryCounts(h.tenant)[w.Ordinal])
+	s.setCounts(h.opt.Partitions.DeliveryCounts(relay.WebhookSet{Ordinals: []uint32{w.Ordinal}})[w.Ordinal])
 	return h.succeed(200, s, warnings...)
 }
 

@@ -28,8 +28,8 @@ type failingHead struct {
 
 // BlockedKeys returns for each webhook the ordering key that has been blocked longest in the partitions that this node
 // leads. A key is blocked if deliveries wait behind one that has been failing for health.FailingFor.
-func (e *Engine) BlockedKeys() map[uint32]relay.BlockedKey {
-	heads, all := e.failingHeads(), map[uint32]relay.BlockedKey{}
+func (e *Engine) BlockedKeys(webhooks relay.WebhookSet) map[uint32]relay.BlockedKey {
+	heads, all := e.failingHeads(webhooks), map[uint32]relay.BlockedKey{}
 	slices.SortFunc(heads, func(a, b failingHead) int { return a.since.Compare(b.since) })
 	for _, h := range heads {
 		if _, found := all[h.webhook]; found {
@@ -45,12 +45,12 @@ func (e *Engine) BlockedKeys() map[uint32]relay.BlockedKey {
 	return all
 }
 
-func (e *Engine) failingHeads() (all []failingHead) {
+func (e *Engine) failingHeads(webhooks relay.WebhookSet) (all []failingHead) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	before := e.opt.Now().Add(-health.FailingFor)
 	for d := range e.leading {
-		for _, l := range d.lanes {
+		for _, l := range relay.Among(webhooks, d.lanes) {
 			if l.ordering == nil {
 				continue
 			}

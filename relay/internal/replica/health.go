@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"encoding/json"
 	"maps"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -12,17 +13,37 @@ import (
 // of its receiver.
 type Health struct {
 	quotas      Quotas // of this node
-	blockedHere func() map[uint32]relay.BlockedKey
+	blockedHere func(relay.WebhookSet) map[uint32]relay.BlockedKey
 	blocked     *peer.Cache[map[uint32]relay.BlockedKey]
 	receivers   *peer.Cache[map[uint32]relay.DeliveryHealth]
-	pluginStats *peer.Cache[[]relay.PluginStats]
+	pluginStats *peer.Cache[statsByVersion]
+}
+
+// statsByVersion has the counters of a node's plugin versions. Nodes send them as a list.
+type statsByVersion map[pluginVersion]*relay.PluginStats
+
+type pluginVersion struct {
+	tenant  uint32
+	name    string
+	version int
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (s *statsByVersion) UnmarshalJSON(data []byte) error {
+	var list []relay.PluginStats
+	err := json.Unmarshal(data, &list)
+	*s = statsByVersion{}
+	for i, o := range list {
+		(*s)[pluginVersion{o.Store, o.Name, o.Version}] = &list[i]
+	}
+	return err
 }
 
 func newHealth(t *peer.Transport) *Health {
 	return &Health{
 		receivers:   peer.NewCache[map[uint32]relay.DeliveryHealth](t, peer.MethodDeliveryHealth),
 		blocked:     peer.NewCache[map[uint32]relay.BlockedKey](t, peer.MethodBlockedKeys),
-		pluginStats: peer.NewCache[[]relay.PluginStats](t, peer.MethodPluginStats),
+		pluginStats: peer.NewCache[statsByVersion](t, peer.MethodPluginStats),
 	}
 }
 
@@ -30,10 +51,14 @@ func newHealth(t *peer.Transport) *Health {
 func (h *Health) serve(t *peer.Transport, c Consumers) {
 	own, plugins := c.Quotas, c.Plugins
 	if h.quotas, h.blockedHere = own, c.BlockedKeys; h.blockedHere == nil {
-		h.blockedHere = func() map[uint32]relay.BlockedKey { return map[uint32]relay.BlockedKey{} }
+		h.blockedHere = func(relay.WebhookSet) map[uint32]relay.BlockedKey { return map[uint32]relay.BlockedKey{} }
 	}
-	t.Handle(peer.MethodBlockedKeys, func(context.Context, string, []byte) ([]byte, error) { return peer.JSON(h.blockedHere(), nil) })
-	t.Handle(peer.MethodDeliveryHealth, func(context.Context, string, []byte) ([]byte, error) { return peer.JSON(own.Unhealthy(), nil) })
+	t.Handle(peer.MethodBlockedKeys, func(context.Context, string, []byte) ([]byte, error) {
+		return peer.JSON(h.blockedHere(relay.AllWebhooks), nil)
+	})
+	t.Handle(peer.MethodDeliveryHealth, func(context.Context, string, []byte) ([]byte, error) {
+		return peer.JSON(own.Unhealthy(relay.AllWebhooks), nil)
+	})
 	t.Handle(peer.MethodPluginStats, func(context.Context, string, []byte) ([]byte, error) {
 		if plugins == nil {
 			return peer.JSON([]relay.PluginStats{}, nil)
@@ -60,14 +85,14 @@ func (h *Health) OfWebhook(webhook uint32) relay.DeliveryHealth {
 	return own
 }
 
-// Unhealthy returns the health of all webhooks whose receivers fail. Like OfWebhook, it believes the node with the
+// Unhealthy returns the health of those webhooks whose receivers fail. Like OfWebhook, it believes the node with the
 // worst results.
-func (h *Health) Unhealthy() map[uint32]relay.DeliveryHealth {
-	own := h.quotas.Unhealthy()
+func (h *Health) Unhealthy(webhooks relay.WebhookSet) map[uint32]relay.DeliveryHealth {
+	own := h.quotas.Unhealthy(webhooks)
 	all := make(map[uint32]relay.DeliveryHealth, len(own))
 	maps.Copy(all, own)
 	for _, node := range h.receivers.Get() {
-		for webhook, t := range *node {
+		for webhook, t := range relay.Among(webhooks, *node) {
 			if worst, known := all[webhook]; !known || own[webhook].NextAt == 0 && worst.NextAt < t.NextAt {
 				all[webhook] = t
 			}
@@ -77,10 +102,10 @@ func (h *Health) Unhealthy() map[uint32]relay.DeliveryHealth {
 }
 
 // BlockedKeys returns for each webhook the ordering key that has been blocked longest, if there is one.
-func (h *Health) BlockedKeys() map[uint32]relay.BlockedKey {
-	all := h.blockedHere()
+func (h *Health) BlockedKeys(webhooks relay.WebhookSet) map[uint32]relay.BlockedKey {
+	all := h.blockedHere(webhooks)
 	for _, node := range h.blocked.Get() {
-		for webhook, key := range *node {
+		for webhook, key := range relay.Among(webhooks, *node) {
 			if oldest, known := all[webhook]; !known || key.Since < oldest.Since {
 				all[webhook] = key
 			}
@@ -92,10 +117,8 @@ func (h *Health) BlockedKeys() map[uint32]relay.BlockedKey {
 // AddPluginStats adds the counters of all other nodes that answer to this node's counters of a plugin version.
 func (h *Health) AddPluginStats(s *relay.PluginStats) {
 	for _, node := range h.pluginStats.Get() {
-		for i := range *node {
-			if o := &(*node)[i]; o.Store == s.Store && o.Name == s.Name && o.Version == s.Version {
-				s.Add(o)
-			}
+		if o := (*node)[pluginVersion{s.Store, s.Name, s.Version}]; o != nil {
+			s.Add(o)
 		}
 	}
 }

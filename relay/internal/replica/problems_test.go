@@ -9,7 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 )
 
-// Every node knows the failed deliveries of all partitions, also without a local replica, and only those of the tenant.
+// Every node knows the failed deliveries of all partitions, also without a local replica, and only those asked for.
 // A failing receiver is known to the node that owns the webhook's quota, and through it to all others.
 func TestEveryNodeKnowsAllProblems(t *testing.T) {
 	replicatest.DeadEvery.Store(1)
@@ -25,11 +25,12 @@ func TestEveryNodeKnowsAllProblems(t *testing.T) {
 		want := map[uint32]relay.DeliveryCounts{w.Ordinal: {Failed: events}}
 		sick := relay.DeliveryHealth{Status: "breaker_open", Since: 1, NextAt: 2}
 		r.Nodes["n2"].SetUnhealthy(map[uint32]relay.DeliveryHealth{w.Ordinal: sick})
+		own, other := relay.WebhookSet{Ordinals: []uint32{w.Ordinal}}, relay.WebhookSet{Ordinals: []uint32{w.Ordinal + 1}}
 		for name, n := range r.Nodes {
-			r.WaitFor("all failed deliveries are known to "+name, func() bool { return maps.Equal(n.Service.Events.DeliveryCounts(1), want) })
-			r.WaitFor("the failing receiver is known to "+name, func() bool { return n.Service.Health.Unhealthy()[w.Ordinal] == sick })
-			if got := n.Service.Events.DeliveryCounts(2); len(got) != 0 {
-				r.Errorf("another tenant's failed deliveries: %v", got)
+			r.WaitFor("all failed deliveries are known to "+name, func() bool { return maps.Equal(n.Service.Events.DeliveryCounts(own), want) })
+			r.WaitFor("the failing receiver is known to "+name, func() bool { return n.Service.Health.Unhealthy(own)[w.Ordinal] == sick })
+			if got := n.Service.Events.DeliveryCounts(other); len(got) != 0 {
+				r.Errorf("another webhook's failed deliveries: %v", got)
 			}
 		}
 	})

@@ -68,7 +68,7 @@ type Consumers struct {
 	Quotas     Quotas
 	Plugins    metadata.Plugins // nil: plugin versions need no loading
 	// BlockedKeys returns a blocked ordering key of each webhook that has one on this node; nil: none has.
-	BlockedKeys func() map[uint32]relay.BlockedKey
+	BlockedKeys func(relay.WebhookSet) map[uint32]relay.BlockedKey
 	OnApplied   func() // called whenever a partition's state has grown; must not block
 }
 
@@ -80,10 +80,10 @@ type Deliveries interface {
 
 // Quotas has the limits of webhooks and the health of their receivers. quota.Manager implements it.
 type Quotas interface {
-	// Health returns the health of a webhook's receiver as this node sees it. Unhealthy returns it for all webhooks
+	// Health returns the health of a webhook's receiver as this node sees it. Unhealthy returns it for those webhooks
 	// whose deliveries fail.
 	Health(webhook uint32) relay.DeliveryHealth
-	Unhealthy() map[uint32]relay.DeliveryHealth
+	Unhealthy(relay.WebhookSet) map[uint32]relay.DeliveryHealth
 	// HandleRequest responds to a request of another node.
 	HandleRequest(from string, request []byte) ([]byte, error)
 }

@@ -12,7 +12,11 @@ import (
 
 // MetaFSM applies the entries of the metadata group: webhooks, event types, plugins and keys of all tenants, nodes and
 // placement. There are few such commands, so commands and rows are JSON.
-type MetaFSM struct{}
+type MetaFSM struct {
+	// NameFreeUpTo returns an ordinal up to which no tenant has the name, from a copy of this state or of an earlier
+	// one. It only spares reading those tenants, so the result of a command is the same without it. It may be nil.
+	NameFreeUpTo func(name string) uint32
+}
 
 // PutWebhook creates a webhook if Ordinal and Version are 0. Otherwise it replaces the stored webhook, if Version still
 // matches.
@@ -74,16 +78,16 @@ func encodeJSON(kind byte, c any) ([]byte, error) {
 }
 
 // Apply applies one command. index is the entry's index in the raft log; changed objects get it as their version.
-func (MetaFSM) Apply(w Batch, index uint64, data []byte) (*MetaResult, error) {
-	result, err := runMeta(w, index, data)
+func (f MetaFSM) Apply(w Batch, index uint64, data []byte) (*MetaResult, error) {
+	result, err := f.run(w, index, data)
 	if refused, ok := err.(*relay.Error); ok {
 		return &MetaResult{Err: refused}, nil
 	}
 	return result, err
 }
 
-// runMeta returns a *relay.Error if the command is refused. What it has written by then stays.
-func runMeta(w Batch, index uint64, data []byte) (*MetaResult, error) {
+// run returns a *relay.Error if the command is refused. What it has written by then stays.
+func (f MetaFSM) run(w Batch, index uint64, data []byte) (*MetaResult, error) {
 	kind, body, err := readCommandHeader(data)
 	if err != nil {
 		return nil, err
@@ -108,7 +112,7 @@ func runMeta(w Batch, index uint64, data []byte) (*MetaResult, error) {
 	case kindDeleteEventType:
 		return applyJSON(w, body, func(c *DeleteEventType) (*MetaResult, error) { return deleteEventType(w, c) })
 	case kindPutTenant:
-		return applyJSON(w, body, func(c *PutTenant) (*MetaResult, error) { return putTenant(w, c) })
+		return applyJSON(w, body, func(c *PutTenant) (*MetaResult, error) { return f.putTenant(w, c) })
 	case kindPutKey:
 		return applyJSON(w, body, func(c *PutKey) (*MetaResult, error) { return putKey(w, c) })
 	case kindDeleteKey:
@@ -182,7 +186,7 @@ func runMeta(w Batch, index uint64, data []byte) (*MetaResult, error) {
 		}
 		return uploadModuleChunk(w, c)
 	case kindAudited:
-		return applyAudited(w, index, body)
+		return f.applyAudited(w, index, body)
 	}
 	return nil, fmt.Errorf("meta command kind %d is unknown to this program: upgrade it", kind)
 }

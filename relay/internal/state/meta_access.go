@@ -55,9 +55,17 @@ func keyTenant(ordinal uint32) []byte {
 func keyKey(id string) []byte       { return append([]byte{tableKey}, id...) }
 func keyAudit(number uint32) []byte { return binary.BigEndian.AppendUint32([]byte{tableAudit}, number) }
 
-func putTenant(w Batch, c *PutTenant) (*MetaResult, error) {
-	taken := c.Tenant.Name == relay.DefaultTenant.Name
-	if err := eachJSON(w, tableTenant, func(s *relay.Tenant) { taken = taken || s.Name == c.Tenant.Name && s.DeletedAt == 0 }); err != nil {
+func (f MetaFSM) putTenant(w Batch, c *PutTenant) (_ *MetaResult, err error) {
+	taken, first := c.Tenant.Name == relay.DefaultTenant.Name, uint32(0)
+	if f.NameFreeUpTo != nil {
+		first = f.NameFreeUpTo(c.Tenant.Name) + 1
+	}
+	for _, s := range rows(w, keyTenant(first), []byte{tableTenant + 1}, false, rowJSON[relay.Tenant], &err) {
+		if taken = taken || s.Name == c.Tenant.Name && s.DeletedAt == 0; taken {
+			break
+		}
+	}
+	if err != nil {
 		return nil, err
 	}
 	if taken {
@@ -169,7 +177,7 @@ func splitAudited(data []byte) (audit, command []byte) {
 	return d.Bytes(), d.Rest()
 }
 
-func applyAudited(w Batch, index uint64, body []byte) (*MetaResult, error) {
+func (f MetaFSM) applyAudited(w Batch, index uint64, body []byte) (*MetaResult, error) {
 	d := codec.NewReader(body)
 	raw := d.Bytes()
 	if d.Malformed() {
@@ -185,7 +193,7 @@ func applyAudited(w Batch, index uint64, body []byte) (*MetaResult, error) {
 			return nil, codec.ErrMalformed
 		}
 		var err error
-		if result, err = (MetaFSM{}).Apply(w, index, d.Rest()); err != nil || result.Err != nil {
+		if result, err = f.Apply(w, index, d.Rest()); err != nil || result.Err != nil {
 			return result, err
 		}
 	}

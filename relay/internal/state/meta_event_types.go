@@ -64,3 +64,11 @@ func deleteEventType(w Batch, c *DeleteEventType) (*MetaResult, error) {
 
 // EventTypes calls fn for the event types that tenants have created, of every tenant.
 func EventTypes(r Reader, fn func(*relay.EventType)) error { return eachJSON(r, tableEventType, fn) }
+
+// EventTypesOf is EventTypes for one tenant.
+func EventTypesOf(r Reader, tenant uint32, fn func(*relay.EventType)) (err error) {
+	for _, t := range rows(r, keyEventType(tenant, ""), keyEventType(tenant+1, ""), false, rowJSON[relay.EventType], &err) {
+		fn(t)
+	}
+	return err
+}

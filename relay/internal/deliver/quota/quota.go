@@ -193,12 +193,12 @@ func (m *Manager) Health(webhook uint32) (h relay.DeliveryHealth) {
 	return h
 }
 
-// Unhealthy returns all webhooks with an unhealthy receiver whose quota this node owns.
-func (m *Manager) Unhealthy() map[uint32]relay.DeliveryHealth {
+// Unhealthy returns those of the webhooks that have an unhealthy receiver and whose quota this node owns.
+func (m *Manager) Unhealthy(webhooks relay.WebhookSet) map[uint32]relay.DeliveryHealth {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all := map[uint32]relay.DeliveryHealth{}
-	for webhook, limits := range m.webhooks {
+	for webhook, limits := range relay.Among(webhooks, m.webhooks) {
 		if limits.borrowed != nil {
 			continue
 		}

@@ -15,8 +15,9 @@ type machine Group
 func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error) {
 	m.applying.Lock()
 	results := make([]any, len(entries))
+	fsm := state.MetaFSM{NameFreeUpTo: m.opt.KeyStore.NameFreeUpTo}
 	for i, e := range entries {
-		r, err := state.MetaFSM{}.Apply(b, e.Index, e.Data)
+		r, err := fsm.Apply(b, e.Index, e.Data)
 		if err != nil {
 			m.applying.Unlock()
 			return nil, fmt.Errorf("apply entry %d of the metadata group: %w", e.Index, err)

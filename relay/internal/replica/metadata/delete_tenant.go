@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -37,11 +38,7 @@ func (c *Changes) DeleteTenant(ctx context.Context, tenant uint32) error {
 		}
 	}
 	var types []string
-	err := state.EventTypes(c.group.View(), func(t *relay.EventType) {
-		if t.Store == tenant {
-			types = append(types, t.Name)
-		}
-	})
+	err := state.EventTypesOf(c.group.View(), tenant, func(t *relay.EventType) { types = append(types, t.Name) })
 	for _, name := range types {
 		if err == nil {
 			err = c.DeleteEventType(plain, tenant, name)
@@ -55,18 +52,13 @@ func (c *Changes) DeleteTenant(ctx context.Context, tenant uint32) error {
 }
 
 func (c *Changes) deleteKeysOf(ctx context.Context, tenant uint32) error {
-	var ids []string
-	_, err := state.LoadAccess(c.group.View(), func(*relay.Tenant) {}, func(k *relay.Key) {
-		if k.Store == tenant {
-			ids = append(ids, k.ID)
-		}
-	})
-	for _, id := range ids {
-		if err == nil {
-			err = c.DeleteKey(ctx, id)
+	for _, k := range c.group.opt.KeyStore.KeysOf(tenant) {
+		// Any new portal link may delete an expired one in the meantime.
+		if err := c.DeleteKey(ctx, k.ID); err != nil && peer.CodeOf(err) != relay.CodeNotFound {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 func (c *Changes) deleteWebhooks(ctx context.Context, all []*relay.Webhook) error {

@@ -40,6 +40,10 @@ type KeyStore interface {
 	DeleteKey(id string)
 	// TenantName returns the name of a tenant, for the log.
 	TenantName(ordinal uint32) string
+	// NameFreeUpTo is for state.MetaFSM.
+	NameFreeUpTo(name string) uint32
+	// KeysOf returns the API keys and portal links of a tenant.
+	KeysOf(tenant uint32) []*relay.Key
 	// PendingLastUsed returns the keys whose last use is much later than the time recorded in the state.
 	PendingLastUsed() map[string]int64
 }

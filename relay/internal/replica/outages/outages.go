@@ -40,7 +40,7 @@ type Options struct {
 	Events           *partition.Events
 	Publisher        *partition.Publisher
 	// Unhealthy returns the webhooks whose receivers fail, as all nodes see them.
-	Unhealthy func() map[uint32]relay.DeliveryHealth
+	Unhealthy func(relay.WebhookSet) map[uint32]relay.DeliveryHealth
 	PublicURL string // address of the admin UI, or ""
 }
 
@@ -147,7 +147,7 @@ func (r *Reporter) report(ctx context.Context) error {
 	}
 	now := r.Clock.Now()
 	var due []*state.OutageReport
-	unhealthy := r.Unhealthy()
+	unhealthy := r.Unhealthy(relay.AllWebhooks)
 	err := state.OutageReports(r.Metadata.View(), func(row *state.OutageReport) {
 		summary := row.Until > r.published[row.Webhook] && now.Sub(time.UnixMilli(row.Until)) < maxAge
 		w := r.Registry.Webhook(row.Webhook)

@@ -15,16 +15,14 @@ type partitionCounts struct {
 	FailedAt  map[uint32]int64 `json:",omitempty"` // when a delivery of a webhook last failed, in unix ms
 }
 
-// DeliveryCounts counts the unfinished and the failed deliveries of a tenant's webhooks. It has no webhook without any.
+// DeliveryCounts counts the unfinished and the failed deliveries of some webhooks. It has no webhook without any.
 // Partitions without a replica on this node are left out while their leader is unreachable.
-func (e *Events) DeliveryCounts(tenant uint32) map[uint32]relay.DeliveryCounts {
+func (e *Events) DeliveryCounts(webhooks relay.WebhookSet) map[uint32]relay.DeliveryCounts {
 	all := map[uint32]relay.DeliveryCounts{}
-	e.eachPartition(func(p *partitionCounts) {
-		for webhook, n := range p.Webhooks {
-			if owner, ok := e.opt.Registry.TenantOf(webhook); ok && owner == tenant {
-				sum := all[webhook]
-				all[webhook] = relay.DeliveryCounts{Pending: sum.Pending + n.Pending, Failed: sum.Failed + n.Failed}
-			}
+	e.eachPartition(webhooks, func(p *partitionCounts) {
+		for webhook, n := range relay.Among(webhooks, p.Webhooks) {
+			sum := all[webhook]
+			all[webhook] = relay.DeliveryCounts{Pending: sum.Pending + n.Pending, Failed: sum.Failed + n.Failed}
 		}
 	})
 	return all
@@ -34,7 +32,7 @@ func (e *Events) DeliveryCounts(tenant uint32) map[uint32]relay.DeliveryCounts {
 // system events don't count. Like DeliveryCounts, it may lack partitions.
 func (e *Events) LastFailures() map[uint32]int64 {
 	all := map[uint32]int64{}
-	e.eachPartition(func(p *partitionCounts) {
+	e.eachPartition(relay.AllWebhooks, func(p *partitionCounts) {
 		for webhook, at := range p.FailedAt {
 			all[webhook] = max(all[webhook], at)
 		}
@@ -42,12 +40,13 @@ func (e *Events) LastFailures() map[uint32]int64 {
 	return all
 }
 
-// eachPartition calls fn with the counts of each partition that this node holds or whose leader answers.
-func (e *Events) eachPartition(fn func(*partitionCounts)) {
+// eachPartition calls fn with the counts of each partition that this node holds or whose leader answers. They include
+// at least the given webhooks.
+func (e *Events) eachPartition(webhooks relay.WebhookSet, fn func(*partitionCounts)) {
 	elsewhere := map[int]bool{}
 	for _, p := range e.partitions.Started() {
 		if p.IsLocal() {
-			fn(p.counts())
+			fn(p.counts(webhooks))
 		} else {
 			elsewhere[p.Index] = true
 		}
@@ -65,8 +64,8 @@ func (e *Events) eachPartition(fn func(*partitionCounts)) {
 	}
 }
 
-func (p *Partition) counts() *partitionCounts {
-	return &partitionCounts{p.Index, p.deliveries.byWebhook(), p.deliveries.lastFailures()}
+func (p *Partition) counts(webhooks relay.WebhookSet) *partitionCounts {
+	return &partitionCounts{p.Index, p.deliveries.byWebhook(webhooks), p.deliveries.lastFailures(webhooks)}
 }
 
 // serveDeliveryCounts returns the numbers of deliveries of all partitions that this node leads.
@@ -74,30 +73,30 @@ func (p *Partitions) serveDeliveryCounts(context.Context, string, []byte) ([]byt
 	led := []*partitionCounts{}
 	for _, partition := range p.Started() {
 		if partition.Leads() {
-			led = append(led, partition.counts())
+			led = append(led, partition.counts(relay.AllWebhooks))
 		}
 	}
 	return peer.JSON(led, nil)
 }
 
 // lastFailures returns when a delivery of each webhook last failed.
-func (d *deliveryCounter) lastFailures() map[uint32]int64 {
+func (d *deliveryCounter) lastFailures(webhooks relay.WebhookSet) map[uint32]int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return maps.Clone(d.failedAt)
+	return maps.Collect(relay.Among(webhooks, d.failedAt))
 }
 
 // byWebhook returns the numbers of pending and failed deliveries by webhook.
-func (d *deliveryCounter) byWebhook() map[uint32]relay.DeliveryCounts {
+func (d *deliveryCounter) byWebhook(webhooks relay.WebhookSet) map[uint32]relay.DeliveryCounts {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	all := make(map[uint32]relay.DeliveryCounts, len(d.webhooks)+len(d.failed))
-	for webhook, p := range d.webhooks {
+	all := map[uint32]relay.DeliveryCounts{}
+	for webhook, p := range relay.Among(webhooks, d.webhooks) {
 		if p.n > 0 {
 			all[webhook] = relay.DeliveryCounts{Pending: int(p.n)}
 		}
 	}
-	for webhook, n := range d.failed {
+	for webhook, n := range relay.Among(webhooks, d.failed) {
 		all[webhook] = relay.DeliveryCounts{Pending: all[webhook].Pending, Failed: n}
 	}
 	return all

@@ -3,6 +3,8 @@ package partition
 import (
 	"cmp"
 	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // Ranked is a webhook or a tenant with a number of deliveries.
@@ -21,13 +23,17 @@ type Worst struct {
 // single one; 0 means all.
 func (p *Partitions) Worst(tenant uint32, n int) Worst {
 	pending, failed, tenants := map[uint32]int{}, map[uint32]int{}, map[uint32]int{}
+	webhooks := relay.AllWebhooks
+	if tenant != 0 {
+		webhooks = p.opt.Registry.OfTenant(tenant)
+	}
 	for _, partition := range p.Started() {
 		if !partition.Leads() {
 			continue
 		}
-		for webhook, count := range partition.deliveries.byWebhook() {
+		for webhook, count := range partition.deliveries.byWebhook(webhooks) {
 			owner, ok := p.opt.Registry.TenantOf(webhook)
-			if !ok || tenant != 0 && tenant != owner {
+			if !ok {
 				continue
 			}
 			pending[webhook] += count.Pending

@@ -152,7 +152,7 @@ func (i *Instance) StartDispatcher(src state.LeaderPartition, term uint64) state
 func (i *Instance) Health(uint32) relay.DeliveryHealth { return relay.DeliveryHealth{} }
 
 // Unhealthy implements replica.Quotas.
-func (i *Instance) Unhealthy() map[uint32]relay.DeliveryHealth {
+func (i *Instance) Unhealthy(relay.WebhookSet) map[uint32]relay.DeliveryHealth {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.unhealthy
