@@ -186,6 +186,12 @@ func (f *Form) parseHeaders(headers map[string]string) error {
 	return nil
 }
 
+// RepeatsBody reports whether the signed content has the body more than once. The API refuses new signatures that do,
+// but earlier releases may have stored some.
+func (f *Form) RepeatsBody() bool {
+	return f.content[slices.IndexFunc(f.content, func(p part) bool { return p.name == body })+1:].has(body)
+}
+
 // Headers returns the names of the headers that the signature sets.
 func (f *Form) Headers() []string {
 	names := make([]string, len(f.headers))
@@ -226,16 +232,15 @@ func (f *Form) Key(secret string) (*Key, error) {
 
 // AppendHeaders appends the header lines of a request. next is the new key while the secret is being rotated, or nil.
 func (f *Form) AppendHeaders(dst []byte, m *Message, key, next *Key) []byte {
+	var first, second []byte // the signatures with key and next, where dst has them
 	for _, h := range f.headers {
 		dst = append(append(dst, h.name...), ": "...)
 		for i := range h.value {
 			switch p := &h.value[i]; p.name {
-			case signature:
-				dst = f.appendSignature(dst, m, key)
-			case signatures:
-				dst = f.appendSignature(dst, m, key)
-				if next != nil {
-					dst = f.appendSignature(append(dst, p.text...), m, next)
+			case signature, signatures:
+				dst, first = f.appendSignature(dst, first, m, key)
+				if p.name == signatures && next != nil {
+					dst, second = f.appendSignature(append(dst, p.text...), second, m, next)
 				}
 			default:
 				dst = p.append(dst, m)
@@ -246,8 +251,12 @@ func (f *Form) AppendHeaders(dst []byte, m *Message, key, next *Key) []byte {
 	return dst
 }
 
-func (f *Form) appendSignature(dst []byte, m *Message, key *Key) []byte {
-	s := key.states.Get().(*state)
+// appendSignature appends the signature, and also returns it alone. It computes the signature only if known is nil.
+func (f *Form) appendSignature(dst, known []byte, m *Message, key *Key) (_, computed []byte) {
+	if known != nil {
+		return append(dst, known...), known
+	}
+	s, start := key.states.Get().(*state), len(dst)
 	s.mac.Reset()
 	for i := range f.content {
 		if p := &f.content[i]; p.name == body {
@@ -264,5 +273,5 @@ func (f *Form) appendSignature(dst []byte, m *Message, key *Key) []byte {
 		dst = hex.AppendEncode(dst, s.buffer)
 	}
 	key.states.Put(s)
-	return dst
+	return dst, dst[start:]
 }

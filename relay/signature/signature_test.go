@@ -1,6 +1,10 @@
 package signature
 
 import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"fmt"
+	"hash"
 	"strings"
 	"testing"
 
@@ -168,5 +172,43 @@ func TestErrorsNameThePlace(t *testing.T) {
 	f := mustParse(t, relay.Signature{Preset: "svix"})
 	if _, err := f.Key("geheim!"); err == nil || strings.Contains(err.Error(), "geheim") {
 		t.Errorf("a secret that is not in base64: %v", err)
+	}
+}
+
+// countingHash counts the bytes that it hashes.
+type countingHash struct {
+	hash.Hash
+	bytes *int
+}
+
+func (c countingHash) Write(p []byte) (int, error) {
+	*c.bytes += len(p)
+	return c.Hash.Write(p)
+}
+
+func TestTheBodyIsHashedOnceForEachKey(t *testing.T) {
+	many := strings.Repeat("{signature}{signatures:,}", 15)
+	f, hashed := mustParse(t, relay.Signature{Headers: map[string]string{"A": many, "B": many}}), 0
+	f.algorithm = func() hash.Hash { return countingHash{sha256.New(), &hashed} }
+	m := &Message{Body: make([]byte, 100_000)}
+	f.AppendHeaders(nil, m, mustKey(t, f, secret), mustKey(t, f, newSecret))
+	if hashed/len(m.Body) != 2 {
+		t.Errorf("%d bytes were hashed", hashed)
+	}
+}
+
+func TestRepeatedPlaceholdersAreAllFilledIn(t *testing.T) {
+	f := mustParse(t, relay.Signature{
+		Content: "{body}.{body}",
+		Headers: map[string]string{"A": "{signature} {signatures:,}", "B": "{signatures:;}"},
+	})
+	sign := func(secret string) []byte {
+		mac := hmac.New(sha256.New, []byte(secret))
+		fmt.Fprintf(mac, "%s.%[1]s", message.Body)
+		return mac.Sum(nil)
+	}
+	want := fmt.Sprintf("A: %x %[1]x,%x\r\nB: %[1]x;%x\r\n", sign(secret), sign(newSecret))
+	if got := f.AppendHeaders(nil, message, mustKey(t, f, secret), mustKey(t, f, newSecret)); string(got) != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -167,10 +167,11 @@ func requestSettings(s *relay.Settings, key string, raw []byte) error {
 			return relay.Invalid(key, "must be the start of a header's name, such as X-Shop-, and not webhook-, which Standard Webhooks uses")
 		}
 	case "signature":
+		was := s.Signature
 		if s.Signature = nil; isNull {
 			return nil
 		}
-		read, _, secret, err := readSignature(raw)
+		read, _, secret, err := readSignature(raw, was)
 		if err != nil {
 			return err
 		}

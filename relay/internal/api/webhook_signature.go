@@ -37,8 +37,9 @@ func newSignatureJSON(s *relay.Signature) *signatureJSON {
 	return shown
 }
 
-// readSignature reads an additional signature and its secret, which is "" if it is missing.
-func readSignature(raw []byte) (s *relay.Signature, form *signature.Form, secret string, err error) {
+// readSignature reads an additional signature and its secret, which is "" if it is missing. was is the signature that
+// it replaces, or nil.
+func readSignature(raw []byte, was *relay.Signature) (s *relay.Signature, form *signature.Form, secret string, err error) {
 	s = &relay.Signature{}
 	err = members(raw, "signature", func(key string, raw []byte) error {
 		name := "signature." + key
@@ -75,6 +76,9 @@ func readSignature(raw []byte) (s *relay.Signature, form *signature.Form, secret
 	if form, err = signature.Parse(s); err != nil {
 		return nil, nil, "", err
 	}
+	if form.RepeatsBody() && (was == nil || was.Content != s.Content) {
+		return nil, nil, "", relay.Invalid("signature.content", "must contain {body} only once")
+	}
 	for _, name := range form.Headers() {
 		if low := strings.ToLower(name); slices.Contains(ownHeaders, low) || strings.HasPrefix(low, "webhook-") ||
 			slices.Contains([]string{"authorization", "traceparent", "tracestate"}, low) {
@@ -95,7 +99,7 @@ func (in *webhookInput) signature(raw []byte) error {
 	if in.webhook.Signature = nil; string(raw) == "null" {
 		return nil
 	}
-	s, form, secret, err := readSignature(raw)
+	s, form, secret, err := readSignature(raw, was)
 	if err != nil {
 		return err
 	}
