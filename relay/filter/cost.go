@@ -4,13 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp/syntax"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
+
+	"github.com/omnisales/edgerelay/relay/internal/regexcost"
 )
 
 // The library's own cost model only looks at the top level of a value: comparing [[[…]]] costs as much as comparing
@@ -39,17 +40,94 @@ func requireConstants(e *cel.Ast) (err error) {
 	return err
 }
 
-// meter computes the cost of calls. One unit is about 0.1 µs.
-type meter struct{}
+// checkCost rejects a new expression whose few characters cost much: the time to check types is cubic in the nesting of
+// type(), and each variable in a list can be as large as the event.
+func checkCost(e *cel.Ast) (err error) {
+	typeCalls, parsing := 0, uint64(0)
+	ast.PreOrderVisit(e.NativeRep().Expr(), ast.NewExprVisitor(func(e ast.Expr) {
+		variables := 0
+		for _, element := range e.AsList().Elements() {
+			if element.Kind() == ast.IdentKind {
+				variables++
+			}
+		}
+		if variables > maxListVariables {
+			err = fmt.Errorf("has a list with more than %d variables; compare them one by one with ||", maxListVariables)
+		}
+		if e.AsCall().FunctionName() == "type" {
+			inner := 0
+			ast.PreOrderVisit(e, ast.NewExprVisitor(func(e ast.Expr) {
+				if e.AsCall().FunctionName() == "type" {
+					inner++
+				}
+			}))
+			typeCalls = max(typeCalls, inner)
+		}
+	}))
+	for _, pattern := range constantRegexps(e) {
+		parsing += regexcost.Parsing(pattern)
+	}
+	switch {
+	case typeCalls > maxTypeCalls:
+		return fmt.Errorf("has more than %d calls of type() within each other; remove some", maxTypeCalls)
+	case parsing > maxRegexpParsing:
+		return errors.New("has regular expressions that take too long to compile; use smaller ranges of characters with (?i)")
+	}
+	return err
+}
+
+// constantRegexps returns the regular expressions of the calls of matches() that have a constant one.
+func constantRegexps(e *cel.Ast) (all []string) {
+	ast.PreOrderVisit(e.NativeRep().Expr(), ast.NewExprVisitor(func(e ast.Expr) {
+		if args := e.AsCall().Args(); e.AsCall().FunctionName() == "matches" && len(args) > 0 {
+			if pattern, ok := args[len(args)-1].AsLiteral().(types.String); ok {
+				all = append(all, string(pattern))
+			}
+		}
+	}))
+	return all
+}
+
+// meter computes the cost of a filter's calls. One unit is about 0.1 µs.
+type meter struct {
+	constants map[string]uint64 // the steps of the filter's constant regular expressions
+}
+
+// newMeter returns an error if a constant regular expression is too large for matches.
+func newMeter(e *cel.Ast) (meter, error) {
+	m := meter{map[string]uint64{}}
+	for _, pattern := range constantRegexps(e) {
+		if m.constants[pattern] = steps(pattern, math.MaxUint64); m.constants[pattern] > maxRegexp {
+			return m, fmt.Errorf("has a regular expression that is too large (more than %d steps); shorten it, or lower the counts in {}", maxRegexp)
+		}
+	}
+	return m, nil
+}
 
 // CallCost returns the cost of a call. The library calls it after the call.
-func (meter) CallCost(function, overload string, args []ref.Val, _ ref.Val) *uint64 {
+func (m meter) CallCost(function, overload string, args []ref.Val, _ ref.Val) *uint64 {
 	cost := uint64(1)
 	switch function {
 	case "_==_", "_!=_", "@in", "in":
 		cost += weigh(args...)
 	case "matches":
-		cost += weigh(args...) + weigh(args[0])*steps(args[len(args)-1])
+		pattern, _ := args[1].(types.String)
+		n := m.constants[string(pattern)]
+		if overload != matchesConstant {
+			n = steps(string(pattern), maxCost)
+			cost += regexcost.Parsing(string(pattern)) + n
+		}
+		cost += weigh(args...) + weigh(args[0])*n
+	case "_+_":
+		// Joining lists copies nothing, but a comparison of the result would be paid only when it is too late.
+		if _, ofMacro := args[0].(traits.MutableLister); ofMacro {
+			break
+		}
+		if left, ok := args[0].(traits.Lister); ok {
+			cost += uint64(left.Size().(types.Int))/16 + weigh(args[1])
+			break
+		}
+		fallthrough
 	default:
 		for _, a := range args {
 			if _, large := a.(traits.Lister); !large {
@@ -60,65 +138,7 @@ func (meter) CallCost(function, overload string, args []ref.Val, _ ref.Val) *uin
 	return &cost
 }
 
-// matches implements the function matches(). It fails before matching if the call would cost more than a whole
-// evaluation may, and before compiling if the regular expression is too large. Both the text and the expression can
-// come from the event's data.
-func matches(text, pattern ref.Val) ref.Val {
-	s, ok := text.(types.String)
-	p, fine := pattern.(types.String)
-	if !ok || !fine {
-		return types.MaybeNoSuchOverloadErr(text)
-	}
-	switch n := steps(p); {
-	case n > maxRegexp:
-		return types.NewErr("the regular expression is too large")
-	case weigh(s)*n > maxCost:
-		return types.NewErr("actual cost limit exceeded: the text is too long for this regular expression")
-	}
-	return s.Match(p)
-}
-
-// checkRegexps rejects constant regular expressions that are too large for matches.
-func checkRegexps(e *cel.Ast) (err error) {
-	ast.PreOrderVisit(e.NativeRep().Expr(), ast.NewExprVisitor(func(e ast.Expr) {
-		if e.Kind() != ast.CallKind || e.AsCall().FunctionName() != "matches" {
-			return
-		}
-		args := e.AsCall().Args()
-		if last := args[len(args)-1]; last.Kind() == ast.LiteralKind && steps(last.AsLiteral()) > maxRegexp {
-			err = fmt.Errorf("has a regular expression that is too large (more than %d steps); shorten it, or lower the counts in {}", maxRegexp)
-		}
-	}))
-	return err
-}
-
-// steps estimates the number of instructions that a regular expression compiles to. In the worst case, all of them run
-// for each byte of text, in some 15 ns each. The length of the expression says little: "(a?){50}" is as long as
-// "[0-9]{2}". steps does not compile the expression, because that can be expensive.
-func steps(pattern ref.Val) uint64 {
-	text, _ := pattern.(types.String)
-	if len(text) > MaxBytes {
-		return math.MaxUint32
-	}
-	parsed, err := syntax.Parse(string(text), syntax.Perl)
-	if err != nil {
-		return 1 // an invalid expression matches nothing
-	}
-	return instructions(parsed)
-}
-
-func instructions(e *syntax.Regexp) uint64 {
-	n := uint64(1 + len(e.Rune))
-	for _, sub := range e.Sub {
-		n += instructions(sub)
-	}
-	if e.Op == syntax.OpRepeat {
-		n *= uint64(max(e.Min+1, e.Max))
-	}
-	return n
-}
-
-// weigh returns the size of values: one per eight bytes of text and one per element.
+// weigh returns the size of values: one per eight bytes of text and one per element. It stops above maxCost.
 func weigh(values ...ref.Val) (n uint64) {
 	for _, v := range values {
 		switch v := v.(type) {
@@ -127,11 +147,11 @@ func weigh(values ...ref.Val) (n uint64) {
 		case types.Bytes:
 			n += uint64(len(v)) / 8
 		case traits.Lister:
-			for it := v.Iterator(); it.HasNext() == types.True; {
+			for it := v.Iterator(); n <= maxCost && it.HasNext() == types.True; {
 				n += 1 + weigh(it.Next())
 			}
 		case traits.Mapper:
-			for it := v.Iterator(); it.HasNext() == types.True; {
+			for it := v.Iterator(); n <= maxCost && it.HasNext() == types.True; {
 				key := it.Next()
 				n += 1 + weigh(key, v.Get(key))
 			}

@@ -10,6 +10,7 @@
 package filter
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"cel.dev/cel-go/common/env"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
+	"cel.dev/cel-go/interpreter"
 )
 
 // Limits of an expression and of one evaluation.
@@ -28,6 +30,10 @@ const (
 	maxDepth  = 64
 	maxCost   = 50_000 // of one evaluation, in units of meter: 5 ms
 	maxRegexp = 1000   // instructions of a compiled regular expression
+
+	maxListVariables = 8
+	maxTypeCalls     = 8
+	maxRegexpParsing = 5 * maxCost // of all constant regular expressions
 
 	// MaxEventCost is the maximum cost of all filters that are applied to one event: 0.2 s. A simple filter costs less
 	// than 10.
@@ -86,7 +92,14 @@ func mapCase(r, from, to rune) rune {
 
 // Compile compiles an expression. The error message is for the expression's author. It is one line, with the column if
 // it is known.
-func Compile(source string) (*Filter, error) {
+func Compile(source string) (*Filter, error) { return compile(source, checkCost) }
+
+// Load is Compile for a stored expression. It lacks the limits of checkCost, which earlier releases did not have.
+func Load(source string) (*Filter, error) {
+	return compile(source, func(*cel.Ast) error { return nil })
+}
+
+func compile(source string, check func(*cel.Ast) error) (*Filter, error) {
 	if len(source) > MaxBytes {
 		return nil, fmt.Errorf("is %d bytes long, more than the limit of %d", len(source), MaxBytes)
 	}
@@ -94,17 +107,26 @@ func Compile(source string) (*Filter, error) {
 	if err != nil {
 		return nil, err
 	}
-	ast, issues := e.Compile(source)
+	ast, issues := e.Parse(source)
 	if issues.Err() != nil {
+		return nil, firstIssue(source, issues)
+	}
+	// The form comes first, because checking the types of nested lists takes cubic time.
+	if err := cmp.Or(requireConstants(ast), check(ast)); err != nil {
+		return nil, err
+	}
+	if ast, issues = e.Check(ast); issues.Err() != nil {
 		return nil, firstIssue(source, issues)
 	}
 	if t := ast.OutputType(); !t.IsExactType(cel.BoolType) && !t.IsExactType(cel.DynType) {
 		return nil, fmt.Errorf("returns a value of type %s, but must return true or false; add a comparison", t)
 	}
-	if err := errors.Join(requireConstants(ast), checkRegexps(ast)); err != nil {
-		return nil, errors.New(oneLine(err.Error()))
+	m, err := newMeter(ast)
+	if err != nil {
+		return nil, err
 	}
-	program, err := e.Program(ast, cel.CostLimit(maxCost), cel.CostTracking(meter{}))
+	program, err := e.Program(ast, cel.CostLimit(maxCost), cel.CostTracking(m),
+		cel.OptimizeRegex(&interpreter.RegexOptimization{Function: "matches", RegexIndex: 1, Factory: m.compileConstant}))
 	if err != nil {
 		return nil, fmt.Errorf("can't be evaluated: %s", oneLine(err.Error()))
 	}

@@ -17,7 +17,7 @@ type lazyFilter struct {
 }
 
 func (l *lazyFilter) passes(e *filter.Event) (bool, error) {
-	l.compile.Do(func() { l.filter, l.err = filter.Compile(l.source) })
+	l.compile.Do(func() { l.filter, l.err = filter.Load(l.source) })
 	if l.err != nil {
 		return false, l.err
 	}

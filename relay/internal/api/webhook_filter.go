@@ -30,22 +30,27 @@ func readFilter(raw []byte) (expression string, err error) {
 }
 
 // warnFilter tries the filter with the samples of the webhook's event types, and warns if it fails. An event for
-// which the filter fails does not match.
+// which the filter fails does not match. All samples together may cost as much as one event.
 func (in *webhookInput) warnFilter() {
-	f, err := filter.Compile(in.webhook.Filter)
+	f, err := filter.Load(in.webhook.Filter)
 	if in.webhook.Filter == "" || err != nil {
 		return
 	}
+	spent := uint64(0)
 	in.opt.Types.FindFirst(in.webhook.Store, func(t *catalogue.Type) bool {
 		covers := func(pattern string) bool { return catalogue.PatternMatches(pattern, t.Name) }
 		if t.Sample == nil || !slices.ContainsFunc(in.webhook.Events, covers) {
 			return false
 		}
-		_, err := matches(f, t.Name, t.Sample)
+		e, err := filter.NewEvent(t.Name, t.Sample)
+		if err == nil {
+			_, err = f.Match(e)
+			spent += e.Cost() + uint64(len(t.Sample))
+		}
 		if err != nil {
 			in.warn("filter_fails", "filter", fmt.Sprintf("filter fails on the sample of %s, so events like it never match: %s", t.Name, err))
 		}
-		return err != nil
+		return err != nil || spent > filter.MaxEventCost
 	})
 }
 
@@ -95,7 +100,7 @@ func (h webhookHandler) testFilter(w *relay.Webhook) error {
 }
 
 func tryFilter(expression string, e *relay.Event) (passes bool, message *string, err error) {
-	f, err := filter.Compile(expression)
+	f, err := filter.Load(expression)
 	if err != nil {
 		return false, nil, fmt.Errorf("compile a filter that was accepted: %w", err)
 	}
