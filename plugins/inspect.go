@@ -53,6 +53,9 @@ func (h *Host) Inspect(ctx context.Context, tenant uint32, module []byte, trial 
 	switch {
 	case errors.As(err, &f) && f.quoted:
 		return nil, invalidModule("the module did not start: " + f.message)
+	case f == errFuel:
+		return nil, invalidModule("the module did not start: it used up its budget of fuel while loading; " +
+			"make it smaller, or make it do less at its start")
 	case f != nil && !f.nodeFailed:
 		return nil, invalidModule("the module did not start: it " + f.message)
 	case f != nil:

@@ -121,7 +121,7 @@ func TestBrokenScriptsAreRefused(t *testing.T) {
 		"exports.handler = event => event":                      "ReferenceError: exports is not defined: write export default",
 		"addHandler('transform', request => request)":           "ReferenceError: addHandler is not defined: write export default",
 		"throw new Error('at the start')":                       "Error: at the start at transform.js:1",
-		"for (;;) {}":                                           "the module did not start: it used up its budget of fuel",
+		"for (;;) {}":                                           "the module did not start: it used up its budget of fuel while loading; make it smaller",
 		"await new Promise(() => {})":                           "the promise never settles",
 	} {
 		_, err := h.Inspect(t.Context(), 1, script(t, source), event("evt_1", data))

@@ -5,13 +5,20 @@ import (
 	"iter"
 )
 
+// maxComparisons limits the pairs of letters that DidYouMean compares, because a batch may have 1000 misspelt words.
+const maxComparisons = 100_000
+
 // DidYouMean returns ` (did you mean "order.created"?)` for the candidate that is
 // closest to a misspelt word, or "" if none is close.
 func DidYouMean(word string, candidates iter.Seq[string]) string {
 	best, least := "", len(word)/4+1 // a word of 4 letters may have 1 typing error
+	left := maxComparisons
 	for c := range candidates {
 		if len(word) > 128 || len(c)-len(word) > least || len(word)-len(c) > least {
 			continue
+		}
+		if left -= len(word) * len(c); left < 0 {
+			break
 		}
 		if d := typingErrors(word, c); d > 0 && d <= least && (best == "" || d < least) {
 			best, least = c, d

@@ -2,6 +2,7 @@ package relay
 
 import (
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -23,5 +24,17 @@ func TestDidYouMean(t *testing.T) {
 		if got := DidYouMean(word, types); got != want {
 			t.Errorf("%q: %q, want %q", word, got, want)
 		}
+	}
+}
+
+func TestDidYouMeanComparesFewLongWords(t *testing.T) {
+	long, compared := strings.Repeat("a", 127), 0
+	DidYouMean(long+"b", func(yield func(string) bool) {
+		for compared < 200 && yield(long+"c") {
+			compared++
+		}
+	})
+	if compared > 10 {
+		t.Errorf("%d words were compared", compared)
 	}
 }

@@ -270,3 +270,16 @@ func BenchmarkAppend(b *testing.B) {
 		})
 	}
 }
+
+func TestADeepFieldIsRefusedWithItsOwnLimit(t *testing.T) {
+	for _, n := range []int{MaxDepth, MaxDepth + 1, 2 * MaxDepth} {
+		body := `{"data":` + strings.Repeat("[", n) + strings.Repeat("]", n) + "}"
+		err := EachMember([]byte(body), func(_ string, raw []byte) error {
+			_, _, err := AppendNested(nil, raw)
+			return err
+		})
+		if err == nil || !strings.Contains(err.Error(), "deeper than 511 levels") {
+			t.Errorf("%d levels: %v", n, err)
+		}
+	}
+}

@@ -125,7 +125,7 @@ func (p *parser) skip() error {
 			}
 		case '{', '[':
 			if depth++; depth > MaxDepth {
-				return p.fail("is nested deeper than 512 levels")
+				return p.fail("is nested deeper than 511 levels") // the limit of a field's value; see AppendNested
 			}
 		case '}', ']':
 			if depth == 0 {

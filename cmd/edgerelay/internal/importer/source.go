@@ -174,7 +174,8 @@ type page[T any] interface {
 
 // readPages reads a list to its end. cursor is the query parameter that selects a page.
 func readPages[T any, P page[T]](ctx context.Context, s *Source, path string, query url.Values, cursor string) (all []T, err error) {
-	for {
+	for seen := map[string]bool{}; ; {
+		seen[query.Get(cursor)] = true
 		var p P
 		if err := s.get(ctx, path, query, &p); err != nil {
 			return nil, err
@@ -184,7 +185,7 @@ func readPages[T any, P page[T]](ctx context.Context, s *Source, path string, qu
 		if next == "" {
 			return all, nil
 		}
-		if next == query.Get(cursor) {
+		if seen[next] {
 			return nil, fmt.Errorf("%s returns the same page again and again", s.URL+path)
 		}
 		query.Set(cursor, next)
