@@ -44,12 +44,26 @@ func (g *Group) snapshot(how truncation) error {
 	}
 	err := g.raft.Snapshot().Error()
 	if how == truncateAll {
+		if errors.Is(err, raft.ErrNothingNewToSnapshot) {
+			err = g.truncateAfterStart()
+		}
 		g.logs.dropTail() // otherwise a new replica could receive erased data from it
 	}
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) || errors.Is(err, raft.ErrRaftShutdown) {
 		return nil
 	}
 	return err
+}
+
+// truncateAfterStart deletes the applied entries while raft makes no snapshot, because it has applied nothing since
+// the start. It fails if the last snapshot does not cover them: raft applies them again once it knows a leader.
+func (g *Group) truncateAfterStart() error {
+	first, _ := g.logs.bounds()
+	covered, _ := g.snapshots.installedBase()
+	if g.applied.Load() > max(covered, g.snapshots.applied()) {
+		return errors.New("the replica has just started; try again")
+	}
+	return g.logs.DeleteRange(first, covered)
 }
 
 // lastUnneeded returns the index up to which no entry is kept for other replicas. Only the leader knows what they lack.
