@@ -21,8 +21,9 @@ const nodeGroup GroupID = 1<<32 - 1
 //	'm'       -> metadata of the newest snapshot
 //	'e'       -> where the log ended when the replica was last removed
 //
-// The node's own rows are 'u' -> identity (also in the state database), 'c' -> cluster, and 'r' group -> the group is
-// being removed. The state database contains the state machine's keys, and the applied index under NUL.
+// The node's own rows are 'u' -> identity (also in the state database), 'c' -> cluster, 'f' name -> flag, and
+// 'r' group -> the group is being removed. The state database contains the state machine's keys, and the applied index
+// under NUL.
 func groupKey(g GroupID, kind byte, rest ...byte) []byte {
 	b := binary.BigEndian.AppendUint32(make([]byte, 0, 5+len(rest)), uint32(g))
 	return append(append(b, kind), rest...)

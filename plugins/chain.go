@@ -70,6 +70,10 @@ func (r *run) stop(verdict relay.ChainAction, ref, reason string) {
 
 // link runs one plugin and reports whether the chain continues.
 func (r *run) link(l *relay.ResolvedPlugin) bool {
+	if l.Use.SealedConfig != nil {
+		r.stop(relay.ChainFail, l.Use.Name, "its config can't be decrypted: restore the secret.key that belongs to the data")
+		return false
+	}
 	if l.Plugin == nil {
 		r.stop(relay.ChainFail, l.Use.Name, "there is no such version any more: push it again, or take it out of the webhook's plugins")
 		return false

@@ -47,6 +47,8 @@ type ChainEntry struct {
 	Name    string `json:"name"`             // "redact": the newest version; "redact@3": that one
 	Config  []byte `json:"config,omitempty"` // canonical JSON object, at most MaxPluginConfig bytes; nil: none
 	OnError string `json:"on_error" values:"retry,deliver_original,drop"`
+	// SealedConfig is the stored form of Config. In memory it is nil, unless it cannot be decrypted.
+	SealedConfig *Sealed `json:"sealed_config,omitempty" since:"8"`
 }
 
 // SplitRef splits a ChainEntry.Name such as "redact@3" into name and version. Without "@", the version is 0, which

@@ -5,10 +5,32 @@ import (
 	"slices"
 )
 
+// The fields for which URLs and plugin configs are encrypted: see access.FieldAAD.
+const (
+	FieldURL      = "url"
+	FieldTokenURL = "auth.token_url"
+	FieldConfig   = "plugins.config"
+)
+
+// CloneSecrets returns a copy of the webhook whose secrets can be replaced without changing the original.
+func (w *Webhook) CloneSecrets() *Webhook {
+	c := *w
+	c.Headers, c.Plugins = maps.Clone(w.Headers), slices.Clone(w.Plugins)
+	c.TLS, c.Auth, c.Signature = clone(w.TLS), clone(w.Auth), clone(w.Signature)
+	return &c
+}
+
+func clone[T any](p *T) *T {
+	if p == nil {
+		return nil
+	}
+	return new(*p)
+}
+
 // Reseal returns a copy of the webhook in which change has replaced every encrypted value. field names what the value
 // is encrypted for: see access.FieldAAD.
 func (w *Webhook) Reseal(change func(field string, s Sealed) (Sealed, error)) (*Webhook, error) {
-	changed, failed := *w, error(nil)
+	changed, failed := w.CloneSecrets(), error(nil)
 	replace := func(field string, s *Sealed) *Sealed {
 		if s == nil || s.KeyID == "" || failed != nil {
 			return s
@@ -20,26 +42,24 @@ func (w *Webhook) Reseal(change func(field string, s Sealed) (Sealed, error)) (*
 	changed.Secret = *replace("secret", &w.Secret)
 	changed.NextSecret = replace("secret", w.NextSecret)
 	changed.SigningKey = replace("signing_key", w.SigningKey)
-	changed.Headers = maps.Clone(w.Headers)
+	changed.SealedURL = replace(FieldURL, w.SealedURL)
 	for name, s := range w.Headers {
 		changed.Headers[name] = *replace("header:"+name, &s)
 	}
-	if w.TLS != nil {
-		t := *w.TLS
+	for i, e := range w.Plugins {
+		changed.Plugins[i].SealedConfig = replace(FieldConfig, e.SealedConfig)
+	}
+	if t := changed.TLS; t != nil {
 		t.Key = replace("tls.key", t.Key)
-		changed.TLS = &t
 	}
-	if w.Auth != nil {
-		a := *w.Auth
+	if a := changed.Auth; a != nil {
 		a.Secret = *replace("auth.secret", &a.Secret)
-		changed.Auth = &a
+		a.SealedTokenURL = replace(FieldTokenURL, a.SealedTokenURL)
 	}
-	if w.Signature != nil {
-		s := *w.Signature
+	if s := changed.Signature; s != nil {
 		s.Secret = replace("signature.secret", s.Secret)
-		changed.Signature = &s
 	}
-	return &changed, failed
+	return changed, failed
 }
 
 // KeyIDs returns the ids of the keys that the webhook's encrypted values need.

@@ -45,6 +45,10 @@ type Webhook struct {
 	MaxInFlight int        `json:"max_in_flight"`
 	RateLimit   *RateLimit `json:"rate_limit,omitempty"`
 
+	// SealedURL is the stored form of a URL with a token. URL then has the masked form. In memory it is nil, unless it
+	// cannot be decrypted: see access.Keyring.OpenMasked.
+	SealedURL *Sealed `json:"sealed_url,omitempty" since:"8"`
+
 	// Secrets and header values are stored encrypted only.
 	Secret       Sealed            `json:"secret"`
 	NextSecret   *Sealed           `json:"next_secret,omitempty"` // during a rotation
@@ -90,6 +94,8 @@ type Auth struct {
 	Parameters map[string]string `json:"parameters,omitempty"` // of the token request, such as audience
 	// InBody sends the client's id and secret in the body of the token request, not in a header.
 	InBody bool `json:"in_body,omitempty"`
+	// SealedTokenURL is to TokenURL what Webhook.SealedURL is to Webhook.URL.
+	SealedTokenURL *Sealed `json:"sealed_token_url,omitempty" since:"8"`
 }
 
 // The types of Auth.

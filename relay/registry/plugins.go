@@ -30,7 +30,8 @@ type resolvedChain struct {
 // running it fails. Delivering without plugins instead could send a receiver the data that they remove.
 var truncatedChain = []relay.ResolvedPlugin{{Use: relay.ChainEntry{Name: "forgotten", OnError: relay.OnErrorRetry}}}
 
-// PutChain adds a webhook's newest chain. The caller must call Put with the webhook next.
+// PutChain adds a webhook's newest chain, or replaces the one with the same revision. The caller must call Put with
+// the webhook next.
 func (r *Registry) PutChain(c *relay.Chain) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -42,7 +43,12 @@ func (r *Registry) addChain(c *relay.Chain) {
 	if h := r.chains.peek(c.Webhook); h != nil {
 		before = h.Chains
 	}
-	r.chains.put(c.Webhook, &chainHistory{Chains: append(slices.Clip(before), *c)})
+	at, found := slices.BinarySearchFunc(before, c.Revision, byRevision)
+	after := before[at:]
+	if found {
+		after = after[1:]
+	}
+	r.chains.put(c.Webhook, &chainHistory{Chains: slices.Concat(before[:at], []relay.Chain{*c}, after)})
 	r.revision = max(r.revision, c.Revision)
 }
 
@@ -94,7 +100,9 @@ func (r *Registry) DropCollected(versions []*relay.Plugin, firstKept []*relay.Ch
 			continue
 		}
 		if at, found := slices.BinarySearchFunc(h.Chains, c.Revision, byRevision); found {
-			r.chains.put(c.Webhook, &chainHistory{Chains: append([]relay.Chain{*c}, h.Chains[at+1:]...)})
+			kept := slices.Clone(h.Chains[at:]) // c is the stored form, whose configs are encrypted
+			kept[0].Truncated = true
+			r.chains.put(c.Webhook, &chainHistory{Chains: kept})
 		}
 	}
 }

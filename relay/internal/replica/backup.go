@@ -77,7 +77,7 @@ func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.W
 // keyIDs returns the ids of the keys that the webhooks in a state need. If they need none, it returns that of the
 // current key.
 func (s *Service) keyIDs(of state.Reader) (ids []string, err error) {
-	err = state.Webhooks(of, func(w *relay.Webhook) {
+	err = state.Secrets(of, func(w *relay.Webhook) {
 		for _, id := range w.KeyIDs() {
 			if !slices.Contains(ids, id) {
 				ids = append(ids, id)

@@ -124,6 +124,7 @@ func New(opt Options) *Service {
 		Voters:   opt.Voters,
 		Founders: opt.Founders,
 		Registry: opt.Registry,
+		Keyring:  opt.Keyring,
 		KeyStore: opt.KeyStore,
 		Types:    opt.Types,
 		Logger:   opt.Logger,
@@ -169,7 +170,6 @@ func New(opt Options) *Service {
 		Options:  common,
 		Metadata: s.Metadata,
 		Changes:  s.Changes,
-		Keyring:  opt.Keyring,
 		Save:     opt.SaveKeys,
 	})
 	s.Retention = retention.New(s.ctx, retention.Options{
@@ -200,6 +200,7 @@ func (s *Service) Start(c Consumers) error {
 	s.wg.Go(s.Partitions.FollowPauses)
 	s.wg.Go(func() { s.disk.Watch(s.ctx) })
 	s.wg.Go(s.Retention.Run)
+	s.wg.Go(s.KeyRotation.Migrate)
 	s.wg.Go(func() { s.Outages.Run(s.ctx) })
 	return nil
 }

@@ -65,6 +65,7 @@ const (
 	kindDeleteTenant
 	kindPutOutageReport
 	kindNoteDeletedFailures
+	kindResealChain
 )
 
 // commandHeader returns the header of a command, with room for capacity more bytes.

@@ -46,7 +46,8 @@ const (
 	// Format7 introduced customers and settings of tenants, automatic replays, summaries of failures, attempts that
 	// share a row, and more settings of webhooks, such as auth and signature.
 	Format7 = 7
-	// Format8 introduced the number of replicas, repairs of partitions, the record of deleted failures, and EndWait.
+	// Format8 introduced the number of replicas, repairs of partitions, the record of deleted failures, EndWait, and
+	// the encryption of URLs and plugin configs.
 	Format8 = 8
 )
 
@@ -64,6 +65,7 @@ var introducedIn = map[byte]int{
 	kindPutOutageReport:      Format7,
 	kindEndWait:              Format8,
 	kindNoteDeletedFailures:  Format8,
+	kindResealChain:          Format8,
 }
 
 // ClusterFormat returns the newest format that every member can apply. A member counts as having the first format if it

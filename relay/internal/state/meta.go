@@ -38,7 +38,7 @@ type DeleteWebhook struct {
 // objects, or in Err why nothing was changed. Nodes exchange it as JSON.
 type MetaResult struct {
 	Webhook *relay.Webhook
-	Chain   *relay.Chain    // the webhook's plugin chain, if it was changed
+	Chain   *relay.Chain    // the webhook's chain that was added or encrypted again
 	Plugins []*relay.Plugin // changed versions
 	// Released has the webhooks whose quarantine the command ended.
 	Released         []*relay.Webhook
@@ -179,6 +179,8 @@ func (f MetaFSM) run(w Batch, index uint64, data []byte) (*MetaResult, error) {
 		return applyJSON(w, body, func(c *PutOutageReport) (*MetaResult, error) { return putOutageReport(w, c) })
 	case kindNoteDeletedFailures:
 		return applyJSON(w, body, func(c *NoteDeletedFailures) (*MetaResult, error) { return noteDeletedFailures(w, c) })
+	case kindResealChain:
+		return applyJSON(w, body, func(c *ResealChain) (*MetaResult, error) { return resealChain(w, index, c) })
 	case kindUploadModuleChunk:
 		c, err := decodeUploadModuleChunk(body)
 		if err != nil {
@@ -273,7 +275,7 @@ func putWebhook(w Batch, index uint64, c *PutWebhook) (*MetaResult, error) {
 	case stored.Version != webhook.Version:
 		return nil, &relay.Error{Code: relay.CodeConflict, Message: "someone else changed the webhook at the same time; read it again, then repeat your change"}
 	}
-	changed := !slices.EqualFunc(stored.Plugins, webhook.Plugins, sameChainEntry)
+	changed := !slices.EqualFunc(stored.Plugins, webhook.Plugins, SameChainEntry)
 	if changed {
 		if err := checkChain(w, webhook); err != nil {
 			return nil, err

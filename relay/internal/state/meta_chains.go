@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -47,8 +48,10 @@ func keyUse(kind byte, tenant uint32, name string, version int, webhook uint32) 
 // Chains calls fn for every chain of every webhook, ascending by webhook and revision.
 func Chains(r Reader, fn func(*relay.Chain)) error { return eachJSON(r, tableChain, fn) }
 
-func sameChainEntry(a, b relay.ChainEntry) bool {
-	return a.Name == b.Name && a.OnError == b.OnError && bytes.Equal(a.Config, b.Config)
+// SameChainEntry reports whether two entries are equal. Encrypted configs are equal only if their ciphertexts are.
+func SameChainEntry(a, b relay.ChainEntry) bool {
+	return a.Name == b.Name && a.OnError == b.OnError && bytes.Equal(a.Config, b.Config) &&
+		reflect.DeepEqual(a.SealedConfig, b.SealedConfig)
 }
 
 // checkChain returns an error for the user if a chain names a version that does not exist. Versions in use cannot be

@@ -1,6 +1,7 @@
 package sender
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -44,6 +45,9 @@ type Webhook struct {
 
 // Prepare returns a webhook with the Sender for its URL's scheme. It fails if a secret cannot be decrypted.
 func (p *Preparer) Prepare(w *relay.Webhook) (*Webhook, error) {
+	if w.SealedURL != nil || w.Auth != nil && w.Auth.SealedTokenURL != nil {
+		return nil, errors.New("a URL can't be decrypted: restore the secret.key that belongs to the data")
+	}
 	ready := &Webhook{Webhook: w, TenantName: p.TenantName(w.Store), publicURL: p.PublicURL}
 	ready.settings = p.Settings(w.Store)
 	if to, ok := destination.MailAddress(w.URL); ok {

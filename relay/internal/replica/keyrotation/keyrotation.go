@@ -9,6 +9,8 @@
 // So every node can read what any node writes, also if a rotation stops at any point. The next rotation then uses
 // another new key, and encrypts again what the interrupted one has left. Old keys are removed by Finish or by a later
 // rotation, once nothing needs them.
+//
+// The third step also encrypts what older releases have stored in plain text. Migrate takes it after an upgrade.
 package keyrotation
 
 import (
@@ -31,7 +33,6 @@ type Options struct {
 	metadata.Options // those of the metadata group
 	Metadata         *metadata.Group
 	Changes          *metadata.Changes
-	Keyring          *access.Keyring
 	// Save writes the content of secret.key to disk and syncs it.
 	Save func(content []byte) error
 }
@@ -133,7 +134,7 @@ func (c *change) needed() (all keys, reasons map[string]string, err error) {
 			reasons[id] = "responses to requests with an Idempotency-Key need it until " + relay.FormatTime(until/1000+1)
 		}
 	}
-	err = state.Webhooks(c.Metadata.View(), func(w *relay.Webhook) {
+	err = state.Secrets(c.Metadata.View(), func(w *relay.Webhook) {
 		for _, id := range w.KeyIDs() {
 			reasons[id] = "the webhook " + w.ID + " needs it; repeat the request, and if that fails too, look in the log of this node"
 		}

@@ -2,7 +2,6 @@ package keyrotation
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,7 +10,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -21,12 +20,14 @@ const (
 	writers = 32
 	// maxTries is how often a webhook is tried again because it was changed at the same time, or the leader was lost.
 	maxTries = 100
+	// maxLogged is how many webhooks are logged that cannot be decrypted. With a wrong secret.key, none can be.
+	maxLogged = 10
 )
 
 // encryptAgain encrypts the secrets of all webhooks with the current key, and returns how many it has changed. Requests
 // that began before the rotation may still store values with the previous key, so it looks until nothing is left.
 func (r *Rotator) encryptAgain(ctx context.Context) (int, error) {
-	var changed atomic.Int64
+	var changed, unreadable atomic.Int64
 	for range maxRounds {
 		if err := r.Metadata.CatchUp(ctx); err != nil {
 			return 0, err
@@ -41,9 +42,13 @@ func (r *Rotator) encryptAgain(ctx context.Context) (int, error) {
 			var wg sync.WaitGroup
 			for i, ordinal := range some {
 				wg.Go(func() {
-					done, err := r.encrypt(ctx, ordinal)
-					if errs[i] = err; done {
+					switch done, err := r.encrypt(ctx, ordinal); {
+					case done:
 						changed.Add(1)
+					case !errors.Is(err, metadata.ErrUnreadable):
+						errs[i] = err
+					case unreadable.Add(1) <= maxLogged:
+						r.Logger.Error("failed to encrypt the secrets of a webhook with the current key", "error", err)
 					}
 				})
 			}
@@ -59,11 +64,10 @@ func (r *Rotator) encryptAgain(ctx context.Context) (int, error) {
 	return int(changed.Load()), nil
 }
 
-// outdated returns the ordinals of the webhooks with a value that is not encrypted with the current key.
+// outdated returns the ordinals of the webhooks with a secret that is not encrypted with the current key.
 func (r *Rotator) outdated() (all []uint32, err error) {
-	current := r.Keyring.ID()
-	err = state.Webhooks(r.Metadata.View(), func(w *relay.Webhook) {
-		if slices.ContainsFunc(w.KeyIDs(), func(id string) bool { return id != current }) {
+	err = state.Secrets(r.Metadata.View(), func(w *relay.Webhook) {
+		if r.Metadata.Outdated(w) {
 			all = append(all, w.Ordinal)
 		}
 	})
@@ -73,28 +77,18 @@ func (r *Rotator) outdated() (all []uint32, err error) {
 	return all, nil
 }
 
-// encrypt encrypts the secrets of a webhook again. It reports false if the webhook was deleted or cannot be decrypted.
-// It is not a change that a user made, so it is not in the audit log and does not change the time of the last change.
+// encrypt encrypts the secrets of a webhook again. It reports false if the webhook was deleted.
 func (r *Rotator) encrypt(ctx context.Context, ordinal uint32) (changed bool, err error) {
 	for try := 1; ; try++ {
 		w := r.Registry.Webhook(ordinal)
 		if w == nil {
 			return false, nil
 		}
-		again, err := w.Reseal(func(field string, s relay.Sealed) (relay.Sealed, error) {
-			aad := access.FieldAAD(w.Store, w.ID, field)
-			plain, err := r.Keyring.Open(s, aad)
-			if err != nil {
-				return s, err
-			}
-			return r.Keyring.Seal(rand.Reader, plain, aad)
-		})
-		if err != nil {
-			r.Logger.Error("failed to encrypt the secrets of a webhook with the new key", "store", r.KeyStore.TenantName(w.Store), "webhook", w.ID, "error", err)
-			return false, nil
-		}
-		if _, err = r.Changes.PutWebhook(ctx, again); err == nil {
+		if err = r.Changes.Reseal(ctx, w); err == nil {
 			return true, nil
+		}
+		if errors.Is(err, metadata.ErrUnreadable) {
+			return false, fmt.Errorf("webhook %s of store %s: %w", w.ID, r.KeyStore.TenantName(w.Store), err)
 		}
 		// Usually someone else has changed or deleted the webhook, or the leader was lost.
 		if _, ok := relay.AsError(err); !ok || try == maxTries || ctx.Err() != nil {

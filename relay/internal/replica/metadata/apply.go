@@ -48,7 +48,7 @@ func (m *machine) updateCaches(r *state.MetaResult) {
 	case r.Deleted:
 		m.opt.Registry.Delete(w.Ordinal)
 	default:
-		m.opt.Registry.Put(w)
+		m.opt.Registry.Put((*Group)(m).open(w))
 	}
 	switch e := r.Type; {
 	case e == nil:
@@ -92,11 +92,11 @@ func (m *machine) updatePlugins(r *state.MetaResult) {
 		webhooks.PutPlugin(p)
 	}
 	for _, w := range r.Released {
-		webhooks.Put(w)
+		webhooks.Put((*Group)(m).open(w))
 	}
 	if r.Chain != nil {
 		m.Loader.waitLoaded((*Group)(m).versionsOf(r.Webhook)...)
-		webhooks.PutChain(r.Chain)
+		webhooks.PutChain((*Group)(m).openChain(r.Webhook, r.Chain))
 	}
 	webhooks.DropCollected(r.CollectedPlugins, r.TruncatedChains)
 	for _, p := range r.CollectedPlugins {

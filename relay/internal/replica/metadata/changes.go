@@ -49,11 +49,14 @@ func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit 
 	if err != nil {
 		return nil, err
 	}
+	if w, err = c.group.seal(w); err != nil {
+		return nil, err
+	}
 	result, err := c.group.Propose(ctx, &state.PutWebhook{Stamp: stamp, Webhook: w, CustomerLimit: limit})
 	if err != nil {
 		return nil, err
 	}
-	return result.Webhook, nil
+	return c.group.opt.Keyring.OpenMasked(result.Webhook), nil
 }
 
 // DeleteWebhook deletes a tenant's webhook.

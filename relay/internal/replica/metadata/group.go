@@ -29,6 +29,7 @@ type Group struct {
 	backupBarrier atomic.Uint64
 	jobsChanged   broadcast
 	pauses        pauses
+	plainText     plainText
 	usedFormat    atomic.Int64 // the newest command format in use: no node that lacks it can join
 	// applying is held from Apply to the end of OnApplied, and while the in-memory copies are loaded, so that they get
 	// every change exactly once. It may be held while a plugin is loaded.
@@ -44,6 +45,7 @@ func New(ctx context.Context, opt Options) *Group {
 		ctx:      ctx,
 		applying: peer.NewMutex(),
 	}
+	m.plainText.found = make(chan struct{}, 1)
 	m.Peers = peer.New(ctx, opt.Node, opt.Self.ID, m, opt.Logger)
 	m.Members.onNodesChanged, m.Members.placementChanged = m.connect, make(chan struct{}, 1)
 	m.Lease, m.Loader = newLease(m), newPluginLoader(m)
@@ -54,7 +56,7 @@ func New(ctx context.Context, opt Options) *Group {
 // versions need no loading.
 func (g *Group) Start(plugins Plugins) error {
 	g.Loader.plugins = plugins
-	if err := g.open(); err != nil {
+	if err := g.openReplica(); err != nil {
 		return err
 	}
 	g.serve()
@@ -62,9 +64,12 @@ func (g *Group) Start(plugins Plugins) error {
 	return nil
 }
 
-func (g *Group) open() error {
+func (g *Group) openReplica() error {
 	g.applying.Lock()
 	defer g.applying.Unlock()
+	if err := g.loadPlainText(); err != nil {
+		return err
+	}
 	group, err := g.opt.Node.StartGroupOf(GroupID, (*machine)(g), g.opt.Voters)
 	if err != nil {
 		return fmt.Errorf("start the metadata group: %w", err)
@@ -133,13 +138,21 @@ func (g *Group) JobsChanged() <-chan struct{} { return g.jobsChanged.wait() }
 func (g *Group) loadState() error {
 	view := g.group.View()
 	var c registry.Snapshot
-	if err := state.Webhooks(view, func(w *relay.Webhook) { c.Webhooks = append(c.Webhooks, w) }); err != nil {
+	byOrdinal := map[uint32]*relay.Webhook{}
+	if err := state.Webhooks(view, func(w *relay.Webhook) {
+		w = g.open(w)
+		c.Webhooks, byOrdinal[w.Ordinal] = append(c.Webhooks, w), w
+	}); err != nil {
 		return fmt.Errorf("read webhooks: %w", err)
 	}
 	if err := state.Plugins(view, func(p *relay.Plugin) { c.Plugins = append(c.Plugins, p) }); err != nil {
 		return fmt.Errorf("read plugins: %w", err)
 	}
-	if err := state.Chains(view, func(h *relay.Chain) { c.Chains = append(c.Chains, h) }); err != nil {
+	if err := state.Chains(view, func(h *relay.Chain) {
+		if w := byOrdinal[h.Webhook]; w != nil {
+			c.Chains = append(c.Chains, g.openChain(w, h))
+		}
+	}); err != nil {
 		return fmt.Errorf("read chains: %w", err)
 	}
 	var err error

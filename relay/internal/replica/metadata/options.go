@@ -10,6 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -26,6 +27,7 @@ type Options struct {
 	Voters   []string
 	Founders map[string]string  // addresses of the founders, by node
 	Registry *registry.Registry // receives the webhooks and plugins
+	Keyring  *access.Keyring    // encrypts secrets
 	KeyStore KeyStore
 	Types    Types
 	Logger   *slog.Logger

@@ -95,7 +95,7 @@ func (c *Changes) LiftQuarantine(ctx context.Context, tenant uint32, webhookID, 
 	if err != nil {
 		return nil, err
 	}
-	return result.Webhook, nil
+	return c.group.opt.Keyring.OpenMasked(result.Webhook), nil
 }
 
 // ReadModule returns the bytes of a module by their SHA-256 in hex.

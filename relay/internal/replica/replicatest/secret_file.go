@@ -16,6 +16,9 @@ type SecretFile struct {
 	fail    func() error // nil: every write succeeds
 }
 
+// SecretFileWith returns a file with one key.
+func SecretFileWith(key [access.KeySize]byte) *SecretFile { return &SecretFile{content: key[:]} }
+
 func (f *SecretFile) open(t testing.TB) *access.Keyring {
 	t.Helper()
 	f.mu.Lock()
