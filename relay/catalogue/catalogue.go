@@ -32,7 +32,7 @@ type Type struct {
 
 // Check validates canonical data against the type's schema. It returns nil if the data is valid or the type has no
 // schema.
-func (t *Type) Check(data []byte) *schema.ValidationError {
+func (t *Type) Check(data []byte, b *schema.Budget) *schema.ValidationError {
 	if t.compile == nil {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (t *Type) Check(data []byte) *schema.ValidationError {
 	if err != nil { // the schema was valid when it was stored, but possibly by an older release
 		return &schema.ValidationError{Reason: "can't be checked, because the event type's schema is no longer valid; replace it with PUT /api/event-types/{name}"}
 	}
-	return s.Check(data)
+	return s.CheckWithin(data, b)
 }
 
 // Types has the event types of all tenants.
@@ -68,7 +68,7 @@ func (ty *Types) Put(e *relay.EventType) {
 func (ty *Types) put(e *relay.EventType) {
 	t := &Type{Name: e.Name, Description: e.Description, Sample: e.Sample, Schema: e.Schema, Custom: true, Version: e.Version}
 	if e.Schema != nil {
-		t.compile = sync.OnceValues(func() (*schema.Schema, error) { return schema.Compile(e.Schema) })
+		t.compile = sync.OnceValues(func() (*schema.Schema, error) { return schema.Load(e.Schema) })
 	}
 	s := ty.stores[e.Store]
 	if s == nil {

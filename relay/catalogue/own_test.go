@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/schema"
 )
 
 func TestValidTypeNames(t *testing.T) {
@@ -38,11 +39,11 @@ func TestTypesBelongToTheirTenant(t *testing.T) {
 		t.Errorf("listed %v", l)
 	}
 	a, _ := c.Find(1, "a")
-	if a.Check([]byte(`{}`)) == nil || a.Check([]byte(`{"x":1}`)) != nil {
+	if a.Check([]byte(`{}`), &schema.Budget{}) == nil || a.Check([]byte(`{"x":1}`), &schema.Budget{}) != nil {
 		t.Error("the schema is not held to")
 	}
 	c.Put(&relay.EventType{Store: 1, Name: "a"})
-	if a, _ := c.Find(1, "a"); a.Check([]byte(`{}`)) != nil {
+	if a, _ := c.Find(1, "a"); a.Check([]byte(`{}`), &schema.Budget{}) != nil {
 		t.Error("the old schema is held to")
 	}
 	c.Delete(1, "a")

@@ -1,281 +1,222 @@
 package schema
 
 import (
+	"cmp"
 	"encoding/json"
+	"strings"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+
+	"github.com/omnisales/edgerelay/relay/internal/regexcost"
 )
 
 // A schema of a few lines can require more work than there is time for. Each
 // `"allOf":[{"$ref":"#/$defs/b"},{"$ref":"#/$defs/b"}]` doubles the cost of the schema it refers to, and a schema that
-// contains itself twice doubles its cost with every level of the data. The library has no limit. So the maximum cost is
-// computed in advance: once per schema, how often a value at each depth may be visited, and once per check, how many
-// values the data has at each depth.
+// contains itself twice doubles its cost with every level of the data. The library has no limit. So a meter first
+// follows the schema through the data, which is much faster than the check, and adds up what the check would cost.
 
+const maxDepth = 64 // of data that is checked against a schema
+
+// Limits of cost, in visits of a value by a subschema. A visit takes about half a microsecond.
 const (
-	maxDepth = 64 // of data that is checked against a schema
-	// maxCheckCost is the maximum cost of one check, in visits of a value. A visit takes about half a microsecond.
-	maxCheckCost = 2_000_000
-	// maxVisits is the maximum cost of one value near the top. A schema above it is rejected, because hardly any data
-	// could be checked within maxCheckCost.
-	maxVisits = 20_000
+	costPerByte    = 4         // of the data; a usual check costs a twentieth of this
+	extraPerCheck  = 250_000   // in addition
+	extraPerBudget = 2_000_000 // in addition, for all checks with one Budget
 )
 
-// cost has, for each depth, how often a value is visited, and how many regular expression steps each of its bytes
-// takes. The numbers are floating point because they can be too large for integers.
-type cost struct{ visits, steps [maxDepth + 1]float64 }
+// What costs as much as one visit.
+const (
+	stepsPerVisit   = 48 // of a regular expression, if all its instructions run for each byte, which is rare
+	bytesPerVisit   = 128
+	lookUpsPerVisit = 8
+)
 
-// pair is the cost at one depth.
-type pair struct{ visits, steps float64 }
+// Budget limits the cost of several checks, such as those of a batch. Its zero value is unused.
+type Budget struct{ extra float64 }
 
-func (p pair) plus(b pair) pair { return pair{p.visits + b.visits, p.steps + b.steps} }
-func (p pair) or(b pair) pair   { return pair{max(p.visits, b.visits), max(p.steps, b.steps)} }
-
-// stepsPerVisit is the number of regular expression steps that cost as much as one visit.
-const stepsPerVisit = 16
-
-// measure computes the cost of a schema. The cost at depth 0 includes all subschemas that apply to the value itself.
-// The cost at greater depths comes from the subschemas that apply to its elements and fields.
-func measure(root *jsonschema.Schema) (c cost, fault *ValidationError) {
-	m := meter{index: map[*jsonschema.Schema]int{}}
-	if fault := m.collect(root); fault != nil {
-		return c, fault
+// afford returns an error if checking the data, which has size bytes, could cost too much.
+func (b *Budget) afford(s *Schema, v any, size int) *ValidationError {
+	if depthOf(v) > maxDepth {
+		return &ValidationError{Reason: "is nested deeper than 64 levels, the limit for event types with a schema"}
 	}
-	above := make([]pair, len(m.order))
-	for depth := range c.visits {
-		now := make([]pair, len(m.order))
-		for i, s := range m.order {
-			now[i] = own(s, depth)
-			for _, other := range same(s) {
-				now[i] = now[i].plus(now[m.index[other]])
-			}
-			if depth > 0 {
-				now[i] = now[i].plus(m.below(s, above))
-			}
-		}
-		top := now[m.index[root]]
-		c.visits[depth], c.steps[depth] = top.visits, top.steps
-		above = now
-	}
-	if c.visits[0]+c.visits[1]+c.visits[2] > maxVisits {
-		return c, &ValidationError{Reason: "applies too many subschemas to one value; use each only once"}
-	}
-	return c, nil
-}
-
-// meter sorts the subschemas: each comes after those that it applies to the same value.
-type meter struct {
-	index map[*jsonschema.Schema]int // index in order; -1 during the visit
-	order []*jsonschema.Schema
-	found []*jsonschema.Schema // subschemas of elements and fields, still to be visited
-}
-
-func (m *meter) collect(root *jsonschema.Schema) *ValidationError {
-	m.found = append(m.found, root)
-	for len(m.found) > 0 {
-		s := m.found[len(m.found)-1]
-		m.found = m.found[:len(m.found)-1]
-		if fault := m.visit(s); fault != nil {
-			return fault
-		}
-	}
-	return nil
-}
-
-func (m *meter) visit(s *jsonschema.Schema) *ValidationError {
-	if at, seen := m.index[s]; seen {
-		if at < 0 {
-			return &ValidationError{Reason: "refers to itself ($ref) without going deeper into the data"}
-		}
+	own, extra := float64(costPerByte*size), min(extraPerCheck, extraPerBudget-b.extra)
+	m := meter{Schema: s, limit: own + extra}
+	m.visit(s.compiled, v, 0)
+	b.extra += min(max(m.spent-own, 0), extra)
+	switch {
+	case m.spent <= m.limit:
 		return nil
+	case extra < extraPerCheck:
+		return &ValidationError{Reason: "takes too long to check against the event type's schema; send fewer events in a batch or simplify the schema"}
 	}
-	if s.DynamicRef != nil || s.RecursiveRef != nil {
-		return &ValidationError{Reason: "uses $dynamicRef or $recursiveRef, which are not supported; use $ref"}
-	}
-	m.index[s] = -1
-	for _, other := range same(s) {
-		if fault := m.visit(other); fault != nil {
-			return fault
-		}
-	}
-	m.index[s] = len(m.order)
-	m.order = append(m.order, s)
-	m.found = append(m.found, members(s)...)
-	return nil
+	return &ValidationError{Reason: "takes too long to check against the event type's schema; send less data or simplify the schema"}
 }
 
-// below returns what a schema costs in an element or field, given the cost of its subschemas there. An element or field
-// has only one index or name, so of the subschemas that are selected by name the most expensive one counts.
-func (m *meter) below(s *jsonschema.Schema, cost []pair) pair {
-	of := func(s *jsonschema.Schema) pair {
-		if s == nil {
-			return pair{}
-		}
-		return cost[m.index[s]]
-	}
-	dearest := func(at pair, list ...*jsonschema.Schema) pair {
-		for _, s := range list {
-			at = at.or(of(s))
-		}
-		return at
-	}
-	object := of(asSchema(s.AdditionalProperties))
-	for _, p := range s.Properties {
-		object = object.or(of(p))
-	}
-	for _, p := range s.PatternProperties {
-		object = object.plus(of(p))
-	}
-	object = object.plus(of(s.UnevaluatedProperties)).plus(of(s.PropertyNames)) // PropertyNames applies to the name, which is no deeper than the value
-	items, _ := s.Items.([]*jsonschema.Schema)
-	array := dearest(dearest(pair{}, s.PrefixItems...), items...)
-	array = dearest(array, s.Items2020, asSchema(s.Items), asSchema(s.AdditionalItems))
-	array = array.plus(of(s.Contains)).plus(of(s.UnevaluatedItems))
-	return object.or(array)
+// meter adds up the cost of a check, until that exceeds the limit.
+type meter struct {
+	*Schema
+	spent, limit float64
 }
 
-// own returns the cost of a schema's own keywords: at depth 0 in the value, at depth 1 in its elements, its fields and
-// their names.
-func own(s *jsonschema.Schema, depth int) (p pair) {
-	if depth > 0 && s.UniqueItems {
-		p.visits = 20 // short arrays are compared pair by pair
-	}
-	switch depth {
-	case 0:
-		p.visits += 1 + float64(len(s.Required)) + enumCost(s)
-		p.steps = patternSize(s.Pattern)
-		if s.Format != nil {
-			p.steps += 16
-		}
-	case 1:
-		p.visits += 1 + float64(len(s.PatternProperties))
-		for re := range s.PatternProperties {
-			p.steps += patternSize(re)
-		}
-	}
-	return p
+// spend adds a cost, and reports whether the sum is within the limit.
+func (m *meter) spend(cost float64) bool {
+	m.spent += cost
+	return m.spent <= m.limit
 }
 
-// enumCost returns the cost of enum and const. Strings are compared fast, numbers exactly.
-func enumCost(s *jsonschema.Schema) (visits float64) {
-	var values []any
-	if s.Enum != nil {
-		values = s.Enum.Values
+// visit adds the cost of checking a value against a subschema, which may be nil. nesting counts the visits that lead to
+// this one. They make errors longer, and the library searches them for cycles.
+func (m *meter) visit(s *jsonschema.Schema, v any, nesting float64) {
+	if s == nil || !m.spend(1+nesting/32) || s.Bool != nil {
+		return
 	}
-	if s.Const != nil {
-		values = append(values[:len(values):len(values)], *s.Const)
+	d := m.parts[s]
+	if d.enum {
+		m.spend(weigh(v))
 	}
-	for _, v := range values {
-		if _, word := v.(string); word {
-			visits += 1.0 / 16
-		} else {
-			visits += 3 * float64(sizeOf(v))
-		}
-	}
-	return visits
-}
-
-// sizeOf returns the number of values in v, including v.
-func sizeOf(v any) (n int) {
-	n = 1
 	switch v := v.(type) {
+	case string:
+		m.text(s, d, v)
+	case json.Number:
+		m.number(d, v)
 	case []any:
-		for _, item := range v {
-			n += sizeOf(item)
-		}
+		m.array(s, d, v, nesting+1)
 	case map[string]any:
-		for _, item := range v {
-			n += sizeOf(item)
+		m.object(s, d, v, nesting+1)
+	}
+	for _, other := range d.always {
+		if m.visit(other, v, nesting+1); m.spent > m.limit {
+			return
 		}
 	}
-	return n
+	if s.If == nil {
+		return
+	}
+	before := m.spent
+	if m.visit(s.If, v, nesting+1); !m.spend(m.spent - before) { // it is checked here and by the library
+		return
+	}
+	if s.If.Validate(v) == nil {
+		m.visit(s.Then, v, nesting+1)
+	} else {
+		m.visit(s.Else, v, nesting+1)
+	}
 }
 
-func patternSize(re jsonschema.Regexp) float64 {
+func (m *meter) text(s *jsonschema.Schema, d *subschema, v string) {
+	m.spend(float64(len(v))/bytesPerVisit + matchCost(s.Pattern, v))
+	if d.format {
+		m.spend(2 + float64(len(v))/8)
+	}
+	if d.regex && len(v) <= maxPattern && m.spent <= m.limit {
+		m.spend(patternCost(v))
+	}
+}
+
+// number adds the cost of exact arithmetic, which is quadratic in the digits.
+func (m *meter) number(d *subschema, v json.Number) {
+	if d.numberBits > 0 {
+		_, exponent := splitNumber(v)
+		digits := float64(len(v) + max(exponent, -exponent) + d.numberBits/3)
+		m.spend(2 + digits/16 + digits*digits/10_000)
+	}
+}
+
+func (m *meter) array(s *jsonschema.Schema, d *subschema, v []any, nesting float64) {
+	if d.unique {
+		m.spend(weigh(v))
+	}
+	first, _ := s.Items.([]*jsonschema.Schema)
+	rest := cmp.Or(s.Items2020, asSchema(s.Items), asSchema(s.AdditionalItems))
+	if first == nil {
+		first = s.PrefixItems
+	}
+	for i, item := range v {
+		if !m.spend(m.perMember / 4) {
+			return
+		}
+		if i < len(first) {
+			m.visit(first[i], item, nesting)
+		} else if rest != nil {
+			m.visit(rest, item, nesting)
+		} else {
+			m.visit(s.UnevaluatedItems, item, nesting)
+		}
+		m.visit(s.Contains, item, nesting)
+	}
+}
+
+func (m *meter) object(s *jsonschema.Schema, d *subschema, v map[string]any, nesting float64) {
+	m.spend(d.lookUps / lookUpsPerVisit)
+	for name, field := range v {
+		if !m.spend(m.perMember * (1 + float64(len(name))/bytesPerVisit)) {
+			return
+		}
+		if s.PropertyNames != nil {
+			m.visit(s.PropertyNames, name, nesting)
+		}
+		known := s.Properties[name] != nil
+		m.visit(s.Properties[name], field, nesting)
+		for re, other := range s.PatternProperties {
+			if m.spend(2*matchCost(re, name)) && re.MatchString(name) { // it is matched here and by the library
+				known = true
+				m.visit(other, field, nesting)
+			}
+		}
+		if !known {
+			m.visit(cmp.Or(asSchema(s.AdditionalProperties), s.UnevaluatedProperties), field, nesting)
+		}
+	}
+}
+
+// matchCost returns the most that matching a text can cost. re may be nil.
+func matchCost(re jsonschema.Regexp, text string) float64 {
 	if p, ok := re.(*boundedPattern); ok {
-		return float64(p.size)
+		return 0.25 + float64(p.size*(len(text)+1))/stepsPerVisit
 	}
 	return 0
 }
 
-func asSchema(v any) *jsonschema.Schema {
-	s, _ := v.(*jsonschema.Schema)
-	return s
+// patternCost returns the most that the function pattern can cost. It parses and compiles the text twice.
+func patternCost(text string) float64 {
+	cost := 2 * float64(regexcost.Parsing(text)) / 5
+	if strings.Contains(text, "{") {
+		cost += maxPatternSize / 2
+	}
+	return cost
 }
 
-// same returns the subschemas that apply to the value itself.
-func same(s *jsonschema.Schema) []*jsonschema.Schema {
-	list := present(s.Ref, s.Not, s.If, s.Then, s.Else)
-	list = append(append(append(list, s.AllOf...), s.AnyOf...), s.OneOf...)
-	for _, other := range s.DependentSchemas {
-		list = append(list, other)
-	}
-	for _, other := range s.Dependencies {
-		list = append(list, present(asSchema(other))...)
-	}
-	return list
-}
-
-// members returns the subschemas that apply to elements, fields and their names.
-func members(s *jsonschema.Schema) []*jsonschema.Schema {
-	list := present(asSchema(s.AdditionalProperties), s.UnevaluatedProperties, s.PropertyNames, asSchema(s.Items), asSchema(s.AdditionalItems), s.Items2020, s.Contains, s.UnevaluatedItems)
-	items, _ := s.Items.([]*jsonschema.Schema)
-	list = append(append(list, items...), s.PrefixItems...)
-	for _, other := range s.Properties {
-		list = append(list, other)
-	}
-	for _, other := range s.PatternProperties {
-		list = append(list, other)
-	}
-	return list
-}
-
-func present(list ...*jsonschema.Schema) (out []*jsonschema.Schema) {
-	for _, s := range list {
-		if s != nil {
-			out = append(out, s)
-		}
-	}
-	return out
-}
-
-// afford returns an error if checking the data could cost more than maxCheckCost.
-func (c *cost) afford(v any) *ValidationError {
-	var total float64
-	if !c.add(v, 0, 0, &total) {
-		return &ValidationError{Reason: "is nested deeper than 64 levels, the limit for event types with a schema"}
-	}
-	if !(total <= maxCheckCost) {
-		return &ValidationError{Reason: "takes too long to check against the event type's schema; send less data or simplify the schema"}
-	}
-	return nil
-}
-
-// add adds the cost of a value and of its name, which is name bytes long. It returns false if the data is nested too
-// deeply.
-func (c *cost) add(v any, depth, name int, total *float64) bool {
-	if depth > maxDepth {
-		return false
-	}
-	text := name
+// weigh returns the cost of appendKey.
+func weigh(v any) float64 {
+	cost := 0.25
 	switch v := v.(type) {
 	case string:
-		text += len(v)
+		cost += float64(len(v)) / bytesPerVisit
 	case json.Number:
-		text += len(v)
+		cost += float64(len(v)) / 32
 	case []any:
 		for _, item := range v {
-			if !c.add(item, depth+1, 0, total) {
-				return false
-			}
+			cost += weigh(item)
 		}
 	case map[string]any:
-		for key, item := range v {
-			if !c.add(item, depth+1, len(key), total) {
-				return false
-			}
+		for name, field := range v {
+			cost += 1 + float64(len(name))/bytesPerVisit + weigh(field)
 		}
 	}
-	*total += c.visits[depth] + float64(text)*c.steps[depth]/stepsPerVisit
-	return true
+	return cost
+}
+
+// depthOf returns how many levels of values are below a value.
+func depthOf(v any) (n int) {
+	switch v := v.(type) {
+	case []any:
+		for _, item := range v {
+			n = max(n, 1+depthOf(item))
+		}
+	case map[string]any:
+		for _, field := range v {
+			n = max(n, 1+depthOf(field))
+		}
+	}
+	return n
 }

@@ -26,43 +26,46 @@ func explain(err error, v any) *ValidationError {
 	if !errors.As(err, &e) {
 		return &ValidationError{Reason: "does not satisfy the type's schema"}
 	}
-	leaves := leavesOf(e)
-	slices.SortStableFunc(leaves, func(a, b *jsonschema.ValidationError) int {
-		if c := slices.Compare(a.InstanceLocation, b.InstanceLocation); c != 0 {
-			return c
-		}
-		return strings.Compare(a.SchemaURL, b.SchemaURL) // the library iterates over maps, so the order is random
-	})
-	first := leaves[0]
-	reason := reasonOf(first)
-	if others := len(leaves) - 1; others > 0 {
+	l := leavesOf(e)
+	reason := reasonOf(l.first)
+	if others := l.count - 1; others > 0 {
 		reason = fmt.Sprintf("%s (and %d more errors)", reason, others)
 	}
-	return &ValidationError{Path: pathTo(first.InstanceLocation, v), Reason: reason}
+	return &ValidationError{Path: pathTo(l.first.InstanceLocation, v), Reason: reason}
 }
 
-// leavesOf returns the errors that have no cause of their own. Of several alternatives, only the one that matched
-// deepest into the data counts, because that is probably the one the sender meant.
-func leavesOf(e *jsonschema.ValidationError) []*jsonschema.ValidationError {
-	if _, name := e.ErrorKind.(*kind.PropertyNames); name {
-		return []*jsonschema.ValidationError{e} // the causes describe the name as if it were a value
+// leaves summarizes errors that have no cause of their own.
+type leaves struct {
+	first, deepest *jsonschema.ValidationError // in the data
+	count          int
+}
+
+// leavesOf returns the leaves of an error. Of several alternatives, only the one that matched deepest into the data
+// counts, because that is probably the one the sender meant.
+func leavesOf(e *jsonschema.ValidationError) leaves {
+	// The causes of PropertyNames describe the name as if it were a value.
+	if _, name := e.ErrorKind.(*kind.PropertyNames); name || len(e.Causes) == 0 {
+		return leaves{e, e, 1}
 	}
-	var leaves []*jsonschema.ValidationError
-	for _, cause := range e.Causes {
-		leaves = append(leaves, leavesOf(cause)...)
-	}
-	if len(leaves) == 0 {
-		return []*jsonschema.ValidationError{e}
+	all := leavesOf(e.Causes[0])
+	for _, cause := range e.Causes[1:] {
+		l := leavesOf(cause)
+		// The library iterates over maps, so the order of the causes is random.
+		if c := slices.Compare(l.first.InstanceLocation, all.first.InstanceLocation); c < 0 || c == 0 && l.first.SchemaURL < all.first.SchemaURL {
+			all.first = l.first
+		}
+		if all.count += l.count; len(l.deepest.InstanceLocation) > len(all.deepest.InstanceLocation) {
+			all.deepest = l.deepest
+		}
 	}
 	switch e.ErrorKind.(type) {
 	case *kind.AnyOf, *kind.OneOf, *kind.Contains, *kind.MinContains:
-		deepest := slices.MaxFunc(leaves, func(a, b *jsonschema.ValidationError) int { return len(a.InstanceLocation) - len(b.InstanceLocation) })
-		if len(deepest.InstanceLocation) <= len(e.InstanceLocation) {
-			return []*jsonschema.ValidationError{e}
+		if len(all.deepest.InstanceLocation) <= len(e.InstanceLocation) {
+			return leaves{e, e, 1}
 		}
-		return []*jsonschema.ValidationError{deepest}
+		return leaves{all.deepest, all.deepest, 1}
 	}
-	return leaves
+	return all
 }
 
 func reasonOf(e *jsonschema.ValidationError) string {
@@ -79,6 +82,11 @@ func reasonOf(e *jsonschema.ValidationError) string {
 	case *kind.Not:
 		return "must not match what the schema excludes (not)"
 	case *kind.AnyOf:
+		if len(e.Causes) > 0 && strings.HasSuffix(e.SchemaURL, "/properties/type") { // in the schema of schemas
+			if types, ok := leavesOf(e.Causes[0]).first.ErrorKind.(*kind.Enum); ok {
+				return "must be " + choice(types.Want) + ", or a list of these"
+			}
+		}
 		return "matches none of the schema's alternatives (anyOf)"
 	case *kind.OneOf:
 		if len(k.Subschemas) > 1 {
@@ -88,12 +96,15 @@ func reasonOf(e *jsonschema.ValidationError) string {
 	case *kind.PropertyNames:
 		why := "is not allowed"
 		if len(e.Causes) > 0 {
-			why = reasonOf(leavesOf(e.Causes[0])[0])
+			why = reasonOf(leavesOf(e.Causes[0]).first)
 		}
 		return "has the field " + names([]string{k.Property}) + ", but its name " + why
 	case *kind.Pattern:
 		return "must match the pattern " + shorten(k.Want)
 	case *kind.Format:
+		if refusal, ok := k.Err.(notAllowed); ok {
+			return refusal.Error()
+		}
 		if k.Want == "regex" {
 			return "must be a regular expression (RE2): " + shorten(k.Err.Error())
 		}
@@ -110,8 +121,6 @@ func limitOf(k jsonschema.ErrorKind) string {
 	switch k := k.(type) {
 	case *kind.Enum:
 		return "must be " + choice(k.Want)
-	case *kind.Const:
-		return "must be " + choice([]any{k.Want})
 	case *kind.Minimum:
 		least, _ := k.Want.Float64()
 		return fmt.Sprintf("must be at least %v", least)
@@ -132,6 +141,7 @@ func limitOf(k jsonschema.ErrorKind) string {
 
 // choice lists allowed values as JSON.
 func choice(values []any) string {
+	values = values[:min(len(values), 40)] // shorten would cut the others
 	words := make([]string, len(values))
 	for i, v := range values {
 		text, err := json.Marshal(v)

@@ -1,8 +1,8 @@
 // Package schema checks data against JSON Schema. The draft is 2020-12 unless "$schema" names an older one. Only this
 // package uses the JSON Schema library. It does no I/O: a schema can refer to its own parts only, not to files or URLs.
 //
-// Numbers are compared exactly as written, not as doubles. A check never costs more than maxCheckCost, whatever the
-// schema and the data are. No function panics.
+// Numbers are compared exactly as written, not as doubles. The cost of a check is limited by the size of the data,
+// whatever the schema is. No function panics.
 package schema
 
 import (
@@ -17,9 +17,10 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/internal/regexcost"
 )
 
-// Limits of a schema. They bound the cost of compiling it; cost.go bounds the cost of a check.
+// Limits of a schema. With compile_cost.go, they bound the cost of compiling it. cost.go bounds the cost of a check.
 const (
 	MaxBytes       = 64 << 10
 	maxSubschemas  = 2000 // JSON objects; compiling takes time quadratic in their number
@@ -30,7 +31,9 @@ const (
 // Schema is a compiled schema. It is immutable and safe for concurrent use.
 type Schema struct {
 	compiled *jsonschema.Schema
-	cost     cost
+	parts    subschemas
+	// perMember is what a visit of an object costs for each field. The library notes fields for unevaluatedProperties.
+	perMember float64
 }
 
 // ValidationError describes what is wrong with a value, and where.
@@ -45,7 +48,12 @@ func (v *ValidationError) Error() string { return strings.TrimSpace(v.Path + " "
 const here = "schema:///type"
 
 // Compile compiles a schema from canonical JSON. The error is a *ValidationError whose path refers to the schema.
-func Compile(source []byte) (s *Schema, err error) {
+func Compile(source []byte) (*Schema, error) { return build(source, true) }
+
+// Load is Compile for a stored schema. It lacks maxCompileCost and maxApplied, because earlier releases accepted more.
+func Load(source []byte) (*Schema, error) { return build(source, false) }
+
+func build(source []byte, isNew bool) (s *Schema, err error) {
 	defer func() { // the library panics on some identifiers, and schemas are user input
 		if p := recover(); p != nil {
 			s, err = nil, &ValidationError{Reason: "is not a valid JSON Schema"}
@@ -61,10 +69,21 @@ func Compile(source []byte) (s *Schema, err error) {
 	if n := objects(doc); n > maxSubschemas {
 		return nil, &ValidationError{Reason: fmt.Sprintf("has %d objects, more than the limit of %d", n, maxSubschemas)}
 	}
-	c := jsonschema.NewCompiler()
+	if isNew && compileCost(doc) > maxCompileCost {
+		return nil, &ValidationError{Reason: "takes too long to compile; nest it less deeply, or use fewer subschemas, shorter names or simpler patterns"}
+	}
+	c, patterns := jsonschema.NewCompiler(), map[string]jsonschema.Regexp{}
 	c.UseLoader(noLoader{})
-	c.UseRegexpEngine(pattern)
-	c.AssertFormat() // drafts since 2019-09 ignore "format" by default, but users expect it to be checked
+	c.UseRegexpEngine(func(text string) (re jsonschema.Regexp, err error) {
+		if re = patterns[text]; re == nil {
+			if re, err = pattern(text); patterns != nil {
+				patterns[text] = re
+			}
+		}
+		return re, err
+	})
+	defer func() { patterns = nil }() // checks call the engine too, for the format regex
+	c.AssertFormat()                  // drafts since 2019-09 ignore "format" by default, but users expect it to be checked
 	if err := c.AddResource(here, doc); err != nil {
 		return nil, explainSchema(err, doc)
 	}
@@ -72,20 +91,31 @@ func Compile(source []byte) (s *Schema, err error) {
 	if err != nil {
 		return nil, explainSchema(err, doc)
 	}
-	s = &Schema{compiled: compiled}
-	if s.cost, fault = measure(compiled); fault != nil {
+	s = &Schema{compiled: compiled, perMember: 1.0 / lookUpsPerVisit}
+	if s.parts, fault = collect(compiled); fault != nil {
 		return nil, fault
+	}
+	for part, d := range s.parts {
+		if isNew && d.applied > maxApplied {
+			return nil, &ValidationError{Reason: "applies too many subschemas to one value; use each only once"}
+		}
+		if part.UnevaluatedProperties != nil || part.UnevaluatedItems != nil {
+			s.perMember = 1
+		}
 	}
 	return s, nil
 }
 
 // Check returns what is wrong with data, which must be canonical JSON, or nil if it is valid.
-func (s *Schema) Check(data []byte) *ValidationError {
+func (s *Schema) Check(data []byte) *ValidationError { return s.CheckWithin(data, &Budget{}) }
+
+// CheckWithin is Check for one of several values that share a budget.
+func (s *Schema) CheckWithin(data []byte, b *Budget) *ValidationError {
 	v, fault := decode(data)
 	if fault != nil {
 		return fault
 	}
-	if fault := s.cost.afford(v); fault != nil {
+	if fault := b.afford(s, v, len(data)); fault != nil {
 		return fault
 	}
 	err := s.compiled.Validate(v)
@@ -160,6 +190,8 @@ type noLoader struct{}
 
 func (noLoader) Load(string) (any, error) { return nil, errElsewhere }
 
+var errLargePattern = errors.New("its repetitions make it too large; lower the counts in {}")
+
 // boundedPattern is a regular expression with its maximum cost per byte of text.
 type boundedPattern struct {
 	*regexp.Regexp
@@ -176,12 +208,15 @@ func pattern(text string) (jsonschema.Regexp, error) {
 	if err != nil {
 		return nil, err
 	}
+	if regexcost.Steps(parsed, false) > 8*maxPatternSize { // too large to count exactly
+		return nil, errLargePattern
+	}
 	program, err := syntax.Compile(parsed.Simplify())
 	if err != nil {
 		return nil, err
 	}
 	if len(program.Inst) > maxPatternSize {
-		return nil, errors.New("its repetitions make it too large; lower the counts in {}")
+		return nil, errLargePattern
 	}
 	re, err := regexp.Compile(text)
 	if err != nil {

@@ -76,7 +76,7 @@ func TestInvalidSchemasAreRejected(t *testing.T) {
 		return fmt.Sprintf(`{"$ref":"#/$defs/a0","$defs":{%s"a%d":{"type":"object"}}}`, b.String(), n)
 	}
 	for _, c := range []struct{ schema, says string }{
-		{`{"type":"objekt"}`, "type"},
+		{`{"type":"objekt"}`, `type must be "array" or`},
 		{`{"properties":{"a":{"minimum":"1"}}}`, "properties.a.minimum must be number, not string"},
 		{`{"$ref":"https://example.com/schema.json"}`, "outside"},
 		{`{"$ref":"file:///etc/passwd"}`, "outside"},
@@ -135,7 +135,7 @@ func TestCostOfACheckIsLimited(t *testing.T) {
 		s    *Schema
 		data string
 		ok   bool
-	}{{double, deep, false}, {pattern, word(90_000), false}, {pattern, word(900) + " ", true}, {enum, numbers(3000), false}, {enum, numbers(300), true}, {branches, objects(40_000), false}, {branches, objects(400), true}} {
+	}{{double, deep, false}, {pattern, word(90_000), false}, {pattern, word(900) + " ", true}, {enum, numbers(3000), true}, {enum, numbers(300), true}, {branches, objects(40_000), false}, {branches, objects(400), true}} {
 		f := c.s.Check([]byte(c.data))
 		if refused := f != nil && strings.Contains(f.Reason, "too long"); refused == c.ok {
 			t.Errorf("%.40s of %d bytes: %v", c.data, len(c.data), f)

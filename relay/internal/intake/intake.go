@@ -21,6 +21,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/schema"
 )
 
 // Acceptor stores events in their partitions, which may be on other nodes. partition.Publisher implements it.
@@ -67,7 +68,7 @@ func New(opt Options) *Intake {
 func (i *Intake) Publish(
 	ctx context.Context, tenant uint32, body []byte, idempotencyKey string,
 ) (relay.PublishResult, error) {
-	p, parseErr := i.parse(tenant, body, idempotencyKey)
+	p, parseErr := i.parse(tenant, body, idempotencyKey, &schema.Budget{})
 	if parseErr != nil {
 		return relay.PublishResult{}, parseErr
 	}
@@ -114,8 +115,9 @@ func (i *Intake) PublishBatch(
 	positions := make([]int, 0, len(raws))
 	events := make([]state.NewEvent, 0, len(raws))
 	trace := relay.TraceFromContext(ctx)
+	var checks schema.Budget
 	for position, raw := range raws {
-		p, parseErr := i.parse(tenant, raw, "")
+		p, parseErr := i.parse(tenant, raw, "", &checks)
 		if parseErr != nil {
 			results[position] = relay.PublishResult{ID: p.givenID, Err: parseErr}
 			continue
@@ -205,7 +207,7 @@ func (p *parsedEvent) result(a state.Accepted) relay.PublishResult {
 }
 
 // finish sets the event's id, time and digest if the request does not have them, and checks the data.
-func (i *Intake) finish(p *parsedEvent) *relay.Error {
+func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 	e := p.Event
 	if e.ID == "" {
 		id, err := i.newID(e.Store)
@@ -223,7 +225,7 @@ func (i *Intake) finish(p *parsedEvent) *relay.Error {
 			"shorten data, or send a link to the rest", size, i.opt.MaxEventBytes)
 		return &relay.Error{Code: relay.CodeTooLarge, Field: "data", Message: message}
 	}
-	if err := p.eventType.Check(e.Data); err != nil {
+	if err := p.eventType.Check(e.Data, checks); err != nil {
 		return relay.Invalid(canonical.JoinPath("data", err.Path), err.Reason)
 	}
 	p.warnSize(size, i.opt.MaxEventBytes)

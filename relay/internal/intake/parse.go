@@ -13,6 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/schema"
 )
 
 const (
@@ -21,7 +22,7 @@ const (
 )
 
 // parse reads and validates one published event. The caller may reuse body afterwards.
-func (i *Intake) parse(tenant uint32, body []byte, idempotencyKey string) (parsedEvent, *relay.Error) {
+func (i *Intake) parse(tenant uint32, body []byte, idempotencyKey string, checks *schema.Budget) (parsedEvent, *relay.Error) {
 	e := &relay.Event{Store: tenant, CreatedAt: noTime}
 	p := parsedEvent{NewEvent: state.NewEvent{Event: e}}
 	var data []byte
@@ -62,7 +63,7 @@ func (i *Intake) parse(tenant uint32, body []byte, idempotencyKey string) (parse
 		err = i.readData(&p, data)
 	}
 	if err == nil {
-		finishErr := i.finish(&p)
+		finishErr := i.finish(&p, checks)
 		return p, finishErr
 	}
 	if e, ok := relay.AsError(err); ok {
