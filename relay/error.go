@@ -17,6 +17,8 @@ type Error struct {
 	RetryAfter int
 	// EventID is set with CodeOutcomeUnknown. Publishing the event again with this id is safe.
 	EventID string
+	// Customers is set if events were refused only because of these customers. The others may be published without them.
+	Customers []string `json:",omitempty"`
 }
 
 func (e *Error) Error() string {

@@ -107,6 +107,7 @@ type NodeStatus struct {
 	// Leaderless has the node's replicas of partitions, running or not, that have no contact with a leader.
 	Leaderless  []ReplicaLog `json:"leaderless,omitempty"`
 	WithoutJoin bool         `json:"without_join,omitempty"` // the node was started without --join
+	Refusals    []Refusal    `json:"refusals,omitempty"`     // recent ones
 }
 
 // ReplicaLog describes how far a replica reaches.

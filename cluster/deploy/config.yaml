@@ -53,12 +53,12 @@ data-dir: /var/lib/edgerelay
 # Default: 60% of the disk.
 #retention-bytes:
 
-# Maximum pending deliveries per partition, of all tenants together. One tenant can use at most as many as remain free.
-# Above it, publishing returns 429. The limit shrinks as the disk fills.
+# Maximum pending deliveries per partition, of all tenants together. One tenant can use at most half, and one customer a
+# quarter. Beyond its share, publishing returns 429. The limit shrinks as the disk fills.
 #max-backlog: 20000000
 
-# How much request and response detail of successful deliveries is logged, in bytes per second and webhook. Failures are
-# always logged in full.
+# How much request and response detail of successful deliveries is logged, in bytes per second and webhook. Failures
+# don't count toward it.
 #evidence-bytes: 4096
 
 

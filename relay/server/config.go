@@ -33,8 +33,8 @@ type Config struct {
 	StrictNumbers  bool               `group:"Events and storage" help:"Reject numbers that do not fit a 64-bit float exactly. By default they cause a warning."`
 	Retention      userinput.Duration `group:"Events and storage" default:"7d" help:"How long events, delivery attempts and failed deliveries are kept, such as 7d or 36h."`
 	RetentionBytes byteSize           `group:"Events and storage" placeholder:"SIZE" help:"When the data exceeds this size, such as 500GB, request logs and the bodies of finished events are deleted early. Default: 60% of the disk."`
-	MaxBacklog     int                `group:"Events and storage" default:"20000000" help:"Maximum pending deliveries per partition, of all tenants together. One tenant can use at most as many as remain free. Above it, publishing returns 429. The limit shrinks as the disk fills."`
-	EvidenceBytes  int                `group:"Events and storage" default:"4096" help:"How much request and response detail of successful deliveries is logged, in bytes per second and webhook. Failures are always logged in full."`
+	MaxBacklog     int                `group:"Events and storage" default:"20000000" help:"Maximum pending deliveries per partition, of all tenants together. One tenant can use at most half, and one customer a quarter. Beyond its share, publishing returns 429. The limit shrinks as the disk fills."`
+	EvidenceBytes  int                `group:"Events and storage" default:"4096" help:"How much request and response detail of successful deliveries is logged, in bytes per second and webhook. Failures don't count toward it."`
 
 	DefaultRetry    retrySchedule      `group:"Deliveries" default:"guide" placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}; or your own, such as max_retries=8,initial_delay_ms=5000,max_delay_ms=1800000,multiplier=3,jitter=0.1. Must be the same on every node."`
 	MaxRetryAfter   time.Duration      `group:"Deliveries" default:"24h" help:"Longest delay that a receiver can request with Retry-After (on 429 and 503), up to 24h."`

@@ -23,6 +23,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver"
 	"github.com/omnisales/edgerelay/relay/internal/intake"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/tracing"
 	"github.com/omnisales/edgerelay/relay/registry"
@@ -149,8 +150,11 @@ func (n *Node) loadSecrets(context.Context) (err error) {
 	n.keys, n.webhooks, n.types = access.NewKeyStore(), registry.New(), catalogue.New()
 	n.authenticator = access.NewAuthenticator(n.keys, n.adminKey, loopback(n.config.HTTPAddr), n.keyring)
 	n.eventMetrics = newEventMetrics()
-	n.clock, err = n.config.dir().OpenClock()
-	return err
+	if n.clock, err = n.config.dir().OpenClock(); err != nil {
+		return err
+	}
+	n.refusals = share.NewRefusals(n.clock.Now)
+	return nil
 }
 
 // newReplicas creates the replicas of the raft groups. They start once everything that reads from them exists.
@@ -174,6 +178,7 @@ func (n *Node) newReplicas(context.Context) error {
 		Retention:            n.retention,
 		RetentionBytes:       n.retentionBytes,
 		MaxPending:           c.MaxBacklog,
+		Refusals:             n.refusals,
 		FreeDisk:             n.cluster.DiskSpace,
 		PublicURL:            c.PublicURL,
 		Committed:            n.eventMetrics.Committed,
@@ -253,6 +258,8 @@ func (n *Node) startEngine(context.Context) error {
 		Peers:                n.replicas.Quotas,
 		MaxInFlight:          n.files.attempts,
 		MaxPerHost:           c.MaxInFlightHost,
+		OneTenant:            n.keys.OneTenant,
+		Refusals:             n.refusals,
 		DetailBytesPerSecond: c.EvidenceBytes,
 		MaxRetryAfter:        c.MaxRetryAfter,
 		DisableAfter:         time.Duration(c.DisableAfter),
@@ -285,6 +292,8 @@ func (n *Node) startStreams(context.Context) error {
 		Repairs:          n.replicas.Partitions.Repairs,
 		Registry:         n.webhooks,
 		MaxStreams:       n.files.streams,
+		OneTenant:        n.keys.OneTenant,
+		Refusals:         n.refusals,
 		RingBytes:        8 << 20,
 		TotalBytes:       n.memory.streams,
 		CursorCodec:      n.keyring.CursorCodec(),
@@ -377,6 +386,7 @@ func (n *Node) newAPI() (*api.Server, error) {
 		UIFiles:        pages,
 		Manual:         docs.New(),
 		Metrics:        n.metrics(),
+		Refusals:       n.refusals,
 		Publishes:      n.eventMetrics,
 		Tracer:         n.tracer,
 		Logger:         n.log,

@@ -24,6 +24,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/reconcile"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/registry"
 	"github.com/omnisales/edgerelay/relay/server/internal/certreload"
 )
@@ -78,6 +79,7 @@ type Node struct {
 	webhooks      *registry.Registry
 	types         *catalogue.Types
 	eventMetrics  *eventMetrics
+	refusals      *share.Refusals
 
 	replicas *replica.Service
 	plugins  *plugins.Host

@@ -21,6 +21,16 @@ type Cluster struct {
 	PausedSince *time.Time `json:"deliveries_paused_since"`
 	// DeletedFailures has an entry for each reason that occurred in the last day.
 	DeletedFailures []DeletedFailures `json:"deleted_failures"`
+	// ExceededShares has the stores and customers that wanted more than their share in the last ten minutes.
+	ExceededShares []ExceededShare `json:"exceeded_shares"`
+}
+
+// ExceededShare tells that a store or one of its customers wanted more than its share of a resource.
+type ExceededShare struct {
+	Store    string    `json:"store"`
+	Customer string    `json:"customer"` // "" if the share of the whole store was exceeded
+	Resource string    `json:"resource"` // slots backlog publish_queue streams plugin_time details requests links
+	At       time.Time `json:"at"`       // the last time
 }
 
 // DeletedFailures counts failed deliveries that were deleted although nobody had replayed them.

@@ -13,7 +13,7 @@ import (
 // keyList names a sorted list of keys. With these lists, a request reads only the keys that it is about.
 type keyList struct {
 	kind     listKind
-	tenant   uint32 // 0: the keys that belong to no tenant
+	tenant   uint32 // 0: the keys that belong to no tenant, or the links of all tenants
 	customer string // "": the links of all customers
 }
 
@@ -33,7 +33,7 @@ func listsOf(k *relay.Key) []keyList {
 	}
 	return []keyList{
 		{linksByAge, k.Store, ""}, {linksByAge, k.Store, k.Customer},
-		{linksByExpiry, k.Store, ""}, {linksByExpiry, k.Store, k.Customer},
+		{linksByExpiry, k.Store, ""}, {linksByExpiry, k.Store, k.Customer}, {kind: linksByExpiry},
 	}
 }
 
@@ -98,7 +98,7 @@ func (ks *KeyStore) Links(tenant uint32, customer, after string, limit int, now 
 	return ks.page(keyList{linksByAge, tenant, customer}, after, limit, now)
 }
 
-// CountLinks returns how many links Links lists, without reading them.
+// CountLinks returns how many links Links lists, without reading them. For tenant 0 it counts all links.
 func (ks *KeyStore) CountLinks(tenant uint32, customer string, now int64) int {
 	ks.mu.RLock()
 	defer ks.mu.RUnlock()

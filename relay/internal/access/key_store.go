@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -21,7 +22,8 @@ type KeyStore struct {
 	lists       map[keyList][]*relay.Key
 	everHadKeys bool
 	// used has the time when each key was last used on this node, in unix seconds, by key id.
-	used map[string]int64
+	used      map[string]int64
+	oneTenant atomic.Bool // read without mu, before every attempt
 }
 
 // NewKeyStore returns a KeyStore with only the default tenant.
@@ -60,7 +62,11 @@ func (ks *KeyStore) putTenant(s relay.Tenant) {
 		delete(ks.names, s.Name)
 		ks.sortedNames = slices.Delete(ks.sortedNames, at, at+1)
 	}
+	ks.oneTenant.Store(len(ks.names) == 1)
 }
+
+// OneTenant reports whether the default tenant is the only one.
+func (ks *KeyStore) OneTenant() bool { return ks.oneTenant.Load() }
 
 // PutTenant adds a tenant, or replaces the one with the same ordinal.
 func (ks *KeyStore) PutTenant(s relay.Tenant) {

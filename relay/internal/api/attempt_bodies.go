@@ -80,7 +80,7 @@ func (b *bodies) rebuild(s *attemptJSON, a *relay.Attempt, v *relay.AttemptDetai
 	}
 	ctx, cancel := context.WithTimeout(b.clientCtx, b.until.Sub(b.opt.Now()))
 	defer cancel()
-	out, err := b.opt.Deliveries.ReplayChain(ctx, b.webhook, e, revision, b.steps)
+	out, err := b.replayChain(ctx, e, revision)
 	busy, ok := relay.AsError(err)
 	switch {
 	case errors.Is(err, context.Canceled):

@@ -7,6 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
 // clusterHandler serves the state and the operations of the cluster.
@@ -98,6 +99,27 @@ type clusterJSON struct {
 	// PausedSince is when all deliveries were paused; null if they are not.
 	PausedSince     *string               `json:"deliveries_paused_since"`
 	DeletedFailures []deletedFailuresJSON `json:"deleted_failures"`
+	ExceededShares  []exceededShareJSON   `json:"exceeded_shares"`
+}
+
+type exceededShareJSON struct {
+	Store    string         `json:"store"`
+	Customer *string        `json:"customer"`
+	Resource relay.Resource `json:"resource"`
+	At       any            `json:"at"`
+}
+
+// exceededShares returns who was recently refused on any of the nodes.
+func (h clusterHandler) exceededShares(nodes []relay.NodeStatus) []exceededShareJSON {
+	var all []relay.Refusal
+	for i := range nodes {
+		all = append(all, nodes[i].Refusals...)
+	}
+	shown := []exceededShareJSON{}
+	for _, r := range share.Merge(all) {
+		shown = append(shown, exceededShareJSON{h.opt.KeyStore.TenantName(r.Tenant), orNull(r.Customer), r.Resource, at(r.At)})
+	}
+	return shown
 }
 
 type deletedFailuresJSON struct {
@@ -114,6 +136,7 @@ func (h clusterHandler) get() error {
 	if err != nil {
 		return err
 	}
+	s.ExceededShares = h.exceededShares(nodes)
 	s.DeletedFailures = make([]deletedFailuresJSON, len(deleted))
 	for i, d := range deleted {
 		s.DeletedFailures[i] = deletedFailuresJSON{d.Reason, d.Count, at(d.Since), at(d.Until)}

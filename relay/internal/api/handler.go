@@ -53,6 +53,11 @@ func (r *request) dispatch() error {
 	if err := r.admit(); err != nil {
 		return err
 	}
+	leave, err := r.enter()
+	if err != nil {
+		return err
+	}
+	defer leave()
 	if r.route.audit != "" {
 		if err := r.checkCustomerRate(&r.changeRates, &customerChanges, "changes"); err != nil {
 			return err

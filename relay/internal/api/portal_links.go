@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
 // portalHandler serves links to the customer portal.
@@ -67,6 +68,9 @@ func (h portalHandler) createLink() error {
 	case k.ExpiresAt > now+maxPortalLinkSeconds:
 		return relay.Invalid("expires_at", "must be within 30 days")
 	}
+	if err := h.checkLinkShare(k.Customer, now); err != nil {
+		return err
+	}
 	random := randomBytes(h.random(), 40)
 	text := "erk_" + base64.RawURLEncoding.EncodeToString(random[:32])
 	k.ID, k.Name, k.Prefix, k.Hash = relay.NewLinkID(k.ExpiresAt, [8]byte(random[32:])), "portal of "+k.Customer, text[:10], sha256.Sum256([]byte(text))
@@ -76,6 +80,29 @@ func (h portalHandler) createLink() error {
 	}
 	s.URL = fmt.Sprintf("%s/portal/%s#%s", h.baseURL(), h.principal.Tenant.Name, text)
 	return h.succeed(201, s)
+}
+
+// linkLimit limits the valid links of a cluster, because every node keeps them in memory.
+var linkLimit = share.Limit{Total: 400_000, Rule: share.Half}
+
+// checkLinkShare returns an error if the customer or its tenant may have no more links.
+func (h portalHandler) checkLinkShare(customer string, now int64) error {
+	count := h.opt.KeyStore.CountLinks
+	used := share.Usage{All: count(0, "", now), Tenant: count(h.tenant, "", now), Customer: count(h.tenant, customer, now)}
+	who, exceeds := linkLimit.Exceeds(relay.Owner{Tenant: h.tenant, Customer: customer}, used, 1)
+	if !exceeds {
+		return nil
+	}
+	h.opt.Refusals.Note(who, relay.ResourceLinks)
+	whose := "this store"
+	if who.Customer != "" {
+		whose = "this customer"
+	}
+	return &relay.Error{
+		Code:       relay.CodeOverloaded,
+		Message:    whose + " has too many portal links; revoke some, or create them with an earlier expires_at",
+		RetryAfter: 60,
+	}
 }
 
 // baseURL returns the address under which people reach the node, or else the one under which the client did.

@@ -32,6 +32,11 @@ type request struct {
 	cause        error         // reason for a 5xx response, which is only logged
 }
 
+// owner returns whose shares the request uses.
+func (r *request) owner() relay.Owner {
+	return relay.Owner{Tenant: r.tenant, Customer: r.principal.Customer}
+}
+
 // seesSecrets reports whether the request's key may read the secrets of webhooks.
 func (r *request) seesSecrets() bool { return r.principal.Role.Allows(manage) }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
 	"github.com/omnisales/edgerelay/relay/retry"
@@ -148,6 +149,7 @@ type Options struct {
 	Metrics       func(tenant *relay.Tenant) prometheus.Gatherer // metrics that a tenant may see; nil: all metrics
 	Publishes     PublishMetrics                                 // nil: publishes are not measured
 	Tracer        Tracer                                         // nil: publishes have no spans
+	Refusals      *share.Refusals                                // nil: they are not reported
 	Logger        *slog.Logger
 	Now           func() time.Time
 	Random        io.Reader
@@ -172,6 +174,10 @@ type Server struct {
 	changing [64]sync.Mutex
 	// changeRates and testRates count the changes and the test events of each customer.
 	changeRates, testRates customerRates
+	// pluginTime counts how long plugins have run again for each customer's reads. pluginRuns counts such runs that wait.
+	pluginTime customerRates
+	pluginRuns share.Gate
+	requests   share.Gate // in progress, except publishes
 }
 
 // New returns a Server.
@@ -182,6 +188,8 @@ func New(opt Options) *Server {
 	opt.IdleTimeout = cmp.Or(opt.IdleTimeout, idleTime)
 	all := routes(&opt)
 	s := &Server{opt: opt, routes: newRouteTable(append(all, sessionRoutes...)), document: openAPI(all)}
+	s.pluginRuns = share.Gate{Resource: relay.ResourcePluginTime, Refusals: opt.Refusals}
+	s.requests = share.Gate{Resource: relay.ResourceRequests, Refusals: opt.Refusals}
 	s.http = &fasthttp.Server{
 		Handler:                      s.handle,
 		ErrorHandler:                 s.invalidRequest,

@@ -91,13 +91,13 @@ func TestCustomersCannotMoveAMaskedTokenURL(t *testing.T) {
 
 func TestCustomerRateAllowsABurstAndThenItsRate(t *testing.T) {
 	var rates customerRates
-	limit, green := relay.RateLimit{PerSecond: 0.5, Burst: 2}, customerOfTenant{1, "green"}
+	limit, green := relay.RateLimit{PerSecond: 0.5, Burst: 2}, relay.Owner{Tenant: 1, Customer: "green"}
 	for i, step := range []struct {
-		who          customerOfTenant
+		who          relay.Owner
 		second, wait int
 	}{
 		{green, 0, 0}, {green, 0, 0}, {green, 0, 2}, {green, 1, 1},
-		{customerOfTenant{1, "blue"}, 1, 0}, {customerOfTenant{2, "green"}, 1, 0},
+		{relay.Owner{Tenant: 1, Customer: "blue"}, 1, 0}, {relay.Owner{Tenant: 2, Customer: "green"}, 1, 0},
 		{green, 2, 0}, {green, 2, 2},
 		{green, 100, 0}, {green, 100, 0}, {green, 100, 2},
 	} {

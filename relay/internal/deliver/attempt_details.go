@@ -2,28 +2,61 @@ package deliver
 
 import (
 	"encoding/json"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
-// keepDetails adds the captured details to the outcome. Details of successful attempts are only kept within the
-// webhook's budget, unless the delivery uses another plugin revision than the event (reresolved). Only the details
-// record that revision.
+// keepDetails adds the captured details to the outcome, as far as the limits allow. If the delivery uses another plugin
+// revision than the event (reresolved), it keeps at least that revision, because only the details record it.
 func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, sent bool) {
-	e, l := w.engine, dl.lane
-	if o.State == relay.Succeeded && !dl.reresolved {
-		size := w.buffers.DetailsSize()
-		if dl.chain.ChainResult != nil {
-			size += stepsSize(dl.chain.Steps)
-		}
-		e.mu.Lock()
-		kept := l.detailsBudget.take(size, e.opt.DetailBytesPerSecond, e.opt.Now())
-		e.mu.Unlock()
-		if !kept {
-			return
-		}
+	e, size := w.engine, 0
+	if sent {
+		size = w.buffers.DetailsSize()
 	}
-	o.Details = encodeDetails(w.details(dl, sent))
+	if dl.chain.ChainResult != nil {
+		size += stepsSize(dl.chain.Steps)
+	}
+	e.mu.Lock()
+	kept := e.takeDetails(dl, size, o.State == relay.Succeeded && !dl.reresolved)
+	e.mu.Unlock()
+	if kept || dl.reresolved {
+		o.Details = encodeDetails(w.details(dl, sent && kept))
+	}
+}
+
+// detailBytesPerMinute is how many bytes of details a node stores per minute, unless Options.DetailBytesPerSecond needs
+// more.
+const detailBytesPerMinute = 256 << 20
+
+// detailsWindow counts the details that were kept in the current minute. Guarded by Engine.mu.
+type detailsWindow struct {
+	minute time.Time
+	bytes  share.Pool
+}
+
+// takeDetails counts details, and reports whether they fit into the share of their owner. Those of a routine success
+// must also fit into the webhook's budget, and leave half of the share to failures.
+func (e *Engine) takeDetails(dl *delivery, size int, routine bool) bool {
+	now, owner, perSecond := e.opt.Now(), dl.slot.owner, e.opt.DetailBytesPerSecond
+	limit := share.Limit{Total: max(detailBytesPerMinute, 8*60*perSecond), Rule: share.Half}
+	if routine {
+		if !dl.lane.detailsBudget.take(size, perSecond, now) {
+			return false
+		}
+		limit.Total /= 2
+	}
+	if minute := now.Truncate(time.Minute); !minute.Equal(e.details.minute) {
+		e.details = detailsWindow{minute: minute}
+	}
+	who, exceeds := limit.Exceeds(owner, e.details.bytes.Usage(owner), size)
+	if !exceeds {
+		e.details.bytes.Add(owner, size)
+	} else if !routine {
+		e.opt.Refusals.Note(who, relay.ResourceDetails)
+	}
+	return !exceeds
 }
 
 func (w *worker) details(dl *delivery, sent bool) *relay.AttemptDetails {

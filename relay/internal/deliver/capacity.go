@@ -1,91 +1,133 @@
 package deliver
 
-import "github.com/omnisales/edgerelay/relay/internal/queue"
+import (
+	"strings"
+	"time"
 
-// semaphore counts the requests in flight to one host, or of the whole node. It keeps the endpoints that found it full,
-// in order of arrival. Guarded by Engine.mu.
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
+	"github.com/omnisales/edgerelay/relay/internal/share"
+)
+
+// semaphore counts requests in flight by their owner. It keeps the endpoints that found their share used up, in order of
+// arrival. Guarded by Engine.mu.
 type semaphore struct {
-	inUse     int
-	endpoints int // endpoints that send to this host
-	waiting   queue.Ring[*endpoint]
+	inUse   share.Pool
+	waiting queue.Ring[*endpoint]
 }
 
-func (sem *semaphore) wait(ep *endpoint) {
-	if ep.waitingFor == nil {
-		ep.waitingFor = sem
-		sem.waiting.Push(ep)
-	}
+// slots counts the requests in flight to one host, or of the whole node.
+type slots struct {
+	all       semaphore
+	unproven  semaphore // those of endpoints that are not known to be responsive
+	endpoints int       // that send to this host
 }
 
-// capacity shares the requests that are in flight at the same time, of the whole node and to each host, among the
-// endpoints. Guarded by Engine.mu.
+// slot is what a request was counted as. Its endpoint may change while it is in flight.
+type slot struct {
+	host     *slots
+	owner    relay.Owner
+	unproven bool
+}
+
+// capacity divides the requests that are in flight at the same time, of the whole node and to each host, among tenants,
+// their customers and their endpoints. Guarded by Engine.mu.
 type capacity struct {
-	opt     *Options // MaxInFlight and MaxPerHost
-	hosts   map[string]*semaphore
-	node    semaphore
-	busy    int // endpoints with requests in flight
+	opt     *Options
+	hosts   map[string]*slots
+	node    slots
 	failing int // endpoints that only fail and whose breaker is closed; they share one attempt per failingPace
+}
+
+// responsiveWithin is the time within which an attempt must end to prove that its endpoint returns slots soon.
+const responsiveWithin = 10 * time.Second
+
+func isResponsive(o *relay.Outcome) bool {
+	return int64(o.DurationUS) < responsiveWithin.Microseconds() && !strings.HasPrefix(o.Error, "timeout")
 }
 
 // acquire counts a request at its host and at the node. A delivery that waits for its plugin chain is not counted,
 // because it does not use them.
 func (c *capacity) acquire(ep *endpoint, dl *delivery) {
-	if ep.sending++; ep.sending == 1 {
-		c.busy++
-	}
-	dl.host = ep.host
-	dl.host.inUse++
-	c.node.inUse++
+	dl.slot = slot{ep.host, ep.owner, !ep.responsive}
+	c.count(ep, dl.slot, 1)
 }
 
+// release frees the slot of a request, and wakes endpoints that wait for it.
 func (c *capacity) release(ep *endpoint, dl *delivery) {
-	if ep.sending--; ep.sending == 0 {
-		c.busy--
+	c.count(ep, dl.slot, -1)
+	for _, s := range [...]*slots{dl.slot.host, &c.node} {
+		if s.all.wake(); dl.slot.unproven {
+			s.unproven.wake()
+		}
 	}
-	dl.host.inUse--
-	c.node.inUse--
 }
 
-// full reports whether an endpoint must leave the free slots to others, and lets it wait for one. That is so if its
-// host is at its limit. It is also so if three quarters of the node's slots are in use and the endpoint already has its
-// even part of the last quarter. So receivers that hang can't take all slots, whether they are on one host or on many.
+func (c *capacity) count(ep *endpoint, of slot, n int) {
+	ep.sending += n
+	for _, s := range [...]*slots{of.host, &c.node} {
+		if s.all.inUse.Add(of.owner, n); of.unproven {
+			s.unproven.inUse.Add(of.owner, n)
+		}
+	}
+}
+
+// full reports whether an endpoint must leave the free slots to others, and lets it wait for one.
 func (c *capacity) full(ep *endpoint) bool {
-	all := c.opt.MaxInFlight
-	switch {
-	case ep.host.inUse >= c.opt.MaxPerHost:
-		ep.host.wait(ep)
-	case c.node.inUse >= all-all/4 && ep.sending >= max(1, all/4/(c.busy+1)):
-		c.node.wait(ep)
-	default:
+	return c.exceeds(ep, ep.host, c.opt.MaxPerHost) || c.exceeds(ep, &c.node, c.opt.MaxInFlight)
+}
+
+// exceeds is full for the slots of a host or of the node. Responsive endpoints may use nearly all of them, because the
+// shares even out as soon as slots are returned. All others together get three quarters, in smaller shares.
+func (c *capacity) exceeds(ep *endpoint, s *slots, total int) bool {
+	alone := c.opt.OneTenant != nil && c.opt.OneTenant()
+	if c.mustWait(ep, &s.all, ep.owner, share.Limit{Total: total, Rule: share.Most, OneTenant: alone}) {
+		return true
+	}
+	if ep.responsive {
 		return false
 	}
-	return true
+	owner, limit := ep.owner, share.Limit{Total: total - total/4, Rule: share.Half}
+	if ep.sending == 0 && s.unproven.inUse.Usage(owner).Customer == 0 {
+		// The first request may prove the endpoint, so it must not wait for other customers' receivers that hang.
+		owner.Customer, limit.Rule = "", share.Most
+	}
+	return c.mustWait(ep, &s.unproven, owner, limit)
 }
 
-// wake wakes endpoints that wait for the host or for the node.
-func (c *capacity) wake(host *semaphore) {
-	host.wake()
-	c.node.wake()
+// mustWait reports whether an endpoint has used up its part of an owner's share. It then waits for the semaphore.
+func (c *capacity) mustWait(ep *endpoint, sem *semaphore, owner relay.Owner, limit share.Limit) bool {
+	used := sem.inUse.Usage(owner)
+	if share.Most.Part(limit.Share(owner, used), min(ep.sending, used.Tenant)).Free > 0 {
+		return false
+	}
+	if ep.waitingFor != sem {
+		ep.waitingFor = sem
+		sem.waiting.Push(ep)
+		who, _ := limit.Exceeds(owner, used, 1)
+		c.opt.Refusals.Note(who, relay.ResourceSlots)
+	}
+	return true
 }
 
 // maxWakeups limits how many endpoints are woken when a request ends while others are in flight.
 const maxWakeups = 8
 
-// wake wakes waiting endpoints until one of them can start something.
+// wake wakes waiting endpoints until one of them can start something. That one wakes the next in its turn.
 func (sem *semaphore) wake() {
 	n := sem.waiting.Len()
-	if sem.inUse > 0 {
+	if sem.inUse.Total() > 0 {
 		n = min(n, maxWakeups)
 	}
 	for range n {
 		ep := sem.waiting.Pop()
 		if ep.waitingFor != sem {
-			continue // it has moved to another host
+			continue // it waits for another semaphore by now
 		}
 		ep.waitingFor = nil
 		for _, l := range ep.lanes {
-			l.d.engine.schedule(l)
-			if l.queued {
+			if l.d.engine.schedule(l); l.queued && l.wokenBy == nil {
+				l.wokenBy = sem
 				return
 			}
 		}
@@ -97,30 +139,23 @@ func (c *capacity) move(ep *endpoint, host string) {
 	if ep.host != nil && ep.hostName == host {
 		return
 	}
-	old := ep.host
 	c.leave(ep)
-	sem := c.hosts[host]
-	if sem == nil {
-		sem = &semaphore{}
-		c.hosts[host] = sem
+	s := c.hosts[host]
+	if s == nil {
+		s = &slots{}
+		c.hosts[host] = s
 	}
-	sem.endpoints++
-	ep.host, ep.hostName = sem, host
-	if old != nil {
-		old.wake() // the endpoint may have been woken for a slot there
-	}
+	s.endpoints++
+	ep.host, ep.hostName = s, host
 }
 
 // leave removes an endpoint from its host.
 func (c *capacity) leave(ep *endpoint) {
-	old := ep.host
-	if old == nil {
+	if ep.host == nil {
 		return
 	}
-	if old.endpoints--; old.endpoints == 0 {
+	if ep.host.endpoints--; ep.host.endpoints == 0 {
 		delete(c.hosts, ep.hostName)
 	}
-	if ep.waitingFor == old {
-		ep.waitingFor = nil
-	}
+	ep.waitingFor = nil
 }

@@ -1,9 +1,12 @@
 package deliver
 
 import (
+	"fmt"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -32,7 +35,7 @@ func TestManyHangingReceiversDelayNoOther(t *testing.T) {
 	}
 	s.engine.opt.MaxPerHost = 60
 	s.publish(200, webhooks...)
-	s.eventually(func() bool { return s.engine.Stats().InFlight >= 4*48 })
+	s.eventually(func() bool { return s.engine.Stats().InFlight >= 80 })
 	well := newReceiver(t, nil)
 	healthy := s.subscribe(well.URL, nil)
 	for _, id := range s.publish(50, healthy) {
@@ -45,6 +48,99 @@ func TestManyHangingReceiversDelayNoOther(t *testing.T) {
 	}
 	if n := s.engine.Stats().InFlight; n >= 256 {
 		t.Errorf("%d in flight: no slot is left", n)
+	}
+}
+
+// startAll queues n deliveries for a webhook, and returns those of all webhooks that can start now.
+func startAll(e *Engine, d *Dispatcher, webhook uint32, n int) (started []*delivery) {
+	for range n {
+		d.lane(webhook).add(&delivery{windowEvent: &windowEvent{}})
+	}
+	for dl := e.nextDelivery(); dl != nil; dl = e.nextDelivery() {
+		started = append(started, dl)
+	}
+	return started
+}
+
+// The receivers of 200 customers hang, one after the other. On the same host, a new webhook of another customer or tenant
+// gets a request at once. When that is answered, it gets all the requests that it wants.
+func TestHangingCustomersLeaveSlotsToOthers(t *testing.T) {
+	const hanging = 400
+	e, webhooks := newEngineWithoutWorkers(1024, slices.Repeat([]relay.Webhook{{MaxInFlight: 64}}, hanging+2)...)
+	e.opt.MaxInFlight = 1024
+	d := e.leadPartition()
+	for i, w := range webhooks {
+		w.Customer = fmt.Sprint("customer ", i/2)
+	}
+	webhooks[hanging+1].Store = 2
+	for i := range uint32(hanging) {
+		startAll(e, d, i, 64)
+	}
+	for _, healthy := range []uint32{hanging, hanging + 1} {
+		first := startAll(e, d, healthy, 1)
+		if len(first) != 1 {
+			t.Fatalf("webhook %d started %d requests", healthy, len(first))
+		}
+		first[0].lane.endpoint.responsive = true
+		e.finishDelivery(first[0])
+		if n := len(startAll(e, d, healthy, 64)); n != 64 {
+			t.Errorf("webhook %d started %d of 64 requests", healthy, n)
+		}
+	}
+}
+
+// A customer has more webhooks with waiting deliveries than slots. Each of them gets its turn.
+func TestWebhooksTakeTurnsWithinAShare(t *testing.T) {
+	e, _ := newEngineWithoutWorkers(4, slices.Repeat([]relay.Webhook{{MaxInFlight: 8, Customer: "a"}}, 20)...)
+	d := e.leadPartition()
+	var inFlight []*delivery
+	for i := range uint32(20) {
+		inFlight = append(inFlight, startAll(e, d, i, 100)...)
+	}
+	served := map[uint32]bool{}
+	for range 60 {
+		served[inFlight[0].lane.webhook] = true
+		e.finishDelivery(inFlight[0])
+		inFlight = append(inFlight[1:], startAll(e, d, 0, 0)...)
+	}
+	if len(served) != 20 {
+		t.Errorf("%d of 20 webhooks had one of 60 requests", len(served))
+	}
+}
+
+func TestOnlyQuickAttemptsProveAnEndpoint(t *testing.T) {
+	for _, c := range []struct {
+		outcome relay.Outcome
+		want    bool
+	}{
+		{relay.Outcome{DurationUS: 9e6, StatusCode: 500, Error: "http_status"}, true},
+		{relay.Outcome{DurationUS: 11e6, StatusCode: 200}, false},
+		{relay.Outcome{DurationUS: 1e6, Error: "timeout: no response"}, false},
+	} {
+		if isResponsive(&c.outcome) != c.want {
+			t.Errorf("%+v: want %t", c.outcome, c.want)
+		}
+	}
+}
+
+// A customer's failures fill its share of the details for a minute, and nobody else's.
+func TestDetailsAreDividedByOwner(t *testing.T) {
+	now := time.Unix(1_800_000_000, 0)
+	e := &Engine{opt: Options{Now: func() time.Time { return now }}}
+	take := func(customer string) bool {
+		return e.takeDetails(&delivery{slot: slot{owner: relay.Owner{Tenant: 1, Customer: customer}}}, 16<<10, false)
+	}
+	kept := 0
+	for range 10_000 {
+		if take("noisy") {
+			kept += 16 << 10
+		}
+	}
+	if kept != detailBytesPerMinute/4 || !take("other") || !take("") {
+		t.Errorf("%d bytes of one customer were kept, or others have no room", kept)
+	}
+	if now = now.Add(time.Minute); !take("noisy") {
+		t.Error("no room in the next minute")
 	}
 }
 

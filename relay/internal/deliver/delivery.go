@@ -28,7 +28,7 @@ type delivery struct {
 
 	payload    []byte             // the event's body, kept while the attempt runs
 	probe      bool               // the attempt started while the breaker was open
-	host       *semaphore         // host of the attempt
+	slot       slot               // of the attempt
 	revision   uint32             // selects its plugin chain
 	reresolved bool               // the revision is not the one from acceptance, so the attempt's details must name it
 	chain      pluginchain.Result // of its plugin chain

@@ -19,7 +19,9 @@ type endpoint struct {
 	lanes            []*lane
 	url              string
 	timeout          time.Duration // for one attempt
-	host             *semaphore
+	owner            relay.Owner
+	responsive       bool // its last request ended soon; see isResponsive
+	host             *slots
 	hostName         string
 	waitingFor       *semaphore // the full semaphore that it waits for; nil: none
 	inFlight         int        // attempts on this node
@@ -81,8 +83,9 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 			name = t.Addr
 		}
 		ep.engine.capacity.move(ep, name)
+		ep.responsive = false
 	}
-	ep.url, ep.timeout = w.URL, w.Timeout()
+	ep.url, ep.timeout, ep.owner = w.URL, w.Timeout(), w.Owner()
 }
 
 // queued counts the deliveries that wait in memory on this node. A lane whose backlog is still to be read counts as
@@ -220,7 +223,7 @@ func (ep *endpoint) start(dl *delivery, now time.Time, sends bool) (ok bool) {
 	return true
 }
 
-// finish returns the slot of an attempt. Its host and the node are free already.
+// finish returns the webhook's slot of an attempt. capacity.release returns those of its host and the node.
 func (ep *endpoint) finish() {
 	ep.inFlight--
 	ep.limits.Finish()
@@ -232,6 +235,9 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	quiet := relay.Reserved(dl.eventType) // failed system events raise no further ones
 	attempt := health.Attempt{Started: dl.since, Probe: dl.probe, Sent: result.sent, Class: result.Class}
 	r := ep.limits.Record(o, attempt, !quiet)
+	if result.sent && o.Attempt > 0 && o.State != relay.Filtered {
+		ep.responsive = isResponsive(o)
+	}
 	switch {
 	case o.State == relay.Succeeded:
 		ep.resetFailures()

@@ -23,6 +23,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -72,8 +73,11 @@ type Options struct {
 	MaxInFlight int
 	// MaxPerHost is the limit of attempts in flight to one destination host.
 	MaxPerHost int
-	// DetailBytesPerSecond limits the captured details of successful attempts, per webhook. Details of other attempts
-	// are always kept.
+	// OneTenant reports whether only one tenant exists; nil: there may be more.
+	OneTenant func() bool
+	// Refusals gets the owners that exceed a share; nil: nothing does.
+	Refusals *share.Refusals
+	// DetailBytesPerSecond limits the captured details of successful attempts, per webhook.
 	DetailBytesPerSecond int
 	// MaxRetryAfter is the longest pause that a receiver can ask for.
 	MaxRetryAfter time.Duration
@@ -137,6 +141,7 @@ type Engine struct {
 	draining   bool                 // the node is about to stop; no attempt starts
 	endpoints  map[uint32]*endpoint
 	capacity   capacity
+	details    detailsWindow
 	outages    outages
 	quit       chan struct{}
 	stopping   sync.WaitGroup // every goroutine of the engine
@@ -155,7 +160,7 @@ func New(opt Options) *Engine {
 		quit:       make(chan struct{}),
 	}
 	e.workers.work.L = &e.mu
-	e.capacity = capacity{opt: &e.opt, hosts: map[string]*semaphore{}}
+	e.capacity = capacity{opt: &e.opt, hosts: map[string]*slots{}}
 	e.workers.spare.New = func() any { return &worker{engine: e} }
 	e.preparer = sender.Preparer{
 		Keys:       opt.Keys,

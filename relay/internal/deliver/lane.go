@@ -14,11 +14,11 @@ import (
 type lane struct {
 	d        *Dispatcher
 	webhook  uint32
-	tenant   uint32 // 0: not known
 	endpoint *endpoint
-	queued   bool // it is in workers.ready
-	paused   bool // the webhook is paused, inactive, disabled or quarantined
-	deleted  bool // the webhook was deleted
+	queued   bool       // it is in workers.ready
+	wokenBy  *semaphore // has scheduled it, and wakes its next endpoint after the lane's turn; nil: none has
+	paused   bool       // the webhook is paused, inactive, disabled or quarantined
+	deleted  bool       // the webhook was deleted
 
 	queue    queue.Ring[*delivery]
 	inFlight map[*delivery]bool
@@ -45,7 +45,6 @@ type lane struct {
 func (l *lane) refresh() {
 	if w := l.d.engine.opt.Registry.Webhook(l.webhook); w != nil {
 		l.paused = w.DeliveriesPaused()
-		l.tenant = w.Store
 		l.endpoint.configure(w)
 		l.setOrdered(w.Ordered)
 	} else {
@@ -173,8 +172,8 @@ func (l *lane) finish(dl *delivery) {
 	delete(l.inFlight, dl)
 	l.pace.finished++
 	l.d.inFlight--
-	l.d.engine.capacity.release(l.endpoint, dl)
 	l.endpoint.finish()
+	l.d.engine.capacity.release(l.endpoint, dl)
 	if dl.superseded && l.ordering != nil {
 		l.ordering.releaseEnded(dl)
 	}

@@ -36,7 +36,7 @@ func newEngineWithoutWorkers(perHost int, webhooks ...relay.Webhook) (*Engine, m
 		closed:     true,
 		chains:     &pluginchain.Scheduler{}, // without slots
 	}
-	e.capacity = capacity{opt: &e.opt, hosts: map[string]*semaphore{}}
+	e.capacity = capacity{opt: &e.opt, hosts: map[string]*slots{}}
 	e.Quotas = quota.New(quota.Options{Webhook: e.opt.Registry.Webhook, Now: time.Now})
 	return e, all
 }
@@ -123,7 +123,8 @@ func TestHostSlotSkipsEndpointAtNodeLimit(t *testing.T) {
 	if hangs.lane.webhook != 0 || ends.lane.webhook != 1 || e.nextDelivery() != nil {
 		t.Fatal("wrong attempts at a time")
 	}
-	add(2) // waits for the host, as webhook 0 does
+	d.lane(2).endpoint.responsive = true // only such an endpoint may use the last slot of the node
+	add(2)                               // waits for the host, as webhook 0 does
 	add(3)
 	add(4)
 	e.finishDelivery(ends)

@@ -66,8 +66,7 @@ func (e *Engine) waitForChain(dl *delivery) {
 	e.mu.Lock() // before Wait, so that the delivery does not continue before its semaphores are released
 	defer e.mu.Unlock()
 	e.capacity.release(dl.lane.endpoint, dl)
-	e.chains.Wait(&dl.lane.chains, dl)
-	e.capacity.wake(dl.host)
+	e.chains.Wait(&dl.lane.chains, dl.slot.owner, dl)
 }
 
 func newChainCall(plugins []relay.ResolvedPlugin, dl *delivery, w *sender.Webhook) pluginchain.Call {

@@ -27,7 +27,7 @@ func (e *Engine) schedule(l *lane) {
 		return
 	}
 	l.queued = true
-	e.workers.ready.Push(l.tenant, l)
+	e.workers.ready.Push(l.endpoint.owner.Tenant, l)
 	e.workers.lanes++
 	switch {
 	case e.workers.lanes <= e.workers.looking: // waking another worker would be in vain
@@ -67,19 +67,8 @@ func (e *Engine) nextDelivery() *delivery {
 		for e.workers.ready.Tenants() > 0 {
 			l := e.workers.ready.Pop()
 			e.workers.lanes--
-			l.queued = false
-			if l.canStart() {
-				dl := l.take()
-				if dl != nil {
-					e.workers.looking--
-				}
-				e.schedule(l)
-				if dl != nil {
-					return dl
-				}
-			}
-			if l.endpoint.waitingFor != l.endpoint.host {
-				e.capacity.wake(l.endpoint.host) // the endpoint may have been woken for a slot that it does not use
+			if dl := e.takeTurn(l); dl != nil {
+				return dl
 			}
 		}
 		e.workers.looking--
@@ -92,12 +81,28 @@ func (e *Engine) nextDelivery() *delivery {
 	}
 }
 
-// finishDelivery frees the slots of a delivery whose attempt has ended. The caller holds mu.
+// takeTurn returns the next delivery of a lane that has left the queue for workers, or nil if it can't start one.
+func (e *Engine) takeTurn(l *lane) (dl *delivery) {
+	wokenBy := l.wokenBy
+	l.queued, l.wokenBy = false, nil
+	if l.canStart() {
+		if dl = l.take(); dl != nil {
+			e.workers.looking--
+		}
+		e.schedule(l)
+	}
+	if wokenBy != nil {
+		wokenBy.wake() // the lane may not have used the slot, or more may be free
+	}
+	return dl
+}
+
+// finishDelivery frees the slots of a delivery whose attempt has ended. Endpoints that wait for them come before the
+// delivery's own. The caller holds mu.
 func (e *Engine) finishDelivery(dl *delivery) {
 	dl.lane.finish(dl)
 	for _, l := range dl.lane.endpoint.lanes {
 		e.schedule(l)
 	}
-	e.capacity.wake(dl.host)
 	dl.lane.d.signalIfEmpty()
 }

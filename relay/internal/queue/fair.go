@@ -6,33 +6,19 @@ package queue
 type Fair[T any] struct {
 	Turn int         // what a turn pays for; the default is 1
 	Cost func(T) int // what a tenant pays for an item; the default is 1
-	Size func(T) int // memory of an item, for SizeOf and TotalSize; the default is 0
 
 	byTenant map[uint32]*tenantItems[T]
 	turns    Ring[*tenantItems[T]] // tenants with items, the next one first
-	size     int                   // of all items
 }
 
 type tenantItems[T any] struct {
 	tenant uint32
 	items  Ring[T]
-	size   int // of items
 	credit int // what its turns have paid and no item has cost yet
 }
 
 // Tenants returns the number of tenants that have items.
 func (f *Fair[T]) Tenants() int { return f.turns.Len() }
-
-// TotalSize returns the memory of all items.
-func (f *Fair[T]) TotalSize() int { return f.size }
-
-// SizeOf returns the memory of a tenant's items.
-func (f *Fair[T]) SizeOf(tenant uint32) int {
-	if t := f.byTenant[tenant]; t != nil {
-		return t.size
-	}
-	return 0
-}
 
 // Push adds an item behind the tenant's other items. A tenant without other items has its first turn at once.
 func (f *Fair[T]) Push(tenant uint32, item T) {
@@ -46,22 +32,20 @@ func (f *Fair[T]) Push(tenant uint32, item T) {
 		f.turns.Push(t)
 	}
 	t.items.Push(item)
-	size := valueOf(f.Size, item, 0)
-	t.size, f.size = t.size+size, f.size+size
 }
 
-func valueOf[T any](value func(T) int, item T, otherwise int) int {
-	if value == nil {
-		return otherwise
+func (f *Fair[T]) costOf(item T) int {
+	if f.Cost == nil {
+		return 1
 	}
-	return value(item)
+	return f.Cost(item)
 }
 
 // Next returns the next item. The queue must not be empty.
 func (f *Fair[T]) Next() T {
 	for {
 		t := f.turns.At(0)
-		if item := t.items.At(0); valueOf(f.Cost, item, 1) <= t.credit {
+		if item := t.items.At(0); f.costOf(item) <= t.credit {
 			return item
 		}
 		t.credit += max(1, f.Turn)
@@ -74,9 +58,7 @@ func (f *Fair[T]) Pop() T {
 	item := f.Next()
 	t := f.turns.At(0)
 	t.items.Pop()
-	t.credit -= valueOf(f.Cost, item, 1)
-	size := valueOf(f.Size, item, 0)
-	t.size, f.size = t.size-size, f.size-size
+	t.credit -= f.costOf(item)
 	if t.items.Len() == 0 {
 		f.turns.Pop()
 		delete(f.byTenant, t.tenant)

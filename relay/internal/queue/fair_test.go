@@ -23,14 +23,14 @@ func TestTenantsTakeTurns(t *testing.T) {
 	for q.Tenants() > 0 {
 		q.Pop()
 	}
-	if len(q.byTenant) > 0 || q.TotalSize() != 0 {
-		t.Errorf("an empty queue has %d tenants and %d bytes", len(q.byTenant), q.TotalSize())
+	if len(q.byTenant) > 0 {
+		t.Errorf("an empty queue has %d tenants", len(q.byTenant))
 	}
 }
 
 // Tenants get equal parts of the cost, whether their items are larger than a turn or smaller.
 func TestTurnsAreMeasuredByCost(t *testing.T) {
-	q := Fair[int]{Turn: 10, Cost: func(item int) int { return item }, Size: func(item int) int { return 1000 + item }}
+	q := Fair[int]{Turn: 10, Cost: func(item int) int { return item }}
 	costs := []int{1, 7, 35}
 	for tenant, cost := range costs {
 		for range 3500 / cost {
@@ -45,9 +45,9 @@ func TestTurnsAreMeasuredByCost(t *testing.T) {
 			taken[cost] += cost
 		}
 	}
-	for tenant, cost := range costs {
-		if size := (3500 - taken[cost]) / cost * (1000 + cost); taken[cost] < 3400 || q.SizeOf(uint32(tenant)) != size {
-			t.Errorf("items that cost %d used %d of 3500, and those left have %d bytes, want %d", cost, taken[cost], q.SizeOf(uint32(tenant)), size)
+	for _, cost := range costs {
+		if taken[cost] < 3400 {
+			t.Errorf("items that cost %d used %d of 3500", cost, taken[cost])
 		}
 	}
 }

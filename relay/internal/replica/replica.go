@@ -20,6 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/reconcile"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -48,6 +49,7 @@ type Options struct {
 	Retention      func() time.Duration // may change at any time
 	RetentionBytes func() int64         // nil: no limit
 	MaxPending     int                  // pending deliveries of a partition, over all tenants; 0: no limit
+	Refusals       *share.Refusals      // of this node; nil: they are not reported
 	// Committed is called after each commit of published events, with the time that it took; nil: nothing is.
 	Committed func(took time.Duration)
 	// ReplaceDeadAfter is how long a node may be unreachable before it is removed, if other nodes can take over its
@@ -128,6 +130,7 @@ func New(opt Options) *Service {
 		KeyStore: opt.KeyStore,
 		Types:    opt.Types,
 		Logger:   opt.Logger,
+		Refusals: opt.Refusals,
 		Clock:    opt.Clock,
 	}
 	s.Metadata = metadata.New(s.ctx, common)

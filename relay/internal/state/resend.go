@@ -192,3 +192,16 @@ func FilterByData(r Reader, sequences []uint64, passes func(*relay.Event) bool) 
 	}
 	return left, nil
 }
+
+// SendsAgain returns the webhook of an encoded Replay or Resend. ok is false for other commands.
+func SendsAgain(command []byte) (webhook uint32, ok bool) {
+	kind, body, err := readCommandHeader(command)
+	switch d := codec.NewReader(body); {
+	case err != nil:
+	case kind == kindReplay:
+		return readReplay(&d).Webhook, true
+	case kind == kindResend:
+		return readResend(&d).Webhook, true
+	}
+	return 0, false
+}

@@ -167,6 +167,11 @@ export interface Cluster {
    * day.
    */
   deleted_failures: DeletedFailures[];
+  /**
+   * The stores and customers that wanted more than their share of a resource in the last ten minutes. At most 500, with
+   * stores first.
+   */
+  exceeded_shares: ExceededShare[];
 }
 
 export interface CreateKeyRequest {
@@ -310,6 +315,15 @@ export interface EventType {
   schema?: Record<string, any>;
   /** True for the store's own event types, false for built-in ones. */
   custom: boolean;
+}
+
+export interface ExceededShare {
+  store: string;
+  /** Null if the share of the whole store was exceeded. */
+  customer: string | null;
+  resource: 'slots' | 'backlog' | 'publish_queue' | 'streams' | 'plugin_time' | 'details' | 'requests' | 'links';
+  /** The last time. */
+  at: string;
 }
 
 /** A failed delivery. It has used up its attempts. */

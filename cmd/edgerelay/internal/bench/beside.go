@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
@@ -16,16 +17,18 @@ import (
 // failing receivers and one without. A closed loop measures the throughput. An open loop, at a third of the throughput
 // without failing receivers, measures the latency.
 type besideCmd struct {
-	Healthy    int    `default:"89" help:"Webhooks with a healthy receiver. Each gets every event."`
-	Hanging    int    `default:"1" help:"Webhooks whose receiver never responds."`
-	Refusing   int    `default:"5" help:"Webhooks whose receiver refuses connections."`
-	Failing    int    `default:"5" help:"Webhooks whose receiver returns 500."`
-	Backlog    int    `help:"Pending deliveries to one more webhook, whose receiver never responds."`
-	Rounds     int    `default:"4" help:"Number of rounds."`
-	Deliveries int    `default:"150000" help:"Deliveries to healthy receivers per run."`
-	Conns      int    `default:"64" help:"Connections of the load generator."`
-	DataDir    string `help:"Data directory. It is deleted at the end. Default: a temporary directory."`
-	DebugAddr  string `help:"Address for profiles of the node under test."`
+	Healthy     int    `default:"89" help:"Webhooks with a healthy receiver. Each gets every event."`
+	Hanging     int    `default:"1" help:"Webhooks whose receiver never responds."`
+	Refusing    int    `default:"5" help:"Webhooks whose receiver refuses connections."`
+	Failing     int    `default:"5" help:"Webhooks whose receiver returns 500."`
+	Backlog     int    `help:"Pending deliveries to one more webhook, whose receiver never responds."`
+	Customers   int    `help:"Customers in trouble, each with 10 webhooks and 5,000 pending deliveries. Their receivers hang, are paused, refuse connections or return 500. The healthy webhooks belong to one more customer."`
+	OtherTenant bool   `help:"The customers in trouble belong to another tenant."`
+	Rounds      int    `default:"4" help:"Number of rounds."`
+	Deliveries  int    `default:"150000" help:"Deliveries to healthy receivers per run."`
+	Conns       int    `default:"64" help:"Connections of the load generator."`
+	DataDir     string `help:"Data directory. It is deleted at the end. Default: a temporary directory."`
+	DebugAddr   string `help:"Address for profiles of the node under test."`
 }
 
 // variant is one side of the comparison. A node with a backlog is kept for all rounds. Any other node is new in each
@@ -59,7 +62,8 @@ func (c *besideCmd) Run(ctx context.Context) error {
 			}
 		}
 	}
-	fmt.Printf("%d webhooks with healthy receivers. Failing receivers: %d hang, %d refuse connections, %d return 500. Backlog of one more: %d deliveries. %d rounds\n\n", c.Healthy, c.Hanging, c.Refusing, c.Failing, c.Backlog, c.Rounds)
+	fmt.Printf("%d webhooks with healthy receivers. Failing receivers: %d hang, %d refuse connections, %d return 500. Backlog of one more: %d deliveries. Customers in trouble: %d. %d rounds\n\n",
+		c.Healthy, c.Hanging, c.Refusing, c.Failing, c.Backlog, c.Customers, c.Rounds)
 	fmt.Println("| | delivered/s to healthy receivers | p50 at a third of that | p99 | node CPU per delivery | RSS |\n| --- | ---: | ---: | ---: | ---: | ---: |")
 	for _, s := range []*variant{without, with} {
 		s.sum()
@@ -106,7 +110,11 @@ func (c *besideCmd) prepare(ctx context.Context, b *Runner, s *variant) (err err
 	}
 	api := s.nodes.Nodes[0].Client()
 	s.event, s.row.Batch, s.expect = "order.created", 1, phaseSpec{Contains: sampleText}
-	err = s.subscribe(ctx, api, client.WebhookFields{Name: "well", Events: []string{s.event}}, b.receiver.URL+"/h", c.Healthy)
+	if c.Customers > 0 {
+		s.customer = "well"
+	}
+	fields := client.WebhookFields{Name: "well", Events: []string{s.event}, Customer: s.customer}
+	err = s.subscribe(ctx, api, fields, b.receiver.URL+"/h", c.Healthy)
 	if err != nil || !s.troubled {
 		return err
 	}
@@ -121,13 +129,43 @@ func (c *besideCmd) prepare(ctx context.Context, b *Runner, s *variant) (err err
 			}
 		}
 	}
-	if c.Backlog == 0 {
-		return nil
+	if err := c.addCustomers(ctx, s.nodes.Nodes[0], b.receiver.URL, closed); err != nil || c.Backlog == 0 {
+		return err
 	}
 	if _, err := api.CreateWebhook(ctx, client.WebhookFields{Name: "far behind", URL: b.receiver.URL + "/hang", Events: []string{"customer.deleted"}}); err != nil {
 		return err
 	}
 	return c.publishBacklog(ctx, s.nodes.Nodes[0])
+}
+
+// addCustomers creates the customers in trouble, and publishes their events.
+func (c *besideCmd) addCustomers(ctx context.Context, node *child.Process, receiver, closed string) (err error) {
+	api := node.Client()
+	if c.OtherTenant {
+		if _, err := api.CreateStore(ctx, "troubled"); err != nil {
+			return err
+		}
+		if api, err = client.New(client.Options{Server: node.URL, Store: "troubled"}); err != nil {
+			return err
+		}
+	}
+	troubles := []client.WebhookFields{
+		{URL: receiver + "/hang"}, {URL: receiver + "/hang", Paused: new(true)}, {URL: closed}, {URL: receiver + "/500"},
+	}
+	for i := range c.Customers {
+		fields := troubles[i%len(troubles)]
+		fields.Name, fields.Customer, fields.Events = "in trouble", fmt.Sprint("customer-", i), []string{"order.created"}
+		for range 10 {
+			if _, err := api.CreateWebhook(ctx, fields); err != nil {
+				return err
+			}
+		}
+		event := client.NewEvent{Event: "order.created", Customer: fields.Customer, Data: map[string]any{}}
+		if _, err := api.PublishBatch(ctx, slices.Repeat([]client.NewEvent{event}, 500)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // closedAddress returns the URL of a port on which nothing listens.

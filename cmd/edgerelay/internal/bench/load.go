@@ -35,8 +35,9 @@ type loadCmd struct {
 	Conns  int      `default:"64"`
 	Rate   float64  `help:"Events per second. 0: closed loop."`
 
-	Channels int `help:"Number of channels. Each event gets one, by a Zipf distribution. 0: none."`
-	Pad      int `help:"Random bytes in the data of each event, which do not compress."`
+	Customer string `help:"Customer of all events."`
+	Channels int    `help:"Number of channels. Each event gets one, by a Zipf distribution. 0: none."`
+	Pad      int    `help:"Random bytes in the data of each event, which do not compress."`
 }
 
 // loadResult is the result of the load generator, printed as JSON.
@@ -165,6 +166,9 @@ func (l *loadGenerator) fill(req *fasthttp.Request, first, count int, due time.T
 			_, _ = l.pads[conn].Read(pad) // never fails
 			b = base64.StdEncoding.AppendEncode(append(b[:len(b)-1], `,"pad":"`...), pad)
 			b = append(b, `"}`...)
+		}
+		if l.cmd.Customer != "" {
+			b = fmt.Appendf(b, `,"customer":%q`, l.cmd.Customer)
 		}
 		if l.zipf != nil {
 			b = fmt.Appendf(b, `,"channels":["c%d"]`, l.zipf[conn].Uint64())

@@ -19,8 +19,9 @@ type workload struct {
 	event  string
 	expect phaseSpec
 
-	channels int // number of channels; each event gets one by a Zipf distribution; 0: none
-	pad      int // random bytes in each event
+	customer string // of all events; "": none
+	channels int    // number of channels; each event gets one by a Zipf distribution; 0: none
+	pad      int    // random bytes in each event
 
 	runs                 float64
 	events, deliveries   float64
@@ -159,7 +160,7 @@ func (r *Runner) Run(ctx context.Context, nodes *child.Cluster, w *workload, eve
 	if rate > 0 {
 		defer r.Stalls.watch()()
 	}
-	sent, err := publish(ctx, nodes.Nodes, r.cmd.Conns, batch, "--event", w.event, "--events", strconv.Itoa(events), "--rate", strconv.FormatFloat(rate, 'f', 1, 64), "--channels", strconv.Itoa(w.channels), "--pad", strconv.Itoa(w.pad))
+	sent, err := publish(ctx, nodes.Nodes, r.cmd.Conns, batch, "--event", w.event, "--events", strconv.Itoa(events), "--rate", strconv.FormatFloat(rate, 'f', 1, 64), "--channels", strconv.Itoa(w.channels), "--pad", strconv.Itoa(w.pad), "--customer="+w.customer)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -23,7 +23,7 @@ type Doctor struct {
 
 // Help explains what is checked.
 func (Doctor) Help() string {
-	return `Checks nodes, disks, clocks, connections, partition leaders and webhooks, and finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --store names. Exit code 1 if a check fails, 0 if there are only warnings.`
+	return `Checks nodes, disks, clocks, connections, partition leaders and webhooks. It names tenants and customers that exceed their share of a resource, and finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --store names. Exit code 1 if a check fails, 0 if there are only warnings.`
 }
 
 type finding struct {
@@ -46,6 +46,7 @@ func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 	case err == nil:
 		f.clock(c.Date)
 		f.cluster(c)
+		f.shares(c.ExceededShares, d.Remote.Store)
 	case forbidden(err):
 		f.add("cluster", "warning", "not checked: this needs an admin key")
 	case cli.HasStatus(err, http.StatusServiceUnavailable):

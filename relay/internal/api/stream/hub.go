@@ -18,6 +18,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -29,7 +30,7 @@ type Encoder interface {
 	Attempt(dst []byte, r state.Reader, a *relay.Attempt, e *relay.Event) ([]byte, error)
 }
 
-// Options configures a Hub. All fields except Repairs are required.
+// Options configures a Hub. All fields except Repairs and Refusals are required.
 type Options struct {
 	// Readers returns the partitions, always in the same order. New ones are appended, and a deleted one keeps its
 	// index as a state.EmptyReader.
@@ -40,7 +41,9 @@ type Options struct {
 	Repairs     func() uint32
 	Registry    *registry.Registry
 	Encoder     Encoder
-	MaxStreams  int // per node
+	MaxStreams  int         // per node
+	OneTenant   func() bool // reports whether only one tenant exists
+	Refusals    *share.Refusals
 	RingBytes   int // limit for the newest messages of one tenant
 	TotalBytes  int // limit for those of all tenants together
 	CursorCodec *access.CursorCodec
@@ -54,7 +57,7 @@ type Hub struct {
 	wake           chan struct{} // signals that entries were applied
 	stop           chan struct{}
 	wg             sync.WaitGroup
-	openStreams    atomic.Int64
+	streams        share.Gate
 	droppedStreams atomic.Int64 // streams that were ended because their client was too slow
 
 	mu        sync.Mutex
@@ -81,6 +84,7 @@ func New(opt Options) *Hub {
 	}
 	h := &Hub{
 		opt:     opt,
+		streams: share.Gate{Resource: relay.ResourceStreams, Refusals: opt.Refusals},
 		wake:    make(chan struct{}, 1),
 		stop:    make(chan struct{}),
 		tenants: map[uint32]*ring{},
@@ -125,7 +129,7 @@ type Stats struct {
 
 // Stats returns the current metrics.
 func (h *Hub) Stats() Stats {
-	s := Stats{Open: int(h.openStreams.Load()), Dropped: h.droppedStreams.Load()}
+	s := Stats{Open: h.streams.Open(), Dropped: h.droppedStreams.Load()}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, r := range h.tenants {
@@ -141,17 +145,20 @@ func (h *Hub) Subscribe(q relay.StreamRequest) (serve func(conn net.Conn, head [
 	if err != nil {
 		return nil, err
 	}
-	if h.openStreams.Add(1) > int64(h.opt.MaxStreams) {
-		h.openStreams.Add(-1)
+	owner, limit := relay.Owner{Tenant: q.Store}, share.Limit{Total: h.opt.MaxStreams, Rule: share.Half}
+	if h.opt.OneTenant() {
+		limit.Rule = share.Most // a new tenant finds room too
+	}
+	if !h.streams.Enter(owner, limit) {
 		return nil, &relay.Error{
 			Code: relay.CodeUnavailable,
-			Message: fmt.Sprintf("this node already serves its maximum of %d streams; close one, "+
+			Message: fmt.Sprintf("this store already has its share of the node's %d streams; close one, "+
 				"or connect to another node", h.opt.MaxStreams),
 			RetryAfter: 5,
 		}
 	}
 	return func(conn net.Conn, head []byte) {
-		defer h.openStreams.Add(-1)
+		defer h.streams.Leave(owner)
 		h.serve(conn, head, &q, after)
 	}, nil
 }
@@ -299,7 +306,7 @@ func (h *Hub) tail() {
 		if h.readAll() {
 			behind = groups
 		}
-		most := min(time.Duration(h.openStreams.Load())*restPerStream, restAtMost)
+		most := min(time.Duration(h.streams.Open())*restPerStream, restAtMost)
 		if most < restTogether {
 			for i := range groups {
 				h.wakeGroup(i)

@@ -34,7 +34,7 @@ type stack struct {
 func openStack(t testing.TB, fs vfs.FS, change func(*Options)) *stack {
 	t.Helper()
 	s, webhooks := &stack{t: t}, registry.New()
-	opt := Options{ReadLinearizable: func() ([]state.Reader, error) { return s.Service.Events.ReadLinearizable(context.Background()) }, Readers: func() []state.Reader { return s.Service.Partitions.ReadLocal() }, Registry: webhooks, Encoder: plain{}, MaxStreams: 100, RingBytes: 1 << 20, TotalBytes: 4 << 20, CursorCodec: veil(), Logger: slog.New(slog.DiscardHandler)}
+	opt := Options{ReadLinearizable: func() ([]state.Reader, error) { return s.Service.Events.ReadLinearizable(context.Background()) }, Readers: func() []state.Reader { return s.Service.Partitions.ReadLocal() }, Registry: webhooks, Encoder: plain{}, MaxStreams: 200, OneTenant: func() bool { return false }, RingBytes: 1 << 20, TotalBytes: 4 << 20, CursorCodec: veil(), Logger: slog.New(slog.DiscardHandler)}
 	change(&opt)
 	s.hub = New(opt)
 	s.Instance = replicatest.OpenServiceWith(t, fs, func(o *replica.Options, c *replica.Consumers) {

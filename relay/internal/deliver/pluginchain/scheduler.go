@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
 // Delivery is a delivery whose chain waits for a slot. The deliveries of package deliver implement it.
@@ -38,7 +39,8 @@ type Result struct {
 }
 
 // Scheduler runs a quick chain at once on the goroutine that needs it, if a slot is free. All other deliveries wait.
-// Slots go to the queue that has used the least CPU time.
+// Slots go to the queue that has used the least CPU time. The time is weighted, so that tenants get equal parts however
+// many queues they have, and so do the customers of a tenant.
 type Scheduler struct {
 	run        func(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult)
 	now        func() time.Time
@@ -56,7 +58,8 @@ type Scheduler struct {
 // class has the queues of one speed, quick or slow, that wait for a slot.
 type class struct {
 	running int
-	queues  []*Queue // heap ordered by cpuTime
+	queues  []*Queue   // heap ordered by cpuTime
+	owners  share.Pool // counts the queues that have waiting deliveries
 	// clock is the CPU time of the queue that last got a slot. A queue that was idle starts there, so that idle time
 	// earns no credit.
 	clock time.Duration
@@ -65,14 +68,16 @@ type class struct {
 // Queue has the chains of one lane that wait for a slot, and what the scheduler knows about the lane's earlier calls.
 // The zero value is an empty queue.
 type Queue struct {
-	waiting  []Delivery
-	cpuTime  time.Duration // on the clock of its class
-	meanTime time.Duration // of a call
-	calls    int           // number of calls in meanTime, at most meanWindow
-	calling  int
-	class    *class // nil: it has no class yet
-	place    int    // index in class.queues plus one; 0: it does not wait for a slot
-	crashes  crashCounts
+	waiting   []Delivery
+	owner     relay.Owner   // set by Wait while no delivery waits
+	countedIn *class        // whose owners count it; nil: none
+	cpuTime   time.Duration // on the clock of its class
+	meanTime  time.Duration // of a call
+	calls     int           // number of calls in meanTime, at most meanWindow
+	calling   int
+	class     *class // nil: it has no class yet
+	place     int    // index in class.queues plus one; 0: it does not wait for a slot
+	crashes   crashCounts
 }
 
 const (
@@ -155,12 +160,12 @@ func (s *Scheduler) mayRunNow(q *Queue) bool {
 }
 
 // Wait runs a delivery's chain as soon as it gets a slot. The delivery continues with ChainDone.
-func (s *Scheduler) Wait(q *Queue, d Delivery) {
+func (s *Scheduler) Wait(q *Queue, owner relay.Owner, d Delivery) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.classify(q)
 	if len(q.waiting) == 0 {
-		q.cpuTime = max(q.cpuTime, q.class.clock)
+		q.cpuTime, q.owner = max(q.cpuTime, q.class.clock), owner
 	}
 	q.waiting = append(q.waiting, d)
 	s.waiting++
@@ -262,7 +267,7 @@ func (s *Scheduler) finishCall(q *Queue, out *relay.ChainResult, took time.Durat
 	q.class.running--
 	q.calling--
 	if took > 0 {
-		q.cpuTime += took
+		q.cpuTime += took * time.Duration(q.class.owners.Weight(q.owner))
 		q.calls = min(q.calls+1, meanWindow)
 		q.meanTime += (took - q.meanTime) / time.Duration(q.calls)
 	}
@@ -295,6 +300,13 @@ func (s *Scheduler) classify(q *Queue) {
 
 // updatePlace adds a queue to its class if it waits for a slot, or removes it. Slow queues run one call at a time.
 func (s *Scheduler) updatePlace(q *Queue) {
+	if q.countedIn != nil {
+		q.countedIn.owners.Add(q.owner, -1)
+	}
+	if q.countedIn = nil; len(q.waiting) > 0 {
+		q.countedIn = q.class
+		q.class.owners.Add(q.owner, 1)
+	}
 	waits := len(q.waiting) > 0 && (q.calling == 0 || !q.isSlow() && q.calling < s.slotsPerQueue)
 	switch {
 	case waits && q.place == 0:

@@ -26,7 +26,7 @@ func TestQueuesShareCPUTime(t *testing.T) {
 	takes := []time.Duration{5 * time.Millisecond, 50 * time.Millisecond, 5 * time.Millisecond}
 	calls := make([]int, len(queues))
 	s.running = s.slots // Wait starts nothing
-	add := func(q *Queue) { s.Wait(q, waitingDelivery{}) }
+	add := func(q *Queue) { s.Wait(q, relay.Owner{Tenant: uint32(slices.Index(queues, q))}, waitingDelivery{}) }
 	run := func(n int) {
 		s.running = 0
 		for range n {
@@ -57,6 +57,32 @@ func TestQueuesShareCPUTime(t *testing.T) {
 	}
 }
 
+// Tenants get equal time however many queues they have, and so do the customers of a tenant.
+func TestCPUTimeIsDividedByTenantThenByCustomer(t *testing.T) {
+	s := New(nil, nil)
+	s.slots, s.slotsPerQueue, s.slowSlots = 2, 1, 1
+	s.running = s.slots // Wait starts nothing
+	many, one, other := relay.Owner{Tenant: 1, Customer: "many"}, relay.Owner{Tenant: 1, Customer: "one"}, relay.Owner{Tenant: 2}
+	for _, owner := range append(slices.Repeat([]relay.Owner{many}, 20), one, other) {
+		q := &Queue{}
+		for range 2000 {
+			s.Wait(q, owner, waitingDelivery{})
+		}
+	}
+	s.running = 0
+	calls := map[relay.Owner]int{}
+	for range 2000 {
+		q, _ := s.next()
+		calls[q.owner]++
+		s.finishCall(q, nil, 5*time.Millisecond)
+	}
+	for owner, want := range map[relay.Owner]int{many: 500, one: 500, other: 1000} {
+		if calls[owner] < want-30 || calls[owner] > want+30 {
+			t.Errorf("%+v got %d of 2000 calls, want about %d", owner, calls[owner], want)
+		}
+	}
+}
+
 // The first chain of a queue waits for a slot. Later ones run at once if they are quick.
 func TestQuickChainRunsAtOnce(t *testing.T) {
 	now := time.Unix(0, 0)
@@ -70,7 +96,7 @@ func TestQuickChainRunsAtOnce(t *testing.T) {
 		t.Fatal("a chain that has never run did not wait")
 	}
 	d := waitingDelivery{make(chan Result)}
-	s.Wait(&q, d)
+	s.Wait(&q, relay.Owner{}, d)
 	if r := <-d.done; r.ChainResult == nil || r.Reason != "ran" {
 		t.Fatalf("%+v after waiting", r)
 	}

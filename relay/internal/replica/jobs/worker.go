@@ -123,7 +123,11 @@ func (w *worker) advance(ctx context.Context, j *relay.ReplayJob) (time.Duration
 	if row.Counted && older > 0 {
 		return time.Hour, nil // the worker is woken when the older parts end
 	}
-	return 0, w.step(ctx, j, row, current)
+	room, err := w.p.RoomToSendAgain(j.Webhook)
+	if row.Counted && err != nil {
+		return jobRetryEvery, nil // the job continues when its owner has fewer pending deliveries
+	}
+	return 0, w.step(ctx, j, row, current, room)
 }
 
 // startPart creates this partition's part of a job. The partition refuses if it has already started a later job. Then
@@ -155,7 +159,8 @@ func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done rela
 }
 
 // step first counts the part, then sends the next events. partitions is how many partitions share the rate limit now.
-func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *state.JobProgressRow, partitions int) error {
+// It sends at most room events.
+func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *state.JobProgressRow, partitions, room int) error {
 	s := w.parts[j.Number]
 	if s == nil {
 		s = w.jobs.newPart(w.p, j, row)
@@ -178,7 +183,7 @@ func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *state.JobPro
 	if err := s.fill(); err != nil {
 		return w.resetOnError(j, err)
 	}
-	n, rest := batchAndPause(j.PerSecond, partitions, len(s.pending))
+	n, rest := batchAndPause(j.PerSecond, partitions, min(len(s.pending), room))
 	switch {
 	case n > 0:
 		c.Sequences, c.To = s.pending[:n], s.pending[n-1]

@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -30,6 +31,7 @@ type Options struct {
 	Keyring  *access.Keyring    // encrypts secrets
 	KeyStore KeyStore
 	Types    Types
+	Refusals *share.Refusals // of this node; nil: they are not reported
 	Logger   *slog.Logger
 	Clock    *clock.Clock
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // admit decides at the leader whether the partition takes a tenant's events. It matches their webhooks and enqueues
-// them, unless the disk is full, one of their plugins is still loading, or the tenant has too many pending deliveries.
+// them, unless the disk is full, one of their plugins is still loading, or their owners have too many pending deliveries.
 func (p *Partition) admit(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
 	if p.closed.Load() {
 		return p.lookupDuplicates(events)
@@ -27,16 +27,16 @@ func (p *Partition) admit(ctx context.Context, events []state.NewEvent) ([]state
 	if err := p.meta.Loader.CheckLoaded(webhooks, events); err != nil {
 		return nil, err
 	}
+	var reserved reservation
+	defer p.deliveries.release(&reserved)
 	first := events[0].Event
-	if relay.Reserved(first.Type) { // a system event may be about the pending deliveries, so they must not block it
+	if relay.Reserved(first.Type) {
+		for i := range events {
+			p.reserveSystemEvent(&reserved, events[i].Event)
+		}
 		return p.Enqueue(ctx, systemTenant, events)
 	}
-	deliveries := 0
-	for i := range events {
-		deliveries += len(events[i].Event.Targets)
-	}
-	limit := p.opt.Disk.pendingLimit(p.opt.MaxPending)
-	if err := p.deliveries.checkLimit(first.Store, deliveries, limit, p.opt.Clock.Now()); err != nil {
+	if err := p.reserveEvents(&reserved, events); err != nil {
 		return nil, err
 	}
 	return p.Enqueue(ctx, first.Store, events)

@@ -10,6 +10,7 @@ import (
 
 // publishRequest holds the events of one request, or a part of them, until they are in a log entry.
 type publishRequest struct {
+	owner  relay.Owner // whose share of the queue it uses
 	events []state.NewEvent
 	size   int
 	done   chan publishResult
@@ -43,6 +44,9 @@ func (p *Partition) Enqueue(ctx context.Context, tenant uint32, events []state.N
 		}
 	}
 	if err := p.queue.push(tenant, parts); err != nil {
+		if tenant != systemTenant {
+			p.opt.Refusals.Note(relay.Owner{Tenant: tenant}, relay.ResourcePublishQueue)
+		}
 		return nil, err
 	}
 	if len(parts) == 1 {

@@ -214,12 +214,14 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 	defer w.p.outcomes.building.Unlock()
 	w.p.outcomes.erasures.strip(batch)
 	w.sentCursor = w.cursor.Load()
+	var reserved reservation
+	defer w.p.deliveries.release(&reserved)
 	c := state.RecordOutcomes{
 		Stamp:        w.p.stamp(),
 		Term:         w.term,
 		Cursor:       w.sentCursor,
 		Outcomes:     batch,
-		SystemEvents: w.p.systemEventsOf(batch),
+		SystemEvents: w.p.systemEventsOf(&reserved, batch),
 		InRuns:       inRuns,
 	}
 	state.Fit(&c, w.p.meta.Format)

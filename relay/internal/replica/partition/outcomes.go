@@ -38,7 +38,10 @@ func (o *outcomes) recordLocally(ctx context.Context, all []*relay.Outcome) erro
 	for _, outcome := range all {
 		o.correctRetryTime(outcome, now)
 	}
-	c := state.RecordOutcomes{Stamp: now, Term: o.p.leading.term.Load(), Outcomes: all, SystemEvents: o.p.systemEventsOf(all)}
+	var reserved reservation
+	defer o.p.deliveries.release(&reserved)
+	events := o.p.systemEventsOf(&reserved, all)
+	c := state.RecordOutcomes{Stamp: now, Term: o.p.leading.term.Load(), Outcomes: all, SystemEvents: events}
 	if c.Term == 0 {
 		return peer.ErrNoLeader
 	}

@@ -220,14 +220,23 @@ func (p *Partition) ProposeAtLeader(ctx context.Context, command []byte) (int, e
 	if err != nil {
 		return 0, err
 	}
-	return peer.AtLeader(ctx, p.peers, p, func() (int, error) {
-		result, err := p.Propose(ctx, command)
-		if err != nil {
+	return peer.AtLeader(ctx, p.peers, p, func() (int, error) { return p.proposeHere(ctx, command) },
+		peer.MethodProposeReplay, func() []byte { return append([]byte{byte(p.Index)}, command...) },
+		func(b []byte) (n int, err error) { return n, json.Unmarshal(b, &n) })
+}
+
+// proposeHere is ProposeAtLeader at the leader.
+func (p *Partition) proposeHere(ctx context.Context, command []byte) (int, error) {
+	if webhook, ok := state.SendsAgain(command); ok && p.Leads() {
+		if _, err := p.RoomToSendAgain(webhook); err != nil {
 			return 0, err
 		}
-		return result.Replayed, nil
-	}, peer.MethodProposeReplay, func() []byte { return append([]byte{byte(p.Index)}, command...) },
-		func(b []byte) (n int, err error) { return n, json.Unmarshal(b, &n) })
+	}
+	result, err := p.Propose(ctx, command)
+	if err != nil {
+		return 0, err
+	}
+	return result.Replayed, nil
 }
 
 // encodeRequest returns a request about this partition: its index, then v as JSON.

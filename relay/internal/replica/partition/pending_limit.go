@@ -1,172 +1,164 @@
 package partition
 
 import (
-	"sync"
+	"cmp"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-// deliveryCounter counts the pending deliveries of a partition, and the failed ones. A tenant may have as many pending
-// ones as are still free below the limit, as in the publish queue. So if the receivers of one tenant are down, only its
-// own events are rejected.
-type deliveryCounter struct {
-	mu       sync.Mutex
-	all      pendingCounter
-	webhooks map[uint32]webhookPending // by webhook
-	tenants  map[uint32]*pendingCounter
-	rejected uint64
-	failed   map[uint32]int   // failed deliveries that were not replayed, by webhook
-	failedAt map[uint32]int64 // when a delivery last failed, in unix ms, by webhook; system events don't count
-	activity decayingCounter  // recent events and outcomes, counted on every replica
+// pendingLimit returns the limit of the partition's pending deliveries.
+func (p *Partition) pendingLimit() share.Limit {
+	return share.Limit{Total: p.opt.Disk.pendingLimit(p.opt.MaxPending), Rule: share.Half}
 }
 
-// webhookPending is the number of pending deliveries of a webhook.
-type webhookPending struct{ tenant, n uint32 }
+// reservation counts deliveries as pending until their events are committed. Without it, all events that wait for a
+// commit would be checked against the same numbers.
+type reservation []reservedPart
 
-// pendingCounter counts the pending deliveries of a tenant or of the partition.
-type pendingCounter struct {
-	n    int
-	rate drainRate
+type reservedPart struct {
+	owner relay.Owner
+	n     int
 }
 
-func (p *pendingCounter) add(n int, now time.Time) {
-	if p.n == 0 {
-		p.rate.since = now
+// add reserves deliveries. The caller holds mu.
+func (r *reservation) add(d *deliveryCounter, owner relay.Owner, n int) {
+	d.pending.Add(owner, n)
+	*r = append(*r, reservedPart{owner, n})
+}
+
+// release ends a reservation.
+func (d *deliveryCounter) release(r *reservation) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, part := range *r {
+		d.pending.Add(part.owner, -part.n)
 	}
-	p.n += n
 }
 
-func (p *pendingCounter) finish(now time.Time) {
-	p.n--
-	p.rate.observe(1, now)
+// reserveEvents reserves the deliveries of a tenant's events, unless they exceed the share of the tenant or of some of
+// its customers. The caller must release r in either case.
+func (p *Partition) reserveEvents(r *reservation, events []state.NewEvent) *relay.Error {
+	all, byCustomer := 0, map[string]int{}
+	for i := range events {
+		e := events[i].Event
+		all += len(e.Targets)
+		for j := 0; e.Customer != "" && j < len(e.Targets); j++ {
+			if ownerOf(p.opt.Registry, e, e.Targets[j]).Customer != "" {
+				byCustomer[e.Customer]++
+			}
+		}
+	}
+	tenant := relay.Owner{Tenant: events[0].Event.Store}
+	err := p.deliveries.reserve(r, tenant, all, byCustomer, p.pendingLimit(), p.opt.Clock.Now())
+	if err != nil {
+		if err.Customers == nil {
+			p.opt.Refusals.Note(tenant, relay.ResourceBacklog)
+		}
+		for _, customer := range err.Customers {
+			p.opt.Refusals.Note(relay.Owner{Tenant: tenant.Tenant, Customer: customer}, relay.ResourceBacklog)
+		}
+	}
+	return err
+}
+
+// reserve reserves n deliveries of a tenant. byCustomer has those of them that belong to customers. If nothing is
+// pending, the tenant's limit doesn't apply, because waiting would not help.
+func (d *deliveryCounter) reserve(
+	r *reservation, tenant relay.Owner, n int, byCustomer map[string]int, limit share.Limit, now time.Time,
+) *relay.Error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	var refused []string
+	over, own := 0, n
+	used := d.pending.Usage(tenant)
+	room, empty := limit.Share(tenant, used).Free, used.All == 0 && limit.Total > 0
+	for customer, wanted := range byCustomer {
+		owner := relay.Owner{Tenant: tenant.Tenant, Customer: customer}
+		if free := limit.Share(owner, d.pending.Usage(owner)).Free; room > 0 && wanted > free {
+			refused, over = append(refused, customer), max(over, wanted-free)
+		} else {
+			r.add(d, owner, wanted)
+		}
+		own -= wanted
+	}
+	switch {
+	case refused != nil && !(empty && len(byCustomer) == 1):
+		slices.Sort(refused)
+		err := d.overloaded(tenant, "the customer of this event", over, now)
+		err.Customers = refused
+		return err
+	case n > room && !empty:
+		return d.overloaded(tenant, "this store", n-min(room, limit.Total/2-used.Tenant), now)
+	}
+	r.add(d, tenant, own)
+	return nil
 }
 
 // maxPendingRetryAfter is the largest Retry-After of a tenant with too many pending deliveries, in seconds. Nobody
 // knows when unavailable receivers come back.
 const maxPendingRetryAfter = 600
 
-// load counts the pending deliveries in the state. No entry is applied in the meantime. A million rows take 0.3 s
-// (BenchmarkLoadDeliveryCounts).
-func (d *deliveryCounter) load(r state.Reader, webhooks *registry.Registry, now time.Time) error {
-	pending, failed, err := state.CountByWebhook(r)
-	if err != nil {
-		return err
-	}
-	failedAt := make(map[uint32]int64, len(failed))
-	for webhook := range failed {
-		_, last, err := state.FirstAndLastFailure(r, webhook)
-		if err != nil {
-			return err
-		}
-		if last != nil {
-			failedAt[webhook] = last.FailedAt
-		}
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.all, d.webhooks, d.tenants = pendingCounter{}, map[uint32]webhookPending{}, map[uint32]*pendingCounter{}
-	d.failed, d.failedAt = make(map[uint32]int, len(failed)), failedAt
-	for webhook, n := range failed {
-		d.failed[webhook] = int(n)
-	}
-	for webhook, n := range pending {
-		if w := webhooks.Webhook(webhook); w != nil {
-			// The deliveries of deleted webhooks are about to be cancelled, so they are not counted.
-			d.add(w.Store, webhook, n, now)
-		}
-	}
-	return nil
-}
-
-// applied adds the effects of a log entry.
-func (d *deliveryCounter) applied(r *state.Result, webhooks *registry.Registry, now time.Time) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.activity.add(len(r.Events)+len(r.Outcomes), now)
-	for _, e := range r.Events {
-		for _, t := range e.Targets {
-			d.add(e.Store, t.Webhook, 1, now)
-		}
-	}
-	if r.Replayed > 0 { // replay commands create timers for their deliveries only
-		for _, t := range r.Timers {
-			if w := webhooks.Webhook(t.Webhook); w != nil {
-				d.add(w.Store, t.Webhook, 1, now)
-			}
-		}
-	}
-	for _, o := range r.Outcomes {
-		if o.State.Terminal() && !o.Test {
-			d.finish(o.Webhook, now)
-		}
-		if o.State == relay.Dead && !o.Test && !relay.Reserved(o.EventType) {
-			d.failedAt[o.Webhook] = r.Time
-		}
-	}
-	for webhook, n := range r.Failed {
-		if d.failed[webhook] += n; d.failed[webhook] == 0 {
-			delete(d.failed, webhook)
-		}
-	}
-}
-
-func (d *deliveryCounter) add(tenant, webhook, n uint32, now time.Time) {
-	s := d.tenants[tenant]
-	if s == nil {
-		s = &pendingCounter{}
-		d.tenants[tenant] = s
-	}
-	s.add(int(n), now)
-	d.all.add(int(n), now)
-	d.webhooks[webhook] = webhookPending{tenant, d.webhooks[webhook].n + n}
-}
-
-func (d *deliveryCounter) finish(webhook uint32, now time.Time) {
-	o := d.webhooks[webhook]
-	if o.n == 0 {
-		return // the webhook was deleted before load
-	}
-	d.tenants[o.tenant].finish(now)
-	d.all.finish(now)
-	if o.n--; o.n == 0 {
-		delete(d.webhooks, webhook)
-		return
-	}
-	d.webhooks[webhook] = o
-}
-
-func (d *deliveryCounter) total() int {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.all.n
-}
-
-func (d *deliveryCounter) recentActivity(now time.Time) uint64 {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return uint64(d.activity.count(now))
-}
-
-// checkLimit returns an error if a tenant's events, which go to n webhooks in total, exceed the limit. If nothing is
-// pending, they are accepted however many there are, because waiting would not help.
-func (d *deliveryCounter) checkLimit(tenant uint32, n, limit int, now time.Time) *relay.Error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	s := d.tenants[tenant]
-	if s == nil || s.n == 0 {
-		s = &pendingCounter{rate: d.all.rate} // the tenant waits for the deliveries of others
-	}
-	over := s.n + n - (limit - d.all.n - n)
-	if n == 0 || over <= 0 || d.all.n == 0 && limit > 0 {
-		return nil
-	}
+// overloaded returns the error for an owner that has to wait for a number of deliveries. The caller holds mu.
+func (d *deliveryCounter) overloaded(owner relay.Owner, who string, over int, now time.Time) *relay.Error {
 	d.rejected++
+	rate := &d.all.rate // a tenant without pending deliveries waits for those of others
+	if s := d.tenants[owner.Tenant]; s != nil && s.n > 0 {
+		rate = &s.rate
+	}
 	return &relay.Error{
 		Code:       relay.CodeOverloaded,
-		Message:    "this store has too many pending deliveries; check its webhooks for failing receivers",
-		RetryAfter: s.rate.secondsUntil(over, now, maxPendingRetryAfter),
+		Message:    who + " has too many pending deliveries; check its webhooks for failing receivers",
+		RetryAfter: rate.secondsUntil(over, now, maxPendingRetryAfter),
 	}
+}
+
+// reserveSystemEvent reserves the deliveries of a system event, and removes the targets whose owner has no room for
+// one. It reports whether the event is still worth storing. The caller must release r.
+func (p *Partition) reserveSystemEvent(r *reservation, e *relay.Event) bool {
+	d := &p.deliveries
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	var kept []relay.Target
+	for _, t := range e.Targets {
+		owner := ownerOf(p.opt.Registry, e, t)
+		limit := share.Limit{Total: cmp.Or(p.opt.MaxPending, math.MaxInt32), Rule: share.Half} // however full the disk is
+		switch {
+		case owner.Customer != "":
+		case e.Customer != "" && e.Type == "delivery.dead": // a customer can cause any number, by replays
+			limit.Total -= limit.Total / 4
+		default: // the event may tell the tenant why its share is used up
+			limit.Total += limit.Total / 8
+		}
+		if who, exceeds := limit.Exceeds(owner, d.pending.Usage(owner), 1); exceeds {
+			p.opt.Refusals.Note(who, relay.ResourceBacklog)
+			continue
+		}
+		r.add(d, owner, 1)
+		kept = append(kept, t)
+	}
+	e.Targets = kept
+	return len(kept)+len(e.FilterErrors) > 0
+}
+
+// RoomToSendAgain returns how many deliveries of a webhook may be replayed or resent now. If none may, it returns an
+// error that says why. This node must have a replica of the partition.
+func (p *Partition) RoomToSendAgain(webhook uint32) (int, error) {
+	owner, limit, d := relay.Owner{}, p.pendingLimit(), &p.deliveries
+	if w := p.opt.Registry.Webhook(webhook); w != nil {
+		owner = w.Owner()
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	used := d.pending.Usage(owner)
+	who, exceeds := limit.Exceeds(owner, used, 1)
+	if !exceeds {
+		return limit.Share(owner, used).Free, nil
+	}
+	p.opt.Refusals.Note(who, relay.ResourceBacklog)
+	return 0, d.overloaded(owner, "the owner of this webhook", 1, p.opt.Clock.Now())
 }

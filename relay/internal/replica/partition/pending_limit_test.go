@@ -3,14 +3,43 @@ package partition
 import (
 	"testing"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 )
+
+func newCounter() *deliveryCounter {
+	return &deliveryCounter{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
+}
+
+// checkLimit reserves n deliveries of a tenant and releases them.
+func (d *deliveryCounter) checkLimit(tenant uint32, n, limit int, now time.Time) *relay.Error {
+	var r reservation
+	defer d.release(&r)
+	return d.reserve(&r, relay.Owner{Tenant: tenant}, n, nil, share.Limit{Total: limit, Rule: share.Half}, now)
+}
+
+// Deliveries count from their admission, so publishes that wait for the same commit can't exceed a share together.
+func TestReservedDeliveriesCountUntilTheyAreReleased(t *testing.T) {
+	b, now := newCounter(), time.Unix(1_800_000_000, 0)
+	var r reservation
+	if err := b.reserve(&r, relay.Owner{Tenant: 1}, 400, nil, share.Limit{Total: 1000, Rule: share.Half}, now); err != nil {
+		t.Fatal(err)
+	}
+	if b.checkLimit(1, 101, 1000, now) == nil {
+		t.Error("501 of 1000 were accepted")
+	}
+	if b.release(&r); b.pending.Total() != 0 {
+		t.Errorf("%d are still reserved", b.pending.Total())
+	}
+}
 
 // The Retry-After at the pending limit matches the speed of the tenant's receivers or, if the tenant has nothing
 // pending, that of the others.
 func TestPendingLimitRetryAfterMatchesItsSpeed(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	b := deliveryCounter{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
-	b.add(1, 1, 1000, now)
+	b := newCounter()
+	b.add(relay.Owner{Tenant: 1}, 1, 1000, now)
 	for range 100 { // 10 per second
 		now = now.Add(100 * time.Millisecond)
 		b.finish(1, now)
@@ -19,7 +48,7 @@ func TestPendingLimitRetryAfterMatchesItsSpeed(t *testing.T) {
 		tenant   uint32
 		n, limit int
 		want     int
-	}{{1, 0, 0, 0}, {1, 10, 2000, 0}, {1, 100, 1905, 10}, {2, 100, 1005, 10}, {1, 1, 0, 181}} {
+	}{{1, 0, 0, 0}, {1, 10, 2000, 0}, {1, 100, 1810, 10}, {2, 100, 1005, 10}, {1, 1, 0, 91}} {
 		got := 0
 		if err := b.checkLimit(c.tenant, c.n, c.limit, now); err != nil {
 			got = err.RetryAfter
@@ -36,10 +65,10 @@ func TestPendingLimitRetryAfterMatchesItsSpeed(t *testing.T) {
 
 // The counters of deleted webhooks are removed.
 func TestPendingLimitDropsDeletedWebhooks(t *testing.T) {
-	b := deliveryCounter{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
+	b := newCounter()
 	now := time.Now()
 	for webhook := range uint32(1000) {
-		b.add(1, webhook+1, 1, now)
+		b.add(relay.Owner{Tenant: 1}, webhook+1, 1, now)
 		b.finish(webhook+1, now)
 	}
 	if len(b.webhooks) > 0 {
@@ -49,7 +78,7 @@ func TestPendingLimitDropsDeletedWebhooks(t *testing.T) {
 
 // A request with many deliveries is accepted if nothing is pending.
 func TestEmptyPendingLimitAcceptsALargeRequest(t *testing.T) {
-	b := deliveryCounter{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
+	b := newCounter()
 	now := time.Unix(1_800_000_000, 0)
 	if err := b.checkLimit(1, 600, 1000, now); err != nil {
 		t.Errorf("600 of 1000, and nothing is pending: %v", err)
@@ -57,7 +86,7 @@ func TestEmptyPendingLimitAcceptsALargeRequest(t *testing.T) {
 	if err := b.checkLimit(1, 1, 0, now); err == nil {
 		t.Error("accepted although the disk is full")
 	}
-	b.add(2, 2, 1, now)
+	b.add(relay.Owner{Tenant: 2}, 2, 1, now)
 	if err := b.checkLimit(1, 600, 1000, now); err == nil {
 		t.Error("accepted although another tenant has pending deliveries")
 	}

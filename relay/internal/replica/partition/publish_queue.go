@@ -6,11 +6,11 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
-// publishQueue holds publish requests until they go into a log entry. It is bounded, and a tenant may use as much of it
-// as is still free: a single flooding tenant gets half, each of n flooding tenants 1/(n+1), and a newcomer always finds
-// room. Tenants take turns, which are measured in bytes, so a flood never delays another tenant's event.
+// publishQueue holds publish requests until they go into a log entry. It is bounded, and each tenant has a share of it.
+// Tenants take turns, which are measured in bytes, so a flood never delays another tenant's event.
 type publishQueue struct {
 	now   func() time.Time
 	ready chan struct{} // the queue has enough for an entry; has capacity 1
@@ -18,6 +18,7 @@ type publishQueue struct {
 	mu            sync.Mutex
 	limit         int // bytes
 	requests      queue.Fair[*publishRequest]
+	memory        share.Pool
 	rate          drainRate
 	rejected      uint64
 	events, bytes int // of all requests
@@ -39,7 +40,7 @@ func newPublishQueue(now func() time.Time) *publishQueue {
 		now:      now,
 		limit:    queueBytes,
 		ready:    make(chan struct{}, 1),
-		requests: queue.Fair[*publishRequest]{Turn: bytesPerTurn, Cost: func(p *publishRequest) int { return p.size }, Size: (*publishRequest).memory},
+		requests: queue.Fair[*publishRequest]{Turn: bytesPerTurn, Cost: func(p *publishRequest) int { return p.size }},
 	}
 }
 
@@ -54,14 +55,18 @@ func (q *publishQueue) push(tenant uint32, parts []*publishRequest) *relay.Error
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.requests.SizeOf(tenant)+size > q.limit-q.requests.TotalSize()-size {
+	owner := relay.Owner{Tenant: tenant}
+	used := q.memory.Usage(owner)
+	if (share.Limit{Total: q.limit, Rule: share.Half}).Share(owner, used).Free < size {
 		q.rejected++
-		return q.overloadError(tenant, size)
+		return q.overloadError(used.Tenant, size)
 	}
+	q.memory.Add(owner, size)
 	if q.requests.Tenants() == 0 {
 		q.rate.since = q.now()
 	}
 	for _, p := range parts {
+		p.owner = owner
 		q.requests.Push(tenant, p)
 		q.events, q.bytes = q.events+len(p.events), q.bytes+p.size
 	}
@@ -106,8 +111,8 @@ func (q *publishQueue) want(events int) {
 
 // overloadError returns the error for a request that does not fit. Its Retry-After is when the tenant's queued requests
 // and this one would be committed if all queued tenants keep taking turns.
-func (q *publishQueue) overloadError(tenant uint32, size int) *relay.Error {
-	tenants, queued := q.requests.Tenants(), q.requests.SizeOf(tenant)
+func (q *publishQueue) overloadError(queued, size int) *relay.Error {
+	tenants := q.requests.Tenants()
 	if queued == 0 {
 		tenants++
 	}
@@ -123,13 +128,14 @@ func (q *publishQueue) overloadError(tenant uint32, size int) *relay.Error {
 func (q *publishQueue) nextEntry() (batch []*publishRequest, count int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	size, before := 0, q.requests.TotalSize()
+	size, before := 0, q.memory.Total()
 	for q.requests.Tenants() > 0 && count < entryEvents && (count == 0 || size+q.requests.Next().size <= entryBytes) {
 		p := q.requests.Pop()
+		q.memory.Add(p.owner, -p.memory())
 		batch, size, count = append(batch, p), size+p.size, count+len(p.events)
 	}
 	if len(batch) > 0 {
-		q.rate.observe(before-q.requests.TotalSize(), q.now())
+		q.rate.observe(before-q.memory.Total(), q.now())
 	}
 	q.events, q.bytes = q.events-count, q.bytes-size
 	q.wakeIfEnough()

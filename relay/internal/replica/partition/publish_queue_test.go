@@ -29,16 +29,16 @@ func TestFloodingTenantsShareTheQueue(t *testing.T) {
 			}
 		}
 		for tenant := range uint32(n) {
-			queued := q.requests.SizeOf(tenant + 1)
-			if fair := q.limit / (n + 1); queued < fair*9/10 || queued > fair*11/10 {
+			queued := q.memory.Usage(relay.Owner{Tenant: tenant + 1}).Tenant
+			if fair := q.limit * 3 / (4*n + 2); queued < fair*9/10 || queued > fair*11/10 {
 				t.Errorf("store %d of %d flooding ones has %d bytes queued, an equal part is %d", tenant+1, n, queued, fair)
 			}
 		}
 		if err := q.push(99, waiting(64<<10)); err != nil {
 			t.Errorf("beside %d flooding tenants another one is rejected: %v", n, err)
 		}
-		if q.requests.TotalSize() > q.limit {
-			t.Errorf("%d bytes are queued, the limit is %d", q.requests.TotalSize(), q.limit)
+		if q.memory.Total() > q.limit {
+			t.Errorf("%d bytes are queued, the limit is %d", q.memory.Total(), q.limit)
 		}
 	}
 }
@@ -68,8 +68,8 @@ func TestTenantsTakeTurns(t *testing.T) {
 			t.Fatalf("entry %d has %d events of %d bytes", entry, count, size)
 		}
 	}
-	if total != 1001 || q.requests.TotalSize() != 0 || q.requests.Tenants() != 0 {
-		t.Errorf("%d requests were taken, %d bytes of %d tenants are left", total, q.requests.TotalSize(), q.requests.Tenants())
+	if total != 1001 || q.memory.Total() != 0 || q.requests.Tenants() != 0 {
+		t.Errorf("%d requests were taken, %d bytes of %d tenants are left", total, q.memory.Total(), q.requests.Tenants())
 	}
 }
 
@@ -96,8 +96,8 @@ func TestRetryAfterIsAccurate(t *testing.T) {
 	drain(10)
 	err := fill(2)
 	rate := float64(entryBytes) * 10
-	if alone := float64(q.requests.SizeOf(2)) / rate; float64(err.RetryAfter) < alone || float64(err.RetryAfter) > 2*alone+2 {
-		t.Errorf("Retry-After is %d s, but the queued %d bytes take %.1f s", err.RetryAfter, q.requests.SizeOf(2), alone)
+	if alone := float64(q.memory.Usage(relay.Owner{Tenant: 2}).Tenant) / rate; float64(err.RetryAfter) < alone || float64(err.RetryAfter) > 2*alone+2 {
+		t.Errorf("Retry-After is %d s, but the queued %d bytes take %.1f s", err.RetryAfter, q.memory.Usage(relay.Owner{Tenant: 2}).Tenant, alone)
 	}
 	drain(err.RetryAfter)
 	if err := q.push(2, waiting(64<<10)); err != nil {

@@ -25,6 +25,9 @@ func (p *Publisher) route(ctx context.Context, events []state.NewEvent) ([]state
 		return p.routeAcrossSets(ctx, nil, allEvents(events), oldestSet, len(events))
 	}
 	accepted, err := active[partitionIndex(&events[0], len(active))].forward(ctx, events)
+	if len(events) > 1 && refusedCustomers(err) != nil {
+		return p.routeAcrossSets(ctx, nil, allEvents(events), activeSet, len(events))
+	}
 	if err != nil || !slices.ContainsFunc(accepted, needsNextSet) {
 		return accepted, err
 	}
@@ -97,7 +100,7 @@ func (p *Publisher) routeAcrossSets(
 				parts[partitionIndex(n, len(partitions))].add(*n, left.positions[i])
 			}
 		}
-		forwardParts(ctx, partitions, parts)
+		parts = forwardParts(ctx, partitions, parts)
 		for i := range parts {
 			parts[i].moveToNextSet(&next)
 		}
@@ -106,15 +109,50 @@ func (p *Publisher) routeAcrossSets(
 	return mergeResults(done, n)
 }
 
-// forwardParts forwards each part to the partition at the same index, all at the same time.
-func forwardParts(ctx context.Context, partitions []*Partition, parts []subBatch) {
+// forwardParts forwards each part to the partition at the same index, all at the same time. The result has the parts,
+// and further ones for the events of refused customers.
+func forwardParts(ctx context.Context, partitions []*Partition, parts []subBatch) []subBatch {
+	refused := make([]subBatch, len(parts))
 	var wg sync.WaitGroup
 	for i := range parts {
 		if s := &parts[i]; len(s.events) > 0 {
-			wg.Go(func() { s.accepted, s.err = partitions[i].forward(ctx, s.events) })
+			wg.Go(func() { s.forward(ctx, partitions[i], &refused[i]) })
 		}
 	}
 	wg.Wait()
+	return append(parts, refused...)
+}
+
+// forward forwards the events to a partition. The events of customers that it refuses move to refused, and the others
+// are forwarded again.
+func (s *subBatch) forward(ctx context.Context, to *Partition, refused *subBatch) {
+	for len(s.events) > 0 {
+		s.accepted, s.err = to.forward(ctx, s.events)
+		customers := refusedCustomers(s.err)
+		if customers == nil {
+			return
+		}
+		var others subBatch
+		for i, n := range s.events {
+			if _, found := slices.BinarySearch(customers, n.Event.Customer); found {
+				refused.add(n, s.positions[i])
+			} else {
+				others.add(n, s.positions[i])
+			}
+		}
+		refused.err, *s = s.err, others
+	}
+}
+
+// refusedCustomers returns the customers because of which events were refused, sorted, or nil.
+func refusedCustomers(err error) []string {
+	if err == nil {
+		return nil
+	}
+	if e, ok := relay.AsError(err); ok {
+		return e.Customers
+	}
+	return nil
 }
 
 // moveToNextSet moves the events that a closed partition does not have to the subBatch of the next set.

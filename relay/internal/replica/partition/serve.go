@@ -15,11 +15,7 @@ func (p *Partitions) Serve() {
 		return peer.ServeReadIndex(ctx, partition.group, request)
 	})
 	p.Handle(peer.MethodProposeReplay, func(ctx context.Context, partition *Partition, request []byte) ([]byte, error) {
-		result, err := partition.Propose(ctx, request)
-		if err != nil {
-			return nil, err
-		}
-		return peer.JSON(result.Replayed, nil)
+		return peer.JSON(partition.proposeHere(ctx, request))
 	})
 	p.Handle(peer.MethodRecord, func(ctx context.Context, partition *Partition, request []byte) ([]byte, error) {
 		all, err := peer.ReadJSON[[]*relay.Outcome](request)

@@ -27,7 +27,7 @@ func (p *Partitions) Stats() Stats {
 			continue
 		}
 		partition.queue.mu.Lock()
-		all.QueueBytes += partition.queue.requests.TotalSize()
+		all.QueueBytes += partition.queue.memory.Total()
 		all.QueueTenants += partition.queue.requests.Tenants()
 		all.RefusedQueue += partition.queue.rejected
 		partition.queue.mu.Unlock()

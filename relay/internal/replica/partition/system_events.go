@@ -24,9 +24,13 @@ func (p *Partition) newEvent(e *relay.Event) state.NewEvent {
 
 // PublishSystemEvents commits system events in this partition, which this node must lead.
 func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event) error {
-	events := make([]state.NewEvent, len(all))
-	for i, e := range all {
-		events[i] = p.newEvent(e)
+	var reserved reservation
+	defer p.deliveries.release(&reserved)
+	var events []state.NewEvent
+	for _, e := range all {
+		if p.reserveSystemEvent(&reserved, e) {
+			events = append(events, p.newEvent(e))
+		}
 	}
 	for len(events) > 0 {
 		n := min(entryEvents/4, len(events))
@@ -38,11 +42,13 @@ func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event)
 	return nil
 }
 
-// systemEventsOf returns the system events that outcomes raise.
-func (p *Partition) systemEventsOf(outcomes []*relay.Outcome) (events []state.SystemEvent) {
+// systemEventsOf returns the system events that outcomes raise. The caller must release r.
+func (p *Partition) systemEventsOf(r *reservation, outcomes []*relay.Outcome) (events []state.SystemEvent) {
 	for i, o := range outcomes {
 		for _, e := range o.SystemEvents {
-			events = append(events, state.SystemEvent{Outcome: i, NewEvent: p.newEvent(e)})
+			if p.reserveSystemEvent(r, e) {
+				events = append(events, state.SystemEvent{Outcome: i, NewEvent: p.newEvent(e)})
+			}
 		}
 	}
 	return events

@@ -91,6 +91,7 @@ func (s *Status) status() *relay.NodeStatus {
 		Groups:      []relay.GroupStatus{statusOf(s.Metadata.Raft())},
 		CatchingUp:  s.Metadata.CheckLease() != nil || s.Partitions.Complete() == nil,
 		WithoutJoin: s.WithoutJoin,
+		Refusals:    s.Refusals.Recent(),
 	}
 	// FullyReplicated has to be called before replicas move here, to note that the node was complete. None do before a
 	// status says that the node is ready.

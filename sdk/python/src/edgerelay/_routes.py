@@ -17,19 +17,20 @@ elif TYPE_CHECKING:
 
 __all__ = ["Attempt", "AttemptPhases", "Audit", "AuditChange", "Auth", "BasicAuth", "Certificate", "Cluster",
 "CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "DeletedFailures", "Delivery", "DryRun",
-"EraseEventDataQuery", "Event", "EventFilterError", "EventType", "Failure", "FailureCause", "FilterTrial",
-"GetEventQuery", "GetStatsQuery", "GiveUpDeliveryRequest", "Job", "Key", "KeyWithKey", "ListAttemptsQuery",
-"ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
-"ListProblemsQuery", "ListQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent", "NewWebhook", "Node",
-"OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog", "PluginQuarantined", "PluginRun",
-"PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink",
-"PortalLinkWithUrl", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
-"RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest", "ReplayFailuresRequest", "Replayed",
-"ResendEventsRequest", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest",
-"SecretKeys", "SetReplicasRequest", "Signature", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store",
-"StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
-"TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "TransferPartitionRequest", "Waiting", "Warning",
-"Webhook", "WebhookChange", "WebhookQuarantined", "WebhookWithSecret"]
+"EraseEventDataQuery", "Event", "EventFilterError", "EventType", "ExceededShare", "Failure", "FailureCause",
+"FilterTrial", "GetEventQuery", "GetStatsQuery", "GiveUpDeliveryRequest", "Job", "Key", "KeyWithKey",
+"ListAttemptsQuery", "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery",
+"ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
+"NewWebhook", "Node", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog",
+"PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput",
+"PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Problem", "PushPluginQuery", "PutEventTypeRequest",
+"RateLimit", "RateLimitWithBurst", "Receipt", "RemoveNodeQuery", "Repair", "RepairClusterRequest",
+"RepartitionClusterRequest", "ReplayFailuresRequest", "Replayed", "ResendEventsRequest", "Retry", "RetryInput",
+"RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SecretKeys", "SetReplicasRequest", "Signature",
+"Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers",
+"StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls",
+"TlsInput", "TransferPartitionRequest", "Waiting", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined",
+"WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -196,6 +197,10 @@ class Cluster(TypedDict):
     """Failed deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last
     day.
     """
+    exceeded_shares: list[ExceededShare]
+    """The stores and customers that wanted more than their share of a resource in the last ten minutes. At most 500,
+    with stores first.
+    """
 
 
 class CreateKeyRequest(TypedDict):
@@ -332,6 +337,15 @@ class EventType(TypedDict):
     """A JSON Schema that the data of published events must match. Absent if there is none."""
     custom: bool
     """True for the store's own event types, false for built-in ones."""
+
+
+class ExceededShare(TypedDict):
+    store: str
+    customer: str | None
+    """Null if the share of the whole store was exceeded."""
+    resource: Literal["slots", "backlog", "publish_queue", "streams", "plugin_time", "details", "requests", "links"]
+    at: str
+    """The last time."""
 
 
 class Failure(TypedDict):

@@ -1,0 +1,170 @@
+package partition
+
+import (
+	"sync"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/share"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// deliveryCounter counts the pending deliveries of a partition, and the failed ones.
+type deliveryCounter struct {
+	mu       sync.Mutex
+	pending  share.Pool // with the reservations of events that are being committed
+	all      pendingCounter
+	webhooks map[uint32]webhookPending // by webhook
+	tenants  map[uint32]*pendingCounter
+	rejected uint64
+	failed   map[uint32]int   // failed deliveries that were not replayed, by webhook
+	failedAt map[uint32]int64 // when a delivery last failed, in unix ms, by webhook; system events don't count
+	activity decayingCounter  // recent events and outcomes, counted on every replica
+}
+
+// webhookPending is the number of pending deliveries of a webhook.
+type webhookPending struct {
+	owner relay.Owner // when the first of them was counted
+	n     uint32
+}
+
+// pendingCounter counts the pending deliveries of a tenant or of the partition.
+type pendingCounter struct {
+	n    int
+	rate drainRate
+}
+
+func (p *pendingCounter) add(n int, now time.Time) {
+	if p.n == 0 {
+		p.rate.since = now
+	}
+	p.n += n
+}
+
+func (p *pendingCounter) finish(now time.Time) {
+	p.n--
+	p.rate.observe(1, now)
+}
+
+// load counts the pending deliveries in the state. No entry is applied in the meantime. A million rows take 0.3 s
+// (BenchmarkLoadDeliveryCounts).
+func (d *deliveryCounter) load(r state.Reader, webhooks *registry.Registry, now time.Time) error {
+	pending, failed, err := state.CountByWebhook(r)
+	if err != nil {
+		return err
+	}
+	failedAt := make(map[uint32]int64, len(failed))
+	for webhook := range failed {
+		_, last, err := state.FirstAndLastFailure(r, webhook)
+		if err != nil {
+			return err
+		}
+		if last != nil {
+			failedAt[webhook] = last.FailedAt
+		}
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, w := range d.webhooks {
+		d.pending.Add(w.owner, -int(w.n))
+	}
+	d.all, d.webhooks, d.tenants = pendingCounter{}, map[uint32]webhookPending{}, map[uint32]*pendingCounter{}
+	d.failed, d.failedAt = make(map[uint32]int, len(failed)), failedAt
+	for webhook, n := range failed {
+		d.failed[webhook] = int(n)
+	}
+	for webhook, n := range pending {
+		if w := webhooks.Webhook(webhook); w != nil {
+			// The deliveries of deleted webhooks are about to be cancelled, so they are not counted.
+			d.add(w.Owner(), webhook, n, now)
+		}
+	}
+	return nil
+}
+
+// applied adds the effects of a log entry.
+func (d *deliveryCounter) applied(r *state.Result, webhooks *registry.Registry, now time.Time) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.activity.add(len(r.Events)+len(r.Outcomes), now)
+	for _, e := range r.Events {
+		for _, t := range e.Targets {
+			d.add(ownerOf(webhooks, e, t), t.Webhook, 1, now)
+		}
+	}
+	if r.Replayed > 0 { // replay commands create timers for their deliveries only
+		for _, t := range r.Timers {
+			if w := webhooks.Webhook(t.Webhook); w != nil {
+				d.add(w.Owner(), t.Webhook, 1, now)
+			}
+		}
+	}
+	for _, o := range r.Outcomes {
+		if o.State.Terminal() && !o.Test {
+			d.finish(o.Webhook, now)
+		}
+		if o.State == relay.Dead && !o.Test && !relay.Reserved(o.EventType) {
+			d.failedAt[o.Webhook] = r.Time
+		}
+	}
+	for webhook, n := range r.Failed {
+		if d.failed[webhook] += n; d.failed[webhook] == 0 {
+			delete(d.failed, webhook)
+		}
+	}
+}
+
+// ownerOf returns the owner of an event's delivery. Only an event with a customer goes to webhooks of that customer.
+func ownerOf(webhooks *registry.Registry, e *relay.Event, t relay.Target) relay.Owner {
+	if e.Customer != "" {
+		if w := webhooks.Webhook(t.Webhook); w == nil || w.Customer != "" {
+			return relay.Owner{Tenant: e.Store, Customer: e.Customer}
+		}
+	}
+	return relay.Owner{Tenant: e.Store}
+}
+
+func (d *deliveryCounter) add(owner relay.Owner, webhook, n uint32, now time.Time) {
+	w := d.webhooks[webhook]
+	if w.n == 0 {
+		w.owner = owner
+	}
+	w.n += n
+	d.webhooks[webhook] = w
+	s := d.tenants[w.owner.Tenant]
+	if s == nil {
+		s = &pendingCounter{}
+		d.tenants[w.owner.Tenant] = s
+	}
+	s.add(int(n), now)
+	d.all.add(int(n), now)
+	d.pending.Add(w.owner, int(n))
+}
+
+func (d *deliveryCounter) finish(webhook uint32, now time.Time) {
+	o := d.webhooks[webhook]
+	if o.n == 0 {
+		return // the webhook was deleted before load
+	}
+	d.pending.Add(o.owner, -1)
+	d.tenants[o.owner.Tenant].finish(now)
+	d.all.finish(now)
+	if o.n--; o.n == 0 {
+		delete(d.webhooks, webhook)
+		return
+	}
+	d.webhooks[webhook] = o
+}
+
+func (d *deliveryCounter) total() int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.all.n
+}
+
+func (d *deliveryCounter) recentActivity(now time.Time) uint64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return uint64(d.activity.count(now))
+}
