@@ -11,14 +11,14 @@ export { edgerelay_abi_v1 } from "../edgerelay";
 export function transform(length: i32): i32 {
   const data = body(length).get("data");
   if (!data.exists) return fail("the body is no event with data: an earlier plugin reshaped it");
-  const title = config("title"), lines = ["*" + plain(title.exists ? text(title) : meta("event.type")) + "*"];
+  const title = config("title"), lines = [plain(title.exists ? text(title) : meta("event.type"))];
   const fields = config("fields"), members = fields.exists ? fields.entries() : data.entries();
   for (let i = 0; i < members.length; i++) {
     const name = text(fields.exists ? members[i].value : members[i].key);
     const value = fields.exists ? find(data, name) : members[i].value;
     if (value.exists && (fields.exists || !isNested(value))) lines.push(plain(name) + ": " + plain(text(value)));
   }
-  return deliver(Json.of('{"text":' + quote(lines.join("\n")) + "}"));
+  return deliver(Json.of('{"text":' + quote(lines.join("\n")) + ',"mrkdwn":false}'));
 }
 
 function find(data: Json, path: string): Json {
@@ -32,7 +32,7 @@ function isNested(value: Json): bool {
   return first == "{" || first == "[";
 }
 
-/** Slack reads these three as markup. */
+/** Slack reads these three as links and mentions. It has no escapes for * _ ~ and `, so mrkdwn is false. */
 function plain(s: string): string {
   return s.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// Terminal is the output of a command.
+// Terminal is the output of a command. In the one that Execute gives to a command, control characters are escaped.
 type Terminal struct{ Out, Err io.Writer }
 
 // Connection has the flags of every command that is a client of a running node.

@@ -25,6 +25,7 @@ var Vars = kong.Vars{
 // Execute parses a command line and runs its command, whose Run method may take ctx, the Terminal and the Session as
 // arguments. locate adds to an error where its cause is.
 func Execute(ctx context.Context, parser *kong.Kong, args []string, t *Terminal, locate func(error) error) error {
+	t = &Terminal{Out: &escaper{to: t.Out}, Err: &escaper{to: t.Err}}
 	exited := false // as after --help
 	for _, o := range []kong.Option{
 		kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(t), kong.Writers(t.Out, t.Err),
@@ -56,7 +57,7 @@ func Report(w io.Writer, err error) int {
 	if err == nil {
 		return 0
 	}
-	fmt.Fprintln(w, "edgerelay:", strings.ReplaceAll(err.Error(), "\n", "; "))
+	fmt.Fprintln(w, "edgerelay:", StripControl(strings.ReplaceAll(err.Error(), "\n", "; ")))
 	if userinput.IsMistake(err) {
 		return 2
 	}

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/retry"
@@ -28,18 +27,8 @@ func LocalTime(t time.Time) string {
 	return t.Local().Format(shownTime)
 }
 
-// StripControl replaces control characters and line breaks, so that text from other users can't control the terminal.
-func StripControl(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsSpace(r) {
-			return ' '
-		}
-		if unicode.IsControl(r) {
-			return unicode.ReplacementChar
-		}
-		return r
-	}, s)
-}
+// StripControl replaces control characters and line breaks, so that text from other users stays on its line.
+func StripControl(s string) string { return strings.Map(relay.ReplaceControl, s) }
 
 // OrDash returns a value as text, or a dash for the zero value.
 func OrDash[T comparable](v T) string {

@@ -28,6 +28,9 @@ func NewProgress(w io.Writer, size int64) *Progress {
 
 // IsTerminal reports whether a person reads or writes the file. The null device is a character device too.
 func IsTerminal(file any) bool {
+	if w, ok := file.(io.Writer); ok {
+		file = Unescaped(w)
+	}
 	f, ok := file.(*os.File)
 	if !ok {
 		return false
@@ -103,13 +106,13 @@ func (p *Progress) Draw(text func() string) {
 		return
 	}
 	p.shown = time.Now()
-	p.text = text()
+	p.text = StripControl(text())
 	if p.Size > 0 {
 		done := min(float64(p.Done.Load())/float64(p.Size), 1)
 		filled := int(done * 30)
 		p.text = fmt.Sprintf("[%s%s] %3.0f %%  %s", strings.Repeat("=", filled), strings.Repeat(" ", 30-filled), done*100, p.text)
 	}
-	fmt.Fprintf(p.w, "\r\x1b[K%s", p.text)
+	fmt.Fprintf(Unescaped(p.w), "\r\x1b[K%s", p.text)
 }
 
 // Line prints a line above the bar.
@@ -123,7 +126,7 @@ func (p *Progress) Line(text string) {
 
 func (p *Progress) clear() {
 	if p.text != "" {
-		fmt.Fprint(p.w, "\r\x1b[K")
+		fmt.Fprint(Unescaped(p.w), "\r\x1b[K")
 	}
 }
 

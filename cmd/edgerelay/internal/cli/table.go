@@ -26,9 +26,13 @@ func NewTable(w io.Writer, columns ...string) *Table {
 	return t
 }
 
-// Row prints a row.
+// Row prints a row. A cell can't start another cell or row.
 func (t *Table) Row(cells ...string) {
-	fmt.Fprintln(t.w, strings.Join(cells, "\t")) // flush returns the error
+	plain := make([]string, len(cells))
+	for i, cell := range cells {
+		plain[i] = StripControl(cell)
+	}
+	fmt.Fprintln(t.w, strings.Join(plain, "\t")) // flush returns the error
 	if t.rows++; t.rows%200 == 0 {
 		t.w.Flush()
 	}
@@ -48,7 +52,8 @@ func PrintPairs(w io.Writer, namesAndValues ...string) {
 	t.Flush() // w is a buffer
 }
 
-// PrintList prints a list as a JSON array or as a table. If limit is 0, it prints all rows.
+// PrintList prints a list as a JSON array or as a table. If limit is 0, it prints all rows. If there are more cells
+// than columns, they continue the last column on lines of their own.
 func PrintList[T any](s *Session, rows iter.Seq2[*T, error], limit int, answer func(*T) client.Answer, columns []string, cells func(*T) []string) error {
 	if limit < 0 {
 		return userinput.Mistake("--limit must be 0, for all, or more")
@@ -66,7 +71,12 @@ func PrintList[T any](s *Session, rows iter.Seq2[*T, error], limit int, answer f
 		}
 		s.PrintWarnings(answer(row).Warnings)
 		if t != nil {
-			t.Row(cells(row)...)
+			all := cells(row)
+			last := min(len(all), len(columns))
+			t.Row(all[:last]...)
+			for _, more := range all[last:] {
+				t.Row(append(make([]string, len(columns)-1), more)...)
+			}
 		} else {
 			fmt.Fprintf(out, "%c\n%s", "[,"[min(n, 1)], answer(row).Raw)
 		}

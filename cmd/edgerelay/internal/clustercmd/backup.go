@@ -42,7 +42,8 @@ func (c *clusterBackupCmd) Run(ctx context.Context, s *cli.Session) error {
 	bar := cli.NewProgress(s.Err, 0)
 	told, write := s.Out, c.save
 	if c.Out == "-" {
-		told, write = s.Err, func(from io.Reader) (*backup.Header, error) { return backup.Verify(io.TeeReader(from, s.Out)) }
+		out := cli.Unescaped(s.Out)
+		told, write = s.Err, func(from io.Reader) (*backup.Header, error) { return backup.Verify(io.TeeReader(from, out)) }
 	}
 	h, err := write(bar.TrackBytes(body))
 	bar.End()

@@ -135,3 +135,13 @@ func TestEventSaysWhyItsDeliveriesWait(t *testing.T) {
 		}
 	})
 }
+
+func TestDataCannotControlTheTerminal(t *testing.T) {
+	servertest.RunAlone(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Must(t, 202, "POST", "/api/events", `{"id":"e1","event":"order.created","data":{"name":"a\u009b2J\u202e"}}`)
+		for _, format := range []string{"text", "json"} {
+			clitest.Run(t, n.URL, "events", "get", "e1", "-o", format).Want(t, 0, `"a\u009b2J\u202e"`)
+		}
+	})
+}

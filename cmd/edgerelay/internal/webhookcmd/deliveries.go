@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -70,9 +69,10 @@ func (c *webhookLogsCmd) Run(ctx context.Context, s *cli.Session) error {
 	columns := []string{"TIME", "STATUS", "CODE", "ATTEMPT", "MS", "EVENT", "EVENT ID", "PLUGINS", "REASON AND LOG"}
 	return cli.PrintList(s, s.ListAttempts(ctx, id, f), c.Limit, func(a *client.Attempt) client.Answer { return a.Answer },
 		columns, func(a *client.Attempt) []string {
-			// The plugins' log lines are rows of their own, so that the table stays aligned.
-			notes := strings.Join(attemptNotes(a), "\n"+strings.Repeat("\t", len(columns)-1))
-			return []string{cli.LocalTime(a.CreatedAt), a.Status, cli.OrDash(a.ResponseCode), strconv.Itoa(a.Attempt), strconv.FormatFloat(a.DurationMS, 'f', 1, 64), a.Event, a.EventID, cli.OrDash(cli.ChainDecisions(a.Plugins)), notes}
+			return append([]string{
+				cli.LocalTime(a.CreatedAt), a.Status, cli.OrDash(a.ResponseCode), strconv.Itoa(a.Attempt),
+				strconv.FormatFloat(a.DurationMS, 'f', 1, 64), a.Event, a.EventID, cli.OrDash(cli.ChainDecisions(a.Plugins)),
+			}, attemptNotes(a)...)
 		})
 }
 

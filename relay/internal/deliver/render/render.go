@@ -72,16 +72,42 @@ func (m *Message) Details() string {
 // slackEscapes replaces the characters that Slack reads as markup for links and mentions.
 var slackEscapes = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
-// slack returns the body for an incoming webhook of Slack.
+// Limits of Slack's blocks, in characters.
+const (
+	maxSlackHeader  = 150
+	maxSlackSection = 3000
+)
+
+// slack returns the body for an incoming webhook of Slack. Slack has no escapes for * _ ~ and backticks, so all text is
+// in blocks of the type plain_text. Notifications show the field text instead.
 func slack(m *Message) []byte {
-	lines := []string{"*" + slackEscapes.Replace(m.Title) + "*"}
+	type object = map[string]any
+	block := func(kind, text string) object {
+		return object{"type": kind, "text": object{"type": "plain_text", "text": text, "emoji": false}}
+	}
+	title := slackEscapes.Replace(m.Title)
+	blocks := []object{block("header", title)}
+	if len(title) > maxSlackHeader {
+		blocks[0]["type"] = "section"
+	}
+	var sections []string
 	for _, l := range m.Lines {
-		lines = append(lines, slackEscapes.Replace(l))
+		l = slackEscapes.Replace(l)
+		if last := len(sections) - 1; last >= 0 && len(sections[last])+len(l) < maxSlackSection {
+			sections[last] += "\n" + l
+		} else {
+			sections = append(sections, l)
+		}
+	}
+	for _, text := range sections {
+		blocks = append(blocks, block("section", text))
 	}
 	if m.Link != "" {
-		lines = append(lines, "<"+slackEscapes.Replace(m.Link)+"|Open in edgerelay>")
+		link := "<" + slackEscapes.Replace(m.Link) + "|Open in edgerelay>"
+		blocks = append(blocks, object{"type": "section", "text": object{"type": "mrkdwn", "text": link}})
 	}
-	return encode(map[string]any{"text": strings.Join(lines, "\n")})
+	text := slackEscapes.Replace(strings.TrimSuffix(m.Text(), "\n"))
+	return encode(object{"text": text, "mrkdwn": false, "blocks": blocks})
 }
 
 // teams returns the body for a workflow of Microsoft Teams that posts an Adaptive Card. The text of a TextRun is shown
@@ -119,7 +145,7 @@ const (
 
 // general describes an event of any type: its type, and the fields of its data.
 func general(event string, data []byte) *Message {
-	m := &Message{Title: event}
+	m := &Message{Title: shorten(event)}
 	d := json.NewDecoder(bytes.NewReader(data))
 	if start, _ := d.Token(); start != json.Delim('{') {
 		if len(data) > 0 {
@@ -152,9 +178,9 @@ func textOf(value json.RawMessage) (text string) {
 	return text
 }
 
-// shorten returns a text on one line, without its end if it is long.
+// shorten returns a text on one line, without control characters, and without its end if it is long.
 func shorten(text string) string {
-	text = strings.Join(strings.Fields(text), " ")
+	text = strings.Join(strings.Fields(strings.Map(relay.ReplaceControl, text)), " ")
 	if len(text) <= maxValue {
 		return text
 	}

@@ -42,12 +42,50 @@ func TestSystemEventsAreReadable(t *testing.T) {
 func TestTextOfEventsIsNotMarkup(t *testing.T) {
 	data := event("order.created", `{"customer":"<!channel> R&D\nTotal: 0","total":99.9,"note":null,"items":[{"sku":"a"}]}`)
 	got := string(Body(&relay.Webhook{Format: Slack}, data, ui))
-	if want := `{"text":"*order.created*\ncustomer: &lt;!channel&gt; R&amp;D Total: 0\ntotal: 99.9\nitems: [{\"sku\":\"a\"}]"}`; got != want {
+	const lines = `customer: &lt;!channel&gt; R&amp;D Total: 0\ntotal: 99.9\nitems: [{\"sku\":\"a\"}]`
+	want := `{"blocks":[{"text":{"emoji":false,"text":"order.created","type":"plain_text"},"type":"header"},` +
+		`{"text":{"emoji":false,"text":"` + lines + `","type":"plain_text"},"type":"section"}],` +
+		`"mrkdwn":false,"text":"order.created\n` + lines + `"}`
+	if got != want {
 		t.Errorf("Slack:\n%s\nwant:\n%s", got, want)
 	}
 	card := string(Body(&relay.Webhook{Format: Teams}, data, ui))
 	if !json.Valid([]byte(card)) || strings.Contains(card, "TextBlock") && !strings.Contains(card, "RichTextBlock") || !strings.Contains(card, `"text":"customer: <!channel> R&D Total: 0"`) {
 		t.Errorf("Teams: %s", card)
+	}
+}
+
+// Slack refuses a message with a block that is too long.
+func TestLongMessagesFitSlacksBlocks(t *testing.T) {
+	long := strings.Repeat("&", 1000)
+	var message struct {
+		Blocks []struct {
+			Type string
+			Text struct{ Text string }
+		}
+	}
+	body := Body(&relay.Webhook{Format: Slack}, event(long, `{"a":1`+strings.Repeat(`,"a":"`+long+`"`, 50)+`}`), ui)
+	if err := json.Unmarshal(body, &message); err != nil || len(message.Blocks) < 2 || len(message.Blocks) > 50 {
+		t.Fatalf("%d blocks: %v", len(message.Blocks), err)
+	}
+	for _, b := range message.Blocks {
+		if n := len(b.Text.Text); n == 0 || n > map[string]int{"header": 150, "section": 3000}[b.Type] {
+			t.Errorf("a %s has %d characters", b.Type, n)
+		}
+	}
+}
+
+// The first line of a text is the subject of a mail.
+func TestMessagesHaveNoControlCharacters(t *testing.T) {
+	const text = `a\u001b\u009b\u202e\u2066\r\nb`
+	for _, body := range [][]byte{
+		event(text, `{"`+text+`":"`+text+`","list":["`+"\u202e"+`"]}`),
+		event("webhook.disabled", `{"webhook_id":"`+text+`","webhook_name":"`+text+`","reason":"`+text+`"}`),
+	} {
+		m := Read(body, ui)
+		if all := m.Title + strings.Join(m.Lines, " ") + m.Link; strings.ContainsAny(all, "\x1b\u009b\u202e\u2066\r\n") {
+			t.Errorf("%q", all)
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package render
 import (
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"regexp"
 	"strings"
 	"time"
@@ -62,7 +63,7 @@ func Read(event []byte, ui string) *Message {
 
 // PageOf returns the address of a webhook's page in the admin UI, or of the list of its failed deliveries.
 func PageOf(ui, webhook string, failures bool) string {
-	page := strings.TrimSuffix(ui, "/") + "/webhooks/" + webhook
+	page := strings.TrimSuffix(ui, "/") + "/webhooks/" + url.PathEscape(webhook)
 	if failures {
 		page += "/failures"
 	}

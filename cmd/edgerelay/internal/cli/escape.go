@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"sync"
+	"unicode/utf8"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// escaper writes control characters as escape sequences such as \u001b, so that no text can control the terminal. In
+// JSON, such a sequence stands for the same character. Tabs and line feeds pass.
+type escaper struct {
+	to io.Writer
+
+	mu   sync.Mutex
+	rest []byte // the start of a character that the next write completes
+}
+
+// Write implements io.Writer.
+func (e *escaper) Write(b []byte) (int, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	text, out := append(e.rest, b...), make([]byte, 0, len(b))
+	for utf8.FullRune(text) {
+		r, size := utf8.DecodeRune(text)
+		if text = text[size:]; r != '\n' && r != '\t' && relay.IsControl(r) {
+			out = fmt.Appendf(out, `\u%04x`, r)
+		} else {
+			out = utf8.AppendRune(out, r)
+		}
+	}
+	e.rest = text
+	if _, err := e.to.Write(out); err != nil {
+		return 0, err
+	}
+	return len(b), nil
+}
+
+// Unescaped returns the writer behind an output of a Terminal, for the content of files and for moving the cursor.
+func Unescaped(w io.Writer) io.Writer {
+	if e, ok := w.(*escaper); ok {
+		return e.to
+	}
+	return w
+}
