@@ -1,17 +1,25 @@
 package relay
 
-import "strings"
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+)
 
 // FailureCause selects failures by their last response and error. A zero field selects any.
 type FailureCause struct {
 	ResponseCode int
 	Error        string // a code such as timeout, or a whole error, whose numbers may differ
+	Digest       string // of a whole error; if it is set, Error is ignored
 }
 
 // Matches reports whether a failure has this cause.
 func (c FailureCause) Matches(f *Failure) bool {
 	if c.ResponseCode != 0 && c.ResponseCode != f.StatusCode {
 		return false
+	}
+	if c.Digest != "" {
+		return c.Digest == errorDigest(f.Error)
 	}
 	if c.Error == "" || c.Error == f.Error {
 		return true
@@ -21,6 +29,11 @@ func (c FailureCause) Matches(f *Failure) bool {
 		return false
 	}
 	return detail == "" || CommonError(c.Error) == CommonError(f.Error)
+}
+
+func errorDigest(err string) string {
+	sum := sha256.Sum256([]byte(CommonError(err)))
+	return hex.EncodeToString(sum[:8])
 }
 
 // CommonError returns what errors of attempts with the same cause have in common: the code and the detail, with "#"
@@ -54,4 +67,12 @@ func ErrorForCustomer(err string) string {
 		return strings.TrimSuffix(PluginError, ": ")
 	}
 	return WithoutAdvice(err)
+}
+
+// WithoutQuotes returns an attempt's error without the text of a plugin or a mail server, which may quote event data.
+func WithoutQuotes(err string) string {
+	if strings.HasPrefix(err, SMTPError) {
+		err, _, _ = strings.Cut(err, ": ")
+	}
+	return RedactPluginReason(err)
 }

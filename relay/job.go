@@ -23,6 +23,8 @@ type ReplayJob struct {
 	// ResponseCode and Error select failures by their cause: see FailureCause.
 	ResponseCode int    `json:"response_code,omitempty" since:"5"`
 	Error        string `json:"error,omitempty" since:"5"`
+	// ErrorDigest is set if Error is stored without its quotes: see DropQuotes.
+	ErrorDigest string `json:"error_digest,omitempty" since:"8"`
 
 	// Automatic selects the failures of an outage that no automatic job has replayed: see Webhook.AutoReplay.
 	Automatic bool `json:"automatic,omitempty" since:"7"`
@@ -81,7 +83,15 @@ func (j *ReplayJob) TimeRange() (since, until int64) {
 
 // Cause returns the cause of the failures that the job replays.
 func (j *ReplayJob) Cause() FailureCause {
-	return FailureCause{ResponseCode: j.ResponseCode, Error: j.Error}
+	return FailureCause{ResponseCode: j.ResponseCode, Error: j.Error, Digest: j.ErrorDigest}
+}
+
+// DropQuotes replaces the part of Error that may quote event data with a digest, because erasing the event would not
+// remove it from the job.
+func (j *ReplayJob) DropQuotes() {
+	if short := WithoutQuotes(j.Error); short != j.Error {
+		j.Error, j.ErrorDigest = short, errorDigest(j.Error)
+	}
 }
 
 // Finished reports whether the job has ended or was cancelled.

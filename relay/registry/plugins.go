@@ -52,6 +52,16 @@ func (r *Registry) addChain(c *relay.Chain) {
 	r.revision = max(r.revision, c.Revision)
 }
 
+// HasPluginConfig reports whether a plugin has a config in any chain that a webhook's deliveries may still use.
+func (r *Registry) HasPluginConfig(webhook uint32) bool {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	h := r.chains.get(webhook)
+	return h != nil && slices.ContainsFunc(h.Chains, func(c relay.Chain) bool {
+		return slices.ContainsFunc(c.Plugins, func(e relay.ChainEntry) bool { return len(e.Config) > len("{}") })
+	})
+}
+
 // PutPlugin adds a plugin version, or replaces it after it was deleted.
 func (r *Registry) PutPlugin(p *relay.Plugin) {
 	r.mu.Lock()

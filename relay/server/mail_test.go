@@ -84,3 +84,17 @@ func TestEventsAreSentByMail(t *testing.T) {
 		t.Errorf("the first attempt is %+v", first)
 	}
 }
+
+// A mail server may quote the mail in its reply.
+func TestErasureRemovesTheRepliesOfAMailServer(t *testing.T) {
+	t.Parallel()
+	address, _ := takeMails(t)
+	n := servertest.Start(t, "--smtp-url", "smtp://"+address+"?tls=off", "--smtp-from", "alerts@example.com")
+	logs := "/api/webhooks/" + n.Subscribe(t, "mailto:ops@example.com", `,"max_retries":1`).ID + "/logs"
+	id := n.PublishOrder(t)
+	servertest.Eventually(t, "the reply", func() bool { return strings.Contains(n.Must(t, 200, "GET", logs, "").Raw, "greylisted") })
+	n.Must(t, 200, "DELETE", "/api/events/"+id+"/data", "")
+	if log := n.Must(t, 200, "GET", logs, "").Raw; strings.Contains(log, "greylisted") || !strings.Contains(log, `"smtp_451"`) {
+		t.Error(log)
+	}
+}

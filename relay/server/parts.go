@@ -301,6 +301,7 @@ func (n *Node) startStreams(context.Context) error {
 		Encoder: api.StreamEncoder{
 			Registry:       n.webhooks,
 			KeyStore:       n.keys,
+			Keyring:        n.keyring,
 			DeletedWebhook: n.replicas.Changes.DeletedWebhook,
 			PublicURL:      n.config.PublicURL,
 		},

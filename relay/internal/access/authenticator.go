@@ -3,6 +3,7 @@
 package access
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"crypto/subtle"
 	"fmt"
@@ -53,6 +54,8 @@ type Request struct {
 	Forwarded bool
 	// Store is the tenant that the request names, or "".
 	Tenant string
+	// OrDeleted allows an admin to name a tenant that was deleted.
+	OrDeleted bool
 	// Session is the cookie that replaces a key. If the request is Mutating, it must also have the session's Token.
 	Session, Token string
 	Mutating       bool
@@ -66,6 +69,8 @@ type Principal struct {
 	Tenant relay.Tenant // the tenant that the request is about
 	// Customer is the only customer whose webhooks the sender may see. It is set with the role customer only.
 	Customer string
+	// Deleted has the other tenants that had the name of Tenant. It is set with Request.OrDeleted only.
+	Deleted []relay.Tenant
 }
 
 // Actors without a key in the cluster's state. Both are admins.
@@ -80,7 +85,7 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 		if err := checkLocal(r); err != nil {
 			return Principal{}, err
 		}
-		return a.inTenant(Principal{Actor: ActorOpen, Role: relay.RoleAdmin}, r.Tenant)
+		return a.inTenant(Principal{Actor: ActorOpen, Role: relay.RoleAdmin}, r)
 	}
 	if r.Authorization == "" && r.Session != "" {
 		key, err := a.keyOf(r)
@@ -95,7 +100,7 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 	}
 	sum := sha256.Sum256([]byte(text))
 	if key := a.fileKey.Load(); key != nil && subtle.ConstantTimeCompare(sum[:], key[:]) == 1 {
-		return a.inTenant(Principal{Actor: ActorFile, Role: relay.RoleAdmin}, r.Tenant)
+		return a.inTenant(Principal{Actor: ActorFile, Role: relay.RoleAdmin}, r)
 	}
 	k := a.keys.lookUp(sum, r.Now)
 	switch {
@@ -104,7 +109,7 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 	case k.Expired(r.Now):
 		return Principal{}, unauthorized("the API key has expired; use a new one")
 	case k.Role.OfCluster():
-		return a.inTenant(Principal{Actor: k.ID, Role: k.Role}, r.Tenant)
+		return a.inTenant(Principal{Actor: k.ID, Role: k.Role}, r)
 	}
 	tenant, ok := a.keys.tenantOf(k.Store)
 	if !ok || tenant.DeletedAt != 0 {
@@ -117,12 +122,15 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 }
 
 // inTenant sets the tenant that an admin's request names.
-func (a *Authenticator) inTenant(p Principal, name string) (Principal, error) {
-	if name == "" {
-		name = relay.DefaultTenant.Name
+func (a *Authenticator) inTenant(p Principal, r Request) (Principal, error) {
+	name, ok := cmp.Or(r.Tenant, relay.DefaultTenant.Name), false
+	p.Tenant, ok = a.keys.TenantByName(name)
+	if r.OrDeleted && p.Role == relay.RoleAdmin {
+		if p.Deleted = a.keys.deletedTenants(name); !ok && len(p.Deleted) > 0 {
+			p.Tenant, p.Deleted, ok = p.Deleted[0], p.Deleted[1:], true
+		}
 	}
-	var ok bool
-	if p.Tenant, ok = a.keys.TenantByName(name); !ok {
+	if !ok {
 		return p, &relay.Error{Code: relay.CodeNotFound, Field: "store", Message: fmt.Sprintf("no store %.63q; GET /api/stores lists the stores", name)}
 	}
 	return p, nil

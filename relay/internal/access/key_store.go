@@ -154,6 +154,18 @@ func (ks *KeyStore) TenantByName(name string) (relay.Tenant, bool) {
 	return s, ok
 }
 
+// deletedTenants returns the deleted tenants that had a name.
+func (ks *KeyStore) deletedTenants(name string) (deleted []relay.Tenant) {
+	ks.mu.RLock()
+	defer ks.mu.RUnlock()
+	for _, t := range ks.tenants {
+		if t.DeletedAt != 0 && t.Name == name {
+			deleted = append(deleted, t)
+		}
+	}
+	return deleted
+}
+
 func (ks *KeyStore) tenantOf(ordinal uint32) (relay.Tenant, bool) {
 	ks.mu.RLock()
 	defer ks.mu.RUnlock()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
@@ -21,6 +22,7 @@ const rebuildTime = time.Second
 type bodies struct {
 	*request
 	webhook   *relay.Webhook
+	masker    destination.Masker
 	steps     bool // the input and output of each plugin were requested
 	until     time.Time
 	clientCtx context.Context // from clientContext
@@ -29,7 +31,7 @@ type bodies struct {
 
 // newBodies returns a bodies for a page of attempts. Unless it returns an error, the caller must call stop.
 func newBodies(r *request, w *relay.Webhook) (*bodies, error) {
-	b := &bodies{request: r, webhook: w, until: r.opt.Now().Add(rebuildTime)}
+	b := &bodies{request: r, webhook: w, masker: maskerOf(r.opt.Keyring, w), until: r.opt.Now().Add(rebuildTime)}
 	if v := r.QueryArgs().Peek("plugin_bodies"); len(v) > 0 {
 		if err := readBool(v, "plugin_bodies", &b.steps); err != nil {
 			return nil, err
@@ -43,6 +45,9 @@ func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*attemptJSON, erro
 	v, err := loadDetails(reader, a)
 	if err != nil {
 		return nil, err
+	}
+	if v != nil {
+		b.masker.Response(v)
 	}
 	s := newAttemptJSON(b.opt.KeyStore.SettingsOf(b.webhook.Store), b.webhook, a, v)
 	if a.Test {
@@ -95,6 +100,9 @@ func (b *bodies) rebuild(s *attemptJSON, a *relay.Attempt, v *relay.AttemptDetai
 		return err
 	}
 	out.Body = render.Body(b.webhook, out.Body, b.opt.PublicURL)
+	if b.principal.Customer != "" {
+		out.Headers = nil // their names tell what the plugins do
+	}
 	b.show(s, v, e.AppendBody(nil), out)
 	return nil
 }

@@ -9,11 +9,12 @@ import (
 // maxExcerpt is the maximum length of a response's excerpt, in characters.
 const maxExcerpt = 300
 
-// responseExcerpt returns the start of an attempt's response body, or nil if it has no text.
-func responseExcerpt(v *relay.AttemptDetails) *string {
+// responseExcerpt returns the start of the response body of an attempt to a webhook, or nil if it has no text.
+func (r *request) responseExcerpt(webhook uint32, v *relay.AttemptDetails) *string {
 	if v == nil {
 		return nil
 	}
+	maskerOf(r.opt.Keyring, r.opt.Registry.Webhook(webhook)).Response(v)
 	contentType := ""
 	for _, h := range v.ResponseHeaders {
 		if strings.EqualFold(h[0], "Content-Type") {

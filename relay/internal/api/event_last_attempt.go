@@ -135,7 +135,7 @@ func (j *eventJSON) addLastAttempts(r *request, f foundEvent, deliveries []state
 		item := &j.Deliveries[i]
 		item.lastAttemptJSON = &lastAttemptJSON{}
 		if i < len(shown) {
-			if err := item.addLastAttempt(f, d, last[d.Webhook], newest); err != nil {
+			if err := item.addLastAttempt(r, f, d, last[d.Webhook], newest); err != nil {
 				return err
 			}
 			if !r.readsLogs() {
@@ -162,7 +162,7 @@ func errorCode(err string) string {
 	return code
 }
 
-func (j *deliveryJSON) addLastAttempt(f foundEvent, d state.Delivery, a *relay.Attempt, newest map[uint32]uint64) error {
+func (j *deliveryJSON) addLastAttempt(r *request, f foundEvent, d state.Delivery, a *relay.Attempt, newest map[uint32]uint64) error {
 	var details *relay.AttemptDetails
 	if logIndex, ok := newest[d.Webhook]; ok {
 		var err error
@@ -179,7 +179,7 @@ func (j *deliveryJSON) addLastAttempt(f foundEvent, d state.Delivery, a *relay.A
 	if a == nil {
 		return j.addFailure(f, d)
 	}
-	j.LastAttemptAt, j.Excerpt = at(a.StartedAt), responseExcerpt(details)
+	j.LastAttemptAt, j.Excerpt = at(a.StartedAt), r.responseExcerpt(d.Webhook, details)
 	j.setResult(a.StatusCode, a.Error)
 	return nil
 }

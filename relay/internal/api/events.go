@@ -89,11 +89,19 @@ func (h eventHandler) get() error {
 	return h.succeed(200, s, f.warnings...)
 }
 
-// eraseData deletes the data of every event that the request selects. The events themselves remain.
+// eraseData deletes the data of every event that the request selects. The events themselves remain. An admin's request
+// also selects in the deleted tenants of the same name.
 func (h eventHandler) eraseData() error {
-	found, incomplete := h.eventsToErase()
+	var found []foundEvent
+	var incomplete error
+	for _, t := range append(h.principal.Deleted, h.principal.Tenant) {
+		more, err := h.eventsToErase(t.Ordinal)
+		if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeNotFound {
+			found, incomplete = append(found, more...), cmp.Or(incomplete, err)
+		}
+	}
 	if len(found) == 0 {
-		return incomplete
+		return cmp.Or(incomplete, errNoEvent())
 	}
 	if err := h.opt.Keys.RecordAudit(h.audited(h.id)); err != nil {
 		return err
@@ -109,11 +117,11 @@ func (h eventHandler) eraseData() error {
 	return h.succeed(200, map[string]string{"id": h.id})
 }
 
-// eventsToErase returns every event with the id in the path, or only the one that ?ordering_key= selects. If some
+// eventsToErase returns a tenant's events with the id in the path, or only the one that ?ordering_key= selects. If some
 // partitions cannot be read, it returns an error and the events of the others.
-func (h eventHandler) eventsToErase() (found []foundEvent, err error) {
-	if h.QueryArgs().Has("ordering_key") {
-		f, err := h.find()
+func (h eventHandler) eventsToErase(tenant uint32) (found []foundEvent, err error) {
+	if query := h.QueryArgs(); query.Has("ordering_key") {
+		f, err := lookUpEvent(h.opt.Partitions, tenant, h.id, string(query.Peek("ordering_key")), true)
 		if err != nil {
 			return nil, err
 		}
@@ -124,8 +132,8 @@ func (h eventHandler) eventsToErase() (found []foundEvent, err error) {
 		sequence  uint64
 	}
 	seen := map[position]bool{} // FindEvent may visit a partition twice
-	_, err = h.opt.Partitions.FindEvent(context.Background(), h.tenant, "", h.id, func(partition int, reader state.Reader) (bool, error) {
-		sequences, err := state.AllEvents(reader, h.tenant, h.id)
+	_, err = h.opt.Partitions.FindEvent(context.Background(), tenant, "", h.id, func(partition int, reader state.Reader) (bool, error) {
+		sequences, err := state.AllEvents(reader, tenant, h.id)
 		if err != nil {
 			return false, err
 		}
@@ -142,7 +150,7 @@ func (h eventHandler) eventsToErase() (found []foundEvent, err error) {
 		return false, nil
 	})
 	if len(found) == 0 {
-		return nil, cmp.Or(err, errNoEvent())
+		return nil, err
 	}
 	// Start with the events that still have their data, so that a repeated request continues where the first one
 	// failed.

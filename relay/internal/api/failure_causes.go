@@ -65,14 +65,14 @@ func (h failureHandler) listCauses(w *relay.Webhook) error {
 		}
 		partial = partial || rest > 1
 	}
-	causes, err := newCausesJSON(groups)
+	causes, err := h.newCausesJSON(groups)
 	if err != nil {
 		return err
 	}
 	return h.write(200, envelope{Success: true, Data: causes, AtLeast: partial || len(causes) < len(groups), Warnings: warnings})
 }
 
-func newCausesJSON(groups map[relay.FailureCause]*failureGroup) ([]causeJSON, error) {
+func (h failureHandler) newCausesJSON(groups map[relay.FailureCause]*failureGroup) ([]causeJSON, error) {
 	sorted := make([]*failureGroup, 0, len(groups))
 	for _, g := range groups {
 		sorted = append(sorted, g)
@@ -82,7 +82,7 @@ func newCausesJSON(groups map[relay.FailureCause]*failureGroup) ([]causeJSON, er
 	})
 	causes := []causeJSON{}
 	for _, g := range sorted[:min(maxCauses, len(sorted))] {
-		excerpt, err := failureExcerpt(g.reader, &g.newest)
+		excerpt, err := h.failureExcerpt(g.reader, &g.newest)
 		if err != nil {
 			return nil, err
 		}
@@ -92,7 +92,7 @@ func newCausesJSON(groups map[relay.FailureCause]*failureGroup) ([]causeJSON, er
 }
 
 // failureExcerpt returns the start of the response to a failure's last attempt, or nil if it is not stored.
-func failureExcerpt(reader state.Reader, f *relay.Failure) (*string, error) {
+func (r *request) failureExcerpt(reader state.Reader, f *relay.Failure) (*string, error) {
 	if f.StatusCode == 0 || f.State != relay.Dead {
 		return nil, nil // there was no response, or newer attempts may have another one
 	}
@@ -101,5 +101,5 @@ func failureExcerpt(reader state.Reader, f *relay.Failure) (*string, error) {
 		return nil, err
 	}
 	details, err := detailsAt(reader, newest[f.Webhook])
-	return responseExcerpt(details), err
+	return r.responseExcerpt(f.Webhook, details), err
 }

@@ -25,6 +25,7 @@ func readFailureFilter(r *request) (f failureFilter, err error) {
 	if len(f.cause.Error) > maxErrorFilter {
 		p.err = relay.Invalid("error", fmt.Sprintf("must be at most %d bytes long", maxErrorFilter))
 	}
+	f.cause.Error = r.shownError(f.cause.Error) // otherwise a customer could confirm a guess of the hidden text
 	f.cause.ResponseCode = p.responseCode()
 	if f.event = p.get("event"); !strings.Contains(f.event, "*") {
 		f.event = p.eventType()

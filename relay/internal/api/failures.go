@@ -160,7 +160,7 @@ func (h failureHandler) replay(w *relay.Webhook) error {
 		return h.result(h.replayNow(w, &c))
 	}
 	j := c.job(relay.JobReplay, w)
-	j.Failures, j.ResponseCode, j.Error = c.ids, c.cause.ResponseCode, c.cause.Error
+	j.Failures, j.ResponseCode, j.Error = c.ids, c.cause.ResponseCode, h.shownError(c.cause.Error)
 	return h.result(c.startOrCount(h.request, w, j))
 }
 

@@ -162,7 +162,7 @@ func (h jobHandler) newJSON(j *relay.ReplayJob) (*jobJSON, error) {
 	}
 	s := &jobJSON{
 		ID: j.ID, Kind: j.Kind, Status: "running", Done: p.Done, Replayed: p.Replayed, Since: at(j.Since),
-		Until: at(j.Until), Event: j.Event, Code: j.ResponseCode, Error: h.shownError(j.Error),
+		Until: at(j.Until), Event: j.Event, Code: j.ResponseCode, Error: h.shownError(relay.WithoutQuotes(j.Error)),
 		AsAccepted: j.AsAccepted, Automatic: j.Automatic, PerSecond: orNull(j.PerSecond),
 		CreatedAt: at(j.CreatedAt), EndedAt: at(max(j.CancelledAt, j.EndedAt)),
 	}

@@ -179,27 +179,27 @@ func (h problemHandler) newJSON(readers []state.Reader, p *problem) (*problemJSO
 		s.EventID, s.OrderingKey = p.blocked.EventID, p.blocked.OrderingKey
 		s.Message = fmt.Sprintf("Event %s keeps failing, and holds up the ordering key %s.", s.EventID, s.OrderingKey)
 	case problemFailures:
-		return s, s.describeFailures(readers, p)
+		return s, s.describeFailures(h.request, readers, p)
 	default:
-		err = s.describeHealth(readers, p)
+		err = s.describeHealth(h.request, readers, p)
 	}
 	return s, err
 }
 
 // describeHealth adds how the last attempt to an unhealthy receiver failed.
-func (j *problemJSON) describeHealth(readers []state.Reader, p *problem) error {
+func (j *problemJSON) describeHealth(r *request, readers []state.Reader, p *problem) error {
 	j.Message = sentence(p.health.Reason)
 	last, reader, err := lastFailure(readers, p.webhook.Ordinal)
 	if last == nil || err != nil {
 		return err
 	}
 	details, err := loadDetails(reader, last)
-	j.Message = causeOf(last.StatusCode, last.Error, responseExcerpt(details))
+	j.Message = causeOf(last.StatusCode, last.Error, r.responseExcerpt(p.webhook.Ordinal, details))
 	return err
 }
 
 // describeFailures adds since when deliveries have failed, and why the last one did.
-func (j *problemJSON) describeFailures(readers []state.Reader, p *problem) error {
+func (j *problemJSON) describeFailures(r *request, readers []state.Reader, p *problem) error {
 	var since int64
 	var newest *relay.Failure
 	var excerpt *string
@@ -213,7 +213,7 @@ func (j *problemJSON) describeFailures(readers []state.Reader, p *problem) error
 		}
 		if last != nil && (newest == nil || last.FailedAt > newest.FailedAt) {
 			newest = last
-			if excerpt, err = failureExcerpt(reader, last); err != nil {
+			if excerpt, err = r.failureExcerpt(reader, last); err != nil {
 				return err
 			}
 		}

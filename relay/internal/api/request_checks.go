@@ -22,6 +22,7 @@ func (r *request) authenticate() (err error) {
 		return err
 	}
 	a := r.access()
+	a.OrDeleted = r.route != nil && r.route.ofDeleted
 	if r.principal, err = r.opt.Authenticator.Authenticate(a); err != nil {
 		return err
 	}

@@ -30,10 +30,11 @@ var errLongKey = relay.Invalid("Idempotency-Key", fmt.Sprintf("must be at most %
 
 // withIdempotencyKey runs a POST request with an Idempotency-Key, or returns the stored response if the same request
 // was completed before. A request that changed nothing releases the key. Publishing is excluded, because there the key
-// is the event's id.
+// is the event's id. So are dry runs, which have no audit record: their responses contain event data, which erasing the
+// event would not remove.
 func (r *request) withIdempotencyKey(do handlerFunc) error {
 	key := r.Request.Header.Peek("Idempotency-Key")
-	if len(key) == 0 || r.route.method != "POST" || r.route.keyIsEventID {
+	if len(key) == 0 || r.route.method != "POST" || r.route.keyIsEventID || r.route.audit == "" {
 		return do(r)
 	}
 	if len(key) > maxIdempotencyKey {

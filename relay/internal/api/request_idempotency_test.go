@@ -34,7 +34,7 @@ func TestRequestWithUnknownOutcomeIsRetried(t *testing.T) {
 		responses := &oneKey{}
 		s := bareServer()
 		s.opt.Keyring, s.opt.Random, s.opt.Idempotency = testKeyring(t), rand.Reader, responses
-		r := &request{Server: s, RequestCtx: &fasthttp.RequestCtx{}, route: &route{method: "POST"}}
+		r := &request{Server: s, RequestCtx: &fasthttp.RequestCtx{}, route: &route{method: "POST", audit: "webhook.create"}}
 		r.Request.Header.Set("Idempotency-Key", "key")
 		began, ids := time.Now(), map[[16]byte]int{}
 		if err := r.withIdempotencyKey(func(r *request) error {

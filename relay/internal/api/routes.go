@@ -19,6 +19,7 @@ type route struct {
 	healthCheck  bool   // a 503 response is not an error to log
 	keyIsEventID bool   // the Idempotency-Key is the id of an event
 	allowStale   bool   // also works while the node has no metadata lease
+	ofDeleted    bool   // an admin may name a tenant that was deleted
 	ofPattern    bool   // the path is fixed, but the route is that of a pattern that matches it
 }
 
@@ -170,7 +171,7 @@ func routes(opt *Options) []route {
 		{method: "GET", path: "/api/events/{id}", handler: on(eventHandler.get),
 			role: everyone, query: []string{"ordering_key"}},
 		{method: "DELETE", path: "/api/events/{id}/data", handler: on(eventHandler.eraseData),
-			role: manage, query: []string{"ordering_key"}, audit: "event.erase"},
+			role: manage, query: []string{"ordering_key"}, audit: "event.erase", ofDeleted: true},
 
 		{method: "GET", path: "/api/plugins", handler: on(pluginHandler.list), role: read, query: paged},
 		{method: "POST", path: "/api/plugins", handler: on(pluginHandler.push),

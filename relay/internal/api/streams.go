@@ -32,6 +32,7 @@ func (h streamHandler) subscribe() error {
 	if err := h.opt.Health.Ready(); err != nil { // an outdated node would repeat messages
 		return &relay.Error{Code: relay.CodeUnavailable, Message: err.Error(), RetryAfter: 1}
 	}
+	q.Erased = q.After != "" && h.erasedRecently()
 	var serve func(net.Conn, []byte)
 	if !h.IsHead() {
 		if serve, err = h.opt.Streams.Subscribe(q); err != nil {
@@ -53,6 +54,25 @@ func (h streamHandler) subscribe() error {
 	h.HijackSetNoResponse(true)
 	h.Hijack(func(c net.Conn) { serve(rawConn(c), head) })
 	return nil
+}
+
+const (
+	// recentErasure is longer than an erasure takes plus the minute for which streams resume from memory.
+	recentErasure = 3 * time.Minute
+	// maxRecentAudits limits the search for an erasure. With more changes than this, there may have been one.
+	maxRecentAudits = 200
+)
+
+// erasedRecently reports whether the tenant may have erased an event recently. It asks the audit log, because every
+// node has that, also one without the event's partition.
+func (h streamHandler) erasedRecently() (erased bool) {
+	since, read := h.opt.Now().Add(-recentErasure).UnixMilli(), 0
+	err := h.opt.Keys.AuditLog(0, func(a *relay.Audit) bool {
+		read++
+		erased = a.At >= since && (read > maxRecentAudits || a.Store == h.tenant && a.Action == "event.erase")
+		return a.At >= since && !erased
+	})
+	return erased || err != nil
 }
 
 // rawConn returns the connection without the wrappers for HTTP requests.
@@ -111,6 +131,7 @@ func (h streamHandler) readRequest() (q relay.StreamRequest, err error) {
 type StreamEncoder struct {
 	Registry *registry.Registry
 	KeyStore *access.KeyStore
+	Keyring  *access.Keyring
 	// DeletedWebhook returns the id of a deleted webhook.
 	DeletedWebhook func(ordinal uint32) (id string, err error)
 	PublicURL      string // see Options
@@ -139,6 +160,9 @@ func (se StreamEncoder) Attempt(dst []byte, r state.Reader, a *relay.Attempt, e 
 	v, err := loadDetails(r, a)
 	if err != nil {
 		return dst, err
+	}
+	if v != nil && a.StatusCode != 0 && w.URL != "" {
+		maskerOf(se.Keyring, w).Response(v)
 	}
 	s := newAttemptJSON(se.KeyStore.SettingsOf(w.Store), w, a, v)
 	// If plugins changed the body, it is omitted: running the plugins again for every stream would be too expensive.

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/filter"
 )
 
 // checkKeptSecrets returns an error if a customer sends stored secrets to another host. Otherwise the customer could read
@@ -16,33 +15,39 @@ import (
 func (in *webhookInput) checkKeptSecrets(was *relay.Webhook) error {
 	w, keeps := in.webhook, func(field string) bool { return !in.given[field] || in.kept[field] }
 	moved := !sameOrigin(was.URL, w.URL)
+	tokenMoved := w.Auth != nil && w.Auth.TokenURL != "" && (was.Auth == nil || !sameOrigin(was.Auth.TokenURL, w.Auth.TokenURL))
 	switch {
 	case in.create:
+	case moved && in.opt.Registry.HasPluginConfig(w.Ordinal): // a plugin may put its config into the request
+		return relay.Invalid("url", "can't get another host, because the sender has set up this webhook for the current one; "+
+			"create a new webhook, or ask the sender to change url")
 	case moved && in.kept["url"]:
 		return relay.Invalid("url", "has another host, so "+mask+" can't stand for a part of the stored URL; send the whole URL")
 	case moved && len(w.Headers) > 0 && keeps("headers"):
 		return relay.Invalid("headers", "must be sent again with their values, because url has another host")
-	case w.Auth != nil && keeps("auth") && (moved || !sameOrigin(was.Auth.TokenURL, w.Auth.TokenURL)):
+	case w.Auth != nil && keeps("auth") && (moved || tokenMoved):
 		return relay.Invalid("auth", "must be sent again with its secret, because requests go to another host")
-	case w.Auth != nil && in.kept["auth.token_url"] && (moved || !sameOrigin(was.Auth.TokenURL, w.Auth.TokenURL)):
+	case w.Auth != nil && in.kept["auth.token_url"] && (moved || tokenMoved):
 		return relay.Invalid("auth.token_url", "must be sent without "+mask+", because requests go to another host")
+	case (moved || tokenMoved) && w.TLS != nil && w.TLS.Key != nil && was.TLS != nil && w.TLS.Key == was.TLS.Key:
+		return relay.Invalid("tls.key", "must be sent again, because requests go to another host; or set tls to null")
+	case moved && w.Signature != nil && w.Signature.Secret != nil && was.Signature != nil && w.Signature.Secret == was.Signature.Secret:
+		return relay.Invalid("signature.secret", "must be sent again, because url has another host; or set signature to null")
 	}
 	return nil
 }
 
-// sameFilter refuses a customer's change of the filter, because all filters of an event share filter.MaxEventCost. An
-// unchanged filter comes from a response that is sent back.
-func (in *webhookInput) sameFilter(raw []byte) error {
-	expression := ""
-	if string(raw) != "null" {
-		if err := readString(raw, "filter", &expression, filter.MaxBytes); err != nil {
-			return err
-		}
+// hiddenField reports whether a field is hidden from the sender, who is a customer then, and refuses a value for it. An
+// empty value comes from a response that is sent back, and changes nothing. The channels of a new webhook are not the
+// tenant's yet.
+func (in *webhookInput) hiddenField(key string, raw []byte) (hidden bool, err error) {
+	if in.principal.Customer == "" || key != "plugins" && key != "filter" && (key != "channels" || in.create) {
+		return false, nil
 	}
-	if expression != in.webhook.Filter {
-		return relay.Invalid("filter", "can't be set here; leave it out")
+	if text := string(raw); text != "null" && text != "[]" && text != `""` {
+		err = relay.Invalid(key, "can't be set here; leave it out")
 	}
-	return nil
+	return true, err
 }
 
 func sameOrigin(a, b string) bool {

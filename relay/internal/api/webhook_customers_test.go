@@ -44,6 +44,32 @@ func TestCustomersCannotMoveSecrets(t *testing.T) {
 	}
 }
 
+// The client certificate is also presented to the token URL.
+func TestCustomersCannotMoveKeys(t *testing.T) {
+	r, w := withAuth(t, `{"type":"basic","username":"a"}`)
+	r.principal.Customer, r.principal.Role = "green", relay.RoleCustomer
+	w.Auth, w.TLS = nil, &relay.TLS{Key: &relay.Sealed{}}
+	const signed = `"signature":{"preset":"stripe","secret":`
+	if err := (&webhookInput{request: r, webhook: w}).read([]byte(`{` + signed + `"s3cret"}}`)); err != nil {
+		t.Fatal(err)
+	}
+	const moved = `{"url":"https://other.example/"`
+	for body, field := range map[string]string{
+		`{"url":"https://a.example/other"}`:         "",
+		`{"auth":` + oauth2Auth + `}`:               "tls.key",
+		moved + `}`:                                 "tls.key",
+		moved + `,"tls":null}`:                      "signature.secret",
+		moved + `,"tls":null,` + signed + `"***"}}`: "signature.secret",
+		moved + `,"tls":null,` + signed + `"new"}}`: "",
+	} {
+		changed := *w
+		err := (&webhookInput{request: r, webhook: &changed}).read([]byte(body))
+		if e, _ := relay.AsError(err); (err == nil) != (field == "") || e != nil && e.Field != field {
+			t.Errorf("%s: %v, want an error about %q", body, err, field)
+		}
+	}
+}
+
 // All filters of an event share one budget, so a customer's costly filters would make the tenant's own ones fail.
 func TestCustomersCannotChangeFilters(t *testing.T) {
 	r := testRequest(t)
@@ -54,14 +80,14 @@ func TestCustomersCannotChangeFilters(t *testing.T) {
 	}{
 		{"", `"data.total > 1"`, false},
 		{"data.total > 1", `"data.total > 2"`, false},
-		{"data.total > 1", `null`, false},
-		{"data.total > 1", `"data.total > 1"`, true},
+		{"data.total > 1", `null`, true},
+		{"data.total > 1", `"data.total > 1"`, false},
 		{"", `null`, true},
 	} {
 		w := defaultWebhook()
 		w.Name, w.URL, w.Events, w.Filter = "n", "https://a.example/", []string{"*"}, c.stored
 		err := (&webhookInput{request: r, webhook: w}).read([]byte(`{"filter":` + c.sent + `}`))
-		if e, _ := relay.AsError(err); (err == nil) != c.allowed || e != nil && e.Field != "filter" {
+		if e, _ := relay.AsError(err); (err == nil) != c.allowed || e != nil && e.Field != "filter" || w.Filter != c.stored {
 			t.Errorf("%q changed to %s: %v", c.stored, c.sent, err)
 		}
 	}

@@ -33,7 +33,7 @@ func readFilter(raw []byte) (expression string, err error) {
 // which the filter fails does not match. All samples together may cost as much as one event.
 func (in *webhookInput) warnFilter() {
 	f, err := filter.Load(in.webhook.Filter)
-	if in.webhook.Filter == "" || err != nil {
+	if in.webhook.Filter == "" || err != nil || in.principal.Customer != "" { // the error quotes the filter
 		return
 	}
 	spent := uint64(0)

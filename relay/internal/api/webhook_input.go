@@ -73,6 +73,9 @@ func (in *webhookInput) read(body []byte) error {
 
 func (in *webhookInput) field(key string, raw []byte) error {
 	w := in.webhook
+	if hidden, err := in.hiddenField(key, raw); hidden {
+		return err
+	}
 	in.given[key] = true
 	switch key {
 	case "name":
@@ -110,9 +113,6 @@ func (in *webhookInput) field(key string, raw []byte) error {
 	case "channels":
 		return in.channels(raw)
 	case "filter":
-		if in.principal.Customer != "" {
-			return in.sameFilter(raw)
-		}
 		return in.filter(raw)
 	case "signing":
 		return in.signing(raw)
@@ -142,20 +142,9 @@ func (in *webhookInput) field(key string, raw []byte) error {
 	case "max_in_flight":
 		return readInt(raw, key, &w.MaxInFlight, 1, 1000)
 	case "plugins":
-		if in.principal.Customer != "" { // customers see an empty list
-			return onlyEmpty(raw, key)
-		}
 		return in.plugins(raw)
 	}
 	return in.otherField(key, raw)
-}
-
-// onlyEmpty refuses a list that a customer can't set. An empty one comes from a response that is sent back.
-func onlyEmpty(raw []byte, field string) error {
-	if text := string(raw); text != "null" && text != "[]" {
-		return relay.Invalid(field, "can't be set here; leave it out")
-	}
-	return nil
 }
 
 // otherField handles fields that are not settings: the secret, which can only be set at creation, and fields that the

@@ -75,7 +75,7 @@ func (h webhookHandler) newJSON(w *relay.Webhook) (*webhookJSON, error) {
 		s.RotationEnds = relay.FormatTime(w.RotationEnds)
 	}
 	if h.principal.Customer != "" {
-		s.Plugins, s.Quarantined = []chainEntryJSON{}, []quarantineJSON{}
+		s.Plugins, s.Quarantined, s.Filter, s.Channels = []chainEntryJSON{}, []quarantineJSON{}, nil, []string{}
 		if len(w.Quarantined) > 0 && now.Status == "paused" {
 			s.StatusReason = new("deliveries wait until the sender has corrected a transformation")
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/access"
 )
 
 // mask replaces secret values in responses. Keys that may change webhooks see header values, plugin configs and URLs in
@@ -19,6 +20,17 @@ const mask = destination.Mask
 // maskedConfig replaces a whole config. Masking single fields would be ambiguous, because a config may contain "***" as
 // text, for example as the replacement for email addresses.
 var maskedConfig = json.RawMessage(`{"` + mask + `":"` + mask + `"}`)
+
+// maskerOf returns the Masker for the stored responses of a webhook, which may be nil because it was deleted. Responses
+// are masked before they are stored, but not by older releases.
+func maskerOf(keys *access.Keyring, w *relay.Webhook) destination.Masker {
+	if w == nil {
+		return destination.Masker{}
+	}
+	return destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) {
+		return keys.Open(s, access.FieldAAD(w.Store, w.ID, field))
+	})
+}
 
 // shownHeaders returns a webhook's headers as the request's key may see them.
 func (h webhookHandler) shownHeaders(w *relay.Webhook) (map[string]string, error) {

@@ -16,14 +16,26 @@ import (
 type Erase struct {
 	Stamp    int64
 	Sequence uint64
+	// MailReplies also removes the text of a mail server from the errors of attempts.
+	MailReplies bool `since:"8,gateway"`
 }
 
 // Encode writes the command.
 func (e *Erase) Encode() []byte {
-	return binary.AppendUvarint(stampedCommand(kindErase, e.Stamp, 10), e.Sequence)
+	b := binary.AppendUvarint(stampedCommand(kindErase, e.Stamp, 11), e.Sequence)
+	if e.MailReplies {
+		b = append(b, 1)
+	}
+	return b
 }
 
-func readErase(d *codec.Reader) *Erase { return &Erase{Stamp: d.Sint(), Sequence: d.Uint()} }
+func readErase(d *codec.Reader) *Erase {
+	e := &Erase{Stamp: d.Sint(), Sequence: d.Uint()}
+	if len(d.Rest()) > 0 {
+		d.Flags(&e.MailReplies)
+	}
+	return e
+}
 
 // Erased describes an event that was erased.
 type Erased struct {
@@ -51,7 +63,7 @@ func (a *applier) erase(c *Erase) {
 		a.eraseKey(keyByNumber(tableDetails, n))
 	}
 	for _, n := range logIndexes {
-		a.eraseReason(n)
+		a.eraseReason(n, c.MailReplies)
 	}
 	if e.ErasedAt != 0 {
 		return
@@ -90,9 +102,9 @@ func (a *applier) addErasedSpan(key []byte) {
 // nextKey returns the key that directly follows key.
 func nextKey(key []byte) []byte { return append(slices.Clone(key), 0) }
 
-// eraseReason removes a plugin's text from an attempt's row, because it may contain event data. The attempt's failure
+// eraseReason removes text that may quote event data from the error in an attempt's row. The attempt's failure
 // has the same text; its row is deleted, and its old value is removed from disk too.
-func (a *applier) eraseReason(logIndex uint64) {
+func (a *applier) eraseReason(logIndex uint64, mailReplies bool) {
 	key, webhook, ok := a.attemptKey(logIndex)
 	if !ok {
 		return
@@ -106,7 +118,7 @@ func (a *applier) eraseReason(logIndex uint64) {
 	if attempt.State == relay.Dead {
 		a.addErasedSpan(keyByWebhook(tableDead, webhook, logIndex))
 	}
-	if !strings.HasPrefix(attempt.Error, relay.PluginError) {
+	if !strings.HasPrefix(attempt.Error, relay.PluginError) && !(mailReplies && strings.HasPrefix(attempt.Error, relay.SMTPError)) {
 		return
 	}
 	a.set(key, appendAttempt(nil, &relay.Outcome{
@@ -114,7 +126,7 @@ func (a *applier) eraseReason(logIndex uint64) {
 		Sequence:      attempt.Sequence,
 		Attempt:       attempt.Attempt,
 		StatusCode:    attempt.StatusCode,
-		Error:         relay.RedactPluginReason(attempt.Error),
+		Error:         relay.WithoutQuotes(attempt.Error),
 		StartedAt:     attempt.StartedAt,
 		DurationUS:    attempt.DurationUS,
 		NextAt:        attempt.NextAt,

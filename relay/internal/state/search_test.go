@@ -177,7 +177,7 @@ func (r *rig) matching(q Search) (ids []string) {
 		}
 		text := strings.ToLower(q.Text)
 		escaped := strings.ReplaceAll(text, `"`, `\"`)
-		if lower := strings.ToLower(string(data)); !strings.Contains(lower, text) && !strings.Contains(lower, escaped) && strings.ToLower(e.ID) != text && strings.ToLower(e.OrderingKey) != text {
+		if lower := strings.ToLower(string(data)); !strings.Contains(lower, text) && !strings.Contains(lower, escaped) && strings.ToLower(e.ID) != text && (e.ErasedAt != 0 || strings.ToLower(e.OrderingKey) != text) {
 			continue
 		}
 		open := s > status.Cursor

@@ -54,7 +54,7 @@ func (s *Search) FindText(r Reader, before uint64) (*TextMatches, error) {
 func (c *searchCursor) withText(events []*relay.Event, text *TextMatcher) (found []uint64, err error) {
 	var unknown []uint64 // their data decides
 	for _, e := range events {
-		if text.Is(e.ID) || text.Is(e.OrderingKey) {
+		if text.Is(e.ID) || e.ErasedAt == 0 && text.Is(e.OrderingKey) {
 			found = append(found, e.Sequence)
 		} else {
 			unknown = append(unknown, e.Sequence)

@@ -50,12 +50,12 @@ func lastOf(w *relay.Webhook, code int, err string) (l last) {
 }
 
 // shownError returns an attempt's error as all receivers of an event about w may see it. The customer who owns a
-// webhook may be one of them.
+// webhook may be one of them. Text that may quote an event is left out, because erasing that event would not remove it.
 func shownError(w *relay.Webhook, err string) string {
 	if w.Customer != "" {
-		return relay.ErrorForCustomer(err)
+		err = relay.ErrorForCustomer(err)
 	}
-	return err
+	return relay.WithoutQuotes(err)
 }
 
 // Dead returns a delivery.dead event: a delivery has used up its attempts. Of its event e, only ID, Type, Store and

@@ -667,7 +667,10 @@ export interface NewWebhook {
    * replaces the whole object. Null for not at all.
    */
   auth?: BasicAuth | OAuth2 | null;
-  /** If set, the webhook only receives events that have at least one of these channels. */
+  /**
+   * If set, the webhook only receives events that have at least one of these channels. The key of a portal link can't
+   * change them.
+   */
   channels?: string[] | null;
   /**
    * Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
@@ -1575,9 +1578,15 @@ export interface Webhook {
   tls: Tls | null;
   /** How requests authenticate themselves in the header `Authorization`; null for not at all. */
   auth: Auth | null;
-  /** If set, the webhook only receives events that have at least one of these channels. */
+  /**
+   * If set, the webhook only receives events that have at least one of these channels. Always empty for the key of a
+   * portal link.
+   */
   channels: string[];
-  /** Only events for which this expression is true are delivered; null delivers all events. */
+  /**
+   * Only events for which this expression is true are delivered; null delivers all events. Always null for the key of a
+   * portal link.
+   */
   filter: string | null;
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing: ('v1' | 'v1a')[];
@@ -1677,7 +1686,10 @@ export interface WebhookChange {
    * replaces the whole object. Null for not at all.
    */
   auth?: BasicAuth | OAuth2 | null;
-  /** If set, the webhook only receives events that have at least one of these channels. */
+  /**
+   * If set, the webhook only receives events that have at least one of these channels. The key of a portal link can't
+   * change them.
+   */
   channels?: string[] | null;
   /**
    * Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
@@ -1774,9 +1786,15 @@ export interface WebhookWithSecret {
   tls: Tls | null;
   /** How requests authenticate themselves in the header `Authorization`; null for not at all. */
   auth: Auth | null;
-  /** If set, the webhook only receives events that have at least one of these channels. */
+  /**
+   * If set, the webhook only receives events that have at least one of these channels. Always empty for the key of a
+   * portal link.
+   */
   channels: string[];
-  /** Only events for which this expression is true are delivered; null delivers all events. */
+  /**
+   * Only events for which this expression is true are delivered; null delivers all events. Always null for the key of a
+   * portal link.
+   */
   filter: string | null;
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing: ('v1' | 'v1a')[];
@@ -2263,7 +2281,9 @@ export class Routes extends Caller {
    *
    * Deletes the event's data and the stored requests and responses of its attempts. After a 200 response the data is
    * gone from the disks of all nodes that hold the event, and from future backups. A node that held the event earlier
-   * may keep a copy until its next compaction. The event's id is kept, so that duplicates are still recognized.
+   * may keep a copy until its next compaction. The event's id is kept, so that duplicates are still recognized. So are
+   * its type, ordering key, customer and channels.
+   * With an admin key, the request also erases the event in deleted stores of the same name.
    * Pending and failed deliveries of the event are cancelled; an attempt in progress is completed. 503 means that the
    * data is erased but may still be on a disk, or that not all nodes could be searched for events with this id. Repeat
    * the request until it succeeds.

@@ -115,7 +115,8 @@ paths:
       tags: [Events]
       summary: Erase an event's data
       description: |
-        Deletes the event's data and the stored requests and responses of its attempts. After a 200 response the data is gone from the disks of all nodes that hold the event, and from future backups. A node that held the event earlier may keep a copy until its next compaction. The event's id is kept, so that duplicates are still recognized.
+        Deletes the event's data and the stored requests and responses of its attempts. After a 200 response the data is gone from the disks of all nodes that hold the event, and from future backups. A node that held the event earlier may keep a copy until its next compaction. The event's id is kept, so that duplicates are still recognized. So are its type, ordering key, customer and channels.
+        With an admin key, the request also erases the event in deleted stores of the same name.
         Pending and failed deliveries of the event are cancelled; an attempt in progress is completed. 503 means that the data is erased but may still be on a disk, or that not all nodes could be searched for events with this id. Repeat the request until it succeeds.
       parameters:
         - {name: ordering_key, in: query, description: "Erases only the event with this ordering key; if empty, only the event without a key. Without this parameter, all events with this id are erased, whatever their ordering key.", schema: {type: string, maxLength: 128}, example: ord_789}

@@ -41,7 +41,7 @@ components:
     IdempotencyKey:
       name: Idempotency-Key
       in: header
-      description: "Makes the request safe to repeat. For 24 hours, the same request with the same key returns the first response and does nothing else; a different request with the same key returns 409. Generate a new random key for each operation."
+      description: "Makes the request safe to repeat. For 24 hours, the same request with the same key returns the first response and does nothing else; a different request with the same key returns 409. Generate a new random key for each operation. Tests of plugins and filters change nothing, so they ignore the key and run again."
       schema: {type: string, minLength: 1, maxLength: 255}
       example: 9b1deb4d-3b7d-4bad-9bdd-2b0d7b3dcb6d
     Limit:

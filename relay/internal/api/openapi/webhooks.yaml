@@ -280,8 +280,8 @@ components:
             - {type: 'null'}
           description: "Null to trust the system's CA certificates and send no client certificate."
         auth: {anyOf: [{$ref: '#/components/schemas/Auth'}, {type: 'null'}], description: "How requests authenticate themselves in the header `Authorization`; null for not at all."}
-        channels: {type: array, maxItems: 10, items: {$ref: '#/components/schemas/Channel'}, description: "If set, the webhook only receives events that have at least one of these channels."}
-        filter: {anyOf: [{$ref: '#/components/schemas/Filter'}, {type: 'null'}], description: "Only events for which this expression is true are delivered; null delivers all events."}
+        channels: {type: array, maxItems: 10, items: {$ref: '#/components/schemas/Channel'}, description: "If set, the webhook only receives events that have at least one of these channels. Always empty for the key of a portal link."}
+        filter: {anyOf: [{$ref: '#/components/schemas/Filter'}, {type: 'null'}], description: "Only events for which this expression is true are delivered; null delivers all events. Always null for the key of a portal link."}
         signing: {type: array, minItems: 1, maxItems: 2, items: {enum: [v1, v1a]}, description: "`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."}
         signature: {anyOf: [{$ref: '#/components/schemas/Signature'}, {type: 'null'}], description: "An additional signature in the form of another system. Null if the one in the store's settings applies."}
         public_key: {type: string, pattern: '^whpk_', description: "Only with `v1a`."}
@@ -330,7 +330,7 @@ components:
         ip_whitelist: {type: [array, 'null'], maxItems: 100, items: {type: string, examples: [203.0.113.0/24]}, description: "The only IP addresses and networks to which edgerelay may deliver. This can restrict what the server allows, but not extend it."}
         tls: {anyOf: [{$ref: '#/components/schemas/TlsInput'}, {type: 'null'}], default: null, description: "CA and client certificate. A change replaces the whole object. Null to trust the system's CA certificates and send no client certificate."}
         auth: {anyOf: [{$ref: '#/components/schemas/BasicAuth'}, {$ref: '#/components/schemas/OAuth2'}, {type: 'null'}], default: null, description: "How requests authenticate themselves in the header `Authorization`, which `headers` must not contain then. A change replaces the whole object. Null for not at all."}
-        channels: {type: [array, 'null'], maxItems: 10, items: {$ref: '#/components/schemas/Channel'}, description: "If set, the webhook only receives events that have at least one of these channels."}
+        channels: {type: [array, 'null'], maxItems: 10, items: {$ref: '#/components/schemas/Channel'}, description: "If set, the webhook only receives events that have at least one of these channels. The key of a portal link can't change them."}
         filter: {anyOf: [{$ref: '#/components/schemas/Filter'}, {type: 'null'}, {const: ''}], default: null, description: "Only events for which this expression is true are delivered; null delivers all events. The key of a portal link can't change it."}
         signing: {enum: [[v1], [v1, v1a]], default: [v1], description: "`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."}
         format: {enum: [json, slack, teams, text, null], default: json, description: "The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams` (workflow with an Adaptive Card) or plain `text`."}

@@ -210,7 +210,7 @@ func (h *Hub) serve(conn net.Conn, head []byte, q *relay.StreamRequest, after cu
 	boundBuffer(conn)
 	s := &reader{
 		hub: h, ring: ring, conn: conn, request: q, pos: pos, group: group, disconnected: make(chan struct{}),
-		silent: time.NewTimer(keepAliveEvery), keyChecked: time.Now(),
+		silent: time.NewTimer(keepAliveEvery),
 	}
 	defer s.silent.Stop()
 	h.wg.Go(s.watch)

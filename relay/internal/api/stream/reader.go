@@ -13,8 +13,8 @@ import (
 
 const (
 	keepAliveEvery = 15 * time.Second
-	// recheckKeyEvery is how long a stream may continue after its API key was revoked.
-	recheckKeyEvery = time.Second
+	// recheckKeyEvery is how often a stream that waits checks its API key. It also checks the key before each write.
+	recheckKeyEvery = 250 * time.Millisecond
 	// writeTimeout is how long a client may accept no data at all.
 	writeTimeout = 10 * time.Second
 	// lastMessageTimeout is how long writing the last message to a slow client may take.
@@ -42,7 +42,7 @@ type reader struct {
 	joined       bool          // pos is the current position; false while the stream catches up
 	disconnected chan struct{} // closed when the client has disconnected
 	silent       *time.Timer   // fires keepAliveEvery after the last write
-	keyChecked   time.Time     // when the API key was last checked
+	recheckKey   *time.Ticker
 	ranges       net.Buffers
 }
 
@@ -58,6 +58,8 @@ func (re *reader) watch() {
 }
 
 func (re *reader) run(head []byte, after cursor) {
+	re.recheckKey = time.NewTicker(recheckKeyEvery)
+	defer re.recheckKey.Stop()
 	err := re.follow(head, after)
 	switch {
 	case errors.Is(err, errSlow):
@@ -129,16 +131,19 @@ func (re *reader) send(t *ringRead) error {
 	return re.write(re.ranges...)
 }
 
+func (re *reader) checkKey() error {
+	if !re.request.Allowed() {
+		return errRevoked
+	}
+	return nil
+}
+
 // write sends bytes to the client. It does not retain them.
 func (re *reader) write(ranges ...[]byte) error {
-	now := time.Now()
-	if now.Sub(re.keyChecked) >= recheckKeyEvery {
-		if !re.request.Allowed() {
-			return errRevoked
-		}
-		re.keyChecked = now
+	if err := re.checkKey(); err != nil {
+		return err
 	}
-	if err := re.conn.SetWriteDeadline(now.Add(writeTimeout)); err != nil {
+	if err := re.conn.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
 		return err
 	}
 	re.silent.Reset(keepAliveEvery)
@@ -159,6 +164,8 @@ func (re *reader) wait(more <-chan struct{}) error {
 		return nil
 	case <-re.silent.C:
 		return re.write(re.keepAlive())
+	case <-re.recheckKey.C:
+		return re.checkKey()
 	case <-re.disconnected:
 		return errGone
 	case <-re.hub.stop:
@@ -185,7 +192,7 @@ func (re *reader) catchUp(at cursor) error {
 		}
 	}
 	for {
-		if pos, ok := re.ring.find(at); ok {
+		if pos, ok := re.ring.find(at); ok && !re.request.Erased {
 			re.pos = pos
 			return nil
 		}
@@ -237,6 +244,10 @@ func (re *reader) acquire(pages chan<- struct{}) error {
 			return nil
 		case <-re.silent.C:
 			if err := re.write(re.keepAlive()); err != nil {
+				return err
+			}
+		case <-re.recheckKey.C:
+			if err := re.checkKey(); err != nil {
 				return err
 			}
 		case <-re.disconnected:

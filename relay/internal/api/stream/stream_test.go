@@ -396,7 +396,7 @@ func TestPartitionWithoutALeaderDoesNotBlockOthers(t *testing.T) {
 	}
 }
 
-func TestStreamEndsWithinTwoSecondsOfKeyRevocation(t *testing.T) {
+func TestStreamGetsNothingAfterKeyRevocation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openStack(t, vfs.NewMem(), unchanged)
 		defer s.close()
@@ -408,12 +408,30 @@ func TestStreamEndsWithinTwoSecondsOfKeyRevocation(t *testing.T) {
 			t.Fatalf("%v: %v", m, err)
 		}
 		allowed.Store(false)
-		time.Sleep(2 * time.Second)
 		s.publish(1, "a", []string{"2"})
 		if m, err := l.messages(1); len(m) > 0 || err != nil {
-			t.Errorf("two seconds after the key was revoked came %v: %v", m, err)
+			t.Errorf("after the key was revoked came %v: %v", m, err)
 		}
 		l.close()
+	})
+}
+
+func TestIdleStreamEndsAfterKeyRevocation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := openStack(t, vfs.NewMem(), unchanged)
+		defer s.close()
+		var allowed atomic.Bool
+		allowed.Store(true)
+		l := s.listen(relay.StreamRequest{Store: 1, Allowed: allowed.Load}).begun(t)
+		defer l.close()
+		if _, err := l.next(); err != nil {
+			t.Fatal(err)
+		}
+		allowed.Store(false)
+		time.Sleep(recheckKeyEvery)
+		if synctest.Wait(); s.hub.Stats().Open != 0 {
+			t.Error("the stream is still open")
+		}
 	})
 }
 

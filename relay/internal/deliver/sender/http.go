@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -34,6 +35,7 @@ type httpSender struct {
 	headerLines  []byte                 // headers, as they are sent
 	secret, next *webhook.Secret
 	key          *webhook.PrivateKey
+	masker       destination.Masker
 	tokens       *token.Source // nil: the webhook does not use OAuth 2.0
 }
 
@@ -48,11 +50,17 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 		Timeout:     h.webhook.Timeout(),
 		HeaderLines: h.appendHeader(req.HeaderLines[:0], &m),
 	}
+	b.masker, b.secrets = h.masker, b.secrets[:0]
+	for _, header := range m.Headers {
+		if !strings.EqualFold(header[0], "Content-Type") {
+			b.secrets = append(b.secrets, header[1])
+		}
+	}
 	var err *wire.Error
 	if h.tokens == nil || hasHeader(m.Headers, "Authorization") {
 		err = h.client.Do(req, resp)
 	} else {
-		err = h.sendWithToken(req, resp)
+		err = h.sendWithToken(b)
 	}
 	req.Body = nil
 	if err != nil {
@@ -77,7 +85,8 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 // sendWithToken makes the request with an access token. If the receiver refuses a token that was in use before, the
 // request is sent a second time if there is a new one. The webhook's timeout covers everything, and so does the
 // duration.
-func (h *httpSender) sendWithToken(req *wire.Request, resp *wire.Response) *wire.Error {
+func (h *httpSender) sendWithToken(b *Buffers) *wire.Error {
+	req, resp := &b.request, &b.response
 	began, timeout, header := time.Now(), req.Timeout, req.HeaderLines
 	value, fresh, err := h.tokens.Token(began.Add(timeout))
 	for second := false; ; second = true {
@@ -86,6 +95,7 @@ func (h *httpSender) sendWithToken(req *wire.Request, resp *wire.Response) *wire
 			*resp = wire.Response{Duration: waited}
 			return err
 		}
+		b.secrets = append(b.secrets, value)
 		req.HeaderLines = headerLine(header, "Authorization", "Bearer "+value)
 		req.Timeout = timeout - waited
 		err = h.client.Do(req, resp)

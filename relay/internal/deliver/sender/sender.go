@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -52,6 +53,8 @@ func noResponse(err *wire.Error, took time.Duration) Result {
 type Buffers struct {
 	request  wire.Request
 	response wire.Response
+	masker   destination.Masker // of the webhook
+	secrets  []string           // of this request only: access tokens, and headers that plugins have set
 }
 
 // DetailsSize estimates the size of Details, in bytes.
@@ -61,7 +64,7 @@ func (b *Buffers) DetailsSize() int {
 	return size
 }
 
-// Details returns the captured details of the last attempt.
+// Details returns the captured details of the last attempt. Secrets that the response repeats are masked.
 func (b *Buffers) Details() *relay.AttemptDetails {
 	r := &b.response
 	d := &relay.AttemptDetails{
@@ -74,5 +77,6 @@ func (b *Buffers) Details() *relay.AttemptDetails {
 		ResponseBody: append([]byte(nil), r.Body...),
 	}
 	r.VisitHeader(func(k, v []byte) { d.ResponseHeaders = append(d.ResponseHeaders, [2]string{string(k), string(v)}) })
+	b.masker.With(b.secrets...).Response(d)
 	return d
 }

@@ -67,7 +67,7 @@ func (s *Source) refusal(e *oauth2.RetrieveError) string {
 	if why == "" || s.containsSecret(why) {
 		return text
 	}
-	return text + " " + why
+	return text + " " + destination.Masker{}.With(destination.MaskedParts(s.config.TokenURL)...).Text(why)
 }
 
 func (s *Source) containsSecret(text string) bool {

@@ -13,7 +13,7 @@ import (
 const deletesAtOnce = 100
 
 // DeleteTenant deletes a tenant with its keys, webhooks, plugins and event types. If it fails, it can be repeated. The
-// tenant's events expire like all others, but no request can reach them, because ordinals are never reused.
+// tenant's events expire like all others, and can only be erased until then. Ordinals are never reused.
 func (c *Changes) DeleteTenant(ctx context.Context, tenant uint32) error {
 	if err := c.group.RequireFormat(state.Needs{Format: state.Format7}); err != nil {
 		return err // before anything is deleted

@@ -48,7 +48,7 @@ func (p *Partition) erase(ctx context.Context, sequence uint64) error {
 	if !p.Leads() {
 		return peer.ErrNoLeader
 	}
-	result, err := p.Propose(ctx, (&state.Erase{Stamp: p.stamp(), Sequence: sequence}).Encode())
+	result, err := p.Propose(ctx, (&state.Erase{Stamp: p.stamp(), Sequence: sequence, MailReplies: true}).Encode())
 	if err != nil {
 		return err
 	}
@@ -130,8 +130,7 @@ func (e *recentErasures) add(sequence uint64, now time.Time) {
 	e.current[sequence] = true
 }
 
-// strip removes the attempt details of erased events from outcomes, and error texts that plugins produced from their
-// data.
+// strip removes the attempt details of erased events from outcomes, and error texts that may quote their data.
 func (e *recentErasures) strip(outcomes []*relay.Outcome) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -140,7 +139,7 @@ func (e *recentErasures) strip(outcomes []*relay.Outcome) {
 	}
 	for _, o := range outcomes {
 		if !o.Test && (e.current[o.Sequence] || e.previous[o.Sequence]) {
-			o.Details, o.Error = nil, relay.RedactPluginReason(o.Error)
+			o.Details, o.Error = nil, relay.WithoutQuotes(o.Error)
 		}
 	}
 }

@@ -676,7 +676,9 @@ class NewWebhook(TypedDict):
     change replaces the whole object. Null for not at all.
     """
     channels: NotRequired[list[str] | None]
-    """If set, the webhook only receives events that have at least one of these channels."""
+    """If set, the webhook only receives events that have at least one of these channels. The key of a portal link can't
+    change them.
+    """
     filter: NotRequired[str | None | Literal[""]]
     """Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
     can't change it.
@@ -1533,9 +1535,13 @@ class Webhook(TypedDict):
     auth: Auth | None
     """How requests authenticate themselves in the header `Authorization`; null for not at all."""
     channels: list[str]
-    """If set, the webhook only receives events that have at least one of these channels."""
+    """If set, the webhook only receives events that have at least one of these channels. Always empty for the key of a
+    portal link.
+    """
     filter: str | None
-    """Only events for which this expression is true are delivered; null delivers all events."""
+    """Only events for which this expression is true are delivered; null delivers all events. Always null for the key of
+    a portal link.
+    """
     signing: list[Literal["v1", "v1a"]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
     signature: Signature | None
@@ -1626,7 +1632,9 @@ class WebhookChange(TypedDict):
     change replaces the whole object. Null for not at all.
     """
     channels: NotRequired[list[str] | None]
-    """If set, the webhook only receives events that have at least one of these channels."""
+    """If set, the webhook only receives events that have at least one of these channels. The key of a portal link can't
+    change them.
+    """
     filter: NotRequired[str | None | Literal[""]]
     """Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
     can't change it.
@@ -1711,9 +1719,13 @@ class WebhookWithSecret(TypedDict):
     auth: Auth | None
     """How requests authenticate themselves in the header `Authorization`; null for not at all."""
     channels: list[str]
-    """If set, the webhook only receives events that have at least one of these channels."""
+    """If set, the webhook only receives events that have at least one of these channels. Always empty for the key of a
+    portal link.
+    """
     filter: str | None
-    """Only events for which this expression is true are delivered; null delivers all events."""
+    """Only events for which this expression is true are delivered; null delivers all events. Always null for the key of
+    a portal link.
+    """
     signing: list[Literal["v1", "v1a"]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
     signature: Signature | None
@@ -2122,7 +2134,8 @@ class Routes(Caller):
         Deletes the event's data and the stored requests and responses of its attempts. After a 200 response the data is
         gone from the disks of all nodes that hold the event, and from future backups. A node that held the event
         earlier may keep a copy until its next compaction. The event's id is kept, so that duplicates are still
-        recognized.
+        recognized. So are its type, ordering key, customer and channels.
+        With an admin key, the request also erases the event in deleted stores of the same name.
         Pending and failed deliveries of the event are cancelled; an attempt in progress is completed. 503 means that
         the data is erased but may still be on a disk, or that not all nodes could be searched for events with this id.
         Repeat the request until it succeeds.
