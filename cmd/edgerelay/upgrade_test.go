@@ -19,15 +19,21 @@ import (
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
-// Three nodes of the previous release are replaced under load. One of them goes back before the last one is replaced.
-// No event is lost, counted twice or delivered out of order, and data from the previous release still works.
-func TestRollingUpgrade(t *testing.T) {
+// previousRelease returns the executable of the previous release.
+func previousRelease(t *testing.T) string {
 	previous := os.Getenv("TEST_PREVIOUS_RELEASE")
 	if previous == "" {
 		t.Fatal("TEST_PREVIOUS_RELEASE must be the absolute path of the previous release's executable, as in make slow")
 	}
 	http.DefaultClient.Transport = nil // the releases have different API descriptions
 	t.Cleanup(func() { http.DefaultClient.Transport = servertest.Contract })
+	return previous
+}
+
+// Three nodes of the previous release are replaced under load. One of them goes back before the last one is replaced.
+// No event is lost, counted twice or delivered out of order, and data from the previous release still works.
+func TestRollingUpgrade(t *testing.T) {
+	previous := previousRelease(t)
 	r := startTrioOf(t, previous)
 
 	seen := newArrivals()
@@ -39,6 +45,7 @@ func TestRollingUpgrade(t *testing.T) {
 	apiOf(r.at(2)).Must(t, 201, "POST", "/api/webhooks", `{"name":"ordered","url":"`+servertest.Receive(t, order.take).URL+`",
 		"events":["payment.*"],"ordered":true,"max_retries":50,"retry":{"initial_delay_ms":10,"max_delay_ms":10}}`)
 	replayFailure := leaveFailure(r)
+	plainText := leavePlainSecrets(t, apiOf(r.at(0)))
 	load := startUpgradeLoad(r, seen)
 
 	for _, step := range []struct {
@@ -80,6 +87,7 @@ func TestRollingUpgrade(t *testing.T) {
 		t.Error("an event that the previous release accepted is accepted again")
 	}
 	replayFailure()
+	plainText.check(t, r.at(1), r.Dir)
 	servertest.Eventually(t, "doctor to find no problem", func() bool { return command(t, r.at(0).URL, "doctor").Code == 0 })
 	t.Logf("%d events for each webhook, %d deliveries came twice", events, seen.doubled())
 
