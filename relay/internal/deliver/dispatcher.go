@@ -33,7 +33,8 @@ type Dispatcher struct {
 	lanes  map[uint32]*lane // by webhook
 	// lanesByAge includes some lanes that were dropped.
 	lanesByAge queue.Ring[*lane]
-	// needMaintenance has the lanes that are paused, have a backlog, or have ordered rows to read. run goes through them.
+	// needMaintenance has the lanes that are paused, have a backlog, or have ordered rows to read, unless they rest.
+	// run goes through them.
 	needMaintenance map[*lane]bool
 	lastBlockedScan time.Time   // last search for lanes that block the window; used by run only
 	held            uint64      // the event after the cursor in the last round, 0: none; used by run only

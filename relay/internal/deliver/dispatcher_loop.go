@@ -111,6 +111,7 @@ func (d *Dispatcher) spill() {
 	for l := range d.needMaintenance {
 		if l.paused {
 			deliveries = append(deliveries, l.unqueue()...)
+			l.rest()
 		}
 	}
 	full := d.window.behind && d.full() || d.window.closing()
@@ -168,7 +169,7 @@ func (d *Dispatcher) refillBacklogs() error {
 		switch {
 		case !l.backlog.exists || l.paused || len(l.parked) >= e.bounds.laneParked/2:
 		case l.blocked():
-			l.endpoint.wakeAt(l.endpoint.resumesAt())
+			l.rest()
 		default:
 			short = append(short, l)
 		}

@@ -34,6 +34,7 @@ type endpoint struct {
 	successReadAt    time.Time  // last time that lastSuccess was read
 
 	wakesAt time.Time   // when its lanes are scheduled again; zero: not set
+	resting bool        // a lane waits for schedule; see lane.rest
 	timer   *time.Timer // calls wake
 }
 
@@ -182,10 +183,11 @@ func (ep *endpoint) wake() {
 
 // schedule schedules the endpoint's lanes, because its limits may allow another attempt.
 func (ep *endpoint) schedule() {
-	ep.wakesAt = time.Time{}
+	ep.wakesAt, ep.resting = time.Time{}, false
 	for _, l := range ep.lanes {
 		ep.engine.schedule(l)
 		if l.backlog.exists || l.ordering != nil && len(l.ordering.wantRows) > 0 {
+			l.updateMaintenance()
 			l.d.wake()
 		}
 	}
@@ -242,6 +244,9 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	case o.State == relay.Succeeded:
 		ep.resetFailures()
 		ep.engine.outages.succeeded(ep.webhook)
+		if ep.resting { // the success may have ended the wait
+			ep.schedule()
+		}
 	case r.BreakerOpen:
 		ep.resetFailures()
 	case o.Error != "":

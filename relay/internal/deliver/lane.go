@@ -65,6 +65,19 @@ func (l *lane) updateMaintenance() {
 	}
 }
 
+// rest takes a blocked lane out of Dispatcher.needMaintenance, so that a round costs nothing for it. The lane returns
+// when it gets a delivery or a row, when its webhook changes, and in endpoint.schedule.
+func (l *lane) rest() {
+	if ep := l.endpoint; !l.paused {
+		ep.resting = true
+		ep.wakeAt(ep.resumesAt())
+		ep.wakeAt(l.d.engine.opt.Now().Add(holdLimit)) // in case the wait ends early without notice
+	}
+	if l.ordering == nil || !l.ordering.rowsUnknown {
+		delete(l.d.needMaintenance, l)
+	}
+}
+
 // dropIfDeleted drops the lane of a deleted webhook once it has nothing in memory. Its remaining rows create a new lane
 // when they are read.
 func (l *lane) dropIfDeleted() {
@@ -130,6 +143,9 @@ func (l *lane) add(dl *delivery) {
 	}
 	l.queue.Push(dl)
 	l.d.queued++
+	if l.paused {
+		l.updateMaintenance()
+	}
 	l.d.engine.schedule(l)
 }
 

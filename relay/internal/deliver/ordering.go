@@ -116,6 +116,9 @@ func (o *orderQueues) wait(q *orderQueue, dl *delivery) {
 	}
 	q.waiting.Push(dl)
 	o.lane.d.queued++
+	if o.lane.paused {
+		o.lane.updateMaintenance()
+	}
 }
 
 // takeWaiting removes and returns the first delivery that waits in memory.

@@ -22,7 +22,7 @@ func (d *Dispatcher) readOrderedRows() error {
 			unread = append(unread, l)
 		case l.paused:
 		case l.blocked():
-			l.endpoint.wakeAt(l.endpoint.resumesAt())
+			l.rest()
 		case len(l.parked) < e.bounds.laneParked:
 			n := min(len(l.ordering.wantRows), e.bounds.laneParked-len(l.parked))
 			toRead[l] = slices.Clone(l.ordering.wantRows[:n])
