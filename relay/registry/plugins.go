@@ -58,7 +58,9 @@ func (r *Registry) HasPluginConfig(webhook uint32) bool {
 	defer r.mu.RUnlock()
 	h := r.chains.get(webhook)
 	return h != nil && slices.ContainsFunc(h.Chains, func(c relay.Chain) bool {
-		return slices.ContainsFunc(c.Plugins, func(e relay.ChainEntry) bool { return len(e.Config) > len("{}") })
+		return slices.ContainsFunc(c.Plugins, func(e relay.ChainEntry) bool {
+			return len(e.Config) > len("{}") || e.SealedConfig != nil
+		})
 	})
 }
 

@@ -94,3 +94,20 @@ func TestSecretsInStoredResponsesAreMaskedWhenTheyAreRead(t *testing.T) {
 		}))
 	})
 }
+
+func TestSignaturesThatAReceiverRepeatsAreMasked(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		rc := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			for _, name := range []string{"X-Webhook-Signature", "webhook-signature", "X-Shop"} {
+				fmt.Fprint(w, r.Header.Get(name), " ")
+			}
+		}))
+		w := n.Subscribe(t, rc.URL, `,"signature":{"headers":{"X-Shop":"t=1,v1={signature}"}}`)
+		var attempt struct{ Response struct{ Body string } }
+		n.Must(t, 200, "POST", "/api/webhooks/"+w.ID+"/test", `{}`).Into(t, &attempt)
+		if want := "*** v1,*** t=1,*** "; attempt.Response.Body != want {
+			t.Errorf("%q, want %q", attempt.Response.Body, want)
+		}
+	})
+}

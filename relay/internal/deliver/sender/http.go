@@ -50,7 +50,7 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 		Timeout:     h.webhook.Timeout(),
 		HeaderLines: h.appendHeader(req.HeaderLines[:0], &m),
 	}
-	b.masker, b.secrets = h.masker, b.secrets[:0]
+	b.http, b.secrets = h, b.secrets[:0]
 	for _, header := range m.Headers {
 		if !strings.EqualFold(header[0], "Content-Type") {
 			b.secrets = append(b.secrets, header[1])

@@ -2,7 +2,6 @@ package sender
 
 import (
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
@@ -17,7 +16,7 @@ type mailSender struct {
 // Send implements Sender.
 func (s *mailSender) Send(m Message, b *Buffers) Result {
 	w, resp := s.webhook, &b.response
-	b.masker, b.secrets = destination.Masker{}, nil
+	b.http = nil
 	if s.server == nil {
 		*resp = wire.Response{}
 		return noResponse(wire.NewError("mail", "this node has no mail server: start it with --smtp-url"), 0)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -53,8 +52,8 @@ func noResponse(err *wire.Error, took time.Duration) Result {
 type Buffers struct {
 	request  wire.Request
 	response wire.Response
-	masker   destination.Masker // of the webhook
-	secrets  []string           // of this request only: access tokens, and headers that plugins have set
+	http     *httpSender // of the last attempt; nil: it was a mail
+	secrets  []string    // of this request only: access tokens, and headers that plugins have set
 }
 
 // DetailsSize estimates the size of Details, in bytes.
@@ -77,6 +76,8 @@ func (b *Buffers) Details() *relay.AttemptDetails {
 		ResponseBody: append([]byte(nil), r.Body...),
 	}
 	r.VisitHeader(func(k, v []byte) { d.ResponseHeaders = append(d.ResponseHeaders, [2]string{string(k), string(v)}) })
-	b.masker.With(b.secrets...).Response(d)
+	if b.http != nil {
+		b.http.maskResponse(d, b)
+	}
 	return d
 }

@@ -1,0 +1,42 @@
+package sender
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// minSignature is the length of the shortest signature, that of SHA-1 in Base64.
+const minSignature = 28
+
+// maskResponse masks what a response repeats of the secrets of the webhook and of the request in b.
+func (h *httpSender) maskResponse(d *relay.AttemptDetails, b *Buffers) {
+	secrets := b.secrets
+	long := func(header [2]string) bool { return len(header[1]) >= minSignature && header[0] != "Date" }
+	if len(d.ResponseBody) >= minSignature || slices.ContainsFunc(d.ResponseHeaders, long) { // most are shorter
+		secrets = h.appendSignatures(secrets, string(b.request.HeaderLines))
+	}
+	h.masker.With(secrets...).Response(d)
+}
+
+// appendSignatures appends the signatures in the header lines of a request. With one of them, a reader of the log could
+// send the request again.
+func (h *httpSender) appendSignatures(dst []string, lines string) []string {
+	names := []string{h.names.signature, h.names.nextSignature, "webhook-signature"}
+	if h.added != nil {
+		names = append(names, h.added.form.Headers()...)
+	}
+	for line := range strings.SplitSeq(lines, "\r\n") {
+		name, value, _ := strings.Cut(line, ": ")
+		if !slices.Contains(names, name) {
+			continue
+		}
+		for part := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == ' ' || r == ',' }) {
+			if len(part) >= minSignature {
+				dst = append(dst, part)
+			}
+		}
+	}
+	return dst
+}
