@@ -45,10 +45,13 @@ func TestCustomerWithABacklogIsRefusedAlone(t *testing.T) {
 				t.Errorf("the error doesn't blame the customer: %s", r.Raw)
 			}
 			var results []struct{ Error *struct{ Code string } }
-			batch := "[" + orderOf("healthy") + "," + orderOf("paused") + "," + servertest.Order + "]"
+			batch := "[" + orderOf("healthy") + "," + orderOf("paused") + "," + servertest.Order + "," + orderOf("later") + "]"
 			c.Node(i).Must(t, 202, "POST", "/api/events/batch", batch).Into(t, &results)
 			if results[0].Error != nil || results[1].Error == nil || results[1].Error.Code != "overloaded" || results[2].Error != nil {
 				t.Errorf("node %d: %+v", i, results)
+			}
+			if results[3].Error == nil {
+				t.Errorf("node %d: an event overtook a refused one with the same ordering key", i)
 			}
 			wantExceeded(t, c.Node(i), "default/paused/backlog")
 		}
@@ -111,7 +114,7 @@ func TestHangingReceiversDelayOnlyTheirCustomer(t *testing.T) {
 			}
 			n.Must(t, 202, "POST", "/api/events", orderOf(customer))
 		}
-		<-time.After(time.Second)
+		<-time.After(2 * time.Second)
 		healthy, began := servertest.Receive(t, servertest.OK), time.Now()
 		n.Subscribe(t, healthy.URL, `,"customer":"c"`)
 		n.Must(t, 202, "POST", "/api/events", orderOf("c"))

@@ -41,22 +41,22 @@ type detailsWindow struct {
 func (e *Engine) takeDetails(dl *delivery, size int, routine bool) bool {
 	now, owner, perSecond := e.opt.Now(), dl.slot.owner, e.opt.DetailBytesPerSecond
 	limit := share.Limit{Total: max(detailBytesPerMinute, 8*60*perSecond), Rule: share.Half}
-	if routine {
-		if !dl.lane.detailsBudget.take(size, perSecond, now) {
-			return false
-		}
-		limit.Total /= 2
+	if routine && !dl.lane.detailsBudget.take(size, perSecond, now) {
+		return false
 	}
 	if minute := now.Truncate(time.Minute); !minute.Equal(e.details.minute) {
 		e.details = detailsWindow{minute: minute}
 	}
-	who, exceeds := limit.Exceeds(owner, e.details.bytes.Usage(owner), size)
-	if !exceeds {
-		e.details.bytes.Add(owner, size)
-	} else if !routine {
-		e.opt.Refusals.Note(who, relay.ResourceDetails)
+	used := e.details.bytes.Usage(owner)
+	if s := limit.Share(owner, used); routine && s.Used+size > s.Free-size {
+		return false
 	}
-	return !exceeds
+	if who, exceeds := limit.Exceeds(owner, used, size); exceeds {
+		e.opt.Refusals.Note(who, relay.ResourceDetails)
+		return false
+	}
+	e.details.bytes.Add(owner, size)
+	return true
 }
 
 func (w *worker) details(dl *delivery, sent bool) *relay.AttemptDetails {

@@ -9,17 +9,17 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
-// semaphore counts requests in flight by their owner. It keeps the endpoints that found their share used up, in order of
-// arrival. Guarded by Engine.mu.
+// semaphore counts requests in flight by their owner. It keeps the endpoints that found their share used up. Their
+// owners take turns. Guarded by Engine.mu.
 type semaphore struct {
 	inUse   share.Pool
-	waiting queue.Ring[*endpoint]
+	waiting queue.Fair[relay.Owner, *endpoint]
 }
 
 // slots counts the requests in flight to one host, or of the whole node.
 type slots struct {
 	all       semaphore
-	unproven  semaphore // those of endpoints that are not known to be responsive
+	unproven  semaphore // those beyond endpoint.proven
 	endpoints int       // that send to this host
 }
 
@@ -42,14 +42,20 @@ type capacity struct {
 // responsiveWithin is the time within which an attempt must end to prove that its endpoint returns slots soon.
 const responsiveWithin = 10 * time.Second
 
-func isResponsive(o *relay.Outcome) bool {
-	return int64(o.DurationUS) < responsiveWithin.Microseconds() && !strings.HasPrefix(o.Error, "timeout")
+// prove updates how many requests at once the endpoint is trusted to end soon: twice as many as it has now. A higher
+// number from an earlier burst declines. So a receiver that begins to hang takes few slots from the large pool.
+func (ep *endpoint) prove(o *relay.Outcome) {
+	if int64(o.DurationUS) < responsiveWithin.Microseconds() && !strings.HasPrefix(o.Error, "timeout") {
+		ep.proven = max(2*ep.sending, ep.proven-1)
+	} else {
+		ep.proven = 0
+	}
 }
 
 // acquire counts a request at its host and at the node. A delivery that waits for its plugin chain is not counted,
 // because it does not use them.
 func (c *capacity) acquire(ep *endpoint, dl *delivery) {
-	dl.slot = slot{ep.host, ep.owner, !ep.responsive}
+	dl.slot = slot{ep.host, ep.owner, ep.sending >= ep.proven}
 	c.count(ep, dl.slot, 1)
 }
 
@@ -57,8 +63,8 @@ func (c *capacity) acquire(ep *endpoint, dl *delivery) {
 func (c *capacity) release(ep *endpoint, dl *delivery) {
 	c.count(ep, dl.slot, -1)
 	for _, s := range [...]*slots{dl.slot.host, &c.node} {
-		if s.all.wake(); dl.slot.unproven {
-			s.unproven.wake()
+		if s.all.wake(dl.slot.owner); dl.slot.unproven {
+			s.unproven.wake(dl.slot.owner)
 		}
 	}
 }
@@ -77,14 +83,14 @@ func (c *capacity) full(ep *endpoint) bool {
 	return c.exceeds(ep, ep.host, c.opt.MaxPerHost) || c.exceeds(ep, &c.node, c.opt.MaxInFlight)
 }
 
-// exceeds is full for the slots of a host or of the node. Responsive endpoints may use nearly all of them, because the
-// shares even out as soon as slots are returned. All others together get three quarters, in smaller shares.
+// exceeds is full for the slots of a host or of the node. Proven requests may use nearly all of them, because the shares
+// even out as soon as slots are returned. All others together get three quarters, in smaller shares.
 func (c *capacity) exceeds(ep *endpoint, s *slots, total int) bool {
 	alone := c.opt.OneTenant != nil && c.opt.OneTenant()
 	if c.mustWait(ep, &s.all, ep.owner, share.Limit{Total: total, Rule: share.Most, OneTenant: alone}) {
 		return true
 	}
-	if ep.responsive {
+	if ep.sending < ep.proven {
 		return false
 	}
 	owner, limit := ep.owner, share.Limit{Total: total - total/4, Rule: share.Half}
@@ -92,6 +98,7 @@ func (c *capacity) exceeds(ep *endpoint, s *slots, total int) bool {
 		// The first request may prove the endpoint, so it must not wait for other customers' receivers that hang.
 		owner.Customer, limit.Rule = "", share.Most
 	}
+	limit.OneTenant = alone && owner.Customer == "" // customers leave room for first requests
 	return c.mustWait(ep, &s.unproven, owner, limit)
 }
 
@@ -103,35 +110,59 @@ func (c *capacity) mustWait(ep *endpoint, sem *semaphore, owner relay.Owner, lim
 	}
 	if ep.waitingFor != sem {
 		ep.waitingFor = sem
-		sem.waiting.Push(ep)
-		who, _ := limit.Exceeds(owner, used, 1)
+		sem.waiting.Push(ep.owner, ep)
+	}
+	// A short wait is normal, for example until a new endpoint is proven. An owner without requests is not to blame.
+	now := c.opt.Now()
+	if now.Sub(ep.refusedAt) > 2*reportAfter {
+		ep.refusedSince = now
+	}
+	ep.refusedAt = now
+	if reportAt := ep.refusedSince.Add(reportAfter); now.Before(reportAt) {
+		ep.wakeAt(reportAt)
+	} else if who, exceeds := limit.Exceeds(owner, used, 1); exceeds && used.Tenant > 0 &&
+		(who.Customer == "" || used.Customer > 0) {
 		c.opt.Refusals.Note(who, relay.ResourceSlots)
 	}
 	return true
 }
 
-// maxWakeups limits how many endpoints are woken when a request ends while others are in flight.
+// reportAfter is how long an endpoint must wait for slots before its owner is reported.
+const reportAfter = time.Second
+
+// maxWakeups limits how many endpoints are checked when a request ends while others are in flight.
 const maxWakeups = 8
 
-// wake wakes waiting endpoints until one of them can start something. That one wakes the next in its turn.
-func (sem *semaphore) wake() {
+// wake wakes waiting endpoints until one of them can start something. That one wakes the next in its turn. Most of them
+// may be waiting for their own share, so it finally tries those of the owner that has freed a slot.
+func (sem *semaphore) wake(freedBy relay.Owner) {
 	n := sem.waiting.Len()
 	if sem.inUse.Total() > 0 {
 		n = min(n, maxWakeups)
 	}
 	for range n {
-		ep := sem.waiting.Pop()
-		if ep.waitingFor != sem {
-			continue // it waits for another semaphore by now
-		}
-		ep.waitingFor = nil
-		for _, l := range ep.lanes {
-			if l.d.engine.schedule(l); l.queued && l.wokenBy == nil {
-				l.wokenBy = sem
+		if ep := sem.waiting.Pop(); ep.waitingFor == sem { // otherwise it waits for another semaphore by now
+			if ep.waitingFor = nil; sem.schedule(ep) {
 				return
 			}
 		}
 	}
+	for ep := range sem.waiting.Of(freedBy) {
+		if n--; n < 0 || ep.waitingFor == sem && sem.schedule(ep) {
+			return
+		}
+	}
+}
+
+// schedule schedules a lane of an endpoint, and reports whether one can start something.
+func (sem *semaphore) schedule(ep *endpoint) bool {
+	for _, l := range ep.lanes {
+		if l.d.engine.schedule(l); l.queued && l.wokenBy == nil {
+			l.wokenBy = sem
+			return true
+		}
+	}
+	return false
 }
 
 // move sets the host that an endpoint sends to; "" means none.

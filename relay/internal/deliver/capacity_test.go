@@ -62,10 +62,37 @@ func startAll(e *Engine, d *Dispatcher, webhook uint32, n int) (started []*deliv
 	return started
 }
 
-// The receivers of 200 customers hang, one after the other. On the same host, a new webhook of another customer or tenant
-// gets a request at once. When that is answered, it gets all the requests that it wants.
+// answer ends a request as if its receiver had answered at once.
+func answer(e *Engine, dl *delivery) {
+	dl.lane.endpoint.prove(&relay.Outcome{})
+	e.finishDelivery(dl)
+}
+
+// A customer's second webhook waits for its first one, behind many webhooks that hang. It starts when the first ends.
+func TestFreedSlotWakesItsOwner(t *testing.T) {
+	e, webhooks := newEngineWithoutWorkers(64, slices.Repeat([]relay.Webhook{{MaxInFlight: 64}}, 22)...)
+	e.opt.MaxInFlight = 1024
+	d := e.leadPartition()
+	for i, w := range webhooks {
+		w.Customer = fmt.Sprint("customer ", min(i, 20))
+	}
+	for i := range uint32(20) {
+		startAll(e, d, i, 64)
+	}
+	first := startAll(e, d, 20, 1)
+	if len(first) != 1 || startAll(e, d, 21, 1) != nil {
+		t.Fatal("the customer must have exactly one slot")
+	}
+	answer(e, first[0])
+	if dl := e.nextDelivery(); dl == nil || dl.lane.webhook != 21 {
+		t.Errorf("next is %+v", dl)
+	}
+}
+
+// The receivers of 100 customers answer once and then hang, one after the other. On the same host, a new webhook of another customer or tenant
+// gets a request at once. As it answers, it gets more.
 func TestHangingCustomersLeaveSlotsToOthers(t *testing.T) {
-	const hanging = 400
+	const hanging = 200
 	e, webhooks := newEngineWithoutWorkers(1024, slices.Repeat([]relay.Webhook{{MaxInFlight: 64}}, hanging+2)...)
 	e.opt.MaxInFlight = 1024
 	d := e.leadPartition()
@@ -74,6 +101,9 @@ func TestHangingCustomersLeaveSlotsToOthers(t *testing.T) {
 	}
 	webhooks[hanging+1].Store = 2
 	for i := range uint32(hanging) {
+		for _, dl := range startAll(e, d, i, 1) {
+			answer(e, dl)
+		}
 		startAll(e, d, i, 64)
 	}
 	for _, healthy := range []uint32{hanging, hanging + 1} {
@@ -81,10 +111,13 @@ func TestHangingCustomersLeaveSlotsToOthers(t *testing.T) {
 		if len(first) != 1 {
 			t.Fatalf("webhook %d started %d requests", healthy, len(first))
 		}
-		first[0].lane.endpoint.responsive = true
-		e.finishDelivery(first[0])
-		if n := len(startAll(e, d, healthy, 64)); n != 64 {
-			t.Errorf("webhook %d started %d of 64 requests", healthy, n)
+		inFlight := first
+		for range 200 {
+			answer(e, inFlight[0])
+			inFlight = append(inFlight[1:], startAll(e, d, healthy, 2)...)
+		}
+		if len(inFlight) < 32 {
+			t.Errorf("webhook %d has only %d requests in flight", healthy, len(inFlight))
 		}
 	}
 }
@@ -111,14 +144,15 @@ func TestWebhooksTakeTurnsWithinAShare(t *testing.T) {
 func TestOnlyQuickAttemptsProveAnEndpoint(t *testing.T) {
 	for _, c := range []struct {
 		outcome relay.Outcome
-		want    bool
+		want    int
 	}{
-		{relay.Outcome{DurationUS: 9e6, StatusCode: 500, Error: "http_status"}, true},
-		{relay.Outcome{DurationUS: 11e6, StatusCode: 200}, false},
-		{relay.Outcome{DurationUS: 1e6, Error: "timeout: no response"}, false},
+		{relay.Outcome{DurationUS: 9e6, StatusCode: 500, Error: "http_status"}, 6},
+		{relay.Outcome{DurationUS: 11e6, StatusCode: 200}, 0},
+		{relay.Outcome{DurationUS: 1e6, Error: "timeout: no response"}, 0},
 	} {
-		if isResponsive(&c.outcome) != c.want {
-			t.Errorf("%+v: want %t", c.outcome, c.want)
+		ep := endpoint{sending: 3, proven: 2}
+		if ep.prove(&c.outcome); ep.proven != c.want {
+			t.Errorf("%+v: %d requests are proven, want %d", c.outcome, ep.proven, c.want)
 		}
 	}
 }
@@ -138,6 +172,12 @@ func TestDetailsAreDividedByOwner(t *testing.T) {
 	}
 	if kept != detailBytesPerMinute/4 || !take("other") || !take("") {
 		t.Errorf("%d bytes of one customer were kept, or others have no room", kept)
+	}
+	for take("") {
+	}
+	e.opt.DetailBytesPerSecond = 4096
+	if !e.takeDetails(&delivery{lane: &lane{}, slot: slot{owner: relay.Owner{Tenant: 2}}}, 300, true) {
+		t.Error("no room for another tenant's success")
 	}
 	if now = now.Add(time.Minute); !take("noisy") {
 		t.Error("no room in the next minute")

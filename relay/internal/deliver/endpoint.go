@@ -13,25 +13,26 @@ import (
 // endpoint is what the lanes of one webhook in all partitions share: its limits, and its host. Every lane asks it
 // before starting an attempt. Guarded by Engine.mu.
 type endpoint struct {
-	engine           *Engine
-	webhook          uint32
-	limits           *quota.Limits // has a lock of its own
-	lanes            []*lane
-	url              string
-	timeout          time.Duration // for one attempt
-	owner            relay.Owner
-	responsive       bool // its last request ended soon; see isResponsive
-	host             *slots
-	hostName         string
-	waitingFor       *semaphore // the full semaphore that it waits for; nil: none
-	inFlight         int        // attempts on this node
-	sending          int        // those that do not wait for their plugin chain
-	failed           int        // failed attempts in a row while the breaker was closed
-	failurePacing    time.Time  // next attempt on this node if the webhook only fails
-	disableCheckedAt time.Time  // last check whether it has failed for too long
-	draining         bool       // the node is about to stop, and this receiver is slow
-	lastSuccess      int64      // see Dispatcher.lastSuccess
-	successReadAt    time.Time  // last time that lastSuccess was read
+	engine                  *Engine
+	webhook                 uint32
+	limits                  *quota.Limits // has a lock of its own
+	lanes                   []*lane
+	url                     string
+	timeout                 time.Duration // for one attempt
+	owner                   relay.Owner
+	proven                  int       // requests at once that it is trusted to end soon; see prove
+	refusedSince, refusedAt time.Time // the first and the last of its recent waits for a semaphore
+	host                    *slots
+	hostName                string
+	waitingFor              *semaphore // the full semaphore that it waits for; nil: none
+	inFlight                int        // attempts on this node
+	sending                 int        // those that do not wait for their plugin chain
+	failed                  int        // failed attempts in a row while the breaker was closed
+	failurePacing           time.Time  // next attempt on this node if the webhook only fails
+	disableCheckedAt        time.Time  // last check whether it has failed for too long
+	draining                bool       // the node is about to stop, and this receiver is slow
+	lastSuccess             int64      // see Dispatcher.lastSuccess
+	successReadAt           time.Time  // last time that lastSuccess was read
 
 	wakesAt time.Time   // when its lanes are scheduled again; zero: not set
 	resting bool        // a lane waits for schedule; see lane.rest
@@ -84,7 +85,7 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 			name = t.Addr
 		}
 		ep.engine.capacity.move(ep, name)
-		ep.responsive = false
+		ep.proven = 0
 	}
 	ep.url, ep.timeout, ep.owner = w.URL, w.Timeout(), w.Owner()
 }
@@ -238,7 +239,7 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	attempt := health.Attempt{Started: dl.since, Probe: dl.probe, Sent: result.sent, Class: result.Class}
 	r := ep.limits.Record(o, attempt, !quiet)
 	if result.sent && o.Attempt > 0 && o.State != relay.Filtered {
-		ep.responsive = isResponsive(o)
+		ep.prove(o)
 	}
 	switch {
 	case o.State == relay.Succeeded:

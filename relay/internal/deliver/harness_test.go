@@ -149,8 +149,8 @@ func (t *testNode) attachEngine(opt *replica.Options, _ *replica.Service, using 
 	return func() {
 		client.Close()
 		t.engine.Close()
-		if w := &t.engine.workers; w.count != 0 || w.idle != 0 || w.looking != 0 || w.lanes != 0 {
-			t.t.Errorf("a closed engine has %d workers, %d idle, %d looking, %d lanes", w.count, w.idle, w.looking, w.lanes)
+		if w := &t.engine.workers; w.count != 0 || w.idle != 0 || w.looking != 0 || w.ready.Len() != 0 {
+			t.t.Errorf("a closed engine has %d workers, %d idle, %d looking, %d lanes", w.count, w.idle, w.looking, w.ready.Len())
 		}
 	}
 }

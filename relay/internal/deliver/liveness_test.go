@@ -123,8 +123,8 @@ func TestHostSlotSkipsEndpointAtNodeLimit(t *testing.T) {
 	if hangs.lane.webhook != 0 || ends.lane.webhook != 1 || e.nextDelivery() != nil {
 		t.Fatal("wrong attempts at a time")
 	}
-	d.lane(2).endpoint.responsive = true // only such an endpoint may use the last slot of the node
-	add(2)                               // waits for the host, as webhook 0 does
+	d.lane(2).endpoint.proven = 1 // only such an endpoint may use the last slot of the node
+	add(2)                        // waits for the host, as webhook 0 does
 	add(3)
 	add(4)
 	e.finishDelivery(ends)

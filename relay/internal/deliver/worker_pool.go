@@ -9,10 +9,9 @@ import (
 
 // workerPool has the goroutines that attempt the deliveries of all lanes. Engine.mu guards all fields except spare.
 type workerPool struct {
-	ready   queue.Fair[*lane] // lanes that can start something; a turn is one delivery
-	lanes   int               // number of lanes in ready
-	looking int               // workers that are about to take a lane: they were woken or have ended an attempt
-	work    sync.Cond         // signals that a lane is ready, or that the engine closes
+	ready   queue.Fair[uint32, *lane] // lanes that can start something; a turn is one delivery
+	looking int                       // workers that are about to take a lane: they were woken or have ended an attempt
+	work    sync.Cond                 // signals that a lane is ready, or that the engine closes
 	count   int
 	idle    int       // workers that wait and have no work assigned
 	spare   sync.Pool // the *worker of goroutines that have ended
@@ -28,9 +27,8 @@ func (e *Engine) schedule(l *lane) {
 	}
 	l.queued = true
 	e.workers.ready.Push(l.endpoint.owner.Tenant, l)
-	e.workers.lanes++
 	switch {
-	case e.workers.lanes <= e.workers.looking: // waking another worker would be in vain
+	case e.workers.ready.Len() <= e.workers.looking: // waking another worker would be in vain
 	case e.workers.idle > 0:
 		e.workers.idle--
 		e.workers.looking++
@@ -66,7 +64,6 @@ func (e *Engine) nextDelivery() *delivery {
 	for {
 		for e.workers.ready.Tenants() > 0 {
 			l := e.workers.ready.Pop()
-			e.workers.lanes--
 			if dl := e.takeTurn(l); dl != nil {
 				return dl
 			}
@@ -92,7 +89,7 @@ func (e *Engine) takeTurn(l *lane) (dl *delivery) {
 		e.schedule(l)
 	}
 	if wokenBy != nil {
-		wokenBy.wake() // the lane may not have used the slot, or more may be free
+		wokenBy.wake(l.endpoint.owner) // the lane may not have used the slot, or more may be free
 	}
 	return dl
 }

@@ -6,7 +6,7 @@ import (
 )
 
 func TestTenantsTakeTurns(t *testing.T) {
-	var q Fair[int]
+	var q Fair[uint32, int]
 	for item := range 4 {
 		q.Push(1, item)
 	}
@@ -30,7 +30,7 @@ func TestTenantsTakeTurns(t *testing.T) {
 
 // Tenants get equal parts of the cost, whether their items are larger than a turn or smaller.
 func TestTurnsAreMeasuredByCost(t *testing.T) {
-	q := Fair[int]{Turn: 10, Cost: func(item int) int { return item }}
+	q := Fair[uint32, int]{Turn: 10, Cost: func(item int) int { return item }}
 	costs := []int{1, 7, 35}
 	for tenant, cost := range costs {
 		for range 3500 / cost {
@@ -54,7 +54,7 @@ func TestTurnsAreMeasuredByCost(t *testing.T) {
 
 // A tenant that always has one item pays for it, too.
 func TestSingleItemsAreNotFree(t *testing.T) {
-	q := Fair[int]{Turn: 10, Cost: func(item int) int { return item }}
+	q := Fair[uint32, int]{Turn: 10, Cost: func(item int) int { return item }}
 	taken := map[int]int{}
 	for range 1000 {
 		if q.byTenant[0] == nil {

@@ -36,7 +36,7 @@ func (r Rule) Part(whole Share, used int) Share {
 // Limit describes a resource.
 type Limit struct {
 	Total int
-	Rule  Rule
+	Rule  Rule // for tenants; customers always get Half of their tenant's part
 	// OneTenant means that no other tenant exists, so only customers are limited to a part.
 	OneTenant bool
 }
@@ -51,7 +51,7 @@ func (l Limit) Share(o relay.Owner, used Usage) Share {
 		s = l.Rule.Part(s, used.Tenant)
 	}
 	if o.Customer != "" {
-		s = l.Rule.Part(s, used.Customer)
+		s = Half.Part(s, used.Customer)
 	}
 	return s
 }
@@ -111,12 +111,17 @@ func (p *Pool) Usage(o relay.Owner) Usage {
 }
 
 // Weight returns how many units share a tenant's part with one unit of the owner. The part is divided evenly among the
-// customers that use something and the tenant itself, and each of these parts among its units. The result is at least 1.
+// customers that use something and the tenant itself, and each of these parts among its units. An owner that uses
+// nothing counts with one unit.
 func (p *Pool) Weight(o relay.Owner) int {
 	t := p.tenants[o.Tenant]
 	units := t.own
 	if o.Customer != "" {
 		units = p.customers[o]
 	}
-	return max(units*(t.customers+min(t.own, 1)), 1)
+	owners := t.customers + min(t.own, 1)
+	if units == 0 {
+		return owners + 1
+	}
+	return units * owners
 }

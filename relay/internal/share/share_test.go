@@ -35,7 +35,7 @@ func TestShareOfASingleOwner(t *testing.T) {
 		{Limit{Total: 1024, Rule: Half}, customer(1), 256},
 		{Limit{Total: 1024, Rule: Most}, tenant(1), 900},
 		{Limit{Total: 1024, Rule: Most, OneTenant: true}, tenant(1), 1024},
-		{Limit{Total: 1024, Rule: Most, OneTenant: true}, customer(1), 900},
+		{Limit{Total: 1024, Rule: Most, OneTenant: true}, customer(1), 512},
 		{Limit{Total: 1, Rule: Half}, customer(1), 1},
 		{Limit{Total: 0, Rule: Most}, tenant(1), 0},
 	} {
@@ -69,13 +69,13 @@ func TestRoomIsKeptForOwnersThatUseNone(t *testing.T) {
 func TestSharesEvenOut(t *testing.T) {
 	for _, rule := range []Rule{Half, Most} {
 		var p Pool
-		l, owners := Limit{Total: 10_000, Rule: rule}, []relay.Owner{customer(1), customer(2), customer(3)}
+		l, owners := Limit{Total: 10_000, Rule: rule}, []relay.Owner{tenant(1), tenant(2), tenant(3)}
 		fill(&p, l, owners[0])
 		for i := range 30_000 {
 			fill(&p, l, owners...)
 			p.Add(owners[i%3], -1)
 		}
-		first, last := p.Usage(owners[0]).Customer, p.Usage(owners[2]).Customer
+		first, last := p.Usage(owners[0]).Tenant, p.Usage(owners[2]).Tenant
 		if last < first*95/100 {
 			t.Errorf("%+v: the first has %d and the last %d", rule, first, last)
 		}
@@ -101,6 +101,17 @@ func TestLimitHoldsAndPoolForgetsIdleOwners(t *testing.T) {
 		}
 		if p.Total()+len(p.tenants)+len(p.customers) != 0 {
 			t.Fatalf("left after all was returned: %+v", p)
+		}
+	}
+}
+
+func TestWeightCountsTheOwnerThatAsks(t *testing.T) {
+	var p Pool
+	p.Add(customer(1), 3)
+	p.Add(customer(2), 1)
+	for o, want := range map[relay.Owner]int{customer(1): 6, customer(2): 2, customer(3): 3, tenant(1): 3, tenant(2): 1} {
+		if got := p.Weight(o); got != want {
+			t.Errorf("%+v: %d, want %d", o, got, want)
 		}
 	}
 }

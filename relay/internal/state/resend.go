@@ -193,15 +193,18 @@ func FilterByData(r Reader, sequences []uint64, passes func(*relay.Event) bool) 
 	return left, nil
 }
 
-// SendsAgain returns the webhook of an encoded Replay or Resend. ok is false for other commands.
-func SendsAgain(command []byte) (webhook uint32, ok bool) {
+// SendsAgain returns the webhook of an encoded Replay or Resend, and how many deliveries it starts at most. n is 0 for
+// other commands.
+func SendsAgain(command []byte) (webhook uint32, n int) {
 	kind, body, err := readCommandHeader(command)
 	switch d := codec.NewReader(body); {
 	case err != nil:
 	case kind == kindReplay:
-		return readReplay(&d).Webhook, true
+		c := readReplay(&d)
+		return c.Webhook, len(c.Failures)
 	case kind == kindResend:
-		return readResend(&d).Webhook, true
+		c := readResend(&d)
+		return c.Webhook, len(c.Sequences)
 	}
-	return 0, false
+	return 0, 0
 }

@@ -123,8 +123,8 @@ func (w *worker) advance(ctx context.Context, j *relay.ReplayJob) (time.Duration
 	if row.Counted && older > 0 {
 		return time.Hour, nil // the worker is woken when the older parts end
 	}
-	room, err := w.p.RoomToSendAgain(j.Webhook)
-	if row.Counted && err != nil {
+	room := w.p.RoomForJob(j.Webhook)
+	if row.Counted && room == 0 {
 		return jobRetryEvery, nil // the job continues when its owner has fewer pending deliveries
 	}
 	return 0, w.step(ctx, j, row, current, room)

@@ -33,7 +33,9 @@ func (p *Partition) forward(ctx context.Context, events []state.NewEvent) ([]sta
 		n := countFitting(rest)
 		part, err := forwardPart(ctx, rest[:n])
 		if err != nil && len(rest) < len(events) {
-			return nil, peer.ErrOutcomeUnknown() // the events before these were accepted
+			unknown, _ := relay.AsError(peer.ErrOutcomeUnknown()) // the events before these were accepted
+			unknown.Customers = refusedCustomers(err)
+			return nil, unknown
 		}
 		if err != nil {
 			return nil, err

@@ -227,8 +227,10 @@ func (p *Partition) ProposeAtLeader(ctx context.Context, command []byte) (int, e
 
 // proposeHere is ProposeAtLeader at the leader.
 func (p *Partition) proposeHere(ctx context.Context, command []byte) (int, error) {
-	if webhook, ok := state.SendsAgain(command); ok && p.Leads() {
-		if _, err := p.RoomToSendAgain(webhook); err != nil {
+	if webhook, n := state.SendsAgain(command); n > 0 && p.Leads() {
+		var reserved reservation
+		defer p.deliveries.release(&reserved)
+		if err := p.reserveAgain(&reserved, webhook, n); err != nil {
 			return 0, err
 		}
 	}

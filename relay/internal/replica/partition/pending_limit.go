@@ -129,7 +129,8 @@ func (p *Partition) reserveSystemEvent(r *reservation, e *relay.Event) bool {
 		limit := share.Limit{Total: cmp.Or(p.opt.MaxPending, math.MaxInt32), Rule: share.Half} // however full the disk is
 		switch {
 		case owner.Customer != "":
-		case e.Customer != "" && e.Type == "delivery.dead": // a customer can cause any number, by replays
+		case e.Customer != "" && e.Type == "delivery.dead" && int(d.webhooks[t.Webhook].n) > limit.Total/64:
+			// The subscriber doesn't keep up, and a customer can cause any number of these events by replays.
 			limit.Total -= limit.Total / 4
 		default: // the event may tell the tenant why its share is used up
 			limit.Total += limit.Total / 8
@@ -145,20 +146,35 @@ func (p *Partition) reserveSystemEvent(r *reservation, e *relay.Event) bool {
 	return len(kept)+len(e.FilterErrors) > 0
 }
 
-// RoomToSendAgain returns how many deliveries of a webhook may be replayed or resent now. If none may, it returns an
-// error that says why. This node must have a replica of the partition.
-func (p *Partition) RoomToSendAgain(webhook uint32) (int, error) {
-	owner, limit, d := relay.Owner{}, p.pendingLimit(), &p.deliveries
+// ownerOfWebhook returns the owner of a webhook, or no owner if it was deleted.
+func (p *Partition) ownerOfWebhook(webhook uint32) relay.Owner {
 	if w := p.opt.Registry.Webhook(webhook); w != nil {
-		owner = w.Owner()
+		return w.Owner()
 	}
+	return relay.Owner{}
+}
+
+// reserveAgain reserves n deliveries of a webhook that are replayed or resent. The caller must release r.
+func (p *Partition) reserveAgain(r *reservation, webhook uint32, n int) error {
+	owner, d := p.ownerOfWebhook(webhook), &p.deliveries
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if who, exceeds := p.pendingLimit().Exceeds(owner, d.pending.Usage(owner), n); exceeds {
+		p.opt.Refusals.Note(who, relay.ResourceBacklog)
+		return d.overloaded(owner, "the owner of this webhook", n, p.opt.Clock.Now())
+	}
+	r.add(d, owner, n)
+	return nil
+}
+
+// RoomForJob returns how many deliveries of a webhook a replay job may start now. This node must lead the partition.
+func (p *Partition) RoomForJob(webhook uint32) int {
+	owner, limit, d := p.ownerOfWebhook(webhook), p.pendingLimit(), &p.deliveries
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	used := d.pending.Usage(owner)
-	who, exceeds := limit.Exceeds(owner, used, 1)
-	if !exceeds {
-		return limit.Share(owner, used).Free, nil
+	if who, exceeds := limit.Exceeds(owner, used, 1); exceeds {
+		p.opt.Refusals.Note(who, relay.ResourceBacklog)
 	}
-	p.opt.Refusals.Note(who, relay.ResourceBacklog)
-	return 0, d.overloaded(owner, "the owner of this webhook", 1, p.opt.Clock.Now())
+	return limit.Share(owner, used).Free
 }

@@ -17,7 +17,7 @@ type publishQueue struct {
 
 	mu            sync.Mutex
 	limit         int // bytes
-	requests      queue.Fair[*publishRequest]
+	requests      queue.Fair[uint32, *publishRequest]
 	memory        share.Pool
 	rate          drainRate
 	rejected      uint64
@@ -40,7 +40,7 @@ func newPublishQueue(now func() time.Time) *publishQueue {
 		now:      now,
 		limit:    queueBytes,
 		ready:    make(chan struct{}, 1),
-		requests: queue.Fair[*publishRequest]{Turn: bytesPerTurn, Cost: func(p *publishRequest) int { return p.size }},
+		requests: queue.Fair[uint32, *publishRequest]{Turn: bytesPerTurn, Cost: func(p *publishRequest) int { return p.size }},
 	}
 }
 

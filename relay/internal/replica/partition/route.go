@@ -123,8 +123,8 @@ func forwardParts(ctx context.Context, partitions []*Partition, parts []subBatch
 	return append(parts, refused...)
 }
 
-// forward forwards the events to a partition. The events of customers that it refuses move to refused, and the others
-// are forwarded again.
+// forward forwards the events to a partition. The events of customers that it refuses move to refused, with the later
+// events of their ordering keys, which must not overtake them. The others are forwarded again.
 func (s *subBatch) forward(ctx context.Context, to *Partition, refused *subBatch) {
 	for len(s.events) > 0 {
 		s.accepted, s.err = to.forward(ctx, s.events)
@@ -132,15 +132,19 @@ func (s *subBatch) forward(ctx context.Context, to *Partition, refused *subBatch
 		if customers == nil {
 			return
 		}
-		var others subBatch
+		others, heldKeys := subBatch{}, map[string]bool{}
 		for i, n := range s.events {
-			if _, found := slices.BinarySearch(customers, n.Event.Customer); found {
+			if _, found := slices.BinarySearch(customers, n.Event.Customer); found || heldKeys[n.Event.OrderingKey] {
+				heldKeys[n.Event.OrderingKey] = n.Event.OrderingKey != ""
 				refused.add(n, s.positions[i])
 			} else {
 				others.add(n, s.positions[i])
 			}
 		}
-		refused.err, *s = s.err, others
+		if peer.CodeOf(refused.err) != relay.CodeOutcomeUnknown {
+			refused.err = s.err
+		}
+		*s = others
 	}
 }
 
