@@ -38,8 +38,16 @@ func (e *escaper) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Unescaped returns the writer behind an output of a Terminal, for the content of files and for moving the cursor.
-func Unescaped(w io.Writer) io.Writer {
+// FileOutput returns the writer for the content of a file. It escapes control characters only on a terminal.
+func FileOutput(w io.Writer) io.Writer {
+	if IsTerminal(w) {
+		return w
+	}
+	return unescaped(w)
+}
+
+// unescaped returns the writer behind an output of a Terminal.
+func unescaped(w io.Writer) io.Writer {
 	if e, ok := w.(*escaper); ok {
 		return e.to
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"os"
 	"strings"
 	"testing"
 )
@@ -42,5 +43,20 @@ func TestCellsAndErrorsStayOnOneLine(t *testing.T) {
 		if line := strings.TrimSuffix(out.String(), "\n"); strings.ContainsAny(line, "\x1b\u009b\u202e\r\n\t") {
 			t.Errorf("%s: %q", name, line)
 		}
+	}
+}
+
+func TestFilesAreEscapedOnlyOnATerminal(t *testing.T) {
+	var pipe strings.Builder
+	if _, _ = io.WriteString(FileOutput(&escaper{to: &pipe}), hostile); pipe.String() != hostile {
+		t.Errorf("a pipe gets %q", pipe.String())
+	}
+	device, err := os.Open("/dev/zero") // a character device, like a terminal
+	if err != nil {
+		t.Skip(err)
+	}
+	defer device.Close()
+	if _, escapes := FileOutput(&escaper{to: device}).(*escaper); !escapes {
+		t.Error("a terminal gets raw bytes")
 	}
 }

@@ -29,7 +29,7 @@ func NewProgress(w io.Writer, size int64) *Progress {
 // IsTerminal reports whether a person reads or writes the file. The null device is a character device too.
 func IsTerminal(file any) bool {
 	if w, ok := file.(io.Writer); ok {
-		file = Unescaped(w)
+		file = unescaped(w)
 	}
 	f, ok := file.(*os.File)
 	if !ok {
@@ -112,7 +112,7 @@ func (p *Progress) Draw(text func() string) {
 		filled := int(done * 30)
 		p.text = fmt.Sprintf("[%s%s] %3.0f %%  %s", strings.Repeat("=", filled), strings.Repeat(" ", 30-filled), done*100, p.text)
 	}
-	fmt.Fprintf(Unescaped(p.w), "\r\x1b[K%s", p.text)
+	fmt.Fprintf(unescaped(p.w), "\r\x1b[K%s", p.text)
 }
 
 // Line prints a line above the bar.
@@ -126,7 +126,7 @@ func (p *Progress) Line(text string) {
 
 func (p *Progress) clear() {
 	if p.text != "" {
-		fmt.Fprint(Unescaped(p.w), "\r\x1b[K")
+		fmt.Fprint(unescaped(p.w), "\r\x1b[K")
 	}
 }
 

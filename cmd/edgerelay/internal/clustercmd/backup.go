@@ -42,7 +42,7 @@ func (c *clusterBackupCmd) Run(ctx context.Context, s *cli.Session) error {
 	bar := cli.NewProgress(s.Err, 0)
 	told, write := s.Out, c.save
 	if c.Out == "-" {
-		out := cli.Unescaped(s.Out)
+		out := cli.FileOutput(s.Out)
 		told, write = s.Err, func(from io.Reader) (*backup.Header, error) { return backup.Verify(io.TeeReader(from, out)) }
 	}
 	h, err := write(bar.TrackBytes(body))

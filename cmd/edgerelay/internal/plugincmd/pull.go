@@ -28,7 +28,7 @@ func (c *pluginPullCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 	if c.Out == "-" {
-		_, err := cli.Unescaped(s.Out).Write(module)
+		_, err := cli.FileOutput(s.Out).Write(module)
 		return err
 	}
 	if c.Out == "" {
