@@ -63,3 +63,28 @@ func TestJoinedListsAndRegularExpressionsFromDataAreCounted(t *testing.T) {
 		}
 	}
 }
+
+func TestOrdinaryFiltersMatchLargeEvents(t *testing.T) {
+	const item = `{"sku":"WIDGET-1234","price":9.99,"tags":["a","b"],"note":"a line of text that describes the item"}`
+	data := `{"email":"first.last@example.com","pattern":"^[A-Z]+-[0-9]+$","name":"` + strings.Repeat("a", 200) +
+		`","few":[` + strings.Repeat(item+",", 99) + item + `],"items":[` + strings.Repeat(item+",", 799) + item + "]}"
+	for _, expression := range []string{
+		`data.name.matches("^.{1,255}$")`,
+		`data.email.matches(r"(?i)^[a-z0-9._+-]+@example\.(com|org)$")`,
+		`data.items.all(i, i.sku.matches("^[A-Z]+-[0-9]+$"))`,
+		`data.few.all(i, i.sku.matches(data.pattern))`,
+		`data.items.all(i, i.price > 1 && "b" in i.tags + ["c"])`,
+		`size(data.items.filter(i, i.price > 1)) == 800`,
+		`(data.few + data.items).all(i, type(i.sku) == string)`,
+	} {
+		f, err := Compile(expression)
+		if err != nil {
+			t.Errorf("%s: %v", expression, err)
+			continue
+		}
+		e, _ := NewEvent("a", []byte(data))
+		if ok, err := f.Match(e); !ok {
+			t.Errorf("%s: %v", expression, err)
+		}
+	}
+}

@@ -19,14 +19,15 @@ const maxDepth = 64 // of data that is checked against a schema
 
 // Limits of cost, in visits of a value by a subschema. A visit takes about half a microsecond.
 const (
-	costPerByte    = 4         // of the data; a usual check costs a twentieth of this
+	costPerByte    = 16        // of the data; a usual check costs 0.2, and a oneOf of 20 small objects 11
+	maxCostOfBytes = 2_000_000 // of all bytes of the data
 	extraPerCheck  = 250_000   // in addition
 	extraPerBudget = 2_000_000 // in addition, for all checks with one Budget
 )
 
 // What costs as much as one visit.
 const (
-	stepsPerVisit   = 48 // of a regular expression, if all its instructions run for each byte, which is rare
+	stepsPerVisit   = 32 // of a regular expression, which is matched by the meter and by the library
 	bytesPerVisit   = 128
 	lookUpsPerVisit = 8
 )
@@ -39,7 +40,7 @@ func (b *Budget) afford(s *Schema, v any, size int) *ValidationError {
 	if depthOf(v) > maxDepth {
 		return &ValidationError{Reason: "is nested deeper than 64 levels, the limit for event types with a schema"}
 	}
-	own, extra := float64(costPerByte*size), min(extraPerCheck, extraPerBudget-b.extra)
+	own, extra := float64(min(costPerByte*size, maxCostOfBytes)), min(extraPerCheck, extraPerBudget-b.extra)
 	m := meter{Schema: s, limit: own + extra}
 	m.visit(s.compiled, v, 0)
 	b.extra += min(max(m.spent-own, 0), extra)
@@ -104,7 +105,8 @@ func (m *meter) visit(s *jsonschema.Schema, v any, nesting float64) {
 }
 
 func (m *meter) text(s *jsonschema.Schema, d *subschema, v string) {
-	m.spend(float64(len(v))/bytesPerVisit + matchCost(s.Pattern, v))
+	m.spend(float64(len(v)) / bytesPerVisit)
+	m.match(s.Pattern, v)
 	if d.format {
 		m.spend(2 + float64(len(v))/8)
 	}
@@ -158,7 +160,7 @@ func (m *meter) object(s *jsonschema.Schema, d *subschema, v map[string]any, nes
 		known := s.Properties[name] != nil
 		m.visit(s.Properties[name], field, nesting)
 		for re, other := range s.PatternProperties {
-			if m.spend(2*matchCost(re, name)) && re.MatchString(name) { // it is matched here and by the library
+			if m.match(re, name) {
 				known = true
 				m.visit(other, field, nesting)
 			}
@@ -169,15 +171,17 @@ func (m *meter) object(s *jsonschema.Schema, d *subschema, v map[string]any, nes
 	}
 }
 
-// matchCost returns the most that matching a text can cost. re may be nil.
-func matchCost(re jsonschema.Regexp, text string) float64 {
-	if p, ok := re.(*boundedPattern); ok {
-		return 0.25 + float64(p.size*(len(text)+1))/stepsPerVisit
+// match adds the cost of matching a text, and reports whether it matches within the limit. re may be nil.
+func (m *meter) match(re jsonschema.Regexp, text string) bool {
+	p, ok := re.(*countedPattern)
+	if !ok || m.spent > m.limit {
+		return false
 	}
-	return 0
+	matched, steps := p.match(text, int((m.limit-m.spent)*stepsPerVisit))
+	return m.spend(0.5+float64(steps)/stepsPerVisit) && matched
 }
 
-// patternCost returns the most that the function pattern can cost. It parses and compiles the text twice.
+// patternCost returns the most that the function pattern can cost.
 func patternCost(text string) float64 {
 	cost := 2 * float64(regexcost.Parsing(text)) / 5
 	if strings.Contains(text, "{") {

@@ -71,6 +71,44 @@ func TestLargeUsualChecksCostNoMoreThanTheirSizeAllows(t *testing.T) {
 	}
 }
 
+// oneOfObjects returns a schema in the style of OpenAPI: each item is one of 20 objects that share some fields.
+func oneOfObjects() string {
+	refs := list(20, func(i int) string { return fmt.Sprintf(`{"$ref":"#/$defs/%d"}`, i) })
+	objects := list(20, func(i int) string {
+		return fmt.Sprintf(`"%d":{"allOf":[{"$ref":"#/$defs/base"},{"type":"object","required":["type"],
+			"properties":{"type":{"const":"t%[1]d"},"n":{"type":"integer","minimum":0}}}]}`, i)
+	})
+	return `{"items":{"oneOf":[` + refs + `]},"$defs":{` + objects + `,"base":{"type":"object","properties":{
+		"id":{"format":"uuid"},"email":{"format":"email"},"at":{"format":"date-time"},"name":{"pattern":"^.{1,255}$"}}}}}`
+}
+
+// A check without an extra cost passes in a batch of any size.
+func TestOrdinaryEventsHaveNoExtraCost(t *testing.T) {
+	const uuid = `"123e4567-e89b-12d3-a456-426614174000"`
+	items := func(pattern string) string { return fmt.Sprintf(`{"items":{"pattern":%q}}`, pattern) }
+	long := `"` + strings.Repeat("a", 200) + `"`
+	for name, c := range map[string][2]string{
+		"a length":      {items(`^.{1,255}$`), long},
+		"no anchor":     {items(`[a-z]{1,255}`), long},
+		"a uuid":        {items(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`), uuid},
+		"an address":    {items(`^[\w.+-]{1,64}@([a-z0-9-]{1,63}\.){1,4}[a-z]{2,63}$`), `"first.last@mail.example.com"`},
+		"a date":        {items(`^\d{4}-\d{2}-\d{2}$`), `"2025-01-16"`},
+		"base64":        {items(`^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$`), long},
+		"field names":   {`{"items":{"patternProperties":{"^[a-z_]{1,255}$":{"type":"string"}}}}`, `{"first_name":"a"}`},
+		"oneOf":         {oneOfObjects(), `{"type":"t19","id":` + uuid + `,"email":"a@b.example","at":"2025-01-16T10:30:00Z","name":"Blue shirt","n":1}`},
+		"oneOf, little": {oneOfObjects(), `{"type":"t19","n":1}`},
+	} {
+		s := compile(t, c[0])
+		for _, n := range []int{3, 96 << 10 / (len(c[1]) + 1)} {
+			var b Budget
+			data := []byte("[" + repeated(n, c[1]) + "]")
+			if fault := s.CheckWithin(data, &b); fault != nil || b.extra > 0 {
+				t.Errorf("%s, %d times: %v at an extra cost of %.0f", name, n, fault, b.extra)
+			}
+		}
+	}
+}
+
 func TestCostlyChecksUseUpTheirBudget(t *testing.T) {
 	s, b, passed := compile(t, doubled(12, "true")), &Budget{}, 0
 	for passed < 1000 && s.CheckWithin([]byte("[1,1,1]"), b) == nil {

@@ -10,14 +10,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
-	"regexp/syntax"
 	"strings"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/omnisales/edgerelay/relay/canonical"
-	"github.com/omnisales/edgerelay/relay/internal/regexcost"
 )
 
 // Limits of a schema. With compile_cost.go, they bound the cost of compiling it. cost.go bounds the cost of a check.
@@ -189,38 +186,3 @@ var errElsewhere = errors.New("only references within the schema work (#/$defs/â
 type noLoader struct{}
 
 func (noLoader) Load(string) (any, error) { return nil, errElsewhere }
-
-var errLargePattern = errors.New("its repetitions make it too large; lower the counts in {}")
-
-// boundedPattern is a regular expression with its maximum cost per byte of text.
-type boundedPattern struct {
-	*regexp.Regexp
-	size int
-}
-
-// pattern compiles a regular expression in RE2 syntax. Matching takes time linear in the text, times the size of the
-// compiled expression, which is limited here.
-func pattern(text string) (jsonschema.Regexp, error) {
-	if len(text) > maxPattern {
-		return nil, fmt.Errorf("it is longer than %d bytes", maxPattern)
-	}
-	parsed, err := syntax.Parse(text, syntax.Perl)
-	if err != nil {
-		return nil, err
-	}
-	if regexcost.Steps(parsed, false) > 8*maxPatternSize { // too large to count exactly
-		return nil, errLargePattern
-	}
-	program, err := syntax.Compile(parsed.Simplify())
-	if err != nil {
-		return nil, err
-	}
-	if len(program.Inst) > maxPatternSize {
-		return nil, errLargePattern
-	}
-	re, err := regexp.Compile(text)
-	if err != nil {
-		return nil, err
-	}
-	return &boundedPattern{re, len(program.Inst)}, nil
-}
