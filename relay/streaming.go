@@ -7,8 +7,6 @@ type StreamRequest struct {
 	Kind    StreamKind                  // 0: both
 	Type    func(eventType string) bool // nil: every type
 	Webhook uint32                      // only its attempts and events; 0: of all webhooks
-	// Erased says that data may have been erased recently. Past messages are then read from the state, not from memory.
-	Erased bool
 	// Allowed is called before each write, and from time to time. The stream ends when it returns false.
 	Allowed func() bool
 }

@@ -79,3 +79,14 @@ func TestTenantsAreListedByNameWithoutDeletedOnes(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestDeletedTenantsAreFoundOnceByName(t *testing.T) {
+	ks := NewKeyStore()
+	ks.Reset([]relay.Tenant{{Ordinal: 2, Name: "a", DeletedAt: 1}, {Ordinal: 3, Name: "b", DeletedAt: 1}, {Ordinal: 4, Name: "a"}}, nil, false)
+	ks.PutTenant(relay.Tenant{Ordinal: 4, Name: "a", DeletedAt: 2})
+	ks.PutTenant(relay.Tenant{Ordinal: 4, Name: "a", DeletedAt: 2})
+	ks.PutTenant(relay.Tenant{Ordinal: 5, Name: "a"})
+	if got := ks.deletedTenants("a"); len(got) != 2 || got[0].Ordinal != 2 || got[1].Ordinal != 4 {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -14,9 +14,10 @@ import (
 type KeyStore struct {
 	mu          sync.RWMutex
 	tenants     map[uint32]relay.Tenant
-	names       map[string]uint32 // of the tenants that are not deleted
-	sortedNames []string          // the keys of names
-	lastTenant  uint32            // the highest ordinal
+	names       map[string]uint32         // of the tenants that are not deleted
+	sortedNames []string                  // the keys of names
+	deleted     map[string][]relay.Tenant // by name
+	lastTenant  uint32                    // the highest ordinal
 	byHash      map[[32]byte]*relay.Key
 	byID        map[string]*relay.Key
 	lists       map[keyList][]*relay.Key
@@ -37,7 +38,7 @@ func NewKeyStore() *KeyStore {
 func (ks *KeyStore) Reset(tenants []relay.Tenant, keys []*relay.Key, keyed bool) {
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
-	ks.tenants, ks.names = map[uint32]relay.Tenant{}, map[string]uint32{}
+	ks.tenants, ks.names, ks.deleted = map[uint32]relay.Tenant{}, map[string]uint32{}, map[string][]relay.Tenant{}
 	ks.byHash, ks.byID, ks.everHadKeys = map[[32]byte]*relay.Key{}, map[string]*relay.Key{}, keyed
 	ks.sortedNames, ks.lastTenant, ks.lists = nil, 0, map[keyList][]*relay.Key{}
 	ks.putTenant(relay.DefaultTenant)
@@ -52,6 +53,9 @@ func (ks *KeyStore) Reset(tenants []relay.Tenant, keys []*relay.Key, keyed bool)
 }
 
 func (ks *KeyStore) putTenant(s relay.Tenant) {
+	if s.DeletedAt != 0 && ks.tenants[s.Ordinal].DeletedAt == 0 {
+		ks.deleted[s.Name] = append(ks.deleted[s.Name], s)
+	}
 	ks.tenants[s.Ordinal], ks.lastTenant = s, max(ks.lastTenant, s.Ordinal)
 	at, listed := slices.BinarySearch(ks.sortedNames, s.Name)
 	if s.DeletedAt == 0 {
@@ -155,15 +159,10 @@ func (ks *KeyStore) TenantByName(name string) (relay.Tenant, bool) {
 }
 
 // deletedTenants returns the deleted tenants that had a name.
-func (ks *KeyStore) deletedTenants(name string) (deleted []relay.Tenant) {
+func (ks *KeyStore) deletedTenants(name string) []relay.Tenant {
 	ks.mu.RLock()
 	defer ks.mu.RUnlock()
-	for _, t := range ks.tenants {
-		if t.DeletedAt != 0 && t.Name == name {
-			deleted = append(deleted, t)
-		}
-	}
-	return deleted
+	return slices.Clone(ks.deleted[name])
 }
 
 func (ks *KeyStore) tenantOf(ordinal uint32) (relay.Tenant, bool) {

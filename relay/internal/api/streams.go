@@ -32,7 +32,6 @@ func (h streamHandler) subscribe() error {
 	if err := h.opt.Health.Ready(); err != nil { // an outdated node would repeat messages
 		return &relay.Error{Code: relay.CodeUnavailable, Message: err.Error(), RetryAfter: 1}
 	}
-	q.Erased = q.After != "" && h.erasedRecently()
 	var serve func(net.Conn, []byte)
 	if !h.IsHead() {
 		if serve, err = h.opt.Streams.Subscribe(q); err != nil {
@@ -54,25 +53,6 @@ func (h streamHandler) subscribe() error {
 	h.HijackSetNoResponse(true)
 	h.Hijack(func(c net.Conn) { serve(rawConn(c), head) })
 	return nil
-}
-
-const (
-	// recentErasure is longer than an erasure takes plus the minute for which streams resume from memory.
-	recentErasure = 3 * time.Minute
-	// maxRecentAudits limits the search for an erasure. With more changes than this, there may have been one.
-	maxRecentAudits = 200
-)
-
-// erasedRecently reports whether the tenant may have erased an event recently. It asks the audit log, because every
-// node has that, also one without the event's partition.
-func (h streamHandler) erasedRecently() (erased bool) {
-	since, read := h.opt.Now().Add(-recentErasure).UnixMilli(), 0
-	err := h.opt.Keys.AuditLog(0, func(a *relay.Audit) bool {
-		read++
-		erased = a.At >= since && (read > maxRecentAudits || a.Store == h.tenant && a.Action == "event.erase")
-		return a.At >= since && !erased
-	})
-	return erased || err != nil
 }
 
 // rawConn returns the connection without the wrappers for HTTP requests.

@@ -66,14 +66,6 @@ func (i idCodec) parse(s string, partitions int) (cursor, error) {
 	return c, nil
 }
 
-// total returns a number that grows whenever a position in any partition advances.
-func (c cursor) total() (n uint64) {
-	for _, p := range c {
-		n += p.Sequence + p.Number
-	}
-	return n
-}
-
 // within reports whether c is at or before end in every partition.
 func (c cursor) within(end cursor) bool {
 	end = end.extendTo(len(c))

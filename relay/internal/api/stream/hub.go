@@ -425,6 +425,6 @@ func (h *Hub) fill(r state.Reader, s *state.FeedRecord) *ring {
 		h.opt.Logger.Error("failed to write a stream message", "error", err) // the details are unreadable, so a retry would not help
 		return nil
 	}
-	to.add(message, filterKeyOf(s), h.position.total(), min(h.opt.RingBytes, h.opt.TotalBytes/len(h.tenants)))
+	to.add(message, filterKeyOf(s), min(h.opt.RingBytes, h.opt.TotalBytes/len(h.tenants)))
 	return to
 }

@@ -183,7 +183,8 @@ func (re *reader) keepAlive() []byte {
 	return append(b, '\n')
 }
 
-// catchUp writes the messages after a position until it reaches the ring.
+// catchUp writes the messages after a position until it reaches the end of the ring. It reads them from the state,
+// because the ring can contain events that have been erased since.
 func (re *reader) catchUp(at cursor) error {
 	at = slices.Clone(at)
 	for p, r := range re.hub.opt.Readers() {
@@ -192,10 +193,6 @@ func (re *reader) catchUp(at cursor) error {
 		}
 	}
 	for {
-		if pos, ok := re.ring.find(at); ok && !re.request.Erased {
-			re.pos = pos
-			return nil
-		}
 		head, pos := re.ring.position()
 		if !at.within(head) { // this node has applied less than the client has seen
 			if _, _, err := re.hub.advance(); err != nil {

@@ -1,11 +1,9 @@
 package stream
 
 import (
-	"bytes"
 	"slices"
 	"sort"
 	"sync"
-	"time"
 )
 
 // ring holds the newest messages of a tenant, encoded as they are sent. Streams share its chunks and write directly
@@ -33,26 +31,21 @@ type wakeGroup struct {
 
 // chunk is append-only: the parts of data and marks that were read do not change.
 type chunk struct {
-	first     uint64 // number of its first message
-	createdAt time.Time
-	data      []byte
-	marks     []messageIndex
+	first uint64 // number of its first message
+	data  []byte
+	marks []messageIndex
 }
 
 // messageIndex locates a message in its chunk.
 type messageIndex struct {
 	filterKey
 	start, end int
-	total      uint64 // cursor.total of the message's id
 }
 
 const (
 	smallChunk = 4 << 10
 	largeChunk = 64 << 10
 	markBytes  = 96 // memory per entry of marks, with the spare capacity of append
-	// maxReplayAge is the maximum age of a chunk that a resumed stream may read. Older chunks can contain events that
-	// have been erased since, on any node.
-	maxReplayAge = time.Minute
 )
 
 func newRing(ids idCodec, head cursor) *ring {
@@ -64,7 +57,7 @@ func newRing(ids idCodec, head cursor) *ring {
 }
 
 // add appends a message. If the ring has more than maxBytes then, it drops the oldest chunks.
-func (r *ring) add(message []byte, l filterKey, total uint64, maxBytes int) {
+func (r *ring) add(message []byte, l filterKey, maxBytes int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c := r.last()
@@ -73,11 +66,11 @@ func (r *ring) add(message []byte, l filterKey, total uint64, maxBytes int) {
 		if c != nil {
 			size = min(2*cap(c.data), largeChunk, maxBytes/4)
 		}
-		c = &chunk{first: r.end, createdAt: time.Now(), data: make([]byte, 0, max(size, len(message)))}
+		c = &chunk{first: r.end, data: make([]byte, 0, max(size, len(message)))}
 		r.chunks = append(r.chunks, c)
 		r.bytes += cap(c.data)
 	}
-	c.marks = append(c.marks, messageIndex{filterKey: l, start: len(c.data), end: len(c.data) + len(message), total: total})
+	c.marks = append(c.marks, messageIndex{filterKey: l, start: len(c.data), end: len(c.data) + len(message)})
 	c.data = append(c.data, message...)
 	r.bytes += markBytes + 8*len(l.targets)
 	r.end++
@@ -153,28 +146,6 @@ func (r *ring) position() (head cursor, pos uint64) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return slices.Clone(r.head), r.next
-}
-
-// find returns the number of the message after a cursor, if the ring has a message with exactly this cursor. Another
-// node may have read the partitions in a different order, so its cursors may not occur here.
-func (r *ring) find(c cursor) (pos uint64, ok bool) {
-	id := append(r.ids.append([]byte("id: "), c), '\n')
-	total := c.total()
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	if slices.Equal(c, r.head) {
-		return r.next, true
-	}
-	i := sort.Search(len(r.chunks), func(i int) bool { return r.chunks[i].marks[0].total > total }) - 1
-	if i < 0 || time.Since(r.chunks[i].createdAt) > maxReplayAge {
-		return 0, false
-	}
-	marks := r.chunks[i].marks
-	j := sort.Search(len(marks), func(j int) bool { return marks[j].total > total }) - 1
-	if !bytes.HasPrefix(r.chunks[i].data[marks[j].start:], id) {
-		return 0, false
-	}
-	return r.chunks[i].first + uint64(j) + 1, true
 }
 
 func (r *ring) size() int {

@@ -20,13 +20,12 @@ func TestRingReturnsNewestMessages(t *testing.T) {
 	at := cursor{{}, {}}
 	r := newRing(names, at)
 	var all []string
-	var places []cursor
 	for range 3000 {
 		p := &at[rng.IntN(2)]
 		p.Sequence, p.Number = p.Sequence+rng.Uint64N(2), p.Number+1
 		message := fmt.Sprintf("id: %s\nevent: event\ndata: %s\n\n", names.append(nil, at), strings.Repeat("x", rng.IntN(2000)))
-		r.add([]byte(message), filterKey{}, at.total(), most)
-		all, places = append(all, message), append(places, slices.Clone(at))
+		r.add([]byte(message), filterKey{}, most)
+		all = append(all, message)
 		if r.bytes > most {
 			t.Fatalf("%d bytes", r.bytes)
 		}
@@ -41,10 +40,6 @@ func TestRingReturnsNewestMessages(t *testing.T) {
 		if took.late != (pos < first) {
 			t.Fatalf("message %d of %d.. is late: %v", pos, first, took.late)
 		}
-		found, ok := r.find(places[pos])
-		if pos >= first && (!ok || found != uint64(pos)+1) || pos < first-1 && ok {
-			t.Fatalf("behind message %d of %d..: %d %v", pos, first, found, ok)
-		}
 		if took.late {
 			continue
 		}
@@ -56,19 +51,13 @@ func TestRingReturnsNewestMessages(t *testing.T) {
 	if took := r.read(uint64(len(all)), 0); took.changed == nil || took.late {
 		t.Error("at the end there is something")
 	}
-	// A place that the ring did not lead through is not found in it.
-	beside := slices.Clone(at)
-	beside[0].Number, beside[1].Number = beside[0].Number+1, beside[1].Number-1
-	if pos, ok := r.find(beside); ok {
-		t.Errorf("%v was found at %d", beside, pos)
-	}
 }
 
 // A message that is larger than the limit stays until the next one.
 func TestRingKeepsAnOversizedMessage(t *testing.T) {
 	r := newRing(names, cursor{{}})
 	for i := range uint64(5) {
-		r.add(make([]byte, 100<<10), filterKey{}, i+1, 1000)
+		r.add(make([]byte, 100<<10), filterKey{}, 1000)
 		if took := r.read(i, 0); took.late || len(took.data) != 100<<10 || len(r.chunks) != 1 {
 			t.Fatalf("message %d: %d bytes in %d chunks", i, len(took.data), len(r.chunks))
 		}
@@ -89,11 +78,9 @@ func veil() *access.CursorCodec {
 // A stream that joins while messages are being added misses none of them.
 func TestJoiningWhileMessagesAreAdded(t *testing.T) {
 	r := newRing(names, cursor{{}})
-	r.add([]byte("id: a\n\n"), filterKey{}, 1, 1<<20)
-	_, pos := r.position()
-	found, ok := r.find(cursor{{}})
-	if pos != 0 || found != 0 || !ok {
-		t.Errorf("it begins at %d, or %d, behind a message that it has not seen", pos, found)
+	r.add([]byte("id: a\n\n"), filterKey{}, 1<<20)
+	if _, pos := r.position(); pos != 0 {
+		t.Errorf("it begins at %d, behind a message that it has not seen", pos)
 	}
 	r.publish(cursor{{Sequence: 1}}, true)
 	if _, pos := r.position(); pos != 1 {

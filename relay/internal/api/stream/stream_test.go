@@ -442,8 +442,7 @@ func (sizes) Event(dst []byte, e *relay.Event) ([]byte, error) {
 	return fmt.Appendf(dst, `{"store":%d,"what":"%s %d"}`, e.Store, e.ID, len(e.Data)), nil
 }
 
-// The ring holds the newest messages for at most a minute, so a stream that is requested later does not contain erased
-// data.
+// The ring still has the data, but a resumed stream does not read it there.
 func TestErasedDataIsNotStreamed(t *testing.T) {
 	synctest.Test(t, erasedDataIsNotStreamed)
 }
@@ -465,7 +464,6 @@ func erasedDataIsNotStreamed(t *testing.T) {
 	}
 	_ = first.conn.SetReadDeadline(time.Time{})
 	go func() { _, _ = io.Copy(io.Discard, first.in) }() // the client continues to read
-	time.Sleep(2 * time.Minute)
 	if err := s.Service.Events.Erase(t.Context(), 0, 2); err != nil {
 		t.Fatal(err)
 	}
