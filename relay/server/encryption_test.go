@@ -3,6 +3,7 @@ package server_test
 import (
 	"crypto/rand"
 	"crypto/x509"
+	"encoding/json"
 	"encoding/pem"
 	"fmt"
 	"maps"
@@ -141,6 +142,8 @@ func TestWrongSecretKeyLosesNothing(t *testing.T) {
 		n := servertest.Start(t)
 		n.Pushed(t, "probe", "probe")
 		w := n.Subscribe(t, rc.URL+"/?key=k3y", `,"plugins":[{"name":"probe","config":{"do":"header","name":"X-Made","value":"v"}}]`)
+		withToken := "/api/webhooks/" + n.Subscribe(t, rc.URL,
+			`,"auth":{"type":"oauth2","token_url":"https://id.example/?key=k3y","client_id":"a","client_secret":"b"}`).ID
 		file := filepath.Join(n.Dir, "secret.key")
 		right, err := os.ReadFile(file)
 		if err != nil {
@@ -158,6 +161,14 @@ func TestWrongSecretKeyLosesNothing(t *testing.T) {
 			t.Errorf("the receiver got %s", path)
 		}
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"name":"changed"}`)
+		for field, path := range map[string]string{"url": "/api/webhooks/" + w.ID, "plugins": "/api/webhooks/" + w.ID, "auth": withToken} {
+			var shown map[string]json.RawMessage
+			n.Must(t, 200, "GET", path, "").Into(t, &shown)
+			if a := n.Must(t, 400, "PUT", path, fmt.Sprintf(`{%q:%s}`, field, shown[field])); !strings.Contains(a.Raw, "secret.key") {
+				t.Errorf("%s was sent back: %s", field, a.Raw)
+			}
+		}
+		n.Must(t, 200, "PATCH", withToken, `{"auth":{"type":"oauth2","token_url":"https://id.example/","client_id":"a","client_secret":"b"}}`)
 		restartWith(right)
 		if a := n.Try(t, w.ID); a.Code != 200 || path != "/?key=k3y" || rc.Wait(t, 1)[0].Header.Get("X-Made") != "v" {
 			t.Errorf("%+v at %s", a, path)

@@ -189,7 +189,9 @@ func (in *webhookInput) oauth2(a *relay.Auth, s *authJSON, was *relay.Auth) erro
 	}
 	stored := ""
 	if was != nil {
-		stored = was.TokenURL
+		if stored = was.TokenURL; was.SealedTokenURL != nil && strings.Contains(s.TokenURL, mask) {
+			return undecryptable("auth.token_url", "URL")
+		}
 	}
 	address, err := destination.UnmaskURL(s.TokenURL, stored)
 	in.kept["auth.token_url"] = address != s.TokenURL

@@ -194,6 +194,9 @@ func (in *webhookInput) url(raw []byte) error {
 	if err := readString(raw, "url", &s, destination.MaxURL); err != nil {
 		return err
 	}
+	if in.webhook.SealedURL != nil && strings.Contains(s, mask) {
+		return undecryptable("url", "URL")
+	}
 	typed := s
 	s, err := destination.UnmaskURL(typed, in.webhook.URL)
 	if err != nil {

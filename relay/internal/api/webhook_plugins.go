@@ -45,6 +45,10 @@ func (in *webhookInput) plugins(raw []byte) error {
 			return relay.Invalid("plugins", fmt.Sprintf("must have at most %d entries", relay.MaxChain))
 		}
 		u, err := in.use(raw, fmt.Sprintf("plugins[%d]", len(in.webhook.Plugins)))
+		unreadable := func(s relay.ChainEntry) bool { return s.SealedConfig != nil && pluginOf(&s) == pluginOf(&u) }
+		if err == nil && (u.Config == nil || isMasked(u.Config)) && slices.ContainsFunc(stored, unreadable) {
+			return undecryptable(fmt.Sprintf("plugins[%d].config", len(in.webhook.Plugins)), "config ({} for none)")
+		}
 		in.webhook.Plugins = append(in.webhook.Plugins, u)
 		return err
 	})

@@ -120,3 +120,9 @@ func newestSecret(w *relay.Webhook) relay.Sealed {
 	}
 	return w.Secret
 }
+
+// undecryptable returns the error for a change that would lose a stored value which this node cannot decrypt.
+func undecryptable(field, what string) error {
+	return relay.Invalid(field, "has a stored value that can't be decrypted, and this change would lose it; "+
+		"restart the node with the cluster's secret.key, or send the whole "+what)
+}
