@@ -43,6 +43,22 @@ func TestCustomersCannotReadOrRemoveFilterAndChannels(t *testing.T) {
 	})
 }
 
+func TestCustomersAreWarnedThatTheirChannelsAreHidden(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		admin, customer := signIn(t, n)
+		for _, c := range []struct {
+			key, channels string
+			warned        bool
+		}{{customer, `["eu"]`, true}, {customer, `[]`, false}, {admin, `["eu"]`, false}} {
+			body := `{"name":"n","url":"https://a.example/","events":["order.*"],"channels":` + c.channels + `}`
+			if a := n.Must(t, 201, "POST", "/api/webhooks", body, c.key); strings.Contains(a.Raw, "channels_hidden") != c.warned {
+				t.Errorf("%s: %s", c.channels, a.Raw)
+			}
+		}
+	})
+}
+
 func TestCustomersCannotConfirmAPluginsError(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)

@@ -50,6 +50,14 @@ func (in *webhookInput) hiddenField(key string, raw []byte) (hidden bool, err er
 	return true, err
 }
 
+// warnChannels tells a customer that the channels of its new webhook are hidden from now on.
+func (in *webhookInput) warnChannels() {
+	if in.principal.Customer != "" && len(in.webhook.Channels) > 0 {
+		in.warn("channels_hidden", "channels", "the channels are saved, but this key sees channels as empty and can't "+
+			"change or remove them; for other channels, create a new webhook or ask the sender")
+	}
+}
+
 func sameOrigin(a, b string) bool {
 	x, err := url.Parse(a)
 	y, other := url.Parse(b)

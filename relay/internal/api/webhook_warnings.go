@@ -31,6 +31,7 @@ func (in *webhookInput) addWarnings() {
 		{in.warnRate, []string{"rate_limit"}},
 		{in.warnEvents, []string{"events"}},
 		{in.warnFilter, []string{"filter", "events"}},
+		{in.warnChannels, []string{"channels"}},
 		{in.warnPlugins, []string{"plugins"}},
 	} {
 		if slices.ContainsFunc(check.fields, func(f string) bool { return in.given[f] }) {

@@ -1532,7 +1532,7 @@ export interface Warning {
   'retry_exceeds_retention' | 'rate_unreachable' | 'ordered_waits' | 'notices_with_events' | 'type_in_use' |
   'type_unknown' | 'api_closed' | 'webhook_held' | 'delivery_waits' | 'large_body' | 'plugin_unpinned' |
   'plugin_trial_failed' | 'plugin_trial_incomplete' | 'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused'
-  | 'certificate_expires' | 'partition_unavailable';
+  | 'certificate_expires' | 'partition_unavailable' | 'channels_hidden';
   message: string;
   field?: string;
 }
