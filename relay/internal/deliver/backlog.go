@@ -58,17 +58,28 @@ func (l *lane) addBacklogRow(sequence uint64) {
 	l.d.wake()
 }
 
+// minReadAhead is how many rows a lane reads at once if none of its attempts ends.
+const minReadAhead = 4
+
+// readAhead returns how many rows to read at once: what the lane attempts in about a second. So the backlogs of
+// receivers that hang or fail take little memory.
+func (l *lane) readAhead() int {
+	l.pace.measure(l.d.engine.opt.Now())
+	return min(max(l.pace.recent(), minReadAhead), l.d.engine.bounds.laneParked/2)
+}
+
 // refill reads backlog rows into the lane's queue.
 func (l *lane) refill() error {
 	e, b := l.d.engine, &l.backlog
 	e.mu.Lock()
 	after, late, written := b.beginRead()
+	n := l.readAhead()
 	l.settledDuringRead = map[uint64]bool{}
 	e.mu.Unlock()
-	left, err := l.readLateRows(late)
+	left, err := l.readLateRows(late, n)
 	read := after
 	if err == nil && len(left) == 0 {
-		read, err = l.readBacklog(after)
+		read, err = l.readBacklog(after, n)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -80,6 +91,8 @@ func (l *lane) refill() error {
 	case read > after:
 		b.readUpTo = read
 		l.d.wake() // all rows that were read may have been ordered or settled
+	case len(left) > 0:
+		l.d.wake() // the same
 	case b.written == written && b.rescanFrom == 0 && len(b.late) == 0:
 		b.exists = false // the next row that is written sets it again
 		l.updateMaintenance()
@@ -88,26 +101,27 @@ func (l *lane) refill() error {
 	return nil
 }
 
-// readLateRows queues rows that were written below the position up to which the backlog has been read. It returns those
-// that have no room yet.
-func (l *lane) readLateRows(sequences []uint64) (left []uint64, err error) {
+// readLateRows queues rows that were written below the position up to which the backlog has been read, at most n. It
+// returns the others, and those that have no room yet.
+func (l *lane) readLateRows(sequences []uint64, n int) (left []uint64, err error) {
 	slices.Sort(sequences)
 	sequences = slices.Compact(sequences)
-	rows, err := state.ReadBacklogAt(l.d.partition.Reader(), l.webhook, sequences)
+	n = min(n, len(sequences))
+	rows, err := state.ReadBacklogAt(l.d.partition.Reader(), l.webhook, sequences[:n])
 	if err != nil {
 		return sequences, err
 	}
 	first, err := l.queueRows(rows)
 	if first == 0 && err == nil {
-		return nil, nil
+		return sequences[n:], nil
 	}
 	at, _ := slices.BinarySearch(sequences, first)
 	return sequences[at:], err
 }
 
-// readBacklog queues the next rows and returns the last sequence that it read, or after if there are no more rows.
-func (l *lane) readBacklog(after uint64) (uint64, error) {
-	rows, err := state.ReadBacklog(l.d.partition.Reader(), l.webhook, after, l.d.engine.bounds.laneParked/2)
+// readBacklog queues the next n rows and returns the last sequence that it read, or after if there are no more rows.
+func (l *lane) readBacklog(after uint64, n int) (uint64, error) {
+	rows, err := state.ReadBacklog(l.d.partition.Reader(), l.webhook, after, n)
 	if err != nil || len(rows) == 0 {
 		return after, err
 	}

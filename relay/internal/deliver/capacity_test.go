@@ -184,6 +184,54 @@ func TestDetailsAreDividedByOwner(t *testing.T) {
 	}
 }
 
+// Deliveries that were read from rows neither fill the window nor leave their lane again to make room in it.
+func TestDeliveriesWithRowsDoNotFillTheWindow(t *testing.T) {
+	e, _ := newEngineWithoutWorkers(0, relay.Webhook{MaxInFlight: 1})
+	e.bounds.deliveries = 100
+	d := e.leadPartition()
+	l := d.lane(0)
+	l.endpoint.failurePacing = time.Now().Add(time.Hour)
+	for sequence := range uint64(200) {
+		l.add(&delivery{windowEvent: &windowEvent{sequence: sequence}, parked: true})
+	}
+	if d.crowded() || l.blocksWindow(time.Now()) {
+		t.Error("deliveries with rows count against the window")
+	}
+	for sequence := range uint64(25) {
+		l.add(&delivery{windowEvent: &windowEvent{sequence: 200 + sequence}})
+	}
+	if !d.crowded() || d.full() || !l.blocksWindow(time.Now()) {
+		t.Error("a blocked lane must leave a window that is a quarter full")
+	}
+	if l.unqueue(); d.queued != 0 || d.queuedNew != 0 {
+		t.Errorf("%d deliveries are still counted, %d of them new", d.queued, d.queuedNew)
+	}
+}
+
+// The backlog of a receiver that hangs stays on disk. When the receiver answers, it gets all of it.
+func TestBacklogIsReadAsFastAsItIsAttempted(t *testing.T) {
+	s := newTestNode(t)
+	release := make(chan struct{})
+	rc := newReceiver(t, func(_ http.ResponseWriter, r *http.Request, _ []byte, _ int) {
+		select {
+		case <-release:
+		case <-r.Context().Done():
+		}
+	})
+	w := s.subscribe(rc.URL, func(w *relay.Webhook) { w.MaxInFlight, w.TimeoutSeconds, w.Paused = 16, 120, true })
+	ids := s.publish(300, w)
+	s.awaitState(ids[len(ids)-1], relay.Backlog)
+	resumed := *w
+	resumed.Paused = false
+	s.put(&resumed)
+	s.eventually(func() bool { return s.engine.Stats().InFlight > 0 })
+	if queued := s.engine.Stats().Queued; queued > 2*minReadAhead {
+		t.Errorf("%d deliveries wait in memory", queued)
+	}
+	close(release)
+	s.awaitState(ids[len(ids)-1], relay.Succeeded)
+}
+
 // Nothing stays in memory for idle webhooks, except for those with an unhealthy receiver.
 func TestIdleLanesAreEvicted(t *testing.T) {
 	s := newTestNode(t)

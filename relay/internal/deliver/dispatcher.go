@@ -43,6 +43,7 @@ type Dispatcher struct {
 	erasures        erasures
 	refusals        refusals
 	queued          int           // deliveries that wait in memory
+	queuedNew       int           // those of them without a row, which hold the window
 	inFlight        int           // deliveries that workers have taken and not returned
 	stopped         bool          // set by Stop; no attempt starts any more
 	empty           chan struct{} // closed when stopped and nothing is in flight
@@ -129,7 +130,7 @@ func (d *Dispatcher) Applied(r *state.Result) {
 		d.addEvent(events[i], ev.Targets)
 	}
 	d.advanceCursor()
-	if w.behind || len(d.spills) > 0 {
+	if w.behind || len(d.spills) > 0 || len(r.Events) > 0 && d.crowded() {
 		d.wake()
 	}
 }
@@ -150,10 +151,17 @@ func (d *Dispatcher) windowEventsOf(events []*relay.Event) []*windowEvent {
 	return items
 }
 
-func (d *Dispatcher) full() bool {
+func (d *Dispatcher) full() bool { return d.filled(1) }
+
+// crowded reports whether lanes that block the window must leave it. They do so long before it is full, because writing
+// their rows takes time.
+func (d *Dispatcher) crowded() bool { return d.filled(4) }
+
+// filled reports whether 1/part of the window is used.
+func (d *Dispatcher) filled(part int) bool {
 	b := &d.engine.bounds
-	return d.window.events.Len() >= b.events || d.window.bytes.Load() >= b.bytes ||
-		d.queued+len(d.spills) >= b.deliveries
+	return d.window.events.Len()*part >= b.events || d.window.bytes.Load()*int64(part) >= b.bytes ||
+		(d.queuedNew+len(d.spills))*part >= b.deliveries
 }
 
 // addEvent adds an event to the window and its new deliveries to their lanes.

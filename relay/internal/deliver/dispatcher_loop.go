@@ -62,7 +62,7 @@ func (d *Dispatcher) nextRound() time.Duration {
 	if w.behind && !d.full() || len(d.spills) > 0 || len(d.erasures.cancels) > 0 {
 		return 0
 	}
-	if w.behind || w.closing() {
+	if w.behind || w.closing() || d.crowded() {
 		wait = min(wait, spillAfter/4) // blocked lanes may fill the window
 	}
 	return max(wait, time.Millisecond)
@@ -100,7 +100,7 @@ func (d *Dispatcher) isHeld() bool {
 }
 
 // spill writes backlog rows for deliveries whose lane already has a backlog, and for the queues of paused lanes. If the
-// window is full or its cursor is held, it also writes them for lanes that block it and for slow attempts in flight.
+// window is crowded or its cursor is held, it also writes them for lanes that block it and for slow attempts in flight.
 func (d *Dispatcher) spill() {
 	e := d.engine
 	e.mu.Lock()
@@ -114,8 +114,7 @@ func (d *Dispatcher) spill() {
 			l.rest()
 		}
 	}
-	full := d.window.behind && d.full() || d.window.closing()
-	if (d.isHeld() || full) && now.Sub(d.lastBlockedScan) >= spillAfter/8 {
+	if (d.isHeld() || d.crowded() || d.window.closing()) && now.Sub(d.lastBlockedScan) >= spillAfter/8 {
 		d.lastBlockedScan = now
 		for _, l := range d.lanes {
 			l.pace.measure(now)
@@ -167,7 +166,7 @@ func (d *Dispatcher) refillBacklogs() error {
 	var short []*lane
 	for l := range d.needMaintenance {
 		switch {
-		case !l.backlog.exists || l.paused || len(l.parked) >= e.bounds.laneParked/2:
+		case !l.backlog.exists || l.paused || len(l.parked) >= min(e.bounds.laneParked/2, l.readAhead()+len(l.inFlight)):
 		case l.blocked():
 			l.rest()
 		default:

@@ -65,7 +65,7 @@ func (l *lane) removeEvent(sequence uint64) (deliveries []*delivery) {
 	for _, q := range queues {
 		for range q.Len() {
 			if dl := q.Pop(); dl.sequence == sequence {
-				l.d.queued--
+				l.countQueued(dl, -1)
 				deliveries = append(deliveries, dl)
 			} else {
 				q.Push(dl)

@@ -20,8 +20,9 @@ type lane struct {
 	paused   bool       // the webhook is paused, inactive, disabled or quarantined
 	deleted  bool       // the webhook was deleted
 
-	queue    queue.Ring[*delivery]
-	inFlight map[*delivery]bool
+	queue     queue.Ring[*delivery]
+	queuedNew int // deliveries without a row that wait in memory, also behind their ordering key
+	inFlight  map[*delivery]bool
 	// parked has the deliveries in memory that have a row, by sequence. It prevents reading a row twice.
 	parked  map[uint64]*delivery
 	backlog backlog
@@ -142,11 +143,19 @@ func (l *lane) add(dl *delivery) {
 		l.parked[dl.sequence] = dl
 	}
 	l.queue.Push(dl)
-	l.d.queued++
+	l.countQueued(dl, 1)
 	if l.paused {
 		l.updateMaintenance()
 	}
 	l.d.engine.schedule(l)
+}
+
+// countQueued counts a delivery that begins (1) or ends (-1) to wait in memory.
+func (l *lane) countQueued(dl *delivery, n int) {
+	if l.d.queued += n; !dl.parked {
+		l.queuedNew += n
+		l.d.queuedNew += n
+	}
 }
 
 // isExpired reports whether a delivery with a row ended while it waited in memory. Then it must not be attempted,
@@ -166,13 +175,16 @@ func (l *lane) take() *delivery {
 		return nil
 	}
 	l.queue.Pop()
-	l.d.queued--
+	l.countQueued(dl, -1)
 	if expired {
 		return nil
 	}
 	l.d.inFlight++
 	l.inFlight[dl] = true
 	dl.start(now)
+	if l.backlog.exists && l.queue.Len() == 0 {
+		l.d.wake()
+	}
 	return dl
 }
 
@@ -225,7 +237,7 @@ const (
 // waiting for its own receiver (not for the node) and will be for long.
 func (l *lane) blocksWindow(now time.Time) bool {
 	switch {
-	case l.queue.Len() == 0:
+	case l.queue.Len() == 0 || l.queuedNew == 0:
 		return false
 	case l.blocked():
 		return true
@@ -239,7 +251,7 @@ func (l *lane) blocksWindow(now time.Time) bool {
 func (l *lane) unqueue() (deliveries []*delivery) {
 	for l.queue.Len() > 0 {
 		dl := l.queue.Pop()
-		l.d.queued--
+		l.countQueued(dl, -1)
 		if l.isExpired(dl) {
 			continue
 		}
@@ -287,6 +299,9 @@ func (p *pace) measure(now time.Time) {
 	}
 	p.measured, p.measuredAt = p.finished, now
 }
+
+// recent returns about how many attempts have ended in the last second or two.
+func (p *pace) recent() int { return int(max(p.perSecond, 0)) + p.finished - p.measured }
 
 // tokenBucket limits bytes per second. It holds the tokens of one second.
 type tokenBucket struct {

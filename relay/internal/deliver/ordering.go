@@ -58,7 +58,7 @@ func (l *lane) setOrdered(ordered bool) {
 		}
 		for range l.queue.Len() {
 			if dl := l.queue.Pop(); dl.orderingGroup != 0 {
-				l.d.queued--
+				l.countQueued(dl, -1)
 				l.ordering.spill(dl)
 			} else {
 				l.queue.Push(dl)
@@ -115,7 +115,7 @@ func (o *orderQueues) wait(q *orderQueue, dl *delivery) {
 		o.lane.parked[dl.sequence] = dl
 	}
 	q.waiting.Push(dl)
-	o.lane.d.queued++
+	o.lane.countQueued(dl, 1)
 	if o.lane.paused {
 		o.lane.updateMaintenance()
 	}
@@ -123,8 +123,9 @@ func (o *orderQueues) wait(q *orderQueue, dl *delivery) {
 
 // takeWaiting removes and returns the first delivery that waits in memory.
 func (o *orderQueues) takeWaiting(q *orderQueue) *delivery {
-	o.lane.d.queued--
-	return q.waiting.Pop()
+	dl := q.waiting.Pop()
+	o.lane.countQueued(dl, -1)
+	return dl
 }
 
 // makeHead makes a delivery the active one of its ordering key and queues it in the lane.
@@ -180,7 +181,7 @@ func (o *orderQueues) spillBehindHead(q *orderQueue) {
 			o.spill(dl)
 		default:
 			q.waiting.Push(dl)
-			o.lane.d.queued++
+			o.lane.countQueued(dl, 1)
 		}
 	}
 	if moved {

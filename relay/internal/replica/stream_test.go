@@ -43,7 +43,7 @@ func listen(r *replicatest.Cluster, n *replicatest.Node) (e *streamListener, sto
 		r.Fatal(err)
 	}
 	hub := stream.New(stream.Options{Readers: n.Service.Partitions.ReadLocal, ReadLinearizable: func() ([]state.Reader, error) { return n.Service.Events.ReadLinearizable(context.Background()) },
-		Registry: n.Registry, Encoder: ids{}, MaxStreams: 1, RingBytes: 1 << 20, TotalBytes: 1 << 20, CursorCodec: keys.CursorCodec(), Logger: slog.New(slog.DiscardHandler)})
+		Registry: n.Registry, Encoder: ids{}, OneTenant: func() bool { return true }, MaxStreams: 1, RingBytes: 1 << 20, TotalBytes: 1 << 20, CursorCodec: keys.CursorCodec(), Logger: slog.New(slog.DiscardHandler)})
 	applied := hub.Notify
 	n.Applied.Store(&applied)
 	serve, err := hub.Subscribe(relay.StreamRequest{Store: 1, Allowed: func() bool { return true }})

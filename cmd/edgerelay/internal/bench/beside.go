@@ -165,7 +165,10 @@ func (c *besideCmd) addCustomers(ctx context.Context, node *child.Process, recei
 			return err
 		}
 	}
-	return nil
+	return poll.Until(ctx, func() (bool, error) { // like the backlog, they are measured once they are on disk
+		m, err := readMetrics(ctx, node)
+		return m["edgerelay_window_events"] < 1000, err
+	})
 }
 
 // closedAddress returns the URL of a port on which nothing listens.
