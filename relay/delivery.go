@@ -83,6 +83,8 @@ type AttemptDetails struct {
 	TestBody        []byte       `json:"e,omitempty"`
 	Plugins         []PluginStep `json:"p,omitempty"` // one per plugin of the chain
 	Revision        uint32       `json:"v,omitempty"` // of the chain; 0: the webhook has none
+	// Masked is true if secrets were masked before the details were stored. Older nodes ignore it.
+	Masked bool `json:"m,omitempty" since:"8,gateway"`
 }
 
 // Attempt is a row of a webhook's log.

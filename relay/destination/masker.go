@@ -3,6 +3,7 @@ package destination
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/json"
 	"html"
 	"slices"
 	"strconv"
@@ -13,51 +14,80 @@ import (
 )
 
 const (
-	// minSecret is the length of the shortest value that is masked, in bytes. Shorter ones occur in any text.
-	minSecret = 4
-	// minEmbedded is the length from which a value is also masked inside of a longer word.
-	minEmbedded = 8
-	// maxSecrets bounds the cost of a search. Whole values come first, so only parts of values can be left out.
-	maxSecrets = 128
+	// minPassword is the length of the shortest password that is masked, in bytes.
+	minPassword = 4
+	// minSecret is the same for other values, because short ones occur in ordinary text. From this length on, a value is
+	// also masked inside of a longer word.
+	minSecret = 8
+	// maxParts is how many parts of one value are masked on their own.
+	maxParts = 32
 	// maxLayers is how many encodings are undone, as for a URL in the query of a URL in an HTML page.
 	maxLayers = 3
-	// maxCut is the longest start of a secret that is looked for at the end of a truncated body.
-	maxCut = 256
+	// workPerByte bounds the cost of a search, in comparisons of 32 bytes. A text that needs more is masked as a whole.
+	workPerByte = 16
+	// maxHeaderBytes is how much of a response's headers is kept.
+	maxHeaderBytes = 8 << 10
 )
 
 // Masker replaces secrets in what a receiver answers, because receivers repeat parts of requests, as in "Cannot POST
 // /hooks/TOKEN". It ignores the case of ASCII letters, and sees through percent-encoding and the escapes of HTML and
-// JSON. The zero value masks nothing.
+// JSON. The zero value knows no secrets.
 type Masker struct {
-	secrets [][]byte // folded
+	sets []secretSet
 }
+
+// secretSet has folded secrets by their first bytes.
+type secretSet map[[minPassword]byte][][]byte
 
 // NewMasker returns the Masker for everything that the API masks in a webhook's request. open decrypts a field. A field
 // that can't be decrypted is left out.
 func NewMasker(w *relay.Webhook, open func(field string, s relay.Sealed) ([]byte, error)) Masker {
-	values := MaskedParts(w.URL)
-	add := func(field string, s *relay.Sealed) (value string) {
-		if s != nil {
-			plain, _ := open(field, *s)
-			value = string(plain)
-			values = append(values, value)
+	plain := func(field string, s *relay.Sealed) string {
+		if s == nil {
+			return ""
 		}
-		return value
+		value, _ := open(field, *s)
+		return string(value)
 	}
-	add("secret", &w.Secret)
-	add("secret", w.NextSecret)
+	values, passwords := MaskedParts(w.URL), []string{plain("secret", &w.Secret), plain("secret", w.NextSecret)}
 	if w.Signature != nil {
-		add("signature.secret", w.Signature.Secret)
+		passwords = append(passwords, plain("signature.secret", w.Signature.Secret))
 	}
 	if w.Auth != nil {
-		both := w.Auth.User + ":" + add("auth.secret", &w.Auth.Secret)
-		values = append(values, base64.StdEncoding.EncodeToString([]byte(both)))
+		password := plain("auth.secret", &w.Auth.Secret)
+		passwords = append(passwords, password, base64.StdEncoding.EncodeToString([]byte(w.Auth.User+":"+password)))
 		values = append(values, MaskedParts(w.Auth.TokenURL)...)
 	}
 	for name, sealed := range w.Headers {
-		add("header:"+name, &sealed)
+		values = append(values, plain("header:"+name, &sealed))
 	}
-	return Masker{}.With(values...)
+	for _, plugin := range w.Plugins {
+		values = append(values, ConfigValues(plugin.Config)...)
+	}
+	return Masker{}.with(passwords, values)
+}
+
+// ConfigValues returns the string values of a plugin's config, at any depth.
+func ConfigValues(config []byte) (values []string) {
+	var walk func(any)
+	walk = func(v any) {
+		switch v := v.(type) {
+		case string:
+			values = append(values, v)
+		case []any:
+			for _, item := range v {
+				walk(item)
+			}
+		case map[string]any:
+			for _, member := range v {
+				walk(member)
+			}
+		}
+	}
+	var root any
+	_ = json.Unmarshal(config, &root) // it is valid or missing
+	walk(root)
+	return values
 }
 
 // MaskedParts returns the parts of a URL that MaskURL replaces.
@@ -76,47 +106,85 @@ func MaskedParts(address string) []string {
 
 // With returns a Masker that also replaces some values, and their parts: the token after a scheme such as Bearer, and
 // the values in a query or a cookie.
-func (m Masker) With(values ...string) Masker {
-	m.secrets = slices.Clip(m.secrets)
-	limit := len(m.secrets) + maxSecrets
-	add := func(value string) {
+func (m Masker) With(values ...string) Masker { return m.with(nil, values) }
+
+func (m Masker) with(passwords, values []string) Masker {
+	set, known := secretSet{}, map[string]bool{}
+	add := func(value string, shortest int) {
 		text := []byte(strings.TrimSpace(value))
-		for n, more := 0, true; more && n <= maxLayers && len(m.secrets) < limit; n++ {
+		for n, more := 0, true; more && n <= maxLayers && len(text) >= shortest && !known[string(text)]; n++ {
+			known[string(text)] = true
 			secret := fold(text)
-			known := slices.ContainsFunc(m.secrets, func(s []byte) bool { return bytes.Equal(s, secret) })
-			if len(secret) >= minSecret && !known && !slices.Contains([]string{"true", "false", "null"}, string(secret)) {
-				m.secrets = append(m.secrets, secret)
-			}
+			set[[minPassword]byte(secret)] = append(set[[minPassword]byte(secret)], secret)
 			text, _, more = unescape(text, nil)
 		}
 	}
-	for _, value := range values {
-		add(value)
+	addWithLastWord := func(value string) {
+		add(value, minSecret)
+		add(value[strings.LastIndexByte(value, ' ')+1:], minSecret)
 	}
-	parts := 0
+	for _, password := range passwords {
+		add(password, minPassword)
+	}
 	for _, value := range values {
+		addWithLastWord(value)
+		parts := 0
 		for part := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == '&' || r == ';' }) {
-			if parts++; parts > maxSecrets {
-				return m
-			}
-			add(part)
-			add(part[strings.LastIndexByte(part, ' ')+1:])
-			if _, after, ok := strings.Cut(part, "="); ok {
-				add(strings.Trim(after, `"`))
+			if len(part) >= minSecret && parts < maxParts {
+				parts++
+				addWithLastWord(part)
+				_, after, _ := strings.Cut(part, "=")
+				add(strings.Trim(after, `"`), minSecret)
 			}
 		}
+	}
+	if len(set) > 0 {
+		m.sets = append(slices.Clip(m.sets), set)
 	}
 	return m
 }
 
-// Response masks the secrets in the response of an attempt.
+// Response masks the secrets in the response of an attempt. It leaves out headers beyond maxHeaderBytes, and masks a
+// compressed body as a whole.
 func (m Masker) Response(d *relay.AttemptDetails) {
-	d.ResponseBody = m.mask(d.ResponseBody, d.Truncated)
-	for i, h := range d.ResponseHeaders {
-		if !strings.EqualFold(h[0], "Content-Type") { // it may equal the header Accept, and it says how to read the body
-			d.ResponseHeaders[i][1] = m.Text(h[1])
+	kept, room, compressed := d.ResponseHeaders[:0], maxHeaderBytes, false
+	for _, h := range d.ResponseHeaders {
+		name := strings.ToLower(h[0])
+		if name == "content-encoding" || name == "transfer-encoding" {
+			for coding := range strings.SplitSeq(strings.ToLower(h[1]), ",") {
+				compressed = compressed || !slices.Contains([]string{"", "identity", "chunked"}, strings.TrimSpace(coding))
+			}
+		}
+		if size := len(h[0]) + len(h[1]); size <= room {
+			if !slices.Contains([]string{"date", "content-length", "content-type", "content-encoding"}, name) {
+				h[1] = m.Text(h[1])
+			}
+			kept, room = append(kept, h), room-size
 		}
 	}
+	if compressed && len(d.ResponseBody) > 0 {
+		d.ResponseBody = []byte(Mask)
+	}
+	d.ResponseHeaders, d.ResponseBody = kept, m.mask(d.ResponseBody, d.Truncated)
+}
+
+// Steps returns a copy of the steps of a plugin chain, with the secrets in their reasons and log lines masked.
+func (m Masker) Steps(steps []relay.PluginStep) []relay.PluginStep {
+	steps = slices.Clone(steps)
+	for i := range steps {
+		s := &steps[i]
+		s.Reason, s.Logs = m.PluginText(s.Reason), slices.Clone(s.Logs)
+		for j := range s.Logs {
+			s.Logs[j].Message = m.PluginText(s.Logs[j].Message)
+		}
+	}
+	return steps
+}
+
+// PluginText returns a plugin's reason or log line with its secrets masked. One that was cut ends with "…".
+func (m Masker) PluginText(text string) string {
+	start, cut := strings.CutSuffix(text, "…")
+	return string(m.mask([]byte(start), cut)) + text[len(start):]
 }
 
 // Text returns a text with its secrets masked.
@@ -124,60 +192,61 @@ func (m Masker) Text(text string) string { return string(m.mask([]byte(text), fa
 
 // mask returns a text with its secrets masked. If the text was cut, it may end with the start of a secret.
 func (m Masker) mask(text []byte, cut bool) []byte {
-	if !slices.ContainsFunc(m.secrets, func(s []byte) bool { return cut || len(s) <= len(text) }) {
-		return text
-	}
-	var hidden []bool // by position in text
+	var ends []int    // by position in text: the end of the longest secret that starts there
 	var origins []int // positions in text of the bytes of layer, and of its end; nil: the same positions
-	layer := text
-	for n, more := 0, true; more && n <= maxLayers; n++ {
-		m.find(fold(layer), cut, func(start, end int) {
-			if hidden == nil {
-				hidden = make([]bool, len(text))
-			}
-			for i := origin(origins, start); i < origin(origins, end); i++ {
-				hidden[i] = true
-			}
-		})
+	layer, work := text, workPerByte*len(text)
+	for n, more := 0, len(text) >= minPassword; more && n <= maxLayers; n++ {
+		folded := fold(layer)
+		for _, set := range m.sets {
+			work = set.find(folded, cut, work, func(start, end int) {
+				if ends == nil {
+					ends = make([]int, len(text))
+				}
+				start = origin(origins, start)
+				ends[start] = max(ends[start], origin(origins, end))
+			})
+		}
+		if work < 0 {
+			return []byte(Mask)
+		}
 		layer, origins, more = unescape(layer, origins)
 	}
-	if hidden == nil {
+	if ends == nil {
 		return text
 	}
 	var masked []byte
+	end := -1
 	for i, c := range text {
-		if !hidden[i] {
-			masked = append(masked, c)
-		} else if i == 0 || !hidden[i-1] {
+		if ends[i] > i && end < i {
 			masked = append(masked, Mask...)
+		}
+		if ends[i] > i {
+			end = max(end, ends[i])
+		} else if i >= end {
+			masked = append(masked, c)
 		}
 	}
 	return masked
 }
 
-// find calls found for each secret in a folded text.
-func (m Masker) find(text []byte, cut bool, found func(start, end int)) {
+// find calls found for each secret in a folded text, and returns how much work is left. It gives up below zero.
+func (s secretSet) find(text []byte, cut bool, work int, found func(start, end int)) int {
 	inWord := func(i int) bool {
 		return i >= 0 && i < len(text) && (text[i] >= 'a' && text[i] <= 'z' || text[i] >= '0' && text[i] <= '9')
 	}
-	for _, secret := range m.secrets {
-		for end := 0; ; {
-			i := bytes.Index(text[end:], secret)
-			if i < 0 {
-				break
+	for start := 0; start+minPassword <= len(text); start++ {
+		for _, secret := range s[[minPassword]byte(text[start:])] {
+			n := min(len(secret), len(text)-start)
+			if work -= 1 + n/32; work < 0 {
+				return work
 			}
-			start := end + i
-			if end = start + len(secret); len(secret) >= minEmbedded || !inWord(start-1) && !inWord(end) {
-				found(start, end)
-			}
-		}
-		for n := min(len(secret), maxCut); cut && n >= minSecret; n-- {
-			if bytes.HasSuffix(text, secret[:n]) {
-				found(len(text)-n, len(text))
-				break
+			if (cut || n == len(secret)) && bytes.HasPrefix(text[start:], secret[:n]) &&
+				(len(secret) >= minSecret || !inWord(start-1) && !inWord(start+n)) {
+				found(start, start+n)
 			}
 		}
 	}
+	return work
 }
 
 // fold returns a copy of a text with ASCII letters in lower case, and with a space for each +, as in a query.
@@ -228,6 +297,8 @@ func appendUnescaped(dst, text []byte) (_ []byte, size int) {
 		}
 	case c == '\\' && len(text) >= 2 && strings.IndexByte(`\/"'`, text[1]) >= 0:
 		return append(dst, text[1]), 2
+	case c == '\\' && len(text) >= 2 && strings.IndexByte("nrt", text[1]) >= 0:
+		return append(dst, "\n\r\t"[strings.IndexByte("nrt", text[1])]), 2
 	case c == '&':
 		entity := text[:bytes.IndexByte(text[:min(len(text), 10)], ';')+1]
 		if plain := html.UnescapeString(string(entity)); utf8.RuneCountInString(plain) == 1 {

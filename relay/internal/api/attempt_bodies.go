@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
@@ -22,7 +21,6 @@ const rebuildTime = time.Second
 type bodies struct {
 	*request
 	webhook   *relay.Webhook
-	masker    destination.Masker
 	steps     bool // the input and output of each plugin were requested
 	until     time.Time
 	clientCtx context.Context // from clientContext
@@ -31,7 +29,7 @@ type bodies struct {
 
 // newBodies returns a bodies for a page of attempts. Unless it returns an error, the caller must call stop.
 func newBodies(r *request, w *relay.Webhook) (*bodies, error) {
-	b := &bodies{request: r, webhook: w, masker: maskerOf(r.opt.Keyring, w), until: r.opt.Now().Add(rebuildTime)}
+	b := &bodies{request: r, webhook: w, until: r.opt.Now().Add(rebuildTime)}
 	if v := r.QueryArgs().Peek("plugin_bodies"); len(v) > 0 {
 		if err := readBool(v, "plugin_bodies", &b.steps); err != nil {
 			return nil, err
@@ -46,9 +44,7 @@ func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*attemptJSON, erro
 	if err != nil {
 		return nil, err
 	}
-	if v != nil {
-		b.masker.Response(v)
-	}
+	maskStored(b.opt.Keyring, b.webhook, v)
 	s := newAttemptJSON(b.opt.KeyStore.SettingsOf(b.webhook.Store), b.webhook, a, v)
 	if a.Test {
 		b.explainMissing(s, len(s.Plugins) > 0, "the input and output of plugins are not kept for test events")

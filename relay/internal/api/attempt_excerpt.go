@@ -14,7 +14,7 @@ func (r *request) responseExcerpt(webhook uint32, v *relay.AttemptDetails) *stri
 	if v == nil {
 		return nil
 	}
-	maskerOf(r.opt.Keyring, r.opt.Registry.Webhook(webhook)).Response(v)
+	maskStored(r.opt.Keyring, r.opt.Registry.Webhook(webhook), v)
 	contentType := ""
 	for _, h := range v.ResponseHeaders {
 		if strings.EqualFold(h[0], "Content-Type") {

@@ -170,6 +170,7 @@ func (j *deliveryJSON) addLastAttempt(r *request, f foundEvent, d state.Delivery
 			return err
 		}
 		if details != nil {
+			maskStored(r.opt.Keyring, r.opt.Registry.Webhook(d.Webhook), details)
 			j.Plugins = newPluginRunsJSON(details.Plugins)
 		}
 		if a != nil && a.LogIndex != logIndex {

@@ -84,15 +84,31 @@ func TestSecretsThatAReceiverRepeatsAreMasked(t *testing.T) {
 	}
 }
 
-// Older releases stored responses as they came. Here the webhook gets its secrets only after the response was stored.
-func TestSecretsInStoredResponsesAreMaskedWhenTheyAreRead(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n, url := servertest.Start(t), servertest.Respond(t, 404, "refused /"+pathToken+" with s3cret")
-		w := n.Subscribe(t, url, `,"max_retries":1`)
-		expectMasked(t, responsesShown(t, n, w.ID, func() {
-			n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"url":"`+url+`/`+pathToken+`","headers":{"X-Key":"s3cret"}}`)
-		}))
-	})
+func TestConfigThatAPluginRepeatsIsMasked(t *testing.T) {
+	for name, end := range map[string]string{
+		"in the answer": "return {key: ctx.config.key}",
+		"in the reason": "throw new Error('refused ' + ctx.config.key)",
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				n := servertest.Start(t)
+				pushScript(t, n, "tell", "export default (event, ctx) => { if (!ctx.config?.key) return; "+
+					"console.log(JSON.stringify(ctx.config)); "+end+" }")
+				w := n.Subscribe(t, servertest.Respond(t, 404, "refused key-of-the-config"),
+					`,"max_retries":1,"plugins":[{"name":"tell","config":{"key":"key-of-the-config"}}]`)
+				shown := responsesShown(t, n, w.ID, func() {})
+				path := "/api/webhooks/" + w.ID + "/logs"
+				var attempts []struct{ Error, Response, Plugins any }
+				n.Must(t, 200, "GET", path, "").Into(t, &attempts)
+				shown[path] = fmt.Sprint(attempts) // without the request, which has what the plugin wrote
+				for where, text := range shown {
+					if strings.Contains(text, "key-of-the-config") || !strings.Contains(text, "refused ***") {
+						t.Errorf("%s shows %s", where, text)
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestSignaturesThatAReceiverRepeatsAreMasked(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -145,6 +146,7 @@ func (h pluginHandler) try(ctx context.Context, m *UploadedModule, trials []tria
 			return result, err
 		}
 		s := &out.Steps[0]
+		s.Reason = destination.Masker{}.With(destination.ConfigValues(t.config)...).PluginText(s.Reason)
 		result.Decision, result.Reason, result.MicroS, result.Fuel, result.Memory = s.Decision, s.Reason, s.DurationUS, s.Fuel, s.Memory
 		if s.Decision == relay.DecisionError {
 			break

@@ -141,8 +141,8 @@ func (se StreamEncoder) Attempt(dst []byte, r state.Reader, a *relay.Attempt, e 
 	if err != nil {
 		return dst, err
 	}
-	if v != nil && a.StatusCode != 0 && w.URL != "" {
-		maskerOf(se.Keyring, w).Response(v)
+	if w.URL != "" {
+		maskStored(se.Keyring, w, v)
 	}
 	s := newAttemptJSON(se.KeyStore.SettingsOf(w.Store), w, a, v)
 	// If plugins changed the body, it is omitted: running the plugins again for every stream would be too expensive.

@@ -21,15 +21,17 @@ const mask = destination.Mask
 // text, for example as the replacement for email addresses.
 var maskedConfig = json.RawMessage(`{"` + mask + `":"` + mask + `"}`)
 
-// maskerOf returns the Masker for the stored responses of a webhook, which may be nil because it was deleted. Responses
-// are masked before they are stored, but not by older releases.
-func maskerOf(keys *access.Keyring, w *relay.Webhook) destination.Masker {
-	if w == nil {
-		return destination.Masker{}
+// maskStored masks the details of an attempt if an older release has stored them unmasked. They may be nil. So may the
+// webhook, because it was deleted.
+func maskStored(keys *access.Keyring, w *relay.Webhook, v *relay.AttemptDetails) {
+	if v == nil || v.Masked || w == nil {
+		return
 	}
-	return destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) {
+	m := destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) {
 		return keys.Open(s, access.FieldAAD(w.Store, w.ID, field))
 	})
+	m.Response(v)
+	v.Plugins, v.Masked = m.Steps(v.Plugins), true
 }
 
 // shownHeaders returns a webhook's headers as the request's key may see them.

@@ -135,3 +135,15 @@ func TestMaskWithoutStoredValueIsRejected(t *testing.T) {
 		t.Error("a dry run took a masked config")
 	}
 }
+
+func TestOnlyDetailsOfOlderReleasesAreMaskedWhenTheyAreRead(t *testing.T) {
+	r, w := secretiveWebhook(t)
+	w.URL = "https://a.example/?key=open-sesame"
+	for masked, want := range map[bool]string{false: mask, true: "open-sesame"} {
+		v := &relay.AttemptDetails{Masked: masked, ResponseBody: []byte("open-sesame"),
+			Plugins: []relay.PluginStep{{Reason: "open-sesame"}}}
+		if maskStored(r.opt.Keyring, w, v); string(v.ResponseBody) != want || v.Plugins[0].Reason != want {
+			t.Errorf("%s and %s, want %s", v.ResponseBody, v.Plugins[0].Reason, want)
+		}
+	}
+}

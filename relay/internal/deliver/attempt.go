@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -47,7 +48,7 @@ func (w *worker) attempt(dl *delivery) *relay.Outcome {
 		return nil
 	}
 	if dl.chain.Crashed != nil {
-		e.quarantine(dl, webhook)
+		e.quarantine(dl, ready)
 	}
 	// While the chain waited to run, the owner may have given a borrowed slot to another node.
 	if dl.chain.ChainResult != nil && dl.lane.endpoint.limits.SlotExpired() {
@@ -69,7 +70,7 @@ func (w *worker) attempt(dl *delivery) *relay.Outcome {
 	if o.State == relay.Retrying {
 		o.OrderingGroup = dl.orderingGroup
 	}
-	w.keepDetails(o, dl, result.sent)
+	w.keepDetails(o, dl, ready, result.sent)
 	if o.Error != "" {
 		w.onFailure(o, webhook, dl, &result)
 	}
@@ -117,7 +118,8 @@ func (w *worker) send(o *relay.Outcome, dl *delivery, webhook *sender.Webhook) a
 		o.State = relay.Filtered
 		w.engine.stats.filtered.Add(1)
 	} else {
-		o.Error = relay.PluginError + dl.chain.Reason
+		ref, reason, _ := strings.Cut(dl.chain.Reason, ": ")
+		o.Error = relay.PluginError + ref + ": " + w.engine.maskerOf(dl, webhook).PluginText(reason)
 	}
 	return attemptResult{}
 }

@@ -1,16 +1,20 @@
 package deliver
 
 import (
+	"bytes"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
 // keepDetails adds the captured details to the outcome, as far as the limits allow. If the delivery uses another plugin
 // revision than the event (reresolved), it keeps at least that revision, because only the details record it.
-func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, sent bool) {
+func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Webhook, sent bool) {
 	e, size := w.engine, 0
 	if sent {
 		size = w.buffers.DetailsSize()
@@ -22,7 +26,7 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, sent bool) {
 	kept := e.takeDetails(dl, size, o.State == relay.Succeeded && !dl.reresolved)
 	e.mu.Unlock()
 	if kept || dl.reresolved {
-		o.Details = encodeDetails(w.details(dl, sent && kept))
+		o.Details = encodeDetails(w.details(dl, webhook, sent && kept))
 	}
 }
 
@@ -59,15 +63,30 @@ func (e *Engine) takeDetails(dl *delivery, size int, routine bool) bool {
 	return true
 }
 
-func (w *worker) details(dl *delivery, sent bool) *relay.AttemptDetails {
-	v := &relay.AttemptDetails{}
+func (w *worker) details(dl *delivery, webhook *sender.Webhook, sent bool) *relay.AttemptDetails {
+	v, masker := &relay.AttemptDetails{}, w.engine.maskerOf(dl, webhook)
 	if sent {
-		v = w.buffers.Details()
+		v = w.buffers.Details(masker)
 	}
 	if dl.chain.ChainResult != nil {
-		v.Plugins, v.Revision = dl.chain.Steps, dl.revision
+		v.Plugins, v.Revision = masker.Steps(dl.chain.Steps), dl.revision
 	}
+	v.Masked = true
 	return v
+}
+
+// maskerOf returns the Masker of a delivery, whose plugins may have configs that the webhook no longer has.
+func (e *Engine) maskerOf(dl *delivery, w *sender.Webhook) destination.Masker {
+	if dl.chain.ChainResult == nil {
+		return w.Masker
+	}
+	var earlier []string
+	for _, p := range e.opt.Registry.Chain(w.Ordinal, dl.revision) {
+		if !slices.ContainsFunc(w.Plugins, func(u relay.ChainEntry) bool { return bytes.Equal(u.Config, p.Use.Config) }) {
+			earlier = append(earlier, destination.ConfigValues(p.Use.Config)...)
+		}
+	}
+	return w.Masker.With(earlier...)
 }
 
 // stepsSize estimates the size of the steps in the attempt's details, in bytes.

@@ -133,10 +133,11 @@ func (l *lane) abandon() {
 }
 
 // quarantine pauses the webhook if a plugin version of its current chain keeps crashing.
-func (e *Engine) quarantine(dl *delivery, w *relay.Webhook) {
+func (e *Engine) quarantine(dl *delivery, w *sender.Webhook) {
 	r := e.opt.Registry
 	ran, current := r.Chain(w.Ordinal, dl.revision), r.Chain(w.Ordinal, r.Revision(w.Ordinal))
 	if q := dl.chain.Crashed.Quarantine(ran, current, e.opt.Now()); q != nil {
-		e.opt.Quarantine(w, *q)
+		q.Reason = e.maskerOf(dl, w).PluginText(q.Reason)
+		e.opt.Quarantine(w.Webhook, *q)
 	}
 }

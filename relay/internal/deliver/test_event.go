@@ -72,7 +72,7 @@ func (w *worker) test(
 	case sent:
 		o.State = relay.Succeeded
 	}
-	v := w.details(dl, sent)
+	v := w.details(dl, ready, sent)
 	if sent {
 		v.TestBody, _ = dl.content(ready)
 	}
@@ -95,6 +95,9 @@ func (e *Engine) ReplayChain(
 	}
 	dl := &delivery{windowEvent: newWindowEvent(ev, 1), revision: revision}
 	err = e.runChainExclusive(ctx, dl, ready, func(in *relay.ChainInput) { in.CaptureSteps, in.DryRun = bodies, true })
+	if err == nil && dl.chain.ChainResult != nil {
+		dl.chain.Steps = e.maskerOf(dl, ready).Steps(dl.chain.Steps)
+	}
 	return dl.chain.ChainResult, err
 }
 

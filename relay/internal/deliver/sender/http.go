@@ -35,7 +35,6 @@ type httpSender struct {
 	headerLines  []byte                 // headers, as they are sent
 	secret, next *webhook.Secret
 	key          *webhook.PrivateKey
-	masker       destination.Masker
 	tokens       *token.Source // nil: the webhook does not use OAuth 2.0
 }
 

@@ -10,14 +10,14 @@ import (
 // minSignature is the length of the shortest signature, that of SHA-1 in Base64.
 const minSignature = 28
 
-// maskResponse masks what a response repeats of the secrets of the webhook and of the request in b.
-func (h *httpSender) maskResponse(d *relay.AttemptDetails, b *Buffers) {
+// requestSecrets returns the secrets of the request in b that its response may repeat.
+func (h *httpSender) requestSecrets(d *relay.AttemptDetails, b *Buffers) []string {
 	secrets := b.secrets
 	long := func(header [2]string) bool { return len(header[1]) >= minSignature && header[0] != "Date" }
 	if len(d.ResponseBody) >= minSignature || slices.ContainsFunc(d.ResponseHeaders, long) { // most are shorter
 		secrets = h.appendSignatures(secrets, string(b.request.HeaderLines))
 	}
-	h.masker.With(secrets...).Response(d)
+	return secrets
 }
 
 // appendSignatures appends the signatures in the header lines of a request. With one of them, a reader of the log could

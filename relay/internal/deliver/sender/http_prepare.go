@@ -44,7 +44,6 @@ func (p *Preparer) newHTTPSender(w *relay.Webhook, settings *relay.Settings) (h 
 	if h.added, err = p.openSignature(h); err != nil {
 		return nil, err
 	}
-	h.masker = destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) { return p.open(w, field, s) })
 	h.fixedLines = headerLine(headerLine(nil, "Host", h.target.HostHeader), h.names.id, w.ID)
 	return h, p.openHeaders(h)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -64,7 +65,7 @@ func (b *Buffers) DetailsSize() int {
 }
 
 // Details returns the captured details of the last attempt. Secrets that the response repeats are masked.
-func (b *Buffers) Details() *relay.AttemptDetails {
+func (b *Buffers) Details(m destination.Masker) *relay.AttemptDetails {
 	r := &b.response
 	d := &relay.AttemptDetails{
 		Remote:       r.Remote,
@@ -77,7 +78,8 @@ func (b *Buffers) Details() *relay.AttemptDetails {
 	}
 	r.VisitHeader(func(k, v []byte) { d.ResponseHeaders = append(d.ResponseHeaders, [2]string{string(k), string(v)}) })
 	if b.http != nil {
-		b.http.maskResponse(d, b)
+		m = m.With(b.http.requestSecrets(d, b)...)
 	}
+	m.Response(d)
 	return d
 }

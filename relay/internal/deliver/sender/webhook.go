@@ -38,6 +38,7 @@ type Webhook struct {
 	Sender     Sender
 	TenantName string
 	OwnHeaders [][2]string // the webhook's own headers, decrypted
+	Masker     destination.Masker
 
 	publicURL string
 	settings  *relay.Settings
@@ -50,6 +51,7 @@ func (p *Preparer) Prepare(w *relay.Webhook) (*Webhook, error) {
 	}
 	ready := &Webhook{Webhook: w, TenantName: p.TenantName(w.Store), publicURL: p.PublicURL}
 	ready.settings = p.Settings(w.Store)
+	ready.Masker = destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) { return p.open(w, field, s) })
 	if to, ok := destination.MailAddress(w.URL); ok {
 		ready.Sender = &mailSender{webhook: w, server: p.Mail, to: to}
 		return ready, nil
