@@ -67,13 +67,18 @@ func NewMasker(w *relay.Webhook, open func(field string, s relay.Sealed) ([]byte
 	return Masker{}.with(passwords, values)
 }
 
-// ConfigValues returns the string values of a plugin's config, at any depth.
+// ConfigValues returns the string values of a plugin's config, at any depth. Of a text with spaces it returns only the
+// long words, as in "Bearer TOKEN". Such a text is usually meant to be shown, for example as the reason for a drop.
 func ConfigValues(config []byte) (values []string) {
 	var walk func(any)
 	walk = func(v any) {
 		switch v := v.(type) {
 		case string:
-			values = append(values, v)
+			for word := range strings.SplitSeq(v, " ") {
+				if word == v || len(word) >= 2*minSecret {
+					values = append(values, word)
+				}
+			}
 		case []any:
 			for _, item := range v {
 				walk(item)

@@ -149,3 +149,10 @@ func TestConfigValuesAreMaskedInACopyOfTheSteps(t *testing.T) {
 		t.Error("the steps, which other deliveries share, were changed")
 	}
 }
+
+func TestOnlyLongWordsOfAConfigTextAreSecrets(t *testing.T) {
+	got := ConfigValues([]byte(`["small order from overseas","Bearer 0123456789abcdef","s3cr3t-key"]`))
+	if want := []string{"0123456789abcdef", "s3cr3t-key"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

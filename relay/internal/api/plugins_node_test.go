@@ -259,7 +259,7 @@ func TestPluginChain(t *testing.T) {
 		n.Pushed(t, "probe", "probe")
 		quick := `,"retry":{"initial_delay_ms":1},"plugins":`
 		chained := n.Subscribe(t, rc.URL, quick+`[{"name":"set@1"},{"name":"probe","config":{"do":"log"}},{"name":"probe","config":{"do":"header","name":"X-Kind","value":"very-secret"}}]`)
-		small := n.Subscribe(t, rc.URL, quick+`[{"name":"probe","config":{"do":"return","code":2,"reason":"small"}}]`)
+		small := n.Subscribe(t, rc.URL, quick+`[{"name":"probe","config":{"do":"return","code":2,"reason":"small order"}}]`)
 		broken := n.Subscribe(t, rc.URL, `,"max_retries":1`+quick+`[{"name":"set"},{"name":"probe","config":{"do":"return","code":3,"reason":"no luck"}}]`)
 		original := n.Subscribe(t, rc.URL, quick+`[{"name":"probe","config":{"do":"return","code":3},"on_error":"deliver_original"}]`)
 		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"status":"new"},"id":"e"}`)
@@ -325,13 +325,13 @@ func TestPluginChain(t *testing.T) {
 		}
 		rows = nil
 		logs(small, "?status=filtered", 1).Into(t, &rows)
-		if r := rows[0]; r.Status != "filtered" || r.Request != nil || r.Response != nil || r.Error != "" || r.Plugins[0].Decision != "drop" || r.Plugins[0].Reason != "small" {
+		if r := rows[0]; r.Status != "filtered" || r.Request != nil || r.Response != nil || r.Error != "" || r.Plugins[0].Decision != "drop" || r.Plugins[0].Reason != "small order" {
 			t.Errorf("filtered: %+v", r)
 		}
 		if ids := n.Must(t, 200, "GET", "/api/webhooks/"+chained.ID+"/logs?status=filtered", "").IDs(t); len(ids) > 0 {
 			t.Errorf("filtered: %v", ids)
 		}
-		if e := n.Must(t, 200, "GET", "/api/events/e", "").Raw; !strings.Contains(e, `"status":"filtered","attempts":1,"next_attempt_at":null,`) || !strings.Contains(e, `"plugins":[{"name":"probe","version":1,"decision":"drop","reason":"small"`) {
+		if e := n.Must(t, 200, "GET", "/api/events/e", "").Raw; !strings.Contains(e, `"status":"filtered","attempts":1,"next_attempt_at":null,`) || !strings.Contains(e, `"plugins":[{"name":"probe","version":1,"decision":"drop","reason":"small order"`) {
 			t.Errorf("the event: %s", e)
 		}
 		rows = nil

@@ -71,11 +71,11 @@ func TestVerbsOnPlugins(t *testing.T) {
 	servertest.Eventually(t, "the quarantine", func() bool {
 		return strings.Contains(clitest.Run(t, n.URL, "webhooks", "get", w.ID).Want(t, 0).Out, "quarantined")
 	})
-	clitest.Run(t, n.URL, "webhooks", "update", w.ID, "--plugin", `probe@1={"do":"log","size":2}`, "--plugin", `probe={"do":"return","code":2,"reason":"none"}`).Want(t, 0, "probe=")
+	clitest.Run(t, n.URL, "webhooks", "update", w.ID, "--plugin", `probe@1={"do":"log","size":2}`, "--plugin", `probe={"do":"return","code":2,"reason":"none of it"}`).Want(t, 0, "probe=")
 	clitest.Run(t, n.URL, "publish", "order.created", "--data", `{}`).Want(t, 0)
 	servertest.Eventually(t, "the drop with its reason and the log", func() bool {
 		out := clitest.Run(t, n.URL, "webhooks", "logs", w.ID, "--status", "filtered").Want(t, 0).Out
-		return strings.Contains(out, "probe@1 drop  none\n") && strings.Contains(out, "  probe  info: xx\n")
+		return strings.Contains(out, "probe@1 drop  none of it\n") && strings.Contains(out, "  probe  info: xx\n")
 	})
 	clitest.Run(t, n.URL, "plugins", "release", w.ID, "probe").Want(t, 1, "not_found")
 	clitest.Run(t, n.URL, "webhooks", "update", w.ID, "--clear", "plugins").Want(t, 0)
