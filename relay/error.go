@@ -17,8 +17,9 @@ type Error struct {
 	RetryAfter int
 	// EventID is set with CodeOutcomeUnknown. Publishing the event again with this id is safe.
 	EventID string
-	// Customers is set if events were refused only because of these customers. The others may be published without them.
-	Customers []string `json:",omitempty"`
+	// Refused has the sorted ids of some events if a batch was refused only because of them. The others may be
+	// published without them.
+	Refused []string `json:",omitempty"`
 }
 
 func (e *Error) Error() string {

@@ -59,6 +59,23 @@ func TestCustomerWithABacklogIsRefusedAlone(t *testing.T) {
 	})
 }
 
+// Of a batch that is larger than its customer's share, the events that fit are accepted. The others may follow soon.
+func TestBatchIsAcceptedUpToTheShare(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, rc := servertest.Start(t, "--max-backlog", "1000"), servertest.Receive(t, servertest.OK)
+		n.Subscribe(t, rc.URL, `,"customer":"a"`)
+		var results []struct{ Error *struct{ Message string } }
+		batch := servertest.Batch(300, func(int) string { return `,"customer":"a"` })
+		n.Must(t, 202, "POST", "/api/events/batch", batch).Into(t, &results)
+		for i, r := range results {
+			if (r.Error == nil) != (i < 250) || r.Error != nil && !strings.HasSuffix(r.Error.Message, "retry in 1 s") {
+				t.Fatalf("event %d: %+v", i, r.Error)
+			}
+		}
+		rc.Wait(t, 250)
+	})
+}
+
 // Each failure of a customer raises delivery.dead for its 25 paused webhooks. These deliveries count against its share,
 // and replays end there. The tenant's own subscriber still gets every event.
 func TestSystemEventsAndReplaysCountAgainstTheShare(t *testing.T) {

@@ -46,7 +46,7 @@ const responsiveWithin = 10 * time.Second
 // number from an earlier burst declines. So a receiver that begins to hang takes few slots from the large pool.
 func (ep *endpoint) prove(o *relay.Outcome) {
 	if int64(o.DurationUS) < responsiveWithin.Microseconds() && !strings.HasPrefix(o.Error, "timeout") {
-		ep.proven = max(2*ep.sending, ep.proven-1)
+		ep.proven, ep.refusedAt = max(2*ep.sending, ep.proven-1), time.Time{}
 	} else {
 		ep.proven = 0
 	}
@@ -112,7 +112,7 @@ func (c *capacity) mustWait(ep *endpoint, sem *semaphore, owner relay.Owner, lim
 		ep.waitingFor = sem
 		sem.waiting.Push(ep.owner, ep)
 	}
-	// A short wait is normal, for example until a new endpoint is proven. An owner without requests is not to blame.
+	// An owner is not to blame if its receiver answers meanwhile, or if it has no requests in flight.
 	now := c.opt.Now()
 	if now.Sub(ep.refusedAt) > 2*reportAfter {
 		ep.refusedSince = now
@@ -120,14 +120,13 @@ func (c *capacity) mustWait(ep *endpoint, sem *semaphore, owner relay.Owner, lim
 	ep.refusedAt = now
 	if reportAt := ep.refusedSince.Add(reportAfter); now.Before(reportAt) {
 		ep.wakeAt(reportAt)
-	} else if who, exceeds := limit.Exceeds(owner, used, 1); exceeds && used.Tenant > 0 &&
-		(who.Customer == "" || used.Customer > 0) {
-		c.opt.Refusals.Note(who, relay.ResourceSlots)
+	} else if u := sem.inUse.Usage(ep.owner); u.Customer > 0 || ep.owner.Customer == "" && u.Tenant > 0 {
+		c.opt.Refusals.Note(ep.owner, relay.ResourceSlots)
 	}
 	return true
 }
 
-// reportAfter is how long an endpoint must wait for slots before its owner is reported.
+// reportAfter is how long an endpoint must wait for slots, without an answer, before its owner is reported.
 const reportAfter = time.Second
 
 // maxWakeups limits how many endpoints are checked when a request ends while others are in flight.

@@ -21,7 +21,7 @@ type endpoint struct {
 	timeout                 time.Duration // for one attempt
 	owner                   relay.Owner
 	proven                  int       // requests at once that it is trusted to end soon; see prove
-	refusedSince, refusedAt time.Time // the first and the last of its recent waits for a semaphore
+	refusedSince, refusedAt time.Time // the first and the last of its waits for a semaphore since an answer
 	host                    *slots
 	hostName                string
 	waitingFor              *semaphore // the full semaphore that it waits for; nil: none

@@ -34,7 +34,7 @@ func (p *Partition) forward(ctx context.Context, events []state.NewEvent) ([]sta
 		part, err := forwardPart(ctx, rest[:n])
 		if err != nil && len(rest) < len(events) {
 			unknown, _ := relay.AsError(peer.ErrOutcomeUnknown()) // the events before these were accepted
-			unknown.Customers = refusedCustomers(err)
+			unknown.Refused = refusedIDs(err)
 			return nil, unknown
 		}
 		if err != nil {

@@ -40,63 +40,70 @@ func (d *deliveryCounter) release(r *reservation) {
 	}
 }
 
-// reserveEvents reserves the deliveries of a tenant's events, unless they exceed the share of the tenant or of some of
-// its customers. The caller must release r in either case.
+// reserveEvents reserves the deliveries of a tenant's events. If they exceed the tenant's share, the error refuses all
+// events. Otherwise it names those that exceed a customer's share, and later ones with their ordering keys, which must
+// not overtake them. The caller must release r in either case.
 func (p *Partition) reserveEvents(r *reservation, events []state.NewEvent) *relay.Error {
-	all, byCustomer := 0, map[string]int{}
+	d, limit, now := &p.deliveries, p.pendingLimit(), p.opt.Clock.Now()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	tenant := relay.Owner{Tenant: events[0].Event.Store}
+	before := d.pending.Usage(tenant)
+	var refused []string
+	all, own, heldKeys := 0, 0, map[string]bool{}
 	for i := range events {
 		e := events[i].Event
-		all += len(e.Targets)
-		for j := 0; e.Customer != "" && j < len(e.Targets); j++ {
-			if ownerOf(p.opt.Registry, e, e.Targets[j]).Customer != "" {
-				byCustomer[e.Customer]++
-			}
+		if n, ok := p.reserveForCustomer(r, e, limit, heldKeys[e.OrderingKey]); ok {
+			all, own = all+len(e.Targets), own+len(e.Targets)-n
+		} else {
+			refused, heldKeys[e.OrderingKey] = append(refused, e.ID), e.OrderingKey != ""
 		}
 	}
-	tenant := relay.Owner{Tenant: events[0].Event.Store}
-	err := p.deliveries.reserve(r, tenant, all, byCustomer, p.pendingLimit(), p.opt.Clock.Now())
-	if err != nil {
-		if err.Customers == nil {
-			p.opt.Refusals.Note(tenant, relay.ResourceBacklog)
-		}
-		for _, customer := range err.Customers {
-			p.opt.Refusals.Note(relay.Owner{Tenant: tenant.Tenant, Customer: customer}, relay.ResourceBacklog)
-		}
+	if err := d.checkTenant(tenant, before, all, limit, now); err != nil {
+		p.opt.Refusals.Note(tenant, relay.ResourceBacklog)
+		return err
 	}
+	if refused == nil {
+		r.add(d, tenant, own)
+		return nil
+	}
+	err := d.overloaded(tenant, "the customer of this event, or of an earlier one with its ordering key,", 1, now)
+	slices.Sort(refused)
+	err.Refused = refused
 	return err
 }
 
-// reserve reserves n deliveries of a tenant. byCustomer has those of them that belong to customers. If nothing is
-// pending, the tenant's limit doesn't apply, because waiting would not help.
-func (d *deliveryCounter) reserve(
-	r *reservation, tenant relay.Owner, n int, byCustomer map[string]int, limit share.Limit, now time.Time,
-) *relay.Error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	var refused []string
-	over, own := 0, n
-	used := d.pending.Usage(tenant)
-	room, empty := limit.Share(tenant, used).Free, used.All == 0 && limit.Total > 0
-	for customer, wanted := range byCustomer {
-		owner := relay.Owner{Tenant: tenant.Tenant, Customer: customer}
-		if free := limit.Share(owner, d.pending.Usage(owner)).Free; room > 0 && wanted > free {
-			refused, over = append(refused, customer), max(over, wanted-free)
-		} else {
-			r.add(d, owner, wanted)
+// reserveForCustomer reserves an event's deliveries to the webhooks of its customer, and returns their number. ok is
+// false if the event is held or exceeds the customer's share. The caller holds mu.
+func (p *Partition) reserveForCustomer(r *reservation, e *relay.Event, limit share.Limit, held bool) (n int, ok bool) {
+	for i := 0; e.Customer != "" && i < len(e.Targets); i++ {
+		if ownerOf(p.opt.Registry, e, e.Targets[i]).Customer != "" {
+			n++
 		}
-		own -= wanted
 	}
-	switch {
-	case refused != nil && !(empty && len(byCustomer) == 1):
-		slices.Sort(refused)
-		err := d.overloaded(tenant, "the customer of this event", over, now)
-		err.Customers = refused
-		return err
-	case n > room && !empty:
-		return d.overloaded(tenant, "this store", n-min(room, limit.Total/2-used.Tenant), now)
+	if held || n == 0 {
+		return 0, !held
 	}
-	r.add(d, tenant, own)
-	return nil
+	owner := relay.Owner{Tenant: e.Store, Customer: e.Customer}
+	used := p.deliveries.pending.Usage(owner)
+	if who, exceeds := limit.Exceeds(owner, used, n); exceeds && who == owner && used.All > 0 {
+		p.opt.Refusals.Note(owner, relay.ResourceBacklog)
+		return 0, false
+	}
+	r.add(&p.deliveries, owner, n)
+	return n, true
+}
+
+// checkTenant returns an error if n more deliveries exceed a tenant's share. If nothing is pending, they are accepted
+// however many there are, because waiting would not help. The caller holds mu.
+func (d *deliveryCounter) checkTenant(
+	tenant relay.Owner, used share.Usage, n int, limit share.Limit, now time.Time,
+) *relay.Error {
+	room := limit.Share(tenant, used).Free
+	if n <= room || used.All == 0 && limit.Total > 0 {
+		return nil
+	}
+	return d.overloaded(tenant, "this store", n-min(room, limit.Total/2-used.Tenant), now)
 }
 
 // maxPendingRetryAfter is the largest Retry-After of a tenant with too many pending deliveries, in seconds. Nobody
@@ -109,6 +116,8 @@ func (d *deliveryCounter) overloaded(owner relay.Owner, who string, over int, no
 	rate := &d.all.rate // a tenant without pending deliveries waits for those of others
 	if s := d.tenants[owner.Tenant]; s != nil && s.n > 0 {
 		rate = &s.rate
+	} else if d.all.n == 0 && d.pending.Total() > 0 { // it waits for a commit, and nothing is known about the receivers
+		rate = &drainRate{since: now}
 	}
 	return &relay.Error{
 		Code:       relay.CodeOverloaded,

@@ -12,22 +12,18 @@ func newCounter() *deliveryCounter {
 	return &deliveryCounter{webhooks: map[uint32]webhookPending{}, tenants: map[uint32]*pendingCounter{}}
 }
 
-// checkLimit reserves n deliveries of a tenant and releases them.
 func (d *deliveryCounter) checkLimit(tenant uint32, n, limit int, now time.Time) *relay.Error {
-	var r reservation
-	defer d.release(&r)
-	return d.reserve(&r, relay.Owner{Tenant: tenant}, n, nil, share.Limit{Total: limit, Rule: share.Half}, now)
+	owner := relay.Owner{Tenant: tenant}
+	return d.checkTenant(owner, d.pending.Usage(owner), n, share.Limit{Total: limit, Rule: share.Half}, now)
 }
 
 // Deliveries count from their admission, so publishes that wait for the same commit can't exceed a share together.
 func TestReservedDeliveriesCountUntilTheyAreReleased(t *testing.T) {
 	b, now := newCounter(), time.Unix(1_800_000_000, 0)
 	var r reservation
-	if err := b.reserve(&r, relay.Owner{Tenant: 1}, 400, nil, share.Limit{Total: 1000, Rule: share.Half}, now); err != nil {
-		t.Fatal(err)
-	}
-	if b.checkLimit(1, 101, 1000, now) == nil {
-		t.Error("501 of 1000 were accepted")
+	r.add(b, relay.Owner{Tenant: 1}, 400)
+	if err := b.checkLimit(1, 101, 1000, now); err == nil || err.RetryAfter != 1 {
+		t.Errorf("501 of 1000: %+v", err)
 	}
 	if b.release(&r); b.pending.Total() != 0 {
 		t.Errorf("%d are still reserved", b.pending.Total())

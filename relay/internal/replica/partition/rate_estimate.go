@@ -24,7 +24,7 @@ func (d *drainRate) observe(amount int, now time.Time) {
 // secondsUntil returns in how many seconds the amount will have been removed, from 1 to most. The estimate grows while
 // nothing is removed.
 func (d *drainRate) secondsUntil(amount int, now time.Time, most int) int {
-	rate := d.amount / max(d.seconds+now.Sub(d.since).Seconds(), 1e-6)
+	rate := max(d.amount, 1) / max(d.seconds+now.Sub(d.since).Seconds(), 1e-6)
 	return int(min(max(math.Ceil(float64(amount)/rate), 1), float64(most)))
 }
 

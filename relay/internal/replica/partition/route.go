@@ -25,7 +25,7 @@ func (p *Publisher) route(ctx context.Context, events []state.NewEvent) ([]state
 		return p.routeAcrossSets(ctx, nil, allEvents(events), oldestSet, len(events))
 	}
 	accepted, err := active[partitionIndex(&events[0], len(active))].forward(ctx, events)
-	if len(events) > 1 && refusedCustomers(err) != nil {
+	if len(events) > 1 && refusedIDs(err) != nil {
 		return p.routeAcrossSets(ctx, nil, allEvents(events), activeSet, len(events))
 	}
 	if err != nil || !slices.ContainsFunc(accepted, needsNextSet) {
@@ -110,7 +110,7 @@ func (p *Publisher) routeAcrossSets(
 }
 
 // forwardParts forwards each part to the partition at the same index, all at the same time. The result has the parts,
-// and further ones for the events of refused customers.
+// and further ones for refused events.
 func forwardParts(ctx context.Context, partitions []*Partition, parts []subBatch) []subBatch {
 	refused := make([]subBatch, len(parts))
 	var wg sync.WaitGroup
@@ -123,19 +123,18 @@ func forwardParts(ctx context.Context, partitions []*Partition, parts []subBatch
 	return append(parts, refused...)
 }
 
-// forward forwards the events to a partition. The events of customers that it refuses move to refused, with the later
-// events of their ordering keys, which must not overtake them. The others are forwarded again.
+// forward forwards the events to a partition. If it refuses only some of them, they move to refused, and the others are
+// forwarded again.
 func (s *subBatch) forward(ctx context.Context, to *Partition, refused *subBatch) {
 	for len(s.events) > 0 {
 		s.accepted, s.err = to.forward(ctx, s.events)
-		customers := refusedCustomers(s.err)
-		if customers == nil {
+		ids := refusedIDs(s.err)
+		if ids == nil {
 			return
 		}
-		others, heldKeys := subBatch{}, map[string]bool{}
+		var others subBatch
 		for i, n := range s.events {
-			if _, found := slices.BinarySearch(customers, n.Event.Customer); found || heldKeys[n.Event.OrderingKey] {
-				heldKeys[n.Event.OrderingKey] = n.Event.OrderingKey != ""
+			if _, found := slices.BinarySearch(ids, n.Event.ID); found {
 				refused.add(n, s.positions[i])
 			} else {
 				others.add(n, s.positions[i])
@@ -148,13 +147,13 @@ func (s *subBatch) forward(ctx context.Context, to *Partition, refused *subBatch
 	}
 }
 
-// refusedCustomers returns the customers because of which events were refused, sorted, or nil.
-func refusedCustomers(err error) []string {
+// refusedIDs returns relay.Error.Refused, or nil.
+func refusedIDs(err error) []string {
 	if err == nil {
 		return nil
 	}
 	if e, ok := relay.AsError(err); ok {
-		return e.Customers
+		return e.Refused
 	}
 	return nil
 }
