@@ -62,7 +62,7 @@ func (p *problem) place() []uint64 {
 	return []uint64{uint64(p.kind), order, uint64(p.webhook.Ordinal)}
 }
 
-// findProblems returns the tenant's webhooks that need attention, the worst first. It reads neither idle webhooks nor
+// findProblems returns the tenant's webhooks that need attention, the worst first. It skips idle webhooks and
 // those of other tenants. A webhook that a person paused or switched off is a problem only if it has
 // failed deliveries.
 func findProblems(opt *Options, tenant uint32) []problem {

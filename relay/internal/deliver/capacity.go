@@ -9,8 +9,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
-// semaphore counts requests in flight by their owner. It keeps the endpoints that found their share used up. Their
-// owners take turns. Guarded by Engine.mu.
+// semaphore counts requests in flight by their owner. It keeps the endpoints that have no request and found
+// their share used up. Their owners take turns. Guarded by Engine.mu.
 type semaphore struct {
 	inUse   share.Pool
 	waiting queue.Fair[relay.Owner, *endpoint]
@@ -78,7 +78,7 @@ func (c *capacity) count(ep *endpoint, of slot, n int) {
 	}
 }
 
-// full reports whether an endpoint must leave the free slots to others, and lets it wait for one.
+// full reports whether an endpoint must leave the free slots to others.
 func (c *capacity) full(ep *endpoint) bool {
 	return c.exceeds(ep, ep.host, c.opt.MaxPerHost) || c.exceeds(ep, &c.node, c.opt.MaxInFlight)
 }
@@ -102,13 +102,14 @@ func (c *capacity) exceeds(ep *endpoint, s *slots, total int) bool {
 	return c.mustWait(ep, &s.unproven, owner, limit)
 }
 
-// mustWait reports whether an endpoint has used up its part of an owner's share. It then waits for the semaphore.
+// mustWait reports whether an endpoint has used up its part of an owner's share. It then tries again when one of its
+// own requests ends. If it has none, it waits for the semaphore.
 func (c *capacity) mustWait(ep *endpoint, sem *semaphore, owner relay.Owner, limit share.Limit) bool {
 	used := sem.inUse.Usage(owner)
 	if share.Most.Part(limit.Share(owner, used), min(ep.sending, used.Tenant)).Free > 0 {
 		return false
 	}
-	if ep.waitingFor != sem {
+	if ep.sending == 0 && ep.waitingFor != sem {
 		ep.waitingFor = sem
 		sem.waiting.Push(ep.owner, ep)
 	}

@@ -184,7 +184,7 @@ func TestDetailsAreDividedByOwner(t *testing.T) {
 	}
 }
 
-// Deliveries that were read from rows neither fill the window nor leave their lane again to make room in it.
+// Deliveries that were read from rows don't fill the window, and stay in their lane.
 func TestDeliveriesWithRowsDoNotFillTheWindow(t *testing.T) {
 	e, _ := newEngineWithoutWorkers(0, relay.Webhook{MaxInFlight: 1})
 	e.bounds.deliveries = 100

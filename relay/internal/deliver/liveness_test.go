@@ -111,7 +111,7 @@ func TestEndpointThatMovedFreesHostSlot(t *testing.T) {
 
 // An endpoint that was woken for a host slot passes it on if it may not use another slot of the node.
 func TestHostSlotSkipsEndpointAtNodeLimit(t *testing.T) {
-	e, webhooks := newEngineWithoutWorkers(2, slices.Repeat([]relay.Webhook{{MaxInFlight: 8}}, 5)...)
+	e, webhooks := newEngineWithoutWorkers(2, slices.Repeat([]relay.Webhook{{MaxInFlight: 8}}, 6)...)
 	e.opt.MaxInFlight = 4
 	webhooks[3].URL, webhooks[4].URL = "http://127.0.0.1:2000", "http://127.0.0.1:3000"
 	d := e.leadPartition()
@@ -124,7 +124,8 @@ func TestHostSlotSkipsEndpointAtNodeLimit(t *testing.T) {
 		t.Fatal("wrong attempts at a time")
 	}
 	d.lane(2).endpoint.proven = 1 // only such an endpoint may use the last slot of the node
-	add(2)                        // waits for the host, as webhook 0 does
+	add(5)
+	add(2) // waits for the host, as webhook 5 does
 	add(3)
 	add(4)
 	e.finishDelivery(ends)

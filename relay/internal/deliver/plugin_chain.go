@@ -67,6 +67,7 @@ func (e *Engine) waitForChain(dl *delivery) {
 	defer e.mu.Unlock()
 	e.capacity.release(dl.lane.endpoint, dl)
 	e.chains.Wait(&dl.lane.chains, dl.slot.owner, dl)
+	e.schedule(dl.lane)
 }
 
 func newChainCall(plugins []relay.ResolvedPlugin, dl *delivery, w *sender.Webhook) pluginchain.Call {

@@ -4,7 +4,7 @@ import "iter"
 
 // Fair is a queue in which tenants take turns. A tenant is passed over until its turns have paid for its next item. So
 // tenants with many or expensive items delay others no more than those with few or cheap ones. The zero value is an empty
-// queue in which all items cost the same. K identifies a tenant, or whoever else takes turns.
+// queue in which all items cost the same. K identifies a tenant, or another owner that takes turns.
 type Fair[K comparable, T any] struct {
 	Turn int         // what a turn pays for; the default is 1
 	Cost func(T) int // what a tenant pays for an item; the default is 1

@@ -48,7 +48,7 @@ func TestShareOfASingleOwner(t *testing.T) {
 }
 
 // A hundred owners come one after the other, take all that they may and return nothing. Then a newcomer still finds
-// room, and each owner that is refused is told about its own share.
+// room, and each owner is refused because of its own share.
 func TestRoomIsKeptForOwnersThatUseNone(t *testing.T) {
 	for _, owner := range []func(int) relay.Owner{tenant, customer} {
 		var p Pool

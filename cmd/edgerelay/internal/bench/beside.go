@@ -96,7 +96,7 @@ func (c *besideCmd) runRound(ctx context.Context, b *Runner, s, without *variant
 	}
 	b.printf("with failing receivers: %t; p99 %.1f ms at %.0f events/s\n", s.troubled, seen.P99MS, rate)
 	s.p50, s.p99 = s.p50+seen.P50MS, s.p99+seen.P99MS
-	if c.Backlog == 0 {
+	if c.Backlog == 0 && c.Customers == 0 {
 		remove(s.nodes)
 		s.nodes = nil
 	}
