@@ -197,11 +197,11 @@ func TestDeliveriesWithRowsDoNotFillTheWindow(t *testing.T) {
 	if d.crowded() || l.blocksWindow(time.Now()) {
 		t.Error("deliveries with rows count against the window")
 	}
-	for sequence := range uint64(25) {
+	for sequence := range uint64(50) {
 		l.add(&delivery{windowEvent: &windowEvent{sequence: 200 + sequence}})
 	}
 	if !d.crowded() || d.full() || !l.blocksWindow(time.Now()) {
-		t.Error("a blocked lane must leave a window that is a quarter full")
+		t.Error("a blocked lane must leave a window that is half full")
 	}
 	if l.unqueue(); d.queued != 0 || d.queuedNew != 0 {
 		t.Errorf("%d deliveries are still counted, %d of them new", d.queued, d.queuedNew)

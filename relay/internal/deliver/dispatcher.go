@@ -153,9 +153,9 @@ func (d *Dispatcher) windowEventsOf(events []*relay.Event) []*windowEvent {
 
 func (d *Dispatcher) full() bool { return d.filled(1) }
 
-// crowded reports whether lanes that block the window must leave it. They do so long before it is full, because writing
+// crowded reports whether lanes that block the window must leave it. They do so before it is full, because writing
 // their rows takes time.
-func (d *Dispatcher) crowded() bool { return d.filled(4) }
+func (d *Dispatcher) crowded() bool { return d.filled(2) }
 
 // filled reports whether 1/part of the window is used.
 func (d *Dispatcher) filled(part int) bool {
