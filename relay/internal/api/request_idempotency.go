@@ -34,11 +34,14 @@ var errLongKey = relay.Invalid("Idempotency-Key", fmt.Sprintf("must be at most %
 // event would not remove.
 func (r *request) withIdempotencyKey(do handlerFunc) error {
 	key := r.Request.Header.Peek("Idempotency-Key")
-	if len(key) == 0 || r.route.method != "POST" || r.route.keyIsEventID || r.route.audit == "" {
+	if len(key) == 0 || r.route.method != "POST" || r.route.keyIsEventID {
 		return do(r)
 	}
 	if len(key) > maxIdempotencyKey {
 		return errLongKey
+	}
+	if r.route.audit == "" {
+		return do(r)
 	}
 	a, err := r.claimKey(key)
 	if err != nil {
