@@ -252,7 +252,7 @@ func TestSnapshotReplacesTheReceiversState(t *testing.T) {
 	}
 }
 
-// If a crash interrupts the installation of a received snapshot, the next start completes it.
+// A received snapshot replaces the state and the log, whether a crash comes before or just after its installation.
 func TestReceivedSnapshotSurvivesACrash(t *testing.T) {
 	_, from := mustStart(t, testOptions(t, vfs.NewMem()), 1)
 	for n := range uint64(100) {
@@ -261,20 +261,29 @@ func TestReceivedSnapshotSurvivesACrash(t *testing.T) {
 	from[0].node.flusher.snapshotAll()
 	fs := vfs.NewCrashableMem()
 	_, to := mustStart(t, testOptions(t, fs), 1)
+	propose(t, to[0], 999_999)
 	meta := from[0].snapshots.newest()
 	receive(t, to[0], &meta, readSnapshot(t, from[0]))
-	after := fs.CrashClone(vfs.CrashCloneCfg{})
-	node, err := Open(testOptions(t, after))
-	if err != nil {
+	before := fs.CrashClone(vfs.CrashCloneCfg{})
+	if err := to[0].snapshots.install(); err != nil {
 		t.Fatal(err)
 	}
-	defer node.Close()
-	g := &Group{id: 0, node: node}
-	if g.snapshots, err = openSnapshots(g); err != nil {
-		t.Fatal(err)
-	}
-	if counts, _ := (&counterMachine{}).read(t, g.View()); len(counts) != 100 {
-		t.Errorf("%d numbers, want 100", len(counts))
+	for when, disk := range map[string]vfs.FS{"before": before, "after": fs.CrashClone(vfs.CrashCloneCfg{})} {
+		node, err := Open(testOptions(t, disk))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer node.Close()
+		g, err := node.StartGroup(0, &counterMachine{})
+		if err != nil {
+			t.Fatalf("%s: %v", when, err)
+		}
+		if counts, _ := (&counterMachine{}).read(t, g.View()); len(counts) != 100 {
+			t.Errorf("%s: %d numbers, want 100", when, len(counts))
+		}
+		if first, last := g.logs.bounds(); last != 0 {
+			t.Errorf("%s: the old entries %d to %d are still in the log", when, first, last)
+		}
 	}
 }
 

@@ -120,14 +120,13 @@ func (f *fsm) Restore(rc io.ReadCloser) error {
 	return f.dropOldLog()
 }
 
-// dropOldLog deletes the log if it goes beyond a received snapshot. Those entries are an old leader's and were never
-// committed. Raft deletes them too, but remembers the index of the last one and would refuse every entry after the
-// snapshot until it is restarted. So the process ends here.
+// dropOldLog deletes the log if it reaches or passes the end of a received snapshot with other entries. Those are an
+// old leader's and were never committed. Raft deletes them too, but remembers the last one and would refuse every entry
+// after the snapshot until it is restarted. So the process ends here.
 func (f *fsm) dropOldLog() error {
-	last, _ := f.logs.LastIndex()
-	first, _ := f.logs.FirstIndex()
+	first, last := f.logs.bounds()
 	snapshot := f.snapshots.index()
-	if last <= snapshot {
+	if last < snapshot || last == snapshot && !f.logs.diverges() {
 		return nil
 	}
 	if err := f.logs.DeleteRange(first, last); err != nil {

@@ -105,6 +105,11 @@ func (n *Node) StartGroupOf(id GroupID, m StateMachine, voters []string) (*Group
 	if err != nil {
 		return nil, fmt.Errorf("open log of group %d: %w", id, err)
 	}
+	if g.logs.diverges() { // a crash interrupted the installation of a snapshot
+		if err := g.logs.DeleteRange(g.logs.bounds()); err != nil {
+			return nil, err
+		}
+	}
 	if err := g.startRaft(voters); err != nil {
 		return nil, fmt.Errorf("start raft of group %d: %w", id, err)
 	}

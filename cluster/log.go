@@ -109,6 +109,15 @@ func (s *logStore) bounds() (first, last uint64) {
 	return s.first, s.last
 }
 
+// diverges reports whether the log starts within the newest snapshot and does not contain the snapshot's last entry.
+// Such a log was replaced by a received snapshot, and may have entries that were never committed.
+func (s *logStore) diverges() bool {
+	first, last := s.bounds()
+	index, term := s.base()
+	var l raft.Log
+	return first > 0 && first <= index && (last < index || s.GetLog(index, &l) == nil && l.Term != term)
+}
+
 func (s *logStore) FirstIndex() (uint64, error) {
 	first, _ := s.bounds()
 	return first, nil

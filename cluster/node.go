@@ -348,6 +348,9 @@ func (n *Node) logOptions() *pebble.Options {
 func (n *Node) stateOptions() *pebble.Options {
 	o := n.pebbleOptions()
 	o.DisableWAL = true
+	// Installing a snapshot and removing a group must be on disk when they return. Pebble would otherwise queue them
+	// behind a memtable, and only its write-ahead log would record that.
+	o.Experimental.DisableIngestAsFlushable = func() bool { return true }
 	// Pebble subtracts its memtables from the cache. One in use and one being flushed leave a third for blocks,
 	// including filters.
 	o.CacheSize = n.opt.CacheBytes / 5 * 4

@@ -148,6 +148,15 @@ func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, body []byte) ([]byte, 
 	}
 	data, end := g.trackIncoming(deadlineConn{c}, request.Size)
 	defer end()
+	// If answers were lost, the leader doesn't know how far this replica is. Raft would refuse a snapshot that is older
+	// than the replica's own, and the leader would keep sending it instead of entries. The replica has everything that
+	// such a snapshot covers, so it only confirms it.
+	if index, _ := g.snapshots.installedBase(); request.LastLogIndex < index {
+		if _, err := io.Copy(io.Discard, data); err != nil {
+			return nil, err
+		}
+		return encodeAnswer(&raft.InstallSnapshotResponse{Term: g.Term(), Success: true}), nil
+	}
 	return g.transport.install(request, c, data)
 }
 

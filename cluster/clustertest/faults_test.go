@@ -384,26 +384,28 @@ func TestSnapshotIsSentAfterTheLinkIsBack(t *testing.T) {
 // A leader was cut off with many entries that no other node has. If the others still have the entries that replace
 // them, they repair its log.
 func TestOldLeadersLogIsRepairedByEntries(t *testing.T) {
-	withIsolatedLeader(t, false, func(c *Cluster, old string) {
+	withIsolatedLeader(t, false, 5700, func(c *Cluster, old string) {
 		time.Sleep(5 * time.Second)
 	})
 }
 
-// If the others have truncated their logs, they send a snapshot that ends before the old leader's log does. Raft would
-// remember the last index of that log and refuse every entry. So the node ends its process, and works after a restart.
+// If the others have truncated their logs, they send a snapshot that does not reach beyond the old leader's log. Raft
+// would remember the end of that log and refuse every entry. So the node ends its process, and works after a restart.
 func TestOldLeadersLogIsReplacedByASnapshot(t *testing.T) {
-	withIsolatedLeader(t, true, func(c *Cluster, old string) {
-		select {
-		case <-c.Process(old).exited:
-			c.Crash(old, 0)
-			c.Restart(old)
-		case <-time.After(10 * time.Second):
-			c.T.Error("the process did not end")
-		}
-	})
+	for _, longerBy := range []uint64{5700, 0} {
+		withIsolatedLeader(t, true, longerBy, func(c *Cluster, old string) {
+			select {
+			case <-c.Process(old).exited:
+				c.Crash(old, 0)
+				c.Restart(old)
+			case <-time.After(10 * time.Second):
+				c.T.Errorf("the process did not end with a log that is longer by %d", longerBy)
+			}
+		})
+	}
 }
 
-func withIsolatedLeader(t *testing.T, truncated bool, healed func(c *Cluster, old string)) {
+func withIsolatedLeader(t *testing.T, truncated bool, longerBy uint64, healed func(c *Cluster, old string)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(t, 1, nil)
 		defer c.Close()
@@ -414,8 +416,9 @@ func withIsolatedLeader(t *testing.T, truncated bool, healed func(c *Cluster, ol
 		c.Propose(0, 1)
 		old, g := c.Leader(0)
 		c.Net.Isolate(old, Names(3)...)
+		end := g.AppliedIndex() + 300 // of the other nodes' logs
 		var proposals []*cluster.Proposal
-		for n := range uint64(6000) {
+		for n := range 300 + longerBy {
 			proposals = append(proposals, g.Propose(Number(10_000+n, 200)))
 		}
 		for _, p := range proposals {
@@ -423,14 +426,13 @@ func withIsolatedLeader(t *testing.T, truncated bool, healed func(c *Cluster, ol
 				t.Error("acknowledged without a majority")
 			}
 		}
-		for n := range uint64(300) {
-			c.Propose(0, 100+n)
+		for _, next := c.Leader(0); next.AppliedIndex() < end; {
+			c.Propose(0, 100+next.AppliedIndex())
 		}
+		time.Sleep(time.Second) // the follower learns the commit index
 		for _, name := range Names(3) {
 			if truncated && name != old {
-				if err := c.Process(name).Group(0).SecureDelete(t.Context(), nil); err != nil {
-					t.Fatal(err)
-				}
+				c.truncateAll(name)
 			}
 		}
 		for _, name := range Names(3) {
@@ -440,7 +442,9 @@ func withIsolatedLeader(t *testing.T, truncated bool, healed func(c *Cluster, ol
 			}
 		}
 		c.Net.Heal()
+		c.Net.SetFaults(Faults{Delay: time.Millisecond}) // so that virtual time passes if messages are repeated endlessly
 		healed(c, old)
+		c.Propose(0, 2)
 		c.WaitConverged()
 	})
 }

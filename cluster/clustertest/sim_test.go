@@ -158,7 +158,7 @@ func (s *sim) watch() {
 // fault injects one random fault or change.
 func (s *sim) fault() {
 	id := cluster.GroupID(s.rng.IntN(simGroups))
-	switch s.rng.IntN(14) {
+	switch s.rng.IntN(16) {
 	case 0:
 		if l := s.leaseHolder(id); l != nil {
 			ctx, cancel := timeout(time.Second)
@@ -173,6 +173,12 @@ func (s *sim) fault() {
 		s.mu.Unlock()
 	case 2:
 		s.addOrEraseNode()
+	case 3, 4: // a leader without a log sends a snapshot to every replica that may lack an entry
+		if l := s.leaseHolder(id); l != nil {
+			ctx, cancel := timeout(time.Second)
+			_ = l.Group(id).SecureDelete(ctx, nil)
+			cancel()
+		}
 	default:
 		s.Fault(s.rng)
 	}

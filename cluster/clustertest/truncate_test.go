@@ -96,3 +96,34 @@ func TestLeaderKeepsOnlyALimitedLog(t *testing.T) {
 		}
 	})
 }
+
+// A follower's answers are lost, so the leader believes it to be behind and sends its snapshot. Meanwhile the follower
+// has applied more entries and has taken a newer snapshot of its own.
+func TestFollowerWithANewerSnapshotCatchesUp(t *testing.T) {
+	withTruncations(t, func(c *Cluster, leader string, followers []string) {
+		follower, g := followers[0], c.Process(leader).Group(0)
+		c.Net.Cut(follower, leader)
+		c.Net.SetFaults(Faults{Delay: 30 * time.Millisecond})
+		c.Propose(0, 1)
+		inFlight := g.Propose(Number(2, 100))
+		c.truncateAll(leader)
+		if _, err := inFlight.Wait(); err != nil {
+			c.T.Fatal(err)
+		}
+		if _, err := c.catchUp(follower, 0, g.AppliedIndex()); err != nil {
+			c.T.Fatal(err)
+		}
+		c.truncateAll(follower)
+		time.Sleep(5 * time.Second) // the leader closes the silent connection
+		c.Propose(0, 3)
+		c.Heal()
+		c.WaitConverged()
+	})
+}
+
+func (c *Cluster) truncateAll(name string) {
+	c.T.Helper()
+	if err := c.Process(name).Group(0).SecureDelete(c.T.Context(), nil); err != nil {
+		c.T.Fatal(err)
+	}
+}
