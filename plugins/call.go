@@ -41,11 +41,13 @@ type invocation struct {
 	memory          *guestMemory
 	fuel            api.MutableGlobal
 
-	in          *relay.ChainInput // nil during the guest's initialization
-	link        *relay.ResolvedPlugin
-	body        []byte
-	headers     *headers
-	usesWebhook bool // the guest has read data of its webhook: see ChainResult.Reusable
+	request       request
+	usesAttemptAt bool
+	in            *relay.ChainInput // nil during the guest's initialization
+	link          *relay.ResolvedPlugin
+	body          []byte
+	headers       *headers
+	usesWebhook   bool // the guest has read data of its webhook: see ChainResult.Reusable
 
 	now       func() time.Duration
 	deadline  time.Duration
@@ -92,6 +94,7 @@ func (c *invocation) begin(fuel int64, deadline time.Duration) {
 	c.remaining, c.deadline = fuel, deadline
 	c.outputLength, c.reason, c.crash, c.logs = -1, "", "", c.logs[:0]
 	c.random.seeded, c.usesWebhook, c.chunks = false, false, 0
+	c.request, c.usesAttemptAt = request{}, false
 }
 
 // end releases the event's data and returns the fuel that was used.

@@ -1,6 +1,7 @@
 package plugins
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ type run struct {
 	headers   headers
 	body      []byte // input of the next plugin
 	hasOutput bool   // body is the output of a plugin, in out.Body; otherwise it is in.Body
+	more      bool   // another plugin follows the current one
 	spare     []byte // memory for the next plugin's output in canonical form
 	raw       []byte // memory for the output as the plugin wrote it
 }
@@ -39,7 +41,7 @@ func (h *Host) run(chain []relay.ResolvedPlugin, upload *version, in *relay.Chai
 	r.begin(h, in, out)
 	r.upload = upload
 	for i := range chain {
-		if !r.link(&chain[i]) {
+		if r.more = i+1 < len(chain); !r.link(&chain[i]) {
 			break
 		}
 	}
@@ -50,17 +52,19 @@ func (h *Host) run(chain []relay.ResolvedPlugin, upload *version, in *relay.Chai
 func (r *run) begin(h *Host, in *relay.ChainInput, out *relay.ChainResult) {
 	*r = run{host: h, in: in, out: out, headers: headers{list: out.Headers[:0]}, body: in.Body, spare: r.spare, raw: r.raw}
 	out.Verdict, out.Reason, out.Steps, out.Reusable = relay.ChainDeliver, "", out.Steps[:0], true
+	out.ContentType, out.Method, out.Path, out.UsesAttemptAt = "", "", "", false
 }
 
 func (r *run) finish() {
 	switch {
 	case r.out.Verdict != relay.ChainDeliver:
 		r.out.Body, r.headers.list = r.out.Body[:0], r.headers.list[:0]
+		r.out.Method, r.out.Path = "", ""
 	case !r.hasOutput:
 		r.out.Body = append(r.out.Body[:0], r.body...)
 	}
 	r.out.Headers = r.headers.list
-	r.out.Reusable = r.out.Reusable && r.out.Verdict != relay.ChainFail
+	r.out.Reusable = r.out.Reusable && r.out.Verdict != relay.ChainFail && !r.out.UsesAttemptAt
 	*r = run{spare: r.spare, raw: r.raw}
 }
 
@@ -167,6 +171,7 @@ func (r *run) transform(in *instance, l *relay.ResolvedPlugin, step *relay.Plugi
 	code, f := in.run(r.host.limits.Fuel, r.host.wallClock(), step)
 	r.raw, c.output = c.output, nil
 	r.out.Reusable = r.out.Reusable && !c.usesWebhook
+	r.out.UsesAttemptAt = r.out.UsesAttemptAt || c.usesAttemptAt
 	if f != nil {
 		return f, false
 	}
@@ -174,7 +179,7 @@ func (r *run) transform(in *instance, l *relay.ResolvedPlugin, step *relay.Plugi
 	case 0:
 		step.Decision = relay.DecisionUnchanged
 	case 1:
-		if in.engine != nil && isBoolean(r.raw) {
+		if in.engine != nil && c.request.contentType == "" && isBoolean(r.raw) {
 			return errScriptBoolean, true
 		}
 		step.Decision, f = relay.DecisionOutput, r.output(c)
@@ -194,6 +199,10 @@ func (r *run) transform(in *instance, l *relay.ResolvedPlugin, step *relay.Plugi
 	}
 	if f == nil {
 		r.headers.commit()
+		r.out.Method = cmp.Or(c.request.method, r.out.Method)
+		if c.request.hasPath {
+			r.out.Path = c.request.path
+		}
 	}
 	return f, true
 }
@@ -205,6 +214,9 @@ func (r *run) output(c *invocation) *guestError {
 	}
 	if c.outputLength > c.maxOutput {
 		return &guestError{message: fmt.Sprintf("its output of %d bytes is over the limit of %d", c.outputLength, c.maxOutput)}
+	}
+	if c.request.contentType != "" {
+		return r.rawOutput(c.request.contentType)
 	}
 	made, inexact, err := canonical.Append(r.spare[:0], r.raw)
 	r.spare = made
@@ -218,6 +230,16 @@ func (r *run) output(c *invocation) *guestError {
 	}
 	r.out.Body, r.spare = made, r.out.Body
 	r.body, r.hasOutput = made, true
+	return nil
+}
+
+// rawOutput makes the guest's output the body as it is.
+func (r *run) rawOutput(contentType string) *guestError {
+	if r.more {
+		return &guestError{message: "returned a raw body, which only the last plugin of a chain may do: move it to the end"}
+	}
+	r.out.Body = append(r.out.Body[:0], r.raw...)
+	r.body, r.hasOutput, r.out.ContentType = r.out.Body, true, contentType
 	return nil
 }
 

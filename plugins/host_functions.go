@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,7 +29,9 @@ type hostFunc struct {
 const notFound = uint64(0xffffffff)
 
 // imports lists all functions that a guest may import.
-var imports = append([]hostFunc{
+var imports = slices.Concat(firstImports, laterImports, wasi())
+
+var firstImports = []hostFunc{
 	{"edgerelay", "input", "ii", "i", input},
 	{"edgerelay", "output", "ii", "", output},
 	{"edgerelay", "config", "iiii", "i", config},
@@ -38,7 +41,22 @@ var imports = append([]hostFunc{
 	{"edgerelay", "log", "iii", "", log},
 	{"edgerelay", "fail", "ii", "", fail},
 	{"env", "abort", "iiii", "", abort},
-}, wasi()...)
+}
+
+// laterImports are unknown to nodes before command format 8: see relay.Plugin.LaterImports.
+var laterImports = []hostFunc{
+	{"edgerelay", "output_raw", "iiii", "i", outputRaw},
+	{"edgerelay", "method_set", "ii", "i", methodSet},
+	{"edgerelay", "path_set", "ii", "i", pathSet},
+	{"edgerelay", "attempt_at", "", "I", attemptAt},
+	{"edgerelay", "hash", "iiiii", "i", digest},
+	{"edgerelay", "hmac", "iiiiiii", "i", mac},
+}
+
+// hasLaterImports reports whether a module imports one of laterImports.
+func hasLaterImports(m *wasm.Module) bool {
+	return slices.ContainsFunc(laterImports, func(f hostFunc) bool { return slices.Contains(m.Imports, f.module+"."+f.name) })
+}
 
 // rewritten is the import that wasm.Rewrite adds.
 var rewritten = hostFunc{wasm.HostModule, wasm.HostRefuel, "II", "I", refuel}
@@ -85,11 +103,12 @@ func (c *invocation) copyOut(name string, ptr, capacity uint64, value []byte) ui
 
 func input(c *invocation, stack []uint64) { stack[0] = c.copyOut("input", stack[0], stack[1], c.body) }
 
-// output stores the guest's output. It records the length even if that is over the limit, because the output only
+func output(c *invocation, stack []uint64) { c.setOutput(c.memoryAt("output", stack[0], stack[1]), "") }
+
+// setOutput stores the guest's output. It records the length even if that is over the limit, because the output only
 // counts if transform returns 1.
-func output(c *invocation, stack []uint64) {
-	from := c.memoryAt("output", stack[0], stack[1])
-	c.outputLength, c.output = len(from), c.output[:0]
+func (c *invocation) setOutput(from []byte, contentType string) {
+	c.outputLength, c.output, c.request.contentType = len(from), c.output[:0], contentType
 	if len(from) > c.maxOutput {
 		c.charge(0)
 		return
@@ -112,7 +131,7 @@ func config(c *invocation, stack []uint64) {
 		c.scratch = canonical.AppendString(c.scratch[:0], string(key))
 		value = member(value, c.scratch)
 	}
-	c.copyResult("config", stack, value, value != nil)
+	stack[0] = c.copyIfFound("config", stack[2], stack[3], value, value != nil)
 }
 
 // member returns the value of a top-level member in a canonical JSON object, or nil. key is quoted as in the object.
@@ -168,18 +187,17 @@ func meta(c *invocation, stack []uint64) {
 			ok = false
 		}
 	}
-	c.copyResult("meta", stack, c.scratch, ok)
+	stack[0] = c.copyIfFound("meta", stack[2], stack[3], c.scratch, ok)
 }
 
-// copyResult returns the result of a lookup to the guest.
-func (c *invocation) copyResult(name string, stack []uint64, value []byte, ok bool) {
-	if !ok {
-		c.memoryAt(name, stack[2], stack[3])
+// copyIfFound is copyOut for the result of a lookup.
+func (c *invocation) copyIfFound(name string, ptr, capacity uint64, value []byte, found bool) uint64 {
+	if !found {
+		c.memoryAt(name, ptr, capacity)
 		c.charge(0)
-		stack[0] = notFound
-		return
+		return notFound
 	}
-	stack[0] = c.copyOut(name, stack[2], stack[3], value)
+	return c.copyOut(name, ptr, capacity, value)
 }
 
 func headerGet(c *invocation, stack []uint64) {
@@ -190,16 +208,13 @@ func headerGet(c *invocation, stack []uint64) {
 		c.usesWebhook = true
 	}
 	c.scratch = append(c.scratch[:0], value...)
-	c.copyResult("header_get", stack, c.scratch, ok)
+	stack[0] = c.copyIfFound("header_get", stack[2], stack[3], c.scratch, ok)
 }
 
 func headerSet(c *invocation, stack []uint64) {
 	name, value := c.memoryAt("header_set", stack[0], stack[1]), c.memoryAt("header_set", stack[2], stack[3])
 	c.charge(relay.MaxHeaderName + relay.MaxHeaderValue)
-	stack[0] = notFound
-	if c.in != nil && c.headers.set(name, value) {
-		stack[0] = 0
-	}
+	stack[0] = status(c.in != nil && c.headers.set(name, value))
 }
 
 func log(c *invocation, stack []uint64) {

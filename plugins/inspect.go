@@ -18,8 +18,10 @@ type UploadReport struct {
 	SHA256  string
 	Size    int
 	Exports []string
-	Compile time.Duration
-	Trial   relay.Trial // result of a call with a sample event
+	// LaterImports is the value for relay.Plugin.LaterImports.
+	LaterImports bool
+	Compile      time.Duration
+	Trial        relay.Trial // result of a call with a sample event
 	// Done must be called once the module has become a version, or will not become one. Until then the loaded module is
 	// kept for the version.
 	Done func()
@@ -108,7 +110,7 @@ func (p *modulePool) inspect(ctx context.Context, module []byte, trial *relay.Ch
 	if err != nil {
 		return err
 	}
-	found.Exports = program.module.Exports
+	found.Exports, found.LaterImports = program.module.Exports, hasLaterImports(program.module)
 	// The compilation has a queue of its own, so that dry runs do not wait for it.
 	var dir string
 	err = h.compileQueue.run(ctx, p.tenant, func() (err error) {

@@ -15,6 +15,8 @@ type Plugin struct {
 	Size    int    `json:"size"`    // of the uploaded module, bytes
 	// Engine is the SHA-256 of the module that runs this one, in hex, if this one is a script. That module is stored, too.
 	Engine string `json:"engine,omitempty" since:"6"`
+	// LaterImports is true if the module or its engine imports a function that nodes before command format 8 lack.
+	LaterImports bool `json:"later_imports,omitempty" since:"8"`
 
 	Exports []string `json:"exports"`
 	Trial   Trial    `json:"trial"`
@@ -115,6 +117,7 @@ type ChainInput struct {
 	EventID     string
 	EventType   string
 	CreatedAt   int64       // of the event, unix seconds
+	AttemptAt   int64       // unix ms; 0: the same as CreatedAt
 	Body        []byte      // canonical, as it would be delivered
 	Headers     [][2]string // the webhook's static headers, for header_get
 	// LastAttempt is true if no retry follows. OnError then also applies to a plugin that ran out of the node's time.
@@ -133,12 +136,18 @@ type ChainInput struct {
 // ChainResult is the result of running a chain on an event.
 type ChainResult struct {
 	Verdict ChainAction
-	Body    []byte      // with ChainDeliver: the canonical JSON to sign and send
+	Body    []byte      // with ChainDeliver: the bytes to sign and send; canonical JSON unless ContentType is set
 	Headers [][2]string // set by plugins; they replace static headers of the same name
 	Reason  string      // with ChainDrop and ChainFail; starts with the version's Ref
 	Steps   []PluginStep
-	// Reusable is true if no plugin failed or read anything about the webhook. Other webhooks with the same chain then
-	// get the same result for this event.
+
+	ContentType string // of a raw body; "": the body is JSON
+	Method      string // one of Methods; "": the webhook's
+	Path        string // path and query, for JoinPath
+	// UsesAttemptAt is true if a plugin has read ChainInput.AttemptAt.
+	UsesAttemptAt bool
+	// Reusable is true if no plugin failed or read anything about the webhook or the attempt. Other webhooks with the
+	// same chain then get the same result for this event.
 	Reusable bool
 
 	// Deprecated: Use Reusable. The conformance kit reads neither.

@@ -24,6 +24,8 @@ type Webhook struct {
 	IPWhitelist []string `json:"ip_whitelist,omitempty"`
 	Filter      string   `json:"filter,omitempty"` // a CEL expression; "": all events match
 	Signing     []string `json:"signing" values:"v1,v1a"`
+	// Method is one of Methods; "" is POST. A plugin can replace it.
+	Method string `json:"method,omitempty" since:"8"`
 	// Format is the form of the request body, one of package message; "" is the event's JSON.
 	Format string `json:"format,omitempty" since:"7"`
 	// Signature is an additional signature. nil: that of the tenant's settings.

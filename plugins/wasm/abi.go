@@ -61,6 +61,9 @@ func (s *source) module(code []byte) *Module {
 		m.Exports = append(m.Exports, e.name)
 	}
 	slices.Sort(m.Exports)
+	for _, im := range s.imports {
+		m.Imports = append(m.Imports, im.module+"."+im.name)
+	}
 	for i, g := range s.globals {
 		if g.mutable {
 			m.Globals = append(m.Globals, globalName(i))

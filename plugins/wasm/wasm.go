@@ -85,6 +85,7 @@ type Import struct {
 type Module struct {
 	Code    []byte   // the module in binary format
 	Exports []string // exports of the original module, sorted
+	Imports []string // imports of the original module, as "module.name"
 
 	// Globals are the names under which all mutable globals of the guest are exported, so that the host can save and
 	// restore them.

@@ -50,6 +50,7 @@ func (h pluginHandler) push() error {
 		return err
 	}
 	p := &relay.Plugin{Store: h.tenant, Name: name, Exports: uploaded.Exports, Trial: tried, CreatedAt: h.opt.Now().Unix()}
+	p.LaterImports = uploaded.LaterImports
 	followers := h.followers(name)
 	if onFailure == "reject" && tried.Decision == relay.DecisionError && len(followers) > 0 {
 		return &relay.Error{

@@ -30,8 +30,9 @@ type PluginHost interface {
 
 // UploadedModule is a module that is not a version of a plugin yet.
 type UploadedModule struct {
-	Exports []string
-	Compile time.Duration // how long it took to compile
+	LaterImports bool // see relay.Plugin
+	Exports      []string
+	Compile      time.Duration // how long it took to compile
 	// Run runs the module as the only plugin of a chain. It may wait for its turn among the tenants.
 	Run func(ctx context.Context, link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
 	// Done releases the module. A version that was created from it before keeps the compiled code.
