@@ -16,7 +16,7 @@ type request struct {
 }
 
 // fuelPerParsedByte is the price of a text that the host has to check.
-const fuelPerParsedByte = 1000
+const fuelPerParsedByte = 500
 
 // shortText returns a guest's text and charges for checking it. ok is false if it has more than limit bytes.
 func (c *invocation) shortText(name string, ptr, n uint64, limit int) (text string, ok bool) {
@@ -25,7 +25,9 @@ func (c *invocation) shortText(name string, ptr, n uint64, limit int) (text stri
 		c.charge(0)
 		return "", false
 	}
-	c.charge(len(b) * fuelPerParsedByte * bytesPerFuel)
+	for range b { // one by one, so that the call yields as often as in guest code
+		c.charge(fuelPerParsedByte * bytesPerFuel)
+	}
 	return string(b), true
 }
 

@@ -59,6 +59,14 @@ func hostiles() []hostile {
 		{"a flood of log lines", flood("log", 3), "", endsFuel},
 		{"a flood of headers", flood("header_set", 4), "", endsFuel},
 		{"a flood of output", flood("output", 2), "", endsFuel},
+		{"a flood of raw output", floodWith("output_raw", 0, 3, 0, 60_000), "", endsFuel},
+		{"a flood of media types", floodWith("output_raw", 0, 256, 0, 0), "", endsFuel},
+		{"a flood of methods", floodWith("method_set", 0, 3), "", endsFuel},
+		{"a flood of paths", floodWith("path_set", 0, relay.MaxPath), "", endsFuel},
+		{"a flood of attempt times", floodWith("attempt_at"), "", endsFuel},
+		{"a flood of small digests", floodWith("hmac", 512, 0, 0, 0, 0, 0, 64), "", endsFuel},
+		{"a digest of the whole memory", floodWith("hash", 256, 0, 512<<16, 0, 64), "", endsFuel},
+		{"the whole memory as a key", floodWith("hmac", 256, 0, 512<<16, 0, 0, 0, 64), "", endsFuel},
 		{"a flood of random numbers", flood("random_get", 2), "", endsFuel},
 		{"a flood of output to stderr", flood("fd_write", 4), "", endsFuel},
 	}
@@ -102,6 +110,16 @@ func flood(name string, params int) []byte {
 		call = append(call, opDrop)
 	}
 	return (&module{imports: []string{name}, functions: []function{{body: forever(call)}}}).binary()
+}
+
+// floodWith calls an import that has a result forever. The memory has 32 MB, and starts with a media type and with a
+// path that is slow to check.
+func floodWith(imported string, args ...int32) []byte {
+	return (&module{
+		imports: []string{imported}, memory: join([]byte{1, 0}, u32(512)),
+		data:      dataSegment("a/b" + strings.Repeat("/%252541", 256)),
+		functions: []function{{body: forever(callFirst(args...))}},
+	}).binary()
 }
 
 func TestHostileModules(t *testing.T) {

@@ -57,6 +57,19 @@ func forever(body ...[]byte) []byte {
 	return join([]byte{opLoop, void}, join(body...), []byte{opBr, 0, opEnd, opUnreachable})
 }
 
+// callFirst calls the first import and drops its result.
+func callFirst(args ...int32) (body []byte) {
+	for _, n := range args {
+		body = join(body, i32(n))
+	}
+	return join(body, []byte{opCall, 0, opDrop})
+}
+
+// dataSegment returns a data section that puts text at address 0.
+func dataSegment(text string) []byte {
+	return join(u32(1), []byte{0}, i32(0), []byte{opEnd}, name(text))
+}
+
 // binary returns the module in binary format.
 func (m *module) binary() []byte {
 	out := []byte("\x00asm\x01\x00\x00\x00")

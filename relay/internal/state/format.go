@@ -46,8 +46,8 @@ const (
 	// Format7 introduced customers and settings of tenants, automatic replays, summaries of failures, attempts that
 	// share a row, and more settings of webhooks, such as auth and signature.
 	Format7 = 7
-	// Format8 introduced the number of replicas, repairs of partitions, the record of deleted failures, EndWait, and
-	// the encryption of URLs and plugin configs.
+	// Format8 introduced the number of replicas, repairs of partitions, the record of deleted failures, EndWait,
+	// the encryption of URLs and plugin configs, later imports of plugins, and a webhook's method and rules.
 	Format8 = 8
 )
 

@@ -1,6 +1,9 @@
 package metadata_test
 
 import (
+	"crypto/sha256"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -115,6 +118,22 @@ func TestScriptsWaitForAllNodes(t *testing.T) {
 			if err := r.Nodes[name].Service.Changes.StoreEngine(r.Context(), []byte("engine")); peer.CodeOf(err) != relay.CodeUnavailable {
 				t.Errorf("%s stores an engine that older nodes don't know: %v", name, err)
 			}
+		}
+	})
+}
+
+func TestModulesWithLaterImportsWaitForAllNodes(t *testing.T) {
+	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
+		n, module := r.Nodes["n1"].Service, replicatest.Module("raw", 9)
+		_, err := n.Changes.PutPlugin(r.Context(), &relay.Plugin{Store: 1, Name: "raw", LaterImports: true}, module)
+		if peer.CodeOf(err) != relay.CodeUnavailable || !strings.Contains(err.Error(), "older nodes lack functions") {
+			t.Errorf("push: %v", err)
+		}
+		if _, err := n.Metadata.ReadModule(fmt.Sprintf("%x", sha256.Sum256(module))); err == nil {
+			t.Error("the module was sent to the nodes")
+		}
+		if _, err := n.Changes.PutPlugin(r.Context(), &relay.Plugin{Store: 1, Name: "plain"}, module); err != nil {
+			t.Errorf("push without later imports: %v", err)
 		}
 	})
 }

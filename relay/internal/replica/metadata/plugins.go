@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -17,7 +18,7 @@ func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte)
 	if n := len(module); n == 0 || n > state.MaxModule {
 		return nil, relay.Invalid("module", fmt.Sprintf("has %d bytes, but must have from 1 to %d", n, state.MaxModule))
 	}
-	if err := c.checkDisk(); err != nil {
+	if err := cmp.Or(c.checkDisk(), c.CheckImports(p)); err != nil {
 		return nil, err
 	}
 	sum := sha256.Sum256(module)
@@ -34,6 +35,19 @@ func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte)
 		return nil, err
 	}
 	return result.Plugins[0], nil
+}
+
+// CheckImports returns an error if some node lacks a function that a plugin imports. No part of its module may be sent
+// to the nodes then.
+func (c *Changes) CheckImports(p *relay.Plugin) error {
+	if !p.LaterImports {
+		return nil
+	}
+	err := c.group.RequireFormat(state.Needs{Format: state.Format8, Field: "module"})
+	if e, ok := relay.AsError(err); ok && e.Field != "" {
+		e.Message = "older nodes lack functions that this plugin or its JavaScript engine imports, so the " + e.Message
+	}
+	return err
 }
 
 // StoreEngine stores the module of an engine, unless scripts refer to it already. They must be created soon after.
