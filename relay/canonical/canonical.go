@@ -3,8 +3,9 @@
 //
 // The output is compact, and strings are escaped as in QuoteJSONString. Keys that are array indices (0 to 2³²-2) come
 // first, in ascending order; other keys keep their order. Numbers are written as in Number::toString. Numbers that a
-// double cannot represent exactly keep their digits and are reported. Duplicate keys, invalid UTF-8, a byte order mark
-// and nesting deeper than 512 are errors. The package keeps no state, and takes time linear in the input.
+// double cannot represent exactly, and whole numbers of more than 21 digits, keep their digits and are reported.
+// Duplicate keys, invalid UTF-8, a byte order mark and nesting deeper than 512 are errors. The package keeps no state,
+// and takes time linear in the input.
 package canonical
 
 import (

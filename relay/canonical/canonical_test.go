@@ -47,12 +47,12 @@ func text(t *testing.T, raw json.RawMessage) string {
 }
 
 func TestInexactNumbersKeepTheirDigits(t *testing.T) {
-	in := `{"a":12345678901234567890,"b":[1e400,-1E400,0.1],"c":{"d":0.1234567890123456789,"e":9007199254740993,"f":1e-400,"g":123456789012345678},"h":1e99999999999999999999}`
+	in := `{"a":12345678901234567890,"b":[1e400,-1E400,0.1],"c":{"d":0.1234567890123456789,"e":9007199254740993,"f":1e-400,"g":123456789012345678},"h":1e99999999999999999999,"i":-1000000000000000000000}`
 	out, inexact, err := Append(nil, []byte(in))
 	if err != nil || string(out) != in {
 		t.Errorf("got %s %v", out, err)
 	}
-	want := []string{"a", "b[0]", "b[1]", "c.d", "c.e", "c.f", "c.g", "h"}
+	want := []string{"a", "b[0]", "b[1]", "c.d", "c.e", "c.f", "c.g", "h", "i"}
 	if !slices.Equal(inexact, want) {
 		t.Errorf("reported %q, want %q", inexact, want)
 	}

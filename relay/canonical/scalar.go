@@ -2,8 +2,10 @@ package canonical
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
+	"math"
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -152,7 +154,8 @@ func unquote(quoted []byte) (string, error) {
 	return s, err
 }
 
-// number writes a number as ECMAScript does. If a double cannot represent it exactly, it keeps its digits.
+// number writes a number as ECMAScript does. If a double cannot represent it exactly, or a whole number would get an
+// exponent, it keeps its digits.
 func (p *parser) number() error {
 	start := p.at
 	point, exponent, ok := p.scanNumber()
@@ -168,7 +171,7 @@ func (p *parser) number() error {
 	f, err := strconv.ParseFloat(string(token), 64)
 	var buf [32]byte
 	short := strconv.AppendFloat(buf[:0], f, 'e', -1, 64)
-	if err != nil || !sameDecimal(token, short) {
+	if err != nil || !sameDecimal(token, short) || point == 0 && !exponent && math.Abs(f) >= 1e21 {
 		p.out = append(p.out, token...)
 		if len(p.inexact) < maxInexact {
 			p.inexact = append(p.inexact, p.path())
@@ -277,6 +280,19 @@ func sameDecimal(a, b []byte) bool {
 	var bufA, bufB [48]byte
 	x, y := readDecimal(a, bufA[:]), readDecimal(b, bufB[:])
 	return x.exp == y.exp && bytes.Equal(x.digits, y.digits)
+}
+
+// CompareNumbers compares two JSON numbers exactly, like cmp.Compare.
+func CompareNumbers(a, b string) int {
+	var bufA, bufB [48]byte
+	x, y := readDecimal([]byte(a), bufA[:]), readDecimal([]byte(b), bufB[:])
+	sign := func(text string, d decimal) int {
+		if text[0] == '-' {
+			return -min(len(d.digits), 1)
+		}
+		return min(len(d.digits), 1)
+	}
+	return cmp.Or(cmp.Compare(sign(a, x), sign(b, y)), sign(a, x)*cmp.Or(cmp.Compare(x.exp, y.exp), bytes.Compare(x.digits, y.digits)))
 }
 
 // appendNumber implements Number::toString (ECMA-262, 6.1.6.1.20) for a finite double. short is its shortest form in

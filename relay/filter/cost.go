@@ -144,6 +144,8 @@ func weigh(values ...ref.Val) (n uint64) {
 		switch v := v.(type) {
 		case types.String:
 			n += uint64(len(v)) / 8
+		case long:
+			n += uint64(len(v.text)) / 8
 		case types.Bytes:
 			n += uint64(len(v)) / 8
 		case traits.Lister:

@@ -4,11 +4,13 @@ import (
 	"encoding/json"
 	"errors"
 	"strconv"
+
+	"cel.dev/cel-go/common/types"
 )
 
 var errMalformed = errors.New("the data is not canonical JSON")
 
-// decode converts canonical JSON into the types that CEL expects. All numbers become doubles, those out of range
+// decode converts canonical JSON into the types that CEL expects. Numbers become doubles or longs, those out of range
 // infinities. Lone surrogates become U+FFFD. encoding/json takes four times as long and rejects 1e400.
 func decode(data []byte) (any, error) {
 	d := decoder{data}
@@ -125,6 +127,9 @@ func (d *decoder) number() (any, error) {
 	if errors.Is(err, strconv.ErrSyntax) {
 		return nil, errMalformed
 	}
-	d.rest = d.rest[end:]
+	text := d.rest[:end]
+	if d.rest = d.rest[end:]; end > maxExactDigits {
+		return long{types.Double(f), string(text)}, nil
+	}
 	return f, nil
 }

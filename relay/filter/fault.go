@@ -29,8 +29,8 @@ var (
 	mismatch   = regexp.MustCompile(`no matching overload for '(.*?)' applied to '(.*)'`)
 )
 
-// operators maps operators of other languages to those of CEL.
-var operators = map[string]string{"and": "&&", "or": "||", "not": "!", "=": "==", "&": "&&", "|": "||", "<>": "!="}
+// foreignOperators maps operators of other languages to those of CEL.
+var foreignOperators = map[string]string{"and": "&&", "or": "||", "not": "!", "=": "==", "&": "&&", "|": "||", "<>": "!="}
 
 func explainSyntax(source, message string) string {
 	group := func(re *regexp.Regexp) string {
@@ -46,8 +46,8 @@ func explainSyntax(source, message string) string {
 		switch {
 		case word == "<EOF>":
 			return "the expression is incomplete"
-		case operators[word] != "":
-			return "use " + operators[word] + ", not " + word
+		case foreignOperators[word] != "":
+			return "use " + foreignOperators[word] + ", not " + word
 		case strings.ContainsRune(`"'`, rune(word[0])):
 			return "the closing quote is missing"
 		}

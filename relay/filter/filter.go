@@ -6,7 +6,8 @@
 // whatever the expression and the data are.
 //
 // The language is https://github.com/google/cel-spec with the string methods lowerAscii(), upperAscii() and trim(). All
-// numbers in the data are doubles. Comparisons work across number types, so `data.total > 100` does not need `100.0`.
+// numbers in the data are doubles, but see long. Comparisons work across number types, so `data.total > 100` does not
+// need `100.0`.
 package filter
 
 import (
@@ -125,7 +126,7 @@ func compile(source string, check func(*cel.Ast) error) (*Filter, error) {
 	if err != nil {
 		return nil, err
 	}
-	program, err := e.Program(ast, cel.CostLimit(maxCost), cel.CostTracking(m),
+	program, err := e.Program(ast, cel.CostLimit(maxCost), cel.CostTracking(m), exactNumbers(ast),
 		cel.OptimizeRegex(&interpreter.RegexOptimization{Function: "matches", RegexIndex: 1, Factory: m.compileConstant}))
 	if err != nil {
 		return nil, fmt.Errorf("can't be evaluated: %s", oneLine(err.Error()))

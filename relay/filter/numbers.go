@@ -1,0 +1,160 @@
+package filter
+
+import (
+	"math"
+	"strconv"
+
+	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/operators"
+	"cel.dev/cel-go/common/overloads"
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+	"cel.dev/cel-go/common/types/traits"
+	"cel.dev/cel-go/interpreter"
+
+	"github.com/omnisales/edgerelay/relay/canonical"
+)
+
+// long is a number that may have more digits than a double keeps, such as a 64-bit id. It is a double in calculations,
+// and exact in comparisons and conversions.
+type long struct {
+	types.Double
+	text string // in JSON's grammar
+}
+
+// maxExactDigits is the number of digits that every double keeps.
+const maxExactDigits = 15
+
+// ConvertToType implements ref.Val.
+func (l long) ConvertToType(to ref.Type) ref.Val {
+	switch to {
+	case types.StringType:
+		return types.String(l.text)
+	case types.IntType, types.UintType:
+		if whole := types.String(l.text).ConvertToType(to); !types.IsError(whole) {
+			return whole
+		}
+	case types.DoubleType:
+		return l
+	}
+	return l.Double.ConvertToType(to)
+}
+
+// Equal implements ref.Val.
+func (l long) Equal(other ref.Val) ref.Val { return types.Bool(compare(l, other) == types.IntZero) }
+
+// rounded returns a value as the library knows it.
+func rounded(v ref.Val) ref.Val {
+	if l, ok := v.(long); ok {
+		return l.Double
+	}
+	return v
+}
+
+// text is CEL's string(). The library's writes 1234567.0 as 1.234567e+06.
+func text(v ref.Val) ref.Val {
+	if d, ok := v.(types.Double); ok && math.Abs(float64(d)) >= 1e-6 && math.Abs(float64(d)) < 1e21 {
+		return types.String(strconv.FormatFloat(float64(d), 'f', -1, 64))
+	}
+	return v.ConvertToType(types.StringType)
+}
+
+// compare returns -1, 0, 1 or an error.
+func compare(a, b ref.Val) ref.Val {
+	left, ok := rounded(a).(traits.Comparer)
+	if !ok {
+		return types.NoSuchOverloadErr()
+	}
+	order := left.Compare(rounded(b))
+	_, longA := a.(long)
+	_, longB := b.(long)
+	if !longA && !longB || types.IsError(order) {
+		return order
+	}
+	x, y := string(text(a).(types.String)), string(text(b).(types.String))
+	if x == "+Inf" || x == "-Inf" || y == "+Inf" || y == "-Inf" {
+		return order
+	}
+	return types.Int(canonical.CompareNumbers(x, y))
+}
+
+// equal asks both values, because the library's numbers don't know long, not even in lists.
+func equal(a, b ref.Val) bool {
+	return types.Equal(a, b) == types.True || types.Equal(b, a) == types.True
+}
+
+func contains(args ...ref.Val) ref.Val {
+	switch in := args[1].(type) {
+	case traits.Lister:
+		for it := in.Iterator(); it.HasNext() == types.True; {
+			if equal(args[0], it.Next()) {
+				return types.True
+			}
+		}
+		return types.False
+	case traits.Container:
+		return in.Contains(rounded(args[0]))
+	}
+	return types.NoSuchOverloadErr()
+}
+
+type operation = func(args ...ref.Val) ref.Val
+
+// ordering returns an operator that is true if compare returns a number from low to high.
+func ordering(low, high types.Int) operation {
+	return func(args ...ref.Val) ref.Val {
+		result := compare(args[0], args[1])
+		if order, ok := result.(types.Int); ok {
+			return types.Bool(low <= order && order <= high)
+		}
+		return result
+	}
+}
+
+func calculation[T any](do func(T, ref.Val) ref.Val) operation {
+	return func(args ...ref.Val) ref.Val {
+		if left, ok := args[0].(T); ok {
+			return do(left, rounded(args[1]))
+		}
+		return types.NoSuchOverloadErr()
+	}
+}
+
+// operations replaces the library's functions that a long can reach.
+var operations = map[string]operation{
+	operators.Equals:            func(args ...ref.Val) ref.Val { return types.Bool(equal(args[0], args[1])) },
+	operators.NotEquals:         func(args ...ref.Val) ref.Val { return types.Bool(!equal(args[0], args[1])) },
+	operators.In:                contains,
+	operators.Less:              ordering(-1, -1),
+	operators.LessEquals:        ordering(-1, 0),
+	operators.Greater:           ordering(1, 1),
+	operators.GreaterEquals:     ordering(0, 1),
+	operators.Add:               calculation(traits.Adder.Add),
+	operators.Subtract:          calculation(traits.Subtractor.Subtract),
+	operators.Multiply:          calculation(traits.Multiplier.Multiply),
+	operators.Divide:            calculation(traits.Divider.Divide),
+	overloads.TypeConvertString: func(args ...ref.Val) ref.Val { return text(args[0]) },
+}
+
+// exactNumbers makes a program use operations, and keeps the digits of constants such as 820982911946154508.0.
+func exactNumbers(e *cel.Ast) cel.ProgramOption {
+	source := []rune(e.Source().Content())
+	return cel.CustomDecoratorV2(func(node interpreter.InterpretableV2) (interpreter.InterpretableV2, error) {
+		switch n := node.(type) {
+		case interpreter.InterpretableCall:
+			if do := operations[n.Function()]; do != nil {
+				return interpreter.NewCall(n.ID(), n.Function(), n.OverloadID(), n.Args(), do), nil
+			}
+		case interpreter.InterpretableConst:
+			d, isDouble := n.Value().(types.Double)
+			at, _ := e.NativeRep().SourceInfo().GetOffsetRange(n.ID())
+			if isDouble && at.Stop-at.Start > maxExactDigits && int(at.Stop) <= len(source) {
+				written := string(source[at.Start:at.Stop])
+				if f, err := strconv.ParseFloat(written, 64); err == nil && f == float64(d) {
+					return interpreter.NewConstValue(n.ID(), long{d, written}), nil
+				}
+			}
+		}
+		return node, nil
+	})
+}
