@@ -9,9 +9,9 @@ import (
 )
 
 // firstIssue returns the first error of a compilation, in words for the author of the expression.
-func firstIssue(source string, issues *cel.Issues) error {
+func firstIssue(source, hint string, issues *cel.Issues) error {
 	e := issues.Errors()[0]
-	why := explainSyntax(source, oneLine(e.Message))
+	why := explainSyntax(source, hint, oneLine(e.Message))
 	switch {
 	case e.Location == nil || e.Location.Column() < 0:
 		return fmt.Errorf("is not valid: %s", why)
@@ -32,7 +32,7 @@ var (
 // foreignOperators maps operators of other languages to those of CEL.
 var foreignOperators = map[string]string{"and": "&&", "or": "||", "not": "!", "=": "==", "&": "&&", "|": "||", "<>": "!="}
 
-func explainSyntax(source, message string) string {
+func explainSyntax(source, hint, message string) string {
 	group := func(re *regexp.Regexp) string {
 		if found := re.FindStringSubmatch(message); found != nil {
 			return strings.TrimSpace(found[1])
@@ -57,7 +57,7 @@ func explainSyntax(source, message string) string {
 		if strings.Contains(source, name+"(") {
 			return "unknown function " + name
 		}
-		return fmt.Sprintf("unknown name %q; fields of the event start with data., such as data.%s", name, name)
+		return fmt.Sprintf("unknown name %q; %s%s", name, hint, name)
 	}
 	if found := mismatch.FindStringSubmatch(message); found != nil {
 		return strings.Trim(found[1], "_") + " can't be applied to " + found[2]

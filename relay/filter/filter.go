@@ -1,6 +1,6 @@
-// Package filter evaluates CEL expressions that decide whether a webhook gets an event. Only this package uses the CEL
-// library. It does no I/O: an expression sees the event's type as `event` and its data as `data`, but no clock, no
-// other event and nothing of the node.
+// Package filter evaluates CEL expressions: filters, which decide whether a webhook gets an event, and rules, which
+// judge a receiver's response. Only this package uses the CEL library. It does no I/O: a filter sees the event's type
+// as `event` and its data as `data`, but no clock, no other event and nothing of the node.
 //
 // An expression gives the same result for an event on every node. An evaluation never costs more than its limit,
 // whatever the expression and the data are.
@@ -47,12 +47,25 @@ type Filter struct {
 	program cel.Program
 }
 
-// environment returns the functions and variables that expressions can use.
-var environment = sync.OnceValues(func() (*cel.Env, error) {
+// scope has the variables of one kind of expression.
+type scope struct {
+	environment func() (*cel.Env, error)
+	hint        string // for an unknown name, which is appended
+}
+
+var filterScope = scope{
+	environment: sync.OnceValues(func() (*cel.Env, error) {
+		return newEnvironment(
+			cel.Variable("event", cel.StringType),
+			cel.Variable("data", cel.MapType(cel.StringType, cel.DynType)))
+	}),
+	hint: "fields of the event start with data., such as data.",
+}
+
+// newEnvironment returns the functions that all expressions can use, with the given variables.
+func newEnvironment(variables ...cel.EnvOption) (*cel.Env, error) {
 	return cel.NewCustomEnv(append([]cel.EnvOption{
 		cel.StdLib(cel.StdLibSubset(env.NewLibrarySubset().AddExcludedFunctions(env.NewFunction("matches")))),
-		cel.Variable("event", cel.StringType),
-		cel.Variable("data", cel.MapType(cel.StringType, cel.DynType)),
 		cel.ClearMacros(),
 		cel.Macros(macros...),
 		cel.CrossTypeNumericComparisons(true),
@@ -65,8 +78,8 @@ var environment = sync.OnceValues(func() (*cel.Env, error) {
 		stringMethod("lowerAscii", lowerASCII),
 		stringMethod("upperAscii", upperASCII),
 		stringMethod("trim", strings.TrimSpace),
-	}, timeZoneMethods()...)...)
-})
+	}, append(variables, timeZoneMethods()...)...)...)
+}
 
 // stringMethod declares a string method whose result is never longer than its input. The library's string extension is
 // not used because its replace() and join() can build large strings before their cost is counted.
@@ -93,31 +106,31 @@ func mapCase(r, from, to rune) rune {
 
 // Compile compiles an expression. The error message is for the expression's author. It is one line, with the column if
 // it is known.
-func Compile(source string) (*Filter, error) { return compile(source, checkCost) }
+func Compile(source string) (*Filter, error) { return filterScope.compile(source, checkCost) }
 
 // Load is Compile for a stored expression. It lacks the limits of checkCost, which earlier releases did not have.
 func Load(source string) (*Filter, error) {
-	return compile(source, func(*cel.Ast) error { return nil })
+	return filterScope.compile(source, func(*cel.Ast) error { return nil })
 }
 
-func compile(source string, check func(*cel.Ast) error) (*Filter, error) {
+func (s scope) compile(source string, check func(*cel.Ast) error) (*Filter, error) {
 	if len(source) > MaxBytes {
 		return nil, fmt.Errorf("is %d bytes long, more than the limit of %d", len(source), MaxBytes)
 	}
-	e, err := environment()
+	e, err := s.environment()
 	if err != nil {
 		return nil, err
 	}
 	ast, issues := e.Parse(source)
 	if issues.Err() != nil {
-		return nil, firstIssue(source, issues)
+		return nil, firstIssue(source, s.hint, issues)
 	}
 	// The form comes first, because checking the types of nested lists takes cubic time.
 	if err := cmp.Or(requireConstants(ast), check(ast)); err != nil {
 		return nil, err
 	}
 	if ast, issues = e.Check(ast); issues.Err() != nil {
-		return nil, firstIssue(source, issues)
+		return nil, firstIssue(source, s.hint, issues)
 	}
 	if t := ast.OutputType(); !t.IsExactType(cel.BoolType) && !t.IsExactType(cel.DynType) {
 		return nil, fmt.Errorf("returns a value of type %s, but must return true or false; add a comparison", t)
