@@ -68,8 +68,8 @@ type Outcome struct {
 	SystemEvents []*Event `json:"Notices"`
 }
 
-// AttemptDetails are the details of an attempt that is kept in full. The request's headers and body are not stored: they
-// are rebuilt from the event by running its plugin chain again. Only a test's body is stored.
+// AttemptDetails are the details of an attempt that is kept in full. The request's path, headers and body are not stored:
+// they are rebuilt from the event by running its plugin chain again. Only those of a test are stored.
 type AttemptDetails struct {
 	ResponseHeaders [][2]string  `json:"h,omitempty"`
 	ResponseBody    []byte       `json:"b,omitempty"`
@@ -79,12 +79,16 @@ type AttemptDetails struct {
 	ConnectUS       int64        `json:"c,omitempty"`
 	TLSUS           int64        `json:"s,omitempty"`
 	FirstByteUS     int64        `json:"f,omitempty"`
-	RequestHeaders  [][2]string  `json:"q,omitempty"` // without secrets
+	RequestHeaders  [][2]string  `json:"q,omitempty"` // that plugins set in a test, with masked values
 	TestBody        []byte       `json:"e,omitempty"`
 	Plugins         []PluginStep `json:"p,omitempty"` // one per plugin of the chain
 	Revision        uint32       `json:"v,omitempty"` // of the chain; 0: the webhook has none
 	// Masked is true if secrets were masked before the details were stored. Older nodes ignore it.
 	Masked bool `json:"m,omitempty" since:"8,gateway"`
+
+	Method      string `json:"o,omitempty" since:"8,gateway"` // "" is POST
+	ContentType string `json:"y,omitempty" since:"8,gateway"` // if plugins set it
+	TestPath    string `json:"u,omitempty" since:"8,gateway"` // that plugins set in a test; stored with its secrets masked
 }
 
 // Attempt is a row of a webhook's log.

@@ -102,6 +102,7 @@ type TracedAttempt struct {
 	EventID    string
 	EventType  string
 	Webhook    *Webhook
+	Method     string
 	DeliveryID string
 	Attempt    int          // from 1
 	AcceptedAt time.Time    // when the event was accepted; zero if the delivery was attempted or replayed before

@@ -195,6 +195,15 @@ func (m Masker) PluginText(text string) string {
 // Text returns a text with its secrets masked.
 func (m Masker) Text(text string) string { return string(m.mask([]byte(text), false)) }
 
+// Path returns a plugin's path and query with its secrets masked, and with the parts that MaskURL replaces.
+func (m Masker) Path(path string) string {
+	masked := m.Text(path)
+	if strings.HasPrefix(masked, Mask) {
+		masked = path[:1] + masked // "/" or "?"
+	}
+	return MaskURL(masked)
+}
+
 // mask returns a text with its secrets masked. If the text was cut, it may end with the start of a secret.
 func (m Masker) mask(text []byte, cut bool) []byte {
 	var ends []int    // by position in text: the end of the longest secret that starts there

@@ -53,11 +53,16 @@ type Phases struct {
 
 // Exchange is a request or a response. Secrets in it are masked.
 type Exchange struct {
+	// Method and URL belong to a request. They are empty if plugins may have changed them and could not run again.
+	Method  string            `json:"method"`
+	URL     string            `json:"url"`
 	Headers map[string]string `json:"headers"`
 	Body    string            `json:"body"`
 	// BodyEncoding is base64 if the body is not text.
 	BodyEncoding string `json:"body_encoding"`
-	Truncated    bool   `json:"truncated"`
+	// BodyBase64 has the exact bytes of a request's body that is not UTF-8.
+	BodyBase64 string `json:"body_base64"`
+	Truncated  bool   `json:"truncated"`
 }
 
 // AttemptFilter selects attempts. The zero value selects all.

@@ -93,6 +93,10 @@ type PluginRun struct {
 	// Input and Output are set if they were requested.
 	Input  json.RawMessage `json:"input"`
 	Output json.RawMessage `json:"output"`
+	// OutputType is the Content-Type of a raw output. Output is then a JSON string, or null if the output is not UTF-8
+	// and therefore in OutputBase64.
+	OutputType   string `json:"output_type,omitzero"`
+	OutputBase64 string `json:"output_base64,omitzero"`
 }
 
 // PluginLog is a log line of a plugin.
@@ -109,6 +113,7 @@ type DryRun struct {
 	Headers     map[string]string `json:"headers"` // headers that the plugin has set
 	Fuel        int64             `json:"fuel"`
 	MemoryBytes int64             `json:"memory_bytes"`
+	Request     *Exchange         `json:"request,omitzero"` // nil if nothing would be sent
 }
 
 // TrialEvent is the event for a test of a plugin or filter: an accepted event, or made-up data. The zero value selects
@@ -125,6 +130,8 @@ type TrialEvent struct {
 type DryRunEvent struct {
 	TrialEvent
 	Config json.RawMessage `json:"config,omitzero"`
+	// WebhookID selects the webhook whose URL, method, format and headers DryRun.Request shows.
+	WebhookID string `json:"webhook_id,omitzero"`
 }
 
 // CodeTest is code that is not a plugin version yet, and the input for a test run. It has either Source or Module.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"time"
+	"unicode/utf8"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
@@ -45,7 +46,7 @@ func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*attemptJSON, erro
 		return nil, err
 	}
 	maskStored(b.opt.Keyring, b.webhook, v)
-	s := newAttemptJSON(b.opt.KeyStore.SettingsOf(b.webhook.Store), b.webhook, a, v)
+	s := b.attemptJSON(b.webhook, a, v)
 	if a.Test {
 		b.explainMissing(s, len(s.Plugins) > 0, "the input and output of plugins are not kept for test events")
 		return s, nil
@@ -54,11 +55,19 @@ func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*attemptJSON, erro
 	if err != nil {
 		return nil, err
 	}
+	revision, chained := chainOf(b.opt.Registry, a, v, e)
+	if chained {
+		s.Request.omitPluginParts(v)
+	}
 	if e == nil || e.Data == nil {
 		b.explainMissing(s, v == nil || len(s.Plugins) > 0, "the event's data was erased or is past its retention")
 		return s, nil
 	}
-	return s, b.rebuild(s, a, v, e)
+	if !chained {
+		s.setRequestBody(render.Body(b.webhook, e.AppendBody(nil), b.opt.PublicURL))
+		return s, nil
+	}
+	return s, b.rebuild(s, a, v, e, revision)
 }
 
 // explainMissing sets the reason why requested plugin bodies are missing, if plugins ran or may have run.
@@ -68,20 +77,15 @@ func (b *bodies) explainMissing(s *attemptJSON, chained bool, why string) {
 	}
 }
 
-// rebuild sets the bodies of an attempt. If plugins ran, the bodies are omitted if the chain cannot run again, because
-// the time is used up or a version was deleted.
-func (b *bodies) rebuild(s *attemptJSON, a *relay.Attempt, v *relay.AttemptDetails, e *relay.Event) error {
-	revision, chained := chainOf(b.opt.Registry, a, v, e)
-	if !chained {
-		s.setRequestBody(render.Body(b.webhook, e.AppendBody(nil), b.opt.PublicURL))
-		return nil
-	}
+// rebuild sets the bodies of an attempt that ran plugins, and what else they changed in the request. All that is omitted
+// if the chain cannot run again, because the time is used up or a version was deleted.
+func (b *bodies) rebuild(s *attemptJSON, a *relay.Attempt, v *relay.AttemptDetails, e *relay.Event, revision uint32) error {
 	if s.Request == nil && !b.steps {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(b.clientCtx, b.until.Sub(b.opt.Now()))
 	defer cancel()
-	out, err := b.replayChain(ctx, e, revision)
+	out, err := b.replayChain(ctx, e, revision, a.StartedAt)
 	busy, ok := relay.AsError(err)
 	switch {
 	case errors.Is(err, context.Canceled):
@@ -95,18 +99,22 @@ func (b *bodies) rebuild(s *attemptJSON, a *relay.Attempt, v *relay.AttemptDetai
 	case err != nil || out == nil:
 		return err
 	}
-	out.Body = render.Body(b.webhook, out.Body, b.opt.PublicURL)
-	if b.principal.Customer != "" {
-		out.Headers = nil // their names tell what the plugins do
+	if b.show(s, v, e.AppendBody(nil), out) && s.Request != nil {
+		sent := render.NewRequest(b.webhook, nil, out, b.opt.PublicURL)
+		if v == nil {
+			s.Request.setMethodAndType(b.webhook, sent.Method, sent.ContentType())
+		}
+		b.showPluginParts(s.Request, b.webhook, revision, sent.Path, sent.Headers)
+		s.setRequestBody(sent.Body)
 	}
-	b.show(s, v, e.AppendBody(nil), out)
 	return nil
 }
 
-// show sets the bodies from a repeated run of the chain, up to the first step whose result differs from the recorded
-// one. The log must show what happened in the attempt, not in the second run.
-func (b *bodies) show(s *attemptJSON, v *relay.AttemptDetails, body []byte, out *relay.ChainResult) {
-	again, same := stepsOf(body, out.Steps), len(out.Steps)
+// show sets the plugins' bodies from a repeated run of the chain, up to the first step whose result differs from the
+// recorded one. The log must show what happened in the attempt, not in the second run. It reports whether the run has
+// rebuilt the request.
+func (b *bodies) show(s *attemptJSON, v *relay.AttemptDetails, body []byte, out *relay.ChainResult) bool {
+	again, same := stepsOf(body, out), len(out.Steps)
 	if v != nil {
 		same = commonSteps(v.Plugins, out.Steps)
 		if same < len(v.Plugins) {
@@ -120,13 +128,10 @@ func (b *bodies) show(s *attemptJSON, v *relay.AttemptDetails, body []byte, out 
 	}
 	for i := range again[:same] {
 		if b.steps {
-			s.Plugins[i].Input, s.Plugins[i].Output = again[i].Input, again[i].Output
+			s.Plugins[i].pluginBodies = again[i]
 		}
 	}
-	if out.Verdict == relay.ChainDeliver {
-		s.setRequestBody(out.Body)
-		s.addPluginHeaders(out.Headers)
-	}
+	return out.Verdict == relay.ChainDeliver
 }
 
 // commonSteps returns the number of steps at the start that had the same result in both runs.
@@ -141,9 +146,13 @@ func commonSteps(a, b []relay.PluginStep) int {
 
 // chainOf returns the revision of the plugin chain that an attempt ran, and whether it ran one. The full details of an
 // attempt contain the revision. Without them, the attempt used the revision at which the event was accepted.
+// If the event is gone too, the result is a guess from the current chain.
 func chainOf(from *registry.Registry, a *relay.Attempt, v *relay.AttemptDetails, e *relay.Event) (revision uint32, chained bool) {
 	if v != nil {
 		return v.Revision, len(v.Plugins) > 0
+	}
+	if e == nil {
+		return 0, len(from.Chain(a.Webhook, from.Revision(a.Webhook))) > 0
 	}
 	at, ok := e.TargetIndex(a.Webhook)
 	if !ok {
@@ -155,28 +164,25 @@ func chainOf(from *registry.Registry, a *relay.Attempt, v *relay.AttemptDetails,
 
 func (a *attemptJSON) setRequestBody(body []byte) {
 	if a.Request != nil {
-		a.Request.setBody(body)
+		a.Request.setRequestBody(body)
 	}
 }
 
-// addPluginHeaders adds the headers that plugins set. Their values are masked, because plugins can read the webhook's
-// own headers and may copy them.
-func (a *attemptJSON) addPluginHeaders(headers [][2]string) {
-	for _, h := range headers {
-		if a.Request != nil {
-			a.Request.Headers[h[0]] = mask
-		}
-	}
-}
-
-// stepsOf returns the JSON of a chain's steps with their bodies. The input of each plugin is the output of the previous
-// one.
-func stepsOf(body json.RawMessage, steps []relay.PluginStep) []pluginRunJSON {
-	items := newPluginRunsJSON(steps)
-	for i := range steps {
-		items[i].Input, items[i].Output = body, outputOf(&steps[i])
-		if steps[i].Decision == relay.DecisionOutput {
-			body = steps[i].Output
+// stepsOf returns the bodies of a chain's steps. The input of each plugin is the output of the previous one.
+func stepsOf(body json.RawMessage, out *relay.ChainResult) []pluginBodies {
+	items := make([]pluginBodies, len(out.Steps))
+	for i, step := range out.Steps {
+		item := &items[i]
+		item.Input, item.Output = body, null
+		switch {
+		case step.Decision != relay.DecisionOutput:
+		case out.ContentType == "" || i < len(items)-1:
+			item.Output, body = step.Output, step.Output
+		case utf8.Valid(out.Body):
+			item.OutputType = out.ContentType
+			item.Output, _ = appendJSON(nil, string(out.Body)) // cannot fail for a string
+		default:
+			item.OutputType, item.OutputBase64 = out.ContentType, out.Body
 		}
 	}
 	return items

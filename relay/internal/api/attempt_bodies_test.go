@@ -29,9 +29,9 @@ func TestRebuiltBodiesMatchTheAttempt(t *testing.T) {
 		if c.recorded != nil {
 			s.Plugins = newPluginRunsJSON(c.recorded.Plugins)
 		}
-		b.show(s, c.recorded, []byte(`{"in":1}`), again)
-		if (s.Request.Body != nil) != c.body || !strings.HasPrefix(s.PluginBodiesMissing, c.lacks) || (s.PluginBodiesMissing == "") != (c.lacks == "") {
-			t.Errorf("body %v, %q", s.Request.Body, s.PluginBodiesMissing)
+		rebuilt := b.show(s, c.recorded, []byte(`{"in":1}`), again)
+		if rebuilt != c.body || !strings.HasPrefix(s.PluginBodiesMissing, c.lacks) || (s.PluginBodiesMissing == "") != (c.lacks == "") {
+			t.Errorf("body %v, %q", rebuilt, s.PluginBodiesMissing)
 		}
 		if got := s.Plugins[0]; string(got.Input) != `{"in":1}` || string(got.Output) != `{"set":true}` || c.recorded != nil && got.DurationUS != 7 {
 			t.Errorf("%+v", got)

@@ -1,21 +1,19 @@
 package api
 
 import (
-	"cmp"
 	"encoding/base64"
-	"strconv"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
-	"github.com/omnisales/edgerelay/relay/signature"
 )
 
 type exchange struct {
+	Method       string            `json:"method,omitempty"` // of a request, if it is known
+	URL          string            `json:"url,omitempty"`    // the same
 	Headers      map[string]string `json:"headers"`
 	Body         *string           `json:"body"`
 	BodyEncoding string            `json:"body_encoding,omitempty"` // base64 if the body is not text
+	BodyBase64   []byte            `json:"body_base64,omitempty"`   // the exact bytes of a request's body that is not UTF-8
 	Truncated    bool              `json:"truncated,omitempty"`
 }
 
@@ -79,6 +77,7 @@ func newAttemptJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt
 	}
 	if !unsent(a) {
 		s.Request = requestOf(settings, w, a)
+		s.Request.setRecorded(w, a, v)
 	}
 	if v != nil {
 		s.Evidence, s.Address = "full", v.Remote
@@ -86,10 +85,19 @@ func newAttemptJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt
 		if a.StatusCode != 0 {
 			s.Response = responseOf(v)
 		}
-		if a.Test && s.Request != nil {
-			s.Request.setBody(v.TestBody)
-		}
 		s.Plugins = newPluginRunsJSON(v.Plugins)
+	}
+	return s
+}
+
+// attemptJSON returns the result of newAttemptJSON as the request's key may see it, except for hideInternals.
+func (r *request) attemptJSON(w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) *attemptJSON {
+	s := newAttemptJSON(r.opt.KeyStore.SettingsOf(w.Store), w, a, v)
+	if s.Request != nil {
+		s.Request.URL = r.shownURL(w)
+		if a.Test && v != nil {
+			r.showPluginParts(s.Request, w, v.Revision, v.TestPath, v.RequestHeaders)
+		}
 	}
 	return s
 }
@@ -117,44 +125,6 @@ func (e *exchange) setBody(b []byte) {
 		text, e.BodyEncoding = base64.StdEncoding.EncodeToString(b), "base64"
 	}
 	e.Body = &text
-}
-
-// requestOf rebuilds the headers that were sent, except those that plugins set.
-func requestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *exchange {
-	if to, ok := destination.MailAddress(w.URL); ok {
-		return &exchange{Headers: map[string]string{"Content-Type": render.ContentType(render.Text), "To": to}}
-	}
-	stamp, prefix := strconv.FormatInt(a.StartedAt/1000, 10), cmp.Or(settings.HeaderPrefix, relay.DefaultHeaderPrefix)
-	x := &exchange{Headers: map[string]string{
-		"Content-Type":       render.ContentType(w.Format),
-		"User-Agent":         cmp.Or(settings.UserAgent, relay.DefaultUserAgent),
-		prefix + "ID":        w.ID,
-		prefix + "Timestamp": stamp,
-		prefix + "Signature": mask,
-		"webhook-id":         a.EventID,
-		"webhook-timestamp":  stamp,
-		"webhook-signature":  mask,
-		prefix + "Event":     a.EventType,
-		prefix + "Delivery":  relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal),
-		prefix + "Attempt":   strconv.Itoa(a.Attempt),
-	}}
-	if described := settings.SignatureOf(w); described != nil {
-		if form, err := signature.Parse(described); err == nil {
-			for _, name := range form.Headers() {
-				x.Headers[name] = mask
-			}
-		}
-	}
-	if w.Auth != nil {
-		x.Headers["Authorization"] = mask
-	}
-	for name := range w.Headers {
-		x.Headers[name] = mask
-	}
-	if a.Test {
-		x.Headers[prefix+"Test"] = "true"
-	}
-	return x
 }
 
 // hideInternals leaves out of an attempt what concerns only the tenant and not its customer.

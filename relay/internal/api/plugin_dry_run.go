@@ -7,6 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 )
 
 // sampleEvent selects the event of a dry run: an accepted event, or made-up data.
@@ -80,12 +81,16 @@ func (s *sampleEvent) load(r *request, sample func(event string) (*catalogue.Typ
 // dryRun is the body of POST /api/plugins/{name}/test.
 type dryRun struct {
 	sampleEvent
-	config []byte
+	config    []byte
+	webhookID string
 }
 
 func (d *dryRun) field(key string, raw []byte) error {
 	if own, err := d.sampleEvent.read(key, raw); own {
 		return err
+	}
+	if key == "webhook_id" {
+		return readString(raw, key, &d.webhookID, 64)
 	}
 	if key != "config" {
 		return unknownField(key)
@@ -103,6 +108,7 @@ type dryRunJSON struct {
 	Headers map[string]string `json:"headers"`
 	Fuel    int64             `json:"fuel"`
 	Memory  int64             `json:"memory_bytes"`
+	Request *exchange         `json:"request"` // nil: nothing would be sent
 }
 
 // test runs a plugin version with an event. Nothing is delivered or stored.
@@ -120,7 +126,7 @@ func (h pluginHandler) test() error {
 		return err
 	}
 	return h.whileConnected(func(ctx context.Context) error {
-		return h.runDry(e, c.config, p, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
+		return h.runDry(e, &c, p, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
 			return h.opt.Plugins.Run(ctx, h.tenant, []relay.ResolvedPlugin{link}, in, out)
 		})
 	})
@@ -186,7 +192,7 @@ func (h pluginHandler) testCode() error {
 			return err
 		}
 		defer m.Done()
-		return h.runDry(e, c.config, &relay.Plugin{Name: "unsaved"}, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
+		return h.runDry(e, &c.dryRun, &relay.Plugin{Name: "unsaved"}, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
 			return m.Run(ctx, link, in, out)
 		})
 	})
@@ -196,11 +202,17 @@ func (h pluginHandler) testCode() error {
 type runPlugin func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
 
 // runDry runs a plugin with an event and a config, and responds with the result.
-func (h pluginHandler) runDry(e *relay.Event, config []byte, p *relay.Plugin, run runPlugin) error {
-	in := h.chainInput(e)
-	in.CaptureSteps, in.DryRun = true, true
+func (h pluginHandler) runDry(e *relay.Event, d *dryRun, p *relay.Plugin, run runPlugin) error {
+	in, w := h.chainInput(e), exampleWebhook
+	if d.webhookID != "" {
+		if w = h.opt.Registry.Find(h.tenant, d.webhookID); w == nil {
+			return errNoWebhookID
+		}
+		in.WebhookID, in.WebhookName = w.ID, w.Name
+	}
+	in.AttemptAt, in.CaptureSteps, in.DryRun = h.opt.Now().UnixMilli(), true, true
 	var out relay.ChainResult
-	use := relay.ChainEntry{Name: p.Ref(), Config: config, OnError: relay.OnErrorRetry}
+	use := relay.ChainEntry{Name: p.Ref(), Config: d.config, OnError: relay.OnErrorRetry}
 	if err := run(relay.ResolvedPlugin{Use: use, Plugin: p}, in, &out); err != nil {
 		return err
 	}
@@ -208,25 +220,56 @@ func (h pluginHandler) runDry(e *relay.Event, config []byte, p *relay.Plugin, ru
 		return fmt.Errorf("run %s: no step", p.Ref())
 	}
 	step := &out.Steps[0]
-	s := dryRunJSON{newPluginRunJSON(step), map[string]string{}, step.Fuel, step.Memory}
-	s.Input, s.Output = in.Body, outputOf(step)
+	s := dryRunJSON{newPluginRunJSON(step), map[string]string{}, step.Fuel, step.Memory, nil}
+	s.pluginBodies = stepsOf(in.Body, &out)[0]
 	for _, header := range out.Headers {
 		s.Headers[header[0]] = header[1]
+	}
+	if err := render.Check(w, &out); err != nil {
+		s.Decision, s.Reason = relay.DecisionError, err.Error()
+	} else if out.Verdict == relay.ChainDeliver {
+		s.Request = h.dryRequest(w, e, in.AttemptAt, &out)
 	}
 	return h.succeed(200, s)
 }
 
+// exampleWebhook is the webhook of a dry run that names none.
+var exampleWebhook = &relay.Webhook{ID: "00000000-0000-4000-8000-000000000000", URL: "https://receiver.example/webhook"}
+
+// dryRequest returns the request of a first attempt with a plugin's result. The parts that the plugin has set are not
+// masked, because a dry run gives it none of the webhook's secrets.
+func (h pluginHandler) dryRequest(w *relay.Webhook, e *relay.Event, at int64, out *relay.ChainResult) *exchange {
+	a := &relay.Attempt{EventID: e.ID, EventType: e.Type, OrderingKey: e.OrderingKey, Attempt: 1, StartedAt: at}
+	x, sent := requestOf(h.opt.KeyStore.SettingsOf(h.tenant), w, a), render.NewRequest(w, nil, out, h.opt.PublicURL)
+	x.URL = relay.JoinPath(h.shownURL(w), sent.Path)
+	x.setMethodAndType(w, sent.Method, sent.ContentType())
+	for _, header := range sent.Headers {
+		if !render.IsContentType(header) {
+			x.setHeader(header[0], header[1])
+		}
+	}
+	x.setRequestBody(sent.Body)
+	return x
+}
+
 // pluginRunJSON is the JSON of a plugin's result in an attempt or a dry run.
 type pluginRunJSON struct {
-	Name       string            `json:"name"`
-	Version    int               `json:"version"`
-	Decision   string            `json:"decision"`
-	Reason     string            `json:"reason"`
-	Logs       []relay.PluginLog `json:"logs"`
-	DurationUS int64             `json:"duration_us"`
-	// The input and output, if they were requested, as canonical JSON.
-	Input  json.RawMessage `json:"input,omitempty"`
-	Output json.RawMessage `json:"output,omitempty"`
+	Name         string            `json:"name"`
+	Version      int               `json:"version"`
+	Decision     string            `json:"decision"`
+	Reason       string            `json:"reason"`
+	Logs         []relay.PluginLog `json:"logs"`
+	DurationUS   int64             `json:"duration_us"`
+	pluginBodies                   // if they were requested
+}
+
+// pluginBodies has the input and output of a plugin as canonical JSON. Output is null if the plugin did not change the
+// body. A raw output has a type. It is a JSON string if it is UTF-8, and otherwise in OutputBase64.
+type pluginBodies struct {
+	Input        json.RawMessage `json:"input,omitempty"`
+	Output       json.RawMessage `json:"output,omitempty"`
+	OutputType   string          `json:"output_type,omitempty"`
+	OutputBase64 []byte          `json:"output_base64,omitempty"`
 }
 
 func newPluginRunJSON(s *relay.PluginStep) pluginRunJSON {
@@ -242,14 +285,6 @@ func newPluginRunsJSON(steps []relay.PluginStep) []pluginRunJSON {
 }
 
 var null = json.RawMessage("null")
-
-// outputOf returns the body that a plugin produced, or null if it did not change the body.
-func outputOf(s *relay.PluginStep) json.RawMessage {
-	if s.Decision != relay.DecisionOutput {
-		return null
-	}
-	return s.Output
-}
 
 // newUnpublishedEvent returns an event that was never published.
 func newUnpublishedEvent(r *request, eventType string, data []byte) *relay.Event {

@@ -181,7 +181,13 @@ func (r *request) webhookArg() (ordinal uint32, err error) {
 	}
 	w := r.opt.Registry.Find(r.tenant, id)
 	if w == nil {
-		return 0, &relay.Error{Code: relay.CodeNotFound, Field: "webhook_id", Message: "no such webhook; GET /api/webhooks lists yours"}
+		return 0, errNoWebhookID
 	}
 	return w.Ordinal, nil
+}
+
+var errNoWebhookID = &relay.Error{
+	Code:    relay.CodeNotFound,
+	Field:   "webhook_id",
+	Message: "no such webhook; GET /api/webhooks lists yours",
 }

@@ -101,10 +101,10 @@ var errPluginTime = &relay.Error{
 }
 
 // replayChain runs the plugin chain of a delivery again. For a customer, that counts against its shares.
-func (b *bodies) replayChain(ctx context.Context, e *relay.Event, revision uint32) (*relay.ChainResult, error) {
+func (b *bodies) replayChain(ctx context.Context, e *relay.Event, revision uint32, attemptAt int64) (*relay.ChainResult, error) {
 	owner := b.owner()
 	if owner.Customer == "" {
-		return b.opt.Deliveries.ReplayChain(ctx, b.webhook, e, revision, b.steps)
+		return b.opt.Deliveries.ReplayChain(ctx, b.webhook, e, revision, attemptAt, b.steps)
 	}
 	if b.pluginTime.spend(owner, 0, pluginTimeShare*rebuildTime, b.opt.Now()) > 0 {
 		b.opt.Refusals.Note(owner, relay.ResourcePluginTime)
@@ -114,7 +114,7 @@ func (b *bodies) replayChain(ctx context.Context, e *relay.Event, revision uint3
 		return nil, errPluginTime
 	}
 	defer b.pluginRuns.Leave(owner)
-	out, err := b.opt.Deliveries.ReplayChain(ctx, b.webhook, e, revision, b.steps)
+	out, err := b.opt.Deliveries.ReplayChain(ctx, b.webhook, e, revision, attemptAt, b.steps)
 	for i := 0; out != nil && i < len(out.Steps); i++ {
 		took := time.Duration(out.Steps[i].DurationUS) * time.Microsecond
 		b.pluginTime.spend(owner, pluginTimeShare*took, math.MaxInt64, b.opt.Now())

@@ -14,7 +14,7 @@ import (
 // slowChains is a Deliveries whose chains report 100 ms.
 type slowChains struct{}
 
-func (slowChains) ReplayChain(context.Context, *relay.Webhook, *relay.Event, uint32, bool) (*relay.ChainResult, error) {
+func (slowChains) ReplayChain(context.Context, *relay.Webhook, *relay.Event, uint32, int64, bool) (*relay.ChainResult, error) {
 	return &relay.ChainResult{Steps: []relay.PluginStep{{DurationUS: 100_000}}}, nil
 }
 
@@ -25,7 +25,7 @@ func TestCustomersHaveAShareOfPluginTime(t *testing.T) {
 	runs := func(customer string) (n int) {
 		b := &bodies{request: &request{Server: s, tenant: 1, principal: access.Principal{Customer: customer}}}
 		for range 100 {
-			if _, err := b.replayChain(t.Context(), nil, 0); err == nil {
+			if _, err := b.replayChain(t.Context(), nil, 0, 0); err == nil {
 				n++
 			}
 		}

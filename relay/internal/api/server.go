@@ -95,9 +95,9 @@ type Receivers interface {
 
 // Deliveries repeats plugin runs. deliver.Engine implements it.
 type Deliveries interface {
-	// ReplayChain runs the plugin chain of a delivery again, at the given revision. With bodies, it returns the output
-	// of every step. It returns nil if there is no such chain.
-	ReplayChain(ctx context.Context, w *relay.Webhook, e *relay.Event, revision uint32,
+	// ReplayChain runs the plugin chain of a delivery again, at the given revision and time of an attempt. With bodies,
+	// it returns the output of every step. It returns nil if there is no such chain.
+	ReplayChain(ctx context.Context, w *relay.Webhook, e *relay.Event, revision uint32, attemptAt int64,
 		bodies bool) (*relay.ChainResult, error)
 }
 

@@ -146,10 +146,12 @@ func (se StreamEncoder) Attempt(dst []byte, r state.Reader, a *relay.Attempt, e 
 	}
 	s := newAttemptJSON(se.KeyStore.SettingsOf(w.Store), w, a, v)
 	// If plugins changed the body, it is omitted: running the plugins again for every stream would be too expensive.
-	if e != nil && e.Data != nil && !a.Test {
-		if _, chained := chainOf(se.Registry, a, v, e); !chained {
-			s.setRequestBody(render.Body(w, e.AppendBody(nil), se.PublicURL))
-		}
+	switch _, chained := chainOf(se.Registry, a, v, e); {
+	case a.Test:
+	case chained:
+		s.Request.omitPluginParts(v)
+	case e != nil && e.Data != nil:
+		s.setRequestBody(render.Body(w, e.AppendBody(nil), se.PublicURL))
 	}
 	return appendJSON(dst, s)
 }

@@ -27,11 +27,15 @@ func maskStored(keys *access.Keyring, w *relay.Webhook, v *relay.AttemptDetails)
 	if v == nil || v.Masked || w == nil {
 		return
 	}
-	m := destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) {
-		return keys.Open(s, access.FieldAAD(w.Store, w.ID, field))
-	})
+	m := newMasker(keys, w)
 	m.Response(v)
 	v.Plugins, v.Masked = m.Steps(v.Plugins), true
+}
+
+func newMasker(keys *access.Keyring, w *relay.Webhook) destination.Masker {
+	return destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) {
+		return keys.Open(s, access.FieldAAD(w.Store, w.ID, field))
+	})
 }
 
 // shownHeaders returns a webhook's headers as the request's key may see them.

@@ -149,7 +149,7 @@ func (h webhookHandler) test(w *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
-	return h.succeed(200, newAttemptJSON(h.opt.KeyStore.SettingsOf(w.Store), w, a, details).hideInternals(h.request))
+	return h.succeed(200, h.attemptJSON(w, a, details).hideInternals(h.request))
 }
 
 // testID returns the id for an event that was never published.

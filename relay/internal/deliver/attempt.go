@@ -1,10 +1,12 @@
 package deliver
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
 
@@ -13,6 +15,8 @@ type attemptResult struct {
 	sender.Result
 	sent  bool
 	pause time.Duration // the receiver is left alone for this time, as it has asked
+
+	method, contentType string // as in render.Request
 }
 
 // attempt runs a delivery's plugins and sends it, if the current version of the webhook allows that. It returns the
@@ -70,7 +74,7 @@ func (w *worker) attempt(dl *delivery) *relay.Outcome {
 	if o.State == relay.Retrying {
 		o.OrderingGroup = dl.orderingGroup
 	}
-	w.keepDetails(o, dl, ready, result.sent)
+	w.keepDetails(o, dl, ready, &result)
 	if o.Error != "" {
 		w.onFailure(o, webhook, dl, &result)
 	}
@@ -91,46 +95,62 @@ func (w *worker) eventErased(dl *delivery) bool {
 // outcome, except for the next state.
 func (w *worker) send(o *relay.Outcome, dl *delivery, webhook *sender.Webhook) attemptResult {
 	now, trace := w.engine.opt.Now(), dl.trace
+	if dl.chain.ChainResult != nil && dl.chain.UsesAttemptAt {
+		now = time.UnixMilli(dl.chain.AttemptAt) // the attempt log runs the chain again with the recorded time
+	}
+	request := webhook.Request(dl.payload, dl.chain.ChainResult)
 	if tracer := w.engine.opt.Tracer; tracer != nil && trace != nil {
 		var end func(*relay.Outcome)
-		trace, end = tracer.StartAttempt(dl.traced(webhook.Webhook, now))
+		trace, end = tracer.StartAttempt(dl.traced(webhook.Webhook, request.Method, now))
 		defer end(o)
 	}
 	o.Attempt, o.StartedAt = dl.attempts+1, now.UnixMilli()
-	if dl.chain.ChainResult == nil || dl.chain.Verdict == relay.ChainDeliver {
-		body, headers := dl.content(webhook)
-		r := webhook.Sender.Send(sender.Message{
-			EventID:     dl.id,
-			EventType:   dl.eventType,
-			OrderingKey: dl.orderingKey,
-			Attempt:     o.Attempt,
-			Time:        now,
-			Test:        o.Test,
-			Body:        body,
-			Headers:     headers,
-			Trace:       trace,
-		}, &w.buffers)
-		o.StatusCode, o.Error, o.ResponseBytes = r.StatusCode, r.Error, r.ResponseBytes
-		o.DurationUS = min(r.Duration.Microseconds(), 1<<31-1)
-		return attemptResult{Result: r, sent: true}
+	if dl.chain.ChainResult != nil && w.stoppedByChain(o, dl, webhook) {
+		return attemptResult{}
 	}
-	if dl.chain.Verdict == relay.ChainDrop {
+	r := webhook.Sender.Send(sender.Message{
+		Request:     request,
+		EventID:     dl.id,
+		EventType:   dl.eventType,
+		OrderingKey: dl.orderingKey,
+		Attempt:     o.Attempt,
+		Time:        now,
+		Test:        o.Test,
+		Trace:       trace,
+	}, &w.buffers)
+	o.StatusCode, o.Error, o.ResponseBytes = r.StatusCode, r.Error, r.ResponseBytes
+	o.DurationUS = min(r.Duration.Microseconds(), 1<<31-1)
+	return attemptResult{Result: r, sent: true, method: request.Method, contentType: request.ContentType()}
+}
+
+// stoppedByChain reports whether the result of the plugin chain prevents the request. If so, it records why in o.
+func (w *worker) stoppedByChain(o *relay.Outcome, dl *delivery, webhook *sender.Webhook) bool {
+	switch dl.chain.Verdict {
+	case relay.ChainDrop:
 		o.State = relay.Filtered
 		w.engine.stats.filtered.Add(1)
-	} else {
+	case relay.ChainFail:
 		ref, reason, _ := strings.Cut(dl.chain.Reason, ": ")
 		o.Error = relay.PluginError + ref + ": " + w.engine.maskerOf(dl, webhook).PluginText(reason)
+	default:
+		err := render.Check(webhook.Webhook, dl.chain.ChainResult)
+		if err == nil {
+			return false
+		}
+		last := dl.chain.Steps[len(dl.chain.Steps)-1]
+		o.Error = fmt.Sprintf("%s%s@%d: %v", relay.PluginError, last.Name, last.Version, err)
 	}
-	return attemptResult{}
+	return true
 }
 
 // traced describes an attempt that starts now, for its span.
-func (dl *delivery) traced(w *relay.Webhook, now time.Time) *relay.TracedAttempt {
+func (dl *delivery) traced(w *relay.Webhook, method string, now time.Time) *relay.TracedAttempt {
 	t := &relay.TracedAttempt{
 		Trace:      dl.trace,
 		EventID:    dl.id,
 		EventType:  dl.eventType,
 		Webhook:    w,
+		Method:     method,
 		DeliveryID: relay.DeliveryID(w.Store, dl.orderingKey, dl.id, w.Ordinal),
 		Attempt:    dl.attempts + 1,
 		TakenAt:    dl.since,
@@ -143,12 +163,4 @@ func (dl *delivery) traced(w *relay.Webhook, now time.Time) *relay.TracedAttempt
 		t.Plugins = dl.chain.Steps
 	}
 	return t
-}
-
-// content returns the body to send and the headers that plugins have set.
-func (dl *delivery) content(w *sender.Webhook) ([]byte, [][2]string) {
-	if dl.chain.ChainResult == nil {
-		return w.Body(dl.payload), nil
-	}
-	return w.Body(dl.chain.Body), dl.chain.Headers
 }

@@ -14,9 +14,9 @@ import (
 
 // keepDetails adds the captured details to the outcome, as far as the limits allow. If the delivery uses another plugin
 // revision than the event (reresolved), it keeps at least that revision, because only the details record it.
-func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Webhook, sent bool) {
+func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Webhook, r *attemptResult) {
 	e, size := w.engine, 0
-	if sent {
+	if r.sent {
 		size = w.buffers.DetailsSize()
 	}
 	if dl.chain.ChainResult != nil {
@@ -26,7 +26,7 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Web
 	kept := e.takeDetails(dl, size, o.State == relay.Succeeded && !dl.reresolved)
 	e.mu.Unlock()
 	if kept || dl.reresolved {
-		o.Details = encodeDetails(w.details(dl, webhook, sent && kept))
+		o.Details = encodeDetails(w.details(dl, webhook, r, kept))
 	}
 }
 
@@ -63,10 +63,13 @@ func (e *Engine) takeDetails(dl *delivery, size int, routine bool) bool {
 	return true
 }
 
-func (w *worker) details(dl *delivery, webhook *sender.Webhook, sent bool) *relay.AttemptDetails {
+func (w *worker) details(dl *delivery, webhook *sender.Webhook, r *attemptResult, response bool) *relay.AttemptDetails {
 	v, masker := &relay.AttemptDetails{}, w.engine.maskerOf(dl, webhook)
-	if sent {
+	if r.sent && response {
 		v = w.buffers.Details(masker)
+	}
+	if v.ContentType = r.contentType; r.method != "POST" {
+		v.Method = r.method
 	}
 	if dl.chain.ChainResult != nil {
 		v.Plugins, v.Revision = masker.Steps(dl.chain.Steps), dl.revision

@@ -27,9 +27,9 @@ type delivery struct {
 	superseded bool           // another outcome made it final while the attempt runs, for example because it expired
 
 	payload    []byte             // the event's body, kept while the attempt runs
-	probe      bool               // the attempt started while the breaker was open
 	slot       slot               // of the attempt
 	revision   uint32             // selects its plugin chain
+	probe      bool               // the attempt started while the breaker was open
 	reresolved bool               // the revision is not the one from acceptance, so the attempt's details must name it
 	chain      pluginchain.Result // of its plugin chain
 }

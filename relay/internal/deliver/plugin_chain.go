@@ -2,16 +2,26 @@ package deliver
 
 import (
 	"slices"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
 
+// maxChainAge is how long the result of a chain that has read the attempt's time may wait for a worker. After that the
+// chain runs again.
+const maxChainAge = 2 * time.Second
+
 // runChain runs the delivery's plugin chain, if it has one. It returns false if the chain has to wait. The delivery
 // then continues with ChainDone.
 func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 	e := w.engine
+	stale := dl.chain.ChainResult != nil && dl.chain.UsesAttemptAt &&
+		e.opt.Now().Sub(time.UnixMilli(dl.chain.AttemptAt)) > maxChainAge
+	if stale {
+		dl.chain = pluginchain.Result{}
+	}
 	for {
 		if dl.chain.ChainResult == nil {
 			plugins := e.chainOf(dl)
@@ -19,6 +29,7 @@ func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 				return true
 			}
 			w.chainCall = newChainCall(plugins, dl, webhook)
+			w.chainCall.Refresh = stale
 			if dl.chain, done = e.chains.Run(&dl.lane.chains, &w.chainCall, &w.chainResult); !done {
 				e.waitForChain(dl)
 				return false

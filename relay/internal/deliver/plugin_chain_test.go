@@ -398,7 +398,7 @@ func TestDeliveryUsesChainOfItsRevision(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r, err := s.engine.ReplayChain(t.Context(), webhook, ev, old, false); err != nil || string(r.Body) != `"old"` {
+	if r, err := s.engine.ReplayChain(t.Context(), webhook, ev, old, 0, false); err != nil || string(r.Body) != `"old"` {
 		t.Errorf("replayed chain: %+v %v", r, err)
 	}
 }

@@ -5,10 +5,13 @@ import (
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
 
-// Test sends an event once, outside of any queue, and returns the outcome.
+// Test sends an event once, outside of any queue, and returns the outcome. The TestPath of the returned details is not
+// masked.
 func (e *Engine) Test(
 	ctx context.Context,
 	w *relay.Webhook,
@@ -65,28 +68,35 @@ func (w *worker) test(
 		Test:       true,
 		EventID:    eventID,
 	}
-	sent := w.send(o, dl, ready).sent
+	result := w.send(o, dl, ready)
 	switch {
 	case o.Error != "":
 		o.State = relay.Dead // a failed test is not retried
-	case sent:
+	case result.sent:
 		o.State = relay.Succeeded
 	}
-	v := w.details(dl, ready, sent)
-	if sent {
-		v.TestBody, _ = dl.content(ready)
+	v := w.details(dl, ready, &result, true)
+	var sent render.Request
+	if result.sent {
+		sent = ready.Request(dl.payload, dl.chain.ChainResult)
+	}
+	v.TestBody, v.TestPath = sent.Body, ready.Masker.Path(sent.Path)
+	for _, header := range sent.Headers {
+		v.RequestHeaders = append(v.RequestHeaders, [2]string{header[0], destination.Mask})
 	}
 	o.Details = encodeDetails(v)
+	v.TestPath = sent.Path
 	return o, v, nil
 }
 
-// ReplayChain runs the plugin chain of an event again, at a revision, because the bodies of attempts are not stored. It
-// returns nil if the webhook had no plugins.
+// ReplayChain runs the plugin chain of an event again, at a revision and with the time of an attempt (unix ms), because
+// the requests of attempts are not stored. It returns nil if the webhook had no plugins.
 func (e *Engine) ReplayChain(
 	ctx context.Context,
 	w *relay.Webhook,
 	ev *relay.Event,
 	revision uint32,
+	attemptAt int64,
 	bodies bool,
 ) (*relay.ChainResult, error) {
 	ready, err := e.preparer.Prepare(w)
@@ -94,7 +104,9 @@ func (e *Engine) ReplayChain(
 		return nil, fmt.Errorf("prepare webhook: %w", err)
 	}
 	dl := &delivery{windowEvent: newWindowEvent(ev, 1), revision: revision}
-	err = e.runChainExclusive(ctx, dl, ready, func(in *relay.ChainInput) { in.CaptureSteps, in.DryRun = bodies, true })
+	err = e.runChainExclusive(ctx, dl, ready, func(in *relay.ChainInput) {
+		in.AttemptAt, in.CaptureSteps, in.DryRun = attemptAt, bodies, true
+	})
 	if err == nil && dl.chain.ChainResult != nil {
 		dl.chain.Steps = e.maskerOf(dl, ready).Steps(dl.chain.Steps)
 	}
@@ -114,9 +126,11 @@ func (e *Engine) runChainExclusive(
 		return nil
 	}
 	call := newChainCall(plugins, dl, w)
-	adjust(&call.Input)
 	dl.chain.ChainResult = &relay.ChainResult{}
 	return e.opt.Plugins.RunExclusive(ctx, w.Store, func() error {
+		call.Input.AttemptAt = e.opt.Now().UnixMilli()
+		adjust(&call.Input)
+		dl.chain.AttemptAt = call.Input.AttemptAt
 		e.opt.Plugins.Run(plugins, &call.Input, dl.chain.ChainResult)
 		return nil
 	})

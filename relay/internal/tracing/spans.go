@@ -74,7 +74,7 @@ func (t *Tracer) StartAttempt(a *relay.TracedAttempt) (sent *relay.TraceContext,
 		if err == nil && !strings.HasPrefix(o.Error, relay.PluginError) {
 			port, _ := strconv.Atoi(to.Port) // is a number
 			span.SetAttributes(
-				attribute.String("http.request.method", "POST"),
+				attribute.String("http.request.method", a.Method),
 				attribute.String("server.address", to.Host),
 				attribute.Int("server.port", port),
 			)

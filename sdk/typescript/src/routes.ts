@@ -32,7 +32,8 @@ export interface Attempt {
    * set by plugins are shown as `***`.
    * The body is recreated from the event with the plugins of that attempt. It is null if the event's data is gone, if
    * the plugins took longer than 1 s for this response (request fewer attempts), and in the event stream if the webhook
-   * has plugins.
+   * has plugins. What plugins may have changed is then left out too: `url`, and also `method` and `Content-Type` if
+   * `evidence` is `reduced`.
    */
   request: Message | null;
   /** The HTTP response. */
@@ -261,6 +262,15 @@ export interface DryRun {
   input: Payload;
   /** The body to deliver instead, any JSON value; null unless `decision` is `output`. */
   output: unknown;
+  /** The Content-Type of a raw output. `output` is then its text, or null if it is not UTF-8. */
+  output_type?: string;
+  /** A raw output that is not UTF-8. */
+  output_base64?: string;
+  /**
+   * The request as it would be sent if this were the webhook's only plugin; null after a drop or an error. Signatures
+   * and the values of the webhook's own headers are `***`.
+   */
+  request?: Message | null;
 }
 
 export interface EraseEventDataQuery {
@@ -592,8 +602,17 @@ export interface LostPartition {
 }
 
 export interface Message {
+  /** Of a request. A mail has none. */
+  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  /**
+   * Of a request: the webhook's current URL, with the path and query that plugins added. Secrets in it are `***` for
+   * keys that can't read them, and in the event stream.
+   */
+  url?: string;
   headers: Record<string, string>;
   body: string | null;
+  /** The exact bytes of a request's body. Present if they are not UTF-8. */
+  body_base64?: string;
   /** Present if the body is not text. */
   body_encoding?: 'base64';
   /** Present if the body was too long to store in full, or was cut off. */
@@ -911,6 +930,10 @@ export interface PluginRun {
   input?: unknown;
   /** With `plugin_bodies`: the plugin's output; null unless `decision` is `output`. */
   output?: unknown;
+  /** The Content-Type of a raw output. `output` is then its text, or null if it is not UTF-8. */
+  output_type?: string;
+  /** A raw output that is not UTF-8. */
+  output_base64?: string;
 }
 
 export interface PluginStats {
@@ -1436,6 +1459,11 @@ export interface TestCodeRequest {
   data?: Record<string, any>;
   /** The plugin's config, as in a webhook. */
   config?: Record<string, any> | null;
+  /**
+   * The webhook whose URL, method, format and headers `request` shows. The plugin can read its id and name. Default: a
+   * webhook with the URL `https://receiver.example/webhook`.
+   */
+  webhook_id?: string;
 }
 
 export interface TestFilterRequest {
@@ -1468,6 +1496,11 @@ export interface TestPluginRequest {
   data?: Record<string, any>;
   /** The plugin's config, as in a webhook. */
   config?: Record<string, any> | null;
+  /**
+   * The webhook whose URL, method, format and headers `request` shows. The plugin can read its id and name. Default: a
+   * webhook with the URL `https://receiver.example/webhook`.
+   */
+  webhook_id?: string;
 }
 
 export interface TestWebhookRequest {

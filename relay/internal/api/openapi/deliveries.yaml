@@ -378,7 +378,7 @@ components:
           anyOf: [{$ref: '#/components/schemas/Message'}, {type: 'null'}]
           description: |
             The HTTP request; null if a plugin prevented it. Signatures, the values of your own headers and those of headers set by plugins are shown as `***`.
-            The body is recreated from the event with the plugins of that attempt. It is null if the event's data is gone, if the plugins took longer than 1 s for this response (request fewer attempts), and in the event stream if the webhook has plugins.
+            The body is recreated from the event with the plugins of that attempt. It is null if the event's data is gone, if the plugins took longer than 1 s for this response (request fewer attempts), and in the event stream if the webhook has plugins. What plugins may have changed is then left out too: `url`, and also `method` and `Content-Type` if `evidence` is `reduced`.
         response: {anyOf: [{$ref: '#/components/schemas/Message'}, {type: 'null'}], description: The HTTP response.}
         plugins: {type: array, maxItems: 10, items: {$ref: '#/components/schemas/PluginRun'}, description: "The result of each plugin in this attempt. Empty if the webhook has no plugins, or if `evidence` is `reduced` and the request has no `plugin_bodies`."}
         plugin_bodies_missing: {type: string, description: "With `plugin_bodies`: why the `input` and `output` of a plugin are missing."}
@@ -395,8 +395,11 @@ components:
       required: [headers, body]
       additionalProperties: false
       properties:
+        method: {enum: [POST, PUT, PATCH, DELETE], description: "Of a request. A mail has none."}
+        url: {type: string, description: "Of a request: the webhook's current URL, with the path and query that plugins added. Secrets in it are `***` for keys that can't read them, and in the event stream."}
         headers: {type: object, additionalProperties: {type: string}}
         body: {type: [string, 'null']}
+        body_base64: {type: string, contentEncoding: base64, description: "The exact bytes of a request's body. Present if they are not UTF-8."}
         body_encoding: {const: base64, description: Present if the body is not text.}
         truncated: {const: true, description: "Present if the body was too long to store in full, or was cut off."}
     Outage:

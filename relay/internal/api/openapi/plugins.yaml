@@ -116,6 +116,7 @@ paths:
                 event: {type: string, maxLength: 128, description: The event type.}
                 data: {type: object, description: "The event's data. By default the sample of the event type."}
                 config: {anyOf: [{$ref: '#/components/schemas/PluginConfig'}, {type: 'null'}], description: "The plugin's config, as in a webhook."}
+                webhook_id: {type: string, description: "The webhook whose URL, method, format and headers `request` shows. The plugin can read its id and name. Default: a webhook with the URL `https://receiver.example/webhook`."}
               dependentRequired: {data: [event], ordering_key: [event_id], language: [source]}
               not: {required: [event, event_id]}
             example: {source: "export default function transform(event, ctx) { delete event.data.email }", language: javascript, event: order.created}
@@ -143,6 +144,7 @@ paths:
                 event: {type: string, maxLength: 128, description: The event type.}
                 data: {type: object, description: "The event's data. By default the sample of the event type."}
                 config: {anyOf: [{$ref: '#/components/schemas/PluginConfig'}, {type: 'null'}], description: "The plugin's config, as in a webhook."}
+                webhook_id: {type: string, description: "The webhook whose URL, method, format and headers `request` shows. The plugin can read its id and name. Default: a webhook with the URL `https://receiver.example/webhook`."}
               dependentRequired: {data: [event], ordering_key: [event_id]}
               not: {required: [event, event_id]}
             examples:
@@ -286,6 +288,8 @@ components:
         duration_us: {type: integer, minimum: 0, description: "How long the plugin ran. Several webhooks can share one run; each then shows the same duration."}
         input: {description: "With `plugin_bodies`: the plugin's input."}
         output: {description: "With `plugin_bodies`: the plugin's output; null unless `decision` is `output`."}
+        output_type: {type: string, description: "The Content-Type of a raw output. `output` is then its text, or null if it is not UTF-8."}
+        output_base64: {type: string, contentEncoding: base64, description: A raw output that is not UTF-8.}
     DryRun:
       type: object
       required: [name, version, decision, reason, logs, duration_us, fuel, memory_bytes, headers, input, output]
@@ -302,3 +306,6 @@ components:
         headers: {type: object, additionalProperties: {type: string}, description: The headers that the plugin set.}
         input: {$ref: '#/components/schemas/Payload', description: "The plugin's input."}
         output: {description: "The body to deliver instead, any JSON value; null unless `decision` is `output`."}
+        output_type: {type: string, description: "The Content-Type of a raw output. `output` is then its text, or null if it is not UTF-8."}
+        output_base64: {type: string, contentEncoding: base64, description: A raw output that is not UTF-8.}
+        request: {anyOf: [{$ref: '#/components/schemas/Message'}, {type: 'null'}], description: "The request as it would be sent if this were the webhook's only plugin; null after a drop or an error. Signatures and the values of the webhook's own headers are `***`."}

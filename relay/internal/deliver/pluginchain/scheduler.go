@@ -30,12 +30,16 @@ type Call struct {
 	Plugins []relay.ResolvedPlugin
 	Input   relay.ChainInput
 	Shared  *SharedResult // of the event
+	// Refresh repeats a chain whose result has become too old. It doesn't wait for a slot, because the new result could
+	// then become too old as well. Its time counts for the queue as usual.
+	Refresh bool
 }
 
 // Result is the result of a chain.
 type Result struct {
 	*relay.ChainResult           // nil: no chain has run
 	Crashed            *Position // a plugin version that has crashed too often; nil: none
+	AttemptAt          int64     // that the chain got; only valid with UsesAttemptAt
 }
 
 // Scheduler runs a quick chain at once on the goroutine that needs it, if a slot is free. All other deliveries wait.
@@ -131,8 +135,8 @@ func (s *Scheduler) Run(q *Queue, c *Call, out *relay.ChainResult) (r Result, ok
 	switch {
 	case known != nil:
 		defer s.mu.Unlock()
-		return Result{known, q.crashes.count(known.Steps)}, true
-	case !s.mayRunNow(q):
+		return Result{ChainResult: known, Crashed: q.crashes.count(known.Steps)}, true
+	case !s.mayRunNow(q) && !c.Refresh:
 		s.mu.Unlock()
 		return Result{}, false
 	}
@@ -146,7 +150,7 @@ func (s *Scheduler) Run(q *Queue, c *Call, out *relay.ChainResult) (r Result, ok
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r = s.finishCall(q, out, took)
+	r = s.finishCall(q, c, out, took)
 	s.startWaiting()
 	return r, true
 }
@@ -219,13 +223,15 @@ func (s *Scheduler) runFor(q *Queue, d Delivery, c *Call) Result {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.finishCall(q, out, took)
+	return s.finishCall(q, c, out, took)
 }
 
-// measure runs a chain and returns how much CPU time it used. The elapsed time can include other work of the machine,
-// so it is capped by the fuel that the plugins used. One unit of fuel takes 0.2 ns on average and 2 ns at most.
+// measure runs a chain at the current time, and returns how much CPU time it used. The elapsed time can include other
+// work of the machine, so it is capped by the fuel that the plugins used. One unit of fuel takes 0.2 ns on average and
+// 2 ns at most.
 func (s *Scheduler) measure(c *Call, out *relay.ChainResult) time.Duration {
 	began := s.now()
+	c.Input.AttemptAt = began.UnixMilli()
 	s.run(c.Plugins, &c.Input, out)
 	most := overhead
 	for i := range out.Steps {
@@ -262,7 +268,7 @@ func (s *Scheduler) beginCall(q *Queue) {
 }
 
 // finishCall frees the slot of a call. took is its CPU time, or 0 if the chain did not run.
-func (s *Scheduler) finishCall(q *Queue, out *relay.ChainResult, took time.Duration) Result {
+func (s *Scheduler) finishCall(q *Queue, c *Call, out *relay.ChainResult, took time.Duration) Result {
 	s.running--
 	q.class.running--
 	q.calling--
@@ -276,7 +282,7 @@ func (s *Scheduler) finishCall(q *Queue, out *relay.ChainResult, took time.Durat
 	if out == nil {
 		return Result{}
 	}
-	return Result{out, q.crashes.count(out.Steps)}
+	return Result{out, q.crashes.count(out.Steps), c.Input.AttemptAt}
 }
 
 // isSlow reports whether the queue counts as slow. A queue that has not run its chain yet does, because the plugins may

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/sdk/webhook"
@@ -19,7 +19,7 @@ type Client interface {
 	Do(req *wire.Request, resp *wire.Response) *wire.Error
 }
 
-// httpSender is the Sender for http and https URLs. It sends a message as a signed POST request.
+// httpSender is the Sender for http and https URLs. It sends a message as a signed request.
 type httpSender struct {
 	webhook      *relay.Webhook
 	client       Client
@@ -43,6 +43,8 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 	req, resp := &b.request, &b.response
 	*req = wire.Request{
 		Target:      h.target,
+		Method:      m.Method,
+		Path:        m.Path,
 		Whitelist:   h.whitelist,
 		Credentials: h.credentials,
 		Body:        m.Body,
@@ -51,7 +53,7 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 	}
 	b.http, b.secrets = h, b.secrets[:0]
 	for _, header := range m.Headers {
-		if !strings.EqualFold(header[0], "Content-Type") {
+		if !render.IsContentType(header) {
 			b.secrets = append(b.secrets, header[1])
 		}
 	}

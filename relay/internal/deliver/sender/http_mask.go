@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
 )
 
 // minSignature is the length of the shortest signature, that of SHA-1 in Base64.
@@ -13,6 +14,9 @@ const minSignature = 28
 // requestSecrets returns the secrets of the request in b that its response may repeat.
 func (h *httpSender) requestSecrets(d *relay.AttemptDetails, b *Buffers) []string {
 	secrets := b.secrets
+	if b.request.Path != "" {
+		secrets = append(secrets, destination.MaskedParts(b.request.Path)...)
+	}
 	long := func(header [2]string) bool { return len(header[1]) >= minSignature && header[0] != "Date" }
 	if len(d.ResponseBody) >= minSignature || slices.ContainsFunc(d.ResponseHeaders, long) { // most are shorter
 		secrets = h.appendSignatures(secrets, string(b.request.HeaderLines))

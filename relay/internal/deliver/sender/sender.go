@@ -7,6 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -20,14 +21,13 @@ type Sender interface {
 
 // Message is what one attempt sends.
 type Message struct {
+	render.Request
 	EventID     string
 	EventType   string
 	OrderingKey string
 	Attempt     int       // starts at 1
 	Time        time.Time // start of the attempt
 	Test        bool
-	Body        []byte
-	Headers     [][2]string         // set by plugins; they replace those of the webhook
 	Trace       *relay.TraceContext // nil: the event belongs to no trace
 }
 

@@ -64,8 +64,10 @@ func (p *Preparer) Prepare(w *relay.Webhook) (*Webhook, error) {
 	return ready, nil
 }
 
-// Body returns the request body for an event, or for what plugins made of it, in the webhook's format.
-func (w *Webhook) Body(event []byte) []byte { return render.Body(w.Webhook, event, w.publicURL) }
+// Request returns the request for an event. chain is the result of the webhook's plugins, or nil if it has none.
+func (w *Webhook) Request(event []byte, chain *relay.ChainResult) render.Request {
+	return render.NewRequest(w.Webhook, event, chain, w.publicURL)
+}
 
 // Current reports whether w was prepared from the current version of the webhook and of its tenant's settings.
 func (p *Preparer) Current(w *Webhook, version uint64) bool {

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bufio"
+	"cmp"
 	"net"
 	"strconv"
 	"time"
@@ -126,11 +127,11 @@ func (e *exchange) send() {
 
 // write writes the request with one call.
 func (e *exchange) write() error {
-	b := append(e.out[:0], "POST "...)
+	b := append(append(e.out[:0], cmp.Or(e.req.Method, "POST")...), ' ')
 	if p := e.conn.forwarder; p != nil {
 		b = p.appendHead(b, e.req)
 	} else {
-		b = append(b, e.req.Target.RequestURI...)
+		b = append(b, e.req.target()...)
 		b = append(b, " HTTP/1.1\r\n"...)
 		b = append(b, e.req.HeaderLines...)
 	}

@@ -69,7 +69,7 @@ func (c *Client) allowedName(req *Request) *Error {
 func (p *Proxy) appendHead(b []byte, req *Request) []byte {
 	b = append(b, "http://"...)
 	b = append(b, req.Target.HostHeader...)
-	b = append(b, req.Target.RequestURI...)
+	b = append(b, req.target()...)
 	b = append(b, " HTTP/1.1\r\n"...)
 	b = append(b, p.authorization...)
 	for line := range bytes.Lines(req.HeaderLines) {

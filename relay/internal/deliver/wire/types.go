@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 )
 
@@ -26,6 +27,9 @@ const (
 // Request describes one attempt. The caller must not change it before Do returns.
 type Request struct {
 	Target *destination.Target
+	Method string // "" is POST
+	// Path is added to the target's path and query by relay.JoinPath.
+	Path string
 	// HeaderLines contains the header, including Host, but without Content-Length and the final empty line. Each line
 	// ends with CRLF.
 	HeaderLines []byte
@@ -39,6 +43,8 @@ type Request struct {
 	// no certificate are used. An idle connection is only reused for requests with the same pointer.
 	Credentials *destination.TLSConfig
 }
+
+func (r *Request) target() string { return relay.JoinPath(r.Target.RequestURI, r.Path) }
 
 // Response is the result of an attempt. Do resets it, so one value can be used for many attempts, one at a time. After
 // an *Error, the fields show how far the attempt got.

@@ -71,7 +71,8 @@ class Attempt(TypedDict):
     set by plugins are shown as `***`.
     The body is recreated from the event with the plugins of that attempt. It is null if the event's data is gone, if
     the plugins took longer than 1 s for this response (request fewer attempts), and in the event stream if the webhook
-    has plugins.
+    has plugins. What plugins may have changed is then left out too: `url`, and also `method` and `Content-Type` if
+    `evidence` is `reduced`.
     """
     response: Message | None
     """The HTTP response."""
@@ -286,6 +287,14 @@ class DryRun(TypedDict):
     """The plugin's input."""
     output: Any
     """The body to deliver instead, any JSON value; null unless `decision` is `output`."""
+    output_type: NotRequired[str]
+    """The Content-Type of a raw output. `output` is then its text, or null if it is not UTF-8."""
+    output_base64: NotRequired[str]
+    """A raw output that is not UTF-8."""
+    request: NotRequired[Message | None]
+    """The request as it would be sent if this were the webhook's only plugin; null after a drop or an error. Signatures
+    and the values of the webhook's own headers are `***`.
+    """
 
 
 class EraseEventDataQuery(TypedDict):
@@ -608,8 +617,16 @@ class LostPartition(TypedDict):
 
 
 class Message(TypedDict):
+    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE"]]
+    """Of a request. A mail has none."""
+    url: NotRequired[str]
+    """Of a request: the webhook's current URL, with the path and query that plugins added. Secrets in it are `***` for
+    keys that can't read them, and in the event stream.
+    """
     headers: dict[str, str]
     body: str | None
+    body_base64: NotRequired[str]
+    """The exact bytes of a request's body. Present if they are not UTF-8."""
     body_encoding: NotRequired[Literal["base64"]]
     """Present if the body is not text."""
     truncated: NotRequired[Literal[True]]
@@ -899,6 +916,10 @@ class PluginRun(TypedDict):
     """With `plugin_bodies`: the plugin's input."""
     output: NotRequired[Any]
     """With `plugin_bodies`: the plugin's output; null unless `decision` is `output`."""
+    output_type: NotRequired[str]
+    """The Content-Type of a raw output. `output` is then its text, or null if it is not UTF-8."""
+    output_base64: NotRequired[str]
+    """A raw output that is not UTF-8."""
 
 
 class PluginStats(TypedDict):
@@ -1401,6 +1422,10 @@ class TestCodeRequest(TypedDict):
     """The event's data. By default the sample of the event type."""
     config: NotRequired[dict[str, Any] | None]
     """The plugin's config, as in a webhook."""
+    webhook_id: NotRequired[str]
+    """The webhook whose URL, method, format and headers `request` shows. The plugin can read its id and name. Default:
+    a webhook with the URL `https://receiver.example/webhook`.
+    """
 
 
 class TestFilterRequest(TypedDict):
@@ -1431,6 +1456,10 @@ class TestPluginRequest(TypedDict):
     """The event's data. By default the sample of the event type."""
     config: NotRequired[dict[str, Any] | None]
     """The plugin's config, as in a webhook."""
+    webhook_id: NotRequired[str]
+    """The webhook whose URL, method, format and headers `request` shows. The plugin can read its id and name. Default:
+    a webhook with the URL `https://receiver.example/webhook`.
+    """
 
 
 class TestWebhookRequest(TypedDict):

@@ -1,0 +1,117 @@
+package api
+
+import (
+	"cmp"
+	"maps"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
+	"github.com/omnisales/edgerelay/relay/signature"
+)
+
+// requestOf rebuilds the request of an attempt from the current webhook, without the body and what plugins set. Secrets
+// are masked.
+func requestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *exchange {
+	if to, ok := destination.MailAddress(w.URL); ok {
+		headers := map[string]string{"Content-Type": render.ContentType(render.Text), "To": to}
+		return &exchange{URL: destination.MaskURL(w.URL), Headers: headers}
+	}
+	stamp, prefix := strconv.FormatInt(a.StartedAt/1000, 10), cmp.Or(settings.HeaderPrefix, relay.DefaultHeaderPrefix)
+	x := &exchange{Method: cmp.Or(w.Method, "POST"), URL: destination.MaskURL(w.URL), Headers: map[string]string{
+		"Content-Type":       render.ContentType(w.Format),
+		"User-Agent":         cmp.Or(settings.UserAgent, relay.DefaultUserAgent),
+		prefix + "ID":        w.ID,
+		prefix + "Timestamp": stamp,
+		prefix + "Signature": mask,
+		"webhook-id":         a.EventID,
+		"webhook-timestamp":  stamp,
+		"webhook-signature":  mask,
+		prefix + "Event":     a.EventType,
+		prefix + "Delivery":  relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal),
+		prefix + "Attempt":   strconv.Itoa(a.Attempt),
+	}}
+	if described := settings.SignatureOf(w); described != nil {
+		if form, err := signature.Parse(described); err == nil {
+			for _, name := range form.Headers() {
+				x.Headers[name] = mask
+			}
+		}
+	}
+	if w.Auth != nil {
+		x.Headers["Authorization"] = mask
+	}
+	for name := range w.Headers {
+		x.Headers[name] = mask
+	}
+	if a.Test {
+		x.Headers[prefix+"Test"] = "true"
+	}
+	return x
+}
+
+// setRecorded sets the parts of a request that the attempt's details have. v may be nil.
+func (e *exchange) setRecorded(w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) {
+	if v == nil {
+		return
+	}
+	e.setMethodAndType(w, cmp.Or(v.Method, "POST"), v.ContentType)
+	if a.Test {
+		e.URL = destination.MaskURL(relay.JoinPath(w.URL, v.TestPath))
+		e.setRequestBody(v.TestBody)
+	}
+}
+
+// setMethodAndType sets the method, and the Content-Type if that is not "". A mail has no method and a fixed type.
+func (e *exchange) setMethodAndType(w *relay.Webhook, method, contentType string) {
+	if _, mail := destination.MailAddress(w.URL); !mail {
+		e.Method, e.Headers["Content-Type"] = method, cmp.Or(contentType, render.ContentType(w.Format))
+	}
+}
+
+func (e *exchange) setRequestBody(b []byte) {
+	if e.setBody(b); !utf8.Valid(b) {
+		e.BodyBase64 = b
+	}
+}
+
+// omitPluginParts removes the parts of a request that plugins may have changed, unless the attempt's details have them.
+// They are known only after the chain has run again. e and v may be nil.
+func (e *exchange) omitPluginParts(v *relay.AttemptDetails) {
+	if e == nil {
+		return
+	}
+	if e.URL = ""; v == nil {
+		e.Method = ""
+		delete(e.Headers, "Content-Type")
+	}
+}
+
+// showPluginParts adds the path and the headers that the webhook's chain of a revision has set.
+//
+// The values of the headers are masked, because plugins can read the webhook's own headers and may copy them. Customers
+// don't see the names, which tell what the plugins do. The path is masked for keys that can't read plugin configs.
+func (r *request) showPluginParts(x *exchange, w *relay.Webhook, revision uint32, path string, headers [][2]string) {
+	x.URL = relay.JoinPath(r.shownURL(w), path)
+	if path != "" && (!r.seesSecrets() || r.principal.Customer != "") {
+		masker := newMasker(r.opt.Keyring, w)
+		for _, p := range r.opt.Registry.Chain(w.Ordinal, revision) {
+			masker = masker.With(destination.ConfigValues(p.Use.Config)...)
+		}
+		x.URL = destination.MaskURL(relay.JoinPath(w.URL, masker.Path(path)))
+	}
+	for _, h := range headers {
+		if r.principal.Customer == "" && !render.IsContentType(h) {
+			x.setHeader(h[0], mask)
+		}
+	}
+}
+
+// setHeader replaces the header of that name, in any case.
+func (e *exchange) setHeader(name, value string) {
+	maps.DeleteFunc(e.Headers, func(other, _ string) bool { return strings.EqualFold(other, name) })
+	e.Headers[name] = value
+}

@@ -1,0 +1,64 @@
+package render
+
+import (
+	"cmp"
+	"errors"
+	"mime"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+)
+
+// Request has the parts of a request that depend on the webhook's plugins.
+type Request struct {
+	Method  string
+	Path    string      // for relay.JoinPath
+	Headers [][2]string // set by plugins; they replace those of the webhook
+	Body    []byte
+}
+
+// NewRequest returns the request for an event's JSON. chain is the result of the webhook's plugins, or nil if it has
+// none. A raw body is not put into the webhook's format, and its type replaces any other Content-Type. ui is as for
+// Body.
+func NewRequest(w *relay.Webhook, event []byte, chain *relay.ChainResult, ui string) Request {
+	if chain == nil {
+		return Request{Method: cmp.Or(w.Method, "POST"), Body: Body(w, event, ui)}
+	}
+	r := Request{cmp.Or(chain.Method, w.Method, "POST"), chain.Path, chain.Headers, chain.Body}
+	if chain.ContentType == "" {
+		r.Body = Body(w, r.Body, ui)
+	} else {
+		others := slices.DeleteFunc(slices.Clone(r.Headers), IsContentType)
+		r.Headers = append(others, [2]string{"Content-Type", chain.ContentType})
+	}
+	return r
+}
+
+// Check returns an error if a webhook's kind of receiver can't take the result of its plugins.
+func Check(w *relay.Webhook, chain *relay.ChainResult) error {
+	if _, mail := destination.MailAddress(w.URL); !mail {
+		return nil
+	}
+	if chain.Method != "" || chain.Path != "" {
+		return errors.New("a plugin set a method or a path, but a mailto: URL has neither; remove that call")
+	}
+	kind, _, _ := mime.ParseMediaType(chain.ContentType)
+	if chain.ContentType != "" && (kind != "text/plain" || !utf8.Valid(chain.Body)) {
+		return errors.New("a raw body for a mailto: URL must be text/plain in UTF-8")
+	}
+	return nil
+}
+
+// ContentType returns the Content-Type that plugins have set, or "".
+func (r *Request) ContentType() string {
+	if i := slices.IndexFunc(r.Headers, IsContentType); i >= 0 {
+		return r.Headers[i][1]
+	}
+	return ""
+}
+
+// IsContentType reports whether a header is Content-Type. It is the only header of a plugin that is not a secret.
+func IsContentType(header [2]string) bool { return strings.EqualFold(header[0], "Content-Type") }
