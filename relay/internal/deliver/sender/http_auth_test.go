@@ -14,6 +14,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
@@ -80,7 +81,8 @@ func sending(t *testing.T, to *receiver, a *relay.Auth) func(headers ...[2]strin
 	}
 	var buffers sender.Buffers
 	return func(headers ...[2]string) sender.Result {
-		m := sender.Message{Attempt: 1, Time: time.Now(), Body: []byte("{}"), Headers: headers}
+		request := render.Request{Body: []byte("{}"), Headers: headers}
+		m := sender.Message{Attempt: 1, Time: time.Now(), Request: request}
 		return w.Sender.Send(m, &buffers)
 	}
 }

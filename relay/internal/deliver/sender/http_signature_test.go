@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
@@ -43,7 +44,8 @@ func header(t *testing.T, w *relay.Webhook, s *relay.Settings, at int64, plugins
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := sender.Message{EventID: "order-1", Time: time.Unix(at, 0), Body: []byte("{}"), Headers: plugins}
+	request := render.Request{Body: []byte("{}"), Headers: plugins}
+	m := sender.Message{EventID: "order-1", Time: time.Unix(at, 0), Request: request}
 	ready.Sender.Send(m, &sender.Buffers{})
 	h, err := textproto.NewReader(bufio.NewReader(bytes.NewReader(r.lines))).ReadMIMEHeader()
 	if err != nil {
