@@ -16,17 +16,31 @@ var guestFlag = flag.String("guest", "", "a module that TestGuestsConform is to 
 type tckHost struct{ *testHost }
 
 func (h tckHost) Run(module, config []byte, in *relay.ChainInput) (*relay.ChainResult, error) {
-	l := h.add("guest", module, string(config))
+	return h.RunChain(module, []relay.ChainEntry{{Config: config, OnError: relay.OnErrorRetry}}, in)
+}
+
+func (h tckHost) RunChain(module []byte, uses []relay.ChainEntry, in *relay.ChainInput) (*relay.ChainResult, error) {
+	l := h.add("guest", module, "")
 	if err := h.Prepare(h.tb.Context(), l.Plugin); err != nil {
 		return nil, err
 	}
+	var chain []relay.ResolvedPlugin
+	for _, use := range uses {
+		chain = append(chain, relay.ResolvedPlugin{Plugin: l.Plugin, Use: use})
+	}
 	var out relay.ChainResult
-	h.Host.Run([]relay.ResolvedPlugin{l}, in, &out)
+	h.Host.Run(chain, in, &out)
 	return &out, nil
 }
 
 func TestHostConforms(t *testing.T) {
 	for _, fault := range tck.CheckHost(tckHost{openHost(t)}, guest(t, "probe")) {
+		t.Error(fault)
+	}
+}
+
+func TestHostConformsForRequests(t *testing.T) {
+	for _, fault := range tck.CheckRequests(tckHost{openHost(t)}, guest(t, "request_probe")) {
 		t.Error(fault)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
+	"unicode/utf8"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
@@ -22,6 +24,8 @@ type Case struct {
 	Data   json.RawMessage `json:"data"`   // the type's sample by default
 	Body   json.RawMessage `json:"body"`   // replaces the event, as if an earlier plugin of the chain had changed it
 	Config json.RawMessage `json:"config"` // no config by default
+	// AttemptAt is the attempt's time in RFC 3339. Without it, Input leaves the time to the caller.
+	AttemptAt string `json:"attempt_at"`
 	// Expect contains fields of Outcome and their expected values.
 	Expect map[string]json.RawMessage `json:"expect"`
 }
@@ -29,13 +33,20 @@ type Case struct {
 // Outcome is the result of a plugin for one event, in the form of a dry run in the API.
 type Outcome struct {
 	Decision    string            `json:"decision"` // unchanged, output, drop or error
-	Output      json.RawMessage   `json:"output"`   // null unless the decision is output
+	Output      json.RawMessage   `json:"output"`   // null unless the decision is output and the body is JSON
 	Headers     map[string]string `json:"headers"`
 	Reason      string            `json:"reason"`
 	Logs        []relay.PluginLog `json:"logs"`
 	DurationUS  int64             `json:"duration_us"`
 	Fuel        int64             `json:"fuel"`
 	MemoryBytes int64             `json:"memory_bytes"`
+
+	// The other parts of the request. They are empty or null unless the plugin has set them.
+	Method      string  `json:"method"`
+	Path        string  `json:"path"`
+	ContentType string  `json:"content_type"` // of a raw body
+	Raw         *string `json:"raw"`          // a raw body, if it is UTF-8
+	RawBytes    []byte  `json:"raw_base64"`   // any raw body
 }
 
 // OutcomeOf returns the outcome of a chain with one plugin. The chain must have run with CaptureSteps.
@@ -43,13 +54,28 @@ func OutcomeOf(r *relay.ChainResult) *Outcome {
 	s := &r.Steps[0]
 	o := &Outcome{Decision: s.Decision, Output: json.RawMessage("null"), Headers: map[string]string{}, Reason: s.Reason,
 		Logs: append([]relay.PluginLog{}, s.Logs...), DurationUS: s.DurationUS, Fuel: s.Fuel, MemoryBytes: s.Memory}
-	if s.Decision == relay.DecisionOutput {
+	o.Method, o.Path, o.ContentType = r.Method, r.Path, r.ContentType
+	if r.ContentType != "" {
+		o.RawBytes = append([]byte{}, r.Body...)
+		if text := string(r.Body); utf8.ValidString(text) {
+			o.Raw = &text
+		}
+	} else if s.Decision == relay.DecisionOutput {
 		o.Output = bytes.Clone(s.Output)
 	}
 	for _, h := range r.Headers {
 		o.Headers[h[0]] = h[1]
 	}
 	return o
+}
+
+// text returns the outcome as JSON in which XML stays readable.
+func (o *Outcome) text() ([]byte, error) {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	err := e.Encode(o)
+	return bytes.TrimSpace(b.Bytes()), err
 }
 
 // ParseCases parses a JSON array of cases.
@@ -75,6 +101,12 @@ func (c *Case) Input() (in *relay.ChainInput, config []byte, err error) {
 	in = &relay.ChainInput{StoreName: "default", WebhookID: "00000000-0000-4000-8000-000000000000", WebhookName: "test", EventID: e.ID, EventType: e.Type, CreatedAt: e.CreatedAt, CaptureSteps: true}
 	//lint:ignore SA1019 Hosts may read either name.
 	in.Bodies = in.CaptureSteps
+	if c.AttemptAt != "" {
+		at, err := time.Parse(time.RFC3339, c.AttemptAt)
+		if in.AttemptAt = at.UnixMilli(); err != nil || in.AttemptAt <= 0 {
+			return nil, nil, errors.New("attempt_at must be a time after the start of 1970, such as 2025-01-16T10:31:00Z")
+		}
+	}
 	if c.Config != nil {
 		if config, err = object("config", c.Config); err != nil {
 			return nil, nil, err
@@ -118,7 +150,7 @@ func (c *Case) Faults(o *Outcome) (faults []string, err error) {
 	if len(c.Expect) == 0 {
 		return nil, errors.New(`expects nothing: give "expect":{"decision":…}`)
 	}
-	text, err := json.Marshal(o)
+	text, err := o.text()
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +163,9 @@ func (c *Case) Faults(o *Outcome) (faults []string, err error) {
 			return nil, fmt.Errorf("expect.%s is not a field of an outcome: %s",
 				field, strings.Join(slices.Sorted(maps.Keys(got)), " "))
 		}
-		if !same(got[field], c.Expect[field]) {
+		if field == "output" && o.ContentType != "" {
+			faults = append(faults, "the body is raw: expect it in raw or raw_base64, not in output")
+		} else if !same(got[field], c.Expect[field]) {
 			faults = append(faults, fmt.Sprintf("%s is %s, expected %s", field, got[field], c.Expect[field]))
 		}
 	}

@@ -4,6 +4,8 @@
 // in cases.json; some checks need several calls, such as those of determinism and isolation. A host in another language
 // can use the same file, which has the format of `edgerelay plugins test --cases`.
 //
+// CheckRequests does the same for the imports that shape the request, with request_probe.wasm and request_cases.json.
+//
 // CheckGuest tests a guest: its result may only depend on the event, it must not see data of earlier events, and it
 // must handle any input.
 package tck
@@ -56,16 +58,20 @@ func (c *checker) run(about string, config []byte, in *relay.ChainInput) *Outcom
 // CheckHost tests a host with the probe and returns the faults.
 func CheckHost(h Host, probe []byte) (faults []string) {
 	c := &checker{host: h, module: probe}
-	cases, err := HostCases()
+	c.checkFile(hostCases)
+	c.checkDeterminism()
+	c.leftovers()
+	return c.faults
+}
+
+func (c *checker) checkFile(text []byte) {
+	cases, err := ParseCases(text)
 	if err != nil {
-		return []string{err.Error()}
+		c.fault("%v", err)
 	}
 	for i := range cases {
 		c.check(&cases[i])
 	}
-	c.checkDeterminism()
-	c.leftovers()
-	return c.faults
 }
 
 func (c *checker) check(one *Case) {
@@ -159,7 +165,9 @@ func (c *checker) guest(cases []Case, config string) {
 	}
 	for i := len(cases) - 1; i >= 0; i-- {
 		if again := c.answer(&cases[i]); !reflect.DeepEqual(first[i], again) {
-			c.fault("%s, config %s: %+v, and after other events %+v", cases[i].About, config, first[i], again)
+			before, _ := first[i].text()
+			after, _ := again.text()
+			c.fault("%s, config %s: %s, and after other events %s", cases[i].About, config, before, after)
 		}
 	}
 }

@@ -94,6 +94,10 @@ func (b *bench) abi() wazero.HostModuleBuilder {
 	export("header_set", 4, one, func(_ api.Module, p []uint64) { p[0] = 0 })
 	export("log", 3, nil, func(m api.Module, p []uint64) { b.log = append(b.log, string(read(m, p[1], p[2]))) })
 	export("fail", 2, nil, func(m api.Module, p []uint64) { b.reason = string(read(m, p[0], p[1])) })
+	for name, params := range map[string]int{"output_raw": 4, "method_set": 2, "path_set": 2, "hash": 5, "hmac": 7} {
+		export(name, params, one, func(_ api.Module, p []uint64) { p[0] = 0 })
+	}
+	export("attempt_at", 0, []api.ValueType{I64}, func(_ api.Module, p []uint64) { p[0] = 1 })
 	return builder
 }
 

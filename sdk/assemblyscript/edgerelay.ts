@@ -4,7 +4,7 @@
 //   export { edgerelay_abi_v1 } from "./edgerelay";
 //   export function transform(length: i32): i32 { const event = body(length); … }
 //
-// transform returns UNCHANGED, deliver(json), drop(reason) or fail(reason).
+// transform returns UNCHANGED, deliver(json), deliverRaw(type, bytes), drop(reason) or fail(reason).
 // Compile with --runtime stub: what a call allocates is gone after it anyway.
 
 import { Json } from "./json";
@@ -18,6 +18,17 @@ export { Entry, Json, quote, text } from "./json";
 @external("edgerelay", "header_set") declare function hostHeaderSet(key: usize, keyLength: i32, value: usize, valueLength: i32): i32;
 @external("edgerelay", "log") declare function hostLog(level: i32, at: usize, length: i32): void;
 @external("edgerelay", "fail") declare function hostFail(at: usize, length: i32): void;
+@external("edgerelay", "output_raw")
+declare function hostOutputRaw(type: usize, typeLength: i32, at: usize, length: i32): i32;
+@external("edgerelay", "method_set") declare function hostMethodSet(at: usize, length: i32): i32;
+@external("edgerelay", "path_set") declare function hostPathSet(at: usize, length: i32): i32;
+@external("edgerelay", "hash")
+declare function hostHash(algorithm: i32, at: usize, length: i32, out: usize, cap: i32): i32;
+@external("edgerelay", "hmac")
+declare function hostHmac(algorithm: i32, key: usize, keyLength: i32, at: usize, n: i32, out: usize, cap: i32): i32;
+
+/** The time of this attempt in Unix milliseconds. It changes with every retry. */
+@external("edgerelay", "attempt_at") export declare function attemptAt(): i64;
 
 export function edgerelay_abi_v1(): void {}
 
@@ -34,6 +45,16 @@ export function body(length: i32): Json {
 export function deliver(json: Json): i32 {
   hostOutput(json.start, json.length);
   return 1;
+}
+
+/**
+ * Delivers these bytes instead, with a Content-Type such as application/xml. Only the last plugin of a chain may do so.
+ * For text, pass String.UTF8.encode(text).
+ */
+export function deliverRaw(contentType: string, bytes: ArrayBuffer): i32 {
+  const t = Json.of(contentType);
+  if (hostOutputRaw(t.start, t.length, changetype<usize>(bytes), bytes.byteLength) == 0) return 1;
+  return fail("the content type is not a media type, such as application/xml");
 }
 
 /** Delivers nothing; the log says why. */
@@ -68,6 +89,32 @@ export function header(name: string): string { return read(hostHeaderGet, name).
 export function setHeader(name: string, value: string): bool {
   const n = Json.of(name), v = Json.of(value);
   return hostHeaderSet(n.start, n.length, v.start, v.length) == 0;
+}
+
+/** Sets the method of the request: POST, PUT, PATCH or DELETE; false: it is refused. */
+export function setMethod(method: string): bool {
+  const m = Json.of(method);
+  return hostMethodSet(m.start, m.length) == 0;
+}
+
+/** Adds a path, a query or both to the webhook's URL, such as /orders/4711?v=2; false: it is refused. */
+export function setPath(path: string): bool {
+  const p = Json.of(path);
+  return hostPathSet(p.start, p.length) == 0;
+}
+
+/** The SHA-256 digest of data. */
+export function sha256(data: ArrayBuffer): ArrayBuffer {
+  const sum = new ArrayBuffer(32);
+  hostHash(256, changetype<usize>(data), data.byteLength, changetype<usize>(sum), 32);
+  return sum;
+}
+
+/** The HMAC-SHA-256 of data. */
+export function hmacSha256(key: ArrayBuffer, data: ArrayBuffer): ArrayBuffer {
+  const sum = new ArrayBuffer(32), out = changetype<usize>(sum);
+  hostHmac(256, changetype<usize>(key), key.byteLength, changetype<usize>(data), data.byteLength, out, 32);
+  return sum;
 }
 
 function read(get: (key: usize, keyLength: i32, at: usize, cap: i32) => i32, key: string): Json {

@@ -3,8 +3,8 @@
  *
  *     static int er_transform(er_str body);    body: {"id","event","created_at","data"}
  *
- * which returns ER_UNCHANGED, er_deliver(json), er_drop(reason) or
- * er_fail(reason). It needs no libc:
+ * which returns ER_UNCHANGED, er_deliver(json), er_deliver_raw(type, bytes),
+ * er_drop(reason) or er_fail(reason). It needs no libc:
  *
  *     clang --target=wasm32 -mbulk-memory -nostdlib -Os -Wl,--no-entry,--stack-first,--strip-debug -o plugin.wasm plugin.c
  *
@@ -30,6 +30,13 @@ ER_IMPORT(header_get) int er_host_header_get(const char *, size_t, char *, size_
 ER_IMPORT(header_set) int er_host_header_set(const char *, size_t, const char *, size_t);
 ER_IMPORT(log) void er_host_log(int, const char *, size_t);
 ER_IMPORT(fail) void er_host_fail(const char *, size_t);
+ER_IMPORT(output_raw) int er_host_output_raw(const char *, size_t, const char *, size_t);
+ER_IMPORT(method_set) int er_host_method_set(const char *, size_t);
+ER_IMPORT(path_set) int er_host_path_set(const char *, size_t);
+ER_IMPORT(hash) int er_host_hash(int, const char *, size_t, char *, size_t);
+ER_IMPORT(hmac) int er_host_hmac(int, const char *, size_t, const char *, size_t, char *, size_t);
+/* The time of this attempt in Unix milliseconds. It changes with every retry. */
+ER_IMPORT(attempt_at) int64_t er_attempt_at(void);
 
 static inline er_str er_s(const char *s) { size_t n = 0; while (s[n]) n++; return (er_str){s, n}; }
 static inline bool er_is(er_str a, er_str b) {
@@ -43,6 +50,14 @@ static inline int er_drop(er_str reason) { er_host_fail(reason.at, reason.len); 
 static inline int er_fail(er_str reason) { er_host_fail(reason.at, reason.len); return ER_ERROR; }
 static inline void er_log(int level, er_str s) { er_host_log(level, s.at, s.len); }
 static inline bool er_header_set(er_str name, er_str value) { return !er_host_header_set(name.at, name.len, value.at, value.len); }
+/* Delivers any bytes with a Content-Type such as application/xml. Only the last plugin of a chain may do so. */
+static inline int er_deliver_raw(er_str type, er_str bytes) {
+	if (!er_host_output_raw(type.at, type.len, bytes.at, bytes.len)) return ER_OUTPUT;
+	return er_fail(er_s("the content type is not a media type, such as application/xml"));
+}
+/* POST, PUT, PATCH or DELETE; and what is added to the webhook's URL, such as /orders/4711?v=2. false: refused. */
+static inline bool er_method_set(er_str method) { return !er_host_method_set(method.at, method.len); }
+static inline bool er_path_set(er_str path) { return !er_host_path_set(path.at, path.len); }
 
 /* er_alloc gives n bytes; nothing need be freed. Without memory the call ends as an error. */
 #ifdef __wasi__
@@ -63,6 +78,16 @@ static inline char *er_alloc(size_t n) {
 	char *p = er_take(n);
 	if (!p) { er_fail(er_s("out of memory")); __builtin_trap(); }
 	return p;
+}
+
+/* Both return 32 bytes. */
+static inline er_str er_sha256(er_str data) {
+	char *p = er_alloc(32);
+	return (er_str){p, (size_t)er_host_hash(256, data.at, data.len, p, 32)};
+}
+static inline er_str er_hmac_sha256(er_str key, er_str data) {
+	char *p = er_alloc(32);
+	return (er_str){p, (size_t)er_host_hmac(256, key.at, key.len, data.at, data.len, p, 32)};
 }
 
 static inline er_str er_read(int (*get)(const char *, size_t, char *, size_t), er_str key) {

@@ -29,6 +29,24 @@ func log(level Level, line string)
 //go:wasmimport edgerelay fail
 func hostFail(reason string)
 
+//go:wasmimport edgerelay output_raw
+func outputRaw(contentType, body string) int32
+
+//go:wasmimport edgerelay method_set
+func methodSet(method string) int32
+
+//go:wasmimport edgerelay path_set
+func pathSet(path string) int32
+
+//go:wasmimport edgerelay hash
+func hostHash(algorithm int32, data string, at *[32]byte, size uint32) int32
+
+//go:wasmimport edgerelay hmac
+func hostHMAC(algorithm int32, key, data string, at *[32]byte, size uint32) int32
+
+//go:wasmimport edgerelay attempt_at
+func attemptAt() int64
+
 //go:wasmexport edgerelay_abi_v1
 func abi() {}
 
@@ -43,6 +61,8 @@ func transform(size uint32) int32 {
 	switch r.code {
 	case output:
 		hostOutput(r.text)
+	case raw:
+		r.code = output
 	case drop, fail:
 		hostFail(r.text)
 	}
@@ -63,3 +83,15 @@ func read(get func(string, unsafe.Pointer, uint32) int32, key string) ([]byte, b
 func config(key string) ([]byte, bool)     { return read(hostConfig, key) }
 func meta(key string) ([]byte, bool)       { return read(hostMeta, key) }
 func headerGet(name string) ([]byte, bool) { return read(hostHeaderGet, name) }
+
+func hash(data []byte) []byte {
+	var sum [32]byte
+	hostHash(256, string(data), &sum, 32)
+	return sum[:]
+}
+
+func mac(key, data []byte) []byte {
+	var sum [32]byte
+	hostHMAC(256, string(key), string(data), &sum, 32)
+	return sum[:]
+}

@@ -22,13 +22,15 @@
 // Every call starts from the same state: changes of variables are lost after the call. A plugin has no access to files
 // and the network. Its clock shows the event's created_at, and its random numbers are the same in every attempt.
 //
-// On other platforms the package compiles, for go vet and editors, but its functions do nothing.
+// On other platforms the package compiles, for go vet, editors and unit tests. Digests are correct there, and AttemptAt
+// is the present. The other functions that need a node do nothing.
 package plugin
 
 import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 )
 
 // Func transforms one event. A panic counts as an error, and so does a zero Result.
@@ -78,8 +80,9 @@ type changed struct {
 
 // Result is the decision about an event.
 type Result struct {
-	code int32
-	text string // the output or the reason
+	code        int32
+	text        string // the output or the reason
+	contentType string // of a raw output
 }
 
 // Return codes of transform, plus one.
@@ -88,6 +91,7 @@ const (
 	output
 	drop
 	fail
+	raw // transform returns it as output
 )
 
 // Unchanged delivers the body without changes.
@@ -99,14 +103,24 @@ func Deliver(v any) Result {
 	if err != nil {
 		return Fail(fmt.Errorf("encode the output: %w", err))
 	}
-	return Result{output, string(b)}
+	return Result{code: output, text: string(b)}
 }
 
+// DeliverRaw delivers body as it is, with a Content-Type such as "application/xml". Only the last plugin of a chain may
+// return it.
+func DeliverRaw(contentType string, body []byte) Result {
+	sendRaw = outputRaw
+	return Result{code: raw, text: string(body), contentType: contentType}
+}
+
+// sendRaw is set by DeliverRaw, so that only modules that call DeliverRaw import output_raw.
+var sendRaw func(contentType, body string) int32
+
 // Drop delivers nothing. The reason is shown in the webhook's log.
-func Drop(reason string) Result { return Result{drop, reason} }
+func Drop(reason string) Result { return Result{code: drop, text: reason} }
 
 // Fail reports an error. The webhook's on_error setting decides what happens next.
-func Fail(err error) Result { return Result{fail, err.Error()} }
+func Fail(err error) Result { return Result{code: fail, text: err.Error()} }
 
 // Config decodes the webhook's configuration of this plugin into v. If there is none, v does not change.
 func Config(v any) error {
@@ -140,6 +154,33 @@ func SetHeader(name, value string) error {
 	return nil
 }
 
+// SetMethod sets the method of the request: POST, PUT, PATCH or DELETE.
+func SetMethod(method string) error {
+	if methodSet(method) != 0 {
+		return fmt.Errorf("the method %q is not POST, PUT, PATCH or DELETE", method)
+	}
+	return nil
+}
+
+// SetPath adds a path, a query or both to the webhook's URL, such as "/orders/4711?v=2". It returns an error for a URL,
+// and for a path that could leave the webhook's.
+func SetPath(path string) error {
+	if pathSet(path) != 0 {
+		return fmt.Errorf("the path %q is refused: it must stay below the webhook's URL, such as /orders/4711?v=2", path)
+	}
+	return nil
+}
+
+// SHA256 returns the SHA-256 digest of data. The node computes it, which takes less fuel than crypto/sha256.
+func SHA256(data []byte) []byte { return hash(data) }
+
+// HMACSHA256 returns the HMAC-SHA-256 of data.
+func HMACSHA256(key, data []byte) []byte { return mac(key, data) }
+
+// AttemptAt returns the time of this attempt, to the millisecond. Unlike time.Now, it changes with every retry. Don't
+// call it from init.
+func AttemptAt() time.Time { return time.UnixMilli(attemptAt()).UTC() }
+
 // Level is the severity of a log line.
 type Level int32
 
@@ -161,6 +202,8 @@ func call(body []byte) (r Result) {
 			r = Fail(fmt.Errorf("panic: %v", p))
 		} else if r.code == 0 {
 			r = Fail(errors.New("the plugin gave no result: return Unchanged, Deliver, Drop or Fail"))
+		} else if r.code == raw && sendRaw(r.contentType, r.text) != 0 {
+			r = Fail(fmt.Errorf("the content type %q is not a media type, such as application/xml", r.contentType))
 		}
 	}()
 	return registered(&Event{Body: body})

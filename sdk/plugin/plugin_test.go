@@ -3,6 +3,7 @@ package plugin
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"math"
 	"strings"
@@ -77,6 +78,18 @@ func TestDecodeMatchesEncodingJSON(t *testing.T) {
 	}
 	for _, broken := range []string{``, `{`, `{"`, `{"a`, `{"a"`, `{"a":`, `{"a":"\`, `{"a":1,`, `}`, `[1]`, `1`} {
 		for range members([]byte(broken)) {
+		}
+	}
+}
+
+// The values are those of FIPS 180-2 and RFC 4231.
+func TestDigestsAreCorrectWithoutHost(t *testing.T) {
+	for want, sum := range map[string][]byte{
+		"ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad": SHA256([]byte("abc")),
+		"5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843": HMACSHA256([]byte("Jefe"), []byte("what do ya want for nothing?")),
+	} {
+		if got := fmt.Sprintf("%x", sum); got != want {
+			t.Errorf("%s, want %s", got, want)
 		}
 	}
 }

@@ -24,6 +24,9 @@ pub enum Outcome {
     Deliver(String),
     /// Nothing is delivered; the log says why.
     Drop(String),
+    /// The bytes given to [`deliver_raw`] are delivered. Only that function returns this.
+    #[non_exhaustive]
+    Raw,
 }
 
 /// What would be delivered: `{"id","event","created_at","data"}`, or any JSON value that an earlier plugin of the chain made of it.
@@ -50,6 +53,20 @@ mod host {
         pub fn header_set(key: *const u8, key_len: usize, at: *const u8, len: usize) -> i32;
         pub fn log(level: i32, at: *const u8, len: usize);
         pub fn fail(at: *const u8, len: usize);
+        pub fn output_raw(kind: *const u8, kind_len: usize, at: *const u8, len: usize) -> i32;
+        pub fn method_set(at: *const u8, len: usize) -> i32;
+        pub fn path_set(at: *const u8, len: usize) -> i32;
+        pub fn hash(algorithm: i32, at: *const u8, len: usize, out: *mut u8, cap: usize) -> i32;
+        pub fn hmac(
+            algorithm: i32,
+            key: *const u8,
+            key_len: usize,
+            at: *const u8,
+            len: usize,
+            out: *mut u8,
+            cap: usize,
+        ) -> i32;
+        pub fn attempt_at() -> i64;
     }
 }
 
@@ -94,6 +111,48 @@ pub fn header(name: &str) -> Option<String> {
 /// Sets a header of the delivery; false: it is refused.
 pub fn set_header(name: &str, value: &str) -> bool {
     unsafe { host::header_set(name.as_ptr(), name.len(), value.as_ptr(), value.len()) == 0 }
+}
+
+/// Delivers these bytes with a Content-Type such as `application/xml`, if the plugin returns the result.
+/// Only the last plugin of a chain may do so.
+pub fn deliver_raw(content_type: &str, body: impl AsRef<[u8]>) -> Result<Outcome, String> {
+    let (kind, body) = (content_type, body.as_ref());
+    match unsafe { host::output_raw(kind.as_ptr(), kind.len(), body.as_ptr(), body.len()) } {
+        0 => Ok(Outcome::Raw),
+        _ => Err("the content type is not a media type, such as application/xml".into()),
+    }
+}
+
+/// Sets the method of the request: POST, PUT, PATCH or DELETE; false: it is refused.
+#[must_use]
+pub fn set_method(method: &str) -> bool {
+    unsafe { host::method_set(method.as_ptr(), method.len()) == 0 }
+}
+
+/// Adds a path, a query or both to the webhook's URL, such as `/orders/4711?v=2`; false: it is refused.
+#[must_use]
+pub fn set_path(path: &str) -> bool {
+    unsafe { host::path_set(path.as_ptr(), path.len()) == 0 }
+}
+
+/// The SHA-256 digest of `data`.
+pub fn sha256(data: impl AsRef<[u8]>) -> [u8; 32] {
+    let (data, mut sum) = (data.as_ref(), [0; 32]);
+    unsafe { host::hash(256, data.as_ptr(), data.len(), sum.as_mut_ptr(), 32) };
+    sum
+}
+
+/// The HMAC-SHA-256 of `data`.
+pub fn hmac_sha256(key: impl AsRef<[u8]>, data: impl AsRef<[u8]>) -> [u8; 32] {
+    let (key, data, mut sum) = (key.as_ref(), data.as_ref(), [0; 32]);
+    let (at, len, out) = (data.as_ptr(), data.len(), sum.as_mut_ptr());
+    unsafe { host::hmac(256, key.as_ptr(), key.len(), at, len, out, 32) };
+    sum
+}
+
+/// The time of this attempt in Unix milliseconds. It changes with every retry.
+pub fn attempt_at() -> i64 {
+    unsafe { host::attempt_at() }
 }
 
 /// How much a line of [`log`] matters.
@@ -143,6 +202,7 @@ pub fn call(len: usize, transform: fn(&Event) -> Result<Outcome, String>) -> i32
             unsafe { host::output(json.as_ptr(), json.len()) }
             return 1;
         }
+        Ok(Outcome::Raw) => return 1,
         Ok(Outcome::Drop(reason)) => (2, reason),
         Err(reason) => (3, reason),
     };

@@ -1,9 +1,11 @@
 package plugincmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/plugins"
@@ -147,6 +149,7 @@ func (l *localPlugin) close() {
 }
 
 func (l *localPlugin) run(in *relay.ChainInput, config []byte) *relay.ChainResult {
+	in.AttemptAt = cmp.Or(in.AttemptAt, time.Now().UnixMilli())
 	result := new(relay.ChainResult)
 	use := relay.ChainEntry{Name: l.plugin.Name, Config: config, OnError: relay.OnErrorRetry}
 	l.host.Run([]relay.ResolvedPlugin{{Use: use, Plugin: &l.plugin}}, in, result)

@@ -1,0 +1,63 @@
+package plugins
+
+import (
+	"bytes"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// Each guest takes method, path and content type from the webhook's headers. Its raw body is the event's digest, its
+// HMAC, and the attempt's time.
+func TestSDKsShapeTheRequest(t *testing.T) {
+	modules := map[string][]byte{"C": guest(t, "request"), "AssemblyScript": guest(t, "request_as"), "Rust": guest(t, "request_rs")}
+	if !raced {
+		modules["Go"] = goGuest(t, "../testdata/plugins/request")
+	}
+	in := event("e", `{"name":"Zoë"}`)
+	in.AttemptAt = 1_763_980_260_123
+	sum, mac := sha256.Sum256(in.Body), hmac.New(sha256.New, []byte("key"))
+	mac.Write(in.Body)
+	want := binary.LittleEndian.AppendUint64(mac.Sum(sum[:]), uint64(in.AttemptAt))
+	for language, module := range modules {
+		t.Run(language, func(t *testing.T) {
+			h := tckHost{openHost(t)}
+			run := func(method, path, contentType string) *relay.ChainResult {
+				in.Headers = [][2]string{{"Method", method}, {"Path", path}, {"Type", contentType}}
+				r, err := h.Run(module, nil, in)
+				must(t, err)
+				return r
+			}
+			r := run("put", "/ü?v=2", "image/png")
+			if r.Method != "PUT" || r.Path != "/%C3%BC?v=2" || r.ContentType != "image/png" || !bytes.Equal(r.Body, want) {
+				t.Errorf("%+v", r)
+			}
+			for refused, r := range map[string]*relay.ChainResult{
+				"method":       run("GET", "/a", "image/png"),
+				"path":         run("PUT", "/..", "image/png"),
+				"content type": run("PUT", "/a", "png"),
+			} {
+				if r.Verdict != relay.ChainFail || r.Steps[0].Crashed || !strings.Contains(r.Reason, refused) {
+					t.Errorf("a refused %s: %+v", refused, r)
+				}
+			}
+		})
+	}
+}
+
+// A module that imports a function can't run on nodes that lack it.
+func TestSDKsImportOnlyWhatPluginsCall(t *testing.T) {
+	h := openHost(t)
+	for _, name := range slices.Concat(guests(), []string{"redact", "probe", "request"}) {
+		p, err := h.program(guest(t, name))
+		must(t, err)
+		if hasLaterImports(p.module) != (name == "request") {
+			t.Errorf("%s imports %v", name, p.module.Imports)
+		}
+	}
+}

@@ -1,0 +1,16 @@
+//! Uses every function of the SDK that shapes the request: see TestSDKsShapeTheRequest.
+use edgerelay_plugin::*;
+
+plugin!(transform);
+
+fn transform(event: &Event) -> Result<Outcome, String> {
+    if !set_method(&header("Method").unwrap_or_default()) {
+        return Err("method".into());
+    }
+    if !set_path(&header("Path").unwrap_or_default()) {
+        return Err("path".into());
+    }
+    let mut body = [sha256(&event.body), hmac_sha256("key", &event.body)].concat();
+    body.extend(attempt_at().to_le_bytes());
+    deliver_raw(&header("Type").unwrap_or_default(), body)
+}
