@@ -43,6 +43,20 @@ func TestSecretsAreMaskedInEveryEncoding(t *testing.T) {
 	}
 }
 
+func TestMaskedPathIsStillAPath(t *testing.T) {
+	for path, want := range map[string]string{
+		"":                    "",
+		"/orders/7":           "/orders/7",
+		"/orders/7?v=2":       "/orders/7?***",
+		"/t0ken-t0ken/orders": "/***/orders",
+		"/private/area/7":     "/***/7",
+	} {
+		if got := testMasker().With("/private/area").Path(path); got != want {
+			t.Errorf("%s became %s, want %s", path, got, want)
+		}
+	}
+}
+
 func TestOtherTextIsNotMasked(t *testing.T) {
 	for _, text := range []string{`{"ok":true,"v":1,"order":147110}`, "/hooks/new of shop", `100% &amp; %zz \u12 & \`} {
 		if got := testMasker().Text(text); got != text {

@@ -54,6 +54,8 @@ func (s script) Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *rel
 				step.Decision, out.Body = relay.DecisionOutput, append(out.Body[:0], r.Body...)
 			}
 			out.Headers = append(out.Headers, r.Headers...)
+			out.ContentType, out.Method, out.Path = r.ContentType, r.Method, r.Path
+			out.UsesAttemptAt = r.UsesAttemptAt
 		}
 		out.Steps = append(out.Steps, step)
 		if out.Verdict = r.Verdict; out.Verdict != relay.ChainDeliver {

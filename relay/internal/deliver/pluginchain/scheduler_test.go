@@ -39,7 +39,7 @@ func TestQueuesShareCPUTime(t *testing.T) {
 			s.running += s.slots
 			add(q) // each queue always has more to run
 			s.running -= s.slots
-			s.finishCall(q, nil, takes[i])
+			s.finishCall(q, nil, nil, takes[i])
 		}
 		s.running = s.slots
 	}
@@ -74,7 +74,7 @@ func TestCPUTimeIsDividedByTenantThenByCustomer(t *testing.T) {
 	for range 2000 {
 		q, _ := s.next()
 		calls[q.owner]++
-		s.finishCall(q, nil, 5*time.Millisecond)
+		s.finishCall(q, nil, nil, 5*time.Millisecond)
 	}
 	for owner, want := range map[relay.Owner]int{many: 500, one: 500, other: 1000} {
 		if calls[owner] < want-30 || calls[owner] > want+30 {
@@ -127,5 +127,15 @@ func TestSharedResultCountsItsMemory(t *testing.T) {
 	s.offer(chain, &relay.ChainResult{Body: []byte("late"), Reusable: true})
 	if s.find(chain) != nil || size.Load() != 0 {
 		t.Errorf("%d bytes are kept after the release", size.Load())
+	}
+}
+
+func TestRefreshDoesNotWaitForASlot(t *testing.T) {
+	s := New(func([]relay.ResolvedPlugin, *relay.ChainInput, *relay.ChainResult) {}, time.Now)
+	for _, refresh := range []bool{false, true} {
+		call := &Call{Shared: &SharedResult{}, Refresh: refresh}
+		if _, ran := s.Run(&Queue{}, call, &relay.ChainResult{}); ran != refresh { // a new queue counts as slow
+			t.Errorf("with Refresh %v, the chain ran: %v", refresh, ran)
+		}
 	}
 }

@@ -44,6 +44,21 @@ func TestHTTPRequestIsForwardedByName(t *testing.T) {
 	}
 }
 
+func TestForwardedRequestHasItsMethodAndPath(t *testing.T) {
+	heads := make(chan string, 1)
+	proxy := serve(t, func(p *peer) {
+		head, _, _ := p.request()
+		heads <- head
+		p.say(ok200)
+	})
+	req := post(t, "http://shop.test/hook?a=1")
+	req.Method, req.Path = "DELETE", "/orders/7?v=2"
+	mustRespond(t, clientOfNameProxy(t, proxy, ""), req)
+	if got := <-heads; !strings.HasPrefix(got, "DELETE http://shop.test/hook/orders/7?a=1&v=2 HTTP/1.1\r\n") {
+		t.Errorf("sent %q", got)
+	}
+}
+
 // For https, the proxy receives the name in CONNECT and sees nothing of the request.
 func TestHTTPSRequestIsTunneledByName(t *testing.T) {
 	asked := make(chan string, 1)
