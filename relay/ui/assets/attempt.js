@@ -44,11 +44,23 @@ function Message({title, message: m, missing, isLoading = false}) {
   if (!m) return html`<div><h3>${title}</h3><p class="soft">${missing}</p></div>`;
   const header = ([name, value]) => html`
     <dt class="mono"><${Text}>${name}</></dt><dd class="mono"><${Text}>${value}</></dd>`;
+  // A request of another type is shown as it was sent, even if it looks like JSON.
+  const isRaw = m.url && m.headers['Content-Type'] !== 'application/json';
+  const body = isRaw ? html`<${Code}>${m.body}</>` : html`<${Json} value=${m.body}/>`;
   return html`<div><h3>${title}</h3><div class="stack tight">
+    ${m.url && html`<${Code}>${[m.method, m.url].join(' ').trim()}</>`}
     <dl class="small">${Object.entries(m.headers).map(header)}</dl>
-    ${m.body ? html`<${Json} value=${m.body}/>` : html`<p class="soft small">${noBody}</p>`}
+    ${m.body ? body : html`<p class="soft small">${noBody}</p>`}
     ${m.body_encoding && html`<p class="soft small">Binary, shown as Base64.</p>`}
     ${m.truncated && html`<p class="soft small">Truncated.</p>`}</div></div>`;
+}
+
+// Bodies shows what a plugin made of its input. A raw output has no lines in common with it.
+function Bodies({run}) {
+  if (!run.output_type) return run.output && html`<${Diff} before=${run.input} after=${run.output}/>`;
+  return html`<${Json} value=${run.input}/>
+    <p class="soft small">Became <${Text}>${run.output_type}</>${run.output_base64 && ', shown as Base64'}:</p>
+    <${Code}>${run.output_base64 ?? run.output}</>`;
 }
 
 // PluginRuns shows what each plugin did. The API computes the payloads before and after on request,
@@ -79,7 +91,7 @@ function PluginRuns({a, hasPlugins}) {
         <span class="soft small">${duration(run.duration_us / 1000)}</span></div>
       ${run.reason && html`<p><${Text}>${run.reason}</></p>`}
       <${Logs} all=${run.logs}/>
-      ${run.input && run.output && html`<${Diff} before=${run.input} after=${run.output}/>`}</div>`,
+      ${run.input && html`<${Bodies} run=${run}/>`}</div>`,
     )}</div></div>`;
 }
 
@@ -91,10 +103,7 @@ function Actions({a, onEventPage}) {
   const [command, setCommand] = useState();
   const {event_id, ordering_key} = a;
   const resend = () => apiRequest('POST', `/api/webhooks/${a.webhook_id}/resend`, {event_id, ordering_key});
-  const showCommand = async () => {
-    const {data} = await apiRequest('GET', '/api/webhooks/' + a.webhook_id);
-    setCommand(requestCommand(a.request, data.url));
-  };
+  const showCommand = async () => setCommand(requestCommand(a.request, a.request.url));
   return html`<div class="row">
       ${
         !a.test &&

@@ -26,6 +26,15 @@ test('the command repeats the request without its secrets', () => {
   assert.match(binary, /^echo 'AAE=' \| base64 -d \| curl .*--data-binary @-$/s);
 });
 
+test('the command has the method and the exact bytes of a raw body', () => {
+  const command = request =>
+    requestCommand({method: 'PUT', headers: {}, ...request}, 'https://a.example/?a[]=1');
+  assert.match(command({body: ''}), /^curl -i --globoff -X PUT .*--data-binary ''$/s);
+  assert.match(command({body: '@é'}), /^echo 'QMOp' /);
+  assert.match(command({body: 'a\r\n'}), /^echo 'YQ0K' /);
+  assert.match(command({body: 'é', body_base64: '6Q=='}), /^echo '6Q==' /);
+});
+
 test('errors are told in words', () => {
   assert.equal(errorTitle('status_500'), 'HTTP 500');
   assert.equal(errorTitle('timeout', 10_000), 'Timed out after 10 s');
