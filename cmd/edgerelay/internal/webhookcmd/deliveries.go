@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -57,6 +58,7 @@ type webhookLogsCmd struct {
 	Until        cli.Time `placeholder:"TIME" help:"End, in the same forms."`
 	Limit        int      `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
 	PluginBodies bool     `help:"With -o json: the input and output of each plugin."`
+	Requests     bool     `help:"Also show the method, URL, Content-Type and body of each request."`
 }
 
 // Run lists the attempts.
@@ -69,11 +71,28 @@ func (c *webhookLogsCmd) Run(ctx context.Context, s *cli.Session) error {
 	columns := []string{"TIME", "STATUS", "CODE", "ATTEMPT", "MS", "EVENT", "EVENT ID", "PLUGINS", "REASON AND LOG"}
 	return cli.PrintList(s, s.ListAttempts(ctx, id, f), c.Limit, func(a *client.Attempt) client.Answer { return a.Answer },
 		columns, func(a *client.Attempt) []string {
+			notes := attemptNotes(a)
+			if c.Requests && a.Request != nil {
+				notes = append(notes, requestLines(a.Request)...)
+			}
 			return append([]string{
 				cli.LocalTime(a.CreatedAt), a.Status, cli.OrDash(a.ResponseCode), strconv.Itoa(a.Attempt),
 				strconv.FormatFloat(a.DurationMS, 'f', 1, 64), a.Event, a.EventID, cli.OrDash(cli.ChainDecisions(a.Plugins)),
-			}, attemptNotes(a)...)
+			}, notes...)
 		})
+}
+
+// requestLines returns a request's method, URL and Content-Type, and then the lines of its body.
+func requestLines(r *client.Exchange) []string {
+	body := r.Body
+	if r.BodyBase64 != "" {
+		body = "Base64: " + r.BodyBase64
+	}
+	lines := []string{cli.StripControl(strings.TrimSpace(r.Method + " " + r.URL + "  " + r.Headers["Content-Type"]))}
+	for line := range strings.Lines(body) {
+		lines = append(lines, cli.StripControl(strings.TrimRight(line, "\r\n")))
+	}
+	return lines
 }
 
 // attemptNotes returns why an attempt failed or a plugin dropped or failed, or "-", and the plugins' log lines.

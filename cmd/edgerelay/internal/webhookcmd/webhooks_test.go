@@ -62,6 +62,8 @@ func TestVerbsOnWebhooks(t *testing.T) {
 		clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "--missing", "--since", "1h", "-o", "json").Want(t, 0, `{"replayed":`)
 		clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "again", "--ordering-key", "other").Want(t, 1, "not_found")
 		clitest.Run(t, n.URL, "webhooks", "logs", w.ID, "--status", "failed", "--since", "1h").Want(t, 0, "order.cancelled", "status_500")
+		clitest.Run(t, n.URL, "webhooks", "logs", w.ID, "--requests").
+			Want(t, 0, "POST http://", "  application/json", `"event":"order.cancelled"`)
 		clitest.Run(t, n.URL, "webhooks", "logs", w.ID, "--until", "1h").Want(t, 0, "EVENT")
 		clitest.Run(t, n.URL, "webhooks", "stats", w.ID, "--window", "1h").Want(t, 0, "deliveries")
 		clitest.Run(t, n.URL, "webhooks", "stats", w.ID, "--since", "3h").Want(t, 0, "failed attempts")
