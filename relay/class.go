@@ -22,6 +22,10 @@ const (
 	ClassOverloaded
 	// ClassGone means that the receiver wants no more events.
 	ClassGone
+	// ClassUp means that the status was 2xx, although a rule has failed the attempt. The circuit breaker closes.
+	ClassUp
+	// ClassFinal means that a rule has given the delivery up.
+	ClassFinal
 )
 
 // Has reports whether c includes other.

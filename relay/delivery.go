@@ -46,6 +46,8 @@ type Outcome struct {
 	OrderingGroup uint64 `json:"Line"`
 	// Probe marks an attempt of an open circuit breaker. A failed probe doesn't count as one of the delivery's attempts.
 	Probe bool
+	// Judged is set if the rule Webhook.Success, and not the status code, decided whether the attempt succeeded.
+	Judged bool `since:"8,gateway"`
 	// Outage is set with Dead if an automatic replay must send the delivery again.
 	Outage     bool   `since:"7,gateway"`
 	Attempt    int    // from 1; 0: no request was made
@@ -110,6 +112,7 @@ type Attempt struct {
 	HasDetails    bool // AttemptDetails are stored
 	Test          bool
 	Replay        bool
+	Judged        bool `since:"8"` // see Outcome.Judged
 	Node          string
 }
 

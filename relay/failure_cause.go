@@ -61,12 +61,12 @@ func WithoutAdvice(err string) string {
 }
 
 // ErrorForCustomer returns an attempt's error for the customer who owns the webhook: without the name and text of a
-// plugin, and without advice to the operator.
+// plugin, without parts of a rule, and without advice to the operator.
 func ErrorForCustomer(err string) string {
 	if strings.HasPrefix(err, PluginError) {
 		return strings.TrimSuffix(PluginError, ": ")
 	}
-	return WithoutAdvice(err)
+	return ruleFault.ReplaceAllString(WithoutAdvice(err), "$1")
 }
 
 // WithoutQuotes returns an attempt's error without the text of a plugin or a mail server, which may quote event data.

@@ -24,6 +24,8 @@ func (o *Outage) Add(other Outage) {
 // again from their status code and error.
 func Unavailable(statusCode int, err string) bool {
 	switch {
+	case GaveUp(err):
+		return false
 	case statusCode == 0:
 		return ErrorClass(err).Has(ClassUnavailable)
 	case strings.HasPrefix(err, SMTPError):

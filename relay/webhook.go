@@ -40,6 +40,10 @@ type Webhook struct {
 	TimeoutSeconds int   `json:"timeout_seconds"`
 	MaxRetries     int   `json:"max_retries"` // maximum attempts, including the first
 	Retry          Retry `json:"retry"`
+	// Success and GiveUp are CEL expressions over a response. Success replaces the test for a 2xx status. GiveUp ends
+	// the retries of a delivery. "": no rule.
+	Success string `json:"success,omitempty" since:"8"`
+	GiveUp  string `json:"give_up,omitempty" since:"8"`
 	// Ordered sends the events of an ordering key one at a time, in the order in which they were accepted.
 	Ordered bool `json:"ordered,omitempty"`
 	// AutoReplay delivers what failed in an outage of the receiver when it works again.

@@ -35,6 +35,7 @@ func (t tester) Test(ctx context.Context, w *relay.Webhook, eventType, eventID s
 		ResponseBytes: o.ResponseBytes,
 		HasDetails:    true,
 		Test:          true,
+		Judged:        o.Judged,
 		Node:          o.Node,
 	}, details, nil
 }

@@ -23,6 +23,7 @@ type Attempt struct {
 	ResponseCode int `json:"response_code"`
 	// Error starts with a stable code: timeout, dns, status_500, ...
 	Error      string      `json:"error"`
+	Rule       string      `json:"rule"` // that decided the attempt: success, give_up or ""
 	DurationMS float64     `json:"duration_ms"`
 	Phases     *Phases     `json:"phases"`
 	Request    *Exchange   `json:"request"` // nil if no request was made

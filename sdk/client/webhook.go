@@ -37,6 +37,9 @@ type Webhook struct {
 	TimeoutSeconds int               `json:"timeout_seconds"`
 	MaxRetries     int               `json:"max_retries"` // total number of attempts
 	Retry          Retry             `json:"retry"`
+	Method         string            `json:"method"`  // POST PUT PATCH DELETE
+	Success        string            `json:"success"` // CEL over a response; "": every 2xx status
+	GiveUp         string            `json:"give_up"` // CEL over a response that ends the retries
 	RateLimit      *RateLimit        `json:"rate_limit"`
 	MaxInFlight    int               `json:"max_in_flight"`
 	Ordered        bool              `json:"ordered"`
@@ -159,6 +162,9 @@ type WebhookFields struct {
 	TimeoutSeconds int               `json:"timeout_seconds,omitzero"`
 	MaxRetries     int               `json:"max_retries,omitzero"`
 	Retry          *RetryFields      `json:"retry,omitzero"`
+	Method         string            `json:"method,omitzero"`
+	Success        *string           `json:"success,omitzero"`
+	GiveUp         *string           `json:"give_up,omitzero"`
 	RateLimit      *RateLimit        `json:"rate_limit,omitzero"`
 	MaxInFlight    int               `json:"max_in_flight,omitzero"`
 	Ordered        *bool             `json:"ordered,omitzero"`

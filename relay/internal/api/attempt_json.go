@@ -35,6 +35,7 @@ type attemptJSON struct {
 	Status              string          `json:"status"`
 	ResponseCode        *int            `json:"response_code"`
 	Error               *string         `json:"error"`
+	Rule                *string         `json:"rule"`
 	DurationMS          float64         `json:"duration_ms"`
 	Phases              *phases         `json:"phases"`
 	Request             *exchange       `json:"request"`
@@ -69,6 +70,7 @@ func newAttemptJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt
 		DeliveryID: relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal), EventID: a.EventID,
 		OrderingKey: a.OrderingKey, Event: a.EventType, Webhook: w.ID, Attempt: a.Attempt,
 		Status: attemptStatus(a.State), ResponseCode: orNull(a.StatusCode), Error: orNull(a.Error),
+		Rule:       orNull(a.Rule()),
 		DurationMS: ms(a.DurationUS), Plugins: []pluginRunJSON{}, Evidence: "reduced", Node: a.Node, Test: a.Test,
 		Replay: a.Replay, ResponseBytes: a.ResponseBytes, CreatedAt: at(a.StartedAt), NextAttemptAt: at(a.NextAt),
 	}

@@ -58,6 +58,9 @@ func describeFailure(statusCode int, err string) string {
 	if number, ok := strings.CutPrefix(code, "status_"); ok {
 		return "HTTP " + number
 	}
+	if strings.HasPrefix(code, relay.RuleError) {
+		return fmt.Sprintf("HTTP %d (%s)", statusCode, detail)
+	}
 	known, ok := failureTexts[code]
 	switch {
 	case ok && known.detailed && detail != "":

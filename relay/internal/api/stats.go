@@ -166,24 +166,13 @@ func latencyOf(c state.Counters) latency {
 	return latency{new(ms(c[state.Counter{Kind: state.CountDuration}]) / float64(n)), new(c.Quantile(0.50)), new(c.Quantile(0.95)), new(c.Quantile(0.99))}
 }
 
-// failedAttempts returns the number of attempts without a 2xx response.
-func failedAttempts(c state.Counters) int64 {
-	failed := c[state.Counter{Kind: state.CountAttempts}]
-	for k, n := range c {
-		if k.Kind == state.CountCode && k.Arg >= 200 && k.Arg < 300 {
-			failed -= n
-		}
-	}
-	return failed
-}
-
 func countsOf(c state.Counters) countsJSON {
 	n := countsJSON{
 		Deliveries: c[state.Counter{Kind: state.CountCreated}], Succeeded: c.Count(relay.Succeeded),
 		Failed: c.Count(relay.Dead), Filtered: c.Count(relay.Filtered),
-		Attempts: c[state.Counter{Kind: state.CountAttempts}], FailedAttempts: failedAttempts(c),
-		latency: latencyOf(c),
+		Attempts: c[state.Counter{Kind: state.CountAttempts}], latency: latencyOf(c),
 	}
+	n.FailedAttempts = n.Attempts - c.SucceededAttempts()
 	n.Pending = max(0, n.Deliveries-n.Succeeded-n.Failed-n.Filtered-c.Count(relay.Cancelled))
 	return n
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -41,7 +42,8 @@ func (in *webhookInput) checkKeptSecrets(was *relay.Webhook) error {
 // empty value comes from a response that is sent back, and changes nothing. The channels of a new webhook are not the
 // tenant's yet.
 func (in *webhookInput) hiddenField(key string, raw []byte) (hidden bool, err error) {
-	if in.principal.Customer == "" || key != "plugins" && key != "filter" && (key != "channels" || in.create) {
+	hidden = slices.Contains([]string{"plugins", "filter", "success", "give_up"}, key) || key == "channels" && !in.create
+	if in.principal.Customer == "" || !hidden {
 		return false, nil
 	}
 	if text := string(raw); text != "null" && text != "[]" && text != `""` {

@@ -39,14 +39,21 @@ func (in *webhookInput) checkMail(url string) error {
 	return nil
 }
 
-// setMailFormat makes a webhook with an e-mail address send text.
+// setMailFormat makes a webhook with an e-mail address send text, and removes the settings that need HTTP.
 func (in *webhookInput) setMailFormat(was string) error {
 	_, mailed := destination.MailAddress(was)
 	_, mails := destination.MailAddress(in.webhook.URL)
 	switch {
 	case mails && in.given["format"] && in.webhook.Format != render.Text:
 		return relay.Invalid("format", "must be text for a mailto: URL")
+	case mails && in.given["method"] && in.webhook.Method != "":
+		return relay.Invalid("method", "has no effect with a mailto: URL; leave it out")
+	case mails && in.given["success"] && in.webhook.Success != "":
+		return relay.Invalid("success", "has no effect with a mailto: URL; leave it out")
+	case mails && in.given["give_up"] && in.webhook.GiveUp != "":
+		return relay.Invalid("give_up", "has no effect with a mailto: URL; leave it out")
 	case mails:
+		in.webhook.Method, in.webhook.Success, in.webhook.GiveUp = "", "", ""
 		in.webhook.Format = render.Text
 	case mailed && !in.given["format"]:
 		in.webhook.Format = ""

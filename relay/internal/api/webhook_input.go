@@ -114,6 +114,12 @@ func (in *webhookInput) field(key string, raw []byte) error {
 		return in.channels(raw)
 	case "filter":
 		return in.filter(raw)
+	case "method":
+		return in.method(raw)
+	case "success":
+		return readRule(raw, key, &w.Success)
+	case "give_up":
+		return readRule(raw, key, &w.GiveUp)
 	case "signing":
 		return in.signing(raw)
 	case "format":

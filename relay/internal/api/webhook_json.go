@@ -12,6 +12,7 @@ type webhookJSON struct {
 	ID             string            `json:"id"`
 	Name           string            `json:"name"`
 	URL            string            `json:"url"`
+	Method         string            `json:"method"`
 	Customer       *string           `json:"customer"`
 	Secret         string            `json:"secret,omitempty"`
 	Events         []string          `json:"events"`
@@ -31,6 +32,8 @@ type webhookJSON struct {
 	TimeoutSeconds int               `json:"timeout_seconds"`
 	MaxRetries     int               `json:"max_retries"`
 	Retry          relay.Retry       `json:"retry"`
+	Success        *string           `json:"success"`
+	GiveUp         *string           `json:"give_up"`
 	RateLimit      *relay.RateLimit  `json:"rate_limit"`
 	MaxInFlight    int               `json:"max_in_flight"`
 	Ordered        bool              `json:"ordered"`
@@ -68,7 +71,8 @@ func (h webhookHandler) newJSON(w *relay.Webhook) (*webhookJSON, error) {
 		TimeoutSeconds: w.TimeoutSeconds, MaxRetries: w.MaxRetries, Retry: w.Retry, RateLimit: w.RateLimit,
 		Ordered: w.Ordered, AutoReplay: w.AutoReplay, MaxInFlight: w.MaxInFlight, Status: now.Status,
 		StatusReason: orNull(now.Reason), NextAttemptAt: at(now.NextAt), CreatedAt: relay.FormatTime(w.CreatedAt),
-		UpdatedAt: relay.FormatTime(w.UpdatedAt),
+		UpdatedAt: relay.FormatTime(w.UpdatedAt), Method: cmp.Or(w.Method, "POST"), Success: orNull(w.Success),
+		GiveUp: orNull(w.GiveUp),
 	}
 	h.showChain(s, w)
 	if w.NextSecret != nil && h.opt.Now().Unix() < w.RotationEnds {
@@ -76,6 +80,7 @@ func (h webhookHandler) newJSON(w *relay.Webhook) (*webhookJSON, error) {
 	}
 	if h.principal.Customer != "" {
 		s.Plugins, s.Quarantined, s.Filter, s.Channels = []chainEntryJSON{}, []quarantineJSON{}, nil, []string{}
+		s.Success, s.GiveUp = nil, nil
 		if len(w.Quarantined) > 0 && now.Status == "paused" {
 			s.StatusReason = new("deliveries wait until the sender has corrected a transformation")
 		}

@@ -118,6 +118,10 @@ func (w *worker) send(o *relay.Outcome, dl *delivery, webhook *sender.Webhook) a
 		Test:        o.Test,
 		Trace:       trace,
 	}, &w.buffers)
+	if webhook.Rules != nil && r.StatusCode != 0 {
+		w.judge(&r, dl, webhook.Rules, now)
+		o.Judged = webhook.Rules.Success != nil
+	}
 	o.StatusCode, o.Error, o.ResponseBytes = r.StatusCode, r.Error, r.ResponseBytes
 	o.DurationUS = min(r.Duration.Microseconds(), 1<<31-1)
 	return attemptResult{Result: r, sent: true, method: request.Method, contentType: request.ContentType()}

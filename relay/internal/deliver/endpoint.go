@@ -2,6 +2,7 @@ package deliver
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -37,6 +38,9 @@ type endpoint struct {
 	wakesAt time.Time   // when its lanes are scheduled again; zero: not set
 	resting bool        // a lane waits for schedule; see lane.rest
 	timer   *time.Timer // calls wake
+
+	// judging is held while the webhook's rules run, so that costly ones use one core at most. It needs no other lock.
+	judging sync.Mutex
 }
 
 func (e *Engine) endpointOf(webhook uint32) *endpoint {
@@ -245,15 +249,15 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	case o.State == relay.Succeeded:
 		ep.resetFailures()
 		ep.engine.outages.succeeded(ep.webhook)
-		if ep.resting { // the success may have ended the wait
-			ep.schedule()
-		}
 	case r.BreakerOpen:
 		ep.resetFailures()
 	case o.Error != "":
 		if ep.failed++; ep.failed == failingAfter {
 			ep.engine.capacity.failing++
 		}
+	}
+	if ep.resting && (o.State == relay.Succeeded || result.Class.Has(relay.ClassUp)) { // the wait may have ended
+		ep.schedule()
 	}
 	return r
 }

@@ -35,6 +35,9 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 	if o.State == relay.Dead {
 		of := &relay.Event{Store: dl.tenant, ID: dl.id, Type: dl.eventType, OrderingKey: dl.orderingKey}
 		reason := fmt.Sprintf("the last of %d attempts failed", o.Attempt)
+		if result.Class.Has(relay.ClassFinal) {
+			reason = "the rule give_up ended the delivery"
+		}
 		addSystemEvent(o, systemevent.Dead(e.opt.Registry, webhook, o, of, reason, now))
 	}
 }

@@ -20,7 +20,8 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 	}
 	e.stats.failed.Add(1)
 	usedUp := o.Attempt >= webhook.MaxRetries && !o.Probe
-	if usedUp && !(result.sent && webhook.AutoReplay && dl.outlastsOutage(o, webhook, result.Class)) {
+	if result.Class.Has(relay.ClassFinal) ||
+		usedUp && !(result.sent && webhook.AutoReplay && dl.outlastsOutage(o, webhook, result.Class)) {
 		o.State = relay.Dead
 		e.stats.dead.Add(1)
 		return

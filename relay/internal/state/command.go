@@ -301,6 +301,7 @@ const (
 	flagOrderingGroup
 	flagProbe
 	flagOutage
+	flagJudged
 )
 
 // Encode writes the command.
@@ -328,7 +329,7 @@ func (r *RecordOutcomes) Encode() []byte {
 }
 
 func appendOutcome(b []byte, o *relay.Outcome) []byte {
-	b = append(b, byte(o.State), codec.Flags(o.HadRow, o.Test, o.Details != nil, o.OrderingGroup != 0, o.Probe, o.Outage))
+	b = append(b, byte(o.State), codec.Flags(o.HadRow, o.Test, o.Details != nil, o.OrderingGroup != 0, o.Probe, o.Outage, o.Judged))
 	b = codec.AppendUints(b, o.Sequence, uint64(o.Webhook))
 	b = binary.AppendVarint(codec.AppendBytes(b, o.EventType), o.AcceptedAt)
 	b = codec.AppendBytes(appendRequest(b, o), o.EventID)
@@ -364,7 +365,7 @@ func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 // readOutcome reads o. It shares the strings that are the same as in the outcome before.
 func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 	state, flags := relay.State(d.Byte()), d.Byte()
-	if state > relay.Replaying || flags >= flagOutage<<1 {
+	if state > relay.Replaying || flags >= flagJudged<<1 {
 		d.Fail()
 	}
 	*o = relay.Outcome{
@@ -373,6 +374,7 @@ func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 		Test:          flags&flagTest != 0,
 		Probe:         flags&flagProbe != 0,
 		Outage:        flags&flagOutage != 0,
+		Judged:        flags&flagJudged != 0,
 		Sequence:      d.Uint(),
 		Webhook:       d.Uint32(),
 		EventType:     readSame(d, before.EventType),

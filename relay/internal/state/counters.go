@@ -31,6 +31,7 @@ const (
 	CountType         byte = 'e' // created, by event type
 	CountTypeState    byte = 'E' // by state and event type
 	CountFilterErrors byte = 'F' // events for which the webhook's filter failed
+	CountOverruled    byte = 'r' // attempts that a rule accepted without a 2xx status, minus 2xx that it did not accept
 )
 
 // Counters has the numbers of one statistics bucket.
@@ -138,6 +139,19 @@ func (c Counters) Quantile(q float64) float64 {
 	}
 	return 0
 }
+
+// SucceededAttempts returns the number of attempts that succeeded.
+func (c Counters) SucceededAttempts() int64 {
+	succeeded := c[Counter{Kind: CountOverruled}]
+	for k, n := range c {
+		if k.Kind == CountCode && is2xx(int(k.Arg)) {
+			succeeded += n
+		}
+	}
+	return succeeded
+}
+
+func is2xx(status int) bool { return relay.HTTPClass(status).Has(relay.ClassAccepted) }
 
 // Count returns the number of deliveries in a state.
 func (c Counters) Count(s relay.State) int64 { return c[Counter{Kind: CountState, Arg: uint32(s)}] }

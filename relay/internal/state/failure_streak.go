@@ -79,10 +79,8 @@ func SucceededSince(r Reader, webhook uint32, since int64) (bool, error) {
 	}
 	buckets, err := Stats(r, webhook, since+StatsBucketMS, status.Stamp)
 	for _, bucket := range buckets {
-		for c, n := range bucket.Counters {
-			if c.Kind == CountCode && c.Arg >= 200 && c.Arg < 300 && n > 0 {
-				return true, nil
-			}
+		if bucket.Counters.SucceededAttempts() > 0 {
+			return true, nil
 		}
 	}
 	return false, err

@@ -150,6 +150,13 @@ func (a *applier) logAttempt(stamp int64, o *relay.Outcome, replay bool) {
 	a.count(o.Webhook, stamp, Counter{Kind: CountDuration}, o.DurationUS)
 	a.count(o.Webhook, stamp, Counter{Kind: CountCode, Arg: uint32(o.StatusCode)}, 1)
 	a.count(o.Webhook, stamp, Counter{Kind: CountLatency, Arg: latencyBucket(o.DurationUS)}, 1)
+	switch {
+	case !o.Judged:
+	case o.Error == "" && !is2xx(o.StatusCode):
+		a.count(o.Webhook, stamp, Counter{Kind: CountOverruled}, 1)
+	case o.Error != "" && is2xx(o.StatusCode):
+		a.count(o.Webhook, stamp, Counter{Kind: CountOverruled}, -1)
+	}
 }
 
 // writeDeliveryRow writes the row of a pending delivery, and its timer or backlog entry.

@@ -135,12 +135,13 @@ const (
 	attemptHasDetails = 1 << iota
 	attemptTest
 	attemptReplay
+	attemptJudged
 )
 
 // appendAttempt appends the log row of an attempt. The event's id and type are not included, because they are read from
 // the event's row. Only the event of a test has no row.
 func appendAttempt(b []byte, o *relay.Outcome, replay bool) []byte {
-	b = append(b, 0, byte(o.State), codec.Flags(o.Details != nil, o.Test, replay))
+	b = append(b, 0, byte(o.State), codec.Flags(o.Details != nil, o.Test, replay, o.Judged))
 	b = appendRequest(binary.AppendUvarint(b, o.Sequence), o)
 	if o.Test {
 		b = codec.AppendBytes(b, o.EventID)
@@ -160,7 +161,7 @@ func appendRequest(b []byte, o *relay.Outcome) []byte {
 // encodeAttempt encodes an attempt that was read from its row.
 func encodeAttempt(a *relay.Attempt) []byte {
 	o := relay.Outcome{Sequence: a.Sequence, State: a.State, Test: a.Test, Attempt: a.Attempt, StatusCode: a.StatusCode, Error: a.Error, StartedAt: a.StartedAt,
-		DurationUS: a.DurationUS, NextAt: a.NextAt, ResponseBytes: a.ResponseBytes, Node: a.Node, EventID: a.EventID, EventType: a.EventType}
+		DurationUS: a.DurationUS, NextAt: a.NextAt, ResponseBytes: a.ResponseBytes, Node: a.Node, EventID: a.EventID, EventType: a.EventType, Judged: a.Judged}
 	if a.HasDetails {
 		o.Details = []byte{}
 	}
@@ -175,6 +176,7 @@ func decodeAttempt(v []byte) (a relay.Attempt, err error) {
 	}
 	flags := d.Byte()
 	a.HasDetails, a.Test, a.Replay = flags&attemptHasDetails != 0, flags&attemptTest != 0, flags&attemptReplay != 0
+	a.Judged = flags&attemptJudged != 0
 	a.Sequence, a.Attempt, a.StatusCode, a.Error = d.Uint(), d.Int(), d.Int(), d.String()
 	a.StartedAt, a.DurationUS, a.NextAt, a.ResponseBytes, a.Node = d.Sint(), int64(d.Int()), d.Sint(), d.Int(), d.String()
 	if a.Test {

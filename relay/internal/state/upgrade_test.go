@@ -98,7 +98,7 @@ func TestLogOfAnEarlierReleaseIsApplied(t *testing.T) {
 // A command that one replica cannot read would stop all of them.
 func TestCommandsThatAReplicaCannotReadAreRefused(t *testing.T) {
 	accept, flagged := earlier(t)["accept"], earlier(t)["settle"]
-	flagged[7] |= flagOutage << 1
+	flagged[7] |= flagJudged << 1
 	for name, c := range map[string][]byte{
 		"nothing": nil, "an unknown version": {9, kindAccept}, "an unknown kind": {1, 250}, "no body": {1, kindPutWebhook}, "a null": append([]byte{1, kindPutNode}, `{"node":null}`...),
 		"an outcome with an unknown flag": flagged,

@@ -160,6 +160,7 @@ export const Attempt = ({
   <${Message} title="Response" message=${a.response} missing=${a.response_code ? 'Not stored.' : 'No response.'}/>
   <dl class="small">
     <dt>Time</dt><dd><${Time} exact at=${a.created_at}/></dd>
+    ${a.rule && html`<dt>Decided by</dt><dd>The rule <code>${a.rule}</code></dd>`}
     ${a.error && html`<dt>Error code</dt><dd class="mono"><${Text}>${a.error}</></dd>`}
     <dt>Event ID</dt><dd class="mono"><${Text}>${a.event_id}</></dd>
     <dt>Delivery ID</dt><dd class="mono"><${Text}>${a.delivery_id}</></dd>

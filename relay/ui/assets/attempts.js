@@ -87,6 +87,7 @@ const Row = ({a, props, onOpen}) => html`<tr ...${props} onClick=${onOpen}>
   <td><${Badge} is=${a.status}/></td>
   <td class="line"><button class="plain" aria-haspopup="dialog"><${Text}>${a.event}</></button>
     ${a.test && html` <span class="tag">test</span>`}${a.replay && html` <span class="tag">replay</span>`}
+    ${a.rule && !a.error && html` <span class="tag">accepted by rule</span>`}
     <span class="soft small"><${Text}>${a.error ? failureText(a) : a.event_id}</></span></td>
   <td class="num hide">${a.response_code ?? '–'}</td>
   <td class="num hide">${a.attempt}</td>

@@ -13,6 +13,8 @@ const texts = {
   plugin: 'Plugin error',
   protocol: 'Invalid HTTP response',
   proxy: 'Egress proxy',
+  rule_give_up: 'Given up',
+  rule_success: 'Not accepted',
   timeout: 'Timed out',
   tls: 'TLS',
   token: 'Access token',

@@ -5,7 +5,7 @@ import {WebhookPage} from './webhook-page.js';
 import {Attempts} from './attempts.js';
 import {Failures} from './failures.js';
 import {SettingsForm} from './settings-form.js';
-import {AutoReplay, BodyFormat, EventTypes, LinesField} from './settings-fields.js';
+import {AutoReplay, EventTypes, LinesField, Request} from './settings-fields.js';
 import {Authentication} from './settings-auth.js';
 import {RetryPlan, RetryPreset} from './retries.js';
 
@@ -17,7 +17,7 @@ function General({form}) {
       <${Field} label="URL" error=${errorOf('url')}><input type="url" ...${input('url')}/></>
     </div>
     <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
-    <${BodyFormat} value=${values.format} error=${errorOf('format')} onChange=${format => change({format})}/>
+    <${Request} form=${form}/>
     <${Checkbox} checked=${values.is_active} onChange=${is_active => change({is_active})}>
       <span>Active <span class="soft small">– an inactive webhook receives no new events</span></span></>
     <${LinesField} form=${form} name="headers" label="Custom headers"

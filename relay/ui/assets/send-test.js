@@ -15,7 +15,8 @@ import {matchesType} from './typepicker.js';
 import {Attempt} from './attempt.js';
 import {failureText} from './delivery-error.js';
 
-const resultText = ({status, response_code: code}) => {
+const resultText = ({status, response_code: code, rule}) => {
+  if (status === 'succeeded' && rule) return `The success rule accepted the response, HTTP ${code}`;
   if (status === 'succeeded') return `Your endpoint responded with HTTP ${code}`;
   return status === 'filtered' ? 'Dropped by a plugin' : 'Delivery failed';
 };

@@ -28,6 +28,9 @@ export const formOf = w => ({
   burst: w.rate_limit?.burst ?? '',
   ordered: w.ordered,
   format: w.format,
+  method: w.method,
+  success: w.success || '',
+  give_up: w.give_up || '',
   auto_replay: w.auto_replay,
   v1a: w.signing.includes('v1a'),
   signature: w.signature,
@@ -74,6 +77,8 @@ function parseForm(form) {
     rate_limit: per_second === '' ? null : {per_second: +per_second, ...(burst !== '' && {burst: +burst})},
     signing: v1a ? ['v1', 'v1a'] : ['v1'],
     filter: form.filter.trim() || null,
+    success: form.success.trim() || null,
+    give_up: form.give_up.trim() || null,
     headers: parseHeaders(form.headers),
     ip_whitelist: splitLines(form.ip_whitelist),
     auth: parseAuth(form.auth),
@@ -109,6 +114,15 @@ const formats = [
 export const BodyFormat = ({value, error, onChange}) => html`<${Field} label="Send" error=${error}>
   <${Select} name="format" value=${value} options=${formats} onChange=${onChange}/></>`;
 
+const methods = ['POST', 'PUT', 'PATCH', 'DELETE'].map(method => [method, method]);
+
+// Request selects the body and the method of a webhook's requests.
+export const Request = ({form: {values, change, errorOf}}) => html`<div class="two">
+  <${BodyFormat} value=${values.format} error=${errorOf('format')} onChange=${format => change({format})}/>
+  <${Field} label="HTTP method" error=${errorOf('method')}>
+    <${Select} name="method" value=${values.method} options=${methods} onChange=${method => change({method})}/></>
+</div>`;
+
 export function General({form}) {
   const {values, change, input, errorOf} = form;
   return html`<${Panel} id="general" title="General"><div class="stack">
@@ -117,7 +131,7 @@ export function General({form}) {
       <${Field} label="URL" error=${errorOf('url')}><input type="url" ...${input('url')}/></>
     </div>
     <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
-    <${BodyFormat} value=${values.format} error=${errorOf('format')} onChange=${format => change({format})}/>
+    <${Request} form=${form}/>
     <${Checkbox} checked=${values.is_active} onChange=${is_active => change({is_active})}>
       <span>Active <span class="soft small">– an inactive webhook receives no new events</span></span></>
     <div class="two">
@@ -177,6 +191,18 @@ function Filter({w, value, error, onInput}) {
       <span role="status">${text && html`<${Text}>${text}</>`}</span></div>
   </div>`;
 }
+
+const Rule = ({form, name, label, hint}) => html`<${Field} label=${label} hint=${hint} error=${form.errorOf(name)}>
+  <textarea class="low" spellcheck=${false} ...${form.input(name)}/></>`;
+
+export const Responses = ({form}) => html`<${Panel} id="responses" title="Responses"><div class="stack">
+  <p class="soft">Rules are CEL expressions over the response’s <code>status</code>, <code>headers</code>,${' '}
+    <code>body</code> (JSON) and <code>text</code>.</p>
+  <${Rule} form=${form} name="success" label="Success rule"
+    hint="For example status == 200 && body.ok. Leave empty to accept every 2xx status."/>
+  <${Rule} form=${form} name="give_up" label="Give-up rule"
+    hint="Fails the delivery at once, for example status == 422. Leave empty to retry after every response."/>
+</div></>`;
 
 export const AutoReplay = ({form: {values, change}}) => html`
   <${Checkbox} checked=${values.auto_replay} onChange=${auto_replay => change({auto_replay})}>

@@ -1,7 +1,7 @@
 // The Settings tab of a webhook.
 import {html} from './kit.js';
 import {SettingsForm} from './settings-form.js';
-import {General, Events, Retries, Limits, Signatures} from './settings-fields.js';
+import {General, Events, Responses, Retries, Limits, Signatures} from './settings-fields.js';
 import {Authentication} from './settings-auth.js';
 import {PluginChain} from './settings-plugins.js';
 
@@ -9,6 +9,7 @@ const sections = [
   ['general', 'General', General],
   ['authentication', 'Authentication', Authentication],
   ['events', 'Events', Events],
+  ['responses', 'Responses', Responses],
   ['retries', 'Retries', Retries],
   ['limits', 'Limits', Limits],
   ['plugins', 'Plugins', PluginChain],

@@ -75,3 +75,11 @@ test('an error about a part of a field belongs to the field', () => {
   assert.ok(about('events', 'events') && about('events[1]', 'events') && about('retry.jitter', 'retry'));
   assert.ok(!about('events', 'event') && !about('retry', 'retry.jitter') && !isAbout(undefined, 'name'));
 });
+
+test('an emptied rule is sent as null', () => {
+  const initial = formOf({...webhook, success: 'body.ok', give_up: null});
+  assert.deepEqual(changedFields(initial, {...initial, success: ' ', give_up: 'status == 422\n'}), {
+    success: null,
+    give_up: 'status == 422',
+  });
+});

@@ -20,10 +20,14 @@ export interface Attempt {
   response_code: number | null;
   /**
    * Starts with a code for programs: timeout, connection_refused, tls, dns, destination_refused, proxy, token,
-   * status_500, plugin, …
+   * status_500, rule_success, rule_give_up, plugin, …
    */
   error: string | null;
-  /** From the DNS lookup to the last response header; without the body. */
+  /** The webhook's rule that decided the attempt; null if none did. */
+  rule: 'success' | 'give_up' | null;
+  /**
+   * From the DNS lookup to the last response header. It includes the body only if a rule reads more than the status.
+   */
   duration_ms: number;
   /** Null if `evidence` is `reduced`. */
   phases: AttemptPhases | null;
@@ -698,6 +702,18 @@ export interface NewWebhook {
   filter?: string | null | '';
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing?: ('v1' | 'v1a')[];
+  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
+  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | '' | null;
+  /**
+   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+   * change it.
+   */
+  success?: string | null | '';
+  /**
+   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+   * attempts. The key of a portal link can't change it.
+   */
+  give_up?: string | null | '';
   /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.
@@ -1340,7 +1356,10 @@ export interface Stats {
   filter_errors: number;
   /** Attempts that ended in this time range. */
   attempts: number;
-  /** The attempts without a 2xx response. They stay counted after a retry or replay has succeeded. */
+  /**
+   * The attempts without a 2xx response, or that the webhook's rule `success` did not accept. They stay counted after a
+   * retry or replay has succeeded.
+   */
   failed_attempts: number;
   /** succeeded / (succeeded + failed); null if there is neither yet. */
   success_rate: number | null;
@@ -1627,6 +1646,18 @@ export interface Webhook {
   signature: Signature | null;
   /** Only with `v1a`. */
   public_key?: string;
+  /** The HTTP method of requests, unless a plugin sets another. */
+  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  /**
+   * A rule that decides which responses are a success; null accepts every 2xx status. Always null for the key of a
+   * portal link.
+   */
+  success: string | null;
+  /**
+   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+   * attempts. Always null for the key of a portal link.
+   */
+  give_up: string | null;
   /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.
@@ -1731,6 +1762,18 @@ export interface WebhookChange {
   filter?: string | null | '';
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing?: ('v1' | 'v1a')[];
+  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
+  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | '' | null;
+  /**
+   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+   * change it.
+   */
+  success?: string | null | '';
+  /**
+   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+   * attempts. The key of a portal link can't change it.
+   */
+  give_up?: string | null | '';
   /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.
@@ -1835,6 +1878,18 @@ export interface WebhookWithSecret {
   signature: Signature | null;
   /** Only with `v1a`. */
   public_key?: string;
+  /** The HTTP method of requests, unless a plugin sets another. */
+  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  /**
+   * A rule that decides which responses are a success; null accepts every 2xx status. Always null for the key of a
+   * portal link.
+   */
+  success: string | null;
+  /**
+   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+   * attempts. Always null for the key of a portal link.
+   */
+  give_up: string | null;
   /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.

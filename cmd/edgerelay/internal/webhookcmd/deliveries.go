@@ -34,6 +34,9 @@ func (c *webhookTestCmd) Run(ctx context.Context, s *cli.Session) error {
 	}
 	err = s.Print(a.Answer, func(w io.Writer) {
 		fmt.Fprintf(w, "%s %s  %s in %.1f ms\n", a.Event, a.EventID, cli.Outcome(a), a.DurationMS)
+		if a.Error == "" && a.Rule != "" {
+			fmt.Fprintf(w, "the rule %s is true\n", a.Rule)
+		}
 		for i := range a.Plugins {
 			cli.PrintRun(w, &a.Plugins[i])
 		}
@@ -106,6 +109,9 @@ func attemptNotes(a *client.Attempt) []string {
 		for _, l := range r.Logs {
 			logs = append(logs, fmt.Sprintf("%s  %s: %s", r.Name, l.Level, cli.StripControl(l.Message)))
 		}
+	}
+	if reason == "" && a.Rule != "" {
+		reason = "the rule " + a.Rule + " is true"
 	}
 	return append([]string{cli.OrDash(reason)}, logs...)
 }

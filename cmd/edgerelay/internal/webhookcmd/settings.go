@@ -1,6 +1,7 @@
 package webhookcmd
 
 import (
+	"cmp"
 	"context"
 	"reflect"
 	"strings"
@@ -47,7 +48,7 @@ type webhookUpdateCmd struct {
 	Name   string   `placeholder:"NAME" help:"Display name."`
 	URL    string   `placeholder:"URL" help:"URL that receives the events."`
 	Events []string `placeholder:"TYPE" help:"Event types: order.created, order.*, or * for all."`
-	Clear  []string `enum:"description,headers,ip-whitelist,tls,auth,channels,filter,signature,rate-limit,plugins" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
+	Clear  []string `enum:"description,headers,ip-whitelist,tls,auth,channels,filter,method,success,give-up,signature,rate-limit,plugins" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
 	webhookFlags
 }
 
@@ -84,6 +85,9 @@ type webhookFlags struct {
 	authFlags
 	Channels     []string     `placeholder:"NAME" help:"Only events on one of these channels."`
 	Filter       *string      `placeholder:"CEL" help:"Only events that match this CEL expression, such as data.total > 100."`
+	Method       *string      `placeholder:"METHOD" help:"HTTP method: POST (the default), PUT, PATCH or DELETE."`
+	Success      *string      `placeholder:"CEL" help:"Responses that are a success, instead of all 2xx, such as status == 200 && body.ok."`
+	GiveUp       *string      `placeholder:"CEL" help:"Responses after which a delivery fails without retries, such as status == 422."`
 	Signing      []string     `placeholder:"v1" help:"Signature schemes: v1, or v1,v1a."`
 	Format       string       `placeholder:"FORMAT" help:"Form of the request body: json (the event), or a message for people: slack, teams or text."`
 	Signature    string       `placeholder:"PRESET" help:"Additional signature in the form of another system: ${signatures}, or JSON, or @file.json."`
@@ -106,6 +110,10 @@ func (w *webhookFlags) fields() (client.WebhookFields, error) {
 	f := client.WebhookFields{
 		Description: w.Description, IsActive: w.Active, Paused: w.Paused, IPWhitelist: w.IPWhitelist, Channels: w.Channels, Filter: w.Filter,
 		Signing: w.Signing, Format: w.Format, TimeoutSeconds: int(w.Timeout), MaxRetries: int(w.MaxRetries), MaxInFlight: int(w.MaxInFlight), Ordered: w.Ordered, AutoReplay: w.AutoReplay,
+		Success: w.Success, GiveUp: w.GiveUp,
+	}
+	if w.Method != nil {
+		f.Method = cmp.Or(*w.Method, "POST")
 	}
 	if w.Retry != "" || w.InitialDelay != nil || w.MaxDelay != nil || w.Multiplier != nil || w.Jitter != nil {
 		f.Retry = &client.RetryFields{Preset: w.Retry, InitialDelayMS: w.InitialDelay, MaxDelayMS: w.MaxDelay, Multiplier: w.Multiplier, Jitter: w.Jitter}
@@ -192,6 +200,12 @@ func clearField(f *client.WebhookFields, field string) {
 		f.Channels = []string{}
 	case "filter":
 		f.Filter = new("")
+	case "method":
+		f.Method = "POST"
+	case "success":
+		f.Success = new("")
+	case "give-up":
+		f.GiveUp = new("")
 	case "signature":
 		f.Signature = &client.Signature{}
 	case "rate-limit":

@@ -354,7 +354,7 @@ components:
     Attempt:
       type: object
       description: One HTTP request of a delivery.
-      required: [id, delivery_id, event_id, event, webhook_id, attempt, status, response_code, error, duration_ms, phases, request, response, plugins, evidence, node, test, replay, response_bytes, created_at, next_attempt_at]
+      required: [id, delivery_id, event_id, event, webhook_id, attempt, status, response_code, error, rule, duration_ms, phases, request, response, plugins, evidence, node, test, replay, response_bytes, created_at, next_attempt_at]
       additionalProperties: false
       properties:
         id: {type: string, pattern: '^att_'}
@@ -366,8 +366,9 @@ components:
         attempt: {type: integer, minimum: 0, description: "The number of the attempt, from 1. Sent as the header `X-Webhook-Attempt`."}
         status: {enum: [succeeded, failed, filtered]}
         response_code: {type: [integer, 'null'], description: "The response's status code; null if there was no response."}
-        error: {type: [string, 'null'], description: "Starts with a code for programs: timeout, connection_refused, tls, dns, destination_refused, proxy, token, status_500, plugin, …"}
-        duration_ms: {type: number, minimum: 0, description: "From the DNS lookup to the last response header; without the body."}
+        error: {type: [string, 'null'], description: "Starts with a code for programs: timeout, connection_refused, tls, dns, destination_refused, proxy, token, status_500, rule_success, rule_give_up, plugin, …"}
+        rule: {enum: [success, give_up, null], description: "The webhook's rule that decided the attempt; null if none did."}
+        duration_ms: {type: number, minimum: 0, description: "From the DNS lookup to the last response header. It includes the body only if a rule reads more than the status."}
         phases:
           type: [object, 'null']
           description: "Null if `evidence` is `reduced`."
@@ -482,7 +483,7 @@ components:
         cancelled: {type: integer, minimum: 0}
         filter_errors: {type: integer, minimum: 0, description: "Events on which the webhook's filter failed. They were not delivered."}
         attempts: {type: integer, minimum: 0, description: Attempts that ended in this time range.}
-        failed_attempts: {type: integer, minimum: 0, description: "The attempts without a 2xx response. They stay counted after a retry or replay has succeeded."}
+        failed_attempts: {type: integer, minimum: 0, description: "The attempts without a 2xx response, or that the webhook's rule `success` did not accept. They stay counted after a retry or replay has succeeded."}
         success_rate: {type: [number, 'null'], minimum: 0, maximum: 1, description: "succeeded / (succeeded + failed); null if there is neither yet."}
         average_response_time_ms: {type: [number, 'null']}
         p50: {type: [number, 'null'], description: Half of the attempts took at most this many milliseconds.}

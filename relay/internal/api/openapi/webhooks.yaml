@@ -57,6 +57,9 @@ paths:
                   url: https://your-app.com/webhooks/orders
                   customer: null
                   format: json
+                  method: POST
+                  success: null
+                  give_up: null
                   secret: whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw
                   events: [order.created, order.updated, order.shipped]
                   description: Receive order events in real-time
@@ -248,6 +251,11 @@ components:
       maxLength: 4096
       description: "A [CEL](https://cel.dev) expression that returns true for the events to deliver. It can use `event` (the event type) and `data`. Numbers in `data` are doubles in calculations. Comparisons use all their digits and work across number types. In addition to CEL's own functions, strings have lowerAscii(), upperAscii() and trim(); the available macros are has, all, exists, exists_one and filter. The filter is evaluated once, when the event is published. If it fails, for example because a field is missing, the event doesn't match, and `filter_errors` in the statistics counts it."
       examples: ['data.total > 100 && data.currency == "USD"', 'event.startsWith("order.") && has(data.coupon)']
+    Rule:
+      type: string
+      maxLength: 4096
+      description: "A [CEL](https://cel.dev) expression over a receiver's response that returns true or false. It can use `status`, `headers` (names in lower case), `body` (parsed JSON, or null) and `text`, with the functions and limits of a filter. A rule that fails, for example because a field is missing, is not true. Rules don't run if there is no response."
+      examples: [status == 200 && body.ok, status < 300 || status == 409]
     FilterTrial:
       type: object
       required: [filter, matches, error, event, data]
@@ -260,7 +268,7 @@ components:
         data: {type: object}
     Webhook:
       type: object
-      required: [id, name, url, customer, events, description, is_active, paused, headers, ip_whitelist, tls, auth, channels, filter, signing, signature, format, timeout_seconds, max_retries, retry, rate_limit, max_in_flight, ordered, auto_replay, plugins, quarantined, status, status_reason, next_attempt_at, created_at, updated_at]
+      required: [id, name, url, customer, events, description, is_active, paused, headers, ip_whitelist, tls, auth, channels, filter, signing, signature, format, method, success, give_up, timeout_seconds, max_retries, retry, rate_limit, max_in_flight, ordered, auto_replay, plugins, quarantined, status, status_reason, next_attempt_at, created_at, updated_at]
       unevaluatedProperties: false
       properties:
         id: {type: string, format: uuid}
@@ -285,6 +293,9 @@ components:
         signing: {type: array, minItems: 1, maxItems: 2, items: {enum: [v1, v1a]}, description: "`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."}
         signature: {anyOf: [{$ref: '#/components/schemas/Signature'}, {type: 'null'}], description: "An additional signature in the form of another system. Null if the one in the store's settings applies."}
         public_key: {type: string, pattern: '^whpk_', description: "Only with `v1a`."}
+        method: {enum: [POST, PUT, PATCH, DELETE], description: "The HTTP method of requests, unless a plugin sets another."}
+        success: {anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}], description: "A rule that decides which responses are a success; null accepts every 2xx status. Always null for the key of a portal link."}
+        give_up: {anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}], description: "A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further attempts. Always null for the key of a portal link."}
         format: {enum: [json, slack, teams, text], description: "The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams` (workflow with an Adaptive Card) or plain `text`."}
         timeout_seconds: {type: integer, minimum: 1, maximum: 120, description: "Time limit of an attempt, from the DNS lookup to the response's status line. Headers and body may take up to one more second, and can't make the attempt fail."}
         max_retries: {type: integer, minimum: 1, maximum: 50, description: "Maximum number of attempts, **including the first** (3 means 2 retries)."}
@@ -333,6 +344,9 @@ components:
         channels: {type: [array, 'null'], maxItems: 10, items: {$ref: '#/components/schemas/Channel'}, description: "If set, the webhook only receives events that have at least one of these channels. The key of a portal link can't change them."}
         filter: {anyOf: [{$ref: '#/components/schemas/Filter'}, {type: 'null'}, {const: ''}], default: null, description: "Only events for which this expression is true are delivered; null delivers all events. The key of a portal link can't change it."}
         signing: {enum: [[v1], [v1, v1a]], default: [v1], description: "`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."}
+        method: {enum: [POST, PUT, PATCH, DELETE, '', null], default: POST, description: "The HTTP method of requests, unless a plugin sets another. Empty or null means POST."}
+        success: {anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}, {const: ''}], default: null, description: "A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't change it."}
+        give_up: {anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}, {const: ''}], default: null, description: "A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further attempts. The key of a portal link can't change it."}
         format: {enum: [json, slack, teams, text, null], default: json, description: "The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams` (workflow with an Adaptive Card) or plain `text`."}
         signature: {anyOf: [{$ref: '#/components/schemas/Signature'}, {type: 'null'}], default: null, description: "An additional signature in the form of another system. A change replaces the whole object. Null for the one in the store's settings."}
         timeout_seconds: {type: integer, minimum: 1, maximum: 120, default: 30, description: "Time limit of an attempt, from the DNS lookup to the response's status line. Headers and body may take up to one more second, and can't make the attempt fail."}

@@ -12,6 +12,7 @@ type Outcomes struct {
 	Failed        int       // since the last success
 	First, Last   time.Time // first and last of these failures
 	Sent          bool      // at least one of them sent a request
+	Up            bool      // at least one of them had relay.ClassUp
 	Overloaded    time.Time // start of an attempt that found the receiver overloaded
 	Pause         time.Time // the receiver asked for a pause until then
 	Probed        ProbeResult
@@ -40,7 +41,7 @@ func Of(o *relay.Outcome, a Attempt, now time.Time) (of Outcomes) {
 	case o.State == relay.Succeeded:
 		return Outcomes{Succeeded: 1}
 	case o.Error != "":
-		of = Outcomes{Failed: 1, First: now, Last: now, Sent: a.Sent}
+		of = Outcomes{Failed: 1, First: now, Last: now, Sent: a.Sent, Up: a.Class.Has(relay.ClassUp)}
 	}
 	if a.Class.Has(relay.ClassOverloaded) {
 		of.Overloaded = a.Started
@@ -59,7 +60,7 @@ func (o *Outcomes) Add(newer *Outcomes) {
 	sum := *newer
 	if sum.Succeeded == 0 && o.Failed > 0 {
 		sum.Failed, sum.First, sum.Sent = sum.Failed+o.Failed, o.First, sum.Sent || o.Sent
-		sum.Last = Later(sum.Last, o.Last)
+		sum.Last, sum.Up = Later(sum.Last, o.Last), sum.Up || o.Up
 	}
 	sum.Succeeded += o.Succeeded
 	sum.FailingRaised = sum.FailingRaised || o.FailingRaised

@@ -56,17 +56,17 @@ const maxCountedSuccesses = 1024
 
 // Apply updates the receiver's health from the outcomes of attempts, on this node or another.
 func (r *Receiver) Apply(o *Outcomes, maxInFlight int, now time.Time) {
-	if o.Succeeded > 0 {
+	if o.Succeeded > 0 || o.Up {
 		if r.Breaker.Open {
 			r.Breaker = Breaker{}
 			r.Concurrency.Begin(maxInFlight)
 		}
-		for range min(o.Succeeded, maxCountedSuccesses) {
+		for range min(max(o.Succeeded, 1), maxCountedSuccesses) {
 			r.Concurrency.raise(maxInFlight)
 		}
 	}
 	r.Streak.Apply(o)
-	if o.Sent && r.Streak.Failing() && !r.Breaker.Open {
+	if o.Sent && r.Streak.down() && !r.Breaker.Open {
 		r.Breaker = Breaker{Open: true, Opened: now, Wait: ProbeFirst, Probe: now.Add(ProbeFirst)}
 	}
 	if !o.Overloaded.IsZero() {

@@ -114,3 +114,25 @@ func TestAddingOutcomes(t *testing.T) {
 		t.Errorf("a failure and a success become %+v", sum)
 	}
 }
+
+func TestBreakerCountsFailuresSinceTheLast2xx(t *testing.T) {
+	var r Receiver
+	now := start
+	fail := func(class relay.Class) {
+		now = now.Add(FailingFor)
+		of := Of(&relay.Outcome{Error: "error"}, Attempt{Probe: r.Breaker.Open, Sent: true, Class: class}, now)
+		r.Apply(&of, 64, now)
+	}
+	for range 2 {
+		for range FailingAttempts {
+			if r.Breaker.Open {
+				t.Fatalf("the breaker is open after %d failures", r.Streak.Failures)
+			}
+			fail(relay.ClassUnavailable)
+		}
+		if !r.Breaker.Open {
+			t.Fatalf("the breaker is closed after %d failures", r.Streak.Failures)
+		}
+		fail(relay.ClassRejected | relay.ClassUp)
+	}
+}

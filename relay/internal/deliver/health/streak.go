@@ -13,6 +13,17 @@ type Streak struct {
 	Failures    int
 	First, Last time.Time // first and last failure
 	Raised      bool      // webhook.failing was raised
+
+	// The failures up to the last one with a 2xx status don't count for the circuit breaker. Only the owner of the
+	// webhook's quota knows them.
+	upFailures int
+	upAt       time.Time
+}
+
+// down reports whether the circuit breaker must open.
+func (s *Streak) down() bool {
+	since := Streak{Failures: s.Failures - s.upFailures, First: Later(s.First, s.upAt), Last: s.Last}
+	return since.Failing()
 }
 
 // Failing reports whether the webhook counts as failing.
@@ -30,6 +41,9 @@ func (s *Streak) Apply(o *Outcomes) {
 			s.First = o.First
 		}
 		s.Failures, s.Last = s.Failures+o.Failed, o.Last
+	}
+	if o.Up {
+		s.upFailures, s.upAt = s.Failures, s.Last
 	}
 	s.Raised = s.Raised || o.FailingRaised
 }

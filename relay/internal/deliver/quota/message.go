@@ -74,7 +74,7 @@ type fields struct {
 }
 
 // numberOfFields is how many fields a report and a grant have at most.
-const numberOfFields = 22
+const numberOfFields = 23
 
 func (r *usageReport) visit(f *fields) {
 	o := &r.outcomes
@@ -91,6 +91,7 @@ func (r *usageReport) visit(f *fields) {
 	f.int((*int)(&o.Probed))
 	f.bool(&o.FailingRaised)
 	f.receiver(&r.receiver)
+	f.bool(&o.Up) // older releases lack this field, but webhooks get rules only when all nodes know them
 }
 
 func (g *grant) visit(f *fields) {

@@ -36,6 +36,7 @@ type httpSender struct {
 	secret, next *webhook.Secret
 	key          *webhook.PrivateKey
 	tokens       *token.Source // nil: the webhook does not use OAuth 2.0
+	rules        *Rules        // nil: none
 }
 
 // Send implements Sender.
@@ -49,6 +50,7 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 		Credentials: h.credentials,
 		Body:        m.Body,
 		Timeout:     h.webhook.Timeout(),
+		WaitForBody: h.rules.NeedWholeResponse(),
 		HeaderLines: h.appendHeader(req.HeaderLines[:0], &m),
 	}
 	b.http, b.secrets = h, b.secrets[:0]

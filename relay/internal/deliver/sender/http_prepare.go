@@ -44,6 +44,9 @@ func (p *Preparer) newHTTPSender(w *relay.Webhook, settings *relay.Settings) (h 
 	if h.added, err = p.openSignature(h); err != nil {
 		return nil, err
 	}
+	if h.rules, err = compileRules(w); err != nil {
+		return nil, err
+	}
 	h.fixedLines = headerLine(headerLine(nil, "Host", h.target.HostHeader), h.names.id, w.ID)
 	return h, p.openHeaders(h)
 }

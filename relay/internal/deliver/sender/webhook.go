@@ -39,6 +39,7 @@ type Webhook struct {
 	TenantName string
 	OwnHeaders [][2]string // the webhook's own headers, decrypted
 	Masker     destination.Masker
+	Rules      *Rules // nil: the status code decides
 
 	publicURL string
 	settings  *relay.Settings
@@ -60,7 +61,7 @@ func (p *Preparer) Prepare(w *relay.Webhook) (*Webhook, error) {
 	if err != nil {
 		return nil, err
 	}
-	ready.Sender, ready.OwnHeaders = h, h.ownHeaders
+	ready.Sender, ready.OwnHeaders, ready.Rules = h, h.ownHeaders, h.rules
 	return ready, nil
 }
 

@@ -253,11 +253,11 @@ func canonical(name []byte) bool {
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 // limitRest limits the time for the rest of the exchange after the status code was read. The rest cannot change the
-// attempt's result, but the attempt occupies its slot and ordering key until it ends.
+// attempt's result without Request.WaitForBody, but the attempt occupies its slot and ordering key until it ends.
 func (e *exchange) limitRest() {
 	now := time.Now()
 	e.resp.Duration = now.Sub(e.start)
-	if until := now.Add(maxRest); until.Before(e.deadline) {
+	if until := now.Add(maxRest); until.Before(e.deadline) && !e.req.WaitForBody {
 		// If this fails, the attempt's own deadline still applies.
 		_ = e.conn.raw.SetDeadline(until)
 	}

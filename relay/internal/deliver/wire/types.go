@@ -35,8 +35,9 @@ type Request struct {
 	HeaderLines []byte
 	Body        []byte
 	// Timeout covers everything from the call of Do to the end of the response. After the status code, Do returns
-	// within a second.
-	Timeout time.Duration
+	// within a second, unless WaitForBody is set.
+	Timeout     time.Duration
+	WaitForBody bool
 	// Whitelist restricts the allowed addresses further. Empty means all that the policy allows.
 	Whitelist []netip.Prefix
 	// Credentials contains the CAs and the client certificate for this request. If it is nil, the client's RootCAs and

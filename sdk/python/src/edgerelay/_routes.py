@@ -60,10 +60,13 @@ class Attempt(TypedDict):
     """The response's status code; null if there was no response."""
     error: str | None
     """Starts with a code for programs: timeout, connection_refused, tls, dns, destination_refused, proxy, token,
-    status_500, plugin, …
+    status_500, rule_success, rule_give_up, plugin, …
     """
+    rule: Literal["success", "give_up", None]
+    """The webhook's rule that decided the attempt; null if none did."""
     duration_ms: float
-    """From the DNS lookup to the last response header; without the body."""
+    """From the DNS lookup to the last response header. It includes the body only if a rule reads more than the status.
+    """
     phases: AttemptPhases | None
     """Null if `evidence` is `reduced`."""
     request: Message | None
@@ -702,6 +705,16 @@ class NewWebhook(TypedDict):
     """
     signing: NotRequired[list[Literal["v1", "v1a"]]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
+    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "", None]]
+    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
+    success: NotRequired[str | None | Literal[""]]
+    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+    change it.
+    """
+    give_up: NotRequired[str | None | Literal[""]]
+    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+    attempts. The key of a portal link can't change it.
+    """
     format: NotRequired[Literal["json", "slack", "teams", "text", None]]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.
@@ -1309,7 +1322,9 @@ class Stats(TypedDict):
     attempts: int
     """Attempts that ended in this time range."""
     failed_attempts: int
-    """The attempts without a 2xx response. They stay counted after a retry or replay has succeeded."""
+    """The attempts without a 2xx response, or that the webhook's rule `success` did not accept. They stay counted after
+    a retry or replay has succeeded.
+    """
     success_rate: float | None
     """succeeded / (succeeded + failed); null if there is neither yet."""
     average_response_time_ms: float | None
@@ -1577,6 +1592,16 @@ class Webhook(TypedDict):
     """An additional signature in the form of another system. Null if the one in the store's settings applies."""
     public_key: NotRequired[str]
     """Only with `v1a`."""
+    method: Literal["POST", "PUT", "PATCH", "DELETE"]
+    """The HTTP method of requests, unless a plugin sets another."""
+    success: str | None
+    """A rule that decides which responses are a success; null accepts every 2xx status. Always null for the key of a
+    portal link.
+    """
+    give_up: str | None
+    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+    attempts. Always null for the key of a portal link.
+    """
     format: Literal["json", "slack", "teams", "text"]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.
@@ -1670,6 +1695,16 @@ class WebhookChange(TypedDict):
     """
     signing: NotRequired[list[Literal["v1", "v1a"]]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
+    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "", None]]
+    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
+    success: NotRequired[str | None | Literal[""]]
+    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+    change it.
+    """
+    give_up: NotRequired[str | None | Literal[""]]
+    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+    attempts. The key of a portal link can't change it.
+    """
     format: NotRequired[Literal["json", "slack", "teams", "text", None]]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.
@@ -1761,6 +1796,16 @@ class WebhookWithSecret(TypedDict):
     """An additional signature in the form of another system. Null if the one in the store's settings applies."""
     public_key: NotRequired[str]
     """Only with `v1a`."""
+    method: Literal["POST", "PUT", "PATCH", "DELETE"]
+    """The HTTP method of requests, unless a plugin sets another."""
+    success: str | None
+    """A rule that decides which responses are a success; null accepts every 2xx status. Always null for the key of a
+    portal link.
+    """
+    give_up: str | None
+    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+    attempts. Always null for the key of a portal link.
+    """
     format: Literal["json", "slack", "teams", "text"]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.

@@ -1,0 +1,33 @@
+package relay
+
+import (
+	"regexp"
+	"strings"
+)
+
+// The names of a webhook's rules.
+const (
+	RuleSuccess = "success"
+	RuleGiveUp  = "give_up"
+)
+
+// RuleError starts the error of an attempt that failed because of a rule, or that a rule gave up. The rule's name
+// follows.
+const RuleError = "rule_"
+
+// GaveUp reports whether an attempt's error means that the rule give_up ended the delivery.
+func GaveUp(err string) bool { return strings.HasPrefix(err, RuleError+RuleGiveUp) }
+
+// Rule returns the name of the rule that decided the attempt, or "".
+func (a *Attempt) Rule() string {
+	switch {
+	case GaveUp(a.Error):
+		return RuleGiveUp
+	case a.Judged:
+		return RuleSuccess
+	}
+	return ""
+}
+
+// ruleFault finds the reason why a rule could not be evaluated, which may quote the rule.
+var ruleFault = regexp.MustCompile(`(the rule \w+ failed): .*`)
