@@ -67,8 +67,29 @@ func TestScriptsCalculateWithLongFractions(t *testing.T) {
 	const data = `{"price":99.989999999999995,"ratio":0.12345678901234567890}`
 	script := transform(t, "const {price, ratio} = event.data; return [price, typeof price, price * 100, ratio, ratio + 1, `${ratio}`]")
 	out := openHost(t).runModule(script, "", event("evt_1", data))
-	if want := `[99.99,"number",9999,0.12345678901234567890,1.1234567890123457,"0.12345678901234568"]`; string(out.Body) != want {
+	if want := `[99.99,"number",9999,0.12345678901234567890,1.1234567890123457,"0.12345678901234567890"]`; string(out.Body) != want {
 		t.Errorf("got %s %s\nwant %s", out.Body, out.Reason, want)
+	}
+}
+
+// A number has the same type and digits in the event, in the configuration and in the script's own JSON.
+func TestScriptsKeepLongNumbers(t *testing.T) {
+	h := openHost(t)
+	module := transform(t, `const text = ctx.config.text
+return [event.data, ctx.config.n, JSON.parse(text), JSON.parse(text, (key, value) => value), structuredClone(event.data),
+  JSON.parse(JSON.stringify([event.data], (key, value) => value, 2))[0]].map(n => typeof n + ' ' + String(n) + ' ' + JSON.stringify(n))`)
+	for number, kind := range map[string]string{
+		"9007199254740991": "number", "9007199254740992": "number", "-9007199254740992": "number",
+		"9007199254740993": "bigint", "9007199254740994": "bigint", "-9007199254740994": "bigint",
+		"820982911946154500": "bigint", "10000000000000000": "bigint", "1000000000000000000000": "bigint",
+		strings.Repeat("9", 400): "bigint", "1e+21": "number", "1.5e-300": "number", "0.30000000000000004": "number",
+		"1234567890123456.78": "object", "1.000000000000000001": "object", "1e+400": "object", "1e-400": "object",
+	} {
+		out := h.runModule(module, `{"n":`+number+`,"text":"`+number+`"}`, event("evt_1", number))
+		want := `"` + kind + " " + number + " " + number + `"`
+		if string(out.Body) != "["+strings.Repeat(want+",", 5)+want+"]" {
+			t.Errorf("got %s %s\nwant %s", out.Body, out.Reason, want)
+		}
 	}
 }
 

@@ -18,6 +18,12 @@ interface WebhookContext<Config = any> {
   header(name: string): string | undefined;
   /** Adds a header to the request. Headers that edgerelay sets itself are refused. */
   setHeader(name: string, value: string): void;
+  /** Sets the method of the request. */
+  setMethod(method: 'POST' | 'PUT' | 'PATCH' | 'DELETE'): void;
+  /** Appends a path to the webhook's path, and a query to its query, such as /orders/4711?v=2. */
+  setPath(path: string): void;
+  /** Makes a body that is not JSON. Return the result. Only the last plugin of a webhook may do so. */
+  raw(contentType: string, body: string | URLSearchParams | Bytes): RawBody;
   /** Drops the delivery: nothing is sent. The reason appears in the webhook's log. */
   drop(reason?: string): void;
   /** The id of the event. */
@@ -26,11 +32,18 @@ interface WebhookContext<Config = any> {
   readonly event: string;
   /** The time when the event was accepted, such as 2025-01-16T10:30:00Z. Date.now() returns the same time. */
   readonly createdAt: string;
+  /** The time of this attempt, such as 2025-01-16T10:30:00.250Z. It is later in every retry. */
+  readonly attemptAt: string;
   readonly webhook: { readonly id: string; readonly name: string };
   /** The tenant that owns the webhook. */
   readonly store: string;
   /** The version of this plugin. */
   readonly version: number;
+}
+
+/** The result of ctx.raw. */
+interface RawBody {
+  readonly __rawBody: never;
 }
 
 /** Returns the new body, or nothing if the event was changed in place. It may be async. */
@@ -40,3 +53,93 @@ type Transform<Data = any, Config = any> = (event: WebhookEvent<Data>, ctx: Webh
 declare var console: Record<'debug' | 'log' | 'info' | 'warn' | 'error', (...values: unknown[]) => void>;
 
 declare function structuredClone<T>(value: T): T;
+
+declare function btoa(latin1: string): string;
+declare function atob(base64: string): string;
+
+type Bytes = ArrayBuffer | ArrayBufferView;
+
+interface Uint8Array {
+  toHex(): string;
+  toBase64(options?: { alphabet?: 'base64' | 'base64url'; omitPadding?: boolean }): string;
+}
+
+interface Uint8ArrayConstructor {
+  fromHex(hex: string): Uint8Array;
+  fromBase64(base64: string, options?: { alphabet?: 'base64' | 'base64url' }): Uint8Array;
+}
+
+declare class TextEncoder {
+  readonly encoding: 'utf-8';
+  encode(text?: string): Uint8Array;
+  encodeInto(text: string, target: Uint8Array): { read: number; written: number };
+}
+
+declare class TextDecoder {
+  constructor(encoding?: 'utf-8' | 'utf8' | 'UTF-8', options?: { fatal?: boolean; ignoreBOM?: boolean });
+  readonly encoding: 'utf-8';
+  readonly fatal: boolean;
+  readonly ignoreBOM: boolean;
+  decode(data?: Bytes, options?: { stream?: boolean }): string;
+}
+
+declare class URLSearchParams {
+  constructor(init?: string | Record<string, unknown> | Iterable<readonly unknown[]>);
+  readonly size: number;
+  get(name: string): string | null;
+  getAll(name: string): string[];
+  has(name: string, value?: unknown): boolean;
+  append(name: string, value: unknown): void;
+  set(name: string, value: unknown): void;
+  delete(name: string, value?: unknown): void;
+  sort(): void;
+  forEach(visit: (value: string, name: string, params: URLSearchParams) => void, self?: unknown): void;
+  keys(): IterableIterator<string>;
+  values(): IterableIterator<string>;
+  entries(): IterableIterator<[string, string]>;
+  [Symbol.iterator](): IterableIterator<[string, string]>;
+}
+
+declare class URL {
+  constructor(url: string | URL, base?: string | URL);
+  static canParse(url: string | URL, base?: string | URL): boolean;
+  static parse(url: string | URL, base?: string | URL): URL | null;
+  href: string;
+  readonly origin: string;
+  protocol: string;
+  username: string;
+  password: string;
+  host: string;
+  hostname: string;
+  port: string;
+  pathname: string;
+  search: string;
+  readonly searchParams: URLSearchParams;
+  hash: string;
+  toJSON(): string;
+}
+
+/** SHA-1, SHA-256, SHA-384 or SHA-512. */
+type HashAlgorithm = string | { name: string };
+type HmacAlgorithm = 'HMAC' | { name: string };
+
+interface CryptoKey {
+  readonly type: 'secret';
+  readonly algorithm: { name: 'HMAC'; hash: { name: string }; length: number };
+  readonly extractable: boolean;
+  readonly usages: string[];
+}
+
+declare var crypto: {
+  /** Random values are derived from the event's and the webhook's ids. Don't use them as secrets. */
+  getRandomValues<T extends ArrayBufferView>(array: T): T;
+  /** The result is the same in every attempt of a delivery. Don't use it as a secret. */
+  randomUUID(): string;
+  readonly subtle: {
+    digest(algorithm: HashAlgorithm, data: Bytes): Promise<ArrayBuffer>;
+    importKey(format: 'raw', key: Bytes, algorithm: { name: string; hash: HashAlgorithm }, extractable: boolean,
+      usages: string[]): Promise<CryptoKey>;
+    sign(algorithm: HmacAlgorithm, key: CryptoKey, data: Bytes): Promise<ArrayBuffer>;
+    verify(algorithm: HmacAlgorithm, key: CryptoKey, signature: Bytes, data: Bytes): Promise<boolean>;
+  };
+};

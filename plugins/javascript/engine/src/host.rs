@@ -6,6 +6,14 @@ extern "C" {
     fn read_input(ptr: *mut u8, cap: usize) -> i32;
     #[link_name = "output"]
     fn write_output(ptr: *const u8, len: usize);
+    fn output_raw(media_type: *const u8, type_len: usize, ptr: *const u8, len: usize) -> i32;
+    fn method_set(ptr: *const u8, len: usize) -> i32;
+    fn path_set(ptr: *const u8, len: usize) -> i32;
+    #[link_name = "attempt_at"]
+    fn read_attempt_at() -> i64;
+    fn hash(algorithm: i32, ptr: *const u8, len: usize, out: *mut u8, cap: usize) -> i32;
+    fn hmac(algorithm: i32, key: *const u8, key_len: usize, ptr: *const u8, len: usize, out: *mut u8, cap: usize)
+        -> i32;
     #[link_name = "config"]
     fn read_config(key: *const u8, key_len: usize, ptr: *mut u8, cap: usize) -> i32;
     #[link_name = "meta"]
@@ -50,6 +58,35 @@ pub fn output(json: &[u8]) {
     unsafe { write_output(json.as_ptr(), json.len()) }
 }
 
+/// Sets a body that is not JSON, and reports whether the media type is valid.
+pub fn raw(media_type: &str, body: &[u8]) -> bool {
+    unsafe { output_raw(media_type.as_ptr(), media_type.len(), body.as_ptr(), body.len()) == 0 }
+}
+
+/// Sets the request's method, and reports whether it is allowed.
+pub fn set_method(method: &str) -> bool {
+    unsafe { method_set(method.as_ptr(), method.len()) == 0 }
+}
+
+/// Sets the request's path, and reports whether it is allowed.
+pub fn set_path(path: &str) -> bool {
+    unsafe { path_set(path.as_ptr(), path.len()) == 0 }
+}
+
+/// Returns the time of the attempt in Unix milliseconds.
+pub fn attempt_at() -> f64 {
+    unsafe { read_attempt_at() as f64 }
+}
+
+/// Returns the hash of data, or its HMAC if there is a key.
+pub fn digest(algorithm: i32, key: Option<&[u8]>, data: &[u8]) -> Vec<u8> {
+    let digest = read(64, |out, cap| match key {
+        Some(key) => unsafe { hmac(algorithm, key.as_ptr(), key.len(), data.as_ptr(), data.len(), out, cap) },
+        None => unsafe { hash(algorithm, data.as_ptr(), data.len(), out, cap) },
+    });
+    digest.expect("web.js checks the algorithm")
+}
+
 pub fn config() -> Option<String> {
     text(|ptr, cap| unsafe { read_config(std::ptr::null(), 0, ptr, cap) })
 }
@@ -75,9 +112,14 @@ pub fn fail(reason: &str) {
     unsafe { write_reason(reason.as_ptr(), reason.len()) }
 }
 
-/// Returns a random number from 0 to 1, which is the same for every attempt.
+/// Fills a slice with random bytes, which are the same for every attempt.
+pub fn fill_random(bytes: &mut [u8]) {
+    unsafe { random_get(bytes.as_mut_ptr(), bytes.len()) };
+}
+
+/// Returns a random number from 0 to 1.
 pub fn random() -> f64 {
     let mut bytes = [0; 8];
-    unsafe { random_get(bytes.as_mut_ptr(), bytes.len()) };
+    fill_random(&mut bytes);
     (u64::from_le_bytes(bytes) >> 11) as f64 / (1u64 << 53) as f64
 }

@@ -3,6 +3,17 @@
 use rquickjs::{qjs, Ctx, Error, Object, Result, Value};
 use std::{borrow::Cow, io::Write, ptr, slice};
 
+/// Whole numbers beyond this one, 2^53, are BigInts: see `exact` in prelude.js.
+const MAX_EXACT: f64 = (1u64 << 53) as f64;
+
+/// Reports whether a text may contain a number that a double can't represent: 16 digits, or an exponent of three.
+pub fn has_long_number(text: rquickjs::CString) -> bool {
+    let text = text.as_bytes();
+    text.split(|c| !matches!(c, b'0'..=b'9' | b'.' | b'e' | b'E' | b'+' | b'-')).any(|number| {
+        number.len() > 15 || number.iter().position(|c| b"eE".contains(c)).is_some_and(|e| number.len() - e > 3)
+    })
+}
+
 /// Reads canonical JSON, which the host has checked.
 pub struct Reader<'a> {
     ctx: *mut qjs::JSContext,
@@ -13,7 +24,7 @@ pub struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     /// Returns the value of a text, or None if only JSON.parse knows it: it has escaped control characters, or numbers
-    /// that a double can't represent exactly.
+    /// that are too long for a double.
     pub fn read<'js>(ctx: &Ctx<'js>, json: &'a [u8]) -> Result<Option<Value<'js>>> {
         let mut reader = Reader { ctx: ctx.as_raw().as_ptr(), json, at: 0, unknown: false };
         // SAFETY: the new value belongs to ctx.
@@ -138,9 +149,11 @@ impl<'a> Reader<'a> {
                 return qjs::JS_MKVAL(qjs::JS_TAG_INT, n);
             }
         }
-        match text.parse() {
+        match text.parse::<f64>() {
             // Up to 15 digits are always exact.
-            Ok(n) if !text.contains('e') && (length <= 15 || f64::to_string(&n) == text) => qjs::JS_NewFloat64(n),
+            Ok(n) if !text.contains('e') && (length <= 15 || n.abs() < MAX_EXACT && n.to_string() == text) => {
+                qjs::JS_NewFloat64(n)
+            }
             _ => {
                 self.unknown = true;
                 qjs::JS_EXCEPTION

@@ -1,7 +1,7 @@
 //! Runs a JavaScript transformation as an edgerelay plugin, with the QuickJS-ng engine.
 //!
 //! The host calls `init` twice. The first time, `input` is empty: the engine starts, and the host saves the memory for
-//! all scripts. The second time, `input` is a script. `prelude.js` and `intl.js` have what scripts see besides the
+//! all scripts. The second time, `input` is a script. The JavaScript files here have what scripts see besides the
 //! language itself.
 
 use rquickjs::{
@@ -12,6 +12,8 @@ use std::cell::RefCell;
 
 mod host;
 mod json;
+mod sort;
+mod web;
 
 /// JavaScript may use this much of the module's stack, which has 1 MB. A call beyond it throws a RangeError.
 const STACK_BYTES: usize = 256 << 10;
@@ -24,6 +26,7 @@ struct Engine {
     load: Persistent<Function<'static>>,
     run: Persistent<Function<'static>>,
     parse: Persistent<Function<'static>>,
+    stringify: Persistent<Function<'static>>,
     explain: Persistent<Function<'static>>,
     /// The prototypes of objects and arrays.
     prototypes: [Persistent<Object<'static>>; 2],
@@ -49,7 +52,7 @@ pub extern "C" fn init() -> i32 {
         let script = host::input(0);
         let done = engine.context.with(|ctx| {
             let done = engine.load_script(&ctx, script);
-            engine.check(&ctx, done).map(|()| ctx.run_gc())
+            engine.check(&ctx, done)
         });
         done.is_none().into()
     })
@@ -77,12 +80,20 @@ fn start() -> Result<Engine> {
         functions.set("config", Func::from(host::config))?;
         functions.set("header", Func::from(|name: String| host::header(&name)))?;
         functions.set("setHeader", Func::from(|name: String, value: String| host::set_header(&name, &value)))?;
+        functions.set("raw", Func::from(|kind: String, body: web::Bytes| host::raw(&kind, web::bytes(&body))))?;
+        functions.set("setMethod", Func::from(|method: String| host::set_method(&method)))?;
+        functions.set("setPath", Func::from(|path: String| host::set_path(&path)))?;
+        functions.set("attemptAt", Func::from(host::attempt_at))?;
+        functions.set("hasLongNumber", Func::from(json::has_long_number))?;
         functions.set("log", Func::from(|level: i32, line: String| host::log(level, &line)))?;
         functions.set("fail", Func::from(|reason: String| host::fail(&reason)))?;
         functions.set("random", Func::from(host::random))?;
         ctx.eval::<Function, _>(include_str!("intl.js"))?.call::<_, ()>(())?;
+        let web: Object = ctx.eval::<Function, _>(include_str!("web.js"))?.call((web::functions(&ctx)?,))?;
+        let like_node: Function = ctx.eval(include_str!("like_node.js"))?;
+        like_node.call::<_, ()>((web.get::<_, Function>("define")?, Func::from(sort::sort)))?;
         let prelude: Function = ctx.eval(include_str!("prelude.js"))?;
-        let parts: Object = prelude.call((functions,))?;
+        let parts: Object = prelude.call((functions, web))?;
         let part = |name| parts.get::<_, Function>(name).map(|f| Persistent::save(&ctx, f));
         let plain = [Object::new(ctx.clone())?, Array::new(ctx.clone())?.into_object()];
         Ok(Engine {
@@ -90,6 +101,7 @@ fn start() -> Result<Engine> {
             load: part("load")?,
             run: part("run")?,
             parse: part("parse")?,
+            stringify: part("stringify")?,
             explain: part("explain")?,
             prototypes: plain.map(|value| Persistent::save(&ctx, value.get_prototype().expect("it has one"))),
         })
@@ -115,12 +127,15 @@ impl Engine {
         if result.is_undefined() {
             return Ok(DROP);
         }
+        if result.is_null() {
+            return Ok(OUTPUT); // the host has the raw body already
+        }
         let [object, array] = self.prototypes.clone();
         if let Some(json) = json::Writer::write(ctx, &[object.restore(ctx)?, array.restore(ctx)?], &result)? {
             host::output(&json);
             return Ok(OUTPUT);
         }
-        let Some(json) = ctx.json_stringify(result)? else {
+        let Some(json): Option<rquickjs::String> = self.stringify.clone().restore(ctx)?.call((result,))? else {
             host::fail("transform returned a value that JSON can't represent, such as a function");
             return Ok(ERROR);
         };

@@ -1,8 +1,18 @@
-// What scripts see apart from the language itself. It runs once, before any script. host has the functions of host.rs.
-(host => {
+// What scripts see apart from the language itself. It runs once, before any script. host has the functions of host.rs,
+// and web is the result of web.js.
+((host, web) => {
   'use strict'
-  const { parse, stringify, rawJSON } = JSON
-  let transform, dropped
+  const { define, isBytes, toBytes, toText, encode, URLSearchParams } = web
+  const { parse, stringify, rawJSON, isRawJSON } = JSON
+  let transform, dropped, madeRaw
+
+  const returnRaw = 'the result of ctx.raw must be returned as it is: return ctx.raw(type, body)'
+  class RawBody {
+    #output
+    constructor(output) { this.#output = output }
+    static output(body) { body.#output() }
+    toJSON() { throw new TypeError(returnRaw) }
+  }
 
   const meta = key => host.meta(key) ?? ''
   const webhook = { get id() { return meta('webhook.id') }, get name() { return meta('webhook.name') } }
@@ -19,25 +29,86 @@
       if (host.setHeader(String(name), String(value))) return
       throw new TypeError(`the header ${name} can't be set to this value`)
     },
+    setMethod(method) {
+      if (typeof method === 'string' && host.setMethod(toText(method))) return
+      throw new TypeError(`ctx.setMethod: the method must be POST, PUT, PATCH or DELETE, not ${quote(method)}`)
+    },
+    setPath(path) {
+      if (typeof path === 'string' && host.setPath(toText(path))) return
+      throw new TypeError(`ctx.setPath: ${quote(path)} is not allowed: pass a text such as /orders/1?v=2 of at most ` +
+        '2,048 bytes, without a host, . or .. segments, //, backslashes, encoded slashes, # or control characters')
+    },
+    raw(type, body) {
+      const isText = typeof body === 'string' || body instanceof URLSearchParams
+      if (!isText && !isBytes(body)) {
+        throw new TypeError('ctx.raw(type, body): the body must be a string, URLSearchParams, an ArrayBuffer, a ' +
+          `typed array or a DataView, not ${typeName(body)}`)
+      }
+      const bytes = isText ? encode(toText(body)) : toBytes(body)
+      const output = () => host.raw(toText(type), bytes)
+      if (typeof type !== 'string' || !output()) {
+        throw new TypeError(`ctx.raw(type, body): ${quote(type)} is not a media type such as application/xml`)
+      }
+      madeRaw = true
+      return new RawBody(output)
+    },
     drop(reason = 'dropped by the script') { dropped = String(reason) },
   }
-
-  // A whole number that a double can't represent becomes a BigInt. Other digits beyond those of a double matter only if
-  // they don't come from a double. Then the number is an object that can be used like one, and keeps its digits.
-  const exact = (key, value, { source }) => {
-    if (typeof value !== 'number' || String(value) === source) return value
-    if (/^-?\d+$/.test(source)) return BigInt(source)
-    const decimals = source.length - source.indexOf('.') - 1
-    if (decimals <= 100 && value.toFixed(decimals) === source) return value
-    return define(new Number(value), 'toJSON', () => rawJSON(source))
+  // It is not enumerable, because webhooks don't share a result for which it was read.
+  Object.defineProperty(ctx, 'attemptAt', { get: () => new Date(host.attemptAt()).toISOString() })
+  for (const [names, remedy] of [
+    [['url', 'path', 'query'], "call ctx.setPath('/path?query'), which adds to the webhook's URL"],
+    [['method'], "call ctx.setMethod('PUT')"],
+    [['headers'], 'call ctx.setHeader(name, value)'],
+    [['body', 'contentType'], 'return the body, or return ctx.raw(type, body)'],
+  ]) {
+    for (const name of names) {
+      Object.defineProperty(ctx, name, { set() { throw new TypeError(`ctx.${name} can't be assigned: ${remedy}`) } })
+    }
   }
-  const define = (object, name, value) =>
-    Object.defineProperty(object, name, { value, writable: true, configurable: true })
+  const typeName = value => Object.prototype.toString.call(value).slice(8, -1)
+  const quote = value =>
+    typeof value === 'string' ? stringify(value.slice(0, 100)) : `a value of type ${typeName(value)}`
+
+  // A whole number beyond 2^53 becomes a BigInt. Other digits beyond those of a double matter only if they don't come
+  // from a double. Then the number is an object that can be used like one, and keeps its digits.
+  const exact = (key, value, { source }) => {
+    if (typeof value !== 'number' || source === undefined) return value
+    if (Math.abs(value) < 2 ** 53) {
+      if (String(value) === source) return value
+    } else if (/^-?\d+(\.0+)?$/.test(source)) {
+      const whole = BigInt(source.split('.')[0])
+      return whole > 2 ** 53 || whole < -(2 ** 53) ? whole : value
+    }
+    const written = digits(source)
+    if (written === digits(String(value))) return value
+    if (written.length <= 100 && written === digits(value.toPrecision(written.length))) return value
+    const number = define(new Number(value), 'toJSON', () => rawJSON(source))
+    return define(number, 'toString', (radix = 10) => radix === 10 ? source : value.toString(radix))
+  }
+  const digits = number => /[1-9](\d*[1-9])?|$/.exec(number.replace(/\.|e.*/gi, ''))[0]
   define(BigInt.prototype, 'toJSON', function toJSON() { return rawJSON(String(this)) })
+
+  define(JSON, 'parse', (text, reviver) => {
+    text = `${text}`
+    if (!host.hasLongNumber(text)) return parse(text, reviver)
+    return parse(text, typeof reviver !== 'function' ? exact : function (key, value, context) {
+      return reviver.call(this, key, exact(key, value, context), context)
+    })
+  })
+
+  // A replacer gets a long number itself, not the result of its toJSON, and it may return one.
+  const isLong = value => typeof value === 'bigint' || value instanceof Number && Object.hasOwn(value, 'toJSON')
+  define(JSON, 'stringify', (value, replacer, space) =>
+    stringify(value, typeof replacer !== 'function' ? replacer : function (key, value) {
+      const result = replacer.call(this, key, isRawJSON(value) && isLong(this[key]) ? this[key] : value)
+      return isLong(result) ? result.toJSON() : result
+    }, space))
 
   const show = value => {
     if (typeof value === 'string') return value
     if (value instanceof Error) return explain(value)
+    if (value instanceof URLSearchParams) return String(value)
     if (typeof value === 'object' && value !== null) {
       try { return stringify(value) ?? String(value) } catch { return Object.prototype.toString.call(value) }
     }
@@ -48,30 +119,57 @@
 
   define(Math, 'random', function random() { return host.random() })
 
+  // These functions copy a value without its members.
+  const errors = { __proto__: null, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError }
+  const shallow = {
+    __proto__: null,
+    Object: () => ({}),
+    Array: value => new Array(value.length),
+    Map: () => new Map(),
+    Set: () => new Set(),
+    Date: value => new Date(value),
+    RegExp: value => new RegExp(value),
+    ArrayBuffer: value => value.slice(),
+    Error: value => define(new (errors[value.name] ?? Error)(value.message), 'stack', value.stack),
+    Number: value => isLong(value) ? value : Object(value.valueOf()),
+    String: value => Object(value.valueOf()),
+    Boolean: value => Object(value.valueOf()),
+  }
+
   // Copies data. Cycles stay cycles.
   const clone = (value, copies) => {
     if (value === null || !['object', 'function', 'symbol'].includes(typeof value)) return value
-    if (value instanceof Number) return value // see exact
     if (copies.has(value)) return copies.get(value)
-    const type = Object.prototype.toString.call(value).slice(8, -1)
-    const empty = {
-      Object: () => ({}), Array: () => [], Date: () => new Date(value), Map: () => new Map(), Set: () => new Set(),
-    }
-    if (!Object.hasOwn(empty, type)) throw new TypeError(`a value of type ${type} can't be cloned`)
-    const copy = empty[type]()
+    const type = typeName(value)
+    const copy = ArrayBuffer.isView(value)
+      ? new globalThis[type](clone(value.buffer, copies), value.byteOffset, value.length ?? value.byteLength)
+      : shallow[type]?.(value)
+    if (!copy) throw new TypeError(`a value of type ${type} can't be cloned`)
     copies.set(value, copy)
     if (type === 'Map') for (const [k, v] of value) copy.set(clone(k, copies), clone(v, copies))
     if (type === 'Set') for (const v of value) copy.add(clone(v, copies))
-    for (const key of Object.keys(value)) copy[key] = clone(value[key], copies)
+    if (type === 'Error' && Object.hasOwn(value, 'cause')) define(copy, 'cause', clone(value.cause, copies))
+    if (type !== 'Object' && type !== 'Array') return copy
+    for (const key of Object.keys(value)) {
+      // Without an own property, the assignment would change the prototype.
+      if (key === '__proto__') Object.defineProperty(define(copy, key), key, { enumerable: true })
+      copy[key] = clone(value[key], copies)
+    }
     return copy
   }
-  define(globalThis, 'structuredClone', function structuredClone(value) { return clone(value, new Map()) })
+  define(globalThis, 'structuredClone', function structuredClone(value, options) {
+    if (options?.transfer?.length) throw new TypeError('the option transfer is not available in transformations')
+    return clone(value, new Map())
+  })
 
   const oneFile = 'a script is one file, so bundle it with esbuild --bundle'
   const hints = [
     [/could not load module|require is not defined/, oneFile],
     [/(fetch|XMLHttpRequest|WebSocket) is not defined/, 'a script has no network'],
     [/(setTimeout|setInterval|setImmediate) is not defined/, 'a script has no timers'],
+    [/\bBuffer is not defined/, 'use TextEncoder, TextDecoder, and toBase64() or toHex() of a Uint8Array'],
+    [/\bprocess is not defined/, 'a script has no environment, so put settings in ctx.config'],
+    [/convert BigInt to number/i, 'whole numbers beyond 2^53 are of type BigInt'],
   ]
 
   const explain = thrown => {
@@ -82,9 +180,14 @@
     return place ? `${text} at ${place[0]}` : text
   }
 
-  // Returns the body to deliver, or undefined if the script dropped the event.
+  // Returns the body to deliver, undefined if the script dropped the event, or null if the body is raw.
   const finish = (event, result) => {
     if (dropped !== undefined) return void host.fail(dropped)
+    if (madeRaw) {
+      if (!(result instanceof RawBody)) throw new TypeError(returnRaw)
+      RawBody.output(result)
+      return null
+    }
     if (result === null) throw new TypeError('transform returned null: return the event, or call ctx.drop(reason)')
     return result === undefined ? event : result
   }
@@ -92,6 +195,13 @@
   return {
     explain,
     parse: text => parse(text, exact),
+    // Returns the JSON of a result that is not plain data.
+    stringify(result) {
+      if (result instanceof URLSearchParams || isBytes(result)) {
+        throw new TypeError(`transform returned ${quote(result)}, which is not JSON: return ctx.raw(type, body)`)
+      }
+      return stringify(result)
+    },
     load(module) {
       transform = module.default
       if (typeof transform !== 'function') {
@@ -99,7 +209,7 @@
       }
     },
     run(event) {
-      dropped = undefined
+      dropped = madeRaw = undefined
       const result = transform(event, ctx)
       return result instanceof Promise ? result.then(value => finish(event, value)) : finish(event, result)
     },
