@@ -13,7 +13,7 @@ import (
 // run is a plugin chain in progress.
 type run struct {
 	host      *Host
-	upload    *version // runs instead of the versions that the chain names; nil: none
+	upload    *version // runs for the plugins of the chain with version 0; nil: none
 	in        *relay.ChainInput
 	out       *relay.ChainResult
 	headers   headers
@@ -134,7 +134,7 @@ func (r *run) policy(l *relay.ResolvedPlugin, f *guestError) {
 // call runs a plugin in an instance of its pool.
 func (r *run) call(l *relay.ResolvedPlugin, step *relay.PluginStep) *guestError {
 	v, err := r.upload, error(nil)
-	if v == nil {
+	if v == nil || l.Plugin.Version != 0 {
 		v, err = r.host.version(l.Plugin)
 	}
 	if err != nil {

@@ -68,12 +68,17 @@ func (h *Host) Inspect(ctx context.Context, tenant uint32, module []byte, trial 
 	return nil, err
 }
 
-// Run runs the uploaded module as the only plugin of a chain. It waits for the tenant's turn, like a dry run of a
-// version. Done must not have been called.
+// Run runs the uploaded module as the only plugin of a chain. The link's plugin must have version 0. Run waits for the
+// tenant's turn, like a dry run of a version. Done must not have been called.
 func (u *UploadReport) Run(ctx context.Context, link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
+	return u.RunChain(ctx, []relay.ResolvedPlugin{link}, in, out)
+}
+
+// RunChain is like Run for a whole chain. The uploaded module runs for the plugins with version 0.
+func (u *UploadReport) RunChain(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
 	h := u.pool.host
 	return h.RunExclusive(ctx, u.pool.tenant, func() error {
-		h.run([]relay.ResolvedPlugin{link}, &version{pool: u.pool}, in, out)
+		h.run(chain, &version{pool: u.pool}, in, out)
 		return nil
 	})
 }

@@ -102,6 +102,43 @@ test('a transformation is written, tested, saved and attached', async ({
     expect(received[0]).toContain('"greeting":"welcome"');
   });
 
+  await test.step('the request is shown as it will be sent', async () => {
+    const request = page.locator('[data-request]');
+    await page.goto('/webhooks/editor/greet');
+    await expect(attached).toBeVisible();
+    await write(scriptWith(`return '<a>text</a>'`));
+    await page.keyboard.press('Control+Enter');
+    await expect(request).toContainText('"<a>text</a>"');
+    await expect(added('"<a>text</a>"')).toBeVisible();
+    await write(scriptWith(`ctx.setMethod('PUT'); ctx.setPath('/1'); return ctx.raw('text/xml', '<a>text</a>')`));
+    await page.keyboard.press('Control+Enter');
+    await expect(request).toContainText(/PUT http:\/\/127\.0\.0\.1\S+\/1\n[^]*Content-Type: text\/xml/);
+    await expect(request.getByText('<a>text</a>', {exact: true})).toBeVisible();
+    await expectAccessible(page);
+  });
+
+  await test.step('the preview comes before a version is saved', async () => {
+    const preview = page.getByRole('dialog', {name: 'What this version changes'});
+    await save.click();
+    await expect(preview.locator('.card', {hasText: 'changed'})).toContainText('1');
+    await expect(preview.locator('.diff .add', {hasText: '<a>text</a>'})).toBeVisible();
+    await expectAccessible(page);
+    await preview.getByRole('button', {name: 'Don’t use it'}).click();
+    await expect(page.getByText('No version was created')).toBeVisible();
+    expect(await node.get('/api/plugins/greet/versions')).toHaveLength(2);
+    await page.getByRole('button', {name: 'Discard changes'}).click();
+  });
+
+  await test.step('the settings of a webhook have a preview too', async () => {
+    await page.goto(`/webhooks/${hook}/settings`);
+    await page.getByLabel('Filter').fill('1 > 2');
+    await page.getByRole('button', {name: 'Preview'}).click();
+    await expect(page.locator('.card', {hasText: 'newly dropped'})).toContainText('1');
+    await expect(added('the filter does not match')).toBeVisible();
+    await page.keyboard.press('Escape');
+    await page.getByRole('button', {name: 'Discard'}).click();
+  });
+
   await test.step('long numbers keep their digits', async () => {
     await node.must(201, 'POST', '/api/plugins?name=other', greeting('hello'), {
       'Content-Type': 'text/javascript',

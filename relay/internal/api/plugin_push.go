@@ -17,8 +17,7 @@ import (
 func (h pluginHandler) push() error {
 	name := string(h.QueryArgs().Peek("name"))
 	if !relay.ValidPluginName(name) {
-		return relay.Invalid("name", fmt.Sprintf("must be 1 to %d characters of a-z, 0-9, _ and -, "+
-			"and start with a letter or digit, such as redact", relay.MaxPluginName))
+		return errPluginName()
 	}
 	q := params{request: h.request}
 	onFailure := q.choice("on_failed_trial", "create", "reject")
@@ -82,6 +81,11 @@ func (h pluginHandler) push() error {
 		warnings = append(warnings, relay.Warning{Code: "plugin_trial_incomplete", Message: message})
 	}
 	return h.succeed(201, s, warnings...)
+}
+
+func errPluginName() error {
+	return relay.Invalid("name", fmt.Sprintf("must be 1 to %d characters of a-z, 0-9, _ and -, "+
+		"and start with a letter or digit, such as redact", relay.MaxPluginName))
 }
 
 // maxTrials limits the trial runs of an upload. Each takes up to a second.

@@ -9,6 +9,9 @@ import (
 // asScript has the media types of JavaScript.
 var asScript = []string{"text/javascript", "application/javascript"}
 
+// asModule has the media types of an upload.
+var asModule = append([]string{"application/wasm"}, asScript...)
+
 // uploadedModule returns the module in a request's body. A script becomes a module.
 func (h pluginHandler) uploadedModule() ([]byte, error) {
 	body, mediaType, err := h.payload()

@@ -22,6 +22,8 @@ type PluginHost interface {
 	Inspect(ctx context.Context, tenant uint32, module []byte) (*UploadedModule, error)
 	// Run runs a plugin chain. It may wait for its turn among the tenants.
 	Run(ctx context.Context, tenant uint32, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
+	// RunExclusive calls run in such a turn.
+	RunExclusive(ctx context.Context, tenant uint32, run func() error) error
 	// Module returns a stored module by its SHA-256 in hex.
 	Module(sha256 string) ([]byte, error)
 	// StatsOf returns the statistics of a version's calls on all reachable nodes.
@@ -35,6 +37,8 @@ type UploadedModule struct {
 	Compile      time.Duration // how long it took to compile
 	// Run runs the module as the only plugin of a chain. It may wait for its turn among the tenants.
 	Run func(ctx context.Context, link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
+	// RunChain is like Run for a whole chain, in which the module stands for the plugins with version 0.
+	RunChain func(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
 	// Done releases the module. A version that was created from it before keeps the compiled code.
 	Done func()
 }

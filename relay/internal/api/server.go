@@ -178,6 +178,7 @@ type Server struct {
 	pluginTime customerRates
 	pluginRuns share.Gate
 	requests   share.Gate // in progress, except publishes
+	previews   share.Gate // in progress
 }
 
 // New returns a Server.
@@ -189,6 +190,7 @@ func New(opt Options) *Server {
 	all := routes(&opt)
 	s := &Server{opt: opt, routes: newRouteTable(append(all, sessionRoutes...)), document: openAPI(all)}
 	s.pluginRuns = share.Gate{Resource: relay.ResourcePluginTime, Refusals: opt.Refusals}
+	s.previews = share.Gate{Resource: relay.ResourceRequests, Refusals: opt.Refusals}
 	s.requests = share.Gate{Resource: relay.ResourceRequests, Refusals: opt.Refusals}
 	s.http = &fasthttp.Server{
 		Handler:                      s.handle,

@@ -9,7 +9,8 @@ const Block = ({text, children}) => html`<div class="code"><pre tabindex="0">${c
 
 export const Code = ({children}) => html`<${Block} text=${children}><${Text}>${children}</></>`;
 
-function indented(value) {
+// indented returns a value as indented JSON. A text is read as JSON first, and stays as it is if that fails.
+export function indented(value) {
   if (typeof value !== 'string') return JSON.stringify(value, null, 2);
   try {
     return JSON.stringify(parseJSON(value), null, 2);

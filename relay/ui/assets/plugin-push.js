@@ -1,44 +1,73 @@
-// Uploads a version of a plugin, and asks before a version that fails goes live.
-import {html, useState, apiRequest, query, Text} from './kit.js';
-import {Modal} from './parts.js';
+// Uploads a version of a plugin. Before it goes live, it shows what the version changes and whether it fails.
+import {html, useState, apiRequest, query, plural, Text} from './kit.js';
+import {Modal, Warnings} from './parts.js';
+import {Preview} from './preview.js';
 
 /**
- * useFailureQuestion returns a function that asks whether a version may go live although it fails, and the question's
- * dialog. action names the button that accepts.
- * @returns {[(reason: string, action: string) => Promise<boolean>, any]}
+ * useFailureQuestion returns a function that asks whether a version may go live, and the question's dialog. reason says
+ * why the version has failed in a test, if it has. action names the button that accepts. preview is a response of
+ * POST /api/plugins/{name}/preview.
+ * @returns {[(reason: string, action: string, preview?: any) => Promise<boolean>, any]}
  */
 export function useFailureQuestion() {
   const [question, setQuestion] = useState();
-  const ask = async (reason, action) => {
-    const isAccepted = await new Promise(answer => setQuestion({reason, action, answer}));
+  const ask = async (reason, action, preview) => {
+    const isAccepted = await new Promise(answer => setQuestion({reason, action, preview, answer}));
     setQuestion();
     return isAccepted;
   };
-  return [ask, question && html`<${FailureQuestion} ...${question}/>`];
+  return [ask, question && html`<${Question} ...${question}/>`];
 }
 
-const FailureQuestion = ({reason, action, answer}) => html`
-  <${Modal} title="This version fails" onClose=${() => answer(false)}>
-    <p>Webhooks would use it at once, but it failed in a test.</p>
-    <p class="note bad"><${Text}>${reason}</></p>
+const failsNewly = preview => preview.data.webhooks.some(p => p.newly_failing > 0);
+
+function Question({reason, action, preview, answer}) {
+  const fails = reason || failsNewly(preview);
+  const title = fails ? 'This version fails' : 'What this version changes';
+  const leftOut = preview?.data.left_out;
+  return html`<${Modal} title=${title} drawer=${Boolean(preview)} onClose=${() => answer(false)}>
+    <p>Webhooks would use it at once${fails && ', but it failed in a test'}.</p>
+    ${reason && html`<p class="note bad"><${Text}>${reason}</></p>`}
     <div class="row">
-      <button type="button" class="main" onClick=${() => answer(false)}>Don’t use it</button>
-      <button type="button" class="danger" onClick=${() => answer(true)}>${action}</button></div></>`;
+      <button type="button" class=${fails ? 'main' : ''} onClick=${() => answer(false)}>Don’t use it</button>
+      <button type="button" class=${fails ? 'danger' : 'main'} onClick=${() => answer(true)}>${action}</button></div>
+    <${Warnings} all=${preview?.warnings}/>
+    ${leftOut > 0 && html`<p class="note warn">The time ran out, and left out ${plural(leftOut, 'webhook')}.</p>`}
+    ${preview?.data.webhooks.filter(hasResult).map(p => html`<${Preview} of=${p}/>`)}</>`;
+}
+
+const hasResult = p => p.events > 0 || p.timed_out;
+
+// loadPreview returns the preview of a version, or undefined if there is nothing to show.
+async function loadPreview(name, file) {
+  try {
+    const preview = await apiRequest('POST', `/api/plugins/${encodeURIComponent(name)}/preview`, file);
+    return preview.data.webhooks.some(hasResult) ? preview : undefined;
+  } catch (error) {
+    if (!['not_found', 'too_large'].includes(error.code)) throw error; // those of an older node, during an upgrade
+  }
+}
 
 /**
  * usePush returns a function that uploads a version of a plugin, and the dialog of its question. If the version is not
- * accepted, the function throws an error with the code trial_failed.
+ * accepted, the function throws an error with the code trial_failed or declined.
  * @returns {[(name: string, file: Blob) => Promise<any>, any]}
  */
 export function usePush() {
   const [ask, question] = useFailureQuestion();
   const push = async (name, file) => {
+    const preview = await loadPreview(name, file);
+    // After a failed trial, the question follows the upload.
+    if (preview && preview.data.trial.decision !== 'error') {
+      const isAccepted = await ask('', failsNewly(preview) ? 'Save anyway' : 'Use this version', preview);
+      if (!isAccepted) throw {code: 'declined', message: 'No version was created.'};
+    }
     const send = options => apiRequest('POST', '/api/plugins' + query({name, ...options}), file);
     try {
       return await send({on_failed_trial: 'reject'});
     } catch (error) {
       const isOldNode = error.field === 'on_failed_trial'; // during an upgrade
-      const isAccepted = error.code === 'trial_failed' && (await ask(error.message, 'Save anyway'));
+      const isAccepted = error.code === 'trial_failed' && (await ask(error.message, 'Save anyway', preview));
       if (!isOldNode && !isAccepted) throw error;
       return send({});
     }

@@ -12,7 +12,7 @@ import {
   duration,
 } from './kit.js';
 import {Badge, Panel, Select, Field, fieldError, ActionButton, ErrorNote} from './parts.js';
-import {Diff, Json, Logs} from './code.js';
+import {Code, Diff, Json, Logs} from './code.js';
 import {parseJSON} from './exact-json.js';
 
 /**
@@ -111,20 +111,23 @@ function Result({result: r}) {
     plural(r.fuel, 'instruction'),
     bytes(r.memory_bytes),
   ].join(', ');
-  const header = ([name, value]) => html`
-    <dt class="mono"><${Text}>${name}</></dt><dd class="mono"><${Text}>${value}</></dd>`;
   return html`
     <div role="status"><div class="row" data-decision=${r.decision}><${Badge} is=${r.decision}/>
       <span class="soft">${usage}</span>${r.reason && html`<${Text}>${r.reason}</>`}</div></div>
     ${r.logs.length > 0 && html`<div class="stack tight"><h3>Logs</h3><${Logs} all=${r.logs}/></div>`}
     ${
-      r.output
-        ? html`<div><h3>Before and after</h3><${Diff} before=${r.input} after=${r.output}/></div>`
+      r.decision === 'output' && !r.output_type
+        ? html`<div><h3>Before and after</h3><${Diff} before=${r.input} after=${JSON.stringify(r.output)}/></div>`
         : html`<div><h3>Payload</h3><${Json} value=${r.input}/></div>`
     }
-    ${
-      Object.keys(r.headers).length > 0 &&
-      html`<div><h3>Headers</h3>
-      <dl>${Object.entries(r.headers).map(header)}</dl></div>`
-    }`;
+    ${r.request && html`<${Request} ...${r.request}/>`}`;
+}
+
+// Request shows a request as it will be sent. The body is not indented, because it stands for the exact bytes.
+function Request({method, url, headers, body, body_base64: binary}) {
+  const lines = [`${method ?? ''} ${url}`.trim(), ...Object.entries(headers).map(header => header.join(': '))];
+  return html`<div class="stack tight" data-request><h3>Request</h3>
+    <${Code}>${lines.join('\n')}</>
+    ${body ? html`<${Code}>${binary ?? body}</>` : html`<p class="soft small">Empty body.</p>`}
+    ${binary && html`<p class="soft small">The body is not UTF-8, and is shown as Base64.</p>`}</div>`;
 }

@@ -1,8 +1,9 @@
 // The form of a webhook's settings: a panel for each section, and the bar that saves them together. Unsaved changes
 // stay when the page is left.
 import {html, useState, apiRequest, hasRole} from './kit.js';
-import {ErrorNote, Warnings, SubmitButton, useForm, toast} from './parts.js';
+import {ActionButton, ErrorNote, Modal, Warnings, SubmitButton, useForm, toast} from './parts.js';
 import {formOf, changedFields} from './settings-fields.js';
+import {Preview} from './preview.js';
 import {SecretRotation} from './rotate.js';
 import {DeleteWebhook} from './delete-webhook.js';
 
@@ -44,15 +45,29 @@ export function SettingsForm({w, sections, onChange, onSave}) {
       ${canEdit && html`<${SecretRotation} w=${w} onChange=${onChange}/><${DeleteWebhook} w=${w}/>`}
       <${Warnings} all=${warnings}/>
     </div>
-      ${(form.isChanged || form.error) && html`<${SaveBar} form=${form}/>`}
+      ${(form.isChanged || form.error) && html`<${SaveBar} w=${w} form=${form}/>`}
     </div>
   </div>`;
 }
 
-const SaveBar = ({form}) => html`<div class="bar stack tight">
+// PreviewButton shows what the unsaved changes would do with the newest events.
+function PreviewButton({w, form}) {
+  const [preview, setPreview] = useState();
+  const load = async () =>
+    setPreview(await apiRequest('POST', `/api/webhooks/${w.id}/preview`, changedFields(form.initial, form.values)));
+  return html`<${ActionButton} action=${load}>Preview</>
+    ${
+      preview &&
+      html`<${Modal} drawer title="What the changes would do" onClose=${() => setPreview()}>
+        <${Warnings} all=${preview.warnings}/><${Preview} of=${preview.data}/></>`
+    }`;
+}
+
+const SaveBar = ({w, form}) => html`<div class="bar stack tight">
   ${form.error && html`<${ErrorNote} error=${form.error}/>`}
   <div class="row">
     <span class="grow">Unsaved changes</span>
     <button type="button" onClick=${form.reset}>Discard</button>
+    ${hasRole('manage') && html`<${PreviewButton} w=${w} form=${form}/>`}
     <${SubmitButton} form=${form} formId="settings">Save changes</>
   </div></div>`;

@@ -243,6 +243,16 @@ export interface Delivery {
   plugins?: PluginRun[];
 }
 
+/** An event that a webhook treats differently after a change. */
+export interface Difference {
+  kind: 'changed' | 'newly_dropped' | 'newly_delivered' | 'newly_failing';
+  event_id: string;
+  /** The event type. */
+  event: string;
+  before: PreviewOutcome;
+  after: PreviewOutcome;
+}
+
 export interface DryRun {
   name: string;
   /** 0 if the code isn't a version of a plugin. */
@@ -898,7 +908,6 @@ export interface Plugin {
   used_by: string[];
   /** The webhooks for which this version is in quarantine. */
   quarantined: PluginQuarantined[];
-  /** The result of running the plugin on a sample event when it was uploaded. */
   trial: PluginTrial;
   /**
    * The plugin's calls on all reachable nodes, since it was loaded there: for deliveries and test events, not for `POST
@@ -919,6 +928,14 @@ export type PluginDecision = 'unchanged' | 'output' | 'drop' | 'error';
 export interface PluginLog {
   level: 'debug' | 'info' | 'warn' | 'error';
   message: string;
+}
+
+/** What the upload of a plugin version would do. */
+export interface PluginPreview {
+  trial: PluginTrial;
+  webhooks: Preview[];
+  /** The number of webhooks for which no time was left. */
+  left_out: number;
 }
 
 export interface PluginQuarantined {
@@ -975,6 +992,7 @@ export interface PluginStatsDuration {
   calls: number;
 }
 
+/** The result of running the plugin on a sample event when it was uploaded. */
 export interface PluginTrial {
   /** The event type of the sample. */
   event: string;
@@ -1027,7 +1045,6 @@ export interface PluginWithCompileMs {
   used_by: string[];
   /** The webhooks for which this version is in quarantine. */
   quarantined: PluginQuarantined[];
-  /** The result of running the plugin on a sample event when it was uploaded. */
   trial: PluginTrial;
   /**
    * The plugin's calls on all reachable nodes, since it was loaded there: for deliveries and test events, not for `POST
@@ -1057,6 +1074,44 @@ export interface PortalLinkWithUrl {
   created_at: string;
   last_used_at: string | null;
   expires_at: string;
+}
+
+/** What a change of a webhook would do with the newest events. */
+export interface Preview {
+  webhook_id: string;
+  webhook_name: string;
+  /** How many events were looked at: the sum of the six counts. */
+  events: number;
+  /** Both versions send the same request, both drop the event, or both fail. */
+  same: number;
+  /** The requests differ. */
+  changed: number;
+  /** Only the changed version drops the event. */
+  newly_dropped: number;
+  /** Only the changed version delivers the event. */
+  newly_delivered: number;
+  /** The filter or a plugin fails only in the changed version, whatever `on_error` does then. */
+  newly_failing: number;
+  /** The event's data was erased or is no longer stored. */
+  skipped: number;
+  /** Whether older events were left out because the time ran out. */
+  timed_out: boolean;
+  /** Up to three examples of each kind, newest first. There are fewer if their bodies are large. */
+  differences: Difference[];
+}
+
+/** What a version of a webhook does with an event. */
+export interface PreviewOutcome {
+  outcome: 'delivered' | 'dropped' | 'failed';
+  /** Why the event is dropped, or what has failed; otherwise empty. */
+  reason: string;
+  /** The request, if the event is delivered. Signatures and the values of the webhook's own headers are `***`. */
+  request: Message | null;
+}
+
+export interface PreviewPluginQuery {
+  /** The event type whose sample is used for the trial, as in an upload. */
+  event?: string;
 }
 
 /** A webhook that needs attention. */
@@ -2480,6 +2535,34 @@ export class Routes extends Caller {
    */
   releasePlugin(id: string, name: string, options?: CallOptions): Promise<Webhook> {
     return this.one('POST', path`/api/webhooks/${id}/plugins/${name}/release`, {}, options);
+  }
+
+  /**
+   * Preview a change of a webhook.
+   *
+   * Runs the newest 1,000 events that the webhook subscribes to, now or after the change, through its current and its
+   * changed settings, and compares the results. Nothing is sent or stored. The response takes at most about 10 s.
+   * Method, URL, body, the webhook's own headers and those of plugins are compared. Signatures and authentication are
+   * not, and both versions count as active.
+   *
+   * The body of a change, such as `filter`, `plugins` or `events`.
+   */
+  previewWebhook(id: string, body: WebhookChange, options?: CallOptions): Promise<Preview> {
+    return this.one('POST', path`/api/webhooks/${id}/preview`, {body}, options);
+  }
+
+  /**
+   * Preview an upload.
+   *
+   * Checks and tries a script or module as an upload does, but creates no version. Then it makes a preview for each
+   * webhook that would use the new version at once, because it names none. These previews share 10 s. Nothing is sent
+   * or stored. If the module can't be used, the response is 400 with the field `module` and the reason.
+   *
+   * The same as in an upload.
+   */
+  previewPlugin(name: string, file: Uint8Array | string, query: PreviewPluginQuery, options?: CallOptions):
+  Promise<PluginPreview> {
+    return this.one('POST', path`/api/plugins/${name}/preview`, {file, query}, options);
   }
 
   /**

@@ -16,15 +16,16 @@ import (
 )
 
 type pluginPushCmd struct {
-	File  string `arg:"" type:"existingfile" help:"Script or WebAssembly module, such as cents.js or redact.wasm."`
-	Name  string `placeholder:"NAME" help:"Name of the plugin. Default: the file's name without its ending."`
-	Event string `placeholder:"TYPE" help:"Event type whose sample is used for the test run."`
-	Yes   bool   `short:"y" help:"Don't ask before webhooks use a version that failed its test run."`
+	File   string `arg:"" type:"existingfile" help:"Script or WebAssembly module, such as cents.js or redact.wasm."`
+	Name   string `placeholder:"NAME" help:"Name of the plugin. Default: the file's name without its ending."`
+	Event  string `placeholder:"TYPE" help:"Event type whose sample is used for the test run."`
+	Yes    bool   `short:"y" help:"Don't ask before webhooks use a version that failed its test run or newly fails in the preview."`
+	Strict bool   `help:"Upload nothing and exit with code 1 if the version fails its test run or newly fails in the preview."`
 }
 
-// Run uploads the module. At a terminal, it asks before a version that failed its trial takes effect.
+// Run uploads the module. At a terminal, it asks before a version that fails takes effect.
 func (c *pluginPushCmd) Run(ctx context.Context, s *cli.Session) error {
-	if c.Yes || s.JSON || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(s.Err) {
+	if c.Yes || c.Strict || s.JSON || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(s.Err) {
 		return c.push(ctx, s, nil)
 	}
 	return c.push(ctx, s, func(question string) bool {
@@ -47,6 +48,10 @@ func confirm(in io.Reader, out io.Writer, question string) bool {
 	return answer == "y" || answer == "yes"
 }
 
+const question = "Upload it all the same?"
+
+var errDeclined = errors.New("nothing was uploaded")
+
 // push uploads the module. ask is nil if there is nobody to ask.
 func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(question string) bool) error {
 	file, err := readPluginFile(c.File)
@@ -59,36 +64,64 @@ func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(quest
 	if !relay.ValidPluginName(c.Name) {
 		return fmt.Errorf("%q is not a valid plugin name, which has 1 to %d of a-z 0-9 _ -: use --name %s", c.Name, relay.MaxPluginName, suggestName(c.Name))
 	}
-	p, err := c.upload(ctx, s, file, ask != nil)
+	preview, err := c.preview(ctx, s, file)
+	if err == nil && c.Strict {
+		err = checkStrict(s, preview)
+	}
+	if err != nil {
+		return err
+	}
+	if ask != nil && preview != nil {
+		printPreview(s.Out, preview)
+		// After a failed trial, the question follows the upload.
+		if text := newFailures(preview); text != "" && preview.Trial.Decision != "error" {
+			fmt.Fprintln(s.Err, text)
+			if !ask(question) {
+				return errDeclined
+			}
+		}
+		preview = nil // it was printed
+	}
+	p, err := c.upload(ctx, s, file, ask != nil || c.Strict)
 	var e *client.Error
 	if errors.As(err, &e) {
 		switch {
 		case e.Code == "invalid" && e.Field == "on_failed_trial": // the node is older
 			p, err = c.upload(ctx, s, file, false)
-		case e.Code == client.CodeTrialFailed:
+		case e.Code == client.CodeTrialFailed && ask != nil:
 			fmt.Fprintln(s.Err, cli.StripControl(e.Message))
-			if !ask("Upload it all the same?") {
-				return errors.New("nothing was uploaded")
+			if !ask(question) {
+				return errDeclined
 			}
 			p, err = c.upload(ctx, s, file, false)
 		case e.Code == "too_large":
 			e.Message = fmt.Sprintf("the module has %s, more than this node takes: build it smaller, or raise the node's --plugin-module-bytes", cli.Size(len(file.content)))
 		}
 	}
-	return showPlugin(s, p, err)
+	if err != nil {
+		return err
+	}
+	return showPushed(s, p, preview)
 }
 
 // upload sends the module and shows the progress.
 func (c *pluginPushCmd) upload(ctx context.Context, s *cli.Session, file *pluginFile, rejectFailedTrial bool) (*client.Plugin, error) {
+	options, end := c.sending(s, file)
+	defer end()
+	options.RejectFailedTrial = rejectFailedTrial
+	return s.PushPlugin(ctx, c.Name, file.content, options)
+}
+
+// sending returns the options of a request with the module, and shows the progress until end is called.
+func (c *pluginPushCmd) sending(s *cli.Session, file *pluginFile) (_ client.PushOptions, end func()) {
 	bar := cli.NewProgress(s.Err, int64(len(file.content)))
-	end := bar.Follow(func() string {
+	end = bar.Follow(func() string {
 		if sent := int(bar.Done.Load()); sent < len(file.content) {
 			return cli.Size(sent) + " sent"
 		}
 		return fmt.Sprintf("sent %s, compiling and testing (%.0f s)", cli.Size(len(file.content)), time.Since(bar.Started).Seconds())
 	})
-	defer end()
-	return s.PushPlugin(ctx, c.Name, file.content, client.PushOptions{MediaType: file.mediaType, Event: c.Event, RejectFailedTrial: rejectFailedTrial, Progress: func(sent int) { bar.Done.Store(int64(sent)) }})
+	return client.PushOptions{MediaType: file.mediaType, Event: c.Event, Progress: func(sent int) { bar.Done.Store(int64(sent)) }}, end
 }
 
 // suggestName derives a valid plugin name from a file name. For example, My-Plugin.v2 becomes my-plugin.

@@ -3,6 +3,8 @@ package webhookcmd
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"io"
 	"reflect"
 	"strings"
 
@@ -49,6 +51,7 @@ type webhookUpdateCmd struct {
 	URL    string   `placeholder:"URL" help:"URL that receives the events."`
 	Events []string `placeholder:"TYPE" help:"Event types: order.created, order.*, or * for all."`
 	Clear  []string `enum:"description,headers,ip-whitelist,tls,auth,channels,filter,method,success,give-up,signature,rate-limit,plugins" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
+	DryRun bool     `help:"Change nothing, and show what the change would do with the newest 1,000 events."`
 	webhookFlags
 }
 
@@ -69,7 +72,17 @@ func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	return s.ShowWebhook(s.UpdateWebhook(ctx, id, f))
+	if !c.DryRun {
+		return s.ShowWebhook(s.UpdateWebhook(ctx, id, f))
+	}
+	p, err := s.PreviewWebhook(ctx, id, f)
+	if err != nil {
+		return err
+	}
+	return s.Print(p.Answer, func(w io.Writer) {
+		cli.PrintPreview(w, p)
+		fmt.Fprintln(w, "Nothing was changed or sent.")
+	})
 }
 
 // webhookFlags are the settings that create and update share.

@@ -237,19 +237,7 @@ components:
             required: [webhook_id, reason, since]
             additionalProperties: false
             properties: {webhook_id: {type: string, format: uuid}, reason: {type: string}, since: {$ref: '#/components/schemas/Seconds'}}
-        trial:
-          type: object
-          description: The result of running the plugin on a sample event when it was uploaded.
-          required: [event, decision, duration_us, fuel, memory_bytes]
-          additionalProperties: false
-          properties:
-            event: {type: string, description: The event type of the sample.}
-            webhook_id: {type: string, format: uuid, description: The webhook whose config was used. Missing if the plugin ran without a config.}
-            decision: {$ref: '#/components/schemas/PluginDecision'}
-            reason: {type: string, description: The reason for a drop or an error.}
-            duration_us: {type: integer, minimum: 0}
-            fuel: {type: integer, minimum: 0}
-            memory_bytes: {type: integer, minimum: 0}
+        trial: {$ref: '#/components/schemas/PluginTrial'}
         stats:
           type: object
           description: "The plugin's calls on all reachable nodes, since it was loaded there: for deliveries and test events, not for `POST /api/plugins/{name}/test`. The numbers may be a second old."
@@ -266,6 +254,19 @@ components:
             memory_bytes: {type: integer, minimum: 0, description: "The memory that the plugin uses on a node, including code and idle instances; the highest value of all nodes. 0 if it is not loaded."}
         created_at: {$ref: '#/components/schemas/Seconds'}
         compile_ms: {type: number, minimum: 0, description: How long the module took to compile. Only in the response to an upload.}
+    PluginTrial:
+      type: object
+      description: The result of running the plugin on a sample event when it was uploaded.
+      required: [event, decision, duration_us, fuel, memory_bytes]
+      additionalProperties: false
+      properties:
+        event: {type: string, description: The event type of the sample.}
+        webhook_id: {type: string, format: uuid, description: The webhook whose config was used. Missing if the plugin ran without a config.}
+        decision: {$ref: '#/components/schemas/PluginDecision'}
+        reason: {type: string, description: The reason for a drop or an error.}
+        duration_us: {type: integer, minimum: 0}
+        fuel: {type: integer, minimum: 0}
+        memory_bytes: {type: integer, minimum: 0}
     PluginDecision: {enum: [unchanged, output, drop, error], description: "`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not delivered. `error`: the plugin failed."}
     PluginLogs:
       type: array

@@ -16,21 +16,21 @@ elif TYPE_CHECKING:
     from typing_extensions import NotRequired, Unpack
 
 __all__ = ["Attempt", "AttemptPhases", "Audit", "AuditChange", "Auth", "BasicAuth", "Certificate", "Cluster",
-"CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "DeletedFailures", "Delivery", "DryRun",
-"EraseEventDataQuery", "Event", "EventFilterError", "EventType", "ExceededShare", "Failure", "FailureCause",
+"CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "DeletedFailures", "Delivery", "Difference",
+"DryRun", "EraseEventDataQuery", "Event", "EventFilterError", "EventType", "ExceededShare", "Failure", "FailureCause",
 "FilterTrial", "GetEventQuery", "GetStatsQuery", "GiveUpDeliveryRequest", "Job", "Key", "KeyWithKey",
 "ListAttemptsQuery", "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery",
 "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
 "NewWebhook", "Node", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog",
-"PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput",
-"PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Problem", "PushPluginQuery", "PutEventTypeRequest",
-"RateLimit", "RateLimitWithBurst", "Receipt", "RemoveNodeQuery", "Repair", "RepairClusterRequest",
-"RepartitionClusterRequest", "ReplayFailuresRequest", "Replayed", "ResendEventsRequest", "Retry", "RetryInput",
-"RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SecretKeys", "SetReplicasRequest", "Signature",
-"Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers",
-"StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls",
-"TlsInput", "TransferPartitionRequest", "Waiting", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined",
-"WebhookWithSecret"]
+"PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse",
+"PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome",
+"PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
+"RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest", "ReplayFailuresRequest", "Replayed",
+"ResendEventsRequest", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest",
+"SecretKeys", "SetReplicasRequest", "Signature", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store",
+"StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
+"TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "TransferPartitionRequest", "Waiting", "Warning",
+"Webhook", "WebhookChange", "WebhookQuarantined", "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -266,6 +266,17 @@ class Delivery(TypedDict):
     """The result of each plugin in the last attempt that is stored with full details. Only for the first 100
     deliveries, and not in lists.
     """
+
+
+class Difference(TypedDict):
+    """An event that a webhook treats differently after a change."""
+
+    kind: Literal["changed", "newly_dropped", "newly_delivered", "newly_failing"]
+    event_id: str
+    event: str
+    """The event type."""
+    before: PreviewOutcome
+    after: PreviewOutcome
 
 
 class DryRun(TypedDict):
@@ -890,7 +901,6 @@ class Plugin(TypedDict):
     quarantined: list[PluginQuarantined]
     """The webhooks for which this version is in quarantine."""
     trial: PluginTrial
-    """The result of running the plugin on a sample event when it was uploaded."""
     stats: PluginStats
     """The plugin's calls on all reachable nodes, since it was loaded there: for deliveries and test events, not for
     `POST /api/plugins/{name}/test`. The numbers may be a second old.
@@ -903,6 +913,15 @@ class Plugin(TypedDict):
 class PluginLog(TypedDict):
     level: Literal["debug", "info", "warn", "error"]
     message: str
+
+
+class PluginPreview(TypedDict):
+    """What the upload of a plugin version would do."""
+
+    trial: PluginTrial
+    webhooks: list[Preview]
+    left_out: int
+    """The number of webhooks for which no time was left."""
 
 
 class PluginQuarantined(TypedDict):
@@ -957,6 +976,8 @@ class PluginStatsDuration(TypedDict):
 
 
 class PluginTrial(TypedDict):
+    """The result of running the plugin on a sample event when it was uploaded."""
+
     event: str
     """The event type of the sample."""
     webhook_id: NotRequired[str]
@@ -1006,7 +1027,6 @@ class PluginWithCompileMs(TypedDict):
     quarantined: list[PluginQuarantined]
     """The webhooks for which this version is in quarantine."""
     trial: PluginTrial
-    """The result of running the plugin on a sample event when it was uploaded."""
     stats: PluginStats
     """The plugin's calls on all reachable nodes, since it was loaded there: for deliveries and test events, not for
     `POST /api/plugins/{name}/test`. The numbers may be a second old.
@@ -1034,6 +1054,46 @@ class PortalLinkWithUrl(TypedDict):
     created_at: str
     last_used_at: str | None
     expires_at: str
+
+
+class Preview(TypedDict):
+    """What a change of a webhook would do with the newest events."""
+
+    webhook_id: str
+    webhook_name: str
+    events: int
+    """How many events were looked at: the sum of the six counts."""
+    same: int
+    """Both versions send the same request, both drop the event, or both fail."""
+    changed: int
+    """The requests differ."""
+    newly_dropped: int
+    """Only the changed version drops the event."""
+    newly_delivered: int
+    """Only the changed version delivers the event."""
+    newly_failing: int
+    """The filter or a plugin fails only in the changed version, whatever `on_error` does then."""
+    skipped: int
+    """The event's data was erased or is no longer stored."""
+    timed_out: bool
+    """Whether older events were left out because the time ran out."""
+    differences: list[Difference]
+    """Up to three examples of each kind, newest first. There are fewer if their bodies are large."""
+
+
+class PreviewOutcome(TypedDict):
+    """What a version of a webhook does with an event."""
+
+    outcome: Literal["delivered", "dropped", "failed"]
+    reason: str
+    """Why the event is dropped, or what has failed; otherwise empty."""
+    request: Message | None
+    """The request, if the event is delivered. Signatures and the values of the webhook's own headers are `***`."""
+
+
+class PreviewPluginQuery(TypedDict):
+    event: NotRequired[str]
+    """The event type whose sample is used for the trial, as in an upload."""
 
 
 class Problem(TypedDict):
@@ -2299,6 +2359,30 @@ class Routes(Caller):
         webhook.
         """
         return cast("Webhook", self._one("POST", path("/api/webhooks/{id}/plugins/{name}/release", id, name)))
+
+    def preview_webhook(self, id: str, /, **body: Unpack[WebhookChange]) -> Preview:
+        """Preview a change of a webhook.
+
+        Runs the newest 1,000 events that the webhook subscribes to, now or after the change, through its current and
+        its changed settings, and compares the results. Nothing is sent or stored. The response takes at most about 10
+        s.
+        Method, URL, body, the webhook's own headers and those of plugins are compared. Signatures and authentication
+        are not, and both versions count as active.
+
+        The body of a change, such as `filter`, `plugins` or `events`.
+        """
+        return cast("Preview", self._one("POST", path("/api/webhooks/{id}/preview", id), body=body))
+
+    def preview_plugin(self, name: str, file: bytes | str, /, **query: Unpack[PreviewPluginQuery]) -> PluginPreview:
+        """Preview an upload.
+
+        Checks and tries a script or module as an upload does, but creates no version. Then it makes a preview for each
+        webhook that would use the new version at once, because it names none. These previews share 10 s. Nothing is
+        sent or stored. If the module can't be used, the response is 400 with the field `module` and the reason.
+
+        The same as in an upload.
+        """
+        return cast("PluginPreview", self._one("POST", path("/api/plugins/{name}/preview", name), file=file, query=query))
 
     def list_event_types(self, **query: Unpack[ListQuery]) -> Iterator[EventType]:
         """List event types.

@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// PrintPreview prints the counts of a preview and its differences.
+func PrintPreview(w io.Writer, p *client.Preview) {
+	line := func(format string, values ...any) { fmt.Fprintln(w, StripControl(fmt.Sprintf(format, values...))) }
+	line("preview for %s, %d %s: %d same, %d changed, %d newly dropped, %d newly delivered, %d newly failing%s",
+		p.WebhookName, p.Events, Plural(p.Events, "event", "events"), p.Same, p.Changed, p.NewlyDropped, p.NewlyDelivered,
+		p.NewlyFailing, Unless(p.Skipped == 0, fmt.Sprintf(", %d skipped because their data is not stored", p.Skipped)))
+	if p.TimedOut {
+		line("  The time ran out, so older events were left out.")
+	}
+	byKind := func(a, b client.Difference) int { return cmp.Compare(a.Kind, b.Kind) }
+	for _, d := range slices.SortedStableFunc(slices.Values(p.Differences), byKind) {
+		line("  %s: %s (%s)", strings.ReplaceAll(d.Kind, "_", " "), d.EventID, d.Event)
+		for _, text := range differenceLines(d.Before, d.After) {
+			line("    %s", text)
+		}
+	}
+}
+
+// differenceLines describes how two outcomes differ. It masks URLs and leaves out the values of headers, because the
+// output may end up in the log of a build.
+func differenceLines(before, after client.PreviewOutcome) (lines []string) {
+	add := func(was, is string) {
+		if was != is {
+			lines = append(lines, "- "+was, "+ "+is)
+		}
+	}
+	summary := func(o client.PreviewOutcome) string { return o.Outcome + Unless(o.Reason == "", ": "+o.Reason) }
+	add(summary(before), summary(after))
+	a, b := before.Request, after.Request
+	if a == nil || b == nil {
+		return lines
+	}
+	add(a.Method+" "+destination.MaskURL(a.URL), b.Method+" "+destination.MaskURL(b.URL))
+	add("Content-Type: "+a.Headers["Content-Type"], "Content-Type: "+b.Headers["Content-Type"])
+	all := maps.Clone(a.Headers)
+	maps.Copy(all, b.Headers)
+	maps.DeleteFunc(all, func(name, _ string) bool { return name == "Content-Type" || a.Headers[name] == b.Headers[name] })
+	if len(all) > 0 {
+		lines = append(lines, "headers differ: "+strings.Join(slices.Sorted(maps.Keys(all)), ", "))
+	}
+	add(excerpts([]rune(a.Body), []rune(b.Body)))
+	if lines == nil {
+		return []string{"a masked part of the URL or of a header differs"}
+	}
+	return lines
+}
+
+// excerpts returns the parts of two texts around their first difference.
+func excerpts(a, b []rune) (string, string) {
+	const before, length = 30, 100
+	same := 0
+	for same < min(len(a), len(b)) && a[same] == b[same] {
+		same++
+	}
+	from := max(0, same-before)
+	cut := func(text []rune) string {
+		to := min(len(text), from+length)
+		return Unless(from == 0, "…") + string(text[from:to]) + Unless(to == len(text), "…")
+	}
+	return cut(a), cut(b)
+}
