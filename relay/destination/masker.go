@@ -134,7 +134,7 @@ func (m Masker) with(passwords, values []string) Masker {
 	for _, value := range values {
 		addWithLastWord(value)
 		parts := 0
-		for part := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == '&' || r == ';' }) {
+		for part := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == '?' || r == '&' || r == ';' }) {
 			if len(part) >= minSecret && parts < maxParts {
 				parts++
 				addWithLastWord(part)

@@ -57,6 +57,13 @@ func TestMaskedPathIsStillAPath(t *testing.T) {
 	}
 }
 
+// The webhook's own query comes between the two parts of a plugin's path.
+func TestPathAndQueryOfASecretAreMaskedOnTheirOwn(t *testing.T) {
+	if got := (Masker{}).With("/private/area?v=2").Text("/a/private/area?k=1&v=2"); got != "/a***?k=1&v=2" {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestOtherTextIsNotMasked(t *testing.T) {
 	for _, text := range []string{`{"ok":true,"v":1,"order":147110}`, "/hooks/new of shop", `100% &amp; %zz \u12 & \`} {
 		if got := testMasker().Text(text); got != text {

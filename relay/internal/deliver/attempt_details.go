@@ -63,6 +63,7 @@ func (e *Engine) takeDetails(dl *delivery, size int, routine bool) bool {
 	return true
 }
 
+// details returns the details of an attempt, with or without those of its response.
 func (w *worker) details(dl *delivery, webhook *sender.Webhook, r *attemptResult, response bool) *relay.AttemptDetails {
 	v, masker := &relay.AttemptDetails{}, w.engine.maskerOf(dl, webhook)
 	if r.sent && response {

@@ -42,7 +42,8 @@ func TestSharedResultIsAddedToEachWebhooksURL(t *testing.T) {
 		Body: []byte("<a/>"), ContentType: "text/xml", Method: "PUT", Path: "/7?v=2", Reusable: true,
 		Headers: [][2]string{{"content-type", "text/plain"}},
 	})
-	plain, slack := s.subscribe(rc.URL+"/a/", nil), s.subscribe(rc.URL+"/b?k=1", func(w *relay.Webhook) { w.Format = "slack" })
+	plain := s.subscribe(rc.URL+"/a/", nil)
+	slack := s.subscribe(rc.URL+"/b?k=1", func(w *relay.Webhook) { w.Format = "slack" })
 	s.attach(plain, "xml")
 	s.attach(slack, "xml")
 	for range 3 { // a lane's first delivery always runs its chain
