@@ -45,6 +45,12 @@ func TestHostConformsForRequests(t *testing.T) {
 	}
 }
 
+func TestGuestThatReadsTheAttemptTimeConforms(t *testing.T) {
+	for _, fault := range tck.CheckGuest(tckHost{openHost(t)}, guest(t, "request_probe"), `{"do":"attempt"}`) {
+		t.Error(fault)
+	}
+}
+
 func TestGuestsConform(t *testing.T) {
 	files := []string{*guestFlag}
 	if *guestFlag == "" {

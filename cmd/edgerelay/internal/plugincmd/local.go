@@ -3,7 +3,6 @@ package plugincmd
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -21,9 +20,10 @@ import (
 func (c *pluginTestCmd) local(ctx context.Context, s *cli.Session) error {
 	var in *relay.ChainInput
 	var config []byte
+	var w *client.Webhook
 	var err error
 	if c.Cases == "" {
-		in, config, err = c.localInput(ctx, s)
+		in, config, w, err = c.localInput(ctx, s)
 	} else if c.TrialFlags != (cli.TrialFlags{}) || c.Config != "" || c.Webhook != "" {
 		err = userinput.Mistake("--cases has the events and configurations: remove the flags for an event, --plugin-config and --webhook")
 	}
@@ -38,27 +38,27 @@ func (c *pluginTestCmd) local(ctx context.Context, s *cli.Session) error {
 	if c.Cases != "" {
 		return l.check(s, c.Cases)
 	}
-	run, err := dryRun(in, l.run(in, config))
+	run, err := dryRun(w, in, l.run(in, config))
 	if err != nil {
 		return err
 	}
 	return showDecision(s, run)
 }
 
-// localInput returns the input of a chain for the event that the flags select, and the plugin's config.
-func (c *pluginTestCmd) localInput(ctx context.Context, s *cli.Session) (in *relay.ChainInput, config []byte, err error) {
-	config, w, err := c.config(ctx, s)
-	if err != nil {
-		return nil, nil, err
+// localInput returns the input of a chain for the event that the flags select, the plugin's config, and the webhook
+// if there is one.
+func (c *pluginTestCmd) localInput(ctx context.Context, s *cli.Session) (in *relay.ChainInput, config []byte, w *client.Webhook, err error) {
+	if config, w, err = c.config(ctx, s); err != nil {
+		return nil, nil, nil, err
 	}
 	if in, config, err = c.localEvent(ctx, s, config); err != nil || w == nil {
-		return in, config, err
+		return in, config, nil, err
 	}
 	in.WebhookID, in.WebhookName = w.ID, w.Name
 	for name, value := range w.Headers {
 		in.Headers = append(in.Headers, [2]string{name, value})
 	}
-	return in, config, nil
+	return in, config, w, nil
 }
 
 // localEvent is localInput without the data of a webhook.
@@ -154,20 +154,6 @@ func (l *localPlugin) run(in *relay.ChainInput, config []byte) *relay.ChainResul
 	use := relay.ChainEntry{Name: l.plugin.Name, Config: config, OnError: relay.OnErrorRetry}
 	l.host.Run([]relay.ResolvedPlugin{{Use: use, Plugin: &l.plugin}}, in, result)
 	return result
-}
-
-// dryRun returns a result in the format of the API.
-func dryRun(in *relay.ChainInput, result *relay.ChainResult) (*client.DryRun, error) {
-	step, o := &result.Steps[0], tck.OutcomeOf(result)
-	run := &client.DryRun{Headers: o.Headers, Fuel: o.Fuel, MemoryBytes: o.MemoryBytes}
-	run.PluginRun = client.PluginRun{Name: step.Name, Version: step.Version, Decision: o.Decision, Reason: o.Reason, DurationUS: o.DurationUS,
-		Logs: []client.PluginLog{}, Input: in.Body, Output: o.Output}
-	for _, line := range o.Logs {
-		run.Logs = append(run.Logs, client.PluginLog(line))
-	}
-	var err error
-	run.Raw, err = json.Marshal(run)
-	return run, err
 }
 
 // check runs the test cases in a file.

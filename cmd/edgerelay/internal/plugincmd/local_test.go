@@ -66,7 +66,7 @@ func TestPluginWithoutNode(t *testing.T) {
 	})
 	t.Run("mistakes", func(t *testing.T) {
 		check(`[{"about":"a","expect":{}}]`).Want(t, 1, "cases.json: a: expects nothing")
-		check(`[{"about":"a","expect":{"decided":1}}]`).Want(t, 1, "expect.decided is not a field of an outcome: decision ")
+		check(`[{"about":"a","expect":{"decided":1}}]`).Want(t, 1, "expect.decided is not a field of an outcome: content_type decision ")
 		check(`[{"about":"a","expects":{}}]`).Want(t, 1, `unknown field "expects"`)
 		check(`[{"about":"a","data":[],"expect":{"decision":"drop"}}]`).Want(t, 1, "data must be an object")
 		check(`[{"about":"a","event":"own.type","expect":{"decision":"drop"}}]`).Want(t, 1, "no sample of own.type")

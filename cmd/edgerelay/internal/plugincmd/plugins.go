@@ -2,14 +2,11 @@
 package plugincmd
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -101,7 +98,7 @@ func (c *pluginDeleteCmd) Run(ctx context.Context, s *cli.Session) error {
 type pluginTestCmd struct {
 	Name    string `arg:"" name:"plugin" help:"Name, optionally with a version (redact or redact@3), or a file (cents.js or redact.wasm), which runs on this machine."`
 	Config  string `name:"plugin-config" placeholder:"JSON|@FILE|-" help:"Configuration of the plugin, as in a webhook."`
-	Webhook string `placeholder:"WEBHOOK" help:"Name or id of a webhook whose configuration of the plugin is used. A file also gets its id, name and headers."`
+	Webhook string `placeholder:"WEBHOOK" help:"Name or id of a webhook whose configuration of the plugin, id, name and URL are used. A file also gets its headers."`
 	Cases   string `placeholder:"FILE" help:"JSON file with test cases for a file: [{\"event\",\"data\",\"config\",\"expect\"},…]."`
 	cli.TrialFlags
 }
@@ -118,11 +115,19 @@ func (c *pluginTestCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	config, _, err := c.config(ctx, s)
+	config, w, err := c.config(ctx, s)
 	if err != nil {
 		return err
 	}
-	run, err := s.TestPlugin(ctx, c.Name, client.DryRunEvent{TrialEvent: event, Config: config})
+	in := client.DryRunEvent{TrialEvent: event, Config: config}
+	if w != nil {
+		in.WebhookID = w.ID
+	}
+	run, err := s.TestPlugin(ctx, c.Name, in)
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Field == "webhook_id" {
+		in.WebhookID = "" // a node of an earlier release doesn't know the field
+		run, err = s.TestPlugin(ctx, c.Name, in)
+	}
 	if err != nil {
 		return err
 	}
@@ -159,31 +164,6 @@ func (c *pluginTestCmd) config(ctx context.Context, s *cli.Session) (json.RawMes
 		}
 	}
 	return nil, nil, fmt.Errorf("the webhook %s doesn't use the plugin %s: give its configuration with --plugin-config", cli.StripControl(w.Name), name)
-}
-
-// showDecision prints a dry run. It returns an error if the plugin failed.
-func showDecision(s *cli.Session, run *client.DryRun) error {
-	if err := s.Print(run.Answer, func(w io.Writer) { showDryRun(w, run) }); err != nil || run.Decision != "error" {
-		return err
-	}
-	return errors.New("the plugin failed: " + cli.StripControl(run.Reason))
-}
-
-func showDryRun(w io.Writer, run *client.DryRun) {
-	cli.PrintRun(w, &run.PluginRun)
-	cli.PrintPairs(w, "cost", fmt.Sprintf("fuel %d, memory %s", run.Fuel, cli.Size(int(run.MemoryBytes))))
-	for _, name := range slices.Sorted(maps.Keys(run.Headers)) {
-		fmt.Fprintf(w, "header  %s\n", cli.StripControl(name+": "+run.Headers[name]))
-	}
-	for _, body := range []struct {
-		name string
-		text json.RawMessage
-	}{{"input", run.Input}, {"output", run.Output}} {
-		var pretty bytes.Buffer
-		if string(body.text) != "null" && json.Indent(&pretty, body.text, "", "  ") == nil {
-			fmt.Fprintf(w, "%s\n%s\n", body.name, pretty.Bytes())
-		}
-	}
 }
 
 type pluginReleaseCmd struct {
