@@ -189,3 +189,25 @@ test('an error shows above the drawer, and a double click resends once', async (
   await expectMessage(/^(Resending|Already)/);
   expect(changes).toHaveLength(1);
 });
+
+test('the drawer shows the method, the URL and the raw body of a plugin', async ({page, node, receiver}) => {
+  await node.addPlugin('request_probe');
+  const steps = [
+    ['method_set', 'PUT'],
+    ['path_set', '/7?v=2'],
+    ['output_raw', 'application/xml', '<order/>'],
+  ];
+  const plugins = [{name: 'request_probe', config: {do: 'request', code: 1, steps}}];
+  const hook = await node.addWebhook({name: 'ERP', url: receiver.url + '/erp', plugins});
+  await node.publish();
+  await node.waitForAttempts(hook, 1);
+  await page.goto(`/webhooks/${hook}/attempts`);
+  await rowsOf(page).click();
+  const drawer = page.getByRole('dialog');
+  await expect(drawer.locator('pre')).toContainText([`PUT ${receiver.url}/erp/7?v=2`, '<order/>']);
+  await drawer.getByRole('button', {name: 'Compare before and after'}).click();
+  await expect(drawer.getByText('Became application/xml')).toBeVisible();
+  await drawer.getByRole('button', {name: 'Show as cURL'}).click();
+  await expect(drawer.getByText(`curl -i -X PUT '${receiver.url}/erp/7?v=2'`)).toBeVisible();
+  await expectAccessible(page);
+});
