@@ -66,7 +66,10 @@ func ErrorForCustomer(err string) string {
 	if strings.HasPrefix(err, PluginError) {
 		return strings.TrimSuffix(PluginError, ": ")
 	}
-	return ruleFault.ReplaceAllString(WithoutAdvice(err), "$1")
+	if mayQuoteRule(err) {
+		err, _, _ = strings.Cut(err, ": ") // a code selects failures, but a part of an error would not
+	}
+	return WithoutAdvice(err)
 }
 
 // WithoutQuotes returns an attempt's error without the text of a plugin or a mail server, which may quote event data.

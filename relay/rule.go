@@ -1,9 +1,6 @@
 package relay
 
-import (
-	"regexp"
-	"strings"
-)
+import "strings"
 
 // The names of a webhook's rules.
 const (
@@ -29,5 +26,10 @@ func (a *Attempt) Rule() string {
 	return ""
 }
 
-// ruleFault finds the reason why a rule could not be evaluated, which may quote the rule.
-var ruleFault = regexp.MustCompile(`(the rule \w+ failed): .*`)
+// RuleFault returns the part of an attempt's error that says why a rule could not be evaluated.
+func RuleFault(rule, reason string) string { return "the rule " + rule + " failed: " + reason }
+
+// mayQuoteRule reports whether an attempt's error has a RuleFault.
+func mayQuoteRule(err string) bool {
+	return strings.Contains(err, RuleFault(RuleSuccess, "")) || strings.Contains(err, RuleFault(RuleGiveUp, ""))
+}

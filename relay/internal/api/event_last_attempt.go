@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -59,7 +60,7 @@ func describeFailure(statusCode int, err string) string {
 		return "HTTP " + number
 	}
 	if strings.HasPrefix(code, relay.RuleError) {
-		return fmt.Sprintf("HTTP %d (%s)", statusCode, detail)
+		return fmt.Sprintf("HTTP %d (%s)", statusCode, cmp.Or(detail, code))
 	}
 	known, ok := failureTexts[code]
 	switch {

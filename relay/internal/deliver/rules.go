@@ -27,7 +27,7 @@ func applyRules(r *sender.Result, rules *sender.Rules, response *filter.Response
 	holds := func(name string, rule *filter.Rule) bool {
 		ok, err := rule.Holds(response)
 		if err != nil {
-			notes = append(notes, "the rule "+name+" failed: "+err.Error())
+			notes = append(notes, relay.RuleFault(name, err.Error()))
 		} else if name == relay.RuleSuccess {
 			notes = append(notes, "the rule success is false")
 		}
