@@ -42,6 +42,8 @@ func TestRulesJudgeResponses(t *testing.T) {
 		{`status == 200 && body.ok`, answer("\ufeff {\n \"ok\" : true }\n"), "true"},
 		{`status == 200 && body.ok`, answer(`{"ok":false}`), "false"},
 		{`body.code == 0 && body.n > 99 && body.m == 1`, answer(`{"code":-0,"n":1E2,"m":1.0}`), "true"},
+		{`body.id == 9007199254740992`, answer(`{"id": 9007199254740993}`), "false"},
+		{`body.id == 9007199254740993`, answer(`{"id": 9007199254740993}`), "true"},
 		{`body[0].id == "é"`, answer(`[{"id":"\u00e9"}]`), "true"},
 		{`body == null && text == "OK"`, answer("OK"), "true"},
 		{`body == null`, answer(`{"ok":true} {}`), "true"},

@@ -192,8 +192,9 @@ function Filter({w, value, error, onInput}) {
   </div>`;
 }
 
-const Rule = ({form, name, label, hint}) => html`<${Field} label=${label} hint=${hint} error=${form.errorOf(name)}>
-  <textarea class="low" spellcheck=${false} ...${form.input(name)}/></>`;
+const Rule = ({form, name, label, hint}) => html`
+  <${Field} label=${label} hint=${hint} error=${form.errorOf(name)}>
+    <textarea class="low" spellcheck=${false} ...${form.input(name)}/></>`;
 
 export const Responses = ({form}) => html`<${Panel} id="responses" title="Responses"><div class="stack">
   <p class="soft">Rules are CEL expressions over the response’s <code>status</code>, <code>headers</code>,${' '}
