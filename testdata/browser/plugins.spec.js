@@ -22,7 +22,7 @@ test('the upload checks its fields, and a double click uploads once', async ({pa
   const changes = recordChanges(page);
   await upload.dblclick();
   await expect(page.getByRole('heading', {name: 'orders'})).toBeVisible();
-  expect(changes).toHaveLength(1);
+  expect(changes).toEqual([expect.stringContaining('/preview'), expect.stringContaining('/api/plugins?')]);
 });
 
 test('a test with a past event shows what the plugin changes', async ({page, node, receiver, guard}) => {

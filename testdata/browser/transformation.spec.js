@@ -110,7 +110,9 @@ test('a transformation is written, tested, saved and attached', async ({
     await page.keyboard.press('Control+Enter');
     await expect(request).toContainText('"<a>text</a>"');
     await expect(added('"<a>text</a>"')).toBeVisible();
-    await write(scriptWith(`ctx.setMethod('PUT'); ctx.setPath('/1'); return ctx.raw('text/xml', '<a>text</a>')`));
+    await write(
+      scriptWith(`ctx.setMethod('PUT'); ctx.setPath('/1'); return ctx.raw('text/xml', '<a>text</a>')`),
+    );
     await page.keyboard.press('Control+Enter');
     await expect(request).toContainText(/PUT http:\/\/127\.0\.0\.1\S+\/1\n[^]*Content-Type: text\/xml/);
     await expect(request.getByText('<a>text</a>', {exact: true})).toBeVisible();
@@ -134,7 +136,7 @@ test('a transformation is written, tested, saved and attached', async ({
     await page.getByLabel('Filter').fill('1 > 2');
     await page.getByRole('button', {name: 'Preview'}).click();
     await expect(page.locator('.card', {hasText: 'newly dropped'})).toContainText('1');
-    await expect(added('the filter does not match')).toBeVisible();
+    await expect(page.getByText('dropped: the filter does not match')).toBeVisible();
     await page.keyboard.press('Escape');
     await page.getByRole('button', {name: 'Discard'}).click();
   });

@@ -57,7 +57,8 @@ function Message({title, message: m, missing, isLoading = false}) {
 
 // Bodies shows what a plugin made of its input. A raw output has no lines in common with it.
 function Bodies({run}) {
-  if (!run.output_type) return run.output && html`<${Diff} before=${run.input} after=${run.output}/>`;
+  if (!run.output_type)
+    return run.output && html`<${Diff} before=${run.input} after=${JSON.stringify(run.output)}/>`;
   return html`<${Json} value=${run.input}/>
     <p class="soft small">Became <${Text}>${run.output_type}</>${run.output_base64 && ', shown as Base64'}:</p>
     <${Code}>${run.output_base64 ?? run.output}</>`;

@@ -115,17 +115,20 @@ function Result({result: r}) {
     <div role="status"><div class="row" data-decision=${r.decision}><${Badge} is=${r.decision}/>
       <span class="soft">${usage}</span>${r.reason && html`<${Text}>${r.reason}</>`}</div></div>
     ${r.logs.length > 0 && html`<div class="stack tight"><h3>Logs</h3><${Logs} all=${r.logs}/></div>`}
+    ${r.request && html`<${Request} ...${r.request}/>`}
     ${
       r.decision === 'output' && !r.output_type
         ? html`<div><h3>Before and after</h3><${Diff} before=${r.input} after=${JSON.stringify(r.output)}/></div>`
         : html`<div><h3>Payload</h3><${Json} value=${r.input}/></div>`
-    }
-    ${r.request && html`<${Request} ...${r.request}/>`}`;
+    }`;
 }
 
 // Request shows a request as it will be sent. The body is not indented, because it stands for the exact bytes.
 function Request({method, url, headers, body, body_base64: binary}) {
-  const lines = [`${method ?? ''} ${url}`.trim(), ...Object.entries(headers).map(header => header.join(': '))];
+  const lines = [
+    `${method ?? ''} ${url}`.trim(),
+    ...Object.entries(headers).map(header => header.join(': ')),
+  ];
   return html`<div class="stack tight" data-request><h3>Request</h3>
     <${Code}>${lines.join('\n')}</>
     ${body ? html`<${Code}>${binary ?? body}</>` : html`<p class="soft small">Empty body.</p>`}

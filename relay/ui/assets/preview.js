@@ -1,7 +1,7 @@
 // Shows a preview: what a change of a webhook or a plugin would do with the newest events.
 import {html, Text, count, plural} from './kit.js';
 import {Cards} from './parts.js';
-import {Diff, indented} from './code.js';
+import {Code, Diff, indented} from './code.js';
 
 const kinds = [
   ['same', 'same', ''],
@@ -11,13 +11,19 @@ const kinds = [
   ['newly_failing', 'newly failing', 'bad'],
 ];
 
-// outcomeText returns what a version does with an event, as lines that can be compared.
-function outcomeText({outcome, reason, request}) {
-  const lines = [reason ? `${outcome}: ${reason}` : outcome];
-  if (!request) return lines[0];
-  lines.push(`${request.method ?? ''} ${request.url}`.trim());
-  lines.push(...Object.entries(request.headers).map(([name, value]) => `${name}: ${value}`));
-  return [...lines, '', indented(request.body)].join('\n');
+// requestText returns a request as lines that can be compared.
+function requestText({method, url, headers, body}) {
+  const headerLines = Object.entries(headers).map(header => header.join(': '));
+  return [`${method ?? ''} ${url}`.trim(), ...headerLines, '', indented(body)].join('\n');
+}
+
+// Difference shows what both versions do with an event, and the requests that they send.
+function Difference({before, after}) {
+  const outcome = o => html`<dd><${Text}>${o.reason ? `${o.outcome}: ${o.reason}` : o.outcome}</></dd>`;
+  const [first, second] = [before.request, after.request].filter(Boolean).map(requestText);
+  return html`<div class="stack tight">
+    <dl class="small"><dt>Before</dt>${outcome(before)}<dt>After</dt>${outcome(after)}</dl>
+    ${second ? html`<${Diff} before=${first} after=${second}/>` : first && html`<${Code}>${first}</>`}</div>`;
 }
 
 /** Preview shows the counts of one webhook's preview, and its differences with those that fail first. */
@@ -28,7 +34,7 @@ export function Preview({of: p}) {
       .map(
         (d, i) => html`<details open=${i === 0}>
           <summary>${label}: <code><${Text}>${d.event_id}</></code> (<${Text}>${d.event}</>)</summary>
-          <${Diff} before=${outcomeText(d.before)} after=${outcomeText(d.after)}/></details>`,
+          <${Difference} ...${d}/></details>`,
       );
   return html`<section class="stack tight preview">
     <h3><${Text}>${p.webhook_name}</></h3>

@@ -54,7 +54,9 @@ export function SettingsForm({w, sections, onChange, onSave}) {
 function PreviewButton({w, form}) {
   const [preview, setPreview] = useState();
   const load = async () =>
-    setPreview(await apiRequest('POST', `/api/webhooks/${w.id}/preview`, changedFields(form.initial, form.values)));
+    setPreview(
+      await apiRequest('POST', `/api/webhooks/${w.id}/preview`, changedFields(form.initial, form.values)),
+    );
   return html`<${ActionButton} action=${load}>Preview</>
     ${
       preview &&

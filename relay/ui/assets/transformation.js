@@ -71,7 +71,12 @@ function Editor({reference, openedSource}) {
 
   const webhook_id = (users.find(w => w.name === known?.webhook) || users[0])?.id; // for the URL and the headers
   const test = input =>
-    apiRequest('POST', '/api/plugins/test', {source: form.values.source, language: 'javascript', webhook_id, ...input});
+    apiRequest('POST', '/api/plugins/test', {
+      source: form.values.source,
+      language: 'javascript',
+      webhook_id,
+      ...input,
+    });
   const save = async values => {
     requireFields(values, {name: 'Enter a name.', source: 'Write a script.'});
     try {
