@@ -25,6 +25,13 @@ func Examples() []Example {
 		{Name: "mask", Title: "Mask email addresses"},
 		{Name: "slack", Title: "Message for Slack"},
 		{Name: "teams", Title: "Message for Microsoft Teams"},
+		{Name: "discord", Title: "Message for Discord"},
+		{Name: "xml", Title: "XML for an ERP system"},
+		{Name: "form", Title: "Fields of a form"},
+		{Name: "put", Title: "PUT to a resource"},
+		{Name: "hashed-email", Title: "Hashed email address for an ad platform"},
+		{Name: "hmac", Title: "A receiver's own signature"},
+		{Name: "cloudevents", Title: "CloudEvents"},
 	}
 	for i := range examples {
 		e := &examples[i]

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -68,8 +69,9 @@ func TestExamples(t *testing.T) {
 	if err != nil || len(scripts) != len(sdk.Examples()) {
 		t.Errorf("%d scripts, %d examples: %v", len(scripts), len(sdk.Examples()), err)
 	}
+	entry := regexp.MustCompile(`\nexport default (async )?function transform\(`)
 	for _, e := range sdk.Examples() {
-		if !strings.HasPrefix(e.Text, "// ") || !strings.Contains(e.Text, "\nexport default function transform(") {
+		if !strings.HasPrefix(e.Text, "// ") || !entry.MatchString(e.Text) {
 			t.Errorf("%s begins with\n%.200s", e.Name, e.Text)
 		}
 		paths := []string{}

@@ -19,7 +19,7 @@ import (
 
 type pluginNewCmd struct {
 	Lang    string `enum:"javascript,go,rust,assemblyscript,c" default:"javascript" help:"Programming language: javascript (the default), go, rust, assemblyscript or c."`
-	Example string `default:"" enum:",money,dates,mask,slack,teams" placeholder:"NAME" help:"Example in JavaScript to start from: money, dates, mask, slack or teams."`
+	Example string `default:"" enum:",money,dates,mask,slack,teams,discord,xml,form,put,hashed-email,hmac,cloudevents" placeholder:"NAME" help:"Example in JavaScript to start from: money, dates, mask, slack, teams, discord, xml, form, put, hashed-email, hmac or cloudevents."`
 	Name    string `arg:"" help:"Name of the plugin and of its new folder."`
 }
 

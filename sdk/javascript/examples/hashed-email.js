@@ -1,0 +1,25 @@
+// Reports purchases to the Conversions API of Meta, which identifies a customer by the hash of an email address.
+// The webhook's URL is https://graph.facebook.com/VERSION/PIXEL_ID/events?access_token=TOKEN
+
+async function sha256(text) {
+  return new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(text))).toHex();
+}
+
+/** @type {Transform} */
+export default async function transform({ data: order }, ctx) {
+  // The hashes match only if both sides spell the address in the same way.
+  const email = String(order.customer_email ?? '').trim().toLowerCase();
+  if (!email.includes('@')) return ctx.drop('the order has no email address');
+  if (order.total == null || !order.currency) throw new Error('a purchase needs total and currency');
+
+  const purchase = {
+    event_name: 'Purchase',
+    event_id: ctx.id,
+    event_time: Math.floor(Date.parse(ctx.createdAt) / 1000),
+    // For 'website', Meta also requires event_source_url and user_data.client_user_agent.
+    action_source: 'other',
+    user_data: { em: [await sha256(email)] },
+    custom_data: { value: order.total, currency: order.currency },
+  };
+  return { data: [purchase] };
+}
