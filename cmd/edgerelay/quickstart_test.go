@@ -21,7 +21,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-// The quick starts work when they are pasted into two terminals, block by block.
+// The quick starts and the recipes work when they are pasted into two terminals, block by block.
 func TestQuickStarts(t *testing.T) {
 	t.Parallel()
 	for _, tool := range []string{"bash", "curl", "python3", "awk"} {
@@ -29,7 +29,7 @@ func TestQuickStarts(t *testing.T) {
 			t.Skip(err)
 		}
 	}
-	for _, path := range []string{"README.md", "relay/docs/quickstart.md"} {
+	for _, path := range []string{"README.md", "relay/docs/quickstart.md", "relay/docs/recipes.md"} {
 		t.Run(path, func(t *testing.T) { pasteDocument(t, filepath.Join("../..", path)) })
 	}
 }
