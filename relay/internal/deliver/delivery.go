@@ -31,6 +31,7 @@ type delivery struct {
 	revision   uint32             // selects its plugin chain
 	probe      bool               // the attempt started while the breaker was open
 	reresolved bool               // the revision is not the one from acceptance, so the attempt's details must name it
+	refreshed  bool               // its chain has run again, because the first result was too old
 	chain      pluginchain.Result // of its plugin chain
 }
 

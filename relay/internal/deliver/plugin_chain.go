@@ -10,17 +10,16 @@ import (
 )
 
 // maxChainAge is how long the result of a chain that has read the attempt's time may wait for a worker. After that the
-// chain runs again.
+// chain runs again, but only once, because a slow chain's result may always be too old.
 const maxChainAge = 2 * time.Second
 
 // runChain runs the delivery's plugin chain, if it has one. It returns false if the chain has to wait. The delivery
 // then continues with ChainDone.
 func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 	e := w.engine
-	stale := dl.chain.ChainResult != nil && dl.chain.UsesAttemptAt &&
-		e.opt.Now().Sub(time.UnixMilli(dl.chain.AttemptAt)) > maxChainAge
-	if stale {
-		dl.chain = pluginchain.Result{}
+	if dl.chain.ChainResult != nil && dl.chain.UsesAttemptAt && !dl.refreshed &&
+		e.opt.Now().Sub(time.UnixMilli(dl.chain.AttemptAt)) > maxChainAge {
+		dl.chain, dl.refreshed = pluginchain.Result{}, true
 	}
 	for {
 		if dl.chain.ChainResult == nil {
@@ -29,7 +28,6 @@ func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 				return true
 			}
 			w.chainCall = newChainCall(plugins, dl, webhook)
-			w.chainCall.Refresh = stale
 			if dl.chain, done = e.chains.Run(&dl.lane.chains, &w.chainCall, &w.chainResult); !done {
 				e.waitForChain(dl)
 				return false

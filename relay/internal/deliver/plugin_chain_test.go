@@ -42,7 +42,7 @@ func (s script) Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *rel
 			Reason:   r.Reason,
 		}
 		if len(r.Steps) > 0 {
-			step.Crashed, step.Logs = r.Steps[0].Crashed, r.Steps[0].Logs
+			step.Crashed, step.Logs, step.Fuel = r.Steps[0].Crashed, r.Steps[0].Logs, r.Steps[0].Fuel
 		}
 		switch r.Verdict {
 		case relay.ChainDrop:

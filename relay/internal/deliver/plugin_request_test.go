@@ -3,8 +3,10 @@ package deliver
 import (
 	"fmt"
 	"net/http"
+	"runtime"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -98,5 +100,30 @@ func TestAttemptHasTheTimeThatItsChainRead(t *testing.T) {
 		if got := <-requests; got != fmt.Sprint(at/1000, at) || at < oldest {
 			t.Errorf("after %v: received %s, recorded %d, want at least %d", wait, got, at, oldest)
 		}
+	}
+}
+
+// Every result of this chain is too old when it ends.
+func TestSlowChainThatReadsTheTimeRunsTwiceInItsOwnSlot(t *testing.T) {
+	s := newTestNode(t)
+	var calls, most atomic.Int64
+	s.plugins["slow"] = func(*relay.ChainInput, []byte) relay.ChainResult {
+		calls.Add(1)
+		s.clockOffset.Add(int64(2 * maxChainAge))
+		for range 1000 { // lets workers take earlier results
+			runtime.Gosched()
+			if running, _ := s.engine.chains.Stats(); running > 1 {
+				most.Store(int64(running))
+			}
+		}
+		return relay.ChainResult{UsesAttemptAt: true, Steps: []relay.PluginStep{{Fuel: 1e9}}}
+	}
+	w := s.subscribe(newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) {}).URL, nil)
+	s.attach(w, "slow")
+	for _, e := range s.publish(8, w) {
+		s.awaitState(e, relay.Succeeded)
+	}
+	if calls.Load() != 16 || most.Load() > 0 {
+		t.Errorf("%d calls, want 16; %d of them ran at once", calls.Load(), most.Load())
 	}
 }

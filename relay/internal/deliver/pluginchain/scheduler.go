@@ -30,9 +30,6 @@ type Call struct {
 	Plugins []relay.ResolvedPlugin
 	Input   relay.ChainInput
 	Shared  *SharedResult // of the event
-	// Refresh repeats a chain whose result has become too old. It doesn't wait for a slot, because the new result could
-	// then become too old as well. Its time counts for the queue as usual.
-	Refresh bool
 }
 
 // Result is the result of a chain.
@@ -136,7 +133,7 @@ func (s *Scheduler) Run(q *Queue, c *Call, out *relay.ChainResult) (r Result, ok
 	case known != nil:
 		defer s.mu.Unlock()
 		return Result{ChainResult: known, Crashed: q.crashes.count(known.Steps)}, true
-	case !s.mayRunNow(q) && !c.Refresh:
+	case !s.mayRunNow(q):
 		s.mu.Unlock()
 		return Result{}, false
 	}

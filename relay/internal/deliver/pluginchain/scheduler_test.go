@@ -129,13 +129,3 @@ func TestSharedResultCountsItsMemory(t *testing.T) {
 		t.Errorf("%d bytes are kept after the release", size.Load())
 	}
 }
-
-func TestRefreshDoesNotWaitForASlot(t *testing.T) {
-	s := New(func([]relay.ResolvedPlugin, *relay.ChainInput, *relay.ChainResult) {}, time.Now)
-	for _, refresh := range []bool{false, true} {
-		call := &Call{Shared: &SharedResult{}, Refresh: refresh}
-		if _, ran := s.Run(&Queue{}, call, &relay.ChainResult{}); ran != refresh { // a new queue counts as slow
-			t.Errorf("with Refresh %v, the chain ran: %v", refresh, ran)
-		}
-	}
-}

@@ -39,7 +39,7 @@ func (s *SharedResult) find(chain []relay.ResolvedPlugin) *relay.ChainResult {
 // offer keeps a result if it can be reused and none is kept yet. It returns the kept copy, or nil. The memory that the
 // result refers to must not change any more then.
 func (s *SharedResult) offer(chain []relay.ResolvedPlugin, r *relay.ChainResult) *relay.ChainResult {
-	if s.Size == nil || !r.Reusable || r.UsesAttemptAt || s.kept.Load() != nil {
+	if s.Size == nil || !r.Reusable || s.kept.Load() != nil {
 		return nil
 	}
 	result := *r
