@@ -57,7 +57,7 @@ func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*attemptJSON, erro
 	}
 	revision, chained := chainOf(b.opt.Registry, a, v, e)
 	if chained {
-		s.Request.omitPluginParts(v)
+		s.Request.omitPluginParts(v, b.opt.Registry.Chain(a.Webhook, revision))
 	}
 	if e == nil || e.Data == nil {
 		b.explainMissing(s, v == nil || len(s.Plugins) > 0, "the event's data was erased or is past its retention")
@@ -152,7 +152,8 @@ func chainOf(from *registry.Registry, a *relay.Attempt, v *relay.AttemptDetails,
 		return v.Revision, len(v.Plugins) > 0
 	}
 	if e == nil {
-		return 0, len(from.Chain(a.Webhook, from.Revision(a.Webhook))) > 0
+		revision = from.Revision(a.Webhook)
+		return revision, len(from.Chain(a.Webhook, revision)) > 0
 	}
 	at, ok := e.TargetIndex(a.Webhook)
 	if !ok {

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -80,8 +81,9 @@ func (e *exchange) setRequestBody(b []byte) {
 
 // omitPluginParts removes the parts of a request that plugins may have changed, unless the attempt's details have them.
 // They are known only after the chain has run again. e and v may be nil.
-func (e *exchange) omitPluginParts(v *relay.AttemptDetails) {
-	if e == nil {
+func (e *exchange) omitPluginParts(v *relay.AttemptDetails, chain []relay.ResolvedPlugin) {
+	mayChange := func(p relay.ResolvedPlugin) bool { return p.Plugin == nil || p.Plugin.LaterImports }
+	if e == nil || len(chain) > 0 && !slices.ContainsFunc(chain, mayChange) {
 		return
 	}
 	if e.URL = ""; v == nil {

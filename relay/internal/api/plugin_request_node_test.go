@@ -225,3 +225,19 @@ func TestDryRunShowsTheRequest(t *testing.T) {
 		s.Must(t, 404, "POST", path, input+`,"webhook_id":"none"}`)
 	})
 }
+
+func TestStreamHasTheRequestOfAPluginThatOnlyChangesJSON(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		s := startShaped(t, 200, "", "--evidence-bytes", "1")
+		s.Pushed(t, "echo", "echo")
+		s.Must(t, 200, "PATCH", "/api/webhooks/"+s.ID, `{"plugins":[{"name":"echo"}]}`)
+		stream := s.OpenStream(t, "")
+		s.publish(t)
+		attempt := stream.Expect("event e", "attempt e")[1].Data
+		request := attempt["request"].(map[string]any)
+		contentType := request["headers"].(map[string]any)["Content-Type"]
+		if attempt["evidence"] != "reduced" || request["method"] != "POST" || contentType != "application/json" {
+			t.Errorf("the stream has %v", attempt)
+		}
+	})
+}

@@ -146,10 +146,10 @@ func (se StreamEncoder) Attempt(dst []byte, r state.Reader, a *relay.Attempt, e 
 	}
 	s := newAttemptJSON(se.KeyStore.SettingsOf(w.Store), w, a, v)
 	// If plugins changed the body, it is omitted: running the plugins again for every stream would be too expensive.
-	switch _, chained := chainOf(se.Registry, a, v, e); {
+	switch revision, chained := chainOf(se.Registry, a, v, e); {
 	case a.Test:
 	case chained:
-		s.Request.omitPluginParts(v)
+		s.Request.omitPluginParts(v, se.Registry.Chain(a.Webhook, revision))
 	case e != nil && e.Data != nil:
 		s.setRequestBody(render.Body(w, e.AppendBody(nil), se.PublicURL))
 	}
