@@ -12,5 +12,8 @@ fn transform(event: &Event) -> Result<Outcome, String> {
     }
     let mut body = [sha256(&event.body), hmac_sha256("key", &event.body)].concat();
     body.extend(attempt_at().to_le_bytes());
-    deliver_raw(&header("Type").unwrap_or_default(), body)
+    // Plugins may match an Outcome without a wildcard, so it must not get more variants.
+    match deliver_raw(&header("Type").unwrap_or_default(), body)? {
+        all @ (Outcome::Unchanged | Outcome::Deliver(_) | Outcome::Drop(_)) => Ok(all),
+    }
 }

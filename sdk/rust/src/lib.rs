@@ -24,10 +24,10 @@ pub enum Outcome {
     Deliver(String),
     /// Nothing is delivered; the log says why.
     Drop(String),
-    /// The bytes given to [`deliver_raw`] are delivered. Only that function returns this.
-    #[non_exhaustive]
-    Raw,
 }
+
+/// The text in the result of [`deliver_raw`]. It is not JSON. A new variant would break a plugin's `match`.
+const RAW: &str = "\0raw";
 
 /// What would be delivered: `{"id","event","created_at","data"}`, or any JSON value that an earlier plugin of the chain made of it.
 pub struct Event {
@@ -118,7 +118,7 @@ pub fn set_header(name: &str, value: &str) -> bool {
 pub fn deliver_raw(content_type: &str, body: impl AsRef<[u8]>) -> Result<Outcome, String> {
     let (kind, body) = (content_type, body.as_ref());
     match unsafe { host::output_raw(kind.as_ptr(), kind.len(), body.as_ptr(), body.len()) } {
-        0 => Ok(Outcome::Raw),
+        0 => Ok(Outcome::Deliver(RAW.into())),
         _ => Err("the content type is not a media type, such as application/xml".into()),
     }
 }
@@ -198,11 +198,11 @@ pub fn call(len: usize, transform: fn(&Event) -> Result<Outcome, String>) -> i32
     let body = read(len, |at, cap| unsafe { host::input(at, cap) }).unwrap_or_default();
     let (code, reason) = match transform(&Event { body }) {
         Ok(Outcome::Unchanged) => return 0,
+        Ok(Outcome::Deliver(json)) if json == RAW => return 1,
         Ok(Outcome::Deliver(json)) => {
             unsafe { host::output(json.as_ptr(), json.len()) }
             return 1;
         }
-        Ok(Outcome::Raw) => return 1,
         Ok(Outcome::Drop(reason)) => (2, reason),
         Err(reason) => (3, reason),
     };
