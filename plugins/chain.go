@@ -33,20 +33,28 @@ type run struct {
 // Plugins can set any header that header_set allows, including Content-Type and User-Agent, which then replace the
 // gateway's.
 func (h *Host) Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) {
-	h.run(chain, nil, in, out)
+	_ = h.run(context.Background(), chain, nil, in, out) // only the context can cause an error
 }
 
-func (h *Host) run(chain []relay.ResolvedPlugin, upload *version, in *relay.ChainInput, out *relay.ChainResult) {
+// DryRun runs a chain outside of deliveries, in a turn of RunExclusive. If ctx ends, no further plugin starts, and out
+// is not valid.
+func (h *Host) DryRun(ctx context.Context, tenant uint32, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
+	return h.RunExclusive(ctx, tenant, func() error { return h.run(ctx, chain, nil, in, out) })
+}
+
+func (h *Host) run(ctx context.Context, chain []relay.ResolvedPlugin, upload *version, in *relay.ChainInput, out *relay.ChainResult) (err error) {
 	r := h.runs.Get().(*run)
 	r.begin(h, in, out)
 	r.upload = upload
 	for i := range chain {
-		if r.more = i+1 < len(chain); !r.link(&chain[i]) {
+		r.more = i+1 < len(chain)
+		if err = ctx.Err(); err != nil || !r.link(&chain[i]) {
 			break
 		}
 	}
 	r.finish()
 	h.runs.Put(r)
+	return err
 }
 
 func (r *run) begin(h *Host, in *relay.ChainInput, out *relay.ChainResult) {

@@ -1,6 +1,7 @@
 package plugins
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -267,5 +268,21 @@ func TestResultMemoryIsReused(t *testing.T) {
 				t.Fatalf("%s: %d log lines", c.config, logs)
 			}
 		}
+	}
+}
+
+func TestDryRunStartsNoPluginAfterItsContextEnds(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	h := openHost(t, func(o *Options) {
+		read := o.Module
+		o.Module = func(sha string) ([]byte, error) {
+			cancel() // the first plugin has started
+			return read(sha)
+		}
+	})
+	var out relay.ChainResult
+	err := h.DryRun(ctx, 1, h.probes(relay.OnErrorRetry, echoes, echoes), event("evt_1", "{}"), &out)
+	if err != context.Canceled || len(out.Steps) != 1 {
+		t.Errorf("%v after %d steps", err, len(out.Steps))
 	}
 }

@@ -68,19 +68,10 @@ func (h *Host) Inspect(ctx context.Context, tenant uint32, module []byte, trial 
 	return nil, err
 }
 
-// Run runs the uploaded module as the only plugin of a chain. The link's plugin must have version 0. Run waits for the
-// tenant's turn, like a dry run of a version. Done must not have been called.
-func (u *UploadReport) Run(ctx context.Context, link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
-	return u.RunChain(ctx, []relay.ResolvedPlugin{link}, in, out)
-}
-
-// RunChain is like Run for a whole chain. The uploaded module runs for the plugins with version 0.
-func (u *UploadReport) RunChain(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
+// Run is like Host.DryRun. The uploaded module runs for the plugins with version 0. Done must not have been called.
+func (u *UploadReport) Run(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
 	h := u.pool.host
-	return h.RunExclusive(ctx, u.pool.tenant, func() error {
-		h.run(chain, &version{pool: u.pool}, in, out)
-		return nil
-	})
+	return h.RunExclusive(ctx, u.pool.tenant, func() error { return h.run(ctx, chain, &version{pool: u.pool}, in, out) })
 }
 
 func invalidModule(message string) *relay.Error { return relay.InvalidBecause("module", message) }

@@ -63,15 +63,7 @@ func (p pluginHost) Inspect(ctx context.Context, tenant uint32, module []byte) (
 	if err != nil {
 		return nil, err
 	}
-	return &api.UploadedModule{Exports: found.Exports, LaterImports: found.LaterImports, Compile: found.Compile, Run: found.Run, RunChain: found.RunChain, Done: found.Done}, nil
-}
-
-// Run runs a chain outside of deliveries. Only one such run is in progress at a time, so others wait.
-func (p pluginHost) Run(ctx context.Context, tenant uint32, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
-	return p.RunExclusive(ctx, tenant, func() error {
-		p.Host.Run(chain, in, out)
-		return nil
-	})
+	return &api.UploadedModule{Exports: found.Exports, LaterImports: found.LaterImports, Compile: found.Compile, Run: found.Run, Done: found.Done}, nil
 }
 
 // pluginStore stores the engine of scripts together with the first one that needs it.

@@ -126,9 +126,7 @@ func (h pluginHandler) test() error {
 		return err
 	}
 	return h.whileConnected(func(ctx context.Context) error {
-		return h.runDry(e, &c, p, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
-			return h.opt.Plugins.Run(ctx, h.tenant, []relay.ResolvedPlugin{link}, in, out)
-		})
+		return h.runDry(ctx, e, &c, p, h.runStored)
 	})
 }
 
@@ -192,17 +190,17 @@ func (h pluginHandler) testCode() error {
 			return err
 		}
 		defer m.Done()
-		return h.runDry(e, &c.dryRun, &relay.Plugin{Name: "unsaved"}, func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
-			return m.Run(ctx, link, in, out)
-		})
+		return h.runDry(ctx, e, &c.dryRun, &relay.Plugin{Name: "unsaved"}, m.Run)
 	})
 }
 
-// runPlugin runs one plugin as a whole chain.
-type runPlugin func(link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
+// runStored is the runChain for stored versions.
+func (h pluginHandler) runStored(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
+	return h.opt.Plugins.DryRun(ctx, h.tenant, chain, in, out)
+}
 
 // runDry runs a plugin with an event and a config, and responds with the result.
-func (h pluginHandler) runDry(e *relay.Event, d *dryRun, p *relay.Plugin, run runPlugin) error {
+func (h pluginHandler) runDry(ctx context.Context, e *relay.Event, d *dryRun, p *relay.Plugin, run runChain) error {
 	in, w := h.chainInput(e), exampleWebhook
 	if d.webhookID != "" {
 		if w = h.opt.Registry.Find(h.tenant, d.webhookID); w == nil {
@@ -213,7 +211,7 @@ func (h pluginHandler) runDry(e *relay.Event, d *dryRun, p *relay.Plugin, run ru
 	in.AttemptAt, in.CaptureSteps, in.DryRun = h.opt.Now().UnixMilli(), true, true
 	var out relay.ChainResult
 	use := relay.ChainEntry{Name: p.Ref(), Config: d.config, OnError: relay.OnErrorRetry}
-	if err := run(relay.ResolvedPlugin{Use: use, Plugin: p}, in, &out); err != nil {
+	if err := run(ctx, []relay.ResolvedPlugin{{Use: use, Plugin: p}}, in, &out); err != nil {
 		return err
 	}
 	if len(out.Steps) == 0 {
@@ -236,8 +234,8 @@ func (h pluginHandler) runDry(e *relay.Event, d *dryRun, p *relay.Plugin, run ru
 // exampleWebhook is the webhook of a dry run that names none.
 var exampleWebhook = &relay.Webhook{ID: "00000000-0000-4000-8000-000000000000", URL: "https://receiver.example/webhook"}
 
-// dryRequest returns the request of a first attempt with a plugin's result. The parts that the plugin has set are not
-// masked, because a dry run gives it none of the webhook's secrets.
+// dryRequest returns the request of a first attempt with a plugin's result. The URL and the parts that the plugin has
+// set are not masked.
 func (h pluginHandler) dryRequest(w *relay.Webhook, e *relay.Event, at int64, out *relay.ChainResult) *exchange {
 	a := &relay.Attempt{EventID: e.ID, EventType: e.Type, OrderingKey: e.OrderingKey, Attempt: 1, StartedAt: at}
 	x, sent := requestOf(h.opt.KeyStore.SettingsOf(h.tenant), w, a), render.NewRequest(w, nil, out, h.opt.PublicURL)

@@ -147,7 +147,7 @@ func (h pluginHandler) try(ctx context.Context, m *UploadedModule, trials []tria
 			result.WebhookID = t.webhook.ID
 		}
 		var out relay.ChainResult
-		if err := m.Run(ctx, relay.ResolvedPlugin{Use: relay.ChainEntry{Config: t.config}, Plugin: &relay.Plugin{}}, in, &out); err != nil {
+		if err := m.Run(ctx, []relay.ResolvedPlugin{{Use: relay.ChainEntry{Config: t.config}, Plugin: &relay.Plugin{}}}, in, &out); err != nil {
 			return result, err
 		}
 		s := &out.Steps[0]

@@ -20,8 +20,8 @@ type PluginHost interface {
 	Unpack(module []byte) (script []byte, ok bool)
 	// Inspect checks, compiles and starts an uploaded module. The caller must call Done of the result.
 	Inspect(ctx context.Context, tenant uint32, module []byte) (*UploadedModule, error)
-	// Run runs a plugin chain. It may wait for its turn among the tenants.
-	Run(ctx context.Context, tenant uint32, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
+	// DryRun runs a plugin chain. It may wait for its turn among the tenants.
+	DryRun(ctx context.Context, tenant uint32, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
 	// RunExclusive calls run in such a turn.
 	RunExclusive(ctx context.Context, tenant uint32, run func() error) error
 	// Module returns a stored module by its SHA-256 in hex.
@@ -30,15 +30,15 @@ type PluginHost interface {
 	StatsOf(p *relay.Plugin) relay.PluginStats
 }
 
+type runChain func(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
+
 // UploadedModule is a module that is not a version of a plugin yet.
 type UploadedModule struct {
 	LaterImports bool // see relay.Plugin
 	Exports      []string
 	Compile      time.Duration // how long it took to compile
-	// Run runs the module as the only plugin of a chain. It may wait for its turn among the tenants.
-	Run func(ctx context.Context, link relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
-	// RunChain is like Run for a whole chain, in which the module stands for the plugins with version 0.
-	RunChain func(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
+	// Run is like PluginHost.DryRun. The module stands for the plugins with version 0.
+	Run runChain
 	// Done releases the module. A version that was created from it before keeps the compiled code.
 	Done func()
 }

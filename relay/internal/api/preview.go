@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
@@ -24,7 +24,7 @@ const (
 	differencesPerKind = 3
 	differenceBytes    = 8 << 20
 	// maxIndexedTypes is how many event types are looked up in the index. With more, all of the tenant's events are read.
-	maxIndexedTypes = 8
+	maxIndexedTypes = 16
 )
 
 // previewLimit limits the previews on a node, because reading events does not wait in the queue of dry runs.
@@ -170,7 +170,7 @@ func (p *previewer) compare(ctx context.Context, s *previewJSON, current, change
 	if err != nil {
 		return err
 	}
-	for e := range state.NewestEvents(ctx, p.readers, p.tenant, typesOf(current, changed), &readErr) {
+	for e := range state.NewestEvents(ctx, p.readers, p.tenant, p.typesOf(current, changed), &readErr) {
 		if !subscribes(current, e.Event) && !subscribes(changed, e.Event) {
 			continue
 		}
@@ -197,9 +197,15 @@ func subscribes(w *relay.Webhook, e *relay.Event) bool {
 }
 
 // typesOf returns the event types to read for two webhooks. The type "" stands for all.
-func typesOf(a, b *relay.Webhook) []string {
-	types := slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Events, b.Events))))
-	if len(types) > maxIndexedTypes || slices.ContainsFunc(types, func(t string) bool { return strings.HasSuffix(t, "*") }) {
+func (p *previewer) typesOf(a, b *relay.Webhook) (types []string) {
+	patterns := slices.Concat(a.Events, b.Events)
+	p.opt.Types.FindFirst(p.tenant, func(t *catalogue.Type) bool {
+		if slices.ContainsFunc(patterns, func(pattern string) bool { return catalogue.PatternMatches(pattern, t.Name) }) {
+			types = append(types, t.Name)
+		}
+		return len(types) > maxIndexedTypes
+	})
+	if len(types) > maxIndexedTypes {
 		return []string{""}
 	}
 	return types

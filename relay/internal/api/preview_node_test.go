@@ -152,3 +152,34 @@ func TestPreviewOfUpload(t *testing.T) {
 		}
 	})
 }
+
+func TestPreviewFailsWhatAMailCannotHave(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t, "--smtp-url=smtp://127.0.0.1:1", "--smtp-from=relay@example.com")
+		publishNumbered(t, n.API, 0, 1)
+		n.Pushed(t, "request_probe", "request_probe")
+		w := n.Subscribe(t, "mailto:ops@example.com", "")
+		p := previewOf(t, n.API, w.ID, "{"+sendingRaw("<a/>")[1:]+"}")
+		wantCounts(t, "a method and a path", p, client.Preview{Events: 1, NewlyFailing: 1})
+	})
+}
+
+// plugins push prints the response, often to the log of a build.
+func TestPreviewMasksSecretsInRequests(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		publishNumbered(t, n.API, 0, 1)
+		n.Pushed(t, "shape", "echo")
+		n.Subscribe(t, nowhere+"?token=sesame-of-url",
+			`,"headers":{"X-Own":"sesame-of-header"},"plugins":[{"name":"shape","config":{"key":"sesame-of-config"}}]`)
+		a := n.Must(t, 200, "POST", "/api/plugins/shape/preview", `export default (e, ctx) => {
+			ctx.setHeader('X-Key', 'Key ' + ctx.config.key)
+			ctx.setHeader('X-Copy', ctx.header('X-Own'))
+			ctx.setPath('/' + ctx.config.key + '?v=2')
+			return e
+		}`, "Content-Type: text/javascript")
+		if strings.Contains(a.Raw, "sesame") || !strings.Contains(a.Raw, `"Key ***"`) || !strings.Contains(a.Raw, "v=2") {
+			t.Error(a.Raw)
+		}
+	})
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/filter"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 )
@@ -108,6 +109,9 @@ func (v *previewVersion) outcome(ctx context.Context, e *relay.Event, attemptAt 
 			o.Reason = (&relay.Plugin{Name: step.Name, Version: step.Version}).Ref() + ": " + step.Reason
 		}
 	}
+	if err := render.Check(v.webhook, &o.chain); err != nil && o.chain.Verdict == relay.ChainDeliver {
+		o.chain.Verdict, o.Reason = relay.ChainFail, err.Error()
+	}
 	switch o.chain.Verdict {
 	case relay.ChainDeliver:
 		o.Outcome, o.sent = outcomeDelivered, v.requestFor(&o.chain)
@@ -128,9 +132,9 @@ func (v *previewVersion) runChain(ctx context.Context, e *relay.Event, attemptAt
 		out.Body = in.Body
 		return nil
 	case v.upload != nil:
-		return v.upload.RunChain(ctx, v.chain, in, out)
+		return v.upload.Run(ctx, v.chain, in, out)
 	}
-	return v.opt.Plugins.Run(ctx, v.tenant, v.chain, in, out)
+	return v.opt.Plugins.DryRun(ctx, v.tenant, v.chain, in, out)
 }
 
 func (v *previewVersion) requestFor(out *relay.ChainResult) comparedRequest {
@@ -143,13 +147,21 @@ func (v *previewVersion) requestFor(out *relay.ChainResult) comparedRequest {
 	return comparedRequest{sent.Method, relay.JoinPath(w.URL, sent.Path), headers, sent.Body}
 }
 
-// show prepares an outcome for the response. The reason is masked as that of a trial, because commands print it.
+// show prepares an outcome for the response. Secrets are masked, because commands print it to the logs of builds.
 func (v *previewVersion) show(o *previewOutcome, e *relay.Event, attemptAt int64) {
 	if v.upload != nil && strings.HasPrefix(o.Reason, v.name+"@0: ") {
 		o.Reason = strings.Replace(o.Reason, "@0", "", 1) // the upload has no version
 	}
-	o.Reason = newMasker(v.opt.Keyring, v.webhook).PluginText(o.Reason)
-	if o.Outcome == outcomeDelivered {
-		o.Request = pluginHandler{v.request}.dryRequest(v.webhook, e, attemptAt, &o.chain)
+	masker := newMasker(v.opt.Keyring, v.webhook)
+	o.Reason = masker.PluginText(o.Reason)
+	if o.Outcome != outcomeDelivered {
+		return
 	}
+	for i, h := range o.chain.Headers {
+		if !render.IsContentType(h) {
+			o.chain.Headers[i][1] = masker.Text(h[1])
+		}
+	}
+	o.Request = pluginHandler{v.request}.dryRequest(v.webhook, e, attemptAt, &o.chain)
+	o.Request.URL = relay.JoinPath(destination.MaskURL(v.webhook.URL), masker.Text(o.chain.Path))
 }

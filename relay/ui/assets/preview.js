@@ -18,11 +18,13 @@ function requestText({method, url, headers, body}) {
 }
 
 // Difference shows what both versions do with an event, and the requests that they send.
-function Difference({before, after}) {
+function Difference({kind, before, after}) {
   const outcome = o => html`<dd><${Text}>${o.reason ? `${o.outcome}: ${o.reason}` : o.outcome}</></dd>`;
   const [first, second] = [before.request, after.request].filter(Boolean).map(requestText);
+  const isMasked = kind === 'changed' && first === second;
   return html`<div class="stack tight">
     <dl class="small"><dt>Before</dt>${outcome(before)}<dt>After</dt>${outcome(after)}</dl>
+    ${isMasked && html`<p class="soft">A masked part of the URL or of a header differs.</p>`}
     ${second ? html`<${Diff} before=${first} after=${second}/>` : first && html`<${Code}>${first}</>`}</div>`;
 }
 

@@ -1105,7 +1105,9 @@ export interface PreviewOutcome {
   outcome: 'delivered' | 'dropped' | 'failed';
   /** Why the event is dropped, or what has failed; otherwise empty. */
   reason: string;
-  /** The request, if the event is delivered. Signatures and the values of the webhook's own headers are `***`. */
+  /**
+   * The request, if the event is delivered. Signatures and the webhook's secrets in the URL and the headers are `***`.
+   */
   request: Message | null;
 }
 

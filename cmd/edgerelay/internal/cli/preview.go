@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -30,8 +29,7 @@ func PrintPreview(w io.Writer, p *client.Preview) {
 	}
 }
 
-// differenceLines describes how two outcomes differ. It masks URLs and leaves out the values of headers, because the
-// output may end up in the log of a build.
+// differenceLines describes how two outcomes differ. It leaves out the values of headers.
 func differenceLines(before, after client.PreviewOutcome) (lines []string) {
 	add := func(was, is string) {
 		if was != is {
@@ -44,7 +42,7 @@ func differenceLines(before, after client.PreviewOutcome) (lines []string) {
 	if a == nil || b == nil {
 		return lines
 	}
-	add(a.Method+" "+destination.MaskURL(a.URL), b.Method+" "+destination.MaskURL(b.URL))
+	add(a.Method+" "+a.URL, b.Method+" "+b.URL)
 	add("Content-Type: "+a.Headers["Content-Type"], "Content-Type: "+b.Headers["Content-Type"])
 	all := maps.Clone(a.Headers)
 	maps.Copy(all, b.Headers)

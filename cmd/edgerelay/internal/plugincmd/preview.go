@@ -1,6 +1,7 @@
 package plugincmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,9 +57,23 @@ func newFailures(p *client.PluginPreview) string {
 		deliveries, cli.Plural(deliveries, "delivery", "deliveries")))
 }
 
-// checkStrict prints the preview and returns an error if the version fails its trial or newly fails.
+// minCompared is how many deliveries --strict needs from a preview that ran out of time. It does not need all, because
+// the time is never enough for a plugin with many webhooks.
+const minCompared = 1000
+
+// tooFewCompared returns a sentence if the preview ran out of time too early for --strict, or "".
+func tooFewCompared(p *client.PluginPreview) string {
+	deliveries, timedOut := 0, p.LeftOut > 0
+	for _, w := range p.Webhooks {
+		deliveries, timedOut = deliveries+w.Events, timedOut || w.TimedOut
+	}
+	return cli.Unless(!timedOut || deliveries >= minCompared, fmt.Sprintf("the preview ran out of time after %d of "+
+		"%d deliveries; make the plugin faster, or push without --strict", deliveries, minCompared))
+}
+
+// checkStrict prints the preview and returns an error if the version fails its trial, newly fails or is too slow.
 func checkStrict(s *cli.Session, p *client.PluginPreview) error {
-	reason := newFailures(p)
+	reason := cmp.Or(newFailures(p), tooFewCompared(p))
 	if t := p.Trial; t.Decision == "error" {
 		reason = fmt.Sprintf("the new version failed its trial with the sample of %s: %s", t.Event, cli.StripControl(t.Reason))
 	}

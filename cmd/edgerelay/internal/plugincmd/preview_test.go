@@ -77,3 +77,21 @@ func TestPushToNodeWithoutPreviews(t *testing.T) {
 		pushShape(t, older.URL, "e.more = 2").Want(t, 0, "shape@2", "there is no preview")
 	})
 }
+
+func TestStrictPushNeedsEnoughOfAPreviewThatTimedOut(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		for preview, code := range map[string]int{
+			`{"webhooks":[{"events":40,"timed_out":true}]}`:                 1,
+			`{"webhooks":[{"events":40}],"left_out":1}`:                     1,
+			`{"webhooks":[{"events":600},{"events":400,"timed_out":true}]}`: 0,
+		} {
+			node := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if code != 0 && !strings.HasSuffix(r.URL.Path, "/preview") {
+					t.Errorf("%s: %s %s", preview, r.Method, r.URL)
+				}
+				fmt.Fprintf(w, `{"success":true,"data":%s}`, preview)
+			}))
+			pushShape(t, node.URL, "", "--strict", "-o", "json").Want(t, code)
+		}
+	})
+}

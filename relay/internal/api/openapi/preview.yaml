@@ -114,7 +114,7 @@ components:
       properties:
         outcome: {enum: [delivered, dropped, failed]}
         reason: {type: string, description: "Why the event is dropped, or what has failed; otherwise empty."}
-        request: {anyOf: [{$ref: '#/components/schemas/Message'}, {type: 'null'}], description: "The request, if the event is delivered. Signatures and the values of the webhook's own headers are `***`."}
+        request: {anyOf: [{$ref: '#/components/schemas/Message'}, {type: 'null'}], description: "The request, if the event is delivered. Signatures and the webhook's secrets in the URL and the headers are `***`."}
     PluginPreview:
       type: object
       description: What the upload of a plugin version would do.

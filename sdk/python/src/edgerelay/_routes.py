@@ -1088,7 +1088,9 @@ class PreviewOutcome(TypedDict):
     reason: str
     """Why the event is dropped, or what has failed; otherwise empty."""
     request: Message | None
-    """The request, if the event is delivered. Signatures and the values of the webhook's own headers are `***`."""
+    """The request, if the event is delivered. Signatures and the webhook's secrets in the URL and the headers are
+    `***`.
+    """
 
 
 class PreviewPluginQuery(TypedDict):
