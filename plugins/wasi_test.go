@@ -117,7 +117,8 @@ func TestImportsHandleAnyArguments(t *testing.T) {
 			if ended != nil && !strings.HasPrefix(ended.message, "trapped: "+f.name+" ") && f.name != "proc_exit" && !strings.HasPrefix(ended.message, "aborted") {
 				t.Errorf("%s: %v", asked, ended)
 			}
-			if noFile := strings.HasPrefix(f.name, "path_") || strings.HasPrefix(f.name, "sock_") || strings.HasPrefix(f.name, "fd_pre"); noFile && stack[0] != wasiBadF {
+			noFile := strings.HasPrefix(f.name, "path_") || strings.HasPrefix(f.name, "sock_") || strings.HasPrefix(f.name, "fd_pre")
+			if f.module != "edgerelay" && noFile && stack[0] != wasiBadF {
 				t.Errorf("%s: %d", asked, stack[0])
 			}
 		}

@@ -19,7 +19,7 @@ func TestMessagesKeepTheirJSONKeys(t *testing.T) {
 		keys    string
 	}{
 		{state.MetaResult{}, "Answer Chain Deleted Err ExpiredLinks Floors Forgotten Format Job Keys Node Only Pauses Placement Plugins Released Store Type Webhook"},
-		{relay.Outcome{}, "AcceptedAt Attempt DurationUS Error EventID EventType Evidence Line NextAt Node Notices Outage Parked Probe ResponseBytes Sequence StartedAt State StatusCode Test Webhook"},
+		{relay.Outcome{}, "AcceptedAt Attempt DurationUS Error EventID EventType Evidence Judged Line NextAt Node Notices Outage Parked Probe ResponseBytes Sequence StartedAt State StatusCode Test Webhook"},
 		{relay.Event{}, "AcceptedAt Channels CreatedAt Data ErasedAt Faulty ID OrderingKey Sequence Store Targets Type"},
 		{relay.Target{}, "Revision Webhook"},
 		{relay.DeliveryHealth{}, "NextAt Reason Since Status"},
