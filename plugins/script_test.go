@@ -52,8 +52,10 @@ func TestScriptsChangeTheBody(t *testing.T) {
 		`return [ctx.id, ctx.event, ctx.createdAt, ctx.webhook.name, ctx.store, ctx.version, ctx.config.key]`:           `["evt_1","order.created","2025-11-24T10:30:00Z","Orders","default",1,"value"]`,
 		`return [ctx.header('X-Static'), ctx.header('X-Other') ?? 'none']`:                                              `["s","none"]`,
 		`const copy = structuredClone({a: [new Date()], b: new Set([1])}); return [copy.a[0].getTime(), copy.b.has(1)]`: `[1763980200000,true]`,
-		`return structuredClone(event.data)`:                       data,
-		`return event.data.email.replace(/(?<=^.).*(?=@)/, '***')`: `"a***@example.com"`,
+		`return structuredClone(event.data)`: data,
+		`return [new Date(0).toLocaleTimeString('en-US', {hour12: false}), new Date(432e5).toLocaleTimeString('en-GB', {hour12: true})]`: `["00:00:00","12:00:00 pm"]`,
+		`return new Intl.DateTimeFormat('de', {timeStyle: 'short', timeZone: 'Asia/Tokyo'}).format(event.created_at)`:                    `"19:30"`,
+		`return event.data.email.replace(/(?<=^.).*(?=@)/, '***')`:                                                                       `"a***@example.com"`,
 	} {
 		out := h.runModule(transform(t, body), `{"key":"value","big":98765432109876543210}`, event("evt_1", data))
 		if string(out.Body) != want {
@@ -81,7 +83,8 @@ return [event.data, ctx.config.n, JSON.parse(text), JSON.parse(text, (key, value
 	for number, kind := range map[string]string{
 		"9007199254740991": "number", "9007199254740992": "number", "-9007199254740992": "number",
 		"9007199254740993": "bigint", "9007199254740994": "bigint", "-9007199254740994": "bigint",
-		"820982911946154500": "bigint", "10000000000000000": "bigint", "1000000000000000000000": "bigint",
+		"-12345678901234567891": "bigint", "820982911946154500": "bigint",
+		"10000000000000000": "bigint", "1000000000000000000000": "bigint",
 		strings.Repeat("9", 400): "bigint", "1e+21": "number", "1.5e-300": "number", "0.30000000000000004": "number",
 		"1234567890123456.78": "object", "1.000000000000000001": "object", "1e+400": "object", "1e-400": "object",
 	} {
@@ -101,17 +104,17 @@ func TestScriptsDecide(t *testing.T) {
 		"\n\nevent.missing.field = 1":                        "error TypeError: cannot set property 'field' of undefined at transform.js:4:",
 		`return event.data.total > 1000`:                     "error transform returned true or false: return the event, or call ctx.drop(reason)",
 		`return event.data.total < 1000 && event`:            "error transform returned true or false",
-		`throw 'text'`:                                       "error the script threw text",
-		`return null`:                                        "error TypeError: transform returned null: return the event, or call ctx.drop(reason)",
-		`await fetch('https://example.com')`:                 "error ReferenceError: fetch is not defined: a script has no network at transform.js:2:",
-		`structuredClone(() => 1)`:                           "error TypeError: a value of type Function can't be cloned at transform.js:2:",
-		`return () => 1`:                                     "error transform returned a value that JSON can't represent",
-		`await new Promise(() => {})`:                        "error the promise never settles: a script has no timers and no network",
-		`ctx.setHeader('Host', 'x')`:                         "error TypeError: the header Host can't be set",
-		`return (5).toLocaleString('de-DE')`:                 "error RangeError: the locale de-DE (use en-US) is not available in transformations",
-		`return new Date().toLocaleString('en-US', {timeZone: 'Asia/Tokyo'})`: "error RangeError: timeZone: Asia/Tokyo (use UTC, Etc/UTC, GMT) is not available",
-		`return new Intl.ListFormat()`:                                        "error RangeError: Intl.ListFormat is not available",
-		`await import('lodash')`:                                              "error ReferenceError: could not load module 'lodash': a script is one file, so bundle it",
+		`console.log('\ud83d'); ctx.drop('\ud83d')`:          "drop \ufffd",
+		`throw 'text'`:                       "error the script threw text",
+		`return null`:                        "error TypeError: transform returned null: return the event, or call ctx.drop(reason)",
+		`await fetch('https://example.com')`: "error ReferenceError: fetch is not defined: a script has no network at transform.js:2:",
+		`structuredClone(() => 1)`:           "error TypeError: a value of type Function can't be cloned at transform.js:2:",
+		`return () => 1`:                     "error transform returned a value that JSON can't represent",
+		`await new Promise(() => {})`:        "error the promise never settles: a script has no timers and no network",
+		`ctx.setHeader('Host', 'x')`:         "error TypeError: the header Host can't be set",
+		`return (5).toLocaleString('ar-EG')`: "error RangeError: the locale ar-EG is not available in transformations",
+		`return new Intl.ListFormat()`:       "error RangeError: Intl.ListFormat is not available",
+		`await import('lodash')`:             "error ReferenceError: could not load module 'lodash': a script is one file, so bundle it",
 	} {
 		step := h.runModule(transform(t, body), "", event("evt_1", data)).Steps[0]
 		if got := step.Decision + " " + step.Reason; !strings.HasPrefix(got, want) || step.Crashed {

@@ -1,197 +1,409 @@
-// Numbers and dates as people in the USA write them, in UTC. Results are those of Intl in Node.js. Everything else
-// throws, because nobody would notice a text in the wrong form.
-(() => {
+// Intl and the toLocale methods, with the data of intl-data.mjs. Results are those of Node.js. Everything else throws,
+// because nobody would notice a text in the wrong form. host has the functions of intl.rs.
+(host => {
   'use strict'
-  const symbols = {
-    AUD: 'A$', BRL: 'R$', CAD: 'CA$', CNY: 'CN¥', EUR: '€', GBP: '£', HKD: 'HK$', ILS: '₪', INR: '₹', JPY: '¥',
-    KRW: '₩', MXN: 'MX$', NZD: 'NZ$', PHP: '₱', TWD: 'NT$', USD: '$', VND: '₫', XAF: 'FCFA', XCD: 'EC$',
-    XCG: 'Cg.', XOF: 'F\u202fCFA', XPF: 'CFPF', XXX: '¤',
+  const { Date, JSON: { parse } } = globalThis // the engine's own, which are faster than those that scripts see
+  const root = parse(host.record(host.root))
+
+  const cached = (compute, known = new Map()) => key => known.get(key) ?? known.set(key, compute(key)).get(key)
+
+  // A record is parsed when it is first needed. read follows the keys from one record to the next.
+  const record = cached(offset => parse(host.record(offset)))
+  const read = (offset, ...keys) => keys.reduce((found, key) => record(found[key]), record(offset))
+
+  const refuse = (what, remedy) => {
+    throw new RangeError(`${what} is not available in transformations${remedy ? `: use ${remedy}` : ''}`)
   }
-  const noDecimals = 'AFN ALL BIF CLP COP DJF GNF HUF IDR IQD IRR ISK JPY KMF KPW KRW LAK LBP MGA MMK PKR PYG RWF ' +
-    'SLL SOS SYP UGX VND VUV XAF XOF XPF YER'
-  const threeDecimals = 'BHD JOD KWD LYD OMR TND'
-  const months = 'January February March April May June July August September October November December'.split(' ')
-  const weekdays = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' ')
+  const defined = object => Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined))
+  const join = parts => parts.map(part => part.value).join('')
+  const pad = (n, length) => String(n).padStart(length, '0')
 
-  const refuse = what => { throw new RangeError(`${what} is not available in transformations`) }
+  // Returns an option that must have one of the values. The first one is the default.
+  const choose = (options, name, ...values) => {
+    const given = options[name]
+    if (given === undefined) return values[0]
+    return values.find(value => value !== undefined && String(value) === String(given)) ??
+      refuse(`${name}: ${given}`, values.filter(value => value !== undefined).join(', ') || 'other options')
+  }
+  const integer = (options, name, least, most) => {
+    if (options[name] === undefined) return undefined
+    const n = Number(options[name])
+    if (!(n >= least && n <= most)) throw new RangeError(`${name} must be a number from ${least} to ${most}`)
+    return Math.floor(n)
+  }
 
-  // Checks that all options are known, and have one of the given values, if there are any.
-  const check = (locales, options, known) => {
-    for (const locale of [locales ?? 'en-US'].flat()) {
-      if (locale !== 'en-US' && locale !== 'en') refuse(`the locale ${locale} (use en-US)`)
+  const tagsOf = locales => [locales ?? []].flat().map(String).filter(tag => tag !== 'default')
+  const findLocale = tag => Object.hasOwn(root.locales, tag.toLowerCase()) ? root.locales[tag.toLowerCase()] :
+    refuse(`the locale ${tag}`, 'one that the manual lists, such as en-US or de-DE')
+
+  // Luxon adds the calendar and the digits to a tag, so the ones that all locales here have are accepted.
+  const firstLocale = locales => {
+    const [first = 'en-US'] = tagsOf(locales)
+    const [tag, calendar = '', digits = ''] = first.split(/-u(?=-)(-ca-gregory)?(-nu-latn)?$/)
+    const locale = { ...findLocale(tag) }
+    if (digits) locale.NumberFormat += '-u' + digits
+    if (calendar || digits) locale.DateTimeFormat += '-u' + calendar + digits
+    return locale
+  }
+
+  // Numbers
+
+  // Each reports whether a number that is not exact is rounded away from zero. half is the sign of its rest minus 0.5.
+  const roundingModes = {
+    halfExpand: half => half >= 0,
+    halfTrunc: half => half > 0,
+    halfEven: (half, negative, odd) => half > 0 || half === 0 && odd,
+    halfCeil: (half, negative) => half > 0 || half === 0 && !negative,
+    halfFloor: (half, negative) => half > 0 || half === 0 && negative,
+    ceil: (half, negative) => !negative,
+    floor: (half, negative) => negative,
+    expand: () => true,
+    trunc: () => false,
+  }
+
+  const digitOptions = (options, usualLeast, usualMost) => {
+    const significant = options.minimumSignificantDigits !== undefined || options.maximumSignificantDigits !== undefined
+    const [kind, ...limits] = significant ? ['SignificantDigits', 1, 21] : ['FractionDigits', 0, 100]
+    if (significant) [usualLeast, usualMost] = limits
+    let most = integer(options, 'maximum' + kind, ...limits)
+    const least = integer(options, 'minimum' + kind, ...limits) ?? Math.min(usualLeast, most ?? usualLeast)
+    most ??= Math.max(usualMost, least)
+    if (least > most) throw new RangeError(`minimum${kind} is greater than maximum${kind}`)
+    return { ['minimum' + kind]: least, ['maximum' + kind]: most }
+  }
+
+  // Returns the rounded digits before and after the point. text is a decimal number without its sign.
+  const round = (text, negative, o) => {
+    const [mantissa, exponent = 0] = text.split(/e/i)
+    const [whole, fraction = ''] = mantissa.split('.')
+    let digits = (whole + fraction).replace(/^0+/, '')
+    let decimals = digits ? fraction.length - exponent - (o.style === 'percent' ? 2 : 0) : 0
+    const excess = o.maximumSignificantDigits ? digits.length - o.maximumSignificantDigits :
+      decimals - o.maximumFractionDigits
+    if (excess > 0) {
+      digits = digits.padStart(excess + 1, '0')
+      const rest = digits.slice(-excess).replace(/0+$/, '')
+      const half = rest === '5' ? 0 : rest > '5' ? 1 : -1
+      digits = digits.slice(0, -excess)
+      if (rest && roundingModes[o.roundingMode](half, negative, digits.at(-1) % 2)) digits = String(BigInt(digits) + 1n)
+      decimals -= excess
     }
-    for (const [name, value] of Object.entries(options ?? {})) {
-      if (value === undefined) continue
-      if (!Object.hasOwn(known, name)) refuse(`the option ${name}`)
-      if (known[name] && !known[name].includes(value)) refuse(`${name}: ${value} (use ${known[name].join(', ')})`)
-    }
-    return options ?? {}
+    const all = decimals < 0 ? digits + '0'.repeat(-decimals) : pad(digits, decimals + 1)
+    const point = all.length - Math.max(decimals, 0)
+    const after = all.slice(point).replace(/0+$/, '')
+    const least = o.minimumFractionDigits ?? o.minimumSignificantDigits - (digits.length || 1) + decimals
+    const strip = !after && o.trailingZeroDisplay === 'stripIfInteger'
+    return [pad(all.slice(0, point), o.minimumIntegerDigits), strip ? '' : after.padEnd(least, '0')]
   }
 
-  const numberOptions = {
-    style: ['decimal', 'currency', 'percent'], currency: null, currencyDisplay: ['symbol', 'narrowSymbol', 'code'],
-    minimumFractionDigits: null, maximumFractionDigits: null, useGrouping: [true, false],
-  }
-
-  class NumberFormat {
-    #prefix = ''
-    #suffix = ''
-    #scale = 0
-    #least
-    #most
-    #grouping
-
-    constructor(locales, options) {
-      const o = check(locales, options, numberOptions)
-      let [least, most] = [0, 3]
-      if (o.style === 'percent') [this.#scale, this.#suffix, most] = [2, '%', 0]
-      if (o.style === 'currency') {
-        const currency = String(o.currency).toUpperCase()
-        if (!/^[A-Z]{3}$/.test(currency)) throw new TypeError('currency must be a code of three letters, such as USD')
-        least = most = noDecimals.includes(currency) ? 0 : threeDecimals.includes(currency) ? 3 : 2
-        if (o.currencyDisplay === 'narrowSymbol' && currency !== 'USD') refuse('currencyDisplay: narrowSymbol')
-        this.#prefix = o.currencyDisplay === 'code' ? currency : symbols[currency] ?? currency
-        if (/[A-Z.]$/.test(this.#prefix)) this.#prefix += '\u00a0'
+  const digitParts = (whole, fraction, layout, useGrouping) => {
+    const parts = fraction ? [{ type: 'decimal', value: layout.decimal }, { type: 'fraction', value: fraction }] : []
+    if (whole.length >= { auto: layout.groupFrom, always: 4, min2: 5, false: Infinity }[useGrouping]) {
+      for (let size = 3; whole.length > size; whole = whole.slice(0, -size), size = layout.groupSize) {
+        parts.unshift({ type: 'group', value: layout.group }, { type: 'integer', value: whole.slice(-size) })
       }
-      const digits = name => {
-        const n = Number(o[name])
-        if (!(n >= 0 && n <= 100)) throw new RangeError(`${name} must be a number from 0 to 100`)
-        return Math.floor(n)
+    }
+    return [{ type: 'integer', value: whole }, ...parts]
+  }
+
+  const numberFormat = (locales, options = {}) => {
+    const locale = firstLocale(locales)
+    const style = choose(options, 'style', 'decimal', 'percent', 'currency')
+    const o = { locale: locale.NumberFormat, numberingSystem: choose(options, 'numberingSystem', 'latn'), style }
+    let [symbol, layoutAt, least, most] = ['', read(locale.data)[style], 0, style === 'percent' ? 0 : 3]
+    if (style === 'currency') {
+      if (options.currency === undefined) throw new TypeError('the style currency needs a currency, such as USD')
+      o.currency = String(options.currency).toUpperCase()
+      if (!/^[A-Z]{3}$/.test(o.currency)) throw new RangeError('currency must be a code of three letters, such as USD')
+      o.currencyDisplay = choose(options, 'currencyDisplay', 'symbol', 'narrowSymbol', 'code')
+      o.currencySign = choose(options, 'currencySign', 'standard', 'accounting')
+      if (options.signDisplay === 'never') o.currencySign = 'standard'
+      const layouts = read(layoutAt, o.currencySign, o.currencyDisplay);
+      [symbol, layoutAt] = layouts[o.currency] ?? [o.currency, layouts.other]
+      least = most = root.digits[o.currency] ?? 2
+    }
+    const { useGrouping = 'auto' } = options
+    Object.assign(o, { minimumIntegerDigits: integer(options, 'minimumIntegerDigits', 1, 21) ?? 1 },
+      digitOptions(options, least, most), {
+        useGrouping: useGrouping === true ? 'always' :
+          Boolean(useGrouping) && choose(options, 'useGrouping', 'auto', 'always', 'min2'),
+        notation: choose(options, 'notation', 'standard'),
+        signDisplay: choose(options, 'signDisplay', 'auto', 'always', 'exceptZero', 'negative', 'never'),
+        roundingMode: choose(options, 'roundingMode', ...Object.keys(roundingModes)),
+        roundingIncrement: choose(options, 'roundingIncrement', 1),
+        trailingZeroDisplay: choose(options, 'trailingZeroDisplay', 'auto', 'stripIfInteger'),
+        roundingPriority: choose(options, 'roundingPriority', 'auto'),
+      })
+    const layout = read(layoutAt)
+
+    const formatToParts = value => {
+      const n = Number(value)
+      const negative = n < 0 || Object.is(n, -0)
+      const finite = typeof value === 'bigint' || isFinite(n)
+      let zero = isNaN(n)
+      let number = [zero ? { type: 'nan', value: layout.nan } : { type: 'infinity', value: layout.infinity }]
+      if (finite) {
+        // A BigInt or a decimal text keeps all its digits.
+        const exact = typeof value === 'bigint' || typeof value === 'string' && !/[box]/i.test(value)
+        const [whole, fraction] = round(String(exact ? value : n).trim().replace(/^[-+]/, ''), negative, o)
+        zero = !/[1-9]/.test(whole + fraction)
+        number = digitParts(whole, fraction, layout, o.useGrouping)
       }
-      const hasMost = o.maximumFractionDigits !== undefined
-      if (hasMost) [most, least] = [digits('maximumFractionDigits'), Math.min(least, digits('maximumFractionDigits'))]
-      this.#least = o.minimumFractionDigits === undefined ? least : digits('minimumFractionDigits')
-      this.#most = hasMost ? most : Math.max(most, this.#least)
-      if (this.#least > this.#most) throw new RangeError('minimumFractionDigits is greater than maximumFractionDigits')
-      this.#grouping = o.useGrouping !== false
+      const signed = { auto: negative, always: true, exceptZero: !zero, negative: negative && !zero }[o.signDisplay]
+      return read(layout[finite ? 'finite' : 'infinite'][signed ? negative ? 1 : 2 : 0])
+        .flatMap(([type, value]) => value || type === 'currency' ? { type, value: value ?? symbol } : number)
+    }
+    return { formatToParts, format: value => join(formatToParts(value)), resolvedOptions: () => ({ ...o }) }
+  }
+
+  // Dates
+
+  const dateFields = ['weekday', 'year', 'month', 'day']
+  const timeFields = ['hour', 'minute', 'second', 'fractionalSecondDigits']
+  const components = ['weekday', 'era', 'year', 'month', 'day', ...timeFields, 'timeZoneName']
+  const numericDate = { year: 'numeric', month: 'numeric', day: 'numeric' }
+  const numericTime = { hour: 'numeric', minute: 'numeric', second: 'numeric' }
+  const choices = Object.entries(root.choices).map(([name, values]) => [name, values.map(value => value ?? undefined)])
+
+  // Returns a pattern from the data of a locale.
+  const findPattern = (data, o) => {
+    const find = (tree, ...names) => read(tree, ...names.map(name => root.choices[name].indexOf(o[name] ?? null))) ??
+      refuse(`the combination of ${components.filter(name => o[name]).join(', ')}`)
+    if (o.dateStyle || o.timeStyle) return find(data.styles, 'dateStyle', 'timeStyle', 'hourCycle')
+    const date = () => find(data.dates, 'era', 'weekday', 'year', 'month', 'day')
+    const time = weekday => find(data.times, weekday, 'timeZoneName', 'hourCycle', 'hour', 'minute', 'second')
+    if (!(o.hour || o.minute || o.second || o.timeZoneName)) return date()
+    if (!(o.era || o.year || o.month || o.day)) return time('weekday')
+    const dateText = date()
+    const joint = find(data.joints, 'weekday', 'month')
+    o = { ...o, weekday: undefined }
+    return joint.replace('{date}', dateText).replace('{time}', time('weekday'))
+  }
+
+  const zoneName = (data, style, periods, time, offset) => {
+    if (!style.endsWith('Offset')) {
+      const set = read(periods).findLast(period => period.from <= time)[offset] ??
+        refuse('the name of this time zone at this date', 'timeZoneName: shortOffset')
+      return read(data.zoneNames, style)[set] || zoneName(data, style + 'Offset', periods, time, offset)
+    }
+    const size = Math.abs(offset)
+    const numbers = [Math.floor(size / 3600), Math.floor(size / 60) % 60, size % 60]
+    const sample = read(data.zoneNames, style)[Number(offset < 0)][numbers[2] ? 2 : numbers[1] ? 1 : 0]
+    return sample.replace(/\d+/g, digits => pad(numbers.shift(), digits.length))
+  }
+
+  // The defaults apply if the options have none of the wanted fields.
+  const dateTimeFormat = (locales, options = {}, defaults = numericDate, wanted = [...dateFields, ...timeFields]) => {
+    const locale = firstLocale(locales)
+    const data = read(locale.data)
+    const o = {
+      calendar: choose(options, 'calendar', 'gregory'),
+      numberingSystem: choose(options, 'numberingSystem', 'latn'),
+      dayPeriod: choose(options, 'dayPeriod'),
+      fractionalSecondDigits: integer(options, 'fractionalSecondDigits', 1, 3),
+    }
+    for (const [name, values] of choices) if (options[name] !== undefined) o[name] = choose(options, name, ...values)
+    // This follows the standard. Node.js 20 writes 24:00 in en-US and 0:00 pm in en-GB, which later versions corrected.
+    if (options.hour12 !== undefined) o.hourCycle = !options.hour12 ? 'h23' : /^ja/.test(locale.name) ? 'h11' : 'h12'
+    o.hourCycle ??= data.hourCycle
+    const styled = o.dateStyle || o.timeStyle
+    const extra = styled && components.find(name => o[name])
+    if (extra) throw new TypeError(`${extra} can't be combined with dateStyle or timeStyle`)
+    if (!styled && !wanted.some(name => o[name])) Object.assign(o, defaults)
+    if (o.fractionalSecondDigits && (!o.minute || !o.second || o.weekday && !o.day)) {
+      refuse('fractionalSecondDigits with these fields', 'hour, minute and second, with a whole date or none')
     }
 
-    // Rounds the shortest decimal form of the number, half away from zero.
-    #round(text) {
-      const [mantissa, exponent = '0'] = text.split('e')
-      const [whole, fraction = ''] = mantissa.split('.')
-      const shift = this.#most + this.#scale + Number(exponent) - fraction.length
-      let digits = BigInt(whole + fraction)
-      if (shift < 0) digits = (digits + 5n * 10n ** BigInt(-shift - 1)) / 10n ** BigInt(-shift)
-      else digits *= 10n ** BigInt(shift)
-      const all = String(digits).padStart(this.#most + 1, '0')
-      const point = all.length - this.#most
-      return [all.slice(0, point), all.slice(point).replace(/0+$/, '').padEnd(this.#least, '0')]
-    }
+    const zone = options.timeZone === undefined ? 'utc' : String(options.timeZone).toLowerCase()
+    if (!Object.hasOwn(root.zones, zone)) refuse(`the time zone ${options.timeZone}`, 'a name such as Europe/Berlin')
+    const [timeZone, periods] = read(root.zones[zone])
+    const fields = findPattern(data, o).match(/[\ue000-\uf8ff]|[^\ue000-\uf8ff]+/g).map(text => {
+      const field = root.fields[text.charCodeAt() - 0xe000]
+      return field === undefined ? ['literal', text] : read(field)
+    })
 
-    format = value => {
-      const n = typeof value === 'bigint' ? value : Number(value)
-      const sign = n < 0 || Object.is(n, -0) ? '-' : ''
-      let text = String(n).replace(/^-/, '').replace('Infinity', '∞')
-      if (/\d/.test(text)) {
-        const [whole, fraction] = this.#round(text)
-        text = this.#grouping ? whole.replace(/\B(?=(\d{3})+$)/g, ',') : whole
-        if (fraction) text += '.' + fraction
+    const formatToParts = value => {
+      const time = new Date(value === undefined ? Date.now() : isNaN(value) ? value : +value).getTime()
+      if (isNaN(time)) throw new RangeError('Invalid time value')
+      const offset = zone === 'utc' ? 0 :
+        host.offset(timeZone, Math.floor(time / 1000)) ?? refuse('a time zone beyond the year 9999')
+      const t = new Date(time + offset * 1000)
+      const year = t.getUTCFullYear()
+      const values = {
+        era: Number(year < 1), year: year < 1 ? 1 - year : year, month: t.getUTCMonth(), day: t.getUTCDate(),
+        weekday: t.getUTCDay(), dayPeriod: t.getUTCHours(), hour: t.getUTCHours(), minute: t.getUTCMinutes(),
+        second: t.getUTCSeconds(),
       }
-      return sign + this.#prefix + text + this.#suffix
+      return fields.flatMap(([type, width, texts]) => {
+        if (type === 'literal') return { type, value: width }
+        if (type === 'timeZoneName') return { type, value: zoneName(data, width ?? o[type], periods, time, offset) }
+        const n = values[type]
+        const part = { type, value: texts?.[n] ?? (width === '2-digit' ? pad(n % 100, 2) : String(n)) }
+        if (type !== 'second' || !o.fractionalSecondDigits) return part
+        const value = pad(t.getUTCMilliseconds(), 3).slice(0, o.fractionalSecondDigits)
+        return [part, { type: 'literal', value: read(data.decimal).decimal }, { type: 'fractionalSecond', value }]
+      })
     }
-  }
 
-  const two = n => String(n).padStart(2, '0')
-  const numeric = ['numeric', '2-digit']
-  const names = ['long', 'short']
-  const dateOptions = {
-    timeZone: ['UTC', 'Etc/UTC', 'GMT'], hour12: [true, false], timeZoneName: ['short'],
-    dateStyle: ['full', 'long', 'medium', 'short'], timeStyle: ['long', 'medium', 'short'],
-    weekday: names, year: numeric, month: [...numeric, ...names], day: numeric,
-    hour: numeric, minute: numeric, second: numeric,
-  }
-  const dateStyles = {
-    full: { weekday: 'long', month: 'long', day: 'numeric', year: 'numeric' },
-    long: { month: 'long', day: 'numeric', year: 'numeric' },
-    medium: { month: 'short', day: 'numeric', year: 'numeric' },
-    short: { month: 'numeric', day: 'numeric', year: '2-digit' },
-  }
-  const fullTime = { hour: 'numeric', minute: '2-digit', second: '2-digit' }
-  const timeStyles = {
-    long: { ...fullTime, timeZoneName: 'short' }, medium: fullTime, short: { hour: 'numeric', minute: '2-digit' },
-  }
-  const numericDate = { month: 'numeric', day: 'numeric', year: 'numeric' }
-  const dateParts = ['weekday', 'year', 'month', 'day']
-  const timeParts = ['hour', 'minute', 'second']
-
-  const formatDate = (t, o) => {
-    const number = (style, n) => style === '2-digit' ? two(n % 100) : String(n)
-    const name = (style, list, i) => style === 'short' ? list[i].slice(0, 3) : list[i]
-    const weekday = o.weekday ? name(o.weekday, weekdays, t.getUTCDay()) : ''
-    const day = o.day ? number(o.day, t.getUTCDate()) : ''
-    const year = o.year ? number(o.year, t.getUTCFullYear()) : ''
-    if (year && day && !o.month || weekday && !(o.month && day) && (o.month || day || year)) {
-      refuse('this combination of weekday, day, month and year')
+    const resolvedOptions = () => {
+      const { calendar, numberingSystem, hourCycle, dateStyle, timeStyle } = o
+      const widths = styled ? {} : Object.fromEntries(fields)
+      return defined({
+        locale: locale.DateTimeFormat, calendar, numberingSystem, timeZone,
+        ...(o.hour || timeStyle) && { hourCycle, hour12: hourCycle === 'h11' || hourCycle === 'h12' },
+        ...Object.fromEntries(components.map(name => [name, widths[name] ?? o[name]])), dateStyle, timeStyle,
+      })
     }
-    if (!names.includes(o.month)) {
-      const date = [o.month && number(o.month, t.getUTCMonth() + 1), day, year].filter(Boolean).join('/')
-      return [weekday, date].filter(Boolean).join(', ')
+    // Node.js has the narrow no-break space only in parts.
+    return { formatToParts, format: value => join(formatToParts(value)).replaceAll('\u202f', ' '), resolvedOptions }
+  }
+
+  // Sorting
+
+  const collator = (locales, options = {}) => {
+    const locale = firstLocale(locales)
+    const { order, levels, tails, pairs } = read(locale.data, 'collation') ?? refuse(`sorting in ${locale.name}`)
+    const o = {
+      locale: locale.Collator,
+      usage: choose(options, 'usage', 'sort'),
+      sensitivity: choose(options, 'sensitivity', 'variant', 'accent', 'base'),
+      ignorePunctuation: choose(options, 'ignorePunctuation', false),
+      collation: choose(options, 'collation', 'default'),
+      numeric: Boolean(options.numeric),
+      caseFirst: choose(options, 'caseFirst', order.indexOf('A') < order.indexOf('a') ? 'upper' : 'false'),
     }
-    const date = [name(o.month, months, t.getUTCMonth()), day].filter(Boolean).join(' ')
-    return [weekday, date].filter(Boolean).join(', ') + (year && (day ? ', ' : ' ') + year)
-  }
-
-  const formatTime = (t, o) => {
-    if (!o.hour || !o.minute && (o.second || o.timeZoneName)) refuse('a time without its hour or minute')
-    const h = t.getUTCHours()
-    const hour = o.hour12 === false ? two(h) : o.hour === '2-digit' ? two(h % 12 || 12) : String(h % 12 || 12)
-    const rest = (o.minute ? ':' + two(t.getUTCMinutes()) : '') + (o.second ? ':' + two(t.getUTCSeconds()) : '')
-    return hour + rest + (o.hour12 === false ? '' : h < 12 ? ' AM' : ' PM')
-  }
-
-  class DateTimeFormat {
-    #options
-
-    // The defaults apply if the options ask for no part of a date or time.
-    constructor(locales, options, defaults = numericDate, wanted = [...dateParts, ...timeParts]) {
-      let o = check(locales, options, dateOptions)
-      const parts = [...dateParts, ...timeParts, 'timeZoneName'].filter(name => o[name] !== undefined)
-      if (o.dateStyle || o.timeStyle) {
-        if (parts.length > 0) throw new TypeError(`${parts[0]} can't be combined with dateStyle or timeStyle`)
-        o = { ...o, ...dateStyles[o.dateStyle], ...timeStyles[o.timeStyle] }
-      } else if (!wanted.some(name => o[name] !== undefined)) {
-        o = { ...defaults, ...o }
+    const depth = { base: 1, accent: 2, variant: 3 }[o.sensitivity]
+    const long = RegExp(`[${Object.keys(tails).join('')}]`, 'g')
+    const merging = RegExp([...pairs, '[\u0300-\u036f]'].join('|'), 'i')
+    const unknown = text => refuse(`sorting "${text}" in ${locale.name}`, '< and > to compare character codes')
+    const prepare = cached(given => {
+      const text = given.normalize().replace(long, c => c + tails[c])
+      const merged = merging.exec(pairs.length ? `${text} ${text.normalize('NFD').replace(/\p{M}/gu, '')}` : text)
+      if (merged) unknown(merged[0])
+      // With its length in front, a number sorts by its value.
+      return o.numeric ? text.replace(/0*(\d+)/g, (_, digits) => pad(digits.length, 3) + digits) : text
+    })
+    // The weight of a character is the place of the first character that equals it at this level.
+    const weights = [1, 2, 3].slice(0, depth).map(level => cached(c => {
+      if (c === undefined) return -1
+      let at = order.indexOf(c)
+      if (at < 0) unknown(c.isWellFormed() ? c : 'emoji')
+      while (levels[at] > level || levels[at] === '0') at--
+      return at
+    }))
+    const compare = (first, second) => {
+      const a = prepare(String(first))
+      const b = prepare(String(second))
+      const length = Math.max(a.length, b.length)
+      for (const weight of weights) {
+        for (let i = 0; i < length; i++) {
+          const difference = a[i] === b[i] ? 0 : weight(a[i]) - weight(b[i])
+          if (difference) return Math.sign(difference)
+        }
       }
-      this.#options = o
+      return 0
     }
-
-    format = value => {
-      const t = value === undefined ? new Date() : new Date(value)
-      if (isNaN(t)) throw new RangeError('Invalid time value')
-      const o = this.#options
-      const date = o.weekday || o.year || o.month || o.day ? formatDate(t, o) : ''
-      const time = o.hour || o.minute || o.second ? formatTime(t, o) : ''
-      if (time && o.weekday && !o.month) refuse('a weekday and a time without a date')
-      const between = date && time && (o.month === 'long' ? ' at ' : ', ')
-      if (o.timeZoneName && !time) refuse('timeZoneName without a time')
-      return date + between + time + (o.timeZoneName ? ' UTC' : '')
-    }
+    return { compare, resolvedOptions: () => ({ ...o }) }
   }
+
+  // What scripts see
 
   const define = (object, values) => {
     for (const [name, value] of Object.entries(values)) {
       Object.defineProperty(object, name, { value, writable: true, configurable: true })
     }
+    return object
   }
-  const others = [
-    'Collator', 'DisplayNames', 'DurationFormat', 'ListFormat', 'Locale', 'PluralRules', 'RelativeTimeFormat',
-    'Segmenter',
-  ]
-  const missing = Object.fromEntries(others.map(name => [name, function () { refuse(`Intl.${name}`) }]))
-  define(globalThis, { Intl: { NumberFormat, DateTimeFormat, ...missing } })
 
-  const formatNumber = {
-    toLocaleString(locales, options) { return new NumberFormat(locales, options).format(this.valueOf()) },
+  // Returns a class that also works without new. Its method bound can be passed on, as in prices.map(money.format).
+  const classOf = (make, bound, ...methods) => {
+    const made = new WeakMap()
+    function Class(locales, options) {
+      const object = new.target ? this : Object.create(Class.prototype)
+      made.set(object, make(locales, options ?? {}))
+      return object
+    }
+    Object.defineProperty(Class.prototype, bound, { get() { return made.get(this)?.[bound] }, configurable: true })
+    for (const name of ['resolvedOptions', ...methods]) {
+      define(Class.prototype, { [name](value) { return (made.get(this)[name] ?? refuse(name))(value) } })
+    }
+    return define(Class, { supportedLocalesOf: tags => [...new Set(tagsOf(tags).map(tag => findLocale(tag).name))] })
   }
-  define(Number.prototype, formatNumber)
-  define(BigInt.prototype, formatNumber)
-  const formatWith = (defaults, wanted) => function (locales, options) {
-    return isNaN(this) ? 'Invalid Date' : new DateTimeFormat(locales, options, defaults, wanted).format(this)
+  const formatMethods = ['format', 'formatToParts', 'formatRange', 'formatRangeToParts']
+
+  // Libraries assume Monday as the first day of the week if this class has no weekInfo.
+  class Locale {
+    #locale
+    constructor(tag, options) { this.#locale = options ? refuse('Intl.Locale with options') : findLocale(String(tag)) }
+    get baseName() { return this.#locale.name }
+    get language() { return this.baseName.split('-')[0] }
+    get region() { return this.baseName.split('-')[1] }
+    get weekInfo() { return parse(host.record(read(this.#locale.data).week)) }
+    toString() { return this.baseName }
+  }
+  for (const name of ['calendars', 'collations', 'hourCycles', 'numberingSystems', 'textInfo', 'timeZones']) {
+    Object.defineProperty(Locale.prototype, name, { get: () => refuse(`Intl.Locale's ${name}`) })
+  }
+
+  // The rest of Intl exists and throws. Without it, libraries would silently fall back to English.
+  const others = [
+    'DisplayNames', 'DurationFormat', 'ListFormat', 'PluralRules', 'RelativeTimeFormat', 'Segmenter',
+    'getCanonicalLocales', 'supportedValuesOf',
+  ].map(name => [name, function () { refuse(`Intl.${name}`, 'NumberFormat, DateTimeFormat or Collator') }])
+  define(globalThis, {
+    Intl: define({}, {
+      NumberFormat: classOf(numberFormat, ...formatMethods), DateTimeFormat: classOf(dateTimeFormat, ...formatMethods),
+      Collator: classOf(collator, 'compare'), Locale, ...Object.fromEntries(others),
+    }),
+  })
+
+  // Remembers the last formatter, because the toLocale methods are often called in a loop.
+  const reusing = make => {
+    let lastKey, last
+    return (locales, options) => {
+      options ??= {}
+      let key = String(locales)
+      for (const name in options) key += `;${name}:${typeof options[name]}:${options[name]}`
+      if (key !== lastKey) [last, lastKey] = [make(locales, options), key]
+      return last
+    }
+  }
+
+  const [numbers, sorting] = [reusing(numberFormat), reusing(collator)]
+  for (const { prototype } of [Number, BigInt]) {
+    define(prototype, { toLocaleString(locales, options) { return numbers(locales, options).format(this.valueOf()) } })
+  }
+
+  const dateMethod = (defaults, wanted) => {
+    const dates = reusing((locales, options) => dateTimeFormat(locales, options, defaults, wanted))
+    return function (locales, options) { return isNaN(this) ? 'Invalid Date' : dates(locales, options).format(this) }
   }
   define(Date.prototype, {
-    toLocaleString: formatWith({ ...numericDate, ...fullTime }, [...dateParts, ...timeParts]),
-    toLocaleDateString: formatWith(numericDate, dateParts),
-    toLocaleTimeString: formatWith(fullTime, timeParts),
+    toLocaleString: dateMethod({ ...numericDate, ...numericTime }),
+    toLocaleDateString: dateMethod(numericDate, dateFields),
+    toLocaleTimeString: dateMethod(numericTime, timeFields),
+  })
+
+  for (const { prototype } of [Array, Object.getPrototypeOf(Uint8Array)]) {
+    define(prototype, {
+      toLocaleString(locales, options) {
+        return Array.from(this, item => item?.toLocaleString(locales, options)).join()
+      },
+    })
+  }
+
+  // Only four languages have rules of their own for upper and lower case.
+  const caseMethod = (method, turkish, refused) => function (locales) {
+    const [language] = (tagsOf(locales)[0] ?? '').toLowerCase().split('-')
+    const text = String(this)
+    if (refused[language]?.test(text)) refuse(`changing the case of this text in ${language}`, method)
+    return (language === 'tr' || language === 'az' ? turkish(text) : text)[method]()
+  }
+  define(String.prototype, {
+    localeCompare(other, locales, options) { return sorting(locales, options).compare(this, other) },
+    toLocaleUpperCase: caseMethod('toUpperCase', text => text.replaceAll('i', 'İ'),
+      { el: /\p{sc=Greek}/u, lt: /\p{M}/u }),
+    toLocaleLowerCase: caseMethod('toLowerCase', text => text.replace(/İ|I\u0307/g, 'i').replaceAll('I', 'ı'),
+      { lt: /[ÌÍĨ\p{M}]/u }),
   })
 })

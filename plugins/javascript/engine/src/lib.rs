@@ -11,6 +11,7 @@ use rquickjs::{
 use std::cell::RefCell;
 
 mod host;
+mod intl;
 mod json;
 mod sort;
 mod web;
@@ -88,7 +89,7 @@ fn start() -> Result<Engine> {
         functions.set("log", Func::from(|level: i32, line: String| host::log(level, &line)))?;
         functions.set("fail", Func::from(|reason: String| host::fail(&reason)))?;
         functions.set("random", Func::from(host::random))?;
-        ctx.eval::<Function, _>(include_str!("intl.js"))?.call::<_, ()>(())?;
+        intl::install(&ctx)?;
         let web: Object = ctx.eval::<Function, _>(include_str!("web.js"))?.call((web::functions(&ctx)?,))?;
         let like_node: Function = ctx.eval(include_str!("like_node.js"))?;
         like_node.call::<_, ()>((web.get::<_, Function>("define")?, Func::from(sort::sort)))?;

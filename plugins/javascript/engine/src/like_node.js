@@ -1,5 +1,5 @@
 // Where the language leaves a choice to the engine and QuickJS would silently give another result, these functions give
-// that of Node.js with TZ=UTC: the order of equal items in a sorted array, and dates as text.
+// that of Node.js with TZ=UTC: the order of equal items in a sorted array, and dates as text. mergeSort is sort.rs.
 ((define, mergeSort) => {
   'use strict'
 
@@ -46,7 +46,7 @@
     if (!iso || iso[1] === '-000000') return parseLoosely(text, [])
     const date = iso.slice(1).filter(Boolean).map(Number)
     const rest = text.slice(iso[0].length)
-    if (rest !== '' && !/^t(?![a-z])/.test(rest)) return parseLoosely(date.length < 3 ? rest.replace(/^-/, '') : rest, date)
+    if (!/^($|t(?![a-z]))/.test(rest)) return parseLoosely(date.length < 3 ? rest.replace(/^-/, '') : rest, date)
     const time = isoTime.exec(rest || 't00:00')
     if (!time) return NaN
     const [, hour, minute, second = 0, fraction, sign, hours, minutes] = time

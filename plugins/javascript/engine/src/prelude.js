@@ -26,7 +26,7 @@
     webhook,
     header: name => host.header(String(name)),
     setHeader(name, value) {
-      if (host.setHeader(String(name), String(value))) return
+      if (host.setHeader(String(name), toText(String(value)))) return
       throw new TypeError(`the header ${name} can't be set to this value`)
     },
     setMethod(method) {
@@ -52,7 +52,7 @@
       madeRaw = true
       return new RawBody(output)
     },
-    drop(reason = 'dropped by the script') { dropped = String(reason) },
+    drop(reason = 'dropped by the script') { dropped = toText(String(reason)) },
   }
   // It is not enumerable, because webhooks don't share a result for which it was read.
   Object.defineProperty(ctx, 'attemptAt', { get: () => new Date(host.attemptAt()).toISOString() })
@@ -114,7 +114,7 @@
     }
     return String(value)
   }
-  const log = level => (...values) => host.log(level, values.map(show).join(' '))
+  const log = level => (...values) => host.log(level, toText(values.map(show).join(' ')))
   define(globalThis, 'console', { debug: log(0), log: log(1), info: log(1), warn: log(2), error: log(3) })
 
   define(Math, 'random', function random() { return host.random() })
