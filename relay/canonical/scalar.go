@@ -282,17 +282,24 @@ func sameDecimal(a, b []byte) bool {
 	return x.exp == y.exp && bytes.Equal(x.digits, y.digits)
 }
 
-// CompareNumbers compares two JSON numbers exactly, like cmp.Compare.
-func CompareNumbers(a, b string) int {
-	var bufA, bufB [48]byte
-	x, y := readDecimal([]byte(a), bufA[:]), readDecimal([]byte(b), bufB[:])
-	sign := func(text string, d decimal) int {
-		if text[0] == '-' {
-			return -min(len(d.digits), 1)
-		}
-		return min(len(d.digits), 1)
+// Number is the exact value of a JSON number.
+type Number struct {
+	decimal
+	sign int
+}
+
+// ParseNumber returns the value of a valid JSON number.
+func ParseNumber(token []byte) Number {
+	d := readDecimal(token, make([]byte, len(token)))
+	if token[0] == '-' {
+		return Number{d, -min(len(d.digits), 1)}
 	}
-	return cmp.Or(cmp.Compare(sign(a, x), sign(b, y)), sign(a, x)*cmp.Or(cmp.Compare(x.exp, y.exp), bytes.Compare(x.digits, y.digits)))
+	return Number{d, min(len(d.digits), 1)}
+}
+
+// Compare is like cmp.Compare. It reads no more digits than the shorter number has.
+func (x Number) Compare(y Number) int {
+	return cmp.Or(cmp.Compare(x.sign, y.sign), x.sign*cmp.Or(cmp.Compare(x.exp, y.exp), bytes.Compare(x.digits, y.digits)))
 }
 
 // appendNumber implements Number::toString (ECMA-262, 6.1.6.1.20) for a finite double. short is its shortest form in

@@ -145,7 +145,7 @@ func weigh(values ...ref.Val) (n uint64) {
 		case types.String:
 			n += uint64(len(v)) / 8
 		case long:
-			n += uint64(len(v.text)) / 8
+			n += uint64(len(v.text)) / 32 // an id costs as much as any number
 		case types.Bytes:
 			n += uint64(len(v)) / 8
 		case traits.Lister:

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"strconv"
-
-	"cel.dev/cel-go/common/types"
 )
 
 var errMalformed = errors.New("the data is not canonical JSON")
@@ -129,7 +127,7 @@ func (d *decoder) number() (any, error) {
 	}
 	text := d.rest[:end]
 	if d.rest = d.rest[end:]; end > maxExactDigits {
-		return long{types.Double(f), string(text)}, nil
+		return newLong(f, text), nil
 	}
 	return f, nil
 }

@@ -82,7 +82,7 @@ func (f *fault) Error() string {
 		}
 		return fmt.Sprintf("the event has no field %q where the filter looks for it", key)
 	}
-	if message == "no such overload" {
+	if message == "no such overload" || strings.Contains(message, "filter.long") {
 		return "an operator or function got a value of the wrong type; in calculations, write 1.0 instead of 1"
 	}
 	return message

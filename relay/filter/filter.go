@@ -191,11 +191,7 @@ func (f *Filter) Match(e *Event) (bool, error) {
 	if e.cost > MaxEventCost {
 		return false, errors.New("the filters of all webhooks took too long for this event, so this one was not evaluated")
 	}
-	v, details, err := f.program.Eval(e)
-	cost := uint64(maxCost)
-	if details != nil && details.ActualCost() != nil {
-		cost = min(cost, *details.ActualCost()) // a call that would exceed the limit is not made
-	}
+	v, cost, err := f.evaluate(e)
 	e.cost += cost
 	if err != nil {
 		return false, &fault{f.source, err}
@@ -205,4 +201,13 @@ func (f *Filter) Match(e *Event) (bool, error) {
 		return false, fmt.Errorf("the filter returned a value of type %s, not true or false", v.Type().TypeName())
 	}
 	return bool(passes), nil
+}
+
+func (f *Filter) evaluate(variables cel.Activation) (v ref.Val, cost uint64, err error) {
+	v, details, err := f.program.Eval(variables)
+	cost = maxCost
+	if details != nil && details.ActualCost() != nil {
+		cost = min(cost, *details.ActualCost()) // a call that would exceed the limit is not made
+	}
+	return v, cost, err
 }

@@ -186,6 +186,7 @@ func BenchmarkMatch(b *testing.B) {
 		e, _ := NewEvent("order.created", data)
 		b.ReportAllocs()
 		for b.Loop() {
+			e.cost = 0
 			if ok, err := f.Match(e); !ok || err != nil {
 				b.Fatal(ok, err)
 			}

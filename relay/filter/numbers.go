@@ -19,7 +19,12 @@ import (
 // and exact in comparisons and conversions.
 type long struct {
 	types.Double
-	text string // in JSON's grammar
+	text  string
+	exact canonical.Number
+}
+
+func newLong(f float64, text []byte) long {
+	return long{types.Double(f), string(text), canonical.ParseNumber(text)}
 }
 
 // maxExactDigits is the number of digits that every double keeps.
@@ -43,6 +48,9 @@ func (l long) ConvertToType(to ref.Type) ref.Val {
 // Equal implements ref.Val.
 func (l long) Equal(other ref.Val) ref.Val { return types.Bool(compare(l, other) == types.IntZero) }
 
+// Compare implements traits.Comparer.
+func (l long) Compare(other ref.Val) ref.Val { return compare(l, other) }
+
 // rounded returns a value as the library knows it.
 func rounded(v ref.Val) ref.Val {
 	if l, ok := v.(long); ok {
@@ -53,13 +61,34 @@ func rounded(v ref.Val) ref.Val {
 
 // text is CEL's string(). The library's writes 1234567.0 as 1.234567e+06.
 func text(v ref.Val) ref.Val {
-	if d, ok := v.(types.Double); ok && math.Abs(float64(d)) >= 1e-6 && math.Abs(float64(d)) < 1e21 {
-		return types.String(strconv.FormatFloat(float64(d), 'f', -1, 64))
+	switch v := v.(type) {
+	case types.Double:
+		if size := math.Abs(float64(v)); size >= 1e-6 && size < 1e21 {
+			return types.String(strconv.FormatFloat(float64(v), 'f', -1, 64))
+		}
+	case types.Null, *types.Type: // they have a conversion that string() does not offer
+		return types.NoSuchOverloadErr()
 	}
 	return v.ConvertToType(types.StringType)
 }
 
-// compare returns -1, 0, 1 or an error.
+// exact returns the value of a finite number.
+func exact(v ref.Val) canonical.Number {
+	if l, ok := v.(long); ok {
+		return l.exact
+	}
+	return canonical.ParseNumber([]byte(text(v).(types.String)))
+}
+
+// is reports whether v is a double that passes a test.
+func is(v ref.Val, test func(float64) bool) bool {
+	d, ok := v.(types.Double)
+	return ok && test(float64(d))
+}
+
+func infinite(f float64) bool { return math.IsInf(f, 0) }
+
+// compare returns -1, 0, 1 or an error. The digits of a long decide only between numbers that round to the same double.
 func compare(a, b ref.Val) ref.Val {
 	left, ok := rounded(a).(traits.Comparer)
 	if !ok {
@@ -68,14 +97,10 @@ func compare(a, b ref.Val) ref.Val {
 	order := left.Compare(rounded(b))
 	_, longA := a.(long)
 	_, longB := b.(long)
-	if !longA && !longB || types.IsError(order) {
+	if order != types.IntZero || !longA && !longB || is(a, infinite) || is(b, infinite) {
 		return order
 	}
-	x, y := string(text(a).(types.String)), string(text(b).(types.String))
-	if x == "+Inf" || x == "-Inf" || y == "+Inf" || y == "-Inf" {
-		return order
-	}
-	return types.Int(canonical.CompareNumbers(x, y))
+	return types.Int(exact(a).Compare(exact(b)))
 }
 
 // equal asks both values, because the library's numbers don't know long, not even in lists.
@@ -103,6 +128,9 @@ type operation = func(args ...ref.Val) ref.Val
 // ordering returns an operator that is true if compare returns a number from low to high.
 func ordering(low, high types.Int) operation {
 	return func(args ...ref.Val) ref.Val {
+		if is(args[0], math.IsNaN) || is(args[1], math.IsNaN) {
+			return types.False
+		}
 		result := compare(args[0], args[1])
 		if order, ok := result.(types.Int); ok {
 			return types.Bool(low <= order && order <= high)
@@ -142,7 +170,7 @@ func exactNumbers(e *cel.Ast) cel.ProgramOption {
 	return cel.CustomDecoratorV2(func(node interpreter.InterpretableV2) (interpreter.InterpretableV2, error) {
 		switch n := node.(type) {
 		case interpreter.InterpretableCall:
-			if do := operations[n.Function()]; do != nil {
+			if do := operations[n.Function()]; do != nil && !endsWithPlainConstant(n.Args()) {
 				return interpreter.NewCall(n.ID(), n.Function(), n.OverloadID(), n.Args(), do), nil
 			}
 		case interpreter.InterpretableConst:
@@ -151,10 +179,21 @@ func exactNumbers(e *cel.Ast) cel.ProgramOption {
 			if isDouble && at.Stop-at.Start > maxExactDigits && int(at.Stop) <= len(source) {
 				written := string(source[at.Start:at.Stop])
 				if f, err := strconv.ParseFloat(written, 64); err == nil && f == float64(d) {
-					return interpreter.NewConstValue(n.ID(), long{d, written}), nil
+					return interpreter.NewConstValue(n.ID(), newLong(f, []byte(written))), nil
 				}
 			}
 		}
 		return node, nil
 	})
+}
+
+// endsWithPlainConstant reports whether the library's operator, which is faster, is exact: it calls a method of the
+// left operand, so only a long on the right needs operations.
+func endsWithPlainConstant(args []interpreter.InterpretableV2) bool {
+	right, constant := args[len(args)-1].(interpreter.InterpretableConst)
+	if !constant || len(args) != 2 {
+		return false
+	}
+	_, isLong := right.Value().(long)
+	return !isLong
 }

@@ -1,6 +1,9 @@
 package filter
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestLongNumbersAreExact(t *testing.T) {
 	const data = `{"id":820982911946154508,"next":820982911946154509,"even":9007199254740992,"below":-9007199254740993,` +
@@ -22,6 +25,7 @@ func TestLongNumbersAreExact(t *testing.T) {
 		`int(data.id) % 10 == 8 && string(data.id) == "820982911946154508" && string(data.short) == "1234567"`,
 		`data.rate != 0.12345678901234567892 && data.rate == 0.12345678901234567891 && data.sum == 0.1 + 0.2`,
 		`data.wei / 1e18 > 99999.0 && 2.0 * data.id > data.id && data.id - data.id == 0.0 && 1.0 + data.id > 1`,
+		`!(data.id < 0.0 / 0.0) && !(0.0 / 0.0 >= data.short) && data.id != 0.0 / 0.0`,
 		`type(data.id) == double && double(data.id) == data.id && data.id != data.name && data.id != null`,
 	} {
 		f, err := Compile(expression)
@@ -36,5 +40,11 @@ func TestLongNumbersAreExact(t *testing.T) {
 		if ok, err := f.Match(e); !ok {
 			t.Errorf("%s is not true: %v", expression, err)
 		}
+	}
+}
+
+func TestNullHasNoString(t *testing.T) {
+	if got := verdict(t, `string(body.coupon) != ""`, answer(`{"coupon":null}`)); !strings.Contains(got, "wrong type") {
+		t.Error("got", got)
 	}
 }

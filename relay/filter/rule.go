@@ -59,6 +59,8 @@ type Response struct {
 	Body        []byte
 	// TooLong means that Body is only the start of the body. Incomplete means that the response ended early.
 	TooLong, Incomplete bool
+	// Cost is the cost of the rules applied so far, in units of 0.1 µs.
+	Cost uint64
 
 	headers map[string]string
 	json    any
@@ -89,7 +91,7 @@ func (r *Response) ResolveName(name string) (any, bool) {
 		return types.WrapErr(unreadableBody("the response is compressed; send the header Accept-Encoding: identity")), true
 	case name == "text":
 		return strings.ToValidUTF8(string(r.Body), "\ufffd"), true
-	case r.TooLong:
+	case r.TooLong && startsAsJSON(r.Body):
 		return types.WrapErr(unreadableBody("the response is too long for body; use text, which has its start")), true
 	}
 	return r.parse(), true
@@ -113,11 +115,20 @@ func (r *Response) headerMap() map[string]string {
 	return r.headers
 }
 
+var byteOrderMark = []byte("\ufeff")
+
+// startsAsJSON reports whether a body with this start can be JSON.
+func startsAsJSON(start []byte) bool {
+	err := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(start, byteOrderMark))).Decode(new(json.RawMessage))
+	_, invalid := errors.AsType[*json.SyntaxError](err)
+	return !invalid
+}
+
 // parse returns the body as JSON, or nil if it is something else.
 func (r *Response) parse() any {
 	if !r.parsed {
 		var compact bytes.Buffer
-		err := json.Compact(&compact, bytes.ToValidUTF8(bytes.TrimPrefix(r.Body, []byte("\ufeff")), []byte("\ufffd")))
+		err := json.Compact(&compact, bytes.ToValidUTF8(bytes.TrimPrefix(r.Body, byteOrderMark), []byte("\ufffd")))
 		if err == nil {
 			r.json, err = decode(compact.Bytes())
 		}
@@ -129,7 +140,8 @@ func (r *Response) parse() any {
 // Holds reports whether the rule is true for a response. It is not if the evaluation fails. The error never quotes the
 // response, so it has no secrets to mask and no event data to erase.
 func (r *Rule) Holds(response *Response) (bool, error) {
-	v, _, err := r.compiled.program.Eval(response)
+	v, cost, err := r.compiled.evaluate(response)
+	response.Cost += cost
 	if err != nil {
 		return false, errors.New(r.explain(err, response))
 	}

@@ -32,6 +32,8 @@ func verdict(t *testing.T, source string, r *Response) string {
 func TestRulesJudgeResponses(t *testing.T) {
 	tooLong, incomplete := answer(`{"ok":true}`), answer(`{"ok":true}`)
 	tooLong.TooLong, incomplete.Incomplete = true, true
+	longPage := answer("<html>")
+	longPage.TooLong = true
 	zipped := answer("\x1f\x8b", "Content-Encoding", "gzip")
 	long := answer("[" + strings.Repeat("1,", 999) + "1]")
 	for _, c := range []struct {
@@ -52,6 +54,9 @@ func TestRulesJudgeResponses(t *testing.T) {
 		{`headers["x-state"] == "a, b"`, answer("", "X-State", "a", "X-STATE", "b"), "true"},
 		{`status == 200 || body.ok`, answer("<html>"), "true"},
 		{`text.contains("ok")`, tooLong, "true"},
+		{`body == null`, longPage, "true"},
+		{`body == 1.5`, answer("1.5"), "true"},
+		{`body.ok`, answer(`{"ok":false,"ok":true}`), "true"},
 		{`status == 200 && "content-encoding" in headers`, zipped, "true"},
 		{`body.ok`, answer(`{"ok":true}`, "Content-Encoding", "identity"), "true"},
 
