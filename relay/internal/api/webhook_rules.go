@@ -21,7 +21,7 @@ func readRule(raw []byte, field string, to *string) error {
 	return nil
 }
 
-// method reads the HTTP method, in any case. null and "" mean POST, which is not stored, so that nodes of older
+// method reads the HTTP method. null and "" mean POST, which is not stored, so that nodes of older
 // releases can apply the command.
 func (in *webhookInput) method(raw []byte) error {
 	method := ""
@@ -30,7 +30,7 @@ func (in *webhookInput) method(raw []byte) error {
 			return err
 		}
 	}
-	switch method = strings.ToUpper(method); {
+	switch {
 	case method == "" || method == "POST":
 		in.webhook.Method = ""
 	case relay.ValidMethod(method):

@@ -126,7 +126,7 @@ func (w *webhookFlags) fields() (client.WebhookFields, error) {
 		Success: w.Success, GiveUp: w.GiveUp,
 	}
 	if w.Method != nil {
-		f.Method = cmp.Or(*w.Method, "POST")
+		f.Method = cmp.Or(strings.ToUpper(*w.Method), "POST")
 	}
 	if w.Retry != "" || w.InitialDelay != nil || w.MaxDelay != nil || w.Multiplier != nil || w.Jitter != nil {
 		f.Retry = &client.RetryFields{Preset: w.Retry, InitialDelayMS: w.InitialDelay, MaxDelayMS: w.MaxDelay, Multiplier: w.Multiplier, Jitter: w.Jitter}
