@@ -47,6 +47,44 @@ func TestLogAndStatisticsFollowTheRules(t *testing.T) {
 	})
 }
 
+func TestCircuitBreakerJudgesTheReceiverDespiteRules(t *testing.T) {
+	cases := []struct {
+		status     int
+		rule, want string
+	}{
+		{503, `"success":"true"`, "breaker_open"},
+		{429, `"success":"true"`, "breaker_open"},
+		{500, `"give_up":"true"`, "breaker_open"},
+		{409, `"success":"true"`, "active"},
+		{200, `"success":"false","max_retries":1`, "failing"},
+	}
+	servertest.Run(t, func(t *testing.T) {
+		c := servertest.GrowCluster(t, 1)
+		var paths []string
+		for _, x := range cases {
+			paths = append(paths, "/api/webhooks/"+c.Node(0).Subscribe(t, servertest.Respond(t, x.status, ""), ","+x.rule).ID)
+		}
+		status := func(i int) any { return c.Node(0).Must(t, 200, "GET", paths[i], "").Object(t)["status"] }
+		for range 40 {
+			c.Node(0).PublishOrder(t)
+			time.Sleep(time.Second)
+		}
+		for i, x := range cases {
+			if got := status(i); got != x.want {
+				t.Errorf("%+v: the webhook is %v", x, got)
+			}
+		}
+		c.Node(0).Kill()
+		c.Restart(0)
+		time.Sleep(10 * time.Second)
+		for i, x := range cases {
+			if got := status(i); (got == "breaker_open") != (x.want == "breaker_open") {
+				t.Errorf("%+v: after a restart, the webhook is %v", x, got)
+			}
+		}
+	})
+}
+
 func TestRuleWaitsForASlowBody(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
@@ -84,6 +122,7 @@ func TestInvalidMethodAndRulesAreRefused(t *testing.T) {
 		path := "/api/webhooks/" + n.Subscribe(t, "https://a.example/", "").ID
 		for _, c := range []struct{ field, value, want string }{
 			{"method", `"GET"`, "must be one of POST, PUT, PATCH, DELETE"},
+			{"method", `"put"`, "must be one of POST, PUT, PATCH, DELETE"},
 			{"success", `"data.ok"`, "use status, headers, text or body"},
 			{"success", `true`, "string"},
 			{"give_up", `"status"`, "add a comparison"},

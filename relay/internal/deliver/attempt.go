@@ -67,7 +67,7 @@ func (w *worker) attempt(dl *delivery) *relay.Outcome {
 	if result.RetryAfter != "" {
 		result.pause = dl.lane.endpoint.pause(webhook, result.RetryAfter)
 	}
-	o.Probe = dl.probe && result.sent && o.Error != ""
+	o.Probe = dl.probe && result.sent && o.Error != "" && !result.Class.Has(relay.ClassUp)
 	if o.State != relay.Filtered {
 		w.setNextState(o, webhook, dl, &result)
 	}
@@ -75,7 +75,7 @@ func (w *worker) attempt(dl *delivery) *relay.Outcome {
 		o.OrderingGroup = dl.orderingGroup
 	}
 	w.keepDetails(o, dl, ready, &result)
-	if o.Error != "" {
+	if o.Error != "" || o.AcceptedFault() {
 		w.onFailure(o, webhook, dl, &result)
 	}
 	return o

@@ -17,7 +17,8 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 	health := ep.record(dl, o, result)
 	outage := o.State == relay.Dead && result.Class.Has(relay.ClassUnavailable) &&
 		e.outages.addDeadLetter(webhook.Ordinal, now)
-	checkDisable := result.sent && e.opt.DisableAfter > 0 && now.Sub(ep.disableCheckedAt) >= disableCheckEvery
+	checkDisable := result.sent && o.Error != "" && e.opt.DisableAfter > 0 &&
+		now.Sub(ep.disableCheckedAt) >= disableCheckEvery
 	if checkDisable {
 		ep.disableCheckedAt = now
 	}

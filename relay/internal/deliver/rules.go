@@ -36,7 +36,7 @@ func applyRules(r *sender.Result, rules *sender.Rules, response *filter.Response
 	switch {
 	case rules.Success == nil:
 	case holds(relay.RuleSuccess, rules.Success):
-		r.Class, r.Error = relay.ClassAccepted, ""
+		r.Class, r.Error = relay.ClassAccepted|r.Class&relay.ClassOverloaded, ""
 	case r.Class.Has(relay.ClassAccepted):
 		r.Class, r.Error = relay.ClassRejected|relay.ClassUp, relay.RuleError+relay.RuleSuccess
 	}

@@ -23,7 +23,7 @@ func TestEffectsOfRules(t *testing.T) {
 	}{
 		{"status == 409", "true", 409, effects{succeeds: true}, ""},
 		{"status == 410", "", 410, effects{succeeds: true}, ""},
-		{"true", "", 429, effects{succeeds: true, pauses: true}, ""},
+		{"true", "", 429, effects{succeeds: true, halves: true, pauses: true}, ""},
 		{"", "true", 200, effects{succeeds: true}, ""},
 		{"status == 201", "", 200, effects{}, "rule_success: the rule success is false"},
 		{"body.ok", "", 200, effects{}, "rule_success: the rule success" + notJSON},

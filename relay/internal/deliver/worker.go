@@ -34,7 +34,7 @@ func (w *worker) deliver(dl *delivery) (ended bool) {
 	}
 	e := w.engine
 	e.mu.Lock()
-	if o.Error == "" { // otherwise onFailure has done so
+	if o.Error == "" && !o.AcceptedFault() { // otherwise onFailure has done so
 		dl.lane.endpoint.record(dl, o, &attemptResult{sent: true})
 	}
 	if dl.lane.isOrdered(dl.orderingGroup) {

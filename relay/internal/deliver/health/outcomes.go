@@ -38,16 +38,16 @@ type Attempt struct {
 // Of returns the outcome of one attempt that has ended now.
 func Of(o *relay.Outcome, a Attempt, now time.Time) (of Outcomes) {
 	switch {
-	case o.State == relay.Succeeded:
+	case o.State == relay.Succeeded && !o.AcceptedFault():
 		return Outcomes{Succeeded: 1}
-	case o.Error != "":
+	case o.Error != "" || o.AcceptedFault():
 		of = Outcomes{Failed: 1, First: now, Last: now, Sent: a.Sent, Up: a.Class.Has(relay.ClassUp)}
 	}
 	if a.Class.Has(relay.ClassOverloaded) {
 		of.Overloaded = a.Started
 	}
 	switch {
-	case a.Probe && a.Sent && o.Error != "":
+	case a.Probe && a.Sent && of.Failed > 0:
 		of.Probed = ProbeFailed
 	case a.Probe:
 		of.Probed = ProbeNothing

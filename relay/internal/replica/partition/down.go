@@ -8,12 +8,12 @@ import (
 )
 
 // DownSince returns since when webhooks have been down by the metadata group, in unix ms. That learns of a recovery
-// some seconds late, so webhooks are left out if a local replica knows of a later success.
+// some seconds late, so webhooks are left out if a local replica knows that the receiver was up later.
 func (w *outcomeWriter) DownSince() (map[uint32]int64, error) {
 	all := map[uint32]int64{}
 	err := state.OutageReports(w.p.meta.View(), func(row *state.OutageReport) {
 		if row.DownSince != 0 && !slices.ContainsFunc(w.p.partitions.Active(), func(p *Partition) bool {
-			return p.IsLocal() && lastSucceededAfter(p.localReader(), row.Webhook, row.DownSince)
+			return p.IsLocal() && wasUpAfter(p.localReader(), row.Webhook, row.DownSince)
 		}) {
 			all[row.Webhook] = row.DownSince
 		}
@@ -21,11 +21,11 @@ func (w *outcomeWriter) DownSince() (map[uint32]int64, error) {
 	return all, err
 }
 
-// lastSucceededAfter reports whether the last attempt of a webhook began after a time (unix ms) and succeeded.
-func lastSucceededAfter(r state.Reader, webhook uint32, at int64) (succeeded bool) {
+// wasUpAfter reports whether the last attempt of a webhook began after a time (unix ms) and found the receiver up.
+func wasUpAfter(r state.Reader, webhook uint32, at int64) (up bool) {
 	_ = state.Attempts(r, webhook, 0, 0, func(a *relay.Attempt) bool { // if it can't be read, a probe finds out
-		succeeded = !a.Test && a.State == relay.Succeeded && a.StartedAt > at
+		up = !a.Test && a.ReceiverUp() && a.StartedAt > at
 		return a.Test
 	})
-	return succeeded
+	return up
 }
