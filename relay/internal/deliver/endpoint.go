@@ -39,8 +39,9 @@ type endpoint struct {
 	resting bool        // a lane waits for schedule; see lane.rest
 	timer   *time.Timer // calls wake
 
-	// judging is held while the webhook's rules run, so that costly ones use one core at most. It needs no other lock.
-	judging sync.Mutex
+	// judging is held while the webhook's rules run or wait for ruleSlots. It needs no other lock.
+	judging  sync.Mutex
+	ruleCost uint64 // the highest of the last responses; guarded by judging
 }
 
 func (e *Engine) endpointOf(webhook uint32) *endpoint {

@@ -12,6 +12,7 @@ package deliver
 import (
 	"context"
 	"log/slog"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -129,8 +130,9 @@ type Engine struct {
 	unwatch func()
 	stats   counters
 
-	preparer sender.Preparer
-	chains   *pluginchain.Scheduler
+	preparer    sender.Preparer
+	chains      *pluginchain.Scheduler
+	costlyRules ruleSlots
 
 	// mu guards all fields from workers to outages, and everything that dispatchers, lanes and endpoints share.
 	mu         sync.Mutex
@@ -160,6 +162,7 @@ func New(opt Options) *Engine {
 		quit:       make(chan struct{}),
 	}
 	e.workers.work.L = &e.mu
+	e.costlyRules.taken = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	e.capacity = capacity{opt: &e.opt, hosts: map[string]*slots{}}
 	e.workers.spare.New = func() any { return &worker{engine: e} }
 	e.preparer = sender.Preparer{

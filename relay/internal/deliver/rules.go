@@ -2,6 +2,7 @@ package deliver
 
 import (
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -9,13 +10,41 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
 
+// maxCheapRules is the highest filter.Response.Cost of rules that run without waiting for ruleSlots: 0.2 ms.
+const maxCheapRules = 2000
+
+// ruleSlots limits costly rules to half of the cores, so that the rest of the node doesn't wait for them. Tenants take
+// turns, because only one attempt of each waits for a slot.
+type ruleSlots struct {
+	taken   chan struct{}
+	tenants sync.Map // a *sync.Mutex by tenant
+}
+
+// wait takes a slot. The caller must call release.
+func (s *ruleSlots) wait(tenant uint32) (release func()) {
+	v, _ := s.tenants.LoadOrStore(tenant, new(sync.Mutex))
+	turn := v.(*sync.Mutex)
+	turn.Lock()
+	s.taken <- struct{}{}
+	return func() {
+		<-s.taken
+		turn.Unlock()
+	}
+}
+
 // judge applies the rules of a webhook to the response of an attempt that started at a time, and changes the result.
 func (w *worker) judge(r *sender.Result, dl *delivery, rules *sender.Rules, started time.Time) {
+	response := w.buffers.Response()
 	if dl.lane != nil { // a test has none
-		dl.lane.endpoint.judging.Lock()
-		defer dl.lane.endpoint.judging.Unlock()
+		ep := dl.lane.endpoint
+		ep.judging.Lock()
+		defer ep.judging.Unlock()
+		if ep.ruleCost > maxCheapRules {
+			defer w.engine.costlyRules.wait(dl.tenant)()
+		}
+		defer func() { ep.ruleCost = max(response.Cost, ep.ruleCost*7/8) }()
 	}
-	applyRules(r, rules, w.buffers.Response())
+	applyRules(r, rules, response)
 	if rules.NeedWholeResponse() { // the time for the body counts, because the attempt holds its slots meanwhile
 		r.Duration = max(r.Duration, w.engine.opt.Now().Sub(started))
 	}

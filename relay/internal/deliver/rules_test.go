@@ -96,3 +96,27 @@ func TestWebhookWhoseRuleRejectsEvery2xxIsFailingWithAClosedBreaker(t *testing.T
 		t.Errorf("the status is %q", got)
 	}
 }
+
+func TestOnlyCostlyRulesWaitForASlot(t *testing.T) {
+	s := newTestNode(t)
+	rc := newReceiver(t, func(w http.ResponseWriter, _ *http.Request, _ []byte, _ int) {
+		_, _ = io.WriteString(w, "["+strings.Repeat("1,", 2000)+"1]")
+	})
+	cheap := s.subscribe(rc.URL, func(w *relay.Webhook) { w.Success = "body[0] == 1" })
+	costly := s.subscribe(rc.URL, func(w *relay.Webhook) { w.Success = "body.all(x, x == 1)" })
+	slots := &s.engine.costlyRules
+	for range cap(slots.taken) {
+		slots.taken <- struct{}{}
+	}
+	s.awaitState(s.publish(1, costly)[0], relay.Succeeded) // its cost is not known yet
+	waiting := s.publish(1, costly)[0]
+	s.eventually(func() bool { _, waits := slots.tenants.Load(costly.Store); return waits })
+	for _, id := range s.publish(2, cheap) {
+		s.awaitState(id, relay.Succeeded)
+	}
+	if s.states(waiting)[0].State == relay.Succeeded {
+		t.Error("the costly rule ran without a slot")
+	}
+	<-slots.taken
+	s.awaitState(waiting, relay.Succeeded)
+}
