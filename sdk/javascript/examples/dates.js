@@ -1,17 +1,18 @@
-// Shows times in the time zone of the configuration, {"offset": "+02:00"}, and adds them as text, such as
-// "Jan 16, 2025, 12:30 PM".
+// Shows times in the time zone of the configuration, {"time_zone": "Europe/Berlin", "locale": "de-DE"}, and adds them
+// as text, such as "16.01.2025, 12:30".
 
 /** @type {Transform} */
 export default function transform({ data }, ctx) {
-  const offset = ctx.config.offset ?? 'Z';
-  const shift = -Date.parse('1970-01-01T00:00:00' + offset);
-  if (Number.isNaN(shift)) throw new Error('offset must be a time zone such as +02:00 or -05:30');
+  const { time_zone: timeZone = 'UTC', locale = 'en-US' } = ctx.config;
+  const text = new Intl.DateTimeFormat(locale, { timeZone, dateStyle: 'medium', timeStyle: 'short' });
+  const offset = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
 
   for (const [name, value] of Object.entries(data)) {
-    const time = name.endsWith('_at') && typeof value === 'string' ? Date.parse(value) : NaN;
-    if (Number.isNaN(time)) continue;
-    const local = new Date(time + shift);
-    data[name] = local.toISOString().slice(0, 19) + offset;
-    data[name + '_text'] = local.toLocaleString('en-US', { dateStyle: 'medium', timeStyle: 'short', timeZone: 'UTC' });
+    const time = new Date(name.endsWith('_at') && typeof value === 'string' ? value : NaN);
+    if (Number.isNaN(time.getTime())) continue;
+    // Sweden writes dates as ISO 8601 does.
+    const local = time.toLocaleString('sv-SE', { timeZone }).replace(' ', 'T');
+    data[name] = local + (offset.format(time).split('GMT')[1] || '+00:00');
+    data[name + '_text'] = text.format(time);
   }
 }
