@@ -52,6 +52,7 @@ func TestScriptsChangeTheBody(t *testing.T) {
 		`return [ctx.id, ctx.event, ctx.createdAt, ctx.webhook.name, ctx.store, ctx.version, ctx.config.key]`:           `["evt_1","order.created","2025-11-24T10:30:00Z","Orders","default",1,"value"]`,
 		`return [ctx.header('X-Static'), ctx.header('X-Other') ?? 'none']`:                                              `["s","none"]`,
 		`const copy = structuredClone({a: [new Date()], b: new Set([1])}); return [copy.a[0].getTime(), copy.b.has(1)]`: `[1763980200000,true]`,
+		`return ['T10:30:00,5Z', 'T10:30:00+01', ' 10:30 CEST'].map(time => new Date('2025-01-16' + time))`:             `["2025-01-16T10:30:00.500Z","2025-01-16T09:30:00.000Z","2025-01-16T08:30:00.000Z"]`,
 		`return structuredClone(event.data)`: data,
 		`return [new Date(0).toLocaleTimeString('en-US', {hour12: false}), new Date(432e5).toLocaleTimeString('en-GB', {hour12: true})]`: `["00:00:00","12:00:00 pm"]`,
 		`return new Intl.DateTimeFormat('de', {timeStyle: 'short', timeZone: 'Asia/Tokyo'}).format(event.created_at)`:                    `"19:30"`,

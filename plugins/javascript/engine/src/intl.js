@@ -277,6 +277,7 @@
     const merging = RegExp([...pairs, '[\u0300-\u036f]'].join('|'), 'i')
     const unknown = text => refuse(`sorting "${text}" in ${locale.name}`, '< and > to compare character codes')
     const prepare = cached(given => {
+      if (!pairs.length && !o.numeric && /^[ -~]*$/.test(given)) return given
       const text = given.normalize().replace(long, c => c + tails[c])
       const merged = merging.exec(pairs.length ? `${text} ${text.normalize('NFD').replace(/\p{M}/gu, '')}` : text)
       if (merged) unknown(merged[0])
@@ -294,6 +295,7 @@
     const compare = (first, second) => {
       const a = prepare(String(first))
       const b = prepare(String(second))
+      if (a === b) return 0
       const length = Math.max(a.length, b.length)
       for (const weight of weights) {
         for (let i = 0; i < length; i++) {
@@ -357,15 +359,14 @@
     }),
   })
 
-  // Remembers the last formatter, because the toLocale methods are often called in a loop.
+  // Remembers formatters, because the toLocale methods are often called in a loop.
   const reusing = make => {
-    let lastKey, last
+    const known = new Map()
     return (locales, options) => {
       options ??= {}
       let key = String(locales)
       for (const name in options) key += `;${name}:${typeof options[name]}:${options[name]}`
-      if (key !== lastKey) [last, lastKey] = [make(locales, options), key]
-      return last
+      return known.get(key) ?? known.set(key, make(locales, options)).get(key)
     }
   }
 
@@ -406,4 +407,11 @@
     toLocaleLowerCase: caseMethod('toLowerCase', text => text.replace(/İ|I\u0307/g, 'i').replaceAll('I', 'ı'),
       { lt: /[ÌÍĨ\p{M}]/u }),
   })
+
+  // What is parsed and prepared now is in the memory that every call starts with.
+  for (const locale of [undefined, 'en-US']) {
+    for (const options of [undefined, { style: 'currency', currency: 'USD' }]) numbers(locale, options).format(-1)
+    for (const part of ['', 'Date', 'Time']) new Date(0)[`toLocale${part}String`](locale)
+    for (let code = 32; code < 127; code++) sorting(locale).compare(String.fromCharCode(code), 'a')
+  }
 })

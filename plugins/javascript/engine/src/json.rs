@@ -8,9 +8,14 @@ const MAX_EXACT: f64 = (1u64 << 53) as f64;
 
 /// Reports whether a text may contain a number that a double can't represent: 16 digits, or an exponent of three.
 pub fn has_long_number(text: rquickjs::CString) -> bool {
-    let text = text.as_bytes();
-    text.split(|c| !matches!(c, b'0'..=b'9' | b'.' | b'e' | b'E' | b'+' | b'-')).any(|number| {
-        number.len() > 15 || number.iter().position(|c| b"eE".contains(c)).is_some_and(|e| number.len() - e > 3)
+    let (mut length, mut exponent) = (0, 0);
+    text.as_bytes().iter().any(|c| {
+        (length, exponent) = match c {
+            b'0'..=b'9' | b'.' | b'+' | b'-' => (length + 1, exponent + u8::from(exponent > 0)),
+            b'e' | b'E' => (length + 1, exponent + 1),
+            _ => (0, 0),
+        };
+        length > 15 || exponent > 3
     })
 }
 

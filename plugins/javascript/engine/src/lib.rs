@@ -5,8 +5,8 @@
 //! language itself.
 
 use rquickjs::{
-    function::Func, promise::MaybePromise, Array, CatchResultExt, CaughtError, Context, Ctx, Error, Function, Module,
-    Object, Persistent, Result, Runtime, Value,
+    function::Func, promise::MaybePromise, qjs, Array, CatchResultExt, CaughtError, Context, Ctx, Error, Function,
+    Module, Object, Persistent, Result, Runtime, Value,
 };
 use std::cell::RefCell;
 
@@ -97,6 +97,7 @@ fn start() -> Result<Engine> {
         let parts: Object = prelude.call((functions, web))?;
         let part = |name| parts.get::<_, Function>(name).map(|f| Persistent::save(&ctx, f));
         let plain = [Object::new(ctx.clone())?, Array::new(ctx.clone())?.into_object()];
+        prepare_arenas(&ctx);
         Ok(Engine {
             context,
             load: part("load")?,
@@ -107,6 +108,19 @@ fn start() -> Result<Engine> {
             prototypes: plain.map(|value| Persistent::save(&ctx, value.get_prototype().expect("it has one"))),
         })
     })
+}
+
+/// QuickJS takes small blocks from arenas of 4 KB, and frees an arena that is empty. This leaves nearly empty ones of
+/// each size, so that a call doesn't have to create them, and changes fewer pages than if it filled scattered gaps.
+fn prepare_arenas(ctx: &Ctx) {
+    let ctx = ctx.as_raw().as_ptr();
+    for size in (8..=248).step_by(8) {
+        // SAFETY: the blocks are never used, and are freed at most once.
+        let blocks: Vec<_> = (0..(16 << 10) / size).map(|_| unsafe { qjs::js_malloc(ctx, size as _) }).collect();
+        for group in blocks.chunks((2 << 10) / size) {
+            group[1..].iter().for_each(|block| unsafe { qjs::js_free(ctx, *block) });
+        }
+    }
 }
 
 impl Engine {

@@ -39,9 +39,16 @@
       new Native(0).setUTCFullYear(year, month - 1, day)).getTime()
   }
 
+  // Only QuickJS reads a comma before the fraction, an ISO offset without minutes, and the names of European zones.
+  const beyondNode = /:\d\d,\d|T\d.*[+-]\d\d$|\b[WCE]ES?T\b/i
+
   const parse = text => {
     if (common.test(text)) return parseNative(text)
-    text = text.toLowerCase()
+    const time = parseLikeNode(text.toLowerCase())
+    return isNaN(time) && beyondNode.test(text) ? parseNative(text) : time
+  }
+
+  const parseLikeNode = text => {
     const iso = isoDate.exec(text)
     if (!iso || iso[1] === '-000000') return parseLoosely(text, [])
     const date = iso.slice(1).filter(Boolean).map(Number)
@@ -127,11 +134,15 @@
       return format.call(this).replace('+0000', '+0000 (Coordinated Universal Time)')
     }
   }
-  globalThis.Date = Native.prototype.constructor = function Date(value, _month, _day, _hour, _minute, _second, _ms) {
+  globalThis.Date = Native.prototype.constructor = function Date(...values) {
     if (!new.target) return new Native().toString()
-    const isText = typeof value === 'string' || value instanceof String || Array.isArray(value)
-    return Reflect.construct(Native, isText && arguments.length === 1 ? [parse(`${value}`)] : arguments, new.target)
+    if (values.length === 1) {
+      const value = values[0]
+      if (typeof value === 'string' || value instanceof String || Array.isArray(value)) values[0] = parse(`${value}`)
+    }
+    return Reflect.construct(Native, values, new.target)
   }
+  Object.defineProperty(Date, 'length', { value: Native.length })
   Date.prototype = Native.prototype
   define(Date, 'now', Native.now)
   define(Date, 'UTC', UTC)
