@@ -43,7 +43,7 @@ const evaluate = `async expression => {
 func runNode(t *testing.T, module string, result any) {
 	t.Helper()
 	if _, err := exec.LookPath("node"); err != nil {
-		t.Skip("Node.js is not installed")
+		t.Skip("this test compares results with Node.js 20, which is not installed")
 	}
 	var stderr bytes.Buffer
 	node := exec.CommandContext(t.Context(), "node", "--input-type=module")
@@ -57,7 +57,8 @@ func runNode(t *testing.T, module string, result any) {
 }
 
 // The files have one expression a line, and comments that start with //. An expression must have the value that it has
-// in Node.js. If its line ends with "// throws TEXT", it must instead throw an error whose name or message has TEXT.
+// in the Node.js that javascript/engine/intl-data.mjs names. If its line ends with "// throws TEXT", it must instead
+// throw an error whose name or message has TEXT.
 func TestExpressionsGiveTheResultsOfNode(t *testing.T) {
 	longtest.Skip(t)
 	files, err := filepath.Glob(*expressionFiles)

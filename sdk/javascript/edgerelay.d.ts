@@ -1,4 +1,5 @@
-// The types of a transformation. Editors read them; edgerelay does not.
+// The types of a transformation. Editors read them; edgerelay does not. The types of Intl come with the editor, and
+// promise more than scripts have: the manual's page on plugins lists the locales and options.
 
 /** The body of a delivery. An earlier plugin of the webhook may have replaced it by any other JSON value. */
 interface WebhookEvent<Data = any> {
@@ -53,6 +54,7 @@ type Transform<Data = any, Config = any> = (event: WebhookEvent<Data>, ctx: Webh
 declare var console: Record<'debug' | 'log' | 'info' | 'warn' | 'error', (...values: unknown[]) => void>;
 
 declare function structuredClone<T>(value: T): T;
+declare function queueMicrotask(task: () => void): void;
 
 declare function btoa(latin1: string): string;
 declare function atob(base64: string): string;
