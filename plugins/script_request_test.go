@@ -25,6 +25,22 @@ func TestScriptsReturnRawBodies(t *testing.T) {
 	}
 }
 
+func TestTextMustFitTheCharsetOfItsType(t *testing.T) {
+	h := openHost(t)
+	for arguments, want := range map[string]string{
+		`'text/xml; charset="UTF-8"', 'ü'`:                    "ü",
+		`'text/xml; charset=ISO-8859-1', '&#252;'`:            "&#252;",
+		`'text/xml; charset=ISO-8859-1', Uint8Array.of(0xfc)`: "\xfc",
+		`'text/xml; Charset=ISO-8859-1', 'ü'`:                 "",
+		`'text/xml;charset=utf-16', 'u'`:                      "",
+	} {
+		out := h.runModule(transform(t, `return ctx.raw(`+arguments+`)`), "", event("evt_1", data))
+		if refused := strings.Contains(out.Reason, "pass the bytes"); refused != (want == "") || !refused && string(out.Body) != want {
+			t.Errorf("%s: got %q %s", arguments, out.Body, out.Reason)
+		}
+	}
+}
+
 func TestScriptsSendTheRawBodyThatTheyReturn(t *testing.T) {
 	module := script(t, `export default (event, ctx) => [ctx.raw('text/plain', 'a'), ctx.raw('text/csv', 'b')][0]`)
 	if out := openHost(t).runModule(module, "", event("evt_1", data)); string(out.Body) != "a" || out.ContentType != "text/plain" {

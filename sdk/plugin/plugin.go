@@ -166,7 +166,7 @@ func SetMethod(method string) error {
 // and for a path that could leave the webhook's.
 func SetPath(path string) error {
 	if pathSet(path) != 0 {
-		return fmt.Errorf("the path %q is refused: it must stay below the webhook's URL, such as /orders/4711?v=2", path)
+		return fmt.Errorf("the path %q is refused: use one such as /orders/4711?v=2, without a host, .., // or an encoded slash", path)
 	}
 	return nil
 }

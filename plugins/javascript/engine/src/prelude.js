@@ -49,6 +49,11 @@
       if (typeof type !== 'string' || !output()) {
         throw new TypeError(`ctx.raw(type, body): ${quote(type)} is not a media type such as application/xml`)
       }
+      const isAscii = bytes.byteLength === body.length
+      if (typeof body === 'string' && otherCharset.test(type) && (!isAscii || /utf/i.test(type))) {
+        throw new TypeError(`ctx.raw(type, body): a string is sent as UTF-8, but the type is ${quote(type)}: name ` +
+          'charset=utf-8, escape what is not ASCII, or pass the bytes in a Uint8Array')
+      }
       madeRaw = true
       return new RawBody(output)
     },
@@ -66,6 +71,7 @@
       Object.defineProperty(ctx, name, { set() { throw new TypeError(`ctx.${name} can't be assigned: ${remedy}`) } })
     }
   }
+  const otherCharset = /;\s*charset=(?!"?utf-?8)/i
   const typeName = value => Object.prototype.toString.call(value).slice(8, -1)
   const quote = value =>
     typeof value === 'string' ? stringify(value.slice(0, 100)) : `a value of type ${typeName(value)}`
