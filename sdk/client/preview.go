@@ -49,6 +49,8 @@ type PluginPreview struct {
 	// Webhooks has the webhooks that would use the version at once, except LeftOut for which no time was left.
 	Webhooks []Preview `json:"webhooks"`
 	LeftOut  int       `json:"left_out"`
+	// Pinned is the number of webhooks that were not compared, because they name a version.
+	Pinned int `json:"pinned"`
 }
 
 // PreviewWebhook shows what UpdateWebhook would change for the newest 1,000 events. Nothing is sent or stored.

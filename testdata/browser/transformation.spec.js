@@ -116,7 +116,17 @@ test('a transformation is written, tested, saved and attached', async ({
     await page.keyboard.press('Control+Enter');
     await expect(request).toContainText(/PUT http:\/\/127\.0\.0\.1\S+\/1\n[^]*Content-Type: text\/xml/);
     await expect(request.getByText('<a>text</a>', {exact: true})).toBeVisible();
+    await expect(page.getByText('Input event')).toBeVisible();
     await expectAccessible(page);
+  });
+
+  await test.step('the button Preview saves nothing', async () => {
+    await page.getByRole('button', {name: 'Preview'}).click();
+    const preview = page.getByRole('dialog', {name: 'What this version would change'});
+    await expect(preview.locator('.diff .add', {hasText: '<a>text</a>'})).toBeVisible();
+    await expectAccessible(page);
+    await page.keyboard.press('Escape');
+    expect(await node.get('/api/plugins/greet/versions')).toHaveLength(2);
   });
 
   await test.step('the preview comes before a version is saved', async () => {

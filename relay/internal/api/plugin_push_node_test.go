@@ -16,8 +16,10 @@ func TestTrialUsesConfigsOfWebhooks(t *testing.T) {
 		n.Pushed(t, "shape", "echo")
 		pinned := n.Subscribe(t, "http://127.0.0.1:1/", `,"plugins":[{"name":"shape@1","config":{"do":"trap"}}]`)
 		probe := servertest.Module(t, "probe")
-		if a := n.Push(t, "name=shape&on_failed_trial=reject", probe); a.Status != 201 || !strings.Contains(a.Raw, "and no config: ") {
-			t.Errorf("no webhook would use it: %s", a.Raw)
+		for name, config := range map[string]string{"unused": "no config", "shape": "the config of the webhook test"} {
+			if a := n.Push(t, "on_failed_trial=reject&name="+name, probe); a.Status != 201 || !strings.Contains(a.Raw, "and "+config+": ") {
+				t.Errorf("no webhook would use %s: %s", name, a.Raw)
+			}
 		}
 		follower := n.Subscribe(t, "http://127.0.0.1:1/", `,"plugins":[{"name":"shape","config":{"do":"return","code":3,"reason":"no luck"}}]`)
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+follower.ID, `{"events":["ticket.closed"]}`)

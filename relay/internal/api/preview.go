@@ -71,6 +71,10 @@ func (h webhookHandler) preview(w *relay.Webhook) error {
 	if err := in.read(body); err != nil {
 		return err
 	}
+	if changed.Success != w.Success || changed.GiveUp != w.GiveUp {
+		in.warn("rules_not_previewed", "", "the rules for success and for giving up are not previewed, because they "+
+			"judge responses and a preview sends nothing")
+	}
 	return h.whileConnected(func(ctx context.Context) error {
 		p := previewer{request: h.request}
 		previews, err := p.compareAll(ctx, []*relay.Webhook{w}, []*relay.Webhook{&changed})
@@ -86,6 +90,7 @@ type pluginPreviewJSON struct {
 	Trial    relay.Trial    `json:"trial"`
 	Webhooks []*previewJSON `json:"webhooks"`
 	LeftOut  int            `json:"left_out"` // webhooks for which no time was left
+	Pinned   int            `json:"pinned"`   // webhooks that are not compared, because they name a version
 }
 
 // preview tries a module as push does, and compares it with the newest version for the webhooks that would use it. It
@@ -112,11 +117,12 @@ func (h pluginHandler) preview() error {
 		if s.Trial, err = h.try(ctx, m, trials[:min(len(trials), maxTrials)]); err != nil {
 			return err
 		}
-		p, followers := previewer{request: h.request, upload: m}, h.followers(h.name)
+		p, followers := previewer{request: h.request, upload: m, uploadName: h.name}, h.followers(h.name)
 		if s.Webhooks, err = p.compareAll(ctx, followers, followers); err != nil {
 			return err
 		}
 		s.LeftOut = len(followers) - len(s.Webhooks)
+		s.Pinned = max(0, len(h.opt.Registry.UsedBy(h.tenant, h.name, 0))-len(followers))
 		return h.succeed(200, s, p.warnings...)
 	})
 }
@@ -124,7 +130,10 @@ func (h pluginHandler) preview() error {
 // previewer runs stored events through two versions of webhooks. It sends and stores nothing.
 type previewer struct {
 	*request
-	upload   *UploadedModule // in the second version, it is the newest one of the plugin in the path; nil: none
+	upload     *UploadedModule // in the second version, it is the newest one of the plugin uploadName; nil: none
+	uploadName string
+	// until ends a webhook's comparison when it returns true for an outcome of the second version. It may be nil.
+	until    func(*relay.Event, *previewOutcome) bool
 	readers  []state.Reader
 	warnings []relay.Warning // about partitions that cannot be read
 	shown    int             // bytes of the bodies in differences
@@ -219,6 +228,9 @@ func (p *previewer) compareEvent(ctx context.Context, s *previewJSON, before, af
 	}
 	if d.After, err = after.outcome(ctx, e, attemptAt); err != nil {
 		return err
+	}
+	if p.until != nil && p.until(e, d.After) {
+		return errors.New("the comparison was ended")
 	}
 	var count *int
 	switch was, is := d.Before, d.After; {

@@ -34,7 +34,7 @@ func (p *previewer) newVersion(w *relay.Webhook, upload *UploadedModule) (v *pre
 	for _, use := range w.Plugins {
 		name, version, _ := relay.SplitRef(use.Name)
 		plugin := p.opt.Registry.Plugin(w.Store, name, version)
-		if upload != nil && use.Name == p.name {
+		if upload != nil && use.Name == p.uploadName {
 			plugin = &relay.Plugin{Store: w.Store, Name: name}
 		}
 		v.chain = append(v.chain, relay.ResolvedPlugin{Use: use, Plugin: plugin})

@@ -117,9 +117,8 @@ func (in *webhookInput) warnPlugins() {
 			continue // it has just been deleted
 		}
 		if version == 0 {
-			in.warn("plugin_unpinned", field, fmt.Sprintf("the plugin %s has no version in %s, "+
-				"so this webhook uses each new version as soon as it is uploaded; write %s to stay on this one",
-				name, field, p.Ref()))
+			in.warn("plugin_unpinned", field, fmt.Sprintf("the plugin %s has no version number in this webhook, "+
+				"so each upload takes effect at once; to stay on the current version, use %s", name, p.Ref()))
 		}
 		// A trial with the config of another webhook says little about this one.
 		if p.Trial.Decision == relay.DecisionError && p.Trial.WebhookID == "" && u.Config == nil {

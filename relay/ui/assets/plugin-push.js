@@ -1,6 +1,6 @@
 // Uploads a version of a plugin. Before it goes live, it shows what the version changes and whether it fails.
 import {html, useState, apiRequest, query, plural, Text} from './kit.js';
-import {Modal, Warnings} from './parts.js';
+import {ActionButton, Modal, Warnings} from './parts.js';
 import {Preview} from './preview.js';
 
 /**
@@ -24,16 +24,44 @@ const failsNewly = preview => preview.data.webhooks.some(p => p.newly_failing > 
 function Question({reason, action, preview, answer}) {
   const fails = reason || failsNewly(preview);
   const title = fails ? 'This version fails' : 'What this version changes';
-  const leftOut = preview?.data.left_out;
   return html`<${Modal} title=${title} drawer=${Boolean(preview)} onClose=${() => answer(false)}>
     <p>Webhooks would use it at once${fails && ', but it failed in a test'}.</p>
     ${reason && html`<p class="note bad"><${Text}>${reason}</></p>`}
     <div class="row">
       <button type="button" class=${fails ? 'main' : ''} onClick=${() => answer(false)}>Don’t use it</button>
       <button type="button" class=${fails ? 'danger' : 'main'} onClick=${() => answer(true)}>${action}</button></div>
-    <${Warnings} all=${preview?.warnings}/>
-    ${leftOut > 0 && html`<p class="note warn">The time ran out, and left out ${plural(leftOut, 'webhook')}.</p>`}
-    ${preview?.data.webhooks.filter(hasResult).map(p => html`<${Preview} of=${p}/>`)}</>`;
+    ${preview && html`<${Previews} ...${preview}/>`}</>`;
+}
+
+const Previews = ({data, warnings}) => html`<${Warnings} all=${warnings}/>
+  ${
+    data.left_out > 0 &&
+    html`<p class="note warn">
+    The time ran out, and left out ${plural(data.left_out, 'webhook')}.</p>`
+  }
+  ${data.pinned > 0 && html`<p class="note">Not compared: ${plural(data.pinned, 'webhook')} with a fixed version.</p>`}
+  ${data.webhooks.filter(hasResult).map(p => html`<${Preview} of=${p}/>`)}`;
+
+const requestPreview = (name, file) =>
+  apiRequest('POST', `/api/plugins/${encodeURIComponent(name)}/preview`, file);
+
+/** PreviewButton shows what a script would change as the next version of a plugin, without saving it. */
+export function PreviewButton({name, source}) {
+  const [preview, setPreview] = useState();
+  const load = async () =>
+    setPreview(await requestPreview(name, new Blob([source], {type: 'text/javascript'})));
+  const {trial, webhooks} = preview?.data ?? {};
+  return html`<${ActionButton} action=${load}>Preview</>
+    ${
+      preview &&
+      html`<${Modal} title="What this version would change" drawer onClose=${() => setPreview()}>
+      <p>Nothing was saved or sent.${!webhooks.some(hasResult) && ' There are no events to compare.'}</p>
+      ${
+        trial.decision === 'error' &&
+        html`<p class="note bad">It failed in a test with ${trial.event}: <${Text}>${trial.reason}</></p>`
+      }
+      <${Previews} ...${preview}/></>`
+    }`;
 }
 
 const hasResult = p => p.events > 0 || p.timed_out;
@@ -41,7 +69,7 @@ const hasResult = p => p.events > 0 || p.timed_out;
 // loadPreview returns the preview of a version, or undefined if there is nothing to show.
 async function loadPreview(name, file) {
   try {
-    const preview = await apiRequest('POST', `/api/plugins/${encodeURIComponent(name)}/preview`, file);
+    const preview = await requestPreview(name, file);
     return preview.data.webhooks.some(hasResult) ? preview : undefined;
   } catch (error) {
     if (!['not_found', 'too_large'].includes(error.code)) throw error; // those of an older node, during an upgrade

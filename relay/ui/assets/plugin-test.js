@@ -115,12 +115,12 @@ function Result({result: r}) {
     <div role="status"><div class="row" data-decision=${r.decision}><${Badge} is=${r.decision}/>
       <span class="soft">${usage}</span>${r.reason && html`<${Text}>${r.reason}</>`}</div></div>
     ${r.logs.length > 0 && html`<div class="stack tight"><h3>Logs</h3><${Logs} all=${r.logs}/></div>`}
-    ${r.request && html`<${Request} ...${r.request}/>`}
     ${
       r.decision === 'output' && !r.output_type
         ? html`<div><h3>Before and after</h3><${Diff} before=${r.input} after=${JSON.stringify(r.output)}/></div>`
-        : html`<div><h3>Payload</h3><${Json} value=${r.input}/></div>`
-    }`;
+        : html`<details open=${!r.request}><summary>Input event</summary><${Json} value=${r.input}/></details>`
+    }
+    ${r.request && html`<${Request} ...${r.request}/>`}`;
 }
 
 // Request shows a request as it will be sent. The body is not indented, because it stands for the exact bytes.

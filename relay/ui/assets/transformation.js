@@ -27,7 +27,7 @@ import {
   toast,
 } from './parts.js';
 import {TestPanel, configText} from './plugin-test.js';
-import {usePush} from './plugin-push.js';
+import {PreviewButton, usePush} from './plugin-push.js';
 import {knownConfig} from './plugin-usage.js';
 import {ScriptEditor} from './script-editor.js';
 import {scriptError} from './script-error.js';
@@ -125,6 +125,7 @@ function Editor({reference, openedSource}) {
       <div class="grow"><p class="crumbs"><${Link} href="/webhooks/plugins">Plugins</> /${pluginLink}</p>
         <h1>${title}</h1></div>
       ${form.isChanged && html`<button type="button" onClick=${form.reset}>Discard changes</button>`}
+      ${name && html`<${PreviewButton} name=${name} source=${values.source}/>`}
       <${SubmitButton} form=${form} formId="transformation">Save</>
     </div>
     <${Warnings} all=${warnings}/>

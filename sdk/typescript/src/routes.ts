@@ -936,6 +936,8 @@ export interface PluginPreview {
   webhooks: Preview[];
   /** The number of webhooks for which no time was left. */
   left_out: number;
+  /** The number of webhooks that were not compared, because they name a version. */
+  pinned: number;
 }
 
 export interface PluginQuarantined {
@@ -994,7 +996,7 @@ export interface PluginStatsDuration {
 
 /** The result of running the plugin on a sample event when it was uploaded. */
 export interface PluginTrial {
-  /** The event type of the sample. */
+  /** The event type of the sample or of the stored event that replaced it. */
   event: string;
   /** The webhook whose config was used. Missing if the plugin ran without a config. */
   webhook_id?: string;
@@ -1641,7 +1643,7 @@ export interface Warning {
   'retry_exceeds_retention' | 'rate_unreachable' | 'ordered_waits' | 'notices_with_events' | 'type_in_use' |
   'type_unknown' | 'api_closed' | 'webhook_held' | 'delivery_waits' | 'large_body' | 'plugin_unpinned' |
   'plugin_trial_failed' | 'plugin_trial_incomplete' | 'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused'
-  | 'certificate_expires' | 'partition_unavailable' | 'channels_hidden';
+  | 'certificate_expires' | 'partition_unavailable' | 'channels_hidden' | 'rules_not_previewed';
   message: string;
   field?: string;
 }
@@ -2453,9 +2455,10 @@ export class Routes extends Caller {
    * the newest version. Uploading the newest version again returns that version.
    * The module is first checked, compiled and started. If that fails, nothing is created, and the response is 400 with
    * the field `module` and the reason. Then the plugin is tried on a sample event with the configs of the webhooks that
-   * will use the new version, or without a config if there are none. At most ten combinations of config and event type
-   * are tried. `trial` has the result: the first failure, or else the last run. A failure is only a warning, unless you
-   * set `on_failed_trial`.
+   * will use the new version, or else of those that name a version, or else without a config. If the sample doesn't fit
+   * a webhook, because there is none or the webhook's current version fails on it too, a stored event that the new
+   * version delivers replaces it. At most ten combinations of config and event type are tried. `trial` has the result:
+   * the first failure, or else the last run. A failure is only a warning, unless you set `on_failed_trial`.
    * Webhooks that use the plugin without a version switch to the new one for every event that is published after this
    * response.
    *
@@ -2545,7 +2548,7 @@ export class Routes extends Caller {
    * Runs the newest 1,000 events that the webhook subscribes to, now or after the change, through its current and its
    * changed settings, and compares the results. Nothing is sent or stored. The response takes at most about 10 s.
    * Method, URL, body, the webhook's own headers and those of plugins are compared. Signatures and authentication are
-   * not, and both versions count as active.
+   * not, and both versions count as active. The rules `success` and `give_up` are not previewed.
    *
    * The body of a change, such as `filter`, `plugins` or `events`.
    */

@@ -29,6 +29,31 @@ func PrintPreview(w io.Writer, p *client.Preview) {
 	}
 }
 
+// NewFailures returns a sentence about the events that only the new version fails on, or "".
+func NewFailures(previews ...client.Preview) string {
+	deliveries := 0
+	for _, p := range previews {
+		deliveries += p.NewlyFailing
+	}
+	return Unless(deliveries == 0, fmt.Sprintf("the new version newly fails in %d %s of the preview",
+		deliveries, Plural(deliveries, "delivery", "deliveries")))
+}
+
+// minCompared is how many deliveries --strict needs from a preview that ran out of time. It does not need all, because
+// the time is never enough for a plugin with many webhooks.
+const minCompared = 1000
+
+// StrictReason returns why --strict refuses a change, or "". leftOut is the number of webhooks without a preview.
+func StrictReason(leftOut int, previews ...client.Preview) string {
+	deliveries, timedOut := 0, leftOut > 0
+	for _, p := range previews {
+		deliveries, timedOut = deliveries+p.Events, timedOut || p.TimedOut
+	}
+	tooFew := Unless(!timedOut || deliveries >= minCompared, fmt.Sprintf("the preview ran out of time after %d of "+
+		"%d deliveries; make the plugin faster, or leave out --strict", deliveries, minCompared))
+	return cmp.Or(NewFailures(previews...), tooFew)
+}
+
 // differenceLines describes how two outcomes differ. It leaves out the values of headers.
 func differenceLines(before, after client.PreviewOutcome) (lines []string) {
 	add := func(was, is string) {

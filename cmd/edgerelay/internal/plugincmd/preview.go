@@ -1,7 +1,6 @@
 package plugincmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,10 +10,10 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// preview returns what the upload would change. Without --strict, nothing depends on it, so the result is nil if no
-// webhook uses the plugin or the node has no preview for it.
+// preview returns what the upload would change. Without --strict and --dry-run, nothing depends on it, so the result is
+// nil if no webhook uses the plugin or the node has no preview for it.
 func (c *pluginPushCmd) preview(ctx context.Context, s *cli.Session, file *pluginFile) (*client.PluginPreview, error) {
-	if !c.Strict {
+	if !c.Strict && !c.DryRun {
 		if newest, err := s.GetPlugin(ctx, c.Name); err != nil || len(newest.UsedBy) == 0 {
 			return nil, nil // if the error matters, the upload has it too
 		}
@@ -37,70 +36,58 @@ func (c *pluginPushCmd) preview(ctx context.Context, s *cli.Session, file *plugi
 	case "too_large": // an older node accepts only small bodies for a route that it does not know
 		reason = "the module is larger than the node's --plugin-module-bytes, or the node is older than this program"
 	}
-	if c.Strict {
-		return nil, errors.New("nothing was uploaded, because --strict needs a preview: " + reason)
+	if c.Strict || c.DryRun {
+		return nil, errors.New("nothing was uploaded, because there is no preview: " + reason)
 	}
 	s.PrintWarnings([]client.Warning{{Message: "there is no preview: " + reason}})
 	return nil, nil
 }
 
-// newFailures returns a sentence about the events that only the new version fails on, or "". p may be nil.
-func newFailures(p *client.PluginPreview) string {
-	if p == nil {
-		return ""
-	}
-	deliveries := 0
-	for _, w := range p.Webhooks {
-		deliveries += w.NewlyFailing
-	}
-	return cli.Unless(deliveries == 0, fmt.Sprintf("the new version newly fails in %d %s of the preview",
-		deliveries, cli.Plural(deliveries, "delivery", "deliveries")))
-}
-
-// minCompared is how many deliveries --strict needs from a preview that ran out of time. It does not need all, because
-// the time is never enough for a plugin with many webhooks.
-const minCompared = 1000
-
-// tooFewCompared returns a sentence if the preview ran out of time too early for --strict, or "".
-func tooFewCompared(p *client.PluginPreview) string {
-	deliveries, timedOut := 0, p.LeftOut > 0
-	for _, w := range p.Webhooks {
-		deliveries, timedOut = deliveries+w.Events, timedOut || w.TimedOut
-	}
-	return cli.Unless(!timedOut || deliveries >= minCompared, fmt.Sprintf("the preview ran out of time after %d of "+
-		"%d deliveries; make the plugin faster, or push without --strict", deliveries, minCompared))
-}
-
-// checkStrict prints the preview and returns an error if the version fails its trial, newly fails or is too slow.
-func checkStrict(s *cli.Session, p *client.PluginPreview) error {
-	reason := cmp.Or(newFailures(p), tooFewCompared(p))
+// strictReason returns why --strict refuses a version, or "".
+func strictReason(p *client.PluginPreview) string {
 	if t := p.Trial; t.Decision == "error" {
-		reason = fmt.Sprintf("the new version failed its trial with the sample of %s: %s", t.Event, cli.StripControl(t.Reason))
+		return fmt.Sprintf("the new version failed its trial with the sample of %s: %s", t.Event, cli.StripControl(t.Reason))
 	}
-	if reason == "" {
-		return nil
-	}
-	answer := client.Answer{Raw: fmt.Appendf(nil, `{"preview":%s}`, p.Raw)}
-	if err := s.Print(answer, func(w io.Writer) { printPreview(w, p) }); err != nil {
-		return err
-	}
-	return errors.New("nothing was uploaded, because " + reason)
+	return cli.StrictReason(p.LeftOut, p.Webhooks...)
 }
 
-// showPushed prints the new version, followed by the preview if it is not nil.
-func showPushed(s *cli.Session, p *client.Plugin, preview *client.PluginPreview) error {
-	if preview == nil {
-		return showPlugin(s, p, nil)
+// warnNotCompared says for which webhooks a preview has compared nothing. ref is the new version.
+func warnNotCompared(s *cli.Session, p *client.PluginPreview, ref string) {
+	if p.Pinned > 0 {
+		s.PrintWarnings([]client.Warning{{Message: fmt.Sprintf("no events were compared for %d %s a version. To compare "+
+			"an uploaded version, run this with the webhook's config and other plugins: "+
+			"edgerelay webhooks update NAME --plugin %s --dry-run --strict",
+			p.Pinned, cli.Plural(p.Pinned, "webhook that names", "webhooks that name"), ref)}})
+	} else if len(p.Webhooks) == 0 {
+		s.PrintWarnings([]client.Warning{{Message: "no events were compared, because no webhook uses the plugin"}})
 	}
-	if text := newFailures(preview); text != "" {
-		p.Warnings = append(p.Warnings, client.Warning{Message: text + "; --strict refuses such a version"})
+}
+
+// showWithoutUpload ends a push that uploads nothing. refusal is the reason of --strict, or "".
+func (c *pluginPushCmd) showWithoutUpload(s *cli.Session, p *client.PluginPreview, refusal string) error {
+	err := s.Print(client.Answer{Raw: fmt.Appendf(nil, `{"preview":%s}`, p.Raw)}, func(w io.Writer) {
+		if refusal == "" {
+			cli.PrintPairs(w, "trial", p.Trial.Event+": "+p.Trial.Decision, "reason", p.Trial.Reason)
+			fmt.Fprintln(w, "Nothing was uploaded or sent.")
+		}
+	})
+	if refusal != "" {
+		return errors.New("nothing was uploaded, because " + refusal)
 	}
-	p.Raw = fmt.Appendf(p.Raw[:len(p.Raw)-len("}")], `,"preview":%s}`, preview.Raw)
-	err := showPlugin(s, p, nil)
-	if !s.JSON {
-		printPreview(s.Out, preview)
-	}
+	warnNotCompared(s, p, c.Name+"@VERSION")
 	return err
+}
+
+// showPushed prints the new version. The preview is part of its JSON, and may be nil.
+func showPushed(s *cli.Session, p *client.Plugin, preview *client.PluginPreview) error {
+	if preview != nil {
+		if text := cli.NewFailures(preview.Webhooks...); text != "" {
+			p.Warnings = append(p.Warnings, client.Warning{Message: text + "; --strict refuses such a version"})
+		}
+		p.Raw = fmt.Appendf(p.Raw[:len(p.Raw)-len("}")], `,"preview":%s}`, preview.Raw)
+		defer warnNotCompared(s, preview, ref(p))
+	}
+	return showPlugin(s, p, nil)
 }
 
 func printPreview(w io.Writer, p *client.PluginPreview) {

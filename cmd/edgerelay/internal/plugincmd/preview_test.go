@@ -95,3 +95,55 @@ func TestStrictPushNeedsEnoughOfAPreviewThatTimedOut(t *testing.T) {
 		}
 	})
 }
+
+func TestStrictPushWithSampleThatDoesNotFit(t *testing.T) {
+	for _, event := range []string{"order.created", "stock.new"} { // stock.new has no sample
+		t.Run(event, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				n := servertest.Start(t)
+				clitest.Run(t, n.URL, "event-types", "put", "stock.new").Want(t, 0)
+				pushShape(t, n.URL, "e.data.sku.trim()").Want(t, 0)
+				clitest.Run(t, n.URL, "webhooks", "create", "--url=http://127.0.0.1:1/", "--events", event, "--plugin=shape", "--paused").Want(t, 0)
+				pushShape(t, n.URL, "throw 1", "--strict").Want(t, 1, "failed its trial with the sample of "+event)
+				n.Must(t, 202, "POST", "/api/events", `{"event":"`+event+`","data":{"sku":"a"}}`)
+				pushShape(t, n.URL, "e.data.sku.trim() /* harmless */", "--strict").Want(t, 0, "shape@2", "1 same", event+": ")
+				pushShape(t, n.URL, "throw 1").Want(t, 0, "shape@3")
+				pushShape(t, n.URL, "throw 2", "--strict").Want(t, 1, "1 same", "failed its trial")
+			})
+		})
+	}
+}
+
+func TestStrictPushRefusesVersionThatNewlyFailsOnSample(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		pushShape(t, startWithShape(t).URL, "e.data.n.toFixed()", "--strict").Want(t, 1, "5 same", "failed its trial")
+	})
+}
+
+func TestStrictPushForWebhookThatNamesVersion(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Pushed(t, "shape", "echo")
+		n.Subscribe(t, "http://127.0.0.1:1/", `,"plugins":[{"name":"shape@1","config":{"key":"k"}}]`)
+		pushShape(t, n.URL, "ctx.config.key.trim()", "--strict").
+			Want(t, 0, "no events were compared for 1 webhook", "--plugin shape@2 --dry-run")
+	})
+}
+
+func TestDryRunOfPushUploadsNothing(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := startWithShape(t)
+		pushShape(t, n.URL, "throw new Error('broken')", "--dry-run").Want(t, 0, "5 newly failing", "order.created: error")
+		pushShape(t, n.URL, "throw 1", "--dry-run", "--strict").Want(t, 1, "failed its trial")
+		pushShape(t, n.URL, "", "--dry-run", "--strict").Want(t, 0, "5 same", "Nothing was uploaded")
+		n.Must(t, 404, "GET", "/api/plugins/shape@2", "")
+	})
+}
+
+func TestPushPrintsPreviewBeforeVersion(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		if s := pushShape(t, startWithShape(t).URL, "").Want(t, 0, "shape@2"); !strings.HasPrefix(s.Out, "preview for") {
+			t.Error(s.Out)
+		}
+	})
+}

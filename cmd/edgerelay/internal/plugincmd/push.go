@@ -21,6 +21,7 @@ type pluginPushCmd struct {
 	Event  string `placeholder:"TYPE" help:"Event type whose sample is used for the test run."`
 	Yes    bool   `short:"y" help:"Don't ask before webhooks use a version that failed its test run or newly fails in the preview."`
 	Strict bool   `help:"Upload nothing and exit with code 1 if the version fails its test run, newly fails in the preview, or is too slow for the preview."`
+	DryRun bool   `help:"Upload nothing, and show the test run and the preview."`
 }
 
 // Run uploads the module. At a terminal, it asks before a version that fails takes effect.
@@ -65,22 +66,23 @@ func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(quest
 		return fmt.Errorf("%q is not a valid plugin name, which has 1 to %d of a-z 0-9 _ -: use --name %s", c.Name, relay.MaxPluginName, suggestName(c.Name))
 	}
 	preview, err := c.preview(ctx, s, file)
-	if err == nil && c.Strict {
-		err = checkStrict(s, preview)
-	}
 	if err != nil {
 		return err
 	}
-	if ask != nil && preview != nil {
-		printPreview(s.Out, preview)
+	if preview != nil {
+		if !s.JSON {
+			printPreview(s.Out, preview)
+		}
+		if refusal := cli.Unless(!c.Strict, strictReason(preview)); refusal != "" || c.DryRun {
+			return c.showWithoutUpload(s, preview, refusal)
+		}
 		// After a failed trial, the question follows the upload.
-		if text := newFailures(preview); text != "" && preview.Trial.Decision != "error" {
+		if text := cli.NewFailures(preview.Webhooks...); ask != nil && text != "" && preview.Trial.Decision != "error" {
 			fmt.Fprintln(s.Err, text)
 			if !ask(question) {
 				return errDeclined
 			}
 		}
-		preview = nil // it was printed
 	}
 	p, err := c.upload(ctx, s, file, ask != nil || c.Strict)
 	var e *client.Error

@@ -3,6 +3,7 @@ package webhookcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"reflect"
@@ -52,6 +53,7 @@ type webhookUpdateCmd struct {
 	Events []string `placeholder:"TYPE" help:"Event types: order.created, order.*, or * for all."`
 	Clear  []string `enum:"description,headers,ip-whitelist,tls,auth,channels,filter,method,success,give-up,signature,rate-limit,plugins" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
 	DryRun bool     `help:"Change nothing, and show what the change would do with the newest 1,000 events."`
+	Strict bool     `help:"Change nothing and exit with code 1 if the change newly fails in the preview, or is too slow for the preview."`
 	webhookFlags
 }
 
@@ -72,17 +74,28 @@ func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	if !c.DryRun {
+	if !c.DryRun && !c.Strict {
 		return s.ShowWebhook(s.UpdateWebhook(ctx, id, f))
 	}
 	p, err := s.PreviewWebhook(ctx, id, f)
 	if err != nil {
 		return err
 	}
-	return s.Print(p.Answer, func(w io.Writer) {
+	refusal := cli.Unless(!c.Strict, cli.StrictReason(0, *p))
+	if refusal == "" && !c.DryRun {
+		if !s.JSON {
+			cli.PrintPreview(s.Out, p)
+		}
+		return s.ShowWebhook(s.UpdateWebhook(ctx, id, f))
+	}
+	err = s.Print(p.Answer, func(w io.Writer) {
 		cli.PrintPreview(w, p)
-		fmt.Fprintln(w, "Nothing was changed or sent.")
+		fmt.Fprint(w, cli.Unless(refusal != "", "Nothing was changed or sent.\n"))
 	})
+	if refusal != "" {
+		return errors.New("nothing was changed, because " + refusal)
+	}
+	return err
 }
 
 // webhookFlags are the settings that create and update share.

@@ -14,7 +14,7 @@ paths:
       summary: Upload a plugin
       description: |
         Creates the next version of a plugin. Versions never change: `redact@3` is always the same module, and `redact` is the newest version. Uploading the newest version again returns that version.
-        The module is first checked, compiled and started. If that fails, nothing is created, and the response is 400 with the field `module` and the reason. Then the plugin is tried on a sample event with the configs of the webhooks that will use the new version, or without a config if there are none. At most ten combinations of config and event type are tried. `trial` has the result: the first failure, or else the last run. A failure is only a warning, unless you set `on_failed_trial`.
+        The module is first checked, compiled and started. If that fails, nothing is created, and the response is 400 with the field `module` and the reason. Then the plugin is tried on a sample event with the configs of the webhooks that will use the new version, or else of those that name a version, or else without a config. If the sample doesn't fit a webhook, because there is none or the webhook's current version fails on it too, a stored event that the new version delivers replaces it. At most ten combinations of config and event type are tried. `trial` has the result: the first failure, or else the last run. A failure is only a warning, unless you set `on_failed_trial`.
         Webhooks that use the plugin without a version switch to the new one for every event that is published after this response.
       parameters:
         - {name: name, in: query, required: true, description: "The plugin's name: up to 64 characters of `a-z`, `0-9`, `_` and `-`, starting with a letter or digit.", schema: {$ref: '#/components/schemas/PluginName'}, example: redact}
@@ -260,7 +260,7 @@ components:
       required: [event, decision, duration_us, fuel, memory_bytes]
       additionalProperties: false
       properties:
-        event: {type: string, description: The event type of the sample.}
+        event: {type: string, description: The event type of the sample or of the stored event that replaced it.}
         webhook_id: {type: string, format: uuid, description: The webhook whose config was used. Missing if the plugin ran without a config.}
         decision: {$ref: '#/components/schemas/PluginDecision'}
         reason: {type: string, description: The reason for a drop or an error.}

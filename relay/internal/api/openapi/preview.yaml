@@ -7,7 +7,7 @@ paths:
       summary: Preview a change of a webhook
       description: |
         Runs the newest 1,000 events that the webhook subscribes to, now or after the change, through its current and its changed settings, and compares the results. Nothing is sent or stored. The response takes at most about 10 s.
-        Method, URL, body, the webhook's own headers and those of plugins are compared. Signatures and authentication are not, and both versions count as active.
+        Method, URL, body, the webhook's own headers and those of plugins are compared. Signatures and authentication are not, and both versions count as active. The rules `success` and `give_up` are not previewed.
       requestBody:
         required: true
         description: "The body of a change, such as `filter`, `plugins` or `events`. At most 256 KiB."
@@ -72,6 +72,7 @@ paths:
                   trial: {event: order.created, decision: output, duration_us: 12, fuel: 4711, memory_bytes: 131072}
                   webhooks: [{webhook_id: 550e8400-e29b-41d4-a716-446655440000, webhook_name: Orders, events: 1000, same: 1000, changed: 0, newly_dropped: 0, newly_delivered: 0, newly_failing: 0, skipped: 0, timed_out: false, differences: []}]
                   left_out: 0
+                  pinned: 0
 components:
   schemas:
     Preview:
@@ -118,9 +119,10 @@ components:
     PluginPreview:
       type: object
       description: What the upload of a plugin version would do.
-      required: [trial, webhooks, left_out]
+      required: [trial, webhooks, left_out, pinned]
       additionalProperties: false
       properties:
         trial: {$ref: '#/components/schemas/PluginTrial'}
         webhooks: {type: array, items: {$ref: '#/components/schemas/Preview'}}
         left_out: {type: integer, minimum: 0, description: The number of webhooks for which no time was left.}
+        pinned: {type: integer, minimum: 0, description: "The number of webhooks that were not compared, because they name a version."}

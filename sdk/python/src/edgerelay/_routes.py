@@ -922,6 +922,8 @@ class PluginPreview(TypedDict):
     webhooks: list[Preview]
     left_out: int
     """The number of webhooks for which no time was left."""
+    pinned: int
+    """The number of webhooks that were not compared, because they name a version."""
 
 
 class PluginQuarantined(TypedDict):
@@ -979,7 +981,7 @@ class PluginTrial(TypedDict):
     """The result of running the plugin on a sample event when it was uploaded."""
 
     event: str
-    """The event type of the sample."""
+    """The event type of the sample or of the stored event that replaced it."""
     webhook_id: NotRequired[str]
     """The webhook whose config was used. Missing if the plugin ran without a config."""
     decision: PluginDecision
@@ -1598,7 +1600,7 @@ class Warning(TypedDict):
     "retry_exceeds_retention", "rate_unreachable", "ordered_waits", "notices_with_events", "type_in_use",
     "type_unknown", "api_closed", "webhook_held", "delivery_waits", "large_body", "plugin_unpinned",
     "plugin_trial_failed", "plugin_trial_incomplete", "filter_fails", "secret_replaced", "secret_kept", "tls_unused",
-    "certificate_expires", "partition_unavailable", "channels_hidden"]
+    "certificate_expires", "partition_unavailable", "channels_hidden", "rules_not_previewed"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]
@@ -2292,9 +2294,11 @@ class Routes(Caller):
         is the newest version. Uploading the newest version again returns that version.
         The module is first checked, compiled and started. If that fails, nothing is created, and the response is 400
         with the field `module` and the reason. Then the plugin is tried on a sample event with the configs of the
-        webhooks that will use the new version, or without a config if there are none. At most ten combinations of
-        config and event type are tried. `trial` has the result: the first failure, or else the last run. A failure is
-        only a warning, unless you set `on_failed_trial`.
+        webhooks that will use the new version, or else of those that name a version, or else without a config. If the
+        sample doesn't fit a webhook, because there is none or the webhook's current version fails on it too, a stored
+        event that the new version delivers replaces it. At most ten combinations of config and event type are tried.
+        `trial` has the result: the first failure, or else the last run. A failure is only a warning, unless you set
+        `on_failed_trial`.
         Webhooks that use the plugin without a version switch to the new one for every event that is published after
         this response.
 
@@ -2369,7 +2373,7 @@ class Routes(Caller):
         its changed settings, and compares the results. Nothing is sent or stored. The response takes at most about 10
         s.
         Method, URL, body, the webhook's own headers and those of plugins are compared. Signatures and authentication
-        are not, and both versions count as active.
+        are not, and both versions count as active. The rules `success` and `give_up` are not previewed.
 
         The body of a change, such as `filter`, `plugins` or `events`.
         """
