@@ -109,6 +109,7 @@ test('plugins, the cluster, keys and the audit log show markup as text', async (
   await page.getByLabel('Config', {exact: true}).fill(JSON.stringify({fields: [markup + '\u202e']}));
   await page.getByRole('button', {name: 'Run'}).click();
   await expect(page.locator('[data-decision]')).toBeVisible();
+  await page.getByText('Input event').click();
   await expectShownAsText(page);
   for (const path of ['cluster', 'keys']) {
     await page.goto('/webhooks/' + path);
