@@ -50,6 +50,8 @@ type Webhook struct {
 	AutoReplay  bool       `json:"auto_replay,omitempty" since:"7"`
 	MaxInFlight int        `json:"max_in_flight"`
 	RateLimit   *RateLimit `json:"rate_limit,omitempty"`
+	// Batch sends several events in one request. nil: no batches. It is only set if Format is "".
+	Batch *Batch `json:"batch,omitempty" since:"8"`
 
 	// SealedURL is the stored form of a URL with a token. URL then has the masked form. In memory it is nil, unless it
 	// cannot be decrypted: see access.Keyring.OpenMasked.
@@ -124,6 +126,16 @@ type RateLimit struct {
 	PerSecond float64 `json:"per_second"`
 	Burst     int     `json:"burst"`
 }
+
+// Batch limits the requests of a webhook that gets JSON arrays of events. All three values are always set.
+type Batch struct {
+	MaxEvents int `json:"max_events"`
+	MaxBytes  int `json:"max_bytes"`   // of the body
+	MaxWaitMs int `json:"max_wait_ms"` // how long an event waits for others; 0: it doesn't wait
+}
+
+// DefaultBatch has the default limits of a batch. MaxBytes is the largest body that Express accepts by default.
+var DefaultBatch = Batch{MaxEvents: 100, MaxBytes: 100 << 10, MaxWaitMs: 1000}
 
 // DefaultRetry is the schedule that the OmniSales webhook guide promises: 1 s, 2 s, 4 s, … at most 60 s.
 var DefaultRetry = Retry{InitialDelayMS: 1000, MaxDelayMS: 60_000, Multiplier: 2}

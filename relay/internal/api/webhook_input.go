@@ -35,6 +35,9 @@ func (in *webhookInput) read(body []byte) error {
 	if err := in.setMailFormat(was.URL); err != nil {
 		return err
 	}
+	if err := in.checkBatch(); err != nil {
+		return err
+	}
 	w := in.webhook
 	if in.create && !in.retries {
 		s := defaultRetry(&in.opt, in.tenant)
@@ -144,6 +147,10 @@ func (in *webhookInput) field(key string, raw []byte) error {
 	case "rate_limit":
 		var err error
 		w.RateLimit, err = readRateLimit(raw, key)
+		return err
+	case "batch":
+		var err error
+		w.Batch, err = readBatch(raw)
 		return err
 	case "max_in_flight":
 		return readInt(raw, key, &w.MaxInFlight, 1, 1000)

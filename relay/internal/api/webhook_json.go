@@ -35,6 +35,7 @@ type webhookJSON struct {
 	Success        *string           `json:"success"`
 	GiveUp         *string           `json:"give_up"`
 	RateLimit      *relay.RateLimit  `json:"rate_limit"`
+	Batch          *relay.Batch      `json:"batch"`
 	MaxInFlight    int               `json:"max_in_flight"`
 	Ordered        bool              `json:"ordered"`
 	AutoReplay     bool              `json:"auto_replay"`
@@ -72,7 +73,7 @@ func (h webhookHandler) newJSON(w *relay.Webhook) (*webhookJSON, error) {
 		Ordered: w.Ordered, AutoReplay: w.AutoReplay, MaxInFlight: w.MaxInFlight, Status: now.Status,
 		StatusReason: orNull(now.Reason), NextAttemptAt: at(now.NextAt), CreatedAt: relay.FormatTime(w.CreatedAt),
 		UpdatedAt: relay.FormatTime(w.UpdatedAt), Method: cmp.Or(w.Method, "POST"), Success: orNull(w.Success),
-		GiveUp: orNull(w.GiveUp),
+		GiveUp: orNull(w.GiveUp), Batch: w.Batch,
 	}
 	h.showChain(s, w)
 	if w.NextSecret != nil && h.opt.Now().Unix() < w.RotationEnds {

@@ -77,6 +77,7 @@ paths:
                   max_retries: 3
                   retry: {initial_delay_ms: 1000, max_delay_ms: 60000, multiplier: 2, jitter: 0}
                   rate_limit: null
+                  batch: null
                   max_in_flight: 64
                   ordered: false
                   auto_replay: false
@@ -268,7 +269,7 @@ components:
         data: {type: object}
     Webhook:
       type: object
-      required: [id, name, url, customer, events, description, is_active, paused, headers, ip_whitelist, tls, auth, channels, filter, signing, signature, format, method, success, give_up, timeout_seconds, max_retries, retry, rate_limit, max_in_flight, ordered, auto_replay, plugins, quarantined, status, status_reason, next_attempt_at, created_at, updated_at]
+      required: [id, name, url, customer, events, description, is_active, paused, headers, ip_whitelist, tls, auth, channels, filter, signing, signature, format, method, success, give_up, timeout_seconds, max_retries, retry, rate_limit, batch, max_in_flight, ordered, auto_replay, plugins, quarantined, status, status_reason, next_attempt_at, created_at, updated_at]
       unevaluatedProperties: false
       properties:
         id: {type: string, format: uuid}
@@ -301,6 +302,7 @@ components:
         max_retries: {type: integer, minimum: 1, maximum: 50, description: "Maximum number of attempts, **including the first** (3 means 2 retries)."}
         retry: {$ref: '#/components/schemas/Retry'}
         rate_limit: {anyOf: [{allOf: [{$ref: '#/components/schemas/RateLimit'}, {required: [burst]}]}, {type: 'null'}], description: "Maximum rate of attempts; null for no limit."}
+        batch: {anyOf: [{allOf: [{$ref: '#/components/schemas/BatchLimits'}, {required: [max_events, max_bytes, max_wait_ms]}]}, {type: 'null'}], description: "If set, each request has a JSON array of events; null for one event per request."}
         max_in_flight: {type: integer, minimum: 1, maximum: 1000, description: Maximum number of attempts in progress at the same time.}
         ordered: {type: boolean, description: "If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were published. The next one follows when the previous delivery succeeded, was filtered or finally failed. Events without a key are not ordered. Replayed events keep their order among themselves."}
         auto_replay: {type: boolean, description: "If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver works."}
@@ -353,6 +355,7 @@ components:
         max_retries: {type: integer, minimum: 1, maximum: 50, default: 3, description: "Maximum number of attempts, **including the first** (3 means 2 retries)."}
         retry: {$ref: '#/components/schemas/RetryInput'}
         rate_limit: {anyOf: [{$ref: '#/components/schemas/RateLimit'}, {type: 'null'}], default: null, description: "Maximum rate of attempts; null for no limit."}
+        batch: {anyOf: [{$ref: '#/components/schemas/BatchLimits'}, {type: 'null'}], default: null, description: "If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the whole object, and `{}` takes the defaults. Null for one event per request."}
         max_in_flight: {type: integer, minimum: 1, maximum: 1000, default: 64, description: Maximum number of attempts in progress at the same time.}
         ordered: {type: [boolean, 'null'], default: false, description: "If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were published. The next one follows when the previous delivery succeeded, was filtered or finally failed. Events without a key are not ordered. Replayed events keep their order among themselves."}
         auto_replay: {type: boolean, default: false, description: "If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver works."}
@@ -454,5 +457,14 @@ components:
         per_second: {type: number, minimum: 0.001, maximum: 10000}
         burst: {type: integer, minimum: 1, maximum: 10000, description: "By default, the number of attempts that `per_second` allows in 10 ms, but at least 1."}
       examples: [{per_second: 50, burst: 10}]
+    BatchLimits:
+      type: object
+      additionalProperties: false
+      description: "A batch is sent as soon as it reaches one of these limits."
+      properties:
+        max_events: {type: integer, minimum: 1, maximum: 1000, default: 100, description: "Maximum number of events in a request."}
+        max_bytes: {type: integer, minimum: 1024, maximum: 1048576, default: 102400, description: "Maximum size of a request's body. A larger event is sent alone."}
+        max_wait_ms: {type: integer, minimum: 0, maximum: 30000, default: 1000, description: "How long an event waits for others. With 0, a batch has only the events that are ready."}
+      examples: [{max_events: 100, max_bytes: 102400, max_wait_ms: 1000}]
     Customer: {type: string, pattern: '^[A-Za-z0-9_.:@-]{1,128}$', examples: [cus_456]}
     Channel: {type: string, pattern: '^[A-Za-z0-9_.:-]{1,64}$', examples: [eu]}
