@@ -4,6 +4,7 @@ package bench
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -22,15 +23,17 @@ import (
 // Command measures this build on this machine. The node, the receiver and the load generator are separate processes.
 // The node runs with its default settings.
 type Command struct {
-	Fanout     []int  `default:"1,10,100" help:"Webhooks that get every event."`
-	Deliveries int    `default:"200000" help:"Deliveries per run."`
-	Batch      int    `default:"100" help:"Events per batch."`
-	Conns      int    `default:"64" help:"Connections of the load generator."`
-	Nodes      int    `default:"1" help:"Nodes of the cluster. The load goes to all."`
-	Plugin     bool   `help:"Measure also with a plugin that changes a field of every delivery."`
-	DataDir    string `help:"Data directory on the disk to measure. It is deleted at the end. Default: a temporary directory."`
-	Output     string `short:"o" enum:"text,json" default:"text" help:"Output format: text or json."`
-	DebugAddr  string `help:"Address for profiles. If it is on 127.0.0.1, node 2 uses 127.0.0.2, and so on."`
+	Loads      []string `default:"plain,script,slow" enum:"plain,script,slow" help:"Loads to measure: ${enum}. --fanout and --plugin apply to plain."`
+	Fanout     []int    `default:"1,10,100" help:"Webhooks that get every event."`
+	Deliveries int      `default:"200000" help:"Deliveries per run."`
+	Batch      int      `default:"100" help:"Events per batch."`
+	Conns      int      `default:"64" help:"Connections of the load generator."`
+	Nodes      int      `default:"1" help:"Nodes of the cluster. The load goes to all."`
+	Plugin     bool     `help:"Measure also with a plugin that changes a field of every delivery."`
+	DataDir    string   `help:"Data directory on the disk to measure. It is deleted at the end. Default: a temporary directory."`
+	Output     string   `short:"o" enum:"text,json" default:"text" help:"Output format: text or json."`
+	DebugAddr  string   `help:"Address for profiles. If it is on 127.0.0.1, node 2 uses 127.0.0.2, and so on."`
+	Program    string   `type:"existingfile" help:"Executable of the nodes, to measure another build. Default: this program."`
 }
 
 // resultRow has the measurements for one fan-out and batch size. A closed loop publishes as fast as it can. Then an
@@ -65,6 +68,8 @@ type throughputReport struct {
 	BareCPU    float64       `json:"bare_client_cpu_us_per_request"`
 	Stalls     stallDetector `json:"machine_still"` // in the open loops
 	Rows       []resultRow   `json:"rows"`
+	Pairs      []pairResult  `json:"pairs"`
+	Program    string        `json:"program,omitempty"` // of the nodes, if they are not of Version
 }
 
 // Run measures everything. It fails if a delivery is lost, duplicated or wrongly signed.
@@ -74,7 +79,30 @@ func (c *Command) Run(ctx context.Context) error {
 		return err
 	}
 	defer b.Close()
-	report := throughputReport{Version: buildinfo.Version(), Cores: runtime.NumCPU()}
+	report := throughputReport{Version: buildinfo.Version(), Cores: runtime.NumCPU(), Program: c.Program, Rows: []resultRow{}, Pairs: []pairResult{}}
+	for _, name := range c.Loads {
+		if name == "plain" {
+			err = c.measurePlain(ctx, b, &report)
+		} else {
+			var result pairResult
+			result, err = b.measurePair(ctx, name)
+			report.Pairs = append(report.Pairs, result)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	if c.Output == "json" {
+		return printJSON(report)
+	}
+	fmt.Printf("\n%s, %d cores. No delivery was lost, duplicated or wrongly signed.\n", cmp.Or(c.Program, "edgerelay "+report.Version), report.Cores)
+	report.printPlain()
+	printPairs(report.Pairs)
+	return nil
+}
+
+// measurePlain measures each fan-out with a receiver that answers at once, and the bare limit before and after.
+func (c *Command) measurePlain(ctx context.Context, b *Runner, report *throughputReport) (err error) {
 	if report.BareBefore, err = b.bare(ctx); err != nil {
 		return err
 	}
@@ -100,14 +128,14 @@ func (c *Command) Run(ctx context.Context) error {
 		row := &report.Rows[i]
 		row.OfBare, row.CPUOfBare = row.DeliveredPerS/report.BarePerS, row.CPUPerDeliveryUS/report.BareCPU
 	}
-	return report.print(c.Output)
+	return nil
 }
 
-func (r *throughputReport) print(output string) error {
-	if output == "json" {
-		return printJSON(r)
+func (r *throughputReport) printPlain() {
+	if len(r.Rows) == 0 {
+		return
 	}
-	fmt.Printf("\nedgerelay %s, %d cores; bare limit %.0f/s before and %.0f/s after, with %.0f µs of client CPU per request. No delivery was lost, duplicated or wrongly signed.\n\n", r.Version, r.Cores, r.BareBefore, r.BareAfter, r.BareCPU)
+	fmt.Printf("\nBare limit: %.0f/s before and %.0f/s after, with %.0f µs of client CPU per request.\n\n", r.BareBefore, r.BareAfter, r.BareCPU)
 	fmt.Println("| fan-out | publish | accepted/s | delivered/s | of bare limit | 202 p99 | p50 at a third of that | p99 | node CPU per delivery | of the bare client's | written per delivery | RSS |")
 	fmt.Println("| ---: | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
 	var costs []string
@@ -130,7 +158,6 @@ func (r *throughputReport) print(output string) error {
 	if len(costs) > 0 {
 		fmt.Println("\nWhat the plugin costs:\n" + strings.Join(costs, "\n"))
 	}
-	return nil
 }
 
 // sampleText is in the body of the sample event that the load generator publishes.
@@ -160,7 +187,7 @@ func (r *Runner) start(ctx context.Context, flags ...string) (*child.Cluster, er
 	if r.cmd.DebugAddr != "" {
 		flags = append(flags, "--debug-addr", strings.Replace(r.cmd.DebugAddr, "127.0.0.1", "127.0.0.{number}", 1))
 	}
-	return startNodes(ctx, r.cmd.DataDir, max(r.cmd.Nodes, 1), flags...)
+	return startNodesOf(ctx, r.cmd.Program, r.cmd.DataDir, max(r.cmd.Nodes, 1), flags...)
 }
 
 // runLoad runs the load generator as a separate process.

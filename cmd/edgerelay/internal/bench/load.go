@@ -38,7 +38,15 @@ type loadCmd struct {
 	Customer string `help:"Customer of all events."`
 	Channels int    `help:"Number of channels. Each event gets one, by a Zipf distribution. 0: none."`
 	Pad      int    `help:"Random bytes in the data of each event, which do not compress."`
+	Kilobyte bool   `help:"Publish an order of 1 KB instead of the sample of 0.5 KB."`
 }
+
+// kilobyteOrder is the data of an event of 1 KB.
+var kilobyteOrder = `{"order_id":"ord_789",` + sampleText + `,"currency":"EUR","total":412.65,"paid":false,` +
+	`"customer":{"id":"cus_4711","name":"Ada Lovelace","email":"ada@example.com","phone":"+44 20 7946 0958"},` +
+	`"shipping":{"street":"12 St James's Square","city":"London","postal_code":"SW1Y 4JH","country":"GB"},"items":[` +
+	strings.Repeat(`{"sku":"SKU-20481","title":"Stoneware mug, blue","quantity":2,"price":21.95},`, 8) +
+	`{"sku":"SKU-31007","title":"Linen tablecloth","quantity":1,"price":61.45}],"note":"Please ring twice."}`
 
 // loadResult is the result of the load generator, printed as JSON.
 type loadResult struct {
@@ -75,6 +83,9 @@ func (c *loadCmd) Run(ctx context.Context) error {
 	l := &loadGenerator{
 		cmd: c, client: &fasthttp.HostClient{Addr: strings.Join(append(c.Also, u.Host), ","), MaxConns: c.Conns, ReadTimeout: time.Minute}, path: c.Target,
 		data: sample.Sample, took: make([][]uint32, c.Conns), start: time.Now(),
+	}
+	if c.Kilobyte {
+		l.data = []byte(kilobyteOrder)
 	}
 	if c.Bare != "" {
 		if l.secret, err = webhook.ParseSecret(c.Bare); err != nil {
@@ -155,7 +166,7 @@ func (l *loadGenerator) fill(req *fasthttp.Request, first, count int, due time.T
 		l.fillBare(req, first)
 		return
 	}
-	var b []byte
+	b := req.SwapBody(nil)[:0]
 	for i := range count {
 		b = append(b, "[,"[min(i, 1)])
 		b = append(append(append(b, `{"event":"`...), l.cmd.Event...), `","id":"`...)
@@ -176,10 +187,10 @@ func (l *loadGenerator) fill(req *fasthttp.Request, first, count int, due time.T
 		b = append(b, '}')
 	}
 	if l.cmd.Batch == 1 {
-		req.SetBody(b[1:])
+		req.SwapBody(slices.Delete(b, 0, 1))
 		return
 	}
-	req.SetBody(append(b, ']'))
+	req.SwapBody(append(b, ']'))
 }
 
 // fillBare writes a request that looks like a delivery, with its headers, body and signatures.

@@ -22,11 +22,13 @@ type workload struct {
 	customer string // of all events; "": none
 	channels int    // number of channels; each event gets one by a Zipf distribution; 0: none
 	pad      int    // random bytes in each event
+	kilobyte bool   // events have 1 KB instead of 0.5 KB
 
 	runs                 float64
 	events, deliveries   float64
 	publishing, arriving float64 // seconds
 	cpu, written         float64 // seconds, bytes
+	peakMB               float64 // of a node
 }
 
 // measure runs a closed and an open loop against a new node.
@@ -138,6 +140,7 @@ func (r *Runner) observe(
 	w.row.AnswerP99MS += sent.P99MS
 	w.row.Refused += sent.Refused
 	w.row.RSSMB = float64(after.RSS) / (1 << 20) / float64(len(nodes.Nodes))
+	w.peakMB = float64(after.PeakRSS) / (1 << 20) / float64(len(nodes.Nodes))
 	return seen, nil
 }
 
@@ -160,7 +163,8 @@ func (r *Runner) Run(ctx context.Context, nodes *child.Cluster, w *workload, eve
 	if rate > 0 {
 		defer r.Stalls.watch()()
 	}
-	sent, err := publish(ctx, nodes.Nodes, r.cmd.Conns, batch, "--event", w.event, "--events", strconv.Itoa(events), "--rate", strconv.FormatFloat(rate, 'f', 1, 64), "--channels", strconv.Itoa(w.channels), "--pad", strconv.Itoa(w.pad), "--customer="+w.customer)
+	sent, err := publish(ctx, nodes.Nodes, r.cmd.Conns, batch, "--event", w.event, "--events", strconv.Itoa(events), "--rate", strconv.FormatFloat(rate, 'f', 1, 64),
+		"--channels", strconv.Itoa(w.channels), "--pad", strconv.Itoa(w.pad), "--customer="+w.customer, fmt.Sprint("--kilobyte=", w.kilobyte))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -178,10 +182,10 @@ func (r *Runner) Run(ctx context.Context, nodes *child.Cluster, w *workload, eve
 		if time.Since(progress) > 30*time.Second {
 			return false, fmt.Errorf("deliveries were lost: of %d, only %d arrived, and none for 30 s", want, seen.Received)
 		}
-		return seen.Received == want, nil
+		return seen.Received == want || seen.Forged > 0, nil
 	})
 	if err == nil && seen.Doubled+seen.Forged > 0 {
-		err = fmt.Errorf("%d duplicate deliveries, %d wrongly signed", seen.Doubled, seen.Forged)
+		err = fmt.Errorf("%d duplicate deliveries, %d wrongly signed or with a wrong body", seen.Doubled, seen.Forged)
 	}
 	return sent, &seen, err
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -31,7 +32,8 @@ const hangTime = 35 * time.Second
 type phaseSpec struct {
 	Secrets  []string
 	Events   int
-	Contains string // text that every body has to contain
+	Contains string        // text that every body has to contain; {webhook} stands for the webhook's number
+	Delay    time.Duration // before each answer
 }
 
 // receiverResult is what the receiver got in a phase. GET /phase returns it.
@@ -52,7 +54,8 @@ type receiver struct {
 type phaseState struct {
 	secrets []*webhook.Secret
 	events  int
-	says    []byte
+	says    [][]byte // by webhook
+	delay   time.Duration
 	seen    [][]uint32 // bitmaps of events, by webhook
 	late    []uint32   // latencies in microseconds, in order of arrival
 
@@ -63,8 +66,11 @@ type phaseState struct {
 func (receiverCmd) Run(ctx context.Context) error {
 	r := &receiver{}
 	r.phase.Store(&phaseState{})
-	server := &fasthttp.Server{Handler: r.serve, NoDefaultServerHeader: true, NoDefaultDate: true}
-	return listen(ctx, server.Serve)
+	return listen(ctx, r.server().Serve)
+}
+
+func (r *receiver) server() *fasthttp.Server {
+	return &fasthttp.Server{Handler: r.serve, NoDefaultServerHeader: true, NoDefaultDate: true}
 }
 
 // listen serves on a free port until ctx ends. It logs the address for the process that started this one.
@@ -103,6 +109,7 @@ func (r *receiver) serve(c *fasthttp.RequestCtx) {
 			c.SetStatusCode(fasthttp.StatusUnauthorized)
 			return
 		}
+		time.Sleep(p.delay)
 		p.count(n, string(c.Request.Header.Peek("webhook-id")))
 		return
 	}
@@ -116,6 +123,12 @@ func (r *receiver) serve(c *fasthttp.RequestCtx) {
 	case string(path) == "/bare":
 		if len(p.secrets) == 0 || !p.valid(0, &c.Request) {
 			c.SetStatusCode(fasthttp.StatusUnauthorized)
+		}
+	case string(path) == "/https":
+		if started, err := r.serveHTTPS(); err != nil {
+			c.Error(err.Error(), fasthttp.StatusInternalServerError)
+		} else {
+			_ = json.NewEncoder(c).Encode(started) // into memory
 		}
 	case c.IsPost():
 		if err := r.startPhase(c.PostBody()); err != nil {
@@ -131,13 +144,14 @@ func (r *receiver) startPhase(body []byte) error {
 	if err := json.Unmarshal(body, &phase); err != nil {
 		return err
 	}
-	p := &phaseState{events: phase.Events, says: []byte(phase.Contains), late: make([]uint32, phase.Events*len(phase.Secrets))}
-	for _, text := range phase.Secrets {
+	p := &phaseState{events: phase.Events, delay: phase.Delay, late: make([]uint32, phase.Events*len(phase.Secrets))}
+	for n, text := range phase.Secrets {
 		s, err := webhook.ParseSecret(text)
 		if err != nil {
 			return err
 		}
 		p.secrets = append(p.secrets, s)
+		p.says = append(p.says, []byte(strings.ReplaceAll(phase.Contains, "{webhook}", strconv.Itoa(n))))
 		p.seen = append(p.seen, make([]uint32, (phase.Events+31)/32))
 	}
 	r.phase.Store(p)
@@ -152,7 +166,7 @@ func (p *phaseState) valid(n int, req *fasthttp.Request) bool {
 		return false
 	}
 	var hex, v1 [96]byte
-	return bytes.Contains(body, p.says) && bytes.Equal(s.AppendHex(hex[:0], body), h.Peek("X-Webhook-Signature")) &&
+	return bytes.Contains(body, p.says[n]) && bytes.Equal(s.AppendHex(hex[:0], body), h.Peek("X-Webhook-Signature")) &&
 		bytes.Equal(s.AppendV1(v1[:0], string(h.Peek("webhook-id")), at, body), h.Peek("webhook-signature"))
 }
 

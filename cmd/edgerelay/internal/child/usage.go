@@ -13,6 +13,7 @@ type Usage struct {
 	CPU     time.Duration // user and system
 	Written int64         // bytes written to disk
 	RSS     int64         // bytes of memory
+	PeakRSS int64         // the highest RSS since the process started
 }
 
 // Usage returns the sum over all nodes.
@@ -23,6 +24,7 @@ func (c *Cluster) Usage() (sum Usage, err error) {
 			return sum, err
 		}
 		sum.CPU, sum.Written, sum.RSS = sum.CPU+u.CPU, sum.Written+u.Written, sum.RSS+u.RSS
+		sum.PeakRSS += u.PeakRSS
 	}
 	return sum, nil
 }
@@ -42,14 +44,19 @@ func (p *Process) Usage() (Usage, error) {
 		return n
 	}
 	u := Usage{CPU: time.Duration(number(14)+number(15)) * 10 * time.Millisecond, RSS: number(24) * int64(os.Getpagesize())}
-	io, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
-	if err != nil {
+	if u.Written, err = procNumber(pid, "io", "write_bytes:"); err != nil {
 		return u, fmt.Errorf("measure the node's writes: %w", err)
 	}
-	for line := range strings.Lines(string(io)) {
-		if value, ok := strings.CutPrefix(line, "write_bytes: "); ok {
-			u.Written, err = strconv.ParseInt(strings.TrimSpace(value), 10, 64)
-		}
-	}
+	peakKB, err := procNumber(pid, "status", "VmHWM:")
+	u.PeakRSS = peakKB << 10
 	return u, err
+}
+
+// procNumber returns the number after a label in a file of /proc/PID, or 0 if the file does not have the label.
+func procNumber(pid int, file, label string) (n int64, err error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
+	if _, rest, ok := strings.Cut(string(text), "\n"+label); ok {
+		_, err = fmt.Sscan(rest, &n)
+	}
+	return n, err
 }

@@ -1,0 +1,165 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// pair is a demanding load, and the easier base that it is compared with.
+type pair struct {
+	title    string
+	webhooks int  // each gets every event
+	https    bool // the receivers use HTTPS, on many addresses
+	// change turns the base into the load, before the webhooks are created.
+	change func(ctx context.Context, s *side) error
+}
+
+// pairs has the loads of --loads, except plain.
+var pairs = map[string]pair{
+	"script": {
+		title: "delivered/s with a script on each of 10 webhooks, against no plugin", webhooks: 10,
+		change: func(ctx context.Context, s *side) error {
+			s.expect.Contains = `"region":"region-{webhook}","source":"source-{webhook}"`
+			s.configure = func(fields *client.WebhookFields, n int) {
+				// Webhooks with the same configuration would share one result.
+				config := fmt.Appendf(nil, `{"region":"region-%d","source":"source-%[1]d"}`, n)
+				fields.Plugins = []client.PluginUse{{Name: "label", Config: config}}
+			}
+			_, err := s.nodes.Nodes[0].Client().PushPlugin(ctx, "label", []byte(labelScript), client.PushOptions{MediaType: "text/javascript"})
+			return err
+		},
+	},
+	"slow": {
+		title: "delivered/s to 1,000 HTTPS webhooks that answer after 100 ms, against at once", webhooks: 1000, https: true,
+		change: func(_ context.Context, s *side) error {
+			s.expect.Delay = 100 * time.Millisecond
+			return nil
+		},
+	},
+}
+
+const labelScript = `export default function transform(event, ctx) {
+  event.data.region = ctx.config.region;
+  event.data.source = ctx.config.source;
+  return event;
+}`
+
+// pairRounds is the number of measured slices of each side.
+const pairRounds = 4
+
+// side is the base or the load of a pair. Each has its own nodes, so that its memory and profile are its own.
+type side struct {
+	workload
+	nodes     *child.Cluster
+	configure func(fields *client.WebhookFields, n int) // changes the nth webhook; may be nil
+}
+
+type pairResult struct {
+	Name  string     `json:"name"`
+	Base  sideResult `json:"base"`
+	Load  sideResult `json:"load"`
+	Ratio float64    `json:"ratio"` // Load.PerS ÷ Base.PerS
+}
+
+type sideResult struct {
+	PerS             float64 `json:"per_s"`
+	CPUPerDeliveryUS float64 `json:"node_cpu_us_per_delivery"`
+	PeakRSSMB        float64 `json:"node_peak_rss_mb"`
+}
+
+// measurePair lets the base and the load take turns, so that other activity on the machine affects both alike.
+func (r *Runner) measurePair(ctx context.Context, name string) (result pairResult, err error) {
+	p, base, load := pairs[name], &side{}, &side{}
+	receivers := []string{r.receiver.URL}
+	if p.https {
+		var forget func()
+		if receivers, forget, err = r.startHTTPS(ctx); err != nil {
+			return result, err
+		}
+		defer forget()
+	}
+	if base.nodes, err = startNodesOf(ctx, r.cmd.Program, r.cmd.DataDir, max(r.cmd.Nodes, 1)); err != nil {
+		return result, err
+	}
+	defer remove(base.nodes)
+	if load.nodes, err = r.start(ctx); err != nil { // only this side gets --debug-addr
+		return result, err
+	}
+	defer remove(load.nodes)
+	base.workload = workload{event: "order.created", kilobyte: true, row: resultRow{Batch: r.cmd.Batch}, expect: phaseSpec{Contains: sampleText}}
+	load.workload = base.workload
+	if err := p.change(ctx, load); err != nil {
+		return result, err
+	}
+	// The warm-up opens the connections and compiles the plugins. It also gives the rates for the first round.
+	events := max(r.cmd.Deliveries/p.webhooks/pairRounds, 1)
+	var warm [2]workload
+	for i, s := range []*side{base, load} {
+		if err := s.createWebhooks(ctx, receivers, p.webhooks); err != nil {
+			return result, err
+		}
+		warm[i] = s.workload
+		if err := r.closed(ctx, s.nodes, &warm[i], events); err != nil {
+			return result, err
+		}
+	}
+	r.printf("%s: warmed up\n", name)
+	result.Name, result.Ratio = name, warm[0].arriving/warm[1].arriving
+	for range pairRounds {
+		if err := r.closed(ctx, base.nodes, &base.workload, events); err != nil {
+			return result, err
+		}
+		// The slices of both sides take about the same time.
+		if err := r.closed(ctx, load.nodes, &load.workload, max(int(float64(events)*result.Ratio), 1)); err != nil {
+			return result, err
+		}
+		result.Base, result.Load = base.result(), load.result()
+		result.Ratio = result.Load.PerS / result.Base.PerS
+	}
+	r.printf("%s: %.0f/s against %.0f/s\n", name, result.Load.PerS, result.Base.PerS)
+	return result, nil
+}
+
+// createWebhooks creates n webhooks, spread evenly over the receivers.
+func (s *side) createWebhooks(ctx context.Context, receivers []string, n int) error {
+	const workers = 10
+	api := s.nodes.Nodes[0].Client()
+	s.expect.Secrets = make([]string, n)
+	return parallel(workers, func(first int) error {
+		for i := first; i < n; i += workers {
+			fields := client.WebhookFields{Name: "bench", Events: []string{s.event}, URL: fmt.Sprintf("%s/h/%d", receivers[i%len(receivers)], i)}
+			if s.configure != nil {
+				s.configure(&fields, i)
+			}
+			h, err := api.CreateWebhook(ctx, fields)
+			if err != nil {
+				return err
+			}
+			s.expect.Secrets[i] = h.Secret
+		}
+		return nil
+	})
+}
+
+// result returns the figures of all slices so far.
+func (s *side) result() sideResult {
+	w := s.workload
+	w.sum()
+	return sideResult{PerS: w.row.DeliveredPerS, CPUPerDeliveryUS: w.row.CPUPerDeliveryUS, PeakRSSMB: w.peakMB}
+}
+
+func printPairs(all []pairResult) {
+	if len(all) == 0 {
+		return
+	}
+	fmt.Println("\n| events of 1 KB | load | base | ratio | node CPU per delivery | of the base | peak RSS | of the base |")
+	fmt.Println("| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
+	for _, p := range all {
+		fmt.Printf("| %s | %.0f | %.0f | %.2f | %.0f µs | %.0f µs | %.0f MB | %.0f MB |\n", pairs[p.Name].title, p.Load.PerS, p.Base.PerS, p.Ratio,
+			p.Load.CPUPerDeliveryUS, p.Base.CPUPerDeliveryUS, p.Load.PeakRSSMB, p.Base.PeakRSSMB)
+	}
+}
