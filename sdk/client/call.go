@@ -25,6 +25,8 @@ type call struct {
 	progress     func(sent int)
 	// idempotent is set if sending the request twice is harmless without an Idempotency-Key.
 	idempotent bool
+	// collector, if not nil, makes the first try.
+	collector *collector
 }
 
 // page is a response with the cursor of the next page.
@@ -104,6 +106,7 @@ func (c *Client) do(ctx context.Context, k call) (*page, error) {
 		if err == nil {
 			return p, nil
 		}
+		k.collector = nil
 		if try > 0 && k.method == http.MethodDelete && err.Code == CodeNotFound {
 			return &page{Answer: Answer{Raw: json.RawMessage("null")}}, nil // a previous try has deleted it
 		}
@@ -122,6 +125,10 @@ func (k *call) needsOperator(err *Error) bool {
 
 // try sends the request once.
 func (c *Client) try(ctx context.Context, k call, idempotencyKey string) (*page, *Error) {
+	if co := k.collector; co != nil {
+		k.collector = nil
+		return co.try(ctx, k)
+	}
 	timeout := k.timeout
 	if timeout == 0 {
 		timeout = c.timeout

@@ -40,6 +40,10 @@ type Options struct {
 	Timeout time.Duration
 	// Retries is how often a failed call is retried. Default: 4. Negative: never.
 	Retries int
+	// Collect sends concurrent calls of Publish together in batch requests, which is faster if there are many. Each call
+	// still gets its own result. A call waits only while other calls are in flight. It is sent alone if its context has
+	// a value that the transport of HTTP reads, such as a trace.
+	Collect bool
 }
 
 // Client sends requests to a node.
@@ -52,6 +56,8 @@ type Client struct {
 	retries int
 	// idle is how long a stream may be silent. Heartbeats count as data.
 	idle time.Duration
+	// collector is nil without Options.Collect.
+	collector *collector
 }
 
 // New returns a Client. It sends no request.
@@ -77,6 +83,9 @@ func New(opt Options) (*Client, error) {
 	}
 	if c.retries == 0 {
 		c.retries = 4
+	}
+	if opt.Collect {
+		c.collector = &collector{client: c}
 	}
 	return c, nil
 }

@@ -69,7 +69,8 @@ func (c *Client) Publish(ctx context.Context, e NewEvent) (*Receipt, error) {
 	if e.ID == "" {
 		e.ID = NewID()
 	}
-	r, err := one[Receipt](ctx, c, call{method: http.MethodPost, path: "/api/events", idempotent: true}, e)
+	k := call{method: http.MethodPost, path: "/api/events", idempotent: true, collector: c.collector}
+	r, err := one[Receipt](ctx, c, k, e)
 	if failed := asError(err); failed != nil && failed.Temporary() {
 		failed.ID = e.ID
 	}
