@@ -66,7 +66,7 @@ func AppendNested(dst, src []byte) (out []byte, inexact []string, err error) {
 func appendWithin(dst, src []byte, depth int) (out []byte, inexact []string, err error) {
 	p := parsers.Get().(*parser)
 	defer parsers.Put(p)
-	p.src, p.at, p.out, p.inexact, p.depth = src, 0, dst, nil, depth
+	p.src, p.at, p.out, p.inexact, p.depth, p.gaveUpAt = src, 0, dst, nil, depth, 0
 	err = p.document()
 	out, inexact = p.out, p.inexact
 	p.src, p.out, p.inexact = nil, nil, nil // do not retain the caller's memory
@@ -101,6 +101,9 @@ type parser struct {
 	fields  []field // fields of all open objects, as a stack
 	frames0 [16]frame
 	first   [32]field
+
+	gaveUpAt int      // offset at which copyUnchanged gave up last
+	keys     []uint64 // for copyUnchanged: hashes of the keys of all open objects, as a stack
 }
 
 func (p *parser) fail(reason string) error {
@@ -204,6 +207,8 @@ func (p *parser) value() error {
 	switch c := p.src[p.at]; {
 	case c == '"':
 		return p.str()
+	case (c == '{' || c == '[') && p.copyUnchanged():
+		return nil
 	case c == '{':
 		return p.object()
 	case c == '[':
