@@ -41,6 +41,7 @@ type Webhook struct {
 	Success        string            `json:"success"` // CEL over a response; "": every 2xx status
 	GiveUp         string            `json:"give_up"` // CEL over a response that ends the retries
 	RateLimit      *RateLimit        `json:"rate_limit"`
+	Batch          *BatchLimits      `json:"batch"` // nil: one event per request
 	MaxInFlight    int               `json:"max_in_flight"`
 	Ordered        bool              `json:"ordered"`
 	AutoReplay     bool              `json:"auto_replay"` // failures of an outage are replayed when it is over
@@ -139,6 +140,30 @@ func (r RateLimit) MarshalJSON() ([]byte, error) {
 	return json.Marshal(plain(r))
 }
 
+// BatchLimits limits the requests of a webhook that gets JSON arrays of events.
+type BatchLimits struct {
+	MaxEvents int `json:"max_events"`
+	MaxBytes  int `json:"max_bytes"`
+	MaxWaitMS int `json:"max_wait_ms"` // how long an event waits for others
+}
+
+// BatchFields turns a webhook's batches on or off. A limit with its zero value gets its default, also in an update.
+type BatchFields struct {
+	Off       bool `json:"-"` // one event per request; the limits are ignored
+	MaxEvents int  `json:"max_events,omitzero"`
+	MaxBytes  int  `json:"max_bytes,omitzero"`
+	MaxWaitMS *int `json:"max_wait_ms,omitzero"`
+}
+
+// MarshalJSON encodes Off as null.
+func (b BatchFields) MarshalJSON() ([]byte, error) {
+	if b.Off {
+		return []byte("null"), nil
+	}
+	type plain BatchFields
+	return json.Marshal(plain(b))
+}
+
 // WebhookFields are the settings to create a webhook with, or to change. A field with its zero value is omitted. To
 // clear a setting, use an empty list or map that is not nil, or a pointer to "".
 type WebhookFields struct {
@@ -166,6 +191,7 @@ type WebhookFields struct {
 	Success        *string           `json:"success,omitzero"`
 	GiveUp         *string           `json:"give_up,omitzero"`
 	RateLimit      *RateLimit        `json:"rate_limit,omitzero"`
+	Batch          *BatchFields      `json:"batch,omitzero"`
 	MaxInFlight    int               `json:"max_in_flight,omitzero"`
 	Ordered        *bool             `json:"ordered,omitzero"`
 	AutoReplay     *bool             `json:"auto_replay,omitzero"`

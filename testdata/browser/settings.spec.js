@@ -60,6 +60,26 @@ test('a stored password is hidden, and other fields can be saved', async ({page,
   await saveSettings(page);
 });
 
+test('batches are turned on, corrected and turned off', async ({page, node, guard}) => {
+  guard.allowErrors('status of 400');
+  const hook = await node.addWebhook();
+  const stored = async () => (await node.get('/api/webhooks/' + hook)).batch;
+  await page.goto(`/webhooks/${hook}/settings`);
+  await page.getByLabel('Send events in batches').check();
+  await page.getByLabel('Maximum wait').fill('0');
+  await page.getByLabel('Maximum events').fill('1001');
+  await page.getByRole('button', {name: 'Save changes'}).click();
+  await expect(page.getByLabel('Maximum events')).toBeFocused();
+  await page.getByLabel('Maximum events').fill('20');
+  await saveSettings(page);
+  await expect(page.getByText('Sent in batches of up to 20')).toBeVisible();
+  expect(await stored()).toEqual({max_events: 20, max_bytes: 102400, max_wait_ms: 0});
+
+  await page.getByLabel('Send events in batches').uncheck();
+  await saveSettings(page);
+  expect(await stored()).toBeNull();
+});
+
 test('unsaved input survives a refusal, a pause and another page', async ({page, node, guard}) => {
   guard.allowErrors('status of 400');
   const hook = await node.addWebhook();

@@ -75,6 +75,10 @@ func (h webhookHandler) preview(w *relay.Webhook) error {
 		in.warn("rules_not_previewed", "", "the rules for success and for giving up are not previewed, because they "+
 			"judge responses and a preview sends nothing")
 	}
+	if (changed.Batch == nil) != (w.Batch == nil) {
+		in.warn("batch_not_previewed", "batch", "the preview compares single events, so it doesn't show that the "+
+			"receiver gets a JSON array with batches and an object without them")
+	}
 	return h.whileConnected(func(ctx context.Context) error {
 		p := previewer{request: h.request}
 		previews, err := p.compareAll(ctx, []*relay.Webhook{w}, []*relay.Webhook{&changed})

@@ -5,7 +5,7 @@ import {WebhookPage} from './webhook-page.js';
 import {Attempts} from './attempts.js';
 import {Failures} from './failures.js';
 import {SettingsForm} from './settings-form.js';
-import {AutoReplay, EventTypes, LinesField, Request} from './settings-fields.js';
+import {AutoReplay, Batches, EventTypes, LinesField, Request} from './settings-fields.js';
 import {Authentication} from './settings-auth.js';
 import {RetryPlan, RetryPreset} from './retries.js';
 
@@ -41,6 +41,7 @@ const sections = [
   ['authentication', 'Authentication', Authentication],
   ['events', 'Events', Events],
   ['retries', 'Retries', Retries],
+  ['batches', 'Batches', Batches],
 ];
 const Settings = props => html`<${SettingsForm} sections=${sections} ...${props}/>`;
 

@@ -14,6 +14,8 @@ const splitLines = text =>
     .map(line => line.trim())
     .filter(Boolean);
 
+const defaultBatch = {max_events: 100, max_bytes: 102400, max_wait_ms: 1000};
+
 export const formOf = w => ({
   name: w.name,
   url: w.url,
@@ -27,6 +29,7 @@ export const formOf = w => ({
   per_second: w.rate_limit?.per_second ?? '',
   burst: w.rate_limit?.burst ?? '',
   ordered: w.ordered,
+  batch: w.batch,
   format: w.format,
   method: w.method,
   success: w.success || '',
@@ -65,6 +68,13 @@ function parseConfig(text, number) {
   }
 }
 
+// parseBatch leaves out empty limits, so that they get their defaults.
+const parseBatch = batch =>
+  batch &&
+  Object.fromEntries(
+    Object.entries(batch).flatMap(([name, value]) => (value === '' ? [] : [[name, +value]])),
+  );
+
 // parseForm returns the form's values as the API expects them, or throws an error with a field.
 function parseForm(form) {
   const {per_second, burst, v1a, ...rest} = form;
@@ -75,6 +85,7 @@ function parseForm(form) {
     max_in_flight: +form.max_in_flight,
     retry: Object.fromEntries(Object.entries(form.retry).map(([name, value]) => [name, +value])),
     rate_limit: per_second === '' ? null : {per_second: +per_second, ...(burst !== '' && {burst: +burst})},
+    batch: parseBatch(form.batch),
     signing: v1a ? ['v1', 'v1a'] : ['v1'],
     filter: form.filter.trim() || null,
     success: form.success.trim() || null,
@@ -244,6 +255,24 @@ export const Limits = ({form}) => html`<${Panel} id="limits" title="Limits"><div
         One event at a time per ordering key</></div>
   </div>
 </div></>`;
+
+export function Batches({w, form: {values, change, errorOf}}) {
+  const {batch} = values;
+  const field = (name, label, min, max) => html`<${Field} label=${label} error=${errorOf('batch.' + name)}>
+    <input type="number" min=${min} max=${max} value=${batch[name]} placeholder=${defaultBatch[name]}
+      onInput=${e => change({batch: {...batch, [name]: e.target.value}})}/></>`;
+  return html`<${Panel} id="batches" title="Batches"><div class="stack">
+    <${Checkbox} checked=${!!batch} onChange=${on => change({batch: on ? w.batch || defaultBatch : null})}>
+      <span>Send events in batches <span class="soft small">– the endpoint must accept a JSON array</span></span></>
+    ${
+      batch &&
+      html`<div class="two">
+      ${field('max_events', 'Maximum events', 1, 1000)}
+      ${field('max_bytes', 'Maximum size (bytes)', 1024, 1048576)}
+      ${field('max_wait_ms', 'Maximum wait for more events (ms)', 0, 30000)}</div>`
+    }
+  </div></>`;
+}
 
 // The forms of other systems, by preset.
 const signaturePresets = [

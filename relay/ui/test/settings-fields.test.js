@@ -83,3 +83,10 @@ test('an emptied rule is sent as null', () => {
     give_up: 'status == 422',
   });
 });
+
+test('an emptied limit of batches is left out, and 0 is sent', () => {
+  const initial = formOf({...webhook, batch: {max_events: 5, max_bytes: 2048, max_wait_ms: 9}});
+  const batch = {max_events: 5, max_bytes: '', max_wait_ms: '0'};
+  assert.deepEqual(changedFields(initial, {...initial, batch}), {batch: {max_events: 5, max_wait_ms: 0}});
+  assert.deepEqual(changedFields(initial, {...initial, batch: null}), {batch: null});
+});

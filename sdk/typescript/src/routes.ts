@@ -139,6 +139,25 @@ export interface BasicAuth {
   password?: string;
 }
 
+export interface BatchLimits {
+  /** Maximum number of events in a request. */
+  max_events: number;
+  /** Maximum size of a request's body. A larger event is sent alone. */
+  max_bytes: number;
+  /** How long an event waits for others. With 0, a batch has only the events that are ready. */
+  max_wait_ms: number;
+}
+
+/** A batch is sent as soon as it reaches one of these limits. */
+export interface BatchLimitsInput {
+  /** Maximum number of events in a request. */
+  max_events?: number;
+  /** Maximum size of a request's body. A larger event is sent alone. */
+  max_bytes?: number;
+  /** How long an event waits for others. With 0, a batch has only the events that are ready. */
+  max_wait_ms?: number;
+}
+
 export interface Certificate {
   /** `api`: for clients. `cluster`: for other nodes. `cluster-ca`: the CA that has signed the latter. */
   name: 'api' | 'cluster' | 'cluster-ca';
@@ -744,6 +763,11 @@ export interface NewWebhook {
   retry?: RetryInput;
   /** Maximum rate of attempts; null for no limit. */
   rate_limit?: RateLimit | null;
+  /**
+   * If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the
+   * whole object, and `{}` takes the defaults. Null for one event per request.
+   */
+  batch?: BatchLimitsInput | null;
   /** Maximum number of attempts in progress at the same time. */
   max_in_flight?: number;
   /**
@@ -1643,7 +1667,7 @@ export interface Warning {
   'retry_exceeds_retention' | 'rate_unreachable' | 'ordered_waits' | 'notices_with_events' | 'type_in_use' |
   'type_unknown' | 'api_closed' | 'webhook_held' | 'delivery_waits' | 'large_body' | 'plugin_unpinned' |
   'plugin_trial_failed' | 'plugin_trial_incomplete' | 'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused'
-  | 'certificate_expires' | 'partition_unavailable' | 'channels_hidden' | 'rules_not_previewed';
+  | 'certificate_expires' | 'partition_unavailable' | 'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed';
   message: string;
   field?: string;
 }
@@ -1732,6 +1756,8 @@ export interface Webhook {
   retry: Retry;
   /** Maximum rate of attempts; null for no limit. */
   rate_limit: RateLimitWithBurst | null;
+  /** If set, each request has a JSON array of events; null for one event per request. */
+  batch: BatchLimits | null;
   /** Maximum number of attempts in progress at the same time. */
   max_in_flight: number;
   /**
@@ -1853,6 +1879,11 @@ export interface WebhookChange {
   retry?: RetryInput;
   /** Maximum rate of attempts; null for no limit. */
   rate_limit?: RateLimit | null;
+  /**
+   * If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the
+   * whole object, and `{}` takes the defaults. Null for one event per request.
+   */
+  batch?: BatchLimitsInput | null;
   /** Maximum number of attempts in progress at the same time. */
   max_in_flight?: number;
   /**
@@ -1964,6 +1995,8 @@ export interface WebhookWithSecret {
   retry: Retry;
   /** Maximum rate of attempts; null for no limit. */
   rate_limit: RateLimitWithBurst | null;
+  /** If set, each request has a JSON array of events; null for one event per request. */
+  batch: BatchLimits | null;
   /** Maximum number of attempts in progress at the same time. */
   max_in_flight: number;
   /**

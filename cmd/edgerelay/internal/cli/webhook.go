@@ -88,6 +88,7 @@ func (s *Session) ShowWebhook(w *client.Webhook, err error) error {
 			"success", w.Success,
 			"give up", w.GiveUp,
 			"limits", limits(w),
+			"batches", batchText(w.Batch),
 			"ordered", strconv.FormatBool(w.Ordered),
 			"auto replay", strconv.FormatBool(w.AutoReplay),
 			"plugins", pluginUses(w.Plugins),
@@ -105,6 +106,13 @@ func limits(w *client.Webhook) string {
 		l += fmt.Sprintf(", %g per second, bursts of %d", w.RateLimit.PerSecond, w.RateLimit.Burst)
 	}
 	return l
+}
+
+func batchText(b *client.BatchLimits) string {
+	if b == nil {
+		return ""
+	}
+	return fmt.Sprintf("at most %d events, %d bytes and %d ms of waiting", b.MaxEvents, b.MaxBytes, b.MaxWaitMS)
 }
 
 // headerNames returns only the names of the headers, because their values are often credentials.

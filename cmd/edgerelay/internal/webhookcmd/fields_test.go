@@ -28,7 +28,7 @@ func TestWebhookFieldsHaveFlagsAndInputs(t *testing.T) {
 		authFlags: authFlags{BasicAuth: "user:password"},
 		Channels:  []string{"eu"}, Filter: &text, Signing: []string{"v1"}, Format: "text", Timeout: 1, Retry: "1d", MaxRetries: 1, RateLimit: 1,
 		MaxInFlight: 1, Ordered: &yes, AutoReplay: &yes, Signature: "svix", Plugins: []string{"redact"},
-		Method: new("PUT"), Success: &text, GiveUp: &text,
+		Method: new("PUT"), Success: &text, GiveUp: &text, batchFlags: batchFlags{Batch: &yes},
 	}
 	fields, err := flags.fields()
 	if err != nil {

@@ -51,7 +51,7 @@ type webhookUpdateCmd struct {
 	Name   string   `placeholder:"NAME" help:"Display name."`
 	URL    string   `placeholder:"URL" help:"URL that receives the events."`
 	Events []string `placeholder:"TYPE" help:"Event types: order.created, order.*, or * for all."`
-	Clear  []string `enum:"description,headers,ip-whitelist,tls,auth,channels,filter,method,success,give-up,signature,rate-limit,plugins" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
+	Clear  []string `enum:"description,headers,ip-whitelist,tls,auth,channels,filter,method,success,give-up,signature,rate-limit,batch,plugins" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
 	DryRun bool     `help:"Change nothing, and show what the change would do with the newest 1,000 events."`
 	Strict bool     `help:"Change nothing and exit with code 1 if the change newly fails in the preview, or is too slow for the preview."`
 	webhookFlags
@@ -73,6 +73,13 @@ func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
 	id, err := s.WebhookID(ctx, c.ID)
 	if err != nil {
 		return err
+	}
+	if f.Batch != nil && !f.Batch.Off {
+		current, err := s.GetWebhook(ctx, id)
+		if err != nil {
+			return err
+		}
+		keepBatchLimits(f.Batch, current.Batch)
 	}
 	if !c.DryRun && !c.Strict {
 		return s.ShowWebhook(s.UpdateWebhook(ctx, id, f))
@@ -130,6 +137,7 @@ type webhookFlags struct {
 	Ordered      *bool        `negatable:"" help:"Deliver events with the same ordering key one at a time, in order."`
 	AutoReplay   *bool        `negatable:"" help:"After an outage of the receiver, replay the deliveries that failed in it."`
 	Plugins      []string     `name:"plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that transforms deliveries: redact, redact@3, 'redact={\"fields\":[\"email\"]}' or redact=@config.json. Append ,on_error=deliver_original or ,on_error=drop to skip retries when the plugin fails. Repeat the flag for more plugins, which run in that order."`
+	batchFlags
 }
 
 func (w *webhookFlags) fields() (client.WebhookFields, error) {
@@ -155,6 +163,9 @@ func (w *webhookFlags) fields() (client.WebhookFields, error) {
 		return f, err
 	}
 	if f.Auth, err = w.auth(); err != nil {
+		return f, err
+	}
+	if f.Batch, err = w.batch(); err != nil {
 		return f, err
 	}
 	if f.Signature, err = cli.ReadSignature(w.Signature); err != nil {
@@ -236,6 +247,8 @@ func clearField(f *client.WebhookFields, field string) {
 		f.Signature = &client.Signature{}
 	case "rate-limit":
 		f.RateLimit = &client.RateLimit{}
+	case "batch":
+		f.Batch = &client.BatchFields{Off: true}
 	case "plugins":
 		f.Plugins = []client.PluginUse{}
 	}

@@ -302,7 +302,7 @@ components:
         max_retries: {type: integer, minimum: 1, maximum: 50, description: "Maximum number of attempts, **including the first** (3 means 2 retries)."}
         retry: {$ref: '#/components/schemas/Retry'}
         rate_limit: {anyOf: [{allOf: [{$ref: '#/components/schemas/RateLimit'}, {required: [burst]}]}, {type: 'null'}], description: "Maximum rate of attempts; null for no limit."}
-        batch: {anyOf: [{allOf: [{$ref: '#/components/schemas/BatchLimits'}, {required: [max_events, max_bytes, max_wait_ms]}]}, {type: 'null'}], description: "If set, each request has a JSON array of events; null for one event per request."}
+        batch: {anyOf: [{$ref: '#/components/schemas/BatchLimits'}, {type: 'null'}], description: "If set, each request has a JSON array of events; null for one event per request."}
         max_in_flight: {type: integer, minimum: 1, maximum: 1000, description: Maximum number of attempts in progress at the same time.}
         ordered: {type: boolean, description: "If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were published. The next one follows when the previous delivery succeeded, was filtered or finally failed. Events without a key are not ordered. Replayed events keep their order among themselves."}
         auto_replay: {type: boolean, description: "If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver works."}
@@ -355,7 +355,7 @@ components:
         max_retries: {type: integer, minimum: 1, maximum: 50, default: 3, description: "Maximum number of attempts, **including the first** (3 means 2 retries)."}
         retry: {$ref: '#/components/schemas/RetryInput'}
         rate_limit: {anyOf: [{$ref: '#/components/schemas/RateLimit'}, {type: 'null'}], default: null, description: "Maximum rate of attempts; null for no limit."}
-        batch: {anyOf: [{$ref: '#/components/schemas/BatchLimits'}, {type: 'null'}], default: null, description: "If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the whole object, and `{}` takes the defaults. Null for one event per request."}
+        batch: {anyOf: [{$ref: '#/components/schemas/BatchLimitsInput'}, {type: 'null'}], default: null, description: "If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the whole object, and `{}` takes the defaults. Null for one event per request."}
         max_in_flight: {type: integer, minimum: 1, maximum: 1000, default: 64, description: Maximum number of attempts in progress at the same time.}
         ordered: {type: [boolean, 'null'], default: false, description: "If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were published. The next one follows when the previous delivery succeeded, was filtered or finally failed. Events without a key are not ordered. Replayed events keep their order among themselves."}
         auto_replay: {type: boolean, default: false, description: "If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver works."}
@@ -457,7 +457,8 @@ components:
         per_second: {type: number, minimum: 0.001, maximum: 10000}
         burst: {type: integer, minimum: 1, maximum: 10000, description: "By default, the number of attempts that `per_second` allows in 10 ms, but at least 1."}
       examples: [{per_second: 50, burst: 10}]
-    BatchLimits:
+    BatchLimits: {allOf: [{$ref: '#/components/schemas/BatchLimitsInput'}, {required: [max_events, max_bytes, max_wait_ms]}]}
+    BatchLimitsInput:
       type: object
       additionalProperties: false
       description: "A batch is sent as soon as it reaches one of these limits."

@@ -15,11 +15,11 @@ if sys.version_info >= (3, 11):
 elif TYPE_CHECKING:
     from typing_extensions import NotRequired, Unpack
 
-__all__ = ["Attempt", "AttemptPhases", "Audit", "AuditChange", "Auth", "BasicAuth", "Certificate", "Cluster",
-"CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "DeletedFailures", "Delivery", "Difference",
-"DryRun", "EraseEventDataQuery", "Event", "EventFilterError", "EventType", "ExceededShare", "Failure", "FailureCause",
-"FilterTrial", "GetEventQuery", "GetStatsQuery", "GiveUpDeliveryRequest", "Job", "Key", "KeyWithKey",
-"ListAttemptsQuery", "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery",
+__all__ = ["Attempt", "AttemptPhases", "Audit", "AuditChange", "Auth", "BasicAuth", "BatchLimits", "BatchLimitsInput",
+"Certificate", "Cluster", "CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "DeletedFailures",
+"Delivery", "Difference", "DryRun", "EraseEventDataQuery", "Event", "EventFilterError", "EventType", "ExceededShare",
+"Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery", "GiveUpDeliveryRequest", "Job", "Key",
+"KeyWithKey", "ListAttemptsQuery", "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery",
 "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
 "NewWebhook", "Node", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog",
 "PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse",
@@ -170,6 +170,26 @@ class BasicAuth(TypedDict):
     """Without a colon."""
     password: NotRequired[str]
     """Stored encrypted and never shown. The value `***` keeps the stored one."""
+
+
+class BatchLimits(TypedDict):
+    max_events: int
+    """Maximum number of events in a request."""
+    max_bytes: int
+    """Maximum size of a request's body. A larger event is sent alone."""
+    max_wait_ms: int
+    """How long an event waits for others. With 0, a batch has only the events that are ready."""
+
+
+class BatchLimitsInput(TypedDict):
+    """A batch is sent as soon as it reaches one of these limits."""
+
+    max_events: NotRequired[int]
+    """Maximum number of events in a request."""
+    max_bytes: NotRequired[int]
+    """Maximum size of a request's body. A larger event is sent alone."""
+    max_wait_ms: NotRequired[int]
+    """How long an event waits for others. With 0, a batch has only the events that are ready."""
 
 
 class Certificate(TypedDict):
@@ -743,6 +763,10 @@ class NewWebhook(TypedDict):
     retry: NotRequired[RetryInput]
     rate_limit: NotRequired[RateLimit | None]
     """Maximum rate of attempts; null for no limit."""
+    batch: NotRequired[BatchLimitsInput | None]
+    """If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces
+    the whole object, and `{}` takes the defaults. Null for one event per request.
+    """
     max_in_flight: NotRequired[int]
     """Maximum number of attempts in progress at the same time."""
     ordered: NotRequired[bool | None]
@@ -1600,7 +1624,7 @@ class Warning(TypedDict):
     "retry_exceeds_retention", "rate_unreachable", "ordered_waits", "notices_with_events", "type_in_use",
     "type_unknown", "api_closed", "webhook_held", "delivery_waits", "large_body", "plugin_unpinned",
     "plugin_trial_failed", "plugin_trial_incomplete", "filter_fails", "secret_replaced", "secret_kept", "tls_unused",
-    "certificate_expires", "partition_unavailable", "channels_hidden", "rules_not_previewed"]
+    "certificate_expires", "partition_unavailable", "channels_hidden", "rules_not_previewed", "batch_not_previewed"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]
@@ -1679,6 +1703,8 @@ class Webhook(TypedDict):
     retry: Retry
     rate_limit: RateLimitWithBurst | None
     """Maximum rate of attempts; null for no limit."""
+    batch: BatchLimits | None
+    """If set, each request has a JSON array of events; null for one event per request."""
     max_in_flight: int
     """Maximum number of attempts in progress at the same time."""
     ordered: bool
@@ -1786,6 +1812,10 @@ class WebhookChange(TypedDict):
     retry: NotRequired[RetryInput]
     rate_limit: NotRequired[RateLimit | None]
     """Maximum rate of attempts; null for no limit."""
+    batch: NotRequired[BatchLimitsInput | None]
+    """If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces
+    the whole object, and `{}` takes the defaults. Null for one event per request.
+    """
     max_in_flight: NotRequired[int]
     """Maximum number of attempts in progress at the same time."""
     ordered: NotRequired[bool | None]
@@ -1883,6 +1913,8 @@ class WebhookWithSecret(TypedDict):
     retry: Retry
     rate_limit: RateLimitWithBurst | None
     """Maximum rate of attempts; null for no limit."""
+    batch: BatchLimits | None
+    """If set, each request has a JSON array of events; null for one event per request."""
     max_in_flight: int
     """Maximum number of attempts in progress at the same time."""
     ordered: bool

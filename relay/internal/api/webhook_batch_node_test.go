@@ -1,0 +1,99 @@
+package api_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+)
+
+func TestBatchIsReplacedAsAWholeAndFilledWithDefaults(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		path := "/api/webhooks/" + n.Subscribe(t, "https://a.example/", "").ID
+		const highest = `{"max_events":1000,"max_bytes":1048576,"max_wait_ms":30000}`
+		const lowest = `{"max_events":1,"max_bytes":1024,"max_wait_ms":0}`
+		for _, c := range []struct{ change, want string }{
+			{`"name":"single"`, `null`},
+			{`"batch":` + highest, highest},
+			{`"batch":` + lowest, lowest},
+			{`"name":"kept"`, lowest},
+			{`"batch":{"max_events":7}`, `{"max_events":7,"max_bytes":102400,"max_wait_ms":1000}`},
+			{`"batch":{}`, `{"max_events":100,"max_bytes":102400,"max_wait_ms":1000}`},
+			{`"format":"slack","batch":null`, `null`},
+			{`"batch":` + lowest + `,"format":"json"`, lowest},
+		} {
+			n.Must(t, 200, "PATCH", path, "{"+c.change+"}")
+			if got := n.Must(t, 200, "GET", path, "").Raw; !strings.Contains(got, `"batch":`+c.want) {
+				t.Errorf("after %s: got %s, want the batch %s", c.change, got, c.want)
+			}
+		}
+	})
+}
+
+func TestInvalidBatchIsRefused(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		path := "/api/webhooks/" + n.Subscribe(t, "https://a.example/", "").ID
+		for _, c := range []struct{ batch, field, want string }{
+			{`true`, "batch", "object"},
+			{`{"max_events":0}`, "batch.max_events", "from 1 to 1000"},
+			{`{"max_events":1001}`, "batch.max_events", "from 1 to 1000"},
+			{`{"max_bytes":1023}`, "batch.max_bytes", "from 1024 to 1048576"},
+			{`{"max_bytes":1048577}`, "batch.max_bytes", "from 1024 to 1048576"},
+			{`{"max_wait_ms":-1}`, "batch.max_wait_ms", "from 0 to 30000"},
+			{`{"max_wait_ms":30001}`, "batch.max_wait_ms", "from 0 to 30000"},
+			{`{"max_event":5}`, "batch.max_event", "batch.max_events"},
+		} {
+			e := n.Must(t, 400, "PATCH", path, `{"batch":`+c.batch+`}`).Body.Error
+			if e.Field != c.field || !strings.Contains(e.Message, c.want) {
+				t.Errorf("%+v: got %+v", c, e)
+			}
+		}
+	})
+}
+
+func TestMessagesForPeopleCannotBeBatched(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t, "--smtp-url=smtp://127.0.0.1:1", "--smtp-from=relay@example.com")
+		for message, remedy := range map[string]string{
+			`"format":"slack"`: "format to json", `"format":"teams"`: "format to json", `"format":"text"`: "format to json",
+			`"url":"mailto:ops@example.com"`: "use an HTTP URL",
+		} {
+			const batch = `"batch":{}`
+			for _, c := range []struct{ first, then string }{
+				{"", batch + "," + message}, {"", message + "," + batch}, {batch, message}, {message, batch},
+			} {
+				path := "/api/webhooks/" + n.Subscribe(t, "https://a.example/", "").ID
+				n.Must(t, 200, "PATCH", path, "{"+c.first+"}")
+				e := n.Must(t, 400, "PATCH", path, "{"+c.then+"}").Body.Error
+				if e.Field != "batch" || !strings.Contains(e.Message, remedy) {
+					t.Errorf("%+v: got %+v", c, e)
+				}
+			}
+		}
+	})
+}
+
+func TestPreviewWarnsThatBatchesChangeTheBody(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		path := "/api/webhooks/" + n.Subscribe(t, "https://a.example/", `,"batch":{}`).ID + "/preview"
+		for change, want := range map[string]bool{`{"batch":null}`: true, `{"batch":{"max_events":5}}`: false} {
+			if got := n.Must(t, 200, "POST", path, change).Raw; strings.Contains(got, "batch_not_previewed") != want {
+				t.Errorf("%s: got %s", change, got)
+			}
+		}
+	})
+}
+
+func TestCustomersCanSetBatch(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		path := "/api/webhooks/" + n.Subscribe(t, "https://a.example/", `,"customer":"green"`).ID
+		_, customer := signIn(t, n)
+		if w := n.Must(t, 200, "PATCH", path, `{"batch":{}}`, customer).Object(t); w["batch"] == nil {
+			t.Errorf("got %v", w)
+		}
+	})
+}
