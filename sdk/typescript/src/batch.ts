@@ -4,7 +4,7 @@ import {pause} from './retry.js';
 import type {NewEvent, Receipt} from './routes.js';
 
 /** The limits of one request. */
-const maxEvents = 1_000;
+export const maxEvents = 1_000;
 const maxBytes = 8 * 2 ** 20;
 
 /** An event as a line of NDJSON. `result` is undefined as long as the event may still be accepted. */

@@ -99,7 +99,7 @@ export class Caller {
   }
 }
 
-async function answerOf(response: Response): Promise<Answer> {
+export async function answerOf(response: Response): Promise<Answer> {
   const text = await response.text();
   const answer = response.ok ? parsed(text) : undefined;
   if (answer?.['data'] === undefined) throw responseError(response, text);

@@ -1,5 +1,7 @@
 import {Batch, newId} from './batch.js';
 import type {CallOptions} from './call.js';
+import {Collector} from './collect.js';
+import type {Options} from './connection.js';
 import {EdgerelayError} from './error.js';
 import {Routes, type NewEvent, type Receipt} from './routes.js';
 import {follow, type StreamFilter, type StreamMessage} from './stream.js';
@@ -11,6 +13,13 @@ import {follow, type StreamFilter, type StreamMessage} from './stream.js';
  * A call that fails otherwise throws an `EdgerelayError`.
  */
 export class Client extends Routes {
+  readonly #collector: Collector | undefined;
+
+  constructor(options: Options = {}) {
+    super(options);
+    if (options.collect) this.#collector = new Collector(this.connection, this.retries, this.timeoutMs);
+  }
+
   /**
    * Publishes an event. When the call returns, the event is stored on disk.
    *
@@ -20,7 +29,9 @@ export class Client extends Routes {
   async publish(event: NewEvent, options?: CallOptions): Promise<Receipt> {
     const id = event.id ?? newId();
     try {
-      const answer = await this.request('POST', '/api/events', {body: {...event, id}, publishes: true}, options);
+      const body = {...event, id};
+      const answer = await (this.#collector?.publish(body, options?.signal) ??
+        this.request('POST', '/api/events', {body, publishes: true}, options));
       const receipt = answer.data as Receipt;
       return answer.warnings ? {...receipt, warnings: answer.warnings} : receipt;
     } catch (error) {

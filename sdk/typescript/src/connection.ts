@@ -13,6 +13,11 @@ export interface Options {
   /** How often a failed call is retried. Default: 4. */
   retries?: number;
   /**
+   * Sends concurrent calls of `publish` together in batch requests, which is faster if there are many. Each call still
+   * gets its own result. A batch has no headers that `fetch` takes from the context of a call, such as a trace.
+   */
+  collect?: boolean;
+  /**
    * Gets the API's warnings: about settings that are allowed but probably wrong, and about data that may be missing
    * because nodes are down. Warnings about a published event are in its receipt instead.
    */
@@ -51,27 +56,13 @@ export class Connection {
   }
 
   /** Sends a request and reads its response, within `timeoutMs`. */
-  async send<T>(
+  send<T>(
     request: Request,
     timeoutMs: number,
     signal: AbortSignal | undefined,
     read: (response: Response) => Promise<T>,
   ): Promise<T> {
-    const controller = new AbortController();
-    const end = () => controller.abort(signal?.reason);
-    const late = () => controller.abort(new Error(`no response within ${timeoutMs / 1_000} s`));
-    const timer = setTimeout(late, timeoutMs);
-    signal?.addEventListener('abort', end);
-    try {
-      signal?.throwIfAborted();
-      return await read(await this.open(request, controller.signal));
-    } catch (error) {
-      signal?.throwIfAborted();
-      throw connectionError(error);
-    } finally {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', end);
-    }
+    return within(timeoutMs, signal, async ended => read(await this.open(request, ended)));
   }
 
   /** Sends a request, and returns the response before its body has arrived. */
@@ -85,6 +76,29 @@ export class Connection {
       body,
       signal,
     });
+  }
+}
+
+/** Makes one try of a call. `run` gets a signal that is aborted by `signal`, or after `timeoutMs`. */
+export async function within<T>(
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+  run: (ended: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const controller = new AbortController();
+  const end = () => controller.abort(signal?.reason);
+  const late = () => controller.abort(new Error(`no response within ${timeoutMs / 1_000} s`));
+  const timer = setTimeout(late, timeoutMs);
+  signal?.addEventListener('abort', end);
+  try {
+    signal?.throwIfAborted();
+    return await run(controller.signal);
+  } catch (error) {
+    signal?.throwIfAborted();
+    throw connectionError(error);
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', end);
   }
 }
 

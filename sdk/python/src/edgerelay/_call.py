@@ -11,8 +11,9 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, TypeVar
 from urllib.parse import quote
 
+from ._collect import Collector
 from ._connection import Connections, Request, Response, timestamp
-from ._errors import parsed, response_error
+from ._errors import answer_of, response_error
 from ._retry import repeated
 
 if TYPE_CHECKING:
@@ -36,6 +37,7 @@ class Caller:
         store: str | None = None,
         timeout: float = 30,
         retries: int = 4,
+        collect: bool = False,
         on_warning: Callable[[Warning], None] | None = None,
         ssl_context: ssl.SSLContext | None = None,
     ) -> None:
@@ -46,6 +48,8 @@ class Caller:
         - `store`: selects a store for an admin key. Other keys belong to one store.
         - `timeout`: limits each try of a call, in seconds.
         - `retries`: how often a failed call is retried.
+        - `collect`: sends concurrent calls of `publish` together in batch requests, which is faster if many threads
+          publish. Each call still gets its own result. A batch has no headers that a tracing library adds for a call.
         - `on_warning`: gets the API's warnings: about settings that are allowed but probably wrong, and about data that
           may be missing because nodes are down. Warnings about a published event are in its receipt instead.
         - `ssl_context`: for a private certificate authority or a client certificate.
@@ -55,6 +59,7 @@ class Caller:
             headers["Edgerelay-Store"] = store
         self._connections = Connections(server, headers, ssl_context)
         self._timeout, self._retries, self._on_warning = timeout, retries, on_warning
+        self._collector = Collector(self._connections, retries, timeout) if collect else None
 
     def __enter__(self) -> Self:
         return self
@@ -82,7 +87,7 @@ class Caller:
         return self._answer(method, path, query=query, body=body, timeout=timeout)
 
     def _answer(self, method: str, path: str, **parts: Any) -> dict[str, Any]:
-        return self._call(method, path, lambda response, _: _answer_of(response), **parts)
+        return self._call(method, path, lambda response, _: answer_of(response), **parts)
 
     def _call(
         self,
@@ -124,7 +129,7 @@ class Caller:
         def read(response: Response, tries: int) -> dict[str, Any]:
             if response.status == 404 and tries > 0:
                 return {}  # deleted by a try whose response was lost
-            return _answer_of(response)
+            return answer_of(response)
 
         self._warn(self._call("DELETE", path, read, **parts))
 
@@ -152,13 +157,6 @@ class Caller:
         for warning in answer.get("warnings", []):
             if self._on_warning:
                 self._on_warning(warning)
-
-
-def _answer_of(response: Response) -> dict[str, Any]:
-    answer = parsed(response.body) if response.status < 300 else {}
-    if "data" not in answer:
-        raise response_error(response)
-    return answer
 
 
 def encoded(value: object) -> bytes:

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, cast
 
 from ._batch import Batch, new_id
+from ._call import encoded
 from ._errors import EdgerelayError
 from ._routes import NewEvent, Receipt, Routes
 from ._stream import StreamMessage, follow
@@ -31,8 +32,12 @@ class Client(Routes):
         after a crash. An event without an id gets one. If the call fails temporarily, the error has it.
         """
         id = event.get("id") or new_id()
+        body = {**event, "id": id}
         try:
-            answer = self._answer("POST", "/api/events", body={**event, "id": id}, publishes=True)
+            if self._collector:
+                answer = self._collector.publish(id, encoded(body))
+            else:
+                answer = self._answer("POST", "/api/events", body=body, publishes=True)
         except EdgerelayError as error:
             if error.temporary:
                 error.id = id

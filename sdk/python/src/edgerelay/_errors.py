@@ -87,6 +87,14 @@ class BatchError(Exception):
         return f"{len(errors)} of {len(self.results)} events were not accepted, the first: {errors[0]}"
 
 
+def answer_of(response: Response) -> dict[str, Any]:
+    """Returns the content of a successful response, and raises the error of any other."""
+    answer = parsed(response.body) if response.status < 300 else {}
+    if "data" not in answer:
+        raise response_error(response)
+    return answer
+
+
 def response_error(response: Response) -> EdgerelayError:
     """Returns the error of an unsuccessful response. It may come from a proxy instead of the API."""
     error = parsed(response.body).get("error")

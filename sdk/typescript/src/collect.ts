@@ -1,0 +1,127 @@
+import {maxEvents} from './batch.js';
+import {answerOf, type Answer} from './call.js';
+import {connectionError, within, type Connection, type Request} from './connection.js';
+import {EdgerelayError, type ErrorBody} from './error.js';
+import {repeated} from './retry.js';
+
+/** The number of requests in flight from which calls wait for a batch. */
+const maxRequests = 2;
+/** A size of body that every node reads from a single request. Larger events are sent alone. */
+const maxEventBytes = 64 * 2 ** 10;
+/** The size of body that common proxies allow by default. */
+const maxBytes = 2 ** 20;
+
+/** What a single request would have returned or thrown. It is undefined if the event must be sent alone. */
+type Result = Answer | EdgerelayError | undefined;
+
+/** A call that waits for a batch, or for the batch's response. */
+interface Call {
+  body: string;
+  bytes: number;
+  settle: (result: Result) => void;
+  /** Takes the call out of the queue or its batch. */
+  leave: () => void;
+}
+
+/**
+ * Sends the first tries of concurrent calls in batches. Retries are sent alone. So is an event that a batch refuses,
+ * because the cause may be another event, and a batch has no status or Retry-After for each event.
+ */
+export class Collector {
+  readonly #connection: Connection;
+  readonly #retries: number;
+  readonly #timeoutMs: number;
+  readonly #waiting = new Set<Call>();
+  #inFlight = 0;
+  #wake = () => {};
+
+  constructor(connection: Connection, retries: number, timeoutMs: number) {
+    this.#connection = connection;
+    this.#retries = retries;
+    this.#timeoutMs = timeoutMs;
+    void this.#sendBatches();
+  }
+
+  publish(event: object, signal: AbortSignal | undefined): Promise<Answer> {
+    const body = JSON.stringify(event);
+    const bytes = new TextEncoder().encode(body).length;
+    return repeated(this.#retries, signal, true, tries =>
+      within(this.#timeoutMs, signal, async ended => {
+        const alone = () => this.#connection.open(post('/api/events', 'application/json', body), ended).then(answerOf);
+        if (tries > 0 || bytes > maxEventBytes) return alone();
+        if (this.#inFlight < maxRequests && this.#waiting.size === 0) return this.#counted(alone);
+        const result = await this.#wait(body, bytes, ended);
+        if (result instanceof EdgerelayError) throw result;
+        return result ?? alone();
+      }),
+    );
+  }
+
+  #wait(body: string, bytes: number, ended: AbortSignal): Promise<Result> {
+    return new Promise((settle, reject) => {
+      const call: Call = {body, bytes, settle, leave: () => this.#waiting.delete(call)};
+      this.#waiting.add(call);
+      ended.addEventListener('abort', () => {
+        call.leave();
+        reject(ended.reason);
+      });
+    });
+  }
+
+  async #counted<T>(request: () => Promise<T>): Promise<T> {
+    this.#inFlight++;
+    try {
+      return await request();
+    } finally {
+      this.#inFlight--;
+      this.#wake();
+    }
+  }
+
+  /**
+   * Runs in the asynchronous context in which the client was created, so that no batch gets the trace of another call.
+   * Its pending promise doesn't keep a program alive.
+   */
+  async #sendBatches(): Promise<never> {
+    for (;;) {
+      await new Promise<void>(resolve => (this.#wake = resolve));
+      while (this.#inFlight < maxRequests && this.#waiting.size > 0) void this.#counted(() => this.#sendBatch());
+    }
+  }
+
+  async #sendBatch(): Promise<void> {
+    const controller = new AbortController();
+    const calls: Call[] = [];
+    let bytes = 0;
+    let left = 0;
+    for (const call of this.#waiting) {
+      if (calls.length === maxEvents || (bytes += call.bytes + 1) > maxBytes) break;
+      this.#waiting.delete(call);
+      call.leave = () => ++left === calls.length && controller.abort();
+      calls.push(call);
+    }
+    const request = post('/api/events/batch', 'application/x-ndjson', calls.map(call => call.body).join('\n'));
+    try {
+      const response = await this.#connection.open(request, controller.signal);
+      const {data} = await answerOf(response);
+      const results = Array.isArray(data) && data.length === calls.length ? data : [];
+      calls.forEach((call, i) => call.settle(resultOf(results[i], response)));
+    } catch (cause) {
+      const e = connectionError(cause);
+      const isTry = e.temporary && e.code !== 'unavailable' && (this.#retries > 0 || e.code !== 'overloaded');
+      for (const call of calls) call.settle(isTry ? new EdgerelayError(e.code, e.message, e) : undefined);
+    }
+  }
+}
+
+function post(path: string, mediaType: string, body: string): Request {
+  return {method: 'POST', path, body, headers: {'Content-Type': mediaType}};
+}
+
+function resultOf(element: {error?: ErrorBody} | undefined, response: Response): Result {
+  if (!element?.error) return element && {data: element};
+  const {code, message} = element.error;
+  const requestId = response.headers.get('X-Request-Id') ?? undefined;
+  if (code === 'outcome_unknown') return new EdgerelayError(code, message, {status: 503, retryAfter: 1, requestId});
+  return undefined;
+}
