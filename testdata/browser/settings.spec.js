@@ -72,7 +72,7 @@ test('batches are turned on, corrected and turned off', async ({page, node, guar
   await expect(page.getByLabel('Maximum events')).toBeFocused();
   await page.getByLabel('Maximum events').fill('20');
   await saveSettings(page);
-  await expect(page.getByText('Sent in batches of up to 20')).toBeVisible();
+  await expect(page.getByText('Gets events in batches of up to 20')).toBeVisible();
   expect(await stored()).toEqual({max_events: 20, max_bytes: 102400, max_wait_ms: 0});
 
   await page.getByLabel('Send events in batches').uncheck();

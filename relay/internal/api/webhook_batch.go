@@ -32,7 +32,7 @@ func (in *webhookInput) checkBatch() error {
 		return nil
 	}
 	if _, mails := destination.MailAddress(w.URL); mails {
-		return relay.Invalid("batch", "can't be used with a mailto: URL; set batch to null, or use an HTTP URL")
+		return relay.Invalid("batch", "can't be used with a mailto: URL; turn batches off (batch: null), or use an HTTP URL")
 	}
-	return relay.Invalid("batch", "can't be used with the format "+w.Format+"; set batch to null, or format to json")
+	return relay.Invalid("batch", "can't be used with the format "+w.Format+"; turn batches off (batch: null), or set format to json")
 }

@@ -32,7 +32,7 @@ export function WebhookPage({webhook, tab, tabs, onChange, ...status}) {
         <div class="row"><h1><${Text}>${w.name}</></h1><${Badge} is=${webhookState(w)}/></div>
         <p class="sub mono">${w.method && w.method !== 'POST' && w.method + ' '}<${Text}>${w.url}</></p>
         ${w.description && html`<p class="sub"><${Text}>${w.description}</></p>`}
-        ${w.batch && html`<p class="sub">Sent in batches of up to ${count(w.batch.max_events)}</p>`}
+        ${w.batch && html`<p class="sub">Gets events in batches of up to ${count(w.batch.max_events)}</p>`}
         ${w.customer && hasRole('read') && html`<p class="sub">Customer <b><${Text}>${w.customer}</></b></p>`}
       </div>
       ${
