@@ -314,6 +314,7 @@ func (n *Node) startReplicas(context.Context) error {
 	err := n.replicas.Start(replica.Consumers{
 		Deliveries:  n.engine,
 		BlockedKeys: n.engine.BlockedKeys,
+		Limited:     n.engine.Limited,
 		Quotas:      n.engine.Quotas,
 		Plugins:     n.plugins,
 		OnApplied:   n.streams.Notify,

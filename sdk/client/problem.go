@@ -13,7 +13,7 @@ type Problem struct {
 	WebhookID   string    `json:"webhook_id"`
 	WebhookName string    `json:"webhook_name"`
 	URL         string    `json:"url"`
-	Problem     string    `json:"problem"` // on_hold disabled plugin_stopped failing key_blocked failed_deliveries
+	Problem     string    `json:"problem"` // on_hold disabled plugin_stopped failing key_blocked limited failed_deliveries
 	Message     string    `json:"message"` // the cause, such as "HTTP 401: Invalid signature"
 	Since       time.Time `json:"since"`
 	// NextAttemptAt is zero unless the endpoint is on hold.
@@ -24,6 +24,8 @@ type Problem struct {
 	// With key_blocked, EventID is the event that holds up OrderingKey.
 	EventID     string `json:"event_id"`
 	OrderingKey string `json:"ordering_key"`
+	// With limited, Limit is what deliveries wait for: max_in_flight, rate_limit, host, node or share.
+	Limit string `json:"limit"`
 }
 
 // ListProblems lists the webhooks that need attention, the worst first.

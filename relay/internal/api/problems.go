@@ -29,6 +29,8 @@ type problemJSON struct {
 	// EventID and OrderingKey name the event that blocks its key.
 	EventID     string `json:"event_id,omitempty"`
 	OrderingKey string `json:"ordering_key,omitempty"`
+	// Limit is what the deliveries of a limited webhook wait for.
+	Limit relay.Limit `json:"limit,omitempty"`
 }
 
 // Kinds of problems, the worst first.
@@ -38,10 +40,11 @@ const (
 	problemPlugin
 	problemFailing
 	problemKeyBlocked
+	problemLimited
 	problemFailures
 )
 
-var problemNames = [...]string{"on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "failed_deliveries"}
+var problemNames = [...]string{"on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "limited", "failed_deliveries"}
 
 // problem is a webhook that needs attention, as far as that is known without reading the state.
 type problem struct {
@@ -49,6 +52,7 @@ type problem struct {
 	kind    int
 	health  relay.DeliveryHealth
 	blocked relay.BlockedKey
+	limited relay.Limited
 	failed  int // failed deliveries that were not replayed
 }
 
@@ -68,7 +72,7 @@ func (p *problem) place() []uint64 {
 func findProblems(opt *Options, tenant uint32) []problem {
 	own := opt.Registry.OfTenant(tenant)
 	counts, unhealthy := opt.Partitions.DeliveryCounts(own), opt.Receivers.Unhealthy(own)
-	found, blocked := map[uint32]problem{}, opt.Receivers.BlockedKeys(own)
+	found, blocked, limited := map[uint32]problem{}, opt.Receivers.BlockedKeys(own), opt.Receivers.Limited(own)
 	add := func(ordinal uint32) {
 		w := opt.Registry.Webhook(ordinal)
 		if _, known := found[ordinal]; known || w == nil {
@@ -87,6 +91,8 @@ func findProblems(opt *Options, tenant uint32) []problem {
 			}
 		case status == "active" && blocked[ordinal].EventID != "":
 			p.kind, p.blocked, p.health.Since = problemKeyBlocked, blocked[ordinal], blocked[ordinal].Since
+		case status == "active" && limited[ordinal].Limit != "":
+			p.kind, p.limited, p.health.Since = problemLimited, limited[ordinal], limited[ordinal].Since
 		case p.failed == 0:
 			return
 		}
@@ -98,7 +104,7 @@ func findProblems(opt *Options, tenant uint32) []problem {
 	for ordinal := range unhealthy {
 		add(ordinal)
 	}
-	for ordinal := range counts { // includes those with a blocked key
+	for ordinal := range counts { // includes those with a blocked key or a limit
 		add(ordinal)
 	}
 	all := make([]problem, 0, len(found))
@@ -178,6 +184,8 @@ func (h problemHandler) newJSON(readers []state.Reader, p *problem) (*problemJSO
 	case problemKeyBlocked:
 		s.EventID, s.OrderingKey = p.blocked.EventID, p.blocked.OrderingKey
 		s.Message = fmt.Sprintf("Event %s keeps failing, and holds up the ordering key %s.", s.EventID, s.OrderingKey)
+	case problemLimited:
+		s.describeLimit(p, h.principal.Role == relay.RoleAdmin)
 	case problemFailures:
 		return s, s.describeFailures(h.request, readers, p)
 	default:

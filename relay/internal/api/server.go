@@ -91,6 +91,8 @@ type Receivers interface {
 	Unhealthy(relay.WebhookSet) map[uint32]relay.DeliveryHealth
 	// BlockedKeys returns a blocked ordering key of each webhook that has one.
 	BlockedKeys(relay.WebhookSet) map[uint32]relay.BlockedKey
+	// Limited returns the webhooks whose deliveries wait for a limit.
+	Limited(relay.WebhookSet) map[uint32]relay.Limited
 }
 
 // Deliveries repeats plugin runs. deliver.Engine implements it.

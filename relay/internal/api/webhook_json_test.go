@@ -21,6 +21,7 @@ func (well) OfWebhook(uint32) relay.DeliveryHealth { return relay.DeliveryHealth
 func (well) Unhealthy(relay.WebhookSet) map[uint32]relay.DeliveryHealth { return nil }
 
 func (well) BlockedKeys(relay.WebhookSet) map[uint32]relay.BlockedKey { return nil }
+func (well) Limited(relay.WebhookSet) map[uint32]relay.Limited        { return nil }
 
 func testKeyring(t testing.TB) *access.Keyring {
 	k, err := access.NewKeyring([32]byte{1})

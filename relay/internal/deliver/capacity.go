@@ -79,14 +79,26 @@ func (c *capacity) count(ep *endpoint, of slot, n int) {
 }
 
 // full reports whether an endpoint must leave the free slots to others.
-func (c *capacity) full(ep *endpoint) bool {
-	return c.exceeds(ep, ep.host, c.opt.MaxPerHost) || c.exceeds(ep, &c.node, c.opt.MaxInFlight)
+func (c *capacity) full(ep *endpoint) bool { return c.reached(ep) != "" }
+
+// reached returns the limit of which an endpoint must leave the free slots to others, or "".
+func (c *capacity) reached(ep *endpoint) relay.Limit {
+	switch {
+	case c.exceeds(ep, ep.host, c.opt.MaxPerHost):
+		return relay.LimitHost
+	case c.exceeds(ep, &c.node, c.opt.MaxInFlight):
+		return relay.LimitNode
+	}
+	return ""
 }
+
+// alone reports whether only one tenant exists.
+func (c *capacity) alone() bool { return c.opt.OneTenant != nil && c.opt.OneTenant() }
 
 // exceeds is full for the slots of a host or of the node. Proven requests may use nearly all of them, because the shares
 // even out as soon as slots are returned. All others together get three quarters, in smaller shares.
 func (c *capacity) exceeds(ep *endpoint, s *slots, total int) bool {
-	alone := c.opt.OneTenant != nil && c.opt.OneTenant()
+	alone := c.alone()
 	if c.mustWait(ep, &s.all, ep.owner, share.Limit{Total: total, Rule: share.Most, OneTenant: alone}) {
 		return true
 	}

@@ -209,8 +209,8 @@ func effectsOf(t *testing.T, w *relay.Webhook, opt Options) (got effects, o *rel
 	got.pauses = limits.ResumesAt().After(opt.Now())
 	now.Add(3600)
 	limits.Start(opt.Now(), true)
-	secondSlot, _ := limits.MayStart(1)
-	got.halves = !secondSlot
+	reached, _ := limits.Check(1)
+	got.halves = reached != ""
 	limits.Finish()
 	return got, o
 }

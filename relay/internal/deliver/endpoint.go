@@ -34,6 +34,7 @@ type endpoint struct {
 	draining                bool       // the node is about to stop, and this receiver is slow
 	lastSuccess             int64      // see Dispatcher.lastSuccess
 	successReadAt           time.Time  // last time that lastSuccess was read
+	wait                    limitWait
 
 	wakesAt time.Time   // when its lanes are scheduled again; zero: not set
 	resting bool        // a lane waits for schedule; see lane.rest
@@ -93,6 +94,7 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 		ep.proven = 0
 	}
 	ep.url, ep.timeout, ep.owner = w.URL, w.Timeout(), w.Owner()
+	ep.wait.since = time.Time{} // its limits may have changed
 }
 
 // queued counts the deliveries that wait in memory on this node. A lane whose backlog is still to be read counts as
@@ -153,11 +155,16 @@ func (ep *endpoint) mayStart() bool {
 		ep.wakeAt(ep.failurePacing)
 		return false
 	}
-	ok, askAgain := ep.limits.MayStart(ep.queued())
+	waiting := ep.queued()
+	limit, askAgain := ep.limits.Check(waiting)
 	if !askAgain.IsZero() {
 		ep.wakeAt(askAgain)
 	}
-	return ok && !ep.engine.capacity.full(ep)
+	if limit == "" {
+		limit = ep.engine.capacity.reached(ep)
+	}
+	ep.noteLimit(limit, waiting)
+	return limit == ""
 }
 
 // wakeAt schedules the endpoint's lanes again at a time, unless an earlier timer is set.
@@ -250,8 +257,10 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	case o.State == relay.Succeeded:
 		ep.resetFailures()
 		ep.engine.outages.succeeded(ep.webhook)
+		ep.wait.took = time.Duration(o.DurationUS) * time.Microsecond
 	case r.BreakerOpen:
 		ep.resetFailures()
+		ep.wait.since = time.Time{}
 	case o.Error != "":
 		if ep.failed++; ep.failed == failingAfter {
 			ep.engine.capacity.failing++

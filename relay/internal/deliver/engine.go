@@ -265,7 +265,7 @@ func (s *WebhookStates) add(ep *endpoint) {
 		s.Held++
 	case ep.limits.BreakerOpen():
 		s.BreakerOpen++
-	case slices.ContainsFunc(ep.lanes, func(l *lane) bool { return l.backlog.exists }):
+	case slices.ContainsFunc(ep.lanes, (*lane).hasBacklog):
 		s.Backlog++
 	default:
 		s.Delivering++

@@ -13,8 +13,8 @@ import (
 // of its receiver.
 type Health struct {
 	quotas      Quotas // of this node
-	blockedHere func(relay.WebhookSet) map[uint32]relay.BlockedKey
-	blocked     *peer.Cache[map[uint32]relay.BlockedKey]
+	blocked     waits[relay.BlockedKey]
+	limited     waits[relay.Limited]
 	receivers   *peer.Cache[map[uint32]relay.DeliveryHealth]
 	pluginStats *peer.Cache[statsByVersion]
 }
@@ -42,7 +42,6 @@ func (s *statsByVersion) UnmarshalJSON(data []byte) error {
 func newHealth(t *peer.Transport) *Health {
 	return &Health{
 		receivers:   peer.NewCache[map[uint32]relay.DeliveryHealth](t, peer.MethodDeliveryHealth),
-		blocked:     peer.NewCache[map[uint32]relay.BlockedKey](t, peer.MethodBlockedKeys),
 		pluginStats: peer.NewCache[statsByVersion](t, peer.MethodPluginStats),
 	}
 }
@@ -50,12 +49,9 @@ func newHealth(t *peer.Transport) *Health {
 // serve starts to answer the same questions of other nodes.
 func (h *Health) serve(t *peer.Transport, c Consumers) {
 	own, plugins := c.Quotas, c.Plugins
-	if h.quotas, h.blockedHere = own, c.BlockedKeys; h.blockedHere == nil {
-		h.blockedHere = func(relay.WebhookSet) map[uint32]relay.BlockedKey { return map[uint32]relay.BlockedKey{} }
-	}
-	t.Handle(peer.MethodBlockedKeys, func(context.Context, string, []byte) ([]byte, error) {
-		return peer.JSON(h.blockedHere(relay.AllWebhooks), nil)
-	})
+	h.quotas = own
+	h.blocked.serve(t, peer.MethodBlockedKeys, c.BlockedKeys)
+	h.limited.serve(t, peer.MethodLimited, c.Limited)
 	t.Handle(peer.MethodDeliveryHealth, func(context.Context, string, []byte) ([]byte, error) {
 		return peer.JSON(own.Unhealthy(relay.AllWebhooks), nil)
 	})
@@ -103,11 +99,37 @@ func (h *Health) Unhealthy(webhooks relay.WebhookSet) map[uint32]relay.DeliveryH
 
 // BlockedKeys returns for each webhook the ordering key that has been blocked longest, if there is one.
 func (h *Health) BlockedKeys(webhooks relay.WebhookSet) map[uint32]relay.BlockedKey {
-	all := h.blockedHere(webhooks)
-	for _, node := range h.blocked.Get() {
-		for webhook, key := range relay.Among(webhooks, *node) {
-			if oldest, known := all[webhook]; !known || key.Since < oldest.Since {
-				all[webhook] = key
+	return h.blocked.oldest(webhooks, func(key relay.BlockedKey) int64 { return key.Since })
+}
+
+// Limited returns for each webhook the limit that its deliveries have been waiting for longest, if there is one.
+func (h *Health) Limited(webhooks relay.WebhookSet) map[uint32]relay.Limited {
+	return h.limited.oldest(webhooks, func(l relay.Limited) int64 { return l.Since })
+}
+
+// waits has something that deliveries wait for, by webhook. Each node knows it for the partitions that it leads.
+type waits[T any] struct {
+	here   func(relay.WebhookSet) map[uint32]T
+	others *peer.Cache[map[uint32]T]
+}
+
+// serve starts to tell other nodes what here returns. If here is nil, nothing waits.
+func (w *waits[T]) serve(t *peer.Transport, method uint8, here func(relay.WebhookSet) map[uint32]T) {
+	if w.here, w.others = here, peer.NewCache[map[uint32]T](t, method); here == nil {
+		w.here = func(relay.WebhookSet) map[uint32]T { return map[uint32]T{} }
+	}
+	t.Handle(method, func(context.Context, string, []byte) ([]byte, error) {
+		return peer.JSON(w.here(relay.AllWebhooks), nil)
+	})
+}
+
+// oldest returns for each webhook the wait that began first on any node.
+func (w *waits[T]) oldest(webhooks relay.WebhookSet, since func(T) int64) map[uint32]T {
+	all := w.here(webhooks)
+	for _, node := range w.others.Get() {
+		for webhook, wait := range relay.Among(webhooks, *node) {
+			if oldest, known := all[webhook]; !known || since(wait) < since(oldest) {
+				all[webhook] = wait
 			}
 		}
 	}

@@ -71,7 +71,9 @@ type Consumers struct {
 	Plugins    metadata.Plugins // nil: plugin versions need no loading
 	// BlockedKeys returns a blocked ordering key of each webhook that has one on this node; nil: none has.
 	BlockedKeys func(relay.WebhookSet) map[uint32]relay.BlockedKey
-	OnApplied   func() // called whenever a partition's state has grown; must not block
+	// Limited returns the webhooks whose deliveries wait for a limit on this node; nil: none does.
+	Limited   func(relay.WebhookSet) map[uint32]relay.Limited
+	OnApplied func() // called whenever a partition's state has grown; must not block
 }
 
 // Deliveries delivers the events of the partitions that this node leads. deliver.Engine implements it.

@@ -23,7 +23,7 @@ type Doctor struct {
 
 // Help explains what is checked.
 func (Doctor) Help() string {
-	return `Checks nodes, disks, clocks, connections, partition leaders and webhooks. It names tenants and customers that exceed their share of a resource, and finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --store names. Exit code 1 if a check fails, 0 if there are only warnings.`
+	return `Checks nodes, disks, clocks, connections, partition leaders and webhooks. It names tenants and customers that exceed their share of a resource, and limits that hold webhooks back. It finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --store names. Exit code 1 if a check fails, 0 if there are only warnings.`
 }
 
 type finding struct {

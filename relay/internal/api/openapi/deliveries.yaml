@@ -427,7 +427,7 @@ components:
         webhook_id: {type: string, format: uuid}
         webhook_name: {type: string}
         url: {type: string}
-        problem: {enum: [on_hold, disabled, plugin_stopped, failing, key_blocked, failed_deliveries], description: "`on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `failed_deliveries`: deliveries have used up their attempts."}
+        problem: {enum: [on_hold, disabled, plugin_stopped, failing, key_blocked, limited, failed_deliveries], description: "`on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `limited`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries have used up their attempts."}
         message: {type: string, description: The cause., examples: ['HTTP 401: Invalid signature']}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When it began. For `failed_deliveries`: when the oldest of them failed. Null if it isn't known, as for webhooks that an older release disabled."}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "With `on_hold`: when the next attempt is made."}
@@ -436,6 +436,7 @@ components:
         failed_deliveries: {type: integer, minimum: 0, description: Deliveries that have used up their attempts and were not replayed.}
         event_id: {type: string, description: "Only with `key_blocked`: the event that fails. Resend it or give it up."}
         ordering_key: {type: string, description: "Only with `key_blocked`: the key that has been blocked longest."}
+        limit: {enum: [max_in_flight, rate_limit, host, node, share], description: "Only with `limited`: the webhook's own `max_in_flight` or `rate_limit`, or its share of the requests that a node makes to one `host` or as a whole (`node`). Only admin keys see the last two. Other keys get `share` for both."}
     Failure:
       type: object
       description: A failed delivery. It has used up its attempts.

@@ -26,9 +26,10 @@ type Limits struct {
 	lent       *lentQuota     // nil: no other node has asked for quota
 }
 
-// MayStart reports whether the webhook may start an attempt now. waiting counts its deliveries that could start. If the
-// answer is no, the caller asks again at a time, when an attempt has ended, or when Manager.Woken reports the webhook.
-func (l *Limits) MayStart(waiting int) (ok bool, askAgain time.Time) {
+// Check returns "" if the webhook may start an attempt now. waiting counts its deliveries that could start. Otherwise
+// it returns the limit in the way, also if the cause is that the receiver is Throttled. The caller then asks again at
+// a time, when an attempt has ended, or when Manager.Woken reports the webhook.
+func (l *Limits) Check(waiting int) (reached relay.Limit, askAgain time.Time) {
 	m := l.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -36,14 +37,27 @@ func (l *Limits) MayStart(waiting int) (ok bool, askAgain time.Time) {
 	l.asked++
 	now := m.opt.Now()
 	at, known := m.nextStart(l, now)
-	if known && now.Before(at) {
-		return false, at
+	switch {
+	case !known:
+		return relay.LimitInFlight, time.Time{}
+	case !now.Before(at):
+		return "", time.Time{}
+	case l.rate.Interval == 0 || l.borrowed == nil && l.shard != nil && l.inFlight >= l.localSlots(now):
+		return relay.LimitInFlight, at // other nodes have the slots
 	}
-	return known, time.Time{}
+	return relay.LimitRate, at
 }
 
-// Start counts an attempt that starts at the time now. ok is false if another node has got the last slot since MayStart
-// returned true. That isn't checked if nothing will be sent. probe means that the attempt tests a receiver whose breaker
+// Throttled reports whether the receiver gets fewer attempts than its limits allow, because it fails, is overloaded or
+// has asked for a pause.
+func (l *Limits) Throttled() bool {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	return l.receiver.Degraded() || l.receiver.PausedUntil.After(l.m.opt.Now())
+}
+
+// Start counts an attempt that starts at the time now. ok is false if another node has got the last slot since Check
+// allowed it. That isn't checked if nothing will be sent. probe means that the attempt tests a receiver whose breaker
 // is open.
 func (l *Limits) Start(now time.Time, sends bool) (ok, probe bool) {
 	l.m.mu.Lock()

@@ -115,7 +115,7 @@ func (m *Manager) updateDemand(list func() []*Limits) {
 			continue
 		}
 		if limits.asked != asked[i] {
-			demand[i].Ready = limits.demand.Ready // MayStart was called meanwhile, so this is newer
+			demand[i].Ready = limits.demand.Ready // Check was called meanwhile, so this is newer
 		}
 		limits.demand = demand[i]
 	}

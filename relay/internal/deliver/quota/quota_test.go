@@ -99,7 +99,7 @@ func TestSlotThatIsGoneIsNotUsed(t *testing.T) {
 	s.run(time.Second)
 	owner.publish(1, 0)
 	limits := owner.queues[1].limits
-	if ok, _ := limits.MayStart(0); !ok {
+	if reached, _ := limits.Check(0); reached != "" {
 		t.Fatal("the owner may not start")
 	}
 	for borrower.publish(1, 1); webhook.inFlight == 0; {

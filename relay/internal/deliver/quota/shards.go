@@ -224,7 +224,7 @@ func (m *Manager) nextStart(limits *Limits, now time.Time) (at time.Time, ok boo
 	return at, true
 }
 
-// stillAllows reports whether a webhook may still start an attempt for which MayStart has returned true.
+// stillAllows reports whether a webhook may still start an attempt that Check has allowed.
 func (m *Manager) stillAllows(limits *Limits, now time.Time) bool {
 	shard := m.shardOf(limits)
 	if shard != nil && limits.borrowed != nil {

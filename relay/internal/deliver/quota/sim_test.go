@@ -51,7 +51,7 @@ type simPeer struct {
 type simQueue struct {
 	limits                    *Limits
 	waiting, inFlight, probes int
-	ask                       bool      // MayStart may have a new answer
+	ask                       bool      // Check may have a new answer
 	askAt                     time.Time // when to ask again; zero: not set
 }
 
@@ -261,8 +261,8 @@ func (p *simPeer) step() {
 // startAttempts starts all attempts that may start.
 func (p *simPeer) startAttempts(webhook uint32, q *simQueue) {
 	for q.waiting > 0 && !p.stops {
-		ok, askAgain := q.limits.MayStart(q.waiting)
-		if ok {
+		reached, askAgain := q.limits.Check(q.waiting)
+		if reached == "" {
 			q.waiting--
 			p.attempt(webhook, q)
 			continue

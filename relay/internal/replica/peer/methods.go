@@ -32,6 +32,7 @@ const (
 	MethodFindText       uint8 = 37 // partition, text request -> state.TextMatches
 	MethodKeyRotation    uint8 = 38 // new keys that encrypt secrets, if any -> the node's keys, encrypted
 	MethodBlockedKeys    uint8 = 39 // -> relay.BlockedKey by webhook
+	MethodLimited        uint8 = 40 // -> relay.Limited by webhook
 	// MethodQuota carries the quota protocol between two nodes: one owns the quota of webhooks, the other borrows from
 	// it. relay/internal/deliver/quota defines its messages.
 	MethodQuota uint8 = 64

@@ -1130,11 +1130,12 @@ class Problem(TypedDict):
     webhook_id: str
     webhook_name: str
     url: str
-    problem: Literal["on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "failed_deliveries"]
+    problem: Literal["on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "limited", "failed_deliveries"]
     """`on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the
     webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have
     failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails.
-    `failed_deliveries`: deliveries have used up their attempts.
+    `limited`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`:
+    deliveries have used up their attempts.
     """
     message: str
     """The cause."""
@@ -1154,6 +1155,10 @@ class Problem(TypedDict):
     """Only with `key_blocked`: the event that fails. Resend it or give it up."""
     ordering_key: NotRequired[str]
     """Only with `key_blocked`: the key that has been blocked longest."""
+    limit: NotRequired[Literal["max_in_flight", "rate_limit", "host", "node", "share"]]
+    """Only with `limited`: the webhook's own `max_in_flight` or `rate_limit`, or its share of the requests that a node
+    makes to one `host` or as a whole (`node`). Only admin keys see the last two. Other keys get `share` for both.
+    """
 
 
 class PushPluginQuery(TypedDict):

@@ -1,0 +1,35 @@
+package api
+
+import (
+	"fmt"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// describeLimit adds which limit holds a webhook back. Only an admin learns which of the node's limits it is, because a
+// host that is busy tells where other tenants send to.
+func (j *problemJSON) describeLimit(p *problem, isAdmin bool) {
+	w, part := p.webhook, ""
+	switch {
+	case w.Customer != "":
+		part = "the customer's share of "
+	case p.limited.Share:
+		part = "the tenant's share of "
+	}
+	var limit string
+	switch j.Limit = p.limited.Limit; {
+	case j.Limit == relay.LimitInFlight:
+		limit = fmt.Sprintf("the webhook's max_in_flight of %d", w.MaxInFlight)
+	case j.Limit == relay.LimitRate && w.RateLimit != nil:
+		limit = fmt.Sprintf("the webhook's rate_limit of %v per second", w.RateLimit.PerSecond)
+	case j.Limit == relay.LimitRate: // it was removed a moment ago
+		limit = "the webhook's rate_limit"
+	case !isAdmin:
+		j.Limit, limit = relay.LimitShare, part+"the requests that a node makes at once"
+	case j.Limit == relay.LimitHost:
+		limit = part + "a node's --max-in-flight-per-host"
+	default:
+		limit = part + "a node's --max-in-flight"
+	}
+	j.Message = "Deliveries wait for " + limit + "."
+}

@@ -1,0 +1,25 @@
+package relay
+
+// Limit names something that keeps a webhook from starting more attempts.
+type Limit string
+
+// The limits of a webhook, and those that it shares with others.
+const (
+	LimitInFlight Limit = "max_in_flight"
+	LimitRate     Limit = "rate_limit"
+	LimitHost     Limit = "host"  // --max-in-flight-per-host
+	LimitNode     Limit = "node"  // --max-in-flight
+	LimitShare    Limit = "share" // LimitHost or LimitNode, for those who must not learn where other tenants send to
+)
+
+// Limited tells that the deliveries of a webhook wait for a limit, and not for its receiver.
+type Limited struct {
+	Limit Limit
+	Since int64 // unix ms
+	Share bool  // the tenant may use only a part of LimitHost and LimitNode, because other tenants exist
+}
+
+// LimitCommand returns the command line that sets a limit of a webhook. flag has no dashes in front.
+func LimitCommand(webhookID, tenant, flag string) string {
+	return "edgerelay webhooks update " + webhookID + " --" + flag + " N" + storeFlag(tenant)
+}
