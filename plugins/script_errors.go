@@ -14,8 +14,9 @@ const fullMargin = 2 << 16
 // imitate these reasons, but it can also loop without end, which has the same effect.
 func (in *instance) scriptError(reason string) *guestError {
 	switch reason {
-	case "the script threw null", "the script failed, and its error has no text":
-		// The engine reports these if there is no room left for the exception itself.
+	case "the script threw null", "the script failed, and its error has no text",
+		"the promise never settles: a script has no timers and no network":
+		// The engine reports these if there is no room left for the exception itself, or for passing it on.
 		if len(in.call.memory.bytes()) >= in.engine.MemoryMax<<16-fullMargin {
 			return &guestError{message: "InternalError: out of memory", crashed: true}
 		}

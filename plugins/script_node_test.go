@@ -94,7 +94,7 @@ func TestExpressionsGiveTheResultsOfNode(t *testing.T) {
 	}
 }
 
-func readExpressions(t *testing.T, file string) (lines []string) {
+func readExpressions(t testing.TB, file string) (lines []string) {
 	content, err := os.ReadFile(file)
 	must(t, err)
 	for line := range strings.Lines(string(content)) {

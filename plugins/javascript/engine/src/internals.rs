@@ -1,0 +1,121 @@
+//! The functions of internals.c.
+
+use crate::host;
+use rquickjs::{function::Func, qjs, CString, Ctx, Error, Object, Result, Value};
+use std::{cell::OnceCell, ffi::CStr, ptr, slice};
+
+mod c {
+    use rquickjs::qjs::{JSContext, JSValue};
+
+    // The outcomes of write_json.
+    pub const WRITTEN: i32 = 0;
+    pub const OMITTED: i32 = 1;
+
+    extern "C" {
+        pub fn start_region(size: usize);
+        pub fn read_json(ctx: *mut JSContext, json: *const u8, lazy: bool) -> JSValue;
+        pub fn read_exact_number(ctx: *mut JSContext, text: *const u8) -> JSValue;
+        pub fn write_json(ctx: *mut JSContext, value: JSValue, json: *mut *const u8, length: *mut usize) -> i32;
+        pub fn big_int_to_json(ctx: *mut JSContext, this: JSValue, argc: i32, argv: *mut JSValue) -> JSValue;
+    }
+}
+
+/// Ends the call with a crash. A script could catch an exception, and continue with a part of its event.
+#[no_mangle]
+extern "C" fn out_of_memory() -> ! {
+    host::fail("InternalError: out of memory");
+    std::arch::wasm32::unreachable()
+}
+
+/// Places the next allocations of QuickJS side by side, up to this many bytes.
+pub fn start_region(size: usize) {
+    unsafe { c::start_region(size) }
+}
+
+/// Adds the functions that prelude.js needs.
+pub fn add_functions<'js>(to: &Object<'js>) -> Result<()> {
+    let ctx = to.ctx();
+    // SAFETY: the new function belongs to ctx.
+    let native = |function: qjs::JSCFunction, name: &CStr| unsafe {
+        let kind = qjs::JSCFunctionEnum_JS_CFUNC_generic;
+        checked(ctx, qjs::JS_NewCFunction2(ctx.as_raw().as_ptr(), function, name.as_ptr(), 0, kind, 0))
+    };
+    to.set("config", native(Some(read_config), c"get config")?)?;
+    to.set("bigIntToJSON", native(Some(c::big_int_to_json), c"toJSON")?)?;
+    to.set("exactNumber", Func::from(exact_number))?;
+    to.set("hasLongNumber", Func::from(has_long_number))
+}
+
+/// Returns the host's input, which has this length, as a value.
+pub fn read_event<'js>(ctx: &Ctx<'js>, length: usize) -> Value<'js> {
+    let raw = ctx.as_raw().as_ptr();
+    // SAFETY: the input is canonical JSON, and its buffer is never freed.
+    unsafe {
+        let json = buffer(raw, length);
+        host::copy_input(json);
+        Value::from_raw(ctx.clone(), c::read_json(raw, json.as_ptr(), true))
+    }
+}
+
+/// The getter of `ctx.config`. It returns a new object each time.
+unsafe extern "C" fn read_config(ctx: *mut qjs::JSContext, _: qjs::JSValue, _: i32, _: *mut qjs::JSValue) -> qjs::JSValue {
+    thread_local!(static JSON: OnceCell<*const u8> = const { OnceCell::new() });
+    let fetch = || {
+        let mut json = buffer(ctx, 256);
+        let Some(length) = host::copy_config(json) else { return c"{}".as_ptr().cast() };
+        if length > json.len() {
+            json = buffer(ctx, length);
+            host::copy_config(json);
+        }
+        json.as_mut_ptr().add(length).write(0);
+        json.as_ptr()
+    };
+    c::read_json(ctx, JSON.with(|json| *json.get_or_init(fetch)), false)
+}
+
+/// Returns memory that a NUL follows, and that stays until the end of the call.
+unsafe fn buffer(ctx: *mut qjs::JSContext, length: usize) -> &'static mut [u8] {
+    let start = qjs::js_malloc(ctx, (length + 8) as _).cast::<u8>();
+    if start.is_null() {
+        out_of_memory()
+    }
+    start.add(length).write(0);
+    slice::from_raw_parts_mut(start, length)
+}
+
+/// Returns the JSON of a value, which has about this length, or None if JSON can't represent the value.
+pub fn write(value: &Value, mut length: usize) -> Result<Option<&'static [u8]>> {
+    let mut json = ptr::null();
+    // SAFETY: the writer's buffer is never freed.
+    match unsafe { c::write_json(value.ctx().as_raw().as_ptr(), value.as_raw(), &mut json, &mut length) } {
+        c::WRITTEN => Ok(Some(unsafe { slice::from_raw_parts(json, length) })),
+        c::OMITTED => Ok(None),
+        _ => Err(Error::Exception),
+    }
+}
+
+/// Returns the value that a number has in an event. JSON.parse has checked its syntax.
+fn exact_number<'js>(ctx: Ctx<'js>, text: CString<'js>) -> Result<Value<'js>> {
+    // SAFETY: a NUL follows the text, and the new value belongs to ctx.
+    unsafe { checked(&ctx, c::read_exact_number(ctx.as_raw().as_ptr(), text.as_ptr().cast())) }
+}
+
+unsafe fn checked<'js>(ctx: &Ctx<'js>, value: qjs::JSValue) -> Result<Value<'js>> {
+    match qjs::JS_IsException(value) {
+        true => Err(Error::Exception),
+        false => Ok(Value::from_raw(ctx.clone(), value)),
+    }
+}
+
+/// Reports whether a text may contain a number that a double can't represent: 16 digits, or an exponent of three.
+fn has_long_number(text: CString) -> bool {
+    let (mut length, mut exponent) = (0, 0);
+    text.as_bytes().iter().any(|c| {
+        (length, exponent) = match c {
+            b'0'..=b'9' | b'.' | b'+' | b'-' => (length + 1, exponent + u8::from(exponent > 0)),
+            b'e' | b'E' => (length + 1, exponent + 1),
+            _ => (0, 0),
+        };
+        length > 15 || exponent > 3
+    })
+}
