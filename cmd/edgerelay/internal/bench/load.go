@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"net/url"
 	"os"
 	"slices"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/sdk/client"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
@@ -39,6 +41,7 @@ type loadCmd struct {
 	Channels int    `help:"Number of channels. Each event gets one, by a Zipf distribution. 0: none."`
 	Pad      int    `help:"Random bytes in the data of each event, which do not compress."`
 	Kilobyte bool   `help:"Publish an order of 1 KB instead of the sample of 0.5 KB."`
+	Client   string `enum:",single,collect" default:"" help:"Publish with the Go client, from --conns goroutines in a closed loop."`
 }
 
 // kilobyteOrder is the data of an event of 1 KB.
@@ -62,6 +65,7 @@ type loadResult struct {
 type loadGenerator struct {
 	cmd     *loadCmd
 	client  *fasthttp.HostClient
+	api     *client.Client // only with --client
 	path    string
 	data    []byte
 	secret  *webhook.Secret
@@ -98,7 +102,17 @@ func (c *loadCmd) Run(ctx context.Context) error {
 			l.zipf = append(l.zipf, rand.NewZipf(rand.New(rand.NewPCG(1, uint64(i))), 1.1, 1, uint64(c.Channels-1)))
 		}
 	}
-	if err := parallel(c.Conns, func(i int) error { return l.work(ctx, i) }); err != nil {
+	work := l.work
+	if c.Client != "" {
+		// Go's default of two idle connections would make single requests slower than they have to be.
+		transport := &http.Transport{MaxIdleConnsPerHost: c.Conns}
+		l.api, err = client.New(client.Options{Server: "http://" + u.Host, HTTP: &http.Client{Transport: transport}, Collect: c.Client == "collect"})
+		if err != nil {
+			return err
+		}
+		work = l.workWithClient
+	}
+	if err := parallel(c.Conns, func(i int) error { return work(ctx, i) }); err != nil {
 		return err
 	}
 	all := slices.Concat(l.took...)
@@ -150,6 +164,20 @@ func (l *loadGenerator) work(ctx context.Context, conn int) error {
 		}
 	}
 	return ctx.Err()
+}
+
+// workWithClient publishes one event at a time, as an application does.
+func (l *loadGenerator) workWithClient(ctx context.Context, _ int) error {
+	for {
+		seq := int(l.next.Add(1)) - 1
+		if seq >= l.cmd.Events {
+			return nil
+		}
+		id := string(appendEventID(nil, seq, time.Now().UnixMicro()))
+		if _, err := l.api.Publish(ctx, client.NewEvent{ID: id, Event: l.cmd.Event, Data: json.RawMessage(l.data)}); err != nil {
+			return err
+		}
+	}
 }
 
 // due returns when an event has to be sent: now in a closed loop, otherwise the time that --rate sets.

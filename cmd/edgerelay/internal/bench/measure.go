@@ -12,6 +12,9 @@ import (
 	"github.com/omnisales/edgerelay/testdata"
 )
 
+// clientGoroutines is the number of publishers in a workload that uses the Go client.
+const clientGoroutines = 256
+
 // workload is a load on the webhooks that get one event type, and its measurements. The webhooks have either no plugin
 // or one.
 type workload struct {
@@ -23,6 +26,7 @@ type workload struct {
 	channels int    // number of channels; each event gets one by a Zipf distribution; 0: none
 	pad      int    // random bytes in each event
 	kilobyte bool   // events have 1 KB instead of 0.5 KB
+	client   string // how the Go client publishes: single or collect; "": it is not used
 
 	runs                 float64
 	events, deliveries   float64
@@ -163,8 +167,12 @@ func (r *Runner) Run(ctx context.Context, nodes *child.Cluster, w *workload, eve
 	if rate > 0 {
 		defer r.Stalls.watch()()
 	}
-	sent, err := publish(ctx, nodes.Nodes, r.cmd.Conns, batch, "--event", w.event, "--events", strconv.Itoa(events), "--rate", strconv.FormatFloat(rate, 'f', 1, 64),
-		"--channels", strconv.Itoa(w.channels), "--pad", strconv.Itoa(w.pad), "--customer="+w.customer, fmt.Sprint("--kilobyte=", w.kilobyte))
+	conns := r.cmd.Conns
+	if w.client != "" {
+		conns = clientGoroutines
+	}
+	sent, err := publish(ctx, nodes.Nodes, conns, batch, "--event", w.event, "--events", strconv.Itoa(events), "--rate", strconv.FormatFloat(rate, 'f', 1, 64),
+		"--channels", strconv.Itoa(w.channels), "--pad", strconv.Itoa(w.pad), "--customer="+w.customer, fmt.Sprint("--kilobyte=", w.kilobyte), "--client="+w.client)
 	if err != nil {
 		return nil, nil, err
 	}

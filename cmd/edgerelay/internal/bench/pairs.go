@@ -12,8 +12,9 @@ import (
 // pair is a demanding load, and the easier base that it is compared with.
 type pair struct {
 	title    string
-	webhooks int  // each gets every event
-	https    bool // the receivers use HTTPS, on many addresses
+	webhooks int    // each gets every event
+	https    bool   // the receivers use HTTPS, on many addresses
+	client   string // of the base, as in workload; with a client, the rate is that of accepted events
 	// change turns the base into the load, before the webhooks are created.
 	change func(ctx context.Context, s *side) error
 }
@@ -37,6 +38,24 @@ var pairs = map[string]pair{
 		title: "delivered/s to 1,000 HTTPS webhooks that answer after 100 ms, against at once", webhooks: 1000, https: true,
 		change: func(_ context.Context, s *side) error {
 			s.expect.Delay = 100 * time.Millisecond
+			return nil
+		},
+	},
+	"batches": {
+		title: "events delivered/s in batches of 100 to 10 webhooks, against single deliveries", webhooks: 10,
+		change: func(_ context.Context, s *side) error {
+			s.expect.Arrays = true
+			s.configure = func(fields *client.WebhookFields, _ int) {
+				// Each slice ends with batches that are not full. The default wait would add an idle second to it.
+				fields.Batch = &client.BatchFields{MaxEvents: 100, MaxBytes: 256 << 10, MaxWaitMS: new(50)}
+			}
+			return nil
+		},
+	},
+	"publishers": {
+		title: "accepted/s from 256 goroutines with the collecting Go client, against single requests", webhooks: 1, client: "single",
+		change: func(_ context.Context, s *side) error {
+			s.client = "collect"
 			return nil
 		},
 	},
@@ -90,25 +109,25 @@ func (r *Runner) measurePair(ctx context.Context, name string) (result pairResul
 		return result, err
 	}
 	defer remove(load.nodes)
-	base.workload = workload{event: "order.created", kilobyte: true, row: resultRow{Batch: r.cmd.Batch}, expect: phaseSpec{Contains: sampleText}}
+	base.workload = workload{event: "order.created", kilobyte: true, client: p.client, row: resultRow{Batch: r.cmd.Batch}, expect: phaseSpec{Contains: sampleText}}
 	load.workload = base.workload
 	if err := p.change(ctx, load); err != nil {
 		return result, err
 	}
 	// The warm-up opens the connections and compiles the plugins. It also gives the rates for the first round.
 	events := max(r.cmd.Deliveries/p.webhooks/pairRounds, 1)
-	var warm [2]workload
+	var warm [2]side
 	for i, s := range []*side{base, load} {
 		if err := s.createWebhooks(ctx, receivers, p.webhooks); err != nil {
 			return result, err
 		}
-		warm[i] = s.workload
-		if err := r.closed(ctx, s.nodes, &warm[i], events); err != nil {
+		warm[i] = *s
+		if err := r.closed(ctx, s.nodes, &warm[i].workload, events); err != nil {
 			return result, err
 		}
 	}
 	r.printf("%s: warmed up\n", name)
-	result.Name, result.Ratio = name, warm[0].arriving/warm[1].arriving
+	result.Name, result.Ratio = name, warm[1].result().PerS/warm[0].result().PerS
 	for range pairRounds {
 		if err := r.closed(ctx, base.nodes, &base.workload, events); err != nil {
 			return result, err
@@ -149,7 +168,11 @@ func (s *side) createWebhooks(ctx context.Context, receivers []string, n int) er
 func (s *side) result() sideResult {
 	w := s.workload
 	w.sum()
-	return sideResult{PerS: w.row.DeliveredPerS, CPUPerDeliveryUS: w.row.CPUPerDeliveryUS, PeakRSSMB: w.peakMB}
+	result := sideResult{PerS: w.row.DeliveredPerS, CPUPerDeliveryUS: w.row.CPUPerDeliveryUS, PeakRSSMB: w.peakMB}
+	if w.client != "" {
+		result.PerS = w.row.AcceptedPerS
+	}
+	return result
 }
 
 func printPairs(all []pairResult) {

@@ -34,6 +34,7 @@ type phaseSpec struct {
 	Events   int
 	Contains string        // text that every body has to contain; {webhook} stands for the webhook's number
 	Delay    time.Duration // before each answer
+	Arrays   bool          // bodies are arrays of events
 }
 
 // receiverResult is what the receiver got in a phase. GET /phase returns it.
@@ -56,6 +57,7 @@ type phaseState struct {
 	events  int
 	says    [][]byte // by webhook
 	delay   time.Duration
+	arrays  bool
 	seen    [][]uint32 // bitmaps of events, by webhook
 	late    []uint32   // latencies in microseconds, in order of arrival
 
@@ -110,7 +112,11 @@ func (r *receiver) serve(c *fasthttp.RequestCtx) {
 			return
 		}
 		time.Sleep(p.delay)
-		p.count(n, string(c.Request.Header.Peek("webhook-id")))
+		if p.arrays {
+			p.countArray(n, c.Request.Body())
+		} else {
+			p.count(n, string(c.Request.Header.Peek("webhook-id")))
+		}
 		return
 	}
 	switch {
@@ -144,7 +150,7 @@ func (r *receiver) startPhase(body []byte) error {
 	if err := json.Unmarshal(body, &phase); err != nil {
 		return err
 	}
-	p := &phaseState{events: phase.Events, delay: phase.Delay, late: make([]uint32, phase.Events*len(phase.Secrets))}
+	p := &phaseState{events: phase.Events, delay: phase.Delay, arrays: phase.Arrays, late: make([]uint32, phase.Events*len(phase.Secrets))}
 	for n, text := range phase.Secrets {
 		s, err := webhook.ParseSecret(text)
 		if err != nil {
@@ -168,6 +174,23 @@ func (p *phaseState) valid(n int, req *fasthttp.Request) bool {
 	var hex, v1 [96]byte
 	return bytes.Contains(body, p.says[n]) && bytes.Equal(s.AppendHex(hex[:0], body), h.Peek("X-Webhook-Signature")) &&
 		bytes.Equal(s.AppendV1(v1[:0], string(h.Peek("webhook-id")), at, body), h.Peek("webhook-signature"))
+}
+
+// countArray records the arrival of each event in a JSON array. It only searches for the ids, because a parser would
+// take much of the CPU time that the node needs.
+func (p *phaseState) countArray(n int, body []byte) {
+	body, opened := bytes.CutPrefix(body, []byte(`[{"id":"`))
+	if !opened || !bytes.HasSuffix(body, []byte("}]")) {
+		p.forged.Add(1)
+		return
+	}
+	for event := range bytes.SplitSeq(body, []byte(`},{"id":"`)) {
+		if id, rest, _ := bytes.Cut(event, []byte(`"`)); bytes.Contains(rest, p.says[n]) {
+			p.count(n, string(id))
+		} else {
+			p.forged.Add(1)
+		}
+	}
 }
 
 // count records the arrival of an event at a webhook.
