@@ -76,6 +76,11 @@ func one[T any, P interface {
 
 // encode does not escape < and >, to keep bodies readable and short.
 func encode(v any) ([]byte, error) {
+	if event, ok := v.(NewEvent); ok { // the encoder would check the whole result of MarshalJSON again
+		if text, err := event.MarshalJSON(); err == nil {
+			return text, nil
+		}
+	}
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
