@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	linked "container/list"
 	"context"
 	"encoding/json"
@@ -11,7 +12,6 @@ import (
 	"time"
 )
 
-// The clients for TypeScript and Python have the same limits.
 const (
 	// collectRequests is the number of requests in flight from which calls wait for a batch.
 	collectRequests = 2
@@ -131,31 +131,37 @@ func (co *collector) send(ctx context.Context, calls []*collected, size int) {
 
 // result returns what a single request would have returned. It returns neither if the event must be sent alone.
 func (w *collected) result(mayRetry bool) (*page, *Error) {
+	// A failed batch counts as a try, unless its events are certainly not accepted and may succeed alone.
 	if e := w.err; e != nil && e.Temporary() && e.Code != CodeUnavailable && (mayRetry || e.Code != CodeOverloaded) {
 		own := *e
 		return nil, &own
+	}
+	if w.page == nil {
+		return nil, nil
+	}
+	own := *w.page
+	own.Raw, own.Warnings = w.raw, nil
+	if !bytes.Contains(w.raw, []byte(`"error"`)) && !bytes.Contains(w.raw, []byte(`"warnings"`)) {
+		return &own, nil
 	}
 	var r struct {
 		Error    *errorJSON `json:"error"`
 		Warnings []Warning  `json:"warnings"`
 	}
-	if w.page == nil || json.Unmarshal(w.raw, &r) != nil || r.Error != nil && r.Error.Code != CodeOutcomeUnknown {
-		return nil, nil
-	}
-	if r.Error != nil {
-		e := r.Error.err()
-		e.Status, e.RetryAfter, e.RequestID = http.StatusServiceUnavailable, time.Second, w.page.RequestID
-		return nil, e
-	}
-	own := *w.page
-	own.Raw, own.Warnings = w.raw, r.Warnings
-	if r.Warnings != nil { // a single response has them beside the receipt
-		var fields map[string]json.RawMessage
-		_ = json.Unmarshal(w.raw, &fields) // it was decoded as an object above
+	var fields map[string]json.RawMessage
+	switch {
+	case json.Unmarshal(w.raw, &r) != nil || json.Unmarshal(w.raw, &fields) != nil:
+	case r.Error == nil: // a single response has the warnings beside the receipt
 		delete(fields, "warnings")
 		own.Raw, _ = encode(fields)
+		own.Warnings = r.Warnings
+		return &own, nil
+	case r.Error.Code == CodeOutcomeUnknown:
+		e := r.Error.err()
+		e.Status, e.RetryAfter, e.RequestID = http.StatusServiceUnavailable, time.Second, own.RequestID
+		return nil, e
 	}
-	return &own, nil
+	return nil, nil
 }
 
 // batchValues is the parent context of a batch request. An HTTP client may take a trace or a header from a request's
