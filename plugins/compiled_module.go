@@ -158,10 +158,18 @@ func (c *compiledModule) takeSnapshot() error {
 		return err
 	}
 	if !c.module.SingleUse {
-		c.snapshot = in.snapshot(c.host.images.Add(1) <= int64(c.host.limits.Images))
-		c.size += int64(c.snapshot.image.size())
+		c.keep(in.snapshot(c.host.images.Load() < int64(c.host.limits.Images)))
 	}
 	return nil
+}
+
+// keep makes s the module's snapshot until close.
+func (c *compiledModule) keep(s *snapshot) {
+	c.snapshot = s
+	c.size += int64(s.image.size())
+	if s.image.hasFile() {
+		c.host.images.Add(1)
+	}
 }
 
 // make returns a new instance that is ready for an event.
@@ -174,7 +182,7 @@ func (c *compiledModule) make() (*instance, error) {
 	if s == nil {
 		err = in.initialise(c)
 		in.startFuel = in.call.usedFuel(initBudgetFactor * c.host.limits.Fuel)
-	} else if !in.grow(len(s.image.memory)) || !in.restore(s) {
+	} else if !in.grow(s.image.length()) || !in.restore(s) {
 		err = &guestError{message: "found no memory on this node", nodeFailed: true}
 	}
 	if err != nil {
@@ -198,16 +206,17 @@ func (c *compiledModule) cost() int64 {
 }
 
 func (c *compiledModule) close() {
-	if c.engine != nil {
+	if c.snapshot != nil {
+		if c.snapshot.image.hasFile() {
+			c.host.images.Add(-1)
+		}
 		c.snapshot.image.free()
+	}
+	if c.engine != nil {
 		c.host.releaseEngine(c.engine)
 		return
 	}
 	ctx := context.Background()
-	if c.snapshot != nil {
-		c.snapshot.image.free()
-		c.host.images.Add(-1)
-	}
 	if c.runtime != nil {
 		_ = c.runtime.Close(ctx)
 	}

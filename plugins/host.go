@@ -80,7 +80,7 @@ type Host struct {
 
 	uses     atomic.Uint64 // number of acquired instances, used as a clock for the least recently used pool
 	resident atomic.Int64  // approximate bytes
-	images   atomic.Int64
+	images   atomic.Int64  // snapshots that have a file
 
 	mu       sync.RWMutex
 	versions map[versionKey]*version

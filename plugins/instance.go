@@ -101,8 +101,8 @@ func (in *instance) snapshot(asFile bool) *snapshot {
 }
 
 // snapshotOver is snapshot for the state after more initialization. Both snapshots share what has not changed.
-func (in *instance) snapshotOver(s *snapshot) *snapshot {
-	layered := &snapshot{image: s.image.over(in.call.memory.bytes())}
+func (in *instance) snapshotOver(s *snapshot, asFile bool) *snapshot {
+	layered := &snapshot{image: s.image.over(in.call.memory.bytes(), asFile)}
 	for _, g := range in.globals {
 		layered.globals = append(layered.globals, g.Get())
 	}
@@ -111,7 +111,7 @@ func (in *instance) snapshotOver(s *snapshot) *snapshot {
 
 // restore resets the instance to the snapshot and reports whether that was possible.
 func (in *instance) restore(s *snapshot) bool {
-	if len(in.call.memory.bytes()) != len(s.image.memory) {
+	if len(in.call.memory.bytes()) != s.image.length() {
 		return false // the memory has grown
 	}
 	for i, g := range in.globals {
@@ -146,9 +146,11 @@ func (in *instance) run(fuel int64, wall time.Duration, step *relay.PluginStep) 
 	c.remaining -= first
 	c.fuel.Set(uint64(first))
 	in.argument[0] = uint64(len(c.body))
-	if err := in.transform.CallWithStack(c, in.argument[:]); err != nil {
-		f = c.crashOf(err)
-	}
+	c.memory.watch(func() {
+		if err := in.transform.CallWithStack(c, in.argument[:]); err != nil {
+			f = c.crashOf(err)
+		}
+	})
 	step.Fuel = in.startFuel + c.end(fuel)
 	step.Memory = int64(len(c.memory.bytes()))
 	step.Logs = append(step.Logs, c.logs...)

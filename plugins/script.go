@@ -125,8 +125,9 @@ func (h *Host) evaluate(ctx context.Context, e *engine, p *program) (*compiledMo
 		return nil, err
 	}
 	c := *e.code
-	c.engine, c.snapshot = e, in.snapshotOver(e.code.snapshot)
-	c.size = int64(c.snapshot.image.size())
+	c.engine, c.size = e, 0
+	// Scripts leave half of the files to other modules, which lose much more speed without one.
+	c.keep(in.snapshotOver(e.code.snapshot, h.images.Load() < int64(h.limits.Images/2)))
 	return &c, nil
 }
 

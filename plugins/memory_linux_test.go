@@ -1,0 +1,188 @@
+package plugins
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"sync"
+	"testing"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+const testPages = 256
+
+// mappedMemory is a guest's memory with an image that has a base.
+type mappedMemory struct {
+	*guestMemory
+	t     *testing.T
+	image *memoryImage
+	want  []byte
+}
+
+func newMappedMemory(t *testing.T, k *kernel, asFile bool) *mappedMemory {
+	want := make([]byte, testPages*pageSize)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(want[len(want)/2:]) // the first half is a hole in the file
+	base := newMemoryImage(want, true)
+	t.Cleanup(base.free)
+	for _, page := range []int{0, 2, 3, 4, 5, 40, 41, 52, 53, 120, 127, 128, 130, 200, 201, 202, testPages - 1} {
+		want[page*pageSize+page]++
+	}
+	m := &mappedMemory{t: t, image: base.over(want, asFile), want: want}
+	t.Cleanup(m.image.free)
+	if m.image.hasFile() != asFile || len(m.image.spans) != 9 {
+		t.Fatalf("the image has the file %d and the spans %v", m.image.file, m.image.spans)
+	}
+	var err error
+	m.guestMemory, err = newGuestMemory(len(want), len(want))
+	must(t, err)
+	t.Cleanup(m.Free)
+	m.written.kernel = k
+	must(t, m.image.restore(m.guestMemory))
+	return m
+}
+
+// call writes to pages as a guest does, and checks that the memory is restored.
+func (m *mappedMemory) call(pages ...int) {
+	m.t.Helper()
+	m.watch(func() {
+		for _, page := range pages {
+			m.bytes()[page*pageSize+page]++
+			runtime.Gosched() // the goroutine could continue on another thread
+		}
+	})
+	if err := m.image.restore(m.guestMemory); err != nil || !bytes.Equal(m.bytes(), m.want) {
+		m.t.Errorf("the memory is not restored after writing to the pages %v: %v", pages, err)
+	}
+}
+
+// randomCalls mostly writes to the same pages, sometimes to new ones, and rarely to more than an instance keeps.
+func (m *mappedMemory) randomCalls(seed uint64, between func(r *rand.Rand)) {
+	r := rand.New(rand.NewPCG(seed, 0))
+	for call := 0; call < 150 && !m.t.Failed(); call++ {
+		switch between(r); {
+		case call%50 == 49:
+			m.call(r.Perm(testPages)...)
+		case r.IntN(3) == 0:
+			m.call(3, r.IntN(testPages), 201)
+		default:
+			m.call(3, 201)
+		}
+	}
+}
+
+func TestMemoryIsRestoredWhileGoroutinesChangeThreads(t *testing.T) {
+	var callers sync.WaitGroup
+	for seed := range uint64(6) {
+		m := newMappedMemory(t, thisKernel(), seed%2 == 0)
+		callers.Go(func() { m.randomCalls(seed, func(*rand.Rand) {}) })
+	}
+	callers.Wait()
+}
+
+func TestMemoryIsRestoredWhileTheKernelMovesPages(t *testing.T) {
+	advice := []int{unix.MADV_PAGEOUT, unix.MADV_COLD, unix.MADV_MERGEABLE, unix.MADV_UNMERGEABLE, unix.MADV_HUGEPAGE,
+		unix.MADV_COLLAPSE, unix.MADV_POPULATE_READ, unix.MADV_WILLNEED}
+	m := newMappedMemory(t, thisKernel(), true)
+	m.randomCalls(1, func(r *rand.Rand) {
+		_ = unix.Madvise(m.bytes()[r.IntN(testPages)*pageSize:], advice[r.IntN(len(advice))]) // not every kernel knows all
+	})
+}
+
+// fakePageMap returns a page map that has the given entries for the start of memory.
+func fakePageMap(t *testing.T, memory []byte, entries []uint64) int {
+	file, err := os.Create(filepath.Join(t.TempDir(), "pagemap"))
+	must(t, err)
+	t.Cleanup(func() { file.Close() })
+	content, err := binary.Append(nil, binary.NativeEndian, entries)
+	must(t, err)
+	_, err = file.WriteAt(content, 8*int64(uintptr(unsafe.Pointer(&memory[0]))/uintptr(pageSize)))
+	must(t, err)
+	return int(file.Fd())
+}
+
+// A test machine rarely has swap space, so the entries are made up.
+func TestSwappedPagesCountAsWritten(t *testing.T) {
+	const present, swapped, ofFile = 1 << 63, 1 << 62, 1 << 61
+	entries := []uint64{0, present | ofFile, swapped | ofFile, present, swapped}
+	memory := make([]byte, len(entries)*pageSize)
+	w := writtenPages{kernel: &kernel{pageMap: fakePageMap(t, memory, entries)}}
+	if !w.readPageMap(memory) || !slices.Equal(w.pages, []int{3 * pageSize, 4 * pageSize}) {
+		t.Errorf("pages %v", w.pages)
+	}
+}
+
+func TestMemoryIsRestoredWithoutTheKernelsHelp(t *testing.T) {
+	zeros, err := os.Open("/dev/zero")
+	must(t, err)
+	defer zeros.Close()
+	pageMap := thisKernel().pageMap
+	for name, k := range map[string]*kernel{
+		"no page map":                           kernel{-1, threadFaults}.verified(),
+		"page map of zeros":                     kernel{int(zeros.Fd()), threadFaults}.verified(),
+		"constant fault count":                  kernel{pageMap, func() int64 { return 7 }}.verified(),
+		"fault count is denied after the start": {pageMap, func() int64 { return 0 }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			newMappedMemory(t, k, true).randomCalls(1, func(*rand.Rand) {})
+			newMappedMemory(t, k, false).randomCalls(2, func(*rand.Rand) {})
+		})
+	}
+}
+
+// pagesAndCopies returns the offsets of pages, and of the shortest spans of a mappedMemory, which are not mapped.
+func pagesAndCopies(pages ...int) []int {
+	pages = append(pages, 120, 130, testPages-1)
+	for i := range pages {
+		pages[i] *= pageSize
+	}
+	slices.Sort(pages)
+	return pages
+}
+
+// steadyMemory returns memory whose written pages are known. Its thread seems to have no page faults.
+func steadyMemory(t *testing.T) *mappedMemory {
+	if _, err := os.Stat("/proc/self/pagemap"); err != nil {
+		t.Skip(err)
+	}
+	if thisKernel().faults() == 0 {
+		t.Error("the kernel's count of page faults is not used")
+	}
+	m := newMappedMemory(t, &kernel{thisKernel().pageMap, func() int64 { return 1 }}, true)
+	m.call(3, 201)
+	return m
+}
+
+func TestOnlyWrittenPagesAreRestoredAndThePageMapIsReadOnce(t *testing.T) {
+	m := steadyMemory(t)
+	m.written.kernel.pageMap = -1
+	m.call(201)
+	if !slices.Equal(m.written.pages, pagesAndCopies(3, 201)) {
+		t.Errorf("pages %v", m.written.pages)
+	}
+}
+
+func TestWritesOutsideOfACallAreRestored(t *testing.T) {
+	m := steadyMemory(t)
+	m.call(3)
+	m.bytes()[100*pageSize]++
+	if must(t, m.image.restore(m.guestMemory)); !bytes.Equal(m.bytes(), m.want) {
+		t.Error("the memory is not restored")
+	}
+}
+
+func TestPagesThatCallsNoLongerWriteAreReleased(t *testing.T) {
+	m := steadyMemory(t)
+	for range renewAfter {
+		m.watch(func() { m.bytes()[3*pageSize]++ })
+		must(t, m.image.restore(m.guestMemory))
+	}
+	if !slices.Equal(m.written.pages, pagesAndCopies(3)) {
+		t.Errorf("pages %v", m.written.pages)
+	}
+}
