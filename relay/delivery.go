@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"strings"
 )
 
 // State is the state of a delivery. doc.go lists what leads from one state to the next.
@@ -44,8 +45,13 @@ type Outcome struct {
 	HadRow bool `json:"Parked"`
 	// OrderingGroup is set if the delivery had no row. Otherwise the row has it.
 	OrderingGroup uint64 `json:"Line"`
-	// Probe marks an attempt of an open circuit breaker. A failed probe doesn't count as one of the delivery's attempts.
+	// Probe marks a failed attempt that doesn't count as one of the delivery's attempts: the circuit breaker was open, or
+	// the event was in a batch and is sent alone next.
 	Probe bool
+	// Batch is the request that the event was part of; nil: it was not sent in an array.
+	Batch *SentBatch `json:",omitempty" since:"8,gateway"`
+	// LaterInBatch is set for all events of a batch but the first, so that the request counts once for the receiver.
+	LaterInBatch bool `json:",omitempty" since:"8,gateway"`
 	// Judged is set if the rule Webhook.Success, and not the status code, decided whether the attempt succeeded.
 	Judged bool `since:"8,gateway"`
 	// Outage is set with Dead if an automatic replay must send the delivery again.
@@ -114,6 +120,26 @@ type Attempt struct {
 	Replay        bool
 	Judged        bool `since:"8"` // see Outcome.Judged
 	Node          string
+
+	Batch *SentBatch `json:",omitempty" since:"8"` // see Outcome.Batch
+}
+
+// SentBatch describes a request whose body is an array of events.
+type SentBatch struct {
+	ID   string `json:"id"`
+	Size int    `json:"size"` // number of events
+}
+
+// Shared reports whether the request had several events. b may be nil.
+func (b *SentBatch) Shared() bool { return b != nil && b.Size > 1 }
+
+// BatchEventType stands for the event type in the headers of a batch.
+const BatchEventType = "batch"
+
+// NewSentBatch returns the batch of the events with these ids. Two batches have the same id only if they have the same
+// events, so that a receiver loses nothing if it ignores requests with an id that it knows.
+func NewSentBatch(w *Webhook, eventIDs ...string) *SentBatch {
+	return &SentBatch{string(derive([]byte("batch_"), 'b', w.Store, "", strings.Join(eventIDs, "\x00"), w.Ordinal, 0)), len(eventIDs)}
 }
 
 // Failure is a delivery in the dead-letter queue.

@@ -36,6 +36,7 @@ func (t tester) Test(ctx context.Context, w *relay.Webhook, eventType, eventID s
 		HasDetails:    true,
 		Test:          true,
 		Judged:        o.Judged,
+		Batch:         o.Batch,
 		Node:          o.Node,
 	}, details, nil
 }

@@ -23,7 +23,8 @@ type Attempt struct {
 	ResponseCode int `json:"response_code"`
 	// Error starts with a stable code: timeout, dns, status_500, ...
 	Error      string      `json:"error"`
-	Rule       string      `json:"rule"` // that decided the attempt: success, give_up or ""
+	Batch      *SentBatch  `json:"batch"` // nil: the event was not sent in an array
+	Rule       string      `json:"rule"`  // that decided the attempt: success, give_up or ""
 	DurationMS float64     `json:"duration_ms"`
 	Phases     *Phases     `json:"phases"`
 	Request    *Exchange   `json:"request"` // nil if no request was made
@@ -161,4 +162,10 @@ func (c *Client) GetStats(ctx context.Context, webhookID, window string) (*Stats
 // The default of until is the current time, that of since 24 hours earlier.
 func (c *Client) GetStatsBetween(ctx context.Context, webhookID string, since, until time.Time) (*Stats, error) {
 	return one[Stats](ctx, c, call{method: http.MethodGet, path: webhookPath(webhookID, "/stats"), query: filters("since", stamp(since), "until", stamp(until))}, nil)
+}
+
+// SentBatch is a request whose body is an array of events.
+type SentBatch struct {
+	ID   string `json:"id"`   // its header webhook-id
+	Size int    `json:"size"` // number of events
 }

@@ -15,6 +15,8 @@ type exchange struct {
 	BodyEncoding string            `json:"body_encoding,omitempty"` // base64 if the body is not text
 	BodyBase64   []byte            `json:"body_base64,omitempty"`   // the exact bytes of a request's body that is not UTF-8
 	Truncated    bool              `json:"truncated,omitempty"`
+
+	inArray bool // the body is an element of a batch
 }
 
 type phases struct {
@@ -25,31 +27,32 @@ type phases struct {
 }
 
 type attemptJSON struct {
-	ID                  string          `json:"id"`
-	DeliveryID          string          `json:"delivery_id"`
-	EventID             string          `json:"event_id"`
-	OrderingKey         string          `json:"ordering_key,omitempty"`
-	Event               string          `json:"event"`
-	Webhook             string          `json:"webhook_id"`
-	Attempt             int             `json:"attempt"`
-	Status              string          `json:"status"`
-	ResponseCode        *int            `json:"response_code"`
-	Error               *string         `json:"error"`
-	Rule                *string         `json:"rule"`
-	DurationMS          float64         `json:"duration_ms"`
-	Phases              *phases         `json:"phases"`
-	Request             *exchange       `json:"request"`
-	Response            *exchange       `json:"response"`
-	Plugins             []pluginRunJSON `json:"plugins"`
-	PluginBodiesMissing string          `json:"plugin_bodies_missing,omitempty"` // the reason
-	Evidence            string          `json:"evidence"`
-	Node                string          `json:"node"`
-	Address             string          `json:"address,omitempty"`
-	Test                bool            `json:"test"`
-	Replay              bool            `json:"replay"`
-	ResponseBytes       int             `json:"response_bytes"`
-	CreatedAt           any             `json:"created_at"`
-	NextAttemptAt       any             `json:"next_attempt_at"`
+	ID                  string           `json:"id"`
+	DeliveryID          string           `json:"delivery_id"`
+	EventID             string           `json:"event_id"`
+	OrderingKey         string           `json:"ordering_key,omitempty"`
+	Event               string           `json:"event"`
+	Webhook             string           `json:"webhook_id"`
+	Attempt             int              `json:"attempt"`
+	Status              string           `json:"status"`
+	ResponseCode        *int             `json:"response_code"`
+	Error               *string          `json:"error"`
+	Rule                *string          `json:"rule"`
+	Batch               *relay.SentBatch `json:"batch"`
+	DurationMS          float64          `json:"duration_ms"`
+	Phases              *phases          `json:"phases"`
+	Request             *exchange        `json:"request"`
+	Response            *exchange        `json:"response"`
+	Plugins             []pluginRunJSON  `json:"plugins"`
+	PluginBodiesMissing string           `json:"plugin_bodies_missing,omitempty"` // the reason
+	Evidence            string           `json:"evidence"`
+	Node                string           `json:"node"`
+	Address             string           `json:"address,omitempty"`
+	Test                bool             `json:"test"`
+	Replay              bool             `json:"replay"`
+	ResponseBytes       int              `json:"response_bytes"`
+	CreatedAt           any              `json:"created_at"`
+	NextAttemptAt       any              `json:"next_attempt_at"`
 }
 
 func ms(us int64) float64 { return float64(us) / 1000 }
@@ -70,7 +73,7 @@ func newAttemptJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt
 		DeliveryID: relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal), EventID: a.EventID,
 		OrderingKey: a.OrderingKey, Event: a.EventType, Webhook: w.ID, Attempt: a.Attempt,
 		Status: attemptStatus(a.State), ResponseCode: orNull(a.StatusCode), Error: orNull(a.Error),
-		Rule:       orNull(a.Rule()),
+		Rule: orNull(a.Rule()), Batch: a.Batch,
 		DurationMS: ms(a.DurationUS), Plugins: []pluginRunJSON{}, Evidence: "reduced", Node: a.Node, Test: a.Test,
 		Replay: a.Replay, ResponseBytes: a.ResponseBytes, CreatedAt: at(a.StartedAt), NextAttemptAt: at(a.NextAt),
 	}
@@ -82,12 +85,14 @@ func newAttemptJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt
 		s.Request.setRecorded(w, a, v)
 	}
 	if v != nil {
+		s.Plugins = newPluginRunsJSON(v.Plugins)
+	}
+	if v != nil && !a.Batch.Shared() {
 		s.Evidence, s.Address = "full", v.Remote
 		s.Phases = &phases{ms(v.DNSUS), ms(v.ConnectUS), ms(v.TLSUS), ms(v.FirstByteUS)}
 		if a.StatusCode != 0 {
 			s.Response = responseOf(v)
 		}
-		s.Plugins = newPluginRunsJSON(v.Plugins)
 	}
 	return s
 }

@@ -35,6 +35,13 @@ func requestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *ex
 		prefix + "Delivery":  relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal),
 		prefix + "Attempt":   strconv.Itoa(a.Attempt),
 	}}
+	if b := a.Batch; b != nil {
+		x.inArray, x.Headers["webhook-id"], x.Headers[prefix+"Event"] = true, b.ID, relay.BatchEventType
+		x.Headers[prefix+"Delivery"] = relay.DeliveryID(w.Store, "", b.ID, w.Ordinal)
+		if x.Headers[prefix+"Batch-Size"] = strconv.Itoa(b.Size); b.Shared() {
+			delete(x.Headers, prefix+"Attempt") // it was the highest of all events
+		}
+	}
 	if described := settings.SignatureOf(w); described != nil {
 		if form, err := signature.Parse(described); err == nil {
 			for _, name := range form.Headers() {
@@ -74,6 +81,9 @@ func (e *exchange) setMethodAndType(w *relay.Webhook, method, contentType string
 }
 
 func (e *exchange) setRequestBody(b []byte) {
+	if e.inArray {
+		b = render.Array(b)
+	}
 	if e.setBody(b); !utf8.Valid(b) {
 		e.BodyBase64 = b
 	}

@@ -238,6 +238,9 @@ var exampleWebhook = &relay.Webhook{ID: "00000000-0000-4000-8000-000000000000", 
 // set are not masked.
 func (h pluginHandler) dryRequest(w *relay.Webhook, e *relay.Event, at int64, out *relay.ChainResult) *exchange {
 	a := &relay.Attempt{EventID: e.ID, EventType: e.Type, OrderingKey: e.OrderingKey, Attempt: 1, StartedAt: at}
+	if render.InArray(w, out) {
+		a.Batch = relay.NewSentBatch(w, e.ID)
+	}
 	x, sent := requestOf(h.opt.KeyStore.SettingsOf(h.tenant), w, a), render.NewRequest(w, nil, out, h.opt.PublicURL)
 	x.URL = relay.JoinPath(h.shownURL(w), sent.Path)
 	x.setMethodAndType(w, sent.Method, sent.ContentType())

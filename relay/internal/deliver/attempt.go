@@ -2,6 +2,7 @@ package deliver
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,18 +11,26 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
 
+// attempt is a delivery whose plugins have run, and its outcome so far.
+type attempt struct {
+	dl *delivery
+	o  *relay.Outcome
+}
+
 // attemptResult is what the engine knows about an attempt beside its outcome. It is zero if nothing was sent.
 type attemptResult struct {
 	sender.Result
 	sent  bool
 	pause time.Duration // the receiver is left alone for this time, as it has asked
+	// jitterSeed is the same for all events of a batch, so that their retries are due together.
+	jitterSeed uint64
 
 	method, contentType string // as in render.Request
 }
 
-// attempt runs a delivery's plugins and sends it, if the current version of the webhook allows that. It returns the
-// outcome, or nil if the plugin chain has to wait.
-func (w *worker) attempt(dl *delivery) *relay.Outcome {
+// prepare runs a delivery's plugins, if the current version of the webhook allows an attempt. If it returns a webhook,
+// the caller completes the attempt. Otherwise the outcome is final, or nil if the plugin chain has to wait.
+func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 	e := w.engine
 	o := &relay.Outcome{
 		Sequence:   dl.sequence,
@@ -30,101 +39,133 @@ func (w *worker) attempt(dl *delivery) *relay.Outcome {
 		AcceptedAt: dl.acceptedAt,
 		Node:       e.opt.NodeID,
 	}
-	webhook := e.opt.Registry.Webhook(dl.lane.webhook)
-	switch {
-	case w.eventErased(dl) || webhook == nil && dl.lane.d.partition.Deleted(dl.lane.webhook):
-		o.State = relay.Cancelled
-		return o
-	case webhook == nil || webhook.DeliveriesPaused():
-		o.State, o.OrderingGroup = relay.Backlog, dl.orderingGroup
-		return o
+	a, webhook := attempt{dl, o}, e.opt.Registry.Webhook(dl.lane.webhook)
+	if w.prevented(a, webhook, dl.chain.ChainResult != nil) {
+		return o, nil
 	}
 	ready := dl.lane.prepare(webhook)
 	if ready == nil {
 		o.Attempt, o.StartedAt = dl.attempts+1, e.opt.Now().UnixMilli()
 		o.Error = "internal: the node could not load the webhook; the node's log says why"
-		nothingSent := &attemptResult{}
+		nothingSent := &attemptResult{jitterSeed: dl.sequence}
 		w.setNextState(o, webhook, dl, nothingSent)
 		w.onFailure(o, webhook, dl, nothingSent)
-		return o
+		return o, nil
 	}
 	if !w.runChain(dl, ready) {
-		return nil
+		return nil, nil
 	}
 	if dl.chain.Crashed != nil {
 		e.quarantine(dl, ready)
 	}
 	// While the chain waited to run, the owner may have given a borrowed slot to another node.
 	if dl.chain.ChainResult != nil && dl.lane.endpoint.limits.SlotExpired() {
-		o.State, o.OrderingGroup = relay.Backlog, dl.orderingGroup
-		return o
+		a.postpone()
+		return o, nil
 	}
-	result := w.send(o, dl, ready)
-	if result.Class.Has(relay.ClassGone) {
-		now := e.opt.Now()
-		e.disable(o, webhook, result.GoneReason, now, now)
-	}
-	if result.RetryAfter != "" {
-		result.pause = dl.lane.endpoint.pause(webhook, result.RetryAfter)
-	}
-	o.Probe = dl.probe && result.sent && o.Error != "" && !result.Class.Has(relay.ClassUp)
-	if o.State != relay.Filtered {
-		w.setNextState(o, webhook, dl, &result)
-	}
-	if o.State == relay.Retrying {
-		o.OrderingGroup = dl.orderingGroup
-	}
-	w.keepDetails(o, dl, ready, &result)
-	if o.Error != "" || o.AcceptedFault() {
-		w.onFailure(o, webhook, dl, &result)
-	}
-	return o
+	return o, ready
 }
 
-// eventErased reports whether the event was erased while its chain waited to run.
-func (w *worker) eventErased(dl *delivery) bool {
-	if dl.chain.ChainResult == nil {
+// prevented reports whether nothing may be sent, and sets the outcome's state if so. webhook is the current version, or
+// nil. waited means that time may have passed since the attempt has started.
+func (w *worker) prevented(a attempt, webhook *relay.Webhook, waited bool) bool {
+	switch l := a.dl.lane; {
+	case waited && w.eventErased(a.dl), webhook == nil && l.d.partition.Deleted(l.webhook):
+		a.o.State = relay.Cancelled
+	case webhook == nil || webhook.DeliveriesPaused():
+		a.postpone()
+	default:
 		return false
 	}
+	return true
+}
+
+// postpone ends an attempt that has sent nothing. The delivery waits in the backlog.
+func (a attempt) postpone() { a.o.State, a.o.OrderingGroup = relay.Backlog, a.dl.orderingGroup }
+
+// eventErased reports whether the event was erased since its attempt has started.
+func (w *worker) eventErased(dl *delivery) bool {
 	w.engine.mu.Lock()
 	defer w.engine.mu.Unlock()
 	return dl.erased
 }
 
-// send passes a delivery to the webhook's sender, unless the plugin chain dropped or failed it. It fills in the
-// outcome, except for the next state.
-func (w *worker) send(o *relay.Outcome, dl *delivery, webhook *sender.Webhook) attemptResult {
-	now, trace := w.engine.opt.Now(), dl.trace
+// complete makes one request for the attempts, and decides the next state of each. Only a batch has several.
+func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
+	e, first := w.engine, attempts[0]
+	result := w.send(webhook, attempts...)
+	if result.Class.Has(relay.ClassGone) {
+		now := e.opt.Now()
+		e.disable(first.o, webhook.Webhook, result.GoneReason, now, now)
+	}
+	if result.RetryAfter != "" {
+		result.pause = first.dl.lane.endpoint.pause(webhook.Webhook, result.RetryAfter)
+	}
+	result.jitterSeed = first.dl.sequence
+	for _, a := range attempts {
+		dl, o := a.dl, a.o
+		o.Probe = dl.probe && result.sent && o.Error != "" && !result.Class.Has(relay.ClassUp)
+		if o.State != relay.Filtered {
+			w.setNextState(o, webhook.Webhook, dl, &result)
+		}
+		if o.State == relay.Retrying {
+			o.OrderingGroup = dl.orderingGroup
+		}
+		w.keepDetails(o, dl, webhook, &result)
+		if o.Error != "" || o.AcceptedFault() {
+			w.onFailure(o, webhook.Webhook, dl, &result)
+		}
+	}
+}
+
+// send passes the attempts to the webhook's sender, unless the plugin chain dropped or failed the only one. It fills in
+// the outcomes, except for the next state.
+func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResult {
+	var m sender.Message
+	for _, a := range slices.Backward(attempts) { // m is that of the first one afterwards
+		m = w.message(a, webhook)
+		if tracer := w.engine.opt.Tracer; tracer != nil && m.Trace != nil {
+			var end func(*relay.Outcome)
+			m.Trace, end = tracer.StartAttempt(a.dl.traced(webhook.Webhook, m.Method, m.Time))
+			defer end(a.o)
+		}
+	}
+	first := attempts[0]
+	if first.dl.chain.ChainResult != nil && w.stoppedByChain(first.o, first.dl, webhook) {
+		return attemptResult{}
+	}
+	if render.InArray(webhook.Webhook, first.dl.chain.ChainResult) {
+		join(&m, webhook, attempts)
+	}
+	r := webhook.Sender.Send(m, &w.buffers)
+	judged := webhook.Rules != nil && r.StatusCode != 0
+	if judged {
+		w.judge(&r, first.dl, webhook.Rules, m.Time)
+	}
+	for _, a := range attempts {
+		a.o.StatusCode, a.o.Error, a.o.ResponseBytes = r.StatusCode, r.Error, r.ResponseBytes
+		a.o.DurationUS, a.o.Judged = min(r.Duration.Microseconds(), 1<<31-1), judged && webhook.Rules.Success != nil
+	}
+	return attemptResult{Result: r, sent: true, method: m.Method, contentType: m.ContentType()}
+}
+
+// message returns the message that an attempt would send alone, and records the start of the attempt.
+func (w *worker) message(a attempt, webhook *sender.Webhook) sender.Message {
+	dl, now := a.dl, w.engine.opt.Now()
 	if dl.chain.ChainResult != nil && dl.chain.UsesAttemptAt {
 		now = time.UnixMilli(dl.chain.AttemptAt) // the attempt log runs the chain again with the recorded time
 	}
-	request := webhook.Request(dl.payload, dl.chain.ChainResult)
-	if tracer := w.engine.opt.Tracer; tracer != nil && trace != nil {
-		var end func(*relay.Outcome)
-		trace, end = tracer.StartAttempt(dl.traced(webhook.Webhook, request.Method, now))
-		defer end(o)
-	}
-	o.Attempt, o.StartedAt = dl.attempts+1, now.UnixMilli()
-	if dl.chain.ChainResult != nil && w.stoppedByChain(o, dl, webhook) {
-		return attemptResult{}
-	}
-	r := webhook.Sender.Send(sender.Message{
-		Request:     request,
+	a.o.Attempt, a.o.StartedAt = dl.attempts+1, now.UnixMilli()
+	return sender.Message{
+		Request:     webhook.Request(dl.payload, dl.chain.ChainResult),
 		EventID:     dl.id,
 		EventType:   dl.eventType,
 		OrderingKey: dl.orderingKey,
-		Attempt:     o.Attempt,
+		Attempt:     a.o.Attempt,
 		Time:        now,
-		Test:        o.Test,
-		Trace:       trace,
-	}, &w.buffers)
-	if webhook.Rules != nil && r.StatusCode != 0 {
-		w.judge(&r, dl, webhook.Rules, now)
-		o.Judged = webhook.Rules.Success != nil
+		Test:        a.o.Test,
+		Trace:       dl.trace,
 	}
-	o.StatusCode, o.Error, o.ResponseBytes = r.StatusCode, r.Error, r.ResponseBytes
-	o.DurationUS = min(r.Duration.Microseconds(), 1<<31-1)
-	return attemptResult{Result: r, sent: true, method: request.Method, contentType: request.ContentType()}
 }
 
 // stoppedByChain reports whether the result of the plugin chain prevents the request. If so, it records why in o.

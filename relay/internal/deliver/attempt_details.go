@@ -14,9 +14,14 @@ import (
 
 // keepDetails adds the captured details to the outcome, as far as the limits allow. If the delivery uses another plugin
 // revision than the event (reresolved), it keeps at least that revision, because only the details record it.
+//
+// The response to several events is not kept. It may quote any of them, and erasing one event would not find it.
 func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Webhook, r *attemptResult) {
-	e, size := w.engine, 0
-	if r.sent {
+	e, size, shared := w.engine, 0, o.Batch.Shared()
+	if shared && dl.chain.ChainResult == nil && !dl.reresolved {
+		return
+	}
+	if r.sent && !shared {
 		size = w.buffers.DetailsSize()
 	}
 	if dl.chain.ChainResult != nil {
@@ -26,7 +31,7 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Web
 	kept := e.takeDetails(dl, size, o.State == relay.Succeeded && !dl.reresolved)
 	e.mu.Unlock()
 	if kept || dl.reresolved {
-		o.Details = encodeDetails(w.details(dl, webhook, r, kept))
+		o.Details = encodeDetails(w.details(dl, webhook, r, kept && !shared))
 	}
 }
 

@@ -65,8 +65,11 @@ const minReadAhead = 4
 // receivers that hang or fail take little memory.
 func (l *lane) readAhead() int {
 	l.pace.measure(l.d.engine.opt.Now())
-	return min(max(l.pace.recent(), minReadAhead), l.d.engine.bounds.laneParked/2)
+	return min(max(l.pace.recent(), minReadAhead, l.batching.maxEvents()), l.maxParked()/2)
 }
+
+// maxParked returns how many deliveries with rows the lane may have in memory. They can always fill two batches.
+func (l *lane) maxParked() int { return max(l.d.engine.bounds.laneParked, 2*l.batching.maxEvents()) }
 
 // refill reads backlog rows into the lane's queue.
 func (l *lane) refill() error {

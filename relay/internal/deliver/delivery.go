@@ -27,6 +27,7 @@ type delivery struct {
 	superseded bool           // another outcome made it final while the attempt runs, for example because it expired
 
 	payload    []byte             // the event's body, kept while the attempt runs
+	batch      *batch             // that it is in; nil: the webhook has no batches
 	slot       slot               // of the attempt
 	revision   uint32             // selects its plugin chain
 	probe      bool               // the attempt started while the breaker was open
@@ -38,6 +39,7 @@ type delivery struct {
 // stage is how far a delivery in memory has come. These are the ways through the stages:
 //
 //	waiting → attempting → reported
+//	waiting → attempting → waiting                            (it doesn't fit into a batch)
 //	waiting → attempting → writingRow → attempting → reported (the row is written before the attempt ends)
 //	waiting → attempting → writingRow → holding → reported    (the attempt ends before the row is written)
 //
@@ -56,7 +58,9 @@ const (
 // start begins the attempt.
 func (dl *delivery) start(now time.Time) {
 	dl.leave("start", stageWaiting)
-	dl.stage, dl.since, dl.payload = stageAttempting, now, dl.body
+	if dl.stage, dl.since = stageAttempting, now; dl.payload == nil { // the window may have released the body by now
+		dl.payload = dl.body
+	}
 }
 
 // beginRow records that a row is being written while the attempt runs.

@@ -200,7 +200,7 @@ func (d *Dispatcher) unpark(dl *delivery, webhook uint32) bool {
 		d.erasures.cancel(l, dl)
 	case l.isOrdered(dl.orderingGroup):
 		l.ordering.resume(dl)
-	case l.paused || len(l.parked) >= d.engine.bounds.laneParked:
+	case l.paused || len(l.parked) >= l.maxParked():
 		return false
 	default:
 		l.add(dl)
@@ -215,13 +215,16 @@ func (d *Dispatcher) outcomeCommitted(o *relay.Outcome) {
 	}
 	l := d.lanes[o.Webhook]
 	var dl *delivery
+	if l != nil && len(l.batching.alone) > 0 && o.State.Terminal() {
+		delete(l.batching.alone, o.Sequence)
+	}
 	if l != nil && (o.HadRow || o.Sequence <= d.window.cursor || o.State == relay.Cancelled) {
 		dl = l.parked[o.Sequence]
 		delete(l.parked, o.Sequence)
 		if l.settledDuringRead != nil {
 			l.settledDuringRead[o.Sequence] = true
 		}
-		if (l.backlog.exists || l.ordering != nil) && len(l.parked) < d.engine.bounds.laneParked/2 {
+		if (l.backlog.exists || l.ordering != nil) && len(l.parked) < l.maxParked()/2 {
 			d.wake()
 		}
 	}

@@ -118,6 +118,9 @@ func (d *Dispatcher) spill() {
 		d.lastBlockedScan = now
 		for _, l := range d.lanes {
 			l.pace.measure(now)
+			if l.batching.limits != nil {
+				e.schedule(l) // it waits less for a full batch now
+			}
 			if l.blocksWindow(now) {
 				deliveries = append(deliveries, l.unqueue()...)
 			} else if l.ordering != nil {
@@ -166,7 +169,7 @@ func (d *Dispatcher) refillBacklogs() error {
 	var short []*lane
 	for l := range d.needMaintenance {
 		switch {
-		case !l.backlog.exists || l.paused || len(l.parked) >= min(e.bounds.laneParked/2, l.readAhead()+len(l.inFlight)):
+		case !l.backlog.exists || l.paused || len(l.parked) >= min(l.maxParked()/2, l.readAhead()+len(l.inFlight)):
 		case l.blocked():
 			l.rest()
 		default:

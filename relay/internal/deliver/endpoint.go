@@ -97,7 +97,7 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 	ep.wait.since = time.Time{} // its limits may have changed
 }
 
-// queued counts the deliveries that wait in memory on this node. A lane whose backlog is still to be read counts as
+// queued counts the requests that wait in memory on this node. A lane whose backlog is still to be read counts as
 // one.
 func (ep *endpoint) queued() (n int) {
 	for _, l := range ep.lanes {
@@ -106,7 +106,7 @@ func (ep *endpoint) queued() (n int) {
 		case l.queue.Len() == 0 && l.backlog.exists:
 			n++
 		default:
-			n += l.queue.Len()
+			n += l.requests()
 		}
 	}
 	return n

@@ -144,6 +144,7 @@ type Engine struct {
 	endpoints  map[uint32]*endpoint
 	capacity   capacity
 	details    detailsWindow
+	batchBytes share.Pool // of the batches in flight
 	outages    outages
 	quit       chan struct{}
 	stopping   sync.WaitGroup // every goroutine of the engine

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 )
@@ -14,7 +15,10 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 	e, now := w.engine, w.engine.opt.Now()
 	e.mu.Lock()
 	ep := dl.lane.endpoint
-	health := ep.record(dl, o, result)
+	var health quota.Result
+	if !o.LaterInBatch {
+		health = ep.record(dl, o, result)
+	}
 	outage := o.State == relay.Dead && result.Class.Has(relay.ClassUnavailable) &&
 		e.outages.addDeadLetter(webhook.Ordinal, now)
 	checkDisable := result.sent && o.Error != "" && e.opt.DisableAfter > 0 &&

@@ -18,6 +18,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
@@ -86,7 +87,8 @@ type testNode struct {
 	resumed       atomic.Int64 // Options.Resumed, in unix ms
 	published     atomic.Int64
 	revisions     atomic.Uint32
-	life          *life // replaces the network and checks the node; nil: real requests
+	client        sender.Client // replaces the network; nil: real requests
+	life          *life         // replaces the network and checks the node; nil: real requests
 }
 
 func newTestNode(t testing.TB) *testNode {
@@ -137,6 +139,9 @@ func (t *testNode) attachEngine(opt *replica.Options, _ *replica.Service, using 
 			paused.Quarantined = []relay.Quarantine{q}
 			t.Registry.Put(&paused)
 			t.quarantined <- fmt.Sprintf("%s@%d", q.Name, q.Version)
+		}
+		if t.client != nil {
+			o.Client = t.client
 		}
 		if t.life != nil {
 			lead = t.life.join(o, lead)

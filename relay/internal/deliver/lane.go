@@ -31,6 +31,7 @@ type lane struct {
 	settledDuringRead map[uint64]bool
 	ordering          *orderQueues // nil: the webhook is not ordered
 	pace              pace
+	batching          batching
 
 	chains     pluginchain.Queue     // has a lock of its own
 	chainsDone queue.Ring[*delivery] // in flight; their chain has run and they wait for a worker
@@ -48,7 +49,9 @@ func (l *lane) refresh() {
 		l.paused = w.DeliveriesPaused()
 		l.endpoint.configure(w)
 		l.setOrdered(w.Ordered)
+		l.batching.limits = w.Batch
 	} else {
+		l.batching.limits = nil
 		l.deleted = l.d.partition.Deleted(l.webhook)
 		l.paused = !l.deleted
 	}
@@ -121,6 +124,9 @@ func (l *lane) canStart() bool {
 	if l.deleted { // nothing is sent, so no slot is needed
 		return l.queue.Len() > 0 && l.hasLease()
 	}
+	if l.batching.open != nil || l.queue.Len() > 0 && l.requests() == 0 {
+		return false
+	}
 	return l.endpoint.mayStart() && l.queue.Len() > 0 && l.hasLease()
 }
 
@@ -174,18 +180,25 @@ func (l *lane) take() *delivery {
 	if !expired && !l.endpoint.start(dl, now, !l.deleted) {
 		return nil
 	}
-	l.queue.Pop()
-	l.countQueued(dl, -1)
 	if expired {
+		l.countQueued(l.queue.Pop(), -1)
 		return nil
 	}
+	l.openBatch(dl)
+	l.startFirst(now)
+	return dl
+}
+
+// startFirst starts the attempt of the first delivery in the queue.
+func (l *lane) startFirst(now time.Time) {
+	dl := l.queue.Pop()
+	l.countQueued(dl, -1)
 	l.d.inFlight++
 	l.inFlight[dl] = true
 	dl.start(now)
 	if l.backlog.exists && l.queue.Len() == 0 {
 		l.d.wake()
 	}
-	return dl
 }
 
 // A receiver that refuses connections immediately would be retried as fast as the node can, which is pointless and
@@ -196,16 +209,36 @@ const (
 	failingPace  = 5 * time.Millisecond
 )
 
+// finish frees the slots that a delivery holds, and ends all attempts that have used them.
 func (l *lane) finish(dl *delivery) {
+	l.endpoint.finish()
+	l.d.engine.capacity.release(l.endpoint, dl)
+	l.endAttempts(dl)
+	l.dropIfDeleted()
+}
+
+// endAttempts removes a delivery, and the others of its batch, from those in flight.
+func (l *lane) endAttempts(dl *delivery) {
+	l.endAttempt(dl)
+	if b := dl.batch; b != nil {
+		l.closeBatch(b)
+		l.d.engine.batchBytes.Add(dl.slot.owner, -b.counted)
+		for _, a := range b.attempts {
+			l.endAttempt(a.dl)
+		}
+	}
+}
+
+func (l *lane) endAttempt(dl *delivery) {
+	if !l.inFlight[dl] {
+		return
+	}
 	delete(l.inFlight, dl)
 	l.pace.finished++
 	l.d.inFlight--
-	l.endpoint.finish()
-	l.d.engine.capacity.release(l.endpoint, dl)
 	if dl.superseded && l.ordering != nil {
 		l.ordering.releaseEnded(dl)
 	}
-	l.dropIfDeleted()
 }
 
 // prepare returns the webhook ready for sending, and prepares it again if it has changed. It returns nil if that fails.
@@ -234,14 +267,14 @@ const (
 )
 
 // blocksWindow reports whether this lane's queue keeps the window from advancing: the lane is blocked, or it has been
-// waiting for its own receiver (not for the node) and will be for long.
+// waiting for its own receiver or plugins (not for the node) and will be for long.
 func (l *lane) blocksWindow(now time.Time) bool {
 	switch {
 	case l.queue.Len() == 0 || l.queuedNew == 0:
 		return false
 	case l.blocked():
 		return true
-	case now.Sub(l.queue.At(0).since) <= spillAfter, l.endpoint.mayStart():
+	case now.Sub(l.queue.At(0).since) <= spillAfter, l.batching.open == nil && l.endpoint.mayStart():
 		return false
 	}
 	return l.pace.perSecond >= 0 && float64(l.queue.Len()) > l.pace.perSecond*maxQueueTime.Seconds()

@@ -57,9 +57,9 @@ func (l *life) deleteOne() {
 }
 
 func (l *life) changeOne() {
-	n, ordinal := l.rng.IntN(7), l.one()
+	n, ordinal := l.rng.IntN(8), l.one()
 	limit := []*relay.RateLimit{nil, {PerSecond: 1, Burst: 1}, {PerSecond: 5, Burst: 3}}[l.rng.IntN(3)]
-	some := 1 + l.rng.IntN(8)
+	some, batch := 1+l.rng.IntN(8), l.drawBatch()
 	l.change(ordinal, func(w *relay.Webhook) {
 		switch n {
 		case 0, 1:
@@ -72,10 +72,20 @@ func (l *life) changeOne() {
 			w.RateLimit = limit
 		case 5:
 			w.Ordered = !w.Ordered
+		case 6:
+			w.Batch = batch
 		default:
 			w.MaxInFlight, w.MaxRetries, w.URL = some, 1+some/2, fmt.Sprintf("http://127.0.0.1:%d", 1000+some%3)
 		}
 	})
+}
+
+// drawBatch returns nil, or limits of which each one may end a batch.
+func (l *life) drawBatch() *relay.Batch {
+	if l.rng.IntN(2) == 0 {
+		return nil
+	}
+	return &relay.Batch{MaxEvents: 2 + l.rng.IntN(8), MaxBytes: 200 + l.rng.IntN(600), MaxWaitMs: 700 * l.rng.IntN(4)}
 }
 
 func (l *life) turnReceiver() {

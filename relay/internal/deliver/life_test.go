@@ -124,9 +124,13 @@ func (r receivers) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 		m.mu.Unlock()
 		return errDead
 	}
-	q := m.read(req.HeaderLines)
-	if !q.test {
-		m.starts(q)
+	events := m.read(req.HeaderLines, req.Body)
+	q := events[0]
+	if q.test {
+		events = nil
+	}
+	for _, e := range events {
+		m.starts(e)
 	}
 	does := m.webhooks[q.webhook].receiver
 	m.mu.Unlock()
@@ -152,8 +156,8 @@ func (r receivers) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	if r.node != m.node {
 		return errDead
 	}
-	if !q.test {
-		m.ends(q, respond)
+	for _, e := range events {
+		m.ends(e, respond)
 	}
 	if respond == 599 {
 		return &wire.Error{Code: wire.CodeTimeout, Detail: "the time ran out"}
@@ -173,6 +177,10 @@ func sieve(in *relay.ChainInput, _ []byte) relay.ChainResult {
 var sieveSeed = maphash.MakeSeed()
 
 func (l *life) run() {
+	for _, ordinal := range l.webhooks {
+		batch := l.drawBatch()
+		l.change(ordinal, func(w *relay.Webhook) { w.Batch = batch })
+	}
 	for range *lifeSteps {
 		l.step()
 		l.settle()

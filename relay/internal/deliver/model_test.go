@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -338,12 +339,13 @@ func (m *model) pending() (left []string) {
 	return left
 }
 
-// received is what a receiver sees of a request.
+// received is what a receiver sees of an event in a request.
 type received struct {
 	deliveryKey
-	id, event string
-	attempt   int
-	test      bool
+	id            string
+	attempt       int // of a batch: the highest
+	test          bool
+	shared, later bool // the request has other events; one of them comes before
 }
 
 func readHead(head []byte) http.Header {
@@ -355,17 +357,37 @@ func readHead(head []byte) http.Header {
 	return header
 }
 
-func (m *model) read(head []byte) (r received) {
-	header := readHead(head)
-	r.id, r.event, r.test = header.Get("webhook-id"), header.Get("X-Webhook-Event"), header.Get("X-Webhook-Test") != ""
+// eventsOf returns the ids of the events in a request.
+func eventsOf(header http.Header, body []byte) (ids []string) {
+	if header.Get("X-Webhook-Batch-Size") == "" {
+		return []string{header.Get("webhook-id")}
+	}
+	var events []struct{ ID string }
+	if err := json.Unmarshal(body, &events); err != nil || fmt.Sprint(len(events)) != header.Get("X-Webhook-Batch-Size") {
+		panic(fmt.Sprintf("a batch has the headers %v and the body %s", header, body))
+	}
+	for _, e := range events {
+		ids = append(ids, e.ID)
+	}
+	return ids
+}
+
+// read returns one item for each event of a request.
+func (m *model) read(head, body []byte) (all []received) {
+	header, r := readHead(head), received{}
+	r.test = header.Get("X-Webhook-Test") != ""
 	r.attempt, _ = strconv.Atoi(header.Get("X-Webhook-Attempt"))
-	r.sequence = m.ids[r.id]
 	for ordinal, h := range m.webhooks {
 		if h.ID == header.Get("X-Webhook-ID") {
 			r.webhook = ordinal
 		}
 	}
-	return r
+	ids := eventsOf(header, body)
+	for i, id := range ids {
+		r.id, r.sequence, r.later, r.shared = id, m.ids[id], i > 0, len(ids) > 1
+		all = append(all, r)
+	}
+	return all
 }
 
 // starts checks that a request may be sent now.
@@ -383,7 +405,7 @@ func (m *model) starts(r received) {
 		m.fail("delivery %v is sent twice at once", r.deliveryKey)
 	case f.respond != 0:
 		m.fail("delivery %v is sent again before the outcome of its response %d is committed", r.deliveryKey, f.respond)
-	case r.attempt != f.attempts+1:
+	case r.attempt < f.attempts+1 || r.attempt > f.attempts+1 && !r.shared:
 		m.fail("delivery %v is sent as attempt %d after attempt %d", r.deliveryKey, r.attempt, f.attempts)
 	case now.UnixMilli() < f.due:
 		m.fail("delivery %v is sent %d ms before it is due", r.deliveryKey, f.due-now.UnixMilli())
@@ -391,14 +413,17 @@ func (m *model) starts(r received) {
 		m.fail("delivery %v is sent, but its event was erased", r.deliveryKey)
 	}
 	f.startedUnordered = false
-	h.starts(m, r, f, now)
+	if !r.later {
+		h.checkLimits(m, r, now)
+		h.inFlight++
+	}
+	h.checkOrder(m, r, f)
 	f.note("attempt %d starts", r.attempt)
 	f.inFlight = true
-	h.inFlight++
 }
 
-// starts checks a request against the limits and the order of its webhook.
-func (s *subscription) starts(m *model, r received, f *modelDelivery, now time.Time) {
+// checkLimits checks a request against the limits of its webhook.
+func (s *subscription) checkLimits(m *model, r received, now time.Time) {
 	s.started = append(s.started, now)
 	if s.changing {
 		return
@@ -425,8 +450,12 @@ func (s *subscription) starts(m *model, r received, f *modelDelivery, now time.T
 			)
 		}
 	}
+}
+
+// checkOrder checks that a delivery is the next one of its ordering key.
+func (s *subscription) checkOrder(m *model, r received, f *modelDelivery) {
 	key := m.events[r.sequence].OrderingKey
-	if !s.Ordered || key == "" {
+	if s.changing || !s.Ordered || key == "" {
 		return
 	}
 	for p, other := range m.deliveries {
@@ -452,5 +481,7 @@ func (m *model) ends(r received, respond int) {
 	f := m.deliveries[r.deliveryKey]
 	f.note("answer %d", respond)
 	f.inFlight, f.respond, f.answered = false, respond, time.Now()
-	m.webhooks[r.webhook].inFlight--
+	if !r.later {
+		m.webhooks[r.webhook].inFlight--
+	}
 }

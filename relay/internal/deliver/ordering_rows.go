@@ -23,8 +23,8 @@ func (d *Dispatcher) readOrderedRows() error {
 		case l.paused:
 		case l.blocked():
 			l.rest()
-		case len(l.parked) < e.bounds.laneParked:
-			n := min(len(l.ordering.wantRows), e.bounds.laneParked-len(l.parked))
+		case len(l.parked) < l.maxParked():
+			n := min(len(l.ordering.wantRows), l.maxParked()-len(l.parked))
 			toRead[l] = slices.Clone(l.ordering.wantRows[:n])
 			l.ordering.wantRows = slices.Delete(l.ordering.wantRows, 0, n)
 			if len(l.ordering.wantRows) > 0 && !d.window.behind {

@@ -123,12 +123,11 @@ func (dl *delivery) ChainDone(r pluginchain.Result) {
 
 // abandonDelivery gives up a delivery that has not sent a request. The next dispatcher delivers it.
 func (l *lane) abandonDelivery(dl *delivery) {
-	delete(l.inFlight, dl)
+	l.endAttempts(dl)
 	l.endpoint.finish()
 	for _, other := range l.endpoint.lanes { // other partitions may use the slot
 		l.d.engine.schedule(other)
 	}
-	l.d.inFlight--
 	l.d.signalIfEmpty()
 }
 

@@ -20,6 +20,10 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 	}
 	e.stats.failed.Add(1)
 	usedUp := o.Attempt >= webhook.MaxRetries && !o.Probe
+	if o.Batch.Shared() && mayBlameOneEvent(result, usedUp) {
+		w.retryAlone(o, dl, result)
+		return
+	}
 	if result.Class.Has(relay.ClassFinal) ||
 		usedUp && !(result.sent && webhook.AutoReplay && dl.outlastsOutage(o, webhook, result.Class)) {
 		o.State = relay.Dead
@@ -28,7 +32,7 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 	}
 	o.State = relay.Retrying
 	e.stats.retried.Add(1)
-	wait := w.retryDelay(o, webhook)
+	wait := w.retryDelay(o, webhook, result.jitterSeed)
 	if usedUp {
 		wait = outageWait(wait)
 	}
@@ -37,10 +41,10 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 }
 
 // retryDelay returns the delay after a failed attempt by the webhook's retry schedule, with jitter.
-func (w *worker) retryDelay(o *relay.Outcome, webhook *relay.Webhook) time.Duration {
+func (w *worker) retryDelay(o *relay.Outcome, webhook *relay.Webhook, seed uint64) time.Duration {
 	w.jitter.Reset()
 	_, _ = w.jitter.WriteString(webhook.ID)
-	maphash.WriteComparable(&w.jitter, o.Sequence<<8|uint64(o.Attempt))
+	maphash.WriteComparable(&w.jitter, seed<<8|uint64(o.Attempt))
 	u := float64(w.jitter.Sum64()>>11) / (1 << 53)
 	return retry.Backoff(webhook.Retry, min(o.Attempt, retry.MaxAttempts), u)
 }

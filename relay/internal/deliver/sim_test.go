@@ -30,6 +30,7 @@ import (
 //   - each term of a partition has one dispatcher, and no two leaders exist at once,
 //   - ordered events are sent in order,
 //   - the replicas are equal,
+//   - no event fails because it was in a batch with one that the receiver rejects,
 //   - every acknowledged event is delivered, dropped by its plugin, or a dead letter in the end.
 func TestSimulation(t *testing.T) { clustertest.Simulate(t, 20, simulate) }
 
@@ -196,7 +197,13 @@ func (s *sim) eventually(what string, so func() bool) {
 }
 
 // simReceivers are the webhooks, named after the behaviour of their receivers.
-var simReceivers = []string{"well", "well-ordered", "flaky", "flaky-ordered", "slow", "down", "sifted"}
+var simReceivers = []string{
+	"well", "well-ordered", "flaky", "flaky-ordered", "slow", "down", "sifted",
+	"picky-batches-ordered", "flaky-sifted-batches",
+}
+
+// unwanted reports whether a picky receiver rejects requests with an event.
+func unwanted(id string) bool { return strings.HasSuffix(id, "7") }
 
 func (s *sim) subscribe(receivers ...string) {
 	s.eventually("a plugin is uploaded", func() bool {
@@ -225,8 +232,11 @@ func (s *sim) subscribe(receivers ...string) {
 		switch does {
 		case "patient-ordered":
 			w.MaxInFlight = 1
-		case "sifted":
+		case "sifted", "flaky-sifted-batches":
 			w.Plugins = []relay.ChainEntry{{Name: "sieve", OnError: relay.OnErrorRetry}}
+		}
+		if strings.Contains(does, "batches") {
+			w.Batch = &relay.Batch{MaxEvents: 6, MaxBytes: 500, MaxWaitMs: 300}
 		}
 		s.eventually("a webhook is created", func() bool {
 			again := *w
@@ -416,26 +426,22 @@ type simClient struct {
 func (c simClient) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	*resp = wire.Response{Remote: "receiver"}
 	header := readHead(req.HeaderLines)
-	webhook, id := header.Get("X-Webhook-ID"), header.Get("webhook-id")
+	webhook, ids := header.Get("X-Webhook-ID"), eventsOf(header, req.Body)
 	if !c.node.Alive() {
 		return errDead
 	}
 	c.mu.Lock()
 	c.requests++
-	c.started[webhook] = append(c.started[webhook], id)
-	c.requestLog[webhook] = append(
-		c.requestLog[webhook],
-		fmt.Sprintf(
-			"%s attempt %s by %s at %s",
-			id,
-			header.Get("X-Webhook-Attempt"),
-			c.node.Name,
-			time.Now().UTC().Format("04:05.000"),
-		),
-	)
+	c.started[webhook] = append(c.started[webhook], ids...)
+	for _, id := range ids {
+		c.requestLog[webhook] = append(c.requestLog[webhook], fmt.Sprintf("%s attempt %s by %s at %s",
+			id, header.Get("X-Webhook-Attempt"), c.node.Name, time.Now().UTC().Format("04:05.000")))
+	}
 	lot := rand.New(rand.NewPCG(uint64(c.requests), 1))
 	status, took := 200, time.Duration(1+lot.IntN(20))*time.Millisecond
 	switch {
+	case strings.HasPrefix(webhook, "picky") && slices.ContainsFunc(ids, unwanted):
+		status = 400
 	case c.well:
 	case webhook == "down", strings.HasPrefix(webhook, "flaky") && lot.IntN(3) == 0:
 		status = 500
@@ -444,8 +450,8 @@ func (c simClient) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	case webhook == "patient-ordered":
 		took = 12 * time.Second
 	}
-	if status == 200 {
-		c.taken[webhook+id] = true
+	for _, id := range ids {
+		c.taken[webhook+id] = c.taken[webhook+id] || status == 200
 	}
 	c.mu.Unlock()
 	time.Sleep(took)

@@ -88,10 +88,11 @@ func (s *sim) checkDeliveries(r state.Reader, webhooks *registry.Registry, e *re
 	}
 	for _, d := range all {
 		webhook := webhooks.Webhook(d.Webhook).ID
-		drops := webhook == "sifted" && sieve(&relay.ChainInput{EventID: e.ID}, nil).Verdict == relay.ChainDrop
+		drops := strings.Contains(webhook, "sifted") && sieve(&relay.ChainInput{EventID: e.ID}, nil).Verdict == relay.ChainDrop
 		switch {
 		case drops && d.State == relay.Filtered:
-		case d.State == relay.Succeeded && s.taken[webhook+e.ID], d.State == relay.Dead:
+		case d.State == relay.Succeeded && s.taken[webhook+e.ID]:
+		case d.State == relay.Dead && (unwanted(e.ID) || !strings.HasPrefix(webhook, "picky")):
 		default:
 			s.t.Errorf("%s is %v for %s; accepted by the receiver: %v", e.ID, d.State, webhook, s.taken[webhook+e.ID])
 		}

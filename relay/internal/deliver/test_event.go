@@ -68,7 +68,7 @@ func (w *worker) test(
 		Test:       true,
 		EventID:    eventID,
 	}
-	result := w.send(o, dl, ready)
+	result := w.send(ready, attempt{dl, o})
 	switch {
 	case o.Error != "":
 		o.State = relay.Dead // a failed test is not retried

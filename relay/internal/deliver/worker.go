@@ -21,20 +21,32 @@ type worker struct {
 // maxKeptBody is the largest buffer for a plugin's output, in bytes, that a worker keeps.
 const maxKeptBody = 64 << 10
 
-// deliver attempts a delivery and records the outcome. If the delivery's plugin chain has to wait, it returns false
-// without an outcome, and another worker continues the delivery.
-func (w *worker) deliver(dl *delivery) (ended bool) {
-	o := w.attempt(dl)
-	if o == nil {
-		return false
+// deliver attempts a delivery and records the outcome. It returns the delivery that holds the slots, which is another one
+// in a batch. If a plugin chain has to wait, it returns nil, and another worker continues.
+func (w *worker) deliver(dl *delivery) *delivery {
+	if dl.batch != nil {
+		return w.deliverBatch(dl)
 	}
+	o, ready := w.prepare(dl)
+	if o == nil {
+		return nil
+	}
+	if ready != nil {
+		w.complete(ready, attempt{dl, o})
+	}
+	w.report(o, dl)
+	return dl
+}
+
+// report ends an attempt and records its outcome.
+func (w *worker) report(o *relay.Outcome, dl *delivery) {
 	w.observe(o, dl)
 	if cap(w.chainResult.Body) > maxKeptBody {
 		w.chainResult = relay.ChainResult{}
 	}
 	e := w.engine
 	e.mu.Lock()
-	if o.Error == "" && !o.AcceptedFault() { // otherwise onFailure has done so
+	if o.Error == "" && !o.AcceptedFault() && !o.LaterInBatch { // onFailure records the failures
 		dl.lane.endpoint.record(dl, o, &attemptResult{sent: true})
 	}
 	if dl.lane.isOrdered(dl.orderingGroup) {
@@ -53,7 +65,6 @@ func (w *worker) deliver(dl *delivery) (ended bool) {
 	default:
 		dl.lane.d.partition.RecordOutcome(o)
 	}
-	return true
 }
 
 // observe passes the result of an attempt to the metrics. A delivery that somebody replayed was not slow, however old

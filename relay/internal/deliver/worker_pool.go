@@ -49,8 +49,8 @@ func (e *Engine) runWorker() {
 		ended := w.deliver(dl)
 		e.mu.Lock()
 		e.workers.looking++
-		if ended {
-			e.finishDelivery(dl)
+		if ended != nil {
+			e.finishDelivery(ended)
 		}
 	}
 	e.mu.Unlock()

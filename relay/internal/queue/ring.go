@@ -20,6 +20,16 @@ func (r *Ring[T]) Push(v T) {
 	r.n++
 }
 
+// PushFront adds an item before the first one.
+func (r *Ring[T]) PushFront(v T) {
+	if r.n == len(r.items) {
+		r.resize(max(8, 2*len(r.items)))
+	}
+	r.head = (r.head - 1) & (len(r.items) - 1)
+	r.items[r.head] = v
+	r.n++
+}
+
 // Pop removes and returns the first item.
 func (r *Ring[T]) Pop() T {
 	var zero T

@@ -33,7 +33,7 @@ func (r *attemptRun) add(logIndex uint64, attempt []byte) {
 
 // writeAttempt stores an attempt under the newest log index.
 func (a *applier) writeAttempt(day uint32, o *relay.Outcome, replay bool) {
-	var buf [128]byte
+	var buf [192]byte
 	logIndex, row := a.fsm.status.LastAttempt, appendAttempt(buf[:0], o, replay)
 	run := a.runs[o.Webhook]
 	if a.runs == nil || o.Error != "" || o.Details != nil {

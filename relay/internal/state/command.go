@@ -302,13 +302,16 @@ const (
 	flagProbe
 	flagOutage
 	flagJudged
+	flagBatch
 )
 
 // Encode writes the command.
 func (r *RecordOutcomes) Encode() []byte {
 	size := 38
 	for _, o := range r.Outcomes {
-		size += 64 + len(o.Error) + len(o.Details)
+		if size += 64 + len(o.Error) + len(o.Details); o.Batch != nil {
+			size += 4 + len(o.Batch.ID)
+		}
 	}
 	b := codec.AppendUints(stampedCommand(kindRecordOutcomes, r.Stamp, size), r.Term, r.Cursor, uint64(len(r.Outcomes)))
 	for _, o := range r.Outcomes {
@@ -329,7 +332,8 @@ func (r *RecordOutcomes) Encode() []byte {
 }
 
 func appendOutcome(b []byte, o *relay.Outcome) []byte {
-	b = append(b, byte(o.State), codec.Flags(o.HadRow, o.Test, o.Details != nil, o.OrderingGroup != 0, o.Probe, o.Outage, o.Judged))
+	b = append(b, byte(o.State),
+		codec.Flags(o.HadRow, o.Test, o.Details != nil, o.OrderingGroup != 0, o.Probe, o.Outage, o.Judged, o.Batch != nil))
 	b = codec.AppendUints(b, o.Sequence, uint64(o.Webhook))
 	b = binary.AppendVarint(codec.AppendBytes(b, o.EventType), o.AcceptedAt)
 	b = codec.AppendBytes(appendRequest(b, o), o.EventID)
@@ -338,6 +342,9 @@ func appendOutcome(b []byte, o *relay.Outcome) []byte {
 	}
 	if o.OrderingGroup != 0 {
 		b = binary.BigEndian.AppendUint64(b, o.OrderingGroup)
+	}
+	if o.Batch != nil {
+		b = append(appendBatch(b, o.Batch), codec.Flags(o.LaterInBatch))
 	}
 	return b
 }
@@ -365,7 +372,7 @@ func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 // readOutcome reads o. It shares the strings that are the same as in the outcome before.
 func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 	state, flags := relay.State(d.Byte()), d.Byte()
-	if state > relay.Replaying || flags >= flagJudged<<1 {
+	if state > relay.Replaying {
 		d.Fail()
 	}
 	*o = relay.Outcome{
@@ -394,6 +401,10 @@ func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 	}
 	if flags&flagOrderingGroup != 0 {
 		o.OrderingGroup = readFixed64(d)
+	}
+	if flags&flagBatch != 0 {
+		o.Batch = readBatch(d, before.Batch)
+		d.Flags(&o.LaterInBatch)
 	}
 }
 

@@ -136,18 +136,35 @@ const (
 	attemptTest
 	attemptReplay
 	attemptJudged
+	attemptInBatch
 )
 
 // appendAttempt appends the log row of an attempt. The event's id and type are not included, because they are read from
 // the event's row. Only the event of a test has no row.
 func appendAttempt(b []byte, o *relay.Outcome, replay bool) []byte {
-	b = append(b, 0, byte(o.State), codec.Flags(o.Details != nil, o.Test, replay, o.Judged))
+	b = append(b, 0, byte(o.State), codec.Flags(o.Details != nil, o.Test, replay, o.Judged, o.Batch != nil))
 	b = appendRequest(binary.AppendUvarint(b, o.Sequence), o)
 	if o.Test {
 		b = codec.AppendBytes(b, o.EventID)
 		b = codec.AppendBytes(b, o.EventType)
 	}
+	if o.Batch != nil {
+		b = appendBatch(b, o.Batch)
+	}
 	return b
+}
+
+func appendBatch(b []byte, batch *relay.SentBatch) []byte {
+	return binary.AppendUvarint(codec.AppendBytes(b, batch.ID), uint64(batch.Size))
+}
+
+// readBatch reads a batch, and needs no memory for it if it is the likely one, which may be nil.
+func readBatch(d *codec.Reader, likely *relay.SentBatch) *relay.SentBatch {
+	id, size := d.Bytes(), d.Int()
+	if likely != nil && string(id) == likely.ID && size == likely.Size {
+		return likely
+	}
+	return &relay.SentBatch{ID: string(id), Size: size}
 }
 
 // appendRequest appends the fields that describe the request of an attempt and its response.
@@ -161,7 +178,7 @@ func appendRequest(b []byte, o *relay.Outcome) []byte {
 // encodeAttempt encodes an attempt that was read from its row.
 func encodeAttempt(a *relay.Attempt) []byte {
 	o := relay.Outcome{Sequence: a.Sequence, State: a.State, Test: a.Test, Attempt: a.Attempt, StatusCode: a.StatusCode, Error: a.Error, StartedAt: a.StartedAt,
-		DurationUS: a.DurationUS, NextAt: a.NextAt, ResponseBytes: a.ResponseBytes, Node: a.Node, EventID: a.EventID, EventType: a.EventType, Judged: a.Judged}
+		DurationUS: a.DurationUS, NextAt: a.NextAt, ResponseBytes: a.ResponseBytes, Node: a.Node, EventID: a.EventID, EventType: a.EventType, Judged: a.Judged, Batch: a.Batch}
 	if a.HasDetails {
 		o.Details = []byte{}
 	}
@@ -181,6 +198,9 @@ func decodeAttempt(v []byte) (a relay.Attempt, err error) {
 	a.StartedAt, a.DurationUS, a.NextAt, a.ResponseBytes, a.Node = d.Sint(), int64(d.Int()), d.Sint(), d.Int(), d.String()
 	if a.Test {
 		a.EventID, a.EventType = d.String(), d.String()
+	}
+	if flags&attemptInBatch != 0 {
+		a.Batch = readBatch(&d, nil)
 	}
 	return a, d.End()
 }

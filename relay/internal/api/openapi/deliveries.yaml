@@ -354,7 +354,7 @@ components:
     Attempt:
       type: object
       description: One HTTP request of a delivery.
-      required: [id, delivery_id, event_id, event, webhook_id, attempt, status, response_code, error, rule, duration_ms, phases, request, response, plugins, evidence, node, test, replay, response_bytes, created_at, next_attempt_at]
+      required: [id, delivery_id, event_id, event, webhook_id, attempt, status, response_code, error, rule, batch, duration_ms, phases, request, response, plugins, evidence, node, test, replay, response_bytes, created_at, next_attempt_at]
       additionalProperties: false
       properties:
         id: {type: string, pattern: '^att_'}
@@ -368,6 +368,14 @@ components:
         response_code: {type: [integer, 'null'], description: "The response's status code; null if there was no response."}
         error: {type: [string, 'null'], description: "Starts with a code for programs: timeout, connection_refused, tls, dns, destination_refused, proxy, token, status_500, rule_success, rule_give_up, plugin, …"}
         rule: {enum: [success, give_up, null], description: "The webhook's rule that decided the attempt; null if none did."}
+        batch:
+          type: [object, 'null']
+          description: "The request that the event was part of; null if it was not sent in an array. `request.body` has only this event. The response to several events is not kept."
+          required: [id, size]
+          additionalProperties: false
+          properties:
+            id: {type: string, description: "The request's header `webhook-id`."}
+            size: {type: integer, minimum: 1, description: "The number of events in the request."}
         duration_ms: {type: number, minimum: 0, description: "From the DNS lookup to the last response header. It includes the body only if a rule reads more than the status."}
         phases:
           type: [object, 'null']

@@ -41,6 +41,9 @@ func (h *httpSender) appendHeader(b []byte, m *Message) []byte {
 	b = relay.AppendDeliveryID(b, h.webhook.Store, m.OrderingKey, m.EventID, h.webhook.Ordinal)
 	b = append(b, "\r\n"...)
 	b = numberHeader(b, h.names.attempt, int64(m.Attempt))
+	if m.BatchSize > 0 {
+		b = numberHeader(b, h.names.batchSize, int64(m.BatchSize))
+	}
 	if m.Test {
 		b = headerLine(b, h.names.test, "true")
 	}
@@ -98,7 +101,9 @@ func appendLines(b []byte, headers [][2]string) []byte {
 }
 
 // headerNames are the names of the headers that start with the prefix from the tenant's settings.
-type headerNames struct{ id, timestamp, signature, nextSignature, event, delivery, attempt, test string }
+type headerNames struct {
+	id, timestamp, signature, nextSignature, event, delivery, attempt, batchSize, test string
+}
 
 var defaultNames = newHeaderNames(relay.DefaultHeaderPrefix)
 
@@ -111,6 +116,7 @@ func newHeaderNames(prefix string) *headerNames {
 		event:         prefix + "Event",
 		delivery:      prefix + "Delivery",
 		attempt:       prefix + "Attempt",
+		batchSize:     prefix + "Batch-Size",
 		test:          prefix + "Test",
 	}
 }

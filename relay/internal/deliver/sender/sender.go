@@ -28,6 +28,7 @@ type Message struct {
 	Attempt     int       // starts at 1
 	Time        time.Time // start of the attempt
 	Test        bool
+	BatchSize   int                 // number of events in the body; 0: it is not an array
 	Trace       *relay.TraceContext // nil: the event belongs to no trace
 }
 

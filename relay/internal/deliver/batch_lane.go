@@ -1,0 +1,148 @@
+package deliver
+
+import (
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
+	"github.com/omnisales/edgerelay/relay/internal/share"
+)
+
+// This file decides when a lane starts a batch, and which deliveries join it. Callers hold Engine.mu.
+
+// batching is what a lane knows about batches.
+type batching struct {
+	limits *relay.Batch // nil: the webhook has no batches
+	// open is the batch that takes deliveries from the queue. There is only one, because two would both stay half empty.
+	open *batch
+	// alone has the sequences of pending deliveries that were in a rejected batch. If a new leader puts one of them into a
+	// batch again, that only costs a request.
+	alone map[uint64]bool
+}
+
+func (b *batching) maxEvents() int {
+	if b.limits == nil {
+		return 1
+	}
+	return b.limits.MaxEvents
+}
+
+// requests estimates how many requests the lane's queue needs. It returns 0 while the first deliveries wait for more to
+// join their batch, and then schedules the lane for the end of that wait.
+func (l *lane) requests() int {
+	limits, queued := l.batching.limits, l.queue.Len()
+	if limits == nil || queued == 0 {
+		return queued
+	}
+	n, size := 0, 1
+	for ; n < min(queued, limits.MaxEvents); n++ {
+		dl := l.queue.At(n)
+		if size += len(dl.body) + 1; size > limits.MaxBytes || l.batching.alone[dl.sequence] {
+			break
+		}
+	}
+	if n == queued && n < limits.MaxEvents {
+		if due := l.batchDue(); l.d.engine.opt.Now().Before(due) {
+			l.endpoint.wakeAt(due)
+			return 0
+		}
+	}
+	n = max(n, 1)
+	return (queued + n - 1) / n
+}
+
+// batchDue returns when the first delivery of the queue has waited long enough for others.
+func (l *lane) batchDue() time.Time {
+	first, wait := l.queue.At(0), time.Duration(l.batching.limits.MaxWaitMs)*time.Millisecond
+	if l.d.crowded() || l.d.window.closing() { // other webhooks need the room in the window
+		wait = min(wait, spillAfter)
+	}
+	// An ordering key would otherwise get only one delivery for each wait.
+	if accepted := time.UnixMilli(first.acceptedAt); l.isOrdered(first.orderingGroup) && accepted.Before(first.since) {
+		return accepted.Add(wait)
+	}
+	return first.since.Add(wait)
+}
+
+// maxBatchBytes limits the bodies of all batches in flight, which receivers that hang could keep in memory.
+const maxBatchBytes = 256 << 20
+
+// openBatch starts a batch with the first delivery of the queue, if the webhook has batches.
+func (l *lane) openBatch(first *delivery) {
+	limits, e := l.batching.limits, l.d.engine
+	if first.batch = nil; limits == nil {
+		return
+	}
+	owner := first.slot.owner
+	free := share.Limit{Total: maxBatchBytes, Rule: share.Half}.Share(owner, e.batchBytes.Usage(owner)).Free
+	b := &batch{maxEvents: limits.MaxEvents, maxBytes: min(limits.MaxBytes, free), opened: e.opt.Now(), size: 1}
+	if first.probe || l.batching.alone[first.sequence] {
+		b.maxEvents = 1
+	}
+	first.batch, l.batching.open = b, b
+}
+
+// maxFillTime is how long the plugins of a batch may delay its first event, and how long it holds a slot without
+// sending.
+const maxFillTime = time.Second
+
+// nextInBatch starts the next delivery of the queue as part of a batch, and passes the slots of the last one to it. It
+// returns nil if the batch must be sent now.
+func (l *lane) nextInBatch(last *delivery) *delivery {
+	b, now := last.batch, l.d.engine.opt.Now()
+	for l.queue.Len() > 0 && l.isExpired(l.queue.At(0)) {
+		l.countQueued(l.queue.Pop(), -1)
+	}
+	if l.queue.Len() == 0 || len(b.attempts) == b.maxEvents || b.maxEvents == 1 || now.Sub(b.opened) > maxFillTime ||
+		l.d.stopped || l.paused || l.endpoint.draining || l.d.engine.draining || !l.d.partition.HasLease() {
+		return nil
+	}
+	dl := l.queue.At(0)
+	if l.batching.alone[dl.sequence] {
+		return nil
+	}
+	dl.batch, dl.slot, dl.probe, b.lastQueued = b, last.slot, false, dl.since
+	l.startFirst(now)
+	if !b.includes(last) {
+		l.endAttempt(last)
+	}
+	return dl
+}
+
+// putBack returns the delivery that did not fit into its batch to the front of the queue. It returns false if that is
+// not possible, because something has happened to the delivery while it was in flight.
+func (l *lane) putBack(dl *delivery) bool {
+	if dl.stage != stageAttempting || dl.erased || dl.superseded || l.d.stopped {
+		return false
+	}
+	delete(l.inFlight, dl)
+	l.d.inFlight--
+	dl.stage, dl.since, dl.chain, dl.refreshed = stageWaiting, dl.batch.lastQueued, pluginchain.Result{}, false
+	l.queue.PushFront(dl)
+	l.countQueued(dl, 1)
+	l.updateMaintenance()
+	return true
+}
+
+// sealBatch ends the filling of a batch. It returns the delivery that holds the slots from now on, because the newest
+// one may not be part of the request.
+func (l *lane) sealBatch(newest *delivery) *delivery {
+	b, holder := newest.batch, newest
+	if len(b.attempts) > 0 && !b.includes(newest) {
+		holder = b.attempts[0].dl
+		holder.slot = newest.slot
+		l.endAttempt(newest)
+	}
+	b.counted = b.size
+	l.d.engine.batchBytes.Add(holder.slot.owner, b.counted)
+	l.closeBatch(b)
+	return holder
+}
+
+// closeBatch lets the lane start its next batch.
+func (l *lane) closeBatch(b *batch) {
+	if l.batching.open == b {
+		l.batching.open = nil
+		l.d.engine.schedule(l)
+	}
+}

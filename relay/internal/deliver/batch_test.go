@@ -1,0 +1,335 @@
+package deliver
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/sdk/webhook"
+)
+
+// batchNode is a node in virtual time, with a webhook that has batches, and its receiver.
+type batchNode struct {
+	*testNode
+	webhook *relay.Webhook
+	status  func(ids []string) int // nil: 200
+
+	mu       sync.Mutex
+	requests []batchRequest
+}
+
+type batchRequest struct {
+	ids    []string
+	header http.Header
+	path   string
+	body   string
+	at     time.Time
+}
+
+// withBatches runs a test. change may set more than the limits of the batches.
+func withBatches(t *testing.T, limits relay.Batch, change func(*relay.Webhook), test func(*testing.T, *batchNode)) {
+	synctest.Test(t, func(t *testing.T) {
+		n := &batchNode{testNode: closedNode(t, vfs.NewMem())}
+		n.client = n
+		n.open()
+		defer n.Close(t)
+		n.webhook = n.subscribe("http://127.0.0.1:1000", func(w *relay.Webhook) {
+			if w.Batch = &limits; change != nil {
+				change(w)
+			}
+		})
+		test(t, n)
+	})
+}
+
+var tenAtOnce = relay.Batch{MaxEvents: 10, MaxBytes: 1 << 20, MaxWaitMs: 5000}
+
+// Do implements sender.Client. Its response quotes the request.
+func (n *batchNode) Do(req *wire.Request, resp *wire.Response) *wire.Error {
+	header := readHead(req.HeaderLines)
+	r := batchRequest{eventsOf(header, req.Body), header, req.Path, string(req.Body), time.Now()}
+	n.mu.Lock()
+	n.requests = append(n.requests, r)
+	n.mu.Unlock()
+	if *resp = (wire.Response{Status: 200, Body: []byte(r.body)}); n.status != nil {
+		resp.Status = n.status(r.ids)
+	}
+	return nil
+}
+
+// after lets time pass, and returns the requests so far.
+func (n *batchNode) after(d time.Duration) []batchRequest {
+	<-time.After(d)
+	synctest.Wait()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.Clone(n.requests)
+}
+
+// wantSizes checks how many events each request has had after some time.
+func (n *batchNode) wantSizes(d time.Duration, want ...int) {
+	n.t.Helper()
+	var sizes []int
+	for _, r := range n.after(d) {
+		sizes = append(sizes, len(r.ids))
+	}
+	if slices.Sort(sizes); !slices.Equal(sizes, slices.Sorted(slices.Values(want))) {
+		n.t.Errorf("the requests have %v events, want %v", sizes, want)
+	}
+}
+
+func (n *batchNode) wantStates(want relay.State, attempts int, ids ...string) {
+	n.t.Helper()
+	for _, id := range ids {
+		if d := n.states(id)[0]; d.State != want || d.Attempts != attempts {
+			n.t.Errorf("%s is %v after %d attempts, want %v after %d", id, d.State, d.Attempts, want, attempts)
+		}
+	}
+}
+
+// refuses returns a receiver that answers with a status if a request has an event.
+func refuses(id string, status int) func([]string) int {
+	return func(ids []string) int {
+		if slices.Contains(ids, id) {
+			return status
+		}
+		return 200
+	}
+}
+
+func TestFullBatchIsSentAtOnceAndTheRestAfterTheWait(t *testing.T) {
+	withBatches(t, tenAtOnce, nil, func(_ *testing.T, n *batchNode) {
+		ids := n.publish(23, n.webhook)
+		n.wantSizes(4*time.Second, 10, 10)
+		n.wantSizes(2*time.Second, 10, 10, 3)
+		n.wantStates(relay.Succeeded, 1, ids...)
+	})
+}
+
+func TestBatchIsSignedAndLoggedWithItsID(t *testing.T) {
+	withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
+		ids := n.publish(10, n.webhook)
+		r := n.after(time.Second)[0]
+		secret, _ := webhook.ParseSecret(secretA)
+		verifier := webhook.Verifier{Secrets: []*webhook.Secret{secret}}
+		if err := verifier.Verify(r.header, []byte(r.body)); err != nil || !slices.Equal(r.ids, ids) {
+			t.Errorf("events %v, signature: %v", r.ids, err)
+		}
+		log, _ := n.log(n.webhook)
+		for _, a := range log {
+			if *a.Batch != (relay.SentBatch{ID: r.header.Get("webhook-id"), Size: 10}) || a.HasDetails {
+				t.Errorf("logged %+v in %+v", a, a.Batch)
+			}
+		}
+		if len(log) != 10 || r.header.Get("X-Webhook-Event") != "batch" {
+			t.Errorf("%d attempts, headers %v", len(log), r.header)
+		}
+	})
+}
+
+func TestBatchHasAtMostMaxBytesAfterPlugins(t *testing.T) {
+	withBatches(t, relay.Batch{MaxEvents: 10, MaxBytes: 1024, MaxWaitMs: 100}, nil, func(t *testing.T, n *batchNode) {
+		n.plugins["pad"] = func(in *relay.ChainInput, _ []byte) relay.ChainResult {
+			size := 340 // three elements with commas and brackets have 1,024 bytes
+			if in.EventID == "evt_8" {
+				size = 2000
+			}
+			return relay.ChainResult{Body: fmt.Appendf(nil, "%-*s", size, fmt.Sprintf(`{"id":%q}`, in.EventID))}
+		}
+		n.attach(n.webhook, "pad")
+		ids := n.publish(9, n.webhook) // from evt_2
+		n.wantSizes(200*time.Millisecond, 3, 3, 1, 2)
+		n.wantStates(relay.Succeeded, 1, ids...)
+	})
+}
+
+func TestEventsOfABatchAgreeInPathAndRawBodiesAreSentAlone(t *testing.T) {
+	withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
+		n.plugins["route"] = func(in *relay.ChainInput, _ []byte) relay.ChainResult {
+			return map[string]relay.ChainResult{
+				"evt_3": {Verdict: relay.ChainDrop},
+				"evt_4": {Verdict: relay.ChainFail},
+				"evt_6": {Path: "/a"},
+				"evt_7": {Path: "/a"},
+				"evt_8": {Body: []byte("<xml/>"), ContentType: "text/xml"},
+			}[in.EventID]
+		}
+		n.attach(n.webhook, "route")
+		n.publish(8, n.webhook)
+		var got []string
+		for _, r := range n.after(time.Minute) {
+			got = append(got, fmt.Sprint(r.ids, r.path, r.body[:1]))
+		}
+		slices.Sort(got)
+		if want := []string{"[evt_2 evt_5][", "[evt_6 evt_7]/a[", "[evt_8]<", "[evt_9]["}; !slices.Equal(got, want) {
+			t.Errorf("got %q", got)
+		}
+		n.wantStates(relay.Filtered, 1, "evt_3")
+		n.wantStates(relay.Dead, 3, "evt_4")
+	})
+}
+
+func TestOneBadEventDoesNotFailItsBatch(t *testing.T) {
+	alone := slices.Repeat([]int{1}, 10)
+	for name, c := range map[string]struct {
+		status, attemptsOfOthers, attemptsOfBad int
+		change                                  func(*relay.Webhook)
+		sizes                                   []int
+	}{
+		"rejected":     {422, 1, 3, nil, append(alone, 10, 1, 1)},
+		"server error": {500, 3, 3, nil, append(alone, 10, 10, 10)},
+		"one attempt":  {400, 1, 1, func(w *relay.Webhook) { w.MaxRetries = 1 }, append(alone, 10)},
+		"rule success": {202, 1, 3, func(w *relay.Webhook) { w.Success = "status == 200" }, append(alone, 10, 1, 1)},
+		"rule give_up": {500, 1, 1, func(w *relay.Webhook) { w.GiveUp = "true" }, append(alone, 10)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withBatches(t, tenAtOnce, c.change, func(t *testing.T, n *batchNode) {
+				n.status = refuses("evt_2", c.status)
+				ids := n.publish(10, n.webhook)
+				n.wantSizes(time.Minute, c.sizes...)
+				n.wantStates(relay.Dead, c.attemptsOfBad, ids[0])
+				n.wantStates(relay.Succeeded, c.attemptsOfOthers, ids[1:]...)
+			})
+		})
+	}
+}
+
+func TestBatchIsRetriedAsAWholeAndFailsOnceWhileTheReceiverIsDown(t *testing.T) {
+	jitter := func(w *relay.Webhook) {
+		w.Retry = relay.Retry{InitialDelayMS: 60_000, MaxDelayMS: 60_000, Multiplier: 1, Jitter: 1}
+	}
+	withBatches(t, relay.Batch{MaxEvents: 50, MaxBytes: 1 << 20, MaxWaitMs: 10}, jitter, func(t *testing.T, n *batchNode) {
+		n.status = func([]string) int { return 503 }
+		ids := n.publish(50, n.webhook)
+		n.wantSizes(5*time.Minute, 50, 50, 50)
+		n.wantStates(relay.Dead, 3, ids...)
+		streak, err := state.LoadStreak(n.Service.Partitions.ReadLocal()[0], n.webhook.Ordinal)
+		if streak.Failures != 3 || err != nil || n.engine.Quotas.Limits(n.webhook.Ordinal).BreakerOpen() {
+			t.Errorf("a streak of %d failures (%v), or the breaker is open", streak.Failures, err)
+		}
+		if all := n.after(0); all[0].header.Get("webhook-id") != all[2].header.Get("webhook-id") {
+			t.Error("the same events have another batch id")
+		}
+	})
+}
+
+func TestBacklogFillsBatchesThatTakeOnePermitEach(t *testing.T) {
+	limited := func(w *relay.Webhook) { w.Paused, w.RateLimit = true, &relay.RateLimit{PerSecond: 0.1, Burst: 1} }
+	withBatches(t, relay.Batch{MaxEvents: 600, MaxBytes: 1 << 20, MaxWaitMs: 1000}, limited, func(_ *testing.T, n *batchNode) {
+		n.publish(2400, n.webhook)
+		n.wantSizes(time.Second)
+		resumed := *n.webhook
+		resumed.Paused = false
+		n.put(&resumed)
+		n.wantSizes(25*time.Second, 600, 600, 600)
+	})
+}
+
+func TestOrderingKeyWaitsOnceAndHasOneEventInABatch(t *testing.T) {
+	withBatches(t, tenAtOnce, func(w *relay.Webhook) { w.Ordered = true }, func(t *testing.T, n *batchNode) {
+		var events []state.NewEvent
+		for i := range 12 {
+			e := simEvent(fmt.Sprint("evt_", i), 0)
+			e.Event.OrderingKey, e.Event.Targets = fmt.Sprint(i%3), []relay.Target{{Webhook: n.webhook.Ordinal}}
+			events = append(events, e)
+		}
+		n.accept(events)
+		n.wantSizes(6*time.Second, 3, 3, 3, 3)
+		if last := n.after(0)[3].ids; !slices.Equal(last, []string{"evt_9", "evt_10", "evt_11"}) {
+			t.Errorf("the last batch has %v", last)
+		}
+	})
+}
+
+func TestEventThatIsErasedWhileItsBatchFillsIsNotSent(t *testing.T) {
+	withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
+		n.plugins["erase"] = func(in *relay.ChainInput, _ []byte) relay.ChainResult {
+			if in.EventID == "evt_3" {
+				if err := n.Service.Events.Erase(context.Background(), 0, 1); err != nil {
+					t.Error(err)
+				}
+			}
+			return relay.ChainResult{}
+		}
+		n.attach(n.webhook, "erase")
+		ids := n.publish(3, n.webhook)
+		for _, r := range n.after(time.Minute) {
+			if strings.Contains(r.body, ids[0]) {
+				t.Errorf("sent %s", r.body)
+			}
+		}
+		n.wantStates(relay.Cancelled, 0, ids[0])
+		n.wantStates(relay.Succeeded, 1, ids[1:]...)
+	})
+}
+
+// Erasing an event finds only the responses in its own log.
+func TestResponseIsKeptOnlyForASingleEvent(t *testing.T) {
+	withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
+		n.plugins["same"] = unchanged
+		n.attach(n.webhook, "same")
+		n.status = func([]string) int { return 400 }
+		n.publish(10, n.webhook)
+		n.after(time.Minute)
+		log, details := n.log(n.webhook)
+		for i, a := range log {
+			if kept := details[i].ResponseBody != nil; kept == a.Batch.Shared() || len(details[i].Plugins) != 1 {
+				t.Errorf("a batch of %d has the details %+v", a.Batch.Size, details[i])
+			}
+		}
+		if len(log) != 40 {
+			t.Errorf("%d attempts", len(log))
+		}
+	})
+}
+
+func TestBatchThatWaitsDelaysNoOtherWebhook(t *testing.T) {
+	for _, waitsFor := range []string{"more events", "its plugin"} {
+		t.Run(waitsFor, func(t *testing.T) {
+			limits := relay.Batch{MaxEvents: 1000, MaxBytes: 1 << 20, MaxWaitMs: 30_000}
+			withBatches(t, limits, nil, func(_ *testing.T, n *batchNode) {
+				n.bounds = &bounds{events: 64, deliveries: 1000, bytes: 1 << 20, laneParked: 16}
+				release := make(chan struct{})
+				defer close(release)
+				n.plugins["hang"] = func(*relay.ChainInput, []byte) relay.ChainResult {
+					<-release
+					return relay.ChainResult{}
+				}
+				if n.restart(); waitsFor == "its plugin" {
+					n.attach(n.webhook, "hang")
+				}
+				other := n.subscribe("http://127.0.0.1:2000", nil)
+				ids := n.publish(200, n.webhook, other)
+				n.after(10 * time.Second)
+				if d := n.states(ids[199])[1]; d.State != relay.Succeeded {
+					t.Errorf("the other webhook's last delivery is %v", d.State)
+				}
+			})
+		})
+	}
+}
+
+func TestBatchesThatHangShrinkOnlyThoseOfTheirTenant(t *testing.T) {
+	limits := &relay.Batch{MaxEvents: 10, MaxBytes: 1 << 20}
+	e, webhooks := newEngineWithoutWorkers(100, slices.Repeat([]relay.Webhook{{MaxInFlight: 1, Batch: limits}}, 2)...)
+	webhooks[1].Store = 2
+	e.batchBytes.Add(relay.Owner{Tenant: 1}, maxBatchBytes/2)
+	d := e.leadPartition()
+	for ordinal, want := range []int{0, 1 << 20} {
+		d.lane(uint32(ordinal)).add(&delivery{windowEvent: &windowEvent{sequence: 1}})
+		if got := e.nextDelivery().batch.maxBytes; got != want {
+			t.Errorf("tenant %d may send %d bytes, want %d", ordinal+1, got, want)
+		}
+	}
+}
