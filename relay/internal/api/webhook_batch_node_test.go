@@ -1,9 +1,11 @@
 package api_test
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -94,6 +96,45 @@ func TestCustomersCanSetBatch(t *testing.T) {
 		_, customer := signIn(t, n)
 		if w := n.Must(t, 200, "PATCH", path, `{"batch":{}}`, customer).Object(t); w["batch"] == nil {
 			t.Errorf("got %v", w)
+		}
+	})
+}
+
+func TestLogShowsEachEventOfABatchAndATestIsAnArray(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, rc := servertest.Start(t), servertest.Receive(t, func(*http.Request) int { return 200 })
+		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"batch":{"max_events":2,"max_wait_ms":30000}`).ID
+		for _, id := range []string{"a", "b"} {
+			n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"id":"`+id+`"}`)
+		}
+		var log []struct {
+			Batch   relay.SentBatch
+			Request struct {
+				Headers map[string]string
+				Body    string
+			}
+		}
+		servertest.Eventually(t, "both are logged", func() bool {
+			n.Must(t, 200, "GET", path+"/logs", "").Into(t, &log)
+			return len(log) == 2
+		})
+		n.Must(t, 200, "POST", path+"/test", "")
+		n.Must(t, 200, "PATCH", path, `{"batch":null}`)
+		n.Must(t, 200, "GET", path+"/logs", "").Into(t, &log)
+		got := rc.Wait(t, 2)
+		joined := strings.Replace(log[2].Request.Body+log[1].Request.Body, "][", ",", 1)
+		if string(got[0].Body) != joined || string(got[1].Body) != log[0].Request.Body || got[1].Body[0] != '[' {
+			t.Errorf("received %s and %s, but the log has %+v", got[0].Body, got[1].Body, log)
+		}
+		for i, sent := range []servertest.Delivery{got[1], got[0], got[0]} {
+			for name, value := range log[i].Request.Headers {
+				if value != "***" && value != sent.Header.Get(name) {
+					t.Errorf("%s was %q, but the log has %q", name, sent.Header.Get(name), value)
+				}
+			}
+			if b := log[i].Batch; b.ID != sent.Header.Get("webhook-id") || b.Size != min(i+1, 2) {
+				t.Errorf("entry %d has the batch %+v", i, b)
+			}
 		}
 	})
 }

@@ -26,6 +26,11 @@ export interface Attempt {
   /** The webhook's rule that decided the attempt; null if none did. */
   rule: 'success' | 'give_up' | null;
   /**
+   * The request that the event was part of; null if it was not sent in an array. `request.body` has only this event.
+   * The response to several events is not kept.
+   */
+  batch: AttemptBatch | null;
+  /**
    * From the DNS lookup to the last response header. It includes the body only if a rule reads more than the status.
    */
   duration_ms: number;
@@ -64,6 +69,13 @@ export interface Attempt {
   response_bytes: number;
   created_at: string | null;
   next_attempt_at: string | null;
+}
+
+export interface AttemptBatch {
+  /** The request's header `webhook-id`. */
+  id: string;
+  /** The number of events in the request. */
+  size: number;
 }
 
 export interface AttemptPhases {

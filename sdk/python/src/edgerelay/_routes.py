@@ -15,15 +15,15 @@ if sys.version_info >= (3, 11):
 elif TYPE_CHECKING:
     from typing_extensions import NotRequired, Unpack
 
-__all__ = ["Attempt", "AttemptPhases", "Audit", "AuditChange", "Auth", "BasicAuth", "BatchLimits", "BatchLimitsInput",
-"Certificate", "Cluster", "CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "DeletedFailures",
-"Delivery", "Difference", "DryRun", "EraseEventDataQuery", "Event", "EventFilterError", "EventType", "ExceededShare",
-"Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery", "GiveUpDeliveryRequest", "Job", "Key",
-"KeyWithKey", "ListAttemptsQuery", "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery",
-"ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
-"NewWebhook", "Node", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog",
-"PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse",
-"PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome",
+__all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "BasicAuth", "BatchLimits",
+"BatchLimitsInput", "Certificate", "Cluster", "CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest",
+"DeletedFailures", "Delivery", "Difference", "DryRun", "EraseEventDataQuery", "Event", "EventFilterError", "EventType",
+"ExceededShare", "Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery", "GiveUpDeliveryRequest",
+"Job", "Key", "KeyWithKey", "ListAttemptsQuery", "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery",
+"ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListWebhooksQuery", "LostPartition",
+"Message", "NewEvent", "NewWebhook", "Node", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision",
+"PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial",
+"PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome",
 "PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
 "RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest", "ReplayFailuresRequest", "Replayed",
 "ResendEventsRequest", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest",
@@ -64,6 +64,10 @@ class Attempt(TypedDict):
     """
     rule: Literal["success", "give_up", None]
     """The webhook's rule that decided the attempt; null if none did."""
+    batch: AttemptBatch | None
+    """The request that the event was part of; null if it was not sent in an array. `request.body` has only this event.
+    The response to several events is not kept.
+    """
     duration_ms: float
     """From the DNS lookup to the last response header. It includes the body only if a rule reads more than the status.
     """
@@ -99,6 +103,13 @@ class Attempt(TypedDict):
     """Size of the response body, as far as it was read."""
     created_at: str | None
     next_attempt_at: str | None
+
+
+class AttemptBatch(TypedDict):
+    id: str
+    """The request's header `webhook-id`."""
+    size: int
+    """The number of events in the request."""
 
 
 class AttemptPhases(TypedDict):
