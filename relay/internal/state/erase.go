@@ -194,12 +194,17 @@ func (a *applier) scrubErased(o *relay.Outcome) {
 	}
 }
 
-// isErased caches its last result, because the outcomes of one event are usually next to each other.
+// isErased caches its results, because an entry has many outcomes of the same events. Slow receivers mix their order.
 func (a *applier) isErased(sequence uint64) bool {
-	if a.erasedCheck.sequence != sequence {
+	erased, known := a.erasedCheck[sequence]
+	if !known {
+		if a.erasedCheck == nil {
+			a.erasedCheck = map[uint64]bool{}
+		}
 		e, err := LoadHeader(a, sequence)
 		a.setErr(err)
-		a.erasedCheck.sequence, a.erasedCheck.erased = sequence, e != nil && e.ErasedAt != 0
+		erased = e != nil && e.ErasedAt != 0
+		a.erasedCheck[sequence] = erased
 	}
-	return a.erasedCheck.erased
+	return erased
 }

@@ -114,10 +114,7 @@ type applier struct {
 	firstAttempt   uint64                 // the first log index of this entry's outcomes
 	lastEvent      uint64                 // the sequence of the last event before these outcomes
 	loggedWebhooks []uint32               // one per log index from firstAttempt on: the webhook of the logged attempt, or 0
-	erasedCheck    struct {               // the last result of isErased
-		sequence uint64
-		erased   bool
-	}
+	erasedCheck    map[uint64]bool        // the results of isErased, by sequence
 }
 
 func (a *applier) run(term uint64, data []byte) error {
