@@ -50,9 +50,10 @@ func (ep *endpoint) isLimited(now time.Time) bool {
 	if w.limit == "" || w.since.IsZero() || now.Sub(w.since) < limitedAfter || ep.failed > 0 || ep.limits.Throttled() {
 		return false
 	}
-	late, hanging := false, 0
+	late, inFlight, hanging := false, 0, 0
 	for _, l := range ep.lanes {
 		late = late || !l.paused && (l.backlog.exists || l.queue.Len() > 0 && now.Sub(l.queue.At(0).since) > time.Second)
+		inFlight += len(l.inFlight) // with batches, there are more deliveries than requests
 		for dl := range l.inFlight {
 			if now.Sub(dl.since) > 2*w.took+time.Second {
 				hanging++
@@ -60,5 +61,5 @@ func (ep *endpoint) isLimited(now time.Time) bool {
 		}
 	}
 	// Attempts that wait for their plugin chain use the webhook's slots too.
-	return late && 2*max(hanging, ep.inFlight-ep.sending) <= ep.inFlight
+	return late && 2*hanging <= inFlight && 2*ep.sending >= ep.inFlight
 }
