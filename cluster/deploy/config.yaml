@@ -75,8 +75,9 @@ data-dir: /var/lib/edgerelay
 # Disable a webhook after it has failed continuously for this long, such as 5d or 36h. 0s: never.
 #disable-after: 5d
 
-# Maximum concurrent requests to receivers.
-#max-in-flight: 1024
+# Maximum concurrent requests to receivers. Default: as many as memory, CPU cores and the limit of open files allow,
+# such as 4096 with 2 GiB and 2 cores.
+#max-in-flight:
 
 # Maximum concurrent requests to one host.
 #max-in-flight-per-host: 512

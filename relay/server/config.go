@@ -39,7 +39,7 @@ type Config struct {
 	DefaultRetry    retrySchedule      `group:"Deliveries" default:"guide" placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}; or your own, such as max_retries=8,initial_delay_ms=5000,max_delay_ms=1800000,multiplier=3,jitter=0.1. Must be the same on every node."`
 	MaxRetryAfter   time.Duration      `group:"Deliveries" default:"24h" help:"Longest delay that a receiver can request with Retry-After (on 429 and 503), up to 24h."`
 	DisableAfter    userinput.Duration `group:"Deliveries" default:"5d" help:"Disable a webhook after it has failed continuously for this long, such as 5d or 36h. 0s: never."`
-	MaxInFlight     int                `group:"Deliveries" default:"1024" help:"Maximum concurrent requests to receivers."`
+	MaxInFlight     int                `group:"Deliveries" placeholder:"N" help:"Maximum concurrent requests to receivers. Default: as many as memory, CPU cores and the limit of open files allow, such as 4096 with 2 GiB and 2 cores."`
 	MaxInFlightHost int                `group:"Deliveries" name:"max-in-flight-per-host" default:"512" help:"Maximum concurrent requests to one host."`
 	DrainTimeout    time.Duration      `group:"Deliveries" default:"25s" help:"How long to wait for requests in flight when the node stops."`
 
@@ -80,7 +80,7 @@ func (c *Config) wrongFlags() (all []error) {
 	for _, m := range slices.Concat([]flagMistake{
 		{!hasPort(c.HTTPAddr), "--http-addr must be host:port, such as 127.0.0.1:8080"},
 		{c.MaxEventBytes < 1024 || c.MaxEventBytes > 1<<20, "--max-event-bytes must be from 1024 to 1048576"},
-		{c.MaxInFlight < 1 || c.MaxInFlightHost < 1, "--max-in-flight and --max-in-flight-per-host must be 1 or more"},
+		{c.MaxInFlight < 0 || c.MaxInFlightHost < 1, "--max-in-flight and --max-in-flight-per-host must be 1 or more"},
 		{(c.TLSCert == "") != (c.TLSKey == ""), "--tls-cert and --tls-key must be used together"},
 		{c.Retention < userinput.Duration(time.Hour), "--retention must be 1h or more"},
 		{c.RetentionBytes != 0 && c.RetentionBytes < 512<<20, "--retention-bytes must be 512MiB or more: the log and pending deliveries need space too"},

@@ -32,6 +32,7 @@ func (n *Node) newClient() (*wire.Client, error) {
 	o := wire.Options{
 		Policy:   n.policy(),
 		MaxIdle:  n.files.idle,
+		Sessions: 4 * max(n.files.attempts, minAttempts),
 		Time:     n.clock.Now,
 		Resolver: n.machine.Resolver,
 		Dial:     n.machine.Dial,

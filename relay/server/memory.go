@@ -12,20 +12,26 @@ import (
 // memoryShares limits what a node keeps in memory for speed, in bytes. The shares depend on how much memory the process
 // may use.
 type memoryShares struct {
-	caches  int64 // of both databases
-	plugins int64 // code, snapshots and idle instances
-	streams int   // newest messages
-	ballast int   // never touched, so it takes no memory; see Node.shareMachine
-	heap    int64 // soft limit, above which Go collects garbage more often
+	caches   int64 // of both databases
+	plugins  int64 // code, snapshots and idle instances
+	streams  int   // newest messages
+	ballast  int   // never touched, so it takes no memory; see Node.shareMachine
+	attempts int   // a number: how many may be in flight
+	heap     int64 // soft limit, above which Go collects garbage more often
 }
+
+// attemptsWithin returns how many attempts in flight a node with this many bytes can afford. A TLS request needs about
+// 35 KB, and up to seven idle connections of 10 KB come with it. The margin is for large bodies and responses.
+func attemptsWithin(limit uint64) int { return int(min(limit/(512<<10), math.MaxInt32)) }
 
 func shareMemory(limit uint64) memoryShares {
 	limit = min(limit, math.MaxInt64/2)
 	s := memoryShares{
-		caches:  int64(min(max(limit/8, 24<<20), 100<<20)),
-		plugins: int64(min(limit/8, 1<<30)),
-		streams: int(min(limit/32, 64<<20)),
-		ballast: int(min(limit/16, 32<<20)),
+		caches:   int64(min(max(limit/8, 24<<20), 100<<20)),
+		plugins:  int64(min(limit/8, 1<<30)),
+		streams:  int(min(limit/32, 64<<20)),
+		ballast:  int(min(limit/16, 32<<20)),
+		attempts: attemptsWithin(limit),
 	}
 	// Memory outside the Go heap also holds write buffers that are being flushed, and what the system needs for files
 	// and connections.
@@ -46,8 +52,10 @@ func useMemory(log *slog.Logger) memoryShares {
 		return shareMemory(math.MaxInt64)
 	}
 	s := shareMemory(limit)
-	if debug.SetMemoryLimit(-1) == math.MaxInt64 {
+	if heap := debug.SetMemoryLimit(-1); heap == math.MaxInt64 {
 		debug.SetMemoryLimit(s.heap)
+	} else {
+		s.attempts = min(s.attempts, attemptsWithin(uint64(heap)))
 	}
 	if limit < 512<<20 {
 		log.Warn("low memory: give the node at least 512 MiB, or the kernel may kill it under load", "bytes", limit)

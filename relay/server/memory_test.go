@@ -18,7 +18,7 @@ func TestMemoryIsSharedWithinTheLimit(t *testing.T) {
 	full := memoryShares{caches: 100 << 20, plugins: 1 << 30, streams: 64 << 20, ballast: 32 << 20}
 	for _, limit := range []uint64{8 << 30, math.MaxUint64} {
 		s := shareMemory(limit)
-		s.heap = 0
+		s.heap, s.attempts = 0, 0
 		if s != full {
 			t.Errorf("%d MiB are not enough for %+v: %+v", limit>>20, full, s)
 		}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"log/slog"
 	"net"
 
@@ -25,17 +26,36 @@ const (
 	minFiles   = 256
 )
 
-// shareFiles divides limit descriptors. Each attempt counts as two, because it may look up IPv4 and IPv6 addresses at
-// the same time.
-func (c *Config) shareFiles(limit int) fileShares {
+const (
+	// minAttempts is the least that --max-in-flight defaults to, unless files are short.
+	minAttempts = 1024
+	// attemptsPerCore keep a core busy if receivers take 200 ms. With more, a node that is short of CPU would only open
+	// more connections.
+	attemptsPerCore = 2048
+)
+
+// wantedAttempts returns how many attempts may be in flight if there are enough files, and what has decided that.
+func (c *Config) wantedAttempts(memory memoryShares, cores int) (n int, setBy string) {
+	switch {
+	case c.MaxInFlight > 0:
+		return c.MaxInFlight, "--max-in-flight"
+	case memory.attempts < cores*attemptsPerCore:
+		return max(memory.attempts, minAttempts), "memory"
+	}
+	return cores * attemptsPerCore, "CPU cores"
+}
+
+// shareFiles divides limit descriptors. Each of the wanted attempts counts as two, because it may look up IPv4 and IPv6
+// addresses at the same time.
+func (c *Config) shareFiles(limit, attempts int) fileShares {
 	s := fileShares{
 		tables: min(max(limit/8, 74), 500), // Pebble needs at least 74
 		images: min(limit/32, 1000),
 		nodes:  min(max(limit/16, 16), 512),
 	}
 	connections := max(limit-otherFiles-2*s.tables-s.images-s.nodes, 32)
-	out := min(connections/2, 8*c.MaxInFlight)
-	s.attempts = max(min(out/2, c.MaxInFlight), 1)
+	out := min(connections/2, 8*attempts)
+	s.attempts = max(min(out/2, attempts), 1)
 	s.idle = out - s.attempts
 	s.clients = connections - out
 	s.streams = min(s.clients*3/4, c.MaxStreams)
@@ -43,13 +63,19 @@ func (c *Config) shareFiles(limit int) fileShares {
 }
 
 // openFiles divides the descriptors that this process may open.
-func (c *Config) openFiles(log *slog.Logger) (fileShares, error) {
+func (c *Config) openFiles(memory memoryShares, cores int, log *slog.Logger) (fileShares, error) {
 	limit, err := maxOpenFiles()
 	if err != nil {
 		return fileShares{}, err
 	}
-	s := c.shareFiles(limit)
-	if limit < minFiles || s.streams < c.MaxStreams || s.attempts < c.MaxInFlight {
+	wanted, setBy := c.wantedAttempts(memory, cores)
+	s := c.shareFiles(limit, wanted)
+	if s.attempts < wanted {
+		setBy = "open files"
+	}
+	log.Info("limit of requests to receivers", "max_in_flight", s.attempts, "set_by", setBy, "idle_connections", s.idle,
+		"open_files", limit)
+	if limit < minFiles || s.streams < c.MaxStreams || s.attempts < cmp.Or(c.MaxInFlight, minAttempts) {
 		log.Warn("low limit of open files: connections may be refused. Raise it to at least 16384 (ulimit -n, or LimitNOFILE= in systemd)",
 			"limit", limit, "connections", s.clients, "streams", s.streams, "attempts", s.attempts)
 	}

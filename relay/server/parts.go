@@ -47,6 +47,7 @@ func (n *Node) readKeys(context.Context) (err error) {
 
 // shareMachine divides memory and file descriptors among the parts.
 func (n *Node) shareMachine(context.Context) (err error) {
+	cores := runtime.GOMAXPROCS(0)
 	if n.machine.Memory > 0 {
 		n.memory = shareMemory(n.machine.Memory)
 	} else {
@@ -55,7 +56,8 @@ func (n *Node) shareMachine(context.Context) (err error) {
 		// and all idle ones.
 		if os.Getenv("GOMAXPROCS") == "" {
 			runtime.SetDefaultGOMAXPROCS() // it respects the CPU quota of a container
-			runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 2)
+			cores = runtime.GOMAXPROCS(0)
+			runtime.GOMAXPROCS(cores + 2)
 		}
 		n.memory = useMemory(n.log)
 		// The live heap of a node is small, so under load it would be collected many times per second, each time on
@@ -63,7 +65,7 @@ func (n *Node) shareMachine(context.Context) (err error) {
 		ballast := make([]byte, n.memory.ballast)
 		n.onStop(func() { runtime.KeepAlive(ballast) })
 	}
-	n.files, err = n.config.openFiles(n.log)
+	n.files, err = n.config.openFiles(n.memory, cores, n.log)
 	return err
 }
 

@@ -28,8 +28,10 @@ type Options struct {
 	// MaxIdle limits the idle connections to all hosts together; 0 means no limit.
 	MaxIdle int
 	// IdleTimeout is how long an idle connection may be reused. The default is 4 s, because Node.js servers close
-	// connections after 5 s.
+	// connections after 5 s. A TLS connection may be kept longer; see pool.lifetime.
 	IdleTimeout time.Duration
+	// Sessions is the number of hosts whose TLS sessions are kept. The default is 4096.
+	Sessions int
 	// RootCAs verify the receivers' certificates; nil means the system's.
 	RootCAs *x509.CertPool
 	// Resolver defaults to NewTTLResolver().
@@ -48,7 +50,7 @@ type Options struct {
 const (
 	defaultMaxIdlePerHost = 512
 	defaultIdleTimeout    = 4 * time.Second
-	tlsSessions           = 4096
+	defaultSessions       = 4096
 )
 
 // Client sends requests and keeps connections for reuse. Its methods may be called from any number of goroutines.
@@ -83,7 +85,7 @@ func New(o Options) *Client {
 			RootCAs:            o.RootCAs,
 			Time:               o.Time,
 			NextProtos:         []string{"http/1.1"},
-			ClientSessionCache: tls.NewLRUClientSessionCache(tlsSessions),
+			ClientSessionCache: tls.NewLRUClientSessionCache(cmp.Or(o.Sessions, defaultSessions)),
 			// IIS and Apache renegotiate to ask for a client certificate after
 			// they have read the request's path, even if it is optional.
 			Renegotiation: tls.RenegotiateOnceAsClient,
@@ -136,6 +138,7 @@ func (c *Client) attempt(x *exchange) *Error {
 		return err
 	}
 	err, _ = x.run(fresh)
+	fresh.lifetime = c.idle.lifetime(key, x.resp)
 	c.putOrClose(key, x)
 	return err
 }

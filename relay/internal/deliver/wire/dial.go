@@ -14,8 +14,9 @@ type conn struct {
 	rw          net.Conn
 	addr        netip.Addr
 	remote      string
-	addrExpires time.Time // when the host must be looked up again; zero: never
-	idleSince   time.Time // guarded by the pool's lock
+	addrExpires time.Time     // when the host must be looked up again; zero: never
+	idleSince   time.Time     // guarded by the pool's lock
+	lifetime    time.Duration // how long it may be idle
 	checker     *idleChecker
 	forwarder   *Proxy // proxy that forwards plain HTTP requests; nil if the connection leads to the receiver
 }

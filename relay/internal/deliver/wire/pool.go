@@ -2,6 +2,8 @@ package wire
 
 import (
 	"cmp"
+	"fmt"
+	"math"
 	"net/netip"
 	"slices"
 	"sync"
@@ -46,13 +48,30 @@ func newPool(perHost, most int, timeout time.Duration, now func() time.Time) *po
 	return p
 }
 
+// tlsLifetime is how long a TLS connection may be idle. It is below the minute after which many load balancers close
+// connections, and far below the time after which a NAT forgets them.
+const tlsLifetime = 30 * time.Second
+
+// lifetime returns how long a connection may be idle, given its first response. Only TLS connections are worth keeping
+// longer than the pool's timeout, because a handshake costs as much as ten requests.
+func (p *pool) lifetime(key hostKey, first *Response) time.Duration {
+	if !key.tls {
+		return p.timeout
+	}
+	lifetime, seconds := tlsLifetime, uint16(0)
+	if _, err := fmt.Sscanf(string(first.header("Keep-Alive")), "timeout=%d", &seconds); err == nil {
+		lifetime = min(lifetime, time.Duration(seconds)*time.Second-time.Second)
+	}
+	return max(lifetime, p.timeout)
+}
+
 // take removes and returns the newest connection that has not expired and whose address is allowed, or nil.
 func (p *pool) take(key hostKey, allowed func(netip.Addr) bool) *conn {
 	now := p.now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, c := range slices.Backward(p.hosts[key]) {
-		if now.Sub(c.idleSince) >= p.timeout {
+		if now.Sub(c.idleSince) >= c.lifetime {
 			return nil // the others are even older; sweep closes them
 		}
 		if !allowed(c.addr) {
@@ -110,7 +129,7 @@ func (p *pool) letPeerClose(c *conn) bool {
 	if p.closed || p.total >= cmp.Or(p.maxTotal, maxPeerCloses) {
 		return false
 	}
-	c.idleSince = now
+	c.idleSince, c.lifetime = now, peerCloseTimeout
 	p.peerCloses = append(p.peerCloses, c)
 	p.total++
 	return true
@@ -130,14 +149,19 @@ func (p *pool) sweep() {
 	}
 }
 
-// expired removes and returns the expired connections.
+// expired removes and returns the expired connections. While the pool is nearly full, none may be idle for longer than
+// its timeout, so that hosts with few requests leave room for busy ones.
 func (p *pool) expired() []*conn {
 	now := p.now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	old := p.removeExpired(&p.peerCloses, peerCloseTimeout, now)
 	for key, conns := range p.hosts {
-		old = append(old, p.removeExpired(&conns, p.timeout, now)...)
+		atMost := time.Duration(math.MaxInt64)
+		if p.maxTotal > 0 && p.total >= p.maxTotal-p.maxTotal/8 {
+			atMost = p.timeout
+		}
+		old = append(old, p.removeExpired(&conns, atMost, now)...)
 		if p.hosts[key] = conns; len(conns) == 0 {
 			delete(p.hosts, key)
 		}
@@ -145,10 +169,10 @@ func (p *pool) expired() []*conn {
 	return old
 }
 
-// removeExpired removes the connections from the front of a list that have been idle for the given time.
-func (p *pool) removeExpired(conns *[]*conn, idle time.Duration, now time.Time) []*conn {
+// removeExpired removes the connections from the front of a list that have been idle for their lifetime, or atMost.
+func (p *pool) removeExpired(conns *[]*conn, atMost time.Duration, now time.Time) []*conn {
 	n := 0
-	for n < len(*conns) && now.Sub((*conns)[n].idleSince) >= idle {
+	for n < len(*conns) && now.Sub((*conns)[n].idleSince) >= min((*conns)[n].lifetime, atMost) {
 		n++
 	}
 	return p.removeOldest(conns, n)
