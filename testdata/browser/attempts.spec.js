@@ -34,6 +34,16 @@ test('the keyboard leads into a drawer and back to its row', async ({page, node,
   await expect(opener).toBeFocused();
 });
 
+test('an attempt names its batch', async ({page, node, receiver}) => {
+  const hook = await node.addWebhook({url: receiver.url, batch: {max_events: 3, max_wait_ms: 30_000}});
+  await node.publishMany(3);
+  await node.waitForAttempts(hook, 3);
+  await page.goto(`/webhooks/${hook}/attempts`);
+  await rowsOf(page).first().click();
+  await expect(page.getByRole('dialog')).toContainText('Sent in a batch of 3 events');
+  await expect(page.getByRole('dialog')).toContainText(/Batch ID\s*batch_/);
+});
+
 test('the arrow keys open the next attempt, and Back closes the drawer', async ({page, node, receiver}) => {
   const hook = await openAttempts({page, node, receiver}, 10);
   const expectOpen = i => expect(rowsOf(page).nth(i)).toHaveAttribute('aria-current', 'true');

@@ -8,6 +8,7 @@ import {
   Text,
   Time,
   TimeUntil,
+  count,
   duration,
   hasRole,
 } from './kit.js';
@@ -24,6 +25,9 @@ const phases = [
 ];
 
 function Timing({a}) {
+  if (a.batch?.size > 1)
+    return html`<p class="soft small">Sent in a batch of ${count(a.batch.size)} events. The request below shows
+      only this event. Of the response, only the status is stored.</p>`;
   if (!a.phases)
     return html`<p class="soft small">Full details are stored for only some successful deliveries.</p>`;
   const parts = phases.map(([key, name]) => [name, a.phases[key]]);
@@ -165,6 +169,7 @@ export const Attempt = ({
     ${a.error && html`<dt>Error code</dt><dd class="mono"><${Text}>${a.error}</></dd>`}
     <dt>Event ID</dt><dd class="mono"><${Text}>${a.event_id}</></dd>
     <dt>Delivery ID</dt><dd class="mono"><${Text}>${a.delivery_id}</></dd>
+    ${a.batch && html`<dt>Batch ID</dt><dd class="mono"><${Text}>${a.batch.id}</></dd>`}
     ${a.node && html`<dt>Node</dt><dd><${Text}>${a.node}</></dd>`}
     ${a.address && html`<dt>IP address</dt><dd class="mono">${a.address}</dd>`}
   </dl>

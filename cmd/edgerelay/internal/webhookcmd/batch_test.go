@@ -6,6 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
 func TestBatchFlagsChangeOnlyTheirOwnLimit(t *testing.T) {
@@ -25,5 +26,27 @@ func TestBatchFlagsChangeOnlyTheirOwnLimit(t *testing.T) {
 			clitest.Run(t, n.URL, strings.Fields("webhooks update shop "+c.flags)...).Want(t, 0, c.want)
 		}
 		clitest.Run(t, n.URL, "webhooks", "update", "shop", "--no-batch", "--batch-wait=0").Want(t, 2, "either --no-batch")
+	})
+}
+
+func TestLogsNameTheBatchThatTheReceiverVerified(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		rc := servertest.Receive(t, servertest.OK)
+		w := n.Subscribe(t, rc.URL, `,"batch":{"max_events":2,"max_wait_ms":30000}`)
+		n.PublishOrder(t)
+		n.PublishOrder(t)
+		got := rc.Wait(t, 1)[0]
+		secret, err := webhook.ParseSecret(w.Secret)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := got.Verify(secret); err != nil {
+			t.Error(err)
+		}
+		servertest.Eventually(t, "both attempts", func() bool {
+			return strings.Count(n.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/logs", "").Raw, `"succeeded"`) == 2
+		})
+		clitest.Run(t, n.URL, "webhooks", "logs", w.ID).Want(t, 0, "in a batch of 2 ("+got.Header.Get("webhook-id")+")")
 	})
 }

@@ -98,7 +98,8 @@ func requestLines(r *client.Exchange) []string {
 	return lines
 }
 
-// attemptNotes returns why an attempt failed or a plugin dropped or failed, or "-", and the plugins' log lines.
+// attemptNotes returns why an attempt failed or a plugin dropped or failed and which batch it was in, or "-", and
+// then the plugins' log lines.
 func attemptNotes(a *client.Attempt) []string {
 	reason := a.Error
 	var logs []string
@@ -112,6 +113,10 @@ func attemptNotes(a *client.Attempt) []string {
 	}
 	if reason == "" && a.Rule != "" {
 		reason = "the rule " + a.Rule + " is true"
+	}
+	if a.Batch != nil {
+		batch := fmt.Sprintf("in a batch of %d (%s)", a.Batch.Size, a.Batch.ID)
+		reason = strings.TrimPrefix(reason+", "+batch, ", ")
 	}
 	return append([]string{cli.OrDash(reason)}, logs...)
 }
