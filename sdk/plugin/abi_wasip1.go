@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"encoding/json"
 	"runtime"
 	"unsafe"
 )
@@ -49,6 +50,24 @@ func attemptAt() int64
 
 //go:wasmexport edgerelay_abi_v1
 func abi() {}
+
+// init lets encoding/json fill its caches and pools. Every call starts from the state after init, so each one would
+// otherwise fill them again.
+func init() {
+	type sample struct {
+		Text   string          `json:"text"`
+		Number float64         `json:"number,omitempty"`
+		Count  int             `json:"count"`
+		Flag   bool            `json:"flag"`
+		List   []string        `json:"list"`
+		Raw    json.RawMessage `json:"raw"`
+	}
+	const text = `{"text":"a","number":1.5,"count":1,"flag":true,"list":["b"],"raw":{"c":null}}`
+	for _, v := range []any{new(sample), new(map[string]any), new(map[string]json.RawMessage)} {
+		_ = json.Unmarshal([]byte(text), v) // only the side effects matter
+		_, _ = json.Marshal(v)
+	}
+}
 
 //go:wasmexport transform
 func transform(size uint32) int32 {

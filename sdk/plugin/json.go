@@ -3,16 +3,16 @@ package plugin
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"iter"
-	"maps"
 	"slices"
+	"unicode/utf8"
 )
 
 // The host accepts and passes only valid JSON. So values that a plugin passes on unchanged need no encoding/json, which
-// is the most expensive part of most plugins.
+// is the most expensive part of most plugins. Allocations come next, so this file avoids them, and fmt too.
 
-// members iterates over the fields of an object without white space. Names include their quotes.
+// members iterates over the fields of an object without white space. Names include their quotes. Anything may follow
+// the object.
 func members(object []byte) iter.Seq2[[]byte, json.RawMessage] {
 	return func(yield func([]byte, json.RawMessage) bool) {
 		for at, more := 0, len(object) > 0 && object[0] == '{'; more; {
@@ -25,6 +25,17 @@ func members(object []byte) iter.Seq2[[]byte, json.RawMessage] {
 			more = yield(name, object[colon+1:at:at]) && at < len(object) && object[at] == ','
 		}
 	}
+}
+
+// fromData returns the rest of a body from the value of its field data on, or nil. It does not read that value.
+func fromData(body []byte) []byte {
+	for at, before := 0, byte('{'); at < len(body) && body[at] == before; before = ',' {
+		if rest, ok := bytes.CutPrefix(body[at+1:], []byte(`"data":`)); ok {
+			return rest
+		}
+		at = end(body, end(body, at+1)+1)
+	}
+	return nil
 }
 
 // end returns the index after the value that starts at i.
@@ -48,30 +59,70 @@ func end(b []byte, i int) int {
 	return min(i, len(b))
 }
 
-func decode(value []byte, v any) error {
+// decode decodes the value at the start of text.
+func decode(text []byte, v any) error {
 	m, ok := v.(*map[string]json.RawMessage)
-	if !ok || len(value) == 0 || value[0] != '{' || bytes.IndexByte(value, '\\') >= 0 {
-		return json.Unmarshal(value, v)
+	if !ok || len(text) == 0 || text[0] != '{' {
+		return json.Unmarshal(text[:end(text, 0)], v)
 	}
-	*m = map[string]json.RawMessage{}
-	for name, value := range members(value) {
-		(*m)[string(name[1:len(name)-1])] = value
+	if *m == nil {
+		*m = map[string]json.RawMessage{}
+	}
+	for quoted, value := range members(text) {
+		name := string(quoted[1 : len(quoted)-1])
+		if !plain(name) {
+			var unquoted string
+			if err := json.Unmarshal(quoted, &unquoted); err != nil {
+				return err
+			}
+			name = unquoted
+		}
+		(*m)[name] = value
 	}
 	return nil
 }
 
-func encode(v any) ([]byte, error) {
+// plain reports whether encoding/json reads and writes s between quotes without a change.
+func plain(s string) bool {
+	for _, c := range s {
+		if c < ' ' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' || c == '\u2028' || c == '\u2029' || c == utf8.RuneError {
+			return false
+		}
+	}
+	return true
+}
+
+// encode appends v to b.
+func encode(b []byte, v any) ([]byte, error) {
 	switch v := v.(type) {
 	case changed:
-		data, err := encode(v.data)
-		return fmt.Appendf(nil, `{"id":"%s","event":"%s","created_at":"%s","data":%s}`, v.ID(), v.Type(), v.CreatedAt(), data), err
+		b = append(slices.Grow(b, len(v.Body)+256), `{"id":"`+v.ID()+`","event":"`+v.Type()+`","created_at":"`+v.CreatedAt()+`","data":`...)
+		b, err := encode(b, v.data)
+		return append(b, '}'), err
 	case map[string]json.RawMessage:
-		b := []byte{'{'}
-		for _, name := range slices.Sorted(maps.Keys(v)) {
-			quoted, _ := json.Marshal(name) // cannot fail for a string
-			b = append(append(append(append(b, quoted...), ':'), v[name]...), "null,"[min(4*len(v[name]), 4):]...)
+		names := make([]string, 0, len(v))
+		for name := range v {
+			names = append(names, name)
 		}
-		return append(b[:max(len(b)-1, 1)], '}'), nil
+		slices.Sort(names)
+		b = append(b, '{')
+		for i, name := range names {
+			if i > 0 {
+				b = append(b, ',')
+			}
+			if plain(name) {
+				b = append(append(append(b, '"'), name...), '"')
+			} else {
+				b, _ = encode(b, name) // cannot fail for a string
+			}
+			value := v[name]
+			if len(value) == 0 {
+				value = []byte("null")
+			}
+			b = append(append(b, ':'), value...)
+		}
+		return append(b, '}'), nil
 	}
-	return json.Marshal(v)
+	text, err := json.Marshal(v)
+	return append(b, text...), err
 }

@@ -62,10 +62,8 @@ func (e *Event) CreatedAt() string { return Meta("event.created_at") }
 // Data decodes the body's data into v. Decoding into map[string]json.RawMessage keeps all values as written, including
 // large numbers, and takes a tenth of the time of other types.
 func (e *Event) Data(v any) error {
-	for name, value := range members(e.Body) {
-		if string(name) == `"data"` {
-			return decode(value, v)
-		}
+	if text := fromData(e.Body); text != nil {
+		return decode(text, v)
 	}
 	return errors.New("the body is not an event with data: an earlier plugin reshaped it")
 }
@@ -99,7 +97,7 @@ func Unchanged() Result { return Result{code: unchanged} }
 
 // Deliver delivers v, encoded as JSON, as the body.
 func Deliver(v any) Result {
-	b, err := encode(v)
+	b, err := encode(nil, v)
 	if err != nil {
 		return Fail(fmt.Errorf("encode the output: %w", err))
 	}

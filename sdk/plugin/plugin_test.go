@@ -63,6 +63,14 @@ func TestEventWithOtherData(t *testing.T) {
 	}
 }
 
+func TestDataKeepsTheEntriesOfAMap(t *testing.T) {
+	data := map[string]json.RawMessage{"a": []byte("1"), "b": []byte("1")}
+	err := (&Event{Body: []byte(`{"data":{"b":2}}`)}).Data(&data)
+	if got := Deliver(data).text; err != nil || got != `{"a":1,"b":2}` {
+		t.Errorf("%s, %v: want a map that is filled like json.Unmarshal does", got, err)
+	}
+}
+
 // decode gives the same values as encoding/json.
 func TestDecodeMatchesEncodingJSON(t *testing.T) {
 	for _, object := range []string{

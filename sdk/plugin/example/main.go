@@ -12,7 +12,10 @@ import (
 	"github.com/omnisales/edgerelay/sdk/plugin"
 )
 
-func init() { plugin.Register(transform) }
+func init() {
+	plugin.Register(transform)
+	_, _ = json.Marshal(computed{}) // so that encoding/json studies the type once, and not in every call
+}
 
 func main() {}
 
