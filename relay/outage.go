@@ -64,6 +64,12 @@ func ReleaseCommand(webhookID, tenant, plugin string) string {
 	return "edgerelay plugins release " + webhookID + " " + plugin + storeFlag(tenant)
 }
 
+// UploadAgainCommand returns the CLI commands that upload a version of a script as the plugin's newest version.
+func UploadAgainCommand(tenant, version string) string {
+	store := storeFlag(tenant)
+	return "edgerelay plugins pull " + version + store + " && edgerelay plugins push " + version + ".js" + store
+}
+
 func storeFlag(tenant string) string {
 	if tenant == "" || tenant == DefaultTenant.Name {
 		return ""

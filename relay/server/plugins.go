@@ -46,6 +46,9 @@ func (p pluginHost) StatsOf(v *relay.Plugin) relay.PluginStats {
 // Pack returns the module that runs a script in JavaScript.
 func (p pluginHost) Pack(script []byte) ([]byte, error) { return javascript.Pack(script) }
 
+// Engine returns the SHA-256 of the engine of this release, in hex.
+func (p pluginHost) Engine() string { return fmt.Sprintf("%x", javascript.EngineSum()) }
+
 // Unpack returns the script of such a module.
 func (p pluginHost) Unpack(module []byte) (script []byte, ok bool) {
 	script, _, ok = javascript.Unpack(module)

@@ -20,6 +20,8 @@ type Plugin struct {
 	SHA256   string `json:"sha256"`
 	Size     int    `json:"size"`     // bytes
 	Language string `json:"language"` // javascript, or empty for a WebAssembly module
+	// OldEngine is true for a script that runs with the engine of another release, until it is uploaded again.
+	OldEngine bool `json:"old_engine,omitempty"`
 	// Exports lists the functions that the module exports.
 	Exports []string `json:"exports"`
 	// UsedBy has the ids of the webhooks that use this version.

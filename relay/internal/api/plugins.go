@@ -18,6 +18,8 @@ type PluginHost interface {
 	Pack(script []byte) (module []byte, err error)
 	// Unpack returns the script of such a module. ok is false for any other module.
 	Unpack(module []byte) (script []byte, ok bool)
+	// Engine returns the SHA-256, in hex, of the engine that Pack gives to scripts.
+	Engine() string
 	// Inspect checks, compiles and starts an uploaded module. The caller must call Done of the result.
 	Inspect(ctx context.Context, tenant uint32, module []byte) (*UploadedModule, error)
 	// DryRun runs a plugin chain. It may wait for its turn among the tenants.
@@ -49,6 +51,7 @@ type pluginJSON struct {
 	SHA256      string                 `json:"sha256"`
 	Size        int                    `json:"size"`
 	Language    string                 `json:"language,omitempty"` // of a script
+	OldEngine   bool                   `json:"old_engine,omitempty"`
 	Exports     []string               `json:"exports"`
 	UsedBy      []string               `json:"used_by"`
 	Quarantined []pluginQuarantineJSON `json:"quarantined"`
@@ -102,7 +105,7 @@ func (h pluginHandler) newJSON(p *relay.Plugin) *pluginJSON {
 		Stats: newPluginStatsJSON(h.opt.Plugins.StatsOf(p)), CreatedAt: relay.FormatTime(p.CreatedAt),
 	}
 	if p.Engine != "" {
-		s.Language = "javascript"
+		s.Language, s.OldEngine = "javascript", p.Engine != h.opt.Plugins.Engine()
 	}
 	for _, w := range h.opt.Registry.UsedBy(p.Store, p.Name, p.Version) {
 		s.UsedBy = append(s.UsedBy, w.ID)

@@ -938,6 +938,8 @@ export interface Plugin {
   size: number;
   /** The language, if the plugin is a script. */
   language?: 'javascript';
+  /** True if the script runs with the JavaScript engine of another release. Upload it again to get the current one. */
+  old_engine?: boolean;
   /** The functions and memories that the module exports. */
   exports: string[];
   /** The webhooks that use this version. */
@@ -1077,6 +1079,8 @@ export interface PluginWithCompileMs {
   size: number;
   /** The language, if the plugin is a script. */
   language?: 'javascript';
+  /** True if the script runs with the JavaScript engine of another release. Upload it again to get the current one. */
+  old_engine?: boolean;
   /** The functions and memories that the module exports. */
   exports: string[];
   /** The webhooks that use this version. */

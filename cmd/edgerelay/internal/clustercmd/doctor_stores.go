@@ -26,6 +26,7 @@ type storeCheck struct {
 	all, active int                        // webhooks
 	problems    map[string]*client.Problem // by webhook
 	hadOutage   map[string]bool            // by webhook
+	plugins     map[string]bool            // the plugins of the webhooks, such as cents or cents@2
 	forbidden   bool
 	failed      bool
 }
@@ -109,6 +110,7 @@ func (c *storeCheck) run(ctx context.Context) {
 		c.outages(ctx)
 		c.failures()
 		c.limits()
+		c.scripts(ctx)
 	}
 }
 
@@ -125,6 +127,7 @@ var statusWords = strings.NewReplacer("breaker_open", "on hold", "_", " ")
 
 // webhooks reports the webhooks that don't receive all their events.
 func (c *storeCheck) webhooks(ctx context.Context) {
+	c.plugins = map[string]bool{}
 	for w, err := range c.ListWebhooks(ctx) {
 		if forbidden(err) {
 			c.forbidden = true
@@ -136,6 +139,9 @@ func (c *storeCheck) webhooks(ctx context.Context) {
 			return
 		}
 		c.all++
+		for _, use := range w.Plugins {
+			c.plugins[use.Name] = true
+		}
 		switch {
 		case w.Status == "active":
 			c.active++

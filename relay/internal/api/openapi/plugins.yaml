@@ -227,6 +227,7 @@ components:
         sha256: {type: string, pattern: '^[0-9a-f]{64}$', description: The SHA-256 of the uploaded module.}
         size: {type: integer, minimum: 1, description: "The module's size in bytes."}
         language: {const: javascript, description: "The language, if the plugin is a script."}
+        old_engine: {type: boolean, description: "True if the script runs with the JavaScript engine of another release. Upload it again to get the current one."}
         exports: {type: array, items: {type: string}, description: The functions and memories that the module exports.}
         used_by: {type: array, items: {type: string, format: uuid}, description: The webhooks that use this version.}
         quarantined:

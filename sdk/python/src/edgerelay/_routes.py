@@ -929,6 +929,8 @@ class Plugin(TypedDict):
     """The module's size in bytes."""
     language: NotRequired[Literal["javascript"]]
     """The language, if the plugin is a script."""
+    old_engine: NotRequired[bool]
+    """True if the script runs with the JavaScript engine of another release. Upload it again to get the current one."""
     exports: list[str]
     """The functions and memories that the module exports."""
     used_by: list[str]
@@ -1057,6 +1059,8 @@ class PluginWithCompileMs(TypedDict):
     """The module's size in bytes."""
     language: NotRequired[Literal["javascript"]]
     """The language, if the plugin is a script."""
+    old_engine: NotRequired[bool]
+    """True if the script runs with the JavaScript engine of another release. Upload it again to get the current one."""
     exports: list[str]
     """The functions and memories that the module exports."""
     used_by: list[str]

@@ -1,0 +1,49 @@
+package clustercmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// scripts reports the scripts that webhooks use with an earlier engine. These are only hints, so errors are ignored.
+func (c *storeCheck) scripts(ctx context.Context) {
+	if len(c.plugins) == 0 {
+		return
+	}
+	named := map[string][]int{} // the versions that webhooks name, by plugin
+	for ref := range c.plugins {
+		if name, version, _ := relay.SplitRef(ref); version > 0 {
+			named[name] = append(named[name], version)
+		}
+	}
+	for newest, err := range c.ListPlugins(ctx) {
+		if err != nil {
+			return
+		}
+		remedy := "To upload it again, run "
+		if len(named[newest.Name]) > 0 {
+			remedy = "Upload it again, and then name the new version in its webhooks. To upload it, run "
+		}
+		c.script(newest, remedy+relay.UploadAgainCommand(c.name, fmt.Sprintf("%s@%d", newest.Name, newest.Version)))
+
+		// The list has only the newest versions. Uploading an earlier one would replace the newest one in all webhooks.
+		if slices.ContainsFunc(named[newest.Name], func(version int) bool { return version != newest.Version }) {
+			for p, err := range c.ListPluginVersions(ctx, newest.Name) {
+				if err == nil && p.Version != newest.Version {
+					c.script(p, "Name a version in its webhooks that was uploaded to this release")
+				}
+			}
+		}
+	}
+}
+
+func (c *storeCheck) script(p *client.Plugin, remedy string) {
+	if p.OldEngine && len(p.UsedBy) > 0 {
+		c.add("plugin "+p.Name, "warning", "%s runs with the JavaScript engine of an earlier release. The current one is faster. %s",
+			fmt.Sprintf("%s@%d", p.Name, p.Version), remedy)
+	}
+}
