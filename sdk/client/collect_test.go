@@ -214,3 +214,19 @@ func TestCallIsSentAloneIfTheTransportReadsItsContext(t *testing.T) {
 		next.expect(t, "alone b traced", "batch c")
 	})
 }
+
+func TestCollectingClientGeneratesIDsInOrderOfTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := New(Options{Collect: true, Retries: -1, HTTP: &http.Client{Transport: transport(lose)}})
+		id := func() string { return asError(second(c.Publish(t.Context(), NewEvent{}))).ID }
+		last := ""
+		for range 20 {
+			a, b := id(), id()
+			if a == b || min(a, b) <= last || len(a) != len(NewID()) {
+				t.Fatalf("%s and %s came after %s", a, b, last)
+			}
+			last = max(a, b)
+			<-time.After(time.Microsecond)
+		}
+	})
+}

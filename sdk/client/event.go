@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"iter"
 	"net/http"
 	"time"
@@ -12,7 +13,7 @@ import (
 type NewEvent struct {
 	// ID makes it safe to publish the event again, because the node accepts only the first event with an id. It must be
 	// unique within the store, also across ordering keys, because receivers ignore a second event with the same id. If
-	// it is "", NewID generates one.
+	// it is "", the client generates one.
 	ID string
 	// Event is the event type, such as order.created.
 	Event string
@@ -45,6 +46,10 @@ func (e NewEvent) MarshalJSON() ([]byte, error) {
 // is about, you can safely publish it again after a crash.
 func NewID() string { return "evt_" + random() }
 
+// newSortedID returns an id like those that a node generates: the time in µs, then 9 random bytes. Such ids are
+// neighbours in the node's database, so they take less work to look up and store than random ones.
+func newSortedID() string { return fmt.Sprintf("evt_%014x%.18s", time.Now().UnixMicro(), random()) }
+
 // Receipt is the response to a published event. The event has been stored on disk.
 type Receipt struct {
 	Answer `json:"-"`
@@ -66,7 +71,9 @@ func (r *Receipt) keep(a Answer) {
 // Publish publishes an event. If the event may have been accepted although there was no response, the Error has its id.
 // Publish it again with that id.
 func (c *Client) Publish(ctx context.Context, e NewEvent) (*Receipt, error) {
-	if e.ID == "" {
+	if e.ID == "" && c.collector != nil {
+		e.ID = newSortedID()
+	} else if e.ID == "" {
 		e.ID = NewID()
 	}
 	k := call{method: http.MethodPost, path: "/api/events", idempotent: true, collector: c.collector}

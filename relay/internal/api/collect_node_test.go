@@ -74,7 +74,8 @@ func TestCollectedCallReturnsTheSameAsASingleOne(t *testing.T) {
 			for range 5 {
 				n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"customer":"full","ordering_key":"k"}`)
 			}
-			n.Must(t, 202, "POST", "/api/events", `{"id":"old","event":"order.created","data":{},"created_at":"2001-01-01T00:00:00Z"}`)
+			n.Must(t, 202, "POST", "/api/events",
+				`{"id":"old","event":"order.created","data":{},"created_at":"2001-01-01T00:00:00Z"}`)
 			return n
 		}
 		none := struct{}{}
@@ -155,7 +156,8 @@ func TestCollectedEventsArriveOnceAndInEachCallersOrder(t *testing.T) {
 			_ = json.Unmarshal([]byte(d.Body), &e)
 			got[e.Data.Caller] = append(got[e.Data.Caller], e.Data.Step)
 		}
-		if slices.ContainsFunc(got[:], func(s []int) bool { return !slices.Equal(s, []int{0, 1, 2, 3}) }) || lossy.lost.Load() == 0 {
+		wrong := func(s []int) bool { return !slices.Equal(s, []int{0, 1, 2, 3}) }
+		if slices.ContainsFunc(got[:], wrong) || lossy.lost.Load() == 0 {
 			t.Errorf("received %v after %d lost responses", got, lossy.lost.Load())
 		}
 	})
