@@ -167,6 +167,31 @@ func TestOnlyWrittenPagesAreRestoredAndThePageMapIsReadOnce(t *testing.T) {
 	}
 }
 
+func TestACallStaysOnTheThreadWhoseFaultsAreCounted(t *testing.T) {
+	m := steadyMemory(t)
+	var threads []int
+	m.written.kernel.faults = func() int64 {
+		threads = append(threads, unix.Gettid())
+		return 1
+	}
+	for range 10 {
+		threads = nil
+		m.watch(func() {
+			locked := make(chan bool)
+			go func() { // takes the thread of the call if that is free
+				runtime.LockOSThread()
+				defer runtime.UnlockOSThread()
+				locked <- true
+				<-t.Context().Done()
+			}()
+			<-locked
+		})
+		if len(threads) != 2 || threads[0] != threads[1] {
+			t.Fatalf("faults were counted on the threads %v", threads)
+		}
+	}
+}
+
 func TestWritesOutsideOfACallAreRestored(t *testing.T) {
 	m := steadyMemory(t)
 	m.call(3)
@@ -184,5 +209,19 @@ func TestPagesThatCallsNoLongerWriteAreReleased(t *testing.T) {
 	}
 	if !slices.Equal(m.written.pages, pagesAndCopies(3)) {
 		t.Errorf("pages %v", m.written.pages)
+	}
+}
+
+func TestScriptsLeaveFilesToOtherModules(t *testing.T) {
+	h := openHost(t, func(o *Options) { o.Limits.Images = 4 })
+	hasFile := func(module []byte) bool {
+		return h.poolOf(h.add(hashOf(module), module, "")).code.snapshot.image.hasFile()
+	}
+	got := []bool{hasFile(script(t, resetScript)), hasFile(script(t, resetScript+";")), hasFile(stores('m'))}
+	if want := []bool{true, false, true}; !slices.Equal(got, want) { // the engine has a file too
+		t.Errorf("has a file: %v, want %v", got, want)
+	}
+	if h.Close(); h.images.Load() != 0 {
+		t.Errorf("%d files are counted after all modules were unloaded", h.images.Load())
 	}
 }
