@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/plugins/javascript"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
@@ -78,6 +79,11 @@ func canonicalResult(result string) string {
 	return result
 }
 
+// exceedsLimit reports whether the host has refused an output as too large or too deep.
+func exceedsLimit(result string) bool {
+	return strings.HasPrefix(result, "its output of") || strings.HasPrefix(result, "its output is nested deeper")
+}
+
 // jsonInputs returns the body and the configuration with which a line gets some data.
 func jsonInputs(line int, data string) []string {
 	return []string{string(event(strconv.Itoa(line), data).Body), `{"status":"seen","copy":` + data + `}`}
@@ -88,8 +94,8 @@ func (s *jsonScripts) compare(t *testing.T, line int, data string) {
 	t.Helper()
 	inputs := jsonInputs(line, data)
 	got := s.run(s.native, line, inputs[1], data)
-	if strings.HasPrefix(got, "its output") {
-		return // it is too large or too deep
+	if exceedsLimit(got) {
+		return
 	}
 	quoted := fmt.Sprintf("[%s,%s]", canonical.AppendString(nil, inputs[0]), canonical.AppendString(nil, inputs[1]))
 	if want := s.run(s.plain, line, "", quoted); got != want {
@@ -104,6 +110,7 @@ func (s *jsonScripts) compare(t *testing.T, line int, data string) {
 }
 
 func TestScriptsGetTheResultsOfParseAndStringify(t *testing.T) {
+	longtest.Skip(t)
 	s := loadJSONScripts(t)
 	for _, data := range generateData(t, true) {
 		for line := range s.lines {
@@ -114,28 +121,39 @@ func TestScriptsGetTheResultsOfParseAndStringify(t *testing.T) {
 
 // Node.js rounds long numbers, so these events have none.
 func TestScriptsReadAndWriteJSONLikeNode(t *testing.T) {
-	s := loadJSONScripts(t)
-	for _, data := range generateData(t, false) {
-		var inputs [][]string
+	longtest.Skip(t)
+	s, events := loadJSONScripts(t), generateData(t, false)
+	var inputs [][]string // each line with each event
+	for _, data := range events {
 		for line := range s.lines {
 			inputs = append(inputs, jsonInputs(line, data))
 		}
-		// Each script gets new built-ins. A clone must belong to them too.
-		source, err := json.Marshal("const structuredClone = v => JSON.parse(JSON.stringify(v)), scripts = " + s.list +
-			", run = " + runPlain + "\ntry { run(scripts[line], ...input) } catch (error) { error.name }")
-		must(t, err)
-		list, err := json.Marshal(inputs)
-		must(t, err)
-		var want []string
-		runNode(t, fmt.Sprintf("import {Script} from 'node:vm'\nconst script = new Script(%s)\n"+
-			"console.log(JSON.stringify(%s.map((input, line) => script.runInNewContext({input, line, URL}))))",
-			source, list), &want)
-		for line, input := range inputs {
-			got := s.run(s.native, line, input[1], data)
-			if want := canonicalResult(want[line]); got != want && !strings.HasPrefix(got, "its output") {
-				t.Errorf("%s\nwith %s\n    got %s\nNode.js %s", s.lines[line], data, got, want)
-			}
+	}
+	// Each run gets new built-ins. A clone must belong to them too.
+	source, err := json.Marshal("const structuredClone = v => JSON.parse(JSON.stringify(v)), scripts = " + s.list +
+		", run = " + runPlain + "\ntry { run(scripts[i % scripts.length], ...input) } catch (error) { error.name }")
+	must(t, err)
+	list, err := json.Marshal(inputs)
+	must(t, err)
+	var results []string
+	runNode(t, fmt.Sprintf("import {Script} from 'node:vm'\nconst script = new Script(%s)\n"+
+		"console.log(JSON.stringify(%s.map((input, i) => script.runInNewContext({input, i, URL}))))", source, list), &results)
+	for i, input := range inputs {
+		line, data := i%len(s.lines), events[i/len(s.lines)]
+		got, want := s.run(s.native, line, input[1], data), canonicalResult(results[i])
+		if got != want && !exceedsLimit(got) {
+			t.Errorf("%s\nwith %s\n    got %s\nNode.js %s", s.lines[line], data, got, want)
 		}
+	}
+}
+
+// A script must not continue without a member that there was no memory for.
+func TestScriptsCrashIfAMemberDoesNotFitIntoMemory(t *testing.T) {
+	h := openHost(t, func(o *Options) { o.Limits.Memory = 10 << 20 })
+	data := `{"items":[` + strings.Repeat("{},", 200_000) + `{}]}`
+	step := h.runModule(transform(t, `try { event.data.items } catch {}`), "", event("evt_1", data)).Steps[0]
+	if !step.Crashed || step.Reason != "InternalError: out of memory" {
+		t.Errorf("%s %s, crashed: %v", step.Decision, step.Reason, step.Crashed)
 	}
 }
 

@@ -210,13 +210,15 @@ func TestHostileScriptsEnd(t *testing.T) {
 	for body, want := range map[string]string{
 		`for (;;) {}`:              endsFuel,
 		`const f = () => f(); f()`: "RangeError: Maximum call stack size exceeded",
-		`const f = () => { try { f() } finally { f() } }; f()`:         endsFuel,
-		`const all = []; for (;;) all.push(new Uint8Array(1e6))`:       "InternalError: out of memory",
-		`return 'x'.repeat(200_000)`:                                   "its output of 200002 bytes is over the limit",
-		`return /^(a+)+$/.test('a'.repeat(40) + 'b')`:                  endsFuel,
-		`let a = []; for (let i = 0; i < 2000; i++) a = [a]; return a`: "its output is nested deeper than 512 levels",
-		`for (;;) console.log('x'.repeat(1000))`:                       endsFuel,
-		`const p = () => Promise.resolve().then(p); await p()`:         endsFuel,
+		`const f = () => { try { f() } finally { f() } }; f()`:             endsFuel,
+		`const all = []; for (;;) all.push(new Uint8Array(1e6))`:           "InternalError: out of memory",
+		`return 'x'.repeat(200_000)`:                                       "its output of 200002 bytes is over the limit",
+		`return /^(a+)+$/.test('a'.repeat(40) + 'b')`:                      endsFuel,
+		`let a = []; for (let i = 0; i < 2000; i++) a = [a]; return a`:     "its output is nested deeper than 512 levels",
+		`for (;;) console.log('x'.repeat(1000))`:                           endsFuel,
+		`const p = () => Promise.resolve().then(p); await p()`:             endsFuel,
+		`let a = {}; for (let i = 0; i < 99; i++) a = {a, b: a}; return a`: endsFuel,
+		`return new Array(2 ** 32 - 1)`:                                    "InternalError: out of memory",
 	} {
 		out := h.runModule(transform(t, body), "", event("evt_1", data))
 		if out.Verdict != relay.ChainFail || !strings.Contains(out.Reason, want) {

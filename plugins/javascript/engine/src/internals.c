@@ -1,5 +1,5 @@
-// Everything that depends on the internals of QuickJS-ng: an allocator, a JSON reader and a JSON writer. ../cc compiles
-// this file in place of quickjs.c, which it includes unchanged. ../DESIGN.md has the invariants.
+// Everything that depends on the internals of QuickJS-ng: mainly an allocator, and a reader and a writer of JSON.
+// ../cc compiles this file in place of quickjs.c, which it includes unchanged. ../DESIGN.md has the invariants.
 
 #include "quickjs.h"
 
@@ -41,7 +41,14 @@ static JSValue js_bytecode_autoinit(JSContext *ctx, JSObject *p, JSAtom atom, vo
 
 #define ALWAYS_INLINE inline __attribute__((always_inline))
 
-_Noreturn void out_of_memory(void); // in internals.rs
+__attribute__((import_module("edgerelay"), import_name("fail"))) void host_fail(const char *reason, size_t length);
+
+// Ends the call with a crash. A script could catch an exception, and continue with a part of its event.
+_Noreturn no_inline void out_of_memory(void) {
+    static const char reason[] = "InternalError: out of memory";
+    host_fail(reason, sizeof reason - 1);
+    __builtin_trap();
+}
 
 static ALWAYS_INLINE void *allocated(void *block) {
     if (!block) out_of_memory();
@@ -51,6 +58,42 @@ static ALWAYS_INLINE void *allocated(void *block) {
 static ALWAYS_INLINE JSValue created(JSValue value) {
     if (JS_IsException(value)) out_of_memory();
     return value;
+}
+
+typedef const uint8_t *Text;
+
+// Copies n bytes, and may write up to seven more. memcpy leaves WebAssembly, so it only pays for many bytes.
+static ALWAYS_INLINE void copy_words(uint8_t *to, Text from, size_t n) {
+    if (n > 64) return (void)memcpy(to, from, n);
+#pragma clang loop unroll(disable)
+    for (size_t i = 0; i < n; i += 8) put_u64(to + i, get_u64(from + i));
+}
+
+// QuickJS creates a built-in function at its first use, which would be again in every call. This creates them all.
+void create_built_ins(JSContext *ctx) {
+    struct list_head *link;
+    list_for_each(link, &ctx->rt->gc_obj_list) { // new objects are added at the end
+        JSObject *object = list_entry(link, JSObject, header.link);
+        for (int i = 0; JS_GC_TYPE(object) == JS_GC_OBJ_TYPE_JS_OBJECT && i < object->shape->prop_count; i++) {
+            JSShapeProperty *p = &get_shape_prop(object->shape)[i];
+            if ((p->flags & JS_PROP_TMASK) == JS_PROP_AUTOINIT &&
+                js_autoinit_get_id(&object->prop[i]) == JS_AUTOINIT_ID_PROP)
+                JS_AutoInitProperty(ctx, object, p->atom, &object->prop[i], p);
+        }
+    }
+}
+
+// Date.prototype.toISOString. That of QuickJS takes as long as the rest of a small call, because it uses snprintf.
+JSValue date_to_iso_string(JSContext *ctx, JSValueConst this, int argc, JSValueConst *argv) {
+    double fields[9]; // the year, the month from 0, and so on
+    int valid = get_date_fields(ctx, this, fields, false, false);
+    if (valid < 0) return JS_EXCEPTION;
+    if (!valid || fields[0] < 0 || fields[0] > 9999) return get_date_string(ctx, this, argc, argv, 0x23);
+    char text[] = "0000-00-00T00:00:00.000Z";
+    const uint8_t last_digits[] = {3, 6, 9, 12, 15, 18, 22};
+    for (int i = 0; i < countof(last_digits); i++)
+        for (int n = fields[i] + (i == 1), at = last_digits[i]; n > 0; n /= 10) text[at--] += n % 10;
+    return js_new_string8_len(ctx, text, sizeof text - 1);
 }
 
 // QuickJS ignores the sign when it compares a negative BigInt with a negative number of another magnitude.
@@ -119,14 +162,12 @@ static void *hooked_realloc(JSRuntime *rt, void *block, size_t size) {
     header(moved)->gc_obj_type = old->gc_obj_type;
     header(moved)->mark = old->mark;
     header(moved)->ref_count = old->ref_count;
-    memcpy(moved, block, old->u.block_idx);
+    copy_words(moved, block, old->u.block_idx);
     hooked_free(rt, block);
     return moved;
 }
 
 // Scanning canonical JSON, eight bytes at a time. The functions read up to seven bytes beyond a text.
-
-typedef const uint8_t *Text;
 
 #define EACH_BYTE(c) (0x0101010101010101ull * (c))
 
@@ -134,7 +175,8 @@ typedef const uint8_t *Text;
 static ALWAYS_INLINE uint64_t below(uint64_t word, uint8_t c) { return (word - EACH_BYTE(c)) & ~word & EACH_BYTE(128); }
 static ALWAYS_INLINE uint64_t not_ascii(uint64_t word) { return word & EACH_BYTE(128); }
 static ALWAYS_INLINE uint64_t quote_or_backslash(uint64_t word) {
-    return below(word ^ EACH_BYTE('"'), 1) | below(word ^ EACH_BYTE('\\'), 1);
+    uint64_t borrowed = ((word ^ EACH_BYTE('"')) - EACH_BYTE(1)) | ((word ^ EACH_BYTE('\\')) - EACH_BYTE(1));
+    return borrowed & ~word & EACH_BYTE(128);
 }
 
 static ALWAYS_INLINE int first_byte(uint64_t found) { return __builtin_ctzll(found) / 8; }
@@ -171,6 +213,7 @@ static Text value_end(Text at, bool *has_long_number) {
         uint8_t c = *at++;
         if (c == '"') {
             at = closing_quote(at) + 1;
+            at += *at == ':';
         } else if (c == ',') {
             if (depth == 0) return at - 1;
         } else if (is_digit(c)) {
@@ -183,13 +226,6 @@ static Text value_end(Text at, bool *has_long_number) {
             return at - 1;
         }
     }
-}
-
-// Copies n bytes, and may write up to seven more. memcpy is a call of the host's code, which only pays for long texts.
-static ALWAYS_INLINE void copy_words(uint8_t *to, Text from, size_t n) {
-    if (n > 64) return (void)memcpy(to, from, n);
-#pragma clang loop unroll(disable)
-    for (size_t i = 0; i < n; i += 8) put_u64(to + i, get_u64(from + i));
 }
 
 // Long numbers. A whole number beyond 2^53 becomes a BigInt. Other digits beyond those of a double matter only if they
@@ -412,7 +448,8 @@ static no_inline JSValue read_object(JSContext *ctx, Text *at) {
         return created(JS_NewObjectFromShape(ctx, guess, JS_CLASS_OBJECT, members));
     }
     JSValue object = created(JS_NewObject(ctx));
-    for (int i = 0; i < n; i++) *add_member(ctx, object, JS_DupAtom(ctx, get_shape_prop(guess)[i].atom), 0) = members[i];
+    for (int i = 0; i < n; i++)
+        *add_member(ctx, object, JS_DupAtom(ctx, get_shape_prop(guess)[i].atom), 0) = members[i];
     js_free_shape_null(ctx->rt, guess);
     while (*(*at)++ != '}') {
         JSAtom key = read_key(ctx, at);
@@ -480,6 +517,7 @@ JSValue read_json(JSContext *ctx, Text json, bool lazy) { return read_value(ctx,
 typedef struct {
     JSContext *ctx;
     uint8_t *start, *at, *end;
+    JSShape *plain_shape; // the last one that has_plain_shape accepted
 } Writer;
 
 // The objects that are being written, from the innermost one.
@@ -510,7 +548,7 @@ static ALWAYS_INLINE void write_text(Writer *w, Text text, size_t length) {
     w->at += length;
 }
 
-#define WRITE_WORD(w, word) write_text(w, (Text)word, sizeof word - 1)
+#define WRITE_WORD(w, word) write_text(w, (Text)word "\0\0\0\0\0\0\0", sizeof word - 1) // padded to eight bytes
 
 static no_inline void write_escaped(Writer *w, JSString *string) {
     for (int i = 0; i < string->len;) {
@@ -624,10 +662,30 @@ static ALWAYS_INLINE Outcome write_member(Writer *w, JSAtom key, const Parent *p
                        parent);
 }
 
+// Reports whether an object's shape has exactly the keys of its JSON, in their order. The writer then keeps a reference
+// to the shape until the end of the call, so QuickJS copies the shape if the object changes.
+static bool has_plain_shape(Writer *w, JSObject *object) {
+    JSShape *shape = object->shape;
+    if (object->class_id != JS_CLASS_OBJECT || !shape->is_hashed) return false;
+    if (shape == w->plain_shape) return true;
+    for (int i = 0; i < shape->prop_count; i++) {
+        JSShapeProperty *p = &get_shape_prop(shape)[i];
+        uint32_t index;
+        if (!(p->flags & JS_PROP_ENUMERABLE) || JS_AtomGetKind(w->ctx, p->atom) != JS_ATOM_KIND_STRING ||
+            JS_AtomIsArrayIndex(w->ctx, &index, p->atom))
+            return false;
+    }
+    w->plain_shape = js_dup_shape(shape);
+    return true;
+}
+
 static Outcome write_members(Writer *w, const Parent *parent) {
-    JSPropertyEnum *keys;
-    uint32_t count;
-    if (JS_GetOwnPropertyNamesInternal(w->ctx, &keys, &count, parent->object, JS_GPN_STRING_MASK | JS_GPN_ENUM_ONLY))
+    JSObject *object = parent->object;
+    JSShapeProperty *plain_keys = get_shape_prop(object->shape);
+    uint32_t count = object->shape->prop_count;
+    JSPropertyEnum *keys = NULL;
+    if (!has_plain_shape(w, object) &&
+        JS_GetOwnPropertyNamesInternal(w->ctx, &keys, &count, object, JS_GPN_STRING_MASK | JS_GPN_ENUM_ONLY))
         return THROWN;
     *w->at++ = '{';
     size_t first = w->at - w->start;
@@ -635,7 +693,7 @@ static Outcome write_members(Writer *w, const Parent *parent) {
         reserve(w, 0);
         size_t before = w->at - w->start;
         if (before > first) *w->at++ = ',';
-        Outcome outcome = write_member(w, keys[i].atom, parent);
+        Outcome outcome = write_member(w, keys ? keys[i].atom : plain_keys[i].atom, parent);
         if (outcome == THROWN) return THROWN;
         if (outcome == OMITTED) w->at = w->start + before;
     }
@@ -659,7 +717,7 @@ static Outcome write_items(Writer *w, const Parent *parent) {
     return WRITTEN;
 }
 
-static Outcome write_object(Writer *w, JSValueConst object, const Parent *parent) {
+static no_inline Outcome write_object(Writer *w, JSValueConst object, const Parent *parent) {
     Parent self = {JS_VALUE_GET_OBJ(object), parent};
     int depth = 0;
     for (; parent; parent = parent->parent, depth++)
@@ -710,7 +768,9 @@ static Outcome write_converted(Writer *w, JSValue value, const Parent *parent) {
         case JS_CLASS_STRING: return write_converted(w, JS_ToStringFree(ctx, value), parent);
         case JS_CLASS_NUMBER: return write_converted(w, JS_ToNumberFree(ctx, value), parent);
         case JS_CLASS_BOOLEAN:
-        case JS_CLASS_BIG_INT: outcome = write_converted(w, js_dup(JS_VALUE_GET_OBJ(value)->u.object_data), parent); break;
+        case JS_CLASS_BIG_INT:
+            outcome = write_converted(w, js_dup(JS_VALUE_GET_OBJ(value)->u.object_data), parent);
+            break;
         case JS_CLASS_RAWJSON: outcome = write_raw(w, value); break;
         default: outcome = JS_IsFunction(ctx, value) ? OMITTED : write_object(w, value, parent);
         }

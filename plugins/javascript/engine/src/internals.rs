@@ -1,7 +1,7 @@
 //! The functions of internals.c.
 
 use crate::host;
-use rquickjs::{function::Func, qjs, CString, Ctx, Error, Object, Result, Value};
+use rquickjs::{function::Func, qjs, qjs::JSValue, CString, Ctx, Error, Object, Result, Value};
 use std::{cell::OnceCell, ffi::CStr, ptr, slice};
 
 mod c {
@@ -12,24 +12,25 @@ mod c {
     pub const OMITTED: i32 = 1;
 
     extern "C" {
+        pub fn out_of_memory() -> !;
         pub fn start_region(size: usize);
+        pub fn create_built_ins(ctx: *mut JSContext);
         pub fn read_json(ctx: *mut JSContext, json: *const u8, lazy: bool) -> JSValue;
         pub fn read_exact_number(ctx: *mut JSContext, text: *const u8) -> JSValue;
         pub fn write_json(ctx: *mut JSContext, value: JSValue, json: *mut *const u8, length: *mut usize) -> i32;
         pub fn big_int_to_json(ctx: *mut JSContext, this: JSValue, argc: i32, argv: *mut JSValue) -> JSValue;
+        pub fn date_to_iso_string(ctx: *mut JSContext, this: JSValue, argc: i32, argv: *mut JSValue) -> JSValue;
     }
-}
-
-/// Ends the call with a crash. A script could catch an exception, and continue with a part of its event.
-#[no_mangle]
-extern "C" fn out_of_memory() -> ! {
-    host::fail("InternalError: out of memory");
-    std::arch::wasm32::unreachable()
 }
 
 /// Places the next allocations of QuickJS side by side, up to this many bytes.
 pub fn start_region(size: usize) {
     unsafe { c::start_region(size) }
+}
+
+/// Creates the built-in functions that QuickJS would create at their first use.
+pub fn create_built_ins(ctx: &Ctx) {
+    unsafe { c::create_built_ins(ctx.as_raw().as_ptr()) }
 }
 
 /// Adds the functions that prelude.js needs.
@@ -42,6 +43,7 @@ pub fn add_functions<'js>(to: &Object<'js>) -> Result<()> {
     };
     to.set("config", native(Some(read_config), c"get config")?)?;
     to.set("bigIntToJSON", native(Some(c::big_int_to_json), c"toJSON")?)?;
+    to.set("dateToISOString", native(Some(c::date_to_iso_string), c"toISOString")?)?;
     to.set("exactNumber", Func::from(exact_number))?;
     to.set("hasLongNumber", Func::from(has_long_number))
 }
@@ -58,7 +60,7 @@ pub fn read_event<'js>(ctx: &Ctx<'js>, length: usize) -> Value<'js> {
 }
 
 /// The getter of `ctx.config`. It returns a new object each time.
-unsafe extern "C" fn read_config(ctx: *mut qjs::JSContext, _: qjs::JSValue, _: i32, _: *mut qjs::JSValue) -> qjs::JSValue {
+unsafe extern "C" fn read_config(ctx: *mut qjs::JSContext, _: JSValue, _: i32, _: *mut JSValue) -> JSValue {
     thread_local!(static JSON: OnceCell<*const u8> = const { OnceCell::new() });
     let fetch = || {
         let mut json = buffer(ctx, 256);
@@ -77,7 +79,7 @@ unsafe extern "C" fn read_config(ctx: *mut qjs::JSContext, _: qjs::JSValue, _: i
 unsafe fn buffer(ctx: *mut qjs::JSContext, length: usize) -> &'static mut [u8] {
     let start = qjs::js_malloc(ctx, (length + 8) as _).cast::<u8>();
     if start.is_null() {
-        out_of_memory()
+        c::out_of_memory()
     }
     start.add(length).write(0);
     slice::from_raw_parts_mut(start, length)
@@ -100,7 +102,7 @@ fn exact_number<'js>(ctx: Ctx<'js>, text: CString<'js>) -> Result<Value<'js>> {
     unsafe { checked(&ctx, c::read_exact_number(ctx.as_raw().as_ptr(), text.as_ptr().cast())) }
 }
 
-unsafe fn checked<'js>(ctx: &Ctx<'js>, value: qjs::JSValue) -> Result<Value<'js>> {
+unsafe fn checked<'js>(ctx: &Ctx<'js>, value: JSValue) -> Result<Value<'js>> {
     match qjs::JS_IsException(value) {
         true => Err(Error::Exception),
         false => Ok(Value::from_raw(ctx.clone(), value)),
