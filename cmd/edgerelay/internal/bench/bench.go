@@ -23,7 +23,7 @@ import (
 // Command measures this build on this machine. The node, the receiver and the load generator are separate processes.
 // The node runs with its default settings.
 type Command struct {
-	Loads      []string `default:"plain,script,slow,publishers" enum:"plain,script,slow,batches,publishers" help:"Loads to measure: ${enum}. --fanout and --plugin apply to plain."`
+	Loads      []string `default:"plain,script,slow,batches,publishers" enum:"plain,script,slow,batches,publishers" help:"Loads to measure: ${enum}. --fanout and --plugin apply to plain."`
 	Fanout     []int    `default:"1,10,100" help:"Webhooks that get every event."`
 	Deliveries int      `default:"200000" help:"Deliveries per run."`
 	Batch      int      `default:"100" help:"Events per batch."`
