@@ -185,6 +185,7 @@ func (l *listener) SetDeadline(t time.Time) error {
 
 func (l *listener) Close() error {
 	l.once.Do(func() { close(l.closed) })
+	l.closeUnaccepted()
 	n := l.host.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -192,6 +193,18 @@ func (l *listener) Close() error {
 		delete(n.listeners, l.address)
 	}
 	return nil
+}
+
+// closeUnaccepted closes the connections that a closed listener has not accepted, as a kernel does.
+func (l *listener) closeUnaccepted() {
+	for {
+		select {
+		case c := <-l.queue:
+			c.Close()
+		default:
+			return
+		}
+	}
 }
 
 func (l *listener) Addr() net.Addr { return addressOf(l.address) }
@@ -231,6 +244,11 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	}
 	select {
 	case l.queue <- b:
+		select {
+		case <-l.closed:
+			l.closeUnaccepted()
+		default:
+		}
 		return a, nil
 	case <-l.closed:
 		return nil, fmt.Errorf("dial %s: %w", address, syscall.ECONNREFUSED)
