@@ -78,7 +78,7 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 		deleted(float64(failures), reason)
 	}
 	count("deliveries_filtered_total", "Deliveries that a plugin dropped.")(float64(s.Filtered))
-	gauge("attempts_in_flight", "Attempts in flight.")(float64(s.InFlight))
+	gauge("attempts_in_flight", "Attempts in flight. Each event of a batch counts.")(float64(s.InFlight))
 	gauge("plugin_chains_running", "Plugin chains running.")(float64(s.ChainsRunning))
 	gauge("plugin_chains_waiting", "Attempts that wait for a free slot to run their plugin chain.")(float64(s.Waiting))
 	gauge("deliveries_queued", "Deliveries in memory that are ready and wait for their turn.")(float64(s.Queued))

@@ -121,9 +121,9 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 // send passes the attempts to the webhook's sender, unless the plugin chain dropped or failed the only one. It fills in
 // the outcomes, except for the next state.
 func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResult {
-	var m sender.Message
+	m, now := sender.Message{}, w.engine.opt.Now()
 	for _, a := range slices.Backward(attempts) { // m is that of the first one afterwards
-		m = w.message(a, webhook)
+		m = a.message(webhook, now)
 		if tracer := w.engine.opt.Tracer; tracer != nil && m.Trace != nil {
 			var end func(*relay.Outcome)
 			m.Trace, end = tracer.StartAttempt(a.dl.traced(webhook.Webhook, m.Method, m.Time))
@@ -135,7 +135,7 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 		return attemptResult{}
 	}
 	if render.InArray(webhook.Webhook, first.dl.chain.ChainResult) {
-		join(&m, webhook, attempts)
+		join(&m, webhook, attempts, now)
 	}
 	r := webhook.Sender.Send(m, &w.buffers)
 	judged := webhook.Rules != nil && r.StatusCode != 0
@@ -150,8 +150,8 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 }
 
 // message returns the message that an attempt would send alone, and records the start of the attempt.
-func (w *worker) message(a attempt, webhook *sender.Webhook) sender.Message {
-	dl, now := a.dl, w.engine.opt.Now()
+func (a attempt) message(webhook *sender.Webhook, now time.Time) sender.Message {
+	dl := a.dl
 	if dl.chain.ChainResult != nil && dl.chain.UsesAttemptAt {
 		now = time.UnixMilli(dl.chain.AttemptAt) // the attempt log runs the chain again with the recorded time
 	}

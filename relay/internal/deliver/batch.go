@@ -8,6 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
 // batch is one request for several deliveries of a lane. It takes one slot of each limit. Its newest delivery holds
@@ -17,13 +18,14 @@ type batch struct {
 	maxEvents, maxBytes int
 	opened              time.Time
 	lastQueued          time.Time // when the newest delivery was queued
+	owner               relay.Owner
 
 	attempts []attempt       // that the request is for
 	webhook  *sender.Webhook // the newest version that one of them has used
 	request  render.Request  // of the first one
 	size     int             // of the body
-	counted  int             // in Engine.batchBytes
-	ranChain bool
+	memory   int             // for the body and its events, which may be larger than what plugins make of them
+	counted  int             // how much of it is in Engine.batchBytes
 }
 
 // includes reports whether the newest delivery is part of the request.
@@ -44,6 +46,7 @@ func (b *batch) add(a attempt, webhook *sender.Webhook) bool {
 		return false
 	}
 	b.attempts, b.webhook, b.size = append(b.attempts, a), webhook, b.size+len(r.Body)+1
+	b.memory += len(r.Body) + len(a.dl.payload)
 	return true
 }
 
@@ -73,7 +76,7 @@ func (w *worker) deliverBatch(dl *delivery) *delivery {
 		}
 		dl = l.sealBatch(dl)
 		e.mu.Unlock()
-		w.sendBatch(b)
+		w.sendBatch(l, b)
 		return dl
 	}
 }
@@ -81,8 +84,7 @@ func (w *worker) deliverBatch(dl *delivery) *delivery {
 // offer adds an attempt to its batch, or ends it if it needs no request. It returns false if the attempt doesn't fit.
 // webhook is as returned by prepare.
 func (w *worker) offer(a attempt, webhook *sender.Webhook) (fits bool) {
-	b, chain := a.dl.batch, a.dl.chain.ChainResult
-	switch b.ranChain = b.ranChain || chain != nil; {
+	switch chain := a.dl.chain.ChainResult; {
 	case webhook == nil:
 	case chain != nil && chain.Verdict != relay.ChainDeliver:
 		w.complete(webhook, a)
@@ -90,25 +92,24 @@ func (w *worker) offer(a attempt, webhook *sender.Webhook) (fits bool) {
 		if chain == &w.chainResult { // the next chain needs other memory
 			a.dl.chain.ChainResult, w.chainResult = new(w.chainResult), relay.ChainResult{}
 		}
-		return b.add(a, webhook)
+		return a.dl.batch.add(a, webhook)
 	}
 	w.report(a.o, a.dl)
 	return true
 }
 
 // sendBatch makes the request of a batch and records the outcomes.
-func (w *worker) sendBatch(b *batch) {
-	send := b.attempts
-	if b.ranChain && len(send) > 0 { // the first ones have waited for the plugins of the others
-		l := send[0].dl.lane
-		current, slotExpired := w.engine.opt.Registry.Webhook(l.webhook), l.endpoint.limits.SlotExpired()
-		send = slices.DeleteFunc(slices.Clone(send), func(a attempt) bool {
-			if slotExpired {
-				a.postpone()
-			}
-			return w.prevented(a, current, true) || slotExpired
-		})
-	}
+func (w *worker) sendBatch(l *lane, b *batch) {
+	// The first deliveries may have waited long for the plugins of the others.
+	current := w.engine.opt.Registry.Webhook(l.webhook)
+	outdated := current != nil && b.webhook != nil && current.Version != b.webhook.Version ||
+		l.endpoint.limits.SlotExpired()
+	send := slices.DeleteFunc(slices.Clone(b.attempts), func(a attempt) bool {
+		if outdated {
+			a.postpone()
+		}
+		return w.prevented(a, current, true) || outdated
+	})
 	if len(send) > 0 {
 		w.complete(b.webhook, send...)
 	}
@@ -118,7 +119,7 @@ func (w *worker) sendBatch(b *batch) {
 }
 
 // join turns the message of the first attempt into that of all of them.
-func join(m *sender.Message, webhook *sender.Webhook, attempts []attempt) {
+func join(m *sender.Message, webhook *sender.Webhook, attempts []attempt, now time.Time) {
 	ids, bodies := make([]string, len(attempts)), make([][]byte, len(attempts))
 	for i, a := range attempts {
 		ids[i], bodies[i] = a.dl.id, webhook.Request(a.dl.payload, a.dl.chain.ChainResult).Body
@@ -131,16 +132,23 @@ func join(m *sender.Message, webhook *sender.Webhook, attempts []attempt) {
 	m.Body, m.BatchSize = render.Array(bodies...), sent.Size
 	m.EventID, m.EventType, m.OrderingKey = sent.ID, relay.BatchEventType, ""
 	if sent.Shared() {
-		m.Trace = nil
+		m.Trace, m.Time = nil, now // the first chain may have run long ago
 	}
 }
 
-// mayBlameOneEvent reports whether a batch may have failed because of one of its events, so that a delivery must be
-// tried alone. That is assumed for an error such as 500 only if the delivery has used up its attempts.
+// mayBlameOneEvent reports whether a batch may have failed because of one of its events or because of its size, so that
+// a delivery must be tried alone. An error such as 500 or a timeout more often has another cause. Then that is assumed
+// only if the delivery has used up its attempts.
 func mayBlameOneEvent(r *attemptResult, usedUp bool) bool {
-	const notAboutEvents = relay.ClassUnavailable | relay.ClassOverloaded | relay.ClassGone
-	return r.Class.Has(relay.ClassFinal) ||
-		r.StatusCode != 0 && r.Class&notAboutEvents == 0 && (usedUp || r.Class.Has(relay.ClassRejected))
+	switch code, _, _ := strings.Cut(r.Error, ": "); {
+	case r.Class.Has(relay.ClassFinal):
+		return true
+	case r.Class.Has(relay.ClassGone), r.StatusCode == 429, r.StatusCode == 503:
+		return false
+	case r.StatusCode == 0:
+		return usedUp && (code == wire.CodeTimeout || code == wire.CodeConnectionReset || code == wire.CodeProtocol)
+	}
+	return usedUp || r.Class.Has(relay.ClassRejected)
 }
 
 // retryAlone retries a delivery at once, in a request of its own. The failed batch does not use up an attempt.

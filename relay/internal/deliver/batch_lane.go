@@ -18,6 +18,14 @@ type batching struct {
 	// alone has the sequences of pending deliveries that were in a rejected batch. If a new leader puts one of them into a
 	// batch again, that only costs a request.
 	alone map[uint64]bool
+	front queueFront
+}
+
+// queueFront is the first deliveries of a queue, which fit into one batch. The lane remembers them, because it would
+// otherwise go through all of them for each new one while it holds Engine.mu.
+type queueFront struct {
+	n, size     int    // size is that of their events and the commas
+	first, last uint64 // sequences
 }
 
 func (b *batching) maxEvents() int {
@@ -34,13 +42,7 @@ func (l *lane) requests() int {
 	if limits == nil || queued == 0 {
 		return queued
 	}
-	n, size := 0, 1
-	for ; n < min(queued, limits.MaxEvents); n++ {
-		dl := l.queue.At(n)
-		if size += len(dl.body) + 1; size > limits.MaxBytes || l.batching.alone[dl.sequence] {
-			break
-		}
-	}
+	n := l.nextBatch().n
 	if n == queued && n < limits.MaxEvents {
 		if due := l.batchDue(); l.d.engine.opt.Now().Before(due) {
 			l.endpoint.wakeAt(due)
@@ -49,6 +51,32 @@ func (l *lane) requests() int {
 	}
 	n = max(n, 1)
 	return (queued + n - 1) / n
+}
+
+// nextBatch estimates which deliveries the next batch takes. The queue is not empty.
+func (l *lane) nextBatch() queueFront {
+	f, q, maxBytes := &l.batching.front, &l.queue, l.maxBatchBody()
+	if first := q.At(0).sequence; f.n == 0 || f.n > q.Len() || f.first != first || f.last != q.At(f.n-1).sequence {
+		*f = queueFront{first: first}
+	}
+	for f.n < min(q.Len(), l.batching.limits.MaxEvents) {
+		dl := q.At(f.n)
+		size := f.size + len(dl.body) + 1
+		if size >= maxBytes || l.batching.alone[dl.sequence] {
+			break
+		}
+		f.n, f.size, f.last = f.n+1, size, dl.sequence
+	}
+	return *f
+}
+
+// eventsPerBatch estimates from the queue how many deliveries the next batch needs to be full. It may return 0.
+func (l *lane) eventsPerBatch() int {
+	if l.batching.limits == nil || l.queue.Len() == 0 {
+		return 0
+	}
+	f := l.nextBatch()
+	return min(l.batching.limits.MaxEvents, f.n*l.maxBatchBody()/max(f.size, 1)+1)
 }
 
 // batchDue returns when the first delivery of the queue has waited long enough for others.
@@ -64,18 +92,34 @@ func (l *lane) batchDue() time.Time {
 	return first.since.Add(wait)
 }
 
-// maxBatchBytes limits the bodies of all batches in flight, which receivers that hang could keep in memory.
+// maxBatchBytes limits the memory of all batches in flight, which receivers that hang could keep for long.
 const maxBatchBytes = 256 << 20
+
+// batchRoom returns how much more memory the webhook's batches may take.
+func (ep *endpoint) batchRoom() int {
+	used := ep.engine.batchBytes.Usage(ep.owner)
+	ofOwner := share.Limit{Total: maxBatchBytes, Rule: share.Half}.Share(ep.owner, used)
+	return share.Half.Part(ofOwner, min(ep.batchBytes, ofOwner.Used)).Free
+}
+
+// maxBatchBody returns how large the body of the next batch can be. Its events need as much memory again.
+func (l *lane) maxBatchBody() int { return min(l.batching.limits.MaxBytes, l.endpoint.batchRoom()/2) }
+
+// countMemory records how much memory a batch takes now.
+func (l *lane) countMemory(b *batch, bytes int) {
+	l.d.engine.batchBytes.Add(b.owner, bytes-b.counted)
+	l.endpoint.batchBytes += bytes - b.counted
+	b.counted = bytes
+}
 
 // openBatch starts a batch with the first delivery of the queue, if the webhook has batches.
 func (l *lane) openBatch(first *delivery) {
-	limits, e := l.batching.limits, l.d.engine
+	limits := l.batching.limits
 	if first.batch = nil; limits == nil {
 		return
 	}
-	owner := first.slot.owner
-	free := share.Limit{Total: maxBatchBytes, Rule: share.Half}.Share(owner, e.batchBytes.Usage(owner)).Free
-	b := &batch{maxEvents: limits.MaxEvents, maxBytes: min(limits.MaxBytes, free), opened: e.opt.Now(), size: 1}
+	b := &batch{maxEvents: limits.MaxEvents, maxBytes: limits.MaxBytes, size: 1}
+	b.opened, b.owner = l.d.engine.opt.Now(), first.slot.owner
 	if first.probe || l.batching.alone[first.sequence] {
 		b.maxEvents = 1
 	}
@@ -98,7 +142,7 @@ func (l *lane) nextInBatch(last *delivery) *delivery {
 		return nil
 	}
 	dl := l.queue.At(0)
-	if l.batching.alone[dl.sequence] {
+	if l.countMemory(b, b.memory); l.batching.alone[dl.sequence] || l.endpoint.batchRoom() <= 2*len(dl.body) {
 		return nil
 	}
 	dl.batch, dl.slot, dl.probe, b.lastQueued = b, last.slot, false, dl.since
@@ -133,8 +177,7 @@ func (l *lane) sealBatch(newest *delivery) *delivery {
 		holder.slot = newest.slot
 		l.endAttempt(newest)
 	}
-	b.counted = b.size
-	l.d.engine.batchBytes.Add(holder.slot.owner, b.counted)
+	l.countMemory(b, b.memory)
 	l.closeBatch(b)
 	return holder
 }

@@ -23,18 +23,18 @@ import (
 type batchNode struct {
 	*testNode
 	webhook *relay.Webhook
-	status  func(ids []string) int // nil: 200
+	status  func(ids []string) int // nil: 200; timesOut: no response
 
 	mu       sync.Mutex
 	requests []batchRequest
 }
 
 type batchRequest struct {
-	ids    []string
-	header http.Header
-	path   string
-	body   string
-	at     time.Time
+	ids          []string
+	header       http.Header
+	method, path string
+	body         string
+	at           time.Time
 }
 
 // withBatches runs a test. change may set more than the limits of the batches.
@@ -53,17 +53,23 @@ func withBatches(t *testing.T, limits relay.Batch, change func(*relay.Webhook), 
 	})
 }
 
+const timesOut = -1
+
 var tenAtOnce = relay.Batch{MaxEvents: 10, MaxBytes: 1 << 20, MaxWaitMs: 5000}
 
 // Do implements sender.Client. Its response quotes the request.
 func (n *batchNode) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	header := readHead(req.HeaderLines)
-	r := batchRequest{eventsOf(header, req.Body), header, req.Path, string(req.Body), time.Now()}
+	r := batchRequest{eventsOf(header, req.Body), header, req.Method, req.Path, string(req.Body), time.Now()}
 	n.mu.Lock()
 	n.requests = append(n.requests, r)
 	n.mu.Unlock()
 	if *resp = (wire.Response{Status: 200, Body: []byte(r.body)}); n.status != nil {
 		resp.Status = n.status(r.ids)
+	}
+	if resp.Status == timesOut {
+		*resp = wire.Response{}
+		return &wire.Error{Code: wire.CodeTimeout, Detail: "the time ran out"}
 	}
 	return nil
 }
@@ -189,6 +195,8 @@ func TestOneBadEventDoesNotFailItsBatch(t *testing.T) {
 	}{
 		"rejected":     {422, 1, 3, nil, append(alone, 10, 1, 1)},
 		"server error": {500, 3, 3, nil, append(alone, 10, 10, 10)},
+		"bad gateway":  {502, 3, 3, nil, append(alone, 10, 10, 10)},
+		"timeout":      {timesOut, 3, 3, nil, append(alone, 10, 10, 10)},
 		"one attempt":  {400, 1, 1, func(w *relay.Webhook) { w.MaxRetries = 1 }, append(alone, 10)},
 		"rule success": {202, 1, 3, func(w *relay.Webhook) { w.Success = "status == 200" }, append(alone, 10, 1, 1)},
 		"rule give_up": {500, 1, 1, func(w *relay.Webhook) { w.GiveUp = "true" }, append(alone, 10)},
@@ -225,13 +233,10 @@ func TestBatchIsRetriedAsAWholeAndFailsOnceWhileTheReceiverIsDown(t *testing.T) 
 }
 
 func TestBacklogFillsBatchesThatTakeOnePermitEach(t *testing.T) {
-	limited := func(w *relay.Webhook) { w.Paused, w.RateLimit = true, &relay.RateLimit{PerSecond: 0.1, Burst: 1} }
-	withBatches(t, relay.Batch{MaxEvents: 600, MaxBytes: 1 << 20, MaxWaitMs: 1000}, limited, func(_ *testing.T, n *batchNode) {
+	withBatches(t, relay.Batch{MaxEvents: 600, MaxBytes: 1 << 20, MaxWaitMs: 1000}, pausedAndSlow, func(_ *testing.T, n *batchNode) {
 		n.publish(2400, n.webhook)
 		n.wantSizes(time.Second)
-		resumed := *n.webhook
-		resumed.Paused = false
-		n.put(&resumed)
+		n.resume()
 		n.wantSizes(25*time.Second, 600, 600, 600)
 	})
 }
@@ -272,6 +277,34 @@ func TestEventThatIsErasedWhileItsBatchFillsIsNotSent(t *testing.T) {
 		n.wantStates(relay.Cancelled, 0, ids[0])
 		n.wantStates(relay.Succeeded, 1, ids[1:]...)
 	})
+}
+
+func TestBatchThatWaitedForAPluginUsesTheCurrentWebhookAndTime(t *testing.T) {
+	for _, changed := range []bool{false, true} {
+		withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
+			release := make(chan struct{})
+			n.plugins["wait"] = func(in *relay.ChainInput, _ []byte) relay.ChainResult {
+				if in.EventID != "evt_4" {
+					return relay.ChainResult{UsesAttemptAt: true}
+				}
+				<-release
+				return relay.ChainResult{Verdict: relay.ChainDrop}
+			}
+			n.attach(n.webhook, "wait")
+			n.publish(3, n.webhook)
+			n.after(time.Minute)
+			w := *n.Registry.Webhook(n.webhook.Ordinal)
+			if changed {
+				w.Method, w.Version = "PUT", w.Version+1
+				n.Registry.Put(&w)
+			}
+			close(release)
+			n.wantSizes(time.Minute, 2)
+			if r := n.after(0)[0]; (r.method == "PUT") != changed || r.header.Get("webhook-timestamp") != fmt.Sprint(r.at.Unix()) {
+				t.Errorf("changed: %v; got %s at %d with %v", changed, r.method, r.at.Unix(), r.header)
+			}
+		})
+	}
 }
 
 // Erasing an event finds only the responses in its own log.
@@ -317,19 +350,5 @@ func TestBatchThatWaitsDelaysNoOtherWebhook(t *testing.T) {
 				}
 			})
 		})
-	}
-}
-
-func TestBatchesThatHangShrinkOnlyThoseOfTheirTenant(t *testing.T) {
-	limits := &relay.Batch{MaxEvents: 10, MaxBytes: 1 << 20}
-	e, webhooks := newEngineWithoutWorkers(100, slices.Repeat([]relay.Webhook{{MaxInFlight: 1, Batch: limits}}, 2)...)
-	webhooks[1].Store = 2
-	e.batchBytes.Add(relay.Owner{Tenant: 1}, maxBatchBytes/2)
-	d := e.leadPartition()
-	for ordinal, want := range []int{0, 1 << 20} {
-		d.lane(uint32(ordinal)).add(&delivery{windowEvent: &windowEvent{sequence: 1}})
-		if got := e.nextDelivery().batch.maxBytes; got != want {
-			t.Errorf("tenant %d may send %d bytes, want %d", ordinal+1, got, want)
-		}
 	}
 }

@@ -28,6 +28,7 @@ type endpoint struct {
 	waitingFor              *semaphore // the full semaphore that it waits for; nil: none
 	inFlight                int        // attempts on this node
 	sending                 int        // those that do not wait for their plugin chain
+	batchBytes              int        // its part of Engine.batchBytes
 	failed                  int        // failed attempts in a row while the breaker was closed
 	failurePacing           time.Time  // next attempt on this node if the webhook only fails
 	disableCheckedAt        time.Time  // last check whether it has failed for too long

@@ -49,7 +49,7 @@ func (l *lane) refresh() {
 		l.paused = w.DeliveriesPaused()
 		l.endpoint.configure(w)
 		l.setOrdered(w.Ordered)
-		l.batching.limits = w.Batch
+		l.batching.limits, l.batching.front = w.Batch, queueFront{}
 	} else {
 		l.batching.limits = nil
 		l.deleted = l.d.partition.Deleted(l.webhook)
@@ -222,7 +222,7 @@ func (l *lane) endAttempts(dl *delivery) {
 	l.endAttempt(dl)
 	if b := dl.batch; b != nil {
 		l.closeBatch(b)
-		l.d.engine.batchBytes.Add(dl.slot.owner, -b.counted)
+		l.countMemory(b, 0)
 		for _, a := range b.attempts {
 			l.endAttempt(a.dl)
 		}

@@ -225,6 +225,9 @@ func (m *model) outcomeCommitted(o *relay.Outcome) {
 		because = failed
 	case relay.Dead:
 		tried := failed && !o.Probe && o.Attempt > 0 && o.Attempt <= h.mostTried
+		if o.Batch.Shared() { // any other failure may be due to another event of the batch
+			tried = tried && slices.Contains([]int{410, 429, 503}, f.respond)
+		}
 		because = tried || expired && time.Since(time.UnixMilli(o.AcceptedAt)) >= m.retention
 	case relay.Filtered:
 		because = h.drops && f.respond == 0

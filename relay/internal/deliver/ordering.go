@@ -38,6 +38,7 @@ type orderQueues struct {
 	hasPredecessors bool
 	unconfirmed     []uint64
 	rowsUnknown     bool // the groups with rows are not known yet, so no delivery with a key may start
+	startedBefore   int  // how many deliveries were in flight when the lane became ordered
 }
 
 // isOrdered reports whether deliveries of an ordering group must wait for each other.
@@ -54,6 +55,7 @@ func (l *lane) setOrdered(ordered bool) {
 			byGroup:         map[uint64]*orderQueue{},
 			groupOf:         map[uint64]uint64{},
 			rowsUnknown:     true,
+			startedBefore:   len(l.inFlight),
 			hasPredecessors: l.d.predecessors != nil,
 		}
 		for range l.queue.Len() {

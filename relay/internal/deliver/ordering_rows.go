@@ -93,11 +93,12 @@ func (l *lane) readNextOfGroup(group uint64) error {
 	e := l.d.engine
 	e.mu.Lock()
 	l.settledDuringRead = map[uint64]bool{}
-	written := uint64(0)
+	written, inFlight := uint64(0), 0
 	if l.ordering != nil && l.ordering.byGroup[group] != nil {
 		written = l.ordering.byGroup[group].written
+		// A batch counts once, because it has only one delivery of the group, unless it began before the ordering.
+		inFlight = min(len(l.inFlight), max(l.endpoint.inFlight, l.ordering.startedBefore))
 	}
-	inFlight := len(l.inFlight)
 	e.mu.Unlock()
 	rows, err := l.readGroup(group, groupRowsAtOnce+inFlight)
 	e.mu.Lock()

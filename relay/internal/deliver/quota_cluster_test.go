@@ -39,7 +39,7 @@ func (t *testCluster) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	header := readHead(req.HeaderLines)
 	t.mu.Lock()
 	h := t.webhooks[header.Get("X-Webhook-ID")]
-	h.ids = append(h.ids, header.Get("webhook-id"))
+	h.ids = append(h.ids, eventsOf(header, req.Body)...)
 	h.inFlight++
 	h.most = max(h.most, h.inFlight)
 	h.starts = append(h.starts, time.Now())
@@ -177,6 +177,37 @@ func TestLimitsHoldAcrossLeaders(t *testing.T) {
 			if len(h.starts) != h.succeeded {
 				t.Errorf("%s: %d attempts for %d deliveries", h.ID, len(h.starts), h.succeeded)
 			}
+		}
+	})
+}
+
+// A batch takes one slot and one permit on every node, and no permit is lost while events wait for their batch.
+func TestLimitsCountBatchesAcrossLeaders(t *testing.T) {
+	startTestCluster(t, func(r *testCluster) {
+		h := r.subscribe("batches", func(h *watchedWebhook) {
+			h.MaxInFlight, h.RateLimit = 1, &relay.RateLimit{PerSecond: 2, Burst: 1}
+			h.Batch = &relay.Batch{MaxEvents: 10, MaxBytes: 1 << 20, MaxWaitMs: 300}
+		})
+		for i := range 4 {
+			r.publish(h, 20)
+			r.moveLeader(i)
+		}
+		r.WaitFor("all is delivered", func() bool {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			return len(h.ids) >= 240 && h.inFlight == 0
+		})
+		if once := slices.Compact(slices.Sorted(slices.Values(h.ids))); len(once) != len(h.ids) || h.most != 1 {
+			t.Errorf("%d of %d events are different, and %d requests were in flight", len(once), len(h.ids), h.most)
+		}
+		for i := 3; i < len(h.starts); i++ {
+			if within := h.starts[i].Sub(h.starts[i-3]); within <= time.Second {
+				t.Fatalf("per_second 2, burst 1: 4 requests within %s", within)
+			}
+		}
+		took := h.starts[len(h.starts)-1].Sub(h.starts[0])
+		if len(h.starts) > 36 || took > time.Duration(len(h.starts))*700*time.Millisecond {
+			t.Errorf("%d requests took %s", len(h.starts), took)
 		}
 	})
 }
