@@ -370,6 +370,9 @@ func eventsOf(header http.Header, body []byte) (ids []string) {
 		panic(fmt.Sprintf("a batch has the headers %v and the body %s", header, body))
 	}
 	for _, e := range events {
+		if slices.Contains(ids, e.ID) {
+			panic(fmt.Sprintf("a batch has %s twice", e.ID))
+		}
 		ids = append(ids, e.ID)
 	}
 	return ids
