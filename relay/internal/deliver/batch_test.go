@@ -251,7 +251,8 @@ func TestOrderingKeyWaitsOnceAndHasOneEventInABatch(t *testing.T) {
 		}
 		n.accept(events)
 		n.wantSizes(6*time.Second, 3, 3, 3, 3)
-		if last := n.after(0)[3].ids; !slices.Equal(last, []string{"evt_9", "evt_10", "evt_11"}) {
+		last := slices.Sorted(slices.Values(n.after(0)[3].ids)) // different keys have no order
+		if !slices.Equal(last, []string{"evt_10", "evt_11", "evt_9"}) {
 			t.Errorf("the last batch has %v", last)
 		}
 	})

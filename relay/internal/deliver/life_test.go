@@ -414,7 +414,14 @@ func (l *life) end() {
 	}
 	l.engine.mu.Lock()
 	defer l.engine.mu.Unlock()
-	for ordinal := range l.engine.endpoints {
+	requests, bytes := l.engine.capacity.node.all.inUse.Total(), l.engine.batchBytes.Total()
+	if requests != 0 || bytes != 0 {
+		l.t.Errorf("nothing is pending, but %d requests and %d bytes of batches are counted", requests, bytes)
+	}
+	for ordinal, ep := range l.engine.endpoints {
+		if ep.inFlight != 0 {
+			l.t.Errorf("nothing is pending, but webhook %d uses %d slots", ordinal, ep.inFlight)
+		}
 		if !slices.Contains(l.webhooks, ordinal) {
 			l.t.Errorf("webhook %d was deleted, but its endpoint was kept", ordinal)
 		}
