@@ -43,23 +43,23 @@ type Outcome struct {
 	State      State
 	// HadRow reports whether the delivery had a row of its own (timer, backlog or replay). The outcome removes that row.
 	HadRow bool `json:"Parked"`
-	// OrderingGroup is set if the delivery had no row. Otherwise the row has it.
-	OrderingGroup uint64 `json:"Line"`
 	// Probe marks a failed attempt that doesn't count as one of the delivery's attempts: the circuit breaker was open, or
 	// the event was in a batch and is sent alone next.
 	Probe bool
-	// Batch is the request that the event was part of; nil: it was not sent in an array.
-	Batch *SentBatch `json:",omitempty" since:"8,gateway"`
 	// LaterInBatch is set for all events of a batch but the first, so that the request counts once for the receiver.
 	LaterInBatch bool `json:",omitempty" since:"8,gateway"`
 	// Judged is set if the rule Webhook.Success, and not the status code, decided whether the attempt succeeded.
 	Judged bool `since:"8,gateway"`
 	// Outage is set with Dead if an automatic replay must send the delivery again.
-	Outage     bool   `since:"7,gateway"`
-	Attempt    int    // from 1; 0: no request was made
-	StatusCode int    // of the response; 0: there was none
-	Error      string // starts with a stable code; "" on success
-	StartedAt  int64  // unix ms
+	Outage bool `since:"7,gateway"`
+	// OrderingGroup is set if the delivery had no row. Otherwise the row has it.
+	OrderingGroup uint64 `json:"Line"`
+	// Batch is the request that the event was part of; nil: it was not sent in an array.
+	Batch      *SentBatch `json:",omitempty" since:"8,gateway"`
+	Attempt    int        // from 1; 0: no request was made
+	StatusCode int        // of the response; 0: there was none
+	Error      string     // starts with a stable code; "" on success
+	StartedAt  int64      // unix ms
 	DurationUS int64
 	NextAt     int64 // of the next attempt, unix ms; only if State is Retrying
 	// ResponseBytes is the number of bytes read of the response body.
@@ -139,7 +139,8 @@ const BatchEventType = "batch"
 // NewSentBatch returns the batch of the events with these ids. Two batches have the same id only if they have the same
 // events, so that a receiver loses nothing if it ignores requests with an id that it knows.
 func NewSentBatch(w *Webhook, eventIDs ...string) *SentBatch {
-	return &SentBatch{string(derive([]byte("batch_"), 'b', w.Store, "", strings.Join(eventIDs, "\x00"), w.Ordinal, 0)), len(eventIDs)}
+	id := derive([]byte("batch_"), 'b', w.Store, "", strings.Join(eventIDs, "\x00"), w.Ordinal, 0)
+	return &SentBatch{string(id), len(eventIDs)}
 }
 
 // Failure is a delivery in the dead-letter queue.

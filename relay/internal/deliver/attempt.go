@@ -2,7 +2,6 @@ package deliver
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -122,7 +121,9 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 // the outcomes, except for the next state.
 func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResult {
 	m, now := sender.Message{}, w.engine.opt.Now()
-	for _, a := range slices.Backward(attempts) { // m is that of the first one afterwards
+	// m is that of the first one afterwards. With an iterator, the defer would allocate for every delivery.
+	for i := len(attempts) - 1; i >= 0; i-- {
+		a := attempts[i]
 		m = a.message(webhook, now)
 		if tracer := w.engine.opt.Tracer; tracer != nil && m.Trace != nil {
 			var end func(*relay.Outcome)
