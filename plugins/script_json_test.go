@@ -147,6 +147,28 @@ func TestScriptsReadAndWriteJSONLikeNode(t *testing.T) {
 	}
 }
 
+// Fuel is the same on every machine, so it shows whether the engine has done needless work.
+func TestScriptsPayOnlyForTheMembersThatTheyUse(t *testing.T) {
+	h := openHost(t)
+	fuel := func(body, data string) int64 {
+		return h.runModule(transform(t, body), "", event("evt_1", data)).Steps[0].Fuel
+	}
+	const change = "event.data.status = 'seen';"
+	small := fuel(change, kilobyte)
+	if all := fuel(change+"event.data.items", kilobyte); all < small*3/2 {
+		t.Errorf("a call uses %d fuel, and only %d if it reads the items", small, all)
+	}
+	for name, used := range map[string]int64{
+		"a long id":       fuel(change, strings.Replace(kilobyte, "12.5", "12345678901234567890", 1)),
+		"a long fraction": fuel(change, strings.Replace(kilobyte, "12.5", "99.989999999999995", 1)),
+		"a Date":          fuel(change+"event.data.at = new Date()", kilobyte),
+	} {
+		if used > small*3/2 {
+			t.Errorf("a call uses %d fuel, but %d with %s", small, used, name)
+		}
+	}
+}
+
 // A script must not continue without a member that there was no memory for.
 func TestScriptsCrashIfAMemberDoesNotFitIntoMemory(t *testing.T) {
 	h := openHost(t, func(o *Options) { o.Limits.Memory = 10 << 20 })
