@@ -51,7 +51,7 @@ func TestMemoryEqualsTheSnapshotAfterEveryCall(t *testing.T) {
 						var out relay.ChainResult
 						h.Run(chain, event("evt_1", data), &out)
 						if failed := out.Verdict != relay.ChainDeliver; failed != (end == "trap" || end == "throw") {
-							t.Errorf("call %d: %s %s", call, out.Verdict, out.Reason)
+							t.Errorf("call %d, which ends with %q: %s", call, end, out.Reason)
 						}
 						next, err := pool.acquire(t.Context())
 						if err != nil {
