@@ -31,7 +31,8 @@ func (c *Config) egressMistakes() []flagMistake {
 func (n *Node) newClient() (*wire.Client, error) {
 	o := wire.Options{
 		Policy:   n.policy(),
-		MaxIdle:  n.files.idle,
+		MaxIdle:  n.files.idle + n.files.attempts,
+		MaxOpen:  n.files.idle + n.files.attempts,
 		Sessions: 4 * max(n.files.attempts, minAttempts),
 		Time:     n.clock.Now,
 		Resolver: n.machine.Resolver,

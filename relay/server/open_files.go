@@ -17,7 +17,7 @@ type fileShares struct {
 	clients  int // connections to the API
 	streams  int // part of clients; the rest is left to other requests
 	attempts int // attempts in progress
-	idle     int // idle connections to receivers
+	idle     int // idle connections to receivers; they also get what attempts leave
 }
 
 const (
@@ -73,7 +73,7 @@ func (c *Config) openFiles(memory memoryShares, cores int, log *slog.Logger) (fi
 	if s.attempts < wanted {
 		setBy = "open files"
 	}
-	log.Info("limit of requests to receivers", "max_in_flight", s.attempts, "set_by", setBy, "idle_connections", s.idle,
+	log.Info("limit of requests to receivers", "max_in_flight", s.attempts, "set_by", setBy, "connections", s.attempts+s.idle,
 		"open_files", limit)
 	if limit < minFiles || s.streams < c.MaxStreams || s.attempts < cmp.Or(c.MaxInFlight, minAttempts) {
 		log.Warn("low limit of open files: connections may be refused. Raise it to at least 16384 (ulimit -n, or LimitNOFILE= in systemd)",

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/destination"
@@ -27,6 +28,9 @@ type Options struct {
 	MaxIdlePerHost int
 	// MaxIdle limits the idle connections to all hosts together; 0 means no limit.
 	MaxIdle int
+	// MaxOpen limits idle connections and attempts together; 0 means no limit. An attempt that needs a new connection
+	// closes an idle one if necessary, and never waits.
+	MaxOpen int
 	// IdleTimeout is how long an idle connection may be reused. The default is 4 s, because Node.js servers close
 	// connections after 5 s. A TLS connection may be kept longer; see pool.lifetime.
 	IdleTimeout time.Duration
@@ -61,7 +65,9 @@ type Client struct {
 	proxy     *Proxy
 	tls       *tls.Config // without ServerName: copied for each connection
 	idle      *pool
-	exchanges sync.Pool // unused *exchange values
+	maxOpen   int
+	attempts  atomic.Int64 // in progress
+	exchanges sync.Pool    // unused *exchange values
 }
 
 // New returns a client and starts the goroutine that closes idle connections; Close ends it.
@@ -80,6 +86,7 @@ func New(o Options) *Client {
 		connect: o.Dial,
 		dns:     newDNSCache(o.Resolver, o.Now),
 		proxy:   o.Proxy,
+		maxOpen: o.MaxOpen,
 		tls: &tls.Config{
 			MinVersion:         tls.VersionTLS12,
 			RootCAs:            o.RootCAs,
@@ -107,7 +114,9 @@ func (c *Client) Do(req *Request, resp *Response) *Error {
 	x.req, x.resp, x.start = req, resp, time.Now()
 	x.deadline = x.start.Add(req.Timeout)
 	resp.reset()
+	c.attempts.Add(1)
 	err := c.attempt(x)
+	c.attempts.Add(-1)
 	if err != nil {
 		resp.Duration = time.Since(x.start)
 	}
@@ -132,6 +141,9 @@ func (c *Client) attempt(x *exchange) *Error {
 		if !x.sent.IsZero() {
 			break
 		}
+	}
+	if c.maxOpen > 0 {
+		closeAll(c.idle.surplus(c.maxOpen - int(c.attempts.Load())))
 	}
 	fresh, err := c.dial(x)
 	if err != nil {

@@ -108,6 +108,26 @@ func (p *pool) put(key hostKey, c *conn) bool {
 	return true
 }
 
+// surplus removes and returns a connection if the pool has more than keep. It is the oldest one of a random host.
+func (p *pool) surplus(keep int) []*conn {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.total <= keep {
+		return nil
+	}
+	if len(p.peerCloses) > 0 {
+		return p.removeOldest(&p.peerCloses, 1)
+	}
+	for key, conns := range p.hosts {
+		if len(conns) > 0 {
+			removed := p.removeOldest(&conns, 1)
+			p.hosts[key] = conns
+			return removed
+		}
+	}
+	return nil
+}
+
 func closeAll(conns []*conn) {
 	for _, c := range conns {
 		_ = c.raw.Close()

@@ -367,3 +367,20 @@ func TestReusableConnectionReplacesAClosingOne(t *testing.T) {
 	default:
 	}
 }
+
+func TestNewConnectionReplacesAnIdleOneIfNoFileIsLeft(t *testing.T) {
+	closed := make(chan struct{})
+	first := serve(t, func(p *peer) {
+		answers(ok200)(p)
+		close(closed)
+	})
+	o := local()
+	o.MaxOpen, o.Now = 1, new(clock).now
+	c, second := newClient(t, o), serve(t, answers(ok200))
+	mustRespond(t, c, first.post(t))
+	mustRespond(t, c, second.post(t))
+	wait(t, closed)
+	if !mustRespond(t, c, second.post(t)).Reused {
+		t.Error("the new connection was not kept")
+	}
+}
