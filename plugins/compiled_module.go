@@ -158,17 +158,17 @@ func (c *compiledModule) takeSnapshot() error {
 		return err
 	}
 	if !c.module.SingleUse {
-		c.keep(in.snapshot(c.host.images.Load() < int64(c.host.limits.Images)))
+		c.keep(c.host.limits.Images, in.snapshot)
 	}
 	return nil
 }
 
-// keep makes s the module's snapshot until close.
-func (c *compiledModule) keep(s *snapshot) {
-	c.snapshot = s
-	c.size += int64(s.image.size())
-	if s.image.hasFile() {
-		c.host.images.Add(1)
+// keep takes the snapshot that the module has until close. It may be a file if the host then has at most maxFiles.
+func (c *compiledModule) keep(maxFiles int, take func(asFile bool) *snapshot) {
+	c.snapshot = take(c.host.images.Add(1) <= int64(maxFiles)) // counted first, because modules load concurrently
+	c.size += int64(c.snapshot.image.size())
+	if !c.snapshot.image.hasFile() {
+		c.host.images.Add(-1)
 	}
 }
 

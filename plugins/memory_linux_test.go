@@ -225,3 +225,20 @@ func TestScriptsLeaveFilesToOtherModules(t *testing.T) {
 		t.Errorf("%d files are counted after all modules were unloaded", h.images.Load())
 	}
 }
+
+func TestModulesThatLoadAtOnceShareTheLimitOfFiles(t *testing.T) {
+	h := openHost(t)
+	first, second := &compiledModule{host: h.Host}, &compiledModule{host: h.Host}
+	take := func(asFile bool) *snapshot {
+		s := &snapshot{image: newMemoryImage(make([]byte, 2*copyImage), asFile)}
+		t.Cleanup(s.image.free)
+		return s
+	}
+	first.keep(1, func(asFile bool) *snapshot {
+		second.keep(1, take)
+		return take(asFile)
+	})
+	if !first.snapshot.image.hasFile() || second.snapshot.image.hasFile() || h.images.Load() != 1 {
+		t.Errorf("files %d and %d, counted as %d", first.snapshot.image.file, second.snapshot.image.file, h.images.Load())
+	}
+}

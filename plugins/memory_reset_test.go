@@ -30,7 +30,7 @@ func (th *testHost) poolOf(l relay.ResolvedPlugin) *modulePool {
 }
 
 func TestMemoryEqualsTheSnapshotAfterEveryCall(t *testing.T) {
-	for name, images := range map[string]int{"script with a file": 4, "script without a file": 1} {
+	for name, images := range map[string]int{"script with a file": 4, "script without a file": 1, "no files": -1} {
 		t.Run(name, func(t *testing.T) {
 			h := openHost(t, func(o *Options) { o.Limits = Limits{Images: images, Fuel: 50_000_000, Instances: 2} })
 			chain := []relay.ResolvedPlugin{h.add("reset", script(t, resetScript), "")}

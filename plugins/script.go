@@ -127,7 +127,7 @@ func (h *Host) evaluate(ctx context.Context, e *engine, p *program) (*compiledMo
 	c := *e.code
 	c.engine, c.size = e, 0
 	// Scripts leave half of the files to other modules, which lose much more speed without one.
-	c.keep(in.snapshotOver(e.code.snapshot, h.images.Load() < int64(h.limits.Images/2)))
+	c.keep(h.limits.Images/2, func(asFile bool) *snapshot { return in.snapshotOver(e.code.snapshot, asFile) })
 	return &c, nil
 }
 
