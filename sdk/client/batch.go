@@ -76,7 +76,7 @@ type item struct {
 
 func newItem(e NewEvent) item {
 	if e.ID == "" {
-		e.ID = NewID()
+		e.ID = newSortedID()
 	}
 	line, err := encode(e)
 	if err != nil {
@@ -105,7 +105,7 @@ func rawItem(text []byte) item {
 		}
 		return it
 	}
-	id := NewID()
+	id := newSortedID()
 	line := append([]byte(`{"id":"`+id+`",`), b.Bytes()[1:]...)
 	if b.Len() == 2 {
 		line = []byte(`{"id":"` + id + `"}`)

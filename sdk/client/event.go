@@ -71,10 +71,8 @@ func (r *Receipt) keep(a Answer) {
 // Publish publishes an event. If the event may have been accepted although there was no response, the Error has its id.
 // Publish it again with that id.
 func (c *Client) Publish(ctx context.Context, e NewEvent) (*Receipt, error) {
-	if e.ID == "" && c.collector != nil {
+	if e.ID == "" {
 		e.ID = newSortedID()
-	} else if e.ID == "" {
-		e.ID = NewID()
 	}
 	k := call{method: http.MethodPost, path: "/api/events", idempotent: true, collector: c.collector}
 	r, err := one[Receipt](ctx, c, k, e)
