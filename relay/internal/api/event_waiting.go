@@ -68,7 +68,14 @@ func (w *waitingReasons) of(d state.Delivery, s *deliveryJSON, last *relay.Attem
 	if d.State == relay.Retrying || d.State == relay.Replaying {
 		since = d.NextAt // when it was due
 	}
-	return &waitingJSON{waitsQueued, "The delivery waits for its turn within the webhook's limits, or is being sent right now.", at(since)}, nil
+	message := "The delivery waits for its turn within the webhook's limits"
+	if webhook.Ordered && w.event.OrderingKey != "" {
+		message += " or for earlier events of its ordering key"
+	}
+	if webhook.Batch != nil {
+		message += " or for its batch to fill"
+	}
+	return &waitingJSON{waitsQueued, message + ", or is being sent right now.", at(since)}, nil
 }
 
 // heldBack returns why the webhook's settings keep its deliveries waiting, or nil if they don't.

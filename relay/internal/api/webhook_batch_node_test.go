@@ -100,6 +100,28 @@ func TestCustomersCanSetBatch(t *testing.T) {
 	})
 }
 
+func TestLogOfAnEventHasItsFailedBatch(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, rc := servertest.Start(t), servertest.Receive(t, func(r *http.Request) int {
+			return map[string]int{"1": 200, "2": 400}[r.Header.Get("X-Webhook-Batch-Size")]
+		})
+		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"batch":{"max_events":2,"max_wait_ms":30000}`).ID
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"id":"a"}`)
+		if got := n.Must(t, 200, "GET", "/api/events/a", "").Raw; !strings.Contains(got, "for its batch to fill") {
+			t.Errorf("the event doesn't say why it waits: %s", got)
+		}
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"id":"b"}`)
+		var log []struct{ Status string }
+		servertest.Eventually(t, "the success", func() bool {
+			n.Must(t, 200, "GET", path+"/logs?event_id=b", "").Into(t, &log)
+			return len(log) > 0 && log[0].Status == "succeeded"
+		})
+		if len(log) != 2 || log[1].Status != "failed" {
+			t.Errorf("the log has %+v", log)
+		}
+	})
+}
+
 func TestLogShowsEachEventOfABatchAndATestIsAnArray(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n, rc := servertest.Start(t), servertest.Receive(t, func(*http.Request) int { return 200 })

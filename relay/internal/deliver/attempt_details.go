@@ -18,10 +18,12 @@ import (
 // The response to several events is not kept. It may quote any of them, and erasing one event would not find it.
 func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Webhook, r *attemptResult) {
 	e, size, shared := w.engine, 0, o.Batch.Shared()
-	if shared && dl.chain.ChainResult == nil && !dl.reresolved {
+	switch {
+	case shared && o.Error == "" && dl.chain.ChainResult == nil && !dl.reresolved:
 		return
-	}
-	if r.sent && !shared {
+	case shared: // the log finds the failed attempts of an event by their details, however empty
+		size = 64
+	case r.sent:
 		size = w.buffers.DetailsSize()
 	}
 	if dl.chain.ChainResult != nil {

@@ -1,6 +1,8 @@
 package deliver
 
 import (
+	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -151,16 +153,21 @@ func mayBlameOneEvent(r *attemptResult, usedUp bool) bool {
 	return usedUp || r.Class.Has(relay.ClassRejected)
 }
 
-// retryAlone retries a delivery at once, in a request of its own. The failed batch does not use up an attempt.
-func (w *worker) retryAlone(o *relay.Outcome, dl *delivery, r *attemptResult) {
-	code, _, _ := strings.Cut(o.Error, ": ")
-	if o.Error = code + ": the batch failed, so this event is sent alone next"; o.StatusCode == 413 {
-		o.Error += "; lower batch.max_bytes, or raise the receiver's limit"
-	}
+// retrySmaller retries a delivery at once: in a smaller batch if the receiver has found the batch too large, and
+// otherwise in a request of its own. The failed batch does not use up an attempt.
+func (w *worker) retrySmaller(o *relay.Outcome, dl *delivery, r *attemptResult) {
 	o.State, o.Probe, o.NextAt = relay.Retrying, true, dl.lane.d.clock.now().Add(r.pause).UnixMilli()
 	w.engine.stats.retried.Add(1)
 	w.engine.mu.Lock()
 	defer w.engine.mu.Unlock()
+	code, _, _ := strings.Cut(o.Error, ": ")
+	if o.StatusCode == http.StatusRequestEntityTooLarge {
+		o.Error = fmt.Sprintf("%s: the receiver refuses a batch of %d bytes, so smaller ones follow; "+
+			"lower batch.max_bytes, or raise the receiver's limit", code, dl.batch.size)
+		dl.lane.shrinkBatches(dl.batch.size / 2)
+		return
+	}
+	o.Error = code + ": the batch failed, so this event is sent alone next"
 	b := &dl.lane.batching
 	if b.alone == nil {
 		b.alone = map[uint64]bool{}

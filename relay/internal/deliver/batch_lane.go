@@ -19,6 +19,9 @@ type batching struct {
 	// batch again, that only costs a request.
 	alone map[uint64]bool
 	front queueFront
+	// shrunkTo replaces limits.MaxBytes until shrunkUntil, because the receiver has refused a larger body.
+	shrunkTo    int
+	shrunkUntil time.Time
 }
 
 // queueFront is the first deliveries of a queue, which fit into one batch. The lane remembers them, because it would
@@ -26,6 +29,32 @@ type batching struct {
 type queueFront struct {
 	n, size     int    // size is that of their events and the commas
 	first, last uint64 // sequences
+}
+
+// configure applies the webhook's limits. A changed webhook starts with full batches again, because the change may have
+// removed the cause of a rejection.
+func (b *batching) configure(limits *relay.Batch) {
+	if limits != b.limits {
+		*b = batching{limits: limits, open: b.open}
+	}
+}
+
+// shrinkFor is how long batches stay smaller after the receiver has refused one for its size.
+const shrinkFor = 10 * time.Minute
+
+// shrinkBatches limits the bodies of the next batches.
+func (l *lane) shrinkBatches(bytes int) {
+	if b := &l.batching; b.limits != nil {
+		b.shrunkTo, b.shrunkUntil = min(bytes, l.maxBytes()), l.d.engine.opt.Now().Add(shrinkFor)
+	}
+}
+
+// maxBytes returns the largest body that the webhook and its receiver allow.
+func (l *lane) maxBytes() int {
+	if b := &l.batching; !b.shrunkUntil.IsZero() && l.d.engine.opt.Now().Before(b.shrunkUntil) {
+		return b.shrunkTo
+	}
+	return l.batching.limits.MaxBytes
 }
 
 func (b *batching) maxEvents() int {
@@ -103,7 +132,7 @@ func (ep *endpoint) batchRoom() int {
 }
 
 // maxBatchBody returns how large the body of the next batch can be. Its events need as much memory again.
-func (l *lane) maxBatchBody() int { return min(l.batching.limits.MaxBytes, l.endpoint.batchRoom()/2) }
+func (l *lane) maxBatchBody() int { return min(l.maxBytes(), l.endpoint.batchRoom()/2) }
 
 // countMemory records how much memory a batch takes now.
 func (l *lane) countMemory(b *batch, bytes int) {
@@ -118,7 +147,7 @@ func (l *lane) openBatch(first *delivery) {
 	if first.batch = nil; limits == nil {
 		return
 	}
-	b := &batch{maxEvents: limits.MaxEvents, maxBytes: limits.MaxBytes, size: 1}
+	b := &batch{maxEvents: limits.MaxEvents, maxBytes: l.maxBytes(), size: 1}
 	b.opened, b.owner = l.d.engine.opt.Now(), first.slot.owner
 	if first.probe || l.batching.alone[first.sequence] {
 		b.maxEvents = 1

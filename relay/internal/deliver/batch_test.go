@@ -213,6 +213,34 @@ func TestOneBadEventDoesNotFailItsBatch(t *testing.T) {
 	}
 }
 
+func TestBatchThatIsTooLargeIsHalvedForAWhile(t *testing.T) {
+	limits := relay.Batch{MaxEvents: 16, MaxBytes: 1 << 20, MaxWaitMs: 10}
+	withBatches(t, limits, func(w *relay.Webhook) { w.MaxRetries = 1 }, func(_ *testing.T, n *batchNode) {
+		n.published.Store(100) // all ids have the same length
+		n.status = func(ids []string) int { return map[bool]int{true: 413, false: 200}[len(ids) > 10] }
+		ids := n.publish(16, n.webhook)
+		n.wantSizes(time.Minute, 16, 7, 7, 2)
+		n.wantStates(relay.Succeeded, 1, ids...)
+		n.publish(14, n.webhook)
+		n.wantSizes(shrinkFor, 16, 7, 7, 2, 7, 7)
+		n.publish(10, n.webhook)
+		n.wantSizes(time.Minute, 16, 7, 7, 2, 7, 7, 10)
+	})
+}
+
+func TestRejectedEventsJoinBatchesAgainAfterAChangeOfTheWebhook(t *testing.T) {
+	limited := func(w *relay.Webhook) { w.RateLimit = &relay.RateLimit{PerSecond: 0.1, Burst: 1} }
+	withBatches(t, tenAtOnce, limited, func(_ *testing.T, n *batchNode) {
+		n.status = refuses("evt_2", 401)
+		n.publish(10, n.webhook)
+		n.wantSizes(time.Second, 10)
+		repaired := *n.webhook
+		n.status, repaired.Batch = nil, new(tenAtOnce)
+		n.put(&repaired)
+		n.wantSizes(time.Minute, 10, 10)
+	})
+}
+
 func TestBatchIsRetriedAsAWholeAndFailsOnceWhileTheReceiverIsDown(t *testing.T) {
 	jitter := func(w *relay.Webhook) {
 		w.Retry = relay.Retry{InitialDelayMS: 60_000, MaxDelayMS: 60_000, Multiplier: 1, Jitter: 1}

@@ -49,9 +49,9 @@ func (l *lane) refresh() {
 		l.paused = w.DeliveriesPaused()
 		l.endpoint.configure(w)
 		l.setOrdered(w.Ordered)
-		l.batching.limits, l.batching.front = w.Batch, queueFront{}
+		l.batching.configure(w.Batch)
 	} else {
-		l.batching.limits = nil
+		l.batching.configure(nil)
 		l.deleted = l.d.partition.Deleted(l.webhook)
 		l.paused = !l.deleted
 	}

@@ -138,7 +138,7 @@ func (r receivers) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	took, respond := time.Duration(1+lot.IntN(20))*time.Millisecond, 200
 	switch does {
 	case "flaky":
-		respond = []int{200, 201, 500, 404}[lot.IntN(4)]
+		respond = []int{200, 201, 200, 500, 404, 413}[lot.IntN(6)]
 	case "down":
 		respond = 500
 	case "busy":

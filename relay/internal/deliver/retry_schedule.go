@@ -21,7 +21,7 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 	e.stats.failed.Add(1)
 	usedUp := o.Attempt >= webhook.MaxRetries && !o.Probe
 	if o.Batch.Shared() && mayBlameOneEvent(result, usedUp) {
-		w.retryAlone(o, dl, result)
+		w.retrySmaller(o, dl, result)
 		return
 	}
 	if result.Class.Has(relay.ClassFinal) ||

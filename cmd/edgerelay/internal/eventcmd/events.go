@@ -201,7 +201,7 @@ func tailed(m *client.Message) string {
 	}
 	a := m.Attempt
 	line := fmt.Sprintf("%s  attempt  %-22s %s  webhook %s, attempt %d: %s in %.1f ms", a.CreatedAt.Local().Format("15:04:05.000"), a.Event, a.EventID, a.WebhookID, a.Attempt, cli.Outcome(a), a.DurationMS)
-	if a.Batch != nil {
+	if a.Batch != nil && a.Batch.Size > 1 {
 		line += fmt.Sprintf(", in a batch of %d", a.Batch.Size)
 	}
 	if a.Error != "" {

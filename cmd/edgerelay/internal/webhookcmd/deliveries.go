@@ -114,7 +114,7 @@ func attemptNotes(a *client.Attempt) []string {
 	if reason == "" && a.Rule != "" {
 		reason = "the rule " + a.Rule + " is true"
 	}
-	if a.Batch != nil {
+	if a.Batch != nil && a.Batch.Size > 1 {
 		batch := fmt.Sprintf("in a batch of %d (%s)", a.Batch.Size, a.Batch.ID)
 		reason = strings.TrimPrefix(reason+", "+batch, ", ")
 	}
