@@ -179,7 +179,7 @@ func printPairs(all []pairResult) {
 	if len(all) == 0 {
 		return
 	}
-	fmt.Println("\n| events of 1 KB | load | base | ratio | node CPU per delivery | of the base | peak RSS | of the base |")
+	fmt.Println("\n| events of 1 KB | per second | against | ratio | node CPU per delivery | against | peak RSS | against |")
 	fmt.Println("| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
 	for _, p := range all {
 		fmt.Printf("| %s | %.0f | %.0f | %.2f | %.0f µs | %.0f µs | %.0f MB | %.0f MB |\n", pairs[p.Name].title, p.Load.PerS, p.Base.PerS, p.Ratio,

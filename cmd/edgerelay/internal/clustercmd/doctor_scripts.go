@@ -9,6 +9,9 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
+// keepConfig warns that --plugin replaces the whole chain.
+const keepConfig = "With --plugin, repeat the configuration and all plugins that edgerelay webhooks get shows. The admin UI keeps them"
+
 // scripts reports the scripts that webhooks use with an earlier engine. These are only hints, so errors are ignored.
 func (c *storeCheck) scripts(ctx context.Context) {
 	if len(c.plugins) == 0 {
@@ -26,7 +29,7 @@ func (c *storeCheck) scripts(ctx context.Context) {
 		}
 		remedy := "To upload it again, run "
 		if len(named[newest.Name]) > 0 {
-			remedy = "Upload it again, and then name the new version in its webhooks. To upload it, run "
+			remedy = "Upload it again, and then name the new version in its webhooks. " + keepConfig + ". To upload it, run "
 		}
 		c.script(newest, remedy+relay.UploadAgainCommand(c.name, fmt.Sprintf("%s@%d", newest.Name, newest.Version)))
 
@@ -34,7 +37,7 @@ func (c *storeCheck) scripts(ctx context.Context) {
 		if slices.ContainsFunc(named[newest.Name], func(version int) bool { return version != newest.Version }) {
 			for p, err := range c.ListPluginVersions(ctx, newest.Name) {
 				if err == nil && p.Version != newest.Version {
-					c.script(p, "Name a version in its webhooks that was uploaded to this release")
+					c.script(p, "Name a version in its webhooks that was uploaded to this release. "+keepConfig)
 				}
 			}
 		}
