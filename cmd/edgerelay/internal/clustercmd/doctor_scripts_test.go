@@ -34,7 +34,7 @@ func TestDoctorNamesUsedScriptsWithAnOldEngine(t *testing.T) {
 		}))
 		s := clitest.Run(t, server.URL, "doctor").Want(t, 0,
 			"again, run edgerelay plugins pull cents@4 --store shop && edgerelay plugins push cents@4.js --store shop\n",
-			"name the new version in its webhooks. " + keepConfig + ". To upload it, run edgerelay plugins pull mask@1",
+			"name the new version in its webhooks. With --plugin, repeat the configuration", "To upload it, run edgerelay plugins pull mask@1",
 			"pinned@2 runs with the JavaScript engine of an earlier release. The current one is faster. Name a version")
 		if strings.Count(s.Out, "earlier release") != 3 {
 			t.Error(s.Out)
