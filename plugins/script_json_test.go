@@ -169,6 +169,44 @@ func TestScriptsPayOnlyForTheMembersThatTheyUse(t *testing.T) {
 	}
 }
 
+func TestScriptsReadLargeMapsOfSmallObjects(t *testing.T) {
+	var entries []string
+	for i := range 40_000 {
+		entries = append(entries, fmt.Sprintf(`"s%d":{"stock":{"n":2}}`, i))
+	}
+	sum := transform(t, `return Object.values(event.data).reduce((sum, entry) => sum + entry.stock.n, 0)`)
+	out := openHost(t).runModule(sum, "", event("evt_1", "{"+strings.Join(entries, ",")+"}"))
+	if string(out.Body) != "80000" {
+		t.Errorf("got %s %s, want 80000", out.Body, out.Reason)
+	}
+}
+
+// The engine reads the members after the first 1,024 at once. That limit is reached here at each level of an event.
+func TestScriptsGetTheSameResultsAfterManyMembers(t *testing.T) {
+	longtest.Skip(t)
+	s := loadJSONScripts(t)
+	for i, data := range generateData(t, true) {
+		var many strings.Builder
+		for n := range 1022 - i%12 {
+			fmt.Fprintf(&many, `"k%d":1,`, n)
+		}
+		for line := i % 12; line < len(s.lines); line += 12 {
+			s.compare(t, line, "{"+many.String()+`"last":`+data+"}")
+		}
+	}
+}
+
+// The output is much longer than the event, so its buffer grows in the middle of a text.
+func TestScriptsWriteLongTextsWithEscapes(t *testing.T) {
+	h := openHost(t)
+	for _, special := range []string{`\"`, `\u0001`, `é`, `語`, `😀`, `\ud800`} {
+		out := h.runModule(transform(t, `return event.data.repeat(3000) + 'a'.repeat(9000)`), "", event("evt_1", `"`+special+`"`))
+		if want := `"` + strings.Repeat(special, 3000) + strings.Repeat("a", 9000) + `"`; string(out.Body) != want {
+			t.Errorf("with %s, got %.50s %s", special, out.Body, out.Reason)
+		}
+	}
+}
+
 // A script must not continue without a member that there was no memory for.
 func TestScriptsCrashIfAMemberDoesNotFitIntoMemory(t *testing.T) {
 	h := openHost(t, func(o *Options) { o.Limits.Memory = 10 << 20 })

@@ -330,6 +330,11 @@ static bool is_lazy_member(void *opaque) { return (uintptr_t)opaque > 255; }
 // Members of objects above this depth are lazy, except in arrays. Each level scans the text again.
 enum { LAZY_DEPTH = 4 };
 
+// An object with lazy members needs several times the usual memory, because it can't share its shape. So a call has a
+// limited number of them.
+static int lazy_members;
+enum { MAX_LAZY_MEMBERS = 1024 };
+
 // Shapes of recent objects, by their first key. The next object with this key probably has the same keys.
 static JSShape *recent_shapes[16];
 enum { MAX_GUESSED_KEYS = 64 };
@@ -414,11 +419,13 @@ static no_inline JSValue read_lazy_object(JSContext *ctx, Text *at, int depth) {
     while (*(*at)++ != '}') {
         Text start = *at;
         JSAtom key = read_key(ctx, at);
-        if (depth == 0 && **at == '{') { // nearly every script uses the event's data
-            JSValue value = read_value(ctx, at, 1);
+        bool is_data = depth == 0 && **at == '{'; // nearly every script uses the event's data
+        if (is_data || lazy_members == MAX_LAZY_MEMBERS) {
+            JSValue value = read_value(ctx, at, depth + 1);
             add_member(ctx, object, key, 0)->u.value = value;
             continue;
         }
+        lazy_members++;
         LazyMember *lazy = allocated(js_malloc_rt(ctx->rt, sizeof *lazy));
         *lazy = (LazyMember){.key = start, .value = *at, .depth = depth + 1};
         *at = lazy->end = value_end(*at, &lazy->has_long_number);
@@ -499,7 +506,8 @@ static JSValue read_value(JSContext *ctx, Text *at, int depth) {
     switch (**at) {
     case '{':
         if ((*at)[1] == '}') return *at += 2, created(JS_NewObject(ctx));
-        return depth < LAZY_DEPTH ? read_lazy_object(ctx, at, depth) : read_object(ctx, at);
+        if (depth < LAZY_DEPTH && lazy_members < MAX_LAZY_MEMBERS) return read_lazy_object(ctx, at, depth);
+        return read_object(ctx, at);
     case '[': return read_array(ctx, at);
     case '"': return read_string(ctx, at);
     case 't': return *at += 4, JS_TRUE;
@@ -550,10 +558,18 @@ static ALWAYS_INLINE void write_text(Writer *w, Text text, size_t length) {
 
 #define WRITE_WORD(w, word) write_text(w, (Text)word "\0\0\0\0\0\0\0", sizeof word - 1) // padded to eight bytes
 
+// Writes the content of any string. There must be room for one byte for each character.
 static no_inline void write_escaped(Writer *w, JSString *string) {
-    for (int i = 0; i < string->len;) {
-        reserve(w, 0);
-        uint32_t c = string_getc(string, &i);
+    bool wide = string->is_wide_char;
+    const void *characters = wide ? (void *)str16(string) : str8(string);
+    for (int i = 0, length = string->len; i < length;) {
+        uint32_t c = wide ? ((const uint16_t *)characters)[i] : ((Text)characters)[i];
+        if (c >= ' ' && c < 128 && c != '"' && c != '\\') {
+            *w->at++ = c, i++;
+            continue;
+        }
+        reserve(w, length - i);
+        c = string_getc(string, &i);
         if (c == '"' || c == '\\') *w->at++ = '\\';
         if (c >= ' ' && !is_surrogate(c)) {
             w->at += utf8_encode(w->at, c);
