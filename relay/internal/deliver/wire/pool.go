@@ -6,6 +6,7 @@ import (
 	"math"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -59,7 +60,8 @@ func (p *pool) lifetime(key hostKey, first *Response) time.Duration {
 		return p.timeout
 	}
 	lifetime, seconds := tlsLifetime, uint16(0)
-	if _, err := fmt.Sscanf(string(first.header("Keep-Alive")), "timeout=%d", &seconds); err == nil {
+	_, announced, _ := strings.Cut(string(first.header("Keep-Alive")), "timeout=")
+	if _, err := fmt.Sscanf(announced, "%d", &seconds); err == nil {
 		lifetime = min(lifetime, time.Duration(seconds)*time.Second-time.Second)
 	}
 	return max(lifetime, p.timeout)

@@ -26,6 +26,7 @@ func TestTLSConnectionIsKeptLongerUnlessTheReceiverObjects(t *testing.T) {
 	for header, lifetime := range map[string]time.Duration{
 		"Server: x":                       30 * time.Second,
 		"Keep-Alive: timeout=5, max=100":  4 * time.Second,
+		"Keep-Alive: max=100, timeout=5":  4 * time.Second,
 		"keep-alive: timeout=15":          14 * time.Second,
 		"Keep-Alive: timeout=600":         30 * time.Second,
 		"Keep-Alive: timeout=99999999999": 30 * time.Second,
@@ -40,6 +41,37 @@ func TestTLSConnectionIsKeptLongerUnlessTheReceiverObjects(t *testing.T) {
 			if k.advance(idle); mustRespond(t, c, req).Reused != (idle < lifetime) {
 				t.Errorf("%s: wrong after %v", header, idle)
 			}
+		}
+	}
+}
+
+func TestReceiverThatClosesAnIdleTLSConnectionGetsTheRequestOnce(t *testing.T) {
+	for name, end := range map[string]func(p *peer, idle func()){
+		"before the request": func(p *peer, idle func()) { p.Close(); idle() },
+		"with the request on its way": func(p *peer, idle func()) {
+			idle()
+			_, _ = p.Conn.(*tls.Conn).NetConn().Read(make([]byte, 1))
+			p.Close()
+		},
+	} {
+		var k clock
+		var handled atomic.Int32
+		idle := make(chan struct{})
+		o := local()
+		o.Now, o.IdleTimeout = k.now, 0
+		req := serveTLS(t, &o, func(p *peer) {
+			p.request()
+			first := handled.Add(1) == 1
+			if p.say(ok200); first {
+				end(p, func() { close(idle) })
+			}
+		})
+		c := newClient(t, o)
+		mustRespond(t, c, req)
+		wait(t, idle)
+		k.advance(5 * time.Second)
+		if mustRespond(t, c, req); handled.Load() != 2 {
+			t.Errorf("%s: the receiver handled %d requests", name, handled.Load())
 		}
 	}
 }
