@@ -32,3 +32,8 @@ type Problem struct {
 func (c *Client) ListProblems(ctx context.Context) iter.Seq2[*Problem, error] {
 	return list[Problem](ctx, c, "/api/problems", nil, 0)
 }
+
+// ListLimited lists the webhooks whose deliveries wait for a limit. ListProblems leaves them out.
+func (c *Client) ListLimited(ctx context.Context) iter.Seq2[*Problem, error] {
+	return list[Problem](ctx, c, "/api/problems", filters("limited", "true"), 0)
+}

@@ -94,6 +94,7 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 		`GET /api/webhooks/w/jobs?limit=100 `:            func(ctx context.Context, c *Client) error { return drain(c.ListJobs(ctx, "w")) },
 		`GET /api/outages?limit=100 `:                    func(ctx context.Context, c *Client) error { return drain(c.ListOutages(ctx)) },
 		`GET /api/problems?limit=100 `:                   func(ctx context.Context, c *Client) error { return drain(c.ListProblems(ctx)) },
+		`GET /api/problems?limit=100&limited=true `:      func(ctx context.Context, c *Client) error { return drain(c.ListLimited(ctx)) },
 		`GET /api/jobs/job_1 `:                           func(ctx context.Context, c *Client) error { return second(c.GetJob(ctx, "job_1")) },
 		`DELETE /api/jobs/job_1 `:                        func(ctx context.Context, c *Client) error { return second(c.CancelJob(ctx, "job_1")) },
 		`POST /api/webhooks/w/plugins/redact@3/release `: func(ctx context.Context, c *Client) error { return second(c.ReleasePlugin(ctx, "w", "redact@3")) },

@@ -40,11 +40,11 @@ const (
 	problemPlugin
 	problemFailing
 	problemKeyBlocked
-	problemLimited
 	problemFailures
+	problemLimited // listed only on request
 )
 
-var problemNames = [...]string{"on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "limited", "failed_deliveries"}
+var problemNames = [...]string{"on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "failed_deliveries", "limited"}
 
 // problem is a webhook that needs attention, as far as that is known without reading the state.
 type problem struct {
@@ -72,7 +72,7 @@ func (p *problem) place() []uint64 {
 func findProblems(opt *Options, tenant uint32) []problem {
 	own := opt.Registry.OfTenant(tenant)
 	counts, unhealthy := opt.Partitions.DeliveryCounts(own), opt.Receivers.Unhealthy(own)
-	found, blocked, limited := map[uint32]problem{}, opt.Receivers.BlockedKeys(own), opt.Receivers.Limited(own)
+	found, blocked := map[uint32]problem{}, opt.Receivers.BlockedKeys(own)
 	add := func(ordinal uint32) {
 		w := opt.Registry.Webhook(ordinal)
 		if _, known := found[ordinal]; known || w == nil {
@@ -91,8 +91,6 @@ func findProblems(opt *Options, tenant uint32) []problem {
 			}
 		case status == "active" && blocked[ordinal].EventID != "":
 			p.kind, p.blocked, p.health.Since = problemKeyBlocked, blocked[ordinal], blocked[ordinal].Since
-		case status == "active" && limited[ordinal].Limit != "":
-			p.kind, p.limited, p.health.Since = problemLimited, limited[ordinal], limited[ordinal].Since
 		case p.failed == 0:
 			return
 		}
@@ -104,16 +102,18 @@ func findProblems(opt *Options, tenant uint32) []problem {
 	for ordinal := range unhealthy {
 		add(ordinal)
 	}
-	for ordinal := range counts { // includes those with a blocked key or a limit
+	for ordinal := range counts { // includes those with a blocked key
 		add(ordinal)
 	}
 	all := make([]problem, 0, len(found))
 	for _, p := range found {
 		all = append(all, p)
 	}
-	slices.SortFunc(all, func(a, b problem) int { return slices.Compare(a.place(), b.place()) })
+	slices.SortFunc(all, worstFirst)
 	return all
 }
+
+func worstFirst(a, b problem) int { return slices.Compare(a.place(), b.place()) }
 
 // problemWebhooks returns a function like Registry.List for the webhooks that need attention.
 func problemWebhooks(problems []problem) func(tenant, before uint32, limit int) []*relay.Webhook {
@@ -137,7 +137,14 @@ func (h problemHandler) list() error {
 	if err != nil {
 		return err
 	}
-	all := findProblems(&h.opt, h.tenant)
+	find, p := findProblems, params{request: h.request}
+	if p.choice("limited", "true", "false") == "true" {
+		find = findLimited
+	}
+	if p.err != nil {
+		return p.err
+	}
+	all := find(&h.opt, h.tenant)
 	if only != 0 {
 		all = slices.DeleteFunc(all, func(p problem) bool { return p.webhook.Ordinal != only })
 	}

@@ -2,9 +2,29 @@ package api
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
 )
+
+// findLimited returns the tenant's webhooks that wait for a limit, the longest wait first. findProblems leaves them out,
+// because operators alert on its result, and a limit may have been set on purpose.
+func findLimited(opt *Options, tenant uint32) (all []problem) {
+	own := opt.Registry.OfTenant(tenant)
+	counts, unhealthy := opt.Partitions.DeliveryCounts(own), opt.Receivers.Unhealthy(own)
+	for ordinal, limited := range opt.Receivers.Limited(own) {
+		w := opt.Registry.Webhook(ordinal)
+		if w == nil || unhealthy[ordinal].Status != "" {
+			continue
+		}
+		if status, _ := w.Status(); status == "active" {
+			all = append(all, problem{webhook: w, kind: problemLimited, limited: limited, failed: counts[ordinal].Failed,
+				health: relay.DeliveryHealth{Since: limited.Since}})
+		}
+	}
+	slices.SortFunc(all, worstFirst)
+	return all
+}
 
 // describeLimit adds which limit holds a webhook back. Only an admin learns which of the node's limits it is, because a
 // host that is busy tells where other tenants send to.

@@ -151,7 +151,7 @@ func routes(opt *Options) []route {
 		{method: "GET", path: "/api/outages", handler: on(problemHandler.listOutages),
 			role: read, query: append(paged, "webhook_id")},
 		{method: "GET", path: "/api/problems", handler: on(problemHandler.list),
-			role: read, query: append(paged, "webhook_id")},
+			role: read, query: append(paged, "webhook_id", "limited")},
 		{method: "GET", path: "/api/jobs/{id}", handler: on(jobHandler.get), role: read, customer: true},
 		{method: "DELETE", path: "/api/jobs/{id}", handler: on(jobHandler.cancel),
 			role: manage, customer: true, audit: "job.cancel"},

@@ -15,7 +15,6 @@ const kinds = [
   ['disabled', 'was disabled', 'were disabled'],
   ['failing', 'is failing', 'are failing'],
   ['key_blocked', 'has a blocked ordering key', 'have blocked ordering keys'],
-  ['limited', 'waits for a limit', 'wait for limits'],
   ['failed_deliveries', 'has failed deliveries', 'have failed deliveries'],
 ];
 

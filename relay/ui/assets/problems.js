@@ -50,7 +50,7 @@ function Line({p, onChange}) {
   const outage = outages.data?.[0];
   const failed = html`<${Link} href=${base + '/failures'}>${count(p.failed_deliveries)} failed</>`;
   return html`<li data-problem=${p.problem} data-outage=${outage && p.webhook_id}>
-    <i class=${'dot' + (['failing', 'limited', 'failed_deliveries'].includes(p.problem) ? ' warn' : '')}></i>
+    <i class=${'dot' + (['failing', 'failed_deliveries'].includes(p.problem) ? ' warn' : '')}></i>
     <${Link} class="name clip" href=${base}><${Text}>${p.webhook_name}</></>
     <span class="cause clip" title=${p.message}><${ApiText}>${p.message}</></span>
     <span class="meta">

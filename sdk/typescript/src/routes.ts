@@ -615,6 +615,8 @@ export interface ListProblemsQuery {
   limit?: number;
   /** Only this webhook. */
   webhook_id?: string;
+  /** List the webhooks that wait for a limit instead. */
+  limited?: boolean;
 }
 
 export interface ListQuery {
@@ -1167,8 +1169,8 @@ export interface Problem {
    * `on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the
    * webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have
    * failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails.
-   * `limited`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`:
-   * deliveries have used up their attempts.
+   * `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or
+   * more. `failed_deliveries`: deliveries have used up their attempts.
    */
   problem: 'on_hold' | 'disabled' | 'plugin_stopped' | 'failing' | 'key_blocked' | 'limited' | 'failed_deliveries';
   /** The cause. */

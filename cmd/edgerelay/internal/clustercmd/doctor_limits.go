@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -20,11 +21,13 @@ var whenLimited = map[relay.Limit]string{
 
 // limits reports the webhooks whose deliveries wait for a limit. A shared limit is reported once, however many webhooks
 // wait for it.
-func (c *storeCheck) limits() {
+func (c *storeCheck) limits(ctx context.Context) {
 	shared := map[string][]*client.Problem{} // by message
-	for _, id := range slices.Sorted(maps.Keys(c.problems)) {
-		switch p := c.problems[id]; relay.Limit(p.Limit) {
-		case "":
+	for p, err := range c.ListLimited(ctx) {
+		if err != nil {
+			break // nodes of older versions don't know the list
+		}
+		switch id := p.WebhookID; relay.Limit(p.Limit) {
 		case relay.LimitInFlight, relay.LimitRate:
 			c.add("webhook "+id, "warning", "a limit has held back %s since %s. %s If the receiver can take more, run %s", p.WebhookName,
 				cli.LocalTime(p.Since), p.Message, relay.LimitCommand(id, c.name, strings.ReplaceAll(p.Limit, "_", "-")))
@@ -34,7 +37,7 @@ func (c *storeCheck) limits() {
 	}
 	for _, message := range slices.Sorted(maps.Keys(shared)) {
 		all := shared[message]
-		first := slices.MinFunc(all, func(a, b *client.Problem) int { return a.Since.Compare(b.Since) })
+		first := all[0] // has waited longest
 		c.add("limits", "warning", "a shared limit holds back %d %s, such as %s (%s) since %s. %s %s", len(all), cli.Plural(len(all), "webhook", "webhooks"),
 			first.WebhookName, first.WebhookID, cli.LocalTime(first.Since), message, whenLimited[relay.Limit(first.Limit)])
 	}

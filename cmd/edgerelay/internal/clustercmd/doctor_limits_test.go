@@ -59,6 +59,38 @@ func TestDoctorNamesTheLimitThatHoldsAWebhookBack(t *testing.T) {
 	}
 }
 
+func TestLimitedWebhookIsNoProblemForMonitoring(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		id := n.Subscribe(t, slowReceiver(t, 0, 200), `,"rate_limit":{"per_second":2}`).ID
+		publishOrders(t, n, 80)
+		<-time.After(12500 * time.Millisecond)
+		for path, listed := range map[string]bool{
+			"/api/problems?limited=true": true, "/api/problems": false, "/api/webhooks?status=problem": false,
+		} {
+			if got := n.Must(t, 200, "GET", path, "").Raw; strings.Contains(got, id) != listed {
+				t.Errorf("%s: %s", path, got)
+			}
+		}
+	})
+}
+
+func TestDoctorNamesALimitOfBatchesButNotTheirWait(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		url, rate := slowReceiver(t, 0, 200), `,"rate_limit":{"per_second":1,"burst":1}`
+		limited := n.Subscribe(t, url, rate+`,"batch":{"max_events":2}`).ID
+		keepsUp := n.Subscribe(t, url, rate+`,"batch":{"max_events":100,"max_wait_ms":5000}`).ID
+		for range 30 {
+			publishOrders(t, n, 5)
+			<-time.After(time.Second / 2)
+		}
+		if s := clitest.Run(t, n.URL, "doctor").Want(t, 0, limited); strings.Contains(s.Out, keepsUp) {
+			t.Error(s.Out)
+		}
+	})
+}
+
 func TestDoctorBlamesNoLimitForAReceiverInTrouble(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)

@@ -109,7 +109,7 @@ func (c *storeCheck) run(ctx context.Context) {
 	if c.webhooks(ctx); c.all > 0 && !c.failed {
 		c.outages(ctx)
 		c.failures()
-		c.limits()
+		c.limits(ctx)
 		c.scripts(ctx)
 	}
 }

@@ -190,6 +190,7 @@ paths:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
         - {name: webhook_id, in: query, description: Only this webhook., schema: {type: string}}
+        - {name: limited, in: query, description: List the webhooks that wait for a limit instead., schema: {type: boolean}}
       responses:
         "200":
           description: One page of the list.
@@ -435,7 +436,7 @@ components:
         webhook_id: {type: string, format: uuid}
         webhook_name: {type: string}
         url: {type: string}
-        problem: {enum: [on_hold, disabled, plugin_stopped, failing, key_blocked, limited, failed_deliveries], description: "`on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `limited`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries have used up their attempts."}
+        problem: {enum: [on_hold, disabled, plugin_stopped, failing, key_blocked, limited, failed_deliveries], description: "`on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries have used up their attempts."}
         message: {type: string, description: The cause., examples: ['HTTP 401: Invalid signature']}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When it began. For `failed_deliveries`: when the oldest of them failed. Null if it isn't known, as for webhooks that an older release disabled."}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "With `on_hold`: when the next attempt is made."}

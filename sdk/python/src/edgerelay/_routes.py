@@ -631,6 +631,8 @@ class ListProblemsQuery(TypedDict):
     """Maximum number of results. By default all."""
     webhook_id: NotRequired[str]
     """Only this webhook."""
+    limited: NotRequired[bool]
+    """List the webhooks that wait for a limit instead."""
 
 
 class ListQuery(TypedDict):
@@ -1149,8 +1151,8 @@ class Problem(TypedDict):
     """`on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the
     webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have
     failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails.
-    `limited`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`:
-    deliveries have used up their attempts.
+    `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or
+    more. `failed_deliveries`: deliveries have used up their attempts.
     """
     message: str
     """The cause."""
