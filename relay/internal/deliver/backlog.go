@@ -151,7 +151,7 @@ func (l *lane) queueRows(rows []state.BacklogEntry) (left uint64, err error) {
 	for i, row := range rows {
 		sequences[i], bySequence[row.Sequence] = row.Sequence, row
 	}
-	events, err := state.LoadEvents(l.d.partition.Reader(), sequences)
+	events, err := state.LoadEvents(l.d.partition.Reader(), sequences, l.webhook)
 	if err != nil {
 		return 0, err
 	}

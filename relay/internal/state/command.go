@@ -223,7 +223,10 @@ func readHeaderStart(d *codec.Reader) (flags byte, tenant uint32) {
 	return flags, d.Uint32()
 }
 
-func readHeader(d *codec.Reader) *relay.Event {
+func readHeader(d *codec.Reader) *relay.Event { return readHeaderFor(d, 0) }
+
+// readHeaderFor keeps only the target of one webhook, or all targets if webhook is 0.
+func readHeaderFor(d *codec.Reader, webhook uint32) *relay.Event {
 	flags, tenant := readHeaderStart(d)
 	e := &relay.Event{Store: tenant, ID: d.String(), Type: d.String(), CreatedAt: d.Sint(), AcceptedAt: d.Sint(), OrderingKey: d.String()}
 	if n := d.Count(); n > 0 {
@@ -233,15 +236,26 @@ func readHeader(d *codec.Reader) *relay.Event {
 		}
 	}
 	if n := d.Count(); n > 0 {
-		e.Targets = make([]relay.Target, n)
+		if webhook == 0 {
+			e.Targets = make([]relay.Target, 0, n)
+		}
 		previous := uint32(0)
-		for i := range e.Targets {
-			next := previous + d.Uint32()
+		for i := range n {
+			var step, revision uint32
+			if b := d.Rest(); len(b) >= 2 && b[0]|b[1] < 0x80 { // the usual target, read without a call
+				step, revision = uint32(b[0]), uint32(b[1])
+				d.Take(2)
+			} else {
+				step, revision = d.Uint32(), d.Uint32()
+			}
+			next := previous + step
 			if i > 0 && next <= previous {
 				d.Fail() // binary search would miss an unsorted target, and it would be delivered again and again
 			}
 			previous = next
-			e.Targets[i] = relay.Target{Webhook: next, Revision: d.Uint32()}
+			if webhook == 0 || webhook == next {
+				e.Targets = append(e.Targets, relay.Target{Webhook: next, Revision: revision})
+			}
 		}
 	}
 	if flags&headerErased != 0 {

@@ -68,9 +68,10 @@ func dense(sequences []uint64) bool {
 	return n > 1 && sequences[n-1]-sequences[0] < uint64(4*n)
 }
 
-// LoadEvents returns events with their data. sequences must be ascending. Events that no longer exist are left out.
-func LoadEvents(r Reader, sequences []uint64) ([]*relay.Event, error) {
-	events, err := loadHeaders(r, sequences)
+// LoadEvents returns events with their data and only the target of one webhook, or all targets if webhook is 0.
+// sequences must be ascending. Events that no longer exist are left out.
+func LoadEvents(r Reader, sequences []uint64, webhook uint32) ([]*relay.Event, error) {
+	events, err := loadHeaders(r, sequences, webhook)
 	if err != nil {
 		return nil, err
 	}
@@ -78,10 +79,10 @@ func LoadEvents(r Reader, sequences []uint64) ([]*relay.Event, error) {
 }
 
 // loadHeaders is LoadEvents without the data.
-func loadHeaders(r Reader, sequences []uint64) (events []*relay.Event, err error) {
+func loadHeaders(r Reader, sequences []uint64, webhook uint32) (events []*relay.Event, err error) {
 	if !dense(sequences) {
 		for _, s := range sequences {
-			e, err := LoadHeader(r, s)
+			e, err := loadHeaderFor(r, s, webhook)
 			if err != nil {
 				return nil, err
 			}
@@ -93,7 +94,7 @@ func loadHeaders(r Reader, sequences []uint64) (events []*relay.Event, err error
 	}
 	for k, v := range scan(r, keyByNumber(tableEvent, sequences[0]), keyByNumber(tableEvent, sequences[len(sequences)-1]+1), false, &err) {
 		if _, wanted := slices.BinarySearch(sequences, be64(k[1:])); wanted {
-			e, err := decodeEvent(be64(k[1:]), v)
+			e, err := decodeEventFor(be64(k[1:]), v, webhook)
 			if err != nil {
 				return nil, err
 			}

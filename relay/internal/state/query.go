@@ -18,16 +18,24 @@ func LoadStatus(r Reader) (PartitionStatus, error) {
 
 // LoadHeader returns an event without its data, or nil if it does not exist.
 func LoadHeader(r Reader, sequence uint64) (*relay.Event, error) {
+	return loadHeaderFor(r, sequence, 0)
+}
+
+func loadHeaderFor(r Reader, sequence uint64, webhook uint32) (*relay.Event, error) {
 	v, ok, err := r.Get(keyByNumber(tableEvent, sequence))
 	if err != nil || !ok {
 		return nil, err
 	}
-	return decodeEvent(sequence, v)
+	return decodeEventFor(sequence, v, webhook)
 }
 
 func decodeEvent(sequence uint64, v []byte) (*relay.Event, error) {
+	return decodeEventFor(sequence, v, 0)
+}
+
+func decodeEventFor(sequence uint64, v []byte, webhook uint32) (*relay.Event, error) {
 	d := codec.NewReader(v)
-	e := readHeader(&d)
+	e := readHeaderFor(&d, webhook)
 	e.Sequence = sequence
 	if err := d.End(); err != nil {
 		return nil, fmt.Errorf("event %d: %w", sequence, err)

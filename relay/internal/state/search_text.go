@@ -77,7 +77,7 @@ func (c *searchCursor) visitMatches(before uint64, fn func(*relay.Event, []Deliv
 		if err != nil {
 			return 0, err
 		}
-		events, err := loadHeaders(c.r, m.Sequences)
+		events, err := loadHeaders(c.r, m.Sequences, 0)
 		if err != nil {
 			return 0, err
 		}
