@@ -25,6 +25,8 @@ type call struct {
 	progress     func(sent int)
 	// idempotent is set if sending the request twice is harmless without an Idempotency-Key.
 	idempotent bool
+	// uncompressed is set if compressing the response would cost more than it saves.
+	uncompressed bool
 	// collector, if not nil, makes the first try.
 	collector *collector
 }
@@ -190,6 +192,9 @@ func (c *Client) request(ctx context.Context, k call) (*http.Request, error) {
 	}
 	if k.mediaType != "" {
 		req.Header.Set("Content-Type", k.mediaType)
+	}
+	if k.uncompressed {
+		req.Header.Set("Accept-Encoding", "identity")
 	}
 	req.Header.Set("User-Agent", "edgerelay-client-go")
 	if c.key != "" {

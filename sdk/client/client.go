@@ -76,7 +76,10 @@ func New(opt Options) (*Client, error) {
 	}
 	c := &Client{server: strings.TrimRight(opt.Server, "/"), key: opt.Key, store: opt.Store, http: opt.HTTP, timeout: opt.Timeout, retries: opt.Retries, idle: time.Minute}
 	if c.http == nil {
-		c.http = &http.Client{Transport: http.DefaultTransport.(*http.Transport).Clone()}
+		transport := http.DefaultTransport.(*http.Transport).Clone()
+		// With Go's default of two idle connections, most concurrent calls would open a new one.
+		transport.MaxIdleConns, transport.MaxIdleConnsPerHost = 256, 256
+		c.http = &http.Client{Transport: transport}
 	}
 	if c.timeout <= 0 {
 		c.timeout = 30 * time.Second

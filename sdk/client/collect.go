@@ -15,6 +15,9 @@ import (
 const (
 	// collectRequests is the number of requests in flight from which calls wait for a batch.
 	collectRequests = 2
+	// A batch of collectEnough calls is sent at once, with up to collectMostRequests in flight. More calls would save
+	// little, while the node may have nothing to do.
+	collectEnough, collectMostRequests = 64, 8
 	// collectEventBytes is a size of body that every node reads from a single request. Larger events are sent alone.
 	collectEventBytes = 64 << 10
 	// collectBytes is the size of body that common proxies allow by default.
@@ -63,6 +66,7 @@ func (co *collector) try(ctx context.Context, k call) (*page, *Error) {
 	w := &collected{ctx: ctx, body: k.body, done: make(chan struct{})}
 	place := co.waiting.PushBack(w)
 	w.leave = func() { co.waiting.Remove(place) }
+	co.sendWaiting()
 	co.mu.Unlock()
 
 	select {
@@ -83,10 +87,17 @@ func (co *collector) try(ctx context.Context, k call) (*page, *Error) {
 func (co *collector) sendNext() {
 	co.mu.Lock()
 	defer co.mu.Unlock()
-	if co.waiting.Len() == 0 {
-		co.inFlight--
+	co.inFlight--
+	co.sendWaiting()
+}
+
+// sendWaiting starts a batch if the waiting calls may have one. The caller holds mu.
+func (co *collector) sendWaiting() {
+	n := co.waiting.Len()
+	if n == 0 || co.inFlight >= collectMostRequests || co.inFlight >= collectRequests && n < collectEnough {
 		return
 	}
+	co.inFlight++
 	values := &batchValues{Context: context.Background(), collector: co}
 	ctx, cancel := context.WithCancel(values)
 	values.cancel = cancel
@@ -115,6 +126,7 @@ func (co *collector) send(ctx context.Context, calls []*collected, size int) {
 		body = append(append(body, w.body...), '\n')
 	}
 	k := call{method: http.MethodPost, path: "/api/events/batch", body: body, mediaType: "application/x-ndjson"}
+	k.uncompressed = true
 	p, err := co.client.try(ctx, k, "")
 	co.sendNext()
 	var results []json.RawMessage

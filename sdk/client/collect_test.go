@@ -21,7 +21,8 @@ type respond = func(*http.Request) (*http.Response, error)
 // collecting is a collecting client whose requests in flight are all used until release is called.
 type collecting struct {
 	*Client
-	release func()
+	release  func()
+	released chan struct{}
 
 	mu   sync.Mutex
 	sent []string // "alone a" or "batch a b", without the requests that were held
@@ -33,7 +34,7 @@ type traceKey struct{}
 // newCollecting returns a client whose batches get the response of batch, and whose single events are accepted.
 func newCollecting(t *testing.T, opt Options, batch respond) *collecting {
 	held := make(chan struct{})
-	c := &collecting{release: sync.OnceFunc(func() { close(held) })}
+	c := &collecting{release: sync.OnceFunc(func() { close(held) }), released: held}
 	t.Cleanup(c.release)
 	opt.Collect, opt.HTTP = true, &http.Client{Transport: transport(func(r *http.Request) (*http.Response, error) {
 		trace, _ := r.Context().Value(traceKey{}).(string)
@@ -99,10 +100,24 @@ func TestWaitingCallsShareARequestAndALoneCallDoesNot(t *testing.T) {
 	})
 }
 
+func TestEnoughWaitingCallsAreSentBeforeARequestEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCollecting(t, Options{}, acceptBatch)
+		for range collectEnough + 1 {
+			c.start(t.Context(), "a", nil)
+		}
+		c.expect(t, "batch"+strings.Repeat(" a", collectEnough))
+	})
+}
+
 func TestCollectedBatchesStayWithinTheLimits(t *testing.T) {
 	for _, load := range []struct{ events, bytes, requests int }{{1001, 1, 2}, {40, 60_000, 3}, {3, 70_000, 3}} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCollecting(t, Options{}, acceptBatch)
+			for range collectMostRequests - collectRequests {
+				c.collector.inFlight++
+				go func() { <-c.released; c.collector.sendNext() }()
+			}
 			for range load.events {
 				c.start(t.Context(), "a", map[string]string{"pad": strings.Repeat("x", load.bytes)})
 			}

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"net/url"
 	"os"
 	"slices"
@@ -104,9 +103,7 @@ func (c *loadCmd) Run(ctx context.Context) error {
 	}
 	work := l.work
 	if c.Client != "" {
-		// Go's default of two idle connections would make single requests slower than they have to be.
-		transport := &http.Transport{MaxIdleConnsPerHost: c.Conns}
-		l.api, err = client.New(client.Options{Server: "http://" + u.Host, HTTP: &http.Client{Transport: transport}, Collect: c.Client == "collect"})
+		l.api, err = client.New(client.Options{Server: "http://" + u.Host, Collect: c.Client == "collect"})
 		if err != nil {
 			return err
 		}
