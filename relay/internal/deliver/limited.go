@@ -47,7 +47,8 @@ func (e *Engine) Limited(webhooks relay.WebhookSet) map[uint32]relay.Limited {
 // isLimited reports whether a higher limit would let the endpoint's deliveries arrive sooner.
 func (ep *endpoint) isLimited(now time.Time) bool {
 	w := &ep.wait
-	if w.limit == "" || w.since.IsZero() || now.Sub(w.since) < limitedAfter || ep.failed > 0 || ep.limits.Throttled() {
+	if w.limit == "" || w.since.IsZero() || now.Sub(w.since) < limitedAfter || ep.failed > 0 ||
+		ep.limits.Throttled(w.limit) {
 		return false
 	}
 	late, inFlight, hanging := false, 0, 0

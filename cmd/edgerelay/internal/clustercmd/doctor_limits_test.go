@@ -3,6 +3,7 @@ package clustercmd_test
 import (
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -57,6 +58,19 @@ func TestDoctorNamesTheLimitThatHoldsAWebhookBack(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDoctorNamesTheRateLimitAfterAnOverloadThatIsOver(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		var overloaded atomic.Int32
+		overloaded.Store(429)
+		rc := servertest.Receive(t, func(*http.Request) int { return int(overloaded.Swap(200)) })
+		id := n.Subscribe(t, rc.URL, `,"rate_limit":{"per_second":1,"burst":1}`).ID
+		publishOrders(t, n, 80)
+		<-time.After(15500 * time.Millisecond)
+		clitest.Run(t, n.URL, "doctor").Want(t, 0, id, " --rate-limit N")
+	})
 }
 
 func TestLimitedWebhookIsNoProblemForMonitoring(t *testing.T) {

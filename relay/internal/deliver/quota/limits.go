@@ -49,11 +49,12 @@ func (l *Limits) Check(waiting int) (reached relay.Limit, askAgain time.Time) {
 }
 
 // Throttled reports whether the receiver gets fewer attempts than its limits allow, because it fails, is overloaded or
-// has asked for a pause.
-func (l *Limits) Throttled() bool {
+// has asked for a pause. A lowered concurrency does not count if the attempts wait for the rate limit.
+func (l *Limits) Throttled(waitFor relay.Limit) bool {
 	l.m.mu.Lock()
 	defer l.m.mu.Unlock()
-	return l.receiver.Degraded() || l.receiver.PausedUntil.After(l.m.opt.Now())
+	r := &l.receiver
+	return r.Degraded() && (waitFor != relay.LimitRate || r.Streak.Failures > 0) || r.PausedUntil.After(l.m.opt.Now())
 }
 
 // Start counts an attempt that starts at the time now. ok is false if another node has got the last slot since Check
