@@ -44,6 +44,13 @@ func TestCustomerWithABacklogIsRefusedAlone(t *testing.T) {
 			if r := c.Node(i).Must(t, 429, "POST", "/api/events", orderOf("paused")); !strings.Contains(r.Raw, "the customer of") {
 				t.Errorf("the error doesn't blame the customer: %s", r.Raw)
 			}
+			for path, body := range map[string]string{
+				"/api/events": orderOf("paused"), "/api/events/batch": "[" + orderOf("paused") + "," + orderOf("paused") + "]",
+			} {
+				if r := c.Node(i).Must(t, 429, "POST", path, body); r.Body.Error.Field != "customer" {
+					t.Errorf("node %d, %s: %s", i, path, r.Raw)
+				}
+			}
 			var results []struct{ Error *struct{ Code string } }
 			batch := "[" + orderOf("healthy") + "," + orderOf("paused") + "," + servertest.Order + "," + orderOf("later") + "]"
 			c.Node(i).Must(t, 202, "POST", "/api/events/batch", batch).Into(t, &results)
@@ -56,6 +63,38 @@ func TestCustomerWithABacklogIsRefusedAlone(t *testing.T) {
 			wantExceeded(t, c.Node(i), "default/paused/backlog")
 		}
 		rc.Wait(t, 3)
+	})
+}
+
+// A large batch reaches the leader in several calls. In whichever call an event is refused, the events before it are
+// accepted, and later ones with its ordering key are refused too.
+func TestRefusedEventOfALargeBatchIsNotOvertaken(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		c := servertest.StartCluster(t, 3, "--max-backlog", "1000")
+		url := servertest.Receive(t, servertest.OK).URL
+		for range 50 {
+			c.Node(0).Subscribe(t, url, `,"customer":"paused","paused":true`)
+		}
+		for range 5 {
+			c.Node(0).Must(t, 202, "POST", "/api/events", orderOf("paused"))
+		}
+		large := strings.Replace(orderOf("other"), "{}", `{"text":"`+strings.Repeat("x", 90_000)+`"}`, 1)
+		for i := range 3 {
+			for _, refused := range []int{1, 25} {
+				events := slices.Insert(slices.Repeat([]string{large}, 50), refused, orderOf("paused"))
+				var results []struct {
+					Duplicate bool
+					Error     struct{ Code, Field string }
+				}
+				c.Node(i).Must(t, 202, "POST", "/api/events/batch", "["+strings.Join(events, ",")+"]").Into(t, &results)
+				for j, r := range results {
+					want := map[bool]string{true: "overloaded customer", false: " "}[j >= refused]
+					if r.Error.Code+" "+r.Error.Field != want || r.Duplicate {
+						t.Fatalf("node %d, event %d, if event %d is refused: %+v", i, j, refused, r)
+					}
+				}
+			}
+		}
 	})
 }
 

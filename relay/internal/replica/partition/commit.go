@@ -84,6 +84,7 @@ func respond(batch []*publishRequest, accepted []state.Accepted, err error) {
 		if n := len(request.events); err == nil {
 			result.accepted, accepted = accepted[:n:n], accepted[n:]
 		}
+		request.failed = err != nil
 		request.done <- result
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -121,4 +122,31 @@ func TestCongestedPublishersShareOneEntry(t *testing.T) {
 			l.t.Errorf("%d entries for 100 events of each publisher", entries)
 		}
 	})
+}
+
+// The events of later parts may have the same ordering keys. Other requests are not affected.
+func TestLaterPartsOfARequestFailWithAnEarlierOne(t *testing.T) {
+	var requests []*publishRequest
+	for range 5 {
+		requests = append(requests, (&Partition{}).newPublishRequest(make([]state.NewEvent, 1), entryBytes))
+	}
+	queue, stop := newPublishQueue(time.Now), make(chan struct{})
+	defer close(stop)
+	if queue.push(1, requests[:4]) != nil || queue.push(1, requests[4:]) != nil {
+		t.Fatal("the queue is full")
+	}
+	go commitLoop(queue, func(batch []*publishRequest, count int) ([]state.Accepted, error) {
+		if batch[0] == requests[1] {
+			return nil, peer.ErrNoLeader
+		}
+		return make([]state.Accepted, count), nil
+	}, stop)
+	for i, want := range []bool{true, false, false, false, true} {
+		if got := <-requests[i].done; (got.err == nil) != want {
+			t.Errorf("part %d: %v", i, got.err)
+		}
+	}
+	if n := queue.queuedEvents(); n != 0 {
+		t.Errorf("%d events still count as queued", n)
+	}
 }

@@ -14,6 +14,9 @@ type publishRequest struct {
 	events []state.NewEvent
 	size   int
 	done   chan publishResult
+
+	previous *publishRequest // the part before this one, or nil
+	failed   bool            // only commitLoop writes and reads it
 }
 
 type publishResult struct {

@@ -12,7 +12,8 @@ import (
 )
 
 // forward gets events to the partition's leader, which admits them. If this node leads, or has a replica of the closed
-// partition, it admits them itself.
+// partition, it admits them itself. If the events need several calls and one fails, forward returns the results of the
+// calls before it, and an error that applies to all remaining events.
 func (p *Partition) forward(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
 	if p.isDropped() {
 		return make([]state.Accepted, len(events)), nil // no event is Known
@@ -32,13 +33,8 @@ func (p *Partition) forward(ctx context.Context, events []state.NewEvent) ([]sta
 	for len(rest) > 0 {
 		n := countFitting(rest)
 		part, err := forwardPart(ctx, rest[:n])
-		if err != nil && len(rest) < len(events) {
-			unknown, _ := relay.AsError(peer.ErrOutcomeUnknown()) // the events before these were accepted
-			unknown.Refused = refusedIDs(err)
-			return nil, unknown
-		}
 		if err != nil {
-			return nil, err
+			return accepted, err
 		}
 		accepted, rest = append(accepted, part...), rest[n:]
 	}

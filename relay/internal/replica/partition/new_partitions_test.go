@@ -23,6 +23,22 @@ func TestPublishWaitsForNewPartitions(t *testing.T) {
 	})
 }
 
+// Older partitions are asked for the ids that the publisher chose, and that must not change the order of a batch.
+func TestBatchWithGivenAndGeneratedIDsKeepsItsOrderInNewPartitions(t *testing.T) {
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		n := r.Nodes["n1"]
+		if err := n.Service.Cluster.Repartition(r.Context(), 2); err != nil {
+			r.Fatal(err)
+		}
+		r.WaitActive(n, 2)
+		batch := []state.NewEvent{replicatest.Event("given"), replicatest.Event("generated")}
+		batch[0].Event.OrderingKey, batch[1].Event.OrderingKey, batch[1].GeneratedID = "k", "k", true
+		if got, err := n.Service.Publisher.Accept(r.Context(), batch); err != nil || got[0].Sequence > got[1].Sequence {
+			r.Errorf("%+v, %v", got, err)
+		}
+	})
+}
+
 // Events in new partitions can be read through a node that has not opened these yet.
 func TestReadWaitsForNewPartitions(t *testing.T) {
 	longtest.Skip(t)

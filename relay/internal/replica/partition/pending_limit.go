@@ -69,7 +69,7 @@ func (p *Partition) reserveEvents(r *reservation, events []state.NewEvent) *rela
 	}
 	err := d.overloaded(tenant, "the customer of this event, or of an earlier one with its ordering key,", 1, now)
 	slices.Sort(refused)
-	err.Refused = refused
+	err.Field, err.Refused = "customer", refused
 	return err
 }
 

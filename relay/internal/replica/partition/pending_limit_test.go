@@ -87,3 +87,15 @@ func TestEmptyPendingLimitAcceptsALargeRequest(t *testing.T) {
 		t.Error("accepted although another tenant has pending deliveries")
 	}
 }
+
+// A client that is told that customers are at fault passes over their events. That doesn't help if the tenant is.
+func TestBatchBlamesCustomersOnlyIfAllPartitionsDo(t *testing.T) {
+	customer := &relay.Error{Code: relay.CodeOverloaded, Field: "customer", Refused: []string{"a"}}
+	tenant := &relay.Error{Code: relay.CodeOverloaded}
+	for _, c := range [][3]error{{customer, tenant, tenant}, {tenant, customer, tenant}, {customer, customer, customer}} {
+		parts := []subBatch{{positions: []int{0}, err: c[0]}, {positions: []int{1}, err: c[1]}}
+		if _, err := mergeResults(parts, 2); err != c[2] {
+			t.Errorf("%#v and %#v: %#v", c[0], c[1], err)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
@@ -65,8 +66,9 @@ func (q *publishQueue) push(tenant uint32, parts []*publishRequest) *relay.Error
 	if q.requests.Tenants() == 0 {
 		q.rate.since = q.now()
 	}
+	var previous *publishRequest
 	for _, p := range parts {
-		p.owner = owner
+		p.owner, p.previous, previous = owner, previous, p
 		q.requests.Push(tenant, p)
 		q.events, q.bytes = q.events+len(p.events), q.bytes+p.size
 	}
@@ -124,7 +126,7 @@ func (q *publishQueue) overloadError(queued, size int) *relay.Error {
 }
 
 // nextEntry removes the requests of the next log entry. They are not larger than an entry, except for a request that is
-// larger by itself.
+// larger by itself. A part fails here if the part before it has failed, because its events must not overtake those.
 func (q *publishQueue) nextEntry() (batch []*publishRequest, count int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -132,12 +134,16 @@ func (q *publishQueue) nextEntry() (batch []*publishRequest, count int) {
 	for q.requests.Tenants() > 0 && count < entryEvents && (count == 0 || size+q.requests.Next().size <= entryBytes) {
 		p := q.requests.Pop()
 		q.memory.Add(p.owner, -p.memory())
+		q.events, q.bytes = q.events-len(p.events), q.bytes-p.size
+		if p.previous != nil && p.previous.failed {
+			respond([]*publishRequest{p}, nil, peer.ErrOutcomeUnknown())
+			continue
+		}
 		batch, size, count = append(batch, p), size+p.size, count+len(p.events)
 	}
 	if len(batch) > 0 {
 		q.rate.observe(before-q.memory.Total(), q.now())
 	}
-	q.events, q.bytes = q.events-count, q.bytes-size
 	q.wakeIfEnough()
 	return batch, count
 }

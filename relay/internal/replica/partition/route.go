@@ -21,7 +21,7 @@ func (p *Publisher) route(ctx context.Context, events []state.NewEvent) ([]state
 	onlyGeneratedID := len(events) == 1 && events[0].GeneratedID
 	olderSetMayKnowID := oldestSet < activeSet && !onlyGeneratedID
 	maySpanPartitions := len(events) > 1 && len(active) > 1
-	if olderSetMayKnowID || maySpanPartitions {
+	if olderSetMayKnowID || maySpanPartitions || countFitting(events) < len(events) {
 		return p.routeAcrossSets(ctx, nil, allEvents(events), oldestSet, len(events))
 	}
 	accepted, err := active[partitionIndex(&events[0], len(active))].forward(ctx, events)
@@ -93,8 +93,15 @@ func (p *Publisher) routeAcrossSets(
 		}
 		parts := make([]subBatch, len(partitions))
 		old, next := partitions[0].Set < p.meta.Members.Placement().PartitionSet, subBatch{}
+		// An old set cannot have a generated id. But the events of an ordering key stay together, to keep their order.
+		askedKeys := map[string]bool{}
+		for i := 0; old && i < len(left.events); i++ {
+			if n := &left.events[i]; !n.GeneratedID && n.Event.OrderingKey != "" {
+				askedKeys[n.Event.OrderingKey] = true
+			}
+		}
 		for i := range left.events {
-			if n := &left.events[i]; old && n.GeneratedID {
+			if n := &left.events[i]; old && n.GeneratedID && !askedKeys[n.Event.OrderingKey] {
 				next.add(*n, left.positions[i])
 			} else {
 				parts[partitionIndex(n, len(partitions))].add(*n, left.positions[i])
@@ -109,42 +116,38 @@ func (p *Publisher) routeAcrossSets(
 	return mergeResults(done, n)
 }
 
-// forwardParts forwards each part to the partition at the same index, all at the same time. The result has the parts,
-// and further ones for refused events.
+// forwardParts forwards each part to the partition at the same index, all at the same time, and returns their results.
 func forwardParts(ctx context.Context, partitions []*Partition, parts []subBatch) []subBatch {
-	refused := make([]subBatch, len(parts))
+	results := make([][]subBatch, len(parts))
 	var wg sync.WaitGroup
 	for i := range parts {
 		if s := &parts[i]; len(s.events) > 0 {
-			wg.Go(func() { s.forward(ctx, partitions[i], &refused[i]) })
+			wg.Go(func() { results[i] = s.forward(ctx, partitions[i]) })
 		}
 	}
 	wg.Wait()
-	return append(parts, refused...)
+	return slices.Concat(results...)
 }
 
-// forward forwards the events to a partition. If it refuses only some of them, they move to refused, and the others are
-// forwarded again.
-func (s *subBatch) forward(ctx context.Context, to *Partition, refused *subBatch) {
+// forward forwards the events to a partition, and returns them grouped by result. If the partition refuses only some of
+// them, the others are forwarded again, except those that would overtake a refused event with their ordering key.
+func (s subBatch) forward(ctx context.Context, to *Partition) (done []subBatch) {
 	for len(s.events) > 0 {
-		s.accepted, s.err = to.forward(ctx, s.events)
-		ids := refusedIDs(s.err)
-		if ids == nil {
-			return
-		}
-		var others subBatch
-		for i, n := range s.events {
-			if _, found := slices.BinarySearch(ids, n.Event.ID); found {
-				refused.add(n, s.positions[i])
+		accepted, err := to.forward(ctx, s.events)
+		n, ids := len(accepted), refusedIDs(err)
+		failed, others, heldKeys := subBatch{err: err}, subBatch{}, map[string]bool{}
+		for i := n; i < len(s.events); i++ {
+			e := s.events[i].Event
+			if _, refused := slices.BinarySearch(ids, e.ID); refused || ids == nil || heldKeys[e.OrderingKey] {
+				failed.add(s.events[i], s.positions[i])
+				heldKeys[e.OrderingKey] = e.OrderingKey != ""
 			} else {
-				others.add(n, s.positions[i])
+				others.add(s.events[i], s.positions[i])
 			}
 		}
-		if peer.CodeOf(refused.err) != relay.CodeOutcomeUnknown {
-			refused.err = s.err
-		}
-		*s = others
+		done, s = append(done, subBatch{s.events[:n], s.positions[:n], accepted, nil}, failed), others
 	}
+	return done
 }
 
 // refusedIDs returns relay.Error.Refused, or nil.
@@ -176,11 +179,11 @@ func (s *subBatch) moveToNextSet(to *subBatch) {
 }
 
 // mergeResults returns the results in the order of the request. If all events failed with the same error code, it
-// returns that error for the request.
+// returns one of their errors for the request. That error blames customers only if all of them do.
 func mergeResults(parts []subBatch, n int) ([]state.Accepted, error) {
 	results, partial, failed := make([]state.Accepted, n), relay.PartialError{}, 0
 	sameCode := true
-	var last error
+	var whole error
 	for _, s := range parts {
 		for i, position := range s.positions {
 			if s.err == nil {
@@ -190,8 +193,11 @@ func mergeResults(parts []subBatch, n int) ([]state.Accepted, error) {
 			if partial.Errs == nil {
 				partial.Errs = make([]error, n)
 			}
-			sameCode = sameCode && (last == nil || peer.CodeOf(last) == peer.CodeOf(s.err))
-			partial.Errs[position], last = s.err, s.err
+			sameCode = sameCode && (whole == nil || peer.CodeOf(whole) == peer.CodeOf(s.err))
+			if whole == nil || refusedIDs(whole) != nil {
+				whole = s.err
+			}
+			partial.Errs[position] = s.err
 			failed++
 		}
 	}
@@ -200,7 +206,7 @@ func mergeResults(parts []subBatch, n int) ([]state.Accepted, error) {
 		return results, nil
 	case failed == n && sameCode:
 		// With different codes, some events are known to be rejected while others may have been accepted.
-		return nil, last
+		return nil, whole
 	}
 	return results, &partial
 }
