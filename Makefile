@@ -58,7 +58,8 @@ plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.
 	testdata/plugins/install
 	testdata/plugins/build
 
-e2e: ## Run the end-to-end tests: guide, SDKs, plugins, Helm chart (needs Linux with apt, Node.js, Python)
+e2e: ## Run the end-to-end tests: guide, SDKs, plugins, outbox, Helm chart (needs Linux with apt, Node.js, Python)
+	testdata/databases/install
 	testdata/receivers/install
 	testdata/schemathesis/install
 	testdata/plugins/install
@@ -73,6 +74,7 @@ browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node
 	npm --prefix testdata/browser test
 
 slow: bin/edgerelay-$(PREVIOUS_RELEASE) ## Run the checks that take long or need an idle machine (needs Linux)
+	testdata/databases/install
 	testdata/schemathesis/install
 	testdata/browser/install
 	TEST_PREVIOUS_RELEASE=$(abspath $<) $(call test-tagged,slow) -p 1
