@@ -31,7 +31,9 @@ var wrappers = map[string][]string{
 	"github.com/alecthomas/kong":    {program, program + "/internal/cli", program + "/internal/cli/clitest", server, servertest},
 	"github.com/wneessen/go-mail":   {internal + "deliver/mail"},
 	"github.com/goccy/go-yaml":      {program, internal + "api"}, // --config; the OpenAPI document
-	"github.com/prometheus":         {internal + "api", server},
+	"github.com/prometheus":         {internal + "api", server, program + "/internal/source"},
+	"github.com/jackc/pgx":          {program + "/internal/source", program + "/internal/source/dbtest"},
+	"github.com/go-sql-driver":      {program + "/internal/source", program + "/internal/source/dbtest"},
 	"github.com/tetratelabs/wazero": {"plugins"},
 	"go.opentelemetry.io":           {internal + "tracing"},
 	"github.com/hashicorp/go-hclog": {"cluster"},

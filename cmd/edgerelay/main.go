@@ -24,6 +24,7 @@ import (
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/eventcmd"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/importer"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/plugincmd"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/source"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/tenantcmd"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/webhookcmd"
 	"github.com/omnisales/edgerelay/relay/server"
@@ -38,6 +39,7 @@ type program struct {
 	Demo  demo.Command `cmd:"" group:"run" help:"Run a guided demo."`
 
 	Publish eventcmd.Publish `cmd:"" group:"publish" help:"Publish one event or a file of events."`
+	Source  source.Command   `cmd:"" group:"publish" help:"Publish events from an outbox table or from Kafka."`
 	Events  eventcmd.Events  `cmd:"" group:"publish" help:"List, show, tail and erase events."`
 	Listen  eventcmd.Listen  `cmd:"" group:"publish" help:"Forward live events to a local server."`
 

@@ -1,0 +1,114 @@
+package source
+
+import (
+	"context"
+	"database/sql"
+	_ "embed"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+
+	driver "github.com/go-sql-driver/mysql"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+)
+
+type mysqlCmd struct {
+	outboxFlags
+	tlsFlags
+}
+
+// Help shows an example.
+func (mysqlCmd) Help() string {
+	return `Example:
+
+    edgerelay source mysql --print-schema | mysql shop
+    export EDGERELAY_SOURCE_DSN=` + mysql.example + `
+    edgerelay source mysql`
+}
+
+// Run reads the outbox.
+func (c *mysqlCmd) Run(ctx context.Context, t *cli.Terminal) error {
+	return c.runOutbox(ctx, t, mysql, c.open)
+}
+
+//go:embed mysql.sql
+var mysqlSchema string
+
+var mysql = &dialect{
+	command:   "mysql",
+	example:   "mysql://user:password@localhost:3306/shop",
+	schema:    mysqlSchema,
+	now:       "timestampdiff(MICROSECOND, '1970-01-01', utc_timestamp(6))",
+	createdAt: "timestampdiff(MICROSECOND, '1970-01-01', created_at)",
+	data:      "data",
+	channels:  "channels",
+	// A scan would wait for the uncommitted rows of the store. MariaDB turns a long list into a join, which may scan.
+	deleteFrom: "/*M! SET STATEMENT in_predicate_conversion_threshold = 0 FOR */ " +
+		"DELETE %s FROM %[1]s FORCE INDEX (PRIMARY)",
+	insertReader: "INSERT IGNORE INTO " + readerTable + " VALUES (1, ?, %s)",
+	cause: func(err error) cause {
+		if e, ok := errors.AsType[*driver.MySQLError](err); ok {
+			return mysqlCauses[e.Number]
+		}
+		return unreachable
+	},
+}
+
+var mysqlCauses = map[uint16]cause{
+	1290: readOnly, 1792: readOnly, 1836: readOnly,
+	1045: wrongAddress, 1046: wrongAddress, 1049: wrongAddress, 1064: wrongAddress, 1193: wrongAddress, 1698: wrongAddress,
+	1054: missingTable, 1146: missingTable,
+	1044: missingRight, 1142: missingRight, 1143: missingRight,
+}
+
+func (c *mysqlCmd) open(dsn string) (*sql.DB, error) {
+	config, err := parseMySQL(dsn)
+	if err != nil {
+		return nil, badDSN(mysql.example)
+	}
+	own, err := c.config()
+	switch {
+	case err != nil:
+		return nil, err
+	case own != nil:
+		config.TLS, config.AllowFallbackToPlaintext = own, false
+	case config.TLSConfig == "":
+		config.TLSConfig = "preferred" // as in MySQL's own client
+	}
+	if config.Params == nil {
+		config.Params = map[string]string{}
+	}
+	config.Params["wait_timeout"] = fmt.Sprint(sourceTimeout.Seconds()) // frees the rows of a reader that hangs
+	config.InterpolateParams, config.Logger = true, &driver.NopLogger{}
+	if err := config.Apply(driver.Charset("utf8mb4", "")); err != nil {
+		return nil, err
+	}
+	connector, err := driver.NewConnector(config)
+	if err != nil {
+		return nil, badDSN(mysql.example)
+	}
+	return sql.OpenDB(connector), nil
+}
+
+// parseMySQL takes a URL or the driver's form user:password@tcp(host:3306)/shop, both with the driver's parameters.
+func parseMySQL(dsn string) (*driver.Config, error) {
+	if !strings.Contains(dsn, "://") {
+		config, err := driver.ParseDSN(dsn)
+		if err == nil && (config.Net != "tcp" && config.Net != "unix" || strings.Contains(config.DBName, "@")) {
+			err = errors.New("not an address")
+		}
+		return config, err
+	}
+	u, err := url.Parse(dsn)
+	if err != nil || u.Scheme != "mysql" && u.Scheme != "mariadb" {
+		return nil, errors.New("not a URL of MySQL")
+	}
+	config, err := driver.ParseDSN("tcp(" + u.Host + ")/" + strings.TrimPrefix(u.EscapedPath(), "/") + "?" + u.Query().Encode())
+	if err == nil {
+		config.User = u.User.Username()
+		config.Passwd, _ = u.User.Password()
+	}
+	return config, err
+}
