@@ -79,6 +79,9 @@ func checkNames(t *testing.T, metrics string) {
 		if name == "edgerelay_certificate_expiry_timestamp_seconds" || name == "edgerelay_certificate_renew_timestamp_seconds" {
 			continue // needs a certificate
 		}
+		if strings.HasPrefix(name, "edgerelay_source_") || strings.HasPrefix(name, "edgerelay_outbox") {
+			continue // a reader's metric or table
+		}
 		if !strings.Contains(metrics, "\n"+name+" ") && !strings.Contains(metrics, "\n"+name+"{") && !strings.Contains(metrics, "\n# TYPE "+name+" histogram\n") {
 			t.Errorf("there is no metric %s", name)
 		}

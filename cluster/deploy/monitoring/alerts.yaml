@@ -1,5 +1,5 @@
-# Alert rules of edgerelay for Prometheus. They expect that the nodes are scraped as the job edgerelay, at least every
-# 30 seconds. Errors that end within seconds, as in a failover, cause no alert.
+# Alert rules of edgerelay for Prometheus. They expect that the nodes are scraped as the job edgerelay, and readers as
+# edgerelay-source, at least every 30 seconds. Errors that end within seconds, as in a failover, cause no alert.
 groups:
   - name: edgerelay
     rules:
@@ -126,3 +126,28 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} runs out of file descriptors"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayfewfilesleft
+      - alert: EdgerelayReaderDown
+        # A reader that keeps restarting answers some scrapes. In Kubernetes, a reader without pods has no target: the
+        # second line finds it by the label reader, which the chart sets.
+        expr: >-
+          min_over_time(up{job="edgerelay-source"}[2m]) == 0
+          or group by (job, namespace, reader) (last_over_time(up{job="edgerelay-source"}[1h])) unless on (job, namespace, reader) up
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The reader {{ or $labels.instance $labels.reader }} doesn't answer or keeps restarting"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayreaderdown
+      - alert: EdgerelayReaderBehind
+        expr: 'edgerelay_source_oldest_age_seconds > 60 or max without (side) (edgerelay_source_failing) == 1'
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The reader {{ $labels.instance }} publishes events late or not at all"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayreaderbehind
+      - alert: EdgerelayReaderEventsRefused
+        # Only an outbox shows whether refused events were dealt with. For Kafka, those of the last hour count.
+        expr: '(edgerelay_source_refused_rows or sum without (result) (increase(edgerelay_source_events_total{result="refused"}[1h]))) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "About {{ $value | printf `%.0f` }} events of the reader {{ $labels.instance }} were refused"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayreadereventsrefused
