@@ -49,6 +49,22 @@ serviceMonitor:
   interval: 30s
   labels: {}
 
+# Readers of an outbox or of Kafka, by name. Each is a Deployment. It needs kind, dsnSecret and keySecret.
+readers: {}
+#  shop:
+#    kind: postgres # or mysql, or kafka
+#    dsnSecret: {name: shop-reader, key: dsn} # the address, such as postgres://user:password@host:5432/shop
+#    keySecret: {name: shop-reader, key: key} # an API key with the role publish
+#    replicas: 1
+#    # Flags of `edgerelay source`. With tls.secret, add --server if the certificate doesn't have the service's name.
+#    args: [--server-ca=/etc/edgerelay/files/ca.crt]
+#    # Secrets and ConfigMaps, as in a projected volume. Their keys are files in /etc/edgerelay/files.
+#    files: [{configMap: {name: company-ca}}]
+#    resources:
+#      requests: {cpu: 100m, memory: 128Mi}
+#      limits: {memory: 512Mi}
+
+# For the pods of nodes and readers.
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

@@ -17,6 +17,48 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ .Values.existingSecret | default (include "edgerelay.name" .) }}
 {{- end }}
 
+{{- /* The labels that select readers. The name differs from the nodes', so that no selector of nodes matches. */ -}}
+{{- define "edgerelay.readers" -}}
+app.kubernetes.io/name: edgerelay-source
+app.kubernetes.io/instance: {{ .Release.Name }}
+{{- end }}
+
+{{- /* What the pods of nodes and readers have in common. */ -}}
+{{- define "edgerelay.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+terminationGracePeriodSeconds: 60
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ . }}
+  {{- end }}
+{{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ . }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{- toYaml . | nindent 8 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{- toYaml . | nindent 8 }}
+{{- end }}
+{{- end }}
+
+{{- define "edgerelay.container" -}}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
 {{- /* The configuration file. What differs between pods is in the StatefulSet's arguments. */ -}}
 {{- define "edgerelay.config" -}}
 {{- $name := include "edgerelay.name" . -}}

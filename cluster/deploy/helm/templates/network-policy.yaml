@@ -14,4 +14,18 @@ spec:
       from:
         - podSelector:
             matchLabels: {{- include "edgerelay.selector" . | nindent 14 }}
+{{- if .Values.readers }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "edgerelay.name" . }}-source
+  labels: {{- include "edgerelay.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "edgerelay.readers" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: metrics}]
+{{- end }}
 {{- end }}

@@ -23,4 +23,24 @@ spec:
       {{- end }}
       authorization:
         credentials: {{- toYaml .Values.serviceMonitor.keySecret | nindent 10 }}
+{{- if .Values.readers }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ include "edgerelay.name" . }}-source
+  labels:
+    {{- include "edgerelay.labels" . | nindent 4 }}
+    {{- with .Values.serviceMonitor.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  jobLabel: app.kubernetes.io/name # the alerts expect the job edgerelay-source
+  podTargetLabels: [reader]
+  selector:
+    matchLabels: {{- include "edgerelay.readers" . | nindent 6 }}
+  podMetricsEndpoints:
+    - port: metrics
+      interval: {{ .Values.serviceMonitor.interval }}
+{{- end }}
 {{- end }}
