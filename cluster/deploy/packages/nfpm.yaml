@@ -25,6 +25,8 @@ contents:
     expand: true
   - src: cluster/deploy/systemd/edgerelay.service
     dst: /usr/lib/systemd/system/edgerelay.service
+  - src: cluster/deploy/systemd/edgerelay-source@.service
+    dst: /usr/lib/systemd/system/edgerelay-source@.service
   - dst: /etc/edgerelay
     type: dir
     file_info:
