@@ -74,12 +74,13 @@ func checkNames(t *testing.T, metrics string) {
 	}
 	rules, manual, dashboard := read("cluster/deploy/monitoring/alerts.yaml"), read("relay/docs/alerts.md"), read("cluster/deploy/monitoring/dashboard.json")
 	metrics += "\nedgerelay_follower_lag_entries{\n" // needs a second node: TestClusterTransfer
+	readers := read("cmd/edgerelay/internal/source/metrics.go")
 	named := regexp.MustCompile(`\b(?:edgerelay|process|go)_[a-z_]+\b`)
 	for _, name := range named.FindAllString(rules+dashboard+manual+read("relay/docs/operations.md"), -1) {
 		if name == "edgerelay_certificate_expiry_timestamp_seconds" || name == "edgerelay_certificate_renew_timestamp_seconds" {
 			continue // needs a certificate
 		}
-		if strings.HasPrefix(name, "edgerelay_source_") || strings.HasPrefix(name, "edgerelay_outbox") {
+		if strings.Contains(readers, `"`+name+`"`) || name == "edgerelay_outbox_refused" {
 			continue // a reader's metric or table
 		}
 		if !strings.Contains(metrics, "\n"+name+" ") && !strings.Contains(metrics, "\n"+name+"{") && !strings.Contains(metrics, "\n# TYPE "+name+" histogram\n") {
