@@ -67,7 +67,7 @@ e2e: ## Run the end-to-end tests: guide, SDKs, plugins, outbox, Helm chart (need
 	sdk/python/install
 	cluster/deploy/install
 	$(call test-tagged,e2e)
-	$(TEST) -tags e2e -run 'ChartIsValid|ReadersApart|ManifestsAreCurrent' ./cluster/deploy
+	$(TEST) -tags e2e -run 'ChartIsValid|ReadersApart|ManifestsAreCurrent|OutboxExample' ./cluster/deploy
 
 browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node.js and apt)
 	testdata/browser/install

@@ -28,10 +28,28 @@ type composeFile struct {
 	Secrets map[string]struct{ File string }
 }
 
+// validateCompose checks a compose file against the specification.
+func validateCompose(t *testing.T, text string) {
+	t.Helper()
+	validate(t, text, "schema", schema(t, "github.com/compose-spec/compose-go/v2@v2.16.2", "schema/compose-spec.json"))
+}
+
+func TestOutboxExampleIsValid(t *testing.T) {
+	validateCompose(t, read(t, "compose/outbox/compose.yaml"))
+}
+
+func TestOutboxExampleHasTheManualsTrigger(t *testing.T) {
+	_, trigger, _ := strings.Cut(read(t, "../../relay/docs/outbox.md"), "```sql\nCREATE FUNCTION")
+	trigger, _, found := strings.Cut(trigger, "```")
+	if !found || !strings.HasSuffix(read(t, "compose/outbox/shop.sql"), trigger) {
+		t.Error("compose/outbox/shop.sql must end with the trigger for PostgreSQL from relay/docs/outbox.md")
+	}
+}
+
 // The nodes of the compose file form a cluster and deliver to its receiver.
 func TestCompose(t *testing.T) {
 	text := read(t, "compose/compose.yaml")
-	validate(t, text, "schema", schema(t, "github.com/compose-spec/compose-go/v2@v2.16.2", "schema/compose-spec.json"))
+	validateCompose(t, text)
 	var file composeFile
 	if err := yaml.Unmarshal([]byte(text), &file); err != nil {
 		t.Fatal(err)
