@@ -41,10 +41,10 @@ type readerFlags struct {
 func (f *readerFlags) dsn(example string) (string, error) {
 	dsn := userinput.TrimString(os.Getenv(dsnVariable))
 	if f.DSNFile != "" {
-		if strings.Contains(f.DSNFile, "://") || strings.Contains(f.DSNFile, "@tcp(") {
-			return "", userinput.Mistake("--dsn-file must name a file; the address itself goes into " + dsnVariable)
-		}
 		text, err := userinput.ReadText(f.DSNFile)
+		if err != nil && strings.ContainsAny(f.DSNFile, "@=") {
+			return "", userinput.Mistake("--dsn-file must name a readable file; the address itself goes into " + dsnVariable)
+		}
 		if err != nil {
 			return "", userinput.Mistake("--dsn-file: " + err.Error())
 		}

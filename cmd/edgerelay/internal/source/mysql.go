@@ -64,8 +64,8 @@ var mysqlCauses = map[uint16]cause{
 }
 
 func (c *mysqlCmd) open(dsn string) (*sql.DB, error) {
-	config, err := parseMySQL(dsn)
-	if err != nil {
+	config, ok := parseMySQL(dsn)
+	if !ok {
 		return nil, badDSN(mysql.example)
 	}
 	own, err := c.config()
@@ -93,22 +93,22 @@ func (c *mysqlCmd) open(dsn string) (*sql.DB, error) {
 }
 
 // parseMySQL takes a URL or the driver's form user:password@tcp(host:3306)/shop, both with the driver's parameters.
-func parseMySQL(dsn string) (*driver.Config, error) {
-	if !strings.Contains(dsn, "://") {
-		config, err := driver.ParseDSN(dsn)
-		if err == nil && (config.Net != "tcp" && config.Net != "unix" || strings.Contains(config.DBName, "@")) {
-			err = errors.New("not an address")
-		}
-		return config, err
-	}
+func parseMySQL(dsn string) (config *driver.Config, ok bool) {
 	u, err := url.Parse(dsn)
-	if err != nil || u.Scheme != "mysql" && u.Scheme != "mariadb" {
-		return nil, errors.New("not a URL of MySQL")
+	isURL := err == nil && (u.Scheme == "mysql" || u.Scheme == "mariadb") && u.Opaque == ""
+	if isURL {
+		dsn = "tcp(" + u.Host + ")/?" + u.Query().Encode()
+	} else if strings.Contains(dsn, "://") {
+		return nil, false
 	}
-	config, err := driver.ParseDSN("tcp(" + u.Host + ")/" + strings.TrimPrefix(u.EscapedPath(), "/") + "?" + u.Query().Encode())
-	if err == nil {
-		config.User = u.User.Username()
+	config, err = driver.ParseDSN(dsn)
+	// The driver would run SET password = … for a parameter with this name.
+	if err != nil || config.Net != "tcp" && config.Net != "unix" || strings.Contains(config.DBName, "@") || config.Params["password"] != "" {
+		return nil, false
+	}
+	if isURL {
+		config.User, config.DBName = u.User.Username(), strings.TrimPrefix(u.Path, "/")
 		config.Passwd, _ = u.User.Password()
 	}
-	return config, err
+	return config, true
 }

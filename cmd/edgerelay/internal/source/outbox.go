@@ -120,10 +120,7 @@ func (o *outbox) settle(ctx context.Context) error {
 		}
 	}
 	if !slices.ContainsFunc(o.rows, func(r *row) bool { return r.outcome != waiting }) {
-		// The lease may expire, so that a standby takes over, which may be able to reach the cluster.
-		if time.Until(o.renewAt) > 0 && time.Until(o.renewAt) <= renewInterval {
-			o.renewAt = time.Now().Add(2 * leaseTime)
-		}
+		o.renewAt = time.Now().Add(leaseTime) // lets the lease expire, because a standby may be able to reach the cluster
 		return nil
 	}
 	return o.settleRows(ctx, outboxTable, func(tx *transaction, r *row, condition string) {

@@ -1,0 +1,163 @@
+package source
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// list is a source in memory. It ends when no record waits.
+type list []*record
+
+// listOf returns records with one ordering key and the ids e0, e1 and so on, whose data has the given sizes.
+func listOf(sizes ...int) (l list) {
+	for i, size := range sizes {
+		data := map[string]string{"note": strings.Repeat("x", size)}
+		l = append(l, &record{event: client.NewEvent{ID: fmt.Sprint("e", i), Event: "order.created", OrderingKey: "k", Data: data}})
+	}
+	return l
+}
+
+func (l list) read(context.Context) ([]*record, error) {
+	if !slices.ContainsFunc(l, (*record).waits) {
+		return nil, io.EOF
+	}
+	return slices.DeleteFunc(slices.Clone(l), func(r *record) bool { return !r.waits() }), nil
+}
+
+func (list) settle(context.Context) error                      { return nil }
+func (list) collect(context.Context, chan<- prometheus.Metric) {}
+func (list) close()                                            {}
+
+func (l list) publish(ctx context.Context, f readerFlags) (log string, err error) {
+	var b strings.Builder
+	_, err = f.run(ctx, l, slog.New(slog.NewTextHandler(&b, nil)))
+	return b.String(), err
+}
+
+func (l list) want(t *testing.T, want ...outcome) {
+	t.Helper()
+	for i, r := range l {
+		if r.outcome != want[i] {
+			t.Errorf("record %d has outcome %d (%s), want %d", i, r.outcome, r.reason, want[i])
+		}
+	}
+}
+
+// proxyTo returns a proxy in front of a node. handle decides what to do with a request.
+func proxyTo(t *testing.T, n *servertest.Node, handle func(w http.ResponseWriter, r *http.Request, node http.Handler)) string {
+	to, _ := url.Parse(n.URL)
+	node := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(to) }}
+	return servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { handle(w, r, node) })).URL
+}
+
+func TestReaderUsesTheNextNodeIfOneFails(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, records := servertest.Start(t), listOf(1, 1)
+		hangs := proxyTo(t, n, func(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
+			_, _ = io.Copy(io.Discard, r.Body)
+			<-r.Context().Done()
+		})
+		servers := []string{clitest.NoNode, servertest.Respond(t, 404, "another site"), hangs, n.URL}
+		log, err := records.publish(t.Context(), readerFlags{Servers: servers})
+		if err != nil || strings.Count(log, "waiting for the cluster") != 1 || !strings.Contains(log, "--server") ||
+			!strings.Contains(log, "the cluster works again") {
+			t.Errorf("%v\n%s", err, log)
+		}
+		records.want(t, accepted, accepted)
+	})
+}
+
+func TestRequestThatIsTooLargeIsSplitInOrder(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, rc := servertest.Start(t), servertest.Receive(t, servertest.OK)
+		n.Subscribe(t, rc.URL, `,"ordered":true`)
+		failures := 1
+		proxy := proxyTo(t, n, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+			switch {
+			case r.ContentLength > 1000:
+				http.Error(w, "too large", 413)
+			case failures > 0: // of the first half, which the second must not overtake
+				failures--
+				http.Error(w, "no backend", 502)
+			default:
+				node.ServeHTTP(w, r)
+			}
+		})
+		records := listOf(300, 300, 300, 2000, 300)
+		if _, err := records.publish(t.Context(), readerFlags{Servers: []string{proxy}}); err != nil {
+			t.Fatal(err)
+		}
+		records.want(t, accepted, accepted, accepted, refused, accepted)
+		var ids []string
+		for _, d := range rc.Wait(t, 4) {
+			var e struct{ ID string }
+			_ = json.Unmarshal(d.Body, &e)
+			ids = append(ids, e.ID)
+		}
+		if want := []string{"e0", "e1", "e2", "e4"}; !slices.Equal(ids, want) {
+			t.Errorf("got %v, want %v", ids, want)
+		}
+	})
+}
+
+func TestStoppedReaderFinishesItsBatch(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		proxy := proxyTo(t, servertest.Start(t), func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+			stop()
+			node.ServeHTTP(w, r)
+		})
+		records := listOf(1)
+		if _, err := records.publish(ctx, readerFlags{Servers: []string{proxy}}); err != nil {
+			t.Fatal(err)
+		}
+		records.want(t, accepted)
+	})
+}
+
+// empty is a source without records.
+type empty struct{ list }
+
+func (empty) read(ctx context.Context) ([]*record, error) {
+	sleep(ctx, pollInterval)
+	return nil, nil
+}
+
+func TestWrongKeyOrTenantEndsTheReaderAndRefusesNothing(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		var admin, reader servertest.Key
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"admin","role":"admin"}`).Into(t, &admin)
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"reader","role":"read"}`, admin.Header()).Into(t, &reader)
+		for remedy, f := range map[string]readerFlags{
+			"EDGERELAY_API_KEY": {}, "the role publish": {APIKey: reader.Key}, "--store": {APIKey: admin.Key, Store: "nobody"},
+		} {
+			f.Servers = []string{n.URL}
+			records := listOf(1)
+			for _, s := range []source{records, empty{}} {
+				ctx, cancel := context.WithTimeout(t.Context(), servertest.Timeout)
+				if _, err := f.run(ctx, s, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), remedy) {
+					t.Errorf("%T: %v, want an error with %q", s, err, remedy)
+				}
+				cancel()
+			}
+			records.want(t, waiting)
+		}
+	})
+}
