@@ -123,6 +123,8 @@ torture: export TEST_SEED = random
 torture: ## Run the long tests: crashes, power cuts, bad networks, a million events (many hours; root on Linux)
 	go test -count=1 -timeout 60m -run 'Crash|PowerCut' ./cluster ./relay/internal/replica -crash.rounds 500
 	go test -tags e2e -count=1 -timeout 60m -run Kill ./cmd/edgerelay -kill.rounds 50
+	testdata/databases/install
+	go test -tags e2e -count=1 -timeout 60m -run OutboxSurvivesFaults ./cmd/edgerelay -outbox.rounds 160
 	$(RACE) -timeout 3h ./cluster/clustertest $(engine) $(background)
 	CGO_ENABLED=1 go test -race -cpu 1 -timeout 60m ./cmd/edgerelay/internal/...
 	CGO_ENABLED=1 go test -race -short -timeout 60m ./cmd/edgerelay
