@@ -34,7 +34,11 @@ func (h publishHandler) publish() error {
 	if err != nil {
 		return err
 	}
-	c, err := h.opt.Intake.Publish(h.traceContext(), h.tenant, body, string(h.Request.Header.Peek("Idempotency-Key")))
+	_, key, err := h.idempotencyKey()
+	if err != nil {
+		return err
+	}
+	c, err := h.opt.Intake.Publish(h.traceContext(), h.tenant, body, key)
 	if err != nil {
 		return err
 	}
@@ -63,12 +67,14 @@ func (h publishHandler) publishBatch() error {
 	if err != nil {
 		return err
 	}
-	key := string(h.Request.Header.Peek("Idempotency-Key"))
-	if len(key) > maxIdempotencyKey {
-		return errLongKey
+	// The ids derive from the header with its quotes. Other ids than those of older releases would make a batch that is
+	// repeated during an upgrade count as new.
+	header, _, err := h.idempotencyKey()
+	if err != nil {
+		return err
 	}
 	receipts, err := h.opt.Intake.PublishBatch(h.traceContext(), h.tenant, body, mediaType == "application/x-ndjson",
-		key)
+		header)
 	if err != nil {
 		return err
 	}

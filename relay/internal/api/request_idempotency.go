@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"regexp"
+	"strconv"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -22,28 +25,47 @@ type IdempotencyStore interface {
 }
 
 const (
-	maxIdempotencyKey = 255
-	retryUnknownTime  = 5 * time.Second
+	maxBareKey       = 255
+	maxQuotedKey     = 1024 // the length of strings that RFC 9651 requires parsers to support
+	retryUnknownTime = 5 * time.Second
 )
 
-var errLongKey = relay.Invalid("Idempotency-Key", fmt.Sprintf("must be at most %d bytes", maxIdempotencyKey))
+var errLongKey = relay.Invalid("Idempotency-Key",
+	fmt.Sprintf("must be at most %d bytes, or %d ASCII characters in double quotes", maxBareKey, maxQuotedKey))
+
+// quotedKey matches the form of the IETF draft: a String of RFC 9651, which may be followed by parameters.
+var quotedKey = regexp.MustCompile(`^("(?:[ !#-\[\]-~]|\\["\\])+")(?:;.*)?$`)
+
+// idempotencyKey returns the header Idempotency-Key as it was sent, and the key in it. They differ if the key is quoted.
+func (r *request) idempotencyKey() (header, key string, err error) {
+	header = string(r.Request.Header.Peek("Idempotency-Key"))
+	key, limit := header, maxBareKey
+	if quoted := quotedKey.FindStringSubmatch(header); quoted != nil {
+		key, _ = strconv.Unquote(quoted[1]) // Go has the same two escapes
+		limit = maxQuotedKey
+	}
+	if len(key) > limit {
+		return "", "", errLongKey
+	}
+	return header, key, nil
+}
 
 // withIdempotencyKey runs a POST request with an Idempotency-Key, or returns the stored response if the same request
 // was completed before. A request that changed nothing releases the key. Publishing is excluded, because there the key
 // is the event's id. So are dry runs, which have no audit record: their responses contain event data, which erasing the
 // event would not remove.
 func (r *request) withIdempotencyKey(do handlerFunc) error {
-	key := r.Request.Header.Peek("Idempotency-Key")
-	if len(key) == 0 || r.route.method != "POST" || r.route.keyIsEventID {
+	if r.route.method != "POST" || r.route.keyIsEventID {
 		return do(r)
 	}
-	if len(key) > maxIdempotencyKey {
-		return errLongKey
+	header, key, err := r.idempotencyKey()
+	if err != nil {
+		return err
 	}
-	if r.route.audit == "" {
+	if key == "" || r.route.audit == "" {
 		return do(r)
 	}
-	a, err := r.claimKey(key)
+	a, err := r.claimKey(header, key)
 	if err != nil {
 		return err
 	}
@@ -98,13 +120,20 @@ func (r *request) releaseKey(a *state.IdempotencyRecord, failure error) error {
 
 // claimKey claims the key. All random values of the request come from one seed, so a request that is repeated after a
 // crash creates the same webhook or key. The seed is stored encrypted, because secrets derive from it.
-func (r *request) claimKey(key []byte) (*state.IdempotencyRecord, error) {
+func (r *request) claimKey(header, key string) (*state.IdempotencyRecord, error) {
 	seed := [32]byte(randomBytes(r.opt.Random, 32))
-	if r.principal.Customer != "" { // customers choose their keys independently of each other
-		key = fmt.Appendf(nil, "customer\x00%s\x00%s", r.principal.Customer, key)
+	// Key and Request are digests of the bytes that were sent, because older nodes know nothing else.
+	a := &state.IdempotencyRecord{Store: r.tenant, Key: r.keyDigest(header), Request: r.digest(r.PostBody())}
+	if header == key {
+		a.OtherKey = r.keyDigest(strconv.Quote(key))
+	} else if !quotedKey.MatchString(key) { // such a key has no bare form
+		a.OtherKey = r.keyDigest(key)
 	}
-	digest := sha256.Sum256(key)
-	a := &state.IdempotencyRecord{Store: r.tenant, Key: digest[:16], Request: r.digest()}
+	if body, mediaType, _ := r.payload(); mediaType == "application/json" { // the handler reports an error
+		if fingerprint := canonical.Fingerprint(body); fingerprint != nil {
+			a.Content = r.digest(fingerprint)
+		}
+	}
 	var err error
 	if a.Seed, err = r.opt.Keyring.Seal(r.opt.Random, seed[:], responseAAD(a)); err != nil {
 		return nil, err
@@ -137,11 +166,19 @@ func (r *request) replayResponse(a *state.IdempotencyRecord) error {
 	return nil
 }
 
+func (r *request) keyDigest(key string) []byte {
+	if r.principal.Customer != "" { // customers choose their keys independently of each other
+		key = "customer\x00" + r.principal.Customer + "\x00" + key
+	}
+	digest := sha256.Sum256([]byte(key))
+	return digest[:16]
+}
+
 // digest identifies a request by its method, path with parameters, and body.
-func (r *request) digest() []byte {
+func (r *request) digest(body []byte) []byte {
 	h := sha256.New()
 	fmt.Fprintf(h, "%s %s\n", r.route.method, r.RequestURI())
-	h.Write(r.PostBody())
+	h.Write(body)
 	return h.Sum(nil)[:16]
 }
 

@@ -64,7 +64,8 @@ func New(opt Options) *Intake {
 }
 
 // Publish publishes one event. The error is a *relay.Error. If its code is outcome_unknown, it has the event's id, with
-// which it is safe to publish the event again. The event gets the trace of ctx (relay.WithTrace).
+// which it is safe to publish the event again. The event gets the trace of ctx (relay.WithTrace). idempotencyKey
+// determines the id of an event that has none. Otherwise it is ignored, because an HTTP client may add one by itself.
 func (i *Intake) Publish(
 	ctx context.Context, tenant uint32, body []byte, idempotencyKey string,
 ) (relay.PublishResult, error) {
@@ -151,9 +152,21 @@ func (i *Intake) PublishBatch(
 	return results, nil
 }
 
+// keyEventID returns the id of a single event for an Idempotency-Key.
+func keyEventID(key string) string {
+	if relay.ValidID(key) {
+		return key
+	}
+	return derivedID("event\x00" + key)
+}
+
 // batchEventID returns the id of a batch's i-th event for an Idempotency-Key.
 func batchEventID(key string, i int) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "batch\x00%d\x00%s", i, key))
+	return derivedID(fmt.Sprintf("batch\x00%d\x00%s", i, key))
+}
+
+func derivedID(text string) string {
+	sum := sha256.Sum256([]byte(text))
 	return "evt_" + hex.EncodeToString(sum[:16])
 }
 

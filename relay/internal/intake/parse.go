@@ -36,7 +36,7 @@ func (i *Intake) parse(tenant uint32, body []byte, idempotencyKey string, checks
 		case "id":
 			err := readString(raw, key, &e.ID)
 			if err == nil && string(raw) != "null" {
-				err = checkID(key, e.ID)
+				err = checkID(e.ID)
 			}
 			if err == nil {
 				p.givenID = e.ID
@@ -56,8 +56,8 @@ func (i *Intake) parse(tenant uint32, body []byte, idempotencyKey string, checks
 	if err == nil {
 		p.eventType, err = i.findType(tenant, e.Type)
 	}
-	if err == nil {
-		err = takeIdempotencyKey(e, idempotencyKey)
+	if e.ID == "" && idempotencyKey != "" {
+		e.ID = keyEventID(idempotencyKey)
 	}
 	if err == nil {
 		err = i.readData(&p, data)
@@ -117,22 +117,11 @@ func isPlain(text []byte) bool {
 	return true
 }
 
-func checkID(name, id string) error {
+func checkID(id string) error {
 	if !relay.ValidID(id) {
-		return relay.Invalid(name, "must be 1 to 128 characters of A-Z, a-z, 0-9, _ and -")
+		return relay.Invalid("id", "must be 1 to 128 characters of A-Z, a-z, 0-9, _ and -")
 	}
 	return nil
-}
-
-func takeIdempotencyKey(e *relay.Event, key string) error {
-	switch {
-	case key == "":
-		return nil
-	case e.ID != "" && e.ID != key:
-		return relay.InvalidBecause("id", "id and the header Idempotency-Key differ; send only one of them")
-	}
-	e.ID = key
-	return checkID("Idempotency-Key", key)
 }
 
 func (i *Intake) findType(tenant uint32, name string) (*catalogue.Type, error) {

@@ -18,6 +18,11 @@ type IdempotencyRecord struct {
 	TakenAt    int64        `json:"taken_at"` // unix ms: when the request in progress claimed the key
 	Status     int          `json:"status"`   // of HTTP
 	Body       relay.Sealed `json:"body"`
+	// OtherKey is the Key of the header's other form, with or without quotes. A claim finds a record under either.
+	OtherKey []byte `json:"other_key,omitempty" since:"8,gateway"`
+	// Content is like Request, but ignores the formatting of a JSON body and the order of its keys. Other bodies have
+	// none. Two requests are the same if either digest is.
+	Content []byte `json:"content,omitempty" since:"8,gateway"`
 }
 
 // ClaimIdempotencyKey claims a key in order to execute a request. If the key was claimed before, the result has its
@@ -52,16 +57,15 @@ func claimIdempotencyKey(w Batch, c *ClaimIdempotencyKey) (*MetaResult, error) {
 	if err := deleteStaleRecords(w, c.Stamp-idempotencyRetention); err != nil {
 		return nil, err
 	}
-	key := keyIdempotency(c.Store, c.Key)
-	row, err := getJSON[IdempotencyRecord](w, key)
+	row, err := findRecord(w, c)
 	switch {
 	case err != nil:
 		return nil, err
-	case row == nil || row.ReservedAt <= c.Stamp-idempotencyRetention:
-		row := c.IdempotencyRecord
-		row.ReservedAt, row.TakenAt, row.Status = c.Stamp, c.Stamp, 0
+	case row == nil:
+		key, row := keyIdempotency(c.Store, c.Key), c.IdempotencyRecord
+		row.ReservedAt, row.TakenAt, row.Status, row.OtherKey = c.Stamp, c.Stamp, 0, nil
 		return &MetaResult{}, firstError(setJSON(w, key, &row), w.Set(keyClaimTime(c.Stamp, key), nil))
-	case !bytes.Equal(row.Request, c.Request):
+	case !bytes.Equal(row.Request, c.Request) && (len(c.Content) == 0 || !bytes.Equal(row.Content, c.Content)):
 		return nil, &relay.Error{
 			Code:    relay.CodeConflict,
 			Field:   "Idempotency-Key",
@@ -80,7 +84,18 @@ func claimIdempotencyKey(w Batch, c *ClaimIdempotencyKey) (*MetaResult, error) {
 		}
 	}
 	row.TakenAt = c.Stamp
-	return &MetaResult{EarlierClaim: row}, setJSON(w, key, row)
+	return &MetaResult{EarlierClaim: row}, setJSON(w, keyIdempotency(row.Store, row.Key), row)
+}
+
+// findRecord returns the record of either form of a claimed key, or nil if there is none or it has expired.
+func findRecord(r Reader, c *ClaimIdempotencyKey) (*IdempotencyRecord, error) {
+	for _, key := range [][]byte{c.Key, c.OtherKey} {
+		row, err := getJSON[IdempotencyRecord](r, keyIdempotency(c.Store, key))
+		if err != nil || row != nil && row.ReservedAt > c.Stamp-idempotencyRetention {
+			return row, err
+		}
+	}
+	return nil, nil
 }
 
 // recordResponse stores the response of a request, or releases its key.

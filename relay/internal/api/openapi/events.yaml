@@ -27,14 +27,14 @@ paths:
       summary: Publish an event
       description: |
         202 means that the event is stored on a majority of the nodes. It is delivered to every matching webhook at least once, or ends up in the webhook's list of failed deliveries.
-        Give each event an `id` of your own, or an `Idempotency-Key`, which becomes the id. Then you can safely publish the event again: the response has `duplicate: true`, and nothing is delivered twice because of it. The same id and ordering key with another event type or data returns 409 `id_conflict`.
+        Give each event an `id` of your own, or an `Idempotency-Key`. Then you can safely publish the event again: the response has `duplicate: true`, and nothing is delivered twice because of it. The same id and ordering key with another event type, customer or data returns 409 `id_conflict`. The order of keys in `data` doesn't matter, unless the first event's data was erased or deleted to free disk space.
 
         The id must be unique within your store, even for events with different ordering keys. Each delivery carries it as `webhook-id`, and receivers that follow Standard Webhooks ignore a second event with the same id. edgerelay returns 409 if it notices that the id was used with another ordering key, but that check is best effort.
       parameters:
         - name: Idempotency-Key
           in: header
-          description: "The event's `id`, as an alternative to the field. Returns 400 if both are given and differ."
-          schema: {$ref: '#/components/schemas/EventId'}
+          description: "Makes an event without `id` safe to repeat. A key that is a valid id becomes the id, and any other key always gives the same id `evt_…`. The quoted and the bare form are the same key. If the event has an `id`, the key is ignored."
+          schema: {$ref: '#/components/schemas/IdempotencyKey'}
         - {$ref: '#/components/parameters/TraceParent'}
         - {$ref: '#/components/parameters/TraceState'}
       requestBody:
@@ -63,8 +63,8 @@ paths:
       parameters:
         - name: Idempotency-Key
           in: header
-          description: "Makes a batch of events without `id` safe to repeat: with the same key and the same order, the events get the same ids again, so that none is accepted twice."
-          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes a batch of events without `id` safe to repeat: with the same key and the same order, the events get the same ids again, so that none is accepted twice. Repeat the header exactly, because the quoted and the bare form give different ids."
+          schema: {$ref: '#/components/schemas/IdempotencyKey'}
           example: import-2025-01-16-part-3
         - {$ref: '#/components/parameters/TraceParent'}
         - {$ref: '#/components/parameters/TraceState'}

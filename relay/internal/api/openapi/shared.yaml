@@ -41,8 +41,8 @@ components:
     IdempotencyKey:
       name: Idempotency-Key
       in: header
-      description: "Makes the request safe to repeat. For 24 hours, the same request with the same key returns the first response and does nothing else; a different request with the same key returns 409. Generate a new random key for each operation. Tests of plugins and filters change nothing, so they ignore the key and run again."
-      schema: {type: string, minLength: 1, maxLength: 255}
+      description: "Makes the request safe to repeat. For 24 hours, the same request with the same key returns the first response and does nothing else; a different request with the same key returns 409. The formatting of a JSON body and the order of its keys don't matter, and the quoted and the bare form are the same key. Generate a new random key for each operation. Tests of plugins and filters change nothing, so they ignore the key and run again."
+      schema: {$ref: '#/components/schemas/IdempotencyKey'}
       example: 9b1deb4d-3b7d-4bad-9bdd-2b0d7b3dcb6d
     Limit:
       name: limit
@@ -86,6 +86,7 @@ components:
       description: "`true` if this is the stored response of an earlier request with the same Idempotency-Key. Nothing was done."
       schema: {const: 'true'}
   schemas:
+    IdempotencyKey: {type: string, minLength: 1, description: "Any text of up to 255 bytes, or a string of RFC 9651: up to 1,024 printable ASCII characters in double quotes, with a backslash before each quote and backslash."}
     StoreName: {type: string, pattern: '^[a-z0-9][a-z0-9_-]{0,62}$', examples: [default]}
     Seconds: {type: string, format: date-time, pattern: '^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$', examples: ['2025-01-16T10:30:00Z']}
     Milliseconds: {type: string, format: date-time, pattern: '^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$', examples: ['2025-01-16T10:30:00.125Z']}

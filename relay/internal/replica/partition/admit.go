@@ -2,6 +2,7 @@ package partition
 
 import (
 	"context"
+	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -39,7 +40,24 @@ func (p *Partition) admit(ctx context.Context, events []state.NewEvent) ([]state
 	if err := p.reserveEvents(&reserved, events); err != nil {
 		return nil, err
 	}
-	return p.Enqueue(ctx, first.Store, events)
+	accepted, err := p.Enqueue(ctx, first.Store, events)
+	if err != nil {
+		return nil, err
+	}
+	return p.findReordered(events, accepted)
+}
+
+// findReordered corrects the conflicts that are duplicates with their keys in another order.
+func (p *Partition) findReordered(events []state.NewEvent, accepted []state.Accepted) ([]state.Accepted, error) {
+	if !slices.ContainsFunc(accepted, func(a state.Accepted) bool { return a.Conflict }) {
+		return accepted, nil
+	}
+	accepted, err := state.FindReordered(p.localReader(), events, accepted)
+	if err != nil {
+		p.opt.Logger.Error("failed to compare an event with the one that has its id", "partition", p.ID, "error", err)
+		return nil, peer.ErrOutcomeUnknown()
+	}
+	return accepted, nil
 }
 
 // checkDisk returns an error if the disk is full. If another node is about to lead, it returns peer.ErrNoLeader
@@ -64,5 +82,5 @@ func (p *Partition) lookupDuplicates(events []state.NewEvent) ([]state.Accepted,
 		p.opt.Logger.Error("failed to look up event ids in an earlier partition", "partition", p.ID, "error", err)
 		return nil, peer.ErrNoLeader
 	}
-	return accepted, nil
+	return p.findReordered(events, accepted)
 }
