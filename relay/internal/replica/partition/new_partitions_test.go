@@ -27,13 +27,14 @@ func TestPublishWaitsForNewPartitions(t *testing.T) {
 func TestBatchWithGivenAndGeneratedIDsKeepsItsOrderInNewPartitions(t *testing.T) {
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]
+		r.Publish(n, "evt_1") // otherwise the old partitions are dropped at once
 		if err := n.Service.Cluster.Repartition(r.Context(), 2); err != nil {
 			r.Fatal(err)
 		}
 		r.WaitActive(n, 2)
 		batch := []state.NewEvent{replicatest.Event("given"), replicatest.Event("generated")}
 		batch[0].Event.OrderingKey, batch[1].Event.OrderingKey, batch[1].GeneratedID = "k", "k", true
-		if got, err := n.Service.Publisher.Accept(r.Context(), batch); err != nil || got[0].Sequence > got[1].Sequence {
+		if got, err := n.Service.Publisher.Accept(r.Context(), batch); err != nil || got[1].Sequence != got[0].Sequence+1 {
 			r.Errorf("%+v, %v", got, err)
 		}
 	})
