@@ -30,6 +30,7 @@ var wrappers = map[string][]string{
 	"github.com/valyala/fasthttp":   {internal + "api", program + "/internal/bench", servertest},
 	"github.com/alecthomas/kong":    {program, program + "/internal/cli", program + "/internal/cli/clitest", server, servertest},
 	"github.com/wneessen/go-mail":   {internal + "deliver/mail"},
+	"github.com/twmb/franz-go":      {program + "/internal/source", program + "/internal/source/kafkatest"},
 	"github.com/goccy/go-yaml":      {program, internal + "api"}, // --config; the OpenAPI document
 	"github.com/prometheus":         {internal + "api", server, program + "/internal/source"},
 	"github.com/jackc/pgx":          {program + "/internal/source", program + "/internal/source/dbtest"},

@@ -16,6 +16,7 @@ import (
 type Command struct {
 	Postgres postgresCmd `cmd:"" help:"Publish the rows of an outbox table in PostgreSQL."`
 	MySQL    mysqlCmd    `cmd:"" name:"mysql" help:"Publish the rows of an outbox table in MySQL or MariaDB."`
+	Kafka    kafkaCmd    `cmd:"" help:"Publish the records of Kafka topics."`
 }
 
 // Help says what a reader is.

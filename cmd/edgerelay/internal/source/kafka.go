@@ -1,0 +1,278 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// idleWait is how long a read waits for the first record.
+	idleWait = 500 * time.Millisecond
+	// checkInterval is the time between two checks of the brokers while no records come.
+	checkInterval = 3 * time.Second
+	// sessionTimeout is how long the partitions of a reader that was killed wait for another reader.
+	sessionTimeout = 10 * time.Second
+)
+
+// kafka is the source of the records in Kafka topics.
+//
+// An offset is marked for the next commit once all records before it are settled. Such an offset is right whoever owns
+// the partition by then. So rebalances need no coordination with the loop: a reader that has lost a partition still
+// publishes what it has read, and the new owner's copies are duplicates.
+type kafka struct {
+	flags   *kafkaCmd
+	address kafkaAddress
+	log     *slog.Logger
+
+	client  *kgo.Client        // nil until the brokers have passed a check
+	abort   context.CancelFunc // ends the client's requests
+	started bool               // a check has succeeded
+	checkAt time.Time
+	queue   []*kafkaRecord // in the order of their partitions
+	// failure is an error of the last poll. Nothing more is polled until the queue is empty and read has returned it.
+	failure error
+
+	commitErr atomic.Pointer[error] // the client's goroutine writes it
+	oldest    atomic.Int64          // unix ms of the oldest record in the queue that is not settled, or 0; collect reads it
+}
+
+func (k *kafka) read(ctx context.Context) ([]*record, error) {
+	if k.client == nil {
+		if err := k.join(ctx); err != nil {
+			return nil, err
+		}
+	}
+	k.poll(ctx)
+	k.advance()
+	if len(k.queue) > 0 {
+		return k.nextBatch()
+	}
+	if err := k.failure; err != nil {
+		if k.failure = nil; errors.Is(err, kerr.UnknownTopicID) {
+			k.close() // a client doesn't follow a topic that was deleted and created again
+		}
+		return nil, k.explain(ctx, err)
+	}
+	if time.Now().After(k.checkAt) {
+		return nil, k.check(ctx, k.client)
+	}
+	return nil, nil
+}
+
+// join checks the brokers, and creates the client that joins the group.
+func (k *kafka) join(ctx context.Context) error {
+	probe, err := k.address.connect(kgo.RequestRetries(len(k.address.brokers)))
+	if err != nil {
+		return fatalError{err}
+	}
+	defer probe.Close()
+	if err := k.check(ctx, probe); err != nil {
+		return err
+	}
+	start := kgo.NewOffset().AtStart()
+	if !k.flags.Since.IsZero() {
+		start = kgo.NewOffset().AfterMilli(k.flags.Since.UnixMilli())
+	}
+	ctx, k.abort = context.WithCancel(context.WithoutCancel(ctx)) // close still commits
+	k.client, err = k.address.connect(append(fetchLimits(),
+		kgo.WithContext(ctx), kgo.AlwaysRetryEOF(),
+		kgo.MetadataMinAge(time.Second), kgo.MetadataMaxAge(30*time.Second), // finds new partitions
+		kgo.ConsumeTopics(k.flags.Topics...), kgo.ConsumeStartOffset(start), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.ConsumerGroup(k.flags.Group), kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(time.Second),
+		kgo.KeepControlRecords(), // so that the group has no lag after the end of a transaction
+		kgo.AutoCommitMarks(), kgo.AutoCommitInterval(time.Second), kgo.AutoCommitCallback(k.committed),
+		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, added map[string][]int32) {
+			for topic, partitions := range added {
+				k.log.Info("reading "+topic, "group", k.flags.Group, "partitions", partitions)
+			}
+		}),
+		// An idempotent write can't be given up after a timeout. The size limit is left to the refused topic.
+		kgo.DisableIdempotentWrite(), kgo.ProducerBatchMaxBytes(64<<20),
+	)...)
+	if err != nil {
+		return fatalError{err}
+	}
+	return nil
+}
+
+// harmless has the errors of polls and commits that are part of normal work.
+var harmless = []error{
+	context.DeadlineExceeded, context.Canceled, errFetchFull,
+	kerr.RebalanceInProgress, kerr.IllegalGeneration, kerr.UnknownMemberID,
+}
+
+// committed keeps the error of a commit for the next poll.
+func (k *kafka) committed(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
+	if err == nil {
+		for _, topic := range resp.Topics {
+			for _, p := range topic.Partitions {
+				err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
+			}
+		}
+	}
+	if err != nil && !isAny(err, harmless...) {
+		k.commitErr.Store(&err)
+	}
+}
+
+// poll adds records to the queue, if it has room. It waits for them only if the queue is empty.
+func (k *kafka) poll(ctx context.Context) {
+	if err := k.commitErr.Swap(nil); err != nil {
+		k.failure = cmp.Or(k.failure, *err)
+	}
+	size := 0
+	for _, r := range k.queue {
+		size += r.size
+	}
+	if k.failure != nil || len(k.queue) >= maxRecords || size >= maxBytes {
+		return
+	}
+	var wait context.Context // with nil, the client returns the records that it has
+	if len(k.queue) == 0 {
+		var cancel context.CancelFunc
+		wait, cancel = context.WithTimeout(ctx, idleWait)
+		defer cancel()
+	}
+	fetches := k.client.PollRecords(wait, maxRecords-len(k.queue))
+	fetches.EachRecord(func(r *kgo.Record) { k.queue = append(k.queue, k.flags.convert(r)) })
+	fetches.EachError(func(topic string, partition int32, err error) {
+		switch _, lost := errors.AsType[*kgo.ErrDataLoss](err); {
+		case lost:
+			k.log.Warn("Kafka has lost records", "error", err)
+		case isAny(err, harmless...):
+		case topic == "":
+			k.failure = cmp.Or(k.failure, err)
+		default:
+			k.failure = cmp.Or(k.failure, fmt.Errorf("topic %s, partition %d: %w", topic, partition, err))
+		}
+	})
+}
+
+// nextBatch returns the first records of the queue that are not settled.
+//
+// Without a refused topic, a batch has one record of each ordering key, because the node would accept the records behind
+// a refused one. The reader stops at a refused record once all records before it are accepted, so an operator who skips
+// it skips nothing else.
+func (k *kafka) nextBatch() (batch []*record, err error) {
+	stops := k.flags.RefusedTopic == ""
+	size, keys := 0, map[string]bool{}
+	for _, r := range k.queue {
+		switch key := r.event.OrderingKey; {
+		case r.settled:
+		case stops && r.reason != "" && len(batch) == 0:
+			return nil, k.stopAt(r)
+		case stops && r.reason != "", size >= maxBytes:
+			return batch, nil
+		case !keys[key]:
+			if stops && key != "" {
+				keys[key] = true
+			}
+			batch, size = append(batch, &r.record), size+r.size
+		}
+	}
+	return batch, nil
+}
+
+func (k *kafka) stopAt(r *kafkaRecord) error {
+	return fatal("the record at offset %d of topic %s, partition %d, was refused: %s. "+
+		"Remove the cause and start again, or set such records aside with --refused-topic. To skip this one, "+
+		"stop all readers and run `kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %[2]s:%[3]d "+
+		"--reset-offsets --to-offset %[7]d --execute`",
+		r.from.Offset, r.from.Topic, r.from.Partition, r.reason, k.address.brokers[0], k.flags.Group, r.from.Offset+1)
+}
+
+func (k *kafka) settle(ctx context.Context) error {
+	defer k.advance()
+	var toSetAside []*kafkaRecord
+	for _, r := range k.queue {
+		switch {
+		case r.settled || r.waits():
+		case r.outcome != refused:
+			r.settled = true
+		case k.flags.RefusedTopic == "":
+			r.outcome = waiting // it is not set aside; its reason stops nextBatch
+		default:
+			toSetAside = append(toSetAside, r)
+		}
+	}
+	return k.setAside(ctx, toSetAside)
+}
+
+// setAside writes records to the refused topic, and settles them.
+func (k *kafka) setAside(ctx context.Context, records []*kafkaRecord) error {
+	ctx, cancel := context.WithTimeout(ctx, sourceTimeout/2)
+	defer cancel()
+	for len(records) > 0 {
+		// The topic's size limit applies to records that are written together, so a large one is written alone.
+		var copies []*kgo.Record
+		size := 0
+		for _, r := range records {
+			if size += r.size + len(r.reason); size > 256<<10 && len(copies) > 0 {
+				break
+			}
+			copies = append(copies, r.refusedCopy(k.flags.RefusedTopic))
+		}
+		if err := k.client.ProduceSync(ctx, copies...).FirstErr(); err != nil {
+			return k.explain(ctx, fmt.Errorf("write to %s: %w", k.flags.RefusedTopic, err))
+		}
+		for _, r := range records[:len(copies)] {
+			r.settled = true
+		}
+		records = records[len(copies):]
+	}
+	return nil
+}
+
+// advance removes the settled records at the start of each partition from the queue, and marks them for the next commit.
+func (k *kafka) advance() {
+	type partition struct {
+		topic  string
+		number int32
+	}
+	blocked := map[partition]bool{}
+	var done []*kgo.Record
+	var oldest int64
+	k.queue = slices.DeleteFunc(k.queue, func(r *kafkaRecord) bool {
+		p := partition{r.from.Topic, r.from.Partition}
+		if !r.settled {
+			blocked[p] = true
+			oldest = min(cmp.Or(oldest, r.since), r.since)
+		}
+		if blocked[p] {
+			return false
+		}
+		done = append(done, r.from)
+		return true
+	})
+	k.client.MarkCommitRecords(done...)
+	k.oldest.Store(oldest)
+}
+
+func (k *kafka) collect(_ context.Context, to chan<- prometheus.Metric) {
+	age := 0.0
+	if oldest := k.oldest.Load(); oldest != 0 {
+		age = max(0, time.Since(time.UnixMilli(oldest)).Seconds())
+	}
+	to <- gauge(oldestAge, age)
+}
+
+// close commits the marked offsets and leaves the group, if Kafka answers soon.
+func (k *kafka) close() {
+	if k.client != nil {
+		defer time.AfterFunc(sourceTimeout/2, k.abort).Stop()
+		k.client.Close()
+		k.abort()
+		k.client = nil
+	}
+}

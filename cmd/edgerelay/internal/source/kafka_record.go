@@ -1,0 +1,306 @@
+package source
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// eventMapping has the flags that say how a Kafka record becomes an event.
+type eventMapping struct {
+	Event           string `xor:"event" placeholder:"TYPE" help:"Event type of all records. The value is then the data."`
+	EventFrom       place  `xor:"event" placeholder:"PLACE" help:"Where a record has its event type. The value is then the data."`
+	IDFrom          place  `name:"id-from" placeholder:"PLACE" help:"Where a record has its event id. Default: the id is derived from the record."`
+	OrderingKeyFrom place  `default:"key" placeholder:"PLACE" help:"Where a record has its ordering key (${default})."`
+	CustomerFrom    place  `placeholder:"PLACE" help:"Where a record has its customer."`
+}
+
+// place is a part of a record.
+type place struct {
+	kind string // key, header, field or none; "" if the flag is not given
+	name string // of the header, or the field's path
+}
+
+// UnmarshalText reads key, header:NAME, field:PATH or none.
+func (p *place) UnmarshalText(text []byte) error {
+	s := string(text)
+	p.kind, p.name, _ = strings.Cut(s, ":")
+	if s == "key" || s == "none" || p.kind == "header" && p.name != "" ||
+		p.kind == "field" && !slices.Contains(strings.Split(p.name, "."), "") {
+		return nil
+	}
+	return fmt.Errorf("%q must be key, header:NAME, field:PATH (such as field:order.id) or none", s)
+}
+
+// find returns the text at the place, or "" if there is none. value is the record's value as valid JSON. A place that
+// is required must have a text.
+func (p place) find(r *kgo.Record, value []byte, required bool) (text string, err error) {
+	switch p.kind {
+	case "key":
+		text = string(r.Key)
+	case "header":
+		text = lastHeader(r, p.name)
+	case "field":
+		text, err = fieldText(value, p.name)
+	default:
+		return "", nil
+	}
+	if text == "" && err == nil && required {
+		err = errors.New(strings.TrimSpace("the record has no " + p.kind + " " + p.name))
+	}
+	return text, err
+}
+
+func lastHeader(r *kgo.Record, name string) string {
+	for _, h := range slices.Backward(r.Headers) {
+		if h.Key == name {
+			return string(h.Value)
+		}
+	}
+	return ""
+}
+
+// fieldText returns the string at a path, or the number with all its digits.
+func fieldText(value []byte, path string) (text string, err error) {
+	for name := range strings.SplitSeq(path, ".") {
+		if !bytes.HasPrefix(value, []byte("{")) {
+			return "", nil
+		}
+		object := value
+		value = []byte("null")
+		err := canonical.EachMember(object, func(key string, raw []byte) error {
+			if key == name {
+				value = raw
+			}
+			return nil
+		})
+		if err != nil {
+			return "", fmt.Errorf("the value %w", err)
+		}
+	}
+	if c := value[0]; c == '-' || c >= '0' && c <= '9' {
+		return string(value), nil
+	}
+	if json.Unmarshal(value, &text) != nil {
+		return "", fmt.Errorf("the field %s must be a string or a number", path)
+	}
+	return text, nil
+}
+
+// kafkaRecord is a record that was read from Kafka and whose offset can't be committed yet.
+type kafkaRecord struct {
+	record
+	from    *kgo.Record
+	size    int   // at least that of the event as JSON, and of the record in memory
+	since   int64 // unix ms of its timestamp, or of when it was read if that is earlier
+	settled bool  // it was accepted, is in the refused topic, or has no event
+}
+
+// The headers that a record gets in the refused topic.
+const (
+	reasonHeader    = "edgerelay-reason"
+	topicHeader     = "edgerelay-topic"
+	partitionHeader = "edgerelay-partition"
+	offsetHeader    = "edgerelay-offset"
+	// idHeader has the id that was derived from the original. A record can be written to the refused topic twice, and
+	// both copies must be the same event when that topic is read.
+	idHeader = "edgerelay-record-id"
+)
+
+// convert returns a record with its event, or refused. Tombstones and the markers of transactions are settled at once.
+func (m *eventMapping) convert(from *kgo.Record) *kafkaRecord {
+	r := &kafkaRecord{from: from, size: 200 + len(from.Key) + len(from.Value)}
+	for _, h := range from.Headers {
+		r.size += 50 + len(h.Key) + len(h.Value)
+	}
+	if r.settled = from.Value == nil || from.Attrs.IsControl(); r.settled {
+		return r
+	}
+	now := time.Now()
+	r.since = min(now.UnixMilli(), cmp.Or(timeOf(from), now).UnixMilli())
+	e := &r.event
+	err := m.fill(e, from)
+	if e.ID == "" {
+		e.ID = recordID(from)
+	}
+	const longestEscape = len(`\u0000`)
+	r.size += longestEscape * (len(e.Event) + len(e.ID) + len(e.OrderingKey) + len(e.Customer))
+	for _, channel := range e.Channels {
+		r.size += longestEscape * (len(channel) + 1)
+	}
+	switch {
+	case r.size > maxBytes:
+		r.refuse("too_large: the record has more than 3 MiB; shorten it, or send a link to the rest")
+	case err != nil:
+		r.refuse(fmt.Sprintf("invalid: %.1000s", cli.StripControl(err.Error())))
+	}
+	return r
+}
+
+// recordID returns the id of an event that has none. The offset alone would not do, because a topic that is deleted and
+// created again repeats its offsets.
+func recordID(r *kgo.Record) string {
+	if id := lastHeader(r, idHeader); id != "" {
+		return id
+	}
+	at := cmp.Or(timeOf(r), time.UnixMilli(0))
+	return derivedID(at, fmt.Appendf(nil, "%s %d %d", r.Topic, r.Partition, r.Offset), r.Key, r.Value)
+}
+
+// timeOf returns a record's timestamp. It is zero if the record has none, or one that was not given in milliseconds.
+func timeOf(r *kgo.Record) time.Time {
+	if year := r.Timestamp.UTC().Year(); year <= 1970 || year > 9999 {
+		return time.Time{}
+	}
+	return r.Timestamp
+}
+
+// fill sets the event's fields from the value, and those that are still empty from the places that the flags name.
+func (m *eventMapping) fill(e *client.NewEvent, r *kgo.Record) error {
+	value, err := jsonObject(r.Value)
+	if err != nil {
+		return err
+	}
+	e.Event, e.CreatedAt = m.Event, timeOf(r)
+	if m.Event != "" || m.EventFrom.kind != "" {
+		e.Data = json.RawMessage(value)
+	} else if err := readEvent(e, value); err != nil {
+		return err
+	}
+	for _, field := range []struct {
+		to       *string
+		from     place
+		required bool
+		adapt    func(string) string
+	}{
+		{&e.Event, m.EventFrom, true, asType},
+		{&e.ID, m.IDFrom, true, asID},
+		{&e.OrderingKey, m.OrderingKeyFrom, false, asOrderingKey},
+		{&e.Customer, m.CustomerFrom, false, strings.Clone},
+	} {
+		if *field.to == "" {
+			text, err := field.from.find(r, value, field.required)
+			if err != nil {
+				return err
+			}
+			if text != "" {
+				*field.to = field.adapt(text)
+			}
+		}
+	}
+	return nil
+}
+
+// jsonObject returns the JSON object in a record's value.
+func jsonObject(value []byte) ([]byte, error) {
+	// Serializers for a schema registry write a zero byte and the schema's number first.
+	hasSchema := len(value) >= 5 && value[0] == 0
+	if hasSchema {
+		value = value[5:]
+	}
+	value = userinput.Trim(value)
+	switch valid := json.Valid(value); {
+	case valid && value[0] == '{':
+		return value, nil
+	case hasSchema:
+		return nil, errors.New("the value starts with the prefix of a schema registry, and is not a JSON object; " +
+			"convert Avro and Protobuf records to JSON first")
+	case valid && value[0] == '"':
+		return nil, errors.New("the value is a JSON string, not an object; in Kafka Connect, use the StringConverter")
+	case valid:
+		return nil, errors.New("the value must be a JSON object")
+	}
+	return nil, fmt.Errorf("the value is not JSON: %w", json.Unmarshal(value, new(json.RawMessage)))
+}
+
+// readEvent reads a value that is a whole event. The node checks the contents of its fields.
+func readEvent(e *client.NewEvent, value []byte) error {
+	err := canonical.EachMember(value, func(key string, raw []byte) error {
+		var to any
+		want := "a string"
+		switch key {
+		case "data":
+			e.Data = json.RawMessage(raw)
+			return nil
+		case "event":
+			to = &e.Event
+		case "id":
+			to = &e.ID
+		case "ordering_key":
+			to = &e.OrderingKey
+		case "customer":
+			to = &e.Customer
+		case "channels":
+			to, want = &e.Channels, "an array of strings"
+		case "created_at":
+			to, want = &e.CreatedAt, "an RFC 3339 time, such as 2025-01-16T10:30:00Z"
+			raw = bytes.ToUpper(raw) // RFC 3339 allows a lower-case t and z
+		default:
+			return fmt.Errorf("has the field %.64q, so it is not an event; if it is the data, use --event or --event-from", key)
+		}
+		if string(raw) != "NULL" && json.Unmarshal(raw, to) != nil {
+			return fmt.Errorf("has the field %s, which must be %s", key, want)
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("the value %w", err)
+	}
+	return nil
+}
+
+var wordBoundary = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+
+// asType returns a name in the spelling of event types: OrderCreated becomes order.created, and ORDER-PAID order_paid.
+func asType(name string) string {
+	if relay.ValidTypeName(name) {
+		return name
+	}
+	return strings.ReplaceAll(strings.ToLower(wordBoundary.ReplaceAllString(name, "$1.$2")), "-", "_")
+}
+
+// asID returns a text, or its hash if it can't be an event's id.
+func asID(text string) string {
+	if relay.ValidID(text) {
+		return text
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
+}
+
+// asOrderingKey returns a text, or its hash if it can't be an ordering key.
+func asOrderingKey(text string) string {
+	if len(text) <= 128 && utf8.ValidString(text) && !strings.ContainsRune(text, 0) {
+		return text
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
+}
+
+// refusedCopy returns the record for the refused topic. Its timestamp is the present, because the topic's retention
+// could delete an old one at once.
+func (r *kafkaRecord) refusedCopy(topic string) *kgo.Record {
+	headers := slices.Clone(r.from.Headers)
+	for _, h := range [][2]string{
+		{reasonHeader, r.reason}, {topicHeader, r.from.Topic}, {partitionHeader, fmt.Sprint(r.from.Partition)},
+		{offsetHeader, fmt.Sprint(r.from.Offset)}, {idHeader, recordID(r.from)},
+	} {
+		headers = slices.DeleteFunc(headers, func(old kgo.RecordHeader) bool { return old.Key == h[0] })
+		headers = append(headers, kgo.RecordHeader{Key: h[0], Value: []byte(h[1])})
+	}
+	return &kgo.Record{Topic: topic, Key: r.from.Key, Value: r.from.Value, Headers: headers}
+}

@@ -1,0 +1,344 @@
+//go:build slow
+
+package main
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/source/kafkatest"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+)
+
+// The tests share one broker, because it takes seconds to start.
+func TestKafka(t *testing.T) {
+	b := kafkatest.Start(t)
+	t.Run("together", func(t *testing.T) {
+		for name, test := range map[string]func(*testing.T, *kafkatest.Broker){
+			"only committed transactions are read":          kafkaTransactions,
+			"flags say where the fields are":                kafkaOutboxRouter,
+			"a new group starts at since":                   kafkaSince,
+			"a refused record stops the reader":             kafkaStopsAtRefusal,
+			"refused records go to their topic":             kafkaRefusedTopic,
+			"no commit if the refused topic fails":          kafkaRefusedTopicFails,
+			"readers share partitions and hand them over":   kafkaTwoReaders,
+			"a reader returns after it lost its partitions": kafkaStaleReader,
+			"a topic that is created again has new events":  kafkaRecreatedTopic,
+			"compressed records take little memory":         kafkaMemory,
+			"TLS and SASL":                                  kafkaLogins,
+			"errors name the remedy":                        kafkaErrors,
+		} {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				test(t, b)
+			})
+		}
+	})
+	t.Run("reader and broker are killed under load", func(t *testing.T) { kafkaKills(t, b) })
+}
+
+func kafkaTransactions(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	producer := b.Connect(t, kgo.TransactionalID(s.topic), kgo.TransactionTimeout(5*time.Minute))
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	begin := func(records ...*kgo.Record) {
+		must(producer.BeginTransaction())
+		must(producer.ProduceSync(t.Context(), records...).FirstErr())
+	}
+	begin(s.record("k0", "order.cancelled", 1000))
+	must(producer.EndTransaction(t.Context(), kgo.TryAbort))
+	b.Write(t, s.orders(3)...)
+	begin(s.record("k0", "order.cancelled", 1001))
+	b.Write(t, s.orders(3)...) // behind the open transaction
+	s.read()
+	s.awaitCommitted(5)
+	if got := s.accepted(); got != 3 {
+		t.Fatalf("%d events were accepted while the transaction is open", got)
+	}
+	must(producer.EndTransaction(t.Context(), kgo.TryAbort))
+	begin(s.orders(3)...)
+	must(producer.EndTransaction(t.Context(), kgo.TryCommit))
+	s.awaitCommitted(9 + 2 + 3) // the aborted records and the markers have offsets too
+	s.wantOrders()
+}
+
+func kafkaOutboxRouter(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	second := s.topic + "2"
+	b.CreateTopic(t, second, 1)
+	record := func() *kgo.Record {
+		return &kgo.Record{
+			Topic: second, Key: []byte("7"), Value: []byte(`{"n":12345678901234567890123}`), Timestamp: time.Unix(1.7e9, 0),
+			Headers: []kgo.RecordHeader{{Key: "id", Value: []byte("e1")}, {Key: "eventType", Value: []byte("OrderCreated")}},
+		}
+	}
+	b.Write(t, record(), record(), &kgo.Record{Topic: second, Key: []byte("7")})
+	r := s.read("--topic", second, "--event-from", "header:eventType", "--id-from", "header:id")
+	const want = `{"id":"e1","event":"order.created","created_at":"2023-11-14T22:13:20Z","data":{"n":12345678901234567890123}}`
+	if got := s.receiver.Wait(t, 1)[0].Body; string(got) != want {
+		t.Errorf("got %s", got)
+	}
+	s.awaitCommitted(3)
+	r.awaitMetric(`events_total{result="duplicate"}`, 1, 1)
+}
+
+func kafkaSince(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	old := s.record("k0", "order.created", 1000)
+	old.Timestamp = time.Now().Add(-2 * time.Hour)
+	b.Write(t, append([]*kgo.Record{old}, s.orders(3)...)...)
+	s.read("--since", time.Now().Add(-time.Hour).Format(time.RFC3339))
+	s.wantOrders()
+}
+
+func kafkaStopsAtRefusal(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	b.Write(t, s.record("a", "order.created", 0), s.record("a", "order.updated", 1), s.record("a", "order.updated", 2),
+		s.record("b", "order.weighed", 3), s.record("b", "order.updated", 4), &kgo.Record{Topic: s.topic, Value: []byte("{")})
+	s.written = 3
+	s.read().exit().Want(t, 1, "offset 3 of topic "+s.topic+", partition 0", "unknown event type", "--refused-topic", "--to-offset 4")
+	s.wantOrders()
+	if got := b.Committed(t, s.topic); got != 3 {
+		t.Errorf("offset %d is committed", got)
+	}
+	apiOf(s.node).Must(t, 200, "PUT", "/api/event-types/order.weighed", `{}`)
+	s.read().exit().Want(t, 1, "offset 5", "not JSON")
+	s.written = 5
+	s.wantOrders()
+}
+
+func kafkaRefusedTopic(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	refused := s.topic + "-refused"
+	b.CreateTopic(t, refused, 1)
+	unknown := s.record("k0", "order.weighed", 1000)
+	unknown.Headers = []kgo.RecordHeader{{Key: "own", Value: []byte("header")}}
+	b.Write(t, unknown)
+	for range 3 { // together they exceed the topic's limit
+		b.Write(t, &kgo.Record{Topic: s.topic, Value: randomText(600 << 10)})
+	}
+	b.Write(t, s.orders(10)...)
+	r := s.read("--refused-topic", refused)
+	s.awaitCommitted(14)
+	s.wantOrders()
+	r.awaitMetric(`events_total{result="refused"}`, 4, 4)
+	got := b.Read(t, refused, 4)[0]
+	headers := regexp.MustCompile(`^\[{own header} {edgerelay-reason .*unknown event type.*} {edgerelay-topic ` + s.topic +
+		`} {edgerelay-partition 0} {edgerelay-offset 0} {edgerelay-record-id evt_\w+}\]$`)
+	if string(got.Key) != "k0" || string(got.Value) != string(unknown.Value) || !headers.MatchString(fmt.Sprintf("%s", got.Headers)) {
+		t.Errorf("the refused topic has %s, %s, %s", got.Key, got.Value, got.Headers)
+	}
+}
+
+// randomText returns n bytes that can't be compressed.
+func randomText(n int) []byte {
+	text := make([]byte, n)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(text) // never fails
+	return text
+}
+
+func kafkaRefusedTopicFails(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	b.CreateTopic(t, s.topic+"-refused", 1, "max.message.bytes", "1000")
+	b.Write(t, s.orders(2)...)
+	b.Write(t, &kgo.Record{Topic: s.topic, Value: randomText(2000)})
+	b.Write(t, s.orders(2)...)
+	s.read("--refused-topic", s.topic+"-refused").exit().Want(t, 1, "max.message.bytes")
+	if got := b.Committed(t, s.topic); got != 2 {
+		t.Errorf("offset %d is committed", got)
+	}
+}
+
+func kafkaTwoReaders(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 6)
+	first := s.read().awaitLog("reading")
+	second := s.read()
+	servertest.Eventually(t, "partitions for the second reader", func() bool {
+		b.Write(t, s.orders(10)...)
+		return strings.Contains(second.log(), "reading")
+	})
+	b.Write(t, s.orders(300)...)
+	for _, r := range []*kafkaReader{first, second} {
+		r.awaitMetric(`events_total{result="accepted"}`, 1, math.Inf(1))
+	}
+	b.Write(t, s.orders(1000)...)
+	first.stop()
+	s.awaitCommitted(s.written)
+	s.wantOrders()
+}
+
+func kafkaStaleReader(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 3)
+	var back atomic.Bool
+	node, _ := url.Parse(s.node.URL)
+	proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(node) }}
+	front := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if back.Load() {
+			proxy.ServeHTTP(w, r)
+		} else {
+			w.WriteHeader(http.StatusBadGateway)
+		}
+	}))
+	records := s.orders(300)
+	records[0].Timestamp = time.Now().Add(-time.Hour)
+	b.Write(t, records...)
+	stale := s.read("--server", front.URL)
+	stale.awaitMetric(`failing{side="cluster"}`, 1, 1)
+	stale.awaitMetric("oldest_age_seconds", 3600, 7200)
+	stale.signal(syscall.SIGSTOP)
+
+	other := s.read()
+	b.Write(t, s.orders(300)...)
+	s.awaitCommitted(s.written)
+	other.stop()
+
+	back.Store(true)
+	stale.signal(syscall.SIGCONT)
+	b.Write(t, s.orders(300)...)
+	s.awaitCommitted(s.written)
+	s.wantOrders()
+	stale.awaitMetric(`events_total{result="duplicate"}`, 1, math.Inf(1))
+	stale.awaitMetric("oldest_age_seconds", 0, 0)
+}
+
+func kafkaRecreatedTopic(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	b.Write(t, s.orders(5)...)
+	s.read()
+	s.awaitCommitted(5)
+	b.DeleteTopic(t, s.topic)
+	b.CreateTopic(t, s.topic, 1)
+	b.Write(t, s.orders(10)...)
+	s.wantOrders()
+}
+
+func kafkaMemory(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 40)
+	apiOf(s.node).Must(t, 200, "DELETE", "/api/webhooks/"+s.webhook, "")
+	producer := b.Connect(t, kgo.ProducerBatchCompression(kgo.ZstdCompression()))
+	value := []byte(`{"text":"` + strings.Repeat("x", 90_000) + `"}`)
+	var records []*kgo.Record
+	for i := range 1500 { // 135 MB, which fit into one fetch
+		records = append(records, &kgo.Record{Topic: s.topic, Key: []byte(strconv.Itoa(i)), Value: value})
+	}
+	if err := producer.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	r := s.read("--event", "order.created")
+	r.awaitMetric(`events_total{result="accepted"}`, 1500, 1500)
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", r.cmd.Process.Pid))
+	if err != nil {
+		t.Fatal(err)
+	}
+	peak, _ := strconv.Atoi(string(regexp.MustCompile(`VmHWM:\s*(\d+) kB`).FindSubmatch(status)[1]))
+	if t.Logf("the reader took %d MB", peak/1000); peak > 100_000 {
+		t.Fail()
+	}
+}
+
+func kafkaLogin(user, at, mechanism string) string {
+	return user + ":" + url.QueryEscape(kafkatest.Password) + "@" + at + "?sasl=" + mechanism
+}
+
+func kafkaLogins(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	for _, c := range [][]string{
+		{kafkaLogin("shop", b.TLSSASL, "plain"), "--tls-ca", b.Cert},
+		{kafkaLogin("shop", b.TLSSASL, "scram-sha-512"), "--tls-ca", b.Cert},
+		{kafkaLogin("shop", "127.0.0.1:1,"+b.SASL, "scram-sha-256")},
+		{b.MutualTLS, "--tls-ca", b.Cert, "--tls-cert", b.Cert, "--tls-key", b.Key},
+	} {
+		b.Write(t, s.orders(3)...)
+		r := s.readAt(c[0], c[1:]...)
+		s.wantOrders()
+		r.stop()
+		if got := b.Committed(t, s.topic); got != int64(s.written) {
+			t.Errorf("offset %d is committed after the stop, want %d", got, s.written)
+		}
+	}
+}
+
+func kafkaErrors(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	for _, c := range [][]string{
+		{"topic missing: UNKNOWN_TOPIC", b.Plain, "--topic", "missing"},
+		{"Create the topic", b.Plain, "--refused-topic", "missing"},
+		{"Check the user, the password", "shop:s3cret-wrong@" + b.SASL + "?sasl=scram-sha-256"},
+		{"Check the user, the password", "shop:s3cret-wrong@" + b.TLSSASL + "?sasl=plain", "--tls-ca", b.Cert},
+		{"a mechanism that the broker has", kafkaLogin("shop", b.SASL, "plain")},
+		{"takes no password", kafkaLogin("shop", b.Plain, "plain")},
+		{"Add a user", b.SASL},
+		{"Add tls=true", b.MutualTLS},
+		{"remove tls=true", b.Plain + "?tls=true"},
+		{"--tls-ca", b.MutualTLS + "?tls=true"},
+		{"--tls-cert", b.MutualTLS, "--tls-ca", b.Cert},
+	} {
+		s.readAt(c[1], c[2:]...).exit().Want(t, 1, c[0])
+	}
+	s.readAt("127.0.0.1:1").awaitLog("Check that Kafka runs").stop()
+	s.readAt(strings.TrimPrefix(s.node.URL, "http://")).awaitLog("Check that Kafka runs").stop()
+	s.readAt(b.Misnamed).awaitLog("advertised.listeners").stop()
+
+	refused := s.topic + "-refused"
+	b.CreateTopic(t, refused, 1)
+	b.Write(t, s.record("k", "order.weighed", 0))
+	guest := func() *kafkaReader {
+		return s.readAt(kafkaLogin("guest", b.TLSSASL, "plain"), "--tls-ca", b.Cert, "--refused-topic", refused)
+	}
+	guest().exit().Want(t, 1, "Read on each --topic")
+	b.Allow(t, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, s.topic)
+	b.Allow(t, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, refused)
+	guest().exit().Want(t, 1, "Read on the group")
+	b.Allow(t, kmsg.ACLOperationRead, kmsg.ACLResourceTypeGroup, s.topic)
+	guest().exit().Want(t, 1, "topic "+s.topic, "Read on each --topic")
+	b.Allow(t, kmsg.ACLOperationRead, kmsg.ACLResourceTypeTopic, s.topic)
+	guest().exit().Want(t, 1, "write to "+refused, "Write on the --refused-topic")
+	b.Allow(t, kmsg.ACLOperationWrite, kmsg.ACLResourceTypeTopic, refused)
+	guest()
+	s.awaitCommitted(1)
+}
+
+func kafkaKills(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 6)
+	b.CreateTopic(t, s.topic+"-refused", 1)
+	load := func() {
+		before := s.written
+		b.Write(t, s.orders(4000)...)
+		servertest.Eventually(t, "progress", func() bool { return s.accepted() > before })
+	}
+	r := s.read()
+	load()
+	r.signal(syscall.SIGKILL).exit()
+	r = s.read("--refused-topic", s.topic+"-refused")
+	load()
+	b.Kill()
+	r.awaitMetric(`failing{side="source"}`, 1, 1)
+	r.awaitLog("waiting for the source")
+	b.Restart(t)
+	load()
+	r.awaitMetric(`failing{side="source"}`, 0, 0)
+	r.signal(syscall.SIGKILL).exit()
+	s.read()
+	s.awaitCommitted(s.written)
+	s.wantOrders()
+}
