@@ -13,12 +13,15 @@ func Fingerprint(src []byte) []byte {
 	if err != nil {
 		return nil
 	}
-	sum := sha256.Sum256((&parser{src: text}).appendUnordered(nil))
+	sum := sha256.Sum256((&parser{src: text}).appendUnordered(make([]byte, 0, len(text))))
 	return sum[:]
 }
 
-// appendUnordered appends valid JSON up to the end of the current field, or of the input. It replaces the fields of
-// each object with a hash of their sorted list, so nested text is not copied again at every level.
+// maxPlainObject is the size up to which copying an object costs less than hashing it.
+const maxPlainObject = 128
+
+// appendUnordered appends valid JSON up to the end of the current field, or of the input, with the fields of each
+// object sorted. Large objects are replaced with their hash, so nested text is not copied again at every level.
 func (p *parser) appendUnordered(dst []byte) []byte {
 	for arrays := 0; p.at < len(p.src); p.at++ {
 		start := p.at
@@ -34,14 +37,20 @@ func (p *parser) appendUnordered(dst []byte) []byte {
 				return dst
 			}
 		case '{':
-			var fields [][]byte
+			fields, object := make([][]byte, 0, 8), len(dst)
 			for p.src[p.at] != '}' {
 				p.at++
-				fields = append(fields, p.appendUnordered(nil))
+				field := len(dst)
+				dst = p.appendUnordered(dst)
+				fields = append(fields, dst[field:])
 			}
 			slices.SortFunc(fields, bytes.Compare)
-			sum := sha256.Sum256(bytes.Join(fields, []byte{','}))
-			dst = append(append(dst, '{'), sum[:]...)
+			text := bytes.Join(fields, []byte{','})
+			if len(text) > maxPlainObject {
+				sum := sha256.Sum256(text)
+				text = append(append(text[:0], 0), sum[:]...) // NUL is not in JSON
+			}
+			dst = append(append(append(dst[:object], '{'), text...), '}')
 			continue
 		}
 		dst = append(dst, p.src[start:p.at+1]...)

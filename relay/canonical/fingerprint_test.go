@@ -48,8 +48,9 @@ func TestInvalidJSONHasNoFingerprint(t *testing.T) {
 }
 
 func TestFingerprintDoesNotChange(t *testing.T) {
-	const want = "88d4c43be7854576c8981b8fbeacad75a9bf049dbf3d9748a8508a91468957af"
-	if got := hex.EncodeToString(Fingerprint([]byte(`[{"b":[1,2],"a":"x"}]`))); got != want {
+	const want = "d0cc3a8e54371f3e6eaf6714cb934298843a030761cf7ecc0f979d0a782562d3"
+	text := `[{"b":[1,2],"a":{"b":0,"a":"` + strings.Repeat("x", 128) + `"}}]`
+	if got := hex.EncodeToString(Fingerprint([]byte(text))); got != want {
 		t.Error(got)
 	}
 }
