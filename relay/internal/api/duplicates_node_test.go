@@ -3,6 +3,8 @@ package api_test
 import (
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
@@ -49,6 +51,25 @@ func TestEventWithKeysInAnotherOrderIsADuplicate(t *testing.T) {
 		c.Node(0).Settled(t, 3)
 		for i := range 3 {
 			repeat(c.Node(i))
+		}
+	})
+}
+
+func TestConcurrentEventsWithKeysInAnyOrderAreAcceptedOnce(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		c := servertest.StartCluster(t, 3)
+		var accepted atomic.Int32
+		var wg sync.WaitGroup
+		for i := range 30 {
+			wg.Go(func() {
+				event := eventWith([]string{firstOrder, reordered}[i%2])
+				if c.Node(i%3).Must(t, 202, "POST", "/api/events", event).Object(t)["duplicate"] != true {
+					accepted.Add(1)
+				}
+			})
+		}
+		if wg.Wait(); accepted.Load() != 1 {
+			t.Errorf("accepted %d times", accepted.Load())
 		}
 	})
 }
@@ -128,14 +149,15 @@ func TestIDsOfIdempotencyKeysDoNotChange(t *testing.T) {
 	})
 }
 
-// HTTP middleware may add a new key to each request.
-func TestEventKeepsItsIDWhateverTheIdempotencyKey(t *testing.T) {
+// A publisher may add the id of an outcome_unknown error to its request, which still has the key.
+func TestEventMayHaveTheIDOfItsIdempotencyKey(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		for i, key := range []string{"first", `"try:2"`, "e1"} {
-			got := n.Must(t, 202, "POST", "/api/events", eventWith(firstOrder), "Idempotency-Key: "+key).Object(t)
-			if got["id"] != "e1" || got["duplicate"] != (i > 0) {
-				t.Errorf("%s: %v", key, got)
+		for _, header := range []string{`Idempotency-Key: "e1"`, `Idempotency-Key: try:2`} {
+			id := n.Must(t, 202, "POST", "/api/events", servertest.Order, header).Object(t)["id"]
+			withID := fmt.Sprintf(`{"id":%q,%s`, id, servertest.Order[1:])
+			if got := n.Must(t, 202, "POST", "/api/events", withID, header).Object(t); got["duplicate"] != true {
+				t.Errorf("%s: %v", header, got)
 			}
 		}
 	})

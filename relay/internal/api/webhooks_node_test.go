@@ -150,6 +150,7 @@ func TestMistakes(t *testing.T) {
 			{"POST", "/api/events", `{"event":"no.such","data":{}}`, "", 400, "invalid", "event"},
 			{"POST", "/api/events", `{"event":"webhook.disabled","data":{}}`, "", 400, "invalid", "event"},
 			{"POST", "/api/events", `{"event":"order.created","data":{},"id":"a b"}`, "", 400, "invalid", "id"},
+			{"POST", "/api/events", `{"event":"order.created","data":{},"id":"a"}`, "Idempotency-Key: b", 400, "invalid", "id"},
 			{"POST", "/api/events", servertest.Order, "Idempotency-Key: " + strings.Repeat("k", 256), 400, "invalid", "Idempotency-Key"},
 			{"POST", "/api/events", `{"event":"order.created","data":{},"created_at":"now"}`, "", 400, "invalid", "created_at"},
 			{"POST", "/api/events", `{"event":"order.created","data":{},"channels":"eu"}`, "", 400, "invalid", "channels"},

@@ -64,8 +64,7 @@ func New(opt Options) *Intake {
 }
 
 // Publish publishes one event. The error is a *relay.Error. If its code is outcome_unknown, it has the event's id, with
-// which it is safe to publish the event again. The event gets the trace of ctx (relay.WithTrace). idempotencyKey
-// determines the id of an event that has none. Otherwise it is ignored, because an HTTP client may add one by itself.
+// which it is safe to publish the event again. The event gets the trace of ctx (relay.WithTrace).
 func (i *Intake) Publish(
 	ctx context.Context, tenant uint32, body []byte, idempotencyKey string,
 ) (relay.PublishResult, error) {

@@ -56,8 +56,10 @@ func (i *Intake) parse(tenant uint32, body []byte, idempotencyKey string, checks
 	if err == nil {
 		p.eventType, err = i.findType(tenant, e.Type)
 	}
-	if e.ID == "" && idempotencyKey != "" {
-		e.ID = keyEventID(idempotencyKey)
+	if err == nil && idempotencyKey != "" {
+		if e.ID = keyEventID(idempotencyKey); p.givenID != "" && p.givenID != e.ID {
+			err = relay.InvalidBecause("id", "id and the header Idempotency-Key differ; send only one of them")
+		}
 	}
 	if err == nil {
 		err = i.readData(&p, data)

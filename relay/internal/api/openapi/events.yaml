@@ -33,7 +33,7 @@ paths:
       parameters:
         - name: Idempotency-Key
           in: header
-          description: "Makes an event without `id` safe to repeat. A key that is a valid id becomes the id, and any other key always gives the same id `evt_…`. The quoted and the bare form are the same key. If the event has an `id`, the key is ignored."
+          description: "Makes an event without `id` safe to repeat. A key that is a valid id becomes the id, and any other key always gives the same id `evt_…`. The quoted and the bare form are the same key. Returns 400 if the event has another `id`."
           schema: {$ref: '#/components/schemas/IdempotencyKey'}
         - {$ref: '#/components/parameters/TraceParent'}
         - {$ref: '#/components/parameters/TraceState'}
