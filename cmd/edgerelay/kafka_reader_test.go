@@ -37,8 +37,8 @@ type kafkaShop struct {
 	written  int // by orders
 }
 
-func newKafkaShop(t *testing.T, b *kafkatest.Broker, partitions int32) *kafkaShop {
-	s := &kafkaShop{Broker: b, t: t, topic: path.Base(t.Name()), node: startNode(t, t.TempDir(), "--log-level", "info")}
+func newKafkaShop(t *testing.T, b *kafkatest.Broker, partitions int32, nodeFlags ...string) *kafkaShop {
+	s := &kafkaShop{Broker: b, t: t, topic: path.Base(t.Name()), node: startNode(t, t.TempDir(), nodeFlags...)}
 	b.CreateTopic(t, s.topic, partitions)
 	s.receiver = servertest.Receive(t, servertest.OK)
 	s.webhook = apiOf(s.node).Subscribe(t, s.receiver.URL, `,"ordered":true`).ID
@@ -79,7 +79,7 @@ func (s *kafkaShop) wantOrders() {
 		}
 		err := json.Unmarshal(d.Body, &e)
 		if n := e.Data.N; err != nil || n < last[e.Data.Key] || n >= s.written || seen[n] {
-			s.t.Fatalf("%s came after number %d of its key (%v)", d.Body, last[e.Data.Key], err)
+			s.t.Fatalf("%s is unexpected; the last number of its key was %d (%v)", d.Body, last[e.Data.Key], err)
 		}
 		seen[e.Data.N], last[e.Data.Key] = true, e.Data.N
 	}

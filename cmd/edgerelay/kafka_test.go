@@ -36,6 +36,7 @@ func TestKafka(t *testing.T) {
 			"a refused record stops the reader":             kafkaStopsAtRefusal,
 			"refused records go to their topic":             kafkaRefusedTopic,
 			"no commit if the refused topic fails":          kafkaRefusedTopicFails,
+			"an overloaded customer holds up no other":      kafkaOverloadedCustomer,
 			"readers share partitions and hand them over":   kafkaTwoReaders,
 			"a reader returns after it lost its partitions": kafkaStaleReader,
 			"a topic that is created again has new events":  kafkaRecreatedTopic,
@@ -166,6 +167,29 @@ func kafkaRefusedTopicFails(t *testing.T, b *kafkatest.Broker) {
 	s.read("--refused-topic", s.topic+"-refused").exit().Want(t, 1, "max.message.bytes")
 	if got := b.Committed(t, s.topic); got != 2 {
 		t.Errorf("offset %d is committed", got)
+	}
+}
+
+func kafkaOverloadedCustomer(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1, "--max-backlog", "4000")
+	b.CreateTopic(t, s.topic+"-refused", 1)
+	apiOf(s.node).Must(t, 200, "DELETE", "/api/webhooks/"+s.webhook, "")
+	apiOf(s.node).Subscribe(t, servertest.Respond(t, 500, ""), `,"customer":"down"`)
+	s.webhook = apiOf(s.node).Subscribe(t, s.receiver.URL, `,"ordered":true,"customer":"up"`).ID
+	var records []*kgo.Record
+	for range 3000 {
+		value := []byte(`{"event":"order.created","customer":"down","ordering_key":"d","data":{}}`)
+		records = append(records, &kgo.Record{Topic: s.topic, Value: value})
+	}
+	for _, r := range s.orders(3) {
+		r.Headers = []kgo.RecordHeader{{Key: "customer", Value: []byte("up")}}
+		records = append(records, r)
+	}
+	b.Write(t, records...)
+	s.read("--refused-topic", s.topic+"-refused", "--customer-from", "header:customer")
+	s.wantOrders()
+	if got := fmt.Sprintf("%s", b.Read(t, s.topic+"-refused", 2000)[0].Headers); !strings.Contains(got, "too many pending") {
+		t.Errorf("the refused topic has %s", got)
 	}
 }
 

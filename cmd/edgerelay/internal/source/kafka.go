@@ -196,6 +196,9 @@ func (k *kafka) settle(ctx context.Context) error {
 	defer k.advance()
 	var toSetAside []*kafkaRecord
 	for _, r := range k.queue {
+		if r.outcome == deferred && k.flags.RefusedTopic != "" { // it would hold up all other customers
+			r.refuse("overloaded: the customer of this event, or of an earlier one with its key, has too many pending deliveries")
+		}
 		switch {
 		case r.settled || r.waits():
 		case r.outcome != refused:

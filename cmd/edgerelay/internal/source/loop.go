@@ -147,9 +147,9 @@ func (l *loop) step(ctx context.Context) (firstWaiting string, err error) {
 	settleErr := l.note(&l.sourceSide, l.source.settle(ctx))
 	l.count(records, settleErr == nil)
 	if first := slices.IndexFunc(records, (*record).waits); first >= 0 {
-		firstWaiting = records[first].event.ID
+		return records[first].event.ID, errors.Join(publishErr, settleErr)
 	}
-	return firstWaiting, errors.Join(publishErr, settleErr)
+	return "", settleErr
 }
 
 // count adds the outcomes to the metrics, and logs refusals. These count only once they are settled, because they are
