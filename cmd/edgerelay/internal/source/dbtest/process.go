@@ -30,6 +30,7 @@ type process struct {
 	admin           *sql.DB
 	cmd             *exec.Cmd
 	done            chan struct{} // closed when cmd has ended
+	log             bytes.Buffer  // changes until done is closed
 }
 
 func newProcess(t testing.TB, stop syscall.Signal) *process {
@@ -43,7 +44,9 @@ func newProcess(t testing.TB, stop syscall.Signal) *process {
 	t.Cleanup(func() {
 		if p.done != nil {
 			_ = p.cmd.Process.Signal(stop) // fails after Kill
-			<-p.done
+			if <-p.done; t.Failed() {
+				t.Logf("%s ended with %v, and its log with\n%s", p.args[0], p.cmd.ProcessState, p.log.Bytes()[max(0, p.log.Len()-4<<10):])
+			}
 		}
 		check(t, os.RemoveAll(p.dir))
 	})
@@ -88,9 +91,8 @@ func (p *process) run(t testing.TB, args ...string) {
 // Start starts the server again after Kill, with the same port and data, and waits until it answers.
 func (p *process) Start(t testing.TB) {
 	t.Helper()
-	var log bytes.Buffer
 	cmd, done := p.command(t, p.args), make(chan struct{})
-	cmd.Stdout, cmd.Stderr = &log, &log
+	cmd.Stdout, cmd.Stderr = &p.log, &p.log
 	check(t, cmd.Start())
 	p.cmd, p.done = cmd, done
 	go func() {
@@ -111,7 +113,7 @@ func (p *process) Start(t testing.TB) {
 			p.Kill()
 		case <-done:
 		}
-		t.Fatalf("%s did not start: %v\n%s", p.args[0], err, &log)
+		t.Fatalf("%s did not start: %v", p.args[0], err)
 	}
 }
 
