@@ -185,6 +185,7 @@ func (b *batch) request(ctx context.Context, named []int) ([]batchAnswer, *Error
 		return nil, b.stop
 	}
 	var body bytes.Buffer
+	body.Grow(b.size)
 	for _, i := range named {
 		body.Write(b.items[i].line)
 		body.WriteByte('\n')
