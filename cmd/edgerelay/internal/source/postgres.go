@@ -42,7 +42,7 @@ var postgres = &dialect{
 	schema:  postgresSchema,
 	// The settings are local to the transaction, because a pooler gives the connection to others afterwards.
 	begin: "SET LOCAL idle_in_transaction_session_timeout = '10s'; " + // frees the rows of a reader that hangs
-		"SET LOCAL synchronous_commit = off; " + // rows that come back after a crash are duplicates
+		"SET LOCAL synchronous_commit = on; " + // readRows relies on it
 		"SET LOCAL row_security = off; " + // a policy gives an error instead of hiding rows
 		"SET LOCAL enable_seqscan = off; SET LOCAL jit = off; " + // the statistics of a queue are mostly wrong
 		"SET LOCAL work_mem = '128MB'", // NOT IN takes quadratic time if its values don't fit

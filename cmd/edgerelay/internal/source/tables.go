@@ -176,6 +176,10 @@ func (t *tables) readRows(ctx context.Context, table, condition string, args ...
 			t.rows, records = append(t.rows, &next), append(records, &next.record)
 			return size < maxBytes
 		})
+		// A commit can be visible before it is on disk, and a crash then undoes it. A later write waits until both are.
+		if len(records) > 0 {
+			tx.exec("UPDATE " + readerTable + " SET expires = expires + 1")
+		}
 	})
 	more = size >= maxBytes || len(records) == t.limit
 	// The database sends all rows of a query, so it is asked for few more than fit.
