@@ -3,6 +3,7 @@
 package main
 
 import (
+	"encoding/hex"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -30,19 +31,20 @@ func TestKafka(t *testing.T) {
 	b := kafkatest.Start(t)
 	t.Run("together", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *kafkatest.Broker){
-			"only committed transactions are read":          kafkaTransactions,
-			"flags say where the fields are":                kafkaOutboxRouter,
-			"a new group starts at since":                   kafkaSince,
-			"a refused record stops the reader":             kafkaStopsAtRefusal,
-			"refused records go to their topic":             kafkaRefusedTopic,
-			"no commit if the refused topic fails":          kafkaRefusedTopicFails,
-			"an overloaded customer holds up no other":      kafkaOverloadedCustomer,
-			"readers share partitions and hand them over":   kafkaTwoReaders,
-			"a reader returns after it lost its partitions": kafkaStaleReader,
-			"a topic that is created again has new events":  kafkaRecreatedTopic,
-			"compressed records take little memory":         kafkaMemory,
-			"TLS and SASL":                                  kafkaLogins,
-			"errors name the remedy":                        kafkaErrors,
+			"only committed transactions are read":           kafkaTransactions,
+			"flags say where the fields are":                 kafkaOutboxRouter,
+			"records that Kafka deleted unread are reported": kafkaRetention,
+			"a failure shows while other records flow":       kafkaPartialFailure,
+			"a refused record stops the reader":              kafkaStopsAtRefusal,
+			"refused records go to their topic":              kafkaRefusedTopic,
+			"no commit if the refused topic fails":           kafkaRefusedTopicFails,
+			"an overloaded customer holds up no other":       kafkaOverloadedCustomer,
+			"readers share partitions and hand them over":    kafkaTwoReaders,
+			"a reader returns after it lost its partitions":  kafkaStaleReader,
+			"a topic that is created again has new events":   kafkaRecreatedTopic,
+			"compressed records take little memory":          kafkaMemory,
+			"TLS and SASL":                                   kafkaLogins,
+			"errors name the remedy":                         kafkaErrors,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -103,13 +105,37 @@ func kafkaOutboxRouter(t *testing.T, b *kafkatest.Broker) {
 	r.awaitMetric(`events_total{result="duplicate"}`, 1, 1)
 }
 
-func kafkaSince(t *testing.T, b *kafkatest.Broker) {
+func kafkaRetention(t *testing.T, b *kafkatest.Broker) {
 	s := newKafkaShop(t, b, 1)
-	old := s.record("k0", "order.created", 1000)
-	old.Timestamp = time.Now().Add(-2 * time.Hour)
-	b.Write(t, append([]*kgo.Record{old}, s.orders(3)...)...)
-	s.read("--since", time.Now().Add(-time.Hour).Format(time.RFC3339))
+	b.Write(t, s.orders(3)...)
+	r := s.read()
+	s.awaitCommitted(3)
+	if r.stop(); strings.Contains(r.log(), "ERROR") {
+		t.Error("a loss is reported before there is one")
+	}
+	b.Write(t, s.record("k0", "order.created", 1000))
+	b.Write(t, s.orders(3)...)
+	b.DeleteRecords(t, s.topic, 4)
+	s.read().awaitLog("deleted records that were not read").awaitLog("prior_offset=3")
 	s.wantOrders()
+}
+
+func kafkaPartialFailure(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	refused := s.topic + "-refused"
+	b.CreateTopic(t, refused, 1)
+	r := s.read("--refused-topic", refused).awaitLog("reading")
+	b.DeleteTopic(t, refused)
+	servertest.Eventually(t, "the warning", func() bool {
+		b.Write(t, s.orders(1)...)
+		return strings.Contains(r.log(), "topic "+refused)
+	})
+	b.Write(t, s.orders(3)...)
+	s.wantOrders()
+	r.awaitMetric(`failing{side="source"}`, 1, 1)
+	if strings.Contains(r.log(), "works again") {
+		t.Error("the other records hide the failure")
+	}
 }
 
 func kafkaStopsAtRefusal(t *testing.T, b *kafkatest.Broker) {
@@ -260,9 +286,10 @@ func kafkaMemory(t *testing.T, b *kafkatest.Broker) {
 	s := newKafkaShop(t, b, 40)
 	apiOf(s.node).Must(t, 200, "DELETE", "/api/webhooks/"+s.webhook, "")
 	producer := b.Connect(t, kgo.ProducerBatchCompression(kgo.ZstdCompression()))
-	value := []byte(`{"text":"` + strings.Repeat("x", 90_000) + `"}`)
 	var records []*kgo.Record
-	for i := range 1500 { // 135 MB, which fit into one fetch
+	text := hex.EncodeToString(randomText(1500 * 4500))
+	for i := range 1500 { // 135 MB, which are compressed to about a twentieth
+		value := []byte(`{"text":"` + strings.Repeat(text[9000*i:][:9000], 10) + `"}`)
 		records = append(records, &kgo.Record{Topic: s.topic, Key: []byte(strconv.Itoa(i)), Value: value})
 	}
 	if err := producer.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
@@ -313,7 +340,6 @@ func kafkaErrors(t *testing.T, b *kafkatest.Broker) {
 		{"takes no password", kafkaLogin("shop", b.Plain, "plain")},
 		{"Add a user", b.SASL},
 		{"Add tls=true", b.MutualTLS},
-		{"remove tls=true", b.Plain + "?tls=true"},
 		{"--tls-ca", b.MutualTLS + "?tls=true"},
 		{"--tls-cert", b.MutualTLS, "--tls-ca", b.Cert},
 	} {
@@ -321,7 +347,8 @@ func kafkaErrors(t *testing.T, b *kafkatest.Broker) {
 	}
 	s.readAt("127.0.0.1:1").awaitLog("Check that Kafka runs").stop()
 	s.readAt(strings.TrimPrefix(s.node.URL, "http://")).awaitLog("Check that Kafka runs").stop()
-	s.readAt(b.Misnamed).awaitLog("advertised.listeners").stop()
+	s.readAt(b.Plain + "?tls=true").awaitLog("TLS settings").stop()
+	s.readAt(b.Misnamed).awaitLog("advertised.listeners").awaitMetric(`failing{side="source"}`, 1, 1)
 
 	refused := s.topic + "-refused"
 	b.CreateTopic(t, refused, 1)

@@ -7,20 +7,18 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 const (
 	// idleWait is how long a read waits for the first record.
 	idleWait = 500 * time.Millisecond
-	// checkInterval is the time between two checks of the brokers while no records come.
-	checkInterval = 3 * time.Second
 	// sessionTimeout is how long the partitions of a reader that was killed wait for another reader.
 	sessionTimeout = 10 * time.Second
 )
@@ -36,18 +34,20 @@ type kafka struct {
 	log     *slog.Logger
 
 	client  *kgo.Client        // nil until the brokers have passed a check
-	abort   context.CancelFunc // ends the client's requests
+	abort   context.CancelFunc // ends the client's requests and watch
 	started bool               // a check has succeeded
-	checkAt time.Time
-	queue   []*kafkaRecord // in the order of their partitions
-	// failure is an error of the last poll. Nothing more is polled until the queue is empty and read has returned it.
-	failure error
+	queue   []*kafkaRecord     // in the order of their partitions
 
-	commitErr atomic.Pointer[error] // the client's goroutine writes it
-	oldest    atomic.Int64          // unix ms of the oldest record in the queue that is not settled, or 0; collect reads it
+	failure  atomic.Pointer[kafkaFailure] // the latest; poll, watch and the client's commits write it
+	oldest   atomic.Int64                 // unix ms of the oldest record that waited at the last read, or 0; collect reads it
+	obsolete bool                         // a topic was deleted; a client doesn't follow it if it is created again
 }
 
 func (k *kafka) read(ctx context.Context) ([]*record, error) {
+	// The queue must be empty, because its offsets mean other records in the new topic.
+	if k.obsolete && len(k.queue) == 0 {
+		k.close()
+	}
 	if k.client == nil {
 		if err := k.join(ctx); err != nil {
 			return nil, err
@@ -55,40 +55,38 @@ func (k *kafka) read(ctx context.Context) ([]*record, error) {
 	}
 	k.poll(ctx)
 	k.advance()
-	if len(k.queue) > 0 {
-		return k.nextBatch()
-	}
-	if err := k.failure; err != nil {
-		if k.failure = nil; errors.Is(err, kerr.UnknownTopicID) {
-			k.close() // a client doesn't follow a topic that was deleted and created again
+	var oldest int64
+	for _, r := range k.queue {
+		if !r.settled {
+			oldest = min(cmp.Or(oldest, r.since), r.since)
 		}
-		return nil, k.explain(ctx, err)
 	}
-	if time.Now().After(k.checkAt) {
-		return nil, k.check(ctx, k.client)
+	k.oldest.Store(oldest)
+	if len(k.queue) == 0 {
+		return nil, k.health()
 	}
-	return nil, nil
+	return k.nextBatch()
 }
 
-// join checks the brokers, and creates the client that joins the group.
+// join checks the topics, and creates the client that joins the group.
 func (k *kafka) join(ctx context.Context) error {
+	// The probe gives up soon, so its errors have the cause instead of a timeout.
 	probe, err := k.address.connect(kgo.RequestRetries(len(k.address.brokers)))
 	if err != nil {
 		return fatalError{err}
 	}
-	defer probe.Close()
-	if err := k.check(ctx, probe); err != nil {
-		return err
+	if _, err := k.metadata(ctx, probe); err != nil {
+		probe.Close()
+		return k.explain(err)
 	}
-	start := kgo.NewOffset().AtStart()
-	if !k.flags.Since.IsZero() {
-		start = kgo.NewOffset().AfterMilli(k.flags.Since.UnixMilli())
-	}
+	k.started, k.obsolete = true, false
 	ctx, k.abort = context.WithCancel(context.WithoutCancel(ctx)) // close still commits
-	k.client, err = k.address.connect(append(fetchLimits(),
-		kgo.WithContext(ctx), kgo.AlwaysRetryEOF(),
+	k.client, err = k.address.connect(
+		kgo.WithContext(ctx), kgo.AlwaysRetryEOF(), kgo.WithLogger(lossLogger{k.log}),
 		kgo.MetadataMinAge(time.Second), kgo.MetadataMaxAge(30*time.Second), // finds new partitions
-		kgo.ConsumeTopics(k.flags.Topics...), kgo.ConsumeStartOffset(start), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 250 * time.Millisecond }), // far below failureLasts
+		kgo.ConsumeTopics(k.flags.Topics...), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.FetchMaxBytes(256<<10), kgo.FetchMaxWait(idleWait), // the bytes are counted before decompression
 		kgo.ConsumerGroup(k.flags.Group), kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(time.Second),
 		kgo.KeepControlRecords(), // so that the group has no lag after the end of a transaction
 		kgo.AutoCommitMarks(), kgo.AutoCommitInterval(time.Second), kgo.AutoCommitCallback(k.committed),
@@ -99,43 +97,34 @@ func (k *kafka) join(ctx context.Context) error {
 		}),
 		// An idempotent write can't be given up after a timeout. The size limit is left to the refused topic.
 		kgo.DisableIdempotentWrite(), kgo.ProducerBatchMaxBytes(64<<20),
-	)...)
+	)
 	if err != nil {
+		probe.Close()
 		return fatalError{err}
 	}
+	go k.watch(ctx, probe)
 	return nil
 }
 
-// harmless has the errors of polls and commits that are part of normal work.
-var harmless = []error{
-	context.DeadlineExceeded, context.Canceled, errFetchFull,
-	kerr.RebalanceInProgress, kerr.IllegalGeneration, kerr.UnknownMemberID,
-}
+// lossLogger is a kgo.Logger that reports when the next record of a partition no longer exists. The client then goes on
+// with another record, and says so only in its log.
+type lossLogger struct{ log *slog.Logger }
 
-// committed keeps the error of a commit for the next poll.
-func (k *kafka) committed(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
-	if err == nil {
-		for _, topic := range resp.Topics {
-			for _, p := range topic.Partitions {
-				err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
-			}
-		}
-	}
-	if err != nil && !isAny(err, harmless...) {
-		k.commitErr.Store(&err)
+func (lossLogger) Level() kgo.LogLevel { return kgo.LogLevelInfo }
+
+func (l lossLogger) Log(_ kgo.LogLevel, message string, attributes ...any) {
+	if strings.HasPrefix(message, "received OFFSET_OUT_OF_RANGE") {
+		l.log.Error("Kafka has deleted records that were not read. Check the topic's retention", attributes...)
 	}
 }
 
 // poll adds records to the queue, if it has room. It waits for them only if the queue is empty.
 func (k *kafka) poll(ctx context.Context) {
-	if err := k.commitErr.Swap(nil); err != nil {
-		k.failure = cmp.Or(k.failure, *err)
-	}
 	size := 0
 	for _, r := range k.queue {
 		size += r.size
 	}
-	if k.failure != nil || len(k.queue) >= maxRecords || size >= maxBytes {
+	if k.obsolete || len(k.queue) >= maxRecords || size >= maxBytes {
 		return
 	}
 	var wait context.Context // with nil, the client returns the records that it has
@@ -149,12 +138,14 @@ func (k *kafka) poll(ctx context.Context) {
 	fetches.EachError(func(topic string, partition int32, err error) {
 		switch _, lost := errors.AsType[*kgo.ErrDataLoss](err); {
 		case lost:
-			k.log.Warn("Kafka has lost records", "error", err)
+			k.log.Error("Kafka has lost records", "error", err)
 		case isAny(err, harmless...):
+		case errors.Is(err, kerr.UnknownTopicID):
+			k.obsolete = true
 		case topic == "":
-			k.failure = cmp.Or(k.failure, err)
+			k.report(err)
 		default:
-			k.failure = cmp.Or(k.failure, fmt.Errorf("topic %s, partition %d: %w", topic, partition, err))
+			k.report(fmt.Errorf("topic %s, partition %d: %w", topic, partition, err))
 		}
 	})
 }
@@ -209,7 +200,7 @@ func (k *kafka) settle(ctx context.Context) error {
 			toSetAside = append(toSetAside, r)
 		}
 	}
-	return k.setAside(ctx, toSetAside)
+	return cmp.Or(k.setAside(ctx, toSetAside), k.health())
 }
 
 // setAside writes records to the refused topic, and settles them.
@@ -227,7 +218,7 @@ func (k *kafka) setAside(ctx context.Context, records []*kafkaRecord) error {
 			copies = append(copies, r.refusedCopy(k.flags.RefusedTopic))
 		}
 		if err := k.client.ProduceSync(ctx, copies...).FirstErr(); err != nil {
-			return k.explain(ctx, fmt.Errorf("write to %s: %w", k.flags.RefusedTopic, err))
+			return k.explain(fmt.Errorf("write to %s: %w", k.flags.RefusedTopic, err))
 		}
 		for _, r := range records[:len(copies)] {
 			r.settled = true
@@ -245,21 +236,16 @@ func (k *kafka) advance() {
 	}
 	blocked := map[partition]bool{}
 	var done []*kgo.Record
-	var oldest int64
 	k.queue = slices.DeleteFunc(k.queue, func(r *kafkaRecord) bool {
 		p := partition{r.from.Topic, r.from.Partition}
-		if !r.settled {
+		if !r.settled || blocked[p] {
 			blocked[p] = true
-			oldest = min(cmp.Or(oldest, r.since), r.since)
-		}
-		if blocked[p] {
 			return false
 		}
 		done = append(done, r.from)
 		return true
 	})
 	k.client.MarkCommitRecords(done...)
-	k.oldest.Store(oldest)
 }
 
 func (k *kafka) collect(_ context.Context, to chan<- prometheus.Metric) {

@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"runtime/debug"
 	"slices"
-	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
@@ -15,10 +14,9 @@ import (
 )
 
 type kafkaCmd struct {
-	Topics       []string  `name:"topic" required:"" placeholder:"NAME" help:"Topics to read."`
-	Group        string    `default:"edgerelay" placeholder:"NAME" help:"Consumer group (${default}). Its readers share the partitions."`
-	Since        time.Time `placeholder:"TIME" help:"Where to start in a partition for which the group has no offset, such as 2025-01-16T10:30:00Z. Default: at the oldest record."`
-	RefusedTopic string    `placeholder:"NAME" help:"Topic for refused records. Without it, the reader stops at such a record."`
+	Topics       []string `name:"topic" required:"" placeholder:"NAME" help:"Topics to read."`
+	Group        string   `default:"edgerelay" placeholder:"NAME" help:"Consumer group (${default}). Its readers share the partitions."`
+	RefusedTopic string   `placeholder:"NAME" help:"Topic for refused records. Without it, the reader stops at such a record."`
 	eventMapping
 	readerFlags
 	tlsFlags
@@ -52,8 +50,8 @@ func (c *kafkaCmd) Run(ctx context.Context, t *cli.Terminal) error {
 	if err != nil {
 		return err
 	}
-	if os.Getenv("GOMEMLIMIT") == "" {
-		defer debug.SetMemoryLimit(debug.SetMemoryLimit(kafkaMemory))
+	if os.Getenv("GOMEMLIMIT") == "" { // without a limit, the garbage of large records doubles the heap
+		defer debug.SetMemoryLimit(debug.SetMemoryLimit(40 << 20))
 	}
 	log := c.logger(t)
 	_, err = c.run(ctx, &kafka{flags: c, address: address, log: log}, log)

@@ -129,7 +129,9 @@ func (m *eventMapping) convert(from *kgo.Record) *kafkaRecord {
 	for _, h := range from.Headers {
 		r.size += 50 + len(h.Key) + len(h.Value)
 	}
-	if r.settled = from.Value == nil || from.Attrs.IsControl(); r.settled {
+	// A record without a value is still an event if a header has its type. Debezium writes it for a null payload.
+	tombstone := from.Value == nil && (m.EventFrom.kind != "header" || lastHeader(from, m.EventFrom.name) == "")
+	if r.settled = tombstone || from.Attrs.IsControl(); r.settled {
 		return r
 	}
 	now := time.Now()
@@ -190,7 +192,7 @@ func (m *eventMapping) fill(e *client.NewEvent, r *kgo.Record) error {
 		adapt    func(string) string
 	}{
 		{&e.Event, m.EventFrom, true, asType},
-		{&e.ID, m.IDFrom, true, asID},
+		{&e.ID, m.IDFrom, true, strings.Clone},
 		{&e.OrderingKey, m.OrderingKeyFrom, false, asOrderingKey},
 		{&e.Customer, m.CustomerFrom, false, strings.Clone},
 	} {
@@ -207,26 +209,19 @@ func (m *eventMapping) fill(e *client.NewEvent, r *kgo.Record) error {
 	return nil
 }
 
-// jsonObject returns the JSON object in a record's value.
+// jsonObject returns the JSON object in a record's value. It is empty if there is no value.
 func jsonObject(value []byte) ([]byte, error) {
-	// Serializers for a schema registry write a zero byte and the schema's number first.
-	hasSchema := len(value) >= 5 && value[0] == 0
-	if hasSchema {
-		value = value[5:]
+	if value == nil {
+		return []byte("{}"), nil
 	}
-	value = userinput.Trim(value)
-	switch valid := json.Valid(value); {
-	case valid && value[0] == '{':
-		return value, nil
-	case hasSchema:
-		return nil, errors.New("the value starts with the prefix of a schema registry, and is not a JSON object; " +
-			"convert Avro and Protobuf records to JSON first")
-	case valid && value[0] == '"':
-		return nil, errors.New("the value is a JSON string, not an object; in Kafka Connect, use the StringConverter")
-	case valid:
-		return nil, errors.New("the value must be a JSON object")
+	switch value = userinput.Trim(value); {
+	case !json.Valid(value):
+		return nil, fmt.Errorf("the value is not JSON: %w. Convert Avro and Protobuf records, and remove the prefix of a "+
+			"schema registry", json.Unmarshal(value, new(json.RawMessage)))
+	case value[0] != '{':
+		return nil, errors.New("the value must be a JSON object. If Kafka Connect wrote a string, use its StringConverter")
 	}
-	return nil, fmt.Errorf("the value is not JSON: %w", json.Unmarshal(value, new(json.RawMessage)))
+	return value, nil
 }
 
 // readEvent reads a value that is a whole event. The node checks the contents of its fields.
@@ -273,14 +268,6 @@ func asType(name string) string {
 		return name
 	}
 	return strings.ReplaceAll(strings.ToLower(wordBoundary.ReplaceAllString(name, "$1.$2")), "-", "_")
-}
-
-// asID returns a text, or its hash if it can't be an event's id.
-func asID(text string) string {
-	if relay.ValidID(text) {
-		return text
-	}
-	return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
 }
 
 // asOrderingKey returns a text, or its hash if it can't be an ordering key.

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"github.com/omnisales/edgerelay/relay"
 )
 
 // kafkaRecordOf returns a record without a timestamp. headers are names and values.
@@ -47,9 +45,10 @@ func TestKafkaRecordBecomesAnEvent(t *testing.T) {
 			short + `,"created_at":"2027-01-15T08:00:00Z","ordering_key":"k"}`},
 		{"timestamp in microseconds", wholeEvents, at(kafkaRecordOf("", short+"}"), 1.8e15), short + "}"},
 		{"byte order mark", wholeEvents, kafkaRecordOf("", "\ufeff"+short+"}\r\n"), short + "}"},
-		{"prefix of a schema registry", wholeEvents, kafkaRecordOf("", "\x00\x00\x00\x00\x07"+short+"}"), short + "}"},
 		{"Debezium's outbox router", fromHeaders, kafkaRecordOf("7", `{"a":1}`, "id", "old", "id", "e1", "eventType", "OrderCreated"),
 			`{"id":"e1","event":"order.created","data":{"a":1},"ordering_key":"7"}`},
+		{"a type but no value", fromHeaders, &kgo.Record{Headers: kafkaRecordOf("", "", "id", "e1", "eventType", "a.b").Headers},
+			short + "}"},
 		{"fields", fromFields, kafkaRecordOf("k", `{"order": {"id": 12345678901234567890123}, "buyer":"\u0063"}`),
 			`{"id":"12345678901234567890123","event":"order.created",` +
 				`"data":{"order":{"id":12345678901234567890123},"buyer":"\u0063"},"customer":"c"}`},
@@ -95,14 +94,14 @@ func TestTombstoneIsSkipped(t *testing.T) {
 	}
 }
 
-func TestUnusableIDsAndKeysAreHashed(t *testing.T) {
+func TestUnusableKeysAreHashed(t *testing.T) {
 	seen := map[string]bool{}
 	for _, text := range []string{"\x00\x00\x00\x01", "\xff", "\xfe", strings.Repeat("k", 129), strings.Repeat("k", 130)} {
-		e := fromHeaders.convert(kafkaRecordOf(text, "{}", "id", text, "eventType", "a")).event
-		if !relay.ValidID(e.ID) || e.OrderingKey != e.ID || seen[e.ID] {
-			t.Errorf("%q: id %q, key %q", text, e.ID, e.OrderingKey)
+		e := fromHeaders.convert(kafkaRecordOf(text, "{}", "id", "e1", "eventType", "a")).event
+		if len(e.OrderingKey) != 64 || seen[e.OrderingKey] {
+			t.Errorf("%q: key %q", text, e.OrderingKey)
 		}
-		seen[e.ID] = true
+		seen[e.OrderingKey] = true
 	}
 }
 

@@ -77,6 +77,9 @@ type fatalError struct{ error }
 
 func fatal(format string, args ...any) error { return fatalError{fmt.Errorf(format, args...)} }
 
+// partialError is a failure of a part of the source. It is logged and measured, but doesn't slow the other parts.
+type partialError struct{ error }
+
 const (
 	firstPause   = 50 * time.Millisecond
 	longestPause = 2 * time.Second
@@ -172,7 +175,7 @@ func (l *loop) count(records []*record, settled bool) {
 	}
 }
 
-// note logs and measures the result of a try, and returns its error.
+// note logs and measures the result of a try, and returns its error unless that is a partialError.
 func (l *loop) note(s *side, err error) error {
 	_, isFatal := errors.AsType[fatalError](err)
 	s.works = err == nil
@@ -188,6 +191,9 @@ func (l *loop) note(s *side, err error) error {
 		s.logged, s.loggedAt = true, time.Now()
 	}
 	l.metrics.failing.WithLabelValues(s.name).Set(failing)
+	if _, partial := errors.AsType[partialError](err); partial {
+		return nil
+	}
 	return err
 }
 

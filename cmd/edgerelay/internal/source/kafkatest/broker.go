@@ -188,6 +188,18 @@ func (b *Broker) DeleteTopic(t testing.TB, name string) {
 	b.PurgeTopicsFromClient(name)
 }
 
+// DeleteRecords deletes the records before an offset from a topic's first partition, as its retention would.
+func (b *Broker) DeleteRecords(t testing.TB, name string, before int64) {
+	t.Helper()
+	req := kmsg.NewPtrDeleteRecordsRequest()
+	req.Topics = []kmsg.DeleteRecordsRequestTopic{
+		{Topic: name, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: before}}},
+	}
+	resp, err := req.RequestWith(t.Context(), b)
+	check(t, err)
+	check(t, kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode))
+}
+
 // Allow gives the user guest a right.
 func (b *Broker) Allow(t testing.TB, operation kmsg.ACLOperation, kind kmsg.ACLResourceType, name string) {
 	t.Helper()
