@@ -5,7 +5,9 @@ CREATE TABLE orders (
 );
 
 -- The trigger from the manual's page "Events from your database".
-CREATE FUNCTION publish_order() RETURNS trigger LANGUAGE plpgsql AS $$
+CREATE FUNCTION publish_order() RETURNS trigger LANGUAGE plpgsql
+SECURITY DEFINER SET search_path = public, pg_temp -- the schema of edgerelay_outbox
+AS $$
 DECLARE
     new_values jsonb := to_jsonb(NEW);
     old_values jsonb;

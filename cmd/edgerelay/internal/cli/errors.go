@@ -130,6 +130,7 @@ var parserMessages = []struct {
 	{regexp.MustCompile(`^expected "<webhook>.*`), "missing argument <webhook>: `edgerelay webhooks list` shows names and ids"},
 	{regexp.MustCompile(`^expected "(<[a-z-]+>).*`), "missing argument $1"},
 	{regexp.MustCompile(`^missing positional arguments (.*)`), "missing arguments $1"},
+	{regexp.MustCompile(`^unexpected argument .*(:.*@|password=).*`), "an address with a password is not an argument: readers take it from EDGERELAY_SOURCE_DSN"},
 	{regexp.MustCompile(`^unexpected argument (.*)`), "unknown command or argument $1"},
 }
 

@@ -1,7 +1,14 @@
 package source
 
 import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"io"
+	"log"
+	"net/http/httptest"
 	"net/url"
+	"os"
 	"strings"
 	"testing"
 
@@ -15,7 +22,8 @@ func TestMalformedAddressIsNotQuoted(t *testing.T) {
 			"postgres://shop:a@hunter2/b@127.0.0.1:1/shop", "postgres://shop:1/hunter2@127.0.0.1:1/shop",
 			"postgres://shop:1?hunter2@127.0.0.1:1/shop", "postgres://shop:1#hunter2@127.0.0.1:1/shop",
 			"postgres://shop:%hunter2@127.0.0.1:1/shop", "postgres://shop:hunter2@127.0.0.1:port/shop",
-			"mysql://shop:hunter2@127.0.0.1:1/shop", "jdbc:postgresql://127.0.0.1:1/shop?user=shop&password=hunter2",
+			"mysql://shop:hunter2@127.0.0.1:1/shop", "postgres://shop:a@hunter2@127.0.0.1:1/shop",
+			"port=1 DATABASE_URL=postgres://shop:hunter2@127.0.0.1:1/shop", "port=1 Host=127.0.0.1;Password=hunter2",
 			"password=a hunter2 host=127.0.0.1 port=1", "password='hunter2 host=127.0.0.1 port=1",
 		},
 		"mysql": {
@@ -43,6 +51,47 @@ func TestAddressInsteadOfItsFileIsNotQuoted(t *testing.T) {
 	_, err := (&readerFlags{DSNFile: "postgres://shop:hunter2@127.0.0.1:1/shop"}).dsn("")
 	if err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Error(err)
+	}
+}
+
+func TestAddressAsAnArgumentIsNotQuoted(t *testing.T) {
+	r := start(t, clitest.NoNode, "", "postgres", "postgres://shop:hunter2@127.0.0.1:1/shop").wait(t).Want(t, 2, dsnVariable)
+	if strings.Contains(r.Out, "hunter2") {
+		t.Error("the error has the password")
+	}
+}
+
+// The server's certificate doesn't name its host.
+func TestMySQLVerifiesAsMuchAsItsModeSays(t *testing.T) {
+	server := httptest.NewUnstartedServer(nil)
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.StartTLS()
+	defer server.Close()
+	ca := t.TempDir() + "/ca.pem"
+	if err := os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		parameters      string
+		otherCA, passes bool
+	}{
+		{"", false, false}, {"ssl-mode=VERIFY_IDENTITY", false, false}, {"ssl-mode=verify_ca", false, true},
+		{"ssl-mode=VERIFY_CA", true, false}, {"tls=skip-verify", true, false},
+	} {
+		config, _ := parseMySQL("mysql://shop@db/shop?" + c.parameters)
+		if err := (&mysqlCmd{tlsFlags: tlsFlags{TLSCA: ca}}).setTLS(config); err != nil {
+			t.Fatal(err)
+		}
+		if config.TLS.ServerName = "db"; c.otherCA {
+			config.TLS.RootCAs = x509.NewCertPool()
+		}
+		conn, err := tls.Dial("tcp", server.Listener.Addr().String(), config.TLS)
+		if err == nil {
+			conn.Close()
+		}
+		if (err == nil) != c.passes {
+			t.Errorf("%+v: %v", c, err)
+		}
 	}
 }
 

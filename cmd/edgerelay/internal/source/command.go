@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"log/slog"
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -38,6 +39,10 @@ type readerFlags struct {
 	Store    string   `group:"connection" env:"EDGERELAY_STORE" placeholder:"NAME" help:"Tenant (store) to publish for. Only for admin keys."`
 }
 
+// frameworkURL matches a URL as the settings of applications have it: in quotes, after jdbc:, or with the name of a
+// driver, as in postgresql+psycopg:// and mysql2://.
+var frameworkURL = regexp.MustCompile(`^["']?(?:jdbc:)?(postgres|mysql|mariadb)[\w+]*(://.*?)["']?$`)
+
 // dsn returns the source's address. It may contain a password, so no error or log line may quote it.
 func (f *readerFlags) dsn(example string) (string, error) {
 	dsn := userinput.TrimString(os.Getenv(dsnVariable))
@@ -51,6 +56,7 @@ func (f *readerFlags) dsn(example string) (string, error) {
 		}
 		dsn = string(text)
 	}
+	dsn = frameworkURL.ReplaceAllString(dsn, "$1$2")
 	if dsn == "" {
 		return "", userinput.Mistake("the source's address is missing: put one such as " + example + " into " +
 			dsnVariable + ", or into a file that --dsn-file names")
@@ -100,7 +106,9 @@ func (f *readerFlags) run(ctx context.Context, s source, log *slog.Logger) (acce
 		defer stop()
 		log.Info("serving metrics", "url", url)
 	}
-	err = l.run(ctx)
+	if err = l.run(ctx); err != nil && f.LogFormat == "json" {
+		log.Error("the reader cannot continue", "error", err)
+	}
 	return l.accepted, err
 }
 

@@ -170,7 +170,7 @@ func (l *loop) count(records []*record, settled bool) {
 	l.metrics.duplicate.Add(float64(counts[duplicate]))
 	if firstRefused != nil && settled {
 		l.metrics.refused.Add(float64(counts[refused]))
-		l.log.Warn("events were refused and set aside", "count", counts[refused],
+		l.log.Warn("events were refused", "count", counts[refused],
 			"first", fmt.Sprintf("%.128s", firstRefused.event.ID), "reason", firstRefused.reason)
 	}
 }

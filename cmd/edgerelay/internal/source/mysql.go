@@ -1,7 +1,10 @@
 package source
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"database/sql"
 	_ "embed"
 	"errors"
@@ -12,6 +15,7 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 type mysqlCmd struct {
@@ -41,7 +45,7 @@ var mysql = &dialect{
 	example:   "mysql://user:password@localhost:3306/shop",
 	schema:    mysqlSchema,
 	now:       "timestampdiff(MICROSECOND, '1970-01-01', utc_timestamp(6))",
-	createdAt: "timestampdiff(MICROSECOND, '1970-01-01', created_at)",
+	createdAt: "coalesce(timestampdiff(MICROSECOND, '1970-01-01', created_at), 0)", // NULL for 0000-00-00
 	data:      "data",
 	channels:  "channels",
 	// A scan would wait for the uncommitted rows of the store. MariaDB turns a long list into a join, which may scan.
@@ -58,9 +62,10 @@ var mysql = &dialect{
 
 var mysqlCauses = map[uint16]cause{
 	1290: readOnly, 1792: readOnly, 1836: readOnly,
-	1045: wrongAddress, 1046: wrongAddress, 1049: wrongAddress, 1064: wrongAddress, 1193: wrongAddress, 1698: wrongAddress,
+	1044: wrongAddress, 1045: wrongAddress, 1046: wrongAddress, 1049: wrongAddress, 1698: wrongAddress,
+	1064: wrongAddress, 1193: wrongAddress, // the driver sets unknown parameters as variables
 	1054: missingTable, 1146: missingTable,
-	1044: missingRight, 1142: missingRight, 1143: missingRight,
+	1142: missingRight, 1143: missingRight,
 }
 
 func (c *mysqlCmd) open(dsn string) (*sql.DB, error) {
@@ -68,14 +73,8 @@ func (c *mysqlCmd) open(dsn string) (*sql.DB, error) {
 	if !ok {
 		return nil, badDSN(mysql.example)
 	}
-	own, err := c.config()
-	switch {
-	case err != nil:
+	if err := c.setTLS(config); err != nil {
 		return nil, err
-	case own != nil:
-		config.TLS, config.AllowFallbackToPlaintext = own, false
-	case config.TLSConfig == "":
-		config.TLSConfig = "preferred" // as in MySQL's own client
 	}
 	if config.Params == nil {
 		config.Params = map[string]string{}
@@ -90,6 +89,38 @@ func (c *mysqlCmd) open(dsn string) (*sql.DB, error) {
 		return nil, badDSN(mysql.example)
 	}
 	return sql.OpenDB(connector), nil
+}
+
+// sslModes has the driver's parameter tls for each ssl-mode of MySQL's own client.
+var sslModes = map[string]string{
+	"DISABLED": "false", "PREFERRED": "preferred", "REQUIRED": "skip-verify", "VERIFY_CA": "skip-verify", "VERIFY_IDENTITY": "true",
+}
+
+// setTLS applies the parameter ssl-mode and the flags.
+func (c *mysqlCmd) setTLS(config *driver.Config) error {
+	mode := strings.ToUpper(config.Params["ssl-mode"])
+	if mode != "" && sslModes[mode] == "" || mode == "VERIFY_CA" && c.TLSCA == "" {
+		return userinput.Mistake("ssl-mode must be DISABLED, PREFERRED, REQUIRED, VERIFY_IDENTITY, or VERIFY_CA with --tls-ca")
+	}
+	delete(config.Params, "ssl-mode")
+	config.TLSConfig = cmp.Or(sslModes[mode], config.TLSConfig, "preferred")
+	own, err := c.config()
+	if config.TLS = own; own == nil || err != nil {
+		return err
+	}
+	config.AllowFallbackToPlaintext = false
+	own.InsecureSkipVerify = config.TLSConfig == "skip-verify"
+	if own.InsecureSkipVerify && own.RootCAs != nil { // everything is verified except the name
+		own.VerifyConnection = func(s tls.ConnectionState) error {
+			options := x509.VerifyOptions{Roots: own.RootCAs, Intermediates: x509.NewCertPool()}
+			for _, c := range s.PeerCertificates[1:] {
+				options.Intermediates.AddCert(c)
+			}
+			_, err := s.PeerCertificates[0].Verify(options)
+			return err
+		}
+	}
+	return nil
 }
 
 // parseMySQL takes a URL or the driver's form user:password@tcp(host:3306)/shop, both with the driver's parameters.

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -36,6 +37,8 @@ type outbox struct {
 	renewAt  time.Time   // zero before the first renewal
 	pause    time.Duration
 	deferred map[string]time.Time // customers, and until when
+	// stuckSince is since when the cluster has answered for none of the rows, or zero.
+	stuckSince time.Time
 }
 
 func newOutbox(t *tables, log *slog.Logger) *outbox {
@@ -67,10 +70,13 @@ func (o *outbox) renew(ctx context.Context) error {
 	first, got := o.renewAt.IsZero(), false
 	err := o.transact(ctx, func(tx *transaction) {
 		if first {
-			tx.exec(copyToRefused+"1 = 0", "", "")
 			tx.exec("DELETE FROM " + outboxTable + " WHERE 1 = 0")
+			tx.exec(copyToRefused+"1 = 0", "", "")
 		}
 		expiry := fmt.Sprintf("%s + %d", o.now, leaseTime.Microseconds())
+		if !o.stuckSince.IsZero() && time.Since(o.stuckSince) > 2*leaseTime {
+			expiry = o.now // a standby may be able to reach the cluster
+		}
 		update := "UPDATE " + readerTable + " SET name = ?, expires = " + expiry + " WHERE name = ? OR expires < " + o.now
 		got = tx.exec(update, o.name, o.name) > 0 || tx.exec(fmt.Sprintf(o.insertReader, expiry), o.name) > 0
 	})
@@ -82,6 +88,7 @@ func (o *outbox) renew(ctx context.Context) error {
 	case changed && got:
 		o.log.Info("reading " + outboxTable)
 	case changed:
+		o.stuckSince = time.Time{}
 		o.log.Info("standing by, because another reader is active")
 	}
 	return nil
@@ -120,9 +127,10 @@ func (o *outbox) settle(ctx context.Context) error {
 		}
 	}
 	if !slices.ContainsFunc(o.rows, func(r *row) bool { return r.outcome != waiting }) {
-		o.renewAt = time.Now().Add(leaseTime) // lets the lease expire, because a standby may be able to reach the cluster
+		o.stuckSince = cmp.Or(o.stuckSince, time.Now())
 		return nil
 	}
+	o.stuckSince = time.Time{}
 	return o.settleRows(ctx, outboxTable, func(tx *transaction, r *row, condition string) {
 		tx.exec(copyToRefused+condition, r.event.ID, r.reason)
 	}, func(r *row) bool { return !r.waits() })

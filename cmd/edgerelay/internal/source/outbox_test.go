@@ -31,13 +31,14 @@ func TestOutbox(t *testing.T) {
 			"lost answer gives a duplicate":              testLostAnswer,
 			"reused position is another row":             testReusedPosition,
 			"refused rows are set aside and tried again": testRefusedRows,
-			"large rows":                            testLargeRows,
-			"second reader stands by":               testStandby,
-			"standby takes over without a cluster":  testStandbyWithAnotherRoute,
-			"customer with a backlog delays nobody": testDeferredCustomer,
-			"rights of the manual are enough":       testRights,
-			"mistakes name their remedy":            testMistakes,
-			"metrics while the cluster is away":     testMetrics,
+			"impossible time blocks nothing":             testImpossibleTime,
+			"large rows":                                 testLargeRows,
+			"second reader stands by":                    testStandby,
+			"standby takes over without a cluster":       testStandbyWithAnotherRoute,
+			"customer with a backlog delays nobody":      testDeferredCustomer,
+			"rights of the manual are enough":            testRights,
+			"mistakes name their remedy":                 testMistakes,
+			"metrics while the cluster is away":          testMetrics,
 		} {
 			t.Run(server.Kind+"/"+name, func(t *testing.T) {
 				t.Parallel()
@@ -51,12 +52,17 @@ func testTrigger(s *shop) {
 	s.exec("CREATE TABLE orders (id bigint PRIMARY KEY, status text, total decimal(10, 2))")
 	s.exec(s.fromTheManual(s.pick("PostgreSQL", "MySQL and MariaDB")))
 	if s.kind == "postgres" {
-		s.dsn = dbtest.PgBouncer(s, s.dsn)
+		start(s.T, s.node.URL, dbtest.PgBouncer(s, s.dsn), s.kind)
+	} else {
+		s.start()
 	}
-	s.start()
+	s.exec("GRANT SELECT, INSERT, UPDATE ON orders TO " + s.useNewUser()) // the application has no right to the outbox
+	admin := s.db
+	s.db = dbtest.Open(s, s.dsn)
 	s.exec("INSERT INTO orders VALUES (789, NULL, 99.99)")
 	s.exec("UPDATE orders SET total = 99.99") // changes nothing
 	s.exec("UPDATE orders SET status = 'paid'")
+	s.db = admin
 	events := s.received(2)
 	for i, want := range []string{
 		`{"id":789,"status":null,"total":99.99}`,
@@ -85,6 +91,17 @@ func testColumns(s *shop) {
 	if got := fmt.Sprintln(e["ordering_key"], e["customer"], e["channels"]); got != "Ö? cus_1 [eu us]\n" {
 		s.Error(got)
 	}
+}
+
+func testImpossibleTime(s *shop) {
+	_, err := s.db.Exec(s.pick("", "SET sql_mode = ''; ") + "INSERT INTO edgerelay_outbox (event, data, created_at) " +
+		"VALUES ('order.created', '{}', " + s.pick("'infinity')", "'0000-00-00')"))
+	if (err != nil) != (s.kind == "postgres") {
+		s.Fatal(err)
+	}
+	s.exec(insertion("next"))
+	s.start()
+	s.waitForRows(0)
 }
 
 // The open transaction has a position in the middle of a full batch.
@@ -201,9 +218,11 @@ func testStandby(s *shop) {
 
 func testStandbyWithAnotherRoute(s *shop) {
 	s.exec(insertion("a"))
-	s.start("--server", clitest.NoNode).waitFor(s.T, "waiting for the cluster")
+	first := s.start("--server", clitest.NoNode)
+	first.waitFor(s.T, "waiting for the cluster")
 	s.start()
 	s.wantIDs("a")
+	first.waitFor(s.T, "standing by")
 }
 
 func testDeferredCustomer(s *shop) {
@@ -233,7 +252,7 @@ func (s *shop) useNewUser() string {
 func testRights(s *shop) {
 	grants := strings.ReplaceAll(s.fromTheManual("Connecting to the database"), "TO edgerelay", "TO "+s.useNewUser())
 	for grant := range strings.Lines(grants) {
-		s.start().wait(s.T).Want(s, 1, "Grant the user") // before there is a row
+		s.start().wait(s.T).Want(s, 1, "the user") // before there is a row
 		s.exec(grant)
 	}
 	s.exec(insertion("a", "b c"))
@@ -256,7 +275,7 @@ func testMistakes(s *shop) {
 			s.Error("the error has the password")
 		}
 	}
-	s.dsn = s.kind + "://shop:hunter2@127.0.0.1:1/shop"
+	s.dsn = s.pick(`"postgresql+psycopg2`, `"jdbc:mysql`) + `://shop:hunter2@127.0.0.1:1/shop"`
 	reader := s.start("--metrics-addr", "127.0.0.1:0")
 	reader.waitFor(s.T, "Check that the database runs")
 	s.waitForMetric(reader, `failing{side="source"} 1`)

@@ -77,11 +77,12 @@ func openPostgres(dsn string) (*sql.DB, error) {
 	if file, ok := errors.AsType[*fs.PathError](err); ok {
 		return nil, userinput.Mistake("a file in the source's address: " + file.Error())
 	}
-	if err != nil {
+	// The parser takes a part of a password for a host or a parameter, and other forms of addresses for one parameter.
+	if err != nil || strings.HasPrefix(dsn, "postgres") && strings.Count(dsn, "@") > 1 {
 		return nil, badDSN(postgres.example)
 	}
-	for name := range config.RuntimeParams {
-		if strings.ContainsAny(name, " \n:@") { // not a name, but perhaps part of a password
+	for name, value := range config.RuntimeParams {
+		if strings.ContainsAny(name, " \n:@") || strings.Contains(value, ";") || strings.Contains(value, "://") {
 			return nil, badDSN(postgres.example)
 		}
 	}

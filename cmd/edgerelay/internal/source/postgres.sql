@@ -1,7 +1,7 @@
 -- The outbox of edgerelay, for PostgreSQL 12 or later. Insert a row in the transaction of the change that it is about.
 CREATE TABLE IF NOT EXISTS edgerelay_outbox (
     position     bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-    created_at   timestamptz NOT NULL DEFAULT clock_timestamp(),
+    created_at   timestamptz NOT NULL DEFAULT clock_timestamp() CHECK (isfinite(created_at)),
     event        text NOT NULL, -- the event type, such as order.created
     data         json NOT NULL, -- an object
     id           text,
@@ -16,7 +16,7 @@ CREATE TABLE IF NOT EXISTS edgerelay_outbox (
 -- Rows that edgerelay has refused. `edgerelay source postgres --retry-refused` publishes them again.
 CREATE TABLE IF NOT EXISTS edgerelay_outbox_refused (
     position     bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-    created_at   timestamptz NOT NULL,
+    created_at   timestamptz NOT NULL CHECK (isfinite(created_at)),
     event        text NOT NULL,
     data         json NOT NULL,
     id           text,

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -50,16 +51,22 @@ const (
 
 // explain adds the remedy to an error of the driver.
 func (d *dialect) explain(err error) error {
-	switch d.cause(err) {
+	cause := d.cause(err)
+	// pgx has a line for each try to connect, such as with and without TLS.
+	if lines := strings.Split(err.Error(), "\n\t"); len(lines) > 1 {
+		err = errors.New(lines[0] + " " + lines[len(lines)-1])
+	}
+	switch cause {
 	case readOnly:
 		return fmt.Errorf("%w. The address in %s must lead to the primary, not to a replica", err, dsnVariable)
 	case wrongAddress:
-		return fatal("%w. Check the user, password, database and parameters in %s", err, dsnVariable)
+		return fatal("%w. Check the user, password, database and parameters in %s, and that the user may use this database",
+			err, dsnVariable)
 	case missingTable:
 		return fatal("%w. Create the tables with the SQL from `edgerelay source %s --print-schema`", err, d.command)
 	case missingRight:
-		return fatal("%w. Grant the user SELECT, INSERT, UPDATE and DELETE on %s, %s and %s",
-			err, outboxTable, refusedTable, readerTable)
+		return fatal("%w. Grant the user SELECT and DELETE on %s; SELECT, INSERT, UPDATE and DELETE on %s; "+
+			"and SELECT, INSERT and UPDATE on %s", err, outboxTable, refusedTable, readerTable)
 	}
 	return fmt.Errorf("%w. Check that the database runs, and the host, port and TLS settings in %s", err, dsnVariable)
 }
