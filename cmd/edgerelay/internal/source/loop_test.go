@@ -90,10 +90,10 @@ func TestRequestThatIsTooLargeIsSplitInOrder(t *testing.T) {
 		proxy := proxyTo(t, n, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 			switch {
 			case r.ContentLength > 1000:
-				http.Error(w, "too large", 413)
+				http.Error(w, "too large", http.StatusRequestEntityTooLarge)
 			case failures > 0: // of the first half, which the second must not overtake
 				failures--
-				http.Error(w, "no backend", 502)
+				http.Error(w, "no backend", http.StatusBadGateway)
 			default:
 				node.ServeHTTP(w, r)
 			}
