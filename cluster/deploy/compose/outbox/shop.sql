@@ -26,3 +26,4 @@ BEGIN
 END $$;
 
 CREATE TRIGGER publish_order AFTER INSERT OR UPDATE ON orders FOR EACH ROW EXECUTE FUNCTION publish_order();
+REVOKE EXECUTE ON FUNCTION publish_order FROM PUBLIC; -- or any user could attach it to another table

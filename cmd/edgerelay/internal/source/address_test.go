@@ -30,6 +30,7 @@ func TestMalformedAddressIsNotQuoted(t *testing.T) {
 			"mysql://shop:a@hunter2/b@127.0.0.1:1/shop", "mysql://shop:%hunter2@127.0.0.1:1/shop",
 			"postgres://shop:hunter2@127.0.0.1:1/shop", "shop:hunter2@127.0.0.1:1/shop", "shop:a/hunter2@tcp(127.0.0.1:1)",
 			"mysql://shop:hunter2@127.0.0.1:1/shop?tls=maybe", "mysql://127.0.0.1:1/shop?user=shop&password=hunter2",
+			"mysql://shop@127.0.0.1:1/shop?Password=hunter2",
 		},
 	} {
 		for _, address := range addresses {

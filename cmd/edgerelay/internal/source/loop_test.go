@@ -115,6 +115,27 @@ func TestRequestThatIsTooLargeIsSplitInOrder(t *testing.T) {
 	})
 }
 
+// Each check of this schema takes about a tenth of the time that the events of a batch share.
+func TestEventIsNotRefusedForTheSchemaChecksOfOthers(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, definitions := servertest.Start(t), `"d0":{}`
+		for i := range 10 {
+			definitions += fmt.Sprintf(`,"d%d":{"allOf":[{"$ref":"#/$defs/d%d"},{"$ref":"#/$defs/d%[2]d"}]}`, i+1, i)
+		}
+		n.Must(t, 200, "PUT", "/api/event-types/order.slow",
+			`{"schema":{"properties":{"items":{"items":{"$ref":"#/$defs/d10"}}},"$defs":{`+definitions+`}}}`)
+		records := listOf(make([]int, 14)...)
+		for _, r := range records[:13] {
+			r.event.Event, r.event.Data = "order.slow", map[string]any{"items": make([]int, 32)}
+		}
+		records[12].event.OrderingKey, records[13].event.OrderingKey = "overtaken", "overtaken"
+		if _, err := records.publish(t.Context(), readerFlags{Servers: []string{n.URL}}); err != nil {
+			t.Fatal(err)
+		}
+		records.want(t, append(slices.Repeat([]outcome{accepted}, 12), refused, accepted)...)
+	})
+}
+
 func TestStoppedReaderFinishesItsBatch(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())

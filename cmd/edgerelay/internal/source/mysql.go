@@ -80,6 +80,8 @@ func (c *mysqlCmd) open(dsn string) (*sql.DB, error) {
 		config.Params = map[string]string{}
 	}
 	config.Params["wait_timeout"] = fmt.Sprint(sourceTimeout.Seconds()) // frees the rows of a reader that hangs
+	// The driver's COMMIT and ROLLBACK ignore the context.
+	config.ReadTimeout = cmp.Or(config.ReadTimeout, sourceTimeout)
 	config.InterpolateParams, config.Logger = true, &driver.NopLogger{}
 	if err := config.Apply(driver.Charset("utf8mb4", "")); err != nil {
 		return nil, err
@@ -133,9 +135,13 @@ func parseMySQL(dsn string) (config *driver.Config, ok bool) {
 		return nil, false
 	}
 	config, err = driver.ParseDSN(dsn)
-	// The driver would run SET password = … for a parameter with this name.
-	if err != nil || config.Net != "tcp" && config.Net != "unix" || strings.Contains(config.DBName, "@") || config.Params["password"] != "" {
+	if err != nil || config.Net != "tcp" && config.Net != "unix" || strings.Contains(config.DBName, "@") {
 		return nil, false
+	}
+	for name := range config.Params {
+		if strings.EqualFold(name, "password") { // the driver would run SET password = …
+			return nil, false
+		}
 	}
 	if isURL {
 		config.User, config.DBName = u.User.Username(), strings.TrimPrefix(u.Path, "/")

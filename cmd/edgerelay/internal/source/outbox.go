@@ -71,7 +71,7 @@ func (o *outbox) renew(ctx context.Context) error {
 	err := o.transact(ctx, func(tx *transaction) {
 		if first {
 			tx.exec("DELETE FROM " + outboxTable + " WHERE 1 = 0")
-			tx.exec(copyToRefused+"1 = 0", "", "")
+			tx.exec(fmt.Sprintf(copyToRefused, "''", "1 = 0"))
 		}
 		expiry := fmt.Sprintf("%s + %d", o.now, leaseTime.Microseconds())
 		if !o.stuckSince.IsZero() && time.Since(o.stuckSince) > 2*leaseTime {
@@ -113,9 +113,9 @@ func (o *outbox) notDeferred() (condition string, args []any) {
 		strings.Repeat(",?", len(args))[1:], outboxTable), slices.Concat(args, args)
 }
 
-// copyToRefused is followed by a condition. Its parameters are the event's id and the reason.
+// copyToRefused is a format. It takes the result of perRow and a condition. The parameters are those of idsAndReasons.
 const copyToRefused = "INSERT INTO " + refusedTable + " (id, reason, created_at, event, data, ordering_key, customer, channels) " +
-	"SELECT ?, ?, created_at, event, data, ordering_key, customer, channels FROM " + outboxTable + " WHERE "
+	"SELECT %s, %[1]s, created_at, event, data, ordering_key, customer, channels FROM " + outboxTable + " WHERE %s ORDER BY position"
 
 func (o *outbox) settle(ctx context.Context) error {
 	blockedKeys := map[string]bool{}
@@ -126,14 +126,17 @@ func (o *outbox) settle(ctx context.Context) error {
 			blockedKeys[e.OrderingKey] = e.OrderingKey != ""
 		}
 	}
-	if !slices.ContainsFunc(o.rows, func(r *row) bool { return r.outcome != waiting }) {
+	if len(o.rowsWith(waiting)) == len(o.rows) {
 		o.stuckSince = cmp.Or(o.stuckSince, time.Now())
 		return nil
 	}
 	o.stuckSince = time.Time{}
-	return o.settleRows(ctx, outboxTable, func(tx *transaction, r *row, condition string) {
-		tx.exec(copyToRefused+condition, r.event.ID, r.reason)
-	}, func(r *row) bool { return !r.waits() })
+	return o.transact(ctx, func(tx *transaction) {
+		if rows := o.rowsWith(refused); len(rows) > 0 {
+			tx.exec(fmt.Sprintf(copyToRefused, perRow(rows), o.oneOf(rows)), slices.Concat(idsAndReasons(rows))...)
+		}
+		tx.deleteRows(outboxTable, o.rowsWith(accepted, duplicate, refused))
+	})
 }
 
 func (o *outbox) collect(ctx context.Context, to chan<- prometheus.Metric) {
@@ -180,9 +183,13 @@ func (a *refusedRowsAgain) read(ctx context.Context) ([]*record, error) {
 }
 
 func (a *refusedRowsAgain) settle(ctx context.Context) error {
-	err := a.settleRows(ctx, refusedTable, func(tx *transaction, r *row, condition string) {
-		tx.exec("UPDATE "+refusedTable+" SET reason = ? WHERE "+condition, r.reason)
-	}, func(r *row) bool { return r.outcome == accepted || r.outcome == duplicate })
+	err := a.transact(ctx, func(tx *transaction) {
+		if rows := a.rowsWith(refused); len(rows) > 0 {
+			_, reasons := idsAndReasons(rows)
+			tx.exec("UPDATE "+refusedTable+" SET reason = "+perRow(rows)+" WHERE "+a.oneOf(rows), reasons...)
+		}
+		tx.deleteRows(refusedTable, a.rowsWith(accepted, duplicate))
+	})
 	for _, r := range a.rows {
 		if err != nil || r.waits() {
 			break

@@ -24,7 +24,7 @@ import (
 func TestOutbox(t *testing.T) {
 	for _, startServer := range []func(testing.TB) *dbtest.Server{dbtest.Postgres, dbtest.MariaDB} {
 		server := startServer(t)
-		for name, test := range map[string]func(*shop){
+		tests := map[string]func(*shop){
 			"trigger of the manual":                      testTrigger,
 			"all columns become the event":               testColumns,
 			"open transaction delays nothing":            testOpenTransaction,
@@ -39,7 +39,16 @@ func TestOutbox(t *testing.T) {
 			"rights of the manual are enough":            testRights,
 			"mistakes name their remedy":                 testMistakes,
 			"metrics while the cluster is away":          testMetrics,
-		} {
+			"many rows are refused at once":              testManyRefusedRows,
+		}
+		if server.Kind == "postgres" {
+			tests["other encodings block nothing"] = testEncodings
+			tests["other users cannot use the trigger"] = testForeignTrigger
+		} else {
+			tests["triggers cause no deadlock"] = testTriggerLocksNothing
+			tests["commit without an answer is given up"] = testSilentCommit
+		}
+		for name, test := range tests {
 			t.Run(server.Kind+"/"+name, func(t *testing.T) {
 				t.Parallel()
 				test(newShop(t, server))
@@ -48,9 +57,15 @@ func TestOutbox(t *testing.T) {
 	}
 }
 
-func testTrigger(s *shop) {
+// createOrders creates a table of orders with the triggers of the manual.
+func (s *shop) createOrders() {
 	s.exec("CREATE TABLE orders (id bigint PRIMARY KEY, status text, total decimal(10, 2))")
-	s.exec(s.fromTheManual(s.pick("PostgreSQL", "MySQL and MariaDB")))
+	withoutDelimiter := strings.NewReplacer("DELIMITER //", "", "DELIMITER ;", "", "//", ";") // a command of the client mysql
+	s.exec(strings.TrimSpace(withoutDelimiter.Replace(s.fromTheManual(s.pick("PostgreSQL", "MySQL and MariaDB")))))
+}
+
+func testTrigger(s *shop) {
+	s.createOrders()
 	if s.kind == "postgres" {
 		start(s.T, s.node.URL, dbtest.PgBouncer(s, s.dsn), s.kind)
 	} else {

@@ -45,6 +45,8 @@ var postgres = &dialect{
 		"SET LOCAL synchronous_commit = on; " + // readRows relies on it
 		"SET LOCAL row_security = off; " + // a policy gives an error instead of hiding rows
 		"SET LOCAL enable_seqscan = off; SET LOCAL jit = off; " + // the statistics of a queue are mostly wrong
+		// Such a database checks no text when it is stored. A row that is not UTF-8 would make every read fail.
+		"SELECT set_config('client_encoding', 'SQL_ASCII', true) WHERE getdatabaseencoding() = 'SQL_ASCII'; " +
 		"SET LOCAL work_mem = '128MB'", // NOT IN takes quadratic time if its values don't fit
 	now:                "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
 	createdAt:          "(extract(epoch FROM created_at) * 1000000)::bigint",

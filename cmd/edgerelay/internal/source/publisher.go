@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -62,7 +64,7 @@ func (p *publisher) send(ctx context.Context, records []*record) (failure *clien
 			r.outcome = duplicate
 		case e == nil:
 			r.outcome = accepted
-		case requestTooLarge(e) && len(records) > 1:
+		case len(records) > 1 && (requestTooLarge(e) || checksTooSlow(e) && !overtaken(records[i:], results[i:])):
 			tooLarge = append(tooLarge, r)
 		case requestTooLarge(e) || e.Status == 0 && slices.Contains(refusals, e.Code):
 			r.refuse(reasonOf(e))
@@ -88,9 +90,30 @@ func requestTooLarge(e *client.Error) bool {
 	return e.Status == http.StatusRequestEntityTooLarge || e.Code == relay.CodeTooLarge && e.Field == ""
 }
 
-// reasonOf returns an error as one line that every database can store. Messages may quote parts of the event.
+// checksTooSlow reports whether an event was refused because the events before it used up the batch's time for schemas.
+// Only the message says so.
+func checksTooSlow(e *client.Error) bool {
+	return e.Code == relay.CodeInvalid && strings.HasSuffix(e.Message, "send fewer events in a batch or simplify the schema")
+}
+
+// overtaken reports whether a later record with the ordering key of the first one was accepted.
+func overtaken(records []*record, results []client.Result) bool {
+	key := records[0].event.OrderingKey
+	for i, r := range records {
+		if key != "" && r.event.OrderingKey == key && results[i].Err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+var notASCII = regexp.MustCompile(`[^ -~]+`)
+
+// reasonOf returns an error as one line of ASCII, which a database can store whatever its encoding is. Messages may
+// quote parts of the event.
 func reasonOf(e *client.Error) string {
-	return fmt.Sprintf("%.1000s", cli.StripControl(cli.InCommands(e.Error())))
+	escape := func(s string) string { return strings.Trim(strconv.QuoteToASCII(s), `"`) }
+	return fmt.Sprintf("%.1000s", notASCII.ReplaceAllStringFunc(cli.InCommands(e.Error()), escape))
 }
 
 // failed returns a failure with its remedy, and changes to the next node unless that would answer the same.

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -160,10 +161,14 @@ func (tx *transaction) query(query string, args, columns []any, next func() bool
 }
 
 func (tx *transaction) parameters(statement string) string {
-	for n := 1; tx.dialect.numberedParameters && strings.Contains(statement, "?"); n++ {
-		statement = strings.Replace(statement, "?", "$"+strconv.Itoa(n), 1)
+	if !tx.dialect.numberedParameters {
+		return statement
 	}
-	return statement
+	parts := strings.Split(statement, "?")
+	for n := 1; n < len(parts); n++ {
+		parts[n] = "$" + strconv.Itoa(n) + parts[n]
+	}
+	return strings.Join(parts, "")
 }
 
 // readRows returns the lowest rows of a table that meet a condition. more reports whether there may be others.
@@ -214,34 +219,42 @@ func (r *row) complete(data, channels []byte) (size int) {
 	return size
 }
 
-// settleRows calls onRefused for each refused row of the last read, with a condition that selects the row. Then it
-// deletes the rows for which remove returns true.
-func (t *tables) settleRows(
-	ctx context.Context, table string, onRefused func(tx *transaction, r *row, condition string), remove func(*row) bool,
-) error {
-	return t.transact(ctx, func(tx *transaction) {
-		var removed []*row
-		for _, r := range t.rows {
-			if r.outcome == refused {
-				onRefused(tx, r, t.oneOf(r))
-			}
-			if remove(r) {
-				removed = append(removed, r)
-			}
-		}
-		if len(removed) > 0 {
-			tx.exec(fmt.Sprintf(t.deleteFrom, table) + " WHERE " + t.oneOf(removed...))
-		}
-	})
+// rowsWith returns the rows of the last read that have one of the outcomes.
+func (t *tables) rowsWith(outcomes ...outcome) []*row {
+	return slices.DeleteFunc(slices.Clone(t.rows), func(r *row) bool { return !slices.Contains(outcomes, r.outcome) })
+}
+
+// deleteRows deletes rows from a table.
+func (tx *transaction) deleteRows(table string, rows []*row) {
+	if len(rows) > 0 {
+		tx.exec(fmt.Sprintf(tx.dialect.deleteFrom, table) + " WHERE " + tx.dialect.oneOf(rows))
+	}
+}
+
+// perRow returns an expression that has its own parameter for each of the rows. With a statement for each row instead,
+// a batch could take longer than sourceTimeout.
+func perRow(rows []*row) string {
+	expression := []byte("CASE position")
+	for _, r := range rows {
+		expression = fmt.Appendf(expression, " WHEN %d THEN ?", r.position)
+	}
+	return string(expression) + " END"
+}
+
+func idsAndReasons(rows []*row) (ids, reasons []any) {
+	for _, r := range rows {
+		ids, reasons = append(ids, r.event.ID), append(reasons, r.reason)
+	}
+	return ids, reasons
 }
 
 // oneOf returns a condition that selects the rows. It is never a range: positions are drawn before the commit, so a row
 // can appear between two that were read.
-func (t *tables) oneOf(rows ...*row) string {
+func (d *dialect) oneOf(rows []*row) string {
 	var positions, times []byte
 	for _, r := range rows {
 		positions = strconv.AppendInt(append(positions, ','), r.position, 10)
 		times = strconv.AppendInt(append(times, ','), r.createdAt, 10)
 	}
-	return fmt.Sprintf("position IN (%s) AND %s IN (%s)", positions[1:], t.createdAt, times[1:])
+	return fmt.Sprintf("position IN (%s) AND %s IN (%s)", positions[1:], d.createdAt, times[1:])
 }
