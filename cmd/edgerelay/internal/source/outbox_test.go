@@ -229,6 +229,10 @@ func testStandby(s *shop) {
 	s.exec(insertion("a"))
 	s.wantIDs("a")
 	s.waitForMetric(second, "active 1")
+	second.stop().Want(s, 0)
+	if s.query("SELECT expires FROM edgerelay_outbox_reader") != "0" {
+		s.Error("a stopped reader keeps its lease")
+	}
 }
 
 func testStandbyWithAnotherRoute(s *shop) {
