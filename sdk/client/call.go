@@ -38,8 +38,8 @@ type page struct {
 	atLeast bool // Raw does not count everything
 }
 
-// Do calls a route that has no method of its own. If in is not nil, it is sent as JSON. If out is not nil, the
-// response's data is decoded into it.
+// Do calls a route that has no method of its own. If in is not nil, it is sent as JSON; a json.RawMessage is sent
+// unchanged. If out is not nil, the response's data is decoded into it.
 func (c *Client) Do(ctx context.Context, method, path string, in, out any) error {
 	p, err := c.json(ctx, call{method: method, path: path}, in)
 	if err != nil || out == nil {
@@ -78,6 +78,9 @@ func one[T any, P interface {
 
 // encode does not escape < and >, to keep bodies readable and short.
 func encode(v any) ([]byte, error) {
+	if text, ok := v.(json.RawMessage); ok && len(text) > 0 { // the node checks it
+		return text, nil
+	}
 	if event, ok := v.(NewEvent); ok { // the encoder would check the whole result of MarshalJSON again
 		if text, err := event.MarshalJSON(); err == nil {
 			return text, nil

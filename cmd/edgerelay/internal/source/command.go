@@ -4,8 +4,10 @@ import (
 	"context"
 	"crypto/tls"
 	"log/slog"
+	"net/http"
 	"os"
 	"regexp"
+	"runtime/debug"
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -85,14 +87,24 @@ func (f *readerFlags) logger(t *cli.Terminal) *slog.Logger {
 // run publishes the records of s until ctx ends, and closes s. It returns how many records were accepted.
 func (f *readerFlags) run(ctx context.Context, s source, log *slog.Logger) (accepted int, err error) {
 	defer s.close()
+	if os.Getenv("GOMEMLIMIT") == "" { // by default, Go collects too often for small records and too late for large ones
+		debug.SetMemoryLimit(40 << 20)
+		debug.SetGCPercent(400)
+	}
 	l := &loop{source: s, publisher: &publisher{}, log: log, metrics: newMetrics(s)}
 	l.sourceSide.name, l.clusterSide.name = "source", "cluster"
 	if len(f.Servers) == 0 {
 		f.Servers = []string{client.DefaultServer}
 	}
+	connection := cli.Connection{ServerCA: f.ServerCA, APIKey: f.APIKey}
+	transport, err := connection.Transport()
+	if err != nil {
+		return 0, err
+	}
+	transport.MaxIdleConnsPerHost = 1 + maxRecords/laneRecords
 	for _, server := range f.Servers {
-		connection := cli.Connection{Server: strings.TrimSpace(server), ServerCA: f.ServerCA, APIKey: f.APIKey}
-		node, err := connection.Client(f.Store, client.Options{Retries: -1})
+		connection.Server = strings.TrimSpace(server)
+		node, err := connection.Client(f.Store, client.Options{Retries: -1, HTTP: &http.Client{Transport: transport}})
 		if err != nil {
 			return 0, userinput.Mistake(err.Error())
 		}

@@ -3,9 +3,7 @@ package source
 import (
 	"context"
 	"errors"
-	"os"
 	"regexp"
-	"runtime/debug"
 	"slices"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -49,9 +47,6 @@ func (c *kafkaCmd) Run(ctx context.Context, t *cli.Terminal) error {
 	address, err := parseKafkaAddress(dsn, config)
 	if err != nil {
 		return err
-	}
-	if os.Getenv("GOMEMLIMIT") == "" { // without a limit, the garbage of large records doubles the heap
-		defer debug.SetMemoryLimit(debug.SetMemoryLimit(40 << 20))
 	}
 	log := c.logger(t)
 	_, err = c.run(ctx, &kafka{flags: c, address: address, log: log}, log)

@@ -9,6 +9,7 @@ package source
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -35,7 +36,7 @@ type source interface {
 }
 
 // Limits of one read. The sizes of the records before the last one add up to less than maxBytes, and a record that is
-// larger by itself is refused. So the client sends them in one request, which keeps their order.
+// larger by itself is refused. So they fit into one request.
 const (
 	maxRecords = 1000
 	maxBytes   = 3 << 20
@@ -57,6 +58,11 @@ const (
 	duplicate
 	refused // sending it again would not help
 )
+
+func (r *record) data() json.RawMessage {
+	data, _ := r.event.Data.(json.RawMessage) // nil if the event has none
+	return data
+}
 
 func (r *record) waits() bool { return r.outcome == waiting || r.outcome == deferred }
 

@@ -26,7 +26,7 @@ type list []*record
 // listOf returns records with one ordering key and the ids e0, e1 and so on, whose data has the given sizes.
 func listOf(sizes ...int) (l list) {
 	for i, size := range sizes {
-		data := map[string]string{"note": strings.Repeat("x", size)}
+		data := json.RawMessage(`{"note":"` + strings.Repeat("x", size) + `"}`)
 		l = append(l, &record{event: client.NewEvent{ID: fmt.Sprint("e", i), Event: "order.created", OrderingKey: "k", Data: data}})
 	}
 	return l
@@ -126,13 +126,57 @@ func TestEventIsNotRefusedForTheSchemaChecksOfOthers(t *testing.T) {
 			`{"schema":{"properties":{"items":{"items":{"$ref":"#/$defs/d10"}}},"$defs":{`+definitions+`}}}`)
 		records := listOf(make([]int, 14)...)
 		for _, r := range records[:13] {
-			r.event.Event, r.event.Data = "order.slow", map[string]any{"items": make([]int, 32)}
+			r.event.Event, r.event.Data = "order.slow", json.RawMessage(`{"items":[0`+strings.Repeat(",0", 31)+`]}`)
 		}
 		records[12].event.OrderingKey, records[13].event.OrderingKey = "overtaken", "overtaken"
 		if _, err := records.publish(t.Context(), readerFlags{Servers: []string{n.URL}}); err != nil {
 			t.Fatal(err)
 		}
 		records.want(t, append(slices.Repeat([]outcome{accepted}, 12), refused, accepted)...)
+	})
+}
+
+func TestLargeBatchKeepsTheOrderOfEachKey(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, rc := servertest.Start(t), servertest.Receive(t, servertest.OK)
+		n.Subscribe(t, rc.URL, `,"ordered":true`)
+		const keys = 7
+		records := listOf(make([]int, maxRecords)...)
+		for i, r := range records {
+			r.event.OrderingKey, r.event.Data = fmt.Sprint(i%keys), json.RawMessage(fmt.Sprintf(`{"n":%d}`, i))
+		}
+		if _, err := records.publish(t.Context(), readerFlags{Servers: []string{n.URL}}); err != nil {
+			t.Fatal(err)
+		}
+		var seen [keys]int
+		for _, d := range rc.Wait(t, maxRecords) {
+			var e struct{ Data struct{ N int } }
+			_ = json.Unmarshal(d.Body, &e)
+			if e.Data.N/keys != seen[e.Data.N%keys] {
+				t.Fatalf("event %d is out of order", e.Data.N)
+			}
+			seen[e.Data.N%keys]++
+		}
+	})
+}
+
+// Whatever its data is, a record affects no other one of its request.
+func TestMalformedDataIsRefusedAlone(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		nested := func(n int) string { return strings.Repeat(`{"a":`, n) + "1" + strings.Repeat("}", n) }
+		for i, data := range []string{
+			``, `[1]`, `{"a":1.}`, `{"a":[}}`, `{"a":[1,{]}}`, `{"a":"`, "{\"a\":\"\xff\"}", "{\"a\":\"\n\"}", `{"a":"\x"}`, `{},"customer":"other"`,
+			`{}},{"event":"order.created","data":{}`, nested(512), nested(513), nested(5000),
+		} {
+			records := listOf(1, 1, 1)
+			records[1].event.Data = json.RawMessage(data)
+			if _, err := records.publish(t.Context(), readerFlags{Servers: []string{n.URL}}); err != nil {
+				t.Fatalf("%.40q: %v", data, err)
+			}
+			other := map[bool]outcome{true: accepted, false: duplicate}[i == 0]
+			records.want(t, other, refused, other)
+		}
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 
 func TestMain(m *testing.M) {
 	os.Unsetenv(dsnVariable)
+	os.Setenv("GOMEMLIMIT", "off") // a reader's own limit would apply to the nodes in this process too
 	os.Exit(clitest.Main(m))
 }
 
