@@ -70,6 +70,17 @@ func TestLogIsTruncatedOnlyUpToTheFlushedState(t *testing.T) {
 	}
 }
 
+// One of raft's goroutines may read the log after its shutdown.
+func TestLogOfAClosedNodeIsNotRead(t *testing.T) {
+	node, groups := mustStart(t, testOptions(t, vfs.NewMem()), 1)
+	if err := node.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := groups[0].logs.GetLog(1, new(raft.Log)); err != raft.ErrRaftShutdown {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestTruncatedLogIsRemovedFromDisk(t *testing.T) {
 	longtest.Skip(t)
 	opt := testOptions(t, vfs.NewMem())

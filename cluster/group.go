@@ -255,6 +255,7 @@ func (g *Group) shutdown() {
 		}
 		close(g.stop)
 		g.wg.Wait()
+		g.logs.close()
 	})
 }
 

@@ -35,6 +35,8 @@ type logStore struct {
 	mu          sync.Mutex
 	first, last uint64 // both are 0 if the log is empty
 	tail        tail
+	closed      bool
+	reads       sync.WaitGroup // calls of GetLog in progress
 }
 
 const entryVersion = 1
@@ -103,6 +105,15 @@ func openLogStore(s *logStore) (*logStore, error) {
 	return s, it.Close()
 }
 
+// close waits for the reads in progress and refuses later ones. Raft's shutdown does not wait for the goroutine that
+// reads the oldest entry for a metric, and Pebble panics if it is read after it was closed.
+func (s *logStore) close() {
+	s.mu.Lock()
+	s.closed = true
+	s.mu.Unlock()
+	s.reads.Wait()
+}
+
 func (s *logStore) bounds() (first, last uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,6 +141,12 @@ func (s *logStore) LastIndex() (uint64, error) {
 
 func (s *logStore) GetLog(index uint64, l *raft.Log) error {
 	s.mu.Lock()
+	if s.closed {
+		s.mu.Unlock()
+		return raft.ErrRaftShutdown
+	}
+	s.reads.Add(1)
+	defer s.reads.Done()
 	cached := s.tail.get(index)
 	s.mu.Unlock()
 	if cached != nil {
