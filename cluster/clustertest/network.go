@@ -31,6 +31,7 @@ type Network struct {
 // Faults sets how often and how much a network misbehaves.
 type Faults struct {
 	Delay         time.Duration // writes take 0.5 to 2 times as long
+	DelayOnly     string        // if set, only the writes from and to this host are delayed
 	Loss, Reorder float64       // fraction of the writes
 }
 
@@ -85,6 +86,9 @@ func (n *Network) schedule(p *pipe) (at time.Time, ok, inOrder bool) {
 		return at, false, true
 	}
 	delay := n.faults.Delay
+	if only := n.faults.DelayOnly; only != "" && only != p.from && only != p.to {
+		delay = 0
+	}
 	if delay > 0 {
 		delay = delay/2 + time.Duration(n.rng.Int64N(int64(delay)*3/2))
 	}

@@ -167,25 +167,25 @@ func checkRestored(r *replicatest.Cluster, s *replicatest.Instance, want []strin
 // opened again.
 func TestInconsistentBackupIsOpenedAgain(t *testing.T) {
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
-		r.Net.SetFaults(clustertest.Faults{Delay: time.Millisecond})
 		name := replicatest.NodeNames[0]
 		if r.MetaLeader() == name {
 			name = replicatest.NodeNames[1] // the metadata leader opens everything too quickly
 		}
+		// Each try needs a round trip to the leader, during which the two other nodes commit many changes.
+		r.Net.SetFaults(clustertest.Faults{Delay: 10 * time.Millisecond, DelayOnly: name})
 		m := r.Nodes[r.MetaLeader()].Service.Metadata
 		stop, changing := make(chan struct{}), sync.WaitGroup{}
-		for range 8 {
-			changing.Go(func() { // a new placement is also such a change
-				for {
-					_, _ = m.Propose(r.Context(), &state.PutPlacement{Placement: m.Members.Placement()}) // others may be faster
-					select {
-					case <-stop:
-						return
-					case <-time.After(10 * time.Microsecond):
-					}
+		changing.Go(func() { // a new placement is also such a change
+			for {
+				// Propose waits for the slow node too, so the next change doesn't wait for it.
+				changing.Go(func() { _, _ = m.Propose(r.Context(), &state.PutPlacement{Placement: m.Members.Placement()}) })
+				select {
+				case <-stop:
+					return
+				case <-time.After(2 * time.Millisecond):
 				}
-			})
-		}
+			}
+		})
 		_, write, err := r.Nodes[name].Service.Backup(r.Context())
 		close(stop)
 		changing.Wait()
