@@ -150,11 +150,13 @@ func steadyMemory(t *testing.T) *mappedMemory {
 	if _, err := os.Stat("/proc/self/pagemap"); err != nil {
 		t.Skip(err)
 	}
+	runtime.LockOSThread() // a new thread has had no page fault, so this one is asked after it has written
+	defer runtime.UnlockOSThread()
+	m := newMappedMemory(t, &kernel{thisKernel().pageMap, func() int64 { return 1 }}, true)
+	m.call(3, 201)
 	if thisKernel().faults() == 0 {
 		t.Error("the kernel's count of page faults is not used")
 	}
-	m := newMappedMemory(t, &kernel{thisKernel().pageMap, func() int64 { return 1 }}, true)
-	m.call(3, 201)
 	return m
 }
 
