@@ -38,7 +38,8 @@ func (e *Engine) Limited(webhooks relay.WebhookSet) map[uint32]relay.Limited {
 	all, now := map[uint32]relay.Limited{}, e.opt.Now()
 	for webhook, ep := range relay.Among(webhooks, e.endpoints) {
 		if ep.isLimited(now) {
-			all[webhook] = relay.Limited{Limit: ep.wait.limit, Since: ep.wait.since.UnixMilli(), Share: !e.capacity.alone()}
+			limit := ep.limits.Tighter(ep.wait.limit, ep.wait.took)
+			all[webhook] = relay.Limited{Limit: limit, Since: ep.wait.since.UnixMilli(), Share: !e.capacity.alone()}
 		}
 	}
 	return all

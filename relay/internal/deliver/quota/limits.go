@@ -48,6 +48,20 @@ func (l *Limits) Check(waiting int) (reached relay.Limit, askAgain time.Time) {
 	return relay.LimitRate, at
 }
 
+// Tighter returns which of the webhook's own two limits allows fewer attempts of a given duration, if reached is one of
+// them. Check can't tell, because in a cluster an attempt also waits briefly for the slot or permit of the other limit.
+func (l *Limits) Tighter(reached relay.Limit, took time.Duration) relay.Limit {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	switch {
+	case reached != relay.LimitInFlight && reached != relay.LimitRate, l.rate.Interval == 0, took == 0:
+		return reached
+	case took > time.Duration(l.config.MaxInFlight)*l.rate.Interval:
+		return relay.LimitInFlight
+	}
+	return relay.LimitRate
+}
+
 // Throttled reports whether the receiver gets fewer attempts than its limits allow, because it fails, is overloaded or
 // has asked for a pause. A lowered concurrency does not count if the attempts wait for the rate limit.
 func (l *Limits) Throttled(waitFor relay.Limit) bool {
