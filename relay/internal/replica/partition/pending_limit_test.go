@@ -88,7 +88,7 @@ func TestEmptyPendingLimitAcceptsALargeRequest(t *testing.T) {
 	}
 }
 
-// A client that is told that customers are at fault passes over their events. That doesn't help if the tenant is.
+// The field "customer" makes a reader skip those customers' events. Skipping doesn't help if the tenant is overloaded.
 func TestBatchBlamesCustomersOnlyIfAllPartitionsDo(t *testing.T) {
 	customer := &relay.Error{Code: relay.CodeOverloaded, Field: "customer", Refused: []string{"a"}}
 	tenant := &relay.Error{Code: relay.CodeOverloaded}
