@@ -55,40 +55,40 @@ const sections = [
   ['/webhooks/audit', 'Audit log', icon('M5 3h7l3 3v11H5zM8 9h4M8 12h4'), 'admin'],
 ];
 
-// pageAt returns the page at an address, its title, and the index of its section. The pages of a webhook
-// and of an event set a better title once they are loaded.
+// pageAt returns the page at an address, its title, and the name of its section if that differs. The pages of a
+// webhook and of an event set a better title once they are loaded.
 function pageAt(path) {
   const [, first, second] = partsOf(path);
   switch (first) {
     case undefined:
     case '':
-      return [html`<${Webhooks}/>`, 'Webhooks', 0];
+      return [html`<${Webhooks}/>`, 'Webhooks'];
     case 'create':
-      return [html`<${Create}/>`, 'Create Webhook', 0];
+      return [html`<${Create}/>`, 'Create Webhook', 'Webhooks'];
     case 'events':
-      if (!second) return [html`<${Events}/>`, 'Events', 1];
-      return [html`<${EventPage} key=${second} id=${second}/>`, 'Event', 1];
+      if (!second) return [html`<${Events}/>`, 'Events'];
+      return [html`<${EventPage} key=${second} id=${second}/>`, 'Event', 'Events'];
     case 'search':
-      return [html`<${SearchPage}/>`, 'Search', -1];
+      return [html`<${SearchPage}/>`, 'Search'];
     case 'event-types':
-      return [html`<${EventTypes}/>`, 'Event types', 2];
+      return [html`<${EventTypes}/>`, 'Event types'];
     case 'plugins':
-      if (!second) return [html`<${Plugins}/>`, 'Plugins', 3];
-      return [html`<${PluginPage} key=${second} name=${second}/>`, second, 3];
+      if (!second) return [html`<${Plugins}/>`, 'Plugins'];
+      return [html`<${PluginPage} key=${second} name=${second}/>`, second, 'Plugins'];
     case 'editor':
       return [
         html`<${TransformationPage} key=${second} reference=${second || ''}/>`,
         second || 'New transformation',
-        3,
+        'Plugins',
       ];
     case 'cluster':
-      return [html`<${Cluster}/>`, 'Cluster', 4];
+      return [html`<${Cluster}/>`, 'Cluster'];
     case 'keys':
-      return [html`<${Keys}/>`, 'API keys', 5];
+      return [html`<${Keys}/>`, 'API keys'];
     case 'audit':
-      return [html`<${AuditLog}/>`, 'Audit log', 6];
+      return [html`<${AuditLog}/>`, 'Audit log'];
     default:
-      return [html`<${Webhook} key=${first} id=${first} tab=${second || ''}/>`, 'Webhook', 0];
+      return [html`<${Webhook} key=${first} id=${first} tab=${second || ''}/>`, 'Webhook', 'Webhooks'];
   }
 }
 
@@ -134,17 +134,17 @@ function App() {
   useEffect(() => {
     addEventListener('signedin', () => start().then(redraw)); // the first key was created
   }, []);
-  const [page, title, current] = pageAt(address);
+  const [page, title, current = title] = pageAt(address);
   useEffect(() => setTitle(title), [title, page.key]);
   if (state === 'starting') return html`<p class="boot" role="status">Loading …</p>`;
   if (state === 'failed') return html`<div class="sign"><${ErrorNote} error=${error} retry=${start}/></div>`;
   if (state === 'signedOut') return html`<${SignIn} onSignIn=${start}/>`;
   const links = sections.map(
-    ([href, text, picture, role = 'read'], i) =>
+    ([href, text, picture, role = 'read']) =>
       hasRole(role) &&
       html`
-    <${Link} href=${href} aria-current=${i === current ? 'page' : undefined}>${picture}${text}
-      ${i === 0 && html`<${ProblemCount}/>`}</>`,
+    <${Link} href=${href} aria-current=${text === current ? 'page' : undefined}>${picture}${text}
+      ${text === 'Webhooks' && html`<${ProblemCount}/>`}</>`,
   );
   return html`<a class="skip" href="#main" onClick=${skip}>Skip to main content</a>
     <div class="shell" inert=${state === 'expired'}>
