@@ -34,11 +34,12 @@ type Role string
 
 // An admin key may do everything, for every tenant. A monitor key may read the metrics and the state of the cluster, and
 // nothing else. The other roles belong to one tenant: manage may do everything there, publish may publish events and see
-// their deliveries, read may see everything except secrets.
+// their deliveries, read may see everything except secrets, support may also replay and resend.
 const (
 	RoleAdmin   Role = "admin"
 	RoleManage  Role = "manage"
 	RolePublish Role = "publish"
+	RoleSupport Role = "support"
 	RoleRead    Role = "read"
 	RoleMonitor Role = "monitor"
 	// RoleCustomer is for portal links only: it may manage the webhooks of one customer of a tenant.
@@ -46,7 +47,7 @@ const (
 )
 
 // Roles lists the roles that a key can be created with.
-var Roles = []Role{RoleAdmin, RoleManage, RolePublish, RoleRead, RoleMonitor}
+var Roles = []Role{RoleAdmin, RoleManage, RoleSupport, RolePublish, RoleRead, RoleMonitor}
 
 // ValidRole reports whether r is a role.
 func ValidRole(r Role) bool { return slices.Contains(Roles, r) }
@@ -62,6 +63,8 @@ func (r Role) Allows(need Role) bool {
 		return true
 	case RoleManage:
 		return need != RoleAdmin && need != RoleMonitor
+	case RoleSupport:
+		return need == "" || need == RoleRead || need == RoleSupport
 	case RoleMonitor:
 		return need == RoleMonitor
 	case RoleCustomer:
@@ -74,7 +77,7 @@ func (r Role) Allows(need Role) bool {
 type Key struct {
 	ID         string   `json:"id"` // key_ + 16 hex, or NewLinkID
 	Name       string   `json:"name"`
-	Role       Role     `json:"role" values:"admin,manage,publish,read,monitor:5,customer:7"`
+	Role       Role     `json:"role" values:"admin,manage,publish,read,monitor:5,customer:7,support:8"`
 	Store      uint32   `json:"store,omitempty"` // 0 with Role.OfCluster
 	Prefix     string   `json:"prefix"`          // the key's first characters, to tell keys apart
 	Hash       [32]byte `json:"hash"`            // SHA-256 of the key

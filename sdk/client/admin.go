@@ -135,7 +135,7 @@ type Key struct {
 
 	ID   string `json:"id"`
 	Name string `json:"name"`
-	Role string `json:"role"` // admin manage publish read
+	Role string `json:"role"` // admin manage support publish read monitor
 	// Store is the store that the key belongs to; "" for an admin key.
 	Store string `json:"store"`
 	// Key is the secret key. Only CreateKey returns it. Prefix is its beginning.

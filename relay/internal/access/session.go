@@ -29,7 +29,7 @@ func (a *Authenticator) SignIn(random io.Reader, key string, now int64) (session
 	case !p.Role.Allows(""):
 		return "", &relay.Error{
 			Code:    relay.CodeForbidden,
-			Message: "a key with the role " + string(p.Role) + " cannot sign in; use one with the role read, manage or admin",
+			Message: "a key with the role " + string(p.Role) + " cannot sign in; use one with the role read, support, manage or admin",
 		}
 	}
 	plain := append(binary.BigEndian.AppendUint64(nil, uint64(now+SessionSeconds)), key...)

@@ -63,6 +63,7 @@ const (
 	everyone = relay.Role("") // any valid key, except those with the role monitor
 	admin    = relay.RoleAdmin
 	manage   = relay.RoleManage
+	support  = relay.RoleSupport
 	publish  = relay.RolePublish
 	read     = relay.RoleRead
 )
@@ -141,9 +142,9 @@ func routes(opt *Options) []route {
 		{method: "GET", path: "/api/webhooks/{id}/replay/causes", handler: onWebhook(failureHandler.listCauses),
 			role: read, customer: true, query: failureFilters},
 		{method: "POST", path: "/api/webhooks/{id}/replay", handler: onWebhook(failureHandler.replay),
-			role: manage, customer: true, body: webhookBody, types: asJSON, audit: "webhook.replay"},
+			role: support, customer: true, body: webhookBody, types: asJSON, audit: "webhook.replay"},
 		{method: "POST", path: "/api/webhooks/{id}/resend", handler: onWebhook(eventHandler.resend),
-			role: manage, body: smallBody, types: asJSON, audit: "webhook.resend"},
+			role: support, body: smallBody, types: asJSON, audit: "webhook.resend"},
 		{method: "POST", path: "/api/webhooks/{id}/give-up", handler: onWebhook(eventHandler.giveUp),
 			role: manage, body: smallBody, types: asJSON, audit: "webhook.give_up"},
 		{method: "GET", path: "/api/webhooks/{id}/jobs", handler: onWebhook(jobHandler.list),
@@ -154,7 +155,7 @@ func routes(opt *Options) []route {
 			role: read, query: append(paged, "webhook_id", "limited")},
 		{method: "GET", path: "/api/jobs/{id}", handler: on(jobHandler.get), role: read, customer: true},
 		{method: "DELETE", path: "/api/jobs/{id}", handler: on(jobHandler.cancel),
-			role: manage, customer: true, audit: "job.cancel"},
+			role: support, customer: true, audit: "job.cancel"},
 		{method: "POST", path: "/api/webhooks/{id}/secret/rotate", handler: on(webhookHandler.rotateSecret),
 			role: manage, customer: true, body: smallBody, types: asJSON, audit: "webhook.rotate_secret"},
 		{method: "POST", path: "/api/webhooks/{id}/plugins/{name}/release",

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -14,6 +15,16 @@ func TestMonitorKeysReadMetricsAndClusterOnly(t *testing.T) {
 		}
 		if to.permits(relay.RoleManage) && to.role == admin {
 			t.Errorf("%s %s is permitted to the role manage", to.method, to.path)
+		}
+	}
+}
+
+func TestSupportKeysReadAndReplayOnly(t *testing.T) {
+	replays := []string{"webhook.replay", "webhook.resend", "job.cancel"}
+	for _, to := range routes(&Options{}) {
+		want := to.method == "GET" && to.permits(relay.RoleRead) || slices.Contains(replays, to.audit)
+		if got := to.permits(relay.RoleSupport); !to.public && got != want {
+			t.Errorf("%s %s: permitted %t", to.method, to.path, got)
 		}
 	}
 }

@@ -11,31 +11,30 @@ import {Reloader} from './reloader.js';
 export const session = {open: true, role: 'read', store: 'default', token: '', root: '/webhooks'};
 
 /**
- * hasRole reports whether the session may do what needs a role: read, manage or admin. With customer, it reports
- * whether the session may change webhooks, which a customer may do with its own.
+ * hasRole reports whether the session may do what needs a role: read, manage or admin. Three more names stand for
+ * actions. With customer, it may change webhooks, and with replay, replay failed deliveries and stop jobs: a customer
+ * may do both with its own. With resend, it may send events again and send missed ones, which a customer may not.
  * @param {string} role
  */
 export const hasRole = role => (permitted[session.role] || []).includes(role);
 
 const permitted = {
-  customer: ['customer'],
+  customer: ['customer', 'replay'],
   read: ['read'],
-  manage: ['read', 'customer', 'manage'],
-  admin: ['read', 'customer', 'manage', 'admin'],
+  support: ['read', 'replay', 'resend'],
+  manage: ['read', 'replay', 'resend', 'customer', 'manage'],
+  admin: ['read', 'replay', 'resend', 'customer', 'manage', 'admin'],
 };
 
-// selectedStore returns the store that an admin selected, or '' for the default one. It stays the same
-// in this tab when another one is selected in another tab.
-const storeAtStart = storedStore();
-export const selectedStore = () => (session.role === 'admin' ? storeAtStart : '');
+/** storeIn returns the tenant that an address names, or ''. */
+export const storeIn = (address = globalThis.location?.search || '') =>
+  new URLSearchParams(address.match(/\?[^#]*/)?.[0]).get('store') || '';
 
-function storedStore() {
-  try {
-    return globalThis.localStorage?.getItem('edgerelay.store') || '';
-  } catch {
-    return ''; // browsers can forbid it in a frame on another site
-  }
-}
+/** currentStore returns the tenant of the page: that of the key, or for an admin the one in the address. */
+export const currentStore = () => (session.role === 'admin' && storeIn()) || session.store;
+
+/** selectedStore returns the tenant that addresses, requests and commands name: '' for the default and in the portal. */
+export const selectedStore = () => (session.portal || currentStore() === 'default' ? '' : currentStore());
 
 // ApiError is an error response, or a request that got no response (status 0).
 export class ApiError extends Error {
@@ -85,11 +84,7 @@ export async function apiRequest(method, path, body, isRetry) {
   const mayBeOld = resp.status === 403 && headers['X-CSRF-Token'] && !isRetry;
   if (mayBeOld && (await renewToken())) return apiRequest(method, path, body, true);
   if (resp.status === 401 && path !== '/webhooks/session') dispatchEvent(new Event('signedout'));
-  if (resp.status === 404 && error.field === 'store' && selectedStore()) {
-    // The store was selected while another cluster had this address.
-    localStorage.removeItem('edgerelay.store');
-    location.reload();
-  }
+  if (resp.status === 404 && error.field === 'store') dispatchEvent(new Event('notenant'));
   const message = error.message.replace(/; GET \/api\/.*/, ''); // a hint for programs
   throw new ApiError(resp.status, {...error, message: messages[error.code]?.(resp) || message});
 }

@@ -113,7 +113,7 @@ function Actions({a, onEventPage}) {
       ${
         !a.test &&
         !onEventPage &&
-        hasRole('manage') &&
+        hasRole('resend') &&
         html`
         <${ActionButton} class=${a.status === 'failed' ? 'main' : ''} action=${resend} success=${resendResult}>
           ${a.status === 'failed' ? 'Resend' : 'Send again anyway'}</>`

@@ -55,7 +55,7 @@ export function Delivery({d, e, webhook, onChange}) {
           ${d.last_attempt_at && html` · <${Time} at=${d.last_attempt_at}/>`}</span>
       </span>
     </button>
-    ${webhook && hasRole('manage') && html`<${Resend} d=${d} e=${e} onChange=${onChange}/>`}
+    ${webhook && hasRole('resend') && html`<${Resend} d=${d} e=${e} onChange=${onChange}/>`}
     ${isOpen && html`<${Attempts} d=${d} e=${e} webhook=${webhook}/>`}
   </li>`;
 }
@@ -121,6 +121,7 @@ function Resend({d, e, onChange}) {
     ${
       isWaiting(d) &&
       !isSent &&
+      hasRole('manage') &&
       html`<${ActionButton} class="mini" action=${giveUp} success="Moved to the failed deliveries">Give up</>`
     }
     <span role="status" class=${'small ' + (outcome?.status === 'succeeded' ? 'good' : 'bad')}>${

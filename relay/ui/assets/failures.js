@@ -78,7 +78,7 @@ export function Failures({w: {id}}) {
     onReplay();
     return result;
   };
-  const replay = hasRole('customer') ? send : undefined;
+  const replay = hasRole('replay') ? send : undefined;
   const openDialog = (changes = {}) => setDialog({params: {...params, ...changes}});
   const isEmpty = list.rows?.length === 0 && !list.more && !causes.data?.length;
   const empty = () =>
@@ -87,7 +87,7 @@ export function Failures({w: {id}}) {
       : html`<${Panel}><${Empty} title="No failed deliveries">
         <p>Deliveries that run out of retries are listed here.</p>
         ${
-          hasRole('manage') &&
+          hasRole('resend') &&
           html`<button onClick=${() => setDialog({missing: true, params})}>Send missed events …</button>`
         }
       </></>`;

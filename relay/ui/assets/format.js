@@ -205,10 +205,8 @@ export const shellQuote = text => "'" + String(text).replaceAll("'", "'\\''") + 
 /** @type {(path: string, body: unknown, method?: string) => string} */
 export function curlCommand(path, body, method = 'POST') {
   const lines = [`curl -X ${method} ${location.origin}${path}`];
-  if (!session.open) {
-    lines.push('-H "Authorization: Bearer $EDGERELAY_API_KEY"');
-    if (selectedStore()) lines.push('-H ' + shellQuote('Edgerelay-Store: ' + selectedStore()));
-  }
+  if (!session.open) lines.push('-H "Authorization: Bearer $EDGERELAY_API_KEY"');
+  if (selectedStore()) lines.push('-H ' + shellQuote('Edgerelay-Store: ' + selectedStore()));
   lines.push('-H "Content-Type: application/json"', '-d ' + shellQuote(JSON.stringify(body, null, 2)));
   return lines.join(' \\\n  ');
 }

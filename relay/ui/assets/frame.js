@@ -1,6 +1,10 @@
 // What the frames of the admin UI and of the customer portal have in common: the session, and the page's address.
 import {useState, useEffect, useRef} from './kit.js';
 import {apiRequest, session, useRetry, mayGoBack, wasReachedByBack} from './kit.js';
+import {addressOf, currentStore, storeIn} from './kit.js';
+
+/** isOtherTenant reports whether the address names a tenant that the key can't open. */
+export const isOtherTenant = () => !!storeIn() && storeIn() !== currentStore();
 
 /**
  * useSession loads the session. Its states are starting, failed, signedOut, signedIn, and expired, in which the page
@@ -12,6 +16,8 @@ export function useSession() {
   const start = async () => {
     try {
       Object.assign(session, (await apiRequest('GET', '/webhooks/session')).data);
+      if (!session.portal && !isOtherTenant())
+        history.replaceState(history.state, '', addressOf(currentAddress() + location.hash));
       setState('signedIn');
       setError();
       dispatchEvent(new Event('sessionstart'));

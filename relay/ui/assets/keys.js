@@ -19,6 +19,7 @@ import {Table} from './table.js';
 const roles = [
   ['publish', 'Publish – send events, nothing else'],
   ['read', 'Read – view everything, change nothing'],
+  ['support', 'Support – view everything, replay and resend'],
   ['manage', 'Manage – also change webhooks and plugins'],
   ['monitor', 'Monitor – metrics and cluster state, nothing else'],
   ['admin', 'Admin – everything, in every store'],

@@ -2,7 +2,7 @@
 import {h, render, cloneElement, options} from './lib/preact.js';
 import {useState, useReducer, useEffect, useLayoutEffect, useRef, useMemo, useCallback} from './lib/hooks.js';
 import htm from './lib/htm.js';
-import {session} from './api.js';
+import {session, selectedStore, storeIn} from './api.js';
 
 // Run effects right after drawing. By default, Preact waits for the next paint, and an earlier key or click would reach
 // outdated listeners.
@@ -78,9 +78,18 @@ export const setTitle = title => {
 
 /**
  * addressOf returns the address of a page that is named as in the admin UI, /webhooks/… The portal has it elsewhere.
+ * The address names the current tenant, unless the page names one: /webhooks/…?store=NAME. The default is left out.
  * @param {string} page
  */
-export const addressOf = page => page.replace(/^\/webhooks(?![^/?#])/, session.root);
+export function addressOf(page) {
+  const [, path, search, hash] = page.match(/^\/webhooks(?![^/?#])([^?#]*)([^#]*)(.*)/s) || [];
+  if (path === undefined) return page;
+  const params = new URLSearchParams(search),
+    store = params.get('store') || selectedStore();
+  if (store && store !== 'default') params.set('store', store);
+  else params.delete('store');
+  return session.root + path + (params.size ? '?' + params : '') + hash;
+}
 
 let leaveQuestion = '';
 let askingAddress = '';
@@ -91,6 +100,8 @@ let askingAddress = '';
  */
 export function navigate(page, replace) {
   const path = addressOf(page);
+  // Another tenant gets a new document, so that no list, draft or stream of this one remains.
+  if (!session.portal && storeIn(path) !== storeIn()) return location.assign(path);
   if (leaveQuestion && !confirm(leaveQuestion)) return;
   // When Back closes a drawer, the window stays at the row that was open last.
   if (!replace) history.scrollRestoration = path.split('?')[0] === location.pathname ? 'manual' : 'auto';
@@ -138,8 +149,8 @@ export function Link({href, children, onClick = undefined, ...rest}) {
 }
 
 /**
- * useParams returns the address's query parameters, and a function that changes some of them. With
- * push, Back undoes the change, as it closes a drawer. A change that leads back to the address before
+ * useParams returns the address's query parameters without the tenant, and a function that changes some of them.
+ * With push, Back undoes the change, as it closes a drawer. A change that leads back to the address before
  * the push does the same as Back.
  * @returns {[Record<string, string>, (changes: Record<string, any>, options?: {push?: boolean}) => void]}
  */
@@ -152,5 +163,7 @@ export function useParams() {
     if (!push && history.state?.from === address) history.back();
     else navigate(address, !push);
   };
-  return [Object.fromEntries(new URLSearchParams(location.search)), change];
+  const params = Object.fromEntries(new URLSearchParams(location.search));
+  delete params.store;
+  return [params, change];
 }

@@ -10,14 +10,13 @@ import {
   count,
   apiRequest,
   session,
-  selectedStore,
   hasRole,
   endStreams,
   dropDrafts,
   setTitle,
   Link,
 } from './kit.js';
-import {Toasts, Select, ErrorNote, ActionButton, logo, useScrollToCurrent} from './parts.js';
+import {Toasts, ErrorNote, ActionButton, logo, useScrollToCurrent} from './parts.js';
 import {SignIn} from './signin.js';
 import {Webhooks} from './webhooks.js';
 import {Webhook} from './webhook.js';
@@ -26,6 +25,7 @@ import {EventPage} from './event.js';
 import {PausedNotice} from './paused.js';
 import {SearchField, SearchPage, isSearching} from './search.js';
 import {useSession, useAddress, partsOf} from './frame.js';
+import {TenantSwitch, useTenantNotice} from './tenant-switch.js';
 import {loadedPage} from './page-loader.js';
 
 const Create = loadedPage('./create.js', 'Create');
@@ -100,18 +100,6 @@ function ProblemCount() {
   return html`<b class="count">${count(problems.total)}<span class="unseen"> with problems</span></b>`;
 }
 
-// StoreSelect shows the store of the key. An admin selects one if there are several.
-function StoreSelect() {
-  const stores = useApi(session.role === 'admin' ? '/api/stores?limit=200' : null);
-  if (!(stores.data?.length > 1)) return html`<span>Store <b>${session.store}</b></span>`;
-  const select = name => {
-    localStorage.setItem('edgerelay.store', name === 'default' ? '' : name);
-    location.assign('/webhooks');
-  };
-  return html`<${Select} aria-label="Store" value=${selectedStore() || 'default'} onChange=${select}
-    options=${stores.data.map(s => [s.name, s.name])}/>`;
-}
-
 // While the session has expired, the sign-in form covers the page.
 function App() {
   const {state, error, start, end} = useSession();
@@ -134,11 +122,13 @@ function App() {
   useEffect(() => {
     addEventListener('signedin', () => start().then(redraw)); // the first key was created
   }, []);
+  const notice = useTenantNotice(signOut);
   const [page, title, current = title] = pageAt(address);
   useEffect(() => setTitle(title), [title, page.key]);
   if (state === 'starting') return html`<p class="boot" role="status">Loading …</p>`;
   if (state === 'failed') return html`<div class="sign"><${ErrorNote} error=${error} retry=${start}/></div>`;
   if (state === 'signedOut') return html`<${SignIn} onSignIn=${start}/>`;
+  if (notice) return notice;
   const links = sections.map(
     ([href, text, picture, role = 'read']) =>
       hasRole(role) &&
@@ -154,7 +144,7 @@ function App() {
         <div class="foot">
           <a href="/docs">Manual</a>
           <a href="/api/docs">API reference</a>
-          <${StoreSelect}/>
+          <${TenantSwitch}/>
           ${!session.open && html`<${ActionButton} class="mini" action=${signOut}>Sign out</>`}
         </div>
       </div>

@@ -27,7 +27,7 @@ export function OutageText({outage: o}) {
 
 /** @param {{outage: Outage, onReplay: () => void}} props */
 export function OutageActions({outage: o, onReplay}) {
-  if (!hasRole('manage')) return null;
+  if (!hasRole('replay')) return null;
   const base = '/webhooks/' + o.webhook_id;
   const replay = async () => {
     const {data} = await apiRequest('POST', `/api${base}/replay`, {since: o.since});
@@ -36,7 +36,7 @@ export function OutageActions({outage: o, onReplay}) {
   };
   const result = (/** @type {{job_id?: string, replayed: number}} */ r) =>
     r.job_id ? 'Replaying in the background' : 'Replaying ' + plural(r.replayed, 'delivery', 'deliveries');
-  const canImprove = o.longer_retry || !o.auto_replay;
+  const canImprove = hasRole('manage') && (o.longer_retry || !o.auto_replay);
   return html`${canImprove && html`<${Link} class="button mini" href=${base + '/settings'}>Change retries</>`}
     <${ActionButton} class="mini" action=${replay} success=${result}>Replay</>`;
 }

@@ -66,7 +66,7 @@ function Job({job, onStop}) {
       </span></span>
       <span class="row"><span class="soft small">
           ${progress}${job.per_second ? `, at most ${count(job.per_second)} per second` : ''}</span>
-        ${isRunning && hasRole('customer') && html`<${ActionButton} class="mini" action=${stop}>Stop</>`}</span>
+        ${isRunning && hasRole('replay') && html`<${ActionButton} class="mini" action=${stop}>Stop</>`}</span>
     </div>
     <progress max=${Math.max(1, job.count ?? 1)} value=${value} aria-label="Replay progress"></progress></div>`;
 }

@@ -100,7 +100,7 @@ export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
   };
   const timeError = fieldError(error, 'since') || fieldError(error, 'until');
   return html`<${Modal} title="Replay deliveries" onClose=${onClose}>
-    ${hasRole('manage') && html`<${Choices} label="Deliveries" value=${kind} onChange=${setKind} options=${kinds}/>`}
+    ${hasRole('resend') && html`<${Choices} label="Deliveries" value=${kind} onChange=${setKind} options=${kinds}/>`}
     <p class="soft">${descriptions[kind]}</p>
     ${
       !isMissing &&
@@ -123,7 +123,7 @@ export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
     </div>
     ${
       !isMissing &&
-      hasRole('manage') &&
+      hasRole('resend') &&
       html`<${Checkbox} checked=${form.asAccepted} onChange=${asAccepted => change({asAccepted})}>
       Use the filter and plugins from when the event was published</>`
     }

@@ -96,7 +96,7 @@ function Editor({reference, openedSource}) {
     setName(newName);
     setDraft(newName);
     // The page stays as it is, with the result of the test and the history of the editor.
-    history.replaceState(history.state, '', '/webhooks/editor/' + newName);
+    history.replaceState(history.state, '', '/webhooks/editor/' + newName + location.search);
     toast(`Saved as ${newName}@${saved.data.version}`);
     versions.reload();
   };

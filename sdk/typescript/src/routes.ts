@@ -1385,7 +1385,7 @@ export interface RetryPreset {
 }
 
 /** What the key may do; see Authorization. */
-export type Role = 'admin' | 'manage' | 'publish' | 'read' | 'monitor';
+export type Role = 'admin' | 'manage' | 'support' | 'publish' | 'read' | 'monitor';
 
 export interface RotateSecretKeyRequest {
   /** Only remove the old keys. This is possible a day after the rotation. */

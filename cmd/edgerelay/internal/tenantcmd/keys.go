@@ -21,7 +21,7 @@ type Keys struct {
 
 type keyCreateCmd struct {
 	Name      string             `required:"" placeholder:"NAME" help:"Name of the person or program that uses the key."`
-	Role      string             `required:"" placeholder:"ROLE" enum:"admin,manage,publish,read,monitor" help:"Role: admin, manage, publish, read or monitor."`
+	Role      string             `required:"" placeholder:"ROLE" enum:"admin,manage,support,publish,read,monitor" help:"Role: admin, manage, support, publish, read or monitor."`
 	ExpiresIn userinput.Duration `placeholder:"90d" help:"Lifetime, such as 90d or 12h. Default: until the key is revoked."`
 }
 

@@ -254,7 +254,7 @@ components:
       properties:
         name: {$ref: '#/components/schemas/StoreName'}
         created_at: {anyOf: [{$ref: '#/components/schemas/Seconds'}, {type: 'null'}], description: "Null for the store `default`, which always exists."}
-    Role: {enum: [admin, manage, publish, read, monitor], description: "What the key may do; see Authorization."}
+    Role: {enum: [admin, manage, support, publish, read, monitor], description: "What the key may do; see Authorization."}
     Key:
       type: object
       required: [id, name, role, store, prefix, created_at, last_used_at, expires_at]

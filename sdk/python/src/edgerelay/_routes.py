@@ -37,7 +37,7 @@ PluginDecision = Literal["unchanged", "output", "drop", "error"]
 delivered. `error`: the plugin failed.
 """
 
-Role = Literal["admin", "manage", "publish", "read", "monitor"]
+Role = Literal["admin", "manage", "support", "publish", "read", "monitor"]
 """What the key may do; see Authorization."""
 
 
