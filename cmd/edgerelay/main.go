@@ -48,6 +48,7 @@ type program struct {
 	Plugins    plugincmd.Plugins   `cmd:"" group:"manage" help:"Manage WebAssembly plugins that transform deliveries."`
 	Jobs       webhookcmd.Jobs     `cmd:"" group:"manage" help:"Manage background replays and resends."`
 	Keys       tenantcmd.Keys      `cmd:"" group:"manage" help:"Create, list and revoke API keys."`
+	Customers  tenantcmd.Customers `cmd:"" group:"manage" help:"List your customers."`
 	Portal     tenantcmd.Portal    `cmd:"" group:"manage" help:"Let customers manage their own webhooks."`
 	Tenants    tenantcmd.Tenants   `cmd:"" group:"manage" aliases:"stores" help:"Manage tenants and their settings."`
 	Import     importer.Command    `cmd:"" group:"manage" help:"Import event types and webhooks from Svix, Convoy or Outpost."`

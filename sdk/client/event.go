@@ -143,6 +143,7 @@ type EventFilter struct {
 	Event     string
 	Status    string // of a delivery
 	WebhookID string
+	Customer  string
 	// Text selects events whose data contains it, or whose id or ordering key it is, ignoring case. The client requests
 	// pages until it has searched all events since Since.
 	Text         string
@@ -152,7 +153,8 @@ type EventFilter struct {
 
 // ListEvents lists accepted events, newest first.
 func (c *Client) ListEvents(ctx context.Context, f EventFilter) iter.Seq2[*Event, error] {
-	q := filters("event", f.Event, "status", f.Status, "webhook_id", f.WebhookID, "text", f.Text, "since", stamp(f.Since), "until", stamp(f.Until))
+	q := filters("event", f.Event, "status", f.Status, "webhook_id", f.WebhookID, "customer", f.Customer,
+		"text", f.Text, "since", stamp(f.Since), "until", stamp(f.Until))
 	return list[Event](ctx, c, "/api/events", q, f.Limit)
 }
 

@@ -8,6 +8,27 @@ import (
 	"time"
 )
 
+// Customer has the numbers of a customer's webhooks and valid portal links.
+type Customer struct {
+	Answer `json:"-"`
+
+	ID          string `json:"id"`
+	Webhooks    int    `json:"webhooks"`
+	Problems    int    `json:"problems"` // webhooks that need attention
+	PortalLinks int    `json:"portal_links"`
+}
+
+// CustomerFilter selects customers. The zero value selects all.
+type CustomerFilter struct {
+	Text   string // a part of the id, ignoring case
+	Status string // "problem": only customers with a webhook that needs attention
+}
+
+// ListCustomers lists the customers that have a webhook or a valid portal link, by id.
+func (c *Client) ListCustomers(ctx context.Context, f CustomerFilter) iter.Seq2[*Customer, error] {
+	return list[Customer](ctx, c, "/api/customers", filters("text", f.Text, "status", f.Status), 0)
+}
+
 // PortalLink lets a customer manage its own webhooks in a browser.
 type PortalLink struct {
 	Answer `json:"-"`

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
@@ -45,12 +46,59 @@ func TestEventsOfCustomers(t *testing.T) {
 		if got := walk(t, &n, "/api/webhooks?customer=green", func() {}); !slices.Equal(got, []string{green.ID}) {
 			t.Errorf("the webhooks of green: %v", got)
 		}
+		for path, want := range map[string][]string{
+			"/api/webhooks?text=BLUE@":            {blue.ID},
+			"/api/events?customer=new":            {"new"},
+			"/api/events?customer=new&text=green": nil,
+		} {
+			if got := walk(t, &n, path, func() {}); !slices.Equal(got, want) {
+				t.Errorf("%s lists %v, want %v", path, got, want)
+			}
+		}
 		n.Must(t, 400, "POST", "/api/webhooks/"+green.ID+"/resend", `{"event_id":"blue"}`)
 		n.Must(t, 400, "POST", "/api/webhooks/"+green.ID+"/resend", `{"event_id":"none"}`)
 		n.Must(t, 200, "POST", "/api/webhooks/"+green.ID+"/resend", `{"event_id":"green"}`)
 		n.Must(t, 200, "POST", "/api/webhooks/"+own.ID+"/resend", `{"event_id":"green"}`)
 		n.Must(t, 400, "PATCH", "/api/webhooks/"+green.ID, `{"customer":"blue"}`)
 		n.Must(t, 400, "POST", "/api/events", `{"event":"order.created","data":{},"customer":"a b"}`)
+	})
+}
+
+func TestCustomersAreThoseWithWebhooksOrValidLinks(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		rc := servertest.Receive(t, servertest.OK)
+		for _, more := range []string{"", `,"customer":"green"`, `,"customer":"Blue"`} {
+			n.Subscribe(t, rc.URL, more)
+		}
+		n.Subscribe(t, rc.URL, `,"customer":"green","success":"false","max_retries":1`)
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"customer":"green"}`)
+		rc.Wait(t, 3)
+		var root servertest.Key
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
+		n.Must(t, 201, "POST", "/api/stores", `{"name":"other"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/portal-links?store=other", `{"customer":"foreign"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/portal-links", `{"customer":"new"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/portal-links",
+			fmt.Sprintf(`{"customer":"expired","expires_at":%d}`, time.Now().Unix()+5), root.Header())
+		time.Sleep(10 * time.Second)
+		for query, want := range map[string]string{
+			"":                "[{Blue 1 0 0} {green 2 1 0} {new 0 0 1}]",
+			"?limit=1":        "[{Blue 1 0 0}]",
+			"?text=bL":        "[{Blue 1 0 0}]",
+			"?status=problem": "[{green 2 1 0}]",
+			"?store=other":    "[{foreign 0 0 1}]",
+		} {
+			var rows []struct {
+				ID                 string
+				Webhooks, Problems int
+				Links              int `json:"portal_links"`
+			}
+			n.Must(t, 200, "GET", "/api/customers"+query, "", root.Header()).Into(t, &rows)
+			if got := fmt.Sprint(rows); got != want {
+				t.Errorf("%q lists %s, want %s", query, got, want)
+			}
+		}
 	})
 }
 

@@ -1,6 +1,10 @@
 package api
 
 import (
+	"math"
+	"slices"
+	"strings"
+
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -17,7 +21,15 @@ func newTenantJSON(t relay.Tenant) tenantJSON {
 }
 
 func (h tenantHandler) list() error {
-	return listNamed(h.request, h.opt.KeyStore.Tenants, func(t relay.Tenant) string { return t.Name }, newTenantJSON)
+	p := params{request: h.request}
+	text := p.text()
+	if p.err != nil {
+		return p.err
+	}
+	found := slices.DeleteFunc(h.opt.KeyStore.Tenants("", math.MaxInt), func(t relay.Tenant) bool {
+		return !strings.Contains(t.Name, text)
+	})
+	return listSorted(h.request, found, func(t relay.Tenant) string { return t.Name }, newTenantJSON)
 }
 
 func (h tenantHandler) create() error {

@@ -42,7 +42,7 @@ func (f *webhookFilter) passes(w *relay.Webhook) bool {
 		return false
 	}
 	holds := func(s string) bool { return strings.Contains(strings.ToLower(s), f.text) }
-	return f.text == "" || holds(w.Name) || holds(f.shownURL(w)) || holds(w.Description) || w.ID == f.text || slices.ContainsFunc(w.Events, holds)
+	return f.text == "" || holds(w.Name) || holds(f.shownURL(w)) || holds(w.Description) || holds(w.Customer) || w.ID == f.text || slices.ContainsFunc(w.Events, holds)
 }
 
 // list lists the tenant's webhooks, newest first.

@@ -11,6 +11,8 @@ type Search struct {
 	Store   uint32
 	Type    string // "": every type
 	Webhook uint32 // 0: every webhook
+	// Customer selects the events that name it. No index has them, so the others count toward Budget. "": every event
+	Customer string
 	// Since and Until limit the time of acceptance, unix ms, both included.
 	Since, Until int64
 	// Open leaves out events without pending or failed deliveries, as far as that is known: events after the cursor are
@@ -222,5 +224,6 @@ func (c *searchCursor) eventsWithRows(first, last uint64) (events []*relay.Event
 }
 
 func (c *searchCursor) matches(e *relay.Event) bool {
-	return e.Store == c.Store && (c.Type == "" || e.Type == c.Type) && (c.Webhook == 0 || e.HasTarget(c.Webhook))
+	return e.Store == c.Store && (c.Type == "" || e.Type == c.Type) && (c.Webhook == 0 || e.HasTarget(c.Webhook)) &&
+		(c.Customer == "" || e.Customer == c.Customer)
 }

@@ -234,6 +234,16 @@ export interface CreateStoreRequest {
   name: string;
 }
 
+export interface CustomerSummary {
+  id: string;
+  /** The number of its webhooks. */
+  webhooks: number;
+  /** The number of its webhooks that need attention. */
+  problems: number;
+  /** The number of its valid portal links. */
+  portal_links: number;
+}
+
 export interface DeletedFailures {
   reason: 'disk_space' | 'retention' | 'webhook_deleted';
   count: number;
@@ -536,6 +546,15 @@ export interface ListAttemptsQuery {
   plugin_bodies?: boolean;
 }
 
+export interface ListCustomersQuery {
+  /** Maximum number of results. By default all. */
+  limit?: number;
+  /** Only customers whose id contains this text, ignoring case. At most 200 bytes. */
+  text?: string;
+  /** With `problem`, only customers with a webhook that `GET /api/problems` lists. */
+  status?: 'problem';
+}
+
 export interface ListEventsQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
@@ -552,6 +571,8 @@ export interface ListEventsQuery {
   status?: 'pending' | 'retrying' | 'succeeded' | 'dead' | 'filtered' | 'cancelled';
   /** Only events that matched this webhook. */
   webhook_id?: string;
+  /** Only events that name this customer. */
+  customer?: string;
   /**
    * Only events whose data contains this text, or whose `id` or `ordering_key` it is, ignoring case. At most 200 bytes.
    */
@@ -624,10 +645,17 @@ export interface ListQuery {
   limit?: number;
 }
 
+export interface ListStoresQuery {
+  /** Maximum number of results. By default all. */
+  limit?: number;
+  /** Only stores whose name contains this text, ignoring case. At most 200 bytes. */
+  text?: string;
+}
+
 export interface ListWebhooksQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
-  /** Search in name, URL, description and event types (ignoring case), or an exact id. At most 200 bytes. */
+  /** Search in name, URL, description, customer and event types (ignoring case), or an exact id. At most 200 bytes. */
   text?: string;
   /** Only webhooks with this status; `problem` selects those that `GET /api/problems` lists. */
   status?: 'active' | 'paused' | 'disabled' | 'failing' | 'breaker_open' | 'problem';
@@ -2066,7 +2094,7 @@ export class Routes extends Caller {
    *
    * Lists all stores (tenants) by name.
    */
-  listStores(query?: ListQuery, options?: CallOptions): AsyncGenerator<Store> {
+  listStores(query?: ListStoresQuery, options?: CallOptions): AsyncGenerator<Store> {
     return this.list('/api/stores', query, options);
   }
 
@@ -2116,6 +2144,16 @@ export class Routes extends Caller {
    */
   changeSettings(body: StoreSettings, options?: CallOptions): Promise<StoreSettings> {
     return this.one('PATCH', '/api/settings', {body}, options);
+  }
+
+  /**
+   * List customers.
+   *
+   * Lists the customers that have a webhook or a valid portal link, by id. Customers are not created or deleted: they
+   * exist as long as one of these names them.
+   */
+  listCustomers(query?: ListCustomersQuery, options?: CallOptions): AsyncGenerator<CustomerSummary> {
+    return this.list('/api/customers', query, options);
   }
 
   /**

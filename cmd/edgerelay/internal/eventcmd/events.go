@@ -27,13 +27,14 @@ type Events struct {
 }
 
 type eventListCmd struct {
-	Event   string   `placeholder:"TYPE" help:"Only events of this type."`
-	Status  string   `enum:"pending,retrying,succeeded,dead,failed,filtered,cancelled," default:"" placeholder:"STATUS" help:"Only events with a delivery that is pending, retrying, succeeded, dead (or failed), filtered or cancelled."`
-	Webhook string   `placeholder:"NAME|ID" help:"Only events sent to this webhook."`
-	Text    string   `placeholder:"TEXT" help:"Only events whose data contains this text, or whose id or ordering key it is, ignoring case."`
-	Since   cli.Time `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
-	Until   cli.Time `placeholder:"TIME" help:"End, in the same forms."`
-	Limit   int      `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
+	Event    string   `placeholder:"TYPE" help:"Only events of this type."`
+	Status   string   `enum:"pending,retrying,succeeded,dead,failed,filtered,cancelled," default:"" placeholder:"STATUS" help:"Only events with a delivery that is pending, retrying, succeeded, dead (or failed), filtered or cancelled."`
+	Webhook  string   `placeholder:"NAME|ID" help:"Only events sent to this webhook."`
+	Customer string   `placeholder:"ID" help:"Only events that name this customer."`
+	Text     string   `placeholder:"TEXT" help:"Only events whose data contains this text, or whose id or ordering key it is, ignoring case."`
+	Since    cli.Time `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
+	Until    cli.Time `placeholder:"TIME" help:"End, in the same forms."`
+	Limit    int      `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
 }
 
 // Run lists the events.
@@ -45,7 +46,10 @@ func (c *eventListCmd) Run(ctx context.Context, s *cli.Session) error {
 	if c.Status == "failed" {
 		c.Status = "dead" // the API's word
 	}
-	f := client.EventFilter{Event: c.Event, Status: c.Status, WebhookID: webhook, Text: c.Text, Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit}
+	f := client.EventFilter{
+		Event: c.Event, Status: c.Status, WebhookID: webhook, Customer: c.Customer, Text: c.Text,
+		Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit,
+	}
 	return cli.PrintList(s, s.ListEvents(ctx, f), c.Limit, func(e *client.Event) client.Answer { return e.Answer },
 		[]string{"ACCEPTED", "EVENT", "ID", "ORDERING KEY", "DELIVERIES"}, func(e *client.Event) []string {
 			return []string{cli.LocalTime(e.AcceptedAt), e.Event, e.ID, cli.OrDash(e.OrderingKey), countByStatus(e.Deliveries)}

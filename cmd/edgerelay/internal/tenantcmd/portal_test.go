@@ -33,6 +33,15 @@ func TestCustomersOnTheCommandLine(t *testing.T) {
 		clitest.Run(t, n.URL, "webhooks", "list").Want(t, 0, "CUSTOMER", "green")
 		clitest.Run(t, n.URL, "publish", "order.created", "--data", "{}").Want(t, 0, "matched 0", "use --customer")
 		clitest.Run(t, n.URL, "publish", "order.created", "--data", "{}", "--customer", "gren").Want(t, 0, "matched 0", "for customer gren")
+		clitest.Run(t, n.URL, "customers", "list", "--text", "EE").Want(t, 0, "NEED ATTENTION", "green")
+		var rows []struct{ Customer string }
+		clitest.Run(t, n.URL, "events", "list", "--customer", "gren", "-o", "json").Want(t, 0).JSON(t, &rows)
+		if len(rows) != 1 || rows[0].Customer != "gren" {
+			t.Errorf("the events of gren: %v", rows)
+		}
+		if clitest.Run(t, n.URL, "customers", "list", "--problems", "-o", "json").Want(t, 0).JSON(t, &rows); len(rows) != 0 {
+			t.Errorf("%d customers have problems", len(rows))
+		}
 		clitest.Run(t, n.URL, "portal", "revoke", "link_0").Want(t, 1, "edgerelay portal list")
 	})
 }

@@ -1,4 +1,4 @@
-// Package tenantcmd has the commands for tenants, their keys, settings, portal links and audit log.
+// Package tenantcmd has the commands for tenants, their keys, settings, customers, portal links and audit log.
 package tenantcmd
 
 import (

@@ -5,7 +5,10 @@ paths:
       tags: [Access]
       summary: List stores
       description: Lists all stores (tenants) by name.
-      parameters: [{$ref: '#/components/parameters/Limit'}, {$ref: '#/components/parameters/Cursor'}]
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+        - {name: text, in: query, description: "Only stores whose name contains this text, ignoring case. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: blue}
       responses:
         "200":
           description: One page of the list.
@@ -84,6 +87,24 @@ paths:
             example: {customers: {max_webhooks: 20}}
       responses:
         "200": {$ref: '#/components/responses/StoreSettings'}
+  /api/customers:
+    get:
+      operationId: listCustomers
+      tags: [Access]
+      summary: List customers
+      description: "Lists the customers that have a webhook or a valid portal link, by id. Customers are not created or deleted: they exist as long as one of these names them."
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+        - {name: text, in: query, description: "Only customers whose id contains this text, ignoring case. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: cus_4}
+        - {name: status, in: query, description: "With `problem`, only customers with a webhook that `GET /api/problems` lists.", schema: {enum: [problem]}}
+      responses:
+        "200":
+          description: One page of the list.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/CustomerSummary'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}}}
+              example: {success: true, data: [{id: cus_456, webhooks: 2, problems: 1, portal_links: 0}], next_cursor: null}
   /api/portal-links:
     get:
       operationId: listPortalLinks
@@ -211,6 +232,15 @@ components:
         application/json:
           schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/StoreSettings'}}}
   schemas:
+    CustomerSummary:
+      type: object
+      required: [id, webhooks, problems, portal_links]
+      additionalProperties: false
+      properties:
+        id: {$ref: '#/components/schemas/Customer'}
+        webhooks: {type: integer, minimum: 0, description: The number of its webhooks.}
+        problems: {type: integer, minimum: 0, description: The number of its webhooks that need attention.}
+        portal_links: {type: integer, minimum: 0, description: The number of its valid portal links.}
     PortalLink:
       type: object
       required: [id, customer, created_at, last_used_at, expires_at]

@@ -13,6 +13,7 @@ paths:
         - {$ref: '#/components/parameters/Until'}
         - {name: status, in: query, description: "Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `dead` means that the delivery has used up its attempts.", schema: {enum: [pending, retrying, succeeded, dead, filtered, cancelled]}}
         - {name: webhook_id, in: query, description: Only events that matched this webhook., schema: {type: string, minLength: 1}, example: 3f2b8c1e-9d4a-4e6f-8a7b-1c2d3e4f5a6b}
+        - {name: customer, in: query, description: Only events that name this customer., schema: {$ref: '#/components/schemas/Customer'}}
         - {name: text, in: query, description: "Only events whose data contains this text, or whose `id` or `ordering_key` it is, ignoring case. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: ord_789}
       responses:
         "200":

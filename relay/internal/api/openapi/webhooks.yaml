@@ -8,7 +8,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
-        - {name: text, in: query, description: "Search in name, URL, description and event types (ignoring case), or an exact id. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: orders}
+        - {name: text, in: query, description: "Search in name, URL, description, customer and event types (ignoring case), or an exact id. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: orders}
         - {name: status, in: query, description: "Only webhooks with this status; `problem` selects those that `GET /api/problems` lists.", schema: {enum: [active, paused, disabled, failing, breaker_open, problem]}}
         - {name: customer, in: query, description: Only webhooks of this customer., schema: {$ref: '#/components/schemas/Customer'}}
       responses:

@@ -17,13 +17,14 @@ elif TYPE_CHECKING:
 
 __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "BasicAuth", "BatchLimits",
 "BatchLimitsInput", "Certificate", "Cluster", "CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest",
-"DeletedFailures", "Delivery", "Difference", "DryRun", "EraseEventDataQuery", "Event", "EventFilterError", "EventType",
-"ExceededShare", "Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery", "GiveUpDeliveryRequest",
-"Job", "Key", "KeyWithKey", "ListAttemptsQuery", "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery",
-"ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListWebhooksQuery", "LostPartition",
-"Message", "NewEvent", "NewWebhook", "Node", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision",
-"PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial",
-"PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome",
+"CustomerSummary", "DeletedFailures", "Delivery", "Difference", "DryRun", "EraseEventDataQuery", "Event",
+"EventFilterError", "EventType", "ExceededShare", "Failure", "FailureCause", "FilterTrial", "GetEventQuery",
+"GetStatsQuery", "GiveUpDeliveryRequest", "Job", "Key", "KeyWithKey", "ListAttemptsQuery", "ListCustomersQuery",
+"ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
+"ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
+"NewWebhook", "Node", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog",
+"PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse",
+"PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome",
 "PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
 "RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest", "ReplayFailuresRequest", "Replayed",
 "ResendEventsRequest", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest",
@@ -259,6 +260,16 @@ class CreatePortalLinkRequest(TypedDict):
 
 class CreateStoreRequest(TypedDict):
     name: str
+
+
+class CustomerSummary(TypedDict):
+    id: str
+    webhooks: int
+    """The number of its webhooks."""
+    problems: int
+    """The number of its webhooks that need attention."""
+    portal_links: int
+    """The number of its valid portal links."""
 
 
 class DeletedFailures(TypedDict):
@@ -555,6 +566,15 @@ class ListAttemptsQuery(TypedDict):
     """
 
 
+class ListCustomersQuery(TypedDict):
+    limit: NotRequired[int]
+    """Maximum number of results. By default all."""
+    text: NotRequired[str]
+    """Only customers whose id contains this text, ignoring case. At most 200 bytes."""
+    status: NotRequired[Literal["problem"]]
+    """With `problem`, only customers with a webhook that `GET /api/problems` lists."""
+
+
 class ListEventsQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
@@ -570,6 +590,8 @@ class ListEventsQuery(TypedDict):
     """
     webhook_id: NotRequired[str]
     """Only events that matched this webhook."""
+    customer: NotRequired[str]
+    """Only events that name this customer."""
     text: NotRequired[str]
     """Only events whose data contains this text, or whose `id` or `ordering_key` it is, ignoring case. At most 200
     bytes.
@@ -640,11 +662,18 @@ class ListQuery(TypedDict):
     """Maximum number of results. By default all."""
 
 
+class ListStoresQuery(TypedDict):
+    limit: NotRequired[int]
+    """Maximum number of results. By default all."""
+    text: NotRequired[str]
+    """Only stores whose name contains this text, ignoring case. At most 200 bytes."""
+
+
 class ListWebhooksQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
     text: NotRequired[str]
-    """Search in name, URL, description and event types (ignoring case), or an exact id. At most 200 bytes."""
+    """Search in name, URL, description, customer and event types (ignoring case), or an exact id. At most 200 bytes."""
     status: NotRequired[Literal["active", "paused", "disabled", "failing", "breaker_open", "problem"]]
     """Only webhooks with this status; `problem` selects those that `GET /api/problems` lists."""
     customer: NotRequired[str]
@@ -1975,7 +2004,7 @@ class WebhookWithSecret(TypedDict):
 class Routes(Caller):
     """The API's routes. Each method has the name of its operation in the API's documentation."""
 
-    def list_stores(self, **query: Unpack[ListQuery]) -> Iterator[Store]:
+    def list_stores(self, **query: Unpack[ListStoresQuery]) -> Iterator[Store]:
         """List stores.
 
         Lists all stores (tenants) by name.
@@ -2019,6 +2048,14 @@ class Routes(Caller):
         Settings that you leave out keep their value.
         """
         return cast("StoreSettings", self._one("PATCH", "/api/settings", body=body))
+
+    def list_customers(self, **query: Unpack[ListCustomersQuery]) -> Iterator[CustomerSummary]:
+        """List customers.
+
+        Lists the customers that have a webhook or a valid portal link, by id. Customers are not created or deleted:
+        they exist as long as one of these names them.
+        """
+        return self._list("/api/customers", query=query)
 
     def list_portal_links(self, **query: Unpack[ListPortalLinksQuery]) -> Iterator[PortalLink]:
         """List portal links.

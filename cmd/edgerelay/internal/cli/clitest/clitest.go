@@ -31,6 +31,7 @@ type Commands struct {
 	Jobs       webhookcmd.Jobs     `cmd:""`
 	Plugins    plugincmd.Plugins   `cmd:""`
 	Keys       tenantcmd.Keys      `cmd:""`
+	Customers  tenantcmd.Customers `cmd:""`
 	Portal     tenantcmd.Portal    `cmd:""`
 	Tenants    tenantcmd.Tenants   `cmd:"" aliases:"stores"`
 	Audit      tenantcmd.Audit     `cmd:""`
