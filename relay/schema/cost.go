@@ -183,7 +183,7 @@ func (m *meter) match(re jsonschema.Regexp, text string) bool {
 
 // patternCost returns the most that the function pattern can cost.
 func patternCost(text string) float64 {
-	cost := 2 * float64(regexcost.Parsing(text)) / 5
+	cost := 2*float64(regexcost.Parsing(text))/5 + 16*float64(strings.Count(text, `\s`)+strings.Count(text, `\S`))
 	if strings.Contains(text, "{") {
 		cost += maxPatternSize / 2
 	}

@@ -106,7 +106,7 @@ func reasonOf(e *jsonschema.ValidationError) string {
 			return refusal.Error()
 		}
 		if k.Want == "regex" {
-			return "must be a regular expression (RE2): " + shorten(k.Err.Error())
+			return "must be a regular expression: " + shorten(k.Err.Error())
 		}
 		return "must be a valid " + shorten(k.Want)
 	}

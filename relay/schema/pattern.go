@@ -1,7 +1,6 @@
 package schema
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"regexp/syntax"
@@ -12,36 +11,70 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/regexcost"
 )
 
-var errLargePattern = errors.New("its repetitions make it too large; lower the counts in {}")
+const tooLarge = "its counts in {} are too large"
 
 // countedPattern is a regular expression that counts the steps of a match, which the package regexp cannot do. The size
 // of an expression says little about them: ^.{1,255}$ has 500 instructions, and three of them run for each character.
 type countedPattern struct {
-	source  string
-	program *syntax.Prog
+	source    string
+	unchecked string // why the expression can't be matched; then it has no program
+	program   *syntax.Prog
+	// lookaheads has the content of each lookahead, by the Arg of the instruction that opens its group.
+	lookaheads map[uint32]*countedPattern
+	negative   bool // of a lookahead
 }
 
-// pattern compiles a regular expression in RE2 syntax. Matching takes time linear in the text, times the size of the
-// compiled expression, which is limited here.
+// pattern compiles a regular expression. Without lookaheads, matching takes time linear in the text, times the size of
+// the compiled expression, which is limited here.
 func pattern(text string) (jsonschema.Regexp, error) {
+	p := &countedPattern{source: text}
 	if len(text) > maxPattern {
-		return nil, fmt.Errorf("it is longer than %d bytes", maxPattern)
+		p.unchecked = fmt.Sprintf("it is longer than %d bytes", maxPattern)
+		return p, nil
+	}
+	parsed, unsupported, err := parsePattern(text)
+	if err != nil {
+		return nil, err
+	}
+	if p.unchecked = unsupported; unsupported == "" && !p.compileIfSmall(parsed) {
+		p.unchecked, p.program, p.lookaheads = tooLarge, nil, nil
+	}
+	return p, nil
+}
+
+// compileIfSmall compiles an expression, and reports whether it is within maxPatternSize.
+func (p *countedPattern) compileIfSmall(e *syntax.Regexp) bool {
+	return regexcost.Steps(e, false) <= 8*maxPatternSize && p.compile(e) <= maxPatternSize
+}
+
+// compile compiles an expression and its lookaheads, and returns the number of their instructions.
+func (p *countedPattern) compile(e *syntax.Regexp) int {
+	p.lookaheads = map[uint32]*countedPattern{}
+	size := p.extractLookaheads(e)
+	p.program, _ = syntax.Compile(e.Simplify()) // it never fails
+	return size + len(p.program.Inst)
+}
+
+// extractLookaheads compiles the outermost lookaheads of an expression, and leaves their groups empty.
+func (p *countedPattern) extractLookaheads(e *syntax.Regexp) (size int) {
+	if e.Name == lookahead || e.Name == negativeLookahead {
+		ahead, content := &countedPattern{negative: e.Name == negativeLookahead}, e.Sub[0]
+		p.lookaheads[uint32(2*e.Cap)], e.Sub[0] = ahead, &syntax.Regexp{Op: syntax.OpEmptyMatch}
+		return ahead.compile(content)
+	}
+	for _, sub := range e.Sub {
+		size += p.extractLookaheads(sub)
+	}
+	return size
+}
+
+// isRE2 reports whether nodes before command format 8 accept a pattern. They know only short ones in Go's syntax.
+func isRE2(text string) bool {
+	if len(text) > 500 {
+		return false
 	}
 	parsed, err := syntax.Parse(text, syntax.Perl)
-	if err != nil {
-		return nil, err
-	}
-	if regexcost.Steps(parsed, false) > 8*maxPatternSize { // too large to count exactly
-		return nil, errLargePattern
-	}
-	program, err := syntax.Compile(parsed.Simplify())
-	if err != nil {
-		return nil, err
-	}
-	if len(program.Inst) > maxPatternSize {
-		return nil, errLargePattern
-	}
-	return &countedPattern{text, program}, nil
+	return err == nil && new(countedPattern).compileIfSmall(parsed)
 }
 
 func (p *countedPattern) String() string { return p.source }
@@ -52,12 +85,19 @@ func (p *countedPattern) MatchString(text string) bool {
 	return matched
 }
 
-// match reports whether the text contains a match, and how many instructions ran. It gives up after limit of them. It
-// follows all paths through the program at once, and runs each instruction at most once for each character.
+// match reports whether the text contains a match, and how many instructions ran. It gives up after limit of them.
 func (p *countedPattern) match(text string, limit int) (matched bool, steps int) {
+	return p.run(text, -1, p.program.StartCond()&syntax.EmptyBeginText != 0, limit)
+}
+
+// stepsPerLookahead is what starting a lookahead costs.
+const stepsPerLookahead = 16
+
+// run is match for a text that follows the character before. If anchored, a match must start where the text does. It
+// follows all paths through the program at once, and runs each instruction at most once for each character.
+func (p *countedPattern) run(text string, before rune, anchored bool, limit int) (matched bool, steps int) {
 	var ranAt [maxPatternSize]int32 // the number of the character, from 1
 	now, next := make([]uint32, 0, 32), make([]uint32, 0, 32)
-	anchored, before := p.program.StartCond()&syntax.EmptyBeginText != 0, rune(-1)
 	for at := int32(1); steps <= limit; at++ {
 		c, size := utf8.DecodeRuneInString(text)
 		if size == 0 {
@@ -77,7 +117,15 @@ func (p *countedPattern) match(text string, limit int) (matched bool, steps int)
 				return true, steps
 			case syntax.InstAlt, syntax.InstAltMatch:
 				now = append(now, i.Out, i.Arg)
-			case syntax.InstCapture, syntax.InstNop:
+			case syntax.InstCapture:
+				if ahead := p.lookaheads[i.Arg]; ahead != nil {
+					found, n := ahead.run(text, before, true, limit-steps)
+					if steps += n + stepsPerLookahead; found == ahead.negative {
+						continue
+					}
+				}
+				now = append(now, i.Out)
+			case syntax.InstNop:
 				now = append(now, i.Out)
 			case syntax.InstEmptyWidth:
 				if i.MatchEmptyWidth(before, c) {

@@ -21,12 +21,16 @@ import (
 const (
 	MaxBytes       = 64 << 10
 	maxSubschemas  = 2000 // JSON objects; compiling takes time quadratic in their number
-	maxPattern     = 500  // bytes of a regular expression
+	maxPattern     = 2000 // bytes of a regular expression
 	maxPatternSize = 1000 // instructions of the compiled expression
 )
 
 // Schema is a compiled schema. It is immutable and safe for concurrent use.
 type Schema struct {
+	Unchecked []Unchecked // the patterns that checks leave out
+	// BeyondRE2 is set if nodes before command format 8 can't load the schema, because of a pattern.
+	BeyondRE2 bool
+
 	compiled *jsonschema.Schema
 	parts    subschemas
 	// perMember is what a visit of an object costs for each field. The library notes fields for unevaluatedProperties.
@@ -88,7 +92,10 @@ func build(source []byte, isNew bool) (s *Schema, err error) {
 	if err != nil {
 		return nil, explainSchema(err, doc)
 	}
-	s = &Schema{compiled: compiled, perMember: 1.0 / lookUpsPerVisit}
+	s = &Schema{compiled: compiled, perMember: 1.0 / lookUpsPerVisit, Unchecked: leaveOutUnchecked(compiled)}
+	for text := range patterns {
+		s.BeyondRE2 = s.BeyondRE2 || isNew && !isRE2(text)
+	}
 	if s.parts, fault = collect(compiled); fault != nil {
 		return nil, fault
 	}

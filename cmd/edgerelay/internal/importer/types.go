@@ -87,6 +87,9 @@ func (r *TypeResult) setSchema(source json.RawMessage, wanted bool) {
 		return
 	}
 	r.fields.Schema = source
+	for _, u := range compiled.Unchecked {
+		r.Notes = append(r.Notes, Note{LeftOut: "part of the schema: " + u.String(), ToDo: "simplify the pattern if it must be checked"})
+	}
 	var with struct {
 		Example  json.RawMessage   `json:"example"`
 		Examples []json.RawMessage `json:"examples"`
