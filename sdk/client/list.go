@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -96,4 +97,9 @@ func code(n int) string {
 	return strconv.Itoa(n)
 }
 
-func segment(s string) string { return url.PathEscape(s) }
+func segment(s string) string {
+	if s == "." || s == ".." { // proxies and redirects would resolve them
+		return strings.Repeat("%2E", len(s))
+	}
+	return url.PathEscape(s)
+}

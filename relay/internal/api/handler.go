@@ -69,7 +69,7 @@ func (r *request) dispatch() error {
 // admit finds the route, authenticates the sender and validates everything that the route table describes. So handlers
 // only get requests that they can process.
 func (r *request) admit() error {
-	r.methods, r.variables = r.routes.find(string(r.Path()))
+	r.methods, r.variables = r.routes.findURI(r.URI())
 	method := string(r.Method())
 	if method == fasthttp.MethodHead {
 		method = fasthttp.MethodGet // the server omits the body
@@ -83,6 +83,8 @@ func (r *request) admit() error {
 	switch {
 	case r.methods == nil:
 		return relay.NotFound("no such endpoint; see /api/docs")
+	case r.variables.empty:
+		return relay.NotFound("the name or id in the path is empty; add it, or remove the slash")
 	case r.route == nil && method == fasthttp.MethodOptions:
 		r.route = &route{handler: respondAllowed}
 	case r.route == nil:

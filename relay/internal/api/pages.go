@@ -25,7 +25,7 @@ const uiPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-s
 // showFile responds to a request for a file of the admin UI, and returns false for other requests. The files need no
 // authentication. They get all data from the API, with the user's key.
 func (h pageHandler) showFile() bool {
-	if !h.IsGet() && !h.IsHead() {
+	if !h.IsGet() && !h.IsHead() || bytes.HasPrefix(h.URI().PathOriginal(), []byte("/api/")) {
 		return false
 	}
 	header := &h.Response.Header

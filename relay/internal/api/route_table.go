@@ -1,8 +1,12 @@
 package api
 
 import (
+	"bytes"
+	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/valyala/fasthttp"
 )
 
 // routeTable finds the routes of a path.
@@ -25,7 +29,10 @@ type pathPattern struct {
 }
 
 // variables has the values of {id} and {name} in a path.
-type variables struct{ id, name string }
+type variables struct {
+	id, name string
+	empty    bool // one of them is in the path, but has no value
+}
 
 func newRouteTable(all []route) routeTable {
 	t := routeTable{fixed: map[string]*fixedPath{}, byForm: map[int][]*pathPattern{}}
@@ -64,6 +71,37 @@ func (t *routeTable) methods(path string) map[string]*route {
 	return f.methods
 }
 
+// findURI is find for the URI of a request. It does not use the normalized path, in which a name such as a/b or .. has
+// become a part of another path. An encoded slash stays encoded in its variable, because no name or id has one.
+func (t *routeTable) findURI(u *fasthttp.URI) (map[string]*route, variables) {
+	path, sent := string(u.Path()), u.PathOriginal()
+	if path != string(sent) {
+		segments := strings.Split("/"+string(bytes.TrimLeft(sent, "/")), "/")
+		for i, segment := range segments {
+			if decoded, err := url.PathUnescape(segment); err == nil {
+				segments[i] = strings.ReplaceAll(decoded, "/", "%2F")
+			}
+		}
+		path = strings.Join(segments, "/")
+	}
+	methods, v := t.find(path)
+	if methods == nil && strings.Contains(path, "//") {
+		methods, v = t.find(strings.Join(slices.Insert(strings.FieldsFunc(path, func(c rune) bool { return c == '/' }), 0, ""), "/"))
+	}
+	if methods != nil {
+		return methods, v
+	}
+	for _, prefix := range endInName {
+		if name, ok := strings.CutPrefix(path, prefix); ok {
+			return t.find(prefix + strings.ReplaceAll(name, "/", "%2F"))
+		}
+	}
+	return nil, v
+}
+
+// endInName has the paths that are followed by a name that users choose. If the rest is not a route, all of it is the name.
+var endInName = []string{"/api/event-types/", "/api/plugins/", "/api/stores/", "/api/keys/", "/api/cluster/nodes/"}
+
 // find returns the path's routes by method, or nil if the path does not exist.
 func (t *routeTable) find(path string) (map[string]*route, variables) {
 	if fixed := t.fixed[path]; fixed != nil {
@@ -86,10 +124,10 @@ func (p *pathPattern) match(path string) (v variables, ok bool) {
 		given, rest, _ := strings.Cut(path, "/")
 		path = rest
 		switch {
-		case segment == "{id}" && given != "":
-			v.id = given
-		case segment == "{name}" && given != "":
-			v.name = given
+		case segment == "{id}":
+			v.id, v.empty = given, v.empty || given == ""
+		case segment == "{name}":
+			v.name, v.empty = given, v.empty || given == ""
 		case segment != given:
 			return v, false
 		}

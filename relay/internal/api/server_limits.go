@@ -35,7 +35,7 @@ func (s *Server) bodyLimits(h *fasthttp.RequestHeader) (c fasthttp.RequestConfig
 	if u.Parse(h.Host(), h.RequestURI()) != nil {
 		return c
 	}
-	methods, _ := s.routes.find(string(u.Path()))
+	methods, _ := s.routes.findURI(&u)
 	to := methods[string(h.Method())]
 	if to == nil || to.body <= smallBody {
 		return c
