@@ -2,8 +2,8 @@ package relay
 
 import "strings"
 
-// EventType is an event type that a tenant added to the built-in ones, as stored by the metadata group. A stored value is
-// immutable.
+// EventType is an event type that a tenant added, or its own version of a built-in one, as stored by the metadata
+// group. A stored value is immutable.
 type EventType struct {
 	Store       uint32 `json:"store"`
 	Version     uint64 `json:"version"` // metadata index of the last change; detects concurrent updates
@@ -11,6 +11,13 @@ type EventType struct {
 	Description string `json:"description,omitempty"`
 	Sample      []byte `json:"sample,omitempty"` // canonical JSON object that is valid by Schema
 	Schema      []byte `json:"schema,omitempty"` // canonical JSON Schema; nil: any data is valid
+
+	// Hidden keeps the type and its events from the tenant's customers.
+	Hidden bool `json:"hidden,omitempty" since:"8"`
+	// BuiltInName is set if a built-in type has the same name. Older nodes would use that one.
+	BuiltInName bool `json:"built_in_name,omitempty" since:"8"`
+	// JavaScriptPatterns is set if Schema has a pattern that older nodes can't compile. They would refuse every event.
+	JavaScriptPatterns bool `json:"javascript_patterns,omitempty" since:"8"`
 }
 
 // MaxEventTypes is how many event types a tenant may add.

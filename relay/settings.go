@@ -13,6 +13,9 @@ type Settings struct {
 	HeaderPrefix string `json:"header_prefix,omitempty"` // "": DefaultHeaderPrefix
 	// Signature is the additional signature of webhooks that have none of their own.
 	Signature *Signature `json:"signature,omitempty"`
+
+	// NoBuiltInTypes leaves the tenant with its own event types and the system events.
+	NoBuiltInTypes bool `json:"no_built_in_event_types,omitempty" since:"8"`
 }
 
 // Portal is what a tenant's customers see in the portal.

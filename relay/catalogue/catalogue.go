@@ -1,5 +1,6 @@
-// Package catalogue holds the event types: the built-in ones, which every tenant has, those that tenants define, and
-// the system events. Built-in types and system events have a sample of their data; a tenant's own types may have one.
+// Package catalogue holds the event types: the built-in ones, those that tenants define, and the system events.
+// Built-in types and system events have a sample of their data; a tenant's own types may have one. A tenant can replace
+// a built-in type with its own, or do without all of them.
 //
 // The gateway itself publishes the system events ("webhook.failing", "delivery.dead" and others in notices.json), to
 // webhooks that subscribe to them by name or with "webhook.*" or "delivery.*". Find returns them, but List does not,
@@ -24,7 +25,8 @@ type Type struct {
 	Description string          `json:"description"`
 	Sample      json.RawMessage `json:"sample"`           // of the data: a canonical JSON object, or nil
 	Schema      json.RawMessage `json:"schema,omitempty"` // a canonical JSON Schema, or nil
-	Custom      bool            `json:"custom"`           // defined by a tenant
+	Custom      bool            `json:"custom"`           // defined by a tenant, possibly in place of a built-in type
+	Hidden      bool            `json:"hidden,omitempty"` // from customers
 	Version     uint64          `json:"-"`                // of a custom type
 
 	compile func() (*schema.Schema, error) // compiles Schema once; nil without a schema
@@ -45,8 +47,15 @@ func (t *Type) Check(data []byte, b *schema.Budget) *schema.ValidationError {
 
 // Types has the event types of all tenants.
 type Types struct {
-	mu     sync.RWMutex
-	stores map[uint32]*tenantTypes
+	*content
+	forCustomers bool // hidden types are left out
+}
+
+// content is what a Types shares with its view for customers.
+type content struct {
+	mu        sync.RWMutex
+	stores    map[uint32]*tenantTypes
+	noBuiltIn map[uint32]bool // by tenant
 }
 
 // tenantTypes has the types that one tenant defines.
@@ -56,7 +65,21 @@ type tenantTypes struct {
 }
 
 // New returns a Types with only the built-in types.
-func New() *Types { return &Types{stores: map[uint32]*tenantTypes{}} }
+func New() *Types {
+	return &Types{content: &content{stores: map[uint32]*tenantTypes{}, noBuiltIn: map[uint32]bool{}}}
+}
+
+// ForCustomers returns a view of the same types in which the hidden ones don't exist.
+func (ty *Types) ForCustomers() *Types { return &Types{ty.content, true} }
+
+// PutTenant notes whether a tenant has the built-in types.
+func (ty *Types) PutTenant(t *relay.Tenant) {
+	ty.mu.Lock()
+	defer ty.mu.Unlock()
+	if delete(ty.noBuiltIn, t.Ordinal); t.Settings != nil && t.Settings.NoBuiltInTypes {
+		ty.noBuiltIn[t.Ordinal] = true
+	}
+}
 
 // Put adds a tenant's type, or replaces the one with the same name.
 func (ty *Types) Put(e *relay.EventType) {
@@ -66,7 +89,7 @@ func (ty *Types) Put(e *relay.EventType) {
 }
 
 func (ty *Types) put(e *relay.EventType) {
-	t := &Type{Name: e.Name, Description: e.Description, Sample: e.Sample, Schema: e.Schema, Custom: true, Version: e.Version}
+	t := &Type{Name: e.Name, Description: e.Description, Sample: e.Sample, Schema: e.Schema, Custom: true, Hidden: e.Hidden, Version: e.Version}
 	if e.Schema != nil {
 		t.compile = sync.OnceValues(func() (*schema.Schema, error) { return schema.Load(e.Schema) })
 	}
@@ -94,7 +117,7 @@ func (ty *Types) Delete(tenant uint32, name string) {
 	s.names = slices.Delete(s.names, at, at+1)
 }
 
-// Reset replaces the types of all tenants.
+// Reset replaces the types that tenants define.
 func (ty *Types) Reset(all []*relay.EventType) {
 	ty.mu.Lock()
 	defer ty.mu.Unlock()
@@ -104,44 +127,66 @@ func (ty *Types) Reset(all []*relay.EventType) {
 	}
 }
 
-// Find returns the type with the given name: a built-in type, one of the tenant's own, or a system event.
+// Find returns the type with the given name: one of the tenant's own, a built-in type, or a system event.
 func (ty *Types) Find(tenant uint32, name string) (*Type, bool) {
-	if t, ok := loadEmbedded().byName[name]; ok {
-		return t, true
-	}
 	ty.mu.RLock()
 	defer ty.mu.RUnlock()
+	t := ty.find(tenant, name)
+	return t, t != nil
+}
+
+func (ty *Types) find(tenant uint32, name string) *Type {
 	if s := ty.stores[tenant]; s != nil {
-		t, ok := s.byName[name]
-		return t, ok
+		if t := s.byName[name]; t != nil && t.Hidden && ty.forCustomers {
+			return nil
+		} else if t != nil {
+			return t
+		}
 	}
-	return nil, false
+	if ty.noBuiltIn[tenant] && !relay.Reserved(name) {
+		return nil
+	}
+	return loadEmbedded().byName[name]
+}
+
+// Hidden reports whether a tenant hides a type from its customers. ty may be nil.
+func (ty *Types) Hidden(tenant uint32, name string) bool {
+	if ty == nil {
+		return false
+	}
+	t, ok := ty.Find(tenant, name)
+	return ok && t.Hidden
 }
 
 // List returns at most limit types of a tenant, starting after the type with the given name, or with the first if it is
-// "". Built-in types come first, in the order of the guide, then the tenant's own, sorted by name.
+// "". Built-in types and their replacements come first, in the order of the guide, then the others, sorted by name.
 func (ty *Types) List(tenant uint32, after string, limit int) (page []*Type) {
-	own := true // after is one of the tenant's own types, which may have been deleted
-	for i, t := range loadEmbedded().all {
-		if t.Name == after {
-			own, page = false, append(page, loadEmbedded().all[i+1:]...)
-		}
-	}
-	if after == "" {
-		own, page = false, append(page, loadEmbedded().all...)
-	}
 	ty.mu.RLock()
 	defer ty.mu.RUnlock()
-	if s := ty.stores[tenant]; s != nil && len(page) < limit {
-		from := 0
-		if own {
-			from, _ = slices.BinarySearch(s.names, after+"\x00")
-		}
-		for _, name := range s.names[from:] {
-			page = append(page, s.byName[name])
+	add := func(name string) {
+		if t := ty.find(tenant, name); t != nil && len(page) < limit {
+			page = append(page, t)
 		}
 	}
-	return page[:min(limit, len(page))]
+	builtIn := loadEmbedded().all
+	if ty.noBuiltIn[tenant] {
+		builtIn = nil
+	}
+	if at := slices.IndexFunc(builtIn, func(t *Type) bool { return t.Name == after }); at >= 0 || after == "" {
+		after = ""
+		for _, t := range builtIn[at+1:] {
+			add(t.Name)
+		}
+	}
+	if s := ty.stores[tenant]; s != nil {
+		from, _ := slices.BinarySearch(s.names, after+"\x00") // the type may have been deleted
+		for i := from; i < len(s.names) && len(page) < limit; i++ {
+			if builtIn == nil || loadEmbedded().byName[s.names[i]] == nil {
+				add(s.names[i])
+			}
+		}
+	}
+	return page
 }
 
 // FindFirst returns the first type for which fn returns true. It tries the built-in types, the tenant's own, and then

@@ -41,13 +41,13 @@ func appendPattern(b []byte, tenant uint32, customer, pattern string) []byte {
 }
 
 // Match appends the webhooks that an event goes to, ascending by ordinal, with their revisions. These are the tenant's
-// own and, if the event has a customer, those of the customer.
+// own and, if the event has a customer and its type is not hidden, those of the customer.
 func (r *Registry) Match(dst []relay.Target, tenant uint32, eventType string, channels []string, customer string) []relay.Target {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	m := matcher{r: r, channels: channels, targets: dst}
 	m.addOwner(tenant, "", eventType)
-	if customer != "" {
+	if customer != "" && !r.Types.Hidden(tenant, eventType) {
 		m.addOwner(tenant, customer, eventType)
 	}
 	if m.nonEmptyLists > 1 {
@@ -103,6 +103,11 @@ func (m *matcher) addKey(key []byte) {
 func Matches(w *relay.Webhook, eventType string, channels []string, customer string) bool {
 	return (w.Customer == "" || w.Customer == customer) && channelsMatch(w.Channels, channels) &&
 		slices.ContainsFunc(w.Events, func(p string) bool { return catalogue.PatternMatches(p, eventType) })
+}
+
+// Hides reports whether a webhook gets no events of a type, because it is a customer's and the type is hidden.
+func (r *Registry) Hides(w *relay.Webhook, eventType string) bool {
+	return w.Customer != "" && r.Types.Hidden(w.Store, eventType)
 }
 
 // channelsMatch reports whether an event on some channels reaches a webhook. A webhook without channels gets all

@@ -14,10 +14,14 @@ import (
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
 )
 
 // Registry is safe for concurrent use. Returned values are immutable.
 type Registry struct {
+	// Types says which event types are hidden from customers. It is set before the first use. nil: none is.
+	Types *catalogue.Types
+
 	mu       sync.RWMutex
 	all      map[uint32]entry
 	webhooks packedMap[relay.Webhook]

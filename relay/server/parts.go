@@ -150,6 +150,7 @@ func (n *Node) loadSecrets(context.Context) (err error) {
 		return err
 	}
 	n.keys, n.webhooks, n.types = access.NewKeyStore(), registry.New(), catalogue.New()
+	n.webhooks.Types = n.types
 	n.authenticator = access.NewAuthenticator(n.keys, n.adminKey, loopback(n.config.HTTPAddr), n.keyring)
 	n.eventMetrics = newEventMetrics()
 	if n.clock, err = n.config.dir().OpenClock(); err != nil {

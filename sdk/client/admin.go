@@ -16,15 +16,19 @@ type EventType struct {
 	Description string          `json:"description"`
 	Sample      json.RawMessage `json:"sample"`
 	Schema      json.RawMessage `json:"schema"` // JSON Schema; null if there is none
-	Custom      bool            `json:"custom"`
+	Custom      bool            `json:"custom"` // the store has defined or changed it
+	BuiltIn     bool            `json:"built_in"`
+	Hidden      bool            `json:"hidden"` // from customers
 }
 
-// EventTypeFields are the settable fields of a store's own event type.
+// EventTypeFields are the settable fields of an event type. Zero fields don't change.
 type EventTypeFields struct {
 	Description string          `json:"description,omitzero"`
 	Sample      json.RawMessage `json:"sample,omitzero"`
 	// Schema is a JSON Schema that published data must satisfy.
 	Schema json.RawMessage `json:"schema,omitzero"`
+	// Hidden keeps the type and its events from customers.
+	Hidden *bool `json:"hidden,omitzero"`
 }
 
 func typePath(name string) string { return "/api/event-types/" + segment(name) }
@@ -39,12 +43,12 @@ func (c *Client) GetEventType(ctx context.Context, name string) (*EventType, err
 	return one[EventType](ctx, c, call{method: http.MethodGet, path: typePath(name)}, nil)
 }
 
-// PutEventType creates or replaces one of the store's own event types.
+// PutEventType creates an event type, or changes one, which may be built in.
 func (c *Client) PutEventType(ctx context.Context, name string, f EventTypeFields) (*EventType, error) {
 	return one[EventType](ctx, c, call{method: http.MethodPut, path: typePath(name)}, f)
 }
 
-// DeleteEventType deletes one of the store's own event types.
+// DeleteEventType deletes one of the store's own event types, or its changes to a built-in one.
 func (c *Client) DeleteEventType(ctx context.Context, name string) error {
 	return c.Do(ctx, http.MethodDelete, typePath(name), nil, nil)
 }
@@ -68,6 +72,12 @@ func (c *Client) CreateStore(ctx context.Context, name string) (*Store, error) {
 	return one[Store](ctx, c, call{method: http.MethodPost, path: "/api/stores"}, map[string]string{"name": name})
 }
 
+// CreateStoreWithoutBuiltInTypes is CreateStore for a store that has only the event types that it defines.
+func (c *Client) CreateStoreWithoutBuiltInTypes(ctx context.Context, name string) (*Store, error) {
+	body := map[string]any{"name": name, "built_in_event_types": false}
+	return one[Store](ctx, c, call{method: http.MethodPost, path: "/api/stores"}, body)
+}
+
 // DeleteStore deletes a store with its webhooks, event types, plugins and keys. It needs an admin key.
 func (c *Client) DeleteStore(ctx context.Context, name string) error {
 	return c.Do(ctx, http.MethodDelete, "/api/stores/"+segment(name), nil, nil)
@@ -87,6 +97,9 @@ type Settings struct {
 	HeaderPrefix string `json:"header_prefix"` // what the names of edgerelay's own headers start with
 	// Signature is the additional signature of webhooks that have none of their own. It has no Secret.
 	Signature *Signature `json:"signature"`
+
+	// BuiltInEventTypes is false if the store has only its own event types. Older servers leave it nil.
+	BuiltInEventTypes *bool `json:"built_in_event_types"`
 }
 
 // PortalSettings are what customers see in the portal.
@@ -117,6 +130,8 @@ type SettingsFields struct {
 	UserAgent    string     `json:"user_agent,omitzero"`
 	HeaderPrefix string     `json:"header_prefix,omitzero"`
 	Signature    *Signature `json:"signature,omitzero"`
+
+	BuiltInEventTypes *bool `json:"built_in_event_types,omitzero"`
 }
 
 // GetSettings returns the store's settings.

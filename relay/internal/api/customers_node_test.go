@@ -111,7 +111,7 @@ func TestStoreSettings(t *testing.T) {
 		n.Must(t, 200, "PATCH", "/api/settings", `{"customers":{"max_webhooks":3}}`)
 		n.Must(t, 200, "PATCH", "/api/settings", `{"customers":{"rate_limit":{"per_second":200}}}`)
 		changed := get()
-		if want := `{"customers":{"max_webhooks":3,"rate_limit":{"per_second":200,"burst":2}},"portal":{"name":null,"logo":null,"color":null,"origins":[]},"max_retries":null,"retry":null,"user_agent":"OmniSales-Webhook/1.0","header_prefix":"X-Webhook-","signature":null}`; changed != want {
+		if want := `{"customers":{"max_webhooks":3,"rate_limit":{"per_second":200,"burst":2}},"portal":{"name":null,"logo":null,"color":null,"origins":[]},"max_retries":null,"retry":null,"user_agent":"OmniSales-Webhook/1.0","header_prefix":"X-Webhook-","signature":null,"built_in_event_types":true}`; changed != want {
 			t.Errorf("the settings are %s, want %s", changed, want)
 		}
 		n.Must(t, 200, "PUT", "/api/settings", standard)

@@ -113,6 +113,9 @@ func (h eventHandler) resendOne(w *relay.Webhook, c *resendRequest) (int, []rela
 		return 0, nil, relay.InvalidBecause("event_id", "the event does not name the customer of this webhook, "+
 			"so it can't be sent there; check the event and the webhook")
 	}
+	if h.opt.Registry.Hides(w, f.event.Type) {
+		return 0, nil, errHidden("event_id", f.event.Type)
+	}
 	if d, err := deliveryTo(f, w); err != nil {
 		return 0, nil, err
 	} else if d != nil && !d.State.Terminal() && f.event.ErasedAt == 0 {

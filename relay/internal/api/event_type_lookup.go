@@ -11,9 +11,37 @@ import (
 type tenantTypes struct {
 	types  *catalogue.Types
 	tenant uint32
+	// sender has the types that the sender of the request may know, which can be more.
+	sender *catalogue.Types
 }
 
-func (r *request) eventTypes() tenantTypes { return tenantTypes{r.opt.Types, r.tenant} }
+// eventTypes returns the event types that the sender of the request may know.
+func (r *request) eventTypes() tenantTypes {
+	types := r.opt.Types
+	if r.principal.Customer != "" {
+		types = types.ForCustomers()
+	}
+	return tenantTypes{types, r.tenant, types}
+}
+
+// of returns those of the types that a webhook can get.
+func (t tenantTypes) of(w *relay.Webhook) tenantTypes {
+	if w.Customer != "" {
+		t.types = t.types.ForCustomers()
+	}
+	return t
+}
+
+// covered reports whether a pattern is * or matches one of the types or a system event.
+func (t tenantTypes) covered(pattern string) bool {
+	_, ok := t.types.FindFirst(t.tenant, func(c *catalogue.Type) bool { return catalogue.PatternMatches(pattern, c.Name) })
+	return ok || pattern == "*"
+}
+
+func errHidden(field, name string) error {
+	return relay.InvalidBecause(field, name+" is hidden from customers, so a customer's webhook can't get it; "+
+		"use a webhook without a customer, or set hidden of the event type to false")
+}
 
 // find returns the event type that a request's event field names.
 func (t tenantTypes) find(event string) (*catalogue.Type, error) {
@@ -41,7 +69,7 @@ func (t tenantTypes) withSample(event string) (*catalogue.Type, error) {
 
 // sampleFor returns the event type with the given name, or the first subscribed one that has a sample.
 func (t tenantTypes) sampleFor(w *relay.Webhook, event string) (*catalogue.Type, error) {
-	if event != "" {
+	if t = t.of(w); event != "" {
 		return t.withSample(event)
 	}
 	for _, pattern := range w.Events {
@@ -55,12 +83,18 @@ func (t tenantTypes) sampleFor(w *relay.Webhook, event string) (*catalogue.Type,
 }
 
 func (t tenantTypes) unknownType(name string) error {
+	if t.sender.Hidden(t.tenant, name) {
+		return errHidden("event", name)
+	}
 	return relay.InvalidBecause("event", fmt.Sprintf("unknown event type %q%s; GET /api/event-types lists the types",
 		shorten(name), t.types.Suggest(t.tenant, name)))
 }
 
 // unknownPattern returns the error for a pattern that matches no event type.
 func (t tenantTypes) unknownPattern(field, pattern string) error {
+	if (tenantTypes{types: t.sender, tenant: t.tenant}).covered(pattern) {
+		return errHidden(field, pattern)
+	}
 	return relay.InvalidBecause(field, fmt.Sprintf("unknown event type %q%s; use a type from GET /api/event-types, "+
 		"a pattern such as order.*, or *", shorten(pattern), t.types.Suggest(t.tenant, pattern)))
 }

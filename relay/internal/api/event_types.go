@@ -1,8 +1,10 @@
 package api
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
@@ -13,41 +15,59 @@ import (
 // eventTypeHandler serves the built-in event types and the tenant's own.
 type eventTypeHandler struct{ *request }
 
+// eventTypeJSON is the JSON of an event type.
+type eventTypeJSON struct {
+	*catalogue.Type
+	BuiltIn bool `json:"built_in,omitempty"` // with Custom: the tenant has changed a built-in type
+}
+
+func (h eventTypeHandler) typeJSON(t *catalogue.Type) eventTypeJSON {
+	_, builtIn := catalogue.BuiltIn(t.Name)
+	return eventTypeJSON{t, builtIn && (!t.Custom || !h.opt.KeyStore.SettingsOf(h.tenant).NoBuiltInTypes)}
+}
+
 // list lists the built-in types in the order of the guide, then the tenant's own, sorted by name.
 func (h eventTypeHandler) list() error {
-	read := func(after string, limit int) []*catalogue.Type { return h.opt.Types.List(h.tenant, after, limit) }
-	return listNamed(h.request, read, func(t *catalogue.Type) string { return t.Name }, func(t *catalogue.Type) *catalogue.Type { return t })
+	read := func(after string, limit int) []*catalogue.Type {
+		return h.eventTypes().types.List(h.tenant, after, limit)
+	}
+	return listNamed(h.request, read, func(t *catalogue.Type) string { return t.Name }, h.typeJSON)
 }
 
 func (h eventTypeHandler) get() error {
-	t, ok := h.opt.Types.Find(h.tenant, h.id)
-	if !ok {
-		return errNoType
+	t, err := h.find()
+	if err != nil {
+		return err
 	}
-	return h.succeed(200, t)
+	return h.succeed(200, h.typeJSON(t))
 }
 
-var errNoType = relay.NotFound("no such event type; GET /api/event-types lists them")
+const typeNameRule = "must be 1 to 128 characters: words of a-z, 0-9 and _, joined by dots, such as invoice.paid"
+
+// find returns the type in the path.
+func (h eventTypeHandler) find() (*catalogue.Type, error) {
+	t, ok := h.eventTypes().types.Find(h.tenant, h.id)
+	switch {
+	case ok:
+		return t, nil
+	case !relay.ValidTypeName(h.id):
+		return nil, relay.NotFound("no such event type; a name " + typeNameRule)
+	}
+	return nil, relay.NotFound("no such event type; GET /api/event-types lists them")
+}
 
 // ownType returns an error if a tenant cannot define a type with this name.
 func ownType(name string) error {
 	switch {
 	case !relay.ValidTypeName(name):
-		return relay.Invalid("name", "must be 1 to 128 characters: words of a-z, 0-9 and _, joined by dots, such as invoice.paid")
+		return relay.Invalid("name", typeNameRule)
 	case relay.Reserved(name):
 		return relay.Invalid("name", "must not start with webhook. or delivery., which are reserved for system events")
-	}
-	if _, taken := catalogue.BuiltIn(name); taken {
-		return &relay.Error{
-			Code:    relay.CodeConflict,
-			Field:   "name",
-			Message: name + " is a built-in event type and can't be changed or deleted; choose another name",
-		}
 	}
 	return nil
 }
 
-// put creates an event type, or changes the given fields of an existing one.
+// put creates an event type, or changes the given fields of an existing one, which may be built in.
 func (h eventTypeHandler) put() error {
 	body, _, err := h.body()
 	if err != nil {
@@ -58,15 +78,16 @@ func (h eventTypeHandler) put() error {
 	}
 	for try := 0; ; try++ {
 		t, was := &relay.EventType{Store: h.tenant, Name: h.id}, record{}
-		if old, ok := h.opt.Types.Find(h.tenant, h.id); ok {
-			t.Version, t.Description, t.Sample, t.Schema = old.Version, old.Description, old.Sample, old.Schema
-			was = recordOf(old)
-		}
 		in := typeInput{t: t}
+		_, t.BuiltInName = catalogue.BuiltIn(h.id)
+		if old, ok := h.opt.Types.Find(h.tenant, h.id); ok {
+			t.Version, t.Description, t.Sample, t.Schema, t.Hidden = old.Version, old.Description, old.Sample, old.Schema, old.Hidden
+			was, in.wasHidden = recordOf(old), old.Hidden
+		}
 		if err := in.read(body); err != nil {
 			return err
 		}
-		item := &catalogue.Type{Name: t.Name, Description: t.Description, Sample: t.Sample, Schema: t.Schema, Custom: true}
+		item := &catalogue.Type{Name: t.Name, Description: t.Description, Sample: t.Sample, Schema: t.Schema, Custom: true, Hidden: t.Hidden}
 		err := h.opt.Meta.PutEventType(h.audited(h.id, changesOf(was, recordOf(item))...), t)
 		if e, ok := relay.AsError(err); ok && e.Code == relay.CodeConflict && try < 10 {
 			continue
@@ -74,14 +95,34 @@ func (h eventTypeHandler) put() error {
 		if err != nil {
 			return err
 		}
-		return h.succeed(200, item, in.warnings...)
+		if t.Hidden && !in.wasHidden {
+			in.warnings = append(in.warnings, h.warnCustomersLose()...)
+		}
+		return h.succeed(200, h.typeJSON(item), in.warnings...)
 	}
 }
 
-// typeInput applies the JSON of an event type to t. Missing fields do not change, and null clears a field.
+// warnCustomersLose warns if webhooks of customers subscribe to the type in the path, which is hidden now.
+func (h eventTypeHandler) warnCustomersLose() []relay.Warning {
+	n := 0
+	for w := range h.allWebhooks {
+		if w.Customer != "" && slices.ContainsFunc(w.Events, func(p string) bool { return catalogue.PatternMatches(p, h.id) }) {
+			n++
+		}
+	}
+	if n == 0 {
+		return nil
+	}
+	message := fmt.Sprintf("webhooks of customers that get no new events of this type from now on: %d", n)
+	return []relay.Warning{{Code: "type_in_use", Field: "hidden", Message: message}}
+}
+
+// typeInput applies the JSON of an event type to t. Missing fields do not change. null clears a field, except
+// hidden.
 type typeInput struct {
-	t        *relay.EventType
-	warnings []relay.Warning
+	t                      *relay.EventType
+	warnings               []relay.Warning
+	wasHidden, sampleGiven bool
 }
 
 // maxSample is the maximum size of a sample, in bytes.
@@ -91,9 +132,13 @@ func (in *typeInput) read(body []byte) error {
 	t := in.t
 	err := fields(body, func(key string, raw []byte) (err error) {
 		null := string(raw) == "null"
+		in.sampleGiven = in.sampleGiven || key == "sample"
 		switch {
-		case key == "name" || key == "custom":
+		case key == "name" || key == "custom" || key == "built_in":
 			return nil // the path has the name; the field is allowed so that the result of a GET can be sent back
+		case key == "hidden" && null: // clients send null for a field that is not set, which must not reveal a type
+		case key == "hidden":
+			return readBool(raw, key, &t.Hidden)
 		case key == "description" && null:
 			t.Description = ""
 		case key == "description":
@@ -127,12 +172,24 @@ func (in *typeInput) check() error {
 	if err != nil {
 		return err
 	}
+	in.t.JavaScriptPatterns = s.BeyondRE2
+	for _, u := range s.Unchecked {
+		in.warnings = append(in.warnings, relay.Warning{Code: "pattern_not_checked", Field: "schema", Message: u.String()})
+	}
 	if in.t.Sample == nil {
 		return nil
 	}
-	if invalid := s.Check(in.t.Sample); invalid != nil {
+	if invalid = s.Check(in.t.Sample); invalid == nil {
+		return nil
+	}
+	if builtIn, ok := catalogue.BuiltIn(in.t.Name); !ok || in.sampleGiven || !bytes.Equal(builtIn.Sample, in.t.Sample) {
 		return relay.Invalid(canonical.JoinPath("sample", invalid.Path), invalid.Reason+", according to schema")
 	}
+	in.t.Sample = nil
+	in.warnings = append(in.warnings, relay.Warning{
+		Code: "sample_removed", Field: "sample",
+		Message: "the built-in sample does not fit the schema and was removed; set sample to send test events of this type",
+	})
 	return nil
 }
 
@@ -155,20 +212,31 @@ func (in *typeInput) object(raw []byte, name string, maxBytes int) ([]byte, erro
 }
 
 // delete deletes one of the tenant's own event types. Webhooks keep the type in their lists and events that were
-// already accepted are still delivered. They get no new events of this type until it is created again.
+// already accepted are still delivered. They get no new events of this type until it is created again. If the
+// type replaced a built-in one, that one applies again.
 func (h eventTypeHandler) delete() error {
-	t, ok := h.opt.Types.Find(h.tenant, h.id)
-	if !ok {
-		return errNoType
+	t, err := h.find()
+	if err != nil {
+		return err
 	}
 	if err := ownType(h.id); err != nil {
 		return err
+	}
+	if !t.Custom {
+		return &relay.Error{
+			Code: relay.CodeConflict, Field: "name",
+			Message: h.id + " is a built-in event type and can't be deleted; hide it from customers, " +
+				"or remove all built-in types with the setting built_in_event_types",
+		}
 	}
 	if err := h.opt.Meta.DeleteEventType(h.audited(h.id, changesOf(recordOf(t), record{})...), h.tenant, h.id); err != nil {
 		return err
 	}
 	var warnings []relay.Warning
-	if n := h.opt.Registry.CountByEventType(h.tenant, h.id); n > 0 {
+	if returns := h.typeJSON(t).BuiltIn; returns && t.Hidden {
+		message := "the built-in type applies again, and is not hidden: customers see it and get its events"
+		warnings = append(warnings, relay.Warning{Code: "type_visible", Field: "hidden", Message: message})
+	} else if n := h.opt.Registry.CountByEventType(h.tenant, h.id); n > 0 && !returns {
 		warnings = append(warnings, relay.Warning{
 			Code:  "type_in_use",
 			Field: "name",
@@ -177,4 +245,30 @@ func (h eventTypeHandler) delete() error {
 		})
 	}
 	return h.succeed(200, map[string]string{"id": h.id, "name": h.id}, warnings...)
+}
+
+// checkBuiltInUnused returns an error if a webhook subscribes to something that only a built-in type provides. Without
+// these types, the webhook would look healthy and get nothing.
+func (h eventTypeHandler) checkBuiltInUnused() error {
+	seen := map[string]bool{"*": true}
+	for w := range h.allWebhooks {
+		for _, pattern := range w.Events {
+			if seen[pattern] {
+				continue
+			}
+			covers := func(t *catalogue.Type) bool { return catalogue.PatternMatches(pattern, t.Name) }
+			seen[pattern] = true
+			if !slices.ContainsFunc(catalogue.AllBuiltIn(), covers) {
+				continue
+			}
+			if _, own := h.opt.Types.FindFirst(h.tenant, func(t *catalogue.Type) bool { return t.Custom && covers(t) }); !own {
+				return &relay.Error{
+					Code: relay.CodeConflict, Field: "built_in_event_types",
+					Message: fmt.Sprintf("the webhook %q (%s) subscribes to %s and would get no more of these events; "+
+						"change its events first, or save the built-in type as your own to keep it", w.Name, w.ID, pattern),
+				}
+			}
+		}
+	}
+	return nil
 }

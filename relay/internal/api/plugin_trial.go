@@ -49,7 +49,7 @@ func (h pluginHandler) trials(name, event string) (all []trial, err error) {
 	for _, w := range webhooks {
 		sample, err := h.eventTypes().sampleFor(w, event)
 		if err != nil {
-			own, _ := h.opt.Types.FindFirst(h.tenant, func(t *catalogue.Type) bool {
+			own, _ := h.eventTypes().of(w).types.FindFirst(h.tenant, func(t *catalogue.Type) bool {
 				return slices.ContainsFunc(w.Events, func(p string) bool { return catalogue.PatternMatches(p, t.Name) })
 			})
 			sample = cmp.Or(own, &catalogue.Type{Name: w.Events[0]})

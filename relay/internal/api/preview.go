@@ -184,7 +184,7 @@ func (p *previewer) compare(ctx context.Context, s *previewJSON, current, change
 		return err
 	}
 	for e := range state.NewestEvents(ctx, p.readers, p.tenant, p.typesOf(current, changed), &readErr) {
-		if !subscribes(current, e.Event) && !subscribes(changed, e.Event) {
+		if !subscribes(current, e.Event) && !subscribes(changed, e.Event) || p.opt.Registry.Hides(current, e.Event.Type) {
 			continue
 		}
 		if e.Data, err = state.LoadData(e.Reader, e.Sequence); err != nil {
@@ -212,7 +212,7 @@ func subscribes(w *relay.Webhook, e *relay.Event) bool {
 // typesOf returns the event types to read for two webhooks. The type "" stands for all.
 func (p *previewer) typesOf(a, b *relay.Webhook) (types []string) {
 	patterns := slices.Concat(a.Events, b.Events)
-	p.opt.Types.FindFirst(p.tenant, func(t *catalogue.Type) bool {
+	p.eventTypes().of(a).types.FindFirst(p.tenant, func(t *catalogue.Type) bool {
 		if slices.ContainsFunc(patterns, func(pattern string) bool { return catalogue.PatternMatches(pattern, t.Name) }) {
 			types = append(types, t.Name)
 		}

@@ -155,7 +155,11 @@ func (p *params) text() string {
 // eventType returns the parameter event. A deleted type is accepted if it still has events.
 func (p *params) eventType() string {
 	name := p.get("event")
-	if _, known := p.opt.Types.Find(p.tenant, name); known || name == "" {
+	if _, known := p.eventTypes().types.Find(p.tenant, name); known || name == "" {
+		return name
+	}
+	if p.opt.Types.Hidden(p.tenant, name) { // a customer must not learn that it has events
+		p.err = p.eventTypes().unknownType(name)
 		return name
 	}
 	readers, warnings, err := p.opt.Partitions.ReadBestEffort(context.Background())

@@ -23,6 +23,8 @@ type settingsJSON struct {
 	UserAgent    string         `json:"user_agent"`
 	HeaderPrefix string         `json:"header_prefix"`
 	Signature    *signatureJSON `json:"signature"`
+
+	BuiltInEventTypes bool `json:"built_in_event_types"`
 }
 
 type customerLimitsJSON struct {
@@ -38,6 +40,8 @@ func newSettingsJSON(s *relay.Settings) settingsJSON {
 		UserAgent:    cmp.Or(s.UserAgent, relay.DefaultUserAgent),
 		HeaderPrefix: cmp.Or(s.HeaderPrefix, relay.DefaultHeaderPrefix),
 		Signature:    newSignatureJSON(s.Signature),
+
+		BuiltInEventTypes: !s.NoBuiltInTypes,
 	}
 }
 
@@ -65,6 +69,11 @@ func (h settingsHandler) update() error {
 				return err
 			}
 		}
+		if changed.NoBuiltInTypes && !stored.NoBuiltInTypes {
+			if err := (eventTypeHandler{h.request}).checkBuiltInUnused(); err != nil {
+				return err
+			}
+		}
 		changes := changesOf(recordOf(newSettingsJSON(stored)), recordOf(newSettingsJSON(&changed)))
 		now, err := h.opt.Keys.PutSettings(h.audited(h.principal.Tenant.Name, changes...), h.tenant, changed)
 		if e, ok := relay.AsError(err); ok && e.Code == relay.CodeConflict && try < 10 {
@@ -83,6 +92,8 @@ func settingsField(s *relay.Settings, key string, raw []byte) error {
 		return nil // changeDefaultRetry reads them together
 	case "user_agent", "header_prefix", "signature":
 		return requestSettings(s, key, raw)
+	case "built_in_event_types":
+		return readBuiltInTypes(raw, s)
 	case "customers":
 		return members(raw, key, func(key string, raw []byte) (err error) {
 			switch name := "customers." + key; key {
@@ -98,7 +109,18 @@ func settingsField(s *relay.Settings, key string, raw []byte) error {
 	case "portal":
 		return members(raw, key, func(key string, raw []byte) error { return portalField(&s.Portal, key, raw) })
 	}
-	return unknownField(key, "customers", "portal", "max_retries", "retry", "user_agent", "header_prefix", "signature")
+	return unknownField(key, "customers", "portal", "max_retries", "retry", "user_agent", "header_prefix", "signature",
+		"built_in_event_types")
+}
+
+// readBuiltInTypes reads the field built_in_event_types. null stands for the default.
+func readBuiltInTypes(raw []byte, s *relay.Settings) (err error) {
+	has := true
+	if string(raw) != "null" {
+		err = readBool(raw, "built_in_event_types", &has)
+	}
+	s.NoBuiltInTypes = !has
+	return err
 }
 
 // changeDefaultRetry applies max_retries and retry of a settings request. The node's default applies again if they are
@@ -188,16 +210,25 @@ func (h settingsHandler) checkAllHeaderNames(s *relay.Settings) error {
 	if err := checkHeaderNames(s, &relay.Webhook{}); err != nil {
 		return err
 	}
+	for w := range h.allWebhooks {
+		if e, ok := relay.AsError(checkHeaderNames(s, w)); ok {
+			return relay.InvalidBecause("", "the webhook "+w.ID+" would send a header twice; change it first: "+e.Message)
+		}
+	}
+	return nil
+}
+
+// allWebhooks yields the tenant's webhooks. It reads them in pages, so that changes don't have to wait.
+func (r *request) allWebhooks(yield func(*relay.Webhook) bool) {
 	for before := uint32(0); ; {
-		page := h.opt.Registry.List(h.tenant, before, 1000)
+		page := r.opt.Registry.List(r.tenant, before, 1000)
 		for _, w := range page {
-			if e, ok := relay.AsError(checkHeaderNames(s, w)); ok {
-				return relay.InvalidBecause("", "the webhook "+w.ID+" would send a header twice; change it first: "+e.Message)
+			if before = w.Ordinal; !yield(w) {
+				return
 			}
-			before = w.Ordinal
 		}
 		if len(page) < 1000 {
-			return nil
+			return
 		}
 	}
 }

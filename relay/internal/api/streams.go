@@ -98,7 +98,7 @@ func (h streamHandler) readRequest() (q relay.StreamRequest, err error) {
 	}
 	if pattern := string(args.Peek("event")); pattern != "" {
 		covers := func(name string) bool { return catalogue.PatternMatches(pattern, name) }
-		if _, ok := opt.Types.FindFirst(h.tenant, func(t *catalogue.Type) bool { return covers(t.Name) }); !ok {
+		if !h.eventTypes().covered(pattern) {
 			return q, h.eventTypes().unknownPattern("event", pattern)
 		}
 		q.Type = covers

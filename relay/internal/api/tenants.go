@@ -34,8 +34,17 @@ func (h tenantHandler) list() error {
 
 func (h tenantHandler) create() error {
 	t := relay.Tenant{CreatedAt: h.opt.Now().Unix()}
-	if err := h.readFields(onlyText("name", &t.Name, 63)); err != nil {
+	var settings relay.Settings
+	if err := h.readFields(func(key string, raw []byte) error {
+		if key == "built_in_event_types" {
+			return readBuiltInTypes(raw, &settings)
+		}
+		return onlyText("name", &t.Name, 63)(key, raw)
+	}); err != nil {
 		return err
+	}
+	if settings.NoBuiltInTypes {
+		t.Settings = &settings
 	}
 	if !relay.ValidStore(t.Name) {
 		return relay.Invalid("name", "must be 1 to 63 characters of a-z, 0-9, _ and -, and start with a letter or digit")

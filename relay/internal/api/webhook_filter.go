@@ -37,7 +37,7 @@ func (in *webhookInput) warnFilter() {
 		return
 	}
 	spent := uint64(0)
-	in.opt.Types.FindFirst(in.webhook.Store, func(t *catalogue.Type) bool {
+	in.eventTypes().of(in.webhook).types.FindFirst(in.webhook.Store, func(t *catalogue.Type) bool {
 		covers := func(pattern string) bool { return catalogue.PatternMatches(pattern, t.Name) }
 		if t.Sample == nil || !slices.ContainsFunc(in.webhook.Events, covers) {
 			return false

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/sdk/webhook"
@@ -30,6 +29,9 @@ func (in *webhookInput) read(body []byte) error {
 	in.given, in.kept = map[string]bool{}, map[string]bool{}
 	was := *in.webhook
 	if err := fields(body, in.field); err != nil {
+		return err
+	}
+	if err := in.checkEvents(was.Events); err != nil {
 		return err
 	}
 	if err := in.setMailFormat(was.URL); err != nil {
@@ -266,26 +268,30 @@ func (in *webhookInput) events(raw []byte) error {
 	if len(list) == 0 {
 		return relay.Invalid("events", "must have 1 to 100 event types, such as order.created, order.* or *")
 	}
-	var out []string
+	in.webhook.Events = nil
 	for _, e := range list {
-		if !in.known(e) {
-			if !slices.Contains(in.webhook.Events, e) {
-				return in.eventTypes().unknownPattern("events", e)
-			}
-			in.warn("type_unknown", "events", "events contains "+e+", an event type that was deleted; it brings nothing until the type is created again")
-		}
-		if !slices.Contains(out, e) {
-			out = append(out, e)
+		if !slices.Contains(in.webhook.Events, e) {
+			in.webhook.Events = append(in.webhook.Events, e)
 		}
 	}
-	in.webhook.Events = out
 	return nil
 }
 
-// known reports whether a pattern matches one of the tenant's event types or a system event.
-func (in *webhookInput) known(pattern string) bool {
-	_, ok := in.opt.Types.FindFirst(in.webhook.Store, func(t *catalogue.Type) bool { return catalogue.PatternMatches(pattern, t.Name) })
-	return ok
+// checkEvents returns an error for a new entry of events that matches no type which the webhook can get. That depends on
+// its customer, so all fields must have been read.
+func (in *webhookInput) checkEvents(was []string) error {
+	types := in.eventTypes().of(in.webhook)
+	for _, e := range in.webhook.Events {
+		switch {
+		case !in.given["events"] || types.covered(e):
+		case !slices.Contains(was, e):
+			return types.unknownPattern("events", e)
+		default:
+			in.warn("type_unknown", "events", "events contains "+e+", an event type that was deleted or is no longer offered; "+
+				"it brings nothing until the type is back")
+		}
+	}
+	return nil
 }
 
 // ownHeaders are set by the gateway or belong to the connection.

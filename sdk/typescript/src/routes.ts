@@ -232,6 +232,8 @@ export interface CreatePortalLinkRequest {
 
 export interface CreateStoreRequest {
   name: string;
+  /** False creates the store without the built-in event types. It is one of the store's settings. */
+  built_in_event_types?: boolean | null;
 }
 
 export interface CustomerSummary {
@@ -378,8 +380,12 @@ export interface EventType {
   sample: Record<string, any> | null;
   /** A JSON Schema that the data of published events must match. Absent if there is none. */
   schema?: Record<string, any>;
-  /** True for the store's own event types, false for built-in ones. */
+  /** True for the store's own event types, and for built-in ones that it has changed. */
   custom: boolean;
+  /** True for built-in types, changed or not. Absent for others. */
+  built_in?: boolean;
+  /** True if the type is hidden from customers. Absent otherwise. */
+  hidden?: boolean;
 }
 
 export interface ExceededShare {
@@ -1248,6 +1254,10 @@ export interface PutEventTypeRequest {
   sample?: Record<string, any> | null;
   /** A JSON Schema that the data of published events must match. At most 64 KiB. */
   schema?: Record<string, any> | null;
+  /** Customers don't see the type, and their webhooks get no events of it. Only false makes it visible again. */
+  hidden?: boolean | null;
+  /** Ignored. */
+  built_in?: unknown;
   /** Ignored. The name is in the path. */
   name?: unknown;
   /** Ignored. */
@@ -1564,6 +1574,11 @@ export interface StoreSettings {
   /** The header `User-Agent` of requests to receivers. */
   user_agent?: string | null;
   /**
+   * False leaves the store with its own event types and the system events. It is refused while a webhook subscribes to
+   * a name or prefix that only built-in types have.
+   */
+  built_in_event_types?: boolean | null;
+  /**
    * What the names of edgerelay's own headers start with. The headers `webhook-id`, `webhook-timestamp` and
    * `webhook-signature` don't change.
    */
@@ -1717,9 +1732,10 @@ export interface Warning {
   /** For programs; never changes. */
   code: 'destination_refused' | 'insecure_url' | 'format_refused' | 'ip_unreachable' | 'number_not_exact' |
   'retry_exceeds_retention' | 'rate_unreachable' | 'ordered_waits' | 'notices_with_events' | 'type_in_use' |
-  'type_unknown' | 'api_closed' | 'webhook_held' | 'delivery_waits' | 'large_body' | 'plugin_unpinned' |
-  'plugin_trial_failed' | 'plugin_trial_incomplete' | 'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused'
-  | 'certificate_expires' | 'partition_unavailable' | 'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed';
+  'type_visible' | 'pattern_not_checked' | 'sample_removed' | 'type_unknown' | 'api_closed' | 'webhook_held' |
+  'delivery_waits' | 'large_body' | 'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' |
+  'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable' |
+  'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed';
   message: string;
   field?: string;
 }
@@ -2668,7 +2684,7 @@ export class Routes extends Caller {
   /**
    * List event types.
    *
-   * Lists the built-in event types, then the store's own by name.
+   * Lists the built-in event types, then the store's own by name. A customer's key gets no hidden types.
    */
   listEventTypes(query?: ListQuery, options?: CallOptions): AsyncGenerator<EventType> {
     return this.list('/api/event-types', query, options);
@@ -2680,11 +2696,12 @@ export class Routes extends Caller {
   }
 
   /**
-   * Create or change a custom event type.
+   * Create or change an event type.
    *
-   * Creates the event type, or changes the given fields of an existing one; null removes a field. The name has 1 to 128
-   * characters: words of `a-z0-9_` joined by dots, such as `invoice.paid`. It must not start with `webhook.` or
-   * `delivery.`. Events that are published after this response must match the schema.
+   * Creates the event type, or changes the given fields of an existing one, which may be built in; null removes a
+   * field. The name has 1 to 128 characters: words of `a-z0-9_` joined by dots, such as `invoice.paid`. It must not
+   * start with `webhook.` or `delivery.`. Events that are published after this response must match the schema. The
+   * warning `pattern_not_checked` names each pattern that checks leave out.
    */
   putEventType(id: string, body: PutEventTypeRequest, options?: CallOptions): Promise<EventType> {
     return this.one('PUT', path`/api/event-types/${id}`, {body}, options);
@@ -2694,7 +2711,7 @@ export class Routes extends Caller {
    * Delete a custom event type.
    *
    * The event type can no longer be published. Webhooks keep it in their `events`, but receive nothing of it until it
-   * is created again.
+   * is created again. If it replaced a built-in type, that one applies again, and is not hidden.
    */
   deleteEventType(id: string, options?: CallOptions): Promise<void> {
     return this.delete(path`/api/event-types/${id}`, {}, options);

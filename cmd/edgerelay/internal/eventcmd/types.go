@@ -15,17 +15,19 @@ type Types struct {
 
 	List   typeListCmd   `cmd:"" help:"List event types."`
 	Get    typeGetCmd    `cmd:"" help:"Show an event type with its sample and schema."`
-	Put    typePutCmd    `cmd:"" help:"Create or update a custom event type."`
-	Delete typeDeleteCmd `cmd:"" help:"Delete a custom event type."`
+	Put    typePutCmd    `cmd:"" help:"Create an event type, or change one, which may be built in."`
+	Delete typeDeleteCmd `cmd:"" help:"Delete a custom event type, or your changes to a built-in one."`
 }
+
+var yes = map[bool]string{true: "yes"}
 
 type typeListCmd struct{}
 
 // Run lists the types.
 func (typeListCmd) Run(ctx context.Context, s *cli.Session) error {
 	return cli.PrintList(s, s.ListEventTypes(ctx), 0, func(t *client.EventType) client.Answer { return t.Answer },
-		[]string{"NAME", "DESCRIPTION", "CUSTOM"}, func(t *client.EventType) []string {
-			return []string{t.Name, cli.StripControl(t.Description), map[bool]string{true: "yes"}[t.Custom]}
+		[]string{"NAME", "DESCRIPTION", "CUSTOM", "HIDDEN"}, func(t *client.EventType) []string {
+			return []string{t.Name, cli.StripControl(t.Description), yes[t.Custom], yes[t.Hidden]}
 		})
 }
 
@@ -46,6 +48,9 @@ func showType(s *cli.Session, t *client.EventType, err error) error {
 	}
 	return s.Print(t.Answer, func(w io.Writer) {
 		cli.PrintPairs(w, "name", t.Name, "description", t.Description)
+		if t.Hidden {
+			fmt.Fprintln(w, "hidden from customers")
+		}
 		if len(t.Sample) > 0 {
 			fmt.Fprintf(w, "sample  %s\n", t.Sample)
 		}
@@ -58,8 +63,9 @@ func showType(s *cli.Session, t *client.EventType, err error) error {
 type typePutCmd struct {
 	Name        string `arg:"" name:"event-type" help:"Event type, such as invoice.sent."`
 	Description string `placeholder:"TEXT" help:"Description."`
-	Sample      string `placeholder:"JSON|@FILE|-" help:"Sample data (a JSON object) for test events."`
-	Schema      string `placeholder:"JSON|@FILE|-" help:"JSON Schema to validate published data with."`
+	Sample      string `placeholder:"JSON|@FILE|-" help:"Sample data (a JSON object) for test events. null removes it."`
+	Schema      string `placeholder:"JSON|@FILE|-" help:"JSON Schema to validate published data with. null removes it."`
+	Hidden      *bool  `negatable:"" help:"Whether customers are kept from seeing the type and getting its events. Without the flag, this doesn't change."`
 }
 
 // Run creates or updates the type.
@@ -72,7 +78,7 @@ func (c *typePutCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	eventType, err := s.PutEventType(ctx, c.Name, client.EventTypeFields{Description: c.Description, Sample: sample, Schema: schema})
+	eventType, err := s.PutEventType(ctx, c.Name, client.EventTypeFields{Description: c.Description, Sample: sample, Schema: schema, Hidden: c.Hidden})
 	return showType(s, eventType, err)
 }
 

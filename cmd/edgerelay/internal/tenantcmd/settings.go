@@ -14,17 +14,18 @@ import (
 
 // tenantSettingsCmd shows the settings of the tenant that --store or the key selects. It changes those that are given.
 type tenantSettingsCmd struct {
-	CustomerWebhooks cli.Positive `placeholder:"N" help:"How many webhooks each customer can have (50)."`
-	CustomerRate     cli.Rate     `placeholder:"PER-SECOND" help:"Highest rate limit of a customer's webhook, and its default."`
-	Retry            string       `placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}, or default for the node's own."`
-	MaxRetries       cli.Positive `placeholder:"N" help:"Maximum attempts of these webhooks, including the first."`
-	PortalName       *string      `placeholder:"NAME" help:"Name of your company in the customer portal."`
-	PortalLogo       *string      `placeholder:"URL" help:"Logo in the portal: an https URL."`
-	PortalColor      *string      `placeholder:"#RRGGBB" help:"Color of buttons and links in the portal."`
-	PortalOrigins    []string     `placeholder:"ORIGIN" help:"Sites that may show the portal in a frame, such as https://app.example.com."`
-	UserAgent        string       `placeholder:"TEXT" help:"User-Agent of requests to receivers."`
-	HeaderPrefix     string       `placeholder:"PREFIX" help:"What the names of edgerelay's own headers start with (X-Webhook-)."`
-	Signature        string       `placeholder:"PRESET" help:"Additional signature of all webhooks that have none of their own: ${signatures}, or JSON."`
+	CustomerWebhooks  cli.Positive `placeholder:"N" help:"How many webhooks each customer can have (50)."`
+	CustomerRate      cli.Rate     `placeholder:"PER-SECOND" help:"Highest rate limit of a customer's webhook, and its default."`
+	Retry             string       `placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}, or default for the node's own."`
+	MaxRetries        cli.Positive `placeholder:"N" help:"Maximum attempts of these webhooks, including the first."`
+	PortalName        *string      `placeholder:"NAME" help:"Name of your company in the customer portal."`
+	PortalLogo        *string      `placeholder:"URL" help:"Logo in the portal: an https URL."`
+	PortalColor       *string      `placeholder:"#RRGGBB" help:"Color of buttons and links in the portal."`
+	PortalOrigins     []string     `placeholder:"ORIGIN" help:"Sites that may show the portal in a frame, such as https://app.example.com."`
+	UserAgent         string       `placeholder:"TEXT" help:"User-Agent of requests to receivers."`
+	HeaderPrefix      string       `placeholder:"PREFIX" help:"What the names of edgerelay's own headers start with (X-Webhook-)."`
+	Signature         string       `placeholder:"PRESET" help:"Additional signature of all webhooks that have none of their own: ${signatures}, or JSON."`
+	BuiltInEventTypes *bool        `negatable:"" help:"Whether the tenant has the built-in event types of a shop, such as order.created."`
 }
 
 // Help shows an example.
@@ -51,7 +52,7 @@ func (c *tenantSettingsCmd) Run(ctx context.Context, s *cli.Session) error {
 	if c.PortalName != nil || c.PortalLogo != nil || c.PortalColor != nil || c.PortalOrigins != nil {
 		f.Portal = &client.PortalSettings{Name: c.PortalName, Logo: c.PortalLogo, Color: c.PortalColor, Origins: c.PortalOrigins}
 	}
-	f.UserAgent, f.HeaderPrefix = c.UserAgent, c.HeaderPrefix
+	f.UserAgent, f.HeaderPrefix, f.BuiltInEventTypes = c.UserAgent, c.HeaderPrefix, c.BuiltInEventTypes
 	var err error
 	if f.Signature, err = cli.ReadSignature(c.Signature); err != nil {
 		return err
@@ -75,7 +76,8 @@ func showSettings(s *cli.Session, t *client.Settings, err error) error {
 		}
 		cli.PrintPairs(w, "webhooks per customer", strconv.Itoa(t.Customers.MaxWebhooks), "rate limit of a customer's webhook", rate, "retries of new webhooks", retries,
 			"portal name", text(t.Portal.Name), "portal logo", text(t.Portal.Logo), "portal color", text(t.Portal.Color), "portal origins", strings.Join(t.Portal.Origins, ", "),
-			"user agent", t.UserAgent, "header prefix", t.HeaderPrefix, "additional signature", cli.SignatureName(t.Signature))
+			"user agent", t.UserAgent, "header prefix", t.HeaderPrefix, "additional signature", cli.SignatureName(t.Signature),
+			"built-in event types", map[bool]string{true: "yes", false: "no"}[t.BuiltInEventTypes == nil || *t.BuiltInEventTypes])
 	})
 }
 

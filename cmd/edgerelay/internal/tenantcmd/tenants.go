@@ -35,7 +35,8 @@ func (tenantListCmd) Run(ctx context.Context, s *cli.Session) error {
 }
 
 type tenantCreateCmd struct {
-	Name string `arg:"" help:"Name: up to 63 lower-case letters, digits, - and _."`
+	Name              string `arg:"" help:"Name: up to 63 lower-case letters, digits, - and _."`
+	BuiltInEventTypes bool   `negatable:"" default:"true" help:"Whether the tenant has the built-in event types of a shop, such as order.created."`
 }
 
 // Help shows what to do next.
@@ -48,7 +49,11 @@ func (tenantCreateCmd) Help() string {
 
 // Run creates the tenant.
 func (c *tenantCreateCmd) Run(ctx context.Context, s *cli.Session) error {
-	t, err := s.CreateStore(ctx, c.Name)
+	create := s.CreateStore
+	if !c.BuiltInEventTypes {
+		create = s.CreateStoreWithoutBuiltInTypes
+	}
+	t, err := create(ctx, c.Name)
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,9 @@ paths:
               type: object
               required: [name]
               additionalProperties: false
-              properties: {name: {$ref: '#/components/schemas/StoreName'}}
+              properties:
+                name: {$ref: '#/components/schemas/StoreName'}
+                built_in_event_types: {type: [boolean, 'null'], default: true, description: "False creates the store without the built-in event types. It is one of the store's settings."}
             example: {name: blue}
       responses:
         "201":
@@ -73,6 +75,7 @@ paths:
             example: {customers: {max_webhooks: 20}}
       responses:
         "200": {$ref: '#/components/responses/StoreSettings'}
+        "409": {$ref: '#/components/responses/Conflict'}
     patch:
       operationId: changeSettings
       tags: [Access]
@@ -87,6 +90,7 @@ paths:
             example: {customers: {max_webhooks: 20}}
       responses:
         "200": {$ref: '#/components/responses/StoreSettings'}
+        "409": {$ref: '#/components/responses/Conflict'}
   /api/customers:
     get:
       operationId: listCustomers
@@ -275,6 +279,7 @@ components:
             color: {type: [string, 'null'], pattern: '^(#[0-9a-fA-F]{6})?$', default: null, description: The color of buttons and links.}
             origins: {type: [array, 'null'], maxItems: 20, items: {type: string, pattern: '^https?://[a-zA-Z0-9.-]+(:[0-9]{1,5})?$'}, default: [], description: "The sites that may show the portal in a frame."}
         user_agent: {type: [string, 'null'], maxLength: 200, default: OmniSales-Webhook/1.0, description: "The header `User-Agent` of requests to receivers."}
+        built_in_event_types: {type: [boolean, 'null'], default: true, description: "False leaves the store with its own event types and the system events. It is refused while a webhook subscribes to a name or prefix that only built-in types have."}
         header_prefix: {type: [string, 'null'], maxLength: 50, default: X-Webhook-, description: "What the names of edgerelay's own headers start with. The headers `webhook-id`, `webhook-timestamp` and `webhook-signature` don't change."}
         signature: {anyOf: [{$ref: '#/components/schemas/Signature'}, {type: 'null'}], default: null, description: "An additional signature of all webhooks that have none of their own. It can't have a `secret`: each webhook signs with its own."}
     Store:

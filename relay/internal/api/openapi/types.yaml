@@ -4,7 +4,7 @@ paths:
       operationId: listEventTypes
       tags: [Event types]
       summary: List event types
-      description: "Lists the built-in event types, then the store's own by name."
+      description: "Lists the built-in event types, then the store's own by name. A customer's key gets no hidden types."
       parameters: [{$ref: '#/components/parameters/Limit'}, {$ref: '#/components/parameters/Cursor'}]
       responses:
         "200":
@@ -28,8 +28,8 @@ paths:
     put:
       operationId: putEventType
       tags: [Event types]
-      summary: Create or change a custom event type
-      description: "Creates the event type, or changes the given fields of an existing one; null removes a field. The name has 1 to 128 characters: words of `a-z0-9_` joined by dots, such as `invoice.paid`. It must not start with `webhook.` or `delivery.`. Events that are published after this response must match the schema."
+      summary: Create or change an event type
+      description: "Creates the event type, or changes the given fields of an existing one, which may be built in; null removes a field. The name has 1 to 128 characters: words of `a-z0-9_` joined by dots, such as `invoice.paid`. It must not start with `webhook.` or `delivery.`. Events that are published after this response must match the schema. The warning `pattern_not_checked` names each pattern that checks leave out."
       requestBody:
         required: true
         description: At most 256 KiB.
@@ -42,6 +42,8 @@ paths:
                 description: {type: [string, 'null'], maxLength: 1000}
                 sample: {type: [object, 'null'], description: Sample data for tests. At most 64 KiB. It must match the schema.}
                 schema: {type: [object, 'null'], description: A JSON Schema that the data of published events must match. At most 64 KiB.}
+                hidden: {type: [boolean, 'null'], description: "Customers don't see the type, and their webhooks get no events of it. Only false makes it visible again."}
+                built_in: {description: Ignored.}
                 name: {description: Ignored. The name is in the path.}
                 custom: {description: Ignored.}
             example: {description: Invoice paid, sample: {invoice_id: inv_1, amount: 99.99}, schema: {type: object, required: [invoice_id], properties: {invoice_id: {type: string}}}}
@@ -56,7 +58,7 @@ paths:
       operationId: deleteEventType
       tags: [Event types]
       summary: Delete a custom event type
-      description: "The event type can no longer be published. Webhooks keep it in their `events`, but receive nothing of it until it is created again."
+      description: "The event type can no longer be published. Webhooks keep it in their `events`, but receive nothing of it until it is created again. If it replaced a built-in type, that one applies again, and is not hidden."
       responses:
         "200":
           description: Deleted.
@@ -87,4 +89,6 @@ components:
         description: {type: string}
         sample: {type: [object, 'null'], description: "Sample data; null if the store has set none."}
         schema: {type: object, description: A JSON Schema that the data of published events must match. Absent if there is none.}
-        custom: {type: boolean, description: "True for the store's own event types, false for built-in ones."}
+        custom: {type: boolean, description: "True for the store's own event types, and for built-in ones that it has changed."}
+        built_in: {type: boolean, description: "True for built-in types, changed or not. Absent for others."}
+        hidden: {type: boolean, description: "True if the type is hidden from customers. Absent otherwise."}

@@ -173,7 +173,7 @@ func (p *part) fillUndelivered() error {
 	}
 	since, until := p.job.TimeRange()
 	found, last, err := state.FindUndelivered(p.p.Reader(), w.Store, w.Ordinal, since, until, p.readThrough, func(e *relay.Event) bool {
-		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer)
+		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && !p.jobs.registry.Hides(w, e.Type)
 	})
 	if err != nil {
 		return err

@@ -68,6 +68,7 @@ func (m *machine) updateCaches(r *state.MetaResult) {
 		(*Group)(m).lockOutOlderReleases()
 	}
 	if r.Tenant != nil {
+		m.opt.Types.PutTenant(r.Tenant)
 		m.opt.KeyStore.PutTenant(*r.Tenant)
 	}
 	for _, id := range r.ExpiredLinks {

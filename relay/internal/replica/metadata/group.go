@@ -172,6 +172,9 @@ func (g *Group) loadState() error {
 		return fmt.Errorf("read event types: %w", err)
 	}
 	g.opt.Types.Reset(types)
+	for i := range tenants {
+		g.opt.Types.PutTenant(&tenants[i])
+	}
 	if err := g.Members.load(view); err != nil {
 		return err
 	}

@@ -55,6 +55,7 @@ type KeyStore interface {
 // Types is the in-memory copy of the event types that tenants define. catalogue.Types implements it.
 type Types interface {
 	Put(t *relay.EventType)
+	PutTenant(t *relay.Tenant)
 	Delete(tenant uint32, name string)
 	Reset(all []*relay.EventType)
 }

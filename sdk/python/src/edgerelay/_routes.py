@@ -260,6 +260,8 @@ class CreatePortalLinkRequest(TypedDict):
 
 class CreateStoreRequest(TypedDict):
     name: str
+    built_in_event_types: NotRequired[bool | None]
+    """False creates the store without the built-in event types. It is one of the store's settings."""
 
 
 class CustomerSummary(TypedDict):
@@ -401,7 +403,11 @@ class EventType(TypedDict):
     schema: NotRequired[dict[str, Any]]
     """A JSON Schema that the data of published events must match. Absent if there is none."""
     custom: bool
-    """True for the store's own event types, false for built-in ones."""
+    """True for the store's own event types, and for built-in ones that it has changed."""
+    built_in: NotRequired[bool]
+    """True for built-in types, changed or not. Absent for others."""
+    hidden: NotRequired[bool]
+    """True if the type is hidden from customers. Absent otherwise."""
 
 
 class ExceededShare(TypedDict):
@@ -1226,6 +1232,10 @@ class PutEventTypeRequest(TypedDict):
     """Sample data for tests. At most 64 KiB. It must match the schema."""
     schema: NotRequired[dict[str, Any] | None]
     """A JSON Schema that the data of published events must match. At most 64 KiB."""
+    hidden: NotRequired[bool | None]
+    """Customers don't see the type, and their webhooks get no events of it. Only false makes it visible again."""
+    built_in: NotRequired[Any]
+    """Ignored."""
     name: NotRequired[Any]
     """Ignored. The name is in the path."""
     custom: NotRequired[Any]
@@ -1529,6 +1539,10 @@ class StoreSettings(TypedDict):
     """What your customers see in the portal."""
     user_agent: NotRequired[str | None]
     """The header `User-Agent` of requests to receivers."""
+    built_in_event_types: NotRequired[bool | None]
+    """False leaves the store with its own event types and the system events. It is refused while a webhook subscribes
+    to a name or prefix that only built-in types have.
+    """
     header_prefix: NotRequired[str | None]
     """What the names of edgerelay's own headers start with. The headers `webhook-id`, `webhook-timestamp` and
     `webhook-signature` don't change.
@@ -1673,9 +1687,10 @@ class Waiting(TypedDict):
 class Warning(TypedDict):
     code: Literal["destination_refused", "insecure_url", "format_refused", "ip_unreachable", "number_not_exact",
     "retry_exceeds_retention", "rate_unreachable", "ordered_waits", "notices_with_events", "type_in_use",
-    "type_unknown", "api_closed", "webhook_held", "delivery_waits", "large_body", "plugin_unpinned",
-    "plugin_trial_failed", "plugin_trial_incomplete", "filter_fails", "secret_replaced", "secret_kept", "tls_unused",
-    "certificate_expires", "partition_unavailable", "channels_hidden", "rules_not_previewed", "batch_not_previewed"]
+    "type_visible", "pattern_not_checked", "sample_removed", "type_unknown", "api_closed", "webhook_held",
+    "delivery_waits", "large_body", "plugin_unpinned", "plugin_trial_failed", "plugin_trial_incomplete", "filter_fails",
+    "secret_replaced", "secret_kept", "tls_unused", "certificate_expires", "partition_unavailable", "channels_hidden",
+    "rules_not_previewed", "batch_not_previewed"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]
@@ -2484,7 +2499,7 @@ class Routes(Caller):
     def list_event_types(self, **query: Unpack[ListQuery]) -> Iterator[EventType]:
         """List event types.
 
-        Lists the built-in event types, then the store's own by name.
+        Lists the built-in event types, then the store's own by name. A customer's key gets no hidden types.
         """
         return self._list("/api/event-types", query=query)
 
@@ -2493,11 +2508,12 @@ class Routes(Caller):
         return cast("EventType", self._one("GET", path("/api/event-types/{id}", id)))
 
     def put_event_type(self, id: str, /, **body: Unpack[PutEventTypeRequest]) -> EventType:
-        """Create or change a custom event type.
+        """Create or change an event type.
 
-        Creates the event type, or changes the given fields of an existing one; null removes a field. The name has 1 to
-        128 characters: words of `a-z0-9_` joined by dots, such as `invoice.paid`. It must not start with `webhook.` or
-        `delivery.`. Events that are published after this response must match the schema.
+        Creates the event type, or changes the given fields of an existing one, which may be built in; null removes a
+        field. The name has 1 to 128 characters: words of `a-z0-9_` joined by dots, such as `invoice.paid`. It must not
+        start with `webhook.` or `delivery.`. Events that are published after this response must match the schema. The
+        warning `pattern_not_checked` names each pattern that checks leave out.
         """
         return cast("EventType", self._one("PUT", path("/api/event-types/{id}", id), body=body))
 
@@ -2505,7 +2521,7 @@ class Routes(Caller):
         """Delete a custom event type.
 
         The event type can no longer be published. Webhooks keep it in their `events`, but receive nothing of it until
-        it is created again.
+        it is created again. If it replaced a built-in type, that one applies again, and is not hidden.
         """
         self._delete(path("/api/event-types/{id}", id))
 
