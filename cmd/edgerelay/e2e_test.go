@@ -69,25 +69,8 @@ var samples = []sample{
 	{"fastapi", "sample_fastapi.py", "/webhooks/omni", func(t *testing.T, _, secret string) string {
 		return servertest.Swap(t, servertest.GuideBlock(t, "### Python (FastAPI)", "python", 0), "your_webhook_secret", secret)
 	}, python("uvicorn", "FILE:app", "--port", "PORT", "--log-level", "warning"), 200},
-	{"admin UI for Node.js", "sample-ui.mjs", "/webhooks", fromTheUI("node"), node, 200},
-	{"admin UI for Python", "sample_ui.py", "/webhooks", fromTheUI("python"), python("flask", "--app", "FILE", "run", "--port", "PORT"), 200},
-	{"admin UI for Go", "sample_ui.go", "/webhooks", fromTheUI("go"), func(file, _ string) []string {
-		return []string{"sh", "-c", "go build -o sample-ui " + file + " && exec 3<sample-ui && rm sample-ui && exec /proc/self/fd/3"} // no file is left
-	}, 200},
 	{"standard webhooks for JavaScript", "sample-standard.js", "/webhooks", func(t *testing.T, _, _ string) string { return readFile(t, "standard.js") }, node, 204},
 	{"standard webhooks for Python", "sample_standard.py", "/webhooks", func(t *testing.T, _, _ string) string { return readFile(t, "standard.py") }, python("flask", "--app", "FILE", "run", "--port", "PORT"), 204},
-}
-
-// fromTheUI returns a program that the admin UI shows next to a new secret.
-func fromTheUI(language string) func(t *testing.T, port, secret string) string {
-	return func(t *testing.T, port, _ string) string {
-		_, rest, found := strings.Cut(readFile(t, "../../relay/ui/assets/secret.js"), "  "+language+": `")
-		program, _, ended := strings.Cut(rest, "`,\n")
-		if !found || !ended {
-			t.Fatalf("relay/ui shows no program for %s", language)
-		}
-		return strings.ReplaceAll(program, "3000", port) // Flask gets the port from a flag
-	}
 }
 
 // start runs the program until the test ends. Its output goes to the log of the test.
@@ -147,7 +130,7 @@ var tricky = []string{
 
 func TestSamplesVerifyWhatArrives(t *testing.T) {
 	n := startNode(t, t.TempDir())
-	for _, s := range samples {
+	for _, s := range append(samplesOfTheUI(t), samples...) {
 		t.Run(s.name, func(t *testing.T) {
 			fresh, err := webhook.NewSecret(rand.Reader)
 			if err != nil {

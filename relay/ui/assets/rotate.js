@@ -22,7 +22,7 @@ export function SecretRotation({w, onChange}) {
     <${Timeline} end=${end}/>
     <div class="row"><${ActionButton} action=${finish} success="Old secret retired">Retire the old secret now</></div>`;
   const start = () => html`
-    <p class="soft">Creates a new secret. The old one stays valid for a while, so you can update your endpoint without
+    <p class="soft">Creates a new secret. The old one stays valid for a while, so you can update your receiver without
       missing events.</p>
     <div class="row">
       <label for="grace">Keep the old secret valid for</label>

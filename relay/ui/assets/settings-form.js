@@ -5,16 +5,12 @@ import {ActionButton, ErrorNote, Modal, Warnings, SubmitButton, useForm, toast} 
 import {formOf, changedFields} from './settings-fields.js';
 import {Preview} from './preview.js';
 import {SecretRotation} from './rotate.js';
+import {Verification} from './secret.js';
 import {DeleteWebhook} from './delete-webhook.js';
 
-const actions = [
-  ['secret', 'Secret'],
-  ['delete', 'Delete'],
-];
-
 /**
- * SettingsForm shows sections, each with the id of its panel, its title and its component. Below them, the secret can
- * be rotated and the webhook deleted.
+ * SettingsForm shows sections, each with the id of its panel, its title and its component. Below them are the
+ * rotation of the secret, the code that verifies signatures, and the deletion of the webhook.
  * @param {{w: any, sections: [id: string, title: string, Section: any][], onChange: () => void,
  *   onSave: (w: any) => void}} props
  */
@@ -33,8 +29,9 @@ export function SettingsForm({w, sections, onChange, onSave}) {
   };
   const form = useForm(formOf(w), save, {draft: 'settings of ' + w.id});
   const canEdit = hasRole('customer');
+  const below = [canEdit && ['secret', 'Secret'], ['verify', 'Verify'], canEdit && ['delete', 'Delete']];
   return html`<div class="settings">
-    <nav aria-label="Settings">${[...sections, ...(canEdit ? actions : [])].map(
+    <nav aria-label="Settings">${[...sections, ...below.filter(Boolean)].map(
       ([id, title]) => html`<a href=${'#' + id}>${title}</a>`,
     )}</nav>
     <div><div class="stack">
@@ -42,10 +39,15 @@ export function SettingsForm({w, sections, onChange, onSave}) {
       <form id="settings" novalidate onSubmit=${form.onSubmit}><fieldset class="stack" disabled=${!canEdit}>
         ${sections.map(([id, , Section]) => html`<${Section} key=${id} w=${w} form=${form}/>`)}
       </fieldset></form>
-      ${canEdit && html`<${SecretRotation} w=${w} onChange=${onChange}/><${DeleteWebhook} w=${w}/>`}
-      <${Warnings} all=${warnings}/>
+      ${canEdit && html`<${SecretRotation} w=${w} onChange=${onChange}/>`}
+      <${Verification} id="verify"/>
+      ${canEdit && html`<${DeleteWebhook} w=${w}/>`}
     </div>
-      ${(form.isChanged || form.error) && html`<${SaveBar} w=${w} form=${form}/>`}
+      ${
+        form.isChanged || form.error
+          ? html`<${SaveBar} w=${w} form=${form}/>`
+          : warnings.length > 0 && html`<${WarningBar} warnings=${warnings} onClose=${() => setWarnings([])}/>`
+      }
     </div>
   </div>`;
 }
@@ -73,3 +75,7 @@ const SaveBar = ({w, form}) => html`<div class="bar stack tight">
     ${hasRole('manage') && html`<${PreviewButton} w=${w} form=${form}/>`}
     <${SubmitButton} form=${form} formId="settings">Save changes</>
   </div></div>`;
+
+// WarningBar takes the place of the SaveBar after saving, so that the warnings are in sight.
+const WarningBar = ({warnings, onClose}) => html`<div class="bar stack tight"><${Warnings} all=${warnings}/>
+  <div class="row"><button type="button" onClick=${onClose}>Dismiss</button></div></div>`;
