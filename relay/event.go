@@ -9,6 +9,9 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
+// TestEventPrefix starts the id of a test event, which is sent to one webhook and is not published.
+const TestEventPrefix = "evt_test_"
+
 // Event is an accepted event. It is immutable; Data may be shared.
 type Event struct {
 	// Sequence is the event's position in its partition's commit order, from 1.

@@ -153,7 +153,9 @@ func (h webhookHandler) test(w *relay.Webhook) error {
 }
 
 // testID returns the id for an event that was never published.
-func testID(from io.Reader) string { return "evt_test_" + hex.EncodeToString(randomBytes(from, 16)) }
+func testID(from io.Reader) string {
+	return relay.TestEventPrefix + hex.EncodeToString(randomBytes(from, 16))
+}
 
 func newUUID(random io.Reader) string {
 	b := randomBytes(random, 16)

@@ -5,7 +5,6 @@ import {
   useApi,
   useInterval,
   useParams,
-  useEventTypes,
   query,
   navigate,
   Link,
@@ -15,11 +14,8 @@ import {
   duration,
   percent,
   count,
-  curlCommand,
 } from './kit.js';
 import {Cards, Panel, Empty, Loaded, TimeRange, timeFilter} from './parts.js';
-import {Code} from './code.js';
-import {matchesType} from './typepicker.js';
 import {Chart} from './charts.js';
 import {shareOf} from './chart-data.js';
 import {failureText} from './delivery-error.js';
@@ -41,7 +37,7 @@ export function Overview({w}) {
       ${
         s.attempts === 0 && s.deliveries === 0
           ? html`<${Panel}><${Empty} title="No deliveries in this period">
-          <p>Publish an event this webhook subscribes to, or click Send Test.</p></></>`
+          <p>The numbers appear with the first event. Test events are not counted.</p></></>`
           : html`
         <${Charts} id=${w.id} s=${s} onSelect=${onSelect}/>
         ${s.attempts > s.succeeded + s.filtered && html`<${RecentFailures} id=${w.id} range=${timeFilter(range)}/>`}
@@ -49,22 +45,7 @@ export function Overview({w}) {
       }</div>`}</>
     <${Panel} title="Events">
       <div class="row">${w.events.map(e => html`<span class="tag"><${Text}>${e}</></span>`)}</div></>
-    <${PublishExample} w=${w}/>
   </div>`;
-}
-
-// PublishExample is a command that publishes an event for this webhook.
-function PublishExample({w}) {
-  const [types = []] = useEventTypes(),
-    type = types.find(t => t.sample && matchesType(w.events, t.name));
-  if (!type) return null;
-  const event = {
-    event: type.name,
-    ...(w.channels.length > 0 && {channels: w.channels.slice(0, 1)}),
-    ...(w.customer && {customer: w.customer}),
-    data: type.sample,
-  };
-  return html`<${Panel} title="Publish a test event"><${Code}>${curlCommand('/api/events', event)}</></>`;
 }
 
 // rateColour returns the colour of a success rate. A good rate of the past isn't green while deliveries fail.

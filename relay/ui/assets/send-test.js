@@ -17,7 +17,7 @@ import {failureText} from './delivery-error.js';
 
 const resultText = ({status, response_code: code, rule}) => {
   if (status === 'succeeded' && rule) return `The success rule accepted the response, HTTP ${code}`;
-  if (status === 'succeeded') return `Your endpoint responded with HTTP ${code}`;
+  if (status === 'succeeded') return `The receiver responded with HTTP ${code}`;
   return status === 'filtered' ? 'Dropped by a plugin' : 'Delivery failed';
 };
 
@@ -53,8 +53,8 @@ export function SendTest({w, clicks, onClose}) {
       <div class="grow"><${Select} id="sample" value=${event || initial} onChange=${setEvent} options=${options}/></div>
       <${ActionButton} ref=${button} class="main" action=${send}>Send now</>
     </div>
-    <p class="soft small">Sends one signed request with <code>${header}: true</code>. Not counted in
-      statistics.</p>
+    <p class="soft small">Sends one signed request with <code>${header}: true</code> to this webhook only. Not
+      counted in statistics.</p>
     <div role="status">${
       result &&
       html`

@@ -89,6 +89,25 @@ func TestMessagesHaveNoControlCharacters(t *testing.T) {
 	}
 }
 
+func TestMessagesOfTestEventsSaySo(t *testing.T) {
+	for name, data := range map[string]string{
+		"order.created":    `{"order_id":"ord_789"}`,
+		"webhook.disabled": `{"webhook_id":"w1","webhook_name":"Orders","reason":"gone"}`,
+	} {
+		published := event(name, data)
+		test := []byte(strings.Replace(string(published), "evt_1", "evt_test_1", 1))
+		for _, format := range Formats[1:] {
+			w := &relay.Webhook{Format: format}
+			if body := string(Body(w, test, ui)); !strings.Contains(body, "[Test] ") {
+				t.Errorf("a test event as %s: %s", format, body)
+			}
+			if body := string(Body(w, published, ui)); strings.Contains(body, "Test") {
+				t.Errorf("a published event as %s: %s", format, body)
+			}
+		}
+	}
+}
+
 // A customer of the tenant can't open the admin UI.
 func TestMessagesToCustomersHaveNoLink(t *testing.T) {
 	data := event("webhook.disabled", `{"webhook_id":"w1","webhook_name":"Orders","reason":"gone"}`)

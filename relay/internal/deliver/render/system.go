@@ -9,6 +9,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // systemData has the fields of all system events: see package systemevent.
@@ -34,29 +36,39 @@ type systemData struct {
 // Read returns the message about an event, from its JSON. ui is the address of the admin UI, or "" if it is unknown.
 func Read(event []byte, ui string) *Message {
 	var e struct {
+		ID    string          `json:"id"`
 		Event string          `json:"event"`
 		Data  json.RawMessage `json:"data"`
 	}
 	if json.Unmarshal(event, &e) != nil || e.Event == "" {
 		return general("event", event) // a plugin has replaced the event
 	}
+	m := about(e.Event, e.Data, ui)
+	if strings.HasPrefix(e.ID, relay.TestEventPrefix) { // people don't see the header that marks a test
+		m.Title = "[Test] " + m.Title
+	}
+	return m
+}
+
+// about returns the message about an event with a type and data.
+func about(event string, data []byte, ui string) *Message {
 	var d systemData
-	if json.Unmarshal(e.Data, &d) != nil || d.Webhook == "" {
-		return general(e.Event, e.Data)
+	if json.Unmarshal(data, &d) != nil || d.Webhook == "" {
+		return general(event, data)
 	}
 	if d.Customer != "" {
 		d.Name += " (customer " + d.Customer + ")"
 	}
-	m := describe(e.Event, &d)
+	m := describe(event, &d)
 	if m == nil {
-		return general(e.Event, e.Data)
+		return general(event, data)
 	}
 	m.Title = shorten(m.Title)
 	for i, l := range m.Lines {
 		m.Lines[i] = shorten(l)
 	}
 	if ui != "" {
-		m.Link = PageOf(ui, d.Webhook, d.Failed > 0 || e.Event == "delivery.dead")
+		m.Link = PageOf(ui, d.Webhook, d.Failed > 0 || event == "delivery.dead")
 	}
 	return m
 }
