@@ -1,5 +1,6 @@
 // The customer portal, in a frame of a company's page and in a window of its own.
 import {readFileSync} from 'node:fs';
+import {sampleReceivers} from '../../relay/ui/assets/sample-receivers.js';
 import {expectAccessibleInBothThemes} from './fixtures/axe.js';
 import {expectLoaded, expectNoSidewaysScrolling, fillNewWebhook, screenshots} from './fixtures/page.js';
 import {startServer} from './fixtures/server.js';
@@ -71,7 +72,8 @@ test('a customer creates, breaks and repairs a webhook', {tag: '@screenshots'}, 
     await fillNewWebhook(portal, 'Orders', receiver.url);
     await portal.getByRole('button', {name: 'Create Webhook'}).click();
     await expect(portal.locator('[data-secret]')).toContainText('whsec_');
-    await expect(portal.getByText('X-Teahouse-Signature').first()).toBeVisible();
+    const secret = await portal.locator('[data-secret]').textContent();
+    await expect(portal.getByText(`export WEBHOOK_SECRET='${secret}'`)).toBeVisible();
     await portal.getByRole('link', {name: 'I have saved the secret'}).click();
     await expect(portal.getByText('No attempts yet')).toBeVisible();
   });
@@ -98,14 +100,38 @@ test('a customer creates, breaks and repairs a webhook', {tag: '@screenshots'}, 
     await portal.getByRole('link', {name: 'Attempts'}).click();
     await expect(portal.getByRole('row', {name: /Succeeded.*order.created.*replay/})).toBeVisible();
   });
+
+  await test.step('the statistics count the event, and not the test', async () => {
+    await portal.getByRole('link', {name: 'Statistics'}).click();
+    await expect(portal.locator('.card', {hasText: 'success rate'})).toContainText('100');
+    await expect(portal.locator('.card', {hasText: 'delivery'}).locator('b')).toHaveText('1');
+    await expect(portal.locator('main')).not.toContainText('/api/events');
+  });
+
+  await test.step("the help has the verification code, and the platform's retries and headers", async () => {
+    await portal.getByRole('link', {name: 'Help'}).click();
+    await expect(portal.getByText('X-Teahouse-Test')).toBeVisible();
+    await expect(portal.getByText(/By default, a delivery gets (1|one) attempt/)).toBeVisible();
+    for (const {title, program, install, run} of Object.values(sampleReceivers)) {
+      await portal.getByRole('tab', {name: title}).click();
+      const commands = [install, "export WEBHOOK_SECRET='whsec_…'", run].join('\n');
+      await expect.poll(() => portal.locator('pre').allTextContents()).toEqual([program, commands]);
+    }
+  });
 });
 
-test('a customer changes and deletes a webhook', async ({page, node, receiver, expectMessage}) => {
-  await addOwnWebhook(node, receiver);
+test('a customer changes and deletes a webhook', async ({page, node, receiver, guard, expectMessage}) => {
+  guard.allowErrors('status of 400');
+  const id = await addOwnWebhook(node, receiver);
+  await node.must(200, 'PATCH', '/api/webhooks/' + id, {headers: {'X-Token': 's3cret-token'}});
   await page.goto(site);
   await portal.getByRole('link', {name: 'Orders'}).click();
   await portal.getByRole('link', {name: 'Settings'}).click();
   await portal.getByLabel('Description').fill('For the warehouse');
+  await portal.getByLabel('URL', {exact: true}).fill('http://127.0.0.1:1/');
+  await portal.getByRole('button', {name: 'Save changes'}).click();
+  await expect(portal.getByText('enter the value of each header again')).toBeInViewport({ratio: 1});
+  await portal.getByLabel('Custom headers').fill('X-Token: another-token');
   await portal.getByRole('button', {name: 'Save changes'}).click();
   await expectMessage(/^Saved$/);
   await portal.getByRole('button', {name: 'Rotate secret'}).click();
@@ -164,7 +190,9 @@ test(
       create: '/create',
       attempts: '/' + id,
       failures: `/${id}/failures`,
+      statistics: `/${id}/statistics`,
       settings: `/${id}/settings`,
+      help: '/help',
     };
     for (const [name, path] of Object.entries(paths)) {
       for (const width of [1280, 390]) {

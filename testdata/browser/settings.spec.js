@@ -1,7 +1,13 @@
 // The settings of a webhook.
 import {expectAccessible} from './fixtures/axe.js';
 import {addRedactingWebhook} from './fixtures/data.js';
-import {expectLive, expectOnlyConfirmationCloses, recordChanges, saveSettings} from './fixtures/page.js';
+import {
+  expectLive,
+  expectOnlyConfirmationCloses,
+  fillNewWebhook,
+  recordChanges,
+  saveSettings,
+} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 test('a double click pauses, saves or rotates once', async ({page, node, expectMessage}) => {
@@ -35,6 +41,55 @@ test('an invalid field gets the focus, and Enter saves the correction', async ({
   await page.getByLabel('Timeout').fill('10');
   await page.keyboard.press('Enter');
   await expect(page.getByText('Unsaved changes')).toHaveCount(0);
+});
+
+test('errors and warnings of a save are in sight', async ({page, node, guard}) => {
+  guard.allowErrors('status of 400', 'status of 409');
+  /** Checks that a message is in the window, and that nothing covers its last line. */
+  const expectInSight = async message => {
+    const isOnTop = e => {
+      const {left, bottom} = e.getBoundingClientRect();
+      return e.contains(document.elementFromPoint(left + 12, bottom - 4));
+    };
+    await expect.poll(() => message.evaluate(isOnTop)).toBe(true);
+  };
+  const hook = await node.addWebhook();
+  await page.setViewportSize({width: 1280, height: 500});
+  await page.goto(`/webhooks/${hook}/settings`);
+  await page.getByLabel('Custom headers').fill('no colon');
+  await page.getByLabel('Custom headers').evaluate(field => field.scrollIntoView({block: 'end'}));
+  await page.getByRole('button', {name: 'Save changes'}).click();
+  await expectInSight(page.getByText('Each line must have the form'));
+
+  await page.getByRole('button', {name: 'Discard'}).click();
+  const data = await node.get('/api/webhooks/' + hook);
+  await page.route('**/api/webhooks/' + hook, route =>
+    route.fulfill({json: {success: true, data, warnings: [{message: 'A warning'}]}}),
+  );
+  await page.getByLabel('Description').fill('changed');
+  await page.getByRole('button', {name: 'Save changes'}).click();
+  await expectInSight(page.locator('.bar .note', {hasText: 'A warning'}));
+
+  await page.goto('/webhooks/create');
+  await page.route('**/api/webhooks', route =>
+    route.fulfill({
+      status: 409,
+      json: {success: false, error: {code: 'limit', message: 'Too many webhooks'}},
+    }),
+  );
+  await fillNewWebhook(page, 'Orders', 'https://a.example/');
+  await page.getByLabel('Name').press('Enter');
+  await expectInSight(page.getByRole('alert').filter({hasText: 'Too many webhooks'}));
+});
+
+test('the verification code is shown without a rotation, and without the secret', async ({page, node}) => {
+  const hook = await node.addWebhook();
+  await page.goto('/webhooks/' + hook);
+  await expect(page.getByText('No deliveries in this period')).toBeVisible();
+  await expect(page.locator('main')).not.toContainText('/api/events'); // it would reach every subscriber
+  await page.getByRole('link', {name: 'Settings'}).last().click();
+  await expect(page.locator('#verify')).toContainText('npm install express standardwebhooks');
+  await expect(page.locator('#verify')).toContainText("WEBHOOK_SECRET='whsec_…'");
 });
 
 test('a stored password is hidden, and other fields can be saved', async ({page, node, guard}) => {

@@ -17,23 +17,26 @@ func (in *webhookInput) checkKeptSecrets(was *relay.Webhook) error {
 	w, keeps := in.webhook, func(field string) bool { return !in.given[field] || in.kept[field] }
 	moved := !sameOrigin(was.URL, w.URL)
 	tokenMoved := w.Auth != nil && w.Auth.TokenURL != "" && (was.Auth == nil || !sameOrigin(was.Auth.TokenURL, w.Auth.TokenURL))
+	again := func(field, what, otherwise string) error { // people read this in the portal
+		return relay.InvalidBecause(field, "saved secrets are not sent to another host; enter "+what+" again"+otherwise)
+	}
 	switch {
 	case in.create:
 	case moved && in.opt.Registry.HasPluginConfig(w.Ordinal): // a plugin may put its config into the request
-		return relay.Invalid("url", "can't get another host, because the sender has set up this webhook for the current one; "+
-			"create a new webhook, or ask the sender to change url")
+		return relay.InvalidBecause("url", "the sender of the events has set up this webhook for its current host, so it "+
+			"can't get another one; create a new webhook, or ask the sender to change the URL")
 	case moved && in.kept["url"]:
-		return relay.Invalid("url", "has another host, so "+mask+" can't stand for a part of the stored URL; send the whole URL")
+		return again("url", "the whole URL", "")
 	case moved && len(w.Headers) > 0 && keeps("headers"):
-		return relay.Invalid("headers", "must be sent again with their values, because url has another host")
+		return again("headers", "the value of each header", ", or remove the headers")
 	case w.Auth != nil && keeps("auth") && (moved || tokenMoved):
-		return relay.Invalid("auth", "must be sent again with its secret, because requests go to another host")
+		return again("auth", "the password or client secret", ", or remove the authentication")
 	case w.Auth != nil && in.kept["auth.token_url"] && (moved || tokenMoved):
-		return relay.Invalid("auth.token_url", "must be sent without "+mask+", because requests go to another host")
+		return again("auth.token_url", "the whole token URL", "")
 	case (moved || tokenMoved) && w.TLS != nil && w.TLS.Key != nil && was.TLS != nil && w.TLS.Key == was.TLS.Key:
-		return relay.Invalid("tls.key", "must be sent again, because requests go to another host; or set tls to null")
+		return again("tls.key", "the key of the client certificate", ", remove the certificate, or create a new webhook")
 	case moved && w.Signature != nil && w.Signature.Secret != nil && was.Signature != nil && w.Signature.Secret == was.Signature.Secret:
-		return relay.Invalid("signature.secret", "must be sent again, because url has another host; or set signature to null")
+		return again("signature.secret", "the secret of the additional signature", ", remove that signature, or create a new webhook")
 	}
 	return nil
 }

@@ -2,6 +2,7 @@
 import {html, apiRequest, useApi, useInterval} from './kit.js';
 import {ActionButton, Panel, Field, Checkbox} from './parts.js';
 import {WebhookPage} from './webhook-page.js';
+import {Overview} from './overview.js';
 import {Attempts} from './attempts.js';
 import {Failures} from './failures.js';
 import {SettingsForm} from './settings-form.js';
@@ -19,7 +20,7 @@ function General({form}) {
     <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
     <${Request} form=${form}/>
     <${Checkbox} checked=${values.is_active} onChange=${is_active => change({is_active})}>
-      <span>Active <span class="soft small">– an inactive webhook receives no new events</span></span></>
+      <span>Switched on <span class="soft small">– otherwise the webhook gets no new events</span></span></>
     <${LinesField} form=${form} name="headers" label="Custom headers"
       hint="One per line, Name: value. Sent with every request."/>
   </div></>`;
@@ -55,7 +56,7 @@ function FailedDeliveries({w, onChange, ...rest}) {
     ${
       w.failed_deliveries > 0 &&
       !w.auto_replay &&
-      html`<div class="note row"><span>After an outage of your endpoint, failed deliveries can be replayed
+      html`<div class="note row"><span>After an outage of your receiver, failed deliveries can be replayed
         automatically.</span><${ActionButton} action=${turnOn} success="Turned on">Turn on</></div>`
     }
     <${Failures} w=${w} onChange=${onChange} ...${rest}/></div>`;
@@ -64,6 +65,7 @@ function FailedDeliveries({w, onChange, ...rest}) {
 const tabs = [
   ['attempts', 'Attempts', Attempts],
   ['failures', 'Failed deliveries', FailedDeliveries],
+  ['statistics', 'Statistics', Overview],
   ['settings', 'Settings', Settings],
 ];
 

@@ -1,6 +1,6 @@
 // The frame of the customer portal, in which a customer of a company manages its own webhooks: the session, the
 // company's name, logo and colour, and the page for each address.
-import {html, render, useEffect, useReducer, useRef, session, setTitle, Text} from './kit.js';
+import {html, render, useEffect, useReducer, useRef, session, setTitle, Link, Text} from './kit.js';
 import {Toasts, ErrorNote} from './parts.js';
 import {useSession, useAddress, partsOf} from './frame.js';
 import {rootOf, saveName, takeLink} from './portal-link.js';
@@ -9,6 +9,7 @@ import {PortalWebhooks} from './portal-webhooks.js';
 import {loadedPage} from './page-loader.js';
 
 const PortalWebhook = loadedPage('./portal-webhook.js', 'PortalWebhook');
+const PortalHelp = loadedPage('./portal-help.js', 'PortalHelp');
 const Create = loadedPage('./create.js', 'Create');
 
 session.root = rootOf(location.pathname);
@@ -26,6 +27,7 @@ function openLink() {
 function pageAt(address) {
   const [, , first, second] = partsOf(address);
   if (!first) return [html`<${PortalWebhooks}/>`, 'Webhooks'];
+  if (first === 'help') return [html`<${PortalHelp}/>`, 'Help'];
   if (first === 'create') return [html`<${Create}/>`, 'Create Webhook'];
   return [html`<${PortalWebhook} key=${first} id=${first} tab=${second || ''}/>`, 'Webhook'];
 }
@@ -75,7 +77,10 @@ function Portal() {
   // Without the key of a link, a request has the session of the admin UI in this browser.
   if (state === 'signedOut' || !customer) return html`<${Expired}/>`;
   return html`<div class="portal" inert=${state === 'expired'}>
-      <${Brand} ...${portal}/>
+      <div class="portal-top"><${Brand} ...${portal}/>
+        <nav aria-label="Portal">
+          <${Link} href="/webhooks/help">Help</>
+        </nav></div>
       <main tabindex="-1" aria-label=${title} ref=${main}>${page}</main>
     </div>
     ${state === 'expired' && html`<div class="cover"><${Expired}/></div>`}

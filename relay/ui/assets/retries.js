@@ -38,7 +38,7 @@ function outageHint({max_retries, retry}) {
   const span = attemptTimes(max_retries, retry).at(-1);
   const limit = span ? `for longer than ${duration(span)}` : 'at that moment';
   return (
-    `If your endpoint is down ${limit}, the delivery fails. ` +
+    `If the receiver is down ${limit}, the delivery fails. ` +
     'It is listed under Failed deliveries, where you can send it again.'
   );
 }

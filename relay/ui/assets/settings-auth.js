@@ -65,7 +65,7 @@ export function Authentication({form}) {
   const basic = () => html`<div class="two">
     ${field('username', 'User name')}${field('password', 'Password', secret)}</div>`;
   const oauth2 = () => html`
-    ${field('token_url', 'Token URL', {type: 'url', hint: 'The token endpoint of your identity provider.'})}
+    ${field('token_url', 'Token URL', {type: 'url', hint: 'Where your identity provider issues tokens.'})}
     <div class="two">
       ${field('client_id', 'Client ID')}
       ${field('client_secret', 'Client secret', secret)}

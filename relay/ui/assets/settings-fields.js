@@ -144,7 +144,7 @@ export function General({form}) {
     <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
     <${Request} form=${form}/>
     <${Checkbox} checked=${values.is_active} onChange=${is_active => change({is_active})}>
-      <span>Active <span class="soft small">– an inactive webhook receives no new events</span></span></>
+      <span>Switched on <span class="soft small">– otherwise the webhook gets no new events</span></span></>
     <div class="two">
       <${LinesField} form=${form} name="headers" label="Custom headers"
         hint="One per line, Name: value. Sent with every request."/>
@@ -218,7 +218,7 @@ export const Responses = ({form}) => html`<${Panel} id="responses" title="Respon
 
 export const AutoReplay = ({form: {values, change}}) => html`
   <${Checkbox} checked=${values.auto_replay} onChange=${auto_replay => change({auto_replay})}>
-    Replay failed deliveries after an outage of the endpoint</>`;
+    Replay failed deliveries after an outage of the receiver</>`;
 
 export function Retries({form}) {
   const {values, change, errorOf} = form;
@@ -263,7 +263,7 @@ export function Batches({w, form: {values, change, errorOf}}) {
       onInput=${e => change({batch: {...batch, [name]: e.target.value}})}/></>`;
   return html`<${Panel} id="batches" title="Batches"><div class="stack">
     <${Checkbox} checked=${!!batch} onChange=${on => change({batch: on ? w.batch || defaultBatch : null})}>
-      <span>Send events in batches <span class="soft small">– the endpoint must accept a JSON array</span></span></>
+      <span>Send events in batches <span class="soft small">– the receiver must accept a JSON array</span></span></>
     ${
       batch &&
       html`<div class="two">
@@ -276,7 +276,7 @@ export function Batches({w, form: {values, change, errorOf}}) {
 
 // The forms of other systems, by preset.
 const signaturePresets = [
-  ['', 'As in the store’s settings'],
+  ['', 'As in the tenant’s settings'],
   ['none', 'None'],
   ['convoy', 'Convoy'],
   ['github', 'GitHub'],

@@ -46,7 +46,8 @@ export function SettingsForm({w, sections, onChange, onSave}) {
       ${
         form.isChanged || form.error
           ? html`<${SaveBar} w=${w} form=${form}/>`
-          : warnings.length > 0 && html`<${WarningBar} warnings=${warnings} onClose=${() => setWarnings([])}/>`
+          : warnings.length > 0 &&
+            html`<${WarningBar} warnings=${warnings} onClose=${() => setWarnings([])}/>`
       }
     </div>
   </div>`;

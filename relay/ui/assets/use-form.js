@@ -26,8 +26,8 @@ export function requireFields(values, messages) {
 
 /**
  * useForm runs save(values, initial) once, whatever is clicked meanwhile. An error that save throws
- * appears at its field, and the first bad field gets the focus. With the name of a draft, the values
- * outlive the page until they are saved or reset.
+ * appears at its field, and the first bad field gets the focus and is scrolled into sight. With the
+ * name of a draft, the values outlive the page until they are saved or reset.
  *
  * input(name) returns the props of an <input>, errorOf(name) the message for a field, and error what
  * belongs to no field shown.
@@ -55,11 +55,15 @@ export function useForm(initial, save, {draft: draftName} = {}) {
   // Once the errors are drawn, it is known which of them have a place.
   useLayoutEffect(() => {
     setRest(errors.find(error => ![...shownFields.current].some(name => isAbout(error, name))));
-    if (!mustFocus.current) return;
-    mustFocus.current = false;
-    const fault = form.current?.querySelector('.fault');
-    fault?.closest('.field')?.querySelector('input, select, textarea, button')?.focus();
   }, [errors]);
+  // An error without a place is drawn one turn later. It is outside the form only where it is in sight anyway.
+  useLayoutEffect(() => {
+    if (!mustFocus.current) return;
+    const message = form.current?.querySelector('[role=alert]');
+    mustFocus.current = !message && !rest;
+    message?.closest('.field')?.querySelector('input, select, textarea, button')?.focus();
+    message?.scrollIntoView({block: 'nearest'});
+  }, [errors, rest]);
 
   /** @param {Partial<Values>} part */
   const change = part => {
