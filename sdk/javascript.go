@@ -8,7 +8,7 @@ import (
 //go:embed javascript
 var scripts embed.FS
 
-// Example is a ready transformation in JavaScript, with test cases for `edgerelay plugins test`.
+// Example is a ready script in JavaScript, with test cases for `edgerelay plugins test`.
 type Example struct {
 	Name  string
 	Title string

@@ -90,7 +90,7 @@ func pageWith(texts map[string][]byte, page, script, directory string) []byte {
 	return bytes.ReplaceAll(text, []byte("{root}"), []byte(directory))
 }
 
-// exampleModule returns a module with the scripts that a new transformation can start from.
+// exampleModule returns a module with the examples that a new script can start from.
 func exampleModule() ([]byte, error) {
 	type example struct {
 		Title  string `json:"title"`

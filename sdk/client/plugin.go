@@ -139,7 +139,7 @@ type DryRunEvent struct {
 // CodeTest is code that is not a plugin version yet, and the input for a test run. It has either Source or Module.
 type CodeTest struct {
 	DryRunEvent
-	Source string `json:"source,omitzero"` // a transformation in JavaScript
+	Source string `json:"source,omitzero"` // a script in JavaScript
 	Module []byte `json:"module,omitzero"` // a .wasm file
 }
 

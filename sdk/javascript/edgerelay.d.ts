@@ -1,4 +1,4 @@
-// The types of a transformation. Editors read them; edgerelay does not. The types of Intl come with the editor, and
+// The types of a script. Editors read them; edgerelay does not. The types of Intl come with the editor, and
 // promise more than scripts have: the manual's page on plugins lists the locales and options.
 
 /** The body of a delivery. An earlier plugin of the webhook may have replaced it by any other JSON value. */
@@ -11,7 +11,7 @@ interface WebhookEvent<Data = any> {
   data: Data;
 }
 
-/** What a transformation knows about the delivery, and what it can do besides returning a body. */
+/** What a script knows about the delivery, and what it can do besides returning a body. */
 interface WebhookContext<Config = any> {
   /** The plugin's configuration in the webhook, or {}. */
   readonly config: Config;

@@ -125,4 +125,12 @@ test('the audit log shows a change', async ({page, node}) => {
   await page.goto('/webhooks/audit');
   await expect(page.getByText('Created webhook')).toBeVisible();
   await expectAccessible(page);
+  await page.setViewportSize({width: 390, height: 844});
+  const time = page.locator('tbody time:visible').first();
+  const lines = element => {
+    const range = document.createRange();
+    range.selectNodeContents(element);
+    return range.getClientRects().length;
+  };
+  expect(await time.evaluate(lines), 'lines of the time on a phone').toBe(1);
 });

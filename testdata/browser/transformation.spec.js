@@ -1,4 +1,4 @@
-// The editor for transformations in JavaScript. This is one test, because each node compiles the JavaScript engine.
+// The editor for scripts in JavaScript. This is one test, because each node compiles the JavaScript engine.
 import {expectAccessible} from './fixtures/axe.js';
 import {saveSettings} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
@@ -12,7 +12,7 @@ const entry = (name, config, onError = 'retry') =>
   `{"name":"${name}","config":${config},"on_error":"${onError}"}`;
 const other = entry('other', '{"id":1234567890123456789}');
 
-test('a transformation is written, tested, saved and attached', async ({
+test('a script is written, tested, saved and attached', async ({
   page,
   node,
   receiver,
@@ -39,13 +39,16 @@ test('a transformation is written, tested, saved and attached', async ({
 
   await test.step('an example runs without changes', async () => {
     await page.goto('/webhooks/plugins');
-    await page.getByRole('link', {name: 'New transformation'}).click();
+    await page.getByRole('link', {name: 'Create Script'}).click();
     await expect(editor).toContainText('export default');
     await expectAccessible(page);
     await page.getByLabel('Start from').selectOption('Message for Slack');
     await expect(editor).toContainText('Posts orders to Slack');
     await page.getByRole('button', {name: 'Run'}).click();
     await expect(added('order.created')).toBeVisible();
+    await expect(page.locator('.diff .del')).toHaveCount(0); // they would push the output out of the box
+    await page.getByRole('button', {name: /^\d+ removed lines$/}).click();
+    await expect(page.locator('.diff .del').first()).toBeVisible();
   });
 
   await test.step('an error leads to its place in the script', async () => {
@@ -68,12 +71,18 @@ test('a transformation is written, tested, saved and attached', async ({
     await save.click();
     await expect(page.getByText('Enter a name.')).toBeVisible();
     await page.getByLabel('Name').fill('greet');
+    const second = await node.addWebhook({name: 'Stock', events: ['product.*']});
     await save.dblclick();
     await expectMessage(/Saved as greet@1/);
     await expect(page).toHaveURL('/webhooks/editor/greet');
+    await expect(page.locator('[data-decision]')).not.toContainText('not saved');
+    const select = page.getByRole('combobox', {name: 'Webhook'});
+    await select.selectOption('Orders');
     await attach.click();
     await expect(attached).toBeVisible();
+    await expect(select).toHaveValue(hook);
     expect((await node.get('/api/webhooks/' + hook)).plugins).toMatchObject([{name: 'greet'}]);
+    await node.must(200, 'DELETE', '/api/webhooks/' + second);
     await expectAccessible(page);
   });
 

@@ -4,7 +4,7 @@ import {Panel, Empty, Loaded, NoMatches, Select} from './parts.js';
 import {Table} from './table.js';
 import {keyNames, kinds, matchesFilter, pageOf, sentences} from './audit-record.js';
 
-const heads = html`<th>Time</th><th>Change</th><th>Who</th><th class="hide">IP address</th>`;
+const heads = html`<th class="hide">Time</th><th>Change</th><th>Who</th><th class="hide">IP address</th>`;
 const maxChanges = 3; // that are shown without a click
 
 // Change shows a field with its old and new value. The API has masked secrets.
@@ -47,9 +47,10 @@ export function AuditLog() {
   const filter = {kind: params.kind, text: params.q?.trim()},
     found = rows.filter(a => matchesFilter(a, filter, nameOf(a)));
   const row = a => html`<tr key=${a.id}>
-    <td class="top"><${Time} at=${a.at}/></td>
+    <td class="top hide"><${Time} at=${a.at}/></td>
     <td class="rest top wrap">${sentences[a.action] || a.action} <${Item} a=${a} isDeleted=${deleted.has(a.target)}/>
       ${a.store && a.store !== (selectedStore() || session.store) && html` <span class="tag">${a.store}</span>`}
+      <div><span class="phone soft small"><${Time} at=${a.at}/></span></div>
       <${Changes} changes=${a.changes}/></td>
     <td class="top"><div class="clip"><${Text}>${nameOf(a)}</></div></td>
     <td class="top mono hide">${a.address}</td></tr>`;

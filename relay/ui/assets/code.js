@@ -1,7 +1,7 @@
 // Components that show code: commands, JSON, and the difference between two texts.
 import {html, useState, Text} from './kit.js';
 import {CopyButton} from './parts.js';
-import {diffLines, foldUnchanged} from './diff.js';
+import {diffLines, foldLines} from './diff.js';
 import {parseJSON} from './exact-json.js';
 
 const Block = ({text, children}) => html`<div class="code"><pre tabindex="0">${children}</pre>
@@ -41,17 +41,16 @@ export const Logs = ({all}) =>
   <p class="mono"><span class="soft">${line.level}</span> <${Text}>${line.message}</></p>`,
   );
 
-// Diff shows what was removed from a text and what was added, line by line. Unchanged lines are shown beside changes,
-// and all of them on request.
+// Diff shows what was removed from a text and what was added, line by line. Folded lines are shown on request.
 const signs = {same: ['', '  '], removed: ['del', '− '], added: ['add', '+ ']};
 export function Diff({before, after}) {
   const [isFull, setIsFull] = useState(false);
   const lines = diffLines(indented(before), indented(after));
   if (!lines) return html`<${Json} value=${after}/>`;
-  const line = ({kind, text, count}) =>
+  const line = ({kind, text, count, areRemoved}) =>
     kind === 'folded'
       ? html`<button type="button" class="plain mini" onClick=${() => setIsFull(true)}>
-          ${count} unchanged lines</button>`
+          ${count} ${areRemoved ? 'removed' : 'unchanged'} lines</button>`
       : html`<span class=${signs[kind][0]}>${signs[kind][1]}<${Text}>${text}</></span>`;
-  return html`<pre class="diff" tabindex="0">${(isFull ? lines : foldUnchanged(lines)).map(line)}</pre>`;
+  return html`<pre class="diff" tabindex="0">${(isFull ? lines : foldLines(lines)).map(line)}</pre>`;
 }

@@ -64,3 +64,20 @@ export function foldUnchanged(lines) {
   }
   return shown;
 }
+
+const maxRemoved = 8; // more removed lines would push a new text out of sight
+
+/**
+ * foldLines returns the lines that are shown at first. If most of the old text is gone, these are the lines of the new
+ * text, after the number of removed lines.
+ *
+ * @param {DiffLine[]} lines
+ * @returns {(DiffLine | {kind: 'folded', count: number, areRemoved?: boolean})[]}
+ */
+export function foldLines(lines) {
+  const after = lines.filter(({kind}) => kind !== 'removed'),
+    count = lines.length - after.length,
+    kept = after.filter(({kind}) => kind === 'same').length;
+  if (count <= Math.max(maxRemoved, kept)) return foldUnchanged(lines);
+  return [{kind: 'folded', count, areRemoved: true}, ...after];
+}

@@ -78,7 +78,7 @@ function pageAt(path) {
     case 'editor':
       return [
         html`<${TransformationPage} key=${second} reference=${second || ''}/>`,
-        second || 'New transformation',
+        second || 'Create Script',
         'Plugins',
       ];
     case 'cluster':

@@ -106,7 +106,7 @@ export function TestPanel({send, config, onConfig, known, onError, button, child
 function Result({result: r}) {
   if (!r) return html`<div role="status"></div>`; // screen readers announce changes of an existing element
   const usage = [
-    r.version > 0 ? 'version ' + r.version : 'not saved',
+    ...(r.version > 0 ? ['version ' + r.version] : []), // the editor runs its text, which has none
     duration(r.duration_us / 1000),
     plural(r.fuel, 'instruction'),
     bytes(r.memory_bytes),

@@ -64,7 +64,7 @@ export function Plugins() {
       ${
         hasRole('manage') &&
         html`<button onClick=${() => setUploading(true)}>Upload plugin</button>
-        <${Link} class="button main" href="/webhooks/editor">New transformation</>`
+        <${Link} class="button main" href="/webhooks/editor">Create Script</>`
       }
     </div>
     <${Loaded} of=${list}>${() => (list.rows.length > 0 ? table() : html`<${FirstPlugin}/>`)}</>

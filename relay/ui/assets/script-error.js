@@ -1,5 +1,5 @@
 // @ts-check
-// The place that an error of a transformation names.
+// The place that an error of a script names.
 
 /** @typedef {{line: number, column: number, message: string}} ScriptError */
 

@@ -1,4 +1,4 @@
-// The webhooks that use a transformation, and how another one starts to use it.
+// The webhooks that use a script, and how another one starts to use it.
 import {html, useState, useApi, useDebounced, useEventTypes, apiRequest, query, Link, Text} from './kit.js';
 import {Panel, Select, ActionButton} from './parts.js';
 import {parseConfig} from './plugin-test.js';
@@ -22,7 +22,9 @@ export function TransformationUsers({name, latest, webhooks, config, isSaved, on
   const isThisPlugin = p => p.name.split('@')[0] === name;
   const namesOf = w => (attached[w.id] || w).plugins.filter(isThisPlugin).map(p => p.name);
   const pinnedOf = w => namesOf(w).find(used => used !== name);
-  const others = (list.data || []).filter(w => namesOf(w).length === 0 || pinnedOf(w));
+  const canAttach = w => namesOf(w).length === 0 || Boolean(pinnedOf(w));
+  // The webhook that was attached last stays selected, so that "Attached" stands beside its name.
+  const others = (list.data || []).filter(w => canAttach(w) || w.id === selected);
   const target = others.find(w => w.id === selected) || others[0];
   const id = target?.id;
   const attach = async () => {
@@ -41,12 +43,13 @@ export function TransformationUsers({name, latest, webhooks, config, isSaved, on
     }
     const {data: changed} = await apiRequest('PATCH', '/api/webhooks/' + id, {plugins});
     setAttached(now => ({...now, [id]: changed}));
+    setSelected(id);
     onAttach();
     return true;
   };
   const user = w => html`<li><${Link} href=${`/webhooks/${w.id}/settings#plugins`}><${Text}>${w.name}</></>
     ${pinnedOf(w) && html` <span class="soft">uses ${pinnedOf(w)}</span>`}</li>`;
-  const configHint = target && pinnedOf(target) ? 'keeps its own config' : 'gets the config of the test';
+  const configHint = target && namesOf(target).length > 0 ? 'keeps its own config' : 'gets the config of the test';
   const hint = isSaved
     ? `The webhook ${configHint}, and always uses the latest version${latest ? `, now ${name}@${latest}` : ''}.`
     : 'Save your changes first. Only a saved version can be attached.';
@@ -56,7 +59,7 @@ export function TransformationUsers({name, latest, webhooks, config, isSaved, on
       ${(list.next_cursor || text) && search}
       <${Select} aria-label="Webhook" value=${id} onChange=${setSelected} disabled=${others.length === 0}
         options=${others.map(w => [w.id, w.name])}/>
-      <${ActionButton} disabled=${!id || !isSaved} action=${attach}
+      <${ActionButton} disabled=${!id || !isSaved || !canAttach(target)} action=${attach}
         success=${isDone => isDone && 'Attached'}>Attach</>
     </div>
     <p class="soft small">${hint}</p>`;
@@ -64,7 +67,7 @@ export function TransformationUsers({name, latest, webhooks, config, isSaved, on
     ${
       webhooks.length > 0
         ? html`<ul class="users">${webhooks.map(user)}</ul>`
-        : html`<p class="soft">No webhook uses this transformation yet.</p>`
+        : html`<p class="soft">No webhook uses this script yet.</p>`
     }
     ${(others.length > 0 || text) && choice}
     ${question}

@@ -1,4 +1,4 @@
-// The page that writes a JavaScript transformation: its code, a test, and the webhooks that use it.
+// The page that writes a script, which is a plugin in JavaScript: its code, a test, and the webhooks that use it.
 import {
   html,
   useState,
@@ -49,7 +49,7 @@ export function TransformationPage({reference}) {
 }
 
 const NotAllowed = () => html`<${Panel}><${Empty} title="Your key can only read">
-  <p>Writing a transformation needs a key with the role Manage. Ask an admin for one.</p></></>`;
+  <p>Writing a script needs a key with the role Manage. Ask an admin for one.</p></></>`;
 
 const exampleOptions = examples.map(({title}, i) => [String(i), title]);
 
@@ -100,9 +100,9 @@ function Editor({reference, openedSource}) {
     toast(`Saved as ${newName}@${saved.data.version}`);
     versions.reload();
   };
-  const form = useForm({name, source: savedSource, example: '0'}, save, {draft: 'transformation ' + draft});
+  const form = useForm({name, source: savedSource, example: '0'}, save, {draft: 'script ' + draft});
   const {values, change, input, errorOf} = form;
-  const title = name ? 'Edit ' + name : 'New transformation';
+  const title = name ? 'Edit ' + name : 'Create Script';
   useEffect(() => {
     setTitle(title);
   }, [title]);

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {diffLines, foldUnchanged} from '../assets/diff.js';
+import {diffLines, foldLines, foldUnchanged} from '../assets/diff.js';
 
 const shown = (before, after) =>
   diffLines(before, after).map(({kind, text}) => ({same: ' ', removed: '-', added: '+'})[kind] + text);
@@ -42,4 +42,11 @@ test('unchanged lines are shown beside a change only', () => {
   assert.deepEqual(folded(before.with(0, 'new')), ['a', 'new', 'b', 'c', 'd', 6]);
   assert.deepEqual(folded(before.with(5, 'new')), [2, 'c', 'd', 'e', 'f', 'new', 'g', 'h', 'i', 'j']);
   assert.deepEqual(folded(before.with(4, 'new')), ['a', 'b', 'c', 'd', 'e', 'new', 'f', 'g', 'h', 2]);
+});
+
+test('a text that replaces most of the old one is shown without the removed lines', () => {
+  const before = 'a b c d e f g h i j k l m n o p q r s t'.split(' ');
+  const folded = after => foldLines(diffLines(before.join('\n'), after.join('\n'))).map(l => l.count || l.text);
+  assert.deepEqual(folded(['a', 'new', 't']), [18, 'a', 'new', 't']);
+  assert.deepEqual(folded(before.slice(9)), [...before.slice(0, 12), 8]);
 });

@@ -22,7 +22,7 @@ paths:
         - {name: on_failed_trial, in: query, description: "With `reject`, no version is created if the trial fails and webhooks would use the version at once, because they name none. The response is then 409 with the code `trial_failed`. Ask the user, and send the request again without this parameter.", schema: {enum: [create, reject], default: create}}
       requestBody:
         required: true
-        description: "The .wasm file, by default at most 8 MiB (flag `--plugin-module-bytes`), or a transformation in JavaScript of at most 1 MiB."
+        description: "The .wasm file, by default at most 8 MiB (flag `--plugin-module-bytes`), or a script in JavaScript of at most 1 MiB."
         content:
           application/wasm:
             schema: {type: string, format: binary}
@@ -108,7 +108,7 @@ paths:
               oneOf: [{required: [source]}, {required: [module]}]
               additionalProperties: false
               properties:
-                source: {type: string, description: A transformation in JavaScript.}
+                source: {type: string, description: A script in JavaScript.}
                 language: {const: javascript, description: The language of `source`.}
                 module: {type: string, contentEncoding: base64, description: "Instead of `source`: a .wasm file in base64."}
                 event_id: {type: string, maxLength: 128, description: The id of a published event.}
