@@ -54,10 +54,28 @@ func (m *Manual) File(name string) (text []byte, mediaType, tag string, found bo
 	return f.text, f.mediaType, f.tag, found
 }
 
+// Search returns a page with the sections that have all words of a query.
+func (m *Manual) Search(query string) (text []byte, tag string, err error) {
+	s := m.site()
+	f, err := s.show(view{page: searchPage, Query: query, Results: search(s.passages, query)})
+	return f.text, f.tag, err
+}
+
 // site is everything that a node serves of the manual.
 type site struct {
-	files   map[string]file // by path
-	missing file            // for every other path
+	files    map[string]file // by path
+	missing  file            // for every other path
+	passages []passage
+	frame    *template.Template
+	groups   []group
+}
+
+// show renders a page in the frame of all pages.
+func (s *site) show(v view) (file, error) {
+	var b bytes.Buffer
+	v.Groups = s.groups
+	err := s.frame.Execute(&b, v)
+	return newFile(b.Bytes(), "text/html; charset=utf-8"), err
 }
 
 type file struct {
@@ -75,19 +93,14 @@ func newSite(folder fs.FS) (*site, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &site{files: map[string]file{}}
-	groups := navigation(pages)
-	show := func(p *page) (file, error) {
-		var b bytes.Buffer
-		err := frame.Execute(&b, view{p, groups})
-		return newFile(b.Bytes(), "text/html; charset=utf-8"), err
-	}
+	s := &site{files: map[string]file{}, frame: frame, groups: navigation(pages)}
 	for _, p := range pages {
-		if s.files[p.Path()], err = show(p); err != nil {
+		s.passages = append(s.passages, passagesOf(p)...)
+		if s.files[p.Path()], err = s.show(view{page: p}); err != nil {
 			return nil, fmt.Errorf("%s: %w", p.File, err)
 		}
 	}
-	if s.missing, err = show(missingPage); err != nil {
+	if s.missing, err = s.show(view{page: missingPage}); err != nil {
 		return nil, err
 	}
 	for name, mediaType := range map[string]string{"manual.css": "text/css; charset=utf-8", "manual.js": "text/javascript; charset=utf-8"} {

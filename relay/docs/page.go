@@ -42,6 +42,9 @@ var missingPage = &page{
 	Body: `<h1>Page not found</h1><p>The manual has no such page. <a href="/docs">See all pages.</a></p>`,
 }
 
+// searchPage has the results of a search below its heading.
+var searchPage = &page{File: "search.md", Title: "Search", Body: "<h1>Search</h1>"}
+
 // Path returns where the page is served.
 func (p *page) Path() string { return pagePath(p.File) }
 
@@ -189,7 +192,9 @@ func slug(title string, used map[string]int) string {
 // view is what the template shows: a page in the frame of all.
 type view struct {
 	*page
-	Groups []group
+	Groups  []group
+	Query   string
+	Results *results // nil unless the page is searchPage
 }
 
 // group is a part of the navigation.

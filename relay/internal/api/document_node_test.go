@@ -207,6 +207,8 @@ func TestManual(t *testing.T) {
 			{"HEAD", "/docs", 200, ""},
 			{"GET", "/docs/configuration", 200, "EDGERELAY_DATA_DIR"},
 			{"GET", "/docs/configuration.md", 200, "EDGERELAY_DATA_DIR"},
+			{"GET", "/docs?q=--RETENTION", 200, "<mark>--retention</mark>"},
+			{"GET", "/docs?q=", 200, "<table>"},
 			{"GET", "/docs/manual.css", 200, "--accent"},
 			{"GET", "/docs/nothing", 404, `<a href="/docs">See all pages.</a>`},
 			{"HEAD", "/docs/nothing", 404, ""},
@@ -222,6 +224,9 @@ func TestManual(t *testing.T) {
 			if again, _ := get(c.method, c.path, tag); (again.StatusCode == 304) != (c.status == 200) || tag == "" {
 				t.Errorf("%s %s with its ETag %s: %d", c.method, c.path, tag, again.StatusCode)
 			}
+		}
+		if resp, text := get("GET", "/docs?q="+strings.Repeat("a", 201), ""); resp.StatusCode != 400 {
+			t.Errorf("a long query: %d %.200s", resp.StatusCode, text)
 		}
 	})
 }

@@ -90,9 +90,9 @@ func (r *request) allowed() string {
 	return strings.Join(methods, ", ")
 }
 
-// mayBeEmpty lists the parameters that have a meaning when they are empty: the first page, a stream from now on, and
-// events without an ordering key.
-var mayBeEmpty = []string{"cursor", "last_event_id", "ordering_key"}
+// mayBeEmpty lists the parameters that have a meaning when they are empty: the first page, a stream from now on,
+// events without an ordering key, and the manual's index instead of a search.
+var mayBeEmpty = []string{"cursor", "last_event_id", "ordering_key", "q"}
 
 // checkQuery rejects unknown, repeated and empty parameters. If a misspelled filter were ignored, the response would
 // contain everything.

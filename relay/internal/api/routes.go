@@ -117,7 +117,7 @@ func routes(opt *Options) []route {
 			public: true},
 		{method: "GET", path: "/api/docs/page.css", handler: showPage("page.css", "text/css; charset=utf-8"),
 			public: true},
-		{method: "GET", path: "/docs", handler: on(pageHandler.showManual), public: true},
+		{method: "GET", path: "/docs", handler: on(pageHandler.showManual), public: true, query: []string{"q"}},
 		{method: "GET", path: "/docs/{name}", handler: on(pageHandler.showManual), public: true},
 
 		{method: "GET", path: "/api/webhooks", handler: on(webhookHandler.list),

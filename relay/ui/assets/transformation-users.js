@@ -49,7 +49,8 @@ export function TransformationUsers({name, latest, webhooks, config, isSaved, on
   };
   const user = w => html`<li><${Link} href=${`/webhooks/${w.id}/settings#plugins`}><${Text}>${w.name}</></>
     ${pinnedOf(w) && html` <span class="soft">uses ${pinnedOf(w)}</span>`}</li>`;
-  const configHint = target && namesOf(target).length > 0 ? 'keeps its own config' : 'gets the config of the test';
+  const configHint =
+    target && namesOf(target).length > 0 ? 'keeps its own config' : 'gets the config of the test';
   const hint = isSaved
     ? `The webhook ${configHint}, and always uses the latest version${latest ? `, now ${name}@${latest}` : ''}.`
     : 'Save your changes first. Only a saved version can be attached.';

@@ -46,7 +46,8 @@ test('unchanged lines are shown beside a change only', () => {
 
 test('a text that replaces most of the old one is shown without the removed lines', () => {
   const before = 'a b c d e f g h i j k l m n o p q r s t'.split(' ');
-  const folded = after => foldLines(diffLines(before.join('\n'), after.join('\n'))).map(l => l.count || l.text);
+  const folded = after =>
+    foldLines(diffLines(before.join('\n'), after.join('\n'))).map(l => l.count || l.text);
   assert.deepEqual(folded(['a', 'new', 't']), [18, 'a', 'new', 't']);
   assert.deepEqual(folded(before.slice(9)), [...before.slice(0, 12), 8]);
 });

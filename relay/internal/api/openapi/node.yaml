@@ -69,10 +69,12 @@ paths:
       operationId: getManual
       tags: [Node]
       summary: The user manual
-      description: An HTML page that lists all pages of the manual.
+      description: An HTML page that lists all pages of the manual, or the results of a search.
+      parameters:
+        - {name: q, in: query, description: 'Words to search for, in any case. A section is found if it has all of them.', schema: {type: string, maxLength: 200}}
       responses:
         "200":
-          description: The index of the manual.
+          description: The index of the manual, or the sections that were found.
           headers: {ETag: {schema: {type: string}}}
           content: {text/html: {schema: {type: string}}}
         "304":

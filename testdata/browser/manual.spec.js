@@ -1,0 +1,23 @@
+// The manual that a node serves.
+import {expectAccessibleInBothThemes} from './fixtures/axe.js';
+import {desktop, expectNoSidewaysScrolling, phone, screenshots} from './fixtures/page.js';
+import {expect, test} from './fixtures/test.js';
+
+test('a search leads from any page to a section', {tag: '@screenshots'}, async ({page}) => {
+  const field = page.getByRole('searchbox', {name: 'Search the manual'});
+  await page.setViewportSize(phone);
+  await page.goto('/docs/upgrading');
+  await expect(field).toBeInViewport({ratio: 1});
+  await field.fill('changing secret');
+  await field.press('Enter');
+  await expect(page.locator('main mark').first()).toBeVisible();
+  await expect(field).toHaveValue('changing secret');
+  await expectNoSidewaysScrolling(page);
+  await screenshots(page, 'phone-manual-search');
+  await page.setViewportSize(desktop);
+  await expectAccessibleInBothThemes(page);
+  await screenshots(page, 'manual-search');
+  await page.getByRole('link', {name: 'Changing the secret'}).click();
+  await expect(page).toHaveURL('/docs/receiving#changing-the-secret');
+  await expect(page.getByRole('heading', {name: 'Changing the secret'})).toBeInViewport();
+});
