@@ -1573,7 +1573,7 @@ class StoreSettingsPortal(TypedDict):
 
 class TestCodeRequest(TypedDict):
     source: NotRequired[str]
-    """A transformation in JavaScript."""
+    """A script in JavaScript."""
     language: NotRequired[Literal["javascript"]]
     """The language of `source`."""
     module: NotRequired[str]
@@ -2408,8 +2408,8 @@ class Routes(Caller):
         Webhooks that use the plugin without a version switch to the new one for every event that is published after
         this response.
 
-        The .wasm file, by default at most 8 MiB (flag `--plugin-module-bytes`), or a transformation in JavaScript of at
-        most 1 MiB.
+        The .wasm file, by default at most 8 MiB (flag `--plugin-module-bytes`), or a script in JavaScript of at most 1
+        MiB.
         """
         return cast("PluginWithCompileMs", self._one("POST", "/api/plugins", file=file, query=query))
 
