@@ -88,5 +88,5 @@ function Row({e, text, webhooks, props}) {
 }
 
 const FirstEvent = () => html`<${Panel}><${Empty} title="No events yet">
-  <p>Publish your first event. It appears here immediately.</p>
+  <p>Publish your first event. It appears here immediately, and is sent to every webhook that subscribes to it.</p>
   <${Code}>${curlCommand('/api/events', {event: 'order.created', data: {order_id: 'ord_789', total: 99.99}})}</></></>`;
