@@ -5,14 +5,18 @@ import (
 	"slices"
 )
 
-// ReplayJob replays or resends many deliveries of one webhook in the background. Each partition does its own part.
+// ReplayJob replays or resends many deliveries in the background. Each partition does its own part.
 // A stored value is immutable.
 type ReplayJob struct {
 	Number  uint64 `json:"number"` // assigned at creation, ascending
 	ID      string `json:"id"`
 	Store   uint32 `json:"store"`
-	Webhook uint32 `json:"webhook"` // ordinal
+	Webhook uint32 `json:"webhook"` // ordinal; 0 with AllWebhooks
 	Kind    string `json:"kind" values:"replay,resend"`
+
+	// AllWebhooks replays the failures of all webhooks of the tenant, except those in LeftOut.
+	AllWebhooks bool      `json:"all_webhooks,omitempty" since:"8"`
+	LeftOut     []LeftOut `json:"left_out,omitempty" since:"8"`
 
 	// Since and Until, unix ms, select failures by when they failed, or missed events by when they were accepted.
 	// Until 0: no end. Failures selects failures by id instead.
@@ -39,6 +43,36 @@ type ReplayJob struct {
 	Partitions []JobPartition `json:"shares,omitempty"`
 }
 
+// LeftOut has the webhooks whose failures a job for all webhooks does not replay, for one reason.
+type LeftOut struct {
+	Reason     string   `json:"reason"`
+	Webhooks   []uint32 `json:"webhooks"`   // ascending
+	Deliveries int      `json:"deliveries"` // their failures that the job selects
+}
+
+// Reasons for leaving out a webhook.
+const (
+	LeftOutSwitchedOff = "switched_off"
+	LeftOutPaused      = "paused"
+	LeftOutJobRunning  = "job_running" // it has a job of its own, whose rate limit must hold
+)
+
+// JobResults says what became of the deliveries that a job has queued.
+type JobResults struct {
+	Succeeded int `json:"succeeded"`
+	Failed    int `json:"failed"`
+	Dropped   int `json:"dropped"` // by a plugin, or because the event was erased or the webhook deleted
+	Waiting   int `json:"waiting"`
+}
+
+// Add adds the counts of another partition.
+func (r *JobResults) Add(o JobResults) {
+	*r = JobResults{r.Succeeded + o.Succeeded, r.Failed + o.Failed, r.Dropped + o.Dropped, r.Waiting + o.Waiting}
+}
+
+// Total returns the number of all these deliveries.
+func (r *JobResults) Total() int { return r.Succeeded + r.Failed + r.Dropped + r.Waiting }
+
 // JobPartition is one partition's result of a replay job.
 type JobPartition struct {
 	Partition int `json:"partition"`
@@ -63,7 +97,7 @@ const (
 	JobResend = "resend" // events that match the webhook and were never delivered to it
 )
 
-// Limits of replay jobs.
+// Limits of replay jobs. The jobs for all webhooks of a tenant count like those of one more webhook.
 const (
 	MaxOpenJobs     = 10  // unfinished jobs per webhook
 	MaxJobs         = 100 // jobs per webhook, finished ones included: the oldest are deleted
@@ -72,6 +106,17 @@ const (
 
 // AutomaticPerSecond is the rate of an automatic replay job.
 const AutomaticPerSecond = 50
+
+// TenantScope returns the scope of a tenant's jobs for all webhooks. No webhook has such an ordinal.
+func TenantScope(tenant uint32) uint32 { return 1<<31 | tenant }
+
+// Scope returns the number under which a job is stored and listed: the ordinal of its webhook, or TenantScope.
+func (j *ReplayJob) Scope() uint32 {
+	if j.AllWebhooks {
+		return TenantScope(j.Store)
+	}
+	return j.Webhook
+}
 
 // TimeRange returns Since and Until, with a real number for "no end".
 func (j *ReplayJob) TimeRange() (since, until int64) {

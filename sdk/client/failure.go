@@ -18,6 +18,7 @@ type Failure struct {
 	OrderingKey      string `json:"ordering_key"` // of the event, or empty
 	Event            string `json:"event"`
 	WebhookID        string `json:"webhook_id"`
+	WebhookName      string `json:"webhook_name"`
 	Attempts         int    `json:"attempts"`
 	LastResponseCode int    `json:"last_response_code"`
 	LastError        string `json:"last_error"`
@@ -74,18 +75,24 @@ func (c *Client) FindFailures(ctx context.Context, webhookID string, f FailureFi
 	return list[Failure](ctx, c, webhookPath(webhookID, "/replay"), f.query(), f.Limit)
 }
 
-// FailureCause has the failures of a webhook with the same response code and error.
+// FindAllFailures is FindFailures for all webhooks of the tenant.
+func (c *Client) FindAllFailures(ctx context.Context, f FailureFilter) iter.Seq2[*Failure, error] {
+	return list[Failure](ctx, c, "/api/failures", f.query(), f.Limit)
+}
+
+// FailureCause has the failures with the same response code and error.
 type FailureCause struct {
 	ResponseCode int    `json:"response_code"` // 0: there was no response
 	Error        string `json:"error"`         // of the newest failure; the numbers in other errors may differ
 	// ResponseExcerpt is the start of the newest failure's response; "" if it is not stored.
 	ResponseExcerpt string    `json:"response_excerpt"`
 	Count           int       `json:"count"`
+	WebhookCount    int       `json:"webhook_count"` // how many webhooks have such failures
 	FirstFailedAt   time.Time `json:"first_failed_at"`
 	LastFailedAt    time.Time `json:"last_failed_at"`
 }
 
-// FailureCauses groups a webhook's failures by cause, the largest group first.
+// FailureCauses groups failures by cause, the largest group first.
 type FailureCauses struct {
 	Answer
 
@@ -96,7 +103,16 @@ type FailureCauses struct {
 // GetFailureCauses groups the selected failures by cause. Without a status it selects those that can be replayed. Limit
 // has no effect.
 func (c *Client) GetFailureCauses(ctx context.Context, webhookID string, f FailureFilter) (*FailureCauses, error) {
-	p, err := c.do(ctx, call{method: http.MethodGet, path: webhookPath(webhookID, "/replay/causes"), query: f.query()})
+	return c.failureCauses(ctx, webhookPath(webhookID, "/replay/causes"), f)
+}
+
+// GetAllFailureCauses is GetFailureCauses for all webhooks of the tenant.
+func (c *Client) GetAllFailureCauses(ctx context.Context, f FailureFilter) (*FailureCauses, error) {
+	return c.failureCauses(ctx, "/api/failures/causes", f)
+}
+
+func (c *Client) failureCauses(ctx context.Context, path string, f FailureFilter) (*FailureCauses, error) {
+	p, err := c.do(ctx, call{method: http.MethodGet, path: path, query: f.query()})
 	if err != nil {
 		return nil, err
 	}
@@ -127,11 +143,24 @@ type Replayed struct {
 	JobID    string `json:"job_id"` // set if the rest continues in the background; see GetJob
 	Count    int    `json:"count"`  // with DryRun: the number of failures or events
 	AtLeast  bool   `json:"at_least"`
+
+	Job     *Job      `json:"job"` // also if it has ended; nil if none was started
+	LeftOut []LeftOut `json:"left_out"`
 }
 
 // Replay sends failures from the dead-letter queue again. If the only id is not in the queue, it returns an error. If
 // there are several ids, those that are not in the queue are ignored.
 func (c *Client) Replay(ctx context.Context, webhookID string, r ReplayRequest) (*Replayed, error) {
+	return c.replay(ctx, webhookPath(webhookID, "/replay"), r)
+}
+
+// ReplayAllWebhooks is Replay for all webhooks of the tenant, in one job. It does not take FailureIDs. The result says
+// which webhooks were left out.
+func (c *Client) ReplayAllWebhooks(ctx context.Context, r ReplayRequest) (*Replayed, error) {
+	return c.replay(ctx, "/api/failures/replay", r)
+}
+
+func (c *Client) replay(ctx context.Context, path string, r ReplayRequest) (*Replayed, error) {
 	type plain ReplayRequest
 	in := struct {
 		plain
@@ -141,7 +170,7 @@ func (c *Client) Replay(ctx context.Context, webhookID string, r ReplayRequest) 
 	if len(r.FailureIDs) == 1 {
 		in.ID, in.FailureIDs = r.FailureIDs[0], nil
 	}
-	return one[Replayed](ctx, c, call{method: http.MethodPost, path: webhookPath(webhookID, "/replay")}, in)
+	return one[Replayed](ctx, c, call{method: http.MethodPost, path: path}, in)
 }
 
 // ResendRequest selects the events to send again: one event or, with Missing, all events of a time range that match the

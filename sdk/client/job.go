@@ -7,17 +7,20 @@ import (
 	"time"
 )
 
-// Job is a replay or resend of many deliveries of one webhook in the background.
+// Job is a replay or resend of many deliveries in the background.
 type Job struct {
 	Answer `json:"-"`
 
 	ID        string `json:"id"`
-	WebhookID string `json:"webhook_id"`
-	Kind      string `json:"kind"`     // replay resend
-	Status    string `json:"status"`   // running finished cancelled
-	Count     *int   `json:"count"`    // number of deliveries at the start; nil until they are counted
-	Done      int    `json:"done"`     // how many of them the job has processed
-	Replayed  int    `json:"replayed"` // how many of them it has sent again
+	WebhookID string `json:"webhook_id"` // "": all webhooks
+	Kind      string `json:"kind"`       // replay resend
+	Status    string `json:"status"`     // running finished cancelled
+	Count     *int   `json:"count"`      // number of deliveries at the start; nil until they are counted
+	Done      int    `json:"done"`       // how many of them the job has processed
+	Replayed  int    `json:"replayed"`   // how many of them it has sent again
+
+	Results *JobResults `json:"results"` // nil if they are not known
+	LeftOut []LeftOut   `json:"left_out"`
 
 	Since time.Time `json:"since"` // zero: no lower limit
 	Until time.Time `json:"until"` // zero: no upper limit
@@ -33,12 +36,37 @@ type Job struct {
 	EndedAt    time.Time `json:"ended_at"`
 }
 
+// JobResults says what became of the deliveries that a job has sent again. It changes until none is waiting.
+type JobResults struct {
+	Succeeded int `json:"succeeded"`
+	Failed    int `json:"failed"`
+	Dropped   int `json:"dropped"` // by a plugin, or because the event was erased or the webhook deleted
+	Waiting   int `json:"waiting"`
+}
+
+// LeftOut has the webhooks whose failures a replay for all webhooks leaves out for one reason.
+type LeftOut struct {
+	Reason       string `json:"reason"` // switched_off paused job_running
+	Deliveries   int    `json:"deliveries"`
+	WebhookCount int    `json:"webhook_count"`
+	// Webhooks has the first 20 of them.
+	Webhooks []struct {
+		ID   string `json:"id"`
+		Name string `json:"name"`
+	} `json:"webhooks"`
+}
+
 // Running reports whether the job is still in progress.
 func (j *Job) Running() bool { return j.Status == "running" }
 
 // ListJobs lists a webhook's jobs, newest first.
 func (c *Client) ListJobs(ctx context.Context, webhookID string) iter.Seq2[*Job, error] {
 	return list[Job](ctx, c, webhookPath(webhookID, "/jobs"), nil, 0)
+}
+
+// ListJobsForAllWebhooks lists the jobs that ReplayAllWebhooks has started, newest first.
+func (c *Client) ListJobsForAllWebhooks(ctx context.Context) iter.Seq2[*Job, error] {
+	return list[Job](ctx, c, "/api/jobs", nil, 0)
 }
 
 // GetJob returns the progress of a job.

@@ -16,19 +16,22 @@ type causeJSON struct {
 	Error           *string `json:"error"`
 	ResponseExcerpt *string `json:"response_excerpt"`
 	Count           int     `json:"count"`
+	Webhooks        int     `json:"webhook_count"`
 	FirstFailedAt   any     `json:"first_failed_at"`
 	LastFailedAt    any     `json:"last_failed_at"`
 }
 
-// failureGroup has the failures of a webhook with the same cause.
+// failureGroup has the failures with the same cause.
 type failureGroup struct {
 	count       int
+	webhooks    map[uint32]bool
 	first, last int64         // unix ms
 	newest      relay.Failure // an example
 	reader      state.Reader  // of the example's partition
 }
 
 func (g *failureGroup) add(reader state.Reader, f *relay.Failure) {
+	g.webhooks[f.Webhook] = true
 	if g.count++; g.count == 1 || f.FailedAt < g.first {
 		g.first = f.FailedAt
 	}
@@ -37,8 +40,8 @@ func (g *failureGroup) add(reader state.Reader, f *relay.Failure) {
 	}
 }
 
-// listCauses groups a webhook's failed deliveries by cause, the largest group first. It counts the newest scanLimit
-// failures of each partition.
+// listCauses groups failed deliveries by cause, the largest group first. It counts the newest scanLimit failures of a
+// webhook in each partition.
 func (h failureHandler) listCauses(w *relay.Webhook) error {
 	filter, err := readFailureFilter(h.request)
 	if err != nil {
@@ -50,12 +53,16 @@ func (h failureHandler) listCauses(w *relay.Webhook) error {
 		return err
 	}
 	groups, partial := map[relay.FailureCause]*failureGroup{}, false
+	webhooks := h.ordinals(w)
 	for _, reader := range readers {
-		rest, err := filter.scan(reader, w.Ordinal, 0, func(f *relay.Failure) bool {
+		rest, err := state.ScanFailures(reader, webhooks, 0, filter.until, scanLimit, func(f *relay.Failure) bool {
+			if !filter.passes(f) {
+				return true
+			}
 			f.Error = h.shownError(f.Error)
 			cause := relay.FailureCause{ResponseCode: f.StatusCode, Error: relay.CommonError(f.Error)}
 			if groups[cause] == nil {
-				groups[cause] = &failureGroup{}
+				groups[cause] = &failureGroup{webhooks: map[uint32]bool{}}
 			}
 			groups[cause].add(reader, f)
 			return true
@@ -86,7 +93,9 @@ func (h failureHandler) newCausesJSON(groups map[relay.FailureCause]*failureGrou
 		if err != nil {
 			return nil, err
 		}
-		causes = append(causes, causeJSON{orNull(g.newest.StatusCode), orNull(g.newest.Error), excerpt, g.count, at(g.first), at(g.last)})
+		causes = append(causes, causeJSON{
+			orNull(g.newest.StatusCode), orNull(g.newest.Error), excerpt, g.count, len(g.webhooks), at(g.first), at(g.last),
+		})
 	}
 	return causes, nil
 }

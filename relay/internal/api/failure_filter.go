@@ -2,6 +2,8 @@ package api
 
 import (
 	"fmt"
+	"slices"
+	"sort"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -39,9 +41,22 @@ func (f *failureFilter) passes(x *relay.Failure) bool {
 		(f.event == "" || catalogue.PatternMatches(f.event, x.EventType)) && f.cause.Matches(x)
 }
 
-// scan calls fn for a webhook's failures in a partition that pass the filter, newest first, until fn returns false. It
-// begins below the position before, or at the newest failure if before is 0, and reads at most scanLimit rows. If rows
-// are left, they are below rest.
-func (f *failureFilter) scan(reader state.Reader, webhook uint32, before uint64, fn func(*relay.Failure) bool) (rest uint64, err error) {
-	return state.ScanFailures(reader, webhook, before, f.until, scanLimit, func(x *relay.Failure) bool { return !f.passes(x) || fn(x) })
+// newest returns at most limit failures of some webhooks in a partition that pass the filter, newest first. It begins
+// below the position before, or at the newest failure if before is 0. If rows are left, they are below rest.
+func (f *failureFilter) newest(reader state.Reader, webhooks []uint32, before uint64, limit int) (rows []relay.Failure, rest uint64, err error) {
+	// No two failures of a partition have the same position, also if their webhooks differ.
+	indexOf := func(position uint64) int {
+		return sort.Search(len(rows), func(i int) bool { return rows[i].QueueIndex < position })
+	}
+	rest, err = state.ScanFailures(reader, webhooks, before, f.until, scanLimit, func(x *relay.Failure) bool {
+		i := indexOf(x.QueueIndex)
+		if i <= limit && f.passes(x) {
+			rows = slices.Insert(rows[:min(limit, len(rows))], i, *x) // one more than limit shows that rows are left
+		}
+		return i <= limit
+	})
+	if len(rows) > limit {
+		rest = max(rest, rows[limit].QueueIndex+1)
+	}
+	return rows[:indexOf(rest)], rest, err
 }

@@ -8,8 +8,22 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// failureHandler serves a webhook's failed deliveries and their replay.
+// failureHandler serves failed deliveries and their replay. If its methods get no webhook, they are about all webhooks
+// of the tenant.
 type failureHandler struct{ *request }
+
+// onAllWebhooks is like onWebhook, for a path without a webhook. The method gets nil.
+func onAllWebhooks[H resourceHandler](method func(H, *relay.Webhook) error) handlerFunc {
+	return func(r *request) error { return method(H{r}, nil) }
+}
+
+// ordinals returns the ordinal of a webhook, or those of all webhooks of the tenant if it is nil.
+func (h failureHandler) ordinals(w *relay.Webhook) []uint32 {
+	if w == nil {
+		return h.opt.Registry.OfTenant(h.tenant).Ordinals
+	}
+	return []uint32{w.Ordinal}
+}
 
 type failureJSON struct {
 	ID               string          `json:"id"`
@@ -17,6 +31,7 @@ type failureJSON struct {
 	OrderingKey      string          `json:"ordering_key,omitempty"`
 	Event            string          `json:"event"`
 	Webhook          string          `json:"webhook_id"`
+	WebhookName      string          `json:"webhook_name"`
 	Attempts         int             `json:"attempts"`
 	LastResponseCode *int            `json:"last_response_code"`
 	LastError        *string         `json:"last_error"`
@@ -36,10 +51,15 @@ func failureStatus(s relay.State) string {
 	return "dead"
 }
 
-func newFailureJSON(reader state.Reader, w *relay.Webhook, f *relay.Failure) (*failureJSON, error) {
+// newJSON returns nil if the failure's webhook was just deleted.
+func (h failureHandler) newJSON(reader state.Reader, f *relay.Failure) (any, error) {
+	w := h.opt.Registry.Webhook(f.Webhook)
+	if w == nil {
+		return nil, nil
+	}
 	s := &failureJSON{
-		ID: f.ID, EventID: f.EventID, Event: f.EventType, Webhook: w.ID, Attempts: f.Attempts,
-		LastResponseCode: orNull(f.StatusCode), LastError: orNull(f.Error), Status: failureStatus(f.State),
+		ID: f.ID, EventID: f.EventID, Event: f.EventType, Webhook: w.ID, WebhookName: w.Name, Attempts: f.Attempts,
+		LastResponseCode: orNull(f.StatusCode), LastError: orNull(h.shownError(f.Error)), Status: failureStatus(f.State),
 		CreatedAt: relay.FormatTime(f.CreatedAt), FailedAt: at(f.FailedAt),
 	}
 	ev, err := state.LoadEvent(reader, f.Sequence)
@@ -48,11 +68,21 @@ func newFailureJSON(reader state.Reader, w *relay.Webhook, f *relay.Failure) (*f
 	}
 	if ev != nil {
 		s.OrderingKey = ev.OrderingKey
-		if ev.Data != nil {
+		if ev.Data != nil && h.seesPayload(w, ev) {
 			s.Payload = ev.AppendBody(nil)
 		}
 	}
 	return s, nil
+}
+
+// seesPayload reports whether the request's key may see an event as it was published. A customer may not if the webhook
+// has plugins, or had them when the event was accepted, because they may remove data.
+func (h failureHandler) seesPayload(w *relay.Webhook, ev *relay.Event) bool {
+	if h.principal.Customer == "" {
+		return true
+	}
+	_, chained := chainOf(h.opt.Registry, &relay.Attempt{Webhook: w.Ordinal}, nil, ev)
+	return !chained && len(w.Plugins) == 0
 }
 
 // list lists the dead-letter queue, newest first.
@@ -61,20 +91,13 @@ func (h failureHandler) list(w *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
+	webhooks := h.ordinals(w)
 	list := pagedList[relay.Failure]{
-		read: func(reader state.Reader, before uint64, limit int) (rows []relay.Failure, rest uint64, err error) {
-			rest, err = filter.scan(reader, w.Ordinal, before, func(f *relay.Failure) bool {
-				if len(rows) == limit {
-					return false
-				}
-				f.Error = h.shownError(f.Error)
-				rows = append(rows, *f)
-				return true
-			})
-			return rows, rest, err
+		read: func(reader state.Reader, before uint64, limit int) ([]relay.Failure, uint64, error) {
+			return filter.newest(reader, webhooks, before, limit)
 		},
 		position: func(f *relay.Failure) (uint64, int64) { return f.QueueIndex, f.FailedAt },
-		show:     func(reader state.Reader, f *relay.Failure) (any, error) { return newFailureJSON(reader, w, f) },
+		show:     h.newJSON,
 	}
 	return list.respond(h.request)
 }
@@ -87,7 +110,7 @@ type replayRequest struct {
 	cause       relay.FailureCause
 }
 
-func readReplay(body []byte) (c replayRequest, err error) {
+func readReplay(body []byte, allWebhooks bool) (c replayRequest, err error) {
 	forms := 0
 	err = fields(body, func(key string, raw []byte) error {
 		if ours, err := c.jobFields.read(key, raw); ours {
@@ -103,7 +126,9 @@ func readReplay(body []byte) (c replayRequest, err error) {
 			}
 			return err
 		}
-		forms++
+		if forms++; allWebhooks && (key == "failure_id" || key == "failure_ids") {
+			return relay.Invalid(key, "needs a webhook; send it to POST /api/webhooks/{id}/replay")
+		}
 		switch key {
 		case "failure_id":
 			var id string
@@ -123,6 +148,8 @@ func readReplay(body []byte) (c replayRequest, err error) {
 	}
 	switch {
 	case err != nil:
+	case allWebhooks && (forms != 1 || !c.all && !c.ranged):
+		err = relay.InvalidBecause("since", `choose what to replay: send either since and until, or "all": true`)
 	case forms != 1 || !c.all && !c.ranged && len(c.ids) == 0:
 		err = relay.InvalidBecause("failure_id", `choose what to replay: send either failure_id, failure_ids, since and until, or "all": true`)
 	case len(c.ids) > 0 && c.cause.ResponseCode != 0:
@@ -147,7 +174,7 @@ func (h failureHandler) replay(w *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
-	c, err := readReplay(body)
+	c, err := readReplay(body, w == nil)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -17,6 +18,7 @@ type jobView struct {
 	Webhook          string `json:"webhook_id"`
 	Count            *int
 	Done, Replayed   int
+	Results          *relay.JobResults
 	PerSecond        *int    `json:"per_second"`
 	EndedAt          *string `json:"ended_at"`
 }

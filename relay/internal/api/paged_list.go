@@ -15,7 +15,7 @@ type pagedList[T any] struct {
 	read func(reader state.Reader, before uint64, limit int) (rows []T, rest uint64, err error)
 	// position returns a row's number in its partition, starting at 1, and its time.
 	position func(row *T) (number uint64, at int64)
-	show     func(reader state.Reader, row *T) (any, error)
+	show     func(reader state.Reader, row *T) (any, error) // nil leaves the row out
 	// restAt is set for a search, which may read for long before it finds a row. It returns the time of the newest row
 	// below rest, or 0 if there is none. The partitions are then read at the same time, no page has rows that are newer
 	// than those of the page before, and the response says how far the search has come.
@@ -65,7 +65,9 @@ func (p *pagedList[T]) respond(r *request) error {
 		if err != nil {
 			return err
 		}
-		items, newest.rows = append(items, item), newest.rows[1:]
+		if newest.rows = newest.rows[1:]; item != nil {
+			items = append(items, item)
+		}
 	}
 	next := p.next(r, pages, len(items) > 0)
 	if p.restAt == nil {

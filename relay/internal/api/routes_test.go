@@ -20,7 +20,7 @@ func TestMonitorKeysReadMetricsAndClusterOnly(t *testing.T) {
 }
 
 func TestSupportKeysReadAndReplayOnly(t *testing.T) {
-	replays := []string{"webhook.replay", "webhook.resend", "job.cancel"}
+	replays := []string{"webhook.replay", "failures.replay", "webhook.resend", "job.cancel"}
 	for _, to := range routes(&Options{}) {
 		want := to.method == "GET" && to.permits(relay.RoleRead) || slices.Contains(replays, to.audit)
 		if got := to.permits(relay.RoleSupport); !to.public && got != want {

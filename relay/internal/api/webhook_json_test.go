@@ -213,7 +213,7 @@ func FuzzRequests(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		if c, err := readReplay([]byte(s)); err == nil && !c.all && !c.ranged && len(c.ids) == 0 {
+		if c, err := readReplay([]byte(s), false); err == nil && !c.all && !c.ranged && len(c.ids) == 0 {
 			t.Fatalf("%q replays nothing", s)
 		}
 		_, _ = parseTime(s, "since")

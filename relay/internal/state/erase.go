@@ -170,7 +170,7 @@ func (a *applier) cancelDeliveryRow(stamp int64, e *relay.Event, r *storedDelive
 	if r.Failure != 0 {
 		a.dropFailure(r.sequence, r.webhook, r.Failure)
 	}
-	a.writeDeliveryRow(r.sequence, r.webhook, DeliveryRow{State: relay.Retrying, Attempts: r.Attempts, Due: stamp, Accepted: r.Accepted, OrderingGroup: r.OrderingGroup})
+	a.writeDeliveryRow(r.sequence, r.webhook, DeliveryRow{State: relay.Retrying, Attempts: r.Attempts, Due: stamp, Accepted: r.Accepted, OrderingGroup: r.OrderingGroup, Job: r.Job})
 }
 
 // cancelled records the end of a delivery that was cancelled without an attempt.

@@ -44,6 +44,7 @@ func (a *applier) expire(c *Expire) {
 	a.deleteRange([]byte{tableAttempt}, keyDay(tableAttempt, c.Day, 0))
 	a.deleteRange([]byte{tableStats}, keyDay(tableStats, c.Day, 0))
 	a.deleteRange([]byte{tableHour}, keyHour(c.Day*24))
+	a.expireJobResults(c.Day)
 	a.dropDetails(c.Details)
 	// Details is the log index at which an hour begins, so it never divides the attempts of one feed row.
 	a.deleteRange([]byte{tableFeed}, keyByNumber(tableFeed, c.Details))
@@ -108,6 +109,7 @@ func (a *applier) failPending(stamp int64, r *storedDelivery, reason string, end
 	} else {
 		a.deadLetter(stamp, o, r.DeliveryRow)
 	}
+	a.countResult(r.Job, o.State)
 	ends.add(a.fsm.status.LastAttempt, o, o.Attempt) // still has the state if the failure is deleted before the event
 	a.result.Outcomes = append(a.result.Outcomes, o)
 	return o.State == relay.Dead

@@ -37,19 +37,57 @@ func LoadDetails(r Reader, logIndex uint64) ([]byte, error) {
 
 // Failures calls fn for the failures in a webhook's dead-letter queue, newest first, until fn returns false. It begins
 // below the position before, or at the newest failure if before is 0.
-func Failures(r Reader, webhook uint32, before uint64, fn func(*relay.Failure) bool) (err error) {
-	before = cmp.Or(before, 1<<64-1)
-	for k, f := range rows(r, keyByWebhook(tableDead, webhook, 0), keyByWebhook(tableDead, webhook, before), true, decodeFailure, &err) {
-		if f.QueueIndex, f.Webhook = be64(k[5:]), webhook; !fn(&f) {
-			break
+func Failures(r Reader, webhook uint32, before uint64, fn func(*relay.Failure) bool) error {
+	return failuresOf(r, []uint32{webhook}, cmp.Or(before, 1<<64-1), fn)
+}
+
+// maxSkippedRows is how many unwanted rows cost about as much as a new scan.
+const maxSkippedRows = 32
+
+// failuresOf calls fn for the failures of some webhooks below the position before. webhooks must be ascending. It takes
+// the last webhook first, and its newest failure first. If fn returns false, it continues with the next webhook.
+// Webhooks without failures cost nothing.
+func failuresOf(r Reader, webhooks []uint32, before uint64, fn func(*relay.Failure) bool) (err error) {
+	i := len(webhooks) - 1
+	for again := i >= 0; again && err == nil; {
+		again = false
+		skipped := 0
+		lower, upper := keyByWebhook(tableDead, webhooks[0], 0), keyByWebhook(tableDead, webhooks[i], before)
+		for k, v := range scan(r, lower, upper, true, &err) {
+			webhook, position := be32(k[1:]), be64(k[5:])
+			for webhooks[i] > webhook {
+				i--
+			}
+			if webhook != webhooks[i] || position >= before {
+				if skipped++; skipped > maxSkippedRows {
+					again = true
+					break
+				}
+				continue
+			}
+			f, err := decodeFailure(v)
+			if err != nil {
+				return err
+			}
+			if f.QueueIndex, f.Webhook, skipped = position, webhook, 0; !fn(&f) {
+				if i--; i < 0 {
+					break
+				}
+			}
 		}
 	}
 	return err
 }
 
-// ScanFailures is Failures with a limit on the rows that it reads. If rows are left, beginning with the one for which
-// fn returned false, they are below rest. It skips newer rows that cannot have failed until a time (unix ms).
-func ScanFailures(r Reader, webhook uint32, before uint64, until int64, limit int, fn func(*relay.Failure) bool) (rest uint64, err error) {
+// ScanFailures calls fn for the failures of some webhooks below the position before, or for all if before is 0. It
+// takes one webhook after the other, each with its newest failure first, until fn returns false for it. webhooks must
+// be ascending. It skips newer rows that cannot have failed until a time (unix ms).
+//
+// It reads at most limit rows of a webhook, and a hundredth of that once it has read ten times as many in all. All rows
+// that are left, including those for which fn returned false, are below rest.
+func ScanFailures(
+	r Reader, webhooks []uint32, before uint64, until int64, limit int, fn func(*relay.Failure) bool,
+) (rest uint64, err error) {
 	// A failure's position is the log index of the attempt with which it first failed.
 	_, end, err := AttemptRange(r, 0, until)
 	if err != nil {
@@ -58,12 +96,18 @@ func ScanFailures(r Reader, webhook uint32, before uint64, until int64, limit in
 	if end != 0 && (before == 0 || before > end) {
 		before = end
 	}
-	err = Failures(r, webhook, before, func(f *relay.Failure) bool {
-		if limit == 0 || !fn(f) {
-			rest = f.QueueIndex + 1
+	webhook, left, read := uint32(0), 0, 0
+	err = failuresOf(r, webhooks, cmp.Or(before, 1<<64-1), func(f *relay.Failure) bool {
+		if f.Webhook != webhook {
+			if webhook, left = f.Webhook, limit; read >= 10*limit {
+				left = max(1, limit/100)
+			}
+		}
+		if left == 0 || !fn(f) {
+			rest = max(rest, f.QueueIndex+1)
 			return false
 		}
-		limit--
+		left, read = left-1, read+1
 		return true
 	})
 	return rest, err

@@ -31,7 +31,7 @@ func TestScanFailuresContinues(t *testing.T) {
 					limit, rest, scans := 1+m.rng.IntN(5), uint64(0), 0
 					for scans == 0 || rest != 0 {
 						rows, err := 0, error(nil)
-						if rest, err = ScanFailures(m.rows, webhook, rest, until, limit, func(f *relay.Failure) bool {
+						if rest, err = ScanFailures(m.rows, []uint32{webhook}, rest, until, limit, func(f *relay.Failure) bool {
 							if f.FailedAt <= until {
 								got = append(got, f.ID)
 							}

@@ -10,7 +10,7 @@ import (
 
 // Each partition does its part of a replay job in the order of sequences. One raft entry both queues the deliveries of
 // a step and stores how far the step came. So every step takes effect once, whichever node leads, and the next step
-// begins where the last one ended.
+// begins where the last one ended. A job for all webhooks takes them in the order of their ordinals.
 
 // AdvanceJob begins a partition's part of a replay job, counts its deliveries, does one step of it, or deletes its
 // progress. A step covers the sequences after From, up to To. It has no effect unless From matches the stored progress.
@@ -30,21 +30,39 @@ type AdvanceJob struct {
 	From, To  uint64
 	Due       int64    // unix ms: the earliest time of the next step
 	Sequences []uint64 // of the events to send, ascending; From < sequence <= To
+
+	// Deliveries replaces Sequences and To in a job for all webhooks. From is then a sequence of Webhook.
+	Deliveries []JobDelivery `since:"8"`
+	// CountResults marks the queued deliveries with the job, so that their outcomes are counted.
+	CountResults bool `since:"8,gateway"`
+}
+
+// JobDelivery is a failed delivery that a step replays.
+type JobDelivery struct {
+	Webhook, Revision uint32
+	Sequence          uint64
 }
 
 // Encode writes the command.
 func (a *AdvanceJob) Encode() []byte {
 	b := codec.AppendUints(stampedCommand(kindAdvanceJob, a.Stamp, 54+3*len(a.Sequences)), a.Job, uint64(a.Webhook))
-	b = append(b, codec.Flags(a.Begin, a.End, a.DeleteProgress, a.Counted, a.Resend, a.Automatic))
+	b = append(b, codec.Flags(a.Begin, a.End, a.DeleteProgress, a.Counted, a.Resend, a.Automatic, a.CountResults))
 	b = codec.AppendUints(b, uint64(a.Count), uint64(a.Revision), a.From, a.To)
-	return appendSequences(binary.AppendVarint(b, a.Due), a.Sequences)
+	b = appendSequences(binary.AppendVarint(b, a.Due), a.Sequences)
+	for _, d := range a.Deliveries {
+		b = codec.AppendUints(b, uint64(d.Webhook), uint64(d.Revision), d.Sequence)
+	}
+	return b
 }
 
 func readAdvanceJob(d *codec.Reader) *AdvanceJob {
 	c := &AdvanceJob{Stamp: d.Sint(), Job: d.Uint(), Webhook: d.Uint32()}
-	d.Flags(&c.Begin, &c.End, &c.DeleteProgress, &c.Counted, &c.Resend, &c.Automatic)
+	d.Flags(&c.Begin, &c.End, &c.DeleteProgress, &c.Counted, &c.Resend, &c.Automatic, &c.CountResults)
 	c.Count, c.Revision, c.From, c.To, c.Due = d.Int(), d.Uint32(), d.Uint(), d.Uint(), d.Sint()
 	c.Sequences = readSequences(d)
+	for len(d.Rest()) > 0 && !d.Malformed() {
+		c.Deliveries = append(c.Deliveries, JobDelivery{d.Uint32(), d.Uint32(), d.Uint()})
+	}
 	return c
 }
 
@@ -54,6 +72,7 @@ type JobProgressRow struct {
 	// began.
 	Bound, Last uint64
 	Cursor      uint64 // all events up to this sequence are processed
+	Webhook     uint32 `since:"8"` // in a job for all webhooks: the one that Cursor is about
 	Due         int64  // unix ms: the earliest time of the next step
 	Counted     bool
 	Ended       bool
@@ -63,7 +82,10 @@ type JobProgressRow struct {
 func (j *JobProgressRow) encode() []byte {
 	b := append(make([]byte, 0, 48), 0, codec.Flags(j.Counted, j.Ended))
 	b = binary.AppendVarint(codec.AppendUints(b, j.Bound, j.Last, j.Cursor), j.Due)
-	return codec.AppendUints(b, uint64(j.Count), uint64(j.Done), uint64(j.Replayed))
+	if b = codec.AppendUints(b, uint64(j.Count), uint64(j.Done), uint64(j.Replayed)); j.Webhook != 0 {
+		b = binary.AppendUvarint(b, uint64(j.Webhook))
+	}
+	return b
 }
 
 func decodeJobProgressRow(v []byte) (*JobProgressRow, error) {
@@ -72,6 +94,9 @@ func decodeJobProgressRow(v []byte) (*JobProgressRow, error) {
 	d.Flags(&s.Counted, &s.Ended)
 	s.Bound, s.Last, s.Cursor, s.Due = d.Uint(), d.Uint(), d.Uint(), d.Sint()
 	s.JobProgress = relay.JobProgress{Count: d.Int(), Done: d.Int(), Replayed: d.Int()}
+	if len(d.Rest()) > 0 {
+		s.Webhook = d.Uint32()
+	}
 	return s, d.End()
 }
 
@@ -108,7 +133,7 @@ func (a *applier) advanceJob(c *AdvanceJob) {
 	case c.DeleteProgress:
 		a.delete(keyByNumber(tableJobProgress, c.Job))
 		return
-	case row.Ended || c.From != row.Cursor:
+	case row.Ended || c.From != row.Cursor || row.Webhook != 0 && c.Webhook != row.Webhook:
 		return
 	default:
 		a.takeStep(stamp, c, row)
@@ -134,32 +159,40 @@ func loadNumber(r Reader, key []byte) (uint64, error) {
 
 // takeStep queues the deliveries of one step and updates the progress.
 func (a *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
+	if c.CountResults {
+		a.job = c.Job
+	}
 	again := &Resend{Webhook: c.Webhook, Revision: c.Revision, Missing: true}
 	for _, sequence := range c.Sequences {
 		if c.Resend {
 			a.resendOne(stamp, again, sequence)
 		} else {
-			a.replayOne(stamp, c, row.Bound, sequence)
+			a.replayOne(stamp, row.Bound, JobDelivery{c.Webhook, c.Revision, sequence})
 		}
 	}
 	if c.Counted {
 		row.Counted, row.Count = true, c.Count
 	}
 	row.Cursor, row.Ended = max(row.Cursor, c.To), c.End
+	for _, d := range c.Deliveries {
+		a.replayOne(stamp, row.Bound, d)
+		row.Webhook, row.Cursor = d.Webhook, d.Sequence
+	}
 	row.Due = c.Due
-	row.Done += len(c.Sequences)
+	row.Done += len(c.Sequences) + len(c.Deliveries)
 	row.Replayed += a.result.Replayed
+	a.countQueued(stamp, a.result.Replayed)
 }
 
 // replayOne replays a delivery if it had failed when the job began.
-func (a *applier) replayOne(stamp int64, c *AdvanceJob, bound, sequence uint64) {
-	p, ok, err := LoadDeliveryRow(a, sequence, c.Webhook)
+func (a *applier) replayOne(stamp int64, bound uint64, d JobDelivery) {
+	p, ok, err := LoadDeliveryRow(a, d.Sequence, d.Webhook)
 	a.setErr(err)
 	if !ok || p.State != relay.Dead || p.Failure > bound {
 		return
 	}
-	if f, ok := a.failureAt(c.Webhook, p.Failure); ok {
-		a.requeueFailure(stamp, c.Webhook, c.Revision, p.Failure, &f)
+	if f, ok := a.failureAt(d.Webhook, p.Failure); ok {
+		a.requeueFailure(stamp, d.Webhook, d.Revision, p.Failure, &f)
 	}
 }
 
@@ -195,6 +228,18 @@ func (q *FailureQuery) Find(r Reader, limit int) (sequences []uint64, count int,
 	}
 	slices.Sort(sequences)
 	return sequences[:min(limit, len(sequences))], count, err
+}
+
+// Count returns the number of selected failures of each of some webhooks that has any. It ignores q.Webhook. The
+// webhooks must be ascending.
+func (q *FailureQuery) Count(r Reader, webhooks []uint32) (map[uint32]int, error) {
+	counts := map[uint32]int{}
+	return counts, failuresOf(r, webhooks, min(q.Bound, 1<<64-2)+1, func(f *relay.Failure) bool {
+		if q.selects(f) {
+			counts[f.Webhook]++
+		}
+		return true
+	})
 }
 
 func (q *FailureQuery) selects(f *relay.Failure) bool {

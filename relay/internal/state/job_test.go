@@ -195,3 +195,73 @@ func TestJobSurvivesLeaderChanges(t *testing.T) {
 		t.Errorf("%+v", row)
 	}
 }
+
+// Long queues of other webhooks, and rows at or above the position, are skipped wherever they are.
+func TestScanFailuresOfSeveralWebhooks(t *testing.T) {
+	r := newRig(t)
+	for webhook, n := range []int{3, 2 * maxSkippedRows, 0, 2 * maxSkippedRows, 1, 2} {
+		if n > 0 {
+			r.addFailures(uint32(webhook+1), n)
+		}
+	}
+	for _, webhooks := range [][]uint32{nil, {3}, {1, 5}, {1, 3, 4, 9}, {2, 4, 6}} {
+		for _, before := range []uint64{0, 2, 10, 80} {
+			var got, want []uint64
+			for _, webhook := range slices.Backward(webhooks) {
+				found := 0
+				for _, f := range r.failures(webhook) {
+					if (before == 0 || f.QueueIndex < before) && found < 5 {
+						want, found = append(want, f.QueueIndex), found+1
+					}
+				}
+			}
+			_, err := ScanFailures(r.rows, webhooks, before, math.MaxInt64, 5, func(f *relay.Failure) bool {
+				got = append(got, f.QueueIndex)
+				return true
+			})
+			if err != nil || !slices.Equal(got, want) {
+				t.Errorf("webhooks %v below %d: %v, want %v: %v", webhooks, before, got, want, err)
+			}
+		}
+	}
+}
+
+func TestJobResultsAreCountedUntilTheyExpire(t *testing.T) {
+	r := newRig(t)
+	r.addFailures(7, 4)
+	r.step(AdvanceJob{Job: 5, Begin: true})
+	step := AdvanceJob{Job: 5, CountResults: true, Deliveries: []JobDelivery{{7, 0, 1}, {7, 0, 2}, {7, 0, 3}, {7, 0, 4}}}
+	r.step(step)
+	for sequence, end := range []relay.State{relay.Succeeded, relay.Dead, relay.Retrying, relay.Filtered} {
+		o := r.outcome(uint64(sequence+1), 7, end, 1)
+		o.HadRow = true
+		r.record(0, o)
+	}
+	r.step(step) // a repeated step must not queue the delivery that failed again
+	want := func(results relay.JobResults) {
+		t.Helper()
+		if got, err := LoadJobResults(r.rows, 5); got != results || err != nil {
+			t.Errorf("%+v, want %+v: %v", got, results, err)
+		}
+	}
+	want(relay.JobResults{Succeeded: 1, Failed: 1, Dropped: 1, Waiting: 1})
+	r.apply((&EndWait{Stamp: r.stamp, Webhook: 7, Sequence: 3, GiveUp: true}).Encode())
+	r.apply((&Expire{Stamp: r.stamp, From: 1, Day: dayOf(r.stamp)}).Encode())
+	want(relay.JobResults{Succeeded: 1, Failed: 2, Dropped: 1})
+	r.apply((&Expire{Stamp: r.stamp, From: 1, Day: dayOf(r.stamp) + 1}).Encode())
+	want(relay.JobResults{})
+}
+
+// An older node could not read the mark on a delivery, or a step for several webhooks.
+func TestJobStepsForOlderNodes(t *testing.T) {
+	step := AdvanceJob{Job: 5, Webhook: 7, To: 1, Sequences: []uint64{1}}
+	plain := step.Encode()
+	step.CountResults = true
+	if got, needs, err := CheckPartition(step.Encode(), Format7); err != nil || needs.Format > Format7 || !slices.Equal(got, plain) {
+		t.Errorf("%x needs %+v: %v", got, needs, err)
+	}
+	step.Deliveries = []JobDelivery{{7, 0, 1}}
+	if _, needs, err := CheckPartition(step.Encode(), Format7); err != nil || needs.Format != Format8 {
+		t.Errorf("a step for all webhooks needs %+v: %v", needs, err)
+	}
+}

@@ -45,6 +45,7 @@ const (
 	tableStreak        byte = 'r' // webhook -> FailureStreak
 	tableRecovery      byte = 'u' // webhook -> Recovery
 	tableJobProgress   byte = 'g' // job -> JobProgressRow; nothing -> number of the last job that began
+	tableJobResults    byte = 'w' // job -> jobResultsRow
 	tableClosed        byte = 'z' // -> ClosedRow
 )
 
@@ -69,9 +70,9 @@ const (
 	tableModule byte = 'm' // SHA-256 -> module
 	tableChunk  byte = 'b' // SHA-256, number u32 -> bytes
 
-	tableJob     byte = 'j' // webhook u32, number -> job; nothing -> the last job's number
-	tableJobID   byte = 'z' // id -> webhook u32, number
-	tableOpenJob byte = 'g' // number -> webhook u32, until every partition has finished its part
+	tableJob     byte = 'j' // scope u32, number -> job; nothing -> the last job's number
+	tableJobID   byte = 'z' // id -> scope u32, number
+	tableOpenJob byte = 'g' // number -> scope u32, until every partition has finished its part
 
 	tableNode byte = 'd' // id -> node
 

@@ -37,6 +37,8 @@ func (c *CompleteJobPartition) Encode() ([]byte, error) {
 	return encodeJSON(kindCompleteJobPartition, c)
 }
 
+func keyJob(j *relay.ReplayJob) []byte { return keyByWebhook(tableJob, j.Scope(), j.Number) }
+
 func keyJobID(id string) []byte { return append([]byte{tableJobID}, id...) }
 
 // putJob returns the stored job if the command is repeated. Ids are random, so two jobs never have the same.
@@ -45,29 +47,37 @@ func putJob(w Batch, index uint64, j *relay.ReplayJob) (*MetaResult, error) {
 	if err != nil || stored != nil {
 		return &MetaResult{Job: stored}, err
 	}
-	webhook, err := getJSON[relay.Webhook](w, keyWebhook(j.Store, j.Webhook))
-	if err = orNotFound(webhook, err, "no such webhook; it was deleted"); err != nil {
+	if err := checkScopeExists(w, j); err != nil {
 		return nil, err
 	}
-	if err := makeRoomForJob(w, j.Webhook); err != nil {
+	if err := makeRoomForJob(w, j); err != nil {
 		return nil, err
 	}
 	j.Number = index
-	key := keyByWebhook(tableJob, j.Webhook, index)
+	key := keyJob(j)
 	return &MetaResult{Job: j}, firstError(
 		setJSON(w, key, j),
 		w.Set(keyJobID(j.ID), key[1:]),
-		w.Set(keyByNumber(tableOpenJob, index), binary.BigEndian.AppendUint32([]byte{0}, j.Webhook)),
+		w.Set(keyByNumber(tableOpenJob, index), binary.BigEndian.AppendUint32([]byte{0}, j.Scope())),
 		w.Set([]byte{tableJob}, binary.AppendUvarint([]byte{0}, index)),
 	)
 }
 
-// makeRoomForJob deletes a webhook's oldest finished jobs to make room for a new one. It returns an error for the user
-// if too many jobs are unfinished.
-func makeRoomForJob(w Batch, webhook uint32) error {
+// checkScopeExists returns an error for the user if the webhook or the tenant of a job was deleted.
+func checkScopeExists(r Reader, j *relay.ReplayJob) error {
+	if j.AllWebhooks {
+		return checkNotDeleted(r, j.Store)
+	}
+	webhook, err := getJSON[relay.Webhook](r, keyWebhook(j.Store, j.Webhook))
+	return orNotFound(webhook, err, "no such webhook; it was deleted")
+}
+
+// makeRoomForJob deletes the oldest finished jobs in the scope of a new one. It returns an error for the user if too
+// many jobs are unfinished.
+func makeRoomForJob(w Batch, next *relay.ReplayJob) error {
 	kept, open := 0, 0
 	var old []*relay.ReplayJob
-	if err := Jobs(w, webhook, 0, func(j *relay.ReplayJob) bool {
+	if err := Jobs(w, next.Scope(), 0, func(j *relay.ReplayJob) bool {
 		if kept++; !j.Finished() {
 			open++
 		} else if kept >= relay.MaxJobs {
@@ -78,10 +88,14 @@ func makeRoomForJob(w Batch, webhook uint32) error {
 		return err
 	}
 	if open >= relay.MaxOpenJobs {
+		scope := "of this webhook"
+		if next.AllWebhooks {
+			scope = "for all webhooks"
+		}
 		return &relay.Error{
 			Code: relay.CodeConflict,
-			Message: fmt.Sprintf("%d jobs of this webhook are already in progress; "+
-				"wait for one to finish, or cancel one with DELETE /api/jobs/{id}", open),
+			Message: fmt.Sprintf("%d jobs %s are already in progress; "+
+				"wait for one to finish, or cancel one with DELETE /api/jobs/{id}", open, scope),
 		}
 	}
 	for _, j := range old {
@@ -93,13 +107,13 @@ func makeRoomForJob(w Batch, webhook uint32) error {
 }
 
 func deleteJob(w Batch, j *relay.ReplayJob) error {
-	return firstError(w.Delete(keyByWebhook(tableJob, j.Webhook, j.Number)), w.Delete(keyJobID(j.ID)), w.Delete(keyByNumber(tableOpenJob, j.Number)))
+	return firstError(w.Delete(keyJob(j)), w.Delete(keyJobID(j.ID)), w.Delete(keyByNumber(tableOpenJob, j.Number)))
 }
 
-// deleteJobs deletes all jobs of a webhook.
-func deleteJobs(w Batch, webhook uint32) error {
+// deleteJobs deletes all jobs of a scope.
+func deleteJobs(w Batch, scope uint32) error {
 	var all []*relay.ReplayJob
-	err := Jobs(w, webhook, 0, func(j *relay.ReplayJob) bool {
+	err := Jobs(w, scope, 0, func(j *relay.ReplayJob) bool {
 		all = append(all, j)
 		return true
 	})
@@ -122,7 +136,7 @@ func cancelJob(w Batch, c *CancelJob) (*MetaResult, error) {
 		return &MetaResult{Job: j}, nil
 	}
 	j.CancelledAt, j.Failures = c.Stamp, nil
-	return &MetaResult{Job: j}, setJSON(w, keyByWebhook(tableJob, j.Webhook, j.Number), j)
+	return &MetaResult{Job: j}, setJSON(w, keyJob(j), j)
 }
 
 func completeJobPartition(w Batch, c *CompleteJobPartition) (*MetaResult, error) {
@@ -139,7 +153,7 @@ func completeJobPartition(w Batch, c *CompleteJobPartition) (*MetaResult, error)
 		}
 		err = w.Delete(keyByNumber(tableOpenJob, j.Number))
 	}
-	return &MetaResult{Job: j}, firstError(err, setJSON(w, keyByWebhook(tableJob, j.Webhook, j.Number), j))
+	return &MetaResult{Job: j}, firstError(err, setJSON(w, keyJob(j), j))
 }
 
 // openJob returns a job if some partition has not finished its part, otherwise nil.
@@ -154,9 +168,9 @@ func openJob(r Reader, number uint64) (*relay.ReplayJob, error) {
 	return LoadJob(r, be32(v[1:]), number)
 }
 
-// LoadJob returns a webhook's job by its number, or nil if there is none.
-func LoadJob(r Reader, webhook uint32, number uint64) (*relay.ReplayJob, error) {
-	return getJSON[relay.ReplayJob](r, keyByWebhook(tableJob, webhook, number))
+// LoadJob returns a job by its scope and number, or nil if there is none.
+func LoadJob(r Reader, scope uint32, number uint64) (*relay.ReplayJob, error) {
+	return getJSON[relay.ReplayJob](r, keyByWebhook(tableJob, scope, number))
 }
 
 // FindJob returns a tenant's job by its id, or nil if there is none.
@@ -172,11 +186,11 @@ func FindJob(r Reader, tenant uint32, id string) (*relay.ReplayJob, error) {
 	return j, err
 }
 
-// Jobs calls fn for a webhook's jobs, newest first, until fn returns false. It begins below the number before, or at
+// Jobs calls fn for a scope's jobs, newest first, until fn returns false. It begins below the number before, or at
 // the newest job if before is 0.
-func Jobs(r Reader, webhook uint32, before uint64, fn func(*relay.ReplayJob) bool) (err error) {
+func Jobs(r Reader, scope uint32, before uint64, fn func(*relay.ReplayJob) bool) (err error) {
 	before = cmp.Or(before, 1<<64-1)
-	for _, j := range rows(r, keyByWebhook(tableJob, webhook, 0), keyByWebhook(tableJob, webhook, before), true, rowJSON[relay.ReplayJob], &err) {
+	for _, j := range rows(r, keyByWebhook(tableJob, scope, 0), keyByWebhook(tableJob, scope, before), true, rowJSON[relay.ReplayJob], &err) {
 		if !fn(j) {
 			break
 		}

@@ -56,7 +56,8 @@ func deleteTenant(w Batch, c *DeleteTenant) (*MetaResult, error) {
 		return nil, &relay.Error{Code: relay.CodeConflict, Message: "a webhook was created in the store meanwhile; delete the store again"}
 	}
 	stored.Settings, stored.DeletedAt = nil, c.Stamp/1000
-	return &MetaResult{Tenant: stored}, setJSON(w, keyTenant(c.Tenant), stored)
+	err = deleteJobs(w, relay.TenantScope(c.Tenant))
+	return &MetaResult{Tenant: stored}, firstError(err, setJSON(w, keyTenant(c.Tenant), stored))
 }
 
 // checkNotDeleted returns an error for the user if a tenant was deleted.

@@ -115,6 +115,7 @@ type applier struct {
 	lastEvent      uint64                 // the sequence of the last event before these outcomes
 	loggedWebhooks []uint32               // one per log index from firstAttempt on: the webhook of the logged attempt, or 0
 	erasedCheck    map[uint64]bool        // the results of isErased, by sequence
+	job            uint64                 // the job that counts the outcomes of the deliveries that this entry queues; 0: none
 }
 
 func (a *applier) run(term uint64, data []byte) error {

@@ -107,6 +107,7 @@ func (a *applier) recordOutcome(stamp int64, o *relay.Outcome, ends *finalOutcom
 			Accepted:      o.AcceptedAt,
 			Revision:      was.Revision,
 			OrderingGroup: was.OrderingGroup,
+			Job:           was.Job,
 		}
 		if !o.HadRow {
 			p.OrderingGroup = o.OrderingGroup
@@ -114,12 +115,14 @@ func (a *applier) recordOutcome(stamp int64, o *relay.Outcome, ends *finalOutcom
 		a.writeDeliveryRow(o.Sequence, o.Webhook, p)
 	case relay.Dead:
 		a.deadLetter(stamp, o, was)
+		a.countResult(was.Job, o.State)
 		ends.add(a.fsm.status.LastAttempt, o, max(o.Attempt, was.Attempts))
 	default:
 		if replay {
 			a.setFailure(o.Webhook, was.Failure, func(f *relay.Failure) { f.State = relay.Succeeded })
 		}
 		a.countState(o.Webhook, o.AcceptedAt, o.State, o.EventType, 1)
+		a.countResult(was.Job, o.State)
 		ends.add(a.fsm.status.LastAttempt, o, max(o.Attempt, was.Attempts))
 	}
 	a.result.Outcomes = append(a.result.Outcomes, o)
@@ -268,6 +271,7 @@ func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueInd
 		Accepted:      was.Accepted,
 		Revision:      revision,
 		OrderingGroup: relay.OrderingGroup(e.OrderingKey, true),
+		Job:           a.job,
 	})
 	a.countState(webhook, was.Accepted, relay.Dead, f.EventType, -1)
 	a.countFailed(webhook, -1)

@@ -81,6 +81,7 @@ func (a *applier) resendOne(stamp int64, c *Resend, sequence uint64) {
 // queued as a replay of that failure, so that it keeps the failure's id if it fails again.
 func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 	p := DeliveryRow{State: relay.Replaying, Due: stamp, Accepted: e.AcceptedAt, OrderingGroup: relay.OrderingGroup(e.OrderingKey, true)}
+	p.Job = a.job
 	target, targeted := e.TargetIndex(c.Webhook)
 	if targeted {
 		was, err := deliveryTo(a, e, c.Webhook)

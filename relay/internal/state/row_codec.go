@@ -51,14 +51,22 @@ type DeliveryRow struct {
 	Accepted      int64  // when the event was accepted, unix ms; selects the statistics bucket
 	Revision      uint32 // of the plugin chain, if a replay selected another than the target's; otherwise 0
 	OrderingGroup uint64 // relay.OrderingGroup; 0: no ordering key
+	Job           uint64 `since:"8"` // the job that queued it and counts its outcome; 0: none
 }
+
+// versionWithJob is the bit in the version of a DeliveryRow that ends with a job.
+const versionWithJob = 4
 
 func (d *DeliveryRow) encode() []byte {
 	b := append(make([]byte, 0, 32), tailVersion(d.Revision, d.OrderingGroup), byte(d.State))
 	b = binary.AppendUvarint(b, uint64(d.Attempts))
 	b = binary.AppendVarint(b, d.Due)
 	b = binary.AppendUvarint(b, d.Failure)
-	return appendTail(binary.AppendVarint(b, d.Accepted), d.Revision, d.OrderingGroup)
+	if b = appendTail(binary.AppendVarint(b, d.Accepted), d.Revision, d.OrderingGroup); d.Job != 0 {
+		b[0] |= versionWithJob
+		b = binary.AppendUvarint(b, d.Job)
+	}
+	return b
 }
 
 // tailVersion returns the version byte of a row that may end with a revision (bit 0) and an ordering group (bit 1).
@@ -102,7 +110,10 @@ func decodeDeliveryRow(v []byte) (DeliveryRow, error) {
 	d := codec.NewReader(v)
 	version := d.Byte()
 	p := DeliveryRow{State: relay.State(d.Byte()), Attempts: d.Int(), Due: d.Sint(), Failure: d.Uint(), Accepted: d.Sint()}
-	p.Revision, p.OrderingGroup = readTail(&d, version)
+	p.Revision, p.OrderingGroup = readTail(&d, version&^versionWithJob)
+	if version&versionWithJob != 0 {
+		p.Job = d.Uint()
+	}
 	if p.State > relay.Replaying {
 		d.Fail()
 	}

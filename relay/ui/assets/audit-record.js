@@ -41,6 +41,7 @@ export const sentences = {
   'settings.change': 'Changed the settings of store',
   'store.create': 'Created store',
   'store.delete': 'Deleted store',
+  'failures.replay': 'Replayed failed deliveries of all webhooks with job',
   'webhook.change': 'Changed webhook',
   'webhook.create': 'Created webhook',
   'webhook.delete': 'Deleted webhook',

@@ -405,11 +405,12 @@ export interface Failure {
   ordering_key?: string;
   event: string;
   webhook_id: string;
+  webhook_name: string;
   attempts: number;
   last_response_code: number | null;
   last_error: string | null;
   status: 'dead' | 'replaying' | 'replayed';
-  /** The body that is delivered; null if it was erased. */
+  /** The body before plugins change it. Null if it was erased, and for customers if the webhook has plugins. */
   payload: Payload | null;
   created_at: string;
   failed_at: string | null;
@@ -423,6 +424,8 @@ export interface FailureCause {
   /** The start of the response to the newest delivery in the group; null if it is not text or no longer stored. */
   response_excerpt: string | null;
   count: number;
+  /** The number of webhooks that have such deliveries. */
+  webhook_count: number;
   first_failed_at: string;
   last_failed_at: string;
 }
@@ -470,7 +473,8 @@ export interface GiveUpDeliveryRequest {
  */
 export interface Job {
   id: string;
-  webhook_id: string;
+  /** Null if the job is for all webhooks. */
+  webhook_id: string | null;
   /** `replay`: failed deliveries. `resend`: events that the webhook missed. */
   kind: 'replay' | 'resend';
   status: 'running' | 'finished' | 'cancelled';
@@ -480,6 +484,13 @@ export interface Job {
   done: number;
   /** The number queued for delivery. The others were already being delivered, or have expired. */
   replayed: number;
+  /**
+   * What became of the queued deliveries. Null if that is not known: the job is past the retention or ran while a node
+   * had an older release, or a partition is unavailable.
+   */
+  results: JobResults | null;
+  /** Present if a replay for all webhooks leaves some out. */
+  left_out?: LeftOut[];
   since: string | null;
   until: string | null;
   /** The event type or pattern, if the request had one. */
@@ -494,6 +505,17 @@ export interface Job {
   per_second: number | null;
   created_at: string;
   ended_at: string | null;
+}
+
+export interface JobResults {
+  /** They arrived. */
+  succeeded: number;
+  /** They used up their attempts. */
+  failed: number;
+  /** A plugin dropped them, their event was erased, or their webhook was deleted. */
+  dropped: number;
+  /** They wait for an attempt or are being sent. */
+  waiting: number;
 }
 
 export interface Key {
@@ -526,6 +548,63 @@ export interface KeyWithKey {
   created_at: string;
   last_used_at: string | null;
   expires_at: string | null;
+}
+
+/** Webhooks whose failed deliveries a replay for all webhooks leaves out. */
+export interface LeftOut {
+  /**
+   * `paused` includes webhooks whose plugin is in quarantine. `job_running`: the webhook has a running replay or resend
+   * of its own.
+   */
+  reason: 'switched_off' | 'paused' | 'job_running';
+  /** Their failed deliveries that the request selects. */
+  deliveries: number;
+  webhook_count: number;
+  /** The first 20 of them. */
+  webhooks: LeftOutWebhook[];
+}
+
+export interface LeftOutWebhook {
+  id: string;
+  name: string;
+}
+
+export interface ListAllFailureCausesQuery {
+  /** Only failed deliveries with this status. By default those that can be replayed. */
+  status?: 'dead' | 'replaying' | 'replayed';
+  /** Only this event type, or all types that match a pattern such as `order.*`. */
+  event?: string;
+  /** Only deliveries whose last attempt got this response status. */
+  response_code?: number;
+  /**
+   * Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may
+   * differ.
+   */
+  error?: string;
+  /** Only rows from this time on, as RFC 3339 or Unix seconds. */
+  since?: string | Date | number;
+  /** Only rows up to this time, as RFC 3339 or Unix seconds. */
+  until?: string | Date | number;
+}
+
+export interface ListAllFailuresQuery {
+  /** Maximum number of results. By default all. */
+  limit?: number;
+  /** Only failed deliveries with this status. */
+  status?: 'dead' | 'replaying' | 'replayed';
+  /** Only this event type, or all types that match a pattern such as `order.*`. */
+  event?: string;
+  /** Only deliveries whose last attempt got this response status. */
+  response_code?: number;
+  /**
+   * Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may
+   * differ.
+   */
+  error?: string;
+  /** Only rows from this time on, as RFC 3339 or Unix seconds. */
+  since?: string | Date | number;
+  /** Only rows up to this time, as RFC 3339 or Unix seconds. */
+  until?: string | Date | number;
 }
 
 export interface ListAttemptsQuery {
@@ -1312,6 +1391,32 @@ export interface RepartitionClusterRequest {
   partitions: number;
 }
 
+export interface ReplayAllFailuresRequest {
+  /** Deliveries that failed from this time on. You can leave out `since` or `until`. */
+  since?: string | Date | number;
+  until?: string | Date | number;
+  /** True for all failed deliveries. */
+  all?: boolean;
+  /** Only events of this type, or of all types that match a pattern such as `order.*`. */
+  event?: string;
+  /** Only deliveries whose last attempt got this response status. */
+  response_code?: number;
+  /**
+   * Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may
+   * differ. `GET /api/failures/causes` lists the errors.
+   */
+  error?: string;
+  /**
+   * Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to
+   * deliver it.
+   */
+  as_accepted?: boolean;
+  /** Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well. */
+  per_second?: number;
+  /** If true, only counts the deliveries and sends nothing. */
+  dry_run?: boolean;
+}
+
 export interface ReplayFailuresRequest {
   /** The id of one failed delivery. */
   failure_id?: string;
@@ -1350,6 +1455,13 @@ export interface Replayed {
    * `GET /api/jobs/{id}` shows the progress.
    */
   job_id?: string;
+  /**
+   * The job, also if it has ended. Absent with `dry_run`, and if deliveries that were named by their ids were queued at
+   * once.
+   */
+  job?: Job;
+  /** Present if a replay for all webhooks leaves some out. */
+  left_out?: LeftOut[];
   /** With `dry_run`: the number of deliveries that would be queued. */
   count?: number;
   /** With `dry_run`: counting stopped after 10 s, and there are more than `count`. */
@@ -2434,6 +2546,38 @@ export class Routes extends Caller {
   }
 
   /**
+   * List failed deliveries of all webhooks.
+   *
+   * Lists the tenant's deliveries that have used up their attempts, newest first. Filtered pages may be short or even
+   * empty; continue until `next_cursor` is null.
+   */
+  listAllFailures(query?: ListAllFailuresQuery, options?: CallOptions): AsyncGenerator<Failure> {
+    return this.list('/api/failures', query, options);
+  }
+
+  /**
+   * Group failed deliveries of all webhooks by cause.
+   *
+   * Groups the tenant's failed deliveries like `GET /api/webhooks/{id}/replay/causes` does for one webhook.
+   */
+  listAllFailureCauses(query?: ListAllFailureCausesQuery, options?: CallOptions): Promise<FailureCause[]> {
+    return this.one('GET', '/api/failures/causes', {query}, options);
+  }
+
+  /**
+   * Replay failed deliveries of all webhooks.
+   *
+   * Starts one job that delivers the tenant's failed deliveries again. It leaves out webhooks that are switched off or
+   * paused, and those with a running job of their own; `left_out` names them. Safe to repeat: a delivery that is being
+   * replayed or has arrived is not queued again.
+   *
+   * Use either `since`/`until` or `all`. `event`, `response_code` and `error` select some of the deliveries.
+   */
+  replayAllFailures(body: ReplayAllFailuresRequest, options?: CallOptions): Promise<Replayed> {
+    return this.one('POST', '/api/failures/replay', {body}, options);
+  }
+
+  /**
    * List outages of receivers.
    *
    * Lists webhooks with deliveries that failed because the receiver or its identity provider was unavailable: it
@@ -2468,9 +2612,19 @@ export class Routes extends Caller {
   }
 
   /**
+   * List the jobs for all webhooks.
+   *
+   * Lists the jobs that `POST /api/failures/replay` has started, newest first. The newest 100 are kept.
+   */
+  listJobsForAllWebhooks(query?: ListQuery, options?: CallOptions): AsyncGenerator<Job> {
+    return this.list('/api/jobs', query, options);
+  }
+
+  /**
    * Get a job.
    *
-   * Shows the job's progress. Repeat the request while `status` is `running`.
+   * Shows the job's progress. Repeat the request while `status` is `running`. After that, `results` changes until no
+   * delivery is `waiting`.
    */
   getJob(id: string, options?: CallOptions): Promise<Job> {
     return this.one('GET', path`/api/jobs/${id}`, {}, options);

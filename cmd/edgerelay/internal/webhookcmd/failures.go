@@ -1,10 +1,14 @@
 package webhookcmd
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay/userinput"
@@ -12,9 +16,9 @@ import (
 )
 
 type webhookFailuresCmd struct {
-	ID           string   `arg:"" name:"webhook" help:"Name or id of the webhook."`
+	ID           *string  `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Without it: all webhooks."`
 	Causes       bool     `help:"Count the deliveries that can be replayed, by HTTP status and error."`
-	Status       string   `enum:"dead,replaying,replayed," default:"" placeholder:"STATUS" help:"Only dead, replaying or replayed deliveries."`
+	Status       string   `enum:"dead,failed,replaying,replayed," default:"" placeholder:"STATUS" help:"Only failed (or dead), replaying or replayed deliveries."`
 	Event        string   `placeholder:"TYPE" help:"Only events of this type, or order.*."`
 	ResponseCode int      `placeholder:"CODE" help:"Only deliveries whose last attempt got this HTTP status."`
 	Error        string   `placeholder:"ERROR" help:"Only deliveries that failed with this error, such as timeout."`
@@ -25,22 +29,56 @@ type webhookFailuresCmd struct {
 
 // Run lists the failed deliveries, or their causes.
 func (c *webhookFailuresCmd) Run(ctx context.Context, s *cli.Session) error {
-	id, err := s.WebhookID(ctx, c.ID)
+	f := client.FailureFilter{Status: c.Status, Event: c.Event, ResponseCode: c.ResponseCode, Error: c.Error, Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit}
+	if f.Status == "failed" {
+		f.Status = "dead" // the API's word
+	}
+	id, err := optionalWebhook(ctx, s, c.ID)
 	if err != nil {
 		return err
 	}
-	f := client.FailureFilter{Status: c.Status, Event: c.Event, ResponseCode: c.ResponseCode, Error: c.Error, Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit}
 	if c.Causes {
 		return showCauses(ctx, s, id, f)
 	}
-	return cli.PrintList(s, s.FindFailures(ctx, id, f), c.Limit, func(f *client.Failure) client.Answer { return f.Answer },
-		[]string{"ID", "STATUS", "FAILED", "ATTEMPTS", "CODE", "EVENT", "EVENT ID", "ERROR"}, func(f *client.Failure) []string {
-			return []string{f.ID, f.Status, cli.LocalTime(f.FailedAt), strconv.Itoa(f.Attempts), cli.OrDash(f.LastResponseCode), f.Event, f.EventID, cli.OrDash(f.LastError)}
-		})
+	failures := s.FindFailures(ctx, id, f)
+	columns := []string{"ID", "STATUS", "FAILED", "ATTEMPTS", "CODE", "EVENT", "EVENT ID", "ERROR", "DATA"}
+	if id == "" {
+		failures, columns = s.FindAllFailures(ctx, f), slices.Insert(columns, 1, "WEBHOOK")
+	}
+	return cli.PrintList(s, failures, c.Limit, func(f *client.Failure) client.Answer { return f.Answer }, columns, func(f *client.Failure) []string {
+		status := strings.Replace(f.Status, "dead", "failed", 1)
+		cells := []string{f.ID, status, cli.LocalTime(f.FailedAt), strconv.Itoa(f.Attempts), cli.OrDash(f.LastResponseCode), f.Event, f.EventID, cli.OrDash(f.LastError), dataLine(f.Payload)}
+		if id == "" {
+			return slices.Insert(cells, 1, f.WebhookName)
+		}
+		return cells
+	})
 }
 
-func showCauses(ctx context.Context, s *cli.Session, webhookID string, f client.FailureFilter) error {
-	causes, err := s.GetFailureCauses(ctx, webhookID, f)
+// optionalWebhook returns the id of the webhook in an optional argument, or "" if there is none. An empty argument is
+// an error.
+func optionalWebhook(ctx context.Context, s *cli.Session, given *string) (string, error) {
+	if given == nil {
+		return "", nil
+	}
+	return s.WebhookID(ctx, *given)
+}
+
+// dataLine returns the start of a payload's data.
+func dataLine(payload json.RawMessage) string {
+	var p struct{ Data json.RawMessage }
+	_ = json.Unmarshal(payload, &p) // an erased event has no payload
+	return cmp.Or(fmt.Sprintf("%.60s", p.Data), "-")
+}
+
+// showCauses prints the causes of a webhook's failures, or of all webhooks if webhookID is "".
+func showCauses(ctx context.Context, s *cli.Session, webhookID string, f client.FailureFilter) (err error) {
+	var causes *client.FailureCauses
+	if webhookID == "" {
+		causes, err = s.GetAllFailureCauses(ctx, f)
+	} else {
+		causes, err = s.GetFailureCauses(ctx, webhookID, f)
+	}
 	if err != nil {
 		return err
 	}
@@ -48,17 +86,18 @@ func showCauses(ctx context.Context, s *cli.Session, webhookID string, f client.
 		s.PrintWarnings([]client.Warning{{Message: "there are more failed deliveries; only the newest ones are counted"}})
 	}
 	return s.Print(causes.Answer, func(w io.Writer) {
-		t := cli.NewTable(w, "COUNT", "CODE", "FIRST", "LAST", "ERROR", "RESPONSE")
+		t := cli.NewTable(w, "COUNT", "WEBHOOKS", "CODE", "FIRST", "LAST", "ERROR", "RESPONSE")
 		for _, c := range causes.Causes {
-			t.Row(strconv.Itoa(c.Count), cli.OrDash(c.ResponseCode), cli.LocalTime(c.FirstFailedAt), cli.LocalTime(c.LastFailedAt), cli.OrDash(c.Error), cli.OrDash(fmt.Sprintf("%.80s", c.ResponseExcerpt)))
+			t.Row(strconv.Itoa(c.Count), strconv.Itoa(c.WebhookCount), cli.OrDash(c.ResponseCode), cli.LocalTime(c.FirstFailedAt), cli.LocalTime(c.LastFailedAt), cli.OrDash(c.Error), cli.OrDash(fmt.Sprintf("%.80s", c.ResponseExcerpt)))
 		}
 		t.Flush() // w is a buffer
 	})
 }
 
 type webhookReplayCmd struct {
-	ID           string   `arg:"" name:"webhook" help:"Name or id of the webhook."`
+	ID           *string  `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Required without --all-webhooks."`
 	Failures     []string `arg:"" optional:"" name:"failure" help:"Ids of failed deliveries (fail_…), as webhooks failures lists them."`
+	AllWebhooks  bool     `help:"Replay for all webhooks, except those that are switched off, are paused or have a running job."`
 	All          bool     `help:"Replay all failed deliveries."`
 	Since        cli.Time `placeholder:"TIME" help:"Deliveries that failed since then: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
 	Until        cli.Time `placeholder:"TIME" help:"Deliveries that failed until then, in the same forms."`
@@ -70,6 +109,9 @@ type webhookReplayCmd struct {
 
 // Run replays failed deliveries.
 func (c *webhookReplayCmd) Run(ctx context.Context, s *cli.Session) error {
+	if c.AllWebhooks == (c.ID != nil) {
+		return userinput.Mistake("give either the name or id of a webhook, or --all-webhooks")
+	}
 	span := !c.Since.IsZero() || !c.Until.IsZero()
 	if n := count(len(c.Failures) > 0, span, c.All); n != 1 {
 		return userinput.Mistake("choose what to replay: ids of failed deliveries, --since and --until, or --all")
@@ -77,11 +119,17 @@ func (c *webhookReplayCmd) Run(ctx context.Context, s *cli.Session) error {
 	if len(c.Failures) > 0 && (c.ResponseCode != 0 || c.Error != "") {
 		return userinput.Mistake("--response-code and --error need --all, or --since and --until")
 	}
-	id, err := s.WebhookID(ctx, c.ID)
+	id, err := optionalWebhook(ctx, s, c.ID)
 	if err != nil {
 		return err
 	}
-	r, err := s.Replay(ctx, id, client.ReplayRequest{FailureIDs: c.Failures, Since: c.Since.Time, Until: c.Until.Time, All: c.All, Event: c.Event, ResponseCode: c.ResponseCode, Error: c.Error, AsAccepted: c.AsAccepted, PerSecond: c.PerSecond, DryRun: c.DryRun})
+	request := client.ReplayRequest{FailureIDs: c.Failures, Since: c.Since.Time, Until: c.Until.Time, All: c.All, Event: c.Event, ResponseCode: c.ResponseCode, Error: c.Error, AsAccepted: c.AsAccepted, PerSecond: c.PerSecond, DryRun: c.DryRun}
+	var r *client.Replayed
+	if c.AllWebhooks {
+		r, err = s.ReplayAllWebhooks(ctx, request)
+	} else {
+		r, err = s.Replay(ctx, id, request)
+	}
 	if err != nil {
 		return err
 	}

@@ -1,10 +1,12 @@
 package webhookcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -18,12 +20,16 @@ type bulkFlags struct {
 	PerSecond int    `placeholder:"N" help:"Maximum deliveries per second."`
 	DryRun    bool   `help:"Only count them."`
 	Watch     bool   `help:"Show progress until all are queued. Ctrl-C stops watching, and the job continues."`
+	Wait      bool   `help:"Like --watch, but until each delivery of the job has arrived or failed again."`
 }
 
 // printResult prints how many events were sent or would be sent. With --watch it shows the progress of the background job.
 func (f *bulkFlags) printResult(ctx context.Context, s *cli.Session, what string, r *client.Replayed) error {
-	if f.Watch && r.JobID != "" {
-		return watchJob(ctx, s, r.JobID)
+	switch {
+	case f.Wait && r.Job != nil:
+		return watchJob(ctx, s, r.Job.ID, true)
+	case (f.Watch || f.Wait) && r.JobID != "":
+		return watchJob(ctx, s, r.JobID, false)
 	}
 	return s.Print(r.Answer, func(w io.Writer) {
 		switch {
@@ -35,20 +41,56 @@ func (f *bulkFlags) printResult(ctx context.Context, s *cli.Session, what string
 			fmt.Fprintln(w, what, r.Replayed)
 			if r.JobID != "" {
 				fmt.Fprintf(w, "the rest continues in the background. To watch it, run edgerelay jobs get %s --watch\n", r.JobID)
+			} else if r.Job != nil && r.Job.Results != nil && r.Replayed > 0 {
+				fmt.Fprintln(w, resultsLine(r.Job))
+				if r.Job.Results.Waiting > 0 {
+					fmt.Fprintf(w, "to see the result, run edgerelay jobs get %s --wait\n", r.Job.ID)
+				}
 			}
 		}
+		printLeftOut(w, r.LeftOut)
 	})
+}
+
+// resultsLine says what became of a job's deliveries. It returns "" if that is not known.
+func resultsLine(j *client.Job) string {
+	r := j.Results
+	if r == nil {
+		return ""
+	}
+	line := fmt.Sprintf("%d arrived, %d failed, %d still waiting", r.Succeeded, r.Failed, r.Waiting)
+	if r.Dropped > 0 {
+		line += fmt.Sprintf(", %d dropped", r.Dropped)
+	}
+	return line
+}
+
+var leftOutReasons = map[string]string{"switched_off": "switched off", "job_running": "busy with another job"}
+
+func printLeftOut(w io.Writer, all []client.LeftOut) {
+	for _, out := range all {
+		var names []string
+		for _, webhook := range out.Webhooks {
+			names = append(names, cli.StripControl(webhook.Name))
+		}
+		if more := out.WebhookCount - len(names); more > 0 {
+			names = append(names, fmt.Sprintf("%d more", more))
+		}
+		fmt.Fprintf(w, "left out %d %s to %s %s: %s\n", out.Deliveries, cli.Plural(out.Deliveries, "delivery", "deliveries"),
+			cli.Plural(out.WebhookCount, "a webhook that is", "webhooks that are"),
+			cmp.Or(leftOutReasons[out.Reason], out.Reason), strings.Join(names, ", "))
+	}
 }
 
 const watchEvery = 500 * time.Millisecond
 
-// watchJob shows the progress of a job until the job ends.
-func watchJob(ctx context.Context, s *cli.Session, id string) error {
+// watchJob shows the progress of a job until the job ends or, with untilSent, until none of its deliveries waits.
+func watchJob(ctx context.Context, s *cli.Session, id string, untilSent bool) error {
 	bar := cli.NewProgress(s.Err, 0)
 	defer bar.End()
 	for {
 		j, err := s.GetJob(ctx, id)
-		if err != nil || !j.Running() {
+		if err != nil || !j.Running() && (!untilSent || j.Results == nil || j.Results.Waiting == 0) {
 			bar.End()
 			return showJob(s, j, err)
 		}
@@ -56,6 +98,9 @@ func watchJob(ctx context.Context, s *cli.Session, id string) error {
 			bar.Size = int64(*j.Count)
 		}
 		bar.Update(int64(j.Done), func() string {
+			if !j.Running() {
+				return resultsLine(j)
+			}
 			return fmt.Sprintf("%s of %s processed, %d queued", strconv.Itoa(j.Done), counted(j), j.Replayed)
 		})
 		if err := poll.Sleep(ctx, watchEvery); err != nil {
@@ -77,8 +122,9 @@ func showJob(s *cli.Session, j *client.Job, err error) error {
 		return err
 	}
 	return s.Print(j.Answer, func(w io.Writer) {
-		cli.PrintPairs(w, "id", j.ID, "webhook", j.WebhookID, "kind", kindOf(j), "status", j.Status, "replayed", fmt.Sprintf("%d of %s", j.Replayed, counted(j)), "processed", strconv.Itoa(j.Done),
+		cli.PrintPairs(w, "id", j.ID, "webhook", cmp.Or(j.WebhookID, "all webhooks"), "kind", kindOf(j), "status", j.Status, "replayed", fmt.Sprintf("%d of %s", j.Replayed, counted(j)), "results", resultsLine(j), "processed", strconv.Itoa(j.Done),
 			"since", cli.LocalTime(j.Since), "until", cli.LocalTime(j.Until), "event", cli.OrDash(j.Event), "response code", cli.OrDash(j.ResponseCode), "error", cli.OrDash(j.Error), "per second", cli.OrDash(j.PerSecond), "created", cli.LocalTime(j.CreatedAt), "ended", cli.LocalTime(j.EndedAt))
+		printLeftOut(w, j.LeftOut)
 	})
 }
 
@@ -93,37 +139,42 @@ func kindOf(j *client.Job) string {
 type Jobs struct {
 	Remote cli.Connection `embed:""`
 
-	List   jobListCmd   `cmd:"" help:"List the jobs of a webhook, newest first."`
+	List   jobListCmd   `cmd:"" help:"List the jobs of a webhook, or those for all webhooks, newest first."`
 	Get    jobGetCmd    `cmd:"" help:"Show the progress of a job."`
 	Cancel jobCancelCmd `cmd:"" help:"Cancel a job. Deliveries that are already queued are not undone."`
 }
 
 type jobListCmd struct {
-	ID    string `arg:"" name:"webhook" help:"Name or id of the webhook."`
-	Limit int    `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
+	ID    *string `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Without it: the replays for all webhooks."`
+	Limit int     `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
 }
 
 // Run lists the jobs.
 func (c *jobListCmd) Run(ctx context.Context, s *cli.Session) error {
-	id, err := s.WebhookID(ctx, c.ID)
+	id, err := optionalWebhook(ctx, s, c.ID)
 	if err != nil {
 		return err
 	}
-	return cli.PrintList(s, s.ListJobs(ctx, id), c.Limit, func(j *client.Job) client.Answer { return j.Answer },
-		[]string{"ID", "KIND", "STATUS", "COUNT", "DONE", "REPLAYED", "CREATED", "ENDED"}, func(j *client.Job) []string {
-			return []string{j.ID, kindOf(j), j.Status, counted(j), strconv.Itoa(j.Done), strconv.Itoa(j.Replayed), cli.LocalTime(j.CreatedAt), cli.LocalTime(j.EndedAt)}
+	jobs := s.ListJobs(ctx, id)
+	if id == "" {
+		jobs = s.ListJobsForAllWebhooks(ctx)
+	}
+	return cli.PrintList(s, jobs, c.Limit, func(j *client.Job) client.Answer { return j.Answer },
+		[]string{"ID", "KIND", "STATUS", "COUNT", "DONE", "REPLAYED", "CREATED", "ENDED", "RESULTS"}, func(j *client.Job) []string {
+			return []string{j.ID, kindOf(j), j.Status, counted(j), strconv.Itoa(j.Done), strconv.Itoa(j.Replayed), cli.LocalTime(j.CreatedAt), cli.LocalTime(j.EndedAt), cli.OrDash(resultsLine(j))}
 		})
 }
 
 type jobGetCmd struct {
 	ID    string `arg:"" help:"Id of the job (job_…)."`
 	Watch bool   `help:"Show progress until the job has finished."`
+	Wait  bool   `help:"Like --watch, but until each delivery of the job has arrived or failed again."`
 }
 
 // Run shows the job.
 func (c *jobGetCmd) Run(ctx context.Context, s *cli.Session) error {
-	if c.Watch {
-		return watchJob(ctx, s, c.ID)
+	if c.Watch || c.Wait {
+		return watchJob(ctx, s, c.ID, c.Wait)
 	}
 	job, err := s.GetJob(ctx, c.ID)
 	return showJob(s, job, err)

@@ -22,8 +22,8 @@ type Webhooks struct {
 	Filter       webhookFilterCmd   `cmd:"" help:"Test a filter on an event. Exit code 1 if the filter fails."`
 	Logs         webhookLogsCmd     `cmd:"" help:"List delivery attempts, newest first."`
 	Stats        webhookStatsCmd    `cmd:"" help:"Show delivery statistics of the last hour, day or week, or of a time range."`
-	Failures     webhookFailuresCmd `cmd:"" help:"List failed deliveries, newest first."`
-	Replay       webhookReplayCmd   `cmd:"" help:"Replay failed deliveries."`
+	Failures     webhookFailuresCmd `cmd:"" help:"List failed deliveries of one webhook or of all, newest first."`
+	Replay       webhookReplayCmd   `cmd:"" help:"Replay failed deliveries of one webhook or of all."`
 	Resend       webhookResendCmd   `cmd:"" help:"Resend one event or retry it now, or send all events that a webhook missed."`
 	GiveUp       webhookGiveUpCmd   `cmd:"" help:"Turn a waiting delivery into a failed one, which frees its ordering key."`
 	RotateSecret webhookRotateCmd   `cmd:"" help:"Replace the signing secret. Both secrets sign until the grace period ends."`

@@ -163,7 +163,90 @@ paths:
                   data: {type: array, maxItems: 100, items: {$ref: '#/components/schemas/FailureCause'}}
                   at_least: {const: true, description: "Present if there are more failed deliveries than the groups count. The newest ones are counted."}
                   warnings: {$ref: '#/components/schemas/Warnings'}
-              example: {success: true, data: [{response_code: 500, error: status_500, response_excerpt: 'duplicate key "ord_4711"', count: 210, first_failed_at: '2025-01-16T02:57:00.120Z', last_failed_at: '2025-01-16T02:58:31.007Z'}]}
+              example: {success: true, data: [{response_code: 500, error: status_500, response_excerpt: 'duplicate key "ord_4711"', count: 210, webhook_count: 1, first_failed_at: '2025-01-16T02:57:00.120Z', last_failed_at: '2025-01-16T02:58:31.007Z'}]}
+  /api/failures:
+    get:
+      operationId: listAllFailures
+      tags: [Deliveries]
+      summary: List failed deliveries of all webhooks
+      description: "Lists the tenant's deliveries that have used up their attempts, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null."
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+        - {name: status, in: query, description: Only failed deliveries with this status., schema: {enum: [dead, replaying, replayed]}}
+        - {$ref: '#/components/parameters/FailureEvent'}
+        - {$ref: '#/components/parameters/FailureCode'}
+        - {$ref: '#/components/parameters/FailureError'}
+        - {$ref: '#/components/parameters/Since'}
+        - {$ref: '#/components/parameters/Until'}
+      responses:
+        "200":
+          description: One page of the list.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Failure'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
+  /api/failures/causes:
+    get:
+      operationId: listAllFailureCauses
+      tags: [Deliveries]
+      summary: Group failed deliveries of all webhooks by cause
+      description: "Groups the tenant's failed deliveries like `GET /api/webhooks/{id}/replay/causes` does for one webhook."
+      parameters:
+        - {name: status, in: query, description: "Only failed deliveries with this status. By default those that can be replayed.", schema: {enum: [dead, replaying, replayed], default: dead}}
+        - {$ref: '#/components/parameters/FailureEvent'}
+        - {$ref: '#/components/parameters/FailureCode'}
+        - {$ref: '#/components/parameters/FailureError'}
+        - {$ref: '#/components/parameters/Since'}
+        - {$ref: '#/components/parameters/Until'}
+      responses:
+        "200":
+          description: "The groups, at most 100."
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [success, data]
+                additionalProperties: false
+                properties:
+                  success: {const: true}
+                  data: {type: array, maxItems: 100, items: {$ref: '#/components/schemas/FailureCause'}}
+                  at_least: {const: true, description: "Present if there are more failed deliveries than the groups count. The newest ones are counted."}
+                  warnings: {$ref: '#/components/schemas/Warnings'}
+  /api/failures/replay:
+    post:
+      operationId: replayAllFailures
+      tags: [Deliveries]
+      summary: Replay failed deliveries of all webhooks
+      description: "Starts one job that delivers the tenant's failed deliveries again. It leaves out webhooks that are switched off or paused, and those with a running job of their own; `left_out` names them. Safe to repeat: a delivery that is being replayed or has arrived is not queued again."
+      requestBody:
+        required: true
+        description: "Use either `since`/`until` or `all`. `event`, `response_code` and `error` select some of the deliveries. At most 64 KiB."
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                since: {$ref: '#/components/schemas/TimeOrSeconds', description: "Deliveries that failed from this time on. You can leave out `since` or `until`."}
+                until: {$ref: '#/components/schemas/TimeOrSeconds'}
+                all: {type: boolean, description: True for all failed deliveries.}
+                event: {$ref: '#/components/schemas/JobEvent'}
+                response_code: {type: integer, minimum: 100, maximum: 999, description: "Only deliveries whose last attempt got this response status."}
+                error: {type: string, minLength: 1, maxLength: 2000, description: "Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may differ. `GET /api/failures/causes` lists the errors."}
+                as_accepted: {type: boolean, description: "Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to deliver it."}
+                per_second: {$ref: '#/components/schemas/JobPerSecond'}
+                dry_run: {$ref: '#/components/schemas/CountOnly'}
+              oneOf:
+                - {anyOf: [{required: [since]}, {required: [until]}]}
+                - {required: [all], properties: {all: {const: true}}}
+            example: {since: '2025-01-16T18:00:00Z'}
+      responses:
+        "200":
+          description: The number of deliveries that were queued again.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Replayed'}}}
+        "409": {$ref: '#/components/responses/Conflict'}
   /api/outages:
     get:
       operationId: listOutages
@@ -211,6 +294,19 @@ paths:
           content:
             application/json:
               schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Job'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}}}
+  /api/jobs:
+    get:
+      operationId: listJobsForAllWebhooks
+      tags: [Deliveries]
+      summary: List the jobs for all webhooks
+      description: "Lists the jobs that `POST /api/failures/replay` has started, newest first. The newest 100 are kept."
+      parameters: [{$ref: '#/components/parameters/Limit'}, {$ref: '#/components/parameters/Cursor'}]
+      responses:
+        "200":
+          description: One page of the list.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Job'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}}}
   /api/jobs/{id}:
     parameters:
       - {name: id, in: path, required: true, description: The job's `id`., schema: {type: string, minLength: 1}, example: job_550e8400e29b41d4a716446655440000}
@@ -218,7 +314,7 @@ paths:
       operationId: getJob
       tags: [Deliveries]
       summary: Get a job
-      description: "Shows the job's progress. Repeat the request while `status` is `running`."
+      description: "Shows the job's progress. Repeat the request while `status` is `running`. After that, `results` changes until no delivery is `waiting`."
       responses:
         "200":
           description: The job.
@@ -308,13 +404,14 @@ components:
   schemas:
     FailureCause:
       type: object
-      required: [response_code, error, response_excerpt, count, first_failed_at, last_failed_at]
+      required: [response_code, error, response_excerpt, count, webhook_count, first_failed_at, last_failed_at]
       additionalProperties: false
       properties:
         response_code: {type: [integer, 'null'], description: The response status of the last attempts; null if there was no response.}
         error: {type: [string, 'null'], description: The error of the newest delivery in the group.}
         response_excerpt: {type: [string, 'null'], maxLength: 300, description: "The start of the response to the newest delivery in the group; null if it is not text or no longer stored."}
         count: {type: integer, minimum: 1}
+        webhook_count: {type: integer, minimum: 1, description: The number of webhooks that have such deliveries.}
         first_failed_at: {$ref: '#/components/schemas/Milliseconds'}
         last_failed_at: {$ref: '#/components/schemas/Milliseconds'}
     Replayed:
@@ -324,24 +421,51 @@ components:
       properties:
         replayed: {type: integer, minimum: 0, description: "The number of deliveries that were queued again; with `job_id`, the number so far."}
         job_id: {type: string, pattern: '^job_[0-9a-f]{32}$', description: "Present if the request takes longer than a second. The rest continues in the background, even if the node restarts. `GET /api/jobs/{id}` shows the progress."}
+        job: {$ref: '#/components/schemas/Job', description: "The job, also if it has ended. Absent with `dry_run`, and if deliveries that were named by their ids were queued at once."}
+        left_out: {type: array, items: {$ref: '#/components/schemas/LeftOut'}, description: Present if a replay for all webhooks leaves some out.}
         count: {type: integer, minimum: 0, description: "With `dry_run`: the number of deliveries that would be queued."}
         at_least: {const: true, description: "With `dry_run`: counting stopped after 10 s, and there are more than `count`."}
+    LeftOut:
+      type: object
+      description: Webhooks whose failed deliveries a replay for all webhooks leaves out.
+      required: [reason, deliveries, webhook_count, webhooks]
+      additionalProperties: false
+      properties:
+        reason: {enum: [switched_off, paused, job_running], description: "`paused` includes webhooks whose plugin is in quarantine. `job_running`: the webhook has a running replay or resend of its own."}
+        deliveries: {type: integer, minimum: 1, description: Their failed deliveries that the request selects.}
+        webhook_count: {type: integer, minimum: 1}
+        webhooks:
+          type: array
+          maxItems: 20
+          description: The first 20 of them.
+          items: {type: object, required: [id, name], additionalProperties: false, properties: {id: {type: string, format: uuid}, name: {type: string}}}
     JobEvent: {type: string, minLength: 1, maxLength: 128, description: "Only events of this type, or of all types that match a pattern such as `order.*`."}
     JobPerSecond: {type: integer, minimum: 1, maximum: 10000, description: "Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well."}
     CountOnly: {type: boolean, description: "If true, only counts the deliveries and sends nothing."}
     Job:
       type: object
       description: "A replay or resend that runs in the background. If a node stops, the job continues where it left off and queues nothing twice. Events with the same ordering key keep their order."
-      required: [id, webhook_id, kind, status, count, done, replayed, since, until, as_accepted, automatic, per_second, created_at, ended_at]
+      required: [id, webhook_id, kind, status, count, done, replayed, results, since, until, as_accepted, automatic, per_second, created_at, ended_at]
       additionalProperties: false
       properties:
         id: {type: string, pattern: '^job_[0-9a-f]{32}$'}
-        webhook_id: {type: string, format: uuid}
+        webhook_id: {type: [string, 'null'], format: uuid, description: Null if the job is for all webhooks.}
         kind: {enum: [replay, resend], description: "`replay`: failed deliveries. `resend`: events that the webhook missed."}
         status: {enum: [running, finished, cancelled]}
         count: {type: [integer, 'null'], minimum: 0, description: "The number of deliveries when the job started; null until they are counted."}
         done: {type: integer, minimum: 0, description: The number processed so far.}
         replayed: {type: integer, minimum: 0, description: "The number queued for delivery. The others were already being delivered, or have expired."}
+        results:
+          type: [object, 'null']
+          description: "What became of the queued deliveries. Null if that is not known: the job is past the retention or ran while a node had an older release, or a partition is unavailable."
+          required: [succeeded, failed, dropped, waiting]
+          additionalProperties: false
+          properties:
+            succeeded: {type: integer, minimum: 0, description: They arrived.}
+            failed: {type: integer, minimum: 0, description: They used up their attempts.}
+            dropped: {type: integer, minimum: 0, description: "A plugin dropped them, their event was erased, or their webhook was deleted."}
+            waiting: {type: integer, minimum: 0, description: They wait for an attempt or are being sent.}
+        left_out: {type: array, items: {$ref: '#/components/schemas/LeftOut'}, description: Present if a replay for all webhooks leaves some out.}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
         until: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
         event: {type: string, description: "The event type or pattern, if the request had one."}
@@ -449,7 +573,7 @@ components:
     Failure:
       type: object
       description: A failed delivery. It has used up its attempts.
-      required: [id, event_id, event, webhook_id, attempts, last_response_code, last_error, status, payload, created_at, failed_at]
+      required: [id, event_id, event, webhook_id, webhook_name, attempts, last_response_code, last_error, status, payload, created_at, failed_at]
       additionalProperties: false
       properties:
         id: {type: string, pattern: '^fail_', examples: [fail_abc123]}
@@ -457,11 +581,12 @@ components:
         ordering_key: {type: string, description: "The event's ordering key, if it has one."}
         event: {type: string}
         webhook_id: {type: string, format: uuid}
+        webhook_name: {type: string}
         attempts: {type: integer, minimum: 0}
         last_response_code: {type: [integer, 'null']}
         last_error: {type: [string, 'null']}
         status: {enum: [dead, replaying, replayed]}
-        payload: {anyOf: [{$ref: '#/components/schemas/Payload'}, {type: 'null'}], description: "The body that is delivered; null if it was erased."}
+        payload: {anyOf: [{$ref: '#/components/schemas/Payload'}, {type: 'null'}], description: "The body before plugins change it. Null if it was erased, and for customers if the webhook has plugins."}
         created_at: {$ref: '#/components/schemas/Seconds'}
         failed_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
     Payload:

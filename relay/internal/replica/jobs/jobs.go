@@ -1,5 +1,5 @@
-// Package jobs runs replay jobs, which send many deliveries of a webhook again. Each partition processes its part of
-// a job while it has a leader. All progress is in the state, so the next leader continues where the last one stopped.
+// Package jobs runs replay jobs, which send many deliveries again. Each partition processes its part of a job while
+// it has a leader. All progress is in the state, so the next leader continues where the last one stopped.
 package jobs
 
 import (
@@ -62,17 +62,17 @@ func (j *Jobs) FindJob(tenant uint32, id string) (*relay.ReplayJob, error) {
 	return state.FindJob(j.meta.View(), tenant, id)
 }
 
-// Jobs calls fn for the jobs of a webhook with numbers below before, newest first, until fn returns false. If before is
+// Jobs calls fn for the jobs of a scope with numbers below before, newest first, until fn returns false. If before is
 // 0, it starts at the newest.
-func (j *Jobs) Jobs(webhook uint32, before uint64, fn func(*relay.ReplayJob) bool) error {
-	return state.Jobs(j.meta.View(), webhook, before, fn)
+func (j *Jobs) Jobs(scope uint32, before uint64, fn func(*relay.ReplayJob) bool) error {
+	return state.Jobs(j.meta.View(), scope, before, fn)
 }
 
 // AwaitJob waits until a job has finished or ctx ends, and returns the job. It returns nil if the webhook was deleted.
 func (j *Jobs) AwaitJob(ctx context.Context, job *relay.ReplayJob) (*relay.ReplayJob, error) {
 	for {
 		changed := j.meta.JobsChanged()
-		job, err := state.LoadJob(j.meta.View(), job.Webhook, job.Number)
+		job, err := state.LoadJob(j.meta.View(), job.Scope(), job.Number)
 		if err != nil || job == nil || job.Finished() {
 			return job, err
 		}
@@ -122,7 +122,7 @@ func (j *Jobs) partProgress(job *relay.ReplayJob, p *partition.Partition, r stat
 		return row.JobProgress, row.Counted, err
 	}
 	if err == nil {
-		job, err = state.LoadJob(j.meta.View(), job.Webhook, job.Number)
+		job, err = state.LoadJob(j.meta.View(), job.Scope(), job.Number)
 	}
 	if err != nil || job == nil {
 		return relay.JobProgress{}, false, err
@@ -131,13 +131,27 @@ func (j *Jobs) partProgress(job *relay.ReplayJob, p *partition.Partition, r stat
 	return part, ended, nil
 }
 
+// JobResults returns what became of the deliveries that a job has queued. It lacks those of partitions that can't be
+// read, those that were queued while a node had an older release, and those past the retention.
+func (j *Jobs) JobResults(job *relay.ReplayJob) (sum relay.JobResults, err error) {
+	readers, _, err := j.events.ReadBestEffort(j.ctx)
+	for _, reader := range readers {
+		if reader != nil && err == nil {
+			var part relay.JobResults
+			part, err = state.LoadJobResults(reader, job.Number)
+			sum.Add(part)
+		}
+	}
+	return sum, err
+}
+
 // CountJob counts the deliveries that a job would start. complete is false if ctx ended first.
 func (j *Jobs) CountJob(ctx context.Context, job *relay.ReplayJob) (count int, complete bool, err error) {
 	if _, err := j.events.ReadLinearizable(ctx); err != nil {
 		return 0, false, err
 	}
 	for _, p := range j.partitions.Started() {
-		n, err := j.newPart(p, job, &state.JobProgressRow{Bound: 1<<64 - 1, Last: 1<<64 - 1}).count(ctx)
+		n, err := j.wholePart(p, job).count(ctx)
 		count += n
 		switch {
 		case ctx.Err() != nil:

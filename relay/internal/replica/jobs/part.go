@@ -32,6 +32,8 @@ type part struct {
 
 	counting *part // a second cursor for counting; nil until countSome
 	counted  int
+
+	all *allWebhooks // replaces pending in a job for all webhooks; nil until takeOfAll
 }
 
 // hasPart reports whether a job includes a partition. Jobs older than the partition set do not.
@@ -72,8 +74,20 @@ func (j *Jobs) newPart(p *partition.Partition, job *relay.ReplayJob, row *state.
 	return &part{jobs: j, p: p, job: job, row: row, readThrough: row.Cursor}
 }
 
+// wholePart returns the part of a job that has not begun, with everything that is stored now.
+func (j *Jobs) wholePart(p *partition.Partition, job *relay.ReplayJob) *part {
+	return j.newPart(p, job, &state.JobProgressRow{Bound: 1<<64 - 1, Last: 1<<64 - 1})
+}
+
 // count counts the remaining events.
 func (p *part) count(ctx context.Context) (n int, err error) {
+	if p.job.AllWebhooks {
+		counts, err := p.countByWebhook(p.jobs.webhooksOf(p.job))
+		for _, count := range counts {
+			n += count
+		}
+		return n, err
+	}
 	if p.job.Kind == relay.JobReplay && p.job.Failures == nil {
 		failures := p.failureQuery()
 		_, n, err = failures.Find(p.p.Reader(), 1)
@@ -107,6 +121,34 @@ func (p *part) countSome(ctx context.Context) (complete bool, err error) {
 		p.counted += len(all.pending)
 	}
 	return p.counting.complete, err
+}
+
+// take moves the next events into a step, at most limit. hasRoom is false if the webhook's owner has too many pending
+// deliveries.
+func (p *part) take(c *state.AdvanceJob, limit int) (hasRoom bool, err error) {
+	room := p.p.RoomForJob(p.job.Webhook)
+	if room == 0 {
+		return false, nil
+	}
+	if err := p.fill(); err != nil {
+		return false, err
+	}
+	switch n := min(len(p.pending), limit, room); {
+	case n > 0:
+		c.Sequences, c.To, p.pending = p.pending[:n], p.pending[n-1], p.pending[n:]
+	case !p.complete:
+		c.To = p.readThrough // no events to send up to here
+	}
+	c.End, c.Revision = len(p.pending) == 0 && p.complete, p.revision(p.job.Webhook)
+	return true, nil
+}
+
+// revision returns the revision of the plugin chain with which a webhook's deliveries are sent; 0: the original one.
+func (p *part) revision(webhook uint32) uint32 {
+	if p.job.AsAccepted {
+		return 0
+	}
+	return p.jobs.registry.Revision(webhook)
 }
 
 // fill reads until there are pending events, nothing is left, or maxScansPerTurn is reached.

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -123,11 +124,7 @@ func (w *worker) advance(ctx context.Context, j *relay.ReplayJob) (time.Duration
 	if row.Counted && older > 0 {
 		return time.Hour, nil // the worker is woken when the older parts end
 	}
-	room := w.p.RoomForJob(j.Webhook)
-	if row.Counted && room == 0 {
-		return jobRetryEvery, nil // the job continues when its owner has fewer pending deliveries
-	}
-	return 0, w.step(ctx, j, row, current, room)
+	return w.step(ctx, j, row, current)
 }
 
 // startPart creates this partition's part of a job. The partition refuses if it has already started a later job. Then
@@ -159,48 +156,39 @@ func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done rela
 }
 
 // step first counts the part, then sends the next events. partitions is how many partitions share the rate limit now.
-// It sends at most room events.
-func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *state.JobProgressRow, partitions, room int) error {
+// It returns how long to wait afterwards.
+func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *state.JobProgressRow, partitions int) (time.Duration, error) {
 	s := w.parts[j.Number]
 	if s == nil {
 		s = w.jobs.newPart(w.p, j, row)
 		w.parts[j.Number] = s
 	}
 	c := &state.AdvanceJob{
-		Job:     j.Number,
-		Webhook: j.Webhook,
-		Resend:  j.Kind == relay.JobResend,
-		From:    row.Cursor,
-		To:      row.Cursor,
+		Job:          j.Number,
+		Webhook:      cmp.Or(j.Webhook, row.Webhook),
+		Resend:       j.Kind == relay.JobResend,
+		From:         row.Cursor,
+		To:           row.Cursor,
+		CountResults: true,
 	}
 	if !row.Counted {
 		if complete, err := s.countSome(ctx); err != nil || !complete {
-			return w.resetOnError(j, err)
+			return 0, w.resetOnError(j, err)
 		}
 		c.Counted, c.Count = true, s.counted
-		return w.propose(ctx, c)
+		return 0, w.propose(ctx, c)
 	}
-	if err := s.fill(); err != nil {
-		return w.resetOnError(j, err)
+	take := s.take
+	if j.AllWebhooks {
+		take = s.takeOfAll
 	}
-	n, rest := batchAndPause(j.PerSecond, partitions, min(len(s.pending), room))
-	switch {
-	case n > 0:
-		c.Sequences, c.To = s.pending[:n], s.pending[n-1]
-	case !s.complete:
-		c.To = s.readThrough // no events to send up to here
+	most, _ := batchAndPause(j.PerSecond, partitions, maxPerStep)
+	if hasRoom, err := take(c, most); err != nil || !hasRoom {
+		return jobRetryEvery, w.resetOnError(j, err) // the job continues when the owner has fewer pending deliveries
 	}
-	c.End = n == len(s.pending) && s.complete
+	_, rest := batchAndPause(j.PerSecond, partitions, len(c.Sequences)+len(c.Deliveries))
 	c.Due = w.jobs.stamp() + rest.Milliseconds()
-	if !j.AsAccepted {
-		c.Revision = w.jobs.registry.Revision(j.Webhook)
-	}
-	if err := w.propose(ctx, c); err != nil {
-		delete(w.parts, j.Number) // the next round reads from the state whether the step was applied
-		return err
-	}
-	s.pending = s.pending[n:]
-	return nil
+	return 0, w.resetOnError(j, w.propose(ctx, c)) // after an error, the state says whether the step was applied
 }
 
 // resetOnError discards the cached progress after an error, because it may be incomplete. The part is then read again

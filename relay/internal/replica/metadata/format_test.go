@@ -76,7 +76,7 @@ func TestNewFieldWaitsForAllNodes(t *testing.T) {
 				_, err := n.Jobs.StartJob(r.Context(), &j)
 				return err
 			}
-			for field, j := range map[string]relay.ReplayJob{"event": {Event: "order.created"}, "response_code": {ResponseCode: 500}, "error": {Error: "timeout"}} {
+			for field, j := range map[string]relay.ReplayJob{"event": {Event: "order.created"}, "response_code": {ResponseCode: 500}, "error": {Error: "timeout"}, "all_webhooks": {AllWebhooks: true}} {
 				if err, _ := relay.AsError(job(field, j)); err == nil || err.Code != relay.CodeUnavailable || err.Field != field {
 					t.Errorf("%s accepts a field that other nodes do not know: %v", name, err)
 				}

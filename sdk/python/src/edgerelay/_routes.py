@@ -19,14 +19,15 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "BatchLimitsInput", "Certificate", "Cluster", "CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest",
 "CustomerSummary", "DeletedFailures", "Delivery", "Difference", "DryRun", "EraseEventDataQuery", "Event",
 "EventFilterError", "EventType", "ExceededShare", "Failure", "FailureCause", "FilterTrial", "GetEventQuery",
-"GetStatsQuery", "GiveUpDeliveryRequest", "Job", "Key", "KeyWithKey", "ListAttemptsQuery", "ListCustomersQuery",
-"ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
-"ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
-"NewWebhook", "Node", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog",
-"PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse",
-"PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome",
-"PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
-"RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest", "ReplayFailuresRequest", "Replayed",
+"GetStatsQuery", "GiveUpDeliveryRequest", "Job", "JobResults", "Key", "KeyWithKey", "LeftOut", "LeftOutWebhook",
+"ListAllFailureCausesQuery", "ListAllFailuresQuery", "ListAttemptsQuery", "ListCustomersQuery", "ListEventsQuery",
+"ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery",
+"ListQuery", "ListStoresQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent", "NewWebhook", "Node",
+"OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog", "PluginPreview",
+"PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput",
+"PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome", "PreviewPluginQuery", "Problem",
+"PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RemoveNodeQuery", "Repair",
+"RepairClusterRequest", "RepartitionClusterRequest", "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed",
 "ResendEventsRequest", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest",
 "SecretKeys", "SetReplicasRequest", "Signature", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store",
 "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
@@ -428,12 +429,13 @@ class Failure(TypedDict):
     """The event's ordering key, if it has one."""
     event: str
     webhook_id: str
+    webhook_name: str
     attempts: int
     last_response_code: int | None
     last_error: str | None
     status: Literal["dead", "replaying", "replayed"]
     payload: Payload | None
-    """The body that is delivered; null if it was erased."""
+    """The body before plugins change it. Null if it was erased, and for customers if the webhook has plugins."""
     created_at: str
     failed_at: str | None
 
@@ -446,6 +448,8 @@ class FailureCause(TypedDict):
     response_excerpt: str | None
     """The start of the response to the newest delivery in the group; null if it is not text or no longer stored."""
     count: int
+    webhook_count: int
+    """The number of webhooks that have such deliveries."""
     first_failed_at: str
     last_failed_at: str
 
@@ -491,7 +495,8 @@ class Job(TypedDict):
     """
 
     id: str
-    webhook_id: str
+    webhook_id: str | None
+    """Null if the job is for all webhooks."""
     kind: Literal["replay", "resend"]
     """`replay`: failed deliveries. `resend`: events that the webhook missed."""
     status: Literal["running", "finished", "cancelled"]
@@ -501,6 +506,12 @@ class Job(TypedDict):
     """The number processed so far."""
     replayed: int
     """The number queued for delivery. The others were already being delivered, or have expired."""
+    results: JobResults | None
+    """What became of the queued deliveries. Null if that is not known: the job is past the retention or ran while a
+    node had an older release, or a partition is unavailable.
+    """
+    left_out: NotRequired[list[LeftOut]]
+    """Present if a replay for all webhooks leaves some out."""
     since: str | None
     until: str | None
     event: NotRequired[str]
@@ -515,6 +526,17 @@ class Job(TypedDict):
     per_second: int | None
     created_at: str
     ended_at: str | None
+
+
+class JobResults(TypedDict):
+    succeeded: int
+    """They arrived."""
+    failed: int
+    """They used up their attempts."""
+    dropped: int
+    """A plugin dropped them, their event was erased, or their webhook was deleted."""
+    waiting: int
+    """They wait for an attempt or are being sent."""
 
 
 class Key(TypedDict):
@@ -547,6 +569,61 @@ class KeyWithKey(TypedDict):
     created_at: str
     last_used_at: str | None
     expires_at: str | None
+
+
+class LeftOut(TypedDict):
+    """Webhooks whose failed deliveries a replay for all webhooks leaves out."""
+
+    reason: Literal["switched_off", "paused", "job_running"]
+    """`paused` includes webhooks whose plugin is in quarantine. `job_running`: the webhook has a running replay or
+    resend of its own.
+    """
+    deliveries: int
+    """Their failed deliveries that the request selects."""
+    webhook_count: int
+    webhooks: list[LeftOutWebhook]
+    """The first 20 of them."""
+
+
+class LeftOutWebhook(TypedDict):
+    id: str
+    name: str
+
+
+class ListAllFailureCausesQuery(TypedDict):
+    status: NotRequired[Literal["dead", "replaying", "replayed"]]
+    """Only failed deliveries with this status. By default those that can be replayed."""
+    event: NotRequired[str]
+    """Only this event type, or all types that match a pattern such as `order.*`."""
+    response_code: NotRequired[int]
+    """Only deliveries whose last attempt got this response status."""
+    error: NotRequired[str]
+    """Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may
+    differ.
+    """
+    since: NotRequired[str | datetime | int]
+    """Only rows from this time on, as RFC 3339 or Unix seconds."""
+    until: NotRequired[str | datetime | int]
+    """Only rows up to this time, as RFC 3339 or Unix seconds."""
+
+
+class ListAllFailuresQuery(TypedDict):
+    limit: NotRequired[int]
+    """Maximum number of results. By default all."""
+    status: NotRequired[Literal["dead", "replaying", "replayed"]]
+    """Only failed deliveries with this status."""
+    event: NotRequired[str]
+    """Only this event type, or all types that match a pattern such as `order.*`."""
+    response_code: NotRequired[int]
+    """Only deliveries whose last attempt got this response status."""
+    error: NotRequired[str]
+    """Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may
+    differ.
+    """
+    since: NotRequired[str | datetime | int]
+    """Only rows from this time on, as RFC 3339 or Unix seconds."""
+    until: NotRequired[str | datetime | int]
+    """Only rows up to this time, as RFC 3339 or Unix seconds."""
 
 
 class ListAttemptsQuery(TypedDict):
@@ -1290,6 +1367,31 @@ class RepartitionClusterRequest(TypedDict):
     """The new number of partitions. A multiple of the number of nodes gives each node the same work."""
 
 
+class ReplayAllFailuresRequest(TypedDict):
+    since: NotRequired[str | datetime | int]
+    """Deliveries that failed from this time on. You can leave out `since` or `until`."""
+    until: NotRequired[str | datetime | int]
+    all: NotRequired[bool]
+    """True for all failed deliveries."""
+    event: NotRequired[str]
+    """Only events of this type, or of all types that match a pattern such as `order.*`."""
+    response_code: NotRequired[int]
+    """Only deliveries whose last attempt got this response status."""
+    error: NotRequired[str]
+    """Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may
+    differ. `GET /api/failures/causes` lists the errors.
+    """
+    as_accepted: NotRequired[bool]
+    """Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to
+    deliver it.
+    """
+    per_second: NotRequired[int]
+    """Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well.
+    """
+    dry_run: NotRequired[bool]
+    """If true, only counts the deliveries and sends nothing."""
+
+
 class ReplayFailuresRequest(TypedDict):
     failure_id: NotRequired[str]
     """The id of one failed delivery."""
@@ -1326,6 +1428,12 @@ class Replayed(TypedDict):
     """Present if the request takes longer than a second. The rest continues in the background, even if the node
     restarts. `GET /api/jobs/{id}` shows the progress.
     """
+    job: NotRequired[Job]
+    """The job, also if it has ended. Absent with `dry_run`, and if deliveries that were named by their ids were queued
+    at once.
+    """
+    left_out: NotRequired[list[LeftOut]]
+    """Present if a replay for all webhooks leaves some out."""
     count: NotRequired[int]
     """With `dry_run`: the number of deliveries that would be queued."""
     at_least: NotRequired[Literal[True]]
@@ -2288,6 +2396,32 @@ class Routes(Caller):
         """
         return cast("list[FailureCause]", self._one("GET", path("/api/webhooks/{id}/replay/causes", id), query=query))
 
+    def list_all_failures(self, **query: Unpack[ListAllFailuresQuery]) -> Iterator[Failure]:
+        """List failed deliveries of all webhooks.
+
+        Lists the tenant's deliveries that have used up their attempts, newest first. Filtered pages may be short or
+        even empty; continue until `next_cursor` is null.
+        """
+        return self._list("/api/failures", query=query)
+
+    def list_all_failure_causes(self, **query: Unpack[ListAllFailureCausesQuery]) -> list[FailureCause]:
+        """Group failed deliveries of all webhooks by cause.
+
+        Groups the tenant's failed deliveries like `GET /api/webhooks/{id}/replay/causes` does for one webhook.
+        """
+        return cast("list[FailureCause]", self._one("GET", "/api/failures/causes", query=query))
+
+    def replay_all_failures(self, **body: Unpack[ReplayAllFailuresRequest]) -> Replayed:
+        """Replay failed deliveries of all webhooks.
+
+        Starts one job that delivers the tenant's failed deliveries again. It leaves out webhooks that are switched off
+        or paused, and those with a running job of their own; `left_out` names them. Safe to repeat: a delivery that is
+        being replayed or has arrived is not queued again.
+
+        Use either `since`/`until` or `all`. `event`, `response_code` and `error` select some of the deliveries.
+        """
+        return cast("Replayed", self._one("POST", "/api/failures/replay", body=body))
+
     def list_outages(self, **query: Unpack[ListOutagesQuery]) -> Iterator[Outage]:
         """List outages of receivers.
 
@@ -2316,10 +2450,18 @@ class Routes(Caller):
         """
         return self._list(path("/api/webhooks/{id}/jobs", id), query=query)
 
+    def list_jobs_for_all_webhooks(self, **query: Unpack[ListQuery]) -> Iterator[Job]:
+        """List the jobs for all webhooks.
+
+        Lists the jobs that `POST /api/failures/replay` has started, newest first. The newest 100 are kept.
+        """
+        return self._list("/api/jobs", query=query)
+
     def get_job(self, id: str, /) -> Job:
         """Get a job.
 
-        Shows the job's progress. Repeat the request while `status` is `running`.
+        Shows the job's progress. Repeat the request while `status` is `running`. After that, `results` changes until no
+        delivery is `waiting`.
         """
         return cast("Job", self._one("GET", path("/api/jobs/{id}", id)))
 
