@@ -182,12 +182,6 @@ const (
 // Recent reports whether the last deletion was at most a day before a time (unix ms).
 func (d *DeletedFailures) Recent(now int64) bool { return now-d.Until <= 24*3600*1000 }
 
-// BlockedKey is an ordering key whose events wait for one that keeps failing.
-type BlockedKey struct {
-	OrderingKey, EventID string
-	Since                int64 // unix ms; about when the event first failed
-}
-
 // FailureID returns the id of a delivery's failure. A delivery that fails again gets the same id.
 func FailureID(store uint32, orderingKey, eventID string, webhook uint32) string {
 	return string(derive([]byte("fail_"), 'f', store, orderingKey, eventID, webhook, 0))

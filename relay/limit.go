@@ -12,13 +12,6 @@ const (
 	LimitShare    Limit = "share" // LimitHost or LimitNode, for those who must not learn where other tenants send to
 )
 
-// Limited tells that the deliveries of a webhook wait for a limit, and not for its receiver.
-type Limited struct {
-	Limit Limit
-	Since int64 // unix ms
-	Share bool  // the tenant may use only a part of LimitHost and LimitNode, because other tenants exist
-}
-
 // LimitCommand returns the command line that sets a limit of a webhook. flag has no dashes in front.
 func LimitCommand(webhookID, tenant, flag string) string {
 	return "edgerelay webhooks update " + webhookID + " --" + flag + " N" + storeFlag(tenant)

@@ -151,9 +151,7 @@ const (
 func (w *Webhook) AcceptsEvents() bool { return w.Active && w.DisabledReason == "" }
 
 // DeliveriesPaused reports whether the webhook's pending deliveries wait.
-func (w *Webhook) DeliveriesPaused() bool {
-	return !w.AcceptsEvents() || w.Paused || len(w.Quarantined) > 0
-}
+func (w *Webhook) DeliveriesPaused() bool { return w.HeldBy() != "" }
 
 // Stopped reports whether the gateway has stopped the webhook: it disabled it, or a plugin is in quarantine.
 func (w *Webhook) Stopped() bool { return w.DisabledReason != "" || len(w.Quarantined) > 0 }
@@ -184,7 +182,8 @@ type DeliveryCounts struct{ Pending, Failed int }
 type DeliveryHealth struct {
 	Status, Reason string
 	Since          int64 // of the first failure in a row, unix ms; 0 from nodes of older releases
-	NextAt         int64 // of the next attempt, unix ms; only with breaker_open
+	NextAt         int64 // of the next attempt, unix ms; only with breaker_open or Asked
+	Asked          bool  `json:",omitempty"` // the receiver has asked to wait until NextAt; Status may be ""
 }
 
 // Timeout returns the timeout of one attempt.

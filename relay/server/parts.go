@@ -315,12 +315,11 @@ func (n *Node) startStreams(context.Context) error {
 
 func (n *Node) startReplicas(context.Context) error {
 	err := n.replicas.Start(replica.Consumers{
-		Deliveries:  n.engine,
-		BlockedKeys: n.engine.BlockedKeys,
-		Limited:     n.engine.Limited,
-		Quotas:      n.engine.Quotas,
-		Plugins:     n.plugins,
-		OnApplied:   n.streams.Notify,
+		Deliveries: n.engine,
+		Obstacles:  n.engine.Obstacles,
+		Quotas:     n.engine.Quotas,
+		Plugins:    n.plugins,
+		OnApplied:  n.streams.Notify,
 	})
 	if err != nil {
 		return err

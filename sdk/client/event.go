@@ -133,7 +133,7 @@ type Delivery struct {
 
 // Waiting says why a delivery isn't finished.
 type Waiting struct {
-	Reason  string    `json:"reason"`  // queued retry in_order on_hold paused inactive plugin_stopped all_paused
+	Reason  string    `json:"reason"`  // queued retry in_order on_hold retry_after paused inactive plugin_stopped all_paused
 	Message string    `json:"message"` // the reason in a sentence
 	Since   time.Time `json:"since"`   // zero if it is not known
 }

@@ -27,6 +27,7 @@ type Plugin struct {
 	// UsedBy has the ids of the webhooks that use this version.
 	UsedBy      []string           `json:"used_by"`
 	Quarantined []PluginQuarantine `json:"quarantined"`
+	Failing     bool               `json:"failing"` // it keeps failing for one of its webhooks
 	Trial       Trial              `json:"trial"`
 	Stats       PluginStats        `json:"stats"`
 	// CompileMS is set only in the response to PushPlugin.

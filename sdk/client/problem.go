@@ -6,16 +6,31 @@ import (
 	"time"
 )
 
+// WebhookState says whether the events of a webhook arrive, and if not, why.
+type WebhookState struct {
+	Name     string    `json:"name"` // such as active, on_hold or retry_after
+	Label    string    `json:"label"`
+	Severity string    `json:"severity"` // ok notice problem
+	Reason   string    `json:"reason"`   // a sentence for people
+	Advice   string    `json:"advice"`   // what happens next, or what helps
+	Since    time.Time `json:"since"`
+	Until    time.Time `json:"until"` // of the next attempt, if it is known
+	// With key_blocked and filter_failing, EventID is an event that shows the cause.
+	EventID     string `json:"event_id"`
+	OrderingKey string `json:"ordering_key"`
+}
+
 // Problem is a webhook that needs attention.
 type Problem struct {
 	Answer `json:"-"`
 
-	WebhookID   string    `json:"webhook_id"`
-	WebhookName string    `json:"webhook_name"`
-	URL         string    `json:"url"`
-	Problem     string    `json:"problem"` // on_hold disabled plugin_stopped failing key_blocked limited failed_deliveries
-	Message     string    `json:"message"` // the cause, such as "HTTP 401: Invalid signature"
-	Since       time.Time `json:"since"`
+	WebhookID   string       `json:"webhook_id"`
+	WebhookName string       `json:"webhook_name"`
+	URL         string       `json:"url"`
+	Problem     string       `json:"problem"` // on_hold disabled plugin_stopped failing key_blocked limited failed_deliveries
+	State       WebhookState `json:"state"`
+	Message     string       `json:"message"` // the cause, such as "HTTP 401: Invalid signature"
+	Since       time.Time    `json:"since"`
 	// NextAttemptAt is zero unless the endpoint is on hold.
 	NextAttemptAt    time.Time `json:"next_attempt_at"`
 	Pending          int64     `json:"pending"`

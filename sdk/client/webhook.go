@@ -47,6 +47,7 @@ type Webhook struct {
 	AutoReplay     bool              `json:"auto_replay"` // failures of an outage are replayed when it is over
 	Plugins        []PluginUse       `json:"plugins"`
 	Quarantined    []Quarantine      `json:"quarantined"`
+	State          WebhookState      `json:"state"`  // zero from nodes of older releases
 	Status         string            `json:"status"` // active paused disabled failing breaker_open
 	StatusReason   string            `json:"status_reason"`
 	NextAttemptAt  string            `json:"next_attempt_at"` // set with breaker_open
@@ -234,6 +235,8 @@ type WebhookFilter struct {
 	Text string
 	// Status is active, paused, disabled, failing or breaker_open, or problem for those that ListProblems lists.
 	Status string
+	// State is the name of a WebhookState.
+	State string
 	// Customer selects the webhooks of one customer.
 	Customer string
 }
@@ -246,6 +249,9 @@ func (c *Client) FindWebhooks(ctx context.Context, f WebhookFilter) iter.Seq2[*W
 	}
 	if f.Status != "" {
 		query.Set("status", f.Status)
+	}
+	if f.State != "" {
+		query.Set("state", f.State)
 	}
 	if f.Customer != "" {
 		query.Set("customer", f.Customer)

@@ -134,7 +134,7 @@ func (j *eventJSON) addLastAttempts(r *request, f foundEvent, deliveries []state
 			a.Error = errorCode(a.Error)
 		}
 	}
-	reasons := waitingReasons{request: r, event: f.event, reader: f.reader}
+	reasons := newWaitingReasons(r, f, deliveries...)
 	for i, d := range deliveries {
 		item := &j.Deliveries[i]
 		item.lastAttemptJSON = &lastAttemptJSON{}

@@ -149,7 +149,7 @@ func (h eventHandler) attemptNow(w *relay.Webhook, f foundEvent, d state.Deliver
 		}
 		n, d.NextAt = 1, 0
 	}
-	reasons := waitingReasons{request: h.request, event: f.event, reader: f.reader}
+	reasons := newWaitingReasons(h.request, f, d)
 	waits, err := reasons.of(d, &deliveryJSON{}, nil, true)
 	if err != nil || waits == nil || n == 1 && waits.Reason == waitsQueued {
 		return n, nil, err

@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,22 +19,37 @@ type waitingJSON struct {
 
 // Values of waitingJSON.Reason.
 const (
-	waitsQueued    = "queued"
-	waitsRetry     = "retry"
-	waitsOrder     = "in_order"
-	waitsHold      = "on_hold"
-	waitsPaused    = "paused"
-	waitsInactive  = "inactive"
-	waitsPlugin    = "plugin_stopped"
-	waitsAllPaused = "all_paused"
+	waitsQueued     = "queued"
+	waitsRetry      = "retry"
+	waitsOrder      = "in_order"
+	waitsHold       = "on_hold"
+	waitsRetryAfter = "retry_after"
+	waitsPaused     = "paused"
+	waitsInactive   = "inactive"
+	waitsPlugin     = "plugin_stopped"
+	waitsAllPaused  = "all_paused"
 )
 
 // waitingReasons finds out why deliveries of an event wait.
 type waitingReasons struct {
 	*request
-	event   *relay.Event
-	reader  state.Reader
-	readers []state.Reader // of all partitions; nil until they are needed
+	event  *relay.Event
+	reader state.Reader
+	facts  *stateFacts // of the webhooks of unfinished deliveries
+}
+
+func newWaitingReasons(r *request, f foundEvent, deliveries ...state.Delivery) *waitingReasons {
+	w := &waitingReasons{request: r, event: f.event, reader: f.reader}
+	var webhooks []uint32
+	for _, d := range deliveries {
+		if !d.State.Terminal() {
+			webhooks = append(webhooks, d.Webhook)
+		}
+	}
+	if len(webhooks) > 0 {
+		w.facts = gatherFacts(&r.opt, setOf(webhooks...))
+	}
+	return w
 }
 
 // of returns why a delivery waits, or nil if it is finished. last is its last attempt, or nil. If detailed is false, the
@@ -43,15 +59,13 @@ func (w *waitingReasons) of(d state.Delivery, s *deliveryJSON, last *relay.Attem
 	if d.State.Terminal() || webhook == nil {
 		return nil, nil
 	}
-	if p := w.opt.Cluster.Pauses(); p.Paused() {
-		message := "All deliveries have been paused since " + timeInText(p.Since) + "; they continue when an administrator resumes them."
-		return &waitingJSON{waitsAllPaused, message, at(p.Since)}, nil
+	all := w.facts.conditionsOf(webhook)
+	if i := slices.IndexFunc(all, func(c condition) bool { return c.Wait == relay.WaitAllPaused }); i >= 0 {
+		return w.because(all[i]), nil
 	}
-	if held := heldBack(webhook); held != nil {
-		return held, nil
-	}
-	if t := w.opt.Receivers.OfWebhook(d.Webhook); t.Status == "breaker_open" {
-		return w.onHold(d.Webhook, &t, detailed)
+	i := slices.IndexFunc(all, func(c condition) bool { return c.waiting != "" })
+	if i >= 0 && all[i].waiting != waitsQueued {
+		return w.because(all[i]), nil
 	}
 	if ahead, err := w.waitsForEarlier(webhook, d, detailed); ahead || err != nil {
 		message := fmt.Sprintf("An earlier event with the ordering key %s must be delivered first.", w.event.OrderingKey)
@@ -68,6 +82,11 @@ func (w *waitingReasons) of(d state.Delivery, s *deliveryJSON, last *relay.Attem
 	if d.State == relay.Retrying || d.State == relay.Replaying {
 		since = d.NextAt // when it was due
 	}
+	if i >= 0 {
+		waiting := w.because(all[i])
+		waiting.Since = at(since)
+		return waiting, nil
+	}
 	message := "The delivery waits for its turn within the webhook's limits"
 	if webhook.Ordered && w.event.OrderingKey != "" {
 		message += " or for earlier events of its ordering key"
@@ -78,48 +97,10 @@ func (w *waitingReasons) of(d state.Delivery, s *deliveryJSON, last *relay.Attem
 	return &waitingJSON{waitsQueued, message + ", or is being sent right now.", at(since)}, nil
 }
 
-// heldBack returns why the webhook's settings keep its deliveries waiting, or nil if they don't.
-func heldBack(w *relay.Webhook) *waitingJSON {
-	switch {
-	case w.DisabledReason != "":
-		return &waitingJSON{waitsInactive, "The webhook was disabled: " + strings.TrimSuffix(w.DisabledReason, ".") + ".", nil}
-	case !w.Active:
-		return &waitingJSON{waitsInactive, "The webhook is switched off; the delivery continues when is_active is true again.", nil}
-	case len(w.Quarantined) > 0:
-		q := &w.Quarantined[0]
-		message := fmt.Sprintf("Plugin %s@%d was stopped because it kept failing: %s. "+
-			"The delivery continues when the webhook uses a corrected version.",
-			q.Name, q.Version, strings.TrimSuffix(q.Reason, "."))
-		return &waitingJSON{waitsPlugin, message, relay.FormatTime(q.At)}
-	case w.Paused:
-		return &waitingJSON{waitsPaused, "The webhook is paused; the delivery continues when it is resumed.", nil}
-	}
-	return nil
-}
-
-func (w *waitingReasons) onHold(webhook uint32, t *relay.DeliveryHealth, detailed bool) (*waitingJSON, error) {
-	cause := ""
-	if detailed && w.readsLogs() {
-		if w.readers == nil {
-			var err error
-			if w.readers, _, err = w.request.readers(); err != nil {
-				return nil, err
-			}
-		}
-		failed, _, err := lastFailure(w.readers, webhook)
-		if err != nil {
-			return nil, err
-		}
-		if failed != nil {
-			cause = withCause(failed)
-		}
-	}
-	since := ""
-	if t.Since != 0 {
-		since = " since " + timeInText(t.Since)
-	}
-	message := fmt.Sprintf("The endpoint is on hold: it has failed%s%s. Next attempt at %s.", since, cause, timeInText(t.NextAt))
-	return &waitingJSON{waitsHold, message, at(t.Since)}, nil
+// because returns a condition of the webhook as the reason why a delivery waits.
+func (w *waitingReasons) because(c condition) *waitingJSON {
+	reason, advice := c.describe(w.request, &c)
+	return &waitingJSON{c.waiting, strings.TrimSpace(reason + " " + advice), at(c.Since)}
 }
 
 // waitsForEarlier reports whether an earlier event of the same ordering key has to be delivered first.

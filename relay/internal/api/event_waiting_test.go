@@ -11,8 +11,8 @@ import (
 
 type onHold struct{ well }
 
-func (onHold) OfWebhook(uint32) relay.DeliveryHealth {
-	return relay.DeliveryHealth{Status: "breaker_open", Since: 1_700_000_000_000, NextAt: 1_700_000_030_500}
+func (onHold) Unhealthy(relay.WebhookSet) map[uint32]relay.DeliveryHealth {
+	return map[uint32]relay.DeliveryHealth{7: {Status: "breaker_open", Since: 1_700_000_000_000, NextAt: 1_700_000_030_500}}
 }
 
 type noPartitions struct{ EventStore }
@@ -28,24 +28,24 @@ func (running) Pauses() *relay.Pauses { return nil }
 // What a person or the gateway has stopped comes before an endpoint on hold, because the next attempt would not be made.
 func TestWaitingNamesTheFirstObstacle(t *testing.T) {
 	r := testRequest(t)
-	r.opt.Receivers, r.opt.Partitions, r.opt.Cluster = onHold{}, noPartitions{}, running{}
+	r.opt.Receivers = onHold{}
 	webhooks := r.opt.Registry
 	for _, c := range []struct {
 		reason, message string
 		change          func(webhook *relay.Webhook)
 	}{
-		{"on_hold", "The endpoint is on hold: it has failed since 2023-11-14T22:13:20Z. Next attempt at 2023-11-14T22:13:50Z.", func(*relay.Webhook) {}},
-		{"paused", "The webhook is paused; the delivery continues when it is resumed.", func(webhook *relay.Webhook) { webhook.Paused = true }},
-		{"plugin_stopped", "Plugin redact@2 was stopped because it kept failing: wasm trap. The delivery continues when the webhook uses a corrected version.", func(webhook *relay.Webhook) {
+		{"on_hold", "The receiver has failed since 2023-11-14T22:13:20Z. Next attempt at 2023-11-14T22:13:50Z. Waiting uses up no attempts. The first success ends the hold and delivers everything that waits.", func(*relay.Webhook) {}},
+		{"paused", "The webhook is paused. Its deliveries wait until it is resumed.", func(webhook *relay.Webhook) { webhook.Paused = true }},
+		{"plugin_stopped", "Plugin redact@2 was stopped because it kept failing: wasm trap. Deliveries wait until the webhook uses a corrected version, or the same version is tried again.", func(webhook *relay.Webhook) {
 			webhook.Quarantined = []relay.Quarantine{{Name: "redact", Version: 2, Reason: "wasm trap"}}
 		}},
-		{"inactive", "The webhook was disabled: gone.", func(webhook *relay.Webhook) { webhook.DisabledReason = "gone" }},
+		{"inactive", "The webhook was switched off because it is gone. It gets no new events. Repair the receiver, then switch the webhook on.", func(webhook *relay.Webhook) { webhook.DisabledReason = "it is gone" }},
 	} {
 		webhook := defaultWebhook()
 		webhook.Ordinal = 7
 		c.change(webhook)
 		webhooks.Put(webhook)
-		w := waitingReasons{request: r, event: &relay.Event{}}
+		w := newWaitingReasons(r, foundEvent{event: &relay.Event{}}, state.Delivery{Webhook: 7})
 		got, err := w.of(state.Delivery{Webhook: 7}, &deliveryJSON{}, nil, true)
 		if err != nil || got.Reason != c.reason || got.Message != c.message {
 			t.Errorf("%+v, %v, want %s: %s", got, err, c.reason, c.message)
@@ -113,3 +113,5 @@ func BenchmarkProblems(b *testing.B) {
 type noFailures struct{ EventStore }
 
 func (noFailures) DeliveryCounts(relay.WebhookSet) map[uint32]relay.DeliveryCounts { return nil }
+
+func (noFailures) Streaks(relay.WebhookSet, []uint32) map[uint32]relay.Streaks { return nil }

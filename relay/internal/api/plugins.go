@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -55,6 +56,7 @@ type pluginJSON struct {
 	Exports     []string               `json:"exports"`
 	UsedBy      []string               `json:"used_by"`
 	Quarantined []pluginQuarantineJSON `json:"quarantined"`
+	Failing     bool                   `json:"failing"`
 	Trial       relay.Trial            `json:"trial"`
 	Stats       pluginStatsJSON        `json:"stats"`
 	CreatedAt   string                 `json:"created_at"`
@@ -107,7 +109,9 @@ func (h pluginHandler) newJSON(p *relay.Plugin) *pluginJSON {
 	if p.Engine != "" {
 		s.Language, s.OldEngine = "javascript", p.Engine != h.opt.Plugins.Engine()
 	}
-	for _, w := range h.opt.Registry.UsedBy(p.Store, p.Name, p.Version) {
+	users := h.opt.Registry.UsedBy(p.Store, p.Name, p.Version)
+	s.Failing = len(users) > 0 && h.failsForAny(p, users)
+	for _, w := range users {
 		s.UsedBy = append(s.UsedBy, w.ID)
 		for _, q := range w.Quarantined {
 			if q.Name == p.Name && q.Version == p.Version {
@@ -116,6 +120,18 @@ func (h pluginHandler) newJSON(p *relay.Plugin) *pluginJSON {
 		}
 	}
 	return s
+}
+
+// failsForAny reports whether a plugin version keeps failing for one of the webhooks.
+func (h pluginHandler) failsForAny(p *relay.Plugin, webhooks []*relay.Webhook) bool {
+	ordinals := make([]uint32, len(webhooks))
+	for i, w := range webhooks {
+		ordinals[i] = w.Ordinal
+	}
+	facts, ref := gatherFacts(&h.opt, setOf(ordinals...)), p.Ref()
+	return slices.ContainsFunc(webhooks, func(w *relay.Webhook) bool {
+		return slices.ContainsFunc(facts.conditionsOf(w), func(c condition) bool { return c.Plugin == ref })
+	})
 }
 
 var errNoPlugin = relay.NotFound("no such plugin; GET /api/plugins lists yours")

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -16,16 +17,17 @@ type problemHandler struct{ *request }
 
 // problemJSON is the JSON of a webhook that needs attention.
 type problemJSON struct {
-	Webhook          string `json:"webhook_id"`
-	Name             string `json:"webhook_name"`
-	URL              string `json:"url"`
-	Problem          string `json:"problem"`
-	Message          string `json:"message"`
-	Since            any    `json:"since"`
-	NextAttemptAt    any    `json:"next_attempt_at"`
-	Pending          int64  `json:"pending"`
-	OldestPendingAt  any    `json:"oldest_pending_at"`
-	FailedDeliveries int    `json:"failed_deliveries"`
+	Webhook          string     `json:"webhook_id"`
+	Name             string     `json:"webhook_name"`
+	URL              string     `json:"url"`
+	Problem          string     `json:"problem"`
+	State            *stateJSON `json:"state"`
+	Message          string     `json:"message"`
+	Since            any        `json:"since"`
+	NextAttemptAt    any        `json:"next_attempt_at"`
+	Pending          int64      `json:"pending"`
+	OldestPendingAt  any        `json:"oldest_pending_at"`
+	FailedDeliveries int        `json:"failed_deliveries"`
 	// EventID and OrderingKey name the event that blocks its key.
 	EventID     string `json:"event_id,omitempty"`
 	OrderingKey string `json:"ordering_key,omitempty"`
@@ -33,81 +35,70 @@ type problemJSON struct {
 	Limit relay.Limit `json:"limit,omitempty"`
 }
 
-// Kinds of problems, the worst first.
-const (
-	problemOnHold = iota
-	problemDisabled
-	problemPlugin
-	problemFailing
-	problemKeyBlocked
-	problemFailures
-	problemLimited // listed only on request
-)
+// problemOrder has the values of problemJSON.Problem, the worst first.
+var problemOrder = []string{"on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", problemFailures, "limited"}
 
-var problemNames = [...]string{"on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "failed_deliveries", "limited"}
+const problemFailures = "failed_deliveries"
 
 // problem is a webhook that needs attention, as far as that is known without reading the state.
 type problem struct {
-	webhook *relay.Webhook
-	kind    int
-	health  relay.DeliveryHealth
-	blocked relay.BlockedKey
-	limited relay.Limited
-	failed  int // failed deliveries that were not replayed
+	condition        // the webhook's state, or the limit that it waits for
+	kind      string // of problemOrder
+	failed    int    // failed deliveries that were not replayed
 }
 
 // place returns the position in the list. Among problems of a kind, the oldest is the worst, or the webhook with the
 // most failed deliveries.
 func (p *problem) place() []uint64 {
-	order := uint64(p.health.Since)
+	order := uint64(p.Since)
 	if p.kind == problemFailures {
 		order = math.MaxInt64 - uint64(p.failed)
 	}
-	return []uint64{uint64(p.kind), order, uint64(p.webhook.Ordinal)}
+	return []uint64{uint64(slices.Index(problemOrder, p.kind)), order, uint64(p.webhook.Ordinal)}
 }
 
-// findProblems returns the tenant's webhooks that need attention, the worst first. It skips idle webhooks and
-// those of other tenants. A webhook that a person paused or switched off is a problem only if it has
-// failed deliveries.
+// findProblems returns the tenant's webhooks that need attention, the worst first: those whose state is a problem, and
+// those with failed deliveries. It skips idle webhooks and those of other tenants.
 func findProblems(opt *Options, tenant uint32) []problem {
-	own := opt.Registry.OfTenant(tenant)
-	counts, unhealthy := opt.Partitions.DeliveryCounts(own), opt.Receivers.Unhealthy(own)
-	found, blocked := map[uint32]problem{}, opt.Receivers.BlockedKeys(own)
-	add := func(ordinal uint32) {
-		w := opt.Registry.Webhook(ordinal)
-		if _, known := found[ordinal]; known || w == nil {
-			return
+	return findAmongTroubled(opt, tenant, func(f *stateFacts, p *problem) bool {
+		// Programs know a webhook whose few attempts have all failed by its failed deliveries.
+		few := p.kind == "failing" && f.health[p.webhook.Ordinal].Status == "" && p.attempts.Dead && p.failed > 0
+		if few || p.severity != severityProblem {
+			p.kind = problemFailures
 		}
-		p := problem{webhook: w, kind: problemFailures, failed: counts[ordinal].Failed}
-		switch status, _ := w.Status(); {
-		case w.DisabledReason != "":
-			p.kind, p.health.Since = problemDisabled, w.DisabledAt*1000
-		case w.Active && len(w.Quarantined) > 0:
-			p.kind = problemPlugin
-		case status == "active" && unhealthy[ordinal].Status != "":
-			p.kind, p.health = problemFailing, unhealthy[ordinal]
-			if p.health.Status == "breaker_open" {
-				p.kind = problemOnHold
+		return p.severity == severityProblem || p.failed > 0
+	})
+}
+
+// findLimited returns the tenant's webhooks that wait for a limit, the longest wait first. findProblems leaves them out,
+// because operators alert on its result, and a limit may have been set on purpose.
+func findLimited(opt *Options, tenant uint32) []problem {
+	return findAmongTroubled(opt, tenant, func(f *stateFacts, p *problem) bool {
+		all := f.conditionsOf(p.webhook)
+		i := slices.IndexFunc(all, func(c condition) bool { return c.Wait == relay.WaitLimit })
+		if i < 0 || all[0].waiting != waitsQueued && all[0].waiting != "" { // something else stops the deliveries
+			return false
+		}
+		p.condition, p.kind = all[i], all[i].problem
+		return true
+	})
+}
+
+// findAmongTroubled returns the problems that selects accepts, the worst first. It asks only about webhooks of which
+// anything is known.
+func findAmongTroubled(opt *Options, tenant uint32, selects func(*stateFacts, *problem) bool) (all []problem) {
+	f := gatherFacts(opt, opt.Registry.OfTenant(tenant))
+	troubled := opt.Registry.Stopped(tenant)
+	troubled = slices.AppendSeq(troubled, maps.Keys(f.counts))
+	troubled = slices.AppendSeq(troubled, maps.Keys(f.health))
+	troubled = slices.AppendSeq(troubled, maps.Keys(f.streaks)) // includes those with obstacles
+	for _, ordinal := range slices.Compact(setOf(troubled...).Ordinals) {
+		if w := opt.Registry.Webhook(ordinal); w != nil {
+			state := f.stateOf(w)
+			if p := (problem{state, state.problem, f.counts[ordinal].Failed}); selects(f, &p) {
+				all = append(all, p)
 			}
-		case status == "active" && blocked[ordinal].EventID != "":
-			p.kind, p.blocked, p.health.Since = problemKeyBlocked, blocked[ordinal], blocked[ordinal].Since
-		case p.failed == 0:
-			return
 		}
-		found[ordinal] = p
-	}
-	for _, ordinal := range opt.Registry.Stopped(tenant) {
-		add(ordinal)
-	}
-	for ordinal := range unhealthy {
-		add(ordinal)
-	}
-	for ordinal := range counts { // includes those with a blocked key
-		add(ordinal)
-	}
-	all := make([]problem, 0, len(found))
-	for _, p := range found {
-		all = append(all, p)
 	}
 	slices.SortFunc(all, worstFirst)
 	return all
@@ -175,35 +166,38 @@ func (h problemHandler) list() error {
 
 func (h problemHandler) newJSON(readers []state.Reader, p *problem) (*problemJSON, error) {
 	w := p.webhook
-	s := &problemJSON{Webhook: w.ID, Name: w.Name, URL: h.shownURL(w), Problem: problemNames[p.kind], Since: at(p.health.Since),
-		NextAttemptAt: at(p.health.NextAt), FailedDeliveries: p.failed}
+	s := &problemJSON{
+		Webhook: w.ID, Name: w.Name, URL: h.shownURL(w), Problem: p.kind, State: h.newStateJSON(p.condition),
+		Since: at(p.Since), FailedDeliveries: p.failed,
+	}
 	wait, err := pendingOf(readers, w.Ordinal)
 	if err != nil {
 		return nil, err
 	}
 	s.Pending, s.OldestPendingAt = wait.Pending, at(wait.Since)
-	switch p.kind {
-	case problemDisabled:
-		s.Message = sentence(w.DisabledReason)
-	case problemPlugin:
-		held := heldBack(w)
-		s.Message, s.Since = held.Message, held.Since
-	case problemKeyBlocked:
-		s.EventID, s.OrderingKey = p.blocked.EventID, p.blocked.OrderingKey
-		s.Message = fmt.Sprintf("Event %s keeps failing, and holds up the ordering key %s.", s.EventID, s.OrderingKey)
-	case problemLimited:
-		s.describeLimit(p, h.principal.Role == relay.RoleAdmin)
-	case problemFailures:
+	if s.State.Reason != nil {
+		s.Message = *s.State.Reason
+	}
+	if p.kind == problemFailures {
 		return s, s.describeFailures(h.request, readers, p)
-	default:
-		err = s.describeHealth(h.request, readers, p)
+	}
+	switch s.NextAttemptAt = at(p.Until); p.Wait {
+	case relay.WaitDisabled:
+		s.Message = sentence(w.DisabledReason)
+	case relay.WaitKeyBlocked:
+		s.EventID, s.OrderingKey = p.EventID, p.OrderingKey
+	case relay.WaitLimit:
+		s.Limit = h.shownLimit(p.Limit)
+	case relay.WaitOnHold, relay.WaitFailing, relay.WaitPluginFailing:
+		if p.OnError == "" || p.OnError == relay.OnErrorRetry { // otherwise no attempt has failed
+			err = s.describeLastFailure(h.request, readers, p)
+		}
 	}
 	return s, err
 }
 
-// describeHealth adds how the last attempt to an unhealthy receiver failed.
-func (j *problemJSON) describeHealth(r *request, readers []state.Reader, p *problem) error {
-	j.Message = sentence(p.health.Reason)
+// describeLastFailure adds how the last attempt failed, with the start of the response.
+func (j *problemJSON) describeLastFailure(r *request, readers []state.Reader, p *problem) error {
 	last, reader, err := lastFailure(readers, p.webhook.Ordinal)
 	if last == nil || err != nil {
 		return err

@@ -121,7 +121,7 @@ func routes(opt *Options) []route {
 		{method: "GET", path: "/docs/{name}", handler: on(pageHandler.showManual), public: true},
 
 		{method: "GET", path: "/api/webhooks", handler: on(webhookHandler.list),
-			role: read, customer: true, query: append(paged, "text", "status", "customer")},
+			role: read, customer: true, query: append(paged, "text", "status", "state", "customer")},
 		{method: "POST", path: "/api/webhooks", handler: on(webhookHandler.create),
 			role: manage, customer: true, body: webhookBody, types: asJSON, audit: "webhook.create"},
 		{method: "GET", path: "/api/webhooks/{id}", handler: onWebhook(webhookHandler.get), role: read, customer: true},

@@ -57,6 +57,9 @@ type EventStore interface {
 	EndWait(ctx context.Context, webhook uint32, reader int, sequence uint64, giveUp bool) error
 	// DeliveryCounts counts the unfinished and the failed deliveries of some webhooks, without reading the state.
 	DeliveryCounts(relay.WebhookSet) map[uint32]relay.DeliveryCounts
+	// Streaks returns what has gone wrong for some webhooks since their last success. Those in also have an entry even if
+	// nothing has.
+	Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]relay.Streaks
 	// Erase deletes an event's data and the details of its attempts, also from the disk.
 	Erase(ctx context.Context, reader int, sequence uint64) error
 }
@@ -87,12 +90,10 @@ type Tester interface {
 // Receivers knows the health of the webhooks' receivers. replica.Health implements it.
 type Receivers interface {
 	OfWebhook(webhook uint32) relay.DeliveryHealth
-	// Unhealthy returns the health of those webhooks whose receivers fail.
+	// Unhealthy returns the health of those webhooks whose receivers fail or have asked to wait.
 	Unhealthy(relay.WebhookSet) map[uint32]relay.DeliveryHealth
-	// BlockedKeys returns a blocked ordering key of each webhook that has one.
-	BlockedKeys(relay.WebhookSet) map[uint32]relay.BlockedKey
-	// Limited returns the webhooks whose deliveries wait for a limit.
-	Limited(relay.WebhookSet) map[uint32]relay.Limited
+	// Obstacles returns what else keeps the events of webhooks from arriving.
+	Obstacles(relay.WebhookSet) map[uint32][]relay.Obstacle
 }
 
 // Deliveries repeats plugin runs. deliver.Engine implements it.

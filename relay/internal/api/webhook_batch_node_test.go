@@ -107,7 +107,7 @@ func TestLogOfAnEventHasItsFailedBatch(t *testing.T) {
 		})
 		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"batch":{"max_events":2,"max_wait_ms":30000}`).ID
 		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"id":"a"}`)
-		if got := n.Must(t, 200, "GET", "/api/events/a", "").Raw; !strings.Contains(got, "for its batch to fill") {
+		if got := n.Must(t, 200, "GET", "/api/events/a", "").Raw; !strings.Contains(got, "batch to fill") {
 			t.Errorf("the event doesn't say why it waits: %s", got)
 		}
 		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"id":"b"}`)

@@ -41,17 +41,19 @@ type webhookJSON struct {
 	AutoReplay     bool              `json:"auto_replay"`
 	Plugins        []chainEntryJSON  `json:"plugins"`
 	Quarantined    []quarantineJSON  `json:"quarantined"`
+	State          *stateJSON        `json:"state,omitempty"` // not in the audit log
 	Status         string            `json:"status"`
 	StatusReason   *string           `json:"status_reason"`
 	NextAttemptAt  any               `json:"next_attempt_at"`
-	Pending        *int              `json:"pending,omitempty"` // only when webhooks are read
+	Pending        *int              `json:"pending,omitempty"` // not in the audit log
 	Failed         *int              `json:"failed_deliveries,omitempty"`
 	RotationEnds   any               `json:"secret_rotation_ends_at,omitempty"`
 	CreatedAt      string            `json:"created_at"`
 	UpdatedAt      string            `json:"updated_at"`
 }
 
-// webhookHealth returns a webhook's status, the reason for it, and the time of the next attempt.
+// webhookHealth returns the field status of a webhook, the reason for it, and the time of the next attempt. It knows
+// fewer cases than stateFacts.stateOf, because programs rely on its values.
 func webhookHealth(receivers Receivers, w *relay.Webhook) (t relay.DeliveryHealth) {
 	if t.Status, t.Reason = w.Status(); t.Status == "active" {
 		if now := receivers.OfWebhook(w.Ordinal); now.Status != "" {
@@ -91,5 +93,15 @@ func (h webhookHandler) newJSON(w *relay.Webhook) (*webhookJSON, error) {
 	return s, err
 }
 
-// setCounts adds the numbers of deliveries.
-func (w *webhookJSON) setCounts(n relay.DeliveryCounts) { w.Pending, w.Failed = &n.Pending, &n.Failed }
+// addState adds a webhook's state and the numbers of its deliveries to its JSON.
+func (h webhookHandler) addState(s *webhookJSON, w *relay.Webhook, facts *stateFacts) {
+	n := facts.counts[w.Ordinal]
+	s.State, s.Pending, s.Failed = h.newStateJSON(facts.stateOf(w)), &n.Pending, &n.Failed
+}
+
+// newJSONWithState is newJSON and addState for a single webhook.
+func (h webhookHandler) newJSONWithState(w *relay.Webhook) (*webhookJSON, error) {
+	s, err := h.newJSON(w)
+	h.addState(s, w, gatherFacts(&h.opt, setOf(w.Ordinal)))
+	return s, err
+}

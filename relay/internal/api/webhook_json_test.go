@@ -20,8 +20,7 @@ func (well) OfWebhook(uint32) relay.DeliveryHealth { return relay.DeliveryHealth
 
 func (well) Unhealthy(relay.WebhookSet) map[uint32]relay.DeliveryHealth { return nil }
 
-func (well) BlockedKeys(relay.WebhookSet) map[uint32]relay.BlockedKey { return nil }
-func (well) Limited(relay.WebhookSet) map[uint32]relay.Limited        { return nil }
+func (well) Obstacles(relay.WebhookSet) map[uint32][]relay.Obstacle { return nil }
 
 func testKeyring(t testing.TB) *access.Keyring {
 	k, err := access.NewKeyring([32]byte{1})
@@ -36,7 +35,7 @@ func testRequest(t testing.TB) *request {
 	for i, decision := range []string{relay.DecisionOutput, relay.DecisionError} {
 		plugins.PutPlugin(&relay.Plugin{Store: 1, Name: "redact", Version: i + 1, Trial: relay.Trial{Event: "order.created", Decision: decision, Reason: "wasm trap"}})
 	}
-	return &request{Server: &Server{opt: Options{Mail: true, DefaultRetry: retry.Guide, KeyStore: access.NewKeyStore(), Receivers: well{}, Registry: plugins, Types: catalogue.New(), Keyring: testKeyring(t), Random: rand.NewChaCha8([32]byte{2}), Retention: func() time.Duration { return 7 * 24 * time.Hour }, Now: func() time.Time { return time.Unix(1_700_000_000, 0) }}}}
+	return &request{Server: &Server{opt: Options{Mail: true, DefaultRetry: retry.Guide, KeyStore: access.NewKeyStore(), Receivers: well{}, Cluster: running{}, Partitions: noFailures{}, Registry: plugins, Types: catalogue.New(), Keyring: testKeyring(t), Random: rand.NewChaCha8([32]byte{2}), Retention: func() time.Duration { return 7 * 24 * time.Hour }, Now: func() time.Time { return time.Unix(1_700_000_000, 0) }}}}
 }
 
 func defaultWebhook() *relay.Webhook {

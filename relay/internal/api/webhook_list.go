@@ -19,12 +19,14 @@ type webhookFilter struct {
 	text     string // lower case
 	status   string
 	customer string
+	state    string
+	facts    *stateFacts // of all webhooks of the tenant; only with state
 }
 
 func readWebhookFilter(r *request) (f webhookFilter, err error) {
 	p := params{request: r}
 	f.request, f.status = r, p.choice("status", "active", "paused", "disabled", "failing", "breaker_open", withProblem)
-	f.text = p.text()
+	f.text, f.state = p.text(), p.choice("state", stateNames...)
 	f.customer = p.customer()
 	own := r.principal.Customer
 	switch {
@@ -39,6 +41,9 @@ func readWebhookFilter(r *request) (f webhookFilter, err error) {
 
 func (f *webhookFilter) passes(w *relay.Webhook) bool {
 	if f.status != "" && f.status != withProblem && webhookHealth(f.opt.Receivers, w).Status != f.status {
+		return false
+	}
+	if f.state != "" && f.newStateJSON(f.facts.stateOf(w)).Name != f.state {
 		return false
 	}
 	holds := func(s string) bool { return strings.Contains(strings.ToLower(s), f.text) }
@@ -63,7 +68,12 @@ func (h webhookHandler) list() error {
 	} else if f.status == withProblem {
 		part = problemWebhooks(findProblems(&h.opt, h.tenant))
 	}
-	items, next, ordinals := []*webhookJSON{}, "", []uint32(nil)
+	if f.state != "" {
+		f.facts = gatherFacts(&h.opt, h.opt.Registry.OfTenant(h.tenant))
+	}
+	items, next := []*webhookJSON{}, ""
+	var listed []*relay.Webhook
+	var ordinals []uint32
 	for checked := 0; next == ""; {
 		page := part(h.tenant, before, limit+1)
 		for i, w := range page {
@@ -82,15 +92,17 @@ func (h webhookHandler) list() error {
 			if err != nil {
 				return err
 			}
-			items, ordinals = append(items, s), append(ordinals, w.Ordinal)
+			items, listed, ordinals = append(items, s), append(listed, w), append(ordinals, w.Ordinal)
 		}
 		if len(page) <= limit {
 			break
 		}
 	}
-	counts := h.opt.Partitions.DeliveryCounts(relay.WebhookSet{Ordinals: slices.Sorted(slices.Values(ordinals))})
+	if f.facts == nil {
+		f.facts = gatherFacts(&h.opt, setOf(ordinals...))
+	}
 	for i, s := range items {
-		s.setCounts(counts[ordinals[i]])
+		h.addState(s, listed[i], f.facts)
 	}
 	return h.respondPage(items, next)
 }

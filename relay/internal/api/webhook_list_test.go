@@ -12,7 +12,7 @@ import (
 
 // askedCounts notes whose deliveries are counted.
 type askedCounts struct {
-	EventStore
+	noFailures
 	asked relay.WebhookSet
 }
 

@@ -137,5 +137,5 @@ func (h webhookHandler) releasePlugin(w *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
-	return h.result(h.newJSON(w))
+	return h.result(h.newJSONWithState(w))
 }

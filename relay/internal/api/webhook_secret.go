@@ -90,7 +90,7 @@ func (h webhookHandler) rotateSecret() error {
 	if err != nil {
 		return err
 	}
-	s, err := h.newJSON(w)
+	s, err := h.newJSONWithState(w)
 	if err != nil {
 		return err
 	}

@@ -25,11 +25,10 @@ func (h webhookHandler) get(w *relay.Webhook) error { return h.show(w) }
 
 // show responds with a webhook and the numbers of its deliveries.
 func (h webhookHandler) show(w *relay.Webhook, warnings ...relay.Warning) error {
-	s, err := h.newJSON(w)
+	s, err := h.newJSONWithState(w)
 	if err != nil {
 		return err
 	}
-	s.setCounts(h.opt.Partitions.DeliveryCounts(relay.WebhookSet{Ordinals: []uint32{w.Ordinal}})[w.Ordinal])
 	return h.succeed(200, s, warnings...)
 }
 
@@ -66,7 +65,7 @@ func (h webhookHandler) create() error {
 	if err != nil {
 		return err
 	}
-	s, err := h.newJSON(stored)
+	s, err := h.newJSONWithState(stored)
 	if err != nil {
 		return err
 	}

@@ -36,6 +36,7 @@ type endpoint struct {
 	lastSuccess             int64      // see Dispatcher.lastSuccess
 	successReadAt           time.Time  // last time that lastSuccess was read
 	wait                    limitWait
+	pluginErrors            pluginErrors
 
 	wakesAt time.Time   // when its lanes are scheduled again; zero: not set
 	resting bool        // a lane waits for schedule; see lane.rest

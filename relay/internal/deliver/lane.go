@@ -18,6 +18,7 @@ type lane struct {
 	queued   bool       // it is in workers.ready
 	wokenBy  *semaphore // has scheduled it, and wakes its next endpoint after the lane's turn; nil: none has
 	paused   bool       // the webhook is paused, inactive, disabled or quarantined
+	waitsFor relay.Wait // the last result of obstacle
 	deleted  bool       // the webhook was deleted
 
 	queue     queue.Ring[*delivery]
@@ -113,21 +114,38 @@ func (l *lane) blocked() bool {
 // canStart reports whether a worker can take a delivery from the lane now. If a limit forbids that, the lane is
 // scheduled again when the limit may allow it.
 func (l *lane) canStart() bool {
+	l.waitsFor = l.obstacle()
+	return l.waitsFor == ""
+}
+
+// obstacle returns why the lane can't start an attempt now, or "". Users see the reason: see Engine.Obstacles.
+func (l *lane) obstacle() relay.Wait {
 	switch {
 	case l.d.stopped:
-		return false
+		return relay.WaitLeader
 	case l.chainsDone.Len() > 0 && !l.d.engine.capacity.full(l.endpoint):
-		return true
-	case l.paused || l.endpoint.draining || l.d.engine.draining || l.queue.Len() == 0 && !l.backlog.exists:
-		return false
+		return ""
+	case l.paused:
+		return relay.WaitPaused
+	case l.endpoint.draining || l.d.engine.draining:
+		return relay.WaitLeader
+	case l.queue.Len() == 0 && !l.backlog.exists:
+		return relay.WaitTurn
+	case l.deleted: // nothing is sent, so no slot is needed
+	case l.batching.open != nil:
+		return relay.WaitTurn
+	case l.queue.Len() > 0 && l.requests() == 0:
+		return relay.WaitBatch
+	case !l.endpoint.mayStart():
+		return relay.WaitLimit
 	}
-	if l.deleted { // nothing is sent, so no slot is needed
-		return l.queue.Len() > 0 && l.hasLease()
+	switch {
+	case l.queue.Len() == 0:
+		return relay.WaitTurn
+	case !l.hasLease():
+		return relay.WaitLeader
 	}
-	if l.batching.open != nil || l.queue.Len() > 0 && l.requests() == 0 {
-		return false
-	}
-	return l.endpoint.mayStart() && l.queue.Len() > 0 && l.hasLease()
+	return ""
 }
 
 // leaseRetry is how soon a lane without a leader lease is scheduled again.

@@ -26,10 +26,10 @@ type failingHead struct {
 	holdsUp         bool // deliveries wait behind it in memory
 }
 
-// BlockedKeys returns for each webhook the ordering key that has been blocked longest in the partitions that this node
+// blockedKeys returns for each webhook the ordering key that has been blocked longest in the partitions that this node
 // leads. A key is blocked if deliveries wait behind one that has been failing for health.FailingFor.
-func (e *Engine) BlockedKeys(webhooks relay.WebhookSet) map[uint32]relay.BlockedKey {
-	heads, all := e.failingHeads(webhooks), map[uint32]relay.BlockedKey{}
+func (e *Engine) blockedKeys(webhooks relay.WebhookSet) map[uint32][]relay.Obstacle {
+	heads, all := e.failingHeads(webhooks), map[uint32][]relay.Obstacle{}
 	slices.SortFunc(heads, func(a, b failingHead) int { return a.since.Compare(b.since) })
 	for _, h := range heads {
 		if _, found := all[h.webhook]; found {
@@ -39,7 +39,9 @@ func (e *Engine) BlockedKeys(webhooks relay.WebhookSet) map[uint32]relay.Blocked
 		if err != nil {
 			e.opt.Logger.Debug("failed to read which event blocks an ordering key", "error", err)
 		} else if event != nil {
-			all[h.webhook] = relay.BlockedKey{OrderingKey: event.OrderingKey, EventID: event.ID, Since: h.since.UnixMilli()}
+			all[h.webhook] = []relay.Obstacle{{
+				Wait: relay.WaitKeyBlocked, OrderingKey: event.OrderingKey, EventID: event.ID, Since: h.since.UnixMilli(),
+			}}
 		}
 	}
 	return all

@@ -41,13 +41,13 @@ func (w *worker) deliver(dl *delivery) *delivery {
 // report ends an attempt and records its outcome.
 func (w *worker) report(o *relay.Outcome, dl *delivery) {
 	w.observe(o, dl)
-	if cap(w.chainResult.Body) > maxKeptBody {
-		w.chainResult = relay.ChainResult{}
-	}
 	e := w.engine
 	e.mu.Lock()
 	if o.Error == "" && !o.AcceptedFault() && !o.LaterInBatch { // onFailure records the failures
 		dl.lane.endpoint.record(dl, o, &attemptResult{sent: true})
+	}
+	if dl.chain.ChainResult != nil && o.Attempt > 0 {
+		dl.lane.endpoint.noteChain(dl.chain)
 	}
 	if dl.lane.isOrdered(dl.orderingGroup) {
 		// The next delivery of the ordering key waits for this outcome, whatever it is.
@@ -58,6 +58,9 @@ func (w *worker) report(o *relay.Outcome, dl *delivery) {
 	}
 	record, handedOver := dl.end(o), dl.handedOver
 	e.mu.Unlock()
+	if cap(w.chainResult.Body) > maxKeptBody {
+		w.chainResult = relay.ChainResult{}
+	}
 	switch {
 	case !record:
 	case handedOver:

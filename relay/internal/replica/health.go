@@ -12,11 +12,11 @@ import (
 // Health combines what all nodes know about receivers and plugins. Only nodes that deliver to a webhook know the health
 // of its receiver.
 type Health struct {
-	quotas      Quotas // of this node
-	blocked     waits[relay.BlockedKey]
-	limited     waits[relay.Limited]
-	receivers   *peer.Cache[map[uint32]relay.DeliveryHealth]
-	pluginStats *peer.Cache[statsByVersion]
+	quotas        Quotas // of this node
+	obstaclesHere func(relay.WebhookSet) map[uint32][]relay.Obstacle
+	obstacles     *peer.Cache[map[uint32][]relay.Obstacle]
+	receivers     *peer.Cache[map[uint32]relay.DeliveryHealth]
+	pluginStats   *peer.Cache[statsByVersion]
 }
 
 // statsByVersion has the counters of a node's plugin versions. Nodes send them as a list.
@@ -41,6 +41,7 @@ func (s *statsByVersion) UnmarshalJSON(data []byte) error {
 
 func newHealth(t *peer.Transport) *Health {
 	return &Health{
+		obstacles:   peer.NewCache[map[uint32][]relay.Obstacle](t, peer.MethodObstacles),
 		receivers:   peer.NewCache[map[uint32]relay.DeliveryHealth](t, peer.MethodDeliveryHealth),
 		pluginStats: peer.NewCache[statsByVersion](t, peer.MethodPluginStats),
 	}
@@ -50,8 +51,12 @@ func newHealth(t *peer.Transport) *Health {
 func (h *Health) serve(t *peer.Transport, c Consumers) {
 	own, plugins := c.Quotas, c.Plugins
 	h.quotas = own
-	h.blocked.serve(t, peer.MethodBlockedKeys, c.BlockedKeys)
-	h.limited.serve(t, peer.MethodLimited, c.Limited)
+	if h.obstaclesHere = c.Obstacles; c.Obstacles == nil {
+		h.obstaclesHere = func(relay.WebhookSet) map[uint32][]relay.Obstacle { return map[uint32][]relay.Obstacle{} }
+	}
+	t.Handle(peer.MethodObstacles, func(context.Context, string, []byte) ([]byte, error) {
+		return peer.JSON(h.obstaclesHere(relay.AllWebhooks), nil)
+	})
 	t.Handle(peer.MethodDeliveryHealth, func(context.Context, string, []byte) ([]byte, error) {
 		return peer.JSON(own.Unhealthy(relay.AllWebhooks), nil)
 	})
@@ -81,8 +86,8 @@ func (h *Health) OfWebhook(webhook uint32) relay.DeliveryHealth {
 	return own
 }
 
-// Unhealthy returns the health of those webhooks whose receivers fail. Like OfWebhook, it believes the node with the
-// worst results.
+// Unhealthy returns the health of those webhooks whose receivers fail or have asked to wait. Like OfWebhook, it
+// believes the node with the worst results.
 func (h *Health) Unhealthy(webhooks relay.WebhookSet) map[uint32]relay.DeliveryHealth {
 	own := h.quotas.Unhealthy(webhooks)
 	all := make(map[uint32]relay.DeliveryHealth, len(own))
@@ -97,40 +102,12 @@ func (h *Health) Unhealthy(webhooks relay.WebhookSet) map[uint32]relay.DeliveryH
 	return all
 }
 
-// BlockedKeys returns for each webhook the ordering key that has been blocked longest, if there is one.
-func (h *Health) BlockedKeys(webhooks relay.WebhookSet) map[uint32]relay.BlockedKey {
-	return h.blocked.oldest(webhooks, func(key relay.BlockedKey) int64 { return key.Since })
-}
-
-// Limited returns for each webhook the limit that its deliveries have been waiting for longest, if there is one.
-func (h *Health) Limited(webhooks relay.WebhookSet) map[uint32]relay.Limited {
-	return h.limited.oldest(webhooks, func(l relay.Limited) int64 { return l.Since })
-}
-
-// waits has something that deliveries wait for, by webhook. Each node knows it for the partitions that it leads.
-type waits[T any] struct {
-	here   func(relay.WebhookSet) map[uint32]T
-	others *peer.Cache[map[uint32]T]
-}
-
-// serve starts to tell other nodes what here returns. If here is nil, nothing waits.
-func (w *waits[T]) serve(t *peer.Transport, method uint8, here func(relay.WebhookSet) map[uint32]T) {
-	if w.here, w.others = here, peer.NewCache[map[uint32]T](t, method); here == nil {
-		w.here = func(relay.WebhookSet) map[uint32]T { return map[uint32]T{} }
-	}
-	t.Handle(method, func(context.Context, string, []byte) ([]byte, error) {
-		return peer.JSON(w.here(relay.AllWebhooks), nil)
-	})
-}
-
-// oldest returns for each webhook the wait that began first on any node.
-func (w *waits[T]) oldest(webhooks relay.WebhookSet, since func(T) int64) map[uint32]T {
-	all := w.here(webhooks)
-	for _, node := range w.others.Get() {
-		for webhook, wait := range relay.Among(webhooks, *node) {
-			if oldest, known := all[webhook]; !known || since(wait) < since(oldest) {
-				all[webhook] = wait
-			}
+// Obstacles returns what keeps the events of some webhooks from arriving, on any node.
+func (h *Health) Obstacles(webhooks relay.WebhookSet) map[uint32][]relay.Obstacle {
+	all := h.obstaclesHere(webhooks)
+	for _, node := range h.obstacles.Get() {
+		for webhook, found := range relay.Among(webhooks, *node) {
+			all[webhook] = append(all[webhook], found...)
 		}
 	}
 	return all

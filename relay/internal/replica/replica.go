@@ -69,10 +69,8 @@ type Consumers struct {
 	Deliveries Deliveries
 	Quotas     Quotas
 	Plugins    metadata.Plugins // nil: plugin versions need no loading
-	// BlockedKeys returns a blocked ordering key of each webhook that has one on this node; nil: none has.
-	BlockedKeys func(relay.WebhookSet) map[uint32]relay.BlockedKey
-	// Limited returns the webhooks whose deliveries wait for a limit on this node; nil: none does.
-	Limited   func(relay.WebhookSet) map[uint32]relay.Limited
+	// Obstacles returns what keeps the events of webhooks from arriving on this node; nil: nothing does.
+	Obstacles func(relay.WebhookSet) map[uint32][]relay.Obstacle
 	OnApplied func() // called whenever a partition's state has grown; must not block
 }
 

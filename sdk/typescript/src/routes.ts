@@ -744,6 +744,8 @@ export interface ListWebhooksQuery {
   text?: string;
   /** Only webhooks with this status; `problem` selects those that `GET /api/problems` lists. */
   status?: 'active' | 'paused' | 'disabled' | 'failing' | 'breaker_open' | 'problem';
+  /** Only webhooks whose `state` has this name. */
+  state?: StateName;
   /** Only webhooks of this customer. */
   customer?: string;
 }
@@ -1057,6 +1059,8 @@ export interface Plugin {
   old_engine?: boolean;
   /** The functions and memories that the module exports. */
   exports: string[];
+  /** The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details. */
+  failing: boolean;
   /** The webhooks that use this version. */
   used_by: string[];
   /** The webhooks for which this version is in quarantine. */
@@ -1198,6 +1202,8 @@ export interface PluginWithCompileMs {
   old_engine?: boolean;
   /** The functions and memories that the module exports. */
   exports: string[];
+  /** The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details. */
+  failing: boolean;
   /** The webhooks that use this version. */
   used_by: string[];
   /** The webhooks for which this version is in quarantine. */
@@ -1279,13 +1285,15 @@ export interface Problem {
   webhook_name: string;
   url: string;
   /**
-   * `on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the
-   * webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have
-   * failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails.
-   * `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or
-   * more. `failed_deliveries`: deliveries have used up their attempts.
+   * A coarser kind than `state`. `on_hold`: the receiver fails constantly or has asked to wait, and its deliveries
+   * wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries
+   * wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps failing. `key_blocked`: events
+   * of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only with `limited=true`:
+   * the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries
+   * have used up their attempts.
    */
   problem: 'on_hold' | 'disabled' | 'plugin_stopped' | 'failing' | 'key_blocked' | 'limited' | 'failed_deliveries';
+  state: WebhookState;
   /** The cause. */
   message: string;
   /**
@@ -1590,6 +1598,14 @@ export interface Signature {
   secret?: string;
 }
 
+/**
+ * The manual's page on webhooks explains each state. Customers see `at_sender` for those whose cause is internal to the
+ * platform. Later releases may add names.
+ */
+export type StateName = 'active' | 'switched_off' | 'plugin_stopped' | 'paused' | 'all_paused' | 'on_hold' |
+'retry_after' | 'plugin_failing' | 'failing' | 'key_blocked' | 'filter_failing' | 'no_leader' | 'retrying' | 'limited' |
+'slow_receiver' | 'slow_plugins' | 'at_sender';
+
 export interface Stats {
   /** Null if the request has `since` or `until`. */
   window: '1h' | '24h' | '7d' | null;
@@ -1829,11 +1845,13 @@ export interface TransferPartitionRequest {
 export interface Waiting {
   /**
    * `queued`: it is next in line, or being sent. `retry`: an attempt failed, and the next one has a time. `in_order`:
-   * an earlier event with the same ordering key comes first. `on_hold`: the endpoint fails constantly and is only tried
-   * from time to time. `paused`, `inactive`: the webhook is paused, switched off or disabled. `plugin_stopped`: a
-   * plugin kept failing. `all_paused`: an administrator has paused all deliveries.
+   * an earlier event with the same ordering key comes first. `on_hold`: the receiver fails constantly and is only tried
+   * from time to time. `retry_after`: the receiver has asked to wait. `paused`, `inactive`: the webhook is paused,
+   * switched off or disabled. `plugin_stopped`: a plugin kept failing. `all_paused`: an administrator has paused all
+   * deliveries.
    */
-  reason: 'queued' | 'retry' | 'in_order' | 'on_hold' | 'paused' | 'inactive' | 'plugin_stopped' | 'all_paused';
+  reason: 'queued' | 'retry' | 'in_order' | 'on_hold' | 'retry_after' | 'paused' | 'inactive' | 'plugin_stopped' |
+  'all_paused';
   /** The reason in words. */
   message: string;
   /** Null if it is not known. */
@@ -1961,14 +1979,16 @@ export interface Webhook {
    * the plugin.
    */
   quarantined: WebhookQuarantined[];
+  state: WebhookState;
+  /** Knows fewer cases than `state`: a webhook can be `active` while nothing arrives. */
   status: 'active' | 'paused' | 'disabled' | 'failing' | 'breaker_open';
   /** Why the webhook is not `active`. */
   status_reason: string | null;
   /** With `breaker_open`: when the next attempt is made. */
   next_attempt_at: string | null;
-  /** The number of deliveries that wait or are retried. Not in responses to creation and rotation. */
+  /** The number of deliveries that wait or are retried. */
   pending?: number;
-  /** Deliveries that have used up their attempts and were not replayed. Not in responses to creation and rotation. */
+  /** Deliveries that have used up their attempts and were not replayed. */
   failed_deliveries?: number;
   /** Only during a secret rotation: the end of its grace period. */
   secret_rotation_ends_at?: string;
@@ -2091,6 +2111,34 @@ export interface WebhookQuarantined {
   since: string;
 }
 
+/** Whether the events of a webhook arrive, and if not, why. */
+export interface WebhookState {
+  /**
+   * The manual's page on webhooks explains each state. Customers see `at_sender` for those whose cause is internal to
+   * the platform. Later releases may add names.
+   */
+  name: StateName;
+  /** The state in a word or two. */
+  label: string;
+  /**
+   * `notice`: deliveries wait, but that is intended or may pass by itself. `problem`: `GET /api/problems` lists the
+   * webhook.
+   */
+  severity: 'ok' | 'notice' | 'problem';
+  /** A sentence for people. Null if there is nothing to say. */
+  reason: string | null;
+  /** What happens next, or what helps. */
+  advice: string | null;
+  /** When the state began. Null if that is not known. */
+  since: string | null;
+  /** When the next attempt is made. Null if that is not known. */
+  until: string | null;
+  /** With `key_blocked` and `filter_failing`: an event that shows the cause. */
+  event_id?: string;
+  /** The ordering key of that event, if it is blocked. */
+  ordering_key?: string;
+}
+
 export interface WebhookWithSecret {
   id: string;
   /** A name for people. At most 200 bytes. */
@@ -2200,14 +2248,16 @@ export interface WebhookWithSecret {
    * the plugin.
    */
   quarantined: WebhookQuarantined[];
+  state: WebhookState;
+  /** Knows fewer cases than `state`: a webhook can be `active` while nothing arrives. */
   status: 'active' | 'paused' | 'disabled' | 'failing' | 'breaker_open';
   /** Why the webhook is not `active`. */
   status_reason: string | null;
   /** With `breaker_open`: when the next attempt is made. */
   next_attempt_at: string | null;
-  /** The number of deliveries that wait or are retried. Not in responses to creation and rotation. */
+  /** The number of deliveries that wait or are retried. */
   pending?: number;
-  /** Deliveries that have used up their attempts and were not replayed. Not in responses to creation and rotation. */
+  /** Deliveries that have used up their attempts and were not replayed. */
   failed_deliveries?: number;
   /** Only during a secret rotation: the end of its grace period. */
   secret_rotation_ends_at?: string;
@@ -2592,10 +2642,10 @@ export class Routes extends Caller {
   /**
    * List webhooks that need attention.
    *
-   * Lists webhooks whose endpoint fails, that the gateway has disabled, whose plugin was stopped, or that have failed
-   * deliveries. The worst come first. A webhook that you have paused or switched off is listed only if it has failed
-   * deliveries. The request is cheap however many healthy webhooks there are, so you can repeat it every few seconds;
-   * with `limit=1` it returns the number of problems in `total`.
+   * Lists webhooks whose `state` has the severity `problem`, or that have failed deliveries. The worst come first. A
+   * webhook that you have paused or switched off is listed only if it has failed deliveries. The request is cheap
+   * however many healthy webhooks there are, so you can repeat it every few seconds; with `limit=1` it returns the
+   * number of problems in `total`.
    */
   listProblems(query?: ListProblemsQuery, options?: CallOptions): AsyncGenerator<Problem> {
     return this.list('/api/problems', query, options);

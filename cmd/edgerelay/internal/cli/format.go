@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +26,18 @@ func LocalTime(t time.Time) string {
 		return "-"
 	}
 	return t.Local().Format(shownTime)
+}
+
+var timeInText = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
+
+// WithLocalTimes returns a sentence of the API with its times in the local time zone.
+func WithLocalTimes(sentence string) string {
+	return timeInText.ReplaceAllStringFunc(sentence, func(s string) string {
+		if t, err := time.Parse(time.RFC3339, s); err == nil {
+			return LocalTime(t)
+		}
+		return s
+	})
 }
 
 // StripControl replaces control characters and line breaks, so that text from other users stays on its line.

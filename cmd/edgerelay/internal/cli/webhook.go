@@ -54,16 +54,22 @@ func (s *Session) OptionalWebhookID(ctx context.Context, given string) (string, 
 	return s.WebhookID(ctx, given)
 }
 
+// StateOf returns the state of a webhook in words that follow "is", and the reason for it. Nodes of older releases only
+// have a status.
+func StateOf(w *client.Webhook) (label, reason string) {
+	if w.State.Name == "" {
+		return strings.ReplaceAll(w.Status, "breaker_open", "on hold"), InCommands(strings.TrimPrefix(w.StatusReason, w.Status+": "))
+	}
+	return strings.ToLower(w.State.Label), WithLocalTimes(w.State.Reason)
+}
+
 // ShowWebhook prints the result of a request for a webhook.
 func (s *Session) ShowWebhook(w *client.Webhook, err error) error {
 	if err != nil {
 		return err
 	}
 	return s.Print(w.Answer, func(out io.Writer) {
-		status := w.Status
-		if reason := strings.TrimPrefix(w.StatusReason, w.Status+": "); reason != "" {
-			status += " (" + InCommands(reason) + ")"
-		}
+		label, reason := StateOf(w)
 		PrintPairs(out,
 			"id", w.ID,
 			"name", w.Name,
@@ -71,7 +77,9 @@ func (s *Session) ShowWebhook(w *client.Webhook, err error) error {
 			"method", Unless(w.Method == "POST", w.Method),
 			"events", strings.Join(w.Events, ", "),
 			"customer", w.Customer,
-			"status", status,
+			"status", label,
+			"reason", reason,
+			"advice", w.State.Advice,
 			"description", w.Description,
 			"channels", strings.Join(w.Channels, ", "),
 			"filter", w.Filter,

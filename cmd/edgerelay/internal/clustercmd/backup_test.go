@@ -99,6 +99,7 @@ func stored(v any) any {
 	case map[string]any:
 		if v["failed_deliveries"] != nil {
 			delete(v, "pending") // a replica may be behind when it counts a webhook's deliveries
+			delete(v, "state")   // a restored cluster is paused
 		}
 		for _, moment := range []string{"series", "since", "until", "last_used_at", "stats", "failed_deliveries", "waiting"} {
 			delete(v, moment)

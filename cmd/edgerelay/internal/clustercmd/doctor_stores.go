@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,7 +27,8 @@ type storeCheck struct {
 	found       findings
 	all, active int                        // webhooks
 	problems    map[string]*client.Problem // by webhook
-	hadOutage   map[string]bool            // by webhook
+	allPaused   int                        // webhooks
+	inOutage    map[string]int             // failed deliveries by webhook
 	plugins     map[string]bool            // the plugins of the webhooks, such as cents or cents@2
 	forbidden   bool
 	failed      bool
@@ -55,14 +58,17 @@ func (f *findings) stores(ctx context.Context, s *cli.Session, r *cli.Connection
 		})
 	}
 	workers.Wait()
-	all, active := 0, 0
+	all, active, allPaused := 0, 0, 0
 	for _, c := range checks {
 		if c.forbidden {
 			f.add("webhooks", "warning", "not checked: this needs a key that may read")
 			return
 		}
 		*f = append(*f, c.found...)
-		all, active = all+c.all, active+c.active
+		all, active, allPaused = all+c.all, active+c.active, allPaused+c.allPaused
+	}
+	if allPaused > 0 {
+		f.add("webhooks", "warning", "the pause of all deliveries holds back %d %s", allPaused, cli.Plural(allPaused, "webhook", "webhooks"))
 	}
 	switch unchecked := len(checks) - int(next.Load()); {
 	case failed.Load() && unchecked > 0:
@@ -122,9 +128,6 @@ func (c *storeCheck) add(check, status, format string, values ...any) {
 	c.found.add(check, status, format, values...)
 }
 
-// statusWords turns the status of a webhook into words that follow "is".
-var statusWords = strings.NewReplacer("breaker_open", "on hold", "_", " ")
-
 // webhooks reports the webhooks that don't receive all their events.
 func (c *storeCheck) webhooks(ctx context.Context) {
 	c.plugins = map[string]bool{}
@@ -142,27 +145,34 @@ func (c *storeCheck) webhooks(ctx context.Context) {
 		for _, use := range w.Plugins {
 			c.plugins[use.Name] = true
 		}
-		switch {
-		case w.Status == "active":
-			c.active++
-		case w.Status == "paused" && len(w.Quarantined) > 0: // the quarantine is the reason, and is reported below
-		default:
-			c.add("webhook "+w.ID, "warning", "%s is %s: %s", w.Name, statusWords.Replace(w.Status), cli.InCommands(strings.TrimPrefix(w.StatusReason, w.Status+": "))+c.causeOf(w))
-		}
-		if p := c.problems[w.ID]; p != nil && p.Problem == "key_blocked" {
-			c.add("webhook "+w.ID, "warning", "event %s keeps failing at %s, and holds up the ordering key %s. Other keys may be blocked too. Resend it when the receiver is repaired, or run %s",
-				p.EventID, w.Name, p.OrderingKey, relay.GiveUpCommand(w.ID, c.name, p.EventID))
-		}
-		for _, q := range w.Quarantined {
-			c.add("webhook "+w.ID, "warning", "%s waits because its plugin %s is quarantined: %s. Upload a fixed version, and name it in the webhook if that names the old one. Or use the plugin again: %s", w.Name, q.Plugin, q.Reason, relay.ReleaseCommand(w.ID, c.name, q.Plugin))
-		}
+		c.state(w)
+	}
+}
+
+// state reports the state of a webhook, with a command that helps if there is one.
+func (c *storeCheck) state(w *client.Webhook) {
+	label, reason := cli.StateOf(w)
+	switch s := &w.State; {
+	case label == "active":
+		c.active++
+	case s.Name == "all_paused":
+		c.allPaused++
+	case s.Name == "limited", len(w.Quarantined) > 0 && w.Status == "paused": // reported with their commands
+	case s.Name == "key_blocked":
+		c.add("webhook "+w.ID, "warning", "event %s keeps failing at %s, and holds up the ordering key %s. Other keys may be blocked too. Resend it when the receiver is repaired, or run %s",
+			s.EventID, w.Name, s.OrderingKey, relay.GiveUpCommand(w.ID, c.name, s.EventID))
+	default:
+		c.add("webhook "+w.ID, "warning", "%s (%s): %s", w.Name, label, strings.TrimSpace(reason+" "+s.Advice)+c.causeOf(w))
+	}
+	for _, q := range w.Quarantined {
+		c.add("webhook "+w.ID, "warning", "%s waits because its plugin %s is quarantined: %s. Upload a fixed version, and name it in the webhook if that names the old one. Or use the plugin again: %s", w.Name, q.Plugin, q.Reason, relay.ReleaseCommand(w.ID, c.name, q.Plugin))
 	}
 }
 
 // loadProblems loads the webhooks that need attention. Nodes of older versions don't know them, and webhooks reports
 // all other errors.
 func (c *storeCheck) loadProblems(ctx context.Context) {
-	c.problems, c.hadOutage = map[string]*client.Problem{}, map[string]bool{}
+	c.problems, c.inOutage = map[string]*client.Problem{}, map[string]int{}
 	for p, err := range c.ListProblems(ctx) {
 		if err != nil {
 			return
@@ -171,10 +181,10 @@ func (c *storeCheck) loadProblems(ctx context.Context) {
 	}
 }
 
-// causeOf returns how the last attempt failed, to follow the reason for a webhook's status.
+// causeOf returns how the last attempt failed, with the start of the response, to follow the reason for a state.
 func (c *storeCheck) causeOf(w *client.Webhook) string {
-	if p := c.problems[w.ID]; p != nil && (p.Problem == "on_hold" || p.Problem == "failing") {
-		return ". Last error: " + p.Message
+	if p := c.problems[w.ID]; p != nil && w.State.Severity == "problem" && p.Problem != "disabled" && p.Message != p.State.Reason {
+		return " Last error: " + p.Message
 	}
 	return ""
 }
@@ -182,9 +192,10 @@ func (c *storeCheck) causeOf(w *client.Webhook) string {
 // failures reports the webhooks with other failed deliveries than those of an outage.
 func (c *storeCheck) failures() {
 	for _, id := range slices.Sorted(maps.Keys(c.problems)) {
-		if p := c.problems[id]; p.FailedDeliveries > 0 && !c.hadOutage[id] {
-			c.add("webhook "+id, "warning", "%d failed %s to %s can be replayed. To see them, run %s",
-				p.FailedDeliveries, cli.Plural(p.FailedDeliveries, "delivery", "deliveries"), p.WebhookName, relay.FailuresCommand(id, c.name))
+		p := c.problems[id]
+		if n := p.FailedDeliveries - c.inOutage[id]; n > 0 {
+			c.add("webhook "+id, "warning", "%s failed %s to %s can be replayed. To see them, run %s",
+				strconv.Itoa(n)+cli.Unless(c.inOutage[id] == 0, " more"), cli.Plural(n, "delivery", "deliveries"), p.WebhookName, relay.FailuresCommand(id, c.name))
 		}
 	}
 }
@@ -201,7 +212,9 @@ func (c *storeCheck) outages(ctx context.Context) {
 			c.add("outages", "failed", "cannot be listed: %v", cli.Explain(err))
 			return
 		}
-		c.hadOutage[o.WebhookID] = true
+		if c.inOutage[o.WebhookID] = int(o.Deliveries); o.AtLeast {
+			c.inOutage[o.WebhookID] = math.MaxInt // the others were not counted
+		}
 		c.outage(o)
 	}
 }

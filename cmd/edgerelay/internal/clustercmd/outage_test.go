@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
@@ -80,5 +81,21 @@ func TestOutage(t *testing.T) {
 		if lines := logged(n, message); len(lines) != 1 {
 			t.Errorf("logged %d times: %v", len(lines), lines)
 		}
+	})
+}
+
+func TestDoctorCountsRejectedDeliveriesBesideThoseOfAnOutage(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		statuses := make(chan int, 1)
+		id := n.Subscribe(t, servertest.Receive(t, func(*http.Request) int { return <-statuses }).URL, `,"max_retries":1`).ID
+		for _, status := range []int{422, 422, 503} {
+			statuses <- status
+			n.PublishOrder(t)
+			<-time.After(time.Second)
+		}
+		clitest.Run(t, n.URL, "doctor").Want(t, 0, "test (failing): Every attempt since", "1 delivery to test failed from", "2 more failed deliveries")
+		clitest.Run(t, n.URL, "webhooks", "list").Want(t, 0, "failing", "has failed with HTTP 503.")
+		clitest.Run(t, n.URL, "webhooks", "get", id).Want(t, 0, "failing", "has failed with HTTP 503.")
 	})
 }

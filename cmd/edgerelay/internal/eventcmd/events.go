@@ -110,7 +110,7 @@ func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
 func reasonOf(d *client.Delivery) string {
 	switch {
 	case d.Waiting != nil:
-		return cli.StripControl(d.Waiting.Message)
+		return cli.StripControl(cli.WithLocalTimes(d.Waiting.Message))
 	case d.ResponseExcerpt != "" && d.Error != "":
 		return cli.StripControl(d.Error + ": " + d.ResponseExcerpt)
 	}

@@ -33,14 +33,17 @@ type webhookListCmd struct {
 	Text     string `placeholder:"TEXT" help:"Only webhooks with this text in the name, URL, description or event types."`
 	Customer string `placeholder:"ID" help:"Only webhooks of this customer."`
 	Status   string `enum:"active,paused,disabled,failing,breaker_open,problem," default:"" placeholder:"STATUS" help:"Only active, paused, disabled, failing or breaker_open ones, or all with a problem."`
+	State    string `placeholder:"STATE" help:"Only webhooks in this state, such as active, on_hold or retry_after."`
 	Limit    int    `default:"0" placeholder:"N" help:"Maximum number of rows. Default: all."`
 }
 
 // Run lists the webhooks.
 func (c *webhookListCmd) Run(ctx context.Context, s *cli.Session) error {
-	return cli.PrintList(s, s.FindWebhooks(ctx, client.WebhookFilter{Text: c.Text, Status: c.Status, Customer: c.Customer}), c.Limit, func(w *client.Webhook) client.Answer { return w.Answer },
-		[]string{"ID", "NAME", "STATUS", "EVENTS", "URL", "CUSTOMER"}, func(w *client.Webhook) []string {
-			return []string{w.ID, cli.StripControl(w.Name), w.Status, strings.Join(w.Events, ","), cli.StripControl(w.URL), cli.OrDash(w.Customer)}
+	return cli.PrintList(s, s.FindWebhooks(ctx, client.WebhookFilter{Text: c.Text, Status: c.Status, State: c.State, Customer: c.Customer}), c.Limit, func(w *client.Webhook) client.Answer { return w.Answer },
+		[]string{"ID", "NAME", "STATUS", "EVENTS", "URL", "CUSTOMER", "REASON"}, func(w *client.Webhook) []string {
+			label, reason := cli.StateOf(w)
+			return []string{w.ID, cli.StripControl(w.Name), label, strings.Join(w.Events, ","), cli.StripControl(w.URL), cli.OrDash(w.Customer),
+				cli.OrDash(cli.StripControl(reason))}
 		})
 }
 

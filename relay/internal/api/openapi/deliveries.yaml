@@ -268,7 +268,7 @@ paths:
       operationId: listProblems
       tags: [Deliveries]
       summary: List webhooks that need attention
-      description: "Lists webhooks whose endpoint fails, that the gateway has disabled, whose plugin was stopped, or that have failed deliveries. The worst come first. A webhook that you have paused or switched off is listed only if it has failed deliveries. The request is cheap however many healthy webhooks there are, so you can repeat it every few seconds; with `limit=1` it returns the number of problems in `total`."
+      description: "Lists webhooks whose `state` has the severity `problem`, or that have failed deliveries. The worst come first. A webhook that you have paused or switched off is listed only if it has failed deliveries. The request is cheap however many healthy webhooks there are, so you can repeat it every few seconds; with `limit=1` it returns the number of problems in `total`."
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
@@ -554,13 +554,14 @@ components:
     Problem:
       type: object
       description: A webhook that needs attention.
-      required: [webhook_id, webhook_name, url, problem, message, since, next_attempt_at, pending, oldest_pending_at, failed_deliveries]
+      required: [webhook_id, webhook_name, url, problem, state, message, since, next_attempt_at, pending, oldest_pending_at, failed_deliveries]
       additionalProperties: false
       properties:
         webhook_id: {type: string, format: uuid}
         webhook_name: {type: string}
         url: {type: string}
-        problem: {enum: [on_hold, disabled, plugin_stopped, failing, key_blocked, limited, failed_deliveries], description: "`on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries have used up their attempts."}
+        problem: {enum: [on_hold, disabled, plugin_stopped, failing, key_blocked, limited, failed_deliveries], description: "A coarser kind than `state`. `on_hold`: the receiver fails constantly or has asked to wait, and its deliveries wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps failing. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries have used up their attempts."}
+        state: {$ref: '#/components/schemas/WebhookState'}
         message: {type: string, description: The cause., examples: ['HTTP 401: Invalid signature']}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When it began. For `failed_deliveries`: when the oldest of them failed. Null if it isn't known, as for webhooks that an older release disabled."}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "With `on_hold`: when the next attempt is made."}

@@ -10,6 +10,7 @@ paths:
         - {$ref: '#/components/parameters/Cursor'}
         - {name: text, in: query, description: "Search in name, URL, description, customer and event types (ignoring case), or an exact id. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: orders}
         - {name: status, in: query, description: "Only webhooks with this status; `problem` selects those that `GET /api/problems` lists.", schema: {enum: [active, paused, disabled, failing, breaker_open, problem]}}
+        - {name: state, in: query, description: "Only webhooks whose `state` has this name.", schema: {$ref: '#/components/schemas/StateName'}}
         - {name: customer, in: query, description: Only webhooks of this customer., schema: {$ref: '#/components/schemas/Customer'}}
       responses:
         "200":
@@ -83,6 +84,7 @@ paths:
                   auto_replay: false
                   plugins: []
                   quarantined: []
+                  state: {name: active, label: Active, severity: ok, reason: null, advice: null, since: null, until: null}
                   status: active
                   status_reason: null
                   next_attempt_at: null
@@ -269,7 +271,7 @@ components:
         data: {type: object}
     Webhook:
       type: object
-      required: [id, name, url, customer, events, description, is_active, paused, headers, ip_whitelist, tls, auth, channels, filter, signing, signature, format, method, success, give_up, timeout_seconds, max_retries, retry, rate_limit, batch, max_in_flight, ordered, auto_replay, plugins, quarantined, status, status_reason, next_attempt_at, created_at, updated_at]
+      required: [id, name, url, customer, events, description, is_active, paused, headers, ip_whitelist, tls, auth, channels, filter, signing, signature, format, method, success, give_up, timeout_seconds, max_retries, retry, rate_limit, batch, max_in_flight, ordered, auto_replay, plugins, quarantined, state, status, status_reason, next_attempt_at, created_at, updated_at]
       unevaluatedProperties: false
       properties:
         id: {type: string, format: uuid}
@@ -315,14 +317,33 @@ components:
             required: [plugin, reason, since]
             additionalProperties: false
             properties: {plugin: {$ref: '#/components/schemas/PluginRef'}, reason: {type: string}, since: {$ref: '#/components/schemas/Seconds'}}
-        status: {enum: [active, paused, disabled, failing, breaker_open]}
+        state: {$ref: '#/components/schemas/WebhookState'}
+        status: {enum: [active, paused, disabled, failing, breaker_open], description: "Knows fewer cases than `state`: a webhook can be `active` while nothing arrives."}
         status_reason: {type: [string, 'null'], description: "Why the webhook is not `active`."}
         next_attempt_at: {type: [string, 'null'], format: date-time, description: "With `breaker_open`: when the next attempt is made."}
-        pending: {type: integer, minimum: 0, description: "The number of deliveries that wait or are retried. Not in responses to creation and rotation."}
-        failed_deliveries: {type: integer, minimum: 0, description: "Deliveries that have used up their attempts and were not replayed. Not in responses to creation and rotation."}
+        pending: {type: integer, minimum: 0, description: "The number of deliveries that wait or are retried."}
+        failed_deliveries: {type: integer, minimum: 0, description: "Deliveries that have used up their attempts and were not replayed."}
         secret_rotation_ends_at: {$ref: '#/components/schemas/Seconds', description: "Only during a secret rotation: the end of its grace period."}
         created_at: {$ref: '#/components/schemas/Seconds'}
         updated_at: {$ref: '#/components/schemas/Seconds'}
+    StateName:
+      description: "The manual's page on webhooks explains each state. Customers see `at_sender` for those whose cause is internal to the platform. Later releases may add names."
+      enum: [active, switched_off, plugin_stopped, paused, all_paused, on_hold, retry_after, plugin_failing, failing, key_blocked, filter_failing, no_leader, retrying, limited, slow_receiver, slow_plugins, at_sender]
+    WebhookState:
+      type: object
+      description: Whether the events of a webhook arrive, and if not, why.
+      required: [name, label, severity, reason, advice, since, until]
+      additionalProperties: false
+      properties:
+        name: {$ref: '#/components/schemas/StateName'}
+        label: {type: string, description: The state in a word or two., examples: [Waiting]}
+        severity: {enum: [ok, notice, problem], description: "`notice`: deliveries wait, but that is intended or may pass by itself. `problem`: `GET /api/problems` lists the webhook."}
+        reason: {type: [string, 'null'], description: A sentence for people. Null if there is nothing to say., examples: ['Waiting until 2025-01-16T05:10:00Z, as the receiver asked.']}
+        advice: {type: [string, 'null'], description: "What happens next, or what helps."}
+        since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: When the state began. Null if that is not known.}
+        until: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: When the next attempt is made. Null if that is not known.}
+        event_id: {type: string, description: "With `key_blocked` and `filter_failing`: an event that shows the cause."}
+        ordering_key: {type: string, description: "The ordering key of that event, if it is blocked."}
     Settings:
       type: object
       properties:
@@ -446,7 +467,7 @@ components:
       allOf: [{$ref: '#/components/schemas/Settings'}]
       type: object
       unevaluatedProperties: false
-      properties: {id: true, secret: true, public_key: true, status: true, status_reason: true, next_attempt_at: true, quarantined: true, pending: true, failed_deliveries: true, secret_rotation_ends_at: true, created_at: true, updated_at: true}
+      properties: {id: true, secret: true, public_key: true, state: true, status: true, status_reason: true, next_attempt_at: true, quarantined: true, pending: true, failed_deliveries: true, secret_rotation_ends_at: true, created_at: true, updated_at: true}
       description: "Only the given fields are changed. Read-only fields, such as `id` and `secret`, are ignored."
     RateLimit:
       type: object

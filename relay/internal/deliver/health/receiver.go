@@ -93,7 +93,7 @@ func (r *Receiver) Merge(other *Receiver) {
 }
 
 // Describe returns the receiver's health for users. next is when the next attempt may start.
-func (r *Receiver) Describe(next time.Time) (h relay.DeliveryHealth) {
+func (r *Receiver) Describe(next, now time.Time) (h relay.DeliveryHealth) {
 	s := &r.Streak
 	switch {
 	case r.Breaker.Open:
@@ -112,6 +112,12 @@ func (r *Receiver) Describe(next time.Time) (h relay.DeliveryHealth) {
 			Status: "failing",
 			Since:  s.First.UnixMilli(),
 			Reason: systemevent.DescribeStreak(s.Failures, s.First),
+		}
+	}
+	if h.Asked = r.PausedUntil.After(now) && r.PausedUntil.Equal(r.ResumesAt()); h.Asked {
+		h.NextAt = next.UnixMilli()
+		if s.Failures > 0 {
+			h.Since = s.First.UnixMilli()
 		}
 	}
 	return h

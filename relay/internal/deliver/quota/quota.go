@@ -188,21 +188,21 @@ func (m *Manager) Health(webhook uint32) (h relay.DeliveryHealth) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if limits := m.webhooks[webhook]; limits != nil && limits.borrowed == nil {
-		h = limits.receiver.Describe(limits.nextStart())
+		h = limits.receiver.Describe(limits.nextStart(), m.opt.Now())
 	}
 	return h
 }
 
-// Unhealthy returns those of the webhooks that have an unhealthy receiver and whose quota this node owns.
+// Unhealthy returns those of the webhooks whose receiver fails or has asked to wait, and whose quota this node owns.
 func (m *Manager) Unhealthy(webhooks relay.WebhookSet) map[uint32]relay.DeliveryHealth {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	all := map[uint32]relay.DeliveryHealth{}
+	all, now := map[uint32]relay.DeliveryHealth{}, m.opt.Now()
 	for webhook, limits := range relay.Among(webhooks, m.webhooks) {
 		if limits.borrowed != nil {
 			continue
 		}
-		if h := limits.receiver.Describe(limits.nextStart()); h.Status != "" {
+		if h := limits.receiver.Describe(limits.nextStart(), now); h.Status != "" || h.Asked {
 			all[webhook] = h
 		}
 	}

@@ -151,7 +151,7 @@ func (r *Reporter) report(ctx context.Context) error {
 	err := state.OutageReports(r.Metadata.View(), func(row *state.OutageReport) {
 		summary := row.Until > r.published[row.Webhook] && now.Sub(time.UnixMilli(row.Until)) < maxAge
 		w := r.Registry.Webhook(row.Webhook)
-		if _, sick := unhealthy[row.Webhook]; summary || row.DownSince != 0 && !sick && w != nil && !w.DeliveriesPaused() {
+		if sick := unhealthy[row.Webhook].Status != ""; summary || row.DownSince != 0 && !sick && w != nil && !w.DeliveriesPaused() {
 			due = append(due, row)
 		}
 	})
@@ -170,7 +170,7 @@ func (r *Reporter) report(ctx context.Context) error {
 		if err := r.publishSummary(ctx, w, row, readers); err != nil {
 			return err
 		}
-		if _, sick := unhealthy[row.Webhook]; row.DownSince != 0 && !sick && !w.DeliveriesPaused() {
+		if sick := unhealthy[row.Webhook].Status != ""; row.DownSince != 0 && !sick && !w.DeliveriesPaused() {
 			if err := r.publishRecovery(ctx, w, row, readers); err != nil {
 				return err
 			}

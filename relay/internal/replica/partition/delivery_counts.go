@@ -13,13 +13,16 @@ type partitionCounts struct {
 	Partition int // Identity.Index
 	Webhooks  map[uint32]relay.DeliveryCounts
 	FailedAt  map[uint32]int64 `json:",omitempty"` // when a delivery of a webhook last failed, in unix ms
+	// Streaks and SucceededAt are those of the streakCounter. They are set only for other nodes.
+	Streaks     map[uint32]relay.Streaks `json:",omitempty"`
+	SucceededAt map[uint32]int64         `json:",omitempty"`
 }
 
 // DeliveryCounts counts the unfinished and the failed deliveries of some webhooks. It has no webhook without any.
 // Partitions without a replica on this node are left out while their leader is unreachable.
 func (e *Events) DeliveryCounts(webhooks relay.WebhookSet) map[uint32]relay.DeliveryCounts {
 	all := map[uint32]relay.DeliveryCounts{}
-	e.eachPartition(webhooks, func(p *partitionCounts) {
+	e.eachCounts(webhooks, func(p *partitionCounts) {
 		for webhook, n := range relay.Among(webhooks, p.Webhooks) {
 			sum := all[webhook]
 			all[webhook] = relay.DeliveryCounts{Pending: sum.Pending + n.Pending, Failed: sum.Failed + n.Failed}
@@ -32,7 +35,7 @@ func (e *Events) DeliveryCounts(webhooks relay.WebhookSet) map[uint32]relay.Deli
 // system events don't count. Like DeliveryCounts, it may lack partitions.
 func (e *Events) LastFailures() map[uint32]int64 {
 	all := map[uint32]int64{}
-	e.eachPartition(relay.AllWebhooks, func(p *partitionCounts) {
+	e.eachCounts(relay.AllWebhooks, func(p *partitionCounts) {
 		for webhook, at := range p.FailedAt {
 			all[webhook] = max(all[webhook], at)
 		}
@@ -40,13 +43,18 @@ func (e *Events) LastFailures() map[uint32]int64 {
 	return all
 }
 
-// eachPartition calls fn with the counts of each partition that this node holds or whose leader answers. They include
+// eachCounts calls fn with the counts of each partition that this node holds or whose leader answers. They include
 // at least the given webhooks.
-func (e *Events) eachPartition(webhooks relay.WebhookSet, fn func(*partitionCounts)) {
+func (e *Events) eachCounts(webhooks relay.WebhookSet, fn func(*partitionCounts)) {
+	e.eachPartition(func(p *Partition) { fn(p.counts(webhooks)) }, fn)
+}
+
+// eachPartition calls local for each partition that this node holds, and remote for each other whose leader answers.
+func (e *Events) eachPartition(local func(*Partition), remote func(*partitionCounts)) {
 	elsewhere := map[int]bool{}
 	for _, p := range e.partitions.Started() {
 		if p.IsLocal() {
-			fn(p.counts(webhooks))
+			local(p)
 		} else {
 			elsewhere[p.Index] = true
 		}
@@ -58,14 +66,16 @@ func (e *Events) eachPartition(webhooks relay.WebhookSet, fn func(*partitionCoun
 		for _, p := range *node {
 			if elsewhere[p.Partition] {
 				delete(elsewhere, p.Partition) // during a leader change, two nodes may report it
-				fn(&p)
+				remote(&p)
 			}
 		}
 	}
 }
 
 func (p *Partition) counts(webhooks relay.WebhookSet) *partitionCounts {
-	return &partitionCounts{p.Index, p.deliveries.byWebhook(webhooks), p.deliveries.lastFailures(webhooks)}
+	return &partitionCounts{
+		Partition: p.Index, Webhooks: p.deliveries.byWebhook(webhooks), FailedAt: p.deliveries.lastFailures(webhooks),
+	}
 }
 
 // serveDeliveryCounts returns the numbers of deliveries of all partitions that this node leads.
@@ -73,7 +83,9 @@ func (p *Partitions) serveDeliveryCounts(context.Context, string, []byte) ([]byt
 	led := []*partitionCounts{}
 	for _, partition := range p.Started() {
 		if partition.Leads() {
-			led = append(led, partition.counts(relay.AllWebhooks))
+			counts := partition.counts(relay.AllWebhooks)
+			counts.Streaks, counts.SucceededAt = partition.streaks.among(relay.AllWebhooks)
+			led = append(led, counts)
 		}
 	}
 	return peer.JSON(led, nil)

@@ -57,6 +57,7 @@ type Partition struct {
 	leading    leading
 	outcomes   outcomes
 	deliveries deliveryCounter
+	streaks    streakCounter
 	oldest     oldestPending
 
 	stopping sync.Once
@@ -118,7 +119,10 @@ func (p *Partition) load() error {
 	}
 	p.closed.Store(closed != nil)
 	p.oldest.searchFrom(0)
-	return p.deliveries.load(p.group.View(), p.opt.Registry, p.opt.Clock.Now())
+	if err := p.deliveries.load(p.group.View(), p.opt.Registry, p.opt.Clock.Now()); err != nil {
+		return err
+	}
+	return p.streaks.load(p.group.View(), p.deliveries.byWebhook(relay.AllWebhooks))
 }
 
 func (p *Partition) close() {
@@ -286,6 +290,7 @@ func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
 	}
 	m.opt.Consumer.OnApplied()
 	for _, r := range results {
+		m.streaks.applied(r.(*state.Result), m.opt.Registry)
 		m.deliveries.applied(r.(*state.Result), m.opt.Registry, m.opt.Clock.Now())
 	}
 	if dispatcher := m.leading.dispatcher; dispatcher != nil {

@@ -31,8 +31,7 @@ const (
 	MethodDeliveryCounts uint8 = 36 // -> numbers of deliveries by partition and webhook
 	MethodFindText       uint8 = 37 // partition, text request -> state.TextMatches
 	MethodKeyRotation    uint8 = 38 // new keys that encrypt secrets, if any -> the node's keys, encrypted
-	MethodBlockedKeys    uint8 = 39 // -> relay.BlockedKey by webhook
-	MethodLimited        uint8 = 40 // -> relay.Limited by webhook
+	MethodObstacles      uint8 = 41 // -> []relay.Obstacle by webhook
 	// MethodQuota carries the quota protocol between two nodes: one owns the quota of webhooks, the other borrows from
 	// it. relay/internal/deliver/quota defines its messages.
 	MethodQuota uint8 = 64

@@ -29,10 +29,10 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RemoveNodeQuery", "Repair",
 "RepairClusterRequest", "RepartitionClusterRequest", "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed",
 "ResendEventsRequest", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest",
-"SecretKeys", "SetReplicasRequest", "Signature", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store",
-"StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
+"SecretKeys", "SetReplicasRequest", "Signature", "StateName", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries",
+"Store", "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
 "TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "TransferPartitionRequest", "Waiting", "Warning",
-"Webhook", "WebhookChange", "WebhookQuarantined", "WebhookWithSecret"]
+"Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -41,6 +41,13 @@ delivered. `error`: the plugin failed.
 
 Role = Literal["admin", "manage", "support", "publish", "read", "monitor"]
 """What the key may do; see Authorization."""
+
+StateName = Literal["active", "switched_off", "plugin_stopped", "paused", "all_paused", "on_hold", "retry_after",
+"plugin_failing", "failing", "key_blocked", "filter_failing", "no_leader", "retrying", "limited", "slow_receiver",
+"slow_plugins", "at_sender"]
+"""The manual's page on webhooks explains each state. Customers see `at_sender` for those whose cause is internal to the
+platform. Later releases may add names.
+"""
 
 
 class Attempt(TypedDict):
@@ -759,6 +766,8 @@ class ListWebhooksQuery(TypedDict):
     """Search in name, URL, description, customer and event types (ignoring case), or an exact id. At most 200 bytes."""
     status: NotRequired[Literal["active", "paused", "disabled", "failing", "breaker_open", "problem"]]
     """Only webhooks with this status; `problem` selects those that `GET /api/problems` lists."""
+    state: NotRequired[StateName]
+    """Only webhooks whose `state` has this name."""
     customer: NotRequired[str]
     """Only webhooks of this customer."""
 
@@ -1047,6 +1056,8 @@ class Plugin(TypedDict):
     """True if the script runs with the JavaScript engine of another release. Upload it again to get the current one."""
     exports: list[str]
     """The functions and memories that the module exports."""
+    failing: bool
+    """The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details."""
     used_by: list[str]
     """The webhooks that use this version."""
     quarantined: list[PluginQuarantined]
@@ -1177,6 +1188,8 @@ class PluginWithCompileMs(TypedDict):
     """True if the script runs with the JavaScript engine of another release. Upload it again to get the current one."""
     exports: list[str]
     """The functions and memories that the module exports."""
+    failing: bool
+    """The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details."""
     used_by: list[str]
     """The webhooks that use this version."""
     quarantined: list[PluginQuarantined]
@@ -1260,12 +1273,14 @@ class Problem(TypedDict):
     webhook_name: str
     url: str
     problem: Literal["on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "limited", "failed_deliveries"]
-    """`on_hold`: the endpoint fails constantly, and its deliveries wait. `disabled`: the gateway has disabled the
-    webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have
-    failed. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails.
-    `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or
-    more. `failed_deliveries`: deliveries have used up their attempts.
+    """A coarser kind than `state`. `on_hold`: the receiver fails constantly or has asked to wait, and its deliveries
+    wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries
+    wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps failing. `key_blocked`: events
+    of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only with `limited=true`:
+    the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries
+    have used up their attempts.
     """
+    state: WebhookState
     message: str
     """The cause."""
     since: str | None
@@ -1780,11 +1795,13 @@ class TransferPartitionRequest(TypedDict):
 class Waiting(TypedDict):
     """Why a delivery isn't finished."""
 
-    reason: Literal["queued", "retry", "in_order", "on_hold", "paused", "inactive", "plugin_stopped", "all_paused"]
+    reason: Literal["queued", "retry", "in_order", "on_hold", "retry_after", "paused", "inactive", "plugin_stopped",
+    "all_paused"]
     """`queued`: it is next in line, or being sent. `retry`: an attempt failed, and the next one has a time. `in_order`:
-    an earlier event with the same ordering key comes first. `on_hold`: the endpoint fails constantly and is only tried
-    from time to time. `paused`, `inactive`: the webhook is paused, switched off or disabled. `plugin_stopped`: a plugin
-    kept failing. `all_paused`: an administrator has paused all deliveries.
+    an earlier event with the same ordering key comes first. `on_hold`: the receiver fails constantly and is only tried
+    from time to time. `retry_after`: the receiver has asked to wait. `paused`, `inactive`: the webhook is paused,
+    switched off or disabled. `plugin_stopped`: a plugin kept failing. `all_paused`: an administrator has paused all
+    deliveries.
     """
     message: str
     """The reason in words."""
@@ -1899,15 +1916,17 @@ class Webhook(TypedDict):
     """Plugins that failed five times in a row for this webhook. Its deliveries wait until you change `plugins` or
     release the plugin.
     """
+    state: WebhookState
     status: Literal["active", "paused", "disabled", "failing", "breaker_open"]
+    """Knows fewer cases than `state`: a webhook can be `active` while nothing arrives."""
     status_reason: str | None
     """Why the webhook is not `active`."""
     next_attempt_at: str | None
     """With `breaker_open`: when the next attempt is made."""
     pending: NotRequired[int]
-    """The number of deliveries that wait or are retried. Not in responses to creation and rotation."""
+    """The number of deliveries that wait or are retried."""
     failed_deliveries: NotRequired[int]
-    """Deliveries that have used up their attempts and were not replayed. Not in responses to creation and rotation."""
+    """Deliveries that have used up their attempts and were not replayed."""
     secret_rotation_ends_at: NotRequired[str]
     """Only during a secret rotation: the end of its grace period."""
     created_at: str
@@ -2014,6 +2033,33 @@ class WebhookQuarantined(TypedDict):
     since: str
 
 
+class WebhookState(TypedDict):
+    """Whether the events of a webhook arrive, and if not, why."""
+
+    name: StateName
+    """The manual's page on webhooks explains each state. Customers see `at_sender` for those whose cause is internal to
+    the platform. Later releases may add names.
+    """
+    label: str
+    """The state in a word or two."""
+    severity: Literal["ok", "notice", "problem"]
+    """`notice`: deliveries wait, but that is intended or may pass by itself. `problem`: `GET /api/problems` lists the
+    webhook.
+    """
+    reason: str | None
+    """A sentence for people. Null if there is nothing to say."""
+    advice: str | None
+    """What happens next, or what helps."""
+    since: str | None
+    """When the state began. Null if that is not known."""
+    until: str | None
+    """When the next attempt is made. Null if that is not known."""
+    event_id: NotRequired[str]
+    """With `key_blocked` and `filter_failing`: an event that shows the cause."""
+    ordering_key: NotRequired[str]
+    """The ordering key of that event, if it is blocked."""
+
+
 class WebhookWithSecret(TypedDict):
     id: str
     name: str
@@ -2109,15 +2155,17 @@ class WebhookWithSecret(TypedDict):
     """Plugins that failed five times in a row for this webhook. Its deliveries wait until you change `plugins` or
     release the plugin.
     """
+    state: WebhookState
     status: Literal["active", "paused", "disabled", "failing", "breaker_open"]
+    """Knows fewer cases than `state`: a webhook can be `active` while nothing arrives."""
     status_reason: str | None
     """Why the webhook is not `active`."""
     next_attempt_at: str | None
     """With `breaker_open`: when the next attempt is made."""
     pending: NotRequired[int]
-    """The number of deliveries that wait or are retried. Not in responses to creation and rotation."""
+    """The number of deliveries that wait or are retried."""
     failed_deliveries: NotRequired[int]
-    """Deliveries that have used up their attempts and were not replayed. Not in responses to creation and rotation."""
+    """Deliveries that have used up their attempts and were not replayed."""
     secret_rotation_ends_at: NotRequired[str]
     """Only during a secret rotation: the end of its grace period."""
     created_at: str
@@ -2435,10 +2483,10 @@ class Routes(Caller):
     def list_problems(self, **query: Unpack[ListProblemsQuery]) -> Iterator[Problem]:
         """List webhooks that need attention.
 
-        Lists webhooks whose endpoint fails, that the gateway has disabled, whose plugin was stopped, or that have
-        failed deliveries. The worst come first. A webhook that you have paused or switched off is listed only if it has
-        failed deliveries. The request is cheap however many healthy webhooks there are, so you can repeat it every few
-        seconds; with `limit=1` it returns the number of problems in `total`.
+        Lists webhooks whose `state` has the severity `problem`, or that have failed deliveries. The worst come first. A
+        webhook that you have paused or switched off is listed only if it has failed deliveries. The request is cheap
+        however many healthy webhooks there are, so you can repeat it every few seconds; with `limit=1` it returns the
+        number of problems in `total`.
         """
         return self._list("/api/problems", query=query)
 

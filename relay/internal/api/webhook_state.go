@@ -1,0 +1,157 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// This file decides the state of a webhook. Webhooks, problems, events and plugins all show its result.
+
+// stateFacts is what the cluster knows in memory about the deliveries of some webhooks. Healthy ones have no entries.
+type stateFacts struct {
+	now       int64 // unix ms
+	pauses    *relay.Pauses
+	counts    map[uint32]relay.DeliveryCounts
+	health    map[uint32]relay.DeliveryHealth
+	obstacles map[uint32][]relay.Obstacle
+	streaks   map[uint32]relay.Streaks
+}
+
+func gatherFacts(opt *Options, webhooks relay.WebhookSet) *stateFacts {
+	f := &stateFacts{
+		now: opt.Now().UnixMilli(), pauses: opt.Cluster.Pauses(), counts: opt.Partitions.DeliveryCounts(webhooks),
+		health: opt.Receivers.Unhealthy(webhooks), obstacles: opt.Receivers.Obstacles(webhooks),
+	}
+	f.streaks = opt.Partitions.Streaks(webhooks, slices.Collect(maps.Keys(f.obstacles)))
+	return f
+}
+
+// setOf returns the set of some webhooks. It sorts ordinals.
+func setOf(ordinals ...uint32) relay.WebhookSet {
+	slices.Sort(ordinals)
+	return relay.WebhookSet{Ordinals: ordinals}
+}
+
+// condition is one reason why the events of a webhook don't arrive.
+type condition struct {
+	relay.Obstacle
+	*stateKind
+	webhook  *relay.Webhook
+	severity string
+	attempts relay.Streak // the webhook's failed attempts since its last success
+}
+
+// longPause is the shortest pause by Retry-After that is a problem. Receivers with a rate limit ask for shorter ones
+// all the time.
+const longPause = 10 * time.Second
+
+// conditionsOf returns all that keeps the events of a webhook from arriving, the most important first. The first is the
+// webhook's state. The last is always relay.WaitTurn.
+func (f *stateFacts) conditionsOf(w *relay.Webhook) (all []condition) {
+	counts, health, streaks := f.counts[w.Ordinal], f.health[w.Ordinal], f.streaks[w.Ordinal]
+	attempts := streaks.Attempts
+	add := func(o relay.Obstacle) *condition {
+		kind := kindOf(o.Wait)
+		all = append(all, condition{o, kind, w, kind.severity, attempts})
+		return &all[len(all)-1]
+	}
+	lasts := func(s relay.Streak) bool { return s.N >= relay.LastingStreak || s.N > 0 && streaks.SucceededAt == 0 }
+
+	switch held := w.HeldBy(); held {
+	case "":
+	case relay.WaitDisabled:
+		add(relay.Obstacle{Wait: held, Since: w.DisabledAt * 1000})
+	case relay.WaitPluginStopped:
+		q := &w.Quarantined[0]
+		add(relay.Obstacle{Wait: held, Since: q.At * 1000, Plugin: fmt.Sprintf("%s@%d", q.Name, q.Version)})
+	default:
+		add(relay.Obstacle{Wait: held})
+	}
+	if f.pauses.Paused() {
+		add(relay.Obstacle{Wait: relay.WaitAllPaused, Since: f.pauses.Since})
+	}
+	if health.Status == "breaker_open" {
+		add(relay.Obstacle{Wait: relay.WaitOnHold, Since: health.Since, Until: health.NextAt})
+	}
+	if health.Asked {
+		c := add(relay.Obstacle{Wait: relay.WaitRetryAfter, Since: health.Since, Until: health.NextAt})
+		if health.Status == "" && c.Until-cmp.Or(c.Since, f.now) < longPause.Milliseconds() {
+			c.severity = severityNotice
+		}
+	}
+
+	failing := relay.Obstacle{Wait: relay.WaitFailing, Since: cmp.Or(health.Since, attempts.First)}
+	lost := attempts.Dead && counts.Failed > 0
+	plugin, inPlugin := strings.CutPrefix(attempts.Error, relay.PluginError)
+	switch {
+	case inPlugin && (lost || health.Status != "" || counts.Pending > 0 && lasts(attempts)):
+		failing.Wait, failing.Plugin, failing.OnError = relay.WaitPluginFailing, plugin, relay.OnErrorRetry
+		add(failing)
+	case lost || health.Status == "failing":
+		add(failing)
+	case attempts.N > 0 && counts.Pending > 0:
+		add(relay.Obstacle{Wait: relay.WaitRetry, Since: attempts.First})
+	}
+
+	if s := streaks.Filter; lasts(s) && s.Version == w.Version {
+		add(relay.Obstacle{Wait: relay.WaitFilterFailing, Since: s.First, EventID: s.EventID})
+	}
+	if streaks.Leaderless {
+		add(relay.Obstacle{Wait: relay.WaitLeader})
+	}
+	for _, o := range f.obstacles[w.Ordinal] {
+		// A newer node may know more reasons. And the plugin may have worked on another node since.
+		if kindOf(o.Wait) != nil && (o.Last == 0 || o.Last >= streaks.SucceededAt) {
+			add(o)
+		}
+	}
+	add(relay.Obstacle{Wait: relay.WaitTurn})
+	slices.SortFunc(all, func(a, b condition) int {
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.Since, b.Since))
+	})
+	return all
+}
+
+// stateOf returns the state of a webhook. A problem comes before a notice, unless a person has stopped the deliveries.
+func (f *stateFacts) stateOf(w *relay.Webhook) condition {
+	all := f.conditionsOf(w)
+	if i := slices.IndexFunc(all, func(c condition) bool { return c.byPerson || c.severity == severityProblem }); i >= 0 {
+		return all[i]
+	}
+	return all[0]
+}
+
+// stateJSON is the JSON of a webhook's state.
+type stateJSON struct {
+	Name     string  `json:"name"`
+	Label    string  `json:"label"`
+	Severity string  `json:"severity"`
+	Reason   *string `json:"reason"`
+	Advice   *string `json:"advice"`
+	Since    any     `json:"since"`
+	Until    any     `json:"until"`
+	// EventID and OrderingKey name an event that shows the cause.
+	EventID     string `json:"event_id,omitempty"`
+	OrderingKey string `json:"ordering_key,omitempty"`
+}
+
+// newStateJSON returns a state as the request's key may see it.
+func (r *request) newStateJSON(c condition) *stateJSON {
+	s := &stateJSON{Name: c.name, Label: c.label, Severity: c.severity, Since: at(c.Since), Until: at(c.Until)}
+	if r.principal.Customer != "" && c.forCustomer != "" {
+		s.Name, s.Label, s.Reason = stateAtSender, "Delayed", new(c.forCustomer)
+		if c.severity == severityProblem {
+			s.Label = "Sender fault"
+		}
+		return s
+	}
+	reason, advice := c.describe(r, &c)
+	s.Reason, s.Advice, s.EventID, s.OrderingKey = orNull(reason), orNull(advice), c.EventID, c.OrderingKey
+	return s
+}

@@ -1,0 +1,186 @@
+package partition
+
+import (
+	"maps"
+	"sync"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// streakCounter knows what has gone wrong for the webhooks of a partition since their last success. Every replica
+// derives that from the log entries. Errors of filters are forgotten at a restart.
+type streakCounter struct {
+	mu        sync.Mutex
+	streaks   map[uint32]relay.Streaks // only webhooks with errors
+	succeeded map[uint32]int64         // see relay.Streaks.SucceededAt; a missing one has not been read from the log
+}
+
+// load restores the streaks of the webhooks with pending or failed deliveries from the attempt log.
+func (c *streakCounter) load(r state.Reader, webhooks map[uint32]relay.DeliveryCounts) error {
+	streaks, succeeded := map[uint32]relay.Streaks{}, map[uint32]int64{}
+	for webhook := range webhooks {
+		s, err := readStreaks(r, webhook)
+		if err != nil {
+			return err
+		}
+		if succeeded[webhook] = s.SucceededAt; s.Attempts.N > 0 {
+			streaks[webhook] = s
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.streaks, c.succeeded = streaks, succeeded
+	return nil
+}
+
+// maxStreakRows limits the attempts that readStreaks reads.
+const maxStreakRows = 20
+
+func readStreaks(r state.Reader, webhook uint32) (s relay.Streaks, err error) {
+	rows := 0
+	err = state.Attempts(r, webhook, 0, 0, func(a *relay.Attempt) bool {
+		switch rows++; {
+		case a.Test:
+		case a.State == relay.Succeeded:
+			s.SucceededAt = a.StartedAt
+			return false
+		case a.Error != "" && a.Attempt > 0:
+			s.Attempts.Add(failedAttempt(a.StartedAt, a.StatusCode, a.Error, a.State))
+		}
+		return rows < maxStreakRows
+	})
+	return s, err
+}
+
+func failedAttempt(at int64, statusCode int, err string, next relay.State) relay.Streak {
+	return relay.Streak{
+		N: 1, First: at, Last: at, StatusCode: statusCode, Error: relay.WithoutQuotes(err), Dead: next == relay.Dead,
+	}
+}
+
+// applied adds the effects of a log entry.
+func (c *streakCounter) applied(r *state.Result, webhooks *registry.Registry) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.streaks == nil {
+		c.streaks, c.succeeded = map[uint32]relay.Streaks{}, map[uint32]int64{}
+	}
+	for _, e := range r.Events {
+		c.filtered(e, webhooks)
+	}
+	for _, o := range r.Outcomes {
+		switch {
+		case o.Test || o.Attempt == 0:
+		case o.State == relay.Succeeded:
+			c.succeeded[o.Webhook] = max(c.succeeded[o.Webhook], o.StartedAt)
+			if s, ok := c.streaks[o.Webhook]; ok {
+				c.put(o.Webhook, relay.Streaks{Filter: s.Filter})
+			}
+		case o.Error != "":
+			s := c.streaks[o.Webhook]
+			s.Attempts.Add(failedAttempt(o.StartedAt, o.StatusCode, o.Error, o.State))
+			c.put(o.Webhook, s)
+		}
+	}
+}
+
+// filtered counts the filters that have failed on an event, and ends the streaks of those that it has passed.
+func (c *streakCounter) filtered(e *relay.Event, webhooks *registry.Registry) {
+	for _, webhook := range e.FilterErrors {
+		if w := webhooks.Webhook(webhook); w != nil {
+			s := c.streaks[webhook]
+			s.Filter.Add(relay.Streak{N: 1, First: e.AcceptedAt, Last: e.AcceptedAt, EventID: e.ID, Version: w.Version})
+			c.put(webhook, s)
+		}
+	}
+	if len(c.streaks) == 0 {
+		return
+	}
+	for _, t := range e.Targets {
+		if s := c.streaks[t.Webhook]; s.Filter.N > 0 {
+			c.put(t.Webhook, relay.Streaks{Attempts: s.Attempts})
+		}
+	}
+}
+
+func (c *streakCounter) put(webhook uint32, s relay.Streaks) {
+	if s.Attempts.N+s.Filter.N == 0 {
+		delete(c.streaks, webhook)
+	} else {
+		c.streaks[webhook] = s
+	}
+}
+
+func (c *streakCounter) among(webhooks relay.WebhookSet) (map[uint32]relay.Streaks, map[uint32]int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if webhooks.All {
+		return maps.Clone(c.streaks), maps.Clone(c.succeeded)
+	}
+	return maps.Collect(relay.Among(webhooks, c.streaks)), nil
+}
+
+// succeededAt returns when a webhook last succeeded in the partition. After a restart it reads that once from the log.
+func (p *Partition) succeededAt(webhook uint32) int64 {
+	c := &p.streaks
+	c.mu.Lock()
+	at, known := c.succeeded[webhook]
+	c.mu.Unlock()
+	if known {
+		return at
+	}
+	s, err := readStreaks(p.group.View(), webhook)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err == nil && c.succeeded != nil {
+		c.succeeded[webhook] = max(c.succeeded[webhook], s.SucceededAt)
+	}
+	return c.succeeded[webhook]
+}
+
+// Streaks returns what has gone wrong for some webhooks since their last success in any partition. Healthy webhooks
+// cost nothing, unless they are in also. Like DeliveryCounts, it may lack partitions.
+func (e *Events) Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]relay.Streaks {
+	all := map[uint32]relay.Streaks{}
+	for _, webhook := range also {
+		all[webhook] = relay.Streaks{}
+	}
+	var parts []map[uint32]relay.Streaks
+	var successes []func(webhook uint32) int64
+	e.eachPartition(func(p *Partition) {
+		streaks, _ := p.streaks.among(webhooks)
+		parts, successes = append(parts, streaks), append(successes, p.succeededAt)
+		if _, ok := p.Leader(); !ok {
+			for webhook, n := range p.deliveries.byWebhook(webhooks) {
+				all[webhook] = relay.Streaks{Leaderless: all[webhook].Leaderless || n.Pending > 0}
+			}
+		}
+	}, func(p *partitionCounts) {
+		parts = append(parts, maps.Collect(relay.Among(webhooks, p.Streaks)))
+		successes = append(successes, func(webhook uint32) int64 { return p.SucceededAt[webhook] })
+	})
+	for _, part := range parts {
+		for webhook := range part {
+			all[webhook] = relay.Streaks{Leaderless: all[webhook].Leaderless}
+		}
+	}
+	for webhook := range all {
+		s, at := all[webhook], make([]int64, len(parts))
+		for i, succeededAt := range successes {
+			at[i] = succeededAt(webhook)
+			s.SucceededAt = max(s.SucceededAt, at[i])
+		}
+		for i, part := range parts {
+			own := part[webhook]
+			if at[i] < s.SucceededAt { // within a partition, the order of the log decides
+				own.Attempts, own.Filter = own.Attempts.After(s.SucceededAt), own.Filter.After(s.SucceededAt)
+			}
+			s.Attempts.Add(own.Attempts)
+			s.Filter.Add(own.Filter)
+		}
+		all[webhook] = s
+	}
+	return all
+}

@@ -1,0 +1,50 @@
+package relay
+
+// LastingStreak is how many errors in a row show a fault, and not one odd event.
+const LastingStreak = 3
+
+// Streak counts errors in a row. Nodes exchange it as JSON.
+type Streak struct {
+	N           int
+	First, Last int64 // unix ms
+	// Of attempts: how the last one failed, without quotes of event data, and whether a delivery has failed for good.
+	StatusCode int    `json:",omitempty"`
+	Error      string `json:",omitempty"`
+	Dead       bool   `json:",omitempty"`
+	// Of a filter: the last event, and the webhook's version then.
+	EventID string `json:",omitempty"`
+	Version uint64 `json:",omitempty"`
+}
+
+// Add adds other errors. Those of an older version of the webhook are dropped.
+func (s *Streak) Add(other Streak) {
+	switch {
+	case other.N == 0 || other.Version < s.Version:
+	case s.N == 0 || other.Version > s.Version:
+		*s = other
+	default:
+		n, first, dead := s.N+other.N, min(s.First, other.First), s.Dead || other.Dead
+		if other.Last >= s.Last {
+			*s = other
+		}
+		s.N, s.First, s.Dead = n, first, dead
+	}
+}
+
+// After returns the part of the streak that follows a success in another partition. Its N may be too high.
+func (s Streak) After(success int64) Streak {
+	if s.Last < success {
+		return Streak{}
+	}
+	if s.First < success {
+		s.First = s.Last
+	}
+	return s
+}
+
+// Streaks is what has gone wrong for a webhook since its last success.
+type Streaks struct {
+	Attempts, Filter Streak `json:",omitzero"`
+	SucceededAt      int64  `json:"-"` // start of the last successful attempt, unix ms; 0: none is known
+	Leaderless       bool   `json:"-"` // it has pending deliveries in a partition without a leader
+}

@@ -1,0 +1,57 @@
+package relay
+
+// Wait is a reason why the events of a webhook don't arrive now. Nodes exchange the values. The API has a state and a
+// sentence for each of them, which a test there enforces.
+type Wait string
+
+// The reasons, the most important first.
+const (
+	WaitDisabled      Wait = "disabled" // switched off by the gateway
+	WaitSwitchedOff   Wait = "switched_off"
+	WaitPluginStopped Wait = "plugin_stopped"
+	WaitPaused        Wait = "paused"
+	WaitAllPaused     Wait = "all_paused"
+	WaitOnHold        Wait = "on_hold"
+	WaitRetryAfter    Wait = "retry_after"
+	WaitPluginFailing Wait = "plugin_failing"
+	WaitFailing       Wait = "failing"
+	WaitKeyBlocked    Wait = "key_blocked"
+	WaitFilterFailing Wait = "filter_failing"
+	WaitLeader        Wait = "no_leader" // no node may make the attempts of a partition
+	WaitRetry         Wait = "retrying"
+	WaitLimit         Wait = "limited"
+	WaitSlowReceiver  Wait = "slow_receiver"
+	WaitSlowPlugins   Wait = "slow_plugins"
+	WaitBatch         Wait = "batching"
+	WaitTurn          Wait = "active" // nothing is in the way
+)
+
+// Obstacle is a Wait with its details.
+type Obstacle struct {
+	Wait         Wait
+	Since, Until int64 `json:",omitempty"` // unix ms; 0: not known
+	// Limit is set with WaitLimit. Share means that the tenant may use only a part of LimitHost and LimitNode, because
+	// other tenants exist.
+	Limit Limit `json:",omitempty"`
+	Share bool  `json:",omitempty"`
+	// EventID is the event that blocks OrderingKey, or the last one on which the filter failed.
+	EventID, OrderingKey string `json:",omitempty"`
+	// Plugin is the Ref of a plugin that fails, OnError the webhook's setting for it, and Last the time of its last error.
+	Plugin, OnError string `json:",omitempty"`
+	Last            int64  `json:",omitempty"`
+}
+
+// HeldBy returns which of its settings makes the webhook's pending deliveries wait, or "".
+func (w *Webhook) HeldBy() Wait {
+	switch {
+	case w.DisabledReason != "":
+		return WaitDisabled
+	case !w.Active:
+		return WaitSwitchedOff
+	case len(w.Quarantined) > 0:
+		return WaitPluginStopped
+	case w.Paused:
+		return WaitPaused
+	}
+	return ""
+}
