@@ -10,12 +10,17 @@ for (const [device, size] of Object.entries({phone, desktop})) {
       event === 'order.created' ? warehouseClosed : {status: 422, body: 'Unknown order'};
     await node.addPlugin('redact');
     const hook = await node.addWebhook({url: receiver.url, max_retries: 1});
+    await node.addWebhook({customer: 'cus_3'});
     for (const event of ['order.created', 'order.refunded']) await node.publishMany(3, event);
     await node.waitForFailures(hook, 6);
     const dialogButtons = {
       [`/webhooks/${hook}/failures`]: [/^Replay with options/, /^order\./],
       '/webhooks/audit': [],
       '/webhooks/cluster': [],
+      '/webhooks/customers': [],
+      '/webhooks/customers/cus_3': [/^Create Portal Link/],
+      '/webhooks/settings': [],
+      '/webhooks/tenants': [/^Create Tenant/],
       '/webhooks/event-types': [/^order\.created/],
       '/webhooks/plugins': [/^Upload plugin/],
       '/webhooks/plugins/redact': [],

@@ -64,7 +64,7 @@ test('deliveries that run out of retries are listed and replayed', async ({
 
   await test.step('the number of attempts is checked and saved', async () => {
     guard.allowErrors('status of 400');
-    await page.getByRole('link', {name: 'Settings'}).click();
+    await page.getByRole('link', {name: 'Settings', exact: true}).click();
     await page.getByLabel('Maximum attempts').fill('0');
     await page.getByRole('button', {name: 'Save changes'}).click();
     await expect(page.getByText('from 1 to 50').first()).toBeVisible();
@@ -91,7 +91,7 @@ test('deliveries that run out of retries are listed and replayed', async ({
   });
 
   await test.step('one, the selected, or all failed deliveries are replayed', async () => {
-    await page.getByRole('link', {name: 'Settings'}).click();
+    await page.getByRole('link', {name: 'Settings', exact: true}).click();
     await page.getByLabel('URL').fill(receiver.url + '/works');
     await saveSettings(page);
     await page.getByRole('link', {name: 'Failed deliveries'}).click();

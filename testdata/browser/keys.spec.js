@@ -112,7 +112,7 @@ test('a read-only key can change nothing, and sees no input of the previous user
   await expect(page.getByText('Your key can only read')).toBeVisible();
   await page.goto('/webhooks');
   await page.getByRole('link', {name: 'Orders'}).click();
-  await page.getByRole('link', {name: 'Settings'}).click();
+  await page.getByRole('link', {name: 'Settings', exact: true}).click();
   await expect(page.getByText('Concurrent requests')).toBeVisible();
   const controls = page.locator('main').locator('input, select, textarea, button:visible');
   expect(await controls.count()).toBeGreaterThan(10);

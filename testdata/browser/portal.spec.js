@@ -126,7 +126,7 @@ test('a customer changes and deletes a webhook', async ({page, node, receiver, g
   await node.must(200, 'PATCH', '/api/webhooks/' + id, {headers: {'X-Token': 's3cret-token'}});
   await page.goto(site);
   await portal.getByRole('link', {name: 'Orders'}).click();
-  await portal.getByRole('link', {name: 'Settings'}).click();
+  await portal.getByRole('link', {name: 'Settings', exact: true}).click();
   await portal.getByLabel('Description').fill('For the warehouse');
   await portal.getByLabel('URL', {exact: true}).fill('http://127.0.0.1:1/');
   await portal.getByRole('button', {name: 'Save changes'}).click();

@@ -148,7 +148,7 @@ test('unsaved input survives a refusal, a pause and another page', async ({page,
   await expect(page.getByRole('button', {name: 'Pause'})).toBeVisible();
   await page.getByRole('link', {name: 'Attempts', exact: true}).click();
   await expectLive(page);
-  await page.getByRole('link', {name: 'Settings'}).click();
+  await page.getByRole('link', {name: 'Settings', exact: true}).click();
   await expect(page.getByLabel('Description')).toHaveValue('entered');
   await expect(page.getByLabel('Rate limit')).toHaveValue('-1');
   await page.getByLabel('Rate limit').fill('50');

@@ -36,6 +36,12 @@ export const currentStore = () => (session.role === 'admin' && storeIn()) || ses
 /** selectedStore returns the tenant that addresses, requests and commands name: '' for the default and in the portal. */
 export const selectedStore = () => (session.portal || currentStore() === 'default' ? '' : currentStore());
 
+/** tenantHint is for things that aren't found: a link of the default tenant names none, so it opens in the key's. */
+export const tenantHint = () =>
+  session.role !== 'admin' && selectedStore()
+    ? `Your key belongs to the tenant ${session.store}. A link of another tenant needs a key of that tenant.`
+    : '';
+
 // ApiError is an error response, or a request that got no response (status 0).
 export class ApiError extends Error {
   /**
@@ -65,7 +71,8 @@ export async function apiRequest(method, path, body, isRetry) {
   const isBlob = body instanceof Blob;
   if (body !== undefined) headers['Content-Type'] = isBlob ? body.type : 'application/json';
   if (method !== 'GET' && session.token) headers['X-CSRF-Token'] = session.token;
-  if (selectedStore() && !path.startsWith('/webhooks/')) headers['Edgerelay-Store'] = selectedStore();
+  if (selectedStore() && !storeIn(path) && !path.startsWith('/webhooks/'))
+    headers['Edgerelay-Store'] = selectedStore();
   if (session.key) headers.Authorization = 'Bearer ' + session.key;
   let resp, result;
   try {
@@ -85,7 +92,8 @@ export async function apiRequest(method, path, body, isRetry) {
   if (mayBeOld && (await renewToken())) return apiRequest(method, path, body, true);
   if (resp.status === 401 && path !== '/webhooks/session') dispatchEvent(new Event('signedout'));
   if (resp.status === 404 && error.field === 'store') dispatchEvent(new Event('notenant'));
-  const message = error.message.replace(/; GET \/api\/.*/, ''); // a hint for programs
+  let message = error.message.replace(/; GET \/api\/.*/, ''); // a hint for programs
+  if (resp.status === 404 && method === 'GET' && tenantHint()) message = 'Not found. ' + tenantHint();
   throw new ApiError(resp.status, {...error, message: messages[error.code]?.(resp) || message});
 }
 
@@ -115,6 +123,9 @@ export function query(params) {
  */
 export const eventAddress = (id, orderingKey) =>
   '/webhooks/events/' + encodeURIComponent(id) + query({ordering_key: orderingKey});
+
+/** @param {string} id */
+export const customerAddress = id => '/webhooks/customers/' + encodeURIComponent(id);
 
 /**
  * @typedef {{data?: any, next_cursor?: string | null, warnings?: any[], error?: ApiError, isOld?: boolean,
@@ -207,7 +218,7 @@ export function useEventTypes() {
 }
 
 /**
- * useHeaderName returns the name of a header in requests to webhooks, such as X-Webhook-Signature. A store can have
+ * useHeaderName returns the name of a header in requests to webhooks, such as X-Webhook-Signature. A tenant can have
  * another prefix than X-Webhook-.
  * @param {string} name without the prefix
  */

@@ -8,6 +8,7 @@ import {
   hasRole,
   navigate,
   useLeaveQuestion,
+  useParams,
   Link,
   Text,
 } from './kit.js';
@@ -38,7 +39,7 @@ const blank = {
 };
 const required = {
   name: 'Enter a name.',
-  url: 'Enter the URL of your endpoint.',
+  url: 'Enter the URL of your receiver.',
   events: 'Choose at least one event.',
 };
 
@@ -53,17 +54,18 @@ export function Create() {
 }
 
 const NotAllowed = () => html`<div class="page"><${Head}>Create Webhook</>
-  <${Panel}><${Empty} title="Your key can only read">
+  <${Panel}><${Empty} title=${'Your key can only read' + (hasRole('replay') ? ' and replay' : '')}>
     <p>Creating a webhook needs a key with the role Manage. Ask an admin for one.</p>
     <${Link} class="button" href="/webhooks">Back to the webhooks</></></></div>`;
 
 function CreateForm({onCreate}) {
   const [types, typesError] = useEventTypes();
-  const create = async webhook => {
+  const [{customer = ''}] = useParams();
+  const create = async ({customer, ...webhook}) => {
     requireFields(webhook, required);
-    onCreate(await apiRequest('POST', '/api/webhooks', webhook));
+    onCreate(await apiRequest('POST', '/api/webhooks', {...webhook, customer: customer.trim() || undefined}));
   };
-  const form = useForm(blank, create, {draft: 'a new webhook'});
+  const form = useForm({...blank, customer}, create, {draft: 'a new webhook ' + customer});
   const {values, change, input, errorOf} = form;
   const picker = typesError
     ? html`<${ErrorNote} error=${typesError}/>`
@@ -79,8 +81,16 @@ function CreateForm({onCreate}) {
         <${Field} label="URL" error=${errorOf('url')} hint="We send a POST request here for each event.">
           <input type="url" placeholder="https://your-app.com/webhooks/orders" ...${input('url')}/></>
       </div>
-      <${Field} label="Description (optional)" error=${errorOf('description')}>
-        <input ...${input('description')}/></>
+      <div class=${hasRole('manage') ? 'two' : ''}>
+        <${Field} label="Description (optional)" error=${errorOf('description')}>
+          <input ...${input('description')}/></>
+        ${
+          hasRole('manage') &&
+          html`<${Field} label="Customer (optional)" error=${errorOf('customer')}
+            hint="The webhook then gets only the events of this customer. It can’t be changed later.">
+            <input ...${input('customer')}/></>`
+        }
+      </div>
       <${BodyFormat} value=${values.format} error=${errorOf('format')} onChange=${format => change({format})}/>
       <div class="field" role="group" aria-labelledby="events"><span class="label" id="events">Events</span>
         ${errorOf('events') && html`<span class="fault" role="alert">${errorOf('events')}</span>`}

@@ -9,6 +9,7 @@ import {
   useParams,
   query,
   setTitle,
+  tenantHint,
   Link,
   Text,
   Time,
@@ -46,7 +47,8 @@ export function EventPage({id}) {
 }
 
 const NotFound = ({id}) => html`<${Panel}><${Empty} title="Event not found">
-  <p>No stored event has the ID “<${Text}>${id}</>”. It may have been deleted after its retention.</p>
+  <p>No stored event has the ID “<${Text}>${id}</>”. It may have been deleted after its retention.
+    ${' ' + tenantHint()}</p>
   <${Link} class="button" href=${searchPath + query({text: id})}>Search payloads for it</></></>`;
 
 const worstFirst = ['dead', 'retrying', 'pending', 'succeeded', 'filtered', 'cancelled'];

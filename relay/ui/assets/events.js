@@ -31,7 +31,7 @@ const statuses = [
   ['filtered', 'Filtered by a plugin'],
   ['cancelled', 'Cancelled'],
 ];
-const noFilter = {event: '', status: '', text: '', range: '', since: '', until: ''};
+const noFilter = {event: '', status: '', customer: '', text: '', range: '', since: '', until: ''};
 const heads = [
   ['Event', 210, 'fluid'],
   ['Payload', 0, 'hide'],
@@ -42,13 +42,14 @@ const heads = [
 export function Events() {
   const [params, setParams] = useParams();
   const text = (useDebounced(params.text) || '').trim();
-  const filter = {event: params.event, status: params.status, text, ...timeFilter(params)};
+  const {customer} = params;
+  const filter = {event: params.event, status: params.status, customer, text, ...timeFilter(params)};
   const isLive = !filter.status && !filter.until; // the stream can't tell which new events match these
   const inputs = useFilterInputs();
   const list = useLiveList({
     path: '/api/events' + query(filter),
     stream: isLive ? {event: params.event} : null,
-    matches: (/** @type {any} */ e) => containsText(e, text),
+    matches: (/** @type {any} */ e) => (!customer || e.customer === customer) && containsText(e, text),
     update: withAttempt,
   });
   useInterval(5000, list.reload, !!filter.status && !filter.until);
@@ -63,12 +64,14 @@ export function Events() {
   const table = () =>
     html`<${Table} list=${list} row=${row} heads=${heads} title="Newest first" actions=${actions}/>`;
   return html`<div class="page">
-    <div class="head"><div class="grow"><h1>Events</h1><p class="sub">What your store has published</p></div></div>
+    <div class="head"><div class="grow"><h1>Events</h1><p class="sub">What your application has published</p></div></div>
     <div class="filters">
       <input type="search" aria-label="Search payloads" placeholder="Search payloads" maxlength="200"
         value=${params.text || ''} onInput=${e => setParams({text: e.target.value})}/>
       <${TextFilter} ...${inputs.event} label="Event type" placeholder="Event type" value=${params.event}
         onChange=${event => setParams({event})}/>
+      <${TextFilter} label="Customer" placeholder="Customer ID" maxlength="128" value=${customer}
+        onChange=${customer => setParams({customer})}/>
       <${Select} aria-label="Delivery status" value=${params.status || ''} options=${statuses}
         onChange=${status => setParams({status})}/>
       <${TimeRange} params=${params} onChange=${setParams}/>

@@ -1,5 +1,16 @@
 // The API keys page: list, create and revoke keys.
-import {html, useState, useRef, apiRequest, useApi, useList, session, Text, Time} from './kit.js';
+import {
+  html,
+  useState,
+  useRef,
+  apiRequest,
+  useApi,
+  useList,
+  session,
+  currentStore,
+  Text,
+  Time,
+} from './kit.js';
 import {
   Panel,
   Empty,
@@ -22,11 +33,11 @@ const roles = [
   ['support', 'Support – view everything, replay and resend'],
   ['manage', 'Manage – also change webhooks and plugins'],
   ['monitor', 'Monitor – metrics and cluster state, nothing else'],
-  ['admin', 'Admin – everything, in every store'],
+  ['admin', 'Admin – everything, in every tenant'],
 ];
-// Keys with these roles belong to no store.
+// Keys with these roles belong to no tenant.
 const ofCluster = role => role === 'admin' || role === 'monitor';
-const heads = html`<th>Key</th><th>Role</th><th>Store</th><th class="hide">Created</th><th class="hide">Last used</th>
+const heads = html`<th>Key</th><th>Role</th><th>Tenant</th><th class="hide">Created</th><th class="hide">Last used</th>
   <th class="hide">Expires</th><th><span class="skip">Actions</span></th>`;
 
 export function Keys() {
@@ -36,7 +47,7 @@ export function Keys() {
   const row = key => html`<tr key=${key.id}>
     <td><b><${Text}>${key.name}</></b><div class="soft small mono">${key.prefix}…</div></td>
     <td><span class="tag">${key.role}</span></td>
-    <td>${key.store ?? html`<span class="soft">All stores</span>`}</td>
+    <td>${key.store ?? html`<span class="soft">All tenants</span>`}</td>
     <td class="hide"><${Time} at=${key.created_at}/></td>
     <td class="hide"><${Time} at=${key.last_used_at}/></td>
     <td class="hide"><${Time} at=${key.expires_at}/></td>
@@ -52,7 +63,7 @@ export function Keys() {
     <div class="head">
       <div class="grow"><h1>API keys</h1>
         <p class="sub">API keys and what they may do. A key is shown only once.</p></div>
-      <button class="main" onClick=${() => setCreating(true)}>Create key</button>
+      <button class="main" onClick=${() => setCreating(true)}>Create Key</button>
     </div>
     <${Loaded} of=${list}>${() =>
       list.rows.length > 0 ? html`<${Table} list=${list} row=${row} heads=${heads}/>` : empty()}</>
@@ -91,7 +102,7 @@ function Create({onClose}) {
 }
 
 function CreateForm({isFirst, onCreate, onClose}) {
-  const stores = useApi('/api/stores?limit=200');
+  const stores = useApi('/api/stores', {allPages: true});
   const create = async ({name, role, store, expires}) => {
     requireFields({name}, {name: 'Enter a name.'});
     const expiry = expires && {expires_at: new Date(expires).toISOString()};
@@ -104,10 +115,10 @@ function CreateForm({isFirst, onCreate, onClose}) {
     if (isFirst) await signInWith(data.key);
     onCreate(data);
   };
-  const blank = {name: '', role: isFirst ? 'admin' : 'publish', store: 'default', expires: ''};
+  const blank = {name: '', role: isFirst ? 'admin' : 'publish', store: currentStore(), expires: ''};
   const form = useForm(blank, create);
   const {values, change, input, errorOf} = form;
-  return html`<${Modal} title="Create key" onClose=${onClose}>
+  return html`<${Modal} title="Create Key" onClose=${onClose}>
     <form class="stack" novalidate onSubmit=${form.onSubmit}>
       ${
         isFirst &&
@@ -120,14 +131,14 @@ function CreateForm({isFirst, onCreate, onClose}) {
         <${Select} value=${values.role} onChange=${role => change({role})} options=${roles}/></>
       ${
         !ofCluster(values.role) &&
-        html`<${Field} label="Store" error=${errorOf('store')}>
+        html`<${Field} label="Tenant" error=${errorOf('store')}>
           <${Select} value=${values.store} onChange=${store => change({store})}
-            options=${(stores.data || [{name: 'default'}]).map(s => [s.name, s.name])}/></>`
+            options=${(stores.data || [{name: values.store}]).map(s => [s.name, s.name])}/></>`
       }
       <${Field} label="Expires (optional)" error=${errorOf('expires_at')}>
         <input type="datetime-local" ...${input('expires')}/></>
       ${form.error && html`<${ErrorNote} error=${form.error}/>`}
-      <div class="row"><${SubmitButton} form=${form}>Create key</></div></form></>`;
+      <div class="row"><${SubmitButton} form=${form}>Create Key</></div></form></>`;
 }
 
 // signInWith continues the session after the first key, from which on the API rejects requests without

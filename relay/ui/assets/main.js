@@ -34,6 +34,10 @@ const Plugins = loadedPage('./plugins.js', 'Plugins');
 const PluginPage = loadedPage('./plugin.js', 'PluginPage');
 const TransformationPage = loadedPage('./transformation.js', 'TransformationPage');
 const Cluster = loadedPage('./cluster.js', 'Cluster');
+const Customers = loadedPage('./customers.js', 'Customers');
+const CustomerPage = loadedPage('./customers.js', 'CustomerPage');
+const Tenants = loadedPage('./tenants.js', 'Tenants');
+const TenantSettings = loadedPage('./tenant-settings.js', 'TenantSettings');
 const Keys = loadedPage('./keys.js', 'Keys');
 const AuditLog = loadedPage('./audit.js', 'AuditLog');
 
@@ -43,8 +47,11 @@ const icon = path => html`<svg viewBox="0 0 20 20" fill="none" stroke="currentCo
 const sections = [
   ['/webhooks', 'Webhooks', icon('M4 6h7M4 10h12M4 14h7m3-10 3 2.5m-3 9.5 3-2.5')],
   ['/webhooks/events', 'Events', icon('M2 10h3l2-6 4 12 3-8 1 2h3')],
+  ['/webhooks/customers', 'Customers', icon('M13 6.5a3 3 0 1 0-6 0 3 3 0 0 0 6 0zM4 17a6 5 0 0 1 12 0')],
   ['/webhooks/event-types', 'Event types', icon('M4 4h5v5H4zM11 4h5v5h-5zM4 11h5v5H4zM11 13.5h5')],
   ['/webhooks/plugins', 'Plugins', icon('M8 3v4m4-4v4M5 7h10v3a5 5 0 0 1-10 0zM10 15v3')],
+  ['/webhooks/settings', 'Tenant settings', icon('M3 6h14M3 14h14M7 3.5v5m6 3v5')],
+  ['/webhooks/tenants', 'Tenants', icon('M4 17V4h8v13m0-8h4v8M2.5 17h15M7 8h2m-2 4h2'), 'admin'],
   ['/webhooks/cluster', 'Cluster', icon('M4 4h5v4H4zM11 12h5v4h-5zM11 4h5v4h-5zM4 12h5v4H4z'), 'admin'],
   [
     '/webhooks/keys',
@@ -81,6 +88,13 @@ function pageAt(path) {
         second || 'Create Script',
         'Plugins',
       ];
+    case 'customers':
+      if (!second) return [html`<${Customers}/>`, 'Customers'];
+      return [html`<${CustomerPage} key=${second} id=${second}/>`, second, 'Customers'];
+    case 'settings':
+      return [html`<${TenantSettings}/>`, 'Tenant settings'];
+    case 'tenants':
+      return [html`<${Tenants}/>`, 'Tenants'];
     case 'cluster':
       return [html`<${Cluster}/>`, 'Cluster'];
     case 'keys':
@@ -106,7 +120,7 @@ function App() {
   const [, redraw] = useReducer(n => n + 1, 0);
   const main = useRef(),
     address = useAddress(main, isSearching);
-  const side = useScrollToCurrent(state + address.split('?')[0]);
+  const bar = useScrollToCurrent(state + address.split('?')[0]);
   const signOut = async () => {
     await apiRequest('DELETE', '/webhooks/session');
     session.token = '';
@@ -138,13 +152,13 @@ function App() {
   );
   return html`<a class="skip" href="#main" onClick=${skip}>Skip to main content</a>
     <div class="shell" inert=${state === 'expired'}>
-      <div class="side" ref=${side}>
+      <div class="side">
         <${Link} class="brand" href="/webhooks" aria-label="edgerelay">${logo}<span>edgerelay</span></>
-        <nav aria-label="Main">${links}</nav>
+        <${TenantSwitch} section=${sections.find(([, text]) => text === current)?.[0] || '/webhooks'}/>
+        <nav aria-label="Main" ref=${bar}>${links}</nav>
         <div class="foot">
           <a href="/docs">Manual</a>
-          <a href="/api/docs">API reference</a>
-          <${TenantSwitch}/>
+          <a class="hide" href="/api/docs">API reference</a>
           ${!session.open && html`<${ActionButton} class="mini" action=${signOut}>Sign out</>`}
         </div>
       </div>

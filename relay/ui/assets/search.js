@@ -11,6 +11,8 @@ import {
   apiRequest,
   query,
   eventAddress,
+  customerAddress,
+  plural,
   navigate,
   Link,
   Text,
@@ -73,7 +75,7 @@ export function SearchField({address}) {
   };
   return html`<form class="search" role="search" onSubmit=${onSubmit}>
     <input ref=${field} type="search" name="text" maxlength="200" autocomplete="off" spellcheck=${false}
-      aria-label="Search" placeholder="Order, e-mail, event ID or webhook" aria-keyshortcuts="/"
+      aria-label="Search" placeholder="Order, e-mail, event ID, webhook or customer" aria-keyshortcuts="/"
       onInput=${onInput} onKeyDown=${onKeyDown}/>
     <kbd aria-hidden="true">/</kbd></form>`;
 }
@@ -109,24 +111,40 @@ export function SearchPage() {
   };
   if (!text)
     return html`<div class="page"><h1>Search</h1><${Panel}><${Empty} title="What are you looking for?">
-      <p>Enter an order number, an e-mail address or anything else that is in an event’s payload, an event ID, or the
-        name of a webhook.</p></></></div>`;
+      <p>Enter an order number, an e-mail address or anything else that is in an event’s payload, an event ID, the
+        name of a webhook, or the ID of a customer.</p></></></div>`;
   return html`<div class="page" onKeyDown=${onKeyDown}>
     <div class="head"><h1 class="grow">Results for “<${Text}>${text}</>”</h1>
       <div class="filters"><${TimeRange} params=${params} onChange=${setParams}/></div></div>
+    <${CustomerResults} text=${text}/>
     <${WebhookResults} text=${text}/>
     <${EventResults} text=${text} since=${since} until=${until}/>
   </div>`;
 }
 
 const shownWebhooks = 5;
+const shownCustomers = 5;
 
-/** WebhookResults lists the webhooks whose name or URL contains the text. */
+/** CustomerResults lists the customers whose ID contains the text. */
+function CustomerResults({text}) {
+  const {data = [], next_cursor, error} = useApi('/api/customers' + query({text, limit: shownCustomers}));
+  if (error) return html`<${ErrorNote} error=${error}/>`;
+  if (data.length === 0) return null;
+  return html`<${Panel} title="Customers"><ul class="results">
+    ${data.map(
+      c => html`<li key=${c.id}><${Link} class="result" data-result href=${customerAddress(c.id)}>
+        <b class="wrap">${c.id}</b><span class="soft">${plural(c.webhooks, 'webhook')}</span></></li>`,
+    )}</ul>
+    ${next_cursor && html`<${Link} class="more" href=${'/webhooks/customers' + query({q: text})}>More customers</>`}
+  </>`;
+}
+
+/** WebhookResults lists the webhooks whose name, URL or customer contains the text. */
 function WebhookResults({text}) {
   const {data = [], error} = useApi('/api/webhooks' + query({text, limit: 200}));
   // The API also finds webhooks by their event types, which would be all of them for "order".
   const found = data.filter(w =>
-    [w.name, w.url, w.id].some(s => s.toLowerCase().includes(text.toLowerCase())),
+    [w.name, w.url, w.id, w.customer ?? ''].some(s => s.toLowerCase().includes(text.toLowerCase())),
   );
   if (error) return html`<${ErrorNote} error=${error}/>`;
   if (found.length === 0) return null;

@@ -8,7 +8,7 @@ import {authForm, parseAuth} from './settings-auth.js';
 import {parseJSON} from './exact-json.js';
 
 const joinLines = list => list.join('\n');
-const splitLines = text =>
+export const splitLines = text =>
   text
     .split('\n')
     .map(line => line.trim())
@@ -107,7 +107,7 @@ export function changedFields(initial, current) {
   return Object.fromEntries(Object.entries(after).filter(isChanged));
 }
 
-const NumberField = ({form, name, label, min, max, hint, step, disabled, errorName = name}) => html`
+export const NumberField = ({form, name, label, min, max, hint, step, disabled, errorName = name}) => html`
   <${Field} label=${label} hint=${hint} error=${form.errorOf(errorName)}>
     <input type="number" min=${min} max=${max} step=${step} disabled=${disabled} ...${form.input(name)}/></>`;
 
@@ -220,27 +220,31 @@ export const AutoReplay = ({form: {values, change}}) => html`
   <${Checkbox} checked=${values.auto_replay} onChange=${auto_replay => change({auto_replay})}>
     Replay failed deliveries after an outage of the receiver</>`;
 
-export function Retries({form}) {
+// RetrySchedule edits max_retries and retry. Its children are more fields.
+export function RetrySchedule({form, children}) {
   const {values, change, errorOf} = form;
   const {retry} = values;
   const field = (name, label, attributes) => html`<${Field} label=${label} error=${errorOf('retry.' + name)}>
     <input type="number" min="0" value=${retry[name]}
       onInput=${e => change({retry: {...retry, [name]: e.target.value}})} ...${attributes}/></>`;
-  return html`<${Panel} id="retries" title="Retries"><div class="stack">
-    <${RetryPlan} attempts=${+values.max_retries} retry=${retry}/>
+  return html`<${RetryPlan} attempts=${+values.max_retries} retry=${retry}/>
     <${RetryPreset} current=${values}
       onChange=${preset => preset && change({max_retries: preset.max_retries, retry: preset.retry})}/>
     <div class="two">
       <${NumberField} form=${form} name="max_retries" label="Maximum attempts" min="1" max="50"/>
-      <${NumberField} form=${form} name="timeout_seconds" label="Timeout (seconds)" min="1" max="120"/>
+      ${children}
       ${field('initial_delay_ms', 'Initial delay (ms)')}
       ${field('max_delay_ms', 'Maximum delay (ms)')}
       ${field('multiplier', 'Backoff multiplier', {min: 1, max: 10, step: 0.1})}
       ${field('jitter', 'Jitter (0–1)', {max: 1, step: 0.05})}
-    </div>
-    <${AutoReplay} form=${form}/>
-  </div></>`;
+    </div>`;
 }
+
+export const Retries = ({form}) => html`<${Panel} id="retries" title="Retries"><div class="stack">
+  <${RetrySchedule} form=${form}>
+    <${NumberField} form=${form} name="timeout_seconds" label="Timeout (seconds)" min="1" max="120"/></>
+  <${AutoReplay} form=${form}/>
+</div></>`;
 
 export const Limits = ({form}) => html`<${Panel} id="limits" title="Limits"><div class="stack">
   <div class="two">

@@ -68,12 +68,12 @@ function PreviewButton({w, form}) {
     }`;
 }
 
-const SaveBar = ({w, form}) => html`<div class="bar stack tight">
+export const SaveBar = ({w, form}) => html`<div class="bar stack tight">
   ${form.error && html`<${ErrorNote} error=${form.error}/>`}
   <div class="row">
     <span class="grow">Unsaved changes</span>
     <button type="button" onClick=${form.reset}>Discard</button>
-    ${hasRole('manage') && html`<${PreviewButton} w=${w} form=${form}/>`}
+    ${w && hasRole('manage') && html`<${PreviewButton} w=${w} form=${form}/>`}
     <${SubmitButton} form=${form} formId="settings">Save changes</>
   </div></div>`;
 

@@ -1,15 +1,27 @@
 // The tenant in the frame of the admin UI: its switch, and the notice about a link that the key can't open.
 import {html, useState, useEffect, useApi, session, currentStore, storeIn, hasRole} from './kit.js';
 import {navigate, query, Text} from './kit.js';
-import {ActionButton, Field, Select} from './parts.js';
+import {ActionButton, Select} from './parts.js';
 import {isOtherTenant} from './frame.js';
 
-/** TenantSwitch names the tenant. An admin selects one if there are several. */
-export function TenantSwitch() {
-  const {data = []} = useApi(hasRole('admin') ? '/api/stores?limit=200' : null);
-  if (data.length < 2) return html`<span>Tenant <b>${currentStore()}</b></span>`;
-  return html`<${Field} label="Tenant"><${Select} value=${currentStore()} options=${data.map(s => [s.name, s.name])}
-    onChange=${store => navigate('/webhooks' + query({store}))}/></>`;
+/**
+ * TenantSwitch names the tenant. If there are several, an admin selects one, and gets the same section in it. The first
+ * 200 are offered; the tenants page finds the others.
+ * @param {{section: string}} props the address of the current section
+ */
+export function TenantSwitch({section}) {
+  const {data = [], next_cursor, reload} = useApi(hasRole('admin') ? '/api/stores?limit=200' : null);
+  useEffect(() => {
+    addEventListener('tenantschanged', reload);
+    return () => removeEventListener('tenantschanged', reload);
+  }, [reload]);
+  if (data.length < 2) return html`<p class="tenant">Tenant <b class="clip">${currentStore()}</b></p>`;
+  const names = new Set(['default', currentStore(), ...data.map(tenant => tenant.name)]);
+  const options = [...names].sort().map(name => [name, name]);
+  if (next_cursor) options.unshift(['', 'Search all tenants …']);
+  return html`<div class="tenant"><label for="tenant">Tenant</label>
+    <${Select} id="tenant" value=${currentStore()} options=${options}
+      onChange=${store => navigate(store ? section + query({store}) : '/webhooks/tenants')}/></div>`;
 }
 
 /**

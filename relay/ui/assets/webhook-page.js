@@ -1,6 +1,17 @@
 // @ts-check
 // The frame of a webhook's page: its name and state, what is wrong with it, Send Test, and tabs.
-import {html, useState, useEffect, apiRequest, count, hasRole, setTitle, Link, Text} from './kit.js';
+import {
+  html,
+  useState,
+  useEffect,
+  apiRequest,
+  count,
+  customerAddress,
+  hasRole,
+  setTitle,
+  Link,
+  Text,
+} from './kit.js';
 import {Badge, webhookState, Loaded, Tabs, ActionButton} from './parts.js';
 import {SendTest} from './send-test.js';
 import {WebhookStatus} from './webhook-status.js';
@@ -33,7 +44,12 @@ export function WebhookPage({webhook, tab, tabs, onChange, ...status}) {
         <p class="sub mono">${w.method && w.method !== 'POST' && w.method + ' '}<${Text}>${w.url}</></p>
         ${w.description && html`<p class="sub"><${Text}>${w.description}</></p>`}
         ${w.batch && html`<p class="sub">Gets events in batches of up to ${count(w.batch.max_events)}</p>`}
-        ${w.customer && hasRole('read') && html`<p class="sub">Customer <b><${Text}>${w.customer}</></b></p>`}
+        ${
+          w.customer &&
+          hasRole('read') &&
+          html`<p class="sub">Customer
+          ${' '}<${Link} href=${customerAddress(w.customer)}><b>${w.customer}</b></></p>`
+        }
       </div>
       ${
         hasRole('customer') &&

@@ -21,6 +21,7 @@ import {
   duration,
   count,
   curlCommand,
+  customerAddress,
 } from './kit.js';
 import {Panel, Empty, NoMatches, Loaded, Select, toast} from './parts.js';
 import {Code} from './code.js';
@@ -76,13 +77,20 @@ function useStats(/** @type {string} */ id) {
 
 const Bar = () => html`<span class="placeholder" aria-hidden="true"></span>`;
 
-function Row({w, ...props}) {
+const CustomerCell = ({id}) =>
+  html`<td class="hide">${
+    id &&
+    html`<${Link} class="clip" title=${id} href=${customerAddress(id)} onClick=${e => e.stopPropagation()}>${id}</>`
+  }</td>`;
+
+function Row({w, hasCustomers, ...props}) {
   const [element, stats] = useStats(w.id),
     href = '/webhooks/' + w.id,
     stop = e => e.stopPropagation();
   const failed = w.failed_deliveries;
   return html`<tr class="go" ...${props} ref=${element} onClick=${() => navigate(href)}>
     <${NameCell} w=${w}/>
+    ${hasCustomers && html`<${CustomerCell} id=${w.customer}/>`}
     <${StatusCell} w=${w}/>
     <td class="hide">${stats ? html`<${Sparkline} points=${stats.series}/>` : html`<${Bar}/>`}</td>
     <td class="num hide">${
@@ -118,6 +126,7 @@ const Oldest = ({since}) =>
 /** @type {[title: string, sort: string, style: string][]} */
 const columns = [
   ['Webhook', 'name', 'rest'],
+  ['Customer', '', 'w-customer hide'],
   ['Status', 'status', 'w-status'],
   ['Last 24 hours', '', 'w-spark hide'],
   ['Success rate', '', 'w-rate num hide'],
@@ -169,14 +178,17 @@ export function Webhooks() {
   useInterval(10000, problems.reload);
   useInterval(15000, list.reload, rows?.length <= pageRows);
   useInterval(60000, list.reload, rows?.length > pageRows);
-  const heads = columns.map(
-    ([title, name, style]) => html`
+  const hasCustomers = rows?.some(w => w.customer);
+  const heads = columns
+    .filter(([title]) => hasCustomers || title !== 'Customer')
+    .map(
+      ([title, name, style]) => html`
     <${Head} title=${title} name=${name} style=${style} sort=${params.sort || 'status'}
       onSort=${sort => setParams({sort})}/>`,
-  );
+    );
   const table = () => html`
     <div class="filters">
-      <input type="search" aria-label="Search webhooks" placeholder="Search by name, URL or event"
+      <input type="search" aria-label="Search webhooks" placeholder="Search by name, URL, event or customer"
         value=${params.q || ''} onInput=${e => setParams({q: e.target.value})}/>
       <${Select} aria-label="Status" value=${params.status || ''} options=${statuses}
         onChange=${status => setParams({status})}/>
@@ -190,7 +202,7 @@ export function Webhooks() {
       rows.length === 0 && !list.more
         ? html`<${NoMatches} what="webhooks" onClear=${() => setParams({q: '', status: ''})}/>`
         : html`<div class=${'webhooks' + (list.loading ? ' stale' : '')}><${Table} list=${list} heads=${heads}
-          row=${(w, props) => html`<${Row} key=${w.id} w=${w} ...${props}/>`}/></div>`
+          row=${(w, props) => html`<${Row} key=${w.id} w=${w} hasCustomers=${hasCustomers} ...${props}/>`}/></div>`
     }`;
   // The list waits for the problems above it, so that it doesn't move when they come.
   const isReady = rows && (problems.rows || problems.error);
