@@ -95,6 +95,7 @@ func checkSignedRequests(t *testing.T, url, secretText string) {
 		want           int
 	}{
 		"empty body":          {want: 200},
+		"binary body":         {body: "\xff\x00\xc3", want: 200},
 		"body of 1 MiB":       {body: strings.Repeat("ä", 1<<19), want: 200},
 		"old timestamp":       {body: "{}", age: time.Hour, want: 401},
 		"changed body":        {body: "{}", appended: " ", want: 401},

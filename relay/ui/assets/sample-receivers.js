@@ -17,13 +17,13 @@ const webhook = new Webhook(process.env.WEBHOOK_SECRET);
 const app = express();
 
 app.all('/webhooks', express.raw({type: '*/*', limit: '2mb'}), (req, res) => {
-  const body = req.body?.toString() ?? '';
+  const body = req.body ?? '';
   try {
     webhook.verify(body, req.headers, {jsonParse: false});
   } catch (error) {
     return res.status(401).json({error: error.message});
   }
-  console.log(body); // Verified. Parse and store it here.
+  console.log(body.toString()); // Verified. Parse and store it here.
   res.sendStatus(200);
 });
 app.listen(3000);`,
@@ -47,7 +47,7 @@ def receive():
         webhook.verify(body, dict(request.headers), json_parse=False)
     except (WebhookVerificationError, ValueError) as error:
         return {"error": str(error)}, 401
-    print(body.decode())  # Verified. Parse and store it here.
+    print(body)  # Verified. Parse and store it here.
     return "", 200
 
 app.run(port=3000)`,
