@@ -208,3 +208,17 @@ test(
     }
   },
 );
+
+test('a webhook whose deliveries fail is not green until one arrives', async ({page, node, receiver}) => {
+  receiver.respond = () => ({status: 422});
+  const hook = await addOwnWebhook(node, receiver);
+  await publishOrder(node);
+  await node.waitForFailures(hook, 1);
+  await page.goto(site);
+  await expect(portal.getByRole('row', {name: /Orders.*Failing/})).toBeVisible();
+  await portal.getByRole('link', {name: 'Orders'}).click();
+  await expect(portal.getByRole('region', {name: 'Status'})).toContainText('has failed with HTTP 422');
+  receiver.respond = () => {};
+  await publishOrder(node);
+  await expect(portal.getByText('Active', {exact: true})).toBeVisible();
+});

@@ -18,7 +18,7 @@ async function expectUsableEverywhere(page) {
 }
 
 // This is one test, because a circuit breaker opens only after 20 failed attempts over at least 30 seconds.
-test('an endpoint on hold is listed first, explained and released', async ({
+test('a webhook on hold is listed first, explained and released', async ({
   page,
   node,
   receiver,
@@ -47,7 +47,7 @@ test('an endpoint on hold is listed first, explained and released', async ({
   await test.step('the list begins with the problems', async () => {
     await page.goto('/webhooks');
     await expect(problems.getByRole('heading')).toHaveText(
-      /^1 endpoint is on hold, 1 has failed deliveries, 30 deliveries wait, the oldest/,
+      /^1 webhook is on hold, 1 has failed deliveries, 30 deliveries wait, the oldest/,
     );
     await expect(problems.locator('li')).toHaveText([
       /ERP orders.*HTTP 401.*Invalid signature.*30 waiting.*next try/s,
@@ -61,7 +61,7 @@ test('an endpoint on hold is listed first, explained and released', async ({
   await test.step('the list can be sorted, and filtered by problems', async () => {
     const expectOrder = names => expect(page.locator('tbody .name')).toHaveText(names.split(', '));
     const sortBy = name => page.getByRole('columnheader', {name}).getByRole('button').click();
-    await expectOrder('ERP orders, Analytics, Inventory, Shop 9, Shop 10');
+    await expectOrder('ERP orders, Inventory, Analytics, Shop 9, Shop 10');
     await sortBy('Webhook');
     await expectOrder('Analytics, ERP orders, Inventory, Shop 9, Shop 10');
     await sortBy('Webhook');
@@ -86,9 +86,64 @@ test('an endpoint on hold is listed first, explained and released', async ({
     await problems.getByRole('button', {name: 'Test'}).click();
     await expectMessage(/200 in/);
     await expect(problems.getByRole('heading')).toHaveText(
-      '1 endpoint has failed deliveries, 3 deliveries failed',
+      '1 webhook has failed deliveries, 3 deliveries failed',
     );
     await expect(page.getByRole('row', {name: /ERP orders.*Active/})).toBeVisible();
+  });
+});
+
+test('a webhook is not green while nothing arrives', async ({page, node, receiver}) => {
+  const responses = {
+    '/wait': {status: 429, headers: {'Retry-After': '1800'}},
+    '/gone': {status: 410},
+    '/rejects': invalidSignature,
+  };
+  receiver.respond = ({path}) => responses[path];
+  await node.addPlugin('probe');
+  const add = (name, path, more) => node.addWebhook({name, url: receiver.url + path, ...more});
+  const probe = on_error => ({plugins: [{name: 'probe', config: {do: 'return', code: 3}, on_error}]});
+  await add('Analytics', '/');
+  const waits = await add('Warehouse', '/wait');
+  await add('Old CRM', '/gone');
+  await add('Big orders', '/', {filter: 'data.missing > 1'});
+  await add('Dropped', '/', probe('drop'));
+  const broken = await add('Fraud check', '/', {...probe('retry'), max_retries: 1});
+  for (const name of ['Shop 1', 'Shop 2']) await add(name, '/rejects', {max_retries: 1});
+  const event = await node.publish();
+  await expect.poll(async () => (await node.get('/api/problems')).length).toBe(7);
+
+  await test.step('the list has the problems first, and all of them have their cause', async () => {
+    await page.goto('/webhooks');
+    await expect(page.locator('tbody .badge')).toHaveText([
+      'Filter failing',
+      'Plugin failing',
+      'Plugin failing',
+      'Switched off',
+      'Failing',
+      'Failing',
+      'Waiting',
+      'Active',
+    ]);
+    const problems = page.getByRole('region', {name: 'Problems'});
+    await problems.getByRole('link', {name: 'Show all'}).click();
+    await expect(problems.locator('li')).toHaveCount(7);
+    await expect(problems.getByText('HTTP 401: Invalid signature')).toHaveCount(2);
+  });
+
+  await test.step('the webhook and the event say until when the receiver asked to wait', async () => {
+    for (const path of [waits, 'events/' + event]) {
+      await page.goto('/webhooks/' + path);
+      await expect(page.getByText(/Waiting until .*\d, as the receiver asked/)).toBeVisible();
+    }
+  });
+
+  await test.step('a failing plugin is named, without the promise of a hold', async () => {
+    await page.goto('/webhooks/' + broken);
+    const status = page.getByRole('region', {name: 'Status'});
+    await expect(status).toContainText('Plugin probe@1 has failed on every call');
+    await expect(status).not.toContainText('hold');
+    await page.goto('/webhooks/plugins');
+    await expect(page.getByRole('row', {name: /probe.*Failing/})).toBeVisible();
   });
 });
 

@@ -43,7 +43,8 @@ test('an open page refreshes itself, and shows local time', async ({page, node})
   const hook = await node.addWebhook();
   await page.goto('/webhooks/' + hook);
   await expect(page.getByText('Active', {exact: true})).toBeVisible();
-  const onHold = {status: 'breaker_open', status_reason: 'Nothing arrived since 2026-01-02T03:04:05Z'};
+  const reason = 'Nothing arrived since 2026-01-02T03:04:05Z';
+  const onHold = {state: {name: 'on_hold', label: 'On hold', severity: 'problem', reason}};
   const data = {...(await node.get('/api/webhooks/' + hook)), ...onHold};
   await page.route('/api/webhooks/' + hook, route => route.fulfill({json: {success: true, data}}));
   await expect(page.getByText('On hold', {exact: true})).toBeVisible();

@@ -11,7 +11,7 @@ test('the list shows the status of each webhook, and can be filtered', async ({p
   await addQuarantinedWebhook(node, receiver); // it publishes 8 events
   await page.goto('/webhooks');
   await expect(page.getByRole('row', {name: /Analytics.*Paused.*\b8 oldest/})).toBeVisible();
-  await expect(page.getByRole('row', {name: /Old CRM.*Inactive/})).toBeVisible();
+  await expect(page.getByRole('row', {name: /Old CRM.*Switched off/})).toBeVisible();
   await expect(page.getByRole('row', {name: /Fraud check.*Plugin stopped.*probe@1/})).toBeVisible();
 
   const names = page.locator('tbody .name');
@@ -22,7 +22,7 @@ test('the list shows the status of each webhook, and can be filtered', async ({p
   await expectAccessible(page);
   await page.getByLabel('Search webhooks').fill('');
   await page.getByLabel('Status', {exact: true}).selectOption('paused');
-  await expect(names).toHaveText(['Fraud check', 'Analytics']); // a quarantine also pauses a webhook
+  await expect(names).toHaveText(['Analytics']);
   await expect(page).toHaveURL('/webhooks?status=paused');
 });
 

@@ -1,5 +1,5 @@
 // @ts-check
-// Deliveries that failed while an endpoint was unavailable, and what can be done about them.
+// Deliveries that failed while a receiver was unavailable, and what can be done about them.
 import {html, apiRequest, hasRole, plural, Link, Time} from './kit.js';
 import {ActionButton} from './parts.js';
 
@@ -19,7 +19,7 @@ export function OutageText({outage: o}) {
       ? html`on <${Time} exact at=${o.since}/>`
       : html`between <${Time} exact at=${o.since}/> and <${Time} exact at=${o.until}/>`;
   return html`<b>${o.at_least && 'At least '}${plural(o.deliveries, 'delivery', 'deliveries')}</b>
-    ${html` failed ${when} because the endpoint was unavailable.`}
+    ${html` failed ${when} because the receiver was unavailable.`}
     ${o.longer_retry && ` The retry schedule is short: ${o.schedule}.`}
     ${!o.auto_replay && ' Automatic replay after an outage is off.'}
     ${o.automatic === o.deliveries && ' They are replayed when it works again.'}`;

@@ -49,8 +49,8 @@ export function Overview({w}) {
 }
 
 // rateColour returns the colour of a success rate. A good rate of the past isn't green while deliveries fail.
-export const rateColour = (rate, {status}) =>
-  rate == null ? '' : rate < 0.9 ? 'bad' : rate >= 0.99 && status === 'active' ? 'good' : '';
+export const rateColour = (rate, {state}) =>
+  rate == null ? '' : rate < 0.9 ? 'bad' : rate >= 0.99 && state.severity === 'ok' ? 'good' : '';
 
 function Numbers({s, w}) {
   const pending = s.backlog.since ? html`pending, oldest <${Age} since=${s.backlog.since}/>` : 'pending';

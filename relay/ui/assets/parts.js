@@ -37,13 +37,11 @@ const badgeColours = Object.fromEntries(
       'leaving',
       'coming',
       'paused',
-      'inactive',
     ],
-    bad: ['failed', 'dead', 'error', 'failing', 'breaker_open', 'quarantined', 'unreachable', 'no leader'],
+    bad: ['failed', 'dead', 'error', 'failing', 'quarantined', 'unreachable', 'no leader'],
   }).flatMap(([colour, states]) => states.map(state => [state, colour])),
 );
 const badgeNames = {
-  breaker_open: 'On hold',
   coming: 'Starting',
   dead: 'Failed',
   drop: 'Dropped',
@@ -54,9 +52,10 @@ const capitalized = word => word[0].toUpperCase() + word.slice(1);
 export const Badge = ({is}) => html`<span class=${'badge ' + (badgeColours[is] || '')}>
   ${badgeNames[is] || capitalized(is)}</span>`;
 
-// webhookState returns the badge of a webhook.
-export const webhookState = w =>
-  !w.is_active ? 'inactive' : w.quarantined.length > 0 ? 'quarantined' : w.status;
+/** StateBadge shows the state of a webhook, which the server decides. */
+export const StateBadge = ({state}) =>
+  html`<span class=${'badge ' + stateColours[state.severity]}>${state.label}</span>`;
+export const stateColours = {ok: 'good', notice: 'warn', problem: 'bad'};
 
 export const LiveStatus = ({connected, otherwise = 'Connecting …'}) => html`
   <span class="soft small row" role="status"><i class=${'dot ' + (connected ? 'on' : '')}></i>

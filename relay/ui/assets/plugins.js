@@ -3,6 +3,7 @@ import {
   html,
   useState,
   useList,
+  useInterval,
   errorText,
   Link,
   Text,
@@ -28,12 +29,12 @@ import {
 import {Table} from './table.js';
 import {usePush} from './plugin-push.js';
 
-// PluginStatus says whether webhooks use a plugin, and whether it was stopped for one of them.
+// PluginStatus says whether webhooks use a plugin, and whether it fails or was stopped for one of them.
 const PluginStatus = ({p}) =>
   p.quarantined.length > 0
     ? html`<${Badge} is="quarantined"/>`
     : p.used_by.length > 0
-      ? html`<${Badge} is="active"/>`
+      ? html`<${Badge} is=${p.failing ? 'failing' : 'active'}/>`
       : html`<span class="badge">Not used</span>`;
 
 const heads = html`<th>Plugin</th><th>Status</th><th class="num hide">Version</th><th class="num hide">Webhooks</th>
@@ -55,6 +56,7 @@ function Row({p}) {
 export function Plugins() {
   const list = useList('/api/plugins'),
     [uploading, setUploading] = useState(false);
+  useInterval(15000, list.reload);
   const table = () =>
     html`<${Table} list=${list} row=${p => html`<${Row} key=${p.name} p=${p}/>`} heads=${heads}/>`;
   return html`<div class="page">

@@ -3,16 +3,18 @@
 import {count, duration, plural} from './format.js';
 
 /**
+ * @typedef {{name: string, label: string, severity: 'ok' | 'notice' | 'problem', reason: string | null,
+ *   advice: string | null, since: string | null, until: string | null, event_id?: string, ordering_key?: string}} State
  * @typedef {{webhook_id: string, webhook_name: string, url: string, problem: string, message: string, since: string,
  *   next_attempt_at: string | null, pending: number, oldest_pending_at: string | null, failed_deliveries: number,
- *   event_id?: string, ordering_key?: string}} Problem
+ *   state: State}} Problem
  */
 
 /** @type {[problem: string, one: string, many: string][]} */
 const kinds = [
   ['on_hold', 'is on hold', 'are on hold'],
   ['plugin_stopped', 'waits for a stopped plugin', 'wait for stopped plugins'],
-  ['disabled', 'was disabled', 'were disabled'],
+  ['disabled', 'was switched off', 'were switched off'],
   ['failing', 'is failing', 'are failing'],
   ['key_blocked', 'has a blocked ordering key', 'have blocked ordering keys'],
   ['failed_deliveries', 'has failed deliveries', 'have failed deliveries'],
@@ -22,18 +24,18 @@ const sumOf = (/** @type {Problem[]} */ problems, /** @type {'pending' | 'failed
   problems.reduce((sum, problem) => sum + problem[name], 0);
 
 /**
- * problemSummary says in one sentence what is wrong: "4 endpoints are on hold, 4,700 deliveries wait, the oldest
+ * problemSummary says in one sentence what is wrong: "4 webhooks are on hold, 4,700 deliveries wait, the oldest
  * 54 min". If there are more problems than these, it only says how many.
  * @param {Problem[]} problems
  * @param {number} [total]
  * @param {number} [now]
  */
 export function problemSummary(problems, total = problems.length, now = Date.now()) {
-  if (total > problems.length) return plural(total, 'endpoint') + ' need attention';
+  if (total > problems.length) return plural(total, 'webhook') + ' need attention';
   const parts = [];
   for (const [kind, one, many] of kinds) {
     const n = problems.filter(problem => problem.problem === kind).length;
-    const subject = parts.length > 0 ? count(n) : plural(n, 'endpoint');
+    const subject = parts.length > 0 ? count(n) : plural(n, 'webhook');
     if (n > 0) parts.push(`${subject} ${n === 1 ? one : many}`);
   }
   const waiting = sumOf(problems, 'pending'),

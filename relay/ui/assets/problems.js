@@ -27,30 +27,38 @@ import {problemSummary} from './problem-text.js';
 export const shownProblems = 6;
 
 /**
- * Problems lists the webhooks that need attention, worst first. There are total of them.
- * @param {{problems: Problem[], total: number, onChange: () => void}} props
+ * Problems lists the webhooks that need attention, worst first. There are total of them. onMore loads the next
+ * ones; without it, a link leads to the page with all of them.
+ * @param {{problems: Problem[], total: number, onChange: () => void, onMore?: () => Promise<unknown>}} props
  */
-export function Problems({problems, total, onChange}) {
+export function Problems({problems, total, onChange, onMore}) {
   if (problems.length === 0) return null;
   return html`<section class="panel problems" aria-label="Problems">
     <header><h2>${problemSummary(problems, total)}</h2>
       ${
         total > problems.length &&
-        html`<${Link} class="button mini" href="/webhooks?status=problem">Show all</>`
+        (onMore
+          ? html`<${ActionButton} class="mini" action=${onMore}>Show more</>`
+          : html`<${Link} class="button mini" href="/webhooks?status=problem">Show all</>`)
       }</header>
-    <ul>${problems.map(p => html`<${Line} key=${p.webhook_id} p=${p} onChange=${onChange}/>`)}</ul></section>`;
+    <ul>${problems.map((p, i) => html`<${Line} key=${p.webhook_id} p=${p} isTop=${i < shownProblems} onChange=${onChange}/>`)}</ul></section>`;
 }
 
-/** @param {{p: Problem, onChange: () => void}} props */
-function Line({p, onChange}) {
+/**
+ * Only the top lines look for an outage, because that costs a request for each.
+ * @param {{p: Problem, isTop: boolean, onChange: () => void}} props
+ */
+function Line({p, isTop, onChange}) {
   const base = '/webhooks/' + p.webhook_id,
     hasFailures = p.problem === 'failed_deliveries';
-  const outages = useApi(hasFailures ? '/api/outages' + query({webhook_id: p.webhook_id, limit: 1}) : null);
-  useInterval(15000, outages.reload, hasFailures);
+  const outages = useApi(
+    hasFailures && isTop ? '/api/outages' + query({webhook_id: p.webhook_id, limit: 1}) : null,
+  );
+  useInterval(15000, outages.reload, hasFailures && isTop);
   const outage = outages.data?.[0];
   const failed = html`<${Link} href=${base + '/failures'}>${count(p.failed_deliveries)} failed</>`;
   return html`<li data-problem=${p.problem} data-outage=${outage && p.webhook_id}>
-    <i class=${'dot' + (['failing', 'failed_deliveries'].includes(p.problem) ? ' warn' : '')}></i>
+    <i class=${'dot' + (p.state.severity === 'problem' ? '' : ' warn')}></i>
     <${Link} class="name clip" href=${base}><${Text}>${p.webhook_name}</></>
     <span class="cause clip" title=${p.message}><${ApiText}>${p.message}</></span>
     <span class="meta">
@@ -62,9 +70,9 @@ function Line({p, onChange}) {
       outage
         ? html`<${OutageActions} outage=${outage} onReplay=${onChange}/>`
         : hasFailures
-          ? !outages.loading && html`<${Link} class="button mini" href=${base + '/failures'}>View</>`
-          : p.event_id
-            ? html`<${Link} class="button mini" href=${eventAddress(p.event_id, p.ordering_key)}>View event</>`
+          ? !(isTop && outages.loading) && html`<${Link} class="button mini" href=${base + '/failures'}>View</>`
+          : p.state.event_id
+            ? html`<${Link} class="button mini" href=${eventAddress(p.state.event_id, p.state.ordering_key)}>View event</>`
             : hasRole('manage') && html`<${Actions} p=${p}/>`
     }</span></li>`;
 }

@@ -18,7 +18,7 @@ import {
   Text,
   Time,
 } from './kit.js';
-import {Badge, webhookState, Panel, Empty, ErrorNote, Warnings, TimeRange, timeFilter} from './parts.js';
+import {StateBadge, Panel, Empty, ErrorNote, Warnings, TimeRange, timeFilter} from './parts.js';
 import {useEventSearch} from './event-search.js';
 import {Outcome, outcomeOf, webhookIds} from './event-outcome.js';
 import {Excerpt} from './excerpt.js';
@@ -152,7 +152,7 @@ function WebhookResults({text}) {
     ${found.slice(0, shownWebhooks).map(
       w => html`<li key=${w.id}><${Link} class="result webhook" data-result href=${'/webhooks/' + w.id}>
         <b class="wrap"><${Text}>${w.name}</></b><span class="soft mono cut"><${Text}>${w.url}</></span>
-        <${Badge} is=${webhookState(w)}/></></li>`,
+        <${StateBadge} state=${w.state}/></></li>`,
     )}</ul>
     ${
       found.length > shownWebhooks &&

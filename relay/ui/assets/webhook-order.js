@@ -2,7 +2,7 @@
 // The order of webhooks in their list.
 
 /**
- * @typedef {{id: string, name: string, status: string, quarantined: unknown[], pending?: number,
+ * @typedef {{id: string, name: string, state: {severity: string}, pending?: number,
  *   failed_deliveries?: number}} Webhook
  */
 
@@ -13,9 +13,8 @@ const names = new Intl.Collator(undefined, {numeric: true, sensitivity: 'base'})
 const byName = (/** @type {Webhook} */ a, /** @type {Webhook} */ b) =>
   names.compare(a.name, b.name) || (a.id < b.id ? -1 : 1);
 
-const severities = ['breaker_open', 'quarantined', 'failing', 'active', 'paused', 'disabled'];
-const severity = (/** @type {Webhook} */ w) =>
-  severities.indexOf(w.quarantined.length > 0 ? 'quarantined' : w.status);
+const severities = ['problem', 'notice', 'ok'];
+const severity = (/** @type {Webhook} */ w) => severities.indexOf(w.state.severity);
 
 /** @type {Record<string, (a: Webhook, b: Webhook) => number>} */
 const comparisons = {

@@ -12,7 +12,7 @@ import {
   Link,
   Text,
 } from './kit.js';
-import {Badge, webhookState, Loaded, Tabs, ActionButton} from './parts.js';
+import {StateBadge, Loaded, Tabs, ActionButton} from './parts.js';
 import {SendTest} from './send-test.js';
 import {WebhookStatus} from './webhook-status.js';
 
@@ -40,7 +40,7 @@ export function WebhookPage({webhook, tab, tabs, onChange, ...status}) {
     <div class="head">
       <div class="grow">
         <p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p>
-        <div class="row"><h1><${Text}>${w.name}</></h1><${Badge} is=${webhookState(w)}/></div>
+        <div class="row"><h1><${Text}>${w.name}</></h1><${StateBadge} state=${w.state}/></div>
         <p class="sub mono">${w.method && w.method !== 'POST' && w.method + ' '}<${Text}>${w.url}</></p>
         ${w.description && html`<p class="sub"><${Text}>${w.description}</></p>`}
         ${w.batch && html`<p class="sub">Gets events in batches of up to ${count(w.batch.max_events)}</p>`}

@@ -14,9 +14,7 @@ const tabs = [
   ['settings', 'Settings', Settings],
 ];
 
-// An ordered webhook may have a blocked key, which its status doesn't show.
-const isWell = w =>
-  w?.status === 'active' && w.quarantined.length === 0 && w.failed_deliveries === 0 && !w.ordered;
+const isWell = w => w?.state.severity === 'ok' && w.failed_deliveries === 0;
 
 export function Webhook({id, tab}) {
   const webhook = useApi('/api/webhooks/' + encodeURIComponent(id)),

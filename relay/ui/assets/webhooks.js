@@ -113,10 +113,16 @@ const statuses = [
   ['problem', 'With problems'],
   ['active', 'Active'],
   ['failing', 'Failing'],
-  ['breaker_open', 'On hold'],
+  ['retrying', 'Retrying'],
+  ['on_hold', 'On hold'],
+  ['retry_after', 'Waiting'],
+  ['limited', 'At its limit'],
   ['paused', 'Paused'],
-  ['disabled', 'Inactive'],
+  ['switched_off', 'Switched off'],
 ];
+
+// Addresses may also have the values of the API's field status.
+const stateOfStatus = {breaker_open: 'on_hold', disabled: 'switched_off'};
 
 // Oldest shows the age of the oldest pending delivery if it is more than a few seconds.
 const Oldest = ({since}) =>
@@ -171,10 +177,13 @@ export function Webhooks() {
   const [params, setParams] = useParams();
   const text = useDebounced(params.q),
     isFiltered = Boolean(params.q || params.status);
-  const path = '/api/webhooks' + query({text, status: params.status, limit: pageRows});
+  const status = stateOfStatus[params.status] || params.status || '',
+    showsAllProblems = status === 'problem';
+  const path =
+    '/api/webhooks' + query({text, [showsAllProblems ? 'status' : 'state']: status, limit: pageRows});
   const list = useSorted(path, params.sort || 'status'),
     rows = list.rows;
-  const problems = useList('/api/problems' + query({limit: shownProblems}));
+  const problems = useList('/api/problems' + query({limit: showsAllProblems ? 50 : shownProblems}));
   useInterval(10000, problems.reload);
   useInterval(15000, list.reload, rows?.length <= pageRows);
   useInterval(60000, list.reload, rows?.length > pageRows);
@@ -190,7 +199,7 @@ export function Webhooks() {
     <div class="filters">
       <input type="search" aria-label="Search webhooks" placeholder="Search by name, URL, event or customer"
         value=${params.q || ''} onInput=${e => setParams({q: e.target.value})}/>
-      <${Select} aria-label="Status" value=${params.status || ''} options=${statuses}
+      <${Select} aria-label="Status" value=${status} options=${statuses}
         onChange=${status => setParams({status})}/>
     </div>
     ${
@@ -209,14 +218,15 @@ export function Webhooks() {
   return html`<div class="page">
     <div class="head">
       <div class="grow"><h1>Webhooks</h1>
-        <p class="sub">Endpoints that receive your events, and how they are doing</p></div>
+        <p class="sub">Where your events are sent, and whether they arrive</p></div>
       ${hasRole('manage') && html`<${Link} class="button main" href="/webhooks/create">Create Webhook</>`}
     </div>
     ${
-      !isFiltered &&
+      (!isFiltered || (showsAllProblems && !params.q)) &&
       problems.rows &&
       isReady &&
-      html`<${Problems} problems=${problems.rows} total=${problems.total} onChange=${problems.reload}/>`
+      html`<${Problems} problems=${problems.rows} total=${problems.total} onChange=${problems.reload}
+        onMore=${showsAllProblems && problems.more}/>`
     }
     ${
       !isReady && !list.error

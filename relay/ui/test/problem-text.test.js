@@ -10,7 +10,7 @@ const problem = (kind, pending = 0, failed = 0, oldest = null) => ({
   failed_deliveries: failed,
 });
 
-test('endpoints on hold, what waits, and for how long', () => {
+test('webhooks on hold, what waits, and for how long', () => {
   const problems = [
     problem('on_hold', 20, 0, '2026-01-02T11:30:00Z'),
     problem('on_hold', 30, 7, '2026-01-02T11:06:00Z'),
@@ -18,15 +18,15 @@ test('endpoints on hold, what waits, and for how long', () => {
   ];
   assert.equal(
     problemSummary(problems, 3, now),
-    '2 endpoints are on hold, 1 is failing, 50 deliveries wait, the oldest 54 min',
+    '2 webhooks are on hold, 1 is failing, 50 deliveries wait, the oldest 54 min',
   );
 });
 
 test('failed deliveries are counted if nothing waits', () => {
   const text = problemSummary([problem('failed_deliveries', 0, 1)], 1, now);
-  assert.equal(text, '1 endpoint has failed deliveries, 1 delivery failed');
+  assert.equal(text, '1 webhook has failed deliveries, 1 delivery failed');
 });
 
 test('with more problems than are listed, only their number is said', () => {
-  assert.equal(problemSummary([problem('disabled')], 23, now), '23 endpoints need attention');
+  assert.equal(problemSummary([problem('disabled')], 23, now), '23 webhooks need attention');
 });

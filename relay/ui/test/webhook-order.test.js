@@ -2,11 +2,10 @@ import {test} from 'node:test';
 import assert from 'node:assert/strict';
 import {keepOrder, sortWebhooks, splitURL} from '../assets/webhook-order.js';
 
-const webhook = (name, status = 'active', more = {}) => ({
+const webhook = (name, severity = 'ok', more = {}) => ({
   id: 'id ' + name,
   name,
-  status,
-  quarantined: [],
+  state: {severity},
   ...more,
 });
 const namesOf = webhooks => webhooks.map(w => w.name).join(' ');
@@ -15,16 +14,16 @@ test('by default, webhooks with problems come first, then all by name', () => {
   const webhooks = [
     webhook('shop 10'),
     webhook('shop 9'),
-    webhook('off', 'disabled'),
-    webhook('stopped', 'paused', {quarantined: [{}]}),
-    webhook('held', 'breaker_open'),
+    webhook('off', 'notice'),
+    webhook('stopped', 'problem'),
+    webhook('held', 'problem'),
   ];
-  assert.equal(namesOf(sortWebhooks(webhooks)), 'held stopped shop 9 shop 10 off');
-  assert.equal(namesOf(sortWebhooks(webhooks, 'nonsense')), 'held stopped shop 9 shop 10 off');
+  assert.equal(namesOf(sortWebhooks(webhooks)), 'held stopped off shop 9 shop 10');
+  assert.equal(namesOf(sortWebhooks(webhooks, 'nonsense')), 'held stopped off shop 9 shop 10');
 });
 
 test('the highest number comes first, and the reverse order keeps names ascending', () => {
-  const webhooks = [webhook('b'), webhook('a'), webhook('c', 'active', {pending: 3, failed_deliveries: 1})];
+  const webhooks = [webhook('b'), webhook('a'), webhook('c', 'ok', {pending: 3, failed_deliveries: 1})];
   assert.equal(namesOf(sortWebhooks(webhooks, 'pending')), 'c a b');
   assert.equal(namesOf(sortWebhooks(webhooks, 'failed')), 'c a b');
   assert.equal(namesOf(sortWebhooks(webhooks, '-failed')), 'a b c');
@@ -32,7 +31,7 @@ test('the highest number comes first, and the reverse order keeps names ascendin
 
 test('an order stays while the same webhooks are listed', () => {
   const [a, b, c] = ['a', 'b', 'c'].map(name => webhook(name));
-  assert.equal(namesOf(keepOrder([b.id, a.id], [{...a, status: 'failing'}, b])), 'b a');
+  assert.equal(namesOf(keepOrder([b.id, a.id], [{...a, state: {severity: 'problem'}}, b])), 'b a');
   assert.equal(keepOrder([b.id, a.id], [a, c]), undefined);
   assert.equal(keepOrder([b.id, a.id], [a, b, c]), undefined);
   assert.equal(keepOrder(undefined, [a]), undefined);
