@@ -67,6 +67,9 @@ const messages = {
 // text if the response is a script, and throws an ApiError.
 /** @type {(method: string, path: string, body?: any, isRetry?: boolean) => Promise<any>} */
 export async function apiRequest(method, path, body, isRetry) {
+  // The browser would resolve these names, and send the request to another path.
+  if (/^[^?]*\/\.\.?([/?]|$)/.test(path))
+    throw new ApiError(404, {code: 'not_found', message: 'A name can’t consist of dots only.'});
   const headers = {};
   const isBlob = body instanceof Blob;
   if (body !== undefined) headers['Content-Type'] = isBlob ? body.type : 'application/json';
@@ -211,10 +214,15 @@ export async function fetchAll(path) {
   return rows;
 }
 
-// useEventTypes returns all event types once they are loaded, and the error if that failed.
+/**
+ * useEventTypes returns all event types once they are loaded, the error if that failed, and a function that loads them
+ * again. The tenant's own types come first.
+ * @returns {[any[] | undefined, ApiError | undefined, () => void]}
+ */
 export function useEventTypes() {
-  const {data, error} = useApi('/api/event-types', {allPages: true});
-  return [data, error];
+  const {data, error, reload} = useApi('/api/event-types', {allPages: true});
+  const rank = t => (t.custom && !t.built_in ? 0 : 1);
+  return [useMemo(() => data?.toSorted((a, b) => rank(a) - rank(b)), [data]), error, reload];
 }
 
 /**

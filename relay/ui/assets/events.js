@@ -4,6 +4,7 @@ import {
   useDebounced,
   useInterval,
   useLiveList,
+  useEventTypes,
   useWebhooks,
   useParams,
   query,
@@ -90,6 +91,11 @@ function Row({e, text, webhooks, props}) {
     <td class="hide"><${Time} at=${e.accepted_at}/></td></tr>`;
 }
 
-const FirstEvent = () => html`<${Panel}><${Empty} title="No events yet">
+function FirstEvent() {
+  const [types = []] = useEventTypes(),
+    [own] = types.filter(t => t.sample && !t.built_in);
+  const order = {event: 'order.created', data: {order_id: 'ord_789', total: 99.99}};
+  return html`<${Panel}><${Empty} title="No events yet">
   <p>Publish your first event. It appears here immediately, and is sent to every webhook that subscribes to it.</p>
-  <${Code}>${curlCommand('/api/events', {event: 'order.created', data: {order_id: 'ord_789', total: 99.99}})}</></></>`;
+  <${Code}>${curlCommand('/api/events', own ? {event: own.name, data: own.sample} : order)}</></></>`;
+}

@@ -61,7 +61,8 @@ export function useAddress(main, keepsFocus = () => false) {
 }
 
 /**
- * partsOf returns the decoded parts of an address between its slashes. A part that isn't valid stays as it is.
+ * partsOf returns the decoded parts of an address between its slashes. A part that isn't valid stays as it is, and
+ * so does one that would change the path of a request that it is put into.
  * @param {string} address
  */
 export const partsOf = address =>
@@ -71,7 +72,8 @@ export const partsOf = address =>
     .slice(1)
     .map(part => {
       try {
-        return decodeURIComponent(part);
+        const decoded = decodeURIComponent(part);
+        return /[/\\?#%\s]/.test(decoded) ? part : decoded;
       } catch {
         return part;
       }

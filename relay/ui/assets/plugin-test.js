@@ -62,7 +62,7 @@ export function TestPanel({send, config, onConfig, known, onError, button, child
   const samples = types.filter(t => t.sample).map(t => [t.name, t.name]);
   const text = configText(config, known);
   const run = async () => {
-    const input = eventId ? {event_id: eventId} : event ? {event} : {};
+    const input = eventId ? {event_id: eventId} : {event: event || samples[0]?.[0]};
     setError();
     try {
       const {data} = await send({...input, config: parseConfig(text)});

@@ -10,6 +10,7 @@ import {loadedPage} from './page-loader.js';
 
 const PortalWebhook = loadedPage('./portal-webhook.js', 'PortalWebhook');
 const PortalHelp = loadedPage('./portal-help.js', 'PortalHelp');
+const PortalTypes = loadedPage('./type-catalogue.js', 'PortalTypes');
 const Create = loadedPage('./create.js', 'Create');
 
 session.root = rootOf(location.pathname);
@@ -28,6 +29,7 @@ function pageAt(address) {
   const [, , first, second] = partsOf(address);
   if (!first) return [html`<${PortalWebhooks}/>`, 'Webhooks'];
   if (first === 'help') return [html`<${PortalHelp}/>`, 'Help'];
+  if (first === 'event-types') return [html`<${PortalTypes}/>`, 'Event types'];
   if (first === 'create') return [html`<${Create}/>`, 'Create Webhook'];
   return [html`<${PortalWebhook} key=${first} id=${first} tab=${second || ''}/>`, 'Webhook'];
 }
@@ -79,6 +81,7 @@ function Portal() {
   return html`<div class="portal" inert=${state === 'expired'}>
       <div class="portal-top"><${Brand} ...${portal}/>
         <nav aria-label="Portal">
+          <${Link} href="/webhooks/event-types">Event types</>
           <${Link} href="/webhooks/help">Help</>
         </nav></div>
       <main tabindex="-1" aria-label=${title} ref=${main}>${page}</main>

@@ -26,16 +26,16 @@ const resultText = ({status, response_code: code, rule}) => {
  * @param {{w: any, clicks: number, onClose: () => void}} props
  */
 export function SendTest({w, clicks, onClose}) {
-  const [types = []] = useEventTypes(),
+  const [types, typesError] = useEventTypes(),
     [event, setEvent] = useState(''),
     [result, setResult] = useState();
   const button = useRef(),
     header = useHeaderName('Test');
+  const isReady = Boolean(types || typesError);
   useEffect(() => {
-    button.current.click();
-  }, [clicks]); // does nothing while a test is in progress
-  const samples = types.filter(t => t.sample).map(t => t.name);
-  // Without a choice, the API sends the first sample that the webhook subscribes to.
+    if (isReady) button.current.click();
+  }, [clicks, isReady]); // does nothing while a test is in progress
+  const samples = (types || []).filter(t => t.sample && !(t.hidden && w.customer)).map(t => t.name);
   const initial =
     w.events.map(pattern => samples.find(name => matchesType([pattern], name))).find(Boolean) || '';
   const label = name =>
@@ -44,7 +44,7 @@ export function SendTest({w, clicks, onClose}) {
   const options = samples.toSorted((a, b) => order(a) - order(b)).map(name => [name, label(name)]);
   const send = async () => {
     setResult();
-    setResult((await apiRequest('POST', `/api/webhooks/${w.id}/test`, event ? {event} : {})).data);
+    setResult((await apiRequest('POST', `/api/webhooks/${w.id}/test`, {event: event || initial})).data);
   };
   return html`<${Panel} title="Send a test event"
       actions=${html`<button class="mini" onClick=${onClose}>Close</button>`}><div class="stack">

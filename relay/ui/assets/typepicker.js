@@ -9,7 +9,7 @@ export const matchesType = (patterns, name) => patterns.some(pattern => matchesP
 // Alerts about webhooks, sent by the gateway itself. The pattern * doesn't include them.
 const alerts = [
   {name: 'webhook.failing', description: 'A webhook keeps failing'},
-  {name: 'webhook.disabled', description: 'A webhook was disabled automatically'},
+  {name: 'webhook.disabled', description: 'A webhook was switched off automatically'},
   {name: 'webhook.recovered', description: 'A webhook works again'},
   {
     name: 'webhook.deliveries_failed',
@@ -18,14 +18,16 @@ const alerts = [
   {name: 'delivery.dead', description: 'A delivery ran out of retries'},
 ];
 
-const TypeBox = ({type, ...rest}) => html`<${Checkbox} ...${rest}>
-  <code title=${type.description}><${Text}>${type.name}</></code></>`;
+const TypeBox = ({type, ...rest}) => html`<${Checkbox} ...${rest}
+    aria-label=${type.name} aria-description=${type.description}>
+  <span><code><${Text}>${type.name}</></code>${type.hidden && html` <span class="tag">hidden from customers</span>`}
+    <span class="soft small"><${Text}>${type.description}</></span></span></>`;
 
 // TypePicker edits a list of event types and patterns. The types that a selected pattern includes
 // are checked and can't be changed on their own.
 export function TypePicker({types, selected, onChange}) {
   const [search, setSearch] = useState('');
-  const groups = useMemo(() => Object.entries(Object.groupBy(types, t => t.name.split('.')[0])), [types]);
+  const groups = useMemo(() => [...Map.groupBy(types, t => t.name.split('.')[0])], [types]);
   const patterns = selected.filter(name => name.endsWith('*'));
   const unlisted = selected.filter(name => name !== '*' && ![...types, ...alerts].some(t => t.name === name));
   const toggle = (names, on) => {
@@ -54,7 +56,7 @@ export function TypePicker({types, selected, onChange}) {
       ${
         alerts.some(isFound) &&
         html`<div role="group" aria-label="Gateway alerts">
-        <p><b>Gateway alerts</b> <span class="soft small">Use a separate endpoint for these.</span></p>
+        <p><b>Gateway alerts</b> <span class="soft small">Use a separate webhook for these.</span></p>
         <div class="types">${alerts.filter(isFound).map(
           t => html`<${TypeBox} key=${t.name} type=${t}
           checked=${selected.includes(t.name)} onChange=${on => toggle([t.name], on)}/>`,

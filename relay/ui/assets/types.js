@@ -1,53 +1,141 @@
-// The list of event types, with a sample payload of each.
-import {html, useParams, useEventTypes, Text, curlCommand} from './kit.js';
-import {Panel, ErrorNote, NoMatches, Modal} from './parts.js';
-import {Code, Json} from './code.js';
+// The admin UI's page of event types: the catalogue, and the forms that change it.
+import {html, useState, useApi, useParams, useEventTypes, apiRequest, hasRole, curlCommand} from './kit.js';
+import {Panel, ErrorNote, Warnings, Modal, Field, Checkbox, toast} from './parts.js';
+import {ActionButton, SubmitButton, useForm} from './parts.js';
+import {Code, indented} from './code.js';
+import {parseJSON} from './exact-json.js';
+import {Catalogue} from './type-catalogue.js';
+
+/** @typedef {import('./type-catalogue.js').EventType} EventType */
+
+/** @param {string} name */
+const pathOf = name => '/api/event-types/' + encodeURIComponent(name);
 
 export function EventTypes() {
-  const [params, setParams] = useParams(),
-    [types, error] = useEventTypes();
-  const search = (params.q || '').toLowerCase();
-  const found = (types || []).filter(t => (t.name + ' ' + t.description).toLowerCase().includes(search));
-  const groups = Object.entries(Object.groupBy(found, t => t.name.split('.')[0]));
-  const open = params.type && types?.find(t => t.name === params.type);
-  const row = t => html`<${Row} t=${t} onOpen=${() => setParams({type: t.name})}/>`;
-  const table = ([group, types]) => html`<${Panel} title=${group} flush>
-    <table><tbody>${types.map(row)}</tbody></table></>`;
+  const [types, error, reload] = useEventTypes(),
+    [, setParams] = useParams();
+  const [edited, setEdited] = useState(), // without a name for a new type
+    [deleted, setDeleted] = useState(),
+    [saved, setSaved] = useState(); // the last response, for its warnings
+  const onSave = async response => {
+    await reload();
+    setSaved(response);
+    setEdited(undefined);
+    setParams({type: response.data.name});
+  };
+  const onDelete = async ({warnings = []}) => {
+    warnings.forEach(warning => toast(warning.message));
+    setParams({type: ''});
+    setSaved(undefined);
+    setDeleted(undefined);
+    await reload();
+  };
+  const actions = t => html`${saved?.data.name === t.name && html`<${Warnings} all=${saved.warnings}/>`}
+    ${t.hidden && html`<p class="note">Customers don’t see this type, and their webhooks get no events of it.</p>`}
+    ${
+      hasRole('manage') &&
+      html`<div class="row"><button onClick=${() => setEdited(t)}>Edit</button>
+        ${t.custom && html`<button class="danger" onClick=${() => setDeleted(t)}>${deletion(t)} …</button>`}</div>`
+    }`;
   return html`<div class="page">
     <div class="head"><div class="grow"><h1>Event types</h1>
-      <p class="sub">Event types your store can publish, with sample payloads</p></div></div>
-    <div class="filters"><input type="search" aria-label="Search event types" placeholder="Search event types"
-      value=${params.q || ''} onInput=${e => setParams({q: e.target.value})}/></div>
-    ${
-      error
-        ? html`<${ErrorNote} error=${error}/>`
-        : !types
-          ? html`<p class="boot" role="status">Loading …</p>`
-          : html`
-      ${
-        found.length === 0
-          ? html`<${NoMatches} what="event types" onClear=${() => setParams({q: ''})}/>`
-          : html`<div class="two">${groups.map(table)}</div>`
-      }
-      <${Panel} title="Add a custom event type"><${Code}>${customTypeCommand()}</></>`
-    }
-    ${open && html`<${EventType} t=${open} onClose=${() => setParams({type: ''})}/>`}
+      <p class="sub">The events that this tenant can publish, with samples and schemas</p></div>
+      ${hasRole('manage') && html`<button class="main" onClick=${() => setEdited({})}>Create Event Type</button>`}</div>
+    <${Catalogue} types=${types} error=${error} before=${actions} after=${publishCommand}/>
+    ${types && hasRole('manage') && html`<${BuiltInTypes} onChange=${reload}/>`}
+    ${edited && html`<${TypeForm} t=${edited} types=${types} onSave=${onSave} onClose=${() => setEdited(undefined)}/>`}
+    ${deleted && html`<${Delete} t=${deleted} onDelete=${onDelete} onClose=${() => setDeleted(undefined)}/>`}
   </div>`;
 }
 
-const customType = {description: 'Points were credited', sample: {customer_id: 'cus_1', points: 20}};
-const customTypeCommand = () => curlCommand('/api/event-types/loyalty.points_earned', customType, 'PUT');
+/** @param {EventType} t */
+const publishCommand = t =>
+  t.sample &&
+  html`<div><h3>Publish this event</h3><${Code}>${curlCommand('/api/events', {event: t.name, data: t.sample})}</></div>`;
 
-const Row = ({t, onOpen}) => html`<tr class="go" onClick=${onOpen}><td>
-  <button class="plain mono" aria-haspopup="dialog"><${Text}>${t.name}</></button>
-  ${t.custom && html` <span class="tag">custom</span>`}${t.schema && html` <span class="tag">schema</span>`}
-  <div class="soft small"><${Text}>${t.description}</></div></td></tr>`;
+const nameRule = 'Words of a-z, 0-9 and _, joined by dots, such as invoice.paid.';
 
-const EventType = ({t, onClose}) => html`<${Modal} drawer title=${t.name} onClose=${onClose}>
-  <p><${Text}>${t.description}</></p>
-  ${
-    t.sample &&
-    html`<div><h3>Sample payload</h3><${Json} value=${t.sample}/></div>
-    <div><h3>Publish this event</h3><${Code}>${curlCommand('/api/events', {event: t.name, data: t.sample})}</></div>`
+/** @type {(field: string, text: string) => object | null} */
+function parseField(field, text) {
+  try {
+    return text.trim() ? parseJSON(text) : null;
+  } catch (error) {
+    throw {field, message: 'This isn’t valid JSON: ' + error.message};
   }
-  ${t.schema && html`<div><h3>Schema</h3><${Json} value=${t.schema}/></div>`}</>`;
+}
+
+function TypeForm({t, types = [], onSave, onClose}) {
+  const save = async (values, initial) => {
+    const name = values.name.trim();
+    // A browser can't send these names in a path.
+    if (['', '.', '..'].includes(name)) throw {field: 'name', message: 'Enter a name. ' + nameRule};
+    if (!t.name && types.some(other => other.name === name))
+      throw {field: 'name', message: 'An event type with this name exists. Edit it, or choose another name.'};
+    const changes = ['description', 'hidden', 'sample', 'schema']
+      .filter(field => values[field] !== initial[field])
+      .map(field => [
+        field,
+        ['sample', 'schema'].includes(field) ? parseField(field, values[field]) : values[field],
+      ]);
+    await onSave(await apiRequest('PUT', pathOf(name), Object.fromEntries(changes)));
+  };
+  const {name = '', description = '', hidden = false} = t;
+  const [sample, schema] = [t.sample, t.schema].map(value => (value ? indented(value) : ''));
+  const form = useForm({name, description, hidden, sample, schema}, save);
+  const {values, change, input, errorOf} = form;
+  const jsonField = (
+    field,
+    label,
+    hint,
+  ) => html`<${Field} label=${label} hint=${hint} error=${errorOf(field)}>
+    <textarea class="high" spellcheck=${false} ...${input(field)}/></>`;
+  return html`<${Modal} drawer title=${name ? 'Edit ' + name : 'Create Event Type'} onClose=${onClose}>
+    <form class="stack" novalidate onSubmit=${form.onSubmit}>
+      ${!name && html`<${Field} label="Name" hint=${nameRule} error=${errorOf('name')}><input ...${input('name')}/></>`}
+      <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
+      ${jsonField('sample', 'Sample (optional)', 'The data of test events and plugin trials, as a JSON object.')}
+      ${jsonField('schema', 'Schema (optional)', 'A JSON Schema. Events whose data doesn’t satisfy it are refused.')}
+      <div class="field">
+        <${Checkbox} checked=${values.hidden} onChange=${hidden => change({hidden})}>Hide from customers</>
+        <span class="hint">Customers don’t see the type, and their webhooks get no events of it, not even with *.</span>
+      </div>
+      ${form.error && html`<${ErrorNote} error=${form.error}/>`}
+      <div class="row"><${SubmitButton} form=${form}>${name ? 'Save changes' : 'Create Event Type'}</></div></form></>`;
+}
+
+/** @param {EventType} t */
+const deletion = t => (t.built_in ? 'Restore built-in type' : 'Delete event type');
+
+const Delete = ({
+  t,
+  onDelete,
+  onClose,
+}) => html`<${Modal} title=${`${deletion(t)} ${t.name}?`} onClose=${onClose}>
+  <p>${
+    t.built_in
+      ? 'Your description, sample and schema are deleted. Customers see the built-in type and can get its events.'
+      : 'Publishing this type will be refused. Events that were accepted are still delivered.'
+  }</p>
+  <div class="row"><${ActionButton} class="danger" success=${t.built_in ? 'Restored' : 'Event type deleted'}
+    action=${() => apiRequest('DELETE', pathOf(t.name)).then(onDelete)}>${deletion(t)}</></div></>`;
+
+// BuiltInTypes changes the tenant's setting. A refusal stays on the page, because it names a webhook to change.
+function BuiltInTypes({onChange}) {
+  const settings = useApi('/api/settings');
+  const form = useForm({has: settings.data?.built_in_event_types}, async ({has}) => {
+    settings.replace((await apiRequest('PATCH', '/api/settings', {built_in_event_types: has})).data);
+    form.reset();
+    toast('Saved');
+    await onChange();
+  });
+  if (!settings.data) return settings.error && html`<${ErrorNote} error=${settings.error}/>`;
+  const error = form.errorOf('built_in_event_types');
+  return html`<${Panel} title="Built-in event types"><form class="stack" onSubmit=${form.onSubmit}>
+    <div class="field">
+      <${Checkbox} checked=${form.values.has} onChange=${has => form.change({has})}>
+        Include the types of a shop, such as order.created</>
+      <span class="hint">Without them, publishing these types is refused. Those that you have edited stay.</span>
+    </div>
+    ${(error || form.error) && html`<${ErrorNote} error=${form.error || {message: error}}/>`}
+    <div class="row"><${SubmitButton} form=${form}>Save setting</></div></form></>`;
+}

@@ -244,7 +244,7 @@ const Skeleton = () => html`<div class="panel skeleton" role="status" aria-label
 const example = {
   name: 'Order Notifications',
   url: 'https://your-app.com/webhooks/orders',
-  events: ['order.created', 'order.updated', 'order.shipped'],
+  events: ['*'], // a tenant may not have the built-in types
 };
 const FirstWebhook = () => html`<${Panel}><${Empty} title="No webhooks yet">
   <p>A webhook sends the events you choose to your URL. Create one here or from the command line:</p>

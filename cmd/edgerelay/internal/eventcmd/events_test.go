@@ -32,6 +32,25 @@ func TestVerbsOnEvents(t *testing.T) {
 	})
 }
 
+func TestFlagsOfEventTypes(t *testing.T) {
+	servertest.RunAlone(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Fields(line)...) }
+		run(`event-types put note --hidden --schema {"pattern":"(?<=a)b"}`).Want(t, 0, "warning: the pattern (?<=a)b")
+		run("event-types put note --description Note").Want(t, 0, "hidden from customers")
+		if out := run("event-types put note --no-hidden --schema null").Want(t, 0).Out; strings.Contains(out, "hidden") || strings.Contains(out, "schema") {
+			t.Error(out)
+		}
+		for _, name := range []string{"orders/create", ".", "..", "a?b", "a#b", "100%"} {
+			run("event-types put "+name).Want(t, 1, "words of a-z")
+		}
+		run("tenants create billing --no-built-in-event-types").Want(t, 0)
+		run("publish order.created -d {} --store billing").Want(t, 1, "unknown event type")
+		run("tenants settings --store billing --built-in-event-types").Want(t, 0)
+		run("publish order.created -d {} --store billing").Want(t, 0)
+	})
+}
+
 // Several events can have the same id with different ordering keys, because a node forgets ids when it restarts.
 // Without an ordering key, all of them are erased.
 func TestEraseEveryEventOfAnID(t *testing.T) {
