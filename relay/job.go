@@ -32,6 +32,8 @@ type ReplayJob struct {
 
 	// Automatic selects the failures of an outage that no automatic job has replayed: see Webhook.AutoReplay.
 	Automatic bool `json:"automatic,omitempty" since:"7"`
+	// WhileOff selects only the events that the webhook missed because it was switched off.
+	WhileOff bool `json:"while_switched_off,omitempty" since:"8"`
 
 	AsAccepted bool `json:"as_accepted,omitempty"`
 	PerSecond  int  `json:"per_second,omitempty"` // 0: unlimited

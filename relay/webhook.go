@@ -36,6 +36,10 @@ type Webhook struct {
 	// DisabledReason is set if the gateway disabled the webhook.
 	DisabledReason string `json:"disabled_reason,omitempty"`
 	DisabledAt     int64  `json:"disabled_at,omitempty" since:"5,gateway"` // unix seconds; 0 from older releases
+	// SubscribedAt is when the current Subscription began, in unix ms; 0 from older releases. Earlier has the last ones
+	// before it, oldest first. They tell why an event was not sent.
+	SubscribedAt int64          `json:"subscribed_at,omitempty" since:"8,gateway"`
+	Earlier      []Subscription `json:"earlier,omitempty" since:"8,gateway"`
 
 	TimeoutSeconds int   `json:"timeout_seconds"`
 	MaxRetries     int   `json:"max_retries"` // maximum attempts, including the first

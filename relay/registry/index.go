@@ -27,7 +27,7 @@ const (
 	byID byte = iota
 	byPattern
 	byCustomer // customer, NUL, pattern
-	byOwner    // customer
+	byOwner    // customer, or "" for the tenant
 )
 
 // appendKey appends the key of a text, or the start of it.

@@ -14,8 +14,7 @@ import (
 // no channel with an event cost nothing.
 func indexKeys(w *relay.Webhook) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		if !yield(appendKey(nil, w.Store, byID, w.ID)) || w.Customer != "" && !yield(appendKey(nil, w.Store, byOwner, w.Customer)) ||
-			!w.AcceptsEvents() {
+		if !yield(appendKey(nil, w.Store, byID, w.ID)) || !yield(appendKey(nil, w.Store, byOwner, w.Customer)) || !w.AcceptsEvents() {
 			return
 		}
 		for _, p := range w.Events {
@@ -101,8 +100,27 @@ func (m *matcher) addKey(key []byte) {
 
 // Matches reports whether Match would return a webhook for an event if the webhook were active.
 func Matches(w *relay.Webhook, eventType string, channels []string, customer string) bool {
-	return (w.Customer == "" || w.Customer == customer) && channelsMatch(w.Channels, channels) &&
-		slices.ContainsFunc(w.Events, func(p string) bool { return catalogue.PatternMatches(p, eventType) })
+	s := w.Subscription()
+	return mismatch(w.Customer, &s, eventType, channels, customer) == ""
+}
+
+// mismatch returns why the index does not find a subscription for an event, or "" if it does while it is switched on.
+// owner is the webhook's customer.
+func mismatch(owner string, s *relay.Subscription, eventType string, channels []string, customer string) Reason {
+	switch {
+	case owner != "" && owner != customer:
+		return OtherCustomer
+	case !Covers(s.Events, eventType):
+		return OtherType
+	case !channelsMatch(s.Channels, channels):
+		return OtherChannel
+	}
+	return ""
+}
+
+// Covers reports whether one of the patterns matches an event type.
+func Covers(patterns []string, eventType string) bool {
+	return slices.ContainsFunc(patterns, func(p string) bool { return catalogue.PatternMatches(p, eventType) })
 }
 
 // Hides reports whether a webhook gets no events of a type, because it is a customer's and the type is hidden.

@@ -231,7 +231,7 @@ func (r *Registry) List(tenant, before uint32, limit int) []*relay.Webhook {
 	return r.page(s.ordinals, before, limit)
 }
 
-// OfCustomer is List for the webhooks of one customer.
+// OfCustomer is List for the webhooks of one customer, or for the tenant's own if customer is "".
 func (r *Registry) OfCustomer(tenant uint32, customer string, before uint32, limit int) []*relay.Webhook {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -261,6 +261,16 @@ func (r *Registry) OfTenant(tenant uint32) (set relay.WebhookSet) {
 		set.Ordinals = slices.Clone(s.ordinals)
 	}
 	return set
+}
+
+// CountOfTenant returns the number of a tenant's webhooks.
+func (r *Registry) CountOfTenant(tenant uint32) int {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	if s := r.tenants[tenant]; s != nil {
+		return len(s.ordinals)
+	}
+	return 0
 }
 
 // Stopped returns the tenant's webhooks that the gateway has stopped, ascending.

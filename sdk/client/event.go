@@ -106,6 +106,20 @@ type Event struct {
 	Deliveries []Delivery `json:"deliveries"`
 	// FilterErrors has the webhooks that did not match because their filter failed. Only GetEvent returns it.
 	FilterErrors []FilterError `json:"filter_errors"`
+	// NotSent has the webhooks that did not get the event, at most 20 for each reason. NotSentMore counts the others by
+	// reason. Only GetEvent and ExplainEvent return them. They are nil for a key with the role publish.
+	NotSent     []NotSent      `json:"not_sent"`
+	NotSentMore map[string]int `json:"not_sent_more"`
+}
+
+// NotSent says why an event was not sent to a webhook.
+type NotSent struct {
+	WebhookID   string `json:"webhook_id"`
+	WebhookName string `json:"webhook_name"`
+	// Reason is one of switched_off, filter_failed, filter, channel, event_type, hidden_type, created_later, customer and
+	// unknown.
+	Reason  string `json:"reason"`
+	Message string `json:"message"` // the reason in a sentence
 }
 
 // FilterError reports that a webhook's filter failed for an event.
@@ -161,7 +175,13 @@ func (c *Client) ListEvents(ctx context.Context, f EventFilter) iter.Seq2[*Event
 // GetEvent returns an event and all its deliveries. orderingKey selects one of several events with the same id; ""
 // selects any.
 func (c *Client) GetEvent(ctx context.Context, id, orderingKey string) (*Event, error) {
-	return one[Event](ctx, c, call{method: http.MethodGet, path: "/api/events/" + segment(id), query: filters("ordering_key", orderingKey)}, nil)
+	return c.ExplainEvent(ctx, id, orderingKey, "")
+}
+
+// ExplainEvent is GetEvent, but NotSent has only the given webhook, whatever it is subscribed to.
+func (c *Client) ExplainEvent(ctx context.Context, id, orderingKey, webhookID string) (*Event, error) {
+	q := filters("ordering_key", orderingKey, "webhook_id", webhookID)
+	return one[Event](ctx, c, call{method: http.MethodGet, path: "/api/events/" + segment(id), query: q}, nil)
 }
 
 // EraseEvent deletes an event's data and the details of its attempts. The id remains in use. orderingKey selects one of

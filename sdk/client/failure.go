@@ -186,6 +186,9 @@ type ResendRequest struct {
 	AsAccepted bool `json:"as_accepted,omitzero"`
 	PerSecond  int  `json:"per_second,omitzero"` // with Missing: maximum rate; 0: no limit
 	DryRun     bool `json:"dry_run,omitzero"`    // with Missing: only count the events
+	// WhileSwitchedOff limits Missing to the events that the webhook missed because it was switched off. Since is
+	// optional then.
+	WhileSwitchedOff bool `json:"while_switched_off,omitzero"`
 }
 
 // Resend delivers events again. By default the webhook's current settings decide how. If the delivery of a single event

@@ -59,6 +59,8 @@ type Webhook struct {
 	RotationEnds time.Time `json:"secret_rotation_ends_at"`
 	CreatedAt    time.Time `json:"created_at"`
 	UpdatedAt    time.Time `json:"updated_at"`
+	// SwitchedOnAt is when the webhook was last switched on again, or zero.
+	SwitchedOnAt time.Time `json:"switched_on_at"`
 }
 
 // TLS has the certificate authorities that a webhook trusts, and its client certificate, in PEM. The zero value removes

@@ -1,10 +1,12 @@
 package api
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // resendRequest is the body of POST .../resend. It selects one event, or the events since a time that were never sent
@@ -12,7 +14,7 @@ import (
 type resendRequest struct {
 	eventRef
 	jobFields
-	missing bool
+	missing, whileOff bool
 }
 
 // eventRef selects an event in a request body, by its id and, if several events have this id, by its ordering key.
@@ -49,11 +51,20 @@ func readResend(r *request) (c resendRequest, err error) {
 			return c.eventRef.read(key, raw)
 		case "missing":
 			return readBool(raw, key, &c.missing)
+		case "while_switched_off":
+			return readBool(raw, key, &c.whileOff)
 		}
 		return unknownField(key)
 	})
 	switch {
 	case err != nil:
+	case c.single && r.principal.Customer != "": // one event is sent whatever the webhook's filter and event types are
+		err = &relay.Error{
+			Code: relay.CodeForbidden, Field: "event_id",
+			Message: `this key can't resend a single event; send since and "missing": true, or replay a failed delivery`,
+		}
+	case c.whileOff && !c.missing:
+		err = relay.Invalid("missing", "must be true with while_switched_off")
 	case c.single && (c.ranged || c.missing):
 		err = relay.InvalidBecause("event_id", "send either event_id, or missing with since and until, not both")
 	case c.eventRef.check() != nil:
@@ -63,9 +74,9 @@ func readResend(r *request) (c resendRequest, err error) {
 	case c.ranged && !c.missing:
 		err = relay.Invalid("missing", "must be true with since and until, "+
 			"which resend only events that the webhook never got; to resend any other event, send its event_id")
-	case c.missing && !since:
+	case c.missing && !since && !c.whileOff:
 		err = relay.Invalid("since", "is required with missing; events published since that time are resent")
-	case !c.single && !since:
+	case !c.single && !c.missing:
 		err = relay.InvalidBecause("event_id", `choose what to resend: send either event_id, or since and "missing": true`)
 	case c.single:
 		err = c.jobFields.check("event_id")
@@ -87,7 +98,7 @@ func (h eventHandler) resend(w *relay.Webhook) error {
 	if c.single {
 		s.Replayed, warnings, err = h.resendOne(w, &c)
 	} else {
-		s, err = c.startOrCount(h.request, w, c.job(relay.JobResend, w))
+		s, err = c.startOrCount(h.request, w, h.resendJob(w, &c))
 	}
 	if err != nil {
 		return err
@@ -99,6 +110,23 @@ func (h eventHandler) resend(w *relay.Webhook) error {
 		}}
 	}
 	return h.succeed(200, s, warnings...)
+}
+
+// resendJob returns the job that sends missed events.
+func (h eventHandler) resendJob(w *relay.Webhook, c *resendRequest) *relay.ReplayJob {
+	j := c.job(relay.JobResend, w)
+	if j.WhileOff = c.whileOff; j.WhileOff { // the job need not read events of other times
+		firstOff, lastOn := w.TimeOff()
+		j.Since = max(j.Since, cmp.Or(firstOff, h.opt.Now().UnixMilli())-registry.ChangeMargin)
+		if j.Until == 0 && lastOn != 0 && w.AcceptsEvents() {
+			j.Until = max(j.Since, lastOn+registry.ChangeMargin)
+		}
+	}
+	if h.principal.Customer != "" { // otherwise a new webhook would get what the sender has kept from the older ones
+		created, _ := w.Created()
+		j.Since = max(j.Since, created+1)
+	}
+	return j
 }
 
 func (h eventHandler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.Warning, error) {

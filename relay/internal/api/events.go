@@ -48,6 +48,10 @@ type eventJSON struct {
 	DataDeleted string `json:"data_deleted,omitempty"`
 	// FilterErrors has the webhooks whose filter failed. It is not set in lists.
 	FilterErrors []filterErrorJSON `json:"filter_errors,omitempty"`
+	// NotSent has the webhooks that did not get the event, and NotListed counts those that it leaves out. They are not
+	// set in lists, and not for keys that may only publish.
+	NotSent   []notSentJSON           `json:"not_sent,omitzero"`
+	NotListed map[registry.Reason]int `json:"not_sent_more,omitzero"`
 }
 
 type deliveryJSON struct {
@@ -84,6 +88,9 @@ func (h eventHandler) get() error {
 		return err
 	}
 	if err := s.addFilterErrors(h.request, f.event); err != nil {
+		return err
+	}
+	if err := h.addNotSent(s, f.event); err != nil {
 		return err
 	}
 	return h.succeed(200, s, f.warnings...)

@@ -144,7 +144,7 @@ func routes(opt *Options) []route {
 		{method: "POST", path: "/api/webhooks/{id}/replay", handler: onWebhook(failureHandler.replay),
 			role: support, customer: true, body: webhookBody, types: asJSON, audit: "webhook.replay"},
 		{method: "POST", path: "/api/webhooks/{id}/resend", handler: onWebhook(eventHandler.resend),
-			role: support, body: smallBody, types: asJSON, audit: "webhook.resend"},
+			role: support, customer: true, body: smallBody, types: asJSON, audit: "webhook.resend"},
 		{method: "POST", path: "/api/webhooks/{id}/give-up", handler: onWebhook(eventHandler.giveUp),
 			role: manage, body: smallBody, types: asJSON, audit: "webhook.give_up"},
 		{method: "GET", path: "/api/webhooks/{id}/jobs", handler: onWebhook(jobHandler.list),
@@ -177,7 +177,7 @@ func routes(opt *Options) []route {
 		{method: "GET", path: "/api/events/stream", handler: on(streamHandler.subscribe),
 			role: read, query: []string{"event", "webhook_id", "kind", "last_event_id"}},
 		{method: "GET", path: "/api/events/{id}", handler: on(eventHandler.get),
-			role: everyone, query: []string{"ordering_key"}},
+			role: everyone, query: []string{"ordering_key", "webhook_id"}},
 		{method: "DELETE", path: "/api/events/{id}/data", handler: on(eventHandler.eraseData),
 			role: manage, query: []string{"ordering_key"}, audit: "event.erase", ofDeleted: true},
 

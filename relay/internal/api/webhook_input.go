@@ -191,7 +191,7 @@ func (in *webhookInput) otherField(key string, raw []byte) error {
 // setByGateway are the fields of a webhook that a request can't set.
 var setByGateway = []string{
 	"id", "state", "status", "status_reason", "next_attempt_at", "quarantined", "pending", "failed_deliveries", "created_at",
-	"updated_at", "public_key", "secret_rotation_ends_at",
+	"updated_at", "public_key", "secret_rotation_ends_at", "switched_on_at",
 }
 
 // settableFields returns the fields that a request can set, for suggestions.

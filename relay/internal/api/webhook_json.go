@@ -48,6 +48,7 @@ type webhookJSON struct {
 	Pending        *int              `json:"pending,omitempty"` // not in the audit log
 	Failed         *int              `json:"failed_deliveries,omitempty"`
 	RotationEnds   any               `json:"secret_rotation_ends_at,omitempty"`
+	SwitchedOnAt   any               `json:"switched_on_at,omitempty"`
 	CreatedAt      string            `json:"created_at"`
 	UpdatedAt      string            `json:"updated_at"`
 }
@@ -78,6 +79,8 @@ func (h webhookHandler) newJSON(w *relay.Webhook) (*webhookJSON, error) {
 		GiveUp: orNull(w.GiveUp), Batch: w.Batch,
 	}
 	h.showChain(s, w)
+	_, switchedOn := w.TimeOff()
+	s.SwitchedOnAt = at(switchedOn)
 	if w.NextSecret != nil && h.opt.Now().Unix() < w.RotationEnds {
 		s.RotationEnds = relay.FormatTime(w.RotationEnds)
 	}

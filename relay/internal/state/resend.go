@@ -128,8 +128,8 @@ func deliveryTo(r Reader, e *relay.Event, webhook uint32) (Delivery, error) {
 
 // FindUndelivered returns the events that match, that were accepted from since to until (unix ms), and that were never
 // delivered to a webhook of the tenant: the webhook was no target, or the delivery is dead or cancelled. They are
-// ascending and come after the sequence after. It reads a few hundred events and returns the last sequence that it
-// read; 0 means that there are no more events.
+// ascending and come after the sequence after. Events that have expired or lost their data are left out. It reads a few
+// hundred events and returns the last sequence that it read; 0 means that there are no more events.
 func FindUndelivered(
 	r Reader, tenant, webhook uint32, since, until int64, after uint64, match func(*relay.Event) bool,
 ) (sequences []uint64, last uint64, err error) {
@@ -143,12 +143,19 @@ func FindUndelivered(
 	}
 	var targeted []*relay.Event
 	scanned := 0
-	for e := range eventsBetween(r, max(first, after+1), allEvents, &err) {
+	for e := range eventsBetween(r, max(first, after+1, status.ExpiredThrough+1), allEvents, &err) {
 		if e.AcceptedAt > until {
 			break
 		}
+		selected := e.Store == tenant && e.ErasedAt == 0 && match(e)
+		if selected && e.Sequence <= status.BodiesEvictedThrough {
+			var readErr error
+			if _, selected, readErr = r.Get(keyByNumber(tableBody, e.Sequence)); readErr != nil {
+				return nil, 0, readErr
+			}
+		}
 		switch {
-		case e.Store != tenant || !match(e):
+		case !selected:
 		case e.HasTarget(webhook):
 			e.Targets = []relay.Target{{Webhook: webhook}}
 			targeted = append(targeted, e)

@@ -48,7 +48,7 @@ export function outcomeOf({matched, deliveries = []}, webhooks) {
       names: found.filter(f => f.state === state).map(f => f.name),
     }))
     .filter(group => group.names.length > 0);
-  if (groups.length === 0) return {dots: [], tone: '', text: 'No subscribers'};
+  if (groups.length === 0) return {dots: [], tone: '', text: 'Not sent'};
   const [{tone, word, names}] = groups;
   // Trouble names the webhook, or says how many of several have it.
   const title = word[0].toUpperCase() + word.slice(1);

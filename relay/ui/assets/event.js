@@ -17,6 +17,7 @@ import {
 import {Panel, Loaded, Empty} from './parts.js';
 import {Json} from './code.js';
 import {Delivery} from './event-delivery.js';
+import {NotSent, hasNotSent} from './event-not-sent.js';
 import {searchPath} from './search.js';
 
 /** @param {{id: string}} props */
@@ -40,6 +41,7 @@ export function EventPage({id}) {
         ? html`<${NotFound} id=${id}/>`
         : html`<${Loaded} of=${event}>${e => html`
           <${Deliveries} e=${e} webhooks=${webhooks} onChange=${event.reload}/>
+          <${NotSent} e=${e} onChange=${event.reload}/>
           <${Payload} e=${e}/>
           <${Details} e=${e}/>`}</>`
     }
@@ -58,10 +60,10 @@ function Deliveries({e, webhooks, onChange}) {
   const ranks = useRef(/** @type {Record<string, number>} */ ({})).current;
   for (const d of e.deliveries) ranks[d.id] ??= worstFirst.indexOf(d.status);
   const deliveries = e.deliveries.toSorted((a, b) => ranks[a.id] - ranks[b.id]);
+  if (deliveries.length === 0 && hasNotSent(e)) return null;
   if (deliveries.length === 0)
-    return html`<${Panel} title="Deliveries"><${Empty} title="No subscribers">
-      <p>No webhook was subscribed when this event arrived. To send it to a newer webhook, open the webhook’s failed
-        deliveries and click “Send missed events”.</p></></>`;
+    return html`<${Panel} title="Deliveries"><${Empty} title="Not sent">
+      <p>None of the webhooks that exist today was subscribed to this type when the event arrived.</p></></>`;
   return html`<${Panel} title="Deliveries"><ul class="deliveries">${deliveries.map(
     d => html`
     <${Delivery} key=${d.id} d=${d} e=${e} webhook=${webhooks[d.webhook_id]} onChange=${onChange}/>`,
@@ -79,6 +81,7 @@ const Payload = ({e}) =>
 const Details = ({e}) => html`<${Panel} title="Details"><dl>
   <dt>Received</dt><dd><${Time} exact at=${e.accepted_at}/></dd>
   <dt>Created</dt><dd><${Time} exact at=${e.created_at}/></dd>
+  ${e.customer && html`<dt>Customer</dt><dd><${Text}>${e.customer}</></dd>`}
   ${e.ordering_key && html`<dt>Ordering key</dt><dd><${Text}>${e.ordering_key}</></dd>`}
   ${
     e.channels.length > 0 &&

@@ -87,7 +87,7 @@ export function Failures({w: {id}}) {
       : html`<${Panel}><${Empty} title="No failed deliveries">
         <p>Deliveries that run out of retries are listed here.</p>
         ${
-          hasRole('resend') &&
+          replay &&
           html`<button onClick=${() => setDialog({missing: true, params})}>Send missed events …</button>`
         }
       </></>`;

@@ -31,7 +31,7 @@ const kinds = [
 const descriptions = {
   failed: 'Each delivery gets a fresh set of retries. If it fails again, it returns to the list.',
   missing:
-    'Events that this webhook should have received but didn’t – for example because it was created later.',
+    'Events that this webhook should have received but didn’t – for example because it was switched off.',
 };
 const fields = ['since', 'until', 'event', 'per_second'];
 
@@ -100,7 +100,7 @@ export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
   };
   const timeError = fieldError(error, 'since') || fieldError(error, 'until');
   return html`<${Modal} title="Replay deliveries" onClose=${onClose}>
-    ${hasRole('resend') && html`<${Choices} label="Deliveries" value=${kind} onChange=${setKind} options=${kinds}/>`}
+    <${Choices} label="Deliveries" value=${kind} onChange=${setKind} options=${kinds}/>
     <p class="soft">${descriptions[kind]}</p>
     ${
       !isMissing &&

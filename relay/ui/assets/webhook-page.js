@@ -13,6 +13,7 @@ import {
   Text,
 } from './kit.js';
 import {StateBadge, Loaded, Tabs, ActionButton} from './parts.js';
+import {MissedEvents} from './missed-events.js';
 import {SendTest} from './send-test.js';
 import {WebhookStatus} from './webhook-status.js';
 
@@ -60,6 +61,7 @@ export function WebhookPage({webhook, tab, tabs, onChange, ...status}) {
       }
     </div>
     <${WebhookStatus} w=${w} onChange=${onChange} ...${status}/>
+    ${w.is_active && w.switched_on_at && html`<${MissedEvents} key=${w.switched_on_at} w=${w}/>`}
     ${test > 0 && html`<${SendTest} w=${w} clicks=${test} onClose=${() => setTest(0)}/>`}
     <${Tabs} label="Webhook" current=${tabAddress(w, current)} tabs=${links(w)}/>
     <${Page} key=${current} w=${w} onChange=${webhook.reload} onSave=${webhook.replace}/>`}</></div>`;
@@ -68,10 +70,10 @@ export function WebhookPage({webhook, tab, tabs, onChange, ...status}) {
 const tabAddress = (/** @type {{id: string}} */ w, /** @type {string} */ tab) =>
   '/webhooks/' + w.id + (tab && '/' + tab);
 
-// PauseButton pauses, resumes or activates the webhook.
+// PauseButton pauses, resumes or switches on the webhook.
 function PauseButton({w, onChange}) {
   const [label, change] = !w.is_active
-    ? ['Activate', {is_active: true}]
+    ? ['Switch on', {is_active: true}]
     : w.paused
       ? ['Resume', {paused: false}]
       : ['Pause', {paused: true}];

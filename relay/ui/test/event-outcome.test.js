@@ -22,7 +22,7 @@ test('the words name what is worst', () => {
   assert.equal(textOf(delivery('crm', 'dead')), 'Failed');
   assert.equal(textOf(delivery('shop', 'succeeded'), delivery('erp', 'pending')), 'On hold: ERP');
   assert.equal(textOf(delivery('shop', 'succeeded'), delivery('shop', 'filtered')), 'Delivered');
-  assert.equal(textOf(), 'No subscribers');
+  assert.equal(textOf(), 'Not sent');
 });
 
 test('each webhook has a dot, also those whose delivery has not begun', () => {

@@ -365,6 +365,16 @@ export interface Event {
   deliveries: Delivery[];
   /** Webhooks that didn't receive the event because their filter failed on it. Not in lists. */
   filter_errors?: EventFilterError[];
+  /**
+   * Webhooks without a delivery that are subscribed to the event's type, or were when it arrived. At most 20 for each
+   * reason. Deleted webhooks are left out. Not in lists, and not for a key with the role `publish`.
+   */
+  not_sent?: NotSent[];
+  /**
+   * By reason, the number of webhooks that `not_sent` leaves out. In a store with more than 200 webhooks, `customer`
+   * counts all webhooks of other customers, whatever they are subscribed to.
+   */
+  not_sent_more?: Record<string, number>;
 }
 
 export interface EventFilterError {
@@ -441,6 +451,8 @@ export interface FilterTrial {
 }
 
 export interface GetEventQuery {
+  /** `not_sent` then has only this webhook, whatever it is subscribed to. It is empty if the webhook has a delivery. */
+  webhook_id?: string;
   /**
    * Only needed if several events have the same id with different ordering keys: the key of the event that you mean.
    * Empty for the event without a key.
@@ -971,6 +983,17 @@ export interface Node {
   without_join: boolean;
 }
 
+/** Why an event was not sent to a webhook, by the settings that the webhook had when the event arrived. */
+export interface NotSent {
+  webhook_id: string;
+  webhook_name: string;
+  /** `unknown`: the stored settings don't tell, for example because only those of the last 20 changes are kept. */
+  reason: 'switched_off' | 'filter_failed' | 'filter' | 'channel' | 'event_type' | 'created_later' | 'customer' |
+  'unknown';
+  /** The reason in a sentence. */
+  message: string;
+}
+
 export interface OAuth2 {
   type: 'oauth2';
   /** The identity provider's token endpoint. The rules for addresses are those of `url`. */
@@ -1488,8 +1511,10 @@ export interface ResendEventsRequest {
   since?: string | Date | number;
   /** By default the current time. */
   until?: string | Date | number;
-  /** Must be true with `since`. */
+  /** Must be true with `since` and `while_switched_off`. */
   missing?: boolean;
+  /** Only the events that the webhook missed because it was switched off. `since` is optional then. */
+  while_switched_off?: boolean;
   /** Only events of this type, or of all types that match a pattern such as `order.*`. */
   event?: string;
   /**
@@ -1992,6 +2017,11 @@ export interface Webhook {
   failed_deliveries?: number;
   /** Only during a secret rotation: the end of its grace period. */
   secret_rotation_ends_at?: string;
+  /**
+   * Only if the webhook has been switched off: when it was last switched on again. A resend with `while_switched_off`
+   * sends the events that it missed.
+   */
+  switched_on_at?: string;
   created_at: string;
   updated_at: string;
 }
@@ -2261,6 +2291,11 @@ export interface WebhookWithSecret {
   failed_deliveries?: number;
   /** Only during a secret rotation: the end of its grace period. */
   secret_rotation_ends_at?: string;
+  /**
+   * Only if the webhook has been switched off: when it was last switched on again. A resend with `while_switched_off`
+   * sends the events that it missed.
+   */
+  switched_on_at?: string;
   created_at: string;
   updated_at: string;
 }
@@ -2696,12 +2731,13 @@ export class Routes extends Caller {
    * (`event_id`), whatever its state and even if it never matched this webhook, or all events that match the webhook
    * but were never delivered to it (`since` and `missing`), for example because the webhook was created later or the
    * deliveries failed.
+   * The key of a portal link can only use `missing`, and gets no events from before the webhook was created.
    * With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for
    * something else, the warning `delivery_waits` says for what. Other pending deliveries are left alone and not
    * counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the
    * webhook is paused or inactive, the events wait until it is active, and the response has the warning `webhook_held`.
    *
-   * Use either `event_id`, or `since` and `missing`.
+   * Use either `event_id`, or `missing` with `since` or `while_switched_off`.
    */
   resendEvents(id: string, body: ResendEventsRequest, options?: CallOptions): Promise<Replayed> {
     return this.one('POST', path`/api/webhooks/${id}/resend`, {body}, options);
@@ -2732,7 +2768,7 @@ export class Routes extends Caller {
   /**
    * Get an event.
    *
-   * Returns the event with its deliveries to all webhooks.
+   * Returns the event with its deliveries to all webhooks, and why other webhooks did not get it.
    */
   getEvent(id: string, query?: GetEventQuery, options?: CallOptions): Promise<Event> {
     return this.one('GET', path`/api/events/${id}`, {query}, options);

@@ -21,7 +21,7 @@ type Events struct {
 	Remote cli.Connection `embed:""`
 
 	List  eventListCmd  `cmd:"" help:"List accepted events, newest first."`
-	Get   eventGetCmd   `cmd:"" help:"Show an event and its deliveries."`
+	Get   eventGetCmd   `cmd:"" help:"Show an event, its deliveries, and why other webhooks did not get it."`
 	Tail  eventTailCmd  `cmd:"" help:"Follow new events and delivery attempts until Ctrl-C."`
 	Erase eventEraseCmd `cmd:"" help:"Erase the data of events and their logged requests. The ids cannot be used again."`
 }
@@ -72,6 +72,7 @@ func countByStatus(deliveries []client.Delivery) string {
 type eventGetCmd struct {
 	ID          string `arg:"" help:"Id of the event."`
 	OrderingKey string `placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`
+	Webhook     string `placeholder:"NAME|ID" help:"Say why this webhook did not get the event, whatever it is subscribed to."`
 }
 
 var whyDataDeleted = map[string]string{
@@ -81,7 +82,11 @@ var whyDataDeleted = map[string]string{
 
 // Run shows the event.
 func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
-	e, err := s.GetEvent(ctx, c.ID, c.OrderingKey)
+	webhook, err := s.OptionalWebhookID(ctx, c.Webhook)
+	if err != nil {
+		return err
+	}
+	e, err := s.ExplainEvent(ctx, c.ID, c.OrderingKey, webhook)
 	if err != nil {
 		return err
 	}
@@ -93,17 +98,40 @@ func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
 		} else if json.Indent(&data, e.Data, "", "  ") == nil {
 			fmt.Fprintf(w, "%s\n", data.Bytes())
 		}
-		if len(e.Deliveries) == 0 {
-			fmt.Fprintln(w, "no webhook was subscribed to this event")
-			return
+		switch {
+		case len(e.Deliveries) > 0:
+			printDeliveries(w, e.Deliveries, webhookNames(ctx, s, e.Deliveries))
+		case e.NotSent != nil && len(e.NotSent)+len(e.NotSentMore) == 0:
+			fmt.Fprintln(w, "no webhook was subscribed to this event, unless it has been deleted since")
+		default:
+			fmt.Fprintln(w, "the event was not sent to any webhook")
 		}
-		t := cli.NewTable(w, "DELIVERY", "WEBHOOK", "STATUS", "ATTEMPTS", "NEXT", "PLUGINS", "WEBHOOK NAME", "REASON")
-		names := webhookNames(ctx, s, e.Deliveries)
-		for _, d := range e.Deliveries {
-			t.Row(d.ID, d.WebhookID, d.Status, strconv.Itoa(d.Attempts), cli.LocalTime(d.NextAttemptAt), cli.OrDash(cli.ChainDecisions(d.Plugins)), cli.OrDash(names[d.WebhookID]), cli.OrDash(reasonOf(&d)))
+		printNotSent(w, e)
+	})
+}
+
+func printDeliveries(w io.Writer, deliveries []client.Delivery, names map[string]string) {
+	t := cli.NewTable(w, "DELIVERY", "WEBHOOK", "STATUS", "ATTEMPTS", "NEXT", "PLUGINS", "WEBHOOK NAME", "REASON")
+	for _, d := range deliveries {
+		t.Row(d.ID, d.WebhookID, d.Status, strconv.Itoa(d.Attempts), cli.LocalTime(d.NextAttemptAt), cli.OrDash(cli.ChainDecisions(d.Plugins)), cli.OrDash(names[d.WebhookID]), cli.OrDash(reasonOf(&d)))
+	}
+	_ = t.Flush() // w is a buffer
+}
+
+// printNotSent prints why webhooks did not get the event.
+func printNotSent(w io.Writer, e *client.Event) {
+	if len(e.NotSent) > 0 {
+		fmt.Fprintln(w)
+		t := cli.NewTable(w, "NOT SENT TO", "WEBHOOK NAME", "REASON")
+		for _, n := range e.NotSent {
+			t.Row(n.WebhookID, cli.StripControl(n.WebhookName), cli.StripControl(n.Message))
 		}
 		_ = t.Flush() // w is a buffer
-	})
+	}
+	for _, reason := range slices.Sorted(maps.Keys(e.NotSentMore)) {
+		n := e.NotSentMore[reason]
+		fmt.Fprintf(w, "not sent to %d other %s (reason: %s). To ask about one, add --webhook NAME\n", n, cli.Plural(n, "webhook", "webhooks"), reason)
+	}
 }
 
 // reasonOf returns why a delivery waits, or why it failed.

@@ -102,9 +102,9 @@ func (p *Publish) publishOne(ctx context.Context, s *cli.Session) error {
 func matchedText(n int, customer string) string {
 	switch {
 	case n == 0 && customer != "":
-		return "matched 0 webhooks: nobody is subscribed to this event for customer " + customer
+		return "matched 0 webhooks for customer " + customer + ": edgerelay events get says why"
 	case n == 0:
-		return "matched 0 webhooks: nobody is subscribed to this event"
+		return "matched 0 webhooks: edgerelay events get says why"
 	case n == 1:
 		return "matched 1 webhook"
 	}

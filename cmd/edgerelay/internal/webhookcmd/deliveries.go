@@ -184,30 +184,32 @@ type webhookResendCmd struct {
 	Since   cli.Time `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
 	Until   cli.Time `placeholder:"TIME" help:"End, in the same forms. Default: now."`
 
-	AsAccepted bool `help:"Use the settings and plugins that the webhook had when the event was accepted."`
-	bulkFlags  `embed:""`
+	WhileSwitchedOff bool `help:"Send the events that the webhook missed because it was switched off. Needs no --since."`
+	AsAccepted       bool `help:"Use the settings and plugins that the webhook had when the event was accepted."`
+	bulkFlags        `embed:""`
 }
 
 // Run resends events.
 func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
 	span := !c.Since.IsZero() || !c.Until.IsZero()
+	c.Missing = c.Missing || c.WhileSwitchedOff
 	switch {
 	case count(c.EventID != "", c.Missing) != 1:
 		return userinput.Mistake("choose what to resend: the id of an event, or --missing with --since")
-	case c.Missing && c.Since.IsZero():
+	case c.Missing && c.Since.IsZero() && !c.WhileSwitchedOff:
 		return userinput.Mistake("--missing needs --since, such as --since 7d")
 	case c.Missing && c.Key != "":
 		return userinput.Mistake("--ordering-key needs the id of an event")
 	case !c.Missing && span:
 		return userinput.Mistake("--since and --until need --missing")
-	case c.Missing && c.Until.IsZero():
+	case c.Missing && c.Until.IsZero() && !c.WhileSwitchedOff:
 		c.Until.Time = time.Now()
 	}
 	id, err := s.WebhookID(ctx, c.ID)
 	if err != nil {
 		return err
 	}
-	r, err := s.Resend(ctx, id, client.ResendRequest{EventID: c.EventID, OrderingKey: c.Key, Missing: c.Missing, Since: c.Since.Time, Until: c.Until.Time, Event: c.Event, AsAccepted: c.AsAccepted, PerSecond: c.PerSecond, DryRun: c.DryRun})
+	r, err := s.Resend(ctx, id, client.ResendRequest{EventID: c.EventID, OrderingKey: c.Key, Missing: c.Missing, WhileSwitchedOff: c.WhileSwitchedOff, Since: c.Since.Time, Until: c.Until.Time, Event: c.Event, AsAccepted: c.AsAccepted, PerSecond: c.PerSecond, DryRun: c.DryRun})
 	if err != nil {
 		return err
 	}

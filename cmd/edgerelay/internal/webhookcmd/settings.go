@@ -82,7 +82,7 @@ func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
 		keepBatchLimits(f.Batch, current.Batch)
 	}
 	if !c.DryRun && !c.Strict {
-		return s.ShowWebhook(s.UpdateWebhook(ctx, id, f))
+		return update(ctx, s, id, f)
 	}
 	p, err := s.PreviewWebhook(ctx, id, f)
 	if err != nil {
@@ -93,7 +93,7 @@ func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
 		if !s.JSON {
 			cli.PrintPreview(s.Out, p)
 		}
-		return s.ShowWebhook(s.UpdateWebhook(ctx, id, f))
+		return update(ctx, s, id, f)
 	}
 	err = s.Print(p.Answer, func(w io.Writer) {
 		cli.PrintPreview(w, p)
@@ -103,6 +103,23 @@ func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
 		return errors.New("nothing was changed, because " + refusal)
 	}
 	return err
+}
+
+// update changes a webhook and shows it. After switching it on, it says how many events the webhook missed.
+func update(ctx context.Context, s *cli.Session, id string, f client.WebhookFields) error {
+	w, err := s.UpdateWebhook(ctx, id, f)
+	if err := s.ShowWebhook(w, err); err != nil || f.IsActive == nil || !*f.IsActive || w.SwitchedOnAt.IsZero() {
+		return err
+	}
+	missed := "Events may have been"
+	if r, err := s.Resend(ctx, id, client.ResendRequest{Missing: true, WhileSwitchedOff: true, DryRun: true}); err == nil {
+		if r.Count == 0 && !r.AtLeast {
+			return nil
+		}
+		missed = fmt.Sprint(cli.Unless(!r.AtLeast, "At least "), r.Count, " ", cli.Plural(r.Count, "event was", "events were"))
+	}
+	fmt.Fprintf(s.Err, "%s missed while the webhook was switched off. To send them, run\n  edgerelay webhooks resend %s --while-switched-off\n", missed, id)
+	return nil
 }
 
 // webhookFlags are the settings that create and update share.

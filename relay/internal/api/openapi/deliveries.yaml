@@ -337,10 +337,11 @@ paths:
       summary: Resend events
       description: |
         Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event (`event_id`), whatever its state and even if it never matched this webhook, or all events that match the webhook but were never delivered to it (`since` and `missing`), for example because the webhook was created later or the deliveries failed.
+        The key of a portal link can only use `missing`, and gets no events from before the webhook was created.
         With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for something else, the warning `delivery_waits` says for what. Other pending deliveries are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or inactive, the events wait until it is active, and the response has the warning `webhook_held`.
       requestBody:
         required: true
-        description: "Use either `event_id`, or `since` and `missing`. At most 64 KiB."
+        description: "Use either `event_id`, or `missing` with `since` or `while_switched_off`. At most 64 KiB."
         content:
           application/json:
             schema:
@@ -351,14 +352,15 @@ paths:
                 ordering_key: {type: string, maxLength: 128, description: "Only needed if several events have the same id with different ordering keys: the key of the event that you mean. Empty for the event without a key."}
                 since: {$ref: '#/components/schemas/TimeOrSeconds', description: Resend missed events that were published from this time on.}
                 until: {$ref: '#/components/schemas/TimeOrSeconds', description: By default the current time.}
-                missing: {type: boolean, description: "Must be true with `since`."}
+                missing: {type: boolean, description: "Must be true with `since` and `while_switched_off`."}
+                while_switched_off: {type: boolean, description: "Only the events that the webhook missed because it was switched off. `since` is optional then."}
                 event: {$ref: '#/components/schemas/JobEvent'}
                 as_accepted: {type: boolean, description: "Use the webhook's settings from when the event was published. If the event didn't match the webhook then, its current settings are used."}
                 per_second: {$ref: '#/components/schemas/JobPerSecond'}
                 dry_run: {$ref: '#/components/schemas/CountOnly'}
               oneOf:
-                - {required: [event_id], properties: {missing: {const: false}, since: false, until: false, event: false, per_second: false, dry_run: {const: false}}}
-                - {required: [since, missing], properties: {missing: {const: true}, ordering_key: false, as_accepted: {const: false}}}
+                - {required: [event_id], properties: {missing: {const: false}, while_switched_off: {const: false}, since: false, until: false, event: false, per_second: false, dry_run: {const: false}}}
+                - {required: [missing], anyOf: [{required: [since]}, {required: [while_switched_off], properties: {while_switched_off: {const: true}}}], properties: {missing: {const: true}, ordering_key: false, as_accepted: {const: false}}}
             examples:
               one: {summary: One, value: {event_id: evt_550e8400e29b41d4a716446655440000}}
               missing: {summary: Missed events, value: {since: '2025-01-16T10:30:00Z', until: 1737023400, missing: true}}

@@ -99,8 +99,9 @@ paths:
       operationId: getEvent
       tags: [Events]
       summary: Get an event
-      description: Returns the event with its deliveries to all webhooks.
+      description: Returns the event with its deliveries to all webhooks, and why other webhooks did not get it.
       parameters:
+        - {name: webhook_id, in: query, description: "`not_sent` then has only this webhook, whatever it is subscribed to. It is empty if the webhook has a delivery.", schema: {type: string, format: uuid}}
         - {name: ordering_key, in: query, description: "Only needed if several events have the same id with different ordering keys: the key of the event that you mean. Empty for the event without a key.", schema: {type: string, maxLength: 128}, example: ord_789}
       responses:
         "200":
@@ -193,6 +194,24 @@ components:
             required: [webhook_id, error]
             additionalProperties: false
             properties: {webhook_id: {type: string, format: uuid}, error: {type: [string, 'null'], description: "The error of the webhook's current filter; null if it no longer fails."}}
+        not_sent:
+          type: array
+          items: {$ref: '#/components/schemas/NotSent'}
+          description: "Webhooks without a delivery that are subscribed to the event's type, or were when it arrived. At most 20 for each reason. Deleted webhooks are left out. Not in lists, and not for a key with the role `publish`."
+        not_sent_more:
+          type: object
+          additionalProperties: {type: integer, minimum: 1}
+          description: "By reason, the number of webhooks that `not_sent` leaves out. In a store with more than 200 webhooks, `customer` counts all webhooks of other customers, whatever they are subscribed to."
+    NotSent:
+      type: object
+      description: Why an event was not sent to a webhook, by the settings that the webhook had when the event arrived.
+      required: [webhook_id, webhook_name, reason, message]
+      additionalProperties: false
+      properties:
+        webhook_id: {type: string, format: uuid}
+        webhook_name: {type: string}
+        reason: {enum: [switched_off, filter_failed, filter, channel, event_type, hidden_type, created_later, customer, unknown], description: "`unknown`: the stored settings don't tell, for example because only those of the last 20 changes are kept."}
+        message: {type: string, description: The reason in a sentence.}
     Delivery:
       type: object
       description: One event on its way to one webhook.

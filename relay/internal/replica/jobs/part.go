@@ -214,8 +214,12 @@ func (p *part) fillUndelivered() error {
 		return nil
 	}
 	since, until := p.job.TimeRange()
+	// Near a change of the webhook, only an event's data tells whether the filter refused it.
+	needsData := w.Filter != "" ||
+		p.job.WhileOff && slices.ContainsFunc(w.Earlier, func(s relay.Subscription) bool { return s.Filter != "" })
 	found, last, err := state.FindUndelivered(p.p.Reader(), w.Store, w.Ordinal, since, until, p.readThrough, func(e *relay.Event) bool {
-		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && !p.jobs.registry.Hides(w, e.Type)
+		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && !p.jobs.registry.Hides(w, e.Type) &&
+			(p.selects(w, e, registry.SwitchedOff) || needsData && p.selects(w, e, registry.Unknown))
 	})
 	if err != nil {
 		return err
@@ -223,10 +227,10 @@ func (p *part) fillUndelivered() error {
 	if p.complete = last == 0 || last >= p.row.Last; !p.complete {
 		p.readThrough = last
 	}
-	if w.Filter != "" {
+	if needsData {
 		found, err = state.FilterByData(p.p.Reader(), found, func(e *relay.Event) bool {
 			matching, failed, _ := p.jobs.registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
-			return len(matching) > 0 && len(failed) == 0
+			return len(matching) > 0 && len(failed) == 0 && p.selects(w, e, registry.SwitchedOff)
 		})
 	}
 	for _, sequence := range found {
@@ -235,4 +239,14 @@ func (p *part) fillUndelivered() error {
 		}
 	}
 	return err
+}
+
+// selects reports whether a job for the time in which the webhook was switched off finds this reason for an event.
+// Other jobs select events for any reason.
+func (p *part) selects(w *relay.Webhook, e *relay.Event, reason registry.Reason) bool {
+	if !p.job.WhileOff {
+		return true
+	}
+	found, _ := p.jobs.registry.Explain(e).WhyNotSent(w)
+	return found == reason && !e.HasTarget(w.Ordinal)
 }

@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -49,9 +50,14 @@ func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit 
 	if err != nil {
 		return nil, err
 	}
-	if w, err = c.group.seal(w); err != nil {
+	stored, err := state.FindWebhook(c.group.View(), w.Store, w.ID)
+	if err != nil {
+		return nil, fmt.Errorf("read a webhook: %w", err)
+	}
+	if w, err = c.group.seal(w, stored); err != nil {
 		return nil, err
 	}
+	w.RecordSubscription(stored, stamp)
 	result, err := c.group.Propose(ctx, &state.PutWebhook{Stamp: stamp, Webhook: w, CustomerLimit: limit})
 	if err != nil {
 		return nil, err

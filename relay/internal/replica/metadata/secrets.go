@@ -17,13 +17,9 @@ func (g *Group) SealsMasked() bool {
 	return g.usedFormat.Load() >= state.Format8 || g.Format() >= state.Format8
 }
 
-// seal returns a webhook in the form in which it is stored.
-func (g *Group) seal(w *relay.Webhook) (*relay.Webhook, error) {
+// seal returns a webhook in the form in which it is stored. stored is the webhook before the change, or nil.
+func (g *Group) seal(w, stored *relay.Webhook) (_ *relay.Webhook, err error) {
 	keyring := g.opt.Keyring
-	stored, err := state.FindWebhook(g.View(), w.Store, w.ID)
-	if err != nil {
-		return nil, fmt.Errorf("read a webhook: %w", err)
-	}
 	sealed := w.CloneSecrets()
 	if stored != nil && stored.URL != w.URL {
 		sealed.SealedURL = nil // the new URL replaces one that could not be decrypted

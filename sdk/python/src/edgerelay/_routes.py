@@ -395,6 +395,14 @@ class Event(TypedDict):
     deliveries: list[Delivery]
     filter_errors: NotRequired[list[EventFilterError]]
     """Webhooks that didn't receive the event because their filter failed on it. Not in lists."""
+    not_sent: NotRequired[list[NotSent]]
+    """Webhooks without a delivery that are subscribed to the event's type, or were when it arrived. At most 20 for each
+    reason. Deleted webhooks are left out. Not in lists, and not for a key with the role `publish`.
+    """
+    not_sent_more: NotRequired[dict[str, int]]
+    """By reason, the number of webhooks that `not_sent` leaves out. In a store with more than 200 webhooks, `customer`
+    counts all webhooks of other customers, whatever they are subscribed to.
+    """
 
 
 class EventFilterError(TypedDict):
@@ -472,6 +480,9 @@ class FilterTrial(TypedDict):
 
 
 class GetEventQuery(TypedDict):
+    webhook_id: NotRequired[str]
+    """`not_sent` then has only this webhook, whatever it is subscribed to. It is empty if the webhook has a delivery.
+    """
     ordering_key: NotRequired[str]
     """Only needed if several events have the same id with different ordering keys: the key of the event that you mean.
     Empty for the event without a key.
@@ -966,6 +977,18 @@ class Node(TypedDict):
     """The node was started without `--join`. If it loses its disk while the other nodes are down, it can't find its
     cluster again.
     """
+
+
+class NotSent(TypedDict):
+    """Why an event was not sent to a webhook, by the settings that the webhook had when the event arrived."""
+
+    webhook_id: str
+    webhook_name: str
+    reason: Literal["switched_off", "filter_failed", "filter", "channel", "event_type", "created_later", "customer",
+    "unknown"]
+    """`unknown`: the stored settings don't tell, for example because only those of the last 20 changes are kept."""
+    message: str
+    """The reason in a sentence."""
 
 
 class OAuth2(TypedDict):
@@ -1467,7 +1490,9 @@ class ResendEventsRequest(TypedDict):
     until: NotRequired[str | datetime | int]
     """By default the current time."""
     missing: NotRequired[bool]
-    """Must be true with `since`."""
+    """Must be true with `since` and `while_switched_off`."""
+    while_switched_off: NotRequired[bool]
+    """Only the events that the webhook missed because it was switched off. `since` is optional then."""
     event: NotRequired[str]
     """Only events of this type, or of all types that match a pattern such as `order.*`."""
     as_accepted: NotRequired[bool]
@@ -1929,6 +1954,10 @@ class Webhook(TypedDict):
     """Deliveries that have used up their attempts and were not replayed."""
     secret_rotation_ends_at: NotRequired[str]
     """Only during a secret rotation: the end of its grace period."""
+    switched_on_at: NotRequired[str]
+    """Only if the webhook has been switched off: when it was last switched on again. A resend with `while_switched_off`
+    sends the events that it missed.
+    """
     created_at: str
     updated_at: str
 
@@ -2168,6 +2197,10 @@ class WebhookWithSecret(TypedDict):
     """Deliveries that have used up their attempts and were not replayed."""
     secret_rotation_ends_at: NotRequired[str]
     """Only during a secret rotation: the end of its grace period."""
+    switched_on_at: NotRequired[str]
+    """Only if the webhook has been switched off: when it was last switched on again. A resend with `while_switched_off`
+    sends the events that it missed.
+    """
     created_at: str
     updated_at: str
 
@@ -2527,13 +2560,14 @@ class Routes(Caller):
         (`event_id`), whatever its state and even if it never matched this webhook, or all events that match the webhook
         but were never delivered to it (`since` and `missing`), for example because the webhook was created later or the
         deliveries failed.
+        The key of a portal link can only use `missing`, and gets no events from before the webhook was created.
         With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for
         something else, the warning `delivery_waits` says for what. Other pending deliveries are left alone and not
         counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If
         the webhook is paused or inactive, the events wait until it is active, and the response has the warning
         `webhook_held`.
 
-        Use either `event_id`, or `since` and `missing`.
+        Use either `event_id`, or `missing` with `since` or `while_switched_off`.
         """
         return cast("Replayed", self._one("POST", path("/api/webhooks/{id}/resend", id), body=body))
 
@@ -2558,7 +2592,7 @@ class Routes(Caller):
     def get_event(self, id: str, /, **query: Unpack[GetEventQuery]) -> Event:
         """Get an event.
 
-        Returns the event with its deliveries to all webhooks.
+        Returns the event with its deliveries to all webhooks, and why other webhooks did not get it.
         """
         return cast("Event", self._one("GET", path("/api/events/{id}", id), query=query))
 

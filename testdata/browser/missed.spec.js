@@ -1,0 +1,64 @@
+// Events that a webhook did not get: the reason on the event's page, and the offer after switching a webhook on.
+import {expectAccessibleInBothThemes} from './fixtures/axe.js';
+import {desktop, expectNoSidewaysScrolling, phone, screenshots} from './fixtures/page.js';
+import {expect, test} from './fixtures/test.js';
+
+test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8'}});
+
+async function look(page, name) {
+  await expectAccessibleInBothThemes(page);
+  await screenshots(page, name, {fullPage: true});
+  await page.setViewportSize(phone);
+  await expectNoSidewaysScrolling(page);
+  await screenshots(page, 'phone-' + name, {fullPage: true});
+  await page.setViewportSize(desktop);
+}
+
+test('an event says why it was not sent, and switching on offers it', async ({page, node, receiver}) => {
+  const crm = await node.addWebhook({name: 'Old CRM', url: receiver.url, is_active: false});
+  await node.addWebhook({name: 'Slack big orders', url: receiver.url, filter: 'data.total > 100'});
+  for (let i = 0; i < 21; i++) await node.addWebhook({name: 'Shop ' + i, channels: ['shop-' + i]});
+  await node.publish('order.created', {total: 5});
+  const event = await node.publish('order.created', {total: 7});
+
+  await page.goto('/webhooks/events/' + event);
+  const row = name => page.locator('.delivery').filter({hasText: name});
+  await expect(row('Old CRM')).toContainText('was switched off when the event arrived');
+  await expect(row('Slack big orders')).toContainText('data.total > 100');
+  await expect(page.getByText('Not listed: 1 webhook on other channels.')).toBeVisible();
+  await page.getByLabel('Ask about a webhook').fill('Shop 0');
+  await expect(row('Shop 0')).toContainText('shop-0');
+  await look(page, 'not-sent');
+  await row('Slack big orders').getByRole('button', {name: 'Send anyway'}).click();
+  await expect(row('Slack big orders')).toContainText('Succeeded');
+
+  await page.getByRole('link', {name: 'Old CRM'}).click();
+  await page.getByRole('button', {name: 'Switch on'}).first().click();
+  const offer = page.getByRole('region', {name: 'Missed events'});
+  await expect(offer).toContainText('2 events were missed');
+  await page.reload();
+  await expect(offer).toContainText('2 events were missed');
+  await look(page, 'missed');
+  await offer.getByRole('button', {name: 'Send 2 events'}).click();
+  await node.waitForAttempts(crm, 2);
+  await expect(offer).toBeHidden();
+});
+
+test('the portal offers a customer its missed events', async ({page, node, receiver}) => {
+  await node.addKey({name: 'Me', role: 'admin'});
+  const hook = await node.addWebhook({url: receiver.url, customer: 'green', is_active: false});
+  for (const customer of ['green', 'blue', null])
+    await node.must(202, 'POST', '/api/events', {event: 'order.created', customer, data: {}});
+  await node.must(200, 'PATCH', '/api/webhooks/' + hook, {is_active: true});
+
+  await page.goto((await node.must(201, 'POST', '/api/portal-links', {customer: 'green'})).data.url);
+  await page.getByRole('link', {name: 'Orders'}).click();
+  const offer = page.getByRole('region', {name: 'Missed events'});
+  await expect(offer).toContainText('1 event was missed');
+  await offer.getByRole('button', {name: 'Don’t send'}).click();
+  await expect(offer).toBeHidden();
+  await page.getByRole('link', {name: 'Failed deliveries'}).click();
+  await page.getByRole('button', {name: 'Send missed events'}).click();
+  await page.getByRole('button', {name: 'Replay 1 delivery'}).click();
+  await node.waitForAttempts(hook, 1);
+});
