@@ -988,8 +988,8 @@ export interface NotSent {
   webhook_id: string;
   webhook_name: string;
   /** `unknown`: the stored settings don't tell, for example because only those of the last 20 changes are kept. */
-  reason: 'switched_off' | 'filter_failed' | 'filter' | 'channel' | 'event_type' | 'created_later' | 'customer' |
-  'unknown';
+  reason: 'switched_off' | 'filter_failed' | 'filter' | 'channel' | 'event_type' | 'hidden_type' | 'created_later' |
+  'customer' | 'unknown';
   /** The reason in a sentence. */
   message: string;
 }

@@ -145,7 +145,9 @@ func TestUsedFormatKeepsOlderNodesOut(t *testing.T) {
 		older := func(name string) error {
 			return n.Cluster.AddNode(r.Context(), bootstrap.Member{Node: relay.Node{ID: name, Address: name, CommandFormat: state.FormatDeleteReplayed}, RaftServerID: name})
 		}
-		r.Put(r.Nodes["n2"], "w")
+		if err := r.Nodes["n2"].Service.Changes.PutEventType(r.Context(), &relay.EventType{Store: 1, Name: "a.b"}); err != nil {
+			t.Fatal(err)
+		}
 		if err := older("n4"); err != nil {
 			t.Fatalf("an older node cannot join although nothing newer is used: %v", err)
 		}

@@ -984,8 +984,8 @@ class NotSent(TypedDict):
 
     webhook_id: str
     webhook_name: str
-    reason: Literal["switched_off", "filter_failed", "filter", "channel", "event_type", "created_later", "customer",
-    "unknown"]
+    reason: Literal["switched_off", "filter_failed", "filter", "channel", "event_type", "hidden_type", "created_later",
+    "customer", "unknown"]
     """`unknown`: the stored settings don't tell, for example because only those of the last 20 changes are kept."""
     message: str
     """The reason in a sentence."""
