@@ -23,7 +23,7 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "ListAllFailureCausesQuery", "ListAllFailuresQuery", "ListAttemptsQuery", "ListCustomersQuery", "ListEventsQuery",
 "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery",
 "ListQuery", "ListStoresQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent", "NewWebhook", "Node",
-"OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog", "PluginPreview",
+"NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog", "PluginPreview",
 "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput",
 "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome", "PreviewPluginQuery", "Problem",
 "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RemoveNodeQuery", "Repair",
