@@ -83,6 +83,7 @@ slow: bin/edgerelay-$(PREVIOUS_RELEASE) ## Run the checks that take long or need
 	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m
 	$(TEST) ./relay/server -run Simulation -sim.time 1m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
+	$(TEST) -tags e2e ./relay/canonical -run ECMAScript -ecmascript.values 20000
 	$(RACE) $(concurrent)
 	npm --prefix testdata/browser run slow
 	$(MAKE) screenshots

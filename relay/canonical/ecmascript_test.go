@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	ecmaValues = flag.Int("ecmascript.values", 20_000, "values compared")
+	ecmaValues = flag.Int("ecmascript.values", 4000, "values compared")
 )
 
 const engine = `

@@ -12,6 +12,9 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
+// goEnv is the environment before clitest moves the user's cache, which has the compiled packages of Go.
+var goEnv = os.Environ()
+
 // The examples of the SDKs pass their test cases. The Go example has to be built, and its module takes seconds to
 // compile, so -short skips it.
 func TestExamplesOfPlugins(t *testing.T) {
@@ -23,7 +26,7 @@ func TestExamplesOfPlugins(t *testing.T) {
 	if !testing.Short() {
 		files["plugin"] = filepath.Join(t.TempDir(), "enrich.wasm")
 		build := exec.CommandContext(t.Context(), "go", "build", "-buildmode=c-shared", "-trimpath", "-ldflags=-s -w", "-o", files["plugin"], "../../../../sdk/plugin/example")
-		build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
+		build.Env = append(goEnv, "GOOS=wasip1", "GOARCH=wasm")
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
