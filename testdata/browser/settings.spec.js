@@ -87,7 +87,7 @@ test('the verification code is shown without a rotation, and without the secret'
   await page.goto('/webhooks/' + hook);
   await expect(page.getByText('No deliveries in this period')).toBeVisible();
   await expect(page.locator('main')).not.toContainText('/api/events'); // it would reach every subscriber
-  await page.getByRole('link', {name: 'Settings'}).last().click();
+  await page.getByRole('link', {name: 'Settings', exact: true}).last().click();
   await expect(page.locator('#verify')).toContainText('npm install express standardwebhooks');
   await expect(page.locator('#verify')).toContainText("WEBHOOK_SECRET='whsec_…'");
 });

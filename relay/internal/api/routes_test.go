@@ -20,9 +20,12 @@ func TestMonitorKeysReadMetricsAndClusterOnly(t *testing.T) {
 }
 
 func TestSupportKeysReadAndReplayOnly(t *testing.T) {
-	replays := []string{"webhook.replay", "failures.replay", "webhook.resend", "job.cancel"}
+	replays := []string{
+		"POST /api/webhooks/{id}/replay", "POST /api/failures/replay", "POST /api/webhooks/{id}/resend",
+		"DELETE /api/jobs/{id}",
+	}
 	for _, to := range routes(&Options{}) {
-		want := to.method == "GET" && to.permits(relay.RoleRead) || slices.Contains(replays, to.audit)
+		want := to.method == "GET" && to.permits(relay.RoleRead) || slices.Contains(replays, to.method+" "+to.path)
 		if got := to.permits(relay.RoleSupport); !to.public && got != want {
 			t.Errorf("%s %s: permitted %t", to.method, to.path, got)
 		}

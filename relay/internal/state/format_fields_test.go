@@ -262,6 +262,17 @@ func unknown(err error) bool {
 	return err != nil && strings.Contains(fmt.Sprint(err), "is unknown to this program")
 }
 
+// An older node would refuse the requests of a support key.
+func TestSupportKeysWaitForFormat8(t *testing.T) {
+	b, err := (&PutKey{Key: relay.Key{Role: relay.RoleSupport}}).Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if format, err := needs(CheckMeta, b); format != Format8 || err != nil {
+		t.Errorf("the key needs format %d: %v", format, err)
+	}
+}
+
 // Every value that the gateway accepts must pass the check.
 func TestAcceptedValuesAreListed(t *testing.T) {
 	for _, role := range relay.Roles {

@@ -33,7 +33,7 @@ export const storeIn = (address = globalThis.location?.search || '') =>
 /** currentStore returns the tenant of the page: that of the key, or for an admin the one in the address. */
 export const currentStore = () => (session.role === 'admin' && storeIn()) || session.store;
 
-/** selectedStore returns the tenant that addresses, requests and commands name: '' for the default and in the portal. */
+/** selectedStore returns the tenant for addresses, requests and commands: '' for the default, and in the portal. */
 export const selectedStore = () => (session.portal || currentStore() === 'default' ? '' : currentStore());
 
 /** tenantHint is for things that aren't found: a link of the default tenant names none, so it opens in the key's. */

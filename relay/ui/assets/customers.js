@@ -22,7 +22,7 @@ const statuses = [
 ];
 const heads = [
   ['Customer', 0],
-  ['Status', 170],
+  ['Status', 190],
   ['Webhooks', 110, 'num hide'],
   ['Portal links', 130, 'num hide'],
 ];
@@ -80,7 +80,7 @@ const webhookRow = (
 ) => html`<tr key=${w.id} ...${props} onClick=${() => navigate('/webhooks/' + w.id)}>
   <${NameCell} w=${w}/><${StatusCell} w=${w}/>
   <td class="num hide">${count(w.pending)}</td>
-  <td class=${w.failed_deliveries > 0 ? 'num bad' : 'num'}>${count(w.failed_deliveries)}</td></tr>`;
+  <td class="num"><span class=${w.failed_deliveries > 0 ? 'bad' : ''}>${count(w.failed_deliveries)}</span></td></tr>`;
 
 /** @param {{id: string}} props */
 export function CustomerPage({id}) {

@@ -75,7 +75,7 @@ export function SearchField({address}) {
   };
   return html`<form class="search" role="search" onSubmit=${onSubmit}>
     <input ref=${field} type="search" name="text" maxlength="200" autocomplete="off" spellcheck=${false}
-      aria-label="Search" placeholder="Order, e-mail, event ID, webhook or customer" aria-keyshortcuts="/"
+      aria-label="Search" placeholder="Order, event, webhook, customer" aria-keyshortcuts="/"
       onInput=${onInput} onKeyDown=${onKeyDown}/>
     <kbd aria-hidden="true">/</kbd></form>`;
 }

@@ -1,6 +1,6 @@
 // The tenant in the frame of the admin UI: its switch, and the notice about a link that the key can't open.
 import {html, useState, useEffect, useApi, session, currentStore, storeIn, hasRole} from './kit.js';
-import {navigate, query, Text} from './kit.js';
+import {useReducer, navigate, query, Text} from './kit.js';
 import {ActionButton, Select} from './parts.js';
 import {isOtherTenant} from './frame.js';
 
@@ -11,6 +11,7 @@ import {isOtherTenant} from './frame.js';
  */
 export function TenantSwitch({section}) {
   const {data = [], next_cursor, reload} = useApi(hasRole('admin') ? '/api/stores?limit=200' : null);
+  const [, redraw] = useReducer(n => n + 1, 0);
   useEffect(() => {
     addEventListener('tenantschanged', reload);
     return () => removeEventListener('tenantschanged', reload);
@@ -19,9 +20,12 @@ export function TenantSwitch({section}) {
   const names = new Set(['default', currentStore(), ...data.map(tenant => tenant.name)]);
   const options = [...names].sort().map(name => [name, name]);
   if (next_cursor) options.unshift(['', 'Search all tenants …']);
+  const open = store => {
+    navigate(store ? section + query({store}) : '/webhooks/tenants');
+    redraw(); // this document keeps its tenant, and Back may return to it
+  };
   return html`<div class="tenant"><label for="tenant">Tenant</label>
-    <${Select} id="tenant" value=${currentStore()} options=${options}
-      onChange=${store => navigate(store ? section + query({store}) : '/webhooks/tenants')}/></div>`;
+    <${Select} id="tenant" value=${currentStore()} options=${options} onChange=${open}/></div>`;
 }
 
 /**

@@ -197,7 +197,7 @@ export function Webhooks() {
     );
   const table = () => html`
     <div class="filters">
-      <input type="search" aria-label="Search webhooks" placeholder="Search by name, URL, event or customer"
+      <input type="search" aria-label="Search webhooks" placeholder="Name, URL, event or customer"
         value=${params.q || ''} onInput=${e => setParams({q: e.target.value})}/>
       <${Select} aria-label="Status" value=${status} options=${statuses}
         onChange=${status => setParams({status})}/>
