@@ -25,7 +25,7 @@ test('the first webhook is created, and its secret is shown once', async ({page,
 
   const secret = await page.locator('[data-secret]').innerText();
   expect(secret).toMatch(/^whsec_\S{24,}$/);
-  const samples = {'Node.js': 'timingSafeEqual', Python: 'compare_digest', Go: 'hmac.Equal'};
+  const samples = {'Node.js': 'webhook.verify', Python: 'json_parse', Go: 'webhook.Verify'};
   for (const [language, code] of Object.entries(samples)) {
     await page.getByRole('tab', {name: language}).click();
     await expect(page.locator('pre', {hasText: code})).toBeVisible();

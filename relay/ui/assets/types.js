@@ -51,7 +51,9 @@ export function EventTypes() {
 /** @param {EventType} t */
 const publishCommand = t =>
   t.sample &&
-  html`<div><h3>Publish this event</h3><${Code}>${curlCommand('/api/events', {event: t.name, data: t.sample})}</></div>`;
+  html`<div><h3>Publish this event</h3>
+    <p class="soft small">This is not a test: every subscribed webhook gets the sample as a real event.</p>
+    <${Code}>${curlCommand('/api/events', {event: t.name, data: t.sample})}</></div>`;
 
 const nameRule = 'Words of a-z, 0-9 and _, joined by dots, such as invoice.paid.';
 
