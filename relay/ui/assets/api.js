@@ -12,8 +12,8 @@ export const session = {open: true, role: 'read', store: 'default', token: '', r
 
 /**
  * hasRole reports whether the session may do what needs a role: read, manage or admin. Three more names stand for
- * actions. With customer, it may change webhooks, and with replay, replay failed deliveries and stop jobs: a customer
- * may do both with its own. With resend, it may send events again and send missed ones, which a customer may not.
+ * actions. With customer, it may change webhooks, and with replay, replay failures, send missed events and stop
+ * jobs: a customer may do both with its own. With resend, it may send any event again, which a customer may not.
  * @param {string} role
  */
 export const hasRole = role => (permitted[session.role] || []).includes(role);
