@@ -15,6 +15,7 @@ for (const [device, size] of Object.entries({phone, desktop})) {
     await node.waitForFailures(hook, 6);
     const dialogButtons = {
       [`/webhooks/${hook}/failures`]: [/^Replay with options/, /^order\./],
+      '/webhooks/failures': [/^Replay last night/],
       '/webhooks/audit': [],
       '/webhooks/cluster': [],
       '/webhooks/customers': [],

@@ -163,7 +163,7 @@ test('a failing webhook leads to the response, which can be resent', async ({
   await page.getByRole('button', {name: 'Resend'}).click();
   await expectMessage(/Resending/);
   await page.keyboard.press('Escape');
-  await page.getByRole('link', {name: 'Failed deliveries'}).click();
+  await page.getByRole('main').getByRole('link', {name: 'Failed deliveries'}).click();
   receiver.respond = () => {};
   await page.locator('tbody button', {hasText: 'order.created'}).nth(1).click();
   await drawer.getByRole('button', {name: 'Resend'}).click();

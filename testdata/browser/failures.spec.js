@@ -1,7 +1,7 @@
 // Failed deliveries are found by cause and time, and replayed.
 import {expectAccessible} from './fixtures/axe.js';
 import {warehouseClosed} from './fixtures/data.js';
-import {countClicks} from './fixtures/page.js';
+import {countClicks, desktop, phone, screenshots} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 let hook, failures;
@@ -47,6 +47,105 @@ test.describe(() => {
     await page.getByLabel('Time range').selectOption('15m');
     await expect(page.getByText('No failed deliveries match')).toBeVisible();
   });
+
+  test("last night's failures of all webhooks are replayed in three clicks", async ({
+    page,
+    node,
+    receiver,
+  }) => {
+    receiver.respond = () => warehouseClosed;
+    const add = name => node.addWebhook({name, url: `${receiver.url}/${name}`, max_retries: 1});
+    const hooks = [hook, await add('Warehouse'), await add('CRM')];
+    for (const order of [4711, 4712]) await node.publish('order.created', {order});
+    for (const id of hooks) await node.waitForFailures(id, 2);
+    await node.must(200, 'PATCH', '/api/webhooks/' + hooks[2], {is_active: false});
+    receiver.respond = ({path}) => (path === '/Warehouse' ? warehouseClosed : undefined);
+    await page.clock.setSystemTime(Date.now() + 6 * 3600_000); // 9 a.m.
+
+    const clicks = await countClicks(page);
+    await page.goto('/webhooks');
+    await page.getByRole('navigation', {name: 'Main'}).getByRole('link', {name: 'Failed deliveries'}).click();
+    await expect(page.getByRole('listitem').filter({hasText: 'HTTP'})).toContainText('3 webhooks');
+    await expect(page.getByRole('row', {name: /\{"order":4711\}.*Warehouse/})).toBeVisible();
+    await page.getByRole('button', {name: 'Replay last night'}).click();
+    const dialog = page.getByRole('dialog');
+    await expect(dialog).toContainText('Left out: 2 deliveries to 1 webhook that is switched off: CRM');
+    await screenshots(page, 'replay-all');
+    await dialog.getByRole('button', {name: 'Replay 4 deliveries'}).click();
+    await expect(dialog).toHaveCount(0);
+    expect(clicks.count).toBe(3);
+    const [job] = await node.get('/api/jobs');
+    expect(Date.parse(job.until) - Date.parse(job.since)).toBe(14 * 3600_000);
+
+    await page.clock.setSystemTime(Date.now()); // the node's time, at which the job is recent
+    await page.reload();
+    await expect(page.locator('[data-results]')).toHaveText('2 arrived, 2 failed again, 0 still waiting');
+    await expect(page.locator('[data-job] [data-left-out]')).toContainText('CRM');
+    await screenshots(page, 'replayed-all', {fullPage: true});
+  });
+});
+
+test('deliveries of several webhooks are selected, and a replay for all is stopped', async ({
+  page,
+  node,
+  receiver,
+  expectMessage,
+}) => {
+  receiver.respond = () => warehouseClosed;
+  const other = await node.addWebhook({name: 'Warehouse', url: receiver.url, max_retries: 1});
+  await node.publishMany(100); // at one per second, the job outlasts the longest wait
+  await node.publish('order.refunded');
+  for (const id of [hook, other]) await node.waitForFailures(id, 101);
+  receiver.respond = () => {};
+  await page.goto('/webhooks/failures?event=order.refunded');
+  await page
+    .getByRole('row', {name: /Warehouse/})
+    .getByRole('button', {name: 'order.refunded'})
+    .click();
+  await page.reload();
+  await expect(page.getByRole('dialog').getByRole('link', {name: 'Warehouse'})).toBeVisible();
+  await page.keyboard.press('Escape');
+  for (const i of [0, 1]) await page.getByLabel('Select fail_').nth(i).check();
+  await page.getByRole('button', {name: 'Replay selected'}).click();
+  await expectMessage(/Replaying 2 deliveries/);
+
+  await page.goto('/webhooks/failures');
+  await page.getByRole('button', {name: 'Replay these 200'}).click();
+  await page.getByLabel('Rate limit, per second').fill('1');
+  await page.getByRole('button', {name: 'Replay 200 deliveries'}).click();
+  await page.getByRole('button', {name: 'Stop'}).click();
+  await expect(page.locator('[data-job]')).toHaveAttribute('data-job', 'cancelled');
+});
+
+test('rows show the type, the cause and the payload without being cut', async ({page, node, receiver}) => {
+  const isWhole = element => {
+    const cell = element.closest('td');
+    const edge = cell.getBoundingClientRect().right - parseFloat(getComputedStyle(cell).paddingRight);
+    return element.getBoundingClientRect().right <= edge;
+  };
+  await node.publish('order.created', {order: 4710});
+  await node.waitForAttempts(hook, 1);
+  receiver.respond = () => ({status: 422});
+  const event = await node.publish('order.cancelled', {order: 4711});
+  await node.waitForFailures(hook, 1);
+  await page.setViewportSize(desktop);
+  await page.goto(`/webhooks/${hook}/attempts`);
+  const succeeded = page.getByRole('row', {name: '{"order":4710}'}).getByText('Succeeded');
+  await screenshots(page, 'attempt-rows');
+  expect(await succeeded.evaluate(isWhole)).toBe(true);
+  await page.goto(`/webhooks/${hook}`);
+  await expect(page.getByRole('row', {name: event})).toContainText('HTTP 422');
+
+  await page.setViewportSize(phone);
+  await page.goto('/webhooks/failures');
+  const row = page.getByRole('row', {name: /HTTP 422.*\{"order":4711\}/});
+  expect(await row.getByText('order.cancelled').evaluate(isWhole)).toBe(true);
+  await expect(page.getByRole('button', {name: 'Replay this one'})).toBeVisible();
+  await screenshots(page, 'phone-failure-rows', {fullPage: true});
+  await node.must(200, 'DELETE', `/api/events/${event}/data`);
+  await page.goto(`/webhooks/${hook}/attempts`);
+  await expect(succeeded).toBeVisible();
+  await expect(page.getByRole('row', {name: 'order.cancelled'})).not.toContainText('4711');
 });
 
 test('new failures appear, and those of one cause are replayed', async ({
@@ -135,7 +234,7 @@ test('a webhook without failed deliveries offers to send missed events', async (
   await node.publish();
   await page.goto('/webhooks');
   await page.getByRole('link', {name: 'Old CRM'}).click();
-  await page.getByRole('link', {name: 'Failed deliveries'}).click();
+  await page.getByRole('main').getByRole('link', {name: 'Failed deliveries'}).click();
   await page.getByRole('button', {name: 'Send missed events'}).click();
   await expect(page.locator('[data-count]')).toHaveText('0');
 });

@@ -94,7 +94,7 @@ test('deliveries that run out of retries are listed and replayed', async ({
     await page.getByRole('link', {name: 'Settings', exact: true}).click();
     await page.getByLabel('URL').fill(receiver.url + '/works');
     await saveSettings(page);
-    await page.getByRole('link', {name: 'Failed deliveries'}).click();
+    await page.getByRole('main').getByRole('link', {name: 'Failed deliveries'}).click();
     const resend = page.getByRole('button', {name: 'Resend', exact: true});
     await expect(resend).toHaveCount(3);
     await expectAccessible(page);

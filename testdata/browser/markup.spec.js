@@ -81,6 +81,9 @@ test('the pages of a webhook show markup as text', async ({page}) => {
   await page.goto(`/webhooks/${hook}/failures`);
   await page.locator('tbody button').first().click();
   await expectShownAsText(page);
+  await page.goto('/webhooks/failures');
+  await page.locator('tbody button').first().click();
+  await expectShownAsText(page);
   await page.goto(`/webhooks/${hook}/settings`);
   await expectShownAsText(page);
 });

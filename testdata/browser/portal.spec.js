@@ -222,3 +222,23 @@ test('a webhook whose deliveries fail is not green until one arrives', async ({p
   await publishOrder(node);
   await expect(portal.getByText('Active', {exact: true})).toBeVisible();
 });
+
+test('the portal says that nothing was sent if a plugin failed, and hides the payload', async ({
+  page,
+  node,
+}) => {
+  const script = 'export default () => { throw Error("no") }';
+  await node.must(201, 'POST', '/api/plugins?name=check', script, {'Content-Type': 'text/javascript'});
+  const id = await node.addWebhook({name: 'Orders', url: site, customer, plugins: [{name: 'check'}]});
+  await publishOrder(node);
+  await node.waitForFailures(id, 1);
+  await page.goto(site);
+  await portal.getByRole('link', {name: 'Orders'}).click();
+  for (const tab of ['Attempts', 'Failed deliveries']) {
+    await portal.getByRole('link', {name: tab}).click();
+    await portal.locator('tbody').getByRole('button', {name: 'order.created'}).click();
+    await expect(portal.getByRole('dialog')).toContainText('Nothing was sent to the receiver');
+    await expect(portal.locator('body')).not.toContainText('ord_4711');
+    await page.keyboard.press('Escape');
+  }
+});

@@ -10,6 +10,7 @@ const pagesOf = ({hook, event}) => ({
   overview: `/webhooks/${hook}`,
   attempts: `/webhooks/${hook}/attempts`,
   failures: `/webhooks/${hook}/failures`,
+  'all-failures': '/webhooks/failures',
   settings: `/webhooks/${hook}/settings`,
   events: '/webhooks/events',
   event: `/webhooks/events/${event}`,

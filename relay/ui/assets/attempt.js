@@ -24,6 +24,9 @@ const phases = [
   ['first_byte_ms', 'Waiting for response'],
 ];
 
+/** notSent explains the error plugin, of which a customer sees no more. */
+export const notSent = 'Nothing was sent to the receiver, because the event could not be prepared.';
+
 function Timing({a}) {
   if (a.batch?.size > 1)
     return html`<p class="soft small">Sent in a batch of ${count(a.batch.size)} events. The request below shows
@@ -161,7 +164,7 @@ export const Attempt = ({
   <${Actions} a=${a} onEventPage=${onEventPage}/>
   <${PluginRuns} a=${a} hasPlugins=${hasPlugins}/>
   <${Message} title="Request" message=${a.request} isLoading=${isLoading}
-    missing=${a.status === 'filtered' ? 'Not sent.' : 'Not stored.'}/>
+    missing=${a.status === 'filtered' ? 'Not sent.' : notSent}/>
   <${Message} title="Response" message=${a.response} missing=${a.response_code ? 'Not stored.' : 'No response.'}/>
   <dl class="small">
     <dt>Time</dt><dd><${Time} exact at=${a.created_at}/></dd>

@@ -1,4 +1,4 @@
-// The Attempts tab of a webhook: every request to its endpoint, newest first, updated live.
+// The Attempts tab of a webhook: every request to its receiver, newest first, updated live.
 import {
   html,
   useRef,
@@ -16,6 +16,7 @@ import {Badge, Panel, Empty, NoMatches, Loaded, Modal, timeFilter} from './parts
 import {Table, LiveControl} from './table.js';
 import {AttemptFilters} from './attempt-filters.js';
 import {Attempt} from './attempt.js';
+import {PayloadLine} from './excerpt.js';
 import {failureText} from './delivery-error.js';
 
 const exactNames = ['status', 'event', 'event_id', 'response_code'];
@@ -24,7 +25,7 @@ const noFilter = {
   ...{text: '', range: '', since: '', until: ''},
 };
 const heads = [
-  ['Status', 122],
+  ['Status', 142],
   ['Event', 0],
   ['HTTP', 66, 'num hide'],
   ['Attempt', 84, 'num hide'],
@@ -64,9 +65,9 @@ export function Attempts({w}) {
     Object.values(filter).some(Boolean)
       ? html`<${NoMatches} what="attempts" onClear=${() => setParams(noFilter)}>${
           w.next_attempt_at &&
-          html`<p>Deliveries to this endpoint are on hold, next try <${TimeUntil} at=${w.next_attempt_at}/>.</p>`
+          html`<p>Deliveries to this receiver are on hold, next try <${TimeUntil} at=${w.next_attempt_at}/>.</p>`
         }</>`
-      : html`<${Panel}><${Empty} title="No attempts yet"><p>Every request to this endpoint appears here.</p></></>`;
+      : html`<${Panel}><${Empty} title="No attempts yet"><p>Every request to this receiver appears here.</p></></>`;
   const isEmpty = () => list.rows.length + list.held === 0 && !list.more;
   return html`<div class="stack">
     <${AttemptFilters} params=${params} onChange=${setParams}><${LiveControl} list=${list}/></>
@@ -88,7 +89,8 @@ const Row = ({a, props, onOpen}) => html`<tr ...${props} onClick=${onOpen}>
   <td class="line"><button class="plain" aria-haspopup="dialog"><${Text}>${a.event}</></button>
     ${a.test && html` <span class="tag">test</span>`}${a.replay && html` <span class="tag">replay</span>`}
     ${a.rule && !a.error && html` <span class="tag">accepted by rule</span>`}
-    <span class="soft small"><${Text}>${a.error ? failureText(a) : a.event_id}</></span></td>
+    <span class="soft small"><${Text}>${a.error ? failureText(a) : a.event_id}</></span>
+    <${PayloadLine} body=${!a.request?.body_encoding && a.request?.body}/></td>
   <td class="num hide">${a.response_code ?? '–'}</td>
   <td class="num hide">${a.attempt}</td>
   <td class="num hide">${duration(a.duration_ms)}</td>

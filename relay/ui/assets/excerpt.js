@@ -1,5 +1,5 @@
-// The piece of an event's payload that a search found.
-import {html, Text} from './kit.js';
+// A piece of an event's payload: its start, or what a search found.
+import {html, useMemo, Text} from './kit.js';
 
 /** @typedef {{before: string, match: string, after: string}} Excerpt */
 
@@ -67,4 +67,30 @@ export function Excerpt({e, text}) {
       ? html`${name === e.id ? 'Event ID' : 'Ordering key'} <mark><${Text}>${name}</></mark>`
       : html`<${Text}>${before}</>${match && html`<mark><${Text}>${match}</></mark>`}<${Text}>${after}</>`
   }</span>`;
+}
+
+// Matches the fields before the data in a body that no plugin has changed. They are the same in every row.
+const envelope = /^\[?\{"id":"[^"]*","event":"[^"]*","created_at":"[^"]*","data":/;
+
+/**
+ * bodyLine returns the start of a request's body on one line, beginning with the event's data if it has the usual form.
+ * @param {string} body
+ */
+export function bodyLine(body) {
+  const start = envelope.exec(body)?.[0].length ?? 0,
+    end = body.length - (start && (body[0] === '[' ? 2 : 1));
+  const line = body.slice(start, Math.min(end, start + shownLength)).replace(/\s+/g, ' ');
+  return end > start + shownLength ? line.replace(/[\ud800-\udbff]$/, '') + ' …' : line;
+}
+
+/**
+ * PayloadLine shows the start of a body, which is text or parsed JSON. Without a body it shows nothing.
+ * @param {{body: unknown}} props
+ */
+export function PayloadLine({body}) {
+  const line = useMemo(
+    () => body && bodyLine(typeof body === 'string' ? body : JSON.stringify(body)),
+    [body],
+  );
+  return line ? html`<div class="payload soft mono cut"><${Text}>${line}</></div>` : null;
 }

@@ -1,6 +1,6 @@
 // @ts-check
 // Why deliveries failed: a line for each cause, with the replay of its deliveries.
-import {html, count, Text} from './kit.js';
+import {html, count, plural, Text} from './kit.js';
 import {ActionButton, Panel} from './parts.js';
 import {errorTitle} from './delivery-error.js';
 import {causeFilter, excerptLine, replayBody, timeSpan, total} from './failure-text.js';
@@ -13,22 +13,24 @@ const shortResult = result =>
   result.data.job_id ? replayResult(result) : 'Replaying ' + count(result.data.replayed);
 
 /**
- * ReplayButton replays at once what its text names. If that is a lot, or not counted to the end, it opens the dialog.
+ * ReplayButton replays at once what its text names. If that is a lot, or with asks, it opens the dialog.
  *
- * @param {{count: number, atLeast?: boolean, replay: () => any, onOpenDialog: () => void, children?: any,
+ * @param {{count: number, asks?: boolean, replay: () => any, onOpenDialog: () => void, children?: any,
  *   [prop: string]: any}} props
  */
-export const ReplayButton = ({count: n, atLeast, replay, onOpenDialog, children, ...rest}) =>
-  n > maxDirect || atLeast
+export const ReplayButton = ({count: n, asks, replay, onOpenDialog, children, ...rest}) =>
+  n > maxDirect || asks
     ? html`<button type="button" ...${rest} onClick=${() => onOpenDialog()}>${children} …</button>`
     : html`<${ActionButton} ...${rest} action=${replay} success=${shortResult}>${children}</>`;
 
 /**
- * Causes lists the causes of failed deliveries, the most frequent first. Without replay, it only shows them.
+ * Causes lists the causes of failed deliveries, the most frequent first. Without replay, it only shows them. A
+ * replay for all webhooks always opens the dialog, which says what it leaves out.
  *
  * @param {{
  *   causes: import('./failure-text.js').Cause[],
  *   atLeast?: boolean,
+ *   isForAll?: boolean,
  *   params: Record<string, string>,
  *   filter: import('./failure-text.js').FailureFilter,
  *   replay?: (body: object) => Promise<any>,
@@ -36,8 +38,9 @@ export const ReplayButton = ({count: n, atLeast, replay, onOpenDialog, children,
  *   onChange: (changes: object) => void,
  * }} props
  */
-export function Causes({causes, atLeast, params, filter, replay, onOpenDialog, onChange}) {
-  const all = total(causes);
+export function Causes({causes, atLeast, isForAll, params, filter, replay, onOpenDialog, onChange}) {
+  const all = total(causes),
+    asks = atLeast || isForAll;
   const line = cause => {
     const only = causeFilter(cause),
       title = cause.error
@@ -49,12 +52,13 @@ export function Causes({causes, atLeast, params, filter, replay, onOpenDialog, o
       <button type="button" class="plain cause" title="Show only these" onClick=${() => onChange(only)}>
         <b><${Text}>${title}</></b>${' '}
         <span class="soft"><${Text}>${excerptLine(cause.response_excerpt)}</></span></button>
-      <span class="soft small num">${timeSpan(cause.first_failed_at, cause.last_failed_at)}</span>
+      <span class="soft small num">${isForAll && plural(cause.webhook_count, 'webhook') + ' · '}
+        ${timeSpan(cause.first_failed_at, cause.last_failed_at)}</span>
       ${
         replay
-          ? html`<${ReplayButton} class="mini" count=${cause.count} atLeast=${atLeast}
+          ? html`<${ReplayButton} class="mini" count=${cause.count} asks=${asks}
             replay=${() => replay(replayBody({...filter, ...only}))} onOpenDialog=${() => onOpenDialog(only)}>
-            Replay these ${count(cause.count)}</>`
+            ${cause.count === 1 ? 'Replay this one' : 'Replay these ' + count(cause.count)}</>`
           : html`<span class="num">${count(cause.count)}</span>`
       }</li>`;
   };
@@ -63,8 +67,15 @@ export function Causes({causes, atLeast, params, filter, replay, onOpenDialog, o
     ${replay && html`<button type="button" onClick=${() => onOpenDialog()}>Replay with options …</button>`}
     ${
       replay &&
+      isForAll &&
+      !filter.since &&
+      !filter.until &&
+      html`<button type="button" onClick=${() => onOpenDialog({range: 'night'})}>Replay last night …</button>`
+    }
+    ${
+      replay &&
       causes.length > 1 &&
-      html`<${ReplayButton} count=${all} atLeast=${atLeast} replay=${() => replay(replayBody(filter))}
+      html`<${ReplayButton} count=${all} asks=${asks} replay=${() => replay(replayBody(filter))}
         onOpenDialog=${onOpenDialog}>Replay all ${count(all)}${atLeast && '+'}</>`
     }</div>`;
   return html`<${Panel} title="Causes" actions=${actions}><ul class="causes">${causes.map(line)}</ul></>`;

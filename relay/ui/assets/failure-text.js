@@ -8,6 +8,7 @@
  * @property {string | null} error
  * @property {string | null} response_excerpt
  * @property {number} count
+ * @property {number} webhook_count
  * @property {string} first_failed_at
  * @property {string} last_failed_at
  */
@@ -74,3 +75,14 @@ export function excerptLine(excerpt) {
  * @param {Cause[]} causes
  */
 export const total = causes => causes.reduce((sum, cause) => sum + cause.count, 0);
+
+/**
+ * failurePaths returns the paths of the API for the failed deliveries of a webhook, or of all webhooks without an id.
+ *
+ * @param {string} [id]
+ */
+export function failurePaths(id) {
+  const replay = id ? `/api/webhooks/${id}/replay` : '/api/failures/replay',
+    list = id ? replay : '/api/failures';
+  return {replay, list, causes: list + '/causes', jobs: id ? `/api/webhooks/${id}/jobs` : '/api/jobs'};
+}

@@ -19,11 +19,16 @@ import {
 } from './kit.js';
 import {Badge, ActionButton, ErrorNote, Modal} from './parts.js';
 import {Json} from './code.js';
+import {notSent} from './attempt.js';
 import {errorTitle, failureText} from './delivery-error.js';
 
 /** @param {{last_error: string | null, last_response_code: number | null}} failure */
 export const reasonOf = ({last_error, last_response_code}) =>
   last_error ? errorTitle(last_error) : last_response_code ? 'HTTP ' + last_response_code : '–';
+
+// A customer doesn't get the payload if plugins may change it.
+const noPayload = () =>
+  hasRole('read') ? 'Payload erased.' : 'Not available here. The attempts show what was sent.';
 
 const maxPages = 25; // of 200 rows, that are searched for a delivery
 
@@ -45,9 +50,9 @@ async function findFailure(path, id, failedAt) {
  * FailureDrawer shows a failed delivery and follows its replay. row is the one in the list, if it is there.
  *
  * @param {{webhookId: string, id: string, failedAt?: string, row?: any, replay?: (body: object) => Promise<any>,
- *   onClose: () => void}} props
+ *   namesWebhook?: boolean, onClose: () => void}} props
  */
-export function FailureDrawer({webhookId, id, failedAt, row, replay, onClose}) {
+export function FailureDrawer({webhookId, id, failedAt, row, replay, namesWebhook, onClose}) {
   const [found, setFound] = useState(row),
     [error, setError] = useState();
   const load = useCallback(async () => {
@@ -80,9 +85,14 @@ export function FailureDrawer({webhookId, id, failedAt, row, replay, onClose}) {
   <div class="row"><${Badge} is=${found.status}/>
     <span class="soft">after ${plural(found.attempts, 'attempt')}, <${Time} exact at=${found.failed_at}/></span></div>
   ${
+    namesWebhook &&
+    html`<p>To <${Link} href=${'/webhooks/' + webhookId}><${Text}>${found.webhook_name}</></></p>`
+  }
+  ${
     found.last_error &&
     html`<div class="note bad">
-    <${Text}>${last ? failureText(last) : errorTitle(found.last_error)}</></div>`
+    <${Text}>${last ? failureText(last) : errorTitle(found.last_error)}</>
+    ${/^plugin(:|$)/.test(found.last_error) && html`<div>${notSent}</div>`}</div>`
   }
   <div class="row">
     ${
@@ -97,6 +107,6 @@ export function FailureDrawer({webhookId, id, failedAt, row, replay, onClose}) {
     }
   </div>
   <div><h3>Payload</h3>
-    ${found.payload ? html`<${Json} value=${found.payload}/>` : html`<p class="soft">Payload erased.</p>`}</div>`
+    ${found.payload ? html`<${Json} value=${found.payload}/>` : html`<p class="soft">${noPayload()}</p>`}</div>`
   }</>`;
 }

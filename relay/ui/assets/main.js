@@ -29,6 +29,7 @@ import {TenantSwitch, useTenantNotice} from './tenant-switch.js';
 import {loadedPage} from './page-loader.js';
 
 const Create = loadedPage('./create.js', 'Create');
+const AllFailures = loadedPage('./failures.js', 'AllFailures');
 const EventTypes = loadedPage('./types.js', 'EventTypes');
 const Plugins = loadedPage('./plugins.js', 'Plugins');
 const PluginPage = loadedPage('./plugin.js', 'PluginPage');
@@ -47,6 +48,7 @@ const icon = path => html`<svg viewBox="0 0 20 20" fill="none" stroke="currentCo
 const sections = [
   ['/webhooks', 'Webhooks', icon('M4 6h7M4 10h12M4 14h7m3-10 3 2.5m-3 9.5 3-2.5')],
   ['/webhooks/events', 'Events', icon('M2 10h3l2-6 4 12 3-8 1 2h3')],
+  ['/webhooks/failures', 'Failed deliveries', icon('M10 3 2.5 16.5h15zM10 8.5v3.5m0 2.2v.1')],
   ['/webhooks/customers', 'Customers', icon('M13 6.5a3 3 0 1 0-6 0 3 3 0 0 0 6 0zM4 17a6 5 0 0 1 12 0')],
   ['/webhooks/event-types', 'Event types', icon('M4 4h5v5H4zM11 4h5v5h-5zM4 11h5v5H4zM11 13.5h5')],
   ['/webhooks/plugins', 'Plugins', icon('M8 3v4m4-4v4M5 7h10v3a5 5 0 0 1-10 0zM10 15v3')],
@@ -77,6 +79,8 @@ function pageAt(path) {
       return [html`<${EventPage} key=${second} id=${second}/>`, 'Event', 'Events'];
     case 'search':
       return [html`<${SearchPage}/>`, 'Search'];
+    case 'failures':
+      return [html`<${AllFailures}/>`, 'Failed deliveries'];
     case 'event-types':
       return [html`<${EventTypes}/>`, 'Event types'];
     case 'plugins':

@@ -119,6 +119,7 @@ function RecentFailures({id, range}) {
       <td class="rest clip"><${Link} class="fault" href=${href} onClick=${e => e.stopPropagation()}>
         <${Text}>${failureText(a)}</></></td>
       <td class="hide one"><${Text}>${a.event}</></td>
+      <td class="hide mono soft clip"><${Text}>${a.event_id}</></td>
       <td class="hide one">attempt ${a.attempt}</td>
       <td class="num"><${Time} at=${a.created_at}/></td></tr>`;
   };

@@ -1,36 +1,41 @@
 // @ts-check
-// How far the replays of a webhook are: background jobs, and deliveries that are made again.
+// How far replays are: background jobs, and deliveries that are made again.
 import {html, useEffect, apiRequest, useApi, useInterval, Text, Time, count, plural, hasRole} from './kit.js';
 import {Badge, ActionButton, Panel} from './parts.js';
 import {errorTitle} from './delivery-error.js';
-import {total} from './failure-text.js';
+import {failurePaths, total} from './failure-text.js';
+import {LeftOut} from './replay.js';
 
 const maxAge = 3600e3; // ms; older jobs aren't shown
 
+const isOpen = job => job.status === 'running' || job.results?.waiting > 0;
+
 /**
- * ReplayProgress shows what is replayed now, and the replays of the last hour. replays is the number that this page
- * started.
+ * ReplayProgress shows what is replayed now, and the replays of the last hour: those of a webhook, or without an id
+ * those for all webhooks. replays is the number that this page started.
  *
- * @param {{id: string, replays: number, onFinish: () => void}} props
+ * @param {{id?: string, replays: number, onFinish: () => void}} props
  */
 export function ReplayProgress({id, replays, onFinish}) {
-  const jobs = useApi(`/api/webhooks/${id}/jobs?limit=3`),
-    queued = useApi(`/api/webhooks/${id}/replay/causes?status=replaying`);
+  const paths = failurePaths(id);
+  const jobs = useApi(paths.jobs + '?limit=3'),
+    queued = useApi(id ? paths.causes + '?status=replaying' : null); // also those without a job
   const waiting = total(queued.data || []),
-    isRunning = jobs.data?.some(job => job.status === 'running') || false;
+    isRunning = jobs.data?.some(job => job.status === 'running') || false,
+    hasOpenJob = jobs.data?.some(isOpen) || false;
   useEffect(() => {
     if (!replays) return;
     jobs.reload();
     queued.reload();
   }, [replays, isRunning]);
-  useInterval(1000, jobs.reload, isRunning);
+  useInterval(1000, jobs.reload, hasOpenJob);
   useInterval(2000, queued.reload, isRunning || waiting > 0);
-  const isBusy = isRunning || waiting > 0;
+  const isBusy = hasOpenJob || waiting > 0;
   useEffect(() => {
-    if (jobs.data && queued.data && !isBusy) onFinish();
+    if (jobs.data && (queued.data || !id) && !isBusy) onFinish();
   }, [isBusy]);
   const shown = (jobs.data || []).filter(
-    job => job.status === 'running' || Date.parse(job.ended_at) > Date.now() - maxAge,
+    job => isOpen(job) || Date.parse(job.ended_at) > Date.now() - maxAge,
   );
   return html`${
     waiting > 0 &&
@@ -44,6 +49,14 @@ export function ReplayProgress({id, replays, onFinish}) {
   }`;
 }
 
+// Results says what became of the deliveries that a job has queued.
+function Results({job: {kind, results}}) {
+  const {succeeded, failed, dropped, waiting} = results;
+  return html`<p data-results><b>${count(succeeded)} arrived</b>,${' '}
+    <span class=${failed > 0 ? 'fault' : ''}>${count(failed)} failed${kind === 'replay' && ' again'}</span>,${' '}
+    ${dropped > 0 && `${count(dropped)} not sent, `}${count(waiting)} still waiting</p>`;
+}
+
 function Job({job, onStop}) {
   const isRunning = job.status === 'running';
   const stop = async () => {
@@ -54,11 +67,11 @@ function Job({job, onStop}) {
     job.count == null
       ? 'counting …'
       : `${count(job.done)} of ${count(job.count)} checked, ${count(job.replayed)} queued`;
-  const value = job.count == null && isRunning ? undefined : job.count === 0 ? 1 : job.done;
+  const value = job.count == null ? undefined : Math.max(0, job.done - (job.results?.waiting ?? 0));
   const cause = job.error ? errorTitle(job.error) : job.response_code && 'HTTP ' + job.response_code;
   return html`<div class="stack tight" data-job=${job.status}>
     <div class="row spread">
-      <span class="row"><${Badge} is=${job.status}/><span>
+      <span class="row"><${Badge} is=${job.status === 'finished' && isOpen(job) ? 'replaying' : job.status}/><span>
         ${job.kind === 'resend' ? 'Missed events' : 'Failed deliveries'}
         ${job.event && html`: <${Text}>${job.event}</>`}${cause && html`, <${Text}>${cause}</>`}
         ${job.since && html`, from <${Time} exact at=${job.since}/>`}
@@ -68,5 +81,10 @@ function Job({job, onStop}) {
           ${progress}${job.per_second ? `, at most ${count(job.per_second)} per second` : ''}</span>
         ${isRunning && hasRole('replay') && html`<${ActionButton} class="mini" action=${stop}>Stop</>`}</span>
     </div>
-    <progress max=${Math.max(1, job.count ?? 1)} value=${value} aria-label="Replay progress"></progress></div>`;
+    ${
+      isOpen(job) &&
+      html`<progress max=${Math.max(1, job.count ?? 1)} value=${value} aria-label="Replay progress"></progress>`
+    }
+    ${job.results && html`<${Results} job=${job}/>`}
+    <${LeftOut} of=${job.left_out}/></div>`;
 }

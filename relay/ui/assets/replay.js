@@ -1,6 +1,17 @@
 // @ts-check
 // The replay of many deliveries: the dialog that counts and starts it.
-import {html, useState, useEffect, apiRequest, useDebounced, count, hasRole, plural, Text} from './kit.js';
+import {
+  html,
+  useState,
+  useEffect,
+  apiRequest,
+  useDebounced,
+  count,
+  hasRole,
+  plural,
+  Link,
+  Text,
+} from './kit.js';
 import {
   ActionButton,
   Checkbox,
@@ -13,7 +24,7 @@ import {
 } from './parts.js';
 import {TimeRange, timeFilter} from './time-range.js';
 import {errorTitle} from './delivery-error.js';
-import {replayBody} from './failure-text.js';
+import {failurePaths, replayBody} from './failure-text.js';
 
 /**
  * replayResult returns the text that follows a replay.
@@ -23,6 +34,27 @@ export const replayResult = ({data}) =>
   data.job_id
     ? 'Replay runs in the background. Its progress is shown with the failed deliveries.'
     : 'Replaying ' + plural(data.replayed, 'delivery', 'deliveries');
+
+const leftOutReasons = {
+  switched_off: 'switched off',
+  paused: 'paused',
+  job_running: 'busy with another replay',
+};
+
+/**
+ * LeftOut says which webhooks a replay for all leaves out, and why.
+ * @param {{of?: {reason: string, deliveries: number, webhook_count: number, webhooks: any[]}[]}} props
+ */
+export const LeftOut = ({of = []}) =>
+  of.map(({reason, deliveries, webhook_count: n, webhooks}) => {
+    const named = webhooks.slice(0, 5);
+    const link = (w, i) =>
+      html`${i > 0 && ', '}<${Link} href=${`/webhooks/${w.id}/failures`}><${Text}>${w.name}</></>`;
+    return html`<div class="note warn" data-left-out=${reason}>
+      Left out: ${plural(deliveries, 'delivery', 'deliveries')} to ${plural(n, 'webhook that is', 'webhooks that are')}
+      ${' '}${leftOutReasons[reason]}: ${named.map(link)}${n > named.length && ` and ${count(n - named.length)} more`}
+    </div>`;
+  });
 
 const kinds = [
   ['failed', 'Failed deliveries'],
@@ -49,9 +81,10 @@ function requestBody(isMissing, {event, response_code, error, per_second, asAcce
 }
 
 /**
- * ReplayDialog counts the deliveries first. Only what was counted can be replayed.
+ * ReplayDialog counts the deliveries first. Only what was counted can be replayed. Without an id, it is for all
+ * webhooks.
  *
- * @param {{id: string, params: Record<string, string>, missing?: boolean, onClose: () => void,
+ * @param {{id?: string, params: Record<string, string>, missing?: boolean, onClose: () => void,
  *   onReplay: (result: any) => void}} props params are those of the page: its filter is suggested
  */
 export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
@@ -70,7 +103,7 @@ export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
     key = JSON.stringify(body || null),
     settledKey = useDebounced(key);
   const send = request =>
-    apiRequest('POST', `/api/webhooks/${id}/${request.missing ? 'resend' : 'replay'}`, request);
+    apiRequest('POST', request.missing ? `/api/webhooks/${id}/resend` : failurePaths(id).replay, request);
   useEffect(() => {
     if (settledKey === 'null') return;
     let cancelled = false;
@@ -90,7 +123,7 @@ export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
     if (!body) return html`<p class="soft">Choose a start date.</p>`;
     if (!found) return html`<p class="soft">Counting …</p>`;
     return html`<p>${found.at_least && 'At least '}<b data-count>${count(found.count)}</b> ${deliveries} will be
-      replayed.</p>`;
+      replayed.</p><${LeftOut} of=${found.left_out}/>`;
   };
   const replay = async () => {
     const result = await send(body);
@@ -99,8 +132,8 @@ export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
     return result;
   };
   const timeError = fieldError(error, 'since') || fieldError(error, 'until');
-  return html`<${Modal} title="Replay deliveries" onClose=${onClose}>
-    <${Choices} label="Deliveries" value=${kind} onChange=${setKind} options=${kinds}/>
+  return html`<${Modal} title=${id ? 'Replay deliveries' : 'Replay for all webhooks'} onClose=${onClose}>
+    ${id && html`<${Choices} label="Deliveries" value=${kind} onChange=${setKind} options=${kinds}/>`}
     <p class="soft">${descriptions[kind]}</p>
     ${
       !isMissing &&
@@ -127,7 +160,7 @@ export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
       html`<${Checkbox} checked=${form.asAccepted} onChange=${asAccepted => change({asAccepted})}>
       Use the filter and plugins from when the event was published</>`
     }
-    <div role="status">${status()}</div>
+    <div class="stack tight" role="status">${status()}</div>
     <div class="row"><${ActionButton} class="main" disabled=${!found || found.count === 0} action=${replay}
       success=${replayResult}>${found ? `Replay ${count(found.count)} ${deliveries}` : 'Replay'}</></div></>`;
 }

@@ -2,6 +2,7 @@
 import {shellQuote} from './kit.js';
 
 const automatic = /^(content-length|host|connection|accept-encoding)$/i; // curl sets these
+const batchSize = /-batch-size$/i; // the body has only one event of a batch
 
 // base64Of returns the body in Base64 if it can't be an argument: curl reads a file after "@", and a terminal changes
 // control characters.
@@ -27,7 +28,7 @@ export function requestCommand(request, url) {
   const curl = `curl -i ${/[[{]/.test(url) ? '--globoff ' : ''}-X ${method} ${shellQuote(url)}`;
   const lines = [
     (piped ? `echo ${shellQuote(piped)} | base64 -d | ` : '') + curl,
-    ...shown.map(([name, value]) => '-H ' + shellQuote(`${name}: ${value}`)),
+    ...shown.map(([name, value]) => '-H ' + shellQuote(`${name}: ${batchSize.test(name) ? 1 : value}`)),
     '--data-binary ' + (piped ? '@-' : shellQuote(body)),
   ];
   return lines.join(' \\\n  ');

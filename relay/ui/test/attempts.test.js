@@ -13,6 +13,11 @@ test('attempts of the stream are filtered like those of the API', () => {
   assert.equal(matchesFilter(attempt, {text: 'ord_1', status: 'succeeded'}), false);
 });
 
+test('the command for an event of a batch announces one event', () => {
+  const request = {headers: {'X-Webhook-Batch-Size': '40'}, body: '[{}]'};
+  assert.match(requestCommand(request, 'https://a.example/'), /'X-Webhook-Batch-Size: 1'/);
+});
+
 test('the command repeats the request without its secrets', () => {
   const headers = {'Content-Type': 'application/json', 'X-Webhook-Signature': '***', Host: 'a.example'};
   const command = requestCommand({headers, body: '{"name":"O\'Neill"}'}, 'https://a.example/');

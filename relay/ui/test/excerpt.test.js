@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {excerptOf, containsText} from '../assets/excerpt.js';
+import {bodyLine, excerptOf, containsText} from '../assets/excerpt.js';
 
 const order = {customer: {name: 'Ada'}, order_id: 'ord_4711', total: 12.5, note: 'a "quoted" word'};
 
@@ -40,4 +40,12 @@ test('an event is found by its data, and by its whole ID or ordering key', () =>
   const event = {id: 'evt_1', ordering_key: 'ord_9', data: {total: 5}};
   for (const text of ['', 'TOTAL', 'evt_1', 'ORD_9']) assert.ok(containsText(event, text), text);
   for (const text of ['evt_', 'ord']) assert.ok(!containsText(event, text), text);
+});
+
+test('the line of a body begins with the data, and is short', () => {
+  const body = data => `{"id":"evt_1","event":"a.b","created_at":"2026-01-02T00:00:00Z","data":${data}}`;
+  assert.equal(bodyLine(body('{"order":12345678901234567890}')), '{"order":12345678901234567890}');
+  assert.equal(bodyLine(`[${body('{}')}]`), '{}');
+  assert.equal(bodyLine('<order>\n  1\n</order>'), '<order> 1 </order>');
+  assert.equal(bodyLine('a' + '🍵'.repeat(5000)), 'a' + '🍵'.repeat(69) + ' …');
 });
