@@ -18,16 +18,36 @@ func (n *Node) merger() *pebble.Merger {
 
 // valueMerger adds values. Addition is commutative, so older and newer values are treated alike.
 type valueMerger struct {
-	merge      func(dst, a, b []byte) []byte
-	sum, spare []byte
+	merge              func(dst, a, b []byte) []byte
+	sum, recent, spare []byte
+	merged             int
 }
 
+// recentValues is how many values are added up before they are added to the sum. A busy row has thousands of small
+// values, and an addition takes as long as the larger side needs.
+const recentValues = 16
+
 func (m *valueMerger) MergeNewer(value []byte) error {
-	m.spare = m.merge(m.spare[:0], m.sum, value)
-	m.sum, m.spare = m.spare, m.sum
+	if len(m.recent) == 0 {
+		m.recent = append(m.recent, value...)
+	} else {
+		m.recent, m.spare = m.merge(m.spare[:0], m.recent, value), m.recent
+	}
+	if m.merged++; m.merged%recentValues == 0 {
+		m.addRecent()
+	}
 	return nil
+}
+
+func (m *valueMerger) addRecent() {
+	if len(m.recent) > 0 {
+		m.sum, m.spare, m.recent = m.merge(m.spare[:0], m.sum, m.recent), m.sum, m.recent[:0]
+	}
 }
 
 func (m *valueMerger) MergeOlder(value []byte) error { return m.MergeNewer(value) }
 
-func (m *valueMerger) Finish(bool) ([]byte, io.Closer, error) { return m.sum, nil, nil }
+func (m *valueMerger) Finish(bool) ([]byte, io.Closer, error) {
+	m.addRecent()
+	return m.sum, nil, nil
+}

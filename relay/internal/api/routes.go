@@ -156,6 +156,8 @@ func routes(opt *Options) []route {
 		{method: "POST", path: "/api/failures/replay", handler: onAllWebhooks(failureHandler.replay),
 			role: support, body: smallBody, types: asJSON, audit: "failures.replay"},
 		{method: "GET", path: "/api/jobs", handler: onAllWebhooks(jobHandler.list), role: read, query: paged},
+		{method: "GET", path: "/api/stats", handler: on(statsHandler.totals),
+			role: read, query: []string{"window", "since", "until", "all_stores"}},
 		{method: "GET", path: "/api/outages", handler: on(problemHandler.listOutages),
 			role: read, query: append(paged, "webhook_id")},
 		{method: "GET", path: "/api/problems", handler: on(problemHandler.list),

@@ -7,7 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// statsHandler serves a webhook's statistics.
+// statsHandler serves the statistics of webhooks and of tenants.
 type statsHandler struct{ *request }
 
 type statsJSON struct {
@@ -45,6 +45,14 @@ type countsJSON struct {
 	// FailedAttempts counts attempts when they ended, so a later replay does not change it.
 	FailedAttempts int64 `json:"failed_attempts"`
 	latency
+}
+
+// successRate returns the share of the finished deliveries that succeeded, or nil if there are none.
+func (c *countsJSON) successRate() *float64 {
+	if c.Succeeded+c.Failed <= 0 {
+		return nil
+	}
+	return new(float64(c.Succeeded) / float64(c.Succeeded+c.Failed))
 }
 
 type point struct {
@@ -128,9 +136,7 @@ func summary(c state.Counters) *statsJSON {
 		ByEvent:      map[string]*typeStats{},
 		ByStatusCode: map[string]int64{},
 	}
-	if ended := s.Succeeded + s.Failed; ended > 0 {
-		s.SuccessRate = new(float64(s.Succeeded) / float64(ended))
-	}
+	s.SuccessRate = s.successRate()
 	for k, n := range c {
 		switch {
 		case k.Kind == state.CountCode && k.Arg > 0:

@@ -7,7 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// statsRange is the time range of a webhook's statistics, in unix ms.
+// statsRange is the time range of statistics, in unix ms.
 type statsRange struct {
 	name         string // of the window; "" if the request has since or until
 	since, until int64

@@ -30,6 +30,7 @@ const (
 	kindDeleteReplayed
 	kindCorrectTime
 	kindEndWait
+	kindStartTotals
 )
 
 // Kinds of commands of the metadata group.

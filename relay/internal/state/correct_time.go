@@ -71,6 +71,7 @@ func (a *applier) correctTime(c *CorrectTime) {
 	a.correctTimers(c.Stamp, s.Stamp-c.Stamp)
 	a.correctFailures(c.Stamp)
 	a.correctStats(c.Stamp)
+	a.correctTotals(c.Stamp)
 	a.correctHours(c.Stamp)
 	for webhook, streak := range a.fsm.streaks {
 		if streak.Since > c.Stamp {

@@ -32,6 +32,9 @@ const (
 	CountTypeState    byte = 'E' // by state and event type
 	CountFilterErrors byte = 'F' // events for which the webhook's filter failed
 	CountOverruled    byte = 'r' // attempts that a rule accepted without a 2xx status, minus 2xx that it did not accept
+	// Only totals have these kinds. They have no other kind that counts by type.
+	CountEvents  byte = 'n' // accepted events, by type
+	CountBacklog byte = 'b' // change of the number of pending deliveries, in the bucket in which it happened
 )
 
 // Counters has the numbers of one statistics bucket.
@@ -39,6 +42,9 @@ type Counters map[Counter]int64
 
 // splitCounter splits the first counter off an encoded bucket.
 func splitCounter(b []byte) (key []byte, n int64, rest []byte, ok bool) {
+	if len(b) > 6 && b[5] == 0 && b[6] < 0x80 { // the usual counter has no type and a small number
+		return b[:6], int64(b[6]>>1) ^ -int64(b[6]&1), b[7:], true
+	}
 	d := codec.NewReader(b)
 	d.Take(5)
 	d.Bytes()
@@ -49,7 +55,10 @@ func splitCounter(b []byte) (key []byte, n int64, rest []byte, ok bool) {
 
 // compareCounters orders encoded counters as counterList does. Comparing the bytes would order types by their length.
 func compareCounters(a, b []byte) int {
-	return cmp.Or(bytes.Compare(a[:5], b[:5]), bytes.Compare(typeOf(a), typeOf(b)))
+	if c := bytes.Compare(a[:5], b[:5]); c != 0 {
+		return c
+	}
+	return bytes.Compare(typeOf(a), typeOf(b))
 }
 
 func typeOf(key []byte) []byte {

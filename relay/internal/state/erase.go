@@ -153,7 +153,7 @@ func (a *applier) cancelDeliveryRow(stamp int64, e *relay.Event, r *storedDelive
 	}
 	if r.State == relay.Dead {
 		a.dropFailure(r.sequence, r.webhook, r.Failure)
-		a.countState(r.webhook, r.Accepted, relay.Dead, e.Type, -1)
+		a.countState(r.sequence, r.webhook, r.Accepted, relay.Dead, e.Type, -1)
 		a.cancelled(&relay.Outcome{
 			Sequence:   r.sequence,
 			Webhook:    r.webhook,
@@ -176,7 +176,7 @@ func (a *applier) cancelDeliveryRow(stamp int64, e *relay.Event, r *storedDelive
 // cancelled records the end of a delivery that was cancelled without an attempt.
 func (a *applier) cancelled(o *relay.Outcome, ends *finalOutcomes) {
 	a.fsm.status.LastAttempt++
-	a.countState(o.Webhook, o.AcceptedAt, o.State, o.EventType, 1)
+	a.countState(o.Sequence, o.Webhook, o.AcceptedAt, o.State, o.EventType, 1)
 	ends.add(a.fsm.status.LastAttempt, o, o.Attempt)
 	a.result.Outcomes = append(a.result.Outcomes, o)
 }

@@ -43,6 +43,7 @@ func (a *applier) expire(c *Expire) {
 	}
 	a.deleteRange([]byte{tableAttempt}, keyDay(tableAttempt, c.Day, 0))
 	a.deleteRange([]byte{tableStats}, keyDay(tableStats, c.Day, 0))
+	a.expireTotals(c.Day)
 	a.deleteRange([]byte{tableHour}, keyHour(c.Day*24))
 	a.expireJobResults(c.Day)
 	a.dropDetails(c.Details)
@@ -105,7 +106,7 @@ func (a *applier) failPending(stamp int64, r *storedDelivery, reason string, end
 	}
 	if e.ErasedAt != 0 { // the dispatcher has not cancelled it yet
 		o.State = relay.Cancelled
-		a.countState(r.webhook, r.Accepted, o.State, e.Type, 1)
+		a.countState(r.sequence, r.webhook, r.Accepted, o.State, e.Type, 1)
 	} else {
 		a.deadLetter(stamp, o, r.DeliveryRow)
 	}

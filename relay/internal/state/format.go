@@ -46,7 +46,7 @@ const (
 	// Format7 introduced customers and settings of tenants, automatic replays, summaries of failures, attempts that
 	// share a row, and more settings of webhooks, such as auth and signature.
 	Format7 = 7
-	// Format8 introduced the number of replicas, repairs of partitions, the record of deleted failures, EndWait,
+	// Format8 introduced the number of replicas, repairs of partitions, the record of deleted failures, EndWait, totals,
 	// the encryption of URLs and plugin configs, later imports of plugins, and a webhook's method and rules.
 	Format8 = 8
 )
@@ -63,6 +63,7 @@ var introducedIn = map[byte]int{
 	kindPutSettings:          Format7,
 	kindDeleteTenant:         Format7,
 	kindPutOutageReport:      Format7,
+	kindStartTotals:          Format8,
 	kindEndWait:              Format8,
 	kindNoteDeletedFailures:  Format8,
 	kindResealChain:          Format8,

@@ -86,6 +86,7 @@ func formats(t testing.TB) map[string][]byte {
 		"command step job":       (&AdvanceJob{Stamp: 7, Job: 300, Webhook: 3, End: true, Counted: true, Count: 400, Resend: true, Revision: 2, From: 4, To: 300, Due: 8, Sequences: []uint64{5, 300}}).Encode(),
 		"command erase":          (&Erase{Stamp: 7, Sequence: 5}).Encode(),
 		"command close":          (&ClosePartition{Stamp: 7}).Encode(),
+		"command start totals":   (&StartTotals{Stamp: 7}).Encode(),
 		"command end wait":       (&EndWait{Stamp: 7, Sequence: 300, Webhook: 3, GiveUp: true}).Encode(),
 		"command correct time":   (&CorrectTime{Stamp: 7, Events: 5, Attempts: 300, Most: 4000, Last: true}).Encode(),
 		"command let go":         (&DeleteReplayed{Stamp: 7, Sequences: []uint64{5, 300}}).Encode(),

@@ -39,6 +39,8 @@ const (
 	tableDetails       byte = 'v' // log index -> AttemptDetails
 	tableDetailsIndex  byte = 'j' // sequence, log index -> webhook; for attempts with details
 	tableStats         byte = 's' // day, webhook, bucket u16 -> counters
+	tableTotals        byte = 'y' // tenant u32, bucket u32 -> counters: totals.go
+	tableTotalsStart   byte = 'x' // -> since when the totals are complete
 	tableHour          byte = 'h' // hour -> first sequence, first log index
 	tableFeed          byte = 'n' // first log index of a raft entry -> feedRow
 	tableIndex         byte = 'k' // index term, block of sequences -> nothing: index.go
@@ -150,6 +152,7 @@ const (
 
 func dayOf(ms int64) uint32         { return uint32(max(ms, 0) / dayMS) }
 func hourOf(ms int64) uint32        { return uint32(max(ms, 0) / hourMS) }
+func bucketOf(ms int64) uint32      { return uint32(max(ms, 0) / StatsBucketMS) }
 func statsBucketOf(ms int64) uint16 { return uint16(max(ms, 0) % dayMS / StatsBucketMS) }
 
 func be64(b []byte) uint64 { return binary.BigEndian.Uint64(b) }

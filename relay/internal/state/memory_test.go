@@ -190,5 +190,5 @@ func (c Counters) encode() []byte {
 	for counter, n := range c {
 		list.add(counter, n)
 	}
-	return list.encode()
+	return list.appendTo(nil)
 }

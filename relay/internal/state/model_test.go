@@ -47,9 +47,13 @@ func TestRandomLife(t *testing.T) {
 			if testing.Short() {
 				steps = 60
 			}
-			for range steps {
+			for i := range steps {
+				if i == 20 { // as after an upgrade
+					m.startTotals()
+				}
 				m.step()
 				m.compare()
+				m.compareTotals()
 				m.check()
 			}
 			// A second replica and a restarted one must have the same bytes.

@@ -23,6 +23,9 @@ type PartitionFSM struct {
 	block   indexCache
 	streaks map[uint32]FailureStreak // all rows, by webhook
 	closed  bool
+	totals  TotalsStart
+	tenants map[uint32]uint32 // by webhook; a cache of tenantOf
+	tally   tally
 }
 
 // Result is the result of a command.
@@ -88,9 +91,14 @@ func (p *PartitionFSM) Apply(w Batch, term uint64, data []byte) (*Result, error)
 		if err != nil {
 			return nil, err
 		}
-		p.status, p.loaded, p.closed = s, true, closed != nil
+		if p.totals, err = LoadTotalsStart(w); err != nil {
+			return nil, err
+		}
+		p.status, p.loaded, p.closed, p.tenants = s, true, closed != nil, map[uint32]uint32{}
 	}
-	a := &applier{Batch: w, fsm: p, result: &Result{}, tally: tally{buckets: map[statsKey]*counterList{}}}
+	p.tally.webhooks.reset()
+	p.tally.totals.reset()
+	a := &applier{Batch: w, fsm: p, result: &Result{}, tally: &p.tally}
 	if err := a.run(term, data); err != nil {
 		return nil, err
 	}
@@ -108,7 +116,7 @@ type applier struct {
 	fsm            *PartitionFSM
 	result         *Result
 	err            error
-	tally          tally
+	tally          *tally
 	runs           map[uint32]*attemptRun // by webhook; nil: each attempt gets a row
 	body           codec.Reader           // of the command
 	firstAttempt   uint64                 // the first log index of this entry's outcomes
@@ -152,6 +160,8 @@ func (a *applier) run(term uint64, data []byte) error {
 		return apply(a, body, readCorrectTime, a.correctTime)
 	case kindEndWait:
 		return apply(a, body, readEndWait, a.endWait)
+	case kindStartTotals:
+		return apply(a, body, readStartTotals, a.startTotals)
 	}
 	return fmt.Errorf("command kind %d is unknown to this program: upgrade it", kind)
 }
@@ -204,10 +214,8 @@ func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	a.set(keyByNumber(tableEvent, e.Sequence), appendHeader(make([]byte, 0, 96+4*len(e.Targets)), e))
 	a.set(keyByNumber(tableBody, e.Sequence), e.Data)
 	a.index(e)
-	for _, target := range e.Targets {
-		a.count(target.Webhook, stamp, Counter{Kind: CountCreated}, 1)
-		a.count(target.Webhook, stamp, Counter{Kind: CountType, Type: e.Type}, 1)
-	}
+	a.countTotal(e.Store, stamp, Counter{Kind: CountEvents, Type: e.Type}, 1)
+	a.countCreated(e, e.Targets...)
 	for _, webhook := range e.FilterErrors {
 		a.count(webhook, stamp, Counter{Kind: CountFilterErrors}, 1)
 	}

@@ -234,15 +234,22 @@ const pendingChunk = 1024
 // the events after the cursor.
 func CountByWebhook(r Reader) (pending, failed map[uint32]uint32, err error) {
 	pending, failed = map[uint32]uint32{}, map[uint32]uint32{}
-	for k, p := range rows(r, []byte{tableDelivery}, []byte{tableDelivery + 1}, false, decodeDeliveryRow, &err) {
-		if p.State == relay.Dead {
-			failed[be32(k[9:])]++
+	return pending, failed, eachUnfinished(r, func(_ uint64, webhook uint32, isFailed bool) {
+		if isFailed {
+			failed[webhook]++
 		} else {
-			pending[be32(k[9:])]++
+			pending[webhook]++
 		}
+	})
+}
+
+// eachUnfinished calls fn for all deliveries that are pending or have failed.
+func eachUnfinished(r Reader, fn func(sequence uint64, webhook uint32, failed bool)) (err error) {
+	for k, p := range rows(r, []byte{tableDelivery}, []byte{tableDelivery + 1}, false, decodeDeliveryRow, &err) {
+		fn(be64(k[1:]), be32(k[9:]), p.State == relay.Dead)
 	}
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	status, err := LoadStatus(r)
 	for after := status.Cursor; err == nil && after < status.Sequence; {
@@ -253,13 +260,15 @@ func CountByWebhook(r Reader) (pending, failed map[uint32]uint32, err error) {
 		after = events[len(events)-1].Sequence
 		var all [][]Delivery
 		all, err = deliveriesOf(r, events)
-		for _, d := range slices.Concat(all...) {
-			if d.State == relay.Pending {
-				pending[d.Webhook]++
+		for i, deliveries := range all {
+			for _, d := range deliveries {
+				if d.State == relay.Pending {
+					fn(events[i].Sequence, d.Webhook, false)
+				}
 			}
 		}
 	}
-	return pending, failed, err
+	return err
 }
 
 // headersAfter returns at most limit events after a sequence, without their data. It returns fewer if they have many

@@ -121,7 +121,7 @@ func (a *applier) recordOutcome(stamp int64, o *relay.Outcome, ends *finalOutcom
 		if replay {
 			a.setFailure(o.Webhook, was.Failure, func(f *relay.Failure) { f.State = relay.Succeeded })
 		}
-		a.countState(o.Webhook, o.AcceptedAt, o.State, o.EventType, 1)
+		a.countState(o.Sequence, o.Webhook, o.AcceptedAt, o.State, o.EventType, 1)
 		a.countResult(was.Job, o.State)
 		ends.add(a.fsm.status.LastAttempt, o, max(o.Attempt, was.Attempts))
 	}
@@ -149,16 +149,21 @@ func (a *applier) logAttempt(stamp int64, o *relay.Outcome, replay bool) {
 	if o.State == relay.Filtered {
 		return // no request was sent; counting it would make the receiver look faster
 	}
-	a.count(o.Webhook, stamp, Counter{Kind: CountAttempts}, 1)
-	a.count(o.Webhook, stamp, Counter{Kind: CountDuration}, o.DurationUS)
-	a.count(o.Webhook, stamp, Counter{Kind: CountCode, Arg: uint32(o.StatusCode)}, 1)
-	a.count(o.Webhook, stamp, Counter{Kind: CountLatency, Arg: latencyBucket(o.DurationUS)}, 1)
+	tenant := a.tenantOf(o.Sequence, o.Webhook)
+	count := func(c Counter, n int64) {
+		a.count(o.Webhook, stamp, c, n)
+		a.countTotal(tenant, stamp, c, n)
+	}
+	count(Counter{Kind: CountAttempts}, 1)
+	count(Counter{Kind: CountDuration}, o.DurationUS)
+	count(Counter{Kind: CountCode, Arg: uint32(o.StatusCode)}, 1)
+	count(Counter{Kind: CountLatency, Arg: latencyBucket(o.DurationUS)}, 1)
 	switch {
 	case !o.Judged:
 	case o.Error == "" && !is2xx(o.StatusCode):
-		a.count(o.Webhook, stamp, Counter{Kind: CountOverruled}, 1)
+		count(Counter{Kind: CountOverruled}, 1)
 	case o.Error != "" && is2xx(o.StatusCode):
-		a.count(o.Webhook, stamp, Counter{Kind: CountOverruled}, -1)
+		count(Counter{Kind: CountOverruled}, -1)
 	}
 }
 
@@ -228,7 +233,7 @@ func (a *applier) deadLetter(stamp int64, o *relay.Outcome, was DeliveryRow) {
 	dead := DeliveryRow{State: relay.Dead, Attempts: o.Attempt, Failure: queueIndex, Accepted: o.AcceptedAt}
 	a.set(keyDelivery(o.Sequence, o.Webhook), dead.encode())
 	a.countFailed(o.Webhook, 1)
-	a.countState(o.Webhook, o.AcceptedAt, relay.Dead, o.EventType, 1)
+	a.countState(o.Sequence, o.Webhook, o.AcceptedAt, relay.Dead, o.EventType, 1)
 }
 
 // setFailure changes a stored failure.
@@ -273,7 +278,7 @@ func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueInd
 		OrderingGroup: relay.OrderingGroup(e.OrderingKey, true),
 		Job:           a.job,
 	})
-	a.countState(webhook, was.Accepted, relay.Dead, f.EventType, -1)
+	a.countState(f.Sequence, webhook, was.Accepted, relay.Dead, f.EventType, -1)
 	a.countFailed(webhook, -1)
 	a.result.countReplayed(f.Sequence)
 }

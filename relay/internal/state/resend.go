@@ -89,7 +89,7 @@ func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 		if !was.State.Terminal() || c.Missing && !was.State.Undelivered() {
 			return
 		}
-		a.countState(c.Webhook, e.AcceptedAt, was.State, e.Type, -1)
+		a.countState(e.Sequence, c.Webhook, e.AcceptedAt, was.State, e.Type, -1)
 		if !c.AsAccepted {
 			p.Revision = c.Revision
 		}
@@ -97,8 +97,7 @@ func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 		e.Targets = slices.Insert(e.Targets, target, relay.Target{Webhook: c.Webhook, Revision: c.Revision})
 		a.set(keyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
 		a.set(indexTerm{indexWebhook, c.Webhook, ""}.key(blockOf(e.Sequence)), nil)
-		a.count(c.Webhook, e.AcceptedAt, Counter{Kind: CountCreated}, 1)
-		a.count(c.Webhook, e.AcceptedAt, Counter{Kind: CountType, Type: e.Type}, 1)
+		a.countCreated(e, e.Targets[target])
 	}
 	if f, err := LoadFailure(a, c.Webhook, relay.FailureID(e.Store, e.OrderingKey, e.ID, c.Webhook)); f != nil {
 		p.Failure = f.QueueIndex

@@ -8,43 +8,97 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// tally collects the changes of statistics that one entry makes, so that each bucket is written once.
+// tally collects the changes of statistics that one entry makes, so that each bucket is written once. The next entry
+// uses its memory again.
 type tally struct {
-	buckets map[statsKey]*counterList
-	lastKey statsKey
-	last    *counterList // the bucket of lastKey, because most changes follow one of the same bucket
+	webhooks, totals bucketSet
+	key, value       []byte
 }
 
-type statsKey struct {
-	webhook uint32
-	day     uint32
-	bucket  uint16
+// bucketKey names a bucket of a webhook or of a tenant. Buckets are numbered from 1970 on.
+type bucketKey struct{ owner, bucket uint32 }
+
+type changedBucket struct {
+	key      bucketKey
+	counters counterList
+}
+
+// bucketSet has the buckets that an entry has changed.
+type bucketSet struct {
+	byKey map[bucketKey]*changedBucket
+	used  []*changedBucket // followed by unused ones, up to its capacity
+	last  *changedBucket   // most changes follow one of the same bucket
+}
+
+// maxKeptBuckets limits the memory that a bucketSet keeps between entries.
+const maxKeptBuckets = 256
+
+func (s *bucketSet) of(k bucketKey) *counterList {
+	if s.last != nil && s.last.key == k {
+		return &s.last.counters
+	}
+	if s.last = s.byKey[k]; s.last == nil {
+		n := len(s.used)
+		if s.used = slices.Grow(s.used, 1)[:n+1]; s.used[n] == nil {
+			s.used[n] = &changedBucket{}
+		}
+		if s.byKey == nil {
+			s.byKey = map[bucketKey]*changedBucket{}
+		}
+		s.last, s.byKey[k] = s.used[n], s.used[n]
+		s.last.key, s.last.counters = k, s.last.counters[:0]
+	}
+	return &s.last.counters
+}
+
+func (s *bucketSet) reset() {
+	if len(s.used) > maxKeptBuckets {
+		*s = bucketSet{}
+	}
+	clear(s.byKey)
+	s.used, s.last = s.used[:0], nil
 }
 
 // count adds n to a counter of a webhook. A delivery that was in progress during CorrectTime may still have a future
 // time; it is counted in the present bucket.
 func (a *applier) count(webhook uint32, at int64, c Counter, n int64) {
-	at = min(at, a.fsm.status.Stamp)
-	s := &a.tally
-	if k := (statsKey{webhook, dayOf(at), statsBucketOf(at)}); s.last == nil || s.lastKey != k {
-		if s.lastKey, s.last = k, s.buckets[k]; s.last == nil {
-			s.last = &counterList{}
-			s.buckets[k] = s.last
-		}
-	}
-	s.last.add(c, n)
+	a.tally.webhooks.of(bucketKey{webhook, bucketOf(min(at, a.fsm.status.Stamp))}).add(c, n)
 }
 
-func (a *applier) countState(webhook uint32, accepted int64, s relay.State, eventType string, n int64) {
+// countCreated counts the new deliveries of an event.
+func (a *applier) countCreated(e *relay.Event, targets ...relay.Target) {
+	for _, target := range targets {
+		a.count(target.Webhook, e.AcceptedAt, Counter{Kind: CountCreated}, 1)
+		a.count(target.Webhook, e.AcceptedAt, Counter{Kind: CountType, Type: e.Type}, 1)
+	}
+	a.countTotal(e.Store, e.AcceptedAt, Counter{Kind: CountCreated}, int64(len(targets)))
+	a.countBacklog(e.Store, int64(len(targets)))
+}
+
+// countState counts that a delivery has reached a final state, or with n = -1 that it has left it.
+func (a *applier) countState(sequence uint64, webhook uint32, accepted int64, s relay.State, eventType string, n int64) {
 	a.count(webhook, accepted, Counter{Kind: CountState, Arg: uint32(s)}, n)
 	a.count(webhook, accepted, Counter{Kind: CountTypeState, Arg: uint32(s), Type: eventType}, n)
+	tenant := a.tenantOf(sequence, webhook)
+	a.countTotal(tenant, accepted, Counter{Kind: CountState, Arg: uint32(s)}, n)
+	a.countBacklog(tenant, -n)
 }
 
-// flushTally writes the counted changes. The order does not matter, because each key is written once and sums commute.
+// flushTally writes the counted changes.
 func (a *applier) flushTally() {
-	for k, bucket := range a.tally.buckets {
-		if v := bucket.encode(); len(v) > 0 {
-			a.setErr(a.Merge(keyStats(k.day, k.webhook, k.bucket), v))
+	a.flush(&a.tally.webhooks, func(b []byte, k bucketKey) []byte {
+		const perDay = dayMS / StatsBucketMS
+		return append(b, keyStats(k.bucket/perDay, k.owner, uint16(k.bucket%perDay))...)
+	})
+	a.flushTotals()
+}
+
+func (a *applier) flush(s *bucketSet, appendKey func([]byte, bucketKey) []byte) {
+	t := a.tally
+	for _, b := range s.used {
+		if t.value = b.counters.appendTo(t.value[:0]); len(t.value) > 0 {
+			t.key = appendKey(t.key[:0], b.key)
+			a.setErr(a.Merge(t.key, t.value))
 		}
 	}
 }
@@ -84,9 +138,15 @@ func (c *Counter) before(other *Counter) bool {
 	return c.Type < other.Type
 }
 
-// encode returns, for each counter that is not 0: kind, argument (4 bytes), length of the type, type, number.
-func (l counterList) encode() []byte {
-	b := make([]byte, 0, 24*len(l))
+func (l counterList) get(c Counter) int64 {
+	if i := slices.IndexFunc(l, func(other counted) bool { return other.Counter == c }); i >= 0 {
+		return l[i].n
+	}
+	return 0
+}
+
+// appendTo appends, for each counter that is not 0: kind, argument (4 bytes), length of the type, type, number.
+func (l counterList) appendTo(b []byte) []byte {
 	for _, c := range l {
 		if c.n != 0 {
 			b = binary.BigEndian.AppendUint32(append(b, c.Kind), c.Arg)

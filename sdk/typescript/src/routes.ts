@@ -472,6 +472,20 @@ export interface GetStatsQuery {
   until?: string | Date | number;
 }
 
+export interface GetTotalsQuery {
+  /** The time range. */
+  window?: '1h' | '24h' | '7d';
+  /**
+   * Start of the time range, as RFC 3339 or Unix seconds. It is rounded down to 5 minutes, and is at most as old as the
+   * retention. By default 24 hours before `until`.
+   */
+  since?: string | Date | number;
+  /** End of the time range, in the same forms. By default the current time. */
+  until?: string | Date | number;
+  /** Adds up all tenants. It needs the role `admin`. */
+  all_stores?: boolean;
+}
+
 export interface GiveUpDeliveryRequest {
   /** The id of the event. */
   event_id: string;
@@ -1861,6 +1875,102 @@ export interface TlsInput {
   key?: string | null;
 }
 
+export interface Totals {
+  /** Null if the request has `since` or `until`. */
+  window: '1h' | '24h' | '7d' | null;
+  since: string;
+  until: string;
+  /**
+   * Null if the figures cover the whole time range. Otherwise they start at this time, because earlier ones have
+   * expired, or because a node ran a release that keeps none.
+   */
+  complete_since: string | null;
+  /** The length of a step in `series`. */
+  step_seconds: number;
+  /** The part of the time that has passed and is counted. Rates are divided by it. */
+  seconds: number;
+  /** Accepted events, also system events and those that match no webhook. */
+  events: number;
+  events_per_second: number;
+  /** Attempts that succeeded, per second. */
+  deliveries_per_second: number;
+  /**
+   * Deliveries of the events that were published in this time. The next five fields divide them by their current state.
+   */
+  deliveries: number;
+  succeeded: number;
+  failed: number;
+  pending: number;
+  filtered: number;
+  cancelled: number;
+  /** succeeded / (succeeded + failed); null if there is neither yet. */
+  success_rate: number | null;
+  /** Attempts that ended in this time. */
+  attempts: number;
+  failed_attempts: number;
+  average_response_time_ms: number | null;
+  /** Half of the attempts took at most this many milliseconds. */
+  p50: number | null;
+  p95: number | null;
+  p99: number | null;
+  /** The deliveries that are pending now, including those of events from before this time range. */
+  backlog: TotalsBacklog;
+  /** The number of events by type. */
+  by_event: Record<string, TotalsByEvent>;
+  /** The values over time, in the same steps as a webhook's statistics. There are no steps before `complete_since`. */
+  series: TotalsSeries[];
+  /** What is wrong now, whatever the time range is. */
+  attention: TotalsAttention;
+}
+
+export interface TotalsAttention {
+  /** The number of webhooks that `GET /api/problems` lists. */
+  webhooks: number;
+  /** Failed deliveries that were not replayed. */
+  failed_deliveries: number;
+  /** When all deliveries of the cluster were paused. Null if they are not. */
+  deliveries_paused_since: string | null;
+  /** The tenants with such webhooks, those with the most first. */
+  stores: TotalsAttentionStore[];
+}
+
+export interface TotalsAttentionStore {
+  store: string;
+  webhooks: number;
+  failed_deliveries: number;
+}
+
+export interface TotalsBacklog {
+  pending: number;
+}
+
+export interface TotalsByEvent {
+  events: number;
+}
+
+export interface TotalsSeries {
+  at: string;
+  /** The deliveries that were pending at the end of the step. Null until all nodes are upgraded. */
+  backlog: number | null;
+  seconds: number;
+  events: number;
+  events_per_second: number;
+  deliveries_per_second: number;
+  deliveries: number;
+  succeeded: number;
+  failed: number;
+  pending: number;
+  filtered: number;
+  cancelled: number;
+  success_rate: number | null;
+  attempts: number;
+  failed_attempts: number;
+  average_response_time_ms: number | null;
+  p50: number | null;
+  p95: number | null;
+  p99: number | null;
+}
+
 export interface TransferPartitionRequest {
   /** The new leader: a node that holds a replica of the partition. */
   to: string;
@@ -2582,6 +2692,17 @@ export class Routes extends Caller {
    */
   getStats(id: string, query?: GetStatsQuery, options?: CallOptions): Promise<Stats> {
     return this.one('GET', path`/api/webhooks/${id}/stats`, {query}, options);
+  }
+
+  /**
+   * Show the statistics of all webhooks.
+   *
+   * Has the figures of the admin UI's overview, for one tenant or for all. Deleted webhooks stay counted, and so do
+   * deleted tenants with `all_stores`. Test events and duplicates are not counted. If a partition can't be read, its
+   * figures are missing and `warnings` says so.
+   */
+  getTotals(query?: GetTotalsQuery, options?: CallOptions): Promise<Totals> {
+    return this.one('GET', '/api/stats', {query}, options);
   }
 
   /**

@@ -31,15 +31,32 @@ paths:
       summary: Show a webhook's statistics
       description: "Test events are not counted. Use either `window`, or `since` and `until`. Without any of them the response has the last 24 hours."
       parameters:
-        - {name: window, in: query, description: The time range., schema: {enum: [1h, 24h, 7d], default: 24h}}
-        - {name: since, in: query, description: "Start of the time range, as RFC 3339 or Unix seconds. It is rounded down to 5 minutes, and is at most as old as the retention. By default 24 hours before `until`.", schema: {$ref: '#/components/schemas/TimeOrSeconds'}, example: '2025-01-16T10:30:00Z'}
-        - {name: until, in: query, description: "End of the time range, in the same forms. By default the current time.", schema: {$ref: '#/components/schemas/TimeOrSeconds'}, example: '2025-01-17T10:30:00Z'}
+        - {$ref: '#/components/parameters/StatsWindow'}
+        - {$ref: '#/components/parameters/StatsSince'}
+        - {$ref: '#/components/parameters/StatsUntil'}
       responses:
         "200":
           description: The statistics.
           content:
             application/json:
               schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Stats'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
+  /api/stats:
+    get:
+      operationId: getTotals
+      tags: [Deliveries]
+      summary: Show the statistics of all webhooks
+      description: "Has the figures of the admin UI's overview, for one tenant or for all. Deleted webhooks stay counted, and so do deleted tenants with `all_stores`. Test events and duplicates are not counted. If a partition can't be read, its figures are missing and `warnings` says so."
+      parameters:
+        - {$ref: '#/components/parameters/StatsWindow'}
+        - {$ref: '#/components/parameters/StatsSince'}
+        - {$ref: '#/components/parameters/StatsUntil'}
+        - {name: all_stores, in: query, description: "Adds up all tenants. It needs the role `admin`.", schema: {type: boolean, default: false}}
+      responses:
+        "200":
+          description: The statistics.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Totals'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
   /api/webhooks/{id}/test:
     parameters: [{$ref: '#/components/parameters/WebhookId'}]
     post:
@@ -400,6 +417,9 @@ paths:
         "409": {$ref: '#/components/responses/Conflict'}
 components:
   parameters:
+    StatsWindow: {name: window, in: query, description: The time range., schema: {enum: [1h, 24h, 7d], default: 24h}}
+    StatsSince: {name: since, in: query, description: "Start of the time range, as RFC 3339 or Unix seconds. It is rounded down to 5 minutes, and is at most as old as the retention. By default 24 hours before `until`.", schema: {$ref: '#/components/schemas/TimeOrSeconds'}, example: '2025-01-16T10:30:00Z'}
+    StatsUntil: {name: until, in: query, description: "End of the time range, in the same forms. By default the current time.", schema: {$ref: '#/components/schemas/TimeOrSeconds'}, example: '2025-01-17T10:30:00Z'}
     FailureEvent: {name: event, in: query, description: "Only this event type, or all types that match a pattern such as `order.*`.", schema: {type: string, minLength: 1}, example: order.*}
     FailureCode: {name: response_code, in: query, description: Only deliveries whose last attempt got this response status., schema: {type: integer, minimum: 100, maximum: 999}, example: 500}
     FailureError: {name: error, in: query, description: "Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may differ.", schema: {type: string, minLength: 1, maxLength: 2000}, example: timeout}
@@ -602,6 +622,83 @@ components:
         event: {type: string}
         created_at: {$ref: '#/components/schemas/Seconds'}
         data: {type: object}
+    Totals:
+      type: object
+      required: [window, since, until, complete_since, step_seconds, seconds, events, events_per_second, deliveries_per_second, deliveries, succeeded, failed, pending, filtered, cancelled, success_rate, attempts, failed_attempts, average_response_time_ms, p50, p95, p99, backlog, by_event, series, attention]
+      additionalProperties: false
+      properties:
+        window: {enum: [1h, 24h, 7d, null], description: "Null if the request has `since` or `until`."}
+        since: {$ref: '#/components/schemas/Milliseconds'}
+        until: {$ref: '#/components/schemas/Milliseconds'}
+        complete_since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "Null if the figures cover the whole time range. Otherwise they start at this time, because earlier ones have expired, or because a node ran a release that keeps none."}
+        step_seconds: {type: integer, minimum: 300, multipleOf: 300, description: The length of a step in `series`.}
+        seconds: {type: number, minimum: 0, description: "The part of the time that has passed and is counted. Rates are divided by it."}
+        events: {type: integer, minimum: 0, description: "Accepted events, also system events and those that match no webhook."}
+        events_per_second: {type: number, minimum: 0}
+        deliveries_per_second: {type: number, minimum: 0, description: "Attempts that succeeded, per second."}
+        deliveries: {type: integer, minimum: 0, description: "Deliveries of the events that were published in this time. The next five fields divide them by their current state."}
+        succeeded: {type: integer, minimum: 0}
+        failed: {type: integer, minimum: 0}
+        pending: {type: integer, minimum: 0}
+        filtered: {type: integer, minimum: 0}
+        cancelled: {type: integer, minimum: 0}
+        success_rate: {type: [number, 'null'], minimum: 0, maximum: 1, description: "succeeded / (succeeded + failed); null if there is neither yet."}
+        attempts: {type: integer, minimum: 0, description: "Attempts that ended in this time."}
+        failed_attempts: {type: integer, minimum: 0}
+        average_response_time_ms: {type: [number, 'null']}
+        p50: {type: [number, 'null'], description: "Half of the attempts took at most this many milliseconds."}
+        p95: {type: [number, 'null']}
+        p99: {type: [number, 'null']}
+        backlog:
+          type: object
+          description: "The deliveries that are pending now, including those of events from before this time range."
+          required: [pending]
+          additionalProperties: false
+          properties: {pending: {type: integer, minimum: 0}}
+        by_event:
+          type: object
+          description: The number of events by type.
+          additionalProperties: {type: object, required: [events], additionalProperties: false, properties: {events: {type: integer, minimum: 0}}}
+        series:
+          type: array
+          description: "The values over time, in the same steps as a webhook's statistics. There are no steps before `complete_since`."
+          items:
+            type: object
+            required: [at, backlog, seconds, events, events_per_second, deliveries_per_second, deliveries, succeeded, failed, pending, filtered, cancelled, success_rate, attempts, failed_attempts, average_response_time_ms, p50, p95, p99]
+            additionalProperties: false
+            properties:
+              at: {$ref: '#/components/schemas/Milliseconds'}
+              backlog: {type: [integer, 'null'], minimum: 0, description: "The deliveries that were pending at the end of the step. Null until all nodes are upgraded."}
+              seconds: {type: number, minimum: 0}
+              events: {type: integer, minimum: 0}
+              events_per_second: {type: number, minimum: 0}
+              deliveries_per_second: {type: number, minimum: 0}
+              deliveries: {type: integer, minimum: 0}
+              succeeded: {type: integer, minimum: 0}
+              failed: {type: integer, minimum: 0}
+              pending: {type: integer, minimum: 0}
+              filtered: {type: integer, minimum: 0}
+              cancelled: {type: integer, minimum: 0}
+              success_rate: {type: [number, 'null'], minimum: 0, maximum: 1}
+              attempts: {type: integer, minimum: 0}
+              failed_attempts: {type: integer, minimum: 0}
+              average_response_time_ms: {type: [number, 'null']}
+              p50: {type: [number, 'null']}
+              p95: {type: [number, 'null']}
+              p99: {type: [number, 'null']}
+        attention:
+          type: object
+          description: What is wrong now, whatever the time range is.
+          required: [webhooks, failed_deliveries, deliveries_paused_since, stores]
+          additionalProperties: false
+          properties:
+            webhooks: {type: integer, minimum: 0, description: "The number of webhooks that `GET /api/problems` lists."}
+            failed_deliveries: {type: integer, minimum: 0, description: Failed deliveries that were not replayed.}
+            deliveries_paused_since: {type: [string, 'null'], format: date-time, description: When all deliveries of the cluster were paused. Null if they are not.}
+            stores:
+              type: array
+              description: The tenants with such webhooks, those with the most first.
+              items: {type: object, required: [store, webhooks, failed_deliveries], additionalProperties: false, properties: {store: {type: string}, webhooks: {type: integer}, failed_deliveries: {type: integer}}}
     Stats:
       type: object
       required: [window, since, until, step_seconds, deliveries, succeeded, failed, pending, filtered, cancelled, filter_errors, attempts, failed_attempts, success_rate, average_response_time_ms, p50, p95, p99, backlog, by_event, by_status_code, series, status, next_attempt_at]

@@ -54,9 +54,9 @@ func TestCommandsWaitForOlderNodes(t *testing.T) {
 				t.Errorf("%s uses format %d", name, got)
 			}
 		}
-		r.Publish(n, "evt_1")
 		// An older node joins, or a node goes back to an older version.
 		announce(replicatest.NodeNames[1], state.FormatDeleteReplayed)
+		r.Publish(n, "evt_1") // earlier, it would have started the totals, which lock out older nodes
 		for _, name := range replicatest.NodeNames {
 			if got := r.Nodes[name].Service.Metadata.Format(); got != state.FormatDeleteReplayed {
 				t.Errorf("%s uses format %d although there is an older node", name, got)

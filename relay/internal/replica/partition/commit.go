@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"context"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -51,6 +52,7 @@ func commitLoop(queue *publishQueue, commit commitFunc, stop <-chan struct{}) {
 // commit writes queued requests to the raft log as one entry, waits until it is applied, and returns
 // the result of each event.
 func (p *Partition) commit(batch []*publishRequest, count int) ([]state.Accepted, error) {
+	p.triedTotals = p.triedTotals || p.StartTotals()
 	c := state.Accept{Stamp: p.stamp(), Events: make([]state.NewEvent, 0, count)}
 	for _, request := range batch {
 		c.Events = append(c.Events, request.events...)
@@ -65,6 +67,21 @@ func (p *Partition) commit(batch []*publishRequest, count int) ([]state.Accepted
 		committed(time.Since(since))
 	}
 	return result.(*state.Result).Accepted, nil
+}
+
+// totalsWait limits how long the first publish waits for the totals, whose format the metadata group may have to record.
+const totalsWait = time.Second
+
+// StartTotals makes the partition keep the totals of tenants, and reports whether all nodes can. This node must lead
+// the partition. If the command fails, retention.Keeper sends it again.
+func (p *Partition) StartTotals() bool {
+	if p.meta.Format() < state.Format8 {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(p.ctx, totalsWait)
+	defer cancel()
+	_, _ = p.Propose(ctx, (&state.StartTotals{Stamp: p.stamp()}).Encode())
+	return true
 }
 
 // isLarge reports whether an entry is at least half full. Such an entry is slow even on an idle node. It may also be

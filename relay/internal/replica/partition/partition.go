@@ -52,6 +52,7 @@ type Partition struct {
 	fsm         state.PartitionFSM
 	sharedCalls *sharedCalls  // forwards events to the leader
 	queue       *publishQueue // admitted events until they are committed; nil: no local replica
+	triedTotals bool          // commit has tried to start the totals; only commitLoop uses it
 	resultChans sync.Pool     // of chan publishResult, empty
 
 	leading    leading

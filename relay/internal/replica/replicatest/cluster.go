@@ -30,7 +30,7 @@ import (
 
 // Cluster is three nodes on an in-memory network, in virtual time.
 type Cluster struct {
-	*testing.T
+	testing.TB
 	Net           *clustertest.Network
 	Nodes         map[string]*Node
 	Voters        []string
@@ -109,22 +109,31 @@ func WithThreeNodesOf(t *testing.T, format int, fn func(r *Cluster)) {
 
 func withThreeNodes(t *testing.T, r *Cluster, fn func(r *Cluster)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		r.T, r.Net, r.Nodes = t, clustertest.NewNetwork(1), map[string]*Node{}
-		r.running, r.Plugins = map[string]*replica.Service{}, map[string]*Plugins{}
-		for _, name := range NodeNames {
-			r.Plugins[name] = &Plugins{Blocked: Closed()}
-			r.Nodes[name] = &Node{FS: vfs.NewCrashableMem()}
-			r.Open(name)
-			r.Voters = append(r.Voters, r.Nodes[name].Node.ServerID())
-		}
-		for _, name := range NodeNames {
-			r.Join(name)
-		}
-		defer r.Close()
-		r.Ready()
-		fn(r)
-	})
+	synctest.Test(t, func(t *testing.T) { r.run(t, fn) })
+}
+
+// InRealTime is WithDeliveries for benchmarks.
+func InRealTime(b *testing.B, attach Attach, change func(*replica.Options), fn func(r *Cluster)) {
+	b.Helper()
+	(&Cluster{Format: state.Format, change: change, attach: attach}).run(b, fn)
+}
+
+func (c *Cluster) run(t testing.TB, fn func(r *Cluster)) {
+	t.Helper()
+	c.TB, c.Net, c.Nodes = t, clustertest.NewNetwork(1), map[string]*Node{}
+	c.running, c.Plugins = map[string]*replica.Service{}, map[string]*Plugins{}
+	for _, name := range NodeNames {
+		c.Plugins[name] = &Plugins{Blocked: Closed()}
+		c.Nodes[name] = &Node{FS: vfs.NewCrashableMem()}
+		c.Open(name)
+		c.Voters = append(c.Voters, c.Nodes[name].Node.ServerID())
+	}
+	for _, name := range NodeNames {
+		c.Join(name)
+	}
+	defer c.Close()
+	c.Ready()
+	fn(c)
 }
 
 // Open opens a node without its service.

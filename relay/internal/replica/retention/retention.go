@@ -115,6 +115,9 @@ func (k *Keeper) retainPartition(p *partition.Partition) error {
 	if err != nil {
 		return err
 	}
+	if totals, err := state.LoadTotalsStart(view); err == nil && !totals.Started && status.Sequence > 0 {
+		p.StartTotals() // after an upgrade, also if the partition gets no more events
+	}
 	at, ok := k.Partitions.KeptSince()
 	if !ok || k.Metadata.Pauses().Paused() { // pending deliveries do not age during a pause
 		return k.enforceSizeLimit(ctx, p)

@@ -33,6 +33,22 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "Store", "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
 "TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "TransferPartitionRequest", "Waiting", "Warning",
 "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
+"GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Job", "JobResults", "Key", "KeyWithKey", "LeftOut",
+"LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery", "ListAttemptsQuery", "ListCustomersQuery",
+"ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
+"ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
+"NewWebhook", "Node", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog",
+"PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse",
+"PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome",
+"PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
+"RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest", "ReplayAllFailuresRequest",
+"ReplayFailuresRequest", "Replayed", "ResendEventsRequest", "Retry", "RetryInput", "RetryPreset", "Role",
+"RotateSecretKeyRequest", "RotateSecretRequest", "SecretKeys", "SetReplicasRequest", "Signature", "StateName", "Stats",
+"StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers",
+"StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls",
+"TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries",
+"TransferPartitionRequest", "Waiting", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState",
+"WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -498,6 +514,19 @@ class GetStatsQuery(TypedDict):
     """
     until: NotRequired[str | datetime | int]
     """End of the time range, in the same forms. By default the current time."""
+
+
+class GetTotalsQuery(TypedDict):
+    window: NotRequired[Literal["1h", "24h", "7d"]]
+    """The time range."""
+    since: NotRequired[str | datetime | int]
+    """Start of the time range, as RFC 3339 or Unix seconds. It is rounded down to 5 minutes, and is at most as old as
+    the retention. By default 24 hours before `until`.
+    """
+    until: NotRequired[str | datetime | int]
+    """End of the time range, in the same forms. By default the current time."""
+    all_stores: NotRequired[bool]
+    """Adds up all tenants. It needs the role `admin`."""
 
 
 class GiveUpDeliveryRequest(TypedDict):
@@ -1812,6 +1841,101 @@ class TlsInput(TypedDict):
     """
 
 
+class Totals(TypedDict):
+    window: Literal["1h", "24h", "7d", None]
+    """Null if the request has `since` or `until`."""
+    since: str
+    until: str
+    complete_since: str | None
+    """Null if the figures cover the whole time range. Otherwise they start at this time, because earlier ones have
+    expired, or because a node ran a release that keeps none.
+    """
+    step_seconds: int
+    """The length of a step in `series`."""
+    seconds: float
+    """The part of the time that has passed and is counted. Rates are divided by it."""
+    events: int
+    """Accepted events, also system events and those that match no webhook."""
+    events_per_second: float
+    deliveries_per_second: float
+    """Attempts that succeeded, per second."""
+    deliveries: int
+    """Deliveries of the events that were published in this time. The next five fields divide them by their current
+    state.
+    """
+    succeeded: int
+    failed: int
+    pending: int
+    filtered: int
+    cancelled: int
+    success_rate: float | None
+    """succeeded / (succeeded + failed); null if there is neither yet."""
+    attempts: int
+    """Attempts that ended in this time."""
+    failed_attempts: int
+    average_response_time_ms: float | None
+    p50: float | None
+    """Half of the attempts took at most this many milliseconds."""
+    p95: float | None
+    p99: float | None
+    backlog: TotalsBacklog
+    """The deliveries that are pending now, including those of events from before this time range."""
+    by_event: dict[str, TotalsByEvent]
+    """The number of events by type."""
+    series: list[TotalsSeries]
+    """The values over time, in the same steps as a webhook's statistics. There are no steps before `complete_since`."""
+    attention: TotalsAttention
+    """What is wrong now, whatever the time range is."""
+
+
+class TotalsAttention(TypedDict):
+    webhooks: int
+    """The number of webhooks that `GET /api/problems` lists."""
+    failed_deliveries: int
+    """Failed deliveries that were not replayed."""
+    deliveries_paused_since: str | None
+    """When all deliveries of the cluster were paused. Null if they are not."""
+    stores: list[TotalsAttentionStore]
+    """The tenants with such webhooks, those with the most first."""
+
+
+class TotalsAttentionStore(TypedDict):
+    store: str
+    webhooks: int
+    failed_deliveries: int
+
+
+class TotalsBacklog(TypedDict):
+    pending: int
+
+
+class TotalsByEvent(TypedDict):
+    events: int
+
+
+class TotalsSeries(TypedDict):
+    at: str
+    backlog: int | None
+    """The deliveries that were pending at the end of the step. Null until all nodes are upgraded."""
+    seconds: float
+    events: int
+    events_per_second: float
+    deliveries_per_second: float
+    deliveries: int
+    succeeded: int
+    failed: int
+    pending: int
+    filtered: int
+    cancelled: int
+    success_rate: float | None
+    attempts: int
+    failed_attempts: int
+    average_response_time_ms: float | None
+    p50: float | None
+    p95: float | None
+    p99: float | None
+
+
 class TransferPartitionRequest(TypedDict):
     to: str
     """The new leader: a node that holds a replica of the partition."""
@@ -2438,6 +2562,15 @@ class Routes(Caller):
         the last 24 hours.
         """
         return cast("Stats", self._one("GET", path("/api/webhooks/{id}/stats", id), query=query))
+
+    def get_totals(self, **query: Unpack[GetTotalsQuery]) -> Totals:
+        """Show the statistics of all webhooks.
+
+        Has the figures of the admin UI's overview, for one tenant or for all. Deleted webhooks stay counted, and so do
+        deleted tenants with `all_stores`. Test events and duplicates are not counted. If a partition can't be read, its
+        figures are missing and `warnings` says so.
+        """
+        return cast("Totals", self._one("GET", "/api/stats", query=query))
 
     def test_webhook(self, id: str, /, **body: Unpack[TestWebhookRequest]) -> Attempt:
         """Send a test event.

@@ -1,0 +1,172 @@
+package state
+
+import (
+	"encoding/binary"
+	"math"
+
+	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// Totals are the statistics of all webhooks of a tenant together. DESIGN.md explains their rows.
+
+const (
+	// AllTenants stands for a tenant in ReadTotals. Its own rows have the sum of all tenants except the default one.
+	AllTenants = math.MaxUint32
+	// backlogBucket is the bucket of a tenant's last row, which has the number of deliveries that are pending now.
+	backlogBucket = math.MaxUint32
+	// maxCachedTenants bounds PartitionFSM.tenants.
+	maxCachedTenants = 1 << 16
+)
+
+func keyTotals(b []byte, tenant, bucket uint32) []byte {
+	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(append(b, tableTotals), tenant), bucket)
+}
+
+// StartTotals makes a partition keep totals. Older nodes keep none, so it is a command.
+type StartTotals struct{ Stamp int64 }
+
+// Encode writes the command.
+func (s *StartTotals) Encode() []byte { return stampedCommand(kindStartTotals, s.Stamp, 0) }
+
+func readStartTotals(d *codec.Reader) *StartTotals { return &StartTotals{Stamp: d.Sint()} }
+
+// TotalsStart tells which time a partition's totals cover.
+type TotalsStart struct {
+	Started bool
+	Since   int64 // unix ms; nothing is missing from then on
+}
+
+// LoadTotalsStart returns which time a partition's totals cover.
+func LoadTotalsStart(r Reader) (TotalsStart, error) {
+	start, ok, err := load(r, []byte{tableTotalsStart}, func(v []byte) (TotalsStart, error) {
+		d := codec.NewRow(v)
+		start := TotalsStart{true, d.Sint()}
+		return start, d.End()
+	})
+	if ok || err != nil {
+		return start, err
+	}
+	status, err := LoadStatus(r)
+	return notStarted(&status), err
+}
+
+// notStarted returns the start of a partition without totals. Nothing has happened there after its last entry.
+func notStarted(status *PartitionStatus) TotalsStart {
+	if status.Sequence == 0 {
+		return TotalsStart{}
+	}
+	return TotalsStart{Since: status.Stamp + 1}
+}
+
+func (a *applier) setTotalsSince(since int64) {
+	a.fsm.totals = TotalsStart{true, since}
+	a.set([]byte{tableTotalsStart}, binary.AppendVarint([]byte{0}, since))
+}
+
+// startTotals counts the deliveries that are pending, so that the backlog is right from the start.
+func (a *applier) startTotals(c *StartTotals) {
+	if a.fsm.totals.Started {
+		return
+	}
+	a.setTotalsSince(notStarted(&a.fsm.status).Since)
+	a.advance(max(c.Stamp, a.fsm.totals.Since))
+	a.setErr(eachUnfinished(a, func(sequence uint64, webhook uint32, failed bool) {
+		if !failed {
+			a.tally.totals.of(bucketKey{a.tenantOf(sequence, webhook), backlogBucket}).add(Counter{Kind: CountBacklog}, 1)
+		}
+	}))
+}
+
+// tenantOf returns the tenant of a delivery. Outcomes don't name it, so it is read from the event, once per webhook.
+func (a *applier) tenantOf(sequence uint64, webhook uint32) uint32 {
+	tenant, known := a.fsm.tenants[webhook]
+	if known || !a.fsm.totals.Started {
+		return tenant
+	}
+	if v, ok := a.get(keyByNumber(tableEvent, sequence)); ok {
+		d := codec.NewReader(v)
+		_, tenant = readHeaderStart(&d)
+		if len(a.fsm.tenants) >= maxCachedTenants {
+			clear(a.fsm.tenants)
+		}
+		a.fsm.tenants[webhook] = tenant
+	}
+	return tenant
+}
+
+// countTotal adds n to a counter of a tenant. A delivery of an event from before the totals is left out, because its
+// creation is not in them.
+func (a *applier) countTotal(tenant uint32, at int64, c Counter, n int64) {
+	if start := a.fsm.totals; start.Started && at >= start.Since {
+		a.tally.totals.of(bucketKey{tenant, bucketOf(min(at, a.fsm.status.Stamp))}).add(c, n)
+	}
+}
+
+// countBacklog notes that n more of a tenant's deliveries are pending from now on.
+func (a *applier) countBacklog(tenant uint32, n int64) {
+	if a.fsm.totals.Started {
+		a.tally.totals.of(bucketKey{tenant, bucketOf(a.fsm.status.Stamp)}).add(Counter{Kind: CountBacklog}, n)
+	}
+}
+
+// flushTotals writes the changes of the totals, and the rows that follow from them.
+func (a *applier) flushTotals() {
+	t := &a.tally.totals
+	for _, b := range t.used { // only those that exist now
+		if n := b.counters.get(Counter{Kind: CountBacklog}); n != 0 && b.key.bucket != backlogBucket {
+			t.of(bucketKey{b.key.owner, backlogBucket}).add(Counter{Kind: CountBacklog}, n)
+		}
+	}
+	for _, b := range t.used {
+		if b.key.owner != relay.DefaultTenant.Ordinal {
+			all := t.of(bucketKey{AllTenants, b.key.bucket})
+			for _, c := range b.counters {
+				all.add(c.Counter, c.n)
+			}
+		}
+	}
+	a.flush(t, func(b []byte, k bucketKey) []byte { return keyTotals(b, k.owner, k.bucket) })
+}
+
+// tenantsWithTotals returns the tenants that have rows, with AllTenants.
+func (a *applier) tenantsWithTotals() (tenants []uint32) {
+	for lower := []byte{tableTotals}; ; {
+		k, _, err := firstRow(a, lower, []byte{tableTotals + 1}, false)
+		if a.setErr(err); k == nil {
+			return tenants
+		}
+		tenants = append(tenants, be32(k[1:]))
+		lower = append(keyTotals(nil, be32(k[1:]), backlogBucket), 0)
+	}
+}
+
+// expireTotals deletes the totals before a day.
+func (a *applier) expireTotals(day uint32) {
+	since := min(int64(day)*dayMS, a.fsm.status.Stamp)
+	if !a.fsm.totals.Started || since <= a.fsm.totals.Since {
+		return
+	}
+	a.setTotalsSince(since)
+	for _, tenant := range a.tenantsWithTotals() {
+		a.deleteRange(keyTotals(nil, tenant, 0), keyTotals(nil, tenant, bucketOf(since)))
+	}
+}
+
+// correctTotals adds the totals of future buckets to the present one.
+func (a *applier) correctTotals(now int64) {
+	if a.fsm.totals.Started && a.fsm.totals.Since > now {
+		a.setTotalsSince(now + 1) // events from before the totals may have the time now
+	}
+	for _, tenant := range a.tenantsWithTotals() {
+		var sum []byte
+		lower, upper := keyTotals(nil, tenant, bucketOf(now)+1), keyTotals(nil, tenant, backlogBucket)
+		for _, v := range scan(a, lower, upper, false, &a.err) {
+			sum = MergeCounters(nil, sum, v)
+		}
+		if len(sum) > 0 {
+			a.deleteRange(lower, upper)
+			a.setErr(a.Merge(keyTotals(nil, tenant, bucketOf(now)), sum))
+		}
+	}
+}
