@@ -23,6 +23,7 @@ for (const [device, size] of Object.entries({phone, desktop})) {
       '/webhooks/settings': [],
       '/webhooks/tenants': [/^Create Tenant/],
       '/webhooks/event-types': [/^order\.created/],
+      '/webhooks/overview': [],
       '/webhooks/plugins': [/^Upload plugin/],
       '/webhooks/plugins/redact': [],
     };

@@ -7,7 +7,7 @@ let paths;
 
 test.beforeEach(async ({node, receiver}) => {
   const {hook} = await addShop(node, receiver, 40);
-  paths = ['/webhooks', '/webhooks/events', '/webhooks/' + hook];
+  paths = ['/webhooks/overview', '/webhooks', '/webhooks/events', '/webhooks/' + hook];
 });
 
 /** Opens a page in a new browser context. Returns the bytes transferred, and the time of the first paint in ms. */

@@ -4,8 +4,7 @@ import {expectLive, saveSettings} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 test('the first webhook is created, and its secret is shown once', async ({page, node, receiver}) => {
-  await page.goto('/');
-  await expect(page).toHaveURL('/webhooks');
+  await page.goto('/webhooks');
   await expect(page.getByText('No webhooks yet')).toBeVisible();
   await expect(page.locator('pre')).toContainText(node.url + '/api/webhooks');
   await expectAccessible(page);

@@ -5,6 +5,8 @@ import {fillNewWebhook, fullLoader, phone, screenshots} from './fixtures/page.js
 import {expect, test} from './fixtures/test.js';
 
 const pagesOf = ({hook, event}) => ({
+  dashboard: '/webhooks/overview',
+  'dashboard-all': '/webhooks/overview?all=true',
   webhooks: '/webhooks',
   create: '/webhooks/create',
   overview: `/webhooks/${hook}`,

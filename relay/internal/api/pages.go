@@ -29,7 +29,7 @@ func (h pageHandler) showFile() bool {
 		return false
 	}
 	header := &h.Response.Header
-	if to := map[string]string{"/": "/webhooks", "/docs/": "/docs"}[string(h.Path())]; to != "" {
+	if to := map[string]string{"/": "/webhooks/overview", "/docs/": "/docs"}[string(h.Path())]; to != "" {
 		header.Set("Location", to)
 		h.SetStatusCode(fasthttp.StatusFound)
 		return true

@@ -11,7 +11,7 @@ import (
 func TestPagesAreServed(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		if resp, _ := n.Fetch(t, "GET", "/", ""); resp.StatusCode != 302 || resp.Header.Get("Location") != "/webhooks" {
+		if resp, _ := n.Fetch(t, "GET", "/", ""); resp.StatusCode != 302 || resp.Header.Get("Location") != "/webhooks/overview" {
 			t.Errorf("/ is %d to %s", resp.StatusCode, resp.Header.Get("Location"))
 		}
 		page, text := n.Fetch(t, "GET", "/webhooks/plugins?tab=x", "")

@@ -1,6 +1,7 @@
 // @ts-check
-// Charts of a webhook's statistics, drawn by uPlot, and the sparkline of the webhook list.
+// Charts of statistics, drawn by uPlot, and the sparkline of the webhook list.
 import {html, useEffect, useLayoutEffect, useRef, useState, duration, count} from './kit.js';
+import {Panel} from './parts.js';
 import {levelLine, periodsBetween, stackedValues} from './chart-data.js';
 
 /**
@@ -13,6 +14,11 @@ import {levelLine, periodsBetween, stackedValues} from './chart-data.js';
 const clock = new Intl.DateTimeFormat(undefined, {hour: '2-digit', minute: '2-digit', hour12: false});
 const day = new Intl.DateTimeFormat(undefined, {day: 'numeric', month: 'short'});
 const height = 210;
+
+/** @typedef {{text: (value: number) => string, least: number}} Axis the axis reaches at least to least */
+/** @type {Axis} */
+const counts = {text: n => (Number.isInteger(n) ? count(n) : ''), least: 4};
+const durations = {text: duration, least: 1};
 
 // loadPlot loads uPlot with the first chart.
 /** @type {Promise<unknown> | undefined} */
@@ -46,12 +52,12 @@ function plotOptions(latest, width, onCursor) {
   const axis = {stroke: canvasColour('soft'), grid, ticks: grid, font: '11px system-ui'};
   const first = () => Date.parse(latest.current.points[0].at) / 1000;
   const length = () => (latest.current.points.length * latest.current.step) / 1000;
-  const {series, isDuration} = latest.current;
+  const {series, isDuration, axis: unit = isDuration ? durations : counts} = latest.current;
   const levels = (plot, index, from, to) => {
     const stroke = new Path2D(),
       shown = column => plot.data[column].slice(from, to + 1);
     for (const [time, value] of levelLine(shown(0), shown(index), latest.current.step / 1000))
-      stroke.lineTo(plot.valToPos(time, 'x', true), plot.valToPos(value, 'y', true));
+      if (value !== null) stroke.lineTo(plot.valToPos(time, 'x', true), plot.valToPos(value, 'y', true));
     return {stroke};
   };
   const line = ({label, colour, isLine}) =>
@@ -71,7 +77,7 @@ function plotOptions(latest, width, onCursor) {
           points: {show: false},
         };
   const timeText = t => (length() > 36 * 3600 ? day : clock).format(t * 1000);
-  const valueText = v => (v === 0 ? '0' : isDuration ? duration(v) : Number.isInteger(v) ? count(v) : '');
+  const valueText = v => (v === 0 ? '0' : unit.text(v));
   let isDragged = false;
   return {
     width,
@@ -94,7 +100,7 @@ function plotOptions(latest, width, onCursor) {
     },
     scales: {
       x: {range: () => [first(), first() + length()]},
-      y: {range: (_, low, high) => [0, Math.max(high * 1.08, isDuration ? 1 : 4)]},
+      y: {range: (_, low, high) => [0, Math.max(high * 1.08, unit.least)]},
     },
     axes: [
       {...axis, size: 32, values: (_, ticks) => ticks.map(timeText)},
@@ -133,6 +139,7 @@ function plotData({points, series, step}) {
  * @param {number} props.step length of a point's period, in ms
  * @param {Series[]} props.series
  * @param {boolean} [props.isDuration] the values are in ms
+ * @param {Axis} [props.axis] for values that are neither counts nor durations
  * @param {(point: Point) => [label: string, value: string][]} props.describe the lines of the tooltip
  * @param {(range: Range) => void} props.onSelect
  * @param {(range: Range) => void} props.onOpen
@@ -208,6 +215,21 @@ export function Chart(props) {
       <span><i class=${isLine ? 'thin' : ''} style=${{background: `var(--${colour})`}}></i>
         ${label} <b>${total}</b></span>`,
     )}</figcaption></figure>`;
+}
+
+/** ResponseTimes is the panel with the percentiles of the statistics s. Its other properties are those of Chart. */
+export function ResponseTimes({s, ...props}) {
+  const names = ['p50', 'p95', 'p99'];
+  const series = names.map(name => ({
+    name,
+    label: name,
+    colour: 'chart-' + name,
+    total: duration(s[name] || null),
+    isLine: true,
+  }));
+  const describe = p => [...names.map(name => [name, duration(p[name])]), ['Attempts', count(p.attempts)]];
+  return html`<${Panel} title="Response time"><${Chart} title="Response time" isDuration points=${s.series}
+    step=${1000 * s.step_seconds} series=${series} describe=${describe} ...${props}/></>`;
 }
 
 /**

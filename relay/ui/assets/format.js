@@ -17,6 +17,7 @@ export function formatsFor(locale) {
   const whole = new Intl.NumberFormat(locale, {maximumFractionDigits: 0});
   const short = new Intl.NumberFormat(locale, {maximumFractionDigits: 1});
   const decimal = new Intl.NumberFormat(locale, {minimumFractionDigits: 1, maximumFractionDigits: 1});
+  const small = new Intl.NumberFormat(locale, {maximumSignificantDigits: 2});
   const percents = new Intl.NumberFormat(locale, {style: 'percent', minimumFractionDigits: 1});
   const wholePercents = new Intl.NumberFormat(locale, {style: 'percent'});
   const clock = /** @type {const} */ ({hour: '2-digit', minute: '2-digit'});
@@ -42,6 +43,9 @@ export function formatsFor(locale) {
 
     /** @param {number | null | undefined} rate from 0 to 1 */
     percent: rate => (rate == null ? '–' : (rate === 1 ? wholePercents : percents).format(rate)),
+
+    /** @param {number} rate */
+    perSecond: rate => (rate < 10 ? small : whole).format(rate) + '/s',
 
     /** @param {number | null | undefined} ms */
     duration(ms) {
@@ -88,7 +92,8 @@ export function formatsFor(locale) {
   };
 }
 
-export const {count, plural, percent, duration, bytes, recentTime, exactTime, fullTime} = formatsFor();
+export const {count, plural, percent, perSecond, duration, bytes, recentTime, exactTime, fullTime} =
+  formatsFor();
 
 /** @param {string | number} at */
 const utc = at => new Date(at).toISOString().replace('T', ' ').replace('Z', ' UTC');

@@ -28,6 +28,7 @@ import {useSession, useAddress, partsOf} from './frame.js';
 import {TenantSwitch, useTenantNotice} from './tenant-switch.js';
 import {loadedPage} from './page-loader.js';
 
+const Dashboard = loadedPage('./dashboard.js', 'Dashboard');
 const Create = loadedPage('./create.js', 'Create');
 const AllFailures = loadedPage('./failures.js', 'AllFailures');
 const EventTypes = loadedPage('./types.js', 'EventTypes');
@@ -46,6 +47,7 @@ const icon = path => html`<svg viewBox="0 0 20 20" fill="none" stroke="currentCo
   stroke-linecap="round" stroke-linejoin="round" aria-hidden="true"><path d=${path}/></svg>`;
 
 const sections = [
+  ['/webhooks/overview', 'Overview', icon('M4 16v-5m4 5V5m4 11V8m4 8v-3')],
   ['/webhooks', 'Webhooks', icon('M4 6h7M4 10h12M4 14h7m3-10 3 2.5m-3 9.5 3-2.5')],
   ['/webhooks/events', 'Events', icon('M2 10h3l2-6 4 12 3-8 1 2h3')],
   ['/webhooks/failures', 'Failed deliveries', icon('M10 3 2.5 16.5h15zM10 8.5v3.5m0 2.2v.1')],
@@ -72,6 +74,8 @@ function pageAt(path) {
     case undefined:
     case '':
       return [html`<${Webhooks}/>`, 'Webhooks'];
+    case 'overview':
+      return [html`<${Dashboard}/>`, 'Overview'];
     case 'create':
       return [html`<${Create}/>`, 'Create Webhook', 'Webhooks'];
     case 'events':
@@ -157,7 +161,7 @@ function App() {
   return html`<a class="skip" href="#main" onClick=${skip}>Skip to main content</a>
     <div class="shell" inert=${state === 'expired'}>
       <div class="side">
-        <${Link} class="brand" href="/webhooks" aria-label="edgerelay">${logo}<span>edgerelay</span></>
+        <${Link} class="brand" href="/webhooks/overview" aria-label="edgerelay">${logo}<span>edgerelay</span></>
         <${TenantSwitch} section=${sections.find(([, text]) => text === current)?.[0] || '/webhooks'}/>
         <nav aria-label="Main" ref=${bar}>${links}</nav>
         <div class="foot">

@@ -16,7 +16,8 @@ import {
   count,
 } from './kit.js';
 import {Cards, Panel, Empty, Loaded, TimeRange, timeFilter} from './parts.js';
-import {Chart} from './charts.js';
+import {Chart, ResponseTimes} from './charts.js';
+import {statsRange} from './time-range.js';
 import {shareOf} from './chart-data.js';
 import {failureText} from './delivery-error.js';
 
@@ -24,9 +25,7 @@ import {failureText} from './delivery-error.js';
 
 export function Overview({w}) {
   const [params, setParams] = useParams();
-  const range = params.since || params.until ? params : {range: params.range || '24h'};
-  // The API has wider bars for these ranges than for any others.
-  const period = ['1h', '24h', '7d'].includes(range.range) ? {window: range.range} : timeFilter(range);
+  const {range, period} = statsRange(params);
   const stats = useApi(`/api/webhooks/${w.id}/stats` + query(period), {keepOld: true});
   useInterval(10000, stats.reload);
   const onSelect = (/** @type {Range} */ selected) => setParams({range: '', ...selected}, {push: true});
@@ -77,13 +76,6 @@ function Charts({id, s, onSelect}) {
   ]
     .map(series => ({...series, total: count(s[series.name])}))
     .filter(({name}) => s[name] > 0 || name === 'succeeded' || name === 'failed');
-  const percentiles = ['p50', 'p95', 'p99'].map(name => ({
-    name,
-    label: name,
-    colour: 'chart-' + name,
-    total: duration(s[name] || null),
-    isLine: true,
-  }));
   const describeDeliveries = p => [
     ['Deliveries', count(p.deliveries)],
     ['Failed', count(p.failed) + (p.failed > 0 ? ` (${percent(shareOf(p.failed, p.deliveries))})` : '')],
@@ -92,17 +84,11 @@ function Charts({id, s, onSelect}) {
       ? [['Failed attempts', `${count(p.failed_attempts)} of ${count(p.attempts)}`]]
       : []),
   ];
-  const describeTimes = p => [
-    ...['p50', 'p95', 'p99'].map(name => [name, duration(p[name])]),
-    ['Attempts', count(p.attempts)],
-  ];
   return html`<div class="two">
     <${Panel} title="Deliveries"><${Chart} key=${outcomes.map(series => series.name).join()} title="Deliveries"
       points=${s.series} step=${1000 * s.step_seconds} series=${outcomes}
       describe=${describeDeliveries} onSelect=${onSelect} onOpen=${onOpen}/></>
-    <${Panel} title="Response time"><${Chart} title="Response time" isDuration
-      points=${s.series} step=${1000 * s.step_seconds} series=${percentiles}
-      describe=${describeTimes} onSelect=${onSelect} onOpen=${onOpen}/></>
+    <${ResponseTimes} s=${s} onSelect=${onSelect} onOpen=${onOpen}/>
   </div>`;
 }
 

@@ -54,6 +54,17 @@ export function timeFilter({range, since, until}, now = Date.now()) {
 }
 
 /**
+ * statsRange returns the range that a page of statistics shows, and the API's parameters for it. The API has wider
+ * steps for its windows than for any other range.
+ * @param {TimeParams} params
+ */
+export function statsRange(params) {
+  const range = params.since || params.until ? params : {range: params.range || '24h'};
+  const isWindow = ['1h', '24h', '7d'].includes(range.range ?? '');
+  return {range, period: isWindow ? {window: range.range} : timeFilter(range)};
+}
+
+/**
  * localTime returns a time as an <input type="datetime-local"> has it.
  * @param {string | undefined} time
  */
