@@ -23,12 +23,12 @@ test('an event type is created, edited and deleted', {tag: '@screenshots'}, asyn
 
   await test.step('errors are at their fields', async () => {
     for (const [name, text] of [
-      ['orders/create', /must be 1 to 128 characters/],
-      ['..', /Enter a name/],
-      ['order.created', /exists/],
+      ['orders/create', 'must be 1 to 128 characters'],
+      ['..', 'Enter a name'],
+      ['order.created', 'exists'],
     ]) {
       await dialog.getByLabel('Name').fill(name);
-      await expectFault('Name', text);
+      await expectFault('Name', new RegExp(text));
     }
     await dialog.getByLabel('Name').fill('invoice.paid');
     await dialog.getByLabel('Sample').fill('{"id": 12345678901234567891');
@@ -92,7 +92,9 @@ test('a customer finds the visible types, own ones first', {tag: '@screenshots'}
   await page.setViewportSize(phone);
   await expectNoSidewaysScrolling(page);
   await page.getByRole('button', {name: 'invoice.paid'}).click();
-  await expect(page.getByRole('dialog')).toContainText(/"event": "invoice.paid".*"data": \{.*inv_1042.*"required"/s);
+  await expect(page.getByRole('dialog')).toContainText(
+    /"event": "invoice.paid".*"data": \{.*inv_1042.*"required"/s,
+  );
   await screenshots(page, 'phone-portal-type');
 });
 
