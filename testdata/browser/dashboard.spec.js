@@ -6,7 +6,12 @@ import {expect, test} from './fixtures/test.js';
 
 const allRight = 'Everything is all right.';
 
-test('the overview follows a node from its first webhook to failures', async ({page, node, receiver, guard}) => {
+test('the overview follows a node from its first webhook to failures', async ({
+  page,
+  node,
+  receiver,
+  guard,
+}) => {
   receiver.respond = ({event}) => (event === 'order.refunded' ? warehouseClosed : undefined);
   const fields = {name: 'Warehouse', url: receiver.url, events: ['order.*'], max_retries: 1};
   const main = page.getByRole('main');
@@ -15,7 +20,10 @@ test('the overview follows a node from its first webhook to failures', async ({p
   await test.step('a new node leads to its first webhook', async () => {
     await page.goto('/');
     await expect(page).toHaveURL('/webhooks/overview');
-    await expect(main.getByRole('link', {name: 'Create Webhook'})).toHaveAttribute('href', '/webhooks/create');
+    await expect(main.getByRole('link', {name: 'Create Webhook'})).toHaveAttribute(
+      'href',
+      '/webhooks/create',
+    );
     await expectAccessible(page);
   });
 

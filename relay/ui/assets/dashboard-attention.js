@@ -10,7 +10,8 @@ import {clusterHealth} from './cluster-health.js';
 
 const shownTenants = 20;
 
-function usePolled(/** @type {string | false} */ path) {
+/** @type {(path: string | false) => import('./api.js').Response} */
+function usePolled(path) {
   const response = useApi(path || null);
   useInterval(5000, response.reload, Boolean(path));
   return {...response, isMissing: Boolean(path) && !response.data};
