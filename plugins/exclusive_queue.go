@@ -56,7 +56,7 @@ func (q *exclusiveQueue) enter(ctx context.Context, tenant uint32) error {
 	}
 	if len(l.waiting) == maxWaiting {
 		defer q.mu.Unlock()
-		return &relay.Error{Code: relay.CodeOverloaded, Message: "too many plugins of this store are waiting to be checked or tested", RetryAfter: q.retryAfter(l)}
+		return &relay.Error{Code: relay.CodeOverloaded, Message: "too many plugins of this tenant are waiting to be checked or tested", RetryAfter: q.retryAfter(l)}
 	}
 	turn := make(chan struct{})
 	l.waiting = append(l.waiting, turn)

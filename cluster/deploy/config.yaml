@@ -72,7 +72,7 @@ data-dir: /var/lib/edgerelay
 # Longest delay that a receiver can request with Retry-After (on 429 and 503), up to 24h.
 #max-retry-after: 24h
 
-# Disable a webhook after it has failed continuously for this long, such as 5d or 36h. 0s: never.
+# Switch a webhook off after it has failed continuously for this long, such as 5d or 36h. 0s: never.
 #disable-after: 5d
 
 # Maximum concurrent requests to receivers. Default: as many as memory, CPU cores and the limit of open files allow,

@@ -84,7 +84,7 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 	gauge("deliveries_queued", "Deliveries in memory that are ready and wait for their turn.")(float64(s.Queued))
 	gauge("window_events", "Events held in memory for delivery.")(float64(s.WindowEvents))
 	gauge("window_bytes", "Body bytes of the events held in memory for delivery.")(float64(s.WindowBytes))
-	webhooks := gauge("webhooks", "Webhooks that this node delivers to, each in one state. held: paused, disabled or quarantined; backlog: some deliveries are on disk only.", "state")
+	webhooks := gauge("webhooks", "Webhooks that this node delivers to, each in one state. held: paused, switched off or quarantined; backlog: some deliveries are on disk only.", "state")
 	webhooks(float64(s.Webhooks.Delivering), "delivering")
 	webhooks(float64(s.Webhooks.Held), "held")
 	webhooks(float64(s.Webhooks.Backlog), "backlog")
@@ -99,7 +99,7 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 	gauge("streams_ring_bytes", "Bytes of recent messages kept in memory for event streams.")(float64(listening.RingBytes))
 	accepting := n.replicas.Partitions.Stats()
 	gauge("publish_queue_bytes", "Bytes of publishes waiting to be committed by raft.")(float64(accepting.QueueBytes))
-	gauge("publish_queue_stores", "Stores with queued publishes.")(float64(accepting.QueueTenants))
+	gauge("publish_queue_stores", "Tenants with queued publishes.")(float64(accepting.QueueTenants))
 	gauge("deliveries_pending", "Pending deliveries of the partitions that this node leads, in memory or on disk.")(float64(accepting.Backlog))
 	oldest := 0.0
 	if accepting.OldestPending != 0 {

@@ -113,10 +113,10 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 	}
 	tenant, ok := a.keys.tenantOf(k.Store)
 	if !ok || tenant.DeletedAt != 0 {
-		return Principal{}, unauthorized("invalid API key; its store was deleted")
+		return Principal{}, unauthorized("invalid API key; its tenant was deleted")
 	}
 	if r.Tenant != "" && r.Tenant != tenant.Name {
-		return Principal{}, &relay.Error{Code: relay.CodeForbidden, Field: "store", Message: "the API key belongs to another store; leave store out"}
+		return Principal{}, &relay.Error{Code: relay.CodeForbidden, Field: "store", Message: "the API key belongs to another tenant; leave store out"}
 	}
 	return Principal{Actor: k.ID, Role: k.Role, Tenant: tenant, Customer: k.Customer}, nil
 }
@@ -131,7 +131,7 @@ func (a *Authenticator) inTenant(p Principal, r Request) (Principal, error) {
 		}
 	}
 	if !ok {
-		return p, &relay.Error{Code: relay.CodeNotFound, Field: "store", Message: fmt.Sprintf("no store %.63q; GET /api/stores lists the stores", name)}
+		return p, &relay.Error{Code: relay.CodeNotFound, Field: "store", Message: fmt.Sprintf("no tenant %.63q; GET /api/stores lists the tenants", name)}
 	}
 	return p, nil
 }

@@ -39,7 +39,7 @@ var failureTexts = map[string]struct {
 }{
 	"connection_failed":   {"the connection failed", true},
 	"connection_refused":  {"the connection was refused", false},
-	"connection_reset":    {"the endpoint closed the connection", false},
+	"connection_reset":    {"the receiver closed the connection", false},
 	"destination_refused": {"the address is not allowed", true},
 	"dns":                 {"the host name was not found", true},
 	"given_up":            {"it was given up", false},
@@ -48,7 +48,7 @@ var failureTexts = map[string]struct {
 	"plugin":              {"a plugin failed", true},
 	"protocol":            {"the response was not valid HTTP", true},
 	"proxy":               {"the egress proxy failed", true},
-	"timeout":             {"the endpoint did not answer in time", false},
+	"timeout":             {"the receiver did not answer in time", false},
 	"tls":                 {"the TLS connection failed", true},
 	"token":               {"there is no access token", true},
 }

@@ -187,7 +187,7 @@ func (h eventHandler) newJSON(e *relay.Event, deliveries []state.Delivery, maxDe
 }
 
 func errNoEvent() error {
-	return relay.NotFound("no such event; it was never published to this store, or is past its retention")
+	return relay.NotFound("no such event; it was never published to this tenant, or is past its retention")
 }
 
 // foundEvent is an event with its partition.

@@ -82,14 +82,14 @@ func (r *request) admit() error {
 	}
 	switch {
 	case r.methods == nil:
-		return relay.NotFound("no such endpoint; see /api/docs")
+		return relay.NotFound("no such route; see /api/docs")
 	case r.variables.empty:
 		return relay.NotFound("the name or id in the path is empty; add it, or remove the slash")
 	case r.route == nil && method == fasthttp.MethodOptions:
 		r.route = &route{handler: respondAllowed}
 	case r.route == nil:
 		r.Response.Header.Set("Allow", r.allowed())
-		return &relay.Error{Code: codeMethod, Message: "this endpoint supports only " + r.allowed()}
+		return &relay.Error{Code: codeMethod, Message: "this route supports only " + r.allowed()}
 	case !r.route.public && !r.route.permits(r.principal.Role):
 		return &relay.Error{
 			Code: relay.CodeForbidden,

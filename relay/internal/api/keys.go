@@ -101,7 +101,7 @@ func (h keyHandler) readField(k *relay.Key, key string, raw []byte) error {
 		}
 		s, ok := h.opt.KeyStore.TenantByName(name)
 		if !ok {
-			return relay.InvalidBecause(key, fmt.Sprintf("no store %q; GET /api/stores lists the stores, POST /api/stores creates one", name))
+			return relay.InvalidBecause(key, fmt.Sprintf("no tenant %q; GET /api/stores lists the tenants, POST /api/stores creates one", name))
 		}
 		k.Store = s.Ordinal
 		return nil
@@ -120,7 +120,7 @@ func (h keyHandler) check(k *relay.Key) error {
 	case !relay.ValidRole(k.Role):
 		return relay.Invalid("role", "must be admin, manage, support, publish, read or monitor")
 	case k.Role.OfCluster() && k.Store != 0:
-		return relay.InvalidBecause("store", "keys with the role "+string(k.Role)+" belong to no store; leave store out")
+		return relay.InvalidBecause("store", "keys with the role "+string(k.Role)+" belong to no tenant; leave store out")
 	case k.Role == relay.RoleAdmin:
 		return nil
 	case h.principal.Actor == access.ActorOpen:

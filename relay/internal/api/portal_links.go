@@ -94,7 +94,7 @@ func (h portalHandler) checkLinkShare(customer string, now int64) error {
 		return nil
 	}
 	h.opt.Refusals.Note(who, relay.ResourceLinks)
-	whose := "this store"
+	whose := "this tenant"
 	if who.Customer != "" {
 		whose = "this customer"
 	}

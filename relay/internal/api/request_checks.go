@@ -62,7 +62,7 @@ func (r *request) checkHeaders() error {
 	}
 	tenant, query := r.Request.Header.Peek("Edgerelay-Store"), r.QueryArgs().Peek("store")
 	if len(tenant) > 0 && len(query) > 0 && !bytes.Equal(tenant, query) {
-		return relay.InvalidBecause("store", "the parameter store and the header Edgerelay-Store name different stores; send only one of them")
+		return relay.InvalidBecause("store", "the parameter store and the header Edgerelay-Store name different tenants; send only one of them")
 	}
 	return nil
 }

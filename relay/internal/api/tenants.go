@@ -62,9 +62,9 @@ func (h tenantHandler) delete() error {
 	t, ok := h.opt.KeyStore.TenantByName(h.id)
 	switch {
 	case !ok:
-		return relay.NotFound("no such store; GET /api/stores lists them")
+		return relay.NotFound("no such tenant; GET /api/stores lists them")
 	case t.Ordinal == relay.DefaultTenant.Ordinal:
-		return &relay.Error{Code: relay.CodeConflict, Message: "the store default can't be deleted, because every cluster has it"}
+		return &relay.Error{Code: relay.CodeConflict, Message: "the tenant default can't be deleted, because every cluster has it"}
 	}
 	if err := h.opt.Keys.DeleteTenant(h.auditedIn(t.Ordinal, t.Name, nil), t.Ordinal); err != nil {
 		return err

@@ -170,7 +170,7 @@ func TestNameInAPathReachesNoOtherRoute(t *testing.T) {
 			for _, name := range []string{"", ".", "..", "%2E%2E", "a%2Fb", "a%3Fb", "a%23b", "%25", "..%2Fwebhooks%2F" + w.ID, "..%2F..%2Fwebhooks"} {
 				method, path, _ := strings.Cut(strings.Replace(path, "N", name, 1), " ")
 				r, body := n.Fetch(t, method, path, "")
-				if r.StatusCode != 400 && r.StatusCode != 404 || strings.Contains(body, "no such endpoint") {
+				if r.StatusCode != 400 && r.StatusCode != 404 || strings.Contains(body, "no such route") {
 					t.Errorf("%s %s: %d %.200s", method, path, r.StatusCode, body)
 				}
 			}

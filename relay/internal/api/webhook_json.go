@@ -88,7 +88,7 @@ func (h webhookHandler) newJSON(w *relay.Webhook) (*webhookJSON, error) {
 		s.Plugins, s.Quarantined, s.Filter, s.Channels = []chainEntryJSON{}, []quarantineJSON{}, nil, []string{}
 		s.Success, s.GiveUp = nil, nil
 		if len(w.Quarantined) > 0 && now.Status == "paused" {
-			s.StatusReason = new("deliveries wait until the sender has corrected a transformation")
+			s.StatusReason = new("deliveries wait until the sender has corrected a fault")
 		}
 	}
 	var err error

@@ -147,7 +147,7 @@ func checkHeaderNames(s *relay.Settings, w *relay.Webhook) error {
 	for _, name := range added {
 		if s.SetsHeader(name) {
 			return relay.Invalid("signature.headers."+name,
-				"is a header that edgerelay sets itself; choose another header_prefix in the store's settings first")
+				"is a header that edgerelay sets itself; choose another header_prefix in the tenant's settings first")
 		}
 	}
 	for name := range w.Headers {

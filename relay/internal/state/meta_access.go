@@ -69,7 +69,7 @@ func (f MetaFSM) putTenant(w Batch, c *PutTenant) (_ *MetaResult, err error) {
 		return nil, err
 	}
 	if taken {
-		return nil, &relay.Error{Code: relay.CodeConflict, Field: "name", Message: "a store with this name already exists; choose another name"}
+		return nil, &relay.Error{Code: relay.CodeConflict, Field: "name", Message: "a tenant with this name already exists; choose another name"}
 	}
 	n, err := nextNumber(w, rowLastTenant)
 	if err != nil {

@@ -43,7 +43,7 @@ func putEventType(w Batch, index uint64, e *relay.EventType) (*MetaResult, error
 		return nil, &relay.Error{
 			Code:    relay.CodeConflict,
 			Field:   "name",
-			Message: fmt.Sprintf("the store has reached its limit of %d custom event types; delete one first", n),
+			Message: fmt.Sprintf("the tenant has reached its limit of %d custom event types; delete one first", n),
 		}
 	}
 	if version != e.Version {

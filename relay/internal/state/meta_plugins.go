@@ -96,7 +96,7 @@ func putPlugin(w Batch, index uint64, p *relay.Plugin) (*MetaResult, error) {
 		return nil, &relay.Error{
 			Code:  relay.CodeConflict,
 			Field: "name",
-			Message: fmt.Sprintf("the store has reached its limit of %d plugin versions; delete some. "+
+			Message: fmt.Sprintf("the tenant has reached its limit of %d plugin versions; delete some. "+
 				"Deleted versions count until the events that used them have expired", n),
 		}
 	}

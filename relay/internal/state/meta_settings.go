@@ -21,7 +21,7 @@ func putSettings(w Batch, index uint64, c *PutSettings) (*MetaResult, error) {
 	if stored != nil && stored.DeletedAt != 0 {
 		stored = nil
 	}
-	if err = orNotFound(stored, err, "no such store; it was deleted"); err != nil {
+	if err = orNotFound(stored, err, "no such tenant; it was deleted"); err != nil {
 		return nil, err
 	}
 	if stored.Settings != nil && stored.Settings.Version != c.Settings.Version {
@@ -45,7 +45,7 @@ func deleteTenant(w Batch, c *DeleteTenant) (*MetaResult, error) {
 	if stored != nil && stored.DeletedAt != 0 {
 		stored = nil
 	}
-	if err = orNotFound(stored, err, "no such store; GET /api/stores lists them"); err != nil {
+	if err = orNotFound(stored, err, "no such tenant; GET /api/stores lists them"); err != nil {
 		return nil, err
 	}
 	used, err := hasKeys(w, keyWebhook(c.Tenant, 0), keyWebhook(c.Tenant+1, 0))
@@ -53,7 +53,7 @@ func deleteTenant(w Batch, c *DeleteTenant) (*MetaResult, error) {
 		return nil, err
 	}
 	if used {
-		return nil, &relay.Error{Code: relay.CodeConflict, Message: "a webhook was created in the store meanwhile; delete the store again"}
+		return nil, &relay.Error{Code: relay.CodeConflict, Message: "a webhook was created in the tenant meanwhile; delete the tenant again"}
 	}
 	stored.Settings, stored.DeletedAt = nil, c.Stamp/1000
 	err = deleteJobs(w, relay.TenantScope(c.Tenant))
@@ -64,7 +64,7 @@ func deleteTenant(w Batch, c *DeleteTenant) (*MetaResult, error) {
 func checkNotDeleted(r Reader, tenant uint32) error {
 	stored, err := getJSON[relay.Tenant](r, keyTenant(tenant))
 	if stored != nil && stored.DeletedAt != 0 {
-		return relay.NotFound("no such store; it was deleted")
+		return relay.NotFound("no such tenant; it was deleted")
 	}
 	return err
 }

@@ -4,7 +4,7 @@ import {duration} from './kit.js';
 const texts = {
   connection_failed: 'Connection failed',
   connection_refused: 'Connection refused',
-  connection_reset: 'Connection closed by the endpoint',
+  connection_reset: 'Connection closed by the receiver',
   destination_refused: 'Blocked',
   dns: 'DNS',
   given_up: 'Given up',

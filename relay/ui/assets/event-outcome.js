@@ -16,13 +16,13 @@ const states = [
   ['retrying', 'warn', 'retrying'],
   ['breaker_open', '', 'on hold'],
   ['paused', '', 'paused'],
-  ['disabled', '', 'inactive'],
+  ['disabled', '', 'switched off'],
   ['pending', '', 'waiting'],
   ['succeeded', 'good', 'delivered'],
   ['filtered', '', 'filtered'],
   ['cancelled', '', 'cancelled'],
 ];
-const troubles = ['failed', 'retrying', 'on hold', 'paused', 'inactive'];
+const troubles = ['failed', 'retrying', 'on hold', 'paused', 'switched off'];
 const holdingStates = ['breaker_open', 'paused', 'disabled']; // of a webhook; its deliveries wait
 
 /**

@@ -8,7 +8,7 @@ import {Verification} from './secret.js';
 export const PortalHelp = () => html`<div class="page">
   <div class="head"><div class="grow"><p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p><h1>Help</h1>
     <p class="sub">A webhook sends each event as an HTTP request to your server, the receiver. It should verify the
-      signature, store the event, and respond with a 2xx status.</p></div></div>
+      signature, save the event, and respond with a 2xx status.</p></div></div>
   <${Verification}/>
   <${Retries}/>
   <${Headers}/>

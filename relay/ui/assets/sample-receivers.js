@@ -23,7 +23,7 @@ app.all('/webhooks', express.raw({type: '*/*', limit: '2mb'}), (req, res) => {
   } catch (error) {
     return res.status(401).json({error: error.message});
   }
-  console.log(body.toString()); // Verified. Parse and store it here.
+  console.log(body.toString()); // Verified. Parse and save it here.
   res.sendStatus(200);
 });
 app.listen(3000);`,
@@ -47,7 +47,7 @@ def receive():
         webhook.verify(body, dict(request.headers), json_parse=False)
     except (WebhookVerificationError, ValueError) as error:
         return {"error": str(error)}, 401
-    print(body)  # Verified. Parse and store it here.
+    print(body)  # Verified. Parse and save it here.
     return "", 200
 
 app.run(port=3000)`,
@@ -82,7 +82,7 @@ func main() {
 			http.Error(w, err.Error(), http.StatusUnauthorized)
 			return
 		}
-		log.Printf("%s", body) // Verified. Parse and store it here.
+		log.Printf("%s", body) // Verified. Parse and save it here.
 	})
 	log.Fatal(http.ListenAndServe(":3000", nil))
 }`,

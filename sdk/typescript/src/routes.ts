@@ -91,7 +91,7 @@ export interface Audit {
   /** The API key's id, `admin-key-file` for the key from that file, or `open` if no key was needed. */
   actor: string;
   action: string;
-  /** The store in which something was changed. Empty for admin keys and the cluster, which belong to no store. */
+  /** The tenant in which something was changed. Empty for admin keys and the cluster, which belong to no tenant. */
   store: string;
   /** The id or name of what was changed. */
   target: string | null;
@@ -204,8 +204,8 @@ export interface Cluster {
    */
   deleted_failures: DeletedFailures[];
   /**
-   * The stores and customers that wanted more than their share of a resource in the last ten minutes. At most 500, with
-   * stores first.
+   * The tenants and customers that wanted more than their share of a resource in the last ten minutes. At most 500,
+   * with tenants first.
    */
   exceeded_shares: ExceededShare[];
 }
@@ -216,8 +216,8 @@ export interface CreateKeyRequest {
   /** What the key may do; see Authorization. */
   role: Role;
   /**
-   * The key's store. By default the store of this request. Leave it out for an admin key, which is valid for every
-   * store.
+   * The key's tenant. By default the tenant of this request. Leave it out for an admin key, which is valid for every
+   * tenant.
    */
   store?: string | null;
   /** When the key expires; null for never. */
@@ -232,7 +232,7 @@ export interface CreatePortalLinkRequest {
 
 export interface CreateStoreRequest {
   name: string;
-  /** False creates the store without the built-in event types. It is one of the store's settings. */
+  /** False creates the tenant without the built-in event types. It is one of the tenant's settings. */
   built_in_event_types?: boolean | null;
 }
 
@@ -371,7 +371,7 @@ export interface Event {
    */
   not_sent?: NotSent[];
   /**
-   * By reason, the number of webhooks that `not_sent` leaves out. In a store with more than 200 webhooks, `customer`
+   * By reason, the number of webhooks that `not_sent` leaves out. In a tenant with more than 200 webhooks, `customer`
    * counts all webhooks of other customers, whatever they are subscribed to.
    */
   not_sent_more?: Record<string, number>;
@@ -386,11 +386,11 @@ export interface EventFilterError {
 export interface EventType {
   name: string;
   description: string;
-  /** Sample data; null if the store has set none. */
+  /** Sample data; null if the tenant has set none. */
   sample: Record<string, any> | null;
   /** A JSON Schema that the data of published events must match. Absent if there is none. */
   schema?: Record<string, any>;
-  /** True for the store's own event types, and for built-in ones that it has changed. */
+  /** True for the tenant's own event types, and for built-in ones that it has changed. */
   custom: boolean;
   /** True for built-in types, changed or not. Absent for others. */
   built_in?: boolean;
@@ -400,7 +400,7 @@ export interface EventType {
 
 export interface ExceededShare {
   store: string;
-  /** Null if the share of the whole store was exceeded. */
+  /** Null if the share of the whole tenant was exceeded. */
   customer: string | null;
   resource: 'slots' | 'backlog' | 'publish_queue' | 'streams' | 'plugin_time' | 'details' | 'requests' | 'links';
   /** The last time. */
@@ -759,7 +759,7 @@ export interface ListQuery {
 export interface ListStoresQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
-  /** Only stores whose name contains this text, ignoring case. At most 200 bytes. */
+  /** Only tenants whose name contains this text, ignoring case. At most 200 bytes. */
   text?: string;
 }
 
@@ -817,7 +817,7 @@ export interface NewEvent {
    */
   data: Record<string, any>;
   /**
-   * Your id for the event, unique within your store. By default one is generated: `evt_` and 32 hex digits. Within the
+   * Your id for the event, unique within your tenant. By default one is generated: `evt_` and 32 hex digits. Within the
    * retention, an id is accepted only once with the same ordering key.
    */
   id?: string | null;
@@ -905,7 +905,7 @@ export interface NewWebhook {
   format?: 'json' | 'slack' | 'teams' | 'text' | null;
   /**
    * An additional signature in the form of another system. A change replaces the whole object. Null for the one in the
-   * store's settings.
+   * tenant's settings.
    */
   signature?: Signature | null;
   /**
@@ -1323,7 +1323,7 @@ export interface Problem {
   url: string;
   /**
    * A coarser kind than `state`. `on_hold`: the receiver fails constantly or has asked to wait, and its deliveries
-   * wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries
+   * wait. `disabled`: the gateway has switched the webhook off. `plugin_stopped`: a plugin kept failing, and deliveries
    * wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps failing. `key_blocked`: events
    * of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only with `limited=true`:
    * the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries
@@ -1335,7 +1335,7 @@ export interface Problem {
   message: string;
   /**
    * When it began. For `failed_deliveries`: when the oldest of them failed. Null if it isn't known, as for webhooks
-   * that an older release disabled.
+   * that an older release switched off.
    */
   since: string | null;
   /** With `on_hold`: when the next attempt is made. */
@@ -1556,7 +1556,7 @@ export interface Retry {
 
 /**
  * The retry schedule of failed deliveries. A webhook that is created without `retry` and `max_retries` gets the default
- * schedule of the store (`GET /api/settings`), or else of the node (flag `--default-retry`). If you set only some of
+ * schedule of the tenant (`GET /api/settings`), or else of the node (flag `--default-retry`). If you set only some of
  * the fields, the others get the defaults shown here.
  */
 export interface RetryInput {
@@ -1614,7 +1614,7 @@ export interface SetReplicasRequest {
  * manual explains the templates in *Keeping existing signatures*.
  */
 export interface Signature {
-  /** The system. `none` means no additional signature, although the store's settings have one. */
+  /** The system. `none` means no additional signature, although the tenant's settings have one. */
   preset?: 'none' | 'convoy' | 'github' | 'outpost' | 'shopify' | 'stripe' | 'svix';
   /**
    * The headers to send, each with a template. One of them must contain `{signature}` or `{signatures:SEPARATOR}`.
@@ -1722,7 +1722,7 @@ export interface StatsSeries {
 
 export interface Store {
   name: string;
-  /** Null for the store `default`, which always exists. */
+  /** Null for the tenant `default`, which always exists. */
   created_at: string | null;
 }
 
@@ -1741,7 +1741,7 @@ export interface StoreSettings {
   /** The header `User-Agent` of requests to receivers. */
   user_agent?: string | null;
   /**
-   * False leaves the store with its own event types and the system events. It is refused while a webhook subscribes to
+   * False leaves the tenant with its own event types and the system events. It is refused while a webhook subscribes to
    * a name or prefix that only built-in types have.
    */
   built_in_event_types?: boolean | null;
@@ -1981,9 +1981,8 @@ export interface Waiting {
   /**
    * `queued`: it is next in line, or being sent. `retry`: an attempt failed, and the next one has a time. `in_order`:
    * an earlier event with the same ordering key comes first. `on_hold`: the receiver fails constantly and is only tried
-   * from time to time. `retry_after`: the receiver has asked to wait. `paused`, `inactive`: the webhook is paused,
-   * switched off or disabled. `plugin_stopped`: a plugin kept failing. `all_paused`: an administrator has paused all
-   * deliveries.
+   * from time to time. `retry_after`: the receiver has asked to wait. `paused`, `inactive`: the webhook is paused or
+   * switched off. `plugin_stopped`: a plugin kept failing. `all_paused`: an administrator has paused all deliveries.
    */
   reason: 'queued' | 'retry' | 'in_order' | 'on_hold' | 'retry_after' | 'paused' | 'inactive' | 'plugin_stopped' |
   'all_paused';
@@ -2058,7 +2057,7 @@ export interface Webhook {
   filter: string | null;
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing: ('v1' | 'v1a')[];
-  /** An additional signature in the form of another system. Null if the one in the store's settings applies. */
+  /** An additional signature in the form of another system. Null if the one in the tenant's settings applies. */
   signature: Signature | null;
   /** Only with `v1a`. */
   public_key?: string;
@@ -2206,7 +2205,7 @@ export interface WebhookChange {
   format?: 'json' | 'slack' | 'teams' | 'text' | null;
   /**
    * An additional signature in the form of another system. A change replaces the whole object. Null for the one in the
-   * store's settings.
+   * tenant's settings.
    */
   signature?: Signature | null;
   /**
@@ -2332,7 +2331,7 @@ export interface WebhookWithSecret {
   filter: string | null;
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing: ('v1' | 'v1a')[];
-  /** An additional signature in the form of another system. Null if the one in the store's settings applies. */
+  /** An additional signature in the form of another system. Null if the one in the tenant's settings applies. */
   signature: Signature | null;
   /** Only with `v1a`. */
   public_key?: string;
@@ -2413,46 +2412,45 @@ export interface WebhookWithSecret {
 /** The API's routes. Each method has the name of its operation in the API's documentation. */
 export class Routes extends Caller {
   /**
-   * List stores.
+   * List tenants.
    *
-   * Lists all stores (tenants) by name.
+   * Lists all tenants by name.
    */
   listStores(query?: ListStoresQuery, options?: CallOptions): AsyncGenerator<Store> {
     return this.list('/api/stores', query, options);
   }
 
   /**
-   * Create a store.
+   * Create a tenant.
    *
-   * A store is a tenant. It has its own webhooks, events, event types, plugins and API keys, and can't see those of
-   * other stores.
+   * A tenant has its own webhooks, events, event types, plugins and API keys, and can't see those of other tenants.
    */
   createStore(body: CreateStoreRequest, options?: CallOptions): Promise<Store> {
     return this.one('POST', '/api/stores', {body}, options);
   }
 
   /**
-   * Delete a store.
+   * Delete a tenant.
    *
-   * Deletes the store with its webhooks, event types, plugins and API keys, and cancels its pending deliveries. Its
+   * Deletes the tenant with its webhooks, event types, plugins and API keys, and cancels its pending deliveries. Its
    * events can no longer be read, and are deleted at the end of their retention. If the request fails, repeat it. The
-   * store `default` can't be deleted.
+   * tenant `default` can't be deleted.
    */
   deleteStore(id: string, options?: CallOptions): Promise<void> {
     return this.delete(path`/api/stores/${id}`, {}, options);
   }
 
   /**
-   * Get the store's settings.
+   * Get the tenant's settings.
    *
-   * The settings that apply to the whole store.
+   * The settings that apply to the whole tenant.
    */
   getSettings(options?: CallOptions): Promise<StoreSettings> {
     return this.one('GET', '/api/settings', {}, options);
   }
 
   /**
-   * Change the store's settings.
+   * Change the tenant's settings.
    *
    * Works like `PATCH`: settings that you leave out keep their value.
    */
@@ -2461,7 +2459,7 @@ export class Routes extends Caller {
   }
 
   /**
-   * Change the store's settings.
+   * Change the tenant's settings.
    *
    * Settings that you leave out keep their value.
    */
@@ -2539,7 +2537,7 @@ export class Routes extends Caller {
   /**
    * List the audit log.
    *
-   * Lists who changed what, newest first: in all stores, or in the one that the request names.
+   * Lists who changed what, newest first: in all tenants, or in the one that the request names.
    */
   listAudit(query?: ListQuery, options?: CallOptions): AsyncGenerator<Audit> {
     return this.list('/api/audit', query, options);
@@ -2708,9 +2706,9 @@ export class Routes extends Caller {
   /**
    * Send a test event.
    *
-   * Sends a sample event immediately, also to inactive webhooks. The request has the header `X-Webhook-Test: true` and
-   * an event id that starts with `evt_test_`. There is one attempt and no retry. The response is 200 with the attempt,
-   * whether it succeeded or failed.
+   * Sends a sample event immediately, also to webhooks that are switched off. The request has the header
+   * `X-Webhook-Test: true` and an event id that starts with `evt_test_`. There is one attempt and no retry. The
+   * response is 200 with the attempt, whether it succeeded or failed.
    */
   testWebhook(id: string, body?: TestWebhookRequest, options?: CallOptions): Promise<Attempt> {
     return this.one('POST', path`/api/webhooks/${id}/test`, {body, timeoutMs: 150_000}, options);
@@ -2856,7 +2854,8 @@ export class Routes extends Caller {
    * With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for
    * something else, the warning `delivery_waits` says for what. Other pending deliveries are left alone and not
    * counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the
-   * webhook is paused or inactive, the events wait until it is active, and the response has the warning `webhook_held`.
+   * webhook is paused or switched off, the events wait until it is active, and the response has the warning
+   * `webhook_held`.
    *
    * Use either `event_id`, or `missing` with `since` or `while_switched_off`.
    */
@@ -2878,7 +2877,7 @@ export class Routes extends Caller {
   /**
    * List events.
    *
-   * Lists the store's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is
+   * Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is
    * null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the
    * search has come.
    */
@@ -2902,7 +2901,7 @@ export class Routes extends Caller {
    * gone from the disks of all nodes that hold the event, and from future backups. A node that held the event earlier
    * may keep a copy until its next compaction. The event's id is kept, so that duplicates are still recognized. So are
    * its type, ordering key, customer and channels.
-   * With an admin key, the request also erases the event in deleted stores of the same name.
+   * With an admin key, the request also erases the event in deleted tenants of the same name.
    * Pending and failed deliveries of the event are cancelled; an attempt in progress is completed. 503 means that the
    * data is erased but may still be on a disk, or that not all nodes could be searched for events with this id. Repeat
    * the request until it succeeds.
@@ -3045,7 +3044,7 @@ export class Routes extends Caller {
   /**
    * List event types.
    *
-   * Lists the built-in event types, then the store's own by name. A customer's key gets no hidden types.
+   * Lists the built-in event types, then the tenant's own by name. A customer's key gets no hidden types.
    */
   listEventTypes(query?: ListQuery, options?: CallOptions): AsyncGenerator<EventType> {
     return this.list('/api/event-types', query, options);
@@ -3081,7 +3080,7 @@ export class Routes extends Caller {
   /**
    * List webhooks.
    *
-   * Lists the store's webhooks, newest first. Filtered pages may be short or even empty; continue until `next_cursor`
+   * Lists the tenant's webhooks, newest first. Filtered pages may be short or even empty; continue until `next_cursor`
    * is null.
    */
   listWebhooks(query?: ListWebhooksQuery, options?: CallOptions): AsyncGenerator<Webhook> {
@@ -3102,7 +3101,7 @@ export class Routes extends Caller {
    * List retry presets.
    *
    * Lists the values of `retry.preset`. The first one, `default`, applies to webhooks that are created without retry
-   * settings. The store's settings or the flag `--default-retry` set it.
+   * settings. The tenant's settings or the flag `--default-retry` set it.
    */
   listRetryPresets(options?: CallOptions): Promise<RetryPreset[]> {
     return this.one('GET', '/api/retry-presets', {}, options);
@@ -3125,7 +3124,7 @@ export class Routes extends Caller {
   /**
    * Change a webhook.
    *
-   * Changes the given fields. Setting `is_active` to true also reactivates a webhook that edgerelay disabled.
+   * Changes the given fields. Setting `is_active` to true also switches on a webhook that edgerelay switched off.
    */
   changeWebhook(id: string, body: WebhookChange, options?: CallOptions): Promise<Webhook> {
     return this.one('PATCH', path`/api/webhooks/${id}`, {body}, options);

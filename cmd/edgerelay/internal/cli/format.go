@@ -136,3 +136,6 @@ func SignatureName(s *client.Signature) string {
 	}
 	return strings.Join(slices.Sorted(maps.Keys(s.Headers)), ", ")
 }
+
+// DeliveryStatus returns the word for the status of a delivery: the API's "dead" is "failed".
+func DeliveryStatus(status string) string { return strings.Replace(status, "dead", "failed", 1) }

@@ -28,7 +28,7 @@ type Events struct {
 
 type eventListCmd struct {
 	Event    string   `placeholder:"TYPE" help:"Only events of this type."`
-	Status   string   `enum:"pending,retrying,succeeded,dead,failed,filtered,cancelled," default:"" placeholder:"STATUS" help:"Only events with a delivery that is pending, retrying, succeeded, dead (or failed), filtered or cancelled."`
+	Status   string   `enum:"pending,retrying,succeeded,dead,failed,filtered,cancelled," default:"" placeholder:"STATUS" help:"Only events with a delivery that is pending, retrying, succeeded, failed (or dead), filtered or cancelled."`
 	Webhook  string   `placeholder:"NAME|ID" help:"Only events sent to this webhook."`
 	Customer string   `placeholder:"ID" help:"Only events that name this customer."`
 	Text     string   `placeholder:"TEXT" help:"Only events whose data contains this text, or whose id or ordering key it is, ignoring case."`
@@ -60,7 +60,7 @@ func (c *eventListCmd) Run(ctx context.Context, s *cli.Session) error {
 func countByStatus(deliveries []client.Delivery) string {
 	by := map[string]int{}
 	for _, d := range deliveries {
-		by[d.Status]++
+		by[cli.DeliveryStatus(d.Status)]++
 	}
 	var parts []string
 	for _, status := range slices.Sorted(maps.Keys(by)) {
@@ -113,7 +113,7 @@ func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
 func printDeliveries(w io.Writer, deliveries []client.Delivery, names map[string]string) {
 	t := cli.NewTable(w, "DELIVERY", "WEBHOOK", "STATUS", "ATTEMPTS", "NEXT", "PLUGINS", "WEBHOOK NAME", "REASON")
 	for _, d := range deliveries {
-		t.Row(d.ID, d.WebhookID, d.Status, strconv.Itoa(d.Attempts), cli.LocalTime(d.NextAttemptAt), cli.OrDash(cli.ChainDecisions(d.Plugins)), cli.OrDash(names[d.WebhookID]), cli.OrDash(reasonOf(&d)))
+		t.Row(d.ID, d.WebhookID, cli.DeliveryStatus(d.Status), strconv.Itoa(d.Attempts), cli.LocalTime(d.NextAttemptAt), cli.OrDash(cli.ChainDecisions(d.Plugins)), cli.OrDash(names[d.WebhookID]), cli.OrDash(reasonOf(&d)))
 	}
 	_ = t.Flush() // w is a buffer
 }

@@ -207,7 +207,7 @@ func (e *convoyEndpoint) webhook(subscriptions []convoySubscription) *Webhook {
 		URL: cmp.Or(e.URL, e.TargetURL), Description: &e.Description, TimeoutSeconds: min(int(e.HTTPTimeout), 120)}}
 	if e.OwnerID == "" {
 		w.Customer = e.UID
-		w.leaveOut("publish events for this endpoint with its uid as the customer", "there is no owner_id")
+		w.leaveOut("publish events for this webhook with Convoy's uid as the customer", "there is no owner_id")
 	}
 	switch e.Status {
 	case "inactive":

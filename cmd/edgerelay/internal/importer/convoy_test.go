@@ -44,8 +44,8 @@ func TestConvoy(t *testing.T) {
 			function: `+doPlugin+`
 			notifications by email or Slack: create a webhook for the event types webhook.* and delivery.*
 		new e2 {"name":"Old","url":"https://old.io/h","customer":"e2","events":["*"],"description":"[convoy e2]","is_active":false,"filter":"false","auth":{"type":"basic","username":"u","password":"p"},"timeout_seconds":5,"retry":{"preset":"1h"},"signature":{"headers":{"X-Convoy-Signature":"{signature}"},"algorithm":"hmac-sha512","encoding":"base64"}}
-			there is no owner_id: publish events for this endpoint with its uid as the customer
-			filter [{"event_type":"*","body":{"total":{"$gte":100}}}]: the webhook is inactive: check this filter, and run edgerelay webhooks update WEBHOOK --filter 'data.total >= 100' --active
+			there is no owner_id: publish events for this webhook with Convoy's uid as the customer
+			filter [{"event_type":"*","body":{"total":{"$gte":100}}}]: the webhook is switched off: check this filter, and run edgerelay webhooks update WEBHOOK --filter 'data.total >= 100' --active
 			signing secret, which the other system does not return: run edgerelay webhooks rotate-secret WEBHOOK --grace 0 and give the new secret to the receiver
 		left_out e3 it has no subscription, so it gets no events`)
 	s.Token = "wrong"

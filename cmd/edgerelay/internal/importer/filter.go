@@ -17,9 +17,9 @@ import (
 func (w *Webhook) leaveOutFilter(source any, proposal string) {
 	text, _ := json.Marshal(source) // it was decoded from JSON
 	w.Fields.IsActive, w.Fields.Filter = new(false), new("false")
-	toDo := "the webhook is inactive: write the filter in CEL, and run edgerelay webhooks update WEBHOOK --filter 'CEL' --active"
+	toDo := "the webhook is switched off: write the filter in CEL, and run edgerelay webhooks update WEBHOOK --filter 'CEL' --active"
 	if _, err := filter.Compile(proposal); err == nil {
-		toDo = "the webhook is inactive: check this filter, and run edgerelay webhooks update WEBHOOK --filter '" + proposal + "' --active"
+		toDo = "the webhook is switched off: check this filter, and run edgerelay webhooks update WEBHOOK --filter '" + proposal + "' --active"
 	}
 	w.leaveOut(toDo, "filter %s", text)
 }

@@ -8,7 +8,6 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay/userinput"
@@ -46,7 +45,7 @@ func (c *webhookFailuresCmd) Run(ctx context.Context, s *cli.Session) error {
 		failures, columns = s.FindAllFailures(ctx, f), slices.Insert(columns, 1, "WEBHOOK")
 	}
 	return cli.PrintList(s, failures, c.Limit, func(f *client.Failure) client.Answer { return f.Answer }, columns, func(f *client.Failure) []string {
-		status := strings.Replace(f.Status, "dead", "failed", 1)
+		status := cli.DeliveryStatus(f.Status)
 		cells := []string{f.ID, status, cli.LocalTime(f.FailedAt), strconv.Itoa(f.Attempts), cli.OrDash(f.LastResponseCode), f.Event, f.EventID, cli.OrDash(f.LastError), dataLine(f.Payload)}
 		if id == "" {
 			return slices.Insert(cells, 1, f.WebhookName)

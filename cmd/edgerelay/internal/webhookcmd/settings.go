@@ -125,7 +125,7 @@ func update(ctx context.Context, s *cli.Session, id string, f client.WebhookFiel
 // webhookFlags are the settings that create and update share.
 type webhookFlags struct {
 	Description *string  `placeholder:"TEXT" help:"Free text."`
-	Active      *bool    `negatable:"" help:"Inactive webhooks get no new events."`
+	Active      *bool    `negatable:"" help:"Switch the webhook on or off. It gets no new events while it is off."`
 	Paused      *bool    `negatable:"" help:"Paused webhooks queue new events until you resume them."`
 	Headers     []string `name:"header" sep:"none" placeholder:"NAME: VALUE" help:"Header to add to every request. Repeat the flag for more."`
 	IPWhitelist []string `name:"ip-whitelist" placeholder:"CIDR" help:"Deliver only to these addresses."`

@@ -3,12 +3,12 @@ paths:
     get:
       operationId: listStores
       tags: [Access]
-      summary: List stores
-      description: Lists all stores (tenants) by name.
+      summary: List tenants
+      description: Lists all tenants by name.
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
-        - {name: text, in: query, description: "Only stores whose name contains this text, ignoring case. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: blue}
+        - {name: text, in: query, description: "Only tenants whose name contains this text, ignoring case. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: blue}
       responses:
         "200":
           description: One page of the list.
@@ -18,8 +18,8 @@ paths:
     post:
       operationId: createStore
       tags: [Access]
-      summary: Create a store
-      description: "A store is a tenant. It has its own webhooks, events, event types, plugins and API keys, and can't see those of other stores."
+      summary: Create a tenant
+      description: "A tenant has its own webhooks, events, event types, plugins and API keys, and can't see those of other tenants."
       requestBody:
         required: true
         description: At most 64 KiB.
@@ -31,40 +31,40 @@ paths:
               additionalProperties: false
               properties:
                 name: {$ref: '#/components/schemas/StoreName'}
-                built_in_event_types: {type: [boolean, 'null'], default: true, description: "False creates the store without the built-in event types. It is one of the store's settings."}
+                built_in_event_types: {type: [boolean, 'null'], default: true, description: "False creates the tenant without the built-in event types. It is one of the tenant's settings."}
             example: {name: blue}
       responses:
         "201":
-          description: The store.
+          description: The tenant.
           content:
             application/json:
               schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Store'}}}
               example: {success: true, data: {name: blue, created_at: '2025-01-16T10:30:00Z'}}
   /api/stores/{id}:
     parameters:
-      - {name: id, in: path, required: true, description: The store's name., schema: {type: string, minLength: 1}, example: blue}
+      - {name: id, in: path, required: true, description: The tenant's name., schema: {type: string, minLength: 1}, example: blue}
     delete:
       operationId: deleteStore
       tags: [Access]
-      summary: Delete a store
-      description: "Deletes the store with its webhooks, event types, plugins and API keys, and cancels its pending deliveries. Its events can no longer be read, and are deleted at the end of their retention. If the request fails, repeat it. The store `default` can't be deleted."
+      summary: Delete a tenant
+      description: "Deletes the tenant with its webhooks, event types, plugins and API keys, and cancels its pending deliveries. Its events can no longer be read, and are deleted at the end of their retention. If the request fails, repeat it. The tenant `default` can't be deleted."
       responses:
         "200":
-          description: The store is deleted.
+          description: The tenant is deleted.
           content: {application/json: {schema: {$ref: '#/components/schemas/Gone'}, example: {success: true, data: {id: blue}}}}
         "409": {$ref: '#/components/responses/Conflict'}
   /api/settings:
     get:
       operationId: getSettings
       tags: [Access]
-      summary: Get the store's settings
-      description: "The settings that apply to the whole store."
+      summary: Get the tenant's settings
+      description: "The settings that apply to the whole tenant."
       responses:
         "200": {$ref: '#/components/responses/StoreSettings'}
     put:
       operationId: putSettings
       tags: [Access]
-      summary: Change the store's settings
+      summary: Change the tenant's settings
       description: "Works like `PATCH`: settings that you leave out keep their value."
       requestBody:
         required: true
@@ -79,7 +79,7 @@ paths:
     patch:
       operationId: changeSettings
       tags: [Access]
-      summary: Change the store's settings
+      summary: Change the tenant's settings
       description: "Settings that you leave out keep their value."
       requestBody:
         required: true
@@ -192,7 +192,7 @@ paths:
               properties:
                 name: {type: string, minLength: 1, maxLength: 200, pattern: '\S', description: Who or what uses the key.}
                 role: {$ref: '#/components/schemas/Role'}
-                store: {anyOf: [{$ref: '#/components/schemas/StoreName'}, {type: 'null'}], description: "The key's store. By default the store of this request. Leave it out for an admin key, which is valid for every store."}
+                store: {anyOf: [{$ref: '#/components/schemas/StoreName'}, {type: 'null'}], description: "The key's tenant. By default the tenant of this request. Leave it out for an admin key, which is valid for every tenant."}
                 expires_at: {anyOf: [{$ref: '#/components/schemas/TimeOrSeconds'}, {type: 'null'}], description: "When the key expires; null for never."}
             example: {name: checkout, role: publish}
       responses:
@@ -220,7 +220,7 @@ paths:
       operationId: listAudit
       tags: [Access]
       summary: List the audit log
-      description: "Lists who changed what, newest first: in all stores, or in the one that the request names."
+      description: "Lists who changed what, newest first: in all tenants, or in the one that the request names."
       parameters: [{$ref: '#/components/parameters/Limit'}, {$ref: '#/components/parameters/Cursor'}]
       responses:
         "200":
@@ -279,7 +279,7 @@ components:
             color: {type: [string, 'null'], pattern: '^(#[0-9a-fA-F]{6})?$', default: null, description: The color of buttons and links.}
             origins: {type: [array, 'null'], maxItems: 20, items: {type: string, pattern: '^https?://[a-zA-Z0-9.-]+(:[0-9]{1,5})?$'}, default: [], description: "The sites that may show the portal in a frame."}
         user_agent: {type: [string, 'null'], maxLength: 200, default: OmniSales-Webhook/1.0, description: "The header `User-Agent` of requests to receivers."}
-        built_in_event_types: {type: [boolean, 'null'], default: true, description: "False leaves the store with its own event types and the system events. It is refused while a webhook subscribes to a name or prefix that only built-in types have."}
+        built_in_event_types: {type: [boolean, 'null'], default: true, description: "False leaves the tenant with its own event types and the system events. It is refused while a webhook subscribes to a name or prefix that only built-in types have."}
         header_prefix: {type: [string, 'null'], maxLength: 50, default: X-Webhook-, description: "What the names of edgerelay's own headers start with. The headers `webhook-id`, `webhook-timestamp` and `webhook-signature` don't change."}
         signature: {anyOf: [{$ref: '#/components/schemas/Signature'}, {type: 'null'}], default: null, description: "An additional signature of all webhooks that have none of their own. It can't have a `secret`: each webhook signs with its own."}
     Store:
@@ -288,7 +288,7 @@ components:
       additionalProperties: false
       properties:
         name: {$ref: '#/components/schemas/StoreName'}
-        created_at: {anyOf: [{$ref: '#/components/schemas/Seconds'}, {type: 'null'}], description: "Null for the store `default`, which always exists."}
+        created_at: {anyOf: [{$ref: '#/components/schemas/Seconds'}, {type: 'null'}], description: "Null for the tenant `default`, which always exists."}
     Role: {enum: [admin, manage, support, publish, read, monitor], description: "What the key may do; see Authorization."}
     Key:
       type: object
@@ -313,7 +313,7 @@ components:
         at: {$ref: '#/components/schemas/Milliseconds'}
         actor: {type: string, description: "The API key's id, `admin-key-file` for the key from that file, or `open` if no key was needed."}
         action: {type: string, examples: [webhook.create]}
-        store: {type: string, description: "The store in which something was changed. Empty for admin keys and the cluster, which belong to no store."}
+        store: {type: string, description: "The tenant in which something was changed. Empty for admin keys and the cluster, which belong to no tenant."}
         target: {type: [string, 'null'], description: The id or name of what was changed.}
         target_name: {type: [string, 'null'], description: The name that the webhook or key had at that time.}
         changes:

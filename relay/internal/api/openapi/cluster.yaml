@@ -177,14 +177,14 @@ components:
         replicas: {type: integer, enum: [3, 5], description: "How many replicas each partition has if there are enough nodes."}
         deliveries_paused_since: {type: [string, 'null'], format: date-time, description: "When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a restored cluster this is the time of the backup."}
         deleted_failures: {type: array, items: {$ref: '#/components/schemas/DeletedFailures'}, description: "Failed deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last day."}
-        exceeded_shares: {type: array, items: {$ref: '#/components/schemas/ExceededShare'}, description: "The stores and customers that wanted more than their share of a resource in the last ten minutes. At most 500, with stores first."}
+        exceeded_shares: {type: array, items: {$ref: '#/components/schemas/ExceededShare'}, description: "The tenants and customers that wanted more than their share of a resource in the last ten minutes. At most 500, with tenants first."}
     ExceededShare:
       type: object
       required: [store, customer, resource, at]
       additionalProperties: false
       properties:
         store: {type: string}
-        customer: {type: [string, 'null'], description: "Null if the share of the whole store was exceeded."}
+        customer: {type: [string, 'null'], description: "Null if the share of the whole tenant was exceeded."}
         resource: {enum: [slots, backlog, publish_queue, streams, plugin_time, details, requests, links]}
         at: {$ref: '#/components/schemas/Milliseconds', description: The last time.}
     DeletedFailures:

@@ -64,7 +64,7 @@ paths:
       tags: [Deliveries]
       summary: Send a test event
       description: |
-        Sends a sample event immediately, also to inactive webhooks. The request has the header `X-Webhook-Test: true` and an event id that starts with `evt_test_`. There is one attempt and no retry. The response is 200 with the attempt, whether it succeeded or failed.
+        Sends a sample event immediately, also to webhooks that are switched off. The request has the header `X-Webhook-Test: true` and an event id that starts with `evt_test_`. There is one attempt and no retry. The response is 200 with the attempt, whether it succeeded or failed.
       requestBody:
         required: false
         description: At most 64 KiB.
@@ -355,7 +355,7 @@ paths:
       description: |
         Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event (`event_id`), whatever its state and even if it never matched this webhook, or all events that match the webhook but were never delivered to it (`since` and `missing`), for example because the webhook was created later or the deliveries failed.
         The key of a portal link can only use `missing`, and gets no events from before the webhook was created.
-        With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for something else, the warning `delivery_waits` says for what. Other pending deliveries are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or inactive, the events wait until it is active, and the response has the warning `webhook_held`.
+        With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for something else, the warning `delivery_waits` says for what. Other pending deliveries are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or switched off, the events wait until it is active, and the response has the warning `webhook_held`.
       requestBody:
         required: true
         description: "Use either `event_id`, or `missing` with `since` or `while_switched_off`. At most 64 KiB."
@@ -582,10 +582,10 @@ components:
         webhook_id: {type: string, format: uuid}
         webhook_name: {type: string}
         url: {type: string}
-        problem: {enum: [on_hold, disabled, plugin_stopped, failing, key_blocked, limited, failed_deliveries], description: "A coarser kind than `state`. `on_hold`: the receiver fails constantly or has asked to wait, and its deliveries wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps failing. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries have used up their attempts."}
+        problem: {enum: [on_hold, disabled, plugin_stopped, failing, key_blocked, limited, failed_deliveries], description: "A coarser kind than `state`. `on_hold`: the receiver fails constantly or has asked to wait, and its deliveries wait. `disabled`: the gateway has switched the webhook off. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps failing. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries have used up their attempts."}
         state: {$ref: '#/components/schemas/WebhookState'}
         message: {type: string, description: The cause., examples: ['HTTP 401: Invalid signature']}
-        since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When it began. For `failed_deliveries`: when the oldest of them failed. Null if it isn't known, as for webhooks that an older release disabled."}
+        since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When it began. For `failed_deliveries`: when the oldest of them failed. Null if it isn't known, as for webhooks that an older release switched off."}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "With `on_hold`: when the next attempt is made."}
         pending: {type: integer, minimum: 0, description: The number of pending deliveries.}
         oldest_pending_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: When the oldest pending event was published.}

@@ -4,7 +4,7 @@ paths:
       operationId: listEvents
       tags: [Events]
       summary: List events
-      description: "Lists the store's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the search has come."
+      description: "Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the search has come."
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
@@ -30,7 +30,7 @@ paths:
         202 means that the event is stored on a majority of the nodes. It is delivered to every matching webhook at least once, or ends up in the webhook's list of failed deliveries.
         Give each event an `id` of your own, or an `Idempotency-Key`. Then you can safely publish the event again: the response has `duplicate: true`, and nothing is delivered twice because of it. The same id and ordering key with another event type, customer or data returns 409 `id_conflict`. The order of keys in `data` doesn't matter, unless the first event's data was erased or deleted to free disk space.
 
-        The id must be unique within your store, even for events with different ordering keys. Each delivery carries it as `webhook-id`, and receivers that follow Standard Webhooks ignore a second event with the same id. edgerelay returns 409 if it notices that the id was used with another ordering key, but that check is best effort.
+        The id must be unique within your tenant, even for events with different ordering keys. Each delivery carries it as `webhook-id`, and receivers that follow Standard Webhooks ignore a second event with the same id. edgerelay returns 409 if it notices that the id was used with another ordering key, but that check is best effort.
       parameters:
         - name: Idempotency-Key
           in: header
@@ -118,7 +118,7 @@ paths:
       summary: Erase an event's data
       description: |
         Deletes the event's data and the stored requests and responses of its attempts. After a 200 response the data is gone from the disks of all nodes that hold the event, and from future backups. A node that held the event earlier may keep a copy until its next compaction. The event's id is kept, so that duplicates are still recognized. So are its type, ordering key, customer and channels.
-        With an admin key, the request also erases the event in deleted stores of the same name.
+        With an admin key, the request also erases the event in deleted tenants of the same name.
         Pending and failed deliveries of the event are cancelled; an attempt in progress is completed. 503 means that the data is erased but may still be on a disk, or that not all nodes could be searched for events with this id. Repeat the request until it succeeds.
       parameters:
         - {name: ordering_key, in: query, description: "Erases only the event with this ordering key; if empty, only the event without a key. Without this parameter, all events with this id are erased, whatever their ordering key.", schema: {type: string, maxLength: 128}, example: ord_789}
@@ -141,7 +141,7 @@ components:
           type: object
           description: "The event's data. It is delivered in the form that JavaScript's JSON.stringify(JSON.parse(…)) returns. Numbers that lose precision as a double cause a warning, or an error with the flag `--strict-numbers`. At most 511 levels deep."
           examples: [{order_id: ord_789, total: 99.99}]
-        id: {type: [string, 'null'], pattern: '^[A-Za-z0-9_-]{1,128}$', description: "Your id for the event, unique within your store. By default one is generated: `evt_` and 32 hex digits. Within the retention, an id is accepted only once with the same ordering key."}
+        id: {type: [string, 'null'], pattern: '^[A-Za-z0-9_-]{1,128}$', description: "Your id for the event, unique within your tenant. By default one is generated: `evt_` and 32 hex digits. Within the retention, an id is accepted only once with the same ordering key."}
         created_at: {type: [string, 'null'], format: date-time, description: "When the event happened; by default the current time. It doesn't affect order or retention."}
         ordering_key: {type: [string, 'null'], minLength: 1, maxLength: 128, description: "Webhooks with `ordered` receive events with the same key in order. 1 to 128 bytes, without NUL characters."}
         channels: {type: [array, 'null'], maxItems: 10, items: {$ref: '#/components/schemas/Channel'}, description: Webhooks with channels receive the event only if they have one of these. Webhooks without channels receive all events.}
@@ -201,7 +201,7 @@ components:
         not_sent_more:
           type: object
           additionalProperties: {type: integer, minimum: 1}
-          description: "By reason, the number of webhooks that `not_sent` leaves out. In a store with more than 200 webhooks, `customer` counts all webhooks of other customers, whatever they are subscribed to."
+          description: "By reason, the number of webhooks that `not_sent` leaves out. In a tenant with more than 200 webhooks, `customer` counts all webhooks of other customers, whatever they are subscribed to."
     NotSent:
       type: object
       description: Why an event was not sent to a webhook, by the settings that the webhook had when the event arrived.
@@ -237,6 +237,6 @@ components:
       properties:
         reason:
           enum: [queued, retry, in_order, on_hold, retry_after, paused, inactive, plugin_stopped, all_paused]
-          description: "`queued`: it is next in line, or being sent. `retry`: an attempt failed, and the next one has a time. `in_order`: an earlier event with the same ordering key comes first. `on_hold`: the receiver fails constantly and is only tried from time to time. `retry_after`: the receiver has asked to wait. `paused`, `inactive`: the webhook is paused, switched off or disabled. `plugin_stopped`: a plugin kept failing. `all_paused`: an administrator has paused all deliveries."
+          description: "`queued`: it is next in line, or being sent. `retry`: an attempt failed, and the next one has a time. `in_order`: an earlier event with the same ordering key comes first. `on_hold`: the receiver fails constantly and is only tried from time to time. `retry_after`: the receiver has asked to wait. `paused`, `inactive`: the webhook is paused or switched off. `plugin_stopped`: a plugin kept failing. `all_paused`: an administrator has paused all deliveries."
         message: {type: string, description: The reason in words., examples: ['The receiver has failed since 2025-01-16T02:57:00Z with HTTP 401. Next attempt at 2025-01-16T10:30:20Z.']}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: Null if it is not known.}

@@ -41,7 +41,7 @@ paths:
                 success: true
                 data: {name: redact, version: 3, sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08, size: 60211, exports: [edgerelay_abi_v1, memory, transform], used_by: [], quarantined: [], failing: false, trial: {event: order.created, decision: output, duration_us: 12, fuel: 4711, memory_bytes: 131072}, stats: {calls: 0, errors: 0, average_duration_us: null, durations: [{up_to_us: 5, calls: 0}, {up_to_us: null, calls: 0}], memory_bytes: 196608}, created_at: '2025-01-16T10:30:00Z', compile_ms: 35.2}
         "409":
-          description: "The store has too many plugin versions (`conflict`), or the trial failed and you set `on_failed_trial` (`trial_failed`). With an Idempotency-Key, it can also be in use."
+          description: "The tenant has too many plugin versions (`conflict`), or the trial failed and you set `on_failed_trial` (`trial_failed`). With an Idempotency-Key, it can also be in use."
           headers: {Retry-After: {description: Seconds to wait before a retry., schema: {type: integer, minimum: 1}}}
           content:
             application/json:

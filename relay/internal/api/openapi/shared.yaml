@@ -6,7 +6,7 @@ components:
       description: |
         Send an API key as `Authorization: Bearer erk_…`. Create keys with `POST /api/keys`, or set an admin key with the flag `--admin-key-file`. No key is needed as long as edgerelay listens on localhost only and no key was ever created.
 
-        A key has one of these roles. `admin` can do everything in every store. `monitor` can read `/metrics` and `GET /api/cluster`, and nothing else. The other roles belong to one store: `manage` can do everything there, `publish` can publish events, `read` can read everything except secrets, and `support` can also replay failed deliveries, resend events and cancel these jobs.
+        A key has one of these roles. `admin` can do everything in every tenant. `monitor` can read `/metrics` and `GET /api/cluster`, and nothing else. The other roles belong to one store: `manage` can do everything there, `publish` can publish events, `read` can read everything except secrets, and `support` can also replay failed deliveries, resend events and cancel these jobs.
 
         Keys that can't change webhooks see `***` instead of their secrets: header values, the URL's query, the part of the URL's path that looks like a token (16 or more characters with letters and digits), and plugin configs (`{"***": "***"}`). If you send `***` back in a change, the stored value is kept.
   parameters:
@@ -19,7 +19,7 @@ components:
     StoreHeader:
       name: Edgerelay-Store
       in: header
-      description: "The store (tenant) to use, for admin keys. By default `default`. Other keys always use their own store."
+      description: "The tenant to use, for admin keys. By default `default`. Other keys always use their own tenant."
       schema: {$ref: '#/components/schemas/StoreName'}
     Store:
       name: store
@@ -167,24 +167,24 @@ components:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {const: unauthorized}}}}}]}
           example: {success: false, error: {code: unauthorized, message: 'an API key is required; send it in the header Authorization: Bearer YOUR_KEY'}}
     Forbidden:
-      description: "The API key's role or store doesn't allow this request. Before the first key is created: the request may come from another machine or website."
+      description: "The API key's role or tenant doesn't allow this request. Before the first key is created: the request may come from another machine or website."
       content:
         application/json:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {const: forbidden}}}}}]}
           example: {success: false, error: {code: forbidden, message: this request needs an API key with the role manage or admin; yours has the role read}}
     NotFound:
-      description: "Not found, or it belongs to another store; or the store in the request doesn't exist."
+      description: "Not found, or it belongs to another tenant; or the tenant in the request doesn't exist."
       content:
         application/json:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {const: not_found}}}}}]}
           example: {success: false, error: {code: not_found, message: no such webhook; GET /api/webhooks lists yours}}
     MethodNotAllowed:
-      description: "The endpoint doesn't support this method."
+      description: "The route doesn't support this method."
       headers: {Allow: {required: true, description: The supported methods., schema: {type: string, minLength: 1}}}
       content:
         application/json:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {const: method_not_allowed}}}}}]}
-          example: {success: false, error: {code: method_not_allowed, message: 'this endpoint supports only DELETE, GET, HEAD, OPTIONS, PATCH, PUT'}}
+          example: {success: false, error: {code: method_not_allowed, message: 'this route supports only DELETE, GET, HEAD, OPTIONS, PATCH, PUT'}}
     TooSlow:
       description: "The request took too long to arrive: more than 10 s for the headers and a body of up to 16 KiB, or more than 30 s for a larger body. The connection is closed."
       content:
@@ -212,7 +212,7 @@ components:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {const: unsupported_media_type}}}}}]}
           example: {success: false, error: {code: unsupported_media_type, message: Content-Type must be application/json}}
     Overloaded:
-      description: "This store or customer sends too much, or the store has too many pending deliveries. If `field` is `customer`, only an event's customer has too many. Nothing was changed."
+      description: "This tenant or customer sends too much, or the tenant has too many pending deliveries. If `field` is `customer`, only an event's customer has too many. Nothing was changed."
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/json:

@@ -5,7 +5,7 @@ paths:
       tags: [Events]
       summary: Stream events and attempts live
       description: |
-        Sends server-sent events from the whole cluster: `event: event` for each published event and `event: attempt` for each attempt, in the form of the other endpoints.
+        Sends server-sent events from the whole cluster: `event: event` for each published event and `event: attempt` for each attempt, in the form of the other routes.
         Each message has an `id`. To continue after a disconnect without losing anything, connect again with the last id as `Last-Event-ID`, as browsers do by themselves. This works within the retention. Without an id, the stream starts now.
         A client that reads too slowly gets `event: dropped` and is disconnected; it can continue in the same way. Comments keep the connection alive.
       parameters:

@@ -4,7 +4,7 @@ paths:
       operationId: listEventTypes
       tags: [Event types]
       summary: List event types
-      description: "Lists the built-in event types, then the store's own by name. A customer's key gets no hidden types."
+      description: "Lists the built-in event types, then the tenant's own by name. A customer's key gets no hidden types."
       parameters: [{$ref: '#/components/parameters/Limit'}, {$ref: '#/components/parameters/Cursor'}]
       responses:
         "200":
@@ -87,8 +87,8 @@ components:
       properties:
         name: {type: string, examples: [order.created]}
         description: {type: string}
-        sample: {type: [object, 'null'], description: "Sample data; null if the store has set none."}
+        sample: {type: [object, 'null'], description: "Sample data; null if the tenant has set none."}
         schema: {type: object, description: A JSON Schema that the data of published events must match. Absent if there is none.}
-        custom: {type: boolean, description: "True for the store's own event types, and for built-in ones that it has changed."}
+        custom: {type: boolean, description: "True for the tenant's own event types, and for built-in ones that it has changed."}
         built_in: {type: boolean, description: "True for built-in types, changed or not. Absent for others."}
         hidden: {type: boolean, description: "True if the type is hidden from customers. Absent otherwise."}

@@ -4,7 +4,7 @@ paths:
       operationId: listWebhooks
       tags: [Webhooks]
       summary: List webhooks
-      description: "Lists the store's webhooks, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null."
+      description: "Lists the tenant's webhooks, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null."
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
@@ -95,7 +95,7 @@ paths:
       operationId: listRetryPresets
       tags: [Webhooks]
       summary: List retry presets
-      description: "Lists the values of `retry.preset`. The first one, `default`, applies to webhooks that are created without retry settings. The store's settings or the flag `--default-retry` set it."
+      description: "Lists the values of `retry.preset`. The first one, `default`, applies to webhooks that are created without retry settings. The tenant's settings or the flag `--default-retry` set it."
       responses:
         "200":
           description: All presets.
@@ -128,7 +128,7 @@ paths:
       operationId: changeWebhook
       tags: [Webhooks]
       summary: Change a webhook
-      description: "Changes the given fields. Setting `is_active` to true also reactivates a webhook that edgerelay disabled."
+      description: "Changes the given fields. Setting `is_active` to true also switches on a webhook that edgerelay switched off."
       requestBody: *change
       responses:
         "200": {$ref: '#/components/responses/Webhook'}
@@ -233,7 +233,7 @@ components:
     RetryInput:
       type: object
       additionalProperties: false
-      description: "The retry schedule of failed deliveries. A webhook that is created without `retry` and `max_retries` gets the default schedule of the store (`GET /api/settings`), or else of the node (flag `--default-retry`). If you set only some of the fields, the others get the defaults shown here."
+      description: "The retry schedule of failed deliveries. A webhook that is created without `retry` and `max_retries` gets the default schedule of the tenant (`GET /api/settings`), or else of the node (flag `--default-retry`). If you set only some of the fields, the others get the defaults shown here."
       properties:
         preset: {enum: [default, guide, 1h, 1d, 3d], description: "A predefined schedule (`GET /api/retry-presets`) that sets the fields below and `max_retries`. Fields that you set as well take precedence. The webhook shows the resulting fields, not the preset's name."}
         initial_delay_ms: {type: integer, minimum: 0, maximum: 86400000, default: 1000}
@@ -294,7 +294,7 @@ components:
         channels: {type: array, maxItems: 10, items: {$ref: '#/components/schemas/Channel'}, description: "If set, the webhook only receives events that have at least one of these channels. Always empty for the key of a portal link."}
         filter: {anyOf: [{$ref: '#/components/schemas/Filter'}, {type: 'null'}], description: "Only events for which this expression is true are delivered; null delivers all events. Always null for the key of a portal link."}
         signing: {type: array, minItems: 1, maxItems: 2, items: {enum: [v1, v1a]}, description: "`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."}
-        signature: {anyOf: [{$ref: '#/components/schemas/Signature'}, {type: 'null'}], description: "An additional signature in the form of another system. Null if the one in the store's settings applies."}
+        signature: {anyOf: [{$ref: '#/components/schemas/Signature'}, {type: 'null'}], description: "An additional signature in the form of another system. Null if the one in the tenant's settings applies."}
         public_key: {type: string, pattern: '^whpk_', description: "Only with `v1a`."}
         method: {enum: [POST, PUT, PATCH, DELETE], description: "The HTTP method of requests, unless a plugin sets another."}
         success: {anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}], description: "A rule that decides which responses are a success; null accepts every 2xx status. Always null for the key of a portal link."}
@@ -372,7 +372,7 @@ components:
         success: {anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}, {const: ''}], default: null, description: "A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't change it."}
         give_up: {anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}, {const: ''}], default: null, description: "A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further attempts. The key of a portal link can't change it."}
         format: {enum: [json, slack, teams, text, null], default: json, description: "The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams` (workflow with an Adaptive Card) or plain `text`."}
-        signature: {anyOf: [{$ref: '#/components/schemas/Signature'}, {type: 'null'}], default: null, description: "An additional signature in the form of another system. A change replaces the whole object. Null for the one in the store's settings."}
+        signature: {anyOf: [{$ref: '#/components/schemas/Signature'}, {type: 'null'}], default: null, description: "An additional signature in the form of another system. A change replaces the whole object. Null for the one in the tenant's settings."}
         timeout_seconds: {type: integer, minimum: 1, maximum: 120, default: 30, description: "Time limit of an attempt, from the DNS lookup to the response's status line. Headers and body may take up to one more second, and can't make the attempt fail."}
         max_retries: {type: integer, minimum: 1, maximum: 50, default: 3, description: "Maximum number of attempts, **including the first** (3 means 2 retries)."}
         retry: {$ref: '#/components/schemas/RetryInput'}
@@ -387,7 +387,7 @@ components:
       additionalProperties: false
       description: "A signature in the form of another system: either a `preset` or the other fields. Both may have a `secret`. The manual explains the templates in *Keeping existing signatures*."
       properties:
-        preset: {enum: [none, convoy, github, outpost, shopify, stripe, svix], description: "The system. `none` means no additional signature, although the store's settings have one."}
+        preset: {enum: [none, convoy, github, outpost, shopify, stripe, svix], description: "The system. `none` means no additional signature, although the tenant's settings have one."}
         headers:
           type: object
           maxProperties: 10

@@ -152,7 +152,7 @@ func (h *Hub) Subscribe(q relay.StreamRequest) (serve func(conn net.Conn, head [
 	if !h.streams.Enter(owner, limit) {
 		return nil, &relay.Error{
 			Code: relay.CodeUnavailable,
-			Message: fmt.Sprintf("this store already has its share of the node's %d streams; close one, "+
+			Message: fmt.Sprintf("this tenant already has its share of the node's %d streams; close one, "+
 				"or connect to another node", h.opt.MaxStreams),
 			RetryAfter: 5,
 		}

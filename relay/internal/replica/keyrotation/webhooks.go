@@ -88,7 +88,7 @@ func (r *Rotator) encrypt(ctx context.Context, ordinal uint32) (changed bool, er
 			return true, nil
 		}
 		if errors.Is(err, metadata.ErrUnreadable) {
-			return false, fmt.Errorf("webhook %s of store %s: %w", w.ID, r.KeyStore.TenantName(w.Store), err)
+			return false, fmt.Errorf("webhook %s of tenant %s: %w", w.ID, r.KeyStore.TenantName(w.Store), err)
 		}
 		// Usually someone else has changed or deleted the webhook, or the leader was lost.
 		if _, ok := relay.AsError(err); !ok || try == maxTries || ctx.Err() != nil {

@@ -103,7 +103,7 @@ func (d *deliveryCounter) checkTenant(
 	if n <= room || used.All == 0 && limit.Total > 0 {
 		return nil
 	}
-	return d.overloaded(tenant, "this store", n-min(room, limit.Total/2-used.Tenant), now)
+	return d.overloaded(tenant, "this tenant", n-min(room, limit.Total/2-used.Tenant), now)
 }
 
 // maxPendingRetryAfter is the largest Retry-After of a tenant with too many pending deliveries, in seconds. Nobody

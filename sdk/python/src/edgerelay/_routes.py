@@ -137,7 +137,7 @@ class Audit(TypedDict):
     """The API key's id, `admin-key-file` for the key from that file, or `open` if no key was needed."""
     action: str
     store: str
-    """The store in which something was changed. Empty for admin keys and the cluster, which belong to no store."""
+    """The tenant in which something was changed. Empty for admin keys and the cluster, which belong to no tenant."""
     target: str | None
     """The id or name of what was changed."""
     target_name: str | None
@@ -244,8 +244,8 @@ class Cluster(TypedDict):
     day.
     """
     exceeded_shares: list[ExceededShare]
-    """The stores and customers that wanted more than their share of a resource in the last ten minutes. At most 500,
-    with stores first.
+    """The tenants and customers that wanted more than their share of a resource in the last ten minutes. At most 500,
+    with tenants first.
     """
 
 
@@ -255,8 +255,8 @@ class CreateKeyRequest(TypedDict):
     role: Role
     """What the key may do; see Authorization."""
     store: NotRequired[str | None]
-    """The key's store. By default the store of this request. Leave it out for an admin key, which is valid for every
-    store.
+    """The key's tenant. By default the tenant of this request. Leave it out for an admin key, which is valid for every
+    tenant.
     """
     expires_at: NotRequired[str | datetime | int | None]
     """When the key expires; null for never."""
@@ -271,7 +271,7 @@ class CreatePortalLinkRequest(TypedDict):
 class CreateStoreRequest(TypedDict):
     name: str
     built_in_event_types: NotRequired[bool | None]
-    """False creates the store without the built-in event types. It is one of the store's settings."""
+    """False creates the tenant without the built-in event types. It is one of the tenant's settings."""
 
 
 class CustomerSummary(TypedDict):
@@ -402,7 +402,7 @@ class Event(TypedDict):
     reason. Deleted webhooks are left out. Not in lists, and not for a key with the role `publish`.
     """
     not_sent_more: NotRequired[dict[str, int]]
-    """By reason, the number of webhooks that `not_sent` leaves out. In a store with more than 200 webhooks, `customer`
+    """By reason, the number of webhooks that `not_sent` leaves out. In a tenant with more than 200 webhooks, `customer`
     counts all webhooks of other customers, whatever they are subscribed to.
     """
 
@@ -417,11 +417,11 @@ class EventType(TypedDict):
     name: str
     description: str
     sample: dict[str, Any] | None
-    """Sample data; null if the store has set none."""
+    """Sample data; null if the tenant has set none."""
     schema: NotRequired[dict[str, Any]]
     """A JSON Schema that the data of published events must match. Absent if there is none."""
     custom: bool
-    """True for the store's own event types, and for built-in ones that it has changed."""
+    """True for the tenant's own event types, and for built-in ones that it has changed."""
     built_in: NotRequired[bool]
     """True for built-in types, changed or not. Absent for others."""
     hidden: NotRequired[bool]
@@ -431,7 +431,7 @@ class EventType(TypedDict):
 class ExceededShare(TypedDict):
     store: str
     customer: str | None
-    """Null if the share of the whole store was exceeded."""
+    """Null if the share of the whole tenant was exceeded."""
     resource: Literal["slots", "backlog", "publish_queue", "streams", "plugin_time", "details", "requests", "links"]
     at: str
     """The last time."""
@@ -782,7 +782,7 @@ class ListStoresQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
     text: NotRequired[str]
-    """Only stores whose name contains this text, ignoring case. At most 200 bytes."""
+    """Only tenants whose name contains this text, ignoring case. At most 200 bytes."""
 
 
 class ListWebhooksQuery(TypedDict):
@@ -836,7 +836,7 @@ class NewEvent(TypedDict):
     deep.
     """
     id: NotRequired[str | None]
-    """Your id for the event, unique within your store. By default one is generated: `evt_` and 32 hex digits. Within
+    """Your id for the event, unique within your tenant. By default one is generated: `evt_` and 32 hex digits. Within
     the retention, an id is accepted only once with the same ordering key.
     """
     created_at: NotRequired[str | datetime | None]
@@ -912,7 +912,7 @@ class NewWebhook(TypedDict):
     """
     signature: NotRequired[Signature | None]
     """An additional signature in the form of another system. A change replaces the whole object. Null for the one in
-    the store's settings.
+    the tenant's settings.
     """
     timeout_seconds: NotRequired[int]
     """Time limit of an attempt, from the DNS lookup to the response's status line. Headers and body may take up to one
@@ -1312,7 +1312,7 @@ class Problem(TypedDict):
     url: str
     problem: Literal["on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "limited", "failed_deliveries"]
     """A coarser kind than `state`. `on_hold`: the receiver fails constantly or has asked to wait, and its deliveries
-    wait. `disabled`: the gateway has disabled the webhook. `plugin_stopped`: a plugin kept failing, and deliveries
+    wait. `disabled`: the gateway has switched the webhook off. `plugin_stopped`: a plugin kept failing, and deliveries
     wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps failing. `key_blocked`: events
     of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only with `limited=true`:
     the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries
@@ -1323,7 +1323,7 @@ class Problem(TypedDict):
     """The cause."""
     since: str | None
     """When it began. For `failed_deliveries`: when the oldest of them failed. Null if it isn't known, as for webhooks
-    that an older release disabled.
+    that an older release switched off.
     """
     next_attempt_at: str | None
     """With `on_hold`: when the next attempt is made."""
@@ -1535,7 +1535,7 @@ class Retry(TypedDict):
 
 class RetryInput(TypedDict):
     """The retry schedule of failed deliveries. A webhook that is created without `retry` and `max_retries` gets the
-    default schedule of the store (`GET /api/settings`), or else of the node (flag `--default-retry`). If you set only
+    default schedule of the tenant (`GET /api/settings`), or else of the node (flag `--default-retry`). If you set only
     some of the fields, the others get the defaults shown here.
     """
 
@@ -1590,7 +1590,7 @@ class Signature(TypedDict):
     """
 
     preset: NotRequired[Literal["none", "convoy", "github", "outpost", "shopify", "stripe", "svix"]]
-    """The system. `none` means no additional signature, although the store's settings have one."""
+    """The system. `none` means no additional signature, although the tenant's settings have one."""
     headers: NotRequired[dict[str, str]]
     """The headers to send, each with a template. One of them must contain `{signature}` or `{signatures:SEPARATOR}`.
     Further placeholders are `{id}`, `{event}`, `{timestamp}` and `{time}`.
@@ -1686,7 +1686,7 @@ class StatsSeries(TypedDict):
 class Store(TypedDict):
     name: str
     created_at: str | None
-    """Null for the store `default`, which always exists."""
+    """Null for the tenant `default`, which always exists."""
 
 
 class StoreSettings(TypedDict):
@@ -1703,7 +1703,7 @@ class StoreSettings(TypedDict):
     user_agent: NotRequired[str | None]
     """The header `User-Agent` of requests to receivers."""
     built_in_event_types: NotRequired[bool | None]
-    """False leaves the store with its own event types and the system events. It is refused while a webhook subscribes
+    """False leaves the tenant with its own event types and the system events. It is refused while a webhook subscribes
     to a name or prefix that only built-in types have.
     """
     header_prefix: NotRequired[str | None]
@@ -1934,9 +1934,8 @@ class Waiting(TypedDict):
     "all_paused"]
     """`queued`: it is next in line, or being sent. `retry`: an attempt failed, and the next one has a time. `in_order`:
     an earlier event with the same ordering key comes first. `on_hold`: the receiver fails constantly and is only tried
-    from time to time. `retry_after`: the receiver has asked to wait. `paused`, `inactive`: the webhook is paused,
-    switched off or disabled. `plugin_stopped`: a plugin kept failing. `all_paused`: an administrator has paused all
-    deliveries.
+    from time to time. `retry_after`: the receiver has asked to wait. `paused`, `inactive`: the webhook is paused or
+    switched off. `plugin_stopped`: a plugin kept failing. `all_paused`: an administrator has paused all deliveries.
     """
     message: str
     """The reason in words."""
@@ -2003,7 +2002,7 @@ class Webhook(TypedDict):
     signing: list[Literal["v1", "v1a"]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
     signature: Signature | None
-    """An additional signature in the form of another system. Null if the one in the store's settings applies."""
+    """An additional signature in the form of another system. Null if the one in the tenant's settings applies."""
     public_key: NotRequired[str]
     """Only with `v1a`."""
     method: Literal["POST", "PUT", "PATCH", "DELETE"]
@@ -2133,7 +2132,7 @@ class WebhookChange(TypedDict):
     """
     signature: NotRequired[Signature | None]
     """An additional signature in the form of another system. A change replaces the whole object. Null for the one in
-    the store's settings.
+    the tenant's settings.
     """
     timeout_seconds: NotRequired[int]
     """Time limit of an attempt, from the DNS lookup to the response's status line. Headers and body may take up to one
@@ -2246,7 +2245,7 @@ class WebhookWithSecret(TypedDict):
     signing: list[Literal["v1", "v1a"]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
     signature: Signature | None
-    """An additional signature in the form of another system. Null if the one in the store's settings applies."""
+    """An additional signature in the form of another system. Null if the one in the tenant's settings applies."""
     public_key: NotRequired[str]
     """Only with `v1a`."""
     method: Literal["POST", "PUT", "PATCH", "DELETE"]
@@ -2319,45 +2318,44 @@ class Routes(Caller):
     """The API's routes. Each method has the name of its operation in the API's documentation."""
 
     def list_stores(self, **query: Unpack[ListStoresQuery]) -> Iterator[Store]:
-        """List stores.
+        """List tenants.
 
-        Lists all stores (tenants) by name.
+        Lists all tenants by name.
         """
         return self._list("/api/stores", query=query)
 
     def create_store(self, **body: Unpack[CreateStoreRequest]) -> Store:
-        """Create a store.
+        """Create a tenant.
 
-        A store is a tenant. It has its own webhooks, events, event types, plugins and API keys, and can't see those of
-        other stores.
+        A tenant has its own webhooks, events, event types, plugins and API keys, and can't see those of other tenants.
         """
         return cast("Store", self._one("POST", "/api/stores", body=body))
 
     def delete_store(self, id: str, /) -> None:
-        """Delete a store.
+        """Delete a tenant.
 
-        Deletes the store with its webhooks, event types, plugins and API keys, and cancels its pending deliveries. Its
+        Deletes the tenant with its webhooks, event types, plugins and API keys, and cancels its pending deliveries. Its
         events can no longer be read, and are deleted at the end of their retention. If the request fails, repeat it.
-        The store `default` can't be deleted.
+        The tenant `default` can't be deleted.
         """
         self._delete(path("/api/stores/{id}", id))
 
     def get_settings(self) -> StoreSettings:
-        """Get the store's settings.
+        """Get the tenant's settings.
 
-        The settings that apply to the whole store.
+        The settings that apply to the whole tenant.
         """
         return cast("StoreSettings", self._one("GET", "/api/settings"))
 
     def put_settings(self, **body: Unpack[StoreSettings]) -> StoreSettings:
-        """Change the store's settings.
+        """Change the tenant's settings.
 
         Works like `PATCH`: settings that you leave out keep their value.
         """
         return cast("StoreSettings", self._one("PUT", "/api/settings", body=body))
 
     def change_settings(self, **body: Unpack[StoreSettings]) -> StoreSettings:
-        """Change the store's settings.
+        """Change the tenant's settings.
 
         Settings that you leave out keep their value.
         """
@@ -2420,7 +2418,7 @@ class Routes(Caller):
     def list_audit(self, **query: Unpack[ListQuery]) -> Iterator[Audit]:
         """List the audit log.
 
-        Lists who changed what, newest first: in all stores, or in the one that the request names.
+        Lists who changed what, newest first: in all tenants, or in the one that the request names.
         """
         return self._list("/api/audit", query=query)
 
@@ -2561,9 +2559,9 @@ class Routes(Caller):
     def test_webhook(self, id: str, /, **body: Unpack[TestWebhookRequest]) -> Attempt:
         """Send a test event.
 
-        Sends a sample event immediately, also to inactive webhooks. The request has the header `X-Webhook-Test: true`
-        and an event id that starts with `evt_test_`. There is one attempt and no retry. The response is 200 with the
-        attempt, whether it succeeded or failed.
+        Sends a sample event immediately, also to webhooks that are switched off. The request has the header
+        `X-Webhook-Test: true` and an event id that starts with `evt_test_`. There is one attempt and no retry. The
+        response is 200 with the attempt, whether it succeeded or failed.
         """
         return cast("Attempt", self._one("POST", path("/api/webhooks/{id}/test", id), body=body, timeout=150))
 
@@ -2683,7 +2681,7 @@ class Routes(Caller):
         With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for
         something else, the warning `delivery_waits` says for what. Other pending deliveries are left alone and not
         counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If
-        the webhook is paused or inactive, the events wait until it is active, and the response has the warning
+        the webhook is paused or switched off, the events wait until it is active, and the response has the warning
         `webhook_held`.
 
         Use either `event_id`, or `missing` with `since` or `while_switched_off`.
@@ -2702,7 +2700,7 @@ class Routes(Caller):
     def list_events(self, **query: Unpack[ListEventsQuery]) -> Iterator[Event]:
         """List events.
 
-        Lists the store's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor`
+        Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor`
         is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the
         search has come.
         """
@@ -2722,7 +2720,7 @@ class Routes(Caller):
         gone from the disks of all nodes that hold the event, and from future backups. A node that held the event
         earlier may keep a copy until its next compaction. The event's id is kept, so that duplicates are still
         recognized. So are its type, ordering key, customer and channels.
-        With an admin key, the request also erases the event in deleted stores of the same name.
+        With an admin key, the request also erases the event in deleted tenants of the same name.
         Pending and failed deliveries of the event are cancelled; an attempt in progress is completed. 503 means that
         the data is erased but may still be on a disk, or that not all nodes could be searched for events with this id.
         Repeat the request until it succeeds.
@@ -2842,7 +2840,7 @@ class Routes(Caller):
     def list_event_types(self, **query: Unpack[ListQuery]) -> Iterator[EventType]:
         """List event types.
 
-        Lists the built-in event types, then the store's own by name. A customer's key gets no hidden types.
+        Lists the built-in event types, then the tenant's own by name. A customer's key gets no hidden types.
         """
         return self._list("/api/event-types", query=query)
 
@@ -2871,7 +2869,7 @@ class Routes(Caller):
     def list_webhooks(self, **query: Unpack[ListWebhooksQuery]) -> Iterator[Webhook]:
         """List webhooks.
 
-        Lists the store's webhooks, newest first. Filtered pages may be short or even empty; continue until
+        Lists the tenant's webhooks, newest first. Filtered pages may be short or even empty; continue until
         `next_cursor` is null.
         """
         return self._list("/api/webhooks", query=query)
@@ -2888,7 +2886,7 @@ class Routes(Caller):
         """List retry presets.
 
         Lists the values of `retry.preset`. The first one, `default`, applies to webhooks that are created without retry
-        settings. The store's settings or the flag `--default-retry` set it.
+        settings. The tenant's settings or the flag `--default-retry` set it.
         """
         return cast("list[RetryPreset]", self._one("GET", "/api/retry-presets"))
 
@@ -2906,7 +2904,7 @@ class Routes(Caller):
     def change_webhook(self, id: str, /, **body: Unpack[WebhookChange]) -> Webhook:
         """Change a webhook.
 
-        Changes the given fields. Setting `is_active` to true also reactivates a webhook that edgerelay disabled.
+        Changes the given fields. Setting `is_active` to true also switches on a webhook that edgerelay switched off.
         """
         return cast("Webhook", self._one("PATCH", path("/api/webhooks/{id}", id), body=body))
 

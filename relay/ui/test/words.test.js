@@ -1,0 +1,25 @@
+import {test} from 'node:test';
+import assert from 'node:assert/strict';
+import {readFileSync, readdirSync} from 'node:fs';
+
+const assets = new URL('../assets/', import.meta.url);
+
+const retired = [
+  /(?<!token )\b(endpoints?|inactive|breaker open|(de|re)?activate)\b/i,
+  // The code has these words too, so they count only after another word, or at the start of a label.
+  /(?<=[a-z] )(?<!(const|let|return) )(stores?|transformations?|dead|disabled)[.,]?( [a-z]|['"`<]|$)/,
+  /['">](Stores?|Transformations?|Dead|Disabled?)\b/,
+];
+
+test('texts say tenant, webhook, receiver, plugin, failed, on hold and switched off', () => {
+  const found = readdirSync(assets)
+    .filter(name => /\.(js|html)$/.test(name))
+    .flatMap(name =>
+      readFileSync(new URL(name, assets), 'utf8')
+        .replace(/\/\*\*.*?\*\/|(?<!:)\/\/[^\n]*/gs, '')
+        .split('\n')
+        .filter(line => retired.some(words => words.test(line)))
+        .map(line => `${name}: ${line.trim()}`),
+    );
+  assert.deepEqual(found, []);
+});
