@@ -70,7 +70,8 @@ function Line({p, isTop, onChange}) {
       outage
         ? html`<${OutageActions} outage=${outage} onReplay=${onChange}/>`
         : hasFailures
-          ? !(isTop && outages.loading) && html`<${Link} class="button mini" href=${base + '/failures'}>View</>`
+          ? !(isTop && outages.loading) &&
+            html`<${Link} class="button mini" href=${base + '/failures'}>View</>`
           : p.state.event_id
             ? html`<${Link} class="button mini" href=${eventAddress(p.state.event_id, p.state.ordering_key)}>View event</>`
             : hasRole('manage') && html`<${Actions} p=${p}/>`
