@@ -128,6 +128,16 @@ func (r *Registry) Hides(w *relay.Webhook, eventType string) bool {
 	return w.Customer != "" && r.Types.Hidden(w.Store, eventType)
 }
 
+// Offers reports whether a webhook may get the past events of a type. A customer's webhook may not if the type is hidden
+// or deleted, because a deleted type may have been hidden.
+func (r *Registry) Offers(w *relay.Webhook, eventType string) bool {
+	if w.Customer == "" || r.Types == nil {
+		return true
+	}
+	t, ok := r.Types.Find(w.Store, eventType)
+	return ok && !t.Hidden
+}
+
 // channelsMatch reports whether an event on some channels reaches a webhook. A webhook without channels gets all
 // events.
 func channelsMatch(webhook, event []string) bool {

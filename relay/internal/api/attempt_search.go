@@ -18,8 +18,10 @@ const (
 type textSearch struct {
 	text   *state.TextMatcher // nil: everything matches
 	reader state.Reader
-	events map[uint64]bool // by sequence
-	rows   int             // cost of the search so far
+	// visible reports whether the sender may search the data of an event. nil: that of all events.
+	visible func(*relay.Event) bool
+	events  map[uint64]bool // by sequence
+	rows    int             // cost of the search so far
 }
 
 func (s *textSearch) in(a *relay.Attempt) (found bool, err error) {
@@ -40,10 +42,15 @@ func (s *textSearch) in(a *relay.Attempt) (found bool, err error) {
 	return found, nil
 }
 
-// data returns the data of an attempt's event, or nil if it was deleted. Events of tests are not stored, so for a test
-// it returns the request body.
+// data returns the data of an attempt's event, or nil if it was deleted or is not visible. Events of tests are not
+// stored, so for a test it returns the request body.
 func (s *textSearch) data(a *relay.Attempt) ([]byte, error) {
 	if !a.Test {
+		if s.visible != nil {
+			if e, err := state.LoadHeader(s.reader, a.Sequence); e == nil || !s.visible(e) {
+				return nil, err
+			}
+		}
 		return state.LoadData(s.reader, a.Sequence)
 	}
 	v, err := loadDetails(s.reader, a)

@@ -27,6 +27,7 @@ type logFilter struct {
 	// ownEventsOnly treats the ids of events that were not published to the webhook like unknown ids. Otherwise the
 	// early end of a search would tell a customer that another one's event exists.
 	ownEventsOnly bool
+	visible       func(*relay.Event) bool // see textSearch
 }
 
 func readLogFilter(r *request) (f logFilter, err error) {
@@ -54,6 +55,9 @@ func (h attemptHandler) list(w *relay.Webhook) error {
 	f, err := readLogFilter(h.request)
 	if err != nil {
 		return err
+	}
+	if h.principal.Customer != "" { // otherwise it could confirm a guess of data that a plugin has removed
+		f.visible = func(e *relay.Event) bool { return h.seesPayload(w, e) }
 	}
 	bodies, err := newBodies(h.request, w)
 	if err != nil {
@@ -85,7 +89,7 @@ func placeOfAttempt(a *relay.Attempt) (number uint64, at int64) {
 // read returns at most limit attempts that pass the filter.
 func (f *logFilter) read(reader state.Reader, w *relay.Webhook, before uint64, limit int) (rows []relay.Attempt, rest uint64, err error) {
 	checked, last := 0, uint64(0)
-	names, text := state.NewAttemptEnricher(reader), textSearch{text: f.text, reader: reader}
+	names, text := state.NewAttemptEnricher(reader), textSearch{text: f.text, reader: reader, visible: f.visible}
 	var rowErr error
 	err = f.walk(reader, w, before, func(a *relay.Attempt) bool {
 		if len(rows) == limit || checked+text.rows >= scanLimit {

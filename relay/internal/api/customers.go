@@ -2,7 +2,6 @@ package api
 
 import (
 	"maps"
-	"math"
 	"slices"
 	"strings"
 
@@ -44,7 +43,7 @@ func (h customerHandler) count() map[string]*customerJSON {
 		}
 		return all[id]
 	}
-	for _, w := range h.opt.Registry.List(h.tenant, 0, math.MaxInt) {
+	for w := range h.allWebhooks {
 		of(w.Customer).Webhooks++
 	}
 	for _, p := range findProblems(&h.opt, h.tenant) {

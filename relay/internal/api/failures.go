@@ -77,11 +77,11 @@ func (h failureHandler) newJSON(reader state.Reader, f *relay.Failure) (any, err
 
 // seesPayload reports whether the request's key may see an event as it was published. A customer may not if the webhook
 // has plugins, or had them when the event was accepted, because they may remove data.
-func (h failureHandler) seesPayload(w *relay.Webhook, ev *relay.Event) bool {
-	if h.principal.Customer == "" {
+func (r *request) seesPayload(w *relay.Webhook, ev *relay.Event) bool {
+	if r.principal.Customer == "" {
 		return true
 	}
-	_, chained := chainOf(h.opt.Registry, &relay.Attempt{Webhook: w.Ordinal}, nil, ev)
+	_, chained := chainOf(r.opt.Registry, &relay.Attempt{Webhook: w.Ordinal}, nil, ev)
 	return !chained && len(w.Plugins) == 0
 }
 

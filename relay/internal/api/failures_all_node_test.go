@@ -143,6 +143,31 @@ func TestReplayForAllWebhooksContinuesAfterARestart(t *testing.T) {
 	})
 }
 
+func TestCustomerWithABacklogDelaysNoReplayOfOthers(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, rejecting := servertest.Start(t, "--max-backlog", "1000"), servertest.Respond(t, 400, "")
+		var webhooks []servertest.Created
+		for _, customer := range []string{"full", "other"} {
+			webhooks = append(webhooks, n.Subscribe(t, rejecting, `,"max_retries":1,"customer":"`+customer+`"`))
+			n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"ordering_key":"k","customer":"`+customer+`"}`)
+		}
+		servertest.Eventually(t, "the failures", func() bool { return replayAll(t, n, `{"all":true,"dry_run":true}`).Count == 2 })
+		n.Must(t, 200, "PATCH", "/api/webhooks/"+webhooks[0].ID, `{"events":["customer.*"]}`)
+		paused := n.Subscribe(t, rejecting, `,"customer":"full","paused":true`)
+		n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(300, func(int) string { return `,"ordering_key":"k","customer":"full"` }))
+
+		id := replayAll(t, n, `{"all":true}`).Job.ID
+		servertest.Eventually(t, "the other customer's replay", func() bool { return viewJob(t, n, id).Done == 1 })
+		if j := viewJob(t, n, id); j.Status != "running" {
+			t.Errorf("the job does not wait for the full share: %+v", j)
+		}
+		n.Must(t, 200, "DELETE", "/api/webhooks/"+paused.ID, "")
+		if got := finalResults(t, n, id); got != (relay.JobResults{Failed: 2}) {
+			t.Errorf("results: %+v", got)
+		}
+	})
+}
+
 func TestJobsKeepTheirOwnResults(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
@@ -186,9 +211,15 @@ func TestCustomersSeeNoDataThatAPluginRemoves(t *testing.T) {
 		if shows("/replay", customer) || shows("/logs", customer) {
 			t.Error("the customer sees the removed field")
 		}
+		found := func(key string) int { return len(n.Must(t, 200, "GET", path+"/logs?text=margin", "", key).IDs(t)) }
+		if found(admin) != 1 || found(customer) != 0 {
+			t.Errorf("a search for the field finds %d attempts, and %d for the customer", found(admin), found(customer))
+		}
 		n.Must(t, 200, "PATCH", path, `{"plugins":[]}`, admin)
-		if shows("/replay", customer) {
+		if shows("/replay", customer) || found(customer) != 0 {
 			t.Error("the customer sees the field of an old event once the plugin is gone")
 		}
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"margin":8},"customer":"green"}`, admin)
+		servertest.Eventually(t, "the search to find an event that was sent unchanged", func() bool { return found(customer) == 1 })
 	})
 }

@@ -125,6 +125,20 @@ func TestWebhooksOfCustomersGetNoEventsOfAHiddenType(t *testing.T) {
 	})
 }
 
+func TestDeletingAHiddenTypeRevealsNoEvents(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Must(t, 200, "PUT", typesPath+"/fraud.flagged", `{"hidden":true}`)
+		w := n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, `,"customer":"green"`)
+		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"events":["*"]}`)
+		n.Must(t, 202, "POST", "/api/events", `{"event":"fraud.flagged","data":{},"customer":"green"}`)
+		n.Must(t, 200, "DELETE", typesPath+"/fraud.flagged", "")
+		if got := countResend(t, n, w.ID, `"since":1`); got != 0 {
+			t.Errorf("%d events can be resent", got)
+		}
+	})
+}
+
 func TestTenantWithoutBuiltInTypes(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)

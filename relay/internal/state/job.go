@@ -10,7 +10,7 @@ import (
 
 // Each partition does its part of a replay job in the order of sequences. One raft entry both queues the deliveries of
 // a step and stores how far the step came. So every step takes effect once, whichever node leads, and the next step
-// begins where the last one ended. A job for all webhooks takes them in the order of their ordinals.
+// begins where the last one ended.
 
 // AdvanceJob begins a partition's part of a replay job, counts its deliveries, does one step of it, or deletes its
 // progress. A step covers the sequences after From, up to To. It has no effect unless From matches the stored progress.
@@ -31,7 +31,7 @@ type AdvanceJob struct {
 	Due       int64    // unix ms: the earliest time of the next step
 	Sequences []uint64 // of the events to send, ascending; From < sequence <= To
 
-	// Deliveries replaces Sequences and To in a job for all webhooks. From is then a sequence of Webhook.
+	// Deliveries replaces Webhook and Sequences in a job for all webhooks. From and To then number the steps.
 	Deliveries []JobDelivery `since:"8"`
 	// CountResults marks the queued deliveries with the job, so that their outcomes are counted.
 	CountResults bool `since:"8,gateway"`
@@ -72,7 +72,6 @@ type JobProgressRow struct {
 	// began.
 	Bound, Last uint64
 	Cursor      uint64 // all events up to this sequence are processed
-	Webhook     uint32 `since:"8"` // in a job for all webhooks: the one that Cursor is about
 	Due         int64  // unix ms: the earliest time of the next step
 	Counted     bool
 	Ended       bool
@@ -82,10 +81,7 @@ type JobProgressRow struct {
 func (j *JobProgressRow) encode() []byte {
 	b := append(make([]byte, 0, 48), 0, codec.Flags(j.Counted, j.Ended))
 	b = binary.AppendVarint(codec.AppendUints(b, j.Bound, j.Last, j.Cursor), j.Due)
-	if b = codec.AppendUints(b, uint64(j.Count), uint64(j.Done), uint64(j.Replayed)); j.Webhook != 0 {
-		b = binary.AppendUvarint(b, uint64(j.Webhook))
-	}
-	return b
+	return codec.AppendUints(b, uint64(j.Count), uint64(j.Done), uint64(j.Replayed))
 }
 
 func decodeJobProgressRow(v []byte) (*JobProgressRow, error) {
@@ -94,9 +90,6 @@ func decodeJobProgressRow(v []byte) (*JobProgressRow, error) {
 	d.Flags(&s.Counted, &s.Ended)
 	s.Bound, s.Last, s.Cursor, s.Due = d.Uint(), d.Uint(), d.Uint(), d.Sint()
 	s.JobProgress = relay.JobProgress{Count: d.Int(), Done: d.Int(), Replayed: d.Int()}
-	if len(d.Rest()) > 0 {
-		s.Webhook = d.Uint32()
-	}
 	return s, d.End()
 }
 
@@ -133,7 +126,7 @@ func (a *applier) advanceJob(c *AdvanceJob) {
 	case c.DeleteProgress:
 		a.delete(keyByNumber(tableJobProgress, c.Job))
 		return
-	case row.Ended || c.From != row.Cursor || row.Webhook != 0 && c.Webhook != row.Webhook:
+	case row.Ended || c.From != row.Cursor:
 		return
 	default:
 		a.takeStep(stamp, c, row)
@@ -176,7 +169,6 @@ func (a *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
 	row.Cursor, row.Ended = max(row.Cursor, c.To), c.End
 	for _, d := range c.Deliveries {
 		a.replayOne(stamp, row.Bound, d)
-		row.Webhook, row.Cursor = d.Webhook, d.Sequence
 	}
 	row.Due = c.Due
 	row.Done += len(c.Sequences) + len(c.Deliveries)

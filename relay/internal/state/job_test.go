@@ -230,7 +230,7 @@ func TestJobResultsAreCountedUntilTheyExpire(t *testing.T) {
 	r := newRig(t)
 	r.addFailures(7, 4)
 	r.step(AdvanceJob{Job: 5, Begin: true})
-	step := AdvanceJob{Job: 5, CountResults: true, Deliveries: []JobDelivery{{7, 0, 1}, {7, 0, 2}, {7, 0, 3}, {7, 0, 4}}}
+	step := AdvanceJob{Job: 5, To: 1, CountResults: true, Deliveries: []JobDelivery{{7, 0, 1}, {7, 0, 2}, {7, 0, 3}, {7, 0, 4}}}
 	r.step(step)
 	for sequence, end := range []relay.State{relay.Succeeded, relay.Dead, relay.Retrying, relay.Filtered} {
 		o := r.outcome(uint64(sequence+1), 7, end, 1)

@@ -230,7 +230,7 @@ func (a *applier) deadLetter(stamp int64, o *relay.Outcome, was DeliveryRow) {
 			f.Attempts, f.StatusCode, f.Error = o.Attempt, o.StatusCode, o.Error
 		}
 	})
-	dead := DeliveryRow{State: relay.Dead, Attempts: o.Attempt, Failure: queueIndex, Accepted: o.AcceptedAt}
+	dead := DeliveryRow{State: relay.Dead, Attempts: o.Attempt, Failure: queueIndex, Accepted: o.AcceptedAt, Job: was.Job}
 	a.set(keyDelivery(o.Sequence, o.Webhook), dead.encode())
 	a.countFailed(o.Webhook, 1)
 	a.countState(o.Sequence, o.Webhook, o.AcceptedAt, relay.Dead, o.EventType, 1)

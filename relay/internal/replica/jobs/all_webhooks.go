@@ -81,60 +81,67 @@ func (p *part) countByWebhook(webhooks []uint32) (map[uint32]int, error) {
 	return failures.Count(p.p.Reader(), webhooks)
 }
 
-// allWebhooks is what remains of a partition's part of a job for all webhooks.
-type allWebhooks struct {
-	webhooks []uint32            // whose failures were not all read, ascending
-	reading  uint32              // the webhook that part.readThrough is about
-	pending  []state.JobDelivery // read and not sent yet
+// webhookPart is what remains of one webhook in a partition's part of a job for all webhooks.
+type webhookPart struct {
+	webhook     uint32
+	readThrough uint64   // the last sequence that was taken
+	pending     []uint64 // sequences that were read and not sent yet
+	complete    bool     // everything was read
 }
 
-// takeOfAll is take for a job for all webhooks.
+// takeOfAll is take for a job for all webhooks. A webhook whose owner has no room goes to the end of the queue, so that
+// it delays no other owner.
 func (p *part) takeOfAll(c *state.AdvanceJob, limit int) (hasRoom bool, err error) {
-	if err := p.fillAll(limit); err != nil {
-		return false, err
-	}
-	for i, d := range p.all.pending {
-		if i == 0 || d.Webhook != p.all.pending[i-1].Webhook {
-			limit = min(limit, p.p.RoomForJob(d.Webhook)) // the webhooks before it may have the same owner
+	if p.queue == nil {
+		counts, err := p.countByWebhook(p.jobs.webhooksOf(p.job))
+		if err != nil {
+			return false, err
 		}
-		if i >= limit {
+		for _, webhook := range slices.Sorted(maps.Keys(counts)) {
+			p.queue = append(p.queue, &webhookPart{webhook: webhook})
+		}
+	}
+	for range len(p.queue) {
+		w := p.queue[0]
+		room := min(limit, p.p.RoomForJob(w.webhook)) // the webhooks before it in this step may have the same owner
+		if room == 0 && len(c.Deliveries) == 0 {
+			p.queue = append(p.queue[1:], w)
+			continue
+		}
+		if err := p.takeOfWebhook(c, w, room); err != nil {
+			return false, err
+		}
+		if len(w.pending) > 0 || !w.complete {
 			break
 		}
-		d.Revision = p.revision(d.Webhook)
-		c.Deliveries = append(c.Deliveries, d)
+		p.queue = p.queue[1:]
 	}
-	p.all.pending = p.all.pending[len(c.Deliveries):]
-	c.End = len(p.all.pending)+len(p.all.webhooks) == 0
+	c.To, c.End = c.From+1, len(p.queue) == 0
 	return len(c.Deliveries) > 0 || c.End, nil
 }
 
-// fillAll reads failures until n are pending or nothing is left.
-func (p *part) fillAll(n int) error {
-	if p.all == nil {
-		webhooks := p.jobs.webhooksOf(p.job)
-		first, _ := slices.BinarySearch(webhooks, p.row.Webhook)
-		counts, err := p.countByWebhook(webhooks[first:])
+// takeOfWebhook moves a webhook's next failures into a step, until the step has limit deliveries. It skips those that
+// the job has replayed under an earlier leader, and that have failed again.
+func (p *part) takeOfWebhook(c *state.AdvanceJob, w *webhookPart, limit int) error {
+	reader, revision := p.p.Reader(), p.revision(w.webhook)
+	for len(c.Deliveries) < limit && (len(w.pending) > 0 || !w.complete) {
+		if len(w.pending) == 0 {
+			failures := p.failureQuery()
+			failures.Webhook, failures.After = w.webhook, w.readThrough
+			sequences, count, err := failures.Find(reader, maxFailuresInMemory)
+			if err != nil {
+				return err
+			}
+			w.pending, w.complete = sequences, count == len(sequences)
+			continue
+		}
+		w.readThrough, w.pending = w.pending[0], w.pending[1:]
+		row, _, err := state.LoadDeliveryRow(reader, w.readThrough, w.webhook)
 		if err != nil {
 			return err
 		}
-		p.all = &allWebhooks{webhooks: slices.Sorted(maps.Keys(counts)), reading: p.row.Webhook}
-	}
-	for all := p.all; len(all.pending) < n && len(all.webhooks) > 0; {
-		if all.reading != all.webhooks[0] {
-			all.reading, p.readThrough = all.webhooks[0], 0
-		}
-		failures := p.failureQuery()
-		failures.Webhook = all.reading
-		sequences, count, err := failures.Find(p.p.Reader(), maxFailuresInMemory)
-		if err != nil {
-			return err
-		}
-		for _, sequence := range sequences {
-			all.pending = append(all.pending, state.JobDelivery{Webhook: all.reading, Sequence: sequence})
-			p.readThrough = sequence
-		}
-		if count == len(sequences) {
-			all.webhooks = all.webhooks[1:]
+		if row.Job != p.job.Number {
+			c.Deliveries = append(c.Deliveries, state.JobDelivery{Webhook: w.webhook, Revision: revision, Sequence: w.readThrough})
 		}
 	}
 	return nil

@@ -33,7 +33,7 @@ type part struct {
 	counting *part // a second cursor for counting; nil until countSome
 	counted  int
 
-	all *allWebhooks // replaces pending in a job for all webhooks; nil until takeOfAll
+	queue []*webhookPart // replaces pending in a job for all webhooks; nil until takeOfAll
 }
 
 // hasPart reports whether a job includes a partition. Jobs older than the partition set do not.
@@ -218,7 +218,7 @@ func (p *part) fillUndelivered() error {
 	needsData := w.Filter != "" ||
 		p.job.WhileOff && slices.ContainsFunc(w.Earlier, func(s relay.Subscription) bool { return s.Filter != "" })
 	found, last, err := state.FindUndelivered(p.p.Reader(), w.Store, w.Ordinal, since, until, p.readThrough, func(e *relay.Event) bool {
-		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && !p.jobs.registry.Hides(w, e.Type) &&
+		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && p.jobs.registry.Offers(w, e.Type) &&
 			(p.selects(w, e, registry.SwitchedOff) || needsData && p.selects(w, e, registry.Unknown))
 	})
 	if err != nil {

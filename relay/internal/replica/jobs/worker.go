@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -165,7 +164,7 @@ func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *state.JobPro
 	}
 	c := &state.AdvanceJob{
 		Job:          j.Number,
-		Webhook:      cmp.Or(j.Webhook, row.Webhook),
+		Webhook:      j.Webhook,
 		Resend:       j.Kind == relay.JobResend,
 		From:         row.Cursor,
 		To:           row.Cursor,
