@@ -43,7 +43,7 @@ func (f *webhookFilter) passes(w *relay.Webhook) bool {
 	if f.status != "" && f.status != withProblem && webhookHealth(f.opt.Receivers, w).Status != f.status {
 		return false
 	}
-	if f.state != "" && f.newStateJSON(f.facts.stateOf(w)).Name != f.state {
+	if f.state != "" && f.stateName(f.facts.stateOf(w)) != f.state {
 		return false
 	}
 	holds := func(s string) bool { return strings.Contains(strings.ToLower(s), f.text) }

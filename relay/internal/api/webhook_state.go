@@ -51,8 +51,8 @@ type condition struct {
 // all the time.
 const longPause = 10 * time.Second
 
-// conditionsOf returns all that keeps the events of a webhook from arriving, the most important first. The first is the
-// webhook's state. The last is always relay.WaitTurn.
+// conditionsOf returns all that keeps the events of a webhook from arriving, the most important first. The last is
+// always relay.WaitTurn.
 func (f *stateFacts) conditionsOf(w *relay.Webhook) (all []condition) {
 	counts, health, streaks := f.counts[w.Ordinal], f.health[w.Ordinal], f.streaks[w.Ordinal]
 	attempts := streaks.Attempts
@@ -118,7 +118,7 @@ func (f *stateFacts) conditionsOf(w *relay.Webhook) (all []condition) {
 	return all
 }
 
-// stateOf returns the state of a webhook. A problem comes before a notice, unless a person has stopped the deliveries.
+// stateOf returns the state of a webhook. A problem comes before a notice, unless a person has stopped the webhook.
 func (f *stateFacts) stateOf(w *relay.Webhook) condition {
 	all := f.conditionsOf(w)
 	if i := slices.IndexFunc(all, func(c condition) bool { return c.byPerson || c.severity == severityProblem }); i >= 0 {
@@ -141,11 +141,19 @@ type stateJSON struct {
 	OrderingKey string `json:"ordering_key,omitempty"`
 }
 
+// stateName returns the name of a state as the request's key may see it.
+func (r *request) stateName(c condition) string {
+	if r.principal.Customer != "" && c.forCustomer != "" {
+		return stateAtSender
+	}
+	return c.name
+}
+
 // newStateJSON returns a state as the request's key may see it.
 func (r *request) newStateJSON(c condition) *stateJSON {
-	s := &stateJSON{Name: c.name, Label: c.label, Severity: c.severity, Since: at(c.Since), Until: at(c.Until)}
-	if r.principal.Customer != "" && c.forCustomer != "" {
-		s.Name, s.Label, s.Reason = stateAtSender, "Delayed", new(c.forCustomer)
+	s := &stateJSON{Name: r.stateName(c), Label: c.label, Severity: c.severity, Since: at(c.Since), Until: at(c.Until)}
+	if s.Name == stateAtSender {
+		s.Label, s.Reason = "Delayed", new(c.forCustomer)
 		if c.severity == severityProblem {
 			s.Label = "Sender fault"
 		}

@@ -132,6 +132,7 @@ func asText(s *stateJSON) string {
 
 func TestWhichStateAWebhookHas(t *testing.T) {
 	paused := func(w *relay.Webhook, _ *stateFacts) { w.Paused = true }
+	allPaused := func(_ *relay.Webhook, f *stateFacts) { f.pauses = &relay.Pauses{Since: stateBegan} }
 	shortPause := withHealth(relay.DeliveryHealth{Asked: true, Since: stateBegan, NextAt: stateBegan + 1000})
 	failing := withFailures(1, "status_400", relay.DeliveryCounts{Failed: 1})
 	filterErrors := func(s relay.Streak) stateCase {
@@ -144,6 +145,7 @@ func TestWhichStateAWebhookHas(t *testing.T) {
 		"a short Retry-After":              {[]stateCase{shortPause}, "retry_after notice"},
 		"a problem behind a notice":        {[]stateCase{shortPause, failing}, "failing problem"},
 		"a problem of a paused webhook":    {[]stateCase{paused, failing}, "paused notice"},
+		"a problem while all is paused":    {[]stateCase{allPaused, failing}, "failing problem"},
 		"recovered, with old failures":     {[]stateCase{withStreaks(relay.Streaks{}, relay.DeliveryCounts{Failed: 9})}, "active ok"},
 		"its failures have been deleted":   {[]stateCase{withFailures(9, "status_400", relay.DeliveryCounts{})}, "active ok"},
 		"a plugin fails on one event":      {[]stateCase{withFailures(1, "plugin: a@1", relay.DeliveryCounts{Pending: 1})}, "retrying notice"},

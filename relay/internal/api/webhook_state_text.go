@@ -25,7 +25,7 @@ type stateKind struct {
 	rank            int    // index in stateKinds
 	name            string // "": the same as wait
 	label, severity string
-	byPerson        bool   // somebody has stopped the deliveries
+	byPerson        bool   // somebody has stopped this webhook, which hides its problems
 	problem         string // problemJSON.Problem
 	waiting         string // waitingJSON.Reason; "": it doesn't say why a single delivery waits
 	// describe returns what is wrong, and what happens next or what helps.
@@ -56,7 +56,7 @@ var stateKinds = []stateKind{
 		}},
 	{wait: relay.WaitPaused, label: "Paused", severity: severityNotice, byPerson: true, waiting: waitsPaused,
 		describe: says("The webhook is paused.", "Its deliveries wait until it is resumed.")},
-	{wait: relay.WaitAllPaused, label: "All paused", severity: severityNotice, byPerson: true, waiting: waitsAllPaused,
+	{wait: relay.WaitAllPaused, label: "All paused", severity: severityNotice, waiting: waitsAllPaused,
 		forCustomer: senderDelay, describe: func(_ *request, c *condition) (string, string) {
 			return "All deliveries have been paused" + c.since() + ".", "They continue when an administrator resumes them."
 		}},
