@@ -58,9 +58,9 @@ func (p *problem) place() []uint64 {
 }
 
 // findProblems returns the tenant's webhooks that need attention, the worst first: those whose state is a problem, and
-// those with failed deliveries. It skips idle webhooks and those of other tenants.
-func findProblems(opt *Options, tenant uint32) []problem {
-	return findAmongTroubled(opt, tenant, func(f *stateFacts, p *problem) bool {
+// those with failed deliveries. If only names webhooks of the tenant, it skips the others.
+func findProblems(opt *Options, tenant uint32, only ...uint32) []problem {
+	return findAmongTroubled(opt, tenant, only, func(f *stateFacts, p *problem) bool {
 		// Programs know a webhook whose few attempts have all failed by its failed deliveries.
 		few := p.kind == "failing" && f.health[p.webhook.Ordinal].Status == "" && p.attempts.Dead && p.failed > 0
 		if few || p.severity != severityProblem {
@@ -72,8 +72,8 @@ func findProblems(opt *Options, tenant uint32) []problem {
 
 // findLimited returns the tenant's webhooks that wait for a limit, the longest wait first. findProblems leaves them out,
 // because operators alert on its result, and a limit may have been set on purpose.
-func findLimited(opt *Options, tenant uint32) []problem {
-	return findAmongTroubled(opt, tenant, func(f *stateFacts, p *problem) bool {
+func findLimited(opt *Options, tenant uint32, only ...uint32) []problem {
+	return findAmongTroubled(opt, tenant, only, func(f *stateFacts, p *problem) bool {
 		all := f.conditionsOf(p.webhook)
 		i := slices.IndexFunc(all, func(c condition) bool { return c.Wait == relay.WaitLimit })
 		if i < 0 || all[0].waiting != waitsQueued && all[0].waiting != "" { // something else stops the deliveries
@@ -86,14 +86,17 @@ func findLimited(opt *Options, tenant uint32) []problem {
 
 // findAmongTroubled returns the problems that selects accepts, the worst first. It asks only about webhooks of which
 // anything is known.
-func findAmongTroubled(opt *Options, tenant uint32, selects func(*stateFacts, *problem) bool) (all []problem) {
-	f := gatherFacts(opt, opt.Registry.OfTenant(tenant))
-	troubled := opt.Registry.Stopped(tenant)
+func findAmongTroubled(opt *Options, tenant uint32, only []uint32, selects func(*stateFacts, *problem) bool) (all []problem) {
+	webhooks, troubled := setOf(only...), slices.Clone(only)
+	if len(only) == 0 {
+		webhooks, troubled = opt.Registry.OfTenant(tenant), opt.Registry.Stopped(tenant)
+	}
+	f := gatherFacts(opt, webhooks)
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.counts))
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.health))
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.streaks)) // includes those with obstacles
 	for _, ordinal := range slices.Compact(setOf(troubled...).Ordinals) {
-		if w := opt.Registry.Webhook(ordinal); w != nil {
+		if w := opt.Registry.Webhook(ordinal); w != nil && w.Store == tenant {
 			state := f.stateOf(w)
 			if p := (problem{state, state.problem, f.counts[ordinal].Failed}); selects(f, &p) {
 				all = append(all, p)
@@ -135,9 +138,11 @@ func (h problemHandler) list() error {
 	if p.err != nil {
 		return p.err
 	}
-	all := find(&h.opt, h.tenant)
+	var all []problem
 	if only != 0 {
-		all = slices.DeleteFunc(all, func(p problem) bool { return p.webhook.Ordinal != only })
+		all = find(&h.opt, h.tenant, only)
+	} else {
+		all = find(&h.opt, h.tenant)
 	}
 	total, rest := len(all), all
 	if len(cursor) > 0 {

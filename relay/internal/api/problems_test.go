@@ -22,3 +22,19 @@ func TestDisabledWebhookIsAProblemSinceItWasDisabled(t *testing.T) {
 		}
 	}
 }
+
+func TestProblemOfOneWebhookIsFoundOnlyByItsTenant(t *testing.T) {
+	r := testRequest(t)
+	r.opt.Receivers, r.opt.Partitions = well{}, noFailures{}
+	for _, ordinal := range []uint32{7, 8} {
+		w := defaultWebhook()
+		w.Ordinal, w.Store, w.DisabledReason = ordinal, 1, "gone"
+		r.opt.Registry.Put(w)
+	}
+	if own := findProblems(&r.opt, 1, 8); len(own) != 1 || own[0].webhook.Ordinal != 8 {
+		t.Errorf("its tenant finds %+v", own)
+	}
+	if other := findProblems(&r.opt, 2, 8); len(other) != 0 {
+		t.Errorf("another tenant finds %+v", other)
+	}
+}
