@@ -5,7 +5,7 @@ import {html, Text, plural} from './kit.js';
  * @typedef {{id: string, webhook_id: string, status: string, attempts: number, next_attempt_at: string | null,
  *   response_code?: number | null}} Delivery
  * @typedef {{matched: number, deliveries?: Delivery[]}} Event
- * @typedef {{name: string, status?: string, is_active?: boolean}} Webhook
+ * @typedef {{name: string, state?: {name: string}}} Webhook
  * @typedef {{tone: string, label: string}} Dot
  * @typedef {{dots: Dot[], tone: string, text: string}} Outcome
  */
@@ -14,16 +14,26 @@ import {html, Text, plural} from './kit.js';
 const states = [
   ['dead', 'bad', 'failed'],
   ['retrying', 'warn', 'retrying'],
-  ['breaker_open', '', 'on hold'],
+  ['on_hold', '', 'on hold'],
+  ['plugin_stopped', '', 'plugin stopped'],
   ['paused', '', 'paused'],
-  ['disabled', '', 'switched off'],
+  ['switched_off', '', 'switched off'],
   ['pending', '', 'waiting'],
   ['succeeded', 'good', 'delivered'],
   ['filtered', '', 'filtered'],
   ['cancelled', '', 'cancelled'],
 ];
-const troubles = ['failed', 'retrying', 'on hold', 'paused', 'switched off'];
-const holdingStates = ['breaker_open', 'paused', 'disabled']; // of a webhook; its deliveries wait
+const troubles = ['failed', 'retrying', 'on hold', 'plugin stopped', 'paused', 'switched off'];
+
+/** The state of an unfinished delivery, by the state of a webhook that sends nothing. */
+const heldBy = {
+  on_hold: 'on_hold',
+  retry_after: 'on_hold',
+  plugin_stopped: 'plugin_stopped',
+  paused: 'paused',
+  all_paused: 'paused',
+  switched_off: 'switched_off',
+};
 
 /**
  * outcomeOf describes the deliveries of an event. Webhooks are known by id, as useWebhooks returns them.
@@ -35,8 +45,7 @@ export function outcomeOf({matched, deliveries = []}, webhooks) {
   const found = deliveries.map(d => {
     const webhook = webhooks[d.webhook_id];
     const isOpen = d.status === 'pending' || d.status === 'retrying';
-    const isHeld = isOpen && holdingStates.includes(webhook?.status ?? '');
-    return {state: isHeld ? webhook.status : d.status, name: webhook?.name ?? ''};
+    return {state: (isOpen && heldBy[webhook?.state?.name]) || d.status, name: webhook?.name ?? ''};
   });
   // A new event has no deliveries yet, and lists leave out those after the first 100.
   const missing = Math.min(matched, 100) - found.length;

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import {outcomeOf} from '../assets/event-outcome.js';
 
 const webhooks = {
-  erp: {name: 'ERP', status: 'breaker_open'},
-  shop: {name: 'Shop', status: 'active'},
-  crm: {name: 'CRM', status: 'failing'},
+  erp: {name: 'ERP', state: {name: 'on_hold'}},
+  shop: {name: 'Shop', state: {name: 'active'}},
+  crm: {name: 'CRM', state: {name: 'failing'}},
+  old: {name: 'Old', state: {name: 'switched_off'}},
+  busy: {name: 'Busy', state: {name: 'retry_after'}},
 };
 const delivery = (webhook_id, status) => ({
   id: 'd-' + webhook_id,
@@ -21,6 +23,9 @@ test('the words name what is worst', () => {
   assert.equal(textOf(delivery('shop', 'dead'), delivery('crm', 'dead')), '2 failed');
   assert.equal(textOf(delivery('crm', 'dead')), 'Failed');
   assert.equal(textOf(delivery('shop', 'succeeded'), delivery('erp', 'pending')), 'On hold: ERP');
+  assert.equal(textOf(delivery('old', 'pending')), 'Switched off');
+  assert.equal(textOf(delivery('busy', 'retrying')), 'On hold');
+  assert.equal(textOf(delivery('old', 'succeeded')), 'Delivered');
   assert.equal(textOf(delivery('shop', 'succeeded'), delivery('shop', 'filtered')), 'Delivered');
   assert.equal(textOf(), 'Not sent');
 });
