@@ -40,6 +40,7 @@ const (
 	tableDetailsIndex  byte = 'j' // sequence, log index -> webhook; for attempts with details
 	tableStats         byte = 's' // day, webhook, bucket u16 -> counters
 	tableTotals        byte = 'y' // tenant u32, bucket u32 -> counters: totals.go
+	tableHourlyTotals  byte = 'm' // tenant u32, first bucket of an hour u32 -> counters
 	tableTotalsStart   byte = 'x' // -> since when the totals are complete
 	tableHour          byte = 'h' // hour -> first sequence, first log index
 	tableFeed          byte = 'n' // first log index of a raft entry -> feedRow

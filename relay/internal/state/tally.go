@@ -2,6 +2,7 @@ package state
 
 import (
 	"encoding/binary"
+	"iter"
 	"slices"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
@@ -12,7 +13,8 @@ import (
 // uses its memory again.
 type tally struct {
 	webhooks, totals bucketSet
-	key, value       []byte
+	key              [16]byte
+	value            []byte
 }
 
 // bucketKey names a bucket of a webhook or of a tenant. Buckets are numbered from 1970 on.
@@ -86,19 +88,20 @@ func (a *applier) countState(sequence uint64, webhook uint32, accepted int64, s 
 
 // flushTally writes the counted changes.
 func (a *applier) flushTally() {
-	a.flush(&a.tally.webhooks, func(b []byte, k bucketKey) []byte {
-		const perDay = dayMS / StatsBucketMS
-		return append(b, keyStats(k.bucket/perDay, k.owner, uint16(k.bucket%perDay))...)
-	})
+	const perDay = dayMS / StatsBucketMS
+	for k, value := range a.tally.encoded(&a.tally.webhooks) {
+		a.setErr(a.Merge(append(a.tally.key[:0], keyStats(k.bucket/perDay, k.owner, uint16(k.bucket%perDay))...), value))
+	}
 	a.flushTotals()
 }
 
-func (a *applier) flush(s *bucketSet, appendKey func([]byte, bucketKey) []byte) {
-	t := a.tally
-	for _, b := range s.used {
-		if t.value = b.counters.appendTo(t.value[:0]); len(t.value) > 0 {
-			t.key = appendKey(t.key[:0], b.key)
-			a.setErr(a.Merge(t.key, t.value))
+// encoded returns the changes of each bucket. A value is valid until the next one.
+func (t *tally) encoded(s *bucketSet) iter.Seq2[bucketKey, []byte] {
+	return func(yield func(bucketKey, []byte) bool) {
+		for _, b := range s.used {
+			if t.value = b.counters.appendTo(t.value[:0]); len(t.value) > 0 && !yield(b.key, t.value) {
+				return
+			}
 		}
 	}
 }

@@ -19,8 +19,24 @@ const (
 	maxCachedTenants = 1 << 16
 )
 
-func keyTotals(b []byte, tenant, bucket uint32) []byte {
-	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(append(b, tableTotals), tenant), bucket)
+// resolution is a table of totals, whose rows each cover a number of buckets.
+type resolution struct {
+	table   byte
+	buckets uint32
+}
+
+var (
+	byBucket    = resolution{tableTotals, 1}
+	byHour      = resolution{tableHourlyTotals, hourMS / StatsBucketMS}
+	resolutions = []resolution{byBucket, byHour}
+)
+
+// first returns the first bucket of the row that covers a bucket.
+func (r resolution) first(bucket uint32) uint32 { return bucket - bucket%r.buckets }
+
+// key appends the key of the row that covers a bucket.
+func (r resolution) key(b []byte, tenant, bucket uint32) []byte {
+	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(append(b, r.table), tenant), r.first(bucket))
 }
 
 // StartTotals makes a partition keep totals. Older nodes keep none, so it is a command.
@@ -126,7 +142,12 @@ func (a *applier) flushTotals() {
 			}
 		}
 	}
-	a.flush(t, func(b []byte, k bucketKey) []byte { return keyTotals(b, k.owner, k.bucket) })
+	for k, value := range a.tally.encoded(t) {
+		a.setErr(a.Merge(byBucket.key(a.tally.key[:0], k.owner, k.bucket), value))
+		if k.bucket != backlogBucket {
+			a.setErr(a.Merge(byHour.key(a.tally.key[:0], k.owner, k.bucket), value))
+		}
+	}
 }
 
 // tenantsWithTotals returns the tenants that have rows, with AllTenants.
@@ -137,7 +158,7 @@ func (a *applier) tenantsWithTotals() (tenants []uint32) {
 			return tenants
 		}
 		tenants = append(tenants, be32(k[1:]))
-		lower = append(keyTotals(nil, be32(k[1:]), backlogBucket), 0)
+		lower = append(byBucket.key(nil, be32(k[1:]), backlogBucket), 0)
 	}
 }
 
@@ -149,7 +170,9 @@ func (a *applier) expireTotals(day uint32) {
 	}
 	a.setTotalsSince(since)
 	for _, tenant := range a.tenantsWithTotals() {
-		a.deleteRange(keyTotals(nil, tenant, 0), keyTotals(nil, tenant, bucketOf(since)))
+		for _, r := range resolutions {
+			a.deleteRange(r.key(nil, tenant, 0), r.key(nil, tenant, bucketOf(since)))
+		}
 	}
 }
 
@@ -159,14 +182,16 @@ func (a *applier) correctTotals(now int64) {
 		a.setTotalsSince(now + 1) // events from before the totals may have the time now
 	}
 	for _, tenant := range a.tenantsWithTotals() {
-		var sum []byte
-		lower, upper := keyTotals(nil, tenant, bucketOf(now)+1), keyTotals(nil, tenant, backlogBucket)
-		for _, v := range scan(a, lower, upper, false, &a.err) {
-			sum = MergeCounters(nil, sum, v)
-		}
-		if len(sum) > 0 {
-			a.deleteRange(lower, upper)
-			a.setErr(a.Merge(keyTotals(nil, tenant, bucketOf(now)), sum))
+		for _, r := range resolutions {
+			var sum []byte
+			lower, upper := r.key(nil, tenant, bucketOf(now)+r.buckets), r.key(nil, tenant, backlogBucket)
+			for _, v := range scan(a, lower, upper, false, &a.err) {
+				sum = MergeCounters(nil, sum, v)
+			}
+			if len(sum) > 0 {
+				a.deleteRange(lower, upper)
+				a.setErr(a.Merge(r.key(nil, tenant, bucketOf(now)), sum))
+			}
 		}
 	}
 }

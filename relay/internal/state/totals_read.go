@@ -44,7 +44,8 @@ func (t *Totals) step(start int64) Counters {
 // multiple of StatsBucketMS.
 func ReadTotals(r Reader, tenant uint32, from, to, step int64) (*Totals, error) {
 	start, err := LoadTotalsStart(r)
-	if err != nil {
+	status, statusErr := LoadStatus(r)
+	if err = firstError(err, statusErr); err != nil {
 		return nil, err
 	}
 	s := totalsSum{Totals: NewTotals(), types: map[string]*int64{}}
@@ -54,20 +55,36 @@ func ReadTotals(r Reader, tenant uint32, from, to, step int64) (*Totals, error) 
 		owners = append(owners, relay.DefaultTenant.Ordinal)
 	}
 	for _, owner := range owners {
-		// The backlog and its latest changes are the first rows of one scan, so they are of the same moment.
-		lower, upper := keyTotals(nil, owner, bucketOf(from)), append(keyTotals(nil, owner, backlogBucket), 0)
-		for k, v := range scan(r, lower, upper, true, &err) {
-			switch bucket := be32(k[5:]); {
-			case bucket == backlogBucket:
-				n := backlogIn(v)
-				s.Pending, s.PendingAtEnd = s.Pending+n, s.PendingAtEnd+n
-			case bucket > bucketOf(to):
-				s.PendingAtEnd -= backlogIn(v)
-			default:
-				at := int64(bucket) * StatsBucketMS
-				err = firstError(err, s.add(at-at%step, v))
+		next := bucketOf(from)
+		read := func(rows resolution, upper []byte) {
+			for k, v := range scan(r, rows.key(nil, owner, next), upper, false, &err) {
+				switch bucket := be32(k[5:]); {
+				case bucket == backlogBucket:
+					n := backlogIn(v)
+					s.Pending, s.PendingAtEnd = s.Pending+n, s.PendingAtEnd+n
+				case bucket > bucketOf(to):
+					s.PendingAtEnd -= backlogIn(v)
+				default:
+					at := int64(bucket) * StatsBucketMS
+					err = firstError(err, s.add(at-at%step, v))
+				}
 			}
 		}
+		// readHours reads the whole hours between two buckets, and the unread buckets before them.
+		readHours := func(first, end uint32) {
+			if first, end = byHour.first(first+byHour.buckets-1), byHour.first(end); first < end {
+				read(byBucket, byBucket.key(nil, owner, first))
+				next = first
+				read(byHour, byHour.key(nil, owner, end))
+				next = end
+			}
+		}
+		if step%hourMS == 0 {
+			readHours(next, bucketOf(min(to, status.Stamp)))
+		}
+		readHours(max(next, bucketOf(to)+1), bucketOf(status.Stamp))
+		// The backlog and its latest changes are in one scan, so they are of the same moment.
+		read(byBucket, append(byBucket.key(nil, owner, backlogBucket), 0))
 	}
 	s.endStep()
 	for name, n := range s.types {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"testing"
@@ -35,6 +36,39 @@ func (m *model) compareTotals() {
 		for c, n := range step {
 			if n < 0 && c.Kind != CountBacklog {
 				m.t.Fatalf("counter %c %d is %d at %d", c.Kind, c.Arg, n, start)
+			}
+		}
+	}
+}
+
+func TestHoursAddUpLikeTheirBuckets(t *testing.T) {
+	const minute = hourMS / 60
+	r := newRig(t)
+	r.startTotals()
+	publishUntil := func(end int64) {
+		for ; r.stamp < end; r.stamp += 25 * minute {
+			r.accept(r.event(fmt.Sprint(r.status().Sequence), 7))
+		}
+	}
+	publishUntil(rigStart + 2*dayMS)
+	r.apply((&Expire{Stamp: r.stamp, Day: dayOf(r.stamp) - 1}).Encode())
+	r.stamp -= 3 * hourMS
+	r.apply((&CorrectTime{Stamp: r.stamp}).Encode())
+	publishUntil(r.stamp + 5*hourMS)
+	all, _ := r.totals(1) // by bucket
+	for from := int64(rigStart); from < r.stamp; from += 205 * minute {
+		for to := from; to < r.stamp+hourMS; to += 55 * minute {
+			var events, later int64
+			for start, c := range all.Steps {
+				if start > to {
+					later += c[Counter{Kind: CountBacklog}]
+				} else if bucketOf(start) >= bucketOf(from) {
+					events += c[Counter{Kind: CountEvents}]
+				}
+			}
+			got, err := ReadTotals(r.rows, 1, from, to, hourMS)
+			if err != nil || got.ByEvent["order.created"] != events || got.PendingAtEnd != all.Pending-later {
+				t.Fatalf("from %d to %d: %+v, %v; want %d events, %d pending", from, to, got, err, events, all.Pending-later)
 			}
 		}
 	}
@@ -85,8 +119,10 @@ func TestNoTotalsAreWrittenBeforeTheirStart(t *testing.T) {
 	r.accept(r.event("a", 7))
 	r.record(1, r.outcome(1, 7, relay.Dead, 1))
 	r.apply((&Expire{Stamp: r.stamp + 2*dayMS, Day: dayOf(r.stamp) + 1}).Encode())
-	if found, _ := hasKeys(r.rows, []byte{tableTotalsStart}, []byte{tableTotals + 1}); found {
-		t.Error("there are totals")
+	for _, table := range []byte{tableTotalsStart, tableTotals, tableHourlyTotals} {
+		if found, _ := hasKeys(r.rows, []byte{table}, []byte{table + 1}); found {
+			t.Errorf("table %c has rows", table)
+		}
 	}
 	if totals, _ := r.totals(1); !totals.NoBacklog || totals.Since <= r.stamp {
 		t.Errorf("the totals claim to be complete: %+v", totals)
