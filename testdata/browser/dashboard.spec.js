@@ -43,9 +43,10 @@ test('the overview follows a node from its first webhook to failures', async ({
     await node.must(201, 'POST', '/api/webhooks?store=shop2', fields);
     await node.must(202, 'POST', '/api/events?store=shop2', {event: 'order.refunded', data: {}});
     await expect.poll(async () => (await node.get('/api/problems?store=shop2')).length).toBe(1);
-    await page.reload();
+    await page.clock.fastForward(5000);
     await expect(main.getByRole('heading', {name: '1 other tenant needs attention'})).toBeVisible();
     await expect(main.getByText(allRight)).toBeHidden();
+    await page.reload();
     await main.getByRole('tab', {name: 'All tenants'}).click();
     await expect(main.getByText('1 delivery has failed.')).toBeVisible();
     await main.getByRole('link', {name: 'shop2'}).click();
@@ -68,7 +69,7 @@ test('the overview follows a node from its first webhook to failures', async ({
   });
 });
 
-test('the overview is not green while a partition or a node is missing', async ({page, node}) => {
+test('the overview is not green while a partition, a node or disk space is missing', async ({page, node}) => {
   await node.addWebhook();
   const change = (/** @type {string} */ path, /** @type {(body: any) => void} */ edit) =>
     page.route(path, async route => {
@@ -89,6 +90,12 @@ test('the overview is not green while a partition or a node is missing', async (
   });
   await page.reload();
   await expect(page.getByText('node-2 is unreachable.')).toBeVisible();
+  await expect(page.getByText(allRight)).toBeHidden();
+
+  await page.unrouteAll({behavior: 'wait'});
+  await change('**/api/cluster', ({data}) => (data.nodes[0].disk_short = true));
+  await page.reload();
+  await expect(page.getByText('Almost no disk space left')).toBeVisible();
   await expect(page.getByText(allRight)).toBeHidden();
   await page.unrouteAll({behavior: 'ignoreErrors'});
 });

@@ -1,6 +1,6 @@
 // @ts-check
 // What the state of the cluster means: whether events are accepted, and what the next failure would do.
-import {exactTime} from './format.js';
+import {duration, exactTime} from './format.js';
 
 /** @typedef {{id: string, status: 'ready' | 'starting' | 'unreachable'}} Node */
 /** @typedef {{id: number, leader: string | null, replicas: string[], state: string, majority_lost?: {}}} Partition */
@@ -81,6 +81,23 @@ export function clusterHealth({nodes, partitions}) {
 function absent(nodes) {
   const is = (/** @type {Node['status']} */ status) => nodes.some(n => n.status === status);
   return !is('starting') ? 'unreachable' : is('unreachable') ? 'not ready' : 'starting';
+}
+
+const maxClockOffset = 2000; // ms
+
+/**
+ * nodeFaults says what is wrong with a node, apart from its status.
+ *
+ * @param {{cannot_reach: string[], disk_short: boolean, certificates: Certificate[], clock_offset_ms: number}} node
+ */
+export function nodeFaults({cannot_reach, disk_short, certificates, clock_offset_ms: offset}) {
+  return [
+    cannot_reach.length > 0 && `Can’t reach ${cannot_reach.join(', ')}`,
+    disk_short && 'Almost no disk space left',
+    ...certificates.map(c => certificateFault(c)),
+    Math.abs(offset) > maxClockOffset &&
+      `Clock is ${duration(Math.abs(offset))} ${offset > 0 ? 'ahead' : 'behind'}. Check NTP.`,
+  ].filter(Boolean);
 }
 
 const certificates = {

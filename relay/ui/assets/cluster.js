@@ -1,8 +1,8 @@
 // The Cluster page: nodes, partitions, who leads them, and what the next failure would do.
-import {html, useState, useApi, useInterval, Text, bytes, count, duration, hasRole} from './kit.js';
+import {html, useState, useApi, useInterval, Text, bytes, count, hasRole} from './kit.js';
 import {Badge, Empty, Loaded, Panel} from './parts.js';
 import {Code} from './code.js';
-import {certificateFault, clusterHealth} from './cluster-health.js';
+import {clusterHealth, nodeFaults} from './cluster-health.js';
 import {dialogs} from './cluster-dialogs.js';
 import {LeaderMap} from './leader-map.js';
 
@@ -63,19 +63,9 @@ const SingleNode = () => html`<${Panel}><${Empty} title="Running on one node">
   --cluster-ca ca.pem --cluster-cert node-1.pem --cluster-key node-1.key \\
   --join-token-file join.token`}</></></>`;
 
-const maxClockOffset = 2000; // ms
-
 const Node = ({n, onRemove}) => html`<tr>
   <td class="rest"><b><${Text}>${n.id}</></b><div class="soft small mono clip"><${Text}>${n.address}</></div>
-    ${n.cannot_reach.length > 0 && html`<div class="fault">Can’t reach ${n.cannot_reach.join(', ')}</div>`}
-    ${n.disk_short && html`<div class="fault">Almost no disk space left</div>`}
-    ${n.certificates.map(c => certificateFault(c)).map(text => text && html`<div class="fault">${text}</div>`)}
-    ${
-      Math.abs(n.clock_offset_ms) > maxClockOffset &&
-      html`<div class="fault">
-      Clock is ${duration(Math.abs(n.clock_offset_ms))} ${n.clock_offset_ms > 0 ? 'ahead' : 'behind'}. Check NTP.
-    </div>`
-    }
+    ${nodeFaults(n).map(text => html`<div class="fault">${text}</div>`)}
   </td>
   <td><${Badge} is=${n.leaving ? 'leaving' : n.status}/></td>
   <td class="hide"><${Text}>${n.zone || '–'}</></td>

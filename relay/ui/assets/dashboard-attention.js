@@ -4,7 +4,7 @@ import {html, useApi, useInterval, query, hasRole, currentStore, count, plural} 
 import {Link, Text, Time} from './kit.js';
 import {ErrorNote, Panel} from './parts.js';
 import {Problems, shownProblems} from './problems.js';
-import {clusterHealth} from './cluster-health.js';
+import {clusterHealth, nodeFaults} from './cluster-health.js';
 
 /** @typedef {{store: string, webhooks: number, failed_deliveries: number}} Trouble */
 
@@ -17,19 +17,26 @@ function usePolled(path) {
   return {...response, isMissing: Boolean(path) && !response.data};
 }
 
+/** clusterFault returns what is wrong with the cluster, or else with one of its nodes. */
+function clusterFault(/** @type {any} */ cluster) {
+  const health = clusterHealth(cluster);
+  if (health && health.level !== 'good') return health;
+  const node = cluster.nodes.find(n => nodeFaults(n).length > 0);
+  return node && {level: 'warn', title: `${node.id} needs attention.`, text: nodeFaults(node)[0]};
+}
+
 /**
  * Attention says that everything is all right only if every source has answered, completely and without a problem.
- * @param {{stats: import('./api.js').Response, isAll: boolean, hasTenants: boolean, isNew: boolean}} props
+ * @param {{stats: import('./api.js').Response, isAll: boolean, isNew: boolean}} props
  */
-export function Attention({stats, isAll, hasTenants, isNew}) {
+export function Attention({stats, isAll, isNew}) {
   const problems = usePolled(!isAll && '/api/problems' + query({limit: shownProblems})),
     cluster = usePolled(hasRole('admin') && '/api/cluster'),
-    others = usePolled(hasTenants && !isAll && '/api/stats?all_stores=true&window=1h');
+    others = usePolled(hasRole('admin') && !isAll && '/api/stats?all_stores=true&window=1h');
   const {attention, backlog} = stats.data,
     failed = attention.failed_deliveries,
     pausedSince = attention.deliveries_paused_since;
-  const health = cluster.data && clusterHealth(cluster.data),
-    isUnhealthy = health && health.level !== 'good';
+  const fault = cluster.data && clusterFault(cluster.data);
   /** @type {Trouble[]} */
   const tenants = isAll
     ? attention.stores
@@ -37,7 +44,7 @@ export function Attention({stats, isAll, hasTenants, isNew}) {
   const sources = [problems, cluster, others],
     unanswered = sources.find(source => source.error);
   const isKnown = [stats, ...sources].every(s => !s.isMissing && !s.error && !s.warnings?.length);
-  const isWrong = pausedSince || isUnhealthy || attention.webhooks || problems.total || tenants.length;
+  const isWrong = pausedSince || fault || attention.webhooks || problems.total || tenants.length;
   // Admins see a pause on every page.
   return html`
     ${unanswered && !stats.error && html`<${ErrorNote} error=${unanswered.error} retry=${unanswered.reload}/>`}
@@ -47,9 +54,9 @@ export function Attention({stats, isAll, hasTenants, isNew}) {
         missing.</div>`
     }
     ${
-      isUnhealthy &&
-      html`<div class=${'note row ' + health.level} role="status">
-        <span><b>${health.title}</b> <${Text}>${health.text}</></span>
+      fault &&
+      html`<div class=${'note row ' + fault.level} role="status">
+        <span><b>${fault.title}</b> <${Text}>${fault.text}</></span>
         <${Link} class="button mini" href="/webhooks/cluster">View cluster</></div>`
     }
     ${

@@ -24,11 +24,11 @@ export function Dashboard() {
           onChange=${all => setParams({all: all && 'true'}, {push: true})}/>`
       }
     </div>
-    <${Content} key=${isAll} isAll=${isAll} hasTenants=${hasTenants}/></div>`;
+    <${Content} key=${isAll} isAll=${isAll}/></div>`;
 }
 
-/** @param {{isAll: boolean, hasTenants: boolean}} props */
-function Content({isAll, hasTenants}) {
+/** @param {{isAll: boolean}} props */
+function Content({isAll}) {
   const [params, setParams] = useParams();
   const {range, period} = statsRange(params);
   const stats = useApi('/api/stats' + query({...period, all_stores: isAll || null}), {keepOld: true});
@@ -42,7 +42,7 @@ function Content({isAll, hasTenants}) {
   const data = isAll || webhooks.data || webhooks.error ? stats.data : undefined;
   const isUnused = isNew && !data?.events && !params.range && !params.since;
   return html`<${Loaded} of=${{...stats, data}}>${s => html`
-    <${Attention} stats=${stats} isAll=${isAll} hasTenants=${hasTenants} isNew=${isNew}/>
+    <${Attention} stats=${stats} isAll=${isAll} isNew=${isNew}/>
     ${isNew && html`<${FirstSteps}/>`}
     ${
       !isUnused &&
