@@ -58,7 +58,8 @@ func (p *problem) place() []uint64 {
 }
 
 // findProblems returns the tenant's webhooks that need attention, the worst first: those whose state is a problem, and
-// those with failed deliveries. If only names webhooks of the tenant, it skips the others.
+// those with failed deliveries. If only names webhooks of the tenant, it skips the others. The tenant may be
+// state.AllTenants.
 func findProblems(opt *Options, tenant uint32, only ...uint32) []problem {
 	return findAmongTroubled(opt, tenant, only, func(f *stateFacts, p *problem) bool {
 		// Programs know a webhook whose few attempts have all failed by its failed deliveries.
@@ -88,7 +89,12 @@ func findLimited(opt *Options, tenant uint32, only ...uint32) []problem {
 // anything is known.
 func findAmongTroubled(opt *Options, tenant uint32, only []uint32, selects func(*stateFacts, *problem) bool) (all []problem) {
 	webhooks, troubled := setOf(only...), slices.Clone(only)
-	if len(only) == 0 {
+	if tenant == state.AllTenants {
+		webhooks = relay.AllWebhooks
+		for _, t := range opt.KeyStore.Tenants("", math.MaxInt32) {
+			troubled = append(troubled, opt.Registry.Stopped(t.Ordinal)...)
+		}
+	} else if len(only) == 0 {
 		webhooks, troubled = opt.Registry.OfTenant(tenant), opt.Registry.Stopped(tenant)
 	}
 	f := gatherFacts(opt, webhooks)
@@ -96,9 +102,9 @@ func findAmongTroubled(opt *Options, tenant uint32, only []uint32, selects func(
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.health))
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.streaks)) // includes those with obstacles
 	for _, ordinal := range slices.Compact(setOf(troubled...).Ordinals) {
-		if w := opt.Registry.Webhook(ordinal); w != nil && w.Store == tenant {
-			state := f.stateOf(w)
-			if p := (problem{state, state.problem, f.counts[ordinal].Failed}); selects(f, &p) {
+		if w := opt.Registry.Webhook(ordinal); w != nil && (w.Store == tenant || tenant == state.AllTenants) {
+			c := f.stateOf(w)
+			if p := (problem{c, c.problem, f.counts[ordinal].Failed}); selects(f, &p) {
 				all = append(all, p)
 			}
 		}

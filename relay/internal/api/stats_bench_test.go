@@ -20,7 +20,7 @@ import (
 
 const (
 	benchWebhooks = 10_000
-	benchTenants  = 100 // the default tenant has half of the webhooks
+	benchTenants  = 5_001 // the default tenant has half of the webhooks, and the others one each
 	benchEvents   = 1_000_000
 	benchWeek     = 7 * 24 * time.Hour
 )

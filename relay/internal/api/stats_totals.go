@@ -90,7 +90,7 @@ func (h statsHandler) totals() error {
 	if totals.NoBacklog {
 		s.Backlog.Pending = h.countPending(tenants)
 	}
-	s.Attention = h.attention(tenants)
+	s.Attention = h.attention(owner, tenants)
 	return h.succeed(200, s, warnings...)
 }
 
@@ -165,17 +165,18 @@ func (h statsHandler) countPending(tenants []relay.Tenant) (n int64) {
 	return n
 }
 
-func (h statsHandler) attention(tenants []relay.Tenant) attentionJSON {
+func (h statsHandler) attention(owner uint32, tenants []relay.Tenant) attentionJSON {
 	a := attentionJSON{Tenants: []tenantTrouble{}}
 	if p := h.opt.Cluster.Pauses(); p.Paused() {
 		a.PausedSince = timeOrNull(max(p.Since/1000, 1))
 	}
+	byTenant := map[uint32]troubleJSON{}
+	for _, p := range findProblems(&h.opt, owner) {
+		own := byTenant[p.webhook.Store]
+		byTenant[p.webhook.Store] = troubleJSON{own.Webhooks + 1, own.Failed + p.failed}
+	}
 	for _, tenant := range tenants {
-		var own troubleJSON
-		for _, p := range findProblems(&h.opt, tenant.Ordinal) {
-			own.Webhooks, own.Failed = own.Webhooks+1, own.Failed+p.failed
-		}
-		if own.Webhooks > 0 {
+		if own, ok := byTenant[tenant.Ordinal]; ok {
 			a.Webhooks, a.Failed = a.Webhooks+own.Webhooks, a.Failed+own.Failed
 			a.Tenants = append(a.Tenants, tenantTrouble{tenant.Name, own})
 		}
