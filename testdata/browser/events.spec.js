@@ -43,7 +43,7 @@ test('a missing order is found, explained and resent in four clicks', async ({pa
   await addOrders(node, receiver);
   const clicks = await countClicks(page);
   await page.goto('/webhooks');
-  await expect(page.getByRole('heading', {name: 'Webhooks'})).toBeVisible();
+  await expect(page.getByRole('heading', {name: 'Webhooks', exact: true})).toBeVisible();
   await searchField(page).click();
   await page.keyboard.type('4711');
   await page.keyboard.press('Enter');

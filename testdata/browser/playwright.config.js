@@ -26,7 +26,8 @@ export default defineConfig({
     viewport: {width: 1280, height: 860},
     timezoneId: 'Europe/Vienna',
     locale: 'en-GB',
-    trace: {mode: 'retain-on-failure', screenshots: false},
+    // Snapshots of the page at every step take much time, and change measurements. --trace=on records them.
+    trace: {mode: 'retain-on-failure', screenshots: false, snapshots: false},
     launchOptions: {
       executablePath: chromium,
       args: [
@@ -42,14 +43,7 @@ export default defineConfig({
   projects: [
     // The result of these tests doesn't depend on the speed of the machine.
     {name: 'ui', grepInvert: /@slow/},
-    // These tests assert a time, a rate or a size of memory, and need an idle machine. Their traces have no snapshots
-    // of the page, because taking them would change the measurements.
-    {
-      name: 'slow',
-      grep: /@slow/,
-      workers: 1,
-      timeout: 30 * 60_000,
-      use: {trace: {mode: 'retain-on-failure', screenshots: false, snapshots: false}},
-    },
+    // These tests assert a time, a rate or a size of memory, and need an idle machine.
+    {name: 'slow', grep: /@slow/, workers: 1, timeout: 30 * 60_000},
   ],
 });

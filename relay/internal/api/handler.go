@@ -69,11 +69,11 @@ func (r *request) dispatch() error {
 // admit finds the route, authenticates the sender and validates everything that the route table describes. So handlers
 // only get requests that they can process.
 func (r *request) admit() error {
-	r.methods, r.variables = r.routes.findURI(r.URI())
 	method := string(r.Method())
 	if method == fasthttp.MethodHead {
 		method = fasthttp.MethodGet // the server omits the body
 	}
+	r.methods, r.variables = r.routes.findURI(method, r.URI())
 	r.route = r.methods[method]
 	if r.route == nil || !r.route.public {
 		if err := r.authenticate(); err != nil {

@@ -73,7 +73,7 @@ func (t *routeTable) methods(path string) map[string]*route {
 
 // findURI is find for the URI of a request. It does not use the normalized path, in which a name such as a/b or .. has
 // become a part of another path. An encoded slash stays encoded in its variable, because no name or id has one.
-func (t *routeTable) findURI(u *fasthttp.URI) (map[string]*route, variables) {
+func (t *routeTable) findURI(method string, u *fasthttp.URI) (map[string]*route, variables) {
 	path, sent := string(u.Path()), u.PathOriginal()
 	if path != string(sent) {
 		segments := strings.Split("/"+string(bytes.TrimLeft(sent, "/")), "/")
@@ -93,13 +93,16 @@ func (t *routeTable) findURI(u *fasthttp.URI) (map[string]*route, variables) {
 	}
 	for _, prefix := range endInName {
 		if name, ok := strings.CutPrefix(path, prefix); ok {
-			return t.find(prefix + strings.ReplaceAll(name, "/", "%2F"))
+			if methods, v := t.find(prefix + strings.ReplaceAll(name, "/", "%2F")); methods[method] != nil {
+				return methods, v
+			}
 		}
 	}
 	return nil, v
 }
 
-// endInName has the paths that are followed by a name that users choose. If the rest is not a route, all of it is the name.
+// endInName has the paths that are followed by a name that users choose. If the rest is not a route, all of it is the
+// name, for the methods that take one.
 var endInName = []string{"/api/event-types/", "/api/plugins/", "/api/stores/", "/api/keys/", "/api/cluster/nodes/"}
 
 // find returns the path's routes by method, or nil if the path does not exist.

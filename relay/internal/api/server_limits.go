@@ -35,8 +35,9 @@ func (s *Server) bodyLimits(h *fasthttp.RequestHeader) (c fasthttp.RequestConfig
 	if u.Parse(h.Host(), h.RequestURI()) != nil {
 		return c
 	}
-	methods, _ := s.routes.findURI(&u)
-	to := methods[string(h.Method())]
+	method := string(h.Method())
+	methods, _ := s.routes.findURI(method, &u)
+	to := methods[method]
 	if to == nil || to.body <= smallBody {
 		return c
 	}

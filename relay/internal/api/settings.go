@@ -70,7 +70,7 @@ func (h settingsHandler) update() error {
 			}
 		}
 		if changed.NoBuiltInTypes && !stored.NoBuiltInTypes {
-			if err := (eventTypeHandler{h.request}).checkBuiltInUnused(); err != nil {
+			if err := eventTypeHandler(h).checkBuiltInUnused(); err != nil {
 				return err
 			}
 		}

@@ -26,7 +26,9 @@ func TestStreamShapes(t *testing.T) {
 		n.Must(t, 202, "POST", "/api/events", order1("one", `,"ordering_key":"k","channels":["eu"]`))
 		got := s.Expect("event one", "attempt one")
 		e := n.Must(t, 200, "GET", "/api/events/one", "").Object(t)
-		delete(e, "deliveries")
+		for _, name := range []string{"deliveries", "not_sent", "not_sent_more"} {
+			delete(e, name)
+		}
 		e["matched"] = 1.0
 		if !reflect.DeepEqual(got[0].Data, e) {
 			t.Errorf("the stream says %v, the event is %v", got[0].Data, e)

@@ -195,7 +195,7 @@ func TestDeliveryOnTheWire(t *testing.T) {
 		n := servertest.Start(t)
 		rc := servertest.Receive(t, servertest.OK)
 		w := n.Subscribe(t, rc.URL+"/hook?a=b", `,"headers":{"X-Tenant":"blue"},"signing":["v1","v1a"],"channels":["eu","us"]`)
-		other := n.Subscribe(t, rc.URL, `,"channels":["asia"]`)
+		n.Subscribe(t, rc.URL, `,"channels":["asia"]`)
 		publish := `{"event":"order.created","id":"evt_550e8400e29b41d4a716446655440000","created_at":"2025-01-16T12:30:00+02:00","channels":["eu"],
 		"data":{"b":1.0,"2":"two","1":"<one>","n":[1e2,-0,12345678901234567890],"u":"\u2028\ud800"}}`
 		accepted := n.Must(t, 202, "POST", "/api/events", publish)
@@ -227,9 +227,9 @@ func TestDeliveryOnTheWire(t *testing.T) {
 			t.Error(err)
 		}
 		// The event lists its deliveries, the log has their details.
-		event := n.Must(t, 200, "GET", "/api/events/evt_550e8400e29b41d4a716446655440000", "").Raw
-		if !strings.Contains(event, w.ID) || strings.Contains(event, other.ID) {
-			t.Errorf("the event went to %s", event)
+		event := n.Must(t, 200, "GET", "/api/events/evt_550e8400e29b41d4a716446655440000", "").Object(t)
+		if to := event["deliveries"].([]any); len(to) != 1 || to[0].(map[string]any)["webhook_id"] != w.ID {
+			t.Errorf("the event went to %v", to)
 		}
 		var logs []map[string]any
 		servertest.Eventually(t, "a log row", func() bool {

@@ -71,11 +71,12 @@ func allResponses(t testing.TB, n *servertest.Node, header string) map[string]an
 	for _, e := range get("/api/event-types", "/api/event-types?limit=200") {
 		get("/api/event-types/{id}", "/api/event-types/"+e["name"].(string))
 	}
-	for _, path := range []string{"/api/stores", "/api/keys", "/api/audit", "/api/outages", "/api/portal-links"} {
+	for _, path := range []string{"/api/stores", "/api/keys", "/api/audit", "/api/outages", "/api/portal-links", "/api/customers", "/api/failures", "/api/jobs"} {
 		get(path, path+"?limit=200")
 	}
-	get("/api/retry-presets", "/api/retry-presets")
-	get("/api/settings", "/api/settings")
+	for _, path := range []string{"/api/retry-presets", "/api/settings", "/api/failures/causes", "/api/stats"} {
+		get(path, path)
+	}
 	for _, path := range n.Document(t).PathsWithGET() {
 		if !forms[path] && !slices.Contains(momentaryPaths, path) {
 			t.Errorf("GET %s is not compared", path)
@@ -101,7 +102,8 @@ func stored(v any) any {
 			delete(v, "pending") // a replica may be behind when it counts a webhook's deliveries
 			delete(v, "state")   // a restored cluster is paused
 		}
-		for _, moment := range []string{"series", "since", "until", "last_used_at", "stats", "failed_deliveries", "waiting"} {
+		for _, moment := range []string{"series", "since", "until", "last_used_at", "stats", "failed_deliveries", "waiting",
+			"seconds", "events_per_second", "deliveries_per_second", "deliveries_paused_since"} {
 			delete(v, moment)
 		}
 		for name := range v {

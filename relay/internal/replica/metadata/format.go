@@ -36,10 +36,15 @@ func (g *Group) CheckCommand(ctx context.Context, check func([]byte, int) ([]byt
 	return command, g.UseFormat(ctx, needs.Newest)
 }
 
+// UsesFormat reports whether commands of a format can be sent without UseFormat committing anything.
+func (g *Group) UsesFormat(format int) bool {
+	return format <= max(state.FormatDeleteReplayed, int(g.usedFormat.Load()))
+}
+
 // UseFormat commits that a format is in use. After that, no node that lacks it can join. It returns an error if some
 // node does not know the format.
 func (g *Group) UseFormat(ctx context.Context, format int) error {
-	if format <= max(state.FormatDeleteReplayed, int(g.usedFormat.Load())) {
+	if g.UsesFormat(format) {
 		return nil
 	}
 	if err := g.RequireFormat(state.Needs{Format: format}); err != nil {

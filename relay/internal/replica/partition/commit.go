@@ -52,7 +52,10 @@ func commitLoop(queue *publishQueue, commit commitFunc, stop <-chan struct{}) {
 // commit writes queued requests to the raft log as one entry, waits until it is applied, and returns
 // the result of each event.
 func (p *Partition) commit(batch []*publishRequest, count int) ([]state.Accepted, error) {
-	p.triedTotals = p.triedTotals || p.StartTotals()
+	// A publish must not wait for another node to record the format, because that node may hang.
+	if !p.triedTotals && (p.meta.UsesFormat(state.Format8) || p.meta.Leads()) {
+		p.triedTotals = p.StartTotals()
+	}
 	c := state.Accept{Stamp: p.stamp(), Events: make([]state.NewEvent, 0, count)}
 	for _, request := range batch {
 		c.Events = append(c.Events, request.events...)
