@@ -119,15 +119,3 @@ func TestLookaheadsCountTowardsTheLimitOfCost(t *testing.T) {
 		t.Error(fault)
 	}
 }
-
-func TestFormatsAcceptWhatGeneratorsMeanByThem(t *testing.T) {
-	for _, c := range []struct{ format, valid, invalid string }{
-		{"date-time", `"2025-01-16T10:30:00Z" "2025-01-16T10:30:00.5"`, `"2025-01-16" "2025-13-16T10:30:00"`},
-		{"time", `"10:30:00+01:00" "10:30:00"`, `"25:30:00"`},
-		{"duration", `"P3DT5S" "PT1.5S" "PT1,5S" "-P1D"`, `"1.5S" "PT.5S"`},
-		{"email", `"a@b.de" "jörg@bücher.de"`, `"jörg" "a@b…de"`},
-		{"ipv6", `"::1" "fe80::1%eth0"`, `"%eth0"`},
-	} {
-		checkAll(t, compile(t, `{"format":"`+c.format+`"}`), c.format, strings.Fields(c.valid), strings.Fields(c.invalid))
-	}
-}

@@ -46,7 +46,7 @@ func (all subschemas) visit(s *jsonschema.Schema, found *[]*jsonschema.Schema) *
 	if s.DynamicRef != nil || s.RecursiveRef != nil {
 		return &ValidationError{Reason: "uses $dynamicRef or $recursiveRef, which are not supported; use $ref"}
 	}
-	all[s], s.Format = describe(s), widen(s.Format)
+	all[s] = describe(s)
 	replaceComparisons(s)
 	applied := 1.0
 	for _, other := range append(present(s.If, s.Then, s.Else), all[s].always...) {
