@@ -76,8 +76,12 @@ func (f *stateFacts) conditionsOf(w *relay.Webhook) (all []condition) {
 	if f.pauses.Paused() {
 		add(relay.Obstacle{Wait: relay.WaitAllPaused, Since: f.pauses.Since})
 	}
+	plugin, inPlugin := strings.CutPrefix(attempts.Error, relay.PluginError)
 	if health.Status == "breaker_open" {
-		add(relay.Obstacle{Wait: relay.WaitOnHold, Since: health.Since, Until: health.NextAt})
+		c := add(relay.Obstacle{Wait: relay.WaitOnHold, Since: health.Since, Until: health.NextAt})
+		if inPlugin {
+			c.Plugin, c.stateKind = plugin, heldByPlugin(*c.stateKind)
+		}
 	}
 	if health.Asked {
 		c := add(relay.Obstacle{Wait: relay.WaitRetryAfter, Since: health.Since, Until: health.NextAt})
@@ -88,7 +92,6 @@ func (f *stateFacts) conditionsOf(w *relay.Webhook) (all []condition) {
 
 	failing := relay.Obstacle{Wait: relay.WaitFailing, Since: cmp.Or(health.Since, attempts.First)}
 	lost := attempts.Dead && counts.Failed > 0
-	plugin, inPlugin := strings.CutPrefix(attempts.Error, relay.PluginError)
 	switch {
 	case inPlugin && (lost || health.Status != "" || counts.Pending > 0 && lasts(attempts)):
 		failing.Wait, failing.Plugin, failing.OnError = relay.WaitPluginFailing, plugin, relay.OnErrorRetry

@@ -159,3 +159,18 @@ func TestWhichStateAWebhookHas(t *testing.T) {
 		}
 	}
 }
+
+func TestHoldCausedByAPluginDoesNotBlameTheReceiver(t *testing.T) {
+	held := []stateCase{
+		withHealth(relay.DeliveryHealth{Status: "breaker_open"}),
+		withFailures(20, "plugin: redact@1", relay.DeliveryCounts{Pending: 1}),
+	}
+	r := testRequest(t)
+	if _, s := stateWith(r, held...); s.Name != "on_hold" || !strings.HasPrefix(*s.Reason, "Plugin redact@1 has failed") {
+		t.Errorf("the tenant sees %s", asText(s))
+	}
+	r.principal.Customer = "cus_1"
+	if _, s := stateWith(r, held...); s.Name != stateAtSender || *s.Reason != senderFault {
+		t.Errorf("a customer sees %s", asText(s))
+	}
+}

@@ -131,6 +131,15 @@ func kindOf(wait relay.Wait) *stateKind {
 	return nil
 }
 
+// heldByPlugin returns how a hold is shown if a plugin has caused it, and not the receiver.
+func heldByPlugin(hold stateKind) *stateKind {
+	hold.forCustomer, hold.describe = senderFault, func(_ *request, c *condition) (string, string) {
+		return "Plugin " + c.Plugin + " has failed on every call" + c.since() + ", so deliveries are on hold.",
+			"Waiting uses up no attempts. Correct the plugin. The first success then ends the hold."
+	}
+	return &hold
+}
+
 // pluginErrorEffects has the effect of a plugin's errors and the advice, by the webhook's on_error.
 var pluginErrorEffects = map[string][2]string{
 	relay.OnErrorRetry: {"nothing is sent",
