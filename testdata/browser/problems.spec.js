@@ -47,7 +47,7 @@ test('a webhook on hold is listed first, explained and released', async ({
   await test.step('the list begins with the problems', async () => {
     await page.goto('/webhooks');
     await expect(problems.getByRole('heading')).toHaveText(
-      /^1 webhook is on hold, 1 has failed deliveries, 30 deliveries wait, the oldest/,
+      /^1 webhook is on hold, 1 is failing, 30 deliveries wait, the oldest/,
     );
     await expect(problems.locator('li')).toHaveText([
       /ERP orders.*HTTP 401.*Invalid signature.*30 waiting.*next try/s,
@@ -86,7 +86,7 @@ test('a webhook on hold is listed first, explained and released', async ({
     await problems.getByRole('button', {name: 'Test'}).click();
     await expectMessage(/200 in/);
     await expect(problems.getByRole('heading')).toHaveText(
-      '1 webhook has failed deliveries, 3 deliveries failed',
+      '1 webhook is failing, 3 deliveries failed',
     );
     await expect(page.getByRole('row', {name: /ERP orders.*Active/})).toBeVisible();
   });
@@ -128,6 +128,7 @@ test('a webhook is not green while nothing arrives', async ({page, node, receive
     await problems.getByRole('link', {name: 'Show all'}).click();
     await expect(problems.locator('li')).toHaveCount(7);
     await expect(problems.getByText('HTTP 401: Invalid signature')).toHaveCount(2);
+    await expect(problems.getByText('was switched off because the receiver answered 410')).toBeVisible();
   });
 
   await test.step('the webhook and the event say until when the receiver asked to wait', async () => {

@@ -10,15 +10,22 @@ import {count, duration, plural} from './format.js';
  *   state: State}} Problem
  */
 
-/** @type {[problem: string, one: string, many: string][]} */
+/** @type {[kind: string, one: string, many: string][]} */
 const kinds = [
   ['on_hold', 'is on hold', 'are on hold'],
+  ['retry_after', 'waits as its receiver asked', 'wait as their receivers asked'],
   ['plugin_stopped', 'waits for a stopped plugin', 'wait for stopped plugins'],
-  ['disabled', 'was switched off', 'were switched off'],
+  ['switched_off', 'was switched off', 'were switched off'],
   ['failing', 'is failing', 'are failing'],
   ['key_blocked', 'has a blocked ordering key', 'have blocked ordering keys'],
   ['failed_deliveries', 'has failed deliveries', 'have failed deliveries'],
 ];
+
+// kindOf follows the state, so that the sentence agrees with the badges. A failing plugin or filter counts as failing.
+const kindOf = (/** @type {Problem} */ {state}) =>
+  state.severity === 'problem'
+    ? state.name.replace(/^(plugin|filter)_failing$/, 'failing')
+    : 'failed_deliveries';
 
 const sumOf = (/** @type {Problem[]} */ problems, /** @type {'pending' | 'failed_deliveries'} */ name) =>
   problems.reduce((sum, problem) => sum + problem[name], 0);
@@ -34,7 +41,7 @@ export function problemSummary(problems, total = problems.length, now = Date.now
   if (total > problems.length) return plural(total, 'webhook') + ' need attention';
   const parts = [];
   for (const [kind, one, many] of kinds) {
-    const n = problems.filter(problem => problem.problem === kind).length;
+    const n = problems.filter(problem => kindOf(problem) === kind).length;
     const subject = parts.length > 0 ? count(n) : plural(n, 'webhook');
     if (n > 0) parts.push(`${subject} ${n === 1 ? one : many}`);
   }

@@ -56,11 +56,12 @@ function Line({p, isTop, onChange}) {
   );
   useInterval(15000, outages.reload, hasFailures && isTop);
   const outage = outages.data?.[0];
+  const cause = p.problem === 'disabled' ? p.state.reason : p.message;
   const failed = html`<${Link} href=${base + '/failures'}>${count(p.failed_deliveries)} failed</>`;
   return html`<li data-problem=${p.problem} data-outage=${outage && p.webhook_id}>
     <i class=${'dot' + (p.state.severity === 'problem' ? '' : ' warn')}></i>
     <${Link} class="name clip" href=${base}><${Text}>${p.webhook_name}</></>
-    <span class="cause clip" title=${p.message}><${ApiText}>${p.message}</></span>
+    <span class="cause clip" title=${cause}><${ApiText}>${cause}</></span>
     <span class="meta">
       <span class="num">${p.since && html`for <${Age} since=${p.since}/>`}</span>
       <span class="num">${p.pending > 0 ? count(p.pending) + ' waiting' : p.failed_deliveries > 0 && failed}</span>

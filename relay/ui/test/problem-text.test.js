@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import {problemSummary} from '../assets/problem-text.js';
 
 const now = Date.parse('2026-01-02T12:00:00Z');
-const problem = (kind, pending = 0, failed = 0, oldest = null) => ({
-  problem: kind,
+const problem = (name, pending = 0, failed = 0, oldest = null) => ({
+  state: {name, severity: name === 'active' ? 'ok' : 'problem'},
   pending,
   oldest_pending_at: oldest,
   failed_deliveries: failed,
@@ -22,11 +22,20 @@ test('webhooks on hold, what waits, and for how long', () => {
   );
 });
 
+test('each webhook is counted by its state', () => {
+  const states = ['retry_after', 'switched_off', 'failing', 'plugin_failing', 'filter_failing'];
+  const problems = states.map(name => problem(name));
+  assert.equal(
+    problemSummary(problems),
+    '1 webhook waits as its receiver asked, 1 was switched off, 3 are failing',
+  );
+});
+
 test('failed deliveries are counted if nothing waits', () => {
-  const text = problemSummary([problem('failed_deliveries', 0, 1)], 1, now);
+  const text = problemSummary([problem('active', 0, 1)], 1, now);
   assert.equal(text, '1 webhook has failed deliveries, 1 delivery failed');
 });
 
 test('with more problems than are listed, only their number is said', () => {
-  assert.equal(problemSummary([problem('disabled')], 23, now), '23 webhooks need attention');
+  assert.equal(problemSummary([problem('switched_off')], 23, now), '23 webhooks need attention');
 });
