@@ -18,13 +18,13 @@ test('an admin creates a tenant, changes its settings and deletes it', async ({p
 
   await page.getByRole('link', {name: 'Tenant settings'}).click();
   await page.getByLabel('Name').fill('Blue Shop');
-  await page.getByLabel('Colour').fill('blue');
+  await page.getByLabel('Color').fill('blue');
   await page.getByLabel('Rate limit').fill('5');
   await page.getByLabel('Use a schedule of this tenant').check();
   await page.getByLabel('Maximum attempts').fill('7');
   await page.getByRole('button', {name: 'Save changes'}).click();
-  await expect(page.getByLabel('Colour')).toHaveAccessibleDescription(/#rrggbb/);
-  await page.getByLabel('Colour').fill('#0055cc');
+  await expect(page.getByLabel('Color')).toHaveAccessibleDescription(/#rrggbb/);
+  await page.getByLabel('Color').fill('#0055cc');
   await node.must(200, 'PATCH', '/api/settings?store=blue', {user_agent: 'Meanwhile'});
   await saveSettings(page);
   expect(await node.get('/api/settings?store=blue')).toMatchObject({
@@ -120,4 +120,6 @@ test('a support key gets the buttons that replay, and no others', async ({page, 
   await expect(page.getByRole('button', {name: /Send Test|Pause|Switch/})).toHaveCount(0);
   await page.getByRole('link', {name: 'Tenant settings'}).click();
   await expect(page.getByLabel('User-Agent')).toBeDisabled();
+  await page.goto('/webhooks/tenants');
+  await expect(page.getByRole('main')).toHaveText(/^Tenants\s*This page needs a key with the role Admin\.$/);
 });

@@ -25,7 +25,7 @@ const noFilter = {
   ...{text: '', range: '', since: '', until: ''},
 };
 const heads = [
-  ['Status', 142],
+  ['Status', 142, 'badges'],
   ['Event', 0],
   ['HTTP', 66, 'num hide'],
   ['Attempt', 84, 'num hide'],

@@ -95,6 +95,7 @@ function Tenants({all, noun}) {
   const more = all.length > shownTenants && html`<span class="soft small">The worst ${shownTenants}</span>`;
   return html`<${Panel} title=${plural(all.length, noun + ' needs', noun + 's need') + ' attention'}
     actions=${more} flush><table>
-    <thead><tr><th>Tenant</th><th class="num">Webhooks</th><th class="num">Failed</th></tr></thead>
+    <thead><tr><th>Tenant</th><th class="num">Webhooks<span class="hide"> with problems</span></th>
+      <th class="num">Failed<span class="hide"> deliveries</span></th></tr></thead>
     <tbody>${all.slice(0, shownTenants).map(row)}</tbody></table></>`;
 }

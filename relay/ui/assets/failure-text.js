@@ -52,7 +52,6 @@ export function timeSpan(first, last, now = Date.now(), locale) {
     ...(!isToday && {month: 'short', day: 'numeric'}),
     hour: '2-digit',
     minute: '2-digit',
-    hourCycle: 'h23',
   });
   return format.formatRange(from, new Date(last));
 }

@@ -114,6 +114,9 @@ function pageAt(path) {
   }
 }
 
+const AdminsOnly = ({title}) => html`<div class="page"><h1>${title}</h1>
+  <p class="note">This page needs a key with the role Admin.</p></div>`;
+
 // ProblemCount is the number of webhooks that need attention.
 function ProblemCount() {
   const problems = useApi('/api/problems?limit=1');
@@ -151,6 +154,7 @@ function App() {
   if (state === 'failed') return html`<div class="sign"><${ErrorNote} error=${error} retry=${start}/></div>`;
   if (state === 'signedOut') return html`<${SignIn} onSignIn=${start}/>`;
   if (notice) return notice;
+  const [section = '/webhooks', , , needs = 'read'] = sections.find(([, text]) => text === current) || [];
   const links = sections.map(
     ([href, text, picture, role = 'read']) =>
       hasRole(role) &&
@@ -162,7 +166,7 @@ function App() {
     <div class="shell" inert=${state === 'expired'}>
       <div class="side">
         <${Link} class="brand" href="/webhooks/overview" aria-label="edgerelay">${logo}<span>edgerelay</span></>
-        <${TenantSwitch} section=${sections.find(([, text]) => text === current)?.[0] || '/webhooks'}/>
+        <${TenantSwitch} section=${section}/>
         <nav aria-label="Main" ref=${bar}>${links}</nav>
         <div class="foot">
           <a href="/docs">Manual</a>
@@ -172,7 +176,8 @@ function App() {
       </div>
       <div class="content">
         <${SearchField} address=${address}/>
-        <main id="main" tabindex="-1" aria-label=${title} ref=${main}><${PausedNotice}/>${page}</main>
+        <main id="main" tabindex="-1" aria-label=${title} ref=${main}><${PausedNotice}/>
+          ${hasRole(needs) ? page : html`<${AdminsOnly} title=${title}/>`}</main>
       </div>
     </div>
     ${state === 'expired' && html`<div class="cover"><${SignIn} onSignIn=${start}/></div>`}

@@ -52,7 +52,7 @@ const TextField = ({form, name, label, hint, ...rest}) => html`
 const Portal = ({form}) => html`<${Panel} title="Customer portal"><div class="stack">
   <div class="two">
     <${TextField} form=${form} name="portal.name" label="Name" hint="Your company or product, as customers know it."/>
-    <${TextField} form=${form} name="portal.color" label="Colour" placeholder="#0055cc" hint="For buttons and links."/>
+    <${TextField} form=${form} name="portal.color" label="Color" placeholder="#0055cc" hint="For buttons and links."/>
   </div>
   <${TextField} form=${form} name="portal.logo" label="Logo" type="url" hint="The https URL of an image."/>
   <${LinesField} form=${form} name="portal.origins" label="Origins"
