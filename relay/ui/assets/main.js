@@ -21,7 +21,6 @@ import {SignIn} from './signin.js';
 import {Webhooks} from './webhooks.js';
 import {Webhook} from './webhook.js';
 import {Events} from './events.js';
-import {EventPage} from './event.js';
 import {PausedNotice} from './paused.js';
 import {SearchField, SearchPage, isSearching} from './search.js';
 import {useSession, useAddress, partsOf} from './frame.js';
@@ -29,6 +28,7 @@ import {TenantSwitch, useTenantNotice} from './tenant-switch.js';
 import {loadedPage} from './page-loader.js';
 
 const Dashboard = loadedPage('./dashboard.js', 'Dashboard');
+const EventPage = loadedPage('./event.js', 'EventPage');
 const Create = loadedPage('./create.js', 'Create');
 const AllFailures = loadedPage('./failures.js', 'AllFailures');
 const EventTypes = loadedPage('./types.js', 'EventTypes');
