@@ -85,9 +85,7 @@ test('a webhook on hold is listed first, explained and released', async ({
     };
     await problems.getByRole('button', {name: 'Test'}).click();
     await expectMessage(/200 in/);
-    await expect(problems.getByRole('heading')).toHaveText(
-      '1 webhook is failing, 3 deliveries failed',
-    );
+    await expect(problems.getByRole('heading')).toHaveText('1 webhook is failing, 3 deliveries failed');
     await expect(page.getByRole('row', {name: /ERP orders.*Active/})).toBeVisible();
   });
 });
