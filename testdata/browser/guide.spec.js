@@ -103,7 +103,7 @@ test('deliveries that run out of retries are listed and replayed', async ({
     await selectable.last().check();
     await page.getByRole('button', {name: 'Replay selected'}).click();
     await expect(page.getByRole('heading', {name: '1 failed delivery'})).toBeVisible();
-    await page.getByRole('button', {name: 'Replay these 1'}).click();
+    await page.getByRole('button', {name: 'Replay this one'}).click();
     await expect(page.getByText('No failed deliveries', {exact: true})).toBeVisible();
     await page.getByLabel('Show replayed').check();
     await expect(page.getByText('Replayed', {exact: true})).toHaveCount(3);

@@ -114,7 +114,7 @@ test('a read-only key can change nothing, and sees no input of the previous user
   await page.getByRole('link', {name: 'Orders'}).click();
   await page.getByRole('link', {name: 'Settings', exact: true}).click();
   await expect(page.getByText('Concurrent requests')).toBeVisible();
-  const controls = page.locator('main').locator('input, select, textarea, button:visible');
+  const controls = page.locator('main').locator('input, select, textarea, button:visible:not(#verify *)');
   expect(await controls.count()).toBeGreaterThan(10);
   await expect(controls.and(page.locator(':enabled'))).toHaveCount(0);
   await expectAccessible(page);

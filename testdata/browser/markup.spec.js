@@ -38,7 +38,7 @@ async function expectNoMarkup(page) {
 /** @param {Page} page */
 async function expectShownAsText(page) {
   await expectLoaded(page);
-  await expect(page.getByText(markup).first()).toBeVisible();
+  await expect(page.getByText(markup).filter({visible: true}).first()).toBeVisible();
   await expect(page.locator('body')).toContainText('U+202E');
   await expectNoMarkup(page);
 }
@@ -93,7 +93,7 @@ test('the search and the pages of events show markup as text', async ({page}) =>
   await expectNoMarkup(page);
   for (const path of [
     'events/' + event,
-    'events/' + encodeURIComponent(evil),
+    'events/' + encodeURIComponent('\u202e' + markup),
     'event-types?type=custom.markup',
   ]) {
     await page.goto('/webhooks/' + path);

@@ -73,7 +73,7 @@ export const partsOf = address =>
     .map(part => {
       try {
         const decoded = decodeURIComponent(part);
-        return /[/\\?#%\s]/.test(decoded) ? part : decoded;
+        return /[/\\?#%\t\r\n]|\s$/.test(decoded) ? part : decoded;
       } catch {
         return part;
       }
