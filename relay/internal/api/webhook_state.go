@@ -79,6 +79,9 @@ func (f *stateFacts) conditionsOf(w *relay.Webhook) (all []condition) {
 	plugin, inPlugin := strings.CutPrefix(attempts.Error, relay.PluginError)
 	if health.Status == "breaker_open" {
 		c := add(relay.Obstacle{Wait: relay.WaitOnHold, Since: health.Since, Until: health.NextAt})
+		if counts.Pending == 0 && c.Until < f.now {
+			c.Until = 0 // the next attempt is made when there is a delivery
+		}
 		if inPlugin {
 			c.Plugin, c.stateKind = plugin, heldByPlugin(*c.stateKind)
 		}

@@ -130,6 +130,13 @@ func asText(s *stateJSON) string {
 	return string(text)
 }
 
+func TestHoldWithoutDeliveriesNamesNoAttemptInThePast(t *testing.T) {
+	_, s := stateWith(testRequest(t), withHealth(relay.DeliveryHealth{Status: "breaker_open", NextAt: stateBegan - 1}))
+	if s.Name != "on_hold" || s.Until != nil || *s.Reason != "The receiver has failed." {
+		t.Error(asText(s))
+	}
+}
+
 func TestWhichStateAWebhookHas(t *testing.T) {
 	paused := func(w *relay.Webhook, _ *stateFacts) { w.Paused = true }
 	allPaused := func(_ *relay.Webhook, f *stateFacts) { f.pauses = &relay.Pauses{Since: stateBegan} }

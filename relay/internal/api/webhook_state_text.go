@@ -62,7 +62,11 @@ var stateKinds = []stateKind{
 		}},
 	{wait: relay.WaitOnHold, label: "On hold", severity: severityProblem, problem: "on_hold", waiting: waitsHold,
 		describe: func(r *request, c *condition) (string, string) {
-			return "The receiver has failed" + c.since() + c.cause(r) + ". Next attempt at " + timeInText(c.Until) + ".",
+			next := ""
+			if c.Until != 0 {
+				next = " Next attempt at " + timeInText(c.Until) + "."
+			}
+			return "The receiver has failed" + c.since() + c.cause(r) + "." + next,
 				"Waiting uses up no attempts. The first success ends the hold and delivers everything that waits."
 		}},
 	{wait: relay.WaitRetryAfter, label: "Waiting", severity: severityProblem, problem: "on_hold", waiting: waitsRetryAfter,

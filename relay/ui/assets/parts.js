@@ -244,11 +244,16 @@ export function CopyButton({text, label = 'Copy'}) {
 export function useScrollToCurrent(current) {
   const bar = useRef();
   useEffect(() => {
-    const link = bar.current?.querySelector('[aria-current]')?.getBoundingClientRect();
-    if (!link) return;
-    // scrollIntoView would scroll the window too, away from the row that Back returns to.
-    const {left, right} = bar.current.getBoundingClientRect();
-    bar.current.scrollLeft += (link.left + link.right - left - right) / 2;
+    const scroll = () => {
+      const link = bar.current?.querySelector('[aria-current]')?.getBoundingClientRect();
+      if (!link) return;
+      // scrollIntoView would scroll the window too, away from the row that Back returns to.
+      const {left, right} = bar.current.getBoundingClientRect();
+      bar.current.scrollLeft += (link.left + link.right - left - right) / 2;
+    };
+    const sizes = new ResizeObserver(scroll); // it calls scroll at first, and when a link gets its count
+    for (const link of bar.current?.children || []) sizes.observe(link);
+    return () => sizes.disconnect();
   }, [current]);
   return bar;
 }

@@ -65,7 +65,7 @@ function Line({p, isTop, onChange}) {
     <span class="meta">
       <span class="num">${p.since && html`for <${Age} since=${p.since}/>`}</span>
       <span class="num">${p.pending > 0 ? count(p.pending) + ' waiting' : p.failed_deliveries > 0 && failed}</span>
-      <span class="num soft">${p.next_attempt_at && html`next try <${TimeUntil} at=${p.next_attempt_at}/>`}</span>
+      <span class="num soft">${p.pending > 0 && p.next_attempt_at && html`next try <${TimeUntil} at=${p.next_attempt_at}/>`}</span>
     </span>
     <span class="actions">${
       outage
