@@ -139,7 +139,7 @@ function plotData({points, series, step}) {
  * @param {number} props.step length of a point's period, in ms
  * @param {Series[]} props.series
  * @param {boolean} [props.isDuration] the values are in ms
- * @param {Axis} [props.axis] for values that are neither counts nor durations
+ * @param {Axis} [props.axis] for values other than counts and durations
  * @param {(point: Point) => [label: string, value: string][]} props.describe the lines of the tooltip
  * @param {(range: Range) => void} props.onSelect
  * @param {(range: Range) => void} props.onOpen

@@ -71,7 +71,11 @@ export function Attention({stats, isAll, isNew}) {
         <span><b>${plural(failed, 'delivery has', 'deliveries have')} failed.</b></span>
         ${!isAll && html`<${Link} class="button mini" href="/webhooks/failures">View failed deliveries</>`}</div>`
     }
-    ${problems.data && html`<${Problems} problems=${problems.data} total=${problems.total} onChange=${problems.reload}/>`}
+    ${
+      problems.data &&
+      html`<${Problems} problems=${problems.data} total=${problems.total}
+      onChange=${problems.reload}/>`
+    }
     ${tenants.length > 0 && html`<${Tenants} all=${tenants} noun=${isAll ? 'tenant' : 'other tenant'}/>`}
     ${
       isKnown &&

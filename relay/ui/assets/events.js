@@ -65,7 +65,8 @@ export function Events() {
   const table = () =>
     html`<${Table} list=${list} row=${row} heads=${heads} title="Newest first" actions=${actions}/>`;
   return html`<div class="page">
-    <div class="head"><div class="grow"><h1>Events</h1><p class="sub">What your application has published</p></div></div>
+    <div class="head"><div class="grow"><h1>Events</h1>
+      <p class="sub">What your application has published</p></div></div>
     <div class="filters">
       <input type="search" aria-label="Search payloads" placeholder="Search payloads" maxlength="200"
         value=${params.text || ''} onInput=${e => setParams({text: e.target.value})}/>

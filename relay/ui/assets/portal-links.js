@@ -64,7 +64,8 @@ export function CreatePortalLink({customer = '', onCreate, onClose}) {
     return html`<${Modal} key="link" title="The portal link" confirm="I have saved it" onClose=${onClose}>
       <p>Copy it now – you won’t see it again. Anyone who has it can change the webhooks of
         ${' '}<b class="wrap">${link.customer}</b>.</p>
-      <div class="row"><code class="tag wrap">${link.url}</code><${CopyButton} text=${link.url} label="Copy link"/></div>
+      <div class="row"><code class="tag wrap">${link.url}</code>
+        <${CopyButton} text=${link.url} label="Copy link"/></div>
     </>`;
   if (session.open)
     return html`<${Modal} title="Create Portal Link" onClose=${onClose}>

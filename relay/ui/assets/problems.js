@@ -33,6 +33,8 @@ export const shownProblems = 6;
  */
 export function Problems({problems, total, onChange, onMore}) {
   if (problems.length === 0) return null;
+  const line = (/** @type {Problem} */ p, /** @type {number} */ i) =>
+    html`<${Line} key=${p.webhook_id} p=${p} isTop=${i < shownProblems} onChange=${onChange}/>`;
   return html`<section class="panel problems" aria-label="Problems">
     <header><h2>${problemSummary(problems, total)}</h2>
       ${
@@ -41,7 +43,7 @@ export function Problems({problems, total, onChange, onMore}) {
           ? html`<${ActionButton} class="mini" action=${onMore}>Show more</>`
           : html`<${Link} class="button mini" href="/webhooks?status=problem">Show all</>`)
       }</header>
-    <ul>${problems.map((p, i) => html`<${Line} key=${p.webhook_id} p=${p} isTop=${i < shownProblems} onChange=${onChange}/>`)}</ul></section>`;
+    <ul>${problems.map(line)}</ul></section>`;
 }
 
 /**
@@ -57,6 +59,7 @@ function Line({p, isTop, onChange}) {
   useInterval(15000, outages.reload, hasFailures && isTop);
   const outage = outages.data?.[0];
   const cause = p.problem === 'disabled' ? p.state.reason : p.message;
+  const nextTry = p.pending > 0 && p.next_attempt_at;
   const failed = html`<${Link} href=${base + '/failures'}>${count(p.failed_deliveries)} failed</>`;
   return html`<li data-problem=${p.problem} data-outage=${outage && p.webhook_id}>
     <i class=${'dot' + (p.state.severity === 'problem' ? '' : ' warn')}></i>
@@ -65,7 +68,7 @@ function Line({p, isTop, onChange}) {
     <span class="meta">
       <span class="num">${p.since && html`for <${Age} since=${p.since}/>`}</span>
       <span class="num">${p.pending > 0 ? count(p.pending) + ' waiting' : p.failed_deliveries > 0 && failed}</span>
-      <span class="num soft">${p.pending > 0 && p.next_attempt_at && html`next try <${TimeUntil} at=${p.next_attempt_at}/>`}</span>
+      <span class="num soft">${nextTry && html`next try <${TimeUntil} at=${nextTry}/>`}</span>
     </span>
     <span class="actions">${
       outage
@@ -74,7 +77,8 @@ function Line({p, isTop, onChange}) {
           ? !(isTop && outages.loading) &&
             html`<${Link} class="button mini" href=${base + '/failures'}>View</>`
           : p.state.event_id
-            ? html`<${Link} class="button mini" href=${eventAddress(p.state.event_id, p.state.ordering_key)}>View event</>`
+            ? html`<${Link} class="button mini"
+                href=${eventAddress(p.state.event_id, p.state.ordering_key)}>View event</>`
             : hasRole('manage') && html`<${Actions} p=${p}/>`
     }</span></li>`;
 }

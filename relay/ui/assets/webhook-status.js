@@ -24,7 +24,13 @@ export function WebhookStatus({w, problem, outage, onChange}) {
       html`<div class="row spread" data-outage=${w.id}><p><${OutageText} outage=${outage}/></p>
       <div class="row"><${OutageActions} outage=${outage} onReplay=${onChange}/></div></div>`
     }
-    ${hasRole('manage') && w.quarantined.map(q => html`<${Release} plugin=${q.plugin} id=${w.id} onChange=${onChange}/>`)}
+    ${
+      hasRole('manage') &&
+      w.quarantined.map(
+        q => html`<${Release} plugin=${q.plugin} id=${w.id}
+      onChange=${onChange}/>`,
+      )
+    }
   </section>`;
 }
 

@@ -26,9 +26,8 @@ const (
 // kafka is the source of the records in Kafka topics.
 //
 // An offset is marked for the next commit once all records before it are settled. Committing it is safe even if
-// another reader owns the partition by then.
-// So rebalances need no coordination with the loop: a reader that has lost a partition still
-// publishes what it has read, and the new owner's copies are duplicates.
+// another reader owns the partition by then. So rebalances need no coordination with the loop: a reader that has lost
+// a partition still publishes what it has read, and the new owner's copies are duplicates.
 type kafka struct {
 	flags   *kafkaCmd
 	address kafkaAddress
