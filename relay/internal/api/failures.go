@@ -178,6 +178,9 @@ func (h failureHandler) replay(w *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
+	if h.principal.Customer != "" {
+		c.asAccepted = false // it would skip a plugin that was added to remove data
+	}
 	if c.single {
 		if err := h.mustExist(w, c.ids[0]); err != nil {
 			return err

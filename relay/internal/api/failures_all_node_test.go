@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -221,5 +222,24 @@ func TestCustomersSeeNoDataThatAPluginRemoves(t *testing.T) {
 		}
 		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"margin":8},"customer":"green"}`, admin)
 		servertest.Eventually(t, "the search to find an event that was sent unchanged", func() bool { return found(customer) == 1 })
+	})
+}
+
+func TestCustomersCannotReplayWithoutANewPlugin(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t, servertest.AllowLoopback...)
+		pushScript(t, n, "redact", "export default e => { delete e.data.margin; return e }")
+		rc := servertest.Receive(t, func(*http.Request) int { return 500 })
+		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"customer":"green","max_retries":1`).ID
+		admin, customer := signIn(t, n)
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"margin":7},"customer":"green"}`, admin)
+		servertest.Eventually(t, "the failure", func() bool {
+			return len(n.Must(t, 200, "GET", path+"/replay", "", admin).IDs(t)) == 1
+		})
+		n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"redact"}]}`, admin)
+		n.Must(t, 200, "POST", path+"/replay", `{"all":true,"as_accepted":true}`, customer)
+		if body := string(rc.Wait(t, 2)[1].Body); strings.Contains(body, "margin") {
+			t.Errorf("the replay sent %s", body)
+		}
 	})
 }

@@ -1483,7 +1483,7 @@ export interface ReplayFailuresRequest {
   error?: string;
   /**
    * Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to
-   * deliver it.
+   * deliver it. A customer's replay always uses the current ones.
    */
   as_accepted?: boolean;
   /** Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well. */

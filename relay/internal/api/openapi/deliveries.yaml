@@ -126,7 +126,7 @@ paths:
                 event: {$ref: '#/components/schemas/JobEvent'}
                 response_code: {type: integer, minimum: 100, maximum: 999, description: "Only deliveries whose last attempt got this response status."}
                 error: {type: string, minLength: 1, maxLength: 2000, description: "Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may differ. `GET …/replay/causes` lists the errors."}
-                as_accepted: {type: boolean, description: "Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to deliver it."}
+                as_accepted: {type: boolean, description: "Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to deliver it. A customer's replay always uses the current ones."}
                 per_second: {$ref: '#/components/schemas/JobPerSecond'}
                 dry_run: {$ref: '#/components/schemas/CountOnly'}
               oneOf:
