@@ -88,7 +88,7 @@ func TestMistakesWithTheRequestNameTheRemedy(t *testing.T) {
 		`ctx.body = 'a'`:                            "return ctx.raw(type, body)",
 		`return event.data.id + 1`:                  "whole numbers beyond 2^53 are of type BigInt",
 		`return Buffer.from('a')`:                   "Buffer is not defined: use TextEncoder",
-		`await crypto.subtle.digest('MD5', '')`:     "NotSupportedError: the hash MD5 is not available in transformations (use SHA-1, SHA-256, SHA-384 or SHA-512) at transform.js:2:",
+		`await crypto.subtle.digest('MD5', '')`:     "NotSupportedError: the hash MD5 is not available in scripts (use SHA-1, SHA-256, SHA-384 or SHA-512) at transform.js:2:",
 	} {
 		step := h.runModule(transform(t, body), "", event("evt_1", data)).Steps[0]
 		if step.Decision != relay.DecisionError || !strings.Contains(step.Reason, want) || step.Crashed {

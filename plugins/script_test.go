@@ -17,6 +17,7 @@ import (
 // script returns the module of a script.
 func script(tb testing.TB, source string) []byte {
 	tb.Helper()
+	longtest.Skip(tb) // compiling the engine takes long with the race detector
 	module, err := javascript.Pack([]byte(source))
 	must(tb, err)
 	return module
@@ -113,7 +114,7 @@ func TestScriptsDecide(t *testing.T) {
 		`return () => 1`:                     "error transform returned a value that JSON can't represent",
 		`await new Promise(() => {})`:        "error the promise never settles: a script has no timers and no network",
 		`ctx.setHeader('Host', 'x')`:         "error TypeError: the header Host can't be set",
-		`return (5).toLocaleString('ar-EG')`: "error RangeError: the locale ar-EG is not available in transformations",
+		`return (5).toLocaleString('ar-EG')`: "error RangeError: the locale ar-EG is not available in scripts",
 		`return new Intl.ListFormat()`:       "error RangeError: Intl.ListFormat is not available",
 		`await import('lodash')`:             "error ReferenceError: could not load module 'lodash': a script is one file, so bundle it",
 	} {
@@ -136,7 +137,6 @@ func TestScriptsLogAndSetHeaders(t *testing.T) {
 }
 
 func TestBrokenScriptsAreRefused(t *testing.T) {
-	longtest.Skip(t)
 	h := openHost(t)
 	for source, want := range map[string]string{
 		"export default function (event) {\n  return event.\n}": "SyntaxError: expecting field name at transform.js:3",
@@ -205,7 +205,6 @@ export default () => {
 }
 
 func TestHostileScriptsEnd(t *testing.T) {
-	longtest.Skip(t)
 	h := openHost(t)
 	for body, want := range map[string]string{
 		`for (;;) {}`:              endsFuel,
@@ -307,7 +306,6 @@ func TestScriptsNeedLittleMemory(t *testing.T) {
 
 // A script that runs out of memory or stack crashes like any other plugin, so it can be quarantined.
 func TestScriptsThatExceedLimitsCrash(t *testing.T) {
-	longtest.Skip(t)
 	h := openHost(t, func(o *Options) { o.Limits.Memory = 10 << 20 })
 	for source, want := range map[string]string{
 		`export default () => { const a = []; for (;;) a.push(new Array(1e5).fill(1)) }`: "InternalError: out of memory",

@@ -12,7 +12,7 @@
   const read = (offset, ...keys) => keys.reduce((found, key) => record(found[key]), record(offset))
 
   const refuse = (what, remedy) => {
-    throw new RangeError(`${what} is not available in transformations${remedy ? `: use ${remedy}` : ''}`)
+    throw new RangeError(`${what} is not available in scripts${remedy ? `: use ${remedy}` : ''}`)
   }
   const defined = object => Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined))
   const join = parts => parts.map(part => part.value).join('')

@@ -13,7 +13,7 @@
   define(Array.prototype, 'toSorted', function toSorted(compare) { return Array.from(this).sort(compare) })
 
   for (const name of '$1 $2 $3 $4 $5 $6 $7 $8 $9 input lastMatch lastParen leftContext rightContext'.split(' ')) {
-    const message = `RegExp.${name} is not available in transformations (use the result of exec or match)`
+    const message = `RegExp.${name} is not available in scripts (use the result of exec or match)`
     Object.defineProperty(RegExp, name, { get() { throw new TypeError(message) } })
   }
 

@@ -40,7 +40,7 @@
     #started = false // whether the stream has had a character
     constructor(label = 'utf-8', options) {
       if (!/^\s*(utf-?8|unicode-1-1-utf-8)\s*$/i.test(label)) {
-        throw new RangeError(`the encoding ${label} is not available in transformations (use utf-8)`)
+        throw new RangeError(`the encoding ${label} is not available in scripts (use utf-8)`)
       }
       this.#fatal = Boolean(options?.fatal)
       this.#ignoreBOM = Boolean(options?.ignoreBOM)
@@ -174,7 +174,7 @@
   }
 
   const unsupported = (what, remedy) =>
-    new DOMException(`${what} is not available in transformations (use ${remedy})`, 'NotSupportedError')
+    new DOMException(`${what} is not available in scripts (use ${remedy})`, 'NotSupportedError')
   const nameOf = algorithm => `${algorithm?.name ?? algorithm}`.toUpperCase()
   const hashName = algorithm => {
     const name = nameOf(algorithm)
