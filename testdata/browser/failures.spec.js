@@ -82,6 +82,11 @@ test.describe(() => {
     await expect(page.locator('[data-results]')).toHaveText('2 arrived, 2 failed again, 0 still waiting');
     await expect(page.locator('[data-job] [data-left-out]')).toContainText('CRM');
     await screenshots(page, 'replayed-all', {fullPage: true});
+
+    await page.clock.setSystemTime(Date.now() + 30 * 3600_000); // a night later, in which nothing failed
+    await page.reload();
+    await expect(page.getByRole('button', {name: 'Replay with options'})).toBeVisible();
+    await expect(page.getByRole('button', {name: 'Replay last night'})).toHaveCount(0);
   });
 });
 

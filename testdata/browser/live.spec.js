@@ -40,11 +40,11 @@ test('every event gets its outcome, not only those of the newest page', async ({
 
 test('a paused list holds new rows back until it is resumed', async ({page, node}) => {
   await openList(page, events);
-  await page.getByRole('button', {name: 'Pause'}).click();
+  await page.getByRole('button', {name: 'Pause list'}).click();
   await node.publishMany(7, 'order.shipped');
   await expect(page.getByRole('button', {name: '7 new'})).toBeVisible();
   await expect(rows(page, 'order.shipped')).toHaveCount(0);
-  await page.getByRole('button', {name: 'Resume'}).click();
+  await page.getByRole('button', {name: 'Resume list'}).click();
   await expect(rows(page, 'order.shipped')).toHaveCount(7);
 });
 

@@ -5,12 +5,20 @@ import {ActionButton, Panel} from './parts.js';
 import {errorTitle} from './delivery-error.js';
 import {causeFilter, excerptLine, replayBody, timeSpan, total} from './failure-text.js';
 import {replayResult} from './replay.js';
+import {timeFilter} from './time-range.js';
 
 const noCause = {error: '', response_code: ''};
 const maxDirect = 1000; // deliveries; more are counted and limited in the dialog
 
 const shortResult = result =>
   result.data.job_id ? replayResult(result) : 'Replaying ' + count(result.data.replayed);
+
+/** @param {import('./failure-text.js').Cause} cause */
+function overlapsLastNight(cause) {
+  const {since = '', until} = timeFilter({range: 'night'});
+  if (until && Date.parse(cause.first_failed_at) > Date.parse(until)) return false;
+  return Date.parse(cause.last_failed_at) >= Date.parse(since);
+}
 
 /**
  * ReplayButton replays at once what its text names. If that is a lot, or with asks, it opens the dialog.
@@ -70,6 +78,7 @@ export function Causes({causes, atLeast, isForAll, params, filter, replay, onOpe
       isForAll &&
       !filter.since &&
       !filter.until &&
+      (atLeast || causes.some(overlapsLastNight)) &&
       html`<button type="button" onClick=${() => onOpenDialog({range: 'night'})}>Replay last night …</button>`
     }
     ${

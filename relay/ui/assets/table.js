@@ -128,7 +128,7 @@ function NewRows({list, element}) {
 export const LiveControl = ({list}) => html`<span class="row live-control">
   <${LiveStatus} connected=${list.isConnected && !list.isPaused} otherwise=${list.isPaused ? 'Paused' : undefined}/>
   <button type="button" class="mini" aria-pressed=${list.isPaused} onClick=${() => list.setPaused(!list.isPaused)}>
-    ${list.isPaused ? 'Resume' : 'Pause'}</button></span>`;
+    ${list.isPaused ? 'Resume list' : 'Pause list'}</button></span>`;
 
 /**
  * Table draws a list of useList or useLiveList.

@@ -99,7 +99,7 @@ function TypeForm({t, types = [], onSave, onClose}) {
       ${jsonField('schema', 'Schema (optional)', 'A JSON Schema. Events whose data doesn’t satisfy it are refused.')}
       <div class="field">
         <${Checkbox} checked=${values.hidden} onChange=${hidden => change({hidden})}>Hide from customers</>
-        <span class="hint">Customers don’t see the type, and their webhooks get no events of it, not even with *.</span>
+        <span class="hint">Customers don’t see the type, and get no events of it, not even with *.</span>
       </div>
       ${form.error && html`<${ErrorNote} error=${form.error}/>`}
       <div class="row"><${SubmitButton} form=${form}>${name ? 'Save changes' : 'Create Event Type'}</></div></form></>`;
