@@ -15,7 +15,7 @@ for (const [device, size] of Object.entries({phone, desktop})) {
     await node.waitForFailures(hook, 6);
     const dialogButtons = {
       [`/webhooks/${hook}/failures`]: [/^Replay with options/, /^order\./],
-      '/webhooks/failures': [/^Replay last night/],
+      '/webhooks/failures': [/^Replay with options/],
       '/webhooks/audit': [],
       '/webhooks/cluster': [],
       '/webhooks/customers': [],
@@ -31,7 +31,7 @@ for (const [device, size] of Object.entries({phone, desktop})) {
     for (const [path, buttons] of Object.entries(dialogButtons)) {
       await page.goto(path);
       await expectLoaded(page);
-      await expectAccessibleInBothThemes(page);
+      if (size === phone) await expectAccessibleInBothThemes(page); // screenshots.spec.js has the desktop
       await expectNoSidewaysScrolling(page);
       for (const name of buttons) {
         await page.getByRole('button', {name}).first().click();
