@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/mux"
 )
 
@@ -101,6 +102,7 @@ func TestRepeatedEntriesBelowTheSnapshotAreAccepted(t *testing.T) {
 
 // Raft never answers proposals that it had not taken from its queue before its shutdown.
 func TestClosingANodeAnswersAllProposals(t *testing.T) {
+	longtest.Skip(t)
 	for range 8 {
 		synctest.Test(t, func(t *testing.T) {
 			node, groups := mustStart(t, testOptions(t, vfs.NewMem()), 1)

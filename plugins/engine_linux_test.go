@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/omnisales/edgerelay/cluster/longtest"
 )
 
 func init() {
@@ -28,6 +30,7 @@ func withoutExecutableMemory(args []string) {
 }
 
 func TestPluginsRunWithoutExecutableMemory(t *testing.T) {
+	longtest.Skip(t)
 	if executableMemoryError() != nil {
 		t.Skip("it is one of the tests that run so")
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -30,6 +31,7 @@ func TestUploadReportsATrialCall(t *testing.T) {
 }
 
 func TestUploadOfAnInvalidModuleIsRejected(t *testing.T) {
+	longtest.Skip(t)
 	h := openHost(t, func(o *Options) { o.Limits.ModuleBytes, o.Limits.Fuel = 64<<10, DefaultFuel/10 })
 	initial := func(body ...[]byte) []byte {
 		return (&module{imports: []string{"fail", "input", "meta"}, functions: []function{answer(0)}, init: join(body...), data: join(u32(1), []byte{0}, i32(0), []byte{opEnd}, name("no luck"))}).binary()

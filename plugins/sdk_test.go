@@ -9,12 +9,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 )
 
 // Each guest takes method, path and content type from the webhook's headers. Its raw body is the event's digest, its
 // HMAC, and the attempt's time.
 func TestSDKsShapeTheRequest(t *testing.T) {
+	longtest.Skip(t)
 	modules := map[string][]byte{"C": guest(t, "request"), "AssemblyScript": guest(t, "request_as"), "Rust": guest(t, "request_rs")}
 	if !raced {
 		modules["Go"] = goGuest(t, "../testdata/plugins/request")

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
@@ -143,6 +144,7 @@ func callImport(in *instance, f *hostFunc, l *relay.ResolvedPlugin, stack []uint
 
 // AssemblyScript's strings are in UTF-16, preceded by their length.
 func TestAbortOfAssemblyScriptIsReported(t *testing.T) {
+	longtest.Skip(t)
 	h := openHost(t)
 	data := func(s string) (b []byte) {
 		for _, u := range utf16.Encode([]rune(s)) {

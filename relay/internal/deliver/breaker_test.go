@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 )
@@ -12,6 +13,7 @@ import (
 // An open breaker sends one probe at a time. Failed probes use up no attempts, and the first success closes the
 // breaker.
 func TestOpenBreakerSendsSingleProbes(t *testing.T) {
+	longtest.Skip(t)
 	s := newTestNode(t)
 	var healthy atomic.Bool
 	var came atomic.Int32

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -180,6 +181,7 @@ func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 
 // A new leader finds 2000 ordering keys of a webhook. All but three wait for an hour and must not delay the others.
 func TestWaitingKeysDelayNoOtherKey(t *testing.T) {
+	longtest.Skip(t)
 	const keys = 2000
 	s := newTestNode(t)
 	var partition state.LeaderPartition

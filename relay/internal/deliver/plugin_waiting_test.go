@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -39,6 +40,7 @@ func TestErasedEventWaitingForChainIsNotSent(t *testing.T) {
 // A plugin that hangs leaves workers, memory and slots of its host to other webhooks, even if many deliveries wait for
 // it.
 func TestHangingPluginDelaysNoOther(t *testing.T) {
+	longtest.Skip(t)
 	s := newTestNode(t)
 	s.bounds = &bounds{events: 64, deliveries: 64, bytes: 1 << 20, laneParked: 16}
 	s.plugins["quick"] = unchanged

@@ -337,6 +337,7 @@ func TestRetryAfterHoldsOnEveryNode(t *testing.T) {
 // Events of one ordering key are delivered one after the other, as fast as the rate limit allows, whichever node owns
 // the webhook's quota.
 func TestOrderedDeliveriesReachRateLimit(t *testing.T) {
+	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		h := r.subscribe("line", func(h *watchedWebhook) {
 			h.Ordered, h.RateLimit = true, &relay.RateLimit{PerSecond: 60, Burst: 5}

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -41,6 +42,7 @@ func (r faultyReader) Get(key []byte) ([]byte, bool, error) {
 
 // A retry is made although a read failed when it was due.
 func TestRetryIsMadeAfterReadError(t *testing.T) {
+	longtest.Skip(t)
 	for name, table := range map[string]byte{"timers": 't', "its row": 'p', "its event": 'e'} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

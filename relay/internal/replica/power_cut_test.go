@@ -181,6 +181,7 @@ func checkDelivered(t *testing.T, s *replicatest.Instance) {
 // The power fails during uploads. An acknowledged version exists with all its bytes, whatever else was in progress, and
 // other uploads can be repeated.
 func TestAcknowledgedPluginsSurvivePowerCuts(t *testing.T) {
+	longtest.Skip(t)
 	seed := testseed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 3))
 	fs := vfs.NewCrashableMem()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -53,6 +54,7 @@ func (w *wanderer) wander(s *stack, n int) error {
 // Two tenants publish while clients read, disconnect and resume, with filters and across a restart. Each client gets
 // exactly the messages of its tenant's feed, in order and once.
 func TestResumedStreamsMissAndRepeatNothing(t *testing.T) {
+	longtest.Skip(t)
 	seed := testseed.New(t)
 	fs := vfs.NewMem()
 	small := func(o *Options) { o.RingBytes = 24 << 10 } // so small that some clients resume too late for the ring

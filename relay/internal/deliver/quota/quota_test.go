@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -17,6 +18,7 @@ var (
 // While messages are lost or late, leaders change, and nodes are cut off or killed, no webhook exceeds its concurrency
 // or its rate, and no two probes run at once. When the faults end, everything that waited is delivered.
 func TestLimitsHoldThroughFaults(t *testing.T) {
+	longtest.Skip(t)
 	for _, seed := range testseed.Several(t, *simulationRuns) {
 		s := newSimulation(
 			t,

@@ -124,6 +124,7 @@ const afterRotation = 5 * time.Minute
 
 // Rotations that begin at the same time through different nodes don't mix their keys.
 func TestConcurrentRotations(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		ids := []string{"a", "b", "c"}
 		for i, id := range ids {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/clustertest"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -192,6 +193,7 @@ func TestUnchangedChainKeepsItsRevision(t *testing.T) {
 }
 
 func TestRotationCoversURLsAndOldChains(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		m, n := putMasked(r), r.Nodes["n2"]
 		if webhooks, err := n.Service.KeyRotation.Rotate(r.Context()); err != nil || webhooks != 1 {
