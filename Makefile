@@ -1,6 +1,6 @@
 .DEFAULT_GOAL := help
 .PHONY: help build demo run quick test race reference plugins e2e browser screenshots slow vulncheck release \
-	release-test torture bench lint fuzz
+	release-test torture bench lint lint-go lint-scripts fuzz
 
 FUZZTIME ?= 30s
 # The commit of the release from which make slow tests a rolling upgrade.
@@ -84,6 +84,7 @@ slow: bin/edgerelay-$(PREVIOUS_RELEASE) ## Run the checks that take long or need
 	$(TEST) ./relay/server -run Simulation -sim.time 1m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
 	$(TEST) -tags e2e ./relay/canonical -run ECMAScript -ecmascript.values 20000
+	$(RACE) -short $(engine)
 	$(RACE) $(concurrent)
 	npm --prefix testdata/browser run slow
 	$(MAKE) screenshots
@@ -147,10 +148,14 @@ torture: ## Run the long tests: crashes, power cuts, bad networks, a million eve
 bench: build ## Measure throughput and latency on this machine
 	@bin/edgerelay bench $(BENCHFLAGS)
 
-lint: ## Run gofmt, vet, staticcheck, and check and test the scripts of the admin UI and the clients (needs Node.js, Python)
+lint: lint-go lint-scripts ## Run gofmt, vet, staticcheck, and check and test the admin UI's scripts and the clients (needs Node.js, Python)
+
+lint-go:
 	@test -z "$$(gofmt -l . | tee /dev/stderr)"
 	go vet -tags e2e,slow ./...
 	go run honnef.co/go/tools/cmd/staticcheck@v0.8.2 -checks all -tags e2e,slow ./...
+
+lint-scripts:
 	relay/ui/install
 	npm --prefix relay/ui run --silent lint
 	npm --prefix relay/ui run --silent test
