@@ -12,11 +12,12 @@ const pythonHeader = `# Generated from the OpenAPI document by ` + "`make refere
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator
+from collections.abc import AsyncGenerator, Iterator
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
 
-from ._call import Caller, path
+from ._call import path
+from ._run import AsyncRunner, Runner
 
 if sys.version_info >= (3, 11):
     from typing import NotRequired, Unpack
@@ -54,16 +55,20 @@ func pythonRoutes(m *clientModel) string {
 			b.WriteString(wrapped(f.name+": "+kind, "    ") + "\n" + pythonComment(f.text, "    "))
 		}
 	}
-	b.WriteString("\n\nclass Routes(Caller):\n    \"\"\"The API's routes. Each method has the name of its operation in the API's documentation.\"\"\"\n")
+	b.WriteString("\n\nclass Routes(Runner):\n    \"\"\"The API's routes. Each method has the name of its operation in the API's documentation.\"\"\"\n")
 	for _, o := range m.operations {
-		b.WriteString("\n" + pythonMethod(&o))
+		b.WriteString("\n" + pythonMethod(&o, false))
+	}
+	b.WriteString("\n\nclass AsyncRoutes(AsyncRunner):\n    \"\"\"The methods of `Routes`, which describes them, for asyncio.\"\"\"\n")
+	for _, o := range m.operations {
+		b.WriteString("\n" + pythonMethod(&o, true))
 	}
 	return b.String()
 }
 
 var capital = regexp.MustCompile(`[A-Z]`)
 
-func pythonMethod(o *operation) string {
+func pythonMethod(o *operation, async bool) string {
 	parameters, arguments := []string{"self"}, []string{}
 	route := `"` + o.path + `"`
 	if len(o.variables) > 0 {
@@ -87,21 +92,26 @@ func pythonMethod(o *operation) string {
 	if o.id == "testWebhook" {
 		arguments = append(arguments, "timeout=150")
 	}
-	result, call := python(o.result), ""
+	if o.result.kind == "array" {
+		arguments = append(arguments, "shape=list")
+	}
+	def, run, iterator, comment := "def", "self._run", "Iterator[%s]", pythonComment(o.summary+".\n\n"+o.text, "        ")
+	if async {
+		def, run, iterator, comment = "async def", "await self._run", "AsyncGenerator[%s, None]", ""
+	}
+	result, call, all := python(o.result), "", strings.Join(append([]string{route}, arguments...), ", ")
 	switch {
 	case o.list:
-		result = "Iterator[" + result + "]"
-		call = "return self._list(" + strings.Join(append([]string{route}, arguments...), ", ") + ")"
+		def, result, call = "def", fmt.Sprintf(iterator, result), "return self._each(self._pages("+all+"))"
 	case o.result.kind == nothingKind:
-		call = "self._delete(" + strings.Join(append([]string{route}, arguments...), ", ") + ")"
+		call = run + "(self._delete(" + all + "))"
 	case o.result.kind == "bytes":
-		call = "return self._bytes(" + route + ")"
+		call = "return " + run + "(self._plugin(" + route + "))"
 	default:
-		call = "return cast(" + quotedPython(result) + ", self._one(" + strings.Join(append([]string{`"` + o.method + `"`, route}, arguments...), ", ") + "))"
+		call = fmt.Sprintf("return cast(%q, %s(self._one(%q, %s)))", result, run, o.method, all)
 	}
 	name := strings.ToLower(capital.ReplaceAllString(o.id, "_$0"))
-	return "    def " + name + "(" + strings.Join(parameters, ", ") + ") -> " + result + ":\n" +
-		pythonComment(o.summary+".\n\n"+o.text, "        ") + "        " + call + "\n"
+	return fmt.Sprintf("    %s %s(%s) -> %s:\n%s        %s\n", def, name, strings.Join(parameters, ", "), result, comment, call)
 }
 
 func quotedPython(name string) string { return `"` + name + `"` }

@@ -12,7 +12,8 @@ from unittest import mock
 
 from edgerelay import EdgerelayError
 from edgerelay._collect import _Queue
-from edgerelay._connection import Connections, Request
+from edgerelay._connection import Connections
+from edgerelay._http import Request
 
 from .case import NodeTest
 from .node import LOST, Reply, Sent, answer, failure
@@ -128,8 +129,8 @@ class CollectTest(NodeTest):
         self.assertEqual(self.requests(), ["batch a b"])
 
     def test_interrupting_the_call_that_sends_a_batch_does_not_fail_the_others(self) -> None:
-        def interrupt(_: object, request: Request, __: float) -> None:
-            if request.path.endswith("/batch"):
+        def interrupt(_: object, request: Request) -> None:
+            if request.target.endswith("/batch"):
                 raise KeyboardInterrupt
 
         self.after(Connections, "send", interrupt)
@@ -141,7 +142,7 @@ class CollectTest(NodeTest):
 
     def test_batch_does_not_run_in_the_context_of_a_call(self) -> None:
         traces = set()
-        self.after(Connections, "send", lambda _, request, __: traces.add((request.path, TRACE.get())))
+        self.after(Connections, "send", lambda _, request: traces.add((request.target, TRACE.get())))
         self.busy()
         self.together("ab")
         self.assertEqual(traces, {("/api/events", "held"), ("/api/events/batch", "")})

@@ -46,9 +46,9 @@ class PublishTest(NodeTest):
         self.assertNotIn("Idempotency-Key", self.node.sent[0].headers)
 
     def test_times_are_sent_with_their_zone(self) -> None:
-        client = self.node.client(answer({}))
+        client = self.node.client(answer({"id": "a"}))
         noon = datetime(2025, 1, 16, 12, tzinfo=timezone(timedelta(hours=1)))
-        client.publish(event="order.created", data={"at": noon}, created_at=noon)
+        client.publish(id="a", event="order.created", data={"at": noon}, created_at=noon)
         sent = self.node.requests()[0]
         self.assertEqual((sent["created_at"], sent["data"]["at"]), 2 * ("2025-01-16T11:00:00+00:00",))
 
@@ -60,7 +60,7 @@ class PublishTest(NodeTest):
 
     def test_events_that_a_busy_node_refused_are_sent_again(self) -> None:
         batches = Batches()
-        client = self.node.client(batches)
+        client = self.node.client(batches, retries=4)
         with self.assertRaises(BatchError) as caught:
             client.publish_batch(
                 [

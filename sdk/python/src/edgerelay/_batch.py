@@ -7,9 +7,11 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, cast
 
-from ._call import encoded
 from ._errors import BatchError, EdgerelayError
-from ._retry import pause
+from ._http import Steps
+from ._json import encoded
+from ._retry import Tries
+from ._servers import Servers
 
 if TYPE_CHECKING:
     from ._routes import NewEvent, Receipt
@@ -24,6 +26,12 @@ def new_id() -> str:
     return f"evt_{uuid.uuid4().hex}"
 
 
+def id_of(event: NewEvent) -> str:
+    """Returns an event's id as it is sent, or a new one."""
+    id = event.get("id") or new_id()
+    return str(id) if isinstance(id, uuid.UUID) else id
+
+
 @dataclass
 class _Item:
     """An event as a line of NDJSON."""
@@ -36,56 +44,57 @@ class _Item:
 class Batch:
     """Publishes events in as few requests as possible, one after the other."""
 
-    def __init__(self, post: Callable[[bytes], list[Any]], retries: int) -> None:
-        self._post, self._retries = post, retries
+    def __init__(
+        self, post: Callable[[list[str], bytes], Steps[dict[str, Any]]], servers: Servers, retries: int | None
+    ) -> None:
+        self._post, self._servers, self._retries = post, servers, retries
         self._results: list[Receipt | EdgerelayError] = []
         self._stop: EdgerelayError | None = None
         """An error that later requests would get, too."""
 
-    def publish(self, events: Iterable[NewEvent]) -> list[Receipt]:
+    def publish(self, events: Iterable[NewEvent]) -> Steps[list[Receipt]]:
         items: list[_Item] = []
         size = 0
         for event in events:
             item = _item(event)
             if len(items) == _MAX_EVENTS or size + len(item.line) > _MAX_BYTES:
-                self._flush(items)
+                yield from self._flush(items)
                 items, size = [], 0
             items.append(item)
             size += len(item.line)
-        self._flush(items)
+        yield from self._flush(items)
         if any(isinstance(result, EdgerelayError) for result in self._results):
             raise BatchError(self._results)
         return cast("list[Receipt]", self._results)
 
-    def _flush(self, items: list[_Item]) -> None:
+    def _flush(self, items: list[_Item]) -> Steps[None]:
         """Sends the items until each one is accepted or permanently rejected, or the retries are used up."""
         left = [item for item in items if not item.result]
-        for tries in range(self._retries + 1):
-            if not left:
-                break
-            if tries > 0:
-                pause(tries - 1)
-            self._send(left)
-            if self._stop:
-                break
+        tries = Tries(self._servers, self._retries, True)
+        while left:
+            yield from self._send(left)
             left = [item for item in left if isinstance(item.result, EdgerelayError) and item.result.temporary]
+            if self._stop or not left:
+                break
+            tries.server = self._servers.current  # it has refused the events
+            try:
+                yield tries.failed(cast("EdgerelayError", left[0].result))
+            except EdgerelayError:
+                break
         self._results += [item.result for item in items if item.result]
 
-    def _send(self, items: list[_Item]) -> None:
+    def _send(self, items: list[_Item]) -> Steps[None]:
         try:
             if self._stop:
                 raise self._stop
-            answers = self._post(b"".join(item.line for item in items))
-            if len(answers) != len(items):
-                message = f"{len(answers)} results came for {len(items)} events"
-                raise EdgerelayError("unexpected_answer", message)
+            reply = yield from self._post([item.id for item in items], b"".join(item.line for item in items))
         except EdgerelayError as error:
-            if error.temporary or error.status in (401, 403):
+            if error.temporary or error.status in (401, 403) or 300 <= error.status < 400:
                 self._stop = error
             for item in items:
                 item.result = error._with_id(item.id)
             return
-        for item, answer in zip(items, answers, strict=True):
+        for item, answer in zip(items, reply["data"], strict=True):
             item.result = answer
             if refusal := answer.get("error"):
                 id = answer.get("id", item.id)
@@ -93,7 +102,7 @@ class Batch:
 
 
 def _item(event: NewEvent) -> _Item:
-    id = event.get("id") or new_id()
+    id = id_of(event)
     try:
         return _Item(id, encoded({**event, "id": id}) + b"\n")
     except (TypeError, ValueError) as error:

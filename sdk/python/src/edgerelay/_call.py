@@ -1,25 +1,24 @@
-"""Calls of the API."""
+"""Calls of the API as steps without I/O."""
 
 from __future__ import annotations
 
-import json
 import re
 import ssl
 import uuid
-from collections.abc import Callable, Iterator, Mapping
-from datetime import datetime
-from typing import TYPE_CHECKING, Any, TypeVar
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 from urllib.parse import quote
 
-from ._collect import Collector
-from ._connection import Connections, Request, Response, timestamp
-from ._errors import answer_of, response_error
-from ._retry import repeated
+from ._batch import Batch, id_of
+from ._errors import EdgerelayError
+from ._http import Request, Response, Steps, answer_of, is_error, response_error, target
+from ._json import ParseFloat, encoded
+from ._retry import Tries
+from ._servers import Servers
+from ._stream import Stream
 
 if TYPE_CHECKING:
-    from typing_extensions import Self
-
-    from ._routes import Warning
+    from ._routes import NewEvent, Receipt, Warning
 
 T = TypeVar("T")
 
@@ -27,131 +26,159 @@ _PAGE_SIZE = 100  # the API allows 200, but attempts contain whole bodies
 
 
 class Caller:
-    """Makes calls, and repeats them if that is safe and may help."""
+    """Decides what a call sends, what the responses mean, and whether it is repeated. `_run.py` does the I/O."""
 
     def __init__(
         self,
-        server: str = "http://127.0.0.1:8080",
-        key: str | None = None,
-        *,
-        store: str | None = None,
-        timeout: float = 30,
-        retries: int = 4,
-        collect: bool = False,
-        on_warning: Callable[[Warning], None] | None = None,
-        ssl_context: ssl.SSLContext | None = None,
+        server: str | Sequence[str],
+        key: str | None,
+        store: str | None,
+        timeout: float,
+        retries: int | None,
+        on_warning: Callable[[Warning], None] | None,
+        parse_float: ParseFloat,
+        ssl_context: ssl.SSLContext | None,
     ) -> None:
-        """Returns a client. It sends no request.
-
-        - `server`: the URL of any node.
-        - `key`: an API key. It may be left out if the node accepts local requests without a key.
-        - `store`: selects a store for an admin key. Other keys belong to one store.
-        - `timeout`: limits each try of a call, in seconds.
-        - `retries`: how often a failed call is retried.
-        - `collect`: sends concurrent calls of `publish` together in batch requests, which is faster if many threads
-          publish. Each call still gets its own result. A batch has no headers that a tracing library adds for a call.
-        - `on_warning`: gets the API's warnings: about settings that are allowed but probably wrong, and about data that
-          may be missing because nodes are down. Warnings about a published event are in its receipt instead.
-        - `ssl_context`: for a private certificate authority or a client certificate.
-        """
-        headers = {"Authorization": f"Bearer {key}"} if key else {}
+        if not re.fullmatch(r"[\t -~]*", (key or "") + (store or "")):
+            raise ValueError("the key and the store must be one line of ASCII each")
+        self._headers = {"User-Agent": "edgerelay-client-python", "Accept-Encoding": "identity"}
+        if key:
+            self._headers["Authorization"] = f"Bearer {key}".strip()
         if store:
-            headers["Edgerelay-Store"] = store
-        self._connections = Connections(server, headers, ssl_context)
-        self._timeout, self._retries, self._on_warning = timeout, retries, on_warning
-        self._collector = Collector(self._connections, retries, timeout) if collect else None
-
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
-
-    def close(self) -> None:
-        """Closes idle connections. The client can still be used."""
-        self._connections.close()
-
-    def request(
-        self,
-        method: str,
-        path: str,
-        *,
-        query: Mapping[str, Any] | None = None,
-        body: object = None,
-        timeout: float | None = None,
-    ) -> dict[str, Any]:
-        """Calls a route that has no method of its own, and returns the whole response.
-
-        The response's `data` is the result. Lists also have `next_cursor`. There may be `warnings`.
-        """
-        return self._answer(method, path, query=query, body=body, timeout=timeout)
-
-    def _answer(self, method: str, path: str, **parts: Any) -> dict[str, Any]:
-        return self._call(method, path, lambda response, _: answer_of(response), **parts)
+            self._headers["Edgerelay-Store"] = store.strip()
+        self._servers = Servers(server, ssl_context)
+        self._timeout, self._retries, self._on_warning, self._parse_float = timeout, retries, on_warning, parse_float
 
     def _call(
         self,
         method: str,
         path: str,
-        read: Callable[[Response, int], T],
+        read: Callable[[Response, Tries], T],
         *,
         query: Mapping[str, Any] | None = None,
         body: object = None,
         file: bytes | str | None = None,
         media_type: str | None = None,
         publishes: bool = False,
+        event_id: str | None = None,
         timeout: float | None = None,
-    ) -> T:
-        """Sends a request until it succeeds. `read` gets the response and the number of tries before.
+    ) -> Steps[T]:
+        """Sends a request until `read` accepts the response.
 
         A request that publishes events needs no Idempotency-Key, because their ids make it safe to send it again.
         """
-        headers = {}
+        headers = dict(self._headers)
         if method == "POST" and not publishes:
             headers["Idempotency-Key"] = str(uuid.uuid4())
         if file is not None:
             headers["Content-Type"] = media_type or ("text/javascript" if isinstance(file, str) else "application/wasm")
         elif body is not None:
             file, headers["Content-Type"] = encoded(body), "application/json"
-        request = Request(method, path, query or {}, file.encode() if isinstance(file, str) else file, headers)
+        path, file = target(path, query) if query else path, file.encode() if isinstance(file, str) else file
+        tries = Tries(self._servers, self._retries, publishes)
+        while True:
+            try:
+                response = yield Request(tries.server, method, path, headers, file, timeout or self._timeout, event_id)
+                result = read(response, tries)
+            except EdgerelayError as error:
+                pause, event_id = tries.failed(error), None
+            else:
+                tries.answered()
+                return result
+            if pause:
+                yield pause
 
-        def once(tries: int) -> T:
-            return read(self._connections.send(request, timeout or self._timeout), tries)
+    def _answer(
+        self, method: str, path: str, shape: type, fits: Callable[[Any], bool] = lambda _: True, **parts: Any
+    ) -> Steps[dict[str, Any]]:
+        """Returns the content of a successful response whose `data` has a shape and fits the request."""
 
-        return repeated(self._retries, publishes, once)
+        def read(response: Response, _: Tries) -> dict[str, Any]:
+            answer = answer_of(response, shape, self._parse_float)
+            if not answer.get("success", method == "GET") or not fits(answer["data"]):
+                raise response_error(response)
+            return answer
 
-    def _one(self, method: str, path: str, **parts: Any) -> Any:
-        answer = self._answer(method, path, **parts)
+        return self._call(method, path, read, **parts)
+
+    def _one(self, method: str, path: str, shape: type = dict, **parts: Any) -> Steps[Any]:
+        answer = yield from self._answer(method, path, shape, **parts)
         self._warn(answer)
         return answer["data"]
 
-    def _delete(self, path: str, **parts: Any) -> None:
-        def read(response: Response, tries: int) -> dict[str, Any]:
-            if response.status == 404 and tries > 0:
+    def _delete(self, path: str, **parts: Any) -> Steps[None]:
+        def read(response: Response, tries: Tries) -> dict[str, Any]:
+            if response.status == 404 and tries.uncertain and response_error(response).code == "not_found":
                 return {}  # deleted by a try whose response was lost
-            return answer_of(response)
-
-        self._warn(self._call("DELETE", path, read, **parts))
-
-    def _bytes(self, path: str) -> bytes:
-        def read(response: Response, _: int) -> bytes:
-            if response.status != 200:
+            answer = answer_of(response, dict)
+            if not answer.get("success"):
                 raise response_error(response)
+            return answer
+
+        self._warn((yield from self._call("DELETE", path, read, **parts)))
+
+    def _plugin(self, path: str) -> Steps[bytes]:
+        def read(response: Response, _: Tries) -> bytes:
+            plugin = re.search("wasm|javascript", response.headers.get("Content-Type", ""))
+            whole = response.body and response.framed and response.headers.get("Content-Encoding") in (None, "identity")
+            if response.status != 200 or not plugin:
+                raise response_error(response)
+            if not whole:
+                raise EdgerelayError("unreachable", "the download may be incomplete: a proxy has changed its length")
             return response.body
 
         return self._call("GET", path, read)
 
-    def _list(self, path: str, *, query: Mapping[str, Any]) -> Iterator[Any]:
-        """Yields the results of a list, and loads one page after the other."""
+    def _pages(self, path: str, *, query: Mapping[str, Any]) -> Iterator[Steps[list[Any]]]:
+        """Yields a call for each page of a list. Each must be run before the next is taken."""
         left, cursor = query.get("limit") or float("inf"), None
-        while True:
-            page = self.request("GET", path, query={**query, "limit": min(_PAGE_SIZE, left), "cursor": cursor})
+
+        def load() -> Steps[list[Any]]:
+            nonlocal left, cursor
+            page = yield from self._answer(
+                "GET", path, list, query={**query, "limit": min(_PAGE_SIZE, left), "cursor": cursor}
+            )
             self._warn(page)
-            yield from page["data"]
-            left -= len(page["data"])
-            cursor = page.get("next_cursor")
-            if not cursor or left <= 0:
-                return
+            left, cursor = left - len(page["data"]), page.get("next_cursor")
+            return cast("list[Any]", page["data"])
+
+        yield load()
+        while cursor and left > 0:
+            yield load()
+
+    def _publish(self, event: NewEvent) -> Steps[Receipt]:
+        id = id_of(event)
+        parts: dict[str, Any] = {"body": {**event, "id": id}, "publishes": True, "event_id": id}
+        try:
+            answer = yield from self._answer("POST", "/api/events", dict, lambda data: data.get("id") == id, **parts)
+        except EdgerelayError as error:
+            if error.temporary or error.status >= 500:
+                error.id = id
+            raise
+        receipt = cast("Receipt", answer["data"])
+        if "warnings" in answer:
+            receipt["warnings"] = answer["warnings"]
+        return receipt
+
+    def _publish_batch(self, events: Iterable[NewEvent]) -> Steps[list[Receipt]]:
+        def post(ids: list[str], lines: bytes) -> Steps[dict[str, Any]]:
+            def fits(results: list[Any]) -> bool:
+                return len(results) == len(ids) and all(
+                    is_error(result["error"]) if "error" in result else result.get("id") == id
+                    for id, result in zip(ids, results, strict=True)
+                )
+
+            parts: dict[str, Any] = {"file": lines, "media_type": "application/x-ndjson", "publishes": True}
+            return self._answer("POST", "/api/events/batch", list, fits, timeout=max(self._timeout, 60), **parts)
+
+        return Batch(post, self._servers, self._retries).publish(events)
+
+    def _stream(self, after: str, **query: str | None) -> Stream:
+        headers = {**self._headers, "Accept": "text/event-stream"}
+        request = Request(
+            self._servers.current, "GET", target("/api/events/stream", query), headers, None, self._timeout
+        )
+        return Stream(request, after, lambda: Tries(self._servers, self._retries, True), self._parse_float)
 
     def _warn(self, answer: Mapping[str, Any]) -> None:
         for warning in answer.get("warnings", []):
@@ -159,21 +186,10 @@ class Caller:
                 self._on_warning(warning)
 
 
-def encoded(value: object) -> bytes:
-    """Returns a value as JSON. Times may be of type datetime."""
-    return json.dumps(value, default=_encodable, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
-
-
-def _encodable(value: object) -> str:
-    if isinstance(value, datetime):
-        return timestamp(value)
-    raise TypeError(f"{type(value).__name__} is not a type of JSON")
-
-
 def path(template: str, *ids: str) -> str:
     """Fills a path with ids."""
     for id in ids:
         if id in ("", ".", ".."):
             raise ValueError('id must not be empty, "." or ".."')
-    rest = iter(ids)
+    rest = (str(id) if isinstance(id, uuid.UUID) else id for id in ids)
     return re.sub(r"{\w+}", lambda _: quote(next(rest), safe=""), template)

@@ -1,16 +1,20 @@
-"""The client."""
+"""The clients."""
 
 from __future__ import annotations
 
+import ssl
 import sys
-from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, Any, cast
+from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any
 
-from ._batch import Batch, new_id
-from ._call import encoded
-from ._errors import EdgerelayError
-from ._routes import NewEvent, Receipt, Routes
-from ._stream import StreamMessage, follow
+from ._collect import Collector
+from ._connection import Connections
+from ._routes import AsyncRoutes, NewEvent, Receipt, Routes, Warning
+from ._stream import StreamMessage
+
+if TYPE_CHECKING:
+    import httpx
+    from typing_extensions import Self
 
 if sys.version_info >= (3, 11):
     from typing import Unpack
@@ -21,9 +25,65 @@ elif TYPE_CHECKING:
 class Client(Routes):
     """The client of edgerelay's HTTP API. It is safe for concurrent use.
 
-    A call that fails temporarily (lost connection, status 429, 502, 503 or 504) is retried, and never takes effect
-    twice. A call that fails otherwise raises an `EdgerelayError`.
+    A call that fails temporarily (lost connection, broken answer, status 429, 502, 503 or 504) is retried, and never
+    takes effect twice. A call that fails otherwise raises an `EdgerelayError`.
     """
+
+    def __init__(
+        self,
+        server: str | Sequence[str] = "http://127.0.0.1:8080",
+        key: str | None = None,
+        *,
+        store: str | None = None,
+        timeout: float = 30,
+        retries: int | None = None,
+        collect: bool = False,
+        on_warning: Callable[[Warning], None] | None = None,
+        parse_float: Callable[[str], Any] | None = None,
+        ssl_context: ssl.SSLContext | None = None,
+    ) -> None:
+        """Returns a client. It sends no request.
+
+        - `server`: the URL of any node, or several URLs in a list or separated by commas. If one fails, the next is used.
+        - `key`: an API key. It may be left out if the node accepts local requests without a key.
+        - `store`: selects a store for an admin key. Other keys belong to one store.
+        - `timeout`: limits each try of a call, in seconds.
+        - `retries`: how often a failed call is retried. By default for 30 seconds, and at least four times.
+        - `collect`: sends concurrent calls of `publish` together in batch requests, which is faster if many threads
+          publish. Each call still gets its own result. A batch has no headers that a tracing library adds for a call.
+        - `on_warning`: gets the API's warnings: about settings that are allowed but probably wrong, and about data that
+          may be missing because nodes are down. Warnings about a published event are in its receipt instead.
+        - `parse_float`: reads numbers with a fraction or an exponent, as in `json.loads`. `Decimal` keeps their digits.
+        - `ssl_context`: for a private certificate authority or a client certificate.
+        """
+        super().__init__(server, key, store, timeout, retries, on_warning, parse_float, ssl_context)
+        self._connections = Connections(self._servers)
+        self._send = Collector(self._connections, retries).send if collect else self._connections.send
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Closes idle connections. The client can still be used."""
+        self._connections.close()
+
+    def request(
+        self,
+        method: str,
+        path: str,
+        *,
+        query: Mapping[str, Any] | None = None,
+        body: object = None,
+        timeout: float | None = None,
+    ) -> dict[str, Any]:
+        """Calls a route that has no method of its own, and returns the whole response.
+
+        The response's `data` is the result. Lists also have `next_cursor`. There may be `warnings`.
+        """
+        return self._run(self._answer(method, path, object, query=query, body=body, timeout=timeout))
 
     def publish(self, **event: Unpack[NewEvent]) -> Receipt:
         """Publishes an event. When the call returns, the event is stored on disk.
@@ -31,21 +91,7 @@ class Client(Routes):
         If you store the event's id together with the data that the event is about, you can safely publish it again
         after a crash. An event without an id gets one. If the call fails temporarily, the error has it.
         """
-        id = event.get("id") or new_id()
-        body = {**event, "id": id}
-        try:
-            if self._collector:
-                answer = self._collector.publish(id, encoded(body))
-            else:
-                answer = self._answer("POST", "/api/events", body=body, publishes=True)
-        except EdgerelayError as error:
-            if error.temporary:
-                error.id = id
-            raise
-        receipt = cast("Receipt", answer["data"])
-        if "warnings" in answer:
-            receipt["warnings"] = answer["warnings"]
-        return receipt
+        return self._run(self._publish(event))
 
     def publish_batch(self, events: Iterable[NewEvent]) -> list[Receipt]:
         """Publishes any number of events in as few requests as possible, one after the other.
@@ -56,19 +102,7 @@ class Client(Routes):
         Events that a busy node refused are sent again. They are then accepted after later events, even if those have
         the same ordering key. If no node responds or the key is rejected, the remaining events are not sent.
         """
-
-        def post(lines: bytes) -> list[Any]:
-            answer = self._answer(
-                "POST",
-                "/api/events/batch",
-                file=lines,
-                media_type="application/x-ndjson",
-                publishes=True,
-                timeout=max(self._timeout, 60),
-            )
-            return cast("list[Any]", answer["data"])
-
-        return Batch(post, self._retries).publish(events)
+        return self._run(self._publish_batch(events))
 
     def stream(
         self, *, kind: str | None = None, event: str | None = None, webhook_id: str | None = None, after: str = ""
@@ -82,5 +116,71 @@ class Client(Routes):
         - `webhook_id`: only events and attempts of this webhook.
         - `after`: the cursor of the last message that was received. By default the stream starts now.
         """
-        query = {"kind": kind, "event": event, "webhook_id": webhook_id}
-        return follow(self._connections, query, after, self._retries)
+        return self._follow(self._stream(after, kind=kind, event=event, webhook_id=webhook_id))
+
+
+class AsyncClient(AsyncRoutes):
+    """`Client` for asyncio, with the same methods. It needs httpx: `pip install "edgerelay[async]"`.
+
+    Cancelling a task ends its call at once. The call may still take effect, so give events an id of your own.
+    """
+
+    def __init__(
+        self,
+        server: str | Sequence[str] = "http://127.0.0.1:8080",
+        key: str | None = None,
+        *,
+        store: str | None = None,
+        timeout: float = 30,
+        retries: int | None = None,
+        on_warning: Callable[[Warning], None] | None = None,
+        parse_float: Callable[[str], Any] | None = None,
+        ssl_context: ssl.SSLContext | None = None,
+        http_client: httpx.AsyncClient | None = None,
+    ) -> None:
+        """Returns a client. It sends no request. `Client` describes the options.
+
+        - `http_client`: sends the requests, with its own proxy and certificates. `aclose` leaves it open.
+        """
+        from ._async_connection import AsyncConnections
+
+        if http_client and ssl_context:
+            raise ValueError("ssl_context has no effect with http_client; pass it to httpx.AsyncClient as verify")
+        super().__init__(server, key, store, timeout, retries, on_warning, parse_float, ssl_context)
+        self._connections = AsyncConnections(self._servers, http_client)
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()
+
+    async def aclose(self) -> None:
+        """Closes the connections. The client can still be used."""
+        await self._connections.close()
+
+    async def request(
+        self,
+        method: str,
+        path: str,
+        *,
+        query: Mapping[str, Any] | None = None,
+        body: object = None,
+        timeout: float | None = None,
+    ) -> dict[str, Any]:
+        """Calls a route that has no method of its own. See `Client.request`."""
+        return await self._run(self._answer(method, path, object, query=query, body=body, timeout=timeout))
+
+    async def publish(self, **event: Unpack[NewEvent]) -> Receipt:
+        """Publishes an event. See `Client.publish`."""
+        return await self._run(self._publish(event))
+
+    async def publish_batch(self, events: Iterable[NewEvent]) -> list[Receipt]:
+        """Publishes any number of events in as few requests as possible. See `Client.publish_batch`."""
+        return await self._run(self._publish_batch(events))
+
+    def stream(
+        self, *, kind: str | None = None, event: str | None = None, webhook_id: str | None = None, after: str = ""
+    ) -> AsyncGenerator[StreamMessage, None]:
+        """Follows accepted events and attempts as they happen. See `Client.stream`."""
+        return self._follow(self._stream(after, kind=kind, event=event, webhook_id=webhook_id))

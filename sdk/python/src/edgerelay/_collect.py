@@ -7,11 +7,12 @@ import os
 import threading
 import time
 from collections import OrderedDict
-from typing import Any
+from dataclasses import replace
 
-from ._connection import Connections, Request, unreachable
-from ._errors import EdgerelayError, answer_of
-from ._retry import repeated
+from ._connection import Connections
+from ._errors import EdgerelayError, unreachable
+from ._http import Request, Response, answer_of
+from ._json import encoded
 
 _MAX_REQUESTS = 2
 """The number of requests in flight from which calls wait for a batch."""
@@ -30,7 +31,7 @@ class _Call:
         self.ready = threading.Event()
         """Set when the call has to send `batch`, or when another call has sent its event."""
         self.batch: list[_Call] = []
-        self.result: dict[str, Any] | EdgerelayError | None = None
+        self.result: Response | EdgerelayError | None = None
         """What a single request would have returned or raised. It is None if the event must be sent alone."""
 
 
@@ -77,21 +78,21 @@ class Collector:
     no status or Retry-After for each event.
     """
 
-    def __init__(self, connections: Connections, retries: int, timeout: float) -> None:
-        self._connections, self._retries, self._timeout = connections, retries, timeout
+    def __init__(self, connections: Connections, retries: int | None) -> None:
+        self._connections, self._retries = connections, retries
         self._queue = _Queue()
 
-    def publish(self, id: str, body: bytes) -> dict[str, Any]:
-        def once(tries: int) -> dict[str, Any]:
-            end = time.monotonic() + self._timeout
-            result = self._collect(_Call(id, body), end) if tries == 0 and len(body) <= _MAX_EVENT_BYTES else None
-            if isinstance(result, EdgerelayError):
-                raise result
-            return result or self._send_alone(body, end)
+    def send(self, request: Request) -> Response:
+        """Sends a request, in a batch if it is the first try to publish an event and other calls are in flight."""
+        if not request.event_id or not request.body or len(request.body) > _MAX_EVENT_BYTES:
+            return self._connections.send(request)
+        end = time.monotonic() + request.timeout
+        result = self._collect(_Call(request.event_id, request.body), request, end)
+        if isinstance(result, EdgerelayError):
+            raise result
+        return result or self._send(request, end)
 
-        return repeated(self._retries, True, once)
-
-    def _collect(self, call: _Call, end: float) -> dict[str, Any] | EdgerelayError | None:
+    def _collect(self, call: _Call, request: Request, end: float) -> Response | EdgerelayError | None:
         queue = self._queue
         if queue.process != os.getpid():  # after a fork, the threads of the other calls don't exist
             queue = self._queue = _Queue()
@@ -100,37 +101,36 @@ class Collector:
             if not call.ready.wait(_seconds_until(end)):
                 raise unreachable(TimeoutError("timed out"))
             if len(call.batch) == 1:
-                return self._send_alone(call.body, end)
+                return self._send(request, end)
             if call.batch:  # in an empty context, so that the other events don't get this call's trace
-                contextvars.Context().run(self._send_batch, call.batch, end)
+                contextvars.Context().run(self._send_batch, call.batch, request, end)
             return call.result
         finally:
             queue.leave(call)
 
-    def _send_alone(self, body: bytes, end: float) -> dict[str, Any]:
-        request = Request("POST", "/api/events", {}, body, {"Content-Type": "application/json"})
-        return answer_of(self._connections.send(request, _seconds_until(end)))
+    def _send(self, request: Request, end: float) -> Response:
+        return self._connections.send(replace(request, timeout=_seconds_until(end)))
 
-    def _send_batch(self, calls: list[_Call], end: float) -> None:
+    def _send_batch(self, calls: list[_Call], request: Request, end: float) -> None:
         lines = b"\n".join(call.body for call in calls)
-        request = Request("POST", "/api/events/batch", {}, lines, {"Content-Type": "application/x-ndjson"})
+        headers = {**request.headers, "Content-Type": "application/x-ndjson"}
         try:
-            response = self._connections.send(request, _seconds_until(end))
-            results = answer_of(response)["data"]
+            response = self._send(replace(request, target="/api/events/batch", body=lines, headers=headers), end)
+            results = answer_of(response, list)["data"]
         except EdgerelayError as error:
-            if error.temporary and error.code != "unavailable" and (self._retries > 0 or error.code != "overloaded"):
+            if error.temporary and error.code != "unavailable" and (self._retries != 0 or error.code != "overloaded"):
                 for call in calls:
                     call.result = error._with_id(call.id)
             return
-        if not isinstance(results, list) or len(results) != len(calls):
+        if len(results) != len(calls):
             return
         for call, result in zip(calls, results, strict=True):
-            if "error" not in result:
-                call.result = {"data": result}
-            elif (refusal := result["error"])["code"] == "outcome_unknown":
+            if not isinstance(refusal := result.get("error"), dict):
+                call.result = replace(response, body=encoded({"success": True, "data": result}))
+            elif refusal.get("code") == "outcome_unknown":
                 call.result = EdgerelayError(
                     refusal["code"],
-                    refusal["message"],
+                    refusal.get("message", ""),
                     status=503,
                     retry_after=1,
                     request_id=response.headers.get("X-Request-Id"),

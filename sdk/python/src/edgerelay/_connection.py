@@ -1,159 +1,165 @@
-"""Single requests to a node."""
+"""Single requests with the standard library."""
 
 from __future__ import annotations
 
-import base64
 import contextlib
 import http.client
+import io
 import os
 import selectors
-import ssl
+import socket
 import time
-import urllib.parse
-import urllib.request
 import weakref
 from collections import deque
-from collections.abc import Mapping
-from dataclasses import dataclass
-from datetime import datetime, timezone
+from collections.abc import Generator
 from typing import Any
 
-from ._errors import EdgerelayError
+from ._errors import unreachable
+from ._http import Request, Response, response_error
+from ._servers import Server, Servers
+from ._stream import LONGEST_SILENCE, is_stream
 
-
-@dataclass
-class Request:
-    """A request as it is sent."""
-
-    method: str
-    path: str
-    query: Mapping[str, Any]
-    body: bytes | None
-    headers: dict[str, str]
-
-
-@dataclass
-class Response:
-    """A whole response."""
-
-    status: int
-    headers: http.client.HTTPMessage
-    body: bytes
+_FAULTS = (OSError, http.client.HTTPException)
 
 
 class Connections:
     """Sends requests, and keeps their connections open for the next ones. It is safe for concurrent use."""
 
-    def __init__(self, server: str, headers: Mapping[str, str], ssl_context: ssl.SSLContext | None) -> None:
-        url = urllib.parse.urlsplit(server)
-        if url.scheme not in ("http", "https") or not url.hostname or url.username or url.query or url.fragment:
-            raise ValueError("server must be a URL such as http://127.0.0.1:8080, without a key or parameters")
-        if any("\n" in value or "\r" in value for value in headers.values()):
-            raise ValueError("the key and the store must be one line each")
-        self._host, self._port = url.hostname, url.port
-        self._prefix = url.path.rstrip("/")
-        self._headers = {"User-Agent": "edgerelay-client-python", **headers}
-        self._ssl = (ssl_context or ssl.create_default_context()) if url.scheme == "https" else None
-        proxy = None if urllib.request.proxy_bypass(url.netloc) else urllib.request.getproxies().get(url.scheme)
-        self._proxy = urllib.parse.urlsplit(proxy) if proxy else None
-        if self._proxy and not self._ssl:  # the proxy reads the whole URL
-            self._prefix = f"http://{url.netloc}{self._prefix}"
-            self._headers.update(self._proxy_headers())
-        self._idle: deque[http.client.HTTPConnection] = deque()
+    def __init__(self, servers: Servers) -> None:
+        self._ssl = servers.ssl_context
+        self._idle = {server: deque[http.client.HTTPConnection]() for server in servers.all}
         self._process = os.getpid()
         weakref.finalize(self, _close, self._idle)
 
-    def send(self, request: Request, timeout: float) -> Response:
-        """Sends a request and reads its response, within a number of seconds."""
-        end = time.monotonic() + timeout
-        connection = self._take(timeout)
+    def send(self, request: Request) -> Response:
+        """Sends a request and reads its whole response, within its timeout."""
+        deadline = _Deadline(request.timeout)
+        connection = self._take(request.server) or self._connect(request.server, deadline)
         try:
-            response = self.start(connection, request)
-            body = bytearray()
-            while part := response.read(1 << 16):
-                body += part
-                _limit(connection, end - time.monotonic())
-        except (OSError, http.client.HTTPException) as error:
+            with _start(connection, request, deadline) as response:
+                whole = _read(response)
+        except BaseException as error:
             connection.close()
-            raise unreachable(error) from error
-        except BaseException:
-            connection.close()
+            if isinstance(error, _FAULTS):
+                raise unreachable(error) from error
             raise
-        if connection.sock:  # the node has not asked to close it
-            self._idle.append(connection)
-        return Response(response.status, response.headers, bytes(body))
+        if connection.sock and whole.status >= 200:  # after a status 1xx, the real response is still to come
+            self._idle[request.server].append(connection)
+        else:
+            connection.close()
+        return whole
 
-    def start(self, connection: http.client.HTTPConnection, request: Request) -> http.client.HTTPResponse:
-        """Sends a request, and returns the response before its body has arrived."""
-        query = urllib.parse.urlencode({k: _parameter(v) for k, v in request.query.items() if v is not None})
-        target = self._prefix + request.path + ("?" + query if query else "")
-        connection.request(request.method, target, request.body, {**self._headers, **request.headers})
-        return connection.getresponse()
-
-    def open(self, timeout: float) -> http.client.HTTPConnection:
-        """Returns a new connection, which connects with its first request."""
-        host, port = (self._proxy.hostname or "", self._proxy.port) if self._proxy else (self._host, self._port)
-        if not self._ssl:
-            return http.client.HTTPConnection(host, port, timeout=timeout)
-        connection = http.client.HTTPSConnection(host, port, timeout=timeout, context=self._ssl)
-        if self._proxy:
-            connection.set_tunnel(self._host, self._port, self._proxy_headers())
-        return connection
+    def stream(self, request: Request) -> Generator[bytes, None, None]:
+        """Yields the body of a stream as it arrives. The request's timeout applies until the body starts."""
+        deadline = _Deadline(request.timeout)
+        try:
+            with (
+                contextlib.closing(self._connect(request.server, deadline)) as connection,
+                _start(connection, request, deadline) as response,
+            ):
+                if not is_stream(Response(response.status, response.headers, b"")):
+                    raise response_error(_read(response))
+                while True:
+                    deadline.end = time.monotonic() + LONGEST_SILENCE
+                    if not (part := response.read1(1 << 16)):
+                        return
+                    yield part
+        except _FAULTS as error:
+            raise unreachable(error) from error
 
     def close(self) -> None:
         """Closes the connections that no request uses."""
         _close(self._idle)
 
-    def _take(self, timeout: float) -> http.client.HTTPConnection:
+    def _connect(self, server: Server, deadline: _Deadline) -> http.client.HTTPConnection:
+        peer = server.proxy or server
+        connection = http.client.HTTPConnection(peer.host, peer.port)
+        if server.tls or peer.tls:
+            connection = http.client.HTTPSConnection(peer.host, peer.port, context=self._ssl)
+        if server.tls and server.proxy:
+            connection.set_tunnel(server.host, server.port, server.proxy.headers)
+        try:
+            connection.timeout, connection.response_class = deadline.left(), deadline.response  # type: ignore[assignment]
+            connection.connect()
+        except _FAULTS as error:
+            connection.close()
+            raise unreachable(error, sent=False) from error
+        return connection
+
+    def _take(self, server: Server) -> http.client.HTTPConnection | None:
         if self._process != os.getpid():  # after a fork, the parent process uses the connections
             self._process = os.getpid()
             self.close()
         while True:
             try:
-                connection = self._idle.pop()
+                connection = self._idle[server].pop()
             except IndexError:
-                return self.open(timeout)
+                return None
             with selectors.DefaultSelector() as selector:
                 selector.register(connection.sock, selectors.EVENT_READ)
                 closed = selector.select(0)  # by the node
             if not closed:
-                _limit(connection, timeout)
                 return connection
             connection.close()
 
-    def _proxy_headers(self) -> dict[str, str]:
-        if not self._proxy or not self._proxy.username:
-            return {}
-        name, password = (urllib.parse.unquote(part or "") for part in (self._proxy.username, self._proxy.password))
-        return {"Proxy-Authorization": "Basic " + base64.b64encode(f"{name}:{password}".encode()).decode()}
+
+class _Deadline:
+    """The end of a try. A socket's timeout applies to each read, so a response that drips would never reach it."""
+
+    def __init__(self, seconds: float) -> None:
+        self.end = time.monotonic() + seconds
+
+    def left(self) -> float:
+        seconds = self.end - time.monotonic()
+        if seconds <= 0:
+            raise TimeoutError("timed out")
+        return min(seconds, 1e6)  # sockets refuse infinity
+
+    def response(self, sock: socket.socket, *args: Any, **options: Any) -> http.client.HTTPResponse:
+        response = http.client.HTTPResponse(sock, *args, **options)
+        response.fp = io.BufferedReader(_Reader(response.fp, sock, self))
+        return response
 
 
-def _close(idle: deque[http.client.HTTPConnection]) -> None:
-    with contextlib.suppress(IndexError):
-        while True:
-            idle.pop().close()
+class _Reader(io.RawIOBase):
+    """Reads a socket's file until a deadline."""
+
+    def __init__(self, file: io.BufferedReader, sock: socket.socket, deadline: _Deadline) -> None:
+        self._file, self._socket, self._deadline = file, sock, deadline
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int | None:
+        self._socket.settimeout(self._deadline.left())
+        return self._file.raw.readinto(buffer)
+
+    def close(self) -> None:
+        self._file.close()
+        super().close()
 
 
-def _limit(connection: http.client.HTTPConnection, seconds: float) -> None:
-    if seconds <= 0:
-        raise TimeoutError("timed out")
+def _start(connection: http.client.HTTPConnection, request: Request, deadline: _Deadline) -> http.client.HTTPResponse:
+    """Sends a request, and returns the response before its body has arrived."""
+    server, prefix, headers = request.server, request.server.prefix, request.headers
+    if server.proxy and not server.tls:  # the proxy reads the whole URL
+        prefix, headers = server.url, {**headers, **server.proxy.headers}
+    connection.response_class = deadline.response  # type: ignore[assignment]
     if connection.sock:
-        connection.sock.settimeout(seconds)
+        connection.sock.settimeout(deadline.left())
+    connection.request(request.method, prefix + request.target, request.body, headers)
+    return connection.getresponse()
 
 
-def unreachable(error: Exception) -> EdgerelayError:
-    """Returns the error of a call without a response."""
-    if isinstance(error, EdgerelayError):
-        return error
-    return EdgerelayError("unreachable", str(error) or type(error).__name__)
+def _read(response: http.client.HTTPResponse) -> Response:
+    body = b"".join(iter(lambda: response.read(1 << 16), b""))
+    if response.length:  # read with a size doesn't raise if the connection ends early
+        raise http.client.IncompleteRead(body, response.length)
+    return Response(response.status, response.headers, body, response.chunked or response.length is not None)
 
 
-def _parameter(value: object) -> str:
-    if isinstance(value, bool):
-        return str(value).lower()
-    return timestamp(value) if isinstance(value, datetime) else str(value)
-
-
-def timestamp(time: datetime) -> str:
-    """Returns a time for the API. A time without a time zone is local."""
-    return time.astimezone(timezone.utc).isoformat()
+def _close(idle: dict[Server, deque[http.client.HTTPConnection]]) -> None:
+    for connections in idle.values():
+        with contextlib.suppress(IndexError):
+            while True:
+                connections.pop().close()

@@ -2,14 +2,10 @@
 
 from __future__ import annotations
 
-import email.utils
-import json
-import time
-from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from ._connection import Response
     from ._routes import Receipt
 
 _TEMPORARY_CODES = {"overloaded", "unavailable", "meta_unavailable", "outcome_unknown"}
@@ -33,7 +29,7 @@ class EdgerelayError(Exception):
         self.code = code
         """Never changes, so programs can rely on it: `invalid`, `unauthorized`, `forbidden`, `not_found`, `conflict`,
         `id_conflict`, `too_large`, `overloaded`, `unavailable`, `outcome_unknown`, `internal` and others. It is
-        `unreachable` if there was no response.
+        `unreachable` if there was no whole response.
         """
         self.message = message
         """What is wrong and how to fix it."""
@@ -47,6 +43,8 @@ class EdgerelayError(Exception):
         """How many seconds the node asks to wait; 0 if it doesn't."""
         self.request_id = request_id
         """Identifies the request. The node's log has it too."""
+        self._sent = True
+        """False if the request has certainly not left this process."""
 
     def __str__(self) -> str:
         return f"{self.code}: {self.message}"
@@ -58,7 +56,7 @@ class EdgerelayError(Exception):
             return self.code == "unreachable" or self.code in _TEMPORARY_CODES
         if self.status == 409:
             return self.retry_after > 0  # the previous try is still in progress
-        return self.status in (429, 502, 503, 504)
+        return self.status < 300 or self.status in (429, 502, 503, 504)  # below 300, the answer was not the API's
 
     def _with_id(self, id: str) -> EdgerelayError:
         error = EdgerelayError(
@@ -87,45 +85,8 @@ class BatchError(Exception):
         return f"{len(errors)} of {len(self.results)} events were not accepted, the first: {errors[0]}"
 
 
-def answer_of(response: Response) -> dict[str, Any]:
-    """Returns the content of a successful response, and raises the error of any other."""
-    answer = parsed(response.body) if response.status < 300 else {}
-    if "data" not in answer:
-        raise response_error(response)
-    return answer
-
-
-def response_error(response: Response) -> EdgerelayError:
-    """Returns the error of an unsuccessful response. It may come from a proxy instead of the API."""
-    error = parsed(response.body).get("error")
-    if not isinstance(error, Mapping) or "code" not in error:
-        start = " ".join(response.body[:200].decode(errors="replace").split())
-        message = f"HTTP {response.status} is not an answer of edgerelay's API: {json.dumps(start)}"
-        error = {"code": f"http_{response.status}", "message": message}
-    return EdgerelayError(
-        error["code"],
-        error["message"],
-        status=response.status,
-        field=error.get("field"),
-        id=error.get("id"),
-        retry_after=_retry_after(response.headers.get("Retry-After", "")),
-        request_id=response.headers.get("X-Request-Id"),
-    )
-
-
-def parsed(body: bytes) -> dict[str, Any]:
-    """Returns the object in a JSON text, or an empty one if it has none."""
-    try:
-        value = json.loads(body)
-    except ValueError:
-        return {}
-    return value if isinstance(value, dict) else {}
-
-
-def _retry_after(header: str) -> float:
-    if header.isdecimal():
-        return int(header)
-    try:
-        return max(0, email.utils.parsedate_to_datetime(header).timestamp() - time.time())
-    except ValueError:
-        return 0
+def unreachable(cause: BaseException, sent: bool = True) -> EdgerelayError:
+    """Returns the error of a try without a whole response."""
+    error = EdgerelayError("unreachable", str(cause) or type(cause).__name__)
+    error.__cause__, error._sent = cause, sent
+    return error

@@ -1,17 +1,19 @@
-"""Retries."""
+"""When and where a failed call is tried again."""
 
 from __future__ import annotations
 
 import random
+import ssl
 import time
-from collections.abc import Callable
-from typing import TypeVar
 
 from ._errors import EdgerelayError
+from ._servers import Server, Servers
 
-T = TypeVar("T")
+_RETRIES = 4
+_SECONDS = 30
+"""By default a call is repeated until both have passed, so that it outlasts a node's restart."""
 
-LONGEST_WAIT = 60
+_LONGEST_WAIT = 60
 """The longest Retry-After, in seconds, that a call waits for. The caller has to handle longer ones."""
 
 _LONGEST_OUTAGE = 10
@@ -20,27 +22,67 @@ asks for more rejects a change until an operator acts. Its message says what to 
 """
 
 
-def repeated(retries: int, publishes: bool, call: Callable[[int], T]) -> T:
-    """Repeats a call that fails temporarily, up to `retries` times. The call gets the number of earlier tries.
+class Tries:
+    """The tries of one call. A call that publishes events is repeated even if an operator has to act first."""
 
-    A call that publishes events is repeated even if an operator has to act first.
-    """
-    tries = 0
-    while True:
-        try:
-            return call(tries)
-        except EdgerelayError as error:
-            patience = _LONGEST_OUTAGE if error.code == "unavailable" and not publishes else LONGEST_WAIT
-            if not error.temporary or tries >= retries or error.retry_after > patience:
-                raise
-            pause(tries, error.retry_after)
-        tries += 1
+    def __init__(self, servers: Servers, retries: int | None, publishes: bool) -> None:
+        self._servers, self._retries, self._publishes = servers, retries, publishes
+        self._start, self._pauses = time.monotonic(), 0
+        self._errors: dict[Server, tuple[EdgerelayError, float]] = {}
+        """The last error of each server, and its time."""
+        self.server = servers.current
+        """Gets the next try."""
+        self.failures = 0
+        self.uncertain = False
+        """Whether a failed try may have taken effect."""
+
+    def answered(self) -> None:
+        """Makes later calls stay with the server of this try."""
+        if self.failures:
+            self._servers.current = self.server
+
+    def failed(self, error: EdgerelayError, endless: bool = False) -> float:
+        """Returns the seconds to wait before the next try, or raises the error if there is none.
+
+        The delay starts at 100 ms and doubles with each pause, up to 5 s. Half of it is random.
+        """
+        if not error.temporary:
+            self.answered()
+            raise error
+        now, busy = time.monotonic(), error.status in (409, 429) or (error.status, error.code) == (0, "overloaded")
+        self.failures += 1
+        self.uncertain |= error._sent and error.status != 429
+        self._errors[self.server] = error, now
+        if not busy:
+            self._move_on()
+        if self.server not in self._errors and (endless or self._retries != 0):
+            return 0
+        if not endless and self._used_up(now):
+            raise error
+        last, then = self._errors[self.server]
+        patience = _LONGEST_OUTAGE if last.code == "unavailable" and not self._publishes else _LONGEST_WAIT
+        if not endless and last.retry_after > patience:
+            raise last
+        delay: float = min(0.1 * 2 ** min(self._pauses, 6), 5)
+        self._pauses += 1
+        return max(random.uniform(delay / 2, delay), min(last.retry_after, _LONGEST_WAIT) - (now - then))
+
+    def _move_on(self) -> None:
+        servers, failed = self._servers, self.server
+        others = servers.after(failed)
+        self.server = next((s for s in (servers.current, *others) if s not in self._errors), others[0])
+        if servers.current is failed:
+            servers.current = self.server
+
+    def _used_up(self, now: float) -> bool:
+        if self._retries is not None:
+            return self.failures > self._retries
+        hopeless = all(_is_untrusted(error) for error, _ in self._errors.values())
+        return self.failures > _RETRIES and (hopeless or now - self._start >= _SECONDS)
 
 
-def pause(tries: int, seconds: float = 0) -> None:
-    """Waits before the next try, at least for some seconds.
-
-    The delay starts at 100 ms and doubles with each try, up to 5 s. Half of it is random.
-    """
-    delay = min(0.1 * 2**tries, 5)
-    time.sleep(max(delay / 2 + random.random() * delay / 2, seconds))
+def _is_untrusted(error: BaseException | None) -> bool:
+    """Reports whether an error was caused by a certificate that can't be verified."""
+    while error and not isinstance(error, ssl.SSLCertVerificationError):
+        error = error.__cause__ or error.__context__
+    return error is not None

@@ -4,11 +4,12 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator
+from collections.abc import AsyncGenerator, Iterator
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
 
-from ._call import Caller, path
+from ._call import path
+from ._run import AsyncRunner, Runner
 
 if sys.version_info >= (3, 11):
     from typing import NotRequired, Unpack
@@ -2314,7 +2315,7 @@ class WebhookWithSecret(TypedDict):
     updated_at: str
 
 
-class Routes(Caller):
+class Routes(Runner):
     """The API's routes. Each method has the name of its operation in the API's documentation."""
 
     def list_stores(self, **query: Unpack[ListStoresQuery]) -> Iterator[Store]:
@@ -2322,14 +2323,14 @@ class Routes(Caller):
 
         Lists all tenants by name.
         """
-        return self._list("/api/stores", query=query)
+        return self._each(self._pages("/api/stores", query=query))
 
     def create_store(self, **body: Unpack[CreateStoreRequest]) -> Store:
         """Create a tenant.
 
         A tenant has its own webhooks, events, event types, plugins and API keys, and can't see those of other tenants.
         """
-        return cast("Store", self._one("POST", "/api/stores", body=body))
+        return cast("Store", self._run(self._one("POST", "/api/stores", body=body)))
 
     def delete_store(self, id: str, /) -> None:
         """Delete a tenant.
@@ -2338,28 +2339,28 @@ class Routes(Caller):
         events can no longer be read, and are deleted at the end of their retention. If the request fails, repeat it.
         The tenant `default` can't be deleted.
         """
-        self._delete(path("/api/stores/{id}", id))
+        self._run(self._delete(path("/api/stores/{id}", id)))
 
     def get_settings(self) -> StoreSettings:
         """Get the tenant's settings.
 
         The settings that apply to the whole tenant.
         """
-        return cast("StoreSettings", self._one("GET", "/api/settings"))
+        return cast("StoreSettings", self._run(self._one("GET", "/api/settings")))
 
     def put_settings(self, **body: Unpack[StoreSettings]) -> StoreSettings:
         """Change the tenant's settings.
 
         Works like `PATCH`: settings that you leave out keep their value.
         """
-        return cast("StoreSettings", self._one("PUT", "/api/settings", body=body))
+        return cast("StoreSettings", self._run(self._one("PUT", "/api/settings", body=body)))
 
     def change_settings(self, **body: Unpack[StoreSettings]) -> StoreSettings:
         """Change the tenant's settings.
 
         Settings that you leave out keep their value.
         """
-        return cast("StoreSettings", self._one("PATCH", "/api/settings", body=body))
+        return cast("StoreSettings", self._run(self._one("PATCH", "/api/settings", body=body)))
 
     def list_customers(self, **query: Unpack[ListCustomersQuery]) -> Iterator[CustomerSummary]:
         """List customers.
@@ -2367,7 +2368,7 @@ class Routes(Caller):
         Lists the customers that have a webhook or a valid portal link, by id. Customers are not created or deleted:
         they exist as long as one of these names them.
         """
-        return self._list("/api/customers", query=query)
+        return self._each(self._pages("/api/customers", query=query))
 
     def list_portal_links(self, **query: Unpack[ListPortalLinksQuery]) -> Iterator[PortalLink]:
         """List portal links.
@@ -2375,7 +2376,7 @@ class Routes(Caller):
         Lists the links that are valid, newest first. The links themselves are not shown, because only hashes are
         stored.
         """
-        return self._list("/api/portal-links", query=query)
+        return self._each(self._pages("/api/portal-links", query=query))
 
     def create_portal_link(self, **body: Unpack[CreatePortalLinkRequest]) -> PortalLinkWithUrl:
         """Create a portal link.
@@ -2384,21 +2385,21 @@ class Routes(Caller):
         and replays failed deliveries. It sees nothing of other customers. Create a link whenever a customer opens the
         portal in your application.
         """
-        return cast("PortalLinkWithUrl", self._one("POST", "/api/portal-links", body=body))
+        return cast("PortalLinkWithUrl", self._run(self._one("POST", "/api/portal-links", body=body)))
 
     def delete_portal_link(self, id: str, /) -> None:
         """Revoke a portal link.
 
         The link stops working immediately, on all nodes.
         """
-        self._delete(path("/api/portal-links/{id}", id))
+        self._run(self._delete(path("/api/portal-links/{id}", id)))
 
     def list_keys(self, **query: Unpack[ListQuery]) -> Iterator[Key]:
         """List API keys.
 
         Lists API keys, newest first. The keys themselves are not shown, because only their hashes are stored.
         """
-        return self._list("/api/keys", query=query)
+        return self._each(self._pages("/api/keys", query=query))
 
     def create_key(self, **body: Unpack[CreateKeyRequest]) -> KeyWithKey:
         """Create an API key.
@@ -2406,21 +2407,21 @@ class Routes(Caller):
         Save the `key` from the response: it is shown only once. The first key must have the role `admin`. After it is
         created, every request needs a key.
         """
-        return cast("KeyWithKey", self._one("POST", "/api/keys", body=body))
+        return cast("KeyWithKey", self._run(self._one("POST", "/api/keys", body=body)))
 
     def delete_key(self, id: str, /) -> None:
         """Revoke an API key.
 
         The key stops working immediately, on all nodes. An admin key can't revoke itself if it is the last one.
         """
-        self._delete(path("/api/keys/{id}", id))
+        self._run(self._delete(path("/api/keys/{id}", id)))
 
     def list_audit(self, **query: Unpack[ListQuery]) -> Iterator[Audit]:
         """List the audit log.
 
         Lists who changed what, newest first: in all tenants, or in the one that the request names.
         """
-        return self._list("/api/audit", query=query)
+        return self._each(self._pages("/api/audit", query=query))
 
     def get_cluster(self) -> Cluster:
         """Get the cluster's state.
@@ -2428,7 +2429,7 @@ class Routes(Caller):
         Returns the nodes and partitions as they are now. A node that doesn't respond within a second is `unreachable`.
         This also works when the majority of the nodes is down.
         """
-        return cast("Cluster", self._one("GET", "/api/cluster"))
+        return cast("Cluster", self._run(self._one("GET", "/api/cluster")))
 
     def rebalance_cluster(self) -> Cluster:
         """Rebalance the partition leaders.
@@ -2439,7 +2440,7 @@ class Routes(Caller):
         The leaders move one after another, each after its attempts in progress have ended. The response doesn't wait
         for that; the first node in `replicas` is the one that will lead.
         """
-        return cast("Cluster", self._one("POST", "/api/cluster/rebalance"))
+        return cast("Cluster", self._run(self._one("POST", "/api/cluster/rebalance")))
 
     def pause_deliveries(self) -> Cluster:
         """Pause all deliveries.
@@ -2451,14 +2452,14 @@ class Routes(Caller):
         A restored cluster (`edgerelay cluster restore`) starts paused. Returns 503 if a node runs a version that
         doesn't support the pause.
         """
-        return cast("Cluster", self._one("POST", "/api/cluster/pause"))
+        return cast("Cluster", self._run(self._one("POST", "/api/cluster/pause")))
 
     def resume_deliveries(self) -> Cluster:
         """Resume all deliveries.
 
         Pending deliveries are made now.
         """
-        return cast("Cluster", self._one("POST", "/api/cluster/resume"))
+        return cast("Cluster", self._run(self._one("POST", "/api/cluster/resume")))
 
     def rotate_secret_key(self, **body: Unpack[RotateSecretKeyRequest]) -> SecretKeys:
         """Replace the key that encrypts secrets.
@@ -2471,7 +2472,7 @@ class Routes(Caller):
         after each rotation: new backups need it.
         Returns 409 if a node is down, if another rotation is running, or if the old key is still needed.
         """
-        return cast("SecretKeys", self._one("POST", "/api/cluster/rotate-secret-key", body=body))
+        return cast("SecretKeys", self._run(self._one("POST", "/api/cluster/rotate-secret-key", body=body)))
 
     def remove_node(self, id: str, /, **query: Unpack[RemoveNodeQuery]) -> None:
         """Remove a node.
@@ -2482,7 +2483,7 @@ class Routes(Caller):
         You can also remove a node that is down. Returns 409 if fewer ready nodes would remain than a partition has
         `replicas`, unless `force` is true, and always if one of its partitions has lost its majority.
         """
-        self._delete(path("/api/cluster/nodes/{id}", id), query=query)
+        self._run(self._delete(path("/api/cluster/nodes/{id}", id), query=query))
 
     def repartition_cluster(self, **body: Unpack[RepartitionClusterRequest]) -> Cluster:
         """Change the number of partitions.
@@ -2493,7 +2494,7 @@ class Routes(Caller):
         Does nothing if the cluster already has this number of partitions, so it is safe to repeat. When nodes join and
         there are fewer than 1.3 partitions per node, the cluster changes the number by itself.
         """
-        return cast("Cluster", self._one("POST", "/api/cluster/partitions", body=body))
+        return cast("Cluster", self._run(self._one("POST", "/api/cluster/partitions", body=body)))
 
     def set_replicas(self, **body: Unpack[SetReplicasRequest]) -> Cluster:
         """Change the number of replicas.
@@ -2503,7 +2504,7 @@ class Routes(Caller):
         `moving` until they have their replicas. Safe to repeat.
         Returns 409 if the cluster has fewer than five nodes for five replicas.
         """
-        return cast("Cluster", self._one("POST", "/api/cluster/replicas", body=body))
+        return cast("Cluster", self._run(self._one("POST", "/api/cluster/replicas", body=body)))
 
     def repair_cluster(self, **body: Unpack[RepairClusterRequest]) -> Repair:
         """Rebuild partitions that have lost their majority.
@@ -2514,7 +2515,7 @@ class Routes(Caller):
         The other partitions keep working. The response doesn't wait until the rebuilt partitions are copied to other
         nodes: they are `moving` until then. Safe to repeat.
         """
-        return cast("Repair", self._one("POST", "/api/cluster/repair", body=body))
+        return cast("Repair", self._run(self._one("POST", "/api/cluster/repair", body=body)))
 
     def confirm_clock(self) -> Cluster:
         """Confirm the time after a clock jump.
@@ -2522,14 +2523,14 @@ class Routes(Caller):
         Makes all nodes trust their current time immediately. Expired data is deleted by this time, and data that was
         stored with a later time gets the current time. Without this request, that takes a day or longer.
         """
-        return cast("Cluster", self._one("POST", "/api/cluster/confirm-clock"))
+        return cast("Cluster", self._run(self._one("POST", "/api/cluster/confirm-clock")))
 
     def transfer_partition(self, id: str, /, **body: Unpack[TransferPartitionRequest]) -> Cluster:
         """Move a partition's leadership.
 
         Makes a node the leader of the partition, now and in the future. Responds when the node leads.
         """
-        return cast("Cluster", self._one("POST", path("/api/cluster/partitions/{id}/transfer", id), body=body))
+        return cast("Cluster", self._run(self._one("POST", path("/api/cluster/partitions/{id}/transfer", id), body=body)))
 
     def list_attempts(self, id: str, /, **query: Unpack[ListAttemptsQuery]) -> Iterator[Attempt]:
         """List a webhook's attempts.
@@ -2537,7 +2538,7 @@ class Routes(Caller):
         Lists every HTTP request to the webhook, newest first. Filtered pages may be short or even empty; continue until
         `next_cursor` is null.
         """
-        return self._list(path("/api/webhooks/{id}/logs", id), query=query)
+        return self._each(self._pages(path("/api/webhooks/{id}/logs", id), query=query))
 
     def get_stats(self, id: str, /, **query: Unpack[GetStatsQuery]) -> Stats:
         """Show a webhook's statistics.
@@ -2545,7 +2546,7 @@ class Routes(Caller):
         Test events are not counted. Use either `window`, or `since` and `until`. Without any of them the response has
         the last 24 hours.
         """
-        return cast("Stats", self._one("GET", path("/api/webhooks/{id}/stats", id), query=query))
+        return cast("Stats", self._run(self._one("GET", path("/api/webhooks/{id}/stats", id), query=query)))
 
     def get_totals(self, **query: Unpack[GetTotalsQuery]) -> Totals:
         """Show the statistics of all webhooks.
@@ -2554,7 +2555,7 @@ class Routes(Caller):
         deleted tenants with `all_stores`. Test events and duplicates are not counted. If a partition can't be read, its
         figures are missing and `warnings` says so.
         """
-        return cast("Totals", self._one("GET", "/api/stats", query=query))
+        return cast("Totals", self._run(self._one("GET", "/api/stats", query=query)))
 
     def test_webhook(self, id: str, /, **body: Unpack[TestWebhookRequest]) -> Attempt:
         """Send a test event.
@@ -2563,7 +2564,7 @@ class Routes(Caller):
         `X-Webhook-Test: true` and an event id that starts with `evt_test_`. There is one attempt and no retry. The
         response is 200 with the attempt, whether it succeeded or failed.
         """
-        return cast("Attempt", self._one("POST", path("/api/webhooks/{id}/test", id), body=body, timeout=150))
+        return cast("Attempt", self._run(self._one("POST", path("/api/webhooks/{id}/test", id), body=body, timeout=150)))
 
     def list_failures(self, id: str, /, **query: Unpack[ListFailuresQuery]) -> Iterator[Failure]:
         """List failed deliveries.
@@ -2571,7 +2572,7 @@ class Routes(Caller):
         Lists the webhook's deliveries that have used up their attempts, newest first. They are kept until they expire,
         also after a replay. Filtered pages may be short or even empty; continue until `next_cursor` is null.
         """
-        return self._list(path("/api/webhooks/{id}/replay", id), query=query)
+        return self._each(self._pages(path("/api/webhooks/{id}/replay", id), query=query))
 
     def replay_failures(self, id: str, /, **body: Unpack[ReplayFailuresRequest]) -> Replayed:
         """Replay failed deliveries.
@@ -2582,7 +2583,7 @@ class Routes(Caller):
         Use exactly one of `failure_id`, `failure_ids`, `since`/`until` and `all`. With the last two, `event`,
         `response_code` and `error` select some of the deliveries.
         """
-        return cast("Replayed", self._one("POST", path("/api/webhooks/{id}/replay", id), body=body))
+        return cast("Replayed", self._run(self._one("POST", path("/api/webhooks/{id}/replay", id), body=body)))
 
     def list_failure_causes(self, id: str, /, **query: Unpack[ListFailureCausesQuery]) -> list[FailureCause]:
         """Group failed deliveries by cause.
@@ -2592,7 +2593,7 @@ class Routes(Caller):
         To list or replay the deliveries of a group, send its `response_code` and `error` with the same filters. Leave
         out what is null.
         """
-        return cast("list[FailureCause]", self._one("GET", path("/api/webhooks/{id}/replay/causes", id), query=query))
+        return cast("list[FailureCause]", self._run(self._one("GET", path("/api/webhooks/{id}/replay/causes", id), query=query, shape=list)))
 
     def list_all_failures(self, **query: Unpack[ListAllFailuresQuery]) -> Iterator[Failure]:
         """List failed deliveries of all webhooks.
@@ -2600,14 +2601,14 @@ class Routes(Caller):
         Lists the tenant's deliveries that have used up their attempts, newest first. Filtered pages may be short or
         even empty; continue until `next_cursor` is null.
         """
-        return self._list("/api/failures", query=query)
+        return self._each(self._pages("/api/failures", query=query))
 
     def list_all_failure_causes(self, **query: Unpack[ListAllFailureCausesQuery]) -> list[FailureCause]:
         """Group failed deliveries of all webhooks by cause.
 
         Groups the tenant's failed deliveries like `GET /api/webhooks/{id}/replay/causes` does for one webhook.
         """
-        return cast("list[FailureCause]", self._one("GET", "/api/failures/causes", query=query))
+        return cast("list[FailureCause]", self._run(self._one("GET", "/api/failures/causes", query=query, shape=list)))
 
     def replay_all_failures(self, **body: Unpack[ReplayAllFailuresRequest]) -> Replayed:
         """Replay failed deliveries of all webhooks.
@@ -2618,7 +2619,7 @@ class Routes(Caller):
 
         Use either `since`/`until` or `all`. `event`, `response_code` and `error` select some of the deliveries.
         """
-        return cast("Replayed", self._one("POST", "/api/failures/replay", body=body))
+        return cast("Replayed", self._run(self._one("POST", "/api/failures/replay", body=body)))
 
     def list_outages(self, **query: Unpack[ListOutagesQuery]) -> Iterator[Outage]:
         """List outages of receivers.
@@ -2628,7 +2629,7 @@ class Routes(Caller):
         replay them, send `{"since": …}` to `POST /api/webhooks/{id}/replay`. To survive the next outage, give the
         webhook a longer retry schedule.
         """
-        return self._list("/api/outages", query=query)
+        return self._each(self._pages("/api/outages", query=query))
 
     def list_problems(self, **query: Unpack[ListProblemsQuery]) -> Iterator[Problem]:
         """List webhooks that need attention.
@@ -2638,7 +2639,7 @@ class Routes(Caller):
         however many healthy webhooks there are, so you can repeat it every few seconds; with `limit=1` it returns the
         number of problems in `total`.
         """
-        return self._list("/api/problems", query=query)
+        return self._each(self._pages("/api/problems", query=query))
 
     def list_jobs(self, id: str, /, **query: Unpack[ListQuery]) -> Iterator[Job]:
         """List a webhook's jobs.
@@ -2646,14 +2647,14 @@ class Routes(Caller):
         Lists the webhook's replays and resends that run in the background, newest first. The newest 100 are kept until
         the webhook is deleted.
         """
-        return self._list(path("/api/webhooks/{id}/jobs", id), query=query)
+        return self._each(self._pages(path("/api/webhooks/{id}/jobs", id), query=query))
 
     def list_jobs_for_all_webhooks(self, **query: Unpack[ListQuery]) -> Iterator[Job]:
         """List the jobs for all webhooks.
 
         Lists the jobs that `POST /api/failures/replay` has started, newest first. The newest 100 are kept.
         """
-        return self._list("/api/jobs", query=query)
+        return self._each(self._pages("/api/jobs", query=query))
 
     def get_job(self, id: str, /) -> Job:
         """Get a job.
@@ -2661,14 +2662,14 @@ class Routes(Caller):
         Shows the job's progress. Repeat the request while `status` is `running`. After that, `results` changes until no
         delivery is `waiting`.
         """
-        return cast("Job", self._one("GET", path("/api/jobs/{id}", id)))
+        return cast("Job", self._run(self._one("GET", path("/api/jobs/{id}", id))))
 
     def cancel_job(self, id: str, /) -> Job:
         """Cancel a job.
 
         Stops the job. Deliveries that it has already queued are still made. Returns 409 if the job has finished.
         """
-        return cast("Job", self._one("DELETE", path("/api/jobs/{id}", id)))
+        return cast("Job", self._run(self._one("DELETE", path("/api/jobs/{id}", id))))
 
     def resend_events(self, id: str, /, **body: Unpack[ResendEventsRequest]) -> Replayed:
         """Resend events.
@@ -2686,7 +2687,7 @@ class Routes(Caller):
 
         Use either `event_id`, or `missing` with `since` or `while_switched_off`.
         """
-        return cast("Replayed", self._one("POST", path("/api/webhooks/{id}/resend", id), body=body))
+        return cast("Replayed", self._run(self._one("POST", path("/api/webhooks/{id}/resend", id), body=body)))
 
     def give_up_delivery(self, id: str, /, **body: Unpack[GiveUpDeliveryRequest]) -> Delivery:
         """Give up a delivery.
@@ -2695,7 +2696,7 @@ class Routes(Caller):
         is sent, and you can replay the delivery later. No `delivery.dead` is published. Safe to repeat.
         Returns 409 if the delivery has ended in another way, or if its first attempt is in progress.
         """
-        return cast("Delivery", self._one("POST", path("/api/webhooks/{id}/give-up", id), body=body))
+        return cast("Delivery", self._run(self._one("POST", path("/api/webhooks/{id}/give-up", id), body=body)))
 
     def list_events(self, **query: Unpack[ListEventsQuery]) -> Iterator[Event]:
         """List events.
@@ -2704,14 +2705,14 @@ class Routes(Caller):
         is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the
         search has come.
         """
-        return self._list("/api/events", query=query)
+        return self._each(self._pages("/api/events", query=query))
 
     def get_event(self, id: str, /, **query: Unpack[GetEventQuery]) -> Event:
         """Get an event.
 
         Returns the event with its deliveries to all webhooks, and why other webhooks did not get it.
         """
-        return cast("Event", self._one("GET", path("/api/events/{id}", id), query=query))
+        return cast("Event", self._run(self._one("GET", path("/api/events/{id}", id), query=query)))
 
     def erase_event_data(self, id: str, /, **query: Unpack[EraseEventDataQuery]) -> None:
         """Erase an event's data.
@@ -2725,14 +2726,14 @@ class Routes(Caller):
         the data is erased but may still be on a disk, or that not all nodes could be searched for events with this id.
         Repeat the request until it succeeds.
         """
-        self._delete(path("/api/events/{id}/data", id), query=query)
+        self._run(self._delete(path("/api/events/{id}/data", id), query=query))
 
     def list_plugins(self, **query: Unpack[ListQuery]) -> Iterator[Plugin]:
         """List plugins.
 
         Lists the newest version of each plugin by name.
         """
-        return self._list("/api/plugins", query=query)
+        return self._each(self._pages("/api/plugins", query=query))
 
     def push_plugin(self, file: bytes | str, /, **query: Unpack[PushPluginQuery]) -> PluginWithCompileMs:
         """Upload a plugin.
@@ -2752,14 +2753,14 @@ class Routes(Caller):
         The .wasm file, by default at most 8 MiB (flag `--plugin-module-bytes`), or a script in JavaScript of at most 1
         MiB.
         """
-        return cast("PluginWithCompileMs", self._one("POST", "/api/plugins", file=file, query=query))
+        return cast("PluginWithCompileMs", self._run(self._one("POST", "/api/plugins", file=file, query=query)))
 
     def get_plugin(self, name: str, /) -> Plugin:
         """Get a plugin.
 
         Returns the newest version, or the one in the path.
         """
-        return cast("Plugin", self._one("GET", path("/api/plugins/{name}", name)))
+        return cast("Plugin", self._run(self._one("GET", path("/api/plugins/{name}", name))))
 
     def delete_plugin(self, name: str, /) -> None:
         """Delete a plugin.
@@ -2767,21 +2768,21 @@ class Routes(Caller):
         Deletes one version, or all versions if the path has none. Returns 409 if a webhook uses it. Events that were
         already published with this version are still delivered through it. Version numbers are not reused.
         """
-        self._delete(path("/api/plugins/{name}", name))
+        self._run(self._delete(path("/api/plugins/{name}", name)))
 
     def list_plugin_versions(self, name: str, /, **query: Unpack[ListQuery]) -> Iterator[Plugin]:
         """List a plugin's versions.
 
         Lists the plugin's versions, newest first, without deleted ones.
         """
-        return self._list(path("/api/plugins/{name}/versions", name), query=query)
+        return self._each(self._pages(path("/api/plugins/{name}/versions", name), query=query))
 
     def pull_plugin(self, name: str, /) -> bytes:
         """Download a plugin.
 
         Returns the newest version, or the one in the path, exactly as it was uploaded: a script or a module.
         """
-        return self._bytes(path("/api/plugins/{name}/module", name))
+        return self._run(self._plugin(path("/api/plugins/{name}/module", name)))
 
     def test_code(self, **body: Unpack[TestCodeRequest]) -> DryRun:
         """Test code before its upload.
@@ -2792,7 +2793,7 @@ class Routes(Caller):
 
         The code, and either a published event (`event_id`) or one that you make up (`event` and `data`).
         """
-        return cast("DryRun", self._one("POST", "/api/plugins/test", body=body))
+        return cast("DryRun", self._run(self._one("POST", "/api/plugins/test", body=body)))
 
     def test_plugin(self, name: str, /, **body: Unpack[TestPluginRequest]) -> DryRun:
         """Test a plugin.
@@ -2803,7 +2804,7 @@ class Routes(Caller):
         Either a published event (`event_id`) or one that you make up (`event` and `data`). At most 64 KiB plus twice
         the flag `--max-event-bytes`.
         """
-        return cast("DryRun", self._one("POST", path("/api/plugins/{name}/test", name), body=body))
+        return cast("DryRun", self._run(self._one("POST", path("/api/plugins/{name}/test", name), body=body)))
 
     def release_plugin(self, id: str, name: str, /) -> Webhook:
         """Release a plugin from quarantine.
@@ -2811,7 +2812,7 @@ class Routes(Caller):
         The webhook's waiting deliveries are processed again. Returns 404 if the plugin is not in quarantine for this
         webhook.
         """
-        return cast("Webhook", self._one("POST", path("/api/webhooks/{id}/plugins/{name}/release", id, name)))
+        return cast("Webhook", self._run(self._one("POST", path("/api/webhooks/{id}/plugins/{name}/release", id, name))))
 
     def preview_webhook(self, id: str, /, **body: Unpack[WebhookChange]) -> Preview:
         """Preview a change of a webhook.
@@ -2824,7 +2825,7 @@ class Routes(Caller):
 
         The body of a change, such as `filter`, `plugins` or `events`.
         """
-        return cast("Preview", self._one("POST", path("/api/webhooks/{id}/preview", id), body=body))
+        return cast("Preview", self._run(self._one("POST", path("/api/webhooks/{id}/preview", id), body=body)))
 
     def preview_plugin(self, name: str, file: bytes | str, /, **query: Unpack[PreviewPluginQuery]) -> PluginPreview:
         """Preview an upload.
@@ -2835,18 +2836,18 @@ class Routes(Caller):
 
         The same as in an upload.
         """
-        return cast("PluginPreview", self._one("POST", path("/api/plugins/{name}/preview", name), file=file, query=query))
+        return cast("PluginPreview", self._run(self._one("POST", path("/api/plugins/{name}/preview", name), file=file, query=query)))
 
     def list_event_types(self, **query: Unpack[ListQuery]) -> Iterator[EventType]:
         """List event types.
 
         Lists the built-in event types, then the tenant's own by name. A customer's key gets no hidden types.
         """
-        return self._list("/api/event-types", query=query)
+        return self._each(self._pages("/api/event-types", query=query))
 
     def get_event_type(self, id: str, /) -> EventType:
         """Get an event type."""
-        return cast("EventType", self._one("GET", path("/api/event-types/{id}", id)))
+        return cast("EventType", self._run(self._one("GET", path("/api/event-types/{id}", id))))
 
     def put_event_type(self, id: str, /, **body: Unpack[PutEventTypeRequest]) -> EventType:
         """Create or change an event type.
@@ -2856,7 +2857,7 @@ class Routes(Caller):
         start with `webhook.` or `delivery.`. Events that are published after this response must match the schema. The
         warning `pattern_not_checked` names each pattern that checks leave out.
         """
-        return cast("EventType", self._one("PUT", path("/api/event-types/{id}", id), body=body))
+        return cast("EventType", self._run(self._one("PUT", path("/api/event-types/{id}", id), body=body)))
 
     def delete_event_type(self, id: str, /) -> None:
         """Delete a custom event type.
@@ -2864,7 +2865,7 @@ class Routes(Caller):
         The event type can no longer be published. Webhooks keep it in their `events`, but receive nothing of it until
         it is created again. If it replaced a built-in type, that one applies again, and is not hidden.
         """
-        self._delete(path("/api/event-types/{id}", id))
+        self._run(self._delete(path("/api/event-types/{id}", id)))
 
     def list_webhooks(self, **query: Unpack[ListWebhooksQuery]) -> Iterator[Webhook]:
         """List webhooks.
@@ -2872,7 +2873,7 @@ class Routes(Caller):
         Lists the tenant's webhooks, newest first. Filtered pages may be short or even empty; continue until
         `next_cursor` is null.
         """
-        return self._list("/api/webhooks", query=query)
+        return self._each(self._pages("/api/webhooks", query=query))
 
     def create_webhook(self, **body: Unpack[NewWebhook]) -> WebhookWithSecret:
         """Create a webhook.
@@ -2880,7 +2881,7 @@ class Routes(Caller):
         The webhook receives every matching event that is published after this response. Save the `secret`: the receiver
         needs it to verify signatures, and it is shown only here and after a rotation.
         """
-        return cast("WebhookWithSecret", self._one("POST", "/api/webhooks", body=body))
+        return cast("WebhookWithSecret", self._run(self._one("POST", "/api/webhooks", body=body)))
 
     def list_retry_presets(self) -> list[RetryPreset]:
         """List retry presets.
@@ -2888,32 +2889,32 @@ class Routes(Caller):
         Lists the values of `retry.preset`. The first one, `default`, applies to webhooks that are created without retry
         settings. The tenant's settings or the flag `--default-retry` set it.
         """
-        return cast("list[RetryPreset]", self._one("GET", "/api/retry-presets"))
+        return cast("list[RetryPreset]", self._run(self._one("GET", "/api/retry-presets", shape=list)))
 
     def get_webhook(self, id: str, /) -> Webhook:
         """Get a webhook."""
-        return cast("Webhook", self._one("GET", path("/api/webhooks/{id}", id)))
+        return cast("Webhook", self._run(self._one("GET", path("/api/webhooks/{id}", id))))
 
     def put_webhook(self, id: str, /, **body: Unpack[WebhookChange]) -> Webhook:
         """Change a webhook.
 
         Changes the given fields, like PATCH. You can send back the response of GET: read-only fields are ignored.
         """
-        return cast("Webhook", self._one("PUT", path("/api/webhooks/{id}", id), body=body))
+        return cast("Webhook", self._run(self._one("PUT", path("/api/webhooks/{id}", id), body=body)))
 
     def change_webhook(self, id: str, /, **body: Unpack[WebhookChange]) -> Webhook:
         """Change a webhook.
 
         Changes the given fields. Setting `is_active` to true also switches on a webhook that edgerelay switched off.
         """
-        return cast("Webhook", self._one("PATCH", path("/api/webhooks/{id}", id), body=body))
+        return cast("Webhook", self._run(self._one("PATCH", path("/api/webhooks/{id}", id), body=body)))
 
     def delete_webhook(self, id: str, /) -> None:
         """Delete a webhook.
 
         Cancels its pending deliveries. Its failed deliveries are deleted a day later.
         """
-        self._delete(path("/api/webhooks/{id}", id))
+        self._run(self._delete(path("/api/webhooks/{id}", id)))
 
     def rotate_secret(self, id: str, /, **body: Unpack[RotateSecretRequest]) -> WebhookWithSecret:
         """Rotate the secret.
@@ -2924,7 +2925,7 @@ class Routes(Caller):
         If you rotate again during the grace period, the second new secret replaces the first, and the response has a
         warning.
         """
-        return cast("WebhookWithSecret", self._one("POST", path("/api/webhooks/{id}/secret/rotate", id), body=body))
+        return cast("WebhookWithSecret", self._run(self._one("POST", path("/api/webhooks/{id}/secret/rotate", id), body=body)))
 
     def test_filter(self, id: str, /, **body: Unpack[TestFilterRequest]) -> FilterTrial:
         """Test a filter.
@@ -2935,4 +2936,218 @@ class Routes(Caller):
         Either a published event (`event_id`) or one that you make up (`event` and `data`). At most 64 KiB plus twice
         the flag `--max-event-bytes`.
         """
-        return cast("FilterTrial", self._one("POST", path("/api/webhooks/{id}/filter/test", id), body=body))
+        return cast("FilterTrial", self._run(self._one("POST", path("/api/webhooks/{id}/filter/test", id), body=body)))
+
+
+class AsyncRoutes(AsyncRunner):
+    """The methods of `Routes`, which describes them, for asyncio."""
+
+    def list_stores(self, **query: Unpack[ListStoresQuery]) -> AsyncGenerator[Store, None]:
+        return self._each(self._pages("/api/stores", query=query))
+
+    async def create_store(self, **body: Unpack[CreateStoreRequest]) -> Store:
+        return cast("Store", await self._run(self._one("POST", "/api/stores", body=body)))
+
+    async def delete_store(self, id: str, /) -> None:
+        await self._run(self._delete(path("/api/stores/{id}", id)))
+
+    async def get_settings(self) -> StoreSettings:
+        return cast("StoreSettings", await self._run(self._one("GET", "/api/settings")))
+
+    async def put_settings(self, **body: Unpack[StoreSettings]) -> StoreSettings:
+        return cast("StoreSettings", await self._run(self._one("PUT", "/api/settings", body=body)))
+
+    async def change_settings(self, **body: Unpack[StoreSettings]) -> StoreSettings:
+        return cast("StoreSettings", await self._run(self._one("PATCH", "/api/settings", body=body)))
+
+    def list_customers(self, **query: Unpack[ListCustomersQuery]) -> AsyncGenerator[CustomerSummary, None]:
+        return self._each(self._pages("/api/customers", query=query))
+
+    def list_portal_links(self, **query: Unpack[ListPortalLinksQuery]) -> AsyncGenerator[PortalLink, None]:
+        return self._each(self._pages("/api/portal-links", query=query))
+
+    async def create_portal_link(self, **body: Unpack[CreatePortalLinkRequest]) -> PortalLinkWithUrl:
+        return cast("PortalLinkWithUrl", await self._run(self._one("POST", "/api/portal-links", body=body)))
+
+    async def delete_portal_link(self, id: str, /) -> None:
+        await self._run(self._delete(path("/api/portal-links/{id}", id)))
+
+    def list_keys(self, **query: Unpack[ListQuery]) -> AsyncGenerator[Key, None]:
+        return self._each(self._pages("/api/keys", query=query))
+
+    async def create_key(self, **body: Unpack[CreateKeyRequest]) -> KeyWithKey:
+        return cast("KeyWithKey", await self._run(self._one("POST", "/api/keys", body=body)))
+
+    async def delete_key(self, id: str, /) -> None:
+        await self._run(self._delete(path("/api/keys/{id}", id)))
+
+    def list_audit(self, **query: Unpack[ListQuery]) -> AsyncGenerator[Audit, None]:
+        return self._each(self._pages("/api/audit", query=query))
+
+    async def get_cluster(self) -> Cluster:
+        return cast("Cluster", await self._run(self._one("GET", "/api/cluster")))
+
+    async def rebalance_cluster(self) -> Cluster:
+        return cast("Cluster", await self._run(self._one("POST", "/api/cluster/rebalance")))
+
+    async def pause_deliveries(self) -> Cluster:
+        return cast("Cluster", await self._run(self._one("POST", "/api/cluster/pause")))
+
+    async def resume_deliveries(self) -> Cluster:
+        return cast("Cluster", await self._run(self._one("POST", "/api/cluster/resume")))
+
+    async def rotate_secret_key(self, **body: Unpack[RotateSecretKeyRequest]) -> SecretKeys:
+        return cast("SecretKeys", await self._run(self._one("POST", "/api/cluster/rotate-secret-key", body=body)))
+
+    async def remove_node(self, id: str, /, **query: Unpack[RemoveNodeQuery]) -> None:
+        await self._run(self._delete(path("/api/cluster/nodes/{id}", id), query=query))
+
+    async def repartition_cluster(self, **body: Unpack[RepartitionClusterRequest]) -> Cluster:
+        return cast("Cluster", await self._run(self._one("POST", "/api/cluster/partitions", body=body)))
+
+    async def set_replicas(self, **body: Unpack[SetReplicasRequest]) -> Cluster:
+        return cast("Cluster", await self._run(self._one("POST", "/api/cluster/replicas", body=body)))
+
+    async def repair_cluster(self, **body: Unpack[RepairClusterRequest]) -> Repair:
+        return cast("Repair", await self._run(self._one("POST", "/api/cluster/repair", body=body)))
+
+    async def confirm_clock(self) -> Cluster:
+        return cast("Cluster", await self._run(self._one("POST", "/api/cluster/confirm-clock")))
+
+    async def transfer_partition(self, id: str, /, **body: Unpack[TransferPartitionRequest]) -> Cluster:
+        return cast("Cluster", await self._run(self._one("POST", path("/api/cluster/partitions/{id}/transfer", id), body=body)))
+
+    def list_attempts(self, id: str, /, **query: Unpack[ListAttemptsQuery]) -> AsyncGenerator[Attempt, None]:
+        return self._each(self._pages(path("/api/webhooks/{id}/logs", id), query=query))
+
+    async def get_stats(self, id: str, /, **query: Unpack[GetStatsQuery]) -> Stats:
+        return cast("Stats", await self._run(self._one("GET", path("/api/webhooks/{id}/stats", id), query=query)))
+
+    async def get_totals(self, **query: Unpack[GetTotalsQuery]) -> Totals:
+        return cast("Totals", await self._run(self._one("GET", "/api/stats", query=query)))
+
+    async def test_webhook(self, id: str, /, **body: Unpack[TestWebhookRequest]) -> Attempt:
+        return cast("Attempt", await self._run(self._one("POST", path("/api/webhooks/{id}/test", id), body=body, timeout=150)))
+
+    def list_failures(self, id: str, /, **query: Unpack[ListFailuresQuery]) -> AsyncGenerator[Failure, None]:
+        return self._each(self._pages(path("/api/webhooks/{id}/replay", id), query=query))
+
+    async def replay_failures(self, id: str, /, **body: Unpack[ReplayFailuresRequest]) -> Replayed:
+        return cast("Replayed", await self._run(self._one("POST", path("/api/webhooks/{id}/replay", id), body=body)))
+
+    async def list_failure_causes(self, id: str, /, **query: Unpack[ListFailureCausesQuery]) -> list[FailureCause]:
+        return cast("list[FailureCause]", await self._run(self._one("GET", path("/api/webhooks/{id}/replay/causes", id), query=query, shape=list)))
+
+    def list_all_failures(self, **query: Unpack[ListAllFailuresQuery]) -> AsyncGenerator[Failure, None]:
+        return self._each(self._pages("/api/failures", query=query))
+
+    async def list_all_failure_causes(self, **query: Unpack[ListAllFailureCausesQuery]) -> list[FailureCause]:
+        return cast("list[FailureCause]", await self._run(self._one("GET", "/api/failures/causes", query=query, shape=list)))
+
+    async def replay_all_failures(self, **body: Unpack[ReplayAllFailuresRequest]) -> Replayed:
+        return cast("Replayed", await self._run(self._one("POST", "/api/failures/replay", body=body)))
+
+    def list_outages(self, **query: Unpack[ListOutagesQuery]) -> AsyncGenerator[Outage, None]:
+        return self._each(self._pages("/api/outages", query=query))
+
+    def list_problems(self, **query: Unpack[ListProblemsQuery]) -> AsyncGenerator[Problem, None]:
+        return self._each(self._pages("/api/problems", query=query))
+
+    def list_jobs(self, id: str, /, **query: Unpack[ListQuery]) -> AsyncGenerator[Job, None]:
+        return self._each(self._pages(path("/api/webhooks/{id}/jobs", id), query=query))
+
+    def list_jobs_for_all_webhooks(self, **query: Unpack[ListQuery]) -> AsyncGenerator[Job, None]:
+        return self._each(self._pages("/api/jobs", query=query))
+
+    async def get_job(self, id: str, /) -> Job:
+        return cast("Job", await self._run(self._one("GET", path("/api/jobs/{id}", id))))
+
+    async def cancel_job(self, id: str, /) -> Job:
+        return cast("Job", await self._run(self._one("DELETE", path("/api/jobs/{id}", id))))
+
+    async def resend_events(self, id: str, /, **body: Unpack[ResendEventsRequest]) -> Replayed:
+        return cast("Replayed", await self._run(self._one("POST", path("/api/webhooks/{id}/resend", id), body=body)))
+
+    async def give_up_delivery(self, id: str, /, **body: Unpack[GiveUpDeliveryRequest]) -> Delivery:
+        return cast("Delivery", await self._run(self._one("POST", path("/api/webhooks/{id}/give-up", id), body=body)))
+
+    def list_events(self, **query: Unpack[ListEventsQuery]) -> AsyncGenerator[Event, None]:
+        return self._each(self._pages("/api/events", query=query))
+
+    async def get_event(self, id: str, /, **query: Unpack[GetEventQuery]) -> Event:
+        return cast("Event", await self._run(self._one("GET", path("/api/events/{id}", id), query=query)))
+
+    async def erase_event_data(self, id: str, /, **query: Unpack[EraseEventDataQuery]) -> None:
+        await self._run(self._delete(path("/api/events/{id}/data", id), query=query))
+
+    def list_plugins(self, **query: Unpack[ListQuery]) -> AsyncGenerator[Plugin, None]:
+        return self._each(self._pages("/api/plugins", query=query))
+
+    async def push_plugin(self, file: bytes | str, /, **query: Unpack[PushPluginQuery]) -> PluginWithCompileMs:
+        return cast("PluginWithCompileMs", await self._run(self._one("POST", "/api/plugins", file=file, query=query)))
+
+    async def get_plugin(self, name: str, /) -> Plugin:
+        return cast("Plugin", await self._run(self._one("GET", path("/api/plugins/{name}", name))))
+
+    async def delete_plugin(self, name: str, /) -> None:
+        await self._run(self._delete(path("/api/plugins/{name}", name)))
+
+    def list_plugin_versions(self, name: str, /, **query: Unpack[ListQuery]) -> AsyncGenerator[Plugin, None]:
+        return self._each(self._pages(path("/api/plugins/{name}/versions", name), query=query))
+
+    async def pull_plugin(self, name: str, /) -> bytes:
+        return await self._run(self._plugin(path("/api/plugins/{name}/module", name)))
+
+    async def test_code(self, **body: Unpack[TestCodeRequest]) -> DryRun:
+        return cast("DryRun", await self._run(self._one("POST", "/api/plugins/test", body=body)))
+
+    async def test_plugin(self, name: str, /, **body: Unpack[TestPluginRequest]) -> DryRun:
+        return cast("DryRun", await self._run(self._one("POST", path("/api/plugins/{name}/test", name), body=body)))
+
+    async def release_plugin(self, id: str, name: str, /) -> Webhook:
+        return cast("Webhook", await self._run(self._one("POST", path("/api/webhooks/{id}/plugins/{name}/release", id, name))))
+
+    async def preview_webhook(self, id: str, /, **body: Unpack[WebhookChange]) -> Preview:
+        return cast("Preview", await self._run(self._one("POST", path("/api/webhooks/{id}/preview", id), body=body)))
+
+    async def preview_plugin(self, name: str, file: bytes | str, /, **query: Unpack[PreviewPluginQuery]) -> PluginPreview:
+        return cast("PluginPreview", await self._run(self._one("POST", path("/api/plugins/{name}/preview", name), file=file, query=query)))
+
+    def list_event_types(self, **query: Unpack[ListQuery]) -> AsyncGenerator[EventType, None]:
+        return self._each(self._pages("/api/event-types", query=query))
+
+    async def get_event_type(self, id: str, /) -> EventType:
+        return cast("EventType", await self._run(self._one("GET", path("/api/event-types/{id}", id))))
+
+    async def put_event_type(self, id: str, /, **body: Unpack[PutEventTypeRequest]) -> EventType:
+        return cast("EventType", await self._run(self._one("PUT", path("/api/event-types/{id}", id), body=body)))
+
+    async def delete_event_type(self, id: str, /) -> None:
+        await self._run(self._delete(path("/api/event-types/{id}", id)))
+
+    def list_webhooks(self, **query: Unpack[ListWebhooksQuery]) -> AsyncGenerator[Webhook, None]:
+        return self._each(self._pages("/api/webhooks", query=query))
+
+    async def create_webhook(self, **body: Unpack[NewWebhook]) -> WebhookWithSecret:
+        return cast("WebhookWithSecret", await self._run(self._one("POST", "/api/webhooks", body=body)))
+
+    async def list_retry_presets(self) -> list[RetryPreset]:
+        return cast("list[RetryPreset]", await self._run(self._one("GET", "/api/retry-presets", shape=list)))
+
+    async def get_webhook(self, id: str, /) -> Webhook:
+        return cast("Webhook", await self._run(self._one("GET", path("/api/webhooks/{id}", id))))
+
+    async def put_webhook(self, id: str, /, **body: Unpack[WebhookChange]) -> Webhook:
+        return cast("Webhook", await self._run(self._one("PUT", path("/api/webhooks/{id}", id), body=body)))
+
+    async def change_webhook(self, id: str, /, **body: Unpack[WebhookChange]) -> Webhook:
+        return cast("Webhook", await self._run(self._one("PATCH", path("/api/webhooks/{id}", id), body=body)))
+
+    async def delete_webhook(self, id: str, /) -> None:
+        await self._run(self._delete(path("/api/webhooks/{id}", id)))
+
+    async def rotate_secret(self, id: str, /, **body: Unpack[RotateSecretRequest]) -> WebhookWithSecret:
+        return cast("WebhookWithSecret", await self._run(self._one("POST", path("/api/webhooks/{id}/secret/rotate", id), body=body)))
+
+    async def test_filter(self, id: str, /, **body: Unpack[TestFilterRequest]) -> FilterTrial:
+        return cast("FilterTrial", await self._run(self._one("POST", path("/api/webhooks/{id}/filter/test", id), body=body)))

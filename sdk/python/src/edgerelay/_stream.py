@@ -2,21 +2,19 @@
 
 from __future__ import annotations
 
-import json
-from collections.abc import Iterator
-from contextlib import closing
-from dataclasses import dataclass
-from http.client import HTTPException, HTTPResponse
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
-from ._connection import Connections, Request, Response, unreachable
-from ._errors import EdgerelayError, response_error
-from ._retry import LONGEST_WAIT, pause
+from ._errors import EdgerelayError
+from ._http import Request, Response
+from ._json import ParseFloat, parsed
+from ._retry import Tries
 
 if TYPE_CHECKING:
     from ._routes import Attempt, Event
 
-_LONGEST_SILENCE = 60
+LONGEST_SILENCE = 60
 """A connection is broken if nothing arrives for this many seconds. The node sends heartbeats more often."""
 
 
@@ -30,42 +28,64 @@ class StreamMessage:
     attempt: Attempt | None = None
 
 
-def follow(connections: Connections, query: dict[str, Any], cursor: str, retries: int) -> Iterator[StreamMessage]:
-    """Follows the stream. After a lost connection it continues after the last message."""
-    connected, tries = False, 0
-    while True:
-        seconds = 0.0
-        with closing(connections.open(_LONGEST_SILENCE)) as connection:
-            headers = {"Accept": "text/event-stream", **({"Last-Event-ID": cursor} if cursor else {})}
-            try:
-                response = connections.start(connection, Request("GET", "/api/events/stream", query, None, headers))
-                if response.status != 200:
-                    raise response_error(Response(response.status, response.headers, response.read()))
-                for message in _messages(response):
-                    connected, tries = True, 0
-                    seconds = int(message.get("retry", 0)) / 1000 or seconds
-                    after = message.get("id", cursor)
-                    if message.get("event") in ("event", "attempt"):
-                        yield StreamMessage(after, **{message["event"]: json.loads(message["data"])})
-                    cursor = after
-            except (EdgerelayError, OSError, HTTPException) as cause:
-                error = unreachable(cause)
-                if not error.temporary or (not connected and tries >= retries):
-                    raise error from cause
-                seconds = max(seconds, min(error.retry_after, LONGEST_WAIT))
-        pause(tries, seconds)
-        tries += 1
+def is_stream(response: Response) -> bool:
+    """Reports whether the head of a response begins a stream."""
+    return response.status == 200 and "event-stream" in response.headers.get("Content-Type", "event-stream")
 
 
-def _messages(response: HTTPResponse) -> Iterator[dict[str, str]]:
-    """Parses server-sent events, and yields the fields of each."""
-    fields: dict[str, str] = {}
-    while line := response.readline():
-        text = line.decode().rstrip("\r\n")
-        if text:
-            name, _, value = text.partition(":")
-            value = value.removeprefix(" ")
-            fields[name] = f"{fields[name]}\n{value}" if name == "data" and name in fields else value
-        else:
-            yield fields
-            fields = {}
+class Stream:
+    """The state of a stream across its connections, without I/O."""
+
+    def __init__(self, request: Request, cursor: str, tries: Callable[[], Tries], parse_float: ParseFloat) -> None:
+        self._request, self._cursor, self._new_tries, self._parse_float = request, cursor, tries, parse_float
+        self._tries = tries()
+        self._connected = False
+        """Whether any connection has brought a message. From then on, the stream does not give up."""
+
+    def connect(self) -> Request:
+        """Returns the request of a new connection, which continues after the last whole message."""
+        self._rest, self._heard, self._delay = bytearray(), False, 0.0
+        self._fields: dict[bytes, bytes] = {}
+        headers = {**self._request.headers, **({"Last-Event-ID": self._cursor} if self._cursor else {})}
+        return replace(self._request, server=self._tries.server, headers=headers)
+
+    def read(self, part: bytes) -> Iterator[StreamMessage]:
+        """Parses the next bytes of server-sent events, and yields the messages that they complete."""
+        self._rest += part
+        if b"\n" not in part:
+            return
+        *lines, self._rest = self._rest.split(b"\n")
+        for line in lines:
+            name, colon, value = bytes(line).rstrip(b"\r").partition(b":")
+            if name or colon:
+                value, before = value.removeprefix(b" "), self._fields.get(name)
+                self._fields[name] = before + b"\n" + value if name == b"data" and before else value
+            elif self._fields.keys() & {b"", b"retry", b"id", b"event"}:  # other text is not from a node
+                fields, self._fields = self._fields, {}
+                yield from self._message(fields)
+
+    def lost(self, error: EdgerelayError | None) -> float:
+        """Returns the seconds to wait before the next connection, or raises the error if there is none."""
+        if self._heard:
+            server, self._tries = self._tries.server, self._new_tries()
+            self._tries.server = server
+        pause = self._tries.failed(error or EdgerelayError("unreachable", "the stream has ended"), self._connected)
+        if pause:
+            return max(pause, self._delay)
+        return 0.05 if self._heard else 0  # servers that end each stream at once must not cause a busy loop
+
+    def _message(self, fields: dict[bytes, bytes]) -> Iterator[StreamMessage]:
+        kind, content = fields.get(b"event"), dict[str, Any]()
+        if kind in (b"event", b"attempt"):
+            data = content[kind.decode()] = parsed(fields.get(b"data", b""), self._parse_float)
+            if not isinstance(data, dict):
+                raise EdgerelayError("unreachable", "the stream has a damaged message")
+        if not self._heard:
+            self._tries.answered()
+        self._connected = self._heard = True
+        if fields.get(b"retry", b"").isdigit():
+            self._delay = min(float(fields[b"retry"]) / 1000, 60)
+        if b"id" in fields:
+            self._cursor = fields[b"id"].decode(errors="replace")
+        if content:
+            yield StreamMessage(self._cursor, **content)

@@ -1,0 +1,105 @@
+"""Single requests with httpx. Only `AsyncClient` imports this module."""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+from collections.abc import AsyncGenerator
+from contextlib import aclosing
+
+from ._errors import EdgerelayError, unreachable
+from ._http import Request, Response, response_error
+from ._servers import Server, Servers
+from ._stream import LONGEST_SILENCE, is_stream
+
+try:
+    import anyio
+    import httpx
+except ImportError as error:
+    raise ImportError('AsyncClient needs httpx: pip install "edgerelay[async]"') from error
+
+_FAULTS = (OSError, httpx.RequestError, anyio.EndOfStream)
+
+_MAX_REQUESTS = 32
+"""Further requests to a server wait here. In httpx's pool, each waiting request would slow down all others."""
+
+
+class _Pool:
+    """The connections to one server. They belong to one event loop."""
+
+    def __init__(self, client: httpx.AsyncClient) -> None:
+        self.client, self.loop, self.slots = client, asyncio.get_running_loop(), asyncio.Semaphore(_MAX_REQUESTS)
+
+
+class AsyncConnections:
+    """Sends requests with the user's httpx client, or with clients of its own."""
+
+    def __init__(self, servers: Servers, client: httpx.AsyncClient | None) -> None:
+        self._ssl, self._given = servers.ssl_context, client
+        self._pools: dict[Server, _Pool] = {}
+
+    async def send(self, request: Request) -> Response:
+        """Sends a request and reads its whole response, within its timeout."""
+        try:
+            with anyio.fail_after(request.timeout):
+                async with self._pool(request.server).slots, aclosing(await self._start(request)) as response:
+                    return await _read(response)
+        except _FAULTS as error:
+            raise _unreachable(error) from error
+
+    async def stream(self, request: Request) -> AsyncGenerator[bytes, None]:
+        """Yields the body of a stream as it arrives. The request's timeout applies until the body starts."""
+        try:
+            with anyio.fail_after(request.timeout):
+                response = await self._start(request, LONGEST_SILENCE)
+                if not is_stream(Response(response.status_code, response.headers, b"")):
+                    async with aclosing(response):
+                        raise response_error(await _read(response))
+            async with aclosing(response):
+                async for part in response.aiter_bytes():
+                    yield part
+        except _FAULTS as error:
+            raise _unreachable(error) from error
+
+    async def sleep(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)
+
+    async def close(self) -> None:
+        """Closes the connections, unless they belong to the user's client."""
+        pools, self._pools = self._pools, {}
+        for pool in pools.values():
+            if not self._given and pool.loop is asyncio.get_running_loop():
+                await pool.client.aclose()
+
+    async def _start(self, request: Request, silence: float | None = None) -> httpx.Response:
+        client, url = self._pool(request.server).client, request.server.url + request.target
+        timeout = httpx.Timeout(None, read=silence)
+        built = client.build_request(
+            request.method, url, content=request.body, headers=request.headers, timeout=timeout
+        )
+        return await client.send(built, stream=True, follow_redirects=False)
+
+    def _pool(self, server: Server) -> _Pool:
+        pool = self._pools.get(server)
+        if not pool or pool.loop is not asyncio.get_running_loop():
+            pool = self._pools[server] = _Pool(self._given or self._client(server))
+        return pool
+
+    def _client(self, server: Server) -> httpx.AsyncClient:
+        """Returns a client with the proxy and the certificates that `Client` uses, which httpx would find otherwise."""
+        proxy = None
+        if via := server.proxy:
+            url = httpx.URL(scheme="https" if via.tls else "http", host=via.host, port=via.port)
+            proxy = httpx.Proxy(url, headers=via.headers, ssl_context=self._ssl if via.tls else None)
+        verify = self._ssl or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # without TLS, load no certificates
+        limits = httpx.Limits(max_connections=None, max_keepalive_connections=None)
+        return httpx.AsyncClient(proxy=proxy, verify=verify, limits=limits, trust_env=False)
+
+
+async def _read(response: httpx.Response) -> Response:
+    framed = response.http_version == "HTTP/2" or bool({"content-length", "transfer-encoding"} & {*response.headers})
+    return Response(response.status_code, response.headers, await response.aread(), framed)
+
+
+def _unreachable(cause: Exception) -> EdgerelayError:
+    return unreachable(cause, sent=not isinstance(cause, httpx.ConnectError | httpx.ProxyError))
