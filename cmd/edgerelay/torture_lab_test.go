@@ -194,7 +194,7 @@ func (l *lab) until(what string, ready func() bool) {
 }
 
 func (l *lab) api(i int) *client.Client {
-	c, err := client.New(client.Options{Server: l.url(i), Key: labKey, HTTP: l.http, Timeout: 5 * time.Second})
+	c, err := client.New(client.Options{Server: l.url(i), Key: labKey, HTTP: l.http, Timeout: 5 * time.Second, Retries: 4})
 	l.check(err)
 	return c
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -148,9 +149,9 @@ func (b *batch) publish(ctx context.Context) []Result {
 			left = append(left, i)
 		}
 	}
-	for try := 0; len(left) > 0; try++ {
-		left = b.try(ctx, left, results)
-		if try >= b.client.retries || len(left) > 0 && b.client.pause(ctx, try, 0) != nil {
+	for r := b.client.newRetrier(); len(left) > 0; {
+		left = b.try(ctx, r, left, results)
+		if len(left) > 0 && !r.again(ctx, results[left[0]].Err, maxRetryAfter) {
 			break
 		}
 	}
@@ -158,8 +159,8 @@ func (b *batch) publish(ctx context.Context) []Result {
 }
 
 // try sends the items with the given indexes. It returns the indexes of those that may be accepted later.
-func (b *batch) try(ctx context.Context, named []int, results []Result) (again []int) {
-	answers, err := b.request(ctx, named)
+func (b *batch) try(ctx context.Context, r *retrier, named []int, results []Result) (again []int) {
+	answers, err := b.request(ctx, r, named)
 	if err != nil { // request has already retried
 		if err.Temporary() || err.Status == http.StatusUnauthorized || err.Status == http.StatusForbidden {
 			b.stop = err
@@ -180,7 +181,7 @@ func (b *batch) try(ctx context.Context, named []int, results []Result) (again [
 	return again
 }
 
-func (b *batch) request(ctx context.Context, named []int) ([]batchAnswer, *Error) {
+func (b *batch) request(ctx context.Context, r *retrier, named []int) ([]batchAnswer, *Error) {
 	if b.stop != nil {
 		return nil, b.stop
 	}
@@ -190,18 +191,17 @@ func (b *batch) request(ctx context.Context, named []int) ([]batchAnswer, *Error
 		body.Write(b.items[i].line)
 		body.WriteByte('\n')
 	}
-	p, err := b.client.do(ctx, call{method: http.MethodPost, path: "/api/events/batch", body: body.Bytes(), mediaType: "application/x-ndjson", idempotent: true, timeout: max(b.client.timeout, time.Minute)})
-	if err != nil {
-		return nil, asError(err)
-	}
+	k := call{method: http.MethodPost, path: "/api/events/batch", body: body.Bytes(), mediaType: "application/x-ndjson"}
+	k.idempotent, k.timeout = true, max(b.client.timeout, time.Minute)
 	var answers []batchAnswer
-	if err := decode(p.Raw, &answers); err != nil {
-		return nil, asError(err)
+	k.fits = func(data []byte) bool {
+		answers = nil
+		return json.Unmarshal(data, &answers) == nil && slices.EqualFunc(answers, named, func(a batchAnswer, i int) bool {
+			return a.Error != nil || a.ID != "" && (a.ID == b.items[i].id || b.items[i].id == "")
+		})
 	}
-	if len(answers) != len(named) {
-		return nil, &Error{Code: "unexpected_answer", Message: fmt.Sprintf("%d results came for %d events", len(answers), len(named))}
-	}
-	return answers, nil
+	_, err := b.client.repeat(ctx, k, r)
+	return answers, err
 }
 
 // batchAnswer is one element of the response to a batch: a receipt or an error.

@@ -46,7 +46,7 @@ func batches() (func(r *http.Request) (*http.Response, error), *[][]string) {
 
 func batchClient(t *testing.T, handler func(r *http.Request) (*http.Response, error)) *Client {
 	t.Helper()
-	c, err := New(Options{Server: "http://node", HTTP: &http.Client{Transport: transport(handler)}})
+	c, err := New(Options{Server: "http://node", Retries: 4, HTTP: &http.Client{Transport: transport(handler)}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,7 +203,7 @@ func TestNDJSONStopsWithoutANode(t *testing.T) {
 		lines := strings.Repeat("{\"event\":\"order.created\",\"data\":{}}\n", 1500) + `{"id":"busy","event":"order.created","data":{"fail":["overloaded"]}}` + "\n"
 		last, n := 0, 0
 		err := c.PublishNDJSON(t.Context(), strings.NewReader(lines+strings.Repeat("{}\n", 5000)), func(l Line) { last, n = l.Number, n+1 })
-		if e := asError(err); e == nil || e.Code != CodeUnreachable || requests != 2+5 || n != 1500 || last != 1500 {
+		if e := asError(err); e == nil || e.Code != CodeUnreachable || requests != 2+4 || n != 1500 || last != 1500 {
 			t.Errorf("%v after %d requests, %d lines, the last %d", err, requests, n, last)
 		}
 		requests = 2

@@ -8,15 +8,16 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	mathrand "math/rand/v2"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 )
 
 // call is a request that may be sent several times.
 type call struct {
+	server       string // of the current try
 	method, path string
 	query        url.Values
 	body         []byte
@@ -29,19 +30,31 @@ type call struct {
 	uncompressed bool
 	// collector, if not nil, makes the first try.
 	collector *collector
+	// eventID is the id of the event that the call publishes, for its errors.
+	eventID string
+	// fits, if not nil, reports whether the data of a response is an answer to this call.
+	fits func(data []byte) bool
+	// download has the possible media types of a response that is a file instead of JSON.
+	download []string
 }
 
 // page is a response with the cursor of the next page.
 type page struct {
 	Answer
-	next    string
-	atLeast bool // Raw does not count everything
+	next      string
+	atLeast   bool // Raw does not count everything
+	status    int
+	mediaType string // of a download, whose content is in Raw
 }
 
 // Do calls a route that has no method of its own. If in is not nil, it is sent as JSON; a json.RawMessage is sent
 // unchanged. If out is not nil, the response's data is decoded into it.
 func (c *Client) Do(ctx context.Context, method, path string, in, out any) error {
-	p, err := c.json(ctx, call{method: method, path: path}, in)
+	k := call{method: method, path: path}
+	if method == http.MethodDelete {
+		k.fits = isObject
+	}
+	p, err := c.json(ctx, k, in)
 	if err != nil || out == nil {
 		return err
 	}
@@ -64,6 +77,7 @@ func one[T any, P interface {
 	*T
 	keep(Answer)
 }](ctx context.Context, c *Client, k call, in any) (*T, error) {
+	k.fits = isObject
 	p, err := c.json(ctx, k, in)
 	if err != nil {
 		return nil, err
@@ -75,6 +89,10 @@ func one[T any, P interface {
 	P(v).keep(p.Answer)
 	return v, nil
 }
+
+func isObject(data []byte) bool { return data[0] == '{' }
+
+func isList(data []byte) bool { return data[0] == '[' }
 
 // encode does not escape < and >, to keep bodies readable and short.
 func encode(v any) ([]byte, error) {
@@ -107,30 +125,50 @@ func (c *Client) do(ctx context.Context, k call) (*page, error) {
 	if strings.Contains(k.path+"/", "//") {
 		return nil, invalid(errors.New("id must not be empty"))
 	}
+	p, err := c.repeat(ctx, k, c.newRetrier())
+	if err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// repeat sends the request until it succeeds, fails permanently, or has no tries left.
+func (c *Client) repeat(ctx context.Context, k call, r *retrier) (*page, *Error) {
 	idempotencyKey := ""
 	if k.method == http.MethodPost && !k.idempotent {
 		idempotencyKey = random()
 	}
-	for try := 0; ; try++ {
+	for ; ; k.collector = nil {
+		k.server = r.server()
 		p, err := c.try(ctx, k, idempotencyKey)
+		if err == nil && k.fits != nil && !k.fits(p.Raw) {
+			err = foreignError(p.status, p.Raw)
+		}
 		if err == nil {
+			r.answered()
 			return p, nil
 		}
-		k.collector = nil
-		if try > 0 && k.method == http.MethodDelete && err.Code == CodeNotFound {
+		if r.unsure && k.method == http.MethodDelete && err.Code == CodeNotFound {
 			return &page{Answer: Answer{Raw: json.RawMessage("null")}}, nil // a previous try has deleted it
 		}
-		if try >= c.retries || !err.Temporary() || k.needsOperator(err) || c.pause(ctx, try, err.RetryAfter) != nil {
+		err.unsure = r.unsure
+		if k.eventID != "" && (err.Temporary() || r.unsure) {
+			err.ID = k.eventID
+		}
+		if !err.Temporary() || !r.again(ctx, err, k.patience(err)) {
 			return nil, err
 		}
 	}
 }
 
-// needsOperator reports whether the node rejects a change until an operator acts, for example until every node is
-// upgraded. Such a response asks for a long wait, and its message says what to do, so the caller gets it immediately.
-// Events are different: they are retried in this case too, up to Options.Retries times.
-func (k *call) needsOperator(err *Error) bool {
-	return !k.idempotent && err.Code == CodeUnavailable && err.RetryAfter > longestOutage
+// patience returns the longest Retry-After that the call waits for. A node that rejects a change until an operator
+// acts, for example until every node is upgraded, asks for a long wait. Its message says what to do, so the caller gets
+// it immediately. Events are retried in this case too.
+func (k *call) patience(err *Error) time.Duration {
+	if !k.idempotent && err.Code == CodeUnavailable {
+		return longestOutage
+	}
+	return maxRetryAfter
 }
 
 // try sends the request once.
@@ -152,7 +190,7 @@ func (c *Client) try(ctx context.Context, k call, idempotencyKey string) (*page,
 	if idempotencyKey != "" {
 		req.Header.Set("Idempotency-Key", idempotencyKey)
 	}
-	resp, err := c.http.Do(req)
+	resp, err := c.send(req, &k)
 	if err != nil {
 		return nil, unreachable(err)
 	}
@@ -161,28 +199,59 @@ func (c *Client) try(ctx context.Context, k call, idempotencyKey string) (*page,
 	if err != nil {
 		return nil, unreachable(err)
 	}
-	if resp.StatusCode >= 300 {
+	if k.isDownload(resp) && len(body) > 0 {
+		if resp.ProtoMajor == 1 && resp.ContentLength < 0 && resp.TransferEncoding == nil && !resp.Uncompressed {
+			return nil, unreachable(errors.New("the download may be incomplete, because a proxy has removed its length"))
+		}
+		return &page{Answer: Answer{Raw: body}, mediaType: mediaTypeOf(resp)}, nil
+	}
+	if k.download != nil || resp.StatusCode >= 300 {
 		return nil, responseError(resp, body)
 	}
 	return readPage(resp, body)
 }
 
+func (k *call) isDownload(resp *http.Response) bool {
+	return resp.StatusCode == http.StatusOK && slices.Contains(k.download, mediaTypeOf(resp))
+}
+
+func mediaTypeOf(resp *http.Response) string {
+	mediaType, _, _ := strings.Cut(resp.Header.Get("Content-Type"), ";")
+	return mediaType
+}
+
+// open sends a request for a download once, and returns the body before it has arrived. The caller must close it.
+func (c *Client) open(req *http.Request, k *call) (io.ReadCloser, *Error) {
+	resp, err := c.send(req, k)
+	if err != nil {
+		return nil, connectionError(req.Context(), err)
+	}
+	if !k.isDownload(resp) {
+		defer resp.Body.Close()
+		body, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10)) // the call has failed even if the body is incomplete
+		return nil, responseError(resp, body)
+	}
+	return resp.Body, nil
+}
+
 func readPage(resp *http.Response, body []byte) (*page, *Error) {
 	var a struct {
+		Success  bool            `json:"success"`
 		Data     json.RawMessage `json:"data"`
 		Next     string          `json:"next_cursor"`
 		AtLeast  bool            `json:"at_least"`
 		Warnings []Warning       `json:"warnings"`
 	}
-	if err := json.Unmarshal(body, &a); err != nil || a.Data == nil {
+	if err := json.Unmarshal(body, &a); err != nil || !a.Success || a.Data == nil {
 		return nil, responseError(resp, body)
 	}
 	date, _ := http.ParseTime(resp.Header.Get("Date"))
-	return &page{Answer: Answer{Raw: a.Data, Warnings: a.Warnings, RequestID: requestID(resp), Date: date}, next: a.Next, atLeast: a.AtLeast}, nil
+	answer := Answer{Raw: a.Data, Warnings: a.Warnings, RequestID: requestID(resp), Date: date}
+	return &page{Answer: answer, next: a.Next, atLeast: a.AtLeast, status: resp.StatusCode}, nil
 }
 
 func (c *Client) request(ctx context.Context, k call) (*http.Request, error) {
-	target := c.server + k.path
+	target := k.server + k.path
 	if len(k.query) > 0 {
 		target += "?" + k.query.Encode()
 	}
@@ -223,34 +292,6 @@ func (t *telling) Read(b []byte) (int, error) {
 }
 
 func (t *telling) Close() error { return nil }
-
-const (
-	firstPause   = 100 * time.Millisecond
-	longestPause = 5 * time.Second
-	// maxRetryAfter is the longest Retry-After that a call waits for. The caller has to handle longer ones.
-	maxRetryAfter = time.Minute
-	// longestOutage is the longest Retry-After of a node that recovers without help, for example after an election.
-	longestOutage = 10 * time.Second
-)
-
-var errPatience = errors.New("the node asks to wait for more than a minute")
-
-// pause waits before try+1. The delay doubles with each try, and half of it is random. It is at least atLeast.
-func (c *Client) pause(ctx context.Context, try int, atLeast time.Duration) error {
-	if atLeast > maxRetryAfter {
-		return errPatience
-	}
-	d := min(firstPause<<min(try, 10), longestPause)
-	d = max(d/2+mathrand.N(d/2), atLeast)
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
 
 // random returns 32 random hex digits.
 func random() string {

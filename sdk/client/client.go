@@ -1,10 +1,10 @@
 // Package client is the Go client of edgerelay's HTTP API. It depends on the standard library only. A Client is safe
 // for concurrent use and keeps no goroutines after a call; PublishLines documents one exception.
 //
-// A call that fails temporarily (lost connection, status 429, 502, 503 or 504) is retried, and never takes effect
-// twice. For this, every event has an id, which the client generates if necessary, and every other POST has an
-// Idempotency-Key. The client respects Retry-After and ends a call when its context ends. It does not retry a change
-// that the node rejects until an operator acts.
+// A call that fails temporarily (lost connection, broken response, status 429, 502, 503 or 504) is retried, with the
+// next server if there are several, and never takes effect twice. For this, every event has an id, which the client
+// generates if necessary, and every other POST has an Idempotency-Key. The client respects Retry-After and ends a call
+// when its context ends. It does not retry a change that the node rejects until an operator acts.
 //
 // Lists are iterators that fetch one page after the other:
 //
@@ -14,10 +14,12 @@
 package client
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -27,7 +29,8 @@ const DefaultServer = "http://127.0.0.1:8080"
 
 // Options configures a Client. With the zero value, it uses the node on this machine.
 type Options struct {
-	// Server is the URL of any node. Default: DefaultServer.
+	// Server is the URL of any node, or the URLs of several nodes separated by commas. The client uses one until it
+	// fails, and then the next. Default: DefaultServer.
 	Server string
 	// Key is an API key. It may be empty if the node accepts local requests without a key.
 	Key string
@@ -38,7 +41,8 @@ type Options struct {
 	HTTP *http.Client
 	// Timeout limits each try of a call. Default: 30 s.
 	Timeout time.Duration
-	// Retries is how often a failed call is retried. Default: 4. Negative: never.
+	// Retries is how often a failed call is retried, but each server gets a try. Default: for 30 s, and at least 4 times.
+	// Negative: never.
 	Retries int
 	// Collect sends concurrent calls of Publish together in batch requests, which is faster if there are many. Each call
 	// still gets its own result. A call waits only while other calls are in flight. It is sent alone if its context has
@@ -48,7 +52,7 @@ type Options struct {
 
 // Client sends requests to a node.
 type Client struct {
-	server  string
+	servers *servers
 	key     string
 	store   string
 	http    *http.Client
@@ -62,19 +66,14 @@ type Client struct {
 
 // New returns a Client. It sends no request.
 func New(opt Options) (*Client, error) {
-	if opt.Server == "" {
-		opt.Server = DefaultServer
-	}
-	u, err := url.Parse(opt.Server)
-	switch {
-	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "":
-		return nil, errors.New("the server must be a URL such as " + DefaultServer)
-	case u.User != nil || u.RawQuery != "" || u.Fragment != "":
-		return nil, errors.New("the server's URL must be scheme, host and path alone; a key goes into Options.Key")
-	case strings.ContainsAny(opt.Key+opt.Store, "\r\n"):
+	if strings.ContainsAny(opt.Key+opt.Store, "\r\n") {
 		return nil, errors.New("the key and the store must be one line each")
 	}
-	c := &Client{server: strings.TrimRight(opt.Server, "/"), key: opt.Key, store: opt.Store, http: opt.HTTP, timeout: opt.Timeout, retries: opt.Retries, idle: time.Minute}
+	urls, err := parseServers(cmp.Or(opt.Server, DefaultServer))
+	if err != nil {
+		return nil, err
+	}
+	c := &Client{servers: &servers{urls: urls}, key: opt.Key, store: opt.Store, http: opt.HTTP, timeout: opt.Timeout, retries: opt.Retries, idle: time.Minute}
 	if c.http == nil {
 		transport := http.DefaultTransport.(*http.Transport).Clone()
 		// With Go's default of two idle connections, most concurrent calls would open a new one.
@@ -84,13 +83,28 @@ func New(opt Options) (*Client, error) {
 	if c.timeout <= 0 {
 		c.timeout = 30 * time.Second
 	}
-	if c.retries == 0 {
-		c.retries = 4
-	}
 	if opt.Collect {
 		c.collector = &collector{client: c}
 	}
 	return c, nil
+}
+
+// nextServer matches a comma that starts another URL. Other commas may be part of a path.
+var nextServer = regexp.MustCompile(`(?i)\s*,\s*(https?://)`)
+
+func parseServers(list string) ([]string, error) {
+	urls := strings.Split(nextServer.ReplaceAllString(list, "\n$1"), "\n")
+	for i, server := range urls {
+		u, err := url.Parse(server)
+		switch {
+		case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || strings.Contains(u.Host, ","):
+			return nil, errors.New("the server must be a URL such as " + DefaultServer + ", or several separated by commas")
+		case u.User != nil || u.RawQuery != "" || u.Fragment != "":
+			return nil, errors.New("the server's URL must be scheme, host and path alone; a key goes into Options.Key")
+		}
+		urls[i] = strings.TrimRight(server, "/")
+	}
+	return urls, nil
 }
 
 // Answer has the metadata of a response. Every returned value contains it.

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -21,9 +22,9 @@ type script struct {
 }
 
 type request struct {
-	at                        time.Duration
-	method, path, query, body string
-	header                    http.Header
+	at                              time.Duration
+	host, method, path, query, body string
+	header                          http.Header
 }
 
 func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -31,7 +32,8 @@ func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	body, _ := io.ReadAll(r.Body)
-	s.got = append(s.got, request{time.Since(bubble), r.Method, r.URL.EscapedPath(), r.URL.RawQuery, string(body), r.Header})
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	s.got = append(s.got, request{time.Since(bubble), r.URL.Host, r.Method, r.URL.EscapedPath(), r.URL.RawQuery, string(body), r.Header})
 	if len(s.answers) < len(s.got) {
 		s.t.Errorf("request %d was one too many: %s %s", len(s.got), r.Method, r.URL)
 		return nil, errors.New("the script is over")
@@ -43,12 +45,12 @@ func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
 var bubble = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func answer(status int, body string, headers ...string) func(*http.Request) (*http.Response, error) {
-	return func(*http.Request) (*http.Response, error) {
+	return func(r *http.Request) (*http.Response, error) {
 		h := http.Header{}
 		for i := 0; i < len(headers); i += 2 {
 			h.Set(headers[i], headers[i+1])
 		}
-		return &http.Response{StatusCode: status, Status: http.StatusText(status), Header: h, Body: io.NopCloser(strings.NewReader(body))}, nil
+		return &http.Response{StatusCode: status, Status: http.StatusText(status), Header: h, Request: r, Body: io.NopCloser(strings.NewReader(body))}, nil
 	}
 }
 
@@ -60,15 +62,27 @@ func failure(status int, code string, headers ...string) func(*http.Request) (*h
 
 func scripted(t *testing.T, answers ...func(*http.Request) (*http.Response, error)) (*Client, *script) {
 	t.Helper()
+	return scriptedWith(t, Options{Server: "http://node/", Key: "secret", Store: "acme", Retries: 4}, answers...)
+}
+
+func scriptedWith(t *testing.T, opt Options, answers ...respond) (*Client, *script) {
+	t.Helper()
 	s := &script{t: t, answers: answers}
-	c, err := New(Options{Server: "http://node/", Key: "secret", Store: "acme", HTTP: &http.Client{Transport: s}})
+	opt.HTTP = &http.Client{Transport: s}
+	c, err := New(opt)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return c, s
 }
 
-const accepted = `{"success":true,"data":{"id":"evt_1","event":"order.created","created_at":"2025-01-16T10:30:00Z","matched":2,"duplicate":true,"new":1},"warnings":[{"code":"c","message":"m","field":"f"}]}`
+// accept responds with the receipt of the request's event.
+func accept(r *http.Request) (*http.Response, error) {
+	var e struct{ ID string }
+	_ = json.NewDecoder(r.Body).Decode(&e)
+	return answer(202, `{"success":true,"data":{"id":"`+e.ID+`","event":"order.created","created_at":"2025-01-16T10:30:00Z",
+		"matched":2,"duplicate":true,"new":1},"warnings":[{"code":"c","message":"m","field":"f"}]}`)(r)
+}
 
 // A call that fails temporarily is retried with the same id, and not earlier than the node asks.
 func TestTemporaryFailuresAreRetried(t *testing.T) {
@@ -77,17 +91,17 @@ func TestTemporaryFailuresAreRetried(t *testing.T) {
 		last    time.Duration // the earliest time of the last request
 		code    string        // "" is success
 	}{
-		"at once":          {answers: tries(answer(202, accepted))},
-		"connection lost":  {answers: tries(lose, answer(202, accepted)), last: 50 * time.Millisecond},
-		"outcome unknown":  {answers: tries(failure(503, "outcome_unknown"), answer(202, accepted))},
-		"Retry-After":      {answers: tries(failure(429, "overloaded", "Retry-After", "7"), answer(202, accepted)), last: 7 * time.Second},
-		"a proxy's 502":    {answers: tries(answer(502, "<html>bad gateway</html>"), answer(202, accepted))},
+		"at once":          {answers: tries(accept)},
+		"connection lost":  {answers: tries(lose, accept), last: 50 * time.Millisecond},
+		"outcome unknown":  {answers: tries(failure(503, "outcome_unknown"), accept)},
+		"Retry-After":      {answers: tries(failure(429, "overloaded", "Retry-After", "7"), accept), last: 7 * time.Second},
+		"a proxy's 502":    {answers: tries(answer(502, "<html>bad gateway</html>"), accept)},
 		"too patient":      {answers: tries(failure(503, "unavailable", "Retry-After", "61")), code: "unavailable"},
-		"under way":        {answers: tries(failure(409, "conflict", "Retry-After", "2"), answer(202, accepted)), last: 2 * time.Second},
+		"under way":        {answers: tries(failure(409, "conflict", "Retry-After", "2"), accept), last: 2 * time.Second},
 		"refused for good": {answers: tries(failure(409, "id_conflict")), code: "id_conflict"},
 		"broken":           {answers: tries(failure(500, "internal")), code: "internal"},
 		"five times":       {answers: tries(lose, lose, lose, lose, failure(503, "unavailable")), last: 750 * time.Millisecond, code: "unavailable"},
-		"nonsense":         {answers: tries(answer(200, "<html>hello</html>")), code: "http_200"},
+		"nonsense":         {answers: tries(answer(200, "<html>hello</html>"), accept)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -96,7 +110,7 @@ func TestTemporaryFailuresAreRetried(t *testing.T) {
 				if e := asError(err); c.code == "" && err != nil || c.code != "" && (e == nil || e.Code != c.code) {
 					t.Fatalf("got %v, want %q", err, c.code)
 				}
-				if c.code == "" && (r.ID != "evt_1" || r.Matched != 2 || !r.Duplicate || len(r.Warnings) != 1 || !strings.Contains(string(r.Raw), `"new":1`)) {
+				if c.code == "" && (r.ID == "" || r.Matched != 2 || !r.Duplicate || len(r.Warnings) != 1 || !strings.Contains(string(r.Raw), `"new":1`)) {
 					t.Errorf("receipt %+v", r)
 				}
 				if len(s.got) != len(c.answers) || s.got[len(s.got)-1].at < c.last {
@@ -129,7 +143,7 @@ func TestChangeThatNeedsAnOperator(t *testing.T) {
 		if _, err := c.PauseDeliveries(t.Context()); err != nil {
 			t.Error(err)
 		}
-		c, _ = scripted(t, failure(503, "unavailable", "Retry-After", "30"), answer(202, accepted))
+		c, _ = scripted(t, failure(503, "unavailable", "Retry-After", "30"), accept)
 		if _, err := c.Publish(t.Context(), NewEvent{Event: "order.created"}); err != nil {
 			t.Error(err)
 		}
@@ -192,7 +206,7 @@ func TestDeleteIsRetriedAfterALostResponse(t *testing.T) {
 }
 
 func TestInvalidOptionsAreRejected(t *testing.T) {
-	for _, bad := range []Options{{Server: "localhost:8080"}, {Server: "ftp://x"}, {Server: "http://key@x"}, {Server: "http://x?store=a"}, {Server: "http://x", Key: "a\nb"}} {
+	for _, bad := range []Options{{Server: "localhost:8080"}, {Server: "ftp://x"}, {Server: "http://key@x"}, {Server: "http://x,y"}, {Server: "http://x,http://key@y"}, {Server: "http://x?store=a"}, {Server: "http://x", Key: "a\nb"}} {
 		if _, err := New(bad); err == nil {
 			t.Errorf("%+v was taken", bad)
 		}

@@ -200,27 +200,20 @@ func (c *Client) RemoveNode(ctx context.Context, id string, force bool) error {
 // Backup returns a backup of the whole cluster, for "edgerelay cluster restore". The backup ends with a checksum. The
 // caller must close the reader. It has no timeout except that of ctx. It needs an admin key.
 func (c *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
-	resp, err := c.download(ctx, "/api/cluster/backup")
-	if err != nil {
-		return nil, err
+	k := call{method: http.MethodGet, path: "/api/cluster/backup", download: []string{"application/octet-stream"}}
+	for r := c.newRetrier(); ; {
+		k.server = r.server()
+		req, err := c.request(ctx, k)
+		if err != nil {
+			return nil, invalid(err)
+		}
+		body, failure := c.open(req, &k)
+		if failure == nil {
+			r.answered()
+			return body, nil
+		}
+		if !failure.Temporary() || !r.again(ctx, failure, k.patience(failure)) {
+			return nil, failure
+		}
 	}
-	return resp.Body, nil
-}
-
-// download requests a response that is not JSON. The caller must close its body.
-func (c *Client) download(ctx context.Context, path string) (*http.Response, error) {
-	req, err := c.request(ctx, call{method: http.MethodGet, path: path})
-	if err != nil {
-		return nil, invalid(err)
-	}
-	resp, err := c.http.Do(req)
-	if err != nil {
-		return nil, unreachable(err)
-	}
-	if resp.StatusCode != http.StatusOK {
-		defer resp.Body.Close()
-		body, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10)) // the call has failed even if the body is incomplete
-		return nil, responseError(resp, body)
-	}
-	return resp, nil
 }

@@ -71,7 +71,7 @@ func (co *collector) try(ctx context.Context, k call) (*page, *Error) {
 
 	select {
 	case <-w.done:
-		if p, err := w.result(c.retries > 0); p != nil || err != nil {
+		if p, err := w.result(c.retries >= 0); p != nil || err != nil {
 			return p, err
 		}
 		return c.try(ctx, k, "")
@@ -79,7 +79,7 @@ func (co *collector) try(ctx context.Context, k call) (*page, *Error) {
 		co.mu.Lock()
 		defer co.mu.Unlock()
 		w.leave()
-		return nil, unreachable(&url.Error{Op: "Post", URL: c.server + k.path, Err: context.Cause(ctx)})
+		return nil, unreachable(&url.Error{Op: "Post", URL: k.server + k.path, Err: context.Cause(ctx)})
 	}
 }
 
@@ -126,7 +126,7 @@ func (co *collector) send(ctx context.Context, calls []*collected, size int) {
 		body = append(append(body, w.body...), '\n')
 	}
 	k := call{method: http.MethodPost, path: "/api/events/batch", body: body, mediaType: "application/x-ndjson"}
-	k.uncompressed = true
+	k.server, k.uncompressed = co.client.servers.urls[co.client.servers.current.Load()], true
 	p, err := co.client.try(ctx, k, "")
 	co.sendNext()
 	var results []json.RawMessage

@@ -43,7 +43,7 @@ func newCollecting(t *testing.T, opt Options, batch respond) *collecting {
 		}
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(strings.NewReader(string(body)))
-		request, respond := "alone", answer(202, accepted)
+		request, respond := "alone", accept
 		if r.URL.Path == "/api/events/batch" {
 			request, respond = "batch", batch
 		}
@@ -139,11 +139,11 @@ func TestCallsAfterAFailedBatch(t *testing.T) {
 	}{
 		"lost":            {lose, firstPause / 2, "0 unreachable"},
 		"unknown":         {failure(503, "outcome_unknown", "Retry-After", "1"), time.Second, "503 outcome_unknown"},
-		"each is unknown": {answer(202, `{"data":[`+unknown+`,`+unknown+`]}`), time.Second, "503 outcome_unknown"},
+		"each is unknown": {answer(202, `{"success":true,"data":[`+unknown+`,`+unknown+`]}`), time.Second, "503 outcome_unknown"},
 		"overloaded":      {failure(429, "overloaded", "Retry-After", "7"), 7 * time.Second, ""},
 		"unavailable":     {failure(503, "unavailable", "Retry-After", "90"), 0, ""},
 		"too large":       {answer(413, "<html>"), 0, ""},
-		"too few results": {answer(202, `{"data":[{}]}`), 0, ""},
+		"too few results": {answer(202, `{"success":true,"data":[{}]}`), 0, ""},
 	} {
 		for _, retries := range []int{1, -1} {
 			synctest.Test(t, func(t *testing.T) {

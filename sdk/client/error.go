@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"strconv"
 	"strings"
@@ -16,7 +17,8 @@ type Error struct {
 	// Status is the HTTP status; 0 if there was no response.
 	Status int
 	// Code is stable: invalid, unauthorized, forbidden, not_found, conflict, id_conflict, too_large, overloaded,
-	// unavailable, outcome_unknown, internal and others. It is unreachable if there was no response.
+	// unavailable, outcome_unknown, internal and others. It is unreachable if there was no whole response,
+	// and http_ with the status if the response is not from edgerelay.
 	Code string
 	// Message is a sentence that names the cause and the remedy.
 	Message string
@@ -29,7 +31,8 @@ type Error struct {
 	// RequestID identifies the request. The node's log has it too.
 	RequestID string
 
-	cause error
+	cause  error
+	unsure bool // an earlier try of the call may have taken effect
 }
 
 // Error codes that programs commonly check.
@@ -54,6 +57,9 @@ func (e *Error) Unwrap() error { return e.cause }
 
 // Temporary reports whether the same call may succeed later.
 func (e *Error) Temporary() bool {
+	if e.foreign() && (e.Status < 300 || e.Status >= 500 || e.unsure) {
+		return true // a node may have got the request
+	}
 	switch e.Status {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return true
@@ -63,6 +69,15 @@ func (e *Error) Temporary() bool {
 		return e.Code == CodeUnreachable || mayPassLater(e.Code)
 	}
 	return false
+}
+
+// foreign reports whether the response is not from edgerelay but, for example, from a proxy.
+func (e *Error) foreign() bool { return strings.HasPrefix(e.Code, "http_") }
+
+// mayHaveHappened reports whether a request that failed temporarily may have taken effect.
+func (e *Error) mayHaveHappened() bool {
+	op, ok := errors.AsType[*net.OpError](e)
+	return !(ok && op.Op == "dial") && e.Status != http.StatusTooManyRequests && e.Code != CodeUnavailable
 }
 
 // mayPassLater reports whether an event of a batch that failed with this code may be accepted later.
@@ -98,21 +113,28 @@ func (s *errorJSON) err() *Error {
 	return &Error{Code: s.Code, Message: s.Message, Field: s.Field, ID: s.ID}
 }
 
-// responseError returns the error of an unsuccessful response. If the response is not from the API but, for example,
-// from a proxy, the message has its status and the start of its body.
+// responseError returns the error of an unsuccessful response.
 func responseError(resp *http.Response, body []byte) *Error {
 	var a struct {
-		Error *errorJSON `json:"error"`
+		Success *bool      `json:"success"`
+		Error   *errorJSON `json:"error"`
 	}
-	e := &Error{Code: "http_" + strconv.Itoa(resp.StatusCode)}
-	if json.Unmarshal(body, &a) == nil && a.Error != nil && a.Error.Code != "" {
+	e := foreignError(resp.StatusCode, body)
+	if to := redirectTarget(resp); to != "" {
+		e.Message = "the server redirects to " + to + "; if that is edgerelay, use its address as the server"
+	} else if resp.StatusCode >= 400 && json.Unmarshal(body, &a) == nil && a.Success != nil && a.Error != nil &&
+		a.Error.Code != "" {
 		e = a.Error.err()
-	} else {
-		text := strings.Join(strings.Fields(string(body[:min(len(body), 200)])), " ")
-		e.Message = fmt.Sprintf("%s is not a response of edgerelay's API: %q", resp.Status, text)
 	}
 	e.Status, e.RequestID, e.RetryAfter = resp.StatusCode, requestID(resp), retryAfter(resp.Header)
 	return e
+}
+
+// foreignError returns the error of a response that is not from the API. The message has the start of the body.
+func foreignError(status int, body []byte) *Error {
+	text := strings.Join(strings.Fields(string(body[:min(len(body), 200)])), " ")
+	return &Error{Status: status, Code: "http_" + strconv.Itoa(status),
+		Message: fmt.Sprintf("%d %s is not a response of edgerelay's API: %q", status, http.StatusText(status), text)}
 }
 
 func requestID(resp *http.Response) string { return resp.Header.Get("X-Request-Id") }

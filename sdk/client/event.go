@@ -74,12 +74,18 @@ func (c *Client) Publish(ctx context.Context, e NewEvent) (*Receipt, error) {
 	if e.ID == "" {
 		e.ID = newSortedID()
 	}
-	k := call{method: http.MethodPost, path: "/api/events", idempotent: true, collector: c.collector}
-	r, err := one[Receipt](ctx, c, k, e)
-	if failed := asError(err); failed != nil && failed.Temporary() {
-		failed.ID = e.ID
+	var r *Receipt
+	k := call{method: http.MethodPost, path: "/api/events", idempotent: true, collector: c.collector, eventID: e.ID}
+	k.fits = func(data []byte) bool {
+		r = new(Receipt)
+		return json.Unmarshal(data, r) == nil && r.ID == e.ID
 	}
-	return r, err
+	p, err := c.json(ctx, k, e)
+	if err != nil {
+		return nil, err
+	}
+	r.keep(p.Answer)
+	return r, nil
 }
 
 // Event is an accepted event.
@@ -187,6 +193,6 @@ func (c *Client) ExplainEvent(ctx context.Context, id, orderingKey, webhookID st
 // EraseEvent deletes an event's data and the details of its attempts. The id remains in use. orderingKey selects one of
 // several events with the same id; "" erases all of them.
 func (c *Client) EraseEvent(ctx context.Context, id, orderingKey string) error {
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: "/api/events/" + segment(id) + "/data", query: filters("ordering_key", orderingKey)})
+	_, err := c.do(ctx, call{method: http.MethodDelete, path: "/api/events/" + segment(id) + "/data", query: filters("ordering_key", orderingKey), fits: isObject})
 	return err
 }

@@ -112,7 +112,7 @@ func (c *Client) GetAllFailureCauses(ctx context.Context, f FailureFilter) (*Fai
 }
 
 func (c *Client) failureCauses(ctx context.Context, path string, f FailureFilter) (*FailureCauses, error) {
-	p, err := c.do(ctx, call{method: http.MethodGet, path: path, query: f.query()})
+	p, err := c.do(ctx, call{method: http.MethodGet, path: path, query: f.query(), fits: isList})
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ func list[T any, P interface {
 				size = min(size, left)
 			}
 			q.Set("limit", strconv.Itoa(size))
-			p, err := c.do(ctx, call{method: http.MethodGet, path: path, query: q})
+			p, err := c.do(ctx, call{method: http.MethodGet, path: path, query: q, fits: isList})
 			if err != nil {
 				yield(nil, err)
 				return

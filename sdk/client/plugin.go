@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"io"
 	"iter"
 	"net/http"
-	"strings"
 	"time"
 )
 
@@ -190,16 +188,13 @@ func (c *Client) GetPlugin(ctx context.Context, name string) (*Plugin, error) {
 
 // PullPlugin returns what was uploaded as a plugin version, and its media type. "redact" means the newest version.
 func (c *Client) PullPlugin(ctx context.Context, name string) (module []byte, mediaType string, err error) {
-	resp, err := c.download(ctx, pluginPath(name, "/module"))
+	k := call{method: http.MethodGet, path: pluginPath(name, "/module")}
+	k.download = []string{"application/wasm", "text/javascript"}
+	p, err := c.do(ctx, k)
 	if err != nil {
 		return nil, "", err
 	}
-	defer resp.Body.Close()
-	if module, err = io.ReadAll(resp.Body); err != nil {
-		return nil, "", unreachable(err)
-	}
-	mediaType, _, _ = strings.Cut(resp.Header.Get("Content-Type"), ";")
-	return module, mediaType, nil
+	return p.Raw, p.mediaType, nil
 }
 
 // DeletePlugin deletes a version (redact@3) or all versions (redact). Versions that a webhook uses cannot be deleted.

@@ -160,11 +160,14 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 		},
 	} {
 		cl, s := scripted(t, func(r *http.Request) (*http.Response, error) {
-			data := `{}`
+			data, mediaType := `{"id":"e"}`, "application/wasm"
+			if r.URL.Path == "/api/cluster/backup" {
+				mediaType = "application/octet-stream"
+			}
 			if r.URL.Query().Has("limit") {
 				data = `[]`
 			}
-			return answer(200, `{"success":true,"data":`+data+`,"next_cursor":null}`)(r)
+			return answer(200, `{"success":true,"data":`+data+`,"next_cursor":null}`, "Content-Type", mediaType)(r)
 		})
 		if err := call(t.Context(), cl); err != nil {
 			t.Errorf("%s: %v", want, err)

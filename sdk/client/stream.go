@@ -42,22 +42,28 @@ type StreamOptions struct {
 func (c *Client) Stream(ctx context.Context, opt StreamOptions) iter.Seq2[*Message, error] {
 	return func(yield func(*Message, error) bool) {
 		s := stream{client: c, query: filters("kind", opt.Kind, "event", opt.Event, "webhook_id", opt.WebhookID), cursor: opt.After, yield: yield}
-		for try := 0; ; try++ {
-			err := s.follow(ctx)
+		for r := c.newRetrier(); ; {
+			err := s.follow(ctx, r)
 			if s.stopped || ctx.Err() != nil {
 				return
 			}
-			if s.heard {
-				try = 0
-			}
-			if !err.Temporary() || !s.connected && try >= c.retries {
-				yield(nil, err)
+			if !err.Temporary() || !s.connected && !r.again(ctx, err, maxRetryAfter) {
+				if ctx.Err() == nil {
+					yield(nil, err)
+				}
 				return
 			}
-			if s.connected && opt.Lost != nil {
+			if !s.connected {
+				continue
+			}
+			if opt.Lost != nil {
 				opt.Lost(err)
 			}
-			if c.pause(ctx, try, max(min(err.RetryAfter, maxRetryAfter), s.retry)) != nil {
+			if s.heard {
+				r.pauses = 0
+			}
+			r.failed(err)
+			if !r.pause(ctx, max(min(time.Until(r.ready[r.at]), maxRetryAfter), s.retry)) {
 				return
 			}
 		}
@@ -77,13 +83,15 @@ type stream struct {
 }
 
 // follow reads from one connection until it ends, and returns the reason.
-func (s *stream) follow(ctx context.Context) *Error {
+func (s *stream) follow(ctx context.Context, r *retrier) *Error {
 	s.heard = false
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silent := time.AfterFunc(s.client.idle, func() { cancel(errors.New("the stream fell silent")) })
+	silent := time.AfterFunc(s.client.timeout, func() { cancel(errors.New("the stream fell silent")) })
 	defer silent.Stop()
-	req, err := s.client.request(ctx, call{method: http.MethodGet, path: "/api/events/stream", query: s.query})
+	k := call{server: r.server(), method: http.MethodGet, path: "/api/events/stream", query: s.query}
+	k.download = []string{"text/event-stream"}
+	req, err := s.client.request(ctx, k)
 	if err != nil {
 		return invalid(err)
 	}
@@ -92,17 +100,15 @@ func (s *stream) follow(ctx context.Context) *Error {
 	if s.cursor != "" {
 		req.Header.Set("Last-Event-ID", s.cursor)
 	}
-	resp, err := s.client.http.Do(req)
-	if err != nil {
-		return connectionError(ctx, err)
+	body, failure := s.client.open(req, &k)
+	if failure != nil {
+		return failure
 	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		body, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10)) // the call has failed even if the body is incomplete
-		return responseError(resp, body)
-	}
+	defer body.Close()
 	s.connected = true
-	if err := s.read(resp.Body, func() { silent.Reset(s.client.idle) }); err != nil {
+	r.answered()
+	silent.Reset(s.client.idle)
+	if err := s.read(body, func() { silent.Reset(s.client.idle) }); err != nil {
 		return connectionError(ctx, err)
 	}
 	return nil

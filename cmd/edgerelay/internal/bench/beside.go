@@ -145,7 +145,7 @@ func (c *besideCmd) addCustomers(ctx context.Context, node *child.Process, recei
 		if _, err := api.CreateStore(ctx, "troubled"); err != nil {
 			return err
 		}
-		if api, err = client.New(client.Options{Server: node.URL, Store: "troubled"}); err != nil {
+		if api, err = client.New(client.Options{Server: node.URL, Store: "troubled", Retries: 4}); err != nil {
 			return err
 		}
 	}

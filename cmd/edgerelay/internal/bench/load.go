@@ -103,7 +103,7 @@ func (c *loadCmd) Run(ctx context.Context) error {
 	}
 	work := l.work
 	if c.Client != "" {
-		l.api, err = client.New(client.Options{Server: "http://" + u.Host, Collect: c.Client == "collect"})
+		l.api, err = client.New(client.Options{Server: "http://" + u.Host, Retries: 4, Collect: c.Client == "collect"})
 		if err != nil {
 			return err
 		}

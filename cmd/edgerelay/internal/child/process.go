@@ -100,6 +100,6 @@ func (p *Process) Kill() {
 
 // Client returns a client of a child process that is a node.
 func (p *Process) Client() *client.Client {
-	api, _ := client.New(client.Options{Server: p.URL}) // the address is valid, because the node logged it
+	api, _ := client.New(client.Options{Server: p.URL, Retries: 4}) // the address is valid, because the node logged it
 	return api
 }

@@ -3,6 +3,7 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
@@ -22,7 +23,7 @@ type Terminal struct{ Out, Err io.Writer }
 
 // Connection has the flags of every command that is a client of a running node.
 type Connection struct {
-	Server   string `group:"connection" env:"EDGERELAY_SERVER" default:"${server}" placeholder:"URL" help:"URL of any node (${default})."`
+	Server   string `group:"connection" env:"EDGERELAY_SERVER" default:"${server}" placeholder:"URL" help:"URL of any node, or several separated by commas (${default})."`
 	ServerCA string `group:"connection" name:"server-ca" env:"EDGERELAY_SERVER_CA" type:"path" placeholder:"FILE" help:"CA certificates (PEM) to verify the node with, instead of the system's."`
 	APIKey   string `group:"connection" name:"api-key" env:"EDGERELAY_API_KEY" placeholder:"KEY" help:"API key. Prefer the environment variable."`
 	Store    string `group:"connection" env:"EDGERELAY_STORE" placeholder:"NAME" help:"Tenant (store) to act on. Only for admin keys."`
@@ -49,6 +50,7 @@ func (c *Connection) Client(store string, o client.Options) (*client.Client, err
 		o.HTTP = &http.Client{Transport: transport}
 	}
 	o.Server, o.Key, o.Store = c.Server, userinput.TrimString(c.APIKey), store
+	o.Retries = cmp.Or(o.Retries, 4) // a person who waits should hear quickly that the node is not running
 	if strings.ContainsAny(o.Key+o.Store, "\r\n") {
 		return nil, errors.New("--api-key and --store must be one line each")
 	}

@@ -33,6 +33,8 @@ func Explain(err error) error {
 		return fmt.Errorf("the server's certificate expired on %s: replace the files of its --tls-cert and --tls-key", untrusted.UnverifiedCertificates[0].NotAfter.UTC().Format(time.DateOnly))
 	case errors.As(err, &untrusted):
 		return fmt.Errorf("the server's certificate is not trusted: %w. Give its CA certificate with --server-ca", untrusted.Err)
+	case errors.As(err, &u) && e.ID != "":
+		return fmt.Errorf("%w. Check --server, and retry with --id %s: the event is not accepted twice", u, e.ID)
 	case errors.As(err, &u):
 		return fmt.Errorf("%w. Check --server", u)
 	case e.Code == "unauthorized":

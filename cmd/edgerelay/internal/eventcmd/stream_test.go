@@ -39,6 +39,7 @@ func startCanned(t testing.TB) *cannedAPI {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if r.URL.Path == "/api/events/stream" {
+			w.Header().Set("Content-Type", "text/event-stream")
 			c.after = append(c.after, r.Header.Get("Last-Event-ID"))
 			c.asked = append(c.asked, r.URL.RawQuery)
 			if r.Header.Get("Last-Event-ID") == "" {
