@@ -294,12 +294,6 @@ func (in *webhookInput) checkEvents(was []string) error {
 	return nil
 }
 
-// ownHeaders are set by the gateway or belong to the connection.
-var ownHeaders = []string{
-	"host", "user-agent", "content-type", "content-length", "content-encoding", "transfer-encoding", "connection",
-	"keep-alive", "proxy-connection", "te", "trailer", "upgrade", "expect",
-}
-
 func (in *webhookInput) headers(raw []byte) error {
 	sealed := map[string]relay.Sealed{}
 	if string(raw) == "null" {
@@ -315,7 +309,7 @@ func (in *webhookInput) headers(raw []byte) error {
 			return relay.Invalid("headers", "must have at most 50 entries")
 		case !relay.ValidHeaderName(name):
 			return relay.Invalid("headers", "contains a name that is not a valid HTTP header name")
-		case slices.Contains(ownHeaders, low) || strings.HasPrefix(low, "x-webhook-") || strings.HasPrefix(low, "webhook-"):
+		case relay.ReservedHeader(name):
 			return relay.Invalid("headers", "must not contain "+name+", which edgerelay sets itself")
 		case lower[low]:
 			return relay.Invalid("headers", "contains "+name+" twice")

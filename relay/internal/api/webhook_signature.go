@@ -80,7 +80,7 @@ func readSignature(raw []byte, was *relay.Signature) (s *relay.Signature, form *
 		return nil, nil, "", relay.Invalid("signature.content", "must contain {body} only once")
 	}
 	for _, name := range form.Headers() {
-		if low := strings.ToLower(name); slices.Contains(ownHeaders, low) || strings.HasPrefix(low, "webhook-") ||
+		if low := strings.ToLower(name); slices.Contains(relay.OwnHeaders, low) || strings.HasPrefix(low, "webhook-") ||
 			slices.Contains([]string{"authorization", "traceparent", "tracestate"}, low) {
 			return nil, nil, "", relay.Invalid("signature.headers."+name, "can't be used, because edgerelay sets this header itself")
 		}
