@@ -29,7 +29,7 @@ type Command struct {
 
 // Help explains what a second run does.
 func (Command) Help() string {
-	return `Creates the event types and webhooks that are missing, and never changes or deletes any. You can repeat an import at any time. At the end it lists the settings that edgerelay doesn't have, and what to do about them. Every node has the details at /docs/moving.`
+	return `Creates the event types and webhooks that are missing, and never changes or deletes any. You can repeat an import at any time. A webhook with a setting that can't be imported is switched off. At the end the command lists these settings, and what to do about them. Every node has the details at /docs/moving.`
 }
 
 // importFlags are the flags that all systems share.
@@ -42,6 +42,7 @@ type importFlags struct {
 	Plugins   []string `name:"plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin for each new webhook, as in webhooks create."`
 	DataOnly  bool     `help:"Send only the data of each event, as the other systems do, by a plugin. Default: the whole event."`
 	Signature string   `placeholder:"PRESET" help:"Additional signature of the new webhooks, as in webhooks create. Default: that of the system."`
+	Ignore    []string `placeholder:"NAME" help:"Field that the import doesn't understand, as a note names it. Webhooks are not switched off because of it."`
 	Schemas   bool     `default:"true" negatable:"" help:"Import JSON schemas. Events that don't match them are then refused."`
 }
 
@@ -169,7 +170,7 @@ func (i *importFlags) run(ctx context.Context, s *cli.Session, progress func() s
 	if err != nil {
 		return err
 	}
-	settings := Settings{Retry: i.Retry, Schemas: i.Schemas, Signature: signature}
+	settings := Settings{Retry: i.Retry, Schemas: i.Schemas, Signature: signature, Ignore: i.Ignore, DataOnly: i.DataOnly}
 	for _, p := range i.Plugins {
 		use, err := cli.ParsePluginUse(p)
 		if err != nil {
@@ -240,11 +241,12 @@ func (i *importFlags) apply(ctx context.Context, s *cli.Session, r *Report) erro
 	return nil
 }
 
-// printImport prints what is new or was left out. What existed before is only counted.
+// printImport prints what is new or was left out. What existed before is only counted, unless it is still switched off.
 func printImport(out io.Writer, r *Report) error {
 	b := bufio.NewWriter(out)
 	var types, webhooks [][]string
-	var notes importNotes
+	var notes, switchOn importNotes
+	off := 0
 	for _, e := range r.Types {
 		if e.Result != Exists {
 			types = append(types, []string{string(e.Result), e.Name, cli.OrDash(e.Reason)})
@@ -252,19 +254,32 @@ func printImport(out io.Writer, r *Report) error {
 		}
 	}
 	for _, w := range r.Webhooks {
-		if w.Result != Exists {
-			id := cmp.Or(w.ID, w.SourceID)
-			webhooks = append(webhooks, []string{string(w.Result), id, cli.OrDash(w.Customer), cli.OrDash(w.Name), cli.OrDash(strings.Join(w.Events, ",")), cli.StripControl(w.URL), cli.OrDash(w.Reason)})
-			notes.add(id+"  "+w.Name+"  "+w.Customer, w.Notes)
+		if w.Result == Exists && !w.SwitchedOff {
+			continue
 		}
+		id, reason := cmp.Or(w.ID, w.SourceID), w.Reason
+		subject := id + "  " + w.Name + "  " + w.Customer
+		notes.add(subject, w.Notes)
+		if w.SwitchedOff && w.Result != Failed {
+			off, reason = off+1, "switched off"
+			if w.SwitchOn != "" {
+				switchOn.add(subject, []Note{{ToDo: w.SwitchOn}})
+			}
+		}
+		webhooks = append(webhooks, []string{string(w.Result), id, cli.OrDash(w.Customer), cli.OrDash(w.Name), cli.OrDash(strings.Join(w.Events, ",")), cli.StripControl(w.URL), cli.OrDash(reason)})
 	}
+	notes.add("all new webhooks", r.Notes)
 	printRows(b, types, "RESULT", "EVENT TYPE", "REASON")
 	printRows(b, webhooks, "RESULT", "ID", "CUSTOMER", "NAME", "EVENTS", "URL", "REASON")
-	notes.print(b)
+	notes.print(b, "Left out: ")
+	switchOn.print(b, "When all notes about a webhook are done, run:")
 	for _, result := range []Result{New, Created, Exists, LeftOut, Failed} {
 		if types, webhooks := r.Count(result); types+webhooks > 0 {
 			fmt.Fprintf(b, "%s: %d %s, %d %s\n", strings.ReplaceAll(string(result), "_", " "), types, cli.Plural(types, "event type", "event types"), webhooks, cli.Plural(webhooks, "webhook", "webhooks"))
 		}
+	}
+	if off > 0 {
+		fmt.Fprintf(b, "switched off until the notes are done: %d %s\n", off, cli.Plural(off, "webhook", "webhooks"))
 	}
 	if r.DryRun {
 		fmt.Fprintln(b, "This was a dry run. Nothing was created.")
@@ -303,9 +318,13 @@ func (n *importNotes) add(subject string, list []Note) {
 	}
 }
 
-func (n *importNotes) print(b *bufio.Writer) {
+func (n *importNotes) print(b *bufio.Writer, heading string) {
 	for _, note := range n.order {
-		fmt.Fprintf(b, "Left out: %s\n  %s\n", cli.StripControl(note.LeftOut), cli.StripControl(note.ToDo))
+		title := heading + cli.StripControl(note.LeftOut)
+		if note.SwitchesOff {
+			title += " (switched off)"
+		}
+		fmt.Fprintf(b, "%s\n  %s\n", title, cli.StripControl(note.ToDo))
 		for _, subject := range n.about[note] {
 			fmt.Fprintf(b, "  - %s\n", cli.StripControl(subject))
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // After an import from Svix, a receiver gets the events of its application, signed with the secret that it has. A second
-// import creates nothing.
+// import creates nothing, switches nothing on, and keeps a repair.
 func TestImport(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
@@ -31,11 +31,12 @@ func TestImport(t *testing.T) {
 				fmt.Fprint(w, `{"data":[{"id":"app_1","uid":"acme","name":"Acme"}],"iterator":"i","done":true}`)
 			case path == "/app/app_1/endpoint":
 				fmt.Fprintf(w, `{"data":[{"id":"ep_1","url":"%[1]s/a","description":"Billing","filterTypes":["invoice.paid"],"metadata":{"team":"a"}},
-				{"id":"ep_2","url":"%[1]s/a","disabled":true},{"id":"ep_3","url":"%[1]s/c","channels":["a/b"]},{"id":"ep_4","url":"%[1]s/d"}],"iterator":"i","done":true}`, rc.URL)
+				{"id":"ep_2","url":"%[1]s/a","eventTypes":null,"method":"PUT"},{"id":"ep_3","url":"%[1]s/c","eventTypes":null,"channels":["a+b"]},
+				{"id":"ep_4","url":"%[1]s/d","eventTypes":null}],"iterator":"i","done":true}`, rc.URL)
 			case strings.HasSuffix(path, "/secret"):
 				fmt.Fprintf(w, `{"key":%q}`, secret)
 			case path == "/app/app_1/endpoint/ep_4/headers":
-				fmt.Fprint(w, `{"headers":{"Webhook-Team":"a"},"sensitive":[]}`)
+				fmt.Fprint(w, `{"headers":{"Svix-Id":"a"},"sensitive":[]}`)
 			case strings.HasSuffix(path, "/headers"):
 				fmt.Fprint(w, `{"headers":{"X-Team":"a"},"sensitive":[]}`)
 			default:
@@ -50,13 +51,17 @@ func TestImport(t *testing.T) {
 			return clitest.Run(t, n.URL, append([]string{"import", "svix", "--from", svix.URL, "--token-file", token}, args...)...)
 		}
 
-		run("--dry-run").Want(t, 0, "invoice.paid", "Billing", "Left out: metadata\n  keep it", "new: 1 event type, 3 webhooks", "left out: 0 event types, 1 webhook", "a/b", "Nothing was created")
+		run("--dry-run").Want(t, 0, "invoice.paid", "Billing", "Left out: metadata\n  keep it", "new: 1 event type, 3 webhooks", "left out: 0 event types, 1 webhook", `"a+b" has characters other than`, "Nothing was created",
+			"method is an unknown field (switched off)", "update WEBHOOK --clear filter --active", "are done: 1 webhook", "import with --data-only")
+		if s := run("--dry-run", "--ignore", "method").Want(t, 0); strings.Contains(s.Out, "switched off") {
+			t.Errorf("an ignored field switches a webhook off:\n%s", s.Out)
+		}
 		if s := clitest.Run(t, n.URL, "webhooks", "list").Want(t, 0); strings.Contains(s.Out, "Billing") {
 			t.Errorf("a dry run created a webhook:\n%s", s.Out)
 		}
 		var r importer.Report
 		s := run("-o", "json", "--data-only").Want(t, 1, "1 event types and webhooks were refused")
-		if s.JSON(t, &r); len(r.Webhooks) != 4 || r.Webhooks[0].Result != importer.Created || r.Webhooks[0].ID == "" || r.Webhooks[3].Result != importer.Failed || !strings.Contains(r.Webhooks[3].Reason, "Webhook-Team") || strings.Contains(s.Out, secret) {
+		if s.JSON(t, &r); len(r.Webhooks) != 4 || r.Webhooks[0].Result != importer.Created || r.Webhooks[0].ID == "" || r.Webhooks[3].Result != importer.Failed || !strings.Contains(r.Webhooks[3].Reason, "Svix-Id") || strings.Contains(s.Out, secret) {
 			t.Errorf("%s", s.Out)
 		}
 		clitest.Run(t, n.URL, "webhooks", "get", r.Webhooks[0].ID).Want(t, 0, "Billing", "[svix ep_1]", "acme", "10 attempts", "X-Team")
@@ -77,7 +82,15 @@ func TestImport(t *testing.T) {
 			t.Errorf("%s %v", got.Body, got.Header)
 		}
 
-		run().Want(t, 1, "exists: 1 event type, 2 webhooks", "failed: 0 event types, 1 webhook")
+		run().Want(t, 1, "exists: 1 event type, 2 webhooks", "failed: 0 event types, 1 webhook", "method is an unknown field")
+		held := r.Webhooks[1].ID
+		clitest.Run(t, n.URL, "webhooks", "update", held, "--active").Want(t, 0) // as its customer can
+		clitest.Run(t, n.URL, "publish", "invoice.paid", "--customer", "acme", "--data", `{"id":"in_2"}`).Want(t, 0, "matched 1")
+		clitest.Run(t, n.URL, strings.Fields(strings.Replace(r.Webhooks[1].SwitchOn, "WEBHOOK", held, 1))[1:]...).Want(t, 0)
+		if s := run().Want(t, 1); strings.Contains(s.Out, "switched off") {
+			t.Errorf("a repaired webhook is listed:\n%s", s.Out)
+		}
+		clitest.Run(t, n.URL, "publish", "invoice.paid", "--customer", "acme", "--data", `{"id":"in_3"}`).Want(t, 0, "matched 2")
 	})
 }
 

@@ -5,10 +5,9 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
-	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -42,68 +41,23 @@ type convoyEndpoint struct {
 	TargetURL         string  `json:"target_url"` // the older name of url
 	OwnerID           string  `json:"owner_id"`
 	Description       string  `json:"description"`
-	Status            string  `json:"status"` // active inactive pending paused
+	Status            string  `json:"status" need:"" values:"active,inactive,paused"`
 	HTTPTimeout       seconds `json:"http_timeout"`
 	RateLimit         float64 `json:"rate_limit"`
 	RateLimitDuration seconds `json:"rate_limit_duration"`
 	ContentType       string  `json:"content_type"`
 	SupportEmail      string  `json:"support_email"`
 	SlackURL          string  `json:"slack_webhook_url"`
+	TeamsURL          string  `json:"teams_webhook_url"`
 
-	AdvancedSignatures bool                  `json:"advanced_signatures"`
-	Secrets            []convoySecret        `json:"secrets"`
-	Authentication     *convoyAuthentication `json:"authentication"`
-	ClientCertificate  *struct{}             `json:"mtls_client_cert"`
+	AdvancedSignatures bool                 `json:"advanced_signatures"`
+	Secrets            []convoySecret       `json:"secrets"`
+	Authentication     convoyAuthentication `json:"authentication"`
+	ClientCertificate  json.RawMessage      `json:"mtls_client_cert"`
+
+	_ struct{} `harmless:"project_id,created_at,updated_at,events,cb_state"`
+	_ struct{} `harmless:"failure_rate,period_failure_rate,success_count,failure_count,retry_count"`
 }
-
-type convoySecret struct {
-	Value     string     `json:"value"`
-	ExpiresAt *time.Time `json:"expires_at"`
-	DeletedAt *time.Time `json:"deleted_at"`
-}
-
-type convoyAuthentication struct {
-	Type   string `json:"type"` // api_key basic_auth oauth2
-	APIKey struct {
-		Name  string `json:"header_name"`
-		Value string `json:"header_value"`
-	} `json:"api_key"`
-	Basic struct {
-		Username string `json:"username"`
-		Password string `json:"password"`
-	} `json:"basic_auth"`
-	OAuth2 struct {
-		URL      string `json:"url"`
-		ClientID string `json:"client_id"`
-		Secret   string `json:"client_secret"` // "" if the client signs its token requests
-		Scope    string `json:"scope"`
-		Audience string `json:"audience"`
-	} `json:"oauth2"`
-}
-
-type convoySubscription struct {
-	UID      string `json:"uid"`
-	Type     string `json:"type"` // api, or cli for a developer's machine
-	Function string `json:"function"`
-	Endpoint struct {
-		UID string `json:"uid"`
-	} `json:"endpoint_metadata"`
-	Filter struct {
-		EventTypes []string     `json:"event_types"`
-		Filter     convoyFilter `json:"filter"`
-	} `json:"filter_config"`
-	filters []convoyFilter // by event type, which newer versions have
-}
-
-type convoyFilter struct {
-	EventType string         `json:"event_type,omitempty"`
-	Body      map[string]any `json:"body,omitempty"`
-	Headers   map[string]any `json:"headers,omitempty"`
-	Query     map[string]any `json:"query,omitempty"`
-	Path      map[string]any `json:"path,omitempty"`
-}
-
-func (f *convoyFilter) empty() bool { return len(f.Body)+len(f.Headers)+len(f.Query)+len(f.Path) == 0 }
 
 type convoyType struct {
 	Name         string          `json:"name"`
@@ -120,46 +74,40 @@ func ReadConvoy(ctx context.Context, s *Source, id string) (*Account, error) {
 	if err != nil {
 		return nil, err
 	}
-	endpoints, err := readPages[convoyEndpoint, convoyPage[convoyEndpoint]](ctx, s, path+"/endpoints", url.Values{"perPage": {"100"}}, "next_page_cursor")
+	endpoints, err := readPages[checked[convoyEndpoint], convoyPage[checked[convoyEndpoint]]](ctx, s, path+"/endpoints", url.Values{"perPage": {"100"}}, "next_page_cursor")
 	if err != nil {
 		return nil, err
 	}
-	subscriptions, err := readPages[convoySubscription, convoyPage[convoySubscription]](ctx, s, path+"/subscriptions", url.Values{"perPage": {"100"}}, "next_page_cursor")
+	subscriptions, err := readPages[checked[convoySubscription], convoyPage[checked[convoySubscription]]](ctx, s, path+"/subscriptions", url.Values{"perPage": {"100"}}, "next_page_cursor")
 	if err != nil {
 		return nil, err
 	}
-	subscriptions, err = collect(ctx, subscriptions, func(ctx context.Context, b convoySubscription) ([]convoySubscription, error) {
-		var filters convoyAnswer[[]convoyFilter]
-		err := s.get(ctx, path+"/subscriptions/"+url.PathEscape(b.UID)+"/filters", nil, &filters)
-		if hasStatus(err, http.StatusNotFound, http.StatusMethodNotAllowed) {
-			err = nil // an older version
-		}
-		b.filters = filters.Data
+	err = each(ctx, subscriptions, func(ctx context.Context, i int, _ checked[convoySubscription]) error {
 		s.webhooks.Add(1)
-		return []convoySubscription{b}, err
+		return s.convoyRows(ctx, path, &subscriptions[i])
 	})
 	if err != nil {
 		return nil, err
 	}
-	ofEndpoint := map[string][]convoySubscription{}
+	ofEndpoint := map[string][]checked[convoySubscription]{}
 	for _, b := range subscriptions {
-		if b.Type != "cli" {
-			ofEndpoint[b.Endpoint.UID] = append(ofEndpoint[b.Endpoint.UID], b)
+		if uid := b.value.Endpoint.UID; b.value.Type != "cli" {
+			ofEndpoint[uid] = append(ofEndpoint[uid], b)
 		}
 	}
-	var project convoyAnswer[struct {
-		Config struct {
-			Signature convoySignature `json:"signature"`
-		} `json:"config"`
-	}]
-	err = s.get(ctx, path, nil, &project)
-	if err != nil && !hasStatus(err, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed) {
-		return nil, err // otherwise the key can't read the project, which probably signs as most do
+	var projectGaps []gap
+	project, err := getChecked[struct {
+		Data convoyProject `json:"data" need:""`
+		_    struct{}      `harmless:"status,message"`
+	}](ctx, s, path, "project", &projectGaps)
+	if err != nil {
+		return nil, err
 	}
 	a := &Account{System: "convoy", Types: types}
 	for _, e := range endpoints {
-		w := e.webhook(ofEndpoint[e.UID])
-		w.sign(project.Data.Config.Signature.form(e.AdvancedSignatures), e.secret())
+		w := e.value.webhook(ofEndpoint[e.value.UID])
+		w.gaps = slices.Concat(w.gaps, e.gaps, projectGaps)
+		project.Data.sign(w, &e.value)
 		a.Webhooks = append(a.Webhooks, w)
 	}
 	return a, nil
@@ -202,9 +150,12 @@ func plainSchema(raw json.RawMessage) json.RawMessage {
 	return raw
 }
 
-func (e *convoyEndpoint) webhook(subscriptions []convoySubscription) *Webhook {
+// urlTemplate matches a part of a URL that Convoy fills in for each event, such as {reference}.
+var urlTemplate = regexp.MustCompile(`(?i)(\{|%7B)\w+(\}|%7D)`)
+
+func (e *convoyEndpoint) webhook(subscriptions []checked[convoySubscription]) *Webhook {
 	w := &Webhook{ID: e.UID, Customer: e.OwnerID, Name: cmp.Or(e.Name, e.Title), Fields: client.WebhookFields{
-		URL: cmp.Or(e.URL, e.TargetURL), Description: &e.Description, TimeoutSeconds: min(int(e.HTTPTimeout), 120)}}
+		URL: cmp.Or(e.URL, e.TargetURL), Description: &e.Description, TimeoutSeconds: min(int(e.HTTPTimeout), maxTimeout)}}
 	if e.OwnerID == "" {
 		w.Customer = e.UID
 		w.leaveOut("publish events for this webhook with Convoy's uid as the customer", "there is no owner_id")
@@ -215,91 +166,29 @@ func (e *convoyEndpoint) webhook(subscriptions []convoySubscription) *Webhook {
 	case "paused":
 		w.Fields.Paused = new(true)
 	}
-	if e.RateLimit > 0 {
-		w.Fields.RateLimit = &client.RateLimit{PerSecond: e.RateLimit / max(1, float64(e.RateLimitDuration))}
+	if e.HTTPTimeout > maxTimeout {
+		w.leaveOut("make sure that the receiver answers within 120 seconds", "timeout of %.0f seconds", e.HTTPTimeout)
 	}
-	e.authenticate(w)
-	e.subscribe(w, subscriptions)
-	if e.ClientCertificate != nil {
-		w.leaveOut("run edgerelay webhooks update WEBHOOK --client-cert FILE --client-key FILE", "client certificate")
-	}
-	if e.ContentType != "" && e.ContentType != "application/json" {
-		w.leaveOut("edgerelay sends JSON: change the receiver", "content type %s", e.ContentType)
-	}
-	if e.SupportEmail != "" || e.SlackURL != "" {
-		w.leaveOut("create a webhook for the event types webhook.* and delivery.*", "notifications by email or Slack")
-	}
-	return w
-}
-
-func (e *convoyEndpoint) authenticate(w *Webhook) {
-	a := e.Authentication
-	if a == nil {
-		return
-	}
-	switch a.Type {
-	case "api_key":
-		w.Fields.Headers = map[string]string{a.APIKey.Name: a.APIKey.Value}
-	case "basic_auth":
-		w.Fields.Auth = &client.Auth{Type: "basic", Username: a.Basic.Username, Password: a.Basic.Password}
-	case "oauth2":
-		if a.OAuth2.Secret == "" {
-			w.leaveOut("get a client secret, then run edgerelay webhooks update WEBHOOK with the --oauth2 flags", "OAuth 2 authentication with a signing key")
-			return
-		}
-		w.Fields.Auth = &client.Auth{
-			Type: "oauth2", TokenURL: a.OAuth2.URL, ClientID: a.OAuth2.ClientID, ClientSecret: a.OAuth2.Secret,
-			Scopes: strings.Fields(a.OAuth2.Scope), CredentialsIn: "body",
-		}
-		if a.OAuth2.Audience != "" {
-			w.Fields.Auth.Parameters = map[string]string{"audience": a.OAuth2.Audience}
-		}
-	}
-}
-
-// secret returns the newest secret that is in use.
-func (e *convoyEndpoint) secret() (value string) {
-	for _, s := range e.Secrets {
-		if s.ExpiresAt == nil && s.DeletedAt == nil {
-			value = s.Value
-		}
-	}
-	return value
-}
-
-// subscribe sets the event types of all the endpoint's subscriptions.
-func (e *convoyEndpoint) subscribe(w *Webhook, subscriptions []convoySubscription) {
+	w.limitRate(e.RateLimit/max(1, float64(e.RateLimitDuration)), int(e.RateLimit)) // Convoy allows all of them at once
+	e.Authentication.apply(w)
 	if len(subscriptions) == 0 {
 		w.Refused = "it has no subscription, so it gets no events"
-		return
 	}
 	for _, b := range subscriptions {
-		if len(b.Filter.EventTypes) == 0 {
-			w.Fields.Events = append(w.Fields.Events, "*")
-		}
-		w.Fields.Events = append(w.Fields.Events, b.Filter.EventTypes...)
-		if b.Function != "" {
-			w.leaveOut(doPlugin, "function")
-		}
-		filters := slices.DeleteFunc(append(b.filters, b.Filter.Filter), func(f convoyFilter) bool { return f.empty() })
-		if len(filters) > 0 {
-			w.leaveOutFilter(filters, convoyCEL(filters))
-		}
+		b.value.subscribe(w, len(subscriptions) == 1)
+		w.gaps = append(w.gaps, within("subscription", b.gaps)...)
 	}
-}
-
-// convoyCEL translates the filters of a subscription. Each is about one event type, or about all.
-func convoyCEL(filters []convoyFilter) string {
-	all := make([]string, len(filters))
-	for i, f := range filters {
-		cel := celOf("data", f.Body)
-		if cel == "" || len(f.Headers)+len(f.Query)+len(f.Path) > 0 {
-			return ""
-		}
-		if f.EventType != "" && f.EventType != "*" {
-			cel = compare("(%s != %s", "event", typeName(f.EventType)) + " || " + cel + ")"
-		}
-		all[i] = cel
+	if part := urlTemplate.FindString(w.Fields.URL); part != "" {
+		w.switchOff("write a plugin that calls ctx.setPath, and "+doUpdate+"--url URL --plugin NAME", "template %s in the URL", part)
 	}
-	return strings.Join(all, " && ")
+	if !isEmpty(e.ClientCertificate) {
+		w.switchOff(doCert, "client certificate")
+	}
+	if e.ContentType != "" && e.ContentType != "application/json" {
+		w.switchOff("write a plugin that calls ctx.raw, and "+doUpdate+"--plugin NAME", "content type %s", e.ContentType)
+	}
+	if e.SupportEmail != "" || e.SlackURL != "" || e.TeamsURL != "" {
+		w.leaveOut("create a webhook for the event types webhook.* and delivery.*", "notifications by email, Slack or Teams")
+	}
+	return w
 }

@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"encoding/json"
 	"strings"
 	"testing"
 )
@@ -40,33 +39,17 @@ func TestConvoy(t *testing.T) {
 	check(t, r, `
 		new order.shipped <- order.shipped {"description":"d","schema":{"type":"object"}}
 		new order.lost <- order.lost {}
-		new e1 {"name":"Shop","url":"https://shop.io/h","customer":"acme","events":["order.shipped","order.lost"],"description":"Orders [convoy e1]","headers":{"X-Key":"k1"},"timeout_seconds":10,"retry":{"preset":"1h"},"rate_limit":{"per_second":2},"signature":{"headers":{"X-Convoy-Signature":"t={timestamp},v1={signature}"},"content":"{timestamp},{body}","algorithm":"hmac-sha512","encoding":"base64","secret":"Vuk5LM0uujddIsqO5v_eSuz88"}}
+		new e1 {"name":"Shop","url":"https://shop.io/h","customer":"acme","events":["order.shipped","order.lost"],"description":"Orders [convoy e1]","is_active":false,"filter":"false","headers":{"X-Key":"k1"},"timeout_seconds":10,"retry":{"preset":"1h"},"rate_limit":{"per_second":2,"burst":120},"signature":{"headers":{"X-Convoy-Idempotency-Key":"{id}","X-Convoy-Signature":"t={timestamp},v1={signature}"},"content":"{timestamp},{body}","algorithm":"hmac-sha256","encoding":"hex","secret":"Vuk5LM0uujddIsqO5v_eSuz88"}}
 			function: `+doPlugin+`
-			notifications by email or Slack: create a webhook for the event types webhook.* and delivery.*
-		new e2 {"name":"Old","url":"https://old.io/h","customer":"e2","events":["*"],"description":"[convoy e2]","is_active":false,"filter":"false","auth":{"type":"basic","username":"u","password":"p"},"timeout_seconds":5,"retry":{"preset":"1h"},"signature":{"headers":{"X-Convoy-Signature":"{signature}"},"algorithm":"hmac-sha512","encoding":"base64"}}
+			notifications by email, Slack or Teams: create a webhook for the event types webhook.* and delivery.*
+			signature v2 (SHA512, base64): make sure that the receiver accepts v1, which is kept
+		new e2 {"name":"Old","url":"https://old.io/h","customer":"e2","events":["*"],"description":"[convoy e2]","is_active":false,"filter":"false","auth":{"type":"basic","username":"u","password":"p"},"timeout_seconds":5,"retry":{"preset":"1h"},"signature":{"headers":{"X-Convoy-Idempotency-Key":"{id}","X-Convoy-Signature":"{signature}"},"algorithm":"hmac-sha512","encoding":"base64"}}
 			there is no owner_id: publish events for this webhook with Convoy's uid as the customer
-			filter [{"event_type":"*","body":{"total":{"$gte":100}}}]: the webhook is switched off: check this filter, and run edgerelay webhooks update WEBHOOK --filter 'data.total >= 100' --active
+			filter [{"event_type":"*","body":{"total":{"$gte":100}}}]: check this filter, and run edgerelay webhooks update WEBHOOK --filter 'data.total >= 100'
 			signing secret, which the other system does not return: run edgerelay webhooks rotate-secret WEBHOOK --grace 0 and give the new secret to the receiver
 		left_out e3 it has no subscription, so it gets no events`)
 	s.Token = "wrong"
 	if _, err := ReadConvoy(t.Context(), s, "p1"); err == nil || !strings.Contains(err.Error(), "Check the token") {
 		t.Error(err)
-	}
-}
-
-func TestConvoyAccessTokens(t *testing.T) {
-	for authentication, want := range map[string]string{
-		`{"url":"https://id.io/t","client_id":"a","authentication_type":"shared_secret","client_secret":"b","scope":"c d","audience":"e"}`: `{"type":"oauth2","token_url":"https://id.io/t","client_id":"a","client_secret":"b","scopes":["c","d"],"parameters":{"audience":"e"},"credentials_in":"body"}`,
-		`{"url":"https://id.io/t","client_id":"a","authentication_type":"client_assertion","signing_key":{"kid":"k"}}`:                     `null`,
-	} {
-		var e convoyEndpoint
-		if err := json.Unmarshal([]byte(`{"authentication":{"type":"oauth2","oauth2":`+authentication+`}}`), &e); err != nil {
-			t.Fatal(err)
-		}
-		var w Webhook
-		e.authenticate(&w)
-		if got, _ := json.Marshal(w.Fields.Auth); string(got) != want {
-			t.Errorf("%s became %s", authentication, got)
-		}
 	}
 }

@@ -12,16 +12,15 @@ import (
 )
 
 // leaveOutFilter notes a filter of Convoy or Outpost, with a proposal in CEL if there is one. Somebody has to check it,
-// because the systems treat lists and missing fields differently. Until then the webhook is inactive, so that its
-// receiver gets no events that it must not get. Its filter passes nothing, because a customer could activate it.
+// because the systems treat lists and missing fields differently.
 func (w *Webhook) leaveOutFilter(source any, proposal string) {
 	text, _ := json.Marshal(source) // it was decoded from JSON
-	w.Fields.IsActive, w.Fields.Filter = new(false), new("false")
-	toDo := "the webhook is switched off: write the filter in CEL, and run edgerelay webhooks update WEBHOOK --filter 'CEL' --active"
+	toDo := "write the filter in CEL, and " + doUpdate + "--filter 'CEL'"
 	if _, err := filter.Compile(proposal); err == nil {
-		toDo = "the webhook is switched off: check this filter, and run edgerelay webhooks update WEBHOOK --filter '" + proposal + "' --active"
+		toDo = "check this filter, and " + doUpdate + "--filter '" + proposal + "'"
 	}
-	w.leaveOut(toDo, "filter %s", text)
+	w.needsFilter = true
+	w.block(toDo, "filter %s", text)
 }
 
 // comparisons are the operators that compare a field with a value, as formats of CEL.

@@ -34,7 +34,7 @@ func TestFiltersInCEL(t *testing.T) {
 	// A name that CEL reserves has no proposal.
 	var w Webhook
 	w.leaveOutFilter(map[string]any{"in": 1}, celOf("data", map[string]any{"in": 1}))
-	if *w.Fields.IsActive || len(w.Notes) != 1 || !strings.Contains(w.Notes[0].ToDo, "write the filter") {
+	if *w.Fields.Filter != closed || len(w.Notes) != 1 || !strings.Contains(w.Notes[0].ToDo, "write the filter") {
 		t.Errorf("%+v", w.Notes)
 	}
 }

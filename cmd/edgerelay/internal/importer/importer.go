@@ -1,11 +1,13 @@
 // Package importer moves event types and webhooks from Svix, Convoy or Hookdeck Outpost to edgerelay. ReadSvix,
 // ReadConvoy and ReadOutpost read an account, NewReport compares it with what edgerelay has, and Report.Apply creates
 // what is missing.
+//
+// An import never changes silently what a receiver gets. Each field of a source is translated, or known to be harmless
+// (see checked), or leaves the webhook inactive with a note (see Webhook.switchOff and Webhook.block).
 package importer
 
 import (
 	"encoding/json"
-	"fmt"
 
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -34,19 +36,7 @@ type Webhook struct {
 	// Refused says why the endpoint can't become a webhook, or is "".
 	Refused string
 	Notes   []Note
-}
 
-// Note is a setting that was left out, because edgerelay has nothing like it, and what to do about it.
-type Note struct {
-	LeftOut string `json:"left_out"`
-	ToDo    string `json:"to_do"`
+	gaps        []gap
+	needsFilter bool // a note asks for a filter
 }
-
-func (w *Webhook) leaveOut(toDo, leftOut string, values ...any) {
-	w.Notes = append(w.Notes, Note{LeftOut: fmt.Sprintf(leftOut, values...), ToDo: toDo})
-}
-
-const (
-	doMetadata = "keep it in your own database, with the webhook's id"
-	doPlugin   = "write it as a plugin, and run edgerelay webhooks update WEBHOOK --plugin NAME"
-)

@@ -76,4 +76,7 @@ func (m *matcher) match(list []*WebhookResult) {
 
 func (w *WebhookResult) exists(as *client.Webhook) {
 	w.Result, w.ID, w.Reason = Exists, as.ID, ""
+	if as.IsActive && as.Filter != closed { // somebody has done the notes
+		w.SwitchedOff, w.SwitchOn = false, ""
+	}
 }

@@ -6,6 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -32,12 +36,15 @@ type outpostDestination struct {
 		Headers string `json:"custom_headers"` // a JSON object as text
 	} `json:"config"`
 	Credentials struct {
-		Secret string `json:"secret"`
+		Secret       string `json:"secret"`
+		Previous     string `json:"previous_secret"`
+		PreviousEnds string `json:"previous_secret_invalid_at"`
 	} `json:"credentials"`
 	Filter           map[string]any    `json:"filter"`
 	DisabledAt       *string           `json:"disabled_at"`
 	DeliveryMetadata map[string]string `json:"delivery_metadata"`
-	Metadata         map[string]string `json:"metadata"`
+	Metadata         map[string]any    `json:"metadata"`
+	_                struct{}          `harmless:"tenant_id,target,target_url,created_at,updated_at"`
 }
 
 // outpostTopics is a list of topics, or "*" for all.
@@ -62,6 +69,7 @@ func ReadOutpost(ctx context.Context, s *Source, tenants []string) (*Account, er
 	if err := s.get(ctx, "/topics", nil, &topics); err != nil {
 		return nil, err
 	}
+	topics = slices.DeleteFunc(topics, func(name string) bool { return name == "*" }) // any topic is allowed
 	a := &Account{System: "outpost"}
 	for _, name := range topics {
 		a.Types = append(a.Types, Type{Name: name})
@@ -80,10 +88,12 @@ func ReadOutpost(ctx context.Context, s *Source, tenants []string) (*Account, er
 	}
 	var err error
 	a.Webhooks, err = collect(ctx, tenants, func(ctx context.Context, tenant string) (webhooks []*Webhook, err error) {
-		var list []outpostDestination
+		var list []checked[outpostDestination]
 		err = s.get(ctx, "/tenants/"+url.PathEscape(tenant)+"/destinations", nil, &list)
 		for _, d := range list {
-			webhooks = append(webhooks, d.webhook(tenant))
+			w := d.value.webhook(tenant, topics)
+			w.gaps = append(w.gaps, d.gaps...)
+			webhooks = append(webhooks, w)
 		}
 		s.webhooks.Add(int64(len(list)))
 		return webhooks, err
@@ -91,8 +101,8 @@ func ReadOutpost(ctx context.Context, s *Source, tenants []string) (*Account, er
 	return a, err
 }
 
-func (d *outpostDestination) webhook(tenant string) *Webhook {
-	w := &Webhook{ID: d.ID, Customer: tenant, Fields: client.WebhookFields{URL: d.Config.URL, Events: d.Topics}}
+func (d *outpostDestination) webhook(tenant string, topics []string) *Webhook {
+	w := &Webhook{ID: d.ID, Customer: tenant, Fields: client.WebhookFields{URL: d.Config.URL}}
 	if d.Type != "webhook" {
 		w.Refused = "it is of the type " + d.Type + ", and edgerelay sends HTTP requests only"
 		return w
@@ -100,20 +110,61 @@ func (d *outpostDestination) webhook(tenant string) *Webhook {
 	if d.DisabledAt != nil {
 		w.Fields.IsActive = new(false)
 	}
-	if d.Config.Headers != "" && json.Unmarshal([]byte(d.Config.Headers), &w.Fields.Headers) != nil {
-		w.leaveOut("run edgerelay webhooks update WEBHOOK --header 'NAME: VALUE'", "custom_headers, which are not a JSON object of texts")
+	if d.Topics == nil {
+		w.eventsUnknown("topics")
+	}
+	for _, topic := range d.Topics {
+		w.addTopic(topic, topics)
+	}
+	var headers map[string]string
+	if d.Config.Headers != "" && json.Unmarshal([]byte(d.Config.Headers), &headers) != nil {
+		w.switchOff(doHeaders, "custom_headers, which are not a JSON object of texts")
+	} else {
+		w.setHeaders(headers)
 	}
 	w.sign(client.Signature{Preset: "outpost"}, d.Credentials.Secret)
+	if d.Credentials.Previous != "" {
+		ends, _ := time.Parse(time.RFC3339, d.Credentials.PreviousEnds) // without a time, it has not expired
+		w.leaveOutOldSecret(ends)
+	}
 	if len(d.Filter) > 0 {
 		w.leaveOutFilter(d.Filter, outpostCEL(d.Filter))
 	}
 	if len(d.DeliveryMetadata) > 0 {
-		w.leaveOut("run edgerelay webhooks update WEBHOOK --header 'x-outpost-KEY: VALUE' for each of them", "delivery_metadata")
+		w.switchOff("Outpost sends each entry as the header x-outpost-KEY: "+doHeaders, "delivery_metadata")
 	}
 	if len(d.Metadata) > 0 {
 		w.leaveOut(doMetadata, "metadata")
 	}
 	return w
+}
+
+// addTopic adds a topic, in which * stands for any characters. Unless edgerelay has a pattern with the same meaning, a
+// pattern becomes the topics that match it.
+func (w *Webhook) addTopic(topic string, all []string) {
+	if topic == "*" || !strings.Contains(topic, "*") {
+		w.addEvents(topic)
+		return
+	}
+	pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(topic), `\*`, ".*") + "$")
+	prefix, same := strings.CutSuffix(topic, "*")
+	same = same && strings.HasSuffix(prefix, ".") && typeName(prefix+"a") == prefix+"a" // the prefix keeps its name
+	var matches []string
+	for _, name := range all {
+		same = same && pattern.MatchString(name) == strings.HasPrefix(typeName(name), prefix)
+		if pattern.MatchString(name) {
+			matches = append(matches, name)
+		}
+	}
+	switch {
+	case same:
+		matches = []string{topic}
+	case len(matches) == 0:
+		w.switchOff(doEvents, "pattern %s, which matches none of the topics that Outpost lists", topic)
+	default:
+		w.leaveOut("the webhook has the topics that match it now; add later ones with --events", "pattern %s", topic)
+	}
+	w.Fields.Events = append(w.Fields.Events, matches...)
 }
 
 // outpostCEL translates a filter, which is about the whole event. It returns "" if it is about more than data.

@@ -32,8 +32,8 @@ func TestOutpost(t *testing.T) {
 		new user.created <- user.created {}
 		new user.deleted <- user.deleted {}
 		new des_1 {"name":"acme.com","url":"https://acme.com/h","customer":"acme","events":["user.created"],"description":"[outpost des_1]","secret":"`+svixSecret+`","signature":{"preset":"outpost"},"is_active":false,"filter":"false","headers":{"x-api-key":"k"},"retry":{"preset":"1d"}}
-			filter {"data":{"plan":"pro"}}: the webhook is switched off: check this filter, and run edgerelay webhooks update WEBHOOK --filter 'data.plan == "pro"' --active
-			delivery_metadata: run edgerelay webhooks update WEBHOOK --header 'x-outpost-KEY: VALUE' for each of them
+			filter {"data":{"plan":"pro"}}: check this filter, and run edgerelay webhooks update WEBHOOK --filter 'data.plan == "pro"'
+			delivery_metadata: Outpost sends each entry as the header x-outpost-KEY: `+doHeaders+`
 			metadata: `+doMetadata+`
 		left_out des_2 it is of the type aws_sqs, and edgerelay sends HTTP requests only
 		new des_3 {"name":"acme.com","url":"https://acme.com/all","customer":"acme","events":["*"],"description":"[outpost des_3]","secret":"`+outpostHex+`","signature":{"preset":"outpost"},"retry":{"preset":"1d"}}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 
@@ -32,6 +33,7 @@ type Report struct {
 	DryRun   bool             `json:"dry_run"`
 	Types    []*TypeResult    `json:"event_types"`
 	Webhooks []*WebhookResult `json:"webhooks"`
+	Notes    []Note           `json:"notes"` // about all new webhooks
 }
 
 // TypeResult is about an event type.
@@ -56,6 +58,10 @@ type WebhookResult struct {
 	Events   []string `json:"events"`
 	Reason   string   `json:"reason,omitempty"`
 	Notes    []Note   `json:"notes"`
+	// SwitchedOff is set while the webhook gets no events because of its notes.
+	SwitchedOff bool `json:"switched_off"`
+	// SwitchOn is the command to run when the notes are done.
+	SwitchOn string `json:"switch_on,omitempty"`
 
 	fields client.WebhookFields
 }
@@ -73,6 +79,8 @@ type Settings struct {
 	Schemas bool // whether event types get their schema
 	// Signature replaces the form in which the source usually signs. nil: it does not.
 	Signature *client.Signature
+	Ignore    []string // names of gaps that don't matter
+	DataOnly  bool     // whether the plugin data-only is among Plugins
 }
 
 // Existing is what the tenant has before the import.
@@ -104,26 +112,43 @@ func NewReport(a *Account, e Existing, s Settings) *Report {
 	for _, t := range a.Types {
 		types.add(t)
 	}
-	r := &Report{Webhooks: make([]*WebhookResult, len(a.Webhooks))}
+	for _, w := range a.Webhooks { // first, because a type that one endpoint adds may get the name of another's
+		types.subscribe(w.Fields.Events)
+	}
+	r := &Report{Webhooks: make([]*WebhookResult, len(a.Webhooks)), Notes: []Note{}}
 	known := newMatcher(a.System, e.Webhooks)
 	for i, w := range a.Webhooks {
-		r.Webhooks[i] = newWebhookResult(w, types, s)
+		r.Webhooks[i] = newWebhookResult(*w, types, s)
 		r.Webhooks[i].fields.Description = new(known.describe(w))
 	}
 	known.match(r.Webhooks)
 	r.Types = types.list
+	if _, webhooks := r.Count(New); webhooks > 0 {
+		r.Notes = append(r.Notes, bodyNote(s.DataOnly))
+	}
 	return r
 }
 
-func newWebhookResult(w *Webhook, types *types, s Settings) *WebhookResult {
-	f := w.Fields
-	f.Customer = w.Customer
+// bodyNote says how the bodies of requests differ from those of the other systems.
+func bodyNote(dataOnly bool) Note {
+	if dataOnly {
+		return Note{LeftOut: `the spelling of the data: 10.50 is sent as 10.5, and keys such as "10" come first`, ToDo: "publish a value as a string if its spelling matters"}
+	}
+	return Note{LeftOut: "the form of the body: receivers get {id, event, created_at, data}", ToDo: "if they expect the data alone, import with --data-only"}
+}
+
+func newWebhookResult(w Webhook, types *types, s Settings) *WebhookResult {
+	f := &w.Fields
+	f.Customer, f.Events = w.Customer, types.subscribe(f.Events)
 	f.Name = shorten(cmp.Or(strings.TrimSpace(w.Name), host(f.URL)), maxName)
 	f.Retry, f.Plugins = &client.RetryFields{Preset: s.Retry}, s.Plugins
-	r := &WebhookResult{Result: New, SourceID: w.ID, Customer: w.Customer, Name: f.Name, URL: f.URL, Reason: w.Refused, Notes: append([]Note{}, w.Notes...)}
-	if r.Reason == "" {
-		f.Events = types.subscribe(f.Events)
-		r.Reason = fault(w.Customer, &f)
+	r := &WebhookResult{
+		Result: New, SourceID: w.ID, Customer: w.Customer, Name: f.Name, URL: f.URL, Events: append([]string{}, f.Events...),
+		Reason: cmp.Or(w.Refused, fault(w.Customer, f)), Notes: []Note{},
+	}
+	if r.Reason != "" {
+		r.Result = LeftOut
+		return r
 	}
 	if s.Signature != nil {
 		own := *s.Signature
@@ -132,11 +157,20 @@ func newWebhookResult(w *Webhook, types *types, s Settings) *WebhookResult {
 		}
 		f.Signature = &own
 	}
-	if r.Events = append([]string{}, f.Events...); r.Reason != "" {
-		r.Result, r.Notes = LeftOut, []Note{}
-		return r
+	for _, name := range f.Events {
+		if types.merged[name] {
+			w.block("publish them under different names, and "+doEvents, "the difference between the event types that become %s", name)
+		}
 	}
-	r.fields = f
+	if placeholder.MatchString(f.URL) {
+		w.switchOff(doUpdate+"--url URL", "part of the URL, which the other system does not return")
+	}
+	w.blockForGaps(s.Ignore)
+	r.Notes = append(r.Notes, w.Notes...)
+	if r.SwitchedOff = slices.ContainsFunc(r.Notes, func(n Note) bool { return n.SwitchesOff }); r.SwitchedOff {
+		r.SwitchOn, f.IsActive = w.switchOnCommand(), new(false)
+	}
+	r.fields = *f
 	return r
 }
 
@@ -148,12 +182,15 @@ func fault(customer string, f *client.WebhookFields) string {
 	if customer != "" && !relay.ValidCustomer(customer) {
 		return fmt.Sprintf("its customer %q has characters other than A-Z a-z 0-9 _ . : @ - or more than 128: create the webhook with another name of the customer", customer)
 	}
+	if len(f.Events) == 0 {
+		return "it is subscribed to no event type that is known and switched on, so it would get no events"
+	}
 	if len(f.Events) > 100 {
 		return fmt.Sprintf("it has %d event types, and a webhook can have 100: create it with patterns such as order.*", len(f.Events))
 	}
 	for _, c := range f.Channels {
 		if !relay.ValidChannel(c) {
-			return fmt.Sprintf("its channel %q is longer than 64 characters: create the webhook with shorter channels", c)
+			return fmt.Sprintf("its channel %q has characters other than A-Z a-z 0-9 _ . : - or more than 64: create the webhook with other channels", c)
 		}
 	}
 	return ""

@@ -65,15 +65,34 @@ func (e *statusError) Error() string { return e.message }
 
 func hasStatus(err error, statuses ...int) bool {
 	var e *statusError
-	if !errors.As(err, &e) {
-		return false
+	return errors.As(err, &e) && slices.Contains(statuses, e.status)
+}
+
+// getPart reads a setting that has a path of its own, and reports whether it was found. Not every version of a source
+// has every path. If the source refuses to show the setting, getPart adds a gap with the setting's name.
+func (s *Source) getPart(ctx context.Context, path, name string, to any, gaps *[]gap) (found bool, err error) {
+	var e *statusError
+	switch err := s.get(ctx, path, nil, to); {
+	case hasStatus(err, http.StatusNoContent, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusNotImplemented):
+		return false, nil
+	case errors.As(err, &e) && e.status < 500 && e.status != http.StatusTooManyRequests:
+		*gaps = append(*gaps, gap{name, fmt.Sprintf("can't be read (status %d)", e.status)})
+		return false, nil
+	default:
+		return err == nil, err
 	}
-	for _, status := range statuses {
-		if e.status == status {
-			return true
-		}
+}
+
+// getChecked reads a setting that every version of a source has. It adds gaps if the setting can't be read or understood.
+func getChecked[T any](ctx context.Context, s *Source, path, name string, gaps *[]gap) (T, error) {
+	var part checked[T]
+	before := len(*gaps)
+	found, err := s.getPart(ctx, path, name, &part, gaps)
+	if !found && len(*gaps) == before {
+		part.gaps = []gap{{"", "was not found"}}
 	}
-	return false
+	*gaps = append(*gaps, within(name, part.gaps)...)
+	return part.value, err
 }
 
 // get reads a JSON value. It repeats the request if the source is overloaded or fails.

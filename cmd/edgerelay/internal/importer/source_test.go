@@ -6,13 +6,15 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-// serve starts an API that answers requests by their path and query, and all others with 404.
+// serve starts an API that answers requests by their path and query, and all others with 404. An answer of three
+// digits is a status.
 func serve(t *testing.T, answers map[string]string) *Source {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -24,6 +26,9 @@ func serve(t *testing.T, answers map[string]string) *Source {
 		case !found:
 			w.WriteHeader(http.StatusNotFound)
 			answer = `{"code":"not_found","detail":"Entity not found"}`
+		case len(answer) == 3:
+			status, _ := strconv.Atoi(answer)
+			w.WriteHeader(status)
 		}
 		io.WriteString(w, answer)
 	}))

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
-	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,23 +28,26 @@ func (p svixPage[T]) rows() ([]T, string) {
 }
 
 type svixApplication struct {
-	ID           string `json:"id"`
-	UID          string `json:"uid"`
-	RateLimit    int    `json:"rateLimit"`
-	ThrottleRate int    `json:"throttleRate"` // the newer name
+	ID           string   `json:"id"`
+	UID          string   `json:"uid"`
+	RateLimit    int      `json:"rateLimit"`
+	ThrottleRate int      `json:"throttleRate"` // the newer name
+	_            struct{} `harmless:"name,metadata,createdAt,updatedAt"`
 }
 
 type svixEndpoint struct {
-	ID           string            `json:"id"`
-	UID          string            `json:"uid"`
-	URL          string            `json:"url"`
-	Description  string            `json:"description"`
-	Disabled     bool              `json:"disabled"`
-	FilterTypes  []string          `json:"filterTypes"` // null: all
-	Channels     []string          `json:"channels"`
-	RateLimit    int               `json:"rateLimit"`
-	ThrottleRate int               `json:"throttleRate"`
-	Metadata     map[string]string `json:"metadata"`
+	ID           string             `json:"id"`
+	UID          string             `json:"uid"`
+	URL          string             `json:"url"`
+	Description  string             `json:"description"`
+	Disabled     bool               `json:"disabled"`
+	EventTypes   optional[[]string] `json:"eventTypes"`  // null: all
+	FilterTypes  optional[[]string] `json:"filterTypes"` // the older name
+	Channels     []string           `json:"channels"`
+	RateLimit    int                `json:"rateLimit"`
+	ThrottleRate int                `json:"throttleRate"`
+	Metadata     map[string]any     `json:"metadata"`
+	_            struct{}           `harmless:"version,createdAt,updatedAt"`
 }
 
 type svixType struct {
@@ -72,7 +75,7 @@ func ReadSvix(ctx context.Context, s *Source) (*Account, error) {
 	if err != nil {
 		return nil, err
 	}
-	applications, err := readPages[svixApplication, svixPage[svixApplication]](ctx, s, "/api/v1/app", url.Values{"limit": {svixLimit}}, "iterator")
+	applications, err := readPages[checked[svixApplication], svixPage[checked[svixApplication]]](ctx, s, "/api/v1/app", url.Values{"limit": {svixLimit}}, "iterator")
 	if err != nil {
 		return nil, err
 	}
@@ -116,15 +119,16 @@ func compareVersions(a, b string) int {
 	return x - y
 }
 
-func (s *Source) svixWebhooks(ctx context.Context, app svixApplication) (webhooks []*Webhook, err error) {
-	path := "/api/v1/app/" + url.PathEscape(app.ID) + "/endpoint"
-	endpoints, err := readPages[svixEndpoint, svixPage[svixEndpoint]](ctx, s, path, url.Values{"limit": {svixLimit}}, "iterator")
+func (s *Source) svixWebhooks(ctx context.Context, app checked[svixApplication]) (webhooks []*Webhook, err error) {
+	path := "/api/v1/app/" + url.PathEscape(app.value.ID) + "/endpoint"
+	endpoints, err := readPages[checked[svixEndpoint], svixPage[checked[svixEndpoint]]](ctx, s, path, url.Values{"limit": {svixLimit}}, "iterator")
 	if err != nil {
 		return nil, err
 	}
 	for _, e := range endpoints {
-		w := e.webhook(&app)
-		if err := s.svixDetails(ctx, path+"/"+url.PathEscape(e.ID), w); err != nil {
+		w := e.value.webhook(&app.value)
+		w.gaps = slices.Concat(w.gaps, e.gaps, within("application", app.gaps))
+		if err := s.svixDetails(ctx, path+"/"+url.PathEscape(w.ID), w); err != nil {
 			return nil, err
 		}
 		webhooks = append(webhooks, w)
@@ -134,21 +138,17 @@ func (s *Source) svixWebhooks(ctx context.Context, app svixApplication) (webhook
 }
 
 func (e *svixEndpoint) webhook(app *svixApplication) *Webhook {
-	w := &Webhook{ID: e.ID, Customer: app.ID, Name: e.Description, Fields: client.WebhookFields{URL: e.URL, Events: e.FilterTypes, Channels: e.Channels}}
+	w := &Webhook{ID: e.ID, Customer: app.ID, Name: e.Description, Fields: client.WebhookFields{URL: e.URL, Channels: e.Channels}}
 	if app.UID != "" {
 		w.Customer = app.UID
 	}
-	if len(e.FilterTypes) == 0 {
-		w.Fields.Events = []string{"*"}
-	}
+	e.subscribe(w)
 	if e.Disabled {
 		w.Fields.IsActive = new(false)
 	}
-	if rate := max(e.RateLimit, e.ThrottleRate); rate > 0 {
-		w.Fields.RateLimit = &client.RateLimit{PerSecond: float64(rate)}
-	}
+	w.limitRate(float64(max(e.RateLimit, e.ThrottleRate)), 0)
 	if rate := max(app.RateLimit, app.ThrottleRate); rate > 0 {
-		w.leaveOut("run edgerelay webhooks update WEBHOOK --rate-limit N for each webhook", "rate limit of the application, %d per second for all its endpoints", rate)
+		w.leaveOut(doUpdate+"--rate-limit N for each webhook", "rate limit of the application, %d per second for all its endpoints", rate)
 	}
 	if e.UID != "" {
 		w.leaveOut("use the webhook's id where your code uses the uid", "uid %s", e.UID)
@@ -159,40 +159,88 @@ func (e *svixEndpoint) webhook(app *svixApplication) *Webhook {
 	return w
 }
 
+func (e *svixEndpoint) subscribe(w *Webhook) {
+	types, older := e.EventTypes, e.FilterTypes
+	if types.present && older.present && !slices.Equal(slices.Sorted(slices.Values(types.value)), slices.Sorted(slices.Values(older.value))) {
+		w.gaps = append(w.gaps, gap{"filterTypes", "differs from eventTypes"})
+	}
+	if !types.present {
+		types = older
+	}
+	switch {
+	case !types.present:
+		w.eventsUnknown("eventTypes")
+	case types.value == nil:
+		w.addEvents("*")
+	default:
+		w.addEvents(types.value...)
+	}
+}
+
+// svixKeyPair matches the public or private part of an Ed25519 key.
+var svixKeyPair = regexp.MustCompile(`^wh[ps]k\d*_`)
+
 // svixDetails reads what the list of endpoints does not have.
 func (s *Source) svixDetails(ctx context.Context, path string, w *Webhook) error {
-	var secret struct {
+	secret, err := getChecked[struct {
 		Key string `json:"key"`
-	}
-	if err := s.get(ctx, path+"/secret", nil, &secret); err != nil {
+	}](ctx, s, path+"/secret", "secret", &w.gaps)
+	if err != nil {
 		return err
 	}
-	if strings.HasPrefix(secret.Key, "whsk_") {
-		w.leaveOut("run edgerelay webhooks update WEBHOOK --signing v1,v1a and give the receiver the public_key that it shows", "Ed25519 key, which can't be imported")
+	if svixKeyPair.MatchString(secret.Key) {
+		w.switchOff(doUpdate+"--signing v1,v1a and give the receiver the public_key that it shows", "Ed25519 key, which can't be imported")
 	} else {
 		w.sign(client.Signature{Preset: "svix"}, secret.Key)
 	}
-	var headers struct {
+	headers, err := getChecked[struct {
 		Headers   map[string]string `json:"headers"`
 		Sensitive []string          `json:"sensitive"` // names whose values are never returned
-	}
-	if err := s.get(ctx, path+"/headers", nil, &headers); err != nil {
+	}](ctx, s, path+"/headers", "headers", &w.gaps)
+	if err != nil {
 		return err
 	}
-	w.Fields.Headers = headers.Headers
+	w.setHeaders(headers.Headers)
 	for _, name := range headers.Sensitive {
-		w.leaveOut("Svix does not return its value: run edgerelay webhooks update WEBHOOK with a --header for each header of the webhook", "header %s", name)
+		w.withholdHeader(name)
 	}
-	var transformation struct {
-		Code    string `json:"code"`
-		Enabled bool   `json:"enabled"`
-	}
-	err := s.get(ctx, path+"/transformation", nil, &transformation)
-	if err != nil && !hasStatus(err, http.StatusNotFound, http.StatusNotImplemented) { // Svix's open-source server has none
+	var transformation checked[struct { // Svix's open-source server has none
+		Code    string         `json:"code"`
+		Enabled optional[bool] `json:"enabled"`
+		_       struct{}       `harmless:"variables,updatedAt"`
+	}]
+	if _, err := s.getPart(ctx, path+"/transformation", "transformation", &transformation, &w.gaps); err != nil {
 		return err
 	}
-	if transformation.Enabled && transformation.Code != "" {
-		w.leaveOut(doPlugin, "transformation")
+	w.gaps = append(w.gaps, within("transformation", transformation.gaps)...)
+	if t := transformation.value; t.Code != "" && (t.Enabled.value || !t.Enabled.present) {
+		w.block(doPlugin, "transformation")
 	}
-	return nil
+	return s.svixCredentials(ctx, path, w)
+}
+
+// svixCredentials notes OAuth and certificates. Only the hosted Svix has them, and it does not return their secrets.
+func (s *Source) svixCredentials(ctx context.Context, path string, w *Webhook) error {
+	for _, c := range []struct{ name, about, toDo string }{
+		{"oauth", "OAuth 2 authentication", doOAuth},
+		{"mtls", "client certificate", doCert},
+	} {
+		var answer map[string]any
+		found, err := s.getPart(ctx, path+"/"+c.name+"-config", c.name, &answer, &w.gaps)
+		if !found && err == nil {
+			_, err = s.getPart(ctx, path+"/"+c.name, c.name, &answer, &w.gaps)
+		}
+		if err != nil {
+			return err
+		}
+		if answer != nil && answer["enabled"] != false {
+			w.switchOff(c.toDo, "%s", c.about)
+		}
+	}
+	var ca json.RawMessage
+	_, err := s.getPart(ctx, path+"/ca", "ca", &ca, &w.gaps)
+	if !isEmpty(ca) {
+		w.switchOff(doUpdate+"--ca FILE", "certificate authority of the receiver")
+	}
+	return err
 }

@@ -26,7 +26,7 @@ var svixAccount = map[string]string{
 	"/api/v1/app/app_1/endpoint/ep_2/secret":             `{"key":"` + svixSecret + `"}`,
 	"/api/v1/app/app_1/endpoint/ep_2/headers":            `{"headers":{},"sensitive":[]}`,
 	"/api/v1/app/app_1/endpoint/ep_2/transformation":     `{"code":null,"enabled":false}`,
-	"/api/v1/app/app_2/endpoint/ep_3/secret":             `{"key":"whsk_ZG9udCB1c2UgdGhpcyBrZXk="}`,
+	"/api/v1/app/app_2/endpoint/ep_3/secret":             `{"key":"whpk_ZG9udCB1c2UgdGhpcyBrZXk="}`,
 	"/api/v1/app/app_2/endpoint/ep_3/headers":            `{"headers":{},"sensitive":[]}`,
 }
 
@@ -43,15 +43,15 @@ func TestSvix(t *testing.T) {
 		new user_created <- User-Created {}
 			name User-Created: publish it as user_created
 		new old.type <- old.type {}
-		new ep_1 {"name":"Billing","url":"https://acme.com/hooks","customer":"acme","events":["invoice.paid","user_created"],"description":"[svix ep_1]","secret":"`+svixSecret+`","signature":{"preset":"svix"},"headers":{"X-Team":"a"},"channels":["eu"],"retry":{"preset":"1d"},"rate_limit":{"per_second":50}}
+		new ep_1 {"name":"Billing","url":"https://acme.com/hooks","customer":"acme","events":["invoice.paid","user_created"],"description":"[svix ep_1]","secret":"`+svixSecret+`","signature":{"preset":"svix"},"headers":{"X-Team":"a"},"channels":["eu"],"is_active":false,"filter":"false","retry":{"preset":"1d"},"rate_limit":{"per_second":50}}
 			rate limit of the application, 5 per second for all its endpoints: run edgerelay webhooks update WEBHOOK --rate-limit N for each webhook
 			uid billing: use the webhook's id where your code uses the uid
 			metadata: keep it in your own database, with the webhook's id
-			header authorization: Svix does not return its value: run edgerelay webhooks update WEBHOOK with a --header for each header of the webhook
+			header authorization, whose value the other system does not return: run edgerelay webhooks update WEBHOOK with a --header for each header of the webhook
 			transformation: write it as a plugin, and run edgerelay webhooks update WEBHOOK --plugin NAME
 		new ep_2 {"name":"acme.com","url":"https://acme.com/hooks","customer":"acme","events":["*"],"description":"[svix ep_2]","secret":"`+svixSecret+`","signature":{"preset":"svix"},"is_active":false,"headers":{},"retry":{"preset":"1d"}}
 			rate limit of the application, 5 per second for all its endpoints: run edgerelay webhooks update WEBHOOK --rate-limit N for each webhook
-		new ep_3 {"name":"bolt.io","url":"https://bolt.io/in","customer":"app_2","events":["old.type"],"description":"[svix ep_3]","headers":{},"retry":{"preset":"1d"}}
+		new ep_3 {"name":"bolt.io","url":"https://bolt.io/in","customer":"app_2","events":["old.type"],"description":"[svix ep_3]","is_active":false,"headers":{},"retry":{"preset":"1d"}}
 			Ed25519 key, which can't be imported: run edgerelay webhooks update WEBHOOK --signing v1,v1a and give the receiver the public_key that it shows`)
 }
 

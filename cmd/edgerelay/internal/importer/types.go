@@ -18,11 +18,12 @@ type types struct {
 	list     []*TypeResult
 	bySource map[string]*TypeResult
 	byName   map[string]*TypeResult
+	merged   map[string]bool // names in edgerelay that several types of the source have
 	schemas  bool
 }
 
 func newTypes(existing []*client.EventType, schemas bool) *types {
-	c := &types{existing: map[string]bool{}, list: []*TypeResult{}, bySource: map[string]*TypeResult{}, byName: map[string]*TypeResult{}, schemas: schemas}
+	c := &types{existing: map[string]bool{}, list: []*TypeResult{}, bySource: map[string]*TypeResult{}, byName: map[string]*TypeResult{}, merged: map[string]bool{}, schemas: schemas}
 	for _, t := range existing {
 		c.existing[t.Name] = true
 	}
@@ -45,6 +46,7 @@ func (ty *types) add(t Type) *TypeResult {
 		r.Result, r.Reason = LeftOut, "its name has no letters or digits, or more than 128 characters"
 		return r
 	case same != nil:
+		ty.merged[r.Name] = true
 		r.Result, r.Reason = LeftOut, fmt.Sprintf("edgerelay does not distinguish it from %s", same.SourceName)
 		return r
 	case ty.existing[r.Name]:
@@ -77,6 +79,7 @@ func (r *TypeResult) setSchema(source json.RawMessage, wanted bool) {
 	if len(source) == 0 || string(source) == "null" || !wanted {
 		return
 	}
+	source = withNullable(source)
 	text, _, err := canonical.AppendNested(nil, source)
 	var compiled *schema.Schema
 	if err == nil {
