@@ -55,7 +55,7 @@ func typeScriptMethod(o *operation) string {
 		parameters, parts = append(parameters, "query"+optional+": "+o.query.name), append(parts, "query")
 	}
 	if o.id == "testWebhook" {
-		parts = append(parts, "timeoutMs: 150_000")
+		parts = append(parts, "timeoutMs: Math.max(this.timeoutMs, 150_000)")
 	}
 	route := "'" + o.path + "'"
 	if len(o.variables) > 0 {
@@ -73,6 +73,8 @@ func typeScriptMethod(o *operation) string {
 		method, arguments = "delete", route+", {"+strings.Join(parts, ", ")+"}, options"
 	case o.result.kind == "bytes":
 		method, arguments = "bytes", route+", options"
+	case o.result.kind == "array":
+		arguments += ", Array.isArray"
 	}
 	signature := wrapped(o.id+"("+strings.Join(append(parameters, "options?: CallOptions"), ", ")+"): "+result+" {", "  ")
 	return typeScriptComment(o.summary+".\n\n"+o.text, "  ") + signature + "\n    return this." + method + "(" + arguments + ");\n  }\n"

@@ -1,6 +1,8 @@
-import type {Answer} from './call.js';
-import {BatchError, EdgerelayError, type ErrorBody} from './error.js';
-import {pause} from './retry.js';
+import {answerOf, isReceiptOf, type BatchElement} from './answer.js';
+import {post, within, type Connection} from './connection.js';
+import {BatchError, EdgerelayError} from './error.js';
+import {toJson} from './json.js';
+import {Tries} from './retry.js';
 import type {NewEvent, Receipt} from './routes.js';
 
 /** The limits of one request. */
@@ -21,8 +23,8 @@ export function newId(): string {
 
 /** Publishes events in as few requests as possible, one after the other. */
 export class Batch {
-  readonly #post: (lines: Uint8Array) => Promise<Answer>;
-  readonly #retries: number;
+  readonly #connection: Connection;
+  readonly #timeoutMs: number;
   readonly #signal: AbortSignal | undefined;
   readonly #results: (Receipt | EdgerelayError)[] = [];
   #items: Item[] = [];
@@ -30,9 +32,9 @@ export class Batch {
   /** An error that later requests would get, too. */
   #stop: EdgerelayError | undefined;
 
-  constructor(post: (lines: Uint8Array) => Promise<Answer>, retries: number, signal: AbortSignal | undefined) {
-    this.#post = post;
-    this.#retries = retries;
+  constructor(connection: Connection, timeoutMs: number, signal: AbortSignal | undefined) {
+    this.#connection = connection;
+    this.#timeoutMs = timeoutMs;
     this.#signal = signal;
   }
 
@@ -54,29 +56,39 @@ export class Batch {
     this.#items = [];
     this.#bytes = 0;
     let left = items.filter(item => !item.result);
-    for (let tries = 0; left.length > 0; tries++) {
-      await this.#send(left);
-      left = left.filter(item => item.result instanceof EdgerelayError && !item.result.status && item.result.temporary);
-      if (this.#stop || tries >= this.#retries) break;
-      if (left.length > 0) await pause(tries, 0, this.#signal);
+    const send = async ({server}: Tries) => {
+      await this.#send(server, left);
+      left = left.filter(item => item.result instanceof EdgerelayError && item.result.temporary);
+      const errors = left.map(item => item.result as EdgerelayError);
+      if (errors.length > 0) throw errors.find(error => error.code === 'outcome_unknown') ?? errors[0];
+    };
+    try {
+      if (this.#stop) throw this.#stop;
+      if (left.length > 0) await new Tries(this.#connection, this.#signal, true).repeat(send);
+    } catch (error) {
+      if (!(error instanceof EdgerelayError)) throw error;
+      if (!left.some(item => item.result === error)) this.#failAll(left, error);
     }
     this.#results.push(...items.map(item => item.result!));
   }
 
-  async #send(items: Item[]): Promise<void> {
-    try {
-      if (this.#stop) throw this.#stop;
-      const answers = (await this.#post(joined(items))).data as (Receipt | {id?: string; error: ErrorBody})[];
-      if (answers.length !== items.length) {
-        throw new EdgerelayError('unexpected_answer', `${answers.length} results came for ${items.length} events`);
-      }
-      items.forEach((item, i) => (item.result = resultOf(answers[i]!, item.id)));
-    } catch (error) {
-      if (!(error instanceof EdgerelayError)) throw error;
-      if (error.temporary || error.status === 401 || error.status === 403) this.#stop = error;
-      for (const item of items) {
-        item.result = new EdgerelayError(error.code, error.message, {...error, cause: error.cause, id: item.id});
-      }
+  /** Sends one request, and sets the results of its items. */
+  async #send(server: string, items: Item[]): Promise<void> {
+    const request = post('/api/events/batch', 'application/x-ndjson', joined(items));
+    const fits = (data: any) =>
+      Array.isArray(data) &&
+      data.length === items.length &&
+      items.every((item, i) => data[i]?.error?.code || isReceiptOf(item.id)(data[i]));
+    const {data} = await within(this.#timeoutMs, this.#signal, async ended =>
+      answerOf(await this.#connection.open(server, request, ended), fits),
+    );
+    items.forEach((item, i) => (item.result = resultOf((data as BatchElement[])[i]!, item.id)));
+  }
+
+  #failAll(items: Item[], error: EdgerelayError): void {
+    if (error.temporary || error.status === 401 || error.status === 403) this.#stop = error;
+    for (const item of items) {
+      item.result = new EdgerelayError(error.code, error.message, {...error, cause: error.cause, id: item.id});
     }
   }
 }
@@ -84,7 +96,7 @@ export class Batch {
 function itemOf(event: NewEvent): Item {
   const id = event.id ?? newId();
   try {
-    return {id, line: new TextEncoder().encode(JSON.stringify({...event, id}) + '\n')};
+    return {id, line: new TextEncoder().encode(toJson({...event, id}) + '\n')};
   } catch (cause) {
     const result = new EdgerelayError('invalid', `is not JSON: ${(cause as Error).message}`, {id, cause});
     return {id, line: new Uint8Array(), result};
@@ -101,7 +113,7 @@ function joined(items: Item[]): Uint8Array {
   return lines;
 }
 
-function resultOf(answer: Receipt | {id?: string; error: ErrorBody}, id: string): Receipt | EdgerelayError {
+function resultOf(answer: BatchElement, id: string): Receipt | EdgerelayError {
   if (!('error' in answer)) return answer;
   const {code, message, field} = answer.error;
   return new EdgerelayError(code, message, {field, id: answer.id ?? id});

@@ -1,7 +1,9 @@
-import {Connection, type Options, type Request} from './connection.js';
-import {EdgerelayError, parsed, responseError} from './error.js';
+import {answerOf, isObject, pluginOf, type Answer, type Fits} from './answer.js';
+import {Connection, within, type Options, type Request} from './connection.js';
+import {EdgerelayError} from './error.js';
+import {toJson} from './json.js';
 import {pages} from './list.js';
-import {repeated} from './retry.js';
+import {Tries} from './retry.js';
 import type {Warning} from './routes.js';
 
 export interface CallOptions {
@@ -22,66 +24,62 @@ export interface Parts {
   timeoutMs?: number;
 }
 
-/** A response of the API. Lists also have `next_cursor`. */
-export interface Answer {
-  data: unknown;
-  next_cursor?: string | null;
-  warnings?: Warning[];
-  [more: string]: unknown;
-}
-
 /** Makes calls, and repeats them if that is safe and may help. */
 export class Caller {
   protected readonly connection: Connection;
-  protected readonly retries: number;
   protected readonly timeoutMs: number;
   readonly #onWarning: (warning: Warning) => void;
 
   constructor(options: Options = {}) {
     this.connection = new Connection(options);
-    this.retries = options.retries ?? 4;
     this.timeoutMs = options.timeoutMs ?? 30_000;
+    if (!(this.timeoutMs > 0)) throw new TypeError('timeoutMs must be greater than 0, or Infinity for no limit');
     this.#onWarning = options.onWarning ?? (() => {});
   }
 
   /** Calls a route that has no method of its own, and returns the whole response. */
   request(method: string, path: string, parts: Parts = {}, options?: CallOptions): Promise<Answer> {
-    return this.#call(method, path, parts, options, answerOf);
+    return this.#call(method, path, parts, options, response => answerOf(response));
   }
 
-  protected async one<T>(method: string, path: string, parts: Parts, options?: CallOptions): Promise<T> {
-    const answer = await this.request(method, path, parts, options);
+  protected async one<T>(method: string, path: string, parts: Parts, options?: CallOptions, fits: Fits = isObject) {
+    const answer = await this.checkedRequest(method, path, parts, options, fits);
     answer.warnings?.forEach(this.#onWarning);
     return answer.data as T;
   }
 
+  /** Returns the whole response of a call whose data must fit. */
+  protected checkedRequest(method: string, path: string, parts: Parts, options: CallOptions | undefined, fits: Fits) {
+    return this.#call(method, path, parts, options, response => answerOf(response, fits));
+  }
+
   protected list<T>(path: string, filter?: {limit?: number}, options?: CallOptions): AsyncGenerator<T> {
-    return pages(query => this.request('GET', path, {query}, options), filter, this.#onWarning);
+    return pages(query => this.checkedRequest('GET', path, {query}, options, Array.isArray), filter, this.#onWarning);
   }
 
   protected async delete(path: string, parts: Parts, options?: CallOptions): Promise<void> {
-    await this.#call('DELETE', path, parts, options, async (response, tries) => {
-      const deletedBefore = response.status === 404 && tries > 0; // by a try whose response was lost
-      if (!deletedBefore) (await answerOf(response)).warnings?.forEach(this.#onWarning);
-    });
+    const answer = await this.#call('DELETE', path, parts, options, (response, tries) =>
+      answerOf(response, isObject).catch(error => {
+        const deletedBefore = error.code === 'not_found' && tries.uncertain; // by a try whose response was lost
+        if (!deletedBefore) throw error;
+      }),
+    );
+    answer?.warnings?.forEach(this.#onWarning);
   }
 
   protected bytes(path: string, options?: CallOptions): Promise<Uint8Array> {
-    return this.#call('GET', path, {}, options, async response => {
-      if (!response.ok) throw responseError(response, await response.text());
-      return new Uint8Array(await response.arrayBuffer());
-    });
+    return this.#call('GET', path, {headers: {'Accept-Encoding': 'identity'}}, options, pluginOf);
   }
 
   async #call<T>(
     method: string,
     path: string,
-    parts: Parts,
+    parts: Parts & Pick<Request, 'headers'>,
     {signal}: CallOptions = {},
-    read: (response: Response, tries: number) => Promise<T>,
+    read: (response: Response, tries: Tries) => Promise<T>,
   ): Promise<T> {
     if (/\/\.{0,2}(\/|$)/.test(path)) throw new EdgerelayError('invalid', 'id must not be empty, "." or ".."');
-    const headers: Record<string, string> = {};
+    const headers: Record<string, string> = {...parts.headers};
     const request: Request = {method, path, query: parts.query, headers};
     if (method === 'POST' && !parts.publishes) headers['Idempotency-Key'] = crypto.randomUUID();
     if (parts.file !== undefined) {
@@ -89,21 +87,14 @@ export class Caller {
       const mediaType = typeof parts.file === 'string' ? 'text/javascript' : 'application/wasm';
       headers['Content-Type'] = parts.mediaType ?? mediaType;
     } else if (parts.body !== undefined) {
-      request.body = JSON.stringify(parts.body);
+      request.body = toJson(parts.body);
       headers['Content-Type'] = 'application/json';
     }
     const timeoutMs = parts.timeoutMs ?? this.timeoutMs;
-    return repeated(this.retries, signal, parts.publishes ?? false, tries =>
-      this.connection.send(request, timeoutMs, signal, response => read(response, tries)),
+    return new Tries(this.connection, signal, parts.publishes ?? false).repeat(tries =>
+      within(timeoutMs, signal, async ended => read(await this.connection.open(tries.server, request, ended), tries)),
     );
   }
-}
-
-export async function answerOf(response: Response): Promise<Answer> {
-  const text = await response.text();
-  const answer = response.ok ? parsed(text) : undefined;
-  if (answer?.['data'] === undefined) throw responseError(response, text);
-  return answer as Answer;
 }
 
 /** Fills a path with ids. */

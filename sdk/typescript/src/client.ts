@@ -1,3 +1,4 @@
+import {isReceiptOf} from './answer.js';
 import {Batch, newId} from './batch.js';
 import type {CallOptions} from './call.js';
 import {Collector} from './collect.js';
@@ -9,15 +10,15 @@ import {follow, type StreamFilter, type StreamMessage} from './stream.js';
 /**
  * The client of edgerelay's HTTP API.
  *
- * A call that fails temporarily (lost connection, status 429, 502, 503 or 504) is retried, and never takes effect twice.
- * A call that fails otherwise throws an `EdgerelayError`.
+ * A call that fails temporarily (lost connection, broken answer, status 429, 502, 503 or 504) is retried, and never
+ * takes effect twice. A call that fails otherwise throws an `EdgerelayError`.
  */
 export class Client extends Routes {
   readonly #collector: Collector | undefined;
 
   constructor(options: Options = {}) {
     super(options);
-    if (options.collect) this.#collector = new Collector(this.connection, this.retries, this.timeoutMs);
+    if (options.collect) this.#collector = new Collector(this.connection, this.timeoutMs);
   }
 
   /**
@@ -31,11 +32,11 @@ export class Client extends Routes {
     try {
       const body = {...event, id};
       const answer = await (this.#collector?.publish(body, options?.signal) ??
-        this.request('POST', '/api/events', {body, publishes: true}, options));
+        this.checkedRequest('POST', '/api/events', {body, publishes: true}, options, isReceiptOf(id)));
       const receipt = answer.data as Receipt;
       return answer.warnings ? {...receipt, warnings: answer.warnings} : receipt;
     } catch (error) {
-      if (error instanceof EdgerelayError && error.temporary) error.id = id;
+      if (error instanceof EdgerelayError && (error.temporary || error.status >= 500)) error.id = id;
       throw error;
     }
   }
@@ -48,22 +49,13 @@ export class Client extends Routes {
    * same ordering key. If no node responds or the key is rejected, the remaining events are not sent.
    */
   publishBatch(events: Iterable<NewEvent> | AsyncIterable<NewEvent>, options?: CallOptions): Promise<Receipt[]> {
-    const post = (file: Uint8Array) => {
-      const parts = {
-        file,
-        mediaType: 'application/x-ndjson',
-        publishes: true,
-        timeoutMs: Math.max(this.timeoutMs, 60_000),
-      };
-      return this.request('POST', '/api/events/batch', parts, options);
-    };
-    return new Batch(post, this.retries, options?.signal).publish(events);
+    return new Batch(this.connection, Math.max(this.timeoutMs, 60_000), options?.signal).publish(events);
   }
 
   /**
    * Follows accepted events and attempts as they happen. After a lost connection it continues after the last message.
    */
   stream(filter: StreamFilter = {}, options?: CallOptions): AsyncGenerator<StreamMessage> {
-    return follow(this.connection, filter, this.retries, options?.signal);
+    return follow(this.connection, filter, this.timeoutMs, options?.signal);
   }
 }

@@ -1,8 +1,9 @@
+import {answerOf, isReceiptOf, type Answer} from './answer.js';
 import {maxEvents} from './batch.js';
-import {answerOf, type Answer} from './call.js';
-import {connectionError, within, type Connection, type Request} from './connection.js';
+import {connectionError, post, within, type Connection} from './connection.js';
 import {EdgerelayError, type ErrorBody} from './error.js';
-import {repeated} from './retry.js';
+import {toJson} from './json.js';
+import {Tries} from './retry.js';
 
 /** The number of requests in flight from which calls wait for a batch. */
 const maxRequests = 2;
@@ -16,8 +17,10 @@ type Result = Answer | EdgerelayError | undefined;
 
 /** A call that waits for a batch, or for the batch's response. */
 interface Call {
+  id: string;
   body: string;
   bytes: number;
+  tries: Tries;
   settle: (result: Result) => void;
   /** Takes the call out of the queue or its batch. */
   leave: () => void;
@@ -29,37 +32,37 @@ interface Call {
  */
 export class Collector {
   readonly #connection: Connection;
-  readonly #retries: number;
   readonly #timeoutMs: number;
   readonly #waiting = new Set<Call>();
   #inFlight = 0;
   #wake = () => {};
 
-  constructor(connection: Connection, retries: number, timeoutMs: number) {
+  constructor(connection: Connection, timeoutMs: number) {
     this.#connection = connection;
-    this.#retries = retries;
     this.#timeoutMs = timeoutMs;
     void this.#sendBatches();
   }
 
-  publish(event: object, signal: AbortSignal | undefined): Promise<Answer> {
-    const body = JSON.stringify(event);
+  publish(event: {id: string}, signal: AbortSignal | undefined): Promise<Answer> {
+    const {id} = event;
+    const body = toJson(event);
     const bytes = new TextEncoder().encode(body).length;
-    return repeated(this.#retries, signal, true, tries =>
+    return new Tries(this.#connection, signal, true).repeat(tries =>
       within(this.#timeoutMs, signal, async ended => {
-        const alone = () => this.#connection.open(post('/api/events', 'application/json', body), ended).then(answerOf);
-        if (tries > 0 || bytes > maxEventBytes) return alone();
+        const request = post('/api/events', 'application/json', body);
+        const alone = async () => answerOf(await this.#connection.open(tries.server, request, ended), isReceiptOf(id));
+        if (tries.count > 0 || bytes > maxEventBytes) return alone();
         if (this.#inFlight < maxRequests && this.#waiting.size === 0) return this.#counted(alone);
-        const result = await this.#wait(body, bytes, ended);
+        const result = await this.#wait({id, body, bytes, tries}, ended);
         if (result instanceof EdgerelayError) throw result;
         return result ?? alone();
       }),
     );
   }
 
-  #wait(body: string, bytes: number, ended: AbortSignal): Promise<Result> {
+  #wait(event: Omit<Call, 'settle' | 'leave'>, ended: AbortSignal): Promise<Result> {
     return new Promise((settle, reject) => {
-      const call: Call = {body, bytes, settle, leave: () => this.#waiting.delete(call)};
+      const call: Call = {...event, settle, leave: () => this.#waiting.delete(call)};
       this.#waiting.add(call);
       ended.addEventListener('abort', () => {
         call.leave();
@@ -91,6 +94,7 @@ export class Collector {
 
   async #sendBatch(): Promise<void> {
     const controller = new AbortController();
+    const server = this.#connection.current;
     const calls: Call[] = [];
     let bytes = 0;
     let left = 0;
@@ -98,28 +102,26 @@ export class Collector {
       if (calls.length === maxEvents || (bytes += call.bytes + 1) > maxBytes) break;
       this.#waiting.delete(call);
       call.leave = () => ++left === calls.length && controller.abort();
+      call.tries.server = server;
       calls.push(call);
     }
     const request = post('/api/events/batch', 'application/x-ndjson', calls.map(call => call.body).join('\n'));
     try {
-      const response = await this.#connection.open(request, controller.signal);
+      const response = await this.#connection.open(server, request, controller.signal);
       const {data} = await answerOf(response);
       const results = Array.isArray(data) && data.length === calls.length ? data : [];
-      calls.forEach((call, i) => call.settle(resultOf(results[i], response)));
+      calls.forEach((call, i) => call.settle(resultOf(results[i], call.id, response)));
     } catch (cause) {
       const e = connectionError(cause);
-      const isTry = e.temporary && e.code !== 'unavailable' && (this.#retries > 0 || e.code !== 'overloaded');
+      const isTry =
+        e.temporary && e.code !== 'unavailable' && (this.#connection.retries !== 0 || e.code !== 'overloaded');
       for (const call of calls) call.settle(isTry ? new EdgerelayError(e.code, e.message, e) : undefined);
     }
   }
 }
 
-function post(path: string, mediaType: string, body: string): Request {
-  return {method: 'POST', path, body, headers: {'Content-Type': mediaType}};
-}
-
-function resultOf(element: {error?: ErrorBody} | undefined, response: Response): Result {
-  if (!element?.error) return element && {data: element};
+function resultOf(element: {error?: ErrorBody} | undefined, id: string, response: Response): Result {
+  if (!element?.error) return isReceiptOf(id)(element) ? {data: element} : undefined;
   const {code, message} = element.error;
   const requestId = response.headers.get('X-Request-Id') ?? undefined;
   if (code === 'outcome_unknown') return new EdgerelayError(code, message, {status: 503, retryAfter: 1, requestId});

@@ -1,16 +1,20 @@
 import {EdgerelayError} from './error.js';
+import type {Servers} from './retry.js';
 import type {Warning} from './routes.js';
 
 export interface Options {
-  /** The URL of any node. Default: `http://127.0.0.1:8080`. */
-  server?: string;
+  /**
+   * The URL of any node. Default: `http://127.0.0.1:8080`. With several nodes of one cluster, in a list or separated by
+   * commas, the client goes to the next one when a node fails.
+   */
+  server?: string | readonly string[];
   /** An API key. It may be left out if the node accepts local requests without a key. */
   key?: string | undefined;
   /** Selects a store for an admin key. Other keys belong to one store. */
   store?: string | undefined;
-  /** Limits each try of a call. Default: 30,000. */
+  /** Limits each try of a call. Default: 30,000. `Infinity` sets no limit. */
   timeoutMs?: number;
-  /** How often a failed call is retried. Default: 4. */
+  /** How often a failed call is retried. By default it is retried for 30 s, and at least four times. */
   retries?: number;
   /**
    * Sends concurrent calls of `publish` together in batch requests, which is faster if there are many. Each call still
@@ -37,46 +41,83 @@ export interface Request {
   headers?: Record<string, string>;
 }
 
-/** Sends single requests to a node. */
-export class Connection {
-  readonly #server: string;
+export function post(path: string, mediaType: string, body: string | Uint8Array): Request {
+  return {method: 'POST', path, body, headers: {'Content-Type': mediaType}};
+}
+
+/** Sends single requests to the nodes. */
+export class Connection implements Servers {
+  readonly urls: readonly string[];
+  current: string;
+  readonly retries: number | undefined;
   readonly #headers: Headers;
   readonly #fetch: Fetch;
 
   constructor(options: Options) {
-    const url = new URL(options.server ?? 'http://127.0.0.1:8080');
-    if (!/^https?:$/.test(url.protocol) || url.username || url.search || url.hash) {
-      throw new TypeError('server must be a URL such as http://127.0.0.1:8080, without a key or parameters');
-    }
-    this.#server = url.href.replace(/\/+$/, '');
+    this.urls = urlsOf(options.server ?? 'http://127.0.0.1:8080');
+    this.current = this.urls[0]!;
+    this.retries = options.retries ?? undefined;
     this.#headers = new Headers({'User-Agent': 'edgerelay-client-typescript'});
     if (options.key) this.#headers.set('Authorization', `Bearer ${options.key}`);
     if (options.store) this.#headers.set('Edgerelay-Store', options.store);
     this.#fetch = options.fetch ?? ((url, init) => fetch(url, init));
   }
 
-  /** Sends a request and reads its response, within `timeoutMs`. */
-  send<T>(
-    request: Request,
-    timeoutMs: number,
-    signal: AbortSignal | undefined,
-    read: (response: Response) => Promise<T>,
-  ): Promise<T> {
-    return within(timeoutMs, signal, async ended => read(await this.open(request, ended)));
-  }
-
   /** Sends a request, and returns the response before its body has arrived. */
-  open(request: Request, signal: AbortSignal): Promise<Response> {
+  async open(server: string, request: Request, signal: AbortSignal): Promise<Response> {
     const headers = new Headers(this.#headers);
     for (const [name, value] of Object.entries(request.headers ?? {})) headers.set(name, value);
+    const {method} = request;
     const body = (request.body ?? null) as BodyInit | null;
-    return this.#fetch(this.#server + request.path + queryOf(request.query), {
-      method: request.method,
-      headers,
-      body,
-      signal,
-    });
+    const route = request.path + queryOf(request.query);
+    let url = server + route;
+    for (let redirects = 0; ; redirects++) {
+      const response = await this.#fetch(url, {method, headers, body, signal, redirect: 'manual'});
+      const {status} = response;
+      const location = [301, 302, 303, 307, 308].includes(status) && response.headers.get('Location');
+      if (!location || !URL.canParse(location, url)) return response;
+      response.body?.cancel().catch(() => {});
+
+      // Only the very same request may follow. Otherwise the answer to a GET could be taken for a receipt.
+      const [from, to] = [new URL(url), new URL(location, url)];
+      const path = new URL(route, 'http://node').pathname;
+      const sameMethod = status >= 307 || method === 'GET' || (status !== 303 && method !== 'POST');
+      const sameRoute = to.pathname.endsWith(path) && `${to.searchParams}` === `${from.searchParams}`;
+      const leaksKey = to.origin !== from.origin && headers.has('Authorization');
+      if (!sameMethod || !sameRoute || leaksKey || redirects === maxRedirects) throw redirectError(status, to, path);
+      url = to.href;
+    }
   }
+}
+
+const maxRedirects = 20; // as in fetch
+
+function redirectError(status: number, to: URL, path: string): EdgerelayError {
+  const address = to.origin + to.pathname; // the rest may have secrets
+  const remedy = address.endsWith(path)
+    ? `use ${address.slice(0, -path.length)} as the server`
+    : "use edgerelay's own address as the server";
+  return new EdgerelayError(`http_${status}`, `HTTP ${status} redirects to ${address}; ${remedy}`, {status});
+}
+
+function urlsOf(server: string | readonly string[]): string[] {
+  const problem = 'server must be a URL such as http://127.0.0.1:8080, without a key or parameters';
+  const texts = [server].flat().flatMap(text => String(text).split(/,\s*(?=https?:\/\/)/i));
+  if (texts.length === 0) throw new TypeError(problem);
+  const urls = texts.map(text => {
+    const url = URL.canParse(text) && new URL(text);
+    if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || url.hash) {
+      throw new TypeError(problem);
+    }
+    return url.href.replace(/\/+$/, '');
+  });
+  return [...new Set(urls)];
+}
+
+/** Aborts a request after `timeoutMs`, unless the returned timer is cleared. */
+export function abortAfter(timeoutMs: number, controller: AbortController): ReturnType<typeof setTimeout> {
+  const late = () => controller.abort(new Error(`no response within ${timeoutMs / 1_000} s`));
+  return setTimeout(late, Math.min(timeoutMs, 2 ** 31 - 1)); // a longer timer would fire at once
 }
 
 /** Makes one try of a call. `run` gets a signal that is aborted by `signal`, or after `timeoutMs`. */
@@ -87,8 +128,7 @@ export async function within<T>(
 ): Promise<T> {
   const controller = new AbortController();
   const end = () => controller.abort(signal?.reason);
-  const late = () => controller.abort(new Error(`no response within ${timeoutMs / 1_000} s`));
-  const timer = setTimeout(late, timeoutMs);
+  const timer = abortAfter(timeoutMs, controller);
   signal?.addEventListener('abort', end);
   try {
     signal?.throwIfAborted();

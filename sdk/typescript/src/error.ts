@@ -38,7 +38,8 @@ export class EdgerelayError extends Error {
       case 409:
         return this.retryAfter > 0; // the previous try is still in progress
       default:
-        return [429, 502, 503, 504].includes(this.status);
+        // A status of success comes with a broken answer, so the outcome is unknown.
+        return this.status < 300 || [429, 502, 503, 504].includes(this.status);
     }
   }
 }
@@ -79,34 +80,4 @@ export interface ErrorBody {
   message: string;
   field?: string;
   id?: string;
-}
-
-/** Returns the error of an unsuccessful response. It may come from a proxy instead of the API. */
-export function responseError(response: Response, text: string): EdgerelayError {
-  const details = {
-    status: response.status,
-    retryAfter: retryAfter(response.headers.get('Retry-After')),
-    requestId: response.headers.get('X-Request-Id') ?? undefined,
-  };
-  const body = parsed(text)?.['error'] as ErrorBody | undefined;
-  if (body?.code) return new EdgerelayError(body.code, body.message, {...details, field: body.field, id: body.id});
-  const start = text.slice(0, 200).replace(/\s+/g, ' ').trim();
-  const message = `HTTP ${response.status} is not an answer of edgerelay's API: ${JSON.stringify(start)}`;
-  return new EdgerelayError(`http_${response.status}`, message, details);
-}
-
-/** Returns the object in a JSON text, or undefined if it has none. */
-export function parsed(text: string): Record<string, unknown> | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-function retryAfter(header: string | null): number {
-  if (header === null) return 0;
-  const seconds = /^\d+$/.test(header) ? Number(header) : (Date.parse(header) - Date.now()) / 1000;
-  return seconds > 0 ? seconds : 0; // also if it is not a number
 }

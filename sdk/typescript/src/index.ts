@@ -1,5 +1,6 @@
+export type {Answer} from './answer.js';
 export {newId} from './batch.js';
-export type {Answer, CallOptions, Parts} from './call.js';
+export type {CallOptions, Parts} from './call.js';
 export {Client} from './client.js';
 export type {Fetch, Options} from './connection.js';
 export {BatchError, EdgerelayError} from './error.js';

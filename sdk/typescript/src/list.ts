@@ -1,4 +1,4 @@
-import type {Answer} from './call.js';
+import type {Answer} from './answer.js';
 import type {Warning} from './routes.js';
 
 const pageSize = 100; // the API allows 200, but attempts contain whole bodies

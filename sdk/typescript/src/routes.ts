@@ -2711,7 +2711,7 @@ export class Routes extends Caller {
    * response is 200 with the attempt, whether it succeeded or failed.
    */
   testWebhook(id: string, body?: TestWebhookRequest, options?: CallOptions): Promise<Attempt> {
-    return this.one('POST', path`/api/webhooks/${id}/test`, {body, timeoutMs: 150_000}, options);
+    return this.one('POST', path`/api/webhooks/${id}/test`, {body, timeoutMs: Math.max(this.timeoutMs, 150_000)}, options);
   }
 
   /**
@@ -2746,7 +2746,7 @@ export class Routes extends Caller {
    * what is null.
    */
   listFailureCauses(id: string, query?: ListFailureCausesQuery, options?: CallOptions): Promise<FailureCause[]> {
-    return this.one('GET', path`/api/webhooks/${id}/replay/causes`, {query}, options);
+    return this.one('GET', path`/api/webhooks/${id}/replay/causes`, {query}, options, Array.isArray);
   }
 
   /**
@@ -2765,7 +2765,7 @@ export class Routes extends Caller {
    * Groups the tenant's failed deliveries like `GET /api/webhooks/{id}/replay/causes` does for one webhook.
    */
   listAllFailureCauses(query?: ListAllFailureCausesQuery, options?: CallOptions): Promise<FailureCause[]> {
-    return this.one('GET', '/api/failures/causes', {query}, options);
+    return this.one('GET', '/api/failures/causes', {query}, options, Array.isArray);
   }
 
   /**
@@ -3104,7 +3104,7 @@ export class Routes extends Caller {
    * settings. The tenant's settings or the flag `--default-retry` set it.
    */
   listRetryPresets(options?: CallOptions): Promise<RetryPreset[]> {
-    return this.one('GET', '/api/retry-presets', {}, options);
+    return this.one('GET', '/api/retry-presets', {}, options, Array.isArray);
   }
 
   /** Get a webhook. */

@@ -1,6 +1,8 @@
-import {connectionError, type Connection} from './connection.js';
-import {responseError} from './error.js';
-import {pause} from './retry.js';
+import {responseError} from './answer.js';
+import {abortAfter, connectionError, type Connection} from './connection.js';
+import {EdgerelayError} from './error.js';
+import {fromJson} from './json.js';
+import {Tries} from './retry.js';
 import type {Attempt, Event} from './routes.js';
 
 /** An accepted event, without its deliveries, or an attempt. */
@@ -26,43 +28,46 @@ const longestSilenceMs = 60_000;
 export async function* follow(
   connection: Connection,
   {after: cursor = '', ...query}: StreamFilter,
-  retries: number,
+  timeoutMs: number,
   signal?: AbortSignal,
 ): AsyncGenerator<StreamMessage> {
-  let connected = false;
-  for (let tries = 0; ; tries++) {
-    let seconds = 0;
+  const tries = new Tries(connection, signal, false);
+  for (;;) {
+    let error: EdgerelayError;
+    let retryAfter = 0;
     const controller = new AbortController();
     const end = () => controller.abort(signal?.reason);
+    const timer = abortAfter(timeoutMs, controller);
     signal?.addEventListener('abort', end);
     try {
       signal?.throwIfAborted();
       const headers: Record<string, string> = {Accept: 'text/event-stream'};
       if (cursor) headers['Last-Event-ID'] = cursor;
-      const response = await connection.open(
-        {method: 'GET', path: '/api/events/stream', query, headers},
-        controller.signal,
-      );
-      if (!response.ok) throw responseError(response, await response.text());
-      connected = true;
+      const request = {method: 'GET', path: '/api/events/stream', query, headers};
+      const response = await connection.open(tries.server, request, controller.signal);
+      if (!response.ok || !response.headers.get('Content-Type')?.startsWith('text/event-stream')) {
+        throw responseError(response, await response.text());
+      }
+      clearTimeout(timer);
+      tries.connected();
       for await (const message of messages(response.body!, controller)) {
-        tries = 0;
-        seconds = message.retryMs / 1_000 || seconds;
+        tries.resetPause();
+        retryAfter = message.retryMs / 1_000 || retryAfter;
         const next = message.id ?? cursor;
-        if (message.event === 'event') yield {kind: 'event', cursor: next, event: JSON.parse(message.data)};
-        if (message.event === 'attempt') yield {kind: 'attempt', cursor: next, attempt: JSON.parse(message.data)};
+        if (message.event === 'event') yield {kind: 'event', cursor: next, event: fromJson(message.data)};
+        if (message.event === 'attempt') yield {kind: 'attempt', cursor: next, attempt: fromJson(message.data)};
         cursor = next;
       }
+      throw new Error('the stream ended');
     } catch (cause) {
-      signal?.throwIfAborted();
-      const error = connectionError(cause);
-      if (!error.temporary || (!connected && tries >= retries)) throw error;
-      seconds = Math.max(seconds, Math.min(error.retryAfter, 60));
+      error = connectionError(cause);
+      if (retryAfter) error = new EdgerelayError(error.code, error.message, {retryAfter});
     } finally {
+      clearTimeout(timer);
       signal?.removeEventListener('abort', end);
       controller.abort(); // also if the caller leaves the loop
     }
-    await pause(tries, seconds, signal);
+    await tries.failed(error);
   }
 }
 

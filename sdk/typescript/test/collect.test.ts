@@ -3,7 +3,7 @@ import {AsyncLocalStorage} from 'node:async_hooks';
 import {test, type TestContext} from 'node:test';
 import {setImmediate as turn} from 'node:timers/promises';
 import {Client, type EdgerelayError, type Options} from '../src/index.js';
-import {answer, failure, lost, scripted, type Sent} from './node.js';
+import {answer, circular, failure, lost, scripted, type Sent} from './node.js';
 
 function idsOf({body}: Sent): string[] {
   return body.split('\n').map(line => JSON.parse(line).id);
@@ -35,7 +35,7 @@ test('a refused event is sent alone, and one that is not JSON fails alone', asyn
   const warned = {id: 'c', warnings: [{code: 'large_body'}]};
   const {publish, requests} = busy(t, answer([{error: {code: 'invalid'}}, {error: {code: 'overloaded'}}, warned]));
   const calls = Promise.all([publish('a'), publish('b'), publish('c')]);
-  await assert.rejects(publish('d', {n: 1n}), TypeError);
+  await assert.rejects(publish('d', circular()), TypeError);
   assert.deepEqual(await calls, [{id: 'a'}, {id: 'b'}, warned]);
   assert.deepEqual(requests(), ['batch a b c', 'alone a', 'alone b']);
 });
@@ -99,12 +99,12 @@ test('a batch ends with its last call', async t => {
   t.mock.timers.enable({apis: ['setTimeout']});
   let request: AbortSignal | null | undefined;
   const fetch = async (url: string, init: RequestInit) => {
-    if (!url.endsWith('/batch')) return Response.json({data: {}});
+    if (!url.endsWith('/batch')) return Response.json({success: true, data: {id: 'a'}});
     request = init.signal;
     return new Promise<Response>(() => {});
   };
   const client = new Client({collect: true, retries: 0, fetch});
-  const publish = (signal?: AbortSignal) => client.publish({event: 'order.created', data: {}}, {signal});
+  const publish = (signal?: AbortSignal) => client.publish({id: 'a', event: 'order.created', data: {}}, {signal});
   const controller = new AbortController();
   const [first, second, aborted, late] = [publish(), publish(), publish(controller.signal), publish()];
   await Promise.all([first, second, turn()]);
@@ -121,9 +121,11 @@ test('a batch does not run in the context of a call', async () => {
   const traces: unknown[] = [];
   const fetch = async (url: string) => {
     traces.push(trace.getStore());
-    return Response.json({data: url.endsWith('/batch') ? [{}, {}] : {}});
+    return Response.json({success: true, data: url.endsWith('/batch') ? [{id: 'a'}, {id: 'a'}] : {id: 'a'}});
   };
   const client = new Client({collect: true, fetch});
-  await Promise.all([...'abcd'].map(id => trace.run(id, () => client.publish({event: 'order.created', data: {}}))));
+  await Promise.all(
+    [...'abcd'].map(id => trace.run(id, () => client.publish({id: 'a', event: 'order.created', data: {}}))),
+  );
   assert.deepEqual(traces, ['a', 'b', undefined]);
 });

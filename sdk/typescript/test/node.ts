@@ -24,9 +24,13 @@ export function scripted(t: TestContext, replies: Reply[], options: Options = {}
     sent.push(request);
     return replies[Math.min(sent.length, replies.length) - 1]!(request);
   };
+  let now = 0;
+  t.mock.method(performance, 'now', () => now);
   const timer = (end: () => void, ms: number) => {
-    if (ms < 30_000) pauses.push(ms); // others are timeouts
-    return ms < 30_000 ? setImmediate(end) : undefined;
+    if (ms >= 30_000) return undefined; // a timeout
+    pauses.push(ms);
+    now += ms;
+    return setImmediate(end);
   };
   t.mock.method(globalThis, 'setTimeout', timer as unknown as typeof setTimeout);
   return {client: new Client({server: 'http://node', fetch: send, ...options}), sent, pauses};
@@ -43,3 +47,9 @@ export function failure(status: number, code: string, more: {field?: string; ret
 }
 
 export const lost: Reply = () => Promise.reject(new TypeError('fetch failed', {cause: new Error('connection reset')}));
+
+/** Returns data that has no JSON. */
+export function circular(): object {
+  const data = {self: {}};
+  return (data.self = data);
+}

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {BatchError, EdgerelayError, type NewEvent} from '../src/index.js';
-import {answer, failure, lost, scripted, type Sent} from './node.js';
+import {answer, circular, failure, lost, scripted, type Sent} from './node.js';
 
 /** Answers a batch. The data of each event has the errors that the event gets, one per try. */
 function batches() {
@@ -49,13 +49,13 @@ test('a receipt has the warnings about the event', async t => {
 
 test('events that a busy node refused are sent again, and the results keep their order', async t => {
   const {reply, requests} = batches();
-  const {client} = scripted(t, [reply]);
+  const {client} = scripted(t, [reply], {retries: 4});
   const busy = (id: string, ...fail: string[]) => event(id, {fail});
   const events = [
     busy('a'),
     busy('b', 'overloaded', 'outcome_unknown'),
     busy('c', 'id_conflict'),
-    event('d', {n: 1n}),
+    event('d', circular()),
     busy('e', 'unavailable'),
     busy('f', ...Array(5).fill('overloaded')),
   ];

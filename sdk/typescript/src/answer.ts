@@ -1,0 +1,87 @@
+import {EdgerelayError, type ErrorBody} from './error.js';
+import {fromJson} from './json.js';
+import type {Receipt, Warning} from './routes.js';
+
+/** A response of the API. Lists also have `next_cursor`. */
+export interface Answer {
+  data: unknown;
+  next_cursor?: string | null;
+  warnings?: Warning[];
+  [more: string]: unknown;
+}
+
+/** The result of one event of a batch. */
+export type BatchElement = Receipt | {id?: string; error: ErrorBody};
+
+/** Reports whether the data of a response is what its request must get. */
+export type Fits = (data: any) => boolean;
+
+export const isObject: Fits = data => typeof data === 'object' && data !== null && !Array.isArray(data);
+
+export function isReceiptOf(id: string): Fits {
+  return data => data?.id === id && !('error' in data);
+}
+
+/** Reads a response. It throws unless the response is a whole, successful answer of the API whose data fits. */
+export async function answerOf(response: Response, fits?: Fits): Promise<Answer> {
+  const text = await response.text();
+  const answer = response.ok ? parsed(text) : undefined;
+  if (answer?.success !== true || answer.data === undefined) throw responseError(response, text);
+  if (fits && !fits(answer.data)) throw unexpected(response, 'the answer does not fit the request');
+  return answer;
+}
+
+/** Reads a response that has a plugin. */
+export async function pluginOf(response: Response): Promise<Uint8Array> {
+  const {headers} = response;
+  if (!response.ok || !/wasm|javascript|octet-stream/.test(headers.get('Content-Type') ?? '')) {
+    throw responseError(response, await response.text());
+  }
+  const bytes = new Uint8Array(await response.arrayBuffer());
+  if (bytes.length === 0) throw unexpected(response, 'the download is empty');
+  // The fetch of Node.js doesn't notice if such a body ends early.
+  const compressed = (headers.get('Content-Encoding') ?? 'identity') !== 'identity';
+  if (compressed || (!headers.has('Content-Length') && headers.get('Connection') === 'close')) {
+    throw unexpected(response, 'the download may be incomplete, because it is compressed or has no length');
+  }
+  return bytes;
+}
+
+function unexpected(response: Response, problem: string): EdgerelayError {
+  const message = `${problem}; check the proxies between the client and edgerelay`;
+  return new EdgerelayError('unexpected_answer', message, detailsOf(response));
+}
+
+/** Returns the error of an unsuccessful response. It may come from a proxy instead of the API. */
+export function responseError(response: Response, text: string): EdgerelayError {
+  const details = detailsOf(response);
+  const answer = parsed(text);
+  const body: ErrorBody | undefined = answer?.success === false ? answer.error : undefined;
+  if (body?.code) return new EdgerelayError(body.code, body.message, {...details, field: body.field, id: body.id});
+  const start = text.slice(0, 200).replace(/\s+/g, ' ').trim();
+  const message = `HTTP ${response.status} is not an answer of edgerelay's API: ${JSON.stringify(start)}`;
+  return new EdgerelayError(`http_${response.status}`, message, details);
+}
+
+function detailsOf({status, headers}: Response) {
+  return {
+    status,
+    retryAfter: retryAfter(headers.get('Retry-After')),
+    requestId: headers.get('X-Request-Id') ?? undefined,
+  };
+}
+
+/** Returns the value of a text, or undefined if the text is not JSON. */
+export function parsed(text: string): any {
+  try {
+    return fromJson(text);
+  } catch {
+    return undefined;
+  }
+}
+
+function retryAfter(header: string | null): number {
+  if (header === null) return 0;
+  const seconds = /^\d+$/.test(header) ? Number(header) : (Date.parse(header) - Date.now()) / 1000;
+  return seconds > 0 ? seconds : 0; // also if it is not a number
+}
