@@ -19,7 +19,7 @@ func ValidMethod(s string) bool { return slices.Contains(Methods, s) }
 const MaxPath = 2048
 
 // CleanPath returns a plugin's path and query in the form that JoinPath takes: it is empty or starts with "/" or "?",
-// and bytes that a URL can't contain are percent-encoded. ok is false if some server could read it as a path outside of
+// and bytes that a path can't contain are percent-encoded. ok is false if some server could read it as a path outside of
 // the webhook's.
 func CleanPath(s string) (clean string, ok bool) {
 	if len(s) > MaxPath || strings.ContainsFunc(s, func(r rune) bool { return r == '#' || unicode.IsControl(r) }) {
@@ -30,7 +30,7 @@ func CleanPath(s string) (clean string, ok bool) {
 	}
 	var b []byte
 	for _, c := range []byte(s) {
-		if c <= ' ' || c >= utf8.RuneSelf || strings.IndexByte("\"<>\\^`{|}", c) >= 0 {
+		if c <= ' ' || c >= utf8.RuneSelf || strings.IndexByte("\"<>[\\]^`{|}", c) >= 0 {
 			b = fmt.Appendf(b, "%%%02X", c)
 		} else {
 			b = append(b, c)

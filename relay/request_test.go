@@ -20,6 +20,8 @@ func TestPathIsAppendedAndQueryIsAdded(t *testing.T) {
 		{"https://a.example", "@b.example", "https://a.example/@b.example"},
 		{"/in?key=k", "/", "/in/?key=k"},
 		{"/in?key=k", "", "/in?key=k"},
+		{"http://[::1]/in", "/x[1]?ids[]=1&ids%5B%5D=2", "http://[::1]/in/x%5B1%5D?ids%5B%5D=1&ids%5B%5D=2"},
+		{"/", "/\"<>^`{|}?\"<>\\^`{|}", "/%22%3C%3E%5E%60%7B%7C%7D?%22%3C%3E%5C%5E%60%7B%7C%7D"},
 		{"/", "/Köln 1/50%25/a..b/.well-known?q=a b", "/K%C3%B6ln%201/50%25/a..b/.well-known?q=a%20b"},
 	} {
 		clean, ok := relay.CleanPath(c.path)

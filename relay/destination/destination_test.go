@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -106,7 +107,7 @@ func TestRequestURI(t *testing.T) {
 		"/a+b c?d+e f":                   "/a+b%20c?d+e%20f",
 		"/100%":                          "/100%25",
 		"/%zz?%zz&%4&%41":                "/%25zz?%25zz&%254&%41",
-		"/x[1]?ids[]=1&ids[]=2":          "/x[1]?ids[]=1&ids[]=2",
+		"/x[1]?ids[]=1&ids%5B%5D=2":      "/x%5B1%5D?ids%5B%5D=1&ids%5B%5D=2",
 		"/!$&'()*+,;=:@-._~":             "/!$&'()*+,;=:@-._~",
 		"/user:pw@b?e=a@b.c":             "/user:pw@b?e=a@b.c",
 		"/\"<>^`|}?\"<>^`{|}":            "/%22%3C%3E%5E%60%7C%7D?%22%3C%3E%5E%60%7B%7C%7D",
@@ -117,6 +118,9 @@ func TestRequestURI(t *testing.T) {
 			got, err := ParseURL(origin+typed, false)
 			if err != nil || got.RequestURI != want {
 				t.Errorf("%s: %+v %v, want %s", origin+typed, got, err, want)
+			}
+			if got := EncodeURL(origin + typed); strings.HasPrefix(typed, "/") && got != origin+want {
+				t.Errorf("%s is encoded as %s", origin+typed, got)
 			}
 		}
 	}
@@ -138,8 +142,11 @@ func requestURIBefore(stored string) (string, error) {
 	return path + "?" + u.RawQuery, nil
 }
 
-// For any valid input, every release sends the same request to the stored URL.
+// For any valid input, the request has only what RFC 3986 allows. Every release sends the same request to the stored
+// URL, except that earlier ones leave brackets unencoded.
 func TestEveryReleaseUsesStoredURLs(t *testing.T) {
+	allowed := regexp.MustCompile(`^([\w.~!$&'()*+,;=:@/?-]|%[[:xdigit:]]{2})+$`)
+	brackets := strings.NewReplacer("[", "%5B", "]", "%5D")
 	rng := rand.New(rand.NewPCG(1, 0))
 	parts := strings.Split(`/ ? & = a B 7 % %2 %2F %zz %e4 \ | { } [ ] ^ " < > + ; : @ * ! ' ( ) , . .. ~ $ ü 日 // `, " ")
 	parts[len(parts)-1] = " "
@@ -161,7 +168,8 @@ func TestEveryReleaseUsesStoredURLs(t *testing.T) {
 		}
 		again, err := ParseURL(stored, false)
 		before, errBefore := requestURIBefore(stored)
-		if err != nil || errBefore != nil || *again != *target || before != target.RequestURI {
+		if err != nil || errBefore != nil || *again != *target || brackets.Replace(before) != target.RequestURI ||
+			!allowed.MatchString(target.RequestURI) {
 			t.Fatalf("%q is stored as %q: sent to %q, before to %q, want %q; %v, %v", typed, stored, again.RequestURI, before, target.RequestURI, err, errBefore)
 		}
 	}

@@ -167,8 +167,9 @@ func checkMailAddress(address string) error {
 	return nil
 }
 
-// StoredURL checks a webhook's URL and returns it as it is stored. It is encoded by EncodeURL, because earlier releases
-// reject a space, a backslash or a bare "%" when they deliver.
+// StoredURL checks a webhook's URL and returns it as it is stored. It is percent-encoded, because earlier releases
+// reject a space, a backslash or a bare "%" when they deliver. Brackets are encoded only in requests, so that clients
+// find a URL such as /hook?tags[]=a as they wrote it.
 func StoredURL(typed string, requireHTTPS bool) (string, error) {
 	if address, ok := MailAddress(typed); ok {
 		if err := checkMailAddress(address); err != nil {
@@ -179,17 +180,18 @@ func StoredURL(typed string, requireHTTPS bool) (string, error) {
 	if _, err := ParseURL(typed, requireHTTPS); err != nil {
 		return "", err
 	}
-	encoded := EncodeURL(typed)
+	origin, rest := splitURL(typed)
+	encoded := origin + encode(rest, neverInURL)
 	if len(encoded) > MaxURL {
 		return "", invalid("is longer than 2048 bytes after its special characters are percent-encoded")
 	}
 	return encoded, nil
 }
 
-// EncodeURL percent-encodes the characters of a URL's path and query that a URL can't contain. It changes nothing else.
+// EncodeURL percent-encodes the characters of a URL's path and query that these parts can't contain, as in a request.
 func EncodeURL(typed string) string {
 	origin, rest := splitURL(typed)
-	return origin + encode(rest)
+	return origin + encode(rest, neverInURL+onlyInHost)
 }
 
 // splitURL splits a URL before its path, query or fragment.
@@ -209,16 +211,22 @@ func requestURI(typed string) string {
 	if !strings.HasPrefix(typed, "/") {
 		typed = "/" + typed
 	}
-	return encode(typed)
+	return encode(typed, neverInURL+onlyInHost)
 }
 
-// encode percent-encodes the characters that a URL can't contain (RFC 3986, 2). They include each "%" that is not the
+// Printable characters that a path or a query can't contain (RFC 3986, 3.3 and 3.4).
+const (
+	neverInURL = "\"<>\\^`{|}"
+	onlyInHost = "[]"
+)
+
+// encode percent-encodes the special characters, spaces, everything but printable ASCII, and each "%" that is not the
 // start of a percent-encoded character.
-func encode(typed string) string {
+func encode(typed, special string) string {
 	var b strings.Builder
 	for i := range len(typed) {
 		switch c := typed[i]; {
-		case c <= ' ' || c >= 0x7f || strings.IndexByte("\"<>\\^`{|}", c) >= 0, c == '%' && !isEncoded(typed[i:]):
+		case c <= ' ' || c >= 0x7f || strings.IndexByte(special, c) >= 0, c == '%' && !isEncoded(typed[i:]):
 			fmt.Fprintf(&b, "%%%02X", c)
 		default:
 			b.WriteByte(c)

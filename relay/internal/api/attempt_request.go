@@ -107,7 +107,7 @@ func (e *exchange) omitPluginParts(v *relay.AttemptDetails, chain []relay.Resolv
 // The values of the headers are masked, because plugins can read the webhook's own headers and may copy them. Customers
 // don't see the names, which tell what the plugins do. The path is masked for keys that can't read plugin configs.
 func (r *request) showPluginParts(x *exchange, w *relay.Webhook, revision uint32, path string, headers [][2]string) {
-	x.URL = relay.JoinPath(r.shownURL(w), path)
+	x.URL = relay.JoinPath(destination.EncodeURL(r.shownURL(w)), path)
 	if path != "" && (!r.seesSecrets() || r.principal.Customer != "") {
 		masker := newMasker(r.opt.Keyring, w)
 		for _, p := range r.opt.Registry.Chain(w.Ordinal, revision) {

@@ -25,7 +25,7 @@ func newMatcher(system string, existing []*client.Webhook) *matcher {
 		if id := m.markOf(w.Description); id != "" {
 			m.marked[identity{w.Customer, id}] = w
 		} else {
-			key := identity{w.Customer, w.URL}
+			key := identity{w.Customer, destination.EncodeURL(w.URL)}
 			m.byURL[key] = append(m.byURL[key], w)
 		}
 	}
