@@ -43,7 +43,6 @@ var wrappers = map[string][]string{
 	"github.com/yuin/goldmark":      {"relay/docs"},
 	"cel.dev/cel-go":                {"relay/filter"},
 	"github.com/evanw/esbuild":      {program + "/internal/typescript"},
-	"golang.org/x/oauth2":           {internal + "deliver/token"},
 	"golang.org/x/text":             {"relay/schema", internal + "api", "relay/userinput"}, // messages; legacy encodings
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
@@ -69,6 +70,34 @@ func TestReceiverGetsAccessToken(t *testing.T) {
 					t.Errorf("%s is shown: %.200s", secret, text[max(0, at-100):])
 				}
 			}
+		}
+	})
+}
+
+// Deliveries wait for an identity provider that asks them to, and keep their attempts. Another provider ends the wait.
+func TestDeliveriesWaitForTheProvider(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		var asked atomic.Int64
+		busy := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			asked.Add(1)
+			w.Header().Set("Retry-After", "86400")
+			w.WriteHeader(http.StatusTooManyRequests)
+		}))
+		auth := func(tokenURL string) string {
+			return `{"type":"oauth2","token_url":"` + tokenURL +
+				`","client_id":"shop","client_secret":"s3cret","parameters":{"audience":"orders"}}`
+		}
+		rc, n := servertest.Receive(t, servertest.OK), servertest.Start(t)
+		id := subscribeWith(t, n, rc.URL, auth(busy.URL))
+		for range 10 {
+			n.PublishOrder(t)
+			time.Sleep(time.Second)
+		}
+		other, _ := startProvider(t)
+		n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"auth":`+auth(other)+`}`)
+		rc.Wait(t, 9) // the retry of the first one is due after the wait
+		if asked.Load() != 1 {
+			t.Errorf("the provider was asked %d times", asked.Load())
 		}
 	})
 }

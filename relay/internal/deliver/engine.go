@@ -174,7 +174,7 @@ func New(opt Options) *Engine {
 		PublicURL:  opt.PublicURL,
 		Client:     opt.Client,
 		Mail:       opt.Mail,
-		Tokens:     token.NewCache(opt.Client.Do),
+		Tokens:     token.NewCache(opt.Client.Do, opt.MaxRetryAfter),
 	}
 	e.Quotas = quota.New(quota.Options{
 		Peers:   opt.Peers,

@@ -233,12 +233,20 @@ func (l *Limits) idle(now time.Time) bool {
 		(l.lent == nil || l.lent.idle(now))
 }
 
+func tokenURL(w *relay.Webhook) string {
+	if w.Auth == nil {
+		return ""
+	}
+	return w.Auth.TokenURL
+}
+
 // configure applies the current version of the webhook.
 func (l *Limits) configure(config *relay.Webhook) {
 	now, old, was := l.m.opt.Now(), l.config, l.summary()
-	moved, resumed := old.URL != config.URL, old.DeliveriesPaused() && !config.DeliveriesPaused()
+	moved := old.URL != config.URL || tokenURL(old) != tokenURL(config)
+	resumed := old.DeliveriesPaused() && !config.DeliveriesPaused()
 	l.config = config
-	if moved && old.URL != "" { // the pause was for the old receiver
+	if moved && old.URL != "" { // the pause was for the old receiver or token endpoint
 		l.receiver.PausedUntil = time.Time{}
 		if l.borrowed != nil {
 			l.borrowed.unreported.Pause = time.Time{}

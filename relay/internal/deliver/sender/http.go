@@ -67,7 +67,11 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 	}
 	req.Body = nil
 	if err != nil {
-		return noResponse(err, resp.Duration)
+		r := noResponse(err, resp.Duration)
+		if err.Code == wire.CodeToken {
+			r.RetryAfter = h.tokens.RetryAfter()
+		}
+		return r
 	}
 	r := Result{
 		Class:         relay.HTTPClass(resp.Status),

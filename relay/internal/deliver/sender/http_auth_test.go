@@ -71,7 +71,7 @@ func sending(t *testing.T, to *receiver, a *relay.Auth) func(headers ...[2]strin
 		TenantName: func(uint32) string { return "" },
 		Settings:   func(uint32) *relay.Settings { return &relay.Settings{} },
 		Client:     client,
-		Tokens:     token.NewCache(client.Do),
+		Tokens:     token.NewCache(client.Do, time.Hour),
 	}
 	key := relay.Sealed{Ciphertext: []byte("whsec_" + strings.Repeat("a", 32))}
 	a.Secret = relay.Sealed{Ciphertext: []byte("s3cret")}

@@ -82,7 +82,7 @@ func (p *Preparer) openAuth(h *httpSender) error {
 		return err
 	}
 	if h.webhook.Auth.Type == relay.AuthOAuth2 {
-		h.tokens, err = p.Tokens.Source(h.webhook, string(secret), h.credentials)
+		h.tokens, err = p.Tokens.Source(h.webhook, string(secret), h.userAgent(), h.credentials)
 		return err
 	}
 	both := base64.StdEncoding.EncodeToString([]byte(h.webhook.Auth.User + ":" + string(secret)))
@@ -90,9 +90,11 @@ func (p *Preparer) openAuth(h *httpSender) error {
 	return nil
 }
 
+func (h *httpSender) userAgent() string { return cmp.Or(h.settings.UserAgent, relay.DefaultUserAgent) }
+
 func (p *Preparer) openHeaders(h *httpSender) error {
 	h.headers = [][2]string{
-		{"User-Agent", cmp.Or(h.settings.UserAgent, relay.DefaultUserAgent)},
+		{"User-Agent", h.userAgent()},
 		{"Content-Type", render.ContentType(h.webhook.Format)},
 	}
 	if err := p.openAuth(h); err != nil {

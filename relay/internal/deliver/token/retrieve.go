@@ -1,130 +1,109 @@
 package token
 
 import (
-	"bytes"
-	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
-	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 
-	"golang.org/x/net/http/httpguts"
-	"golang.org/x/oauth2"
-
-	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
+// newRequest returns the token request of a client (RFC 6749, 4.4.2).
+func newRequest(endpoint *destination.Target, c settings, parameters url.Values) wire.Request {
+	form := url.Values{"grant_type": {"client_credentials"}}
+	maps.Copy(form, parameters)
+	if c.scopes != "" {
+		form.Set("scope", c.scopes)
+	}
+	header := "Host: " + endpoint.HostHeader + "\r\nUser-Agent: " + c.userAgent +
+		"\r\nAccept: application/json\r\nContent-Type: application/x-www-form-urlencoded\r\n"
+	if c.inBody {
+		form.Set("client_id", c.id)
+		form.Set("client_secret", c.secret)
+	} else {
+		header += "Authorization: Basic " + c.basic() + "\r\n"
+	}
+	return wire.Request{
+		Target:      endpoint,
+		HeaderLines: []byte(header),
+		Body:        []byte(form.Encode()),
+		Timeout:     requestTimeout,
+		WaitForBody: true,
+	}
+}
+
+// basic returns the client's credentials for Basic authentication (RFC 6749, 2.3.1).
+func (c settings) basic() string {
+	return base64.StdEncoding.EncodeToString([]byte(url.QueryEscape(c.id) + ":" + url.QueryEscape(c.secret)))
+}
+
+// checkURL ends the errors for answers that don't look like those of a token endpoint.
+const checkURL = ": check that auth.token_url is the provider's token endpoint"
+
+// retrieve requests a token. If there is none, reason says why, without secrets, and retryAfter has the header with
+// which the provider has asked to wait. relay.ErrorClass reads the start of the reason.
+func (s *Source) retrieve() (a answer, reason, retryAfter string) {
+	var resp wire.Response
+	if err := s.cache.send(&s.request, &resp); err != nil && err.Code == wire.CodeTimeout {
+		return a, tooSlow, ""
+	} else if err != nil {
+		return a, "failed: " + err.String(), ""
+	}
+	if resp.Status == http.StatusTooManyRequests || resp.Status == http.StatusServiceUnavailable {
+		retryAfter = resp.RetryAfter
+	}
+	a = parseAnswer(resp.Body)
+	answered := fmt.Sprintf("answered %d", resp.Status)
+	switch {
+	case resp.Status >= 300 && resp.Status < 400:
+		reason = answered + ": redirects are not followed, set auth.token_url to where it should go"
+	case resp.Status >= 400 && a.html:
+		reason = answered + " with an HTML page"
+	case resp.Status >= 400, a.code != "", a.token == "" && a.description != "":
+		reason = answered + s.quote(a)
+	case resp.Truncated && !a.html:
+		reason = fmt.Sprintf("failed: protocol: the answer is incomplete or longer than %d bytes", wire.MaxBody)
+	default:
+		reason = a.defect
+	}
+	return a, reason, retryAfter
+}
+
+// quote returns the provider's error code and description. It leaves out each of them if it repeats a secret.
+func (s *Source) quote(a answer) (text string) {
+	c := s.settings
+	shown := func(part string) bool {
+		for _, secret := range []string{c.secret, url.QueryEscape(c.secret), c.basic(), a.token} {
+			if secret != "" && strings.Contains(part, secret) {
+				return false
+			}
+		}
+		return part != ""
+	}
+	if shown(a.code) {
+		text = " " + a.code
+	}
+	if shown(a.description) {
+		text += ": " + a.description
+	}
+	return destination.Masker{}.With(append(destination.MaskedParts(c.url), c.secret)...).Text(text)
+}
+
 // maxShownURL limits the token URL in an error, in bytes.
 const maxShownURL = 100
 
+// tooSlow is the reason of a timeout.
+const tooSlow = "did not answer in time"
+
 // newError returns an error that names the token URL.
 func (s *Source) newError(reason string) *wire.Error {
-	shown := destination.MaskURL(s.config.TokenURL)
+	shown := destination.MaskURL(s.settings.url)
 	if len(shown) > maxShownURL {
 		shown = shown[:maxShownURL] + "..."
 	}
 	return &wire.Error{Code: wire.CodeToken, Detail: shown + " " + wire.NewError(wire.CodeToken, reason).Detail}
-}
-
-// retrieve requests a token. The error never contains a secret.
-func (s *Source) retrieve(deadline time.Time) (*oauth2.Token, *wire.Error) {
-	t := &transport{source: s, deadline: deadline}
-	client := &http.Client{Transport: t, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	fresh, err := s.config.Token(context.WithValue(context.Background(), oauth2.HTTPClient, client))
-	var refused *oauth2.RetrieveError
-	switch {
-	case t.err != nil && t.err.Code == wire.CodeTimeout:
-		return nil, s.newError("did not answer in time")
-	case t.err != nil:
-		return nil, s.newError("failed: " + t.err.String())
-	case errors.As(err, &refused):
-		return nil, s.newError(s.refusal(refused))
-	case err != nil:
-		return nil, s.newError("sent no access_token: check that auth.token_url is the provider's token endpoint")
-	case !httpguts.ValidHeaderFieldValue(fresh.AccessToken):
-		return nil, s.newError("sent an access_token with a control character")
-	}
-	return fresh, nil
-}
-
-// refusal describes an error response. It leaves out the provider's text if that repeats the secret.
-func (s *Source) refusal(e *oauth2.RetrieveError) string {
-	status := e.Response.StatusCode
-	text := fmt.Sprintf("answered %d", status)
-	if status >= 300 && status < 400 {
-		return text + ": redirects are not followed, set auth.token_url to where it should go"
-	}
-	why := e.ErrorCode
-	if e.ErrorDescription != "" {
-		why += ": " + e.ErrorDescription
-	}
-	if why == "" || s.containsSecret(why) {
-		return text
-	}
-	return text + " " + destination.Masker{}.With(destination.MaskedParts(s.config.TokenURL)...).Text(why)
-}
-
-func (s *Source) containsSecret(text string) bool {
-	secret := s.config.ClientSecret
-	encoded := url.QueryEscape(secret)
-	basic := base64.StdEncoding.EncodeToString([]byte(url.QueryEscape(s.config.ClientID) + ":" + encoded))
-	for _, form := range []string{secret, encoded, basic} {
-		if strings.Contains(text, form) {
-			return true
-		}
-	}
-	return false
-}
-
-// transport sends a token request like a delivery: to allowed addresses only, and through the egress proxy.
-type transport struct {
-	source   *Source
-	deadline time.Time
-	err      *wire.Error // why there was no response
-}
-
-var errNoResponse = errors.New("no response")
-
-// RoundTrip implements http.RoundTripper.
-func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	body, err := io.ReadAll(r.Body)
-	if err != nil {
-		return nil, err
-	}
-	header := r.Header.Clone()
-	header.Set("Accept", "application/json")
-	header.Set("User-Agent", relay.DefaultUserAgent)
-	lines := bytes.NewBufferString("Host: " + t.source.endpoint.HostHeader + "\r\n")
-	if err := header.Write(lines); err != nil {
-		return nil, err
-	}
-	var resp wire.Response
-	t.err = t.source.send(&wire.Request{
-		Target:      t.source.endpoint,
-		HeaderLines: lines.Bytes(),
-		Body:        body,
-		Timeout:     time.Until(t.deadline),
-		Credentials: t.source.tls,
-	}, &resp)
-	if t.err == nil && resp.Truncated {
-		detail := fmt.Sprintf("the answer is incomplete or longer than %d bytes", wire.MaxBody)
-		t.err = wire.NewError(wire.CodeProtocol, detail)
-	}
-	if t.err != nil {
-		return nil, errNoResponse
-	}
-	response := &http.Response{
-		StatusCode: resp.Status,
-		Header:     http.Header{},
-		Body:       io.NopCloser(bytes.NewReader(resp.Body)),
-		Request:    r,
-	}
-	resp.VisitHeader(func(name, value []byte) { response.Header.Add(string(name), string(value)) })
-	return response, nil
 }

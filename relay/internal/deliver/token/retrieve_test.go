@@ -22,7 +22,7 @@ func request(t *testing.T, policy destination.Policy, a relay.Auth) string {
 	client := wire.New(wire.Options{Policy: policy})
 	defer client.Close()
 	a.Type, a.User = relay.AuthOAuth2, "shop"
-	s, err := token.NewCache(client.Do).Source(&relay.Webhook{Auth: &a}, secret, nil)
+	s, err := token.NewCache(client.Do, time.Hour).Source(&relay.Webhook{Auth: &a}, secret, "Shop/2", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,6 +38,9 @@ var local = destination.Policy{AllowLoopback: destination.AllowLoopback}
 func TestTokenRequest(t *testing.T) {
 	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		id, password, inHeader := r.BasicAuth()
+		if r.UserAgent() != "Shop/2" || r.RequestURI != "/token?tenant%5B%5D=1" {
+			t.Errorf("%s asks for %s", r.UserAgent(), r.RequestURI)
+		}
 		_ = r.ParseForm()
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprintf(w, `{"access_token":%q,"token_type":"bearer"}`, fmt.Sprint(inHeader, " ", id, " ", password, " ", r.PostForm.Encode()))
@@ -52,7 +55,7 @@ func TestTokenRequest(t *testing.T) {
 		"in the body": {relay.Auth{InBody: true}, "false   client_id=shop&client_secret=s3cret%2F%2B&grant_type=client_credentials"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.auth.TokenURL = provider.URL + "/token?tenant=1"
+			c.auth.TokenURL = provider.URL + "/token?tenant[]=1"
 			if got := request(t, local, c.auth); got != c.want {
 				t.Errorf("the provider got %q", got)
 			}
@@ -62,6 +65,7 @@ func TestTokenRequest(t *testing.T) {
 
 // An error says which URL failed and why. It never contains a secret.
 func TestTokenErrors(t *testing.T) {
+	const checkURL = ": check that auth.token_url is the provider's token endpoint"
 	respond := func(status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
@@ -75,11 +79,21 @@ func TestTokenErrors(t *testing.T) {
 		want    string
 	}{
 		"wrong secret":       {respond(401, `{"error":"invalid_client","error_description":"Unknown client"}`), " answered 401 invalid_client: Unknown client"},
-		"repeats the secret": {respond(400, `{"error":"invalid_client","error_description":"not s3cret/+"}`), " answered 400"},
-		"repeats the header": {respond(400, `{"error":"invalid_client","error_description":"not c2hvcDpzM2NyZXQlMkYlMkI="}`), " answered 400"},
+		"repeats the secret": {respond(400, `{"error":"invalid_client","error_description":"not s3cret/+"}`), " answered 400 invalid_client"},
+		"repeats the header": {respond(400, `{"error":"invalid_client","error_description":"not c2hvcDpzM2NyZXQlMkYlMkI="}`), " answered 400 invalid_client"},
 		"error with 200":     {respond(200, `{"error":"invalid_scope"}`), " answered 200 invalid_scope"},
-		"web page":           {respond(200, `<html>Sign in</html>`), " sent no access_token: check that auth.token_url is the provider's token endpoint"},
-		"failing":            {respond(503, `<html>s3cret/+</html>`), " answered 503"},
+		"repeats the token":  {respond(200, `{"access_token":"t0k","error":"old","error_description":"t0k"}`), " answered 200 old"},
+		"error in a form":    {respond(400, `error=invalid_scope&error_description=No+such+scope`), " answered 400 invalid_scope: No such scope"},
+		"error object":       {respond(400, `{"error":{"message":"No such app"}}`), " answered 400: No such app"},
+		"gateway":            {respond(403, `{"message":"Forbidden"}`), " answered 403: Forbidden"},
+		"web page":           {respond(200, "<!DOCTYPE html>"+strings.Repeat("a", wire.MaxBody)), " sent an HTML page" + checkURL},
+		"failing":            {respond(503, `<html>s3cret/+`+strings.Repeat("a", wire.MaxBody)), " answered 503 with an HTML page"},
+		"empty":              {respond(200, ``), " sent an empty answer" + checkURL},
+		"text":               {respond(200, `s3cret/+`), " sent an answer that is not a JSON object or a form" + checkURL},
+		"invalid JSON":       {respond(200, `{"access_token":"a",}`), " sent invalid JSON"},
+		"other JSON":         {respond(200, `{"issuer":"a"}`), " sent no access_token" + checkURL},
+		"wrong type":         {respond(200, `{"access_token":{"value":"a"}}`), " sent an access_token that is empty or not a string"},
+		"not a bearer token": {respond(200, `{"access_token":"a","token_type":"DPoP"}`), " sent a token of the type dpop: set the client up for bearer tokens"},
 		"redirect":           {respond(307, ``), " answered 307: redirects are not followed, set auth.token_url to where it should go"},
 		"line break":         {respond(200, `{"access_token":"a\r\nX: b"}`), " sent an access_token with a control character"},
 		"too long": {respond(200, `{"access_token":"`+strings.Repeat("a", wire.MaxBody)+`"}`),

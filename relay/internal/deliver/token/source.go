@@ -2,24 +2,24 @@
 package token
 
 import (
+	"math"
 	"net/url"
-	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 
-	"golang.org/x/oauth2"
-	"golang.org/x/oauth2/clientcredentials"
-
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/retry"
 )
 
 // Cache has the sources of all webhooks. Webhooks of a tenant with the same settings share a source, because identity
 // providers limit the number of tokens or charge for them.
 type Cache struct {
-	send func(*wire.Request, *wire.Response) *wire.Error
+	send          func(*wire.Request, *wire.Response) *wire.Error
+	maxRetryAfter time.Duration
 
 	mu      sync.Mutex
 	sources map[settings]*Source
@@ -30,6 +30,7 @@ type settings struct {
 	tenant                       uint32
 	url, id, secret, scopes      string
 	parameters, ca, certificates string
+	userAgent                    string
 	inBody                       bool
 }
 
@@ -37,13 +38,14 @@ type settings struct {
 const maxSources = 10_000
 
 // NewCache returns an empty cache. Its sources request tokens with send, which is Client.Do of package wire.
-func NewCache(send func(*wire.Request, *wire.Response) *wire.Error) *Cache {
-	return &Cache{send: send, sources: map[settings]*Source{}}
+// They wait for at most maxRetryAfter if a provider asks them to.
+func NewCache(send func(*wire.Request, *wire.Response) *wire.Error, maxRetryAfter time.Duration) *Cache {
+	return &Cache{send: send, maxRetryAfter: maxRetryAfter, sources: map[settings]*Source{}}
 }
 
 // Source returns the source of a webhook's tokens. secret is the decrypted client secret. tls has the webhook's
 // certificates, or is nil.
-func (c *Cache) Source(w *relay.Webhook, secret string, tls *destination.TLSConfig) (*Source, error) {
+func (c *Cache) Source(w *relay.Webhook, secret, userAgent string, tls *destination.TLSConfig) (*Source, error) {
 	endpoint, err := destination.ParseURL(w.Auth.TokenURL, false)
 	if err != nil {
 		return nil, err
@@ -54,7 +56,7 @@ func (c *Cache) Source(w *relay.Webhook, secret string, tls *destination.TLSConf
 	}
 	key := settings{
 		tenant: w.Store, url: w.Auth.TokenURL, id: w.Auth.User, secret: secret, inBody: w.Auth.InBody,
-		scopes: strings.Join(w.Auth.Scopes, " "), parameters: parameters.Encode(),
+		scopes: strings.Join(w.Auth.Scopes, " "), parameters: parameters.Encode(), userAgent: userAgent,
 	}
 	if tls != nil {
 		key.ca, key.certificates = tls.CA, tls.Certificate
@@ -67,19 +69,9 @@ func (c *Cache) Source(w *relay.Webhook, secret string, tls *destination.TLSConf
 	if len(c.sources) == maxSources {
 		clear(c.sources)
 	}
-	s := &Source{send: c.send, endpoint: endpoint, config: clientcredentials.Config{
-		ClientID:       w.Auth.User,
-		ClientSecret:   secret,
-		TokenURL:       w.Auth.TokenURL,
-		Scopes:         slices.Clone(w.Auth.Scopes),
-		EndpointParams: parameters,
-		AuthStyle:      oauth2.AuthStyleInHeader,
-	}}
-	if w.Auth.InBody {
-		s.config.AuthStyle = oauth2.AuthStyleInParams
-	}
+	s := &Source{cache: c, settings: key, request: newRequest(endpoint, key, parameters)}
 	if tls != nil {
-		s.tls = tls.WithSystemCA()
+		s.request.Credentials = tls.WithSystemCA()
 	}
 	c.sources[key] = s
 	return s, nil
@@ -87,10 +79,9 @@ func (c *Cache) Source(w *relay.Webhook, secret string, tls *destination.TLSConf
 
 // Source gets access tokens and keeps the last one until it expires.
 type Source struct {
-	send     func(*wire.Request, *wire.Response) *wire.Error
-	config   clientcredentials.Config
-	endpoint *destination.Target
-	tls      *destination.TLSConfig // nil: the defaults
+	cache    *Cache
+	settings settings
+	request  wire.Request
 
 	mu      sync.Mutex
 	token   string    // "": none
@@ -100,6 +91,9 @@ type Source struct {
 	last    *request  // the newest request, which may have ended
 	// forcedAt is when Replace last asked for a new token.
 	forcedAt time.Time
+	backoff  time.Duration // the pause after the last request; 0: it succeeded
+	// No request starts before notBefore, which is askedUntil or later.
+	notBefore, askedUntil time.Time
 }
 
 // request is a token request in progress. Its fields are set before done is closed.
@@ -112,25 +106,52 @@ type request struct {
 // requestTimeout limits a token request. It is the default timeout of a webhook.
 const requestTimeout = 30 * time.Second
 
+// maxBackoff is the longest pause after a failed request, unless the provider asks for more. It is short because
+// attempts wait for its end. In a long outage, the circuit breakers of the webhooks make the requests rarer.
+const maxBackoff = 4 * time.Second
+
 // Token returns an access token. If there is no valid token, it requests one, and fresh is true. All callers that need a
 // new token wait for the same request, each until its own deadline, which doesn't end the request. A token that expires
 // soon is renewed in the background.
+//
+// After a failed request, callers wait for the next one, so that no attempt fails for a fault that is over. If that
+// takes too long, they get the last error at once.
 func (s *Source) Token(deadline time.Time) (token string, fresh bool, err *wire.Error) {
+	token, r, pause := s.current()
+	if token != "" {
+		return token, false, nil
+	}
+	if pause > 0 && pause <= min(maxBackoff, time.Until(deadline)/2) {
+		time.Sleep(pause)
+		_, r, _ = s.current()
+	}
+	token, err = s.await(r, deadline)
+	return token, true, err
+}
+
+// current starts a request if one is due. It returns the valid token or "", the newest request, and the time until
+// another one may start.
+func (s *Source) current() (token string, r *request, pause time.Duration) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	now := time.Now()
 	if token = s.token; !s.expires.IsZero() && !now.Before(s.expires) {
 		token = ""
 	}
 	if token == "" || !s.expires.IsZero() && !now.Before(s.renewAt) {
-		s.start()
+		s.start(now)
 	}
-	r := s.last
-	s.mu.Unlock()
-	if token != "" {
-		return token, false, nil
+	return token, s.last, s.notBefore.Sub(now)
+}
+
+// RetryAfter returns how much longer the provider wants to be left alone, as in the header Retry-After, or "".
+func (s *Source) RetryAfter() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if left := time.Until(s.askedUntil); left > 0 {
+		return strconv.Itoa(int(math.Ceil(left.Seconds())))
 	}
-	token, err = s.await(r, deadline)
-	return token, true, err
+	return ""
 }
 
 // replaceEvery is the shortest time between two token requests that receivers cause by refusing a token.
@@ -146,21 +167,21 @@ func (s *Source) Replace(refused string, deadline time.Time) (token string, err 
 		token, _, err = s.Token(deadline)
 		return token, err
 	}
-	if now := time.Now(); now.Sub(s.forcedAt) >= replaceEvery {
+	if now := time.Now(); now.Sub(s.forcedAt) >= replaceEvery && !now.Before(s.notBefore) {
 		s.forcedAt = now
-		s.start()
+		s.start(now)
 	}
 	r := s.last
 	s.mu.Unlock()
 	return s.await(r, deadline)
 }
 
-// start starts a token request unless one is in progress. The caller holds s.mu.
-func (s *Source) start() {
-	if s.running == nil {
+// start starts a token request unless one is in progress, or the last one has just failed. The caller holds s.mu.
+func (s *Source) start(now time.Time) {
+	if s.running == nil && !now.Before(s.notBefore) {
 		s.running = &request{done: make(chan struct{})}
 		s.last = s.running
-		go s.request(s.running)
+		go s.run(s.running)
 	}
 }
 
@@ -172,25 +193,32 @@ func (s *Source) await(r *request, deadline time.Time) (token string, err *wire.
 	case <-r.done:
 		return r.token, r.err
 	case <-late.C:
-		return "", s.newError("did not answer in time")
+		return "", s.newError(tooSlow)
 	}
 }
 
-// request requests a token and ends r.
-func (s *Source) request(r *request) {
+// run requests a token and ends r.
+func (s *Source) run(r *request) {
 	began := time.Now()
-	fresh, err := s.retrieve(began.Add(requestTimeout))
+	fresh, reason, retryAfter := s.retrieve()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer close(r.done)
 	s.running = nil
-	if r.err = err; err != nil {
+	now := time.Now()
+	if reason != "" {
+		r.err = s.newError(reason)
+		asked, _ := retry.ParseRetryAfter(retryAfter, now)
+		asked = min(asked, s.cache.maxRetryAfter)
+		s.askedUntil = now.Add(asked)
+		s.backoff = min(max(2*s.backoff, time.Second), maxBackoff)
+		s.notBefore = now.Add(max(asked, s.backoff))
 		// The token may still be valid. Until it expires, try again after shorter and shorter times.
-		now := time.Now()
-		s.renewAt = now.Add(max(s.expires.Sub(now)/4, time.Second))
+		s.renewAt = now.Add(s.expires.Sub(now) / 4)
 		return
 	}
-	r.token = fresh.AccessToken
-	s.token, s.expires = fresh.AccessToken, fresh.Expiry
-	s.renewAt = began.Add(s.expires.Sub(began) * 9 / 10)
+	r.token, s.token, s.backoff, s.expires = fresh.token, fresh.token, 0, time.Time{}
+	if fresh.lifetime > 0 {
+		s.expires, s.renewAt = now.Add(fresh.lifetime), began.Add(fresh.lifetime/10*9)
+	}
 }

@@ -21,6 +21,7 @@ type provider struct {
 	lifetime int           // of a token, in seconds
 	takes    time.Duration // for an answer
 	down     atomic.Bool
+	response *wire.Response // nil: a token
 }
 
 func (p *provider) send(req *wire.Request, resp *wire.Response) *wire.Error {
@@ -33,6 +34,10 @@ func (p *provider) send(req *wire.Request, resp *wire.Response) *wire.Error {
 	if p.down.Load() {
 		return &wire.Error{Code: wire.CodeConnectionRefused, Detail: "nothing listens"}
 	}
+	if p.response != nil {
+		*resp = *p.response
+		return nil
+	}
 	resp.Status, resp.Body = http.StatusOK, fmt.Appendf(nil, `{"access_token":"token %d","expires_in":%d}`, n, p.lifetime)
 	return nil
 }
@@ -40,7 +45,7 @@ func (p *provider) send(req *wire.Request, resp *wire.Response) *wire.Error {
 func (p *provider) source(t *testing.T) *token.Source {
 	t.Helper()
 	a := &relay.Auth{Type: relay.AuthOAuth2, TokenURL: "https://id.example/token", User: "shop"}
-	s, err := token.NewCache(p.send).Source(&relay.Webhook{Auth: a}, "secret", nil)
+	s, err := token.NewCache(p.send, time.Hour).Source(&relay.Webhook{Auth: a}, "secret", "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,8 +115,87 @@ func TestTokenIsUsedUntilItExpires(t *testing.T) {
 		time.Sleep(time.Minute)
 		expect(t, s, "token: https://id.example/token failed: connection_refused: nothing listens")
 		p.down.Store(false)
-		if got, fresh, _ := s.Token(time.Now().Add(time.Second)); !fresh || !strings.HasPrefix(got, "token ") {
+		if got, fresh, _ := s.Token(time.Now().Add(10 * time.Second)); !fresh || !strings.HasPrefix(got, "token ") {
 			t.Errorf("no new token, but %q", got)
+		}
+	})
+}
+
+func TestAnswersThatBendTheStandardAreAccepted(t *testing.T) {
+	const unknown = 0
+	for body, lifetime := range map[string]time.Duration{
+		`{"access_token":"a","expires_in":3600.0}`:                                     time.Hour,
+		`{"access_token":"a","expires_in":3600.98}`:                                    time.Hour,
+		`{"access_token":"a","expires_in":"3600"}`:                                     time.Hour,
+		`{"access_token":"a","expires_in":""}`:                                         unknown,
+		`{"access_token":"a","expires_in":null,"error":null}`:                          unknown,
+		`{"access_token":"a","expires_in":-1}`:                                         unknown,
+		`{"access_token":"a","expires_in":1e30}`:                                       unknown,
+		`{"access_token":"a","token_type":"BearerToken","scope":["b"],"message":"ok"}`: unknown,
+		"\ufeff\r\n" + `{"access_token":"a","expires_in":3600}`:                        time.Hour,
+		"access_token=a&expires_in=3600.0&scope=b;c\n":                                 time.Hour,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p := &provider{response: &wire.Response{Status: 200, Body: []byte(body)}}
+			s, began := p.source(t), time.Now()
+			var renewed time.Duration
+			for i := 0; i < 5 && renewed == 0; i++ {
+				if expect(t, s, "a"); p.requests.Load() > 1 {
+					renewed = time.Since(began)
+				}
+				time.Sleep(30 * time.Minute)
+			}
+			if renewed != lifetime {
+				t.Errorf("%s was used for %v", body, renewed)
+			}
+		})
+	}
+}
+
+func TestRetryAfterIsObeyed(t *testing.T) {
+	for _, c := range []struct {
+		status int
+		header string
+		want   time.Duration
+	}{
+		{429, "60", time.Minute},
+		{503, "Sat, 01 Jan 2000 00:02:00 GMT", 2 * time.Minute},
+		{429, "86400", time.Hour}, // the limit
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p := &provider{response: &wire.Response{Status: c.status, RetryAfter: c.header}}
+			s := p.source(t)
+			for left := c.want; left > 0; left -= 30 * time.Second {
+				expect(t, s, fmt.Sprint("token: https://id.example/token answered ", c.status))
+				if got := s.RetryAfter(); got != fmt.Sprint(left.Seconds()) {
+					t.Errorf("%s: the wait is %q, not %v", c.header, got, left)
+				}
+				time.Sleep(30 * time.Second)
+			}
+			p.response = nil
+			expect(t, s, "token 2")
+		})
+	}
+}
+
+// A failing provider is asked after 1, 2, 4 and 4 seconds, however many attempts need it. They wait for these requests.
+func TestFailingProviderGetsFewRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &provider{response: &wire.Response{Status: 500, RetryAfter: "60"}}
+		s, began := p.source(t), time.Now()
+		for range 4 {
+			expect(t, s, "token: https://id.example/token answered 500")
+		}
+		if _, _, err := s.Token(time.Now().Add(time.Second)); err == nil || s.RetryAfter() != "" {
+			t.Errorf("an attempt that can't wait got %v and the wait %q", err, s.RetryAfter())
+		}
+		p.response = nil
+		var all sync.WaitGroup
+		for range 100 {
+			all.Go(func() { expect(t, s, "token 5") })
+		}
+		if all.Wait(); time.Since(began) != 11*time.Second {
+			t.Errorf("the fifth request came after %v", time.Since(began))
 		}
 	})
 }
@@ -201,10 +285,10 @@ func TestRefusingReceiverDelaysNoOtherWebhook(t *testing.T) {
 
 // Providers limit the number of tokens.
 func TestWebhooksWithTheSameCredentialsShareTokens(t *testing.T) {
-	cache := token.NewCache(new(provider).send)
+	cache := token.NewCache(new(provider).send, 0)
 	source := func(tenant uint32, secret string) *token.Source {
 		a := &relay.Auth{TokenURL: "https://id.example/token", User: "shop", Parameters: map[string]string{"audience": "a"}}
-		s, err := cache.Source(&relay.Webhook{Store: tenant, Auth: a}, secret, nil)
+		s, err := cache.Source(&relay.Webhook{Store: tenant, Auth: a}, secret, "", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -232,8 +316,8 @@ func TestProviderThatIsDownIsAnOutage(t *testing.T) {
 		cache := token.NewCache(func(_ *wire.Request, resp *wire.Response) *wire.Error {
 			resp.Status = c.status
 			return c.err
-		})
-		s, err := cache.Source(&relay.Webhook{Auth: &relay.Auth{TokenURL: "https://id.example/token"}}, "secret", nil)
+		}, 0)
+		s, err := cache.Source(&relay.Webhook{Auth: &relay.Auth{TokenURL: "https://id.example/token"}}, "secret", "", nil)
 		if err != nil {
 			t.Fatal(err)
 		}

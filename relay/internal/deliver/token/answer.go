@@ -1,0 +1,77 @@
+package token
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/net/http/httpguts"
+)
+
+// answer is the body of a token endpoint's response (RFC 6749, 5.1 and 5.2).
+type answer struct {
+	token             string
+	lifetime          time.Duration // 0: unknown
+	code, description string        // of an error; they may repeat secrets
+	html              bool
+	defect            string // why there is no usable token; "": there is one
+}
+
+// parseAnswer reads JSON or a form. It goes by the content, because providers send wrong Content-Types.
+func parseAnswer(body []byte) (a answer) {
+	body = bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\ufeff")))
+	var fields struct {
+		Token       any `json:"access_token"`
+		Type        any `json:"token_type"`
+		ExpiresIn   any `json:"expires_in"`
+		Error       any `json:"error"`
+		Description any `json:"error_description"`
+		Message     any `json:"message"` // of a gateway in front of the provider
+	}
+	form, _ := url.ParseQuery(string(body)) // keeps the valid pairs
+	switch {
+	case len(body) == 0:
+		return answer{defect: "sent an empty answer" + checkURL}
+	case body[0] == '{':
+		if json.Unmarshal(body, &fields) != nil {
+			return answer{defect: "sent invalid JSON"}
+		}
+	case strings.HasPrefix(http.DetectContentType(body), "text/html"):
+		return answer{html: true, defect: "sent an HTML page" + checkURL}
+	case form.Has("access_token") || form.Has("error"):
+		fields.Token, fields.Type, fields.ExpiresIn = form.Get("access_token"), form.Get("token_type"), form.Get("expires_in")
+		fields.Error, fields.Description = form.Get("error"), form.Get("error_description")
+	default:
+		return answer{defect: "sent an answer that is not a JSON object or a form" + checkURL}
+	}
+	nested, _ := fields.Error.(map[string]any)
+	a.token, a.code = text(fields.Token), text(fields.Error)
+	a.description = cmp.Or(text(fields.Description), text(nested["message"]), text(fields.Message))
+	if seconds, _ := strconv.ParseFloat(strings.TrimSpace(fmt.Sprint(fields.ExpiresIn)), 64); seconds > 0 {
+		a.lifetime = time.Duration(min(max(seconds, 1), math.MaxInt32)) * time.Second
+	}
+	switch kind := strings.ToLower(text(fields.Type)); {
+	case fields.Token == nil:
+		a.defect = "sent no access_token" + checkURL
+	case a.token == "":
+		a.defect = "sent an access_token that is empty or not a string"
+	case !httpguts.ValidHeaderFieldValue(a.token):
+		a.defect = "sent an access_token with a control character"
+	case kind == "dpop" || kind == "mac": // providers have many names for bearer tokens, but these need a proof
+		a.defect = "sent a token of the type " + kind + ": set the client up for bearer tokens"
+	}
+	return a
+}
+
+// text returns a JSON value if it is a string, or else "".
+func text(value any) string {
+	s, _ := value.(string)
+	return s
+}
