@@ -224,16 +224,14 @@ type tracer interface {
 
 // startTracer starts the tracer if a collector is set. When the node stops, the tracer sends the remaining spans.
 func (n *Node) startTracer(context.Context) error {
-	if n.config.OTLPEndpoint == "" {
-		return nil
-	}
 	t, err := tracing.New(tracing.Options{
-		Endpoint: n.config.OTLPEndpoint,
-		NodeID:   n.self.ID,
-		Version:  n.machine.Version,
-		Logger:   n.log,
+		Endpoint:    n.config.OTLPEndpoint,
+		Environment: os.Environ(),
+		NodeID:      n.self.ID,
+		Version:     n.machine.Version,
+		Logger:      n.log,
 	})
-	if err != nil {
+	if t == nil {
 		return err
 	}
 	n.tracer = t

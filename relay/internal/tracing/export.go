@@ -2,128 +2,126 @@ package tracing
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
-	"go.opentelemetry.io/otel/attribute"
-	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	collectorpb "go.opentelemetry.io/proto/slim/otlp/collector/trace/v1"
-	commonpb "go.opentelemetry.io/proto/slim/otlp/common/v1"
-	resourcepb "go.opentelemetry.io/proto/slim/otlp/resource/v1"
-	tracepb "go.opentelemetry.io/proto/slim/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/retry"
 )
 
-// exporter sends spans by OTLP over HTTP. OpenTelemetry's own exporter would add gRPC to the program, which is 7 MB.
-// It implements sdktrace.SpanExporter.
+// exporter sends spans by OTLP over HTTP. OpenTelemetry's own exporter would add gRPC to the program, and it drops the
+// query and the password of a URL. It implements sdktrace.SpanExporter, whose methods are not called concurrently.
 type exporter struct {
-	url     string
-	headers http.Header
-	client  http.Client
+	url      string
+	shownURL string // without secrets
+	headers  http.Header
+	gzip     bool
+	client   http.Client
+	masker   destination.Masker // for the collector's messages
+	rejected errorLog
+	closing  chan struct{} // closed when nothing may wait any more
+
+	askedUntil time.Time // the collector has asked for a pause until then
 }
 
-// exportTimeout limits a request to the collector.
-const exportTimeout = 10 * time.Second
+var backoff = relay.Retry{InitialDelayMS: 1000, Multiplier: 2, MaxDelayMS: 8000, Jitter: 0.2}
 
-// newExporter returns an exporter. headers has the form of OTEL_EXPORTER_OTLP_HEADERS: name=value pairs with
-// percent-encoded values, separated by commas.
-func newExporter(endpoint, headers string) (*exporter, error) {
-	e := &exporter{
-		url:     strings.TrimSuffix(strings.TrimRight(endpoint, "/"), "/v1/traces") + "/v1/traces",
-		headers: http.Header{"Content-Type": {"application/x-protobuf"}},
-		client:  http.Client{Timeout: exportTimeout},
-	}
-	for pair := range strings.SplitSeq(headers, ",") {
-		name, encoded, ok := strings.Cut(pair, "=")
-		value, err := url.PathUnescape(strings.TrimSpace(encoded))
-		if strings.TrimSpace(pair) != "" && (!ok || err != nil) {
-			return nil, fmt.Errorf("OTEL_EXPORTER_OTLP_HEADERS must have the form name=value,name=value")
-		}
-		if ok {
-			e.headers.Set(strings.TrimSpace(name), value)
-		}
-	}
-	return e, nil
-}
-
-// ExportSpans sends spans. If that fails, they are lost.
+// ExportSpans sends spans. After a temporary failure, it tries again until ctx ends, which OTEL_BSP_EXPORT_TIMEOUT
+// decides. If it returns an error, the spans are lost.
 func (e *exporter) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpan) error {
 	body, err := proto.Marshal(encode(spans))
 	if err != nil {
 		return err
 	}
+	if e.gzip {
+		var compressed bytes.Buffer
+		w := gzip.NewWriter(&compressed)
+		_, _ = w.Write(body) // a buffer takes everything
+		_ = w.Close()
+		body = compressed.Bytes()
+	}
+	for attempt, wait := 1, time.Duration(0); ; attempt++ {
+		last := false
+		select {
+		case <-time.After(max(wait, time.Until(e.askedUntil))):
+		case <-ctx.Done():
+			return fmt.Errorf("%s did not take %d spans in time", e.shownURL, len(spans))
+		case <-e.closing:
+			if last = true; time.Now().Before(e.askedUntil) {
+				return fmt.Errorf("%s has asked to wait, but the node stops", e.shownURL)
+			}
+		}
+		temporary, err := e.post(ctx, body)
+		if !temporary || last {
+			return err
+		}
+		otel.Handle(fmt.Errorf("%w; trying again", err))
+		wait = retry.Backoff(backoff, attempt, rand.Float64())
+	}
+}
+
+// post makes one request. temporary means that OTLP wants it to be repeated.
+func (e *exporter) post(ctx context.Context, body []byte) (temporary bool, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
 	if err != nil {
-		return err
+		return false, err
 	}
 	req.Header = e.headers
 	resp, err := e.client.Do(req)
-	if err != nil {
-		return err
+	if withURL, ok := errors.AsType[*url.Error](err); ok {
+		return true, fmt.Errorf("%s: %s", e.shownURL, e.masker.Text(withURL.Err.Error()))
 	}
 	defer resp.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10)) // otherwise each request needs a new connection
+	answer, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10)) // without it, the status still counts
+	switch resp.StatusCode {
+	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		wait, _ := retry.ParseRetryAfter(resp.Header.Get("Retry-After"), time.Now())
+		temporary, e.askedUntil = true, time.Now().Add(wait)
+	}
 	if resp.StatusCode/100 != 2 {
-		return fmt.Errorf("%s responded with %s", req.URL.Redacted(), resp.Status)
+		var status collectorpb.ExportTracePartialSuccess // has its message in the same field as google.rpc.Status
+		_ = proto.Unmarshal(answer, &status)             // proxies send other bodies
+		return temporary, fmt.Errorf("%s responded with %s%s", e.shownURL, resp.Status, e.quote(status.ErrorMessage))
+	}
+	var result collectorpb.ExportTraceServiceResponse
+	_ = proto.Unmarshal(answer, &result)
+	if p := result.PartialSuccess; p.GetRejectedSpans() > 0 || p.GetErrorMessage() != "" {
+		e.rejected.Handle(fmt.Errorf("%s rejected %d spans%s", e.shownURL, p.RejectedSpans, e.quote(p.ErrorMessage)))
+	}
+	return false, nil
+}
+
+// quote returns a message of the collector as the end of an error.
+func (e *exporter) quote(message string) string {
+	if message == "" {
+		return ""
+	}
+	return fmt.Sprintf(": %.300s", e.masker.Text(message))
+}
+
+// keepPOST follows only redirects that keep the spans. After the others, a page would answer a GET with success.
+func keepPOST(next *http.Request, via []*http.Request) error {
+	if next.Method != http.MethodPost || len(via) >= 10 {
+		return http.ErrUseLastResponse
 	}
 	return nil
 }
 
-// Shutdown does nothing.
-func (*exporter) Shutdown(context.Context) error { return nil }
-
-// encode returns the request for spans, which all have the same resource and scope.
-func encode(spans []sdktrace.ReadOnlySpan) *collectorpb.ExportTraceServiceRequest {
-	encoded := make([]*tracepb.Span, len(spans))
-	for i, s := range spans {
-		id, parent := s.SpanContext(), s.Parent()
-		traceID, spanID, parentID := id.TraceID(), id.SpanID(), parent.SpanID()
-		encoded[i] = &tracepb.Span{
-			TraceId:           traceID[:],
-			SpanId:            spanID[:],
-			TraceState:        id.TraceState().String(),
-			Flags:             uint32(id.TraceFlags()),
-			Name:              s.Name(),
-			Kind:              tracepb.Span_SpanKind(s.SpanKind()), // the numbers are the same
-			StartTimeUnixNano: uint64(s.StartTime().UnixNano()),
-			EndTimeUnixNano:   uint64(s.EndTime().UnixNano()),
-			Attributes:        encodeAttributes(s.Attributes()),
-		}
-		if parent.HasSpanID() {
-			encoded[i].ParentSpanId = parentID[:]
-		}
-		if status := s.Status(); status.Code == codes.Error {
-			encoded[i].Status = &tracepb.Status{Code: tracepb.Status_STATUS_CODE_ERROR, Message: status.Description}
-		}
-	}
-	return &collectorpb.ExportTraceServiceRequest{ResourceSpans: []*tracepb.ResourceSpans{{
-		Resource: &resourcepb.Resource{Attributes: encodeAttributes(spans[0].Resource().Attributes())},
-		ScopeSpans: []*tracepb.ScopeSpans{{
-			Scope: &commonpb.InstrumentationScope{Name: spans[0].InstrumentationScope().Name},
-			Spans: encoded,
-		}},
-	}}}
-}
-
-func encodeAttributes(attributes []attribute.KeyValue) []*commonpb.KeyValue {
-	encoded := make([]*commonpb.KeyValue, len(attributes))
-	for i, a := range attributes {
-		value := &commonpb.AnyValue{}
-		switch a.Value.Type() {
-		case attribute.INT64:
-			value.Value = &commonpb.AnyValue_IntValue{IntValue: a.Value.AsInt64()}
-		case attribute.BOOL:
-			value.Value = &commonpb.AnyValue_BoolValue{BoolValue: a.Value.AsBool()}
-		default:
-			value.Value = &commonpb.AnyValue_StringValue{StringValue: a.Value.AsString()}
-		}
-		encoded[i] = &commonpb.KeyValue{Key: string(a.Key), Value: value}
-	}
-	return encoded
+// Shutdown closes the connection to the collector.
+func (e *exporter) Shutdown(context.Context) error {
+	e.client.CloseIdleConnections()
+	return nil
 }

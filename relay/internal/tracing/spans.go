@@ -17,6 +17,7 @@ import (
 
 // Tracer makes spans. It implements api.Tracer and deliver.Tracer.
 type Tracer struct {
+	exporter *exporter
 	provider *sdktrace.TracerProvider
 	spans    trace.Tracer
 }

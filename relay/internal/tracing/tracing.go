@@ -5,7 +5,6 @@ package tracing
 import (
 	"context"
 	"log/slog"
-	"os"
 	"sync/atomic"
 	"time"
 
@@ -17,19 +16,25 @@ import (
 
 // Options configures a Tracer. Environment variables of OpenTelemetry have the rest, such as the sampler.
 type Options struct {
-	Endpoint string // URL of the collector
-	NodeID   string
-	Version  string
-	Logger   *slog.Logger
+	Endpoint    string   // base URL of the collector; "": the environment may name one
+	Environment []string // as from os.Environ
+	NodeID      string
+	Version     string
+	Logger      *slog.Logger
 }
 
-// New returns a Tracer. Close ends it.
+// New returns a Tracer, or nil if traces are off. Close ends it. An invalid variable is an error only with o.Endpoint,
+// because otherwise the variables may be meant for other programs.
 func New(o Options) (*Tracer, error) {
-	exporter, err := newExporter(o.Endpoint, os.Getenv("OTEL_EXPORTER_OTLP_HEADERS"))
-	if err != nil {
+	exporter, err := configure(o)
+	if err != nil && o.Endpoint == "" {
+		o.Logger.Error("traces are off", "error", err)
+		return nil, nil
+	}
+	if exporter == nil {
 		return nil, err
 	}
-	otel.SetErrorHandler(&errorLog{logger: o.Logger})
+	otel.SetErrorHandler(&errorLog{logger: o.Logger, message: "invalid OpenTelemetry variable"})
 	described, err := resource.New(context.Background(),
 		resource.WithTelemetrySDK(),
 		resource.WithAttributes(
@@ -43,14 +48,16 @@ func New(o Options) (*Tracer, error) {
 		o.Logger.Warn("ignoring a part of OTEL_RESOURCE_ATTRIBUTES", "error", err)
 	}
 	provider := sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter), sdktrace.WithResource(described))
-	return &Tracer{provider, provider.Tracer("github.com/omnisales/edgerelay")}, nil
+	otel.SetErrorHandler(&errorLog{logger: o.Logger, message: "failed to send traces"})
+	return &Tracer{exporter, provider, provider.Tracer("github.com/omnisales/edgerelay")}, nil
 }
 
 // closeTimeout limits how long Close waits for the collector.
-const closeTimeout = 5 * time.Second
+const closeTimeout = 2 * time.Second
 
-// Close sends the remaining spans.
+// Close makes one more attempt to send the remaining spans.
 func (t *Tracer) Close() {
+	close(t.exporter.closing)
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	if err := t.provider.Shutdown(ctx); err != nil {
@@ -61,13 +68,14 @@ func (t *Tracer) Close() {
 // errorLog logs one error per minute, because a collector that is down causes one for each batch. It implements
 // otel.ErrorHandler.
 type errorLog struct {
-	logger *slog.Logger
-	last   atomic.Int64 // unix seconds
+	logger  *slog.Logger
+	message string
+	last    atomic.Int64 // unix seconds
 }
 
 func (l *errorLog) Handle(err error) {
 	last, now := l.last.Load(), time.Now().Unix()
 	if now-last >= 60 && l.last.CompareAndSwap(last, now) {
-		l.logger.Warn("failed to send traces", "error", err)
+		l.logger.Warn(l.message, "error", err)
 	}
 }

@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"go.opentelemetry.io/otel/sdk/trace/tracetest"
-
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -87,12 +85,9 @@ func TestConnectionToTheCollectorIsKept(t *testing.T) {
 	}
 	server.Start()
 	defer server.Close()
-	e, err := newExporter(server.URL, "")
-	if err != nil {
-		t.Fatal(err)
-	}
+	e, _ := newExporter(t, server.URL)
 	for range 3 {
-		if err := e.ExportSpans(t.Context(), tracetest.SpanStubs{{Name: "publish"}}.Snapshots()); err != nil {
+		if err := e.ExportSpans(t.Context(), oneSpan); err != nil {
 			t.Fatal(err)
 		}
 	}
