@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/goccy/go-yaml"
@@ -15,10 +16,18 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write kubernetes.yaml from the chart")
 
+// installHelm builds Helm into bin at the top of the repository, because each go run takes most of a second.
+var installHelm = sync.OnceValues(func() ([]byte, error) {
+	return exec.Command("sh", "-c", `GOBIN=$PWD/../../bin go install helm.sh/helm/v4/cmd/helm@v4.3.2`).CombinedOutput()
+})
+
 // helm runs a command of Helm and returns its output.
 func helm(t *testing.T, args ...string) string {
 	t.Helper()
-	cmd := exec.Command("go", append([]string{"run", "helm.sh/helm/v4/cmd/helm@v4.3.2"}, args...)...)
+	if out, err := installHelm(); err != nil {
+		t.Fatalf("install Helm: %v\n%s", err, out)
+	}
+	cmd := exec.Command("../../bin/helm", args...)
 	var out, problems bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &problems
 	if err := cmd.Run(); err != nil {
@@ -39,6 +48,13 @@ func reader(name, kind string) string {
 		"@", "readers."+name+".")
 }
 
+// extras returns options for extra variables and volumes, for --set. The nodes' options have no prefix.
+func extras(prefix string) string {
+	return strings.ReplaceAll("@extraEnv[0].name=@env,@extraEnv[0].value=a,@extraEnvFrom[0].secretRef.name=@from,"+
+		"@extraVolumes[0].name=@volume,@extraVolumes[0].secret.secretName=a,"+
+		"@extraVolumeMounts[0].name=@volume,@extraVolumeMounts[0].mountPath=/@mount,", "@", prefix)
+}
+
 // Kubernetes and Helm accept the chart with all its options.
 func TestChartIsValid(t *testing.T) {
 	monitoring := schema(t, "github.com/prometheus-operator/prometheus-operator@v0.93.0",
@@ -50,7 +66,9 @@ func TestChartIsValid(t *testing.T) {
 		"existingSecret=mine,certManager.issuer=ca,serviceMonitor.enabled=true,tls.secret=tls",
 		reader("shop", "postgres") + reader("orders", "kafka") + "serviceMonitor.enabled=true,podAnnotations.a=b," +
 			"readers.orders.args={--topic=orders},readers.orders.replicas=2,readers.orders.resources.limits.memory=1Gi," +
-			"readers.orders.files[0].configMap.name=ca",
+			"readers.orders.files[0].configMap.name=ca," + extras("") + extras("readers.shop.") + extras("readers.orders."),
+		// With --reuse-values, an upgrade has no defaults for values that the installed chart lacks.
+		"readers=null,image.digest=null,extraEnv=null,extraEnvFrom=null,extraVolumes=null,extraVolumeMounts=null",
 	} {
 		helm(t, "lint", "--strict", "--set="+options, "helm")
 		validate(t, render(t, "--set="+options), "kubernetes", "1.37",
@@ -76,6 +94,52 @@ func TestChartKeepsReadersApart(t *testing.T) {
 		}
 	}
 	t.Errorf("the selector %v matches a reader's labels %v", nodes, pod)
+}
+
+// Nodes and readers get their own variables and volumes, and the same tolerations. Tainted machines don't count when
+// the nodes are spread.
+func TestChartPassesOptionsToPods(t *testing.T) {
+	all := render(t, "--set=tolerations[0].key=dedicated,serviceMonitor.enabled=true,"+
+		reader("shop", "postgres")+extras("")+extras("readers.shop."))
+	expect := func(kind, path, want string) {
+		t.Helper()
+		var got []string
+		if field(t, all, kind, path, &got); !strings.HasSuffix(" "+strings.Join(got, " "), " "+want) {
+			t.Errorf("%s of the %s is %q, want %q at the end", path, kind, got, want)
+		}
+	}
+	const pod = "$.spec.template.spec."
+	for kind, prefix := range map[string]string{"StatefulSet": "", "Deployment": "readers.shop."} {
+		expect(kind, pod+"containers[0].env[*].name", prefix+"env")
+		expect(kind, pod+"containers[0].envFrom[*].secretRef.name", prefix+"from")
+		expect(kind, pod+"containers[0].volumeMounts[*].mountPath", "/"+prefix+"mount")
+		expect(kind, pod+"volumes[*].name", prefix+"volume")
+		expect(kind, pod+"tolerations[*].key", "dedicated")
+	}
+	expect("StatefulSet", pod+"topologySpreadConstraints[*].nodeTaintsPolicy", "Honor Honor")
+	expect("PodMonitor", "$.spec.podMetricsEndpoints[0].relabelings[*].replacement", "edgerelay-nodes")
+}
+
+// All containers use the image's tag and digest. The label of the version is valid for any tag.
+func TestChartNamesTheImage(t *testing.T) {
+	digest, long := "sha256:"+strings.Repeat("a", 64), strings.Repeat("b", 61)
+	for _, c := range []struct{ option, image, label string }{
+		{"--set=image.digest=" + digest, "@" + digest, ""},
+		{"--set=image.tag=" + digest, "@" + digest, ""},
+		{"--set=image.tag=1.0@" + digest, ":1.0@" + digest, "1.0"},
+		{"--set=image.tag=1.0@sha256:old,image.digest=" + digest, ":1.0@" + digest, "1.0"},
+		{"--set=image.tag=_" + long + "-rc", ":_" + long + "-rc", long},
+		{"--set=image.tag=7", ":7", "7"},
+		{"--set-json=image.tag=20260131", ":20260131", "20260131"},
+	} {
+		all := render(t, c.option, "--set="+reader("shop", "postgres"))
+		if n := strings.Count(all, " image: edgerelay"+c.image+"\n"); n != 3 {
+			t.Errorf("%s: %d of 3 containers have the image edgerelay%s", c.option, n, c.image)
+		}
+		if !strings.Contains(all, `app.kubernetes.io/version: "`+c.label+`"`) {
+			t.Errorf("%s: the label of the version is not %q", c.option, c.label)
+		}
+	}
 }
 
 // field reads a field of the first object of a kind.

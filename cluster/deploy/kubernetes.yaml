@@ -151,9 +151,11 @@ spec:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      # Without Honor, a tainted machine counts as an empty one, and no other machine may take a second pod.
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
+          nodeTaintsPolicy: Honor
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
@@ -161,6 +163,7 @@ spec:
               app.kubernetes.io/instance: edgerelay
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
+          nodeTaintsPolicy: Honor
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels:

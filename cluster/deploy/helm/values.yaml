@@ -4,11 +4,18 @@ replicas: 3
 image:
   repository: edgerelay
   tag: "" # set it to a version. With the default, latest, nodes may run different versions after a restart.
+  digest: "" # sha256:…, which selects the image whatever the tag is. The tag can also end with @sha256:….
   pullPolicy: IfNotPresent
   pullSecrets: []
 
 # Settings of `edgerelay serve`, such as `retention: 3d`. A change restarts the nodes one by one.
 config: {}
+
+# More variables and volumes for the nodes, written as in a pod. Use them for secrets, because config is a ConfigMap.
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
 
 # Secret with admin.key, join.token, ca.pem and ca.key. Default: the chart creates one, and keeps it when it is upgraded
 # or uninstalled. Name your own one if you render the chart without a connection to the cluster, as Argo CD does.
@@ -60,6 +67,8 @@ readers: {}
 #    args: [--server-ca=/etc/edgerelay/files/ca.crt]
 #    # Secrets and ConfigMaps, as in a projected volume. Their keys are files in /etc/edgerelay/files.
 #    files: [{configMap: {name: company-ca}}]
+#    # Readers don't get the nodes' extraEnv, extraEnvFrom, extraVolumes and extraVolumeMounts. Each has its own.
+#    extraEnv: [{name: HTTPS_PROXY, value: "http://proxy.example:3128"}]
 #    resources:
 #      requests: {cpu: 100m, memory: 128Mi}
 #      limits: {memory: 512Mi}

@@ -26,7 +26,7 @@ spec:
       {{- include "edgerelay.pod" $ | nindent 6 }}
       containers:
         - name: reader
-          image: {{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}
+          image: {{ include "edgerelay.image" $ }}
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           args: {{ concat (list "source" .kind "--log-format=json") (.args | default list) | toJson }}
           env:
@@ -38,6 +38,12 @@ spec:
               valueFrom: {secretKeyRef: {{ toJson .dsnSecret }}}
             - name: EDGERELAY_SOURCE_METRICS_ADDR
               value: ":9464"
+            {{- with .extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          {{- with .extraEnvFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: metrics, containerPort: 9464}
           {{- include "edgerelay.container" $ | nindent 10 }}
@@ -48,11 +54,23 @@ spec:
             requests: {cpu: 100m, memory: 128Mi}
             limits: {memory: 512Mi}
           {{- end }}
-          {{- with .files }}
+          {{- if or .files .extraVolumeMounts }}
           volumeMounts:
+          {{- end }}
+            {{- if .files }}
             - {name: files, mountPath: /etc/edgerelay/files, readOnly: true}
+            {{- end }}
+            {{- with .extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+      {{- if or .files .extraVolumes }}
       volumes:
+      {{- end }}
+        {{- with .files }}
         - name: files
           projected: {defaultMode: 0440, sources: {{ toJson . }}}
-          {{- end }}
+        {{- end }}
+        {{- with .extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
 {{- end }}

@@ -42,5 +42,7 @@ spec:
   podMetricsEndpoints:
     - port: metrics
       interval: {{ .Values.serviceMonitor.interval }}
+      # The alerts tell releases apart by this label, which the nodes get from their service.
+      relabelings: [{targetLabel: service, replacement: {{ include "edgerelay.name" . }}-nodes}]
 {{- end }}
 {{- end }}

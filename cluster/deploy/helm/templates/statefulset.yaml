@@ -1,5 +1,5 @@
 {{- $name := include "edgerelay.name" . }}
-{{- $image := printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) }}
+{{- $image := include "edgerelay.image" . }}
 {{- $managed := ne .Values.certManager.issuer "" }}
 {{- $single := eq (int .Values.replicas) 1 }}
 {{- if and $managed $single }}
@@ -27,14 +27,17 @@ spec:
         {{- end }}
     spec:
       {{- include "edgerelay.pod" . | nindent 6 }}
+      # Without Honor, a tainted machine counts as an empty one, and no other machine may take a second pod.
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
+          nodeTaintsPolicy: Honor
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "edgerelay.selector" . | nindent 14 }}
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
+          nodeTaintsPolicy: Honor
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels: {{- include "edgerelay.selector" . | nindent 14 }}
@@ -86,6 +89,12 @@ spec:
             # For commands: kubectl exec {{ $name }}-0 -- edgerelay doctor
             - name: EDGERELAY_API_KEY
               valueFrom: {secretKeyRef: {name: {{ include "edgerelay.secret" . }}, key: admin.key}}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: http, containerPort: 8080}
             - {name: cluster, containerPort: 7070}
@@ -107,6 +116,9 @@ spec:
             - {name: secret, mountPath: /etc/edgerelay/secret, readOnly: true}
             {{- if .Values.tls.secret }}
             - {name: tls, mountPath: /etc/edgerelay/tls, readOnly: true}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
         - name: config
@@ -143,6 +155,9 @@ spec:
         {{- if .Values.tls.secret }}
         - name: tls
           secret: {secretName: {{ .Values.tls.secret }}, defaultMode: 0440}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
