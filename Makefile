@@ -58,7 +58,7 @@ plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.
 	testdata/plugins/install
 	testdata/plugins/build
 
-e2e: ## Run the end-to-end tests: guide, SDKs, plugins, outbox, Helm chart (needs Linux with apt, Node.js, Python)
+e2e: ## Run the end-to-end tests: guide, SDKs, plugins, outbox, Helm chart, alerts (needs Linux with apt, Node.js, Python)
 	testdata/databases/install
 	testdata/receivers/install
 	testdata/schemathesis/install
@@ -66,8 +66,9 @@ e2e: ## Run the end-to-end tests: guide, SDKs, plugins, outbox, Helm chart (need
 	sdk/typescript/install
 	sdk/python/install
 	cluster/deploy/install
+	cluster/deploy/monitoring/install
 	$(call test-tagged,e2e)
-	$(TEST) -tags e2e -run 'ChartIsValid|ReadersApart|ManifestsAreCurrent|OutboxExample' ./cluster/deploy
+	$(TEST) -tags e2e -run 'Chart(Is|Keeps|Passes|Names)|ManifestsAreCurrent|OutboxExample' ./cluster/deploy
 
 browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node.js and apt)
 	testdata/browser/install
@@ -114,7 +115,6 @@ release-test: build release ## Test what installs edgerelay (needs root on Linux
 	cluster/deploy/image/install
 	cluster/deploy/image/build
 	go test -tags e2e -count=1 -timeout 30m ./cluster/deploy
-	cluster/deploy/monitoring/test
 
 screenshots: ## Take pictures of every page of the admin UI, into bin/screenshots
 	testdata/browser/install

@@ -1,5 +1,6 @@
 # Alert rules of edgerelay for Prometheus. They expect that the nodes are scraped as the job edgerelay, and readers as
 # edgerelay-source, at least every 30 seconds. Errors that end within seconds, as in a failover, cause no alert.
+# The labels cluster, namespace and service tell clusters apart, so every aggregation and join keeps them.
 groups:
   - name: edgerelay
     rules:
@@ -10,6 +11,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} doesn't answer"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynodedown
+      - alert: EdgerelayNodesGone
+        # A pod without an address is not a target, so `up` is missing instead of 0. A cluster may have been removed on
+        # purpose, so its alert ends after a day. The last line fires without a time limit if no cluster is left.
+        expr: >-
+          group by (job, cluster, namespace, service) (last_over_time(up{job="edgerelay"}[1d]))
+          unless on (job, cluster, namespace, service) up{job="edgerelay"}
+          or on () absent(up{job="edgerelay"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "All nodes of a cluster are missing from the targets of Prometheus"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynodesgone
       - alert: EdgerelayRejectsPublishes
         expr: 'edgerelay_meta_lease_held == 0'
         for: 1m
@@ -18,7 +31,7 @@ groups:
           summary: "{{ $labels.instance }} accepts no events, because it has no contact to a majority"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayrejectspublishes
       - alert: EdgerelayNoLeader
-        expr: 'max by (job, group) (edgerelay_group_leader) == 0'
+        expr: 'max by (job, cluster, namespace, service, group) (edgerelay_group_leader) == 0'
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -32,21 +45,21 @@ groups:
           summary: "{{ $labels.instance }} can't reach {{ $value }} other nodes"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynodeunreachable
       - alert: EdgerelayPublishesRefused
-        expr: 'sum by (job, reason) (rate(edgerelay_publishes_refused_total[2m])) > 0'
+        expr: 'sum by (job, cluster, namespace, service, reason) (rate(edgerelay_publishes_refused_total[2m])) > 0'
         for: 3m
         labels: {severity: critical}
         annotations:
           summary: "Publishers are refused: {{ $labels.reason }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaypublishesrefused
       - alert: EdgerelayPublishErrors
-        expr: 'sum by (job, reason) (rate(edgerelay_publish_errors_total{reason=~"internal|meta_unavailable|outcome_unknown|unavailable"}[2m])) > 0'
+        expr: 'sum by (job, cluster, namespace, service, reason) (rate(edgerelay_publish_errors_total{reason=~"internal|meta_unavailable|outcome_unknown|unavailable"}[2m])) > 0'
         for: 3m
         labels: {severity: critical}
         annotations:
           summary: "Publishes fail: {{ $labels.reason }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaypublisherrors
       - alert: EdgerelayCommitsSlow
-        expr: 'histogram_quantile(0.99, sum by (job, instance, le) (rate(edgerelay_commit_seconds_bucket[5m]))) > 1'
+        expr: 'histogram_quantile(0.99, rate(edgerelay_commit_seconds_bucket[5m])) > 1'
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -60,47 +73,47 @@ groups:
           summary: "{{ $labels.node }} is {{ $value }} entries behind in raft group {{ $labels.group }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayfollowerbehind
       - alert: EdgerelayReceiverDown
-        expr: 'sum by (job) (edgerelay_breakers{state!="closed"}) > 0'
+        expr: 'sum by (job, cluster, namespace, service) (edgerelay_breakers{state!="closed"}) > 0'
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The receivers of {{ $value }} webhooks are down"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayreceiverdown
       - alert: EdgerelayDeliveriesLate
-        expr: 'max by (job) (edgerelay_oldest_pending_seconds) > 3600'
+        expr: 'max by (job, cluster, namespace, service) (edgerelay_oldest_pending_seconds) > 3600'
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "A delivery has waited for {{ $value | humanizeDuration }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydeliverieslate
       - alert: EdgerelayDeliveriesFailed
-        expr: 'sum by (job) (increase(edgerelay_deliveries_dead_total[1h])) > 0'
+        expr: 'sum by (job, cluster, namespace, service) (increase(edgerelay_deliveries_dead_total[1h])) > 0'
         labels: {severity: warning}
         annotations:
           summary: "About {{ $value | printf `%.0f` }} deliveries failed for good in the last hour"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydeliveriesfailed
       - alert: EdgerelayFailuresDeleted
-        expr: 'sum by (job, reason) (increase(edgerelay_failures_deleted_total[1h])) > 0'
+        expr: 'sum by (job, cluster, namespace, service, reason) (increase(edgerelay_failures_deleted_total[1h])) > 0'
         labels: {severity: warning}
         annotations:
           summary: "About {{ $value | printf `%.0f` }} failed deliveries were deleted without a replay ({{ $labels.reason }})"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayfailuresdeleted
       - alert: EdgerelayDeliveriesPaused
-        expr: 'max by (job) (edgerelay_deliveries_paused) == 1'
+        expr: 'max by (job, cluster, namespace, service) (edgerelay_deliveries_paused) == 1'
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "All deliveries are paused"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydeliveriespaused
       - alert: EdgerelayDiskLow
-        expr: 'edgerelay_disk_free_bytes < on (job, instance) edgerelay_disk_limit_bytes{limit="low"}'
+        expr: 'edgerelay_disk_free_bytes < ignoring (limit) edgerelay_disk_limit_bytes{limit="low"}'
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B of free disk space"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydisklow
       - alert: EdgerelayDiskFull
-        expr: 'edgerelay_disk_free_bytes < on (job, instance) edgerelay_disk_limit_bytes{limit="full"}'
+        expr: 'edgerelay_disk_free_bytes < ignoring (limit) edgerelay_disk_limit_bytes{limit="full"}'
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -131,7 +144,8 @@ groups:
         # second line finds it by the label reader, which the chart sets.
         expr: >-
           min_over_time(up{job="edgerelay-source"}[2m]) == 0
-          or group by (job, namespace, reader) (last_over_time(up{job="edgerelay-source"}[1h])) unless on (job, namespace, reader) up
+          or group by (job, cluster, namespace, service, reader) (last_over_time(up{job="edgerelay-source"}[1h]))
+          unless on (job, cluster, namespace, service, reader) up{job="edgerelay-source"}
         for: 5m
         labels: {severity: critical}
         annotations:

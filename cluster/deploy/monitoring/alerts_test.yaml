@@ -1,34 +1,107 @@
-# Tests of the alert rules, for promtool. A node is healthy at first, then several things break.
+# Tests of the alert rules, for promtool. monitoring_test.go runs them.
+#
+# Each alert must fire in a test named "breaks". There, the first word of each series is 30 healthy minutes. These tests
+# are repeated beside a second cluster, whose series continue that word.
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
-  - interval: 1m
+  # A node breaks in every way.
+  - name: breaks
+    interval: 1m
     input_series:
-      - {series: 'up{job="edgerelay", instance="a"}', values: '1x30 0x30'}
-      - {series: 'edgerelay_breakers{job="edgerelay", instance="a", state="open"}', values: '0x30 2x30'}
-      - {series: 'edgerelay_breakers{job="edgerelay", instance="a", state="closed"}', values: '5x60'}
-      - {series: 'edgerelay_publish_errors_total{job="edgerelay", instance="a", reason="unavailable"}', values: '0x30 1+1x30'}
-      - {series: 'edgerelay_publish_errors_total{job="edgerelay", instance="a", reason="invalid"}', values: '0+1x60'}
-      - {series: 'edgerelay_disk_free_bytes{job="edgerelay", instance="a"}', values: '100x30 9x30'}
-      - {series: 'edgerelay_disk_limit_bytes{job="edgerelay", instance="a", limit="low"}', values: '10x60'}
-      - {series: 'edgerelay_disk_limit_bytes{job="edgerelay", instance="a", limit="full"}', values: '5x60'}
-      - {series: 'edgerelay_group_leader{job="edgerelay", instance="a", group="1"}', values: '1x30 0x30'}
-      - {series: 'edgerelay_group_leader{job="edgerelay", instance="b", group="1"}', values: '0x30 1x30'}
-      - {series: 'edgerelay_failures_deleted_total{job="edgerelay", instance="a", reason="disk_space"}', values: '0x30 2000x30'}
+      - {series: 'up{job="edgerelay", instance="a"}', values: '1x30 0x70'}
+      - {series: 'edgerelay_meta_lease_held{instance="a"}', values: '1x30 0x70'}
+      - {series: 'edgerelay_group_leader{instance="a", group="1"}', values: '1x30 0x70'}
+      - {series: 'edgerelay_peers{instance="a", state="unreachable"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_peers{instance="a", state="connected"}', values: '2x30 1x70'}
+      - {series: 'edgerelay_publishes_refused_total{instance="a", reason="queue"}', values: '5x30 6+1x70'}
+      - {series: 'edgerelay_publish_errors_total{instance="a", reason="unavailable"}', values: '5x30 6+1x70'}
+      - {series: 'edgerelay_publish_errors_total{instance="a", reason="invalid"}', values: '0+1x30 31+1x70'}
+      - {series: 'edgerelay_commit_seconds_bucket{instance="a", le="0.5"}', values: '0+9x30 270x70'}
+      - {series: 'edgerelay_commit_seconds_bucket{instance="a", le="5"}', values: '0+9x30 279+9x70'}
+      - {series: 'edgerelay_commit_seconds_bucket{instance="a", le="+Inf"}', values: '0+9x30 279+9x70'}
+      - {series: 'edgerelay_follower_lag_entries{instance="a"}', values: '10000x30 10001x70'}
+      - {series: 'edgerelay_breakers{instance="a", state="open"}', values: '0x30 2x70'}
+      - {series: 'edgerelay_breakers{instance="a", state="closed"}', values: '5x30 3x70'}
+      - {series: 'edgerelay_oldest_pending_seconds{instance="a"}', values: '3600x30 3601x70'}
+      - {series: 'edgerelay_deliveries_dead_total{instance="a"}', values: '5x30 6+1x70'}
+      - {series: 'edgerelay_failures_deleted_total{instance="a", reason="disk_space"}', values: '5x30 6+1x70'}
+      - {series: 'edgerelay_deliveries_paused{instance="a"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_disk_free_bytes{instance="a"}', values: '10x30 4x70'}
+      - {series: 'edgerelay_disk_limit_bytes{instance="a", limit="low"}', values: '10x30 10x70'}
+      - {series: 'edgerelay_disk_limit_bytes{instance="a", limit="full"}', values: '5x30 5x70'}
+      - {series: 'edgerelay_clock_offset_seconds{instance="a"}', values: '2x30 -3x70'}
+      - {series: 'edgerelay_certificate_expiry_timestamp_seconds{instance="a"}', values: '99999x30 9999x70'}
+      - {series: 'edgerelay_certificate_renew_timestamp_seconds{instance="a"}', values: '9999x30 0x70'}
+      - {series: 'process_open_fds{job="edgerelay", instance="a"}', values: '90x30 91x70'}
+      - {series: 'process_max_fds{job="edgerelay", instance="a"}', values: '100x30 100x70'}
     promql_expr_test:
-      - {expr: 'count(ALERTS) or vector(0)', eval_time: 30m, exp_samples: [{value: 0}]}
+      - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
-        eval_time: 45m
+        eval_time: 95m
         exp_samples:
           - {labels: '{alertname="EdgerelayNodeDown"}', value: 1}
-          - {labels: '{alertname="EdgerelayReceiverDown"}', value: 1}
+          - {labels: '{alertname="EdgerelayRejectsPublishes"}', value: 1}
+          - {labels: '{alertname="EdgerelayNoLeader"}', value: 1}
+          - {labels: '{alertname="EdgerelayNodeUnreachable"}', value: 1}
+          - {labels: '{alertname="EdgerelayPublishesRefused"}', value: 1}
           - {labels: '{alertname="EdgerelayPublishErrors"}', value: 1}
-          - {labels: '{alertname="EdgerelayDiskLow"}', value: 1}
+          - {labels: '{alertname="EdgerelayCommitsSlow"}', value: 1}
+          - {labels: '{alertname="EdgerelayFollowerBehind"}', value: 1}
+          - {labels: '{alertname="EdgerelayReceiverDown"}', value: 1}
+          - {labels: '{alertname="EdgerelayDeliveriesLate"}', value: 1}
+          - {labels: '{alertname="EdgerelayDeliveriesFailed"}', value: 1}
           - {labels: '{alertname="EdgerelayFailuresDeleted"}', value: 1}
+          - {labels: '{alertname="EdgerelayDeliveriesPaused"}', value: 1}
+          - {labels: '{alertname="EdgerelayDiskLow"}', value: 1}
+          - {labels: '{alertname="EdgerelayDiskFull"}', value: 1}
+          - {labels: '{alertname="EdgerelayClockOff"}', value: 1}
+          - {labels: '{alertname="EdgerelayCertificateExpires"}', value: 1}
+          - {labels: '{alertname="EdgerelayFewFilesLeft"}', value: 1}
+
+  # All nodes vanish from the targets.
+  - name: breaks
+    interval: 1m
+    input_series:
+      - {series: 'up{job="edgerelay", instance="a"}', values: '1x30 stale'}
+      - {series: 'up{job="other", instance="b"}', values: '1x30 1x70'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 35m
+        exp_samples: [{labels: '{alertname="EdgerelayNodesGone"}', value: 1}]
+
+  # The alert of a removed cluster ends after a day. If no cluster is left, an alert without its labels follows.
+  - interval: 5m
+    input_series:
+      - {series: 'up{job="edgerelay", namespace="removed"}', values: '1 stale'}
+      - {series: 'up{job="edgerelay", namespace="last"}', values: '1 1 1 stale'}
+    promql_expr_test:
+      - {expr: 'count by (namespace) (ALERTS)', eval_time: 24h5m, exp_samples: [{labels: '{namespace="last"}', value: 1}]}
+      - {expr: 'count by (namespace) (ALERTS{alertstate="firing"})', eval_time: 24h15m, exp_samples: [{value: 1}]}
+
+  # A new pod, a new leader and other programs cause no alert. A low disk is not a full one.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="edgerelay", instance="old"}', values: '1x10 stale'}
+      - {series: 'up{job="edgerelay", instance="new"}', values: '_x12 1x20'}
+      - {series: 'edgerelay_group_leader{instance="a", group="1"}', values: '1x10 0x20'}
+      - {series: 'edgerelay_group_leader{instance="b", group="1"}', values: '0x10 1x20'}
+      - {series: 'edgerelay_disk_free_bytes{instance="a"}', values: '9x30'}
+      - {series: 'edgerelay_disk_limit_bytes{instance="a", limit="low"}', values: '10x30'}
+      - {series: 'edgerelay_disk_limit_bytes{instance="a", limit="full"}', values: '5x30'}
+      - {series: 'up{job="other"}', values: '0x30'}
+      - {series: 'process_open_fds{job="other"}', values: '99x30'}
+      - {series: 'process_max_fds{job="other"}', values: '100x30'}
+    promql_expr_test:
+      - expr: 'group by (alertname) (count_over_time(ALERTS{alertstate="firing"}[30m]))'
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="EdgerelayDiskLow"}', value: 1}]
 
   # The errors of a failover, which end within a minute, cause no alert.
   - interval: 15s
     input_series:
+      - {series: 'up{job="edgerelay"}', values: '1x30 1x90'}
       - {series: 'edgerelay_publish_errors_total{job="edgerelay", instance="a", reason="unavailable"}', values: '0x40 7x80'}
       - {series: 'edgerelay_publishes_refused_total{job="edgerelay", instance="a", reason="queue"}', values: '0x40 3 5x79'}
     promql_expr_test:
@@ -38,19 +111,21 @@ tests:
       - {expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: []}
 
   # Readers are healthy at first, then each breaks in its own way. No alert about nodes fires.
-  - interval: 1m
+  - name: breaks
+    interval: 1m
     input_series:
+      - {series: 'up{job="edgerelay"}', values: '1x30 1x90'}
       - {series: 'up{job="edgerelay-source", instance="down"}', values: '1x30 0x30'}
       - {series: 'up{job="edgerelay-source", instance="restarting"}', values: '1x30 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0'}
       - {series: 'up{job="edgerelay-source", instance="pod", reader="gone"}', values: '1x30 stale'}
       - {series: 'edgerelay_source_oldest_age_seconds{instance="slow"}', values: '0x30 60+60x30'}
       - {series: 'edgerelay_source_failing{instance="failing", side="source"}', values: '0x30 1x30'}
-      - {series: 'edgerelay_source_failing{instance="failing", side="cluster"}', values: '0x60'}
+      - {series: 'edgerelay_source_failing{instance="failing", side="cluster"}', values: '0x30 0x30'}
       - {series: 'edgerelay_source_refused_rows{instance="outbox"}', values: '0x30 2x30'}
       - {series: 'edgerelay_source_events_total{instance="kafka", result="refused"}', values: '0x30 1x30'}
-      - {series: 'edgerelay_source_events_total{instance="kafka", result="accepted"}', values: '0+9x60'}
+      - {series: 'edgerelay_source_events_total{instance="kafka", result="accepted"}', values: '0+9x30 279+9x30'}
     promql_expr_test:
-      - {expr: 'count(ALERTS) or vector(0)', eval_time: 30m, exp_samples: [{value: 0}]}
+      - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
       - expr: 'count by (alertname, instance, reader) (ALERTS{alertstate="firing"})'
         eval_time: 45m
         exp_samples:
@@ -65,6 +140,7 @@ tests:
   # A reader's restart, a new pod, a short outage and refused rows that were published later cause no alert.
   - interval: 1m
     input_series:
+      - {series: 'up{job="edgerelay"}', values: '1x30 1x90'}
       - {series: 'up{job="edgerelay-source", instance="restarted"}', values: '1x10 0 1x20'}
       - {series: 'up{job="edgerelay-source", instance="old", reader="shop"}', values: '1x10 0 stale'}
       - {series: 'up{job="edgerelay-source", instance="new", reader="shop"}', values: '_x12 0 1x20'}
