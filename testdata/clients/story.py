@@ -2,9 +2,11 @@
 
 import os
 import threading
-from datetime import datetime, timezone
+from datetime import date, datetime, timezone
+from decimal import Decimal
+from http.server import BaseHTTPRequestHandler, HTTPServer
 
-from edgerelay import BatchError, Client, EdgerelayError, NewEvent, new_id
+from edgerelay import BatchError, Client, EdgerelayError, NewEvent, new_id, verify_webhook
 
 key = os.environ["EDGERELAY_API_KEY"]
 client = Client(os.environ["EDGERELAY_SERVER"], key)
@@ -65,3 +67,23 @@ shipping.join()
 assert message.event and message.event["matched"] == 1
 
 client.delete_webhook(webhook["id"])
+
+# Its receiver verifies a delivery.
+received = []
+
+
+class Receiver(BaseHTTPRequestHandler):
+    def do_POST(self) -> None:
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        received.append(verify_webhook(body, self.headers, webhook["secret"], parse_float=Decimal)["data"])
+        self.send_response(204)
+        self.end_headers()
+
+
+with HTTPServer(("127.0.0.1", 0), Receiver) as receiver:
+    url = f"http://127.0.0.1:{receiver.server_port}/"
+    webhook = client.create_webhook(name="Refunds", url=url, events=["order.cancelled"])
+    client.publish(event="order.cancelled", data={"refund": Decimal("19.99"), "due": date(2025, 1, 16)})
+    receiver.timeout = 60
+    receiver.handle_request()
+assert received == [{"refund": Decimal("19.99"), "due": "2025-01-16"}]

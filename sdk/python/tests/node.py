@@ -55,6 +55,7 @@ class Node:
 
         class Handler(BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
+            disable_nagle_algorithm = True
 
             def do_GET(self) -> None:
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -78,11 +79,11 @@ class Node:
 
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.url = f"http://127.0.0.1:{self._server.server_port}"
-        threading.Thread(target=self._server.serve_forever, args=(0.01,), daemon=True).start()
+        threading.Thread(target=self._server.serve_forever, args=(0.002,), daemon=True).start()
 
-    def client(self, *replies: Reply | Callable[[Sent], Reply], **options: Any) -> Client:
+    def client(self, *replies: Reply | Callable[[Sent], Reply], server: str | list[str] = "", **options: Any) -> Client:
         self.sent, self.replies = [], list(replies)
-        return Client(self.url, **options)
+        return Client(server or self.url, **options)
 
     def requests(self) -> list[Any]:
         return [json.loads(sent.body) for sent in self.sent]

@@ -1,12 +1,13 @@
 from __future__ import annotations
 
 import os
+import ssl
 from datetime import datetime, timezone
 from unittest import mock
 
 from edgerelay import Client, EdgerelayError, Warning
 
-from .case import NodeTest
+from .case import NodeTest, WithAsyncClient
 from .node import LOST, Reply, answer, failure
 
 
@@ -97,13 +98,6 @@ class CallTest(NodeTest):
         self.assertEqual(len(set(connections)), 2)
         self.assertEqual(self.pauses, [])
 
-    def test_child_process_uses_connections_of_its_own(self) -> None:
-        client = self.node.client(answer({}))
-        client.get_webhook("w")
-        with mock.patch("os.getpid", return_value=os.getpid() + 1):
-            client.get_webhook("w")
-        self.assertEqual(len({sent.connection for sent in self.node.sent}), 2)
-
     def test_plugin_is_uploaded_as_it_is(self) -> None:
         client = self.node.client(answer({"name": "redact", "version": 3}))
         self.assertEqual(client.push_plugin(b"\0asm", name="redact")["version"], 3)
@@ -111,17 +105,46 @@ class CallTest(NodeTest):
         self.assertEqual((sent.body, sent.headers["Content-Type"]), (b"\0asm", "application/wasm"))
 
     def test_request_through_a_proxy(self) -> None:
-        self.node.client(answer({}))
-        proxy = self.node.url.replace("//", "//name:s3cret@")
-        with mock.patch.dict("os.environ", {"http_proxy": proxy, "no_proxy": ""}):
-            Client("http://hooks.example").get_webhook("w")
-        sent = self.node.sent[0]
-        self.assertEqual(sent.path, "http://hooks.example/api/webhooks/w")
-        self.assertEqual(sent.headers["Host"], "hooks.example")
-        self.assertEqual(sent.headers["Proxy-Authorization"], "Basic bmFtZTpzM2NyZXQ=")
+        address = "name:s3/c%40@" + self.node.url.removeprefix("http://")
+        for proxy, host in ((f"http://{address}/", "hooks.example"), (address, "hooks.example:8080")):
+            with mock.patch.dict("os.environ", {"http_proxy": proxy, "no_proxy": ""}):
+                self.node.client(answer({}), server=f"http://{host}").get_webhook("w")
+            sent = self.node.sent[0]
+            self.assertEqual(sent.path, f"http://{host}/api/webhooks/w")
+            self.assertEqual(sent.headers["Host"], host)
+            self.assertEqual(sent.headers["Proxy-Authorization"], "Basic bmFtZTpzMy9jQA==")
+
+
+class AsyncCallTest(WithAsyncClient, CallTest):
+    pass
+
+
+class ClientTest(NodeTest):
+    def test_child_process_uses_connections_of_its_own(self) -> None:
+        client = self.node.client(answer({}))
+        client.get_webhook("w")
+        with mock.patch("os.getpid", return_value=os.getpid() + 1):
+            client.get_webhook("w")
+        self.assertEqual(len({sent.connection for sent in self.node.sent}), 2)
+
+    def test_address_without_a_port_has_the_port_of_its_scheme(self) -> None:
+        for server, proxy, want in (
+            ("http://[::1]", "", ("::1", 80)),
+            ("https://[::1]/a,b", "", ("::1", 443)),
+            ("https://hooks.example", "http://proxy.example", ("proxy.example", 80)),
+            ("https://hooks.example", "[::1]:3128", ("::1", 3128)),
+            ("https://direct.example:8443", "proxy.example", ("direct.example", 8443)),
+        ):
+            with (
+                mock.patch.dict("os.environ", {"http_proxy": "", "https_proxy": proxy, "no_proxy": "direct.example"}),
+                mock.patch("socket.create_connection", side_effect=ConnectionRefusedError) as connect,
+                self.assertRaises(EdgerelayError),
+            ):
+                Client(server, retries=0, ssl_context=ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)).get_webhook("w")
+            self.assertEqual(connect.call_args.args[0], want)
 
     def test_wrong_options_are_rejected(self) -> None:
-        for server in ("localhost:8080", "ftp://x", "http://key@x", "http://x?store=a"):
+        for server in ("localhost:8080", "ftp://x", "http://key@x", "http://x?store=a", "", list[str]()):
             with self.assertRaises(ValueError):
                 Client(server)
         with self.assertRaises(ValueError):

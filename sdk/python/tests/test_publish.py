@@ -3,11 +3,12 @@ from __future__ import annotations
 import json
 from collections import Counter
 from datetime import datetime, timedelta, timezone
+from decimal import Decimal
 from typing import Any
 
 from edgerelay import BatchError, EdgerelayError, NewEvent, StreamMessage
 
-from .case import NodeTest
+from .case import NodeTest, WithAsyncClient
 from .node import LOST, Reply, Sent, answer, failure
 
 
@@ -51,6 +52,12 @@ class PublishTest(NodeTest):
         client.publish(id="a", event="order.created", data={"at": noon}, created_at=noon)
         sent = self.node.requests()[0]
         self.assertEqual((sent["created_at"], sent["data"]["at"]), 2 * ("2025-01-16T11:00:00+00:00",))
+
+    def test_numbers_are_read_as_decimals_only_on_request(self) -> None:
+        reply = Reply(200, b'{"data":{"data":{"total":19.90,"n":9007199254740993}}}')
+        for parse_float, total in ((None, "19.9"), (Decimal, "Decimal('19.90')")):
+            data = self.node.client(reply, parse_float=parse_float).request("GET", "/api/events/a")["data"]["data"]
+            self.assertEqual((repr(data["total"]), data["n"]), (total, 2**53 + 1))
 
     def test_receipt_has_the_warnings_about_the_event(self) -> None:
         warnings = [{"code": "large_body", "message": "m"}]
@@ -111,3 +118,7 @@ class PublishTest(NodeTest):
         self.assertEqual(self.node.sent[0].path, "/api/events/stream?event=order.%2A")
         self.assertEqual([sent.headers.get("Last-Event-ID") for sent in self.node.sent], [None, "2", "2", "3"])
         self.assertGreaterEqual(self.pauses[0], 1.5)
+
+
+class AsyncPublishTest(WithAsyncClient, PublishTest):
+    pass

@@ -6,6 +6,16 @@ from ._client import AsyncClient, Client
 from ._errors import BatchError, EdgerelayError
 from ._routes import *
 from ._stream import StreamMessage
+from ._verify import VerificationError, verify_webhook
 
-__all__ = ["AsyncClient", "BatchError", "Client", "EdgerelayError", "StreamMessage", "new_id"]
+__all__ = [
+    "AsyncClient",
+    "BatchError",
+    "Client",
+    "EdgerelayError",
+    "StreamMessage",
+    "VerificationError",
+    "new_id",
+    "verify_webhook",
+]
 __all__ += _routes.__all__

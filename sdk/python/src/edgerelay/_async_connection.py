@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from collections.abc import AsyncGenerator
-from contextlib import aclosing
+from collections.abc import AsyncGenerator, AsyncIterator
+from contextlib import AsyncExitStack, aclosing, asynccontextmanager
 
 from ._errors import EdgerelayError, unreachable
 from ._http import Request, Response, response_error
@@ -20,29 +20,35 @@ except ImportError as error:
 
 _FAULTS = (OSError, httpx.RequestError, anyio.EndOfStream)
 
-_MAX_REQUESTS = 32
-"""Further requests to a server wait here. In httpx's pool, each waiting request would slow down all others."""
+_MAX_REQUESTS = 100
+"""Further requests to a server wait for one of these."""
 
 
 class _Pool:
-    """The connections to one server. They belong to one event loop."""
+    """The connections to one server. They belong to one event loop.
 
-    def __init__(self, client: httpx.AsyncClient) -> None:
-        self.client, self.loop, self.slots = client, asyncio.get_running_loop(), asyncio.Semaphore(_MAX_REQUESTS)
+    Each has an httpx client of its own, because in a shared one the cost of a request grows with the connections.
+    """
+
+    def __init__(self) -> None:
+        self.loop, self.slots = asyncio.get_running_loop(), asyncio.Semaphore(_MAX_REQUESTS)
+        self.all: list[httpx.AsyncClient] = []
+        self.idle: list[httpx.AsyncClient] = []
 
 
 class AsyncConnections:
     """Sends requests with the user's httpx client, or with clients of its own."""
 
     def __init__(self, servers: Servers, client: httpx.AsyncClient | None) -> None:
-        self._ssl, self._given = servers.ssl_context, client
+        self._ssl = servers.ssl_context or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # without TLS, load no certificates
+        self._given = client
         self._pools: dict[Server, _Pool] = {}
 
     async def send(self, request: Request) -> Response:
         """Sends a request and reads its whole response, within its timeout."""
         try:
             with anyio.fail_after(request.timeout):
-                async with self._pool(request.server).slots, aclosing(await self._start(request)) as response:
+                async with self._pool(request.server).slots, self._open(request) as response:
                     return await _read(response)
         except _FAULTS as error:
             raise _unreachable(error) from error
@@ -50,12 +56,11 @@ class AsyncConnections:
     async def stream(self, request: Request) -> AsyncGenerator[bytes, None]:
         """Yields the body of a stream as it arrives. The request's timeout applies until the body starts."""
         try:
-            with anyio.fail_after(request.timeout):
-                response = await self._start(request, LONGEST_SILENCE)
-                if not is_stream(Response(response.status_code, response.headers, b"")):
-                    async with aclosing(response):
+            async with AsyncExitStack() as stack:
+                with anyio.fail_after(request.timeout):
+                    response = await stack.enter_async_context(self._open(request, LONGEST_SILENCE))
+                    if not is_stream(Response(response.status_code, response.headers, b"")):
                         raise response_error(await _read(response))
-            async with aclosing(response):
                 async for part in response.aiter_bytes():
                     yield part
         except _FAULTS as error:
@@ -68,32 +73,39 @@ class AsyncConnections:
         """Closes the connections, unless they belong to the user's client."""
         pools, self._pools = self._pools, {}
         for pool in pools.values():
-            if not self._given and pool.loop is asyncio.get_running_loop():
-                await pool.client.aclose()
+            for client in pool.all if pool.loop is asyncio.get_running_loop() else ():
+                await client.aclose()
 
-    async def _start(self, request: Request, silence: float | None = None) -> httpx.Response:
-        client, url = self._pool(request.server).client, request.server.url + request.target
-        timeout = httpx.Timeout(None, read=silence)
-        built = client.build_request(
-            request.method, url, content=request.body, headers=request.headers, timeout=timeout
-        )
-        return await client.send(built, stream=True, follow_redirects=False)
+    @asynccontextmanager
+    async def _open(self, request: Request, silence: float | None = None) -> AsyncIterator[httpx.Response]:
+        """Sends a request, and yields the response before its body has arrived."""
+        pool, url = self._pool(request.server), request.server.url + request.target
+        client = pool.idle.pop() if pool.idle else self._given
+        if not client:
+            pool.all.append(client := self._client(request.server))
+        try:
+            timeout = httpx.Timeout(None, read=silence)
+            built = client.build_request(
+                request.method, url, content=request.body, headers=request.headers, timeout=timeout
+            )
+            async with aclosing(await client.send(built, stream=True, follow_redirects=False)) as response:
+                yield response
+        finally:
+            pool.idle.append(client)
 
     def _pool(self, server: Server) -> _Pool:
         pool = self._pools.get(server)
         if not pool or pool.loop is not asyncio.get_running_loop():
-            pool = self._pools[server] = _Pool(self._given or self._client(server))
+            pool = self._pools[server] = _Pool()
         return pool
 
     def _client(self, server: Server) -> httpx.AsyncClient:
-        """Returns a client with the proxy and the certificates that `Client` uses, which httpx would find otherwise."""
+        """Returns a client with the proxy and the certificates that `Client` uses. httpx has other rules for both."""
         proxy = None
         if via := server.proxy:
             url = httpx.URL(scheme="https" if via.tls else "http", host=via.host, port=via.port)
             proxy = httpx.Proxy(url, headers=via.headers, ssl_context=self._ssl if via.tls else None)
-        verify = self._ssl or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # without TLS, load no certificates
-        limits = httpx.Limits(max_connections=None, max_keepalive_connections=None)
-        return httpx.AsyncClient(proxy=proxy, verify=verify, limits=limits, trust_env=False)
+        return httpx.AsyncClient(proxy=proxy, verify=self._ssl, trust_env=False)
 
 
 async def _read(response: httpx.Response) -> Response:
