@@ -51,7 +51,7 @@ func (c *collector) RoundTrip(*http.Request) (*http.Response, error) {
 }
 
 func (c *collector) exporter(t *testing.T) (*exporter, *strings.Builder) {
-	e, log := newExporter(t, "http://me:passw0rd@collector.example?key=s3cret", "OTEL_EXPORTER_OTLP_HEADERS=key=made-up-key")
+	e, log := newExporter(t, "http://me:passw0rd@collector.example?key=s3cret", general+"HEADERS=key=made-up-key")
 	e.client.Transport = c
 	return e, log
 }
