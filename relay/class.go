@@ -22,9 +22,10 @@ const (
 	ClassOverloaded
 	// ClassGone means that the receiver wants no more events.
 	ClassGone
-	// ClassUp means that the status was 2xx, although a rule has failed the attempt. The circuit breaker closes.
+	// ClassUp means that the status was 2xx, although a rule has failed the attempt, or that a mail has reached some of
+	// its recipients. The circuit breaker closes.
 	ClassUp
-	// ClassFinal means that a rule has given the delivery up.
+	// ClassFinal means that a rule has given the delivery up, or that a mail server has refused it permanently.
 	ClassFinal
 )
 
@@ -57,12 +58,12 @@ const SMTPError = "smtp_"
 // replies are temporary and 5xx replies are permanent.
 func SMTPClass(code int) Class {
 	switch {
-	case code == 421 || code == 452: // service not available, often for too many connections; insufficient storage
+	case code == 421 || code == 432 || code == 452: // too many connections (432 at Microsoft 365); insufficient storage
 		return ClassUnavailable | ClassOverloaded
 	case code >= 400 && code < 500:
 		return ClassUnavailable
 	case code >= 500:
-		return ClassRejected
+		return ClassRejected | ClassFinal
 	}
 	return 0
 }

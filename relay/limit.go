@@ -7,7 +7,7 @@ type Limit string
 const (
 	LimitInFlight Limit = "max_in_flight"
 	LimitRate     Limit = "rate_limit"
-	LimitHost     Limit = "host"  // --max-in-flight-per-host
+	LimitHost     Limit = "host"  // --max-in-flight-per-host, or --smtp-connections
 	LimitNode     Limit = "node"  // --max-in-flight
 	LimitShare    Limit = "share" // LimitHost or LimitNode, for those who must not learn where other tenants send to
 )

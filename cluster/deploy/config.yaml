@@ -110,6 +110,16 @@ data-dir: /var/lib/edgerelay
 # Sender of all mails. Default: the user of smtp-url, if that is an address.
 #smtp-from:
 
+# CA certificates (PEM) to verify the mail server with, instead of the system's.
+#smtp-ca:
+
+# Name with which the node greets the mail server. Default: the machine's name if it has a domain, or else its IP
+# address.
+#smtp-helo:
+
+# Maximum connections from this node to the mail server, for all webhooks together.
+#smtp-connections: 3
+
 # Let the egress proxy resolve host names. It must refuse private addresses itself. It gets requests to http:// URLs
 # without CONNECT, which Squid allows for port 443 only.
 #egress-proxy-resolves: false

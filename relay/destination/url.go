@@ -3,7 +3,6 @@ package destination
 import (
 	"fmt"
 	"net"
-	"net/mail"
 	"net/netip"
 	"net/url"
 	"strconv"
@@ -149,30 +148,12 @@ func isNumber(label string) bool {
 	return strings.Trim(label, "0123456789") == ""
 }
 
-// MailAddress returns the address of a URL such as mailto:ops@example.com. ok is false for other URLs.
-func MailAddress(raw string) (address string, ok bool) {
-	scheme, address, _ := strings.Cut(raw, ":")
-	if !strings.EqualFold(scheme, "mailto") {
-		return "", false
-	}
-	return address, true
-}
-
-// checkMailAddress accepts one address without a name.
-func checkMailAddress(address string) error {
-	parsed, err := mail.ParseAddress(address)
-	if err != nil || parsed.Name != "" || parsed.Address != address || len(address) > 254 {
-		return invalid("must have one address after mailto:, such as mailto:ops@example.com")
-	}
-	return nil
-}
-
 // StoredURL checks a webhook's URL and returns it as it is stored. It is percent-encoded, because earlier releases
 // reject a space, a backslash or a bare "%" when they deliver. Brackets are encoded only in requests, so that clients
 // find a URL such as /hook?tags[]=a as they wrote it.
 func StoredURL(typed string, requireHTTPS bool) (string, error) {
 	if address, ok := MailAddress(typed); ok {
-		if err := checkMailAddress(address); err != nil {
+		if _, err := ParseMailto(address); err != nil {
 			return "", err
 		}
 		return "mailto:" + address, nil

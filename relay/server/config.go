@@ -93,7 +93,7 @@ func (c *Config) wrongFlags() (all []error) {
 		{c.NodeID != "" && !relay.ValidNodeID(c.NodeID), "--node-id must be 1 to 64 characters of A-Z a-z 0-9 . _ -"},
 		{c.DebugAddr != "" && !loopback(c.DebugAddr), "--debug-addr must be a loopback address with a port: profiles contain secrets"},
 		{hasPort(c.HTTPAddr) && !loopback(c.HTTPAddr) && c.lacksAdminKey(), "--http-addr " + c.HTTPAddr + adminKeyRequired},
-	}, c.egressMistakes(), c.pluginLimits.mistakes(), c.clusterFlags.mistakes(), c.loadBalancerFlags.mistakes()) {
+	}, c.egressMistakes(), c.mailFlags.mistakes(), c.pluginLimits.mistakes(), c.clusterFlags.mistakes(), c.loadBalancerFlags.mistakes()) {
 		if m.made {
 			all = append(all, userinput.Mistake(m.message))
 		}

@@ -1,58 +1,24 @@
 package server_test
 
 import (
-	"bufio"
-	"fmt"
-	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/omnisales/edgerelay/relay/internal/deliver/mail/mailtest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-// takeMails starts an SMTP server that refuses the first mail. It returns the others.
+// takeMails starts an SMTP server that refuses the first mail. It returns what each connection has sent.
 func takeMails(t *testing.T) (address string, mails <-chan string) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	taken := make(chan string, 10)
-	go func() {
-		for n := 0; ; n++ {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			takeMail(c, n == 0, taken)
+	var refused atomic.Bool
+	return mailtest.Start(t, func(command string) string {
+		if strings.HasPrefix(command, "RCPT") && !refused.Swap(true) {
+			return "451 greylisted, try again"
 		}
-	}()
-	return l.Addr().String(), taken
-}
-
-func takeMail(c net.Conn, refuse bool, taken chan<- string) {
-	defer c.Close()
-	fmt.Fprint(c, "220 mail.example\r\n")
-	var mail strings.Builder
-	data := false
-	for lines := bufio.NewScanner(c); lines.Scan(); {
-		switch line := lines.Text(); {
-		case data && line == ".":
-			data = false
-			taken <- mail.String()
-			fmt.Fprint(c, "250 queued\r\n")
-		case data:
-			mail.WriteString(line + "\n")
-		case refuse && strings.HasPrefix(line, "RCPT"):
-			fmt.Fprint(c, "451 greylisted, try again\r\n")
-		case line == "DATA":
-			data = true
-			fmt.Fprint(c, "354 go on\r\n")
-		default:
-			fmt.Fprint(c, "250 ok\r\n")
-		}
-	}
+		return ""
+	})
 }
 
 // A webhook with an e-mail address sends each event as a mail. A refused one is sent again, and the log has the answer of
@@ -63,7 +29,7 @@ func TestEventsAreSentByMail(t *testing.T) {
 	n := servertest.Start(t, "--smtp-url", "smtp://"+address+"?tls=off", "--smtp-from", "alerts@example.com")
 	w := n.Subscribe(t, "mailto:ops@example.com", `,"retry":{"initial_delay_ms":10}`)
 	n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"order_id":"ord_7"}}`)
-	if mail := <-mails; !strings.Contains(mail, "To: <ops@example.com>\n") || !strings.Contains(mail, "Subject: order.created\n") || !strings.Contains(mail, "order_id: ord_7\n") {
+	if mail := strings.ReplaceAll(<-mails+<-mails, "\r", ""); !strings.Contains(mail, "To: <ops@example.com>\n") || !strings.Contains(mail, "Subject: order.created\n") || !strings.Contains(mail, "order_id: ord_7\n") {
 		t.Errorf("%s", mail)
 	}
 	var log []struct {
@@ -97,4 +63,15 @@ func TestErasureRemovesTheRepliesOfAMailServer(t *testing.T) {
 	if log := n.Must(t, 200, "GET", logs, "").Raw; strings.Contains(log, "greylisted") || !strings.Contains(log, `"smtp_451"`) {
 		t.Error(log)
 	}
+}
+
+func TestPermanentlyRefusedMailIsNotRetried(t *testing.T) {
+	t.Parallel()
+	address, _ := mailtest.Serve(t, "RCPT", "550 no such user")
+	n := servertest.Start(t, "--smtp-url", "smtp://"+address+"?tls=off", "--smtp-from", "alerts@example.com")
+	path := "/api/webhooks/" + n.Subscribe(t, "mailto:ops@example.com", "").ID
+	n.PublishOrder(t)
+	servertest.Eventually(t, "the failure, days before the end of the schedule", func() bool {
+		return strings.Contains(n.Must(t, 200, "GET", path+"/replay", "").Raw, "smtp_550: ops@example.com: no such user")
+	})
 }

@@ -281,6 +281,9 @@ func (n *Node) startEngine(context.Context) error {
 	})
 	n.onStop(func() {
 		client.Close()
+		if mailServer != nil {
+			mailServer.Close()
+		}
 		n.engine.Close()
 	})
 	return nil

@@ -69,6 +69,21 @@ test('a new webhook gets the retry schedule of a preset', async ({page, node}) =
   expect(webhook).toMatchObject({max_retries: 8, retry: {initial_delay_ms: 5000}});
 });
 
+test.describe('with a mail server', () => {
+  test.use({nodeFlags: {'smtp-url': 'smtp://mail.invalid', 'smtp-from': 'alerts@example.com'}});
+
+  test('a new mail webhook gets the defaults for mail', async ({page, node}) => {
+    await page.goto('/webhooks/create');
+    await fillNewWebhook(page, 'Ops', 'mailto:ops@example.com');
+    await expect(page.getByLabel('Retries').locator(':checked')).toHaveText('As the service needs (default)');
+    await page.getByRole('button', {name: 'Create Webhook'}).click();
+    await expect(page.locator('[data-secret]')).toBeVisible();
+    expect(await node.get('/api/webhooks')).toMatchObject([
+      {format: 'text', max_retries: 13, max_in_flight: 3, rate_limit: {per_second: 0.5}},
+    ]);
+  });
+});
+
 test('fields have a font size at which phones do not zoom in', async ({page}) => {
   await page.setViewportSize(phone);
   await page.goto('/webhooks/create');

@@ -18,7 +18,11 @@ import (
 // are masked.
 func requestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *exchange {
 	if to, ok := destination.MailAddress(w.URL); ok {
-		headers := map[string]string{"Content-Type": render.ContentType(render.Text), "To": to}
+		headers := map[string]string{"Content-Type": render.ContentType(render.Text)}
+		to, _, _ = strings.Cut(to, "?") // the query is masked
+		if m, err := destination.ParseMailto(to); err == nil {
+			headers["To"] = strings.Join(m.To, ", ")
+		}
 		return &exchange{URL: destination.MaskURL(w.URL), Headers: headers}
 	}
 	stamp, prefix := strconv.FormatInt(a.StartedAt/1000, 10), cmp.Or(settings.HeaderPrefix, relay.DefaultHeaderPrefix)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"reflect"
 	"slices"
 	"strings"
@@ -20,6 +21,7 @@ type webhookInput struct {
 	given    map[string]bool // names of the fields in the request
 	kept     map[string]bool // fields with the mask, which stands for a stored secret
 	retries  bool            // the request has retry settings
+	schedule []byte          // the field retry; nil: it was not given
 	warnings []relay.Warning
 
 	credentials *destination.TLSConfig // from the field tls, if it was given
@@ -40,11 +42,11 @@ func (in *webhookInput) read(body []byte) error {
 	if err := in.checkBatch(); err != nil {
 		return err
 	}
-	w := in.webhook
-	if in.create && !in.retries {
-		s := defaultRetry(&in.opt, in.tenant)
-		w.MaxRetries, w.Retry = s.MaxRetries, s.Retry
+	if err := in.readSchedule(); err != nil {
+		return err
 	}
+	in.applyDefaults(&was)
+	w := in.webhook
 	switch {
 	case strings.TrimSpace(w.Name) == "":
 		return relay.Invalid("name", "is required")
@@ -137,7 +139,8 @@ func (in *webhookInput) field(key string, raw []byte) error {
 		in.retries = true
 		return readInt(raw, key, &w.MaxRetries, 1, retry.MaxAttempts)
 	case "retry":
-		return in.retry(raw)
+		in.schedule = bytes.Clone(raw)
+		return nil
 	case "ordered":
 		if string(raw) == "null" {
 			w.Ordered = false

@@ -57,6 +57,7 @@ func FuzzWebhookBody(f *testing.F) {
 		`{"name":"n","url":"https://a.example/","events":["*"],"auth":` + basicAuth + `}`,
 		`{"name":"n","url":"https://a.example/","events":["*"],"auth":` + oauth2Auth + `}`,
 		`{"name":"n","url":"mailto:ops@example.com","events":["*"]}`,
+		`{"name":"n","url":"mailto:a@example.com,b@example.com?subject=a%20b","events":["*"]}`,
 	} {
 		f.Add([]byte(s))
 	}
@@ -90,7 +91,7 @@ func TestMailsAreText(t *testing.T) {
 	for _, c := range []struct{ body, format, err string }{
 		{`{"name":"n","url":"mailto:ops@example.com","events":["*"]}`, "text", ""},
 		{`{"format":"json"}`, "text", "invalid: format must be text"},
-		{`{"url":"mailto:Ops <ops@example.com>"}`, "text", "invalid: url must have one address"},
+		{`{"url":"mailto:Ops <ops@example.com>"}`, "text", "invalid: url must have addresses without names"},
 		{`{"url":"https://a.example/"}`, "", ""},
 	} {
 		changed := *w

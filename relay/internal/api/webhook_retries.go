@@ -18,13 +18,17 @@ func defaultRetry(opt *Options, tenant uint32) retry.Schedule {
 	return opt.DefaultRetry
 }
 
-// retry reads the retry schedule. max_retries overrides that of a preset.
-func (in *webhookInput) retry(raw []byte) error {
+// readSchedule reads the field retry. max_retries overrides that of a preset. The default preset depends on the URL and
+// the format, so all other fields must have been read.
+func (in *webhookInput) readSchedule() error {
+	if in.schedule == nil {
+		return nil
+	}
 	s := retry.Schedule{MaxRetries: in.webhook.MaxRetries, Retry: in.webhook.Retry}
-	given, err := readRetry(raw, &s, defaultRetry(&in.opt, in.tenant))
+	given, err := readRetry(in.schedule, &s, in.defaultsOf(serviceOf(in.webhook)).schedule)
 	in.retries = in.retries || given
 	in.webhook.Retry = s.Retry
-	if !in.given["max_retries"] { // otherwise it was read before
+	if !in.given["max_retries"] {
 		in.webhook.MaxRetries = s.MaxRetries
 	}
 	return err

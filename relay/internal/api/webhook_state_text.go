@@ -209,6 +209,8 @@ func describeLimit(r *request, c *condition) (reason, advice string) {
 		return "Deliveries wait, because events come faster than the limits of this webhook allow.", "They are sent in turn."
 	case limit == relay.LimitShare:
 		reason = part + "the requests that a node makes at once"
+	case limit == relay.LimitHost && serviceOf(w) == mailService:
+		reason, advice = part+"a node's --smtp-connections", "Raise it if the mail server can take more."
 	case limit == relay.LimitHost:
 		reason = part + "a node's --max-in-flight-per-host"
 	case limit == relay.LimitNode:

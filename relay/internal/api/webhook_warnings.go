@@ -72,7 +72,7 @@ func (in *webhookInput) warnAddress() {
 // warnFormat warns if a chat service would refuse the events, because it expects messages.
 func (in *webhookInput) warnFormat() {
 	t, err := destination.ParseURL(in.webhook.URL, false)
-	if err == nil && t.Host == "hooks.slack.com" && in.webhook.Format == "" && len(in.webhook.Plugins) == 0 {
+	if err == nil && t.Host == slackHost && in.webhook.Format == "" && len(in.webhook.Plugins) == 0 {
 		in.warn("format_refused", "format", "deliveries will fail: Slack refuses the JSON of events; set format to slack")
 	}
 }

@@ -84,12 +84,23 @@ func (c *capacity) full(ep *endpoint) bool { return c.reached(ep) != "" }
 // reached returns the limit of which an endpoint must leave the free slots to others, or "".
 func (c *capacity) reached(ep *endpoint) relay.Limit {
 	switch {
-	case c.exceeds(ep, ep.host, c.opt.MaxPerHost):
+	case c.exceeds(ep, ep.host, c.hostLimit(ep)):
 		return relay.LimitHost
 	case c.exceeds(ep, &c.node, c.opt.MaxInFlight):
 		return relay.LimitNode
 	}
 	return ""
+}
+
+// mailHost is the host of all webhooks with a mailto: URL, because they share one mail server.
+const mailHost = "mailto"
+
+// hostLimit returns how many requests may be in flight to an endpoint's host.
+func (c *capacity) hostLimit(ep *endpoint) int {
+	if ep.hostName == mailHost && c.opt.Mail != nil {
+		return c.opt.Mail.Connections()
+	}
+	return c.opt.MaxPerHost
 }
 
 // alone reports whether only one tenant exists.

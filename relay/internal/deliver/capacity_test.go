@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
 )
 
 // Webhooks whose receivers hang can't use all slots of the node, whether they send to one host or to many.
@@ -66,6 +67,32 @@ func startAll(e *Engine, d *Dispatcher, webhook uint32, n int) (started []*deliv
 func answer(e *Engine, dl *delivery) {
 	dl.lane.endpoint.prove(&relay.Outcome{})
 	e.finishDelivery(dl)
+}
+
+// Mail webhooks take turns at the mail server's connections, and HTTP webhooks don't wait for them.
+func TestMailWebhooksShareTheConnections(t *testing.T) {
+	for _, connections := range []int{1, 3} {
+		e, webhooks := newEngineWithoutWorkers(64, slices.Repeat([]relay.Webhook{{MaxInFlight: 64}}, 7)...)
+		e.opt.OneTenant = func() bool { return true }
+		e.opt.Mail, _ = mail.NewServer(mail.Options{URL: "smtp://mail.example", From: "a@example.com", Connections: connections})
+		d := e.leadPartition()
+		var sending []*delivery
+		for n := uint32(1); n <= 5; n++ {
+			webhooks[n].URL = fmt.Sprintf("mailto:%d@example.com", n)
+			sending = append(sending, startAll(e, d, n, 4)...)
+		}
+		if http := startAll(e, d, 6, 10); len(sending) != connections || len(http) != 10 {
+			t.Fatalf("%d mails and %d requests at once", len(sending), len(http))
+		}
+		var order []uint32
+		for ; len(sending) > 0 && len(sending) <= connections; sending = append(sending[1:], startAll(e, d, 6, 0)...) {
+			order = append(order, sending[0].lane.webhook)
+			answer(e, sending[0])
+		}
+		if len(order) != 20 || slices.Index(order, 5) > 10 {
+			t.Errorf("with %d connections, mails were sent for %v, and then %d at once", connections, order, len(sending))
+		}
+	}
 }
 
 // A customer's second webhook waits for its first one, behind many webhooks that hang. It starts when the first ends.

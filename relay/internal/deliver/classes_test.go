@@ -113,6 +113,7 @@ func TestEffectsOfSMTPReplies(t *testing.T) {
 		{"", 250, effects{succeeds: true}},
 		{mailtest.Greeting, 421, busy},
 		{"MAIL", 421, busy},
+		{".", 432, busy},
 		{"RCPT", 450, down},
 		{"MAIL", 451, down},
 		{"DATA", 452, busy},
@@ -126,7 +127,7 @@ func TestEffectsOfSMTPReplies(t *testing.T) {
 		{mailtest.Greeting, 250, effects{replays: true}}, // not a valid greeting, so no mail is sent
 	} {
 		address, _ := mailtest.Serve(t, c.command, fmt.Sprint(c.code, " because"))
-		server, err := mail.NewServer("smtp://"+address+"?tls=off", "", "alerts@example.com")
+		server, err := mail.NewServer(mail.Options{URL: "smtp://" + address + "?tls=off", From: "alerts@example.com"})
 		if err != nil {
 			t.Fatal(err)
 		}

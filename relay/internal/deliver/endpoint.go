@@ -91,6 +91,8 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 		name := ""
 		if t, err := destination.ParseURL(w.URL, false); err == nil {
 			name = t.Addr
+		} else if _, ok := destination.MailAddress(w.URL); ok {
+			name = mailHost
 		}
 		ep.engine.capacity.move(ep, name)
 		ep.proven = 0

@@ -44,21 +44,24 @@ function outageHint({max_retries, retry}) {
 }
 
 // RetryPreset selects a named schedule. Of a new webhook, value is the preset's name. Of an existing
-// webhook, current is its schedule, which may be a custom one.
-export function RetryPreset({value, current, onChange, error}) {
+// webhook, current is its schedule, which may be a custom one. forService means that a new webhook is for
+// mail or a chat service, whose default the node chooses.
+export function RetryPreset({value, current, forService, onChange, error}) {
   const {data: presets} = useApi('/api/retry-presets');
   if (!presets) return null; // a node of an older version has none
   const [byDefault, ...others] = presets;
-  const listed = others.filter(p => current || !isSame(p, byDefault));
+  const listed = others.filter(p => current || forService || !isSame(p, byDefault));
   const selected = current
     ? listed.find(p => isSame(p, current))
     : presets.find(p => p.name === (value || 'default')) || byDefault;
+  const schedule = current || (forService && selected === byDefault ? null : selected);
+  const usual = forService ? 'As the service needs' : capitalized(byDefault.description);
   const options = [
-    current ? ['', 'Custom'] : ['default', `${capitalized(byDefault.description)} (default)`],
+    current ? ['', 'Custom'] : ['default', `${usual} (default)`],
     ...listed.map(p => [p.name, capitalized(p.description)]),
   ];
-  return html`<${Field} label=${current ? 'Preset' : 'Retries'} error=${error} hint=${outageHint(current || selected)}>
+  return html`<${Field} label=${current ? 'Preset' : 'Retries'} error=${error} hint=${schedule && outageHint(schedule)}>
       <${Select} name="preset" value=${selected?.name || ''} options=${options}
         onChange=${name => onChange(presets.find(p => p.name === name))}/></>
-    ${!current && html`<${RetryPlan} attempts=${selected.max_retries} retry=${selected.retry}/>`}`;
+    ${!current && schedule && html`<${RetryPlan} attempts=${schedule.max_retries} retry=${schedule.retry}/>`}`;
 }

@@ -840,9 +840,10 @@ export interface NewWebhook {
   /** A name for people. At most 200 bytes. */
   name: string;
   /**
-   * The http or https URL that receives the events, without user name, password or fragment, or an e-mail address as
-   * `mailto:ops@example.com`. Path and query are sent as given; only characters that a URL can't contain are
-   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+   * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
+   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`. Path and query are sent as
+   * given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless
+   * the flag `--allow-destinations` allows them.
    */
   url: string;
   /** Your customer who owns the webhook. It receives only events that name this customer. It can't change. */
@@ -916,14 +917,17 @@ export interface NewWebhook {
   /** Maximum number of attempts, **including the first** (3 means 2 retries). */
   max_retries?: number;
   retry?: RetryInput;
-  /** Maximum rate of attempts; null for no limit. */
+  /**
+   * Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, 1 for Slack and 0.05 for
+   * Teams.
+   */
   rate_limit?: RateLimit | null;
   /**
    * If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the
    * whole object, and `{}` takes the defaults. Null for one event per request.
    */
   batch?: BatchLimitsInput | null;
-  /** Maximum number of attempts in progress at the same time. */
+  /** Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams. */
   max_in_flight?: number;
   /**
    * If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
@@ -1556,8 +1560,9 @@ export interface Retry {
 
 /**
  * The retry schedule of failed deliveries. A webhook that is created without `retry` and `max_retries` gets the default
- * schedule of the tenant (`GET /api/settings`), or else of the node (flag `--default-retry`). If you set only some of
- * the fields, the others get the defaults shown here.
+ * schedule of the tenant (`GET /api/settings`), or else of the node (flag `--default-retry`). If neither has set one,
+ * mail gets the preset `3d`, and Slack and Teams get `1h`. If you set only some of the fields, the others get the
+ * defaults shown here.
  */
 export interface RetryInput {
   /**
@@ -2009,9 +2014,10 @@ export interface Webhook {
   /** A name for people. At most 200 bytes. */
   name: string;
   /**
-   * The http or https URL that receives the events, without user name, password or fragment, or an e-mail address as
-   * `mailto:ops@example.com`. Path and query are sent as given; only characters that a URL can't contain are
-   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+   * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
+   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`. Path and query are sent as
+   * given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless
+   * the flag `--allow-destinations` allows them.
    */
   url: string;
   /**
@@ -2140,9 +2146,10 @@ export interface WebhookChange {
   /** A name for people. At most 200 bytes. */
   name?: string;
   /**
-   * The http or https URL that receives the events, without user name, password or fragment, or an e-mail address as
-   * `mailto:ops@example.com`. Path and query are sent as given; only characters that a URL can't contain are
-   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+   * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
+   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`. Path and query are sent as
+   * given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless
+   * the flag `--allow-destinations` allows them.
    */
   url?: string;
   /** Your customer who owns the webhook. It receives only events that name this customer. It can't change. */
@@ -2216,14 +2223,17 @@ export interface WebhookChange {
   /** Maximum number of attempts, **including the first** (3 means 2 retries). */
   max_retries?: number;
   retry?: RetryInput;
-  /** Maximum rate of attempts; null for no limit. */
+  /**
+   * Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, 1 for Slack and 0.05 for
+   * Teams.
+   */
   rate_limit?: RateLimit | null;
   /**
    * If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the
    * whole object, and `{}` takes the defaults. Null for one event per request.
    */
   batch?: BatchLimitsInput | null;
-  /** Maximum number of attempts in progress at the same time. */
+  /** Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams. */
   max_in_flight?: number;
   /**
    * If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
@@ -2283,9 +2293,10 @@ export interface WebhookWithSecret {
   /** A name for people. At most 200 bytes. */
   name: string;
   /**
-   * The http or https URL that receives the events, without user name, password or fragment, or an e-mail address as
-   * `mailto:ops@example.com`. Path and query are sent as given; only characters that a URL can't contain are
-   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+   * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
+   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`. Path and query are sent as
+   * given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless
+   * the flag `--allow-destinations` allows them.
    */
   url: string;
   /**

@@ -11,6 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -37,11 +38,17 @@ func (c *webhookCreateCmd) Run(ctx context.Context, s *cli.Session) error {
 	}
 	f.Name, f.URL, f.Events, f.Secret, f.Customer = c.Name, c.URL, c.Events, c.Secret, c.Customer
 	if f.Name == "" {
-		address := strings.TrimPrefix(c.URL, "mailto:")
+		address := c.URL
 		if _, rest, ok := strings.Cut(address, "://"); ok {
 			address = rest
 		}
 		f.Name, _, _ = strings.Cut(address, "/")
+		if to, ok := destination.MailAddress(c.URL); ok {
+			m, err := destination.ParseMailto(to)
+			if f.Name = "mail"; err == nil { // otherwise the node says what is wrong
+				f.Name = m.Recipients()[0]
+			}
+		}
 	}
 	return s.ShowWebhook(s.CreateWebhook(ctx, f))
 }

@@ -213,7 +213,7 @@ components:
           schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {allOf: [{$ref: '#/components/schemas/Webhook'}, {properties: {secret: false}}]}, warnings: {$ref: '#/components/schemas/Warnings'}}}
   schemas:
     WebhookName: {type: string, minLength: 1, maxLength: 200, pattern: '\S', description: A name for people. At most 200 bytes.}
-    WebhookUrl: {type: string, maxLength: 2048, pattern: '^([Hh][Tt][Tt][Pp][Ss]?://|[Mm][Aa][Ii][Ll][Tt][Oo]:)', description: "The http or https URL that receives the events, without user name, password or fragment, or an e-mail address as `mailto:ops@example.com`. Path and query are sent as given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.", examples: ['https://your-app.com/webhooks/orders']}
+    WebhookUrl: {type: string, maxLength: 2048, pattern: '^([Hh][Tt][Tt][Pp][Ss]?://|[Mm][Aa][Ii][Ll][Tt][Oo]:)', description: "The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`. Path and query are sent as given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.", examples: ['https://your-app.com/webhooks/orders']}
     Subscriptions:
       type: array
       minItems: 1
@@ -233,7 +233,7 @@ components:
     RetryInput:
       type: object
       additionalProperties: false
-      description: "The retry schedule of failed deliveries. A webhook that is created without `retry` and `max_retries` gets the default schedule of the tenant (`GET /api/settings`), or else of the node (flag `--default-retry`). If you set only some of the fields, the others get the defaults shown here."
+      description: "The retry schedule of failed deliveries. A webhook that is created without `retry` and `max_retries` gets the default schedule of the tenant (`GET /api/settings`), or else of the node (flag `--default-retry`). If neither has set one, mail gets the preset `3d`, and Slack and Teams get `1h`. If you set only some of the fields, the others get the defaults shown here."
       properties:
         preset: {enum: [default, guide, 1h, 1d, 3d], description: "A predefined schedule (`GET /api/retry-presets`) that sets the fields below and `max_retries`. Fields that you set as well take precedence. The webhook shows the resulting fields, not the preset's name."}
         initial_delay_ms: {type: integer, minimum: 0, maximum: 86400000, default: 1000}
@@ -376,9 +376,9 @@ components:
         timeout_seconds: {type: integer, minimum: 1, maximum: 120, default: 30, description: "Time limit of an attempt, from the DNS lookup to the response's status line. Headers and body may take up to one more second, and can't make the attempt fail."}
         max_retries: {type: integer, minimum: 1, maximum: 50, default: 3, description: "Maximum number of attempts, **including the first** (3 means 2 retries)."}
         retry: {$ref: '#/components/schemas/RetryInput'}
-        rate_limit: {anyOf: [{$ref: '#/components/schemas/RateLimit'}, {type: 'null'}], default: null, description: "Maximum rate of attempts; null for no limit."}
+        rate_limit: {anyOf: [{$ref: '#/components/schemas/RateLimit'}, {type: 'null'}], default: null, description: "Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, 1 for Slack and 0.05 for Teams."}
         batch: {anyOf: [{$ref: '#/components/schemas/BatchLimitsInput'}, {type: 'null'}], default: null, description: "If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the whole object, and `{}` takes the defaults. Null for one event per request."}
-        max_in_flight: {type: integer, minimum: 1, maximum: 1000, default: 64, description: Maximum number of attempts in progress at the same time.}
+        max_in_flight: {type: integer, minimum: 1, maximum: 1000, default: 64, description: "Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams."}
         ordered: {type: [boolean, 'null'], default: false, description: "If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were published. The next one follows when the previous delivery succeeded, was filtered or finally failed. Events without a key are not ordered. Replayed events keep their order among themselves."}
         auto_replay: {type: boolean, default: false, description: "If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver works."}
         plugins: {type: [array, 'null'], maxItems: 10, items: {$ref: '#/components/schemas/PluginUseInput'}, description: "The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one before. A plugin may appear more than once."}

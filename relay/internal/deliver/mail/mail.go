@@ -1,161 +1,166 @@
-// Package mail sends the events of webhooks that have an e-mail address instead of an http URL, through the operator's
-// SMTP server.
 package mail
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
+	"fmt"
+	"io"
 	"net"
+	"net/mail"
 	"net/textproto"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	gomail "github.com/wneessen/go-mail"
+	"github.com/wneessen/go-mail/smtp"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
-// Server is the SMTP server that takes the mails. Its fields don't change.
-type Server struct {
-	host    string
-	from    string
-	options []gomail.Option
-	tls     bool // the connection is encrypted from its start
-}
-
-// codeMail is the code of errors that have no SMTP status.
-const codeMail = "mail"
-
-// NewServer returns the server with an address such as smtp://user@mail.example.com:587. The connection is encrypted
-// with STARTTLS, or from its start with smtps://. Without encryption, ?tls=off must be in the address. A password may be
-// in the address too. from is the sender of all mails.
-func NewServer(address, password, from string) (*Server, error) {
-	u, err := url.Parse(address)
-	if err != nil || u.Hostname() == "" || u.Scheme != "smtp" && u.Scheme != "smtps" || strings.Trim(u.Path, "/") != "" {
-		return nil, errors.New("must be smtp://[user@]host:port, or smtps:// for port 465")
-	}
-	s := &Server{host: u.Hostname(), from: from}
-	port, policy := "587", gomail.TLSMandatory
-	switch tls := u.Query().Get("tls"); {
-	case u.Scheme == "smtps" && tls == "":
-		port, s.tls = "465", true
-		s.options = append(s.options, gomail.WithSSL())
-	case tls == "off" && u.Scheme == "smtp":
-		port, policy = "25", gomail.NoTLS
-	case tls != "":
-		return nil, errors.New("may have only ?tls=off, and only with smtp://")
-	}
-	if u.Port() != "" {
-		port = u.Port()
-	}
-	number, err := net.LookupPort("tcp", port)
-	if err != nil {
-		return nil, errors.New("has an invalid port")
-	}
-	s.options = append(s.options, gomail.WithPort(number), gomail.WithTLSPolicy(policy))
-	if name := u.User.Username(); name != "" {
-		if given, ok := u.User.Password(); ok {
-			password = given
-		}
-		if password == "" {
-			return nil, errors.New("has a user, but no password: set --smtp-password-file")
-		}
-		s.options = append(s.options, gomail.WithSMTPAuth(gomail.SMTPAuthAutoDiscover), gomail.WithUsername(name), gomail.WithPassword(password))
-	}
-	if s.from == "" && strings.Contains(u.User.Username(), "@") {
-		s.from = u.User.Username()
-	}
-	if err := gomail.NewMsg().From(s.from); err != nil {
-		return nil, errors.New("needs a sender: set --smtp-from to an address")
-	}
-	_, err = gomail.NewClient(s.host, s.options...)
-	return s, err
-}
-
 // Mail is one mail.
 type Mail struct {
-	To      string
-	ID      string // of the delivery; the same for each attempt, so that a mailbox can recognize a repeated mail
-	Text    []byte // the subject on the first line, then the body
+	*destination.Mailto
+	ID   string // of the delivery; the same for each attempt, so that a mailbox can recognize a repeated mail
+	Text []byte // its first line is the subject, unless Mailto has one
+	// Timeout applies until the mail is transmitted. From then on the server may deliver it, so giving up would cause a
+	// duplicate, and the reply may take ten minutes.
 	Timeout time.Duration
+	Test    bool // it is not retried and somebody waits, so Timeout also applies to that reply
 }
 
 // Send sends a mail. Like wire.Client.Do, it records the server's reply in resp. Its status is that of SMTP, such as
-// 250 or 550.
-func (s *Server) Send(m *Mail, resp *wire.Response) *wire.Error {
+// 250 or 550. taken reports whether the server has the mail. With an error, it has refused some of the recipients.
+func (s *Server) Send(m *Mail, resp *wire.Response) (taken bool, _ *wire.Error) {
 	*resp = wire.Response{} // without the server's address, which webhook owners should not learn
 	began := time.Now()
-	reply, err := s.send(m)
+	taken, reply, err := s.send(m)
 	resp.Duration = time.Since(began)
-	if err == nil {
-		resp.Status, resp.Body = 250, []byte(reply)
-		return nil
+	if err != nil {
+		return taken, describe(err, resp)
 	}
-	return describe(err, resp)
+	resp.Status, resp.Body = 250, []byte(reply)
+	return true, nil
 }
 
-func (s *Server) send(m *Mail) (reply string, err error) {
-	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
-	if err := errors.Join(msg.From(s.from), msg.To(m.To)); err != nil {
-		return "", err
+func (s *Server) send(m *Mail) (taken bool, reply string, err error) {
+	msg, err := s.compose(m)
+	if err != nil {
+		return false, "", err
 	}
-	subject, body, _ := strings.Cut(string(m.Text), "\n")
-	_, domain, _ := strings.Cut(s.from, "@")
+	ctx, cancel := context.WithTimeout(s.closed, m.Timeout)
+	defer cancel()
+	// The engine starts no more deliveries than there are connections, but test events don't pass its queues.
+	select {
+	case s.inUse <- struct{}{}:
+		defer func() { <-s.inUse }()
+	case <-ctx.Done():
+		return false, "", ctx.Err()
+	}
+	c, err := s.open(ctx)
+	if err != nil {
+		return false, "", err
+	}
+	defer c.end()
+	refused, err := c.envelope((&mail.Address{Address: s.from.Address}).String(), m.Recipients())
+	if err != nil {
+		return false, "", err
+	}
+	data, err := c.Data()
+	if err == nil {
+		_, err = msg.WriteTo(data)
+	}
+	if err == nil && !m.Test {
+		err = c.conn.SetDeadline(time.Now().Add(s.finalWait))
+	}
+	if err == nil {
+		err = data.Close()
+	}
+	if err != nil {
+		if _, replied := errors.AsType[*textproto.Error](err); !replied {
+			c.Client = nil // QUIT could end a mail that is incomplete
+		}
+		return false, "", err
+	}
+	if refused != nil {
+		refused.Msg = "the mail was sent, but not to " + refused.Msg
+		return true, "", refused
+	}
+	return true, data.(*smtp.DataCloser).ServerResponse(), nil
+}
+
+func (s *Server) compose(m *Mail) (*gomail.Msg, error) {
+	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
+	subject, body := m.Subject, string(m.Text)
+	if subject == "" {
+		subject, body, _ = strings.Cut(body, "\n")
+	}
 	msg.Subject(subject)
-	msg.SetMessageIDWithValue(m.ID + "@" + strings.Trim(domain, "> "))
+	msg.SetMessageIDWithValue(m.ID + s.from.Address[strings.LastIndexByte(s.from.Address, '@'):])
 	msg.SetDate()
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")
 	msg.SetBodyString(gomail.TypeTextPlain, body)
-	// The client applies its timeout to each phase: connecting, signing in, sending.
-	options := append(s.options[:len(s.options):len(s.options)], gomail.WithTimeout(max(m.Timeout/3, time.Second)))
-	var connection net.Conn
-	if !s.tls {
-		// The client doesn't close the connection if it can't be encrypted.
-		options = append(options, gomail.WithDialContextFunc(func(ctx context.Context, network, address string) (net.Conn, error) {
-			c, err := new(net.Dialer).DialContext(ctx, network, address)
-			connection = c
-			return c, err
-		}))
+	return msg, errors.Join(msg.From(s.from.String()), msg.To(m.To...), msg.Cc(m.Cc...))
+}
+
+// envelope names the sender and the recipients. If some of them are refused permanently, it returns these in refused,
+// and the others can get the mail. If one is refused temporarily, it fails, because the retry goes to all of them.
+func (c *session) envelope(from string, recipients []string) (refused *textproto.Error, err error) {
+	international := strings.ContainsFunc(from+strings.Join(recipients, ""), func(r rune) bool { return r > unicode.MaxASCII })
+	if ok, _ := c.Extension("SMTPUTF8"); international && !ok {
+		return nil, errors.New("the mail server does not offer SMTPUTF8, which addresses with non-ASCII characters need")
 	}
-	client, err := gomail.NewClient(s.host, options...)
-	if err != nil {
-		return "", err
+	c.SkipSMTPUTF8(!international)
+	if err := c.Mail(from); err != nil {
+		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), m.Timeout)
-	defer cancel()
-	defer func() {
-		if connection != nil {
-			connection.Close()
+	var later *textproto.Error
+	accepted := 0
+	for _, to := range recipients { // all of them, so that their greylisting ends at the same time
+		err := c.Rcpt("<" + to + ">")
+		switch reply, ok := errors.AsType[*textproto.Error](err); {
+		case err == nil:
+			accepted++
+		case !ok || reply.Code == 421: // the connection has ended
+			return nil, err
+		case reply.Code < 500:
+			later = cmp.Or(later, &textproto.Error{Code: reply.Code, Msg: to + ": " + reply.Msg})
+		case refused == nil:
+			refused = &textproto.Error{Code: reply.Code, Msg: to + ": " + reply.Msg}
+		default:
+			refused.Msg += "; " + to + ": " + reply.Msg
 		}
-	}()
-	if err = client.DialAndSendWithContext(ctx, msg); msg.IsDelivered() {
-		err = nil // only the end of the connection has failed
 	}
-	return msg.ServerResponse(), err
+	if later != nil || accepted == 0 {
+		return nil, cmp.Or(later, refused)
+	}
+	return refused, nil
 }
 
 // describe returns why a mail was not sent. If the server has replied, the reply is in resp.
 func describe(err error, resp *wire.Response) *wire.Error {
-	code, text := 0, err.Error()
-	var refused *gomail.SendError
-	var reply *textproto.Error
+	var (
+		reply       *textproto.Error
+		certificate *tls.CertificateVerificationError
+		connection  net.Error
+	)
 	switch {
-	case errors.As(err, &refused):
-		code, text = refused.ErrorCode(), refused.Error()
-		text, _, _ = strings.Cut(text, ", affected ")
 	case errors.As(err, &reply):
-		code, text = reply.Code, reply.Error()
-	}
-	if code != 0 {
-		resp.Status, resp.Body = code, []byte(text)
-		return wire.NewError(relay.SMTPError+strconv.Itoa(code), text)
-	}
-	var connection net.Error
-	if errors.As(err, &connection) || errors.Is(err, context.DeadlineExceeded) {
+		resp.Status, resp.Body = reply.Code, fmt.Appendf(nil, "%d %s", reply.Code, reply.Msg)
+		return wire.NewError(relay.SMTPError+strconv.Itoa(reply.Code), reply.Msg)
+	case errors.Is(err, errNoGreeting):
+		return wire.NewError(wire.CodeTimeout, err.Error())
+	case errors.As(err, &certificate):
+		return wire.NewError(wire.CodeTLS, "the mail server's certificate is not trusted (see --smtp-ca): "+certificate.Err.Error())
+	case errors.As(err, new(tls.RecordHeaderError)):
+		return wire.NewError(wire.CodeTLS, "the mail server did not answer with TLS; if its port expects STARTTLS, use smtp://")
+	case errors.As(err, &connection) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 		return wire.ErrorOf(err, "talking to the mail server")
 	}
-	return wire.NewError(codeMail, text)
+	return wire.NewError("mail", err.Error())
 }

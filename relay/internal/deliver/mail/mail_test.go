@@ -6,18 +6,50 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail/mailtest"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
-func send(t *testing.T, address, text string) (*wire.Response, *wire.Error) {
+func newServer(t *testing.T, opt Options) *Server {
 	t.Helper()
-	s, err := NewServer("smtp://"+address+"?tls=off", "", "edgerelay <alerts@example.com>")
+	opt.From = "edgerelay <alerts@example.com>"
+	s, err := NewServer(opt)
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(s.Close)
+	return s
+}
+
+func unencrypted(t *testing.T, address string) *Server {
+	t.Helper()
+	return newServer(t, Options{URL: "smtp://" + address + "?tls=off"})
+}
+
+// newMail returns a mail to what follows "mailto:" in a URL.
+func newMail(t *testing.T, to, text string) *Mail {
+	t.Helper()
+	m, err := destination.ParseMailto(to)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &Mail{Mailto: m, ID: "dlv_1", Text: []byte(text), Timeout: time.Minute}
+}
+
+// result sends a mail, and returns "sent" or the error.
+func result(s *Server, m *Mail) string {
+	if _, err := s.Send(m, &wire.Response{}); err != nil {
+		return err.String()
+	}
+	return "sent"
+}
+
+func send(t *testing.T, address, text string) (*wire.Response, *wire.Error) {
+	t.Helper()
 	resp := &wire.Response{}
-	return resp, s.Send(&Mail{To: "ops@example.com", ID: "dlv_1", Text: []byte(text), Timeout: 10 * time.Second}, resp)
+	_, err := unencrypted(t, address).Send(newMail(t, "ops@example.com", text), resp)
+	return resp, err
 }
 
 func TestMailHasSubjectAndText(t *testing.T) {
@@ -59,6 +91,7 @@ func TestRefusedMail(t *testing.T) {
 	}{
 		{"RCPT", "550 5.1.1 no such user", 550, "smtp_550: "},
 		{"MAIL", "451 4.3.0 try again later", 451, "smtp_451: "},
+		{".", "432 4.3.2 too many connections", 432, "smtp_432: "},
 	} {
 		address, _ := mailtest.Serve(t, c.command, c.reply)
 		resp, err := send(t, address, "A\n")
@@ -77,16 +110,128 @@ func TestRefusedMail(t *testing.T) {
 	}
 }
 
-// By default, nothing is sent to a server that doesn't encrypt.
-func TestServersMustEncrypt(t *testing.T) {
+func TestMailGoesToAllRecipients(t *testing.T) {
 	address, received := mailtest.Serve(t, "", "")
-	s, err := NewServer("smtp://"+address, "", "alerts@example.com")
-	if err != nil {
-		t.Fatal(err)
+	m := newMail(t, "a@x.example,%22b%40%22@x.example?cc=c@x.example,a@x.example&bcc=d@x.example&subject=Caf%C3%A9", "A\nB\n")
+	outcome, got := result(unencrypted(t, address), m), <-received
+	for want, n := range map[string]int{
+		"RCPT TO:": 4, `RCPT TO:<"b@"@x.example>`: 1, "RCPT TO:<d@x.example>": 1, "d@x.example": 1,
+		"\nTo: <a@x.example>, <\"b@\"@x.example>\r": 1, "\nCc: <c@x.example>, <a@x.example>\r": 1,
+		"\nSubject: =?UTF-8?q?Caf=C3=A9?=\r": 1, "\r\n\r\nA\r\nB\r\n": 1,
+	} {
+		if strings.Count(got, want) != n || outcome != "sent" {
+			t.Errorf("%s; want %q %d times in\n%s", outcome, want, n, got)
+		}
 	}
-	sendErr := s.Send(&Mail{To: "ops@example.com", Text: []byte("A\n"), Timeout: 10 * time.Second}, &wire.Response{})
-	if sendErr == nil || !strings.Contains(sendErr.Detail, "STARTTLS") || strings.Contains(<-received, "MAIL") {
-		t.Error(sendErr)
+}
+
+// A retry goes to all recipients, so nobody gets the mail while one of them is refused temporarily.
+func TestSomeRecipientsAreRefused(t *testing.T) {
+	for _, c := range []struct {
+		to, want string
+		taken    bool
+	}{
+		{"gone@x.example,ok@x.example", "smtp_550: the mail was sent, but not to gone@x.example: unknown", true},
+		{"gone@x.example", "smtp_550: gone@x.example: unknown", false},
+		{"gone@x.example,grey@x.example,ok@x.example", "smtp_450: grey@x.example: greylisted", false},
+	} {
+		address, received := mailtest.Start(t, func(command string) string {
+			return map[string]string{"RCPT TO:<gone@x.example>": "550 unknown", "RCPT TO:<grey@x.example>": "450 greylisted"}[command]
+		})
+		taken, err := unencrypted(t, address).Send(newMail(t, c.to, "A\n"), &wire.Response{})
+		if err == nil || err.String() != c.want || taken != c.taken || strings.Contains(<-received, "DATA") != c.taken {
+			t.Errorf("%s: %v, %v", c.to, taken, err)
+		}
+	}
+}
+
+func TestOnlyInternationalAddressesNeedSMTPUTF8(t *testing.T) {
+	for _, c := range []struct{ offers, to, result, sent string }{
+		{"SMTPUTF8", "jörg@x.example", "sent", "> SMTPUTF8\r\nRCPT TO:<jörg@x.example>"},
+		{"SMTPUTF8", "a@bücher.example", "sent", ">\r\nRCPT TO:<a@xn--bcher-kva.example>"},
+		{"HELP", "jörg@x.example", "does not offer SMTPUTF8", "QUIT"},
+	} {
+		address, received := mailtest.Serve(t, "EHLO", "250-mail.example\r\n250 "+c.offers)
+		got := result(unencrypted(t, address), newMail(t, c.to, "A\n"))
+		if sent := <-received; !strings.Contains(got, c.result) || !strings.Contains(sent, c.sent) {
+			t.Errorf("%s: %s\n%s", c.to, got, sent)
+		}
+	}
+}
+
+// The server may deliver a mail that it has got, so giving up then would cause a duplicate.
+func TestFinalReplyMayComeAfterTheTimeout(t *testing.T) {
+	t.Parallel()
+	for timeout := 100 * time.Millisecond; timeout < time.Minute; timeout *= 4 { // until the machine is fast enough
+		address, received := mailtest.Start(t, func(command string) string {
+			if command == "." {
+				<-time.After(timeout)
+			}
+			return ""
+		})
+		m := newMail(t, "ops@example.com", "A\n")
+		m.Timeout = timeout
+		if got := result(unencrypted(t, address), m); got == "sent" {
+			return
+		} else if strings.Contains(<-received, "\r\n.\r\n") {
+			t.Fatal(got)
+		}
+	}
+	t.Error("no mail was sent")
+}
+
+// hangsAt starts a server that never answers a command. reached tells when it has got the command.
+func hangsAt(t *testing.T, at string) (address string, reached <-chan bool) {
+	got := make(chan bool, 10)
+	address, _ = mailtest.Start(t, func(command string) string {
+		if command == at {
+			got <- true
+			<-t.Context().Done()
+		}
+		return ""
+	})
+	return address, got
+}
+
+func TestWaitForTheFinalReplyEnds(t *testing.T) {
+	t.Parallel()
+	address, reached := hangsAt(t, ".")
+	s, m := unencrypted(t, address), newMail(t, "ops@example.com", "A\n")
+	go func() { <-reached; s.Close() }()
+	if got := result(s, m); !strings.HasPrefix(got, "connection_") {
+		t.Errorf("when the node stops: %s", got)
+	}
+	s = unencrypted(t, address)
+	s.finalWait = time.Millisecond
+	if got := result(s, m); !strings.HasPrefix(got, "timeout") {
+		t.Errorf("after the longest wait: %s", got)
+	}
+	m.Test, m.Timeout = true, 100*time.Millisecond
+	if got := result(unencrypted(t, address), m); !strings.HasPrefix(got, "timeout") {
+		t.Errorf("with a test event: %s", got)
+	}
+}
+
+func TestFailedQuitDoesNotFailTheMail(t *testing.T) {
+	t.Parallel()
+	refuses, _ := mailtest.Serve(t, "QUIT", "421 closing")
+	hangsUp, _ := mailtest.Serve(t, "QUIT", mailtest.HangUp)
+	hangs, _ := hangsAt(t, "QUIT")
+	for _, address := range []string{refuses, hangsUp, hangs} {
+		if _, err := send(t, address, "A\n"); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestTestEventWaitsForAConnection(t *testing.T) {
+	address, reached := hangsAt(t, mailtest.Greeting)
+	s, m := unencrypted(t, address), newMail(t, "ops@example.com", "A\n")
+	go result(s, newMail(t, "ops@example.com", "A\n"))
+	<-reached
+	m.Test, m.Timeout = true, 50*time.Millisecond
+	if got := result(s, m); !strings.HasPrefix(got, "timeout") || len(reached) > 0 {
+		t.Errorf("%s, with %d more connections", got, len(reached))
 	}
 }
 
@@ -103,7 +248,7 @@ func TestServerAddresses(t *testing.T) {
 		{"mail.example.com:587", "", "a@example.com", "must be smtp://"},
 		{"smtp://mail.example.com?tls=maybe", "", "a@example.com", "may have only ?tls=off"},
 	} {
-		if _, err := NewServer(c.address, c.password, c.from); (err == nil) != (c.want == "") || err != nil && !strings.HasPrefix(err.Error(), c.want) {
+		if _, err := NewServer(Options{URL: c.address, Password: c.password, From: c.from}); (err == nil) != (c.want == "") || err != nil && !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%s: %v", c.address, err)
 		}
 	}

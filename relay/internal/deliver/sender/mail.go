@@ -2,6 +2,7 @@ package sender
 
 import (
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
@@ -10,7 +11,15 @@ import (
 type mailSender struct {
 	webhook *relay.Webhook
 	server  *mail.Server // nil: there is none
-	to      string
+	to      *destination.Mailto
+}
+
+func newMailSender(w *relay.Webhook, server *mail.Server, address string) *mailSender {
+	to, err := destination.ParseMailto(address)
+	if err != nil { // an earlier release has stored it, for which it was a plain address
+		to = &destination.Mailto{To: []string{address}}
+	}
+	return &mailSender{webhook: w, server: server, to: to}
 }
 
 // Send implements Sender.
@@ -22,15 +31,18 @@ func (s *mailSender) Send(m Message, b *Buffers) Result {
 		return noResponse(wire.NewError("mail", "this node has no mail server: start it with --smtp-url"), 0)
 	}
 	id := relay.DeliveryID(w.Store, m.OrderingKey, m.EventID, w.Ordinal)
-	err := s.server.Send(&mail.Mail{To: s.to, ID: id, Text: m.Body, Timeout: w.Timeout()}, resp)
+	taken, err := s.server.Send(&mail.Mail{Mailto: s.to, ID: id, Text: m.Body, Timeout: w.Timeout(), Test: m.Test}, resp)
 	if resp.Status == 0 {
 		return noResponse(err, resp.Duration)
 	}
 	r := Result{StatusCode: resp.Status, Duration: resp.Duration, ResponseBytes: len(resp.Body)}
 	if err == nil {
 		r.Class = relay.ClassAccepted
-	} else {
-		r.Class, r.Error = relay.SMTPClass(resp.Status), err.String()
+		return r
+	}
+	r.Class, r.Error = relay.SMTPClass(resp.Status), err.String()
+	if taken {
+		r.Class |= relay.ClassUp
 	}
 	return r
 }

@@ -14,8 +14,8 @@ import (
 // Sender sends messages to the receiver of one webhook. httpSender and mailSender implement it, and Preparer.Prepare
 // chooses between them.
 type Sender interface {
-	// Send makes one attempt, within the webhook's timeout. It leaves the response in b. Several workers may call it at
-	// the same time.
+	// Send makes one attempt, within the webhook's timeout (for an exception, see mail.Mail). It leaves the response in
+	// b. Several workers may call it at the same time.
 	Send(m Message, b *Buffers) Result
 }
 

@@ -54,7 +54,7 @@ func (p *Preparer) Prepare(w *relay.Webhook) (*Webhook, error) {
 	ready.settings = p.Settings(w.Store)
 	ready.Masker = destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) { return p.open(w, field, s) })
 	if to, ok := destination.MailAddress(w.URL); ok {
-		ready.Sender = &mailSender{webhook: w, server: p.Mail, to: to}
+		ready.Sender = newMailSender(w, p.Mail, to)
 		return ready, nil
 	}
 	h, err := p.newHTTPSender(w, ready.settings)

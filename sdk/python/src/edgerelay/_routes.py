@@ -858,9 +858,10 @@ class NewWebhook(TypedDict):
     name: str
     """A name for people. At most 200 bytes."""
     url: str
-    """The http or https URL that receives the events, without user name, password or fragment, or an e-mail address as
-    `mailto:ops@example.com`. Path and query are sent as given; only characters that a URL can't contain are
-    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+    """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
+    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`. Path and query are sent as
+    given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless the
+    flag `--allow-destinations` allows them.
     """
     customer: NotRequired[str | None]
     """Your customer who owns the webhook. It receives only events that name this customer. It can't change."""
@@ -923,13 +924,15 @@ class NewWebhook(TypedDict):
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: NotRequired[RetryInput]
     rate_limit: NotRequired[RateLimit | None]
-    """Maximum rate of attempts; null for no limit."""
+    """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, 1 for Slack and 0.05 for
+    Teams.
+    """
     batch: NotRequired[BatchLimitsInput | None]
     """If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces
     the whole object, and `{}` takes the defaults. Null for one event per request.
     """
     max_in_flight: NotRequired[int]
-    """Maximum number of attempts in progress at the same time."""
+    """Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams."""
     ordered: NotRequired[bool | None]
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
     published. The next one follows when the previous delivery succeeded, was filtered or finally failed. Events without
@@ -1536,8 +1539,9 @@ class Retry(TypedDict):
 
 class RetryInput(TypedDict):
     """The retry schedule of failed deliveries. A webhook that is created without `retry` and `max_retries` gets the
-    default schedule of the tenant (`GET /api/settings`), or else of the node (flag `--default-retry`). If you set only
-    some of the fields, the others get the defaults shown here.
+    default schedule of the tenant (`GET /api/settings`), or else of the node (flag `--default-retry`). If neither has
+    set one, mail gets the preset `3d`, and Slack and Teams get `1h`. If you set only some of the fields, the others get
+    the defaults shown here.
     """
 
     preset: NotRequired[Literal["default", "guide", "1h", "1d", "3d"]]
@@ -1961,9 +1965,10 @@ class Webhook(TypedDict):
     name: str
     """A name for people. At most 200 bytes."""
     url: str
-    """The http or https URL that receives the events, without user name, password or fragment, or an e-mail address as
-    `mailto:ops@example.com`. Path and query are sent as given; only characters that a URL can't contain are
-    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+    """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
+    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`. Path and query are sent as
+    given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless the
+    flag `--allow-destinations` allows them.
     """
     customer: str | None
     """Your customer who owns the webhook. It receives only events that name this customer. Null if it is your own; it
@@ -2078,9 +2083,10 @@ class WebhookChange(TypedDict):
     name: NotRequired[str]
     """A name for people. At most 200 bytes."""
     url: NotRequired[str]
-    """The http or https URL that receives the events, without user name, password or fragment, or an e-mail address as
-    `mailto:ops@example.com`. Path and query are sent as given; only characters that a URL can't contain are
-    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+    """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
+    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`. Path and query are sent as
+    given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless the
+    flag `--allow-destinations` allows them.
     """
     customer: NotRequired[str | None]
     """Your customer who owns the webhook. It receives only events that name this customer. It can't change."""
@@ -2143,13 +2149,15 @@ class WebhookChange(TypedDict):
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: NotRequired[RetryInput]
     rate_limit: NotRequired[RateLimit | None]
-    """Maximum rate of attempts; null for no limit."""
+    """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, 1 for Slack and 0.05 for
+    Teams.
+    """
     batch: NotRequired[BatchLimitsInput | None]
     """If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces
     the whole object, and `{}` takes the defaults. Null for one event per request.
     """
     max_in_flight: NotRequired[int]
-    """Maximum number of attempts in progress at the same time."""
+    """Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams."""
     ordered: NotRequired[bool | None]
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
     published. The next one follows when the previous delivery succeeded, was filtered or finally failed. Events without
@@ -2204,9 +2212,10 @@ class WebhookWithSecret(TypedDict):
     name: str
     """A name for people. At most 200 bytes."""
     url: str
-    """The http or https URL that receives the events, without user name, password or fragment, or an e-mail address as
-    `mailto:ops@example.com`. Path and query are sent as given; only characters that a URL can't contain are
-    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+    """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
+    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`. Path and query are sent as
+    given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless the
+    flag `--allow-destinations` allows them.
     """
     customer: str | None
     """Your customer who owns the webhook. It receives only events that name this customer. Null if it is your own; it
