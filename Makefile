@@ -79,6 +79,7 @@ slow: bin/edgerelay-$(PREVIOUS_RELEASE) ## Run the checks that take long or need
 	testdata/schemathesis/install
 	testdata/browser/install
 	testdata/kafka/install
+	testdata/postfix/install
 	TEST_PREVIOUS_RELEASE=$(abspath $<) $(call test-tagged,slow) -p 1
 	$(TEST) ./cluster/clustertest -run Simulation -sim.time 2m
 	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m
