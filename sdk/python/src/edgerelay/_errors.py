@@ -87,6 +87,7 @@ class BatchError(Exception):
 
 def unreachable(cause: BaseException, sent: bool = True) -> EdgerelayError:
     """Returns the error of a try without a whole response."""
-    error = EdgerelayError("unreachable", str(cause) or type(cause).__name__)
+    message = str(cause) or ("timed out" if isinstance(cause, TimeoutError) else type(cause).__name__)
+    error = EdgerelayError("unreachable", message)
     error.__cause__, error._sent = cause, sent
     return error
