@@ -1,6 +1,16 @@
 // A shop's program, which an end-to-end test compiles and runs with the packaged client.
 import assert from 'node:assert/strict';
-import {BatchError, Client, EdgerelayError, newId} from 'edgerelay';
+import {execFileSync} from 'node:child_process';
+import {once} from 'node:events';
+import {createServer} from 'node:http';
+import {createRequire} from 'node:module';
+import type {AddressInfo} from 'node:net';
+import {buffer} from 'node:stream/consumers';
+import {BatchError, Client, EdgerelayError, newId, VerificationError, verifyWebhook} from 'edgerelay';
+
+// Parts of it use CommonJS, and get the same classes.
+assert.equal(createRequire(import.meta.url)('edgerelay').EdgerelayError, EdgerelayError);
+execFileSync(process.execPath, ['--no-experimental-require-module', '--eval', "require('edgerelay')"]);
 
 const key = process.env['EDGERELAY_API_KEY'];
 const client = new Client({server: process.env['EDGERELAY_SERVER']!, key});
@@ -55,3 +65,25 @@ for await (const message of client.stream({event: 'order.shipped'})) {
 clearInterval(shipping);
 
 await client.deleteWebhook(webhook.id);
+
+// Its receiver verifies a delivery with each kind of signature. A long id keeps its digits.
+const receiver = createServer().listen(0, '127.0.0.1');
+await once(receiver, 'listening');
+const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
+const signed = await client.createWebhook({name: 'Refunds', url, events: ['order.cancelled'], signing: ['v1', 'v1a']});
+const delivered = once(receiver, 'request');
+const data = {order_id: 820982911946154508n, note: 'Größe'};
+const {id} = await client.publish({event: 'order.cancelled', data});
+const [request, response] = await delivered;
+const body = await buffer(request);
+response.writeHead(204, {Connection: 'close'}).end();
+receiver.close();
+for (const [headers, secret] of [
+  [request.headers, signed.secret],
+  [request.headers, signed.public_key],
+  [{...request.headers, 'webhook-signature': undefined}, signed.secret],
+]) {
+  assert.deepEqual((await verifyWebhook(body, headers, secret)).data, data);
+  await assert.rejects(verifyWebhook(`${body} `, headers, secret), VerificationError);
+}
+assert.deepEqual((await client.getEvent(id)).data, data);

@@ -12,7 +12,7 @@ export interface Options {
   key?: string | undefined;
   /** Selects a store for an admin key. Other keys belong to one store. */
   store?: string | undefined;
-  /** Limits each try of a call. Default: 30,000. `Infinity` sets no limit. */
+  /** Limits each try of a call. Default: 30,000. `Infinity` sets no limit. `publishBatch` gets at least 60 s. */
   timeoutMs?: number;
   /** How often a failed call is retried. By default it is retried for 30 s, and at least four times. */
   retries?: number;

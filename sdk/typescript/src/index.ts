@@ -6,3 +6,4 @@ export type {Fetch, Options} from './connection.js';
 export {BatchError, EdgerelayError} from './error.js';
 export type * from './routes.js';
 export type {StreamFilter, StreamMessage} from './stream.js';
+export {VerificationError, verifyWebhook, type VerifyOptions} from './verify.js';

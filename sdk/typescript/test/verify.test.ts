@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import {createHmac, generateKeyPairSync, sign} from 'node:crypto';
+import {test} from 'node:test';
+import {Webhook} from 'standardwebhooks';
+import {verifyWebhook} from '../src/index.js';
+
+const secretOf = (fill: string, bytes = 32) => `whsec_${Buffer.alloc(bytes, fill).toString('base64')}`;
+const [secret, other] = [secretOf('a'), secretOf('b')];
+const body = '{"name":"Zoë"}';
+const event = {name: 'Zoë'};
+
+/** Returns the headers with which the Standard Webhooks library signs a body. */
+function signed(text = body, age = 0) {
+  const at = Math.floor(Date.now() / 1_000) - age;
+  const signature = new Webhook(secret).sign('evt_1', new Date(at * 1_000), text);
+  return {'Webhook-Id': 'evt_1', 'webhook-timestamp': `${at}`, 'WEBHOOK-SIGNATURE': signature};
+}
+
+function refused(verified: Promise<unknown>, message: RegExp) {
+  return assert.rejects(verified, {name: 'VerificationError', message});
+}
+
+test('a signed request is verified, whatever form its body and headers have', async () => {
+  const headers = signed();
+  const entries = Object.entries(headers);
+  const lists = Object.fromEntries(entries.map(([name, value]) => [name, [value]]));
+  const getter = {get: (name: string) => new Headers(headers).get(name)};
+  for (const form of [headers, lists, getter, new Headers(headers), new Map(entries)]) {
+    assert.deepEqual(await verifyWebhook(body, form, secret), event);
+  }
+  for (const form of [Buffer.from(`--${body}`).subarray(2), new TextEncoder().encode(body).buffer]) {
+    assert.deepEqual(await verifyWebhook(form, headers, secret), event);
+  }
+  assert.equal(await verifyWebhook('<a/>', signed('<a/>'), secret), undefined);
+});
+
+test('one of several secrets must match one of several signatures', async () => {
+  const headers = signed();
+  headers['WEBHOOK-SIGNATURE'] = `v2,a v1,${'A'.repeat(43)}= ${headers['WEBHOOK-SIGNATURE']}`;
+  assert.deepEqual(await verifyWebhook(body, headers, [other, secret]), event);
+  await refused(verifyWebhook(body, headers, other), /no signature/);
+});
+
+test('a changed request is refused', async () => {
+  const headers = signed();
+  const signature = headers['WEBHOOK-SIGNATURE'];
+  await refused(verifyWebhook(`${body} `, headers, secret), /no signature/);
+  for (const change of [
+    {'Webhook-Id': 'evt_2'},
+    {'webhook-timestamp': `${Number(headers['webhook-timestamp']) + 1}`},
+    ...['v1,', signature.slice(0, -1), `${signature}A`].map(changed => ({'WEBHOOK-SIGNATURE': changed})),
+  ]) {
+    await refused(verifyWebhook(body, {...headers, ...change}, secret), /no signature/);
+  }
+  await refused(verifyWebhook(body, {}, secret), /has no header/);
+});
+
+test('the timestamp must be within the tolerance', async t => {
+  t.mock.method(Date, 'now', () => 1_800_000_000_000);
+  for (const age of [300, -300]) await verifyWebhook(body, signed(body, age), secret);
+  for (const age of [301, -301]) await refused(verifyWebhook(body, signed(body, age), secret), /timestamp/);
+  await verifyWebhook(body, signed(body, 301), secret, {tolerance: 301});
+  await refused(verifyWebhook(body, signed(), secret, {tolerance: NaN}), /timestamp/);
+});
+
+test('X-Webhook-Signature counts only without the Standard Webhooks headers', async () => {
+  const hex = (key: string) => createHmac('sha256', key).update(body).digest('hex');
+  const headers = {
+    'X-Webhook-Signature': hex(secret),
+    'X-Webhook-Signature-Next': hex(other),
+    'X-Webhook-Timestamp': signed()['webhook-timestamp'],
+  };
+  for (const key of [secret, other]) assert.deepEqual(await verifyWebhook(body, headers, key), event);
+  await refused(verifyWebhook(body, {...headers, ...signed()}, other), /no signature/);
+  await refused(verifyWebhook(body, {...headers, 'X-Webhook-Timestamp': ''}, secret), /timestamp/);
+});
+
+test('a public key verifies v1a, and is never the key of an HMAC', async () => {
+  const {publicKey, privateKey} = generateKeyPairSync('ed25519');
+  const raw = publicKey.export({type: 'spki', format: 'der'}).subarray(-32);
+  const key = `whpk_${raw.toString('base64')}`;
+  const headers = signed();
+  const message = Buffer.from(`evt_1.${headers['webhook-timestamp']}.${body}`);
+  headers['WEBHOOK-SIGNATURE'] = `v1a,! v1a,${sign(null, message, privateKey).toString('base64')}`;
+  assert.deepEqual(await verifyWebhook(body, headers, key), event);
+  headers['WEBHOOK-SIGNATURE'] = `v1,${createHmac('sha256', raw).update(message).digest('base64')}`;
+  await refused(verifyWebhook(body, headers, key), /no signature/);
+  const hex = createHmac('sha256', key).update(body).digest('hex');
+  const older = {'X-Webhook-Signature': hex, 'X-Webhook-Timestamp': headers['webhook-timestamp']};
+  await refused(verifyWebhook(body, older, key), /no signature/);
+});
+
+test('a parsed body or a bad secret is an error that says so', async () => {
+  await refused(verifyWebhook(event as never, signed(), secret), /express\.raw/);
+  for (const bad of ['', undefined, [], [secret, '']]) await refused(verifyWebhook(body, signed(), bad), /missing/);
+  for (const bad of ['whsec_', 'whpk_', secret.slice(6), secret.slice(0, -1), secretOf('a', 23), secretOf('a', 65)]) {
+    await refused(verifyWebhook(body, signed(), bad), /^secret must be/);
+  }
+});
