@@ -33,18 +33,22 @@ export async function answerOf(response: Response, fits?: Fits): Promise<Answer>
 
 /** Reads a response that has a plugin. */
 export async function pluginOf(response: Response): Promise<Uint8Array> {
-  const {headers} = response;
-  if (!response.ok || !/wasm|javascript|octet-stream/.test(headers.get('Content-Type') ?? '')) {
+  if (!response.ok || !/wasm|javascript|octet-stream/.test(response.headers.get('Content-Type') ?? '')) {
     throw responseError(response, await response.text());
   }
   const bytes = new Uint8Array(await response.arrayBuffer());
   if (bytes.length === 0) throw unexpected(response, 'the download is empty');
-  // The fetch of Node.js doesn't notice if such a body ends early.
-  const compressed = (headers.get('Content-Encoding') ?? 'identity') !== 'identity';
-  if (compressed || (!headers.has('Content-Length') && headers.get('Connection') === 'close')) {
+  if (hidesEarlyEnd(response)) {
     throw unexpected(response, 'the download may be incomplete, because it is compressed or has no length');
   }
   return bytes;
+}
+
+/** Reports whether the fetch of Node.js would take a part of this response's body for the whole. */
+function hidesEarlyEnd({headers, type}: Response): boolean {
+  if ((headers.get('Content-Encoding') ?? 'identity') !== 'identity') return true;
+  if (headers.has('Content-Length') || type === 'default') return false; // 'default' is not from the network
+  return !headers.has('Transfer-Encoding') || headers.get('Connection') === 'close';
 }
 
 function unexpected(response: Response, problem: string): EdgerelayError {
@@ -58,7 +62,12 @@ export function responseError(response: Response, text: string): EdgerelayError 
   const answer = parsed(text);
   const body: ErrorBody | undefined = answer?.success === false ? answer.error : undefined;
   if (body?.code) return new EdgerelayError(body.code, body.message, {...details, field: body.field, id: body.id});
-  const start = text.slice(0, 200).replace(/\s+/g, ' ').trim();
+  // An answer of the API that was cut may have a secret, such as a new key.
+  const start = text
+    .replace(/("success":\s*true).*/s, '$1')
+    .slice(0, 200)
+    .replace(/\s+/g, ' ')
+    .trim();
   const message = `HTTP ${response.status} is not an answer of edgerelay's API: ${JSON.stringify(start)}`;
   return new EdgerelayError(`http_${response.status}`, message, details);
 }

@@ -38,8 +38,8 @@ export class EdgerelayError extends Error {
       case 409:
         return this.retryAfter > 0; // the previous try is still in progress
       default:
-        // A status of success comes with a broken answer, so the outcome is unknown.
-        return this.status < 300 || [429, 502, 503, 504].includes(this.status);
+        // After a broken answer with a status of success, or a proxy's own error, the outcome is unknown.
+        return this.status < 300 || /^http_5/.test(this.code) || [429, 502, 503, 504].includes(this.status);
     }
   }
 }

@@ -15,14 +15,18 @@ export function toJson(value: unknown): string {
 }
 
 const longNumber = /(?:^|[:,[\s])-?\d{16}/;
-const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|[-\d][-+.\deE]*/g;
+const escapeQuoteOrNumber = /\\.|"|[-\d][-+.\deE]*/g; // a pattern for whole strings would overflow the stack
 
 /** Returns the value of a JSON text. A whole number that would lose digits is a BigInt. */
 export function fromJson(text: string): any {
   const value: unknown = JSON.parse(text);
   if (!longNumber.test(text)) return value;
   const marker = crypto.randomUUID();
-  const marked = text.replace(stringOrNumber, token => (losesDigits(token) ? `"${marker}${token}"` : token));
+  let inString = false;
+  const marked = text.replace(escapeQuoteOrNumber, token => {
+    if (token === '"') inString = !inString;
+    return !inString && losesDigits(token) ? `"${marker}${token}"` : token;
+  });
   if (marked === text) return value;
   return JSON.parse(marked, (_, v) =>
     typeof v === 'string' && v.startsWith(marker) ? BigInt(v.slice(marker.length)) : v,

@@ -11,8 +11,8 @@ export interface VerifyOptions {
 }
 
 /**
- * Checks that a request came from edgerelay. It returns the parsed body, or undefined if the body is not JSON. It throws
- * a `VerificationError` unless a signature matches.
+ * Checks that a request came from edgerelay. It returns the parsed body, or undefined if the body is not JSON. It
+ * throws a `VerificationError` unless a signature matches.
  *
  * It uses the Standard Webhooks headers, or X-Webhook-Signature if the request does not have them.
  *

@@ -47,6 +47,11 @@ test('an answer of a proxy is an error, too', async t => {
   await assert.rejects(client.getWebhook('w'), {code: 'http_404', message: /"<h1>Moved<\/h1>"/});
 });
 
+test('the error of a cut answer does not quote its secret', async t => {
+  const {client} = scripted(t, [() => new Response('{"success":true,"data":{"secret":"whsec_1')], {retries: 0});
+  await assert.rejects(client.rotateSecret('w'), (e: EdgerelayError) => e.temporary && !e.message.includes('whsec_1'));
+});
+
 test('a deletion whose first response was lost succeeds', async t => {
   const {client} = scripted(t, [lost, failure(404, 'not_found')]);
   await client.deleteWebhook('w');

@@ -24,6 +24,7 @@ export function scripted(t: TestContext, replies: Reply[], options: Options = {}
     sent.push(request);
     return replies[Math.min(sent.length, replies.length) - 1]!(request);
   };
+  t.mock.restoreAll(); // a mock of a mock would outlast the test
   let now = 0;
   t.mock.method(performance, 'now', () => now);
   const timer = (end: () => void, ms: number) => {
