@@ -69,7 +69,7 @@ assert message.event and message.event["matched"] == 1
 client.delete_webhook(webhook["id"])
 
 # Its receiver verifies a delivery.
-received = []
+received: list[object] = []
 
 
 class Receiver(BaseHTTPRequestHandler):
