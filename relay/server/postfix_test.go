@@ -82,7 +82,8 @@ func startPostfix(t *testing.T, mechanisms string, settings ...string) *postfix 
 	tls := httptest.NewTLSServer(nil) // for its certificate, which is valid for 127.0.0.1
 	tls.Close()
 	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: tls.Certificate().Raw})
-	key := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(tls.TLS.Certificates[0].PrivateKey))})
+	der := must(x509.MarshalPKCS8PrivateKey(tls.TLS.Certificates[0].PrivateKey))
+	key := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
 	p.run(t, "mkdir -p sasl data queue/pid queue/private queue/public queue/incoming queue/hold")
 	for name, text := range map[string]string{
 		"main.cf": mainCF + strings.Join(settings, "\n") + "\n", "master.cf": p.address + masterCF,
@@ -94,7 +95,8 @@ func startPostfix(t *testing.T, mechanisms string, settings ...string) *postfix 
 			t.Fatal(err)
 		}
 	}
-	p.run(t, "echo tea-time | saslpasswd2 -p -f sasl/users -u mail.example shop && chmod 755 . && chown -R daemon sasl data queue/*")
+	p.run(t, "echo tea-time | saslpasswd2 -p -f sasl/users -u mail.example shop")
+	p.run(t, "chmod 755 . && chown -R daemon sasl data queue/*")
 	if mechanisms == "" { // saslauthd ends its whole process group when it stops
 		p.start(t, "setsid saslauthd -d -n 0 -m $PWD/sasl -a rimap -O "+strings.Replace(checkPasswords(t), ":", "/", 1))
 	}
@@ -124,7 +126,9 @@ func checkPasswords(t *testing.T) (address string) {
 func (p *postfix) command(script string) *exec.Cmd {
 	c := exec.Command("sh", "-c", script)
 	c.Dir = p.dir
-	c.Env = []string{"MAIL_CONFIG=" + p.dir, "LD_LIBRARY_PATH=" + p.root + "/usr/lib/postfix", "PATH=" + p.root + "/usr/sbin:/usr/bin:/bin"}
+	c.Env = []string{
+		"MAIL_CONFIG=" + p.dir, "LD_LIBRARY_PATH=" + p.root + "/usr/lib/postfix", "PATH=" + p.root + "/usr/sbin:/usr/bin:/bin",
+	}
 	return c
 }
 
@@ -160,7 +164,8 @@ func (p *postfix) mails(t *testing.T) string {
 // node starts a node that sends through Postfix. url has %s for the address.
 func (p *postfix) node(t *testing.T, url string) *servertest.Node {
 	t.Helper()
-	return servertest.Start(t, "--smtp-url", fmt.Sprintf(url, p.address), "--smtp-from", "alerts@shop.example", "--smtp-ca", p.dir+"/ca.pem")
+	return servertest.Start(t, "--smtp-url", fmt.Sprintf(url, p.address),
+		"--smtp-from", "alerts@shop.example", "--smtp-ca", p.dir+"/ca.pem")
 }
 
 // testMail sends a test event to a new webhook, and returns the status code and the error.

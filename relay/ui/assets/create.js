@@ -43,7 +43,7 @@ const required = {
   events: 'Choose at least one event.',
 };
 
-const isMail = ({url}) => /^mailto:/i.test(url);
+const isMail = url => /^mailto:/i.test(url);
 
 const Head = ({children}) => html`<div>
   <p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p><h1>${children}</h1></div>`;
@@ -65,7 +65,7 @@ function CreateForm({onCreate}) {
   const [{customer = ''}] = useParams();
   const create = async ({customer, ...webhook}) => {
     requireFields(webhook, required);
-    if (isMail(webhook) && webhook.format === blank.format) webhook.format = 'text';
+    if (isMail(webhook.url) && webhook.format === blank.format) webhook.format = 'text';
     onCreate(await apiRequest('POST', '/api/webhooks', {...webhook, customer: customer.trim() || undefined}));
   };
   const form = useForm({...blank, customer}, create, {draft: 'a new webhook ' + customer});
@@ -100,7 +100,7 @@ function CreateForm({onCreate}) {
         ${picker}
       </div>
       <${RetryPreset} value=${values.retry?.preset} error=${errorOf('retry')}
-        forService=${isMail(values) || ['slack', 'teams'].includes(values.format)}
+        forService=${isMail(values.url) || ['slack', 'teams'].includes(values.format)}
         onChange=${({name}) => change({retry: name === 'default' ? undefined : {preset: name}})}/>
       <${AutoReplay} form=${form}/>
       ${form.error && html`<${ErrorNote} error=${form.error}/>`}

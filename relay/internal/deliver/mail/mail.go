@@ -156,7 +156,8 @@ func describe(err error, resp *wire.Response) *wire.Error {
 	case errors.Is(err, errNoGreeting):
 		return wire.NewError(wire.CodeTimeout, err.Error())
 	case errors.As(err, &certificate):
-		return wire.NewError(wire.CodeTLS, "the mail server's certificate is not trusted (see --smtp-ca): "+certificate.Err.Error())
+		return wire.NewError(wire.CodeTLS,
+			"the mail server's certificate is not trusted (see --smtp-ca): "+certificate.Err.Error())
 	case errors.As(err, new(tls.RecordHeaderError)):
 		return wire.NewError(wire.CodeTLS, "the mail server did not answer with TLS; if its port expects STARTTLS, use smtp://")
 	case errors.As(err, &connection) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
