@@ -63,7 +63,7 @@ func (s *Source) retrieve() (a answer, reason, retryAfter string) {
 		reason = answered + ": redirects are not followed, set auth.token_url to where it should go"
 	case resp.Status >= 400 && a.html:
 		reason = answered + " with an HTML page"
-	case resp.Status >= 400, a.code != "", a.token == "" && a.description != "":
+	case resp.Status >= 400, a.code != "": // the message of a success may have a token under another name
 		reason = answered + s.quote(a)
 	case resp.Truncated && !a.html:
 		reason = fmt.Sprintf("failed: protocol: the answer is incomplete or longer than %d bytes", wire.MaxBody)

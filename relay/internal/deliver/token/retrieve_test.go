@@ -91,7 +91,7 @@ func TestTokenErrors(t *testing.T) {
 		"empty":              {respond(200, ``), " sent an empty answer" + checkURL},
 		"text":               {respond(200, `s3cret/+`), " sent an answer that is not a JSON object or a form" + checkURL},
 		"invalid JSON":       {respond(200, `{"access_token":"a",}`), " sent invalid JSON"},
-		"other JSON":         {respond(200, `{"issuer":"a"}`), " sent no access_token" + checkURL},
+		"other JSON":         {respond(200, `{"token":"t0k","message":"Use t0k"}`), " sent no access_token" + checkURL},
 		"wrong type":         {respond(200, `{"access_token":{"value":"a"}}`), " sent an access_token that is empty or not a string"},
 		"not a bearer token": {respond(200, `{"access_token":"a","token_type":"DPoP"}`), " sent a token of the type dpop: set the client up for bearer tokens"},
 		"redirect":           {respond(307, ``), " answered 307: redirects are not followed, set auth.token_url to where it should go"},
