@@ -129,8 +129,7 @@ func TestChartNamesTheImage(t *testing.T) {
 		{"--set=image.tag=1.0@" + digest, ":1.0@" + digest, "1.0"},
 		{"--set=image.tag=1.0@sha256:old,image.digest=" + digest, ":1.0@" + digest, "1.0"},
 		{"--set=image.tag=_" + long + "-rc", ":_" + long + "-rc", long},
-		{"--set=image.tag=7", ":7", "7"},
-		{"--set-json=image.tag=20260131", ":20260131", "20260131"},
+		{"--set-string=image.tag=0123456", ":0123456", "0123456"},
 	} {
 		all := render(t, c.option, "--set="+reader("shop", "postgres"))
 		if n := strings.Count(all, " image: edgerelay"+c.image+"\n"); n != 3 {
@@ -139,6 +138,12 @@ func TestChartNamesTheImage(t *testing.T) {
 		if !strings.Contains(all, `app.kubernetes.io/version: "`+c.label+`"`) {
 			t.Errorf("%s: the label of the version is not %q", c.option, c.label)
 		}
+	}
+	// YAML reads this hash of a commit as the octal number 42798, which is another tag.
+	cmd := exec.Command("../../bin/helm", "template", "helm", "--values=-")
+	cmd.Stdin = strings.NewReader("image: {tag: 0123456}")
+	if out, _ := cmd.CombinedOutput(); !bytes.Contains(out, []byte("'/image/tag': got number, want string")) {
+		t.Errorf("a tag that is a number is not refused:\n%s", out)
 	}
 }
 

@@ -9,13 +9,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{- /* The image's tag without a digest. It is empty if a digest alone names the image. */ -}}
 {{- define "edgerelay.tag" -}}
-{{- $tag := .Values.image.tag | default "" -}}
-{{- /* Numbers in a file are floats: 1.0 can't be told from 1, and 20260131 would be printed with an exponent. */ -}}
-{{- if kindIs "float64" $tag -}}
-{{- if lt $tag 100.0 }}{{ fail "image.tag is a number: put it in quotes, or use --set-string" }}{{ end -}}
-{{- $tag = int64 $tag -}}
-{{- end -}}
-{{- $tag = regexReplaceAll "(@|^sha[0-9]+:).*" (toString $tag) "" -}}
+{{- $tag := regexReplaceAll "(@|^sha[0-9]+:).*" (.Values.image.tag | default "") "" -}}
 {{- if include "edgerelay.digest" . }}{{ $tag }}{{ else }}{{ $tag | default .Chart.AppVersion }}{{ end -}}
 {{- end }}
 
@@ -30,9 +24,8 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
 {{- define "edgerelay.labels" -}}
-{{- $version := regexReplaceAll "[^-._A-Za-z0-9]" (include "edgerelay.tag" .) "_" -}}
 {{ include "edgerelay.selector" . }}
-app.kubernetes.io/version: {{ $version | trunc 63 | trimAll "-._" | quote }}
+app.kubernetes.io/version: {{ include "edgerelay.tag" . | trunc 63 | trimAll "-._" | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
