@@ -142,7 +142,7 @@ func (c *Client) repeat(ctx context.Context, k call, r *retrier) (*page, *Error)
 		k.server = r.server()
 		p, err := c.try(ctx, k, idempotencyKey)
 		if err == nil && k.fits != nil && !k.fits(p.Raw) {
-			err = foreignError(p.status, p.Raw)
+			err = foreignError(p.status, nil)
 		}
 		if err == nil {
 			r.answered()

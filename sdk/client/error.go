@@ -130,11 +130,15 @@ func responseError(resp *http.Response, body []byte) *Error {
 	return e
 }
 
-// foreignError returns the error of a response that is not from the API. The message has the start of the body.
+// foreignError returns the error of a response that is not from the API. The message has the start of the body, unless
+// that may be a damaged response of the API with a new secret.
 func foreignError(status int, body []byte) *Error {
-	text := strings.Join(strings.Fields(string(body[:min(len(body), 200)])), " ")
-	return &Error{Status: status, Code: "http_" + strconv.Itoa(status),
-		Message: fmt.Sprintf("%d %s is not a response of edgerelay's API: %q", status, http.StatusText(status), text)}
+	message := fmt.Sprintf("%d %s is not a response of edgerelay's API", status, http.StatusText(status))
+	start := strings.Join(strings.Fields(string(body[:min(len(body), 200)])), " ")
+	if start != "" && !strings.Contains(start, `"success"`) {
+		message += ": " + strconv.Quote(start)
+	}
+	return &Error{Status: status, Code: "http_" + strconv.Itoa(status), Message: message}
 }
 
 func requestID(resp *http.Response) string { return resp.Header.Get("X-Request-Id") }

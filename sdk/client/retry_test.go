@@ -116,6 +116,13 @@ func TestBackupIsNotAProxysPage(t *testing.T) {
 	})
 }
 
+func TestErrorOfACutResponseHasNoSecret(t *testing.T) {
+	c, _ := scriptedWith(t, Options{Retries: -1}, answer(201, `{"success":true,"data":{"key":"erk_secret","na`))
+	if _, err := c.CreateKey(t.Context(), NewKey{}); err == nil || strings.Contains(err.Error(), "erk_") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestRedirects(t *testing.T) {
 	for _, c := range []struct {
 		status   int

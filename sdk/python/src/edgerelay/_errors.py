@@ -56,7 +56,9 @@ class EdgerelayError(Exception):
             return self.code == "unreachable" or self.code in _TEMPORARY_CODES
         if self.status == 409:
             return self.retry_after > 0  # the previous try is still in progress
-        return self.status < 300 or self.status in (429, 502, 503, 504)  # below 300, the answer was not the API's
+        if self.status < 300 or self.code.startswith("http_5"):
+            return True  # the answer was not the API's, so the outcome is unknown
+        return self.status in (429, 502, 503, 504)
 
     def _with_id(self, id: str) -> EdgerelayError:
         error = EdgerelayError(

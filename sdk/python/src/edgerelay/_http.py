@@ -70,7 +70,7 @@ def answer_of(response: Response, shape: type, parse_float: ParseFloat = None) -
 def response_error(response: Response) -> EdgerelayError:
     """Returns the error of a response that is not the expected one. It may come from a proxy instead of the API."""
     answer, status = parsed(response.body), response.status
-    error = answer.get("error") if isinstance(answer, dict) else None
+    error = answer.get("error") if isinstance(answer, dict) and answer.get("success") is False else None
     if 300 <= status < 400 and (location := response.headers.get("Location")):
         message = f"the server redirects to {location}, and redirects are not followed; use that address as the server"
         error = {"code": f"http_{status}", "message": message}

@@ -33,8 +33,8 @@ class Tries:
         self.server = servers.current
         """Gets the next try."""
         self.failures = 0
-        self.uncertain = False
-        """Whether a failed try may have taken effect."""
+        self.uncertain: EdgerelayError | None = None
+        """The error of the last try that may have taken effect."""
 
     def answered(self) -> None:
         """Makes later calls stay with the server of this try."""
@@ -47,11 +47,14 @@ class Tries:
         The delay starts at 100 ms and doubles with each pause, up to 5 s. Half of it is random.
         """
         if not error.temporary:
+            if self.uncertain and error.code.startswith("http_"):
+                raise self.uncertain  # a proxy's 404 doesn't say what became of that try
             self.answered()
             raise error
         now, busy = time.monotonic(), error.status in (409, 429) or (error.status, error.code) == (0, "overloaded")
         self.failures += 1
-        self.uncertain |= error._sent and error.status != 429
+        if error._sent and error.status != 429:
+            self.uncertain = error
         self._errors[self.server] = error, now
         if not busy:
             self._move_on()
