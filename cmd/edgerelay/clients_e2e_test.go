@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -10,64 +11,112 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-// The clients in TypeScript and Python can be packaged, and installed from the file into a new project. A program there
-// passes the type checker, and can use a node. So do the examples of the documentation.
+// clientProjects has a script for each language. It runs in a new project, with the programs of testdata/clients and the
+// samples of the documentation. Programs get a node with a key, and samples get one without, as in the quick start.
+var clientProjects = map[string]string{
+	"typescript": `
+		echo '{"type":"module"}' >package.json
+		npm pack --silent $SDK
+		npm install --silent ./edgerelay-0.0.0.tgz
+		$SDK/node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node \
+			--typeRoots $SDK/node_modules/@types *.ts
+		node story.js
+		node first_release.js
+		unset EDGERELAY_API_KEY EDGERELAY_SERVER
+		for sample in sample*.js sample*.cjs; do node $sample; done`,
+	"python": `
+		python3 -m pip --python $SDK/.venv/bin/python wheel --quiet --no-deps --no-build-isolation $SDK
+		python3 -m venv --without-pip .venv
+		python3 -m pip --python .venv/bin/python install --quiet --no-index edgerelay-0.0.0-py3-none-any.whl
+		.venv/bin/python story.py
+		.venv/bin/python first_release.py
+		# Only now does the project get httpx, which Client must not need.
+		echo $SDK/.venv/lib/python*/site-packages >$(echo .venv/lib/python*/site-packages)/extras.pth
+		$SDK/.venv/bin/mypy --strict --no-error-summary --python-executable .venv/bin/python \
+			story.py first_release.py sample*.py
+		unset EDGERELAY_API_KEY EDGERELAY_SERVER
+		for sample in sample*.py; do .venv/bin/python $sample; done`,
+	"go": `
+		unset EDGERELAY_API_KEY EDGERELAY_SERVER
+		for sample in $PWD/sample*.go; do go run -C $(dirname $SDK) $sample; done`,
+}
+
+// The clients can be packaged, and installed from the file into a new project. Programs there pass the type checker and
+// can use a node, also through a faulty network.
 func TestClients(t *testing.T) {
-	root, err := filepath.Abs("../..")
-	if err != nil {
+	projects := map[string]string{}
+	var all sync.WaitGroup
+	for language, script := range clientProjects {
+		dir := t.TempDir()
+		projects[language] = dir
+		all.Go(func() { t.Run(language, func(t *testing.T) { runClientProject(t, language, dir, script) }) })
+	}
+	if all.Wait(); t.Failed() {
+		return
+	}
+	python := filepath.Join(projects["python"], ".venv/bin/python")
+	testNetworkFaults(t, map[string]clientDriver{
+		"go":         driveGo,
+		"typescript": startDriver(t, projects["typescript"], "node", "driver.js"),
+		"python":     startDriver(t, projects["python"], python, "driver.py"),
+		"asyncio":    startDriver(t, projects["python"], python, "driver.py", "async"),
+	})
+}
+
+var (
+	clientSample = regexp.MustCompile("(?s)```(go|typescript|javascript|python)\n(.*?)```")
+	sampleTypes  = map[string]string{"go": "go", "typescript": "ts", "javascript": "cjs", "python": "py"}
+)
+
+func runClientProject(t *testing.T, language, dir, script string) {
+	root, _ := filepath.Abs("../..")
+	read := func(name string) string {
+		text, err := os.ReadFile(filepath.Join(root, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	key := filepath.Join(dir, "admin.key")
+	if err := os.WriteFile(key, []byte(servertest.AdminKey+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	readme, err := os.ReadFile(filepath.Join(root, "sdk/README.md"))
-	if err != nil {
-		t.Fatal(err)
+	quickStart := startNode(t, t.TempDir())
+	withKey := startNode(t, t.TempDir(), "--admin-key-file", key, "--allow-destinations", "127.0.0.0/8")
+	receiver := refusingPort(t)
+	local := strings.NewReplacer("http://127.0.0.1:8080", quickStart.URL, "https://hooks.example.com", withKey.URL,
+		"http://127.0.0.1:3000", receiver, "https://your-app.com", receiver)
+	write := func(name, text string) {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(local.Replace(text)), 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
-	for _, client := range []struct{ language, extension, commands string }{
-		{"typescript", "ts", `
-			npm pack --silent SDK
-			npm install --silent ./edgerelay-0.0.0.tgz
-			SDK/node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node --typeRoots SDK/node_modules/@types story.ts readme.ts
-			node story.js`},
-		{"python", "py", `
-			python3 -m pip --python SDK/.venv/bin/python wheel --quiet --disable-pip-version-check --no-deps --no-build-isolation SDK
-			python3 -m venv --without-pip .venv
-			python3 -m pip --python .venv/bin/python install --quiet --disable-pip-version-check --no-index edgerelay-0.0.0-py3-none-any.whl
-			SDK/.venv/bin/mypy --strict --no-error-summary --python-executable .venv/bin/python story.py readme.py
-			.venv/bin/python story.py`},
-	} {
-		t.Run(client.language, func(t *testing.T) {
-			t.Parallel()
-			dir := t.TempDir()
-			story, err := os.ReadFile(filepath.Join(root, "testdata/clients/story."+client.extension))
-			if err != nil {
-				t.Fatal(err)
-			}
-			_, example, _ := strings.Cut(string(readme), "```"+client.language+"\n")
-			example, _, found := strings.Cut(example, "```\n")
-			if !found {
-				t.Fatalf("sdk/README.md has no example in %s", client.language)
-			}
-			for name, text := range map[string]string{
-				"package.json": `{"type":"module"}`, "story." + client.extension: string(story), "readme." + client.extension: example, "admin.key": servertest.AdminKey + "\n",
-			} {
-				if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
-			n := startNode(t, t.TempDir(), "--admin-key-file", filepath.Join(dir, "admin.key"))
-			cmd := exec.CommandContext(t.Context(), "bash", "-ec", strings.ReplaceAll(client.commands, "SDK", filepath.Join(root, "sdk", client.language)))
-			cmd.Dir = dir
-			cmd.Env = append(os.Environ(), "EDGERELAY_API_KEY="+servertest.AdminKey, "EDGERELAY_SERVER="+n.URL, "EDGERELAY_BUSY_SERVER="+busyProxy(t, n.URL))
-			if out, err := cmd.CombinedOutput(); err != nil {
-				t.Errorf("%v\n%s", err, out)
-			}
-		})
+	programs, _ := os.ReadDir(filepath.Join(root, "testdata/clients"))
+	for _, program := range programs {
+		write(program.Name(), read("testdata/clients/"+program.Name()))
+	}
+	docs := read("relay/docs/clients.md") + read("sdk/typescript/README.md") + read("sdk/python/README.md")
+	for i, sample := range clientSample.FindAllStringSubmatch(docs, -1) {
+		write(fmt.Sprintf("sample%02d.%s", i, sampleTypes[sample[1]]), sample[2])
+	}
+	cmd := exec.CommandContext(t.Context(), "bash", "-ec", script)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "SDK="+filepath.Join(root, "sdk", language), "PIP_DISABLE_PIP_VERSION_CHECK=1",
+		"EDGERELAY_API_KEY="+servertest.AdminKey, "EDGERELAY_SERVER="+withKey.URL)
+	if language != "go" {
+		cmd.Env = append(cmd.Env, "EDGERELAY_BUSY_SERVER="+busyProxy(t, withKey.URL))
+	}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }
 

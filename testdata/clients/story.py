@@ -17,7 +17,7 @@ assert webhook["secret"].startswith("whsec_")
 assert client.change_webhook(webhook["id"], max_retries=5)["max_retries"] == 5
 
 # An event that is published again is accepted once.
-order: NewEvent = {"id": "order-789-created", "event": "order.created", "data": {"order_id": "ord_789"}}
+order: NewEvent = {"id": "order-788-created", "event": "order.created", "data": {"order_id": "ord_788"}}
 receipt = client.publish(**order)
 assert (receipt["matched"], receipt["duplicate"]) == (1, False)
 assert client.publish(**order)["duplicate"]
