@@ -19,22 +19,20 @@ type convoyAnswer[T any] struct {
 }
 
 type convoyPage[T any] convoyAnswer[struct {
-	Content    []T `json:"content"`
+	Content    optional[[]T] `json:"content"`
 	Pagination struct {
-		HasNext bool   `json:"has_next_page"`
+		HasNext *bool  `json:"has_next_page"`
 		Next    string `json:"next_page_cursor"`
 	} `json:"pagination"`
 }]
 
-func (p convoyPage[T]) rows() ([]T, string) {
-	if !p.Data.Pagination.HasNext {
-		return p.Data.Content, ""
-	}
-	return p.Data.Content, p.Data.Pagination.Next
+func (p convoyPage[T]) rows() (optional[[]T], string, bool) {
+	at := p.Data.Pagination
+	return p.Data.Content, at.Next, at.HasNext != nil && !*at.HasNext
 }
 
 type convoyEndpoint struct {
-	UID               string  `json:"uid"`
+	UID               string  `json:"uid" need:""`
 	Name              string  `json:"name"`
 	Title             string  `json:"title"` // the older name of name
 	URL               string  `json:"url"`
@@ -91,7 +89,7 @@ func ReadConvoy(ctx context.Context, s *Source, id string) (*Account, error) {
 	}
 	ofEndpoint := map[string][]checked[convoySubscription]{}
 	for _, b := range subscriptions {
-		if uid := b.value.Endpoint.UID; b.value.Type != "cli" {
+		if uid := cmp.Or(b.value.Endpoint.UID, b.value.EndpointID); b.value.Type != "cli" {
 			ofEndpoint[uid] = append(ofEndpoint[uid], b)
 		}
 	}
@@ -151,7 +149,7 @@ func plainSchema(raw json.RawMessage) json.RawMessage {
 }
 
 // urlTemplate matches a part of a URL that Convoy fills in for each event, such as {reference}.
-var urlTemplate = regexp.MustCompile(`(?i)(\{|%7B)\w+(\}|%7D)`)
+var urlTemplate = regexp.MustCompile(`(?i)(\{|%7B)[\w.-]+(\}|%7D)`)
 
 func (e *convoyEndpoint) webhook(subscriptions []checked[convoySubscription]) *Webhook {
 	w := &Webhook{ID: e.UID, Customer: e.OwnerID, Name: cmp.Or(e.Name, e.Title), Fields: client.WebhookFields{
@@ -165,6 +163,8 @@ func (e *convoyEndpoint) webhook(subscriptions []checked[convoySubscription]) *W
 		w.Fields.IsActive = new(false)
 	case "paused":
 		w.Fields.Paused = new(true)
+		w.leaveOut("a paused webhook keeps events and sends them later; to drop them, "+doUpdate+"--no-paused --no-active",
+			"Convoy drops the events of a paused endpoint")
 	}
 	if e.HTTPTimeout > maxTimeout {
 		w.leaveOut("make sure that the receiver answers within 120 seconds", "timeout of %.0f seconds", e.HTTPTimeout)

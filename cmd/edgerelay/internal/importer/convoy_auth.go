@@ -40,11 +40,9 @@ type convoyOAuth2 struct {
 
 func (a *convoyAuthentication) apply(w *Webhook) {
 	switch {
-	case a.Type == "api_key" && a.APIKey.Value == "":
-		w.withholdHeader(a.APIKey.Name)
 	case a.Type == "api_key":
 		w.setHeaders(map[string]string{a.APIKey.Name: a.APIKey.Value})
-	case a.Type == "basic_auth" && withheld(a.Basic.Password):
+	case a.Type == "basic_auth" && (withheld(a.Basic.Password) || placeholder.MatchString(a.Basic.Username)):
 		w.switchOff(doUpdate+"--basic-auth USER:PASSWORD", "password of the user %s, which Convoy does not return", a.Basic.Username)
 	case a.Type == "basic_auth":
 		w.Fields.Auth = &client.Auth{Type: "basic", Username: a.Basic.Username, Password: a.Basic.Password}

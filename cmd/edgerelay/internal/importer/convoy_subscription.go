@@ -12,6 +12,7 @@ type convoySubscription struct {
 	Type         string `json:"type" values:"api,cli"` // cli is for a developer's machine
 	Function     string `json:"function"`
 	DeliveryMode string `json:"delivery_mode" values:"at_least_once,at_most_once"`
+	EndpointID   string `json:"endpoint_id"`
 	Endpoint     struct {
 		UID string   `json:"uid"`
 		_   struct{} `harmless:"*"`
@@ -24,7 +25,7 @@ type convoySubscription struct {
 		Count int      `json:"count"`
 		_     struct{} `harmless:"duration"`
 	} `json:"rate_limit_config"`
-	_ struct{} `harmless:"name,project_id,endpoint_id,source_id,source_metadata,device_metadata"`
+	_ struct{} `harmless:"name,project_id,source_id,source_metadata,device_metadata"`
 	_ struct{} `harmless:"alert_config,retry_config,created_at,updated_at"` // --retry replaces retry_config
 
 	// rows has a row for each event type. If the server has such rows, they decide what is sent, and Config does not.

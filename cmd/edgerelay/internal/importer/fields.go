@@ -11,7 +11,13 @@ import (
 )
 
 // placeholder matches what an API returns instead of a secret, such as Convoy's [REDACTED] and Outpost's whse******.
-var placeholder = regexp.MustCompile(`(?i)[\[<(](redacted|hidden|masked|filtered)[\]>)]|^\W*(redacted|masked)\W*$|[*•]{3}|^[*•]+$`)
+var placeholder = regexp.MustCompile(`(?i)` + strings.Join([]string{
+	`(^|[\s/=])[\[<(](hidden|masked|filtered)[\]>)]`, // also within a value, but not in ?filter[hidden]=1
+	`(^|[\s\[<(])redacted|^\W*(hidden|masked)\W*$`,
+	`(^|\s)[\[<][a-z _-]+[\]>]$`,
+	`[*•●]{3}|^[*•●]{2}$|(^|[\s_-])x{4,}$`,
+	`…|\w\.\.\.|\.\.\.\w`,
+}, "|"))
 
 // withheld reports whether a source has not returned a secret.
 func withheld(secret string) bool { return secret == "" || placeholder.MatchString(secret) }
@@ -23,7 +29,7 @@ func (w *Webhook) setHeaders(headers map[string]string) {
 		case strings.EqualFold(name, "Content-Type") && value == "application/json": // every request has it
 		case relay.ReservedHeader(name) || !relay.ValidHeaderName(name) || !relay.ValidHeaderValue(value):
 			w.switchOff("make sure that the receiver does not need it", "header %s, which a webhook can't have", name)
-		case placeholder.MatchString(value):
+		case withheld(value):
 			w.withholdHeader(name)
 		default:
 			continue

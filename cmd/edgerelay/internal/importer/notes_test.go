@@ -46,7 +46,7 @@ func checkVariations(t *testing.T, ordinary map[string]string, read func(*Source
 			said += n.LeftOut + ": " + n.ToDo + "\n"
 		}
 		fields, _ := json.Marshal(w.fields)
-		if state != v.state || !strings.Contains(said, v.note) || (said == "") != (v.note == "") || strings.Contains(said, "s3cr3t") ||
+		if state != v.state || !strings.Contains(said, v.note) || (said == "") != (v.note == "") || strings.Contains(said+w.URL, "s3cr3t") ||
 			!strings.Contains(string(fields), v.fields) || strings.Contains(string(fields), "REDACTED") || strings.Contains(string(fields), "***") {
 			t.Errorf("%+v\nis %s\n%s%s", v, state, said, fields)
 		}
@@ -71,6 +71,10 @@ func TestSvixEndpointsChangeOnlyWithANote(t *testing.T) {
 		{list, types + ",", "", "blocked", "eventTypes is missing", ""},
 		{list, types, `"eventTypes":"a.b"`, "blocked", "eventTypes has an unexpected form", ""},
 		{list, types, `"eventTypes":null,"filterTypes":["a.b"]`, "blocked", "differs", ""},
+		{list, types, `"eventTypes":null,"filterTypes":[]`, "blocked", "differs", ""},
+		{list, "//", "//u:s3cr3t@", "left_out", "user name or password", ""},
+		{e + "headers", "{}", `{"X-Key":null}`, "off", "header X-Key", ""},
+		{e + "transformation", "", `{"code":"x","enabled":null}`, "blocked", "plugin", ""},
 		{list, types, `"eventTypes":[]`, "left_out", "no events", ""},
 		{list, types, `"eventTypes":["a-c"]`, "blocked", "event types that become a_c", ""},
 		{list, types, types + `,"token":"s3cr3t"`, "blocked", "--ignore token", ""},
@@ -99,6 +103,7 @@ func TestConvoyEndpointsChangeOnlyWithANote(t *testing.T) {
 	const p = "/api/v1/projects/p1"
 	const list, subs, rows = p + "/endpoints?perPage=100", p + "/subscriptions?perPage=100", p + "/subscriptions/b1/filters"
 	const times, on = `"created_at":"2026-01-05T10:00:00Z","updated_at":"2026-01-05T10:00:00Z"`, `"enabled_at":"2026-01-05T10:00:00Z"`
+	const last = `"pagination":{"has_next_page":false}}}`
 	const none, oauth = `"authentication":null`, `"authentication":{"type":"oauth2","oauth2":{"url":"https://id.io/t","client_id":"a",`
 	checkVariations(t, map[string]string{
 		p: `{"status":true,"message":"ok","data":{"uid":"p1","type":"outgoing","config":{"add_event_id_trace_headers":false,"disable_endpoint":false,
@@ -107,10 +112,10 @@ func TestConvoyEndpointsChangeOnlyWithANote(t *testing.T) {
 		list: `{"data":{"content":[{"uid":"e1","project_id":"p1","owner_id":"acme","url":"https://a.io/h","name":"Shop","description":"","status":"active",
 			"advanced_signatures":true,"secrets":[{"uid":"s","value":"new-s3cr3t","expires_at":null,"deleted_at":null,` + times + `}],` + none + `,
 			"content_type":"application/json","http_timeout":10,"rate_limit":0,"rate_limit_duration":0,"events":3,"cb_state":"closed","failure_rate":0.5,
-			"period_failure_rate":0.1,"success_count":9,"failure_count":1,"retry_count":1,"deleted_at":null,` + times + `}]}}`,
+			"period_failure_rate":0.1,"success_count":9,"failure_count":1,"retry_count":1,"deleted_at":null,` + times + `}],` + last,
 		subs: `{"data":{"content":[{"uid":"b1","name":"b","type":"api","project_id":"p1","function":null,"delivery_mode":"at_least_once",
 			"endpoint_metadata":{"uid":"e1","name":"Shop"},"source_metadata":null,"device_metadata":null,"deleted_at":null,` + times + `,
-			"filter_config":{"event_types":["a.b"],"filter":{"is_flattened":true,"headers":{},"body":{}}}}]}}`,
+			"filter_config":{"event_types":["a.b"],"filter":{"is_flattened":true,"headers":{},"body":{}}}}],` + last,
 		rows: `{"data":[{"uid":"f","subscription_id":"b1","event_type":"a.b",` + on + `,"headers":{},"body":{},"query":null,"path":null,"raw_body":{}}]}`,
 	}, func(s *Source) (*Account, error) { return ReadConvoy(t.Context(), s, "p1") }, []variation{
 		{state: "on", fields: `"X-Convoy-Idempotency-Key":"{id}"`},
@@ -128,6 +133,10 @@ func TestConvoyEndpointsChangeOnlyWithANote(t *testing.T) {
 		{list, none, oauth + `"client_secret":"s3cr3t","field_mapping":{"access_token":"jwt"}}}`, "off", "field_mapping.access_token", ""},
 		{list, none, `"mtls_client_cert":{"client_cert":"PEM","client_key":"[REDACTED]"}`, "off", "client certificate", ""},
 		{list, none, `"teams_webhook_url":"https://teams.io/s3cr3t"`, "on", "Teams", ""},
+		{list, none, `"authentication":{"type":"basic_auth","basic_auth":{"username":"[REDACTED]","password":"p"}}`, "off", "--basic-auth", ""},
+		{list, `"active"`, `"paused"`, "on", "drops the events", `"paused":true`},
+		{list, "/h", "/{order.id}", "off", "template {order.id}", ""},
+		{subs, `"endpoint_metadata":{"uid":"e1","name":"Shop"}`, `"endpoint_id":"e1"`, "on", "", `"events":["a.b"]`},
 		{list, `"active"`, `"suspended"`, "blocked", "status has the unknown value", ""},
 		{list, `"status":"active",`, "", "blocked", "status is missing", ""},
 		{list, "/h", "/{reference}", "off", "template {reference}", ""},
@@ -176,6 +185,7 @@ func TestOutpostDestinationsChangeOnlyWithANote(t *testing.T) {
 		{list, `"*"`, `"webhook.*"`, "on", "pattern", `"events":["webhook_added"]`},
 		{list, `"*"`, `"*.paid","user.created"`, "off", "matches none", `"events":["user.created"]`},
 		{list, `"*"`, `"*.paid"`, "left_out", "no events", ""},
+		{list, `["*"]`, `"order.created,user.created"`, "on", "", `"events":["order.created","user.created"]`},
 		{list, topics + ",", "", "blocked", "topics is missing", ""},
 		{list, `/h"}`, `/h","method":"PUT"}`, "blocked", "config.method", ""},
 		{list, `/h"}`, `/h","custom_headers":"{\"x-key\":\"abcd******\"}"}`, "off", "header x-key", ""},
@@ -184,6 +194,19 @@ func TestOutpostDestinationsChangeOnlyWithANote(t *testing.T) {
 		{list, secret, secret + `,"previous_secret":"old-s3cr3t","previous_secret_invalid_at":"2999-01-01T00:00:00Z"`, "off", "previous", "new-s3cr3t"},
 		{list, secret, secret + `,"previous_secret":"old-s3cr3t","previous_secret_invalid_at":"2001-01-01T00:00:00Z"`, "on", "", ""},
 	})
+}
+
+func TestPlaceholdersAreToldFromValues(t *testing.T) {
+	for want, values := range map[bool][]string{
+		true:  {"[REDACTED]", "REDACTED_KEY", "Bearer (hidden)", "HIDDEN", "[SECRET]", "<not shown>", "**", "ab●●●●", "sk_xxxxxxxx", "ab…yz", "ab...yz"},
+		false: {"*", "*/*", "[1,2]", "Pa55*x", "xxxxaGk", "hidden-door-7", "https://a.io/h?filter[hidden]=1", "https://a.io/redacted"},
+	} {
+		for _, value := range values {
+			if withheld(value) != want {
+				t.Errorf("withheld(%q) is not %v", value, want)
+			}
+		}
+	}
 }
 
 func TestTheCommandThatSwitchesOnKeepsFiltersAndDisabledEndpoints(t *testing.T) {

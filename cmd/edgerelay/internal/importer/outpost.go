@@ -15,13 +15,18 @@ import (
 )
 
 type outpostPage struct {
-	Models     []outpostTenant `json:"models"`
-	Pagination struct {
+	Models     optional[[]outpostTenant] `json:"models"`
+	Pagination *struct {
 		Next string `json:"next"`
 	} `json:"pagination"`
 }
 
-func (p outpostPage) rows() ([]outpostTenant, string) { return p.Models, p.Pagination.Next }
+func (p outpostPage) rows() (optional[[]outpostTenant], string, bool) {
+	if p.Pagination == nil {
+		return p.Models, "", false
+	}
+	return p.Models, p.Pagination.Next, p.Pagination.Next == ""
+}
 
 type outpostTenant struct {
 	ID string `json:"id"`
@@ -47,13 +52,13 @@ type outpostDestination struct {
 	_                struct{}          `harmless:"tenant_id,target,target_url,created_at,updated_at"`
 }
 
-// outpostTopics is a list of topics, or "*" for all.
+// outpostTopics is a list of topics, or a text with commas between them, such as "*" for all.
 type outpostTopics []string
 
 func (t *outpostTopics) UnmarshalJSON(raw []byte) error {
 	var one string
 	if json.Unmarshal(raw, &one) == nil && one != "" {
-		*t = outpostTopics{one}
+		*t = strings.Split(one, ",")
 		return nil
 	}
 	return json.Unmarshal(raw, (*[]string)(t))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -137,13 +138,17 @@ func bodyNote(dataOnly bool) Note {
 	return Note{LeftOut: "the form of the body: receivers get {id, event, created_at, data}", ToDo: "if they expect the data alone, import with --data-only"}
 }
 
+// userInfo matches a URL up to the end of its user name and password, which a report must not show.
+var userInfo = regexp.MustCompile(`^(\w+://)[^/?#]*@`)
+
 func newWebhookResult(w Webhook, types *types, s Settings) *WebhookResult {
 	f := &w.Fields
 	f.Customer, f.Events = w.Customer, types.subscribe(f.Events)
-	f.Name = shorten(cmp.Or(strings.TrimSpace(w.Name), host(f.URL)), maxName)
+	shown := userInfo.ReplaceAllString(f.URL, "$1")
+	f.Name = shorten(cmp.Or(strings.TrimSpace(w.Name), host(shown)), maxName)
 	f.Retry, f.Plugins = &client.RetryFields{Preset: s.Retry}, s.Plugins
 	r := &WebhookResult{
-		Result: New, SourceID: w.ID, Customer: w.Customer, Name: f.Name, URL: f.URL, Events: append([]string{}, f.Events...),
+		Result: New, SourceID: w.ID, Customer: w.Customer, Name: f.Name, URL: shown, Events: append([]string{}, f.Events...),
 		Reason: cmp.Or(w.Refused, fault(w.Customer, f)), Notes: []Note{},
 	}
 	if r.Reason != "" {

@@ -187,8 +187,8 @@ func (s *Source) refusal(path string, resp *http.Response, body []byte) error {
 
 // page is one page of a list.
 type page[T any] interface {
-	// rows returns the rows and the cursor of the next page, or "" after the last one.
-	rows() (list []T, next string)
+	// rows returns the rows and the cursor of the next page. last is set only if the page says that it is the last one.
+	rows() (list optional[[]T], next string, last bool)
 }
 
 // readPages reads a list to its end. cursor is the query parameter that selects a page.
@@ -199,9 +199,12 @@ func readPages[T any, P page[T]](ctx context.Context, s *Source, path string, qu
 		if err := s.get(ctx, path, query, &p); err != nil {
 			return nil, err
 		}
-		list, next := p.rows()
-		all = append(all, list...)
-		if next == "" {
+		list, next, last := p.rows()
+		if !list.present || !last && next == "" {
+			return nil, fmt.Errorf("the answer of %s has no list, or does not say where the list continues: check the URL and the server's version", s.URL+path)
+		}
+		all = append(all, list.value...)
+		if last {
 			return all, nil
 		}
 		if seen[next] {

@@ -15,17 +15,12 @@ import (
 )
 
 type svixPage[T any] struct {
-	Data     []T    `json:"data"`
-	Iterator string `json:"iterator"`
-	Done     bool   `json:"done"`
+	Data     optional[[]T] `json:"data"`
+	Iterator string        `json:"iterator"`
+	Done     bool          `json:"done"`
 }
 
-func (p svixPage[T]) rows() ([]T, string) {
-	if p.Done {
-		return p.Data, ""
-	}
-	return p.Data, p.Iterator
-}
+func (p svixPage[T]) rows() (optional[[]T], string, bool) { return p.Data, p.Iterator, p.Done }
 
 type svixApplication struct {
 	ID           string   `json:"id"`
@@ -161,7 +156,9 @@ func (e *svixEndpoint) webhook(app *svixApplication) *Webhook {
 
 func (e *svixEndpoint) subscribe(w *Webhook) {
 	types, older := e.EventTypes, e.FilterTypes
-	if types.present && older.present && !slices.Equal(slices.Sorted(slices.Values(types.value)), slices.Sorted(slices.Values(older.value))) {
+	same := (types.value == nil) == (older.value == nil) &&
+		slices.Equal(slices.Sorted(slices.Values(types.value)), slices.Sorted(slices.Values(older.value)))
+	if types.present && older.present && !same {
 		w.gaps = append(w.gaps, gap{"filterTypes", "differs from eventTypes"})
 	}
 	if !types.present {
@@ -205,15 +202,15 @@ func (s *Source) svixDetails(ctx context.Context, path string, w *Webhook) error
 		w.withholdHeader(name)
 	}
 	var transformation checked[struct { // Svix's open-source server has none
-		Code    string         `json:"code"`
-		Enabled optional[bool] `json:"enabled"`
-		_       struct{}       `harmless:"variables,updatedAt"`
+		Code    string   `json:"code"`
+		Enabled *bool    `json:"enabled"`
+		_       struct{} `harmless:"variables,updatedAt"`
 	}]
 	if _, err := s.getPart(ctx, path+"/transformation", "transformation", &transformation, &w.gaps); err != nil {
 		return err
 	}
 	w.gaps = append(w.gaps, within("transformation", transformation.gaps)...)
-	if t := transformation.value; t.Code != "" && (t.Enabled.value || !t.Enabled.present) {
+	if t := transformation.value; t.Code != "" && (t.Enabled == nil || *t.Enabled) {
 		w.block(doPlugin, "transformation")
 	}
 	return s.svixCredentials(ctx, path, w)

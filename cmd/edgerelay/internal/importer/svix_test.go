@@ -41,7 +41,7 @@ func TestSvix(t *testing.T) {
 	check(t, r, `
 		new invoice.paid <- invoice.paid {"description":"An invoice was paid","sample":{"id":"in_7"},"schema":{"type":"object","required":["id"],"properties":{"id":{"type":"string"}},"examples":[{"id":7},{"id":"in_7"}]}}
 		new user_created <- User-Created {}
-			name User-Created: publish it as user_created
+			name User-Created: publish it as user_created, which is also the name that receivers get
 		new old.type <- old.type {}
 		new ep_1 {"name":"Billing","url":"https://acme.com/hooks","customer":"acme","events":["invoice.paid","user_created"],"description":"[svix ep_1]","secret":"`+svixSecret+`","signature":{"preset":"svix"},"headers":{"X-Team":"a"},"channels":["eu"],"is_active":false,"filter":"false","retry":{"preset":"1d"},"rate_limit":{"per_second":50}}
 			rate limit of the application, 5 per second for all its endpoints: run edgerelay webhooks update WEBHOOK --rate-limit N for each webhook

@@ -38,7 +38,7 @@ func (ty *types) add(t Type) *TypeResult {
 	r := &TypeResult{Result: New, Name: typeName(t.Name), SourceName: t.Name, Notes: []Note{}}
 	ty.list, ty.bySource[t.Name] = append(ty.list, r), r
 	if r.Name != t.Name {
-		r.Notes = append(r.Notes, Note{LeftOut: "name " + t.Name, ToDo: "publish it as " + r.Name})
+		r.Notes = append(r.Notes, Note{LeftOut: "name " + t.Name, ToDo: "publish it as " + r.Name + ", which is also the name that receivers get"})
 	}
 	same := ty.byName[r.Name]
 	switch {
