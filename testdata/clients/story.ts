@@ -71,7 +71,7 @@ const receiver = createServer().listen(0, '127.0.0.1');
 await once(receiver, 'listening');
 const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
 const signed = await client.createWebhook({name: 'Refunds', url, events: ['order.cancelled'], signing: ['v1', 'v1a']});
-const delivered = once(receiver, 'request');
+const delivered = once(receiver, 'request', {signal: AbortSignal.timeout(60_000)});
 const data = {order_id: 820982911946154508n, note: 'Größe'};
 const {id} = await client.publish({event: 'order.cancelled', data});
 const [request, response] = await delivered;
