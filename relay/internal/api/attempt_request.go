@@ -18,8 +18,8 @@ import (
 // are masked.
 func requestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *exchange {
 	if to, ok := destination.MailAddress(w.URL); ok {
-		headers := map[string]string{"Content-Type": render.ContentType(render.Text)}
 		to, _, _ = strings.Cut(to, "?") // the query is masked
+		headers := map[string]string{"Content-Type": render.ContentType(render.Text), "To": to}
 		if m, err := destination.ParseMailto(to); err == nil {
 			headers["To"] = strings.Join(m.To, ", ")
 		}

@@ -29,7 +29,7 @@ func (in *webhookInput) format(raw []byte) error {
 func (in *webhookInput) checkMail(url string) error {
 	_, mails := destination.MailAddress(url)
 	switch {
-	case !mails || url == in.webhook.URL:
+	case !mails:
 		return nil
 	case in.principal.Customer != "": // they could send mails to anybody in the operator's name
 		return relay.Invalid("url", "must start with http:// or https://")

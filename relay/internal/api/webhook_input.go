@@ -221,6 +221,9 @@ func (in *webhookInput) url(raw []byte) error {
 		return err
 	}
 	in.kept["url"] = s != typed
+	if _, mails := destination.MailAddress(s); mails && s == in.webhook.URL {
+		return nil // earlier releases accepted addresses such as a#b@example.com
+	}
 	if s, err = destination.StoredURL(s, in.opt.RequireHTTPS); err != nil {
 		return err
 	}

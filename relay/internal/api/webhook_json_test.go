@@ -116,6 +116,29 @@ func TestMailsAreText(t *testing.T) {
 	}
 }
 
+// A client may send back the stored URL, even one from an earlier release. A customer can't change it.
+func TestStoredMailAddressMayStay(t *testing.T) {
+	r := testRequest(t)
+	r.principal.Customer = "acme"
+	for _, c := range []struct {
+		stored, given string
+		ok            bool
+	}{
+		{"a#b@x.example", "a#b@x.example", true},
+		{"a?b@x.example", "a?***", true},
+		{"a@x.example?cc=b@x.example", "a@x.example?***", true},
+		{"a@x.example?cc=b@x.example", "c@x.example?***", false},
+		{"a@x.example", "a@x.example?bcc=c@x.example", false},
+	} {
+		w := defaultWebhook()
+		w.Name, w.Events, w.URL = "n", []string{"*"}, "mailto:"+c.stored
+		err := (&webhookInput{request: r, webhook: w}).read([]byte(`{"url":"mailto:` + c.given + `"}`))
+		if (err == nil) != c.ok || w.URL != "mailto:"+c.stored {
+			t.Errorf("%+v: %s, %v", c, w.URL, err)
+		}
+	}
+}
+
 type sick struct{ well }
 
 func (sick) OfWebhook(uint32) relay.DeliveryHealth {
