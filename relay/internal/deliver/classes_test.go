@@ -119,11 +119,11 @@ func TestEffectsOfSMTPReplies(t *testing.T) {
 		{"DATA", 452, busy},
 		{"RCPT", 455, down},
 		{"RCPT", 410, down},
-		{"MAIL", 502, effects{}},
+		{"DATA", 502, effects{}},
 		{"RCPT", 503, effects{}},
-		{"MAIL", 504, effects{}},
+		{"RCPT", 504, effects{}},
 		{"RCPT", 550, effects{}},
-		{mailtest.Greeting, 554, effects{}},
+		{mailtest.Greeting, 554, effects{replays: true}}, // about the node, not about the mail
 		{mailtest.Greeting, 250, effects{replays: true}}, // not a valid greeting, so no mail is sent
 	} {
 		address, _ := mailtest.Serve(t, c.command, fmt.Sprint(c.code, " because"))

@@ -34,20 +34,35 @@ type Mail struct {
 	Test    bool // it is not retried and somebody waits, so Timeout also applies to that reply
 }
 
+// setupError is a failure before the first recipient is named. It concerns the node's settings or the server, and not
+// the mail.
+type setupError struct{ error }
+
+func (e setupError) Unwrap() error { return e.error }
+
 // Send sends a mail. Like wire.Client.Do, it records the server's reply in resp. Its status is that of SMTP, such as
-// 250 or 550. taken reports whether the server has the mail. With an error, it has refused some of the recipients.
-func (s *Server) Send(m *Mail, resp *wire.Response) (taken bool, _ *wire.Error) {
+// 250 or 550. The class is that of the reply, if there is one.
+func (s *Server) Send(m *Mail, resp *wire.Response) (relay.Class, *wire.Error) {
 	*resp = wire.Response{} // without the server's address, which webhook owners should not learn
 	began := time.Now()
 	taken, reply, err := s.send(m)
 	resp.Duration = time.Since(began)
-	if err != nil {
-		return taken, describe(err, resp)
+	if err == nil {
+		resp.Status, resp.Body = 250, []byte(reply)
+		return relay.ClassAccepted, nil
 	}
-	resp.Status, resp.Body = 250, []byte(reply)
-	return true, nil
+	failure := describe(err, resp)
+	class := relay.SMTPClass(resp.Status)
+	switch {
+	case taken:
+		class |= relay.ClassUp
+	case errors.As(err, new(setupError)), resp.Status == 530: // some servers ask for a login or TLS only at RCPT
+		class &^= relay.ClassRejected | relay.ClassFinal // the mail waits for the operator
+	}
+	return class, failure
 }
 
+// send reports in taken whether the server has the mail. With an error, the server has refused some recipients.
 func (s *Server) send(m *Mail) (taken bool, reply string, err error) {
 	msg, err := s.compose(m)
 	if err != nil {
@@ -64,7 +79,7 @@ func (s *Server) send(m *Mail) (taken bool, reply string, err error) {
 	}
 	c, err := s.open(ctx)
 	if err != nil {
-		return false, "", err
+		return false, "", setupError{err}
 	}
 	defer c.end()
 	refused, err := c.envelope((&mail.Address{Address: s.from.Address}).String(), m.Recipients())
@@ -111,13 +126,11 @@ func (s *Server) compose(m *Mail) (*gomail.Msg, error) {
 // envelope names the sender and the recipients. If some of them are refused permanently, it returns these in refused,
 // and the others can get the mail. If one is refused temporarily, it fails, because the retry goes to all of them.
 func (c *session) envelope(from string, recipients []string) (refused *textproto.Error, err error) {
-	international := strings.ContainsFunc(from+strings.Join(recipients, ""), func(r rune) bool { return r > unicode.MaxASCII })
-	if ok, _ := c.Extension("SMTPUTF8"); international && !ok {
-		return nil, errors.New("the mail server does not offer SMTPUTF8, which addresses with non-ASCII characters need")
-	}
-	c.SkipSMTPUTF8(!international)
+	// Many servers take non-ASCII addresses without offering SMTPUTF8, so the server decides.
+	all := from + strings.Join(recipients, "")
+	c.SkipSMTPUTF8(!strings.ContainsFunc(all, func(r rune) bool { return r > unicode.MaxASCII }))
 	if err := c.Mail(from); err != nil {
-		return nil, err
+		return nil, setupError{err}
 	}
 	var later *textproto.Error
 	accepted := 0

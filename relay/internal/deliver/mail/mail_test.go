@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail/mailtest"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
@@ -110,6 +111,32 @@ func TestRefusedMail(t *testing.T) {
 	}
 }
 
+// A refusal of the node ends when the operator has corrected its settings.
+func TestOnlyARefusalOfTheMailIsFinal(t *testing.T) {
+	for _, c := range []struct {
+		command, reply string
+		final          bool
+	}{
+		{mailtest.Greeting, "554 no service for you", false},
+		{"AUTH", "535 wrong password", false},
+		{"MAIL", "550 the sender is not yours", false},
+		{"RCPT", "530 sign in first", false},
+		{"RCPT", "550 no such user", true},
+		{".", "554 looks like spam", true},
+	} {
+		address, _ := mailtest.Start(t, func(command string) string {
+			verb, _, _ := strings.Cut(command, " ")
+			replies := map[string]string{"EHLO": "250-mail.example\r\n250 AUTH PLAIN", "AUTH": "235 ok"}
+			replies[c.command] = c.reply
+			return replies[verb]
+		})
+		class, err := unencrypted(t, "shop:tea-time@"+address).Send(newMail(t, "a@x.example", "A\n"), &wire.Response{})
+		if err == nil || err.Code != "smtp_"+c.reply[:3] || class.Has(relay.ClassFinal) != c.final {
+			t.Errorf("%s: %v, class %b", c.reply, err, class)
+		}
+	}
+}
+
 func TestMailGoesToAllRecipients(t *testing.T) {
 	address, received := mailtest.Serve(t, "", "")
 	m := newMail(t, "a@x.example,%22b%40%22@x.example?cc=c@x.example,a@x.example&bcc=d@x.example&subject=Caf%C3%A9", "A\nB\n")
@@ -138,22 +165,23 @@ func TestSomeRecipientsAreRefused(t *testing.T) {
 		address, received := mailtest.Start(t, func(command string) string {
 			return map[string]string{"RCPT TO:<gone@x.example>": "550 unknown", "RCPT TO:<grey@x.example>": "450 greylisted"}[command]
 		})
-		taken, err := unencrypted(t, address).Send(newMail(t, c.to, "A\n"), &wire.Response{})
+		class, err := unencrypted(t, address).Send(newMail(t, c.to, "A\n"), &wire.Response{})
+		taken := class.Has(relay.ClassUp)
 		if err == nil || err.String() != c.want || taken != c.taken || strings.Contains(<-received, "DATA") != c.taken {
 			t.Errorf("%s: %v, %v", c.to, taken, err)
 		}
 	}
 }
 
-func TestOnlyInternationalAddressesNeedSMTPUTF8(t *testing.T) {
-	for _, c := range []struct{ offers, to, result, sent string }{
-		{"SMTPUTF8", "jörg@x.example", "sent", "> SMTPUTF8\r\nRCPT TO:<jörg@x.example>"},
-		{"SMTPUTF8", "a@bücher.example", "sent", ">\r\nRCPT TO:<a@xn--bcher-kva.example>"},
-		{"HELP", "jörg@x.example", "does not offer SMTPUTF8", "QUIT"},
+func TestOnlyInternationalAddressesUseSMTPUTF8(t *testing.T) {
+	for _, c := range []struct{ offers, to, sent string }{
+		{"SMTPUTF8", "jörg@x.example", "> SMTPUTF8\r\nRCPT TO:<jörg@x.example>"},
+		{"SMTPUTF8", "a@bücher.example", ">\r\nRCPT TO:<a@xn--bcher-kva.example>"},
+		{"HELP", "jörg@x.example", ">\r\nRCPT TO:<jörg@x.example>"},
 	} {
 		address, received := mailtest.Serve(t, "EHLO", "250-mail.example\r\n250 "+c.offers)
 		got := result(unencrypted(t, address), newMail(t, c.to, "A\n"))
-		if sent := <-received; !strings.Contains(got, c.result) || !strings.Contains(sent, c.sent) {
+		if sent := <-received; got != "sent" || !strings.Contains(sent, c.sent) {
 			t.Errorf("%s: %s\n%s", c.to, got, sent)
 		}
 	}

@@ -31,18 +31,13 @@ func (s *mailSender) Send(m Message, b *Buffers) Result {
 		return noResponse(wire.NewError("mail", "this node has no mail server: start it with --smtp-url"), 0)
 	}
 	id := relay.DeliveryID(w.Store, m.OrderingKey, m.EventID, w.Ordinal)
-	taken, err := s.server.Send(&mail.Mail{Mailto: s.to, ID: id, Text: m.Body, Timeout: w.Timeout(), Test: m.Test}, resp)
+	class, err := s.server.Send(&mail.Mail{Mailto: s.to, ID: id, Text: m.Body, Timeout: w.Timeout(), Test: m.Test}, resp)
 	if resp.Status == 0 {
 		return noResponse(err, resp.Duration)
 	}
-	r := Result{StatusCode: resp.Status, Duration: resp.Duration, ResponseBytes: len(resp.Body)}
-	if err == nil {
-		r.Class = relay.ClassAccepted
-		return r
-	}
-	r.Class, r.Error = relay.SMTPClass(resp.Status), err.String()
-	if taken {
-		r.Class |= relay.ClassUp
+	r := Result{Class: class, StatusCode: resp.Status, Duration: resp.Duration, ResponseBytes: len(resp.Body)}
+	if err != nil {
+		r.Error = err.String()
 	}
 	return r
 }
