@@ -95,7 +95,8 @@ func (s *faultSuite) runFaults(language string, drive clientDriver) {
 				continue
 			}
 			s.run(drive, title, call, nil, succeeds, name, "sound")
-			if call == "publish" && !f.hangs && s.proxy.count("sound/"+title, 0) == 2 && s.proxy.count(name+"/"+title, 0) > 1 {
+			faulty, sound := s.proxy.count(name+"/"+title, 0), s.proxy.count("sound/"+title, 0)
+			if call == "publish" && !f.hangs && sound == 2 && faulty > 1 {
 				s.t.Errorf("%s: the second call did not start with the server that had answered", title)
 			}
 		}
@@ -119,7 +120,8 @@ func (f fault) reported(r clientResult) bool {
 }
 
 // run makes a call with a server for each of the faults, and checks its results with right.
-func (s *faultSuite) run(drive clientDriver, title, call string, retries *int, right func(clientResult) bool, with ...string) {
+func (s *faultSuite) run(drive clientDriver, title, call string, retries *int, right func(clientResult) bool,
+	with ...string) {
 	c := clientCall{Call: call, Retries: retries, TimeoutMS: 30_000, Args: s.args(title, call)}
 	if call == "publish" && retries != nil { // a second call would start with another server
 		c.Args = c.Args[:1]

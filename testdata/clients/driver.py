@@ -66,7 +66,8 @@ async def run(client, call, args, results):
 async def main():
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(8))
     for command in map(json.loads, sys.stdin):
-        options = {"server": command["server"], "retries": command.get("retries"), "timeout": command["timeout_ms"] / 1000}
+        timeout = command["timeout_ms"] / 1000
+        options = {"server": command["server"], "retries": command.get("retries"), "timeout": timeout}
         client = AsyncClient(**options) if is_async else Client(**options, collect=command["call"] == "collected")
         results = []
         try:
