@@ -90,11 +90,9 @@ var faults = map[string]fault{
 	"login-page":  {answer: page(200, "text/html", "<h1>Sign in</h1>\n\n")},
 	"empty":       {answer: page(200, "application/json", "")},
 	"no-content":  {answer: page(204, "application/json", "")},
-	"other-json":  {answer: page(200, "application/json", `{"data":{}}`)},
+	"other-json":  {answer: page(200, "application/json", `{"data":{}}`), except: "create delete"},
 	"a-list":      {answer: page(200, "application/json", `{"success":true,"data":[]}`), except: "list"},
-	"other-receipt": {except: "create delete",
-		answer: page(202, "application/json", `{"success":true,"data":{"id":"x","event":"order.created","matched":0}}`)},
-	"not-found": {answer: page(404, "application/json", `{"error":{"code":"not_found","message":"?"}}`), permanent: true},
+	"not-found":   {answer: page(404, "application/json", `{"message":"no route"}`), permanent: true},
 
 	"301": redirect(301), "302": redirect(302), "303": redirect(303), "307": redirect(307), "308": redirect(308),
 }

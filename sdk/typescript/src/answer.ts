@@ -18,40 +18,18 @@ export type Fits = (data: any) => boolean;
 
 export const isObject: Fits = data => typeof data === 'object' && data !== null && !Array.isArray(data);
 
-export function isReceiptOf(id: string): Fits {
-  return data => data?.id === id && !('error' in data);
-}
+export const isReceipt: Fits = data => typeof data?.id === 'string' && !('error' in data);
 
 /** Reads a response. It throws unless the response is a whole, successful answer of the API whose data fits. */
 export async function answerOf(response: Response, fits?: Fits): Promise<Answer> {
   const text = await response.text();
   const answer = response.ok ? parsed(text) : undefined;
-  if (answer?.success !== true || answer.data === undefined) throw responseError(response, text);
+  if (answer?.data === undefined || answer.success === false) throw responseError(response, text);
   if (fits && !fits(answer.data)) throw unexpected(response, 'the answer does not fit the request');
   return answer;
 }
 
-/** Reads a response that has a plugin. */
-export async function pluginOf(response: Response): Promise<Uint8Array> {
-  if (!response.ok || !/wasm|javascript|octet-stream/.test(response.headers.get('Content-Type') ?? '')) {
-    throw responseError(response, await response.text());
-  }
-  const bytes = new Uint8Array(await response.arrayBuffer());
-  if (bytes.length === 0) throw unexpected(response, 'the download is empty');
-  if (hidesEarlyEnd(response)) {
-    throw unexpected(response, 'the download may be incomplete, because it is compressed or has no length');
-  }
-  return bytes;
-}
-
-/** Reports whether the fetch of Node.js would take a part of this response's body for the whole. */
-function hidesEarlyEnd({headers, type}: Response): boolean {
-  if ((headers.get('Content-Encoding') ?? 'identity') !== 'identity') return true;
-  if (headers.has('Content-Length') || type === 'default') return false; // 'default' is not from the network
-  return !headers.has('Transfer-Encoding') || headers.get('Connection') === 'close';
-}
-
-function unexpected(response: Response, problem: string): EdgerelayError {
+export function unexpected(response: Response, problem: string): EdgerelayError {
   const message = `${problem}; check the proxies between the client and edgerelay`;
   return new EdgerelayError('unexpected_answer', message, detailsOf(response));
 }
@@ -59,9 +37,10 @@ function unexpected(response: Response, problem: string): EdgerelayError {
 /** Returns the error of an unsuccessful response. It may come from a proxy instead of the API. */
 export function responseError(response: Response, text: string): EdgerelayError {
   const details = detailsOf(response);
-  const answer = parsed(text);
-  const body: ErrorBody | undefined = answer?.success === false ? answer.error : undefined;
-  if (body?.code) return new EdgerelayError(body.code, body.message, {...details, field: body.field, id: body.id});
+  const body: ErrorBody | undefined = parsed(text)?.error;
+  if (typeof body?.code === 'string') {
+    return new EdgerelayError(body.code, body.message, {...details, field: body.field, id: body.id});
+  }
   // An answer of the API that was cut may have a secret, such as a new key.
   const start = text
     .replace(/("success":\s*true).*/s, '$1')

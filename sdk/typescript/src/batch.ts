@@ -1,8 +1,8 @@
-import {answerOf, isReceiptOf, type BatchElement} from './answer.js';
-import {post, within, type Connection} from './connection.js';
+import {isReceipt, type Answer, type BatchElement} from './answer.js';
+import type {Parts} from './call.js';
 import {BatchError, EdgerelayError} from './error.js';
 import {toJson} from './json.js';
-import {Tries} from './retry.js';
+import {Tries, type Servers} from './retry.js';
 import type {NewEvent, Receipt} from './routes.js';
 
 /** The limits of one request. */
@@ -23,8 +23,8 @@ export function newId(): string {
 
 /** Publishes events in as few requests as possible, one after the other. */
 export class Batch {
-  readonly #connection: Connection;
-  readonly #timeoutMs: number;
+  readonly #post: (parts: Parts) => Promise<Answer>;
+  readonly #servers: Servers;
   readonly #signal: AbortSignal | undefined;
   readonly #results: (Receipt | EdgerelayError)[] = [];
   #items: Item[] = [];
@@ -32,9 +32,9 @@ export class Batch {
   /** An error that later requests would get, too. */
   #stop: EdgerelayError | undefined;
 
-  constructor(connection: Connection, timeoutMs: number, signal: AbortSignal | undefined) {
-    this.#connection = connection;
-    this.#timeoutMs = timeoutMs;
+  constructor(post: (parts: Parts) => Promise<Answer>, servers: Servers, signal: AbortSignal | undefined) {
+    this.#post = post;
+    this.#servers = servers;
     this.#signal = signal;
   }
 
@@ -56,15 +56,15 @@ export class Batch {
     this.#items = [];
     this.#bytes = 0;
     let left = items.filter(item => !item.result);
-    const send = async ({server}: Tries) => {
-      await this.#send(server, left);
+    const send = async (tries: Tries) => {
+      await this.#send(tries, left);
       left = left.filter(item => item.result instanceof EdgerelayError && item.result.temporary);
       const errors = left.map(item => item.result as EdgerelayError);
       if (errors.length > 0) throw errors.find(error => error.code === 'outcome_unknown') ?? errors[0];
     };
     try {
       if (this.#stop) throw this.#stop;
-      if (left.length > 0) await new Tries(this.#connection, this.#signal, true).repeat(send);
+      if (left.length > 0) await new Tries(this.#servers, this.#signal, true).repeat(send);
     } catch (error) {
       if (!(error instanceof EdgerelayError)) throw error;
       if (!left.some(item => item.result === error)) this.#failAll(left, error);
@@ -73,15 +73,11 @@ export class Batch {
   }
 
   /** Sends one request, and sets the results of its items. */
-  async #send(server: string, items: Item[]): Promise<void> {
-    const request = post('/api/events/batch', 'application/x-ndjson', joined(items));
+  async #send(tries: Tries, items: Item[]): Promise<void> {
     const fits = (data: any) =>
-      Array.isArray(data) &&
-      data.length === items.length &&
-      items.every((item, i) => data[i]?.error?.code || isReceiptOf(item.id)(data[i]));
-    const {data} = await within(this.#timeoutMs, this.#signal, async ended =>
-      answerOf(await this.#connection.open(server, request, ended), fits),
-    );
+      Array.isArray(data) && data.length === items.length && data.every(r => r?.error?.code || isReceipt(r));
+    const file = joined(items);
+    const {data} = await this.#post({file, mediaType: 'application/x-ndjson', publishes: true, fits, tries});
     items.forEach((item, i) => (item.result = resultOf((data as BatchElement[])[i]!, item.id)));
   }
 

@@ -1,10 +1,11 @@
-import {answerOf, isObject, pluginOf, type Answer, type Fits} from './answer.js';
+import {answerOf, isObject, type Answer, type Fits} from './answer.js';
 import {Connection, within, type Options, type Request} from './connection.js';
+import {pluginOf} from './download.js';
 import {EdgerelayError} from './error.js';
 import {toJson} from './json.js';
 import {pages} from './list.js';
-import {Tries} from './retry.js';
-import type {Warning} from './routes.js';
+import {defaultRetries, Tries} from './retry.js';
+import type {Plugin, Warning} from './routes.js';
 
 export interface CallOptions {
   /** Ends the call, which then throws the signal's reason. */
@@ -22,16 +23,22 @@ export interface Parts {
   /** The request publishes events. Their ids make it safe to send it again, so it needs no Idempotency-Key. */
   publishes?: boolean;
   timeoutMs?: number;
+  /** @internal A try fails unless the data of its response fits. */
+  fits?: Fits;
+  /** @internal The call makes only the current one of these tries. */
+  tries?: Tries;
 }
 
 /** Makes calls, and repeats them if that is safe and may help. */
 export class Caller {
   protected readonly connection: Connection;
+  protected readonly retries: number;
   protected readonly timeoutMs: number;
   readonly #onWarning: (warning: Warning) => void;
 
   constructor(options: Options = {}) {
     this.connection = new Connection(options);
+    this.retries = options.retries ?? defaultRetries; // for subclasses
     this.timeoutMs = options.timeoutMs ?? 30_000;
     if (!(this.timeoutMs > 0)) throw new TypeError('timeoutMs must be greater than 0, or Infinity for no limit');
     this.#onWarning = options.onWarning ?? (() => {});
@@ -39,22 +46,17 @@ export class Caller {
 
   /** Calls a route that has no method of its own, and returns the whole response. */
   request(method: string, path: string, parts: Parts = {}, options?: CallOptions): Promise<Answer> {
-    return this.#call(method, path, parts, options, response => answerOf(response));
+    return this.#call(method, path, parts, options, response => answerOf(response, parts.fits));
   }
 
   protected async one<T>(method: string, path: string, parts: Parts, options?: CallOptions, fits: Fits = isObject) {
-    const answer = await this.checkedRequest(method, path, parts, options, fits);
+    const answer = await this.request(method, path, {...parts, fits}, options);
     answer.warnings?.forEach(this.#onWarning);
     return answer.data as T;
   }
 
-  /** Returns the whole response of a call whose data must fit. */
-  protected checkedRequest(method: string, path: string, parts: Parts, options: CallOptions | undefined, fits: Fits) {
-    return this.#call(method, path, parts, options, response => answerOf(response, fits));
-  }
-
   protected list<T>(path: string, filter?: {limit?: number}, options?: CallOptions): AsyncGenerator<T> {
-    return pages(query => this.checkedRequest('GET', path, {query}, options, Array.isArray), filter, this.#onWarning);
+    return pages(query => this.request('GET', path, {query, fits: Array.isArray}, options), filter, this.#onWarning);
   }
 
   protected async delete(path: string, parts: Parts, options?: CallOptions): Promise<void> {
@@ -68,18 +70,20 @@ export class Caller {
   }
 
   protected bytes(path: string, options?: CallOptions): Promise<Uint8Array> {
-    return this.#call('GET', path, {headers: {'Accept-Encoding': 'identity'}}, options, pluginOf);
+    return this.#call('GET', path, {}, options, (response, tries, signal) =>
+      pluginOf(response, () => this.one<Plugin>('GET', path.replace(/\/module$/, ''), {tries}, {signal})),
+    );
   }
 
   async #call<T>(
     method: string,
     path: string,
-    parts: Parts & Pick<Request, 'headers'>,
+    parts: Parts,
     {signal}: CallOptions = {},
-    read: (response: Response, tries: Tries) => Promise<T>,
+    read: (response: Response, tries: Tries, ended: AbortSignal) => Promise<T>,
   ): Promise<T> {
     if (/\/\.{0,2}(\/|$)/.test(path)) throw new EdgerelayError('invalid', 'id must not be empty, "." or ".."');
-    const headers: Record<string, string> = {...parts.headers};
+    const headers: Record<string, string> = {};
     const request: Request = {method, path, query: parts.query, headers};
     if (method === 'POST' && !parts.publishes) headers['Idempotency-Key'] = crypto.randomUUID();
     if (parts.file !== undefined) {
@@ -91,9 +95,11 @@ export class Caller {
       headers['Content-Type'] = 'application/json';
     }
     const timeoutMs = parts.timeoutMs ?? this.timeoutMs;
-    return new Tries(this.connection, signal, parts.publishes ?? false).repeat(tries =>
-      within(timeoutMs, signal, async ended => read(await this.connection.open(tries.server, request, ended), tries)),
-    );
+    const send = (tries: Tries) =>
+      within(timeoutMs, signal, async ended =>
+        read(await this.connection.open(tries.server, request, ended), tries, ended),
+      );
+    return parts.tries ? send(parts.tries) : new Tries(this.connection, signal, parts.publishes ?? false).repeat(send);
   }
 }
 

@@ -1,6 +1,6 @@
-import {isReceiptOf} from './answer.js';
+import {isReceipt} from './answer.js';
 import {Batch, newId} from './batch.js';
-import type {CallOptions} from './call.js';
+import type {CallOptions, Parts} from './call.js';
 import {Collector} from './collect.js';
 import type {Options} from './connection.js';
 import {EdgerelayError} from './error.js';
@@ -32,7 +32,7 @@ export class Client extends Routes {
     try {
       const body = {...event, id};
       const answer = await (this.#collector?.publish(body, options?.signal) ??
-        this.checkedRequest('POST', '/api/events', {body, publishes: true}, options, isReceiptOf(id)));
+        this.request('POST', '/api/events', {body, publishes: true, fits: isReceipt}, options));
       const receipt = answer.data as Receipt;
       return answer.warnings ? {...receipt, warnings: answer.warnings} : receipt;
     } catch (error) {
@@ -49,7 +49,9 @@ export class Client extends Routes {
    * same ordering key. If no node responds or the key is rejected, the remaining events are not sent.
    */
   publishBatch(events: Iterable<NewEvent> | AsyncIterable<NewEvent>, options?: CallOptions): Promise<Receipt[]> {
-    return new Batch(this.connection, Math.max(this.timeoutMs, 60_000), options?.signal).publish(events);
+    const timeoutMs = Math.max(this.timeoutMs, 60_000);
+    const post = (parts: Parts) => this.request('POST', '/api/events/batch', {...parts, timeoutMs}, options);
+    return new Batch(post, this.connection, options?.signal).publish(events);
   }
 
   /**

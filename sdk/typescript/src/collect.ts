@@ -1,6 +1,6 @@
-import {answerOf, isReceiptOf, type Answer} from './answer.js';
+import {answerOf, isReceipt, type Answer} from './answer.js';
 import {maxEvents} from './batch.js';
-import {connectionError, post, within, type Connection} from './connection.js';
+import {connectionError, within, type Connection, type Request} from './connection.js';
 import {EdgerelayError, type ErrorBody} from './error.js';
 import {toJson} from './json.js';
 import {Tries} from './retry.js';
@@ -17,7 +17,6 @@ type Result = Answer | EdgerelayError | undefined;
 
 /** A call that waits for a batch, or for the batch's response. */
 interface Call {
-  id: string;
   body: string;
   bytes: number;
   tries: Tries;
@@ -43,17 +42,16 @@ export class Collector {
     void this.#sendBatches();
   }
 
-  publish(event: {id: string}, signal: AbortSignal | undefined): Promise<Answer> {
-    const {id} = event;
+  publish(event: object, signal: AbortSignal | undefined): Promise<Answer> {
     const body = toJson(event);
     const bytes = new TextEncoder().encode(body).length;
     return new Tries(this.#connection, signal, true).repeat(tries =>
       within(this.#timeoutMs, signal, async ended => {
         const request = post('/api/events', 'application/json', body);
-        const alone = async () => answerOf(await this.#connection.open(tries.server, request, ended), isReceiptOf(id));
+        const alone = async () => answerOf(await this.#connection.open(tries.server, request, ended), isReceipt);
         if (tries.count > 0 || bytes > maxEventBytes) return alone();
         if (this.#inFlight < maxRequests && this.#waiting.size === 0) return this.#counted(alone);
-        const result = await this.#wait({id, body, bytes, tries}, ended);
+        const result = await this.#wait({body, bytes, tries}, ended);
         if (result instanceof EdgerelayError) throw result;
         return result ?? alone();
       }),
@@ -110,7 +108,7 @@ export class Collector {
       const response = await this.#connection.open(server, request, controller.signal);
       const {data} = await answerOf(response);
       const results = Array.isArray(data) && data.length === calls.length ? data : [];
-      calls.forEach((call, i) => call.settle(resultOf(results[i], call.id, response)));
+      calls.forEach((call, i) => call.settle(resultOf(results[i], response)));
     } catch (cause) {
       const e = connectionError(cause);
       const isTry =
@@ -120,8 +118,12 @@ export class Collector {
   }
 }
 
-function resultOf(element: {error?: ErrorBody} | undefined, id: string, response: Response): Result {
-  if (!element?.error) return isReceiptOf(id)(element) ? {data: element} : undefined;
+function post(path: string, mediaType: string, body: string): Request {
+  return {method: 'POST', path, body, headers: {'Content-Type': mediaType}};
+}
+
+function resultOf(element: {error?: ErrorBody} | undefined, response: Response): Result {
+  if (!element?.error) return isReceipt(element) ? {data: element} : undefined;
   const {code, message} = element.error;
   const requestId = response.headers.get('X-Request-Id') ?? undefined;
   if (code === 'outcome_unknown') return new EdgerelayError(code, message, {status: 503, retryAfter: 1, requestId});

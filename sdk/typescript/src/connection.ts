@@ -41,10 +41,6 @@ export interface Request {
   headers?: Record<string, string>;
 }
 
-export function post(path: string, mediaType: string, body: string | Uint8Array): Request {
-  return {method: 'POST', path, body, headers: {'Content-Type': mediaType}};
-}
-
 /** Sends single requests to the nodes. */
 export class Connection implements Servers {
   readonly urls: readonly string[];

@@ -3,7 +3,7 @@ import {EdgerelayError} from './error.js';
 /** Without the option `retries`, a call is repeated for this long, which outlasts the restart of a node. */
 const defaultRetryMs = 30_000;
 /** Without the option `retries`, a call is repeated at least this often, even if its tries are slow. */
-const defaultRetries = 4;
+export const defaultRetries = 4;
 
 /** The longest Retry-After, in seconds, that a call waits for. The caller has to handle longer ones. */
 const longestWait = 60;

@@ -101,6 +101,39 @@ test('a plugin is uploaded as it is', async t => {
   assert.deepEqual([sent[0]!.body, sent[0]!.headers.get('Content-Type')], ['a', 'application/wasm']);
 });
 
+test('a mock needs only the shape of an answer', async t => {
+  const receipt = {id: 'evt_1'};
+  const {client} = scripted(t, [
+    () => Response.json({data: receipt}),
+    () => Response.json({data: [receipt]}),
+    () => new Response('script'),
+    () => new Response(new Uint8Array([0])),
+    () => Response.json({error: {code: 'invalid', message: 'the reason'}}, {status: 400}),
+  ]);
+  const event = {event: 'order.created', data: {}};
+  assert.deepEqual(await client.publish(event), receipt);
+  assert.deepEqual(await client.publishBatch([event]), [receipt]);
+  assert.equal((await client.pullPlugin('p')).length, 6);
+  assert.equal((await client.pullPlugin('p')).length, 1);
+  await assert.rejects(client.publish(event), {code: 'invalid'});
+});
+
+test('a subclass sees the calls in request', async () => {
+  const paths: string[] = [];
+  class Traced extends Client {
+    override async request(_: string, path: string) {
+      paths.push(`${path} ${this.retries}`);
+      return {data: path === '/api/events/batch' || path === '/api/webhooks' ? [{id: 'a'}] : {id: 'a'}};
+    }
+  }
+  const client = new Traced({retries: 0, fetch: () => assert.fail()});
+  await client.publish({event: 'order.created', data: {}});
+  await client.publishBatch([{event: 'order.created', data: {}}]);
+  await client.getWebhook('w');
+  await client.listWebhooks().next();
+  assert.deepEqual(paths, ['/api/events 0', '/api/events/batch 0', '/api/webhooks/w 0', '/api/webhooks 0']);
+});
+
 test('wrong options are rejected', () => {
   for (const server of ['localhost:8080', 'ftp://x', 'http://key@x', 'http://x?store=a']) {
     assert.throws(() => new Client({server}), TypeError);
