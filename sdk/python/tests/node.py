@@ -30,6 +30,7 @@ class Reply:
     status: int = 0
     body: bytes = b""
     headers: tuple[tuple[str, str], ...] = ()
+    has_length: bool = True
 
 
 def answer(data: object, status: int = 200, **more: object) -> Reply:
@@ -67,7 +68,8 @@ class Node:
                     self.close_connection = True
                     return
                 self.send_response(reply.status)
-                for header in (*reply.headers, ("Content-Length", str(len(reply.body)))):
+                length = ("Content-Length", str(len(reply.body))) if reply.has_length else ("Connection", "close")
+                for header in (*reply.headers, length):
                     self.send_header(*header)
                 self.end_headers()
                 self.wfile.write(reply.body)

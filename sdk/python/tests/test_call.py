@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import gzip
 import os
 import ssl
 from datetime import datetime, timezone
@@ -52,6 +53,11 @@ class CallTest(NodeTest):
         with self.assertRaisesRegex(EdgerelayError, '^http_404: .*"<h1>Moved</h1>"'):
             client.get_webhook("w")
 
+    def test_error_without_success_keeps_its_code_but_proves_no_deletion(self) -> None:
+        bare = Reply(404, b'{"error":{"code":"not_found","message":"m"}}')
+        self.assertRaisesRegex(EdgerelayError, "^not_found", self.node.client(bare).get_webhook, "w")
+        self.assertRaisesRegex(EdgerelayError, "^unreachable", self.node.client(LOST, bare).delete_webhook, "w")
+
     def test_deletion_whose_first_response_was_lost_succeeds(self) -> None:
         client = self.node.client(LOST, failure(404, "not_found"))
         client.delete_webhook("w")
@@ -103,6 +109,17 @@ class CallTest(NodeTest):
         self.assertEqual(client.push_plugin(b"\0asm", name="redact")["version"], 3)
         sent = self.node.sent[0]
         self.assertEqual((sent.body, sent.headers["Content-Type"]), (b"\0asm", "application/wasm"))
+
+    def test_download_that_a_proxy_has_changed_is_compared_with_the_size_of_the_plugin(self) -> None:
+        whole, packed = 200 * b"x", (("Content-Encoding", "gzip"),)
+        for plugin in (answer({"size": 200}), answer({"size": 279, "language": "javascript"})):
+            for cut, sound in (
+                (Reply(200, whole[:-1], has_length=False), Reply(200, whole, has_length=False)),
+                (Reply(200, gzip.compress(whole[:-1]), packed), Reply(200, gzip.compress(whole), packed)),
+            ):
+                self.assertEqual(self.node.client(cut, plugin, sound, plugin).pull_plugin("p"), whole)
+                self.assertEqual([s.path for s in self.node.sent], 2 * ["/api/plugins/p/module", "/api/plugins/p"])
+        self.assertEqual(self.node.client(Reply(200, whole), retries=0).pull_plugin("p"), whole)
 
     def test_request_through_a_proxy(self) -> None:
         address = "name:s3/c%40@" + self.node.url.removeprefix("http://")

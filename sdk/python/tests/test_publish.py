@@ -47,9 +47,9 @@ class PublishTest(NodeTest):
         self.assertNotIn("Idempotency-Key", self.node.sent[0].headers)
 
     def test_times_are_sent_with_their_zone(self) -> None:
-        client = self.node.client(answer({"id": "a"}))
+        client = self.node.client(answer({}))
         noon = datetime(2025, 1, 16, 12, tzinfo=timezone(timedelta(hours=1)))
-        client.publish(id="a", event="order.created", data={"at": noon}, created_at=noon)
+        client.publish(event="order.created", data={"at": noon}, created_at=noon)
         sent = self.node.requests()[0]
         self.assertEqual((sent["created_at"], sent["data"]["at"]), 2 * ("2025-01-16T11:00:00+00:00",))
 
@@ -67,7 +67,7 @@ class PublishTest(NodeTest):
 
     def test_events_that_a_busy_node_refused_are_sent_again(self) -> None:
         batches = Batches()
-        client = self.node.client(batches, retries=4)
+        client = self.node.client(batches)
         with self.assertRaises(BatchError) as caught:
             client.publish_batch(
                 [
@@ -86,6 +86,20 @@ class PublishTest(NodeTest):
         self.assertEqual(results, ["a 0", "b 2", "c id_conflict", "d invalid", "e 1", "f overloaded"])
         self.assertEqual(["".join(ids) for ids in batches.requests], ["abcef", "bef", "bf", "f", "f"])
         self.assertIn("3 of 6 events were not accepted, the first: id_conflict", str(caught.exception))
+
+    def test_only_events_in_an_outage_get_more_than_four_retries(self) -> None:
+        batches = Batches()
+        with self.assertRaisesRegex(BatchError, "1 of 2 .* overloaded"):
+            self.node.client(batches).publish_batch(
+                [event("a", fail=6 * ["unavailable"]), event("b", fail=6 * ["overloaded"])]
+            )
+        self.assertEqual(batches.seen, {"a": 7, "b": 5})
+
+    def test_receipt_of_a_mock_needs_only_the_shape(self) -> None:
+        for reply in (answer({"id": "x"}), Reply(202, b'{"data":{"id":"x"}}')):
+            self.assertEqual(self.node.client(reply).publish(**event("a")), {"id": "x"})
+        client = self.node.client(Reply(202, b'{"data":[{"id":"x"},{}]}'))
+        self.assertEqual(client.publish_batch([event("a"), event("b")]), [{"id": "x"}, {}])
 
     def test_large_batch_is_split_by_number_and_by_size(self) -> None:
         for events, size, want in ((2500, 10, [1000, 1000, 500]), (100, 200_000, [41, 41, 18])):

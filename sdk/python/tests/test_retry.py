@@ -26,7 +26,13 @@ class RetryTest(NodeTest):
     def test_call_is_repeated_for_30_seconds_and_at_least_four_times(self) -> None:
         self.tries(unreachable(OSError()))
         self.assertTrue(sum(self.pauses[:-1]) < 30 <= sum(self.pauses))
-        self.assertEqual(self.tries(EdgerelayError("overloaded", "", status=429, retry_after=20)), "a.a.a.a.a")
+        self.assertEqual(self.tries(EdgerelayError("http_503", "", status=503, retry_after=20)), "a.a.a.a.a")
+
+    def test_overloaded_node_gets_four_retries_even_after_an_outage(self) -> None:
+        client = self.node.client(*5 * [LOST], failure(429, "overloaded"))
+        self.patch("edgerelay._retry._SECONDS", 300)
+        self.assertRaisesRegex(EdgerelayError, "overloaded", client.get_webhook, "w")
+        self.assertEqual(len(self.node.sent), 10)
 
     def test_certificate_that_is_not_trusted_does_not_get_30_seconds(self) -> None:
         self.assertEqual(self.tries(unreachable(ssl.SSLCertVerificationError())), "a.a.a.a.a")

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, cast
 from ._errors import BatchError, EdgerelayError
 from ._http import Steps
 from ._json import encoded
-from ._retry import Tries
+from ._retry import RETRIES, Tries
 from ._servers import Servers
 
 if TYPE_CHECKING:
@@ -39,13 +39,15 @@ class _Item:
     id: str
     line: bytes = b""
     result: Receipt | EdgerelayError | None = None
+    refusals: int = 0
+    """How often a node was too busy for the event."""
 
 
 class Batch:
     """Publishes events in as few requests as possible, one after the other."""
 
     def __init__(
-        self, post: Callable[[list[str], bytes], Steps[dict[str, Any]]], servers: Servers, retries: int | None
+        self, post: Callable[[int, bytes], Steps[dict[str, Any]]], servers: Servers, retries: int | None
     ) -> None:
         self._post, self._servers, self._retries = post, servers, retries
         self._results: list[Receipt | EdgerelayError] = []
@@ -74,6 +76,8 @@ class Batch:
         while left:
             yield from self._send(left)
             left = [item for item in left if isinstance(item.result, EdgerelayError) and item.result.temporary]
+            if self._retries is None:
+                left = [item for item in left if item.refusals <= RETRIES]
             if self._stop or not left:
                 break
             tries.server = self._servers.current  # it has refused the events
@@ -81,13 +85,13 @@ class Batch:
                 yield tries.failed(cast("EdgerelayError", left[0].result))
             except EdgerelayError:
                 break
-        self._results += [item.result for item in items if item.result]
+        self._results += [item.result for item in items if item.result is not None]
 
     def _send(self, items: list[_Item]) -> Steps[None]:
         try:
             if self._stop:
                 raise self._stop
-            reply = yield from self._post([item.id for item in items], b"".join(item.line for item in items))
+            reply = yield from self._post(len(items), b"".join(item.line for item in items))
         except EdgerelayError as error:
             if error.temporary or error.status in (401, 403) or 300 <= error.status < 400:
                 self._stop = error
@@ -99,6 +103,7 @@ class Batch:
             if refusal := answer.get("error"):
                 id = answer.get("id", item.id)
                 item.result = EdgerelayError(refusal["code"], refusal["message"], field=refusal.get("field"), id=id)
+                item.refusals += refusal["code"] == "overloaded"
 
 
 def _item(event: NewEvent) -> _Item:

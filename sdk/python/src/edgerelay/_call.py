@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from urllib.parse import quote
 
 from ._batch import Batch, id_of
+from ._download import download
 from ._errors import EdgerelayError
 from ._http import Request, Response, Steps, answer_of, is_error, response_error, target
 from ._json import ParseFloat, encoded
@@ -62,8 +63,11 @@ class Caller:
         publishes: bool = False,
         event_id: str | None = None,
         timeout: float | None = None,
+        send: Callable[[Request], Steps[Response]] | None = None,
     ) -> Steps[T]:
         """Sends a request until `read` accepts the response.
+
+        `send` makes a try that needs more than one request.
 
         A request that publishes events needs no Idempotency-Key, because their ids make it safe to send it again.
         """
@@ -78,8 +82,8 @@ class Caller:
         tries = Tries(self._servers, self._retries, publishes)
         while True:
             try:
-                response = yield Request(tries.server, method, path, headers, file, timeout or self._timeout, event_id)
-                result = read(response, tries)
+                request = Request(tries.server, method, path, headers, file, timeout or self._timeout, event_id)
+                result = read((yield from send(request)) if send else (yield request), tries)
             except EdgerelayError as error:
                 pause, event_id = tries.failed(error), None
             else:
@@ -95,7 +99,9 @@ class Caller:
 
         def read(response: Response, _: Tries) -> dict[str, Any]:
             answer = answer_of(response, shape, self._parse_float)
-            if not answer.get("success", method == "GET") or not fits(answer["data"]):
+            data = answer["data"]
+            has_id = isinstance(data, dict) and isinstance(data.get("id"), str)
+            if not answer.get("success", method == "GET" or shape is list or has_id) or not fits(data):
                 raise response_error(response)
             return answer
 
@@ -108,7 +114,7 @@ class Caller:
 
     def _delete(self, path: str, **parts: Any) -> Steps[None]:
         def read(response: Response, tries: Tries) -> dict[str, Any]:
-            if response.status == 404 and tries.uncertain and response_error(response).code == "not_found":
+            if response.status == 404 and tries.uncertain and not response_error(response)._foreign:
                 return {}  # deleted by a try whose response was lost
             answer = answer_of(response, dict)
             if not answer.get("success"):
@@ -118,16 +124,7 @@ class Caller:
         self._warn((yield from self._call("DELETE", path, read, **parts)))
 
     def _plugin(self, path: str) -> Steps[bytes]:
-        def read(response: Response, _: Tries) -> bytes:
-            plugin = re.search("wasm|javascript", response.headers.get("Content-Type", ""))
-            whole = response.body and response.framed and response.headers.get("Content-Encoding") in (None, "identity")
-            if response.status != 200 or not plugin:
-                raise response_error(response)
-            if not whole:
-                raise EdgerelayError("unreachable", "the download may be incomplete: a proxy has changed its length")
-            return response.body
-
-        return self._call("GET", path, read)
+        return self._call("GET", path, lambda response, _: response.body, send=download)
 
     def _pages(self, path: str, *, query: Mapping[str, Any]) -> Iterator[Steps[list[Any]]]:
         """Yields a call for each page of a list. Each must be run before the next is taken."""
@@ -150,7 +147,7 @@ class Caller:
         id = id_of(event)
         parts: dict[str, Any] = {"body": {**event, "id": id}, "publishes": True, "event_id": id}
         try:
-            answer = yield from self._answer("POST", "/api/events", dict, lambda data: data.get("id") == id, **parts)
+            answer = yield from self._answer("POST", "/api/events", dict, **parts)
         except EdgerelayError as error:
             if error.temporary or error.status >= 500:
                 error.id = id
@@ -161,12 +158,9 @@ class Caller:
         return receipt
 
     def _publish_batch(self, events: Iterable[NewEvent]) -> Steps[list[Receipt]]:
-        def post(ids: list[str], lines: bytes) -> Steps[dict[str, Any]]:
+        def post(count: int, lines: bytes) -> Steps[dict[str, Any]]:
             def fits(results: list[Any]) -> bool:
-                return len(results) == len(ids) and all(
-                    is_error(result["error"]) if "error" in result else result.get("id") == id
-                    for id, result in zip(ids, results, strict=True)
-                )
+                return len(results) == count and all(is_error(r["error"]) for r in results if r.get("error"))
 
             parts: dict[str, Any] = {"file": lines, "media_type": "application/x-ndjson", "publishes": True}
             return self._answer("POST", "/api/events/batch", list, fits, timeout=max(self._timeout, 60), **parts)

@@ -48,7 +48,7 @@ class Client(Routes):
         - `key`: an API key. It may be left out if the node accepts local requests without a key.
         - `store`: selects a store for an admin key. Other keys belong to one store.
         - `timeout`: limits each try of a call, in seconds.
-        - `retries`: how often a failed call is retried. By default for 30 seconds, and at least four times.
+        - `retries`: how often a failed call is retried. By default four times, and in an outage for 30 seconds.
         - `collect`: sends concurrent calls of `publish` together in batch requests, which is faster if many threads
           publish. Each call still gets its own result. A batch has no headers that a tracing library adds for a call.
         - `on_warning`: gets the API's warnings: about settings that are allowed but probably wrong, and about data that

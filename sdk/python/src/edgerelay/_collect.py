@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from ._connection import Connections
 from ._errors import EdgerelayError, unreachable
-from ._http import Request, Response, answer_of
+from ._http import Request, Response, answer_of, is_error
 from ._json import encoded
 
 _MAX_REQUESTS = 2
@@ -125,12 +125,12 @@ class Collector:
         if len(results) != len(calls):
             return
         for call, result in zip(calls, results, strict=True):
-            if not isinstance(refusal := result.get("error"), dict):
+            if not (refusal := result.get("error")):
                 call.result = replace(response, body=encoded({"success": True, "data": result}))
-            elif refusal.get("code") == "outcome_unknown":
+            elif is_error(refusal) and refusal["code"] == "outcome_unknown":
                 call.result = EdgerelayError(
                     refusal["code"],
-                    refusal.get("message", ""),
+                    refusal["message"],
                     status=503,
                     retry_after=1,
                     request_id=response.headers.get("X-Request-Id"),

@@ -10,6 +10,7 @@ import selectors
 import socket
 import time
 import weakref
+import zlib
 from collections import deque
 from collections.abc import Generator
 from typing import Any
@@ -19,7 +20,7 @@ from ._http import Request, Response, response_error
 from ._servers import Server, Servers
 from ._stream import LONGEST_SILENCE, is_stream
 
-_FAULTS = (OSError, http.client.HTTPException)
+_FAULTS = (OSError, http.client.HTTPException, zlib.error)
 
 
 class Connections:
@@ -155,6 +156,8 @@ def _read(response: http.client.HTTPResponse) -> Response:
     body = b"".join(iter(lambda: response.read(1 << 16), b""))
     if response.length:  # read with a size doesn't raise if the connection ends early
         raise http.client.IncompleteRead(body, response.length)
+    if body and response.headers.get("Content-Encoding") in ("gzip", "deflate"):  # by a proxy, though nobody asked
+        body = zlib.decompress(body, zlib.MAX_WBITS | 32)
     return Response(response.status, response.headers, body, response.chunked or response.length is not None)
 
 

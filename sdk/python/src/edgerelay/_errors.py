@@ -45,6 +45,8 @@ class EdgerelayError(Exception):
         """Identifies the request. The node's log has it too."""
         self._sent = True
         """False if the request has certainly not left this process."""
+        self._foreign = False
+        """True if the response may be a proxy's own."""
 
     def __str__(self) -> str:
         return f"{self.code}: {self.message}"

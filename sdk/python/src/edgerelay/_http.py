@@ -70,7 +70,7 @@ def answer_of(response: Response, shape: type, parse_float: ParseFloat = None) -
 def response_error(response: Response) -> EdgerelayError:
     """Returns the error of a response that is not the expected one. It may come from a proxy instead of the API."""
     answer, status = parsed(response.body), response.status
-    error = answer.get("error") if isinstance(answer, dict) and answer.get("success") is False else None
+    error = answer.get("error") if isinstance(answer, dict) else None
     if 300 <= status < 400 and (location := response.headers.get("Location")):
         message = f"the server redirects to {location}, and redirects are not followed; use that address as the server"
         error = {"code": f"http_{status}", "message": message}
@@ -80,7 +80,7 @@ def response_error(response: Response) -> EdgerelayError:
         if '"success"' not in start:  # a damaged answer of the API may contain a secret
             message += f": {json.dumps(start)}"
         error = {"code": f"http_{status}", "message": message}
-    return EdgerelayError(
+    result = EdgerelayError(
         error["code"],
         error["message"],
         status=status,
@@ -89,6 +89,8 @@ def response_error(response: Response) -> EdgerelayError:
         retry_after=_retry_after(response.headers.get("Retry-After", "")),
         request_id=response.headers.get("X-Request-Id"),
     )
+    result._foreign = error["code"].startswith("http_") or answer.get("success") is not False
+    return result
 
 
 def is_error(value: object) -> TypeGuard[dict[str, Any]]:

@@ -9,9 +9,11 @@ import time
 from ._errors import EdgerelayError
 from ._servers import Server, Servers
 
-_RETRIES = 4
+RETRIES = 4
 _SECONDS = 30
-"""By default a call is repeated until both have passed, so that it outlasts a node's restart."""
+"""By default a call is repeated until both have passed, so that it outlasts a node's restart. A call that an overloaded
+node refuses gets only the retries.
+"""
 
 _LONGEST_WAIT = 60
 """The longest Retry-After, in seconds, that a call waits for. The caller has to handle longer ones."""
@@ -27,7 +29,7 @@ class Tries:
 
     def __init__(self, servers: Servers, retries: int | None, publishes: bool) -> None:
         self._servers, self._retries, self._publishes = servers, retries, publishes
-        self._start, self._pauses = time.monotonic(), 0
+        self._start, self._pauses, self._refusals = time.monotonic(), 0, 0
         self._errors: dict[Server, tuple[EdgerelayError, float]] = {}
         """The last error of each server, and its time."""
         self.server = servers.current
@@ -47,16 +49,17 @@ class Tries:
         The delay starts at 100 ms and doubles with each pause, up to 5 s. Half of it is random.
         """
         if not error.temporary:
-            if self.uncertain and error.code.startswith("http_"):
+            if self.uncertain and error._foreign:
                 raise self.uncertain  # a proxy's 404 doesn't say what became of that try
             self.answered()
             raise error
-        now, busy = time.monotonic(), error.status in (409, 429) or (error.status, error.code) == (0, "overloaded")
+        now, overloaded = time.monotonic(), error.status == 429 or (error.status, error.code) == (0, "overloaded")
         self.failures += 1
+        self._refusals += overloaded
         if error._sent and error.status != 429:
             self.uncertain = error
         self._errors[self.server] = error, now
-        if not busy:
+        if not overloaded and error.status != 409:
             self._move_on()
         if self.server not in self._errors and (endless or self._retries != 0):
             return 0
@@ -80,8 +83,8 @@ class Tries:
     def _used_up(self, now: float) -> bool:
         if self._retries is not None:
             return self.failures > self._retries
-        hopeless = all(_is_untrusted(error) for error, _ in self._errors.values())
-        return self.failures > _RETRIES and (hopeless or now - self._start >= _SECONDS)
+        hopeless = self._refusals > RETRIES or all(_is_untrusted(error) for error, _ in self._errors.values())
+        return self.failures > RETRIES and (hopeless or now - self._start >= _SECONDS)
 
 
 def _is_untrusted(error: BaseException | None) -> bool:
