@@ -55,6 +55,34 @@ class AsyncTest(NodeTest):
         asyncio.run(run())
         self.assertEqual([sent.headers["X-Mine"] for sent in self.node.sent], ["1"])
 
+    def test_cancelled_request_leaves_no_connection(self) -> None:
+        async def run() -> None:
+            asked = asyncio.Event()
+
+            async def hang(_: httpx.Request) -> httpx.Response:
+                asked.set()
+                return await asyncio.Future()
+
+            own = httpx.AsyncClient(transport=httpx.MockTransport(hang))
+            self.patch("httpx.AsyncClient", lambda **_: own)
+            call = asyncio.create_task(AsyncClient(self.node.url).get_webhook("w"))
+            await asked.wait()
+            call.cancel()
+            await asyncio.wait([call])
+            self.assertTrue(own.is_closed)
+
+        asyncio.run(run())
+
+    def test_each_event_loop_keeps_its_connection(self) -> None:
+        self.node.replies = [answer({})]
+        client, loops = AsyncClient(self.node.url), [asyncio.new_event_loop() for _ in range(2)]
+        for loop in 2 * loops:
+            loop.run_until_complete(client.get_webhook("w"))
+        for loop in loops:
+            loop.run_until_complete(client.aclose())
+            loop.close()
+        self.assertEqual(len({sent.connection for sent in self.node.sent}), 2)
+
     def test_it_outlives_an_event_loop(self) -> None:
         self.node.replies = [answer({"id": "w"})]
         client = AsyncClient(self.node.url, retries=0)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import ssl
 from collections.abc import AsyncGenerator, AsyncIterator
-from contextlib import AsyncExitStack, aclosing, asynccontextmanager
+from contextlib import AsyncExitStack, aclosing, asynccontextmanager, nullcontext
 
 from ._errors import EdgerelayError, unreachable
 from ._http import Request, Response, response_error
@@ -31,8 +31,8 @@ class _Pool:
     """
 
     def __init__(self) -> None:
-        self.loop, self.slots = asyncio.get_running_loop(), asyncio.Semaphore(_MAX_REQUESTS)
-        self.all: list[httpx.AsyncClient] = []
+        self.slots = asyncio.Semaphore(_MAX_REQUESTS)
+        self.all: set[httpx.AsyncClient] = set()
         self.idle: list[httpx.AsyncClient] = []
 
 
@@ -42,7 +42,7 @@ class AsyncConnections:
     def __init__(self, servers: Servers, client: httpx.AsyncClient | None) -> None:
         self._ssl = servers.ssl_context or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # without TLS, load no certificates
         self._given = client
-        self._pools: dict[Server, _Pool] = {}
+        self._pools: dict[tuple[asyncio.AbstractEventLoop, Server], _Pool] = {}
 
     async def send(self, request: Request) -> Response:
         """Sends a request and reads its whole response, within its timeout."""
@@ -70,34 +70,45 @@ class AsyncConnections:
         await asyncio.sleep(seconds)
 
     async def close(self) -> None:
-        """Closes the connections, unless they belong to the user's client."""
-        pools, self._pools = self._pools, {}
-        for pool in pools.values():
-            for client in pool.all if pool.loop is asyncio.get_running_loop() else ():
-                await client.aclose()
+        """Closes the connections of the running event loop, unless they belong to the user's client."""
+        for loop, server in list(self._pools):
+            if loop is asyncio.get_running_loop() and (pool := self._pools.pop((loop, server), None)):
+                for client in list(pool.all):
+                    await client.aclose()
 
     @asynccontextmanager
     async def _open(self, request: Request, silence: float | None = None) -> AsyncIterator[httpx.Response]:
         """Sends a request, and yields the response before its body has arrived."""
-        pool, url = self._pool(request.server), request.server.url + request.target
-        client = pool.idle.pop() if pool.idle else self._given
-        if not client:
-            pool.all.append(client := self._client(request.server))
-        try:
-            timeout = httpx.Timeout(None, read=silence)
+        url, timeout = request.server.url + request.target, httpx.Timeout(None, read=silence)
+        async with nullcontext(self._given) if self._given else self._borrow(request.server) as client:
             built = client.build_request(
                 request.method, url, content=request.body, headers=request.headers, timeout=timeout
             )
             async with aclosing(await client.send(built, stream=True, follow_redirects=False)) as response:
                 yield response
-        finally:
-            pool.idle.append(client)
+
+    @asynccontextmanager
+    async def _borrow(self, server: Server) -> AsyncIterator[httpx.AsyncClient]:
+        pool = self._pool(server)
+        client = pool.idle.pop() if pool.idle else self._client(server)
+        pool.all.add(client)
+        try:
+            yield client
+        except BaseException:  # after a cancellation, httpx may keep a connection that it never uses again
+            with anyio.CancelScope(shield=True):
+                await client.aclose()
+            pool.all.remove(client)
+            raise
+        pool.idle.append(client)
 
     def _pool(self, server: Server) -> _Pool:
-        pool = self._pools.get(server)
-        if not pool or pool.loop is not asyncio.get_running_loop():
-            pool = self._pools[server] = _Pool()
-        return pool
+        key = asyncio.get_running_loop(), server
+        if key not in self._pools:
+            for old in list(self._pools):
+                if old[0].is_closed():
+                    self._pools.pop(old, None)  # only the garbage collector can still close its sockets
+            self._pools[key] = _Pool()
+        return self._pools[key]
 
     def _client(self, server: Server) -> httpx.AsyncClient:
         """Returns a client with the proxy and the certificates that `Client` uses. httpx has other rules for both."""

@@ -156,7 +156,7 @@ class AsyncClient(AsyncRoutes):
         await self.aclose()
 
     async def aclose(self) -> None:
-        """Closes the connections. The client can still be used."""
+        """Closes the connections of the running event loop. The client can still be used."""
         await self._connections.close()
 
     async def request(
