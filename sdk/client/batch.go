@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"time"
 )
 
@@ -73,6 +72,8 @@ type item struct {
 	id   string
 	line []byte
 	err  *Error
+
+	refusals int // how often a node was too busy for it
 }
 
 func newItem(e NewEvent) item {
@@ -89,7 +90,7 @@ func newItem(e NewEvent) item {
 // rawItem returns an item for an event that is already JSON. If the event has no id, it gets one.
 func rawItem(text []byte) item {
 	var known struct {
-		ID *string `json:"id"`
+		ID json.RawMessage `json:"id"`
 	}
 	var b bytes.Buffer
 	if len(text) == 0 || text[0] != '{' {
@@ -98,15 +99,20 @@ func rawItem(text []byte) item {
 	if err := json.Compact(&b, text); err != nil {
 		return item{err: invalid(err)}
 	}
-	// The node rejects an id that is not a string.
-	if err := json.Unmarshal(text, &known); err != nil || known.ID != nil {
+	_ = json.Unmarshal(text, &known) // text is a valid object
+	if known.ID != nil && string(known.ID) != "null" {
 		it := item{line: b.Bytes()}
-		if known.ID != nil {
-			it.id = *known.ID
-		}
+		_ = json.Unmarshal(known.ID, &it.id) // the node rejects an id that is not a string
 		return it
 	}
 	id := newSortedID()
+	if known.ID != nil { // null means that there is no id
+		var fields map[string]json.RawMessage
+		_ = json.Unmarshal(text, &fields)
+		fields["id"] = json.RawMessage(`"` + id + `"`)
+		line, _ := encode(fields)
+		return item{id: id, line: line}
+	}
 	line := append([]byte(`{"id":"`+id+`",`), b.Bytes()[1:]...)
 	if b.Len() == 2 {
 		line = []byte(`{"id":"` + id + `"}`)
@@ -174,7 +180,11 @@ func (b *batch) try(ctx context.Context, r *retrier, named []int, results []Resu
 	}
 	for n, i := range named {
 		answers[n].into(&results[i])
-		if e := results[i].Err; e != nil && mayPassLater(e.Code) {
+		e, it := results[i].Err, &b.items[i]
+		if e != nil && e.Code == CodeOverloaded {
+			it.refusals++
+		}
+		if e != nil && mayPassLater(e.Code) && !b.client.tooBusy(it.refusals) {
 			again = append(again, i)
 		}
 	}
@@ -194,11 +204,9 @@ func (b *batch) request(ctx context.Context, r *retrier, named []int) ([]batchAn
 	k := call{method: http.MethodPost, path: "/api/events/batch", body: body.Bytes(), mediaType: "application/x-ndjson"}
 	k.idempotent, k.timeout = true, max(b.client.timeout, time.Minute)
 	var answers []batchAnswer
-	k.fits = func(data []byte) bool {
+	k.fits = func(p *page) bool {
 		answers = nil
-		return json.Unmarshal(data, &answers) == nil && slices.EqualFunc(answers, named, func(a batchAnswer, i int) bool {
-			return a.Error != nil || a.ID != "" && (a.ID == b.items[i].id || b.items[i].id == "")
-		})
+		return json.Unmarshal(p.Raw, &answers) == nil && len(answers) == len(named)
 	}
 	_, err := b.client.repeat(ctx, k, r)
 	return answers, err

@@ -160,6 +160,13 @@ func TestNDJSONLinesGetIDs(t *testing.T) {
 	})
 }
 
+func TestNullIDIsReplaced(t *testing.T) {
+	it := rawItem([]byte(`{"data":{"id":null,"a":1.50}, "id": null}`))
+	if want := `{"data":{"id":null,"a":1.50},"id":"` + it.id + `"}`; it.id == "" || string(it.line) != want {
+		t.Errorf("got %s", it.line)
+	}
+}
+
 // A new line of a growing log is published immediately. While the log is silent, the end of the context ends the call.
 func TestNDJSONIsSentAsItArrives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

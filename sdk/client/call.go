@@ -10,7 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -32,10 +32,10 @@ type call struct {
 	collector *collector
 	// eventID is the id of the event that the call publishes, for its errors.
 	eventID string
-	// fits, if not nil, reports whether the data of a response is an answer to this call.
-	fits func(data []byte) bool
-	// download has the possible media types of a response that is a file instead of JSON.
-	download []string
+	// fits, if not nil, reports whether a response has the shape of an answer to this call.
+	fits func(*page) bool
+	// download is set if the response is a file instead of JSON.
+	download bool
 }
 
 // page is a response with the cursor of the next page.
@@ -44,6 +44,7 @@ type page struct {
 	next      string
 	atLeast   bool // Raw does not count everything
 	status    int
+	success   bool   // the response says so; mocks often don't
 	mediaType string // of a download, whose content is in Raw
 }
 
@@ -90,9 +91,12 @@ func one[T any, P interface {
 	return v, nil
 }
 
-func isObject(data []byte) bool { return data[0] == '{' }
+func isObject(p *page) bool { return p.Raw[0] == '{' || isNull(p) }
 
-func isList(data []byte) bool { return data[0] == '[' }
+func isList(p *page) bool { return p.Raw[0] == '[' || isNull(p) }
+
+// isNull reports whether p is a success without data, as from a mock that encodes a nil slice.
+func isNull(p *page) bool { return p.success && string(p.Raw) == "null" }
 
 // encode does not escape < and >, to keep bodies readable and short.
 func encode(v any) ([]byte, error) {
@@ -141,7 +145,7 @@ func (c *Client) repeat(ctx context.Context, k call, r *retrier) (*page, *Error)
 	for ; ; k.collector = nil {
 		k.server = r.server()
 		p, err := c.try(ctx, k, idempotencyKey)
-		if err == nil && k.fits != nil && !k.fits(p.Raw) {
+		if err == nil && k.fits != nil && !k.fits(p) {
 			err = foreignError(p.status, nil)
 		}
 		if err == nil {
@@ -199,20 +203,23 @@ func (c *Client) try(ctx context.Context, k call, idempotencyKey string) (*page,
 	if err != nil {
 		return nil, unreachable(err)
 	}
-	if k.isDownload(resp) && len(body) > 0 {
-		if resp.ProtoMajor == 1 && resp.ContentLength < 0 && resp.TransferEncoding == nil && !resp.Uncompressed {
+	if k.download && isDownload(resp) && len(body) > 0 {
+		if resp.Close && resp.ContentLength < 0 && resp.TransferEncoding == nil && !resp.Uncompressed {
 			return nil, unreachable(errors.New("the download may be incomplete, because a proxy has removed its length"))
 		}
 		return &page{Answer: Answer{Raw: body}, mediaType: mediaTypeOf(resp)}, nil
 	}
-	if k.download != nil || resp.StatusCode >= 300 {
+	if k.download || resp.StatusCode >= 300 {
 		return nil, responseError(resp, body)
 	}
 	return readPage(resp, body)
 }
 
-func (k *call) isDownload(resp *http.Response) bool {
-	return resp.StatusCode == http.StatusOK && slices.Contains(k.download, mediaTypeOf(resp))
+// pageTypes matches the media types of a proxy's pages. No download or stream has one of them.
+var pageTypes = regexp.MustCompile(`(?i)html|json|xml`)
+
+func isDownload(resp *http.Response) bool {
+	return resp.StatusCode == http.StatusOK && !pageTypes.MatchString(mediaTypeOf(resp))
 }
 
 func mediaTypeOf(resp *http.Response) string {
@@ -226,7 +233,7 @@ func (c *Client) open(req *http.Request, k *call) (io.ReadCloser, *Error) {
 	if err != nil {
 		return nil, connectionError(req.Context(), err)
 	}
-	if !k.isDownload(resp) {
+	if !isDownload(resp) {
 		defer resp.Body.Close()
 		body, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10)) // the call has failed even if the body is incomplete
 		return nil, responseError(resp, body)
@@ -236,18 +243,18 @@ func (c *Client) open(req *http.Request, k *call) (io.ReadCloser, *Error) {
 
 func readPage(resp *http.Response, body []byte) (*page, *Error) {
 	var a struct {
-		Success  bool            `json:"success"`
+		Success  *bool           `json:"success"`
 		Data     json.RawMessage `json:"data"`
 		Next     string          `json:"next_cursor"`
 		AtLeast  bool            `json:"at_least"`
 		Warnings []Warning       `json:"warnings"`
 	}
-	if err := json.Unmarshal(body, &a); err != nil || !a.Success || a.Data == nil {
+	if err := json.Unmarshal(body, &a); err != nil || a.Success != nil && !*a.Success || a.Data == nil {
 		return nil, responseError(resp, body)
 	}
 	date, _ := http.ParseTime(resp.Header.Get("Date"))
 	answer := Answer{Raw: a.Data, Warnings: a.Warnings, RequestID: requestID(resp), Date: date}
-	return &page{Answer: answer, next: a.Next, atLeast: a.AtLeast, status: resp.StatusCode}, nil
+	return &page{Answer: answer, next: a.Next, atLeast: a.AtLeast, status: resp.StatusCode, success: a.Success != nil}, nil
 }
 
 func (c *Client) request(ctx context.Context, k call) (*http.Request, error) {

@@ -41,8 +41,8 @@ type Options struct {
 	HTTP *http.Client
 	// Timeout limits each try of a call. Default: 30 s.
 	Timeout time.Duration
-	// Retries is how often a failed call is retried, but each server gets a try. Default: for 30 s, and at least 4 times.
-	// Negative: never.
+	// Retries is how often a failed call is retried, but each server gets a try. Default: 4 times, and in an outage
+	// for 30 s. Negative: never.
 	Retries int
 	// Collect sends concurrent calls of Publish together in batch requests, which is faster if there are many. Each call
 	// still gets its own result. A call waits only while other calls are in flight. It is sent alone if its context has

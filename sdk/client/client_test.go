@@ -76,13 +76,9 @@ func scriptedWith(t *testing.T, opt Options, answers ...respond) (*Client, *scri
 	return c, s
 }
 
-// accept responds with the receipt of the request's event.
-func accept(r *http.Request) (*http.Response, error) {
-	var e struct{ ID string }
-	_ = json.NewDecoder(r.Body).Decode(&e)
-	return answer(202, `{"success":true,"data":{"id":"`+e.ID+`","event":"order.created","created_at":"2025-01-16T10:30:00Z",
-		"matched":2,"duplicate":true,"new":1},"warnings":[{"code":"c","message":"m","field":"f"}]}`)(r)
-}
+const accepted = `{"success":true,"data":{"id":"evt_1","event":"order.created","created_at":"2025-01-16T10:30:00Z","matched":2,"duplicate":true,"new":1},"warnings":[{"code":"c","message":"m","field":"f"}]}`
+
+var accept = answer(202, accepted)
 
 // A call that fails temporarily is retried with the same id, and not earlier than the node asks.
 func TestTemporaryFailuresAreRetried(t *testing.T) {
@@ -110,7 +106,7 @@ func TestTemporaryFailuresAreRetried(t *testing.T) {
 				if e := asError(err); c.code == "" && err != nil || c.code != "" && (e == nil || e.Code != c.code) {
 					t.Fatalf("got %v, want %q", err, c.code)
 				}
-				if c.code == "" && (r.ID == "" || r.Matched != 2 || !r.Duplicate || len(r.Warnings) != 1 || !strings.Contains(string(r.Raw), `"new":1`)) {
+				if c.code == "" && (r.ID != "evt_1" || r.Matched != 2 || !r.Duplicate || len(r.Warnings) != 1 || !strings.Contains(string(r.Raw), `"new":1`)) {
 					t.Errorf("receipt %+v", r)
 				}
 				if len(s.got) != len(c.answers) || s.got[len(s.got)-1].at < c.last {

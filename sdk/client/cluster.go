@@ -200,7 +200,7 @@ func (c *Client) RemoveNode(ctx context.Context, id string, force bool) error {
 // Backup returns a backup of the whole cluster, for "edgerelay cluster restore". The backup ends with a checksum. The
 // caller must close the reader. It has no timeout except that of ctx. It needs an admin key.
 func (c *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
-	k := call{method: http.MethodGet, path: "/api/cluster/backup", download: []string{"application/octet-stream"}}
+	k := call{method: http.MethodGet, path: "/api/cluster/backup"}
 	for r := c.newRetrier(); ; {
 		k.server = r.server()
 		req, err := c.request(ctx, k)

@@ -116,14 +116,12 @@ func (s *errorJSON) err() *Error {
 // responseError returns the error of an unsuccessful response.
 func responseError(resp *http.Response, body []byte) *Error {
 	var a struct {
-		Success *bool      `json:"success"`
-		Error   *errorJSON `json:"error"`
+		Error *errorJSON `json:"error"`
 	}
 	e := foreignError(resp.StatusCode, body)
 	if to := redirectTarget(resp); to != "" {
 		e.Message = "the server redirects to " + to + "; if that is edgerelay, use its address as the server"
-	} else if resp.StatusCode >= 400 && json.Unmarshal(body, &a) == nil && a.Success != nil && a.Error != nil &&
-		a.Error.Code != "" {
+	} else if resp.StatusCode >= 400 && json.Unmarshal(body, &a) == nil && a.Error != nil && a.Error.Code != "" {
 		e = a.Error.err()
 	}
 	e.Status, e.RequestID, e.RetryAfter = resp.StatusCode, requestID(resp), retryAfter(resp.Header)

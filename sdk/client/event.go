@@ -76,9 +76,9 @@ func (c *Client) Publish(ctx context.Context, e NewEvent) (*Receipt, error) {
 	}
 	var r *Receipt
 	k := call{method: http.MethodPost, path: "/api/events", idempotent: true, collector: c.collector, eventID: e.ID}
-	k.fits = func(data []byte) bool {
+	k.fits = func(p *page) bool {
 		r = new(Receipt)
-		return json.Unmarshal(data, r) == nil && r.ID == e.ID
+		return p.Raw[0] == '{' && json.Unmarshal(p.Raw, r) == nil && (p.success || r.ID != "")
 	}
 	p, err := c.json(ctx, k, e)
 	if err != nil {

@@ -188,9 +188,7 @@ func (c *Client) GetPlugin(ctx context.Context, name string) (*Plugin, error) {
 
 // PullPlugin returns what was uploaded as a plugin version, and its media type. "redact" means the newest version.
 func (c *Client) PullPlugin(ctx context.Context, name string) (module []byte, mediaType string, err error) {
-	k := call{method: http.MethodGet, path: pluginPath(name, "/module")}
-	k.download = []string{"application/wasm", "text/javascript"}
-	p, err := c.do(ctx, k)
+	p, err := c.do(ctx, call{method: http.MethodGet, path: pluginPath(name, "/module"), download: true})
 	if err != nil {
 		return nil, "", err
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// Without Options.Retries, a call is repeated at least leastRetries times, and until retryFor has passed.
+	// Without Options.Retries, a call is repeated leastRetries times, and in an outage until retryFor has passed.
 	leastRetries = 4
 	retryFor     = 30 * time.Second
 
@@ -38,6 +38,7 @@ type retrier struct {
 	// ready has the time from which each server may be asked again. It is zero if the server has not failed.
 	ready            []time.Time
 	failures, pauses int
+	refusals         int  // failures at a server that works, but is busy
 	unsure           bool // a failed try may have taken effect
 	mayRecover       bool // a try failed for another reason than the setup of TLS
 }
@@ -67,6 +68,7 @@ func (r *retrier) failed(err *Error) (fresh bool) {
 	r.mayRecover = r.mayRecover || !untrusted && !errors.Is(err, http.ErrSchemeMismatch)
 	if err.Code == CodeOverloaded || err.Status == http.StatusTooManyRequests || err.Status == http.StatusConflict ||
 		errors.Is(err, context.Canceled) {
+		r.refusals++
 		return false // the server works
 	}
 	r.at = (last + 1) % n
@@ -83,7 +85,7 @@ func (r *retrier) failed(err *Error) (fresh bool) {
 // necessary. It gives up if the server asks to wait for longer than patience.
 func (r *retrier) again(ctx context.Context, err *Error, patience time.Duration) bool {
 	fresh, retries := r.failed(err), r.client.retries
-	if retries < 0 || ctx.Err() != nil {
+	if retries < 0 || ctx.Err() != nil || r.client.tooBusy(r.refusals) {
 		return false
 	}
 	if fresh {
@@ -93,6 +95,9 @@ func (r *retrier) again(ctx context.Context, err *Error, patience time.Duration)
 	wait := time.Until(r.ready[r.at])
 	return left && wait <= patience && r.pause(ctx, wait)
 }
+
+// tooBusy reports whether a busy server has used up the default retries. More of them would add to its load.
+func (c *Client) tooBusy(refusals int) bool { return c.retries == 0 && refusals > leastRetries }
 
 // pause waits before the next try, and reports whether ctx is still alive. The delay doubles each time, and half of it
 // is random. It is at least atLeast.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -85,6 +86,7 @@ func TestHowLongACallIsRepeated(t *testing.T) {
 	}{
 		"for 30 s":             {refuse, retryFor, retryFor + longestPause},
 		"at least four times":  {silent, 150 * time.Second, 152 * time.Second},
+		"not at a busy node":   {failure(429, "overloaded", "Retry-After", "2"), 8 * time.Second, 8 * time.Second},
 		"not for certificates": {distrust, 0, 2 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -94,6 +96,51 @@ func TestHowLongACallIsRepeated(t *testing.T) {
 				t.Errorf("%s: %v after %v", name, err, took)
 			}
 		})
+	}
+}
+
+func TestOverloadHasItsOwnRetries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := scriptedWith(t, Options{}, refuse, refuse, refuse, refuse, refuse, failure(429, "overloaded"), accept)
+		if _, err := c.Publish(t.Context(), NewEvent{}); err != nil {
+			t.Error(err)
+		}
+		handler, sent := batches()
+		c, _ = scriptedWith(t, Options{}, slices.Repeat(tries(handler), 7)...)
+		failing := func(code string) any { return map[string]any{"fail": slices.Repeat([]string{code}, 6)} }
+		c.PublishBatch(t.Context(), []NewEvent{{ID: "a", Data: failing("overloaded")}, {ID: "b", Data: failing("unavailable")}})
+		if got := fmt.Sprint(*sent); got != "[[a b] [a b] [a b] [a b] [a b] [b] [b]]" {
+			t.Errorf("sent %s", got)
+		}
+	})
+}
+
+// Programs test with mocks that have less than a node's answer.
+func TestPlainMocksWork(t *testing.T) {
+	mock := func(status int, body string) *Client {
+		c, _ := scriptedWith(t, Options{Retries: -1}, func(*http.Request) (*http.Response, error) {
+			w := httptest.NewRecorder()
+			w.WriteHeader(status)
+			w.WriteString(body)
+			return w.Result(), nil
+		})
+		return c
+	}
+	ctx := t.Context()
+	_, fixedID := mock(202, `{"data":{"id":"evt_1"}}`).Publish(ctx, NewEvent{})
+	_, noID := mock(202, `{"success":true,"data":{}}`).Publish(ctx, NewEvent{})
+	_, batch := mock(202, `{"data":[{"id":"evt_1"}]}`).PublishBatch(ctx, []NewEvent{{}})
+	_, _, download := mock(200, "module").PullPlugin(ctx, "p")
+	deleted := mock(200, `{"success":true,"data":null}`).DeleteWebhook(ctx, "w")
+	if err := errors.Join(fixedID, noID, batch, download, deleted); err != nil {
+		t.Error(err)
+	}
+	for _, err := range mock(200, `{"success":true,"data":null}`).ListWebhooks(ctx) {
+		t.Errorf("an empty list: %v", err)
+	}
+	_, err := mock(404, `{"error":{"code":"not_found"}}`).GetWebhook(ctx, "w")
+	if e := asError(err); e == nil || e.Code != CodeNotFound {
+		t.Errorf("got %v", err)
 	}
 }
 

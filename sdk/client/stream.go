@@ -90,7 +90,6 @@ func (s *stream) follow(ctx context.Context, r *retrier) *Error {
 	silent := time.AfterFunc(s.client.timeout, func() { cancel(errors.New("the stream fell silent")) })
 	defer silent.Stop()
 	k := call{server: r.server(), method: http.MethodGet, path: "/api/events/stream", query: s.query}
-	k.download = []string{"text/event-stream"}
 	req, err := s.client.request(ctx, k)
 	if err != nil {
 		return invalid(err)

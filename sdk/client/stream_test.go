@@ -27,11 +27,9 @@ func (s silence) Read(b []byte) (int, error) {
 	return 0, s.ctx.Err()
 }
 
-func streamed(text string) respond { return answer(200, text, "Content-Type", "text/event-stream") }
-
 func hang(text string) func(r *http.Request) (*http.Response, error) {
 	return func(r *http.Request) (*http.Response, error) {
-		resp, err := streamed("")(r)
+		resp, err := answer(200, "")(r)
 		resp.Body = io.NopCloser(silence{strings.NewReader(text), r.Context()})
 		return resp, err
 	}
@@ -43,8 +41,8 @@ func TestStreamResumes(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		c, s := scripted(t,
-			streamed(": hello\n\nid: 1\nevent: event\ndata: {\"id\":\"evt_1\",\"event\":\"order.created\",\"matched\":2,\"data\":{\"a\":1.0}}\n\nid: 2\nevent: attempt\r\ndata: {\"id\":\r\ndata: \"att_1\",\"status\":\"failed\",\"response_code\":null}\r\n\r\nid: 9\nevent: event\ndata: {\"id\":\"cut"),
-			streamed("event: new-kind\nid: 3\ndata: whatever\n\nevent: dropped\nid: 4\nretry: 3000\ndata: {}\n\nid: 5\nevent: event\ndata: {\"id\":\"behind the end\"}\n\n"),
+			answer(200, ": hello\n\nid: 1\nevent: event\ndata: {\"id\":\"evt_1\",\"event\":\"order.created\",\"matched\":2,\"data\":{\"a\":1.0}}\n\nid: 2\nevent: attempt\r\ndata: {\"id\":\r\ndata: \"att_1\",\"status\":\"failed\",\"response_code\":null}\r\n\r\nid: 9\nevent: event\ndata: {\"id\":\"cut"),
+			answer(200, "event: new-kind\nid: 3\ndata: whatever\n\nevent: dropped\nid: 4\nretry: 3000\ndata: {}\n\nid: 5\nevent: event\ndata: {\"id\":\"behind the end\"}\n\n"),
 			failure(503, "unavailable", "Retry-After", "20"),
 			hang("id: 6\nevent: event\ndata: {\"id\":\"evt_6\"}\n\n: heartbeat\n"),
 			lose,
@@ -99,10 +97,10 @@ func TestStreamEndsWithPermanentErrors(t *testing.T) {
 		code    string
 	}{
 		"key refused":    {tries(failure(401, "unauthorized")), "unauthorized"},
-		"key revoked":    {tries(streamed(":\n\n"), failure(401, "unauthorized")), "unauthorized"},
+		"key revoked":    {tries(answer(200, ":\n\n"), failure(401, "unauthorized")), "unauthorized"},
 		"cursor expired": {tries(failure(400, "invalid")), "invalid"},
-		"not JSON":       {tries(streamed("event: event\ndata: {\n\n")), "unexpected_answer"},
-		"a proxy's page": {slices.Repeat(tries(answer(200, "<html>\n\n")), 5), "http_200"},
+		"not JSON":       {tries(answer(200, "event: event\ndata: {\n\n")), "unexpected_answer"},
+		"a proxy's page": {slices.Repeat(tries(answer(200, "<html>\n\n", "Content-Type", "text/html")), 5), "http_200"},
 		"nobody there":   {tries(lose, lose, lose, lose, lose), "unreachable"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -139,7 +137,7 @@ func TestStreamBreak(t *testing.T) {
 func TestHeartbeatsKeepAStreamOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		beating := func(r *http.Request) (*http.Response, error) {
-			resp, err := streamed("")(r)
+			resp, err := answer(200, "")(r)
 			body, beats := io.Pipe()
 			resp.Body = body
 			context.AfterFunc(r.Context(), func() { body.CloseWithError(r.Context().Err()) })
@@ -152,7 +150,7 @@ func TestHeartbeatsKeepAStreamOpen(t *testing.T) {
 			}()
 			return resp, err
 		}
-		last := streamed("id: 1\nevent: event\ndata: {\"id\":\"a\"}\n\n")
+		last := answer(200, "id: 1\nevent: event\ndata: {\"id\":\"a\"}\n\n")
 		c, s := scripted(t, beating, beating, beating, beating, beating, beating, beating, beating, last)
 		for _, err := range c.Stream(t.Context(), StreamOptions{}) {
 			if err != nil {
