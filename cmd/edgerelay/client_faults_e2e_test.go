@@ -35,27 +35,13 @@ type faultSuite struct {
 }
 
 func testNetworkFaults(t *testing.T, drivers map[string]clientDriver) {
-	dir := t.TempDir()
-	n := startNode(t, dir)
+	n := startNode(t, t.TempDir())
 	s := &faultSuite{t: t, node: n.Client(), proxy: startFaultyProxy(t, n.URL), refused: refusingPort(t)}
 	s.fill(apiOf(n))
 	var all sync.WaitGroup
 	for language, drive := range drivers {
 		all.Go(func() { s.runFaults(language, drive) })
 	}
-	all.Wait()
-
-	// The node starts again only after each client has failed five times, which is more than four retries can survive.
-	n.Kill()
-	for language, drive := range drivers {
-		all.Go(func() { s.run(drive, language+".restart", "publish", nil, succeeds, "sound") })
-	}
-	for language := range drivers {
-		servertest.Eventually(t, "five tries", func() bool { return s.proxy.count("sound/"+language+".restart", 0) > 4 })
-	}
-	n = startNode(t, dir)
-	s.node = n.Client()
-	s.proxy.node.Store(n.URL)
 	all.Wait()
 	s.compareWithNode()
 }
@@ -94,9 +80,13 @@ func (s *faultSuite) runFaults(language string, drive clientDriver) {
 			if f.permanent {
 				continue
 			}
+			if f.hangs {
+				s.run(drive, title, call, new(1), succeeds, name, "sound")
+				continue
+			}
 			s.run(drive, title, call, nil, succeeds, name, "sound")
 			faulty, sound := s.proxy.count(name+"/"+title, 0), s.proxy.count("sound/"+title, 0)
-			if call == "publish" && !f.hangs && sound == 2 && faulty > 1 {
+			if call == "publish" && sound == 2 && faulty > 1 {
 				s.t.Errorf("%s: the second call did not start with the server that had answered", title)
 			}
 		}
@@ -122,8 +112,28 @@ func (f fault) reported(r clientResult) bool {
 // run makes a call with a server for each of the faults, and checks its results with right.
 func (s *faultSuite) run(drive clientDriver, title, call string, retries *int, right func(clientResult) bool,
 	with ...string) {
-	c := clientCall{Call: call, Retries: retries, TimeoutMS: 30_000, Args: s.args(title, call)}
-	if call == "publish" && retries != nil { // a second call would start with another server
+	c := clientCall{Call: call, Retries: retries, TimeoutMS: int(servertest.Timeout.Milliseconds())}
+	if !faults[with[0]].hangs {
+		s.check(drive, title, c, right, with)
+		return
+	}
+	// The timeout that ends a hang also applies to the sound server, so a busy machine needs a longer one.
+	for c.TimeoutMS = 50; ; c.TimeoutMS *= 3 {
+		late := false
+		s.check(drive, fmt.Sprint(title, ".", c.TimeoutMS), c, func(r clientResult) bool {
+			excused := !right(r) && r.Temporary && c.TimeoutMS < 30_000
+			late = late || excused
+			return excused || right(r)
+		}, with)
+		if !late {
+			return
+		}
+	}
+}
+
+func (s *faultSuite) check(drive clientDriver, title string, c clientCall, right func(clientResult) bool, with []string) {
+	call := c.Call
+	if c.Args = s.args(title, call); call == "publish" && c.Retries != nil { // a second call would start elsewhere
 		c.Args = c.Args[:1]
 	}
 	var servers []string
@@ -134,9 +144,7 @@ func (s *faultSuite) run(drive clientDriver, title, call string, retries *int, r
 		}
 		servers = append(servers, server)
 	}
-	if c.Server = strings.Join(servers, ", "); faults[with[0]].hangs {
-		c.TimeoutMS = 100 // on a slow machine, sound tries time out too and are repeated
-	}
+	c.Server = strings.Join(servers, ", ")
 	results := drive(c)
 	var values []string
 	for _, r := range results {

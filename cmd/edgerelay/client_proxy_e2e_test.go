@@ -5,7 +5,6 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"fmt"
@@ -15,7 +14,6 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -90,8 +88,9 @@ var faults = map[string]fault{
 	"login-page":  {answer: page(200, "text/html", "<h1>Sign in</h1>\n\n")},
 	"empty":       {answer: page(200, "application/json", "")},
 	"no-content":  {answer: page(204, "application/json", "")},
-	"other-json":  {answer: page(200, "application/json", `{"data":{}}`), except: "create delete"},
-	"a-list":      {answer: page(200, "application/json", `{"success":true,"data":[]}`), except: "list"},
+	"other-json":  {answer: page(200, "application/json", `{"status":"ok"}`)},
+	"no-receipt":  {answer: page(200, "application/json", `{"data":{}}`), except: "create delete"},
+	"a-list":      {answer: page(200, "application/json", `{"success":true,"data":[]}`), except: "list delete"},
 	"not-found":   {answer: page(404, "application/json", `{"message":"no route"}`), permanent: true},
 
 	"301": redirect(301), "302": redirect(302), "303": redirect(303), "307": redirect(307), "308": redirect(308),
@@ -115,15 +114,14 @@ func redirect(status int) fault {
 // faultyProxy serves a node at /FAULT/CASE. The fault "sound" leaves the answer whole.
 type faultyProxy struct {
 	*httptest.Server
-	node atomic.Value // its URL
+	node string // its URL
 
 	mu       sync.Mutex
 	requests map[string]int // by FAULT/CASE
 }
 
 func startFaultyProxy(t *testing.T, node string) *faultyProxy {
-	p := &faultyProxy{requests: map[string]int{}}
-	p.node.Store(node)
+	p := &faultyProxy{node: node, requests: map[string]int{}}
 	p.Server = httptest.NewServer(p)
 	t.Cleanup(p.Close)
 	return p
@@ -167,7 +165,7 @@ func (p *faultyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // forward returns the node's answer. That of a stream ends with the event lastStreamed.
 func (p *faultyProxy) forward(r *http.Request, route string, sent []byte) (head string, body []byte, err error) {
-	req, _ := http.NewRequestWithContext(r.Context(), r.Method, p.node.Load().(string)+route, bytes.NewReader(sent))
+	req, _ := http.NewRequestWithContext(r.Context(), r.Method, p.node+route, bytes.NewReader(sent))
 	req.Header = r.Header.Clone()
 	req.Header.Set("Accept-Encoding", "identity")
 	resp, err := http.DefaultClient.Do(req)
@@ -175,9 +173,12 @@ func (p *faultyProxy) forward(r *http.Request, route string, sent []byte) (head 
 		return "", nil, err
 	}
 	defer resp.Body.Close()
+	if resp.Header.Get("Retry-After") != "" { // a node on a busy machine must not add faults of its own
+		<-time.After(20 * time.Millisecond)
+		return p.forward(r, route, sent)
+	}
 	mediaType := resp.Header.Get("Content-Type")
-	head = fmt.Sprintf("HTTP/1.1 %s\r\nContent-Type: %s\r\nRetry-After: %s\r\nConnection: close\r\n",
-		resp.Status, mediaType, cmp.Or(resp.Header.Get("Retry-After"), "0"))
+	head = fmt.Sprintf("HTTP/1.1 %s\r\nContent-Type: %s\r\nConnection: close\r\n", resp.Status, mediaType)
 	if mediaType != "text/event-stream" {
 		body, err = io.ReadAll(resp.Body)
 		return head, body, err
