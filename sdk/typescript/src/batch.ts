@@ -2,7 +2,7 @@ import {isReceipt, type Answer, type BatchElement} from './answer.js';
 import type {Parts} from './call.js';
 import {BatchError, EdgerelayError} from './error.js';
 import {toJson} from './json.js';
-import {Tries, type Servers} from './retry.js';
+import {tooBusy, Tries, type Servers} from './retry.js';
 import type {NewEvent, Receipt} from './routes.js';
 
 /** The limits of one request. */
@@ -14,6 +14,8 @@ interface Item {
   id: string;
   line: Uint8Array;
   result?: Receipt | EdgerelayError;
+  /** How often a node was too busy for the event. */
+  refusals?: number;
 }
 
 /** Returns a new event id: `evt_` and 32 hex digits. */
@@ -58,7 +60,11 @@ export class Batch {
     let left = items.filter(item => !item.result);
     const send = async (tries: Tries) => {
       await this.#send(tries, left);
-      left = left.filter(item => item.result instanceof EdgerelayError && item.result.temporary);
+      left = left.filter(item => {
+        if (!(item.result instanceof EdgerelayError)) return false;
+        if (item.result.code === 'overloaded') item.refusals = (item.refusals ?? 0) + 1;
+        return item.result.temporary && !tooBusy(this.#servers, item.refusals ?? 0);
+      });
       const errors = left.map(item => item.result as EdgerelayError);
       if (errors.length > 0) throw errors.find(error => error.code === 'outcome_unknown') ?? errors[0];
     };

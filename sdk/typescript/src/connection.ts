@@ -14,7 +14,7 @@ export interface Options {
   store?: string | undefined;
   /** Limits each try of a call. Default: 30,000. `Infinity` sets no limit. `publishBatch` gets at least 60 s. */
   timeoutMs?: number;
-  /** How often a failed call is retried. By default it is retried for 30 s, and at least four times. */
+  /** How often a failed call is retried. By default four times, and in an outage for 30 s. */
   retries?: number;
   /**
    * Sends concurrent calls of `publish` together in batch requests, which is faster if there are many. Each call still

@@ -1,6 +1,6 @@
 import {EdgerelayError} from './error.js';
 
-/** Without the option `retries`, a call is repeated for this long, which outlasts the restart of a node. */
+/** Without the option `retries`, an outage is waited out for this long, which outlasts the restart of a node. */
 const defaultRetryMs = 30_000;
 /** Without the option `retries`, a call is repeated at least this often, even if its tries are slow. */
 export const defaultRetries = 4;
@@ -13,6 +13,11 @@ const longestWait = 60;
  * asks for more rejects a change until an operator acts. Its message says what to do, so the caller gets it at once.
  */
 const longestOutage = 10;
+
+/** Reports whether a busy server has used up the default retries. More of them would add to its load. */
+export function tooBusy({retries}: Servers, refusals: number): boolean {
+  return retries === undefined && refusals > defaultRetries;
+}
 
 /** What all calls of a client share. */
 export interface Servers {
@@ -32,6 +37,7 @@ export class Tries {
   uncertain: EdgerelayError | undefined;
   #endless = false;
   #pauses = 0;
+  #refusals = 0;
   readonly #servers: Servers;
   readonly #signal: AbortSignal | undefined;
   readonly #publishes: boolean;
@@ -82,6 +88,7 @@ export class Tries {
 
     const {urls} = this.#servers;
     const stays = error.status === 429 || error.status === 409 || error.code === 'overloaded';
+    if (stays && !this.#endless && tooBusy(this.#servers, ++this.#refusals)) throw error;
     const first = urls.indexOf(this.server) + (stays ? 0 : 1);
     const order = [...urls.slice(first), ...urls.slice(0, first)];
     if (stays || this.#servers.current === this.server) this.#servers.current = order[0]!;

@@ -32,9 +32,20 @@ test('by default a call is retried for 30 s, and at least four times', async t =
   const total = pauses.reduce((a, b) => a + b);
   assert.ok(total >= 30_000 && total - pauses.at(-1)! < 30_000, `${pauses}`);
 
-  const slow = scripted(t, [failure(429, 'overloaded', {retryAfter: 20})]);
-  await assert.rejects(slow.client.getWebhook('w'), {code: 'overloaded'});
+  const slow = scripted(t, [failure(503, 'unavailable', {retryAfter: 20})]);
+  await assert.rejects(slow.client.publish(event), {code: 'unavailable'});
   assert.equal(slow.sent.length, 5);
+});
+
+test('by default a busy node gets four retries, also after an outage', async t => {
+  const {client, sent} = scripted(t, [lost, lost, failure(429, 'overloaded')]);
+  await assert.rejects(client.publish(event), {code: 'overloaded'});
+  assert.equal(sent.length, 2 + 5);
+
+  const [busy, away] = ['overloaded', 'unavailable'].map(code => ({error: {code, message: 'm'}}));
+  const batch = scripted(t, [...Array(5).fill(answer([away, busy])), answer([{id: 'e'}])]);
+  await assert.rejects(batch.client.publishBatch([event, {...event, id: 'f'}]), {message: /1 of 2/});
+  assert.equal(batch.sent.length, 6);
 });
 
 test('a server with a bad certificate gets one try', async t => {
