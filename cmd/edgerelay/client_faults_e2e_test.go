@@ -69,6 +69,9 @@ func (s *faultSuite) fill(api servertest.API) {
 
 func (s *faultSuite) runFaults(language string, drive clientDriver) {
 	for _, call := range strings.Fields("publish batch collected create delete list download stream") {
+		if language == "asyncio" && call == "collected" { // AsyncClient doesn't collect
+			continue
+		}
 		for _, name := range append(slices.Sorted(maps.Keys(faults)), "refused") {
 			f, title := faults[name], language+"."+call+"."+name
 			if slices.Contains(strings.Fields(f.except), call) {
@@ -131,7 +134,8 @@ func (s *faultSuite) run(drive clientDriver, title, call string, retries *int, r
 	}
 }
 
-func (s *faultSuite) check(drive clientDriver, title string, c clientCall, right func(clientResult) bool, with []string) {
+func (s *faultSuite) check(drive clientDriver, title string, c clientCall, right func(clientResult) bool,
+	with []string) {
 	call := c.Call
 	if c.Args = s.args(title, call); call == "publish" && c.Retries != nil { // a second call would start elsewhere
 		c.Args = c.Args[:1]

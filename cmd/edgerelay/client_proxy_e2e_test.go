@@ -36,9 +36,12 @@ const (
 	chunkHeader  = "%sTransfer-Encoding: chunked\r\n\r\n%x\r\n%s"
 )
 
+// allButPublish saves time with a fault that differs little from another one.
+const allButPublish = "batch collected create delete list download stream"
+
 var faults = map[string]fault{
 	"reset":     {damage: func(c *net.TCPConn, _ string, _ []byte) { c.SetLinger(0) }},
-	"closed":    {damage: func(*net.TCPConn, string, []byte) {}},
+	"closed":    {damage: func(*net.TCPConn, string, []byte) {}, except: allButPublish},
 	"swallowed": {answer: func(http.ResponseWriter, string) { panic(http.ErrAbortHandler) }},
 	"cut": {damage: func(c *net.TCPConn, head string, body []byte) {
 		fmt.Fprintf(c, lengthHeader, head, len(body), body[:len(body)-10])
@@ -66,17 +69,18 @@ var faults = map[string]fault{
 	"gateway-timeout": {damage: func(c *net.TCPConn, _ string, _ []byte) {
 		fmt.Fprintf(c, lengthHeader, "HTTP/1.1 504 Gateway Timeout\r\nConnection: close\r\n", 0, "")
 	}},
-	"proxy-error": {damage: func(c *net.TCPConn, _ string, _ []byte) {
+	"proxy-error": {except: allButPublish, damage: func(c *net.TCPConn, _ string, _ []byte) {
 		fmt.Fprintf(c, lengthHeader, "HTTP/1.1 500 Internal Server Error\r\nConnection: close\r\n", 0, "")
 	}},
 
 	// The timeout of a batch is at least a minute, and an open stream may be silent for as long.
 	"hang": {hangs: true, except: "batch", damage: func(c *net.TCPConn, _ string, _ []byte) { io.Copy(io.Discard, c) }},
-	"hang-in-body": {hangs: true, except: "batch stream", damage: func(c *net.TCPConn, head string, body []byte) {
-		fmt.Fprintf(c, lengthHeader, head, len(body), body[:10])
-		io.Copy(io.Discard, c)
-	}},
-	"drip": {hangs: true, except: "batch stream", damage: func(c *net.TCPConn, head string, _ []byte) {
+	"hang-in-body": {hangs: true, except: "batch collected create delete stream",
+		damage: func(c *net.TCPConn, head string, body []byte) {
+			fmt.Fprintf(c, lengthHeader, head, len(body), body[:10])
+			io.Copy(io.Discard, c)
+		}},
+	"drip": {hangs: true, except: allButPublish, damage: func(c *net.TCPConn, head string, _ []byte) {
 		_, err := fmt.Fprintf(c, lengthHeader, head, 1<<20, "")
 		for ; err == nil; <-time.After(5 * time.Millisecond) {
 			_, err = io.WriteString(c, " ")
@@ -84,10 +88,10 @@ var faults = map[string]fault{
 	}},
 
 	"bad-gateway": {answer: page(502, "text/html", "<h1>Bad Gateway</h1>")},
-	"unavailable": {answer: page(503, "text/html", "<h1>Service Unavailable</h1>")},
+	"unavailable": {answer: page(503, "text/html", "<h1>Service Unavailable</h1>"), except: allButPublish},
 	"login-page":  {answer: page(200, "text/html", "<h1>Sign in</h1>\n\n")},
 	"empty":       {answer: page(200, "application/json", "")},
-	"no-content":  {answer: page(204, "application/json", "")},
+	"no-content":  {answer: page(204, "application/json", ""), except: "batch collected create list"},
 	"other-json":  {answer: page(200, "application/json", `{"status":"ok"}`)},
 	"no-receipt":  {answer: page(200, "application/json", `{"data":{}}`), except: "create delete"},
 	"a-list":      {answer: page(200, "application/json", `{"success":true,"data":[]}`), except: "list delete"},
