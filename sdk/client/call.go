@@ -254,7 +254,8 @@ func readPage(resp *http.Response, body []byte) (*page, *Error) {
 	}
 	date, _ := http.ParseTime(resp.Header.Get("Date"))
 	answer := Answer{Raw: a.Data, Warnings: a.Warnings, RequestID: requestID(resp), Date: date}
-	return &page{Answer: answer, next: a.Next, atLeast: a.AtLeast, status: resp.StatusCode, success: a.Success != nil}, nil
+	success := a.Success != nil
+	return &page{Answer: answer, next: a.Next, atLeast: a.AtLeast, status: resp.StatusCode, success: success}, nil
 }
 
 func (c *Client) request(ctx context.Context, k call) (*http.Request, error) {

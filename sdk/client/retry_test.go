@@ -108,7 +108,8 @@ func TestOverloadHasItsOwnRetries(t *testing.T) {
 		handler, sent := batches()
 		c, _ = scriptedWith(t, Options{}, slices.Repeat(tries(handler), 7)...)
 		failing := func(code string) any { return map[string]any{"fail": slices.Repeat([]string{code}, 6)} }
-		c.PublishBatch(t.Context(), []NewEvent{{ID: "a", Data: failing("overloaded")}, {ID: "b", Data: failing("unavailable")}})
+		events := []NewEvent{{ID: "a", Data: failing("overloaded")}, {ID: "b", Data: failing("unavailable")}}
+		c.PublishBatch(t.Context(), events)
 		if got := fmt.Sprint(*sent); got != "[[a b] [a b] [a b] [a b] [a b] [b] [b]]" {
 			t.Errorf("sent %s", got)
 		}
