@@ -77,6 +77,10 @@ func (s *faultSuite) runFaults(language string, drive clientDriver) {
 			if slices.Contains(strings.Fields(f.except), call) {
 				continue
 			}
+			if f.harmless {
+				s.run(drive, title, call, new(0), succeeds, name)
+				continue
+			}
 			if call != "stream" || f.damage == nil { // a stream that has started never gives up
 				s.run(drive, title+".alone", call, new(0), f.reported, name)
 			}

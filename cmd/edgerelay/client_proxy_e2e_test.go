@@ -25,6 +25,7 @@ type fault struct {
 	// answer responds instead of the node, which never sees the request. to is the request's path without faults.
 	answer func(w http.ResponseWriter, to string)
 
+	harmless  bool   // the call must succeed
 	hangs     bool   // only the client's timeout ends the request
 	permanent bool   // the error is not temporary
 	redirects bool   // the client may follow
@@ -52,6 +53,12 @@ var faults = map[string]fault{
 	"cut-without-length": {damage: func(c *net.TCPConn, head string, body []byte) {
 		fmt.Fprintf(c, "%s\r\n%s", head, body[:len(body)-10])
 	}},
+	"cut-without-size": {except: "publish batch collected create delete list stream",
+		damage: func(c *net.TCPConn, _ string, body []byte) {
+			fmt.Fprintf(c, "HTTP/1.1 200 OK\r\nContent-Type: application/wasm\r\n\r\n%s", body[:len(body)-10])
+		}},
+	"whole-without-length": {harmless: true, except: "batch collected create delete list stream",
+		damage: func(c *net.TCPConn, head string, body []byte) { fmt.Fprintf(c, "%s\r\n%s", head, body) }},
 	"cut-gzip": {damage: func(c *net.TCPConn, head string, body []byte) {
 		var packed bytes.Buffer
 		w := gzip.NewWriter(&packed)
@@ -183,6 +190,9 @@ func (p *faultyProxy) forward(r *http.Request, route string, sent []byte) (head 
 	}
 	mediaType := resp.Header.Get("Content-Type")
 	head = fmt.Sprintf("HTTP/1.1 %s\r\nContent-Type: %s\r\nConnection: close\r\n", resp.Status, mediaType)
+	if size := resp.Header.Get("Edgerelay-Size"); size != "" {
+		head += "Edgerelay-Size: " + size + "\r\n"
+	}
 	if mediaType != "text/event-stream" {
 		body, err = io.ReadAll(resp.Body)
 		return head, body, err

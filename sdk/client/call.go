@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -204,8 +205,8 @@ func (c *Client) try(ctx context.Context, k call, idempotencyKey string) (*page,
 		return nil, unreachable(err)
 	}
 	if k.download && isDownload(resp) && len(body) > 0 {
-		if resp.Close && resp.ContentLength < 0 && resp.TransferEncoding == nil && !resp.Uncompressed {
-			return nil, unreachable(errors.New("the download may be incomplete, because a proxy has removed its length"))
+		if !isWhole(resp, body) {
+			return nil, unreachable(errors.New("the download may be incomplete; check the proxies between the client and edgerelay"))
 		}
 		return &page{Answer: Answer{Raw: body}, mediaType: mediaTypeOf(resp)}, nil
 	}
@@ -220,6 +221,15 @@ var pageTypes = regexp.MustCompile(`(?i)html|json|xml`)
 
 func isDownload(resp *http.Response) bool {
 	return resp.StatusCode == http.StatusOK && !pageTypes.MatchString(mediaTypeOf(resp))
+}
+
+// isWhole reports whether a download has the size that the node states. Without one, more than the end of the
+// connection must have ended the body.
+func isWhole(resp *http.Response, body []byte) bool {
+	if size := resp.Header.Get("Edgerelay-Size"); size != "" {
+		return size == strconv.Itoa(len(body))
+	}
+	return !resp.Close || resp.ContentLength >= 0 || resp.TransferEncoding != nil || resp.Uncompressed
 }
 
 func mediaTypeOf(resp *http.Response) string {

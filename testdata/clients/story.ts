@@ -6,7 +6,6 @@ import {createServer} from 'node:http';
 import {createRequire} from 'node:module';
 import type {AddressInfo} from 'node:net';
 import {buffer} from 'node:stream/consumers';
-import {gzipSync} from 'node:zlib';
 import {BatchError, Client, EdgerelayError, newId, VerificationError, verifyWebhook} from 'edgerelay';
 
 // Parts of it use CommonJS, and get the same classes.
@@ -66,25 +65,6 @@ for await (const message of client.stream({event: 'order.shipped'})) {
 clearInterval(shipping);
 
 await client.deleteWebhook(webhook.id);
-
-// A proxy compresses downloads. The client still tells a whole script from a cut one.
-let missing = 0;
-const proxy = createServer(async (request, response) => {
-  const headers = {Authorization: `Bearer ${key}`};
-  const answer = await fetch(process.env['EDGERELAY_SERVER']! + request.url, {headers});
-  const body = Buffer.from(await answer.arrayBuffer());
-  const end = body.length - (request.url!.endsWith('/module') ? missing : 0);
-  response.writeHead(200, {'Content-Type': answer.headers.get('Content-Type')!, 'Content-Encoding': 'gzip'});
-  response.end(gzipSync(body.subarray(0, end)));
-}).listen(0, '127.0.0.1');
-await once(proxy, 'listening');
-const proxied = new Client({server: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`, retries: 0});
-const script = 'export default function transform() {}'.padEnd(200);
-await client.pushPlugin(script, {name: 'noop'});
-assert.equal(Buffer.from(await proxied.pullPlugin('noop')).toString(), script);
-missing = 1;
-await assert.rejects(proxied.pullPlugin('noop'), {code: 'unexpected_answer', temporary: true});
-proxy.close();
 
 // Its receiver verifies a delivery with each kind of signature. A long id keeps its digits.
 const receiver = createServer().listen(0, '127.0.0.1');

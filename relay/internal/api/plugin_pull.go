@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"strconv"
 
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -25,6 +26,7 @@ func (h pluginHandler) pull() error {
 	}
 	h.SetContentType(mediaType)
 	h.Response.Header.Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", p.Ref()+extension))
+	h.Response.Header.Set("Edgerelay-Size", strconv.Itoa(len(module)))
 	h.Response.SetBodyRaw(module)
 	return nil
 }

@@ -110,16 +110,14 @@ class CallTest(NodeTest):
         sent = self.node.sent[0]
         self.assertEqual((sent.body, sent.headers["Content-Type"]), (b"\0asm", "application/wasm"))
 
-    def test_download_that_a_proxy_has_changed_is_compared_with_the_size_of_the_plugin(self) -> None:
-        whole, packed = 200 * b"x", (("Content-Encoding", "gzip"),)
-        for plugin in (answer({"size": 200}), answer({"size": 279, "language": "javascript"})):
-            for cut, sound in (
-                (Reply(200, whole[:-1], has_length=False), Reply(200, whole, has_length=False)),
-                (Reply(200, gzip.compress(whole[:-1]), packed), Reply(200, gzip.compress(whole), packed)),
-            ):
-                self.assertEqual(self.node.client(cut, plugin, sound, plugin).pull_plugin("p"), whole)
-                self.assertEqual([s.path for s in self.node.sent], 2 * ["/api/plugins/p/module", "/api/plugins/p"])
-        self.assertEqual(self.node.client(Reply(200, whole), retries=0).pull_plugin("p"), whole)
+    def test_download_that_a_proxy_has_changed_is_compared_with_its_size(self) -> None:
+        whole, size, packed = 200 * b"x", ("Edgerelay-Size", "200"), ("Content-Encoding", "gzip")
+        for cut, sound in (
+            (Reply(200, whole[:-1], (size,), has_length=False), Reply(200, whole, (size,), has_length=False)),
+            (Reply(200, gzip.compress(whole[:-1]), (size, packed)), Reply(200, gzip.compress(whole), (size, packed))),
+            (Reply(200, whole[:-1], has_length=False), Reply(200, whole)),
+        ):
+            self.assertEqual(self.node.client(cut, sound).pull_plugin("p"), whole)
 
     def test_request_through_a_proxy(self) -> None:
         address = "name:s3/c%40@" + self.node.url.removeprefix("http://")

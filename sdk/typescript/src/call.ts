@@ -5,7 +5,7 @@ import {EdgerelayError} from './error.js';
 import {toJson} from './json.js';
 import {pages} from './list.js';
 import {defaultRetries, Tries} from './retry.js';
-import type {Plugin, Warning} from './routes.js';
+import type {Warning} from './routes.js';
 
 export interface CallOptions {
   /** Ends the call, which then throws the signal's reason. */
@@ -70,9 +70,7 @@ export class Caller {
   }
 
   protected bytes(path: string, options?: CallOptions): Promise<Uint8Array> {
-    return this.#call('GET', path, {}, options, (response, tries, signal) =>
-      pluginOf(response, () => this.one<Plugin>('GET', path.replace(/\/module$/, ''), {tries}, {signal})),
-    );
+    return this.#call('GET', path, {}, options, pluginOf);
   }
 
   async #call<T>(
@@ -80,7 +78,7 @@ export class Caller {
     path: string,
     parts: Parts,
     {signal}: CallOptions = {},
-    read: (response: Response, tries: Tries, ended: AbortSignal) => Promise<T>,
+    read: (response: Response, tries: Tries) => Promise<T>,
   ): Promise<T> {
     if (/\/\.{0,2}(\/|$)/.test(path)) throw new EdgerelayError('invalid', 'id must not be empty, "." or ".."');
     const headers: Record<string, string> = {};
@@ -96,9 +94,7 @@ export class Caller {
     }
     const timeoutMs = parts.timeoutMs ?? this.timeoutMs;
     const send = (tries: Tries) =>
-      within(timeoutMs, signal, async ended =>
-        read(await this.connection.open(tries.server, request, ended), tries, ended),
-      );
+      within(timeoutMs, signal, async ended => read(await this.connection.open(tries.server, request, ended), tries));
     return parts.tries ? send(parts.tries) : new Tries(this.connection, signal, parts.publishes ?? false).repeat(send);
   }
 }

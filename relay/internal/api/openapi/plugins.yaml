@@ -90,7 +90,9 @@ paths:
       responses:
         "200":
           description: The script or module.
-          headers: {Content-Disposition: {required: true, description: "Suggests a file name, such as `redact@3.wasm`.", schema: {type: string}}}
+          headers:
+            Content-Disposition: {required: true, description: "Suggests a file name, such as `redact@3.wasm`.", schema: {type: string}}
+            Edgerelay-Size: {required: true, description: "The number of bytes. It shows a cut download even if a proxy has removed `Content-Length`.", schema: {type: integer}}
           content: {application/wasm: {schema: {type: string, format: binary}}, text/javascript: {schema: {type: string}}}
   /api/plugins/test:
     post:

@@ -10,9 +10,8 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from urllib.parse import quote
 
 from ._batch import Batch, id_of
-from ._download import download
 from ._errors import EdgerelayError
-from ._http import Request, Response, Steps, answer_of, is_error, response_error, target
+from ._http import Request, Response, Steps, answer_of, is_error, plugin_of, response_error, target
 from ._json import ParseFloat, encoded
 from ._retry import Tries
 from ._servers import Servers
@@ -63,11 +62,8 @@ class Caller:
         publishes: bool = False,
         event_id: str | None = None,
         timeout: float | None = None,
-        send: Callable[[Request], Steps[Response]] | None = None,
     ) -> Steps[T]:
         """Sends a request until `read` accepts the response.
-
-        `send` makes a try that needs more than one request.
 
         A request that publishes events needs no Idempotency-Key, because their ids make it safe to send it again.
         """
@@ -83,7 +79,7 @@ class Caller:
         while True:
             try:
                 request = Request(tries.server, method, path, headers, file, timeout or self._timeout, event_id)
-                result = read((yield from send(request)) if send else (yield request), tries)
+                result = read((yield request), tries)
             except EdgerelayError as error:
                 pause, event_id = tries.failed(error), None
             else:
@@ -124,7 +120,7 @@ class Caller:
         self._warn((yield from self._call("DELETE", path, read, **parts)))
 
     def _plugin(self, path: str) -> Steps[bytes]:
-        return self._call("GET", path, lambda response, _: response.body, send=download)
+        return self._call("GET", path, lambda response, _: plugin_of(response))
 
     def _pages(self, path: str, *, query: Mapping[str, Any]) -> Iterator[Steps[list[Any]]]:
         """Yields a call for each page of a list. Each must be run before the next is taken."""

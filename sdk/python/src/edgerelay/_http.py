@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import email.utils
 import json
+import re
 import time
 from collections.abc import Generator, Mapping
 from dataclasses import dataclass
@@ -65,6 +66,18 @@ def answer_of(response: Response, shape: type, parse_float: ParseFloat = None) -
     if shape is list and not all(isinstance(row, dict) for row in cast("list[object]", answer["data"])):
         raise response_error(response)
     return answer
+
+
+def plugin_of(response: Response) -> bytes:
+    """Returns a whole script or module, or raises the error of any other response."""
+    is_plugin = re.search("wasm|javascript|octet-stream|^$", response.headers.get("Content-Type", ""))
+    if response.status != 200 or not is_plugin or not response.body:
+        raise response_error(response)
+    size = response.headers.get("Edgerelay-Size")
+    if not (size == str(len(response.body)) if size else response.framed):
+        message = "the download may be incomplete; check the proxies between the client and edgerelay"
+        raise EdgerelayError("unreachable", message)
+    return response.body
 
 
 def response_error(response: Response) -> EdgerelayError:
