@@ -20,10 +20,8 @@ var (
 	anyService = service{maxInFlight: relay.DefaultMaxInFlight, preset: "guide"}
 	// Microsoft 365 takes 30 mails a minute and 3 at once. RFC 5321, 4.5.4.1 asks for days of retries.
 	mailService = service{relay.RateLimit{PerSecond: 0.5, Burst: 10}, 3, "3d"}
-	// Slack takes one message a second.
-	slackService = service{relay.RateLimit{PerSecond: 1, Burst: 1}, 1, "1h"}
-	// A workflow can post 25 cards in 5 minutes. It accepts a request before it posts, so we never see a refusal.
-	teamsService = service{relay.RateLimit{PerSecond: 0.05, Burst: 10}, 1, "1h"}
+	// Slack takes one message a second, and Teams four.
+	chatService = service{relay.RateLimit{PerSecond: 1, Burst: 1}, 1, "1h"}
 )
 
 const slackHost = "hooks.slack.com"
@@ -32,11 +30,10 @@ func serviceOf(w *relay.Webhook) service {
 	if _, mails := destination.MailAddress(w.URL); mails {
 		return mailService
 	}
-	switch t, err := destination.ParseURL(w.URL, false); {
-	case w.Format == render.Slack, err == nil && t.Host == slackHost: // a plugin may make the messages
-		return slackService
-	case w.Format == render.Teams:
-		return teamsService
+	t, err := destination.ParseURL(w.URL, false)
+	toSlack := err == nil && t.Host == slackHost // a plugin may make the messages
+	if toSlack || w.Format == render.Slack || w.Format == render.Teams {
+		return chatService
 	}
 	return anyService
 }

@@ -33,7 +33,7 @@ func TestMessagesGetTheDefaultsOfTheirService(t *testing.T) {
 		{"&{0.5 10} 3 13", toMail},
 		{"&{1 1} 1 8", toSlack},
 		{"&{1 1} 1 8", `"url":"https://hooks.slack.com/services/a"`},
-		{"&{0.05 10} 1 8", toHTTP + `,"format":"teams"`},
+		{"&{1 1} 1 8", toHTTP + `,"format":"teams"`},
 		{"&{0.5 10} 3 13", `"retry":{"preset":"default"},` + toMail},
 		{"<nil> 64 3", toMail + `,"rate_limit":null,"max_in_flight":64,"retry":{"preset":"guide"}`},
 		{"&{1 1} 1 2", toSlack + `,"max_retries":2`},

@@ -917,10 +917,7 @@ export interface NewWebhook {
   /** Maximum number of attempts, **including the first** (3 means 2 retries). */
   max_retries?: number;
   retry?: RetryInput;
-  /**
-   * Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, 1 for Slack and 0.05 for
-   * Teams.
-   */
+  /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
   rate_limit?: RateLimit | null;
   /**
    * If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the
@@ -2223,10 +2220,7 @@ export interface WebhookChange {
   /** Maximum number of attempts, **including the first** (3 means 2 retries). */
   max_retries?: number;
   retry?: RetryInput;
-  /**
-   * Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, 1 for Slack and 0.05 for
-   * Teams.
-   */
+  /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
   rate_limit?: RateLimit | null;
   /**
    * If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the

@@ -924,8 +924,7 @@ class NewWebhook(TypedDict):
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: NotRequired[RetryInput]
     rate_limit: NotRequired[RateLimit | None]
-    """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, 1 for Slack and 0.05 for
-    Teams.
+    """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
     """
     batch: NotRequired[BatchLimitsInput | None]
     """If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces
@@ -2149,8 +2148,7 @@ class WebhookChange(TypedDict):
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: NotRequired[RetryInput]
     rate_limit: NotRequired[RateLimit | None]
-    """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, 1 for Slack and 0.05 for
-    Teams.
+    """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
     """
     batch: NotRequired[BatchLimitsInput | None]
     """If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces
