@@ -44,7 +44,8 @@ class Client(Routes):
     ) -> None:
         """Returns a client. It sends no request.
 
-        - `server`: the URL of any node, or several URLs in a list or separated by commas. If one fails, the next is used.
+        - `server`: the URL of any node, or several URLs in a list or separated by commas. If one fails, the next
+          is used.
         - `key`: an API key. It may be left out if the node accepts local requests without a key.
         - `store`: selects a store for an admin key. Other keys belong to one store.
         - `timeout`: limits each try of a call, in seconds.

@@ -80,7 +80,8 @@ class Connections:
         if server.tls and server.proxy:
             connection.set_tunnel(server.host, server.port, server.proxy.headers)
         try:
-            connection.timeout, connection.response_class = deadline.left(), deadline.response  # type: ignore[assignment]
+            connection.timeout = deadline.left()
+            connection.response_class = deadline.response  # type: ignore[assignment]
             connection.connect()
         except _FAULTS as error:
             connection.close()

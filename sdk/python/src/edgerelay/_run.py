@@ -31,7 +31,11 @@ class Runner(Caller):
             except StopIteration as end:
                 return cast("T", end.value)
             try:
-                outcome = self._send(step) if isinstance(step, Request) else time.sleep(step)  # type: ignore[func-returns-value]
+                if isinstance(step, Request):
+                    outcome = self._send(step)
+                else:
+                    outcome = None
+                    time.sleep(step)
             except EdgerelayError as error:
                 outcome = error
 

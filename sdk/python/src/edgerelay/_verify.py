@@ -36,8 +36,8 @@ def verify_webhook(
 
     - `body`: the body as it was received.
     - `headers`: a mapping, or the headers of any web framework.
-    - `secret`: the webhook's secret (`whsec_…`) or public key (`whpk_…`), or a list of them during a rotation. A public
-      key needs the package `cryptography`.
+    - `secret`: the webhook's secret (`whsec_…`) or public key (`whpk_…`), or a list of them during a rotation.
+      A public key needs the package `cryptography`.
     - `tolerance`: how many seconds the request's timestamp may differ from the current time.
     - `parse_float`: reads numbers with a fraction or an exponent, as in `json.loads`. `Decimal` keeps their digits.
     """
