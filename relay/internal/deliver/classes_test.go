@@ -77,7 +77,7 @@ func TestEffectsOfTransportErrors(t *testing.T) {
 	}
 }
 
-// An identity provider can be down, but it cannot reject an event, slow a webhook down or disable it.
+// An identity provider can be down or ask to wait, but it cannot reject an event, slow a webhook down or disable it.
 func TestEffectsOfTokenErrors(t *testing.T) {
 	down, other := effects{replays: true, outage: true}, effects{replays: true}
 	for provider, want := range map[fixedClient]effects{
@@ -88,10 +88,10 @@ func TestEffectsOfTokenErrors(t *testing.T) {
 		{status: 302}: other,
 		{status: 401}: other,
 		{status: 410}: other,
-		{status: 429}: other,
+		{status: 429}: {replays: true, pauses: true},
 		{status: 500}: other,
 		{status: 502}: down,
-		{status: 503}: down,
+		{status: 503}: {replays: true, outage: true, pauses: true},
 		{status: 504}: down,
 	} {
 		w := httpWebhook()
