@@ -42,7 +42,10 @@ function layoutFaults() {
   return [...tooWide, ...outOfSight];
 }
 
-test('every page is accessible', {tag: '@screenshots'}, async ({page, node, receiver}) => {
+// These take long, so only make screenshots runs them.
+const sweep = {tag: ['@screenshots', '@sweep']};
+
+test('every page is accessible', sweep, async ({page, node, receiver}) => {
   const load = fullLoader(page);
   for (const [name, path] of Object.entries(pagesOf(await addShop(node, receiver)))) {
     await page.emulateMedia({colorScheme: 'dark'}); // the next test loads the pages in the light theme
@@ -52,7 +55,7 @@ test('every page is accessible', {tag: '@screenshots'}, async ({page, node, rece
   }
 });
 
-test('every page fits on a phone', {tag: '@screenshots'}, async ({page, node, receiver}) => {
+test('every page fits on a phone', sweep, async ({page, node, receiver}) => {
   const load = fullLoader(page);
   await page.setViewportSize(phone);
   for (const [name, path] of Object.entries(pagesOf(await addShop(node, receiver)))) {
