@@ -93,7 +93,7 @@ func TestTemporaryFailuresAreRetried(t *testing.T) {
 		"Retry-After":      {answers: tries(failure(429, "overloaded", "Retry-After", "7"), accept), last: 7 * time.Second},
 		"a proxy's 502":    {answers: tries(answer(502, "<html>bad gateway</html>"), accept)},
 		"too patient":      {answers: tries(failure(503, "unavailable", "Retry-After", "61")), code: "unavailable"},
-		"under way":        {answers: tries(failure(409, "conflict", "Retry-After", "2"), accept), last: 2 * time.Second},
+		"in progress":      {answers: tries(failure(409, "conflict", "Retry-After", "2"), accept), last: 2 * time.Second},
 		"refused for good": {answers: tries(failure(409, "id_conflict")), code: "id_conflict"},
 		"broken":           {answers: tries(failure(500, "internal")), code: "internal"},
 		"five times":       {answers: tries(lose, lose, lose, lose, failure(503, "unavailable")), last: 750 * time.Millisecond, code: "unavailable"},

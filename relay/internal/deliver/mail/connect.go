@@ -38,7 +38,7 @@ func (c *session) end() {
 // errNoGreeting is the error for a server that accepts the connection, but says nothing.
 var errNoGreeting = errors.New("the mail server sent no greeting; if its port expects TLS at once, use smtps://")
 
-// connect returns a session that has greeted the server and is encrypted as configured. ctx has the session's deadline.
+// connect opens a session, sends EHLO and sets up TLS if the URL requires it. ctx has the session's deadline.
 func (s *Server) connect(ctx context.Context) (*session, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", s.address)
 	if err != nil {
