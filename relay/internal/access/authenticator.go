@@ -87,15 +87,16 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 		}
 		return a.inTenant(Principal{Actor: ActorOpen, Role: relay.RoleAdmin}, r)
 	}
-	if r.Authorization == "" && r.Session != "" {
+	scheme, text, _ := strings.Cut(r.Authorization, " ")
+	// Another scheme, such as Basic, is meant for a proxy in front of the node.
+	if !strings.EqualFold(scheme, "Bearer") && r.Session != "" {
 		key, err := a.keyOf(r)
 		if err != nil {
 			return Principal{}, err
 		}
-		r.Authorization = "Bearer " + key
+		scheme, text = "Bearer", key
 	}
-	scheme, text, ok := strings.Cut(r.Authorization, " ")
-	if text = strings.TrimSpace(text); !ok || !strings.EqualFold(scheme, "Bearer") || text == "" {
+	if text = strings.TrimSpace(text); !strings.EqualFold(scheme, "Bearer") || text == "" {
 		return Principal{}, unauthorized("an API key is required; send it in the header Authorization: Bearer YOUR_KEY")
 	}
 	sum := sha256.Sum256([]byte(text))

@@ -44,6 +44,8 @@ func TestSessionActsAsItsKey(t *testing.T) {
 		"a damaged one":           {Request{Session: string(flipped), Now: 2000}, relay.CodeUnauthorized},
 		"none at all":             {Request{Session: "x", Now: 2000}, relay.CodeUnauthorized},
 		"a key that wins":         {Request{Session: session, Authorization: "Bearer no", Now: 2000}, relay.CodeUnauthorized},
+		"a proxy's password":      {Request{Session: session, Authorization: "Basic YTpi", Now: 2000}, ""},
+		"password without token":  {Request{Session: session, Authorization: "Basic YTpi", Mutating: true, Now: 2000}, relay.CodeForbidden},
 		"another store":           {Request{Session: session, Tenant: "default", Now: 2000}, relay.CodeForbidden},
 	} {
 		p, err := g.Authenticate(c.r)
