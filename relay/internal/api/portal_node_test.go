@@ -61,3 +61,14 @@ func TestPortalInFrames(t *testing.T) {
 		}
 	})
 }
+
+func TestWildcardOfAnOriginIsItsWholeFirstLabel(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		for host, status := range map[string]int{
+			"*.a.example:8443": 200, "*": 400, "*.": 400, "*a.example": 400, "a.*.example": 400, "*.*.example": 400,
+		} {
+			n.Must(t, status, "PATCH", "/api/settings", `{"portal":{"origins":["https://`+host+`"]}}`)
+		}
+	})
+}

@@ -3,6 +3,7 @@ package api
 import (
 	"net/url"
 	"regexp"
+	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -58,8 +59,9 @@ func portalField(s *relay.Portal, key string, raw []byte) error {
 			return err
 		}
 		for _, origin := range list {
-			if !isOrigin(origin) {
-				return relay.Invalid(name, "must have origins such as https://app.example.com, without a path")
+			if !isOrigin(strings.Replace(origin, "://*.", "://", 1)) {
+				return relay.Invalid(name,
+					"must have origins such as https://app.example.com or https://*.example.com, without a path")
 			}
 		}
 		s.Origins = list

@@ -56,7 +56,7 @@ const Portal = ({form}) => html`<${Panel} title="Customer portal"><div class="st
   </div>
   <${TextField} form=${form} name="portal.logo" label="Logo" type="url" hint="The https URL of an image."/>
   <${LinesField} form=${form} name="portal.origins" label="Origins"
-    hint="The sites that may show the portal in a frame. One per line, for example https://app.example.com."/>
+    hint="Sites that may show the portal in a frame, one per line: https://app.example.com or https://*.example.com."/>
 </div></>`;
 
 const CustomerLimits = ({form}) => html`<${Panel} title="Limits for customers"><div class="two">

@@ -277,7 +277,7 @@ components:
             name: {type: [string, 'null'], maxLength: 100, default: null, description: Your company's name.}
             logo: {type: [string, 'null'], maxLength: 1000, default: null, description: The https URL of an image.}
             color: {type: [string, 'null'], pattern: '^(#[0-9a-fA-F]{6})?$', default: null, description: The color of buttons and links.}
-            origins: {type: [array, 'null'], maxItems: 20, items: {type: string, pattern: '^https?://[a-zA-Z0-9.-]+(:[0-9]{1,5})?$'}, default: [], description: "The sites that may show the portal in a frame."}
+            origins: {type: [array, 'null'], maxItems: 20, items: {type: string, pattern: '^https?://(\*\.)?[a-zA-Z0-9.-]+(:[0-9]{1,5})?$'}, default: [], description: "The sites that may show the portal in a frame. `https://*.example.com` allows all subdomains."}
         user_agent: {type: [string, 'null'], maxLength: 200, default: OmniSales-Webhook/1.0, description: "The header `User-Agent` of requests to receivers."}
         built_in_event_types: {type: [boolean, 'null'], default: true, description: "False leaves the tenant with its own event types and the system events. It is refused while a webhook subscribes to a name or prefix that only built-in types have."}
         header_prefix: {type: [string, 'null'], maxLength: 50, default: X-Webhook-, description: "What the names of edgerelay's own headers start with. The headers `webhook-id`, `webhook-timestamp` and `webhook-signature` don't change."}
@@ -327,5 +327,5 @@ components:
               field: {type: string, examples: [url, retry.max_delay_ms]}
               old: {type: [string, 'null'], description: Null if the field had no value.}
               new: {type: [string, 'null'], description: Null if the field was removed.}
-        address: {type: string, description: "The client's IP address."}
+        address: {type: string, description: "The client's IP address. Behind a proxy, it is the proxy's unless `--trusted-proxies` has that address."}
         request_id: {type: [string, 'null'], description: "The request's `X-Request-Id`."}
