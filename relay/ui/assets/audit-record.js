@@ -17,6 +17,7 @@
 /** @type {Record<string, string>} */
 export const sentences = {
   'cluster.backup': 'Made a backup',
+  'cluster.confirm_backup': 'Confirmed a backup',
   'cluster.confirm_clock': 'Confirmed the time',
   'cluster.partitions': 'Changed the number of partitions to',
   'cluster.pause': 'Paused all deliveries',
