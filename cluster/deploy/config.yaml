@@ -11,8 +11,8 @@ data-dir: /var/lib/edgerelay
 # Address of the API and the admin UI. Anything but localhost needs admin-key-file.
 #http-addr: 127.0.0.1:8080
 
-# Address under which people reach the admin UI and the customer portal, such as https://webhooks.example.com. Links in
-# messages and to the portal begin with it. Must be the same on every node.
+# Address under which people reach the admin UI and the customer portal, such as https://webhooks.example.com or
+# https://example.com/hooks. Links in messages and to the portal begin with it. Must be the same on every node.
 #public-url:
 
 # Name of this node. Default: the name stored in the data directory, else the one in cluster-cert, else node-1, or with
@@ -36,6 +36,10 @@ data-dir: /var/lib/edgerelay
 
 # How long the node keeps serving after SIGTERM while /readyz returns 503, so that load balancers stop using it.
 #shutdown-delay: 0s
+
+# Addresses or networks of your reverse proxies, such as 127.0.0.1,10.0.0.0/24. For their requests, the audit log takes
+# the client's address from X-Forwarded-For.
+#trusted-proxies:
 
 
 ### Events and storage

@@ -58,7 +58,7 @@ func TestConfigCheckFindsWhatServeRefuses(t *testing.T) {
 		"http-addr: 192.0.2.1:0\nadmin-key-file: {dir}/admin.key\n":        "line 1: --http-addr: cannot listen on 192.0.2.1:0: ",
 		"http-addr: 127.0.0.1:0\nallow-destinations: intranet\n":           "line 2: --allow-destinations: ",
 		"egress-proxy: proxy:3128\n":                                       "line 1: --egress-proxy must be http://",
-		"public-url: https://a.example/hooks\n":                            "line 1: --public-url must be a URL without a path",
+		"public-url: https://a.example/api\n":                              "line 1: --public-url must be a URL such as",
 		"debug-addr: 0.0.0.0:6060\n":                                       "line 1: --debug-addr must be a loopback address",
 		"http-addr: 127.0.0.1:0\njoin: [127.0.0.1]\nbootstrap-expect: 3\n": "line 2: --join must be host:port",
 	} {
@@ -121,6 +121,15 @@ func TestSampleHasTheDefaults(t *testing.T) {
 		if !reflect.DeepEqual(defaults, node) {
 			t.Errorf("the defaults are\n%+v, but the sample sets\n%+v", defaults, node)
 		}
+	}
+}
+
+func TestPrintConfigRefusesWhatServeRefuses(t *testing.T) {
+	for _, line := range []string{"public-url: https://a.example/api", "trusted-proxies: nginx", "retention: 1m"} {
+		path, _ := writeConfig(t, line+"\n")
+		name, _, _ := strings.Cut(line, ":")
+		refused := local(t, "serve", "--config", path)
+		local(t, "serve", "--config", path, "--print-config").Want(t, 2, refused.Err, "--"+name)
 	}
 }
 

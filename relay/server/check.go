@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 )
 
@@ -113,10 +112,4 @@ func checkAddress(ctx context.Context, flag, address string) error {
 func badHTTPURL(value string) bool {
 	u, err := url.Parse(value)
 	return value != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https")
-}
-
-// isOnlyOrigin reports whether a URL ends after host and port. The admin UI and the portal work at no other path.
-func isOnlyOrigin(value string) bool {
-	u, err := url.Parse(value)
-	return err == nil && u.User == nil && strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment == ""
 }

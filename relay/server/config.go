@@ -6,11 +6,13 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/alecthomas/kong"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api"
 	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/relay/server/datadir"
 	"github.com/omnisales/edgerelay/relay/userinput"
@@ -21,7 +23,7 @@ import (
 type Config struct {
 	DataDir           string `group:"Node and API" default:"./data" help:"Data directory."`
 	HTTPAddr          string `group:"Node and API" name:"http-addr" default:"127.0.0.1:8080" help:"Address of the API and the admin UI. Anything but localhost needs --admin-key-file."`
-	PublicURL         string `group:"Node and API" name:"public-url" placeholder:"URL" help:"Address under which people reach the admin UI and the customer portal, such as https://webhooks.example.com. Links in messages and to the portal begin with it. Must be the same on every node."`
+	PublicURL         string `group:"Node and API" name:"public-url" placeholder:"URL" help:"Address under which people reach the admin UI and the customer portal, such as https://webhooks.example.com or https://example.com/hooks. Links in messages and to the portal begin with it. Must be the same on every node."`
 	NodeID            string `group:"Node and API" help:"Name of this node. Default: the name stored in the data directory, else the one in --cluster-cert, else node-1, or with --join a name made from the address."`
 	AdminKeyFile      string `group:"Node and API" type:"path" help:"File with the admin key (16 bytes or more). Without a key, the API is open to every user of this machine."`
 	TLSCert           string `group:"Node and API" name:"tls-cert" type:"path" help:"TLS certificate (PEM) of the API."`
@@ -77,6 +79,7 @@ func (c *Config) Check() error {
 // wrongFlags returns an error for each mistake in the flags that can be found without a look at files that they name.
 func (c *Config) wrongFlags() (all []error) {
 	span := retry.Schedule(c.DefaultRetry).Span()
+	_, isServable := api.BasePath(c.PublicURL)
 	for _, m := range slices.Concat([]flagMistake{
 		{!hasPort(c.HTTPAddr), "--http-addr must be host:port, such as 127.0.0.1:8080"},
 		{c.MaxEventBytes < 1024 || c.MaxEventBytes > 1<<20, "--max-event-bytes must be from 1024 to 1048576"},
@@ -88,7 +91,8 @@ func (c *Config) wrongFlags() (all []error) {
 		{c.MaxRetryAfter < 0 || c.MaxRetryAfter > retry.MaxRetryAfter, "--max-retry-after must be from 0s to 24h"},
 		{span > max(time.Duration(c.Retention), time.Hour), fmt.Sprintf("--default-retry lasts %s, but deliveries are kept for --retention %s only: shorten the schedule or lengthen the retention", span.Round(time.Minute), time.Duration(c.Retention))},
 		{c.DisableAfter != 0 && c.DisableAfter < userinput.Duration(time.Minute), "--disable-after must be 1m or more, or 0s for never"},
-		{badHTTPURL(c.PublicURL) || !isOnlyOrigin(c.PublicURL), "--public-url must be a URL without a path, such as https://webhooks.example.com"},
+		{badHTTPURL(c.PublicURL) || !isServable, "--public-url must be a URL such as https://example.com/hooks; " +
+			"its path may have only A-Z a-z 0-9 . _ ~ - and must not begin with " + strings.Join(api.ReservedPaths, ", ")},
 		{badHTTPURL(c.OTLPEndpoint), "--otlp-endpoint must be a URL such as http://127.0.0.1:4318"},
 		{c.NodeID != "" && !relay.ValidNodeID(c.NodeID), "--node-id must be 1 to 64 characters of A-Z a-z 0-9 . _ -"},
 		{c.DebugAddr != "" && !loopback(c.DebugAddr), "--debug-addr must be a loopback address with a port: profiles contain secrets"},

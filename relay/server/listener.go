@@ -17,6 +17,8 @@ import (
 type loadBalancerFlags struct {
 	IdleTimeout   time.Duration `default:"75s" help:"How long the API keeps a connection open without a request. Set it higher than the idle timeout of your load balancer."`
 	ShutdownDelay time.Duration `default:"0s" help:"How long the node keeps serving after SIGTERM while /readyz returns 503, so that load balancers stop using it."`
+
+	TrustedProxies networks `help:"Addresses or networks of your reverse proxies, such as 127.0.0.1,10.0.0.0/24. For their requests, the audit log takes the client's address from X-Forwarded-For."`
 }
 
 func (f *loadBalancerFlags) mistakes() []flagMistake {

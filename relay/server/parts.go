@@ -407,5 +407,6 @@ func (n *Node) newAPI() (*api.Server, error) {
 		MaxModuleBytes: c.PluginModuleBytes,
 		MaxConns:       n.files.clients,
 		IdleTimeout:    c.IdleTimeout,
+		TrustedProxies: c.TrustedProxies.ranges,
 	}), nil
 }

@@ -80,6 +80,9 @@ func TestFilesComplyWithTheContentSecurityPolicy(t *testing.T) {
 		if regexp.MustCompile(`(?:src|href|from|fetch\(|import)[ =(]*["'](?:https?:)?//`).Match(text) {
 			t.Errorf("%s loads from another host", name)
 		}
+		if path.Ext(name) == ".js" && regexp.MustCompile(`<a [^>]*href="/`).Match(text) {
+			t.Errorf("%s has a link without basePath", name)
+		}
 	}
 }
 

@@ -25,7 +25,7 @@ func (r *request) audited(target string, changes ...relay.Change) context.Contex
 func (r *request) auditedIn(tenant uint32, target string, changes []relay.Change) context.Context {
 	return relay.WithAudit(context.Background(), &relay.Audit{
 		At: r.opt.Now().UnixMilli(), Actor: r.principal.Actor, Action: r.route.audit, Store: tenant, Target: target,
-		TargetName: r.nameOf(tenant, target, changes), Address: r.RemoteIP().String(),
+		TargetName: r.nameOf(tenant, target, changes), Address: r.clientAddress().String(),
 		RequestID: string(r.Response.Header.Peek("X-Request-Id")), Changes: changes,
 		Portal: r.principal.Customer != "" || r.route.audit == "portal_link.create",
 	})

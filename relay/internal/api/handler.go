@@ -82,7 +82,7 @@ func (r *request) admit() error {
 	}
 	switch {
 	case r.methods == nil:
-		return relay.NotFound("no such route; see /api/docs")
+		return relay.NotFound("no such route; see " + r.basePath + "/api/docs")
 	case r.variables.empty:
 		return relay.NotFound("the name or id in the path is empty; add it, or remove the slash")
 	case r.route == nil && method == fasthttp.MethodOptions:

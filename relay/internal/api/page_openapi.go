@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"embed"
 )
 
@@ -8,6 +9,9 @@ func (h pageHandler) showDocument() error {
 	doc, err := h.document()
 	if err != nil {
 		return err
+	}
+	if h.basePath != "" {
+		doc = bytes.Replace(doc, []byte(`"servers":[{"url":"/`), []byte(`"servers":[{"url":"`+h.basePath), 1)
 	}
 	h.SetContentType("application/json")
 	h.Response.SetBodyRaw(doc)
@@ -30,7 +34,7 @@ func showPage(name, mediaType string) handlerFunc {
 		r.Response.Header.Set("Content-Security-Policy", pagePolicy)
 		r.Response.Header.Set("Referrer-Policy", "no-referrer")
 		r.SetContentType(mediaType)
-		r.Response.SetBodyRaw(text)
+		r.Response.SetBodyRaw(r.withBasePath(text, mediaType))
 		return nil
 	}
 }

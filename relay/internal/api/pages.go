@@ -30,7 +30,7 @@ func (h pageHandler) showFile() bool {
 	}
 	header := &h.Response.Header
 	if to := map[string]string{"/": "/webhooks/overview", "/docs/": "/docs"}[string(h.Path())]; to != "" {
-		header.Set("Location", to)
+		header.Set("Location", h.basePath+to)
 		h.SetStatusCode(fasthttp.StatusFound)
 		return true
 	}
@@ -69,6 +69,7 @@ func (h pageHandler) sendFile(text []byte, mediaType, tag string, immutable bool
 	header := &h.Response.Header
 	header.Set("Content-Security-Policy", uiPolicy)
 	header.Set("Referrer-Policy", "no-referrer")
+	tag = strings.TrimSuffix(tag, `"`) + h.basePath + `"` // pages change with the base path
 	header.Set("ETag", tag)
 	header.Set("Cache-Control", "no-cache") // the browser must check for a new version
 	if immutable {
@@ -79,5 +80,5 @@ func (h pageHandler) sendFile(text []byte, mediaType, tag string, immutable bool
 		return
 	}
 	h.SetContentType(mediaType)
-	h.Response.SetBodyRaw(text)
+	h.Response.SetBodyRaw(h.withBasePath(text, mediaType))
 }

@@ -131,6 +131,9 @@ func (r *request) fail(err error) {
 	if after > 0 {
 		r.Response.Header.Set("Retry-After", strconv.Itoa(after))
 	}
+	if status == 401 && r.isBrowserWithPassword() {
+		status = 403 // after 401, the browser would forget the password and ask for it again
+	}
 	if status == 401 {
 		r.Response.Header.Set("WWW-Authenticate", "Bearer")
 	}

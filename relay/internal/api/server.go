@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -163,6 +164,8 @@ type Options struct {
 	MaxConns int
 	// IdleTimeout is how long a connection stays open without a request. The default, 0, is idleTime.
 	IdleTimeout time.Duration
+	// TrustedProxies has the networks whose X-Forwarded-For header counts. It may be empty.
+	TrustedProxies []netip.Prefix
 }
 
 // Server serves the API.
@@ -170,6 +173,8 @@ type Server struct {
 	opt    Options
 	http   *fasthttp.Server
 	routes routeTable
+	// basePath is the path of Options.PublicURL, such as /hooks, or "".
+	basePath string
 	// document returns the OpenAPI document.
 	document func() ([]byte, error)
 	// changing serializes the changes of a webhook on this node, so that each one sees the previous one. The index is
@@ -192,13 +197,14 @@ func New(opt Options) *Server {
 	opt.IdleTimeout = cmp.Or(opt.IdleTimeout, idleTime)
 	all := routes(&opt)
 	s := &Server{opt: opt, routes: newRouteTable(append(all, sessionRoutes...)), document: openAPI(all)}
+	s.basePath, _ = BasePath(opt.PublicURL)
 	s.pluginRuns = share.Gate{Resource: relay.ResourcePluginTime, Refusals: opt.Refusals}
 	s.previews = share.Gate{Resource: relay.ResourceRequests, Refusals: opt.Refusals}
 	s.requests = share.Gate{Resource: relay.ResourceRequests, Refusals: opt.Refusals}
 	s.http = &fasthttp.Server{
 		Handler:                      s.handle,
 		ErrorHandler:                 s.invalidRequest,
-		HeaderReceived:               s.bodyLimits,
+		HeaderReceived:               s.headerReceived,
 		ExpectHandler:                s.expectContinue,
 		Name:                         "edgerelay",
 		ReadTimeout:                  headTime,

@@ -66,7 +66,7 @@ func (h sessionHandler) setCookie(session string, seconds int) {
 	var c fasthttp.Cookie
 	c.SetKey(sessionCookie)
 	c.SetValue(session)
-	c.SetPath("/")
+	c.SetPath(h.basePath + "/")
 	c.SetHTTPOnly(true)
 	c.SetSameSite(fasthttp.CookieSameSiteStrictMode)
 	c.SetSecure(strings.HasPrefix(string(h.Request.Header.Peek("Origin")), "https:"))

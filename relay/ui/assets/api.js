@@ -2,6 +2,7 @@
 import {useState, useEffect, useMemo} from './lib/hooks.js';
 import {parseJSON} from './exact-json.js';
 import {Reloader} from './reloader.js';
+import {basePath} from './base-path.js';
 
 /**
  * session describes who is signed in. frame.js fills it from the API. portal.js sets key and root.
@@ -81,7 +82,7 @@ export async function apiRequest(method, path, body, isRetry) {
   try {
     const payload = body === undefined || isBlob ? body : JSON.stringify(body);
     const credentials = session.key ? 'omit' : 'same-origin';
-    resp = await fetch(path, {method, headers, body: payload, credentials});
+    resp = await fetch(basePath + path, {method, headers, body: payload, credentials});
     const isScript = resp.ok && resp.headers.get('Content-Type')?.startsWith('text/javascript');
     const text = await resp.text();
     result = isScript ? {success: true, data: text} : parseJSON(text);
@@ -91,13 +92,14 @@ export async function apiRequest(method, path, body, isRetry) {
   }
   if (result.success) return result;
   const {error} = result;
-  const mayBeOld = resp.status === 403 && headers['X-CSRF-Token'] && !isRetry;
+  const status = error.code === 'unauthorized' ? 401 : resp.status; // it is 403 behind a proxy's password
+  const mayBeOld = status === 403 && headers['X-CSRF-Token'] && !isRetry;
   if (mayBeOld && (await renewToken())) return apiRequest(method, path, body, true);
-  if (resp.status === 401 && path !== '/webhooks/session') dispatchEvent(new Event('signedout'));
-  if (resp.status === 404 && error.field === 'store') dispatchEvent(new Event('notenant'));
+  if (status === 401 && path !== '/webhooks/session') dispatchEvent(new Event('signedout'));
+  if (status === 404 && error.field === 'store') dispatchEvent(new Event('notenant'));
   let message = error.message.replace(/; GET \/api\/.*/, ''); // a hint for programs
-  if (resp.status === 404 && method === 'GET' && tenantHint()) message = 'Not found. ' + tenantHint();
-  throw new ApiError(resp.status, {...error, message: messages[error.code]?.(resp) || message});
+  if (status === 404 && method === 'GET' && tenantHint()) message = 'Not found. ' + tenantHint();
+  throw new ApiError(status, {...error, message: messages[error.code]?.(resp) || message});
 }
 
 // renewToken continues with a new session if somebody signed in again in another tab, with the same rights. It returns

@@ -15,6 +15,7 @@ import {Panel, Empty, NoMatches, Loaded, Select} from './parts.js';
 import {Table} from './table.js';
 import {NameCell, StatusCell} from './webhook-cells.js';
 import {CreatePortalLink, PortalLinks} from './portal-links.js';
+import {basePath} from './base-path.js';
 
 const statuses = [
   ['', 'All customers'],
@@ -53,7 +54,7 @@ export function Customers() {
       ? html`<${NoMatches} what="customers" onClear=${() => setParams({q: '', status: ''})}/>`
       : html`<${Panel}><${Empty} title="No customers yet">
         <p>A customer appears here when a webhook or a portal link has its ID. Its webhooks get only the events that
-          name it. <a href="/docs/publishing#customers">How customers work</a></p></></>`;
+          name it. <a href=${basePath + '/docs/publishing#customers'}>How customers work</a></p></></>`;
   return html`<div class="page">
     <div class="head">
       <div class="grow"><h1>Customers</h1><p class="sub">Your customers that have webhooks or portal links</p></div>

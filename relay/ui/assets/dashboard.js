@@ -5,6 +5,7 @@ import {Choices, Empty, Loaded, Panel} from './parts.js';
 import {TimeRange, statsRange} from './time-range.js';
 import {Attention} from './dashboard-attention.js';
 import {Figures} from './dashboard-figures.js';
+import {basePath} from './base-path.js';
 
 export function Dashboard() {
   const [params, setParams] = useParams();
@@ -60,4 +61,4 @@ function Content({isAll}) {
 const FirstSteps = () => html`<${Panel}><${Empty} title="No webhooks yet">
   <p>A webhook sends the events you choose to your URL. Once you have one, this page shows whether they arrive.</p>
   ${hasRole('manage') && html`<${Link} class="button main" href="/webhooks/create">Create Webhook</>`}
-  <a href="/docs">Read the manual</a></></>`;
+  <a href=${basePath + '/docs'}>Read the manual</a></></>`;

@@ -3,6 +3,7 @@ import {h} from './lib/preact.js';
 import {useState, useEffect} from './lib/hooks.js';
 import htm from './lib/htm.js';
 import {session, selectedStore} from './api.js';
+import {basePath} from './base-path.js';
 
 const html = htm.bind(h);
 const minute = 60e3;
@@ -209,7 +210,7 @@ export function errorText({field, message}) {
 export const shellQuote = text => "'" + String(text).replaceAll("'", "'\\''") + "'";
 /** @type {(path: string, body: unknown, method?: string) => string} */
 export function curlCommand(path, body, method = 'POST') {
-  const lines = [`curl -X ${method} ${location.origin}${path}`];
+  const lines = [`curl -X ${method} ${location.origin}${basePath}${path}`];
   if (!session.open) lines.push('-H "Authorization: Bearer $EDGERELAY_API_KEY"');
   if (selectedStore()) lines.push('-H ' + shellQuote('Edgerelay-Store: ' + selectedStore()));
   lines.push('-H "Content-Type: application/json"', '-d ' + shellQuote(JSON.stringify(body, null, 2)));

@@ -2,6 +2,7 @@
 import {useState, useEffect, useRef} from './kit.js';
 import {apiRequest, session, useRetry, mayGoBack, wasReachedByBack} from './kit.js';
 import {addressOf, currentStore, storeIn} from './kit.js';
+import {currentPath} from './base-path.js';
 
 /** isOtherTenant reports whether the address names a tenant that the key can't open. */
 export const isOtherTenant = () => !!storeIn() && storeIn() !== currentStore();
@@ -35,7 +36,7 @@ export function useSession() {
   return {state, error, start, end: () => setState('signedOut')};
 }
 
-const currentAddress = () => location.pathname + location.search;
+const currentAddress = () => currentPath() + location.search;
 
 /**
  * useAddress returns the address without its fragment. When another page opens, the window scrolls to its top and the
@@ -45,15 +46,15 @@ const currentAddress = () => location.pathname + location.search;
  */
 export function useAddress(main, keepsFocus = () => false) {
   const [address, setAddress] = useState(currentAddress()),
-    lastPath = useRef(location.pathname);
+    lastPath = useRef(currentPath());
   useEffect(() => {
     const onNavigate = () => setAddress(currentAddress());
     addEventListener('popstate', () => mayGoBack() && onNavigate());
     addEventListener('navigated', onNavigate);
   }, []);
   useEffect(() => {
-    if (lastPath.current === location.pathname) return;
-    lastPath.current = location.pathname;
+    if (lastPath.current === currentPath()) return;
+    lastPath.current = currentPath();
     if (!keepsFocus()) main.current?.focus({preventScroll: true});
     if (!wasReachedByBack()) scrollTo(0, 0);
   }, [address]);

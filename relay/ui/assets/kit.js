@@ -3,6 +3,7 @@ import {h, render, cloneElement, options} from './lib/preact.js';
 import {useState, useReducer, useEffect, useLayoutEffect, useRef, useMemo, useCallback} from './lib/hooks.js';
 import htm from './lib/htm.js';
 import {session, selectedStore, storeIn} from './api.js';
+import {basePath, currentPath} from './base-path.js';
 
 // Run effects right after drawing. By default, Preact waits for the next paint, and an earlier key or click would reach
 // outdated listeners.
@@ -83,12 +84,12 @@ export const setTitle = title => {
  */
 export function addressOf(page) {
   const [, path, search, hash] = page.match(/^\/webhooks(?![^/?#])([^?#]*)([^#]*)(.*)/s) || [];
-  if (path === undefined) return page;
+  if (path === undefined) return page.startsWith('/') ? basePath + page : page;
   const params = new URLSearchParams(search),
     store = params.get('store') || selectedStore();
   if (store && store !== 'default') params.set('store', store);
   else params.delete('store');
-  return session.root + path + (params.size ? '?' + params : '') + hash;
+  return basePath + session.root + path + (params.size ? '?' + params : '') + hash;
 }
 
 let leaveQuestion = '';
@@ -106,7 +107,7 @@ export function navigate(page, replace) {
   // When Back closes a drawer, the window stays at the row that was open last.
   if (!replace) history.scrollRestoration = path.split('?')[0] === location.pathname ? 'manual' : 'auto';
   if (replace) history.replaceState(history.state, '', path);
-  else history.pushState({from: location.pathname + location.search}, '', path);
+  else history.pushState({from: currentPath() + location.search}, '', path);
   dispatchEvent(new Event('navigated'));
 }
 
@@ -159,7 +160,7 @@ export function useParams() {
     const params = new URLSearchParams(location.search);
     for (const [name, value] of Object.entries(changes))
       value ? params.set(name, value) : params.delete(name);
-    const address = location.pathname + (params.size ? '?' + params : '');
+    const address = currentPath() + (params.size ? '?' + params : '');
     if (!push && history.state?.from === address) history.back();
     else navigate(address, !push);
   };

@@ -26,6 +26,7 @@ import {SearchField, SearchPage, isSearching} from './search.js';
 import {useSession, useAddress, partsOf} from './frame.js';
 import {TenantSwitch, useTenantNotice} from './tenant-switch.js';
 import {loadedPage} from './page-loader.js';
+import {basePath} from './base-path.js';
 
 const Dashboard = loadedPage('./dashboard.js', 'Dashboard');
 const EventPage = loadedPage('./event.js', 'EventPage');
@@ -169,8 +170,8 @@ function App() {
         <${TenantSwitch} section=${section}/>
         <nav aria-label="Main" ref=${bar}>${links}</nav>
         <div class="foot">
-          <a href="/docs">Manual</a>
-          <a class="hide" href="/api/docs">API reference</a>
+          <a href=${basePath + '/docs'}>Manual</a>
+          <a class="hide" href=${basePath + '/api/docs'}>API reference</a>
           ${!session.open && html`<${ActionButton} class="mini" action=${signOut}>Sign out</>`}
         </div>
       </div>

@@ -1,6 +1,7 @@
 // @ts-check
 // The link that opened the portal. Its key is after the #, which browsers send to no server. The key is kept for the
 // tab, so that the page can be loaded again, and not in a cookie, which browsers don't send from a frame on another site.
+import {basePath, currentPath} from './base-path.js';
 
 /**
  * @typedef {object} PortalLink
@@ -12,7 +13,7 @@
 /** rootOf returns the portal's address, /portal/STORE, without the page. */
 export const rootOf = (/** @type {string} */ path) => path.split('/').slice(0, 3).join('/');
 
-const itemName = () => 'edgerelay' + rootOf(location.pathname);
+const itemName = () => 'edgerelay' + basePath + rootOf(currentPath());
 
 /** @type {PortalLink | undefined} */
 let link;

@@ -7,13 +7,14 @@ import {rootOf, saveName, takeLink} from './portal-link.js';
 import {showColour} from './portal-colour.js';
 import {PortalWebhooks} from './portal-webhooks.js';
 import {loadedPage} from './page-loader.js';
+import {currentPath} from './base-path.js';
 
 const PortalWebhook = loadedPage('./portal-webhook.js', 'PortalWebhook');
 const PortalHelp = loadedPage('./portal-help.js', 'PortalHelp');
 const PortalTypes = loadedPage('./type-catalogue.js', 'PortalTypes');
 const Create = loadedPage('./create.js', 'Create');
 
-session.root = rootOf(location.pathname);
+session.root = rootOf(currentPath());
 session.portal = {name: null, logo: null, color: null};
 openLink();
 

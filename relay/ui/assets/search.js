@@ -23,11 +23,12 @@ import {useEventSearch} from './event-search.js';
 import {Outcome, outcomeOf, webhookIds} from './event-outcome.js';
 import {Excerpt} from './excerpt.js';
 import {idOf} from './live-rows.js';
+import {currentPath} from './base-path.js';
 
 export const searchPath = '/webhooks/search';
 /** @param {string} text */
 const searchAddress = text => searchPath + query({text});
-const isSearchOpen = () => location.pathname === searchPath;
+const isSearchOpen = () => currentPath() === searchPath;
 const searchedText = () => (isSearchOpen() && new URLSearchParams(location.search).get('text')) || '';
 
 /** isSearching reports whether the focus is in the search field. */

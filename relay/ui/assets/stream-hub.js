@@ -5,6 +5,7 @@
 // signing out it sends {endSession: true}. It gets
 // {isConnected}, {isRefused: true}, {isEnded: true} and batches: {messages, isGap}. isGap means that messages may be
 // missing before the batch.
+import {basePath} from './base-path.js';
 
 /** @typedef {{kind?: string, event?: string, webhook_id?: string}} Filter */
 
@@ -44,7 +45,7 @@ export function commonFilter([first, ...others]) {
 // Hub has the pages that follow the stream, and their connections: one for each store.
 export class Hub {
   /** @param {(url: string) => EventSource} openSource */
-  constructor(openSource = url => new EventSource(url)) {
+  constructor(openSource = url => new EventSource(basePath + url)) {
     this.openSource = openSource;
     this.connections = new Map(); // by store
     this.session = undefined; // of all pages, because they share the cookie

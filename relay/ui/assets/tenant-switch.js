@@ -3,6 +3,7 @@ import {html, useState, useEffect, useApi, session, currentStore, storeIn, hasRo
 import {useReducer, navigate, query, Text} from './kit.js';
 import {ActionButton, Select} from './parts.js';
 import {isOtherTenant} from './frame.js';
+import {basePath} from './base-path.js';
 
 /**
  * TenantSwitch names the tenant. If there are several, an admin selects one, and gets the same section in it. The first
@@ -46,6 +47,6 @@ export function useTenantNotice(signOut) {
           sign in with a key of that tenant or with an admin key.</p>`
         : html`<p>There is no tenant ${name}. It was deleted, or the link is mistyped.</p>`
     }
-    <div class="row"><a class="button main" href="/webhooks">Open ${session.store}</a>
+    <div class="row"><a class="button main" href=${basePath + '/webhooks'}>Open ${session.store}</a>
       ${isOther && html`<${ActionButton} action=${signOut}>Use another key</>`}</div></div></main>`;
 }

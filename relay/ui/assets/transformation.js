@@ -33,6 +33,7 @@ import {ScriptEditor} from './script-editor.js';
 import {scriptError} from './script-error.js';
 import {TransformationUsers} from './transformation-users.js';
 import {examples} from './lib/examples.js';
+import {basePath} from './base-path.js';
 
 /**
  * TransformationPage edits the latest version of a plugin, or the version in its reference, such as slack@2. Without a
@@ -96,7 +97,7 @@ function Editor({reference, openedSource}) {
     setName(newName);
     setDraft(newName);
     // The page stays as it is, with the result of the test and the history of the editor.
-    history.replaceState(history.state, '', '/webhooks/editor/' + newName + location.search);
+    history.replaceState(history.state, '', basePath + '/webhooks/editor/' + newName + location.search);
     toast(`Saved as ${newName}@${saved.data.version}`);
     versions.reload();
   };
@@ -149,7 +150,7 @@ function Editor({reference, openedSource}) {
               Error in line ${shownError.line}</button>`
             }
             <span class="hint">Ctrl+Enter runs the script. Tab indents; press Esc first to leave the editor.
-              ${' '}<a href="/docs/plugins#javascript">What scripts can use</a></span>
+              ${' '}<a href=${basePath + '/docs/plugins#javascript'}>What scripts can use</a></span>
           </div></div>
       </form>
       <div class="stack">

@@ -104,7 +104,7 @@ const quote = (text) => "'" + text.replaceAll("'", "'\\''") + "'";
 function curl(path, method, parameters, operation) {
   const filled = path.replace(/\{(\w+)\}/g, (_, name) => parameters.find((p) => p.name === name)?.example ?? name);
   const query = parameters.filter((p) => p.in === "query" && p.required).map((p) => `${p.name}=${p.example}`).join("&");
-  const target = location.origin + filled;
+  const target = new URL("../.." + filled, import.meta.url).href;
   const lines = [`curl ${method === "get" ? "" : `-X ${method.toUpperCase()} `}${query ? quote(target + "?" + query) : target}`];
   if (!operation.security) lines.push('-H "Authorization: Bearer $KEY"');
   const [mediaType, media] = Object.entries(resolve(operation.requestBody)?.content ?? {})[0] ?? [];
@@ -192,7 +192,7 @@ document.addEventListener("keydown", (e) => {
 });
 
 try {
-  const response = await fetch("/api/openapi.json");
+  const response = await fetch(new URL("../openapi.json", import.meta.url));
   if (!response.ok) throw new Error(`it was answered ${response.status}`);
   doc = await response.json();
   draw();

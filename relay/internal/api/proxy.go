@@ -1,0 +1,103 @@
+package api
+
+import (
+	"bytes"
+	"net/netip"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/valyala/fasthttp"
+)
+
+// ReservedPaths has the first segments of all routes, except that of the admin UI. A base path can't begin with one:
+// with the base path /api, /api/webhooks would be both a page and a route.
+var ReservedPaths = []string{"/api", "/docs", "/portal", "/healthz", "/readyz", "/metrics"}
+
+const uiPath = "/webhooks"
+
+// basePathPattern matches paths that need no escaping in HTML, JSON, headers and shell commands.
+var basePathPattern = regexp.MustCompile(`^(/[\w~-][\w.~-]*)*$`)
+
+// BasePath returns the path of a public URL without a slash at its end, and whether a node can be served there.
+func BasePath(publicURL string) (path string, ok bool) {
+	u, err := url.Parse(publicURL)
+	if err != nil || u.User != nil || u.RawQuery+u.Fragment != "" {
+		return "", false
+	}
+	path = strings.TrimRight(u.EscapedPath(), "/")
+	return path, basePathPattern.MatchString(path) && !isBelow(path, ReservedPaths...)
+}
+
+// isBelow reports whether a path is one of the parents, or below one.
+func isBelow(path string, parents ...string) bool {
+	return slices.ContainsFunc(parents, func(parent string) bool {
+		rest, ok := strings.CutPrefix(path, parent)
+		return ok && (rest == "" || rest[0] == '/')
+	})
+}
+
+// headerReceived is the first step of a request. No later step sees the base path.
+func (s *Server) headerReceived(h *fasthttp.RequestHeader) fasthttp.RequestConfig {
+	if s.basePath != "" {
+		h.SetRequestURI(withoutBasePath(string(h.RequestURI()), s.basePath))
+	}
+	return s.bodyLimits(h)
+}
+
+// withoutBasePath returns the target of a request as the routes name it. The base path is optional, because some
+// proxies remove it and probes don't know it. It is removed only if a route follows, so it may be /webhooks too.
+func withoutBasePath(target, base string) string {
+	path, _, _ := strings.Cut(target, "?")
+	switch rest, ok := strings.CutPrefix(path, base); {
+	case ok && (rest == "/" || isBelow(rest, uiPath) || isBelow(rest, ReservedPaths...)):
+		return target[len(base):]
+	case path == base && !isBelow(path, uiPath):
+		return "/" + target[len(base):]
+	}
+	return target
+}
+
+// withBasePath returns a file whose links begin with the base path, if it is a page. Text in a page doesn't change,
+// because its quotes are escaped.
+func (s *Server) withBasePath(file []byte, mediaType string) []byte {
+	if s.basePath == "" || !strings.HasPrefix(mediaType, "text/html") {
+		return file
+	}
+	for _, attribute := range []string{` href="`, ` src="`, ` action="`} {
+		file = bytes.ReplaceAll(file, []byte(attribute+"/"), []byte(attribute+s.basePath+"/"))
+	}
+	return file
+}
+
+// isBrowserWithPassword reports whether one of our pages sent the request through a proxy with Basic authentication.
+func (r *request) isBrowserWithPassword() bool {
+	h := &r.Request.Header
+	return bytes.HasPrefix(h.Peek("Authorization"), []byte("Basic ")) && string(h.Peek("Sec-Fetch-Site")) == "same-origin"
+}
+
+// clientAddress returns the IP address of the request's sender.
+func (r *request) clientAddress() netip.Addr {
+	peer, _ := netip.AddrFromSlice(r.RemoteIP())
+	forwardedFor := bytes.Join(r.Request.Header.PeekAll("X-Forwarded-For"), []byte(","))
+	return firstUntrusted(peer.Unmap(), string(forwardedFor), r.opt.TrustedProxies)
+}
+
+// firstUntrusted follows X-Forwarded-For backward from the peer, to the first address that is not a trusted proxy. The
+// client may have made up the entries before it. If an entry is not an address, the result is the proxy that wrote it.
+func firstUntrusted(peer netip.Addr, forwardedFor string, trusted []netip.Prefix) netip.Addr {
+	for _, entry := range slices.Backward(strings.Split(forwardedFor, ",")) {
+		entry = strings.TrimSpace(entry)
+		next, err := netip.ParseAddr(entry)
+		if err != nil {
+			withPort, _ := netip.ParseAddrPort(entry) // some load balancers add the port
+			next = withPort.Addr()
+		}
+		if !next.IsValid() || !slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(peer) }) {
+			break
+		}
+		peer = next.Unmap().WithZone("")
+	}
+	return peer
+}
