@@ -1,8 +1,7 @@
 // The cluster page, with one node and with three.
-import {once} from 'node:events';
-import {createServer} from 'node:net';
 import {expectAccessibleInBothThemes} from './fixtures/axe.js';
 import {phone, screenshots} from './fixtures/page.js';
+import {freeAddresses} from './fixtures/server.js';
 import {expect, test} from './fixtures/test.js';
 
 /** @typedef {import('@playwright/test').Page} Page */
@@ -51,21 +50,6 @@ test(
     await checkAndTakePictures(page, 'one');
   },
 );
-
-/** Returns free addresses. Their ports are below those of outgoing connections, which could take them. */
-async function freeAddresses(count) {
-  const addresses = new Set();
-  while (addresses.size < count) {
-    const port = 10_000 + Math.floor(Math.random() * 20_000);
-    const server = createServer().listen(port, '127.0.0.1');
-    await once(server, 'listening').then(
-      () => addresses.add('127.0.0.1:' + port),
-      () => {}, // the port is in use
-    );
-    await once(server.close(), 'close');
-  }
-  return [...addresses];
-}
 
 /** @type {ReturnType<typeof test.extend<{nodes: import('./fixtures/node.js').Node[]}>>} */
 const clusterTest = test.extend({
