@@ -59,7 +59,8 @@ func Write(to io.Writer, h *Header, sections []io.Reader) error {
 				w.frame(buf[:n])
 			}
 		}
-		if err != nil && err != io.EOF && !errors.Is(err, io.ErrUnexpectedEOF) {
+		// Only ReadFull's own errors end a section. A wrapped ErrUnexpectedEOF is a lost connection to another node.
+		if err != nil && err != io.EOF && err != io.ErrUnexpectedEOF {
 			return fmt.Errorf("read a group: %w", err)
 		}
 		w.frame(nil)

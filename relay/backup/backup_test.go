@@ -3,6 +3,7 @@ package backup
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"slices"
@@ -80,5 +81,18 @@ func TestDamagedBackupIsRefused(t *testing.T) {
 	}
 	if _, err := Verify(io.MultiReader(bytes.NewReader(whole[:40]), iotest.ErrReader(errors.New("reset by peer")))); err == nil || !strings.Contains(err.Error(), "reset by peer") {
 		t.Errorf("a connection that breaks: %v", err)
+	}
+}
+
+// A section comes from another node if this one has no replica of the partition.
+func TestCutSectionGetsNoChecksum(t *testing.T) {
+	lost := fmt.Errorf("read a group of another node: %w", io.ErrUnexpectedEOF)
+	cut := io.MultiReader(strings.NewReader("eve"), iotest.ErrReader(lost))
+	var b bytes.Buffer
+	if err := Write(&b, &Header{Groups: []Group{{}}}, []io.Reader{cut}); !errors.Is(err, lost) {
+		t.Errorf("Write: %v", err)
+	}
+	if _, err := Verify(&b); err != errShort {
+		t.Errorf("Verify: %v", err)
 	}
 }
