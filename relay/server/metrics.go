@@ -130,6 +130,9 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 	count("flushes_total", "Flushes of the state to disk.")(float64(storage.Flushes))
 	count("snapshots_sent_total", "Snapshots sent to other nodes.")(float64(storage.SnapshotsSent))
 	gauge("deliveries_paused", "1 while all deliveries of the cluster are paused.")(oneIf(n.replicas.Metadata.Pauses().Paused()))
+	if at, err := n.replicas.Cluster.LastBackup(); err == nil {
+		gauge("last_backup_timestamp_seconds", "When the last verified and stored backup began; 0: there is none.")(float64(at))
+	}
 	connected := map[bool]float64{}
 	for _, p := range n.cluster.Peers() {
 		connected[p.Connected]++

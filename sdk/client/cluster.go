@@ -23,6 +23,8 @@ type Cluster struct {
 	DeletedFailures []DeletedFailures `json:"deleted_failures"`
 	// ExceededShares has the stores and customers that wanted more than their share in the last ten minutes.
 	ExceededShares []ExceededShare `json:"exceeded_shares"`
+	// LastBackupAt is when the last confirmed backup began; nil if there is none.
+	LastBackupAt *time.Time `json:"last_backup_at"`
 }
 
 // ExceededShare tells that a store or one of its customers wanted more than its share of a resource.
@@ -216,4 +218,10 @@ func (c *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
 			return nil, failure
 		}
 	}
+}
+
+// ConfirmBackup records that the backup that began at a time is verified and stored. It needs an admin key.
+func (c *Client) ConfirmBackup(ctx context.Context, began time.Time) (*Cluster, error) {
+	k := call{method: http.MethodPost, path: "/api/cluster/confirm-backup", idempotent: true}
+	return one[Cluster](ctx, c, k, map[string]int64{"time": began.Unix()})
 }

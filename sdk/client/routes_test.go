@@ -26,6 +26,9 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 	at := time.Date(2025, 1, 16, 10, 30, 0, 0, time.UTC)
 	for want, call := range map[string]func(ctx context.Context, c *Client) error{
 		`GET /api/cluster `: func(ctx context.Context, c *Client) error { return second(c.GetCluster(ctx)) },
+		`POST /api/cluster/confirm-backup {"time":1737023400}`: func(ctx context.Context, c *Client) error {
+			return second(c.ConfirmBackup(ctx, at))
+		},
 		`GET /api/cluster/backup `: func(ctx context.Context, c *Client) error {
 			b, err := c.Backup(ctx)
 			if err != nil {

@@ -35,6 +35,9 @@ type Cluster interface {
 	Pauses() *relay.Pauses
 	// DeletedFailures returns the recent deletions of failures that nobody had replayed.
 	DeletedFailures() ([]relay.DeletedFailures, error)
+	// ConfirmBackup records the time of a stored backup, in unix seconds. LastBackup returns that time, or 0.
+	ConfirmBackup(ctx context.Context, at int64) error
+	LastBackup() (int64, error)
 }
 
 type nodeJSON struct {
@@ -100,6 +103,7 @@ type clusterJSON struct {
 	PausedSince     *string               `json:"deliveries_paused_since"`
 	DeletedFailures []deletedFailuresJSON `json:"deleted_failures"`
 	ExceededShares  []exceededShareJSON   `json:"exceeded_shares"`
+	LastBackupAt    *string               `json:"last_backup_at"`
 }
 
 type exceededShareJSON struct {
@@ -136,6 +140,11 @@ func (h clusterHandler) get() error {
 	if err != nil {
 		return err
 	}
+	lastBackup, err := h.opt.Cluster.LastBackup()
+	if err != nil {
+		return err
+	}
+	s.LastBackupAt = timeOrNull(lastBackup)
 	s.ExceededShares = h.exceededShares(nodes)
 	s.DeletedFailures = make([]deletedFailuresJSON, len(deleted))
 	for i, d := range deleted {

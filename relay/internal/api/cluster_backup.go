@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"net"
 	"net/http/httputil"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/backup"
 )
 
@@ -57,6 +59,26 @@ func (h clusterHandler) backup() error {
 		}
 	})
 	return nil
+}
+
+// confirmBackup records a backup. Only the client knows whether the stream has reached a disk.
+func (h clusterHandler) confirmBackup() error {
+	var at int64
+	if err := h.readFields(func(key string, raw []byte) error {
+		if key != "time" {
+			return unknownField(key)
+		}
+		return readInt(raw, key, &at, 1, math.MaxUint32)
+	}); err != nil {
+		return err
+	}
+	if at == 0 {
+		return relay.Invalid("time", "is required: send the time of the backup in Unix seconds")
+	}
+	if err := h.opt.Cluster.ConfirmBackup(h.audited(""), at); err != nil {
+		return err
+	}
+	return h.get()
 }
 
 // deadlineWriter sets a new deadline for each write.

@@ -105,6 +105,19 @@ func TestClusterShowsAPause(t *testing.T) {
 	})
 }
 
+func TestConfirmedBackupIsNeverInTheFuture(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		for _, body := range []string{`{}`, `{"time":"today"}`, `{"time":1737023400000}`, `{"at":1}`} {
+			n.Must(t, 400, "POST", "/api/cluster/confirm-backup", body)
+		}
+		at := cluster(t, n, "POST", "/confirm-backup", `{"time":4000000000}`).LastBackupAt
+		if at == nil || at.Unix() == 4000000000 {
+			t.Errorf("the last backup is from %v", at)
+		}
+	})
+}
+
 func TestOneNodeHasNothingToRepairAndTooFewNodesForFiveReplicas(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)

@@ -67,6 +67,7 @@ const (
 	kindPutOutageReport
 	kindNoteDeletedFailures
 	kindResealChain
+	kindConfirmBackup
 )
 
 // commandHeader returns the header of a command, with room for capacity more bytes.

@@ -47,7 +47,8 @@ const (
 	// share a row, and more settings of webhooks, such as auth and signature.
 	Format7 = 7
 	// Format8 introduced the number of replicas, repairs of partitions, the record of deleted failures, EndWait, totals,
-	// the encryption of URLs and plugin configs, later imports of plugins, and a webhook's method and rules.
+	// the encryption of URLs and plugin configs, later imports of plugins, a webhook's method and rules, and
+	// ConfirmBackup.
 	Format8 = 8
 )
 
@@ -67,6 +68,7 @@ var introducedIn = map[byte]int{
 	kindEndWait:              Format8,
 	kindNoteDeletedFailures:  Format8,
 	kindResealChain:          Format8,
+	kindConfirmBackup:        Format8,
 }
 
 // ClusterFormat returns the newest format that every member can apply. A member counts as having the first format if it

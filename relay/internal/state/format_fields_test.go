@@ -164,7 +164,7 @@ func stored() (all []reflect.Type) {
 		PutWebhook{}, DeleteWebhook{}, PutEventType{}, DeleteEventType{}, PutTenant{}, PutKey{}, DeleteKey{}, TouchKeys{}, ClaimIdempotencyKey{}, IdempotencyRecord{}, relay.Audit{}, UploadModuleChunk{}, PutPlugin{},
 		DeletePlugin{}, PutQuarantine{}, LiftQuarantine{}, CollectGarbage{}, PutJob{}, CancelJob{}, CompleteJobPartition{}, PutNode{}, DeleteNode{}, PutPlacement{}, ResetToSingleNode{}, PauseDeliveries{}, RaiseFormat{}, PutSettings{}, DeleteTenant{}, relay.Pauses{},
 		PartitionStatus{}, idRow{}, DeliveryRow{}, BacklogEntry{}, relay.Attempt{}, relay.AttemptDetails{}, relay.Failure{}, JobProgressRow{}, jobResultsRow{}, hourRow{}, FailureStreak{}, Recovery{}, feedRow{}, ClosedRow{}, relay.Chain{}, Module{},
-		PutOutageReport{}, OutageReport{}, EndWait{}, StartTotals{}, NoteDeletedFailures{}, ResealChain{}, relay.DeletedFailures{},
+		PutOutageReport{}, OutageReport{}, EndWait{}, StartTotals{}, NoteDeletedFailures{}, ResealChain{}, ConfirmBackup{}, relay.DeletedFailures{},
 	} {
 		all = append(all, reflect.TypeOf(v))
 	}

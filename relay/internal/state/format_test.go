@@ -187,6 +187,7 @@ func metaFormats(t testing.TB, meta *memory) map[string][]byte {
 		{"delete store", "", nil, &DeleteTenant{Stamp: 7, Tenant: 2}},
 		{"put alert", "alert", keyOutageReport(3), &PutOutageReport{Webhook: 3, From: 5, Until: 6, DownSince: 7}},
 		{"note deleted failures", "deleted failures", keyDeletedFailures("disk_space"), &NoteDeletedFailures{Stamp: 7, Reason: "disk_space", Count: 2}},
+		{"confirm backup", "last backup", rowLastBackup, &ConfirmBackup{Time: 7}},
 		{"raise format", "used format", rowFormat, &RaiseFormat{Format: Format5}},
 		{"reseal chain", "", nil, &ResealChain{Tenant: 1, Webhook: 1, Revision: 2, Plugins: []relay.ChainEntry{{Name: "redact", OnError: relay.OnErrorRetry, SealedConfig: &sealed}}}},
 	} {

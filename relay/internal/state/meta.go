@@ -181,6 +181,8 @@ func (f MetaFSM) run(w Batch, index uint64, data []byte) (*MetaResult, error) {
 		return applyJSON(w, body, func(c *NoteDeletedFailures) (*MetaResult, error) { return noteDeletedFailures(w, c) })
 	case kindResealChain:
 		return applyJSON(w, body, func(c *ResealChain) (*MetaResult, error) { return resealChain(w, index, c) })
+	case kindConfirmBackup:
+		return applyJSON(w, body, func(c *ConfirmBackup) (*MetaResult, error) { return confirmBackup(w, c) })
 	case kindUploadModuleChunk:
 		c, err := decodeUploadModuleChunk(body)
 		if err != nil {

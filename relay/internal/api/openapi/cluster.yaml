@@ -23,6 +23,20 @@ paths:
           description: The backup file.
           headers: {Content-Disposition: {description: A suggested file name., schema: {type: string}}}
           content: {application/octet-stream: {schema: {type: string, contentEncoding: binary}}}
+  /api/cluster/confirm-backup:
+    post:
+      operationId: confirmBackup
+      tags: [Node]
+      summary: Confirm that a backup is stored
+      description: |
+        Sets `last_backup_at`, which the metrics and `edgerelay doctor` report. `edgerelay cluster backup` sends this request after it has verified a file and written it to disk. Returns 503 if a node runs a version that doesn't record backups.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [time], additionalProperties: false, properties: {time: {type: integer, minimum: 1, maximum: 4294967295, description: "When the backup began, in Unix seconds. A future time counts as now."}}}, example: {time: 1737023400}}}
+      responses:
+        "200":
+          description: "The cluster's current state."
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Cluster'}}}}}
   /api/cluster/rebalance:
     post:
       operationId: rebalanceCluster
@@ -168,7 +182,7 @@ components:
   schemas:
     Cluster:
       type: object
-      required: [meta_leader, nodes, partitions, replicas, deliveries_paused_since, deleted_failures, exceeded_shares]
+      required: [meta_leader, nodes, partitions, replicas, deliveries_paused_since, deleted_failures, exceeded_shares, last_backup_at]
       additionalProperties: false
       properties:
         meta_leader: {type: [string, 'null'], description: "The leader of the metadata group, which stores webhooks, API keys, event types and plugins."}
@@ -178,6 +192,7 @@ components:
         deliveries_paused_since: {type: [string, 'null'], format: date-time, description: "When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a restored cluster this is the time of the backup."}
         deleted_failures: {type: array, items: {$ref: '#/components/schemas/DeletedFailures'}, description: "Failed deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last day."}
         exceeded_shares: {type: array, items: {$ref: '#/components/schemas/ExceededShare'}, description: "The tenants and customers that wanted more than their share of a resource in the last ten minutes. At most 500, with tenants first."}
+        last_backup_at: {type: [string, 'null'], format: date-time, description: "When the last confirmed backup began; null if there is none."}
     ExceededShare:
       type: object
       required: [store, customer, resource, at]

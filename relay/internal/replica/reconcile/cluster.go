@@ -24,3 +24,15 @@ func (c *Cluster) Pauses() *relay.Pauses { return c.Metadata.Pauses() }
 func (c *Cluster) DeletedFailures() ([]relay.DeletedFailures, error) {
 	return state.RecentlyDeletedFailures(c.Metadata.View(), c.stamp())
 }
+
+// ConfirmBackup records that the backup of a time, in unix seconds, is stored. A future time counts as now, because it
+// would hide that later backups fail.
+func (c *Cluster) ConfirmBackup(ctx context.Context, at int64) error {
+	if _, err := c.Metadata.Propose(ctx, &state.ConfirmBackup{Time: min(at, c.stamp()/1000)}); err != nil {
+		return err
+	}
+	return c.Metadata.CatchUp(ctx)
+}
+
+// LastBackup returns the time of the last confirmed backup in unix seconds, or 0 if there is none.
+func (c *Cluster) LastBackup() (int64, error) { return state.LastBackup(c.Metadata.View()) }
