@@ -2,8 +2,10 @@ package clustercmd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -22,16 +24,40 @@ import (
 
 type clusterBackupCmd struct {
 	Remote cli.Connection `embed:""`
-	Out    string         `required:"" placeholder:"FILE" help:"File to write, or - for standard output."`
+	Out    string         `placeholder:"FILE" xor:"target" help:"File to write, or - for standard output."`
+	Dir    string         `placeholder:"DIR" xor:"target" help:"Directory to write a new file to. Older backups in it are deleted: see --keep."`
+	Keep   *int           `placeholder:"N" help:"Number of backups to keep in --dir (7)."`
+	Verify string         `placeholder:"FILE" xor:"target" help:"Only check this backup, or - for standard input. Needs no node. Exit code 1 unless it is complete and unchanged."`
+}
+
+// Validate checks the combination of flags.
+func (c *clusterBackupCmd) Validate() error {
+	switch {
+	case c.Out+c.Dir+c.Verify == "":
+		return errors.New("one of --out FILE, --dir DIR and --verify FILE is required")
+	case c.Keep != nil && c.Dir == "":
+		return errors.New("--keep needs --dir")
+	case c.Keep != nil && *c.Keep < 1:
+		return errors.New("--keep must be 1 or more")
+	}
+	return nil
 }
 
 // Run writes the backup, verifies it, and prints what else has to be kept.
 func (c *clusterBackupCmd) Run(ctx context.Context, s *cli.Session) error {
+	if c.Verify != "" {
+		return c.verify(s)
+	}
 	body, err := s.Backup(ctx)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
+	if c.Dir != "" {
+		if c.Out, err = backupDir(c.Dir).prepare(); err != nil {
+			return fmt.Errorf("--dir must be a directory that this user can write to: %w", err)
+		}
+	}
 	where := c.Out
 	if c.Out == "-" {
 		where = "stdout"
@@ -50,13 +76,49 @@ func (c *clusterBackupCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return fmt.Errorf("back up the cluster: %w", err)
 	}
-	if s.JSON {
-		return json.NewEncoder(told).Encode(struct {
-			*backup.Header
-			Bytes int64 `json:"bytes"`
-		}{h, bar.Done.Load()})
+	if c.Out != "-" { // the reader of a pipe may still fail to store the backup
+		if _, err := s.ConfirmBackup(ctx, time.Unix(h.Time, 0)); err != nil {
+			fmt.Fprintf(s.Err, "warning: the backup is complete, but the cluster has not recorded it, "+
+				"which is normal while a node runs an older version: %v\n", err)
+		}
 	}
-	_, err = fmt.Fprintf(told, "%s: %s, %s\nwebhook secrets are encrypted with secret.key (id %s), which is not in the backup: save that file of a node's data directory too, in a separate place\n", c.Out, cli.Size(int(bar.Done.Load())), describe(h), strings.Join(keyIDs(h), ", "))
+	if c.Dir != "" {
+		if err := backupDir(c.Dir).prune(c.Out, h.Cluster, *cmp.Or(c.Keep, new(7)), s.Err); err != nil {
+			return fmt.Errorf("%s is complete, but older backups were not deleted: %w", c.Out, err)
+		}
+	}
+	return printBackup(told, s.JSON, c.Out, h, bar.Done.Load())
+}
+
+func (c *clusterBackupCmd) verify(s *cli.Session) error {
+	from := io.Reader(os.Stdin)
+	if c.Verify != "-" {
+		file, err := os.Open(c.Verify)
+		if err != nil {
+			return fmt.Errorf("--verify: %w", err)
+		}
+		defer file.Close()
+		from = file
+	}
+	bar := cli.NewProgress(s.Err, 0)
+	h, err := backup.Verify(bar.TrackBytes(from))
+	bar.End()
+	if err != nil {
+		return fmt.Errorf("%s: %w", c.Verify, err)
+	}
+	fmt.Fprintln(s.Err, "the backup is complete and unchanged")
+	return printBackup(s.Out, s.JSON, c.Verify, h, bar.Done.Load())
+}
+
+func printBackup(to io.Writer, asJSON bool, file string, h *backup.Header, size int64) error {
+	if asJSON {
+		return json.NewEncoder(to).Encode(struct {
+			*backup.Header
+			Bytes int64  `json:"bytes"`
+			File  string `json:"file"`
+		}{h, size, file})
+	}
+	_, err := fmt.Fprintf(to, "%s: %s, %s\nwebhook secrets are encrypted with secret.key (id %s), which is not in the backup: save that file of a node's data directory too, in a separate place\n", file, cli.Size(int(size)), describe(h), strings.Join(keyIDs(h), ", "))
 	return err
 }
 

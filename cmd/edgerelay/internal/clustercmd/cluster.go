@@ -29,7 +29,7 @@ type Cluster struct {
 	ConfirmClock clusterConfirmClockCmd `cmd:"" help:"Confirm that the time is correct after a clock has jumped."`
 	Pause        clusterPauseCmd        `cmd:"" help:"Pause all deliveries. Events are still accepted."`
 	Resume       clusterResumeCmd       `cmd:"" help:"Resume all deliveries, for example after a restore."`
-	Backup       clusterBackupCmd       `cmd:"" help:"Back up the running cluster to a file."`
+	Backup       clusterBackupCmd       `cmd:"" help:"Back up the running cluster to a file, or verify a backup."`
 	Restore      clusterRestoreCmd      `cmd:"" help:"Create a new single-node cluster from a backup."`
 	Repair       clusterRepairCmd       `cmd:"" help:"Rebuild partitions whose majority is permanently lost."`
 	Recover      clusterRecoverCmd      `cmd:"" help:"Rebuild the cluster after a majority of its nodes is permanently lost."`

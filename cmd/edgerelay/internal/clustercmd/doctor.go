@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -23,7 +24,7 @@ type Doctor struct {
 
 // Help explains what is checked.
 func (Doctor) Help() string {
-	return `Checks nodes, disks, clocks, connections, partition leaders and webhooks. It names tenants and customers that exceed their share of a resource, and limits that hold webhooks back. It finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --store names. Exit code 1 if a check fails, 0 if there are only warnings.`
+	return `Checks nodes, disks, clocks, connections, partition leaders, the age of the last backup, and webhooks. It names tenants and customers that exceed their share of a resource, and limits that hold webhooks back. It finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --store names. Exit code 1 if a check fails, 0 if there are only warnings.`
 }
 
 type finding struct {
@@ -46,6 +47,7 @@ func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 	case err == nil:
 		f.clock(c.Date)
 		f.cluster(c)
+		f.backup(c)
 		f.shares(c.ExceededShares, d.Remote.Store)
 	case forbidden(err):
 		f.add("cluster", "warning", "not checked: this needs an admin key")
@@ -103,6 +105,23 @@ func settled(c *client.Cluster) bool {
 func (f *findings) clock(now time.Time) {
 	if off := time.Since(now).Abs().Truncate(time.Second); off > time.Minute && !now.IsZero() {
 		f.add("clock", "failed", "the clocks of the node and of this machine differ by %s: synchronize them with NTP, or receivers reject the signatures", off)
+	}
+}
+
+// maxBackupAge suits daily backups. The alert EdgerelayBackupOld has the same limit.
+const maxBackupAge = 26 * time.Hour
+
+// backup only warns, because a cluster works without backups.
+func (f *findings) backup(c *client.Cluster) {
+	switch at := c.LastBackupAt; {
+	case !bytes.Contains(c.Raw, []byte(`"last_backup_at"`)): // older nodes don't record backups
+	case at == nil:
+		f.add("backup", "warning", "no backup is recorded: run edgerelay cluster backup --dir DIR on a schedule")
+	case time.Since(*at) > maxBackupAge:
+		f.add("backup", "warning", "the last good backup is %d hours old: check the timer or CronJob that makes backups",
+			int(time.Since(*at).Hours()))
+	default:
+		f.add("backup", "ok", "the last good backup is from %s", cli.LocalTime(*at))
 	}
 }
 

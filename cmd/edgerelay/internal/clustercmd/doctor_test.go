@@ -21,13 +21,14 @@ func TestDoctor(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		w := n.Subscribe(t, "https://example.com/h", "")
+		backUp(t, n.URL, "--dir", t.TempDir()).Want(t, 0)
 		if s := clitest.Run(t, n.URL, "doctor").Want(t, 0, "node-1", "ready, edgerelay", "1 of 1 are active"); strings.Contains(s.Out, "warning") {
 			t.Errorf("nothing is wrong, and it says\n%s", s.Out)
 		}
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"paused":true}`)
 		var f []struct{ Check, Status, Message string }
 		clitest.Run(t, n.URL, "doctor", "-o", "json").Want(t, 0).JSON(t, &f)
-		if len(f) != 3 || f[1].Status != "warning" || f[1].Check != "webhook "+w.ID || !strings.Contains(f[1].Message, "deliveries wait") {
+		if len(f) != 4 || f[2].Status != "warning" || f[2].Check != "webhook "+w.ID || !strings.Contains(f[2].Message, "deliveries wait") {
 			t.Errorf("of a paused webhook: %+v", f)
 		}
 		if s := clitest.Run(t, "http://127.0.0.1:1", "doctor").Want(t, 1, "cannot connect"); s.Out != "" || strings.Count(s.Err, "\n") != 1 {

@@ -1,0 +1,72 @@
+package clustercmd
+
+import (
+	"crypto/rand"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay/backup"
+)
+
+// backupDir is a directory with the newest backups of a cluster.
+type backupDir string
+
+// backupNames matches a time, by which the names sort, and random characters, so that two runs never share a file.
+const backupNames = "edgerelay-????????T??????Z-????.backup"
+
+// prepare deletes the incomplete files of runs that were killed, and returns the path for a new backup.
+func (d backupDir) prepare() (string, error) {
+	for _, path := range d.newestFirst(backupNames + ".new") {
+		if err := os.Remove(path); err != nil {
+			return "", err
+		}
+	}
+	name := fmt.Sprintf("edgerelay-%s-%.4s.backup", time.Now().UTC().Format("20060102T150405Z"), rand.Text())
+	return filepath.Join(string(d), name), os.MkdirAll(string(d), 0o700)
+}
+
+// prune deletes the oldest good backups of a cluster until keep are left, including the one just written. It leaves
+// those of other clusters, because an empty cluster may have taken the place of a lost one.
+func (d backupDir) prune(written, cluster string, keep int, log io.Writer) error {
+	for _, path := range d.newestFirst(backupNames) {
+		if path == written {
+			continue
+		}
+		switch h, err := verifyFile(path); {
+		case err != nil:
+			fmt.Fprintf(log, "warning: %s is not counted or deleted: %v\n", path, err)
+		case h.Cluster != cluster:
+			fmt.Fprintf(log, "warning: %s is not counted or deleted: it is from another cluster\n", path)
+		case keep > 1:
+			keep--
+		default:
+			if err := os.Remove(path); err != nil {
+				return err
+			}
+			fmt.Fprintln(log, "deleted", path)
+		}
+	}
+	return nil
+}
+
+func (d backupDir) newestFirst(pattern string) (paths []string) {
+	names, _ := fs.Glob(os.DirFS(string(d)), pattern) // fails only for a malformed pattern
+	for _, name := range slices.Backward(names) {
+		paths = append(paths, filepath.Join(string(d), name))
+	}
+	return paths
+}
+
+func verifyFile(path string) (*backup.Header, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return backup.Verify(file)
+}
