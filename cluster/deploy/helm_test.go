@@ -61,14 +61,15 @@ func TestChartIsValid(t *testing.T) {
 		"example/prometheus-operator-crd/monitoring.coreos.com_")
 	for _, options := range []string{
 		"",
-		"replicas=1",
+		"replicas=1,backup.claim=backups",
 		"replicas=5,config.retention=3d,tls.secret=tls,storage.class=fast,image.pullSecrets={registry},priorityClassName=high",
-		"existingSecret=mine,certManager.issuer=ca,serviceMonitor.enabled=true,tls.secret=tls",
+		"existingSecret=mine,certManager.issuer=ca,serviceMonitor.enabled=true,tls.secret=tls," +
+			"backup.claim=backups,backup.files[0].configMap.name=ca,backup.upload.image=rclone,nodeSelector.a=b",
 		reader("shop", "postgres") + reader("orders", "kafka") + "serviceMonitor.enabled=true,podAnnotations.a=b," +
 			"readers.orders.args={--topic=orders},readers.orders.replicas=2,readers.orders.resources.limits.memory=1Gi," +
 			"readers.orders.files[0].configMap.name=ca," + extras("") + extras("readers.shop.") + extras("readers.orders."),
 		// With --reuse-values, an upgrade has no defaults for values that the installed chart lacks.
-		"readers=null,image.digest=null,extraEnv=null,extraEnvFrom=null,extraVolumes=null,extraVolumeMounts=null",
+		"readers=null,backup=null,image.digest=null,extraEnv=null,extraEnvFrom=null,extraVolumes=null,extraVolumeMounts=null",
 	} {
 		helm(t, "lint", "--strict", "--set="+options, "helm")
 		validate(t, render(t, "--set="+options), "kubernetes", "1.37",
@@ -118,6 +119,20 @@ func TestChartPassesOptionsToPods(t *testing.T) {
 	}
 	expect("StatefulSet", pod+"topologySpreadConstraints[*].nodeTaintsPolicy", "Honor Honor")
 	expect("PodMonitor", "$.spec.podMetricsEndpoints[0].relabelings[*].replacement", "edgerelay-nodes")
+}
+
+func TestChartUploadsAfterTheBackup(t *testing.T) {
+	all := render(t, "--set=backup.claim=mine,backup.keep=3,backup.args={-ojson},backup.upload.image=rclone")
+	for path, want := range map[string]string{
+		"initContainers[0].args":                  "cluster backup --dir=/backups --keep=3 -ojson",
+		"containers[*].image":                     "rclone",
+		"containers[0].volumeMounts[*].mountPath": "/backups /etc/edgerelay/files",
+	} {
+		var got []string
+		if field(t, all, "CronJob", "$.spec.jobTemplate.spec.template.spec."+path, &got); strings.Join(got, " ") != want {
+			t.Errorf("%s is %q, want %q", path, got, want)
+		}
+	}
 }
 
 // All containers use the image's tag and digest. The label of the version is valid for any tag.

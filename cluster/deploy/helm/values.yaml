@@ -73,7 +73,18 @@ readers: {}
 #      requests: {cpu: 100m, memory: 128Mi}
 #      limits: {memory: 512Mi}
 
-# For the pods of nodes and readers.
+# A CronJob that makes backups. It needs claim.
+backup: {}
+#  claim: edgerelay-backups # a PersistentVolumeClaim of yours, with room for one backup more than keep
+#  schedule: "0 3 * * *"
+#  keep: 7
+#  # Flags of `edgerelay cluster backup`, and files for them, as for readers.
+#  args: [--server-ca=/etc/edgerelay/files/ca.crt]
+#  files: [{configMap: {name: company-ca}}]
+#  # A container that runs after each good backup, written as in a pod. The backups are in /backups.
+#  upload: {image: rclone/rclone, args: [copy, /backups, "s3:shop-backups", "--include=/*.backup"]}
+
+# For the pods of nodes, readers and backups.
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

@@ -105,6 +105,14 @@ groups:
         annotations:
           summary: "All deliveries are paused"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydeliveriespaused
+      - alert: EdgerelayBackupOld
+        # Without any backup the metric is 0, so a schedule that has never worked is noticed too.
+        expr: 'time() - max by (job, cluster, namespace, service) (edgerelay_last_backup_timestamp_seconds) > 26 * 3600'
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster has no good backup from the last 26 hours"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaybackupold
       - alert: EdgerelayDiskLow
         expr: 'edgerelay_disk_free_bytes < ignoring (limit) edgerelay_disk_limit_bytes{limit="low"}'
         for: 5m

@@ -27,6 +27,9 @@ tests:
       - {series: 'edgerelay_deliveries_dead_total{instance="a"}', values: '5x30 6+1x70'}
       - {series: 'edgerelay_failures_deleted_total{instance="a", reason="disk_space"}', values: '5x30 6+1x70'}
       - {series: 'edgerelay_deliveries_paused{instance="a"}', values: '0x30 1x70'}
+      # Time starts at 0, so these backups are 24 and 26 hours old. The node b lags behind.
+      - {series: 'edgerelay_last_backup_timestamp_seconds{instance="a"}', values: '-86400x30 -93600x70'}
+      - {series: 'edgerelay_last_backup_timestamp_seconds{instance="b"}', values: '-93600x30 -93600x70'}
       - {series: 'edgerelay_disk_free_bytes{instance="a"}', values: '10x30 4x70'}
       - {series: 'edgerelay_disk_limit_bytes{instance="a", limit="low"}', values: '10x30 10x70'}
       - {series: 'edgerelay_disk_limit_bytes{instance="a", limit="full"}', values: '5x30 5x70'}
@@ -53,6 +56,7 @@ tests:
           - {labels: '{alertname="EdgerelayDeliveriesFailed"}', value: 1}
           - {labels: '{alertname="EdgerelayFailuresDeleted"}', value: 1}
           - {labels: '{alertname="EdgerelayDeliveriesPaused"}', value: 1}
+          - {labels: '{alertname="EdgerelayBackupOld"}', value: 1}
           - {labels: '{alertname="EdgerelayDiskLow"}', value: 1}
           - {labels: '{alertname="EdgerelayDiskFull"}', value: 1}
           - {labels: '{alertname="EdgerelayClockOff"}', value: 1}

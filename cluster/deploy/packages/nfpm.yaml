@@ -27,6 +27,10 @@ contents:
     dst: /usr/lib/systemd/system/edgerelay.service
   - src: cluster/deploy/systemd/edgerelay-source@.service
     dst: /usr/lib/systemd/system/edgerelay-source@.service
+  - src: cluster/deploy/systemd/edgerelay-backup.service
+    dst: /usr/lib/systemd/system/edgerelay-backup.service
+  - src: cluster/deploy/systemd/edgerelay-backup.timer
+    dst: /usr/lib/systemd/system/edgerelay-backup.timer
   - dst: /etc/edgerelay
     type: dir
     file_info:

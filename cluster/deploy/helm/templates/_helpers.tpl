@@ -39,7 +39,7 @@ app.kubernetes.io/name: edgerelay-source
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{- /* What the pods of nodes and readers have in common. */ -}}
+{{- /* What all pods have in common. */ -}}
 {{- define "edgerelay.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
