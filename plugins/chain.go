@@ -13,7 +13,6 @@ import (
 // run is a plugin chain in progress.
 type run struct {
 	host      *Host
-	upload    *version // runs for the plugins of the chain with version 0; nil: none
 	in        *relay.ChainInput
 	out       *relay.ChainResult
 	headers   headers
@@ -33,19 +32,18 @@ type run struct {
 // Plugins can set any header that header_set allows, including Content-Type and User-Agent, which then replace the
 // gateway's.
 func (h *Host) Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) {
-	_ = h.run(context.Background(), chain, nil, in, out) // only the context can cause an error
+	_ = h.run(context.Background(), chain, in, out) // only the context can cause an error
 }
 
 // DryRun runs a chain outside of deliveries, in a turn of RunExclusive. If ctx ends, no further plugin starts, and out
-// is not valid.
+// is not valid. A plugin with version 0 is the inspected module with its SHA256, until UploadReport.Done is called.
 func (h *Host) DryRun(ctx context.Context, tenant uint32, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
-	return h.RunExclusive(ctx, tenant, func() error { return h.run(ctx, chain, nil, in, out) })
+	return h.RunExclusive(ctx, tenant, func() error { return h.run(ctx, chain, in, out) })
 }
 
-func (h *Host) run(ctx context.Context, chain []relay.ResolvedPlugin, upload *version, in *relay.ChainInput, out *relay.ChainResult) (err error) {
+func (h *Host) run(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) (err error) {
 	r := h.runs.Get().(*run)
 	r.begin(h, in, out)
-	r.upload = upload
 	for i := range chain {
 		r.more = i+1 < len(chain)
 		if err = ctx.Err(); err != nil || !r.link(&chain[i]) {
@@ -141,10 +139,7 @@ func (r *run) policy(l *relay.ResolvedPlugin, f *guestError) {
 
 // call runs a plugin in an instance of its pool.
 func (r *run) call(l *relay.ResolvedPlugin, step *relay.PluginStep) *guestError {
-	v, err := r.upload, error(nil)
-	if v == nil || l.Plugin.Version != 0 {
-		v, err = r.host.version(l.Plugin)
-	}
+	v, err := r.host.version(l.Plugin)
 	if err != nil {
 		return nodeError(err)
 	}

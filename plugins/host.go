@@ -210,6 +210,9 @@ func (h *Host) version(p *relay.Plugin) (*version, error) {
 	if v := h.versions[key]; v != nil {
 		return v, nil
 	}
+	if pool := h.pools[poolKey{p.Store, p.SHA256}]; p.Version == 0 && pool != nil { // an upload is never registered
+		return &version{pool: pool}, nil
+	}
 	if _, gone := h.released[key]; gone {
 		return nil, errReleased
 	}

@@ -25,7 +25,6 @@ type UploadReport struct {
 	// Done must be called once the module has become a version, or will not become one. Until then the loaded module is
 	// kept for the version.
 	Done func()
-	pool *modulePool
 }
 
 // Inspect runs all checks that an upload must pass: size, validation, rewriting, compilation, loading, _initialize and
@@ -45,7 +44,7 @@ func (h *Host) Inspect(ctx context.Context, tenant uint32, module []byte, trial 
 	if err != nil {
 		return nil, err
 	}
-	found := &UploadReport{SHA256: p.sha, Size: len(module), pool: p, Done: sync.OnceFunc(func() { h.releaseUpload(p) })}
+	found := &UploadReport{SHA256: p.sha, Size: len(module), Done: sync.OnceFunc(func() { h.releaseUpload(p) })}
 	if err = p.inspect(ctx, module, trial, found); err == nil {
 		return found, nil
 	}
@@ -66,12 +65,6 @@ func (h *Host) Inspect(ctx context.Context, tenant uint32, module []byte, trial 
 		return nil, invalidModule(r.message)
 	}
 	return nil, err
-}
-
-// Run is like Host.DryRun. The uploaded module runs for the plugins with version 0. Done must not have been called.
-func (u *UploadReport) Run(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
-	h := u.pool.host
-	return h.RunExclusive(ctx, u.pool.tenant, func() error { return h.run(ctx, chain, &version{pool: u.pool}, in, out) })
 }
 
 func invalidModule(message string) *relay.Error { return relay.InvalidBecause("module", message) }

@@ -66,7 +66,7 @@ func (p pluginHost) Inspect(ctx context.Context, tenant uint32, module []byte) (
 	if err != nil {
 		return nil, err
 	}
-	return &api.UploadedModule{Exports: found.Exports, LaterImports: found.LaterImports, Compile: found.Compile, Run: found.Run, Done: found.Done}, nil
+	return &api.UploadedModule{Exports: found.Exports, LaterImports: found.LaterImports, Compile: found.Compile, SHA256: found.SHA256, Done: found.Done}, nil
 }
 
 // pluginStore stores the engine of scripts together with the first one that needs it.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -152,7 +153,7 @@ func (in *typeInput) read(body []byte) error {
 		case key == "schema":
 			t.Schema, err = in.object(raw, key, schema.MaxBytes)
 		default:
-			return unknownField(key)
+			return unknownField(key, "description", "sample", "schema", "hidden")
 		}
 		return err
 	})
@@ -249,9 +250,9 @@ func (h eventTypeHandler) delete() error {
 
 // checkBuiltInUnused returns an error if a webhook subscribes to something that only a built-in type provides. Without
 // these types, the webhook would look healthy and get nothing.
-func (h eventTypeHandler) checkBuiltInUnused() error {
+func (h eventTypeHandler) checkBuiltInUnused(webhooks iter.Seq[*relay.Webhook]) error {
 	seen := map[string]bool{"*": true}
-	for w := range h.allWebhooks {
+	for w := range webhooks {
 		for _, pattern := range w.Events {
 			if seen[pattern] {
 				continue

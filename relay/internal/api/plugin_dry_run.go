@@ -126,7 +126,7 @@ func (h pluginHandler) test() error {
 		return err
 	}
 	return h.whileConnected(func(ctx context.Context) error {
-		return h.runDry(ctx, e, &c, p, h.runStored)
+		return h.runDry(ctx, e, &c, p)
 	})
 }
 
@@ -190,17 +190,12 @@ func (h pluginHandler) testCode() error {
 			return err
 		}
 		defer m.Done()
-		return h.runDry(ctx, e, &c.dryRun, &relay.Plugin{Name: "unsaved"}, m.Run)
+		return h.runDry(ctx, e, &c.dryRun, m.plugin(h.tenant, "unsaved"))
 	})
 }
 
-// runStored is the runChain for stored versions.
-func (h pluginHandler) runStored(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
-	return h.opt.Plugins.DryRun(ctx, h.tenant, chain, in, out)
-}
-
 // runDry runs a plugin with an event and a config, and responds with the result.
-func (h pluginHandler) runDry(ctx context.Context, e *relay.Event, d *dryRun, p *relay.Plugin, run runChain) error {
+func (h pluginHandler) runDry(ctx context.Context, e *relay.Event, d *dryRun, p *relay.Plugin) error {
 	in, w := h.chainInput(e), exampleWebhook
 	if d.webhookID != "" {
 		if w = h.opt.Registry.Find(h.tenant, d.webhookID); w == nil {
@@ -211,7 +206,7 @@ func (h pluginHandler) runDry(ctx context.Context, e *relay.Event, d *dryRun, p 
 	in.AttemptAt, in.CaptureSteps, in.DryRun = h.opt.Now().UnixMilli(), true, true
 	var out relay.ChainResult
 	use := relay.ChainEntry{Name: p.Ref(), Config: d.config, OnError: relay.OnErrorRetry}
-	if err := run(ctx, []relay.ResolvedPlugin{{Use: use, Plugin: p}}, in, &out); err != nil {
+	if err := h.opt.Plugins.DryRun(ctx, h.tenant, []relay.ResolvedPlugin{{Use: use, Plugin: p}}, in, &out); err != nil {
 		return err
 	}
 	if len(out.Steps) == 0 {

@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -54,11 +52,10 @@ func (h pluginHandler) push() error {
 				"no version: %d", trialFailed(h.opt.Registry, h.tenant, p, &tried), len(followers)),
 		}
 	}
-	sum := sha256.Sum256(module)
 	change := recordOf(struct {
 		SHA256 string `json:"sha256"`
 		Size   int    `json:"size"`
-	}{hex.EncodeToString(sum[:]), len(module)})
+	}{uploaded.SHA256, len(module)})
 	if p, err = h.opt.Meta.PutPlugin(h.audited(name, changesOf(record{}, change)...), p, module); err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
@@ -31,22 +30,30 @@ func (h pluginHandler) followers(name string) []*relay.Webhook {
 	})
 }
 
-// trials returns the runs that the next version of a plugin has to pass: one for each combination of config and event
-// that its followers have. Without followers, the webhooks that name a version count, and without those there is one run
-// without a config. The event is the sample of the given type, or else of a type that the webhook gets.
-func (h pluginHandler) trials(name, event string) (all []trial, err error) {
+// trials returns the runs that the next version of a plugin has to pass.
+func (h pluginHandler) trials(name, event string) ([]trial, error) {
+	follows := func(u relay.ChainEntry) bool { return u.Name == name }
+	return h.trialsFor(h.opt.Registry.UsedBy(h.tenant, name, 0), name, event, follows)
+}
+
+// trialsFor returns a run for each combination of config and event with which webhooks would use a new version. If none
+// would, those with other versions count, and without those there is one run without a config. The event is the sample
+// of the given type, or else of a type that the webhook gets.
+func (h pluginHandler) trialsFor(webhooks []*relay.Webhook, name, event string,
+	uses func(relay.ChainEntry) bool) (all []trial, err error) {
 	otherwise, err := h.eventTypes().withSample(event)
 	if err != nil {
 		return nil, err
 	}
 	type combination struct{ config, event string }
 	seen := map[combination]bool{}
-	webhooks := h.followers(name)
-	pinned := len(webhooks) == 0
-	if pinned {
-		webhooks = h.opt.Registry.UsedBy(h.tenant, name, 0)
+	if !slices.ContainsFunc(webhooks, func(w *relay.Webhook) bool { return slices.ContainsFunc(w.Plugins, uses) }) {
+		uses = func(u relay.ChainEntry) bool { return pluginOf(&u) == name }
 	}
 	for _, w := range webhooks {
+		if !slices.ContainsFunc(w.Plugins, uses) {
+			continue
+		}
 		sample, err := h.eventTypes().sampleFor(w, event)
 		if err != nil {
 			own, _ := h.eventTypes().of(w).types.FindFirst(h.tenant, func(t *catalogue.Type) bool {
@@ -56,7 +63,7 @@ func (h pluginHandler) trials(name, event string) (all []trial, err error) {
 		}
 		for _, u := range w.Plugins {
 			c := combination{string(u.Config), sample.Name}
-			if !seen[c] && (u.Name == name || pinned && strings.HasPrefix(u.Name, name+"@")) {
+			if !seen[c] && uses(u) {
 				seen[c] = true
 				all = append(all, trial{w, u, sample})
 			}
@@ -91,8 +98,8 @@ func (h pluginHandler) trySample(ctx context.Context, m *UploadedModule, t trial
 		in.WebhookID, in.WebhookName = t.webhook.ID, t.webhook.Name
 	}
 	var out relay.ChainResult
-	chain := []relay.ResolvedPlugin{{Use: relay.ChainEntry{Config: t.use.Config}, Plugin: &relay.Plugin{}}}
-	if err := m.Run(ctx, chain, in, &out); err != nil {
+	chain := []relay.ResolvedPlugin{{Use: relay.ChainEntry{Config: t.use.Config}, Plugin: m.plugin(h.tenant, "")}}
+	if err := h.opt.Plugins.DryRun(ctx, h.tenant, chain, in, &out); err != nil {
 		return relay.Trial{}, err
 	}
 	event, s := t.sample.Name, out.Steps[0]
@@ -136,7 +143,8 @@ func (h pluginHandler) findDelivery(ctx context.Context, m *UploadedModule, t tr
 		return u.Name == t.use.Name && bytes.Equal(u.Config, t.use.Config)
 	})
 	changed.Plugins[i].Name = name
-	p := previewer{request: h.request, upload: m, uploadName: name, until: func(e *relay.Event, o *previewOutcome) bool {
+	uploads := map[string]*relay.Plugin{name: m.plugin(h.tenant, name)}
+	p := previewer{request: h.request, uploads: uploads, until: func(e *relay.Event, o *previewOutcome) bool {
 		if o.Outcome == outcomeDelivered && o.errors == 0 {
 			found = foundDelivery{e.Type, o.chain.Steps[i]}
 		}

@@ -33,17 +33,19 @@ type PluginHost interface {
 	StatsOf(p *relay.Plugin) relay.PluginStats
 }
 
-type runChain func(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error
-
 // UploadedModule is a module that is not a version of a plugin yet.
 type UploadedModule struct {
 	LaterImports bool // see relay.Plugin
 	Exports      []string
 	Compile      time.Duration // how long it took to compile
-	// Run is like PluginHost.DryRun. The module stands for the plugins with version 0.
-	Run runChain
+	SHA256       string
 	// Done releases the module. A version that was created from it before keeps the compiled code.
 	Done func()
+}
+
+// plugin returns the module as a plugin for PluginHost.DryRun. It has version 0, and is valid until Done is called.
+func (m *UploadedModule) plugin(tenant uint32, name string) *relay.Plugin {
+	return &relay.Plugin{Store: tenant, Name: name, SHA256: m.SHA256}
 }
 
 type pluginJSON struct {

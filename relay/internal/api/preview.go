@@ -121,7 +121,8 @@ func (h pluginHandler) preview() error {
 		if s.Trial, err = h.try(ctx, m, trials[:min(len(trials), maxTrials)]); err != nil {
 			return err
 		}
-		p, followers := previewer{request: h.request, upload: m, uploadName: h.name}, h.followers(h.name)
+		p := previewer{request: h.request, uploads: map[string]*relay.Plugin{h.name: m.plugin(h.tenant, h.name)}}
+		followers := h.followers(h.name)
 		if s.Webhooks, err = p.compareAll(ctx, followers, followers); err != nil {
 			return err
 		}
@@ -134,8 +135,8 @@ func (h pluginHandler) preview() error {
 // previewer runs stored events through two versions of webhooks. It sends and stores nothing.
 type previewer struct {
 	*request
-	upload     *UploadedModule // in the second version, it is the newest one of the plugin uploadName; nil: none
-	uploadName string
+	// uploads replaces plugins in the second version, by their names in its chain.
+	uploads map[string]*relay.Plugin
 	// until ends a webhook's comparison when it returns true for an outcome of the second version. It may be nil.
 	until    func(*relay.Event, *previewOutcome) bool
 	readers  []state.Reader
@@ -179,7 +180,7 @@ func (p *previewer) compare(ctx context.Context, s *previewJSON, current, change
 	if err != nil {
 		return err
 	}
-	after, err := p.newVersion(changed, p.upload)
+	after, err := p.newVersion(changed, p.uploads)
 	if err != nil {
 		return err
 	}

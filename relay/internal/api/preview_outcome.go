@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"maps"
 	"net/textproto"
@@ -20,12 +21,11 @@ type previewVersion struct {
 	webhook *relay.Webhook
 	filter  *filter.Filter // nil: none
 	chain   []relay.ResolvedPlugin
-	upload  *UploadedModule // runs for the plugins of the chain with version 0; nil: none
-	headers [][2]string     // the webhook's own, decrypted
+	headers [][2]string // the webhook's own, decrypted
 }
 
-func (p *previewer) newVersion(w *relay.Webhook, upload *UploadedModule) (v *previewVersion, err error) {
-	v = &previewVersion{request: p.request, webhook: w, upload: upload}
+func (p *previewer) newVersion(w *relay.Webhook, uploads map[string]*relay.Plugin) (v *previewVersion, err error) {
+	v = &previewVersion{request: p.request, webhook: w}
 	if w.Filter != "" {
 		if v.filter, err = filter.Load(w.Filter); err != nil {
 			return nil, err
@@ -33,10 +33,7 @@ func (p *previewer) newVersion(w *relay.Webhook, upload *UploadedModule) (v *pre
 	}
 	for _, use := range w.Plugins {
 		name, version, _ := relay.SplitRef(use.Name)
-		plugin := p.opt.Registry.Plugin(w.Store, name, version)
-		if upload != nil && use.Name == p.uploadName {
-			plugin = &relay.Plugin{Store: w.Store, Name: name}
-		}
+		plugin := cmp.Or(uploads[use.Name], p.opt.Registry.Plugin(w.Store, name, version))
 		v.chain = append(v.chain, relay.ResolvedPlugin{Use: use, Plugin: plugin})
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.Headers)) {
@@ -127,12 +124,9 @@ func (v *previewVersion) runChain(ctx context.Context, e *relay.Event, attemptAt
 	in := pluginHandler{v.request}.chainInput(e)
 	in.WebhookID, in.WebhookName, in.Headers = v.webhook.ID, v.webhook.Name, v.headers
 	in.AttemptAt, in.DryRun = attemptAt, true
-	switch {
-	case len(v.chain) == 0:
+	if len(v.chain) == 0 {
 		out.Body = in.Body
 		return nil
-	case v.upload != nil:
-		return v.upload.Run(ctx, v.chain, in, out)
 	}
 	return v.opt.Plugins.DryRun(ctx, v.tenant, v.chain, in, out)
 }
@@ -149,8 +143,8 @@ func (v *previewVersion) requestFor(out *relay.ChainResult) comparedRequest {
 
 // show prepares an outcome for the response. Secrets are masked, because commands print it to the logs of builds.
 func (v *previewVersion) show(o *previewOutcome, e *relay.Event, attemptAt int64) {
-	if v.upload != nil && strings.HasPrefix(o.Reason, v.name+"@0: ") {
-		o.Reason = strings.Replace(o.Reason, "@0", "", 1) // the upload has no version
+	if name, reason, ok := strings.Cut(o.Reason, "@0: "); ok && relay.ValidPluginName(name) {
+		o.Reason = name + ": " + reason // an upload has no version
 	}
 	masker := newMasker(v.opt.Keyring, v.webhook)
 	o.Reason = masker.PluginText(o.Reason)

@@ -91,6 +91,8 @@ func routes(opt *Options) []route {
 			role: admin, monitor: true, allowStale: true},
 		{method: "GET", path: "/api/cluster/backup", handler: on(clusterHandler.backup),
 			role: admin, audit: "cluster.backup"},
+		{method: "POST", path: "/api/cluster/confirm-backup", handler: on(clusterHandler.confirmBackup),
+			role: admin, body: smallBody, types: asJSON, audit: "cluster.confirm_backup"},
 		{method: "POST", path: "/api/cluster/rebalance", handler: on(clusterHandler.rebalance),
 			role: admin, audit: "cluster.rebalance"},
 		{method: "POST", path: "/api/cluster/confirm-clock", handler: on(clusterHandler.confirmClock),
@@ -204,6 +206,7 @@ func routes(opt *Options) []route {
 		{method: "POST", path: "/api/plugins/{name}/test", handler: on(pluginHandler.test),
 			role: manage, body: eventBody, types: asJSON},
 
+		{method: "POST", path: "/api/plan", handler: servePlan, role: manage, body: planBody, types: asJSON},
 		{method: "GET", path: "/api/settings", handler: on(settingsHandler.get), role: read},
 		{method: "PUT", path: "/api/settings", handler: on(settingsHandler.update),
 			role: manage, body: smallBody, types: asJSON, audit: "settings.change"},

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"encoding/json"
+	"iter"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -58,21 +59,11 @@ func (h settingsHandler) update() error {
 	for try := 0; ; try++ {
 		stored := h.opt.KeyStore.SettingsOf(h.tenant)
 		changed := *stored
-		if err := fields(body, func(key string, raw []byte) error { return settingsField(&changed, key, raw) }); err != nil {
+		if err := h.read(&changed, body); err != nil {
 			return err
 		}
-		if err := h.changeDefaultRetry(&changed, body); err != nil {
+		if err := h.checkWebhooks(stored, &changed, h.allWebhooks); err != nil {
 			return err
-		}
-		if changed.HeaderPrefix != stored.HeaderPrefix || changed.Signature != stored.Signature {
-			if err := h.checkAllHeaderNames(&changed); err != nil {
-				return err
-			}
-		}
-		if changed.NoBuiltInTypes && !stored.NoBuiltInTypes {
-			if err := eventTypeHandler(h).checkBuiltInUnused(); err != nil {
-				return err
-			}
 		}
 		changes := changesOf(recordOf(newSettingsJSON(stored)), recordOf(newSettingsJSON(&changed)))
 		now, err := h.opt.Keys.PutSettings(h.audited(h.principal.Tenant.Name, changes...), h.tenant, changed)
@@ -84,6 +75,27 @@ func (h settingsHandler) update() error {
 		}
 		return h.succeed(200, newSettingsJSON(now))
 	}
+}
+
+// read applies the JSON of settings to s. Missing fields do not change.
+func (h settingsHandler) read(s *relay.Settings, body []byte) error {
+	if err := fields(body, func(key string, raw []byte) error { return settingsField(s, key, raw) }); err != nil {
+		return err
+	}
+	return h.changeDefaultRetry(s, body)
+}
+
+// checkWebhooks returns an error if a change of the settings would break one of the webhooks.
+func (h settingsHandler) checkWebhooks(stored, changed *relay.Settings, webhooks iter.Seq[*relay.Webhook]) error {
+	if changed.HeaderPrefix != stored.HeaderPrefix || changed.Signature != stored.Signature {
+		if err := checkAllHeaderNames(changed, webhooks); err != nil {
+			return err
+		}
+	}
+	if changed.NoBuiltInTypes && !stored.NoBuiltInTypes {
+		return eventTypeHandler(h).checkBuiltInUnused(webhooks)
+	}
+	return nil
 }
 
 func settingsField(s *relay.Settings, key string, raw []byte) error {
@@ -206,11 +218,11 @@ func requestSettings(s *relay.Settings, key string, raw []byte) error {
 }
 
 // checkAllHeaderNames returns an error if a webhook would send a header twice after a change of the tenant's settings.
-func (h settingsHandler) checkAllHeaderNames(s *relay.Settings) error {
+func checkAllHeaderNames(s *relay.Settings, webhooks iter.Seq[*relay.Webhook]) error {
 	if err := checkHeaderNames(s, &relay.Webhook{}); err != nil {
 		return err
 	}
-	for w := range h.allWebhooks {
+	for w := range webhooks {
 		if e, ok := relay.AsError(checkHeaderNames(s, w)); ok {
 			return relay.InvalidBecause("", "the webhook "+w.ID+" would send a header twice; change it first: "+e.Message)
 		}

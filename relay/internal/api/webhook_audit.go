@@ -6,9 +6,11 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// auditRecord returns the record of a webhook. Displayed values are those that a read key may see. For the
+func (h webhookHandler) auditRecord(w *relay.Webhook) record { return h.record(w, valuesOf) }
+
+// record returns the record of a webhook. Displayed values are those that a read key may see. For the
 // comparison, the secrets that the API never returns are represented by their encrypted form.
-func (h webhookHandler) auditRecord(w *relay.Webhook) record {
+func (h webhookHandler) record(w *relay.Webhook, flatten func(any) map[string]string) record {
 	values := func(role relay.Role, secret func(relay.Sealed) string) map[string]string {
 		as := webhookHandler{new(*h.request)}
 		as.principal.Role = role
@@ -28,7 +30,7 @@ func (h webhookHandler) auditRecord(w *relay.Webhook) record {
 		if w.Signature != nil && w.Signature.Secret != nil {
 			s.Signature.Secret = secret(*w.Signature.Secret)
 		}
-		return valuesOf(s)
+		return flatten(s)
 	}
 	return record{
 		values: values(relay.RoleAdmin, func(s relay.Sealed) string { return fmt.Sprintf("%x", s.Nonce) }),

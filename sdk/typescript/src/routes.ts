@@ -102,7 +102,7 @@ export interface Audit {
    * query, a token in its path, signing secrets and private keys.
    */
   changes: AuditChange[];
-  /** The client's IP address. */
+  /** The client's IP address. Behind a proxy, it is the proxy's unless `--trusted-proxies` has that address. */
   address: string;
   /** The request's `X-Request-Id`. */
   request_id: string | null;
@@ -208,6 +208,13 @@ export interface Cluster {
    * with tenants first.
    */
   exceeded_shares: ExceededShare[];
+  /** When the last confirmed backup began; null if there is none. */
+  last_backup_at: string | null;
+}
+
+export interface ConfirmBackupRequest {
+  /** When the backup began, in Unix seconds. A future time counts as now. */
+  time: number;
 }
 
 export interface CreateKeyRequest {
@@ -1083,6 +1090,68 @@ export interface Payload {
   data: Record<string, any>;
 }
 
+export interface Plan {
+  /** The requests to make, in this order. */
+  steps: PlanStep[];
+  previews: Preview[];
+  /** The number of missing previews. All share 10 s and ten changed plugins. */
+  left_out: number;
+}
+
+export interface PlanConfigurationRequest {
+  settings?: StoreSettings;
+  event_types?: PlannedEventType[];
+  plugins?: PlannedPlugin[];
+  webhooks?: NewWebhook[];
+  /** Also plans to delete what the configuration doesn't have, except the webhooks of customers. */
+  prune?: boolean;
+  /** Also previews the webhooks that would get other events or bodies. */
+  preview?: boolean;
+}
+
+export interface PlanStep {
+  action: 'create' | 'update' | 'delete';
+  kind: 'settings' | 'event_type' | 'plugin' | 'webhook';
+  name: string;
+  /** The id of a stored webhook. */
+  id?: string;
+  /** The part of the request that causes the step, such as `webhooks[2]`. */
+  field?: string;
+  /** The body of the request, which may contain secrets. */
+  body?: Record<string, any>;
+  /** The changed fields with their values in JSON. `***` replaces secrets. */
+  changes?: PlanStepChange[];
+}
+
+export interface PlanStepChange {
+  field: string;
+  old: string | null;
+  new: string | null;
+}
+
+export interface PlannedEventType {
+  /** Words of `a-z0-9_` joined by dots, such as `invoice.paid`. */
+  name: string;
+  description?: string | null;
+  /** Sample data for tests. It must match the schema. */
+  sample?: Record<string, any> | null;
+  /** A JSON Schema that the data of published events must match. */
+  schema?: Record<string, any> | null;
+  /** Customers don't see the type, and their webhooks get no events of it. */
+  hidden?: boolean | null;
+}
+
+/** A plugin with one of `source`, `module` and `sha256`. */
+export interface PlannedPlugin {
+  name: string;
+  /** A script in JavaScript. */
+  source?: string;
+  /** A .wasm file in standard base64. */
+  module?: string;
+  /** The digest of a .wasm file that is a version of this plugin. */
+  sha256?: string;
+}
+
 /** A version of a plugin. */
 export interface Plugin {
   name: string;
@@ -1773,7 +1842,7 @@ export interface StoreSettingsPortal {
   logo?: string | null;
   /** The color of buttons and links. */
   color?: string | null;
-  /** The sites that may show the portal in a frame. */
+  /** The sites that may show the portal in a frame. `https://*.example.com` allows all subdomains. */
   origins?: string[] | null;
 }
 
@@ -2001,7 +2070,7 @@ export interface Warning {
   'type_visible' | 'pattern_not_checked' | 'sample_removed' | 'type_unknown' | 'api_closed' | 'webhook_held' |
   'delivery_waits' | 'large_body' | 'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' |
   'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable' |
-  'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed';
+  'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' | 'not_pruned';
   message: string;
   field?: string;
 }
@@ -2559,6 +2628,17 @@ export class Routes extends Caller {
   }
 
   /**
+   * Confirm that a backup is stored.
+   *
+   * Sets `last_backup_at`, which the metrics and `edgerelay doctor` report. `edgerelay cluster backup` sends this
+   * request after it has verified a file and written it to disk. Returns 503 if a node runs a version that doesn't
+   * record backups.
+   */
+  confirmBackup(body: ConfirmBackupRequest, options?: CallOptions): Promise<Cluster> {
+    return this.one('POST', '/api/cluster/confirm-backup', {body}, options);
+  }
+
+  /**
    * Rebalance the partition leaders.
    *
    * Spreads the leaders of the partitions over the nodes: by the load of the last minute, or by number if there is no
@@ -2913,6 +2993,20 @@ export class Routes extends Caller {
    */
   eraseEventData(id: string, query?: EraseEventDataQuery, options?: CallOptions): Promise<void> {
     return this.delete(path`/api/events/${id}/data`, {query}, options);
+  }
+
+  /**
+   * Plan a configuration.
+   *
+   * Compares a whole configuration with the tenant, and lists the requests that make the tenant match it. Nothing is
+   * sent or stored. `edgerelay apply` uses this route, and the manual's page *Configuration in Git* has the rules.
+   * The response is 400 if a part is invalid, the name of a webhook is ambiguous, or a changed plugin fails its trial.
+   * Plan again after uploading the plugins, because the numbers of their versions are known only then.
+   *
+   * At most 64 MiB.
+   */
+  planConfiguration(body: PlanConfigurationRequest, options?: CallOptions): Promise<Plan> {
+    return this.one('POST', '/api/plan', {body}, options);
   }
 
   /**

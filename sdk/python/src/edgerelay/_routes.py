@@ -17,14 +17,15 @@ elif TYPE_CHECKING:
     from typing_extensions import NotRequired, Unpack
 
 __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "BasicAuth", "BatchLimits",
-"BatchLimitsInput", "Certificate", "Cluster", "CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest",
-"CustomerSummary", "DeletedFailures", "Delivery", "Difference", "DryRun", "EraseEventDataQuery", "Event",
-"EventFilterError", "EventType", "ExceededShare", "Failure", "FailureCause", "FilterTrial", "GetEventQuery",
+"BatchLimitsInput", "Certificate", "Cluster", "ConfirmBackupRequest", "CreateKeyRequest", "CreatePortalLinkRequest",
+"CreateStoreRequest", "CustomerSummary", "DeletedFailures", "Delivery", "Difference", "DryRun", "EraseEventDataQuery",
+"Event", "EventFilterError", "EventType", "ExceededShare", "Failure", "FailureCause", "FilterTrial", "GetEventQuery",
 "GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Job", "JobResults", "Key", "KeyWithKey", "LeftOut",
 "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery", "ListAttemptsQuery", "ListCustomersQuery",
 "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
 "ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
-"NewWebhook", "Node", "NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plugin", "PluginDecision", "PluginLog",
+"NewWebhook", "Node", "NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plan", "PlanConfigurationRequest",
+"PlanStep", "PlanStepChange", "PlannedEventType", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog",
 "PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse",
 "PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome",
 "PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
@@ -148,7 +149,7 @@ class Audit(TypedDict):
     query, a token in its path, signing secrets and private keys.
     """
     address: str
-    """The client's IP address."""
+    """The client's IP address. Behind a proxy, it is the proxy's unless `--trusted-proxies` has that address."""
     request_id: str | None
     """The request's `X-Request-Id`."""
 
@@ -248,6 +249,13 @@ class Cluster(TypedDict):
     """The tenants and customers that wanted more than their share of a resource in the last ten minutes. At most 500,
     with tenants first.
     """
+    last_backup_at: str | None
+    """When the last confirmed backup began; null if there is none."""
+
+
+class ConfirmBackupRequest(TypedDict):
+    time: int
+    """When the backup began, in Unix seconds. A future time counts as now."""
 
 
 class CreateKeyRequest(TypedDict):
@@ -1082,6 +1090,69 @@ class Payload(TypedDict):
     data: dict[str, Any]
 
 
+class Plan(TypedDict):
+    steps: list[PlanStep]
+    """The requests to make, in this order."""
+    previews: list[Preview]
+    left_out: int
+    """The number of missing previews. All share 10 s and ten changed plugins."""
+
+
+class PlanConfigurationRequest(TypedDict):
+    settings: NotRequired[StoreSettings]
+    event_types: NotRequired[list[PlannedEventType]]
+    plugins: NotRequired[list[PlannedPlugin]]
+    webhooks: NotRequired[list[NewWebhook]]
+    prune: NotRequired[bool]
+    """Also plans to delete what the configuration doesn't have, except the webhooks of customers."""
+    preview: NotRequired[bool]
+    """Also previews the webhooks that would get other events or bodies."""
+
+
+class PlanStep(TypedDict):
+    action: Literal["create", "update", "delete"]
+    kind: Literal["settings", "event_type", "plugin", "webhook"]
+    name: str
+    id: NotRequired[str]
+    """The id of a stored webhook."""
+    field: NotRequired[str]
+    """The part of the request that causes the step, such as `webhooks[2]`."""
+    body: NotRequired[dict[str, Any]]
+    """The body of the request, which may contain secrets."""
+    changes: NotRequired[list[PlanStepChange]]
+    """The changed fields with their values in JSON. `***` replaces secrets."""
+
+
+class PlanStepChange(TypedDict):
+    field: str
+    old: str | None
+    new: str | None
+
+
+class PlannedEventType(TypedDict):
+    name: str
+    """Words of `a-z0-9_` joined by dots, such as `invoice.paid`."""
+    description: NotRequired[str | None]
+    sample: NotRequired[dict[str, Any] | None]
+    """Sample data for tests. It must match the schema."""
+    schema: NotRequired[dict[str, Any] | None]
+    """A JSON Schema that the data of published events must match."""
+    hidden: NotRequired[bool | None]
+    """Customers don't see the type, and their webhooks get no events of it."""
+
+
+class PlannedPlugin(TypedDict):
+    """A plugin with one of `source`, `module` and `sha256`."""
+
+    name: str
+    source: NotRequired[str]
+    """A script in JavaScript."""
+    module: NotRequired[str]
+    """A .wasm file in standard base64."""
+    sha256: NotRequired[str]
+    """The digest of a .wasm file that is a version of this plugin."""
+
+
 class Plugin(TypedDict):
     """A version of a plugin."""
 
@@ -1735,7 +1806,7 @@ class StoreSettingsPortal(TypedDict):
     color: NotRequired[str | None]
     """The color of buttons and links."""
     origins: NotRequired[list[str] | None]
-    """The sites that may show the portal in a frame."""
+    """The sites that may show the portal in a frame. `https://*.example.com` allows all subdomains."""
 
 
 class TestCodeRequest(TypedDict):
@@ -1953,7 +2024,7 @@ class Warning(TypedDict):
     "type_visible", "pattern_not_checked", "sample_removed", "type_unknown", "api_closed", "webhook_held",
     "delivery_waits", "large_body", "plugin_unpinned", "plugin_trial_failed", "plugin_trial_incomplete", "filter_fails",
     "secret_replaced", "secret_kept", "tls_unused", "certificate_expires", "partition_unavailable", "channels_hidden",
-    "rules_not_previewed", "batch_not_previewed"]
+    "rules_not_previewed", "batch_not_previewed", "not_pruned"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]
@@ -2438,6 +2509,15 @@ class Routes(Runner):
         """
         return cast("Cluster", self._run(self._one("GET", "/api/cluster")))
 
+    def confirm_backup(self, **body: Unpack[ConfirmBackupRequest]) -> Cluster:
+        """Confirm that a backup is stored.
+
+        Sets `last_backup_at`, which the metrics and `edgerelay doctor` report. `edgerelay cluster backup` sends this
+        request after it has verified a file and written it to disk. Returns 503 if a node runs a version that doesn't
+        record backups.
+        """
+        return cast("Cluster", self._run(self._one("POST", "/api/cluster/confirm-backup", body=body)))
+
     def rebalance_cluster(self) -> Cluster:
         """Rebalance the partition leaders.
 
@@ -2735,6 +2815,18 @@ class Routes(Runner):
         """
         self._run(self._delete(path("/api/events/{id}/data", id), query=query))
 
+    def plan_configuration(self, **body: Unpack[PlanConfigurationRequest]) -> Plan:
+        """Plan a configuration.
+
+        Compares a whole configuration with the tenant, and lists the requests that make the tenant match it. Nothing is
+        sent or stored. `edgerelay apply` uses this route, and the manual's page *Configuration in Git* has the rules.
+        The response is 400 if a part is invalid, the name of a webhook is ambiguous, or a changed plugin fails its
+        trial. Plan again after uploading the plugins, because the numbers of their versions are known only then.
+
+        At most 64 MiB.
+        """
+        return cast("Plan", self._run(self._one("POST", "/api/plan", body=body)))
+
     def list_plugins(self, **query: Unpack[ListQuery]) -> Iterator[Plugin]:
         """List plugins.
 
@@ -2994,6 +3086,9 @@ class AsyncRoutes(AsyncRunner):
     async def get_cluster(self) -> Cluster:
         return cast("Cluster", await self._run(self._one("GET", "/api/cluster")))
 
+    async def confirm_backup(self, **body: Unpack[ConfirmBackupRequest]) -> Cluster:
+        return cast("Cluster", await self._run(self._one("POST", "/api/cluster/confirm-backup", body=body)))
+
     async def rebalance_cluster(self) -> Cluster:
         return cast("Cluster", await self._run(self._one("POST", "/api/cluster/rebalance")))
 
@@ -3086,6 +3181,9 @@ class AsyncRoutes(AsyncRunner):
 
     async def erase_event_data(self, id: str, /, **query: Unpack[EraseEventDataQuery]) -> None:
         await self._run(self._delete(path("/api/events/{id}/data", id), query=query))
+
+    async def plan_configuration(self, **body: Unpack[PlanConfigurationRequest]) -> Plan:
+        return cast("Plan", await self._run(self._one("POST", "/api/plan", body=body)))
 
     def list_plugins(self, **query: Unpack[ListQuery]) -> AsyncGenerator[Plugin, None]:
         return self._each(self._pages("/api/plugins", query=query))

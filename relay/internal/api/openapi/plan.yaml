@@ -1,0 +1,80 @@
+paths:
+  /api/plan:
+    post:
+      operationId: planConfiguration
+      tags: [Webhooks]
+      summary: Plan a configuration
+      description: |
+        Compares a whole configuration with the tenant, and lists the requests that make the tenant match it. Nothing is sent or stored. `edgerelay apply` uses this route, and the manual's page *Configuration in Git* has the rules.
+        The response is 400 if a part is invalid, the name of a webhook is ambiguous, or a changed plugin fails its trial. Plan again after uploading the plugins, because the numbers of their versions are known only then.
+      requestBody:
+        required: true
+        description: At most 64 MiB.
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                settings: {$ref: '#/components/schemas/StoreSettings'}
+                event_types: {type: array, maxItems: 1000, items: {$ref: '#/components/schemas/PlannedEventType'}}
+                plugins: {type: array, maxItems: 1000, items: {$ref: '#/components/schemas/PlannedPlugin'}}
+                webhooks: {type: array, maxItems: 10000, items: {$ref: '#/components/schemas/NewWebhook'}}
+                prune: {type: boolean, default: false, description: "Also plans to delete what the configuration doesn't have, except the webhooks of customers."}
+                preview: {type: boolean, default: false, description: "Also previews the webhooks that would get other events or bodies."}
+            example: {webhooks: [{name: Invoices, url: 'https://your-app.com/webhooks/invoices', events: [order.created]}]}
+      responses:
+        "200":
+          description: The plan.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Plan'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
+components:
+  schemas:
+    PlannedEventType:
+      type: object
+      required: [name]
+      additionalProperties: false
+      properties:
+        name: {type: string, maxLength: 128, description: "Words of `a-z0-9_` joined by dots, such as `invoice.paid`."}
+        description: {type: [string, 'null'], maxLength: 1000}
+        sample: {type: [object, 'null'], description: Sample data for tests. It must match the schema.}
+        schema: {type: [object, 'null'], description: A JSON Schema that the data of published events must match.}
+        hidden: {type: [boolean, 'null'], default: false, description: "Customers don't see the type, and their webhooks get no events of it."}
+    PlannedPlugin:
+      type: object
+      description: "A plugin with one of `source`, `module` and `sha256`."
+      required: [name]
+      additionalProperties: false
+      properties:
+        name: {$ref: '#/components/schemas/PluginRef'}
+        source: {type: string, description: A script in JavaScript.}
+        module: {type: string, description: A .wasm file in standard base64.}
+        sha256: {type: string, maxLength: 64, description: The digest of a .wasm file that is a version of this plugin.}
+    Plan:
+      type: object
+      required: [steps, previews, left_out]
+      additionalProperties: false
+      properties:
+        steps: {type: array, items: {$ref: '#/components/schemas/PlanStep'}, description: "The requests to make, in this order."}
+        previews: {type: array, items: {$ref: '#/components/schemas/Preview'}}
+        left_out: {type: integer, minimum: 0, description: "The number of missing previews. All share 10 s and ten changed plugins."}
+    PlanStep:
+      type: object
+      required: [action, kind, name]
+      additionalProperties: false
+      properties:
+        action: {enum: [create, update, delete]}
+        kind: {enum: [settings, event_type, plugin, webhook]}
+        name: {type: string}
+        id: {type: string, format: uuid, description: The id of a stored webhook.}
+        field: {type: string, description: "The part of the request that causes the step, such as `webhooks[2]`."}
+        body: {type: object, description: "The body of the request, which may contain secrets."}
+        changes:
+          type: array
+          description: "The changed fields with their values in JSON. `***` replaces secrets."
+          items:
+            type: object
+            required: [field, old, new]
+            additionalProperties: false
+            properties: {field: {type: string}, old: {type: [string, 'null']}, new: {type: [string, 'null']}}

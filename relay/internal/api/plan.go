@@ -1,0 +1,196 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+const (
+	planBody     = 64 << 20
+	planWebhooks = 10_000
+)
+
+// planJSON is the JSON of the changes that give a tenant a configuration.
+type planJSON struct {
+	Steps    []stepJSON     `json:"steps"`
+	Previews []*previewJSON `json:"previews"`
+	LeftOut  int            `json:"left_out"` // changed webhooks without a preview
+}
+
+// stepJSON is one request that the client has to make.
+type stepJSON struct {
+	Action  string         `json:"action"` // create update delete
+	Kind    string         `json:"kind"`   // settings event_type plugin webhook
+	Name    string         `json:"name"`
+	ID      string         `json:"id,omitempty"`    // of a stored webhook
+	Field   string         `json:"field,omitempty"` // of the configuration, such as webhooks[2]
+	Changes []relay.Change `json:"changes,omitempty"`
+	Body    any            `json:"body,omitempty"`
+}
+
+// planner compares a configuration with a tenant. It stores nothing. Clients can't do this themselves, because they
+// would have to repeat every default and validation, and can't read stored passwords.
+type planner struct {
+	*request
+	// future is the request on a copy of the tenant that has the configuration's settings, event types and plugin
+	// names. With it, webhookInput accepts a webhook that needs them.
+	future         *request
+	prune, preview bool
+
+	stored   []*relay.Webhook
+	webhooks []plannedWebhook  // all that the tenant has afterwards
+	refs     map[string]string // the version on this cluster for a plugin file such as redact@3
+	uploads  []*pluginFile
+	types    map[string]bool // names of the event types in the configuration
+	plugins  map[string]bool // names of the plugins in the configuration
+
+	result   planJSON
+	warnings []relay.Warning
+}
+
+// servePlan responds with the steps that give the tenant the configuration in the request.
+func servePlan(r *request) error {
+	if !r.previews.Enter(r.owner(), previewLimit) {
+		return errTooManyPreviews
+	}
+	defer r.previews.Leave(r.owner())
+	p, parts := newPlanner(r), map[string][]byte{}
+	err := r.readFields(func(key string, raw []byte) error {
+		switch key {
+		case "prune":
+			return readBool(raw, key, &p.prune)
+		case "preview":
+			return readBool(raw, key, &p.preview)
+		case "settings", "event_types", "plugins", "webhooks":
+			parts[key] = raw
+			return nil
+		}
+		return unknownField(key)
+	})
+	if err != nil {
+		return err
+	}
+	return r.whileConnected(func(ctx context.Context) error {
+		if err := p.plan(ctx, parts); err != nil {
+			return err
+		}
+		return r.succeed(200, p.result, p.warnings...)
+	})
+}
+
+func newPlanner(r *request) *planner {
+	future := *r
+	future.Server = &Server{opt: r.opt}
+	future.opt.Types, future.opt.Registry, future.opt.KeyStore = catalogue.New(), registry.New(), access.NewKeyStore()
+	return &planner{
+		request: r, future: &future, stored: slices.Collect(r.allWebhooks),
+		refs: map[string]string{}, types: map[string]bool{}, plugins: map[string]bool{},
+		result: planJSON{Steps: []stepJSON{}, Previews: []*previewJSON{}},
+	}
+}
+
+// plan adds the steps in an order in which each finds what it needs. Deletions come last, so that a renamed webhook
+// misses no event.
+func (p *planner) plan(ctx context.Context, parts map[string][]byte) error {
+	if err := p.readSettings(parts["settings"]); err != nil {
+		return within("settings", err)
+	}
+	if err := p.planTypes(ctx, parts["event_types"]); err != nil {
+		return err
+	}
+	settingsWait := p.planSettings(p.stored) != nil // until the webhooks fit them
+	if err := p.planPlugins(ctx, parts["plugins"]); err != nil {
+		return err
+	}
+	if err := p.planWebhooks(ctx, parts["webhooks"], settingsWait); err != nil {
+		return err
+	}
+	if settingsWait {
+		if err := p.planSettings(p.futureWebhooks()); err != nil {
+			return within("settings", err)
+		}
+	}
+	if p.prune {
+		p.prunePlugins()
+		p.pruneTypes()
+	}
+	return p.tryUploads(ctx)
+}
+
+func (p *planner) add(s stepJSON) { p.result.Steps = append(p.result.Steps, s) }
+
+// warn adds warnings about a part of the configuration.
+func (p *planner) warn(field string, warnings ...relay.Warning) {
+	for _, w := range warnings {
+		w.Field = canonical.JoinPath(field, w.Field)
+		p.warnings = append(p.warnings, w)
+	}
+}
+
+// within makes an error about a part of the configuration name its field from the top.
+func within(field string, err error) error {
+	if e, ok := relay.AsError(err); ok && (e.Code == relay.CodeInvalid || e.Code == relay.CodeConflict) {
+		return relay.InvalidBecause(canonical.JoinPath(field, e.Field), e.Message)
+	}
+	return err
+}
+
+// planItem is an event type, a plugin or a webhook of a configuration.
+type planItem struct {
+	field, name string
+	raw         []byte
+	members     map[string][]byte
+}
+
+// eachItem calls fn for each element of a list of named objects. raw may be nil.
+func eachItem(ctx context.Context, raw []byte, list string, most int, fn func(planItem) error) error {
+	if raw == nil {
+		return nil
+	}
+	var items []planItem
+	err := canonical.EachElement(raw, func(raw []byte) error {
+		item := planItem{field: fmt.Sprintf("%s[%d]", list, len(items)), raw: raw, members: map[string][]byte{}}
+		items = append(items, item)
+		switch {
+		case len(items) > most:
+			return relay.InvalidBecause(item.field, fmt.Sprintf("%s must have at most %d entries", list, most))
+		case len(raw) > webhookBody && list != "plugins":
+			return relay.Invalid(item.field, fmt.Sprintf("must be at most %d bytes long", webhookBody))
+		}
+		return members(raw, item.field, func(key string, raw []byte) error {
+			if item.members[key] = raw; len(item.members) > 100 {
+				return relay.Invalid(item.field, "has unknown fields; remove them")
+			}
+			return nil
+		})
+	})
+	if _, bad := err.(*canonical.Error); bad {
+		return relay.Invalid(list, "must be an array of objects")
+	}
+	for _, item := range items {
+		switch {
+		case err != nil:
+			return err
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case item.members["name"] == nil:
+			return within(item.field, relay.Invalid("name", "is required"))
+		}
+		if err = readString(item.members["name"], "name", &item.name, 200); err == nil {
+			err = fn(item)
+		}
+		err = within(item.field, err)
+	}
+	return err
+}
+
+func errNamedTwice(name string) error {
+	return relay.InvalidBecause("name", fmt.Sprintf("the name %q is used twice; rename or remove one of them", name))
+}

@@ -1,0 +1,166 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// pluginFile is a plugin of a configuration. With a name such as redact, it must be the newest version. With redact@3, it
+// must be any version, because clusters number their versions independently.
+type pluginFile struct {
+	planItem
+	module []byte
+	digest string
+	plugin relay.Plugin // the name, and the version that an upload is expected to get
+	newest bool         // no other upload of the plugin follows
+}
+
+// digestOf identifies the code of a module. For a script it ignores the engine and the line endings, which Git changes.
+func (p *planner) digestOf(module []byte) string {
+	if script, ok := p.opt.Plugins.Unpack(module); ok {
+		module = bytes.ReplaceAll(bytes.TrimPrefix(script, []byte("\ufeff")), []byte("\r\n"), []byte("\n"))
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(module))
+}
+
+func (p *planner) planPlugins(ctx context.Context, raw []byte) error {
+	for _, newest := range p.opt.Registry.Plugins(p.tenant, "", relay.MaxStorePlugins) {
+		for _, v := range p.opt.Registry.Versions(p.tenant, newest.Name) {
+			p.future.opt.Registry.PutPlugin(v)
+		}
+	}
+	files := map[string][]*pluginFile{}
+	err := eachItem(ctx, raw, "plugins", relay.MaxStorePlugins, func(item planItem) error {
+		name, number, ok := relay.SplitRef(item.name)
+		if !ok {
+			return errPluginName()
+		}
+		if slices.ContainsFunc(files[name], func(f *pluginFile) bool { return f.name == item.name }) {
+			return errNamedTwice(item.name)
+		}
+		f := &pluginFile{planItem: item, plugin: relay.Plugin{Store: p.tenant, Name: name}}
+		files[name], p.plugins[name] = append(files[name], f), true
+		p.future.opt.Registry.PutPlugin(&relay.Plugin{Store: p.tenant, Name: name, Version: cmp.Or(number, math.MaxInt32)})
+		return p.readPlugin(f)
+	})
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if err == nil {
+			err = p.planVersions(name, files[name])
+		}
+	}
+	return err
+}
+
+// readPlugin reads a plugin's code, or only the digest of a module that the plugin has as a version.
+func (p *planner) readPlugin(f *pluginFile) error {
+	var code codeDryRun
+	err := fields(f.raw, func(key string, raw []byte) error {
+		switch key {
+		case "name":
+			return nil
+		case "sha256":
+			return readString(raw, key, &f.digest, 64)
+		case "source", "module":
+			return code.field(key, raw)
+		}
+		return unknownField(key)
+	})
+	same := func(v *relay.Plugin) bool { return v.SHA256 == f.digest && v.Engine == "" }
+	if err != nil || len(f.members) == 2 && slices.ContainsFunc(p.opt.Registry.Versions(p.tenant, f.plugin.Name), same) {
+		return err
+	}
+	if code.source == "" && len(code.module) == 0 {
+		return relay.InvalidBecause("", "the plugin "+f.name+" is empty; add its code or remove it")
+	}
+	f.module, err = code.pack(p.opt.Plugins)
+	f.digest = p.digestOf(f.module)
+	return err
+}
+
+// planVersions finds the version of each file of a plugin, and adds an upload for those that have none.
+func (p *planner) planVersions(name string, files []*pluginFile) error {
+	digests, oldest, last := map[int]string{}, map[string]int{}, 0
+	for _, v := range p.opt.Registry.Versions(p.tenant, name) {
+		digest := v.SHA256
+		if v.Engine != "" {
+			module, err := p.opt.Plugins.Module(v.SHA256)
+			if err != nil {
+				return err
+			}
+			digest = p.digestOf(module)
+		}
+		digests[v.Version], oldest[digest], last = digest, v.Version, max(last, v.Version)
+	}
+	newest := ""
+	if i := slices.IndexFunc(files, func(f *pluginFile) bool { return f.name == name }); i >= 0 {
+		newest = files[i].digest
+	}
+	order := func(f *pluginFile) int {
+		if _, number, _ := relay.SplitRef(f.name); f.digest != newest {
+			return number
+		}
+		return math.MaxInt
+	}
+	slices.SortStableFunc(files, func(a, b *pluginFile) int { return cmp.Compare(order(a), order(b)) })
+	for _, f := range files {
+		if oldest[f.digest] == 0 || f.name == name && digests[last] != f.digest {
+			if err := p.planUpload(f, digests[last], newest); err != nil {
+				return within(f.field, err)
+			}
+			last++
+			f.plugin.Version, digests[last], oldest[f.digest] = last, f.digest, cmp.Or(oldest[f.digest], last)
+		}
+	}
+	for _, f := range files {
+		f.newest = f.plugin.Version == last
+		if _, number, _ := relay.SplitRef(f.name); number != 0 && digests[number] != f.digest {
+			p.refs[f.name] = fmt.Sprintf("%s@%d", name, oldest[f.digest])
+		}
+	}
+	return nil
+}
+
+// planUpload adds the upload of a file. was and newest are the digests of the newest version before the upload and after
+// the plan.
+func (p *planner) planUpload(f *pluginFile, was, newest string) error {
+	name := f.plugin.Name
+	if followers := (pluginHandler{p.request}).followers(name); f.digest != newest && len(followers) > 0 {
+		return relay.InvalidBecause("", fmt.Sprintf("%s can't be uploaded, because the webhook %q names no version of %s "+
+			"and would use it at once; give this code another name, or name a version in that webhook first",
+			f.name, followers[0].Name, name))
+	}
+	step := stepJSON{Action: "update", Kind: "plugin", Name: name, Field: f.field}
+	if step.Changes = []relay.Change{{Field: "sha256", Old: orNull(was), New: &f.digest}}; was == "" {
+		step.Action = "create"
+	}
+	p.add(step)
+	p.uploads = append(p.uploads, f)
+	return nil
+}
+
+// prunePlugins deletes the plugins that the configuration doesn't have, unless a webhook uses them.
+func (p *planner) prunePlugins() {
+	users := map[string]string{}
+	for _, w := range p.webhooks {
+		for _, u := range w.after.Plugins {
+			users[pluginOf(&u)] = w.after.Name
+		}
+	}
+	for _, v := range p.opt.Registry.Plugins(p.tenant, "", relay.MaxStorePlugins) {
+		switch {
+		case p.plugins[v.Name]:
+		case users[v.Name] != "":
+			p.warnNotPruned("plugin "+v.Name, fmt.Sprintf("the webhook %q uses it", users[v.Name]))
+		default:
+			p.add(stepJSON{Action: "delete", Kind: "plugin", Name: v.Name})
+		}
+	}
+}

@@ -1,0 +1,99 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+)
+
+// typeBodyJSON is the JSON that sets all fields of an event type.
+type typeBodyJSON struct {
+	Description *string         `json:"description"`
+	Sample      json.RawMessage `json:"sample"`
+	Schema      json.RawMessage `json:"schema"`
+	Hidden      bool            `json:"hidden"`
+}
+
+// ownTypes returns the event types that the tenant has defined or changed.
+func (r *request) ownTypes() []*catalogue.Type {
+	return slices.DeleteFunc(r.opt.Types.List(r.tenant, "", math.MaxInt), func(t *catalogue.Type) bool { return !t.Custom })
+}
+
+// builtInType returns the built-in type with a name, if the future tenant has such types.
+func (p *planner) builtInType(name string) (*catalogue.Type, bool) {
+	t, ok := catalogue.BuiltIn(name)
+	return t, ok && !p.future.opt.KeyStore.SettingsOf(p.tenant).NoBuiltInTypes
+}
+
+func (p *planner) planTypes(ctx context.Context, raw []byte) error {
+	for _, t := range p.ownTypes() {
+		p.future.opt.Types.Put(&relay.EventType{Store: p.tenant, Name: t.Name, Sample: t.Sample, Hidden: t.Hidden})
+	}
+	err := eachItem(ctx, raw, "event_types", relay.MaxEventTypes, p.planType)
+	if n := len(p.future.ownTypes()); err == nil && n > relay.MaxEventTypes {
+		return relay.InvalidBecause("event_types", fmt.Sprintf("the tenant would have %d event types, more than the "+
+			"limit of %d; delete some first", n, relay.MaxEventTypes))
+	}
+	return err
+}
+
+func (p *planner) planType(item planItem) error {
+	if p.types[item.name] {
+		return errNamedTwice(item.name)
+	}
+	p.types[item.name] = true
+	if err := ownType(item.name); err != nil {
+		return err
+	}
+	t := &relay.EventType{Store: p.tenant, Name: item.name}
+	if builtIn, ok := p.builtInType(t.Name); ok {
+		t.Description, t.Sample = builtIn.Description, builtIn.Sample
+	}
+	in := typeInput{t: t}
+	if err := in.read(item.raw); err != nil {
+		return err
+	}
+	p.future.opt.Types.Put(t)
+	was, body := typeBodyJSON{}, typeBodyJSON{orNull(t.Description), t.Sample, t.Schema, t.Hidden}
+	step := stepJSON{Action: "create", Kind: "event_type", Name: t.Name, Field: item.field, Body: body}
+	old, exists := p.opt.Types.Find(p.tenant, t.Name)
+	if exists {
+		step.Action, was = "update", typeBodyJSON{orNull(old.Description), old.Sample, old.Schema, old.Hidden}
+	}
+	if step.Changes = allChangesOf(exactRecordOf(was), exactRecordOf(body)); step.Changes != nil || !exists || !old.Custom {
+		p.add(step)
+		p.warn(item.field, in.warnings...)
+	}
+	return nil
+}
+
+// pruneTypes deletes the event types that the configuration doesn't have, unless a webhook subscribes to them by name.
+// A hidden built-in type stays too, because deleting it would send its events to customers.
+func (p *planner) pruneTypes() {
+	subscribers := map[string]string{}
+	for _, w := range p.webhooks {
+		for _, name := range w.after.Events {
+			subscribers[name] = w.after.Name
+		}
+	}
+	for _, t := range p.ownTypes() {
+		switch _, returns := p.builtInType(t.Name); {
+		case p.types[t.Name]:
+		case returns && t.Hidden:
+			p.warnNotPruned("event type "+t.Name, "customers would get its events; name it with hidden set to true or false")
+		case !returns && subscribers[t.Name] != "":
+			p.warnNotPruned("event type "+t.Name, fmt.Sprintf("the webhook %q subscribes to it", subscribers[t.Name]))
+		default:
+			p.add(stepJSON{Action: "delete", Kind: "event_type", Name: t.Name})
+		}
+	}
+}
+
+func (p *planner) warnNotPruned(what, reason string) {
+	p.warn("", relay.Warning{Code: "not_pruned", Message: "the " + what + " is not deleted, because " + reason})
+}

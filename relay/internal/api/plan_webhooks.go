@@ -1,0 +1,192 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"crypto/subtle"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// plannedWebhook is a webhook before and after a plan. before is nil for a new one.
+type plannedWebhook struct {
+	before, after *relay.Webhook
+	changes       []relay.Change
+}
+
+// changesAny reports whether the plan changes a field whose path starts with one of the given names.
+func (w plannedWebhook) changesAny(names ...string) bool {
+	return slices.ContainsFunc(w.changes, func(c relay.Change) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(c.Field, name) })
+	})
+}
+
+func (p *planner) futureWebhooks() (all []*relay.Webhook) {
+	for _, w := range p.webhooks {
+		all = append(all, w.after)
+	}
+	return all
+}
+
+// planWebhooks matches webhooks by customer and name. If settingsWait is set, they are stored while the tenant still has
+// its old settings.
+func (p *planner) planWebhooks(ctx context.Context, raw []byte, settingsWait bool) error {
+	type key struct{ customer, name string }
+	stored, named := map[key][]*relay.Webhook{}, map[key]bool{}
+	for _, w := range p.stored {
+		stored[key{w.Customer, w.Name}] = append(stored[key{w.Customer, w.Name}], w)
+	}
+	err := eachItem(ctx, raw, "webhooks", planWebhooks, func(item planItem) error {
+		k := key{name: item.name}
+		_ = json.Unmarshal(item.members["customer"], &k.customer) // webhookInput reports an invalid one
+		if named[k] {
+			return errNamedTwice(k.name)
+		}
+		named[k] = true
+		if same := stored[k]; len(same) > 1 {
+			return relay.InvalidBecause("name", fmt.Sprintf("the name %q is ambiguous, because %d webhooks have it, such "+
+				"as %s and %s; rename or delete all but one", k.name, len(same), same[0].ID, same[1].ID))
+		}
+		w, err := p.planWebhook(item, cmp.Or(stored[k]...))
+		if err == nil && settingsWait && checkHeaderNames(p.opt.KeyStore.SettingsOf(p.tenant), w.after) != nil {
+			return relay.InvalidBecause("", "this webhook's headers need the new settings, which need changes of other "+
+				"webhooks; apply those changes and the settings first")
+		}
+		p.webhooks = append(p.webhooks, w)
+		return err
+	})
+	for _, w := range p.stored {
+		switch {
+		case named[key{w.Customer, w.Name}]:
+		case p.prune && w.Customer == "":
+			p.add(stepJSON{Action: "delete", Kind: "webhook", Name: w.Name, ID: w.ID})
+		default:
+			p.webhooks = append(p.webhooks, plannedWebhook{before: w, after: w})
+		}
+	}
+	return err
+}
+
+// planWebhook reads a webhook as a new one, so that missing fields get their defaults. stored may be nil.
+func (p *planner) planWebhook(item planItem, stored *relay.Webhook) (w plannedWebhook, err error) {
+	step := stepJSON{Action: "create", Kind: "webhook", Name: item.name, Field: item.field}
+	old := newWebhook(p.tenant, newUUID(p.random()), 0)
+	if stored != nil {
+		step.Action, step.ID, *old = "update", stored.ID, *stored
+		finishRotation(old, p.opt.Now().Unix())
+	}
+	in := webhookInput{request: p.future, webhook: inherit(old, item), create: true}
+	if err := in.read(item.raw); err != nil {
+		return w, err
+	}
+	for i, u := range in.webhook.Plugins {
+		in.webhook.Plugins[i].Name = cmp.Or(p.refs[u.Name], u.Name)
+	}
+	h := webhookHandler{p.request}
+	w = plannedWebhook{before: stored, after: p.reuseSecrets(in.webhook, old)}
+	w.changes = allChangesOf(h.record(old, exactValuesOf), h.record(w.after, exactValuesOf))
+	if stored != nil {
+		p.warnUnchanged(item, &in, stored)
+	}
+	if step.Changes = w.changes; w.changes == nil {
+		return w, nil
+	}
+	// The files decide which version is the newest, so a plugin needs no version number.
+	p.warn(item.field, slices.DeleteFunc(in.warnings, func(w relay.Warning) bool { return w.Code == "plugin_unpinned" })...)
+	step.Body, err = p.webhookBody(item, w)
+	p.add(step)
+	return w, err
+}
+
+// inherit returns a webhook with default settings that is switched on and paused like the old one. It has the old values
+// of the given fields that may refer to them, for example with a mask.
+func inherit(old *relay.Webhook, item planItem) *relay.Webhook {
+	w := newWebhook(old.Store, old.ID, 0)
+	w.Active, w.DisabledReason, w.Paused = old.Active, old.DisabledReason, old.Paused
+	for key := range item.members {
+		switch key {
+		case "url":
+			w.URL, w.SealedURL = old.URL, old.SealedURL
+		case "events":
+			w.Events = old.Events
+		case "headers":
+			w.Headers = old.Headers
+		case "auth":
+			w.Auth = old.Auth
+		case "tls":
+			w.TLS = old.TLS
+		case "signature":
+			w.Signature = old.Signature
+		case "plugins":
+			w.Plugins = old.Plugins
+		}
+	}
+	return w
+}
+
+// reuseSecrets returns w with the old webhook's encrypted form of each unchanged secret. Records compare that form.
+func (p *planner) reuseSecrets(w, old *relay.Webhook) *relay.Webhook {
+	stored := map[string]relay.Sealed{}
+	_, _ = old.Reseal(func(field string, s relay.Sealed) (relay.Sealed, error) {
+		stored[field] = s
+		return s, nil
+	})
+	w, _ = w.Reseal(func(field string, s relay.Sealed) (relay.Sealed, error) {
+		if plain, err := openField(&p.opt, w, field, s); err == nil && p.hasSecret(old, field, stored[field], plain) {
+			return stored[field], nil
+		}
+		return s, nil
+	})
+	return w
+}
+
+func (p *planner) hasSecret(w *relay.Webhook, field string, s relay.Sealed, plain []byte) bool {
+	stored, err := openField(&p.opt, w, field, s)
+	return err == nil && subtle.ConstantTimeCompare(stored, plain) == 1
+}
+
+// warnUnchanged warns about differences that a plan leaves alone.
+func (p *planner) warnUnchanged(item planItem, in *webhookInput, stored *relay.Webhook) {
+	warn := func(code, field, message string) {
+		message = fmt.Sprintf("the webhook %q %s", item.name, message)
+		p.warn(item.field, relay.Warning{Code: code, Field: field, Message: message})
+	}
+	if in.secret != nil && !p.hasSecret(stored, "secret", newestSecret(stored), []byte(in.secret.Reveal())) {
+		warn("secret_kept", "secret", "has another signing secret, which only a rotation can change")
+	}
+	if !in.given["is_active"] && !stored.AcceptsEvents() {
+		warn("webhook_held", "is_active", "stays switched off; set is_active to change that")
+	}
+	if !in.given["paused"] && stored.Paused {
+		warn("webhook_held", "paused", "stays paused; set paused to change that")
+	}
+}
+
+// webhookBody returns the body that creates or updates a webhook. It has explicit values instead of defaults.
+func (p *planner) webhookBody(item planItem, w plannedWebhook) (body map[string]json.RawMessage, err error) {
+	s, err := webhookHandler{p.request}.newJSON(w.after)
+	if err != nil {
+		return nil, err
+	}
+	text, err := json.Marshal(s)
+	if err == nil {
+		err = json.Unmarshal(text, &body)
+	}
+	if err != nil {
+		return nil, err
+	}
+	// The JSON of a webhook lacks the secrets of the first three, and an operator may change the others at any time.
+	for _, key := range append([]string{"auth", "tls", "signature", "is_active", "paused"}, setByGateway...) {
+		if body[key] = item.members[key]; !w.changesAny(key) {
+			delete(body, key)
+		}
+	}
+	if secret := item.members["secret"]; secret != nil {
+		body["secret"] = secret
+	}
+	return body, nil
+}
