@@ -52,6 +52,7 @@ race: ## Run the short tests of concurrent packages with the race detector (need
 reference: ## Generate the manual's pages of commands and settings, the sample configuration, and the clients' types
 	go test ./relay/internal/api -vet=off -count=1 -run '^TestClientsMatchTheDocument$$' -rewrite
 	go test ./cmd/edgerelay -vet=off -count=1 -run '^TestReference$$' -rewrite
+	go test ./cmd/edgerelay/internal/applycmd -vet=off -count=1 -run '^TestSchemaMatchesTheAPI$$' -rewrite
 
 plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.js and rustup; installs the rest with apt)
 	plugins/javascript/engine/build

@@ -32,6 +32,7 @@ var wrappers = map[string][]string{
 	"github.com/wneessen/go-mail":   {internal + "deliver/mail"},
 	"github.com/twmb/franz-go":      {program + "/internal/source", program + "/internal/source/kafkatest"},
 	"github.com/goccy/go-yaml":      {program, internal + "api"}, // --config; the OpenAPI document
+	"go.yaml.in/yaml":               {program + "/internal/applycmd"},
 	"github.com/prometheus":         {internal + "api", server, program + "/internal/source"},
 	"github.com/jackc/pgx":          {program + "/internal/source", program + "/internal/source/dbtest"},
 	"github.com/go-sql-driver":      {program + "/internal/source", program + "/internal/source/dbtest"},

@@ -17,6 +17,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/applycmd"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/clustercmd"
@@ -51,6 +52,8 @@ type program struct {
 	Customers  tenantcmd.Customers `cmd:"" group:"manage" help:"List your customers."`
 	Portal     tenantcmd.Portal    `cmd:"" group:"manage" help:"Let customers manage their own webhooks."`
 	Tenants    tenantcmd.Tenants   `cmd:"" group:"manage" aliases:"stores" help:"Manage tenants and their settings."`
+	Export     applycmd.Export     `cmd:"" group:"manage" help:"Write a tenant's configuration to YAML files."`
+	Apply      applycmd.Apply      `cmd:"" group:"manage" help:"Make a tenant match YAML files."`
 	Import     importer.Command    `cmd:"" group:"manage" help:"Import event types and webhooks from Svix, Convoy or Outpost."`
 
 	Cluster       clustercmd.Cluster `cmd:"" group:"operate" help:"Manage the cluster: nodes, partitions, backups."`
@@ -70,8 +73,8 @@ type program struct {
 
 func main() { os.Exit(run(os.Args[1:])) }
 
-// run returns the exit code: 0 for success, 1 for a failure, 2 for a mistake in the command line, 3 for a node that was
-// removed from its cluster. A service manager should not start such a node again.
+// run returns the exit code: that of cli.Report, or 3 for a node that was removed from its cluster. A service manager
+// should not start such a node again.
 func run(args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

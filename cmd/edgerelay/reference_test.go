@@ -72,7 +72,7 @@ On ` + "`SIGHUP`" + ` the node [reloads](operations.md#reloading) some settings 
 | --- | --- |
 | ` + "`edgerelay config sample`" + ` | prints a configuration file that explains every setting |
 | ` + "`edgerelay config check FILE`" + ` | lists every mistake that would keep a node from starting |
-| ` + "`edgerelay serve --print-config`" + ` | prints the settings in effect and where each comes from, without passwords |
+| ` + "`edgerelay serve --print-config`" + ` | prints the settings in effect and where each comes from, without passwords; fails if a value is invalid |
 `)
 	group := ""
 	for _, f := range settingFlags(subcommand(root, "serve")) {
@@ -109,7 +109,7 @@ func commandPage(root *kong.Node) string {
 ` + "`edgerelay COMMAND --help`" + ` shows the same text as this page.
 
 Exit codes: 0 is success, 1 a failure, 2 a mistake in the command line. ` + "`serve`" + ` exits with 3 if the node was removed
-from its cluster.
+from its cluster. ` + "`apply --dry-run`" + ` exits with 4 if the tenant differs from the files.
 
 ## Flags of every client command
 

@@ -56,6 +56,17 @@ func ReadText(path string) ([]byte, error) {
 // ReadLines does the same as ReadText, but keeps the line breaks in front of the text, so
 // that messages can name its lines.
 func ReadLines(path string) ([]byte, error) {
+	b, err := ReadUntrimmed(path)
+	if err != nil {
+		return nil, err
+	}
+	text := bytes.TrimLeftFunc(b, isBlank)
+	breaks := bytes.Count(b[:len(b)-len(text)], []byte("\n"))
+	return append(bytes.Repeat([]byte("\n"), breaks), Trim(text)...), nil
+}
+
+// ReadUntrimmed does the same as ReadText, but keeps all blanks.
+func ReadUntrimmed(path string) ([]byte, error) {
 	b, err := Read(path)
 	if err != nil {
 		return nil, err
@@ -63,9 +74,7 @@ func ReadLines(path string) ([]byte, error) {
 	if err := checkText(b); err != nil {
 		return nil, fmt.Errorf("%s %w", Name(path), err)
 	}
-	text := bytes.TrimLeftFunc(b, isBlank)
-	breaks := bytes.Count(b[:len(b)-len(text)], []byte("\n"))
-	return append(bytes.Repeat([]byte("\n"), breaks), Trim(text)...), nil
+	return b, nil
 }
 
 // Name returns how messages name a file.

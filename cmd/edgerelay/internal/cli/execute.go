@@ -51,8 +51,11 @@ func Execute(ctx context.Context, parser *kong.Kong, args []string, t *Terminal,
 	return nil
 }
 
+// ErrDrift means that a dry run has found differences.
+var ErrDrift = errors.New("the tenant differs from the files; nothing was changed")
+
 // Report prints an error, if there is one. It returns the exit code: 0 for success, 1 for a failure, 2 for a mistake in
-// the command line.
+// the command line, 4 for ErrDrift.
 func Report(w io.Writer, err error) int {
 	if err == nil {
 		return 0
@@ -60,6 +63,9 @@ func Report(w io.Writer, err error) int {
 	fmt.Fprintln(w, "edgerelay:", StripControl(strings.ReplaceAll(err.Error(), "\n", "; ")))
 	if userinput.IsMistake(err) {
 		return 2
+	}
+	if errors.Is(err, ErrDrift) {
+		return 4
 	}
 	return 1
 }

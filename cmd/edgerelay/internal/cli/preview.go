@@ -75,15 +75,15 @@ func differenceLines(before, after client.PreviewOutcome) (lines []string) {
 	if len(all) > 0 {
 		lines = append(lines, "headers differ: "+strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 	}
-	add(excerpts([]rune(a.Body), []rune(b.Body)))
+	add(Excerpts([]rune(a.Body), []rune(b.Body)))
 	if lines == nil {
 		return []string{"a masked part of the URL or of a header differs"}
 	}
 	return lines
 }
 
-// excerpts returns the parts of two texts around their first difference.
-func excerpts(a, b []rune) (string, string) {
+// Excerpts returns the parts of two texts around their first difference.
+func Excerpts(a, b []rune) (string, string) {
 	const before, length = 30, 100
 	same := 0
 	for same < min(len(a), len(b)) && a[same] == b[same] {

@@ -98,17 +98,17 @@ type localPlugin struct {
 }
 
 func openLocalPlugin(ctx context.Context, file string) (*localPlugin, error) {
-	f, err := readPluginFile(file)
+	f, err := cli.ReadPluginFile(file)
 	if err != nil {
 		return nil, err
 	}
-	module := f.content
-	if f.mediaType == scriptType {
-		if module, err = javascript.Pack(f.content); err != nil {
+	module := f.Content
+	if f.MediaType == cli.ScriptType {
+		if module, err = javascript.Pack(f.Content); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 	}
-	l := &localPlugin{plugin: relay.Plugin{Name: f.name, Version: 1, Size: len(module)}}
+	l := &localPlugin{plugin: relay.Plugin{Name: f.Name, Version: 1, Size: len(module)}}
 	if l.cache, err = openCompiledPlugins(); err != nil {
 		return nil, err
 	}

@@ -105,7 +105,7 @@ type pluginTestCmd struct {
 
 // Run runs the plugin.
 func (c *pluginTestCmd) Run(ctx context.Context, s *cli.Session) error {
-	if namesPluginFile(c.Name) {
+	if cli.NamesPluginFile(c.Name) {
 		return c.local(ctx, s)
 	}
 	if c.Cases != "" {
@@ -151,7 +151,7 @@ func (c *pluginTestCmd) config(ctx context.Context, s *cli.Session) (json.RawMes
 	if err != nil {
 		return nil, nil, err
 	}
-	name := pluginNameOf(c.Name)
+	name := cli.PluginNameOf(c.Name)
 	for _, u := range w.Plugins {
 		switch used, _, _ := strings.Cut(u.Name, "@"); {
 		case used != name:

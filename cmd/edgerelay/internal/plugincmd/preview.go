@@ -12,14 +12,14 @@ import (
 
 // preview returns what the upload would change. Without --strict and --dry-run, nothing depends on it, so the result is
 // nil if no webhook uses the plugin or the node has no preview for it.
-func (c *pluginPushCmd) preview(ctx context.Context, s *cli.Session, file *pluginFile) (*client.PluginPreview, error) {
+func (c *pluginPushCmd) preview(ctx context.Context, s *cli.Session, file *cli.PluginFile) (*client.PluginPreview, error) {
 	if !c.Strict && !c.DryRun {
 		if newest, err := s.GetPlugin(ctx, c.Name); err != nil || len(newest.UsedBy) == 0 {
 			return nil, nil // if the error matters, the upload has it too
 		}
 	}
 	options, end := c.sending(s, file)
-	p, err := s.PreviewPlugin(ctx, c.Name, file.content, options)
+	p, err := s.PreviewPlugin(ctx, c.Name, file.Content, options)
 	end()
 	var e *client.Error
 	switch {

@@ -14,9 +14,6 @@ type pluginPullCmd struct {
 	Out  string `placeholder:"FILE" help:"File to write, or - for standard output. Default: the plugin's name and version, such as redact@3.wasm."`
 }
 
-// extensions has the file extension for each media type of a module.
-var extensions = map[string]string{"application/wasm": ".wasm", "text/javascript": ".js"}
-
 // Run writes the module to a file. It doesn't replace a file that the user didn't name.
 func (c *pluginPullCmd) Run(ctx context.Context, s *cli.Session) error {
 	p, err := s.GetPlugin(ctx, c.Name)
@@ -32,7 +29,7 @@ func (c *pluginPullCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 	if c.Out == "" {
-		c.Out = ref(p) + extensions[mediaType]
+		c.Out = ref(p) + cli.PluginExtensions[mediaType]
 		if _, err := os.Stat(c.Out); err == nil {
 			return fmt.Errorf("%s exists already: choose a file with --out", c.Out)
 		}

@@ -55,12 +55,12 @@ var errDeclined = errors.New("nothing was uploaded")
 
 // push uploads the module. ask is nil if there is nobody to ask.
 func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(question string) bool) error {
-	file, err := readPluginFile(c.File)
+	file, err := cli.ReadPluginFile(c.File)
 	if err != nil {
 		return err
 	}
 	if c.Name == "" {
-		c.Name = file.name
+		c.Name = file.Name
 	}
 	if !relay.ValidPluginName(c.Name) {
 		return fmt.Errorf("%q is not a valid plugin name, which has 1 to %d of a-z 0-9 _ -: use --name %s", c.Name, relay.MaxPluginName, suggestName(c.Name))
@@ -97,7 +97,7 @@ func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(quest
 			}
 			p, err = c.upload(ctx, s, file, false)
 		case e.Code == "too_large":
-			e.Message = fmt.Sprintf("the module has %s, more than this node takes: build it smaller, or raise the node's --plugin-module-bytes", cli.Size(len(file.content)))
+			e.Message = fmt.Sprintf("the module has %s, more than this node takes: build it smaller, or raise the node's --plugin-module-bytes", cli.Size(len(file.Content)))
 		}
 	}
 	if err != nil {
@@ -107,23 +107,23 @@ func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(quest
 }
 
 // upload sends the module and shows the progress.
-func (c *pluginPushCmd) upload(ctx context.Context, s *cli.Session, file *pluginFile, rejectFailedTrial bool) (*client.Plugin, error) {
+func (c *pluginPushCmd) upload(ctx context.Context, s *cli.Session, file *cli.PluginFile, rejectFailedTrial bool) (*client.Plugin, error) {
 	options, end := c.sending(s, file)
 	defer end()
 	options.RejectFailedTrial = rejectFailedTrial
-	return s.PushPlugin(ctx, c.Name, file.content, options)
+	return s.PushPlugin(ctx, c.Name, file.Content, options)
 }
 
 // sending returns the options of a request with the module, and shows the progress until end is called.
-func (c *pluginPushCmd) sending(s *cli.Session, file *pluginFile) (_ client.PushOptions, end func()) {
-	bar := cli.NewProgress(s.Err, int64(len(file.content)))
+func (c *pluginPushCmd) sending(s *cli.Session, file *cli.PluginFile) (_ client.PushOptions, end func()) {
+	bar := cli.NewProgress(s.Err, int64(len(file.Content)))
 	end = bar.Follow(func() string {
-		if sent := int(bar.Done.Load()); sent < len(file.content) {
+		if sent := int(bar.Done.Load()); sent < len(file.Content) {
 			return cli.Size(sent) + " sent"
 		}
-		return fmt.Sprintf("sent %s, compiling and testing (%.0f s)", cli.Size(len(file.content)), time.Since(bar.Started).Seconds())
+		return fmt.Sprintf("sent %s, compiling and testing (%.0f s)", cli.Size(len(file.Content)), time.Since(bar.Started).Seconds())
 	})
-	return client.PushOptions{MediaType: file.mediaType, Event: c.Event, Progress: func(sent int) { bar.Done.Store(int64(sent)) }}, end
+	return client.PushOptions{MediaType: file.MediaType, Event: c.Event, Progress: func(sent int) { bar.Done.Store(int64(sent)) }}, end
 }
 
 // suggestName derives a valid plugin name from a file name. For example, My-Plugin.v2 becomes my-plugin.

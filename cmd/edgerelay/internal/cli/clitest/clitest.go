@@ -11,6 +11,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/applycmd"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/clustercmd"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/eventcmd"
@@ -35,6 +36,8 @@ type Commands struct {
 	Portal     tenantcmd.Portal    `cmd:""`
 	Tenants    tenantcmd.Tenants   `cmd:"" aliases:"stores"`
 	Audit      tenantcmd.Audit     `cmd:""`
+	Export     applycmd.Export     `cmd:""`
+	Apply      applycmd.Apply      `cmd:""`
 	Import     importer.Command    `cmd:""`
 	Cluster    clustercmd.Cluster  `cmd:""`
 	Doctor     clustercmd.Doctor   `cmd:""`

@@ -1,0 +1,144 @@
+// Package applycmd has the commands export and apply, which keep a tenant's configuration in files.
+//
+// The node validates the files and compares them with the tenant (POST /api/plan). apply then makes the steps of that
+// plan with the ordinary routes, so each has its own audit record.
+package applycmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// Apply makes a tenant match a directory.
+type Apply struct {
+	Remote cli.Connection `embed:""`
+
+	File   string `short:"f" required:"" placeholder:"DIR" help:"Directory with YAML files and the folder plugins, or one YAML file."`
+	DryRun bool   `help:"Change nothing, and show the differences and previews. Exit code 4 if there are differences."`
+	Prune  bool   `help:"Delete the webhooks, plugins and event types that the files don't name, except the webhooks of customers."`
+}
+
+// Help shows an example.
+func (Apply) Help() string { return "Example:\n\n    edgerelay apply -f config --dry-run" }
+
+// Run checks everything before it changes anything.
+func (c *Apply) Run(ctx context.Context, s *cli.Session) error {
+	vars := newVariables(ctx, s.Client)
+	config, err := readConfiguration(c.File, vars)
+	if err != nil {
+		return err
+	}
+	if c.Prune && config.lists["webhooks"] == nil {
+		return errors.New("--prune would delete all webhooks, because no file has a list of them; " +
+			"if you want that, write webhooks: []")
+	}
+	plan, err := c.plan(ctx, s, config)
+	if err != nil {
+		return err
+	}
+	for i, w := range plan.Warnings {
+		plan.Warnings[i].Message = config.locate(w.Field) + w.Message
+	}
+	s.PrintWarnings(append(vars.warnings(), plan.Warnings...))
+	r := &report{session: s, DryRun: c.DryRun, Steps: []reportedStep{}, Previews: plan.Previews, LeftOut: plan.LeftOut}
+	if !c.DryRun {
+		return r.finish(c.execute(ctx, s, config, plan.Steps, r))
+	}
+	for _, step := range plan.Steps {
+		r.add(reportedStep{PlanStep: step})
+	}
+	if err := r.finish(nil); err != nil || len(plan.Steps) == 0 {
+		return err
+	}
+	return cli.ErrDrift
+}
+
+func (c *Apply) plan(ctx context.Context, s *cli.Session, config *configuration) (*client.Plan, error) {
+	plugins, err := config.pluginsJSON(ctx, s.Client)
+	if err != nil {
+		return nil, err
+	}
+	body := map[string]any{"prune": c.Prune, "preview": c.DryRun, "plugins": plugins}
+	if config.settings != nil {
+		body["settings"] = config.settings
+	}
+	for name, list := range config.lists {
+		body[name] = list
+	}
+	plan, err := s.PlanConfiguration(ctx, body)
+	e, ok := errors.AsType[*client.Error](err)
+	switch {
+	case !ok:
+	case e.Code == client.CodeNotFound && e.Message == "no such route; see /api/docs":
+		err = errors.New("the node is older than this program; upgrade it")
+	case e.Status == http.StatusRequestEntityTooLarge:
+		err = fmt.Errorf("%w. Upload large modules with `edgerelay plugins push` first", err)
+	case e.Code == "invalid":
+		err = errors.New(config.locate(e.Field) + cli.InCommands(e.Message))
+	}
+	return plan, err
+}
+
+func isUpload(step client.PlanStep) bool { return step.Kind == "plugin" && step.Action != "delete" }
+
+// execute makes the steps. After the last upload it plans again, because only then are the version numbers known.
+func (c *Apply) execute(ctx context.Context, s *cli.Session, config *configuration, steps []client.PlanStep, r *report) error {
+	for len(steps) > 0 {
+		if ctx.Err() != nil {
+			return errors.New("interrupted")
+		}
+		// A request in progress is finished, because its response may have the only copy of a secret.
+		done, err := config.send(context.WithoutCancel(ctx), s.Client, steps[0])
+		if err != nil {
+			return fmt.Errorf("%scannot %s %s: %w", config.locate(done.Field), done.Action, done.subject(), cli.Explain(err))
+		}
+		r.add(done)
+		if steps = steps[1:]; isUpload(done.PlanStep) && !slices.ContainsFunc(steps, isUpload) {
+			plan, err := c.plan(ctx, s, config)
+			if err != nil {
+				return cli.Explain(err)
+			}
+			if steps = plan.Steps; slices.ContainsFunc(steps, isUpload) {
+				return errors.New("someone else changed the plugins at the same time")
+			}
+		}
+	}
+	return nil
+}
+
+// send makes the request of a step.
+func (c *configuration) send(ctx context.Context, api *client.Client, step client.PlanStep) (done reportedStep, err error) {
+	done.PlanStep = step
+	switch step.Action + " " + step.Kind {
+	case "update settings":
+		err = api.Do(ctx, http.MethodPatch, "/api/settings", step.Body, nil)
+	case "create event_type", "update event_type":
+		err = api.Do(ctx, http.MethodPut, "/api/event-types/"+step.Name, step.Body, nil)
+	case "create plugin", "update plugin":
+		i := slices.IndexFunc(c.plugins, func(p pluginFile) bool { return p.field == step.Field })
+		_, err = api.PushPlugin(ctx, step.Name, c.plugins[i].Content, client.PushOptions{MediaType: c.plugins[i].MediaType})
+	case "create webhook":
+		var sent, created struct{ ID, Secret string }
+		err = cmp.Or(api.Do(ctx, http.MethodPost, "/api/webhooks", step.Body, &created), json.Unmarshal(step.Body, &sent))
+		done.ID, done.Secret = created.ID, cli.Unless(sent.Secret != "", created.Secret)
+	case "update webhook":
+		err = api.Do(ctx, http.MethodPatch, "/api/webhooks/"+step.ID, step.Body, nil)
+	case "delete webhook":
+		err = api.DeleteWebhook(ctx, step.ID)
+	case "delete plugin":
+		err = api.DeletePlugin(ctx, step.Name)
+	case "delete event_type":
+		err = api.DeleteEventType(ctx, step.Name)
+	default:
+		err = errors.New("this program is older than the node; upgrade it")
+	}
+	return done, err
+}

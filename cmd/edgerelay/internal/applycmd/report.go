@@ -1,0 +1,94 @@
+package applycmd
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// report is the output of apply. As text, it prints each step at once.
+type report struct {
+	session *cli.Session
+
+	DryRun   bool             `json:"dry_run"`
+	Steps    []reportedStep   `json:"steps"`
+	Previews []client.Preview `json:"previews"`
+	LeftOut  int              `json:"left_out"`
+}
+
+type reportedStep struct {
+	client.PlanStep
+	Secret string `json:"secret,omitempty"` // generated for a new webhook
+}
+
+func (s reportedStep) subject() string {
+	if s.Kind == "settings" {
+		return "the settings of " + s.Name
+	}
+	return strings.ReplaceAll(s.Kind, "_", " ") + " " + s.Name
+}
+
+func (r *report) line(format string, values ...any) {
+	if !r.session.JSON {
+		fmt.Fprintln(r.session.Out, cli.StripControl(fmt.Sprintf(format, values...)))
+	}
+}
+
+func (r *report) add(step reportedStep) {
+	step.Body, step.Field = nil, "" // the body has secrets
+	r.Steps = append(r.Steps, step)
+	if r.DryRun {
+		r.line("would %s %s", step.Action, step.subject())
+	} else {
+		r.line("%sd %s", step.Action, step.subject())
+	}
+	if step.Secret != "" {
+		r.line("  secret: %s   (store it now, it is not shown again)", step.Secret)
+	}
+	for _, c := range step.Changes {
+		was, is := *cmp.Or(c.Old, new("")), *cmp.Or(c.New, new(""))
+		if len(was)+len(is) > 400 {
+			was, is = cli.Excerpts([]rune(was), []rune(is))
+		}
+		if was == is {
+			r.line("  ~ %s: a masked value differs", c.Field)
+			continue
+		}
+		if was != "" && step.Action == "update" {
+			r.line("  - %s: %s", c.Field, was)
+		}
+		if is != "" && (step.Action == "update" || r.DryRun) {
+			r.line("  + %s: %s", c.Field, is)
+		}
+	}
+}
+
+// finish prints the end of the report, also after a failure. It returns the error of the command.
+func (r *report) finish(failure error) error {
+	n := len(r.Steps)
+	changes := fmt.Sprintf("%d %s", n, cli.Plural(n, "change", "changes"))
+	if failure != nil {
+		failure = fmt.Errorf("%w. Stopped after %s; apply again to continue", failure, changes)
+	}
+	if r.session.JSON {
+		return cmp.Or(failure, json.NewEncoder(r.session.Out).Encode(r))
+	}
+	for i := range r.Previews {
+		cli.PrintPreview(r.session.Out, &r.Previews[i])
+	}
+	if r.LeftOut > 0 {
+		r.line("The preview reached its limit and left out %d %s.", r.LeftOut, cli.Plural(r.LeftOut, "webhook", "webhooks"))
+	}
+	switch {
+	case failure != nil:
+	case n == 0:
+		r.line("No changes: the tenant matches the files.")
+	case !r.DryRun:
+		r.line("Made %s.", changes)
+	}
+	return failure
+}

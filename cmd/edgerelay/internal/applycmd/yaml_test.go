@@ -1,0 +1,55 @@
+package applycmd
+
+import (
+	"bytes"
+	"encoding/json"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/omnisales/edgerelay/relay/canonical"
+)
+
+func readYAML(text []byte) (*configuration, error) {
+	c := newConfiguration()
+	return c, c.addYAML("a.yaml", text, &variables{stored: func() (secrets, error) { return nil, nil }})
+}
+
+func FuzzWrittenTextIsReadBack(f *testing.F) {
+	for _, s := range []string{
+		"", "no", "~", "1e999", "0x1", "2025-01-16", "$${a}${", "<<", "\ta\n b", "a\n\n", "a\n  - b", "a\u2028b", "\x00",
+		"a\ncolor: #0055cc", "a: b", "[a", "\ufeff",
+	} {
+		f.Add(s)
+	}
+	f.Fuzz(func(t *testing.T, s string) {
+		item := strings.ReplaceAll(`{"sample":{S:[S],"numbers ":[1e+21,-0.5,12345678901234567890123]},"description":S}`,
+			"S", string(canonical.AppendString(nil, s)))
+		if s == "numbers " {
+			return
+		}
+		text, err := encodeSection("event_types", unedited("", []byte("["+item+","+item+"]")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		c, err := readYAML(text)
+		if err != nil || string(c.lists["event_types"][0]) != item {
+			t.Fatalf("%s was written as\n%s\nand read as %s: %v", item, text, c.lists, err)
+		}
+	})
+}
+
+func FuzzFileGivesJSONOrALine(f *testing.F) {
+	f.Add([]byte("x-a: &a {ordered: yes}\nwebhooks:\n- <<: [*a]\n  name: ${A}\n  events: [1, {a: b}]\n---\nsettings: {retry: 1.5}"))
+	f.Add([]byte("event_types:\n- name: [\n"))
+	located := regexp.MustCompile(`^a\.yaml:\d+: `)
+	f.Fuzz(func(t *testing.T, text []byte) {
+		c, err := readYAML(bytes.ReplaceAll(text, []byte("file"), nil)) // no file of this machine is read
+		if err == nil {
+			_, err = json.Marshal([]any{c.settings, c.lists})
+		}
+		if err != nil && !located.MatchString(err.Error()) {
+			t.Fatal(err)
+		}
+	})
+}
