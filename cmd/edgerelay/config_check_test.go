@@ -124,15 +124,6 @@ func TestSampleHasTheDefaults(t *testing.T) {
 	}
 }
 
-func TestPrintConfigRefusesWhatServeRefuses(t *testing.T) {
-	for _, line := range []string{"public-url: https://a.example/api", "trusted-proxies: nginx", "retention: 1m"} {
-		path, _ := writeConfig(t, line+"\n")
-		name, _, _ := strings.Cut(line, ":")
-		refused := local(t, "serve", "--config", path)
-		local(t, "serve", "--config", path, "--print-config").Want(t, 2, refused.Err, "--"+name)
-	}
-}
-
 // serve --print-config shows where each setting comes from, but no passwords.
 func TestPrintConfig(t *testing.T) {
 	path, data := writeConfig(t, "zone: a\nretention: 3d\nnode-id: 007\nlog-level: debug\nmax-backlog: 5000\n")

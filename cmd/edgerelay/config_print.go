@@ -13,13 +13,17 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// printConfigName is the flag --print-config of serve. It is not a setting, so it has no environment variable and no key
+// printConfigFlag is the flag --print-config of serve. It is not a setting, so it has no environment variable and no key
 // in the configuration file.
+type printConfigFlag bool
+
 const printConfigName = "print-config"
 
-// printConfig prints the settings as a configuration file, with the source of each as a comment. Then it checks their
-// values as a start does.
-func (c *serveCmd) printConfig(k *kong.Context, file *configuration) error {
+// AfterApply prints the settings as a configuration file, with the source of each as a comment, and ends the program.
+func (p printConfigFlag) AfterApply(k *kong.Context, file *configuration) error {
+	if !p {
+		return nil
+	}
 	var out bytes.Buffer
 	for _, f := range settingFlags(k.Selected()) {
 		text, source := file.source(k, f)
@@ -28,10 +32,9 @@ func (c *serveCmd) printConfig(k *kong.Context, file *configuration) error {
 		}
 		fmt.Fprintf(&out, "%s # %s\n", yamlLine(f, text), source)
 	}
-	if _, err := k.Stdout.Write(out.Bytes()); err != nil {
-		return err
-	}
-	return c.Check()
+	_, err := k.Stdout.Write(out.Bytes())
+	k.Exit(0)
+	return err
 }
 
 // userinfo matches the part of a URL that may have a password. It also matches if the URL is not valid.

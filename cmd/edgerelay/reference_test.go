@@ -72,7 +72,7 @@ On ` + "`SIGHUP`" + ` the node [reloads](operations.md#reloading) some settings 
 | --- | --- |
 | ` + "`edgerelay config sample`" + ` | prints a configuration file that explains every setting |
 | ` + "`edgerelay config check FILE`" + ` | lists every mistake that would keep a node from starting |
-| ` + "`edgerelay serve --print-config`" + ` | prints the settings in effect and where each comes from, without passwords; fails if a value is invalid |
+| ` + "`edgerelay serve --print-config`" + ` | prints the settings in effect and where each comes from, without passwords |
 `)
 	group := ""
 	for _, f := range settingFlags(subcommand(root, "serve")) {
@@ -138,7 +138,7 @@ func isRemote(f *kong.Flag) bool { return f.Group != nil && f.Group.Key == "conn
 func commandSection(b *strings.Builder, n *kong.Node, heading string) {
 	fmt.Fprintf(b, "\n%s %s\n\n%s\n", heading, n.Path(), wrap(escaped(n.Help), 120))
 	if n.Leaf() {
-		fmt.Fprintf(b, "\n```\nedgerelay %s\n```\n", n.Summary())
+		fmt.Fprintf(b, "\n```\nedgerelay %s\n```\n", strings.Replace(n.Summary(), " (stores)", "", 1))
 	}
 	if n.Detail != "" {
 		b.WriteString("\n" + detailText(n.Detail) + "\n")

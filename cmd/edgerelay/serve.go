@@ -19,14 +19,11 @@ import (
 type serveCmd struct {
 	server.Config `embed:""`
 
-	PrintConfig bool `help:"Print the settings in effect and where each comes from, without starting the node."`
+	PrintConfig printConfigFlag `help:"Print the settings in effect and where each comes from, without starting the node."`
 }
 
 // Run starts a node, and stops it when ctx ends. SIGHUP makes the node read its files again.
-func (c *serveCmd) Run(ctx context.Context, k *kong.Context, file *configuration) error {
-	if c.PrintConfig {
-		return c.printConfig(k, file)
-	}
+func (c *serveCmd) Run(ctx context.Context, k *kong.Context) error {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP) // before the start, because the signal would end the process
 	compiler, err := plugincmd.CompileCommand()
