@@ -30,3 +30,13 @@ func TestLinksBeginWithThePathOfThePublicURL(t *testing.T) {
 		}
 	})
 }
+
+func TestSigningOutAlsoEndsASessionFromBeforeThePath(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t, "--public-url", "https://example.com/hooks")
+		resp, _ := n.Fetch(t, "DELETE", "/hooks/webhooks/session", "")
+		if c := resp.Cookies(); len(c) != 2 || c[0].Path != "/hooks/" || c[1].Path != "/" || c[1].MaxAge >= 0 {
+			t.Errorf("cookies: %v", c)
+		}
+	})
+}

@@ -57,6 +57,9 @@ func (h sessionHandler) signIn() error {
 
 func (h sessionHandler) signOut() error {
 	h.setCookie("", -1)
+	if h.basePath != "" { // the session may be older than the base path
+		h.Response.Header.Add("Set-Cookie", sessionCookie+"=; Max-Age=0; Path=/")
+	}
 	return h.succeed(200, struct{}{})
 }
 
