@@ -10,6 +10,7 @@ import (
 type Plan struct {
 	Answer `json:"-"`
 
+	Store    string     `json:"store"`
 	Steps    []PlanStep `json:"steps"`
 	Previews []Preview  `json:"previews"`
 	LeftOut  int        `json:"left_out"` // the number of missing previews
@@ -17,7 +18,7 @@ type Plan struct {
 
 // PlanStep is one request of a Plan.
 type PlanStep struct {
-	Action  string          `json:"action"` // create update delete
+	Action  string          `json:"action"` // create update delete pin
 	Kind    string          `json:"kind"`   // settings event_type plugin webhook
 	Name    string          `json:"name"`
 	ID      string          `json:"id,omitempty"`    // of a stored webhook

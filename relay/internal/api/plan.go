@@ -15,10 +15,13 @@ import (
 const (
 	planBody     = 64 << 20
 	planWebhooks = 10_000
+	// A node makes one plan at a time whose webhooks have more bytes than this, because it needs many times as much memory.
+	largePlan = 2 << 20
 )
 
 // planJSON is the JSON of the changes that give a tenant a configuration.
 type planJSON struct {
+	Store    string         `json:"store"`
 	Steps    []stepJSON     `json:"steps"`
 	Previews []*previewJSON `json:"previews"`
 	LeftOut  int            `json:"left_out"` // changed webhooks without a preview
@@ -26,7 +29,7 @@ type planJSON struct {
 
 // stepJSON is one request that the client has to make.
 type stepJSON struct {
-	Action  string         `json:"action"` // create update delete
+	Action  string         `json:"action"` // create update delete pin
 	Kind    string         `json:"kind"`   // settings event_type plugin webhook
 	Name    string         `json:"name"`
 	ID      string         `json:"id,omitempty"`    // of a stored webhook
@@ -41,15 +44,15 @@ type planner struct {
 	*request
 	// future is the request on a copy of the tenant that has the configuration's settings, event types and plugin
 	// names. With it, webhookInput accepts a webhook that needs them.
-	future         *request
-	prune, preview bool
+	future                     *request
+	prune, preview, skipTrials bool
 
 	stored   []*relay.Webhook
 	webhooks []plannedWebhook  // all that the tenant has afterwards
-	refs     map[string]string // the version on this cluster for a plugin file such as redact@3
+	refs     map[string]string // the version on this cluster for each plugin file, such as redact@3
 	uploads  []*pluginFile
-	types    map[string]bool // names of the event types in the configuration
-	plugins  map[string]bool // names of the plugins in the configuration
+	types    map[string]string // the field of each event type in the configuration
+	plugins  map[string]bool   // names of the plugins in the configuration
 
 	result   planJSON
 	warnings []relay.Warning
@@ -68,6 +71,8 @@ func servePlan(r *request) error {
 			return readBool(raw, key, &p.prune)
 		case "preview":
 			return readBool(raw, key, &p.preview)
+		case "skip_trials":
+			return readBool(raw, key, &p.skipTrials)
 		case "settings", "event_types", "plugins", "webhooks":
 			parts[key] = raw
 			return nil
@@ -77,8 +82,17 @@ func servePlan(r *request) error {
 	if err != nil {
 		return err
 	}
+	if len(parts["webhooks"]) > largePlan {
+		if !r.largePlan.TryLock() {
+			return errTooManyPreviews
+		}
+		defer r.largePlan.Unlock()
+	}
 	return r.whileConnected(func(ctx context.Context) error {
 		if err := p.plan(ctx, parts); err != nil {
+			return err
+		}
+		if err := p.runPlugins(ctx); err != nil {
 			return err
 		}
 		return r.succeed(200, p.result, p.warnings...)
@@ -91,8 +105,8 @@ func newPlanner(r *request) *planner {
 	future.opt.Types, future.opt.Registry, future.opt.KeyStore = catalogue.New(), registry.New(), access.NewKeyStore()
 	return &planner{
 		request: r, future: &future, stored: slices.Collect(r.allWebhooks),
-		refs: map[string]string{}, types: map[string]bool{}, plugins: map[string]bool{},
-		result: planJSON{Steps: []stepJSON{}, Previews: []*previewJSON{}},
+		refs: map[string]string{}, types: map[string]string{}, plugins: map[string]bool{},
+		result: planJSON{Store: r.principal.Tenant.Name, Steps: []stepJSON{}, Previews: []*previewJSON{}},
 	}
 }
 
@@ -121,7 +135,19 @@ func (p *planner) plan(ctx context.Context, parts map[string][]byte) error {
 		p.prunePlugins()
 		p.pruneTypes()
 	}
-	return p.tryUploads(ctx)
+	return p.pinFollowers()
+}
+
+// runPlugins runs the trials and previews of a plan.
+func (p *planner) runPlugins(ctx context.Context) error {
+	p.future.opt.Registry = p.opt.Registry // names of plugins are no longer enough
+	if err := p.tryUploads(ctx); err != nil {
+		return err
+	}
+	if err := p.tryConfigs(ctx); err != nil || !p.preview {
+		return err
+	}
+	return p.addPreviews(ctx)
 }
 
 func (p *planner) add(s stepJSON) { p.result.Steps = append(p.result.Steps, s) }
@@ -191,6 +217,6 @@ func eachItem(ctx context.Context, raw []byte, list string, most int, fn func(pl
 	return err
 }
 
-func errNamedTwice(name string) error {
-	return relay.InvalidBecause("name", fmt.Sprintf("the name %q is used twice; rename or remove one of them", name))
+func errNamedTwice(name, other string) error {
+	return relay.InvalidBecause("name", fmt.Sprintf("the name %q is also in %s; rename or remove one", name, other))
 }

@@ -43,11 +43,11 @@ func (p *planner) planPlugins(ctx context.Context, raw []byte) error {
 		if !ok {
 			return errPluginName()
 		}
-		if slices.ContainsFunc(files[name], func(f *pluginFile) bool { return f.name == item.name }) {
-			return errNamedTwice(item.name)
+		if i := slices.IndexFunc(files[name], func(f *pluginFile) bool { return f.name == item.name }); i >= 0 {
+			return errNamedTwice(item.name, files[name][i].field)
 		}
 		f := &pluginFile{planItem: item, plugin: relay.Plugin{Store: p.tenant, Name: name}}
-		files[name], p.plugins[name] = append(files[name], f), true
+		files[name], p.plugins[name], p.refs[f.name] = append(files[name], f), true, f.name
 		p.future.opt.Registry.PutPlugin(&relay.Plugin{Store: p.tenant, Name: name, Version: cmp.Or(number, math.MaxInt32)})
 		return p.readPlugin(f)
 	})
@@ -112,9 +112,7 @@ func (p *planner) planVersions(name string, files []*pluginFile) error {
 	slices.SortStableFunc(files, func(a, b *pluginFile) int { return cmp.Compare(order(a), order(b)) })
 	for _, f := range files {
 		if oldest[f.digest] == 0 || f.name == name && digests[last] != f.digest {
-			if err := p.planUpload(f, digests[last], newest); err != nil {
-				return within(f.field, err)
-			}
+			p.planUpload(f, digests[last])
 			last++
 			f.plugin.Version, digests[last], oldest[f.digest] = last, f.digest, cmp.Or(oldest[f.digest], last)
 		}
@@ -128,21 +126,50 @@ func (p *planner) planVersions(name string, files []*pluginFile) error {
 	return nil
 }
 
-// planUpload adds the upload of a file. was and newest are the digests of the newest version before the upload and after
-// the plan.
-func (p *planner) planUpload(f *pluginFile, was, newest string) error {
-	name := f.plugin.Name
-	if followers := (pluginHandler{p.request}).followers(name); f.digest != newest && len(followers) > 0 {
-		return relay.InvalidBecause("", fmt.Sprintf("%s can't be uploaded, because the webhook %q names no version of %s "+
-			"and would use it at once; give this code another name, or name a version in that webhook first",
-			f.name, followers[0].Name, name))
+// planUpload adds the upload of a file. was is the digest of the newest version, or "".
+func (p *planner) planUpload(f *pluginFile, was string) {
+	step := stepJSON{Action: "update", Kind: "plugin", Name: f.name, Field: f.field}
+	if was == "" || f.name != f.plugin.Name {
+		step.Action, was = "create", ""
 	}
-	step := stepJSON{Action: "update", Kind: "plugin", Name: name, Field: f.field}
-	if step.Changes = []relay.Change{{Field: "sha256", Old: orNull(was), New: &f.digest}}; was == "" {
-		step.Action = "create"
-	}
+	step.Changes = []relay.Change{{Field: "sha256", Old: orNull(was), New: &f.digest}}
 	p.add(step)
 	p.uploads = append(p.uploads, f)
+}
+
+// pinFollowers keeps numbered files from webhooks that name no version, because each upload is the newest version for a
+// moment. These webhooks first get their current version. The plan after the uploads gives them their configured chain.
+func (p *planner) pinFollowers() error {
+	numbered := map[string]*pluginFile{}
+	for _, f := range p.uploads {
+		if !f.newest || p.refs[f.plugin.Name] == "" {
+			numbered[f.plugin.Name] = f
+		}
+	}
+	for _, w := range p.webhooks {
+		for _, u := range w.after.Plugins {
+			if f := numbered[u.Name]; f != nil && (w.field == "" || p.refs[u.Name] == "") {
+				return relay.InvalidBecause(f.field, fmt.Sprintf("%s can't be uploaded, because the webhook %q names no "+
+					"version and would use it at once; the files must have that webhook, and %s without a number",
+					f.name, w.after.Name, u.Name))
+			}
+		}
+	}
+	var steps []stepJSON
+	for _, w := range p.stored {
+		var s webhookJSON
+		webhookHandler{p.request}.showChain(&s, w)
+		step := stepJSON{Action: "pin", Kind: "webhook", Name: w.Name, ID: w.ID}
+		for i, u := range s.Plugins {
+			if current := p.opt.Registry.Plugin(p.tenant, u.Name, 0); numbered[u.Name] != nil && current != nil {
+				s.Plugins[i].Name, step.Body = current.Ref(), map[string]any{"plugins": s.Plugins}
+			}
+		}
+		if step.Body != nil {
+			steps = append(steps, step)
+		}
+	}
+	p.result.Steps = slices.Insert(p.result.Steps, 0, steps...)
 	return nil
 }
 

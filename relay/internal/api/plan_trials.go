@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -8,14 +9,35 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// maxPreviewedUploads limits the modules that stay loaded for the previews of a plan.
-const maxPreviewedUploads = relay.MaxChain
+const (
+	// maxPlanTrials limits the trials of one plugin version in a plan.
+	maxPlanTrials = 50
+	// maxLoadedUploads limits the modules that a plan keeps loaded at once.
+	maxLoadedUploads = relay.MaxChain
+)
 
-// tryUploads runs the trials of a plan's uploads, and then its previews.
-func (p *planner) tryUploads(ctx context.Context) (err error) {
-	p.future.opt.Registry = p.opt.Registry // from here on, plugins are run, so they must exist
-	planned, loaded := map[string]*relay.Plugin{}, 0
-	for _, f := range p.uploads {
+// runsFor reports whether an entry of a chain uses the file after its upload.
+func (f *pluginFile) runsFor(u relay.ChainEntry) bool {
+	return pluginOf(&u) == f.plugin.Name && (u.Name == f.plugin.Ref() || f.newest && u.Name == f.plugin.Name)
+}
+
+// uploadFor returns the upload that an entry of a chain uses, or nil.
+func (p *planner) uploadFor(u relay.ChainEntry) *pluginFile {
+	if i := slices.IndexFunc(p.uploads, func(f *pluginFile) bool { return f.runsFor(u) }); i >= 0 {
+		return p.uploads[i]
+	}
+	return nil
+}
+
+// withUploads loads the uploads that some entries use, and calls fn with them by the names in the entries.
+func (p *planner) withUploads(ctx context.Context, uses []relay.ChainEntry,
+	fn func(map[string]*relay.Plugin) error) (err error) {
+	loaded := map[string]*relay.Plugin{}
+	for _, u := range uses {
+		f := p.uploadFor(u)
+		if f == nil || loaded[u.Name] != nil || len(loaded) == maxLoadedUploads {
+			continue
+		}
 		module := f.module
 		if module == nil {
 			if module, err = p.opt.Plugins.Module(f.digest); err != nil {
@@ -27,73 +49,113 @@ func (p *planner) tryUploads(ctx context.Context) (err error) {
 			return within(f.field, err)
 		}
 		defer m.Done()
-		if err := p.tryUpload(ctx, f, m); err != nil {
-			return within(f.field, err)
+		loaded[u.Name] = m.plugin(p.tenant, f.plugin.Name)
+	}
+	return fn(loaded)
+}
+
+// tryUploads checks each upload, and tries it with the webhooks that the tenant has after the plan.
+func (p *planner) tryUploads(ctx context.Context) error {
+	for _, f := range p.uploads {
+		err := p.withUploads(ctx, []relay.ChainEntry{{Name: f.plugin.Ref()}}, func(loaded map[string]*relay.Plugin) error {
+			return p.try(ctx, f.field, loaded[f.plugin.Ref()], p.futureWebhooks(), f.runsFor)
+		})
+		if err != nil {
+			return err
 		}
-		var plugin *relay.Plugin
-		uses := func(w plannedWebhook) bool { return w.before != nil && slices.ContainsFunc(w.after.Plugins, f.runsFor) }
-		if p.preview && loaded < maxPreviewedUploads && slices.ContainsFunc(p.webhooks, uses) {
-			plugin = m.plugin(p.tenant, f.plugin.Name)
-			loaded++
-		} else {
-			m.Done()
-		}
-		planned[f.plugin.Ref()], planned[f.plugin.Name] = plugin, plugin
 	}
-	if !p.preview {
-		return nil
-	}
-	return p.addPreviews(ctx, planned)
+	return nil
 }
 
-// runsFor reports whether an entry of a chain uses the file after its upload.
-func (f *pluginFile) runsFor(u relay.ChainEntry) bool {
-	return pluginOf(&u) == f.plugin.Name && (u.Name == f.plugin.Ref() || f.newest && u.Name == f.plugin.Name)
-}
-
-// tryUpload tries a module with the configs and samples that its webhooks have after the plan.
-func (p *planner) tryUpload(ctx context.Context, f *pluginFile, m *UploadedModule) error {
-	h, webhooks := pluginHandler{p.future}, p.futureWebhooks()
-	trials, err := h.trialsFor(webhooks, f.plugin.Name, "", f.runsFor)
-	if err != nil {
-		return err
-	}
-	result, err := h.try(ctx, m, trials)
-	if err != nil || result.Decision != relay.DecisionError {
-		return err
-	}
-	config := "no config"
-	if i := slices.IndexFunc(webhooks, func(w *relay.Webhook) bool { return w.ID == result.WebhookID }); i >= 0 {
-		config = fmt.Sprintf("the config of the webhook %q", webhooks[i].Name)
-	}
-	return relay.InvalidBecause("", fmt.Sprintf("the plugin %s failed its trial with the sample of %s and %s: %s",
-		f.name, result.Event, config, result.Reason))
-}
-
-// addPreviews compares the stored webhooks that would get other events or bodies. planned has the uploads by the names in
-// chains, with nil for those that are not loaded.
-func (p *planner) addPreviews(ctx context.Context, planned map[string]*relay.Plugin) (err error) {
-	var current, changed []*relay.Webhook
+// tryConfigs tries the stored versions that a webhook newly uses, or uses with another config.
+func (p *planner) tryConfigs(ctx context.Context) error {
+	tried := map[string][]string{}
 	for _, w := range p.webhooks {
-		differs, loaded := w.changesAny("filter", "plugins", "events", "channels", "format"), true
-		for _, u := range w.after.Plugins {
-			if plugin, ok := planned[u.Name]; ok {
-				differs, loaded = true, loaded && plugin != nil
+		for i, u := range w.after.Plugins {
+			same := func(o relay.ChainEntry) bool { return o.Name == u.Name && bytes.Equal(o.Config, u.Config) }
+			if w.before != nil && slices.ContainsFunc(w.before.Plugins, same) || p.uploadFor(u) != nil {
+				continue
+			}
+			name, version, _ := relay.SplitRef(u.Name)
+			plugin, combination := p.opt.Registry.Plugin(p.tenant, name, version), fmt.Sprint(w.after.Events, string(u.Config))
+			if plugin == nil || len(tried[u.Name]) == maxPlanTrials || slices.Contains(tried[u.Name], combination) {
+				continue
+			}
+			tried[u.Name] = append(tried[u.Name], combination)
+			if err := p.try(ctx, fmt.Sprintf("%s.plugins[%d]", w.field, i), plugin, []*relay.Webhook{w.after}, same); err != nil {
+				return err
 			}
 		}
-		if w.before == nil || !differs {
-			continue
-		}
-		if p.result.LeftOut++; loaded {
-			current, changed = append(current, w.before), append(changed, w.after)
-		}
 	}
-	if current == nil {
+	return nil
+}
+
+// try returns an error about a field if a plugin fails a trial for the entries that uses selects.
+func (p *planner) try(ctx context.Context, field string, plugin *relay.Plugin, webhooks []*relay.Webhook,
+	uses func(relay.ChainEntry) bool) error {
+	if p.skipTrials {
 		return nil
 	}
-	v := previewer{request: p.future, uploads: planned}
-	p.result.Previews, err = v.compareAll(ctx, current, changed)
-	p.result.LeftOut -= len(p.result.Previews)
-	p.warn("", v.warnings...)
+	h := pluginHandler{p.future}
+	trials, err := h.trialsFor(webhooks, plugin.Name, "", uses)
+	for _, t := range trials[:min(len(trials), maxPlanTrials)] {
+		result, err := h.trySample(ctx, plugin, t)
+		if err != nil {
+			return err
+		}
+		if result.Decision != relay.DecisionError || uses(t.use) && p.deliversSample(ctx, t) {
+			continue
+		}
+		config := "no config"
+		if t.use.Config != nil {
+			config = fmt.Sprintf("the config of the webhook %q", t.webhook.Name)
+		}
+		return relay.InvalidBecause(field, fmt.Sprintf("the plugin %s failed its trial with the sample of %s and %s: %s",
+			plugin.Name, result.Event, config, result.Reason))
+	}
 	return err
+}
+
+// deliversSample reports whether the whole chain of a trial's webhook works. A plugin may fail alone, because it needs
+// the webhook's headers or the output of another plugin.
+func (p *planner) deliversSample(ctx context.Context, t trial) (delivers bool) {
+	w, e := *t.webhook, newUnpublishedEvent(p.request, t.sample.Name, t.data())
+	w.Filter, e.Channels, e.Customer = "", w.Channels, w.Customer
+	_ = p.withUploads(ctx, w.Plugins, func(loaded map[string]*relay.Plugin) error { // after an error, the trial counts
+		v, err := (&previewer{request: p.future}).newVersion(&w, loaded)
+		if err != nil {
+			return err
+		}
+		o, err := v.outcome(ctx, e, 0)
+		delivers = err == nil && o.Outcome == outcomeDelivered && o.errors == 0
+		return err
+	})
+	return delivers
+}
+
+// addPreviews compares the stored webhooks that would get other events or bodies.
+func (p *planner) addPreviews(ctx context.Context) error {
+	var affected []plannedWebhook
+	var uses []relay.ChainEntry
+	uploaded := func(u relay.ChainEntry) bool { return p.uploadFor(u) != nil }
+	for _, w := range p.webhooks {
+		changed := w.changesAny("filter", "plugins", "events", "channels", "format")
+		if w.before != nil && (changed || slices.ContainsFunc(w.after.Plugins, uploaded)) {
+			affected, uses = append(affected, w), append(uses, w.after.Plugins...)
+		}
+	}
+	return p.withUploads(ctx, uses, func(loaded map[string]*relay.Plugin) (err error) {
+		var current, changed []*relay.Webhook
+		missing := func(u relay.ChainEntry) bool { return loaded[u.Name] == nil && uploaded(u) }
+		for _, w := range affected {
+			if !slices.ContainsFunc(w.after.Plugins, missing) {
+				current, changed = append(current, w.before), append(changed, w.after)
+			}
+		}
+		v := previewer{request: p.future, uploads: loaded, maskBodies: true}
+		p.result.Previews, err = v.compareAll(ctx, current, changed)
+		p.result.LeftOut = len(affected) - len(p.result.Previews)
+		p.warn("", v.warnings...)
+		return err
+	})
 }

@@ -1,11 +1,13 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
@@ -43,10 +45,10 @@ func (p *planner) planTypes(ctx context.Context, raw []byte) error {
 }
 
 func (p *planner) planType(item planItem) error {
-	if p.types[item.name] {
-		return errNamedTwice(item.name)
+	if other := p.types[item.name]; other != "" {
+		return errNamedTwice(item.name, other)
 	}
-	p.types[item.name] = true
+	p.types[item.name] = item.field
 	if err := ownType(item.name); err != nil {
 		return err
 	}
@@ -72,22 +74,28 @@ func (p *planner) planType(item planItem) error {
 	return nil
 }
 
-// pruneTypes deletes the event types that the configuration doesn't have, unless a webhook subscribes to them by name.
-// A hidden built-in type stays too, because deleting it would send its events to customers.
+// pruneTypes deletes the event types that the configuration doesn't have, unless a webhook subscribes to them by name,
+// or a customer by a prefix. A hidden built-in type stays too, because customers would get its events.
 func (p *planner) pruneTypes() {
 	subscribers := map[string]string{}
 	for _, w := range p.webhooks {
 		for _, name := range w.after.Events {
-			subscribers[name] = w.after.Name
+			if w.after.Customer != "" || !strings.HasSuffix(name, "*") {
+				subscribers[name] = w.after.Name
+			}
 		}
 	}
 	for _, t := range p.ownTypes() {
+		subscriber := subscribers[t.Name]
+		for i := range t.Name {
+			subscriber = cmp.Or(subscriber, subscribers[t.Name[:i+1]+"*"])
+		}
 		switch _, returns := p.builtInType(t.Name); {
-		case p.types[t.Name]:
+		case p.types[t.Name] != "":
 		case returns && t.Hidden:
 			p.warnNotPruned("event type "+t.Name, "customers would get its events; name it with hidden set to true or false")
-		case !returns && subscribers[t.Name] != "":
-			p.warnNotPruned("event type "+t.Name, fmt.Sprintf("the webhook %q subscribes to it", subscribers[t.Name]))
+		case !returns && subscriber != "":
+			p.warnNotPruned("event type "+t.Name, fmt.Sprintf("the webhook %q subscribes to it", subscriber))
 		default:
 			p.add(stepJSON{Action: "delete", Kind: "event_type", Name: t.Name})
 		}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -16,6 +18,7 @@ import (
 type plannedWebhook struct {
 	before, after *relay.Webhook
 	changes       []relay.Change
+	field         string // "": the configuration doesn't have it
 }
 
 // changesAny reports whether the plan changes a field whose path starts with one of the given names.
@@ -36,17 +39,19 @@ func (p *planner) futureWebhooks() (all []*relay.Webhook) {
 // its old settings.
 func (p *planner) planWebhooks(ctx context.Context, raw []byte, settingsWait bool) error {
 	type key struct{ customer, name string }
-	stored, named := map[key][]*relay.Webhook{}, map[key]bool{}
+	keyOf := func(customer, name string) key { return key{customer, norm.NFKC.String(name)} } // as editors may save it
+	stored, named := map[key][]*relay.Webhook{}, map[key]string{}
 	for _, w := range p.stored {
-		stored[key{w.Customer, w.Name}] = append(stored[key{w.Customer, w.Name}], w)
+		k := keyOf(w.Customer, w.Name)
+		stored[k] = append(stored[k], w)
 	}
 	err := eachItem(ctx, raw, "webhooks", planWebhooks, func(item planItem) error {
-		k := key{name: item.name}
+		k := keyOf("", item.name)
 		_ = json.Unmarshal(item.members["customer"], &k.customer) // webhookInput reports an invalid one
-		if named[k] {
-			return errNamedTwice(k.name)
+		if named[k] != "" {
+			return errNamedTwice(k.name, named[k])
 		}
-		named[k] = true
+		named[k] = item.field
 		if same := stored[k]; len(same) > 1 {
 			return relay.InvalidBecause("name", fmt.Sprintf("the name %q is ambiguous, because %d webhooks have it, such "+
 				"as %s and %s; rename or delete all but one", k.name, len(same), same[0].ID, same[1].ID))
@@ -59,16 +64,33 @@ func (p *planner) planWebhooks(ctx context.Context, raw []byte, settingsWait boo
 		p.webhooks = append(p.webhooks, w)
 		return err
 	})
-	for _, w := range p.stored {
-		switch {
-		case named[key{w.Customer, w.Name}]:
-		case p.prune && w.Customer == "":
+	if err == nil {
+		p.planUnnamed(slices.DeleteFunc(slices.Clone(p.stored), func(w *relay.Webhook) bool {
+			return named[keyOf(w.Customer, w.Name)] != ""
+		}))
+	}
+	return err
+}
+
+// planUnnamed keeps or deletes the webhooks that the configuration doesn't have.
+func (p *planner) planUnnamed(unnamed []*relay.Webhook) {
+	created := map[string]string{}
+	for _, w := range p.webhooks {
+		if w.before == nil {
+			created[w.after.URL] = w.field
+		}
+	}
+	for _, w := range unnamed {
+		if field := created[w.URL]; field != "" && w.Customer == "" {
+			p.warn(field, relay.Warning{Code: "url_in_use", Field: "name", Message: fmt.Sprintf("this is a new webhook "+
+				"with the URL of %q; to keep the secret and deliveries of that one, rename it first", w.Name)})
+		}
+		if p.prune && w.Customer == "" {
 			p.add(stepJSON{Action: "delete", Kind: "webhook", Name: w.Name, ID: w.ID})
-		default:
+		} else {
 			p.webhooks = append(p.webhooks, plannedWebhook{before: w, after: w})
 		}
 	}
-	return err
 }
 
 // planWebhook reads a webhook as a new one, so that missing fields get their defaults. stored may be nil.
@@ -84,10 +106,14 @@ func (p *planner) planWebhook(item planItem, stored *relay.Webhook) (w plannedWe
 		return w, err
 	}
 	for i, u := range in.webhook.Plugins {
+		if name := pluginOf(&u); u.Name != name && p.plugins[name] && p.refs[u.Name] == "" {
+			return w, relay.InvalidBecause(fmt.Sprintf("plugins[%d].name", i), fmt.Sprintf("there is no file for %s, and "+
+				"this number may be other code in each cluster; add the file, or write %s", u.Name, name))
+		}
 		in.webhook.Plugins[i].Name = cmp.Or(p.refs[u.Name], u.Name)
 	}
 	h := webhookHandler{p.request}
-	w = plannedWebhook{before: stored, after: p.reuseSecrets(in.webhook, old)}
+	w = plannedWebhook{before: stored, after: p.reuseSecrets(in.webhook, old), field: item.field}
 	w.changes = allChangesOf(h.record(old, exactValuesOf), h.record(w.after, exactValuesOf))
 	if stored != nil {
 		p.warnUnchanged(item, &in, stored)
@@ -106,7 +132,7 @@ func (p *planner) planWebhook(item planItem, stored *relay.Webhook) (w plannedWe
 // of the given fields that may refer to them, for example with a mask.
 func inherit(old *relay.Webhook, item planItem) *relay.Webhook {
 	w := newWebhook(old.Store, old.ID, 0)
-	w.Active, w.DisabledReason, w.Paused = old.Active, old.DisabledReason, old.Paused
+	w.Ordinal, w.Active, w.DisabledReason, w.Paused = old.Ordinal, old.Active, old.DisabledReason, old.Paused
 	for key := range item.members {
 		switch key {
 		case "url":
@@ -188,5 +214,8 @@ func (p *planner) webhookBody(item planItem, w plannedWebhook) (body map[string]
 	if secret := item.members["secret"]; secret != nil {
 		body["secret"] = secret
 	}
-	return body, nil
+	if text, err = json.Marshal(body); len(text) > webhookBody {
+		err = relay.InvalidBecause("", fmt.Sprintf("the webhook has more than %d bytes as JSON; shorten it", webhookBody))
+	}
+	return body, err
 }

@@ -23,6 +23,13 @@ type trial struct {
 	sample  *catalogue.Type  // without a Sample, the event's data is empty
 }
 
+func (t trial) data() []byte {
+	if t.sample.Sample == nil {
+		return []byte("{}")
+	}
+	return t.sample.Sample
+}
+
 // followers returns the webhooks that use the next version of a plugin as soon as it exists, because they name none.
 func (h pluginHandler) followers(name string) []*relay.Webhook {
 	return slices.DeleteFunc(h.opt.Registry.UsedBy(h.tenant, name, 0), func(w *relay.Webhook) bool {
@@ -79,7 +86,7 @@ func (h pluginHandler) trialsFor(webhooks []*relay.Webhook, name, event string,
 // be run now.
 func (h pluginHandler) try(ctx context.Context, m *UploadedModule, trials []trial) (result relay.Trial, err error) {
 	for _, t := range trials {
-		if result, err = h.trySample(ctx, m, t); err != nil || result.Decision == relay.DecisionError {
+		if result, err = h.trySample(ctx, m.plugin(h.tenant, ""), t); err != nil || result.Decision == relay.DecisionError {
 			break
 		}
 	}
@@ -87,25 +94,21 @@ func (h pluginHandler) try(ctx context.Context, m *UploadedModule, trials []tria
 }
 
 // trySample runs a trial. If it fails with a sample that does not fit the webhook, a stored event can replace the sample.
-func (h pluginHandler) trySample(ctx context.Context, m *UploadedModule, t trial) (relay.Trial, error) {
-	data := t.sample.Sample
-	if data == nil {
-		data = []byte("{}")
-	}
-	in := h.chainInput(newUnpublishedEvent(h.request, t.sample.Name, data))
+func (h pluginHandler) trySample(ctx context.Context, plugin *relay.Plugin, t trial) (relay.Trial, error) {
+	in := h.chainInput(newUnpublishedEvent(h.request, t.sample.Name, t.data()))
 	in.DryRun = true
 	if t.webhook != nil {
 		in.WebhookID, in.WebhookName = t.webhook.ID, t.webhook.Name
 	}
 	var out relay.ChainResult
-	chain := []relay.ResolvedPlugin{{Use: relay.ChainEntry{Config: t.use.Config}, Plugin: m.plugin(h.tenant, "")}}
+	chain := []relay.ResolvedPlugin{{Use: relay.ChainEntry{Config: t.use.Config}, Plugin: plugin}}
 	if err := h.opt.Plugins.DryRun(ctx, h.tenant, chain, in, &out); err != nil {
 		return relay.Trial{}, err
 	}
 	event, s := t.sample.Name, out.Steps[0]
 	s.Reason = destination.Masker{}.With(destination.ConfigValues(t.use.Config)...).PluginText(s.Reason)
 	if s.Decision == relay.DecisionError && t.webhook != nil && (t.sample.Sample == nil || h.failsAlready(ctx, t, in)) {
-		if found := h.findDelivery(ctx, m, t); found.event != "" {
+		if found := h.findDelivery(ctx, plugin, t); found.event != "" {
 			event, s = found.event, found.step
 		} else if t.sample.Sample == nil {
 			s.Reason += " (the data was empty, because the type has no sample; add a sample or publish an event)"
@@ -135,7 +138,7 @@ type foundDelivery struct {
 }
 
 // findDelivery previews the trial's webhook with an uploaded module until it delivers an event.
-func (h pluginHandler) findDelivery(ctx context.Context, m *UploadedModule, t trial) (found foundDelivery) {
+func (h pluginHandler) findDelivery(ctx context.Context, plugin *relay.Plugin, t trial) (found foundDelivery) {
 	name, _, _ := relay.SplitRef(t.use.Name)
 	changed := *t.webhook
 	changed.Plugins = slices.Clone(changed.Plugins)
@@ -143,7 +146,7 @@ func (h pluginHandler) findDelivery(ctx context.Context, m *UploadedModule, t tr
 		return u.Name == t.use.Name && bytes.Equal(u.Config, t.use.Config)
 	})
 	changed.Plugins[i].Name = name
-	uploads := map[string]*relay.Plugin{name: m.plugin(h.tenant, name)}
+	uploads := map[string]*relay.Plugin{name: plugin}
 	p := previewer{request: h.request, uploads: uploads, until: func(e *relay.Event, o *previewOutcome) bool {
 		if o.Outcome == outcomeDelivered && o.errors == 0 {
 			found = foundDelivery{e.Type, o.chain.Steps[i]}

@@ -136,7 +136,8 @@ func (h pluginHandler) preview() error {
 type previewer struct {
 	*request
 	// uploads replaces plugins in the second version, by their names in its chain.
-	uploads map[string]*relay.Plugin
+	uploads    map[string]*relay.Plugin
+	maskBodies bool // secrets are masked in the bodies of differences too
 	// until ends a webhook's comparison when it returns true for an outcome of the second version. It may be nil.
 	until    func(*relay.Event, *previewOutcome) bool
 	readers  []state.Reader
@@ -253,8 +254,8 @@ func (p *previewer) compareEvent(ctx context.Context, s *previewJSON, before, af
 	}
 	if *count++; *count <= differencesPerKind && p.shown < differenceBytes {
 		p.shown += len(d.Before.sent.body) + len(d.After.sent.body)
-		before.show(d.Before, e, attemptAt)
-		after.show(d.After, e, attemptAt)
+		before.show(d.Before, e, attemptAt, p.maskBodies)
+		after.show(d.After, e, attemptAt, p.maskBodies)
 		s.Differences = append(s.Differences, d)
 	}
 	return nil

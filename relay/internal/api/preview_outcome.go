@@ -142,7 +142,7 @@ func (v *previewVersion) requestFor(out *relay.ChainResult) comparedRequest {
 }
 
 // show prepares an outcome for the response. Secrets are masked, because commands print it to the logs of builds.
-func (v *previewVersion) show(o *previewOutcome, e *relay.Event, attemptAt int64) {
+func (v *previewVersion) show(o *previewOutcome, e *relay.Event, attemptAt int64, maskBody bool) {
 	if name, reason, ok := strings.Cut(o.Reason, "@0: "); ok && relay.ValidPluginName(name) {
 		o.Reason = name + ": " + reason // an upload has no version
 	}
@@ -158,4 +158,7 @@ func (v *previewVersion) show(o *previewOutcome, e *relay.Event, attemptAt int64
 	}
 	o.Request = pluginHandler{v.request}.dryRequest(v.webhook, e, attemptAt, &o.chain)
 	o.Request.URL = relay.JoinPath(destination.MaskURL(v.webhook.URL), masker.Text(o.chain.Path))
+	if maskBody {
+		o.Request.setRequestBody([]byte(masker.Text(string(o.sent.body))))
+	}
 }

@@ -187,6 +187,7 @@ type Server struct {
 	pluginRuns share.Gate
 	requests   share.Gate // in progress, except publishes
 	previews   share.Gate // in progress
+	largePlan  sync.Mutex // held by the one that is in progress
 }
 
 // New returns a Server.

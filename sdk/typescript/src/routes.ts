@@ -1091,6 +1091,8 @@ export interface Payload {
 }
 
 export interface Plan {
+  /** The name of the tenant. */
+  store: string;
   /** The requests to make, in this order. */
   steps: PlanStep[];
   previews: Preview[];
@@ -1105,12 +1107,15 @@ export interface PlanConfigurationRequest {
   webhooks?: NewWebhook[];
   /** Also plans to delete what the configuration doesn't have, except the webhooks of customers. */
   prune?: boolean;
+  /** Accepts changed plugins and configs without a trial. */
+  skip_trials?: boolean;
   /** Also previews the webhooks that would get other events or bodies. */
   preview?: boolean;
 }
 
 export interface PlanStep {
-  action: 'create' | 'update' | 'delete';
+  /** `pin` is an update that keeps a webhook on its current plugin versions during the uploads. */
+  action: 'create' | 'update' | 'delete' | 'pin';
   kind: 'settings' | 'event_type' | 'plugin' | 'webhook';
   name: string;
   /** The id of a stored webhook. */
@@ -2070,7 +2075,7 @@ export interface Warning {
   'type_visible' | 'pattern_not_checked' | 'sample_removed' | 'type_unknown' | 'api_closed' | 'webhook_held' |
   'delivery_waits' | 'large_body' | 'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' |
   'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable' |
-  'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' | 'not_pruned';
+  'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' | 'not_pruned' | 'url_in_use';
   message: string;
   field?: string;
 }

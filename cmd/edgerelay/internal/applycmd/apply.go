@@ -11,9 +11,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -24,10 +28,14 @@ type Apply struct {
 	File   string `short:"f" required:"" placeholder:"DIR" help:"Directory with YAML files and the folder plugins, or one YAML file."`
 	DryRun bool   `help:"Change nothing, and show the differences and previews. Exit code 4 if there are differences."`
 	Prune  bool   `help:"Delete the webhooks, plugins and event types that the files don't name, except the webhooks of customers."`
+
+	SkipTrials bool `help:"Use changed plugins and their configs without a trial, for example if the samples don't fit them."`
 }
 
 // Help shows an example.
-func (Apply) Help() string { return "Example:\n\n    edgerelay apply -f config --dry-run" }
+func (Apply) Help() string {
+	return "The manual explains the files at /docs/apply. Example:\n\n    edgerelay apply -f config --dry-run"
+}
 
 // Run checks everything before it changes anything.
 func (c *Apply) Run(ctx context.Context, s *cli.Session) error {
@@ -36,9 +44,8 @@ func (c *Apply) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	if c.Prune && config.lists["webhooks"] == nil {
-		return errors.New("--prune would delete all webhooks, because no file has a list of them; " +
-			"if you want that, write webhooks: []")
+	if err := c.checkPrune(config); err != nil {
+		return err
 	}
 	plan, err := c.plan(ctx, s, config)
 	if err != nil {
@@ -48,7 +55,9 @@ func (c *Apply) Run(ctx context.Context, s *cli.Session) error {
 		plan.Warnings[i].Message = config.locate(w.Field) + w.Message
 	}
 	s.PrintWarnings(append(vars.warnings(), plan.Warnings...))
-	r := &report{session: s, DryRun: c.DryRun, Steps: []reportedStep{}, Previews: plan.Previews, LeftOut: plan.LeftOut}
+	r := &report{
+		session: s, Store: plan.Store, DryRun: c.DryRun, Steps: []reportedStep{}, Previews: plan.Previews, LeftOut: plan.LeftOut,
+	}
 	if !c.DryRun {
 		return r.finish(c.execute(ctx, s, config, plan.Steps, r))
 	}
@@ -61,12 +70,27 @@ func (c *Apply) Run(ctx context.Context, s *cli.Session) error {
 	return cli.ErrDrift
 }
 
+// checkPrune refuses to prune with files that are probably incomplete.
+func (c *Apply) checkPrune(config *configuration) error {
+	if !c.Prune {
+		return nil
+	}
+	if info, err := os.Stat(c.File); err == nil && !info.IsDir() {
+		return userinput.Mistake("--prune needs a directory, because it would delete what the other files name")
+	}
+	if config.lists["webhooks"] == nil {
+		return errors.New("--prune would delete all webhooks, because no file has a list of them; " +
+			"if you want that, write webhooks: []")
+	}
+	return nil
+}
+
 func (c *Apply) plan(ctx context.Context, s *cli.Session, config *configuration) (*client.Plan, error) {
 	plugins, err := config.pluginsJSON(ctx, s.Client)
 	if err != nil {
 		return nil, err
 	}
-	body := map[string]any{"prune": c.Prune, "preview": c.DryRun, "plugins": plugins}
+	body := map[string]any{"prune": c.Prune, "preview": c.DryRun, "skip_trials": c.SkipTrials, "plugins": plugins}
 	if config.settings != nil {
 		body["settings"] = config.settings
 	}
@@ -78,19 +102,27 @@ func (c *Apply) plan(ctx context.Context, s *cli.Session, config *configuration)
 	switch {
 	case !ok:
 	case e.Code == client.CodeNotFound && e.Message == "no such route; see /api/docs":
-		err = errors.New("the node is older than this program; upgrade it")
+		err = errors.New("the node has no route for apply; check the path of --server, or upgrade the node")
 	case e.Status == http.StatusRequestEntityTooLarge:
 		err = fmt.Errorf("%w. Upload large modules with `edgerelay plugins push` first", err)
 	case e.Code == "invalid":
-		err = errors.New(config.locate(e.Field) + cli.InCommands(e.Message))
+		message := cli.InCommands(e.Message)
+		if m := otherField.FindStringSubmatch(message); m != nil {
+			message = strings.Replace(message, m[1], config.places[m[1]].String(), 1)
+		}
+		err = errors.New(config.locate(e.Field) + message)
 	}
 	return plan, err
 }
 
+// otherField matches the place of a name that is used twice.
+var otherField = regexp.MustCompile(`is also in (\w+\[\d+\])`)
+
 func isUpload(step client.PlanStep) bool { return step.Kind == "plugin" && step.Action != "delete" }
 
 // execute makes the steps. After the last upload it plans again, because only then are the version numbers known.
-func (c *Apply) execute(ctx context.Context, s *cli.Session, config *configuration, steps []client.PlanStep, r *report) error {
+func (c *Apply) execute(ctx context.Context, s *cli.Session, config *configuration,
+	steps []client.PlanStep, r *report) error {
 	for len(steps) > 0 {
 		if ctx.Err() != nil {
 			return errors.New("interrupted")
@@ -102,6 +134,7 @@ func (c *Apply) execute(ctx context.Context, s *cli.Session, config *configurati
 		}
 		r.add(done)
 		if steps = steps[1:]; isUpload(done.PlanStep) && !slices.ContainsFunc(steps, isUpload) {
+			c.SkipTrials = true // they have passed
 			plan, err := c.plan(ctx, s, config)
 			if err != nil {
 				return cli.Explain(err)
@@ -115,7 +148,8 @@ func (c *Apply) execute(ctx context.Context, s *cli.Session, config *configurati
 }
 
 // send makes the request of a step.
-func (c *configuration) send(ctx context.Context, api *client.Client, step client.PlanStep) (done reportedStep, err error) {
+func (c *configuration) send(ctx context.Context, api *client.Client,
+	step client.PlanStep) (done reportedStep, err error) {
 	done.PlanStep = step
 	switch step.Action + " " + step.Kind {
 	case "update settings":
@@ -123,13 +157,13 @@ func (c *configuration) send(ctx context.Context, api *client.Client, step clien
 	case "create event_type", "update event_type":
 		err = api.Do(ctx, http.MethodPut, "/api/event-types/"+step.Name, step.Body, nil)
 	case "create plugin", "update plugin":
-		i := slices.IndexFunc(c.plugins, func(p pluginFile) bool { return p.field == step.Field })
-		_, err = api.PushPlugin(ctx, step.Name, c.plugins[i].Content, client.PushOptions{MediaType: c.plugins[i].MediaType})
+		f := c.plugins[slices.IndexFunc(c.plugins, func(f pluginFile) bool { return f.ref == step.Name })]
+		_, err = api.PushPlugin(ctx, f.Name, f.Content, client.PushOptions{MediaType: f.MediaType})
 	case "create webhook":
 		var sent, created struct{ ID, Secret string }
 		err = cmp.Or(api.Do(ctx, http.MethodPost, "/api/webhooks", step.Body, &created), json.Unmarshal(step.Body, &sent))
 		done.ID, done.Secret = created.ID, cli.Unless(sent.Secret != "", created.Secret)
-	case "update webhook":
+	case "update webhook", "pin webhook":
 		err = api.Do(ctx, http.MethodPatch, "/api/webhooks/"+step.ID, step.Body, nil)
 	case "delete webhook":
 		err = api.DeleteWebhook(ctx, step.ID)

@@ -95,6 +95,7 @@ func TestRemovedFieldsGetTheirDefaultsButAPauseStays(t *testing.T) {
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+n.Must(t, 200, "GET", "/api/webhooks", "").IDs(t)[0], `{"paused":true}`)
 		apply(t, n, ordersWith()).Want(t, 0, "+ timeout_seconds: 30", "- auth.type", "- headers.Empty")
 		apply(t, n, ordersWith()).Want(t, 0, noChanges, "stays paused")
+		lacks(t, clitest.Result{Out: export(t, n)["webhooks.yaml"]}, "paused")
 		apply(t, n, ordersWith("paused: no")).Want(t, 0, "+ paused: false")
 		lacks(t, apply(t, n, ordersWith()), "paused")
 	})
@@ -142,6 +143,41 @@ func TestTrialUsesTheNewSampleAndConfigBeforeAnythingChanges(t *testing.T) {
 			apply(t, n, with("other")).Want(t, 1, "upper.js: the plugin upper failed its trial with the sample of bill.paid")
 		})
 		apply(t, n, with("id")).Want(t, 0, "Made 4 changes")
+		apply(t, n, with("other")).Want(t, 1, "a.yaml:7: the plugin upper failed its trial")
+		apply(t, n, with("other"), "--skip-trials").Want(t, 0, "Made 1 change in the tenant default")
+	})
+}
+
+func TestPluginMayNeedTheOutputOfAnother(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		f := ordersWith("plugins: [{name: b}, {name: a}]").
+			and("plugins/b.js", script("event.data.list = []")).and("plugins/a.js", script("event.data.list.push(1)"))
+		apply(t, servertest.Start(t), f).Want(t, 0)
+	})
+}
+
+func TestConfigSecretsStayWithTheirPluginAndOutOfPreviews(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, code := servertest.Start(t), script("event.data.t = ctx.config.token")
+		const a, b = "{name: a, config: {token: hidden-of-a}}", "{name: b, config: {token: hidden-of-b}}"
+		n.PublishOrder(t)
+		apply(t, n, ordersWith("plugins: ["+a+","+b+"]").and("plugins/a.js", code).and("plugins/b.js", code)).Want(t, 0)
+		exported, swapped := export(t, n), ordersWith("plugins: ["+b+","+a+"]")
+		lacks(t, apply(t, n, swapped, "--dry-run", "-o", "json").Want(t, 4, `"changed":1`), "hidden")
+		lacks(t, apply(t, n, swapped, "--dry-run"), "headers differ")
+		apply(t, n, swapped).Want(t, 0)
+		apply(t, n, exported).Want(t, 1, "set these environment variables", "WEBHOOK_ORDERS_A_TOKEN")
+	})
+}
+
+func TestSimilarNamesGetVariablesOfTheirOwn(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, text := servertest.Start(t), ordersWith("headers: {Key: abc}")["a.yaml"]
+		apply(t, n, files{"a.yaml": text}).Want(t, 0)
+		apply(t, n, files{"a.yaml": servertest.Swap(t, text, "Orders", "orders")}).Want(t, 0, `with the URL of "Orders"`)
+		exported := export(t, n)
+		lacks(t, clitest.Result{Out: exported["webhooks.yaml"]}, "${WEBHOOK_ORDERS_HEADERS_KEY}")
+		apply(t, n, exported).Want(t, 0, noChanges)
 	})
 }
 
@@ -157,7 +193,11 @@ func TestVersionsAreMatchedByContent(t *testing.T) {
 			t.Errorf("wrong versions:\n%s", got["webhooks.yaml"])
 		}
 		apply(t, n, f).Want(t, 0, noChanges)
-		apply(t, n, f.and("plugins/a@9.js", script(""))).Want(t, 1, "a@9.js: ", "would use it at once")
+		f = f.and("plugins/a@9.wasm", servertest.Guest(0, 9))
+		apply(t, n, f.and("a.yaml", "")).Want(t, 1, "a@9.wasm: ", "would use it at once")
+		apply(t, n, f).Want(t, 0, "pinned webhook Orders", `- plugins[1].name: "a@4"`, `+ plugins[1].name: "a"`)
+		delete(f, "plugins/a@1.wasm")
+		apply(t, n, f).Want(t, 1, "a.yaml:5: there is no file for a@1")
 	})
 }
 
@@ -165,16 +205,17 @@ func TestPruneLeavesCustomersWhatTheyUse(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		apply(t, n, ordersWith("plugins: [{name: mine}]").and("plugins/mine.js", script("")).and("plugins/theirs.js", script("")).
-			and("b.yaml", "event_types: [{name: mine}, {name: theirs}, {name: order.created, hidden: true}]")).Want(t, 0)
+			and("b.yaml", "event_types: [{name: mine}, {name: theirs.a}, {name: order.created, hidden: true}]")).Want(t, 0)
 		n.Must(t, 201, "POST", "/api/webhooks",
-			`{"name":"Orders","customer":"c1","url":"http://127.0.0.1:1/","events":["theirs"],"plugins":[{"name":"theirs"}]}`)
+			`{"name":"Orders","customer":"c1","url":"http://127.0.0.1:1/","events":["theirs.*"],"plugins":[{"name":"theirs"}]}`)
 		clitest.Run(t, n.URL, "export", "--dir", t.TempDir()).Want(t, 0, "Left out 1 webhook of customers")
 		none := files{"a.yaml": "webhooks: []"}
+		clitest.Run(t, n.URL, "apply", "-f", none.write(t)+"/a.yaml", "--prune").Want(t, 2, "needs a directory")
 		apply(t, n, none).Want(t, 0, noChanges)
 		apply(t, n, files{"a.yaml": "webhooks:"}, "--prune").Want(t, 1, "would delete all webhooks")
 		apply(t, n, none, "--prune").Want(t, 0,
 			"deleted webhook Orders\ndeleted plugin mine\ndeleted event type mine\nMade 3 changes",
-			"plugin theirs is not deleted", "type theirs is not deleted", "order.created is not deleted")
+			"plugin theirs is not deleted", "type theirs.a is not deleted", "order.created is not deleted")
 		if left := n.Must(t, 200, "GET", "/api/webhooks", ""); len(left.IDs(t)) != 1 || !strings.Contains(left.Raw, `"c1"`) {
 			t.Errorf("left: %s", left.Raw)
 		}
@@ -202,6 +243,7 @@ func TestErrorsNameTheFileAndLine(t *testing.T) {
 			"    filter: data.total >":              "5: filter",
 			"    filter: ! has(data.a)":             "5: put the value in single quotes",
 			"    filter:\n      !has(data.a)":       "6: put the value in single quotes",
+			"  - {name: ü, filter: ! has(data.a)}":  "5: put the value in single quotes",
 			"    url: other":                        "5: url is also in line 3",
 			"    description: ${TEST_UNSET}":        "5: TEST_UNSET",
 			"    description: ${a b}":               "5: a reference must be",
@@ -212,7 +254,7 @@ func TestErrorsNameTheFileAndLine(t *testing.T) {
 			"    headers: &a {a: *a}":               "5: the files have more than",
 			"    headers: &a {<<: *a}":              "5: << must name another mapping",
 			"  - name: Other":                       "5: url is required",
-			"  - name: Orders":                      `5: the name "Orders" is used twice`,
+			"  - name: Orders":                      `5: the name "Orders" is also in /`,
 			"  - Other":                             "5: webhooks[1] must be an object",
 			"event-types: []":                       `5: unknown key "event-types" (did you mean "event_types"?)`,
 			"event_types:\n- name: Bad":             "6: name must be",
@@ -252,13 +294,26 @@ func TestFilesWorkHoweverTheyAreSaved(t *testing.T) {
 	})
 }
 
+func thousandWebhooks() files {
+	text := "webhooks:\n"
+	for i := range 1000 {
+		text += fmt.Sprintf("- {name: w%d, url: 'http://127.0.0.1:1/', events: ['*'], filter: data.total > %[1]d, "+
+			"auth: {type: basic, username: a, password: b}}\n", i)
+	}
+	return files{"a.yaml": text}
+}
+
+func BenchmarkUnchangedWebhooks(b *testing.B) {
+	n, f := servertest.Start(b), thousandWebhooks()
+	apply(b, n, f).Want(b, 0)
+	for b.Loop() {
+		apply(b, n, f).Want(b, 0, noChanges)
+	}
+}
+
 func TestThousandUnchangedWebhooksWriteNothing(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n, f := servertest.Start(t), files{"a.yaml": "webhooks:\n"}
-		for i := range 1000 {
-			f["a.yaml"] += fmt.Sprintf("- {name: w%d, url: 'http://127.0.0.1:1/', events: ['*'], "+
-				"auth: {type: basic, username: a, password: b}}\n", i)
-		}
+		n, f := servertest.Start(t), thousandWebhooks()
 		apply(t, n, f).Want(t, 0, "Made 1000 changes")
 		writesNothing(t, n, func() { apply(t, n, f, "--prune").Want(t, 0, noChanges) })
 	})
@@ -266,7 +321,8 @@ func TestThousandUnchangedWebhooksWriteNothing(t *testing.T) {
 
 func TestExportOverwritesFilesOnlyWithForce(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n, dir := servertest.Start(t), files{"webhooks.yaml": "?", "old.yaml": ""}.write(t)
+		n, dir := servertest.Start(t), files{"webhooks.yaml": "?", "old.yaml": ""}.and("plugins/a.ts", script("1 as any")).write(t)
+		clitest.Run(t, n.URL, "plugins", "push", dir+"/plugins/a.ts").Want(t, 0)
 		clitest.Run(t, n.URL, "export", "--dir", dir).Want(t, 1, "--force")
 		clitest.Run(t, n.URL, "export", "--dir", dir, "--force").Want(t, 0, "also reads", "old.yaml")
 		clitest.Run(t, n.URL, "apply", "-f", dir).Want(t, 0, noChanges)

@@ -34,7 +34,7 @@ type configuration struct {
 
 type pluginFile struct {
 	*cli.PluginFile
-	ref, field string // such as redact@3 and plugins[0]
+	ref string // such as redact@3
 }
 
 // place is a line of a file. Line 0 stands for the whole file.
@@ -104,17 +104,15 @@ func yamlFiles(dir string) (files []string, err error) {
 		if e.Name()[0] == '.' || e.Name() == pluginFolder || e.Name() == "node_modules" {
 			continue
 		}
-		info, err := os.Stat(path)
-		var found []string
-		if err == nil && info.IsDir() {
-			found, err = yamlFiles(path)
+		if info, err := os.Stat(path); err == nil && info.IsDir() {
+			found, err := yamlFiles(path)
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, found...)
 		} else if ending == ".yaml" || ending == ".yml" {
-			found = []string{path}
+			files = append(files, path)
 		}
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, found...)
 	}
 	return files, err
 }
@@ -144,7 +142,7 @@ func (c *configuration) addPlugins(dir string) error {
 		if f.MediaType == cli.ScriptType && !utf8.Valid(f.Content) {
 			return at.errorf("the script is not UTF-8; save the file as UTF-8")
 		}
-		c.plugins, c.places[field] = append(c.plugins, pluginFile{f, cli.TrimPluginEnding(filepath.Base(path)), field}), at
+		c.plugins, c.places[field] = append(c.plugins, pluginFile{f, cli.TrimPluginEnding(filepath.Base(path))}), at
 	}
 	return err
 }
@@ -174,7 +172,7 @@ func (c *configuration) pluginsJSON(ctx context.Context, api *client.Client) ([]
 // addYAML adds the documents of a file.
 func (c *configuration) addYAML(file string, text []byte, vars *variables) error {
 	documents, err := parseYAML(file, text)
-	r := &reader{configuration: c, file: file, vars: vars}
+	r := &reader{configuration: c, file: file, vars: vars, lines: linesWithTraps(text)}
 	for _, d := range documents {
 		if isNull(d) {
 			continue
@@ -195,7 +193,7 @@ func (c *configuration) addYAML(file string, text []byte, vars *variables) error
 
 func (r *reader) addSection(key, value *yaml.Node) (err error) {
 	name := key.Value
-	switch r.webhook = ""; {
+	switch {
 	case strings.HasPrefix(name, "x-"): // a place for anchors
 		return nil
 	case sections[name] == nil:
@@ -214,9 +212,6 @@ func (r *reader) addSection(key, value *yaml.Node) (err error) {
 		r.lists[name] = []json.RawMessage{}
 	}
 	for _, item := range value.Content {
-		if name == "webhooks" {
-			r.webhook = textOf(resolve(item), "name")
-		}
 		raw, err := r.appendJSON(nil, item, item, sections[name], fmt.Sprintf("%s[%d]", name, len(r.lists[name])))
 		if err != nil {
 			return err

@@ -1,6 +1,7 @@
 package applycmd
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	_ "embed"
@@ -8,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,7 +36,9 @@ type Export struct {
 }
 
 // Help shows an example.
-func (Export) Help() string { return "Example:\n\n    edgerelay export --dir config" }
+func (Export) Help() string {
+	return "The manual explains the files at /docs/apply. Example:\n\n    edgerelay export --dir config"
+}
 
 // Run reads everything before it writes a file.
 func (c *Export) Run(ctx context.Context, s *cli.Session) error {
@@ -43,19 +47,21 @@ func (c *Export) Run(ctx context.Context, s *cli.Session) error {
 	if existing = append(existing, plugins...); len(existing) > 0 && !c.Force {
 		return fmt.Errorf("%s exists already; choose another --dir, or overwrite the files with --force", existing[0])
 	}
-	// A key that may not plan sees masks instead of plugin configs, and would export those.
-	if _, err := s.PlanConfiguration(ctx, struct{}{}); cli.HasStatus(err, 403) {
+	// Keys that may not download plugins see masks instead of plugin configs, and would export those.
+	if _, _, err := s.PullPlugin(ctx, "any"); err != nil && !cli.HasStatus(err, http.StatusNotFound) {
 		return err
 	}
 	webhooks, ofCustomers, err := ownWebhooks(ctx, s.Client)
 	if err != nil {
 		return err
 	}
-	files, found := map[string][]byte{schemaFile: schema}, secrets{}
-	if err := cmp.Or(exportWebhooks(files, webhooks, found), exportSettings(ctx, s.Client, files),
+	files := map[string][]byte{schemaFile: schema}
+	nodes, found := webhookNodes(webhooks)
+	if err := cmp.Or(exportWebhooks(files, webhooks, nodes), exportSettings(ctx, s.Client, files),
 		exportTypes(ctx, s.Client, files), exportPlugins(ctx, s.Client, files, webhooks)); err != nil {
 		return err
 	}
+	existing = slices.DeleteFunc(existing, func(path string) bool { return keepPlugin(files, path) })
 	var written []string
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		path := filepath.Join(c.Dir, name)
@@ -64,10 +70,26 @@ func (c *Export) Run(ctx context.Context, s *cli.Session) error {
 		}
 		written = append(written, path)
 	}
-	if others := slices.DeleteFunc(existing, func(path string) bool { return slices.Contains(written, path) }); len(others) > 0 {
+	others := slices.DeleteFunc(existing, func(path string) bool { return slices.Contains(written, path) })
+	if len(others) > 0 {
 		s.PrintWarnings([]client.Warning{{Message: "apply also reads these older files: " + shortList(others)}})
 	}
 	return printExport(s, written, slices.Sorted(maps.Keys(found)), ofCustomers)
+}
+
+// keepPlugin removes a plugin from files if the file at path has the same code, possibly with the types of TypeScript.
+// It reports whether it did.
+func keepPlugin(files map[string][]byte, path string) bool {
+	f, err := cli.ReadPluginFile(path)
+	if err != nil {
+		return false
+	}
+	name := filepath.Join(pluginFolder, cli.TrimPluginEnding(filepath.Base(path))+cli.PluginExtensions[f.MediaType])
+	same := files[name] != nil && bytes.Equal(files[name], f.Content)
+	if same {
+		delete(files, name)
+	}
+	return same
 }
 
 func printExport(s *cli.Session, files, variables []string, ofCustomers int) error {
@@ -90,8 +112,7 @@ func printExport(s *cli.Session, files, variables []string, ofCustomers int) err
 	}))
 }
 
-// ownWebhooks returns the webhooks without a customer, and the number of the others. The oldest comes first, so that a
-// new one never takes the name of an older one's variable.
+// ownWebhooks returns the webhooks without a customer, and the number of the others.
 func ownWebhooks(ctx context.Context, api *client.Client) (own []*client.Webhook, others int, err error) {
 	for w, err := range api.ListWebhooks(ctx) {
 		switch {
@@ -103,21 +124,20 @@ func ownWebhooks(ctx context.Context, api *client.Client) (own []*client.Webhook
 			others++
 		}
 	}
-	slices.Reverse(own)
 	return own, others, nil
 }
 
-func exportWebhooks(files map[string][]byte, webhooks []*client.Webhook, found secrets) (err error) {
-	list, ids := &yaml.Node{Kind: yaml.SequenceNode}, map[string]string{}
+func exportWebhooks(files map[string][]byte, webhooks []*client.Webhook, nodes []*yaml.Node) (err error) {
+	ids := map[string]string{}
 	for _, w := range webhooks {
 		if other := ids[w.Name]; other != "" {
 			return fmt.Errorf("the name %q is ambiguous, because the webhooks %s and %s have it; rename or delete one",
 				w.Name, other, w.ID)
 		}
-		list.Content, ids[w.Name] = append(list.Content, webhookNode(w, found)), w.ID
+		ids[w.Name] = w.ID
 	}
-	slices.SortFunc(list.Content, func(a, b *yaml.Node) int { return cmp.Compare(textOf(a, "name"), textOf(b, "name")) })
-	files["webhooks.yaml"], err = encodeSection("webhooks", list)
+	slices.SortFunc(nodes, func(a, b *yaml.Node) int { return cmp.Compare(textOf(a, "name"), textOf(b, "name")) })
+	files["webhooks.yaml"], err = encodeSection("webhooks", &yaml.Node{Kind: yaml.SequenceNode, Content: nodes})
 	return err
 }
 

@@ -18,14 +18,14 @@ type object = map[string]any
 // files has the content of a directory by path.
 type files map[string]string
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (f files) write(t *testing.T) (dir string) {
+func (f files) write(t testing.TB) (dir string) {
 	dir = t.TempDir()
 	for name, text := range f {
 		must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o777))
@@ -34,7 +34,7 @@ func (f files) write(t *testing.T) (dir string) {
 	return dir
 }
 
-func apply(t *testing.T, n *servertest.Node, f files, flags ...string) clitest.Result {
+func apply(t testing.TB, n *servertest.Node, f files, flags ...string) clitest.Result {
 	t.Helper()
 	return clitest.Run(t, n.URL, append([]string{"apply", "-f", f.write(t)}, flags...)...)
 }

@@ -14,6 +14,7 @@ import (
 type report struct {
 	session *cli.Session
 
+	Store    string           `json:"store"`
 	DryRun   bool             `json:"dry_run"`
 	Steps    []reportedStep   `json:"steps"`
 	Previews []client.Preview `json:"previews"`
@@ -26,8 +27,11 @@ type reportedStep struct {
 }
 
 func (s reportedStep) subject() string {
-	if s.Kind == "settings" {
-		return "the settings of " + s.Name
+	switch {
+	case s.Kind == "settings":
+		return "settings"
+	case s.Action == "pin":
+		return "webhook " + s.Name + " to its current plugins during the uploads"
 	}
 	return strings.ReplaceAll(s.Kind, "_", " ") + " " + s.Name
 }
@@ -38,13 +42,15 @@ func (r *report) line(format string, values ...any) {
 	}
 }
 
+var pastTense = map[string]string{"create": "created", "update": "updated", "delete": "deleted", "pin": "pinned"}
+
 func (r *report) add(step reportedStep) {
 	step.Body, step.Field = nil, "" // the body has secrets
 	r.Steps = append(r.Steps, step)
 	if r.DryRun {
 		r.line("would %s %s", step.Action, step.subject())
 	} else {
-		r.line("%sd %s", step.Action, step.subject())
+		r.line("%s %s", pastTense[step.Action], step.subject())
 	}
 	if step.Secret != "" {
 		r.line("  secret: %s   (store it now, it is not shown again)", step.Secret)
@@ -86,9 +92,11 @@ func (r *report) finish(failure error) error {
 	switch {
 	case failure != nil:
 	case n == 0:
-		r.line("No changes: the tenant matches the files.")
-	case !r.DryRun:
-		r.line("Made %s.", changes)
+		r.line("No changes: the tenant %s matches the files.", r.Store)
+	case r.DryRun:
+		r.line("Would make %s in the tenant %s.", changes, r.Store)
+	default:
+		r.line("Made %s in the tenant %s.", changes, r.Store)
 	}
 	return failure
 }

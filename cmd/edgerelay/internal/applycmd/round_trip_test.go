@@ -95,11 +95,12 @@ func (g generator) secret(variable string) string {
 	return value
 }
 
-func (g generator) webhook(i int) object {
+func (g generator) webhook(i, versions int) object {
+	pinned := fmt.Sprint("mark@", 1+g.IntN(versions))
 	secret := func(field string) string { return g.secret(fmt.Sprintf("WEBHOOK_W_%d_%s", i, field)) }
 	g.t.Setenv(fmt.Sprintf("WEBHOOK_W_%d_TLS_KEY", i), g.tls["key"].(string))
 	config := fmt.Sprintf(`{"z":%s,"id":12345678901234567890123,"list":[null,{},1.5,%s],"token":%q}`,
-		toJSON(g.t, g.text()), toJSON(g.t, g.text()), secret("PLUGINS_0_CONFIG_TOKEN"))
+		toJSON(g.t, g.text()), toJSON(g.t, g.text()), secret("MARK_TOKEN"))
 	w := g.some(object{
 		"description": g.text(), "method": g.pick("PUT", "PATCH"), "channels": []any{g.pick("eu", "007")},
 		"is_active": g.IntN(4) > 0, "ordered": true, "auto_replay": true, "signing": []string{"v1", "v1a"},
@@ -114,8 +115,8 @@ func (g generator) webhook(i int) object {
 			"scopes": []string{"a:b"}, "parameters": object{"p": g.text()}, "credentials_in": g.pick("header", "body"),
 		}),
 		"plugins": []object{
-			{"name": g.pick("mark", "mark@2"), "config": g.pick(nil, object{}, json.RawMessage(config), json.RawMessage(config))},
-			{"name": "mark@2", "on_error": g.pick("retry", "drop")},
+			{"name": g.pick("mark", pinned), "config": g.pick(nil, object{}, json.RawMessage(config), json.RawMessage(config))},
+			{"name": pinned, "on_error": g.pick("retry", "drop")},
 		},
 	})
 	maps.Copy(w, g.pick(object{}, object{"batch": object{"max_wait_ms": 0}}, object{"format": g.pick("slack", "text")}).(object))
@@ -144,11 +145,9 @@ func (g generator) replaceTenant(n *servertest.Node) {
 		dir := files{"mark.js": script(fmt.Sprintf("event.data.marks = [event.data.marks, %d, ctx.config]", g.Int32()))}.write(t)
 		clitest.Run(t, n.URL, "plugins", "push", dir+"/mark.js").Want(t, 0)
 	}
-	n.Must(t, 201, "POST", "/api/webhooks", toJSON(t, object{
-		"name": "Pinned", "url": g.url, "events": []string{"*"}, "plugins": []object{{"name": "mark@2"}},
-	}))
+	versions := int(n.Must(t, 200, "GET", "/api/plugins/mark", "").Object(t)["version"].(float64))
 	for _, i := range g.Perm(12)[:10] {
-		n.Must(t, 201, "POST", "/api/webhooks", toJSON(t, g.webhook(i)))
+		n.Must(t, 201, "POST", "/api/webhooks", toJSON(t, g.webhook(i, versions)))
 	}
 }
 
@@ -173,8 +172,8 @@ func wantSame(t *testing.T, got, want []string) {
 			t.Fatalf("got\n%s\nwant\n%s", got[i], want[i])
 		}
 	}
-	if len(got) != len(want) || len(want) < 10 {
-		t.Fatalf("got %d, want %d and at least 10", len(got), len(want))
+	if len(got) != len(want) {
+		t.Fatalf("got %d, want %d", len(got), len(want))
 	}
 }
 
@@ -184,6 +183,7 @@ func TestAppliedExportDeliversTheSameRequests(t *testing.T) {
 		rc := &recorder{}
 		g := generator{rand.New(rand.NewPCG(testseed.New(t), 0)), t, servertest.NewServer(t, rc).URL, clientCertificate(t)}
 		staging, production := servertest.Start(t), servertest.Start(t, "--default-retry", "3d")
+		compared := 0
 		for round := range 6 {
 			g.replaceTenant(staging)
 			f := export(t, staging)
@@ -198,11 +198,16 @@ func TestAppliedExportDeliversTheSameRequests(t *testing.T) {
 			apply(t, production, f, "--prune").Want(t, 0)
 			apply(t, production, f, "--prune", "--dry-run").Want(t, 0, noChanges)
 			wantSame(t, stateOf(t, production), stateOf(t, staging))
-			wantSame(t, rc.deliveriesOf(t, production, round), rc.deliveriesOf(t, staging, round))
+			want := rc.deliveriesOf(t, staging, round)
+			wantSame(t, rc.deliveriesOf(t, production, round), want)
+			compared += len(want)
 			for _, variable := range regexp.MustCompile(`WEBHOOK_\w+`).FindAllString(f["webhooks.yaml"], -1) {
 				os.Unsetenv(variable)
 			}
 			apply(t, staging, f, "--prune", "--dry-run").Want(t, 0, noChanges)
+		}
+		if compared < 60 {
+			t.Errorf("only %d requests were compared", compared)
 		}
 	})
 }

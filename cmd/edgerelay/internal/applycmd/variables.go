@@ -16,8 +16,9 @@ import (
 )
 
 var (
-	reference    = regexp.MustCompile(`\$\$\{|\$\{[^}]*\}?`)
-	variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	reference     = regexp.MustCompile(`\$\$\{|\$\{[^}]*\}?`)
+	withoutBraces = regexp.MustCompile(`\$([A-Z][A-Z0-9_]{2,})$`)
+	variableName  = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 )
 
 // escape returns the text that expands to s.
@@ -28,21 +29,23 @@ type variables struct {
 	// stored returns what an export of the tenant would replace with variables.
 	stored        func() (secrets, error)
 	kept, missing []string // unset variables with and without a stored value
+	noticed       []client.Warning
 }
 
 func newVariables(ctx context.Context, api *client.Client) *variables {
 	return &variables{stored: sync.OnceValues(func() (secrets, error) {
 		webhooks, _, err := ownWebhooks(ctx, api)
-		found := secrets{}
-		for _, w := range webhooks {
-			webhookNode(w, found)
-		}
+		_, found := webhookNodes(webhooks)
 		return found, err
 	})}
 }
 
 // expand replaces the references in a value.
 func (v *variables) expand(u use, at place) (text string, failed error) {
+	if m := withoutBraces.FindStringSubmatch(u.text); m != nil && os.Getenv(m[1]) != "" {
+		message := fmt.Sprintf("%s: $%s is only text; write ${%[2]s} for the variable", at, m[1])
+		v.noticed = append(v.noticed, client.Warning{Message: message})
+	}
 	text = reference.ReplaceAllStringFunc(u.text, func(ref string) string {
 		value, err := v.lookUp(ref, u, at)
 		failed = cmp.Or(failed, err)
@@ -102,9 +105,10 @@ func (v *variables) check() error {
 
 func (v *variables) warnings() []client.Warning {
 	if v.kept == nil {
-		return nil
+		return v.noticed
 	}
-	return []client.Warning{{Message: "the stored values stay for variables that are not set: " + shortList(v.kept)}}
+	message := "the stored values stay for variables that are not set: " + shortList(v.kept)
+	return append(v.noticed, client.Warning{Message: message})
 }
 
 func shortList(items []string) string {

@@ -5,40 +5,37 @@ import (
 	"io"
 	"regexp"
 	"sort"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 )
 
 var (
-	// lostValue matches a line in which YAML silently takes a color for a comment, or a negation for a tag.
-	lostValue = regexp.MustCompile(`^[ -]*(color: +#[0-9a-fA-F]{6}\b|(filter|success|give_up): +!)`)
+	bareColor = regexp.MustCompile(`\bcolor: +#[0-9a-fA-F]{6}\b`)
 	// needsQuotes matches a line with a value that YAML probably takes for syntax.
 	needsQuotes = regexp.MustCompile(`[\[{,].*\$\{|[\[ ][*!@%]|: .*: `)
-	badIndent   = regexp.MustCompile(`^ *[\t\x{a0}]`)
+	badIndent   = regexp.MustCompile(`^ *\t|\x{a0}`)
 	errorPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
 )
 
 // parseYAML returns the documents of a file.
 func parseYAML(file string, text []byte) ([]*yaml.Node, error) {
-	lines := bytes.SplitAfter(text, []byte("\n"))
-	for i, line := range lines {
-		if lostValue.Match(line) {
-			return nil, place{file, i + 1}.errorf("put the value in single quotes, because it starts with # or !")
-		}
-	}
 	documents, err := decodeAll(text)
 	if err == nil {
 		return documents, nil
 	}
 	// The parser often names the start of the surrounding list, or no line. So find the line that causes the error.
+	lines := bytes.SplitAfter(text, []byte("\n"))
 	i := sort.Search(len(lines)-1, func(i int) bool {
 		_, early := decodeAll(bytes.Join(lines[:i+1], nil))
 		return early != nil && early.Error() == err.Error()
 	})
 	remedy := "check the indentation, colons and quotes"
 	switch {
+	case bytes.Contains(text, []byte("\n<<<<<<< ")):
+		remedy = "resolve the merge conflict"
 	case badIndent.Match(lines[i]):
-		remedy = "indent with plain spaces, not with tabs"
+		remedy = "replace tabs and no-break spaces with plain spaces"
 	case needsQuotes.Match(lines[i]):
 		remedy = "put the value in single quotes"
 	}
@@ -55,6 +52,27 @@ func decodeAll(text []byte) (documents []*yaml.Node, err error) {
 		}
 		documents = append(documents, document.Content...)
 	}
+}
+
+// linesWithTraps returns, by number, the lines in which YAML may take a color for a comment, or a negation for a tag.
+func linesWithTraps(text []byte) map[int][]rune {
+	lines := map[int][]rune{}
+	for i, line := range bytes.Split(text, []byte("\n")) {
+		if bytes.ContainsRune(line, '!') || bareColor.Match(line) {
+			lines[i+1] = bytes.Runes(line)
+		}
+	}
+	return lines
+}
+
+// isCut reports whether YAML has silently dropped the start of a value in such a line.
+func isCut(n *yaml.Node, line []rune) bool {
+	rest := line[min(n.Column-1, len(line)):]
+	start := strings.TrimSpace(string(rest[:min(len(rest), 40)]))
+	if strings.HasPrefix(start, "#") {
+		return bareColor.MatchString(string(line))
+	}
+	return strings.HasPrefix(start, "!") && !strings.HasPrefix(start, "!!") || !strings.HasPrefix(n.ShortTag(), "!!")
 }
 
 func isNull(n *yaml.Node) bool { return n.ShortTag() == "!!null" }

@@ -9,6 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // These limits end aliases that contain themselves or multiply each other.
@@ -26,9 +27,10 @@ var (
 // reader turns the YAML of a file into JSON. It keeps the order of keys and all digits of numbers.
 type reader struct {
 	*configuration
-	file    string
-	vars    *variables
-	webhook string // the name of the one that is being read, or ""
+	file  string
+	vars  *variables
+	lines map[int][]rune // see linesWithTraps
+	use   use            // has the webhook and the plugin that are being read
 }
 
 func (r *reader) at(n *yaml.Node) place { return place{r.file, n.Line} }
@@ -48,8 +50,8 @@ func (r *reader) appendJSON(b []byte, key, n *yaml.Node, t reflect.Type, field s
 	if err := r.grow(key, len(field)+len(n.Value)); err != nil {
 		return nil, err
 	}
-	if !strings.HasPrefix(n.ShortTag(), "!!") {
-		return nil, r.at(n).errorf("put the value in single quotes, because it starts with !")
+	if isCut(n, r.lines[n.Line]) {
+		return nil, r.at(n).errorf("put the value in single quotes, because it starts with ! or #")
 	}
 	switch n.Kind {
 	case yaml.SequenceNode:
@@ -64,6 +66,13 @@ func (r *reader) appendJSON(b []byte, key, n *yaml.Node, t reflect.Type, field s
 		}
 		return append(b, ']'), nil
 	case yaml.MappingNode:
+		defer func(outer use) { r.use = outer }(r.use)
+		switch t {
+		case sections["webhooks"]:
+			r.use.webhook = textOf(n, "name")
+		case reflect.TypeFor[client.PluginUse]():
+			r.use.plugin, _, _ = strings.Cut(textOf(n, "name"), "@")
+		}
 		members, err := r.members(n, 0)
 		b = append(b, '{')
 		for i, m := range members {
@@ -80,7 +89,9 @@ func (r *reader) appendJSON(b []byte, key, n *yaml.Node, t reflect.Type, field s
 	return r.appendScalar(b, n, t, field)
 }
 
-var booleans = map[string]string{"true": "true", "yes": "true", "on": "true", "false": "false", "no": "false", "off": "false"}
+var booleans = map[string]string{
+	"true": "true", "yes": "true", "on": "true", "false": "false", "no": "false", "off": "false",
+}
 
 // appendScalar reads a value as the type of its field. So the password 0123 is text, and a variable can be a number.
 // In a field without a type, only the numbers of JSON are numbers.
@@ -89,7 +100,7 @@ func (r *reader) appendScalar(b []byte, n *yaml.Node, t reflect.Type, field stri
 		return append(b, "null"...), nil
 	}
 	_, path, _ := strings.Cut(field, ".")
-	text, err := r.vars.expand(use{r.webhook, dotted.Replace(path), n.Value}, r.at(n))
+	text, err := r.vars.expand(use{r.use.webhook, r.use.plugin, dotted.Replace(path), n.Value}, r.at(n))
 	if err != nil {
 		return nil, err
 	}

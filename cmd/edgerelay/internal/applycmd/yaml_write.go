@@ -56,7 +56,7 @@ func stringOf(raw []byte) (s string) {
 }
 
 // misread matches texts that would not be read back in the style that the encoder chooses.
-var misread = regexp.MustCompile(`^(\s|<<$|-?\d[\d.eE+-]*$)|[\x{85}\x{2028}\x{2029}]|\n\n$|: +[#!]`)
+var misread = regexp.MustCompile(`^(\s|<<$|-?\d[\d.eE+-]*$)|[\x{85}\x{2028}\x{2029}]|\n\n$`)
 
 func textNode(s string) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: s}

@@ -21,6 +21,7 @@ paths:
                 plugins: {type: array, maxItems: 1000, items: {$ref: '#/components/schemas/PlannedPlugin'}}
                 webhooks: {type: array, maxItems: 10000, items: {$ref: '#/components/schemas/NewWebhook'}}
                 prune: {type: boolean, default: false, description: "Also plans to delete what the configuration doesn't have, except the webhooks of customers."}
+                skip_trials: {type: boolean, default: false, description: "Accepts changed plugins and configs without a trial."}
                 preview: {type: boolean, default: false, description: "Also previews the webhooks that would get other events or bodies."}
             example: {webhooks: [{name: Invoices, url: 'https://your-app.com/webhooks/invoices', events: [order.created]}]}
       responses:
@@ -53,9 +54,10 @@ components:
         sha256: {type: string, maxLength: 64, description: The digest of a .wasm file that is a version of this plugin.}
     Plan:
       type: object
-      required: [steps, previews, left_out]
+      required: [store, steps, previews, left_out]
       additionalProperties: false
       properties:
+        store: {type: string, description: The name of the tenant.}
         steps: {type: array, items: {$ref: '#/components/schemas/PlanStep'}, description: "The requests to make, in this order."}
         previews: {type: array, items: {$ref: '#/components/schemas/Preview'}}
         left_out: {type: integer, minimum: 0, description: "The number of missing previews. All share 10 s and ten changed plugins."}
@@ -64,7 +66,7 @@ components:
       required: [action, kind, name]
       additionalProperties: false
       properties:
-        action: {enum: [create, update, delete]}
+        action: {enum: [create, update, delete, pin], description: "`pin` is an update that keeps a webhook on its current plugin versions during the uploads."}
         kind: {enum: [settings, event_type, plugin, webhook]}
         name: {type: string}
         id: {type: string, format: uuid, description: The id of a stored webhook.}

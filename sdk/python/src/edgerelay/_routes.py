@@ -1091,6 +1091,8 @@ class Payload(TypedDict):
 
 
 class Plan(TypedDict):
+    store: str
+    """The name of the tenant."""
     steps: list[PlanStep]
     """The requests to make, in this order."""
     previews: list[Preview]
@@ -1105,12 +1107,15 @@ class PlanConfigurationRequest(TypedDict):
     webhooks: NotRequired[list[NewWebhook]]
     prune: NotRequired[bool]
     """Also plans to delete what the configuration doesn't have, except the webhooks of customers."""
+    skip_trials: NotRequired[bool]
+    """Accepts changed plugins and configs without a trial."""
     preview: NotRequired[bool]
     """Also previews the webhooks that would get other events or bodies."""
 
 
 class PlanStep(TypedDict):
-    action: Literal["create", "update", "delete"]
+    action: Literal["create", "update", "delete", "pin"]
+    """`pin` is an update that keeps a webhook on its current plugin versions during the uploads."""
     kind: Literal["settings", "event_type", "plugin", "webhook"]
     name: str
     id: NotRequired[str]
@@ -2024,7 +2029,7 @@ class Warning(TypedDict):
     "type_visible", "pattern_not_checked", "sample_removed", "type_unknown", "api_closed", "webhook_held",
     "delivery_waits", "large_body", "plugin_unpinned", "plugin_trial_failed", "plugin_trial_incomplete", "filter_fails",
     "secret_replaced", "secret_kept", "tls_unused", "certificate_expires", "partition_unavailable", "channels_hidden",
-    "rules_not_previewed", "batch_not_previewed", "not_pruned"]
+    "rules_not_previewed", "batch_not_previewed", "not_pruned", "url_in_use"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]

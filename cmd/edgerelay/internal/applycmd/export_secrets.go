@@ -1,0 +1,76 @@
+package applycmd
+
+import (
+	"fmt"
+	"hash/crc32"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+var (
+	secretField   = regexp.MustCompile(`^(headers\..*|auth\.password|auth\.client_secret|signature\.secret)$`)
+	configField   = regexp.MustCompile(`(?s)^plugins\.(\d+)\.config\.(.*)`)
+	secretWord    = regexp.MustCompile(`(?i)pass|pwd|secret|token|key|auth|credential|assertion|salt|\bpin\b`)
+	notInVariable = regexp.MustCompile(`[^A-Z0-9]+`)
+)
+
+// minConfigSecret is the length from which the node masks the texts of a plugin's config in logs.
+const minConfigSecret = 8
+
+// isSecret reports whether the text in a field of a webhook may be a secret.
+func isSecret(path, text string) bool {
+	parameter, isParameter := strings.CutPrefix(path, "auth.parameters.")
+	return text != "" && (secretField.MatchString(path) || isParameter && secretWord.MatchString(parameter) ||
+		configField.MatchString(path) && (len(text) >= minConfigSecret || secretWord.MatchString(path)))
+}
+
+// use is a value with references, in a field of a webhook. webhook and text are written as in a file.
+type use struct{ webhook, plugin, path, text string }
+
+// secret is what an export replaces with a variable. If the API never returns it, value keeps the stored one.
+type secret struct {
+	use   use
+	value string
+	node  *yaml.Node
+}
+
+// secrets has secrets by the names of their variables.
+type secrets map[string]secret
+
+// webhookNodes returns the YAML of webhooks, with references such as ${WEBHOOK_ORDERS_AUTH_PASSWORD} for their secrets.
+// If a name would be unclear, it gets a checksum, so that no variable ever stands for the secret of another webhook.
+func webhookNodes(webhooks []*client.Webhook) (nodes []*yaml.Node, found secrets) {
+	byName := map[string][]secret{}
+	for _, w := range webhooks {
+		nodes = append(nodes, webhookNode(w, func(path, value string, from int) *yaml.Node {
+			s := secret{use{escape(w.Name), "", dotted.Replace(path), escape(value[:from])}, value[from:], textNode("")}
+			if m := configField.FindStringSubmatch(path); m != nil {
+				i, _ := strconv.Atoi(m[1])
+				s.use.plugin, _, _ = strings.Cut(w.Plugins[i].Name, "@")
+				path = s.use.plugin + "." + m[2]
+			}
+			name := strings.ToUpper("webhook." + w.Name + "." + path + cli.Unless(from == 0, ".secret"))
+			name = notInVariable.ReplaceAllString(name, "_")
+			byName[name] = append(byName[name], s)
+			return s.node
+		}))
+	}
+	found = secrets{}
+	for name, same := range byName {
+		for _, s := range same {
+			field := []byte(s.use.webhook + "\x00" + s.use.path)
+			distinct := len(same) == 1 && utf8.RuneCount(field) == len(field)
+			name := name + cli.Unless(distinct, fmt.Sprintf("_%08X", crc32.ChecksumIEEE(field)))
+			s.use.text += "${" + name + "}"
+			s.node.Value, found[name] = s.use.text, s
+		}
+	}
+	return nodes, found
+}
