@@ -53,8 +53,8 @@ data-dir: /var/lib/edgerelay
 # How long events, delivery attempts and failed deliveries are kept, such as 7d or 36h.
 #retention: 7d
 
-# When the data exceeds this size, such as 500GB, request logs and the bodies of finished events are deleted early.
-# Default: 60% of the disk.
+# When the data exceeds this size, such as 500GB, request logs and the bodies of finished events are deleted early, and
+# then failed deliveries. Default: 60% of the disk.
 #retention-bytes:
 
 # Maximum pending deliveries per partition, of all tenants together. One tenant can use at most half, and one customer a

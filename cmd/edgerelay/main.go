@@ -46,7 +46,7 @@ type program struct {
 
 	Webhooks   webhookcmd.Webhooks `cmd:"" group:"manage" help:"Manage webhooks, their logs and failed deliveries."`
 	EventTypes eventcmd.Types      `cmd:"" group:"manage" help:"Manage event types."`
-	Plugins    plugincmd.Plugins   `cmd:"" group:"manage" help:"Manage WebAssembly plugins that transform deliveries."`
+	Plugins    plugincmd.Plugins   `cmd:"" group:"manage" help:"Manage plugins that transform deliveries."`
 	Jobs       webhookcmd.Jobs     `cmd:"" group:"manage" help:"Manage background replays and resends."`
 	Keys       tenantcmd.Keys      `cmd:"" group:"manage" help:"Create, list and revoke API keys."`
 	Customers  tenantcmd.Customers `cmd:"" group:"manage" help:"List your customers."`

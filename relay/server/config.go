@@ -34,7 +34,7 @@ type Config struct {
 	MaxEventBytes  int                `group:"Events and storage" default:"98304" help:"Maximum size of an event, up to 1048576."`
 	StrictNumbers  bool               `group:"Events and storage" help:"Reject numbers that do not fit a 64-bit float exactly. By default they cause a warning."`
 	Retention      userinput.Duration `group:"Events and storage" default:"7d" help:"How long events, delivery attempts and failed deliveries are kept, such as 7d or 36h."`
-	RetentionBytes byteSize           `group:"Events and storage" placeholder:"SIZE" help:"When the data exceeds this size, such as 500GB, request logs and the bodies of finished events are deleted early. Default: 60% of the disk."`
+	RetentionBytes byteSize           `group:"Events and storage" placeholder:"SIZE" help:"When the data exceeds this size, such as 500GB, request logs and the bodies of finished events are deleted early, and then failed deliveries. Default: 60% of the disk."`
 	MaxBacklog     int                `group:"Events and storage" default:"20000000" help:"Maximum pending deliveries per partition, of all tenants together. One tenant can use at most half, and one customer a quarter. Beyond its share, publishing returns 429. The limit shrinks as the disk fills."`
 	EvidenceBytes  int                `group:"Events and storage" default:"4096" help:"How much request and response detail of successful deliveries is logged, in bytes per second and webhook. Failures don't count toward it."`
 

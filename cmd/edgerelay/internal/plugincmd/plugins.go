@@ -22,7 +22,7 @@ type Plugins struct {
 	Push    pluginPushCmd    `cmd:"" help:"Upload a script or a WebAssembly module as the newest version of a plugin."`
 	List    pluginListCmd    `cmd:"" help:"List plugins, or the versions of one."`
 	Get     pluginGetCmd     `cmd:"" help:"Show a plugin."`
-	Pull    pluginPullCmd    `cmd:"" help:"Download the module of a plugin."`
+	Pull    pluginPullCmd    `cmd:"" help:"Download the script or module of a plugin."`
 	Delete  pluginDeleteCmd  `cmd:"" help:"Delete a plugin or one version of it. No webhook may use it."`
 	Test    pluginTestCmd    `cmd:"" help:"Run a plugin on an event without sending anything. Exit code 1 if the plugin fails."`
 	New     pluginNewCmd     `cmd:"" help:"Create a plugin project with an example and a test."`

@@ -18,10 +18,10 @@ import (
 type pluginPushCmd struct {
 	File   string `arg:"" type:"existingfile" help:"Script or WebAssembly module, such as cents.js or redact.wasm."`
 	Name   string `placeholder:"NAME" help:"Name of the plugin. Default: the file's name without its ending."`
-	Event  string `placeholder:"TYPE" help:"Event type whose sample is used for the test run."`
-	Yes    bool   `short:"y" help:"Don't ask before webhooks use a version that failed its test run or newly fails in the preview."`
-	Strict bool   `help:"Upload nothing and exit with code 1 if the version fails its test run, newly fails in the preview, or is too slow for the preview."`
-	DryRun bool   `help:"Upload nothing, and show the test run and the preview."`
+	Event  string `placeholder:"TYPE" help:"Event type whose sample is used for the trial."`
+	Yes    bool   `short:"y" help:"Don't ask before webhooks use a version that failed its trial or newly fails in the preview."`
+	Strict bool   `help:"Upload nothing and exit with code 1 if the version fails its trial, newly fails in the preview, or is too slow for the preview."`
+	DryRun bool   `help:"Upload nothing, and show the trial and the preview."`
 }
 
 // Run uploads the module. At a terminal, it asks before a version that fails takes effect.

@@ -185,7 +185,7 @@ type webhookResendCmd struct {
 	Until   cli.Time `placeholder:"TIME" help:"End, in the same forms. Default: now."`
 
 	WhileSwitchedOff bool `help:"Send the events that the webhook missed because it was switched off. Needs no --since."`
-	AsAccepted       bool `help:"Use the settings and plugins that the webhook had when the event was accepted."`
+	AsAccepted       bool `help:"Use the plugins that the webhook had when the event was accepted."`
 	bulkFlags        `embed:""`
 }
 

@@ -102,7 +102,7 @@ type webhookReplayCmd struct {
 	Until        cli.Time `placeholder:"TIME" help:"Deliveries that failed until then, in the same forms."`
 	ResponseCode int      `placeholder:"CODE" help:"Only deliveries whose last attempt got this HTTP status."`
 	Error        string   `placeholder:"ERROR" help:"Only deliveries that failed with this error, such as timeout. webhooks failures --causes lists the errors."`
-	AsAccepted   bool     `help:"Use the settings and plugins that the webhook had when the event was accepted."`
+	AsAccepted   bool     `help:"Use the plugins that the webhook had when the event was accepted."`
 	bulkFlags    `embed:""`
 }
 

@@ -30,7 +30,7 @@ type Webhooks struct {
 }
 
 type webhookListCmd struct {
-	Text     string `placeholder:"TEXT" help:"Only webhooks with this text in the name, URL, description or event types."`
+	Text     string `placeholder:"TEXT" help:"Only webhooks with this text in the name, URL, description, customer or event types."`
 	Customer string `placeholder:"ID" help:"Only webhooks of this customer."`
 	Status   string `enum:"active,paused,disabled,failing,breaker_open,problem," default:"" placeholder:"STATUS" help:"Only active, paused, disabled, failing or breaker_open ones, or all with a problem."`
 	State    string `placeholder:"STATE" help:"Only webhooks in this state, such as active, on_hold or retry_after."`
