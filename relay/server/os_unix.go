@@ -22,3 +22,9 @@ func maxOpenFiles() (int, error) {
 
 // accessDir returns an error if this process can't create files in a directory.
 func accessDir(path string) error { return unix.Access(path, unix.W_OK|unix.X_OK) }
+
+// releasePages returns the memory of a large slice of zeros to the system, if the slice starts at a page.
+func releasePages(zeros []byte) {
+	// The system would round the length up, into the next object.
+	_ = unix.Madvise(zeros[:len(zeros)-len(zeros)%unix.Getpagesize()], unix.MADV_DONTNEED)
+}

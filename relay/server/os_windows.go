@@ -11,3 +11,5 @@ func maxOpenFiles() (int, error) {
 }
 
 func accessDir(string) error { return nil }
+
+func releasePages([]byte) {}

@@ -63,6 +63,7 @@ func (n *Node) shareMachine(context.Context) (err error) {
 		// The live heap of a node is small, so under load it would be collected many times per second, each time on
 		// every core. The ballast is never touched and takes no memory, but lets more garbage accumulate.
 		ballast := make([]byte, n.memory.ballast)
+		releasePages(ballast) // Go writes to all of them if one was used before
 		n.onStop(func() { runtime.KeepAlive(ballast) })
 	}
 	n.files, err = n.config.openFiles(n.memory, cores, n.log)
