@@ -69,7 +69,7 @@ e2e: ## Run the end-to-end tests: guide, SDKs, plugins, outbox, Helm chart, aler
 	cluster/deploy/install
 	cluster/deploy/monitoring/install
 	$(call test-tagged,e2e)
-	$(TEST) -tags e2e -run 'Chart(Is|Keeps|Passes|Names)|ManifestsAreCurrent|OutboxExample' ./cluster/deploy
+	$(TEST) -tags e2e -run 'Chart(Is|Keeps|Passes|Names|Uploads)|ManifestsAreCurrent|OutboxExample' ./cluster/deploy
 
 browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node.js and apt)
 	testdata/browser/install
