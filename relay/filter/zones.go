@@ -17,11 +17,10 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 )
 
-// zoneinfo holds the rules of every time zone. The library reads them from the
-// host, so that nodes with other files, or without any, would match the same
-// event differently.
+// zoneinfo holds the rules of every time zone. They are copied from the JavaScript engine's source, so that filters and
+// scripts agree. CEL's own functions read the host's files, so nodes could match the same event differently.
 //
-//go:generate sh -c "cp $(go env GOROOT)/lib/time/zoneinfo.zip zoneinfo.zip"
+//go:generate go test -run ^TestFiltersHaveTheTimeZonesOfScripts$ -rewrite
 //go:embed zoneinfo.zip
 var zoneinfo []byte
 

@@ -40,6 +40,7 @@ func TestTimeZonesDoNotDependOnTheHost(t *testing.T) {
 		`timestamp(data.winter).getDayOfWeek("Europe/Berlin") == 3`,
 		`timestamp(data.at).getSeconds("Europe/Berlin") == 45`,
 		`timestamp(data.at).getMilliseconds("Europe/Berlin") == 123`,
+		`timestamp("2026-12-01T20:00:00Z").getHours("America/Vancouver") == 13`,
 		`duration("3723s").getHours() == 1`,
 	} {
 		if ok, err := matchAt(t, expression); !ok || err != nil {
