@@ -376,7 +376,7 @@ func (n *Node) pebbleOptions() *pebble.Options {
 			},
 		},
 	}
-	o.Experimental.CompactionScheduler = scheduler{pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()}
+	o.Experimental.CompactionScheduler = newScheduler()
 	return o
 }
 
@@ -384,6 +384,12 @@ func (n *Node) pebbleOptions() *pebble.Options {
 // second, which costs CPU on an idle node.
 type scheduler struct {
 	*pebble.ConcurrencyLimitScheduler
+}
+
+// newScheduler uses the only constructor that Pebble exports, which is meant for Pebble's tests.
+// TestSchedulerStartsCompactionsWithoutPolling checks the behaviour that a node relies on.
+func newScheduler() scheduler {
+	return scheduler{pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()}
 }
 
 // UpdateGetAllowedWithoutPermission is called while Pebble holds its lock, so the work is done in a goroutine.

@@ -125,9 +125,16 @@ func (in *instance) restore(s *snapshot) bool {
 const keptStack = 128 << 10
 
 // trimStack releases a stack that a deep call has enlarged. wazero keeps the stack in the function, where no memory
-// limit applies to it.
+// limit applies to it. The field is private, so TestStackIsReleasedAfterADeepCall checks that it is still found.
 func (in *instance) trimStack() {
-	if in.stack >= 0 && reflect.ValueOf(in.transform).Elem().Field(in.stack).Len() > keptStack {
+	if in.stack < 0 {
+		return
+	}
+
+	// The compiler's stack is a []byte. The interpreter's is a []uint64, which is empty between calls.
+	stack := reflect.ValueOf(in.transform).Elem().Field(in.stack)
+	size := stack.Cap() * int(stack.Type().Elem().Size())
+	if size > keptStack {
 		in.transform = in.guest.ExportedFunction("transform")
 	}
 }
