@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"os"
 	"os/exec"
 	"runtime"
@@ -41,13 +42,24 @@ type compiler struct {
 	patience     time.Duration // how long a background compilation may take at the lowest priority
 	wall         time.Duration
 	slots        chan struct{} // limits the compilations that deliveries wait for
+	log          *slog.Logger
 	ctx          context.Context
 	close        context.CancelFunc
 }
 
 func newCompiler(command []string) compiler {
 	ctx, cancel := context.WithCancel(context.Background())
-	return compiler{command: command, patience: 10 * time.Second, wall: compileWall, slots: make(chan struct{}, max(1, min(runtime.NumCPU(), runtime.GOMAXPROCS(0))/2)), ctx: ctx, close: cancel}
+	cores := min(runtime.NumCPU(), runtime.GOMAXPROCS(0))
+
+	return compiler{
+		command:  command,
+		patience: 10 * time.Second,
+		wall:     compileWall,
+		slots:    make(chan struct{}, max(1, cores/2)),
+		log:      slog.New(slog.DiscardHandler),
+		ctx:      ctx,
+		close:    cancel,
+	}
 }
 
 // compile compiles a module into dir, which must be empty. A background compilation needs no slot, because its caller
@@ -94,10 +106,19 @@ func (c *compiler) runChild(ctx context.Context, module []byte, dir string, nice
 	if err == nil {
 		err = child.Wait()
 	}
+
+	if err == nil {
+		if len(report.text) > 0 {
+			c.log.Warn("a plugin was compiled without some resource limits because the system refused them",
+				"error", string(report.text))
+		}
+		return nil
+	}
+
+	outOfMemory := strings.Contains(string(report.text), "out of memory")
+
 	var exit *exec.ExitError
 	switch {
-	case err == nil:
-		return nil
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case c.ctx.Err() != nil:
@@ -112,7 +133,14 @@ func (c *compiler) runChild(ctx context.Context, module []byte, dir string, nice
 		return &rejection{"the module does not compile: " + report.firstLine()}
 	case exit.ExitCode() == childFailed:
 		return errors.New("compile plugin: " + report.firstLine())
-	case strings.Contains(string(report.text), "out of memory"):
+	case outOfMemory && hasLowMemoryLimit():
+		return &relay.Error{
+			Code: relay.CodeOverloaded,
+			Message: "the plugin could not be compiled, because this node's memory limit is below 1 GiB " +
+				"(LimitDATA= or ulimit -d)",
+			RetryAfter: 10,
+		}
+	case outOfMemory:
 		return &rejection{fmt.Sprintf("the module needs more than %d MiB of memory to compile; make its functions smaller", compileMemory>>20)}
 	case exit.ExitCode() < 0 && exit.UserTime()+exit.SystemTime() < compileCPU*time.Second*9/10:
 		return &relay.Error{Code: relay.CodeOverloaded, Message: "the plugin could not be compiled, because this node probably has too little memory; compiling may need up to 1 GiB", RetryAfter: 10}
@@ -142,12 +170,19 @@ const (
 )
 
 // CompileChild is the main function of the child process. It limits its own process, reads a module from stdin and
-// compiles it into the working directory. It returns the exit code.
+// compiles it into the working directory. It returns the exit code. After a successful compilation, stderr names the
+// limits that the system refused.
 func CompileChild() int {
+	refused := limitProcess()
+
 	err := compileStdin()
 	if err == nil {
+		if refused != nil {
+			fmt.Fprint(os.Stderr, refused)
+		}
 		return 0
 	}
+
 	fmt.Fprintln(os.Stderr, err)
 	var r *rejection
 	if errors.As(err, &r) {
@@ -157,9 +192,6 @@ func CompileChild() int {
 }
 
 func compileStdin() error {
-	if err := limitProcess(); err != nil {
-		return err
-	}
 	debug.SetMemoryLimit(compileMemory * 3 / 4)
 	module, err := io.ReadAll(io.LimitReader(os.Stdin, int64(2*wasm.MaxLimits().ModuleBytes)))
 	if err != nil {

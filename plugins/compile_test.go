@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -11,9 +12,15 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
+// fourBillionLocals returns a tiny module for which the compiler needs several GB.
+func fourBillionLocals() []byte {
+	locals := []byte{1, 0xff, 0xff, 0xff, 0xff, 0x0f, i32Type}
+	return (&module{functions: []function{{locals: locals, body: i32(0)}}}).binary()
+}
+
 // The limits of the compile process stop modules that have passed all checks.
 func TestCompileProcessIsLimited(t *testing.T) {
-	fourBillion := (&module{functions: []function{{locals: []byte{1, 0xff, 0xff, 0xff, 0xff, 0x0f, i32Type}, body: i32(0)}}}).binary()
+	fourBillion := fourBillionLocals()
 	rewritten, err := wasm.Rewrite(guest(t, "set_field"), wasm.DefaultLimits(), allowed)
 	if err != nil {
 		t.Fatal(err)
@@ -31,9 +38,12 @@ func TestCompileProcessIsLimited(t *testing.T) {
 		{"a child without threads", nil, "test-threads", "limit of threads"},
 		{"a child that fails", nil, "test-failed", "the module does not compile, because the compiler failed: panic: oh"},
 	} {
-		if raced && len(c.module) == len(fourBillion) {
-			continue // with the race detector, the child reports this differently
+		// Only Linux limits the memory. With the race detector, the child reports the limit differently.
+		reportsMemoryLimit := runtime.GOOS == "linux" && !raced
+		if !reportsMemoryLimit && len(c.module) == len(fourBillion) {
+			continue
 		}
+
 		t.Run(c.about, func(t *testing.T) {
 			compiler := newCompiler([]string{os.Args[0], c.command})
 			defer compiler.close()

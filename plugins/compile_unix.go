@@ -3,6 +3,7 @@
 package plugins
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,19 +12,38 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// limitProcess applies the limits of a compilation to this process. Memory is limited by RLIMIT_DATA, because Go
-// reserves more addresses than RLIMIT_AS would allow.
+// limitProcess applies as many limits of a compilation to this process as the system accepts. The error names the
+// others. Memory is limited by RLIMIT_DATA, because Go reserves more addresses than RLIMIT_AS would allow.
 func limitProcess() error {
-	for _, l := range [...]struct {
-		resource int
-		most     uint64
-	}{{unix.RLIMIT_CPU, compileCPU}, {unix.RLIMIT_DATA, compileMemory}, {unix.RLIMIT_FSIZE, maxCompiledBytes}, {unix.RLIMIT_CORE, 0}} {
-		if err := unix.Setrlimit(l.resource, &unix.Rlimit{Cur: l.most, Max: l.most}); err != nil {
-			return fmt.Errorf("limit the compiler: %w", err)
-		}
+	return errors.Join(
+		setLimit("RLIMIT_CPU", unix.RLIMIT_CPU, compileCPU),
+		setLimit("RLIMIT_DATA", unix.RLIMIT_DATA, compileMemory),
+		setLimit("RLIMIT_FSIZE", unix.RLIMIT_FSIZE, maxCompiledBytes),
+		setLimit("RLIMIT_CORE", unix.RLIMIT_CORE, 0),
+	)
+}
+
+// setLimit sets the soft and hard limit of a resource. It never raises the hard limit.
+func setLimit(name string, resource int, limit uint64) error {
+	limit = min(limit, hardLimit(resource))
+
+	if err := unix.Setrlimit(resource, &unix.Rlimit{Cur: limit, Max: limit}); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
 	}
 	return nil
 }
+
+// hardLimit returns this process's hard limit of a resource. An unknown limit counts as infinite.
+func hardLimit(resource int) uint64 {
+	var limit unix.Rlimit
+	if err := unix.Getrlimit(resource, &limit); err != nil {
+		return unix.RLIM_INFINITY
+	}
+	return limit.Max
+}
+
+// hasLowMemoryLimit reports whether child processes inherit a memory limit below compileMemory.
+func hasLowMemoryLimit() bool { return hardLimit(unix.RLIMIT_DATA) < compileMemory }
 
 // startCompiler starts the child process with a priority (nice value) of its own.
 func startCompiler(child *exec.Cmd, nice int) error {

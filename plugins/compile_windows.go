@@ -6,4 +6,6 @@ import "os/exec"
 
 func limitProcess() error { return nil }
 
+func hasLowMemoryLimit() bool { return false }
+
 func startCompiler(child *exec.Cmd, _ int) error { return child.Start() }

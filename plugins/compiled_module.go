@@ -81,7 +81,7 @@ func (h *Host) compiled(ctx context.Context, module *wasm.Module, behind bool) (
 func (h *Host) open(module *wasm.Module, dir string, size int64) (*compiledModule, error) {
 	copied := *module
 	copied.Code = nil
-	if executableMemoryError() != nil {
+	if machineCodeError() != nil {
 		size = interpretedTimes * int64(len(module.Code))
 	}
 	c := &compiledModule{host: h, hash: filepath.Base(dir), module: &copied, starting: new(sync.Mutex), size: runtimeSize + size + 2*int64(len(module.Code))}

@@ -2,19 +2,34 @@ package plugins
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
+	"golang.org/x/sys/cpu"
 )
 
-// executableMemoryError returns an error if this process may not create executable memory, for example because of
-// systemd's MemoryDenyWriteExecute. Plugins are then interpreted: with the same results and limits, but hundreds of
-// times slower.
-var executableMemoryError = sync.OnceValue(tryExecutable)
+// machineCodeError returns why this process cannot run compiled modules, or nil if it can. Plugins are otherwise
+// interpreted: with the same results and limits, but hundreds of times slower. wazero can make the same choice, but
+// does not report it.
+var machineCodeError = sync.OnceValue(func() error {
+	supported := runtime.GOARCH == "arm64" || runtime.GOARCH == "amd64" && cpu.X86.HasSSE41
+	if !supported {
+		return errors.New("the processor must be ARM64, or AMD64 with SSE4.1. " +
+			"In a virtual machine, choose a newer CPU model")
+	}
+
+	if err := tryExecutable(); err != nil {
+		return fmt.Errorf("this process may not create executable memory: %w. "+
+			"Allow it with MemoryDenyWriteExecute=no in systemd", err)
+	}
+	return nil
+})
 
 // interpretedFile replaces the machine code in the cache if modules are interpreted. It shows that the module was
 // checked.
@@ -25,7 +40,7 @@ const interpretedFile = "wazero-interpreter/tried"
 func runtimeConfig(dir string) (wazero.CompilationCache, wazero.RuntimeConfig, error) {
 	config := wazero.NewRuntimeConfigInterpreter()
 	cache := wazero.NewCompilationCache()
-	if executableMemoryError() == nil {
+	if machineCodeError() == nil {
 		config = wazero.NewRuntimeConfigCompiler()
 		var err error
 		if cache, err = wazero.NewCompilationCacheWithDir(dir); err != nil {
@@ -45,7 +60,7 @@ func compileTo(dir string, module []byte) error {
 	defer cache.Close(ctx)
 	r := wazero.NewRuntimeWithConfig(ctx, config)
 	defer r.Close(ctx)
-	if _, err := r.CompileModule(ctx, module); err != nil || executableMemoryError() == nil {
+	if _, err := r.CompileModule(ctx, module); err != nil || machineCodeError() == nil {
 		return err
 	}
 	path := filepath.Join(dir, interpretedFile)

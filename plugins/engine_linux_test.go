@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -31,13 +32,27 @@ func withoutExecutableMemory(args []string) {
 
 func TestPluginsRunWithoutExecutableMemory(t *testing.T) {
 	longtest.Skip(t)
-	if executableMemoryError() != nil {
+	if machineCodeError() != nil {
 		t.Skip("it is one of the tests that run so")
 	}
 	out, err := exec.Command(os.Args[0], "test-mdwe", "-test.v", "-test.run", "^"+strings.Join(interpretedTests, "$|^")).CombinedOutput()
 	if strings.HasPrefix(string(out), "SKIP") {
 		t.Skip("needs Linux 6.3: ", string(out))
 	}
+	if err != nil || !strings.Contains(string(out), "--- PASS: TestInterpreted") {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+func TestPluginsAreInterpretedWithoutSSE41(t *testing.T) {
+	if runtime.GOARCH != "amd64" {
+		t.Skip("only AMD64 has SSE4.1")
+	}
+
+	test := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run", "^TestInterpreted$")
+	test.Env = append(os.Environ(), "GODEBUG=cpu.sse41=off")
+
+	out, err := test.CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "--- PASS: TestInterpreted") {
 		t.Errorf("%v\n%s", err, out)
 	}
@@ -54,12 +69,13 @@ var interpretedTests = []string{
 	"TestLargeMemoriesAreRestored",
 	"TestConcurrentCallsShareInstances",
 	"TestCacheIsUsedAfterARestart",
+	"TestStackIsReleasedAfterADeepCall",
 }
 
-// TestInterpreted only runs in the process that TestPluginsRunWithoutExecutableMemory starts.
+// TestInterpreted only runs in the processes that the tests above start.
 func TestInterpreted(t *testing.T) {
-	if executableMemoryError() == nil {
-		t.Skip("memory may be made executable")
+	if machineCodeError() == nil {
+		t.Skip("this process can run machine code")
 	}
 	h := openHost(t)
 	if err := h.Prepare(t.Context(), h.add("echo", guest(t, "echo"), "").Plugin); err != nil {

@@ -142,10 +142,16 @@ func Open(o Options) (*Host, error) {
 	if h.cache, err = openCache(o.Dir, l.Cache, h.options.Logger); err != nil {
 		return nil, fmt.Errorf("open the cache of plugins: %w", err)
 	}
-	if why := executableMemoryError(); why != nil {
-		h.options.Logger.Warn("plugins run hundreds of times slower because this process may not create executable memory. Allow it with MemoryDenyWriteExecute=no in systemd", "error", why)
+
+	if err := machineCodeError(); err != nil {
+		h.options.Logger.Warn("plugins run hundreds of times slower because they are interpreted", "error", err)
 	}
+	if err := fastResetError(); err != nil {
+		h.options.Logger.Warn("plugins run slower because resetting their memory takes longer", "error", err)
+	}
+
 	h.compiler = newCompiler(o.Compile)
+	h.compiler.log = h.options.Logger
 	h.compiler.noDeliveries = o.NoDeliveries
 	h.compileQueue, h.exclusive = newExclusiveQueue(h.now), newExclusiveQueue(h.now)
 	return h, nil

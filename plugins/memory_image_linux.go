@@ -11,12 +11,12 @@ import (
 // copyImage is the memory size in bytes up to which an image is copied whole, and needs no file.
 const copyImage = 64 << 10
 
-// hotPages is the maximum number of changed pages that are restored by copying, and stay with the instance. A page
-// fault costs about twenty times as much as copying a page, and a guest tends to write to the same pages again.
-const hotPages = 512
+// hotBytes limits the changed pages that are restored by copying, and stay with the instance. A page fault costs about
+// twenty times as much as copying 4 KiB, and a guest tends to write to the same pages again.
+const hotBytes = 2 << 20
 
-// hotScriptPages is hotPages for scripts. Most calls write to under 50 pages, and there may be hundreds of scripts.
-const hotScriptPages = 128
+// hotScriptBytes is hotBytes for scripts. Most calls change under 200 KiB, and there may be hundreds of scripts.
+const hotScriptBytes = 512 << 10
 
 // maxMappedSpans limits the spans that an instance maps. Each adds two mappings, and Linux allows a process 65,530.
 const maxMappedSpans = 6
@@ -168,9 +168,9 @@ func mapPrivately(memory []byte, file, offset int) error {
 
 func (i *memoryImage) hotPages() int {
 	if i.base != nil {
-		return hotScriptPages
+		return hotScriptBytes / pageSize
 	}
-	return hotPages
+	return hotBytes / pageSize
 }
 
 // idleBytes returns the maximum memory of an idle instance of the image, in bytes.

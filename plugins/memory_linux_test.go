@@ -3,11 +3,13 @@ package plugins
 import (
 	"bytes"
 	"encoding/binary"
+	"log/slog"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"unsafe"
@@ -123,15 +125,51 @@ func TestMemoryIsRestoredWithoutTheKernelsHelp(t *testing.T) {
 	defer zeros.Close()
 	pageMap := thisKernel().pageMap
 	for name, k := range map[string]*kernel{
-		"no page map":                           kernel{-1, threadFaults}.verified(),
-		"page map of zeros":                     kernel{int(zeros.Fd()), threadFaults}.verified(),
-		"constant fault count":                  kernel{pageMap, func() int64 { return 7 }}.verified(),
-		"fault count is denied after the start": {pageMap, func() int64 { return 0 }},
+		"no page map":                           kernel{pageMap: -1, faults: threadFaults}.verified(),
+		"page map of zeros":                     kernel{pageMap: int(zeros.Fd()), faults: threadFaults}.verified(),
+		"constant fault count":                  kernel{pageMap: pageMap, faults: func() int64 { return 7 }}.verified(),
+		"fault count is denied after the start": {pageMap: pageMap, faults: func() int64 { return 0 }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			newMappedMemory(t, k, true).randomCalls(1, func(*rand.Rand) {})
 			newMappedMemory(t, k, false).randomCalls(2, func(*rand.Rand) {})
 		})
+	}
+}
+
+func TestSlowerResetsAreLogged(t *testing.T) {
+	actual := thisKernel
+	defer func() { thisKernel = actual }()
+
+	for missing, k := range map[string]kernel{
+		"/proc/self/pagemap": {pageMap: -1, faults: threadFaults},
+		"getrusage":          {pageMap: actual().pageMap, faults: func() int64 { return 0 }},
+	} {
+		thisKernel = k.verified
+
+		var log strings.Builder
+		openHost(t, func(o *Options) { o.Logger = slog.New(slog.NewTextHandler(&log, nil)) }).Close()
+
+		if strings.Count(log.String(), missing) != 1 {
+			t.Errorf("without %s, the log is %q", missing, log.String())
+		}
+	}
+}
+
+func TestInstancesKeepFewerPagesIfPagesAreLarger(t *testing.T) {
+	actual := pageSize
+	defer func() { pageSize = actual }()
+
+	for name, image := range map[string]*memoryImage{"module": {}, "script": {base: &memoryImage{}}} {
+		pageSize = 4 << 10
+		small := image.hotPages()
+
+		pageSize = 64 << 10
+		large := image.hotPages()
+
+		if small != 16*large {
+			t.Errorf("a %s keeps %d pages of 4 KiB, but %d pages of 64 KiB", name, small, large)
+		}
 	}
 }
 
@@ -152,11 +190,12 @@ func steadyMemory(t *testing.T) *mappedMemory {
 	}
 	runtime.LockOSThread() // a new thread has had no page fault, so this one is asked after it has written
 	defer runtime.UnlockOSThread()
-	m := newMappedMemory(t, &kernel{thisKernel().pageMap, func() int64 { return 1 }}, true)
+	m := newMappedMemory(t, &kernel{pageMap: thisKernel().pageMap, faults: func() int64 { return 1 }}, true)
 	m.call(3, 201)
 	if thisKernel().faults() == 0 {
 		t.Error("the kernel's count of page faults is not used")
 	}
+	must(t, fastResetError())
 	return m
 }
 
@@ -211,6 +250,21 @@ func TestPagesThatCallsNoLongerWriteAreReleased(t *testing.T) {
 	}
 	if !slices.Equal(m.written.pages, pagesAndCopies(3)) {
 		t.Errorf("pages %v", m.written.pages)
+	}
+}
+
+// Scripts share the memory that they have not changed.
+func TestScriptsNeedLittleMemory(t *testing.T) {
+	h := openHost(t)
+	var before int64
+	for i := range 20 {
+		h.runModule(transform(t, `return `+strings.Repeat("1+", i)+`1`), "", event("evt_1", data))
+		if i == 0 {
+			before = h.resident.Load()
+		}
+	}
+	if each := (h.resident.Load() - before) / 19; each > 1<<20 {
+		t.Errorf("a script needs %d KB", each>>10)
 	}
 }
 

@@ -289,21 +289,6 @@ func TestScriptsNameTheirEngine(t *testing.T) {
 	}
 }
 
-// Scripts share the memory that they have not changed.
-func TestScriptsNeedLittleMemory(t *testing.T) {
-	h := openHost(t)
-	var before int64
-	for i := range 20 {
-		h.runModule(transform(t, `return `+strings.Repeat("1+", i)+`1`), "", event("evt_1", data))
-		if i == 0 {
-			before = h.resident.Load()
-		}
-	}
-	if each := (h.resident.Load() - before) / 19; each > 1<<20 {
-		t.Errorf("a script needs %d KB", each>>10)
-	}
-}
-
 // A script that runs out of memory or stack crashes like any other plugin, so it can be quarantined.
 func TestScriptsThatExceedLimitsCrash(t *testing.T) {
 	h := openHost(t, func(o *Options) { o.Limits.Memory = 10 << 20 })

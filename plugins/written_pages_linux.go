@@ -2,6 +2,8 @@ package plugins
 
 import (
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"runtime"
 	"slices"
 	"sync"
@@ -76,6 +78,7 @@ func (w *writtenPages) readPageMap(mapping []byte) bool {
 type kernel struct {
 	pageMap int          // file with the state of this process's pages; -1: none
 	faults  func() int64 // returns the number of page faults of this thread; 0: unknown
+	missing error        // names the features that do not work; set by verified
 }
 
 var thisKernel = sync.OnceValue(func() *kernel {
@@ -83,8 +86,11 @@ var thisKernel = sync.OnceValue(func() *kernel {
 	if err != nil {
 		pageMap = -1
 	}
-	return kernel{pageMap, threadFaults}.verified()
+	return kernel{pageMap: pageMap, faults: threadFaults}.verified()
 })
+
+// fastResetError returns why memory is reset in a slower way than Linux usually allows, or nil.
+func fastResetError() error { return thisKernel().missing }
 
 func threadFaults() int64 {
 	var usage unix.Rusage
@@ -100,29 +106,42 @@ func (k kernel) verified() *kernel {
 	working := &kernel{pageMap: -1, faults: func() int64 { return 0 }}
 	image, err := mapImage(slices.Repeat([]byte{1}, 4*pageSize))
 	if err != nil {
+		working.missing = fmt.Errorf("create a file in memory (memfd_create): %w", err)
 		return working
 	}
 	defer image.free()
+
 	mapping, err := unix.Mmap(image.file, 0, 4*pageSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE)
 	if err != nil {
+		working.missing = fmt.Errorf("map a file in memory: %w", err)
 		return working
 	}
 	defer func() { _ = unix.Munmap(mapping) }()
+
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
+
 	// Page 0 is not used, page 1 is only read, page 2 is read and then written, and page 3 is only written.
-	value, counted := mapping[pageSize]+mapping[2*pageSize]+1, true
+	value := mapping[pageSize] + mapping[2*pageSize] + 1
+	counted := true
 	written := []int{2 * pageSize, 3 * pageSize}
 	for _, at := range written {
 		before := k.faults()
 		mapping[at] = value
 		counted = counted && k.faults() > before
 	}
+
 	if counted {
 		working.faults = k.faults
+	} else {
+		working.missing = errors.New("getrusage does not count page faults")
 	}
+
 	if w := (writtenPages{kernel: &k}); w.readPageMap(mapping) && slices.Equal(w.pages, written) {
 		working.pageMap = k.pageMap
+	} else {
+		working.missing = errors.Join(working.missing, errors.New("/proc/self/pagemap does not report written pages"))
 	}
+
 	return working
 }
