@@ -38,7 +38,7 @@ type completionCmd struct {
 func (completionCmd) Help() string {
 	return `To load the completions in every new shell:
 
-    echo 'source <(edgerelay completion bash)' >> ~/.bashrc
+    echo 'eval "$(edgerelay completion bash)"' >> ~/.bashrc
     echo 'source <(edgerelay completion zsh)' >> ~/.zshrc
     edgerelay completion fish > ~/.config/fish/completions/edgerelay.fish`
 }

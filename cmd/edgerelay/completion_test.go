@@ -54,7 +54,7 @@ func TestCompletionScripts(t *testing.T) {
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 	for shell, script := range map[string]string{
-		"bash": `source <(edgerelay completion bash); COMP_WORDS=(edgerelay webhooks ro); COMP_CWORD=2; _edgerelay; echo "${COMPREPLY[@]}"`,
+		"bash": `eval "$(edgerelay completion bash)"; COMP_WORDS=(edgerelay webhooks ro); COMP_CWORD=2; _edgerelay; echo "${COMPREPLY[@]}"`,
 		"zsh":  `compdef() { :; }; _describe() { echo ${candidates%%:*}; }; source <(edgerelay completion zsh); words=(edgerelay webhooks ro); CURRENT=3; _edgerelay`,
 		"fish": `edgerelay completion fish | source; complete -C 'edgerelay webhooks ro' | string replace -r '\t.*' ''`,
 	} {
