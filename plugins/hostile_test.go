@@ -229,7 +229,7 @@ func (th *testHost) attack(b *testing.B, bad *hostile) (took, stretch time.Durat
 func resident(b *testing.B) int64 {
 	text, err := os.ReadFile("/proc/self/statm")
 	if err != nil {
-		b.Fatal(err)
+		b.Skip("needs Linux:", err)
 	}
 	var size, pages int64
 	if _, err := fmt.Sscan(string(text), &size, &pages); err != nil {

@@ -10,8 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -22,7 +20,9 @@ func TestMain(m *testing.M) {
 		case "compile-plugin":
 			os.Exit(CompileChild())
 		case "test-killed": // for example by its limit of CPU time
-			_ = unix.Kill(os.Getpid(), unix.SIGKILL)
+			self, _ := os.FindProcess(os.Getpid())
+			_ = self.Kill()
+			time.Sleep(time.Minute) // the signal may arrive after Kill has returned
 		case "test-threads":
 			panic("failed to create new OS thread")
 		case "test-failed":

@@ -39,12 +39,26 @@ const evaluate = `async expression => {
   }
 }`
 
+// needNode skips the test unless Node.js is installed and one of its components has the given major version. Other
+// versions give other results.
+func needNode(t *testing.T, component, major string) {
+	t.Helper()
+
+	version, err := exec.CommandContext(t.Context(), "node", "--print", "process.versions."+component).Output()
+	if err != nil {
+		t.Skip("this test compares results with Node.js:", err)
+	}
+
+	if !strings.HasPrefix(string(version), major+".") {
+		t.Skipf("this test compares results with Node.js, and needs %s %s instead of %s", component, major, version)
+	}
+}
+
 // runNode runs a module in Node.js in UTC, and decodes its JSON output into result.
 func runNode(t *testing.T, module string, result any) {
 	t.Helper()
-	if _, err := exec.LookPath("node"); err != nil {
-		t.Skip("this test compares results with Node.js 20, which is not installed")
-	}
+	needNode(t, "node", "20")
+
 	var stderr bytes.Buffer
 	node := exec.CommandContext(t.Context(), "node", "--input-type=module")
 	node.Env = append(os.Environ(), "TZ=UTC", "LC_ALL=en_US.UTF-8")
@@ -61,6 +75,8 @@ func runNode(t *testing.T, module string, result any) {
 // throw an error whose name or message has TEXT.
 func TestExpressionsGiveTheResultsOfNode(t *testing.T) {
 	longtest.Skip(t)
+	needNode(t, "cldr", "48")
+
 	files, err := filepath.Glob(*expressionFiles)
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no files match %s: %v", *expressionFiles, err)

@@ -11,6 +11,7 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -31,6 +32,11 @@ func quoted(t *testing.T, text string) string {
 // A receiver has a private CA and requires a client certificate. A webhook with both reaches it, and responses never
 // contain the private key.
 func TestOwnAuthorityAndCertificate(t *testing.T) {
+	untrusted := "unknown authority"
+	if runtime.GOOS == "darwin" {
+		untrusted = "x509: " // the system verifies certificates, and has its own messages
+	}
+
 	servertest.Run(t, func(t *testing.T) {
 		rc := servertest.NewUnstartedServer(t, "127.0.0.1:0", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 		rc.Config.ErrorLog = log.New(io.Discard, "", 0)
@@ -54,7 +60,7 @@ func TestOwnAuthorityAndCertificate(t *testing.T) {
 			}
 		}
 		id := n.Must(t, 201, "POST", "/api/webhooks", hook("null")).Object(t)["id"].(string)
-		fails(id, "unknown authority")
+		fails(id, untrusted)
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"tls":{"ca":`+certificate+`}}`)
 		fails(id, "certificate required")
 		for parts, field := range map[string]string{
@@ -85,7 +91,7 @@ func TestOwnAuthorityAndCertificate(t *testing.T) {
 			t.Errorf("warns %s", a.Raw)
 		}
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"url":"`+rc.URL+`","tls":null}`)
-		fails(id, "unknown authority")
+		fails(id, untrusted)
 		n.Stop()
 		if strings.Contains(n.Log(), key[40:80]) {
 			t.Errorf("the log has the key")

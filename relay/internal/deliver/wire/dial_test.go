@@ -43,6 +43,8 @@ func TestPrivateAddressesAreNotDialled(t *testing.T) {
 }
 
 func TestAddressesAreTriedInOrder(t *testing.T) {
+	needLoopbackRange(t)
+
 	s := serve(t, answers(ok200))
 	// Nothing listens at 127.0.0.2 and .3; 10.0.0.1 is not allowed.
 	resolver := fakeResolver{

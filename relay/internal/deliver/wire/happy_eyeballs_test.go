@@ -12,9 +12,23 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
+// needLoopbackRange skips the test unless all of 127.0.0.0/8 is local. macOS has only 127.0.0.1, and connections to the
+// other addresses time out.
+func needLoopbackRange(t *testing.T) {
+	t.Helper()
+
+	l, err := net.Listen("tcp", "127.1.2.3:0")
+	if err != nil {
+		t.Skip("needs more loopback addresses than 127.0.0.1:", err)
+	}
+	l.Close()
+}
+
 // serveTwo starts servers on the same port of 127.0.0.1 and 127.0.0.2.
 func serveTwo(t *testing.T, first, second func(*peer)) (a, b *server) {
 	t.Helper()
+	needLoopbackRange(t)
+
 	for range 20 { // the port may be taken at the other address
 		a = serve(t, first)
 		l, err := net.Listen("tcp", "127.0.0.2:"+a.port)
@@ -27,6 +41,8 @@ func serveTwo(t *testing.T, first, second func(*peer)) (a, b *server) {
 }
 
 func TestNextAddressIsTriedAfterAFailedHandshake(t *testing.T) {
+	needLoopbackRange(t)
+
 	good, pool := secureServer(t, noChange)
 	port := port(t, good.Listener.Addr().String())
 	for name, script := range map[string]func(*peer){

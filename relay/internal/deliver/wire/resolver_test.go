@@ -132,6 +132,8 @@ func TestDeniedNameIsNotWaitedFor(t *testing.T) {
 
 // If the first addresses fail, addresses that arrive later are tried too.
 func TestLateAddressesAreTried(t *testing.T) {
+	needLoopbackRange(t)
+
 	v6 := serveIPv6(t)
 	for name, first := range map[string]string{"nothing listens": "127.0.0.9", "refused by the policy": "10.0.0.1"} {
 		t.Run(name, func(t *testing.T) {

@@ -178,9 +178,12 @@ func TestClientCertificateIsSentAfterARenegotiation(t *testing.T) {
 }
 
 func renegotiate(t *testing.T, clients *authority, ownCertificate, ownKey string) {
-	if _, err := exec.LookPath("openssl"); err != nil {
-		t.Skip("needs the openssl command as the receiver: Go's server does not renegotiate")
+	// LibreSSL, which macOS installs as openssl, and OpenSSL 1 lack this option.
+	help, _ := exec.Command("openssl", "s_server", "-help").CombinedOutput()
+	if !strings.Contains(string(help), "-client_renegotiation") {
+		t.Skip("needs OpenSSL 3 as the receiver, because Go's server does not renegotiate")
 	}
+
 	receivers := newAuthority(t)
 	certificate, key := receivers.issue("shop")
 	dir := t.TempDir()
