@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pb33f/libopenapi/datamodel"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
@@ -127,14 +128,23 @@ func (d *drift) compare(name string, to *route, item, operation object) {
 	}
 }
 
-// The document is valid according to the schema of OpenAPI 3.1 (https://spec.openapis.org/oas/3.1/schema/2022-10-07,
-// Apache 2.0).
+// The document is valid according to the JSON Schema of OpenAPI 3.1.
 func TestDocumentIsValidOpenAPI(t *testing.T) {
-	doc, _ := loadDocument(t)
-	s, err := jsonschema.NewCompiler().Compile("testdata/openapi-3.1.json")
+	metaSchema, err := jsonschema.UnmarshalJSON(strings.NewReader(datamodel.OpenAPI31SchemaData))
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	compiler := jsonschema.NewCompiler()
+	if err := compiler.AddResource("openapi.json", metaSchema); err != nil {
+		t.Fatal(err)
+	}
+	s, err := compiler.Compile("openapi.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	doc, _ := loadDocument(t)
 	if err := s.Validate(doc); err != nil {
 		t.Errorf("%#v", err)
 	}
