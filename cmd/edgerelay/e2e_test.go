@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -52,25 +54,38 @@ func python(module ...string) func(file, port string) []string {
 	}
 }
 
-// samples has the programs of the guide, in which only the port and the secret are changed, and two programs that
-// verify signatures with the published libraries.
+// fromFile returns the source of a program in testdata/receivers, which takes its port when it starts.
+func fromFile(name string) func(t *testing.T, port, secret string) string {
+	return func(t *testing.T, _, _ string) string { return readFile(t, name) }
+}
+
+// fromManual returns the source of a program in the manual. Only its port is changed.
+func fromManual(heading, language string) func(t *testing.T, port, secret string) string {
+	return func(t *testing.T, port, _ string) string {
+		program := servertest.CodeBlock(t, "relay/docs/receiving.md", heading, language, 0)
+		return strings.ReplaceAll(program, "3000", port)
+	}
+}
+
+var (
+	flask   = python("flask", "--app", "FILE", "run", "--port", "PORT")
+	uvicorn = python("uvicorn", "FILE:app", "--port", "PORT", "--log-level", "warning")
+)
+
 var samples = []sample{
-	{"express", "sample-express.js", "/webhooks/omni", func(t *testing.T, port, _ string) string {
-		return servertest.Swap(t, servertest.GuideBlock(t, "### Node.js (Express)", "javascript", 0), "3000", port)
-	}, node, 200},
-	{"express middleware", "sample-middleware.js", "/webhooks", func(t *testing.T, port, secret string) string {
-		// The guide shows only a part of the program. The rest is the same in every Express program.
-		part := servertest.Swap(t, servertest.GuideBlock(t, "#### Verifying the Signature", "javascript", 0), "YOUR_WEBHOOK_SECRET", "'"+secret+"'")
-		return "const app = require('express')();\napp.use(require('express').json());\n" + part + "app.listen(" + port + ");\n"
-	}, node, 200},
-	{"flask", "sample_flask.py", "/webhooks", func(t *testing.T, _, secret string) string {
-		return servertest.Swap(t, servertest.GuideBlock(t, "#### Verifying the Signature", "python", 0), "YOUR_SECRET", "'"+secret+"'")
-	}, python("flask", "--app", "FILE", "run", "--port", "PORT"), 200},
-	{"fastapi", "sample_fastapi.py", "/webhooks/omni", func(t *testing.T, _, secret string) string {
-		return servertest.Swap(t, servertest.GuideBlock(t, "### Python (FastAPI)", "python", 0), "your_webhook_secret", secret)
-	}, python("uvicorn", "FILE:app", "--port", "PORT", "--log-level", "warning"), 200},
-	{"standard webhooks for JavaScript", "sample-standard.js", "/webhooks", func(t *testing.T, _, _ string) string { return readFile(t, "standard.js") }, node, 204},
-	{"standard webhooks for Python", "sample_standard.py", "/webhooks", func(t *testing.T, _, _ string) string { return readFile(t, "standard.py") }, python("flask", "--app", "FILE", "run", "--port", "PORT"), 204},
+	// These verify in the same ways as receivers that were written for OmniSales.
+	{"express", "sample-express.js", "/webhooks", fromFile("omnisales_express.js"), node, 200},
+	{"flask", "sample_flask.py", "/webhooks", fromFile("omnisales_flask.py"), flask, 200},
+	{"fastapi", "sample_fastapi.py", "/webhooks", fromFile("omnisales_fastapi.py"), uvicorn, 200},
+
+	{"standard webhooks for JavaScript", "sample-standard.js", "/webhooks", fromFile("standard.js"), node, 204},
+	{"standard webhooks for Python", "sample_standard.py", "/webhooks", fromFile("standard.py"), flask, 204},
+
+	{"manual for Node.js", "sample.js", "/webhooks", fromManual("### Node.js", "javascript"), node, 204},
+	{"manual for Python", "sample.py", "/webhooks", fromManual("### Python", "python"), python("FILE"), 204},
+	{"manual for Express", "sample.js", "/webhooks", fromManual("### Node.js with Express", "javascript"), node, 204},
+	{"manual for Flask", "sample.py", "/webhooks", fromManual("### Python with Flask", "python"), python("FILE"), 204},
+	{"manual for FastAPI", "sample.py", "/webhooks", fromManual("### Python with FastAPI", "python"), uvicorn, 204},
 }
 
 // start runs the program until the test ends. Its output goes to the log of the test.
@@ -178,10 +193,21 @@ func TestSamplesVerifyWhatArrives(t *testing.T) {
 	}
 }
 
-// curl runs a command of the guide. Only the host is changed.
+// The type check is here and not among the linters, because it needs Flask and FastAPI.
+func TestPythonReceiversPassTheTypeCheck(t *testing.T) {
+	mypy := exec.Command("../../sdk/python/.venv/bin/mypy", "--strict", "--cache-dir", t.TempDir(),
+		"--python-executable", ".venv/bin/python", "omnisales_flask.py", "omnisales_fastapi.py")
+	mypy.Dir = receivers
+
+	if out, err := mypy.CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+}
+
+// curl runs a command of the manual. Only the host is changed.
 func curl(t *testing.T, n *child.Process, line string) map[string]any {
 	t.Helper()
-	line = servertest.Swap(t, line, "https://your-domain.com", n.URL)
+	line = servertest.Swap(t, line, "http://127.0.0.1:8080", n.URL)
 	out, err := exec.Command("bash", "-c", strings.Replace(line, "curl ", "curl -sS ", 1)).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s: %v: %s", line, err, out)
@@ -193,11 +219,19 @@ func curl(t *testing.T, n *child.Process, line string) map[string]any {
 	return got
 }
 
-// The curl commands of the guide work. TestGuideCreate and others check the responses.
-func TestGuideCurl(t *testing.T) {
+// The tests of the package api check the fields of the responses.
+func TestCurlCommandsOfTheOmniSalesPageWork(t *testing.T) {
 	n := startNode(t, t.TempDir())
-	made := curl(t, n, servertest.GuideBlock(t, "#### Via API", "bash", 0))["data"].(map[string]any)
-	test := curl(t, n, strings.ReplaceAll(servertest.GuideBlock(t, "### Using the API", "bash", 0), "{webhook_id}", made["id"].(string)))
+	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer receiver.Close()
+
+	command := func(i int, replacements ...string) string {
+		shown := servertest.CodeBlock(t, "relay/docs/omnisales.md", "## Creating a webhook", "sh", i)
+		return servertest.Swap(t, shown, replacements...)
+	}
+
+	created := curl(t, n, command(0, "https://warehouse.example", receiver.URL))["data"].(map[string]any)
+	test := curl(t, n, command(1, "$ID", created["id"].(string)))
 	if test["success"] != true {
 		t.Errorf("test: %v", test)
 	}

@@ -406,7 +406,7 @@ func (h *hostile) mutate(value any, depth int) any {
 		}
 		return out
 	case string:
-		if strings.HasPrefix(v, "https://your-app.com") {
+		if strings.HasPrefix(v, "https://your-app.com") || strings.HasSuffix(v, ".example/hooks") {
 			return "http://127.0.0.1:1/" // refuses connections immediately, without a DNS lookup
 		}
 	}

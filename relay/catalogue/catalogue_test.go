@@ -9,7 +9,7 @@ import (
 
 func TestTypes(t *testing.T) {
 	if n := len(AllBuiltIn()); n != 34 {
-		t.Fatalf("%d types, the guide has 34", n)
+		t.Fatalf("%d types, want 34", n)
 	}
 	name := regexp.MustCompile(`^[a-z]+\.[a-z_]+$`)
 	for _, ty := range append(AllBuiltIn()[:34:34], loadEmbedded().notices...) {
@@ -29,10 +29,30 @@ func TestTypes(t *testing.T) {
 	}
 }
 
-func TestSampleMatchesTheGuide(t *testing.T) {
-	got, _ := BuiltIn("product.inventory_low")
-	const want = `{"product_id":"prod_123","name":"Widget","sku":"WDG-001","price":49.99,"stock":5,"category":"Electronics","low_stock_threshold":10,"created_at":"2025-01-15T08:00:00Z","updated_at":"2025-01-16T10:33:00Z"}`
-	if string(got.Sample) != want {
-		t.Errorf("got %s", got.Sample)
+// Receivers that were written for OmniSales expect these fields, with values of these types.
+func TestSamplesHaveTheFieldsOfOmniSales(t *testing.T) {
+	key := regexp.MustCompile(`"(\w+)":`)
+	text := regexp.MustCompile(`"[^"]*"`)
+	number := regexp.MustCompile(`[\d.]+`)
+
+	for name, want := range map[string]string{
+		"order.created": "{order_id:text,customer_id:text,customer_email:text,customer_name:text,total:number," +
+			"currency:text,status:text,items:[{product_id:text,product_name:text,quantity:number,price:number}]," +
+			"shipping_address:text,payment_method:text,created_at:text,updated_at:text}",
+		"payment.received": "{payment_id:text,order_id:text,amount:number,currency:text,payment_method:text," +
+			"status:text,transaction_id:text,paid_at:text,created_at:text}",
+		"customer.created": "{customer_id:text,name:text,email:text,phone:text,address:text,tags:[text,text]," +
+			"created_at:text,updated_at:text}",
+		"product.inventory_low": "{product_id:text,name:text,sku:text,price:number,stock:number,category:text," +
+			"low_stock_threshold:number,created_at:text,updated_at:text}",
+	} {
+		builtIn, _ := BuiltIn(name)
+		shape := key.ReplaceAllString(string(builtIn.Sample), "$1:")
+		shape = text.ReplaceAllString(shape, "text")
+		shape = number.ReplaceAllString(shape, "number")
+
+		if shape != want {
+			t.Errorf("the sample of %s is\n%s, want\n%s", name, shape, want)
+		}
 	}
 }

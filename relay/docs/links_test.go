@@ -102,9 +102,6 @@ var address = regexp.MustCompile(`\]\([^)]*\)|https?://\S+`)
 // Lines are at most 120 characters, except in tables, code and addresses of links.
 func TestLineLengths(t *testing.T) {
 	for name, d := range readRepository(t) {
-		if name == "testdata/guide.md" { // not ours to change
-			continue
-		}
 		code := false
 		for i, line := range strings.Split(d.text, "\n") {
 			if strings.HasPrefix(strings.TrimSpace(line), "```") {

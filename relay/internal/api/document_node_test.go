@@ -104,10 +104,10 @@ func TestDocumentExamples(t *testing.T) {
 			}
 		}
 		walk("#", document.Root)
-		sent := words(servertest.GuideBlock(t, "#### Via API", "bash", 0))
-		shown, _ := document.At("#/paths/~1api~1webhooks/post/requestBody/content/application~1json/examples/guide/value")
-		if want, err := jsonschema.UnmarshalJSON(strings.NewReader(sent[len(sent)-1])); err != nil || !reflect.DeepEqual(shown, want) {
-			t.Errorf("the example is %v, the guide has %v: %v", shown, want, err)
+
+		shown, _ := document.At("#/paths/~1api~1webhooks/post/requestBody/content/application~1json/examples/orders/value")
+		if want, err := jsonschema.UnmarshalJSON(strings.NewReader(omniSalesWebhook(t))); err != nil || !reflect.DeepEqual(shown, want) {
+			t.Errorf("the example is %v, the manual has %v: %v", shown, want, err)
 		}
 		if checked < 40 {
 			t.Errorf("only %d examples found", checked)

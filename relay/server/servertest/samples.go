@@ -23,13 +23,10 @@ func ReadFile(t testing.TB, path string) string {
 	return string(text)
 }
 
-// Guide returns the OmniSales webhooks guide.
-func Guide(t testing.TB) string { return ReadFile(t, "testdata/guide.md") }
-
-// GuideBlock returns the n-th fenced block of a language under a heading of the guide.
-func GuideBlock(t testing.TB, heading, language string, n int) string {
+// CodeBlock returns the n-th fenced block of a language after a heading of a Markdown file, counting from 0.
+func CodeBlock(t testing.TB, path, heading, language string, n int) string {
 	t.Helper()
-	_, section, ok := strings.Cut(Guide(t), "\n"+heading+"\n")
+	_, section, ok := strings.Cut(ReadFile(t, path), "\n"+heading+"\n")
 	for range n + 1 {
 		if ok {
 			_, section, ok = strings.Cut(section, "```"+language+"\n")
@@ -37,7 +34,7 @@ func GuideBlock(t testing.TB, heading, language string, n int) string {
 	}
 	code, _, end := strings.Cut(section, "\n```")
 	if !ok || !end {
-		t.Fatalf("the guide has no %s block %d under %s", language, n, heading)
+		t.Fatalf("%s has no %s block %d under %s", path, language, n, heading)
 	}
 	return code + "\n"
 }

@@ -30,20 +30,20 @@ paths:
           application/json:
             schema: {$ref: '#/components/schemas/NewWebhook'}
             examples:
-              guide:
+              orders:
                 summary: Orders
                 value:
-                  name: Order Notifications
-                  url: https://your-app.com/webhooks/orders
-                  events: [order.created, order.updated, order.shipped]
-                  description: Receive order events in real-time
+                  name: Warehouse
+                  url: https://warehouse.example/hooks
+                  events: [order.created, order.cancelled]
+                  description: Prints packing slips
               whitelist:
                 summary: With allowed IP addresses
                 value:
-                  name: My Webhook
-                  url: https://your-app.com/webhook
+                  name: Accounting
+                  url: https://accounting.example/hooks
                   events: [order.created]
-                  ip_whitelist: [192.168.1.100, 203.0.113.0/24]
+                  ip_whitelist: [192.0.2.20, 198.51.100.0/24]
       responses:
         "201":
           description: The webhook with its secret.
@@ -54,16 +54,16 @@ paths:
                 success: true
                 data:
                   id: 550e8400-e29b-41d4-a716-446655440000
-                  name: Order Notifications
-                  url: https://your-app.com/webhooks/orders
+                  name: Warehouse
+                  url: https://warehouse.example/hooks
                   customer: null
                   format: json
                   method: POST
                   success: null
                   give_up: null
                   secret: whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw
-                  events: [order.created, order.updated, order.shipped]
-                  description: Receive order events in real-time
+                  events: [order.created, order.cancelled]
+                  description: Prints packing slips
                   is_active: true
                   paused: false
                   headers: {}
