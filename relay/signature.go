@@ -26,7 +26,7 @@ func (s *Signature) SecretIsRotated() bool {
 	return s != nil && s.Secret != nil && s.SecretEncoding != "hex"
 }
 
-// Defaults of requests to receivers, from the OmniSales webhook guide.
+// Defaults of requests to receivers. They are compatible with OmniSales (docs/omnisales.md).
 const (
 	DefaultUserAgent    = "OmniSales-Webhook/1.0"
 	DefaultHeaderPrefix = "X-Webhook-"

@@ -141,7 +141,7 @@ type Batch struct {
 // DefaultBatch has the default limits of a batch. MaxBytes is the largest body that Express accepts by default.
 var DefaultBatch = Batch{MaxEvents: 100, MaxBytes: 100 << 10, MaxWaitMs: 1000}
 
-// DefaultRetry is the schedule that the OmniSales webhook guide promises: 1 s, 2 s, 4 s, … at most 60 s.
+// DefaultRetry is the schedule of OmniSales (docs/omnisales.md): 1 s, 2 s, 4 s, … at most 60 s.
 var DefaultRetry = Retry{InitialDelayMS: 1000, MaxDelayMS: 60_000, Multiplier: 2}
 
 // Defaults of a webhook.

@@ -159,7 +159,7 @@ func (ty *Types) Hidden(tenant uint32, name string) bool {
 }
 
 // List returns at most limit types of a tenant, starting after the type with the given name, or with the first if it is
-// "". Built-in types and their replacements come first, in the order of the guide, then the others, sorted by name.
+// "". Built-in types and their replacements come first, in their fixed order, then the others, sorted by name.
 func (ty *Types) List(tenant uint32, after string, limit int) (page []*Type) {
 	ty.mu.RLock()
 	defer ty.mu.RUnlock()

@@ -39,7 +39,7 @@ func (e *embedded) read(source []byte) (types []*Type) {
 	return types
 }
 
-// AllBuiltIn returns the built-in types in the order of the guide. Callers must not change the slice.
+// AllBuiltIn returns the built-in types in the order of types.json. Callers must not change the slice.
 func AllBuiltIn() []*Type { return loadEmbedded().all }
 
 // BuiltIn returns the built-in type or system event with the given name.

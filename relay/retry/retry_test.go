@@ -8,7 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-func TestBackoffFollowsTheGuide(t *testing.T) {
+func TestBackoffFollowsTheOmniSalesSchedule(t *testing.T) {
 	want := []time.Duration{1, 2, 4, 8, 16, 32, 60, 60}
 	for i, w := range want {
 		if got := Backoff(relay.DefaultRetry, i+1, 0.5); got != w*time.Second {

@@ -25,7 +25,8 @@ const (
 	MaxJitter     = 1
 )
 
-// Guide is the default schedule of new webhooks. A node can be configured with another default.
+// Guide is the preset "guide": the schedule of OmniSales, and the default of new webhooks. A node can be configured
+// with another default.
 var Guide = Schedule{relay.DefaultMaxRetries, relay.DefaultRetry}
 
 // Preset is a schedule with a name.

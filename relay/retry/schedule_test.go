@@ -29,7 +29,7 @@ func TestPresetsLastAsTheirNamesSay(t *testing.T) {
 	}
 }
 
-// Every preset except the guide's must have an attempt soon after a restart of 10 s, or of a minute, so that a receiver
+// Every preset except "guide" must have an attempt soon after a restart of 10 s, or of a minute, so that a receiver
 // which is back does not wait for hours.
 func TestLongPresetsOutlastADeploy(t *testing.T) {
 	for _, p := range Presets[1:] {

@@ -17,7 +17,7 @@ func ExampleVerifier() {
 		return
 	}
 	v := webhook.Verifier{Secrets: []*webhook.Secret{secret}}
-	http.HandleFunc("POST /webhooks/omni", func(w http.ResponseWriter, r *http.Request) {
+	http.HandleFunc("POST /webhooks", func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 1<<20))
 		if err == nil {
 			err = v.Verify(r.Header, body)

@@ -31,7 +31,7 @@ test('a test with a past event shows what the plugin changes', async ({page, nod
   const event = await node.publish('order.created', {email: 'ada@shop.example'});
   await page.goto('/webhooks/plugins/redact');
   await expect(page.getByText('Usage of the latest version')).toBeVisible();
-  await expect(page.getByRole('link', {name: 'Order Notifications'})).toBeVisible();
+  await expect(page.getByRole('link', {name: 'Order fulfilment'})).toBeVisible();
   await page.getByLabel('or a past event').fill('evt_none');
   await page.getByRole('button', {name: 'Run'}).click();
   await expect(page.getByRole('alert')).toBeVisible();

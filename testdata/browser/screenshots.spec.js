@@ -99,7 +99,7 @@ test('drawers, dialogs and results open', {tag: '@screenshots'}, async ({page, n
   // In a low window the form is scrolled down. The page with the secret must start at its top.
   await page.setViewportSize({width: 1280, height: 500});
   await page.goto(pages.create);
-  await fillNewWebhook(page, 'Order Notifications', 'https://your-app.com/webhooks/orders');
+  await fillNewWebhook(page, 'Order fulfilment', 'https://your-app.com/webhooks/orders');
   await page.getByRole('button', {name: 'Create Webhook'}).click();
   await expect(page.locator('[data-secret]')).toBeVisible();
   await expect(page.locator('h1')).toBeInViewport({ratio: 1});

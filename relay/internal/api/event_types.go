@@ -27,7 +27,7 @@ func (h eventTypeHandler) typeJSON(t *catalogue.Type) eventTypeJSON {
 	return eventTypeJSON{t, builtIn && (!t.Custom || !h.opt.KeyStore.SettingsOf(h.tenant).NoBuiltInTypes)}
 }
 
-// list lists the built-in types in the order of the guide, then the tenant's own, sorted by name.
+// list lists the built-in types in their fixed order, then the tenant's own, sorted by name.
 func (h eventTypeHandler) list() error {
 	read := func(after string, limit int) []*catalogue.Type {
 		return h.eventTypes().types.List(h.tenant, after, limit)

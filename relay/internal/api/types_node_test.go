@@ -129,7 +129,7 @@ func TestEventTypeMistakes(t *testing.T) {
 	})
 }
 
-// The list has the built-in types in the order of the guide, then the custom types by name. Its pages lose and repeat
+// The list has the built-in types in their fixed order, then the custom types by name. Its pages lose and repeat
 // nothing while types are added and deleted.
 func TestEventTypePages(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {

@@ -15,13 +15,13 @@ import (
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
-// Creating, reading, changing and deleting a webhook works as the guide describes.
+// A webhook can be created, read, changed and deleted.
 func TestWebhookLife(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		created := n.Must(t, 201, "POST", "/api/webhooks", `{"name":"Order Notifications","url":"https://your-app.com/webhooks/orders","events":["order.created","order.updated","order.shipped"],"description":"Receive order events in real-time"}`)
+		created := n.Must(t, 201, "POST", "/api/webhooks", `{"name":"Warehouse","url":"https://warehouse.example/hooks","events":["order.created","order.updated","order.shipped"],"description":"Prints packing slips"}`)
 		w := created.Object(t)
-		for field, want := range map[string]any{"name": "Order Notifications", "url": "https://your-app.com/webhooks/orders", "is_active": true, "status": "active", "timeout_seconds": 30.0, "max_retries": 3.0} {
+		for field, want := range map[string]any{"name": "Warehouse", "url": "https://warehouse.example/hooks", "is_active": true, "status": "active", "timeout_seconds": 30.0, "max_retries": 3.0} {
 			if w[field] != want {
 				t.Errorf("%s is %v, want %v", field, w[field], want)
 			}

@@ -245,7 +245,7 @@ func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 	return nil
 }
 
-// expressLimit is the default body limit of express.json(), which the guide uses. Receivers respond with 413 to larger
+// expressLimit is the default body limit of express.json(), which many receivers keep. They respond with 413 to larger
 // bodies.
 const expressLimit = 100 << 10
 

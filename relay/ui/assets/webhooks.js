@@ -242,7 +242,7 @@ const Skeleton = () => html`<div class="panel skeleton" role="status" aria-label
   ${Array.from({length: 8}, () => html`<div><${Bar}/><${Bar}/><${Bar}/></div>`)}</div>`;
 
 const example = {
-  name: 'Order Notifications',
+  name: 'Order fulfilment',
   url: 'https://your-app.com/webhooks/orders',
   events: ['*'], // a tenant may not have the built-in types
 };

@@ -154,9 +154,10 @@ func verifyBoth(secret *webhook.Secret, h http.Header, body []byte) error {
 	if err := v.Verify(h, body); err != nil {
 		return fmt.Errorf("webhook-signature: %w", err)
 	}
-	guide := h.Clone()
-	guide.Del("webhook-signature")
-	if err := v.Verify(guide, body); err != nil {
+
+	withoutStandard := h.Clone()
+	withoutStandard.Del("webhook-signature")
+	if err := v.Verify(withoutStandard, body); err != nil {
 		return fmt.Errorf("X-Webhook-Signature: %w", err)
 	}
 	return nil

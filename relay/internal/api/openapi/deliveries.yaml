@@ -135,7 +135,7 @@ paths:
                 - {anyOf: [{required: [since]}, {required: [until]}]}
                 - {required: [all], properties: {all: {const: true}}}
             examples:
-              guide: {summary: One, value: {failure_id: fail_abc123}}
+              one: {summary: One, value: {failure_id: fail_7c41e9}}
               range: {summary: A time, value: {since: '2025-01-16T10:30:00Z', until: 1737023400}}
               all: {summary: Everything, value: {all: true}}
               kind: {summary: Some types, value: {all: true, event: order.*}}
@@ -599,7 +599,7 @@ components:
       required: [id, event_id, event, webhook_id, webhook_name, attempts, last_response_code, last_error, status, payload, created_at, failed_at]
       additionalProperties: false
       properties:
-        id: {type: string, pattern: '^fail_', examples: [fail_abc123]}
+        id: {type: string, pattern: '^fail_', examples: [fail_7c41e9]}
         event_id: {type: string}
         ordering_key: {type: string, description: "The event's ordering key, if it has one."}
         event: {type: string}

@@ -1,4 +1,4 @@
-// The steps that the guide describes under "Via Admin UI".
+// The basic tasks with a webhook: create, test, replay, rotate the secret, and delete.
 import {expectAccessible} from './fixtures/axe.js';
 import {expectLive, saveSettings} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
@@ -15,7 +15,7 @@ test('the first webhook is created, and its secret is shown once', async ({page,
     await expect(page.getByText(error)).toBeVisible();
   }
   await expect(page.getByLabel('Name')).toBeFocused();
-  await page.getByLabel('Name').fill('Order Notifications');
+  await page.getByLabel('Name').fill('Order fulfilment');
   await page.getByLabel('URL').fill(receiver.url);
   await page.getByLabel('Search event types').fill('order');
   await page.getByLabel('All order events').check();
@@ -31,9 +31,9 @@ test('the first webhook is created, and its secret is shown once', async ({page,
   }
   await expectAccessible(page);
   await page.getByRole('link', {name: 'I have saved the secret'}).click();
-  await expect(page.getByRole('heading', {name: 'Order Notifications'})).toBeVisible();
+  await expect(page.getByRole('heading', {name: 'Order fulfilment'})).toBeVisible();
   await page.goto('/webhooks');
-  await expect(page.getByRole('link', {name: 'Order Notifications'})).toBeVisible();
+  await expect(page.getByRole('link', {name: 'Order fulfilment'})).toBeVisible();
   expect(await page.content()).not.toContain(secret);
 });
 
