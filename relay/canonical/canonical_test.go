@@ -241,7 +241,7 @@ func FuzzEachMember(f *testing.F) {
 	})
 }
 
-// order returns an order.created event with the given number of items. 11 items make a kilobyte.
+// order returns the order.created event of the guide with the given number of items. 11 items make a kilobyte.
 func order(items int) []byte {
 	var b bytes.Buffer
 	b.WriteString(`{"order_id":"ord_789","customer_id":"cus_456","customer_email":"customer@example.com","total":99.99,"currency":"USD","items":[`)
@@ -249,7 +249,7 @@ func order(items int) []byte {
 		if i > 0 {
 			b.WriteByte(',')
 		}
-		b.WriteString(`{"product_id":"prod_204","product_name":"Teapot","quantity":2,"price":49.99}`)
+		b.WriteString(`{"product_id":"prod_123","product_name":"Widget","quantity":2,"price":49.99}`)
 	}
 	b.WriteString(`],"created_at":"2025-01-16T10:30:00Z"}`)
 	return b.Bytes()

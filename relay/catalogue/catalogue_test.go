@@ -2,6 +2,7 @@ package catalogue
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay/canonical"
@@ -53,6 +54,20 @@ func TestSamplesHaveTheFieldsOfOmniSales(t *testing.T) {
 
 		if shape != want {
 			t.Errorf("the sample of %s is\n%s, want\n%s", name, shape, want)
+		}
+	}
+}
+
+// Users' test cases for plugins run on the samples, and expect their values.
+func TestSamplesKeepTheirValues(t *testing.T) {
+	for name, want := range map[string]string{
+		"order.created":         `"product_name":"Widget"`,
+		"customer.created":      `"name":"John Doe"`,
+		"product.inventory_low": `"price":49.99,"stock":5`,
+	} {
+		builtIn, _ := BuiltIn(name)
+		if !strings.Contains(string(builtIn.Sample), want) {
+			t.Errorf("the sample of %s lacks %s", name, want)
 		}
 	}
 }

@@ -169,7 +169,7 @@ func TestCostOfAnEventIsLimited(t *testing.T) {
 }
 
 func BenchmarkMatch(b *testing.B) {
-	data := []byte(`{"order_id":"ord_789","customer_id":"cus_456","customer_email":"customer@example.com","total":99.99,"items":[` + strings.TrimSuffix(strings.Repeat(`{"product_id":"prod_204","product_name":"Teapot","quantity":2,"price":49.99},`, 10), ",") + `]}`)
+	data := []byte(`{"order_id":"ord_789","customer_id":"cus_456","customer_email":"customer@example.com","total":99.99,"items":[` + strings.TrimSuffix(strings.Repeat(`{"product_id":"prod_123","product_name":"Widget","quantity":2,"price":49.99},`, 10), ",") + `]}`)
 	f, err := Compile(`event == "order.created" && data.total > 50`)
 	if err != nil {
 		b.Fatal(err)

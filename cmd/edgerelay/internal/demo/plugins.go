@@ -36,7 +36,7 @@ func (d *demo) plugins(ctx context.Context) error {
 	}
 	fmt.Println("\nA customer with an email, and orders of 20, 99.99 and 2500")
 	for _, e := range []client.NewEvent{
-		{Event: "customer.updated", Data: json.RawMessage(`{"customer_id":"cus_456","name":"Mia Lund","email":"lund@example.com","phone":"+15035550142"}`)},
+		{Event: "customer.updated", Data: json.RawMessage(`{"customer_id":"cus_456","name":"John Doe","email":"john@example.com","phone":"+1234567890"}`)},
 		{Event: "order.updated", Data: json.RawMessage(`{"order_id":"ord_1","total":20}`)},
 		{Event: "order.updated", Data: json.RawMessage(`{"order_id":"ord_2","total":99.99}`)},
 		{Event: "order.updated", Data: json.RawMessage(`{"order_id":"ord_3","total":2500}`)},
@@ -56,7 +56,7 @@ func (d *demo) plugins(ctx context.Context) error {
 		seen[h.hook] = append(seen[h.hook], data)
 		d.expect(h.fault == nil, "%s: %v", h.hook, h.fault)
 	}
-	d.expect(fmt.Sprint(seen["private"]) == `[{"customer_id":"cus_456","name":"Mia Lund","email":"[redacted]","phone":"[redacted]"}]`, "private saw %v", seen["private"])
+	d.expect(fmt.Sprint(seen["private"]) == `[{"customer_id":"cus_456","name":"John Doe","email":"[redacted]","phone":"[redacted]"}]`, "private saw %v", seen["private"])
 	d.expect(fmt.Sprint(seen["large"]) == `[{"order_id":"ord_3","total":2500}]`, "large saw %v", seen["large"])
 	return d.filtered(ctx)
 }
