@@ -39,7 +39,7 @@ func TestOutboxExampleIsValid(t *testing.T) {
 }
 
 func TestOutboxExampleHasTheManualsTrigger(t *testing.T) {
-	_, trigger, _ := strings.Cut(read(t, "../../relay/docs/outbox.md"), "```sql\nCREATE FUNCTION")
+	_, trigger, _ := strings.Cut(read(t, "../../relay/docs/outbox.md"), "```sql\nCREATE OR REPLACE FUNCTION")
 	trigger, _, found := strings.Cut(trigger, "```")
 	if !found || !strings.HasSuffix(read(t, "compose/outbox/shop.sql"), trigger) {
 		t.Error("compose/outbox/shop.sql must end with the trigger for PostgreSQL from relay/docs/outbox.md")

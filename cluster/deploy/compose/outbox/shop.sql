@@ -5,23 +5,35 @@ CREATE TABLE orders (
 );
 
 -- The trigger from the manual's page "Events from your database".
-CREATE FUNCTION publish_order() RETURNS trigger LANGUAGE plpgsql
-SECURITY DEFINER SET search_path = public, pg_temp -- the schema of edgerelay_outbox
+CREATE OR REPLACE FUNCTION publish_order() RETURNS trigger LANGUAGE plpgsql
+SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-    new_values jsonb := to_jsonb(NEW);
-    old_values jsonb;
+    hidden text[] := '{}'; -- columns that receivers must not see, such as '{card_token,notes}'
+
+    -- PostgreSQL can store escapes in json that it can't read, such as \u0000. A slash masks them until the insert.
+    new_row json := replace(replace(to_json(NEW)::text, E'\\/', E'\\//'), E'\\u', E'\\/u');
+    old_row json := replace(replace(to_json(OLD)::text, E'\\/', E'\\//'), E'\\u', E'\\/u');
+    event_type text := 'order.created';
+    event_data text;
+    previous text;
 BEGIN
-    IF TG_OP = 'INSERT' THEN
-        INSERT INTO edgerelay_outbox (event, ordering_key, data) VALUES ('order.created', NEW.id, new_values);
-        RETURN NULL;
+    SELECT json_object_agg(key, value) INTO event_data FROM json_each(new_row) WHERE key <> ALL (hidden);
+
+    IF TG_OP = 'UPDATE' THEN
+        SELECT json_object_agg(key, old_value) INTO previous
+        FROM ROWS FROM (json_each(old_row), json_each(new_row)) AS pair (key, old_value, new_key, new_value)
+        WHERE key <> ALL (hidden) AND old_value::text <> new_value::text;
+        IF previous IS NULL THEN
+            RETURN NULL;
+        END IF;
+
+        event_type := 'order.updated';
+        event_data := left(event_data, -1) || ', "previous": ' || previous || '}';
     END IF;
-    SELECT jsonb_object_agg(key, value) INTO old_values
-    FROM jsonb_each(to_jsonb(OLD)) WHERE value <> new_values -> key;
-    IF old_values IS NOT NULL THEN
-        INSERT INTO edgerelay_outbox (event, ordering_key, data)
-        VALUES ('order.updated', NEW.id, new_values || jsonb_build_object('previous', old_values));
-    END IF;
+
+    INSERT INTO public.edgerelay_outbox (event, ordering_key, data) -- with the schema of your outbox
+    VALUES (event_type, NEW.id, replace(event_data, E'\\/', E'\\')::json);
     RETURN NULL;
 END $$;
 

@@ -40,11 +40,21 @@ func TestOutbox(t *testing.T) {
 			"mistakes name their remedy":                 testMistakes,
 			"metrics while the cluster is away":          testMetrics,
 			"many rows are refused at once":              testManyRefusedRows,
+			"application gets its own id":                testOwnID,
+			"concurrent changes keep their order":        testConcurrentChanges,
+			"key with a backslash is accepted":           testKeyWithBackslash,
 		}
 		if server.Kind == "postgres" {
+			tests["lastval stays undefined"] = testUndefinedLastval
+			tests["serializable writers don't conflict"] = testSerializableWriters
+			tests["any json is published unchanged"] = testAnyJSON
+			tests["hidden columns are not published"] = testHiddenColumns
+			tests["earlier outbox is read and upgraded"] = testEarlierOutbox
 			tests["other encodings block nothing"] = testEncodings
 			tests["other users cannot use the trigger"] = testForeignTrigger
 		} else {
+			tests["ids of any type are published"] = testTypesOfIDs
+			tests["unusable column fails no write"] = testUnusableColumn
 			tests["triggers cause no deadlock"] = testTriggerLocksNothing
 			tests["commit without an answer is given up"] = testSilentCommit
 		}
@@ -60,7 +70,11 @@ func TestOutbox(t *testing.T) {
 // createOrders creates a table of orders with the triggers of the manual.
 func (s *shop) createOrders() {
 	s.exec("CREATE TABLE orders (id bigint PRIMARY KEY, status text, total decimal(10, 2))")
-	withoutDelimiter := strings.NewReplacer("DELIMITER //", "", "DELIMITER ;", "", "//", ";") // a command of the client mysql
+	s.createTriggers()
+}
+
+func (s *shop) createTriggers() {
+	withoutDelimiter := strings.NewReplacer("DELIMITER //", "", "DELIMITER ;", "", "//\n", ";\n") // a command of the client mysql
 	s.exec(strings.TrimSpace(withoutDelimiter.Replace(s.fromTheManual(s.pick("PostgreSQL", "MySQL and MariaDB")))))
 }
 
@@ -106,6 +120,13 @@ func testColumns(s *shop) {
 	if got := fmt.Sprintln(e["ordering_key"], e["customer"], e["channels"]); got != "Ö? cus_1 [eu us]\n" {
 		s.Error(got)
 	}
+}
+
+func testKeyWithBackslash(s *shop) {
+	const data = `{"CORP\\udo":1}`
+	s.must(s.db.Exec("INSERT INTO edgerelay_outbox (event, data) VALUES ('order.created', "+s.pick("$1)", "?)"), data))
+	s.start()
+	s.wantData(data)
 }
 
 func testImpossibleTime(s *shop) {
@@ -169,7 +190,7 @@ func testLostAnswer(s *shop) {
 func testReusedPosition(s *shop) {
 	s.insertMany(1, "NULL, NULL, '{}'")
 	s.intercept(func() {
-		s.exec("TRUNCATE edgerelay_outbox" + s.pick(" RESTART IDENTITY", ""))
+		s.exec("TRUNCATE edgerelay_outbox" + s.pick("; ALTER SEQUENCE edgerelay_outbox_position RESTART", ""))
 		s.insertMany(1, "NULL, NULL, '{}'")
 	})
 	s.received(2)

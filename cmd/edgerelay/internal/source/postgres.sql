@@ -1,6 +1,37 @@
 -- The outbox of edgerelay, for PostgreSQL 12 or later. Insert a row in the transaction of the change that it is about.
+-- You can run this file again. It then updates the tables of an earlier version, and keeps their rows.
+CREATE SEQUENCE IF NOT EXISTS edgerelay_outbox_position MINVALUE 0;
+
+DO $create$
+DECLARE
+    own_path text := current_setting('search_path');
+BEGIN
+    PERFORM set_config('search_path', format('%I, pg_temp', current_schema()), true);
+
+    -- Returns the position of a new row. It doesn't call nextval, because that changes lastval(), from which
+    -- applications read the ids of their own rows.
+    CREATE OR REPLACE FUNCTION edgerelay_outbox_next_position() RETURNS bigint LANGUAGE plpgsql
+    SECURITY DEFINER SET search_path FROM CURRENT SET lock_timeout = 0
+    AS $$
+    DECLARE
+        counter regclass := 'edgerelay_outbox_position';
+        next_position bigint;
+    BEGIN
+        PERFORM pg_advisory_xact_lock(x'65646765'::integer, counter::integer); -- "edge" in ASCII
+        SELECT setval(counter, last_value + 1) INTO next_position FROM edgerelay_outbox_position;
+
+        -- Rolling back this block releases the lock now instead of at the commit. It doesn't undo setval.
+        RAISE SQLSTATE 'ER001';
+    EXCEPTION WHEN SQLSTATE 'ER001' THEN
+        RETURN next_position;
+    END $$;
+    GRANT EXECUTE ON FUNCTION edgerelay_outbox_next_position TO PUBLIC;
+
+    PERFORM set_config('search_path', own_path, true);
+END $create$;
+
 CREATE TABLE IF NOT EXISTS edgerelay_outbox (
-    position     bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    position     bigint PRIMARY KEY DEFAULT edgerelay_outbox_next_position(),
     created_at   timestamptz NOT NULL DEFAULT clock_timestamp() CHECK (isfinite(created_at)),
     event        text NOT NULL, -- the event type, such as order.created
     data         json NOT NULL, -- an object
@@ -12,6 +43,22 @@ CREATE TABLE IF NOT EXISTS edgerelay_outbox (
     -- Deleted rows slow the reader until they are vacuumed. Truncating the file would block inserts for a moment.
     autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 1000, vacuum_truncate = false
 );
+
+-- In an outbox from before version 0.4.0, position is an identity column.
+DO $$
+BEGIN
+    IF EXISTS (
+        SELECT FROM pg_attribute
+        WHERE attrelid = 'edgerelay_outbox'::regclass AND attname = 'position' AND attidentity <> ''
+    ) THEN
+        SET LOCAL lock_timeout = '2s'; -- new inserts wait behind this lock
+        LOCK TABLE edgerelay_outbox;
+
+        PERFORM setval('edgerelay_outbox_position', nextval(pg_get_serial_sequence('edgerelay_outbox', 'position')));
+        ALTER TABLE edgerelay_outbox ALTER position DROP IDENTITY;
+        ALTER TABLE edgerelay_outbox ALTER position SET DEFAULT edgerelay_outbox_next_position();
+    END IF;
+END $$;
 
 -- Rows that edgerelay has refused. `edgerelay source postgres --retry-refused` publishes them again.
 CREATE TABLE IF NOT EXISTS edgerelay_outbox_refused (

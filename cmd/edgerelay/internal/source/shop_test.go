@@ -111,6 +111,16 @@ func (s *shop) wantIDs(want ...string) {
 	}
 }
 
+// wantData checks that the receiver gets events with this data, in this order.
+func (s *shop) wantData(want ...string) {
+	s.Helper()
+	for i, e := range s.received(len(want)) {
+		if i >= len(want) || string(e.Data) != want[i] {
+			s.Errorf("event %d has the data %s, want these: %s", i, e.Data, want)
+		}
+	}
+}
+
 // waitForMetric waits until a reader with --metrics-addr has a line that starts with edgerelay_source_ and a pattern.
 func (s *shop) waitForMetric(r *running, pattern string) {
 	s.Helper()
