@@ -140,13 +140,28 @@ func (p *parser) unit(at int) (rune, bool) {
 
 var errLoneSurrogate = errors.New("has a key with half a character (a lone surrogate)")
 
+// HasLoneSurrogate reports whether JSON in canonical form has half of a surrogate pair, which a Go string cannot hold.
+func HasLoneSurrogate(text []byte) bool {
+	for i := 0; i < len(text); i++ {
+		if text[i] != '\\' {
+			continue
+		}
+
+		i++ // the escaped character may be another backslash
+		if bytes.HasPrefix(text[i:], []byte("ud")) {
+			return true
+		}
+	}
+	return false
+}
+
 // unquote returns the value of a canonical JSON string.
 func unquote(quoted []byte) (string, error) {
 	inner := quoted[1 : len(quoted)-1]
 	if bytes.IndexByte(inner, '\\') < 0 {
 		return string(inner), nil
 	}
-	if bytes.Contains(inner, []byte(`\ud`)) {
+	if HasLoneSurrogate(inner) {
 		return "", errLoneSurrogate
 	}
 	var s string

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -35,36 +36,65 @@ var unaudited = []string{"id", "prefix", "custom", "status", "status_reason", "n
 
 func valuesOf(object any) map[string]string {
 	values := map[string]string{}
-	text, err := json.Marshal(object)
-	if err != nil {
-		return values
-	}
-	if text, _, err = canonical.Append(nil, text); err != nil {
-		return values
-	}
 	put := func(path string, raw []byte) {
-		value := string(raw)
-		if raw[0] == '"' {
-			_ = json.Unmarshal(raw, &value) // cannot fail: it was encoded above
+		var value string
+		if json.Unmarshal(raw, &value) != nil { // it is not a string or null
+			value = string(raw)
 		}
-		if value != "" && value != "null" && value != "[]" && value != "{}" {
+		if value != "" && value != "[]" && value != "{}" {
 			values[path] = value
 		}
 	}
-	_ = canonical.EachMember(text, func(key string, raw []byte) error {
-		if slices.Contains(unaudited, key) {
-			return nil
+
+	for name, raw := range encodedFields(object) {
+		if slices.Contains(unaudited, name) {
+			continue
 		}
-		if raw[0] != '{' {
-			put(key, raw)
-			return nil
+
+		members, ok := splitObject(raw)
+		if !ok {
+			put(name, raw)
 		}
-		return canonical.EachMember(raw, func(inner string, raw []byte) error {
-			put(key+"."+inner, raw)
-			return nil
-		})
-	})
+		for key, raw := range members {
+			put(name+"."+key, raw)
+		}
+	}
 	return values
+}
+
+// encodedFields returns the JSON of each field of a response's struct. If the struct can't be encoded, the only field
+// is "error", so that the list of changes shows the reason.
+func encodedFields(object any) (fields map[string]json.RawMessage) {
+	var text bytes.Buffer
+	e := json.NewEncoder(&text)
+	e.SetEscapeHTML(false)
+
+	err := e.Encode(object)
+	if err == nil {
+		err = json.Unmarshal(text.Bytes(), &fields)
+	}
+	if err != nil {
+		return map[string]json.RawMessage{"error": canonical.AppendString(nil, err.Error())}
+	}
+	return fields
+}
+
+// splitObject returns all members of a JSON object. ok is false for other values, and for an object with a key that a
+// Go string can't hold. Callers compare such a value as a whole, because an error would prevent its correction.
+func splitObject(raw []byte) (members map[string][]byte, ok bool) {
+	if raw[0] != '{' {
+		return nil, false
+	}
+
+	members = map[string][]byte{}
+	err := canonical.EachMember(raw, func(key string, raw []byte) error {
+		members[key] = raw
+		return nil
+	})
+	if err != nil {
+		return nil, false
+	}
+	return members, true
 }
 
 // changesOf returns the fields that differ between two records, within the limits of an audit record.

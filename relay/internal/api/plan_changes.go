@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/canonical"
 )
 
 // maxPlanPath is the length of a path below which a plan shows no single fields.
@@ -18,36 +17,40 @@ const maxPlanPath = 100
 // value from a missing one.
 func exactValuesOf(object any) map[string]string {
 	values := map[string]string{}
-	var add func(path string, raw []byte) error
-	add = func(path string, raw []byte) error {
-		empty := string(raw) == "null" || string(raw) == "{}"
-		// The order of keys matters in samples and configs, because it reaches receivers.
-		whole := path == "sample" || strings.HasSuffix(path, "].config") || len(path) > maxPlanPath
-		switch {
-		case slices.Contains(setByGateway, path), path == "secret":
-		case string(raw) == "null" && !strings.HasPrefix(path, "schema."), empty && path == "headers":
-		case path == "plugins":
-			i := -1
-			return canonical.EachElement(raw, func(raw []byte) error {
-				i++
-				return add(fmt.Sprintf("plugins[%d]", i), raw)
-			})
-		case raw[0] == '{' && !empty && !whole:
-			return canonical.EachMember(raw, func(key string, raw []byte) error {
-				return add(strings.TrimPrefix(path+"."+key, "."), raw)
-			})
-		default:
-			values[path] = string(raw)
+	for name, raw := range encodedFields(object) {
+		noHeaders := name == "headers" && string(raw) == "{}"
+		if !slices.Contains(setByGateway, name) && name != "secret" && !noHeaders {
+			addExactValues(values, name, raw)
 		}
-		return nil
-	}
-	var text strings.Builder
-	e := json.NewEncoder(&text)
-	e.SetEscapeHTML(false)
-	if e.Encode(object) == nil {
-		_ = add("", []byte(text.String())) // cannot fail: it was encoded above
 	}
 	return values
+}
+
+// addExactValues adds the parts of a JSON value to values, or the whole value if it can't be split.
+func addExactValues(values map[string]string, path string, raw []byte) {
+	if string(raw) == "null" && !strings.HasPrefix(path, "schema.") {
+		return
+	}
+
+	var chain []json.RawMessage
+	if path == "plugins" && json.Unmarshal(raw, &chain) == nil {
+		for i, plugin := range chain {
+			addExactValues(values, fmt.Sprintf("plugins[%d]", i), plugin)
+		}
+		return
+	}
+
+	// The order of keys in samples and configs reaches receivers.
+	orderMatters := path == "sample" || strings.HasSuffix(path, "].config")
+	members, ok := splitObject(raw)
+	if !ok || len(members) == 0 || orderMatters || len(path) > maxPlanPath {
+		values[path] = string(raw)
+		return
+	}
+
+	for key, member := range members {
+		addExactValues(values, path+"."+key, member)
+	}
 }
 
 func exactRecordOf(object any) record {

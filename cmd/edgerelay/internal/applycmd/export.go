@@ -55,8 +55,12 @@ func (c *Export) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
+	nodes, found, err := webhookNodes(webhooks)
+	if err != nil {
+		return err
+	}
+
 	files := map[string][]byte{schemaFile: schema}
-	nodes, found := webhookNodes(webhooks)
 	if err := cmp.Or(exportWebhooks(files, webhooks, nodes), exportSettings(ctx, s.Client, files),
 		exportTypes(ctx, s.Client, files), exportPlugins(ctx, s.Client, files, webhooks)); err != nil {
 		return err
@@ -144,9 +148,16 @@ func exportWebhooks(files map[string][]byte, webhooks []*client.Webhook, nodes [
 // exportSettings writes the defaults too, because they are few and show what can be set.
 func exportSettings(ctx context.Context, api *client.Client, files map[string][]byte) error {
 	settings, err := api.GetSettings(ctx)
-	if err == nil {
-		files["settings.yaml"], err = encodeSection("settings", unedited("", settings.Raw))
+	if err != nil {
+		return err
 	}
+
+	node, err := unedited("", settings.Raw)
+	if err != nil {
+		return fmt.Errorf("settings: %w", err)
+	}
+
+	files["settings.yaml"], err = encodeSection("settings", node)
 	return err
 }
 
@@ -156,9 +167,15 @@ func exportTypes(ctx context.Context, api *client.Client, files map[string][]byt
 		if err != nil {
 			return err
 		}
-		if t.Custom {
-			list.Content = append(list.Content, eventTypeNode(t))
+		if !t.Custom {
+			continue
 		}
+
+		node, err := eventTypeNode(t)
+		if err != nil {
+			return fmt.Errorf("event type %s: %w", t.Name, err)
+		}
+		list.Content = append(list.Content, node)
 	}
 	files["event-types.yaml"], err = encodeSection("event_types", list)
 	return err

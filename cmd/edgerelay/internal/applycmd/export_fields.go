@@ -30,16 +30,20 @@ func isEmpty(raw []byte) bool {
 }
 
 // eventTypeNode returns the YAML of an event type. Of a built-in one, it has only the changes.
-func eventTypeNode(t *client.EventType) *yaml.Node {
+func eventTypeNode(t *client.EventType) (*yaml.Node, error) {
 	base := &catalogue.Type{Sample: []byte("null")}
 	if builtIn, ok := catalogue.BuiltIn(t.Name); ok && t.BuiltIn {
 		base = builtIn
 	}
-	return nodeOf("", t.Raw, func(path string, raw []byte) *yaml.Node {
-		raw, _, _ = canonical.Append(nil, raw)
+	return nodeOf("", t.Raw, func(path string, raw []byte) (*yaml.Node, error) {
+		raw, _, err := canonical.Append(nil, raw)
+		if err != nil {
+			return nil, withPath(path, err)
+		}
+
 		if fieldType(sections["event_types"], path) == nil || path == "sample" && bytes.Equal(raw, base.Sample) ||
 			path == "description" && t.Description == base.Description {
-			return nil
+			return nil, nil
 		}
 		return unedited(path, raw)
 	})
@@ -49,35 +53,43 @@ func eventTypeNode(t *client.EventType) *yaml.Node {
 var keptAsStored = regexp.MustCompile(`^(headers|auth\.parameters|signature\.headers|plugins\.\d+\.config)\.`)
 
 // webhookNode returns the YAML of a webhook without defaults. hide makes the values that are secret.
-func webhookNode(w *client.Webhook, hide func(path, value string, from int) *yaml.Node) *yaml.Node {
+func webhookNode(w *client.Webhook, hide func(path, value string, from int) *yaml.Node) (*yaml.Node, error) {
 	preset := presetOf(w)
 	ownDefaults := w.Format != "json" || strings.Contains(strings.ToLower(w.URL), "hooks.slack.com") // mail and chat
 	var edit editor
-	edit = func(path string, raw []byte) *yaml.Node {
-		switch text := stringOf(raw); {
+	edit = func(path string, raw []byte) (*yaml.Node, error) {
+		text, err := stringOf(path, raw)
+		if err != nil {
+			return nil, err
+		}
+
+		switch {
 		case !strings.Contains(path, ".") && fieldType(sections["webhooks"], path) == nil:
-			return nil
+			return nil, nil
 		case path == "paused": // a pause of staging must not reach production
-			return nil
+			return nil, nil
 		case isSecret(path, text):
-			return hide(path, text, 0)
+			return hide(path, text, 0), nil
 		case keptAsStored.MatchString(path), strings.HasSuffix(path, ".config") && raw[0] == '{':
 		case ownDefaults && (path == "rate_limit" || path == "max_in_flight"):
 		case isEmpty(raw), defaults[path] == string(raw), path == "max_retries" && preset != "",
 			strings.HasSuffix(path, ".on_error") && text == relay.OnErrorRetry:
-			return nil
+			return nil, nil
 		case path == "retry" && preset != "":
-			n := unedited(path, fmt.Appendf(nil, `{"preset":%q}`, preset))
-			n.Style = yaml.FlowStyle
-			return n
+			content := []*yaml.Node{textNode("preset"), textNode(preset)}
+			return &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle, Content: content}, nil
 		case path == "url", path == "auth.token_url":
 			if _, mails := destination.MailAddress(text); !mails && destination.MaskURL(text) != text {
-				return hide(path, text, strings.Index(destination.MaskURL(text), destination.Mask))
+				return hide(path, text, strings.Index(destination.MaskURL(text), destination.Mask)), nil
 			}
 		case path == "tls" && w.TLS.Certificate != "":
-			n := nodeOf(path, raw, edit)
+			n, err := nodeOf(path, raw, edit)
+			if err != nil {
+				return nil, err
+			}
+
 			n.Content = append(n.Content, textNode("key"), hide("tls.key", "", 0))
-			return n
+			return n, nil
 		}
 		return nodeOf(path, raw, edit)
 	}

@@ -46,13 +46,13 @@ type secrets map[string]secret
 
 // webhookNodes returns the YAML of webhooks, with references such as ${WEBHOOK_ORDERS_AUTH_PASSWORD} for their secrets.
 // If a name would be unclear, it gets a checksum, so that no variable ever stands for the secret of another webhook.
-func webhookNodes(webhooks []*client.Webhook) (nodes []*yaml.Node, found secrets) {
+func webhookNodes(webhooks []*client.Webhook) (nodes []*yaml.Node, found secrets, err error) {
 	byName := map[string][]secret{}
 	for _, w := range webhooks {
-		nodes = append(nodes, webhookNode(w, func(path, value string, from int) *yaml.Node {
+		node, err := webhookNode(w, func(path, value string, from int) *yaml.Node {
 			s := secret{use{escape(w.Name), "", dotted.Replace(path), escape(value[:from])}, value[from:], textNode("")}
 			if m := configField.FindStringSubmatch(path); m != nil {
-				i, _ := strconv.Atoi(m[1])
+				i, _ := strconv.Atoi(m[1]) // an index that sequenceOf wrote
 				s.use.plugin, _, _ = strings.Cut(w.Plugins[i].Name, "@")
 				path = s.use.plugin + "." + m[2]
 			}
@@ -60,8 +60,13 @@ func webhookNodes(webhooks []*client.Webhook) (nodes []*yaml.Node, found secrets
 			name = notInVariable.ReplaceAllString(name, "_")
 			byName[name] = append(byName[name], s)
 			return s.node
-		}))
+		})
+		if err != nil {
+			return nil, nil, fmt.Errorf("webhook %q: %w", w.Name, err)
+		}
+		nodes = append(nodes, node)
 	}
+
 	found = secrets{}
 	for name, same := range byName {
 		for _, s := range same {
@@ -72,5 +77,5 @@ func webhookNodes(webhooks []*client.Webhook) (nodes []*yaml.Node, found secrets
 			s.node.Value, found[name] = s.use.text, s
 		}
 	}
-	return nodes, found
+	return nodes, found, nil
 }

@@ -35,7 +35,11 @@ type variables struct {
 func newVariables(ctx context.Context, api *client.Client) *variables {
 	return &variables{stored: sync.OnceValues(func() (secrets, error) {
 		webhooks, _, err := ownWebhooks(ctx, api)
-		_, found := webhookNodes(webhooks)
+		if err != nil {
+			return nil, err
+		}
+
+		_, found, err := webhookNodes(webhooks)
 		return found, err
 	})}
 }

@@ -18,7 +18,7 @@ func readYAML(text []byte) (*configuration, error) {
 func FuzzWrittenTextIsReadBack(f *testing.F) {
 	for _, s := range []string{
 		"", "no", "~", "1e999", "0x1", "2025-01-16", "$${a}${", "<<", "\ta\n b", "a\n\n", "a\n  - b", "a\u2028b", "\x00",
-		"a\ncolor: #0055cc", "a: b", "[a", "\ufeff",
+		"a\ncolor: #0055cc", "a: b", "[a", "\ufeff", `CORP\udo`, `\\ud800`,
 	} {
 		f.Add(s)
 	}
@@ -28,7 +28,11 @@ func FuzzWrittenTextIsReadBack(f *testing.F) {
 		if s == "numbers " {
 			return
 		}
-		text, err := encodeSection("event_types", unedited("", []byte("["+item+","+item+"]")))
+		node, err := unedited("", []byte("["+item+","+item+"]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := encodeSection("event_types", node)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -3,7 +3,6 @@ package importer
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"net/url"
 	"regexp"
@@ -135,14 +134,16 @@ func (s *Source) convoyTypes(ctx context.Context, path string) (types []Type, er
 	return types, nil
 }
 
-// plainSchema returns a schema that may be in base64, or nil if there is none.
+// plainSchema returns a schema that may be in base64, or nil if there is none. It also returns one that it can't read,
+// so that the report names it.
 func plainSchema(raw json.RawMessage) json.RawMessage {
-	var encoded string
-	if json.Unmarshal(raw, &encoded) == nil {
-		raw, _ = base64.StdEncoding.DecodeString(encoded)
+	var decoded []byte
+	if json.Unmarshal(raw, &decoded) == nil {
+		raw = decoded
 	}
+
 	var members map[string]json.RawMessage
-	if json.Unmarshal(raw, &members) != nil || len(members) == 0 {
+	if len(raw) == 0 || json.Unmarshal(raw, &members) == nil && len(members) == 0 {
 		return nil
 	}
 	return raw

@@ -53,3 +53,13 @@ func TestConvoy(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestUnreadableSchemaOfConvoyIsReported(t *testing.T) {
+	for raw, wantNotes := range map[string]int{`"not base64"`: 1, `"eyJ0eXBl"`: 1, `"e30="`: 0, `""`: 0, `null`: 0} {
+		account := &Account{Types: []Type{{Name: "a", Schema: plainSchema([]byte(raw))}}}
+		notes := NewReport(account, Existing{}, Settings{Schemas: true}).Types[0].Notes
+		if len(notes) != wantNotes {
+			t.Errorf("the schema %s has the notes %v", raw, notes)
+		}
+	}
+}
