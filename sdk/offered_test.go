@@ -1,7 +1,6 @@
 package sdk_test
 
 import (
-	"flag"
 	"fmt"
 	"go/importer"
 	"go/token"
@@ -13,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/omnisales/edgerelay/relay/offeredtest"
 )
 
 const (
@@ -23,32 +24,18 @@ const (
 // stable lists the packages that other programs may import. relay/docs/guarantees.md names the same.
 var stable = []string{module + "sdk/client", module + "sdk/plugin", module + "sdk/webhook", module + "plugins/tck"}
 
-var addRelease = flag.String("add-release", "", "add what the checkout in this folder offers to "+record)
-
 // The record has one line for each declaration that any release offered: those of the stable packages, and those of
-// the types that they expose from other packages of this module. Lines are only added. For a release, run:
-//
-//	go test ./sdk -run Offered -add-release ..
+// the types that they expose from other packages of this module. Lines are only added.
 func TestPackagesKeepWhatTheyOffered(t *testing.T) {
-	text, err := os.ReadFile(record)
-	if err != nil {
-		t.Fatal(err)
-	}
-	offered := strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
-	if *addRelease != "" {
-		offered = append(offered, readAPI(t, *addRelease).lines...)
-		slices.Sort(offered)
-		offered = slices.Compact(offered)
-		if err := os.WriteFile(record, []byte(strings.Join(offered, "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 	current := readAPI(t, "..")
+	declared := map[string]bool{}
 	present := map[string]bool{}
 	for _, line := range current.lines {
+		declared[line] = true
 		present[current.resolveAliases(line)] = true
 	}
-	for _, line := range offered {
+
+	for _, line := range offeredtest.Record(t, record, declared) {
 		if !present[current.resolveAliases(line)] {
 			t.Errorf("removed or changed: %s", line)
 		}

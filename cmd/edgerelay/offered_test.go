@@ -1,15 +1,16 @@
 package main
 
 import (
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/omnisales/edgerelay/relay/offeredtest"
 )
 
 // Users call the program in scripts and service files, which have to keep working. testdata/offered.txt lists the
-// commands, flags, values and environment variables of an earlier version. Lines may only be added.
+// commands, flags, values and environment variables of all releases. Lines may only be added.
 func TestOfferedCommandsStillWork(t *testing.T) {
 	parser, err := newParser(new(program))
 	if err != nil {
@@ -19,15 +20,7 @@ func TestOfferedCommandsStillWork(t *testing.T) {
 	for _, line := range offered(parser.Model.Node, "") {
 		now[line] = true
 	}
-	was, err := os.ReadFile("testdata/offered.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(was)) {
-		if line = strings.TrimSpace(line); !now[line] {
-			t.Errorf("no longer offered: edgerelay %s", line)
-		}
-	}
+	offeredtest.Check(t, "testdata/offered.txt", now)
 }
 
 // offered lists a command under each of its names, with its flags, their values and variables, and its subcommands.

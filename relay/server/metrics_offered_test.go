@@ -1,33 +1,27 @@
 package server_test
 
 import (
-	"os"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/omnisales/edgerelay/relay/offeredtest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-// Dashboards and alerts use the names of metrics. testdata/offered_metrics.txt has the metrics of a release with the
+// Dashboards and alerts use the names of metrics. testdata/offered_metrics.txt has the metrics of all releases with the
 // values of their fixed labels. Lines may only be added.
-func TestMetricsKeepTheirNames(t *testing.T) {
+func TestOfferedMetricsKeepTheirNames(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		now := map[string]bool{}
 		changing := regexp.MustCompile(`(version|node|group)="[^"]*"`)
 		for line := range strings.Lines(n.Metrics(t)) {
-			series := line[:max(0, strings.LastIndexByte(line, ' '))]
-			now[changing.ReplaceAllString(series, "$1")] = true
-		}
-		offered, err := os.ReadFile("testdata/offered_metrics.txt")
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, series := range strings.Fields(string(offered)) {
-			if !now[series] {
-				t.Errorf("/metrics lacks %s", series)
+			if strings.HasPrefix(line, "edgerelay_") {
+				series := line[:strings.LastIndexByte(line, ' ')]
+				now[changing.ReplaceAllString(series, "$1")] = true
 			}
 		}
+		offeredtest.Check(t, "testdata/offered_metrics.txt", now)
 	})
 }

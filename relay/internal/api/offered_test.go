@@ -2,26 +2,18 @@ package api
 
 import (
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/omnisales/edgerelay/relay/offeredtest"
 )
 
 // Programs rely on the API of earlier releases. testdata/offered.txt has every request, parameter and field that a
 // release offered, so lines may only be added.
 func TestAPIKeepsWhatItOffered(t *testing.T) {
 	document, _ := loadDocument(t)
-	now := offered(document)
-	was, err := os.ReadFile("testdata/offered.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(was)) {
-		if line = strings.TrimSuffix(line, "\n"); !now[line] {
-			t.Errorf("the API lacks %s", line)
-		}
-	}
+	offeredtest.Check(t, "testdata/offered.txt", offered(document))
 }
 
 // offered returns the requests of an OpenAPI document with their parameters and fields.
