@@ -1,11 +1,18 @@
 .DEFAULT_GOAL := help
-.PHONY: help build demo run quick test race reference plugins e2e browser screenshots slow vulncheck release \
-	release-test torture bench lint lint-go lint-scripts fuzz
+.PHONY: help build install demo run quick test race reference offered plugins e2e browser screenshots slow vet-systems \
+	vulncheck release release-test torture bench lint lint-go lint-scripts fuzz
 
 FUZZTIME ?= 30s
-# The commit of the release from which make slow tests a rolling upgrade.
-PREVIOUS_RELEASE ?= ef99a25
+# The commit of 0.3.0, from which make slow tests a rolling upgrade.
+PREVIOUS_RELEASE ?= a520784
+# The commits of 0.1.0 and 0.2.0, whose data directories and backups make slow opens too.
+OLDER_RELEASES ?= abf8cbc ef99a25
 VULNDB ?= https://vuln.go.dev
+
+# Packages and images are built with make build too. With cgo, a node would manage its memory differently.
+export CGO_ENABLED = 0
+BUILDFLAGS = -trimpath -ldflags='-s -w'
+OUT = bin/edgerelay
 
 # Runs tests without go test's part of vet, because make test and make lint run all of vet.
 TEST = go test -vet=off -count=1 -timeout 30m
@@ -29,8 +36,11 @@ background = $(addprefix ./relay/internal/replica/,outages/ jobs/ peer/ reconcil
 help: ## List the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-build: ## Build bin/edgerelay
-	@go build -o bin/edgerelay ./cmd/edgerelay
+build: ## Build bin/edgerelay, as for a release
+	@go build $(BUILDFLAGS) -o '$(OUT)' ./cmd/edgerelay
+
+install: ## Install the same program into Go's bin directory
+	@go install $(BUILDFLAGS) ./cmd/edgerelay
 
 demo: build ## Run the guided demo
 	@bin/edgerelay demo
@@ -49,17 +59,21 @@ test: ## Run the tests that need only Go
 race: ## Run the short tests of concurrent packages with the race detector (needs a C compiler)
 	$(RACE) -short $(engine) $(concurrent)
 
-reference: ## Generate the manual's pages of commands and settings, the sample configuration, and the clients' types
+reference: ## Generate the manual's pages of commands and settings, the sample configuration, the clients' types, and versions
+	go test ./cmd/edgerelay/internal/buildinfo -vet=off -count=1 -rewrite
 	go test ./relay/internal/api -vet=off -count=1 -run '^TestClientsMatchTheDocument$$' -rewrite
 	go test ./cmd/edgerelay -vet=off -count=1 -run '^TestReference$$' -rewrite
 	go test ./cmd/edgerelay/internal/applycmd -vet=off -count=1 -run '^TestSchemaMatchesTheAPI$$' -rewrite
+
+offered: ## Record the routes, flags, metrics and Go names of a release, which later releases must keep
+	$(TEST) ./cmd/edgerelay ./relay/internal/api ./relay/server ./sdk -run Offered -add-release
 
 plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.js and rustup; installs the rest with apt)
 	plugins/javascript/engine/build
 	testdata/plugins/install
 	testdata/plugins/build
 
-e2e: ## Run the end-to-end tests: guide, SDKs, plugins, outbox, Helm chart, alerts (needs Linux with apt, Node.js, Python)
+e2e: ## Run the end-to-end tests: receivers, SDKs, plugins, outbox, Helm chart, alerts (needs Linux with apt, Node.js, Python)
 	testdata/databases/install
 	testdata/receivers/install
 	testdata/schemathesis/install
@@ -75,29 +89,37 @@ browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node
 	testdata/browser/install
 	npm --prefix testdata/browser test
 
-slow: bin/edgerelay-$(PREVIOUS_RELEASE) ## Run the checks that take long or need an idle machine (needs Linux)
+older = $(addprefix bin/edgerelay-,$(OLDER_RELEASES))
+
+slow: bin/edgerelay-$(PREVIOUS_RELEASE) $(older) vet-systems ## Run the checks that take long or need an idle machine (needs Linux)
 	testdata/databases/install
 	testdata/schemathesis/install
 	testdata/browser/install
 	testdata/kafka/install
 	testdata/postfix/install
-	TEST_PREVIOUS_RELEASE=$(abspath $<) $(call test-tagged,slow) -p 1
+	TEST_PREVIOUS_RELEASE=$(abspath $<) TEST_OLDER_RELEASES='$(abspath $(older))' $(call test-tagged,slow) -p 1
 	$(TEST) ./cluster/clustertest -run Simulation -sim.time 2m
 	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m
 	$(TEST) ./relay/server -run Simulation -sim.time 1m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
 	$(TEST) -tags e2e ./relay/canonical -run ECMAScript -ecmascript.values 20000
-	$(RACE) -short $(engine)
 	$(RACE) $(concurrent)
 	npm --prefix testdata/browser run slow
 	$(MAKE) screenshots
 	$(MAKE) bench BENCHFLAGS='--fanout 1,10 --deliveries 20000'
 	$(MAKE) vulncheck
 
+vet-systems: ## Run vet for each system that a release has a program for
+	GOOS=linux GOARCH=amd64 go vet ./...
+	GOOS=linux GOARCH=arm64 go vet ./...
+	GOOS=darwin GOARCH=amd64 go vet ./...
+	GOOS=darwin GOARCH=arm64 go vet ./...
+	GOOS=windows GOARCH=amd64 go vet ./...
+
 # The program as it was at a commit.
 bin/edgerelay-%:
 	dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && git archive -o "$$dir/source.tar" $* && \
-		tar -xf "$$dir/source.tar" -C "$$dir" && go build -C "$$dir" -o $(abspath $@) ./cmd/edgerelay
+		tar -xf "$$dir/source.tar" -C "$$dir" && go build -C "$$dir" $(BUILDFLAGS) -o $(abspath $@) ./cmd/edgerelay
 
 vulncheck: ## Look for known vulnerabilities in the dependencies, if VULNDB can be reached
 	@if curl -fsS --max-time 20 -o /dev/null $(VULNDB)/index/modules.json; then \
@@ -150,7 +172,7 @@ torture: ## Run the long tests: crashes, power cuts, bad networks, a million eve
 bench: build ## Measure throughput and latency on this machine
 	@bin/edgerelay bench $(BENCHFLAGS)
 
-lint: lint-go lint-scripts ## Run gofmt, vet, staticcheck, and check and test the admin UI's scripts and the clients (needs Node.js, Python)
+lint: lint-go lint-scripts ## Run gofmt, vet, staticcheck, actionlint, and check and test the admin UI's scripts and the clients (needs Node.js, Python)
 
 lint-go:
 	@test -z "$$(gofmt -l . | tee /dev/stderr)"
@@ -158,6 +180,7 @@ lint-go:
 	go run honnef.co/go/tools/cmd/staticcheck@v0.8.2 -checks all -tags e2e,slow ./...
 
 lint-scripts:
+	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 	relay/ui/install
 	npm --prefix relay/ui run --silent lint
 	npm --prefix relay/ui run --silent test

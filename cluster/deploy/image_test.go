@@ -11,7 +11,8 @@ import (
 	"github.com/omnisales/edgerelay/cluster/nettest"
 )
 
-// A container of the image starts with nothing but an admin key, keeps its data in the volume, and has CA certificates.
+// A container of the image starts with nothing but an admin key, keeps its data in the volume, and has CA certificates
+// and licences.
 func TestImage(t *testing.T) {
 	network := nettest.New(0)
 	t.Cleanup(func() { network.Close() })
@@ -32,8 +33,16 @@ func TestImage(t *testing.T) {
 	if out := c.run(t, "events", "list"); !strings.Contains(out, "kept") {
 		t.Errorf("the event is missing after a restart:\n%s", out)
 	}
-	if root := podman(t, "image", "mount", *image); !strings.Contains(read(t, filepath.Join(strings.TrimSpace(root), "etc/ssl/certs/ca-certificates.crt")), "BEGIN CERTIFICATE") {
-		t.Error("the image has no CA certificates")
+
+	root := strings.TrimSpace(podman(t, "image", "mount", *image))
+	for path, want := range map[string]string{
+		"etc/ssl/certs/ca-certificates.crt":           "BEGIN CERTIFICATE",
+		"usr/share/doc/edgerelay/LICENSE":             "Apache License",
+		"usr/share/doc/edgerelay/THIRD-PARTY-NOTICES": "==== github.com/hashicorp/raft",
+	} {
+		if !strings.Contains(read(t, filepath.Join(root, path)), want) {
+			t.Errorf("%s in the image lacks %q", path, want)
+		}
 	}
 	podman(t, "image", "unmount", *image)
 }

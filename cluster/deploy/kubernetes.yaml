@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "latest"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   podSelector:
@@ -34,7 +34,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "latest"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   maxUnavailable: 1
@@ -52,7 +52,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "latest"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 data:
   config.yaml: |
@@ -74,7 +74,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "latest"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   type: ClusterIP
@@ -96,7 +96,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "latest"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/component: nodes
 spec:
@@ -120,7 +120,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "latest"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   replicas: 3
@@ -136,7 +136,7 @@ spec:
       labels:
         app.kubernetes.io/name: edgerelay
         app.kubernetes.io/instance: edgerelay
-        app.kubernetes.io/version: "latest"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: kubectl
       annotations:
         checksum/config: 6f85ee5b19101c97bea5f6d4a4cc5f520799ff2fd09809852986aee63070aa91
@@ -172,7 +172,7 @@ spec:
       initContainers:
         # Makes the node's certificate. Only this container sees the CA's key.
         - name: certificate
-          image: edgerelay:latest
+          image: edgerelay:0.4.0
           imagePullPolicy: IfNotPresent
           args: [cluster, init-ca, --dir=/certs, $(POD_NAME)]
           env:
@@ -195,7 +195,7 @@ spec:
             - {name: ca, mountPath: /certs/join.token, subPath: join.token, readOnly: true}
       containers:
         - name: edgerelay
-          image: edgerelay:latest
+          image: edgerelay:0.4.0
           imagePullPolicy: IfNotPresent
           args:
             - serve

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -18,7 +19,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-// plainSecrets is a paused webhook whose tokens the previous release has stored in plain text. One of its deliveries
+// plainSecrets is a paused webhook whose tokens releases before 0.3.0 store in plain text. One of its deliveries
 // waits for a retry with an older chain.
 type plainSecrets struct {
 	path                                         string // in the API
@@ -91,9 +92,20 @@ func (s *plainSecrets) check(t *testing.T, n *child.Process, dir string) {
 	}
 }
 
-// The data directory and a backup of the previous release open with all secrets, which are then encrypted.
-func TestSecretsOfThePreviousReleaseAreEncrypted(t *testing.T) {
-	old, err := child.StartClusterOf(t.Context(), previousRelease(t), t.TempDir(), 1, "--log-level", "info")
+// The data directory and a backup of each release open with all secrets, which are then encrypted.
+func TestDataOfEveryReleaseOpens(t *testing.T) {
+	upgradeData(t, previousRelease(t))
+	for _, program := range strings.Fields(os.Getenv("TEST_OLDER_RELEASES")) {
+		t.Run(filepath.Base(program), func(t *testing.T) {
+			dataDir := upgradeData(t, program)
+			wantRefusal(t, program, dataDir)
+		})
+	}
+}
+
+// upgradeData lets a program write a data directory and a backup, and checks both with this build.
+func upgradeData(t *testing.T, program string) (dataDir string) {
+	old, err := child.StartClusterOf(t.Context(), program, t.TempDir(), 1, "--log-level", "info")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +119,7 @@ func TestSecretsOfThePreviousReleaseAreEncrypted(t *testing.T) {
 	}
 	old.Nodes[0].Stop()
 	if len(s.readable(old.Dir)) == 0 {
-		t.Log("the previous release encrypts these values already")
+		t.Log("the release encrypts these values already")
 	}
 
 	old.Program = ""
@@ -116,8 +128,10 @@ func TestSecretsOfThePreviousReleaseAreEncrypted(t *testing.T) {
 	}
 	apiOf(old.Nodes[0]).WaitReady(t)
 	s.check(t, old.Nodes[0], old.Dir)
+	old.Nodes[0].Stop()
 
 	key := filepath.Join(old.DataDir(0), "secret.key")
 	local(t, "cluster", "restore", backup, "--data-dir", restored, "--secret-key", key, "--deliver").Want(t, 0)
 	s.check(t, startNode(t, restored, "--cluster-addr", "127.0.0.1:0"), restored)
+	return old.DataDir(0)
 }

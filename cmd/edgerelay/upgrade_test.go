@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -91,13 +90,24 @@ func TestRollingUpgrade(t *testing.T) {
 	servertest.Eventually(t, "doctor to find no problem", func() bool { return command(t, r.at(0).URL, "doctor").Code == 0 })
 	t.Logf("%d events for each webhook, %d deliveries came twice", events, seen.doubled())
 
+	// Both releases have the same format of commands. Once it is raised, the previous one must pass wantRefusal instead.
 	r.at(0).Stop()
+	r.Program = previous
+	r.again(0)
+	if !publishUntilAccepted(t, r.at(0), "node0-000000", "node0") {
+		t.Error("after going back, an event is accepted again")
+	}
+}
+
+// wantRefusal checks that a program of an earlier format doesn't start on an upgraded data directory.
+func wantRefusal(t *testing.T, program, dataDir string) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	back := exec.CommandContext(ctx, previous, "serve", "--data-dir", filepath.Join(r.Dir, child.NodeName(0)),
+
+	back := exec.CommandContext(ctx, program, "serve", "--data-dir", dataDir,
 		"--http-addr", "127.0.0.1:0", "--cluster-addr", "127.0.0.1:0")
 	if out, _ := back.CombinedOutput(); !bytes.Contains(out, []byte("newer")) {
-		t.Errorf("the previous release doesn't refuse the upgraded directory: %s", out)
+		t.Errorf("%s doesn't refuse the upgraded directory: %s", program, out)
 	}
 }
 

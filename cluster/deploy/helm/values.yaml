@@ -3,7 +3,7 @@ replicas: 3
 
 image:
   repository: edgerelay
-  tag: "" # set it to a version. With the default, latest, nodes may run different versions after a restart.
+  tag: "" # by default the chart's appVersion. With latest, nodes may run different versions after a restart.
   digest: "" # sha256:…, which selects the image whatever the tag is. The tag can also end with @sha256:….
   pullPolicy: IfNotPresent
   pullSecrets: []

@@ -6,11 +6,14 @@ import (
 	"strings"
 )
 
-// Version returns the version of this build: the release, or the commit and its date.
+// Number is the version of the program, the HTTP clients and the Helm chart. After a change, run make reference.
+const Number = "0.4.0"
+
+// Version returns Number. Unless the build is from the release's tag, its commit follows, as in 1.2.3+31724da4c4dd.
 func Version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return "unknown"
+		return Number
 	}
 	return versionOf(info)
 }
@@ -33,23 +36,25 @@ func settingsOf(info *debug.BuildInfo) map[string]string {
 	return settings
 }
 
-// versionOf returns the release, or the commit and its date if the commit is not a release.
 func versionOf(info *debug.BuildInfo) string {
+	if info.Main.Version == "v"+Number {
+		return Number
+	}
+
 	settings := settingsOf(info)
-	release, revision := info.Main.Version, settings["vcs.revision"]
-	if len(revision) < 12 { // built without version control
-		if release == "" || release == "(devel)" {
-			return "devel"
-		}
-		return release
+	commit := settings["vcs.revision"]
+	if commit == "" { // after go install …@main, the module's version ends with the commit
+		commit = info.Main.Version[strings.LastIndexByte(info.Main.Version, '-')+1:]
 	}
-	revision = revision[:12]
-	if release != "" && release != "(devel)" && !strings.Contains(release, revision) {
-		return release
+
+	const shortCommit = 12
+	if len(commit) < shortCommit {
+		return Number
 	}
+
+	version := Number + "+" + commit[:shortCommit]
 	if settings["vcs.modified"] == "true" {
-		revision += "+dirty"
+		version += ".dirty"
 	}
-	date, _, _ := strings.Cut(settings["vcs.time"], "T")
-	return revision + " (" + date + ")"
+	return version
 }

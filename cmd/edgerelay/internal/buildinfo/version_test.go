@@ -13,11 +13,13 @@ func TestVersionOfBuilds(t *testing.T) {
 		settings []debug.BuildSetting
 		want     string
 	}{
-		{"v1.2.3", commit, "v1.2.3"},
-		{"v1.2.3", nil, "v1.2.3"},
-		{"(devel)", commit, "31724da4c4dd (2026-12-21)"},
-		{"v0.0.0-20261221071602-31724da4c4dd+dirty", changed, "31724da4c4dd+dirty (2026-12-21)"},
-		{"(devel)", nil, "devel"},
+		{"v" + Number, commit, Number},
+		{"v" + Number, nil, Number},
+		{"v" + Number + "+dirty", changed, Number + "+31724da4c4dd.dirty"},
+		{"(devel)", commit, Number + "+31724da4c4dd"},
+		{"v0.0.0-20261221071602-31724da4c4dd", nil, Number + "+31724da4c4dd"},
+		{"v0.0.0-20261221071602-31724da4c4dd+dirty", changed, Number + "+31724da4c4dd.dirty"},
+		{"(devel)", nil, Number},
 	} {
 		info := &debug.BuildInfo{Settings: c.settings}
 		info.Main.Version = c.module
