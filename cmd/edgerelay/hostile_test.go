@@ -16,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -123,6 +124,9 @@ func measure(t *testing.T, n *child.Process) (l nodeUsage) {
 		`edgerelay_partitions{state="closed"}`: &l.partitions,
 	} {
 		m := regexp.MustCompile("(?m)^" + regexp.QuoteMeta(name) + " (.+)$").FindSubmatch(text)
+		if m == nil && to == &l.memory && runtime.GOOS == "darwin" {
+			continue // on macOS, this metric needs cgo
+		}
 		if m == nil {
 			t.Fatalf("no %s in\n%s", name, text)
 		}
