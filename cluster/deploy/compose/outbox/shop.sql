@@ -16,10 +16,8 @@ DECLARE
     old_row json := replace(replace(to_json(OLD)::text, E'\\/', E'\\//'), E'\\u', E'\\/u');
     event_type text := 'order.created';
     event_data text;
-    previous text;
+    previous json;
 BEGIN
-    SELECT json_object_agg(key, value) INTO event_data FROM json_each(new_row) WHERE key <> ALL (hidden);
-
     IF TG_OP = 'UPDATE' THEN
         SELECT json_object_agg(key, old_value) INTO previous
         FROM ROWS FROM (json_each(old_row), json_each(new_row)) AS pair (key, old_value, new_key, new_value)
@@ -29,8 +27,13 @@ BEGIN
         END IF;
 
         event_type := 'order.updated';
-        event_data := left(event_data, -1) || ', "previous": ' || previous || '}';
+        hidden := hidden || '{previous}'; -- a key must not occur twice
     END IF;
+
+    SELECT json_object_agg(key, value) INTO event_data FROM (
+        SELECT key, value FROM json_each(new_row) WHERE key <> ALL (hidden)
+        UNION ALL SELECT 'previous', previous WHERE previous IS NOT NULL
+    ) AS members;
 
     INSERT INTO public.edgerelay_outbox (event, ordering_key, data) -- with the schema of your outbox
     VALUES (event_type, NEW.id, replace(event_data, E'\\/', E'\\')::json);

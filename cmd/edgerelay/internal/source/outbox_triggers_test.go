@@ -141,14 +141,14 @@ func testAnyJSON(s *shop) {
 }
 
 func testHiddenColumns(s *shop) {
-	s.exec("CREATE TABLE orders (id integer, status text, card_token text)")
+	s.exec("CREATE TABLE orders (id integer, status text, card_token text, previous text)")
 	s.exec(servertest.Swap(s, s.fromTheManual("PostgreSQL"), "'{}'", "'{card_token}'"))
 	s.start()
 
 	s.exec("INSERT INTO orders VALUES (1, 'new', 'first')")
 	s.exec("UPDATE orders SET card_token = 'second'")
 	s.exec("UPDATE orders SET card_token = 'third', status = 'paid'")
-	s.wantData(`{"id":1,"status":"new"}`, `{"id":1,"status":"paid","previous":{"status":"new"}}`)
+	s.wantData(`{"id":1,"status":"new","previous":null}`, `{"id":1,"status":"paid","previous":{"status":"new"}}`)
 }
 
 func testEarlierOutbox(s *shop) {
@@ -183,7 +183,7 @@ func testTypesOfIDs(s *shop) {
 	} {
 		s.exec("CREATE TABLE orders (id " + id.column + ", status text COLLATE utf8mb4_unicode_ci, total integer)")
 		s.createTriggers()
-		s.exec("INSERT INTO orders VALUES (" + id.value + ", 'new', 1); UPDATE orders SET total = 2")
+		s.exec("INSERT INTO orders VALUES (" + id.value + ", 'new', 1); UPDATE orders SET status = 'NEW'")
 
 		got := s.query("SELECT group_concat(ordering_key, ' ', json_extract(data, '$.id')) FROM edgerelay_outbox")
 		want := strings.Trim(id.want, `"`) + " " + id.want

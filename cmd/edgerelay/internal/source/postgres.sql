@@ -11,13 +11,17 @@ BEGIN
     -- Returns the position of a new row. It doesn't call nextval, because that changes lastval(), from which
     -- applications read the ids of their own rows.
     CREATE OR REPLACE FUNCTION edgerelay_outbox_next_position() RETURNS bigint LANGUAGE plpgsql
-    SECURITY DEFINER SET search_path FROM CURRENT SET lock_timeout = 0
+    SECURITY DEFINER SET search_path FROM CURRENT
     AS $$
     DECLARE
+        lock_key integer := 1701078885; -- "edge" in ASCII
         counter regclass := 'edgerelay_outbox_position';
         next_position bigint;
     BEGIN
-        PERFORM pg_advisory_xact_lock(x'65646765'::integer, counter::integer); -- "edge" in ASCII
+        -- A queue for the lock would hand it to sleeping sessions, which is slow on a busy server.
+        WHILE NOT pg_try_advisory_xact_lock(lock_key, counter::integer) LOOP
+            PERFORM pg_sleep(0.001::float8);
+        END LOOP;
         SELECT setval(counter, last_value + 1) INTO next_position FROM edgerelay_outbox_position;
 
         -- Rolling back this block releases the lock now instead of at the commit. It doesn't undo setval.
