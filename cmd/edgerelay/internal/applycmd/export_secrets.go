@@ -1,6 +1,7 @@
 package applycmd
 
 import (
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"regexp"
@@ -46,7 +47,8 @@ type secrets map[string]secret
 
 // webhookNodes returns the YAML of webhooks, with references such as ${WEBHOOK_ORDERS_AUTH_PASSWORD} for their secrets.
 // If a name would be unclear, it gets a checksum, so that no variable ever stands for the secret of another webhook.
-func webhookNodes(webhooks []*client.Webhook) (nodes []*yaml.Node, found secrets, err error) {
+// The error names the webhooks that can't be written. The results for the others are valid.
+func webhookNodes(webhooks []*client.Webhook) (nodes []*yaml.Node, found secrets, failed error) {
 	byName := map[string][]secret{}
 	for _, w := range webhooks {
 		node, err := webhookNode(w, func(path, value string, from int) *yaml.Node {
@@ -62,7 +64,8 @@ func webhookNodes(webhooks []*client.Webhook) (nodes []*yaml.Node, found secrets
 			return s.node
 		})
 		if err != nil {
-			return nil, nil, fmt.Errorf("webhook %q: %w", w.Name, err)
+			failed = errors.Join(failed, fmt.Errorf("webhook %q: %w", w.Name, err))
+			continue
 		}
 		nodes = append(nodes, node)
 	}
@@ -77,5 +80,5 @@ func webhookNodes(webhooks []*client.Webhook) (nodes []*yaml.Node, found secrets
 			s.node.Value, found[name] = s.use.text, s
 		}
 	}
-	return nodes, found, nil
+	return nodes, found, failed
 }

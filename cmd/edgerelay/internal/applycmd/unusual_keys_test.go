@@ -60,3 +60,16 @@ func TestPlanShowsAChangeAfterAKeyWithHalfACharacter(t *testing.T) {
 		apply(t, n, f).Want(t, 0, noChanges)
 	})
 }
+
+func TestWebhookWithHalfACharacterBlocksNoOther(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		apply(t, n, ordersWith("headers: {X-Key: a-secret}")).Want(t, 0)
+		exported := export(t, n)
+
+		n.Pushed(t, "echo", "echo")
+		n.Subscribe(t, "http://127.0.0.1:1/other", `,"plugins":[{"name":"echo","config":{"note":"\ud83d"}}]`)
+		clitest.Run(t, n.URL, "export", "--dir", t.TempDir()).Want(t, 1, "plugins.0.config.note")
+		apply(t, n, exported).Want(t, 0, noChanges)
+	})
+}

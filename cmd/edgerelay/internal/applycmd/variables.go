@@ -93,7 +93,7 @@ func (v *variables) keep(name string, u use, at place) (string, error) {
 	stored, err := v.stored()
 	if s, ok := stored[name]; ok && s.use == u {
 		v.kept = append(v.kept, name)
-		return s.value, err
+		return s.value, nil // an error is about another field
 	}
 	v.missing = append(v.missing, fmt.Sprintf("%s: %s", at, name))
 	return "", err
