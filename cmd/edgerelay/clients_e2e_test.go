@@ -26,7 +26,7 @@ var clientProjects = map[string]string{
 	"typescript": `
 		echo '{"type":"module"}' >package.json
 		npm pack --silent $SDK
-		npm install --silent ./edgerelay-0.0.0.tgz
+		npm install --silent ./edgerelay-*.tgz
 		$SDK/node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node \
 			--typeRoots $SDK/node_modules/@types *.ts
 		node story.js
@@ -36,7 +36,7 @@ var clientProjects = map[string]string{
 	"python": `
 		python3 -m pip --python $SDK/.venv/bin/python wheel --quiet --no-deps --no-build-isolation $SDK
 		python3 -m venv --without-pip .venv
-		python3 -m pip --python .venv/bin/python install --quiet --no-index edgerelay-0.0.0-py3-none-any.whl
+		python3 -m pip --python .venv/bin/python install --quiet --no-index edgerelay-*.whl
 		.venv/bin/python story.py
 		.venv/bin/python first_release.py
 		# Only now does the project get httpx, which Client must not need.

@@ -241,7 +241,7 @@ func FuzzEachMember(f *testing.F) {
 	})
 }
 
-// order returns the order.created event of the guide with the given number of items. 11 items make a kilobyte.
+// order returns an order.created event with the given number of items. 11 items make a kilobyte.
 func order(items int) []byte {
 	var b bytes.Buffer
 	b.WriteString(`{"order_id":"ord_789","customer_id":"cus_456","customer_email":"customer@example.com","total":99.99,"currency":"USD","items":[`)
