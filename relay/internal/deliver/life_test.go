@@ -446,7 +446,8 @@ func TestReplayedEventIsDeletedAfterRetention(t *testing.T) {
 		}
 		l.receiver(w, "down")
 		l.keyed(w, 0, 1, "")
-		time.Sleep(2*time.Hour + 5*time.Minute)
+		// The retention runs at each full minute, and fails a replay of an expired event that is pending at that moment.
+		time.Sleep(2*time.Hour + 5*time.Minute + 30*time.Second)
 		l.receiver(w, "well")
 		failures := l.failures(w)
 		if len(failures) != 1 {
