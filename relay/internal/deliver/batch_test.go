@@ -269,20 +269,41 @@ func TestBacklogFillsBatchesThatTakeOnePermitEach(t *testing.T) {
 	})
 }
 
+// publishOrdered publishes events whose ordering keys take turns.
+func (n *batchNode) publishOrdered(keys, eventsPerKey int) {
+	var events []state.NewEvent
+	for i := range keys * eventsPerKey {
+		e := simEvent(fmt.Sprint("evt_", i), 0)
+		e.Event.OrderingKey = fmt.Sprint(i % keys)
+		e.Event.Targets = []relay.Target{{Webhook: n.webhook.Ordinal}}
+		events = append(events, e)
+	}
+	n.accept(events)
+}
+
 func TestOrderingKeyWaitsOnceAndHasOneEventInABatch(t *testing.T) {
 	withBatches(t, tenAtOnce, func(w *relay.Webhook) { w.Ordered = true }, func(t *testing.T, n *batchNode) {
-		var events []state.NewEvent
-		for i := range 12 {
-			e := simEvent(fmt.Sprint("evt_", i), 0)
-			e.Event.OrderingKey, e.Event.Targets = fmt.Sprint(i%3), []relay.Target{{Webhook: n.webhook.Ordinal}}
-			events = append(events, e)
-		}
-		n.accept(events)
+		n.publishOrdered(3, 4)
 		n.wantSizes(6*time.Second, 3, 3, 3, 3)
 		last := slices.Sorted(slices.Values(n.after(0)[3].ids)) // different keys have no order
 		if !slices.Equal(last, []string{"evt_10", "evt_11", "evt_9"}) {
 			t.Errorf("the last batch has %v", last)
 		}
+	})
+}
+
+func TestOrderingKeysOfABatchStayTogether(t *testing.T) {
+	const keys, eventsPerKey = 200, 20
+	limits := relay.Batch{MaxEvents: 500, MaxBytes: 1 << 20, MaxWaitMs: 1000}
+
+	withBatches(t, limits, func(w *relay.Webhook) { w.Ordered = true }, func(_ *testing.T, n *batchNode) {
+		n.status = func([]string) int {
+			time.Sleep(100 * time.Millisecond)
+			return 200
+		}
+
+		n.publishOrdered(keys, eventsPerKey)
+		n.wantSizes(10*time.Second, slices.Repeat([]int{keys}, eventsPerKey)...)
 	})
 }
 

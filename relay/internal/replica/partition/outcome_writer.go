@@ -142,6 +142,13 @@ func (w *outcomeWriter) run() {
 			w.drain()
 			return
 		}
+
+		// The other outcomes of the same request follow in a moment, so even an idle writer waits. Otherwise, the next
+		// event of the first ordering key would be sent alone, and the batches would get smaller with each round.
+		if first.Batch.Shared() && first.OrderingGroup != 0 {
+			last = time.Now()
+		}
+
 		w.waitBatchWindow(last, window)
 		last = time.Now()
 		w.commitBatch(first)
