@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/goccy/go-yaml"
@@ -16,17 +15,9 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write kubernetes.yaml from the chart")
 
-// installHelm builds Helm into bin at the top of the repository, because each go run takes most of a second.
-var installHelm = sync.OnceValues(func() ([]byte, error) {
-	return exec.Command("sh", "-c", `GOBIN=$PWD/../../bin go install helm.sh/helm/v4/cmd/helm@v4.3.2`).CombinedOutput()
-})
-
-// helm runs a command of Helm and returns its output.
+// helm runs a command of Helm and returns its output. The script install provides the program.
 func helm(t *testing.T, args ...string) string {
 	t.Helper()
-	if out, err := installHelm(); err != nil {
-		t.Fatalf("install Helm: %v\n%s", err, out)
-	}
 	cmd := exec.Command("../../bin/helm", args...)
 	var out, problems bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &problems

@@ -85,7 +85,6 @@ spec:
     - name: http
       port: 8080
       targetPort: http
-
 ---
 # Source: edgerelay/templates/services.yaml
 # The nodes find each other by this name before they are ready.
