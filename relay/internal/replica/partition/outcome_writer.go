@@ -34,13 +34,16 @@ const (
 	// batchWindow is the time between two entries of outcomes. Every entry costs a sync on each replica, however small
 	// it is, and publishes wait for these syncs. So busy partitions write at the same moments, on all nodes, and share
 	// them. Only the cursor and the attempt log are delayed by it. Outcomes that a crash loses are delivered again. An
-	// idle partition writes immediately.
+	// idle partition doesn't wait for the window.
 	batchWindow = 20 * time.Millisecond
 	// maxBatchWindow replaces batchWindow if commits are slow.
 	maxBatchWindow = 8 * batchWindow
 	// urgentBatchWindow replaces batchWindow if an ordering key or a retry row waits for the outcome.
 	urgentBatchWindow = 4 * time.Millisecond
 	entryOutcomes     = 1024
+	// restOfRequest is how long an entry waits for the other outcomes of a request with several events. If they were
+	// committed separately, the next events of their ordering keys would be sent in ever smaller batches.
+	restOfRequest = time.Millisecond
 	// runsFrom is the smallest number of outcomes for which attempts share rows. With fewer, that saves little.
 	runsFrom = 16
 	// cursorLag is how long a new cursor may wait if there is no outcome to write. Events without a matching webhook
@@ -142,13 +145,6 @@ func (w *outcomeWriter) run() {
 			w.drain()
 			return
 		}
-
-		// The other outcomes of the same request follow in a moment, so even an idle writer waits. Otherwise, the next
-		// event of the first ordering key would be sent alone, and the batches would get smaller with each round.
-		if first.Batch.Shared() && first.OrderingGroup != 0 {
-			last = time.Now()
-		}
-
 		w.waitBatchWindow(last, window)
 		last = time.Now()
 		w.commitBatch(first)
@@ -199,23 +195,55 @@ func (w *outcomeWriter) drain() {
 	}
 }
 
+// fillEntry returns the given outcome, if any, and as many of the queued ones as fit into an entry.
+func (w *outcomeWriter) fillEntry(first *relay.Outcome) []*relay.Outcome {
+	var entry []*relay.Outcome
+	size := 0
+	if first != nil {
+		entry = append(entry, first)
+		size = outcomeSize(first)
+	}
+
+	waited := false
+	for len(entry) < entryOutcomes && size < entryBytes {
+		select {
+		case o := <-w.outcomes:
+			entry = append(entry, o)
+			size += outcomeSize(o)
+		default:
+			if waited || !endsWithinRequest(entry) {
+				return entry
+			}
+			time.Sleep(restOfRequest)
+			waited = true
+		}
+	}
+	return entry
+}
+
+// endsWithinRequest reports whether an entry lacks outcomes of the request that its last outcome belongs to.
+func endsWithinRequest(entry []*relay.Outcome) bool {
+	if len(entry) == 0 {
+		return false
+	}
+	request := entry[len(entry)-1].Batch
+	if !request.Shared() {
+		return false
+	}
+
+	missing := request.Size
+	for _, o := range entry {
+		if o.Batch == request {
+			missing--
+		}
+	}
+	return missing > 0
+}
+
 // commitBatch writes one entry with the given outcome, if any, and those queued behind it, and waits until it is
 // committed. More outcomes are queued in the meantime.
 func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
-	var batch []*relay.Outcome
-	size := 0
-	if first != nil {
-		batch, size = append(batch, first), outcomeSize(first)
-	}
-	for len(batch) < entryOutcomes && size < entryBytes {
-		select {
-		case o := <-w.outcomes:
-			batch, size = append(batch, o), size+outcomeSize(o)
-			continue
-		default:
-		}
-		break
-	}
+	batch := w.fillEntry(first)
 	inRuns := len(batch) >= runsFrom && w.mayUseRuns()
 	w.p.outcomes.building.Lock()
 	defer w.p.outcomes.building.Unlock()
