@@ -177,6 +177,7 @@ func TestManifestsAreCurrent(t *testing.T) {
 		}
 	}
 	if read(t, "kubernetes.yaml") != want {
-		t.Error("kubernetes.yaml is outdated: run go test -tags e2e -run TestManifestsAreCurrent ./cluster/deploy -rewrite")
+		t.Error("kubernetes.yaml is outdated: run cluster/deploy/install, and then " +
+			"go test -tags e2e -run TestManifestsAreCurrent ./cluster/deploy -rewrite")
 	}
 }
