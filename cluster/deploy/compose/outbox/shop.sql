@@ -15,6 +15,7 @@ DECLARE
     new_row json := replace(replace(to_json(NEW)::text, E'\\/', E'\\//'), E'\\u', E'\\/u');
     old_row json := replace(replace(to_json(OLD)::text, E'\\/', E'\\//'), E'\\u', E'\\/u');
     event_type text := 'order.created';
+    order_key text;
     event_data text;
     previous json;
 BEGIN
@@ -35,8 +36,14 @@ BEGIN
         UNION ALL SELECT 'previous', previous WHERE previous IS NOT NULL
     ) AS members;
 
+    IF new_row -> 'id' IS NULL THEN
+        RAISE WARNING 'the event has no ordering key; replace id in publish_order with the new name of that column';
+    ELSE
+        order_key := NEW.id;
+    END IF;
+
     INSERT INTO public.edgerelay_outbox (event, ordering_key, data) -- with the schema of your outbox
-    VALUES (event_type, NEW.id, replace(event_data, E'\\/', E'\\')::json);
+    VALUES (event_type, order_key, replace(event_data, E'\\/', E'\\')::json);
     RETURN NULL;
 END $$;
 

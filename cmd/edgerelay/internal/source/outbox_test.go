@@ -49,6 +49,7 @@ func TestOutbox(t *testing.T) {
 			tests["serializable writers don't conflict"] = testSerializableWriters
 			tests["any json is published unchanged"] = testAnyJSON
 			tests["hidden columns are not published"] = testHiddenColumns
+			tests["renamed id fails no write"] = testRenamedID
 			tests["earlier outbox is read and upgraded"] = testEarlierOutbox
 			tests["other encodings block nothing"] = testEncodings
 			tests["other users cannot use the trigger"] = testForeignTrigger

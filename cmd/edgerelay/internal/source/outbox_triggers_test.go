@@ -209,3 +209,15 @@ func testUnusableColumn(s *shop) {
 		s.Errorf("the refused rows are %q", got)
 	}
 }
+
+func testRenamedID(s *shop) {
+	s.createNumberedOrders()
+	s.exec(newOrder)
+	s.exec("ALTER TABLE orders RENAME COLUMN id TO number")
+	s.exec(newOrder)
+
+	got := s.query("SELECT string_agg(coalesce(ordering_key, 'none'), ',' ORDER BY position) FROM edgerelay_outbox")
+	if got != "501,none" {
+		s.Errorf("the ordering keys are %s, want 501,none", got)
+	}
+}
