@@ -249,8 +249,11 @@ func (m *model) begin(r state.Reader) {
 	for _, h := range m.webhooks {
 		h.inFlight, h.started = 0, nil // limits are reset, because their use is not known
 	}
+
+	m.eachEvent(r, m.learn) // also those without a delivery, because a resend can give them one
+
 	found := map[deliveryKey]state.Delivery{}
-	m.each(r, func(e *relay.Event, d state.Delivery) { found[deliveryKey{e.Sequence, d.Webhook}] = d; m.learn(e) })
+	m.each(r, func(e *relay.Event, d state.Delivery) { found[deliveryKey{e.Sequence, d.Webhook}] = d })
 	for p, d := range found {
 		f := m.deliveries[p]
 		if f == nil {
@@ -281,23 +284,35 @@ func (m *model) begin(r state.Reader) {
 	}
 }
 
-// each calls show for every delivery in the state.
-func (m *model) each(r state.Reader, show func(*relay.Event, state.Delivery)) {
+// eachEvent calls show for every event in the state.
+func (m *model) eachEvent(r state.Reader, show func(*relay.Event)) {
 	status, err := state.LoadStatus(r)
-	for sequence := uint64(1); err == nil && sequence <= status.Sequence; sequence++ {
-		var e *relay.Event
-		var all []state.Delivery
-		if e, err = state.LoadHeader(r, sequence); e == nil || err != nil {
-			continue
-		}
-		all, err = state.Deliveries(r, e)
-		for _, d := range all {
-			show(e, d)
-		}
-	}
 	if err != nil {
 		m.t.Fatal(err)
 	}
+
+	for sequence := uint64(1); sequence <= status.Sequence; sequence++ {
+		e, err := state.LoadHeader(r, sequence)
+		if err != nil {
+			m.t.Fatal(err)
+		}
+		if e != nil {
+			show(e)
+		}
+	}
+}
+
+// each calls show for every delivery in the state.
+func (m *model) each(r state.Reader, show func(*relay.Event, state.Delivery)) {
+	m.eachEvent(r, func(e *relay.Event) {
+		all, err := state.Deliveries(r, e)
+		if err != nil {
+			m.t.Fatal(err)
+		}
+		for _, d := range all {
+			show(e, d)
+		}
+	})
 }
 
 // compare checks the state against the model while nothing is in progress.
