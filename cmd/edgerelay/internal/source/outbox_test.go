@@ -50,6 +50,8 @@ func TestOutbox(t *testing.T) {
 			tests["any json is published unchanged"] = testAnyJSON
 			tests["hidden columns are not published"] = testHiddenColumns
 			tests["renamed id fails no write"] = testRenamedID
+			tests["renamed schema fails no write"] = testRenamedSchema
+			tests["earlier function is replaced"] = testEarlierFunction
 			tests["earlier outbox is read and upgraded"] = testEarlierOutbox
 			tests["other encodings block nothing"] = testEncodings
 			tests["other users cannot use the trigger"] = testForeignTrigger

@@ -221,3 +221,26 @@ func testRenamedID(s *shop) {
 		s.Errorf("the ordering keys are %s, want 501,none", got)
 	}
 }
+
+func testRenamedSchema(s *shop) {
+	s.db.SetMaxOpenConns(1) // the session has cached its plans before the rename
+	s.exec(insertion("a"))
+	s.exec(`ALTER SCHEMA public RENAME TO "My Shop"; CREATE SCHEMA public`)
+	s.exec(postgresSchema) // another outbox takes the name
+
+	s.exec(`SET search_path = "My Shop"`)
+	s.exec(insertion("b"))
+	got := s.query("SELECT string_agg(id || position, ',' ORDER BY position) FROM edgerelay_outbox")
+	if got != "a1,b2" {
+		s.Errorf("the rows and their positions are %s, want a1,b2", got)
+	}
+}
+
+func testEarlierFunction(s *shop) {
+	s.exec(`DROP DOMAIN edgerelay_outbox_marker CASCADE;
+		CREATE FUNCTION edgerelay_outbox_next_position() RETURNS bigint LANGUAGE sql AS 'SELECT 0::bigint';
+		ALTER TABLE edgerelay_outbox ALTER position SET DEFAULT edgerelay_outbox_next_position()`)
+	s.exec(postgresSchema)
+
+	testRenamedSchema(s)
+}

@@ -2,40 +2,42 @@
 -- You can run this file again. It then updates the tables of an earlier version, and keeps their rows.
 CREATE SEQUENCE IF NOT EXISTS edgerelay_outbox_position MINVALUE 0;
 
-DO $create$
-DECLARE
-    own_path text := current_setting('search_path');
+-- The function below finds the sequence in the schema of this type, so the schema can be renamed.
+DO $$
 BEGIN
-    PERFORM set_config('search_path', format('%I, pg_temp', current_schema()), true);
+    CREATE DOMAIN edgerelay_outbox_marker AS boolean;
+EXCEPTION WHEN duplicate_object THEN
+    NULL;
+END $$;
 
-    -- Returns the position of a new row. It doesn't call nextval, because that changes lastval(), from which
-    -- applications read the ids of their own rows.
-    CREATE OR REPLACE FUNCTION edgerelay_outbox_next_position() RETURNS bigint LANGUAGE plpgsql
-    SECURITY DEFINER SET search_path FROM CURRENT
-    AS $$
-    DECLARE
-        lock_key integer := 1701078885; -- "edge" in ASCII
-        counter regclass := 'edgerelay_outbox_position';
-        next_position bigint;
-    BEGIN
-        -- A queue for the lock would hand it to sleeping sessions, which is slow on a busy server.
-        WHILE NOT pg_try_advisory_xact_lock(lock_key, counter::integer) LOOP
-            PERFORM pg_sleep(0.001::float8);
-        END LOOP;
-        SELECT setval(counter, last_value + 1) INTO next_position FROM edgerelay_outbox_position;
+-- Returns the position of a new row. It doesn't call nextval, because that changes lastval(), from which applications
+-- read the ids of their own rows.
+CREATE OR REPLACE FUNCTION edgerelay_outbox_next_position(marker edgerelay_outbox_marker) RETURNS bigint
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+AS $$
+DECLARE
+    lock_key integer := 1701078885; -- "edge" in ASCII
+    own_schema text := (pg_identify_object('pg_type'::regclass, pg_typeof(marker), 0)).schema;
+    counter regclass := own_schema || '.edgerelay_outbox_position';
+    next_position bigint;
+BEGIN
+    PERFORM set_config('search_path', own_schema || ', pg_temp', true);
 
-        -- Rolling back this block releases the lock now instead of at the commit. It doesn't undo setval.
-        RAISE SQLSTATE 'ER001';
-    EXCEPTION WHEN SQLSTATE 'ER001' THEN
-        RETURN next_position;
-    END $$;
-    GRANT EXECUTE ON FUNCTION edgerelay_outbox_next_position TO PUBLIC;
+    -- A queue for the lock would hand it to sleeping sessions, which is slow on a busy server.
+    WHILE NOT pg_try_advisory_xact_lock(lock_key, counter::integer) LOOP
+        PERFORM pg_sleep(0.001::float8);
+    END LOOP;
+    SELECT setval(counter, last_value + 1) INTO next_position FROM edgerelay_outbox_position;
 
-    PERFORM set_config('search_path', own_path, true);
-END $create$;
+    -- Rolling back this block releases the lock now instead of at the commit. It doesn't undo setval.
+    RAISE SQLSTATE 'ER001';
+EXCEPTION WHEN SQLSTATE 'ER001' THEN
+    RETURN next_position;
+END $$;
+GRANT EXECUTE ON FUNCTION edgerelay_outbox_next_position(edgerelay_outbox_marker) TO PUBLIC;
 
 CREATE TABLE IF NOT EXISTS edgerelay_outbox (
-    position     bigint PRIMARY KEY DEFAULT edgerelay_outbox_next_position(),
+    position     bigint PRIMARY KEY DEFAULT edgerelay_outbox_next_position(NULL),
     created_at   timestamptz NOT NULL DEFAULT clock_timestamp() CHECK (isfinite(created_at)),
     event        text NOT NULL, -- the event type, such as order.created
     data         json NOT NULL, -- an object
@@ -48,8 +50,10 @@ CREATE TABLE IF NOT EXISTS edgerelay_outbox (
     autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 1000, vacuum_truncate = false
 );
 
--- In an outbox from before version 0.4.0, position is an identity column.
+-- In an earlier outbox, position is an identity column, or comes from a function without the marker.
 DO $$
+DECLARE
+    earlier_function regprocedure := to_regprocedure(format('%I.edgerelay_outbox_next_position()', current_schema()));
 BEGIN
     IF EXISTS (
         SELECT FROM pg_attribute
@@ -60,7 +64,11 @@ BEGIN
 
         PERFORM setval('edgerelay_outbox_position', nextval(pg_get_serial_sequence('edgerelay_outbox', 'position')));
         ALTER TABLE edgerelay_outbox ALTER position DROP IDENTITY;
-        ALTER TABLE edgerelay_outbox ALTER position SET DEFAULT edgerelay_outbox_next_position();
+        ALTER TABLE edgerelay_outbox ALTER position SET DEFAULT edgerelay_outbox_next_position(NULL);
+    ELSIF earlier_function IS NOT NULL THEN
+        SET LOCAL lock_timeout = '2s';
+        ALTER TABLE edgerelay_outbox ALTER position SET DEFAULT edgerelay_outbox_next_position(NULL);
+        DROP FUNCTION edgerelay_outbox_next_position();
     END IF;
 END $$;
 
