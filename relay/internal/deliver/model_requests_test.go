@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
 )
 
 // received is what a receiver sees of an event in a request.
@@ -59,7 +58,10 @@ func (m *model) read(head, body []byte) (all []received) {
 	}
 	ids := eventsOf(header, body)
 	for i, id := range ids {
-		r.id, r.sequence, r.later, r.shared = id, m.ids[id], i > 0, len(ids) > 1
+		r.id = id
+		r.sequence = m.ids[id]
+		r.later = i > 0
+		r.shared = len(ids) > 1
 		all = append(all, r)
 	}
 	return all
@@ -67,7 +69,10 @@ func (m *model) read(head, body []byte) (all []received) {
 
 // starts checks that a request may be sent now.
 func (m *model) starts(r received) {
-	f, h, now := m.deliveries[r.deliveryKey], m.webhooks[r.webhook], time.Now()
+	f := m.deliveries[r.deliveryKey]
+	h := m.webhooks[r.webhook]
+	now := time.Now()
+
 	if f == nil {
 		m.fail("delivery %v is sent, but was never committed", r.deliveryKey)
 		f = &modelDelivery{}
@@ -155,7 +160,9 @@ func (s *subscription) checkOrder(m *model, r received, f *modelDelivery) {
 func (m *model) ends(r received, respond int) {
 	f := m.deliveries[r.deliveryKey]
 	f.note("answer %d", respond)
-	f.inFlight, f.respond, f.answered = false, respond, time.Now()
+	f.inFlight = false
+	f.respond = respond
+	f.answered = time.Now()
 	if !r.later {
 		m.webhooks[r.webhook].inFlight--
 	}
