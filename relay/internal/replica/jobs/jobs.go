@@ -5,6 +5,7 @@ package jobs
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
@@ -13,6 +14,10 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
+
+// stopWithin limits how long a cancellation waits for the partitions. A partition that is paused or has no leader
+// takes no steps, but does not report the end of its part either.
+const stopWithin = time.Second
 
 // Jobs starts replay jobs and reports their progress. It implements api.Jobs.
 type Jobs struct {
@@ -44,9 +49,20 @@ func (j *Jobs) StartJob(ctx context.Context, job *relay.ReplayJob) (*relay.Repla
 	return j.proposeJob(ctx, &state.PutJob{Job: job})
 }
 
-// CancelJob cancels a tenant's job. A step in progress is still completed.
+// CancelJob cancels a tenant's job. It waits up to stopWithin for the steps in progress, so that the job's progress
+// includes their deliveries.
 func (j *Jobs) CancelJob(ctx context.Context, tenant uint32, id string) (*relay.ReplayJob, error) {
-	return j.proposeJob(ctx, &state.CancelJob{Stamp: j.stamp(), Tenant: tenant, ID: id})
+	job, err := j.proposeJob(ctx, &state.CancelJob{Stamp: j.stamp(), Tenant: tenant, ID: id})
+	if err != nil {
+		return nil, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, stopWithin)
+	defer cancel()
+	if _, err := j.AwaitJob(ctx, job); err != nil {
+		return nil, err
+	}
+	return job, nil
 }
 
 func (j *Jobs) proposeJob(ctx context.Context, c metadata.Command) (*relay.ReplayJob, error) {
@@ -68,12 +84,13 @@ func (j *Jobs) Jobs(scope uint32, before uint64, fn func(*relay.ReplayJob) bool)
 	return state.Jobs(j.meta.View(), scope, before, fn)
 }
 
-// AwaitJob waits until a job has finished or ctx ends, and returns the job. It returns nil if the webhook was deleted.
+// AwaitJob waits until every partition has ended its part of a job or ctx ends, and returns the job. It returns nil if
+// the webhook was deleted.
 func (j *Jobs) AwaitJob(ctx context.Context, job *relay.ReplayJob) (*relay.ReplayJob, error) {
 	for {
 		changed := j.meta.JobsChanged()
 		job, err := state.LoadJob(j.meta.View(), job.Scope(), job.Number)
-		if err != nil || job == nil || job.Finished() {
+		if err != nil || job == nil || len(job.Partitions) >= j.countParts(job) {
 			return job, err
 		}
 		select {

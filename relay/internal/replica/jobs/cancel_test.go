@@ -1,0 +1,89 @@
+package jobs_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// startPausedJob starts a resend of one event on a node whose deliveries are paused, so no worker takes a step.
+func startPausedJob(t *testing.T, s *replicatest.Instance) *relay.ReplayJob {
+	t.Helper()
+	w, err := s.Service.Changes.PutWebhook(t.Context(), replicatest.NewWebhook("w"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Accept(t, []state.NewEvent{replicatest.Event("evt_1")})
+
+	if err := s.Service.Cluster.PauseDeliveries(t.Context(), true); err != nil {
+		t.Fatal(err)
+	}
+	replicatest.Eventually(t, func() bool { return len(s.RunningDispatchers()) == 0 })
+
+	resend := &relay.ReplayJob{ID: "job_1", Store: 1, Webhook: w.Ordinal, Kind: relay.JobResend}
+	job, err := s.Service.Jobs.StartJob(t.Context(), resend)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return job
+}
+
+func TestCancelledJobCountsTheStepInProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := replicatest.OpenService(t, vfs.NewMem())
+		defer s.Close(t)
+		job := startPausedJob(t, s)
+
+		p := s.Service.Partitions.Started()[0]
+		runOnce := s.Service.Jobs.Rounds(p)
+		for range 2 { // begins the part and counts it
+			if err := runOnce(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		// The worker has read the job before the cancellation, and commits its step after it.
+		stopped := make(chan error)
+		time.AfterFunc(100*time.Millisecond, func() {
+			stopped <- errors.Join(s.Service.Jobs.Advance(t.Context(), p, job), runOnce(t.Context()))
+		})
+		cancelled, err := s.Service.Jobs.CancelJob(t.Context(), 1, job.ID)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		progress, _, err := s.Service.Jobs.JobProgress(cancelled)
+		if err != nil || progress.Replayed != 1 {
+			t.Errorf("the cancelled job reports %+v, %v; want the delivery of its last step", progress, err)
+		}
+		if err := <-stopped; err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestJobCanBeCancelledWhileNoWorkerRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := replicatest.OpenService(t, vfs.NewMem())
+		defer s.Close(t)
+		job := startPausedJob(t, s)
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		cancelled, err := s.Service.Jobs.CancelJob(ctx, 1, job.ID)
+		if err != nil || cancelled.CancelledAt == 0 {
+			t.Errorf("the job is %+v, %v; want it cancelled", cancelled, err)
+		}
+		if ctx.Err() != nil {
+			t.Error("the cancellation waited until its request ended")
+		}
+	})
+}
