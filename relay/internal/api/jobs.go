@@ -22,7 +22,7 @@ type Jobs interface {
 	// Jobs calls fn for the jobs of a relay.ReplayJob.Scope, newest first, until fn returns false. It starts below the
 	// number before, or with the newest if before is 0.
 	Jobs(scope uint32, before uint64, fn func(*relay.ReplayJob) bool) error
-	// AwaitJob returns the job when it has ended or ctx ends. It returns nil if the webhook was deleted.
+	// AwaitJob returns the job after its last step or when ctx ends. It returns nil if the webhook was deleted.
 	AwaitJob(ctx context.Context, j *relay.ReplayJob) (*relay.ReplayJob, error)
 	JobProgress(j *relay.ReplayJob) (p relay.JobProgress, counted bool, err error)
 	// JobResults may lack deliveries, for example those of a job that is past the retention.

@@ -2927,7 +2927,8 @@ export class Routes extends Caller {
   /**
    * Cancel a job.
    *
-   * Stops the job. Deliveries that it has already queued are still made. Returns 409 if the job has finished.
+   * Stops the job. Deliveries that it has already queued are still made. The response waits up to a second for
+   * deliveries that are being queued, to count them too. Returns 409 if the job has finished.
    */
   cancelJob(id: string, options?: CallOptions): Promise<Job> {
     return this.one('DELETE', path`/api/jobs/${id}`, {}, options);

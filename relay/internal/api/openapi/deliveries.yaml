@@ -340,7 +340,9 @@ paths:
       operationId: cancelJob
       tags: [Deliveries]
       summary: Cancel a job
-      description: Stops the job. Deliveries that it has already queued are still made. Returns 409 if the job has finished.
+      description: >-
+        Stops the job. Deliveries that it has already queued are still made. The response waits up to a second for
+        deliveries that are being queued, to count them too. Returns 409 if the job has finished.
       responses:
         "200":
           description: The job.

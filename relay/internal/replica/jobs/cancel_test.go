@@ -87,3 +87,26 @@ func TestJobCanBeCancelledWhileNoWorkerRuns(t *testing.T) {
 		}
 	})
 }
+
+func TestJobIsNotFoundIfItsWebhookIsDeletedDuringTheCancellation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := replicatest.OpenService(t, vfs.NewMem())
+		defer s.Close(t)
+		job := startPausedJob(t, s)
+
+		result := make(chan error, 1)
+		go func() {
+			_, err := s.Service.Jobs.CancelJob(t.Context(), 1, job.ID)
+			result <- err
+		}()
+		synctest.Wait()
+		if err := s.Service.Changes.DeleteWebhook(t.Context(), 1, "w"); err != nil {
+			t.Fatal(err)
+		}
+
+		var refusal *relay.Error
+		if err := <-result; !errors.As(err, &refusal) || refusal.Code != relay.CodeNotFound {
+			t.Errorf("the cancellation returned %v, want not found", err)
+		}
+	})
+}

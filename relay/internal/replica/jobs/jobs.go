@@ -59,10 +59,16 @@ func (j *Jobs) CancelJob(ctx context.Context, tenant uint32, id string) (*relay.
 
 	ctx, cancel := context.WithTimeout(ctx, stopWithin)
 	defer cancel()
-	if _, err := j.AwaitJob(ctx, job); err != nil {
+	stopped, err := j.AwaitJob(ctx, job)
+	switch {
+	case err != nil:
 		return nil, err
+	case stopped == nil:
+		return nil, relay.NotFound("no such job; its webhook was deleted")
+	case stopped.CancelledAt == 0: // this node's replica is behind
+		return job, nil
 	}
-	return job, nil
+	return stopped, nil
 }
 
 func (j *Jobs) proposeJob(ctx context.Context, c metadata.Command) (*relay.ReplayJob, error) {

@@ -2759,7 +2759,8 @@ class Routes(Runner):
     def cancel_job(self, id: str, /) -> Job:
         """Cancel a job.
 
-        Stops the job. Deliveries that it has already queued are still made. Returns 409 if the job has finished.
+        Stops the job. Deliveries that it has already queued are still made. The response waits up to a second for
+        deliveries that are being queued, to count them too. Returns 409 if the job has finished.
         """
         return cast("Job", self._run(self._one("DELETE", path("/api/jobs/{id}", id))))
 
