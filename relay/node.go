@@ -21,6 +21,8 @@ type Node struct {
 	// Empty if an older release wrote the record.
 	RaftServerID string `json:"server,omitempty"`
 	Leaving      bool   `json:"leaving,omitempty"` // its data moves to other nodes, then it is removed
+	// Drained means that an operator has asked that the node leads nothing.
+	Drained bool `json:"drained,omitempty" since:"9"`
 }
 
 // Placement lists all partitions with their nodes, oldest first. Only the partitions of the active PartitionSet accept
@@ -105,9 +107,12 @@ type NodeStatus struct {
 	// CatchingUp means that the node may not know all partitions yet, so Groups and Leaderless may be incomplete.
 	CatchingUp bool `json:"catching_up,omitempty"`
 	// Leaderless has the node's replicas of partitions, running or not, that have no contact with a leader.
-	Leaderless  []ReplicaLog `json:"leaderless,omitempty"`
-	WithoutJoin bool         `json:"without_join,omitempty"` // the node was started without --join
-	Refusals    []Refusal    `json:"refusals,omitempty"`     // recent ones
+	Leaderless  []ReplicaLog  `json:"leaderless,omitempty"`
+	WithoutJoin bool          `json:"without_join,omitempty"` // the node was started without --join
+	Refusals    []Refusal     `json:"refusals,omitempty"`     // recent ones
+	Problems    []NodeProblem `json:"problems,omitempty"`
+	// Settings has the values of the settings that must be the same on all nodes, by flag. Older releases report none.
+	Settings map[string]string `json:"settings,omitempty"`
 }
 
 // ReplicaLog describes how far a replica reaches.

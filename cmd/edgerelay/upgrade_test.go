@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -90,13 +91,8 @@ func TestRollingUpgrade(t *testing.T) {
 	servertest.Eventually(t, "doctor to find no problem", func() bool { return command(t, r.at(0).URL, "doctor").Code == 0 })
 	t.Logf("%d events for each webhook, %d deliveries came twice", events, seen.doubled())
 
-	// Both releases have the same format of commands. Once it is raised, the previous one must pass wantRefusal instead.
 	r.at(0).Stop()
-	r.Program = previous
-	r.again(0)
-	if !publishUntilAccepted(t, r.at(0), "node0-000000", "node0") {
-		t.Error("after going back, an event is accepted again")
-	}
+	wantRefusal(t, previous, filepath.Join(r.Dir, child.NodeName(0)))
 }
 
 // wantRefusal checks that a program of an earlier format doesn't start on an upgraded data directory.

@@ -31,7 +31,7 @@ import (
 
 // Format is the newest command format that this program can apply. Every node reports its own
 // (relay.Node.CommandFormat).
-const Format = Format8
+const Format = Format9
 
 const (
 	// FirstFormat is the format of releases that did not report one.
@@ -50,6 +50,8 @@ const (
 	// the encryption of URLs and plugin configs, later imports of plugins, a webhook's method and rules, and
 	// ConfirmBackup.
 	Format8 = 8
+	// Format9 introduced drained nodes and the comparison of replicas.
+	Format9 = 9
 )
 
 // introducedIn has the format of each kind of command that did not come with the first format.

@@ -33,6 +33,9 @@ type Status struct {
 	Certificates func() relay.Certificates
 	// WithoutJoin means that this node was started without --join. Set it before Start.
 	WithoutJoin bool
+	// Settings returns the settings that must be the same on all nodes. Set it before Start, or leave it nil.
+	Settings       func() map[string]string
+	problemSources []func() []relay.NodeProblem
 }
 
 // ClusterStatus returns the status of every node and the placement.
@@ -50,6 +53,7 @@ func (s *Status) ClusterStatus(ctx context.Context) ([]relay.NodeStatus, *relay.
 			if response := s.askStatus(ctx, n.ID); response != nil {
 				all[i] = *response
 				all[i].Node.Leaving = n.Leaving
+				all[i].Node.Drained = n.Drained
 				all[i].ClockOffset = clockOffset(response.Now, s.Clock.Now(), time.Since(asked))
 			}
 		})
@@ -92,6 +96,7 @@ func (s *Status) status() *relay.NodeStatus {
 		CatchingUp:  s.Metadata.CheckLease() != nil || s.Partitions.Complete() == nil,
 		WithoutJoin: s.WithoutJoin,
 		Refusals:    s.Refusals.Recent(),
+		Problems:    s.Problems(),
 	}
 	// FullyReplicated has to be called before replicas move here, to note that the node was complete. None do before a
 	// status says that the node is ready.
@@ -127,6 +132,9 @@ func (s *Status) status() *relay.NodeStatus {
 	slices.Sort(own.UnreachablePeers)
 	if s.Certificates != nil {
 		own.Certificates = s.Certificates()
+	}
+	if s.Settings != nil {
+		own.Settings = s.Settings()
 	}
 	own.Now, own.Clock = s.Clock.Machine().UnixMilli(), s.clockState().String()
 	return own
