@@ -65,8 +65,21 @@ type Node struct {
 	ConnectionError string        `json:"connection_error"`
 	Certificates    []Certificate `json:"certificates"`
 	// Distrusts lists the nodes whose certificates this node would reject, because it lacks their CA.
-	Distrusts   []string `json:"distrusts"`
-	WithoutJoin bool     `json:"without_join"` // it was started without --join
+	Distrusts   []string      `json:"distrusts"`
+	WithoutJoin bool          `json:"without_join"` // it was started without --join
+	Drained     bool          `json:"drained"`      // an operator has asked that it leads nothing
+	Problems    []NodeProblem `json:"problems"`
+	// Settings has the settings that must be the same on all nodes, by flag. It is empty if the node is unreachable or
+	// runs an older version.
+	Settings map[string]string `json:"settings"`
+}
+
+// NodeProblem is something that is wrong with a running node.
+type NodeProblem struct {
+	Kind    string `json:"kind"` // low_disk clock slow_disk secret_key egress drained mismatch damage conflict clone
+	Message string `json:"message"`
+	Advice  string `json:"advice"` // what the operator should do
+	Unfit   bool   `json:"unfit"`  // other nodes should lead while the problem lasts
 }
 
 // Certificate tells when a certificate of a node expires.

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -59,8 +60,19 @@ type nodeJSON struct {
 	ConnectionError *string           `json:"connection_error"`
 	Certificates    []certificateJSON `json:"certificates"`
 	// Distrusts lists the nodes whose certificates this node would reject.
-	Distrusts   []string `json:"distrusts"`
-	WithoutJoin bool     `json:"without_join"` // it was started without --join
+	Distrusts   []string          `json:"distrusts"`
+	WithoutJoin bool              `json:"without_join"` // it was started without --join
+	Drained     bool              `json:"drained"`
+	Problems    []nodeProblemJSON `json:"problems"`
+	// Settings has the settings that must be the same on all nodes, by flag.
+	Settings map[string]string `json:"settings"`
+}
+
+type nodeProblemJSON struct {
+	Kind    relay.NodeProblemKind `json:"kind"`
+	Message string                `json:"message"`
+	Advice  string                `json:"advice"`
+	Unfit   bool                  `json:"unfit"`
 }
 
 type certificateJSON struct {
@@ -275,7 +287,13 @@ func newNodeJSON(n *relay.NodeStatus) nodeJSON {
 		ID: n.Node.ID, Address: n.Node.Address, APIAddress: n.Node.APIAddress, Version: n.Node.Version,
 		Zone: n.Node.Zone, Status: "unreachable", CannotReach: orEmpty(n.UnreachablePeers), Leaving: n.Node.Leaving,
 		Certificates: []certificateJSON{}, Distrusts: []string{}, WithoutJoin: n.WithoutJoin,
+		Drained: n.Node.Drained, Problems: []nodeProblemJSON{}, Settings: map[string]string{},
 	}
+	maps.Copy(s.Settings, n.Settings)
+	for _, p := range n.Problems {
+		s.Problems = append(s.Problems, nodeProblemJSON{p.Kind, p.Message, p.Advice, p.Unfit})
+	}
+
 	if !n.Reachable {
 		if n.ConnectionError != "" {
 			s.ConnectionError = &n.ConnectionError

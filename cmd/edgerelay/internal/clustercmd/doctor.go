@@ -207,9 +207,10 @@ func (f *findings) node(n *client.Node, majority, enough bool) {
 		f.add(n.ID, "failed", "is not ready: %s/readyz says why", n.APIAddress)
 	case len(n.CannotReach) > 0:
 		f.add(n.ID, "failed", "cannot reach %s: check the network between them and --advertise-addr", strings.Join(n.CannotReach, ", "))
-	default:
+	case len(n.Problems) == 0:
 		f.add(n.ID, "ok", "ready, edgerelay %s, %.1f GB free", n.Version, float64(n.DiskFreeBytes)/1e9)
 	}
+	f.problems(n)
 }
 
 func (f findings) print(s *cli.Session) error {

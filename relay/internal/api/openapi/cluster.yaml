@@ -239,7 +239,7 @@ components:
       example: {key_id: 5f0c1a9e, old_key_ids: [c03d77b2], webhooks: 214}
     Node:
       type: object
-      required: [id, address, api_address, version, status, zone, leaders, voters, disk_free_bytes, disk_short, cannot_reach, leaving, clock_offset_ms, clock, connection_error, certificates, distrusts, without_join]
+      required: [id, address, api_address, version, status, zone, leaders, voters, disk_free_bytes, disk_short, cannot_reach, leaving, clock_offset_ms, clock, connection_error, certificates, distrusts, without_join, drained, problems, settings]
       additionalProperties: false
       properties:
         id: {type: string}
@@ -265,7 +265,19 @@ components:
         certificates: {type: array, items: {$ref: '#/components/schemas/Certificate'}, description: "The certificates that the node uses; empty if it uses none or runs an older version."}
         distrusts: {type: array, items: {type: string}, description: "The nodes whose certificates this node would reject at the next connection, because their CA is not in its `--cluster-ca`."}
         without_join: {type: boolean, description: "The node was started without `--join`. If it loses its disk while the other nodes are down, it can't find its cluster again."}
-      example: {id: node-1, address: '10.0.0.1:7070', api_address: '10.0.0.1:8080', version: v1.0.0, status: ready, zone: eu-1, leaders: 2, voters: 4, disk_free_bytes: 52613349376, disk_short: false, cannot_reach: [], leaving: false, clock_offset_ms: 3, clock: agreed, connection_error: null, certificates: [{name: api, expires_at: '2027-03-01T00:00:00Z', renew_by: '2027-01-30T00:00:00Z', error: null}], distrusts: [], without_join: false}
+        drained: {type: boolean, description: "An operator has asked that the node leads nothing."}
+        problems: {type: array, items: {$ref: '#/components/schemas/NodeProblem'}, description: "What is wrong with the node; empty if it is unreachable or runs an older version."}
+        settings: {type: object, additionalProperties: {type: string}, description: "The settings that must be the same on all nodes, by the name of the flag; empty if the node is unreachable or runs an older version."}
+      example: {id: node-1, address: '10.0.0.1:7070', api_address: '10.0.0.1:8080', version: v1.0.0, status: ready, zone: eu-1, leaders: 2, voters: 4, disk_free_bytes: 52613349376, disk_short: false, cannot_reach: [], leaving: false, clock_offset_ms: 3, clock: agreed, connection_error: null, certificates: [{name: api, expires_at: '2027-03-01T00:00:00Z', renew_by: '2027-01-30T00:00:00Z', error: null}], distrusts: [], without_join: false, drained: false, problems: [], settings: {retention: 7d}}
+    NodeProblem:
+      type: object
+      required: [kind, message, advice, unfit]
+      additionalProperties: false
+      properties:
+        kind: {type: string, description: "`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `drained`, `mismatch`, `damage`, `conflict` or `clone`. Later versions may add kinds."}
+        message: {type: string, description: What is wrong.}
+        advice: {type: string, description: What the operator should do.}
+        unfit: {type: boolean, description: Other nodes should lead while the problem lasts.}
     Certificate:
       type: object
       required: [name, expires_at, renew_by, error]

@@ -1,0 +1,36 @@
+package clustercmd
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// problems adds the problems that a node reports about itself. Disk space and clocks have their own findings, which
+// also work for older nodes, and are not reported twice.
+func (f *findings) problems(n *client.Node) {
+	hasClockFinding := slices.ContainsFunc(*f, func(one finding) bool { return one.Check == "clock of "+n.ID })
+
+	for _, p := range n.Problems {
+		kind := relay.NodeProblemKind(p.Kind)
+		if kind == relay.ProblemLowDisk && n.DiskShort || kind == relay.ProblemClock && hasClockFinding {
+			continue
+		}
+
+		status := "failed"
+		if kind == relay.ProblemDrained {
+			status = "warning"
+		}
+		f.add(n.ID, status, "%s", problemText(p))
+	}
+}
+
+// problemText returns the message and the advice of a problem in one line.
+func problemText(p client.NodeProblem) string {
+	if p.Advice == "" {
+		return p.Message
+	}
+	return strings.TrimSuffix(p.Message, ".") + ": " + p.Advice
+}
