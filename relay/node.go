@@ -113,6 +113,17 @@ type NodeStatus struct {
 	Problems    []NodeProblem `json:"problems,omitempty"`
 	// Settings has the values of the settings that must be the same on all nodes, by flag. Older releases report none.
 	Settings map[string]string `json:"settings,omitempty"`
+	Syncs    SyncTimes         `json:"syncs,omitzero"`
+	// SetAside means that the node may not lead, as the asking node computes it from the problems of all nodes.
+	SetAside bool `json:"-"`
+}
+
+// SyncTimes describes the recent syncs of a node's log. The fields are those of cluster.SyncTimes.
+type SyncTimes struct {
+	Samples int           `json:"samples"`
+	Typical time.Duration `json:"typical"`
+	Longest time.Duration `json:"longest"`
+	Stalls  int           `json:"stalls"`
 }
 
 // ReplicaLog describes how far a replica reaches.

@@ -9,6 +9,8 @@ type NodeProblem struct {
 	Advice  string `json:"advice"`
 	// Unfit means that other nodes should lead while the problem lasts.
 	Unfit bool `json:"unfit,omitempty"`
+	// Ended means that the problem is no longer observed, and that the node waits before it leads again.
+	Ended bool `json:"ended,omitempty"`
 }
 
 // NodeProblemKind is the kind of a NodeProblem. It is a label of metrics.

@@ -85,7 +85,7 @@ func (p *plan) moveLead() bool {
 					continue
 				}
 				for _, to := range p.replicas[i][1:] {
-					if _, seen := path[to]; seen || !p.nodes[to].Healthy || p.nodes[to].LowDisk {
+					if _, seen := path[to]; seen || !p.nodes[to].Healthy || p.nodes[to].SetAside {
 						continue
 					}
 					path[to] = i

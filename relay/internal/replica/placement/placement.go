@@ -25,6 +25,8 @@ type Node struct {
 	Healthy bool
 	// LowDisk is true if the node's disk is nearly full. It gets a replica only if no other node can take it.
 	LowDisk bool
+	// SetAside is true if the node may not lead. No leadership moves to it.
+	SetAside bool
 	// Leaving is true if the node's replicas must move to other nodes.
 	Leaving bool
 }

@@ -1,13 +1,15 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
-	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 )
@@ -22,8 +24,7 @@ type Leaders struct {
 }
 
 // balance transfers the partitions that this node leads to their preferred leaders once those are up and have
-// caught up. If this node should not lead, because of its disk or clock, it transfers everything to any node that can
-// take it.
+// caught up. If this node is set aside, it transfers everything to any node that can take it.
 func (l *Leaders) balance() {
 	tick := time.NewTicker(balanceEvery)
 	defer tick.Stop()
@@ -46,62 +47,110 @@ func (l *Leaders) balance() {
 		if urgent > 0 {
 			tick.Reset(soon)
 		}
-		for _, p := range l.Partitions.All() {
-			if !p.Leads() {
-				continue
-			}
-			if to := l.successor(p, p.Placement().Replicas); to != "" {
-				if err := p.TransferLeadership(l.ctx, to); err != nil {
-					l.Logger.Warn("failed to transfer the leadership of a partition", "partition", p.ID, "to", to, "error", err)
-				}
-			}
+		l.transferMisplaced()
+	}
+}
+
+// statuses returns the status of all nodes.
+type statuses func() []relay.NodeStatus
+
+// askOnce returns statuses that ask the nodes at the first call. Most rounds of balance need none.
+func (s *Status) askOnce(ctx context.Context) statuses {
+	return sync.OnceValue(func() []relay.NodeStatus {
+		nodes, _ := s.ClusterStatus(ctx)
+		return nodes
+	})
+}
+
+// transferMisplaced transfers the groups that another node should lead.
+func (l *Leaders) transferMisplaced() {
+	nodes := l.status.askOnce(l.ctx)
+	for _, p := range l.Partitions.All() {
+		if !p.Leads() {
+			continue
 		}
-		if l.shouldNotLead() && l.Metadata.Leads() {
-			if to := l.findSuccessor(l.Metadata.Raft(), metadata.NodesOf(l.Metadata.Raft()), false); to != "" {
-				l.transferMetadata(l.ctx, to)
-			}
+		to := l.successor(p, nodes)
+		if to == "" {
+			continue
+		}
+
+		if err := p.TransferLeadership(l.ctx, to); err != nil {
+			l.Logger.Warn("failed to transfer the leadership of a partition", "partition", p.ID, "to", to, "error", err)
+		}
+		nodes = l.status.askOnce(l.ctx) // a transfer can take seconds
+	}
+
+	if l.Metadata.Leads() && l.isSetAside(nodes) {
+		if to := l.bestSuccessor(l.Metadata.Raft(), nodes); to != "" {
+			l.transferMetadata(l.ctx, to)
 		}
 	}
 }
 
+// isSetAside reports whether this node may not lead.
+func (l *Leaders) isSetAside(nodes statuses) bool {
+	return slices.ContainsFunc(l.status.Problems(), isUnfit) && statusIn(nodes(), l.Self.ID).SetAside
+}
+
 // successor returns the node that should lead a partition instead of this one and is able to, or "". The preferred
-// leader is the first choice. Any other replica will do if this node has low disk space or a wrong clock, is stopping,
-// or will have no replica. The same applies if it has no metadata lease while other nodes have one: it accepts no
-// events, and its webhooks may be outdated. A stopping node needs this because it may win an election after
-// TransferAll.
-func (l *Leaders) successor(p *partition.Partition, replicas []string) string {
-	stays := slices.Contains(replicas, l.Self.ID)
-	if stays && !l.shouldNotLead() && !l.status.stopping.Load() && l.Metadata.CheckLease() == nil {
-		replicas = replicas[:1]
+// leader is the first choice. Any other replica will do if this node is set aside, is stopping, or will have no
+// replica. The same applies if it has no metadata lease while other nodes have one: it accepts no events, and its
+// webhooks may be outdated. A stopping node needs this because it may win an election after TransferAll.
+func (l *Leaders) successor(p *partition.Partition, nodes statuses) string {
+	replicas := p.Placement().Replicas
+	if !slices.Contains(replicas, l.Self.ID) { // the replica cannot be removed while it leads
+		return l.findSuccessor(p.Raft(), replicas, nodes, isReady)
 	}
-	to := l.findSuccessor(p.Raft(), replicas, false)
-	if to == "" && !stays { // the replica cannot be removed while it leads
-		to = l.findSuccessor(p.Raft(), replicas, true)
+
+	to := l.findSuccessor(p.Raft(), replicas[:1], nodes, mayLead)
+	if to == "" && (l.status.stopping.Load() || l.Metadata.CheckLease() != nil || l.isSetAside(nodes)) {
+		to = l.findSuccessor(p.Raft(), replicas, nodes, mayLead)
 	}
 	return to
 }
 
-// findSuccessor returns the first node that can lead a group instead of this one.
-func (l *Leaders) findSuccessor(g *cluster.Group, nodes []string, allowLowDisk bool) string {
-	for _, to := range nodes {
-		if to != l.Self.ID && isCandidate(g, to) && l.canTakeLeadership(to, allowLowDisk) {
-			return to
+func isReady(n *relay.NodeStatus) bool { return n.Ready }
+
+func mayLead(n *relay.NodeStatus) bool { return n.Ready && !n.SetAside }
+
+// bestSuccessor returns the member that should lead a group if this node can't, or "" if no member may.
+func (h *host) bestSuccessor(g *cluster.Group, nodes statuses) string {
+	return h.findSuccessor(g, metadata.NodesOf(g), nodes, mayLead)
+}
+
+// findSuccessor returns one of the given nodes that has caught up with a group and is eligible, or "". It prefers the
+// fittest node, and then the one that leads the fewest groups.
+func (h *host) findSuccessor(
+	g *cluster.Group, among []string, nodes statuses, eligible func(*relay.NodeStatus) bool,
+) string {
+	var able []*relay.NodeStatus
+	for _, id := range among {
+		if id == h.Self.ID || !isCandidate(g, id) {
+			continue
+		}
+		if n := statusIn(nodes(), id); eligible(n) {
+			able = append(able, n)
 		}
 	}
-	return ""
+	if len(able) == 0 {
+		return ""
+	}
+
+	best := slices.MinFunc(able, func(a, b *relay.NodeStatus) int {
+		return cmp.Or(cmp.Compare(unfitnessOf(a), unfitnessOf(b)), cmp.Compare(countLed(a), countLed(b)))
+	})
+	return best.Node.ID
 }
 
-// canTakeLeadership reports whether another node is ready and not stopping. It must also have enough disk space and a
-// correct clock, unless allowLowDisk is set.
-func (l *Leaders) canTakeLeadership(node string, allowLowDisk bool) bool {
-	ctx, cancel := context.WithTimeout(l.ctx, statusTimeout)
-	defer cancel()
-	s := l.status.askStatus(ctx, node)
-	return s != nil && s.Ready && (allowLowDisk || !s.LowDisk && s.Clock != clock.Off.String())
+// countLed returns how many groups a node leads.
+func countLed(n *relay.NodeStatus) (led int) {
+	for _, g := range n.Groups {
+		if g.Leader {
+			led++
+		}
+	}
+	return led
 }
-
-// shouldNotLead reports whether other nodes should lead, because this one has low disk space or a wrong clock.
-func (l *Leaders) shouldNotLead() bool { return l.Disk.IsLow() || l.Clock.State() == clock.Off }
 
 // isCandidate reports whether a node votes, was in contact recently, and has almost everything that this replica has.
 func isCandidate(g *cluster.Group, node string) bool {
@@ -121,16 +170,26 @@ func (l *Leaders) AnnounceStop() { l.status.stopping.Store(true) }
 // TransferAll transfers everything that this node leads, before a planned stop.
 func (l *Leaders) TransferAll(ctx context.Context) {
 	l.AnnounceStop()
+
+	// Without unfit nodes, raft's choice is the best: it takes the first replica that has caught up.
+	nodes := l.status.askOnce(ctx)
+	successor := func(g *cluster.Group) string {
+		if !slices.ContainsFunc(nodes(), func(n relay.NodeStatus) bool { return n.SetAside }) {
+			return ""
+		}
+		return l.bestSuccessor(g, nodes)
+	}
+
 	for _, p := range l.Partitions.All() {
 		if !p.Leads() || len(p.Raft().Members()) < 2 {
 			continue
 		}
-		if err := p.TransferLeadership(ctx, ""); err != nil {
+		if err := p.TransferLeadership(ctx, successor(p.Raft())); err != nil {
 			l.Logger.Warn("failed to transfer the leadership of a partition", "partition", p.ID, "error", err)
 		}
 	}
 	if l.Metadata.Leads() && len(l.Metadata.Raft().Members()) > 1 {
-		l.transferMetadata(ctx, "")
+		l.transferMetadata(ctx, successor(l.Metadata.Raft()))
 	}
 }
 

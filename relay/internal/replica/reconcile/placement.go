@@ -72,6 +72,11 @@ func replicaLists(partitions []relay.PartitionPlacement) [][]string {
 
 // Transfer makes a node the preferred leader of a partition, and returns once it leads.
 func (c *Cluster) Transfer(ctx context.Context, group uint32, to string) error {
+	nodes, _ := c.ClusterStatus(ctx)
+	if n := statusIn(nodes, to); n.SetAside {
+		return setAsideError(n)
+	}
+
 	err := c.updatePlacement(ctx, c.Metadata.Members.Placement(), func(p *relay.Placement) error {
 		place := placeOf(p, group)
 		if place == nil {
@@ -106,6 +111,15 @@ func (c *Cluster) Transfer(ctx context.Context, group uint32, to string) error {
 			}
 		}
 	}
+}
+
+// setAsideError returns the error for a transfer to a node that is set aside.
+func setAsideError(n *relay.NodeStatus) error {
+	message := n.Node.ID + " may not lead now"
+	if i := slices.IndexFunc(n.Problems, isUnfit); i >= 0 {
+		message += ": " + n.Problems[i].Message + "; " + n.Problems[i].Advice
+	}
+	return &relay.Error{Code: relay.CodeConflict, Message: message}
 }
 
 // SetReplicas sets how many replicas each partition has. It returns before they are added or removed.

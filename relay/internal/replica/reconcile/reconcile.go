@@ -182,11 +182,12 @@ func loads(nodes []relay.NodeStatus, partitions []relay.PartitionPlacement) []ui
 func (c *Cluster) placementNodes(nodes []relay.NodeStatus) (all []placement.Node) {
 	for _, n := range nodes {
 		all = append(all, placement.Node{
-			ID:      n.Node.ID,
-			Zone:    n.Node.Zone,
-			Healthy: n.Reachable && n.Ready,
-			LowDisk: n.LowDisk,
-			Leaving: n.Node.Leaving,
+			ID:       n.Node.ID,
+			Zone:     n.Node.Zone,
+			Healthy:  n.Reachable && n.Ready,
+			LowDisk:  n.LowDisk,
+			SetAside: n.SetAside,
+			Leaving:  n.Node.Leaving,
 		})
 	}
 	for _, id := range metadata.NodesOf(c.Metadata.Raft()) {
@@ -268,8 +269,8 @@ func (r *Reconciler) reconcileMetadata(ctx context.Context, candidates []placeme
 	}
 	s := nextMemberStep(members, raft.ServerID(), voters, others, index, time.Now())
 	switch {
-	case s.do == stepWait && !slices.Contains(voting, r.Self.ID):
-		return raft.TransferLeadership(ctx, "") // this node is leaving or loses its vote
+	case s.do == stepWait && !slices.Contains(voting, r.Self.ID): // this node is leaving or loses its vote
+		return raft.TransferLeadership(ctx, r.bestSuccessor(raft, r.askOnce(ctx)))
 	case s.do == stepRemove:
 		r.notifyRemoved(ctx, s.server)
 	}

@@ -207,7 +207,8 @@ func waitsForShare(nodes []relay.NodeStatus, placed *relay.Placement) bool {
 	})
 	first := placed.Partitions[placed.ClosedCount()].Group
 	return moving && slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool {
-		return !n.LowDisk && !slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group >= first && g.Leader })
+		return !n.SetAside &&
+			!slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group >= first && g.Leader })
 	})
 }
 

@@ -60,6 +60,7 @@ func (s *Status) ClusterStatus(ctx context.Context) ([]relay.NodeStatus, *relay.
 	}
 	wg.Wait()
 	relativeToMedian(all)
+	setAside(all)
 	return all, s.Metadata.Members.Placement()
 }
 
