@@ -23,6 +23,8 @@ type Node struct {
 	Leaving      bool   `json:"leaving,omitempty"` // its data moves to other nodes, then it is removed
 	// Drained means that an operator has asked that the node leads nothing.
 	Drained bool `json:"drained,omitempty" since:"9"`
+	// Retention is nil until the node has recorded it. Older releases record none.
+	Retention *NodeRetention `json:"retention,omitempty" since:"9,gateway"`
 }
 
 // Placement lists all partitions with their nodes, oldest first. Only the partitions of the active PartitionSet accept

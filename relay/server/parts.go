@@ -190,6 +190,7 @@ func (n *Node) newReplicas(context.Context) error {
 		Clock:                n.clock,
 	})
 	n.replicas.Cluster.Certificates, n.replicas.Cluster.WithoutJoin = n.certificates.describe, len(c.Join) == 0
+	n.replicas.Cluster.Settings = n.sharedSettings
 	return nil
 }
 

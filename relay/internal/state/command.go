@@ -68,6 +68,8 @@ const (
 	kindNoteDeletedFailures
 	kindResealChain
 	kindConfirmBackup
+	kindDrainNode
+	kindPutRetention
 )
 
 // commandHeader returns the header of a command, with room for capacity more bytes.

@@ -50,7 +50,7 @@ const (
 	// the encryption of URLs and plugin configs, later imports of plugins, a webhook's method and rules, and
 	// ConfirmBackup.
 	Format8 = 8
-	// Format9 introduced drained nodes and the comparison of replicas.
+	// Format9 introduced drained nodes, the retention of each node, and the comparison of replicas.
 	Format9 = 9
 )
 
@@ -71,6 +71,8 @@ var introducedIn = map[byte]int{
 	kindNoteDeletedFailures:  Format8,
 	kindResealChain:          Format8,
 	kindConfirmBackup:        Format8,
+	kindDrainNode:            Format9,
+	kindPutRetention:         Format9,
 }
 
 // ClusterFormat returns the newest format that every member can apply. A member counts as having the first format if it

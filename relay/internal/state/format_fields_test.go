@@ -165,6 +165,7 @@ func stored() (all []reflect.Type) {
 		DeletePlugin{}, PutQuarantine{}, LiftQuarantine{}, CollectGarbage{}, PutJob{}, CancelJob{}, CompleteJobPartition{}, PutNode{}, DeleteNode{}, PutPlacement{}, ResetToSingleNode{}, PauseDeliveries{}, RaiseFormat{}, PutSettings{}, DeleteTenant{}, relay.Pauses{},
 		PartitionStatus{}, idRow{}, DeliveryRow{}, BacklogEntry{}, relay.Attempt{}, relay.AttemptDetails{}, relay.Failure{}, JobProgressRow{}, jobResultsRow{}, hourRow{}, FailureStreak{}, Recovery{}, feedRow{}, ClosedRow{}, relay.Chain{}, Module{},
 		PutOutageReport{}, OutageReport{}, EndWait{}, StartTotals{}, NoteDeletedFailures{}, ResealChain{}, ConfirmBackup{}, relay.DeletedFailures{},
+		DrainNode{}, PutRetention{},
 	} {
 		all = append(all, reflect.TypeOf(v))
 	}

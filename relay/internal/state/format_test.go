@@ -190,6 +190,8 @@ func metaFormats(t testing.TB, meta *memory) map[string][]byte {
 		{"confirm backup", "last backup", rowLastBackup, &ConfirmBackup{Time: 7}},
 		{"raise format", "used format", rowFormat, &RaiseFormat{Format: Format5}},
 		{"reseal chain", "", nil, &ResealChain{Tenant: 1, Webhook: 1, Revision: 2, Plugins: []relay.ChainEntry{{Name: "redact", OnError: relay.OnErrorRetry, SealedConfig: &sealed}}}},
+		{"drain node", "", nil, &DrainNode{ID: "n-1", Drained: true}},
+		{"put retention", "", nil, &PutRetention{"n-1", relay.NodeRetention{AgeMS: 7, Bytes: 8, Capacity: 9}}},
 	} {
 		b, err := c.command.Encode()
 		if err != nil {

@@ -156,6 +156,10 @@ func (f MetaFSM) run(w Batch, index uint64, data []byte) (*MetaResult, error) {
 			}
 			return putNode(w, c.Node)
 		})
+	case kindDrainNode:
+		return applyJSON(w, body, func(c *DrainNode) (*MetaResult, error) { return drainNode(w, c) })
+	case kindPutRetention:
+		return applyJSON(w, body, func(c *PutRetention) (*MetaResult, error) { return putRetention(w, c) })
 	case kindDeleteNode:
 		return applyJSON(w, body, func(c *DeleteNode) (*MetaResult, error) { return deleteNode(w, c) })
 	case kindPutPlacement, kindPutPlacementWithSets:

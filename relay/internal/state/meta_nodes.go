@@ -3,7 +3,7 @@ package state
 import "github.com/omnisales/edgerelay/relay"
 
 // PutNode adds a node to the cluster, or updates its record. A node that is leaving stays so, unless it comes back with
-// a new data directory.
+// a new data directory. Drained and Retention keep their stored values: they have their own commands.
 type PutNode struct {
 	Node *relay.Node `json:"node"`
 }
@@ -81,12 +81,16 @@ func putNode(w Batch, n *relay.Node) (*MetaResult, error) {
 	if stored != nil && (stored.RaftServerID == "" || stored.RaftServerID == n.RaftServerID) {
 		n.Leaving = n.Leaving || stored.Leaving
 	}
+	if stored != nil {
+		n.Drained = stored.Drained
+		n.Retention = stored.Retention
+	}
 	return &MetaResult{Node: n}, setJSON(w, keyNode(n.ID), n)
 }
 
 func deleteNode(w Batch, c *DeleteNode) (*MetaResult, error) {
-	stored, err := getJSON[relay.Node](w, keyNode(c.ID))
-	if err = orNotFound(stored, err, "no such node; GET /api/cluster lists them"); err != nil {
+	stored, err := loadNode(w, c.ID)
+	if err != nil {
 		return nil, err
 	}
 	return &MetaResult{Node: stored, Deleted: true}, w.Delete(keyNode(c.ID))
