@@ -70,6 +70,7 @@ const (
 	kindConfirmBackup
 	kindDrainNode
 	kindPutRetention
+	kindPutSecretKeys
 )
 
 // commandHeader returns the header of a command, with room for capacity more bytes.

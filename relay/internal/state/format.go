@@ -50,7 +50,8 @@ const (
 	// the encryption of URLs and plugin configs, later imports of plugins, a webhook's method and rules, and
 	// ConfirmBackup.
 	Format8 = 8
-	// Format9 introduced drained nodes, the retention of each node, and the comparison of replicas.
+	// Format9 introduced drained nodes, the retention of each node, the ids of the secret keys, and the comparison of
+	// replicas.
 	Format9 = 9
 )
 
@@ -73,6 +74,7 @@ var introducedIn = map[byte]int{
 	kindConfirmBackup:        Format8,
 	kindDrainNode:            Format9,
 	kindPutRetention:         Format9,
+	kindPutSecretKeys:        Format9,
 }
 
 // ClusterFormat returns the newest format that every member can apply. A member counts as having the first format if it

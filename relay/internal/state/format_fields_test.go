@@ -166,6 +166,7 @@ func stored() (all []reflect.Type) {
 		PartitionStatus{}, idRow{}, DeliveryRow{}, BacklogEntry{}, relay.Attempt{}, relay.AttemptDetails{}, relay.Failure{}, JobProgressRow{}, jobResultsRow{}, hourRow{}, FailureStreak{}, Recovery{}, feedRow{}, ClosedRow{}, relay.Chain{}, Module{},
 		PutOutageReport{}, OutageReport{}, EndWait{}, StartTotals{}, NoteDeletedFailures{}, ResealChain{}, ConfirmBackup{}, relay.DeletedFailures{},
 		DrainNode{}, PutRetention{},
+		PutSecretKeys{}, SecretKeys{},
 	} {
 		all = append(all, reflect.TypeOf(v))
 	}

@@ -192,6 +192,7 @@ func metaFormats(t testing.TB, meta *memory) map[string][]byte {
 		{"reseal chain", "", nil, &ResealChain{Tenant: 1, Webhook: 1, Revision: 2, Plugins: []relay.ChainEntry{{Name: "redact", OnError: relay.OnErrorRetry, SealedConfig: &sealed}}}},
 		{"drain node", "", nil, &DrainNode{ID: "n-1", Drained: true}},
 		{"put retention", "", nil, &PutRetention{"n-1", relay.NodeRetention{AgeMS: 7, Bytes: 8, Capacity: 9}}},
+		{"put secret keys", "secret keys", rowSecretKeys, &PutSecretKeys{IDs: []string{"k"}, Force: true}},
 	} {
 		b, err := c.command.Encode()
 		if err != nil {

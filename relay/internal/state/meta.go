@@ -98,6 +98,9 @@ func (f MetaFSM) run(w Batch, index uint64, data []byte) (*MetaResult, error) {
 			if c.Webhook == nil {
 				return nil, codec.ErrMalformed
 			}
+			if err := checkSecretKeys(w, c.Webhook); err != nil {
+				return nil, err
+			}
 			return putWebhook(w, index, c)
 		})
 	case kindDeleteWebhook:
@@ -187,6 +190,8 @@ func (f MetaFSM) run(w Batch, index uint64, data []byte) (*MetaResult, error) {
 		return applyJSON(w, body, func(c *ResealChain) (*MetaResult, error) { return resealChain(w, index, c) })
 	case kindConfirmBackup:
 		return applyJSON(w, body, func(c *ConfirmBackup) (*MetaResult, error) { return confirmBackup(w, c) })
+	case kindPutSecretKeys:
+		return applyJSON(w, body, func(c *PutSecretKeys) (*MetaResult, error) { return putSecretKeys(w, c) })
 	case kindUploadModuleChunk:
 		c, err := decodeUploadModuleChunk(body)
 		if err != nil {
