@@ -17,6 +17,7 @@ import (
 type stallDetector struct {
 	node    *Node
 	stalled atomic.Bool
+	syncs   syncHistory // for comparisons with other nodes, which find shorter stalls too
 	wg      sync.WaitGroup
 }
 

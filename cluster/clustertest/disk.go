@@ -2,16 +2,25 @@ package clustertest
 
 import (
 	"sync"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Disk is a file system whose syncs can be made to hang.
+// Disk is a file system whose syncs can be made slow, or made to hang.
 type Disk struct {
 	vfs.FS
 
 	mu      sync.Mutex
 	stalled chan struct{} // nil while syncs work
+	delay   time.Duration
+}
+
+// Slow makes every sync take a time. In virtual time, the node must write too little to start a new write-ahead log.
+func (d *Disk) Slow(delay time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.delay = delay
 }
 
 // Stall makes every sync hang from now on.
@@ -36,7 +45,10 @@ func (d *Disk) Release() {
 func (d *Disk) wait() {
 	d.mu.Lock()
 	stalled := d.stalled
+	delay := d.delay
 	d.mu.Unlock()
+
+	time.Sleep(delay)
 	if stalled != nil {
 		<-stalled
 	}

@@ -263,6 +263,20 @@ func (r *Registry) OfTenant(tenant uint32) (set relay.WebhookSet) {
 	return set
 }
 
+// Tenants returns the tenants that have webhooks, in ascending order.
+func (r *Registry) Tenants() (tenants []uint32) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+
+	for tenant, data := range r.tenants {
+		if len(data.ordinals) > 0 {
+			tenants = append(tenants, tenant)
+		}
+	}
+	slices.Sort(tenants)
+	return tenants
+}
+
 // CountOfTenant returns the number of a tenant's webhooks.
 func (r *Registry) CountOfTenant(tenant uint32) int {
 	r.mu.RLock()

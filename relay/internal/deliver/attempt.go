@@ -1,11 +1,14 @@
 package deliver
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/egress"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
@@ -18,8 +21,8 @@ type attempt struct {
 
 // attemptResult is what the engine knows about an attempt beside its outcome. It is zero if nothing was sent.
 type attemptResult struct {
-	sender.Result
-	sent  bool
+	egress.Result
+	sent  bool          // the result says something about the receiver
 	pause time.Duration // the receiver is left alone for this time, as it has asked
 	// jitterSeed is the same for all events of a batch, so that their retries are due together.
 	jitterSeed uint64
@@ -46,7 +49,8 @@ func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 	if ready == nil {
 		o.Attempt, o.StartedAt = dl.attempts+1, e.opt.Now().UnixMilli()
 		o.Error = "internal: the node could not load the webhook; the node's log says why"
-		nothingSent := &attemptResult{jitterSeed: dl.sequence}
+		o.OrderingGroup = dl.orderingGroup
+		nothingSent := &attemptResult{Result: egress.Result{NodeFault: true}}
 		w.setNextState(o, webhook, dl, nothingSent)
 		w.onFailure(o, webhook, dl, nothingSent)
 		return o, nil
@@ -138,16 +142,27 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 	if render.InArray(webhook.Webhook, first.dl.chain.ChainResult) {
 		join(&m, webhook, attempts, now)
 	}
-	r := webhook.Sender.Send(m, &w.buffers)
+	r := w.route(webhook, m, attempts)
 	judged := webhook.Rules != nil && r.StatusCode != 0
 	if judged {
-		w.judge(&r, first.dl, webhook.Rules, m.Time)
+		w.judge(&r.Result, first.dl, webhook.Rules, m.Time)
 	}
 	for _, a := range attempts {
+		a.o.Node = cmp.Or(r.Via, a.o.Node)
 		a.o.StatusCode, a.o.Error, a.o.ResponseBytes = r.StatusCode, r.Error, r.ResponseBytes
 		a.o.DurationUS, a.o.Judged = min(r.Duration.Microseconds(), 1<<31-1), judged && webhook.Rules.Success != nil
 	}
-	return attemptResult{Result: r, sent: true, method: m.Method, contentType: m.ContentType()}
+	return attemptResult{Result: r, sent: !r.NodeFault, method: m.Method, contentType: m.ContentType()}
+}
+
+// route sends a message from a node that reaches the receiver. A test event shows what this node reaches.
+func (w *worker) route(webhook *sender.Webhook, m sender.Message, attempts []attempt) egress.Result {
+	if m.Test {
+		return egress.Result{Result: webhook.Sender.Send(m, &w.buffers)}
+	}
+
+	last := slices.ContainsFunc(attempts, func(a attempt) bool { return a.o.Attempt >= webhook.MaxRetries })
+	return w.engine.Egress.Send(webhook, m, &w.buffers, last)
 }
 
 // message returns the message that an attempt would send alone, and records the start of the attempt.

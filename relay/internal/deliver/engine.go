@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/egress"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
@@ -30,7 +31,7 @@ import (
 
 // Registry looks up webhooks and their plugins. registry.Registry implements it.
 type Registry interface {
-	Webhook(ordinal uint32) *relay.Webhook
+	egress.Registry
 	// Match appends the webhooks that an event goes to. Deliveries use it for system events.
 	Match(dst []relay.Target, tenant uint32, eventType string, channels []string, customer string) []relay.Target
 	// Chain returns a webhook's plugins at a revision. Revision returns the revision for an event that is accepted now.
@@ -98,6 +99,8 @@ type Options struct {
 	Quarantine func(w *relay.Webhook, q relay.Quarantine)
 	// Peers are the other nodes of the cluster. If it is nil, this node owns the quota of every webhook.
 	Peers quota.Peers
+	// EgressPeers send the attempts to receivers that only this node can't reach; nil: no node does.
+	EgressPeers egress.Peers
 	// Metrics observes the results of attempts; nil: nothing does.
 	Metrics Metrics
 	// Tracer makes the spans of deliveries; nil: nothing does.
@@ -125,6 +128,7 @@ type Tracer interface {
 type Engine struct {
 	// Quotas has the limits of all webhooks. Engine.mu may be held when its lock is taken, never the other way round.
 	Quotas  *quota.Manager
+	Egress  *egress.Router
 	opt     Options
 	bounds  bounds
 	unwatch func()
@@ -183,6 +187,12 @@ func New(opt Options) *Engine {
 		Logger:  opt.Logger,
 		Now:     opt.Now,
 	})
+	e.Egress = egress.New(egress.Options{
+		Peers:    opt.EgressPeers,
+		Registry: opt.Registry,
+		Prepare:  e.preparer.Prepare,
+		Logger:   opt.Logger,
+	})
 	e.unwatch = opt.Registry.Watch(e.webhookChanged)
 	e.stopping.Go(e.followQuotas)
 	return e
@@ -198,6 +208,7 @@ func (e *Engine) Close() {
 	e.workers.work.Broadcast()
 	e.mu.Unlock()
 	e.stopping.Wait()
+	e.Egress.Close()
 	e.chains.Close()
 	e.Quotas.Close()
 	e.logOutages()

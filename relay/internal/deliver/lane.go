@@ -268,7 +268,7 @@ func (l *lane) prepare(w *relay.Webhook) *sender.Webhook {
 	ready, err := e.preparer.Prepare(w)
 	if err != nil {
 		if bad := l.badVersion.Swap(w); bad == nil || bad.Version != w.Version {
-			e.opt.Logger.Error("failed to load a webhook: its deliveries fail", "webhook", w.ID, "error", err)
+			e.opt.Logger.Error("failed to load a webhook: its deliveries wait", "webhook", w.ID, "error", err)
 		}
 		return nil
 	}

@@ -19,6 +19,10 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 		return
 	}
 	e.stats.failed.Add(1)
+	if result.NodeFault {
+		w.retryUncounted(o, dl, result)
+		return
+	}
 	usedUp := o.Attempt >= webhook.MaxRetries && !o.Probe
 	if o.Batch.Shared() && mayBlameOneEvent(result, usedUp) {
 		w.retrySmaller(o, dl, result)
@@ -39,6 +43,21 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 	due := dl.lane.d.clock.now().Add(max(wait, result.pause))
 	o.NextAt = due.Add(time.Millisecond - 1).UnixMilli() // rounded up, so that the retry is never early
 }
+
+// retryUncounted retries a delivery that has failed because of a node, without using up an attempt. The delay grows with
+// the age of the event, so that a lasting fault causes few attempts.
+func (w *worker) retryUncounted(o *relay.Outcome, dl *delivery, result *attemptResult) {
+	now := dl.lane.d.clock.now()
+	age := now.Sub(time.UnixMilli(dl.acceptedAt))
+	wait := min(max(age/10, time.Second, result.InFlightFor), maxUncountedWait)
+
+	o.State = relay.Retrying
+	o.Probe = true
+	o.NextAt = now.Add(wait).UnixMilli()
+	w.engine.stats.retried.Add(1)
+}
+
+const maxUncountedWait = 5 * time.Minute
 
 // retryDelay returns the delay after a failed attempt by the webhook's retry schedule, with jitter.
 func (w *worker) retryDelay(o *relay.Outcome, webhook *relay.Webhook, seed uint64) time.Duration {

@@ -62,6 +62,19 @@ func (s *Server) Send(m *Mail, resp *wire.Response) (relay.Class, *wire.Error) {
 	return class, failure
 }
 
+// Connect opens and ends a session, without a login.
+func (s *Server) Connect(timeout time.Duration) *wire.Error {
+	ctx, cancel := context.WithTimeout(s.closed, timeout)
+	defer cancel()
+
+	c, err := s.connect(ctx)
+	if err != nil {
+		return describe(err, new(wire.Response))
+	}
+	c.end()
+	return nil
+}
+
 // send reports in taken whether the server has the mail. With an error, the server has refused some recipients.
 func (s *Server) send(m *Mail) (taken bool, reply string, err error) {
 	msg, err := s.compose(m)

@@ -89,6 +89,24 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 	return r
 }
 
+// Connect implements Sender.
+func (h *httpSender) Connect(timeout time.Duration) *wire.Error {
+	deadline := time.Now().Add(timeout)
+	if h.tokens != nil {
+		if err := h.tokens.Connect(timeout); err != nil {
+			return err
+		}
+	}
+
+	return h.client.Do(&wire.Request{
+		Target:      h.target,
+		Whitelist:   h.whitelist,
+		Credentials: h.credentials,
+		Timeout:     time.Until(deadline),
+		ConnectOnly: true,
+	}, new(wire.Response))
+}
+
 // sendWithToken makes the request with an access token. If the receiver refuses a token that was in use before, the
 // request is sent a second time if there is a new one. The webhook's timeout covers everything, and so does the
 // duration.

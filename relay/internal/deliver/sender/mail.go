@@ -1,6 +1,8 @@
 package sender
 
 import (
+	"time"
+
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
@@ -22,13 +24,23 @@ func newMailSender(w *relay.Webhook, server *mail.Server, address string) *mailS
 	return &mailSender{webhook: w, server: server, to: to}
 }
 
+var errNoMailServer = wire.NewError("mail", "this node has no mail server: start it with --smtp-url")
+
+// Connect implements Sender.
+func (s *mailSender) Connect(timeout time.Duration) *wire.Error {
+	if s.server == nil {
+		return errNoMailServer
+	}
+	return s.server.Connect(timeout)
+}
+
 // Send implements Sender.
 func (s *mailSender) Send(m Message, b *Buffers) Result {
 	w, resp := s.webhook, &b.response
 	b.http = nil
 	if s.server == nil {
 		*resp = wire.Response{}
-		return noResponse(wire.NewError("mail", "this node has no mail server: start it with --smtp-url"), 0)
+		return noResponse(errNoMailServer, 0)
 	}
 	id := relay.DeliveryID(w.Store, m.OrderingKey, m.EventID, w.Ordinal)
 	class, err := s.server.Send(&mail.Mail{Mailto: s.to, ID: id, Text: m.Body, Timeout: w.Timeout(), Test: m.Test}, resp)

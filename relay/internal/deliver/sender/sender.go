@@ -17,6 +17,8 @@ type Sender interface {
 	// Send makes one attempt, within the webhook's timeout (for an exception, see mail.Mail). It leaves the response in
 	// b. Several workers may call it at the same time.
 	Send(m Message, b *Buffers) Result
+	// Connect opens and closes the connections that an attempt needs. It sends no message.
+	Connect(timeout time.Duration) *wire.Error
 }
 
 // Message is what one attempt sends.

@@ -96,6 +96,12 @@ type Source struct {
 	notBefore, askedUntil time.Time
 }
 
+// Connect opens and closes a connection to the provider.
+func (s *Source) Connect(timeout time.Duration) *wire.Error {
+	req := wire.Request{Target: s.request.Target, Credentials: s.request.Credentials, Timeout: timeout, ConnectOnly: true}
+	return s.cache.send(&req, new(wire.Response))
+}
+
 // request is a token request in progress. Its fields are set before done is closed.
 type request struct {
 	done  chan struct{}

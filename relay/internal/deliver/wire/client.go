@@ -128,6 +128,10 @@ func (c *Client) Do(req *Request, resp *Response) *Error {
 // attempt first tries an idle connection. If that ends before any byte of a response, the receiver has most likely
 // closed it while the request was on its way. So the request is sent once more, on a new connection.
 func (c *Client) attempt(x *exchange) *Error {
+	if x.req.ConnectOnly {
+		return c.connectOnly(x)
+	}
+
 	key := keyOf(x.req)
 	for kept := c.reuse(key, x); kept != nil; kept = c.reuse(key, x) {
 		x.resp.Reused = true

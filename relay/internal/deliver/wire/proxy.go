@@ -52,7 +52,7 @@ func (p *Proxy) dial(ctx context.Context, connect dialFunc, to string) (net.Conn
 	}
 	// When ctx ends, the deadline is set to the past, which ends reads and writes.
 	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })
-	tunnelErr := p.tunnel(c, to)
+	_, tunnelErr := p.tunnel(c, to)
 	if !stop() && tunnelErr == nil {
 		tunnelErr = NewError(CodeTimeout, "the time ran out while connecting through the egress proxy")
 	}
@@ -63,21 +63,22 @@ func (p *Proxy) dial(ctx context.Context, connect dialFunc, to string) (net.Conn
 	return c, nil
 }
 
-func (p *Proxy) tunnel(c net.Conn, to string) *Error {
+// tunnel sends CONNECT. It returns the status of the answer, or 0 if there is none.
+func (p *Proxy) tunnel(c net.Conn, to string) (status int, _ *Error) {
 	if _, err := io.WriteString(c, "CONNECT "+to+" HTTP/1.1\r\nHost: "+to+"\r\n"+p.authorization+"\r\n"); err != nil {
-		return proxyError(err)
+		return 0, proxyError(err)
 	}
 	in := bufio.NewReader(io.LimitReader(c, maxProxyHead))
 	resp, err := http.ReadResponse(in, &http.Request{Method: http.MethodConnect})
 	switch {
 	case err != nil:
-		return proxyError(err)
+		return 0, proxyError(err)
 	case resp.StatusCode < 200 || resp.StatusCode > 299:
-		return proxyRefusal(resp.StatusCode, resp.Header.Get(squidError))
+		return resp.StatusCode, proxyRefusal(resp.StatusCode, resp.Header.Get(squidError))
 	case in.Buffered() > 0:
-		return NewError(CodeProxy, "the egress proxy sent more than its answer")
+		return resp.StatusCode, NewError(CodeProxy, "the egress proxy sent more than its answer")
 	}
-	return nil
+	return resp.StatusCode, nil
 }
 
 // squidError is the header in which Squid explains a response of its own, for example "ERR_DNS_FAIL 0".

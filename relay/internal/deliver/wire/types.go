@@ -38,6 +38,8 @@ type Request struct {
 	// within a second, unless WaitForBody is set.
 	Timeout     time.Duration
 	WaitForBody bool
+	// ConnectOnly makes Do open a new connection, including TLS, and close it without a request.
+	ConnectOnly bool
 	// Whitelist restricts the allowed addresses further. Empty means all that the policy allows.
 	Whitelist []netip.Prefix
 	// Credentials contains the CAs and the client certificate for this request. If it is nil, the client's RootCAs and
@@ -80,6 +82,12 @@ func (r *Response) VisitHeader(fn func(key, value []byte)) {
 	for key, value := range r.headers {
 		fn(key, value)
 	}
+}
+
+// AddHeader appends a header field.
+func (r *Response) AddHeader(key, value string) {
+	r.fields = append(r.fields, key+value...)
+	r.ends = append(r.ends, field{len(r.fields) - len(value), len(r.fields)})
 }
 
 func (r *Response) headers(yield func(key, value []byte) bool) {

@@ -89,7 +89,8 @@ func (l *Leaders) transferMisplaced() {
 
 // isSetAside reports whether this node may not lead.
 func (l *Leaders) isSetAside(nodes statuses) bool {
-	return slices.ContainsFunc(l.status.Problems(), isUnfit) && statusIn(nodes(), l.Self.ID).SetAside
+	_, unfit := firstUnfit(l.status.Problems())
+	return unfit && statusIn(nodes(), l.Self.ID).SetAside
 }
 
 // successor returns the node that should lead a partition instead of this one and is able to, or "". The preferred

@@ -89,6 +89,7 @@ func (n *Node) run() {
 	n.wg.Go(n.clocks.correctTimes)
 	n.wg.Go(n.Leaders.balance)
 	n.wg.Go(n.Status.watchLeaders)
+	n.wg.Go(n.Status.watchFitness)
 	n.wg.Go(n.reconciler.run)
 }
 

@@ -116,8 +116,8 @@ func (c *Cluster) Transfer(ctx context.Context, group uint32, to string) error {
 // setAsideError returns the error for a transfer to a node that is set aside.
 func setAsideError(n *relay.NodeStatus) error {
 	message := n.Node.ID + " may not lead now"
-	if i := slices.IndexFunc(n.Problems, isUnfit); i >= 0 {
-		message += ": " + n.Problems[i].Message + "; " + n.Problems[i].Advice
+	if problem, found := firstUnfit(n.Problems); found {
+		message += ": " + problem.Message + "; " + problem.Advice
 	}
 	return &relay.Error{Code: relay.CodeConflict, Message: message}
 }

@@ -13,7 +13,7 @@ func (s *Status) WatchProblems(source func() []relay.NodeProblem) {
 
 // Problems returns what is wrong with this node.
 func (s *Status) Problems() []relay.NodeProblem {
-	var all []relay.NodeProblem
+	all := append(s.diskProbation.problems(), s.egressProbation.problems()...)
 	if s.Disk.IsLow() {
 		all = append(all, relay.NodeProblem{
 			Kind:    relay.ProblemLowDisk,

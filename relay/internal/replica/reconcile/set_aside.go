@@ -78,4 +78,12 @@ func statusIn(nodes []relay.NodeStatus, id string) *relay.NodeStatus {
 	return &relay.NodeStatus{}
 }
 
-func isUnfit(p relay.NodeProblem) bool { return p.Unfit }
+// firstUnfit returns the first problem that makes a node unfit.
+func firstUnfit(problems []relay.NodeProblem) (_ relay.NodeProblem, found bool) {
+	for _, p := range problems {
+		if p.Unfit {
+			return p, true
+		}
+	}
+	return relay.NodeProblem{}, false
+}

@@ -34,8 +34,13 @@ type Status struct {
 	// WithoutJoin means that this node was started without --join. Set it before Start.
 	WithoutJoin bool
 	// Settings returns the settings that must be the same on all nodes. Set it before Start, or leave it nil.
-	Settings       func() map[string]string
-	problemSources []func() []relay.NodeProblem
+	Settings func() map[string]string
+	// Egress returns the problem of this node in reaching receivers, or nil. Set it before Start, or leave it nil.
+	Egress func() *relay.NodeProblem
+
+	diskProbation   probation
+	egressProbation probation
+	problemSources  []func() []relay.NodeProblem
 }
 
 // ClusterStatus returns the status of every node and the placement.
@@ -98,6 +103,7 @@ func (s *Status) status() *relay.NodeStatus {
 		WithoutJoin: s.WithoutJoin,
 		Refusals:    s.Refusals.Recent(),
 		Problems:    s.Problems(),
+		Syncs:       relay.SyncTimes(s.Node.SyncTimes()),
 	}
 	// FullyReplicated has to be called before replicas move here, to note that the node was complete. None do before a
 	// status says that the node is ready.

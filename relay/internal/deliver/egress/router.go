@@ -1,0 +1,141 @@
+// Package egress keeps deliveries from failing because of the node that tries them. If this node can't connect to a
+// receiver and another node can, the attempts take a detour through that node. If this is so for most receivers, the
+// package reports the node as unfit to lead. See ../DESIGN.md.
+package egress
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+)
+
+// Peers are the other nodes. replica.EgressPeers implements it.
+type Peers interface {
+	OtherNodes() []string
+	// Call passes a request to the handler of another node.
+	Call(ctx context.Context, node string, request []byte) ([]byte, error)
+	// Serve sets the handler of this node.
+	Serve(handler func(request []byte) ([]byte, error))
+}
+
+// Registry looks up webhooks. registry.Registry implements it.
+type Registry interface {
+	Webhook(ordinal uint32) *relay.Webhook
+	// Tenants returns the tenants that have webhooks, and OfTenant the webhooks of one.
+	Tenants() []uint32
+	OfTenant(tenant uint32) relay.WebhookSet
+}
+
+// Options configure a Router.
+type Options struct {
+	Peers    Peers // nil: there are no other nodes
+	Registry Registry
+	Prepare  func(*relay.Webhook) (*sender.Webhook, error)
+	Logger   *slog.Logger
+}
+
+// Router decides which node sends the attempts of this node.
+type Router struct {
+	opt    Options
+	ctx    context.Context // ends with Close
+	cancel context.CancelFunc
+	wg     sync.WaitGroup
+	found  chan struct{} // has a value after a comparison has found a detour
+
+	mu          sync.RWMutex
+	comparisons map[uint32]*comparison // the latest one by webhook, which may be in progress
+	detours     map[uint32]*comparison // the latest finished one by webhook, if its verdict is missed
+	serving     map[uint32]int         // requests of other nodes in progress, by tenant
+	problem     *relay.NodeProblem     // written by watch
+}
+
+// New starts a Router. Close stops it.
+func New(opt Options) *Router {
+	r := &Router{
+		opt:         opt,
+		found:       make(chan struct{}, 1),
+		comparisons: map[uint32]*comparison{},
+		detours:     map[uint32]*comparison{},
+		serving:     map[uint32]int{},
+	}
+	r.ctx, r.cancel = context.WithCancel(context.Background())
+
+	if opt.Peers != nil {
+		opt.Peers.Serve(r.serve)
+		r.wg.Go(r.watch)
+	}
+	return r
+}
+
+// Close waits for the comparisons in progress. No call of Send may be running.
+func (r *Router) Close() {
+	r.cancel()
+	r.wg.Wait()
+}
+
+// Result is how an attempt has ended.
+type Result struct {
+	sender.Result
+	// Via is the other node that has sent the request, or "".
+	Via string
+	// NodeFault means that the attempt has failed because of a node. It says nothing about the receiver.
+	NodeFault bool
+	// InFlightFor is how long another node may still be sending the request, if its answer was lost.
+	InFlightFor time.Duration
+}
+
+// A failed attempt is judged by a comparison that is at most reuseFor old, so that a receiver that is down gets few
+// extra connections. If the delivery would fail permanently, the limit is reuseForLast.
+const (
+	reuseFor     = 30 * time.Second
+	reuseForLast = 2 * time.Second
+)
+
+// Send makes one attempt, and leaves the response in b. last means that a delivery has no further attempt. If there is
+// no response, Send may take up to 3.5 s more to find out whether a node is to blame.
+func (r *Router) Send(w *sender.Webhook, m sender.Message, b *sender.Buffers, last bool) Result {
+	var result Result
+	via := r.route(w.Webhook)
+	if via == "" {
+		result.Result = w.Sender.Send(m, b)
+	} else {
+		result = r.sendVia(via, w, m, b)
+	}
+	if result.StatusCode != 0 || r.opt.Peers == nil || len(r.opt.Peers.OtherNodes()) == 0 {
+		return result
+	}
+
+	maxAge := reuseFor
+	if last || via != "" {
+		maxAge = reuseForLast
+	}
+	switch c := r.compare(w, maxAge); c.verdict {
+	case reached, missed:
+		result.NodeFault = result.NodeFault || c.via != via
+	case unknown: // the other nodes may be busy with this node's detours
+		result.NodeFault = result.NodeFault || r.hasDetours()
+	case down:
+	}
+	return result
+}
+
+// route returns the other node that sends the attempts of a webhook, or "".
+func (r *Router) route(w *relay.Webhook) string {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+
+	if c := r.detours[w.Ordinal]; c != nil && c.webhook.Version == w.Version {
+		return c.via
+	}
+	return ""
+}
+
+func (r *Router) hasDetours() bool {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return len(r.detours) > 0
+}
