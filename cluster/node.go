@@ -336,6 +336,7 @@ const (
 
 func (n *Node) logOptions() *pebble.Options {
 	o := n.pebbleOptions()
+	o.FS = timedFS{o.FS, &n.disk.syncs}
 	o.MemTableSize = logMemTable
 	o.CacheSize = n.opt.CacheBytes / 5 // the log is only read at a start; stateOptions uses the rest
 	// A range deletion only overlaps the tables with the entries that it deletes, so they are never more than two deep.

@@ -259,6 +259,7 @@ func (n *Node) startEngine(context.Context) error {
 		Client:               client,
 		NodeID:               n.self.ID,
 		Peers:                n.replicas.Quotas,
+		EgressPeers:          replica.EgressPeers{Metadata: n.replicas.Metadata},
 		MaxInFlight:          n.files.attempts,
 		MaxPerHost:           c.MaxInFlightHost,
 		OneTenant:            n.keys.OneTenant,
@@ -281,6 +282,7 @@ func (n *Node) startEngine(context.Context) error {
 		Down:                 n.replicas.Outages.Down,
 		Quarantine:           n.quarantine,
 	})
+	n.replicas.Cluster.Egress = n.engine.Egress.Problem
 	n.onStop(func() {
 		client.Close()
 		if mailServer != nil {

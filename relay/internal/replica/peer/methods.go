@@ -32,6 +32,7 @@ const (
 	MethodFindText       uint8 = 37 // partition, text request -> state.TextMatches
 	MethodKeyRotation    uint8 = 38 // new keys that encrypt secrets, if any -> the node's keys, encrypted
 	MethodObstacles      uint8 = 41 // -> []relay.Obstacle by webhook
+	MethodEgress         uint8 = 42 // connect or send to a receiver: see relay/internal/deliver/egress
 	// MethodQuota carries the quota protocol between two nodes: one owns the quota of webhooks, the other borrows from
 	// it. relay/internal/deliver/quota defines its messages.
 	MethodQuota uint8 = 64
