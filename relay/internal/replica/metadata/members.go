@@ -152,11 +152,28 @@ func (g *Group) OtherNodes() (nodes []string) {
 	return nodes
 }
 
+// OtherRetentions returns the retention of all members except this node. It is nil for a node that has recorded none.
+func (g *Group) OtherRetentions() map[string]*relay.NodeRetention {
+	all := map[string]*relay.NodeRetention{}
+	for _, id := range NodesOf(g.group) {
+		all[id] = nil // a founder may not have registered yet
+	}
+	for _, n := range g.Members.All() {
+		all[n.ID] = n.Retention
+	}
+
+	delete(all, g.opt.Self.ID)
+	return all
+}
+
 // RegisterSelf writes this node's row in the metadata group if it is missing or outdated.
 func (g *Group) RegisterSelf(ctx context.Context) error {
 	self := g.opt.Self
 	if known := g.Members.Node(self.ID); known != nil {
-		if self.Leaving = known.Leaving; *known == self {
+		self.Leaving = known.Leaving
+		self.Drained = known.Drained
+		self.Retention = known.Retention
+		if *known == self {
 			return nil
 		}
 	}

@@ -5,19 +5,18 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// enforceSizeLimit keeps the disk usage below RetentionBytes. It deletes as much as there is too much, oldest first:
+// enforceSizeLimit keeps the disk usage below sizeLimit. It deletes as much as there is too much, oldest first:
 // attempt details, then bodies of finished events, then dead letters. Dead letters are kept while deliveries are
 // paused, because a backup may have been restored for them. Disk space is only freed by a compaction, which may take
 // longer than a round. Until it has finished, nothing more is deleted.
 func (k *Keeper) enforceSizeLimit(ctx context.Context, p *partition.Partition) error {
-	if k.RetentionBytes == nil {
-		return nil
-	}
-	excess := k.Node.DiskUsage() - k.RetentionBytes()
+	limit := sizeLimit(k.ownLimits(), k.Metadata.OtherRetentions(), metadata.NodesOf(p.Raft()))
+	excess := k.Node.DiskUsage() - limit
 	if excess <= 0 {
 		return nil
 	}

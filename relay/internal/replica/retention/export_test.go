@@ -20,3 +20,6 @@ func (k *Keeper) EnforceSizeLimit(ctx context.Context, p *partition.Partition, e
 func (k *Keeper) FindUnreferenced(ctx context.Context, candidates []registry.GCCandidate) ([]registry.GCCandidate, error) {
 	return k.findUnreferenced(ctx, candidates, k.stamp())
 }
+
+// SizeLimit is for the tests.
+var SizeLimit = sizeLimit

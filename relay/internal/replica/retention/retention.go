@@ -4,6 +4,7 @@ package retention
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
@@ -72,6 +73,10 @@ func (k *Keeper) progressOf(p *partition.Partition) *progress {
 // Run deletes data that is past its retention or exceeds the size limit, in the partitions that this node
 // leads. It also stores the last use of API keys and deletes unused plugins.
 func (k *Keeper) Run() {
+	var recording sync.WaitGroup
+	recording.Go(k.keepLimitsRecorded)
+	defer recording.Wait()
+
 	tick := time.NewTicker(retainEvery)
 	defer tick.Stop()
 	for {

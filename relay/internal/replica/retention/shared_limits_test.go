@@ -1,0 +1,112 @@
+package retention_test
+
+import (
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
+	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+const eventCount = 8
+
+// publishAndAge publishes events, and makes them three hours old.
+func publishAndAge(r *replicatest.Cluster, n *replicatest.Node) {
+	r.Put(n, "w")
+	for i := range eventCount {
+		r.Publish(n, fmt.Sprint("evt_", i))
+	}
+	time.Sleep(5 * time.Second)
+
+	r.ClockAhead.Store(int64(3 * time.Hour))
+	r.WaitFor("the confirmed time", func() bool { return n.Service.Cluster.ConfirmClock(r.Context()) == nil })
+}
+
+// deletedAfterRound returns how many events have expired or lost their bodies after the next round.
+func deletedAfterRound(r *replicatest.Cluster, n *replicatest.Node) (deleted uint64) {
+	time.Sleep(retention.RetainEvery + 10*time.Second)
+
+	for _, p := range n.Service.Partitions.Started() {
+		s, err := state.LoadStatus(p.Reader())
+		if err != nil {
+			r.Fatal(err)
+		}
+		deleted += max(s.ExpiredThrough, s.BodiesEvictedThrough)
+	}
+	return deleted
+}
+
+func TestLargestRetentionCounts(t *testing.T) {
+	generous := replicatest.NodeNames[2]
+	var hours atomic.Int64
+	hours.Store(24)
+
+	limits := func(opt *replica.Options) {
+		if opt.Self.ID == generous {
+			opt.Retention = func() time.Duration { return time.Duration(hours.Load()) * time.Hour }
+		} else {
+			opt.RetentionBytes = func() int64 { return 1 }
+		}
+	}
+	replicatest.WithOptions(t, limits, func(r *replicatest.Cluster) {
+		n := r.Nodes[replicatest.NodeNames[0]]
+		publishAndAge(r, n)
+
+		r.Kill(generous)
+		if deleted := deletedAfterRound(r, n); deleted > 0 {
+			r.Fatalf("%d events were deleted that the node that is down would keep", deleted)
+		}
+
+		r.Restart(generous)
+		r.Ready()
+		hours.Store(1)
+		if deleted := deletedAfterRound(r, n); deleted != eventCount {
+			r.Errorf("%d of %d events were deleted after all nodes got the short retention", deleted, eventCount)
+		}
+	})
+}
+
+func TestNothingExpiresWhileARetentionIsUnknown(t *testing.T) {
+	oneOlderNode := func(opt *replica.Options) {
+		if opt.Self.ID == replicatest.NodeNames[2] {
+			opt.Self.CommandFormat = state.Format8
+		}
+	}
+	replicatest.WithOptions(t, oneOlderNode, func(r *replicatest.Cluster) {
+		n := r.Nodes[replicatest.NodeNames[0]]
+		publishAndAge(r, n)
+
+		if deleted := deletedAfterRound(r, n); deleted > 0 {
+			r.Errorf("%d events were deleted that the older node may keep", deleted)
+		}
+	})
+}
+
+func TestSizeLimit(t *testing.T) {
+	usual := &relay.NodeRetention{Bytes: 60, Capacity: 80}
+	lowered := &relay.NodeRetention{Bytes: 5, Capacity: 80}
+	smallDisk := &relay.NodeRetention{Bytes: 6, Capacity: 8}
+
+	for _, c := range []struct {
+		name      string
+		own, b, c *relay.NodeRetention
+		want      int64
+	}{
+		{"lowered on two nodes", lowered, lowered, usual, 60},
+		{"lowered on all nodes", lowered, lowered, lowered, 5},
+		{"one small disk", smallDisk, usual, usual, 60},
+		{"a majority of small disks", smallDisk, smallDisk, usual, 8},
+		{"the only large disk", usual, smallDisk, smallDisk, 60},
+		{"an older node", lowered, lowered, nil, 80},
+	} {
+		others := map[string]*relay.NodeRetention{"b": c.b, "c": c.c}
+		if got := retention.SizeLimit(*c.own, others, []string{"a", "b", "c"}); got != c.want {
+			t.Errorf("%s: the limit is %d, want %d", c.name, got, c.want)
+		}
+	}
+}
