@@ -19,6 +19,7 @@ func (n *Node) metrics() func(*relay.Tenant) prometheus.Gatherer {
 	r.MustRegister(n.eventMetrics.all()...)
 	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		collector(n.collect),
+		collector(func(ch chan<- prometheus.Metric) { collectProblems(ch, n.replicas.Cluster.Problems()) }),
 		collector(func(ch chan<- prometheus.Metric) { collectCertificates(ch, n.replicas.Cluster.Certificates()) }))
 	return func(only *relay.Tenant) prometheus.Gatherer {
 		own := prometheus.NewRegistry()

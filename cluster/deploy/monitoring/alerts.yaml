@@ -44,6 +44,39 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} can't reach {{ $value }} other nodes"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynodeunreachable
+      - alert: EdgerelayNodeRestarts
+        expr: 'changes(process_start_time_seconds{job="edgerelay"}[30m]) >= 3'
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times in 30 minutes"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynoderestarts
+      - alert: EdgerelayNodeUnfit
+        # The range covers the short returns of a node that stays sick. Disk space and clocks have their own alerts.
+        expr: 'max_over_time(edgerelay_node_problem{kind=~"slow_disk|secret_key|egress"}[3m]) == 1'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is unfit to lead: {{ $labels.kind }}"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynodeunfit
+      - alert: EdgerelayNodeDrained
+        expr: 'edgerelay_node_problem{kind="drained"} == 1'
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is still drained"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynodedrained
+      - alert: EdgerelayReplicasDiffer
+        expr: 'max by (job, cluster, namespace, service) (edgerelay_node_problem{kind="mismatch"}) == 1'
+        labels: {severity: critical}
+        annotations:
+          summary: "The replicas of a raft group have different data"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayreplicasdiffer
+      - alert: EdgerelayNodeDataProblem
+        expr: 'edgerelay_node_problem{kind=~"damage|conflict|clone"} == 1'
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports a problem with a data directory: {{ $labels.kind }}"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynodedataproblem
       - alert: EdgerelayPublishesRefused
         expr: 'sum by (job, cluster, namespace, service, reason) (rate(edgerelay_publishes_refused_total[2m])) > 0'
         for: 3m

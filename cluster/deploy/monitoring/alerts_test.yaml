@@ -154,3 +154,43 @@ tests:
       - {series: 'edgerelay_source_events_total{instance="a", result="refused"}', values: '0x10 1x20'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: []}
+
+  # A node is up but wrong. Its egress seems to work for a minute now and then.
+  - name: breaks
+    interval: 1m
+    input_series:
+      - {series: 'up{job="edgerelay", instance="a"}', values: '1x30 1x70'}
+      - {series: 'process_start_time_seconds{job="edgerelay", instance="a"}', values: '1x30 1x40 2x8 3x8 4x12'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="slow_disk"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="secret_key"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="egress"}', values: '0x30 1x57 0 1 1 0 1 1 0 1x5'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="drained"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="mismatch"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="damage"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="conflict"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="clone"}', values: '0x30 1x70'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
+      - expr: 'count by (alertname, kind) (ALERTS{alertstate="firing"})'
+        eval_time: 95m
+        exp_samples:
+          - {labels: '{alertname="EdgerelayNodeRestarts"}', value: 1}
+          - {labels: '{alertname="EdgerelayNodeUnfit", kind="slow_disk"}', value: 1}
+          - {labels: '{alertname="EdgerelayNodeUnfit", kind="secret_key"}', value: 1}
+          - {labels: '{alertname="EdgerelayNodeUnfit", kind="egress"}', value: 1}
+          - {labels: '{alertname="EdgerelayNodeDrained", kind="drained"}', value: 1}
+          - {labels: '{alertname="EdgerelayReplicasDiffer"}', value: 1}
+          - {labels: '{alertname="EdgerelayNodeDataProblem", kind="damage"}', value: 1}
+          - {labels: '{alertname="EdgerelayNodeDataProblem", kind="conflict"}', value: 1}
+          - {labels: '{alertname="EdgerelayNodeDataProblem", kind="clone"}', value: 1}
+
+  # Maintenance with two restarts, one stall of a disk, and restarts of other programs cause no alert.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="edgerelay"}', values: '1x30'}
+      - {series: 'process_start_time_seconds{job="edgerelay"}', values: '1x10 2x5 3x15'}
+      - {series: 'process_start_time_seconds{job="other"}', values: '1+1x30'}
+      - {series: 'edgerelay_node_problem{kind="drained"}', values: '0x5 1x20 0x5'}
+      - {series: 'edgerelay_node_problem{kind="slow_disk"}', values: '0x10 1 0x20'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: []}

@@ -2,7 +2,9 @@
 // What the state of the cluster means: whether events are accepted, and what the next failure would do.
 import {duration, exactTime} from './format.js';
 
-/** @typedef {{id: string, status: 'ready' | 'starting' | 'unreachable'}} Node */
+/** @typedef {{kind: string, message: string, advice: string, unfit: boolean}} Problem */
+/** @typedef {'ready' | 'starting' | 'unreachable'} Status */
+/** @typedef {{id: string, status: Status, leaving?: boolean, drained?: boolean, problems?: Problem[]}} Node */
 /** @typedef {{id: number, leader: string | null, replicas: string[], state: string, majority_lost?: {}}} Partition */
 /** @typedef {'api' | 'cluster' | 'cluster-ca'} CertificateName */
 /** @typedef {{name: CertificateName, expires_at: string, renew_by: string, error: string | null}} Certificate */
@@ -61,6 +63,8 @@ export function clusterHealth({nodes, partitions}) {
       text: `${its} events wait until one is elected, usually for a few seconds.`,
     };
   }
+  const troubled = nodes.filter(n => n.problems?.length);
+  if (troubled.length > 0) return problemHealth(troubled);
   if (ofAny === 0) {
     const text = 'If one fails, nothing is accepted until it is back. Add a third node.';
     return {level: 'warn', title: `All ${nodes.length} nodes are needed.`, text};
@@ -71,6 +75,41 @@ export function clusterHealth({nodes, partitions}) {
       ? 'Any one of them can fail: the others take over within seconds.'
       : `Any ${ofAny} of them can fail: the others take over within seconds.`;
   return {level: 'good', title, text};
+}
+
+/**
+ * problemHealth names the nodes that have problems, and the first problem that no operator has asked for.
+ *
+ * @param {Node[]} nodes
+ * @returns {Health}
+ */
+function problemHealth(nodes) {
+  const names = listed.format(nodes.map(n => n.id));
+  const isOne = nodes.length === 1;
+
+  for (const node of nodes) {
+    const problem = node.problems?.find(p => p.kind !== 'drained');
+    if (!problem) continue;
+
+    const text = (isOne ? '' : `${node.id}: `) + sentence(problem.message);
+    return {level: 'warn', title: `${names} ${isOne ? 'needs' : 'need'} attention.`, text};
+  }
+
+  const title = `${names} ${isOne ? 'is' : 'are'} drained.`;
+  return {level: 'warn', title, text: 'The other nodes deliver the events.'};
+}
+
+/** sentence adds a full stop and a capital letter. A name such as node-1 or secret.key keeps its case. */
+function sentence(/** @type {string} */ text) {
+  return text.replace(/^[a-z](?=[a-z]*[ ,])/, letter => letter.toUpperCase()).replace(/([^.])$/, '$1.');
+}
+
+/** nodeState returns the word for a node's badge. */
+export function nodeState(/** @type {Node} */ {status, leaving, drained, problems = []}) {
+  if (leaving) return 'leaving';
+  if (status !== 'ready') return status;
+  if (drained) return 'drained';
+  return problems.some(p => p.unfit) ? 'unfit' : status;
 }
 
 /**
@@ -88,15 +127,22 @@ const maxClockOffset = 2000; // ms
 /**
  * nodeFaults says what is wrong with a node, apart from its status.
  *
- * @param {{cannot_reach: string[], disk_short: boolean, certificates: Certificate[], clock_offset_ms: number}} node
+ * @param {{cannot_reach: string[], disk_short: boolean, certificates: Certificate[], clock_offset_ms: number,
+ *   problems?: Problem[]}} node
  */
-export function nodeFaults({cannot_reach, disk_short, certificates, clock_offset_ms: offset}) {
+export function nodeFaults({cannot_reach, disk_short, certificates, clock_offset_ms: offset, problems = []}) {
+  // Disk space and clocks have their own texts, which also work for nodes of older versions.
+  const isClockOff = Math.abs(offset) > maxClockOffset;
+  const others = problems.filter(
+    p => !(p.kind === 'low_disk' && disk_short) && !(p.kind === 'clock' && isClockOff),
+  );
+
   return [
+    ...others.map(p => `${sentence(p.message)} ${sentence(p.advice)}`),
     cannot_reach.length > 0 && `Can’t reach ${cannot_reach.join(', ')}`,
     disk_short && 'Almost no disk space left',
     ...certificates.map(c => certificateFault(c)),
-    Math.abs(offset) > maxClockOffset &&
-      `Clock is ${duration(Math.abs(offset))} ${offset > 0 ? 'ahead' : 'behind'}. Check NTP.`,
+    isClockOff && `Clock is ${duration(Math.abs(offset))} ${offset > 0 ? 'ahead' : 'behind'}. Check NTP.`,
   ].filter(Boolean);
 }
 

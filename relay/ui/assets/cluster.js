@@ -2,7 +2,7 @@
 import {html, useState, useApi, useInterval, Text, bytes, count, hasRole} from './kit.js';
 import {Badge, Empty, Loaded, Panel} from './parts.js';
 import {Code} from './code.js';
-import {clusterHealth, nodeFaults} from './cluster-health.js';
+import {clusterHealth, nodeFaults, nodeState} from './cluster-health.js';
 import {dialogs} from './cluster-dialogs.js';
 import {LeaderMap} from './leader-map.js';
 
@@ -67,7 +67,7 @@ const Node = ({n, onRemove}) => html`<tr>
   <td class="rest"><b><${Text}>${n.id}</></b><div class="soft small mono clip"><${Text}>${n.address}</></div>
     ${nodeFaults(n).map(text => html`<div class="fault">${text}</div>`)}
   </td>
-  <td><${Badge} is=${n.leaving ? 'leaving' : n.status}/></td>
+  <td><${Badge} is=${nodeState(n)}/></td>
   <td class="hide"><${Text}>${n.zone || '–'}</></td>
   <td class="num hide">${count(n.leaders)}</td>
   <td class="num hide">${count(n.voters)}</td>

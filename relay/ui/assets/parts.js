@@ -28,8 +28,18 @@ export const logo = html`<svg viewBox="0 0 32 32" aria-hidden="true">
 const badgeColours = Object.fromEntries(
   Object.entries({
     good: ['active', 'succeeded', 'replayed', 'output', 'finished', 'ready'],
-    warn: ['retrying', 'pending', 'replaying', 'running', 'starting', 'leaving', 'coming', 'paused'],
-    bad: ['failed', 'dead', 'error', 'failing', 'quarantined', 'unreachable', 'no leader'],
+    warn: [
+      'retrying',
+      'pending',
+      'replaying',
+      'running',
+      'starting',
+      'leaving',
+      'drained',
+      'coming',
+      'paused',
+    ],
+    bad: ['failed', 'dead', 'error', 'failing', 'quarantined', 'unreachable', 'unfit', 'no leader'],
   }).flatMap(([colour, states]) => states.map(state => [state, colour])),
 );
 const badgeNames = {

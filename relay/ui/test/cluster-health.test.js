@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {certificateFault, clusterHealth} from '../assets/cluster-health.js';
+import {certificateFault, clusterHealth, nodeFaults, nodeState} from '../assets/cluster-health.js';
 
 // cluster returns one of that many nodes, of which some are missing. Partition i is on nodes i to i+2.
 function cluster(size, ...missing) {
@@ -85,4 +85,23 @@ test('a certificate is mentioned from the time when it should be renewed, or if 
     fault('2027-01-29'),
     /^The API’s certificate has new files that can’t be used: api.key is missing$/,
   );
+});
+
+const wrongKey = {kind: 'secret_key', message: 'secret.key is wrong', advice: 'copy the file', unfit: true};
+
+test('a ready node with a problem is named with the reason', () => {
+  const c = cluster(3);
+  Object.assign(c.nodes[2], {problems: [wrongKey]});
+  assert.deepEqual(clusterHealth(c), {
+    level: 'warn',
+    title: 'node-3 needs attention.',
+    text: 'secret.key is wrong.',
+  });
+  assert.deepEqual(c.nodes.map(nodeState), ['ready', 'ready', 'unfit']);
+});
+
+test('each problem of a node is listed once', () => {
+  const problems = [wrongKey, {...wrongKey, kind: 'low_disk'}];
+  const node = {cannot_reach: [], certificates: [], disk_short: true, clock_offset_ms: 0, problems};
+  assert.deepEqual(nodeFaults(node), ['secret.key is wrong. Copy the file.', 'Almost no disk space left']);
 });
