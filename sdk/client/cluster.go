@@ -212,6 +212,19 @@ func (c *Client) RemoveNode(ctx context.Context, id string, force bool) error {
 	return err
 }
 
+// DrainNode starts to move a node's leaderships to other nodes. The node stays drained until UndrainNode, also after a
+// restart. Only a minority of the nodes can be drained. It needs an admin key.
+func (c *Client) DrainNode(ctx context.Context, id string) (*Cluster, error) {
+	k := call{method: http.MethodPost, path: "/api/cluster/nodes/" + segment(id) + "/drain"}
+	return one[Cluster](ctx, c, k, nil)
+}
+
+// UndrainNode lets a drained node lead again. It needs an admin key.
+func (c *Client) UndrainNode(ctx context.Context, id string) (*Cluster, error) {
+	k := call{method: http.MethodPost, path: "/api/cluster/nodes/" + segment(id) + "/undrain"}
+	return one[Cluster](ctx, c, k, nil)
+}
+
 // Backup returns a backup of the whole cluster, for "edgerelay cluster restore". The backup ends with a checksum. The
 // caller must close the reader. It has no timeout except that of ctx. It needs an admin key.
 func (c *Client) Backup(ctx context.Context) (io.ReadCloser, error) {

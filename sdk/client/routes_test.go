@@ -29,6 +29,12 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 		`POST /api/cluster/confirm-backup {"time":1737023400}`: func(ctx context.Context, c *Client) error {
 			return second(c.ConfirmBackup(ctx, at))
 		},
+		`POST /api/cluster/nodes/node-3/drain `: func(ctx context.Context, c *Client) error {
+			return second(c.DrainNode(ctx, "node-3"))
+		},
+		`POST /api/cluster/nodes/node-3/undrain `: func(ctx context.Context, c *Client) error {
+			return second(c.UndrainNode(ctx, "node-3"))
+		},
 		`GET /api/cluster/backup `: func(ctx context.Context, c *Client) error {
 			b, err := c.Backup(ctx)
 			if err != nil {

@@ -99,6 +99,13 @@ clusterTest(
       await expect.poll(isBalanced).toBe(true);
     });
 
+    await test.step('a drained node is named with what to do', async () => {
+      await node.must(200, 'POST', '/api/cluster/nodes/node-3/drain');
+      await expect(page.getByText('node-3 is drained.')).toBeVisible();
+      await expect(row(page, 'node-3.*cluster undrain node-3.*Drained')).toBeVisible();
+      await node.must(200, 'POST', '/api/cluster/nodes/node-3/undrain');
+    });
+
     await test.step('removing one of three nodes needs a confirmation', async () => {
       await row(page, 'node-3').getByRole('button', {name: 'Remove'}).click();
       const remove = page.getByRole('dialog').getByRole('button', {name: 'Remove node'});

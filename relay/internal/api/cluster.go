@@ -31,6 +31,8 @@ type Cluster interface {
 	ConfirmClock(ctx context.Context) error
 	// RemoveNode starts to remove a node from the cluster.
 	RemoveNode(ctx context.Context, id string, force bool) error
+	// SetDrained sets whether other nodes lead in the place of a node.
+	SetDrained(ctx context.Context, id string, drained bool) error
 	// PauseDeliveries pauses or resumes all deliveries. Pauses returns whether they are paused.
 	PauseDeliveries(ctx context.Context, paused bool) error
 	Pauses() *relay.Pauses
@@ -264,6 +266,16 @@ func (h clusterHandler) resume() error { return h.setPaused(false) }
 
 func (h clusterHandler) setPaused(paused bool) error {
 	if err := h.opt.Cluster.PauseDeliveries(h.audited(""), paused); err != nil {
+		return err
+	}
+	return h.get()
+}
+
+func (h clusterHandler) drain() error   { return h.setDrained(true) }
+func (h clusterHandler) undrain() error { return h.setDrained(false) }
+
+func (h clusterHandler) setDrained(drained bool) error {
+	if err := h.opt.Cluster.SetDrained(h.audited(h.id), h.id, drained); err != nil {
 		return err
 	}
 	return h.get()

@@ -1003,6 +1003,29 @@ export interface Node {
    * cluster again.
    */
   without_join: boolean;
+  /** An operator has asked that the node leads nothing. */
+  drained: boolean;
+  /** What is wrong with the node; empty if it is unreachable or runs an older version. */
+  problems: NodeProblem[];
+  /**
+   * The settings that must be the same on all nodes, by the name of the flag; empty if the node is unreachable or runs
+   * an older version.
+   */
+  settings: Record<string, string>;
+}
+
+export interface NodeProblem {
+  /**
+   * `low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `drained`, `mismatch`, `damage`, `conflict` or `clone`.
+   * Later versions may add kinds.
+   */
+  kind: string;
+  /** What is wrong. */
+  message: string;
+  /** What the operator should do. */
+  advice: string;
+  /** Other nodes should lead while the problem lasts. */
+  unfit: boolean;
 }
 
 /** Why an event was not sent to a webhook, by the settings that the webhook had when the event arrived. */
@@ -2704,6 +2727,29 @@ export class Routes extends Caller {
    */
   removeNode(id: string, query?: RemoveNodeQuery, options?: CallOptions): Promise<void> {
     return this.delete(path`/api/cluster/nodes/${id}`, {query}, options);
+  }
+
+  /**
+   * Drain a node.
+   *
+   * Moves the node's leaderships to other nodes. The node keeps its data, votes and answers requests. It stays
+   * `drained` after a restart. The response doesn't wait for the leaders: they have moved when the node's `leaders` is
+   * 0. Safe to repeat.
+   * Returns 409 if half of the nodes or more would be drained, and 503 if a node runs a version that doesn't support
+   * draining.
+   */
+  drainNode(id: string, options?: CallOptions): Promise<Cluster> {
+    return this.one('POST', path`/api/cluster/nodes/${id}/drain`, {}, options);
+  }
+
+  /**
+   * Let a drained node lead again.
+   *
+   * The node gets its partitions back, unless it is unfit for another reason. The response doesn't wait for that. Safe
+   * to repeat.
+   */
+  undrainNode(id: string, options?: CallOptions): Promise<Cluster> {
+    return this.one('POST', path`/api/cluster/nodes/${id}/undrain`, {}, options);
   }
 
   /**

@@ -22,6 +22,8 @@ import (
 type Cluster struct {
 	Status       clusterStatusCmd       `cmd:"" help:"Show nodes, partitions and leaders."`
 	Remove       clusterRemoveCmd       `cmd:"" help:"Remove a node after moving its data to the others."`
+	Drain        clusterDrainCmd        `cmd:"" help:"Move all leadership away from a node, and keep it away."`
+	Undrain      clusterUndrainCmd      `cmd:"" help:"Let a drained node lead again."`
 	Transfer     clusterTransferCmd     `cmd:"" help:"Move a partition's leadership to a node."`
 	Rebalance    clusterRebalanceCmd    `cmd:"" help:"Spread partition leaders evenly over the nodes."`
 	Partitions   clusterPartitionsCmd   `cmd:"" help:"Change the number of partitions of the running cluster."`
@@ -132,10 +134,16 @@ func errLostNode(ctx context.Context, goesOn string, err error) error {
 	return fmt.Errorf("%s, but this node no longer responds. Use --server to connect to another node: %v", goesOn, err)
 }
 
-// pendingTransfers returns the partitions whose leader isn't the preferred one, as text.
+// pendingTransfers returns the partitions whose leader isn't the preferred one, as text. It leaves out those whose
+// preferred leader is drained or unfit.
 func pendingTransfers(c *client.Cluster) (all []string) {
+	setAside := map[string]bool{}
+	for _, n := range c.Nodes {
+		setAside[n.ID] = n.Drained || slices.ContainsFunc(n.Problems, makesUnfit)
+	}
+
 	for _, p := range c.Partitions {
-		if len(p.Replicas) > 0 && p.Leader != p.Replicas[0] {
+		if len(p.Replicas) > 0 && p.Leader != p.Replicas[0] && !setAside[p.Replicas[0]] {
 			all = append(all, fmt.Sprintf("partition %d from %s to %s", p.ID, cli.StripControl(cmp.Or(p.Leader, "nobody")), cli.StripControl(p.Replicas[0])))
 		}
 	}
@@ -230,13 +238,11 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 			if n.Status != "unreachable" {
 				free = fmt.Sprintf("%.1f GB", float64(n.DiskFreeBytes)/1e9)
 			}
-			status := n.Status
-			if n.Leaving {
-				status = "leaving, " + status
-			}
+			status := statusText(&n)
 			nodes.Row(cli.StripControl(n.ID), status, cli.StripControl(n.Address), cli.StripControl(n.APIAddress), cli.OrDash(cli.StripControl(n.Zone)), strconv.Itoa(n.Leaders), strconv.Itoa(n.Voters), free, cli.StripControl(n.Version), cli.OrDash(clockSkew(&n)), cli.OrDash(cli.StripControl(strings.Join(n.CannotReach, ","))))
 		}
 		nodes.Flush() // w is a buffer
+		printProblems(w, c.Nodes)
 		if c.PausedSince != nil {
 			fmt.Fprintf(w, "\nall deliveries have been paused since %s. To resume them, run edgerelay cluster resume\n", cli.LocalTime(*c.PausedSince))
 		}
@@ -263,6 +269,33 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 			}
 		}
 	})
+}
+
+// statusText returns the status of a node, such as "drained, ready".
+func statusText(n *client.Node) string {
+	var words []string
+	if n.Leaving {
+		words = append(words, "leaving")
+	}
+	if n.Drained {
+		words = append(words, "drained")
+	}
+	if slices.ContainsFunc(n.Problems, makesUnfit) {
+		words = append(words, "unfit")
+	}
+	return strings.Join(append(words, n.Status), ", ")
+}
+
+// printProblems prints a paragraph for each node that has problems.
+func printProblems(w io.Writer, nodes []client.Node) {
+	for _, n := range nodes {
+		if len(n.Problems) > 0 {
+			fmt.Fprintln(w)
+		}
+		for _, p := range n.Problems {
+			fmt.Fprintln(w, cli.StripControl(n.ID+": "+problemText(p)))
+		}
+	}
 }
 
 // clockSkew returns how far the clock of a node differs from most others. It returns "" if the difference is unknown or

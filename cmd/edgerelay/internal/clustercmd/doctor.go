@@ -24,7 +24,7 @@ type Doctor struct {
 
 // Help explains what is checked.
 func (Doctor) Help() string {
-	return `Checks nodes, disks, clocks, connections, partition leaders, the age of the last backup, and webhooks. It names tenants and customers that exceed their share of a resource, and limits that hold webhooks back. It finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --store names. Exit code 1 if a check fails, 0 if there are only warnings.`
+	return `Checks nodes, disks, clocks, connections, settings that must be the same on all nodes, partition leaders, the age of the last backup, and webhooks. It names tenants and customers that exceed their share of a resource, and limits that hold webhooks back. It finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --store names. Exit code 1 if a check fails, 0 if there are only warnings.`
 }
 
 type finding struct {
@@ -157,6 +157,7 @@ func (f *findings) cluster(c *client.Cluster) {
 		}
 		f.certificates(&n, c.Date)
 	}
+	f.settings(c.Nodes)
 	if len(versions) > 1 {
 		f.add("versions", "warning", "the nodes run %d different versions: finish the upgrade", len(versions))
 	}

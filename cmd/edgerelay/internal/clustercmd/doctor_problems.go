@@ -29,8 +29,18 @@ func (f *findings) problems(n *client.Node) {
 
 // problemText returns the message and the advice of a problem in one line.
 func problemText(p client.NodeProblem) string {
-	if p.Advice == "" {
-		return p.Message
+	text := strings.TrimSuffix(p.Message, ".")
+	if makesUnfit(p) {
+		text = "unfit to lead: " + text
 	}
-	return strings.TrimSuffix(p.Message, ".") + ": " + p.Advice
+
+	if p.Advice == "" {
+		return text
+	}
+	return text + "; " + p.Advice
+}
+
+// makesUnfit reports whether a problem keeps a node from leading although no operator has asked for that.
+func makesUnfit(p client.NodeProblem) bool {
+	return p.Unfit && relay.NodeProblemKind(p.Kind) != relay.ProblemDrained
 }

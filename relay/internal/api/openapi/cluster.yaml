@@ -105,6 +105,34 @@ paths:
           description: The node is being removed.
           content: {application/json: {schema: {$ref: '#/components/schemas/Gone'}, example: {success: true, data: {id: node-4}}}}
         "409": {$ref: '#/components/responses/Conflict'}
+  /api/cluster/nodes/{id}/drain:
+    parameters:
+      - {name: id, in: path, required: true, description: The node's `id`., schema: {type: string, minLength: 1}, example: node-3}
+    post:
+      operationId: drainNode
+      tags: [Node]
+      summary: Drain a node
+      description: |
+        Moves the node's leaderships to other nodes. The node keeps its data, votes and answers requests. It stays `drained` after a restart. The response doesn't wait for the leaders: they have moved when the node's `leaders` is 0. Safe to repeat.
+        Returns 409 if half of the nodes or more would be drained, and 503 if a node runs a version that doesn't support draining.
+      responses:
+        "200":
+          description: "The cluster's current state."
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Cluster'}}}}}
+        "409": {$ref: '#/components/responses/Conflict'}
+  /api/cluster/nodes/{id}/undrain:
+    parameters:
+      - {name: id, in: path, required: true, description: The node's `id`., schema: {type: string, minLength: 1}, example: node-3}
+    post:
+      operationId: undrainNode
+      tags: [Node]
+      summary: Let a drained node lead again
+      description: |
+        The node gets its partitions back, unless it is unfit for another reason. The response doesn't wait for that. Safe to repeat.
+      responses:
+        "200":
+          description: "The cluster's current state."
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Cluster'}}}}}
   /api/cluster/partitions:
     post:
       operationId: repartitionCluster

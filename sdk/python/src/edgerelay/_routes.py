@@ -24,15 +24,15 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery", "ListAttemptsQuery", "ListCustomersQuery",
 "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
 "ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
-"NewWebhook", "Node", "NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plan", "PlanConfigurationRequest",
-"PlanStep", "PlanStepChange", "PlannedEventType", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog",
-"PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse",
-"PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome",
-"PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
-"RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest", "ReplayAllFailuresRequest",
-"ReplayFailuresRequest", "Replayed", "ResendEventsRequest", "Retry", "RetryInput", "RetryPreset", "Role",
-"RotateSecretKeyRequest", "RotateSecretRequest", "SecretKeys", "SetReplicasRequest", "Signature", "StateName", "Stats",
-"StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers",
+"NewWebhook", "Node", "NodeProblem", "NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plan",
+"PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType", "PlannedPlugin", "Plugin",
+"PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration",
+"PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview",
+"PreviewOutcome", "PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit",
+"RateLimitWithBurst", "Receipt", "RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest",
+"ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ResendEventsRequest", "Retry", "RetryInput",
+"RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SecretKeys", "SetReplicasRequest", "Signature",
+"StateName", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers",
 "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls",
 "TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries",
 "TransferPartitionRequest", "Waiting", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState",
@@ -1003,6 +1003,27 @@ class Node(TypedDict):
     """The node was started without `--join`. If it loses its disk while the other nodes are down, it can't find its
     cluster again.
     """
+    drained: bool
+    """An operator has asked that the node leads nothing."""
+    problems: list[NodeProblem]
+    """What is wrong with the node; empty if it is unreachable or runs an older version."""
+    settings: dict[str, str]
+    """The settings that must be the same on all nodes, by the name of the flag; empty if the node is unreachable or
+    runs an older version.
+    """
+
+
+class NodeProblem(TypedDict):
+    kind: str
+    """`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `drained`, `mismatch`, `damage`, `conflict` or `clone`.
+    Later versions may add kinds.
+    """
+    message: str
+    """What is wrong."""
+    advice: str
+    """What the operator should do."""
+    unfit: bool
+    """Other nodes should lead while the problem lasts."""
 
 
 class NotSent(TypedDict):
@@ -2577,6 +2598,25 @@ class Routes(Runner):
         """
         self._run(self._delete(path("/api/cluster/nodes/{id}", id), query=query))
 
+    def drain_node(self, id: str, /) -> Cluster:
+        """Drain a node.
+
+        Moves the node's leaderships to other nodes. The node keeps its data, votes and answers requests. It stays
+        `drained` after a restart. The response doesn't wait for the leaders: they have moved when the node's `leaders`
+        is 0. Safe to repeat.
+        Returns 409 if half of the nodes or more would be drained, and 503 if a node runs a version that doesn't support
+        draining.
+        """
+        return cast("Cluster", self._run(self._one("POST", path("/api/cluster/nodes/{id}/drain", id))))
+
+    def undrain_node(self, id: str, /) -> Cluster:
+        """Let a drained node lead again.
+
+        The node gets its partitions back, unless it is unfit for another reason. The response doesn't wait for that.
+        Safe to repeat.
+        """
+        return cast("Cluster", self._run(self._one("POST", path("/api/cluster/nodes/{id}/undrain", id))))
+
     def repartition_cluster(self, **body: Unpack[RepartitionClusterRequest]) -> Cluster:
         """Change the number of partitions.
 
@@ -3109,6 +3149,12 @@ class AsyncRoutes(AsyncRunner):
 
     async def remove_node(self, id: str, /, **query: Unpack[RemoveNodeQuery]) -> None:
         await self._run(self._delete(path("/api/cluster/nodes/{id}", id), query=query))
+
+    async def drain_node(self, id: str, /) -> Cluster:
+        return cast("Cluster", await self._run(self._one("POST", path("/api/cluster/nodes/{id}/drain", id))))
+
+    async def undrain_node(self, id: str, /) -> Cluster:
+        return cast("Cluster", await self._run(self._one("POST", path("/api/cluster/nodes/{id}/undrain", id))))
 
     async def repartition_cluster(self, **body: Unpack[RepartitionClusterRequest]) -> Cluster:
         return cast("Cluster", await self._run(self._one("POST", "/api/cluster/partitions", body=body)))

@@ -1,0 +1,14 @@
+package reconcile
+
+import (
+	"context"
+
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// SetDrained sets whether a node is drained, and returns before its leaders have moved. It refuses to drain more than
+// a minority of the nodes.
+func (c *Cluster) SetDrained(ctx context.Context, id string, drained bool) error {
+	_, err := c.Metadata.Propose(ctx, &state.DrainNode{ID: id, Drained: drained})
+	return err
+}
