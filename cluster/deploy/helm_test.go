@@ -7,13 +7,14 @@ import (
 	"flag"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/goccy/go-yaml"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write kubernetes.yaml from the chart")
+var rewrite = flag.Bool("rewrite", false, "write kubernetes.yaml and helm/settings.txt")
 
 // helm runs a command of Helm and returns its output. The script install provides the program.
 func helm(t *testing.T, args ...string) string {
@@ -46,6 +47,13 @@ func extras(prefix string) string {
 		"@extraVolumeMounts[0].name=@volume,@extraVolumeMounts[0].mountPath=/@mount,", "@", prefix)
 }
 
+// Options for --set.
+const (
+	restore  = "replicas=1,restore.file=a.backup,restore.claim=backups,restore.secret=key,"
+	ingress  = "ingress.enabled=true,ingress.tlsSecret=tls,config.public-url=https://Example.com:8443/hooks/,"
+	affinity = "affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey=rack,"
+)
+
 // Kubernetes and Helm accept the chart with all its options.
 func TestChartIsValid(t *testing.T) {
 	monitoring := schema(t, "github.com/prometheus-operator/prometheus-operator@v0.93.0",
@@ -53,6 +61,7 @@ func TestChartIsValid(t *testing.T) {
 	for _, options := range []string{
 		"",
 		"replicas=1,backup.claim=backups",
+		restore + ingress + affinity + "podLabels.team=shop,certManager.issuer=ca",
 		"replicas=5,config.retention=3d,tls.secret=tls,storage.class=fast,image.pullSecrets={registry},priorityClassName=high",
 		"existingSecret=mine,certManager.issuer=ca,serviceMonitor.enabled=true,tls.secret=tls," +
 			"backup.claim=backups,backup.files[0].configMap.name=ca,backup.upload.image=rclone,nodeSelector.a=b",
@@ -60,7 +69,9 @@ func TestChartIsValid(t *testing.T) {
 			"readers.orders.args={--topic=orders},readers.orders.replicas=2,readers.orders.resources.limits.memory=1Gi," +
 			"readers.orders.files[0].configMap.name=ca," + extras("") + extras("readers.shop.") + extras("readers.orders."),
 		// With --reuse-values, an upgrade has no defaults for values that the installed chart lacks.
-		"readers=null,backup=null,image.digest=null,extraEnv=null,extraEnvFrom=null,extraVolumes=null,extraVolumeMounts=null",
+		"restore=null,ingress=null,affinity=null,podLabels=null," +
+			"readers=null,backup=null,image.digest=null," +
+			"extraEnv=null,extraEnvFrom=null,extraVolumes=null,extraVolumeMounts=null",
 	} {
 		helm(t, "lint", "--strict", "--set="+options, "helm")
 		validate(t, render(t, "--set="+options), "kubernetes", "1.37",
@@ -112,6 +123,49 @@ func TestChartPassesOptionsToPods(t *testing.T) {
 	expect("PodMonitor", "$.spec.podMetricsEndpoints[0].relabelings[*].replacement", "edgerelay-nodes")
 }
 
+func TestChartPassesLabelsToAllPodsAndAffinityToNodes(t *testing.T) {
+	all := render(t, "--set=podLabels.team=shop,backup.claim=backups,"+affinity+reader("shop", "postgres"))
+
+	expectField(t, all, "StatefulSet", "$.spec.template.metadata.labels.team", "shop")
+	expectField(t, all, "Deployment", "$.spec.template.metadata.labels.team", "shop")
+	expectField(t, all, "CronJob", "$.spec.jobTemplate.spec.template.metadata.labels.team", "shop")
+	expectField(t, all, "StatefulSet", "$.spec.template.spec."+strings.TrimSuffix(affinity, "=rack,"), "rack")
+	if strings.Count(all, "team: shop") != 3 || strings.Count(all, "affinity:") != 1 {
+		t.Errorf("the label or the affinity is in other places too:\n%s", all)
+	}
+}
+
+func TestChartPassesThePublicURLToTheIngress(t *testing.T) {
+	all := render(t, "--set="+ingress)
+
+	expectField(t, all, "Ingress", "$.spec.tls[0].hosts[0]", "example.com")
+	expectField(t, all, "Ingress", "$.spec.rules[0].host", "example.com")
+	expectField(t, all, "Ingress", "$.spec.rules[0].http.paths[0].path", "/hooks")
+}
+
+func TestChartKeepsReadersAndBackupsOffDuringARestore(t *testing.T) {
+	all := render(t, "--set=backup.claim=backups,"+restore+reader("shop", "postgres"))
+
+	expectField(t, all, "Deployment", "$.spec.replicas", "0")
+	expectField(t, all, "CronJob", "$.spec.suspend", "true")
+}
+
+func TestChartNamesMistakesInValues(t *testing.T) {
+	for options, want := range map[string]string{
+		"config.retension=3d":                  "config.retension is not a setting",
+		`podLabels.app\.kubernetes\.io/name=a`: "the chart sets that label",
+		"ingress.enabled=true":                 "ingress needs config.public-url",
+		"replicas=1,certManager.issuer=ca":     "certManager needs 3 replicas",
+		restore + "replicas=3":                 "restore.file needs replicas=1",
+		restore + "restore.secret=":            "restore.secret must name",
+	} {
+		out, err := exec.Command("../../bin/helm", "template", "helm", "--set="+options).CombinedOutput()
+		if err == nil || !strings.Contains(string(out), want) {
+			t.Errorf("%s is not refused with %q:\n%s", options, want, out)
+		}
+	}
+}
+
 func TestChartUploadsAfterTheBackup(t *testing.T) {
 	all := render(t, "--set=backup.claim=mine,backup.keep=3,backup.args={-ojson},backup.upload.image=rclone")
 	for path, want := range map[string]string{
@@ -153,6 +207,15 @@ func TestChartNamesTheImage(t *testing.T) {
 	}
 }
 
+func expectField(t *testing.T, manifests, kind, path, want string) {
+	t.Helper()
+	var got string
+	field(t, manifests, kind, path, &got)
+	if got != want {
+		t.Errorf("%s of the %s is %q, want %q", path, kind, got, want)
+	}
+}
+
 // field reads a field of the first object of a kind.
 func field(t *testing.T, manifests, kind, path string, value any) {
 	t.Helper()
@@ -169,15 +232,32 @@ func field(t *testing.T, manifests, kind, path string, value any) {
 
 // kubernetes.yaml is what the chart renders, without the secret, which each cluster needs its own of.
 func TestManifestsAreCurrent(t *testing.T) {
+	checkGenerated(t, "helm/settings.txt", settingNames(t))
+
 	want := "# Rendered from the chart in helm. Do not edit.\n" + render(t, "--set=existingSecret=edgerelay")
 	want = strings.ReplaceAll(want, "managed-by: Helm", "managed-by: kubectl")
+	checkGenerated(t, "kubernetes.yaml", want)
+}
+
+// settingNames returns the names in the sample configuration, one per line.
+func settingNames(t *testing.T) string {
+	names := "# The keys that config may have. Generated from ../config.yaml. Do not edit.\n"
+	for _, match := range regexp.MustCompile(`(?m)^#?([a-z0-9-]+):`).FindAllStringSubmatch(read(t, "config.yaml"), -1) {
+		names += match[1] + "\n"
+	}
+	return names
+}
+
+func checkGenerated(t *testing.T, path, want string) {
+	t.Helper()
 	if *rewrite {
-		if err := os.WriteFile("kubernetes.yaml", []byte(want), 0o644); err != nil {
+		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if read(t, "kubernetes.yaml") != want {
-		t.Error("kubernetes.yaml is outdated: run cluster/deploy/install, and then " +
+
+	if read(t, path) != want {
+		t.Error(path, "is outdated: run cluster/deploy/install, and then",
 			"go test -tags e2e -run TestManifestsAreCurrent ./cluster/deploy -rewrite")
 	}
 }

@@ -31,6 +31,7 @@ certManager:
 tls:
   secret: ""
 
+# To change these later, follow "Enlarge the disks" on the manual's page Kubernetes.
 storage:
   size: 20Gi
   class: "" # default: the cluster's default class. Use fast disks.
@@ -43,6 +44,13 @@ resources:
 service:
   type: ClusterIP
   port: 8080
+  annotations: {}
+
+# An Ingress for the host and path of config.public-url. Set config.trusted-proxies too.
+ingress:
+  enabled: false
+  className: "" # default: the cluster's default class
+  tlsSecret: "" # Secret with the certificate of the host
   annotations: {}
 
 # Admits other nodes to port 7070 and everything else only to the API. It needs a network plugin that supports policies.
@@ -84,7 +92,18 @@ backup: {}
 #  # A container that runs after each good backup, written as in a pod. The backups are in /backups.
 #  upload: {image: rclone/rclone, args: [copy, /backups, "s3:shop-backups", "--include=/*.backup"]}
 
+# Fills the disk of a new release from a backup. It needs replicas: 1. When that node is ready, clear file and raise
+# replicas. Readers and scheduled backups don't run until then.
+restore:
+  file: "" # such as edgerelay-20250116T030000Z-K7QD.backup
+  claim: "" # PersistentVolumeClaim with that file
+  secret: "" # Secret with the secret.key from the time of the backup
+
+# Written as in a pod. It is only for the nodes, because a rule that keeps them apart could leave no machine for backups.
+affinity: {}
+
 # For the pods of nodes, readers and backups.
+podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

@@ -7,6 +7,9 @@ metadata:
   labels: {{- include "edgerelay.labels" $ | nindent 4 }}
 spec:
   schedule: {{ .schedule | default "0 3 * * *" | quote }}
+  {{- if ($.Values.restore).file }}
+  suspend: true
+  {{- end }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -18,6 +21,9 @@ spec:
           labels:
             app.kubernetes.io/name: edgerelay-backup
             app.kubernetes.io/instance: {{ $.Release.Name }}
+            {{- with $.Values.podLabels }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           {{- with $.Values.podAnnotations }}
           annotations: {{- toYaml . | nindent 12 }}
           {{- end }}

@@ -7,7 +7,8 @@ metadata:
   name: {{ $name }}-source-{{ $reader }}
   labels: {{- include "edgerelay.labels" $ | nindent 4 }}
 spec:
-  replicas: {{ dig "replicas" 1 . }}
+  {{- /* A restore may be a trial, which must not take events from the real cluster. */}}
+  replicas: {{ if ($.Values.restore).file }}0{{ else }}{{ dig "replicas" 1 . }}{{ end }}
   # A reader with a wrong password or key ends within this time. An upgrade then keeps the old pod.
   minReadySeconds: 15
   selector:
@@ -19,6 +20,9 @@ spec:
       labels:
         {{- include "edgerelay.readers" $ | nindent 8 }}
         reader: {{ quote $reader }}
+        {{- with $.Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       {{- with $.Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}

@@ -2,9 +2,8 @@
 {{- $image := include "edgerelay.image" . }}
 {{- $managed := ne .Values.certManager.issuer "" }}
 {{- $single := eq (int .Values.replicas) 1 }}
-{{- if and $managed $single }}
-{{- fail "certManager needs 3 replicas or more" }}
-{{- end }}
+{{- $restore := .Values.restore | default dict }}
+{{- include "edgerelay.check" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -19,7 +18,11 @@ spec:
     matchLabels: {{- include "edgerelay.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "edgerelay.labels" . | nindent 8 }}
+      labels:
+        {{- include "edgerelay.labels" . | nindent 8 }}
+        {{- with $.Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       annotations:
         checksum/config: {{ include "edgerelay.config" . | sha256sum }}
         {{- with .Values.podAnnotations }}
@@ -27,6 +30,9 @@ spec:
         {{- end }}
     spec:
       {{- include "edgerelay.pod" . | nindent 6 }}
+      {{- with .Values.affinity }}
+      affinity: {{- toYaml . | nindent 8 }}
+      {{- end }}
       # Without Honor, a tainted machine counts as an empty one, and no other machine may take a second pod.
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
@@ -41,8 +47,29 @@ spec:
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels: {{- include "edgerelay.selector" . | nindent 14 }}
-      {{- if not $managed }}
+      {{- if or $restore.file (not $managed) }}
       initContainers:
+      {{- end }}
+      {{- if $restore.file }}
+        # Fills an empty disk. When the pod starts again, it leaves the restored data unchanged.
+        - name: restore
+          image: {{ $image }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args:
+            - cluster
+            - restore
+            - {{ print "/backups/" (trimPrefix "/backups/" $restore.file) | quote }}
+            - --data-dir={{ get (include "edgerelay.config" . | fromYaml) "data-dir" }}
+            - --secret-key=/etc/edgerelay/restore/secret.key
+            - --node-id={{ $name }}-0
+          {{- include "edgerelay.container" . | nindent 10 }}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: restore-backups, mountPath: /backups, readOnly: true}
+            - {name: restore-key, mountPath: /etc/edgerelay/restore, readOnly: true}
+      {{- end }}
+      {{- if not $managed }}
         # Makes the node's certificate. Only this container sees the CA's key.
         - name: certificate
           image: {{ $image }}
@@ -155,6 +182,15 @@ spec:
         {{- if .Values.tls.secret }}
         - name: tls
           secret: {secretName: {{ .Values.tls.secret }}, defaultMode: 0440}
+        {{- end }}
+        {{- if $restore.file }}
+        - name: restore-backups
+          persistentVolumeClaim:
+            claimName: {{ required "restore.claim must name the claim with the backup" $restore.claim | quote }}
+        - name: restore-key
+          secret:
+            secretName: {{ required "restore.secret must name a Secret with secret.key" $restore.secret | quote }}
+            defaultMode: 0440
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
