@@ -99,7 +99,7 @@ restore:
   claim: "" # PersistentVolumeClaim with that file
   secret: "" # Secret with the secret.key from the time of the backup
 
-# Written as in a pod. It is only for the nodes, because a rule that keeps them apart could leave no machine for backups.
+# Written as in a pod. Only for the nodes, because a rule that keeps them apart could leave no machine for backups.
 affinity: {}
 
 # For the pods of nodes, readers and backups.

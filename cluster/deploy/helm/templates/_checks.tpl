@@ -110,7 +110,7 @@ lookup finds nothing, and only the values are checked.
   {{- mulf $number $factor | ceil | int64 }}
 {{- end }}
 
-{{- /* A pod may go only after its node was removed from the cluster. Such a node exits with code 3 at each start. */ -}}
+{{- /* A pod may go only after its node was removed from the cluster. Such a node always exits with code 3. */ -}}
 {{- define "edgerelay.checkRemovedPods" -}}
   {{- $replicas := int .Values.replicas }}
   {{- $commands := list }}
