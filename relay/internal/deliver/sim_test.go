@@ -63,6 +63,7 @@ type sim struct {
 	taken       map[string]bool          // webhook and id that a receiver accepted
 	well        bool                     // all receivers are healthy
 	matched     map[string]int           // acknowledged id -> number of webhooks
+	cutOff      string                   // the node that reaches no receiver, or ""
 	requests    int
 	ids         int
 
@@ -95,6 +96,7 @@ func simulate(t *testing.T, seed uint64, faults int) (sum clustertest.SimStats) 
 		s.Heal()
 		s.mu.Lock()
 		s.well = true
+		s.cutOff = ""
 		s.mu.Unlock()
 		time.Sleep(5 * time.Second)
 		close(s.stop)
@@ -266,6 +268,10 @@ func (s *sim) fault() {
 		s.join(ctx)
 	case 7:
 		_ = s.some(s.rng).Service.Cluster.RemoveNode(ctx, name, false)
+	case 8:
+		s.cutEgress(name)
+	case 9:
+		s.stutter(name)
 	default:
 		if s.rng.IntN(2) == 0 { // faults must not pile up, because two of three nodes must reach each other
 			s.Net.Heal()
@@ -425,6 +431,9 @@ type simClient struct {
 // Do answers a request. The answer depends on the webhook's name and on chance.
 func (c simClient) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	*resp = wire.Response{Remote: "receiver"}
+	if err := c.connect(); err != nil || req.ConnectOnly {
+		return err
+	}
 	header := readHead(req.HeaderLines)
 	webhook, ids := header.Get("X-Webhook-ID"), eventsOf(header, req.Body)
 	if !c.node.Alive() {

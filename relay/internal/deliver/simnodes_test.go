@@ -133,7 +133,9 @@ func (s *sim) begin(l *clustertest.Process) *simNode {
 		n.engine = newEngine(opt, using, func(o *Options) {
 			o.Client, o.Peers, o.Plugins = simClient{s, n}, service.Quotas, script{"sieve": sieve}
 			o.MaxInFlight, o.MaxPerHost, o.Expiry = 64, 64, opt.Clock.Expiry
+			o.EgressPeers = replica.EgressPeers{Metadata: service.Metadata}
 		})
+		service.Cluster.Egress = n.engine.Egress.Problem
 		using.Deliveries = starter(func(partition state.LeaderPartition, term uint64) state.Dispatcher {
 			s.dispatcherStarted(n, partition, term)
 			return n.engine.StartDispatcher(partition, term)

@@ -65,7 +65,8 @@ func (r *Router) askToConnect(ctx context.Context, node string, w *relay.Webhook
 
 // sendVia lets another node make an attempt.
 func (r *Router) sendVia(node string, w *sender.Webhook, m sender.Message, b *sender.Buffers) Result {
-	deadline := time.Now().Add(min(w.Timeout(), maxDetourSeconds*time.Second) + time.Second)
+	timeout := min(w.Timeout(), maxDetourSeconds*time.Second) + time.Second
+	deadline := time.Now().Add(timeout)
 	ctx, cancel := context.WithDeadline(r.ctx, deadline)
 	defer cancel()
 
@@ -73,7 +74,9 @@ func (r *Router) sendVia(node string, w *sender.Webhook, m sender.Message, b *se
 	m.Body = nil
 	resp, err := r.call(ctx, node, request{Webhook: w.Ordinal, Version: w.Version, Message: &m}, body)
 	if err == nil && resp.Sent != nil {
-		return Result{Result: b.Adopt(w, resp.Sent), Via: node}
+		sent := b.Adopt(w, resp.Sent)
+		cutShort := w.Timeout() > timeout && sent.StatusCode == 0 && sent.Duration >= maxDetourSeconds*time.Second
+		return Result{Result: sent, Via: node, NodeFault: cutShort}
 	}
 
 	*b = sender.Buffers{}

@@ -7,6 +7,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -46,6 +47,10 @@ type Router struct {
 	wg     sync.WaitGroup
 	found  chan struct{} // has a value after a comparison has found a detour
 
+	// One attempt at a time is watched, so that a hanging proxy is found before the attempts time out.
+	watched atomic.Pointer[sender.Webhook]
+	hangs   *time.Timer // fires hangsAfter after the start of the last watched attempt
+
 	mu          sync.RWMutex
 	comparisons map[uint32]*comparison // the latest one by webhook, which may be in progress
 	detours     map[uint32]*comparison // the latest finished one by webhook, if its verdict is missed
@@ -58,6 +63,7 @@ func New(opt Options) *Router {
 	r := &Router{
 		opt:         opt,
 		found:       make(chan struct{}, 1),
+		hangs:       time.NewTimer(hangsAfter),
 		comparisons: map[uint32]*comparison{},
 		detours:     map[uint32]*comparison{},
 		serving:     map[uint32]int{},
@@ -101,11 +107,11 @@ func (r *Router) Send(w *sender.Webhook, m sender.Message, b *sender.Buffers, la
 	var result Result
 	via := r.route(w.Webhook)
 	if via == "" {
-		result.Result = w.Sender.Send(m, b)
+		result.Result = r.sendHere(w, m, b)
 	} else {
 		result = r.sendVia(via, w, m, b)
 	}
-	if result.StatusCode != 0 || r.opt.Peers == nil || len(r.opt.Peers.OtherNodes()) == 0 {
+	if result.StatusCode != 0 || r.alone() {
 		return result
 	}
 
@@ -122,6 +128,19 @@ func (r *Router) Send(w *sender.Webhook, m sender.Message, b *sender.Buffers, la
 	}
 	return result
 }
+
+const hangsAfter = 5 * time.Second
+
+// sendHere makes an attempt on this node.
+func (r *Router) sendHere(w *sender.Webhook, m sender.Message, b *sender.Buffers) sender.Result {
+	if r.watched.CompareAndSwap(nil, w) {
+		r.hangs.Reset(hangsAfter)
+		defer r.watched.CompareAndSwap(w, nil)
+	}
+	return w.Sender.Send(m, b)
+}
+
+func (r *Router) alone() bool { return r.opt.Peers == nil || len(r.opt.Peers.OtherNodes()) == 0 }
 
 // route returns the other node that sends the attempts of a webhook, or "".
 func (r *Router) route(w *relay.Webhook) string {

@@ -34,11 +34,18 @@ func (r *Router) Problem() *relay.NodeProblem {
 
 // watch surveys the receivers whenever there are detours, until the router closes.
 func (r *Router) watch() {
+	forget := time.NewTicker(forgetAfter)
+	defer forget.Stop()
+
 	for {
 		select {
 		case <-r.found:
 			r.surveyWhileDetoured()
-		case <-time.After(forgetAfter):
+		case <-r.hangs.C:
+			if w := r.watched.Swap(nil); w != nil && !r.alone() {
+				r.compare(w, reuseFor)
+			}
+		case <-forget.C:
 			r.forgetOld()
 		case <-r.ctx.Done():
 			return

@@ -1,0 +1,204 @@
+package deliver
+
+import (
+	"errors"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster/longtest"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/internal/replica"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
+)
+
+var errNoProxy = wire.NewError(wire.CodeProxy, "the egress proxy cannot be reached")
+
+// faultyClient is a node's way to the receivers. A request arrives unless fault returns an error.
+type faultyClient struct {
+	*testCluster
+	fault func(req *wire.Request) *wire.Error
+}
+
+func (c faultyClient) Do(req *wire.Request, resp *wire.Response) *wire.Error {
+	*resp = wire.Response{}
+	if err := c.fault(req); err != nil || req.ConnectOnly {
+		return err
+	}
+	return c.testCluster.Do(req, resp)
+}
+
+func refuse(*wire.Request) *wire.Error { return errNoProxy }
+
+// failOn returns a change of the options that gives some nodes a fault.
+func failOn(fault func(*wire.Request) *wire.Error, nodes ...string) func(*testCluster, *Options) {
+	return func(r *testCluster, o *Options) {
+		if slices.Contains(nodes, o.NodeID) {
+			o.Client = faultyClient{r, fault}
+		}
+	}
+}
+
+// withDetours runs a test with three nodes that send for each other, once each of them leads.
+func withDetours(t *testing.T, change func(*testCluster, *Options), fn func(r *testCluster)) {
+	longtest.Skip(t)
+	r := &testCluster{engines: map[string]*Engine{}, webhooks: map[string]*watchedWebhook{}}
+	attach := func(opt *replica.Options, s *replica.Service, using *replica.Consumers) (detach func()) {
+		e := newEngine(opt, using, func(o *Options) {
+			o.Client = faultyClient{r, func(*wire.Request) *wire.Error { return nil }}
+			o.Peers = s.Quotas
+			o.EgressPeers = replica.EgressPeers{Metadata: s.Metadata}
+			change(r, o)
+		})
+		s.Cluster.Egress = e.Egress.Problem
+		r.engines[opt.Self.ID] = e
+		return e.Close
+	}
+
+	replicatest.WithDeliveries(t, attach, func(c *replicatest.Cluster) {
+		r.Cluster = c
+		time.Sleep(5 * time.Second)
+		r.waitForLeaders("n1", "n2", "n3")
+		fn(r)
+	})
+}
+
+func leads(s *replica.Service) bool {
+	return s.Metadata.Leads() || slices.ContainsFunc(s.Partitions.All(), (*partition.Partition).Leads)
+}
+
+func (t *testCluster) waitForLeaders(want ...string) {
+	t.Helper()
+	t.WaitFor("only the expected nodes lead", func() bool {
+		return slices.Equal(want, slices.DeleteFunc(t.Up(), func(node string) bool { return !leads(t.Running(node)) }))
+	})
+}
+
+const orderCount = 60
+
+// publishOrders publishes orderCount events for a new webhook that allows one attempt each.
+func (t *testCluster) publishOrders() *watchedWebhook {
+	h := t.subscribe("orders", func(h *watchedWebhook) {
+		h.MaxRetries = 1
+		h.TimeoutSeconds = 30
+	})
+	t.publish(h, orderCount/3)
+	return h
+}
+
+func (t *testCluster) waitForOrders(h *watchedWebhook) {
+	t.Helper()
+	t.WaitFor("every event arrives once", func() bool {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		return h.succeeded == orderCount
+	})
+}
+
+func TestNodeWithADeadProxyHandsOverAndReturns(t *testing.T) {
+	var repaired atomic.Bool
+	fault := func(*wire.Request) *wire.Error {
+		if repaired.Load() {
+			return nil
+		}
+		return errNoProxy
+	}
+	withDetours(t, failOn(fault, "n3"), func(r *testCluster) {
+		r.subscribe("idle", func(h *watchedWebhook) { h.Store = 2 })
+		r.waitForOrders(r.publishOrders())
+		r.waitForLeaders("n1", "n2")
+
+		err := r.Running("n1").Cluster.Transfer(r.Context(), 1, "n3")
+		if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeConflict {
+			r.Errorf("a transfer to the unfit node returned %v", err)
+		}
+
+		repaired.Store(true)
+		r.waitForLeaders("n1", "n2", "n3")
+	})
+}
+
+func TestNodeWithAHangingProxyHandsOverBeforeItsAttemptsEnd(t *testing.T) {
+	hang := func(req *wire.Request) *wire.Error {
+		time.Sleep(req.Timeout)
+		return wire.NewError(wire.CodeTimeout, "the time ran out")
+	}
+	withDetours(t, failOn(hang, "n3"), func(r *testCluster) {
+		h := r.publishOrders()
+		r.waitForLeaders("n1", "n2")
+		if failed := r.engines["n3"].Stats().Failed; failed > 0 {
+			r.Errorf("%d attempts have timed out first", failed)
+		}
+		r.waitForOrders(h)
+	})
+}
+
+func TestOnlyOneOfTwoCutOffNodesIsSetAside(t *testing.T) {
+	withDetours(t, failOn(refuse, "n2", "n3"), func(r *testCluster) {
+		r.waitForOrders(r.publishOrders())
+		time.Sleep(15 * time.Second)
+		r.waitForLeaders("n1", "n3")
+	})
+}
+
+func TestTenantThatRefusesOneNodeMovesNoLeader(t *testing.T) {
+	fault := func(req *wire.Request) *wire.Error {
+		if req.Target.Host == "idle.example" {
+			return nil
+		}
+		return wire.NewError(wire.CodeConnectionRefused, "nothing listens at the address")
+	}
+	withDetours(t, failOn(fault, "n3"), func(r *testCluster) {
+		r.subscribe("idle", func(h *watchedWebhook) { h.Store = 2 })
+		r.subscribe("second", func(*watchedWebhook) {})
+		r.subscribe("third", func(*watchedWebhook) {})
+		r.waitForOrders(r.publishOrders())
+
+		time.Sleep(15 * time.Second)
+		n3 := r.Running("n3")
+		if problems := n3.Cluster.Problems(); len(problems) != 1 || problems[0].Unfit || !leads(n3) {
+			r.Errorf("the node leads: %v; its problems: %+v", leads(n3), problems)
+		}
+	})
+}
+
+func TestReceiverThatNoNodeReachesUsesUpAttempts(t *testing.T) {
+	withDetours(t, failOn(refuse, "n1", "n2", "n3"), func(r *testCluster) {
+		r.publishOrders()
+		time.Sleep(10 * time.Second)
+
+		var failed, dead uint64
+		for node, e := range r.engines {
+			failed += e.Stats().Failed
+			dead += e.Stats().Dead
+			if problems := r.Running(node).Cluster.Problems(); len(problems) > 0 {
+				r.Errorf("%s reports %+v", node, problems)
+			}
+		}
+		if failed != orderCount || dead != orderCount {
+			r.Errorf("%d attempts and %d deliveries have failed, want %d", failed, dead, orderCount)
+		}
+	})
+}
+
+// wrongKey decrypts nothing.
+type wrongKey struct{}
+
+func (wrongKey) Open(relay.Sealed, []byte) ([]byte, error) { return nil, errors.New("unknown key") }
+
+func TestDeliveriesOutlastALeaderWithoutTheKey(t *testing.T) {
+	loseKey := func(_ *testCluster, o *Options) {
+		if o.NodeID == "n3" {
+			o.Keys = wrongKey{}
+		}
+	}
+	withDetours(t, loseKey, func(r *testCluster) {
+		h := r.publishOrders()
+		time.Sleep(5 * time.Second)
+		r.Running("n3").Leaders.TransferAll(r.Context())
+		r.waitForOrders(h)
+	})
+}
