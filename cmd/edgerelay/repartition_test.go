@@ -53,7 +53,7 @@ func (o *inOrder) count() int {
 // publishUntilAccepted publishes an event until it is accepted, and reports whether it was a duplicate. On a busy
 // machine leaders change by themselves, so the number of refusals isn't checked here. The simulations of
 // relay/internal/replica check it in virtual time.
-func publishUntilAccepted(t *testing.T, node *child.Process, id, key string) (duplicate bool) {
+func publishUntilAccepted(t testing.TB, node *child.Process, id, key string) (duplicate bool) {
 	body := fmt.Sprintf(`{"event":"order.created","id":%q,"data":{"order_id":%q}}`, id, id)
 	if key != "" {
 		body = fmt.Sprintf(`{"event":"payment.received","id":%q,"ordering_key":%q,"data":{"order_id":%q}}`, id, key, id)
