@@ -47,10 +47,10 @@ func TestCommandsWaitForOlderNodes(t *testing.T) {
 			if _, err := n.Service.Metadata.Propose(r.Context(), &state.ResetToSingleNode{ID: name}); peer.CodeOf(err) != relay.CodeUnavailable {
 				t.Errorf("with %d of three nodes upgraded: %v", i, err)
 			}
-			announce(name, state.Format)
+			announce(name, state.Format8) // with a later format, recorded retentions would lock out older nodes
 		}
 		for _, name := range replicatest.NodeNames {
-			if got := r.Nodes[name].Service.Metadata.Format(); got != state.Format {
+			if got := r.Nodes[name].Service.Metadata.Format(); got != state.Format8 {
 				t.Errorf("%s uses format %d", name, got)
 			}
 		}
@@ -138,9 +138,10 @@ func TestModulesWithLaterImportsWaitForAllNodes(t *testing.T) {
 	})
 }
 
-// An older node can join until something newer is used. After that it would stop at the log.
+// An older node can join until something newer is used. After that it would stop at the log. The nodes have
+// format 8, because later ones use their format at once, to record their retention.
 func TestUsedFormatKeepsOlderNodesOut(t *testing.T) {
-	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"].Service
 		older := func(name string) error {
 			return n.Cluster.AddNode(r.Context(), bootstrap.Member{Node: relay.Node{ID: name, Address: name, CommandFormat: state.FormatDeleteReplayed}, RaftServerID: name})
