@@ -1,6 +1,7 @@
 // A picture of the cluster: a column per node and a row per partition. A ring is a replica; a disc is the
 // leader, which slides to its new node.
 import {html, visibleText, count} from './kit.js';
+import {nodeState} from './cluster-health.js';
 
 const groupsOf = c => [
   {id: 'meta', name: 'Metadata', leader: c.meta_leader, replicas: c.nodes.map(n => n.id), lag: 0},
@@ -33,7 +34,7 @@ export function LeaderMap({cluster}) {
     <rect class=${'lane' + (n.status === 'unreachable' ? ' off' : '')} x=${x(i) - (size.node - size.gap) / 2} y="10"
       width=${size.node - size.gap} height=${height - 20} rx="10"/>
     <text x=${x(i)} y="34" text-anchor="middle" class="name">${shorten(n.id)}</text>
-    <text x=${x(i)} y="51" text-anchor="middle">${shorten(visibleText(n.zone || n.status))}</text></g>`;
+    <text x=${x(i)} y="51" text-anchor="middle">${shorten(visibleText(n.zone || nodeState(n)))}</text></g>`;
   const replica = (id, i) =>
     columnOf(id) >= 0 && html`<circle key=${id} class="replica" cx=${x(columnOf(id))} cy=${y(i)} r="11"/>`;
   const leaderAt = (g, i) => ({transform: `translate(${x(columnOf(g.leader))}px, ${y(i)}px)`});
