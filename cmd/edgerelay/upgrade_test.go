@@ -61,6 +61,7 @@ func TestRollingUpgrade(t *testing.T) {
 		r.again(step.node)
 	}
 	load.waitForProgress()
+	command(t, r.at(0).URL, "cluster", "verify").Want(t, 0, "node-1, node-2, node-3")
 	events := load.stop()
 
 	servertest.Eventually(t, "every event at every webhook", func() bool {
@@ -88,6 +89,7 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	replayFailure()
 	plainText.check(t, r.at(1), r.Dir)
+	command(t, r.at(1).URL, "cluster", "verify").Want(t, 0)
 	servertest.Eventually(t, "doctor to find no problem", func() bool { return command(t, r.at(0).URL, "doctor").Code == 0 })
 	t.Logf("%d events for each webhook, %d deliveries came twice", events, seen.doubled())
 

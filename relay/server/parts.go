@@ -383,6 +383,7 @@ func (n *Node) newAPI() (*api.Server, error) {
 		Cluster:        replicas.Cluster,
 		Lease:          replicas.Metadata,
 		KeyRotation:    replicas.KeyRotation,
+		Comparer:       replicas.Comparer,
 		Tester:         tester{n.engine, replicas.Events},
 		Plugins:        pluginHost{n.plugins, replicas},
 		Deliveries:     n.engine,

@@ -93,6 +93,8 @@ func routes(opt *Options) []route {
 			role: admin, audit: "cluster.backup"},
 		{method: "POST", path: "/api/cluster/confirm-backup", handler: on(clusterHandler.confirmBackup),
 			role: admin, body: smallBody, types: asJSON, audit: "cluster.confirm_backup"},
+		{method: "POST", path: "/api/cluster/verify", handler: on(clusterHandler.verify),
+			role: admin, body: smallBody, types: asJSON, audit: "cluster.verify"},
 		{method: "POST", path: "/api/cluster/rebalance", handler: on(clusterHandler.rebalance),
 			role: admin, audit: "cluster.rebalance"},
 		{method: "POST", path: "/api/cluster/confirm-clock", handler: on(clusterHandler.confirmClock),

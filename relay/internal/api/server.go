@@ -128,6 +128,7 @@ type Options struct {
 	Lease         Lease
 	Cluster       Cluster
 	KeyRotation   KeyRotation
+	Comparer      Comparer
 	Backups       Backups
 	Tester        Tester
 	Plugins       PluginHost

@@ -13,6 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
+	"github.com/omnisales/edgerelay/relay/internal/replica/compare"
 	"github.com/omnisales/edgerelay/relay/internal/replica/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/replica/keyrotation"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
@@ -105,6 +106,7 @@ type Service struct {
 	KeyRotation *keyrotation.Rotator
 	Outages     *outages.Reporter
 	Retention   *retention.Keeper
+	Comparer    *compare.Comparer
 
 	opt       Options
 	disk      *partition.Disk
@@ -183,6 +185,8 @@ func New(opt Options) *Service {
 		Events:         s.Events,
 		RetentionBytes: opt.RetentionBytes,
 	})
+	s.Comparer = compare.New(s.ctx, compare.Options{Options: common, Metadata: s.Metadata, Partitions: s.Partitions})
+	s.Cluster.WatchProblems(s.Comparer.Problems)
 	return s
 }
 
@@ -196,11 +200,13 @@ func (s *Service) Start(c Consumers) error {
 	}
 	s.Partitions.Serve()
 	s.Publisher.Serve()
+	s.Comparer.Serve()
 	s.Health.serve(s.Metadata.Peers, c)
 	s.Quotas.serve(c.Quotas)
 	s.KeyRotation.Serve()
 	s.nodes.Start()
 	s.wg.Go(s.Partitions.FollowPauses)
+	s.wg.Go(s.Comparer.Run)
 	s.wg.Go(func() { s.disk.Watch(s.ctx) })
 	s.wg.Go(s.Retention.Run)
 	s.wg.Go(s.KeyRotation.Migrate)

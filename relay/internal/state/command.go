@@ -31,6 +31,7 @@ const (
 	kindCorrectTime
 	kindEndWait
 	kindStartTotals
+	kindCheckpoint // also of the metadata group
 )
 
 // Kinds of commands of the metadata group.
@@ -71,6 +72,7 @@ const (
 	kindDrainNode
 	kindPutRetention
 	kindPutSecretKeys
+	kindComparison
 )
 
 // commandHeader returns the header of a command, with room for capacity more bytes.

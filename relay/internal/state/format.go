@@ -75,6 +75,8 @@ var introducedIn = map[byte]int{
 	kindDrainNode:            Format9,
 	kindPutRetention:         Format9,
 	kindPutSecretKeys:        Format9,
+	kindCheckpoint:           Format9,
+	kindComparison:           Format9,
 }
 
 // ClusterFormat returns the newest format that every member can apply. A member counts as having the first format if it

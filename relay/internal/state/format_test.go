@@ -87,6 +87,7 @@ func formats(t testing.TB) map[string][]byte {
 		"command erase":          (&Erase{Stamp: 7, Sequence: 5}).Encode(),
 		"command close":          (&ClosePartition{Stamp: 7}).Encode(),
 		"command start totals":   (&StartTotals{Stamp: 7}).Encode(),
+		"command checkpoint":     (&Checkpoint{ID: 300}).Encode(),
 		"command end wait":       (&EndWait{Stamp: 7, Sequence: 300, Webhook: 3, GiveUp: true}).Encode(),
 		"command correct time":   (&CorrectTime{Stamp: 7, Events: 5, Attempts: 300, Most: 4000, Last: true}).Encode(),
 		"command let go":         (&DeleteReplayed{Stamp: 7, Sequences: []uint64{5, 300}}).Encode(),
@@ -193,6 +194,11 @@ func metaFormats(t testing.TB, meta *memory) map[string][]byte {
 		{"drain node", "", nil, &DrainNode{ID: "n-1", Drained: true}},
 		{"put retention", "", nil, &PutRetention{"n-1", relay.NodeRetention{AgeMS: 7, Bytes: 8, Capacity: 9}}},
 		{"put secret keys", "secret keys", rowSecretKeys, &PutSecretKeys{IDs: []string{"k"}, Force: true}},
+		{"comparison", "comparison", rowComparison, &Comparison{
+			StartedAt: 7, FinishedAt: 9,
+			Groups: []GroupComparison{{1, [][]string{{"a"}}, []string{"b"}, [][]string{{"a"}, {"b"}}, []byte("e"), 5, true}},
+			Disks:  []DiskCheck{{"a", "state/000007.sst", 5, true, true}},
+		}},
 	} {
 		b, err := c.command.Encode()
 		if err != nil {

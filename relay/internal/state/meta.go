@@ -57,12 +57,15 @@ type MetaResult struct {
 	EarlierClaim     *IdempotencyRecord `json:"Answer"` // of the Idempotency-Key; nil: it is claimed now
 	Deleted          bool
 	Err              *relay.Error
+
+	Checkpoint uint64      `json:"-"` // the id of a Checkpoint
+	Comparison *Comparison `json:"-"`
 }
 
 // AffectsRegistry reports whether the command changed anything that every node keeps in memory.
 func (r *MetaResult) AffectsRegistry() bool {
 	return r.Webhook != nil || len(r.Plugins) > 0 || r.Type != nil || r.Tenant != nil || len(r.Keys) > 0 ||
-		r.Node != nil || r.Placement != nil || r.Job != nil || r.Pauses != nil
+		r.Node != nil || r.Placement != nil || r.Job != nil || r.Pauses != nil || r.Comparison != nil
 }
 
 // Encode writes the command.
@@ -192,6 +195,10 @@ func (f MetaFSM) run(w Batch, index uint64, data []byte) (*MetaResult, error) {
 		return applyJSON(w, body, func(c *ConfirmBackup) (*MetaResult, error) { return confirmBackup(w, c) })
 	case kindPutSecretKeys:
 		return applyJSON(w, body, func(c *PutSecretKeys) (*MetaResult, error) { return putSecretKeys(w, c) })
+	case kindCheckpoint:
+		return metaCheckpoint(body)
+	case kindComparison:
+		return applyJSON(w, body, func(c *Comparison) (*MetaResult, error) { return putComparison(w, c) })
 	case kindUploadModuleChunk:
 		c, err := decodeUploadModuleChunk(body)
 		if err != nil {

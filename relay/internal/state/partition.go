@@ -44,6 +44,7 @@ type Result struct {
 	Time     int64 // the partition's time, unix ms
 
 	FirstReplayed uint64 // the earliest event of which a delivery was queued again
+	Checkpoint    uint64 // the id of a Checkpoint
 }
 
 func (r *Result) countReplayed(sequence uint64) {
@@ -162,6 +163,8 @@ func (a *applier) run(term uint64, data []byte) error {
 		return apply(a, body, readEndWait, a.endWait)
 	case kindStartTotals:
 		return apply(a, body, readStartTotals, a.startTotals)
+	case kindCheckpoint:
+		return apply(a, body, readCheckpoint, a.checkpoint)
 	}
 	return fmt.Errorf("command kind %d is unknown to this program: upgrade it", kind)
 }

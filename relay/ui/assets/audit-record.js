@@ -18,6 +18,7 @@
 export const sentences = {
   'cluster.backup': 'Made a backup',
   'cluster.confirm_backup': 'Confirmed a backup',
+  'cluster.verify': 'Compared the replicas',
   'cluster.confirm_clock': 'Confirmed the time',
   'cluster.drain': 'Drained node',
   'cluster.partitions': 'Changed the number of partitions to',

@@ -31,6 +31,7 @@ type Cluster struct {
 	ConfirmClock clusterConfirmClockCmd `cmd:"" help:"Confirm that the time is correct after a clock has jumped."`
 	Pause        clusterPauseCmd        `cmd:"" help:"Pause all deliveries. Events are still accepted."`
 	Resume       clusterResumeCmd       `cmd:"" help:"Resume all deliveries, for example after a restore."`
+	Verify       clusterVerifyCmd       `cmd:"" help:"Compare the replicas, and read all data from disk."`
 	Backup       clusterBackupCmd       `cmd:"" help:"Back up the running cluster to a file, or verify a backup."`
 	Restore      clusterRestoreCmd      `cmd:"" help:"Create a new single-node cluster from a backup."`
 	Repair       clusterRepairCmd       `cmd:"" help:"Rebuild partitions whose majority is permanently lost."`

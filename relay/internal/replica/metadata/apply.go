@@ -18,6 +18,9 @@ func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error
 	fsm := state.MetaFSM{NameFreeUpTo: m.opt.KeyStore.NameFreeUpTo}
 	for i, e := range entries {
 		r, err := fsm.Apply(b, e.Index, e.Data)
+		if err == nil && r.Checkpoint != 0 {
+			err = m.Checkpoints.Add(b, e.Index, r.Checkpoint)
+		}
 		if err != nil {
 			m.applying.Unlock()
 			return nil, fmt.Errorf("apply entry %d of the metadata group: %w", e.Index, err)
@@ -58,6 +61,9 @@ func (m *machine) updateCaches(r *state.MetaResult) {
 		m.opt.Types.Put(e)
 	}
 	m.Members.update(r)
+	if r.Comparison != nil {
+		m.comparison.Store(r.Comparison)
+	}
 	if r.Pauses != nil {
 		m.pauses.set(r.Pauses)
 	}

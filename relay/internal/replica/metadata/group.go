@@ -35,6 +35,10 @@ type Group struct {
 	// every change exactly once. It may be held while a plugin is loaded.
 	applying peer.Mutex
 	wg       sync.WaitGroup
+
+	// Checkpoints has the checkpoints of this group and of the partitions on this node.
+	Checkpoints cluster.Checkpoints
+	comparison  atomic.Pointer[state.Comparison]
 }
 
 // New returns the metadata group of a node that stops when ctx ends.
@@ -98,6 +102,7 @@ func (g *Group) serve() {
 func (g *Group) Close() {
 	g.wg.Wait()
 	g.Loader.stop()
+	g.Checkpoints.Close()
 }
 
 // onLeadershipChange starts or ends this node's leader term. Nodes that may hold a metadata lease from the previous
@@ -183,6 +188,11 @@ func (g *Group) loadState() error {
 		return fmt.Errorf("read the pauses of deliveries: %w", err)
 	}
 	g.pauses.set(paused)
+	comparison, err := state.LoadComparison(view)
+	if err != nil {
+		return fmt.Errorf("read the comparison of replicas: %w", err)
+	}
+	g.comparison.Store(comparison)
 	used, err := state.UsedFormat(view)
 	if err != nil {
 		return fmt.Errorf("read the command format in use: %w", err)

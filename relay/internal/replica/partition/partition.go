@@ -265,6 +265,9 @@ func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error
 	results := make([]any, len(entries))
 	for i, e := range entries {
 		r, err := m.fsm.Apply(b, e.Term, e.Data)
+		if err == nil && r.Checkpoint != 0 {
+			err = m.meta.Checkpoints.Add(b, e.Index, r.Checkpoint)
+		}
 		if err != nil {
 			m.leading.applying.Unlock()
 			return nil, fmt.Errorf("apply entry %d of partition %d: %w", e.Index, m.ID, err)

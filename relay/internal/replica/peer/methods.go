@@ -33,6 +33,8 @@ const (
 	MethodKeyRotation    uint8 = 38 // new keys that encrypt secrets, if any -> the node's keys, encrypted
 	MethodObstacles      uint8 = 41 // -> []relay.Obstacle by webhook
 	MethodEgress         uint8 = 42 // connect or send to a receiver: see relay/internal/deliver/egress
+	MethodVerify         uint8 = 47 // whether to start a new comparison of replicas -> state.Comparison
+	MethodChecksum       uint8 = 48 // rows or files to read -> their checksum, and where to continue
 	// MethodQuota carries the quota protocol between two nodes: one owns the quota of webhooks, the other borrows from
 	// it. relay/internal/deliver/quota defines its messages.
 	MethodQuota uint8 = 64

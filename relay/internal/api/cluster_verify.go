@@ -1,0 +1,107 @@
+package api
+
+import (
+	"context"
+
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Comparer compares the replicas of the cluster. compare.Comparer implements it.
+type Comparer interface {
+	// Verify advances the comparison for a few seconds, and returns its progress. With restart, it first starts a new
+	// comparison.
+	Verify(ctx context.Context, restart bool) (*state.Comparison, error)
+}
+
+// Statuses of a verification and of its parts.
+const (
+	verifyRunning    = "running"
+	verifyOK         = "ok"
+	verifyMismatch   = "mismatch"
+	verifyIncomplete = "incomplete"
+)
+
+type verificationJSON struct {
+	Status     string              `json:"status"`
+	StartedAt  *string             `json:"started_at"`
+	FinishedAt *string             `json:"finished_at"`
+	Groups     []verifiedGroupJSON `json:"groups"`
+	Disks      []verifiedDiskJSON  `json:"disks"`
+}
+
+type verifiedGroupJSON struct {
+	Partition uint32     `json:"partition"`
+	Status    string     `json:"status"`
+	Replicas  [][]string `json:"replicas"`
+	Unchecked []string   `json:"unchecked"`
+	Bytes     int64      `json:"bytes"`
+}
+
+type verifiedDiskJSON struct {
+	Node   string `json:"node"`
+	Status string `json:"status"`
+	Bytes  int64  `json:"bytes"`
+}
+
+func (h clusterHandler) verify() error {
+	resume := false
+	if err := h.readOptionalFields(func(key string, raw []byte) error {
+		if key != "resume" {
+			return unknownField(key)
+		}
+		return readBool(raw, key, &resume)
+	}); err != nil {
+		return err
+	}
+
+	progress, err := h.opt.Comparer.Verify(context.Background(), !resume)
+	if err != nil {
+		return err
+	}
+	if !resume {
+		if err := h.opt.Keys.RecordAudit(h.audited("")); err != nil {
+			return err
+		}
+	}
+	return h.succeed(200, newVerificationJSON(progress))
+}
+
+func newVerificationJSON(c *state.Comparison) verificationJSON {
+	v := verificationJSON{
+		Status:     verifyStatus(!c.Running(), c.HasMismatch(), c.HasUnchecked()),
+		StartedAt:  timeOrNull(c.StartedAt / 1000),
+		FinishedAt: timeOrNull(c.FinishedAt / 1000),
+	}
+
+	for _, g := range c.Groups {
+		differ := len(g.Mismatch) > 0
+		replicas := g.Equal
+		if differ {
+			replicas = g.Mismatch
+		}
+		v.Groups = append(v.Groups, verifiedGroupJSON{
+			Partition: g.Group,
+			Status:    verifyStatus(g.Done, differ, len(g.Unchecked) > 0),
+			Replicas:  append([][]string{}, replicas...),
+			Unchecked: append([]string{}, g.Unchecked...),
+			Bytes:     g.Bytes,
+		})
+	}
+
+	for _, d := range c.Disks {
+		v.Disks = append(v.Disks, verifiedDiskJSON{d.Node, verifyStatus(d.Done, false, d.Unchecked), d.Bytes})
+	}
+	return v
+}
+
+func verifyStatus(done, mismatch, unchecked bool) string {
+	switch {
+	case !done:
+		return verifyRunning
+	case mismatch:
+		return verifyMismatch
+	case unchecked:
+		return verifyIncomplete
+	}
+	return verifyOK
+}

@@ -1,0 +1,220 @@
+package compare_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster/longtest"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Tables of the state: the data of events, and the ids of webhooks.
+const (
+	bodies     = 'b'
+	webhookIDs = 'u'
+)
+
+// fill gives every group some rows.
+func fill(r *replicatest.Cluster) {
+	r.Put(r.Nodes["n1"], "orders")
+	for i := range 24 {
+		r.Publish(r.Nodes["n1"], fmt.Sprint("evt_", i))
+	}
+}
+
+// verify runs a whole comparison, with a few rows in each step.
+func verify(r *replicatest.Cluster) (result *state.Comparison) {
+	r.Helper()
+	for _, name := range r.Up() {
+		r.Nodes[name].Service.Comparer.SetStepBytes(500)
+	}
+
+	r.WaitFor("the comparison finishes", func() bool {
+		progress, err := r.Nodes[r.Up()[0]].Service.Comparer.Verify(r.Context(), result == nil)
+		if err != nil {
+			return false
+		}
+		result = progress
+		return !result.Running()
+	})
+	return result
+}
+
+// mismatchAt returns the message of a node's mismatch, or "".
+func mismatchAt(r *replicatest.Cluster, name string) string {
+	for _, p := range r.Nodes[name].Service.Cluster.Problems() {
+		if p.Kind == relay.ProblemMismatch {
+			return strings.TrimPrefix(p.Message, "replicas have different data: ")
+		}
+	}
+	return ""
+}
+
+func wantMismatch(r *replicatest.Cluster, want string) {
+	r.Helper()
+	for _, name := range r.Up() {
+		if got := mismatchAt(r, name); got != want {
+			r.Fatalf("%s reports %q, want %q", name, got, want)
+		}
+	}
+}
+
+func wantAllEqual(r *replicatest.Cluster) {
+	r.Helper()
+	if result := verify(r); result.HasMismatch() || result.HasUnchecked() {
+		r.Fatalf("%+v", result)
+	}
+	wantMismatch(r, "")
+}
+
+func TestChangedMissingAndExtraRowsAreFound(t *testing.T) {
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		fill(r)
+		wantAllEqual(r)
+
+		r.Falsify("n1", metadata.GroupID, webhookIDs, replicatest.ChangedRow)
+		r.Falsify("n2", 1, bodies, replicatest.MissingRow)
+		r.Falsify("n3", 3, bodies, replicatest.ExtraRow)
+		r.Falsify("n1", 3, bodies, replicatest.ChangedRow)
+		verify(r)
+
+		got := mismatchAt(r, "n1")
+		const want = "the metadata group (n2 and n3 against n1); partition 1 (n1 and n3 against n2); partition 3 ("
+		if threeSides, ok := strings.CutPrefix(got, want); !ok || strings.Count(threeSides, "against") != 2 {
+			r.Errorf("the mismatch is %q", got)
+		}
+	})
+}
+
+func TestMismatchLastsUntilAllReplicasAgree(t *testing.T) {
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		const mismatch = "partition 2 (n1 and n2 against n3)"
+		fill(r)
+		r.Falsify("n3", 2, bodies, replicatest.ChangedRow)
+		time.Sleep(time.Minute)
+		r.WaitFor("the background comparison finds it", func() bool { return mismatchAt(r, "n1") == mismatch })
+
+		for _, name := range replicatest.NodeNames {
+			r.Kill(name)
+		}
+		for _, name := range replicatest.NodeNames {
+			r.Restart(name)
+		}
+		r.Ready()
+		wantMismatch(r, mismatch)
+
+		r.Kill("n3")
+		if result := verify(r); !slices.Contains(result.Groups[2].Unchecked, "n3") || !result.Disks[2].Unchecked {
+			r.Errorf("without n3: %+v", result)
+		}
+		wantMismatch(r, mismatch)
+
+		r.AddNode("n3")
+		r.Placed()
+		wantAllEqual(r)
+	})
+}
+
+func TestNothingIsComparedWhileANodeIsOlder(t *testing.T) {
+	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
+		time.Sleep(70 * time.Second)
+
+		service := r.Nodes["n1"].Service
+		if _, err := service.Comparer.Verify(r.Context(), true); err == nil || service.Metadata.UsesFormat(state.Format9) {
+			r.Errorf("the replicas were compared: %v", err)
+		}
+	})
+}
+
+// Nodes die and are cut off while events arrive and comparisons follow each other. No replica is accused, until one
+// gets a wrong row.
+func TestOnlyWrongReplicasAreReportedThroughFaults(t *testing.T) {
+	longtest.Skip(t)
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		fill(r)
+		load := r.Load(replicatest.NodeNames...)
+		stop := verifyAllTheTime(r)
+		defer stop()
+
+		for round := range 3 {
+			time.Sleep(time.Second)
+			name := r.MetaLeader()
+			if round == 1 {
+				r.Net.Isolate(name, slices.DeleteFunc(r.Up(), func(other string) bool { return other == name })...)
+				time.Sleep(4 * time.Second)
+				r.Net.Heal()
+			} else {
+				r.Kill(name)
+				time.Sleep(3 * time.Second)
+				r.Restart(name)
+			}
+			r.Ready()
+		}
+		for name, n := range r.Nodes {
+			if n.Log.Times("replicas have different data") > 0 {
+				r.Errorf("%s has raised a false alarm", name)
+			}
+		}
+
+		r.Falsify("n2", 4, bodies, replicatest.ExtraRow)
+		r.WaitFor("it is found", func() bool { return mismatchAt(r, "n1") == "partition 4 (n1 and n3 against n2)" })
+		load.End(r, "n1")
+	})
+}
+
+func verifyAllTheTime(r *replicatest.Cluster) (stop func()) {
+	quit := make(chan struct{})
+	go func() {
+		finished := false
+		for i := 0; ; i++ {
+			select {
+			case <-quit:
+				return
+			case <-time.After(100 * time.Millisecond):
+			}
+			if service := r.Running(replicatest.NodeNames[i%3]); service != nil {
+				progress, err := service.Comparer.Verify(r.Context(), finished)
+				finished = err == nil && !progress.Running()
+			}
+		}
+	}()
+	return func() { quit <- struct{}{} }
+}
+
+func TestReplicasAreEqualAfterTheyHaveMoved(t *testing.T) {
+	longtest.Skip(t)
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		fill(r)
+		r.AddNode("n4")
+		r.AddNode("n5")
+		r.Placed()
+		wantAllEqual(r)
+	})
+}
+
+func TestIdleNodeRestsBetweenComparisons(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := replicatest.OpenService(t, vfs.NewMem())
+		defer node.Close(t)
+
+		time.Sleep(2 * time.Minute)
+		first := node.Service.Metadata.Comparison()
+		if first.FinishedAt == 0 || first.HasUnchecked() || first.Disks[0].Bytes == 0 {
+			t.Fatalf("%+v", first)
+		}
+
+		time.Sleep(15 * time.Minute)
+		if last := node.Service.Metadata.Comparison(); last != first {
+			t.Errorf("another comparison was stored: %+v", last)
+		}
+	})
+}
