@@ -44,8 +44,8 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 	o.NextAt = due.Add(time.Millisecond - 1).UnixMilli() // rounded up, so that the retry is never early
 }
 
-// retryUncounted retries a delivery that has failed because of a node, without using up an attempt. The delay grows with
-// the age of the event, so that a lasting fault causes few attempts.
+// retryUncounted retries a delivery that has failed because of a node, without using up an attempt. The delay grows
+// with the age of the event, so that a lasting fault causes few attempts.
 func (w *worker) retryUncounted(o *relay.Outcome, dl *delivery, result *attemptResult) {
 	now := dl.lane.d.clock.now()
 	age := now.Sub(time.UnixMilli(dl.acceptedAt))

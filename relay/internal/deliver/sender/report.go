@@ -18,7 +18,8 @@ func (b *Buffers) Report(result Result) *Report {
 	r := &Report{Result: result, Response: b.response}
 	b.response.VisitHeader(func(k, v []byte) { r.Headers = append(r.Headers, [2]string{string(k), string(v)}) })
 	if b.http != nil {
-		r.Secrets = b.http.requestSecrets(&relay.AttemptDetails{ResponseBody: b.response.Body, ResponseHeaders: r.Headers}, b)
+		response := &relay.AttemptDetails{ResponseBody: b.response.Body, ResponseHeaders: r.Headers}
+		r.Secrets = b.http.requestSecrets(response, b)
 	}
 	return r
 }

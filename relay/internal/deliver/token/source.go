@@ -98,7 +98,12 @@ type Source struct {
 
 // Connect opens and closes a connection to the provider.
 func (s *Source) Connect(timeout time.Duration) *wire.Error {
-	req := wire.Request{Target: s.request.Target, Credentials: s.request.Credentials, Timeout: timeout, ConnectOnly: true}
+	req := wire.Request{
+		Target:      s.request.Target,
+		Credentials: s.request.Credentials,
+		Timeout:     timeout,
+		ConnectOnly: true,
+	}
 	return s.cache.send(&req, new(wire.Response))
 }
 

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// closeWait is how long a new connection must stay open. Some firewalls and proxies accept a connection and then end it.
+// closeWait is how long a new connection must stay open. Some firewalls and proxies accept one and then end it.
 const closeWait = 200 * time.Millisecond
 
 // connectOnly opens a new connection as for a request, and closes it without sending one.
