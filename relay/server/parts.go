@@ -403,7 +403,7 @@ func (n *Node) newAPI() (*api.Server, error) {
 		Now:            n.clock.Now,
 		Random:         rand.Reader,
 		Policy:         n.policy(),
-		Retention:      n.retention,
+		Retention:      n.replicas.Partitions.Retention,
 		Mail:           c.SMTPURL != "",
 		RequireHTTPS:   c.RequireHTTPS,
 		PublicURL:      c.PublicURL,
