@@ -43,8 +43,8 @@ type Outcome struct {
 	State      State
 	// HadRow reports whether the delivery had a row of its own (timer, backlog or replay). The outcome removes that row.
 	HadRow bool `json:"Parked"`
-	// Probe marks a failed attempt that doesn't count as one of the delivery's attempts: the circuit breaker was open, or
-	// the event was in a batch and is sent alone next.
+	// Probe marks a failed attempt that doesn't count as one of the delivery's attempts: the circuit breaker was open,
+	// a node has caused the failure, or the event was in a batch and is sent alone next.
 	Probe bool
 	// LaterInBatch is set for all events of a batch but the first, so that the request counts once for the receiver.
 	LaterInBatch bool `json:",omitempty" since:"8,gateway"`

@@ -23,6 +23,7 @@ const (
 	ProblemSlowDisk  NodeProblemKind = "slow_disk"
 	ProblemSecretKey NodeProblemKind = "secret_key"
 	ProblemEgress    NodeProblemKind = "egress"   // it doesn't reach the receivers that other nodes reach
+	ProblemDetour    NodeProblemKind = "detour"   // it misses only some of them, which a tenant can cause
 	ProblemDrained   NodeProblemKind = "drained"  // by an operator
 	ProblemMismatch  NodeProblemKind = "mismatch" // replicas have different data
 	ProblemDamage    NodeProblemKind = "damage"   // it has set damaged data aside

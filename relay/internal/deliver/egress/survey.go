@@ -219,6 +219,7 @@ func problemOf(code string, unfit bool) *relay.NodeProblem {
 		Unfit:   unfit,
 	}
 	if !unfit {
+		p.Kind = relay.ProblemDetour
 		p.Message = fmt.Sprintf("the node can't connect to some receivers (error %s), so other nodes send to them", code)
 		p.Advice += ", and whether receivers allow its address; its log names one of the webhooks"
 	}

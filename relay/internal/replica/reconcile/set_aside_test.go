@@ -13,7 +13,7 @@ func TestTheMostUnfitMinorityIsSetAside(t *testing.T) {
 	var (
 		well      = relay.NodeStatus{}
 		full      = relay.NodeStatus{LowDisk: true}
-		warned    = with(relay.NodeProblem{Kind: relay.ProblemEgress})
+		warned    = with(relay.NodeProblem{Kind: relay.ProblemDetour})
 		byHand    = with(relay.NodeProblem{Kind: relay.ProblemDrained, Unfit: true})
 		slow      = with(relay.NodeProblem{Kind: relay.ProblemSlowDisk, Unfit: true})
 		recovered = with(relay.NodeProblem{Kind: relay.ProblemSlowDisk, Unfit: true, Ended: true})
