@@ -16,11 +16,11 @@ import (
 )
 
 // CheckTables reads about limit bytes of the table files of both databases, and verifies the checksums of their blocks.
-// It bypasses Pebble's cache, and includes blocks that no scan of rows needs, such as filters. Damage has the same effect
-// as if Pebble had found it.
+// It bypasses Pebble's cache, and includes blocks that no scan of rows needs, such as filters. Damage has the same
+// effect as if Pebble had found it.
 //
-// The first call passes "" for from, and later ones pass the last result, until that is "". Files are read in descending
-// order of their names, so new files don't prolong the check.
+// The first call passes "" for from, and later ones pass the last result, until that is "". Files are read in
+// descending order of their names, so new files don't prolong the check.
 func (n *Node) CheckTables(ctx context.Context, from string, limit int64) (next string, read int64, err error) {
 	used, err := n.tablesInUse()
 	if err != nil {

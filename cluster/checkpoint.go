@@ -14,15 +14,15 @@ import (
 )
 
 const (
-	// checkpointLife is how long a checkpoint waits to be read, and how long a reader waits for it. It is short, because
-	// SecureDelete waits for the files that a checkpoint uses.
+	// checkpointLife is how long a checkpoint waits to be read, and how long a reader waits for it. It is short,
+	// because SecureDelete waits for the files that a checkpoint uses.
 	checkpointLife = 5 * time.Second
 	// rowCost is added to the size of each row, because many small rows take longer to read than a few large ones.
 	rowCost = 64
 )
 
-// ErrNoCheckpoint means that a replica has not reached a checkpoint in time, has skipped it by installing a snapshot, or
-// has dropped it.
+// ErrNoCheckpoint means that a replica has not reached a checkpoint in time, has skipped it by installing a snapshot,
+// or has dropped it.
 var ErrNoCheckpoint = errors.New("the replica doesn't have the checkpoint")
 
 // Checkpoints keeps the state of groups as it was at a log entry, so that all replicas can read the same version while

@@ -19,7 +19,7 @@ type clusterVerifyCmd struct {
 // Help explains the exit code, and what an interruption does.
 func (clusterVerifyCmd) Help() string {
 	return "The cluster keeps working, and a mismatch deletes nothing. The exit code is 1 if replicas differ, or if " +
-		"some data could not be checked. If the command is interrupted, the comparison continues slowly in the background."
+		"some data could not be checked. If the command is interrupted, the comparison continues in the background."
 }
 
 // Run compares the replicas and prints the result.
@@ -42,8 +42,8 @@ func (c *clusterVerifyCmd) Run(ctx context.Context, s *cli.Session) error {
 	case "ok":
 		return nil
 	case "mismatch":
-		return errors.New("replicas have different data; delete no data directory, because the odd replica may be the " +
-			"right one; follow /docs/comparing-replicas")
+		return errors.New("replicas have different data; delete no data directory, because the odd replica may " +
+			"be the right one; follow /docs/comparing-replicas")
 	}
 	return errors.New("some data was not checked, because a node is down, is behind or can't read its disk; " +
 		"run edgerelay doctor, then repeat this command")
@@ -52,7 +52,7 @@ func (c *clusterVerifyCmd) Run(ctx context.Context, s *cli.Session) error {
 func verifyProgress(v *client.Verification) string {
 	for i, g := range v.Groups {
 		if g.Status == "running" {
-			return fmt.Sprintf("comparing %s (%d of %d): %s", verifiedName(g), i+1, len(v.Groups), cli.Size(int(g.Bytes)))
+			return fmt.Sprintf("%s (%d of %d): %s", verifiedName(g), i+1, len(v.Groups), cli.Size(int(g.Bytes)))
 		}
 	}
 

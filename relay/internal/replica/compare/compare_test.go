@@ -129,7 +129,8 @@ func TestNothingIsComparedWhileANodeIsOlder(t *testing.T) {
 		time.Sleep(70 * time.Second)
 
 		service := r.Nodes["n1"].Service
-		if _, err := service.Comparer.Verify(r.Context(), true); err == nil || service.Metadata.UsesFormat(state.Format9) {
+		_, err := service.Comparer.Verify(r.Context(), true)
+		if err == nil || service.Metadata.UsesFormat(state.Format9) {
 			r.Errorf("the replicas were compared: %v", err)
 		}
 	})

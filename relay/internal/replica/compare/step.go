@@ -39,7 +39,8 @@ func (c *Comparer) step() time.Duration {
 
 	c.current.FinishedAt = c.opt.Clock.Now().UnixMilli()
 	c.saveAfterStep()
-	c.opt.Logger.Info("compared the replicas", "mismatch", c.current.HasMismatch(), "complete", !c.current.HasUnchecked())
+	c.opt.Logger.Info("compared the replicas",
+		"mismatch", c.current.HasMismatch(), "complete", !c.current.HasUnchecked())
 	return 0
 }
 
