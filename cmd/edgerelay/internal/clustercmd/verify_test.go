@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 func TestVerifyWaitsForTheResultAndFailsUnlessAllIsEqual(t *testing.T) {
@@ -20,7 +20,7 @@ func TestVerifyWaitsForTheResultAndFailsUnlessAllIsEqual(t *testing.T) {
 		{"mismatch", `"replicas":[["a","b"],["c"]]`, "a, b against c", 1},
 		{"incomplete", `"replicas":[["a","b"]],"unchecked":["c"]`, "a, b (not checked: c)", 1},
 	} {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		server := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			status := "running"
 			if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), `"resume":true`) {
 				status = c.status
@@ -28,7 +28,6 @@ func TestVerifyWaitsForTheResultAndFailsUnlessAllIsEqual(t *testing.T) {
 			w.Header().Set("Content-Type", "application/json")
 			fmt.Fprintf(w, `{"success":true,"data":{"status":%q,"groups":[{"partition":2,%s}]}}`, status, c.group)
 		}))
-		t.Cleanup(server.Close)
 
 		clitest.Run(t, server.URL, "cluster", "verify").Want(t, c.code, "partition 2", c.prints)
 		clitest.Run(t, server.URL, "cluster", "verify", "-o", "json").Want(t, c.code, `"`+c.status+`"`)
