@@ -19,8 +19,9 @@ func (f *findings) problems(n *client.Node) {
 			continue
 		}
 
+		// A detour loses nothing, and a tenant can cause it.
 		status := "failed"
-		if kind == relay.ProblemDrained {
+		if kind == relay.ProblemDrained || kind == relay.ProblemDetour {
 			status = "warning"
 		}
 		f.add(n.ID, status, "%s", problemText(p))

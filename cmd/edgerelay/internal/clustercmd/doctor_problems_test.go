@@ -12,11 +12,11 @@ func TestProblemsOfNodesAreReportedOnce(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		url := serveCluster(t, `{"meta_leader":"n1","nodes":[
 			{"id":"n1","status":"ready","problems":[{"kind":"slow_disk","message":"slow","advice":"fix","unfit":true}]},
-			{"id":"n2","status":"ready","problems":[{"kind":"drained","message":"is drained","unfit":true}]},
+			{"id":"n2","status":"ready","problems":[{"kind":"drained","message":"is drained"},{"kind":"detour"}]},
 			{"id":"n3","status":"ready","disk_short":true,"clock_offset_ms":90000,
 				"problems":[{"kind":"low_disk","message":"twice"},{"kind":"clock","message":"twice"}]}]}`)
 
-		s := clitest.Run(t, url, "doctor").Want(t, 1, "unfit to lead: slow; fix", "is drained", "3 of 5 checks failed")
+		s := clitest.Run(t, url, "doctor").Want(t, 1, "unfit to lead: slow; fix", "is drained", "3 of 6 checks failed")
 		if strings.Contains(s.Out, "twice") || strings.Contains(s.Out, "ready, edgerelay") {
 			t.Errorf("a problem is repeated, or its node is called ok:\n%s", s.Out)
 		}
