@@ -29,6 +29,22 @@ type Header struct {
 	Groups  []Group `json:"groups"`  // in the order of the sections: the metadata group, then the partitions in order
 	// OtherKeyIDs are set if some secrets are encrypted with other keys, because a rotation was not complete.
 	OtherKeyIDs []string `json:"other_key_ids,omitempty"`
+	// KeysChecked means that the cluster had all these keys. Older releases also list keys that no node had.
+	KeysChecked bool       `json:"keys_checked,omitempty"`
+	Unreadable  Unreadable `json:"unreadable,omitzero"`
+}
+
+// Unreadable describes the webhooks with secrets whose key is missing.
+type Unreadable struct {
+	Count    int       `json:"count"`
+	Webhooks []Webhook `json:"webhooks"` // the first ones
+}
+
+// Webhook is a webhook with the key that it lacks.
+type Webhook struct {
+	Tenant string `json:"tenant"`
+	ID     string `json:"id"`
+	KeyID  string `json:"key_id"`
 }
 
 // Group identifies the state of a raft group.

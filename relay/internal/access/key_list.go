@@ -47,3 +47,14 @@ func (k *Keyring) OpenKeys(s relay.Sealed) ([][KeySize]byte, error) {
 	}
 	return keys, nil
 }
+
+// KeyIDs returns the ids of keys.
+func KeyIDs(keys [][KeySize]byte) (ids []string) {
+	for _, key := range keys {
+		ids = append(ids, KeyID(key))
+	}
+	return ids
+}
+
+// IDs returns the ids of all keys. The first one encrypts.
+func (k *Keyring) IDs() []string { return KeyIDs(k.Keys()) }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
@@ -33,12 +32,17 @@ func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.W
 		s.backingUp.Store(false)
 		return nil, nil, err
 	}
-	keys, err := s.keyIDs(exports[0].State)
+	available := s.opt.Keyring.IDs()
+	keys, unreadable, err := state.NeededKeys(exports[0].State, available)
 	if err != nil {
 		closeExports(exports)
 		s.backingUp.Store(false)
 		return nil, nil, err
 	}
+	if len(keys) == 0 {
+		keys = available[:1]
+	}
+
 	h = &backup.Header{
 		Cluster:     s.opt.Node.ClusterID(),
 		Time:        s.opt.Clock.Now().Unix(),
@@ -46,6 +50,8 @@ func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.W
 		Format:      state.Format,
 		KeyID:       keys[0],
 		OtherKeyIDs: keys[1:],
+		KeysChecked: true,
+		Unreadable:  summarize(unreadable),
 	}
 	sections := make([]io.Reader, len(exports))
 	for i, e := range exports {
@@ -74,20 +80,15 @@ func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.W
 	}, nil
 }
 
-// keyIDs returns the ids of the keys that the webhooks in a state need. If they need none, it returns that of the
-// current key.
-func (s *Service) keyIDs(of state.Reader) (ids []string, err error) {
-	err = state.Secrets(of, func(w *relay.Webhook) {
-		for _, id := range w.KeyIDs() {
-			if !slices.Contains(ids, id) {
-				ids = append(ids, id)
-			}
-		}
-	})
-	if len(ids) == 0 {
-		ids = []string{s.opt.Keyring.ID()}
+// maxUnreadable is how many unreadable webhooks a backup or a restore names.
+const maxUnreadable = 100
+
+func summarize(all []state.UnreadableWebhook) backup.Unreadable {
+	summary := backup.Unreadable{Count: len(all)}
+	for _, w := range all[:min(len(all), maxUnreadable)] {
+		summary.Webhooks = append(summary.Webhooks, backup.Webhook(w))
 	}
-	return ids, err
+	return summary
 }
 
 // export opens consistent copies of all groups. The partitions have everything that was acknowledged before. The

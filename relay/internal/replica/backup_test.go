@@ -17,6 +17,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/backup"
+	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -62,7 +63,9 @@ func restoredDisk(t testing.TB, b []byte, deliver time.Time) (fs *vfs.MemFS, f *
 	if _, err := backup.Verify(bytes.NewReader(b)); err != nil {
 		t.Fatal(err)
 	}
-	err := replica.Restore(cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: state.MergeCounters, Format: state.Format}, bytes.NewReader(b), deliver, func(made *bootstrap.Record) error {
+	opt := cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: state.MergeCounters, Format: state.Format}
+	keyIDs := []string{access.KeyID([access.KeySize]byte{1})}
+	err := replica.Restore(opt, bytes.NewReader(b), keyIDs, deliver, func(made *bootstrap.Record) error {
 		f = made
 		return nil
 	})

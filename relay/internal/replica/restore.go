@@ -16,11 +16,13 @@ import (
 )
 
 // Restore creates a new cluster of one node from a verified backup, in an empty directory. keep saves the cluster
-// record and everything that belongs to it.
+// record and everything that belongs to it. keyIDs are the keys in the secret.key of the new node.
 //
 // Deliveries are paused, because the original cluster may still make them. The time since the backup always counts as a
 // pause, so that its pending deliveries do not expire. If deliver is not zero, deliveries are resumed as of that time.
-func Restore(opt cluster.Options, from io.Reader, deliver time.Time, keep func(*bootstrap.Record) error) (err error) {
+func Restore(
+	opt cluster.Options, from io.Reader, keyIDs []string, deliver time.Time, keep func(*bootstrap.Record) error,
+) (err error) {
 	in, err := backup.NewReader(from)
 	if err != nil {
 		return err
@@ -36,7 +38,8 @@ func Restore(opt cluster.Options, from io.Reader, deliver time.Time, keep func(*
 	}()
 	changes := []metadata.Command{
 		&state.ResetToSingleNode{ID: opt.NodeID, Server: to.ServerID()},
-		&state.RaiseFormat{Format: state.Format5},
+		&state.RaiseFormat{Format: state.Format9},
+		&state.PutSecretKeys{IDs: keyIDs, Force: true},
 		&state.PauseDeliveries{Stamp: in.Header.Time * 1000, Paused: true},
 	}
 	if !deliver.IsZero() {
@@ -55,16 +58,29 @@ func Restore(opt cluster.Options, from io.Reader, deliver time.Time, keep func(*
 	if err != nil {
 		return err
 	}
-	if in.Header.Format >= state.Format8 { // older releases refuse the mark even for their own format
-		if err = to.RequireFormat(in.Header.Format); err != nil {
-			return err
-		}
+	if err = to.RequireFormat(max(in.Header.Format, state.Format9)); err != nil {
+		return err
 	}
 	f := singleNodeRecord(opt.NodeID, to.ServerID(), len(in.Header.Groups)-1)
 	if err = keep(f); err != nil {
 		return err
 	}
 	return to.Finish(f.Cluster)
+}
+
+// FindUnreadable returns the webhooks of a stopped node that need other keys than the given ones.
+func FindUnreadable(node *cluster.Node, keyIDs []string) (backup.Unreadable, error) {
+	var found []state.UnreadableWebhook
+	err := node.ReadReplayed(metadata.GroupID, applyMetadata, func(v cluster.View) (err error) {
+		_, found, err = state.NeededKeys(v, keyIDs)
+		return err
+	})
+	return summarize(found), err
+}
+
+func applyMetadata(b *cluster.Batch, e cluster.Entry) error {
+	_, err := state.MetaFSM{}.Apply(b, e.Index, e.Data)
+	return err
 }
 
 // singleNodeRecord returns the record of a one-node cluster that continues from another cluster. Its groups exist
@@ -91,10 +107,7 @@ type SurvivingState struct {
 // InspectSurvivor reads the state of a stopped node.
 func InspectSurvivor(node *cluster.Node, f *bootstrap.Record) (*SurvivingState, error) {
 	var placed *relay.Placement
-	err := node.ReadReplayed(metadata.GroupID, func(b *cluster.Batch, e cluster.Entry) error {
-		_, err := state.MetaFSM{}.Apply(b, e.Index, e.Data)
-		return err
-	}, func(v cluster.View) (err error) {
+	err := node.ReadReplayed(metadata.GroupID, applyMetadata, func(v cluster.View) (err error) {
 		placed, err = state.LoadPlacement(v)
 		return err
 	})

@@ -106,7 +106,7 @@ func NeededKeys(r Reader, available []string) (needed []string, unreadable []Unr
 		if err != nil {
 			return nil, nil, err
 		}
-		unreadable[i].Tenant = "default" // this tenant has no row until its settings change
+		unreadable[i].Tenant = relay.DefaultTenant.Name // this tenant has no row until its settings change
 		if tenant != nil {
 			unreadable[i].Tenant = tenant.Name
 		}

@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +27,8 @@ type clusterBackupCmd struct {
 	Dir    string         `placeholder:"DIR" xor:"target" help:"Directory to write a new file to. Older backups in it are deleted: see --keep."`
 	Keep   *int           `placeholder:"N" help:"Number of backups to keep in --dir (7)."`
 	Verify string         `placeholder:"FILE" xor:"target" help:"Only check this backup, or - for standard input. Needs no node. Exit code 1 unless it is complete and unchanged."`
+
+	SecretKey string `type:"existingfile" placeholder:"FILE" help:"With --verify: also check this copy of secret.key."`
 }
 
 // Validate checks the combination of flags.
@@ -35,6 +36,8 @@ func (c *clusterBackupCmd) Validate() error {
 	switch {
 	case c.Out+c.Dir+c.Verify == "":
 		return errors.New("one of --out FILE, --dir DIR and --verify FILE is required")
+	case c.SecretKey != "" && c.Verify == "":
+		return errors.New("--secret-key needs --verify")
 	case c.Keep != nil && c.Dir == "":
 		return errors.New("--keep needs --dir")
 	case c.Keep != nil && *c.Keep < 1:
@@ -76,14 +79,18 @@ func (c *clusterBackupCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return fmt.Errorf("back up the cluster: %w", err)
 	}
-	if c.Out != "-" { // the reader of a pipe may still fail to store the backup
+
+	warnUnreadable(s.Err, h.Unreadable)
+	if h.Unreadable.Count > 0 {
+		fmt.Fprintln(s.Err, "The backup can be restored, but the cluster doesn't record it as a good one.")
+	} else if c.Out != "-" { // the reader of a pipe may still fail to store the backup
 		if _, err := s.ConfirmBackup(ctx, time.Unix(h.Time, 0)); err != nil {
 			fmt.Fprintf(s.Err, "warning: the backup is complete, but the cluster has not recorded it, "+
 				"which is normal while a node runs an older version: %v\n", err)
 		}
 	}
 	if c.Dir != "" {
-		if err := backupDir(c.Dir).prune(c.Out, h.Cluster, *cmp.Or(c.Keep, new(7)), s.Err); err != nil {
+		if err := backupDir(c.Dir).prune(c.Out, h, *cmp.Or(c.Keep, new(7)), s.Err); err != nil {
 			return fmt.Errorf("%s is complete, but older backups were not deleted: %w", c.Out, err)
 		}
 	}
@@ -106,8 +113,33 @@ func (c *clusterBackupCmd) verify(s *cli.Session) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", c.Verify, err)
 	}
+	if err := checkFormat(c.Verify, h); err != nil {
+		return err
+	}
+	if err := c.verifyKeys(s.Err, h); err != nil {
+		return err
+	}
+
 	fmt.Fprintln(s.Err, "the backup is complete and unchanged")
+	warnUnreadable(s.Err, h.Unreadable)
 	return printBackup(s.Out, s.JSON, c.Verify, h, bar.Done.Load())
+}
+
+// verifyKeys returns an error if a restore would refuse --secret-key, and warns of keys that may be missing.
+func (c *clusterBackupCmd) verifyKeys(warn io.Writer, h *backup.Header) error {
+	if c.SecretKey == "" {
+		if !h.KeysChecked && len(h.OtherKeyIDs) > 0 {
+			fmt.Fprintln(warn, "warning: the backup needs several keys; add --secret-key to check that you have them")
+		}
+		return nil
+	}
+
+	_, missing, err := readSecretFor(h, c.SecretKey, nil)
+	if len(missing) > 0 {
+		fmt.Fprintf(warn, "warning: --secret-key lacks the key %s; a restore names the webhooks that need it\n",
+			strings.Join(missing, ", "))
+	}
+	return err
 }
 
 func printBackup(to io.Writer, asJSON bool, file string, h *backup.Header, size int64) error {
@@ -131,14 +163,6 @@ func (c *clusterBackupCmd) save(from io.Reader) (h *backup.Header, err error) {
 	return h, err
 }
 
-// keyIDs returns the ids of the keys that the secrets in a backup need.
-func keyIDs(h *backup.Header) (ids []string) {
-	for _, id := range append([]string{h.KeyID}, h.OtherKeyIDs...) {
-		ids = append(ids, cli.StripControl(id))
-	}
-	return ids
-}
-
 func describe(h *backup.Header) string {
 	return fmt.Sprintf("%d partitions as of %s, by edgerelay %s", len(h.Groups)-1, cli.LocalTime(time.Unix(h.Time, 0)), cli.StripControl(h.Version))
 }
@@ -149,6 +173,8 @@ type clusterRestoreCmd struct {
 	SecretKey string `required:"" type:"existingfile" placeholder:"FILE" help:"secret.key of the cluster that was backed up."`
 	NodeID    string `default:"node-1" help:"Name of the new node."`
 	Deliver   bool   `help:"Start deliveries immediately. By default they are paused, because the old cluster may still deliver the same events."`
+
+	LostSecretKey []string `placeholder:"ID" help:"Restore without this key. The webhooks that need it fail."`
 }
 
 // markerPath returns the path of the file that records which backup was restored to the data directory.
@@ -175,7 +201,10 @@ func (c *clusterRestoreCmd) Run(t *cli.Terminal) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", c.File, err)
 	}
-	secret, err := c.secret(h)
+	if err := checkFormat(c.File, h); err != nil {
+		return err
+	}
+	secret, missing, err := readSecretFor(h, c.SecretKey, c.LostSecretKey)
 	if err != nil {
 		return err
 	}
@@ -211,22 +240,13 @@ Start the node with this command and the flags of the old cluster. Include --adm
 		fmt.Fprintln(t.Out, "Deliveries are paused, because the old cluster may still deliver the same events. After it has stopped, run edgerelay cluster resume")
 	}
 	fmt.Fprintln(t.Out, "Events, deliveries and erasures after the time of the backup are missing.")
-	return nil
-}
 
-// secret returns the content of secret.key. It returns an error if the file lacks a key that the backup needs.
-func (c *clusterRestoreCmd) secret(h *backup.Header) ([]byte, error) {
-	if h.Format > datadir.Format {
-		return nil, fmt.Errorf("%s was made by edgerelay %s, which is newer: restore it with that version", c.File, cli.StripControl(h.Version))
-	}
-	content, has, err := datadir.ReadSecretCopy(c.SecretKey)
-	if err != nil {
-		return nil, err
-	}
-	for _, id := range keyIDs(h) {
-		if !slices.Contains(has, id) {
-			return nil, fmt.Errorf("--secret-key belongs to another cluster, or is not the copy from the time of the backup: secrets in the backup are encrypted with key %s, but the file has %s", id, strings.Join(has, ", "))
+	unreadable := h.Unreadable
+	if len(missing) > 0 || unreadable.Count > 0 {
+		if unreadable, err = datadir.Dir(c.DataDir).FindUnreadable(c.NodeID, secret); err != nil {
+			return fmt.Errorf("the restore is complete, but the secrets of its webhooks were not checked: %w", err)
 		}
 	}
-	return content, nil
+	warnUnreadable(t.Err, unreadable)
+	return nil
 }

@@ -32,7 +32,7 @@ func (d backupDir) prepare() (string, error) {
 
 // prune deletes the oldest good backups of a cluster until keep are left, including the one just written. It leaves
 // those of other clusters, because an empty cluster may have taken the place of a lost one.
-func (d backupDir) prune(written, cluster string, keep int, log io.Writer) error {
+func (d backupDir) prune(written string, newest *backup.Header, keep int, log io.Writer) error {
 	for _, path := range d.newestFirst(backupNames) {
 		if path == written {
 			continue
@@ -40,8 +40,10 @@ func (d backupDir) prune(written, cluster string, keep int, log io.Writer) error
 		switch h, err := verifyFile(path); {
 		case err != nil:
 			fmt.Fprintf(log, "warning: %s is not counted or deleted: %v\n", path, err)
-		case h.Cluster != cluster:
+		case h.Cluster != newest.Cluster:
 			fmt.Fprintf(log, "warning: %s is not counted or deleted: it is from another cluster\n", path)
+		case h.Unreadable.Count == 0 && newest.Unreadable.Count > 0:
+			fmt.Fprintf(log, "%s is not counted or deleted: it may have secrets that the new backup lacks\n", path)
 		case keep > 1:
 			keep--
 		default:

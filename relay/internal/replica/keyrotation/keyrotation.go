@@ -11,6 +11,8 @@
 // rotation, once nothing needs them.
 //
 // The third step also encrypts what older releases have stored in plain text. Migrate takes it after an upgrade.
+//
+// The Guard keeps a node with other keys from serving.
 package keyrotation
 
 import (
@@ -18,6 +20,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -74,7 +77,7 @@ func (r *Rotator) run(ctx context.Context, do func(context.Context) (int, error)
 type keys = [][access.KeySize]byte
 
 // Rotate makes all nodes encrypt with a new key, and encrypts the secrets of all webhooks again. It returns the number
-// of these webhooks.
+// of these webhooks. If some can't be decrypted, it finishes the others and returns an error that names them.
 func (r *Rotator) Rotate(ctx context.Context) (webhooks int, err error) { return r.run(ctx, r.rotate) }
 
 func (r *Rotator) rotate(ctx context.Context) (webhooks int, err error) {
@@ -89,7 +92,13 @@ func (r *Rotator) rotate(ctx context.Context) (webhooks int, err error) {
 		if err := r.Metadata.UseFormat(ctx, state.Format5); err != nil {
 			return err
 		}
+		if err := c.record(ctx, old); err != nil {
+			return err
+		}
 		if err := c.replace(ctx, func(has keys) keys { return distinct(keys{has[0], fresh}, old) }); err != nil {
+			return err
+		}
+		if err := c.record(ctx, distinct(keys{fresh}, old)); err != nil {
 			return err
 		}
 		return c.replace(ctx, func(keys) keys { return distinct(keys{fresh}, old) })
@@ -97,14 +106,24 @@ func (r *Rotator) rotate(ctx context.Context) (webhooks int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	return r.encryptAgain(ctx)
+
+	webhooks, unreadable, err := r.encryptAgain(ctx)
+	if err != nil || len(unreadable) == 0 {
+		return webhooks, err
+	}
+	return webhooks, &relay.Error{
+		Code: relay.CodeConflict,
+		Message: fmt.Sprintf("the nodes use the new key %s, so copy secret.key again. But the rotation is incomplete, "+
+			"because some webhooks can't be decrypted (%d in all): %s; %s", r.Keyring.ID(), len(unreadable),
+			strings.Join(unreadable[:min(len(unreadable), maxLogged)], ", "), unreadableAdvice),
+	}
 }
 
 // Finish removes the old keys from all nodes. It returns the number of webhooks that it had to encrypt again.
 func (r *Rotator) Finish(ctx context.Context) (webhooks int, err error) { return r.run(ctx, r.finish) }
 
 func (r *Rotator) finish(ctx context.Context) (webhooks int, err error) {
-	if webhooks, err = r.encryptAgain(ctx); err != nil {
+	if webhooks, _, err = r.encryptAgain(ctx); err != nil {
 		return 0, err
 	}
 	return webhooks, r.onAllNodes(ctx, func(c *change) error {
@@ -117,6 +136,9 @@ func (r *Rotator) finish(ctx context.Context) (webhooks int, err error) {
 			if key != current {
 				return &relay.Error{Code: relay.CodeConflict, Message: "the old key can't be removed yet: " + reasons[access.KeyID(key)]}
 			}
+		}
+		if err := c.record(ctx, keys{current}); err != nil {
+			return err
 		}
 		return c.replace(ctx, func(keys) keys { return keys{current} })
 	})
@@ -160,7 +182,7 @@ func (c *change) needed() (all keys, reasons map[string]string, err error) {
 }
 
 // distinct returns the keys of both lists without duplicates.
-func distinct(first, more keys) keys {
+func distinct[T comparable](first, more []T) []T {
 	for _, key := range more {
 		if !slices.Contains(first, key) {
 			first = append(first, key)

@@ -48,7 +48,7 @@ func (r *Rotator) migrate(ctx context.Context) {
 
 func (r *Rotator) migrateOnce(ctx context.Context) (done bool, err error) {
 	if r.Metadata.Leads() {
-		_, err = r.encryptAgain(ctx)
+		_, _, err = r.encryptAgain(ctx)
 	} else {
 		err = r.Metadata.CatchUp(ctx)
 	}

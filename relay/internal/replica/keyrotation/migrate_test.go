@@ -164,21 +164,30 @@ func TestPurgeFailsWhileTheLogCannotBeTruncated(t *testing.T) {
 	})
 }
 
-// What a wrong key encrypts would be lost when the operator brings back the right one.
+// restartAllWith restarts all nodes at once, with a key and the newest command format.
+func restartAllWith(r *replicatest.Cluster, key [access.KeySize]byte) {
+	for _, n := range r.Nodes {
+		n.Stop(r)
+		n.SecretFile = replicatest.SecretFileWith(key)
+	}
+
+	r.Format = state.Format
+	for _, name := range replicatest.NodeNames {
+		r.Restart(name)
+	}
+	r.Ready()
+}
+
+// What a wrong key encrypts would be lost when the operator brings back the right one. Nodes start with
+// a wrong key only if all have the same one, and no keys are recorded yet.
 func TestWrongKeyEncryptsNothing(t *testing.T) {
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		m := putMasked(r)
 		right := r.Nodes["n1"].SecretFile
-		for _, n := range r.Nodes {
-			n.SecretFile = replicatest.SecretFileWith([access.KeySize]byte{2})
-		}
-		m.restart(replicatest.NodeNames...)
+		restartAllWith(r, foreignKey)
 		m.change("n2", func(w *relay.Webhook) { w.Paused = true })
 		r.WaitFor("the key is reported", func() bool { return r.Nodes[r.MetaLeader()].Log.Times("restore the secret.key") > 0 })
-		for _, n := range r.Nodes {
-			n.SecretFile = replicatest.SecretFileWith(right.Keyring.Keys()[0])
-		}
-		m.restart(replicatest.NodeNames...)
+		restartAllWith(r, right.Keyring.Keys()[0])
 		m.waitPurged()
 		m.checkWhole()
 	})

@@ -81,6 +81,11 @@ func (r *Rotator) replace(sealed relay.Sealed) error {
 	if err != nil {
 		return err
 	}
+	return r.setKeys(next)
+}
+
+// setKeys saves keys and starts to use them. The caller holds mu.
+func (r *Rotator) setKeys(next keys) error {
 	if err := r.Save(access.JoinKeys(next)); err != nil {
 		return fmt.Errorf("save the keys that encrypt secrets: %w", err)
 	}

@@ -4,11 +4,13 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -68,9 +70,9 @@ func (c *change) readAll(ctx context.Context) (map[string]nodeKeys, error) {
 }
 
 // nodes returns the members of the cluster, also those that have not registered yet.
-func (c *change) nodes() []string {
-	nodes := append(c.Metadata.OtherNodes(), metadata.NodesOf(c.Metadata.Raft())...)
-	nodes = append(nodes, c.Self.ID)
+func (r *Rotator) nodes() []string {
+	nodes := append(r.Metadata.OtherNodes(), metadata.NodesOf(r.Metadata.Raft())...)
+	nodes = append(nodes, r.Self.ID)
 	slices.Sort(nodes)
 	return slices.Compact(nodes)
 }
@@ -102,8 +104,43 @@ func (c *change) replace(ctx context.Context, want func(has keys) keys) error {
 	return &relay.Error{Code: relay.CodeUnavailable, Message: "nodes joined all the time; repeat the request when they are up", RetryAfter: 5}
 }
 
+// record stores which keys belong to the cluster: those of the given ones that every node has.
+func (c *change) record(ctx context.Context, all keys) error {
+	format := state.ClusterFormat(c.Metadata.Members.All(), metadata.NodesOf(c.Metadata.Raft()))
+	if format < state.Format9 && !c.Metadata.UsesFormat(state.Format9) {
+		return nil
+	}
+
+	for round := 1; ; round++ {
+		if err := c.Metadata.CatchUp(ctx); err != nil {
+			return err
+		}
+		stored, err := state.LoadSecretKeys(c.Metadata.View())
+		if err != nil {
+			return err
+		}
+
+		// readAll fails if another rotation has taken over. One that takes over later changes the version.
+		found, err := c.readAll(ctx)
+		if err != nil {
+			return err
+		}
+		ids := access.KeyIDs(all)
+		for _, node := range found {
+			has := access.KeyIDs(node.keys)
+			ids = slices.DeleteFunc(ids, func(id string) bool { return !slices.Contains(has, id) })
+		}
+
+		_, err = c.Metadata.Propose(ctx, &state.PutSecretKeys{IDs: ids, Version: stored.Version})
+		if peer.CodeOf(err) != relay.CodeConflict || round == maxRounds {
+			return err
+		}
+	}
+}
+
 // ask returns the keys of a node, after replacing them if there are new ones.
 func (c *change) ask(ctx context.Context, node string, replace keys) (has nodeKeys, err error) {
+	current := c.Keyring.Keys()[0]
 	q := request{Rotation: c.id, Reserve: !c.reserved[node]}
 	if replace != nil {
 		sealed, err := c.Keyring.SealKeys(rand.Reader, replace)
@@ -122,6 +159,9 @@ func (c *change) ask(ctx context.Context, node string, replace keys) (has nodeKe
 		has.recent = resp.Recent
 		has.keys, err = c.Keyring.OpenKeys(resp.Keys)
 	}
+	if err == nil && !slices.Contains(has.keys, current) {
+		err = errors.New("its secret.key lacks the current key")
+	}
 	if err == nil || peer.CodeOf(err) == relay.CodeConflict {
 		return has, err
 	}
@@ -133,7 +173,7 @@ func (c *change) ask(ctx context.Context, node string, replace keys) (has nodeKe
 	}
 }
 
-func (c *change) call(ctx context.Context, node string, q request) (*response, error) {
+func (r *Rotator) call(ctx context.Context, node string, q request) (*response, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	body, err := json.Marshal(q)
@@ -141,10 +181,10 @@ func (c *change) call(ctx context.Context, node string, q request) (*response, e
 		return nil, err
 	}
 	var resp []byte
-	if node == c.Self.ID {
-		resp, err = c.handle(ctx, body)
+	if node == r.Self.ID {
+		resp, err = r.handle(ctx, body)
 	} else {
-		resp, err = c.Metadata.Peers.Call(ctx, node, peer.MethodKeyRotation, body)
+		resp, err = r.Metadata.Peers.Call(ctx, node, peer.MethodKeyRotation, body)
 	}
 	if err != nil {
 		return nil, err

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -26,42 +25,59 @@ const (
 
 // encryptAgain encrypts the secrets of all webhooks with the current key, and returns how many it has changed. Requests
 // that began before the rotation may still store values with the previous key, so it looks until nothing is left.
-func (r *Rotator) encryptAgain(ctx context.Context) (int, error) {
-	var changed, unreadable atomic.Int64
+// unreadable names the webhooks that can't be decrypted.
+func (r *Rotator) encryptAgain(ctx context.Context) (changed int, unreadable []string, err error) {
 	for range maxRounds {
 		if err := r.Metadata.CatchUp(ctx); err != nil {
-			return 0, err
+			return 0, nil, err
 		}
 		outdated, err := r.outdated()
 		if err != nil {
-			return 0, err
+			return 0, nil, err
 		}
-		before := changed.Load()
+
+		before := changed
+		unreadable = nil
 		for some := range slices.Chunk(outdated, writers) {
+			done := make([]bool, len(some))
 			errs := make([]error, len(some))
 			var wg sync.WaitGroup
 			for i, ordinal := range some {
-				wg.Go(func() {
-					switch done, err := r.encrypt(ctx, ordinal); {
-					case done:
-						changed.Add(1)
-					case !errors.Is(err, metadata.ErrUnreadable):
-						errs[i] = err
-					case unreadable.Add(1) <= maxLogged:
-						r.Logger.Error("failed to encrypt the secrets of a webhook with the current key", "error", err)
-					}
-				})
+				wg.Go(func() { done[i], errs[i] = r.encrypt(ctx, ordinal) })
 			}
 			wg.Wait()
-			if err := errors.Join(errs...); err != nil {
-				return 0, err
+
+			for i, err := range errs {
+				switch {
+				case done[i]:
+					changed++
+				case errors.Is(err, metadata.ErrUnreadable):
+					unreadable = r.noteUnreadable(unreadable, some[i], err)
+				case err != nil:
+					return 0, nil, err
+				}
 			}
 		}
-		if changed.Load() == before {
+		if changed == before {
 			break
 		}
 	}
-	return int(changed.Load()), nil
+	return changed, unreadable, nil
+}
+
+// noteUnreadable appends the name of a webhook to a list, and logs the first ones.
+func (r *Rotator) noteUnreadable(names []string, ordinal uint32, cause error) []string {
+	w := r.Registry.Webhook(ordinal)
+	if w == nil {
+		return names
+	}
+
+	name := w.ID + " of tenant " + r.KeyStore.TenantName(w.Store)
+	if len(names) < maxLogged {
+		r.Logger.Error("failed to encrypt the secrets of a webhook with the current key",
+			"webhook", name, "error", cause)
+	}
+	return append(names, name)
 }
 
 // outdated returns the ordinals of the webhooks with a secret that is not encrypted with the current key.
@@ -88,7 +104,7 @@ func (r *Rotator) encrypt(ctx context.Context, ordinal uint32) (changed bool, er
 			return true, nil
 		}
 		if errors.Is(err, metadata.ErrUnreadable) {
-			return false, fmt.Errorf("webhook %s of tenant %s: %w", w.ID, r.KeyStore.TenantName(w.Store), err)
+			return false, err
 		}
 		// Usually someone else has changed or deleted the webhook, or the leader was lost.
 		if _, ok := relay.AsError(err); !ok || try == maxTries || ctx.Err() != nil {

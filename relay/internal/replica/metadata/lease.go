@@ -35,6 +35,21 @@ type Lease struct {
 	caughtUp     chan struct{} // closed once everything committed before the start is visible
 	caughtUpOnce func()
 	holders      leaseHolders // used while this node leads
+
+	condition func() error          // see Require; may be nil
+	refusal   atomic.Pointer[error] // the last result of condition; written by renewLoop
+}
+
+// Require sets a condition for the lease. It is called before each renewal, when the metadata is current. Call Require
+// before Start.
+func (l *Lease) Require(condition func() error) { l.condition = condition }
+
+// Refusal returns the error of the condition of Require, or nil if the condition was met at the last renewal.
+func (l *Lease) Refusal() error {
+	if err := l.refusal.Load(); err != nil {
+		return *err
+	}
+	return nil
 }
 
 func newLease(g *Group) *Lease {
@@ -63,6 +78,9 @@ func (l *Lease) CheckLease() error {
 	if l.valid() {
 		return nil
 	}
+	if err := l.Refusal(); err != nil {
+		return err
+	}
 	return errMetaUnavailable
 }
 
@@ -75,6 +93,9 @@ func (l *Lease) CheckReplayed() error {
 			return nil
 		}
 	default:
+	}
+	if err := l.Refusal(); err != nil {
+		return err
 	}
 	return &relay.Error{
 		Code:       relay.CodeUnavailable,
@@ -130,6 +151,16 @@ func (l *Lease) renewLease() time.Duration {
 			return leaseRetry
 		}
 	}
+
+	if l.condition != nil {
+		err := l.condition()
+		l.refusal.Store(&err)
+		if err != nil {
+			l.until.Store(0)
+			return leaseRenewEvery
+		}
+	}
+
 	l.extend(requestedAt)
 	l.caughtUpOnce()
 	if l.group.visibleIndex.Load() > reported {

@@ -45,6 +45,9 @@ func (g *Group) open(stored *relay.Webhook) *relay.Webhook {
 	return g.opt.Keyring.OpenMasked(stored)
 }
 
+// DecryptAgain reloads the in-memory copies, after the node has got keys that it lacked.
+func (g *Group) DecryptAgain() error { return (*machine)(g).OnRestored() }
+
 // openChain is open for a chain of a webhook.
 func (g *Group) openChain(w *relay.Webhook, stored *relay.Chain) *relay.Chain {
 	c := *stored

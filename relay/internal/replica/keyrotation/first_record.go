@@ -1,0 +1,113 @@
+package keyrotation
+
+import (
+	"context"
+	"crypto/rand"
+	"slices"
+	"sync"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// inferKeys returns the keys that a node needs while the cluster has not recorded any, or nil if own are right.
+func (g *Guard) inferKeys(own []string) ([]string, error) {
+	stored, err := g.readWebhookKeys(own)
+	if err != nil || stored.confirm() {
+		return nil, err
+	}
+
+	known, unknown := g.askKeys(own)
+	outvoted := len(known) <= len(unknown)
+	switch {
+	case stored.total == 0 && !outvoted:
+		return nil, nil
+	case stored.total == 0 && len(known) == len(unknown):
+		return []string{unknown[0], own[0]}, nil // no node has both, so all wait for another vote
+	case stored.total == 0:
+		return unknown[:1], nil
+	case len(known) > 1 && len(unknown) == 0:
+		return nil, nil // the nodes agree, so an earlier release has stored these webhooks with a wrong key
+	}
+	return []string{stored.oldestKey}, nil
+}
+
+// webhookKeys says how well the keys of a node match the signing secrets of the webhooks.
+type webhookKeys struct {
+	total, readable int
+	oldestKey       string // of the oldest webhook
+	oldestReadable  bool
+}
+
+// confirm reports whether the webhooks show that the keys belong to the data.
+func (k webhookKeys) confirm() bool { return k.oldestReadable || 2*k.readable > k.total }
+
+func (g *Guard) readWebhookKeys(own []string) (k webhookKeys, err error) {
+	var oldest uint32
+	err = state.Webhooks(g.Metadata.View(), func(w *relay.Webhook) {
+		if w.Secret.KeyID == "" {
+			return
+		}
+
+		readable := slices.Contains(own, w.Secret.KeyID)
+		if readable {
+			k.readable++
+		}
+		if k.total == 0 || w.Ordinal < oldest {
+			oldest = w.Ordinal
+			k.oldestKey = w.Secret.KeyID
+			k.oldestReadable = readable
+		}
+		k.total++
+	})
+	return k, err
+}
+
+// askKeys returns the id of the key that encrypts, for this node and each one that answers. known are those among own.
+// It uses a rotation that ends at once, because older releases answer that too.
+func (g *Guard) askKeys(own []string) (known, unknown []string) {
+	ctx, cancel := context.WithTimeout(g.closing, askTimeout)
+	defer cancel()
+
+	others := g.others()
+	answers := make([]string, len(others))
+	var wg sync.WaitGroup
+	for i, node := range others {
+		wg.Go(func() {
+			if resp, err := g.call(ctx, node, request{Rotation: rand.Text(), Reserve: true, End: true}); err == nil {
+				answers[i] = resp.Keys.KeyID
+			}
+		})
+	}
+	wg.Wait()
+
+	known = []string{own[0]}
+	for _, id := range answers {
+		if slices.Contains(own, id) {
+			known = append(known, id)
+		} else if id != "" {
+			unknown = append(unknown, id)
+		}
+	}
+	return known, unknown
+}
+
+// recordFirst records the keys of this node as those of the cluster, if most nodes and the webhooks agree.
+func (g *Guard) recordFirst(ctx context.Context, own []string) error {
+	stored, err := g.readWebhookKeys(own)
+	if err != nil || stored.total > 0 && !stored.confirm() {
+		return err
+	}
+
+	known, _ := g.askKeys(own)
+	if 2*len(known) <= len(g.nodes()) {
+		return nil
+	}
+
+	needed, _, err := state.NeededKeys(g.Metadata.View(), own)
+	if err != nil {
+		return err
+	}
+	_, err = g.Metadata.Propose(ctx, &state.PutSecretKeys{IDs: distinct(nil, append(known, needed...))})
+	return err
+}
