@@ -76,7 +76,7 @@ type Node struct {
 
 // NodeProblem is something that is wrong with a running node.
 type NodeProblem struct {
-	Kind    string `json:"kind"` // low_disk clock slow_disk secret_key egress drained mismatch damage conflict clone
+	Kind    string `json:"kind"` // low_disk clock slow_disk secret_key egress detour drained mismatch damage conflict clone
 	Message string `json:"message"`
 	Advice  string `json:"advice"` // what the operator should do
 	Unfit   bool   `json:"unfit"`  // other nodes should lead while the problem lasts
