@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster/clustertest"
+	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/relay/server/servertest/contract"
 )
@@ -136,7 +137,7 @@ func TestEverythingMaskedIsEncrypted(t *testing.T) {
 	})
 }
 
-// With a wrong secret.key, nothing is sent to the masked form of a URL, and a change loses no secret.
+// Without a lost key, nothing is sent to the masked form of a URL, and a change loses no secret.
 func TestWrongSecretKeyLosesNothing(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		var path string
@@ -152,10 +153,11 @@ func TestWrongSecretKeyLosesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		restartWith := func(key []byte) {
+			lost := access.KeyID([access.KeySize]byte(keyOf(t, n)))
 			if err := os.WriteFile(file, key, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			n = n.Restart()
+			n = n.Restart("--lost-secret-key", lost)
 		}
 		restartWith(make([]byte, len(right)))
 		n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/test", "")

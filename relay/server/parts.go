@@ -174,6 +174,7 @@ func (n *Node) newReplicas(context.Context) error {
 		Fatal:                n.fail,
 		Keyring:              n.keyring,
 		SaveKeys:             func(keys []byte) error { return n.joined.bootstrapper.ReplaceSecret(keys, c.dir().SaveSecret) },
+		KeyFile:              n.keyFile(),
 		ReplaceDeadAfter:     time.Duration(c.ReplaceDead),
 		AutoRepartitionAfter: repartitionDelay,
 		Registry:             n.webhooks,

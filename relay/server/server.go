@@ -120,6 +120,9 @@ func Start(ctx context.Context, config Config, machine Machine) (*Node, error) {
 			return nil, err
 		}
 	}
+	if n.ctx.Err() != nil { // the node has failed already, and Stop returns the reason
+		return n, nil
+	}
 	n.log.Info("edgerelay is up", "api", n.URL(), "data", config.DataDir, "node", n.self.ID, "version", machine.Version)
 	return n, nil
 }

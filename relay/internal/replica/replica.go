@@ -43,6 +43,7 @@ type Options struct {
 	Keyring    *access.Keyring    // encrypts secrets
 	// SaveKeys writes the content of secret.key to disk and syncs it.
 	SaveKeys func(content []byte) error
+	KeyFile  keyrotation.KeyFile
 	KeyStore metadata.KeyStore
 	Types    metadata.Types
 	// Fatal receives the reason why this node cannot continue. It may be called once.
@@ -112,6 +113,7 @@ type Service struct {
 	disk      *partition.Disk
 	consumers Consumers
 	nodes     *reconcile.Node
+	keyGuard  *keyrotation.Guard
 	backingUp atomic.Bool
 	ctx       context.Context // ends with Close
 	cancel    context.CancelFunc
@@ -177,6 +179,8 @@ func New(opt Options) *Service {
 		Changes:  s.Changes,
 		Save:     opt.SaveKeys,
 	})
+	s.keyGuard = keyrotation.NewGuard(s.KeyRotation, opt.KeyFile, opt.Fatal)
+	s.Cluster.WatchProblems(s.keyGuard.Problems)
 	s.Retention = retention.New(s.ctx, retention.Options{
 		Options:        common,
 		Metadata:       s.Metadata,
@@ -210,6 +214,7 @@ func (s *Service) Start(c Consumers) error {
 	s.wg.Go(func() { s.disk.Watch(s.ctx) })
 	s.wg.Go(s.Retention.Run)
 	s.wg.Go(s.KeyRotation.Migrate)
+	s.wg.Go(s.keyGuard.Watch)
 	s.wg.Go(func() { s.Outages.Run(s.ctx) })
 	return nil
 }

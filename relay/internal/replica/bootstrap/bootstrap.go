@@ -121,7 +121,7 @@ type hello struct {
 	Dir    string   `json:"dir,omitempty"`
 	Seen   []string `json:"seen"`
 	Record *Record  `json:"founding,omitempty"`
-	Secret []byte   `json:"secret,omitempty"` // sent to founders only
+	Secret []byte   `json:"secret,omitempty"` // sent to members only
 }
 
 // Methods of the calls between nodes, beside those of relay/internal/replica/peer.
@@ -218,7 +218,7 @@ func (b *Bootstrapper) handleHello(caller *hello) hello {
 	h := b.ownHello()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if f := b.record; f != nil && f.includes(caller.Member) && b.checkToken(caller.Member, caller.Token) {
+	if f := b.record; f != nil && b.isMember(caller.Member) && b.checkToken(caller.Member, caller.Token) {
 		if b.opt.Authenticated || time.Now().Before(time.Unix(f.At, 0).Add(secretWindow)) {
 			h.Secret = b.secret
 		}

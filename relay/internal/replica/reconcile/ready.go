@@ -18,6 +18,9 @@ func (s *Status) Ready() error {
 	if s.stopping.Load() {
 		return errors.New("this node is shutting down")
 	}
+	if err := s.Metadata.Refusal(); err != nil {
+		return err
+	}
 	if s.Metadata.CheckLease() != nil || s.Partitions.All() == nil {
 		if _, ok := s.Metadata.Raft().Leader(); !ok {
 			return errors.New("the metadata group has no leader yet")

@@ -36,7 +36,7 @@ func (r *Reconciler) rediscoverPeers() {
 		case r.wasRemoved():
 			r.Fatal(ErrNodeRemoved)
 			return
-		case time.Since(logged) > logWaitingEvery:
+		case time.Since(logged) > logWaitingEvery && r.Metadata.Refusal() == nil:
 			logged = time.Now()
 			absent := map[string]string{}
 			for node, p := range r.Node.Peers() {

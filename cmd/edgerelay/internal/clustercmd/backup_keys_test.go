@@ -1,0 +1,98 @@
+package clustercmd_test
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay/backup"
+	"github.com/omnisales/edgerelay/relay/server/datadir"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+)
+
+// changeHeader writes a backup again with another header.
+func changeHeader(t *testing.T, path string, change func(*backup.Header)) {
+	t.Helper()
+	in, err := backup.NewReader(strings.NewReader(readText(t, path)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var sections []io.Reader
+	if err := in.EachSection(func(_ backup.Group, section io.Reader) error {
+		content, err := io.ReadAll(section)
+		sections = append(sections, bytes.NewReader(content))
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+
+	change(&in.Header)
+	var out bytes.Buffer
+	if err := backup.Write(&out, &in.Header, sections); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, out.Bytes(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestUnreadableWebhookIsNamedAndBlocksNothing(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		cluster := func(args ...string) clitest.Result {
+			return clitest.Run(t, n.URL, append([]string{"cluster"}, args...)...)
+		}
+		restore := func(file, key string, flags ...string) (string, clitest.Result) {
+			dir := t.TempDir()
+			args := []string{"cluster", "restore", file, "--data-dir", dir, "--secret-key", key}
+			return dir, clitest.Run(t, "", append(args, flags...)...)
+		}
+		rc := servertest.Receive(t, servertest.OK)
+		bad := n.Subscribe(t, rc.URL, "")
+		backups := t.TempDir()
+		cluster("backup", "--dir", backups).Want(t, 0)
+		complete, _ := filepath.Glob(filepath.Join(backups, "*"))
+
+		key := filepath.Join(n.Dir, "secret.key")
+		_, lost, err := datadir.ReadSecretCopy(key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(key, make([]byte, 32), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		n = n.Restart("--lost-secret-key", lost[0])
+		good := n.Subscribe(t, rc.URL, "")
+		cluster("rotate-secret-key").Want(t, 1, "incomplete", bad.ID)
+
+		// The last complete backup stays, and needs the lost key.
+		cluster("backup", "--dir", backups, "--keep", "1").Want(t, 0, bad.ID, "doesn't record it as a good one")
+		cluster("backup", "--verify", complete[0], "--secret-key", key).Want(t, 1, "--lost-secret-key "+lost[0])
+		_, result := restore(complete[0], key, "--lost-secret-key", lost[0])
+		result.Want(t, 0, bad.ID)
+
+		file := filepath.Join(t.TempDir(), "shop.backup")
+		cluster("backup", "--out", file).Want(t, 0)
+		cluster("backup", "--verify", file, "--secret-key", key).Want(t, 0, bad.ID)
+		dir, result := restore(file, key)
+		result.Want(t, 0, bad.ID+" of tenant default")
+		if a := servertest.StartOnDisk(t, dir).Try(t, good.ID); a.Code != 200 {
+			t.Errorf("%+v", a)
+		}
+
+		changeHeader(t, file, func(h *backup.Header) { // as earlier releases wrote it
+			h.KeysChecked = false
+			h.OtherKeyIDs = lost
+			h.Unreadable = backup.Unreadable{}
+		})
+		_, result = restore(file, key)
+		result.Want(t, 0, bad.ID)
+
+		changeHeader(t, file, func(h *backup.Header) { h.Format++ })
+		cluster("backup", "--verify", file).Want(t, 1, "which is newer")
+	})
+}
