@@ -15,7 +15,8 @@ import (
 
 // BenchmarkBackground measures the throughput of three nodes under full load, in turns with and without a comparison.
 // Each iteration is a step with its pause, and the same time without. step-% is the share of time in which a step ran:
-// the loss if nothing was accepted meanwhile. It varies much less than the measured loss.
+// the loss if nothing was accepted meanwhile. loss-% needs -benchtime 10m on a quiet machine, because the
+// throughput varies by a factor of two within seconds, also without a comparison.
 func BenchmarkBackground(b *testing.B) {
 	replicatest.InRealTime(b, nil, func(*replica.Options) {}, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "orders")
