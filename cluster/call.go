@@ -21,6 +21,8 @@ import (
 const (
 	kindRaft = iota + 1
 	kindCall
+	kindMark     // witness.go
+	kindStanding // doubt.go
 )
 
 // Errors of a call that got no answer. Any other error is the other node's answer.

@@ -189,7 +189,7 @@ func TestDamagedFileIsFatal(t *testing.T) {
 	}
 	select {
 	case err := <-fatal:
-		if !strings.Contains(err.Error(), ".sst is damaged") {
+		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), ".sst") {
 			t.Error(err)
 		}
 	default:
@@ -370,7 +370,7 @@ func TestSnapshotReplacesTheLogDuringATruncation(t *testing.T) {
 	}
 	defer node.Close()
 	for group, since := range [][]*raft.Log{nil, {{Index: 20, Term: 1}}} {
-		s := &logStore{group: GroupID(group), db: node.log, onWrite: func(int) {}}
+		s := &logStore{group: GroupID(group), db: node.log, progress: node.progress, onWrite: func(int) {}}
 		s.lastUnneeded = func() uint64 { return 100 }
 		if err := s.StoreLogs([]*raft.Log{{Index: 3, Term: 1}, {Index: 4, Term: 1}, {Index: 5, Term: 1}}); err != nil {
 			t.Fatal(err)

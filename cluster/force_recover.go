@@ -30,7 +30,7 @@ func (n *Node) openStopped(id GroupID) (*Group, error) {
 	if g.snapshots, err = openSnapshots(g); err != nil {
 		return nil, err
 	}
-	g.logs, err = openLogStore(&logStore{group: id, db: n.log, base: g.snapshots.base})
+	g.logs, err = openLogStore(&logStore{group: id, db: n.log, fatal: n.opt.Fatal, base: g.snapshots.base})
 	return g, err
 }
 
@@ -129,7 +129,13 @@ func (n *Node) lastToKeep(id GroupID) (last lastEntry, err error) {
 	}
 	if m := g.snapshots.newest(); last.index > max(m.Index, g.logs.last) {
 		m.Index, m.Term, m.Applied = last.index, last.term, last.index
-		err = g.snapshots.put(&m)
+		if len(m.Configuration) == 0 {
+			m.Configuration = raft.EncodeConfiguration(n.soleVoterConfig())
+		}
+		if err := g.snapshots.put(&m); err != nil {
+			return last, err
+		}
+		err = n.log.DeleteRange(logKey(id, 0), logKey(id, last.index), pebble.Sync) // a log has no gaps
 	}
 	return last, err
 }

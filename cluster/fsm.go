@@ -81,6 +81,10 @@ func fill(answers []any, err error) []any {
 }
 
 func (f *fsm) apply(entries []Entry) ([]any, error) {
+	if err := (*Group)(f).recordHistory(entries); err != nil {
+		return nil, err
+	}
+
 	b := newBatch(f.node.state, f.id)
 	defer b.close()
 	results, err := f.machine.Apply(b, entries)

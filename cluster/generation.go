@@ -44,7 +44,8 @@ func (n *Node) FollowGeneration(id GroupID, generation uint32) error {
 	if err := n.RemoveGroup(id); err != nil {
 		return err
 	}
-	return (&logStore{group: id, db: n.log, fatal: n.opt.Fatal}).SetUint64([]byte(raftTerm), firstTerm(generation))
+	logs := &logStore{group: id, db: n.log, progress: n.progress, fatal: n.opt.Fatal}
+	return logs.SetUint64([]byte(raftTerm), firstTerm(generation))
 }
 
 // LastEntry returns the term and index of the newest entry that this node has of a group, in its log or in its state.

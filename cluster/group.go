@@ -63,6 +63,10 @@ type Group struct {
 
 	gate proposalGate
 
+	startedAlone  bool                     // as the only voter
+	caughtUpAfter atomic.Value             // string: equals Node.lostIn unless the replica is in doubt
+	promises      atomic.Pointer[promises] // see bound
+
 	notify   chan bool
 	stop     chan struct{}
 	stopping sync.Once
@@ -88,7 +92,16 @@ func (n *Node) StartGroupOf(id GroupID, m StateMachine, voters []string) (*Group
 	}
 	g := &Group{id: id, node: n, machine: m, notify: make(chan bool, 16), stop: make(chan struct{}), snapshotting: make(chan struct{}, 1), gate: proposalGate{empty: make(chan struct{})}}
 	g.ctx, g.cancel = context.WithCancel(n.ctx)
-	var err error
+	if err := n.continueAfterState(id, voters); err != nil {
+		return nil, fmt.Errorf("open group %d: %w", id, err)
+	}
+
+	caughtUpAfter, _, err := get(n.log, groupKey(id, 'd'))
+	if err != nil {
+		return nil, err
+	}
+	g.caughtUpAfter.Store(string(caughtUpAfter))
+
 	if g.snapshots, err = openSnapshots(g); err != nil {
 		return nil, fmt.Errorf("open snapshots of group %d: %w", id, err)
 	}
@@ -96,10 +109,12 @@ func (n *Node) StartGroupOf(id GroupID, m StateMachine, voters []string) (*Group
 		return nil, err
 	}
 	if at := g.snapshots.applied(); g.applied.Load() < at {
-		return nil, fmt.Errorf("group %d: the state stands at entry %d, but its log was cut at %d: restore the data directory from a backup", id, g.applied.Load(), at)
+		return nil, fmt.Errorf("%w: group %d: the state stands at entry %d, but its log was cut at %d",
+			ErrDamaged, id, g.applied.Load(), at)
 	}
 	g.logs, err = openLogStore(&logStore{
-		group: id, db: n.log, fatal: n.opt.Fatal, onWrite: n.flusher.addBytes,
+		group: id, db: n.log, fatal: n.opt.Fatal, onWrite: n.flusher.addBytes, progress: n.progress,
+		committed:    func() uint64 { return g.raft.CommitIndex() },
 		flushedIndex: g.snapshots.index, lastUnneeded: g.lastUnneeded, base: g.snapshots.base,
 	})
 	if err != nil {
@@ -136,6 +151,9 @@ func (n *Node) Group(id GroupID) *Group {
 func (g *Group) reload() error {
 	a, err := readApplied(g.View())
 	if err != nil {
+		return err
+	}
+	if err := g.node.recordState(g.id, a); err != nil {
 		return err
 	}
 	g.applied.Store(a.index)
@@ -195,7 +213,8 @@ func (g *Group) startRaft(voters []string) error {
 	g.raft = r
 	g.lease.mu.Unlock()
 	g.onConfiguration(g.raft.GetConfiguration().Configuration())
-	if g.lease.soleVoter.Load() {
+	g.startedAlone = g.lease.soleVoter.Load()
+	if g.startedAlone {
 		g.transport.startElection() // no other voter can answer, so there is no reason to wait for a timeout
 	}
 	return nil

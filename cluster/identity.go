@@ -42,16 +42,16 @@ func loadIdentity(log, state *pebble.DB, nodeID string) (identity, error) {
 		cluster, format, err := readCluster(log)
 		return identity{inLog.DiskID, inLog.Server, cluster, format}, err
 	case okLog && okState:
-		return identity{}, errors.New("log and state are of different stores: restore both from the same backup")
+		return identity{}, fmt.Errorf("%w: log and state are of different data directories", ErrDamaged)
 	case okLog:
-		return identity{}, errors.New("the state is missing but its log is there: restore both from the same backup, or remove both to start with an empty node")
+		return identity{}, fmt.Errorf("%w: the state is missing but its log is there", ErrDamaged)
 	}
 	// An interrupted first start leaves an identity in the state database and nothing else. If the state has data of
 	// groups, the log was lost. A new log would start below the applied index, and its entries would be skipped.
 	if used, err := hasGroups(state); err != nil {
 		return identity{}, err
 	} else if used {
-		return identity{}, errors.New("the log is missing but its state is there: restore both from the same backup, or remove both to start with an empty node")
+		return identity{}, fmt.Errorf("%w: the log is missing but its state is there", ErrDamaged)
 	}
 	var id [16]byte
 	if _, err := rand.Read(id[:]); err != nil {
@@ -66,7 +66,9 @@ func loadIdentity(log, state *pebble.DB, nodeID string) (identity, error) {
 	if err := errors.Join(state.Set(key, row, pebble.NoSync), state.Flush()); err != nil {
 		return identity{}, fmt.Errorf("write identity: %w", err)
 	}
-	if err := log.Set(key, row, pebble.Sync); err != nil {
+	// The flush keeps the identity when a write-ahead log is lost. It also replaces the first write-ahead log, whose
+	// format is too old for Pebble to tell damage from the end of the file.
+	if err := errors.Join(log.Set(key, row, pebble.Sync), log.Flush()); err != nil {
 		return identity{}, fmt.Errorf("write identity: %w", err)
 	}
 	return identity{diskID: created.DiskID, server: created.Server}, nil

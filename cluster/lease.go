@@ -135,12 +135,24 @@ func (l *leaderLease) quorumSince(c raft.Configuration, self raft.ServerID) (tim
 	return times[needed-1], true
 }
 
+// checkSender returns an error if this replica must not follow or elect the sender of a message.
+func (g *Group) checkSender(command any) error {
+	if err := g.checkGeneration(command); err != nil {
+		return err
+	}
+	if err := g.checkPromises(command); err != nil {
+		return err
+	}
+	return g.checkHistory(command)
+}
+
 // hooks returns the callbacks by which the group controls its transport.
 func (g *Group) hooks() transportHooks {
 	return transportHooks{
-		muted: g.node.disk.err,
+		muted:         g.node.disk.err,
+		checkOutgoing: g.checkPromises,
 		checkCommand: func(command any) error {
-			if err := g.checkGeneration(command); err != nil {
+			if err := g.checkSender(command); err != nil {
 				return err
 			}
 			var candidate logEnd

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"sync"
@@ -18,9 +17,12 @@ import (
 // logStore implements raft's LogStore and StableStore for one group. Every write is synced; groups that write at the
 // same time share the sync.
 type logStore struct {
-	group GroupID
-	db    *pebble.DB
-	fatal func(error)
+	group    GroupID
+	db       *pebble.DB
+	progress *progressFile
+	fatal    func(error)
+	// committed returns up to which entry raft has passed the log on to be applied.
+	committed func() uint64
 	// flushedIndex returns up to which entry the state is on disk. Later entries are never deleted from the front.
 	flushedIndex func() uint64
 	// lastUnneeded returns up to which entry no other replica needs the log. Later entries stay at the front.
@@ -43,7 +45,7 @@ const entryVersion = 1
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-var errCorruptEntry = errors.New("log entry fails its checksum: the disk returned other bytes than were written")
+var errCorruptEntry = fmt.Errorf("%w: a log entry fails its checksum", ErrDamaged)
 
 // encodeEntry appends version, type, term, time, extensions, data and a CRC-32C. The checksum covers the index too, so
 // that an entry in the wrong place is noticed.
@@ -166,7 +168,11 @@ func (s *logStore) GetLog(index uint64, l *raft.Log) error {
 		}
 		return raft.ErrLogNotFound
 	}
-	return decodeEntry(index, v, l)
+	if err := decodeEntry(index, v, l); err != nil {
+		s.fatal(err)
+		return err
+	}
+	return nil
 }
 
 func (s *logStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
@@ -194,7 +200,7 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 		}
 	}
 	s.writes.Add(1)
-	err := b.Commit(pebble.Sync)
+	err := s.commit(b)
 	s.writes.Add(1)
 	if err != nil {
 		return s.fail(err)
@@ -208,6 +214,14 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	s.mu.Unlock()
 	s.onWrite(size)
 	return nil
+}
+
+// commit writes and syncs a batch that the replica must not forget.
+func (s *logStore) commit(b *pebble.Batch) error {
+	if err := b.Commit(pebble.Sync); err != nil {
+		return err
+	}
+	return s.progress.recordWrite(uint64(b.SeqNum()))
 }
 
 func (s *logStore) fail(err error) error {
@@ -232,6 +246,11 @@ func (s *logStore) DeleteRange(from, to uint64) error {
 		if to = min(to, s.lastUnneeded()); to < from {
 			return nil
 		}
+	}
+	// Commands that were applied never get here: see checkHistory. But raft also counts a leader's first entries as
+	// applied, and would skip those that replace them.
+	if !oldest && from > s.flushedIndex() && from <= s.committed() {
+		return s.fail(fmt.Errorf("a leader replaces entry %d, which was committed: start the node again", from))
 	}
 	if err := s.db.DeleteRange(logKey(s.group, from), logKey(s.group, to+1), pebble.Sync); err != nil {
 		return s.fail(err)
@@ -270,7 +289,13 @@ func (s *logStore) recentCount() uint64 {
 }
 
 func (s *logStore) Set(key, value []byte) error {
-	if err := s.db.Set(groupKey(s.group, 's', key...), value, pebble.Sync); err != nil {
+	b := s.db.NewBatch()
+	defer b.Close()
+
+	if err := b.Set(groupKey(s.group, 's', key...), value, nil); err != nil {
+		return s.fail(err)
+	}
+	if err := s.commit(b); err != nil {
 		return s.fail(err)
 	}
 	return nil

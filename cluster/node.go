@@ -52,7 +52,7 @@ type Options struct {
 	// Format is the newest format of the state machines' data that the program knows. See RequireFormat.
 	Format int
 	// Fatal is called when the node can no longer trust its disk: a write failed, or an entry cannot be decoded. By
-	// default it ends the process.
+	// default it ends the process. After ErrConflict and ErrClone, the node can also be closed in order.
 	Fatal func(error)
 	// The state is flushed and the log truncated after FlushBytes of log or after FlushInterval. The defaults are 16
 	// MiB and 60 s.
@@ -105,7 +105,17 @@ type Node struct {
 	sendSlots, receiveSlots chan struct{} // one for each snapshot transfer in progress
 	snapshotsSent           atomic.Int64  // since the start
 
+	progress   *progressFile
+	witness    *witness
+	run        string                 // random id of this start
+	firstWrite uint64                 // of this run: see progressFile.lastWrite
+	lostIn     atomic.Value           // string: the last run that found writes lost, or ""
+	olderThan  atomic.Pointer[string] // a node that has seen a newer state of this disk, or nil
+	withdrawn  atomic.Bool
+	watching   sync.WaitGroup // watchDisks
+
 	mu            sync.Mutex
+	incidents     []Incident
 	groups        []*Group
 	methods       [256]CallHandler
 	exportBarrier func(context.Context, string, GroupID) error // remote_export.go
@@ -142,10 +152,10 @@ func open(opt Options, f testFaults) (*Node, error) {
 	case errors.Is(err, syscall.EAGAIN): // returned for the lock file
 		return nil, errors.New("another process uses this directory: stop it first, or choose another directory")
 	case err != nil:
-		return nil, fmt.Errorf("open log: %w", err)
+		return nil, fmt.Errorf("open log: %w", asDamage(err))
 	}
 	if n.state, err = pebble.Open(opt.FS.PathJoin(opt.Dir, "state"), n.stateOptions()); err != nil {
-		return nil, errors.Join(fmt.Errorf("open state: %w", err), n.log.Close())
+		return nil, errors.Join(fmt.Errorf("open state: %w", asDamage(err)), n.log.Close())
 	}
 	if n.identity, err = loadIdentity(n.log, n.state, cmp.Or(opt.NodeID, opt.NewID)); err != nil {
 		return nil, errors.Join(err, n.state.Close(), n.log.Close())
@@ -157,9 +167,15 @@ func open(opt Options, f testFaults) (*Node, error) {
 	}
 	n.opt.NodeID = nodeOf(raft.ServerID(n.identity.server)) // the name in the groups' configurations counts
 	opt = n.opt
-	used, err := hasGroups(n.log)
-	if err := errors.Join(err, n.finishRemovals()); err != nil {
+	if n.witness, err = openWitness(n); err != nil {
 		return nil, errors.Join(err, n.state.Close(), n.log.Close())
+	}
+	if n.progress, err = openProgress(opt.FS, opt.Dir, n.identity.diskID); err != nil {
+		return nil, errors.Join(err, n.state.Close(), n.log.Close())
+	}
+	used, err := hasGroups(n.log)
+	if err := errors.Join(err, n.beginRun(), n.finishRemovals()); err != nil {
+		return nil, errors.Join(err, n.progress.close(), n.state.Close(), n.log.Close())
 	}
 	n.isNew = !used
 	n.ballast.ensure()
@@ -168,14 +184,20 @@ func open(opt Options, f testFaults) (*Node, error) {
 	n.secureDeleter.ctx, n.secureDeleter.cancel = context.WithCancel(context.Background())
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.mesh = mux.New(mux.Options{
-		Self:     mux.Peer{Cluster: n.identity.cluster, Node: opt.NodeID, Server: n.identity.server, Address: opt.Advertise},
+		Self: mux.Peer{
+			Cluster: n.identity.cluster, Node: opt.NodeID, Server: n.identity.server, Run: n.run, Address: opt.Advertise,
+		},
 		Listener: opt.Listener, Dial: opt.Dial, TLS: opt.TLS, Logger: opt.Logger, Idle: opt.HeartbeatTimeout,
-		OnStranger: opt.OnStranger,
+		OnStranger: opt.OnStranger, Witness: n.witness,
 	})
+	close(n.witness.started)
 	n.mesh.Handle(kindRaft, n.serveRaft)
 	n.mesh.Handle(kindCall, n.serveCall)
+	n.mesh.Handle(kindMark, n.serveMark)
+	n.mesh.Handle(kindStanding, n.serveStandings)
 	n.mesh.HandleStream(n.serveStream)
 	n.disk.start(n)
+	n.watching.Go(n.watchDisks)
 	return n, nil
 }
 
@@ -264,6 +286,7 @@ func (n *Node) Close() error {
 	n.mu.Unlock()
 	n.cancel()
 	n.disk.wait()
+	n.watching.Wait()
 	n.secureDeleter.stop()
 	n.flusher.stop()
 	for _, g := range groups {
@@ -271,7 +294,7 @@ func (n *Node) Close() error {
 	}
 	err := n.mesh.Close()
 	n.serving.Wait()
-	return errors.Join(err, n.state.Flush(), n.state.Close(), n.log.Close())
+	return errors.Join(err, n.progress.close(), n.state.Flush(), n.state.Close(), n.log.Close())
 }
 
 // DiskID returns the random id that the data directory got when it was created.
@@ -371,9 +394,14 @@ func (n *Node) pebbleOptions() *pebble.Options {
 		FS: n.opt.FS, FormatMajorVersion: formatVersion, Logger: pebbleLogger{n.opt.Logger, n.opt.Fatal},
 		MemTableStopWritesThreshold: 4, MaxOpenFiles: n.opt.MaxOpenTables, Cleaner: noRecycleCleaner{},
 		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) { n.opt.Fatal(fmt.Errorf("write database: %w", err)) },
+			BackgroundError: func(err error) {
+				if pebble.IsCorruptionError(err) {
+					err = asDamage(err)
+				}
+				n.opt.Fatal(fmt.Errorf("write database: %w", err))
+			},
 			DataCorruption: func(i pebble.DataCorruptionInfo) {
-				n.opt.Fatal(fmt.Errorf("%s is damaged: restore the data directory from a backup: %w", i.Path, i.Details))
+				n.opt.Fatal(fmt.Errorf("%w: %s: %w", ErrDamaged, i.Path, i.Details))
 			},
 		},
 	}

@@ -85,7 +85,10 @@ func TestRepeatedEntriesBelowTheSnapshotAreAccepted(t *testing.T) {
 	at, _ := g.snapshots.base()
 	for _, from := range []uint64{0, at / 2, at - 1} {
 		command := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("m/0"), Addr: []byte("m/0")},
-			Term: g.Term() + 1, PrevLogEntry: from, PrevLogTerm: 1, Entries: sent[from:], LeaderCommitIndex: at}
+			Term: g.Term() + 1, PrevLogEntry: from, Entries: sent[from:], LeaderCommitIndex: at}
+		if from > 0 {
+			command.PrevLogTerm = sent[from-1].Term
+		}
 		var got raft.AppendEntriesResponse
 		answered := make(chan error, 1)
 		g.transport.receive(command, func(frame []byte, err error) {

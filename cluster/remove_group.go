@@ -44,6 +44,9 @@ func removalKey(id GroupID) []byte {
 // removeData deletes a group's keys, and the row that marks the removal in the last step. The state is deleted first: a
 // log without its state is reported as a loss of data, but a state without its log would be mistaken for an older one.
 func (n *Node) removeData(id GroupID) error {
+	if err := n.progress.clear(id); err != nil {
+		return n.removalFailed(err)
+	}
 	lower, upper := groupRange(id)
 	if err := n.state.Excise(context.Background(), pebble.KeyRange{Start: lower, End: upper}); err != nil {
 		return n.removalFailed(err)

@@ -33,6 +33,9 @@ func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, args
 	if err := t.waitConnected(id); err != nil {
 		return err
 	}
+	if err := t.hooks.checkOutgoing(args); err != nil {
+		return err
+	}
 	c, err := t.mesh.Stream(t.ctx, nodeOf(id), string(id))
 	if err != nil {
 		return err
@@ -143,7 +146,7 @@ func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, body []byte) ([]byte, 
 	if !ok || g == nil {
 		return nil, fmt.Errorf("node %q has no replica of group %d", n.opt.NodeID, id)
 	}
-	if err := g.checkGeneration(request); err != nil {
+	if err := g.checkSender(request); err != nil {
 		return nil, err
 	}
 	data, end := g.trackIncoming(deadlineConn{c}, request.Size)

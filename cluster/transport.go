@@ -39,6 +39,8 @@ type transportHooks struct {
 	muted func() error
 	// checkCommand returns an error if a message must not be passed to raft.
 	checkCommand func(command any) error
+	// checkOutgoing returns an error if a message must not be sent.
+	checkOutgoing func(command any) error
 	// knownVoter returns a voter of this replica's configuration, preferably this server itself.
 	knownVoter func() raft.ServerID
 	// isFollower reports whether raft is a follower in the term.
@@ -87,6 +89,10 @@ func (t *transport) appendTimeout() time.Duration { return 5 * t.heartbeat }
 
 // call sends a message with priority and waits for the answer.
 func (t *transport) call(to raft.ServerID, command, answer any) error {
+	if err := t.hooks.checkOutgoing(command); err != nil {
+		return err
+	}
+
 	body, err := t.mesh.Call(t.ctx, nodeOf(to), string(to), kindRaft, encodeCommand(t.group, command), true, t.heartbeat)
 	if err != nil {
 		return err
@@ -226,6 +232,12 @@ const maxAppendFrame = 512 << 10
 // answer to the last part, or to the first one that failed.
 func (t *transport) send(ctx context.Context, to raft.ServerID, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) *appendFuture {
 	f := &appendFuture{start: time.Now(), args: args, resp: resp, ready: make(chan struct{})}
+	if err := t.hooks.checkOutgoing(args); err != nil {
+		f.partsLeft.Store(1)
+		f.finishPart(&raft.AppendEntriesResponse{}, err)
+		return f
+	}
+
 	parts := splitAppend(args)
 	f.partsLeft.Store(int32(len(parts)))
 	for i := range parts {

@@ -55,6 +55,7 @@ type Process struct {
 	// not count.
 	dead   atomic.Bool
 	exited chan struct{} // closed if the node ended its process itself
+	reason error         // set before exited is closed
 	once   sync.Once
 	onStop func() // ends what OnStart's function has started
 }
@@ -63,6 +64,16 @@ func (l *Process) close() error {
 	l.Disk.Release()
 	l.onStop()
 	return l.Close()
+}
+
+// Failure returns why the node has ended its process, or nil.
+func (l *Process) Failure() error {
+	select {
+	case <-l.exited:
+		return l.reason
+	default:
+		return nil
+	}
 }
 
 // Alive reports whether the process is running.
@@ -123,6 +134,7 @@ func (c *Cluster) start(name string, m *machine) *Process {
 					c.T.Logf("%s ends: %v", name, err)
 				}
 				l.Host.Kill() // the process has ended
+				l.reason = err
 				close(l.exited)
 			})
 		}}

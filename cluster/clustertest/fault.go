@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -98,6 +99,9 @@ func (c *Cluster) Supervise() {
 		select {
 		case <-l.exited:
 			if l.Alive() {
+				if errors.Is(l.reason, cluster.ErrConflict) || errors.Is(l.reason, cluster.ErrClone) {
+					c.T.Errorf("%s needs an operator: %v", l.Name, l.reason)
+				}
 				c.Crash(l.Name, 100)
 				c.Restart(l.Name)
 			}

@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/omnisales/edgerelay/cluster"
 )
 
@@ -31,6 +33,9 @@ type sim struct {
 	wg        sync.WaitGroup
 	number    atomic.Uint64
 	acked     [simGroups]atomic.Uint64 // the last acknowledged number
+
+	// older is an early copy of the disk of n1, in runs in which n1 forgets. No other disk is lost in these runs.
+	older *vfs.MemFS
 
 	mu         sync.Mutex
 	placements [simGroups][]string // the nodes that should have the replicas
@@ -56,8 +61,13 @@ func simulate(t *testing.T, seed uint64, faults int) (sum SimStats) {
 			s.wg.Go(func() { s.reconcileLoop(id) })
 		}
 		s.wg.Go(s.watch)
+		if seed%2 == 0 {
+			s.older = s.CopyDisk("n1")
+			time.Sleep(5 * time.Second) // the others see that n1 has moved on
+		}
 		for range faults {
 			s.fault()
+			s.wantNoFalseAlarm()
 			time.Sleep(time.Duration(s.rng.Int64N(int64(1500 * time.Millisecond))))
 		}
 		s.Heal()
@@ -71,6 +81,17 @@ func simulate(t *testing.T, seed uint64, faults int) (sum SimStats) {
 		sum = SimStats{int64(faults), int64(s.Net.Lost()), s.operations.Load() + s.reads.Load(), fmt.Sprintf("%d proposals acknowledged, %d reads", s.Checker.Acked, s.reads.Load())}
 	})
 	return sum
+}
+
+// wantNoFalseAlarm checks that no fault is mistaken for a wrong disk.
+func (s *sim) wantNoFalseAlarm() {
+	for _, l := range s.Processes() {
+		for _, incident := range l.Incidents() {
+			if s.older == nil || incident.Node != "n1" || incident.Kind != cluster.IncidentLostWrites {
+				s.T.Errorf("%s reports: %s", l.Name, incident.Message)
+			}
+		}
+	}
 }
 
 // pause waits, and returns false as soon as the load must stop.
@@ -158,6 +179,10 @@ func (s *sim) watch() {
 // fault injects one random fault or change.
 func (s *sim) fault() {
 	id := cluster.GroupID(s.rng.IntN(simGroups))
+	if s.older != nil && s.rng.IntN(6) == 0 {
+		s.forget()
+		return
+	}
 	switch s.rng.IntN(16) {
 	case 0:
 		if l := s.leaseHolder(id); l != nil {
@@ -184,11 +209,25 @@ func (s *sim) fault() {
 	}
 }
 
+// forget restarts n1 with an older copy of its disk, or without the end of its write-ahead log.
+func (s *sim) forget() {
+	s.crashIfAlive("n1", 100)
+	if harm := []Harm{nil, Cut, Lose}[s.rng.IntN(3)]; harm != nil {
+		s.HarmLog("n1", harm)
+	} else {
+		s.SetDisk("n1", s.older)
+	}
+	s.Restart("n1")
+}
+
 // addOrEraseNode adds a node, or replaces one by a node with an empty disk. Only one node at a time may have lost its
 // disk, so it does nothing until all groups have their replicas.
 func (s *sim) addOrEraseNode() {
 	if n := len(s.Processes()); n < simMaxNodes {
 		s.Add(fmt.Sprintf("n%d", n+1))
+		return
+	}
+	if s.older != nil {
 		return
 	}
 	for id := range cluster.GroupID(simGroups) {

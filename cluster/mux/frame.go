@@ -84,7 +84,8 @@ func ReadFrame(r io.Reader) (kind byte, body []byte, err error) {
 type Peer struct {
 	Cluster string `json:"cluster"` // empty if the node has not joined one
 	Node    string `json:"node"`
-	Server  string `json:"server"` // node name and disk id
+	Server  string `json:"server"`        // node name and disk id
+	Run     string `json:"run,omitempty"` // differs with every start; empty for older releases
 	Address string `json:"address,omitempty"`
 	Origin  Origin `json:"origin,omitzero"`
 }
@@ -106,10 +107,11 @@ type Stranger struct {
 // handshake is the first message of each end, the dialling one first.
 type handshake struct {
 	Peer
-	To       string `json:"to,omitempty"` // the node that the dialling end expects
-	Versions []int  `json:"versions"`
-	Stream   bool   `json:"stream,omitempty"`  // the connection is for one stream, without frames
-	Refused  string `json:"refused,omitempty"` // why the connection is refused
+	To        string          `json:"to,omitempty"` // the node that the dialling end expects
+	Versions  []int           `json:"versions"`
+	Stream    bool            `json:"stream,omitempty"`    // the connection is for one stream, without frames
+	Refused   string          `json:"refused,omitempty"`   // why the connection is refused
+	Testimony json.RawMessage `json:"testimony,omitempty"` // see Witness
 }
 
 const handshakeTimeout = 5 * time.Second

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -41,7 +42,8 @@ func (m *Mesh) clientHandshake(ctx context.Context, nc net.Conn, self Peer, addr
 	if err != nil {
 		return nil, err
 	}
-	if err := writeHandshake(nc, handshake{Peer: self, To: node, Versions: versions, Stream: stream}, magic); err != nil {
+	hello := handshake{Peer: self, To: node, Versions: versions, Stream: stream, Testimony: m.testify(Peer{Node: node})}
+	if err := writeHandshake(nc, hello, magic); err != nil {
 		return nil, fmt.Errorf("greet: %w", err)
 	}
 	r := bufio.NewReaderSize(nc, 64<<10)
@@ -50,18 +52,40 @@ func (m *Mesh) clientHandshake(ctx context.Context, nc net.Conn, self Peer, addr
 		return nil, fmt.Errorf("no answer from a node (is this the --cluster-addr of a node, and do both nodes use certificates?): %w", err)
 	}
 	m.reportStranger(&h)
+
+	refusal := checkPeer(nc, self, h.Peer)
+	if refusal == nil {
+		refusal = m.checkTestimony(self, &h)
+	}
+
 	switch {
 	case h.Node == m.opt.Self.Node && node == "":
-		return nil, checkPeer(nc, self, h.Peer)
+		return nil, refusal
 	case h.Refused != "":
 		return nil, errors.New(h.Refused)
 	case node != "" && h.Node != node:
 		return nil, fmt.Errorf("at %s is node %q, not %q", address, h.Node, node)
-	}
-	if err := checkPeer(nc, self, h.Peer); err != nil {
-		return nil, err
+	case refusal != nil:
+		return nil, refusal
 	}
 	return newConn(nc, r, h.Peer, true, m.opt.Idle), nc.SetDeadline(time.Time{})
+}
+
+func (m *Mesh) testify(to Peer) json.RawMessage {
+	if m.opt.Witness == nil {
+		return nil
+	}
+
+	testimony, _ := json.Marshal(m.opt.Witness.Testify(to)) // our own types don't fail
+	return testimony
+}
+
+// checkTestimony passes the testimony of a peer of the same cluster to the witness. Older releases send none.
+func (m *Mesh) checkTestimony(self Peer, h *handshake) error {
+	if m.opt.Witness == nil || len(h.Testimony) == 0 || h.Cluster == "" || h.Cluster != self.Cluster {
+		return nil
+	}
+	return m.opt.Witness.Check(h.Peer, h.Testimony)
 }
 
 func (m *Mesh) reportStranger(h *handshake) {
@@ -160,8 +184,15 @@ func (m *Mesh) acceptHandshake(raw net.Conn) (c *conn, stream func(Peer, net.Con
 		m.reportStranger(&h)
 		err = checkPeer(nc, m.Self(), h.Peer)
 	}
+
+	var testimony json.RawMessage
+	if err == nil {
+		err = m.checkTestimony(m.Self(), &h)
+		testimony = m.testify(h.Peer)
+	}
+
 	m.mu.Lock()
-	answer := handshake{Peer: m.self, Versions: versions}
+	answer := handshake{Peer: m.self, Versions: versions, Testimony: testimony}
 	if h.Stream {
 		stream = m.stream
 	}

@@ -42,6 +42,16 @@ type Options struct {
 	Idle time.Duration
 	// OnStranger is called for each handshake with a node of another cluster. It must not block, and may be nil.
 	OnStranger func(Stranger)
+	// Witness adds to the handshakes between the nodes of a cluster. It may be nil.
+	Witness Witness
+}
+
+// Witness exchanges what two nodes know about each other before their connection is used. Package cluster implements it.
+type Witness interface {
+	// Testify returns a value for the other node, which gets it as JSON. The dialling end knows at most to.Node.
+	Testify(to Peer) any
+	// Check returns an error if the connection must be refused. It is called even if the other end has refused it.
+	Check(from Peer, testimony []byte) error
 }
 
 // Mesh manages a node's connections to all other nodes.

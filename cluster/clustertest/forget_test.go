@@ -1,0 +1,227 @@
+package clustertest
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster"
+)
+
+// ackWithoutN2 lets n1 and n3 acknowledge the numbers 100 to 119 while n2 is down, and then kills them. It returns a
+// copy of n3's disk from when n2 had just gone down.
+func ackWithoutN2(c *Cluster) (unseen *vfs.MemFS) {
+	c.Propose(0, 1)
+	time.Sleep(3 * time.Second)
+	c.Crash("n2", 100)
+	unseen = c.CopyDisk("n3")
+
+	for number := range uint64(20) {
+		c.Propose(0, 100+number)
+	}
+	time.Sleep(time.Second)
+	c.Crash("n1", 100)
+	c.Crash("n3", 100)
+	return unseen
+}
+
+func wantNoLeader(c *Cluster) {
+	c.T.Helper()
+	time.Sleep(10 * time.Second)
+	if l := c.leaseHolder(0); l != nil {
+		c.T.Errorf("%s leads without the only node that has all entries", l.Name)
+	}
+}
+
+func TestForgetfulNodeWaitsForTheHealthyDisk(t *testing.T) {
+	for name, harm := range map[string]Harm{"older copy": nil, "cut log": Cut, "lost log": Lose, "flipped bit": FlipBit} {
+		t.Run(name, func(t *testing.T) {
+			withThreeNodes(t, 1, func(c *Cluster) {
+				older := c.CopyDisk("n3")
+				ackWithoutN2(c)
+				if harm == nil {
+					c.SetDisk("n3", older)
+				} else {
+					c.HarmLog("n3", harm)
+				}
+
+				c.Restart("n2")
+				c.Restart("n3")
+				wantNoLeader(c)
+
+				c.Crash("n3", 0) // the evidence is gone by now
+				c.Restart("n3")
+				wantNoLeader(c)
+
+				c.Restart("n1")
+				c.Propose(0, 2)
+				c.WaitConverged()
+
+				// Once it has caught up, it counts like any other node.
+				time.Sleep(3 * time.Second)
+				c.Crash("n1", 0)
+				c.Crash("n3", 0)
+				c.Restart("n3")
+				c.Propose(0, 3)
+			})
+		})
+	}
+}
+
+func TestTwoOfThreeNodesContinueAfterAPowerCut(t *testing.T) {
+	withThreeNodes(t, 1, func(c *Cluster) {
+		c.Propose(0, 1)
+		time.Sleep(2 * time.Second)
+		c.Propose(0, 2)
+		for _, name := range Names(3) {
+			c.Crash(name, 50)
+		}
+
+		c.Restart("n2")
+		c.Restart("n3")
+		c.Propose(0, 3)
+		c.WaitConverged()
+	})
+}
+
+// Disks that only pretend to sync all lose their last writes in a power cut.
+func TestNodesThatHaveAllLostWritesContinueWithTheLongestLog(t *testing.T) {
+	withThreeNodes(t, 1, func(c *Cluster) {
+		for number := range uint64(20) {
+			c.Propose(0, number)
+		}
+		_, leader := c.Leader(0)
+		_, _ = leader.Propose(Number(99, 5000)).Wait()
+		c.WaitConverged()
+		for _, name := range Names(3) {
+			c.Crash(name, 100)
+		}
+
+		c.HarmLog("n1", Lose)
+		c.HarmLog("n2", FlipBit)
+		c.HarmLog("n3", Lose)
+		c.restartDead()
+
+		c.Propose(0, 100)
+		c.WaitConverged()
+	})
+}
+
+func TestOlderCopyFollowsALeaderThatItDoesNotKnow(t *testing.T) {
+	withThreeNodes(t, 1, func(c *Cluster) {
+		older := c.CopyDisk("n3")
+		c.Propose(0, 1)
+		time.Sleep(3 * time.Second)
+		c.Crash("n3", 100)
+		c.SetDisk("n3", older)
+
+		c.Restart("n3")
+		c.Process("n3").SetPeers(nil)
+		c.Propose(0, 2)
+		c.WaitConverged()
+	})
+}
+
+func TestHealthyNodeKeepsEntriesThatTheOthersHaveLost(t *testing.T) {
+	for _, test := range []struct {
+		name        string
+		firstLeader string // if it is n2, both sides elect a leader for the same term
+		later       uint64 // numbers that the others acknowledge before n1 returns
+		truncate    bool
+	}{
+		{name: "the others are idle", firstLeader: "n1"},
+		{name: "the others are behind", firstLeader: "n1", later: 3},
+		{name: "the others have only a snapshot", firstLeader: "n1", later: 40, truncate: true},
+		{name: "the others are in the same term", firstLeader: "n2", later: 40},
+		{name: "the others are idle in the same term", firstLeader: "n2"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			withThreeNodes(t, 1, func(c *Cluster) {
+				for name, leader := c.Leader(0); name != test.firstLeader; name, leader = c.Leader(0) {
+					_ = leader.TransferLeadership(c.T.Context(), test.firstLeader)
+				}
+				c.SetDisk("n3", ackWithoutN2(c))
+				c.Checker = NewChecker() // nobody can know that n3 has gone back, so raft's guarantees end here
+
+				c.Restart("n2")
+				c.Restart("n3")
+				_, leader := c.Leader(0)
+				for number := range test.later {
+					c.Propose(0, 200+number)
+				}
+				if test.truncate {
+					if err := leader.SecureDelete(c.T.Context(), nil); err != nil {
+						c.T.Fatal(err)
+					}
+				}
+
+				c.Restart("n1")
+				time.Sleep(5 * time.Second)
+				if c.Process("n1").Failure() == nil && test.later == 0 {
+					c.Propose(0, 300)
+					time.Sleep(5 * time.Second)
+				}
+				wantKept(c)
+			})
+		})
+	}
+}
+
+// wantKept checks that the numbers of ackWithoutN2 are on all nodes, or that n1 has stopped and can go on alone with
+// them.
+func wantKept(c *Cluster) {
+	c.T.Helper()
+	if errors.Is(c.Process("n1").Failure(), cluster.ErrConflict) {
+		for _, name := range Names(3) {
+			c.Crash(name, 100)
+		}
+		c.Checker = NewChecker()
+
+		c.Restart("n1")
+		c.Process("n1").StopGroup(0)
+		if err := c.Process("n1").ForceSingleVoter("", []cluster.GroupID{0}, nil); err != nil {
+			c.T.Fatal(err)
+		}
+		c.StartGroup("n1", 0, nil)
+	}
+
+	for number := range uint64(20) {
+		c.Checker.Ack(0, 100+number)
+	}
+	c.WaitConverged()
+}
+
+func TestCloneIsRefused(t *testing.T) {
+	withThreeNodes(t, 1, func(c *Cluster) {
+		c.Propose(0, 1)
+		time.Sleep(3 * time.Second)
+
+		ended := make(chan error, 1)
+		host := c.Net.Host("clone")
+		clone, err := cluster.Open(cluster.Options{
+			Dir: "data", FS: c.CopyDisk("n3"), Merge: sum, Listener: host.Listen("clone"), Advertise: "clone", Dial: host.Dial,
+			Fatal: func(err error) { ended <- err },
+		})
+		if err != nil {
+			c.T.Fatal(err)
+		}
+		defer clone.Close()
+
+		clone.SetPeers(map[string]string{"n1": "n1"})
+		time.Sleep(3 * time.Second)
+
+		if len(ended) == 0 || !errors.Is(<-ended, cluster.ErrClone) {
+			c.T.Error("the clone still runs")
+		}
+		witness := c.Process("n1")
+		if address := witness.Peers()["n3"].Address; address != "n3" {
+			c.T.Errorf("n1 looks for n3 at %s", address)
+		}
+		if !slices.ContainsFunc(witness.Incidents(), func(i cluster.Incident) bool { return i.Kind == cluster.IncidentClone }) {
+			c.T.Error("n1 doesn't report the clone")
+		}
+	})
+}

@@ -1,0 +1,39 @@
+package cluster
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+func TestSingleNodeWhoseLogIsBehindItsStateSkipsNoEntry(t *testing.T) {
+	fs := vfs.NewMem()
+	opt := testOptions(t, fs)
+	opt.FlushBytes = 1 << 30
+
+	// The first round loses the whole log, and the third only its end.
+	for round := range uint64(4) {
+		node, groups := mustStart(t, opt, 1)
+		if reported := len(node.Incidents()) > 0; reported != (round%2 == 1) {
+			t.Errorf("round %d: incidents %v", round, node.Incidents())
+		}
+
+		for n := range uint64(20) {
+			propose(t, groups[0], 20*round+n)
+		}
+		if _, sum := (&counterMachine{}).read(t, groups[0].View()); sum != 20*(round+1) {
+			t.Fatalf("round %d: %d entries were applied", round, sum)
+		}
+		if err := node.Close(); err != nil {
+			t.Fatal(err)
+		}
+
+		names, _ := fs.List(opt.Dir + "/log")
+		for _, name := range names {
+			if round%2 == 0 && strings.HasSuffix(name, ".log") {
+				_ = fs.Remove(opt.Dir + "/log/" + name)
+			}
+		}
+	}
+}

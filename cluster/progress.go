@@ -1,0 +1,210 @@
+package cluster
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+const (
+	progressName = "progress"
+	// slotSize divides the size of a sector, so that a slot is written whole or not at all.
+	slotSize = 64
+	// keptTerms is the length of a group's history.
+	keptTerms = 64
+)
+
+// progressFile records how far the databases have come: the newest synced write of the log database, and the history
+// of each group. It is a file of its own, because its purpose is to show what the databases have lost.
+//
+// A fact is written after it has become true, and is synced later. So after a power cut the file may know too little,
+// but it is never wrong. The file is an array of slots. A slot with a wrong checksum is free.
+type progressFile struct {
+	file  vfs.File
+	seed  uint32 // of the checksums; the file of another disk has only free slots
+	dirty atomic.Bool
+
+	mu     sync.Mutex
+	groups map[GroupID][]progressSlot // oldest first; nodeGroup has one, whose Last is the newest write
+	free   []int64
+	size   int64
+	buffer [slotSize]byte
+}
+
+type progressSlot struct {
+	termSpan
+	offset int64
+}
+
+func openProgress(fs FS, dir, diskID string) (*progressFile, error) {
+	file, err := fs.OpenReadWrite(fs.PathJoin(dir, progressName), vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return nil, err
+	}
+	content, err := io.ReadAll(file)
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+
+	p := &progressFile{file: file, seed: crc32.Checksum([]byte(diskID), castagnoli), groups: map[GroupID][]progressSlot{}}
+	for b := range slices.Chunk(content, slotSize) {
+		if id, span, ok := p.decode(b); ok {
+			p.groups[id] = append(p.groups[id], progressSlot{span, p.size})
+		} else {
+			p.free = append(p.free, p.size)
+		}
+		p.size += slotSize
+	}
+
+	for _, slots := range p.groups {
+		slices.SortFunc(slots, func(a, b progressSlot) int { return cmp.Compare(a.Last, b.Last) })
+	}
+	return p, nil
+}
+
+// encode returns a slot: CRC-32C of the rest, group, and the fields of the span. It is valid until the next call.
+func (p *progressFile) encode(id GroupID, s termSpan) []byte {
+	b := p.buffer[:]
+	binary.BigEndian.PutUint32(b[4:], uint32(id))
+	binary.BigEndian.PutUint64(b[8:], s.Term)
+	binary.BigEndian.PutUint64(b[16:], s.First)
+	binary.BigEndian.PutUint64(b[24:], s.Last)
+	binary.BigEndian.PutUint64(b[32:], s.Command)
+	binary.BigEndian.PutUint32(b[40:], s.Sum)
+	binary.BigEndian.PutUint32(b, crc32.Update(p.seed, castagnoli, b[4:]))
+	return b
+}
+
+func (p *progressFile) decode(b []byte) (GroupID, termSpan, bool) {
+	if len(b) < slotSize || binary.BigEndian.Uint32(b) != crc32.Update(p.seed, castagnoli, b[4:]) {
+		return 0, termSpan{}, false
+	}
+
+	s := termSpan{
+		Term:    binary.BigEndian.Uint64(b[8:]),
+		First:   binary.BigEndian.Uint64(b[16:]),
+		Last:    binary.BigEndian.Uint64(b[24:]),
+		Command: binary.BigEndian.Uint64(b[32:]),
+		Sum:     binary.BigEndian.Uint32(b[40:]),
+	}
+	return GroupID(binary.BigEndian.Uint32(b[4:])), s, true
+}
+
+// extend adds a span to the end of a group's history, unless the history reaches that far already.
+func (p *progressFile) extend(id GroupID, s termSpan) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	slots := p.groups[id]
+	last := len(slots) - 1
+	switch {
+	case s.Last == 0, last >= 0 && s.Last <= slots[last].Last:
+		return nil
+	case last >= 0 && s.Term == slots[last].Term:
+		slots[last].Last = s.Last
+		if s.Command != 0 {
+			slots[last].Command = s.Command
+			slots[last].Sum = s.Sum
+		}
+	case len(slots) >= keptTerms:
+		slots = append(slots[1:], progressSlot{s, slots[0].offset})
+	default:
+		slots = append(slots, progressSlot{s, p.allocate()})
+	}
+	p.groups[id] = slots
+
+	changed := slots[len(slots)-1]
+	return p.write(p.encode(id, changed.termSpan), changed.offset)
+}
+
+func (p *progressFile) allocate() int64 {
+	if len(p.free) == 0 {
+		p.size += slotSize
+		return p.size - slotSize
+	}
+
+	offset := p.free[0]
+	p.free = p.free[1:]
+	return offset
+}
+
+func (p *progressFile) write(slot []byte, offset int64) error {
+	if _, err := p.file.WriteAt(slot, offset); err != nil {
+		return fmt.Errorf("write the progress file: %w", err)
+	}
+	p.dirty.Store(true)
+	return nil
+}
+
+// clear durably deletes the history of a group.
+func (p *progressFile) clear(id GroupID) error {
+	var err error
+
+	p.mu.Lock()
+	for _, s := range p.groups[id] {
+		err = errors.Join(err, p.write(make([]byte, slotSize), s.offset))
+		p.free = append(p.free, s.offset)
+	}
+	delete(p.groups, id)
+	p.mu.Unlock()
+
+	return errors.Join(err, p.file.SyncData())
+}
+
+// newest returns the end of a group's history, or the zero value if it has none.
+func (p *progressFile) newest(id GroupID) termSpan {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	slots := p.groups[id]
+	if len(slots) == 0 {
+		return termSpan{}
+	}
+	return slots[len(slots)-1].termSpan
+}
+
+func (p *progressFile) history(id GroupID) (h history) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	for _, s := range p.groups[id] {
+		h = append(h, s.termSpan)
+	}
+	return h
+}
+
+// groupIDs returns the groups that have a history.
+func (p *progressFile) groupIDs() []GroupID {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.groups)), func(id GroupID) bool { return id == nodeGroup })
+}
+
+// lastWrite returns Pebble's sequence number of the newest write that is known to be synced to the log database.
+func (p *progressFile) lastWrite() uint64 { return p.newest(nodeGroup).Last }
+
+func (p *progressFile) recordWrite(sequence uint64) error {
+	return p.extend(nodeGroup, termSpan{Last: sequence})
+}
+
+func (p *progressFile) sync() error {
+	if !p.dirty.Swap(false) {
+		return nil
+	}
+	if err := p.file.SyncData(); err != nil {
+		return fmt.Errorf("sync the progress file: %w", err)
+	}
+	return nil
+}
+
+func (p *progressFile) close() error { return errors.Join(p.sync(), p.file.Close()) }
