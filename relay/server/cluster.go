@@ -183,6 +183,18 @@ func (n *Node) findCluster(ctx context.Context) (m clusterIdentity, err error) {
 			joins, resolve = true, func(context.Context) []string { return []string{address} }
 		}
 	}
+
+	// The record has outlasted the databases: they were damaged or deleted.
+	former := m.record
+	rejoins := former != nil && node.ClusterID() == "" && node.IsNew() && !former.HasServer(node.ServerID())
+	if rejoins {
+		resolve = func(ctx context.Context) []string { return n.knownPeers(ctx, former) }
+		if len(resolve(ctx)) == 0 {
+			return m, fmt.Errorf("the databases in %s are missing. If the node is a member of a cluster, "+
+				"start it with --join. Otherwise restore a backup into a new directory", c.DataDir)
+		}
+	}
+
 	m.bootstrapper = bootstrap.New(bootstrap.Options{
 		Node:          node,
 		Self:          self,
@@ -190,6 +202,7 @@ func (n *Node) findCluster(ctx context.Context) (m clusterIdentity, err error) {
 		Token:         []byte(n.joinToken),
 		Expect:        c.BootstrapExpect,
 		Partitions:    c.BootstrapExpect, // each node leads one, so none has more work than another
+		JoinOnly:      rejoins,
 		Resolve:       resolve,
 		Save:          c.dir().SaveRecord,
 		Dir:           dir,
@@ -198,8 +211,8 @@ func (n *Node) findCluster(ctx context.Context) (m clusterIdentity, err error) {
 	})
 	alone := false
 	switch {
-	case m.record != nil:
-	case joins && isNew:
+	case m.record != nil && !rejoins:
+	case rejoins, joins && isNew:
 		if m.record, err = m.bootstrapper.Bootstrap(ctx); err != nil {
 			return m, fmt.Errorf("found or join the cluster: %w", err)
 		}

@@ -111,6 +111,7 @@ func (n *Node) openDatabases(ctx context.Context) error {
 		NewID:         c.defaultNodeID(n.self.Address),
 		Merge:         state.MergeCounters,
 		Format:        state.Format,
+		Fatal:         n.onStorageError,
 		OnStranger:    n.onStranger,
 		Logger:        n.log,
 		Listener:      limitPeers(port, n.files.nodes),
@@ -122,7 +123,10 @@ func (n *Node) openDatabases(ctx context.Context) error {
 	if dial := n.machine.Dial; dial != nil {
 		options.Dial = func(ctx context.Context, address string) (net.Conn, error) { return dial(ctx, "tcp", address) }
 	}
-	if n.cluster, err = cluster.Open(options); err != nil {
+	if err = n.replaceDamagedData(ctx, &options); err == nil {
+		n.cluster, err = cluster.Open(options)
+	}
+	if err != nil {
 		if port != nil {
 			port.Close()
 		}
@@ -133,6 +137,7 @@ func (n *Node) openDatabases(ctx context.Context) error {
 		n.log.Warn("ignoring the node id: the data directory already has one", "node", n.self.ID, "given", c.NodeID)
 	}
 	c.NodeID = n.self.ID // a reloaded certificate must have this name
+	n.name.Store(n.self.ID)
 	n.watchCertificates()
 	return nil
 }
@@ -192,6 +197,8 @@ func (n *Node) newReplicas(context.Context) error {
 	})
 	n.replicas.Cluster.Certificates, n.replicas.Cluster.WithoutJoin = n.certificates.describe, len(c.Join) == 0
 	n.replicas.Cluster.Settings = n.sharedSettings
+	n.replicas.Cluster.WatchProblems(n.incidentProblems)
+	n.replicas.Cluster.WatchProblems(n.asideProblems())
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -58,6 +59,9 @@ type Node struct {
 	ctx      context.Context // ends when the node fails or stops
 	fail     context.CancelCauseFunc
 	undo     []func() // for each step of Start
+
+	name        atomic.Value // string: self.ID once the databases are open, for their goroutines
+	savingFault sync.Once
 
 	adminKey, joinToken string
 	certificates        certificates
@@ -117,7 +121,7 @@ func Start(ctx context.Context, config Config, machine Machine) (*Node, error) {
 	} {
 		if err := step(ctx); err != nil {
 			n.close()
-			return nil, err
+			return nil, n.restartIfDamaged(err)
 		}
 	}
 	if n.ctx.Err() != nil { // the node has failed already, and Stop returns the reason
@@ -149,7 +153,7 @@ func (n *Node) Stop() error {
 	case errors.Is(cause, ErrRemoved):
 		return errors.Join(cause, n.drain())
 	default:
-		return cause
+		return n.restartIfDamaged(cause)
 	}
 }
 

@@ -14,8 +14,9 @@ import (
 // Nodes of another cluster are refused. In two cases they also show that this node is in the wrong cluster: it has lost
 // its disk and founded a second one, or its own was recovered by another node.
 
-// ErrRestart is the error of Stop if the node has joined a recovered cluster, and must be started again.
-var ErrRestart = errors.New("this node has joined the recovered cluster: start it again")
+// ErrRestart is part of the error of Start or Stop if the node must be started again: it has joined a recovered
+// cluster, or will replace damaged data.
+var ErrRestart = errors.New("start this node again")
 
 // formerPeersWait is how long a new node waits before it founds a cluster. It is a little longer than the longest time
 // between two attempts of another node to connect.

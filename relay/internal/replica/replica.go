@@ -19,6 +19,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/outages"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/reconcile"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
 	"github.com/omnisales/edgerelay/relay/internal/share"
@@ -208,6 +209,9 @@ func (s *Service) Start(c Consumers) error {
 	s.Health.serve(s.Metadata.Peers, c)
 	s.Quotas.serve(c.Quotas)
 	s.KeyRotation.Serve()
+	s.opt.Node.Handle(peer.MethodCanReplace, func(ctx context.Context, from string, _ []byte) ([]byte, error) {
+		return nil, s.Cluster.CanReplace(ctx, from)
+	})
 	s.nodes.Start()
 	s.wg.Go(s.Partitions.FollowPauses)
 	s.wg.Go(s.Comparer.Run)

@@ -46,8 +46,17 @@ func (d Dir) OpenSurvivor(disk cluster.FS) (*Survivor, error) {
 	return s, nil
 }
 
-// IsRecovered reports whether the node is a cluster of its own already.
-func (s *Survivor) IsRecovered() bool { return s.Alone && s.Cluster == s.node.ClusterID() }
+// IsRecovered reports whether the node is a cluster of its own already, and can start.
+func (s *Survivor) IsRecovered() bool {
+	fault, err := s.dir.ReadFault()
+	return fault == nil && err == nil && s.Alone && s.Cluster == s.node.ClusterID()
+}
+
+// Detach makes Recover keep the node apart from all former members, with its own replicas of partitions.
+func (s *Survivor) Detach() {
+	s.AwaitsSurvivors = false
+	s.Alone = false
+}
 
 // Recover turns the node into a new cluster, and returns the id of that cluster.
 func (s *Survivor) Recover() (string, error) {
@@ -55,7 +64,10 @@ func (s *Survivor) Recover() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return record.Cluster, s.dir.writeRecord(record)
+	if err := s.dir.writeRecord(record); err != nil {
+		return "", err
+	}
+	return record.Cluster, s.dir.ClearFault()
 }
 
 // Close closes the databases.

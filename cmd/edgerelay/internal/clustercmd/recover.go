@@ -13,12 +13,13 @@ import (
 
 type clusterRecoverCmd struct {
 	DataDir string `required:"" placeholder:"DIR" help:"Data directory of the surviving node, which must be stopped."`
+	Alone   bool   `help:"Make the directory a separate node that delivers its events, while the cluster goes on."`
 	Yes     bool   `help:"Apply the recovery. Without this flag, nothing is changed."`
 }
 
 // Help explains which node to choose.
 func (clusterRecoverCmd) Help() string {
-	return `Use it only if the cluster has no metadata leader, and the missing disks are lost. Otherwise see edgerelay cluster repair. If several nodes have survived, recover the one with the highest LAST ENTRY of the metadata group. In a cluster of more than three nodes, the others join it with their data when they are started.`
+	return `Without --alone, use it only if the cluster has no metadata leader, and the missing disks are lost. Otherwise see edgerelay cluster repair. If several nodes have survived, recover the one with the highest LAST ENTRY of the metadata group. In a cluster of more than three nodes, the others join it with their data when they are started.`
 }
 
 // Run turns the surviving node into a new cluster of one node.
@@ -28,6 +29,9 @@ func (c *clusterRecoverCmd) Run(term *cli.Terminal) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, node.Close()) }()
+	if c.Alone {
+		return c.detach(term, node)
+	}
 	if node.IsRecovered() {
 		fmt.Fprintf(term.Out, "%s is already a cluster of its own: nothing to do\n", node.NodeID)
 		return nil
@@ -48,6 +52,26 @@ func (c *clusterRecoverCmd) Run(term *cli.Terminal) (err error) {
 			"The partitions work again when all nodes are back, or after edgerelay cluster repair --yes"
 	}
 	fmt.Fprintf(term.Out, "\nrecovered: %s is now the cluster %s. %s\n", node.NodeID, made, next)
+	return nil
+}
+
+// detach turns a directory that the cluster no longer uses into a node of its own.
+func (c *clusterRecoverCmd) detach(term *cli.Terminal, node *datadir.Survivor) error {
+	if !c.Yes {
+		fmt.Fprintf(term.Out, `With --yes this directory of %s becomes a separate node. The cluster is not changed.
+- The node makes the deliveries that were pending when %[1]s stopped, to the webhooks of that time.
+- Deliveries that the cluster has made since are repeated, with the same ids.
+`, node.NodeID)
+		return errors.New("dry run, nothing was changed. Run the command again with --yes")
+	}
+
+	node.Detach()
+	if _, err := node.Recover(); err != nil {
+		return err
+	}
+
+	fmt.Fprintf(term.Out, "%s is now a separate node. Run edgerelay serve on it without --join, "+
+		"with an --http-addr and a --cluster-addr of its own, until no deliveries are pending\n", c.DataDir)
 	return nil
 }
 

@@ -63,7 +63,8 @@ func (r *Record) includes(m Member) bool {
 	return slices.ContainsFunc(r.Members, func(o Member) bool { return o.RaftServerID == m.RaftServerID && o.Node.ID == m.Node.ID })
 }
 
-func (r *Record) hasServer(server string) bool {
+// HasServer reports whether a member has the disk with this id.
+func (r *Record) HasServer(server string) bool {
 	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.RaftServerID == server })
 }
 
@@ -73,6 +74,8 @@ type Options struct {
 	Self relay.Node
 	// Expect is the number of founders, and Partitions the initial number of partitions.
 	Expect, Partitions int
+	// JoinOnly means that the node has been a member, and must not found another cluster.
+	JoinOnly bool
 	// Authenticated means that connections prove the identity of the caller (TLS). Without it, any user of this machine
 	// can claim to be a founder.
 	Authenticated bool
@@ -273,9 +276,9 @@ func (b *Bootstrapper) tryBootstrap(ctx context.Context) (*Record, []byte, error
 			return nil, nil, fmt.Errorf("this node cannot join the cluster of node %s: %s", h.Node.ID, tokenMismatch)
 		case !invited:
 			b.peerErrors[address] = tokenMismatch
-		case h.Record != nil && h.Record.hasServer(own.RaftServerID) && len(h.Secret) > 0:
+		case h.Record != nil && h.Record.HasServer(own.RaftServerID) && len(h.Secret) > 0:
 			return h.Record, h.Secret, nil
-		case h.Record != nil && h.Record.hasServer(own.RaftServerID):
+		case h.Record != nil && h.Record.HasServer(own.RaftServerID):
 			return nil, nil, fmt.Errorf("node %s no longer sends the secret key: "+
 				"stop that node, and copy its cluster.json and secret.key into this node's data directory", h.Node.ID)
 		case h.Record != nil:
@@ -283,6 +286,9 @@ func (b *Bootstrapper) tryBootstrap(ctx context.Context) (*Record, []byte, error
 		default:
 			seen[h.Node.ID] = h
 		}
+	}
+	if b.opt.JoinOnly {
+		return nil, nil, nil
 	}
 	all := slices.Sorted(maps.Keys(seen))
 	names := all[:min(len(all), b.opt.Expect)] // the other nodes join later

@@ -35,6 +35,7 @@ const (
 	MethodEgress         uint8 = 42 // connect or send to a receiver: see relay/internal/deliver/egress
 	MethodVerify         uint8 = 47 // whether to start a new comparison of replicas -> state.Comparison
 	MethodChecksum       uint8 = 48 // rows or files to read -> their checksum, and where to continue
+	MethodCanReplace     uint8 = 49 // fails unless the cluster works without the data of the caller
 	// MethodQuota carries the quota protocol between two nodes: one owns the quota of webhooks, the other borrows from
 	// it. relay/internal/deliver/quota defines its messages.
 	MethodQuota uint8 = 64

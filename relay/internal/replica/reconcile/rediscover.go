@@ -44,6 +44,11 @@ func (r *Reconciler) rediscoverPeers() {
 					absent[node] = p.Error
 				}
 			}
+			if r.Metadata.Raft().Abstains() {
+				r.Logger.Warn("this node has lost writes: waiting until the other nodes have a leader, or all of them answer",
+					cluster.PeerErrors(absent))
+				continue
+			}
 			r.Logger.Info("waiting for a majority of the cluster", cluster.PeerErrors(absent))
 		}
 	}
