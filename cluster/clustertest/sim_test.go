@@ -16,7 +16,13 @@ import (
 )
 
 // TestSimulation injects faults of every kind into a cluster under load and checks its guarantees: see Checker.
-func TestSimulation(t *testing.T) { Simulate(t, 30, simulate) }
+func TestSimulation(t *testing.T) {
+	Simulate(t, 30, func(t *testing.T, seed uint64, faults int) SimStats { return simulate(t, seed, faults, false) })
+}
+
+func TestSimulationWithAForgetfulNode(t *testing.T) {
+	Simulate(t, 15, func(t *testing.T, seed uint64, faults int) SimStats { return simulate(t, seed, faults, true) })
+}
 
 const (
 	simNodes    = 5 // initial nodes
@@ -43,7 +49,7 @@ type sim struct {
 	operations, reads atomic.Int64
 }
 
-func simulate(t *testing.T, seed uint64, faults int) (sum SimStats) {
+func simulate(t *testing.T, seed uint64, faults int, forgets bool) (sum SimStats) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &sim{Cluster: New(t, seed, func(o *cluster.Options) { o.FlushBytes = 16 << 10 }), rng: rand.New(rand.NewPCG(seed, 6)), stop: make(chan struct{})}
 		s.pauseTime = 50 * time.Millisecond << s.rng.IntN(4)
@@ -61,7 +67,7 @@ func simulate(t *testing.T, seed uint64, faults int) (sum SimStats) {
 			s.wg.Go(func() { s.reconcileLoop(id) })
 		}
 		s.wg.Go(s.watch)
-		if seed%2 == 0 {
+		if forgets {
 			s.older = s.CopyDisk("n1")
 			time.Sleep(5 * time.Second) // the others see that n1 has moved on
 		}
@@ -179,7 +185,7 @@ func (s *sim) watch() {
 // fault injects one random fault or change.
 func (s *sim) fault() {
 	id := cluster.GroupID(s.rng.IntN(simGroups))
-	if s.older != nil && s.rng.IntN(6) == 0 {
+	if s.older != nil && s.rng.IntN(4) == 0 {
 		s.forget()
 		return
 	}
