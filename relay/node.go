@@ -135,6 +135,8 @@ type ReplicaLog struct {
 	Index uint64 `json:"index"`
 	// Voters are the servers that vote by this log. It is empty if the log is of an earlier generation.
 	Voters []string `json:"voters,omitempty"`
+	// Abstains means that the replica has lost writes, and doesn't vote while another voter is down.
+	Abstains bool `json:"abstains,omitempty"`
 }
 
 // Certificates describe the certificates that a node uses. The value is empty if it uses none or runs an older release.

@@ -20,7 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// ledger has the events that a cluster of five has acknowledged, and those that its receiver got.
+// ledger has the events that a cluster has acknowledged, and those that its receiver got.
 type ledger struct {
 	*servertest.Cluster
 	t        *testing.T
@@ -31,8 +31,10 @@ type ledger struct {
 }
 
 // startFive starts five nodes with a paused webhook.
-func startFive(t *testing.T, replicas int) *ledger {
-	l := &ledger{Cluster: servertest.StartCluster(t, 5, "--log-level", "info"), t: t, received: map[string]bool{}}
+func startFive(t *testing.T, replicas int) *ledger { return startLedger(t, 5, replicas) }
+
+func startLedger(t *testing.T, nodes, replicas int) *ledger {
+	l := &ledger{Cluster: servertest.StartCluster(t, nodes, "--log-level", "info"), t: t, received: map[string]bool{}}
 	l.Node(0).Must(t, 200, "POST", "/api/cluster/replicas", fmt.Sprintf(`{"replicas":%d}`, replicas))
 	l.Node(0).Settled(t, replicas)
 	rc := servertest.Receive(t, func(r *http.Request) int {

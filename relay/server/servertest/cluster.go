@@ -77,11 +77,17 @@ func (n *Node) LoseDisk() {
 	n.flags = append(slices.Clip(n.flags), "--data-dir", n.Dir)
 }
 
+// SetDisk replaces the databases of a node that was stopped or killed.
+func (n *Node) SetDisk(disk *vfs.MemFS) { n.disk = disk }
+
 // Recover does what `edgerelay cluster recover --yes` does with a node that was stopped or killed.
-func (n *Node) Recover() {
+func (n *Node) Recover(options ...func(*datadir.Survivor)) {
 	n.t.Helper()
 	survivor, err := datadir.Dir(n.Dir).OpenSurvivor(n.disk)
 	if err == nil {
+		for _, option := range options {
+			option(survivor)
+		}
 		_, err = survivor.Recover()
 		err = errors.Join(err, survivor.Close())
 	}

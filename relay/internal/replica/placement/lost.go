@@ -62,7 +62,11 @@ func findLost(nodes []relay.NodeStatus, p *relay.PartitionPlacement) (lost Lost,
 			if log.Group != p.Group {
 				continue
 			}
-			if holds[n.Node.ID] = true; cmp.Or(cmp.Compare(log.Term, lost.Log.Term), cmp.Compare(log.Index, lost.Log.Index)) > 0 {
+			if log.Abstains {
+				up[n.Node.RaftServerID] = false
+			}
+			holds[n.Node.ID] = true
+			if cmp.Or(cmp.Compare(log.Term, lost.Log.Term), cmp.Compare(log.Index, lost.Log.Index)) > 0 {
 				lost.Survivor, lost.Log = &n.Node, log
 			}
 		}

@@ -21,6 +21,9 @@ func TestFindLostCountsTheVotersThatHaveAReplica(t *testing.T) {
 		"the higher term wins": {logs: map[string][]relay.ReplicaLog{
 			"a": log(2, 9, "a/1 b/1 c/0 d/0 e/0"), "b": log(3, 8, "a/1 b/1 c/0 d/0 e/0"),
 		}, survivor: "b"},
+		"a voter has lost writes": {logs: map[string][]relay.ReplicaLog{
+			"a": log(2, 9, "a/1 b/1 f/1"), "b": {{Group: 1, Term: 2, Index: 5, Abstains: true}},
+		}, survivor: "a"},
 		"a voter has released its replica":      {logs: map[string][]relay.ReplicaLog{"a": log(2, 9, "a/1 b/0 c/1")}, survivor: "a"},
 		"a new partition starts":                {place: relay.PartitionPlacement{Voters: []string{"a/1", "b/1", "c/1"}}, survivor: "-"},
 		"a generation begins":                   {place: relay.PartitionPlacement{Generation: 1, Source: "a/1", Replicas: []string{"a"}}, survivor: "-"},

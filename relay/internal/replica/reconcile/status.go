@@ -167,6 +167,7 @@ func (s *Status) appendLog(logs []relay.ReplicaLog, p *partition.Partition) []re
 	}
 	log := relay.ReplicaLog{Group: uint32(p.ID), Term: term, Index: index}
 	if p.HasReplica() && cluster.GenerationOf(term) == p.Raft().Generation() {
+		log.Abstains = p.Raft().Abstains()
 		for _, m := range p.Raft().Members() {
 			if m.Voter {
 				log.Voters = append(log.Voters, m.Server)

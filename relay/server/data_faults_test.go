@@ -1,0 +1,89 @@
+package server_test
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster/clustertest"
+	"github.com/omnisales/edgerelay/relay/server"
+	"github.com/omnisales/edgerelay/relay/server/datadir"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+func (l *ledger) reports(node int, kind string) bool {
+	problems := l.Node(node).Cluster(l.t).Nodes[node].Problems
+	return slices.ContainsFunc(problems, func(p client.NodeProblem) bool { return p.Kind == kind })
+}
+
+func TestDamagedMemberCopiesItsDataWhenTheOthersHaveAMajority(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		l := startLedger(t, 3, 3)
+		l.publish(0)
+		l.Node(1).Stop()
+		l.Node(2).Stop()
+
+		dir := datadir.Dir(l.Node(2).Dir)
+		disk := l.Node(2).Disk()
+		clustertest.HarmNewest(t, disk, string(dir)+"/state", ".sst", clustertest.Cut)
+		l.Node(2).SetDisk(disk)
+
+		if err := l.RestartToEnd(2); !errors.Is(err, server.ErrRestart) {
+			t.Fatalf("the damaged node ends with %v", err)
+		}
+		if err := l.RestartToEnd(2); err == nil || len(dir.ListAside()) > 0 {
+			t.Fatalf("the node has given up its data although the others have no majority: %v", err)
+		}
+
+		l.Restart(1, 2)
+		l.Node(0).Settled(t, 3)
+		if !l.reports(2, "damage") {
+			t.Error("the damage is not reported")
+		}
+		if err := os.RemoveAll(dir.ListAside()[0]); err != nil || l.reports(2, "damage") {
+			t.Errorf("the damage is still reported after the old data was deleted: %v", err)
+		}
+
+		l.Node(0).Stop()
+		l.deliverAll(2)
+	})
+}
+
+func TestEventsThatTheClusterHasLostAreDeliveredFromTheHealthyDisk(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		l := startLedger(t, 3, 3)
+		l.Node(1).Stop()
+		time.Sleep(5 * time.Second)
+
+		unseen := l.Node(2).Disk()
+		if acked := l.publish(0); acked != 20 {
+			t.Fatalf("%d of 20 events are accepted", acked)
+		}
+		time.Sleep(time.Second)
+		l.Node(0).Kill()
+		l.Node(2).Kill()
+		l.Node(2).SetDisk(unseen)
+
+		lost := l.acked
+		l.Restart(1, 2)
+		l.publish(1)
+		l.acked = lost
+
+		for range 2 {
+			if err := l.RestartToEnd(0); err == nil || !strings.Contains(err.Error(), "recover --alone") {
+				t.Fatalf("the healthy node ends with %v", err)
+			}
+		}
+		if !l.reports(1, "conflict") && !l.reports(2, "conflict") {
+			t.Error("the conflict is not reported")
+		}
+
+		l.Node(0).Recover((*datadir.Survivor).Detach)
+		l.Restart(0)
+		l.deliverAll(0)
+	})
+}
