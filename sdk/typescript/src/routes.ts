@@ -1016,8 +1016,8 @@ export interface Node {
 
 export interface NodeProblem {
   /**
-   * `low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `drained`, `mismatch`, `damage`, `conflict` or `clone`.
-   * Later versions may add kinds.
+   * `low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict` or
+   * `clone`. Later versions may add kinds.
    */
   kind: string;
   /** What is wrong. */
@@ -2075,6 +2075,49 @@ export interface TransferPartitionRequest {
   to: string;
 }
 
+export interface Verification {
+  /** `incomplete` means that no mismatch is known, but that some data could not be checked. */
+  status: VerificationStatus;
+  /** When the comparison started. */
+  started_at: string;
+  /** When it finished. */
+  finished_at: string | null;
+  /** The metadata group and the partitions. */
+  groups: VerifiedGroup[];
+  /** The table files of each node. */
+  disks: VerifiedDisk[];
+}
+
+/** `incomplete` means that no mismatch is known, but that some data could not be checked. */
+export type VerificationStatus = 'running' | 'ok' | 'mismatch' | 'incomplete';
+
+export interface VerifiedDisk {
+  /** The node's `id`. */
+  node: string;
+  /** `incomplete` means that no mismatch is known, but that some data could not be checked. */
+  status: VerificationStatus;
+  /** The size of the files that were read. */
+  bytes: number;
+}
+
+export interface VerifiedGroup {
+  /** The partition's `id`, or 0 for the metadata group. */
+  partition: number;
+  /** `incomplete` means that no mismatch is known, but that some data could not be checked. */
+  status: VerificationStatus;
+  /** The nodes, in sets that have the same data. The largest set is the first. */
+  replicas: string[][];
+  /** The nodes whose replicas could not be compared. */
+  unchecked: string[];
+  /** The size of the data that was compared. */
+  bytes: number;
+}
+
+export interface VerifyClusterRequest {
+  /** Continue the latest comparison, or return its result if it has finished. */
+  resume?: boolean;
+}
+
 /** Why a delivery isn't finished. */
 export interface Waiting {
   /**
@@ -2806,6 +2849,17 @@ export class Routes extends Caller {
    */
   transferPartition(id: string, body: TransferPartitionRequest, options?: CallOptions): Promise<Cluster> {
     return this.one('POST', path`/api/cluster/partitions/${id}/transfer`, {body}, options);
+  }
+
+  /**
+   * Compare the replicas.
+   *
+   * Starts to compare the replicas of the metadata group and of all partitions, and to read the table files of all
+   * nodes. Responds after a few seconds. While `status` is `running`, repeat the request with `resume`. Without
+   * further requests, the comparison continues slowly in the background. A mismatch deletes nothing.
+   */
+  verifyCluster(body?: VerifyClusterRequest, options?: CallOptions): Promise<Verification> {
+    return this.one('POST', '/api/cluster/verify', {body}, options);
   }
 
   /**

@@ -35,7 +35,8 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "StateName", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers",
 "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls",
 "TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries",
-"TransferPartitionRequest", "Waiting", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState",
+"TransferPartitionRequest", "Verification", "VerificationStatus", "VerifiedDisk", "VerifiedGroup",
+"VerifyClusterRequest", "Waiting", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState",
 "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error"]
@@ -52,6 +53,9 @@ StateName = Literal["active", "switched_off", "plugin_stopped", "paused", "all_p
 """The manual's page on webhooks explains each state. Customers see `at_sender` for those whose cause is internal to the
 platform. Later releases may add names.
 """
+
+VerificationStatus = Literal["running", "ok", "mismatch", "incomplete"]
+"""`incomplete` means that no mismatch is known, but that some data could not be checked."""
 
 
 class Attempt(TypedDict):
@@ -1015,8 +1019,8 @@ class Node(TypedDict):
 
 class NodeProblem(TypedDict):
     kind: str
-    """`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `drained`, `mismatch`, `damage`, `conflict` or `clone`.
-    Later versions may add kinds.
+    """`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`
+    or `clone`. Later versions may add kinds.
     """
     message: str
     """What is wrong."""
@@ -2028,6 +2032,46 @@ class TransferPartitionRequest(TypedDict):
     """The new leader: a node that holds a replica of the partition."""
 
 
+class Verification(TypedDict):
+    status: VerificationStatus
+    """`incomplete` means that no mismatch is known, but that some data could not be checked."""
+    started_at: str
+    """When the comparison started."""
+    finished_at: str | None
+    """When it finished."""
+    groups: list[VerifiedGroup]
+    """The metadata group and the partitions."""
+    disks: list[VerifiedDisk]
+    """The table files of each node."""
+
+
+class VerifiedDisk(TypedDict):
+    node: str
+    """The node's `id`."""
+    status: VerificationStatus
+    """`incomplete` means that no mismatch is known, but that some data could not be checked."""
+    bytes: int
+    """The size of the files that were read."""
+
+
+class VerifiedGroup(TypedDict):
+    partition: int
+    """The partition's `id`, or 0 for the metadata group."""
+    status: VerificationStatus
+    """`incomplete` means that no mismatch is known, but that some data could not be checked."""
+    replicas: list[list[str]]
+    """The nodes, in sets that have the same data. The largest set is the first."""
+    unchecked: list[str]
+    """The nodes whose replicas could not be compared."""
+    bytes: int
+    """The size of the data that was compared."""
+
+
+class VerifyClusterRequest(TypedDict):
+    resume: NotRequired[bool]
+    """Continue the latest comparison, or return its result if it has finished."""
+
+
 class Waiting(TypedDict):
     """Why a delivery isn't finished."""
 
@@ -2664,6 +2708,15 @@ class Routes(Runner):
         """
         return cast("Cluster", self._run(self._one("POST", path("/api/cluster/partitions/{id}/transfer", id), body=body)))
 
+    def verify_cluster(self, **body: Unpack[VerifyClusterRequest]) -> Verification:
+        """Compare the replicas.
+
+        Starts to compare the replicas of the metadata group and of all partitions, and to read the table files of all
+        nodes. Responds after a few seconds. While `status` is `running`, repeat the request with `resume`. Without
+        further requests, the comparison continues slowly in the background. A mismatch deletes nothing.
+        """
+        return cast("Verification", self._run(self._one("POST", "/api/cluster/verify", body=body)))
+
     def list_attempts(self, id: str, /, **query: Unpack[ListAttemptsQuery]) -> Iterator[Attempt]:
         """List a webhook's attempts.
 
@@ -3170,6 +3223,9 @@ class AsyncRoutes(AsyncRunner):
 
     async def transfer_partition(self, id: str, /, **body: Unpack[TransferPartitionRequest]) -> Cluster:
         return cast("Cluster", await self._run(self._one("POST", path("/api/cluster/partitions/{id}/transfer", id), body=body)))
+
+    async def verify_cluster(self, **body: Unpack[VerifyClusterRequest]) -> Verification:
+        return cast("Verification", await self._run(self._one("POST", "/api/cluster/verify", body=body)))
 
     def list_attempts(self, id: str, /, **query: Unpack[ListAttemptsQuery]) -> AsyncGenerator[Attempt, None]:
         return self._each(self._pages(path("/api/webhooks/{id}/logs", id), query=query))
