@@ -16,8 +16,8 @@ import (
 )
 
 // CheckTables reads about limit bytes of the table files of both databases, and verifies the checksums of their blocks.
-// It bypasses Pebble's cache, and includes blocks that no scan of rows needs, such as filters. Damage has the same
-// effect as if Pebble had found it.
+// It bypasses Pebble's cache, and includes blocks that no scan of rows needs, such as filters. Damage doesn't end the
+// node, because the cluster may need it: see DamagedTable.
 //
 // The first call passes "" for from, and later ones pass the last result, until that is "". Files are read in
 // descending order of their names, so new files don't prolong the check.
@@ -44,11 +44,30 @@ func (n *Node) CheckTables(ctx context.Context, from string, limit int64) (next 
 			continue
 		}
 		if meansDamagedTable(err) {
-			options.EventListener.DataCorruption(pebble.DataCorruptionInfo{Path: path, Details: err})
+			err = errors.Join(err, n.log.Set(nodeKey('t'), []byte(name), pebble.Sync), n.recallDamagedTable())
 		}
 		return "", read, fmt.Errorf("check %s: %w", path, err)
 	}
 	return "", read, nil
+}
+
+// recallDamagedTable reports the table that CheckTables has found damaged, in this run or before, if it is still in use.
+func (n *Node) recallDamagedTable() error {
+	name, found, err := get(n.log, nodeKey('t'))
+	if path := n.opt.FS.PathJoin(n.opt.Dir, string(name)); found && !n.isObsolete(path) {
+		n.report(IncidentDamagedTable, n.opt.NodeID, path+" is unreadable in part")
+	}
+	return err
+}
+
+// DamagedTable returns an error with ErrDamaged if CheckTables has found damage.
+func (n *Node) DamagedTable() error {
+	for _, incident := range n.Incidents() {
+		if incident.Kind == IncidentDamagedTable {
+			return fmt.Errorf("%w: %s", ErrDamaged, incident.Message)
+		}
+	}
+	return nil
 }
 
 // isObsolete reports whether a compaction has replaced a table. Its file may be truncated or deleted at any time.

@@ -76,7 +76,7 @@ func TestCheckTablesFindsDamageThatTheCacheHides(t *testing.T) {
 			}
 			_, err = checkAllTables(t, n)
 			synctest.Wait()
-			if err == nil || !strings.Contains(err.Error(), path) || !reported.Load() {
+			if err == nil || !strings.Contains(err.Error(), path) || reported.Load() || n.DamagedTable() == nil {
 				t.Errorf("%s: reported %t, error %v", name, reported.Load(), err)
 			}
 		})

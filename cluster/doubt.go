@@ -3,6 +3,7 @@ package cluster
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -45,9 +46,12 @@ func (g *Group) bound() *promises {
 	return nil
 }
 
-// Abstains reports whether the replica takes no part in its group, because its node has lost writes. That ends when the
-// others have a leader, or when all voters answer.
-func (g *Group) Abstains() bool { return g.inDoubt() && g.bound() == nil && !g.lease.soleVoter.Load() }
+// Abstains reports whether the replica has no leader and can't be counted on to elect one, because its node has lost
+// writes.
+func (g *Group) Abstains() bool {
+	_, led := g.Leader()
+	return g.inDoubt() && !led
+}
 
 // checkPromises returns an error if sending or accepting a message might break a promise that the replica has
 // forgotten.
@@ -88,7 +92,7 @@ func (n *Node) resolveDoubts() error {
 
 	// A copy from before other nodes joined has elected itself without asking anybody.
 	if witness := n.olderThan.Load(); witness != nil && len(groups) > 0 && groups[0].startedAlone {
-		_ = n.withdraw(fmt.Errorf("%w: it has run alone, although it is in a cluster with node %s", ErrConflict, *witness))
+		_ = n.withdraw(fmt.Errorf("%w: it is a copy from before node %s joined, and has run alone", ErrConflict, *witness))
 		return nil
 	}
 
@@ -105,10 +109,29 @@ func (n *Node) resolveDoubts() error {
 			standings = n.askStandings(groups)
 		}
 		if p := g.findPromises(standings); p != nil {
-			g.promises.Store(p)
+			g.lowerBound(p)
 		}
 	}
 	return nil
+}
+
+// lowerBound keeps the lowest of the bounds that were found, because each of them covers all forgotten promises.
+func (g *Group) lowerBound(p *promises) {
+	if known := g.bound(); known != nil {
+		p.term = min(p.term, known.term)
+		if known.end.before(p.end) {
+			p.end = known.end
+		}
+	}
+	g.promises.Store(p)
+}
+
+// inDoubt reports whether a replica is in doubt, or will be when it starts.
+func (n *Node) inDoubt() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	return n.lostIn.Load() != "" && (len(n.groups) == 0 || slices.ContainsFunc(n.groups, (*Group).inDoubt))
 }
 
 // findPromises returns nil unless a leader or all voters have answered. A leader has every committed entry. Without a

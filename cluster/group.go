@@ -125,6 +125,9 @@ func (n *Node) StartGroupOf(id GroupID, m StateMachine, voters []string) (*Group
 			return nil, err
 		}
 	}
+	if err := g.logs.checkComplete(); err != nil {
+		return nil, err
+	}
 	if err := g.startRaft(voters); err != nil {
 		return nil, fmt.Errorf("start raft of group %d: %w", id, err)
 	}
@@ -186,6 +189,12 @@ func (g *Group) startRaft(voters []string) error {
 	end, err := g.node.logEnd(g.id)
 	if err != nil {
 		return err
+	}
+	// If the log has lost entries that the state contains, this replica would skip its own new entries as a leader.
+	if applied := g.node.progress.newest(g.id); g.applied.Load() > max(end.index, g.snapshots.applied()) {
+		if state := (logEnd{applied.Term, applied.Last}); g.removedEnd.before(state) {
+			g.removedEnd = state
+		}
 	}
 	if end.before(g.removedEnd) {
 		g.rejoining.Store(true)

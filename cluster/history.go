@@ -4,13 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/raft"
 )
 
 // ErrConflict ends a node that has applied entries which the rest of its group lacks. That is only possible if another
 // server has forgotten entries and has voted before anybody could notice it.
-var ErrConflict = errors.New("this node has data that the other nodes have lost")
+var ErrConflict = errors.New("the data of this node conflicts with the cluster")
 
 // termSpan says that the entries First to Last of a group are committed, and are of one term.
 type termSpan struct {
@@ -153,6 +154,20 @@ func (g *Group) checkHistory(command any) error {
 
 func conflictWith(node string, id GroupID) error {
 	return fmt.Errorf("%w: node %s continues raft group %d without entries that were acknowledged", ErrConflict, node, id)
+}
+
+// noteRefusal reports an incident if a follower has ended because of checkHistory. Only the text of its error arrives.
+func (g *Group) noteRefusal(server raft.ServerID, err error) {
+	if strings.Contains(err.Error(), ErrConflict.Error()) {
+		_ = g.node.reportConflict(nodeOf(server))
+	}
+}
+
+// reportConflict reports an incident, and returns it as an error.
+func (n *Node) reportConflict(other string) error {
+	err := fmt.Errorf("%s has acknowledged data that %s lacks", other, n.opt.NodeID)
+	n.report(IncidentConflict, other, err.Error())
+	return err
 }
 
 // withdraw ends the node for a reason other than a failed write, and returns the reason. From then on no raft message

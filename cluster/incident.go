@@ -23,6 +23,8 @@ const (
 	IncidentClone
 	// IncidentConflict means that another node was refused, because it has applied other entries than this one.
 	IncidentConflict
+	// IncidentDamagedTable means that CheckTables has found damage in a part that this node has not needed yet.
+	IncidentDamagedTable
 )
 
 // Incidents returns the newest incident of each kind and node since the start.
@@ -46,4 +48,11 @@ func (n *Node) report(kind IncidentKind, node, message string) {
 	if isNew {
 		n.opt.Logger.Error("found a wrong data directory", "detail", message)
 	}
+}
+
+func (n *Node) endIncident(kind IncidentKind, node string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	n.incidents = slices.DeleteFunc(n.incidents, func(i Incident) bool { return i.Kind == kind && i.Node == node })
 }

@@ -193,6 +193,7 @@ func (g *Group) hooks() transportHooks {
 		},
 		revokeLease:    g.revokeLease,
 		snapshotEnd:    g.snapshots.installedBase,
+		onRefusal:      g.noteRefusal,
 		onAck:          g.onAck,
 		paceSnapshot:   g.paceSnapshot,
 		onSnapshotSent: func() { g.node.snapshotsSent.Add(1) },

@@ -131,6 +131,25 @@ func (s *logStore) diverges() bool {
 	return first > 0 && first <= index && (last < index || s.GetLog(index, &l) == nil && l.Term != term)
 }
 
+// checkComplete returns an error if an entry between the newest snapshot and the end of the log is missing. Raft would
+// panic at it.
+func (s *logStore) checkComplete() error {
+	index, _ := s.base()
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: logKey(s.group, index+1), UpperBound: groupKey(s.group, 'l'+1)})
+	if err != nil {
+		return err
+	}
+	defer it.Close()
+
+	for ok := it.First(); ok; ok = it.Next() {
+		index++
+		if binary.BigEndian.Uint64(it.Key()[5:]) != index {
+			return fmt.Errorf("%w: the log of group %d lacks entry %d", ErrDamaged, s.group, index)
+		}
+	}
+	return it.Error()
+}
+
 func (s *logStore) FirstIndex() (uint64, error) {
 	first, _ := s.bounds()
 	return first, nil
@@ -220,6 +239,9 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 func (s *logStore) commit(b *pebble.Batch) error {
 	if err := b.Commit(pebble.Sync); err != nil {
 		return err
+	}
+	if b.SeqNum() == 0 { // Pebble has taken over a large batch, so a small write must tell the number
+		return s.Set([]byte("large"), nil)
 	}
 	return s.progress.recordWrite(uint64(b.SeqNum()))
 }

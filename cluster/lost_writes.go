@@ -28,37 +28,37 @@ func (n *Node) beginRun() error {
 	}
 	n.firstWrite = uint64(b.SeqNum())
 
-	lost := n.progress.lastWrite() >= n.firstWrite
-	if lost {
-		if err := n.admitLostWrites("the end of its write-ahead log is missing or damaged"); err != nil {
-			return err
-		}
-	}
-	if err := n.dropLostHistories(lost); err != nil {
+	lost, err := n.isBehindProgress()
+	if err != nil {
 		return err
 	}
-	return errors.Join(n.progress.recordWrite(n.firstWrite), n.progress.sync(), n.syncDir(n.opt.Dir))
-}
-
-// dropLostHistories deletes the histories of entries that the node no longer has. If no other node has them either, the
-// group continues without them.
-func (n *Node) dropLostHistories(lostWrites bool) error {
-	for _, id := range n.progress.groupIDs() {
-		_, last, err := n.LastEntry(id)
-		if err != nil {
+	if lost {
+		if err := n.admitLostWrites("a part of its write-ahead log is missing or damaged"); err != nil {
 			return err
 		}
-		if lostWrites || last < n.progress.newest(id).Last {
+
+		// If no other node has the lost entries either, the groups continue without them.
+		for _, id := range append(n.progress.groupIDs(), nodeGroup) {
 			if err := n.progress.clear(id); err != nil {
 				return err
 			}
 		}
 	}
+	return errors.Join(n.progress.recordWrite(n.firstWrite), n.progress.sync(), n.syncDir(n.opt.Dir))
+}
 
-	if lostWrites {
-		return n.progress.clear(nodeGroup)
+// isBehindProgress reports whether the databases lack a write or an entry that the progress file has recorded.
+func (n *Node) isBehindProgress() (bool, error) {
+	for _, id := range n.progress.groupIDs() {
+		_, last, err := n.LastEntry(id)
+		if err != nil {
+			return false, err
+		}
+		if last < n.progress.newest(id).Last {
+			return true, nil
+		}
 	}
-	return nil
+	return n.progress.lastWrite() >= n.firstWrite, nil
 }
 
 // isOlderThan reports whether this node lacks writes that another node has seen on its disk.

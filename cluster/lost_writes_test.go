@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -35,5 +36,20 @@ func TestSingleNodeWhoseLogIsBehindItsStateSkipsNoEntry(t *testing.T) {
 				_ = fs.Remove(opt.Dir + "/log/" + name)
 			}
 		}
+	}
+}
+
+func TestGapInTheLogIsDamage(t *testing.T) {
+	node, groups := mustStart(t, testOptions(t, vfs.NewMem()), 1)
+	for n := range uint64(10) {
+		propose(t, groups[0], n)
+	}
+	node.StopGroup(0)
+	if err := node.log.Delete(logKey(0, 5), nil); err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := node.StartGroup(0, &counterMachine{}); !errors.Is(err, ErrDamaged) {
+		t.Errorf("the group starts with %v", err)
 	}
 }

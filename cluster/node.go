@@ -174,7 +174,7 @@ func open(opt Options, f testFaults) (*Node, error) {
 		return nil, errors.Join(err, n.state.Close(), n.log.Close())
 	}
 	used, err := hasGroups(n.log)
-	if err := errors.Join(err, n.beginRun(), n.finishRemovals()); err != nil {
+	if err := errors.Join(err, n.beginRun(), n.finishRemovals(), n.recallDamagedTable()); err != nil {
 		return nil, errors.Join(err, n.progress.close(), n.state.Close(), n.log.Close())
 	}
 	n.isNew = !used

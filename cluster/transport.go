@@ -54,6 +54,8 @@ type transportHooks struct {
 	// onAck is called for every successful answer, with the time when the request was sent, and the index up to which
 	// both logs are known to be equal. The index is 0 if it is not known.
 	onAck func(server raft.ServerID, term uint64, sent time.Time, match uint64)
+	// onRefusal is called when a request with entries has failed.
+	onRefusal func(server raft.ServerID, err error)
 	// paceSnapshot limits the rate of a snapshot's data. end must be called when it was sent.
 	paceSnapshot func(server raft.ServerID, index uint64, data io.Reader) (paced io.Reader, end func())
 	// onSnapshotSent is called when the receiver has confirmed a snapshot.
@@ -249,6 +251,8 @@ func (t *transport) send(ctx context.Context, to raft.ServerID, args *raft.Appen
 			}
 			if err == nil {
 				t.recordAppend(to, part, &r, f.start)
+			} else {
+				t.hooks.onRefusal(to, err)
 			}
 			f.finishPart(&r, err)
 		})

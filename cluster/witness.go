@@ -25,6 +25,7 @@ type diskMark struct {
 	Server  string `json:"server"`
 	Run     string `json:"run"`
 	Write   uint64 `json:"write"` // see progressFile.lastWrite
+	InDoubt bool   `json:"in_doubt,omitempty"`
 }
 
 // testimony is what a node tells another one in a handshake.
@@ -65,7 +66,9 @@ func openWitness(n *Node) (*witness, error) {
 
 // Testify implements mux.Witness.
 func (w *witness) Testify(to mux.Peer) any {
+	<-w.started
 	n := w.node
+
 	t := testimony{Histories: map[GroupID]history{}}
 	for _, id := range n.progress.groupIDs() {
 		t.Histories[id] = n.progress.history(id)
@@ -79,8 +82,8 @@ func (w *witness) Testify(to mux.Peer) any {
 	isClone := to.Run != "" && w.clones[to.Node] == to.Run
 	w.mu.Unlock()
 
-	if isClone {
-		t.Original = n.Peers()[to.Node].Address
+	if known := n.Peers()[to.Node]; isClone && isRival(known, to) {
+		t.Original = known.Address
 	}
 	return t
 }
@@ -106,7 +109,8 @@ func (w *witness) Check(from mux.Peer, content []byte) error {
 		return err
 	}
 
-	if t.Original != "" {
+	// A process that works with a majority stays, even if one node has met the other process first.
+	if t.Original != "" && !slices.ContainsFunc(n.progress.groupIDs(), n.isLed) {
 		return n.withdraw(fmt.Errorf("%w: node %s is connected to it at %s", ErrClone, from.Node, t.Original))
 	}
 	if err := w.checkClone(from); err != nil {
@@ -126,27 +130,22 @@ func (w *witness) Check(from mux.Peer, content []byte) error {
 	return nil
 }
 
+func isRival(known Status, p mux.Peer) bool {
+	return known.Connected && known.Server == p.Server && known.Run != p.Run
+}
+
 // checkClone returns an error if another process with the same disk id is connected.
 func (w *witness) checkClone(from mux.Peer) error {
 	n := w.node
-	w.mu.Lock()
-	refusedBefore := w.clones[from.Node] == from.Run
-	w.mu.Unlock()
-
 	known := n.Peers()[from.Node]
-	rivals := func(s Status) bool { return s.Connected && s.Server == from.Server && s.Run != from.Run }
-	if !refusedBefore && !rivals(known) {
+	if !isRival(known, from) {
 		return nil
 	}
-
 	refusal := fmt.Errorf("node %s is still connected to another process of node %s", n.opt.NodeID, from.Node)
-	if refusedBefore {
-		return refusal
-	}
 
 	// After a restart, the connection to the previous process may not have ended yet. Only an answer proves a clone.
 	if mark, err := n.askMark(from.Node); err != nil || mark.Run != known.Run {
-		if rivals(n.Peers()[from.Node]) {
+		if isRival(n.Peers()[from.Node], from) {
 			return refusal
 		}
 		return nil
@@ -173,11 +172,11 @@ func (w *witness) compareHistories(from mux.Peer, t *testimony) (refusal error) 
 			return n.withdraw(conflictWith(from.Node, id))
 		}
 
-		refusal = fmt.Errorf("%s has acknowledged data that %s lacks", from.Node, n.opt.NodeID)
+		refusal = n.reportConflict(from.Node)
 	}
 
-	if refusal != nil {
-		n.report(IncidentConflict, from.Node, refusal.Error())
+	if refusal == nil {
+		n.endIncident(IncidentConflict, from.Node)
 	}
 	return refusal
 }
@@ -194,8 +193,8 @@ func (w *witness) addresses() map[string]string {
 	return all
 }
 
-// collect asks the other nodes how far their disks have come, and stores the answers. A node that has gone back has
-// learnt that in the handshake, so its earlier mark is no longer needed.
+// collect asks the other nodes how far their disks have come, and stores the answers. A node that has gone back keeps
+// its earlier mark until it has caught up, because its operator may try another copy.
 func (w *witness) collect() error {
 	w.mu.Lock()
 	before := maps.Clone(w.seen)
@@ -205,7 +204,8 @@ func (w *witness) collect() error {
 	for node := range w.node.Peers() {
 		asking.Go(func() {
 			mark, err := w.node.askMark(node)
-			if err != nil {
+			wentBack := mark.InDoubt && mark.Server == before[node].Server && mark.Write < before[node].Write
+			if err != nil || wentBack || mark.Cluster != w.node.ClusterID() {
 				return
 			}
 
@@ -236,7 +236,13 @@ func (n *Node) askMark(node string) (mark diskMark, err error) {
 }
 
 func (n *Node) serveMark(_ mux.Peer, _ []byte, answer func([]byte, error)) {
-	answer(jsonFrame(diskMark{Cluster: n.ClusterID(), Server: n.ServerID(), Run: n.run, Write: n.progress.lastWrite()}))
+	answer(jsonFrame(diskMark{
+		Cluster: n.ClusterID(),
+		Server:  n.ServerID(),
+		Run:     n.run,
+		Write:   n.progress.lastWrite(),
+		InDoubt: n.inDoubt(),
+	}))
 }
 
 func jsonFrame(v any) ([]byte, error) {

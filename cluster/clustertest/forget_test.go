@@ -71,6 +71,25 @@ func TestForgetfulNodeWaitsForTheHealthyDisk(t *testing.T) {
 	}
 }
 
+func TestOlderCopyIsNoticedAfterAnotherOneWasTried(t *testing.T) {
+	withThreeNodes(t, 1, func(c *Cluster) {
+		oldest := c.CopyDisk("n3")
+		for number := range uint64(20) {
+			c.Propose(0, 10+number)
+		}
+		older := c.CopyDisk("n3")
+		ackWithoutN2(c)
+		c.Restart("n2")
+
+		for _, disk := range []*vfs.MemFS{oldest, older} {
+			c.SetDisk("n3", disk)
+			c.Restart("n3")
+			wantNoLeader(c)
+			c.Crash("n3", 100)
+		}
+	})
+}
+
 func TestTwoOfThreeNodesContinueAfterAPowerCut(t *testing.T) {
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 1)
@@ -93,6 +112,7 @@ func TestNodesThatHaveAllLostWritesContinueWithTheLongestLog(t *testing.T) {
 		for number := range uint64(20) {
 			c.Propose(0, number)
 		}
+		c.WaitConverged() // so that the last write of each node has only the next entry
 		_, leader := c.Leader(0)
 		_, _ = leader.Propose(Number(99, 5000)).Wait()
 		c.WaitConverged()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
@@ -94,6 +95,30 @@ func (n *Node) explain(f *datadir.Fault) error {
 const conflictAdvice = "Keep the data directory of the node that has stopped: move it aside, and start that node " +
 	"with an empty one. To deliver the events in it, use edgerelay cluster recover --alone"
 
+// watchDamage ends the node if a check has found damage that it can live with, as soon as the others don't need it.
+func (n *Node) watchDamage(context.Context) error {
+	ctx, cancel := context.WithCancel(n.ctx)
+	var watching sync.WaitGroup
+	n.onStop(watching.Wait)
+	n.onStop(cancel)
+
+	watching.Go(func() {
+		for {
+			select {
+			case <-cluster.AlignedTick(2 * time.Second):
+			case <-ctx.Done():
+				return
+			}
+
+			if damage := n.cluster.DamagedTable(); damage != nil && n.replicas.Cluster.CanReplace(ctx, n.self.ID) == nil {
+				n.replicas.Leaders.TransferAll(ctx)
+				n.fail(damage)
+			}
+		}
+	})
+	return nil
+}
+
 // replaceDamagedData returns when the data directory has no recorded fault. It sets damaged data aside as soon as the
 // other nodes can do without it, and lets the new databases have the node's name.
 func (n *Node) replaceDamagedData(ctx context.Context, options *cluster.Options) error {
@@ -114,12 +139,13 @@ func (n *Node) replaceDamagedData(ctx context.Context, options *cluster.Options)
 		options.NodeID = fault.Node
 	}
 
+	began := time.Now()
 	const logEvery = 10 // attempts
 	for attempt := 0; ; attempt++ {
 		var aside string
 		err := askToReplace(ctx, options, n.knownPeers(ctx, record), record.Cluster)
 		if err == nil {
-			aside, err = dir.SetAside(n.machine.Disk, time.Now())
+			aside, err = dir.SetAside(n.machine.Disk, began)
 		}
 		if err == nil {
 			n.log.Warn("set damaged data aside: copying it from the other nodes", "damage", fault.Reason, "aside", aside)

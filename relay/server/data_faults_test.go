@@ -53,6 +53,29 @@ func TestDamagedMemberCopiesItsDataWhenTheOthersHaveAMajority(t *testing.T) {
 	})
 }
 
+func TestDamageThatAComparisonFindsCostsNoMajority(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		l := startLedger(t, 3, 3)
+		l.Node(1).Stop()
+		time.Sleep(5 * time.Second)
+
+		clustertest.HarmNewest(t, l.Node(2).LiveDisk(), l.Node(2).Dir+"/state", ".sst", clustertest.Cut)
+		l.Node(0).Ask(t, "POST", "/api/cluster/verify", "") // 503 if the damaged node leads, and hands over
+		servertest.Eventually(t, "the report", func() bool { return l.reports(2, "damage") })
+		time.Sleep(10 * time.Second)
+		l.deliverAll(2)
+
+		l.Restart(1)
+		if err := l.Node(2).Failure(); !errors.Is(err, server.ErrRestart) {
+			t.Fatalf("the damaged node ends with %v", err)
+		}
+		l.Restart(2)
+		if len(datadir.Dir(l.Node(2).Dir).ListAside()) != 1 {
+			t.Error("the node has kept its damaged data")
+		}
+	})
+}
+
 func TestEventsThatTheClusterHasLostAreDeliveredFromTheHealthyDisk(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		l := startLedger(t, 3, 3)

@@ -22,6 +22,12 @@ func (n *Node) incidentProblems() (all []relay.NodeProblem) {
 			problem.Kind = relay.ProblemDamage
 			problem.Advice = "A member gets them from the other nodes, and votes again when it has them. " +
 				"On a single node, publish the last events before this start again. Check the disk"
+		case cluster.IncidentDamagedTable:
+			problem.Kind = relay.ProblemDamage
+			problem.Advice = "A member copies its data again when the others have a healthy majority. " +
+				"Let a single node finish its deliveries, and restore the newest backup into a new directory"
+			problem.Unfit = true
+			lasts = true
 		case cluster.IncidentClone:
 			problem.Kind = relay.ProblemClone
 			problem.Advice = "Delete the data directory of the copy"

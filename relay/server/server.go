@@ -117,6 +117,7 @@ func Start(ctx context.Context, config Config, machine Machine) (*Node, error) {
 		n.startStreams,
 		n.startReplicas,
 		n.watchStrangers,
+		n.watchDamage,
 		n.serveAPI,
 	} {
 		if err := step(ctx); err != nil {

@@ -77,6 +77,9 @@ func (n *Node) LoseDisk() {
 	n.flags = append(slices.Clip(n.flags), "--data-dir", n.Dir)
 }
 
+// LiveDisk returns the disk that the node uses.
+func (n *Node) LiveDisk() *vfs.MemFS { return n.disk }
+
 // SetDisk replaces the databases of a node that was stopped or killed.
 func (n *Node) SetDisk(disk *vfs.MemFS) { n.disk = disk }
 

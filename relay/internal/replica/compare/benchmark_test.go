@@ -13,10 +13,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// BenchmarkBackground measures the throughput of three nodes under full load, in turns with and without a comparison.
-// Each iteration is a step with its pause, and the same time without. step-% is the share of time in which a step ran:
-// the loss if nothing was accepted meanwhile. loss-% needs -benchtime 10m on a quiet machine, because the
-// throughput varies by a factor of two within seconds, also without a comparison.
+// BenchmarkBackground measures what the comparison costs three nodes under full load. A step with its long pause would
+// drown in the noise of the machine. So short turns with and without a step show how many events a step costs, and
+// loss-% relates them to the events of a step and its pause. step-% is the loss if a step stopped all publishing.
 func BenchmarkBackground(b *testing.B) {
 	replicatest.InRealTime(b, nil, func(*replica.Options) {}, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "orders")
@@ -24,26 +23,29 @@ func BenchmarkBackground(b *testing.B) {
 		defer stop()
 		time.Sleep(5 * time.Second)
 
+		const aftermath = 150 * time.Millisecond // counts towards the cost of a step
 		var with, without int64
-		var stepping, total time.Duration
+		var stepping, measured, cycles time.Duration
 		for b.Loop() {
 			comparer := r.Nodes[r.MetaLeader()].Service.Comparer
 			accepted.Store(0)
 			began := time.Now()
 			pause := comparer.StepWithoutRest()
 			stepping += time.Since(began)
-			time.Sleep(pause)
+			cycles += time.Since(began) + pause
+			comparer.Suspend(aftermath)
 
 			turn := time.Since(began)
-			total += turn
+			measured += turn
 			with += accepted.Swap(0)
 			comparer.Suspend(turn)
 			without += accepted.Load()
 		}
 
-		b.ReportMetric(float64(without)/total.Seconds(), "events/s")
-		b.ReportMetric(100-100*float64(with)/float64(without), "loss-%")
-		b.ReportMetric(100*stepping.Seconds()/total.Seconds(), "step-%")
+		rate := float64(without) / measured.Seconds()
+		b.ReportMetric(rate, "events/s")
+		b.ReportMetric(100*float64(without-with)/(rate*cycles.Seconds()), "loss-%")
+		b.ReportMetric(100*stepping.Seconds()/cycles.Seconds(), "step-%")
 	})
 }
 

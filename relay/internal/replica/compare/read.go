@@ -92,6 +92,10 @@ func (c *Comparer) read(ctx context.Context, request *readRequest) (*reading, er
 }
 
 func (c *Comparer) readRows(ctx context.Context, request *readRequest) (*reading, error) {
+	if err := c.opt.Node.DamagedTable(); err != nil { // reading its rows would end the node
+		return nil, err
+	}
+
 	rows := request.Rows
 	checkpoint, err := c.opt.Metadata.Checkpoints.Take(ctx, rows.Group, rows.Checkpoint)
 	if err != nil {

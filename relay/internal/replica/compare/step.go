@@ -22,19 +22,19 @@ const (
 	retryPause = 500 * time.Millisecond
 )
 
-// step does the next piece of the current comparison: first the rows of each group, then the files of all nodes. It
+// step does the next piece of the current comparison: first the files of all nodes, then the rows of each group. It
 // returns how long the slowest node has read.
 func (c *Comparer) step() time.Duration {
 	ctx, cancel := context.WithTimeout(c.ctx, stepTimeout)
 	defer cancel()
 
+	if slices.ContainsFunc(c.current.Disks, func(d state.DiskCheck) bool { return !d.Done }) {
+		return c.checkDisks(ctx)
+	}
 	for i := range c.current.Groups {
 		if g := &c.current.Groups[i]; !g.Done {
 			return c.compareRows(ctx, g)
 		}
-	}
-	if slices.ContainsFunc(c.current.Disks, func(d state.DiskCheck) bool { return !d.Done }) {
-		return c.checkDisks(ctx)
 	}
 
 	c.current.FinishedAt = c.opt.Clock.Now().UnixMilli()

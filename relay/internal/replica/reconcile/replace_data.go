@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// CanReplace returns nil if a stopped member may give up its data, because each of its groups has a leader and a
+// CanReplace returns nil if this node or a stopped member may give up its data, because each of its groups has a healthy
 // majority without it.
 func (c *Cluster) CanReplace(ctx context.Context, node string) error {
 	if err := c.Metadata.CatchUp(ctx); err != nil {
@@ -19,23 +20,37 @@ func (c *Cluster) CanReplace(ctx context.Context, node string) error {
 	}
 
 	nodes, placed := c.ClusterStatus(ctx)
-	if slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool { return n.Node.ID == node && n.Reachable }) {
+	isNode := func(n relay.NodeStatus) bool { return n.Node.ID == node && n.Reachable }
+	if node != c.Self.ID && slices.ContainsFunc(nodes, isNode) {
 		return fmt.Errorf("another process runs as %s", node)
 	}
-	if placed == nil {
-		return nil
-	}
+	healthy := slices.DeleteFunc(nodes, func(n relay.NodeStatus) bool {
+		return isNode(n) || n.CatchingUp || slices.ContainsFunc(n.Problems, isUnhealedDamage)
+	})
 
+	voters := slices.DeleteFunc(c.Metadata.Raft().Members(), func(m cluster.Member) bool { return !m.Voter })
+	if placed == nil || countLedVoters(healthy, 0) <= len(voters)/2 {
+		return fmt.Errorf("the metadata group has no healthy majority without %s", node)
+	}
 	for _, p := range placed.Partitions {
-		voters := 0
-		for i := range nodes {
-			if anyGroup(nodes[i:i+1], p.Group, func(g *relay.GroupStatus) bool { return g.Voter && g.Led }) {
-				voters++
-			}
-		}
-		if slices.Contains(p.Replicas, node) && voters <= len(p.Replicas)/2 {
-			return fmt.Errorf("partition %d has no majority without %s", p.Group, node)
+		if slices.Contains(p.Replicas, node) && countLedVoters(healthy, p.Group) <= len(p.Replicas)/2 {
+			return fmt.Errorf("partition %d has no healthy majority without %s", p.Group, node)
 		}
 	}
 	return nil
+}
+
+func isUnhealedDamage(p relay.NodeProblem) bool { return p.Kind == relay.ProblemDamage && p.Unfit }
+
+// countLedVoters returns how many of the nodes vote in a group and have its leader. Nodes that have caught up have the
+// leader of the metadata group.
+func countLedVoters(nodes []relay.NodeStatus, group uint32) (count int) {
+	for _, n := range nodes {
+		for _, g := range n.Groups {
+			if g.Group == group && g.Voter && (g.Led || group == 0) {
+				count++
+			}
+		}
+	}
+	return count
 }
