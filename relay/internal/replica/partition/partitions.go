@@ -232,9 +232,8 @@ func (p *Partitions) LatestEvent() (latest int64, err error) {
 }
 
 // KeptSince returns the time, in unix ms, before which events are past their retention. Pauses do not count towards it.
-// ok is false while nothing may be deleted by age, because the time or the retention of a node is not known.
+// ok is false while nothing may be deleted by age, because the time is not known.
 func (p *Partitions) KeptSince() (at int64, ok bool) {
 	now, ok := p.opt.Clock.Expiry()
-	retention, complete := p.longestRetention()
-	return p.meta.Pauses().Back(now, retention).UnixMilli(), ok && complete
+	return p.meta.Pauses().Back(now, p.Retention()).UnixMilli(), ok
 }

@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -11,17 +12,19 @@ import (
 )
 
 // A leader deletes on all replicas, so it must respect the limits of all nodes. Each node records its own limits in the
-// metadata group, where they also count while the node is down.
+// metadata group, where they also count while the node is down. Nothing waits for a missing record, because a
+// node of an older release may stay for any time.
 
 // recordEvery is how often a node compares its limits with its record.
 const recordEvery = 2 * time.Second
 
 // ownLimits returns what this node would keep by its own settings.
 func (k *Keeper) ownLimits() relay.NodeRetention {
-	if k.RetentionBytes == nil {
-		return k.Partitions.OwnRetention(math.MaxInt64)
+	limit := int64(math.MaxInt64)
+	if k.RetentionBytes != nil {
+		limit = k.RetentionBytes()
 	}
-	return k.Partitions.OwnRetention(k.RetentionBytes())
+	return k.Partitions.OwnRetention(limit, k.Node.DiskUsage())
 }
 
 // keepLimitsRecorded keeps the record of this node's limits up to date, until the node stops.
@@ -57,21 +60,20 @@ func (k *Keeper) recordLimits(ctx context.Context) error {
 	return err
 }
 
-// sameLimits ignores differences in size of up to 0.1 %, because the size of a file system such as ZFS varies.
+// sameLimits ignores 0.1 % of the limit, because the size of a file system such as ZFS varies. It ignores 2 % of the
+// capacity, which changes with the other data on the disk.
 func sameLimits(a, b relay.NodeRetention) bool {
-	near := func(x, y int64) bool { return max(x, y)-min(x, y) <= max(x, y)/1000 }
-	return a.AgeMS == b.AgeMS && near(a.Bytes, b.Bytes) && near(a.Capacity, b.Capacity)
+	near := func(x, y, permille int64) bool { return max(x, y)-min(x, y) <= max(x, y)/1000*permille }
+	return a.AgeMS == b.AgeMS && near(a.Bytes, b.Bytes, 1) && near(a.Capacity, b.Capacity, 20)
 }
 
 // sizeLimit returns the disk usage above which the leader of a partition deletes early. This is the largest limit of
-// all nodes, but at most what a majority of the replicas can hold, because the partition stops without them. It is
-// never below the leader's own limit. A node without a record counts as having no limit, and a disk like the leader's.
+// all nodes, as far as every replica can hold it. It is never below what a majority of the replicas would keep. A node
+// without a record counts like the leader.
 func sizeLimit(own relay.NodeRetention, others map[string]*relay.NodeRetention, replicas []string) int64 {
 	largest := own.Bytes
 	for _, r := range others {
-		if r == nil {
-			largest = math.MaxInt64
-		} else {
+		if r != nil {
 			largest = max(largest, r.Bytes)
 		}
 	}
@@ -79,15 +81,15 @@ func sizeLimit(own relay.NodeRetention, others map[string]*relay.NodeRetention, 
 		return largest
 	}
 
-	capacities := make([]int64, len(replicas))
+	allHold := largest
+	limits := make([]int64, len(replicas))
 	for i, node := range replicas {
-		capacities[i] = own.Capacity
-		if r := others[node]; r != nil {
-			capacities[i] = r.Capacity
-		}
+		r := cmp.Or(others[node], &own)
+		allHold = min(allHold, r.Capacity)
+		limits[i] = r.Bytes
 	}
-	slices.Sort(capacities)
-	majorityHolds := capacities[(len(capacities)-1)/2]
+	slices.Sort(limits)
+	majorityKeeps := limits[(len(limits)-1)/2]
 
-	return max(own.Bytes, min(largest, majorityHolds))
+	return max(majorityKeeps, allHold)
 }

@@ -71,7 +71,7 @@ func TestLargestRetentionCounts(t *testing.T) {
 	})
 }
 
-func TestNothingExpiresWhileARetentionIsUnknown(t *testing.T) {
+func TestEventsExpireWhileANodeIsOlder(t *testing.T) {
 	oneOlderNode := func(opt *replica.Options) {
 		if opt.Self.ID == replicatest.NodeNames[2] {
 			opt.Self.CommandFormat = state.Format8
@@ -81,8 +81,21 @@ func TestNothingExpiresWhileARetentionIsUnknown(t *testing.T) {
 		n := r.Nodes[replicatest.NodeNames[0]]
 		publishAndAge(r, n)
 
-		if deleted := deletedAfterRound(r, n); deleted > 0 {
-			r.Errorf("%d events were deleted that the older node may keep", deleted)
+		if deleted := deletedAfterRound(r, n); deleted != eventCount {
+			r.Errorf("%d of %d events were deleted", deleted, eventCount)
+		}
+	})
+}
+
+func TestCapacityExcludesOtherDataOnTheDisk(t *testing.T) {
+	const gb = 1_000_000_000
+	sharedDisk := func(opt *replica.Options) {
+		opt.FreeDisk = func() (free, total uint64, err error) { return 30 * gb, 100 * gb, nil }
+	}
+	replicatest.WithOptions(t, sharedDisk, func(r *replicatest.Cluster) {
+		own := r.Nodes[replicatest.NodeNames[0]].Service.Partitions.OwnRetention(5*gb, 4*gb)
+		if own.Capacity != 19*gb {
+			r.Errorf("the capacity is %d, want the 4 GB in use and 15 of the 30 free ones", own.Capacity)
 		}
 	})
 }
@@ -101,8 +114,10 @@ func TestSizeLimit(t *testing.T) {
 		{"lowered on all nodes", lowered, lowered, lowered, 5},
 		{"one small disk", smallDisk, usual, usual, 60},
 		{"a majority of small disks", smallDisk, smallDisk, usual, 8},
-		{"the only large disk", usual, smallDisk, smallDisk, 60},
-		{"an older node", lowered, lowered, nil, 80},
+		{"the only large disk", usual, smallDisk, smallDisk, 8},
+		{"a small disk that holds what most nodes keep", usual, lowered, smallDisk, 8},
+		{"an older node", lowered, lowered, nil, 5},
+		{"no records", usual, nil, nil, 60},
 	} {
 		others := map[string]*relay.NodeRetention{"b": c.b, "c": c.c}
 		if got := retention.SizeLimit(*c.own, others, []string{"a", "b", "c"}); got != c.want {
