@@ -26,7 +26,7 @@ type Config struct {
 	PublicURL         string `group:"Node and API" name:"public-url" placeholder:"URL" help:"Address under which people reach the admin UI and the customer portal, such as https://webhooks.example.com or https://example.com/hooks. Links in messages and to the portal begin with it. Must be the same on every node."`
 	NodeID            string `group:"Node and API" help:"Name of this node. Default: the name stored in the data directory, else the one in --cluster-cert, else node-1, or with --join a name made from the address."`
 	AdminKeyFile      string `group:"Node and API" type:"path" help:"File with the admin key (16 bytes or more). Without a key, the API is open to every user of this machine."`
-	LostSecretKey     string `group:"Node and API" placeholder:"ID" help:"Id of a key of secret.key of which no copy is left. The node starts without it, and the webhooks that need it fail."`
+	LostSecretKey     string `group:"Node and API" placeholder:"ID" help:"Id of a key of secret.key of which no copy is left. The node starts without it, and deliveries that need it wait."`
 	TLSCert           string `group:"Node and API" name:"tls-cert" type:"path" help:"TLS certificate (PEM) of the API."`
 	TLSKey            string `group:"Node and API" name:"tls-key" type:"path" help:"Private key (PEM) of --tls-cert."`
 	MaxStreams        int    `group:"Node and API" default:"4096" help:"Maximum open event streams (GET /api/events/stream)."`

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
@@ -32,15 +33,11 @@ func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.W
 		s.backingUp.Store(false)
 		return nil, nil, err
 	}
-	available := s.opt.Keyring.IDs()
-	keys, unreadable, err := state.NeededKeys(exports[0].State, available)
+	keys, unreadable, err := s.backupKeys(exports[0].State)
 	if err != nil {
 		closeExports(exports)
 		s.backingUp.Store(false)
 		return nil, nil, err
-	}
-	if len(keys) == 0 {
-		keys = available[:1]
 	}
 
 	h = &backup.Header{
@@ -78,6 +75,26 @@ func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.W
 		}
 		return nil
 	}, nil
+}
+
+// backupKeys returns the ids of the keys that a restore requires, at least one, and the webhooks that need others. Keys
+// that only this node has are not required, because the copy of secret.key may be from any node.
+func (s *Service) backupKeys(of state.Reader) ([]string, []state.UnreadableWebhook, error) {
+	recorded, err := state.LoadSecretKeys(of)
+	if err != nil {
+		return nil, nil, err
+	}
+	available := s.opt.Keyring.IDs()
+	current := available[0]
+	if slices.Contains(recorded.IDs, current) {
+		available = recorded.IDs
+	}
+
+	keys, unreadable, err := state.NeededKeys(of, available)
+	if len(keys) == 0 {
+		keys = []string{current}
+	}
+	return keys, unreadable, err
 }
 
 // maxUnreadable is how many unreadable webhooks a backup or a restore names.

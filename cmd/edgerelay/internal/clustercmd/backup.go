@@ -81,9 +81,7 @@ func (c *clusterBackupCmd) Run(ctx context.Context, s *cli.Session) error {
 	}
 
 	warnUnreadable(s.Err, h.Unreadable)
-	if h.Unreadable.Count > 0 {
-		fmt.Fprintln(s.Err, "The backup can be restored, but the cluster doesn't record it as a good one.")
-	} else if c.Out != "-" { // the reader of a pipe may still fail to store the backup
+	if c.Out != "-" { // the reader of a pipe may still fail to store the backup
 		if _, err := s.ConfirmBackup(ctx, time.Unix(h.Time, 0)); err != nil {
 			fmt.Fprintf(s.Err, "warning: the backup is complete, but the cluster has not recorded it, "+
 				"which is normal while a node runs an older version: %v\n", err)
@@ -128,17 +126,15 @@ func (c *clusterBackupCmd) verify(s *cli.Session) error {
 // verifyKeys returns an error if a restore would refuse --secret-key, and warns of keys that may be missing.
 func (c *clusterBackupCmd) verifyKeys(warn io.Writer, h *backup.Header) error {
 	if c.SecretKey == "" {
-		if !h.KeysChecked && len(h.OtherKeyIDs) > 0 {
-			fmt.Fprintln(warn, "warning: the backup needs several keys; add --secret-key to check that you have them")
+		if !h.KeysChecked {
+			fmt.Fprintln(warn, "warning: a backup of an older version may need keys that its cluster lacked; "+
+				"add --secret-key to check that your copy restores it")
 		}
 		return nil
 	}
 
 	_, missing, err := readSecretFor(h, c.SecretKey, nil)
-	if len(missing) > 0 {
-		fmt.Fprintf(warn, "warning: --secret-key lacks the key %s; a restore names the webhooks that need it\n",
-			strings.Join(missing, ", "))
-	}
+	warnMissingKeys(warn, missing)
 	return err
 }
 
@@ -174,7 +170,7 @@ type clusterRestoreCmd struct {
 	NodeID    string `default:"node-1" help:"Name of the new node."`
 	Deliver   bool   `help:"Start deliveries immediately. By default they are paused, because the old cluster may still deliver the same events."`
 
-	LostSecretKey []string `placeholder:"ID" help:"Restore without this key. The webhooks that need it fail."`
+	LostSecretKey []string `placeholder:"ID" help:"Restore without this key. Deliveries that need it wait."`
 }
 
 // markerPath returns the path of the file that records which backup was restored to the data directory.
@@ -247,6 +243,7 @@ Start the node with this command and the flags of the old cluster. Include --adm
 			return fmt.Errorf("the restore is complete, but the secrets of its webhooks were not checked: %w", err)
 		}
 	}
+	warnMissingKeys(t.Err, missing)
 	warnUnreadable(t.Err, unreadable)
 	return nil
 }

@@ -53,13 +53,21 @@ func readSecretFor(h *backup.Header, path string, lost []string) (content []byte
 	return content, missing, nil
 }
 
+// warnMissingKeys names the keys of a backup that the copy of secret.key lacks, if there are any.
+func warnMissingKeys(to io.Writer, missing []string) {
+	if len(missing) > 0 {
+		fmt.Fprintf(to, "warning: --secret-key lacks the key %s, which webhooks in the backup need. If the copy is "+
+			"from before a rotation, restore with a newer one, to an empty directory\n", strings.Join(missing, ", "))
+	}
+}
+
 // warnUnreadable names the webhooks whose secrets can't be decrypted, if there are any.
 func warnUnreadable(to io.Writer, u backup.Unreadable) {
 	if u.Count == 0 {
 		return
 	}
 
-	fmt.Fprintln(to, "warning: these webhooks need a key that secret.key lacks, so their deliveries fail:")
+	fmt.Fprintln(to, "warning: these webhooks need a key that secret.key lacks, so their deliveries wait:")
 	for _, w := range u.Webhooks {
 		line := fmt.Sprintf("    webhook %s of tenant %s (key %s)", w.ID, w.Tenant, w.KeyID)
 		fmt.Fprintln(to, cli.StripControl(line))
@@ -67,6 +75,6 @@ func warnUnreadable(to io.Writer, u backup.Unreadable) {
 	if more := u.Count - len(u.Webhooks); more > 0 {
 		fmt.Fprintf(to, "    and %d more\n", more)
 	}
-	fmt.Fprintln(to, "Nothing else is affected. Delete them and create them again, "+
-		"or see /docs/backups#unreadable-webhooks")
+	fmt.Fprintln(to, "Nothing else is affected. Set their secrets again, or add the key: "+
+		"see /docs/backups#unreadable-webhooks")
 }

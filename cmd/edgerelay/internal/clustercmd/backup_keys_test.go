@@ -5,8 +5,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/backup"
@@ -70,13 +72,19 @@ func TestUnreadableWebhookIsNamedAndBlocksNothing(t *testing.T) {
 		cluster("rotate-secret-key").Want(t, 1, "incomplete", bad.ID)
 
 		// The last complete backup stays, and needs the lost key.
-		cluster("backup", "--dir", backups, "--keep", "1").Want(t, 0, bad.ID, "doesn't record it as a good one")
+		cluster("backup", "--dir", backups, "--keep", "1").Want(t, 0, bad.ID)
 		cluster("backup", "--verify", complete[0], "--secret-key", key).Want(t, 1, "--lost-secret-key "+lost[0])
 		_, result := restore(complete[0], key, "--lost-secret-key", lost[0])
 		result.Want(t, 0, bad.ID)
 
 		file := filepath.Join(t.TempDir(), "shop.backup")
+		lastBackup := regexp.MustCompile(`\nedgerelay_last_backup_timestamp_seconds .*`)
+		before := lastBackup.FindString(n.Metrics(t))
+		time.Sleep(time.Second)
 		cluster("backup", "--out", file).Want(t, 0)
+		servertest.Eventually(t, "the backup counts", func() bool {
+			return lastBackup.FindString(n.Metrics(t)) != before
+		})
 		cluster("backup", "--verify", file, "--secret-key", key).Want(t, 0, bad.ID)
 		dir, result := restore(file, key)
 		result.Want(t, 0, bad.ID+" of tenant default")
@@ -90,7 +98,14 @@ func TestUnreadableWebhookIsNamedAndBlocksNothing(t *testing.T) {
 			h.Unreadable = backup.Unreadable{}
 		})
 		_, result = restore(file, key)
-		result.Want(t, 0, bad.ID)
+		result.Want(t, 0, bad.ID, "restore with a newer one")
+
+		changeHeader(t, file, func(h *backup.Header) { // all its webhooks have a foreign key
+			h.KeyID = lost[0]
+			h.OtherKeyIDs = nil
+		})
+		cluster("backup", "--verify", file).Want(t, 0, "add --secret-key")
+		cluster("backup", "--verify", file, "--secret-key", key).Want(t, 1, "--lost-secret-key "+lost[0])
 
 		changeHeader(t, file, func(h *backup.Header) { h.Format++ })
 		cluster("backup", "--verify", file).Want(t, 1, "which is newer")

@@ -17,16 +17,17 @@ func (g *Guard) inferKeys(own []string) ([]string, error) {
 		return nil, err
 	}
 
-	known, unknown := g.askKeys(own)
-	outvoted := len(known) <= len(unknown)
+	votes := g.askKeys(own)
+	outvoted := len(votes.known) <= len(votes.unknown)
+	unanimous := len(votes.known) > 1 && len(votes.unknown) == 0
 	switch {
 	case stored.total == 0 && !outvoted:
 		return nil, nil
-	case stored.total == 0 && len(known) == len(unknown):
-		return []string{unknown[0], own[0]}, nil // no node has both, so all wait for another vote
+	case stored.total == 0 && len(votes.known) == len(votes.unknown):
+		return []string{votes.unknown[0], own[0]}, nil // no node has both, so all wait for another vote
 	case stored.total == 0:
-		return unknown[:1], nil
-	case len(known) > 1 && len(unknown) == 0:
+		return votes.unknown[:1], nil
+	case unanimous && (stored.readable > 0 || votes.serving):
 		return nil, nil // the nodes agree, so an earlier release has stored these webhooks with a wrong key
 	}
 	return []string{stored.oldestKey}, nil
@@ -63,33 +64,43 @@ func (g *Guard) readWebhookKeys(own []string) (k webhookKeys, err error) {
 	return k, err
 }
 
-// askKeys returns the id of the key that encrypts, for this node and each one that answers. known are those among own.
-// It uses a rotation that ends at once, because older releases answer that too.
-func (g *Guard) askKeys(own []string) (known, unknown []string) {
+// keyVotes has the id of the key that encrypts, for this node and each one that has answered.
+type keyVotes struct {
+	known, unknown []string // by whether this node has the key
+	serving        bool     // another node serves with a known key
+	silent         []string // the nodes that have not answered
+}
+
+// askKeys asks all members for their keys. It uses a rotation that ends at once, which older releases answer too.
+func (g *Guard) askKeys(own []string) keyVotes {
 	ctx, cancel := context.WithTimeout(g.closing, askTimeout)
 	defer cancel()
 
 	others := g.others()
-	answers := make([]string, len(others))
+	answers := make([]response, len(others))
 	var wg sync.WaitGroup
 	for i, node := range others {
 		wg.Go(func() {
 			if resp, err := g.call(ctx, node, request{Rotation: rand.Text(), Reserve: true, End: true}); err == nil {
-				answers[i] = resp.Keys.KeyID
+				answers[i] = *resp
 			}
 		})
 	}
 	wg.Wait()
 
-	known = []string{own[0]}
-	for _, id := range answers {
-		if slices.Contains(own, id) {
-			known = append(known, id)
-		} else if id != "" {
-			unknown = append(unknown, id)
+	votes := keyVotes{known: []string{own[0]}}
+	for i, answer := range answers {
+		switch id := answer.Keys.KeyID; {
+		case id == "":
+			votes.silent = append(votes.silent, others[i])
+		case slices.Contains(own, id):
+			votes.known = append(votes.known, id)
+			votes.serving = votes.serving || !answer.NoLease
+		default:
+			votes.unknown = append(votes.unknown, id)
 		}
 	}
-	return known, unknown
+	return votes
 }
 
 // recordFirst records the keys of this node as those of the cluster, if most nodes and the webhooks agree.
@@ -99,7 +110,7 @@ func (g *Guard) recordFirst(ctx context.Context, own []string) error {
 		return err
 	}
 
-	known, _ := g.askKeys(own)
+	known := g.askKeys(own).known
 	if 2*len(known) <= len(g.nodes()) {
 		return nil
 	}

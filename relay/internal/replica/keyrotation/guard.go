@@ -68,7 +68,7 @@ func (g *Guard) Problems() []relay.NodeProblem {
 	}
 	return []relay.NodeProblem{{
 		Kind:    relay.ProblemSecretKey,
-		Message: fmt.Sprintf("some webhooks (%d) fail, because they need a key that secret.key lacks", count),
+		Message: fmt.Sprintf("some webhooks (%d) need a key that secret.key lacks, so their deliveries wait", count),
 		Advice:  "the log of the node names them; " + unreadableAdvice,
 	}}
 }
@@ -144,9 +144,9 @@ func (g *Guard) repair(own []string, wanted state.SecretKeys) bool {
 	}
 
 	missing := wanted.IDs[max(0, firstMissing(own, wanted.IDs))]
-	_, usedByOthers := g.askKeys(own)
-	mayBeLost := !slices.Contains(usedByOthers, missing)
-	if mayBeLost && missing == g.file.LostKey {
+	votes := g.askKeys(own)
+	mayBeLost := !slices.Contains(votes.unknown, missing)
+	if mayBeLost && len(votes.silent) == 0 && missing == g.file.LostKey {
 		g.Logger.Warn("continuing without the lost secret key", "lost", missing, "key", own[0])
 		g.givenUp.Store(&wanted)
 		return true
@@ -161,6 +161,9 @@ func (g *Guard) repair(own []string, wanted state.SecretKeys) bool {
 	}
 	if mayBeLost {
 		problem.Advice += ". If no copy is left, --lost-secret-key " + missing + " gives up the secrets of webhooks"
+		if len(votes.silent) > 0 {
+			problem.Advice += ", but only after these nodes have answered: " + strings.Join(votes.silent, ", ")
+		}
 	}
 
 	reported := g.wrong.Swap(problem) != nil
@@ -202,8 +205,18 @@ func (g *Guard) fetch(wanted []string) error {
 	return failure
 }
 
-// install replaces wrong keys, first on disk.
+// install replaces wrong keys, first on disk. Those that stored webhooks need stay, but only to decrypt.
 func (g *Guard) install(fetched keys, from string) error {
+	needed, _, err := state.NeededKeys(g.Metadata.View(), g.Keyring.IDs())
+	if err != nil {
+		return err
+	}
+	for _, key := range g.Keyring.Keys() {
+		if slices.Contains(needed, access.KeyID(key)) {
+			fetched = distinct(fetched, keys{key})
+		}
+	}
+
 	kept, err := g.file.KeepCopy()
 	if err != nil {
 		return fmt.Errorf("keep a copy of secret.key: %w", err)

@@ -1,13 +1,16 @@
 package keyrotation_test
 
 import (
+	"context"
 	"crypto/rand"
+	"io"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -81,6 +84,89 @@ func TestNodeThatCannotGetTheKeysStaysOut(t *testing.T) {
 			})
 		})
 	}
+}
+
+// restartWithForeignKey stops all nodes, and starts the given ones with the key of another cluster.
+func restartWithForeignKey(r *replicatest.Cluster, names ...string) {
+	for _, name := range replicatest.NodeNames {
+		r.Nodes[name].Stop(r)
+		r.Nodes[name].SecretFile = replicatest.SecretFileWith(foreignKey)
+	}
+	for _, name := range names {
+		r.Restart(name)
+	}
+}
+
+func wantNotServing(r *replicatest.Cluster, names ...string) {
+	r.Helper()
+	time.Sleep(15 * time.Second)
+
+	for _, name := range names {
+		n := r.Nodes[name]
+		if p := keyProblem(n); p == nil || !p.Unfit || n.Service.Metadata.CheckLease() == nil {
+			r.Fatalf("%s serves or doesn't report its key: %+v", name, p)
+		}
+	}
+}
+
+func TestNodesWithTheSameWrongKeyStayOut(t *testing.T) {
+	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
+		seal(r, r.Nodes["n1"], "w")
+		restartWithForeignKey(r, "n1", "n2", "n3")
+		wantNotServing(r, "n1", "n2", "n3")
+	})
+}
+
+func TestKeyIsGivenUpOnlyWhenAllMembersAnswer(t *testing.T) {
+	var lost string
+	giveUp := func(opt *replica.Options) { opt.KeyFile.LostKey = lost }
+	replicatest.WithOptions(t, giveUp, func(r *replicatest.Cluster) {
+		waitRecorded(r)
+		lost = r.Nodes["n1"].SecretFile.Keyring.ID()
+		restartWithForeignKey(r, "n1", "n2")
+		wantNotServing(r, "n1", "n2")
+
+		r.Restart("n3")
+		r.Ready()
+	})
+}
+
+func TestReplacedKeyStaysIfAWebhookNeedsIt(t *testing.T) {
+	format := state.Format8
+	var right []byte
+	fetching := func(opt *replica.Options) {
+		opt.Self.CommandFormat = format
+		opt.KeyFile.Fetch = func(context.Context, string) ([]byte, error) { return right, nil }
+		opt.KeyFile.KeepCopy = func() (string, error) { return "copy", nil }
+	}
+	replicatest.WithOptions(t, fetching, func(r *replicatest.Cluster) {
+		right = access.JoinKeys(r.Nodes["n1"].SecretFile.Keyring.Keys())
+		seal(r, r.Nodes["n1"], "first")
+		if err := putForeign(r); err != nil {
+			r.Fatal(err)
+		}
+		format = state.Format
+		(&masked{Cluster: r}).restart(replicatest.NodeNames...)
+		waitRecorded(r)
+
+		n := r.Nodes["n3"]
+		n.Stop(r)
+		n.SecretFile = replicatest.SecretFileWith(foreignKey)
+		r.Restart("n3")
+		r.Ready()
+		if ids := n.SecretFile.Keyring.IDs(); len(ids) != 2 || ids[1] != access.KeyID(foreignKey) {
+			r.Fatalf("the node has the keys %v", ids)
+		}
+
+		time.Sleep(3 * time.Second) // the leaders return
+		h, write, err := n.Service.Backup(r.Context())
+		if err != nil {
+			r.Fatal(err)
+		}
+		if err := write(io.Discard); err != nil || len(h.OtherKeyIDs) > 0 {
+			r.Errorf("the secret.key of another node can't restore the backup: %+v, %v", h, err)
+		}
+	})
 }
 
 func TestWebhookOfAnUnknownKeyIsRefused(t *testing.T) {

@@ -179,15 +179,22 @@ func restartAllWith(r *replicatest.Cluster, key [access.KeySize]byte) {
 }
 
 // What a wrong key encrypts would be lost when the operator brings back the right one. Nodes start with
-// a wrong key only if all have the same one, and no keys are recorded yet.
+// a wrong key only if the others already serve with it, as those of an older release do.
 func TestWrongKeyEncryptsNothing(t *testing.T) {
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		m := putMasked(r)
-		right := r.Nodes["n1"].SecretFile
-		restartAllWith(r, foreignKey)
+		right := r.Nodes["n1"].SecretFile.Keyring.Keys()[0]
+		for _, n := range r.Nodes {
+			if err := n.SecretFile.Keyring.Replace(foreignKey); err != nil {
+				r.Fatal(err)
+			}
+			n.SecretFile = replicatest.SecretFileWith(foreignKey)
+		}
+		m.restart(replicatest.NodeNames...)
+
 		m.change("n2", func(w *relay.Webhook) { w.Paused = true })
 		r.WaitFor("the key is reported", func() bool { return r.Nodes[r.MetaLeader()].Log.Times("restore the secret.key") > 0 })
-		restartAllWith(r, right.Keyring.Keys()[0])
+		restartAllWith(r, right)
 		m.waitPurged()
 		m.checkWhole()
 	})

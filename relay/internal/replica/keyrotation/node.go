@@ -31,6 +31,8 @@ type request struct {
 type response struct {
 	Keys   relay.Sealed `json:"keys"`
 	Recent bool         `json:"recent"` // requests in progress may have encrypted with any of them
+	// NoLease means that the node doesn't serve, so its keys may be unchecked. Older releases never set it.
+	NoLease bool `json:"no_lease,omitempty"`
 }
 
 // Serve starts to answer the other nodes.
@@ -72,7 +74,11 @@ func (r *Rotator) handle(ctx context.Context, body []byte) ([]byte, error) {
 		}
 	}
 	sealed, err := r.Keyring.SealKeys(rand.Reader, r.Keyring.Keys())
-	return peer.JSON(response{sealed, now.Before(r.replacedAt.Add(requestTime))}, err)
+	return peer.JSON(response{
+		Keys:    sealed,
+		Recent:  now.Before(r.replacedAt.Add(requestTime)),
+		NoLease: r.Metadata.CheckLease() != nil,
+	}, err)
 }
 
 // replace replaces the keys of this node, first on disk.

@@ -11,7 +11,7 @@ import (
 // watchPause is the time between two steps of Watch that have work left, because a step reads all webhooks.
 const watchPause = 5 * time.Second
 
-const unreadableAdvice = "delete these webhooks and create them again, or see /docs/backups#unreadable-webhooks"
+const unreadableAdvice = "set their secrets again, or add the key: see /docs/backups#unreadable-webhooks"
 
 // Watch records the keys of a cluster that has no record yet, and reports webhooks that can't be decrypted. It runs
 // until the node stops.
@@ -74,7 +74,7 @@ func (g *Guard) countUnreadable() {
 		return
 	}
 	for _, w := range found[:min(len(found), maxLogged)] {
-		g.Logger.Error("a webhook needs a key that secret.key lacks: its deliveries fail",
+		g.Logger.Error("a webhook needs a key that secret.key lacks: its deliveries wait",
 			"tenant", w.Tenant, "webhook", w.ID, "key", w.KeyID, "advice", unreadableAdvice)
 	}
 }
