@@ -103,7 +103,7 @@ func (l *Leaders) successor(p *partition.Partition, nodes statuses) string {
 		return l.findSuccessor(p.Raft(), replicas, nodes, isReady)
 	}
 
-	to := l.findSuccessor(p.Raft(), replicas[:1], nodes, mayLead)
+	to := l.findSuccessor(p.Raft(), replicas[:1], nodes, shouldLead)
 	if to == "" && (l.status.stopping.Load() || l.Metadata.CheckLease() != nil || l.isSetAside(nodes)) {
 		to = l.findSuccessor(p.Raft(), replicas, nodes, mayLead)
 	}
@@ -113,6 +113,8 @@ func (l *Leaders) successor(p *partition.Partition, nodes statuses) string {
 func isReady(n *relay.NodeStatus) bool { return n.Ready }
 
 func mayLead(n *relay.NodeStatus) bool { return n.Ready && !n.SetAside }
+
+func shouldLead(n *relay.NodeStatus) bool { return n.Ready && !isAvoided(n) }
 
 // bestSuccessor returns the member that should lead a group if this node can't, or "" if no member may.
 func (h *host) bestSuccessor(g *cluster.Group, nodes statuses) string {

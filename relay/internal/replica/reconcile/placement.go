@@ -73,7 +73,7 @@ func replicaLists(partitions []relay.PartitionPlacement) [][]string {
 // Transfer makes a node the preferred leader of a partition, and returns once it leads.
 func (c *Cluster) Transfer(ctx context.Context, group uint32, to string) error {
 	nodes, _ := c.ClusterStatus(ctx)
-	if n := statusIn(nodes, to); n.SetAside {
+	if n := statusIn(nodes, to); isAvoided(n) {
 		return setAsideError(n)
 	}
 

@@ -186,7 +186,7 @@ func (c *Cluster) placementNodes(nodes []relay.NodeStatus) (all []placement.Node
 			Zone:     n.Node.Zone,
 			Healthy:  n.Reachable && n.Ready,
 			LowDisk:  n.LowDisk,
-			SetAside: n.SetAside,
+			SetAside: isAvoided(&n),
 			Leaving:  n.Node.Leaving,
 		})
 	}

@@ -207,7 +207,7 @@ func waitsForShare(nodes []relay.NodeStatus, placed *relay.Placement) bool {
 	})
 	first := placed.Partitions[placed.ClosedCount()].Group
 	return moving && slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool {
-		return !n.SetAside &&
+		return !isAvoided(&n) &&
 			!slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group >= first && g.Leader })
 	})
 }

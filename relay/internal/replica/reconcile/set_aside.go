@@ -45,7 +45,7 @@ func unfitnessOf(n *relay.NodeStatus) unfitness {
 
 // setAside decides which nodes may not lead, and sets their SetAside. These are the most unfit nodes, up to a minority
 // of the cluster. Refusing nodes count towards that limit but are not bound by it, because the last node with free
-// space must be able to take over.
+// space must be able to take over. Unfit nodes that are not ready don't count, because they take over nothing anyway.
 func setAside(nodes []relay.NodeStatus) {
 	var unfit []*relay.NodeStatus
 	for i := range nodes {
@@ -57,15 +57,26 @@ func setAside(nodes []relay.NodeStatus) {
 		return cmp.Or(cmp.Compare(unfitnessOf(b), unfitnessOf(a)), cmp.Compare(a.Node.ID, b.Node.ID))
 	})
 
-	minority := (len(nodes) - 1) / 2
-	for rank, n := range unfit {
-		n.SetAside = rank < minority || unfitnessOf(n) == refusing
+	room := (len(nodes) - 1) / 2
+	for _, n := range unfit {
+		n.SetAside = room > 0 || !n.Ready || unfitnessOf(n) == refusing
+		if n.Ready {
+			room--
+		}
+
 		for i, p := range n.Problems {
 			if p.Unfit && !n.SetAside && len(nodes) > 1 {
 				n.Problems[i].Message += "; the node may still lead, because only a minority of the nodes is set aside"
 			}
 		}
 	}
+}
+
+// isAvoided reports whether a node gets no partitions from nodes that can keep them. That includes a drained node that
+// is not set aside, because its operator may stop it at any time.
+func isAvoided(n *relay.NodeStatus) bool {
+	isDrain := func(p relay.NodeProblem) bool { return p.Kind == relay.ProblemDrained }
+	return n.SetAside || slices.ContainsFunc(n.Problems, isDrain)
 }
 
 // statusIn returns the status of a node. An unknown node is not reachable.

@@ -33,6 +33,7 @@ func TestTheMostUnfitMinorityIsSetAside(t *testing.T) {
 	} {
 		for j := range c.nodes {
 			c.nodes[j].Node.ID = strconv.Itoa(j + 1)
+			c.nodes[j].Ready = true
 		}
 		setAside(c.nodes)
 
@@ -44,6 +45,24 @@ func TestTheMostUnfitMinorityIsSetAside(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%d: the nodes %q are set aside, want %q", i, got, c.want)
+		}
+	}
+}
+
+func TestDrainBesideAnUnfitNode(t *testing.T) {
+	for _, unfitIsReady := range []bool{true, false} {
+		nodes := []relay.NodeStatus{
+			{Ready: true, Problems: []relay.NodeProblem{{Kind: relay.ProblemDrained, Unfit: true}}},
+			{Ready: unfitIsReady, Problems: []relay.NodeProblem{{Kind: relay.ProblemSecretKey, Unfit: true}}},
+			{Ready: true},
+		}
+		setAside(nodes)
+
+		if shouldLead(&nodes[0]) {
+			t.Error("the drained node gets its partitions back")
+		}
+		if nodes[0].SetAside == unfitIsReady || !nodes[1].SetAside {
+			t.Errorf("the unfit node is ready: %v; the nodes are %+v", unfitIsReady, nodes)
 		}
 	}
 }
