@@ -53,9 +53,18 @@ func PeerErrors(absent map[string]string) slog.Attr {
 const MaxCall = 2 << 20
 
 const (
-	maxCalls    = 256 // handled at the same time, per node
-	callTimeout = 30 * time.Second
+	maxCalls        = 256 // handled at the same time, per node
+	callTimeout     = 30 * time.Second
+	longCallTimeout = 5 * time.Minute
 )
+
+type longCallsKey struct{}
+
+// WithLongCalls returns a context in which a call may take five minutes. The handler must limit how many such calls it
+// serves at once, because they take the slots of all other calls.
+func WithLongCalls(ctx context.Context) context.Context {
+	return context.WithValue(ctx, longCallsKey{}, true)
+}
 
 // CallHandler answers a call from another node. ctx ends when the caller has given up or this node stops.
 type CallHandler func(ctx context.Context, from string, request []byte) ([]byte, error)
@@ -67,8 +76,8 @@ func (n *Node) Handle(method uint8, fn CallHandler) {
 	n.methods[method] = fn
 }
 
-// Call sends a request to another node and returns the answer. It waits for at most 30 s. Request and answer are at
-// most MaxCall bytes.
+// Call sends a request to another node and returns the answer. It waits for at most 30 s, except with
+// WithLongCalls. Request and answer are at most MaxCall bytes.
 func (n *Node) Call(ctx context.Context, to string, method uint8, request []byte) ([]byte, error) {
 	frame, timeout, err := callFrame(ctx, method, request)
 	if err != nil {
@@ -105,6 +114,9 @@ func callFrame(ctx context.Context, method uint8, request []byte) ([]byte, time.
 		return nil, 0, fmt.Errorf("%w: a call may have %d bytes, not %d", ErrNotSent, MaxCall, len(request))
 	}
 	timeout := callTimeout
+	if ctx.Value(longCallsKey{}) != nil {
+		timeout = longCallTimeout
+	}
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(deadline))
 	}
@@ -143,7 +155,7 @@ func (n *Node) serveCall(from mux.Peer, body []byte, answer func([]byte, error))
 	}
 	n.serving.Go(func() {
 		defer func() { <-n.callSlots }()
-		ctx, cancel := context.WithTimeout(n.ctx, min(timeout, callTimeout))
+		ctx, cancel := context.WithTimeout(n.ctx, min(timeout, longCallTimeout))
 		defer cancel()
 		got, err := fn(ctx, from.Node, f.Rest())
 		switch {

@@ -46,6 +46,8 @@ type Outcome struct {
 	// Probe marks a failed attempt that doesn't count as one of the delivery's attempts: the circuit breaker was open,
 	// a node has caused the failure, or the event was in a batch and is sent alone next.
 	Probe bool
+	// NodeFault is set with Probe if a node has caused the failure, so that it doesn't count for the receiver.
+	NodeFault bool `json:",omitempty" since:"9,gateway"`
 	// LaterInBatch is set for all events of a batch but the first, so that the request counts once for the receiver.
 	LaterInBatch bool `json:",omitempty" since:"8,gateway"`
 	// Judged is set if the rule Webhook.Success, and not the status code, decided whether the attempt succeeded.

@@ -8,6 +8,8 @@ import (
 // Drain prepares a planned stop. It waits until no attempt is in flight, or until ctx ends, and lets none start
 // afterwards. While it waits, only webhooks with slow receivers start nothing new.
 func (e *Engine) Drain(ctx context.Context) {
+	defer e.Egress.Abort()
+
 	for !e.drainRound(ctx) {
 		if ctx.Err() != nil {
 			e.setDraining(true)

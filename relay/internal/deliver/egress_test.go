@@ -184,6 +184,28 @@ func TestReceiverThatNoNodeReachesUsesUpAttempts(t *testing.T) {
 	})
 }
 
+func TestDetourHasTheWholeTimeout(t *testing.T) {
+	slow := func(req *wire.Request) *wire.Error {
+		if !req.ConnectOnly {
+			time.Sleep(40 * time.Second)
+		}
+		return nil
+	}
+	change := func(r *testCluster, o *Options) {
+		failOn(slow, "n1", "n2")(r, o)
+		failOn(refuse, "n3")(r, o)
+	}
+	withDetours(t, change, func(r *testCluster) {
+		h := r.subscribe("orders", func(h *watchedWebhook) { h.TimeoutSeconds = 60 })
+		r.publish(h, 1)
+		time.Sleep(50 * time.Second)
+
+		if s := r.engines["n3"].Stats(); s.Succeeded == 0 {
+			r.Errorf("no detour has succeeded: %+v", s)
+		}
+	})
+}
+
 // wrongKey decrypts nothing.
 type wrongKey struct{}
 

@@ -190,7 +190,7 @@ func New(opt Options) *Engine {
 	e.Egress = egress.New(egress.Options{
 		Peers:    opt.EgressPeers,
 		Registry: opt.Registry,
-		Prepare:  e.preparer.Prepare,
+		Preparer: &e.preparer,
 		Logger:   opt.Logger,
 	})
 	e.unwatch = opt.Registry.Watch(e.webhookChanged)
@@ -207,6 +207,7 @@ func (e *Engine) Close() {
 	e.workers.looking, e.workers.idle = e.workers.looking+e.workers.idle, 0
 	e.workers.work.Broadcast()
 	e.mu.Unlock()
+	e.Egress.Abort()
 	e.stopping.Wait()
 	e.Egress.Close()
 	e.chains.Close()

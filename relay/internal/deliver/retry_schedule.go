@@ -40,7 +40,7 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 	if usedUp {
 		wait = outageWait(wait)
 	}
-	due := dl.lane.d.clock.now().Add(max(wait, result.pause))
+	due := dl.lane.d.clock.now().Add(max(wait, result.pause, result.InFlightFor))
 	o.NextAt = due.Add(time.Millisecond - 1).UnixMilli() // rounded up, so that the retry is never early
 }
 
@@ -53,6 +53,7 @@ func (w *worker) retryUncounted(o *relay.Outcome, dl *delivery, result *attemptR
 
 	o.State = relay.Retrying
 	o.Probe = true
+	o.NodeFault = true
 	o.NextAt = now.Add(wait).UnixMilli()
 	w.engine.stats.retried.Add(1)
 }

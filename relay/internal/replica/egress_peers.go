@@ -2,20 +2,37 @@ package replica
 
 import (
 	"context"
+	"slices"
 
+	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // EgressPeers lets nodes reach receivers for each other. It implements egress.Peers.
 type EgressPeers struct{ Metadata *metadata.Group }
 
-// OtherNodes returns all members except this node.
-func (p EgressPeers) OtherNodes() []string { return p.Metadata.OtherNodes() }
+// OtherNodes returns the other members, except those of releases that don't answer these calls.
+func (p EgressPeers) OtherNodes() (nodes []string) {
+	others := p.Metadata.OtherNodes()
+	for _, n := range p.Metadata.Members.All() {
+		if n.CommandFormat >= state.Format9 && slices.Contains(others, n.ID) {
+			nodes = append(nodes, n.ID)
+		}
+	}
+	return nodes
+}
+
+// Majority returns how many nodes are more than half of all members.
+func (p EgressPeers) Majority() int { return len(p.Metadata.Members.All())/2 + 1 }
+
+// Paused reports whether all deliveries of the cluster are paused.
+func (p EgressPeers) Paused() bool { return p.Metadata.Pauses().Paused() }
 
 // Call sends a request to another node and returns its response.
 func (p EgressPeers) Call(ctx context.Context, node string, request []byte) ([]byte, error) {
-	return p.Metadata.Peers.Call(ctx, node, peer.MethodEgress, request)
+	return p.Metadata.Peers.Call(cluster.WithLongCalls(ctx), node, peer.MethodEgress, request)
 }
 
 // Serve passes the requests of other nodes to a handler.

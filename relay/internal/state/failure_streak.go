@@ -48,11 +48,11 @@ func loadStreaks(r Reader) (streaks map[uint32]FailureStreak, err error) {
 }
 
 // updateStreak updates the webhook's failure streak with the outcome of an attempt. An attempt that a plugin stopped
-// does not count, because it says nothing about the receiver. A batch counts once.
+// or a node failed does not count, because it says nothing about the receiver. A batch counts once.
 func (a *applier) updateStreak(stamp int64, o *relay.Outcome) {
 	s, failing := a.fsm.streaks[o.Webhook]
 	switch {
-	case o.Test || o.Attempt == 0 || o.LaterInBatch:
+	case o.Test || o.Attempt == 0 || o.LaterInBatch || o.NodeFault:
 	case o.State == relay.Succeeded && failing:
 		a.endStreak(o.Webhook)
 	case o.Error != "" && !strings.HasPrefix(o.Error, relay.PluginError) && s.Failures < MaxStreakCount:

@@ -4,6 +4,7 @@ import (
 	"math"
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -54,6 +55,27 @@ func TestFailureStreakEndsWithASuccess(t *testing.T) {
 	for _, webhook := range []uint32{3, 4} {
 		if some, err := SucceededSince(r.rows, webhook, math.MaxInt64-2*StatsBucketMS); err != nil || some {
 			t.Errorf("%d succeeded later: %v, %v", webhook, some, err)
+		}
+	}
+}
+
+func TestNodeFaultsStartNoStreakOnceAllNodesKnowThem(t *testing.T) {
+	for format, want := range map[int]int{Format8: 1, Format9: 0} {
+		r := newRig(t)
+		r.accept(r.event("a", 3))
+		o := r.outcome(1, 3, relay.Retrying, 1)
+		o.Error = "proxy: the egress proxy cannot be reached"
+		o.NodeFault = true
+
+		command, _, err := CheckPartition((&RecordOutcomes{Outcomes: []*relay.Outcome{o}}).Encode(), format)
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := codec.NewReader(command[2:])
+		r.record(0, readRecordOutcomes(&d).Outcomes...)
+
+		if got := r.p.streaks[3].Failures; got != want {
+			t.Errorf("format %d: the streak has %d failures, want %d", format, got, want)
 		}
 	}
 }

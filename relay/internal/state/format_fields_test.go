@@ -287,7 +287,7 @@ func TestAcceptedValuesAreListed(t *testing.T) {
 			t.Errorf("add it to the values tag of Key.Role, with its format: %v", err)
 		}
 	}
-	for state := relay.Replaying + 1; state > 0; state++ {
+	for state := relay.Replaying + 1; state < stateNodeFault; state++ {
 		o := sampleOutcome()
 		o.State = state
 		d := codec.NewReader((&RecordOutcomes{Outcomes: []*relay.Outcome{o}}).Encode()[2:])

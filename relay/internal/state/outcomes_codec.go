@@ -35,6 +35,9 @@ const (
 	flagBatch
 )
 
+// stateNodeFault is a flag in the byte of the state, because the byte of the flags is full.
+const stateNodeFault = 1 << 7
+
 // Encode writes the command.
 func (r *RecordOutcomes) Encode() []byte {
 	size := 38
@@ -62,7 +65,12 @@ func (r *RecordOutcomes) Encode() []byte {
 }
 
 func appendOutcome(b []byte, o *relay.Outcome) []byte {
-	b = append(b, byte(o.State),
+	state := byte(o.State)
+	if o.NodeFault {
+		state |= stateNodeFault
+	}
+
+	b = append(b, state,
 		codec.Flags(o.HadRow, o.Test, o.Details != nil, o.OrderingGroup != 0, o.Probe, o.Outage, o.Judged, o.Batch != nil))
 	b = codec.AppendUints(b, o.Sequence, uint64(o.Webhook))
 	b = binary.AppendVarint(codec.AppendBytes(b, o.EventType), o.AcceptedAt)
@@ -101,12 +109,15 @@ func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 
 // readOutcome reads o. It shares the strings that are the same as in the outcome before.
 func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
-	state, flags := relay.State(d.Byte()), d.Byte()
+	first := d.Byte()
+	flags := d.Byte()
+	state := relay.State(first &^ stateNodeFault)
 	if state > relay.Replaying {
 		d.Fail()
 	}
 	*o = relay.Outcome{
 		State:         state,
+		NodeFault:     first&stateNodeFault != 0,
 		HadRow:        flags&flagHadRow != 0,
 		Test:          flags&flagTest != 0,
 		Probe:         flags&flagProbe != 0,

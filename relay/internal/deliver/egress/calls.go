@@ -2,6 +2,7 @@ package egress
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
 // request asks another node to connect to the receiver of a webhook, or to send it a message. That node takes address
@@ -20,20 +22,22 @@ type request struct {
 	Message *sender.Message `json:"message,omitempty"` // nil: only connect
 }
 
-// response is the answer to a request. It is empty if the node has done nothing.
+// response is the answer to a request. It is empty if the node is stopping or can't load the webhook.
 type response struct {
+	Busy      bool           `json:"busy,omitempty"`
 	Tried     bool           `json:"tried,omitempty"` // to connect
 	Connected bool           `json:"connected,omitempty"`
 	Sent      *sender.Report `json:"sent,omitempty"`
 }
 
-const (
-	// A node serves 256 calls at once, which publishing needs too. So receivers may hold only some of them.
-	maxServing          = 96
-	maxServingPerTenant = 32
-	// maxDetourSeconds limits the timeout of a detour, because a call between nodes ends after 30 s.
-	maxDetourSeconds = 29
+// A node serves 256 calls at once, which publishing needs too. So receivers may hold only some of them.
+var (
+	sendLimit    = share.Limit{Total: 96, Rule: share.Half}
+	connectLimit = share.Limit{Total: 48, Rule: share.Most}
 )
+
+// answerSlack is how long after the timeout of a detour its answer counts as lost.
+const answerSlack = 2 * time.Second
 
 func (r *Router) call(ctx context.Context, node string, req request, body []byte) (resp response, err error) {
 	head, err := json.Marshal(req)
@@ -49,24 +53,11 @@ func (r *Router) call(ctx context.Context, node string, req request, body []byte
 	return resp, err
 }
 
-// askToConnect returns the verdict by one other node, for the case that this node can't connect.
-func (r *Router) askToConnect(ctx context.Context, node string, w *relay.Webhook) verdict {
-	resp, err := r.call(ctx, node, request{Webhook: w.Ordinal, Version: w.Version}, nil)
-	switch {
-	case err != nil:
-		return down
-	case !resp.Tried:
-		return unknown
-	case resp.Connected:
-		return missed
-	}
-	return down
-}
-
-// sendVia lets another node make an attempt.
-func (r *Router) sendVia(node string, w *sender.Webhook, m sender.Message, b *sender.Buffers) Result {
-	timeout := min(w.Timeout(), maxDetourSeconds*time.Second) + time.Second
-	deadline := time.Now().Add(timeout)
+// sendVia lets another node make an attempt. mayBeSent is false if that node has certainly not tried.
+func (r *Router) sendVia(
+	node string, w *sender.Webhook, m sender.Message, b *sender.Buffers,
+) (_ Result, mayBeSent bool) {
+	deadline := time.Now().Add(w.Timeout() + answerSlack)
 	ctx, cancel := context.WithDeadline(r.ctx, deadline)
 	defer cancel()
 
@@ -74,9 +65,7 @@ func (r *Router) sendVia(node string, w *sender.Webhook, m sender.Message, b *se
 	m.Body = nil
 	resp, err := r.call(ctx, node, request{Webhook: w.Ordinal, Version: w.Version, Message: &m}, body)
 	if err == nil && resp.Sent != nil {
-		sent := b.Adopt(w, resp.Sent)
-		cutShort := w.Timeout() > timeout && sent.StatusCode == 0 && sent.Duration >= maxDetourSeconds*time.Second
-		return Result{Result: sent, Via: node, NodeFault: cutShort}
+		return Result{Result: b.Adopt(w, resp.Sent), Via: node}, true
 	}
 
 	*b = sender.Buffers{}
@@ -84,33 +73,51 @@ func (r *Router) sendVia(node string, w *sender.Webhook, m sender.Message, b *se
 	result.Error = "internal: the node can't reach the receiver, and another node has not completed the attempt for it"
 	if e, ok := relay.AsError(err); ok && e.Code == relay.CodeOutcomeUnknown {
 		result.InFlightFor = time.Until(deadline)
+		return result, true
 	}
-	return result
+	return result, false
 }
 
-// serve answers a request of another node.
+// serve answers a request of another node. After Abort it returns at once, so that no receiver delays a shutdown.
 func (r *Router) serve(encoded []byte) ([]byte, error) {
 	head, body, _ := bytes.Cut(encoded, []byte("\n"))
 	var req request
 	if err := json.Unmarshal(head, &req); err != nil {
 		return nil, err
 	}
-	return json.Marshal(r.respond(req, body))
+	if r.ctx.Err() != nil {
+		return json.Marshal(response{})
+	}
+
+	done := make(chan response, 1)
+	go func() { done <- r.respond(req, body) }()
+	select {
+	case resp := <-done:
+		return json.Marshal(resp)
+	case <-r.ctx.Done():
+		return nil, &relay.Error{Code: relay.CodeOutcomeUnknown, Message: "the node is shutting down"}
+	}
 }
 
 func (r *Router) respond(req request, body []byte) response {
-	stored := r.opt.Registry.Webhook(req.Webhook)
-	if stored == nil || stored.Version != req.Version || !r.admit(stored.Store) {
+	w := r.load(req.Webhook, req.Version)
+	if w == nil {
 		return response{}
 	}
-	defer r.release(stored.Store)
 
-	limited := *stored
-	limited.TimeoutSeconds = min(limited.TimeoutSeconds, maxDetourSeconds)
-	w, err := r.opt.Prepare(&limited)
-	if err != nil {
-		return response{Tried: true}
+	gate := &r.sending
+	limit := sendLimit
+	if req.Message == nil {
+		gate = &r.connecting
+		limit = connectLimit
 	}
+	// A tenant's own webhook counts like a customer, so that a hanging receiver leaves room for the tenant's others.
+	owner := relay.Owner{Tenant: w.Store, Customer: cmp.Or(w.Customer, w.ID)}
+	if !gate.Enter(owner, limit) {
+		return response{Busy: true}
+	}
+	defer gate.Leave(owner)
+
 	if req.Message == nil {
 		return response{Tried: true, Connected: w.Sender.Connect(connectTimeout) == nil}
 	}
@@ -121,28 +128,21 @@ func (r *Router) respond(req request, body []byte) response {
 	return response{Sent: b.Report(result)}
 }
 
-// admit reports whether there is room for a request of a tenant. If so, the caller must call release.
-func (r *Router) admit(tenant uint32) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	total := 0
-	for _, n := range r.serving {
-		total += n
+// load returns a version of a webhook, or nil if this node doesn't have it or can't decrypt it. The result is cached,
+// because only the attempts of one prepared webhook share connections that have its TLS credentials.
+func (r *Router) load(ordinal uint32, version uint64) *sender.Webhook {
+	stored := r.opt.Registry.Webhook(ordinal)
+	if stored == nil || stored.Version != version {
+		return nil
 	}
-	if total >= maxServing || r.serving[tenant] >= maxServingPerTenant {
-		return false
+	if cached, ok := r.prepared.Load(ordinal); ok && r.opt.Preparer.Current(cached.(*sender.Webhook), version) {
+		return cached.(*sender.Webhook)
 	}
-	r.serving[tenant]++
-	return true
-}
 
-func (r *Router) release(tenant uint32) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	r.serving[tenant]--
-	if r.serving[tenant] == 0 {
-		delete(r.serving, tenant)
+	w, err := r.opt.Preparer.Prepare(stored)
+	if err != nil {
+		return nil
 	}
+	r.prepared.Store(ordinal, w)
+	return w
 }

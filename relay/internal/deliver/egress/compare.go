@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -16,7 +17,7 @@ const (
 	connectTimeout = 2500 * time.Millisecond
 	// headStart is how long this node tries alone. If it connects by then, the other nodes are not asked.
 	headStart = 500 * time.Millisecond
-	// maxAsked limits the other nodes that take part in a comparison.
+	// maxAsked limits the other nodes that take part in a comparison, unless it needs a majority.
 	maxAsked = 4
 )
 
@@ -24,8 +25,8 @@ const (
 type verdict int
 
 const (
-	down    verdict = iota // no node that answers can
-	unknown                // this node can't, and another one was too busy to try
+	down    verdict = iota // the nodes that have tried can't, or too few can to overrule a refusal
+	unknown                // this node can't, and the nodes that would decide have not tried
 	missed                 // this node can't, but another one can
 	reached                // this node can
 )
@@ -39,6 +40,8 @@ type comparison struct {
 	via     string    // with missed: a node that can connect
 	code    string    // of this node's error
 	ended   time.Time // zero while in progress; guarded by Router.mu
+
+	unknownSince time.Time // with unknown: the end of the first comparison in a row with that verdict
 }
 
 // olderThan reports whether the comparison has ended at least that long ago. The caller holds Router.mu.
@@ -46,17 +49,28 @@ func (c *comparison) olderThan(age time.Duration) bool {
 	return !c.ended.IsZero() && time.Since(c.ended) >= age
 }
 
+// isUnknown reports whether the comparison has ended with the verdict unknown. The caller holds Router.mu.
+func (c *comparison) isUnknown() bool { return !c.ended.IsZero() && c.verdict == unknown }
+
+// reusable reports whether the comparison is in progress or recent enough. The caller holds Router.mu.
+func (c *comparison) reusable(maxAge time.Duration) bool {
+	if c.isUnknown() {
+		maxAge = min(maxAge, reuseForLast)
+	}
+	return !c.olderThan(maxAge)
+}
+
 // compare returns a finished comparison that is younger than maxAge, and starts or ends the webhook's detour by it.
 // Concurrent calls share one comparison.
 func (r *Router) compare(w *sender.Webhook, maxAge time.Duration) *comparison {
 	r.mu.Lock()
-	c := r.comparisons[w.Ordinal]
-	if c != nil && c.webhook.Version == w.Version && !c.olderThan(maxAge) {
+	last := r.comparisons[w.Ordinal]
+	if last != nil && last.webhook.Version == w.Version && last.reusable(maxAge) {
 		r.mu.Unlock()
-		<-c.done
-		return c
+		<-last.done
+		return last
 	}
-	c = &comparison{webhook: w.Webhook, done: make(chan struct{})}
+	c := &comparison{webhook: w.Webhook, done: make(chan struct{})}
 	r.comparisons[w.Ordinal] = c
 	r.mu.Unlock()
 
@@ -65,7 +79,7 @@ func (r *Router) compare(w *sender.Webhook, maxAge time.Duration) *comparison {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c.ended = time.Now()
-	close(c.done)
+	defer close(c.done)
 
 	switch c.verdict {
 	case missed:
@@ -74,6 +88,10 @@ func (r *Router) compare(w *sender.Webhook, maxAge time.Duration) *comparison {
 	case reached, down:
 		delete(r.detours, w.Ordinal)
 	case unknown:
+		c.unknownSince = c.ended
+		if last != nil && last.isUnknown() {
+			c.unknownSince = last.unknownSince
+		}
 	}
 	return c
 }
@@ -96,42 +114,71 @@ func (r *Router) connectEverywhere(w *sender.Webhook, c *comparison) {
 	case <-time.After(headStart):
 	}
 
-	theirs, via := r.askOthers(w.Webhook)
+	theirs, via := r.askOthers(w.Webhook, 1)
 	<-tried
 	if failure == nil {
 		c.verdict = reached
 		return
+	}
+
+	// Otherwise the node with the laxest rules would decide which destinations are allowed.
+	if theirs == missed && failure.ByPolicy() {
+		theirs, via = r.askOthers(w.Webhook, r.opt.Peers.Majority())
 	}
 	c.verdict = theirs
 	c.via = via
 	c.code = failure.Code
 }
 
-// askOthers lets other nodes connect to a receiver, and returns the verdict for the case that this node can't. The
-// node of the current detour stays if it connects, because a change of the node excuses a failed attempt.
-func (r *Router) askOthers(w *relay.Webhook) (found verdict, via string) {
+// askOthers lets other nodes connect to a receiver, and returns the verdict for the case that this node can't. It is
+// missed if the needed number of nodes connect. The node of the current detour stays if it connects, because a change
+// of the node excuses a failed attempt.
+func (r *Router) askOthers(w *relay.Webhook, needed int) (found verdict, via string) {
 	ctx, cancel := context.WithTimeout(r.ctx, connectTimeout+headStart)
 	defer cancel()
 
+	current := r.route(w)
 	nodes := shuffled(r.opt.Peers.OtherNodes())
-	if i := slices.Index(nodes, r.route(w)); i > 0 {
+	if i := slices.Index(nodes, current); i > 0 {
 		nodes[0], nodes[i] = nodes[i], nodes[0]
 	}
-	nodes = nodes[:min(len(nodes), maxAsked)]
+	nodes = nodes[:min(len(nodes), max(maxAsked, 2*needed))]
 
-	verdicts := make([]chan verdict, len(nodes))
+	responses := make([]chan response, len(nodes))
 	for i, node := range nodes {
-		verdicts[i] = make(chan verdict, 1)
-		r.wg.Go(func() { verdicts[i] <- r.askToConnect(ctx, node, w) })
+		responses[i] = make(chan response, 1)
+		r.wg.Go(func() {
+			resp, _ := r.call(ctx, node, request{Webhook: w.Ordinal, Version: w.Version}, nil) // empty after an error
+			responses[i] <- resp
+		})
 	}
 
+	var connected, failed, awaited, absent int
 	for i, node := range nodes {
-		found = max(found, <-verdicts[i])
-		if found == missed {
-			return missed, node
+		switch resp := <-responses[i]; {
+		case resp.Connected:
+			connected++
+			via = cmp.Or(via, node)
+		case resp.Tried:
+			failed++
+		case resp.Busy, node == current:
+			awaited++
+		default:
+			absent++
+		}
+		if connected == needed {
+			return missed, via
 		}
 	}
-	return found, ""
+
+	// If another node has failed too, a node that is down must not keep the attempts from counting.
+	if failed == 0 {
+		awaited += absent
+	}
+	if connected+awaited >= needed {
+		return unknown, ""
+	}
+	return down, ""
 }
 
 // shuffled returns a copy in random order.

@@ -12,11 +12,17 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
 // Peers are the other nodes. replica.EgressPeers implements it.
 type Peers interface {
+	// OtherNodes returns the other members whose release answers calls.
 	OtherNodes() []string
+	// Majority returns how many nodes are more than half of all members.
+	Majority() int
+	// Paused reports whether all deliveries of the cluster are paused.
+	Paused() bool
 	// Call passes a request to the handler of another node.
 	Call(ctx context.Context, node string, request []byte) ([]byte, error)
 	// Serve sets the handler of this node.
@@ -31,18 +37,24 @@ type Registry interface {
 	OfTenant(tenant uint32) relay.WebhookSet
 }
 
+// Preparer prepares webhooks for sending. *sender.Preparer implements it.
+type Preparer interface {
+	Prepare(*relay.Webhook) (*sender.Webhook, error)
+	Current(w *sender.Webhook, version uint64) bool
+}
+
 // Options configure a Router.
 type Options struct {
 	Peers    Peers // nil: there are no other nodes
 	Registry Registry
-	Prepare  func(*relay.Webhook) (*sender.Webhook, error)
+	Preparer Preparer
 	Logger   *slog.Logger
 }
 
 // Router decides which node sends the attempts of this node.
 type Router struct {
 	opt    Options
-	ctx    context.Context // ends with Close
+	ctx    context.Context // ends with Abort
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 	found  chan struct{} // has a value after a comparison has found a detour
@@ -51,11 +63,17 @@ type Router struct {
 	watched atomic.Pointer[sender.Webhook]
 	hangs   *time.Timer // fires hangsAfter after the start of the last watched attempt
 
+	used atomic.Bool // an attempt has taken a detour since the last survey
+
+	// For the requests of other nodes.
+	sending, connecting share.Gate
+	prepared            sync.Map // *sender.Webhook by ordinal
+
 	mu          sync.RWMutex
 	comparisons map[uint32]*comparison // the latest one by webhook, which may be in progress
 	detours     map[uint32]*comparison // the latest finished one by webhook, if its verdict is missed
-	serving     map[uint32]int         // requests of other nodes in progress, by tenant
-	problem     *relay.NodeProblem     // written by watch
+	excused     map[delivery]excuses
+	problem     *relay.NodeProblem // written by watch
 }
 
 // New starts a Router. Close stops it.
@@ -66,7 +84,7 @@ func New(opt Options) *Router {
 		hangs:       time.NewTimer(hangsAfter),
 		comparisons: map[uint32]*comparison{},
 		detours:     map[uint32]*comparison{},
-		serving:     map[uint32]int{},
+		excused:     map[delivery]excuses{},
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 
@@ -77,9 +95,12 @@ func New(opt Options) *Router {
 	return r
 }
 
+// Abort stops waiting for the detours in progress, from and through this node. No new ones start.
+func (r *Router) Abort() { r.cancel() }
+
 // Close waits for the comparisons in progress. No call of Send may be running.
 func (r *Router) Close() {
-	r.cancel()
+	r.Abort()
 	r.wg.Wait()
 }
 
@@ -102,29 +123,25 @@ const (
 )
 
 // Send makes one attempt, and leaves the response in b. last means that a delivery has no further attempt. If there is
-// no response, Send may take up to 3.5 s more to find out whether a node is to blame.
+// no response, Send may take a few seconds more to find out whether a node is to blame.
 func (r *Router) Send(w *sender.Webhook, m sender.Message, b *sender.Buffers, last bool) Result {
-	var result Result
 	via := r.route(w.Webhook)
 	if via == "" {
-		result.Result = r.sendHere(w, m, b)
-	} else {
-		result = r.sendVia(via, w, m, b)
-	}
-	if result.StatusCode != 0 || r.alone() {
-		return result
+		maxAge := reuseFor
+		if last {
+			maxAge = reuseForLast
+		}
+		sent := r.sendHere(w, m, b)
+		return Result{Result: sent, NodeFault: sent.StatusCode == 0 && r.blames("", w, maxAge)}
 	}
 
-	maxAge := reuseFor
-	if last || via != "" {
-		maxAge = reuseForLast
+	r.used.Store(true)
+	result, mayBeSent := r.sendVia(via, w, m, b)
+	if result.StatusCode == 0 && r.blames(via, w, reuseForLast) {
+		result.NodeFault = true
 	}
-	switch c := r.compare(w, maxAge); c.verdict {
-	case reached, missed:
-		result.NodeFault = result.NodeFault || c.via != via
-	case unknown: // the other nodes may be busy with this node's detours
-		result.NodeFault = result.NodeFault || r.hasDetours()
-	case down:
+	if result.NodeFault && mayBeSent {
+		result.NodeFault = r.excuse(delivery{w.Ordinal, m.EventID})
 	}
 	return result
 }

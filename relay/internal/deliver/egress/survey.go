@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
 
 const (
@@ -17,7 +18,8 @@ const (
 	confirmations = 3
 	confirmEvery  = time.Second
 	surveyEvery   = 15 * time.Second
-	// forgetAfter ends a detour that no comparison has confirmed. The next attempt tries this node again.
+	// forgetAfter ends a detour that no comparison has confirmed, and all detours of a fit node if no attempt takes
+	// one. The next attempt tries this node again.
 	forgetAfter = 5 * time.Minute
 
 	surveyedTenants   = 7
@@ -57,6 +59,7 @@ func (r *Router) surveyWhileDetoured() {
 	defer r.report(nil)
 
 	missing, unfit := 0, 0 // surveys in a row with that result
+	neededAt := time.Now()
 	for wait := confirmEvery; r.hasDetours(); {
 		select {
 		case <-time.After(wait):
@@ -64,8 +67,25 @@ func (r *Router) surveyWhileDetoured() {
 			return
 		}
 
+		// An unfit node makes no attempts, so only its surveys can tell when it is repaired.
+		if r.used.Swap(false) || unfit > 0 {
+			neededAt = time.Now()
+		}
+		if time.Since(neededAt) >= forgetAfter {
+			r.endDetours()
+			return
+		}
+
 		r.forgetOld()
+		if r.opt.Peers.Paused() {
+			continue
+		}
 		s := r.survey()
+		if s.inconclusive() {
+			wait = min(2*wait, surveyEvery)
+			continue
+		}
+
 		missing = inARow(missing, s.code != "")
 		unfit = inARow(unfit, s.blamesNode())
 		if missing >= confirmations {
@@ -101,16 +121,43 @@ func (r *Router) report(problem *relay.NodeProblem) {
 	}
 }
 
-// forgetOld drops the comparisons that are old, or whose webhooks have changed.
-func (r *Router) forgetOld() {
+func (r *Router) endDetours() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	maps.DeleteFunc(r.comparisons, func(_ uint32, c *comparison) bool { return c.olderThan(reuseFor) })
-	maps.DeleteFunc(r.detours, func(ordinal uint32, c *comparison) bool {
-		w := r.opt.Registry.Webhook(ordinal)
-		return w == nil || w.Version != c.webhook.Version || c.olderThan(forgetAfter)
+	for ordinal := range r.detours {
+		delete(r.comparisons, ordinal)
+	}
+	clear(r.detours)
+}
+
+// forgetOld drops everything that is old, or whose webhook has changed.
+func (r *Router) forgetOld() {
+	for ordinal, w := range r.prepared.Range {
+		if r.outdated(w.(*sender.Webhook).Webhook) {
+			r.prepared.Delete(ordinal)
+		}
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	maps.DeleteFunc(r.excused, func(_ delivery, e excuses) bool { return time.Since(e.last) >= rememberExcuses })
+	maps.DeleteFunc(r.comparisons, func(_ uint32, c *comparison) bool {
+		if c.isUnknown() {
+			return c.olderThan(rememberExcuses)
+		}
+		return c.olderThan(reuseFor)
 	})
+	maps.DeleteFunc(r.detours, func(_ uint32, c *comparison) bool {
+		return r.outdated(c.webhook) || c.olderThan(forgetAfter)
+	})
+}
+
+// outdated reports whether a webhook has been deleted, changed or paused.
+func (r *Router) outdated(w *relay.Webhook) bool {
+	current := r.opt.Registry.Webhook(w.Ordinal)
+	return current == nil || current.Version != w.Version || current.DeliveriesPaused()
 }
 
 // suspect returns the webhook whose detour has gone unconfirmed for the longest time, or nil if there is no detour.
@@ -127,15 +174,19 @@ func (r *Router) suspect() *relay.Webhook {
 
 // survey is the result of comparisons for a sample of all receivers.
 type survey struct {
-	tenants int // that have webhooks
+	tenants int // in the sample; they have active webhooks
 	// balance is the number of missed receivers minus the number of reached ones, by tenant. A tenant whose receivers
 	// no node reaches has no entry.
 	balance map[uint32]int
 	code    string // of the error for a missed receiver; "": none was missed
+	unknown bool   // a comparison had that verdict
 }
 
+// inconclusive reports whether the survey has missed no receiver only for lack of verdicts.
+func (s *survey) inconclusive() bool { return s.code == "" && (s.unknown || len(s.balance) == 0) }
+
 // blamesNode reports whether the node misses most receivers of most tenants. A tenant can make its own receivers refuse
-// a node. So it takes two tenants, unless only one has webhooks.
+// a node. So it takes two tenants, unless only one has active webhooks.
 func (s *survey) blamesNode() bool {
 	against := 0
 	for _, balance := range s.balance {
@@ -148,23 +199,28 @@ func (s *survey) blamesNode() bool {
 
 // survey compares the nodes for one webhook with a detour, and for random webhooks of random tenants.
 func (r *Router) survey() *survey {
-	tenants := shuffled(r.opt.Registry.Tenants())
-	s := &survey{tenants: len(tenants), balance: map[uint32]int{}}
+	s := &survey{balance: map[uint32]int{}}
 	suspect := r.suspect()
 	if suspect == nil {
 		return s
 	}
 
 	sample := r.receiversOf(suspect.Store, suspect)
-	others := slices.DeleteFunc(tenants, func(tenant uint32) bool { return tenant == suspect.Store })
-	for _, tenant := range others[:min(len(others), surveyedTenants-1)] {
-		sample = append(sample, r.receiversOf(tenant)...)
+	s.tenants = 1
+	for _, tenant := range shuffled(r.opt.Registry.Tenants()) {
+		if tenant == suspect.Store || s.tenants == surveyedTenants {
+			continue
+		}
+		if receivers := r.receiversOf(tenant); len(receivers) > 0 {
+			sample = append(sample, receivers...)
+			s.tenants++
+		}
 	}
 
 	results := make([]*comparison, len(sample))
 	var comparing sync.WaitGroup
 	for i, stored := range sample {
-		if w, err := r.opt.Prepare(stored); err == nil {
+		if w, err := r.opt.Preparer.Prepare(stored); err == nil {
 			comparing.Go(func() { results[i] = r.compare(w, 0) })
 		}
 	}
@@ -173,6 +229,8 @@ func (r *Router) survey() *survey {
 	for _, c := range results {
 		switch {
 		case c == nil:
+		case c.verdict == unknown:
+			s.unknown = true
 		case c.verdict == missed:
 			s.balance[c.webhook.Store]++
 			s.code = c.code
@@ -186,7 +244,7 @@ func (r *Router) survey() *survey {
 // receiversOf adds random webhooks of a tenant to the chosen ones. They have different hosts and customers.
 func (r *Router) receiversOf(tenant uint32, chosen ...*relay.Webhook) []*relay.Webhook {
 	for looked, ordinal := range shuffled(r.opt.Registry.OfTenant(tenant).Ordinals) {
-		if len(chosen) == surveyedReceivers || looked == maxLookedAt {
+		if len(chosen) == surveyedReceivers || looked >= maxLookedAt && len(chosen) > 0 {
 			break
 		}
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"strings"
 	"syscall"
@@ -32,6 +33,15 @@ const maxDetail = 200
 type Error struct{ Code, Detail string }
 
 func (e *Error) String() string { return e.Code + ": " + e.Detail }
+
+// ByPolicy reports whether the node's rules for destinations, or its egress proxy, have forbidden the connection.
+func (e *Error) ByPolicy() bool {
+	if e.Code == CodeProxy {
+		return strings.HasPrefix(e.Detail, proxyRefusal(http.StatusForbidden, "").Detail) ||
+			strings.HasPrefix(e.Detail, proxyRefusal(http.StatusProxyAuthRequired, "").Detail)
+	}
+	return e.Code == CodeDestinationRefused
+}
 
 // NewError returns an Error whose detail is cut to 200 printable characters.
 func NewError(code, detail string) *Error {
