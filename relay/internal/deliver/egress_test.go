@@ -196,8 +196,11 @@ func TestDetourHasTheWholeTimeout(t *testing.T) {
 		failOn(refuse, "n3")(r, o)
 	}
 	withDetours(t, change, func(r *testCluster) {
-		h := r.subscribe("orders", func(h *watchedWebhook) { h.TimeoutSeconds = 60 })
-		r.publish(h, 1)
+		h := r.subscribe("orders", func(h *watchedWebhook) {
+			h.TimeoutSeconds = 60
+			h.MaxInFlight = 4 * orderCount
+		})
+		r.publish(h, orderCount/3)
 		time.Sleep(50 * time.Second)
 
 		if s := r.engines["n3"].Stats(); s.Succeeded == 0 {
