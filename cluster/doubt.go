@@ -239,10 +239,12 @@ func (n *Node) standings(ids []GroupID) map[GroupID]standing {
 }
 
 func (n *Node) standing(id GroupID) (s standing, err error) {
-	if s.Term, err = n.StoredTerm(id); err != nil {
+	s.Term, err = n.StoredTerm(id)
+	if err != nil {
 		return s, err
 	}
-	if s.LastTerm, s.LastIndex, err = n.LastEntry(id); err != nil {
+	s.LastTerm, s.LastIndex, err = n.LastEntry(id)
+	if err != nil {
 		return s, err
 	}
 

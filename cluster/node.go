@@ -167,10 +167,12 @@ func open(opt Options, f testFaults) (*Node, error) {
 	}
 	n.opt.NodeID = nodeOf(raft.ServerID(n.identity.server)) // the name in the groups' configurations counts
 	opt = n.opt
-	if n.witness, err = openWitness(n); err != nil {
+	n.witness, err = openWitness(n)
+	if err != nil {
 		return nil, errors.Join(err, n.state.Close(), n.log.Close())
 	}
-	if n.progress, err = openProgress(opt.FS, opt.Dir, n.identity.diskID); err != nil {
+	n.progress, err = openProgress(opt.FS, opt.Dir, n.identity.diskID)
+	if err != nil {
 		return nil, errors.Join(err, n.state.Close(), n.log.Close())
 	}
 	used, err := hasGroups(n.log)

@@ -51,7 +51,7 @@ func (c *controlPlane) expect(script, want string) {
 	}
 }
 
-// expectRefusal checks that a command of Helm fails with a remedy, and changes neither the configuration nor the
+// expectRefusal checks that a command of Helm fails with a remedy, and does not change the configuration or the
 // revisions, which are Secrets.
 func (c *controlPlane) expectRefusal(command, remedy string) {
 	c.t.Helper()
