@@ -168,14 +168,12 @@ func TestHealthyNodeKeepsEntriesThatTheOthersHaveLost(t *testing.T) {
 
 				c.Restart("n2")
 				c.Restart("n3")
-				_, leader := c.Leader(0)
+				c.Leader(0)
 				for number := range test.later {
 					c.Propose(0, 200+number)
 				}
 				if test.truncate {
-					if err := leader.SecureDelete(c.T.Context(), nil); err != nil {
-						c.T.Fatal(err)
-					}
+					dropLogs(c, "n2", "n3")
 				}
 
 				c.Restart("n1")
@@ -188,6 +186,19 @@ func TestHealthyNodeKeepsEntriesThatTheOthersHaveLost(t *testing.T) {
 			})
 		})
 	}
+}
+
+// dropLogs leaves nodes without any entry that they could send, on disk or in memory.
+func dropLogs(c *Cluster, names ...string) {
+	c.WaitConverged()
+	for _, name := range names {
+		if err := c.Process(name).Group(0).SecureDelete(c.T.Context(), nil); err != nil {
+			c.T.Fatal(err)
+		}
+		c.Crash(name, 100)
+		c.Restart(name)
+	}
+	c.Leader(0)
 }
 
 // wantKept checks that the numbers of ackWithoutN2 are on all nodes, or that n1 has stopped and can go on alone with
