@@ -46,7 +46,7 @@ func (n *Node) report(kind IncidentKind, node, message string) {
 	n.mu.Unlock()
 
 	if isNew {
-		n.opt.Logger.Error("found a wrong data directory", "detail", message)
+		n.opt.Logger.Error("found a problem with a data directory", "detail", message)
 	}
 }
 

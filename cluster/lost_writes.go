@@ -72,7 +72,19 @@ func (n *Node) isOlderThan(seen diskMark) bool {
 	return seen.Write >= n.firstWrite
 }
 
-func (n *Node) admitOlderCopy(witness string) error {
+func (n *Node) admitOlderCopy(witness string, seen diskMark) error {
+	n.mu.Lock()
+	groups := n.groups
+	n.mu.Unlock()
+
+	// For a replica that has found a leader since it went back, the evidence comes too late. If it abstained now, it
+	// would only cost its group the majority.
+	for _, g := range groups {
+		if seen.Run != n.run && !g.inDoubt() && n.isLed(g.id) {
+			g.promises.Store(&promises{lostIn: n.run})
+		}
+	}
+
 	n.olderThan.Store(&witness)
 	return n.admitLostWrites("its data directory is older than " + witness + " has seen it")
 }

@@ -125,7 +125,7 @@ func (w *witness) Check(from mux.Peer, content []byte) error {
 	w.mu.Unlock()
 
 	if n.isOlderThan(t.Seen) {
-		return n.admitOlderCopy(from.Node)
+		return n.admitOlderCopy(from.Node, t.Seen)
 	}
 	return nil
 }

@@ -185,6 +185,9 @@ func (c *Cluster) startGroup(name string, id cluster.GroupID, voters []string) *
 	if !l.Alive() {
 		return nil
 	}
+	if g := l.Group(id); g != nil { // a restart has started it while the caller waited
+		return g
+	}
 	g, err := l.StartGroupOf(id, &CounterMachine{group: id, checker: c.Checker, process: l}, voters)
 	if err != nil {
 		c.T.Fatalf("start group %d on %s: %v", id, name, err)

@@ -182,6 +182,7 @@ func TestHealthyNodeKeepsEntriesThatTheOthersHaveLost(t *testing.T) {
 					c.Propose(0, 300)
 					time.Sleep(5 * time.Second)
 				}
+				c.Leader(0) // the others go on
 				wantKept(c)
 			})
 		})

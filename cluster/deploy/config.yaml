@@ -22,7 +22,7 @@ data-dir: /var/lib/edgerelay
 # File with the admin key (16 bytes or more). Without a key, the API is open to every user of this machine.
 #admin-key-file:
 
-# Id of a key of secret.key of which no copy is left. The node starts without it, and the webhooks that need it fail.
+# Id of a key of secret.key of which no copy is left. The node starts without it, and deliveries that need it wait.
 #lost-secret-key:
 
 # TLS certificate (PEM) of the API.

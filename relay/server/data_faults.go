@@ -110,7 +110,11 @@ func (n *Node) watchDamage(context.Context) error {
 				return
 			}
 
-			if damage := n.cluster.DamagedTable(); damage != nil && n.replicas.Cluster.CanReplace(ctx, n.self.ID) == nil {
+			damage := n.cluster.DamagedTable()
+			if damage == nil || len(n.knownPeers(ctx, n.joined.record)) == 0 { // it could not join again
+				continue
+			}
+			if n.replicas.Cluster.CanReplace(ctx, n.self.ID) == nil {
 				n.replicas.Leaders.TransferAll(ctx)
 				n.fail(damage)
 			}

@@ -11,26 +11,35 @@ import (
 // incidentTime is how long an incident that has ended by itself is reported.
 const incidentTime = time.Hour
 
+const reportedForAnHour = ". This is reported for an hour"
+
 // incidentProblems returns what this node has found out about its own data directory and those of others.
 func (n *Node) incidentProblems() (all []relay.NodeProblem) {
 	for _, incident := range n.cluster.Incidents() {
 		problem := relay.NodeProblem{Message: incident.Message}
 		lasts := time.Since(incident.At) < incidentTime
+		alone := len(n.cluster.Peers()) == 0
 
 		switch incident.Kind {
 		case cluster.IncidentLostWrites:
 			problem.Kind = relay.ProblemDamage
-			problem.Advice = "A member gets them from the other nodes, and votes again when it has them. " +
-				"On a single node, publish the last events before this start again. Check the disk"
+			problem.Advice = "Check its disk. It gets the lost data from the other nodes by itself"
+			if alone {
+				problem.Advice = "Check its disk, and publish the last events before its start again"
+			}
+			problem.Advice += reportedForAnHour
 		case cluster.IncidentDamagedTable:
 			problem.Kind = relay.ProblemDamage
-			problem.Advice = "A member copies its data again when the others have a healthy majority. " +
-				"Let a single node finish its deliveries, and restore the newest backup into a new directory"
-			problem.Unfit = true
+			problem.Advice = "If it has --join, it copies its data again when the others have a healthy majority"
+			if alone {
+				problem.Advice = "Restore the newest backup as a new node, and publish there from now on. " +
+					"Don't restart this node: it delivers until it needs the damaged part"
+			}
+			problem.Unfit = !alone
 			lasts = true
 		case cluster.IncidentClone:
 			problem.Kind = relay.ProblemClone
-			problem.Advice = "Delete the data directory of the copy"
+			problem.Advice = "Delete the data directory of the copy" + reportedForAnHour
 		case cluster.IncidentConflict:
 			problem.Kind = relay.ProblemConflict
 			problem.Advice = conflictAdvice

@@ -22,6 +22,9 @@ func (s *Status) Ready() error {
 		return err
 	}
 	if s.Metadata.CheckLease() != nil || s.Partitions.All() == nil {
+		if s.Metadata.Raft().Abstains() {
+			return errors.New("this node has lost writes, and waits for all other nodes")
+		}
 		if _, ok := s.Metadata.Raft().Leader(); !ok {
 			return errors.New("the metadata group has no leader yet")
 		}
