@@ -207,7 +207,7 @@ func TestNodesWithDifferentTokensStayApart(t *testing.T) {
 		}
 		wg.Wait()
 		f := found["n3"]
-		if f == nil || len(f.Members) != 2 || !f.HasServer(doors["n3"].ownHello().RaftServerID) || !f.hasServer(doors["n4"].ownHello().RaftServerID) {
+		if f == nil || len(f.Members) != 2 || !f.HasServer(doors["n3"].ownHello().RaftServerID) || !f.HasServer(doors["n4"].ownHello().RaftServerID) {
 			t.Fatalf("founded: %+v", f)
 		}
 		caller := doors["n4"].ownHello()
