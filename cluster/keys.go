@@ -23,9 +23,9 @@ const nodeGroup GroupID = 1<<32 - 1
 //	'd'       -> the loss of writes after which the replica has caught up
 //
 // The node's own rows are 'u' -> identity (also in the state database), 'c' -> cluster, 'f' name -> flag,
-// 'r' group -> the group is being removed, 'n' -> the present run, 'd' -> the last run that found writes lost,
-// 't' -> a damaged table, and 'p' -> how far the other nodes' disks have come. The state database contains the state
-// machine's keys, and the applied index under NUL.
+// 'r' group -> the group is being removed, 'w' group -> number of its last write, 'd' -> the last run that found writes
+// lost, 't' -> a damaged table, and 'p' -> how far the other nodes' disks have come. The state database contains the
+// state machine's keys, and the applied index under NUL.
 func groupKey(g GroupID, kind byte, rest ...byte) []byte {
 	b := binary.BigEndian.AppendUint32(make([]byte, 0, 5+len(rest)), uint32(g))
 	return append(append(b, kind), rest...)

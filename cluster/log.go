@@ -219,7 +219,7 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 		}
 	}
 	s.writes.Add(1)
-	err := s.commit(b)
+	err := s.progress.commit(s.group, b)
 	s.writes.Add(1)
 	if err != nil {
 		return s.fail(err)
@@ -233,17 +233,6 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	s.mu.Unlock()
 	s.onWrite(size)
 	return nil
-}
-
-// commit writes and syncs a batch that the replica must not forget.
-func (s *logStore) commit(b *pebble.Batch) error {
-	if err := b.Commit(pebble.Sync); err != nil {
-		return err
-	}
-	if b.SeqNum() == 0 { // Pebble has taken over a large batch, so a small write must tell the number
-		return s.Set([]byte("large"), nil)
-	}
-	return s.progress.recordWrite(uint64(b.SeqNum()))
 }
 
 func (s *logStore) fail(err error) error {
@@ -317,7 +306,7 @@ func (s *logStore) Set(key, value []byte) error {
 	if err := b.Set(groupKey(s.group, 's', key...), value, nil); err != nil {
 		return s.fail(err)
 	}
-	if err := s.commit(b); err != nil {
+	if err := s.progress.commit(s.group, b); err != nil {
 		return s.fail(err)
 	}
 	return nil

@@ -21,12 +21,12 @@ func (n *Node) beginRun() error {
 	}
 	n.lostIn.Store(string(lostIn))
 
-	b := n.log.NewBatch()
-	defer b.Close()
-	if err := errors.Join(b.Set(nodeKey('n'), []byte(n.run), nil), b.Commit(pebble.Sync)); err != nil {
+	stored, err := storedWrites(n.log)
+	if err != nil {
 		return err
 	}
-	n.firstWrite = uint64(b.SeqNum())
+	n.progress.writes.Store(stored)
+	n.firstWrite = stored + 1
 
 	lost, err := n.isBehindProgress()
 	if err != nil {
@@ -44,7 +44,10 @@ func (n *Node) beginRun() error {
 			}
 		}
 	}
-	return errors.Join(n.progress.recordWrite(n.firstWrite), n.progress.sync(), n.syncDir(n.opt.Dir))
+
+	b := n.log.NewBatch()
+	defer b.Close()
+	return errors.Join(n.progress.commit(nodeGroup, b), n.progress.sync(), n.syncDir(n.opt.Dir))
 }
 
 // isBehindProgress reports whether the databases lack a write or an entry that the progress file has recorded.

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
@@ -29,9 +30,10 @@ const (
 // A fact is written after it has become true, and is synced later. So after a power cut the file may know too little,
 // but it is never wrong. The file is an array of slots. A slot with a wrong checksum is free.
 type progressFile struct {
-	file  vfs.File
-	seed  uint32 // of the checksums; the file of another disk has only free slots
-	dirty atomic.Bool
+	file   vfs.File
+	seed   uint32 // of the checksums; the file of another disk has only free slots
+	dirty  atomic.Bool
+	writes atomic.Uint64 // the last number that commit has given out
 
 	mu     sync.Mutex
 	groups map[GroupID][]progressSlot // oldest first; nodeGroup has one, whose Last is the newest write
@@ -190,11 +192,36 @@ func (p *progressFile) groupIDs() []GroupID {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.groups)), func(id GroupID) bool { return id == nodeGroup })
 }
 
-// lastWrite returns Pebble's sequence number of the newest write that is known to be synced to the log database.
+// lastWrite returns the number of the newest write that is known to be synced to the log database.
 func (p *progressFile) lastWrite() uint64 { return p.newest(nodeGroup).Last }
 
-func (p *progressFile) recordWrite(sequence uint64) error {
-	return p.extend(nodeGroup, termSpan{Last: sequence})
+// commit numbers and syncs a batch of the log database that a group must not forget. Each group has its own row for the
+// number, because only the writes of one group are committed in order. Pebble's sequence numbers would not do: its
+// manifest can know those of a write-ahead log that is lost.
+func (p *progressFile) commit(id GroupID, b *pebble.Batch) error {
+	number := p.writes.Add(1)
+	key := binary.BigEndian.AppendUint32(nodeKey('w'), uint32(id))
+
+	if err := b.Set(key, binary.BigEndian.AppendUint64(nil, number), nil); err != nil {
+		return err
+	}
+	if err := b.Commit(pebble.Sync); err != nil {
+		return err
+	}
+	return p.extend(nodeGroup, termSpan{Last: number})
+}
+
+// storedWrites returns the highest number that commit has left in the log database.
+func storedWrites(log *pebble.DB) (number uint64, err error) {
+	it, err := log.NewIter(&pebble.IterOptions{LowerBound: nodeKey('w'), UpperBound: nodeKey('w' + 1)})
+	if err != nil {
+		return 0, err
+	}
+
+	for ok := it.First(); ok; ok = it.Next() {
+		number = max(number, binary.BigEndian.Uint64(it.Value()))
+	}
+	return number, it.Close()
 }
 
 func (p *progressFile) sync() error {

@@ -55,6 +55,11 @@ func TestRebalanceUndoesATransfer(t *testing.T) {
 		}
 		cluster(t, n, "POST", "/rebalance", "")
 		servertest.Eventually(t, "each node to lead a partition again", func() bool { return leaders() == 3 })
+
+		cluster(t, n, "POST", "/nodes/node-3/drain", "")
+		servertest.Eventually(t, "the drained node to hand over", func() bool { return leaders() == 2 })
+		cluster(t, n, "POST", "/nodes/node-3/undrain", "")
+		servertest.Eventually(t, "the node to lead again", func() bool { return leaders() == 3 })
 	})
 }
 

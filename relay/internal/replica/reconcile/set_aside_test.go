@@ -68,9 +68,9 @@ func TestDrainBesideAnUnfitNode(t *testing.T) {
 }
 
 func TestOnlyAnOutlierHasASlowDisk(t *testing.T) {
-	syncs := func(typicalMS, longestMS time.Duration, stalls int) relay.SyncTimes {
+	syncs := func(typical, longest time.Duration, stalls int) relay.SyncTimes {
 		const ms = time.Millisecond
-		return relay.SyncTimes{Samples: 9, Typical: typicalMS * ms, Longest: longestMS * ms, Stalls: stalls}
+		return relay.SyncTimes{Samples: 9, Typical: typical * ms, Longest: longest * ms, Stalls: stalls}
 	}
 	fast := syncs(1, 10, 0)
 	for _, c := range []struct {
