@@ -96,6 +96,7 @@ func TestChangedMissingAndExtraRowsAreFound(t *testing.T) {
 }
 
 func TestMismatchLastsUntilAllReplicasAgree(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		const mismatch = "partition 2 (n1 and n2 against n3)"
 		fill(r)
@@ -125,6 +126,7 @@ func TestMismatchLastsUntilAllReplicasAgree(t *testing.T) {
 }
 
 func TestNothingIsComparedWhileANodeIsOlder(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		time.Sleep(70 * time.Second)
 
@@ -203,6 +205,7 @@ func TestReplicasAreEqualAfterTheyHaveMoved(t *testing.T) {
 }
 
 func TestIdleNodeRestsBetweenComparisons(t *testing.T) {
+	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		node := replicatest.OpenService(t, vfs.NewMem())
 		defer node.Close(t)

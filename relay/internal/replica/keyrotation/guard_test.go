@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
@@ -110,6 +111,7 @@ func wantNotServing(r *replicatest.Cluster, names ...string) {
 }
 
 func TestNodesWithTheSameWrongKeyStayOut(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		seal(r, r.Nodes["n1"], "w")
 		restartWithForeignKey(r, "n1", "n2", "n3")
@@ -118,6 +120,7 @@ func TestNodesWithTheSameWrongKeyStayOut(t *testing.T) {
 }
 
 func TestKeyIsGivenUpOnlyWhenAllMembersAnswer(t *testing.T) {
+	longtest.Skip(t)
 	var lost string
 	giveUp := func(opt *replica.Options) { opt.KeyFile.LostKey = lost }
 	replicatest.WithOptions(t, giveUp, func(r *replicatest.Cluster) {
@@ -132,6 +135,7 @@ func TestKeyIsGivenUpOnlyWhenAllMembersAnswer(t *testing.T) {
 }
 
 func TestReplacedKeyStaysIfAWebhookNeedsIt(t *testing.T) {
+	longtest.Skip(t)
 	format := state.Format8
 	var right []byte
 	fetching := func(opt *replica.Options) {
@@ -170,6 +174,7 @@ func TestReplacedKeyStaysIfAWebhookNeedsIt(t *testing.T) {
 }
 
 func TestWebhookOfAnUnknownKeyIsRefused(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		waitRecorded(r)
 		if err := putForeign(r); err == nil || !strings.Contains(err.Error(), "secret.key") {
@@ -179,6 +184,7 @@ func TestWebhookOfAnUnknownKeyIsRefused(t *testing.T) {
 }
 
 func TestUnreadableWebhookOfAnEarlierReleaseKeepsNoNodeOut(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		if err := putForeign(r); err != nil {
 			r.Fatal(err)
