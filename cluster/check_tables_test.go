@@ -69,9 +69,11 @@ func TestCheckTablesFindsDamageThatTheCacheHides(t *testing.T) {
 				t.Fatalf("%d calls for the healthy files %v: %v", calls, files, err)
 			}
 
-			_, _, err = View{1, n.state}.Get([]byte("a"))
+			if _, _, err := (View{1, n.state}).Get([]byte("a")); err != nil {
+				t.Fatal(err)
+			}
 			path := files[len(files)-1]
-			if err := errors.Join(err, replaceTable(opt.FS, path, damage)); err != nil {
+			if err := replaceTable(opt.FS, path, damage); err != nil {
 				t.Fatal(err)
 			}
 			_, err = checkAllTables(t, n)

@@ -96,5 +96,5 @@ type clusterUndrainCmd struct {
 // Run lets the node lead again. If it isn't drained, Run changes nothing.
 func (c *clusterUndrainCmd) Run(ctx context.Context, s *cli.Session) error {
 	undrain := func(ctx context.Context) (*client.Cluster, error) { return s.UndrainNode(ctx, c.Node) }
-	return changeCluster(ctx, s, undrain, c.Node+" is no longer drained. If it is fit, it gets its partitions back")
+	return changeCluster(ctx, s, undrain, c.Node+" is not drained. If it is fit, it gets its partitions back")
 }

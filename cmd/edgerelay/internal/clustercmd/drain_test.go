@@ -34,7 +34,7 @@ func TestDrainLastsUntilUndrain(t *testing.T) {
 		c.Restart(2)
 		clitest.Run(t, n.URL, "cluster", "status").Want(t, 0, "drained, ", "edgerelay cluster undrain node-3")
 
-		clitest.Run(t, n.URL, "cluster", "undrain", "node-3").Want(t, 0, "no longer drained")
+		clitest.Run(t, n.URL, "cluster", "undrain", "node-3").Want(t, 0, "not drained")
 		servertest.Eventually(t, "a leader on node-3", func() bool { return n.Cluster(t).Nodes[2].Leaders > 0 })
 		clitest.Run(t, n.URL, "audit").Want(t, 0, "cluster.drain", "cluster.undrain")
 	})

@@ -25,7 +25,8 @@ func putForeign(r *replicatest.Cluster) error {
 		r.Fatal(err)
 	}
 	w := replicatest.NewWebhook("foreign")
-	if w.Secret, err = ring.Seal(rand.Reader, []byte("secret"), nil); err != nil {
+	w.Secret, err = ring.Seal(rand.Reader, []byte("secret"), nil)
+	if err != nil {
 		r.Fatal(err)
 	}
 	_, err = r.Nodes["n1"].Service.Changes.PutWebhook(r.Context(), w)

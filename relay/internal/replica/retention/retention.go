@@ -74,34 +74,46 @@ func (k *Keeper) progressOf(p *partition.Partition) *progress {
 // leads. It also stores the last use of API keys and deletes unused plugins.
 func (k *Keeper) Run() {
 	var recording sync.WaitGroup
-	recording.Go(k.keepLimitsRecorded)
+	recording.Go(func() { k.repeat(recordEvery, k.keepLimitsRecorded) })
 	defer recording.Wait()
 
-	tick := time.NewTicker(retainEvery)
+	k.repeat(retainEvery, k.runRound)
+}
+
+// repeat calls do at an interval, until the node stops.
+func (k *Keeper) repeat(interval time.Duration, do func()) {
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-k.ctx.Done():
 			return
 		case <-tick.C:
-			if err := k.withTimeout(k.Changes.TouchKeys); err != nil {
-				k.Logger.Warn("failed to record the last use of API keys", "error", err)
-			}
-			for _, p := range k.Partitions.Started() {
-				if !p.Leads() {
-					continue
-				}
-				if err := k.retainPartition(p); err != nil && k.ctx.Err() == nil {
-					k.Logger.Warn("failed to delete expired data", "partition", p.ID, "error", err)
-				}
-			}
-			if k.Metadata.Pauses().Paused() {
-				continue
-			}
-			if err := k.withTimeout(k.collectGarbage); err != nil {
-				k.Logger.Warn("failed to delete unused plugin versions", "error", err)
-			}
+			do()
 		}
+	}
+}
+
+func (k *Keeper) runRound() {
+	if err := k.withTimeout(k.Changes.TouchKeys); err != nil {
+		k.Logger.Warn("failed to record the last use of API keys", "error", err)
+	}
+
+	for _, p := range k.Partitions.Started() {
+		if !p.Leads() {
+			continue
+		}
+		if err := k.retainPartition(p); err != nil && k.ctx.Err() == nil {
+			k.Logger.Warn("failed to delete expired data", "partition", p.ID, "error", err)
+		}
+	}
+
+	if k.Metadata.Pauses().Paused() {
+		return
+	}
+	if err := k.withTimeout(k.collectGarbage); err != nil {
+		k.Logger.Warn("failed to delete unused plugin versions", "error", err)
 	}
 }
 

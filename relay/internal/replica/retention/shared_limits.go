@@ -27,21 +27,10 @@ func (k *Keeper) ownLimits() relay.NodeRetention {
 	return k.Partitions.OwnRetention(limit, k.Node.DiskUsage())
 }
 
-// keepLimitsRecorded keeps the record of this node's limits up to date, until the node stops.
+// keepLimitsRecorded brings the record of this node's limits up to date, if it can.
 func (k *Keeper) keepLimitsRecorded() {
-	tick := time.NewTicker(recordEvery)
-	defer tick.Stop()
-
-	for {
-		select {
-		case <-k.ctx.Done():
-			return
-		case <-tick.C:
-		}
-
-		if err := k.withTimeout(k.recordLimits); err != nil {
-			k.Logger.Debug("retrying: failed to record the retention of this node", "error", err)
-		}
+	if err := k.withTimeout(k.recordLimits); err != nil {
+		k.Logger.Debug("retrying: failed to record the retention of this node", "error", err)
 	}
 }
 
