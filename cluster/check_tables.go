@@ -28,6 +28,9 @@ func (n *Node) CheckTables(ctx context.Context, from string, limit int64) (next 
 	}
 	options := n.stateOptions()
 	options.EnsureDefaults()
+	if err := n.recheckDamagedTable(ctx, options); err != nil {
+		return "", 0, err
+	}
 
 	for _, path := range slices.Backward(slices.Sorted(maps.Keys(used))) {
 		name := n.opt.FS.PathBase(n.opt.FS.PathDir(path)) + "/" + n.opt.FS.PathBase(path)
@@ -58,6 +61,22 @@ func (n *Node) recallDamagedTable() error {
 		n.report(IncidentDamagedTable, n.opt.NodeID, path+" is unreadable in part")
 	}
 	return err
+}
+
+// recheckDamagedTable ends the report of a table that is no longer in use, or that could not be read only for a time.
+func (n *Node) recheckDamagedTable(ctx context.Context, options *pebble.Options) error {
+	name, found, err := get(n.log, nodeKey('t'))
+	if !found {
+		return err
+	}
+
+	path := n.opt.FS.PathJoin(n.opt.Dir, string(name))
+	if _, err := checkTable(ctx, options, path); err != nil && !n.isObsolete(path) {
+		return fmt.Errorf("check %s: %w", path, err)
+	}
+
+	n.endIncident(IncidentDamagedTable, n.opt.NodeID)
+	return n.log.Delete(nodeKey('t'), pebble.Sync)
 }
 
 // DamagedTable returns an error with ErrDamaged if CheckTables has found damage.

@@ -84,3 +84,23 @@ func TestCheckTablesFindsDamageThatTheCacheHides(t *testing.T) {
 		})
 	}
 }
+
+func TestReportEndsWhenATableIsReadableAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		opt := testOptions(t, vfs.NewMem())
+		n, _ := mustStart(t, opt, 0)
+		synctest.Wait()
+		files, _ := n.tables()
+
+		for _, damaged := range []bool{true, false} {
+			if err := replaceTable(opt.FS, files[0], func(b []byte) []byte { b[3] ^= 1; return b }); err != nil {
+				t.Fatal(err)
+			}
+			for range 2 {
+				if _, err := checkAllTables(t, n); (err != nil) != damaged || (n.DamagedTable() != nil) != damaged {
+					t.Errorf("damaged: %t, but the check says %v, and the node %v", damaged, err, n.DamagedTable())
+				}
+			}
+		}
+	})
+}

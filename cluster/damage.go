@@ -52,12 +52,11 @@ var databaseNames = []string{"log", "state", progressName}
 func MoveDatabases(opt Options, to string) error {
 	setDefaults(&opt)
 	fs := opt.FS
+	n := &Node{opt: opt}
 
-	size := sizeOfFiles(fs, fs.PathJoin(opt.Dir, "state"))
-	if usage, err := fs.GetDiskUsage(opt.Dir); err == nil && usage.AvailBytes < size {
-		return fmt.Errorf("a second copy of the data needs %d MB, and %d MB are free", size/1e6, usage.AvailBytes/1e6)
+	if err := n.CheckRoomForCopy(); err != nil {
+		return err
 	}
-
 	if err := fs.MkdirAll(to, 0o700); err != nil {
 		return err
 	}
@@ -67,9 +66,18 @@ func MoveDatabases(opt Options, to string) error {
 			return err
 		}
 	}
-
-	n := &Node{opt: opt}
 	return errors.Join(n.syncDir(to), n.syncDir(opt.Dir))
+}
+
+// CheckRoomForCopy returns an error if the disk has no room for a second copy of the state.
+func (n *Node) CheckRoomForCopy() error {
+	fs := n.opt.FS
+	size := sizeOfFiles(fs, fs.PathJoin(n.opt.Dir, "state"))
+
+	if usage, err := fs.GetDiskUsage(n.opt.Dir); err == nil && usage.AvailBytes < size {
+		return fmt.Errorf("a second copy of the data needs %d MB, and %d MB are free", size/1e6, usage.AvailBytes/1e6)
+	}
+	return nil
 }
 
 // sizeOfFiles returns the size of the readable files in a directory.

@@ -22,10 +22,20 @@ const nodeGroup GroupID = 1<<32 - 1
 //	'e'       -> where the log ended when the replica was last removed
 //	'd'       -> the loss of writes after which the replica has caught up
 //
-// The node's own rows are 'u' -> identity (also in the state database), 'c' -> cluster, 'f' name -> flag,
-// 'r' group -> the group is being removed, 'w' group -> number of its last write, 'd' -> the last run that found writes
-// lost, 't' -> a damaged table, and 'p' -> how far the other nodes' disks have come. The state database contains the
-// state machine's keys, and the applied index under NUL.
+// The node's own rows are:
+//
+//	'u'       -> identity (also in the state database)
+//	'c'       -> cluster
+//	'f' name  -> flag
+//	'r' group -> the group is being removed
+//	'w' group -> number of its writes
+//	'n'       -> the newest run
+//	'e' run   -> number of all writes at the end of an earlier run
+//	'd'       -> the last run that found writes lost
+//	't'       -> a damaged table
+//	'p'       -> how far the other nodes' disks have come
+//
+// The state database contains the state machine's keys, and the applied index under NUL.
 func groupKey(g GroupID, kind byte, rest ...byte) []byte {
 	b := binary.BigEndian.AppendUint32(make([]byte, 0, 5+len(rest)), uint32(g))
 	return append(append(b, kind), rest...)

@@ -2,14 +2,22 @@ package cluster
 
 import (
 	"crypto/rand"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/cockroachdb/pebble/v2"
 )
 
 // A node has lost writes if its log database is older than its progress file, or than another node has seen it. Its
 // replicas may then have forgotten entries and votes, so they are in doubt: see doubt.go.
+
+// lossAdmitted replaces the number of writes of a run whose loss is known, so that further evidence of it is ignored.
+const lossAdmitted = math.MaxUint64
+
+// runKey returns the key of the row that says how many writes this disk had at the end of a run.
+func runKey(run string) []byte { return append(nodeKey('e'), run...) }
 
 // beginRun gives this start of the node an id, and checks the databases against the progress file.
 func (n *Node) beginRun() error {
@@ -21,18 +29,18 @@ func (n *Node) beginRun() error {
 	}
 	n.lostIn.Store(string(lostIn))
 
-	stored, err := storedWrites(n.log)
-	if err != nil {
+	previous, _, err := get(n.log, nodeKey('n'))
+	if err := errors.Join(err, n.progress.loadCounts(n.log)); err != nil {
 		return err
 	}
-	n.progress.writes.Store(stored)
-	n.firstWrite = stored + 1
+	writes := n.progress.writes.Load()
 
 	lost, err := n.isBehindProgress()
 	if err != nil {
 		return err
 	}
 	if lost {
+		writes = lossAdmitted
 		if err := n.admitLostWrites("a part of its write-ahead log is missing or damaged"); err != nil {
 			return err
 		}
@@ -47,7 +55,13 @@ func (n *Node) beginRun() error {
 
 	b := n.log.NewBatch()
 	defer b.Close()
-	return errors.Join(n.progress.commit(nodeGroup, b), n.progress.sync(), n.syncDir(n.opt.Dir))
+	return errors.Join(
+		b.Set(runKey(string(previous)), binary.BigEndian.AppendUint64(nil, writes), nil),
+		b.Set(nodeKey('n'), []byte(n.run), nil),
+		n.progress.commit(nodeGroup, b),
+		n.progress.sync(),
+		n.syncDir(n.opt.Dir),
+	)
 }
 
 // isBehindProgress reports whether the databases lack a write or an entry that the progress file has recorded.
@@ -57,39 +71,67 @@ func (n *Node) isBehindProgress() (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if last < n.progress.newest(id).Last {
+		recorded := n.progress.newest(id).Last
+		if last >= recorded {
+			continue
+		}
+
+		// After a rollback, an older release may have removed the replica. It doesn't know the progress file.
+		removed, err := n.removedEnd(id)
+		if err != nil {
+			return false, err
+		}
+		if removed.index < recorded {
 			return true, nil
 		}
+		if err := n.progress.clear(id); err != nil {
+			return false, err
+		}
 	}
-	return n.progress.lastWrite() >= n.firstWrite, nil
+	return n.progress.lastWrite() > n.progress.writes.Load(), nil
 }
 
 // isOlderThan reports whether this node lacks writes that another node has seen on its disk.
-func (n *Node) isOlderThan(seen diskMark) bool {
+func (n *Node) isOlderThan(seen diskMark) (bool, error) {
 	switch {
 	case seen.Server != n.ServerID(), seen.Cluster != n.ClusterID():
-		return false
+		return false, nil
 	case seen.Run == n.run: // a virtual machine may go back together with its memory
-		return seen.Write > n.progress.lastWrite()
+		return seen.Write > n.progress.lastWrite(), nil
 	}
-	return seen.Write >= n.firstWrite
+
+	writes, known, err := get(n.log, runKey(seen.Run))
+	if err != nil {
+		return false, err
+	}
+	return !known || seen.Write > binary.BigEndian.Uint64(writes), nil
 }
 
-func (n *Node) admitOlderCopy(witness string, seen diskMark) error {
+// checkMark puts the replicas in doubt if a witness has seen a newer state of this disk. metBefore says whether the two
+// have already compared their marks in this run.
+func (n *Node) checkMark(witness string, seen diskMark, metBefore bool) error {
+	if older, err := n.isOlderThan(seen); !older {
+		return err
+	}
+
 	n.mu.Lock()
 	groups := n.groups
 	n.mu.Unlock()
 
 	// For a replica that has found a leader since it went back, the evidence comes too late. If it abstained now, it
-	// would only cost its group the majority.
+	// would only cost its group the majority. But a leader that it knows from restored memory proves nothing.
+	memoryWentBack := metBefore || seen.Run == n.run
 	for _, g := range groups {
-		if seen.Run != n.run && !g.inDoubt() && n.isLed(g.id) {
+		if !memoryWentBack && !g.inDoubt() && n.isLed(g.id) {
 			g.promises.Store(&promises{lostIn: n.run})
 		}
 	}
 
 	n.olderThan.Store(&witness)
-	return n.admitLostWrites("its data directory is older than " + witness + " has seen it")
+	if err := n.admitLostWrites("its data directory is older than " + witness + " has seen it"); err != nil {
+		return err
+	}
+	return n.log.Set(runKey(seen.Run), binary.BigEndian.AppendUint64(nil, lossAdmitted), pebble.Sync)
 }
 
 // admitLostWrites durably puts all replicas in doubt, including those that the node no longer knows about.

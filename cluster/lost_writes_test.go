@@ -53,3 +53,40 @@ func TestGapInTheLogIsDamage(t *testing.T) {
 		t.Errorf("the group starts with %v", err)
 	}
 }
+
+func TestReplicaThatAnOlderReleaseHasRemovedIsNoLoss(t *testing.T) {
+	opt := testOptions(t, vfs.NewMem())
+	node, groups := mustStart(t, opt, 2)
+	propose(t, groups[1], 1)
+
+	history := node.progress.newest(1)
+	if err := errors.Join(node.RemoveGroup(1), node.progress.extend(1, history), node.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	node, _ = mustStart(t, opt, 1)
+	if incidents := node.Incidents(); len(incidents) > 0 {
+		t.Errorf("incidents: %v", incidents)
+	}
+}
+
+// The writes of two groups can reach the write-ahead log in any order.
+func TestLaterWriteOfAnotherGroupHidesNoLoss(t *testing.T) {
+	opt := testOptions(t, vfs.NewMem())
+	node, _ := mustStart(t, opt, 0)
+
+	err := errors.Join(
+		node.progress.commit(1, node.log.NewBatch()),
+		node.progress.commit(2, node.log.NewBatch()),
+		node.log.Delete(append(nodeKey('w'), 0, 0, 0, 1), nil),
+		node.Close(),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	node, _ = mustStart(t, opt, 0)
+	if len(node.Incidents()) == 0 {
+		t.Error("the loss is not noticed")
+	}
+}

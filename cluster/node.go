@@ -105,14 +105,13 @@ type Node struct {
 	sendSlots, receiveSlots chan struct{} // one for each snapshot transfer in progress
 	snapshotsSent           atomic.Int64  // since the start
 
-	progress   *progressFile
-	witness    *witness
-	run        string                 // random id of this start
-	firstWrite uint64                 // of this run: see progressFile.lastWrite
-	lostIn     atomic.Value           // string: the last run that found writes lost, or ""
-	olderThan  atomic.Pointer[string] // a node that has seen a newer state of this disk, or nil
-	withdrawn  atomic.Bool
-	watching   sync.WaitGroup // watchDisks
+	progress  *progressFile
+	witness   *witness
+	run       string                 // random id of this start
+	lostIn    atomic.Value           // string: the last run that found writes lost, or ""
+	olderThan atomic.Pointer[string] // a node that has seen a newer state of this disk, or nil
+	withdrawn atomic.Bool
+	watching  sync.WaitGroup // watchDisks
 
 	mu            sync.Mutex
 	incidents     []Incident
@@ -176,7 +175,7 @@ func open(opt Options, f testFaults) (*Node, error) {
 		return nil, errors.Join(err, n.state.Close(), n.log.Close())
 	}
 	used, err := hasGroups(n.log)
-	if err := errors.Join(err, n.beginRun(), n.finishRemovals(), n.recallDamagedTable()); err != nil {
+	if err := errors.Join(err, n.finishRemovals(), n.beginRun(), n.recallDamagedTable()); err != nil {
 		return nil, errors.Join(err, n.progress.close(), n.state.Close(), n.log.Close())
 	}
 	n.isNew = !used

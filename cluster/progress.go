@@ -24,7 +24,7 @@ const (
 	keptTerms = 64
 )
 
-// progressFile records how far the databases have come: the newest synced write of the log database, and the history
+// progressFile records how far the databases have come: the number of synced writes of the log, and the history
 // of each group. It is a file of its own, because its purpose is to show what the databases have lost.
 //
 // A fact is written after it has become true, and is synced later. So after a power cut the file may know too little,
@@ -33,10 +33,11 @@ type progressFile struct {
 	file   vfs.File
 	seed   uint32 // of the checksums; the file of another disk has only free slots
 	dirty  atomic.Bool
-	writes atomic.Uint64 // the last number that commit has given out
+	writes atomic.Uint64 // how many batches commit has synced to this disk
 
 	mu     sync.Mutex
-	groups map[GroupID][]progressSlot // oldest first; nodeGroup has one, whose Last is the newest write
+	groups map[GroupID][]progressSlot // oldest first; nodeGroup has one, whose Last is the number of writes
+	counts map[GroupID]uint64         // of each group's batches
 	free   []int64
 	size   int64
 	buffer [slotSize]byte
@@ -192,36 +193,42 @@ func (p *progressFile) groupIDs() []GroupID {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.groups)), func(id GroupID) bool { return id == nodeGroup })
 }
 
-// lastWrite returns the number of the newest write that is known to be synced to the log database.
+// lastWrite returns how many writes are known to be synced to the log database.
 func (p *progressFile) lastWrite() uint64 { return p.newest(nodeGroup).Last }
 
-// commit numbers and syncs a batch of the log database that a group must not forget. Each group has its own row for the
-// number, because only the writes of one group are committed in order. Pebble's sequence numbers would not do: its
-// manifest can know those of a write-ahead log that is lost.
+// commit counts and syncs a batch of the log database that a group must not forget. Each group has its own count,
+// because only the writes of one group are committed in order. Pebble's sequence numbers would not do: its manifest can
+// know those of a write-ahead log that is lost.
 func (p *progressFile) commit(id GroupID, b *pebble.Batch) error {
-	number := p.writes.Add(1)
-	key := binary.BigEndian.AppendUint32(nodeKey('w'), uint32(id))
+	p.mu.Lock()
+	p.counts[id]++
+	count := p.counts[id]
+	p.mu.Unlock()
 
-	if err := b.Set(key, binary.BigEndian.AppendUint64(nil, number), nil); err != nil {
+	key := binary.BigEndian.AppendUint32(nodeKey('w'), uint32(id))
+	if err := b.Set(key, binary.BigEndian.AppendUint64(nil, count), nil); err != nil {
 		return err
 	}
 	if err := b.Commit(pebble.Sync); err != nil {
 		return err
 	}
-	return p.extend(nodeGroup, termSpan{Last: number})
+	return p.extend(nodeGroup, termSpan{Last: p.writes.Add(1)})
 }
 
-// storedWrites returns the highest number that commit has left in the log database.
-func storedWrites(log *pebble.DB) (number uint64, err error) {
+// loadCounts reads the counts that commit has left in the log database.
+func (p *progressFile) loadCounts(log *pebble.DB) error {
 	it, err := log.NewIter(&pebble.IterOptions{LowerBound: nodeKey('w'), UpperBound: nodeKey('w' + 1)})
 	if err != nil {
-		return 0, err
+		return err
 	}
 
+	p.counts = map[GroupID]uint64{}
 	for ok := it.First(); ok; ok = it.Next() {
-		number = max(number, binary.BigEndian.Uint64(it.Value()))
+		id := GroupID(binary.BigEndian.Uint32(it.Key()[5:]))
+		p.counts[id] = binary.BigEndian.Uint64(it.Value())
+		p.writes.Add(p.counts[id])
 	}
-	return number, it.Close()
+	return it.Close()
 }
 
 func (p *progressFile) sync() error {

@@ -121,12 +121,16 @@ func (w *witness) Check(from mux.Peer, content []byte) error {
 	}
 
 	w.mu.Lock()
-	w.callers[from.Node] = from.Address
+	_, metBefore := w.callers[from.Node]
 	w.mu.Unlock()
 
-	if n.isOlderThan(t.Seen) {
-		return n.admitOlderCopy(from.Node, t.Seen)
+	if err := n.checkMark(from.Node, t.Seen, metBefore); err != nil {
+		return err
 	}
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.callers[from.Node] = from.Address
 	return nil
 }
 

@@ -90,6 +90,57 @@ func TestOlderCopyIsNoticedAfterAnotherOneWasTried(t *testing.T) {
 	})
 }
 
+func TestOlderCopyIsNoticedAfterManyRestarts(t *testing.T) {
+	withThreeNodes(t, 1, func(c *Cluster) {
+		c.Propose(0, 50)
+		older := c.CopyDisk("n3")
+		ackWithoutN2(c)
+
+		c.SetDisk("n3", older)
+		for range 5 {
+			c.Restart("n3")
+			c.Crash("n3", 100)
+		}
+
+		c.Restart("n2")
+		c.Restart("n3")
+		wantNoLeader(c)
+	})
+}
+
+func TestLateWitnessDoesNotAccuseANodeThatHasCaughtUp(t *testing.T) {
+	withThreeNodes(t, 1, func(c *Cluster) {
+		older := c.CopyDisk("n3")
+		for number := range uint64(50) {
+			c.Propose(0, number)
+		}
+		time.Sleep(3 * time.Second)
+		c.Crash("n3", 100)
+		c.Leader(0)
+		time.Sleep(3 * time.Second)
+
+		late := "n1"
+		if leader, _ := c.Leader(0); leader == late {
+			late = "n2"
+		}
+		beforeTheLoss := c.CopyDisk(late)
+
+		c.SetDisk("n3", older)
+		c.Restart("n3")
+		time.Sleep(10 * time.Second)
+
+		c.Crash("n3", 100)
+		c.Crash(late, 100)
+		c.SetDisk(late, beforeTheLoss)
+		c.restartDead()
+		time.Sleep(5 * time.Second)
+
+		if incidents := c.Process("n3").Incidents(); len(incidents) > 0 {
+			c.T.Errorf("incidents: %v", incidents)
+		}
+	})
+}
+
 func TestTwoOfThreeNodesContinueAfterAPowerCut(t *testing.T) {
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 1)

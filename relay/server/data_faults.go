@@ -76,18 +76,26 @@ func (n *Node) recordFault(err error) *datadir.Fault {
 
 // explain returns the reason of a fault with its remedy.
 func (n *Node) explain(f *datadir.Fault) error {
+	dir := n.config.dir()
+	record, _ := dir.ReadRecord()
+
+	const forMember = "A member that is started again with --join copies the data from the other nodes. " +
+		"Don't give it a backup or a snapshot of its disk"
+	forOnlyCopy := "the newest backup into a new directory (edgerelay cluster restore). " +
+		"To start with the damaged data anyway, delete " + dir.FaultPath()
+
 	var advice string
-	switch dir := n.config.dir(); {
+	switch {
 	case f.Kind == relay.ProblemClone:
 		advice = "To add a node, start it with an empty data directory and a --node-id of its own"
 	case f.Kind == relay.ProblemConflict:
 		advice = conflictAdvice
-	case dir.HasRecord():
-		advice = "A member that is started again with --join copies the data from the other nodes. " +
-			"Don't give it a backup or a snapshot of its disk"
+	case !dir.HasRecord():
+		advice = "Restore " + forOnlyCopy
+	case record != nil && len(record.Members) == 1: // others may have joined it since
+		advice = forMember + ". Only if the cluster has no other node, restore " + forOnlyCopy
 	default:
-		advice = "Restore the newest backup into a new directory (edgerelay cluster restore). " +
-			"To start with the damaged data anyway, delete " + dir.FaultPath()
+		advice = forMember
 	}
 	return fmt.Errorf("%s. %s. %s", f.Reason, advice, seeDamagedData)
 }
@@ -114,7 +122,7 @@ func (n *Node) watchDamage(context.Context) error {
 			if damage == nil || len(n.knownPeers(ctx, n.joined.record)) == 0 { // it could not join again
 				continue
 			}
-			if n.replicas.Cluster.CanReplace(ctx, n.self.ID) == nil {
+			if n.cluster.CheckRoomForCopy() == nil && n.replicas.Cluster.CanReplace(ctx, n.self.ID) == nil {
 				n.replicas.Leaders.TransferAll(ctx)
 				n.fail(damage)
 			}

@@ -30,7 +30,8 @@ func (n *Node) incidentProblems() (all []relay.NodeProblem) {
 			problem.Advice += reportedForAnHour
 		case cluster.IncidentDamagedTable:
 			problem.Kind = relay.ProblemDamage
-			problem.Advice = "If it has --join, it copies its data again when the others have a healthy majority"
+			problem.Advice = "If it has --join, it copies its data again when the others have a healthy majority. " +
+				"If its disk has no room for a second copy, give it an empty one while the others are ready"
 			if alone {
 				problem.Advice = "Restore the newest backup as a new node, and publish there from now on. " +
 					"Don't restart this node: it delivers until it needs the damaged part"

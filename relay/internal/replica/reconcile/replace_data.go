@@ -24,7 +24,7 @@ func (c *Cluster) CanReplace(ctx context.Context, node string) error {
 	if node != c.Self.ID && slices.ContainsFunc(nodes, isNode) {
 		return fmt.Errorf("another process runs as %s", node)
 	}
-	healthy := slices.DeleteFunc(nodes, func(n relay.NodeStatus) bool {
+	healthy := slices.DeleteFunc(slices.Clone(nodes), func(n relay.NodeStatus) bool {
 		return isNode(n) || n.CatchingUp || slices.ContainsFunc(n.Problems, isUnhealedDamage)
 	})
 
@@ -32,8 +32,21 @@ func (c *Cluster) CanReplace(ctx context.Context, node string) error {
 	if placed == nil || countLedVoters(healthy, 0) <= len(voters)/2 {
 		return fmt.Errorf("the metadata group has no healthy majority without %s", node)
 	}
+	return checkPartitionsWithout(node, nodes, healthy, placed)
+}
+
+// checkPartitionsWithout returns an error if a partition may need the data of a node.
+func checkPartitionsWithout(node string, nodes, healthy []relay.NodeStatus, placed *relay.Placement) error {
 	for _, p := range placed.Partitions {
-		if slices.Contains(p.Replicas, node) && countLedVoters(healthy, p.Group) <= len(p.Replicas)/2 {
+		// A moving partition may have other voters than its placement names. If the node has stopped, a leader proves
+		// that they don't need it.
+		moving := !membersMatch(nodes, &p, placed.Version)
+		if moving && statusIn(nodes, node).Reachable {
+			return fmt.Errorf("partition %d is moving or has no leader", p.Group)
+		}
+
+		mayVote := moving || slices.Contains(p.Replicas, node)
+		if mayVote && countLedVoters(healthy, p.Group) <= len(p.Replicas)/2 {
 			return fmt.Errorf("partition %d has no healthy majority without %s", p.Group, node)
 		}
 	}
