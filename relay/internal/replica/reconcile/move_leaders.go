@@ -80,17 +80,26 @@ func (l *Leaders) transferMisplaced() {
 		nodes = l.status.askOnce(l.ctx) // a transfer can take seconds
 	}
 
-	if l.Metadata.Leads() && l.isSetAside(nodes) {
-		if to := l.bestSuccessor(l.Metadata.Raft(), nodes); to != "" {
+	if g := l.Metadata.Raft(); l.Metadata.Leads() {
+		if to := l.successorIfUnfit(g, metadata.NodesOf(g), nodes); to != "" {
 			l.transferMetadata(l.ctx, to)
 		}
 	}
 }
 
-// isSetAside reports whether this node may not lead.
-func (l *Leaders) isSetAside(nodes statuses) bool {
-	_, unfit := firstUnfit(l.status.Problems())
-	return unfit && statusIn(nodes(), l.Self.ID).SetAside
+// successorIfUnfit returns the node that takes over a group because this node is set aside or drained, or "". A drained
+// node beyond the minority hands over only to nodes that are fit.
+func (l *Leaders) successorIfUnfit(g *cluster.Group, among []string, nodes statuses) string {
+	problems := l.status.Problems()
+	_, unfit := firstUnfit(problems)
+
+	switch {
+	case unfit && statusIn(nodes(), l.Self.ID).SetAside:
+		return l.findSuccessor(g, among, nodes, mayLead)
+	case slices.ContainsFunc(problems, isDrain):
+		return l.findSuccessor(g, among, nodes, isFit)
+	}
+	return ""
 }
 
 // successor returns the node that should lead a partition instead of this one and is able to, or "". The preferred
@@ -103,12 +112,16 @@ func (l *Leaders) successor(p *partition.Partition, nodes statuses) string {
 		return l.findSuccessor(p.Raft(), replicas, nodes, isReady)
 	}
 
-	to := l.findSuccessor(p.Raft(), replicas[:1], nodes, shouldLead)
-	if to == "" && (l.status.stopping.Load() || l.Metadata.CheckLease() != nil || l.isSetAside(nodes)) {
-		to = l.findSuccessor(p.Raft(), replicas, nodes, mayLead)
+	if to := l.findSuccessor(p.Raft(), replicas[:1], nodes, shouldLead); to != "" {
+		return to
 	}
-	return to
+	if l.status.stopping.Load() || l.Metadata.CheckLease() != nil {
+		return l.findSuccessor(p.Raft(), replicas, nodes, mayLead)
+	}
+	return l.successorIfUnfit(p.Raft(), replicas, nodes)
 }
+
+func isFit(n *relay.NodeStatus) bool { return n.Ready && unfitnessOf(n) == fit }
 
 func isReady(n *relay.NodeStatus) bool { return n.Ready }
 

@@ -72,12 +72,13 @@ func setAside(nodes []relay.NodeStatus) {
 	}
 }
 
-// isAvoided reports whether a node gets no partitions from nodes that can keep them. That includes a drained node that
-// is not set aside, because its operator may stop it at any time.
+// isAvoided reports whether a node gets no partitions from nodes that can keep them. That includes a broken or drained
+// node that is not set aside, because it may stop at any time.
 func isAvoided(n *relay.NodeStatus) bool {
-	isDrain := func(p relay.NodeProblem) bool { return p.Kind == relay.ProblemDrained }
-	return n.SetAside || slices.ContainsFunc(n.Problems, isDrain)
+	return n.SetAside || unfitnessOf(n) >= broken || slices.ContainsFunc(n.Problems, isDrain)
 }
+
+func isDrain(p relay.NodeProblem) bool { return p.Kind == relay.ProblemDrained }
 
 // statusIn returns the status of a node. An unknown node is not reachable.
 func statusIn(nodes []relay.NodeStatus, id string) *relay.NodeStatus {

@@ -67,6 +67,19 @@ func TestDrainBesideAnUnfitNode(t *testing.T) {
 	}
 }
 
+func TestDamagedNodeBeyondTheMinorityGetsNothingBack(t *testing.T) {
+	nodes := []relay.NodeStatus{
+		{Ready: true, Problems: []relay.NodeProblem{{Kind: relay.ProblemDamage, Unfit: true}}},
+		{Ready: true, LowDisk: true},
+		{Ready: true},
+	}
+	setAside(nodes)
+
+	if shouldLead(&nodes[0]) {
+		t.Error("the damaged node gets its partitions back")
+	}
+}
+
 func TestOnlyAnOutlierHasASlowDisk(t *testing.T) {
 	syncs := func(typical, longest time.Duration, stalls int) relay.SyncTimes {
 		const ms = time.Millisecond

@@ -57,7 +57,7 @@ func sameLimits(a, b relay.NodeRetention) bool {
 }
 
 // sizeLimit returns the disk usage above which the leader of a partition deletes early. This is the largest limit of
-// all nodes, as far as every replica can hold it. It is never below what a majority of the replicas would keep. A node
+// all nodes, as far as every replica can hold it. It is never below what half of the replicas would keep. A node
 // without a record counts like the leader.
 func sizeLimit(own relay.NodeRetention, others map[string]*relay.NodeRetention, replicas []string) int64 {
 	largest := own.Bytes
@@ -78,7 +78,7 @@ func sizeLimit(own relay.NodeRetention, others map[string]*relay.NodeRetention, 
 		limits[i] = r.Bytes
 	}
 	slices.Sort(limits)
-	majorityKeeps := limits[(len(limits)-1)/2]
+	halfKeep := limits[len(limits)/2]
 
-	return max(majorityKeeps, allHold)
+	return max(halfKeep, allHold)
 }

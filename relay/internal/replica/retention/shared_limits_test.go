@@ -125,3 +125,10 @@ func TestSizeLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestSmallDiskOfTwoDoesNotDecideTheSizeLimit(t *testing.T) {
+	others := map[string]*relay.NodeRetention{"b": {Bytes: 60, Capacity: 80}}
+	if got := retention.SizeLimit(relay.NodeRetention{Bytes: 6, Capacity: 8}, others, []string{"a", "b"}); got != 60 {
+		t.Errorf("the limit is %d, want 60", got)
+	}
+}
