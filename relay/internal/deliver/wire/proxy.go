@@ -84,12 +84,15 @@ func (p *Proxy) tunnel(c net.Conn, to string) (status int, _ *Error) {
 // squidError is the header in which Squid explains a response of its own, for example "ERR_DNS_FAIL 0".
 const squidError = "X-Squid-Error"
 
+// proxyAnswered precedes the status in the detail of an error.
+const proxyAnswered = "the egress proxy answered "
+
 // proxyRefusal returns the error for a response that comes from the proxy itself.
 func proxyRefusal(status int, squid string) *Error {
 	if status == http.StatusProxyAuthRequired { // smokescreen also responds like this to a refused destination
 		return NewError(CodeProxy, "the egress proxy refuses the credentials of --egress-proxy, or the destination (407)")
 	}
-	detail := fmt.Sprintf("the egress proxy answered %d", status)
+	detail := fmt.Sprintf("%s%d", proxyAnswered, status)
 	if why, _, _ := strings.Cut(squid, " "); why != "" {
 		detail += " (" + why[:min(len(why), 40)] + ")"
 	}

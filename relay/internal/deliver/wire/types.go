@@ -38,7 +38,8 @@ type Request struct {
 	// within a second, unless WaitForBody is set.
 	Timeout     time.Duration
 	WaitForBody bool
-	// ConnectOnly makes Do open a new connection, including TLS, and close it without a request.
+	// ConnectOnly makes Do open a new connection, including TLS, and close it without a request. For an exception,
+	// see checkForwarding.
 	ConnectOnly bool
 	// Whitelist restricts the allowed addresses further. Empty means all that the policy allows.
 	Whitelist []netip.Prefix
