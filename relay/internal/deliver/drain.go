@@ -6,8 +6,10 @@ import (
 )
 
 // Drain prepares a planned stop. It waits until no attempt is in flight, or until ctx ends, and lets none start
-// afterwards. While it waits, only webhooks with slow receivers start nothing new.
+// afterwards. While it waits, only webhooks with slow receivers start nothing new. It also waits for the attempts that
+// this node makes for others.
 func (e *Engine) Drain(ctx context.Context) {
+	e.Egress.StopServing()
 	defer e.Egress.Abort()
 
 	for !e.drainRound(ctx) {
@@ -20,6 +22,10 @@ func (e *Engine) Drain(ctx context.Context) {
 	returned, cancel := context.WithTimeout(context.Background(), 2*stopTime)
 	defer cancel()
 	e.Quotas.ReturnAll(returned)
+
+	if !waitWhile(ctx, e.Egress.Serving) {
+		e.opt.Logger.Warn("in-flight deliveries for other nodes were aborted and will be retried")
+	}
 }
 
 // drainRound starts no attempts for up to stopTime and returns true if none is in flight then. Otherwise all webhooks
@@ -53,9 +59,14 @@ const drainPoll = 10 * time.Millisecond
 
 // awaitAttempts waits until no attempt is in flight for which counts returns true. It returns false if ctx ends first.
 func (e *Engine) awaitAttempts(ctx context.Context, counts func(*delivery) bool) bool {
+	return waitWhile(ctx, func() bool { return e.anyInFlight(counts) })
+}
+
+// waitWhile waits until busy returns false. It returns false if ctx ends first.
+func waitWhile(ctx context.Context, busy func() bool) bool {
 	tick := time.NewTicker(drainPoll)
 	defer tick.Stop()
-	for e.anyInFlight(counts) {
+	for busy() {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

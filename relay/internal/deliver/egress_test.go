@@ -209,6 +209,34 @@ func TestDetourHasTheWholeTimeout(t *testing.T) {
 	})
 }
 
+func TestPlannedStopWaitsForTheDetoursOfOtherNodes(t *testing.T) {
+	var inFlight atomic.Int32
+	slow := func(req *wire.Request) *wire.Error {
+		if !req.ConnectOnly {
+			inFlight.Add(1)
+			defer inFlight.Add(-1)
+			time.Sleep(5 * time.Second)
+		}
+		return nil
+	}
+	change := func(r *testCluster, o *Options) {
+		failOn(slow, "n1")(r, o)
+		failOn(refuse, "n2", "n3")(r, o)
+	}
+	withDetours(t, change, func(r *testCluster) {
+		r.publishOrders()
+		n1 := r.engines["n1"]
+		r.WaitFor("only detours are in flight", func() bool {
+			return n1.Egress.Serving() && !n1.anyInFlight(func(*delivery) bool { return true })
+		})
+
+		n1.Drain(r.Context())
+		if n := inFlight.Load(); n > 0 {
+			r.Errorf("%d requests are still in flight", n)
+		}
+	})
+}
+
 // wrongKey decrypts nothing.
 type wrongKey struct{}
 

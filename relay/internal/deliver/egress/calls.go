@@ -10,6 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
@@ -53,26 +54,26 @@ func (r *Router) call(ctx context.Context, node string, req request, body []byte
 	return resp, err
 }
 
-// sendVia lets another node make an attempt. mayBeSent is false if that node has certainly not tried.
+// sendVia lets another node make an attempt. mayBeSent is false if that node has certainly sent nothing.
 func (r *Router) sendVia(
 	node string, w *sender.Webhook, m sender.Message, b *sender.Buffers,
 ) (_ Result, mayBeSent bool) {
-	deadline := time.Now().Add(w.Timeout() + answerSlack)
-	ctx, cancel := context.WithDeadline(r.ctx, deadline)
+	transmittedBy := time.Now().Add(w.Timeout() + answerSlack)
+	ctx, cancel := context.WithTimeout(r.ctx, w.LongestAttempt()+answerSlack)
 	defer cancel()
 
 	body := m.Body
 	m.Body = nil
 	resp, err := r.call(ctx, node, request{Webhook: w.Ordinal, Version: w.Version, Message: &m}, body)
 	if err == nil && resp.Sent != nil {
-		return Result{Result: b.Adopt(w, resp.Sent), Via: node}, true
+		return Result{Result: b.Adopt(w, resp.Sent), Via: node}, !resp.Sent.Result.SetupFailed
 	}
 
 	*b = sender.Buffers{}
 	result := Result{NodeFault: true}
 	result.Error = "internal: the node can't reach the receiver, and another node has not completed the attempt for it"
 	if e, ok := relay.AsError(err); ok && e.Code == relay.CodeOutcomeUnknown {
-		result.InFlightFor = time.Until(deadline)
+		result.InFlightFor = max(time.Until(transmittedBy), 0)
 		return result, true
 	}
 	return result, false
@@ -85,7 +86,13 @@ func (r *Router) serve(encoded []byte) ([]byte, error) {
 	if err := json.Unmarshal(head, &req); err != nil {
 		return nil, err
 	}
-	if r.ctx.Err() != nil {
+
+	// The detour is counted before the check, so that none starts unseen after StopServing.
+	if req.Message != nil {
+		r.serving.Add(1)
+		defer r.serving.Add(-1)
+	}
+	if r.stopping.Load() || r.ctx.Err() != nil {
 		return json.Marshal(response{})
 	}
 
@@ -119,12 +126,19 @@ func (r *Router) respond(req request, body []byte) response {
 	defer gate.Leave(owner)
 
 	if req.Message == nil {
-		return response{Tried: true, Connected: w.Sender.Connect(connectTimeout) == nil}
+		err := w.Sender.Connect(connectTimeout)
+		if err == wire.ErrBusy {
+			return response{Busy: true}
+		}
+		return response{Tried: true, Connected: err == nil}
 	}
 
 	var b sender.Buffers
 	req.Message.Body = body
 	result := w.Sender.Send(*req.Message, &b)
+	if result.Busy {
+		return response{Busy: true}
+	}
 	return response{Sent: b.Report(result)}
 }
 

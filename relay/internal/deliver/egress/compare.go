@@ -25,20 +25,23 @@ const (
 type verdict int
 
 const (
-	down    verdict = iota // the nodes that have tried can't, or too few can to overrule a refusal
-	unknown                // this node can't, and the nodes that would decide have not tried
-	missed                 // this node can't, but another one can
-	reached                // this node can
+	down     verdict = iota // the nodes that have tried can't, or too few can to overrule a refusal
+	unknown                 // this node can't, and the nodes that would decide have not tried
+	disputed                // this node refuses; at least as many nodes connect as fail, but they are not a majority
+	missed                  // this node can't, but another one can
+	reached                 // this node can
 )
 
 // comparison is one try of several nodes to connect to the receiver of a webhook.
 type comparison struct {
 	webhook *relay.Webhook
+	began   time.Time
 	done    chan struct{} // closed when the fields below are set
 
 	verdict verdict
 	via     string    // with missed: a node that can connect
 	code    string    // of this node's error
+	refused bool      // that error is by policy
 	ended   time.Time // zero while in progress; guarded by Router.mu
 
 	unknownSince time.Time // with unknown: the end of the first comparison in a row with that verdict
@@ -70,7 +73,7 @@ func (r *Router) compare(w *sender.Webhook, maxAge time.Duration) *comparison {
 		<-last.done
 		return last
 	}
-	c := &comparison{webhook: w.Webhook, done: make(chan struct{})}
+	c := &comparison{webhook: w.Webhook, began: time.Now(), done: make(chan struct{})}
 	r.comparisons[w.Ordinal] = c
 	r.mu.Unlock()
 
@@ -82,7 +85,8 @@ func (r *Router) compare(w *sender.Webhook, maxAge time.Duration) *comparison {
 	defer close(c.done)
 
 	switch c.verdict {
-	case missed:
+	case missed, disputed:
+		r.missedAt[w.Ordinal] = c.ended
 		r.detours[w.Ordinal] = c
 		queue.Wake(r.found)
 	case reached, down:
@@ -121,13 +125,33 @@ func (r *Router) connectEverywhere(w *sender.Webhook, c *comparison) {
 		return
 	}
 
+	if failure == wire.ErrBusy {
+		c.verdict = unknown
+		return
+	}
+
 	// Otherwise the node with the laxest rules would decide which destinations are allowed.
 	if theirs == missed && failure.ByPolicy() {
-		theirs, via = r.askOthers(w.Webhook, r.opt.Peers.Majority())
+		theirs, via = r.askMajority(w.Webhook)
 	}
 	c.verdict = theirs
 	c.via = via
 	c.code = failure.Code
+	c.refused = failure.ByPolicy()
+}
+
+// askMajority returns the verdict for a receiver that this node refuses. A detour that a majority has allowed continues
+// while a part of that majority is away.
+func (r *Router) askMajority(w *relay.Webhook) (found verdict, via string) {
+	found, via = r.askOthers(w, r.opt.Peers.Majority())
+	if found != disputed {
+		return found, via
+	}
+
+	if before := r.detour(w); before != nil && before.verdict == missed && before.refused {
+		return missed, via
+	}
+	return disputed, ""
 }
 
 // askOthers lets other nodes connect to a receiver, and returns the verdict for the case that this node can't. It is
@@ -161,7 +185,7 @@ func (r *Router) askOthers(w *relay.Webhook, needed int) (found verdict, via str
 			via = cmp.Or(via, node)
 		case resp.Tried:
 			failed++
-		case resp.Busy, node == current:
+		case resp.Busy, r.sendsDetours(node):
 			awaited++
 		default:
 			absent++
@@ -171,7 +195,12 @@ func (r *Router) askOthers(w *relay.Webhook, needed int) (found verdict, via str
 		}
 	}
 
-	// If another node has failed too, a node that is down must not keep the attempts from counting.
+	if connected > failed {
+		return disputed, via
+	}
+
+	// If another node has failed too, a node that is down must not keep the attempts from counting, unless it is known
+	// to reach more than this one.
 	if failed == 0 {
 		awaited += absent
 	}

@@ -22,6 +22,8 @@ type world struct {
 	mu          sync.Mutex             // guards the fields below
 	faults      map[string]*wire.Error // by node
 	callError   error
+	stopped     string   // a node that answers no calls
+	others      []string // the nodes that a may call
 	loseAnswers bool
 	paused      bool
 	sendTakes   time.Duration
@@ -29,7 +31,11 @@ type world struct {
 	prepared    map[*relay.Webhook]bool // those that have sent a request
 }
 
-var errNoRoute = wire.NewError(wire.CodeConnectionFailed, "no route")
+var (
+	errNoRoute    = wire.NewError(wire.CodeConnectionFailed, "no route")
+	errForbidden  = wire.NewError(wire.CodeDestinationRefused, "the address is private")
+	errWrongLogin = wire.NewError("smtp_535", "wrong password")
+)
 
 func inWorld(t *testing.T, fn func(t *testing.T, w *world)) {
 	synctest.Test(t, func(t *testing.T) {
@@ -37,6 +43,7 @@ func inWorld(t *testing.T, fn func(t *testing.T, w *world)) {
 			nodes:    map[string]*node{},
 			webhooks: map[uint32]*relay.Webhook{},
 			faults:   map[string]*wire.Error{"a": errNoRoute},
+			others:   []string{"b", "c"},
 			prepared: map[*relay.Webhook]bool{},
 		}
 		for i, tenant := range []uint32{1, 1, 2} {
@@ -63,6 +70,9 @@ func (w *world) locked(fn func()) {
 	fn()
 }
 
+func (w *world) setFault(node string, err *wire.Error) { w.locked(func() { w.faults[node] = err }) }
+func (w *world) stop(node string)                      { w.locked(func() { w.stopped = node }) }
+
 // send makes an attempt on node a.
 func (w *world) send(webhook uint32) Result {
 	a := w.nodes["a"]
@@ -72,7 +82,7 @@ func (w *world) send(webhook uint32) Result {
 
 func (w *world) Webhook(ordinal uint32) *relay.Webhook { return w.webhooks[ordinal] }
 func (w *world) Tenants() []uint32                     { return []uint32{1, 2} }
-func (w *world) OtherNodes() []string                  { return []string{"b", "c"} }
+func (w *world) OtherNodes() []string                  { return w.others }
 func (w *world) Majority() int                         { return 2 }
 
 func (w *world) OfTenant(tenant uint32) relay.WebhookSet {
@@ -84,15 +94,20 @@ func (w *world) Paused() (paused bool) {
 	return paused
 }
 
-func (w *world) Call(_ context.Context, to string, request []byte) (answer []byte, err error) {
-	w.locked(func() { err = w.callError })
+func (w *world) Call(ctx context.Context, to string, request []byte) (answer []byte, err error) {
+	w.locked(func() {
+		err = w.callError
+		if to == w.stopped {
+			err = errRestarting
+		}
+	})
 	if err != nil {
 		return nil, err
 	}
 
 	answer, err = w.nodes[to].router.serve(request)
 	w.locked(func() {
-		if w.loseAnswers {
+		if w.loseAnswers || ctx.Err() != nil {
 			err = &relay.Error{Code: relay.CodeOutcomeUnknown}
 		}
 	})
@@ -131,7 +146,10 @@ func (s fakeSender) Connect(time.Duration) *wire.Error {
 
 func (s fakeSender) Send(sender.Message, *sender.Buffers) sender.Result {
 	if err := s.Connect(0); err != nil {
-		return sender.Result{Error: err.String()}
+		if err == errWrongLogin {
+			return sender.Result{Error: err.String(), StatusCode: 535, SetupFailed: true}
+		}
+		return sender.Result{Error: err.String(), Busy: err == wire.ErrBusy}
 	}
 
 	var takes time.Duration
@@ -139,9 +157,11 @@ func (s fakeSender) Send(sender.Message, *sender.Buffers) sender.Result {
 		takes = s.sendTakes
 		s.prepared[s.webhook] = true
 	})
-	time.Sleep(min(takes, s.webhook.Timeout()))
-	if takes > s.webhook.Timeout() {
-		return sender.Result{Error: "timeout", Duration: s.webhook.Timeout()}
+
+	limit := (&sender.Webhook{Webhook: s.webhook}).LongestAttempt()
+	time.Sleep(min(takes, limit))
+	if takes > limit {
+		return sender.Result{Error: "timeout", Duration: limit}
 	}
 	return sender.Result{StatusCode: 200}
 }

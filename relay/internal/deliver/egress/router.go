@@ -63,17 +63,21 @@ type Router struct {
 	watched atomic.Pointer[sender.Webhook]
 	hangs   *time.Timer // fires hangsAfter after the start of the last watched attempt
 
-	used atomic.Bool // an attempt has taken a detour since the last survey
+	used atomic.Bool // an attempt has needed a detour since the last survey
 
 	// For the requests of other nodes.
 	sending, connecting share.Gate
-	prepared            sync.Map // *sender.Webhook by ordinal
+	prepared            sync.Map     // *sender.Webhook by ordinal
+	serving             atomic.Int32 // detours that are not answered yet
+	stopping            atomic.Bool  // new requests are refused
 
 	mu          sync.RWMutex
 	comparisons map[uint32]*comparison // the latest one by webhook, which may be in progress
-	detours     map[uint32]*comparison // the latest finished one by webhook, if its verdict is missed
+	detours     map[uint32]*comparison // the latest finished one by webhook, if its verdict is missed or disputed
+	missedAt    map[uint32]time.Time   // the end of the latest such comparison; it outlasts the detour
 	excused     map[delivery]excuses
 	problem     *relay.NodeProblem // written by watch
+	unfitAt     time.Time          // when a survey last confirmed that the node is unfit
 }
 
 // New starts a Router. Close stops it.
@@ -84,6 +88,7 @@ func New(opt Options) *Router {
 		hangs:       time.NewTimer(hangsAfter),
 		comparisons: map[uint32]*comparison{},
 		detours:     map[uint32]*comparison{},
+		missedAt:    map[uint32]time.Time{},
 		excused:     map[delivery]excuses{},
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
@@ -94,6 +99,12 @@ func New(opt Options) *Router {
 	}
 	return r
 }
+
+// StopServing refuses further requests of other nodes. Those in progress continue.
+func (r *Router) StopServing() { r.stopping.Store(true) }
+
+// Serving reports whether this node is making an attempt for another one.
+func (r *Router) Serving() bool { return r.serving.Load() > 0 }
 
 // Abort stops waiting for the detours in progress, from and through this node. No new ones start.
 func (r *Router) Abort() { r.cancel() }
@@ -125,19 +136,35 @@ const (
 // Send makes one attempt, and leaves the response in b. last means that a delivery has no further attempt. If there is
 // no response, Send may take a few seconds more to find out whether a node is to blame.
 func (r *Router) Send(w *sender.Webhook, m sender.Message, b *sender.Buffers, last bool) Result {
-	via := r.route(w.Webhook)
-	if via == "" {
-		maxAge := reuseFor
-		if last {
-			maxAge = reuseForLast
-		}
-		sent := r.sendHere(w, m, b)
-		return Result{Result: sent, NodeFault: sent.StatusCode == 0 && r.blames("", w, maxAge)}
+	if via := r.route(w.Webhook); via != "" {
+		return r.takeDetour(via, w, m, b, last)
 	}
 
+	result := Result{Result: r.sendHere(w, m, b)}
+	if result.Answered() {
+		r.noteAnswer(w.Ordinal)
+		return result
+	}
+
+	began := time.Now().Add(-result.Duration)
+	if result.Busy || r.blames("", w, last) {
+		result.NodeFault = true
+	} else if r.wasCutOff(w.Ordinal, began) { // the fault may have ended while the attempt was hanging
+		result.NodeFault = r.excuse(delivery{w.Ordinal, m.EventID})
+	}
+	return result
+}
+
+// takeDetour is Send for a webhook whose attempts another node makes.
+func (r *Router) takeDetour(via string, w *sender.Webhook, m sender.Message, b *sender.Buffers, last bool) Result {
 	r.used.Store(true)
 	result, mayBeSent := r.sendVia(via, w, m, b)
-	if result.StatusCode == 0 && r.blames(via, w, reuseForLast) {
+	if result.Answered() {
+		r.noteAnswer(w.Ordinal)
+		return result
+	}
+
+	if r.blames(via, w, last) {
 		result.NodeFault = true
 	}
 	if result.NodeFault && mayBeSent {
@@ -161,13 +188,34 @@ func (r *Router) alone() bool { return r.opt.Peers == nil || len(r.opt.Peers.Oth
 
 // route returns the other node that sends the attempts of a webhook, or "".
 func (r *Router) route(w *relay.Webhook) string {
+	if c := r.detour(w); c != nil {
+		return c.via
+	}
+	return ""
+}
+
+// detour returns the entry of Router.detours for this version of a webhook, or nil.
+func (r *Router) detour(w *relay.Webhook) *comparison {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 
 	if c := r.detours[w.Ordinal]; c != nil && c.webhook.Version == w.Version {
-		return c.via
+		return c
 	}
-	return ""
+	return nil
+}
+
+// sendsDetours reports whether another node sends the attempts of any webhook for this one.
+func (r *Router) sendsDetours(node string) bool {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+
+	for _, c := range r.detours {
+		if c.via == node {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *Router) hasDetours() bool {

@@ -80,7 +80,7 @@ func (r *Router) surveyWhileDetoured() {
 		if r.opt.Peers.Paused() {
 			continue
 		}
-		s := r.survey()
+		s := r.survey(unfit >= confirmations)
 		if s.inconclusive() {
 			wait = min(2*wait, surveyEvery)
 			continue
@@ -89,7 +89,7 @@ func (r *Router) surveyWhileDetoured() {
 		missing = inARow(missing, s.code != "")
 		unfit = inARow(unfit, s.blamesNode())
 		if missing >= confirmations {
-			r.report(problemOf(s.code, unfit >= confirmations))
+			r.report(s.problem(unfit >= confirmations))
 		} else {
 			r.report(nil)
 		}
@@ -114,10 +114,13 @@ func (r *Router) report(problem *relay.NodeProblem) {
 	r.mu.Lock()
 	before := r.problem
 	r.problem = problem
+	if problem != nil && problem.Unfit {
+		r.unfitAt = time.Now()
+	}
 	r.mu.Unlock()
 
 	if suspect := r.suspect(); problem != nil && before == nil && suspect != nil {
-		r.opt.Logger.Warn("only other nodes can connect to a receiver: they send for this node", "webhook", suspect.ID)
+		r.opt.Logger.Warn("only other nodes can connect to a receiver", "webhook", suspect.ID)
 	}
 }
 
@@ -143,6 +146,7 @@ func (r *Router) forgetOld() {
 	defer r.mu.Unlock()
 
 	maps.DeleteFunc(r.excused, func(_ delivery, e excuses) bool { return time.Since(e.last) >= rememberExcuses })
+	maps.DeleteFunc(r.missedAt, func(_ uint32, at time.Time) bool { return time.Since(at) >= rememberExcuses })
 	maps.DeleteFunc(r.comparisons, func(_ uint32, c *comparison) bool {
 		if c.isUnknown() {
 			return c.olderThan(rememberExcuses)
@@ -177,9 +181,10 @@ type survey struct {
 	tenants int // in the sample; they have active webhooks
 	// balance is the number of missed receivers minus the number of reached ones, by tenant. A tenant whose receivers
 	// no node reaches has no entry.
-	balance map[uint32]int
-	code    string // of the error for a missed receiver; "": none was missed
-	unknown bool   // a comparison had that verdict
+	balance  map[uint32]int
+	code     string // of the error for a missed or disputed receiver; "": there was none
+	unknown  bool   // a comparison had that verdict
+	disputed bool   // likewise
 }
 
 // inconclusive reports whether the survey has missed no receiver only for lack of verdicts.
@@ -197,8 +202,9 @@ func (s *survey) blamesNode() bool {
 	return against > len(s.balance)/2 && against >= min(2, s.tenants)
 }
 
-// survey compares the nodes for one webhook with a detour, and for random webhooks of random tenants.
-func (r *Router) survey() *survey {
+// survey compares the nodes for one webhook with a detour, and for random webhooks of random tenants. Disputed
+// receivers keep a node unfit, but don't make it unfit, because a single lax node would then get its partitions.
+func (r *Router) survey(isUnfit bool) *survey {
 	s := &survey{balance: map[uint32]int{}}
 	suspect := r.suspect()
 	if suspect == nil {
@@ -231,7 +237,10 @@ func (r *Router) survey() *survey {
 		case c == nil:
 		case c.verdict == unknown:
 			s.unknown = true
-		case c.verdict == missed:
+		case c.verdict == disputed && !isUnfit:
+			s.disputed = true
+			s.code = c.code
+		case c.verdict == missed, c.verdict == disputed:
 			s.balance[c.webhook.Store]++
 			s.code = c.code
 		case c.verdict == reached:
@@ -268,17 +277,22 @@ func hostOf(w *relay.Webhook) string {
 	return u.Host
 }
 
-// problemOf describes missed receivers. It has only the code of the error, because the rest may name a tenant's host.
-func problemOf(code string, unfit bool) *relay.NodeProblem {
+// problem describes missed receivers. It has only the code of the error, because the rest may name a tenant's host.
+func (s *survey) problem(unfit bool) *relay.NodeProblem {
 	p := &relay.NodeProblem{
 		Kind:    relay.ProblemEgress,
-		Message: fmt.Sprintf("the node can't connect to the receivers that other nodes reach (error %s)", code),
-		Advice:  "check the node's egress proxy, firewall, DNS, CA bundle and --allow-destinations",
+		Message: fmt.Sprintf("the node can't connect to the receivers that other nodes reach (error %s)", s.code),
+		Advice:  "check the node's egress proxy, firewall, DNS, CA bundle, --allow-destinations and mail settings",
 		Unfit:   unfit,
 	}
 	if !unfit {
+		effect := "other nodes send to them"
+		if s.disputed {
+			effect = "their deliveries wait until most members can"
+		}
+
 		p.Kind = relay.ProblemDetour
-		p.Message = fmt.Sprintf("the node can't connect to some receivers (error %s), so other nodes send to them", code)
+		p.Message = fmt.Sprintf("the node can't connect to some receivers (error %s), so %s", s.code, effect)
 		p.Advice += ", and whether receivers allow its address; its log names one of the webhooks"
 	}
 	return p

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail/mailtest"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
 func TestGreetingHasADomainOrAnAddress(t *testing.T) {
@@ -110,5 +111,32 @@ func TestWrongEncryptionNamesTheRemedy(t *testing.T) {
 	}
 	if sent := <-received + <-received; strings.Contains(sent, "MAIL") {
 		t.Errorf("sent without encryption: %s", sent)
+	}
+}
+
+func TestConnectFailsLikeTheSetupOfAMail(t *testing.T) {
+	for refused, want := range map[string]bool{mailtest.Greeting: true, "AUTH": true, "MAIL": true, "RCPT": false} {
+		address, _ := mailtest.Start(t, func(command string) string {
+			verb, _, _ := strings.Cut(command, " ")
+			if verb == refused {
+				return "554 no"
+			}
+			return map[string]string{"EHLO": "250-mail.example\r\n250 AUTH PLAIN", "AUTH": "235 ok"}[verb]
+		})
+
+		s := unencrypted(t, "shop:tea-time@"+address)
+		_, setupFailed, _ := s.Send(newMail(t, "ops@example.com", "A\n"), new(wire.Response))
+		if err := s.Connect(time.Minute); setupFailed != want || (err != nil) != want {
+			t.Errorf("%s is refused: setupFailed is %v, and Connect returns %v", refused, setupFailed, err)
+		}
+	}
+}
+
+func TestConnectKeepsTheLimitOfConnections(t *testing.T) {
+	address, _ := mailtest.Serve(t, "", "")
+	s := unencrypted(t, address)
+	s.takeSlot(t.Context())
+	if err := s.Connect(time.Millisecond); err != wire.ErrBusy {
+		t.Errorf("the error is %v", err)
 	}
 }

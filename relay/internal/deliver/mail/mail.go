@@ -41,39 +41,71 @@ type setupError struct{ error }
 func (e setupError) Unwrap() error { return e.error }
 
 // Send sends a mail. Like wire.Client.Do, it records the server's reply in resp. Its status is that of SMTP, such as
-// 250 or 550. The class is that of the reply, if there is one.
-func (s *Server) Send(m *Mail, resp *wire.Response) (relay.Class, *wire.Error) {
+// 250 or 550. The class is that of the reply, if there is one. setupFailed means that the failure concerns the
+// node's settings or the server, and not the mail.
+func (s *Server) Send(m *Mail, resp *wire.Response) (class relay.Class, setupFailed bool, _ *wire.Error) {
 	*resp = wire.Response{} // without the server's address, which webhook owners should not learn
 	began := time.Now()
 	taken, reply, err := s.send(m)
 	resp.Duration = time.Since(began)
 	if err == nil {
 		resp.Status, resp.Body = 250, []byte(reply)
-		return relay.ClassAccepted, nil
+		return relay.ClassAccepted, false, nil
 	}
 	failure := describe(err, resp)
-	class := relay.SMTPClass(resp.Status)
+	class = relay.SMTPClass(resp.Status)
 	switch {
 	case taken:
 		class |= relay.ClassUp
 	case errors.As(err, new(setupError)), resp.Status == 530: // some servers ask for a login or TLS only at RCPT
 		class &^= relay.ClassRejected | relay.ClassFinal // the mail waits for the operator
+		setupFailed = true
 	}
-	return class, failure
+	return class, setupFailed, failure
 }
 
-// Connect opens and ends a session, without a login.
+// Connect opens a session, logs in, names the sender and ends the session. It returns wire.ErrBusy if other sessions
+// have left it too little time.
 func (s *Server) Connect(timeout time.Duration) *wire.Error {
-	ctx, cancel := context.WithTimeout(s.closed, timeout)
+	deadline := time.Now().Add(timeout)
+	ctx, cancel := context.WithDeadline(s.closed, deadline)
 	defer cancel()
 
-	c, err := s.connect(ctx)
-	if err != nil {
-		return describe(err, new(wire.Response))
+	mustWait := len(s.inUse) == cap(s.inUse)
+	if !s.takeSlot(ctx) {
+		return wire.ErrBusy
 	}
-	c.end()
-	return nil
+	defer s.freeSlot()
+
+	c, err := s.open(ctx)
+	if err == nil {
+		defer c.end()
+		err = c.nameSender(s.from.Address, nil)
+	}
+
+	switch {
+	case err == nil:
+		return nil
+	case mustWait && time.Now().After(deadline):
+		return wire.ErrBusy
+	}
+	return describe(err, new(wire.Response))
 }
+
+var errNoSlot = errors.New("all connections are in use")
+
+// takeSlot waits until a further connection is allowed. It returns false if ctx ends first. The engine starts no more
+// deliveries than there are slots, but test events, test connections and detours don't pass its queues.
+func (s *Server) takeSlot(ctx context.Context) bool {
+	select {
+	case s.inUse <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func (s *Server) freeSlot() { <-s.inUse }
 
 // send reports in taken whether the server has the mail. With an error, the server has refused some recipients.
 func (s *Server) send(m *Mail) (taken bool, reply string, err error) {
@@ -83,19 +115,18 @@ func (s *Server) send(m *Mail) (taken bool, reply string, err error) {
 	}
 	ctx, cancel := context.WithTimeout(s.closed, m.Timeout)
 	defer cancel()
-	// The engine starts no more deliveries than there are connections, but test events don't pass its queues.
-	select {
-	case s.inUse <- struct{}{}:
-		defer func() { <-s.inUse }()
-	case <-ctx.Done():
-		return false, "", ctx.Err()
+
+	if !s.takeSlot(ctx) {
+		return false, "", errNoSlot
 	}
+	defer s.freeSlot()
+
 	c, err := s.open(ctx)
 	if err != nil {
 		return false, "", setupError{err}
 	}
 	defer c.end()
-	refused, err := c.envelope((&mail.Address{Address: s.from.Address}).String(), m.Recipients())
+	refused, err := c.envelope(s.from.Address, m.Recipients())
 	if err != nil {
 		return false, "", err
 	}
@@ -136,13 +167,18 @@ func (s *Server) compose(m *Mail) (*gomail.Msg, error) {
 	return msg, errors.Join(msg.From(s.from.String()), msg.To(m.To...), msg.Cc(m.Cc...))
 }
 
-// envelope names the sender and the recipients. If some of them are refused permanently, it returns these in refused,
-// and the others can get the mail. If one is refused temporarily, it fails, because the retry goes to all of them.
-func (c *session) envelope(from string, recipients []string) (refused *textproto.Error, err error) {
+// nameSender starts a mail to the recipients.
+func (c *session) nameSender(from string, recipients []string) error {
 	// Many servers take non-ASCII addresses without offering SMTPUTF8, so the server decides.
 	all := from + strings.Join(recipients, "")
 	c.SkipSMTPUTF8(!strings.ContainsFunc(all, func(r rune) bool { return r > unicode.MaxASCII }))
-	if err := c.Mail(from); err != nil {
+	return c.Mail((&mail.Address{Address: from}).String())
+}
+
+// envelope names the sender and the recipients. If some of them are refused permanently, it returns these in refused,
+// and the others can get the mail. If one is refused temporarily, it fails, because the retry goes to all of them.
+func (c *session) envelope(from string, recipients []string) (refused *textproto.Error, err error) {
+	if err := c.nameSender(from, recipients); err != nil {
 		return nil, setupError{err}
 	}
 	var later *textproto.Error
@@ -179,6 +215,8 @@ func describe(err error, resp *wire.Response) *wire.Error {
 	case errors.As(err, &reply):
 		resp.Status, resp.Body = reply.Code, fmt.Appendf(nil, "%d %s", reply.Code, reply.Msg)
 		return wire.NewError(relay.SMTPError+strconv.Itoa(reply.Code), reply.Msg)
+	case errors.Is(err, errNoSlot):
+		return wire.ErrBusy
 	case errors.Is(err, errNoGreeting):
 		return wire.NewError(wire.CodeTimeout, err.Error())
 	case errors.As(err, &certificate):

@@ -40,7 +40,7 @@ func newMail(t *testing.T, to, text string) *Mail {
 
 // result sends a mail, and returns "sent" or the error.
 func result(s *Server, m *Mail) string {
-	if _, err := s.Send(m, &wire.Response{}); err != nil {
+	if _, _, err := s.Send(m, &wire.Response{}); err != nil {
 		return err.String()
 	}
 	return "sent"
@@ -49,7 +49,7 @@ func result(s *Server, m *Mail) string {
 func send(t *testing.T, address, text string) (*wire.Response, *wire.Error) {
 	t.Helper()
 	resp := &wire.Response{}
-	_, err := unencrypted(t, address).Send(newMail(t, "ops@example.com", text), resp)
+	_, _, err := unencrypted(t, address).Send(newMail(t, "ops@example.com", text), resp)
 	return resp, err
 }
 
@@ -130,7 +130,8 @@ func TestOnlyARefusalOfTheMailIsFinal(t *testing.T) {
 			replies[c.command] = c.reply
 			return replies[verb]
 		})
-		class, err := unencrypted(t, "shop:tea-time@"+address).Send(newMail(t, "a@x.example", "A\n"), &wire.Response{})
+		s := unencrypted(t, "shop:tea-time@"+address)
+		class, _, err := s.Send(newMail(t, "a@x.example", "A\n"), &wire.Response{})
 		if err == nil || err.Code != "smtp_"+c.reply[:3] || class.Has(relay.ClassFinal) != c.final {
 			t.Errorf("%s: %v, class %b", c.reply, err, class)
 		}
@@ -165,7 +166,7 @@ func TestSomeRecipientsAreRefused(t *testing.T) {
 		address, received := mailtest.Start(t, func(command string) string {
 			return map[string]string{"RCPT TO:<gone@x.example>": "550 unknown", "RCPT TO:<grey@x.example>": "450 greylisted"}[command]
 		})
-		class, err := unencrypted(t, address).Send(newMail(t, c.to, "A\n"), &wire.Response{})
+		class, _, err := unencrypted(t, address).Send(newMail(t, c.to, "A\n"), &wire.Response{})
 		taken := class.Has(relay.ClassUp)
 		if err == nil || err.String() != c.want || taken != c.taken || strings.Contains(<-received, "DATA") != c.taken {
 			t.Errorf("%s: %v, %v", c.to, taken, err)

@@ -29,6 +29,9 @@ type Options struct {
 	Connections int            // at the same time; at least 1
 }
 
+// FinalWait limits the wait for the reply to the end of a mail (RFC 5321, 4.5.3.2.6).
+const FinalWait = 10 * time.Minute
+
 // Server is the SMTP server that takes the mails. It is safe for concurrent use.
 type Server struct {
 	address        string      // host:port
@@ -56,7 +59,7 @@ func NewServer(opt Options) (*Server, error) {
 		user:      u.User.Username(),
 		password:  opt.Password,
 		hello:     cmp.Or(opt.Hello, qualifiedHostname()),
-		finalWait: 10 * time.Minute, // RFC 5321, 4.5.3.2.6
+		finalWait: FinalWait,
 		inUse:     make(chan struct{}, max(opt.Connections, 1)),
 	}
 	port := "587"

@@ -43,13 +43,23 @@ func (s *mailSender) Send(m Message, b *Buffers) Result {
 		return noResponse(errNoMailServer, 0)
 	}
 	id := relay.DeliveryID(w.Store, m.OrderingKey, m.EventID, w.Ordinal)
-	class, err := s.server.Send(&mail.Mail{Mailto: s.to, ID: id, Text: m.Body, Timeout: w.Timeout(), Test: m.Test}, resp)
-	if resp.Status == 0 {
-		return noResponse(err, resp.Duration)
-	}
+	message := &mail.Mail{Mailto: s.to, ID: id, Text: m.Body, Timeout: w.Timeout(), Test: m.Test}
+	class, setupFailed, err := s.server.Send(message, resp)
+
 	r := Result{Class: class, StatusCode: resp.Status, Duration: resp.Duration, ResponseBytes: len(resp.Body)}
-	if err != nil {
+	if resp.Status == 0 {
+		r = noResponse(err, resp.Duration)
+	} else if err != nil {
 		r.Error = err.String()
 	}
+	r.SetupFailed = setupFailed
 	return r
+}
+
+// LongestAttempt returns how long Sender.Send may take. Only for a mail is that more than the webhook's timeout.
+func (w *Webhook) LongestAttempt() time.Duration {
+	if _, isMail := destination.MailAddress(w.URL); isMail {
+		return w.Timeout() + mail.FinalWait
+	}
+	return w.Timeout()
 }

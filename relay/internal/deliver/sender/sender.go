@@ -17,7 +17,8 @@ type Sender interface {
 	// Send makes one attempt, within the webhook's timeout (for an exception, see mail.Mail). It leaves the response in
 	// b. Several workers may call it at the same time.
 	Send(m Message, b *Buffers) Result
-	// Connect opens and closes the connections that an attempt needs. It sends no message.
+	// Connect opens and closes the connections that an attempt needs. It sends no message. wire.ErrBusy says
+	// nothing about the receiver.
 	Connect(timeout time.Duration) *wire.Error
 }
 
@@ -44,12 +45,19 @@ type Result struct {
 	Error         string // starts with a stable code; "" with relay.ClassAccepted
 	Duration      time.Duration
 	ResponseBytes int
+
+	// For package egress. In both cases the receiver has not got the message.
+	Busy        bool // the node had no free connection
+	SetupFailed bool // a mail has failed at the connection, the login or the sender
 }
+
+// Answered reports whether the receiver has responded to the message.
+func (r Result) Answered() bool { return r.StatusCode != 0 && !r.SetupFailed }
 
 // noResponse returns the result of an attempt that got no response.
 func noResponse(err *wire.Error, took time.Duration) Result {
 	text := err.String()
-	return Result{Class: relay.ErrorClass(text), Error: text, Duration: took}
+	return Result{Class: relay.ErrorClass(text), Error: text, Duration: took, Busy: err == wire.ErrBusy}
 }
 
 // Buffers is the memory that the attempts of one worker reuse. The zero value is ready for use.

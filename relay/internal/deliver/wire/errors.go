@@ -34,6 +34,9 @@ type Error struct{ Code, Detail string }
 
 func (e *Error) String() string { return e.Code + ": " + e.Detail }
 
+// ErrBusy means that the node has not tried the receiver, because it may open no further connection.
+var ErrBusy = NewError(CodeTimeout, "the time ran out while waiting for a free connection")
+
 // ByPolicy reports whether the node's rules for destinations, or its egress proxy, have forbidden the connection.
 func (e *Error) ByPolicy() bool {
 	if e.Code == CodeProxy {
