@@ -29,4 +29,7 @@ const (
 	ProblemDamage    NodeProblemKind = "damage"   // it has set damaged data aside
 	ProblemConflict  NodeProblemKind = "conflict" // it has entries that the other nodes have lost
 	ProblemClone     NodeProblemKind = "clone"    // two processes run with copies of one data directory
+
+	ProblemUnreadable NodeProblemKind = "unreadable" // webhooks need a key that is not one of the cluster's
+	ProblemUnchecked  NodeProblemKind = "unchecked"  // the comparisons of replicas keep leaving it out
 )

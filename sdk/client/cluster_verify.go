@@ -12,8 +12,8 @@ const verifyTimeout = time.Minute
 // Verification is the progress or the result of a comparison of all replicas.
 type Verification struct {
 	Answer
-	// Status is running, ok, mismatch, or incomplete if some data could not be checked. Groups and disks have the same
-	// statuses.
+	// Status is running, ok, mismatch, damaged, or incomplete if some data could not be checked. Groups and disks have
+	// the same statuses.
 	Status     string          `json:"status"`
 	StartedAt  time.Time       `json:"started_at"`
 	FinishedAt time.Time       `json:"finished_at"` // zero while it is running

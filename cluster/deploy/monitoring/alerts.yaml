@@ -65,6 +65,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is still drained"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynodedrained
+      - alert: EdgerelayNodeDetours
+        expr: 'edgerelay_node_problem{kind="detour"} == 1'
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} doesn't reach some receivers that other nodes reach"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynodedetours
+      - alert: EdgerelayWebhooksUnreadable
+        expr: 'max by (job, cluster, namespace, service) (edgerelay_node_problem{kind="unreadable"}) == 1'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The secrets of some webhooks can't be decrypted, so their deliveries wait"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaywebhooksunreadable
+      - alert: EdgerelayNodeUnchecked
+        expr: 'edgerelay_node_problem{kind="unchecked"} == 1'
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The comparisons of replicas keep leaving {{ $labels.instance }} out"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynodeunchecked
       - alert: EdgerelayReplicasDiffer
         expr: 'max by (job, cluster, namespace, service) (edgerelay_node_problem{kind="mismatch"}) == 1'
         labels: {severity: critical}

@@ -169,6 +169,10 @@ tests:
       - {series: 'edgerelay_node_problem{instance="a", kind="damage"}', values: '0x30 1x70'}
       - {series: 'edgerelay_node_problem{instance="a", kind="conflict"}', values: '0x30 1x70'}
       - {series: 'edgerelay_node_problem{instance="a", kind="clone"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="detour"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="unchecked"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="unreadable"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="b", kind="unreadable"}', values: '0x30 1x70'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
       - expr: 'count by (alertname, kind) (ALERTS{alertstate="firing"})'
@@ -183,6 +187,9 @@ tests:
           - {labels: '{alertname="EdgerelayNodeDataProblem", kind="damage"}', value: 1}
           - {labels: '{alertname="EdgerelayNodeDataProblem", kind="conflict"}', value: 1}
           - {labels: '{alertname="EdgerelayNodeDataProblem", kind="clone"}', value: 1}
+          - {labels: '{alertname="EdgerelayNodeDetours", kind="detour"}', value: 1}
+          - {labels: '{alertname="EdgerelayNodeUnchecked", kind="unchecked"}', value: 1}
+          - {labels: '{alertname="EdgerelayWebhooksUnreadable"}', value: 1}
 
   # Maintenance with two restarts, one stall of a disk, and restarts of other programs cause no alert.
   - interval: 1m

@@ -18,6 +18,7 @@ const (
 	verifyRunning    = "running"
 	verifyOK         = "ok"
 	verifyMismatch   = "mismatch"
+	verifyDamaged    = "damaged"
 	verifyIncomplete = "incomplete"
 )
 
@@ -68,7 +69,7 @@ func (h clusterHandler) verify() error {
 
 func newVerificationJSON(c *state.Comparison) verificationJSON {
 	v := verificationJSON{
-		Status:     verifyStatus(!c.Running(), c.HasMismatch(), c.HasUnchecked()),
+		Status:     verifyStatus(!c.Running(), c.HasMismatch(), c.HasDamage(), c.HasUnchecked()),
 		StartedAt:  timeOrNull(c.StartedAt / 1000),
 		FinishedAt: timeOrNull(c.FinishedAt / 1000),
 	}
@@ -81,7 +82,7 @@ func newVerificationJSON(c *state.Comparison) verificationJSON {
 		}
 		v.Groups = append(v.Groups, verifiedGroupJSON{
 			Partition: g.Group,
-			Status:    verifyStatus(g.Done, differ, len(g.Unchecked) > 0),
+			Status:    verifyStatus(g.Done, differ, false, len(g.Unchecked) > 0),
 			Replicas:  append([][]string{}, replicas...),
 			Unchecked: append([]string{}, g.Unchecked...),
 			Bytes:     g.Bytes,
@@ -89,17 +90,20 @@ func newVerificationJSON(c *state.Comparison) verificationJSON {
 	}
 
 	for _, d := range c.Disks {
-		v.Disks = append(v.Disks, verifiedDiskJSON{d.Node, verifyStatus(d.Done, false, d.Unchecked), d.Bytes})
+		status := verifyStatus(d.Done, false, d.Damaged, d.Unchecked)
+		v.Disks = append(v.Disks, verifiedDiskJSON{d.Node, status, d.Bytes})
 	}
 	return v
 }
 
-func verifyStatus(done, mismatch, unchecked bool) string {
+func verifyStatus(done, mismatch, damaged, unchecked bool) string {
 	switch {
 	case !done:
 		return verifyRunning
 	case mismatch:
 		return verifyMismatch
+	case damaged:
+		return verifyDamaged
 	case unchecked:
 		return verifyIncomplete
 	}

@@ -59,6 +59,7 @@ type DiskCheck struct {
 	Bytes     int64  `json:"bytes"`
 	Done      bool   `json:"done,omitempty"`
 	Unchecked bool   `json:"unchecked,omitempty"` // the node did not answer, or failed to read a file
+	Damaged   bool   `json:"damaged,omitempty"`   // the node has a damaged file
 }
 
 // Encode writes the command.
@@ -76,6 +77,17 @@ func (c *Comparison) HasMismatch() bool {
 func (c *Comparison) HasUnchecked() bool {
 	return slices.ContainsFunc(c.Groups, func(g GroupComparison) bool { return len(g.Unchecked) > 0 }) ||
 		slices.ContainsFunc(c.Disks, func(d DiskCheck) bool { return d.Unchecked })
+}
+
+// HasDamage reports whether any node has a damaged table file.
+func (c *Comparison) HasDamage() bool {
+	return slices.ContainsFunc(c.Disks, func(d DiskCheck) bool { return d.Damaged })
+}
+
+// LeavesOut reports whether a replica or the disk of a node was left out.
+func (c *Comparison) LeavesOut(node string) bool {
+	return slices.ContainsFunc(c.Groups, func(g GroupComparison) bool { return slices.Contains(g.Unchecked, node) }) ||
+		slices.ContainsFunc(c.Disks, func(d DiskCheck) bool { return d.Unchecked && d.Node == node })
 }
 
 // Clone returns a copy whose groups and disks can be changed. The lists inside a group are shared, so they must be

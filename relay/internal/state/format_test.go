@@ -197,7 +197,7 @@ func metaFormats(t testing.TB, meta *memory) map[string][]byte {
 		{"comparison", "comparison", rowComparison, &Comparison{
 			StartedAt: 7, FinishedAt: 9,
 			Groups: []GroupComparison{{1, [][]string{{"a"}}, []string{"b"}, [][]string{{"a"}, {"b"}}, []byte("e"), 5, true}},
-			Disks:  []DiskCheck{{"a", "state/000007.sst", 5, true, true}},
+			Disks:  []DiskCheck{{"a", "state/000007.sst", 5, true, true, true}},
 		}},
 	} {
 		b, err := c.command.Encode()

@@ -1016,8 +1016,8 @@ export interface Node {
 
 export interface NodeProblem {
   /**
-   * `low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict` or
-   * `clone`. Later versions may add kinds.
+   * `low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`,
+   * `clone`, `unreadable` or `unchecked`. Later versions may add kinds.
    */
   kind: string;
   /** What is wrong. */
@@ -2076,7 +2076,10 @@ export interface TransferPartitionRequest {
 }
 
 export interface Verification {
-  /** `incomplete` means that no mismatch is known, but that some data could not be checked. */
+  /**
+   * `damaged` means that a node has a damaged table file. `incomplete` means that no mismatch or damage is known,
+   * but that some data could not be checked.
+   */
   status: VerificationStatus;
   /** When the comparison started. */
   started_at: string;
@@ -2088,13 +2091,19 @@ export interface Verification {
   disks: VerifiedDisk[];
 }
 
-/** `incomplete` means that no mismatch is known, but that some data could not be checked. */
-export type VerificationStatus = 'running' | 'ok' | 'mismatch' | 'incomplete';
+/**
+ * `damaged` means that a node has a damaged table file. `incomplete` means that no mismatch or damage is known,
+ * but that some data could not be checked.
+ */
+export type VerificationStatus = 'running' | 'ok' | 'mismatch' | 'damaged' | 'incomplete';
 
 export interface VerifiedDisk {
   /** The node's `id`. */
   node: string;
-  /** `incomplete` means that no mismatch is known, but that some data could not be checked. */
+  /**
+   * `damaged` means that a node has a damaged table file. `incomplete` means that no mismatch or damage is known,
+   * but that some data could not be checked.
+   */
   status: VerificationStatus;
   /** The size of the files that were read. */
   bytes: number;
@@ -2103,7 +2112,10 @@ export interface VerifiedDisk {
 export interface VerifiedGroup {
   /** The partition's `id`, or 0 for the metadata group. */
   partition: number;
-  /** `incomplete` means that no mismatch is known, but that some data could not be checked. */
+  /**
+   * `damaged` means that a node has a damaged table file. `incomplete` means that no mismatch or damage is known,
+   * but that some data could not be checked.
+   */
   status: VerificationStatus;
   /** The nodes, in sets that have the same data. The largest set is the first. */
   replicas: string[][];

@@ -21,7 +21,7 @@ func (f *findings) problems(n *client.Node) {
 
 		// A detour loses nothing, and a tenant can cause it.
 		status := "failed"
-		if kind == relay.ProblemDrained || kind == relay.ProblemDetour {
+		if kind == relay.ProblemDrained || kind == relay.ProblemDetour || kind == relay.ProblemUnchecked {
 			status = "warning"
 		}
 		f.add(n.ID, status, "%s", problemText(p))

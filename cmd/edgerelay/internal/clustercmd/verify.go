@@ -18,8 +18,9 @@ type clusterVerifyCmd struct {
 
 // Help explains the exit code, and what an interruption does.
 func (clusterVerifyCmd) Help() string {
-	return "The cluster keeps working, and a mismatch deletes nothing. The exit code is 1 if replicas differ, or if " +
-		"some data could not be checked. If the command is interrupted, the comparison continues in the background."
+	return "The cluster keeps working, and a mismatch deletes nothing. The exit code is 1 if replicas differ, a file " +
+		"is damaged, or some data could not be checked. If the command is interrupted, the comparison continues in " +
+		"the background."
 }
 
 // Run compares the replicas and prints the result.
@@ -44,6 +45,10 @@ func (c *clusterVerifyCmd) Run(ctx context.Context, s *cli.Session) error {
 	case "mismatch":
 		return errors.New("replicas have different data; delete no data directory, because the odd replica may " +
 			"be the right one; follow /docs/comparing-replicas")
+	case "damaged":
+		return errors.New("a node has a damaged table file, so check its disk. A member with --join copies its data " +
+			"again if the others have a healthy majority. Don't restart a single node. " +
+			"Run edgerelay doctor, and follow /docs/damaged-data")
 	}
 	return errors.New("some data was not checked, because a node is down, is behind or can't read its disk; " +
 		"run edgerelay doctor, then repeat this command")

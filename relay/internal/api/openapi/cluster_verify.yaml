@@ -56,8 +56,10 @@ components:
         disks: [{node: node-1, status: ok, bytes: 420000}]
     VerificationStatus:
       type: string
-      enum: [running, ok, mismatch, incomplete]
-      description: "`incomplete` means that no mismatch is known, but that some data could not be checked."
+      enum: [running, ok, mismatch, damaged, incomplete]
+      description: |
+        `damaged` means that a node has a damaged table file. `incomplete` means that no mismatch or damage is known,
+        but that some data could not be checked.
     VerifiedGroup:
       type: object
       required: [partition, status, replicas, unchecked, bytes]

@@ -5,6 +5,7 @@ package compare
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
@@ -44,6 +45,9 @@ type Comparer struct {
 	opt Options
 	ctx context.Context // ends when this node stops
 
+	misses  atomic.Int64 // the comparisons in a row that have left this node out; written by Run
+	counted int64        // FinishedAt of the last comparison that Run has seen
+
 	mu        peer.Mutex // held during a step; guards the fields below
 	stepBytes int64
 	term      uint64            // of the metadata group, in which current was loaded
@@ -80,6 +84,7 @@ func (c *Comparer) Serve() {
 func (c *Comparer) Run() {
 	for pause := idlePause; sleep(c.ctx, pause); {
 		pause = c.advanceSlowly()
+		c.countMisses()
 	}
 
 	c.mu.Lock() // waits for a step of Verify

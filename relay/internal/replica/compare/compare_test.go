@@ -2,13 +2,18 @@ package compare_test
 
 import (
 	"fmt"
+	"path"
+	"runtime/debug"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
@@ -219,6 +224,62 @@ func TestIdleNodeRestsBetweenComparisons(t *testing.T) {
 		time.Sleep(15 * time.Minute)
 		if last := node.Service.Metadata.Comparison(); last != first {
 			t.Errorf("another comparison was stored: %+v", last)
+		}
+	})
+}
+
+// withFailingTables runs a single node. While failing is set, opening a table file fails with an error.
+func withFailingTables(t *testing.T, failure error, fn func(*testing.T, *replicatest.Instance, *atomic.Bool)) {
+	synctest.Test(t, func(t *testing.T) {
+		var failing atomic.Bool
+		node := replicatest.OpenService(t, errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if failing.Load() && op.Kind == errorfs.OpOpen && path.Ext(op.Path) == ".sst" && isTableCheck() {
+				return failure
+			}
+			return nil
+		})))
+		defer node.Close(t)
+
+		failing.Store(true)
+		fn(t, node, &failing)
+	})
+}
+
+// isTableCheck reports whether the caller is the check of table files, and not the database itself.
+func isTableCheck() bool { return strings.Contains(string(debug.Stack()), "CheckTables") }
+
+func TestDamagedTableIsPartOfTheResult(t *testing.T) {
+	withFailingTables(t, syscall.EIO, func(t *testing.T, node *replicatest.Instance, _ *atomic.Bool) {
+		time.Sleep(2 * time.Minute)
+		if result := node.Service.Metadata.Comparison(); result.Running() || !result.HasDamage() {
+			t.Errorf("%+v", result)
+		}
+	})
+}
+
+func TestNodeReportsThatComparisonsKeepLeavingItOut(t *testing.T) {
+	longtest.Skip(t)
+	withFailingTables(t, syscall.EMFILE, func(t *testing.T, node *replicatest.Instance, failing *atomic.Bool) {
+		comparer := node.Service.Comparer
+		compareAgain := func() []relay.NodeProblem {
+			if _, err := comparer.Verify(t.Context(), true); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(90 * time.Second)
+			return comparer.Problems()
+		}
+
+		time.Sleep(90 * time.Second)
+		if got := compareAgain(); len(got) > 0 {
+			t.Errorf("after two comparisons: %+v", got)
+		}
+		if got := compareAgain(); len(got) != 1 || got[0].Kind != relay.ProblemUnchecked || got[0].Unfit {
+			t.Errorf("after three comparisons: %+v", got)
+		}
+
+		failing.Store(false)
+		if got := compareAgain(); len(got) > 0 {
+			t.Errorf("after a complete comparison: %+v", got)
 		}
 	})
 }

@@ -13,9 +13,44 @@ import (
 const advice = "delete no data directory, because the odd replica may be the right one; " +
 	"follow /docs/comparing-replicas, then run edgerelay cluster verify"
 
-// Problems returns the mismatches that this node is part of, as one problem. The nodes of all sides report it, because
-// checksums don't tell which side is right.
+// maxMisses is how many comparisons in a row may leave a running node out. After a restart, a node can see two that did
+// so while it was down: the last finished one, and the one in progress.
+const maxMisses = 2
+
+// Problems returns what the comparisons have found out about this node.
 func (c *Comparer) Problems() []relay.NodeProblem {
+	problems := c.mismatches()
+
+	last := c.opt.Metadata.Comparison()
+	checked := !last.Running() && !last.LeavesOut(c.opt.Self.ID)
+	if misses := c.misses.Load(); misses > maxMisses && !checked {
+		problems = append(problems, relay.NodeProblem{
+			Kind:    relay.ProblemUnchecked,
+			Message: fmt.Sprintf("the last %d comparisons of replicas could not check all data of this node", misses),
+			Advice:  `run edgerelay cluster verify, and look for "skipped a step" in the log of the node`,
+		})
+	}
+	return problems
+}
+
+// countMisses counts the latest comparison once it has finished.
+func (c *Comparer) countMisses() {
+	last := c.opt.Metadata.Comparison()
+	if last.Running() || last.FinishedAt == c.counted {
+		return
+	}
+
+	c.counted = last.FinishedAt
+	if last.LeavesOut(c.opt.Self.ID) {
+		c.misses.Add(1)
+	} else {
+		c.misses.Store(0)
+	}
+}
+
+// mismatches returns the mismatches that this node is part of, as one problem. The nodes of all sides report it,
+// because checksums don't tell which side is right.
+func (c *Comparer) mismatches() []relay.NodeProblem {
 	var found []string
 	for _, g := range c.opt.Metadata.Comparison().Groups {
 		sides := c.withoutFormerMembers(g.Mismatch)

@@ -29,6 +29,7 @@ type reading struct {
 	Rows      cluster.Checksum `json:"rows,omitzero"`
 	NextFile  string           `json:"next_file,omitempty"`
 	FileBytes int64            `json:"file_bytes,omitempty"`
+	Damaged   bool             `json:"damaged,omitempty"`
 	Took      time.Duration    `json:"took"`
 }
 
@@ -116,5 +117,8 @@ func (c *Comparer) readRows(ctx context.Context, request *readRequest) (*reading
 func (c *Comparer) readFiles(ctx context.Context, request *readRequest) (*reading, error) {
 	began := time.Now()
 	next, size, err := c.opt.Node.CheckTables(ctx, request.FromFile, request.Limit)
+	if c.opt.Node.DamagedTable() != nil {
+		return &reading{Damaged: true, FileBytes: size, Took: time.Since(began)}, nil
+	}
 	return &reading{NextFile: next, FileBytes: size, Took: time.Since(began)}, err
 }

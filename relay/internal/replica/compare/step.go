@@ -152,6 +152,11 @@ func (c *Comparer) checkDisks(ctx context.Context) time.Duration {
 		case r == nil:
 			d.Unchecked = true
 			d.Done = true
+		case r.Damaged:
+			d.Bytes += r.FileBytes
+			d.Damaged = true
+			d.Done = true
+			c.saveAfterStep() // the damaged node may be this one, which stops soon
 		default:
 			d.Bytes += r.FileBytes
 			d.Next = r.NextFile

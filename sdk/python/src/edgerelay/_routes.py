@@ -54,8 +54,10 @@ StateName = Literal["active", "switched_off", "plugin_stopped", "paused", "all_p
 platform. Later releases may add names.
 """
 
-VerificationStatus = Literal["running", "ok", "mismatch", "incomplete"]
-"""`incomplete` means that no mismatch is known, but that some data could not be checked."""
+VerificationStatus = Literal["running", "ok", "mismatch", "damaged", "incomplete"]
+"""`damaged` means that a node has a damaged table file. `incomplete` means that no mismatch or damage is known,
+but that some data could not be checked.
+"""
 
 
 class Attempt(TypedDict):
@@ -1019,8 +1021,8 @@ class Node(TypedDict):
 
 class NodeProblem(TypedDict):
     kind: str
-    """`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`
-    or `clone`. Later versions may add kinds.
+    """`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`,
+    `clone`, `unreadable` or `unchecked`. Later versions may add kinds.
     """
     message: str
     """What is wrong."""
@@ -2034,7 +2036,9 @@ class TransferPartitionRequest(TypedDict):
 
 class Verification(TypedDict):
     status: VerificationStatus
-    """`incomplete` means that no mismatch is known, but that some data could not be checked."""
+    """`damaged` means that a node has a damaged table file. `incomplete` means that no mismatch or damage is known,
+    but that some data could not be checked.
+    """
     started_at: str
     """When the comparison started."""
     finished_at: str | None
@@ -2049,7 +2053,9 @@ class VerifiedDisk(TypedDict):
     node: str
     """The node's `id`."""
     status: VerificationStatus
-    """`incomplete` means that no mismatch is known, but that some data could not be checked."""
+    """`damaged` means that a node has a damaged table file. `incomplete` means that no mismatch or damage is known,
+    but that some data could not be checked.
+    """
     bytes: int
     """The size of the files that were read."""
 
@@ -2058,7 +2064,9 @@ class VerifiedGroup(TypedDict):
     partition: int
     """The partition's `id`, or 0 for the metadata group."""
     status: VerificationStatus
-    """`incomplete` means that no mismatch is known, but that some data could not be checked."""
+    """`damaged` means that a node has a damaged table file. `incomplete` means that no mismatch or damage is known,
+    but that some data could not be checked.
+    """
     replicas: list[list[str]]
     """The nodes, in sets that have the same data. The largest set is the first."""
     unchecked: list[str]
