@@ -41,9 +41,15 @@ func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 }
 
 // chainOf returns the plugin chain of a delivery: that of its event, unless a plugin there has failed and was corrected
-// since. So the deliveries that wait for a correction don't all try a plugin that may use up its time again.
+// since. So the deliveries that wait for a correction don't all try a plugin that may use up its time again. A
+// config that can't be decrypted counts as a failure.
 func (e *Engine) chainOf(dl *delivery) []relay.ResolvedPlugin {
 	plugins := e.opt.Registry.Chain(dl.lane.webhook, dl.revision)
+	sealed := slices.IndexFunc(plugins, func(p relay.ResolvedPlugin) bool { return p.Use.SealedConfig != nil })
+	if e.takeCorrection(dl, sealed) {
+		return e.opt.Registry.Chain(dl.lane.webhook, dl.revision)
+	}
+
 	if broken := dl.lane.broken.Load(); broken != nil {
 		at := slices.IndexFunc(plugins, func(p relay.ResolvedPlugin) bool { return p.Plugin == broken })
 		if e.takeCorrection(dl, at) {
@@ -65,7 +71,9 @@ func (e *Engine) takeCorrection(dl *delivery, failed int) bool {
 	if !pluginchain.Corrects(r.Chain(webhook, now), own, failed) {
 		return false
 	}
-	dl.lane.broken.Store(own[failed].Plugin)
+	if own[failed].Use.SealedConfig == nil { // a lost config says nothing about the plugin in other chains
+		dl.lane.broken.Store(own[failed].Plugin)
+	}
 	dl.revision, dl.reresolved = now, true
 	return true
 }

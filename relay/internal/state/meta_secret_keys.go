@@ -81,12 +81,13 @@ type UnreadableWebhook struct {
 // NeededKeys returns the available keys that stored secrets need, and the webhooks that need other keys.
 func NeededKeys(r Reader, available []string) (needed []string, unreadable []UnreadableWebhook, err error) {
 	var tenants []uint32
-	err = Secrets(r, func(w *relay.Webhook) {
+	hasKey := func(id string) bool { return slices.Contains(available, id) }
+	err = LiveSecrets(r, hasKey, func(w *relay.Webhook) {
 		missing := ""
 		for _, id := range w.KeyIDs() {
 			switch {
 			case slices.Contains(needed, id):
-			case slices.Contains(available, id):
+			case hasKey(id):
 				needed = append(needed, id)
 			case missing == "":
 				missing = id

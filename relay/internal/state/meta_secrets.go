@@ -41,10 +41,24 @@ func ChainsOf(r Reader, webhook uint32) (all []*relay.Chain, err error) {
 
 // Secrets calls fn for every webhook, with the entries of all its chains in Plugins. So fn sees every stored secret.
 func Secrets(r Reader, fn func(*relay.Webhook)) error {
+	return LiveSecrets(r, func(string) bool { return true }, fn)
+}
+
+// LiveSecrets is Secrets without the configs of earlier chains whose key is missing. Nobody can set those again, and
+// deliveries use the current chain instead.
+func LiveSecrets(r Reader, hasKey func(id string) bool, fn func(*relay.Webhook)) error {
 	entries := map[uint32][]relay.ChainEntry{}
-	if err := Chains(r, func(c *relay.Chain) { entries[c.Webhook] = append(entries[c.Webhook], c.Plugins...) }); err != nil {
+	err := Chains(r, func(c *relay.Chain) {
+		for _, e := range c.Plugins {
+			if e.SealedConfig == nil || hasKey(e.SealedConfig.KeyID) {
+				entries[c.Webhook] = append(entries[c.Webhook], e)
+			}
+		}
+	})
+	if err != nil {
 		return err
 	}
+
 	return Webhooks(r, func(w *relay.Webhook) {
 		w.Plugins = append(w.Plugins, entries[w.Ordinal]...)
 		fn(w)

@@ -28,7 +28,11 @@ func Corrects(current, older []relay.ResolvedPlugin, failed int) bool {
 			if old.Plugin == nil || now.Plugin == nil || now.Plugin.Name != old.Plugin.Name {
 				continue
 			}
-			if found = true; i == failed && now.Plugin.Version == old.Plugin.Version && bytes.Equal(now.Use.Config, old.Use.Config) {
+			found = true
+
+			setAgain := old.Use.SealedConfig != nil && now.Use.SealedConfig == nil
+			sameConfig := !setAgain && bytes.Equal(now.Use.Config, old.Use.Config)
+			if i == failed && now.Plugin.Version == old.Plugin.Version && sameConfig {
 				return false
 			}
 		}

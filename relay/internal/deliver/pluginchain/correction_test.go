@@ -34,3 +34,15 @@ func TestCorrects(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyConfigCorrectsAnUnreadableOne(t *testing.T) {
+	plugin := &relay.Plugin{Name: "hide", Version: 1}
+	unreadable := []relay.ResolvedPlugin{{Plugin: plugin, Use: relay.ChainEntry{SealedConfig: &relay.Sealed{}}}}
+
+	if !Corrects([]relay.ResolvedPlugin{{Plugin: plugin}}, unreadable, 0) {
+		t.Error("an empty config is not a correction")
+	}
+	if Corrects(unreadable, unreadable, 0) {
+		t.Error("an unreadable config corrects itself")
+	}
+}

@@ -50,6 +50,12 @@ func (p *Preparer) Prepare(w *relay.Webhook) (*Webhook, error) {
 	if w.SealedURL != nil || w.Auth != nil && w.Auth.SealedTokenURL != nil {
 		return nil, errors.New("a URL can't be decrypted: restore the secret.key that belongs to the data")
 	}
+	for _, use := range w.Plugins {
+		if use.SealedConfig != nil {
+			return nil, fmt.Errorf("the config of the plugin %s can't be decrypted: set it again", use.Name)
+		}
+	}
+
 	ready := &Webhook{Webhook: w, TenantName: p.TenantName(w.Store), publicURL: p.PublicURL}
 	ready.settings = p.Settings(w.Store)
 	ready.Masker = destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) { return p.open(w, field, s) })

@@ -82,7 +82,11 @@ func (c *Changes) Reseal(ctx context.Context, w *relay.Webhook) error {
 		if !c.group.Outdated(secrets) {
 			continue
 		}
-		if secrets, err = c.reseal(secrets); err != nil {
+		secrets, err = c.reseal(secrets)
+		if errors.Is(err, ErrUnreadable) {
+			continue // an earlier chain with a lost key: see state.LiveSecrets
+		}
+		if err != nil {
 			return err
 		}
 		if secrets, err = c.group.opt.Keyring.SealMasked(rand.Reader, secrets); err != nil {
