@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -19,7 +20,6 @@ func (g *Guard) inferKeys(own []string) ([]string, error) {
 
 	votes := g.askKeys(own)
 	outvoted := len(votes.known) <= len(votes.unknown)
-	unanimous := len(votes.known) > 1 && len(votes.unknown) == 0
 	switch {
 	case stored.total == 0 && !outvoted:
 		return nil, nil
@@ -27,7 +27,7 @@ func (g *Guard) inferKeys(own []string) ([]string, error) {
 		return []string{votes.unknown[0], own[0]}, nil // no node has both, so all wait for another vote
 	case stored.total == 0:
 		return votes.unknown[:1], nil
-	case unanimous && (stored.readable > 0 || votes.serving):
+	case votes.overrule(stored):
 		return nil, nil // the nodes agree, so an earlier release has stored these webhooks with a wrong key
 	}
 	return []string{stored.oldestKey}, nil
@@ -69,6 +69,22 @@ type keyVotes struct {
 	known, unknown []string // by whether this node has the key
 	serving        bool     // another node serves with a known key
 	silent         []string // the nodes that have not answered
+	// files has the ids of all keys of each node that can decrypt what this node encrypts, and the other way round.
+	files [][]string
+}
+
+// overrule reports whether the other nodes show that this node's keys are right, although the webhooks don't.
+func (v keyVotes) overrule(stored webhookKeys) bool {
+	if len(v.known) == 1 {
+		return false
+	}
+
+	unanimous := len(v.unknown) == 0
+	majority := len(v.known) > len(v.unknown)+len(v.silent)
+	if stored.readable > 0 {
+		return unanimous || majority
+	}
+	return unanimous && v.serving
 }
 
 // askKeys asks all members for their keys. It uses a rotation that ends at once, which older releases answer too.
@@ -88,7 +104,7 @@ func (g *Guard) askKeys(own []string) keyVotes {
 	}
 	wg.Wait()
 
-	votes := keyVotes{known: []string{own[0]}}
+	votes := keyVotes{known: []string{own[0]}, files: [][]string{own}}
 	for i, answer := range answers {
 		switch id := answer.Keys.KeyID; {
 		case id == "":
@@ -96,6 +112,9 @@ func (g *Guard) askKeys(own []string) keyVotes {
 		case slices.Contains(own, id):
 			votes.known = append(votes.known, id)
 			votes.serving = votes.serving || !answer.NoLease
+			if has, err := g.Keyring.OpenKeys(answer.Keys); err == nil && slices.Contains(access.KeyIDs(has), own[0]) {
+				votes.files = append(votes.files, access.KeyIDs(has))
+			}
 		default:
 			votes.unknown = append(votes.unknown, id)
 		}
@@ -103,15 +122,16 @@ func (g *Guard) askKeys(own []string) keyVotes {
 	return votes
 }
 
-// recordFirst records the keys of this node as those of the cluster, if most nodes and the webhooks agree.
+// recordFirst records the keys in use that the nodes share, if most members agree with this node.
 func (g *Guard) recordFirst(ctx context.Context, own []string) error {
 	stored, err := g.readWebhookKeys(own)
-	if err != nil || stored.total > 0 && !stored.confirm() {
+	if err != nil {
 		return err
 	}
 
-	known := g.askKeys(own).known
-	if 2*len(known) <= len(g.nodes()) {
+	votes := g.askKeys(own)
+	right := stored.total == 0 || stored.confirm() || votes.overrule(stored)
+	if !right || 2*len(votes.files) <= len(g.nodes()) {
 		return nil
 	}
 
@@ -119,6 +139,24 @@ func (g *Guard) recordFirst(ctx context.Context, own []string) error {
 	if err != nil {
 		return err
 	}
-	_, err = g.Metadata.Propose(ctx, &state.PutSecretKeys{IDs: distinct(nil, append(known, needed...))})
+	ids := distinct(nil, append(votes.known, needed...))
+	for _, has := range votes.files {
+		ids = slices.DeleteFunc(ids, func(id string) bool { return !slices.Contains(has, id) })
+	}
+	if len(ids) > 1 && len(votes.silent) > 0 {
+		return nil // a silent member may have only one of them
+	}
+
+	_, err = g.Metadata.Propose(ctx, &state.PutSecretKeys{IDs: ids})
 	return err
+}
+
+// isWrongRecord reports whether the webhooks show that the wrong keys were recorded: there are secrets, and own decrypts all
+// of them without a recorded key. That happens if all nodes had the same wrong file during the upgrade.
+func (g *Guard) isWrongRecord(own, recorded []string) bool {
+	if slices.ContainsFunc(recorded, func(id string) bool { return slices.Contains(own, id) }) {
+		return false
+	}
+	needed, unreadable, err := state.NeededKeys(g.Metadata.View(), own)
+	return err == nil && len(needed) > 0 && len(unreadable) == 0
 }

@@ -67,7 +67,7 @@ func (g *Guard) Problems() []relay.NodeProblem {
 		return nil
 	}
 	return []relay.NodeProblem{{
-		Kind:    relay.ProblemSecretKey,
+		Kind:    relay.ProblemUnreadable,
 		Message: fmt.Sprintf("some webhooks (%d) need a key that secret.key lacks, so their deliveries wait", count),
 		Advice:  "the log of the node names them; " + unreadableAdvice,
 	}}
@@ -146,7 +146,8 @@ func (g *Guard) repair(own []string, wanted state.SecretKeys) bool {
 	missing := wanted.IDs[max(0, firstMissing(own, wanted.IDs))]
 	votes := g.askKeys(own)
 	mayBeLost := !slices.Contains(votes.unknown, missing)
-	if mayBeLost && len(votes.silent) == 0 && missing == g.file.LostKey {
+	dispensable := missing == g.file.LostKey || len(votes.unknown) == 0 && g.isWrongRecord(own, wanted.IDs)
+	if mayBeLost && len(votes.silent) == 0 && dispensable {
 		g.Logger.Warn("continuing without the lost secret key", "lost", missing, "key", own[0])
 		g.givenUp.Store(&wanted)
 		return true
@@ -230,7 +231,8 @@ func (g *Guard) install(fetched keys, from string) error {
 	}
 
 	g.Logger.Warn("replaced secret.key, because it did not have the keys of the cluster",
-		"file", g.file.Path, "from", from, "previous_file", kept)
+		"file", g.file.Path, "from", from, "previous_file", kept, "key", g.Keyring.ID(),
+		"advice", "copy secret.key again, because new backups may need a key that your copy lacks")
 	if err := g.Metadata.DecryptAgain(); err != nil {
 		g.fatal(err)
 		return err

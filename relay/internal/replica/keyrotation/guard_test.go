@@ -3,6 +3,7 @@ package keyrotation_test
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -35,7 +36,7 @@ func putForeign(r *replicatest.Cluster) error {
 
 func keyProblem(n *replicatest.Node) *relay.NodeProblem {
 	for _, p := range n.Service.Cluster.Problems() {
-		if p.Kind == relay.ProblemSecretKey {
+		if p.Kind == relay.ProblemSecretKey || p.Kind == relay.ProblemUnreadable {
 			return &p
 		}
 	}
@@ -192,8 +193,18 @@ func TestUnreadableWebhookOfAnEarlierReleaseKeepsNoNodeOut(t *testing.T) {
 		}
 		(&masked{Cluster: r}).restart(replicatest.NodeNames...)
 
+		time.Sleep(10 * time.Second)
+		for _, name := range replicatest.NodeNames {
+			r.Kill(name)
+		}
+		for _, name := range replicatest.NodeNames {
+			r.Restart(name)
+		}
+		r.Ready()
+
 		n := r.Nodes["n1"]
-		if p := keyProblem(n); p == nil || p.Unfit {
+		r.WaitFor("the webhook is reported", func() bool { return keyProblem(n) != nil })
+		if p := keyProblem(n); p.Kind != relay.ProblemUnreadable || p.Unfit {
 			r.Errorf("%+v", p)
 		}
 
@@ -202,6 +213,58 @@ func TestUnreadableWebhookOfAnEarlierReleaseKeepsNoNodeOut(t *testing.T) {
 			r.Fatal(err)
 		}
 		r.WaitFor("the problem ends", func() bool { return keyProblem(n) == nil })
-		waitRecorded(r)
 	})
+}
+
+// wantRecorded waits for the first record, which must have only one key.
+func wantRecorded(r *replicatest.Cluster, key [access.KeySize]byte) {
+	r.Helper()
+	waitRecorded(r)
+
+	recorded, err := state.LoadSecretKeys(r.Nodes["n1"].Service.Metadata.View())
+	if err != nil || len(recorded.IDs) != 1 || recorded.IDs[0] != access.KeyID(key) {
+		r.Fatalf("%+v, %v; want only %s", recorded, err, access.KeyID(key))
+	}
+}
+
+// Each node has another additional key that a webhook needs, so it doesn't matter which node writes the record.
+func TestFirstRecordHasOnlyKeysOfAllNodes(t *testing.T) {
+	longtest.Skip(t)
+	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
+		right := r.Nodes["n1"].SecretFile.Keyring.Keys()[0]
+		seal(r, r.Nodes["n1"], "first")
+		for i, name := range replicatest.NodeNames {
+			wrong := [access.KeySize]byte{9, byte(i)}
+			useKeys(r, name, wrong)
+			seal(r, r.Nodes[name], name)
+			useKeys(r, name, right, wrong)
+		}
+
+		(&masked{Cluster: r}).restart(replicatest.NodeNames...)
+		wantRecorded(r, right)
+	})
+}
+
+func TestMostMembersOverruleTheOldestWebhook(t *testing.T) {
+	longtest.Skip(t)
+	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
+		right := r.Nodes["n1"].SecretFile.Keyring.Keys()[0]
+		useKeys(r, "n3", foreignKey)
+		seal(r, r.Nodes["n3"], "oldest")
+		seal(r, r.Nodes["n1"], "later")
+
+		(&masked{Cluster: r}).restart("n1", "n2")
+		r.Nodes["n3"].Stop(r)
+		r.Restart("n3")
+		wantRecorded(r, right)
+		wantNotServing(r, "n3")
+	})
+}
+
+// useKeys replaces the keys of a running node without a check, as a restart of an earlier release does.
+func useKeys(r *replicatest.Cluster, name string, keys ...[access.KeySize]byte) {
+	rotator := r.Nodes[name].Service.KeyRotation
+	if err := errors.Join(rotator.Save(access.JoinKeys(keys)), rotator.Keyring.Replace(keys...)); err != nil {
+		r.Fatal(err)
+	}
 }

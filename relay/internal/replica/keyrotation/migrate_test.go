@@ -194,6 +194,7 @@ func TestWrongKeyEncryptsNothing(t *testing.T) {
 
 		m.change("n2", func(w *relay.Webhook) { w.Paused = true })
 		r.WaitFor("the key is reported", func() bool { return r.Nodes[r.MetaLeader()].Log.Times("restore the secret.key") > 0 })
+		waitRecorded(r)
 		restartAllWith(r, right)
 		m.waitPurged()
 		m.checkWhole()
