@@ -128,7 +128,8 @@ func (c *clusterBackupCmd) verifyKeys(warn io.Writer, h *backup.Header) error {
 	if c.SecretKey == "" {
 		if !h.KeysChecked {
 			fmt.Fprintln(warn, "warning: a backup of an older version may need keys that its cluster lacked; "+
-				"add --secret-key to check that your copy restores it")
+				"add --secret-key to check that your copy restores it. If no copy has a key, "+
+				"cluster restore --lost-secret-key gives up the secrets that need it")
 		}
 		return nil
 	}

@@ -42,7 +42,7 @@ func (d backupDir) prune(written string, newest *backup.Header, keep int, log io
 			fmt.Fprintf(log, "warning: %s is not counted or deleted: %v\n", path, err)
 		case h.Cluster != newest.Cluster:
 			fmt.Fprintf(log, "warning: %s is not counted or deleted: it is from another cluster\n", path)
-		case h.Unreadable.Count == 0 && newest.Unreadable.Count > 0:
+		case hasLostSecrets(h.Unreadable, newest.Unreadable):
 			fmt.Fprintf(log, "%s is not counted or deleted: it may have secrets that the new backup lacks\n", path)
 		case keep > 1:
 			keep--
@@ -54,6 +54,12 @@ func (d backupDir) prune(written string, newest *backup.Header, keep int, log io
 		}
 	}
 	return nil
+}
+
+// hasLostSecrets reports whether a webhook has become unreadable between two backups. The lists may be cut.
+func hasLostSecrets(older, newer backup.Unreadable) bool {
+	isNew := func(w backup.Webhook) bool { return !slices.Contains(older.Webhooks, w) }
+	return older.Count < newer.Count || slices.ContainsFunc(newer.Webhooks, isNew)
 }
 
 func (d backupDir) newestFirst(pattern string) (paths []string) {

@@ -2,6 +2,7 @@ package clustercmd_test
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -104,10 +105,76 @@ func TestUnreadableWebhookIsNamedAndBlocksNothing(t *testing.T) {
 			h.KeyID = lost[0]
 			h.OtherKeyIDs = nil
 		})
-		cluster("backup", "--verify", file).Want(t, 0, "add --secret-key")
+		cluster("backup", "--verify", file).Want(t, 0, "add --secret-key", "--lost-secret-key")
 		cluster("backup", "--verify", file, "--secret-key", key).Want(t, 1, "--lost-secret-key "+lost[0])
 
 		changeHeader(t, file, func(h *backup.Header) { h.Format++ })
 		cluster("backup", "--verify", file).Want(t, 1, "which is newer")
+	})
+}
+
+// restartWithoutKey restarts a node with a new secret.key that is filled with one byte, and gives up the previous key.
+func restartWithoutKey(t *testing.T, n *servertest.Node, fill byte) *servertest.Node {
+	t.Helper()
+	file := filepath.Join(n.Dir, "secret.key")
+	_, lost, err := datadir.ReadSecretCopy(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, bytes.Repeat([]byte{fill}, 32), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return n.Restart("--lost-secret-key", lost[0])
+}
+
+func TestBackupStaysIfAnotherWebhookHasBecomeUnreadable(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		dir := t.TempDir()
+		backupLeaves := func(want int) {
+			t.Helper()
+			time.Sleep(time.Second)
+			clitest.Run(t, n.URL, "cluster", "backup", "--dir", dir, "--keep", "1").Want(t, 0)
+			if files, _ := os.ReadDir(dir); len(files) != want {
+				t.Fatalf("%d backups, want %d", len(files), want)
+			}
+		}
+		rc := servertest.Receive(t, servertest.OK)
+		first := n.Subscribe(t, rc.URL, "")
+		n = restartWithoutKey(t, n, 1)
+		n.Subscribe(t, rc.URL, "")
+		backupLeaves(1)
+		backupLeaves(1)
+
+		n = restartWithoutKey(t, n, 2)
+		backupLeaves(2)
+
+		n.Must(t, 200, "DELETE", "/api/webhooks/"+first.ID, "")
+		backupLeaves(2)
+	})
+}
+
+func TestWaitingEventsUseAPluginConfigThatWasSetAgain(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		const plugins = `"plugins":[{"name":"probe","config":{"do":"header","name":"X-Made","value":%q}}]`
+		n := servertest.Start(t)
+		n.Pushed(t, "probe", "probe")
+		rc := servertest.Receive(t, servertest.OK)
+		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"max_retries":1,`+fmt.Sprintf(plugins, "lost")).ID
+		n = restartWithoutKey(t, n, 1)
+		n.Must(t, 202, "POST", "/api/events", servertest.Order)
+
+		n.Must(t, 200, "POST", path+"/secret/rotate", `{"grace_seconds":0}`)
+		time.Sleep(20 * time.Second)
+		n.Must(t, 200, "PATCH", path, "{"+fmt.Sprintf(plugins, "new")+"}")
+		time.Sleep(time.Minute)
+		if got := rc.Wait(t, 1)[0].Header.Get("X-Made"); got != "new" {
+			t.Errorf("the plugin has set %q", got)
+		}
+
+		if !strings.Contains(n.Metrics(t), `edgerelay_node_problem{kind="unreadable"} 0`) {
+			t.Error("the repaired webhook is still reported")
+		}
+		clitest.Run(t, n.URL, "cluster", "rotate-secret-key").Want(t, 0)
 	})
 }
