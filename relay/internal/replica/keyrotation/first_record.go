@@ -151,7 +151,7 @@ func (g *Guard) recordFirst(ctx context.Context, own []string) error {
 	return err
 }
 
-// isWrongRecord reports whether the webhooks show that the wrong keys were recorded: there are secrets, and own decrypts all
+// isWrongRecord reports whether the wrong keys were recorded: webhooks have secrets, and own decrypts all
 // of them without a recorded key. That happens if all nodes had the same wrong file during the upgrade.
 func (g *Guard) isWrongRecord(own, recorded []string) bool {
 	if slices.ContainsFunc(recorded, func(id string) bool { return slices.Contains(own, id) }) {
