@@ -55,12 +55,12 @@ const MaxCall = 2 << 20
 const (
 	maxCalls        = 256 // handled at the same time, per node
 	callTimeout     = 30 * time.Second
-	longCallTimeout = 5 * time.Minute
+	longCallTimeout = 15 * time.Minute
 )
 
 type longCallsKey struct{}
 
-// WithLongCalls returns a context in which a call may take five minutes. The handler must limit how many such calls it
+// WithLongCalls returns a context in which a call may take 15 minutes. The handler must limit how many such calls it
 // serves at once, because they take the slots of all other calls.
 func WithLongCalls(ctx context.Context) context.Context {
 	return context.WithValue(ctx, longCallsKey{}, true)

@@ -1,11 +1,13 @@
 package clustertest
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster"
@@ -139,6 +141,45 @@ func TestLateWitnessDoesNotAccuseANodeThatHasCaughtUp(t *testing.T) {
 			c.T.Errorf("incidents: %v", incidents)
 		}
 	})
+}
+
+// A virtual machine that goes back with its memory still knows its leader, and nothing of its later runs.
+func TestLeaderInRestoredMemoryDoesNotOutweighAWitness(t *testing.T) {
+	withThreeNodes(t, 1, func(c *Cluster) {
+		for name, leader := c.Leader(0); name != "n1"; name, leader = c.Leader(0) {
+			_ = leader.TransferLeadership(c.T.Context(), "n1")
+		}
+		time.Sleep(3 * time.Second)
+
+		run := c.Process("n2").Peers()["n3"].Run
+		c.Crash("n2", 100)
+		replaceSeenRun(c, "n2", run, "later")
+
+		c.Crash("n1", 100)
+		c.Restart("n2")
+		wantNoLeader(c)
+	})
+}
+
+// replaceSeenRun changes which run of another node a stopped witness has seen last.
+func replaceSeenRun(c *Cluster, witness, run, by string) {
+	disk := c.CopyDisk(witness)
+	log, err := pebble.Open("data/log", &pebble.Options{FS: disk})
+	if err != nil {
+		c.T.Fatal(err)
+	}
+
+	key := []byte("\xff\xff\xff\xffp")
+	marks, closer, err := log.Get(key)
+	if err != nil {
+		c.T.Fatal(err)
+	}
+	marks = bytes.ReplaceAll(marks, []byte(run), []byte(by))
+
+	if err := errors.Join(closer.Close(), log.Set(key, marks, pebble.Sync), log.Close()); err != nil {
+		c.T.Fatal(err)
+	}
+	c.SetDisk(witness, disk)
 }
 
 func TestTwoOfThreeNodesContinueAfterAPowerCut(t *testing.T) {

@@ -144,6 +144,18 @@ func TestOnlyOneOfTwoCutOffNodesIsSetAside(t *testing.T) {
 	})
 }
 
+func TestDrainDoesNotWaitForAnUnfitNode(t *testing.T) {
+	withDetours(t, failOn(refuse, "n3"), func(r *testCluster) {
+		r.waitForOrders(r.publishOrders())
+		r.waitForLeaders("n1", "n2")
+
+		if err := r.Running("n1").Cluster.SetDrained(r.Context(), "n1", true); err != nil {
+			r.Fatal(err)
+		}
+		r.waitForLeaders("n2")
+	})
+}
+
 func TestTenantThatRefusesOneNodeMovesNoLeader(t *testing.T) {
 	fault := func(req *wire.Request) *wire.Error {
 		if req.Target.Host == "idle.example" {

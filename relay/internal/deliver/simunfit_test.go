@@ -79,29 +79,3 @@ func TestNodeWithABadDiskHandsOverAndReturns(t *testing.T) {
 		})
 	}
 }
-
-func TestDrainDoesNotWaitForAnUnfitNode(t *testing.T) {
-	longtest.Skip(t)
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t, 1)
-		defer s.Close()
-		s.subscribe()
-		s.rest = 300 * time.Millisecond
-		s.wg.Go(func() { s.publish(rand.New(rand.NewPCG(1, 1))) })
-		defer s.wg.Wait()
-		defer close(s.stop)
-
-		time.Sleep(5 * time.Second)
-		drained := s.nodes["n1"].Service
-		slow := s.nodes["n2"].Service
-		s.Process("n2").Disk.Slow(300 * time.Millisecond)
-		s.eventually("the slow node is set aside", func() bool {
-			return len(slow.Cluster.Problems()) > 0 && !leads(slow) && leads(drained)
-		})
-
-		if err := drained.Cluster.SetDrained(t.Context(), "n1", true); err != nil {
-			t.Fatal(err)
-		}
-		s.eventually("only the fit node leads", func() bool { return !leads(drained) && !leads(slow) })
-	})
-}
