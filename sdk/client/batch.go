@@ -78,7 +78,7 @@ type item struct {
 
 func newItem(e NewEvent) item {
 	if e.ID == "" {
-		e.ID = newSortedID()
+		e.ID = NewID()
 	}
 	line, err := encode(e)
 	if err != nil {
@@ -105,7 +105,7 @@ func rawItem(text []byte) item {
 		_ = json.Unmarshal(known.ID, &it.id) // the node rejects an id that is not a string
 		return it
 	}
-	id := newSortedID()
+	id := NewID()
 	if known.ID != nil { // null means that there is no id
 		var fields map[string]json.RawMessage
 		_ = json.Unmarshal(text, &fields)

@@ -236,7 +236,7 @@ func TestCollectingClientGeneratesIDsInOrderOfTime(t *testing.T) {
 		id := func() string { return asError(second(c.Publish(t.Context(), NewEvent{}))).ID }
 		last := ""
 		for range 20 {
-			a, b := id(), id()
+			a, b := id(), NewID()
 			if a == b || min(a, b) <= last || len(a) != len(NewID()) {
 				t.Fatalf("%s and %s came after %s", a, b, last)
 			}

@@ -42,13 +42,11 @@ func (e NewEvent) MarshalJSON() ([]byte, error) {
 	}{e.ID, e.Event, e.Data, stamp(e.CreatedAt), e.OrderingKey, e.Channels, e.Customer})
 }
 
-// NewID returns an event id: evt_ and 32 random hex digits. If you store the id together with the data that the event
-// is about, you can safely publish it again after a crash.
-func NewID() string { return "evt_" + random() }
-
-// newSortedID returns an id like those that a node generates: the time in µs, then 9 random bytes. Such ids are
-// neighbours in the node's database, so they take less work to look up and store than random ones.
-func newSortedID() string { return fmt.Sprintf("evt_%014x%.18s", time.Now().UnixMicro(), random()) }
+// NewID returns an event id: evt_ and 32 hex digits. If you store the id together with the data that the event is
+// about, you can safely publish it again after a crash.
+//
+// The digits are the time in µs and 9 random bytes, because a node stores ids that sort by time with less work.
+func NewID() string { return fmt.Sprintf("evt_%014x%.18s", time.Now().UnixMicro(), random()) }
 
 // Receipt is the response to a published event. The event has been stored on disk.
 type Receipt struct {
@@ -72,7 +70,7 @@ func (r *Receipt) keep(a Answer) {
 // Publish it again with that id.
 func (c *Client) Publish(ctx context.Context, e NewEvent) (*Receipt, error) {
 	if e.ID == "" {
-		e.ID = newSortedID()
+		e.ID = NewID()
 	}
 	var r *Receipt
 	k := call{method: http.MethodPost, path: "/api/events", idempotent: true, collector: c.collector, eventID: e.ID}

@@ -5,8 +5,9 @@ from collections import Counter
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from typing import Any
+from unittest import TestCase, mock
 
-from edgerelay import BatchError, EdgerelayError, NewEvent, StreamMessage
+from edgerelay import BatchError, EdgerelayError, NewEvent, StreamMessage, new_id
 
 from .case import NodeTest, WithAsyncClient
 from .node import LOST, Reply, Sent, answer, failure
@@ -35,6 +36,15 @@ class Batches:
 
 def event(id: str | None = None, **data: object) -> NewEvent:
     return {"id": id, "event": "order.created", "data": data}
+
+
+class NewIdTest(TestCase):
+    def test_id_starts_with_the_time_and_ends_with_random_digits(self) -> None:
+        with mock.patch("time.time_ns", return_value=1_700_000_000 * 10**9):
+            ids = {new_id() for _ in range(100)}
+        self.assertEqual(len(ids), 100)
+        for id in ids:
+            self.assertRegex(id, "^evt_060a24181e4000[0-9a-f]{18}$")
 
 
 class PublishTest(NodeTest):

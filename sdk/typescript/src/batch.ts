@@ -18,9 +18,14 @@ interface Item {
   refusals?: number;
 }
 
-/** Returns a new event id: `evt_` and 32 hex digits. */
+/**
+ * Returns a new event id: `evt_` and 32 hex digits. The digits are the time in µs and 9 random bytes, because a node
+ * stores ids that sort by time with less work.
+ */
 export function newId(): string {
-  return `evt_${crypto.randomUUID().replaceAll('-', '')}`;
+  const time = (Date.now() * 1_000).toString(16).padStart(14, '0');
+  const uuid = crypto.randomUUID(); // only its middle has digits that are not random
+  return `evt_${time}${uuid.slice(0, 6)}${uuid.slice(-12)}`;
 }
 
 /** Publishes events in as few requests as possible, one after the other. */

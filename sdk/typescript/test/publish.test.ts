@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
-import {BatchError, EdgerelayError, type NewEvent} from '../src/index.js';
+import {BatchError, EdgerelayError, newId, type NewEvent} from '../src/index.js';
 import {answer, circular, failure, lost, scripted, type Sent} from './node.js';
 
 /** Answers a batch. The data of each event has the errors that the event gets, one per try. */
@@ -27,6 +27,13 @@ function batches() {
 function event(id: string | undefined, data: object = {}): NewEvent {
   return {...(id && {id}), event: 'order.created', data};
 }
+
+test('an id starts with the time and ends with random digits', t => {
+  t.mock.method(Date, 'now', () => 1_700_000_000_000);
+  const ids = new Set(Array.from({length: 100}, newId));
+  assert.equal(ids.size, 100);
+  for (const id of ids) assert.match(id, /^evt_060a24181e4000[0-9a-f]{18}$/);
+});
 
 test('an event gets an id, which the error of a lost call has', async t => {
   const {client, sent} = scripted(t, [lost], {retries: 1});

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import time
 import uuid
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
@@ -22,8 +24,11 @@ _MAX_BYTES = 8 << 20
 
 
 def new_id() -> str:
-    """Returns a new event id: `evt_` and 32 hex digits."""
-    return f"evt_{uuid.uuid4().hex}"
+    """Returns a new event id: `evt_` and 32 hex digits.
+
+    The digits are the time in µs and 9 random bytes, because a node stores ids that sort by time with less work.
+    """
+    return f"evt_{time.time_ns() // 1000:014x}{os.urandom(9).hex()}"
 
 
 def id_of(event: NewEvent) -> str:
