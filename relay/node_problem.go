@@ -32,4 +32,7 @@ const (
 
 	ProblemUnreadable NodeProblemKind = "unreadable" // webhooks need a key that is not one of the cluster's
 	ProblemUnchecked  NodeProblemKind = "unchecked"  // the comparisons of replicas keep leaving it out
+
+	ProblemShortRetention NodeProblemKind = "short_retention" // the size limit or the disk won't hold the retention
+	ProblemOverLimit      NodeProblemKind = "over_limit"      // the data stays above the size limit
 )

@@ -18,12 +18,19 @@ type PartitionStatus struct {
 	DetailsFrom    uint64 // details of attempts below this log index were deleted
 	// Data was deleted up to this sequence, except for events with a pending or failed delivery.
 	BodiesEvictedThrough uint64
+	// Events were deleted for space up to this sequence, except for those with a pending or failed delivery.
+	EvictedThrough uint64 `since:"9"`
+	NewestEvicted  int64  `since:"9"` // when the newest of the deleted events was accepted, unix ms
 }
 
 func (s *PartitionStatus) encode() []byte {
 	b := codec.AppendUints(append(make([]byte, 0, 64), 0), s.Sequence, s.LastAttempt, s.Cursor)
 	b = binary.AppendVarint(b, s.Stamp)
-	return codec.AppendUints(b, uint64(s.Hour), s.ExpiredThrough, s.DetailsFrom, s.BodiesEvictedThrough)
+	b = codec.AppendUints(b, uint64(s.Hour), s.ExpiredThrough, s.DetailsFrom, s.BodiesEvictedThrough)
+	if s.EvictedThrough == 0 && s.NewestEvicted == 0 {
+		return b
+	}
+	return binary.AppendVarint(binary.AppendUvarint(b, s.EvictedThrough), s.NewestEvicted)
 }
 
 func decodeStatus(v []byte) (PartitionStatus, error) {
@@ -37,6 +44,10 @@ func decodeStatus(v []byte) (PartitionStatus, error) {
 		ExpiredThrough:       d.Uint(),
 		DetailsFrom:          d.Uint(),
 		BodiesEvictedThrough: d.Uint(),
+	}
+	if len(d.Rest()) > 0 {
+		s.EvictedThrough = d.Uint()
+		s.NewestEvicted = d.Sint()
 	}
 	return s, d.End()
 }
