@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/buildinfo"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
@@ -23,7 +24,7 @@ import (
 // Command measures this build on this machine. The node, the receiver and the load generator are separate processes.
 // The node runs with its default settings.
 type Command struct {
-	Loads      []string `default:"plain,script,slow,batches,publishers" enum:"plain,script,slow,batches,publishers" help:"Loads to measure: ${enum}. --fanout and --plugin apply to plain."`
+	Loads      []string `default:"plain,orders,script,slow,batches,publishers" enum:"plain,orders,script,slow,batches,publishers" help:"Loads to measure: ${enum}. --fanout and --plugin apply to plain."`
 	Fanout     []int    `default:"1,10,100" help:"Webhooks that get every event."`
 	Deliveries int      `default:"200000" help:"Deliveries per run."`
 	Batch      int      `default:"100" help:"Events per batch."`
@@ -60,16 +61,17 @@ type resultRow struct {
 }
 
 type throughputReport struct {
-	Version    string        `json:"version"`
-	Cores      int           `json:"cores"`
-	BarePerS   float64       `json:"bare_per_s"` // average of BareBefore and BareAfter
-	BareBefore float64       `json:"bare_before_per_s"`
-	BareAfter  float64       `json:"bare_after_per_s"`
-	BareCPU    float64       `json:"bare_client_cpu_us_per_request"`
-	Stalls     stallDetector `json:"machine_still"` // in the open loops
-	Rows       []resultRow   `json:"rows"`
-	Pairs      []pairResult  `json:"pairs"`
-	Program    string        `json:"program,omitempty"` // of the nodes, if they are not of Version
+	Version    string         `json:"version"`
+	Cores      int            `json:"cores"`
+	BarePerS   float64        `json:"bare_per_s"` // average of BareBefore and BareAfter
+	BareBefore float64        `json:"bare_before_per_s"`
+	BareAfter  float64        `json:"bare_after_per_s"`
+	BareCPU    float64        `json:"bare_client_cpu_us_per_request"`
+	Stalls     stallDetector  `json:"machine_still"` // in the open loops
+	Rows       []resultRow    `json:"rows"`
+	Orders     []ordersResult `json:"orders,omitempty"`
+	Pairs      []pairResult   `json:"pairs"`
+	Program    string         `json:"program,omitempty"` // of the nodes, if they are not of Version
 }
 
 // Run measures everything. It fails if a delivery is lost, duplicated or wrongly signed.
@@ -81,9 +83,12 @@ func (c *Command) Run(ctx context.Context) error {
 	defer b.Close()
 	report := throughputReport{Version: buildinfo.Version(), Cores: runtime.NumCPU(), Program: c.Program, Rows: []resultRow{}, Pairs: []pairResult{}}
 	for _, name := range c.Loads {
-		if name == "plain" {
+		switch name {
+		case "plain":
 			err = c.measurePlain(ctx, b, &report)
-		} else {
+		case "orders":
+			report.Orders, err = b.measureOrders(ctx)
+		default:
 			var result pairResult
 			result, err = b.measurePair(ctx, name)
 			report.Pairs = append(report.Pairs, result)
@@ -97,6 +102,7 @@ func (c *Command) Run(ctx context.Context) error {
 	}
 	fmt.Printf("\n%s, %d cores. No delivery was lost, duplicated or wrongly signed.\n", cmp.Or(c.Program, "edgerelay "+report.Version), report.Cores)
 	report.printPlain()
+	printOrders(report.Orders)
 	printPairs(report.Pairs)
 	return nil
 }
@@ -167,7 +173,8 @@ const sampleText = `"status":"pending"`
 type Runner struct {
 	cmd      *Command
 	receiver *child.Process
-	bareCPU  float64 // of the load generator, µs per request, summed over the runs
+	bareCPU  float64       // of the load generator, µs per request, summed over the runs
+	seed     atomic.Uint64 // of the last run, so that each run has other orders
 	Stalls   stallDetector
 }
 

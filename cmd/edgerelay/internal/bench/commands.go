@@ -8,6 +8,7 @@ type HiddenCommands struct {
 	BenchScale   scaleCmd   `cmd:"" hidden:"" help:"Measure how throughput grows with the number of nodes."`
 	BenchJoin    joinCmd    `cmd:"" hidden:"" help:"Measure publishing while a node joins."`
 	BenchCompare compareCmd `cmd:"" hidden:"" help:"Compare builds of edgerelay that take turns."`
+	BenchFilled  filledCmd  `cmd:"" hidden:"" help:"Compare a node that has many events with a new one."`
 	BenchSoak    soakCmd    `cmd:"" hidden:"" help:"Measure memory and disk under load for a long time."`
 	BenchStreams streamsCmd `cmd:"" hidden:""`
 

@@ -21,6 +21,7 @@ type compareCmd struct {
 	Fanout   int           `default:"1" help:"Webhooks that get every event."`
 	Batch    int           `default:"1" help:"Events per request."`
 	Pad      int           `default:"384" help:"Random bytes in each event. With the default, an event has 1 KB."`
+	Orders   bool          `help:"Publish varied orders of 3.7 KB with random ids. --pad does not apply."`
 	Conns    int           `default:"64" help:"Connections of the load generator."`
 	Rate     float64       `help:"Events per second. 0: as fast as possible."`
 	Rounds   int           `default:"30" help:"Slices of each program."`
@@ -103,7 +104,11 @@ func (c *compareCmd) prepare(ctx context.Context, b *Runner, x *contender) error
 		return err
 	}
 	x.load = loads[0]
-	x.load.pad = c.Pad
+	if c.Orders {
+		x.load.data = "orders"
+	} else {
+		x.load.pad = c.Pad
+	}
 	return nil
 }
 

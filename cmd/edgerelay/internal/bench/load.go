@@ -36,6 +36,10 @@ type loadCmd struct {
 	Conns  int      `default:"64"`
 	Rate   float64  `help:"Events per second. 0: closed loop."`
 
+	For  time.Duration `help:"Start no request after this time, even if events are left. 0: no limit."`
+	Data string        `enum:",orders,stock" default:"" help:"Publish varied events with random ids instead of a sample."`
+	Seed uint64        `help:"Seed of --data."`
+
 	Customer string `help:"Customer of all events."`
 	Channels int    `help:"Number of channels. Each event gets one, by a Zipf distribution. 0: none."`
 	Pad      int    `help:"Random bytes in the data of each event, which do not compress."`
@@ -114,7 +118,8 @@ func (c *loadCmd) Run(ctx context.Context) error {
 	}
 	all := slices.Concat(l.took...)
 	slices.Sort(all)
-	out := loadResult{StartUS: l.start.UnixMicro(), Seconds: time.Since(l.start).Seconds(), Refused: l.refused.Load(), Accepted: int64(c.Events)}
+	accepted := min(l.next.Load(), int64(c.Events))
+	out := loadResult{StartUS: l.start.UnixMicro(), Seconds: time.Since(l.start).Seconds(), Refused: l.refused.Load(), Accepted: accepted}
 	if n := len(all); n > 0 {
 		out.P50MS, out.P99MS = float64(all[n/2])/1000, float64(all[n*99/100])/1000
 	}
@@ -159,6 +164,10 @@ func (l *loadGenerator) work(ctx context.Context, conn int) error {
 			l.took[conn] = append(l.took[conn], uint32(time.Since(before).Microseconds()))
 			break
 		}
+
+		if l.cmd.For > 0 && time.Since(l.start) >= l.cmd.For {
+			return nil
+		}
 	}
 	return ctx.Err()
 }
@@ -195,8 +204,7 @@ func (l *loadGenerator) fill(req *fasthttp.Request, first, count int, due time.T
 	for i := range count {
 		b = append(b, "[,"[min(i, 1)])
 		b = append(append(append(b, `{"event":"`...), l.cmd.Event...), `","id":"`...)
-		b = appendEventID(b, first+i, due.UnixMicro())
-		b = append(append(b, `","data":`...), l.data...)
+		b = l.appendIDAndData(b, first+i, due)
 		if l.cmd.Pad > 0 {
 			pad := make([]byte, l.cmd.Pad)
 			_, _ = l.pads[conn].Read(pad) // never fails
@@ -216,6 +224,18 @@ func (l *loadGenerator) fill(req *fasthttp.Request, first, count int, due time.T
 		return
 	}
 	req.SwapBody(append(b, ']'))
+}
+
+// appendIDAndData continues an event after the opening quote of its id.
+func (l *loadGenerator) appendIDAndData(b []byte, seq int, due time.Time) []byte {
+	if l.cmd.Data == "" {
+		b = appendEventID(b, seq, due.UnixMicro())
+		return append(append(b, `","data":`...), l.data...)
+	}
+
+	b = appendRandomID(b, seq, due.UnixMicro())
+	random := rand.New(rand.NewPCG(l.cmd.Seed, scatter(seq)))
+	return shopEvents[l.cmd.Data].appendData(append(b, `","data":`...), random)
 }
 
 // fillBare writes a request that looks like a delivery, with its headers, body and signatures.

@@ -22,6 +22,7 @@ type workload struct {
 	event  string
 	expect phaseSpec
 
+	data     string // a key of shopEvents; "": all events have the same sample
 	customer string // of all events; "": none
 	channels int    // number of channels; each event gets one by a Zipf distribution; 0: none
 	pad      int    // random bytes in each event
@@ -172,6 +173,7 @@ func (r *Runner) Run(ctx context.Context, nodes *child.Cluster, w *workload, eve
 		conns = clientGoroutines
 	}
 	sent, err := publish(ctx, nodes.Nodes, conns, batch, "--event", w.event, "--events", strconv.Itoa(events), "--rate", strconv.FormatFloat(rate, 'f', 1, 64),
+		"--data="+w.data, fmt.Sprint("--seed=", r.seed.Add(1)),
 		"--channels", strconv.Itoa(w.channels), "--pad", strconv.Itoa(w.pad), "--customer="+w.customer, fmt.Sprint("--kilobyte=", w.kilobyte), "--client="+w.client)
 	if err != nil {
 		return nil, nil, err

@@ -19,7 +19,7 @@ type pair struct {
 	change func(ctx context.Context, s *side) error
 }
 
-// pairs has the loads of --loads, except plain.
+// pairs has the loads of --loads, except plain and orders.
 var pairs = map[string]pair{
 	"script": {
 		title: "delivered/s with a script on each of 10 webhooks, against no plugin", webhooks: 10,

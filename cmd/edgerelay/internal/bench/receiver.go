@@ -3,6 +3,9 @@ package bench
 import (
 	"bytes"
 	"context"
+	"crypto/aes"
+	"encoding/binary"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -171,8 +174,8 @@ func (p *phaseState) valid(n int, req *fasthttp.Request) bool {
 	if err != nil {
 		return false
 	}
-	var hex, v1 [96]byte
-	return bytes.Contains(body, p.says[n]) && bytes.Equal(s.AppendHex(hex[:0], body), h.Peek("X-Webhook-Signature")) &&
+	var plain, v1 [96]byte
+	return bytes.Contains(body, p.says[n]) && bytes.Equal(s.AppendHex(plain[:0], body), h.Peek("X-Webhook-Signature")) &&
 		bytes.Equal(s.AppendV1(v1[:0], string(h.Peek("webhook-id")), at, body), h.Peek("webhook-signature"))
 }
 
@@ -196,7 +199,7 @@ func (p *phaseState) countArray(n int, body []byte) {
 // count records the arrival of an event at a webhook.
 func (p *phaseState) count(n int, id string) {
 	seq, sent, err := parseEventID(id)
-	if err != nil || seq >= p.events {
+	if err != nil || seq < 0 || seq >= p.events {
 		p.forged.Add(1)
 		return
 	}
@@ -230,7 +233,32 @@ func appendEventID(dst []byte, seq int, at int64) []byte {
 	return strconv.AppendInt(append(dst, '-'), at, 10)
 }
 
+// idCipher scrambles ids. Its key is not a secret, and has a valid length.
+var idCipher, _ = aes.NewCipher(make([]byte, 16))
+
+// appendRandomID does the same as appendEventID, but encrypts the two numbers. To a node, such an id is as random as a
+// UUID, and the receiver can still read it.
+func appendRandomID(dst []byte, seq int, at int64) []byte {
+	var block [aes.BlockSize]byte
+	binary.BigEndian.PutUint64(block[:], uint64(seq))
+	binary.BigEndian.PutUint64(block[8:], uint64(at))
+	idCipher.Encrypt(block[:], block[:])
+
+	return hex.AppendEncode(append(dst, "evt_"...), block[:])
+}
+
+// parseEventID returns the numbers in an id from appendEventID or appendRandomID.
 func parseEventID(id string) (seq int, at int64, err error) {
+	if digits, random := strings.CutPrefix(id, "evt_"); random {
+		block, err := hex.DecodeString(digits)
+		if err != nil || len(block) != aes.BlockSize {
+			return 0, 0, errors.New("not an id of bench")
+		}
+
+		idCipher.Decrypt(block, block)
+		return int(binary.BigEndian.Uint64(block)), int64(binary.BigEndian.Uint64(block[8:])), nil
+	}
+
 	rest, ok := bytes.CutPrefix([]byte(id), []byte("bench-"))
 	number, stamp, both := bytes.Cut(rest, []byte("-"))
 	if !ok || !both {

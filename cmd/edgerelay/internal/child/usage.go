@@ -11,6 +11,7 @@ import (
 // Usage is the resource usage of a process, from /proc.
 type Usage struct {
 	CPU     time.Duration // user and system
+	Read    int64         // bytes read from disk
 	Written int64         // bytes written to disk
 	RSS     int64         // bytes of memory
 	PeakRSS int64         // the highest RSS since the process started
@@ -24,6 +25,7 @@ func (c *Cluster) Usage() (sum Usage, err error) {
 			return sum, err
 		}
 		sum.CPU, sum.Written, sum.RSS = sum.CPU+u.CPU, sum.Written+u.Written, sum.RSS+u.RSS
+		sum.Read += u.Read
 		sum.PeakRSS += u.PeakRSS
 	}
 	return sum, nil
@@ -46,6 +48,9 @@ func (p *Process) Usage() (Usage, error) {
 	u := Usage{CPU: time.Duration(number(14)+number(15)) * 10 * time.Millisecond, RSS: number(24) * int64(os.Getpagesize())}
 	if u.Written, err = procNumber(pid, "io", "write_bytes:"); err != nil {
 		return u, fmt.Errorf("measure the node's writes: %w", err)
+	}
+	if u.Read, err = procNumber(pid, "io", "read_bytes:"); err != nil {
+		return u, fmt.Errorf("measure the node's reads: %w", err)
 	}
 	peakKB, err := procNumber(pid, "status", "VmHWM:")
 	u.PeakRSS = peakKB << 10
