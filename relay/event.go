@@ -30,6 +30,10 @@ type Event struct {
 	Data         []byte   // canonical JSON object; nil if it was not loaded, or was erased or evicted
 	// Trace is the trace that the event belongs to, or nil. Receivers get it. It is not part of the event's digest.
 	Trace *TraceContext `json:",omitempty" since:"5,gateway"`
+	// IndexedFields is the fingerprint of the references that the type named when the event was accepted, or 0.
+	// References has the hashes of their values, until the event is erased. See package reference.
+	IndexedFields uint32   `json:",omitempty" since:"9,gateway"`
+	References    []uint32 `json:",omitempty" since:"9,gateway"`
 }
 
 // Target is a webhook that an event goes to. Targets are chosen when the event is accepted.

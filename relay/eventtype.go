@@ -18,6 +18,8 @@ type EventType struct {
 	BuiltInName bool `json:"built_in_name,omitempty" since:"8"`
 	// JavaScriptPatterns is set if Schema has a pattern that older nodes can't compile. They would refuse every event.
 	JavaScriptPatterns bool `json:"javascript_patterns,omitempty" since:"8"`
+	// References are the fields by which events are found. nil: those of the built-in type with this name, if any.
+	References *[]string `json:"references,omitempty" since:"9"`
 }
 
 // MaxEventTypes is how many event types a tenant may add.

@@ -29,7 +29,11 @@ type Type struct {
 	Hidden      bool            `json:"hidden,omitempty"` // from customers
 	Version     uint64          `json:"-"`                // of a custom type
 
-	compile func() (*schema.Schema, error) // compiles Schema once; nil without a schema
+	References    []string  `json:"references"` // the fields by which events are found; not nil
+	OwnReferences *[]string `json:"-"`          // relay.EventType.References
+
+	fingerprint uint32                         // of References
+	compile     func() (*schema.Schema, error) // compiles Schema once; nil without a schema
 }
 
 // Check validates canonical data against the type's schema. It returns nil if the data is valid or the type has no
@@ -88,11 +92,27 @@ func (ty *Types) Put(e *relay.EventType) {
 	ty.put(e)
 }
 
-func (ty *Types) put(e *relay.EventType) {
-	t := &Type{Name: e.Name, Description: e.Description, Sample: e.Sample, Schema: e.Schema, Custom: true, Hidden: e.Hidden, Version: e.Version}
+// TypeOf returns the Type that a tenant has defined.
+func TypeOf(e *relay.EventType) *Type {
+	t := &Type{
+		Name: e.Name, Description: e.Description, Sample: e.Sample, Schema: e.Schema, Custom: true, Hidden: e.Hidden,
+		Version: e.Version, OwnReferences: e.References,
+	}
 	if e.Schema != nil {
 		t.compile = sync.OnceValues(func() (*schema.Schema, error) { return schema.Load(e.Schema) })
 	}
+
+	var fields []string
+	if e.References != nil {
+		fields = *e.References
+	} else if builtIn, ok := BuiltIn(e.Name); ok {
+		fields = builtIn.References
+	}
+	t.setReferences(fields)
+	return t
+}
+
+func (ty *Types) put(e *relay.EventType) {
 	s := ty.stores[e.Store]
 	if s == nil {
 		s = &tenantTypes{byName: map[string]*Type{}}
@@ -101,7 +121,7 @@ func (ty *Types) put(e *relay.EventType) {
 	if at, found := slices.BinarySearch(s.names, e.Name); !found {
 		s.names = slices.Insert(s.names, at, e.Name)
 	}
-	s.byName[e.Name] = t
+	s.byName[e.Name] = TypeOf(e)
 }
 
 // Delete removes a tenant's type.

@@ -35,6 +35,7 @@ func (e *embedded) read(source []byte) (types []*Type) {
 		var b bytes.Buffer
 		_ = json.Compact(&b, t.Sample) // cannot fail: the sample is valid JSON
 		t.Sample, e.byName[t.Name] = b.Bytes(), t
+		t.setReferences(t.References)
 	}
 	return types
 }

@@ -109,8 +109,8 @@ func (d *Dispatcher) Applied(r *state.Result) {
 			d.wake()
 		}
 	}
-	if r.Erased != nil {
-		d.erase(r.Erased.Event)
+	for _, erased := range r.ErasedEvents {
+		d.erase(erased)
 	}
 	if r.GiveUp != nil {
 		d.giveUp(r.GiveUp.Sequence, r.GiveUp.Webhook)

@@ -69,7 +69,11 @@ func LookupDuplicates(r Reader, events []NewEvent) ([]Accepted, error) {
 	for i := range events {
 		var err error
 		e := events[i].Event
-		if all[i], err = findDuplicate(r, keyID(e.Store, e.OrderingKey, e.ID), &events[i]); err != nil {
+		all[i], err = findDuplicate(r, keyID(e.Store, e.OrderingKey, e.ID), &events[i])
+		if err == nil && !all[i].Known() {
+			all[i], err = findErasedID(r, &events[i])
+		}
+		if err != nil {
 			return nil, err
 		}
 	}

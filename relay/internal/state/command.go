@@ -32,6 +32,8 @@ const (
 	kindEndWait
 	kindStartTotals
 	kindCheckpoint // also of the metadata group
+	kindEraseEvents
+	kindConfirmPurge
 )
 
 // Kinds of commands of the metadata group.
@@ -135,6 +137,7 @@ func (a *Accept) Encode() []byte {
 	for i := range a.Events {
 		e := a.Events[i].Event
 		size += 96 + len(e.ID) + len(e.Type) + len(e.OrderingKey) + len(e.Customer) + 4*len(e.Targets) + len(e.Data) + e.Trace.Size()
+		size += 4 * len(e.References)
 	}
 	b := binary.AppendUvarint(stampedCommand(kindAccept, a.Stamp, size), uint64(len(a.Events)))
 	for i := range a.Events {
@@ -167,19 +170,21 @@ func readAccept(d *codec.Reader) *Accept {
 	return c
 }
 
-// Flags of an encoded event: it ends with the time of its erasure, the webhooks whose filters failed, its trace, and
-// its customer.
+// Flags of an encoded event: it ends with the time of its erasure, the webhooks whose filters failed, its trace, its
+// customer, and its references.
 const (
 	headerErased = 1 << iota
 	headerFilterErrors
-	headerTraced   // since Format5
-	headerCustomer // since Format7
+	headerTraced     // since Format5
+	headerCustomer   // since Format7
+	headerReferences // since Format9
 )
 
 // appendHeader appends an event without its data. Event rows have the same encoding. The first byte has the version,
 // which is 0, and the flags.
 func appendHeader(b []byte, e *relay.Event) []byte {
-	b = append(b, codec.Flags(e.ErasedAt != 0, len(e.FilterErrors) > 0, e.Trace != nil, e.Customer != ""))
+	indexed := e.IndexedFields != 0
+	b = append(b, codec.Flags(e.ErasedAt != 0, len(e.FilterErrors) > 0, e.Trace != nil, e.Customer != "", indexed))
 	b = binary.AppendUvarint(b, uint64(e.Store))
 	b = codec.AppendBytes(b, e.ID)
 	b = codec.AppendBytes(b, e.Type)
@@ -208,6 +213,9 @@ func appendHeader(b []byte, e *relay.Event) []byte {
 	if e.Customer != "" {
 		b = codec.AppendBytes(b, e.Customer)
 	}
+	if indexed {
+		b = appendReferences(b, e)
+	}
 	return b
 }
 
@@ -224,7 +232,7 @@ func appendOrdinals(b []byte, ordinals []uint32) []byte {
 
 // readHeaderStart reads the flags and the tenant, so that callers can skip the events of other tenants.
 func readHeaderStart(d *codec.Reader) (flags byte, tenant uint32) {
-	if flags = d.Byte(); flags&^(headerErased|headerFilterErrors|headerTraced|headerCustomer) != 0 {
+	if flags = d.Byte(); flags&^(headerErased|headerFilterErrors|headerTraced|headerCustomer|headerReferences) != 0 {
 		d.Fail()
 	}
 	return flags, d.Uint32()
@@ -294,6 +302,9 @@ func readHeaderFor(d *codec.Reader, webhook uint32) *relay.Event {
 		if e.Customer = d.String(); e.Customer == "" {
 			d.Fail()
 		}
+	}
+	if flags&headerReferences != 0 {
+		readReferences(d, e)
 	}
 	return e
 }

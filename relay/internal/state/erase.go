@@ -10,7 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// Erase deletes an event's data and the details of its attempts, but keeps its id. Failures are deleted. Pending
+// Erase deletes an event's data, references and attempt details, but keeps its id. Failures are deleted. Pending
 // deliveries are cancelled by the dispatcher, because only the dispatcher knows the attempts in flight. Deliveries with
 // a row become due immediately, so that the current or the next dispatcher cancels them soon.
 type Erase struct {
@@ -54,6 +54,7 @@ func (a *applier) erase(c *Erase) {
 		return
 	}
 	a.result.Erased = &Erased{Event: e}
+	a.result.ErasedEvents = append(a.result.ErasedEvents, e)
 	a.eraseKey(keyByNumber(tableBody, e.Sequence))
 	var logIndexes []uint64
 	for k := range scan(a, keyDetailsIndex(e.Sequence, 0), keyByNumber(tableDetailsIndex, e.Sequence+1), false, &a.err) {
@@ -65,9 +66,16 @@ func (a *applier) erase(c *Erase) {
 	for _, n := range logIndexes {
 		a.eraseReason(n, c.MailReplies)
 	}
+	if e.IndexedFields != 0 {
+		a.addErasedSpan(keyByNumber(tableEvent, e.Sequence))
+		a.result.Erased.Spans = append(a.result.Erased.Spans, generationSpan(e.Sequence))
+	}
 	if e.ErasedAt != 0 {
 		return
 	}
+
+	a.unindexReferences(e)
+	e.References = nil
 	e.ErasedAt = stamp
 	a.set(keyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
 	ends := finalOutcomes{}

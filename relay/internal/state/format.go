@@ -50,8 +50,8 @@ const (
 	// the encryption of URLs and plugin configs, later imports of plugins, a webhook's method and rules, and
 	// ConfirmBackup.
 	Format8 = 8
-	// Format9 introduced drained nodes, the retention of each node, the ids of the secret keys, and the comparison of
-	// replicas.
+	// Format9 introduced drained nodes, the retention of each node, the ids of the secret keys, the comparison of
+	// replicas, and references.
 	Format9 = 9
 )
 
@@ -76,6 +76,8 @@ var introducedIn = map[byte]int{
 	kindPutRetention:         Format9,
 	kindPutSecretKeys:        Format9,
 	kindCheckpoint:           Format9,
+	kindEraseEvents:          Format9,
+	kindConfirmPurge:         Format9,
 	kindComparison:           Format9,
 }
 

@@ -38,6 +38,10 @@ func formats(t testing.TB) map[string][]byte {
 	}
 	e, o, erased := sampleEvent(), sampleOutcome(), sampleEvent()
 	erased.ErasedAt = 1_736_000_009_000
+	indexed := sampleEvent()
+	indexed.IndexedFields = 0x01020304
+	indexed.References = []uint32{0xa1a2a3a4, 5}
+	toErase := []EventToErase{{5, true, false, false}, {300, false, true, false}, {301, false, false, true}}
 	inLine := sampleOutcome()
 	inLine.OrderingGroup, inLine.Probe = relay.OrderingGroup("cart", false), true
 	faulty := sampleEvent()
@@ -87,6 +91,14 @@ func formats(t testing.TB) map[string][]byte {
 		"command erase":          (&Erase{Stamp: 7, Sequence: 5}).Encode(),
 		"command close":          (&ClosePartition{Stamp: 7}).Encode(),
 		"command start totals":   (&StartTotals{Stamp: 7}).Encode(),
+		"command erase events":   (&EraseEvents{Stamp: 7, Events: toErase}).Encode(),
+		"command confirm purge":  (&ConfirmPurge{Stamp: 7, Numbers: []uint64{5, 300}}).Encode(),
+		"row event indexed":      appendHeader(nil, indexed),
+		"row indexed type":       indexedType{9, 300}.encode(),
+		"row purge":              encodeSpans([][2][]byte{generationSpan(5)}),
+		"key reference":          keyReference(0xa1a2a3a4, 1<<20+5),
+		"key indexed type":       keyIndexedType(1, "order.created"),
+		"key erased id":          keyErasedID(1, "evt_1"),
 		"command checkpoint":     (&Checkpoint{ID: 300}).Encode(),
 		"command end wait":       (&EndWait{Stamp: 7, Sequence: 300, Webhook: 3, GiveUp: true}).Encode(),
 		"command correct time":   (&CorrectTime{Stamp: 7, Events: 5, Attempts: 300, Most: 4000, Last: true}).Encode(),

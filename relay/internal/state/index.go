@@ -97,6 +97,11 @@ func (a *applier) index(e *relay.Event) {
 
 // unindex deletes the index rows to which no remaining event belongs. deleted must be ascending.
 func (a *applier) unindex(deleted []*relay.Event) {
+	a.unindexReferences(deleted...)
+	for _, e := range deleted {
+		a.forgetErasedID(e)
+	}
+
 	a.fsm.block = indexCache{}
 	for len(deleted) > 0 {
 		block := blockOf(deleted[0].Sequence)

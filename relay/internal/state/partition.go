@@ -26,6 +26,9 @@ type PartitionFSM struct {
 	totals  TotalsStart
 	tenants map[uint32]uint32 // by webhook; a cache of tenantOf
 	tally   tally
+
+	indexedFields map[indexTerm]uint32 // by tenant and type; a cache of indexedType.fields
+	hasErasedIDs  bool                 // tableErasedID may have rows
 }
 
 // Result is the result of a command.
@@ -45,6 +48,8 @@ type Result struct {
 
 	FirstReplayed uint64 // the earliest event of which a delivery was queued again
 	Checkpoint    uint64 // the id of a Checkpoint
+
+	ErasedEvents []*relay.Event // by Erase and EraseEvents
 }
 
 func (r *Result) countReplayed(sequence uint64) {
@@ -95,6 +100,11 @@ func (p *PartitionFSM) Apply(w Batch, term uint64, data []byte) (*Result, error)
 		if p.totals, err = LoadTotalsStart(w); err != nil {
 			return nil, err
 		}
+		p.hasErasedIDs, err = hasKeys(w, []byte{tableErasedID}, []byte{tableErasedID + 1})
+		if err != nil {
+			return nil, err
+		}
+		p.indexedFields = map[indexTerm]uint32{}
 		p.status, p.loaded, p.closed, p.tenants = s, true, closed != nil, map[uint32]uint32{}
 	}
 	p.tally.webhooks.reset()
@@ -147,6 +157,10 @@ func (a *applier) run(term uint64, data []byte) error {
 		return apply(a, body, readPurgeWebhook, a.purgeWebhook)
 	case kindErase:
 		return apply(a, body, readErase, a.erase)
+	case kindEraseEvents:
+		return apply(a, body, readEraseEvents, a.eraseEvents)
+	case kindConfirmPurge:
+		return apply(a, body, readConfirmPurge, a.confirmPurge)
 	case kindResend:
 		return apply(a, body, readResend, a.resend)
 	case kindEvictFailures:
@@ -206,6 +220,9 @@ func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	e := n.Event
 	key := keyID(e.Store, e.OrderingKey, e.ID)
 	duplicate, err := findDuplicate(a, key, n)
+	if err == nil && !duplicate.Known() && a.fsm.hasErasedIDs {
+		duplicate, err = findErasedID(a, n)
+	}
 	a.setErr(err)
 	if duplicate.Known() || a.fsm.closed && !relay.Reserved(e.Type) {
 		return duplicate
@@ -217,6 +234,7 @@ func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	a.set(keyByNumber(tableEvent, e.Sequence), appendHeader(make([]byte, 0, 96+4*len(e.Targets)), e))
 	a.set(keyByNumber(tableBody, e.Sequence), e.Data)
 	a.index(e)
+	a.indexReferences(e)
 	a.countTotal(e.Store, stamp, Counter{Kind: CountEvents, Type: e.Type}, 1)
 	a.countCreated(e, e.Targets...)
 	for _, webhook := range e.FilterErrors {

@@ -20,6 +20,8 @@ type Search struct {
 	Open bool
 	// Text selects events whose data contains it, or whose id or ordering key it is, ignoring case. "": every event
 	Text string
+	// Reference selects events by one of their references. nil: every event
+	Reference *Reference `json:",omitempty"`
 	// Budget limits the cost of one run, in rows read.
 	Budget int
 }
@@ -29,7 +31,7 @@ type Search struct {
 // events are left.
 func (s *Search) Run(r Reader, before uint64, fn func(*relay.Event, []Delivery) bool) (rest uint64, err error) {
 	w := searchCursor{Search: s, r: r}
-	if s.Text != "" {
+	if s.Text != "" || s.Reference != nil {
 		return w.visitMatches(before, fn)
 	}
 	return w.eachBlock(before, func(events []*relay.Event) (uint64, error) { return w.visit(events, fn) })

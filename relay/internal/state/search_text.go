@@ -17,11 +17,13 @@ const (
 	transferCost = 16
 )
 
-// TextMatches is the result of one part of a text search.
+// TextMatches is the result of one part of a search by text or reference.
 type TextMatches struct {
 	Sequences []uint64 // ascending
 	Rest      uint64   // as returned by Search.Run
 	Cost      int      // in rows
+
+	ToErase []ReferenceMatch `json:",omitempty"` // the same events, in the passes of an erasure
 }
 
 // TextFinder is a Reader that runs text searches where its data is. The readers of relay/internal/replica/partition
@@ -32,8 +34,12 @@ type TextFinder interface {
 	FindText(q *Search, before uint64) (*TextMatches, error)
 }
 
-// FindText searches for events with a text. It ends early when it has found enough for a page.
+// FindText searches for events with a text or a reference. It ends early when it has found enough for a page.
 func (s *Search) FindText(r Reader, before uint64) (*TextMatches, error) {
+	if s.Reference != nil {
+		return s.findReference(r, before)
+	}
+
 	w := searchCursor{Search: s, r: r}
 	m, text := &TextMatches{}, NewTextMatcher(s.Text)
 	var err error
@@ -70,10 +76,12 @@ func (c *searchCursor) withText(events []*relay.Event, text *TextMatcher) (found
 	return found, err
 }
 
-// visitMatches is Run for a search with a text.
+// visitMatches is Run for a search with a text or a reference.
 func (c *searchCursor) visitMatches(before uint64, fn func(*relay.Event, []Delivery) bool) (rest uint64, err error) {
 	for {
-		m, err := c.findText(before)
+		part := *c.Search
+		part.Budget -= c.cost
+		m, err := part.FindPart(c.r, before)
 		if err != nil {
 			return 0, err
 		}
@@ -91,13 +99,12 @@ func (c *searchCursor) visitMatches(before uint64, fn func(*relay.Event, []Deliv
 	}
 }
 
-// findText searches where the data is, if possible.
-func (c *searchCursor) findText(before uint64) (*TextMatches, error) {
-	part := *c.Search
-	part.Budget -= c.cost
-	r, ok := c.r.(TextFinder)
+// FindPart is FindText where the data is, if possible.
+func (s *Search) FindPart(reader Reader, before uint64) (*TextMatches, error) {
+	part := *s
+	r, ok := reader.(TextFinder)
 	if !ok {
-		return part.FindText(c.r, before)
+		return part.FindText(reader, before)
 	}
 	if m, err := r.FindText(&part, before); m != nil || err != nil {
 		return m, err

@@ -58,4 +58,6 @@ type Types interface {
 	PutTenant(t *relay.Tenant)
 	Delete(tenant uint32, name string)
 	Reset(all []*relay.EventType)
+	References(tenant uint32) map[string][]string
+	ReferencesOf(tenant uint32, name string) (fields []string, fingerprint uint32)
 }

@@ -40,6 +40,7 @@ func (p *Partition) admit(ctx context.Context, events []state.NewEvent) ([]state
 	if err := p.reserveEvents(&reserved, events); err != nil {
 		return nil, err
 	}
+	p.partitions.setReferences(events)
 	accepted, err := p.Enqueue(ctx, first.Store, events)
 	if err != nil {
 		return nil, err

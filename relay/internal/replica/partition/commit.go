@@ -60,7 +60,7 @@ func (p *Partition) commit(batch []*publishRequest, count int) ([]state.Accepted
 	for _, request := range batch {
 		c.Events = append(c.Events, request.events...)
 	}
-	state.Fit(&c, p.meta.Format)
+	state.Fit(&c, p.acceptFormat)
 	since := time.Now()
 	result, err := p.group.Propose(c.Encode()).Wait()
 	if err != nil {

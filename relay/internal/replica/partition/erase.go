@@ -41,6 +41,7 @@ type eraseRequest struct {
 type purgeRequest struct {
 	Applied uint64             `json:"applied"`
 	Spans   []cluster.KeyRange `json:"spans"`
+	Pending bool               `json:"pending,omitempty"` // the spans are those of state.PendingPurges
 }
 
 // erase deletes the data on this node, which must lead, and makes every replica purge it from disk.
@@ -56,14 +57,27 @@ func (p *Partition) erase(ctx context.Context, sequence uint64) error {
 		return relay.NotFound("no such event; it is past its retention")
 	}
 	p.outcomes.wait()
-	request := purgeRequest{p.group.AppliedIndex(), make([]cluster.KeyRange, len(result.Erased.Spans))}
-	for i, s := range result.Erased.Spans {
-		request.Spans[i] = cluster.KeyRange{Lower: s[0], Upper: s[1]}
+	request := purgeRequest{Applied: p.group.AppliedIndex(), Spans: keyRanges(result.Erased.Spans)}
+	if !p.purgeAll(ctx, &request) {
+		return &relay.Error{
+			Code:       relay.CodeUnavailable,
+			Message:    "the event's data is erased, but may still be on the disk of a node; send the DELETE again to wait until it is gone",
+			RetryAfter: 5,
+		}
 	}
-	return p.purgeAll(ctx, sequence, &request)
+	return nil
 }
 
-func (p *Partition) purgeAll(ctx context.Context, sequence uint64, request *purgeRequest) error {
+func keyRanges(spans [][2][]byte) []cluster.KeyRange {
+	ranges := make([]cluster.KeyRange, len(spans))
+	for i, s := range spans {
+		ranges[i] = cluster.KeyRange{Lower: s[0], Upper: s[1]}
+	}
+	return ranges
+}
+
+// purgeAll sends a request to all replicas, and reports whether all of them have purged.
+func (p *Partition) purgeAll(ctx context.Context, request *purgeRequest) bool {
 	nodes := metadata.NodesOf(p.group)
 	errs := make([]error, len(nodes))
 	var wg sync.WaitGroup
@@ -83,24 +97,25 @@ func (p *Partition) purgeAll(ctx context.Context, sequence uint64, request *purg
 		}
 		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			p.opt.Logger.Error("erased data may remain on a disk until the next purge",
-				"partition", p.ID, "sequence", sequence, "peer", nodes[i], "error", err)
+				"partition", p.ID, "peer", nodes[i], "error", err)
 		}
 	}
-	if errors.Join(errs...) != nil {
-		return &relay.Error{
-			Code:       relay.CodeUnavailable,
-			Message:    "the event's data is erased, but may still be on the disk of a node; send the DELETE again to wait until it is gone",
-			RetryAfter: 5,
-		}
-	}
-	return nil
+	return errors.Join(errs...) == nil
 }
 
 func (p *Partition) purge(ctx context.Context, request *purgeRequest) error {
 	if err := p.group.WaitApplied(ctx, request.Applied); err != nil {
 		return err
 	}
-	return p.group.SecureDelete(ctx, request.Spans)
+	if !request.Pending {
+		return p.group.SecureDelete(ctx, request.Spans)
+	}
+
+	_, spans, err := state.PendingPurges(p.localReader())
+	if err != nil {
+		return err
+	}
+	return p.group.SecureDelete(ctx, keyRanges(spans))
 }
 
 // wait waits until entries of outcomes that are being built are applied. Then the attempt details in them are

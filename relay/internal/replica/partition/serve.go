@@ -36,6 +36,12 @@ func (p *Partitions) Serve() {
 	p.Handle(peer.MethodFindText, func(ctx context.Context, partition *Partition, request []byte) ([]byte, error) {
 		return partition.localReader().serveFindText(ctx, request)
 	})
+	p.Handle(peer.MethodFindReference, func(ctx context.Context, partition *Partition, request []byte) ([]byte, error) {
+		return partition.localReader().serveFindText(ctx, request)
+	})
+	p.Handle(peer.MethodPurgePending, func(ctx context.Context, partition *Partition, _ []byte) ([]byte, error) {
+		return peer.JSON(partition.waitPurged(ctx))
+	})
 	p.Handle(peer.MethodErase, func(ctx context.Context, partition *Partition, request []byte) ([]byte, error) {
 		args, err := peer.ReadJSON[eraseRequest](request)
 		if err != nil {

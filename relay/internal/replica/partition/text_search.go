@@ -55,6 +55,10 @@ func isBusy() bool {
 
 // FindText implements state.TextFinder.
 func (l localReader) FindText(q *state.Search, before uint64) (*state.TextMatches, error) {
+	if q.Reference != nil && q.Reference.Pass != state.EraseUnindexed { // it reads only a few rows
+		return q.FindText(l, before)
+	}
+
 	slots := l.p.partitions.searchSlots
 	select {
 	case slots <- struct{}{}:
@@ -87,7 +91,12 @@ func (r remote) FindText(q *state.Search, before uint64) (*state.TextMatches, er
 	part.Budget = min(part.Budget, remoteBudget)
 	ctx, cancel := context.WithTimeout(r.p.ctx, peer.ReadTimeout)
 	defer cancel()
-	response, err := r.p.peers.Call(ctx, node, peer.MethodFindText, r.p.encodeRequest(textRequest{part, before, r.node != ""}))
+
+	method := peer.MethodFindText
+	if q.Reference != nil {
+		method = peer.MethodFindReference
+	}
+	response, err := r.p.peers.Call(ctx, node, method, r.p.encodeRequest(textRequest{part, before, r.node != ""}))
 	if err != nil {
 		return nil, nil
 	}

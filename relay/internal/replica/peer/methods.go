@@ -36,6 +36,8 @@ const (
 	MethodVerify         uint8 = 47 // whether to start a new comparison of replicas -> state.Comparison
 	MethodChecksum       uint8 = 48 // rows or files to read -> their checksum, and where to continue
 	MethodCanReplace     uint8 = 49 // fails unless the cluster works without the data of the caller
+	MethodFindReference  uint8 = 50 // MethodFindText with a reference, which older nodes would ignore
+	MethodPurgePending   uint8 = 51 // partition -> whether the purge is still running
 	// MethodQuota carries the quota protocol between two nodes: one owns the quota of webhooks, the other borrows from
 	// it. relay/internal/deliver/quota defines its messages.
 	MethodQuota uint8 = 64

@@ -1,0 +1,35 @@
+package catalogue
+
+import "github.com/omnisales/edgerelay/relay/reference"
+
+func (t *Type) setReferences(fields []string) {
+	t.References = append([]string{}, fields...)
+	t.fingerprint = reference.Fingerprint(fields)
+}
+
+// ReferencesOf returns the references of a tenant's type, and their reference.Fingerprint.
+func (ty *Types) ReferencesOf(tenant uint32, name string) (fields []string, fingerprint uint32) {
+	t, ok := ty.Find(tenant, name)
+	if !ok {
+		return nil, 0
+	}
+	return t.References, t.fingerprint
+}
+
+// References returns the references of a tenant's types, by name. It includes hidden types, and built-in types that
+// the tenant has switched off, because their events may still be stored.
+func (ty *Types) References(tenant uint32) map[string][]string {
+	all := map[string][]string{}
+	for _, t := range AllBuiltIn() {
+		all[t.Name] = t.References
+	}
+
+	ty.mu.RLock()
+	defer ty.mu.RUnlock()
+	if own := ty.stores[tenant]; own != nil {
+		for name, t := range own.byName {
+			all[name] = t.References
+		}
+	}
+	return all
+}

@@ -1,0 +1,167 @@
+package partition
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/reference"
+)
+
+const (
+	// A step of an erasure stops searching after erasureStepTime, or when it has found erasureStepEvents.
+	erasureStepTime   = 2 * time.Second
+	erasureStepEvents = 1000
+	// An entry of an erasure ends when it has this many events or deliveries.
+	erasedEventsPerEntry     = 32
+	erasedDeliveriesPerEntry = 256
+)
+
+// erasureCursor is the position of an erasure, which makes two passes over each partition for each tenant.
+type erasureCursor struct {
+	tenant    uint64 // position in ReferenceErasure.Tenants; after the last one, only the purge is left
+	partition uint64
+	pass      state.ReferencePass
+	before    uint64 // as in state.Search.Run
+}
+
+func readErasureCursor(numbers []uint64, tenants, partitions int) (erasureCursor, error) {
+	if len(numbers) == 0 {
+		return erasureCursor{pass: state.EraseIndexed}, nil
+	}
+
+	valid := len(numbers) == 4 && numbers[0] <= uint64(tenants) && numbers[1] < uint64(partitions) &&
+		(numbers[2] == uint64(state.EraseIndexed) || numbers[2] == uint64(state.EraseUnindexed))
+	if !valid {
+		return erasureCursor{}, relay.Invalid("cursor", "does not belong to this erasure; start again without it")
+	}
+	return erasureCursor{numbers[0], numbers[1], state.ReferencePass(numbers[2]), numbers[3]}, nil
+}
+
+func (c erasureCursor) numbers() []uint64 {
+	return []uint64{c.tenant, c.partition, uint64(c.pass), c.before}
+}
+
+// next returns the position after a part of a search that has returned rest.
+func (c erasureCursor) next(rest uint64, partitions int) erasureCursor {
+	switch {
+	case rest != 0:
+		return erasureCursor{c.tenant, c.partition, c.pass, rest}
+	case c.pass == state.EraseIndexed:
+		return erasureCursor{c.tenant, c.partition, state.EraseUnindexed, 0}
+	case c.partition+1 < uint64(partitions):
+		return erasureCursor{c.tenant, c.partition + 1, state.EraseIndexed, 0}
+	}
+	return erasureCursor{c.tenant + 1, 0, state.EraseIndexed, 0}
+}
+
+// EraseReference takes one step, of a few seconds, to erase or count the events with a reference. After the last step,
+// the guarantee of Erase holds for all such events that were accepted before the first step. After an error, it is
+// safe to repeat the step or to start again. That also completes the purge of the events that are erased already.
+func (e *Events) EraseReference(ctx context.Context, q state.ReferenceErasure) (*state.ErasureStep, error) {
+	if err := reference.CheckValue(q.Value); err != nil {
+		return nil, err
+	}
+	if !q.CountOnly {
+		if err := e.meta.RequireFormat(state.Needs{Format: state.Format9, Field: "ref"}); err != nil {
+			return nil, err
+		}
+	}
+
+	readers, err := e.ReadLinearizable(ctx)
+	if err != nil {
+		return nil, err
+	}
+	at, err := readErasureCursor(q.Cursor, len(q.Tenants), len(readers))
+	if err != nil {
+		return nil, err
+	}
+
+	step := &state.ErasureStep{ByType: map[string]int{}, ByField: map[string]int{}}
+	for began := time.Now(); at.tenant < uint64(len(q.Tenants)); {
+		if time.Since(began) > erasureStepTime || step.Events >= erasureStepEvents {
+			step.Next = at.numbers()
+			return step, nil
+		}
+
+		rest, err := e.erasePart(ctx, &q, readers[at.partition], at, step)
+		if err != nil {
+			return nil, err
+		}
+		at = at.next(rest, len(readers))
+	}
+	if q.CountOnly {
+		return step, nil
+	}
+
+	step.Purging, err = e.partitions.purgePending(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if step.Purging {
+		step.Next = at.numbers()
+	}
+	return step, nil
+}
+
+// erasePart erases or counts what one part of a search finds, adds it to step, and returns where the search continues.
+func (e *Events) erasePart(
+	ctx context.Context, q *state.ReferenceErasure, r state.Reader, at erasureCursor, step *state.ErasureStep,
+) (rest uint64, err error) {
+	tenant := q.Tenants[at.tenant]
+	wanted := &state.Reference{Value: q.Value, Fields: e.opt.Types.References(tenant), Field: q.Field, Pass: at.pass}
+	search := state.Search{Store: tenant, Until: math.MaxInt64, Reference: wanted, Budget: remoteBudget}
+	found, err := search.FindPart(r, at.before)
+	if err != nil {
+		return 0, err
+	}
+
+	for _, match := range found.ToErase {
+		step.Events++
+		step.ByType[match.Type]++
+		if match.Field != "" {
+			step.ByField[match.Field]++
+		}
+	}
+
+	p := e.partitions.At(int(at.partition))
+	if q.CountOnly || p == nil { // a partition is dropped when it has no events left
+		return found.Rest, nil
+	}
+	return found.Rest, p.eraseEvents(ctx, found.ToErase)
+}
+
+// eraseEvents commits the erasure of events, in entries that are quick to apply.
+func (p *Partition) eraseEvents(ctx context.Context, matches []state.ReferenceMatch) error {
+	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
+	defer cancel()
+
+	for len(matches) > 0 {
+		command := state.EraseEvents{Stamp: p.stamp()}
+		deliveries := 0
+		for len(matches) > 0 && len(command.Events) < erasedEventsPerEntry && deliveries < erasedDeliveriesPerEntry {
+			command.Events = append(command.Events, matches[0].EventToErase)
+			deliveries += matches[0].Targets
+			matches = matches[1:]
+		}
+
+		if _, err := p.ProposeAtLeader(ctx, command.Encode()); err != nil {
+			return asUnfinished(err)
+		}
+	}
+	return nil
+}
+
+// asUnfinished replaces the error about an unknown outcome, whose advice is for publishers.
+func asUnfinished(err error) error {
+	if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeOutcomeUnknown {
+		return err
+	}
+	return &relay.Error{
+		Code:       relay.CodeUnavailable,
+		Message:    "the erasure is not complete, because a node did not answer; repeat it",
+		RetryAfter: 1,
+	}
+}

@@ -1,0 +1,124 @@
+package partition
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+const (
+	// purgeWait is how long a step of an erasure waits for the purge, which continues in the background.
+	purgeWait = 3 * time.Second
+	// purgeTimeout limits a purge. The next one doesn't rewrite the tables that are clean by then.
+	purgeTimeout = 15 * time.Minute
+	// confirmedPerEntry limits the size of a state.ConfirmPurge.
+	confirmedPerEntry = 1024
+)
+
+// purgeRun removes the state.PendingPurges of a partition from the disks of all its replicas.
+type purgeRun struct {
+	done chan struct{}
+	err  error // written before done is closed
+}
+
+// purgePending has all partitions purge what was erased by reference, and reports whether any is still doing so. They
+// purge at the same time, so that the partitions of a node share its flushes.
+func (p *Partitions) purgePending(ctx context.Context) (purging bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
+	defer cancel()
+
+	all := p.Started()
+	running := make([]bool, len(all))
+	errs := make([]error, len(all))
+	var wg sync.WaitGroup
+	for i, partition := range all {
+		wg.Go(func() {
+			running[i], errs[i] = peer.AtLeader(ctx, p.peers, partition,
+				func() (bool, error) { return partition.waitPurged(ctx) },
+				peer.MethodPurgePending, func() []byte { return []byte{byte(partition.Index)} },
+				func(b []byte) (running bool, err error) {
+					err = json.Unmarshal(b, &running)
+					return running, err
+				})
+		})
+	}
+	wg.Wait()
+	return slices.Contains(running, true), asUnfinished(cmp.Or(errs...))
+}
+
+// waitPurged is purgePending for a partition that this node leads.
+func (p *Partition) waitPurged(ctx context.Context) (purging bool, err error) {
+	if !p.Leads() {
+		return false, peer.ErrNoLeader
+	}
+	if err := peer.Barrier(ctx, p.group); err != nil {
+		return false, err
+	}
+
+	timeout := time.After(purgeWait)
+	for {
+		numbers, _, err := state.PendingPurges(p.localReader())
+		if err != nil || len(numbers) == 0 {
+			return false, err
+		}
+
+		run := p.joinPurge(numbers)
+		select {
+		case <-run.done:
+			if run.err != nil {
+				return false, run.err
+			}
+		case <-timeout:
+			return true, nil
+		}
+	}
+}
+
+// joinPurge returns the purge in progress, or starts one for the given rows.
+func (p *Partition) joinPurge(numbers []uint64) *purgeRun {
+	run := &purgeRun{done: make(chan struct{})}
+	if earlier, ok := p.partitions.purges.LoadOrStore(p, run); ok {
+		return earlier.(*purgeRun)
+	}
+
+	p.partitions.wg.Go(func() {
+		run.err = p.purgeAndConfirm(numbers)
+		p.partitions.purges.Delete(p)
+		close(run.done)
+	})
+	return run
+}
+
+func (p *Partition) purgeAndConfirm(numbers []uint64) error {
+	ctx, cancel := context.WithTimeout(cluster.WithLongCalls(p.ctx), purgeTimeout)
+	defer cancel()
+
+	p.outcomes.wait()
+	// The rows can be read a moment before their entry counts as applied. An entry without effect closes that gap.
+	if _, err := p.Propose(ctx, (&state.ConfirmPurge{Stamp: p.stamp()}).Encode()); err != nil {
+		return err
+	}
+	if !p.purgeAll(ctx, &purgeRequest{Applied: p.group.AppliedIndex(), Pending: true}) {
+		return &relay.Error{
+			Code: relay.CodeUnavailable,
+			Message: "the events are erased, but their data may still be on the disk of a node; " +
+				"repeat the erasure when all nodes are up, even if it finds no events",
+			RetryAfter: 5,
+		}
+	}
+
+	for part := range slices.Chunk(numbers, confirmedPerEntry) {
+		if _, err := p.Propose(ctx, (&state.ConfirmPurge{Stamp: p.stamp(), Numbers: part}).Encode()); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,216 @@
+package state
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"strconv"
+
+	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// ReferenceErasure asks for one step of erasing, or counting, all events with a reference.
+type ReferenceErasure struct {
+	Tenants   []uint32
+	Value     string
+	Field     string // see Reference
+	CountOnly bool
+	Cursor    []uint64 // ErasureStep.Next of the step before; nil for the first step
+}
+
+// ErasureStep is the result of one step of a ReferenceErasure.
+type ErasureStep struct {
+	Events          int // found in this step
+	ByType, ByField map[string]int
+	Purging         bool     // all events are erased, and the nodes are removing them from their disks
+	Next            []uint64 // nil: the erasure is complete
+}
+
+// EraseEvents is Erase for the events that were found by a reference. They can't be found again afterwards, so the
+// command stores their spans in a row, until ConfirmPurge.
+type EraseEvents struct {
+	Stamp  int64
+	Events []EventToErase
+}
+
+// EventToErase names an event, and the parts of its header that are erased too because they contain a reference.
+type EventToErase struct {
+	Sequence                        uint64
+	OrderingKey, Customer, Channels bool
+}
+
+// Encode writes the command.
+func (e *EraseEvents) Encode() []byte {
+	b := binary.AppendUvarint(stampedCommand(kindEraseEvents, e.Stamp, 8*len(e.Events)), uint64(len(e.Events)))
+	for _, event := range e.Events {
+		b = binary.AppendUvarint(b, event.Sequence)
+		b = append(b, codec.Flags(event.OrderingKey, event.Customer, event.Channels))
+	}
+	return b
+}
+
+func readEraseEvents(d *codec.Reader) *EraseEvents {
+	c := &EraseEvents{Stamp: d.Sint()}
+	c.Events = make([]EventToErase, d.Count())
+	for i := range c.Events {
+		event := &c.Events[i]
+		event.Sequence = d.Uint()
+		d.Flags(&event.OrderingKey, &event.Customer, &event.Channels)
+	}
+	return c
+}
+
+func (a *applier) eraseEvents(c *EraseEvents) {
+	var spans [][2][]byte
+	for _, event := range c.Events {
+		e, err := LoadHeader(a, event.Sequence)
+		a.setErr(err)
+		if e == nil || e.ErasedAt != 0 {
+			continue
+		}
+
+		a.erase(&Erase{Stamp: c.Stamp, Sequence: e.Sequence, MailReplies: true})
+		if a.err != nil {
+			return
+		}
+		// This must come first, because the ids of failures depend on the ordering key.
+		a.deleteReplayedFailures(e.Sequence, e.Sequence, []*relay.Event{e})
+		a.eraseLabels(a.result.Erased.Event, event)
+
+		spans = append(spans, a.result.Erased.Spans...)
+		a.result.Erased = nil
+	}
+
+	// An event is erased only once, so no other row ever gets this number.
+	if erased := a.result.ErasedEvents; len(erased) > 0 {
+		a.set(keyByNumber(tablePurge, erased[0].Sequence), encodeSpans(spans))
+	}
+}
+
+// eraseLabels erases the chosen parts of an event's header.
+func (a *applier) eraseLabels(e *relay.Event, chosen EventToErase) {
+	if !chosen.OrderingKey && !chosen.Customer && !chosen.Channels {
+		return
+	}
+
+	if chosen.OrderingKey {
+		a.moveID(e)
+		e.OrderingKey = erasedOrderingKey(e.Sequence)
+	}
+	if chosen.Customer {
+		e.Customer = ""
+	}
+	if chosen.Channels {
+		e.Channels = nil
+	}
+
+	key := keyByNumber(tableEvent, e.Sequence)
+	a.set(key, appendHeader(nil, e))
+	a.addErasedSpan(key)
+}
+
+// erasedOrderingKey replaces an ordering key. It has the sequence because several events may have the same id.
+func erasedOrderingKey(sequence uint64) string { return "erased:" + strconv.FormatUint(sequence, 10) }
+
+func keyErasedID(tenant uint32, id string) []byte {
+	return append(binary.BigEndian.AppendUint32([]byte{tableErasedID}, tenant), id...)
+}
+
+// moveID moves the row of an event's id to erasedOrderingKey. It deletes a range and writes the range's other rows
+// again, because deleting the single row would write the ordering key to disk once more.
+func (a *applier) moveID(e *relay.Event) {
+	lower := keyID(e.Store, "", e.ID)
+	upper := bytes.Clone(lower)
+	upper[len(upper)-1]++
+
+	var all [][2][]byte
+	for key, value := range scan(a, lower, upper, false, &a.err) {
+		all = append(all, [2][]byte{bytes.Clone(key), bytes.Clone(value)})
+	}
+	a.deleteRange(lower, upper)
+	a.result.Erased.Spans = append(a.result.Erased.Spans, [2][]byte{lower, upper})
+
+	for _, row := range all {
+		if string(row[0][len(lower):]) != e.OrderingKey {
+			a.set(row[0], row[1])
+			continue
+		}
+		a.set(keyID(e.Store, erasedOrderingKey(e.Sequence), e.ID), row[1])
+		a.set(keyErasedID(e.Store, e.ID), row[1])
+		a.fsm.hasErasedIDs = true
+	}
+}
+
+// findErasedID is findDuplicate among the events whose ordering key was erased. Without it, a publisher that repeats
+// such an event would bring its data back.
+func findErasedID(r Reader, n *NewEvent) (Accepted, error) {
+	if n.Event.OrderingKey == "" {
+		return Accepted{}, nil
+	}
+	return findDuplicate(r, keyErasedID(n.Event.Store, n.Event.ID), n)
+}
+
+// forgetErasedID deletes the row that moveID has added for an event.
+func (a *applier) forgetErasedID(e *relay.Event) {
+	if e.ErasedAt != 0 && e.OrderingKey == erasedOrderingKey(e.Sequence) {
+		a.delete(keyErasedID(e.Store, e.ID))
+	}
+}
+
+// encodeSpans encodes a row of tablePurge. It changes spans.
+func encodeSpans(spans [][2][]byte) []byte {
+	compare := func(a, b [2][]byte) int { return slices.CompareFunc(a[:], b[:], bytes.Compare) }
+	slices.SortFunc(spans, compare)
+
+	b := []byte{0}
+	for _, span := range slices.CompactFunc(spans, func(a, b [2][]byte) bool { return compare(a, b) == 0 }) {
+		b = codec.AppendBytes(codec.AppendBytes(b, span[0]), span[1])
+	}
+	return b
+}
+
+func decodeSpans(v []byte) (spans [][2][]byte, err error) {
+	d := codec.NewRow(bytes.Clone(v))
+	for len(d.Rest()) > 0 && !d.Malformed() {
+		spans = append(spans, [2][]byte{d.Bytes(), d.Bytes()})
+	}
+	return spans, d.End()
+}
+
+// PendingPurges returns the spans of EraseEvents that may still be on a disk, and the numbers of their rows.
+func PendingPurges(r Reader) (numbers []uint64, spans [][2][]byte, err error) {
+	for key, row := range rows(r, []byte{tablePurge}, []byte{tablePurge + 1}, false, decodeSpans, &err) {
+		numbers = append(numbers, be64(key[1:]))
+		spans = append(spans, row...)
+	}
+	return numbers, spans, err
+}
+
+// ConfirmPurge records that all replicas have removed the spans of some PendingPurges from their disks.
+type ConfirmPurge struct {
+	Stamp   int64
+	Numbers []uint64
+}
+
+// Encode writes the command.
+func (c *ConfirmPurge) Encode() []byte {
+	b := binary.AppendUvarint(stampedCommand(kindConfirmPurge, c.Stamp, 5*len(c.Numbers)), uint64(len(c.Numbers)))
+	return codec.AppendUints(b, c.Numbers...)
+}
+
+func readConfirmPurge(d *codec.Reader) *ConfirmPurge {
+	c := &ConfirmPurge{Stamp: d.Sint()}
+	c.Numbers = make([]uint64, d.Count())
+	for i := range c.Numbers {
+		c.Numbers[i] = d.Uint()
+	}
+	return c
+}
+
+func (a *applier) confirmPurge(c *ConfirmPurge) {
+	a.advance(c.Stamp)
+	for _, number := range c.Numbers {
+		a.delete(keyByNumber(tablePurge, number))
+	}
+}

@@ -1,0 +1,197 @@
+// Package reference reads the references of an event: the values of the fields by which it is found, such as an order
+// number or an e-mail address.
+//
+// A field is a path with dots, which passes through arrays. An underscore also stands for a level, so customer_id
+// selects {"customer_id":7} and {"customer":{"id":7}}. Strings and numbers are compared as text. Values with an @ are
+// compared regardless of case.
+//
+// Hashes and fingerprints are stored, so they and the meaning of a field must never change.
+package reference
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
+)
+
+const (
+	// MaxFields is how many fields an event type may name.
+	MaxFields = 4
+	// MaxHashes is how many values of an event are indexed. See Overflow.
+	MaxHashes = 64
+
+	maxFieldBytes = 128
+	maxValueBytes = 256
+)
+
+// CheckFields returns a *relay.Error if fields can't be the references of an event type.
+func CheckFields(fields []string) error {
+	if len(fields) > MaxFields {
+		return relay.Invalid("references", fmt.Sprintf("must have at most %d fields, not %d", MaxFields, len(fields)))
+	}
+
+	for i, field := range fields {
+		switch {
+		case len(field) > maxFieldBytes:
+			return relay.Invalid("references", fmt.Sprintf("must have fields of at most %d bytes", maxFieldBytes))
+		case !isPath(field):
+			return relay.Invalid("references", fmt.Sprintf("has %q, which is not a path in the event's data; "+
+				"join names with dots and leave out array indexes, as in customer.id or items.sku", field))
+		case slices.Contains(fields[:i], field):
+			return relay.Invalid("references", fmt.Sprintf("has %q twice; remove one", field))
+		}
+	}
+	return nil
+}
+
+func isPath(field string) bool {
+	for name := range strings.SplitSeq(field, ".") {
+		if name == "" || name == "$" || name != strings.TrimSpace(name) {
+			return false
+		}
+	}
+	return utf8.ValidString(field) && !strings.ContainsAny(field, `"\[]*,`) &&
+		!strings.ContainsFunc(field, unicode.IsControl)
+}
+
+// CheckValue returns a *relay.Error if events can't be looked up by a value. The error doesn't quote the value.
+func CheckValue(value string) error {
+	if value == "" || len(value) > maxValueBytes || !utf8.ValidString(value) {
+		return relay.Invalid("ref", fmt.Sprintf(
+			"must be 1 to %d bytes of UTF-8 text, such as an order number or an e-mail address", maxValueBytes))
+	}
+	return nil
+}
+
+// Fingerprint identifies a set of fields. It is 0 only if there are none.
+func Fingerprint(fields []string) uint32 {
+	if len(fields) == 0 {
+		return 0
+	}
+
+	sum := uint32(0)
+	for _, field := range fields {
+		sum += hashExactly(0, []byte(field))
+	}
+	return max(sum, 1)
+}
+
+// Hashes returns the distinct hashes of the references in an event's canonical data.
+func Hashes(tenant uint32, fields []string, data []byte) []uint32 {
+	hashes := make([]uint32, 0, MaxHashes+1)
+	Each(fields, data, func(_ int, value []byte) {
+		if len(hashes) > MaxHashes {
+			return
+		}
+		if h := hash(tenant, value); !slices.Contains(hashes, h) {
+			hashes = append(hashes, h)
+		}
+	})
+
+	if len(hashes) > MaxHashes {
+		hashes[MaxHashes] = Overflow(tenant)
+	}
+	return append([]uint32(nil), hashes...)
+}
+
+// Overflow returns the hash that stands for all values of an event after the first MaxHashes. Every lookup must also
+// read the events with this hash.
+func Overflow(tenant uint32) uint32 { return hashExactly(tenant, nil) }
+
+func hash(tenant uint32, value []byte) uint32 {
+	var buffer [128]byte
+	return hashExactly(tenant, normalize(buffer[:0], value))
+}
+
+// hashExactly is FNV-1a with 64 bits, whose halves are combined. The tenant counts as the first byte.
+func hashExactly(tenant uint32, value []byte) uint32 {
+	const offset, prime = 14695981039346656037, 1099511628211
+
+	h := (offset ^ uint64(tenant)) * prime
+	for _, c := range value {
+		h = (h ^ uint64(c)) * prime
+	}
+	return uint32(h ^ h>>32)
+}
+
+// normalize returns an e-mail address in lower case, appended to buffer. It returns any other value unchanged.
+func normalize(buffer, value []byte) []byte {
+	if bytes.IndexByte(value, '@') < 0 {
+		return value
+	}
+
+	for _, r := range string(value) {
+		buffer = utf8.AppendRune(buffer, unicode.ToLower(r))
+	}
+	return buffer
+}
+
+// Value is a reference to look for.
+type Value struct {
+	text []byte // normalized, and escaped as in canonical data
+}
+
+// NewValue returns the Value of a text that passes CheckValue.
+func NewValue(text string) Value { return Value{normalize(nil, escape(text))} }
+
+func escape(text string) []byte {
+	quoted := canonical.AppendString(nil, text)
+	return quoted[1 : len(quoted)-1]
+}
+
+// Hash returns the hash that Hashes returns for the value.
+func (v Value) Hash(tenant uint32) uint32 { return hashExactly(tenant, v.text) }
+
+func (v Value) equals(value []byte) bool {
+	var buffer [128]byte
+	return bytes.Equal(v.text, normalize(buffer[:0], value))
+}
+
+// FieldIn returns a field that has the value in canonical data, or "" if none has it.
+func (v Value) FieldIn(fields []string, data []byte) (found string) {
+	Each(fields, data, func(field int, value []byte) {
+		if found == "" && v.equals(value) {
+			found = fields[field]
+		}
+	})
+	return found
+}
+
+// AnywhereIn reports whether any string or number in canonical data is the value.
+func (v Value) AnywhereIn(data []byte) bool {
+	for at := 0; at < len(data); {
+		if strings.IndexByte("{}[],:", data[at]) >= 0 {
+			at++
+			continue
+		}
+
+		value, end := scalar(data, at)
+		isKey := end < len(data) && data[end] == ':'
+		if !isKey && v.equals(value) {
+			return true
+		}
+		at = end
+	}
+	return false
+}
+
+// ShownBy reports whether a label, such as an ordering key, contains the value or another reference of the same
+// event, regardless of case.
+func (v Value) ShownBy(label string, fields []string, data []byte) bool {
+	if label == "" {
+		return false
+	}
+
+	text := bytes.ToLower(escape(label))
+	shown := bytes.Contains(text, bytes.ToLower(v.text))
+	Each(fields, data, func(_ int, value []byte) {
+		shown = shown || bytes.Contains(text, bytes.ToLower(value))
+	})
+	return shown
+}

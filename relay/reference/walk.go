@@ -1,0 +1,162 @@
+package reference
+
+import (
+	"encoding/binary"
+	"math/bits"
+)
+
+// Each calls fn for each number and non-empty string that a field selects in canonical data, with the field's index.
+// A string has no quotes, and keeps its escapes. Each reads the data once and allocates nothing.
+func Each(fields []string, data []byte, fn func(field int, value []byte)) {
+	if len(fields) == 0 {
+		return
+	}
+
+	w := walker{fields: fields[:min(len(fields), MaxFields)], data: data, fn: fn}
+	w.value(0, progress{})
+}
+
+// progress says for each field how many of its bytes the path to a value has matched, with the separator after them.
+type progress [MaxFields]int16
+
+// offPath is the progress of a field that the path has left.
+const offPath = -1
+
+// walker reads canonical JSON, which has no spaces. Its methods take the offset of a value and return its end.
+type walker struct {
+	fields []string
+	data   []byte
+	fn     func(field int, value []byte)
+}
+
+func (w *walker) value(at int, p progress) int {
+	switch {
+	case at >= len(w.data):
+		return at
+	case w.data[at] == '{':
+		return w.object(at, p)
+	case w.data[at] == '[':
+		return w.array(at, p)
+	}
+
+	value, end := scalar(w.data, at)
+	for i, field := range w.fields {
+		if len(value) > 0 && int(p[i]) > len(field) {
+			w.fn(i, value)
+		}
+	}
+	return end
+}
+
+func (w *walker) object(at int, p progress) int {
+	for at++; at < len(w.data) && w.data[at] == '"'; {
+		quote := closingQuote(w.data, at)
+		start := quote + len(`":`)
+		if inside, ok := w.enter(p, w.data[at+1:quote]); ok {
+			at = w.value(start, inside)
+		} else {
+			at = skip(w.data, start)
+		}
+		at = w.afterComma(at)
+	}
+	return at + 1
+}
+
+func (w *walker) array(at int, p progress) int {
+	for at++; at < len(w.data) && w.data[at] != ']'; {
+		at = w.afterComma(w.value(at, p))
+	}
+	return at + 1
+}
+
+func (w *walker) afterComma(at int) int {
+	if at < len(w.data) && w.data[at] == ',' {
+		return at + 1
+	}
+	return at
+}
+
+// enter returns the progress at the value of a key. ok is false if no field leads there.
+func (w *walker) enter(p progress, key []byte) (inside progress, ok bool) {
+	for i, field := range w.fields {
+		inside[i] = offPath
+		end := int(p[i]) + len(key)
+		if p[i] == offPath || end > len(field) {
+			continue
+		}
+
+		endsName := end == len(field) || field[end] == '.' || field[end] == '_'
+		if endsName && field[p[i]:end] == string(key) {
+			inside[i] = int16(end + 1)
+			ok = true
+		}
+	}
+	return inside, ok
+}
+
+// scalar returns the text of a string or number, or nil for true, false and null.
+func scalar(data []byte, at int) (value []byte, end int) {
+	if data[at] == '"' {
+		quote := closingQuote(data, at)
+		return data[at+1 : quote], quote + 1
+	}
+
+	end = at + 1
+	for end < len(data) && data[end] != ',' && data[end] != '}' && data[end] != ']' {
+		end++
+	}
+	if data[at] > '9' {
+		return nil, end
+	}
+	return data[at:end], end
+}
+
+// skip returns the end of the value of a key.
+func skip(data []byte, at int) int {
+	for depth := 0; at < len(data); at++ {
+		switch data[at] {
+		case '"':
+			at = closingQuote(data, at)
+		case '{', '[':
+			depth++
+		case '}', ']':
+			if depth == 0 {
+				return at
+			}
+			depth--
+		case ',':
+			if depth == 0 {
+				return at
+			}
+		}
+	}
+	return at
+}
+
+// closingQuote returns the offset of the quote that ends a string, or len(data). It passes eight bytes at a time.
+func closingQuote(data []byte, opening int) int {
+	const each = 0x0101010101010101 // a multiple of it has the same value in each of its eight bytes
+
+	for at := opening + 1; at < len(data); {
+		if at+8 <= len(data) {
+			x := binary.LittleEndian.Uint64(data[at:])
+			// The lowest bit that is set belongs to the first quote or backslash.
+			found := ((x ^ '"'*each - each) | (x ^ '\\'*each - each)) &^ x & (0x80 * each)
+			if found == 0 {
+				at += 8
+				continue
+			}
+			at += bits.TrailingZeros64(found) / 8
+		}
+
+		switch data[at] {
+		case '"':
+			return at
+		case '\\':
+			at += 2
+		default:
+			at++
+		}
+	}
+	return len(data)
+}
