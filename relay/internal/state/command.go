@@ -353,33 +353,66 @@ type Expire struct {
 	FailedBefore int64 // unix ms
 	Day          uint32
 	Details      uint64
+	// If ReplaysBefore is set, a replay stays pending unless its delivery last failed before that time (unix ms).
+	ReplaysBefore int64 `since:"9"`
 }
 
 // Encode writes the command.
 func (e *Expire) Encode() []byte {
 	b := codec.AppendUints(stampedCommand(kindExpire, e.Stamp, 50), e.From, e.Floor)
-	return codec.AppendUints(binary.AppendVarint(b, e.FailedBefore), uint64(e.Day), e.Details)
+	b = codec.AppendUints(binary.AppendVarint(b, e.FailedBefore), uint64(e.Day), e.Details)
+	if e.ReplaysBefore == 0 {
+		return b
+	}
+	return binary.AppendVarint(b, e.ReplaysBefore)
 }
 
 func readExpire(d *codec.Reader) *Expire {
-	return &Expire{Stamp: d.Sint(), From: d.Uint(), Floor: d.Uint(), FailedBefore: d.Sint(), Day: d.Uint32(), Details: d.Uint()}
+	e := &Expire{Stamp: d.Sint(), From: d.Uint(), Floor: d.Uint(), FailedBefore: d.Sint()}
+	e.Day = d.Uint32()
+	e.Details = d.Uint()
+	if len(d.Rest()) > 0 {
+		e.ReplaysBefore = d.Sint()
+	}
+	return e
 }
 
 // Evict frees disk space before the retention ends. It deletes the details of attempts below Details, and the data of
-// events up to Bodies whose deliveries have all ended.
+// finished events up to Bodies. An event is finished if it has no pending or failed delivery.
 type Evict struct {
 	Stamp   int64
 	Details uint64 // log index
 	Bodies  uint64 // sequence
+	// The finished events with After < sequence <= Through are deleted whole.
+	After   uint64 `since:"9"`
+	Through uint64 `since:"9"`
+	// The change feed and the Logs lose their attempts below the log index Attempts, at which a feed row must begin.
+	Attempts uint64   `since:"9"`
+	Logs     []uint64 `since:"9"` // ascending; each has a day in its high half and a webhook in its low half
 }
 
 // Encode writes the command.
 func (e *Evict) Encode() []byte {
-	return codec.AppendUints(stampedCommand(kindEvict, e.Stamp, 20), e.Details, e.Bodies)
+	b := codec.AppendUints(stampedCommand(kindEvict, e.Stamp, 50), e.Details, e.Bodies)
+	if e.After == 0 && e.Through == 0 && e.Attempts == 0 && len(e.Logs) == 0 {
+		return b
+	}
+	return appendSequences(codec.AppendUints(b, e.After, e.Through, e.Attempts), e.Logs)
 }
 
 func readEvict(d *codec.Reader) *Evict {
-	return &Evict{Stamp: d.Sint(), Details: d.Uint(), Bodies: d.Uint()}
+	e := &Evict{Stamp: d.Sint(), Details: d.Uint(), Bodies: d.Uint()}
+	if len(d.Rest()) == 0 {
+		return e
+	}
+
+	e.After = d.Uint()
+	e.Through = d.Uint()
+	e.Attempts = d.Uint()
+	if logs := readSequences(d); len(logs) > 0 {
+		e.Logs = logs
+	}
+	return e
 }
 
 // PurgeWebhook deletes the failures of a webhook. The leader sends it a day after the webhook was deleted.
