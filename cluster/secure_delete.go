@@ -49,6 +49,7 @@ type secureDeleter struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
+	cuts   tableCuts
 
 	mu     sync.Mutex
 	last   *secureDeletion
@@ -110,6 +111,16 @@ func (n *Node) secureDelete(ctx context.Context, spans map[*Group][]KeyRange) er
 	if err != nil {
 		return err
 	}
+
+	ranges := stateRanges(spans)
+	levels, err := n.state.SSTables()
+	if err != nil {
+		return fmt.Errorf("list tables: %w", err)
+	}
+	cuts := &n.secureDeleter.cuts
+	cuts.set(levels, ranges)
+	defer cuts.clear()
+
 	for g := range spans {
 		if err := g.snapshot(truncateAll); err != nil { // this also flushes the state
 			return fmt.Errorf("cut the log of group %d: %w", g.id, err)
@@ -118,21 +129,34 @@ func (n *Node) secureDelete(ctx context.Context, spans map[*Group][]KeyRange) er
 	if err := n.log.Flush(); err != nil { // afterwards no entry is only in a write-ahead log
 		return fmt.Errorf("flush log: %w", err)
 	}
-	for g, list := range spans {
+	for g := range spans {
 		if err := n.log.Compact(ctx, logKey(g.id, 0), groupKey(g.id, 'l'+1), false); err != nil {
 			return fmt.Errorf("compact log of group %d: %w", g.id, err)
 		}
-		for _, s := range list {
-			if err := g.Compact(ctx, s); err != nil {
-				return err
-			}
+	}
+
+	for _, r := range cuts.merge(ranges) {
+		if err := n.state.Compact(ctx, r.Lower, r.Upper, false); err != nil {
+			return fmt.Errorf("compact state: %w", err)
 		}
 	}
+
 	tables, err := n.tables()
 	if err != nil {
 		return err
 	}
 	return n.waitDeleted(ctx, append(logs, tables...))
+}
+
+// stateRanges returns the spans of groups as keys of the state's database.
+func stateRanges(spans map[*Group][]KeyRange) (ranges []KeyRange) {
+	for g, list := range spans {
+		v := g.View()
+		for _, s := range list {
+			ranges = append(ranges, KeyRange{v.key(nil, s.Lower), v.key(nil, s.Upper)})
+		}
+	}
+	return ranges
 }
 
 // listFiles returns the paths of a database's files with an extension.
