@@ -58,6 +58,14 @@ func oneIf(condition bool) float64 {
 	return 0
 }
 
+// secondsSince returns the age of a time in unix ms, or 0 if the time is 0.
+func secondsSince(at int64) float64 {
+	if at == 0 {
+		return 0
+	}
+	return max(0, time.Since(time.UnixMilli(at)).Seconds())
+}
+
 // collect sends the metrics of the node as a whole.
 func (n *Node) collect(ch chan<- prometheus.Metric) {
 	gauge := func(name, help string, labels ...string) sendValue {
@@ -102,10 +110,7 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 	gauge("publish_queue_bytes", "Bytes of publishes waiting to be committed by raft.")(float64(accepting.QueueBytes))
 	gauge("publish_queue_stores", "Tenants with queued publishes.")(float64(accepting.QueueTenants))
 	gauge("deliveries_pending", "Pending deliveries of the partitions that this node leads, in memory or on disk.")(float64(accepting.Backlog))
-	oldest := 0.0
-	if accepting.OldestPending != 0 {
-		oldest = max(0, time.Since(time.UnixMilli(accepting.OldestPending)).Seconds())
-	}
+	oldest := secondsSince(accepting.OldestPending)
 	gauge("oldest_pending_seconds", "Age of the oldest event with a pending delivery, in the partitions that this node leads; 0: none is pending.")(oldest)
 	gauge("disk_free_bytes", "Free space on the disk of the data directory.")(float64(accepting.Disk.Free))
 	gauge("disk_total_bytes", "Size of the disk of the data directory.")(float64(accepting.Disk.Total))
@@ -127,6 +132,11 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 	disk := gauge("disk_bytes", "Size of a database on disk.", "database")
 	disk(float64(storage.LogBytes), "log")
 	disk(float64(storage.StateBytes), "state")
+	if reach, err := n.replicas.Retention.Reach(); err == nil {
+		history := gauge("history_seconds", "How far back the events on this node reach, with data or as ids.", "of")
+		history(secondsSince(reach.DataSince), "data")
+		history(secondsSince(reach.IDsSince), "ids")
+	}
 	gauge("compaction_debt_bytes", "Bytes that compaction still has to rewrite.")(float64(storage.CompactionDebt))
 	count("flushes_total", "Flushes of the state to disk.")(float64(storage.Flushes))
 	count("snapshots_sent_total", "Snapshots sent to other nodes.")(float64(storage.SnapshotsSent))

@@ -146,6 +146,20 @@ groups:
         annotations:
           summary: "About {{ $value | printf `%.0f` }} deliveries failed for good in the last hour"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydeliveriesfailed
+      - alert: EdgerelayRetentionWontFit
+        expr: 'edgerelay_node_problem{kind="short_retention"} == 1'
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "At the current growth, {{ $labels.instance }} can't keep events for the whole retention"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayretentionwontfit
+      - alert: EdgerelayDataOverLimit
+        expr: 'edgerelay_node_problem{kind="over_limit"} == 1'
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The data of {{ $labels.instance }} stays above --retention-bytes"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydataoverlimit
       - alert: EdgerelayFailuresDeleted
         expr: 'sum by (job, cluster, namespace, service, reason) (increase(edgerelay_failures_deleted_total[1h])) > 0'
         labels: {severity: warning}

@@ -171,6 +171,8 @@ tests:
       - {series: 'edgerelay_node_problem{instance="a", kind="clone"}', values: '0x30 1x70'}
       - {series: 'edgerelay_node_problem{instance="a", kind="detour"}', values: '0x30 1x70'}
       - {series: 'edgerelay_node_problem{instance="a", kind="unchecked"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="over_limit"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_node_problem{instance="a", kind="short_retention"}', values: '0x30 1x70'}
       - {series: 'edgerelay_node_problem{instance="a", kind="unreadable"}', values: '0x30 1x70'}
       - {series: 'edgerelay_node_problem{instance="b", kind="unreadable"}', values: '0x30 1x70'}
     promql_expr_test:
@@ -189,6 +191,8 @@ tests:
           - {labels: '{alertname="EdgerelayNodeDataProblem", kind="clone"}', value: 1}
           - {labels: '{alertname="EdgerelayNodeDetours", kind="detour"}', value: 1}
           - {labels: '{alertname="EdgerelayNodeUnchecked", kind="unchecked"}', value: 1}
+          - {labels: '{alertname="EdgerelayDataOverLimit", kind="over_limit"}', value: 1}
+          - {labels: '{alertname="EdgerelayRetentionWontFit", kind="short_retention"}', value: 1}
           - {labels: '{alertname="EdgerelayWebhooksUnreadable"}', value: 1}
 
   # Maintenance with two restarts, one stall of a disk, and restarts of other programs cause no alert.

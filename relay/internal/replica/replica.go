@@ -188,8 +188,10 @@ func New(opt Options) *Service {
 		Changes:        s.Changes,
 		Partitions:     s.Partitions,
 		Events:         s.Events,
+		Disk:           s.disk,
 		RetentionBytes: opt.RetentionBytes,
 	})
+	s.Cluster.WatchProblems(s.Retention.Problems)
 	s.Comparer = compare.New(s.ctx, compare.Options{Options: common, Metadata: s.Metadata, Partitions: s.Partitions})
 	s.Cluster.WatchProblems(s.Comparer.Problems)
 	return s

@@ -22,11 +22,11 @@ func readDeleteReplayed(d *codec.Reader) *DeleteReplayed {
 
 func (a *applier) deleteReplayed(c *DeleteReplayed) {
 	a.advance(c.Stamp)
+	held := map[uint64]bool{}
 	for _, sequence := range c.Sequences {
-		if sequence <= a.fsm.status.ExpiredThrough && len(a.deliveryRowsIn(sequence, sequence)) == 0 {
-			a.deleteEvents(sequence, sequence)
-		}
+		held[sequence] = len(a.deliveryRowsIn(sequence, sequence)) > 0
 	}
+	a.deleteFreed(c.Sequences, held, a.fsm.status.ExpiredThrough)
 }
 
 // FindReplayed returns the events that DeleteReplayed can delete, ascending. It looks at the next events after a

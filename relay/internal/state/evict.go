@@ -5,6 +5,96 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
+// evict never passes the cursor, like expire. It changes no pending or failed delivery.
+func (a *applier) evict(c *Evict) {
+	a.advance(c.Stamp)
+	cursor := a.fsm.status.Cursor
+
+	a.dropDetails(c.Details)
+	a.evictBodies(min(c.Bodies, cursor))
+	a.evictEvents(c.After, min(c.Through, cursor))
+	a.evictAttempts(c.Logs, c.Attempts)
+}
+
+func (a *applier) evictBodies(through uint64) {
+	s := &a.fsm.status
+	after := max(s.BodiesEvictedThrough, s.EvictedThrough)
+	if through <= after {
+		return
+	}
+
+	for _, r := range a.deliveryRowsIn(after+1, through) {
+		a.deleteBodies(after, r.sequence-1)
+		after = r.sequence
+	}
+	a.deleteBodies(after, through)
+	s.BodiesEvictedThrough = through
+}
+
+func (a *applier) evictEvents(after, through uint64) {
+	if through <= after {
+		return
+	}
+
+	held := map[uint64]bool{}
+	for k := range scan(a, keyDelivery(after+1, 0), keyDelivery(through+1, 0), false, &a.err) {
+		held[be64(k[1:])] = true
+	}
+
+	s := &a.fsm.status
+	s.EvictedThrough = max(s.EvictedThrough, through)
+	if deleted := a.deleteUnheld(after+1, through, held); len(deleted) > 0 {
+		s.NewestEvicted = min(max(s.NewestEvicted, deleted[len(deleted)-1].AcceptedAt), s.Stamp)
+	}
+}
+
+func (a *applier) evictAttempts(logs []uint64, below uint64) {
+	if below == 0 {
+		return
+	}
+	for _, log := range logs {
+		a.deleteExisting(keyInLog(log, 0), keyInLog(log, below))
+	}
+	a.deleteExisting([]byte{tableFeed}, keyByNumber(tableFeed, below))
+}
+
+// keyInLog returns the key of an attempt in one of Evict.Logs.
+func keyInLog(log, logIndex uint64) []byte { return keyAttempt(uint32(log>>32), uint32(log), logIndex) }
+
+// EvictableAttempts returns the Logs and Attempts of an Evict that deletes all attempts which were logged before the
+// event after a sequence was accepted.
+func EvictableAttempts(r Reader, sequence uint64) (logs []uint64, below uint64, err error) {
+	status, err := LoadStatus(r)
+	if err != nil {
+		return nil, 0, err
+	}
+
+	lastDay := dayOf(status.Stamp)
+	_, below, err = searchByTime(r, tableFeed, 0, status.LastAttempt+1, func(_ uint64, v []byte) (bool, error) {
+		row, err := decodeFeedRow(v)
+		later := row.sequence > sequence
+		if later {
+			lastDay = min(lastDay, row.day)
+		}
+		return later, err
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+
+	for log := uint64(0); ; log++ {
+		k, _, err := firstRow(r, keyInLog(log, 0), keyDay(tableAttempt, lastDay+1, 0), false)
+		if err != nil || k == nil {
+			return logs, below, err
+		}
+
+		log = be64(k[1:])
+		if be64(k[9:]) < below {
+			logs = append(logs, log)
+		}
+	}
+}
+
 // EvictFailures frees disk space when Evict has nothing left to delete. It deletes the failures of the events From to
 // To, and the data of these events if none of their deliveries is pending. The leader sends it for a limited range at a
 // time.
@@ -36,26 +126,16 @@ func (a *applier) evictFailures(c *EvictFailures) {
 			pending[r.sequence] = true
 		}
 	}
+
+	var freed []uint64
 	for _, r := range rows {
 		if r.State == relay.Dead {
 			a.dropFailure(r.sequence, r.webhook, r.Failure)
 		}
-		switch {
-		case pending[r.sequence]:
-		case r.sequence <= s.ExpiredThrough:
-			a.deleteEvents(r.sequence, r.sequence)
-		default:
+		if !pending[r.sequence] {
 			a.delete(keyByNumber(tableBody, r.sequence))
+			freed = append(freed, r.sequence)
 		}
 	}
-}
-
-// DetailsSpan returns the key range, lower <= key < upper, of the details of the attempts in [from, to].
-func DetailsSpan(from, to uint64) (lower, upper []byte) {
-	return keyByNumber(tableDetails, from), keyByNumber(tableDetails, to+1)
-}
-
-// BodySpan returns the key range of the data of the events in [from, to].
-func BodySpan(from, to uint64) (lower, upper []byte) {
-	return keyByNumber(tableBody, from), keyByNumber(tableBody, to+1)
+	a.deleteFreed(freed, nil, s.Deleted().Events)
 }

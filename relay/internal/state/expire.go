@@ -1,9 +1,6 @@
 package state
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -30,25 +27,21 @@ func (a *applier) expire(c *Expire) {
 	s := &a.fsm.status
 	floor := min(c.Floor, s.Cursor)
 	if floor >= c.From {
-		held, freed := a.expireDeliveryRows(stamp, c.From, floor, c.FailedBefore)
-		for _, sequence := range freed {
-			if sequence <= s.ExpiredThrough && !held[sequence] {
-				a.deleteEvents(sequence, sequence)
-			}
-		}
+		held, freed := a.expireDeliveryRows(stamp, c, floor)
+		a.deleteFreed(freed, held, s.ExpiredThrough)
 		if floor > s.ExpiredThrough && c.From <= s.ExpiredThrough+1 {
 			a.deleteUnheld(s.ExpiredThrough+1, floor, held)
 			s.ExpiredThrough = floor
 		}
 	}
-	a.deleteRange([]byte{tableAttempt}, keyDay(tableAttempt, c.Day, 0))
-	a.deleteRange([]byte{tableStats}, keyDay(tableStats, c.Day, 0))
+	a.deleteExisting([]byte{tableAttempt}, keyDay(tableAttempt, c.Day, 0))
+	a.deleteExisting([]byte{tableStats}, keyDay(tableStats, c.Day, 0))
 	a.expireTotals(c.Day)
-	a.deleteRange([]byte{tableHour}, keyHour(c.Day*24))
+	a.deleteExisting([]byte{tableHour}, keyHour(c.Day*24))
 	a.expireJobResults(c.Day)
 	a.dropDetails(c.Details)
 	// Details is the log index at which an hour begins, so it never divides the attempts of one feed row.
-	a.deleteRange([]byte{tableFeed}, keyByNumber(tableFeed, c.Details))
+	a.deleteExisting([]byte{tableFeed}, keyByNumber(tableFeed, c.Details))
 }
 
 // dropDetails deletes the details of attempts below a log index.
@@ -60,12 +53,16 @@ func (a *applier) dropDetails(below uint64) {
 }
 
 // expireDeliveryRows turns the pending deliveries of a range of events into failures, and deletes old failures. held
-// has the events that still have a failure. freed has the events that lost one.
-func (a *applier) expireDeliveryRows(stamp int64, from, to uint64, failedBefore int64) (held map[uint64]bool, freed []uint64) {
+// has the events that still have a failure or a replay. freed has the events that lost one.
+func (a *applier) expireDeliveryRows(stamp int64, c *Expire, to uint64) (held map[uint64]bool, freed []uint64) {
 	held = map[uint64]bool{}
 	ends := finalOutcomes{}
-	for _, r := range a.deliveryRowsIn(from, to) {
+	for _, r := range a.deliveryRowsIn(c.From, to) {
 		if r.State != relay.Dead {
+			if c.ReplaysBefore != 0 && a.failedSince(&r, c.ReplaysBefore) {
+				held[r.sequence] = true
+				continue
+			}
 			if a.failPending(stamp, &r, expiredError, &ends) {
 				held[r.sequence] = true
 			} else {
@@ -73,7 +70,7 @@ func (a *applier) expireDeliveryRows(stamp int64, from, to uint64, failedBefore 
 			}
 			continue
 		}
-		if f, ok := a.failureAt(r.webhook, r.Failure); ok && f.FailedAt >= failedBefore {
+		if a.failedSince(&r, c.FailedBefore) {
 			held[r.sequence] = true
 			continue
 		}
@@ -82,6 +79,15 @@ func (a *applier) expireDeliveryRows(stamp int64, from, to uint64, failedBefore 
 	}
 	a.writeFinalOutcomes(ends)
 	return held, freed
+}
+
+// failedSince reports whether a delivery last became a failure at or after a time.
+func (a *applier) failedSince(r *storedDelivery, at int64) bool {
+	if r.Failure == 0 {
+		return false
+	}
+	f, ok := a.failureAt(r.webhook, r.Failure)
+	return ok && f.FailedAt >= at
 }
 
 // failPending ends a pending delivery that has a row with an error, and reports whether it became a failure. It is
@@ -153,98 +159,6 @@ func (a *applier) dropFailure(sequence uint64, webhook uint32, index uint64) {
 	a.delete(keyDelivery(sequence, webhook))
 }
 
-// deleteUnheld deletes the events in [from, to], except the held ones.
-func (a *applier) deleteUnheld(from, to uint64, held map[uint64]bool) {
-	start := from
-	for sequence := from; sequence <= to; sequence++ {
-		if held[sequence] {
-			a.deleteEvents(start, sequence-1)
-			start = sequence + 1
-		}
-	}
-	a.deleteEvents(start, to)
-}
-
-// deleteEvents deletes the events in [from, to], with everything that belongs to them.
-func (a *applier) deleteEvents(from, to uint64) {
-	if from > to {
-		return
-	}
-	events := a.headers(from, to)
-	for _, e := range events {
-		a.delete(keyID(e.Store, e.OrderingKey, e.ID))
-	}
-	a.deleteReplayedFailures(from, to, events)
-	for _, table := range []byte{tableEvent, tableBody, tableOutcome, tableDetailsIndex} {
-		a.deleteRange(keyByNumber(table, from), keyByNumber(table, to+1))
-	}
-	a.unindex(events)
-}
-
-// deleteReplayedFailures deletes the failures of events that were replayed successfully. Their deliveries have no row
-// that leads to them.
-func (a *applier) deleteReplayedFailures(from, to uint64, events []*relay.Event) {
-	for _, d := range a.deadDeliveries(from, to) {
-		i, ok := slices.BinarySearchFunc(events, d.sequence, func(e *relay.Event, s uint64) int { return cmp.Compare(e.Sequence, s) })
-		if !ok {
-			continue
-		}
-		e := events[i]
-		id := keyFailure(relay.FailureID(e.Store, e.OrderingKey, e.ID, d.webhook))
-		if v, ok := a.get(id); ok && len(v) == 12 {
-			a.delete(id)
-			a.delete(keyByWebhook(tableDead, d.webhook, be64(v[4:])))
-		}
-	}
-}
-
-type deadDelivery struct {
-	sequence uint64
-	webhook  uint32
-}
-
-// deadDeliveries returns all deliveries of the events in [from, to] that have ever become a dead letter.
-func (a *applier) deadDeliveries(from, to uint64) (found []deadDelivery) {
-	for k, v := range scan(a, keyByNumber(tableOutcome, from), keyByNumber(tableOutcome, to+1), false, &a.err) {
-		a.setErr(eachFinalOutcome(v, func(d Delivery) {
-			if d.State == relay.Dead {
-				found = append(found, deadDelivery{be64(k[1:]), d.Webhook})
-			}
-		}))
-	}
-	return found
-}
-
-// headers reads the events in [from, to] without their data, ascending.
-func (a *applier) headers(from, to uint64) []*relay.Event {
-	return slices.Collect(eventsBetween(a, from, to+1, &a.err))
-}
-
-// evict deletes details of attempts, and the data of events whose deliveries have all ended. Ids, pending deliveries
-// and failures stay.
-func (a *applier) evict(c *Evict) {
-	a.advance(c.Stamp)
-	a.dropDetails(c.Details)
-	s := &a.fsm.status
-	to := min(c.Bodies, s.Cursor)
-	if to <= s.BodiesEvictedThrough {
-		return
-	}
-	start := s.BodiesEvictedThrough + 1
-	for _, r := range a.deliveryRowsIn(start, to) {
-		if r.sequence >= start {
-			if r.sequence > start {
-				a.deleteRange(keyByNumber(tableBody, start), keyByNumber(tableBody, r.sequence))
-			}
-			start = r.sequence + 1
-		}
-	}
-	if start <= to {
-		a.deleteRange(keyByNumber(tableBody, start), keyByNumber(tableBody, to+1))
-	}
-	s.BodiesEvictedThrough = to
-}
-
 // purgeWebhook deletes the failures, the failure streak and the recovery of a deleted webhook.
 func (a *applier) purgeWebhook(c *PurgeWebhook) {
 	a.advance(c.Stamp)
@@ -262,7 +176,7 @@ func (a *applier) purgeWebhook(c *PurgeWebhook) {
 		}
 		a.dropFailure(f.sequence, c.Webhook, f.index)
 		if f.sequence <= a.fsm.status.ExpiredThrough && len(a.deliveryRowsIn(f.sequence, f.sequence)) == 0 {
-			a.deleteEvents(f.sequence, f.sequence)
+			a.deleteEvents(a.headers(f.sequence, f.sequence))
 		}
 	}
 }

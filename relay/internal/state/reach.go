@@ -63,6 +63,12 @@ func AcceptedAfter(r Reader, sequence uint64) (at int64, found bool, err error) 
 	return events[0].AcceptedAt, true, nil
 }
 
+// FirstAcceptedSince returns the first stored event up to last that was accepted at or after a time, or last+1.
+func FirstAcceptedSince(r Reader, at int64, last uint64) (sequence uint64, err error) {
+	_, sequence, err = searchEventsByTime(r, at, last+1)
+	return sequence, err
+}
+
 // Marks say how far the oldest rows of a partition are deleted. Events with a pending or failed delivery are exempt.
 type Marks struct {
 	Details uint64 // details of attempts below this log index

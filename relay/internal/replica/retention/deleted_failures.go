@@ -29,8 +29,11 @@ func (k *Keeper) DeletedFailures() map[string]int {
 const maxLoggedWebhooks = 10
 
 // deleteFailures commits a command that may delete failures. Their events will never arrive, so it reports them in the
-// log, in the metrics and in the metadata group.
-func (k *Keeper) deleteFailures(ctx context.Context, p *partition.Partition, reason string, command []byte) (*state.Result, error) {
+// log, in the metrics and in the metadata group. It has its own timeout, so that the end of a round loses no report.
+func (k *Keeper) deleteFailures(p *partition.Partition, reason string, command []byte) (*state.Result, error) {
+	ctx, cancel := context.WithTimeout(k.ctx, retainEvery)
+	defer cancel()
+
 	result, err := p.Propose(ctx, command)
 	if err != nil || result.Dropped == 0 {
 		return result, err

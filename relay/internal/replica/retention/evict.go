@@ -2,112 +2,163 @@ package retention
 
 import (
 	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
 
-	"github.com/omnisales/edgerelay/cluster"
-	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
-	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// enforceSizeLimit keeps the disk usage below sizeLimit. It deletes as much as there is too much, oldest first:
-// attempt details, then bodies of finished events, then dead letters. Dead letters are kept while deliveries are
-// paused, because a backup may have been restored for them. Disk space is only freed by a compaction, which may take
-// longer than a round. Until it has finished, nothing more is deleted.
-func (k *Keeper) enforceSizeLimit(ctx context.Context, p *partition.Partition) error {
-	limit := sizeLimit(k.ownLimits(), k.Metadata.OtherRetentions(), metadata.NodesOf(p.Raft()))
-	excess := k.Node.DiskUsage() - limit
-	if excess <= 0 {
-		return nil
+const (
+	// A node whose data exceeds startPercent of the size limit deletes down to targetPercent.
+	startPercent  = 95
+	targetPercent = 85
+	// maxCountedLog is how much of the log counts towards the limit. The log is larger only while a replica catches up,
+	// which is no reason to delete events.
+	maxCountedLog = 128 << 20
+	// maxGrowth is more bytes than a node stores in a second. It decides how soon the size is checked again.
+	maxGrowth = 100 << 20
+	// sizeBackoff is the shortest wait after a check that could not free enough. The first check waits as long, so
+	// that new nodes can record their limits.
+	sizeBackoff = 5 * time.Second
+	// logsPerCommand is how many webhooks lose attempts of a day by one command.
+	logsPerCommand = 64
+)
+
+// keepWithinSize enforces the size limit and reclaims garbage, until the node stops.
+func (k *Keeper) keepWithinSize() {
+	for wait := sizeBackoff; ; {
+		select {
+		case <-k.ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+
+		began := time.Now()
+		room, err := k.enforceSizeLimit(k.ctx)
+		if err == nil {
+			seconds := min(room/maxGrowth+1, int64(retainEvery/time.Second))
+			wait = time.Duration(seconds) * time.Second
+			continue
+		}
+
+		wait = min(max(sizeBackoff, 4*time.Since(began)), retainEvery) // a check reads all held events
+		if !errors.Is(err, errPinned) && !errors.Is(err, errNothingLeft) && k.ctx.Err() == nil {
+			k.Logger.Warn("failed to free disk space", "error", err)
+		}
 	}
-	done := k.progressOf(p)
-	if !done.evicted {
-		done.evicted = true
-		if err := k.evict(ctx, p, excess); err != nil {
+}
+
+var errNothingLeft = errors.New("no more data may be deleted")
+
+// enforceSizeLimit deletes and reclaims what is due. It returns how many bytes the data may grow before the next call.
+func (k *Keeper) enforceSizeLimit(ctx context.Context) (room int64, err error) {
+	limit := k.nodeLimit()
+	usage := k.Node.Usage()
+	used := usage.State + min(usage.Log, maxCountedLog)
+	if room := limit/100*startPercent - used; room >= 0 {
+		return room, k.reclaim(ctx, routine)
+	}
+
+	// Without a lease, the limits of other nodes may be outdated, and the format is unknown.
+	if k.Metadata.CheckLease() != nil {
+		return 0, errNothingLeft
+	}
+
+	whole := k.hasFormat9()
+	p, enough, err := k.newPlan(ctx, used-limit/100*targetPercent, whole)
+	if err != nil {
+		return 0, err
+	}
+	if err := errors.Join(k.carryOut(ctx, p), k.reclaim(ctx, ordered)); err != nil || enough {
+		return 0, err
+	}
+
+	if whole {
+		if err := k.evictFailures(ctx, p, limit); err != nil {
+			return 0, err
+		}
+	}
+	return 0, errNothingLeft
+}
+
+// carryOut deletes in all partitions at the same time. A node that doesn't know the limits of all others deletes only
+// in the partitions that it leads.
+func (k *Keeper) carryOut(ctx context.Context, p plan) error {
+	errs := make([]error, len(p))
+	var wg sync.WaitGroup
+	for i, c := range p {
+		if c.Leads() || k.knowsAllLimits() {
+			wg.Go(func() { errs[i] = k.evict(ctx, c) })
+		}
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}
+
+// evict commits the commands of a cut.
+func (k *Keeper) evict(ctx context.Context, c *cut) error {
+	from := c.status.Deleted()
+	if c.to.Bodies > from.Bodies || c.to.Events > from.Events {
+		k.Logger.Info("deleting finished events early, to stay within --retention-bytes", "partition", c.ID,
+			"bodies", c.to.Bodies-from.Bodies, "events", c.to.Events-from.Events)
+	}
+
+	if c.to.Details > from.Details {
+		if err := k.proposeEvict(c, state.Evict{Details: c.to.Details}); err != nil {
 			return err
 		}
 	}
-	s, err := state.LoadStatus(p.Reader())
+
+	evictEvents := func(events chunk) error {
+		return k.proposeEvict(c, state.Evict{After: events.after, Through: events.through})
+	}
+	for _, events := range joinNeighbours(append(c.passed, chunk{after: from.Events, through: c.to.Events})) {
+		if err := inChunks(ctx, c.Partition, state.ChunkEnd, events.after, events.through, evictEvents); err != nil {
+			return err
+		}
+	}
+	if c.to.Events > from.Events || len(c.passed) > 0 {
+		if err := k.evictAttempts(c); err != nil {
+			return err
+		}
+	}
+
+	evictBodies := func(events chunk) error { return k.proposeEvict(c, state.Evict{Bodies: events.through}) }
+	return inChunks(ctx, c.Partition, state.RowsEnd, max(from.Bodies, c.to.Events), c.to.Bodies, evictBodies)
+}
+
+// joinNeighbours joins chunks that follow each other, so that inChunks can choose their size.
+func joinNeighbours(chunks []chunk) (joined []chunk) {
+	for _, c := range chunks {
+		if n := len(joined); n > 0 && joined[n-1].through == c.after {
+			joined[n-1].through = c.through
+		} else {
+			joined = append(joined, c)
+		}
+	}
+	return joined
+}
+
+func (k *Keeper) evictAttempts(c *cut) error {
+	logs, below, err := state.EvictableAttempts(c.Raft().View(), c.to.Events)
 	if err != nil {
 		return err
 	}
-	if err := p.Raft().Compact(ctx, keyRange(state.DetailsSpan(0, s.DetailsFrom))); err != nil {
-		return err
+
+	for some := range slices.Chunk(logs, logsPerCommand) {
+		if err := k.proposeEvict(c, state.Evict{Attempts: below, Logs: some}); err != nil {
+			return err
+		}
 	}
-	if err := p.Raft().Compact(ctx, keyRange(state.BodySpan(0, s.BodiesEvictedThrough))); err != nil {
-		return err
-	}
-	done.evicted = false
 	return nil
 }
 
-func keyRange(lower, upper []byte) cluster.KeyRange {
-	return cluster.KeyRange{Lower: lower, Upper: upper}
-}
-
-// evict deletes about the wanted number of bytes, if that much may be deleted.
-func (k *Keeper) evict(ctx context.Context, p *partition.Partition, wanted int64) error {
-	s, err := state.LoadStatus(p.Reader())
-	if err != nil {
+// proposeEvict commits a command. It has no time, because a follower's clock may be wrong.
+func (k *Keeper) proposeEvict(c *cut, command state.Evict) error {
+	return k.withTimeout(func(ctx context.Context) error {
+		_, err := c.ProposeAtLeader(ctx, command.Encode())
 		return err
-	}
-	c := state.Evict{Stamp: k.stamp()}
-	details, err := diskUsage(p, keyRange(state.DetailsSpan(s.DetailsFrom, s.LastAttempt)))
-	if err != nil {
-		return err
-	}
-	c.Details = s.DetailsFrom + proportion(s.LastAttempt+1-s.DetailsFrom, wanted, details)
-	wanted -= details
-	if from := max(s.BodiesEvictedThrough, s.ExpiredThrough); wanted > 0 && from < s.Cursor {
-		bodies, err := diskUsage(p, keyRange(state.BodySpan(from+1, s.Cursor)))
-		if err != nil {
-			return err
-		}
-		c.Bodies = from + proportion(s.Cursor-from, wanted, bodies)
-		wanted -= bodies
-	}
-	if c.Bodies > s.BodiesEvictedThrough {
-		k.Logger.Info("deleting the data of delivered events early, to stay within --retention-bytes", "partition", p.ID)
-	}
-	if _, err := p.Propose(ctx, c.Encode()); err != nil || k.Metadata.Pauses().Paused() {
-		return err
-	}
-	return k.evictFailures(ctx, p, wanted)
-}
-
-// proportion returns how many of n items to delete to free the wanted bytes, if all of them take the given bytes.
-func proportion(n uint64, wanted, bytes int64) uint64 {
-	if wanted >= bytes {
-		return n
-	}
-	return uint64(float64(n)*float64(wanted)/float64(bytes)) + 1
-}
-
-// evictFailures deletes dead letters until the wanted number of bytes is freed.
-func (k *Keeper) evictFailures(ctx context.Context, p *partition.Partition, wanted int64) error {
-	for after := uint64(0); wanted > 0; {
-		sequences, err := state.EventsWithRows(p.Reader(), after, expireChunk)
-		if err != nil || len(sequences) == 0 {
-			return err
-		}
-		c := state.EvictFailures{Stamp: k.stamp(), From: sequences[0], To: sequences[len(sequences)-1]}
-		freed, err := diskUsage(p, keyRange(state.BodySpan(c.From, c.To)))
-		if err != nil {
-			return err
-		}
-		result, err := k.deleteFailures(ctx, p, relay.DeletedForSpace, c.Encode())
-		if err != nil {
-			return err
-		}
-		if result.Dropped > 0 {
-			wanted -= freed
-		}
-		after = c.To
-	}
-	return nil
-}
-
-func diskUsage(p *partition.Partition, keys cluster.KeyRange) (int64, error) {
-	n, err := p.Raft().DiskUsage(keys.Lower, keys.Upper)
-	return int64(n), err
+	})
 }

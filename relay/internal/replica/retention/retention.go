@@ -1,10 +1,11 @@
-// Package retention deletes data that is past its retention or exceeds the size limit, in the partitions that this node
-// leads. It also deletes plugin versions that nothing refers to.
+// Package retention deletes data that is past its retention or exceeds the size limit, and frees its disk space. It
+// also deletes plugin versions that nothing refers to. DESIGN.md explains the order.
 package retention
 
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
@@ -17,8 +18,6 @@ import (
 
 const (
 	retainEvery = time.Minute
-	// expireChunk is how many events one expiry command covers.
-	expireChunk = 2000
 	// deletedWebhookRetention is how long the dead letters of a deleted webhook are kept.
 	deletedWebhookRetention = 24 * time.Hour
 )
@@ -30,6 +29,7 @@ type Options struct {
 	Changes          *metadata.Changes
 	Partitions       *partition.Partitions
 	Events           *partition.Events
+	Disk             *partition.Disk
 	RetentionBytes   func() int64 // may change at any time; nil: no limit
 }
 
@@ -37,13 +37,16 @@ type Options struct {
 type Keeper struct {
 	Options
 	ctx      context.Context
-	progress map[cluster.GroupID]*progress
 	deleted  deletedFailures
+	problems atomic.Pointer[[]relay.NodeProblem]
+
+	// Only runRound uses these.
+	progress        map[cluster.GroupID]*progress
+	roundsOverLimit int
 }
 
 // progress is what Keeper remembers about a partition between two rounds.
 type progress struct {
-	evicted bool // data was evicted from the state, but may still be on disk
 	// deleteReplayed has checked the events up to checkedThrough for attempts below checkedAttempt.
 	checkedAttempt, checkedThrough uint64
 }
@@ -70,12 +73,18 @@ func (k *Keeper) progressOf(p *partition.Partition) *progress {
 	return k.progress[p.ID]
 }
 
-// Run deletes data that is past its retention or exceeds the size limit, in the partitions that this node
-// leads. It also stores the last use of API keys and deletes unused plugins.
+// hasFormat9 reports whether all nodes know format 9. Once the format is in use, the answer needs no lease.
+func (k *Keeper) hasFormat9() bool {
+	return k.Metadata.UsesFormat(state.Format9) || k.Metadata.Format() >= state.Format9
+}
+
+// Run deletes data that is past its retention or exceeds the size limit. It also stores the last use of API keys and
+// deletes unused plugins.
 func (k *Keeper) Run() {
-	var recording sync.WaitGroup
-	recording.Go(func() { k.repeat(recordEvery, k.keepLimitsRecorded) })
-	defer recording.Wait()
+	var wg sync.WaitGroup
+	wg.Go(func() { k.repeat(recordEvery, k.keepLimitsRecorded) })
+	wg.Go(k.keepWithinSize)
+	defer wg.Wait()
 
 	k.repeat(retainEvery, k.runRound)
 }
@@ -100,14 +109,8 @@ func (k *Keeper) runRound() {
 		k.Logger.Warn("failed to record the last use of API keys", "error", err)
 	}
 
-	for _, p := range k.Partitions.Started() {
-		if !p.Leads() {
-			continue
-		}
-		if err := k.retainPartition(p); err != nil && k.ctx.Err() == nil {
-			k.Logger.Warn("failed to delete expired data", "partition", p.ID, "error", err)
-		}
-	}
+	k.findProblems()
+	k.expireAll()
 
 	if k.Metadata.Pauses().Paused() {
 		return
@@ -124,9 +127,27 @@ func (k *Keeper) withTimeout(do func(context.Context) error) error {
 	return do(ctx)
 }
 
-func (k *Keeper) retainPartition(p *partition.Partition) error {
+// expireAll deletes by age in all partitions that this node leads. If it runs out of time, the next round continues.
+func (k *Keeper) expireAll() {
 	ctx, cancel := context.WithTimeout(k.ctx, retainEvery)
 	defer cancel()
+
+	var wg sync.WaitGroup
+	for _, p := range k.Partitions.Started() {
+		if !p.Leads() {
+			continue
+		}
+		done := k.progressOf(p)
+		wg.Go(func() {
+			if err := k.expirePartition(ctx, p, done); err != nil && ctx.Err() == nil {
+				k.Logger.Warn("failed to delete expired data", "partition", p.ID, "error", err)
+			}
+		})
+	}
+	wg.Wait()
+}
+
+func (k *Keeper) expirePartition(ctx context.Context, p *partition.Partition, done *progress) error {
 	view := p.Raft().View()
 	status, err := state.LoadStatus(view)
 	if err != nil {
@@ -137,7 +158,7 @@ func (k *Keeper) retainPartition(p *partition.Partition) error {
 	}
 	at, ok := k.Partitions.KeptSince()
 	if !ok || k.Metadata.Pauses().Paused() { // pending deliveries do not age during a pause
-		return k.enforceSizeLimit(ctx, p)
+		return nil
 	}
 	sequence, number, ok, err := state.SeekTime(view, at)
 	if err != nil {
@@ -146,77 +167,58 @@ func (k *Keeper) retainPartition(p *partition.Partition) error {
 	if !ok {
 		sequence, number = status.Sequence+1, status.LastAttempt+1
 	}
-	if err := k.expire(ctx, p, status, at, sequence-1, number); err != nil {
+
+	c := state.Expire{FailedBefore: at, Day: uint32(max(at, 0) / (24 * 3600 * 1000)), Details: number}
+	if k.hasFormat9() {
+		c.ReplaysBefore = k.Metadata.Pauses().Back(time.UnixMilli(at), k.Partitions.Retention()).UnixMilli()
+	}
+
+	expireEvents := func(events chunk) error { return k.proposeExpiry(p, c, events) }
+	floor := min(sequence-1, status.Cursor)
+	if err := inChunks(ctx, p, state.ChunkEnd, status.ExpiredThrough, floor, expireEvents); err != nil {
 		return err
 	}
-	if err := k.expireFailures(ctx, p, status, at); err != nil {
+
+	expireFailures := func(events chunk) error {
+		if events.count == 0 {
+			return nil
+		}
+		return k.proposeExpiry(p, state.Expire{FailedBefore: at, ReplaysBefore: c.ReplaysBefore}, events)
+	}
+	if err := inChunks(ctx, p, state.RowsEnd, 0, status.ExpiredThrough, expireFailures); err != nil {
 		return err
 	}
-	if err := k.dropDeleted(ctx, p); err != nil {
+
+	if err := k.dropDeleted(p); err != nil {
 		return err
 	}
-	if err := k.enforceSizeLimit(ctx, p); err != nil {
-		return err
-	}
-	return k.deleteReplayed(ctx, p, number)
+	return k.deleteReplayed(ctx, p, done, number)
 }
 
-// expire deletes events up to floor, in chunks, and attempt log entries below number.
-func (k *Keeper) expire(ctx context.Context, p *partition.Partition, status state.PartitionStatus, at int64, floor, number uint64) error {
-	floor = min(floor, status.Cursor)
-	day := uint32(max(at, 0) / (24 * 3600 * 1000))
-	for from := status.ExpiredThrough + 1; from <= floor; from += expireChunk {
-		c := state.Expire{
-			Stamp:        k.stamp(),
-			From:         from,
-			Floor:        min(from+expireChunk-1, floor),
-			FailedBefore: at,
-			Day:          day,
-			Details:      number,
-		}
-		if err := k.proposeExpiry(ctx, p, &c); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+// proposeExpiry commits a command for a chunk of events.
+func (k *Keeper) proposeExpiry(p *partition.Partition, c state.Expire, events chunk) error {
+	c.Stamp = k.stamp()
+	c.From = events.after + 1
+	c.Floor = events.through
 
-func (k *Keeper) proposeExpiry(ctx context.Context, p *partition.Partition, c *state.Expire) error {
-	result, err := k.deleteFailures(ctx, p, relay.DeletedByAge, c.Encode())
+	result, err := k.deleteFailures(p, relay.DeletedByAge, c.Encode())
 	if err != nil {
 		return err
 	}
-	return k.notifyExpired(ctx, p, result.Outcomes)
-}
-
-// expireFailures checks the events that were kept for their dead letters.
-func (k *Keeper) expireFailures(ctx context.Context, p *partition.Partition, status state.PartitionStatus, at int64) error {
-	for after := uint64(0); ; {
-		sequences, err := state.EventsWithRows(p.Raft().View(), after, expireChunk)
-		if err != nil || len(sequences) == 0 || sequences[0] > status.ExpiredThrough {
-			return err
-		}
-		last := min(sequences[len(sequences)-1], status.ExpiredThrough)
-		c := state.Expire{Stamp: k.stamp(), From: sequences[0], Floor: last, FailedBefore: at}
-		if err := k.proposeExpiry(ctx, p, &c); err != nil {
-			return err
-		}
-		after = last
-	}
+	return k.withTimeout(func(ctx context.Context) error { return k.notifyExpired(ctx, p, result.Outcomes) })
 }
 
 // deleteReplayed deletes expired events that were kept only for a dead letter which has since been replayed. It waits
 // until the attempts of that replay, those numbered below the given one, are past the retention too.
-func (k *Keeper) deleteReplayed(ctx context.Context, p *partition.Partition, below uint64) error {
+func (k *Keeper) deleteReplayed(ctx context.Context, p *partition.Partition, done *progress, below uint64) error {
 	if k.Metadata.Format() < state.FormatDeleteReplayed {
 		return nil
 	}
-	done := k.progressOf(p)
 	if done.checkedAttempt != below {
 		done.checkedAttempt, done.checkedThrough = below, 0
 	}
 	for ctx.Err() == nil { // the next round continues
-		sequences, last, err := state.FindReplayed(p.Raft().View(), done.checkedThrough, below, expireChunk)
+		sequences, last, err := state.FindReplayed(p.Raft().View(), done.checkedThrough, below, minChunk)
 		if err != nil || last == 0 {
 			return err
 		}
@@ -233,7 +235,7 @@ func (k *Keeper) deleteReplayed(ctx context.Context, p *partition.Partition, bel
 
 // dropDeleted deletes the dead letters of webhooks that were deleted more than a day ago. It repeats this until none
 // are left, because deliveries in flight are cancelled first.
-func (k *Keeper) dropDeleted(ctx context.Context, p *partition.Partition) error {
+func (k *Keeper) dropDeleted(p *partition.Partition) error {
 	now, ok := k.expiry()
 	if !ok {
 		return nil
@@ -251,7 +253,7 @@ func (k *Keeper) dropDeleted(ctx context.Context, p *partition.Partition) error 
 			continue
 		}
 		c := state.PurgeWebhook{Stamp: k.stamp(), Webhook: webhook}
-		if _, err := k.deleteFailures(ctx, p, relay.DeletedWithWebhook, c.Encode()); err != nil {
+		if _, err := k.deleteFailures(p, relay.DeletedWithWebhook, c.Encode()); err != nil {
 			return err
 		}
 	}

@@ -8,10 +8,11 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// A leader deletes on all replicas, so it must respect the limits of all nodes. Each node records its own limits in the
+// A node deletes on all replicas, so it must respect the limits of all nodes. Each node records its own limits in the
 // metadata group, where they also count while the node is down. Nothing waits for a missing record, because a
 // node of an older release may stay for any time.
 
@@ -56,9 +57,31 @@ func sameLimits(a, b relay.NodeRetention) bool {
 	return a.AgeMS == b.AgeMS && near(a.Bytes, b.Bytes, 1) && near(a.Capacity, b.Capacity, 20)
 }
 
-// sizeLimit returns the disk usage above which the leader of a partition deletes early. This is the largest limit of
+// knowsAllLimits reports whether every other node has recorded its limits.
+func (k *Keeper) knowsAllLimits() bool {
+	for _, r := range k.Metadata.OtherRetentions() {
+		if r == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// nodeLimit returns the size that this node's data stays within: the largest sizeLimit of its partitions.
+func (k *Keeper) nodeLimit() int64 {
+	own := k.ownLimits()
+	others := k.Metadata.OtherRetentions()
+
+	var limit int64
+	for _, p := range k.replicas() {
+		limit = max(limit, sizeLimit(own, others, metadata.NodesOf(p.Raft())))
+	}
+	return cmp.Or(limit, own.Bytes)
+}
+
+// sizeLimit returns the disk usage above which a replica of a partition deletes early. This is the largest limit of
 // all nodes, as far as every replica can hold it. It is never below what half of the replicas would keep. A node
-// without a record counts like the leader.
+// without a record counts like this node.
 func sizeLimit(own relay.NodeRetention, others map[string]*relay.NodeRetention, replicas []string) int64 {
 	largest := own.Bytes
 	for _, r := range others {

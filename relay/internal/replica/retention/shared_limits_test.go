@@ -36,7 +36,7 @@ func deletedAfterRound(r *replicatest.Cluster, n *replicatest.Node) (deleted uin
 		if err != nil {
 			r.Fatal(err)
 		}
-		deleted += max(s.ExpiredThrough, s.BodiesEvictedThrough)
+		deleted += s.Deleted().Bodies
 	}
 	return deleted
 }
@@ -83,6 +83,29 @@ func TestEventsExpireWhileANodeIsOlder(t *testing.T) {
 
 		if deleted := deletedAfterRound(r, n); deleted != eventCount {
 			r.Errorf("%d of %d events were deleted", deleted, eventCount)
+		}
+	})
+}
+
+func TestNodeOverTheLimitAlsoDeletesWhereItFollows(t *testing.T) {
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		n := r.Nodes[replicatest.NodeNames[0]]
+		if r.LeaderOf(0) == replicatest.NodeNames[0] {
+			n = r.Nodes[replicatest.NodeNames[1]]
+		}
+		r.Put(n, "w")
+		for i := range eventCount {
+			r.Publish(n, fmt.Sprint("evt_", i))
+		}
+		time.Sleep(5 * time.Second)
+
+		if err := n.Service.Retention.EvictAll(r.Context()); err != nil {
+			r.Fatal(err)
+		}
+		for i := range eventCount {
+			if r.Found(n, fmt.Sprint("evt_", i)) > 0 {
+				r.Errorf("event %d is still stored", i)
+			}
 		}
 	})
 }

@@ -1,0 +1,58 @@
+package retention
+
+import (
+	"context"
+
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+const (
+	// minChunk and maxChunk bound the events that one command covers.
+	minChunk = 1000
+	maxChunk = 32_000
+	// pace is how many events a chunk has for each event that was accepted during the previous chunk.
+	pace = 4
+)
+
+// chunk is the events with after < sequence <= through. count is what the chunkEnd has counted in it.
+type chunk struct {
+	after, through uint64
+	count          int
+}
+
+// chunkEnd is state.ChunkEnd or state.RowsEnd.
+type chunkEnd func(r state.Reader, after, through uint64, limit int) (end uint64, count int, err error)
+
+// inChunks calls do for consecutive chunks that cover after < sequence <= through.
+func inChunks(
+	ctx context.Context, p *partition.Partition, endOf chunkEnd, after, through uint64, do func(chunk) error,
+) error {
+	view := p.Raft().View()
+	previous, err := state.LoadStatus(view)
+	if err != nil {
+		return err
+	}
+
+	for after < through {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		status, err := state.LoadStatus(view)
+		if err != nil {
+			return err
+		}
+		size := min(max(minChunk, pace*(status.Sequence-previous.Sequence)), maxChunk)
+		previous = status
+
+		end, count, err := endOf(view, after, through, int(size))
+		if err != nil {
+			return err
+		}
+		if err := do(chunk{after, end, count}); err != nil {
+			return err
+		}
+		after = end
+	}
+	return nil
+}

@@ -1,0 +1,104 @@
+package retention
+
+import (
+	"context"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// maxFailureBytes is more than the rows of a failure and its event take, without the event's data.
+const maxFailureBytes = 1 << 10
+
+// evictFailures deletes the oldest failures of the partitions that this node leads, if failures are what exceeds the
+// limit. done is a plan that was carried out, and took all finished events.
+func (k *Keeper) evictFailures(ctx context.Context, done plan, limit int64) error {
+	excess, err := k.excessFailures(ctx, done, limit)
+	if err != nil || len(excess) == 0 {
+		return err
+	}
+
+	// The excess may be garbage.
+	if err := k.reclaim(ctx, complete); err != nil {
+		return err
+	}
+	excess, err = k.excessFailures(ctx, done, limit)
+	if err != nil {
+		return err
+	}
+
+	for p, chunks := range excess {
+		for _, events := range chunks {
+			c := state.EvictFailures{Stamp: k.stamp(), From: events.after + 1, To: events.through}
+			if _, err := k.deleteFailures(p, relay.DeletedForSpace, c.Encode()); err != nil {
+				return err
+			}
+		}
+	}
+	return k.reclaim(ctx, ordered)
+}
+
+// excessFailures returns the failures that have to be deleted, by partition. Each partition loses the same share.
+func (k *Keeper) excessFailures(ctx context.Context, done plan, limit int64) (map[*partition.Partition][]chunk, error) {
+	used := k.Node.Usage().State
+	if used <= limit || k.Metadata.Pauses().Paused() {
+		return nil, nil
+	}
+
+	var failedBytes int64
+	excess := map[*partition.Partition][]chunk{}
+	for _, c := range done {
+		f, err := measure(c.Partition)
+		if err != nil {
+			return nil, err
+		}
+		mark := f.status.Deleted().Events
+		if mark < c.to.Events {
+			return nil, nil // its leader has not deleted the finished events yet
+		}
+
+		passed, err := f.survey(ctx)
+		if err != nil {
+			return nil, err
+		}
+		used -= f.bodyBytes(mark, f.status.Sequence) + f.restBytes(mark, f.status.Sequence)
+		used -= share(passed.bytes, total(passed.finished), passed.stored)
+
+		size, err := f.failedBytes(passed)
+		if err != nil {
+			return nil, err
+		}
+		failedBytes += size
+		if f.Leads() && len(passed.failed) > 0 {
+			excess[f.Partition] = passed.failed
+		}
+	}
+	if used <= limit || failedBytes <= limit/2 {
+		return nil, nil
+	}
+
+	wanted := min(used-limit/100*startPercent, failedBytes-limit/2)
+	for p, chunks := range excess {
+		excess[p] = firstChunks(chunks, wanted, failedBytes)
+	}
+	return excess, nil
+}
+
+// failedBytes estimates the size of the failures and their events. Their share of the disk space is too high if pending
+// events are larger, or if garbage is left. So it is limited by the uncompressed size of a sample.
+func (f *footprint) failedBytes(passed passedOver) (int64, error) {
+	var uncompressed int64
+	for _, c := range passed.failed {
+		e, err := state.LoadEvent(f.Raft().View(), c.through)
+		if err != nil {
+			return 0, err
+		}
+		if e != nil {
+			uncompressed += int64(c.count) * int64(len(e.Data)+len(e.Targets)*maxFailureBytes)
+		}
+	}
+
+	onDisk := share(passed.bytes, total(passed.failed), passed.stored) + f.bytes(state.FailureSpans()...)
+	return min(onDisk, uncompressed), f.err
+}

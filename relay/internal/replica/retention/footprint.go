@@ -1,0 +1,165 @@
+package retention
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// footprint estimates the disk space of this node's replica of a partition, at one moment.
+type footprint struct {
+	*partition.Partition
+	status    state.PartitionStatus
+	reclaimed reclaimed
+	scattered int64 // bytes of state.ScatteredSpans
+	err       error // the first error of an estimate
+}
+
+// reclaimed says how far a replica's deleted rows have left the disk. Each node stores its own.
+type reclaimed struct {
+	state.Marks
+	Scattered uint64 // the scattered rows of events up to this sequence
+	Passed    uint64 // how many events up to Scattered were still stored then
+}
+
+func measure(p *partition.Partition) (*footprint, error) {
+	status, err := state.LoadStatus(p.Raft().View())
+	if err != nil {
+		return nil, err
+	}
+	record, err := p.Raft().Reclaimed()
+	if err != nil {
+		return nil, err
+	}
+
+	// The record is ahead if the replica was replaced by an older one. Without a record, everything is reclaimed again.
+	f := &footprint{Partition: p, status: status}
+	if json.Unmarshal(record, &f.reclaimed) != nil || f.reclaimed.Events > status.Deleted().Events {
+		f.reclaimed = reclaimed{}
+	}
+	f.scattered = f.bytes(state.ScatteredSpans()...)
+	return f, f.err
+}
+
+// replicas returns the partitions that this node stores.
+func (k *Keeper) replicas() []*partition.Partition {
+	isElsewhere := func(p *partition.Partition) bool { return !p.HasReplica() }
+	return slices.DeleteFunc(slices.Clone(k.Partitions.Started()), isElsewhere)
+}
+
+// bytes returns the size of some keys on disk, including garbage.
+func (f *footprint) bytes(spans ...state.Span) (sum int64) {
+	for _, span := range spans {
+		if bytes.Compare(span.Lower, span.Upper) < 0 {
+			n, err := f.Raft().DiskUsage(span.Lower, span.Upper)
+			f.err = cmp.Or(f.err, err)
+			sum += int64(n)
+		}
+	}
+	return sum
+}
+
+// onDisk returns the number of events whose scattered rows are on disk.
+func (f *footprint) onDisk() uint64 {
+	return f.status.Sequence - f.reclaimed.Scattered + f.reclaimed.Passed
+}
+
+// scatteredBytes returns the size of the scattered rows of n events.
+func (f *footprint) scatteredBytes(n uint64) int64 { return share(f.scattered, n, f.onDisk()) }
+
+// bodyBytes returns the size of the data of events with after < sequence <= through.
+func (f *footprint) bodyBytes(after, through uint64) int64 {
+	return f.bytes(state.BodySpan(after, through))
+}
+
+// restBytes is bodyBytes for all other rows of the events.
+func (f *footprint) restBytes(after, through uint64) int64 {
+	return f.bytes(state.EventSpans(after, through)...) + f.scatteredBytes(through-after)
+}
+
+// gain returns the bytes that are freed if the replica is deleted and reclaimed up to some marks.
+func (f *footprint) gain(to state.Marks) int64 {
+	from := f.reclaimed
+	bodiesPassedOver := f.bodyBytes(from.Events, min(from.Bodies, to.Events))
+
+	return f.bytes(state.DetailsSpan(from.Details, to.Details)) +
+		f.bodyBytes(from.Bodies, to.Bodies) + bodiesPassedOver +
+		f.bytes(state.EventSpans(from.Events, to.Events)...) +
+		f.scatteredBytes(to.Events-from.Scattered)
+}
+
+// share returns part/whole of some bytes.
+func share(bytes int64, part, whole uint64) int64 {
+	return int64(float64(bytes) * float64(part) / float64(max(whole, part, 1)))
+}
+
+// passedOver describes the stored events up to the mark of deleted events.
+type passedOver struct {
+	stored   uint64
+	bytes    int64
+	finished []chunk // each counts its finished events
+	failed   []chunk // each counts its events that only failures hold, and ends with one. It has no other failures
+}
+
+// survey reads the events that the mark of deleted events has passed over.
+func (f *footprint) survey(ctx context.Context) (passedOver, error) {
+	var found passedOver
+	mark := f.status.Deleted().Events
+	err := inChunks(ctx, f.Partition, state.ChunkEnd, 0, mark, func(c chunk) error {
+		held, err := state.HeldEvents(f.Raft().View(), c.after, c.through)
+		found.stored += uint64(c.count)
+		found.failed = append(found.failed, failedChunks(held)...)
+		if c.count > len(held) {
+			found.finished = append(found.finished, chunk{c.after, c.through, c.count - len(held)})
+		}
+		return err
+	})
+
+	found.bytes = f.bodyBytes(0, mark) + f.bytes(state.EventSpans(0, mark)...) + f.scatteredBytes(found.stored)
+	return found, cmp.Or(err, f.err)
+}
+
+// maxFailedChunk is the number of failed events that are deleted together.
+const maxFailedChunk = 100
+
+// failedChunks leaves out the failures of events with a pending delivery, because deleting them would free little.
+func failedChunks(held []state.HeldEvent) (chunks []chunk) {
+	open := false
+	for _, e := range held {
+		if e.Pending {
+			open = open && !e.Failed
+			continue
+		}
+		if !open {
+			chunks = append(chunks, chunk{after: e.Sequence - 1})
+		}
+
+		c := &chunks[len(chunks)-1]
+		c.through = e.Sequence
+		c.count++
+		open = c.count < maxFailedChunk
+	}
+	return chunks
+}
+
+// compact removes the garbage of some keys from disk, and records how far the replica is reclaimed afterwards.
+func (f *footprint) compact(ctx context.Context, spans []state.Span, step int64, after reclaimed) error {
+	for _, span := range spans {
+		if err := f.Raft().Reclaim(ctx, cluster.KeyRange(span), step); err != nil {
+			return err
+		}
+	}
+
+	record, err := json.Marshal(after)
+	if err != nil {
+		return err
+	}
+	f.reclaimed = after
+	return f.Raft().SetReclaimed(record)
+}
