@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"hash/maphash"
+	"maps"
 	"slices"
 	"sync"
 
@@ -16,13 +17,15 @@ import (
 // Most entries only add rows and never read them again. So writes are kept in plain lists, which costs less than one of
 // Pebble's indexed batches. They move to such a batch at the first operation that needs one.
 type Batch struct {
-	db    *pebble.DB
-	group GroupID
+	db      *pebble.DB
+	filters *filterBudget
+	group   GroupID
 
 	data    []byte              // keys and values of the lists
 	lists   [256][]write        // by the first byte of the key; empty if indexed is set
 	written map[uint64]struct{} // hashes of the keys in the lists
 	indexed *pebble.Batch
+	fetched map[string][]byte // by Prefetch; nil for a key that the database lacks
 	key     []byte
 }
 
@@ -33,7 +36,9 @@ type write struct {
 }
 
 var (
-	batches = sync.Pool{New: func() any { return &Batch{written: map[uint64]struct{}{}} }}
+	batches = sync.Pool{New: func() any {
+		return &Batch{written: map[uint64]struct{}{}, fetched: map[string][]byte{}}
+	}}
 	keySeed = maphash.MakeSeed()
 )
 
@@ -41,9 +46,11 @@ var (
 const maxKeptBatch = 1 << 20
 
 // newBatch returns an empty batch. The caller must close it.
-func newBatch(db *pebble.DB, g GroupID) *Batch {
+func newBatch(n *Node, g GroupID) *Batch {
 	b := batches.Get().(*Batch)
-	b.db, b.group = db, g
+	b.db = n.state
+	b.filters = &n.filters
+	b.group = g
 	return b
 }
 
@@ -52,7 +59,10 @@ func (b *Batch) close() {
 		_ = b.indexed.Close() // it only frees memory
 	}
 	b.clearLists()
-	b.db, b.indexed = nil, nil
+	clear(b.fetched)
+	b.db = nil
+	b.filters = nil
+	b.indexed = nil
 	if cap(b.data) <= maxKeptBatch {
 		batches.Put(b)
 	}
@@ -84,6 +94,9 @@ func (b *Batch) view() (View, error) {
 
 // Get returns a copy of the value.
 func (b *Batch) Get(key []byte) ([]byte, bool, error) {
+	if value, ok := b.fetched[string(key)]; ok {
+		return bytes.Clone(value), value != nil, nil
+	}
 	if _, written := b.written[maphash.Bytes(keySeed, key)]; !written && b.indexed == nil {
 		return get(b.db, b.in(key))
 	}
@@ -114,6 +127,8 @@ func (b *Batch) Merge(key, value []byte) error { return b.add(pebble.InternalKey
 
 // DeleteRange deletes lower <= key < upper.
 func (b *Batch) DeleteRange(lower, upper []byte) error {
+	maps.DeleteFunc(b.fetched, func(key string, _ []byte) bool { return string(lower) <= key && key < string(upper) })
+
 	v, err := b.view()
 	if err != nil {
 		return err
@@ -122,6 +137,8 @@ func (b *Batch) DeleteRange(lower, upper []byte) error {
 }
 
 func (b *Batch) add(kind pebble.InternalKeyKind, key, value []byte) error {
+	delete(b.fetched, string(key))
+
 	if b.indexed != nil {
 		return writeTo(b.indexed, kind, b.in(key), value)
 	}

@@ -54,7 +54,15 @@ func TestBatchReadsAndCommitsItsWrites(t *testing.T) {
 		return b.Set(key, binary.BigEndian.AppendUint64(nil, n))
 	}
 	for range 1000 {
-		b := newBatch(node.state, 1)
+		b := newBatch(node, 1)
+		var keys [][]byte
+		for range rng.IntN(10) {
+			keys = append(keys, []byte{byte(rng.IntN(3)), byte(rng.IntN(5))})
+		}
+		if err := b.Prefetch(keys); err != nil {
+			t.Fatal(err)
+		}
+
 		for range rng.IntN(30) {
 			if err := step(b); err != nil {
 				t.Fatal(err)

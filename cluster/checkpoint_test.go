@@ -31,7 +31,7 @@ func openForCheckpoints(t *testing.T) (*Node, *Checkpoints) {
 // writeBatch commits the writes of several entries together.
 func writeBatch(t *testing.T, n *Node, group GroupID, entries ...func(*Batch) error) {
 	t.Helper()
-	b := newBatch(n.state, group)
+	b := newBatch(n, group)
 	defer b.close()
 	for _, apply := range append(entries, (*Batch).commit) {
 		if err := apply(b); err != nil {

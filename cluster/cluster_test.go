@@ -7,6 +7,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -371,6 +372,7 @@ func TestSnapshotReplacesTheLogDuringATruncation(t *testing.T) {
 	defer node.Close()
 	for group, since := range [][]*raft.Log{nil, {{Index: 20, Term: 1}}} {
 		s := &logStore{group: GroupID(group), db: node.log, progress: node.progress, onWrite: func(int) {}}
+		s.compresses = &node.compressesLog
 		s.lastUnneeded = func() uint64 { return 100 }
 		if err := s.StoreLogs([]*raft.Log{{Index: 3, Term: 1}, {Index: 4, Term: 1}, {Index: 5, Term: 1}}); err != nil {
 			t.Fatal(err)
@@ -395,7 +397,7 @@ func TestSnapshotReplacesTheLogDuringATruncation(t *testing.T) {
 func TestFailedLogWriteIsFatal(t *testing.T) {
 	opt := testOptions(t, vfs.NewMem())
 	fatal := make(chan error, 8)
-	s := &logStore{fatal: func(err error) { fatal <- err }}
+	s := &logStore{fatal: func(err error) { fatal <- err }, compresses: new(atomic.Bool)}
 	if err := s.fail(errors.New("disk")); err == nil || len(fatal) != 1 {
 		t.Fatal("not fatal")
 	}
@@ -430,6 +432,7 @@ func TestPendingProposalsAreLimited(t *testing.T) {
 }
 
 func FuzzDecodeEntry(f *testing.F) {
+	f.Add(uint64(7), encodeCompressed(nil, &raft.Log{Index: 7, Term: 3, Data: make([]byte, minCompressedEntry)}))
 	f.Add(uint64(7), encodeEntry(nil, &raft.Log{Index: 7, Term: 3, Data: []byte("data"), Extensions: []byte("x")}))
 	f.Fuzz(func(t *testing.T, index uint64, v []byte) {
 		var l raft.Log

@@ -52,11 +52,22 @@ func (f *flusher) addBytes(n int) {
 	}
 }
 
+// followInterval is how often the cache is adapted to the data.
+const followInterval = 20 * time.Second
+
 func (f *flusher) run() {
 	tick := time.NewTicker(f.node.opt.FlushInterval)
 	defer tick.Stop()
+	follow := time.NewTicker(followInterval)
+	defer follow.Stop()
+
 	for {
 		select {
+		case <-follow.C:
+			if err := f.node.followData(); err != nil {
+				f.node.opt.Logger.Warn("failed to size the cache", "error", err)
+			}
+			continue
 		case <-tick.C:
 			f.node.ballast.ensure()
 			if f.bytes.Load() == 0 {
@@ -95,6 +106,9 @@ func (f *flusher) snapshotAll() {
 			}
 			if err := g.snapshot(truncateUnneeded); err != nil {
 				f.node.opt.Logger.Warn("snapshot failed", "group", g.id, "error", err)
+			}
+			if err := f.node.bulk.seal(f.node.state, g.id); err != nil {
+				f.node.opt.Logger.Warn("failed to measure the newest tables", "group", g.id, "error", err)
 			}
 		})
 	}

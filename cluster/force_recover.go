@@ -77,7 +77,7 @@ func (n *Node) ReadReplayed(id GroupID, apply func(b *Batch, e Entry) error, rea
 	if err != nil {
 		return err
 	}
-	b := newBatch(n.state, id)
+	b := newBatch(n, id)
 	defer b.close()
 	for index := max(a.index, g.snapshots.index()) + 1; index <= g.logs.last; index++ {
 		var l raft.Log

@@ -85,7 +85,7 @@ func (f *fsm) apply(entries []Entry) ([]any, error) {
 		return nil, err
 	}
 
-	b := newBatch(f.node.state, f.id)
+	b := newBatch(f.node, f.id)
 	defer b.close()
 	results, err := f.machine.Apply(b, entries)
 	if err != nil {

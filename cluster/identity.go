@@ -92,6 +92,7 @@ func (n *Node) writeCluster(id string, format byte) error {
 		return err
 	}
 	n.identity.format = format
+	n.compressesLog.Store(n.opt.Layout.compressesLog(format))
 	n.mesh.SetCluster(id)
 	return nil
 }

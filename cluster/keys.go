@@ -32,6 +32,7 @@ const nodeGroup GroupID = 1<<32 - 1
 //	'n'       -> the newest run
 //	'e' run   -> number of all writes at the end of an earlier run
 //	'd'       -> the last run that found writes lost
+//	'k' group -> how far its deleted keys were compacted
 //	't'       -> a damaged table
 //	'p'       -> how far the other nodes' disks have come
 //

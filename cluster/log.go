@@ -3,15 +3,11 @@ package cluster
 import (
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
-
-	"github.com/omnisales/edgerelay/cluster/codec"
 )
 
 // logStore implements raft's LogStore and StableStore for one group. Every write is synced; groups that write at the
@@ -21,6 +17,8 @@ type logStore struct {
 	db       *pebble.DB
 	progress *progressFile
 	fatal    func(error)
+	// compresses says whether new entries may be compressed.
+	compresses *atomic.Bool
 	// committed returns up to which entry raft has passed the log on to be applied.
 	committed func() uint64
 	// flushedIndex returns up to which entry the state is on disk. Later entries are never deleted from the front.
@@ -39,57 +37,6 @@ type logStore struct {
 	tail        tail
 	closed      bool
 	reads       sync.WaitGroup // calls of GetLog in progress
-}
-
-const entryVersion = 1
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-var errCorruptEntry = fmt.Errorf("%w: a log entry fails its checksum", ErrDamaged)
-
-// encodeEntry appends version, type, term, time, extensions, data and a CRC-32C. The checksum covers the index too, so
-// that an entry in the wrong place is noticed.
-func encodeEntry(b []byte, l *raft.Log) []byte {
-	start := len(b)
-	b = append(b, entryVersion, byte(l.Type))
-	b = binary.AppendUvarint(b, l.Term)
-	appended := int64(0)
-	if !l.AppendedAt.IsZero() {
-		appended = l.AppendedAt.UnixNano()
-	}
-	b = binary.AppendVarint(b, appended)
-	b = append(codec.AppendBytes(b, l.Extensions), l.Data...)
-	return binary.BigEndian.AppendUint32(b, entrySum(l.Index, b[start:]))
-}
-
-func entrySum(index uint64, b []byte) uint32 {
-	var at [8]byte
-	binary.BigEndian.PutUint64(at[:], index)
-	return crc32.Update(crc32.Checksum(at[:], castagnoli), castagnoli, b)
-}
-
-func decodeEntry(index uint64, v []byte, l *raft.Log) error {
-	if len(v) < 9 || v[0] != entryVersion {
-		return errCorruptEntry
-	}
-	body, sum := v[:len(v)-4], binary.BigEndian.Uint32(v[len(v)-4:])
-	if entrySum(index, body) != sum {
-		return errCorruptEntry
-	}
-	*l = raft.Log{Index: index, Type: raft.LogType(body[1])}
-	r := codec.NewReader(body[2:])
-	l.Term = r.Uint()
-	if appended := r.Sint(); appended != 0 {
-		l.AppendedAt = time.Unix(0, appended)
-	}
-	if extensions := r.Bytes(); len(extensions) > 0 {
-		l.Extensions = extensions
-	}
-	l.Data = r.Rest()
-	if r.Malformed() {
-		return errCorruptEntry
-	}
-	return nil
 }
 
 // openLogStore reads the first and the last index of the group's log.
@@ -212,8 +159,13 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	defer b.Close() // returns the batch to Pebble's pool
 	buf := entryBuffers.Get().(*[]byte)
 	defer entryBuffers.Put(buf)
+
+	encode := encodeEntry
+	if s.compresses.Load() {
+		encode = encodeCompressed
+	}
 	for _, l := range logs {
-		*buf = encodeEntry((*buf)[:0], l)
+		*buf = encode((*buf)[:0], l)
 		if err := b.Set(logKey(s.group, l.Index), *buf, nil); err != nil {
 			return s.fail(err)
 		}

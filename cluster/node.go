@@ -28,7 +28,6 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
@@ -51,6 +50,7 @@ type Options struct {
 	Logger *slog.Logger
 	// Format is the newest format of the state machines' data that the program knows. See RequireFormat.
 	Format int
+	Layout Layout
 	// Fatal is called when the node can no longer trust its disk: a write failed, or an entry cannot be decoded. By
 	// default it ends the process. After ErrConflict and ErrClone, the node can also be closed in order.
 	Fatal func(error)
@@ -66,7 +66,8 @@ type Options struct {
 	// SnapshotRate limits how many bytes per second a snapshot is sent with, as long as the log has room for new
 	// entries meanwhile. The default is 16 MiB.
 	SnapshotRate int64
-	// CacheBytes is the memory of both databases for cached blocks and recent writes. The default is 120 MiB.
+	// CacheBytes limits the memory for cached blocks and recent writes of the state. The cache grows to this size with
+	// the data. The default is 120 MiB.
 	CacheBytes int64
 	// HeartbeatTimeout is raft's heartbeat timeout and its election timeout. The default is one second. A group whose
 	// only voter is this node does not wait for it.
@@ -92,6 +93,10 @@ type Node struct {
 	identity      identity
 	isNew         bool
 	flusher       *flusher
+	cache         *cache
+	bulk          bulkTables
+	filters       filterBudget
+	compressesLog atomic.Bool // see Layout.CompressedLogFormat
 	secureDeleter secureDeleter
 	ballast       *ballast
 	faults        testFaults
@@ -138,6 +143,7 @@ func Open(opt Options) (*Node, error) {
 func open(opt Options, f testFaults) (*Node, error) {
 	setDefaults(&opt)
 	n := &Node{opt: opt, faults: f, callSlots: make(chan struct{}, maxCalls), sendSlots: make(chan struct{}, maxTransfers), receiveSlots: make(chan struct{}, maxTransfers)}
+	n.bulk.prefix = opt.Layout.Bulk
 	n.ballast = openBallast(&n.opt)
 	n.opt.FS = gradualDeleteFS{n.opt.FS}
 	opt = n.opt
@@ -153,7 +159,7 @@ func open(opt Options, f testFaults) (*Node, error) {
 	case err != nil:
 		return nil, fmt.Errorf("open log: %w", asDamage(err))
 	}
-	if n.state, err = pebble.Open(opt.FS.PathJoin(opt.Dir, "state"), n.stateOptions()); err != nil {
+	if err := n.openState(); err != nil {
 		return nil, errors.Join(fmt.Errorf("open state: %w", asDamage(err)), n.log.Close())
 	}
 	if n.identity, err = loadIdentity(n.log, n.state, cmp.Or(opt.NodeID, opt.NewID)); err != nil {
@@ -164,6 +170,7 @@ func open(opt Options, f testFaults) (*Node, error) {
 			"start the newer version, or restore a backup from before the upgrade", format, opt.Format)
 		return nil, errors.Join(err, n.state.Close(), n.log.Close())
 	}
+	n.compressesLog.Store(opt.Layout.compressesLog(n.identity.format))
 	n.opt.NodeID = nodeOf(raft.ServerID(n.identity.server)) // the name in the groups' configurations counts
 	opt = n.opt
 	n.witness, err = openWitness(n)
@@ -175,7 +182,7 @@ func open(opt Options, f testFaults) (*Node, error) {
 		return nil, errors.Join(err, n.state.Close(), n.log.Close())
 	}
 	used, err := hasGroups(n.log)
-	if err := errors.Join(err, n.finishRemovals(), n.beginRun(), n.recallDamagedTable()); err != nil {
+	if err := errors.Join(err, n.finishRemovals(), n.beginRun(), n.recallDamagedTable(), n.followData()); err != nil {
 		return nil, errors.Join(err, n.progress.close(), n.state.Close(), n.log.Close())
 	}
 	n.isNew = !used
@@ -200,6 +207,17 @@ func open(opt Options, f testFaults) (*Node, error) {
 	n.disk.start(n)
 	n.watching.Go(n.watchDisks)
 	return n, nil
+}
+
+// openState opens the state database with its cache.
+func (n *Node) openState() (err error) {
+	n.cache = newCache(n.opt.CacheBytes)
+	defer n.cache.blocks.Unref() // the database has a reference of its own
+
+	options := n.stateOptions()
+	options.Cache = n.cache.blocks
+	n.state, err = pebble.Open(n.opt.FS.PathJoin(n.opt.Dir, "state"), options)
+	return err
 }
 
 // makeDirs creates the directories so that they survive a power cut: a new entry is on disk once its parent directory
@@ -349,85 +367,4 @@ func (n *Node) Metrics() Metrics {
 		m.Groups = append(m.Groups, GroupMetrics{ID: g.id, Leader: g.IsLeader(), Term: g.Term(), Applied: g.AppliedIndex(), PendingBytes: g.pending.Load(), Lag: g.followerLag()})
 	}
 	return m
-}
-
-const (
-	defaultFlushBytes = 16 << 20
-	// logMemTable is the size of a memtable of the log database. It holds the entries between two truncations, and has
-	// room for a flush of the state that takes longer than the one before.
-	logMemTable = defaultFlushBytes + 4<<20
-)
-
-func (n *Node) logOptions() *pebble.Options {
-	o := n.pebbleOptions()
-	o.FS = timedFS{o.FS, &n.disk.syncs}
-	o.MemTableSize = logMemTable
-	o.CacheSize = n.opt.CacheBytes / 5 // the log is only read at a start; stateOptions uses the rest
-	// A range deletion only overlaps the tables with the entries that it deletes, so they are never more than two deep.
-	// With a higher threshold they would never be compacted, and deleted entries would stay on disk.
-	o.L0CompactionThreshold = 2
-	o.L0StopWritesThreshold = 64
-	return o
-}
-
-func (n *Node) stateOptions() *pebble.Options {
-	o := n.pebbleOptions()
-	o.DisableWAL = true
-	// Installing a snapshot and removing a group must be on disk when they return. Pebble would otherwise queue them
-	// behind a memtable, and only its write-ahead log would record that.
-	o.Experimental.DisableIngestAsFlushable = func() bool { return true }
-	// Pebble subtracts its memtables from the cache. One in use and one being flushed leave a third for blocks,
-	// including filters.
-	o.CacheSize = n.opt.CacheBytes / 5 * 4
-	o.MemTableSize = uint64(o.CacheSize / 3)
-	o.L0CompactionThreshold = 6 // a compaction after three flushes, which is about 48 MB of entries
-	o.L0StopWritesThreshold = 48
-	o.Merger = n.merger()
-	o.CompactionConcurrencyRange = func() (int, int) { return 1, 2 }
-	for i := range o.Levels {
-		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10) // most ids that are looked up do not exist
-	}
-	return o
-}
-
-func (n *Node) pebbleOptions() *pebble.Options {
-	o := &pebble.Options{
-		FS: n.opt.FS, FormatMajorVersion: formatVersion, Logger: pebbleLogger{n.opt.Logger, n.opt.Fatal},
-		MemTableStopWritesThreshold: 4, MaxOpenFiles: n.opt.MaxOpenTables, Cleaner: noRecycleCleaner{},
-		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) {
-				if pebble.IsCorruptionError(err) {
-					err = asDamage(err)
-				}
-				n.opt.Fatal(fmt.Errorf("write database: %w", err))
-			},
-			DataCorruption: func(i pebble.DataCorruptionInfo) {
-				n.opt.Fatal(fmt.Errorf("%w: %s: %w", ErrDamaged, i.Path, i.Details))
-			},
-		},
-	}
-	o.Experimental.CompactionScheduler = newScheduler()
-	return o
-}
-
-// scheduler starts compactions when Pebble reports that more may run. Pebble's own scheduler checks ten times per
-// second, which costs CPU on an idle node.
-type scheduler struct {
-	*pebble.ConcurrencyLimitScheduler
-}
-
-// newScheduler uses the only constructor that Pebble exports, which is meant for Pebble's tests.
-// TestSchedulerStartsCompactionsWithoutPolling checks the behaviour that a node relies on.
-func newScheduler() scheduler {
-	return scheduler{pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()}
-}
-
-// UpdateGetAllowedWithoutPermission is called while Pebble holds its lock, so the work is done in a goroutine.
-// Returning the grant gives it to the compaction that waits.
-func (s scheduler) UpdateGetAllowedWithoutPermission() {
-	go func() {
-		if ok, grant := s.TrySchedule(); ok {
-			grant.Done()
-		}
-	}()
 }

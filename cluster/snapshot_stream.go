@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/objstorage/objstorageprovider"
 	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/sstable/block"
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
@@ -27,7 +29,6 @@ const streamMagic = "edgerelay group snapshot 1\n"
 
 const (
 	streamChunk = 256 << 10
-	partBytes   = 64 << 20
 	partSync    = 512 << 10
 	maxRecord   = 64 << 20
 	// measureSpeedup is how much faster a snapshot is measured than sent.
@@ -129,7 +130,7 @@ type receiver struct {
 	started bool
 	ended   bool
 	w       *sstable.Writer
-	written int
+	partEnd []byte // the key at which the next part must begin; nil: any
 }
 
 func newReceiver(g *Group, m *snapshotMeta) *receiver { return &receiver{g: g, meta: m} }
@@ -206,11 +207,18 @@ func (r *receiver) record() (int, error) {
 }
 
 func (r *receiver) put(key, value []byte) error {
-	if r.w == nil {
-		if err := r.open(); err != nil {
+	full := append(groupKey(r.g.id, 0)[:4:4], key...)
+	if r.w != nil && r.partEndsBefore(full) {
+		if err := r.closePart(); err != nil {
 			return err
 		}
 	}
+	if r.w == nil {
+		if err := r.open(full); err != nil {
+			return err
+		}
+	}
+
 	if string(key) == string(appliedKey()) {
 		var err error
 		if r.applied, err = readApplied(View{r.g.id, oneRow{value}}); err != nil {
@@ -218,14 +226,15 @@ func (r *receiver) put(key, value []byte) error {
 		}
 		r.meta.Applied = r.applied.index
 	}
-	full := append(groupKey(r.g.id, 0)[:4:4], key...)
+
 	if err := r.w.Set(full, value); err != nil {
 		return fmt.Errorf("write received snapshot: %w", err)
 	}
-	if r.written += len(full) + len(value); r.written >= partBytes {
-		return r.closePart()
-	}
 	return nil
+}
+
+func (r *receiver) partEndsBefore(key []byte) bool {
+	return r.w.Raw().EstimatedSize() >= tableBytes || r.partEnd != nil && bytes.Compare(key, r.partEnd) >= 0
 }
 
 // oneRow is a reader that returns the same value for every key.
@@ -235,7 +244,13 @@ func (o oneRow) Get([]byte) ([]byte, io.Closer, error) { return o.value, io.NopC
 
 func (oneRow) NewIter(*pebble.IterOptions) (*pebble.Iterator, error) { return nil, errStream }
 
-func (r *receiver) open() error {
+// open begins a part with a key. The part is like a table that a compaction would write for the last level.
+func (r *receiver) open(first []byte) error {
+	policy, end, err := r.g.node.bulk.spanPolicy(first)
+	if err != nil {
+		return err
+	}
+
 	fs := r.g.node.opt.FS
 	name := fmt.Sprintf("%d-%s-%d.sst", r.g.id, r.meta.id(), len(r.meta.Parts))
 	file, err := fs.Create(r.g.node.partPath(name), vfs.WriteCategoryUnspecified)
@@ -244,11 +259,17 @@ func (r *receiver) open() error {
 	}
 	// Synced in small steps, because syncing a whole part at once would delay the log's syncs.
 	file = vfs.NewSyncingFile(file, vfs.SyncingFileOptions{BytesPerSync: partSync})
+
 	o := r.g.node.stateOptions()
 	o.EnsureDefaults()
-	r.w = sstable.NewWriter(objstorageprovider.NewFileWritable(file), o.MakeWriterOptions(6, r.g.node.state.TableFormat()))
+	options := o.MakeWriterOptions(6, r.g.node.state.TableFormat())
+	if policy.PreferFastCompression {
+		options.Compression = block.FastestCompression
+	}
+
+	r.w = sstable.NewWriter(objstorageprovider.NewFileWritable(file), options)
 	r.meta.Parts = append(r.meta.Parts, name)
-	r.written = 0
+	r.partEnd = end
 	return nil
 }
 

@@ -35,7 +35,8 @@ type Config struct {
 	MaxEventBytes  int                `group:"Events and storage" default:"98304" help:"Maximum size of an event, up to 1048576."`
 	StrictNumbers  bool               `group:"Events and storage" help:"Reject numbers that do not fit a 64-bit float exactly. By default they cause a warning."`
 	Retention      userinput.Duration `group:"Events and storage" default:"7d" help:"How long events, delivery attempts and failed deliveries are kept, such as 7d or 36h."`
-	RetentionBytes byteSize           `group:"Events and storage" placeholder:"SIZE" help:"When the data exceeds this size, such as 500GB, request logs and the bodies of finished events are deleted early, and then failed deliveries. Default: 60% of the disk."`
+	RetentionBytes byteSize           `group:"Events and storage" placeholder:"SIZE" help:"Size that the data stays within, such as 500GB. Request logs, bodies of finished events and then whole finished events are deleted early, and failed deliveries last. Default: 60% of the disk."`
+	CacheBytes     byteSize           `group:"Events and storage" placeholder:"SIZE" help:"Size up to which the cache of stored data grows with the data, such as 1GB. At most half of the memory is used. Default: up to a quarter of the memory."`
 	MaxBacklog     int                `group:"Events and storage" default:"20000000" help:"Maximum pending deliveries per partition, of all tenants together. One tenant can use at most half, and one customer a quarter. Beyond its share, publishing returns 429. The limit shrinks as the disk fills."`
 	EvidenceBytes  int                `group:"Events and storage" default:"4096" help:"How much request and response detail of successful deliveries is logged, in bytes per second and webhook. Failures don't count toward it."`
 
@@ -88,6 +89,7 @@ func (c *Config) wrongFlags() (all []error) {
 		{(c.TLSCert == "") != (c.TLSKey == ""), "--tls-cert and --tls-key must be used together"},
 		{c.Retention < userinput.Duration(time.Hour), "--retention must be 1h or more"},
 		{c.RetentionBytes != 0 && c.RetentionBytes < 512<<20, "--retention-bytes must be 512MiB or more: the log and pending deliveries need space too"},
+		{c.CacheBytes != 0 && c.CacheBytes < minCache, "--cache-bytes must be 24MiB or more"},
 		{c.MaxBacklog < 1000, "--max-backlog must be 1000 or more"},
 		{c.MaxRetryAfter < 0 || c.MaxRetryAfter > retry.MaxRetryAfter, "--max-retry-after must be from 0s to 24h"},
 		{span > max(time.Duration(c.Retention), time.Hour), fmt.Sprintf("--default-retry lasts %s, but deliveries are kept for --retention %s only: shorten the schedule or lengthen the retention", span.Round(time.Minute), time.Duration(c.Retention))},

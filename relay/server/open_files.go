@@ -48,8 +48,10 @@ func (c *Config) wantedAttempts(memory memoryShares, cores int) (n int, setBy st
 // shareFiles divides limit descriptors. Each of the wanted attempts counts as two, because it may look up IPv4 and IPv6
 // addresses at the same time.
 func (c *Config) shareFiles(limit, attempts int) fileShares {
+	// Pebble needs at least 74 tables. Beyond the lowest recommended limit it gets more, because random ids are looked
+	// up in all of their tables.
 	s := fileShares{
-		tables: min(max(limit/8, 74), 500), // Pebble needs at least 74
+		tables: max(min(limit/8, 500), min((limit-16384)/8, 20_000), 74),
 		images: min(limit/32, 1000),
 		nodes:  min(max(limit/16, 16), 512),
 	}

@@ -40,7 +40,7 @@ func TestRequestsInFlightFitTheMachine(t *testing.T) {
 		{10_000, 256, 1, 65536, 10_000, "--max-in-flight"},
 	} {
 		config := Config{MaxInFlight: c.flag, MaxStreams: 4096}
-		wanted, setBy := config.wantedAttempts(shareMemory(uint64(c.mib)<<20), c.cores)
+		wanted, setBy := config.wantedAttempts(shareMemory(uint64(c.mib)<<20, 0), c.cores)
 		if got := config.shareFiles(c.files, wanted).attempts; got != c.want || setBy != c.setBy {
 			t.Errorf("%+v: got %d, wanted for %s", c, got, setBy)
 		}

@@ -49,7 +49,7 @@ func (n *Node) readKeys(context.Context) (err error) {
 func (n *Node) shareMachine(context.Context) (err error) {
 	cores := runtime.GOMAXPROCS(0)
 	if n.machine.Memory > 0 {
-		n.memory = shareMemory(n.machine.Memory)
+		n.memory = shareMemory(n.machine.Memory, int64(n.config.CacheBytes))
 	} else {
 		// A blocking disk sync occupies one P. If there were only as many Ps as cores, a sync would stop everything
 		// else on a small machine. Many more Ps would harm too, because the garbage collector uses a quarter of them
@@ -59,7 +59,7 @@ func (n *Node) shareMachine(context.Context) (err error) {
 			cores = runtime.GOMAXPROCS(0)
 			runtime.GOMAXPROCS(cores + 2)
 		}
-		n.memory = useMemory(n.log)
+		n.memory = useMemory(int64(n.config.CacheBytes), n.log)
 		// The live heap of a node is small, so under load it would be collected many times per second, each time on
 		// every core. The ballast is never touched and takes no memory, but lets more garbage accumulate.
 		ballast := make([]byte, n.memory.ballast)
@@ -111,6 +111,7 @@ func (n *Node) openDatabases(ctx context.Context) error {
 		NewID:         c.defaultNodeID(n.self.Address),
 		Merge:         state.MergeCounters,
 		Format:        state.Format,
+		Layout:        cluster.Layout(state.Layout),
 		Fatal:         n.onStorageError,
 		OnStranger:    n.onStranger,
 		Logger:        n.log,

@@ -42,5 +42,11 @@ func (d Dir) FindUnreadable(nodeID string, secret []byte) (backup.Unreadable, er
 }
 
 func (d Dir) options(nodeID string) cluster.Options {
-	return cluster.Options{Dir: string(d), NodeID: nodeID, Merge: state.MergeCounters, Format: Format}
+	return cluster.Options{
+		Dir:    string(d),
+		NodeID: nodeID,
+		Merge:  state.MergeCounters,
+		Format: Format,
+		Layout: cluster.Layout(state.Layout),
+	}
 }

@@ -261,6 +261,14 @@ type machine Partition
 // Apply applies committed entries to the state. Unless it fails, it returns with leading.applying locked. The cluster
 // package then writes the batch and calls OnApplied, which unlocks it.
 func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error) {
+	var ids [][]byte
+	for _, e := range entries {
+		ids = state.AppendIDKeys(ids, e.Data)
+	}
+	if err := b.Prefetch(ids); err != nil {
+		return nil, fmt.Errorf("look up event ids in partition %d: %w", m.ID, err)
+	}
+
 	m.leading.applying.Lock()
 	results := make([]any, len(entries))
 	for i, e := range entries {
@@ -282,8 +290,8 @@ func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
 	defer m.leading.applying.Unlock()
 	for _, result := range results {
 		r := result.(*state.Result)
-		if r.Erased != nil {
-			m.outcomes.erasures.add(r.Erased.Event.Sequence, m.opt.Clock.Now())
+		for _, e := range r.ErasedEvents {
+			m.outcomes.erasures.add(e.Sequence, m.opt.Clock.Now())
 		}
 		if r.Replayed > 0 {
 			m.oldest.searchFrom(r.FirstReplayed)

@@ -152,6 +152,7 @@ func (c *Cluster) Open(name string) {
 		NodeID:    name,
 		Merge:     state.MergeCounters,
 		Format:    state.Format,
+		Layout:    cluster.Layout(state.Layout),
 		Listener:  n.Host.Listen(name + c.AddressSuffix),
 		Advertise: name + c.AddressSuffix,
 		Dial:      n.Host.Dial,

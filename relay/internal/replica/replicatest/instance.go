@@ -60,7 +60,7 @@ func OpenServiceWith(t testing.TB, fs vfs.FS, change func(*replica.Options, *rep
 func (i *Instance) Start(t testing.TB, fs vfs.FS, change func(*replica.Options, *replica.Consumers)) {
 	t.Helper()
 	node, err := cluster.Open(cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: state.MergeCounters, Format: state.Format, FlushBytes: 64 << 10,
-		Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
+		Layout: cluster.Layout(state.Layout), Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
 	if err != nil {
 		t.Fatal(err)
 	}

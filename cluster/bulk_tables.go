@@ -1,0 +1,79 @@
+package cluster
+
+import (
+	"bytes"
+	"encoding/binary"
+	"sync"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// sealBytes is the size on disk at which a group's newest bulk rows are sealed.
+const sealBytes = 12 << 20
+
+// bulkTables gives the rows of Layout.Bulk tables of their own. Pebble moves a table that overlaps no other one from
+// level to level without rewriting it. So these rows can afford a slow compression.
+//
+// But Pebble never merges such tables either, and each flush would leave a tiny one. So the newest rows share their
+// tables with the key that follows them, which every flush has. These tables overlap and are merged, until the rows are
+// sealed. A restart forgets the seals, which costs one more compaction.
+type bulkTables struct {
+	prefix byte
+	seals  sync.Map // GroupID -> []byte: the key below which rows are sealed; written by the flusher
+}
+
+func (b *bulkTables) sealedBelow(g GroupID) []byte {
+	if key, ok := b.seals.Load(g); ok {
+		return key.([]byte)
+	}
+	return groupKey(g, b.prefix)
+}
+
+// spanPolicy tells Pebble how to compress a table that starts with a key, and where the table must end.
+func (b *bulkTables) spanPolicy(start []byte) (policy pebble.SpanPolicy, end []byte, err error) {
+	fast := pebble.SpanPolicy{PreferFastCompression: true}
+	if b.prefix == 0 || len(start) < 4 {
+		return fast, nil, nil
+	}
+
+	g := GroupID(binary.BigEndian.Uint32(start))
+	bulk := groupKey(g, b.prefix)
+	unsealed := b.sealedBelow(g)
+	rest := groupKey(g, b.prefix+2)
+
+	switch {
+	case g == nodeGroup:
+		return fast, nil, nil
+	case bytes.Compare(start, bulk) < 0:
+		return fast, bulk, nil
+	case bytes.Compare(start, unsealed) < 0:
+		return pebble.SpanPolicy{}, unsealed, nil
+	case bytes.Compare(start, rest) < 0:
+		return pebble.SpanPolicy{}, rest, nil
+	default:
+		return fast, groupKey(g+1, b.prefix), nil
+	}
+}
+
+// seal seals the flushed bulk rows of a group, if they are enough for a table.
+func (b *bulkTables) seal(db *pebble.DB, g GroupID) error {
+	if b.prefix == 0 {
+		return nil
+	}
+
+	lower := b.sealedBelow(g)
+	upper := groupKey(g, b.prefix+1)
+	size, err := db.EstimateDiskUsage(lower, upper)
+	if err != nil || size < sealBytes {
+		return err
+	}
+
+	it, err := db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper, OnlyReadGuaranteedDurable: true})
+	if err != nil {
+		return err
+	}
+	if it.Last() {
+		b.seals.Store(g, append(bytes.Clone(it.Key()), 0))
+	}
+	return it.Close()
+}

@@ -1,0 +1,121 @@
+package cluster
+
+import (
+	"fmt"
+	"runtime"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/sstable/block"
+)
+
+const (
+	defaultFlushBytes = 16 << 20
+	// logMemTable is the size of a memtable of the log database. It holds the entries between two truncations, and has
+	// room for a flush of the state that takes longer than the one before.
+	logMemTable   = defaultFlushBytes + 4<<20
+	stateMemTable = 27 << 20
+
+	// blockBytes is the unit of compression, and of reading. An event compresses well only together with similar ones.
+	blockBytes = 32 << 10
+	// tableBytes is the size of tables on all levels. Pebble would double it from level to level, but a lookup reads a
+	// table's whole filter, and erasing a row rewrites its whole table.
+	tableBytes = 16 << 20
+)
+
+// denseCompression is zstd at its fastest level.
+var denseCompression = &block.CompressionProfile{
+	Name:                "ZSTD1",
+	DataBlocks:          block.BalancedCompression.DataBlocks,
+	ValueBlocks:         block.BalancedCompression.ValueBlocks,
+	OtherBlocks:         block.BalancedCompression.OtherBlocks,
+	MinReductionPercent: block.BalancedCompression.MinReductionPercent,
+}
+
+func (n *Node) logOptions() *pebble.Options {
+	o := n.pebbleOptions()
+	o.FS = timedFS{o.FS, &n.disk.syncs}
+	o.MemTableSize = logMemTable
+	o.CacheSize = 1 << 20 // the log is read only at a start and for replicas that are behind
+	// A range deletion only overlaps the tables with the entries that it deletes, so they are never more than two deep.
+	// With a higher threshold they would never be compacted, and deleted entries would stay on disk.
+	o.L0CompactionThreshold = 2
+	o.L0StopWritesThreshold = 64
+	return o
+}
+
+func (n *Node) stateOptions() *pebble.Options {
+	o := n.pebbleOptions()
+	o.DisableWAL = true
+	// Installing a snapshot and removing a group must be on disk when they return. Pebble would otherwise queue them
+	// behind a memtable, and only its write-ahead log would record that.
+	o.Experimental.DisableIngestAsFlushable = func() bool { return true }
+	o.Experimental.SpanPolicyFunc = n.secureDeleter.cuts.limit(n.bulk.spanPolicy)
+	o.MemTableSize = uint64(n.memTableBytes())
+	o.L0CompactionThreshold = 6 // a compaction after three flushes
+	o.L0StopWritesThreshold = 48
+	o.Merger = n.merger()
+	o.CompactionConcurrencyRange = compactionsAtOnce
+
+	for i := range o.Levels {
+		o.TargetFileSizes[i] = tableBytes
+		o.Levels[i].BlockSize = blockBytes
+		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10) // most ids that are looked up do not exist
+		o.Levels[i].Compression = func() *block.CompressionProfile { return denseCompression }
+	}
+	// Flushed tables are soon compacted.
+	o.Levels[0].Compression = func() *block.CompressionProfile { return block.FastestCompression }
+	return o
+}
+
+// memTableBytes returns the size of a memtable of the state. One in use and one being flushed leave half of the
+// smallest cache for blocks.
+func (n *Node) memTableBytes() int64 { return min(n.opt.CacheBytes/4, stateMemTable) }
+
+// compactionsAtOnce returns how many compactions may always run at once, and how many while they are behind.
+func compactionsAtOnce() (always, behind int) {
+	cores := runtime.GOMAXPROCS(0)
+	return max(cores/4, 1), max(cores/2, 2)
+}
+
+func (n *Node) pebbleOptions() *pebble.Options {
+	o := &pebble.Options{
+		FS: n.opt.FS, FormatMajorVersion: formatVersion, Logger: pebbleLogger{n.opt.Logger, n.opt.Fatal},
+		MemTableStopWritesThreshold: 4, MaxOpenFiles: n.opt.MaxOpenTables, Cleaner: noRecycleCleaner{},
+		EventListener: &pebble.EventListener{
+			BackgroundError: func(err error) {
+				if pebble.IsCorruptionError(err) {
+					err = asDamage(err)
+				}
+				n.opt.Fatal(fmt.Errorf("write database: %w", err))
+			},
+			DataCorruption: func(i pebble.DataCorruptionInfo) {
+				n.opt.Fatal(fmt.Errorf("%w: %s: %w", ErrDamaged, i.Path, i.Details))
+			},
+		},
+	}
+	o.Experimental.CompactionScheduler = newScheduler()
+	return o
+}
+
+// scheduler starts compactions when Pebble reports that more may run. Pebble's own scheduler checks ten times per
+// second, which costs CPU on an idle node.
+type scheduler struct {
+	*pebble.ConcurrencyLimitScheduler
+}
+
+// newScheduler uses the only constructor that Pebble exports, which is meant for Pebble's tests.
+// TestSchedulerStartsCompactionsWithoutPolling checks the behaviour that a node relies on.
+func newScheduler() scheduler {
+	return scheduler{pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()}
+}
+
+// UpdateGetAllowedWithoutPermission is called while Pebble holds its lock, so the work is done in a goroutine.
+// Returning the grant gives it to the compaction that waits.
+func (s scheduler) UpdateGetAllowedWithoutPermission() {
+	go func() {
+		if ok, grant := s.TrySchedule(); ok {
+			grant.Done()
+		}
+	}()
+}
