@@ -19,6 +19,7 @@ type EventType struct {
 	Custom      bool            `json:"custom"` // the store has defined or changed it
 	BuiltIn     bool            `json:"built_in"`
 	Hidden      bool            `json:"hidden"` // from customers
+	References  []string        `json:"references"`
 }
 
 // EventTypeFields are the settable fields of an event type. Zero fields don't change.
@@ -29,6 +30,9 @@ type EventTypeFields struct {
 	Schema json.RawMessage `json:"schema,omitzero"`
 	// Hidden keeps the type and its events from customers.
 	Hidden *bool `json:"hidden,omitzero"`
+	// References has up to four fields of the data, such as customer.email, by which events are found and erased. An
+	// empty slice that is not nil removes them.
+	References []string `json:"references,omitzero"`
 }
 
 func typePath(name string) string { return "/api/event-types/" + segment(name) }

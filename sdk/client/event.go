@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"net/http"
+	"net/url"
 	"time"
 )
 
@@ -169,11 +170,14 @@ type EventFilter struct {
 	Limit        int // maximum number of results; 0: no limit
 }
 
-// ListEvents lists accepted events, newest first.
+// ListEvents lists accepted events, newest first. FindEvents searches them by a reference.
 func (c *Client) ListEvents(ctx context.Context, f EventFilter) iter.Seq2[*Event, error] {
-	q := filters("event", f.Event, "status", f.Status, "webhook_id", f.WebhookID, "customer", f.Customer,
+	return list[Event](ctx, c, "/api/events", f.query(), f.Limit)
+}
+
+func (f EventFilter) query() url.Values {
+	return filters("event", f.Event, "status", f.Status, "webhook_id", f.WebhookID, "customer", f.Customer,
 		"text", f.Text, "since", stamp(f.Since), "until", stamp(f.Until))
-	return list[Event](ctx, c, "/api/events", q, f.Limit)
 }
 
 // GetEvent returns an event and all its deliveries. orderingKey selects one of several events with the same id; ""

@@ -19,7 +19,17 @@ func list[T any, P interface {
 	*T
 	keep(Answer)
 }](ctx context.Context, c *Client, path string, query url.Values, most int) iter.Seq2[*T, error] {
+	return listWithWarnings[T, P](ctx, c, path, query, most, nil)
+}
+
+// listWithWarnings is like list. If warn is not nil, it gets each warning once. Otherwise the first row of a page has
+// the page's warnings.
+func listWithWarnings[T any, P interface {
+	*T
+	keep(Answer)
+}](ctx context.Context, c *Client, path string, query url.Values, most int, warn func(Warning)) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
+		warned := map[Warning]bool{}
 		q := url.Values{}
 		for name, values := range query {
 			q[name] = values
@@ -35,6 +45,17 @@ func list[T any, P interface {
 				yield(nil, err)
 				return
 			}
+
+			if warn != nil {
+				for _, w := range p.Warnings {
+					if !warned[w] {
+						warned[w] = true
+						warn(w)
+					}
+				}
+				p.Warnings = nil
+			}
+
 			n, more := rows[T, P](p, yield)
 			left -= n
 			if !more || p.next == "" || most > 0 && left <= 0 {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/reference"
 )
 
 // eventBudget limits how many rows of a partition one request for a filtered list reads. The cursor continues after
@@ -36,7 +37,38 @@ func readEventFilter(r *request) (f eventFilter, err error) {
 	if f.Text = p.text(); f.Text != "" {
 		f.Budget = textBudget
 	}
+	if value := p.get("ref"); value != "" {
+		p.err = reference.CheckValue(value)
+		f.Reference = &state.Reference{Value: value, Fields: r.opt.Types.References(r.tenant)}
+	}
 	return f, p.err
+}
+
+// warnUnindexed warns if a search by reference can't find some older events.
+func (f *eventFilter) warnUnindexed(readers []state.Reader) ([]relay.Warning, error) {
+	var newest int64
+	for _, reader := range readers {
+		if reader == nil {
+			continue
+		}
+
+		acceptedAt, err := f.NewestUnindexed(reader)
+		if err != nil {
+			return nil, err
+		}
+		newest = max(newest, acceptedAt)
+	}
+	if newest == 0 {
+		return nil, nil
+	}
+
+	until := relay.FormatTime(newest/1000 + 1)
+	return []relay.Warning{{
+		Code:  "references_missing",
+		Field: "ref",
+		Message: "older events, from before " + until + ", may be missing, because their type did not have its " +
+			"references yet; to find them, search with text instead of ref",
+	}}, nil
 }
 
 // passes reports whether one of an event's deliveries has the requested status. If a webhook is requested, only its
@@ -89,8 +121,11 @@ func (h eventHandler) list() error {
 			return item, item.addResponseCodes(reader, l, &lookups)
 		},
 	}
-	if f.Text != "" {
+	if f.Text != "" || f.Reference != nil {
 		list.restAt = state.AcceptedBelow
+	}
+	if f.Reference != nil {
+		list.warn = f.warnUnindexed
 	}
 	return list.respond(h.request)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/reference"
 	"github.com/omnisales/edgerelay/relay/schema"
 )
 
@@ -83,12 +84,13 @@ func (h eventTypeHandler) put() error {
 		_, t.BuiltInName = catalogue.BuiltIn(h.id)
 		if old, ok := h.opt.Types.Find(h.tenant, h.id); ok {
 			t.Version, t.Description, t.Sample, t.Schema, t.Hidden = old.Version, old.Description, old.Sample, old.Schema, old.Hidden
+			t.References = old.OwnReferences
 			was, in.wasHidden = recordOf(old), old.Hidden
 		}
 		if err := in.read(body); err != nil {
 			return err
 		}
-		item := &catalogue.Type{Name: t.Name, Description: t.Description, Sample: t.Sample, Schema: t.Schema, Custom: true, Hidden: t.Hidden}
+		item := catalogue.TypeOf(t)
 		err := h.opt.Meta.PutEventType(h.audited(h.id, changesOf(was, recordOf(item))...), t)
 		if e, ok := relay.AsError(err); ok && e.Code == relay.CodeConflict && try < 10 {
 			continue
@@ -119,7 +121,7 @@ func (h eventTypeHandler) warnCustomersLose() []relay.Warning {
 }
 
 // typeInput applies the JSON of an event type to t. Missing fields do not change. null clears a field, except
-// hidden.
+// hidden, and restores the references of a built-in type.
 type typeInput struct {
 	t                      *relay.EventType
 	warnings               []relay.Warning
@@ -152,8 +154,12 @@ func (in *typeInput) read(body []byte) error {
 			t.Schema = nil
 		case key == "schema":
 			t.Schema, err = in.object(raw, key, schema.MaxBytes)
+		case key == "references" && null:
+			t.References = nil
+		case key == "references":
+			return in.readReferences(raw)
 		default:
-			return unknownField(key, "description", "sample", "schema", "hidden")
+			return unknownField(key, "description", "sample", "schema", "hidden", "references")
 		}
 		return err
 	})
@@ -161,6 +167,21 @@ func (in *typeInput) read(body []byte) error {
 		return err
 	}
 	return in.check()
+}
+
+// readReferences stores the references only if they differ from the default ones. So the result of a GET can be sent
+// back while some nodes are too old to store references.
+func (in *typeInput) readReferences(raw []byte) error {
+	var given []string
+	if err := readStrings(raw, "references", &given, reference.MaxFields); err != nil {
+		return err
+	}
+
+	in.t.References = nil
+	if !slices.Equal(given, catalogue.TypeOf(in.t).References) {
+		in.t.References = &given
+	}
+	return reference.CheckFields(given)
 }
 
 // check compiles the schema, so that no invalid one is stored, and validates the sample with it.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -20,6 +21,8 @@ type pagedList[T any] struct {
 	// below rest, or 0 if there is none. The partitions are then read at the same time, no page has rows that are newer
 	// than those of the page before, and the response says how far the search has come.
 	restAt func(reader state.Reader, rest uint64) (int64, error)
+	// warn, if not nil, returns warnings about the whole list. The readers of unreadable partitions are nil.
+	warn func(readers []state.Reader) ([]relay.Warning, error)
 }
 
 // partitionPage is the part of a page that comes from one partition.
@@ -45,6 +48,15 @@ func (p *pagedList[T]) respond(r *request) error {
 	if len(cursor) > len(readers) {
 		return badCursor()
 	}
+
+	if p.warn != nil {
+		more, err := p.warn(readers)
+		if err != nil {
+			return err
+		}
+		warnings = append(warnings, more...)
+	}
+
 	pages := make([]*partitionPage[T], len(readers))
 	for i, reader := range readers {
 		s := &partitionPage[T]{reader: reader}

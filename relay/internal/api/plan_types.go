@@ -19,6 +19,15 @@ type typeBodyJSON struct {
 	Sample      json.RawMessage `json:"sample"`
 	Schema      json.RawMessage `json:"schema"`
 	Hidden      bool            `json:"hidden"`
+	References  []string        `json:"references,omitzero"`
+}
+
+func newTypeBodyJSON(t *catalogue.Type, withReferences bool) typeBodyJSON {
+	body := typeBodyJSON{Description: orNull(t.Description), Sample: t.Sample, Schema: t.Schema, Hidden: t.Hidden}
+	if withReferences {
+		body.References = t.References
+	}
+	return body
 }
 
 // ownTypes returns the event types that the tenant has defined or changed.
@@ -61,11 +70,17 @@ func (p *planner) planType(item planItem) error {
 		return err
 	}
 	p.future.opt.Types.Put(t)
-	was, body := typeBodyJSON{}, typeBodyJSON{orNull(t.Description), t.Sample, t.Schema, t.Hidden}
-	step := stepJSON{Action: "create", Kind: "event_type", Name: t.Name, Field: item.field, Body: body}
+
+	// Default references are left out, because the step may be sent to an older node.
 	old, exists := p.opt.Types.Find(p.tenant, t.Name)
+	withReferences := t.References != nil || exists && old.OwnReferences != nil
+
+	var was typeBodyJSON
+	body := newTypeBodyJSON(catalogue.TypeOf(t), withReferences)
+	step := stepJSON{Action: "create", Kind: "event_type", Name: t.Name, Field: item.field, Body: body}
 	if exists {
-		step.Action, was = "update", typeBodyJSON{orNull(old.Description), old.Sample, old.Schema, old.Hidden}
+		step.Action = "update"
+		was = newTypeBodyJSON(old, withReferences)
 	}
 	if step.Changes = allChangesOf(exactRecordOf(was), exactRecordOf(body)); step.Changes != nil || !exists || !old.Custom {
 		p.add(step)

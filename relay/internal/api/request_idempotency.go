@@ -62,7 +62,7 @@ func (r *request) withIdempotencyKey(do handlerFunc) error {
 	if err != nil {
 		return err
 	}
-	if key == "" || r.route.audit == "" {
+	if key == "" || r.route.audit == "" || r.route.personal {
 		return do(r)
 	}
 	a, err := r.claimKey(header, key)

@@ -18,6 +18,7 @@ type route struct {
 	audit        string // action name in the audit log, if the request changes something
 	healthCheck  bool   // a 503 response is not an error to log
 	keyIsEventID bool   // the Idempotency-Key is the id of an event
+	personal     bool   // the body has personal data, so not even its digest is stored for an Idempotency-Key
 	allowStale   bool   // also works while the node has no metadata lease
 	ofDeleted    bool   // an admin may name a tenant that was deleted
 	ofPattern    bool   // the path is fixed, but the route is that of a pattern that matches it
@@ -180,8 +181,8 @@ func routes(opt *Options) []route {
 
 		{method: "POST", path: "/api/events", handler: on(publishHandler.publish),
 			role: publish, body: eventBody, types: asJSON, keyIsEventID: true},
-		{method: "GET", path: "/api/events", handler: on(eventHandler.list),
-			role: read, query: append(paged, "event", "since", "until", "status", "webhook_id", "customer", "text")},
+		{method: "GET", path: "/api/events", handler: on(eventHandler.list), role: read,
+			query: append(paged, "event", "since", "until", "status", "webhook_id", "customer", "text", "ref")},
 		{method: "POST", path: "/api/events/batch", handler: on(publishHandler.publishBatch),
 			role: publish, body: batchBody, types: asBatch, keyIsEventID: true},
 		{method: "GET", path: "/api/events/stream", handler: on(streamHandler.subscribe),
@@ -190,6 +191,9 @@ func routes(opt *Options) []route {
 			role: everyone, query: []string{"ordering_key", "webhook_id"}},
 		{method: "DELETE", path: "/api/events/{id}/data", handler: on(eventHandler.eraseData),
 			role: manage, query: []string{"ordering_key"}, audit: "event.erase", ofDeleted: true},
+		{method: "POST", path: "/api/events/erase", handler: on(eventHandler.eraseReference), role: manage,
+			body: smallBody, types: asJSON, audit: "event.erase_reference", ofDeleted: true, personal: true},
+		{method: "GET", path: "/api/retention", handler: on(statsHandler.retention), role: read},
 
 		{method: "GET", path: "/api/plugins", handler: on(pluginHandler.list), role: read, query: paged},
 		{method: "POST", path: "/api/plugins", handler: on(pluginHandler.push),

@@ -63,6 +63,8 @@ type EventStore interface {
 	Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]relay.Streaks
 	// Erase deletes an event's data and the details of its attempts, also from the disk.
 	Erase(ctx context.Context, reader int, sequence uint64) error
+	// EraseReference takes one step, of a few seconds, to erase or count the events with a reference.
+	EraseReference(ctx context.Context, q state.ReferenceErasure) (*state.ErasureStep, error)
 }
 
 // Health reports the state of the node. reconcile.Status implements it.

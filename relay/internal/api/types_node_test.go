@@ -20,7 +20,7 @@ func TestOwnEventTypes(t *testing.T) {
 		n.Must(t, 400, "POST", "/api/webhooks", `{"name":"n","url":"`+rc.URL+`","events":["invoice.*"]}`)
 		n.Must(t, 400, "POST", "/api/events", `{"event":"invoice.line.added","data":{"price":1}}`)
 		made := n.Must(t, 200, "PUT", path, `{"description":"A line","sample":{"price":1.0,"note":"<b>"},"schema":{"type":"object","required":["price"],"properties":{"price":{"type":"number"}}}}`)
-		const shape = `{"name":"invoice.line.added","description":"A line","sample":{"price":1,"note":"<b>"},"schema":{"type":"object","required":["price"],"properties":{"price":{"type":"number"}}},"custom":true}`
+		const shape = `{"name":"invoice.line.added","description":"A line","sample":{"price":1,"note":"<b>"},"schema":{"type":"object","required":["price"],"properties":{"price":{"type":"number"}}},"custom":true,"references":[]}`
 		if got := string(made.Body.Data); got != shape {
 			t.Errorf("made %s", got)
 		}
@@ -49,7 +49,7 @@ func TestOwnEventTypes(t *testing.T) {
 		n.Must(t, 200, "PUT", typesPath+"/ping", `{}`)
 		n.Kill()
 		n = n.Restart()
-		if got := string(n.Must(t, 200, "GET", path, "").Body.Data); got != `{"name":"invoice.line.added","description":"A line","sample":{"price":1,"note":"<b>"},"custom":true}` {
+		if got := string(n.Must(t, 200, "GET", path, "").Body.Data); got != `{"name":"invoice.line.added","description":"A line","sample":{"price":1,"note":"<b>"},"custom":true,"references":[]}` {
 			t.Errorf("after a restart: %s", got)
 		}
 		n.Must(t, 202, "POST", "/api/events", `{"event":"ping","data":{}}`)

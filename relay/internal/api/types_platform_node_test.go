@@ -26,7 +26,7 @@ func TestTenantReplacesABuiltInTypeUntilItDeletesItsVersion(t *testing.T) {
 		const path, order = typesPath + "/order.created", `{"event":"order.created","data":{}}`
 		builtIn := string(n.Must(t, 200, "GET", path, "").Body.Data)
 		says(t, n.Must(t, 200, "PUT", path, `{"schema":{"required":["number"]}}`),
-			"sample_removed", "A customer has placed an order", `"custom":true,"built_in":true`)
+			"sample_removed", "A customer has placed an order", `"custom":true`, `"built_in":true`)
 		n.Must(t, 200, "PUT", path, `{"sample":{"number":"A-7"}}`)
 		n = n.Restart()
 		n.Must(t, 400, "POST", "/api/events", order)

@@ -345,6 +345,31 @@ export interface EraseEventDataQuery {
   ordering_key?: string;
 }
 
+export interface EraseEventsRequest {
+  /** The whole value, such as an e-mail address or a customer's id. At most 256 bytes. */
+  ref: string;
+  /** Looks only at this reference, such as `customer_id`. By default, at all. */
+  field?: string;
+  /** Only counts the events. */
+  dry_run?: boolean;
+  /** The `next_cursor` of the previous response. The other fields must stay the same. */
+  cursor?: string | null;
+}
+
+export interface Erasure {
+  dry_run: boolean;
+  /** The number of events that this request has erased, or found in a dry run. */
+  events: number;
+  /** The events by type. */
+  by_event: Record<string, number>;
+  /** The events by the reference that has the value. */
+  by_field: Record<string, number>;
+  /** The types whose stored events were not searched. Give them `references`, and erase again. */
+  types_without_references: string[];
+  /** Null if the work is complete. Otherwise send it as `cursor`. */
+  next_cursor: string | null;
+}
+
 export interface Event {
   id: string;
   event: string;
@@ -397,6 +422,8 @@ export interface EventType {
   sample: Record<string, any> | null;
   /** A JSON Schema that the data of published events must match. Absent if there is none. */
   schema?: Record<string, any>;
+  /** Fields of the data by which events are found and erased. */
+  references?: string[];
   /** True for the tenant's own event types, and for built-in ones that it has changed. */
   custom: boolean;
   /** True for built-in types, changed or not. Absent for others. */
@@ -691,6 +718,12 @@ export interface ListEventsQuery {
   webhook_id?: string;
   /** Only events that name this customer. */
   customer?: string;
+  /**
+   * Only events that have this whole value in one of their type's `references`. They are found without reading the
+   * others. Case matters, except in a value with `@`. At most 256 bytes. The warning `references_missing` says that
+   * older events can only be found with `text`.
+   */
+  ref?: string;
   /**
    * Only events whose data contains this text, or whose `id` or `ordering_key` it is, ignoring case. At most 200 bytes.
    */
@@ -1017,7 +1050,7 @@ export interface Node {
 export interface NodeProblem {
   /**
    * `low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`,
-   * `clone`, `unreadable` or `unchecked`. Later versions may add kinds.
+   * `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
    */
   kind: string;
   /** What is wrong. */
@@ -1167,6 +1200,11 @@ export interface PlannedEventType {
   schema?: Record<string, any> | null;
   /** Customers don't see the type, and their webhooks get no events of it. */
   hidden?: boolean | null;
+  /**
+   * Fields of the data by which events are found and erased, such as `invoice_id` or `customer.email`. An empty list
+   * means none. Null means those of the built-in type with this name.
+   */
+  references?: string[] | null;
 }
 
 /** A plugin with one of `source`, `module` and `sha256`. */
@@ -1478,6 +1516,11 @@ export interface PutEventTypeRequest {
   schema?: Record<string, any> | null;
   /** Customers don't see the type, and their webhooks get no events of it. Only false makes it visible again. */
   hidden?: boolean | null;
+  /**
+   * Fields of the data by which events are found and erased, such as `invoice_id` or `customer.email`. An empty list
+   * means none. Null means those of the built-in type with this name.
+   */
+  references?: string[] | null;
   /** Ignored. */
   built_in?: unknown;
   /** Ignored. The name is in the path. */
@@ -1638,6 +1681,17 @@ export interface ResendEventsRequest {
   per_second?: number;
   /** If true, only counts the deliveries and sends nothing. */
   dry_run?: boolean;
+}
+
+export interface Retention {
+  /** How long events are kept if there is enough space. */
+  retention_seconds: number;
+  /** Events accepted since then have their data, unless it was erased. Null if there are none. */
+  data_since: string | null;
+  /** Events accepted since then are listed, and their duplicates are recognized. Null if there are none. */
+  ids_since: string | null;
+  /** True if `--retention-bytes` has deleted data before its retention ended. */
+  shortened: boolean;
 }
 
 /**
@@ -2153,7 +2207,8 @@ export interface Warning {
   'type_visible' | 'pattern_not_checked' | 'sample_removed' | 'type_unknown' | 'api_closed' | 'webhook_held' |
   'delivery_waits' | 'large_body' | 'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' |
   'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable' |
-  'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' | 'not_pruned' | 'url_in_use';
+  'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' | 'not_pruned' | 'url_in_use' | 'references_missing'
+  | 'erasure_incomplete';
   message: string;
   field?: string;
 }
@@ -3111,6 +3166,33 @@ export class Routes extends Caller {
    */
   eraseEventData(id: string, query?: EraseEventDataQuery, options?: CallOptions): Promise<void> {
     return this.delete(path`/api/events/${id}/data`, {query}, options);
+  }
+
+  /**
+   * Erase all events with a reference.
+   *
+   * Erases the data of every event that has the value in one of its type's `references`, as `DELETE
+   * /api/events/{id}/data` does for one. That includes events from before the type had these references. With
+   * `dry_run`, the events are only counted.
+   * A request works for about 10 seconds, which is usually enough. Until `next_cursor` is null, send the request again
+   * with that `cursor`, and add up the counts. After a 503 or a lost response, repeat the request until it succeeds,
+   * even if no events are left, because their data may still be on a disk.
+   * The value is not logged or stored, so an `Idempotency-Key` has no effect. With an admin key, the request also
+   * erases in deleted tenants of the same name.
+   */
+  eraseEvents(body: EraseEventsRequest, options?: CallOptions): Promise<Erasure> {
+    return this.one('POST', '/api/events/erase', {body}, options);
+  }
+
+  /**
+   * Show how far back the stored events reach.
+   *
+   * A tenant's key gets the times of that tenant's events. An admin key gets those of all tenants. Older events may
+   * still be stored for their pending or failed deliveries. If the disk won't hold the retention, `GET /api/cluster`
+   * has the problem `short_retention`.
+   */
+  getRetention(options?: CallOptions): Promise<Retention> {
+    return this.one('GET', '/api/retention', {}, options);
   }
 
   /**

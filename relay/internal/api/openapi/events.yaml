@@ -14,13 +14,14 @@ paths:
         - {name: status, in: query, description: "Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `dead` means that the delivery has used up its attempts.", schema: {enum: [pending, retrying, succeeded, dead, filtered, cancelled]}}
         - {name: webhook_id, in: query, description: Only events that matched this webhook., schema: {type: string, minLength: 1}, example: 3f2b8c1e-9d4a-4e6f-8a7b-1c2d3e4f5a6b}
         - {name: customer, in: query, description: Only events that name this customer., schema: {$ref: '#/components/schemas/Customer'}}
+        - {name: ref, in: query, description: "Only events that have this whole value in one of their type's `references`. They are found without reading the others. Case matters, except in a value with `@`. At most 256 bytes. The warning `references_missing` says that older events can only be found with `text`.", schema: {type: string, minLength: 1, maxLength: 256}, example: ord_789}
         - {name: text, in: query, description: "Only events whose data contains this text, or whose `id` or `ordering_key` it is, ignoring case. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: ord_789}
       responses:
         "200":
           description: One page of the list.
           content:
             application/json:
-              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Event'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, searched_since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "Only with `text`: all events accepted after this time have been searched. Null if the search is complete."}, warnings: {$ref: '#/components/schemas/Warnings'}}}
+              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Event'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, searched_since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "Only with `text` or `ref`: all events accepted after this time have been searched. Null if the search is complete."}, warnings: {$ref: '#/components/schemas/Warnings'}}}
         "404": {$ref: '#/components/responses/NotFound'}
     post:
       operationId: publishEvent
@@ -128,8 +129,70 @@ paths:
           content:
             application/json:
               schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {type: object, required: [id], additionalProperties: false, properties: {id: {$ref: '#/components/schemas/EventId'}}}}}
+  /api/events/erase:
+    post:
+      operationId: eraseEvents
+      tags: [Events]
+      summary: Erase all events with a reference
+      description: |
+        Erases the data of every event that has the value in one of its type's `references`, as `DELETE /api/events/{id}/data` does for one. That includes events from before the type had these references. With `dry_run`, the events are only counted.
+        A request works for about 10 seconds, which is usually enough. Until `next_cursor` is null, send the request again with that `cursor`, and add up the counts. After a 503 or a lost response, repeat the request until it succeeds, even if no events are left, because their data may still be on a disk.
+        The value is not logged or stored, so an `Idempotency-Key` has no effect. With an admin key, the request also erases in deleted tenants of the same name.
+      requestBody:
+        required: true
+        description: At most 64 KiB.
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [ref]
+              additionalProperties: false
+              properties:
+                ref: {type: string, minLength: 1, maxLength: 256, description: "The whole value, such as an e-mail address or a customer's id. At most 256 bytes."}
+                field: {type: string, minLength: 1, description: "Looks only at this reference, such as `customer_id`. By default, at all."}
+                dry_run: {type: boolean, default: false, description: Only counts the events.}
+                cursor: {type: [string, 'null'], description: "The `next_cursor` of the previous response. The other fields must stay the same."}
+            example: {ref: john@example.com, dry_run: true}
+      responses:
+        "200":
+          description: "The result of this request. If work is left, it has the warning `erasure_incomplete`."
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Erasure'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
+  /api/retention:
+    get:
+      operationId: getRetention
+      tags: [Events]
+      summary: Show how far back the stored events reach
+      description: "A tenant's key gets the times of that tenant's events. An admin key gets those of all tenants. Older events may still be stored for their pending or failed deliveries. If the disk won't hold the retention, `GET /api/cluster` has the problem `short_retention`."
+      responses:
+        "200":
+          description: The reach of the stored events.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Retention'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
 components:
   schemas:
+    Erasure:
+      type: object
+      required: [dry_run, events, by_event, by_field, types_without_references, next_cursor]
+      additionalProperties: false
+      properties:
+        dry_run: {type: boolean}
+        events: {type: integer, minimum: 0, description: "The number of events that this request has erased, or found in a dry run."}
+        by_event: {type: object, additionalProperties: {type: integer, minimum: 1}, description: The events by type.}
+        by_field: {type: object, additionalProperties: {type: integer, minimum: 1}, description: The events by the reference that has the value.}
+        types_without_references: {type: array, items: {type: string}, description: "The types whose stored events were not searched. Give them `references`, and erase again."}
+        next_cursor: {type: [string, 'null'], description: "Null if the work is complete. Otherwise send it as `cursor`."}
+    Retention:
+      type: object
+      required: [retention_seconds, data_since, ids_since, shortened]
+      additionalProperties: false
+      properties:
+        retention_seconds: {type: integer, minimum: 0, description: How long events are kept if there is enough space.}
+        data_since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "Events accepted since then have their data, unless it was erased. Null if there are none."}
+        ids_since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "Events accepted since then are listed, and their duplicates are recognized. Null if there are none."}
+        shortened: {type: boolean, description: "True if `--retention-bytes` has deleted data before its retention ended."}
     EventId: {type: string, pattern: '^[A-Za-z0-9_-]{1,128}$', examples: [evt_550e8400e29b41d4a716446655440000]}
     NewEvent:
       type: object

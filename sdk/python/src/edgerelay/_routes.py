@@ -19,25 +19,25 @@ elif TYPE_CHECKING:
 __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "BasicAuth", "BatchLimits",
 "BatchLimitsInput", "Certificate", "Cluster", "ConfirmBackupRequest", "CreateKeyRequest", "CreatePortalLinkRequest",
 "CreateStoreRequest", "CustomerSummary", "DeletedFailures", "Delivery", "Difference", "DryRun", "EraseEventDataQuery",
-"Event", "EventFilterError", "EventType", "ExceededShare", "Failure", "FailureCause", "FilterTrial", "GetEventQuery",
-"GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Job", "JobResults", "Key", "KeyWithKey", "LeftOut",
-"LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery", "ListAttemptsQuery", "ListCustomersQuery",
-"ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
-"ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
-"NewWebhook", "Node", "NodeProblem", "NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plan",
-"PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType", "PlannedPlugin", "Plugin",
+"EraseEventsRequest", "Erasure", "Event", "EventFilterError", "EventType", "ExceededShare", "Failure", "FailureCause",
+"FilterTrial", "GetEventQuery", "GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Job", "JobResults", "Key",
+"KeyWithKey", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery", "ListAttemptsQuery",
+"ListCustomersQuery", "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery",
+"ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListWebhooksQuery", "LostPartition",
+"Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NotSent", "OAuth2", "Outage", "Partition", "Payload",
+"Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType", "PlannedPlugin", "Plugin",
 "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration",
 "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview",
 "PreviewOutcome", "PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit",
 "RateLimitWithBurst", "Receipt", "RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest",
-"ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ResendEventsRequest", "Retry", "RetryInput",
-"RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SecretKeys", "SetReplicasRequest", "Signature",
-"StateName", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers",
-"StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls",
-"TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries",
-"TransferPartitionRequest", "Verification", "VerificationStatus", "VerifiedDisk", "VerifiedGroup",
-"VerifyClusterRequest", "Waiting", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState",
-"WebhookWithSecret"]
+"ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ResendEventsRequest", "Retention", "Retry",
+"RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SecretKeys",
+"SetReplicasRequest", "Signature", "StateName", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store",
+"StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
+"TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore",
+"TotalsBacklog", "TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Verification", "VerificationStatus",
+"VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "Warning", "Webhook", "WebhookChange",
+"WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -387,6 +387,31 @@ class EraseEventDataQuery(TypedDict):
     """
 
 
+class EraseEventsRequest(TypedDict):
+    ref: str
+    """The whole value, such as an e-mail address or a customer's id. At most 256 bytes."""
+    field: NotRequired[str]
+    """Looks only at this reference, such as `customer_id`. By default, at all."""
+    dry_run: NotRequired[bool]
+    """Only counts the events."""
+    cursor: NotRequired[str | None]
+    """The `next_cursor` of the previous response. The other fields must stay the same."""
+
+
+class Erasure(TypedDict):
+    dry_run: bool
+    events: int
+    """The number of events that this request has erased, or found in a dry run."""
+    by_event: dict[str, int]
+    """The events by type."""
+    by_field: dict[str, int]
+    """The events by the reference that has the value."""
+    types_without_references: list[str]
+    """The types whose stored events were not searched. Give them `references`, and erase again."""
+    next_cursor: str | None
+    """Null if the work is complete. Otherwise send it as `cursor`."""
+
+
 class Event(TypedDict):
     id: str
     event: str
@@ -435,6 +460,8 @@ class EventType(TypedDict):
     """Sample data; null if the tenant has set none."""
     schema: NotRequired[dict[str, Any]]
     """A JSON Schema that the data of published events must match. Absent if there is none."""
+    references: NotRequired[list[str]]
+    """Fields of the data by which events are found and erased."""
     custom: bool
     """True for the tenant's own event types, and for built-in ones that it has changed."""
     built_in: NotRequired[bool]
@@ -723,6 +750,11 @@ class ListEventsQuery(TypedDict):
     """Only events that matched this webhook."""
     customer: NotRequired[str]
     """Only events that name this customer."""
+    ref: NotRequired[str]
+    """Only events that have this whole value in one of their type's `references`. They are found without reading the
+    others. Case matters, except in a value with `@`. At most 256 bytes. The warning `references_missing` says that
+    older events can only be found with `text`.
+    """
     text: NotRequired[str]
     """Only events whose data contains this text, or whose `id` or `ordering_key` it is, ignoring case. At most 200
     bytes.
@@ -1022,7 +1054,7 @@ class Node(TypedDict):
 class NodeProblem(TypedDict):
     kind: str
     """`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`,
-    `clone`, `unreadable` or `unchecked`. Later versions may add kinds.
+    `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
     """
     message: str
     """What is wrong."""
@@ -1171,6 +1203,10 @@ class PlannedEventType(TypedDict):
     """A JSON Schema that the data of published events must match."""
     hidden: NotRequired[bool | None]
     """Customers don't see the type, and their webhooks get no events of it."""
+    references: NotRequired[list[str] | None]
+    """Fields of the data by which events are found and erased, such as `invoice_id` or `customer.email`. An empty list
+    means none. Null means those of the built-in type with this name.
+    """
 
 
 class PlannedPlugin(TypedDict):
@@ -1470,6 +1506,10 @@ class PutEventTypeRequest(TypedDict):
     """A JSON Schema that the data of published events must match. At most 64 KiB."""
     hidden: NotRequired[bool | None]
     """Customers don't see the type, and their webhooks get no events of it. Only false makes it visible again."""
+    references: NotRequired[list[str] | None]
+    """Fields of the data by which events are found and erased, such as `invoice_id` or `customer.email`. An empty list
+    means none. Null means those of the built-in type with this name.
+    """
     built_in: NotRequired[Any]
     """Ignored."""
     name: NotRequired[Any]
@@ -1625,6 +1665,17 @@ class ResendEventsRequest(TypedDict):
     """
     dry_run: NotRequired[bool]
     """If true, only counts the deliveries and sends nothing."""
+
+
+class Retention(TypedDict):
+    retention_seconds: int
+    """How long events are kept if there is enough space."""
+    data_since: str | None
+    """Events accepted since then have their data, unless it was erased. Null if there are none."""
+    ids_since: str | None
+    """Events accepted since then are listed, and their duplicates are recognized. Null if there are none."""
+    shortened: bool
+    """True if `--retention-bytes` has deleted data before its retention ended."""
 
 
 class Retry(TypedDict):
@@ -2102,7 +2153,8 @@ class Warning(TypedDict):
     "type_visible", "pattern_not_checked", "sample_removed", "type_unknown", "api_closed", "webhook_held",
     "delivery_waits", "large_body", "plugin_unpinned", "plugin_trial_failed", "plugin_trial_incomplete", "filter_fails",
     "secret_replaced", "secret_kept", "tls_unused", "certificate_expires", "partition_unavailable", "channels_hidden",
-    "rules_not_previewed", "batch_not_previewed", "not_pruned", "url_in_use"]
+    "rules_not_previewed", "batch_not_previewed", "not_pruned", "url_in_use", "references_missing",
+    "erasure_incomplete"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]
@@ -2922,6 +2974,29 @@ class Routes(Runner):
         """
         self._run(self._delete(path("/api/events/{id}/data", id), query=query))
 
+    def erase_events(self, **body: Unpack[EraseEventsRequest]) -> Erasure:
+        """Erase all events with a reference.
+
+        Erases the data of every event that has the value in one of its type's `references`, as `DELETE
+        /api/events/{id}/data` does for one. That includes events from before the type had these references. With
+        `dry_run`, the events are only counted.
+        A request works for about 10 seconds, which is usually enough. Until `next_cursor` is null, send the request
+        again with that `cursor`, and add up the counts. After a 503 or a lost response, repeat the request until it
+        succeeds, even if no events are left, because their data may still be on a disk.
+        The value is not logged or stored, so an `Idempotency-Key` has no effect. With an admin key, the request also
+        erases in deleted tenants of the same name.
+        """
+        return cast("Erasure", self._run(self._one("POST", "/api/events/erase", body=body)))
+
+    def get_retention(self) -> Retention:
+        """Show how far back the stored events reach.
+
+        A tenant's key gets the times of that tenant's events. An admin key gets those of all tenants. Older events may
+        still be stored for their pending or failed deliveries. If the disk won't hold the retention, `GET /api/cluster`
+        has the problem `short_retention`.
+        """
+        return cast("Retention", self._run(self._one("GET", "/api/retention")))
+
     def plan_configuration(self, **body: Unpack[PlanConfigurationRequest]) -> Plan:
         """Plan a configuration.
 
@@ -3297,6 +3372,12 @@ class AsyncRoutes(AsyncRunner):
 
     async def erase_event_data(self, id: str, /, **query: Unpack[EraseEventDataQuery]) -> None:
         await self._run(self._delete(path("/api/events/{id}/data", id), query=query))
+
+    async def erase_events(self, **body: Unpack[EraseEventsRequest]) -> Erasure:
+        return cast("Erasure", await self._run(self._one("POST", "/api/events/erase", body=body)))
+
+    async def get_retention(self) -> Retention:
+        return cast("Retention", await self._run(self._one("GET", "/api/retention")))
 
     async def plan_configuration(self, **body: Unpack[PlanConfigurationRequest]) -> Plan:
         return cast("Plan", await self._run(self._one("POST", "/api/plan", body=body)))
