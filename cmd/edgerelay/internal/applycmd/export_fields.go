@@ -35,6 +35,8 @@ func eventTypeNode(t *client.EventType) (*yaml.Node, error) {
 	if builtIn, ok := catalogue.BuiltIn(t.Name); ok && t.BuiltIn {
 		base = builtIn
 	}
+	defaultReferences := catalogue.TypeOf(&relay.EventType{Name: t.Name}).References
+
 	return nodeOf("", t.Raw, func(path string, raw []byte) (*yaml.Node, error) {
 		raw, _, err := canonical.Append(nil, raw)
 		if err != nil {
@@ -42,7 +44,8 @@ func eventTypeNode(t *client.EventType) (*yaml.Node, error) {
 		}
 
 		if fieldType(sections["event_types"], path) == nil || path == "sample" && bytes.Equal(raw, base.Sample) ||
-			path == "description" && t.Description == base.Description {
+			path == "description" && t.Description == base.Description ||
+			path == "references" && slices.Equal(t.References, defaultReferences) {
 			return nil, nil
 		}
 		return unedited(path, raw)

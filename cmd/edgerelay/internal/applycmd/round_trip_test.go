@@ -138,7 +138,8 @@ func (g generator) replaceTenant(n *servertest.Node) {
 	for _, name := range []string{"bill.paid", "order.created"} {
 		n.Must(t, 200, "PUT", "/api/event-types/"+name, toJSON(t, g.some(object{
 			"description": g.text(), "hidden": g.pick(true, false), "sample": g.pick(nil, object{"total": 50, "a": g.text()}),
-			"schema": g.pick(nil, object{"properties": object{"total": object{"minimum": 30}}}),
+			"schema":     g.pick(nil, object{"properties": object{"total": object{"minimum": 30}}}),
+			"references": g.pick(nil, []string{}, []string{"bill_id", "payer.email"}),
 		})))
 	}
 	for range 3 {

@@ -27,6 +27,18 @@ func (p *Positive) UnmarshalText(text []byte) error {
 	return nil
 }
 
+// NonEmpty is a text that selects something. Its zero value means that the flag was not given.
+type NonEmpty string
+
+// UnmarshalText refuses an empty text, so that a shell variable that is not set doesn't select everything.
+func (n *NonEmpty) UnmarshalText(text []byte) error {
+	if len(text) == 0 {
+		return errors.New("must not be empty")
+	}
+	*n = NonEmpty(text)
+	return nil
+}
+
 // Rate is a number above 0, which may have decimals.
 type Rate float64
 

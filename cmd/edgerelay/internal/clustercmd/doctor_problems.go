@@ -21,7 +21,8 @@ func (f *findings) problems(n *client.Node) {
 
 		// A detour loses nothing, and a tenant can cause it.
 		status := "failed"
-		if kind == relay.ProblemDrained || kind == relay.ProblemDetour || kind == relay.ProblemUnchecked {
+		switch kind {
+		case relay.ProblemDrained, relay.ProblemDetour, relay.ProblemUnchecked, relay.ProblemShortRetention:
 			status = "warning"
 		}
 		f.add(n.ID, status, "%s", problemText(p))

@@ -27,14 +27,15 @@ type Events struct {
 }
 
 type eventListCmd struct {
-	Event    string   `placeholder:"TYPE" help:"Only events of this type."`
-	Status   string   `enum:"pending,retrying,succeeded,dead,failed,filtered,cancelled," default:"" placeholder:"STATUS" help:"Only events with a delivery that is pending, retrying, succeeded, failed (or dead), filtered or cancelled."`
-	Webhook  string   `placeholder:"NAME|ID" help:"Only events sent to this webhook."`
-	Customer string   `placeholder:"ID" help:"Only events that name this customer."`
-	Text     string   `placeholder:"TEXT" help:"Only events whose data contains this text, or whose id or ordering key it is, ignoring case."`
-	Since    cli.Time `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
-	Until    cli.Time `placeholder:"TIME" help:"End, in the same forms."`
-	Limit    int      `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
+	Event    string       `placeholder:"TYPE" help:"Only events of this type."`
+	Status   string       `enum:"pending,retrying,succeeded,dead,failed,filtered,cancelled," default:"" placeholder:"STATUS" help:"Only events with a delivery that is pending, retrying, succeeded, failed (or dead), filtered or cancelled."`
+	Webhook  string       `placeholder:"NAME|ID" help:"Only events sent to this webhook."`
+	Customer string       `placeholder:"ID" help:"Only events that name this customer."`
+	Ref      cli.NonEmpty `placeholder:"VALUE" help:"Only events with this reference, such as an order id."`
+	Text     string       `placeholder:"TEXT" help:"Only events whose data contains this text, or whose id or ordering key it is, ignoring case."`
+	Since    cli.Time     `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
+	Until    cli.Time     `placeholder:"TIME" help:"End, in the same forms."`
+	Limit    int          `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
 }
 
 // Run lists the events.
@@ -50,7 +51,15 @@ func (c *eventListCmd) Run(ctx context.Context, s *cli.Session) error {
 		Event: c.Event, Status: c.Status, WebhookID: webhook, Customer: c.Customer, Text: c.Text,
 		Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit,
 	}
-	return cli.PrintList(s, s.ListEvents(ctx, f), c.Limit, func(e *client.Event) client.Answer { return e.Answer },
+
+	events := s.ListEvents(ctx, f)
+	if c.Ref != "" {
+		events = s.FindEvents(ctx, string(c.Ref), f, func(w client.Warning) {
+			w.Message = strings.Replace(w.Message, "text instead of ref", "--text instead of --ref", 1)
+			s.PrintWarnings([]client.Warning{w})
+		})
+	}
+	return cli.PrintList(s, events, c.Limit, func(e *client.Event) client.Answer { return e.Answer },
 		[]string{"ACCEPTED", "EVENT", "ID", "ORDERING KEY", "DELIVERIES"}, func(e *client.Event) []string {
 			return []string{cli.LocalTime(e.AcceptedAt), e.Event, e.ID, cli.OrDash(e.OrderingKey), countByStatus(e.Deliveries)}
 		})
@@ -62,11 +71,16 @@ func countByStatus(deliveries []client.Delivery) string {
 	for _, d := range deliveries {
 		by[cli.DeliveryStatus(d.Status)]++
 	}
+	return cli.OrDash(joinCounts(by))
+}
+
+// joinCounts returns a text such as "1 failed, 2 pending".
+func joinCounts(counts map[string]int) string {
 	var parts []string
-	for _, status := range slices.Sorted(maps.Keys(by)) {
-		parts = append(parts, strconv.Itoa(by[status])+" "+status)
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		parts = append(parts, strconv.Itoa(counts[name])+" "+name)
 	}
-	return cli.OrDash(strings.Join(parts, ", "))
+	return strings.Join(parts, ", ")
 }
 
 type eventGetCmd struct {
@@ -164,16 +178,6 @@ func webhookNames(ctx context.Context, s *cli.Session, deliveries []client.Deliv
 		}
 	}
 	return names
-}
-
-type eventEraseCmd struct {
-	IDs         []string `arg:"" name:"id" help:"Ids of the events."`
-	OrderingKey string   `placeholder:"KEY" help:"Erase only events with this ordering key. Default: all events with the ids."`
-}
-
-// Run erases the events' data.
-func (c *eventEraseCmd) Run(ctx context.Context, s *cli.Session) error {
-	return s.PrintEach(c.IDs, "erased", func(id string) error { return s.EraseEvent(ctx, id, c.OrderingKey) })
 }
 
 type eventTailCmd struct {

@@ -4,6 +4,10 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -26,8 +30,9 @@ type typeListCmd struct{}
 // Run lists the types.
 func (typeListCmd) Run(ctx context.Context, s *cli.Session) error {
 	return cli.PrintList(s, s.ListEventTypes(ctx), 0, func(t *client.EventType) client.Answer { return t.Answer },
-		[]string{"NAME", "DESCRIPTION", "CUSTOM", "HIDDEN"}, func(t *client.EventType) []string {
-			return []string{t.Name, cli.StripControl(t.Description), yes[t.Custom], yes[t.Hidden]}
+		[]string{"NAME", "DESCRIPTION", "CUSTOM", "HIDDEN", "REFERENCES"}, func(t *client.EventType) []string {
+			references := strings.Join(t.References, ",")
+			return []string{t.Name, cli.StripControl(t.Description), yes[t.Custom], yes[t.Hidden], references}
 		})
 }
 
@@ -47,7 +52,7 @@ func showType(s *cli.Session, t *client.EventType, err error) error {
 		return err
 	}
 	return s.Print(t.Answer, func(w io.Writer) {
-		cli.PrintPairs(w, "name", t.Name, "description", t.Description)
+		cli.PrintPairs(w, "name", t.Name, "description", t.Description, "references", strings.Join(t.References, ","))
 		if t.Hidden {
 			fmt.Fprintln(w, "hidden from customers")
 		}
@@ -61,15 +66,16 @@ func showType(s *cli.Session, t *client.EventType, err error) error {
 }
 
 type typePutCmd struct {
-	Name        string `arg:"" name:"event-type" help:"Event type, such as invoice.sent."`
-	Description string `placeholder:"TEXT" help:"Description."`
-	Sample      string `placeholder:"JSON|@FILE|-" help:"Sample data (a JSON object) for test events. null removes it."`
-	Schema      string `placeholder:"JSON|@FILE|-" help:"JSON Schema to validate published data with. null removes it."`
-	Hidden      *bool  `negatable:"" help:"Whether customers are kept from seeing the type and getting its events. Without the flag, this doesn't change."`
+	Name        string   `arg:"" name:"event-type" help:"Event type, such as invoice.sent."`
+	Description string   `placeholder:"TEXT" help:"Description."`
+	Sample      string   `placeholder:"JSON|@FILE|-" help:"Sample data (a JSON object) for test events. null removes it."`
+	Schema      string   `placeholder:"JSON|@FILE|-" help:"JSON Schema to validate published data with. null removes it."`
+	References  []string `placeholder:"FIELD" help:"Up to four fields to find and erase events by. '' removes them."`
+	Hidden      *bool    `negatable:"" help:"Whether customers are kept from seeing the type and getting its events. Without the flag, this doesn't change."`
 }
 
 // Run creates or updates the type.
-func (c *typePutCmd) Run(ctx context.Context, s *cli.Session) error {
+func (c *typePutCmd) Run(ctx context.Context, k *kong.Context, s *cli.Session) error {
 	sample, err := cli.ReadOptionalJSON(c.Sample)
 	if err != nil {
 		return err
@@ -78,8 +84,22 @@ func (c *typePutCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	eventType, err := s.PutEventType(ctx, c.Name, client.EventTypeFields{Description: c.Description, Sample: sample, Schema: schema, Hidden: c.Hidden})
+
+	fields := client.EventTypeFields{Description: c.Description, Sample: sample, Schema: schema, Hidden: c.Hidden}
+	if flagGiven(k, "references") {
+		fields.References = []string{}
+	}
+	for _, field := range c.References {
+		fields.References = append(fields.References, strings.TrimSpace(field))
+	}
+
+	eventType, err := s.PutEventType(ctx, c.Name, fields)
 	return showType(s, eventType, err)
+}
+
+// flagGiven reports whether the command line has a flag, even with an empty value.
+func flagGiven(k *kong.Context, name string) bool {
+	return slices.ContainsFunc(k.Path, func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == name })
 }
 
 type typeDeleteCmd struct {

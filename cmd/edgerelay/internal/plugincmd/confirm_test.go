@@ -27,7 +27,8 @@ func TestPushAsksBeforeFailingVersion(t *testing.T) {
 			var out, errs bytes.Buffer
 			s := &cli.Session{Client: c, Terminal: &cli.Terminal{Out: &out, Err: &errs}}
 			cmd := pluginPushCmd{File: "../../../../testdata/plugins/probe.wasm"}
-			err := cmd.push(t.Context(), s, func(question string) bool { return confirm(strings.NewReader(answer), &errs, question) })
+			ask := func(question string) bool { return cli.Confirm(strings.NewReader(answer), &errs, question) }
+			err := cmd.push(t.Context(), s, ask)
 			if !strings.Contains(errs.String(), "the plugin probe failed in a test") || !strings.Contains(errs.String(), "[y/N]") {
 				t.Errorf("asked %s", errs.String())
 			}

@@ -1,12 +1,9 @@
 package plugincmd
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -26,27 +23,10 @@ type pluginPushCmd struct {
 
 // Run uploads the module. At a terminal, it asks before a version that fails takes effect.
 func (c *pluginPushCmd) Run(ctx context.Context, s *cli.Session) error {
-	if c.Yes || c.Strict || s.JSON || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(s.Err) {
+	if c.Yes || c.Strict {
 		return c.push(ctx, s, nil)
 	}
-	return c.push(ctx, s, func(question string) bool {
-		answer := make(chan bool, 1)
-		go func() { answer <- confirm(os.Stdin, s.Err, question) }()
-		select {
-		case yes := <-answer:
-			return yes
-		case <-ctx.Done(): // Ctrl+C does not end the read
-			return false
-		}
-	})
-}
-
-// confirm asks a question and reports whether the answer is yes.
-func confirm(in io.Reader, out io.Writer, question string) bool {
-	fmt.Fprintf(out, "%s [y/N] ", question)
-	answer, _ := bufio.NewReader(in).ReadString('\n') // the end of the input means no
-	answer = strings.ToLower(strings.TrimSpace(answer))
-	return answer == "y" || answer == "yes"
+	return c.push(ctx, s, s.Asker(ctx))
 }
 
 const question = "Upload it all the same?"

@@ -1,0 +1,121 @@
+package eventcmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+type eventEraseCmd struct {
+	IDs         []string     `arg:"" optional:"" name:"id" help:"Ids of the events."`
+	OrderingKey string       `placeholder:"KEY" help:"Erase only events with this ordering key. Default: all events with the ids."`
+	Ref         cli.NonEmpty `placeholder:"VALUE" help:"Erase all events with this reference, such as an e-mail address."`
+	Field       cli.NonEmpty `placeholder:"NAME" help:"With --ref: look only at this reference, such as customer_id."`
+	Yes         bool         `short:"y" help:"With --ref: erase without asking."`
+	DryRun      bool         `help:"With --ref: only count the events."`
+}
+
+// Help explains the confirmation.
+func (eventEraseCmd) Help() string {
+	return "With --ref, the command counts the events first, and asks before it erases them. " +
+		"Without a terminal, or with -o json, it erases them only with --yes."
+}
+
+// Run erases the events' data.
+func (c *eventEraseCmd) Run(ctx context.Context, s *cli.Session) error {
+	switch {
+	case c.Ref != "" && (len(c.IDs) > 0 || c.OrderingKey != ""):
+		return userinput.Mistake("use either --ref, or ids and --ordering-key")
+	case c.Ref != "":
+		return c.eraseByReference(ctx, s, s.Asker(ctx))
+	case len(c.IDs) == 0:
+		return userinput.Mistake("give the ids of the events, or --ref")
+	case c.DryRun || c.Field != "":
+		return userinput.Mistake("--dry-run and --field need --ref")
+	}
+	return s.PrintEach(c.IDs, "erased", func(id string) error { return s.EraseEvent(ctx, id, c.OrderingKey) })
+}
+
+// eraseByReference counts the events, asks, and erases them. ask is nil if there is nobody to ask.
+func (c *eventEraseCmd) eraseByReference(ctx context.Context, s *cli.Session, ask func(question string) bool) error {
+	if c.Yes && !c.DryRun {
+		return c.erase(ctx, s)
+	}
+
+	count, err := c.send(ctx, s, true)
+	if err != nil {
+		return err
+	}
+	if err := printErasure(s, count); err != nil {
+		return err
+	}
+
+	switch {
+	case c.DryRun:
+		return nil
+	case count.Events == 0:
+		fmt.Fprintln(s.Err, "If an earlier erasure was interrupted, run the command with --yes to finish it.")
+		return nil
+	case ask == nil:
+		return errors.New("nothing was erased. To erase these events, run the command again with --yes")
+	case !ask("Erase their data, and cancel their pending and failed deliveries? This can't be undone."):
+		return errors.New("nothing was erased")
+	}
+	return c.erase(ctx, s)
+}
+
+func (c *eventEraseCmd) erase(ctx context.Context, s *cli.Session) error {
+	erasure, err := c.send(ctx, s, false)
+	if err == nil {
+		return printErasure(s, erasure)
+	}
+
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Temporary() {
+		fmt.Fprintln(s.Err, "The erasure is not complete. To finish it, run the command again with --yes.")
+	}
+	return err
+}
+
+// send counts or erases the events, and shows the progress.
+func (c *eventEraseCmd) send(ctx context.Context, s *cli.Session, dryRun bool) (*client.Erasure, error) {
+	progress := cli.NewProgress(s.Err, 0)
+	defer progress.End()
+
+	show := func(events int) {
+		progress.Draw(func() string { return fmt.Sprintf("still working, events so far: %d", events) })
+	}
+	opt := client.EraseOptions{Field: string(c.Field), DryRun: dryRun, Progress: show}
+	return s.EraseEvents(ctx, string(c.Ref), opt)
+}
+
+func printErasure(s *cli.Session, e *client.Erasure) error {
+	if len(e.TypesWithoutReferences) > 0 {
+		fmt.Fprintf(s.Err, "warning: events of these types were not searched, because the types have no references: %s. "+
+			"To include one, run edgerelay event-types put TYPE --references FIELD\n",
+			strings.Join(e.TypesWithoutReferences, ", "))
+	}
+
+	total, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+
+	verb := "erased"
+	if e.DryRun {
+		verb = "found"
+	}
+	return s.Print(client.Answer{Raw: total, Warnings: e.Warnings}, func(w io.Writer) {
+		fmt.Fprintf(w, "%s %d %s with this reference\n", verb, e.Events, cli.Plural(e.Events, "event", "events"))
+		cli.PrintPairs(w, "by type", joinCounts(e.ByEvent), "by field", joinCounts(e.ByField))
+		if e.DryRun && len(e.ByField) > 1 {
+			fmt.Fprintln(w, "The value is in several fields. To select one, add --field NAME.")
+		}
+	})
+}

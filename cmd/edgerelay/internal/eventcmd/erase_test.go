@@ -1,0 +1,64 @@
+package eventcmd_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/eventcmd"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+func TestFindAndEraseByReference(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Split(line, " ")...) }
+		run("event-types put note").Want(t, 0)
+		run(`publish note --id older -d {"author":7}`).Want(t, 0)
+		run("events erase --ref 7").Want(t, 0, "found 0 events", "have no references: note")
+
+		run("event-types put note --references author,topic").Want(t, 0, "author,topic")
+		run("event-types put note --description Note").Want(t, 0, "author,topic")
+		run("events list --ref 7").Want(t, 0, "--text instead of --ref")
+		run(`publish note --id newer -d {"topic":7}`).Want(t, 0)
+		run("events list --ref 7").Want(t, 0, "newer")
+
+		for _, mistake := range []string{
+			"list --ref ", "erase --yes --ref ", "erase", "erase older --ref 7", "erase older --dry-run",
+		} {
+			run("events "+mistake).Want(t, 2)
+		}
+		run("events erase --ref 7").Want(t, 1, "found 2 events", "1 author, 1 topic", "nothing was erased")
+		run("events erase --ref 7 --dry-run --yes -o json").Want(t, 0, `{"dry_run":true,"events":2,`)
+		run("events erase --ref 7 --field author --yes").Want(t, 0, "erased 1 event ")
+		run("events get older").Want(t, 0, "the data was erased")
+
+		run("event-types put note -o json --references ").Want(t, 0, `"references":[]`)
+	})
+}
+
+func TestEraseAsksAfterTheCount(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Must(t, 202, "POST", "/api/events", `{"id":"e","event":"order.created","data":{"order_id":7}}`)
+		c, err := client.New(client.Options{Server: n.URL, HTTP: http.DefaultClient})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for _, yes := range []bool{false, true} {
+			var out strings.Builder
+			s := &cli.Session{Client: c, Terminal: &cli.Terminal{Out: &out, Err: &out}}
+			ask := func(string) bool { return yes && strings.Contains(out.String(), "found 1 event ") }
+			err := eventcmd.EraseByReference(t.Context(), s, "7", ask)
+
+			erased := n.Must(t, 200, "GET", "/api/events/e", "").Object(t)["data"] == nil
+			if erased != yes || (err == nil) != yes {
+				t.Errorf("answer %t: erased %t, %v\n%s", yes, erased, err, &out)
+			}
+		}
+	})
+}
