@@ -34,6 +34,7 @@ test('the overview follows a node from its first webhook to failures', async ({
     await node.waitForAttempts(hook, 3);
     await page.clock.fastForward(5000);
     await expect(main.getByText(allRight)).toBeVisible();
+    await expect(main.getByText('Stored events reach back to')).toBeVisible();
     await expect(main.locator('.card').first()).toHaveText(/^4events/);
     await expect(main.getByRole('row')).toHaveText([/Event type/, /order.created375/, /customer.created125/]);
   });

@@ -42,10 +42,12 @@ test('an event type is created, edited and deleted', {tag: '@screenshots'}, asyn
 
   await test.step('the new type has all digits, and a warning about its pattern', async () => {
     await dialog.getByLabel('Schema').fill('{"properties": {"note": {"pattern": "(?<=a)b"}}}');
+    await dialog.getByLabel('References').fill('id,payer.email ');
     await dialog.getByLabel('Hide from customers').check();
     await click('Create Event Type');
     await expect(dialog.getByText('the pattern (?<=a)b is not checked')).toBeVisible();
     await expect(dialog.getByText('12345678901234567891').first()).toBeVisible();
+    await expect(dialog.getByText('id, payer.email')).toBeVisible();
     await screenshots(page, 'type');
   });
 

@@ -7,6 +7,7 @@ import {
   expectLoaded,
   expectNoSidewaysScrolling,
   phone,
+  screenshots,
 } from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
@@ -111,26 +112,69 @@ test('the search opens an event by its ID, and finds a webhook by its name', asy
   await expect(page.getByRole('heading', {name: 'ERP', exact: true})).toBeVisible();
 });
 
-test('the search stops after some results, and says how far it has come', async ({page, node}) => {
-  await node.publishMany(60);
-  await page.goto('/webhooks/search?text=ada');
-  await expect(page.getByText(/^Searched back to/)).toBeVisible();
-  expect(await results(page).count()).toBeGreaterThanOrEqual(25);
-  expect(await results(page).count()).toBeLessThan(60);
-  const further = page.getByRole('button', {name: 'Search further'});
-  for (let clicks = 0; clicks < 3 && (await further.isVisible()); clicks++) {
-    await further.click();
-    await expect(page.getByText(/^Searched (back to|all)/)).toBeVisible();
-  }
-  await expect(page.getByText('Searched all stored events')).toBeVisible();
-  await expect(results(page)).toHaveCount(60);
+test(
+  'the search says how far it has come, and finds and erases by a reference',
+  {tag: '@screenshots'},
+  async ({page, node}) => {
+    await node.publishMany(60);
+    await page.goto('/webhooks/search?text=ada');
+    await expect(page.getByText(/^Searched back to/)).toBeVisible();
+    expect(await results(page).count()).toBeGreaterThanOrEqual(25);
+    expect(await results(page).count()).toBeLessThan(60);
+    const further = page.getByRole('button', {name: 'Search further'});
+    for (let clicks = 0; clicks < 3 && (await further.isVisible()); clicks++) {
+      await further.click();
+      await expect(page.getByText(/^Searched (back to|all)/)).toBeVisible();
+    }
+    await expect(page.getByText('Searched all stored events')).toBeVisible();
+    await expect(results(page)).toHaveCount(60);
 
-  await searchField(page).fill('no such order'); // it searches without Enter
-  await expect(page.getByText('No stored event contains this')).toBeVisible();
-  await page.goto('/webhooks/search?text=ada&since=2020-01-01T00:00&until=2020-01-02T00:00');
-  await expect(page.getByText('Nothing found in this time')).toBeVisible();
-  await expect(page.locator('main')).not.toContainText('accepted');
-});
+    await searchField(page).fill('no such order'); // it searches without Enter
+    await expect(page.getByText('No stored event contains this')).toBeVisible();
+    await page.goto('/webhooks/search?text=ada&since=2020-01-01T00:00&until=2020-01-02T00:00');
+    await expect(page.getByText('Nothing found in this time')).toBeVisible();
+    await expect(page.locator('main')).not.toContainText('accepted');
+
+    await findByReference(page, node);
+    await eraseByReference(page);
+  },
+);
+
+/** Publishes four events that contain 770077, and finds the two that had it as a reference from the start. */
+async function findByReference(page, node) {
+  for (const type of ['invoice.paid', 'note.added']) {
+    await node.must(200, 'PUT', '/api/event-types/' + type, {});
+    await node.publish(type, {customer_id: 770077});
+  }
+  await node.must(200, 'PUT', '/api/event-types/invoice.paid', {references: ['customer_id']});
+  await node.publish('order.created', {order_id: 5, customer_id: 770077});
+  await node.publish('order.created', {order_id: 770077, customer_id: 6});
+
+  await page.goto('/webhooks/events?ref=770077');
+  await expect(page.locator('mark')).toHaveCount(2);
+  await screenshots(page, 'events-by-reference');
+
+  await page.goto('/webhooks/search?text=770077');
+  await expect(results(page)).toHaveCount(2);
+  await screenshots(page, 'search-by-reference');
+  await page.getByRole('button', {name: 'Search their payloads'}).click();
+  await expect(results(page)).toHaveCount(4);
+  await page.goBack();
+}
+
+/** Erases the customer of findByReference, and keeps the order with the same number. */
+async function eraseByReference(page) {
+  const dialog = page.getByRole('dialog');
+  await page.getByRole('button', {name: 'Erase …'}).click();
+  await dialog.getByRole('button', {name: 'Count events'}).click();
+  await expect(dialog).toContainText(/3 events have.*Not searched: note.added/s);
+  await dialog.getByLabel('Field').selectOption('customer_id');
+  await screenshots(page, 'erase');
+
+  await dialog.getByRole('button', {name: 'Erase 2 events'}).click();
+  await expect(dialog).toContainText('Erased 2 events.');
+  await expect(results(page)).toHaveCount(1);
+}
 
 test('an event shows what happened at each webhook', async ({page, node, receiver}) => {
   const event = await addOrders(node, receiver);

@@ -32,6 +32,7 @@ export const sentences = {
   'cluster.transfer': 'Moved the leader of partition',
   'cluster.undrain': 'Undrained node',
   'event.erase': 'Erased the payload of',
+  'event.erase_reference': 'Erased payloads by a reference',
   'event_type.delete': 'Deleted event type',
   'event_type.put': 'Saved event type',
   'job.cancel': 'Stopped replay',

@@ -5,6 +5,7 @@ import {Choices, Empty, Loaded, Panel} from './parts.js';
 import {TimeRange, statsRange} from './time-range.js';
 import {Attention} from './dashboard-attention.js';
 import {Figures} from './dashboard-figures.js';
+import {Reach} from './dashboard-reach.js';
 import {basePath} from './base-path.js';
 
 export function Dashboard() {
@@ -44,6 +45,7 @@ function Content({isAll}) {
   const isUnused = isNew && !data?.events && !params.range && !params.since;
   return html`<${Loaded} of=${{...stats, data}}>${s => html`
     <${Attention} stats=${stats} isAll=${isAll} isNew=${isNew}/>
+    <${Reach}/>
     ${isNew && html`<${FirstSteps}/>`}
     ${
       !isUnused &&

@@ -1,6 +1,7 @@
 // The list of events, updated live, with what became of each.
 import {
   html,
+  useState,
   useDebounced,
   useInterval,
   useLiveList,
@@ -8,6 +9,7 @@ import {
   useWebhooks,
   useParams,
   query,
+  hasRole,
   eventAddress,
   Link,
   Text,
@@ -22,6 +24,8 @@ import {TextFilter, useFilterInputs} from './text-filter.js';
 import {idOf, withAttempt} from './live-rows.js';
 import {Outcome, outcomeOf, webhookIds} from './event-outcome.js';
 import {Excerpt, containsText} from './excerpt.js';
+import {EraseDialog} from './erase.js';
+import {MissingReferences, otherWarnings} from './references.js';
 
 const statuses = [
   ['', 'All events'],
@@ -32,7 +36,7 @@ const statuses = [
   ['filtered', 'Filtered by a plugin'],
   ['cancelled', 'Cancelled'],
 ];
-const noFilter = {event: '', status: '', customer: '', text: '', range: '', since: '', until: ''};
+const noFilter = {event: '', status: '', customer: '', ref: '', text: '', range: '', since: '', until: ''};
 const heads = [
   ['Event', 210, 'fluid'],
   ['Payload', 0, 'hide'],
@@ -43,9 +47,10 @@ const heads = [
 export function Events() {
   const [params, setParams] = useParams();
   const text = (useDebounced(params.text) || '').trim();
-  const {customer} = params;
-  const filter = {event: params.event, status: params.status, customer, text, ...timeFilter(params)};
-  const isLive = !filter.status && !filter.until; // the stream can't tell which new events match these
+  const {customer, ref} = params;
+  const [isErasing, setIsErasing] = useState(false);
+  const filter = {event: params.event, status: params.status, customer, ref, text, ...timeFilter(params)};
+  const isLive = !filter.status && !ref && !filter.until; // the stream can't tell which new events match these
   const inputs = useFilterInputs();
   const list = useLiveList({
     path: '/api/events' + query(filter),
@@ -53,11 +58,11 @@ export function Events() {
     matches: (/** @type {any} */ e) => (!customer || e.customer === customer) && containsText(e, text),
     update: withAttempt,
   });
-  useInterval(5000, list.reload, !!filter.status && !filter.until);
+  useInterval(5000, list.reload, !isLive && !filter.until);
   const webhooks = useWebhooks(webhookIds(list.rows));
   const actions = isLive && html`<${LiveControl} list=${list}/>`;
   const row = (e, props) =>
-    html`<${Row} key=${idOf(e)} e=${e} text=${text} webhooks=${webhooks} props=${props}/>`;
+    html`<${Row} key=${idOf(e)} e=${e} text=${text || ref || ''} webhooks=${webhooks} props=${props}/>`;
   const empty = () =>
     Object.values(filter).some(Boolean)
       ? html`<${NoMatches} what="events" onClear=${() => setParams(noFilter)}/>`
@@ -66,10 +71,13 @@ export function Events() {
     html`<${Table} list=${list} row=${row} heads=${heads} title="Newest first" actions=${actions}/>`;
   return html`<div class="page">
     <div class="head"><div class="grow"><h1>Events</h1>
-      <p class="sub">What your application has published</p></div></div>
+      <p class="sub">What your application has published</p></div>
+      ${hasRole('manage') && html`<button onClick=${() => setIsErasing(true)}>Erase by reference …</button>`}</div>
     <div class="filters">
       <input type="search" aria-label="Search payloads" placeholder="Search payloads" maxlength="200"
         value=${params.text || ''} onInput=${e => setParams({text: e.target.value})}/>
+      <${TextFilter} label="Order ID, e-mail or other reference" placeholder="Reference" maxlength="256" value=${ref}
+        onChange=${ref => setParams({ref})}/>
       <${TextFilter} ...${inputs.event} label="Event type" placeholder="Event type" value=${params.event}
         onChange=${event => setParams({event})}/>
       <${TextFilter} label="Customer" placeholder="Customer ID" maxlength="128" value=${customer}
@@ -78,7 +86,10 @@ export function Events() {
         onChange=${status => setParams({status})}/>
       <${TimeRange} params=${params} onChange=${setParams}/>
     </div>
-    <${Loaded} of=${list}>${() => (list.rows.length === 0 && !list.more ? empty() : table())}</>
+    <${MissingReferences} warnings=${list.warnings} onSearch=${() => setParams({ref: '', text: ref})}/>
+    <${Loaded} of=${{...list, warnings: otherWarnings(list.warnings)}}>
+      ${() => (list.rows.length === 0 && !list.more ? empty() : table())}</>
+    ${isErasing && html`<${EraseDialog} reference=${ref} onErased=${list.reload} onClose=${() => setIsErasing(false)}/>`}
   </div>`;
 }
 

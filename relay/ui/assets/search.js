@@ -1,6 +1,7 @@
 // The search field at the top of every page, and the page with its results.
 import {
   html,
+  useState,
   useEffect,
   useRef,
   useMemo,
@@ -10,6 +11,7 @@ import {
   useParams,
   apiRequest,
   query,
+  hasRole,
   eventAddress,
   customerAddress,
   plural,
@@ -22,6 +24,8 @@ import {StateBadge, Panel, Empty, ErrorNote, Warnings, TimeRange, timeFilter} fr
 import {useEventSearch} from './event-search.js';
 import {Outcome, outcomeOf, webhookIds} from './event-outcome.js';
 import {Excerpt} from './excerpt.js';
+import {EraseDialog} from './erase.js';
+import {MissingReferences, otherWarnings} from './references.js';
 import {idOf} from './live-rows.js';
 import {currentPath} from './base-path.js';
 
@@ -85,6 +89,7 @@ export function SearchField({address}) {
 function replaceText(text) {
   const params = new URLSearchParams(location.search);
   params.set('text', text);
+  params.delete('in');
   navigate(searchPath + '?' + params, true);
 }
 
@@ -161,20 +166,63 @@ function WebhookResults({text}) {
     }</>`;
 }
 
-/** EventResults lists the events that contain the text, and says how far back it has searched. */
+/** EventResults lists the events that were found, and searches again after an erasure. */
 function EventResults({text, since, until}) {
+  const [isErasing, setIsErasing] = useState(false);
+  const [erasures, setErasures] = useState(0);
+
+  return html`<${ReferenceResults} key=${erasures} text=${text} since=${since} until=${until}
+      onErase=${() => setIsErasing(true)}/>
+    ${
+      isErasing &&
+      html`<${EraseDialog} reference=${text} onErased=${() => setErasures(n => n + 1)}
+        onClose=${() => setIsErasing(false)}/>`
+    }`;
+}
+
+/**
+ * ReferenceResults lists the events that have the text as a reference. It searches all payloads instead if there is no
+ * such event, or if the user asks for it.
+ */
+function ReferenceResults({text, since, until, onErase}) {
+  const [params, setParams] = useParams();
+  const search = useEventSearch('/api/events' + query({ref: text, since, until, limit: 25}));
+  const isFirstPageLoading = search.isSearching && search.cursor === '' && !search.error;
+  if (isFirstPageLoading)
+    return html`<${Panel} title="Events"><p class="soft" role="status">Searching …</p></>`;
+  if (params.in === 'payloads' || search.rows.length === 0 || search.error)
+    return html`<${TextResults} text=${text} since=${since} until=${until}/>`;
+
+  const searchPayloads = () => setParams({in: 'payloads'}, {push: true});
+  const erase = hasRole('manage') && html`<button class="mini danger" onClick=${onErase}>Erase …</button>`;
+  return html`<${Warnings} all=${otherWarnings(search.warnings)}/>
+    <${MissingReferences} warnings=${search.warnings} onSearch=${searchPayloads}/>
+    <${Panel} title="Events with this reference" actions=${erase}>
+      <${EventRows} rows=${search.rows} text=${text}/>
+      <div class="progress">
+        ${search.cursor && html`<button class="plain" onClick=${search.searchFurther}>Show more</button>`}
+        <span class="soft">Other events may contain this text too.</span>
+        <button class="plain" onClick=${searchPayloads}>Search all payloads</button></div></>`;
+}
+
+/** TextResults lists the events that contain the text, and says how far back it has searched. */
+function TextResults({text, since, until}) {
   const search = useEventSearch('/api/events' + query({text, since, until, limit: 25}));
-  const webhooks = useWebhooks(webhookIds(search.rows));
+  return html`<${Panel} title="Events">
+    <${Warnings} all=${search.warnings}/>
+    ${search.error && html`<${ErrorNote} error=${search.error} retry=${search.searchFurther}/>`}
+    <${EventRows} rows=${search.rows} text=${text}/>
+    <${Progress} search=${search} isBounded=${!!(since || until)}/></>`;
+}
+
+function EventRows({rows, text}) {
+  const webhooks = useWebhooks(webhookIds(rows));
   const row = e => html`<li key=${idOf(e)}><${Link} class="result event" data-result
       href=${eventAddress(e.id, e.ordering_key)}>
     <b class="type wrap"><${Text}>${e.event}</></b><${Time} at=${e.accepted_at}/>
     <${Excerpt} e=${e} text=${text}/>
     <${Outcome} of=${outcomeOf(e, webhooks)}/></></li>`;
-  return html`<${Panel} title="Events">
-    <${Warnings} all=${search.warnings}/>
-    ${search.error && html`<${ErrorNote} error=${search.error} retry=${search.searchFurther}/>`}
-    ${search.rows.length > 0 && html`<ul class="results">${search.rows.map(row)}</ul>`}
-    <${Progress} search=${search} isBounded=${!!(since || until)}/></>`;
+  return rows.length > 0 && html`<ul class="results">${rows.map(row)}</ul>`;
 }
 
 /**

@@ -5,7 +5,7 @@ import {Json} from './code.js';
 
 /**
  * @typedef {{name: string, description: string, sample: object | null, schema?: object, custom: boolean,
- *   built_in?: boolean, hidden?: boolean}} EventType
+ *   built_in?: boolean, hidden?: boolean, references?: string[]}} EventType
  */
 
 export function PortalTypes() {

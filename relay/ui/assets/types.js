@@ -1,5 +1,15 @@
 // The admin UI's page of event types: the catalogue, and the forms that change it.
-import {html, useState, useApi, useParams, useEventTypes, apiRequest, hasRole, curlCommand} from './kit.js';
+import {
+  html,
+  useState,
+  useApi,
+  useParams,
+  useEventTypes,
+  apiRequest,
+  hasRole,
+  curlCommand,
+  Text,
+} from './kit.js';
 import {Panel, ErrorNote, Warnings, Modal, Field, Checkbox, toast} from './parts.js';
 import {ActionButton, SubmitButton, useForm} from './parts.js';
 import {Code, indented} from './code.js';
@@ -41,12 +51,20 @@ export function EventTypes() {
     <div class="head"><div class="grow"><h1>Event types</h1>
       <p class="sub">The events that this tenant can publish, with samples and schemas</p></div>
       ${hasRole('manage') && html`<button class="main" onClick=${() => setEdited({})}>Create Event Type</button>`}</div>
-    <${Catalogue} types=${types} error=${error} before=${actions} after=${publishCommand}/>
+    <${Catalogue} types=${types} error=${error} before=${actions} after=${details}/>
     ${types && hasRole('manage') && html`<${BuiltInTypes} onChange=${reload}/>`}
     ${edited && html`<${TypeForm} t=${edited} types=${types} onSave=${onSave} onClose=${() => setEdited(undefined)}/>`}
     ${deleted && html`<${Delete} t=${deleted} onDelete=${onDelete} onClose=${() => setDeleted(undefined)}/>`}
   </div>`;
 }
+
+/** @param {EventType} t */
+const details = t => html`<div><h3>References</h3>
+  ${
+    t.references?.length > 0
+      ? html`<p class="mono wrap"><${Text}>${t.references.join(', ')}</></p>`
+      : html`<p class="soft">None. Events of this type can’t be found or erased by a reference.</p>`
+  }</div>${publishCommand(t)}`;
 
 /** @param {EventType} t */
 const publishCommand = t =>
@@ -66,6 +84,16 @@ function parseField(field, text) {
   }
 }
 
+/** valueOf returns what the API gets for an input of the form. @type {(field: string, input: any) => unknown} */
+function valueOf(field, input) {
+  if (field === 'references')
+    return input
+      .split(',')
+      .map(name => name.trim())
+      .filter(Boolean);
+  return ['sample', 'schema'].includes(field) ? parseField(field, input) : input;
+}
+
 function TypeForm({t, types = [], onSave, onClose}) {
   const save = async (values, initial) => {
     const name = values.name.trim();
@@ -73,17 +101,15 @@ function TypeForm({t, types = [], onSave, onClose}) {
     if (['', '.', '..'].includes(name)) throw {field: 'name', message: 'Enter a name. ' + nameRule};
     if (!t.name && types.some(other => other.name === name))
       throw {field: 'name', message: 'An event type with this name exists. Edit it, or choose another name.'};
-    const changes = ['description', 'hidden', 'sample', 'schema']
+    const changes = ['description', 'hidden', 'references', 'sample', 'schema']
       .filter(field => values[field] !== initial[field])
-      .map(field => [
-        field,
-        ['sample', 'schema'].includes(field) ? parseField(field, values[field]) : values[field],
-      ]);
+      .map(field => [field, valueOf(field, values[field])]);
     await onSave(await apiRequest('PUT', pathOf(name), Object.fromEntries(changes)));
   };
   const {name = '', description = '', hidden = false} = t;
   const [sample, schema] = [t.sample, t.schema].map(value => (value ? indented(value) : ''));
-  const form = useForm({name, description, hidden, sample, schema}, save);
+  const references = t.references?.join(', ') ?? '';
+  const form = useForm({name, description, hidden, references, sample, schema}, save);
   const {values, change, input, errorOf} = form;
   const jsonField = (
     field,
@@ -95,6 +121,9 @@ function TypeForm({t, types = [], onSave, onClose}) {
     <form class="stack" novalidate onSubmit=${form.onSubmit}>
       ${!name && html`<${Field} label="Name" hint=${nameRule} error=${errorOf('name')}><input ...${input('name')}/></>`}
       <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
+      <${Field} label="References (optional)" error=${errorOf('references')}
+        hint="Up to four fields by which events are found and erased, such as invoice_id, customer.email.">
+        <input spellcheck=${false} ...${input('references')}/></>
       ${jsonField('sample', 'Sample (optional)', 'The data of test events and plugin trials, as a JSON object.')}
       ${jsonField('schema', 'Schema (optional)', 'A JSON Schema. Events whose data doesn’t satisfy it are refused.')}
       <div class="field">
@@ -115,7 +144,7 @@ const Delete = ({
 }) => html`<${Modal} title=${`${deletion(t)} ${t.name}?`} onClose=${onClose}>
   <p>${
     t.built_in
-      ? 'Your description, sample and schema are deleted. Customers see the built-in type and can get its events.'
+      ? 'Your changes are deleted. Customers see the built-in type and can get its events.'
       : 'Publishing this type will be refused. Events that were accepted are still delivered.'
   }</p>
   <div class="row"><${ActionButton} class="danger" success=${t.built_in ? 'Restored' : 'Event type deleted'}
