@@ -111,6 +111,9 @@ func (n *Node) secureDelete(ctx context.Context, spans map[*Group][]KeyRange) er
 	if err != nil {
 		return err
 	}
+	if err := n.rewriteVirtualTables(ctx); err != nil {
+		return err
+	}
 
 	ranges := stateRanges(spans)
 	levels, err := n.state.SSTables()

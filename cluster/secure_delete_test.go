@@ -6,8 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -15,6 +13,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
+
+	"github.com/omnisales/edgerelay/cluster/disktest"
 )
 
 // noteMachine is a state machine that stores entries of the form "key=text", and deletes the key if the text is empty.
@@ -36,26 +36,25 @@ func (noteMachine) Apply(b *Batch, entries []Entry) ([]any, error) {
 func (noteMachine) OnApplied([]Entry, []any) {}
 func (noteMachine) OnRestored() error        { return nil }
 
-// grep returns the files below a directory that contain a text. Pebble may delete files in the meantime.
-func grep(t testing.TB, dir, text string) (found []string) {
-	t.Helper()
-	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		b, err := os.ReadFile(name)
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if bytes.Contains(b, []byte(text)) {
-			found = append(found, name)
-		}
-		return err
-	})
+// openNotes opens a node that leads a group with a noteMachine.
+func openNotes(t *testing.T, opt Options) (*Node, *Group) {
+	node, err := Open(opt)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return found
+	g, err := node.StartGroup(1, noteMachine{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	leads := make(chan struct{})
+	once := sync.OnceFunc(func() { close(leads) })
+	g.Watch(func(l LeadershipChange) {
+		if l.Leader {
+			once()
+		}
+	})
+	<-leads
+	return node, g
 }
 
 // After a secure deletion, no file contains the deleted data: flushed or not, while there are other writes, and after a
@@ -64,32 +63,13 @@ func TestSecureDeleteLeavesNoTrace(t *testing.T) {
 	opt := testOptions(t, vfs.Default)
 	opt.Dir = filepath.Join(t.TempDir(), "data")
 	opt.FlushBytes, opt.FlushInterval = 1<<40, time.Hour
-	open := func() (*Node, *Group) {
-		node, err := Open(opt)
-		if err != nil {
-			t.Fatal(err)
-		}
-		g, err := node.StartGroup(1, noteMachine{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		leads := make(chan struct{})
-		once := sync.OnceFunc(func() { close(leads) })
-		g.Watch(func(l LeadershipChange) {
-			if l.Leader {
-				once()
-			}
-		})
-		<-leads
-		return node, g
-	}
 	put := func(g *Group, text string) {
 		if _, err := g.Propose([]byte(text)).Wait(); err != nil {
 			t.Error(err)
 		}
 	}
-	node, g := open()
-	// The values all differ, so that compression does not hide the markers.
+	node, g := openNotes(t, opt)
+	grep := func(text string) []string { return disktest.FilesWith(opt.FS, opt.Dir, text) }
 	noise := func(i int) string {
 		return fmt.Sprintf("n%d=%x", i%500, binary.BigEndian.AppendUint64(nil, uint64(i)*0x9e3779b97f4a7c15))
 	}
@@ -103,7 +83,7 @@ func TestSecureDeleteLeavesNoTrace(t *testing.T) {
 	put(g, "kept=marker-kept")
 	put(g, "flushed=")
 	put(g, "fresh=")
-	if len(grep(t, opt.Dir, "marker-one")) == 0 || len(grep(t, opt.Dir, "marker-two")) == 0 {
+	if len(grep("marker-one")) == 0 || len(grep("marker-two")) == 0 {
 		t.Fatal("the deleted data is gone already: the test proves nothing")
 	}
 	stop, writing := make(chan struct{}), sync.WaitGroup{}
@@ -133,7 +113,7 @@ func TestSecureDeleteLeavesNoTrace(t *testing.T) {
 	writing.Wait()
 	for range 2 {
 		for _, gone := range []string{"marker-one", "marker-two"} {
-			if found := grep(t, opt.Dir, gone); len(found) != 0 {
+			if found := grep(gone); len(found) != 0 {
 				t.Errorf("%s is still in %v", gone, found)
 			}
 		}
@@ -146,7 +126,7 @@ func TestSecureDeleteLeavesNoTrace(t *testing.T) {
 		if err := g.SecureDelete(context.Background(), nil); err == nil {
 			t.Error("a closed node accepts a secure deletion")
 		}
-		node, g = open()
+		node, g = openNotes(t, opt)
 	}
 	if err := node.Close(); err != nil {
 		t.Fatal(err)

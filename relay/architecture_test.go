@@ -25,8 +25,10 @@ const (
 // wrappers lists the large dependencies with the packages that may import them. So a dependency can be replaced in one
 // place.
 var wrappers = map[string][]string{
-	"github.com/hashicorp/raft":     {"cluster"},
-	"github.com/cockroachdb/pebble": {"cluster", "cluster/clustertest", replica + "/replicatest", servertest},
+	"github.com/hashicorp/raft": {"cluster"},
+	"github.com/cockroachdb/pebble": {
+		"cluster", "cluster/clustertest", "cluster/disktest", replica + "/replicatest", servertest,
+	},
 	"github.com/valyala/fasthttp":   {internal + "api", program + "/internal/bench", servertest},
 	"github.com/alecthomas/kong":    {program, program + "/internal/cli", program + "/internal/cli/clitest", server, servertest},
 	"github.com/wneessen/go-mail":   {internal + "deliver/mail"},

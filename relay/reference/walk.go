@@ -12,8 +12,8 @@ func Each(fields []string, data []byte, fn func(field int, value []byte)) {
 		return
 	}
 
-	w := walker{fields: fields[:min(len(fields), MaxFields)], data: data, fn: fn}
-	w.value(0, progress{})
+	w := walker{fields: fields[:min(len(fields), MaxFields)], data: data}
+	w.value(0, progress{}, fn)
 }
 
 // progress says for each field how many of its bytes the path to a value has matched, with the separator after them.
@@ -26,34 +26,36 @@ const offPath = -1
 type walker struct {
 	fields []string
 	data   []byte
-	fn     func(field int, value []byte)
 }
 
-func (w *walker) value(at int, p progress) int {
+// visitor is not a field of walker, because it would then escape to the heap with all that it captures.
+type visitor = func(field int, value []byte)
+
+func (w *walker) value(at int, p progress, fn visitor) int {
 	switch {
 	case at >= len(w.data):
 		return at
 	case w.data[at] == '{':
-		return w.object(at, p)
+		return w.object(at, p, fn)
 	case w.data[at] == '[':
-		return w.array(at, p)
+		return w.array(at, p, fn)
 	}
 
 	value, end := scalar(w.data, at)
 	for i, field := range w.fields {
 		if len(value) > 0 && int(p[i]) > len(field) {
-			w.fn(i, value)
+			fn(i, value)
 		}
 	}
 	return end
 }
 
-func (w *walker) object(at int, p progress) int {
+func (w *walker) object(at int, p progress, fn visitor) int {
 	for at++; at < len(w.data) && w.data[at] == '"'; {
 		quote := closingQuote(w.data, at)
 		start := quote + len(`":`)
 		if inside, ok := w.enter(p, w.data[at+1:quote]); ok {
-			at = w.value(start, inside)
+			at = w.value(start, inside, fn)
 		} else {
 			at = skip(w.data, start)
 		}
@@ -62,9 +64,9 @@ func (w *walker) object(at int, p progress) int {
 	return at + 1
 }
 
-func (w *walker) array(at int, p progress) int {
+func (w *walker) array(at int, p progress, fn visitor) int {
 	for at++; at < len(w.data) && w.data[at] != ']'; {
-		at = w.afterComma(w.value(at, p))
+		at = w.afterComma(w.value(at, p, fn))
 	}
 	return at + 1
 }

@@ -192,20 +192,6 @@ func SeekTime(r Reader, at int64) (sequence, logIndex uint64, ok bool, err error
 	return h.sequence, h.logIndex, err == nil, err
 }
 
-// EventsWithRows returns the sequences of at most limit events after a sequence that have a delivery with a row,
-// ascending. The search for old failures uses it.
-func EventsWithRows(r Reader, after uint64, limit int) (sequences []uint64, err error) {
-	for k := range scan(r, keyByNumber(tableDelivery, after+1), []byte{tableDelivery + 1}, false, &err) {
-		if s := be64(k[1:]); len(sequences) == 0 || sequences[len(sequences)-1] != s {
-			sequences = append(sequences, s)
-		}
-		if len(sequences) >= limit {
-			break
-		}
-	}
-	return sequences, err
-}
-
 // HasFailures reports whether a webhook has a dead-letter queue or a failure streak in this partition.
 func HasFailures(r Reader, webhook uint32) (found bool, err error) {
 	if _, found, err = r.Get(keyStreak(webhook)); found || err != nil {

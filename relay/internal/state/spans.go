@@ -32,7 +32,9 @@ func EventSpans(after, through uint64) []Span {
 }
 
 // ScatteredSpans returns the tables that grow with the events, but are not ordered by their sequences.
-func ScatteredSpans() []Span { return wholeTables(tableAttempt, tableFeed, tableID, tableIndex, tableReference) }
+func ScatteredSpans() []Span {
+	return wholeTables(tableAttempt, tableFeed, tableID, tableIndex, tableReference)
+}
 
 // FailureSpans returns the tables of failures.
 func FailureSpans() []Span { return wholeTables(tableDead, tableFailure) }

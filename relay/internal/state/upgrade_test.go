@@ -41,7 +41,8 @@ func TestLogOfAnEarlierReleaseIsApplied(t *testing.T) {
 	meta, partition, p := newMemory(), newMemory(), &PartitionFSM{}
 	all := earlier(t)
 	later := map[string][]byte{}
-	for _, name := range []string{"only node", "close", "put epochs", "let go", "pause deliveries", "resume deliveries", "raise format", "correct time", "put settings", "delete store", "put alert", "end wait", "start totals", "note deleted failures", "reseal chain", "confirm backup", "checkpoint", "comparison", "drain node", "put retention", "put secret keys"} {
+	for _, name := range []string{"only node", "close", "put epochs", "let go", "pause deliveries", "resume deliveries", "raise format", "correct time", "put settings", "delete store", "put alert", "end wait", "start totals", "note deleted failures", "reseal chain", "confirm backup", "checkpoint", "comparison", "drain node", "put retention", "put secret keys",
+		"erase events", "confirm purge"} {
 		later[name] = all[name]
 		delete(all, name)
 	}
