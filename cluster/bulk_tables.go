@@ -9,24 +9,28 @@ import (
 )
 
 // sealBytes is the size on disk at which a group's newest bulk rows are sealed.
-const sealBytes = 12 << 20
+const sealBytes = 8 << 20
 
 // bulkTables gives the rows of Layout.Bulk tables of their own. Pebble moves a table that overlaps no other one from
 // level to level without rewriting it. So these rows can afford a slow compression.
 //
 // But Pebble never merges such tables either, and each flush would leave a tiny one. So the newest rows share their
 // tables with the key that follows them, which every flush has. These tables overlap and are merged, until the rows are
-// sealed. A restart forgets the seals, which costs one more compaction.
+// sealed.
 type bulkTables struct {
 	prefix byte
-	seals  sync.Map // GroupID -> []byte: the key below which rows are sealed; written by the flusher
+	seals  sync.Map // GroupID -> seals
 }
 
-func (b *bulkTables) sealedBelow(g GroupID) []byte {
-	if key, ok := b.seals.Load(g); ok {
-		return key.([]byte)
+// seals divides the bulk rows of a group. Rows below old were sealed earlier, rows below recent at the last time.
+type seals struct{ old, recent []byte }
+
+func (b *bulkTables) sealsOf(g GroupID) seals {
+	if s, ok := b.seals.Load(g); ok {
+		return s.(seals)
 	}
-	return groupKey(g, b.prefix)
+	first := groupKey(g, b.prefix)
+	return seals{first, first}
 }
 
 // spanPolicy tells Pebble how to compress a table that starts with a key, and where the table must end.
@@ -38,7 +42,7 @@ func (b *bulkTables) spanPolicy(start []byte) (policy pebble.SpanPolicy, end []b
 
 	g := GroupID(binary.BigEndian.Uint32(start))
 	bulk := groupKey(g, b.prefix)
-	unsealed := b.sealedBelow(g)
+	sealed := b.sealsOf(g)
 	rest := groupKey(g, b.prefix+2)
 
 	switch {
@@ -46,8 +50,11 @@ func (b *bulkTables) spanPolicy(start []byte) (policy pebble.SpanPolicy, end []b
 		return fast, nil, nil
 	case bytes.Compare(start, bulk) < 0:
 		return fast, bulk, nil
-	case bytes.Compare(start, unsealed) < 0:
-		return pebble.SpanPolicy{}, unsealed, nil
+	case bytes.Compare(start, sealed.old) < 0:
+		// A table with deletions of old rows and with new rows would overlap all tables between them.
+		return pebble.SpanPolicy{}, sealed.old, nil
+	case bytes.Compare(start, sealed.recent) < 0:
+		return pebble.SpanPolicy{}, groupKey(g, b.prefix+1), nil
 	case bytes.Compare(start, rest) < 0:
 		return pebble.SpanPolicy{}, rest, nil
 	default:
@@ -61,7 +68,7 @@ func (b *bulkTables) seal(db *pebble.DB, g GroupID) error {
 		return nil
 	}
 
-	lower := b.sealedBelow(g)
+	lower := b.sealsOf(g).recent
 	upper := groupKey(g, b.prefix+1)
 	size, err := db.EstimateDiskUsage(lower, upper)
 	if err != nil || size < sealBytes {
@@ -73,7 +80,11 @@ func (b *bulkTables) seal(db *pebble.DB, g GroupID) error {
 		return err
 	}
 	if it.Last() {
-		b.seals.Store(g, append(bytes.Clone(it.Key()), 0))
+		next := seals{old: lower, recent: append(bytes.Clone(it.Key()), 0)}
+		if size > 4*sealBytes { // after a start or a snapshot, these are all rows
+			next.old = next.recent
+		}
+		b.seals.Store(g, next)
 	}
 	return it.Close()
 }

@@ -101,14 +101,14 @@ func (f *flusher) snapshotAll() {
 	var wg sync.WaitGroup
 	for _, g := range groups {
 		wg.Go(func() {
+			if err := f.node.bulk.seal(f.node.state, g.id); err != nil {
+				f.node.opt.Logger.Warn("failed to measure the newest tables", "group", g.id, "error", err)
+			}
 			if g.mustKeepLog() || g.applied.Load() <= g.snapshots.applied() {
 				return
 			}
 			if err := g.snapshot(truncateUnneeded); err != nil {
 				f.node.opt.Logger.Warn("snapshot failed", "group", g.id, "error", err)
-			}
-			if err := f.node.bulk.seal(f.node.state, g.id); err != nil {
-				f.node.opt.Logger.Warn("failed to measure the newest tables", "group", g.id, "error", err)
 			}
 		})
 	}

@@ -153,6 +153,10 @@ func (n *Node) Group(id GroupID) *Group {
 
 // reload reads the applied index from the state. After a snapshot was installed, it also notifies the state machine.
 func (g *Group) reload() error {
+	if err := g.node.bulk.seal(g.node.state, g.id); err != nil {
+		return err
+	}
+
 	a, err := readApplied(g.View())
 	if err != nil {
 		return err

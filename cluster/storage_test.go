@@ -109,8 +109,8 @@ func writeBodies(t *testing.T, node *Node, from, to, perFlush int) (tables []peb
 		noError(t, b.commit())
 		b.close()
 
-		noError(t, node.state.Flush())
 		noError(t, node.bulk.seal(node.state, 1))
+		noError(t, node.state.Flush())
 		synctest.Wait()
 	}
 
