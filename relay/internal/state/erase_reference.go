@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
-	"strconv"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
@@ -108,54 +107,6 @@ func (a *applier) eraseLabels(e *relay.Event, chosen EventToErase) {
 	key := keyByNumber(tableEvent, e.Sequence)
 	a.set(key, appendHeader(nil, e))
 	a.addErasedSpan(key)
-}
-
-// erasedOrderingKey replaces an ordering key. It has the sequence because several events may have the same id.
-func erasedOrderingKey(sequence uint64) string { return "erased:" + strconv.FormatUint(sequence, 10) }
-
-func keyErasedID(tenant uint32, id string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableErasedID}, tenant), id...)
-}
-
-// moveID moves the row of an event's id to erasedOrderingKey. It deletes a range and writes the range's other rows
-// again, because deleting the single row would write the ordering key to disk once more.
-func (a *applier) moveID(e *relay.Event) {
-	lower := keyID(e.Store, "", e.ID)
-	upper := bytes.Clone(lower)
-	upper[len(upper)-1]++
-
-	var all [][2][]byte
-	for key, value := range scan(a, lower, upper, false, &a.err) {
-		all = append(all, [2][]byte{bytes.Clone(key), bytes.Clone(value)})
-	}
-	a.deleteRange(lower, upper)
-	a.result.Erased.Spans = append(a.result.Erased.Spans, [2][]byte{lower, upper})
-
-	for _, row := range all {
-		if string(row[0][len(lower):]) != e.OrderingKey {
-			a.set(row[0], row[1])
-			continue
-		}
-		a.set(keyID(e.Store, erasedOrderingKey(e.Sequence), e.ID), row[1])
-		a.set(keyErasedID(e.Store, e.ID), row[1])
-		a.fsm.hasErasedIDs = true
-	}
-}
-
-// findErasedID is findDuplicate among the events whose ordering key was erased. Without it, a publisher that repeats
-// such an event would bring its data back.
-func findErasedID(r Reader, n *NewEvent) (Accepted, error) {
-	if n.Event.OrderingKey == "" {
-		return Accepted{}, nil
-	}
-	return findDuplicate(r, keyErasedID(n.Event.Store, n.Event.ID), n)
-}
-
-// forgetErasedID deletes the row that moveID has added for an event.
-func (a *applier) forgetErasedID(e *relay.Event) {
-	if e.ErasedAt != 0 && e.OrderingKey == erasedOrderingKey(e.Sequence) {
-		a.delete(keyErasedID(e.Store, e.ID))
-	}
 }
 
 // encodeSpans encodes a row of tablePurge. It changes spans.

@@ -28,7 +28,7 @@ type PartitionFSM struct {
 	tally   tally
 
 	indexedFields map[indexTerm]uint32 // by tenant and type; a cache of indexedType.fields
-	hasErasedIDs  bool                 // tableErasedID may have rows
+	erasedIDs     idFilter
 }
 
 // Result is the result of a command.
@@ -100,7 +100,7 @@ func (p *PartitionFSM) Apply(w Batch, term uint64, data []byte) (*Result, error)
 		if p.totals, err = LoadTotalsStart(w); err != nil {
 			return nil, err
 		}
-		p.hasErasedIDs, err = hasKeys(w, []byte{tableErasedID}, []byte{tableErasedID + 1})
+		p.erasedIDs, err = loadErasedIDs(w)
 		if err != nil {
 			return nil, err
 		}
@@ -220,7 +220,7 @@ func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	e := n.Event
 	key := keyID(e.Store, e.OrderingKey, e.ID)
 	duplicate, err := findDuplicate(a, key, n)
-	if err == nil && !duplicate.Known() && a.fsm.hasErasedIDs {
+	if err == nil && !duplicate.Known() && a.fsm.erasedIDs.mayContain(e.ID) {
 		duplicate, err = findErasedID(a, n)
 	}
 	a.setErr(err)

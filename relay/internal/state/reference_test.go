@@ -205,6 +205,31 @@ func (r *rig) checkErased(before map[string][]byte, spans [][2][]byte, text stri
 	}
 }
 
+// readCounter counts the reads of single rows, by table.
+type readCounter struct {
+	Batch
+	reads map[byte]int
+}
+
+func (c readCounter) Get(key []byte) ([]byte, bool, error) {
+	c.reads[key[0]]++
+	return c.Batch.Get(key)
+}
+
+func TestErasedOrderingKeyCostsOtherEventsNoRead(t *testing.T) {
+	r := newRig(t)
+	r.accept(r.event("a"))
+	r.apply((&EraseEvents{Stamp: r.stamp, Events: []EventToErase{{Sequence: 1, OrderingKey: true}}}).Encode())
+
+	other := r.event("b")
+	other.Event.OrderingKey = "key"
+	counter := readCounter{r.rows, map[byte]int{}}
+	_, err := r.p.Apply(counter, r.term, (&Accept{Stamp: r.stamp, Events: []NewEvent{other}}).Encode())
+	if err != nil || !maps.Equal(counter.reads, map[byte]int{tableID: 1}) {
+		t.Errorf("reads by table: %v, %v", counter.reads, err)
+	}
+}
+
 func TestEraseByIDRemovesTheHashes(t *testing.T) {
 	r := newRig(t)
 	n := withReferences(r.event("a"), `{"id":7}`, "id")

@@ -1,0 +1,94 @@
+package state
+
+import (
+	"bytes"
+	"encoding/binary"
+	"hash/fnv"
+	"strconv"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// erasedOrderingKey replaces an ordering key. It has the sequence because several events may have the same id.
+func erasedOrderingKey(sequence uint64) string { return "erased:" + strconv.FormatUint(sequence, 10) }
+
+func keyErasedID(tenant uint32, id string) []byte {
+	return append(binary.BigEndian.AppendUint32([]byte{tableErasedID}, tenant), id...)
+}
+
+// moveID moves the row of an event's id to erasedOrderingKey. It deletes a range and writes the range's other rows
+// again, because deleting the single row would write the ordering key to disk once more.
+func (a *applier) moveID(e *relay.Event) {
+	lower := keyID(e.Store, "", e.ID)
+	upper := bytes.Clone(lower)
+	upper[len(upper)-1]++
+
+	var all [][2][]byte
+	for key, value := range scan(a, lower, upper, false, &a.err) {
+		all = append(all, [2][]byte{bytes.Clone(key), bytes.Clone(value)})
+	}
+	a.deleteRange(lower, upper)
+	a.result.Erased.Spans = append(a.result.Erased.Spans, [2][]byte{lower, upper})
+
+	for _, row := range all {
+		if string(row[0][len(lower):]) != e.OrderingKey {
+			a.set(row[0], row[1])
+			continue
+		}
+		a.set(keyID(e.Store, erasedOrderingKey(e.Sequence), e.ID), row[1])
+		a.set(keyErasedID(e.Store, e.ID), row[1])
+		a.fsm.erasedIDs.add(e.ID)
+	}
+}
+
+// findErasedID is findDuplicate among the events whose ordering key was erased. Without it, a publisher that repeats
+// such an event would bring its data back.
+func findErasedID(r Reader, n *NewEvent) (Accepted, error) {
+	if n.Event.OrderingKey == "" {
+		return Accepted{}, nil
+	}
+	return findDuplicate(r, keyErasedID(n.Event.Store, n.Event.ID), n)
+}
+
+// forgetErasedID deletes the row that moveID has added for an event.
+func (a *applier) forgetErasedID(e *relay.Event) {
+	if e.ErasedAt != 0 && e.OrderingKey == erasedOrderingKey(e.Sequence) {
+		a.delete(keyErasedID(e.Store, e.ID))
+	}
+}
+
+// idFilter has a bit for each id in tableErasedID, so that other new events need no read of that table. It is nil
+// until the first id is added.
+type idFilter []byte
+
+const idFilterBytes = 128 << 10
+
+func loadErasedIDs(r Reader) (f idFilter, err error) {
+	prefix := len(keyErasedID(0, ""))
+	for key := range scan(r, []byte{tableErasedID}, []byte{tableErasedID + 1}, false, &err) {
+		f.add(string(key[prefix:]))
+	}
+	return f, err
+}
+
+func (f *idFilter) add(id string) {
+	if *f == nil {
+		*f = make(idFilter, idFilterBytes)
+	}
+	at, bit := bitOfID(id)
+	(*f)[at] |= bit
+}
+
+func (f *idFilter) mayContain(id string) bool {
+	if *f == nil {
+		return false
+	}
+	at, bit := bitOfID(id)
+	return (*f)[at]&bit != 0
+}
+
+func bitOfID(id string) (at uint32, bit byte) {
+	h := fnv.New32a()
+	h.Write([]byte(id)) // writing to a hash never fails
+	return h.Sum32() / 8 % idFilterBytes, 1 << (h.Sum32() % 8)
+}
