@@ -30,6 +30,7 @@ func TestPendingLimitShrinksAsTheDiskFills(t *testing.T) {
 	d := NewDisk(func() (uint64, uint64, error) { return free, 100 * gb, nil }, slog.New(slog.DiscardHandler))
 	opt := Options{Options: metadata.Options{Registry: registry.New(), Clock: clock.New(nil)}, MaxPending: 1000, Disk: d}
 	p := &Partition{host: &host{opt: opt, meta: &metadata.Group{Loader: &metadata.PluginLoader{}}}}
+	p.partitions = &Partitions{host: *p.host}
 	p.leading.dispatcher = struct{ state.Dispatcher }{}
 	for _, c := range []struct {
 		free           uint64
