@@ -181,7 +181,8 @@ func (c *filledCmd) compare(ctx context.Context, node *countedNode) error {
 		allNew.add(fresh)
 	}
 
-	fmt.Printf("\nData: %s with random ids, %d per request. %d turns of %v each.\n\n", c.Data, c.Batch, c.Rounds, c.Slice)
+	fmt.Printf("\nData: %s with random ids, %d per request. %d turns of %v each.\n\n",
+		c.Data, c.Batch, c.Rounds, c.Slice)
 	fmt.Println("| node | accepted/s | of a new node | CPU per event | read from disk | written | kept | RSS |")
 	fmt.Println("| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
 	allNew.print("new", allNew.rate())

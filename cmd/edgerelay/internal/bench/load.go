@@ -37,7 +37,7 @@ type loadCmd struct {
 	Rate   float64  `help:"Events per second. 0: closed loop."`
 
 	For  time.Duration `help:"Start no request after this time, even if events are left. 0: no limit."`
-	Data string        `enum:",orders,stock" default:"" help:"Publish varied events with random ids instead of a sample."`
+	Data string        `enum:",orders,stock" default:"" help:"Publish varied events with random ids, not a sample."`
 	Seed uint64        `help:"Seed of --data."`
 
 	Customer string `help:"Customer of all events."`

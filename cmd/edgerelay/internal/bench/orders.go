@@ -32,7 +32,8 @@ func (r *Runner) measureOrders(ctx context.Context) (all []ordersResult, err err
 			return nil, fmt.Errorf("batch %d: %w", batch, err)
 		}
 
-		r.printf("orders, batch %d: %.0f accepted/s, %.0f delivered/s\n", batch, result.AcceptedPerS, result.DeliveredPerS)
+		r.printf("orders, batch %d: %.0f accepted/s, %.0f delivered/s\n",
+			batch, result.AcceptedPerS, result.DeliveredPerS)
 		all = append(all, *result)
 	}
 	return all, nil

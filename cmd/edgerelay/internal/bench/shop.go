@@ -68,8 +68,8 @@ func appendItem(b []byte, r *rand.Rand) (_ []byte, cents int) {
 
 	b = fmt.Appendf(b, `{"line_id":"lin_%012d","product_id":"prod_%08x","sku":"SKU-%06d","barcode":"376%010d",`+
 		`"product_name":"%s %s","brand":"%s","options":[{"name":"colour","value":"%s"},{"name":"size","value":"%d"}],`,
-		r.Int64N(1e12), scatter(product)>>32, product, scatter(product)%1e10,
-		inventedName(product), inventedName(product%701), inventedName(product%251), inventedName(product%17), 34+product%13)
+		r.Int64N(1e12), scatter(product)>>32, product, scatter(product)%1e10, inventedName(product),
+		inventedName(product%701), inventedName(product%251), inventedName(product%17), 34+product%13)
 	b = fmt.Appendf(b, `"quantity":%d,"weight":{"value":%d,"unit":"g"},"unit_price":{"cents":%d,"currency":"EUR"},`+
 		`"discount":{"cents":0,"currency":"EUR"},"taxes":[{"name":"TVA","percent":20,"cents":%d,"currency":"EUR"}],`+
 		`"fulfillment":{"state":"unfulfilled","shipped_quantity":0,"backordered":false},"returnable":true,`+
