@@ -8,16 +8,18 @@ import (
 	"testing/fstest"
 )
 
+// manual is shared, so that its pages are rendered only once.
+var manual = New()
+
 // Every Markdown file is a page, and every page is in the index.
 func TestEveryPageIsServed(t *testing.T) {
-	m := New()
-	contents, _, _, _ := m.File("/docs")
+	contents, _, _, _ := manual.File("/docs")
 	names, err := fs.Glob(source, "*.md")
 	if err != nil || len(names) < 5 {
 		t.Fatalf("%d pages: %v", len(names), err)
 	}
 	for _, name := range names {
-		text, mediaType, tag, found := m.File(pagePath(name))
+		text, mediaType, tag, found := manual.File(pagePath(name))
 		if !found || mediaType != "text/html; charset=utf-8" || tag == "" || !strings.Contains(string(text), "<h1") {
 			t.Errorf("%s: found %v, %s %s", name, found, mediaType, tag)
 		}
@@ -28,18 +30,17 @@ func TestEveryPageIsServed(t *testing.T) {
 }
 
 func TestFilePaths(t *testing.T) {
-	m := New()
-	page, _, _, _ := m.File("/docs/upgrading")
-	if same, _, _, found := m.File("/docs/upgrading.md"); !found || string(same) != string(page) {
+	page, _, _, _ := manual.File("/docs/upgrading")
+	if same, _, _, found := manual.File("/docs/upgrading.md"); !found || string(same) != string(page) {
 		t.Error("/docs/upgrading.md is another page than /docs/upgrading")
 	}
 	for _, path := range []string{"/docs/manual.css", "/docs/manual.js"} {
-		if text, _, _, found := m.File(path); !found || len(text) == 0 {
+		if text, _, _, found := manual.File(path); !found || len(text) == 0 {
 			t.Errorf("%s is missing", path)
 		}
 	}
 	for _, path := range []string{"/docs/nothing", "/docs/README", "/docs/not-found", "/docs/assets/page.html"} {
-		text, _, _, found := m.File(path)
+		text, _, _, found := manual.File(path)
 		if found || !strings.Contains(string(text), `<a href="/docs">See all pages.</a>`) {
 			t.Errorf("%s: found %v", path, found)
 		}
@@ -49,7 +50,7 @@ func TestFilePaths(t *testing.T) {
 // The policy of the pages forbids inline scripts and styles, and other hosts.
 func TestPagesNeedNothingElse(t *testing.T) {
 	refused := regexp.MustCompile(`(?i)<script>|<style|\son[a-z]+="|style="|<(?:img|script|link)[^>]+(?:src|href)="(?:https?:)?//|raw HTML omitted -->[^\n]*\S`)
-	for path, f := range New().site().files {
+	for path, f := range manual.site().files {
 		if m := refused.Find(f.text); m != nil {
 			t.Errorf("%s has %q", path, m)
 		}

@@ -31,11 +31,17 @@ func newDocument(doc any) (*Document, error) {
 	return &Document{Root: doc.(Object), source: source, schemas: map[string]*jsonschema.Schema{}}, nil
 }
 
+// These convert between names and the steps of a JSON pointer.
+var (
+	escaper   = strings.NewReplacer("~", "~0", "/", "~1")
+	unescaper = strings.NewReplacer("~1", "/", "~0", "~")
+)
+
 // At returns the value at a JSON pointer, and the pointer of that value after references are resolved.
 func (d *Document) At(pointer string) (any, string) {
 	var here any = d.Root
 	for step := range strings.SplitSeq(strings.TrimPrefix(pointer, "#/"), "/") {
-		step = strings.NewReplacer("~1", "/", "~0", "~").Replace(step)
+		step = unescaper.Replace(step)
 		switch v := here.(type) {
 		case Object:
 			here = v[step]
@@ -86,7 +92,7 @@ func (d *Document) text(pointer, value string) error {
 }
 
 // Escape returns a name as a step of a JSON pointer.
-func Escape(step string) string { return strings.NewReplacer("~", "~0", "/", "~1").Replace(step) }
+func Escape(step string) string { return escaper.Replace(step) }
 
 // path returns the path of the API description that matches a request, or "". A path without variables comes first if
 // it has the method.
