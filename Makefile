@@ -1,6 +1,6 @@
 .DEFAULT_GOAL := help
 .PHONY: help build install demo run quick test race reference offered plugins e2e browser screenshots slow vet-systems \
-	vulncheck release release-test torture bench lint lint-go lint-scripts fuzz
+	full-size vulncheck release release-test torture bench lint lint-go lint-scripts fuzz
 
 FUZZTIME ?= 30s
 # The commit of 0.3.0, from which make slow tests a rolling upgrade.
@@ -32,6 +32,9 @@ concurrent = $(filter-out $(engine) $(background) ./relay/server/servertest/% \
 	| grep -vE '/(testdata|deploy|clustertest|node_modules)/'))))
 engine = $(addprefix ./relay/internal/,deliver/ replica/ replica/partition/ replica/metadata/)
 background = $(addprefix ./relay/internal/replica/,outages/ jobs/ peer/ reconcile/ retention/)
+# These tests of the engine run with the race detector in make slow instead of make race.
+slow-races := TestLeaderChangeDuringSlowAttempt/key=a|TestOrderedBacklogFillsBatches|TestBatchThatIsTooLargeIsHalved
+slow-races := $(slow-races)|TestBacklogOfLargeEvents|TestBackupWaitsForPlacedPartitions|TestHangingLeaderDelaysOnly
 
 help: ## List the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -57,7 +60,7 @@ test: ## Run the tests that need only Go
 	go test -vet=off -timeout 30m ./...
 
 race: ## Run the short tests of concurrent packages with the race detector (needs a C compiler)
-	$(RACE) -short $(engine) $(concurrent)
+	$(RACE) -short -skip '$(slow-races)' $(engine) $(concurrent)
 
 reference: ## Generate the manual's pages of commands and settings, the sample configuration, the clients' types, and versions
 	go test ./cmd/edgerelay/internal/buildinfo -vet=off -count=1 -rewrite
@@ -104,10 +107,22 @@ slow: bin/edgerelay-$(PREVIOUS_RELEASE) $(older) vet-systems ## Run the checks t
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
 	$(TEST) -tags e2e ./relay/canonical -run ECMAScript -ecmascript.values 20000
 	$(RACE) $(concurrent)
+	$(MAKE) full-size
 	npm --prefix testdata/browser run slow
 	$(MAKE) screenshots
 	$(MAKE) bench BENCHFLAGS='--fanout 1,10 --deliveries 20000'
 	$(MAKE) vulncheck
+
+# The tests of which make test, make race and make e2e run a smaller size.
+full-size:
+	testdata/databases/install
+	$(TEST) ./relay/internal/deliver -run 'TestLife|TestDay|TestOrderHoldsAfterRepartitioning' \
+		-life.runs 7 -life.hours 24 -repartition.pause 20ms
+	$(TEST) ./plugins -run 'TestScripts|FuzzScriptJSON' -json-events 12
+	$(TEST) ./cmd/edgerelay -run 'TestClusterMembers|IsReplacedWithoutDowntime' -load.pause 0
+	$(TEST) -tags e2e ./cmd/edgerelay -run OutboxSurvivesFaults -outbox.rounds 6
+	$(RACE) -run '$(slow-races)' $(engine)
+	$(RACE) ./relay/internal/deliver -run TestLife -life.runs 1
 
 vet-systems: ## Run vet for each system that a release has a program for
 	GOOS=linux GOARCH=amd64 go vet ./...

@@ -21,7 +21,7 @@ import (
 
 var (
 	otherEngine = flag.String("engine", "", "an engine.wasm whose results the tests of JSON compare too")
-	jsonEvents  = flag.Int("json-events", 12, "the number of generated events in the tests of JSON")
+	jsonEvents  = flag.Int("json-events", 6, "the number of generated events in the tests of JSON")
 	jsonSeed    = flag.Uint64("json-seed", 1, "the seed of these events")
 )
 

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/cluster/syncedfile"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
@@ -51,6 +52,7 @@ func TestClusterCAIsReplacedWithoutDowntime(t *testing.T) {
 			}
 			seen.promise(id)
 			acknowledged.Add(1)
+			<-time.After(*loadPause)
 		}
 	})
 	for _, s := range []struct{ from, cas string }{{"certs", before + after}, {"certs-new", before + after}, {"certs-new", after}} {

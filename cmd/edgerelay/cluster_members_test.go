@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -20,6 +21,10 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
+
+// loadPause slows down the load of tests that mostly wait for elections and leases. At full speed, the load takes all
+// cores from other tests meanwhile. make slow runs these tests without a pause.
+var loadPause = flag.Duration("load.pause", 20*time.Millisecond, "pause of a publisher after each event")
 
 // settled waits until no partition moves and each has replicas on three of these nodes.
 func (r *trio) settled(through int, nodes ...string) {
@@ -89,6 +94,7 @@ func TestClusterMembers(t *testing.T) {
 			for i := 0; publishUntilAcknowledged(&through[p], fmt.Sprintf("member-%d-%d", p, i), stop); i++ {
 				seen.promise(fmt.Sprintf("member-%d-%d", p, i))
 				acknowledged.Add(1)
+				<-time.After(*loadPause)
 			}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
@@ -43,6 +44,7 @@ func TestSecretKeyIsReplacedWithoutDowntime(t *testing.T) {
 			}
 			seen.promise(id)
 			acknowledged.Add(1)
+			<-time.After(*loadPause)
 		}
 	})
 	progress := func() {

@@ -22,9 +22,9 @@ import (
 )
 
 var (
-	lifeRuns  = flag.Int("life.runs", 7, "seeds of TestLife: make torture has 500")
+	lifeRuns  = flag.Int("life.runs", 3, "seeds of TestLife: make slow has 7, and make torture 500")
 	lifeSteps = flag.Int("life.steps", 60, "operations of a life")
-	lifeHours = flag.Int("life.hours", 24, "hours that TestDay takes")
+	lifeHours = flag.Int("life.hours", 15, "hours that TestDay takes: make slow has 24")
 )
 
 // TestLife runs random operations on a node in virtual time, with unreliable receivers, restarts and power cuts. A
@@ -181,7 +181,11 @@ func (l *life) run() {
 		batch := l.drawBatch()
 		l.change(ordinal, func(w *relay.Webhook) { w.Batch = batch })
 	}
-	for range *lifeSteps {
+	steps := *lifeSteps
+	if testing.Short() {
+		steps /= 2
+	}
+	for range steps {
 		l.step()
 		l.settle()
 		l.model.compare(l.Service.Partitions.ReadLocal()[0])

@@ -2,6 +2,7 @@ package deliver
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"net/http"
 	"slices"
@@ -16,6 +17,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
+
+var repartitionPause = flag.Duration("repartition.pause", 80*time.Millisecond,
+	"pause of each publisher in TestOrderHoldsAfterRepartitioning: make slow has 20ms")
 
 // keyed publishes the next event of an ordering key, through one node after the other.
 func (t *testCluster) keyed(h *watchedWebhook, key string, n int) {
@@ -74,7 +78,7 @@ func TestOrderHoldsAfterRepartitioning(t *testing.T) {
 					select {
 					case <-stop:
 						return
-					case <-time.After(20 * time.Millisecond):
+					case <-time.After(*repartitionPause):
 						r.keyed(flaky, fmt.Sprint("key", k), published[k])
 					}
 				}
