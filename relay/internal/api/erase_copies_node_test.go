@@ -25,8 +25,11 @@ func TestSystemEventsKeepNoErasedData(t *testing.T) {
 		if body := string(alerts.Wait(t, 1)[0].Body); !strings.Contains(body, `"last_error":"plugin: check@1"`) {
 			t.Error(body)
 		}
+		if len(grep(dir, personal)) == 0 {
+			t.Fatal("the data is in no file before it is erased")
+		}
 		n.Must(t, 200, "DELETE", "/api/events/e1/data", "")
-		if found := grep(t, dir, personal); len(found) > 0 {
+		if found := grep(dir, personal); len(found) > 0 {
 			t.Errorf("the data is in %v", found)
 		}
 	})
@@ -81,13 +84,13 @@ func TestDataOfADeletedTenantCanBeErased(t *testing.T) {
 					n.Must(t, 201, "POST", "/api/keys?store=shop", `{"name":"new","role":"manage"}`, root.Header()).Into(t, &manager)
 					n.Must(t, 404, "DELETE", "/api/events/e1/data", "", manager.Header())
 				}
-				if len(grep(t, dir, personal)) == 0 {
+				if len(grep(dir, personal)) == 0 {
 					t.Fatal("the data is in no file before it is erased")
 				}
 				n.Must(t, 404, "GET", "/api/events/e1?store=shop", "", root.Header())
 				n.Must(t, 404, "DELETE", "/api/events/e2/data?store=shop", "", root.Header())
 				n.Must(t, 200, "DELETE", "/api/events/e1/data?store=shop", "", root.Header())
-				if found := grep(t, dir, personal); len(found) > 0 {
+				if found := grep(dir, personal); len(found) > 0 {
 					t.Errorf("the data is in %v", found)
 				}
 			})
@@ -132,8 +135,11 @@ func TestReplayJobsKeepNoErasedData(t *testing.T) {
 				t.Errorf("%s: %s", body, job.Raw)
 			}
 		}
+		if len(grep(dir, personal)) == 0 {
+			t.Fatal("the data is in no file before it is erased")
+		}
 		n.Must(t, 200, "DELETE", "/api/events/e1/data", "")
-		if found := grep(t, dir, personal); len(found) > 0 {
+		if found := grep(dir, personal); len(found) > 0 {
 			t.Errorf("the data is in %v", found)
 		}
 	})

@@ -4,38 +4,19 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster/disktest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 // grep returns the files below a directory that contain a text.
-func grep(t testing.TB, dir, text string) (found []string) {
-	t.Helper()
-	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		b, err := os.ReadFile(name)
-		if os.IsNotExist(err) {
-			return nil // deleted since the directory was listed
-		}
-		if bytes.Contains(b, []byte(text)) {
-			found = append(found, name)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return found
-}
+func grep(dir, text string) []string { return disktest.FilesWith(vfs.Default, dir, text) }
 
 // echo starts a receiver that returns the request body once let is closed.
 func echo(t testing.TB, status int, let <-chan struct{}) string {
@@ -81,7 +62,7 @@ func TestErase(t *testing.T) {
 				return s[hooks["succeeded"].ID] == "succeeded" && s[hooks["dead"].ID] == "dead" && s[hooks["retrying"].ID] == "retrying"
 			})
 		}
-		if len(grep(t, dir, marker)) == 0 {
+		if len(grep(dir, marker)) == 0 {
 			t.Fatal("the data is in no file before it is erased: the test shows nothing")
 		}
 		for _, id := range []string{"e1", "e2"} {
@@ -89,7 +70,7 @@ func TestErase(t *testing.T) {
 				t.Errorf("DELETE gives %v", d)
 			}
 		}
-		if found := grep(t, dir, marker); len(found) != 0 {
+		if found := grep(dir, marker); len(found) != 0 {
 			t.Errorf("after the answer it stands in %v", found)
 		}
 		close(let)
@@ -123,11 +104,11 @@ func TestErase(t *testing.T) {
 			if letters := n.Must(t, 200, "GET", "/api/webhooks/"+hooks["dead"].ID+"/replay", "").IDs(t); len(letters) != 1 {
 				t.Errorf("dead letters %v, want that of the other event", letters)
 			}
-			if found := grep(t, dir, marker); len(found) != 0 {
+			if found := grep(dir, marker); len(found) != 0 {
 				t.Errorf("later it stands in %v", found)
 			}
 			n.Stop()
-			if found := grep(t, dir, marker); len(found) != 0 {
+			if found := grep(dir, marker); len(found) != 0 {
 				t.Errorf("after the stop it stands in %v", found)
 			}
 			n = servertest.StartOnDisk(t, dir)
@@ -139,7 +120,7 @@ func TestErase(t *testing.T) {
 			t.Errorf("published again: %v", d)
 		}
 		n.Must(t, 200, "DELETE", "/api/events/e1/data", "")
-		if found := grep(t, dir, marker); len(found) != 0 {
+		if found := grep(dir, marker); len(found) != 0 {
 			t.Errorf("the duplicate stands in %v", found)
 		}
 		if a := n.Ask(t, "POST", "/api/webhooks/"+hooks["dead"].ID+"/resend", `{"event_id":"e1"}`); a.Status != 409 || a.Body.Error.Field != "event_id" {
