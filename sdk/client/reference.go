@@ -36,7 +36,7 @@ type Erasure struct {
 	// to be repeated.
 	Events  int            `json:"events"`
 	ByEvent map[string]int `json:"by_event"` // by event type
-	ByField map[string]int `json:"by_field"` // by the reference that has the value
+	ByField map[string]int `json:"by_field"` // by the first reference that has the value
 	// TypesWithoutReferences has the types whose stored events were not searched.
 	TypesWithoutReferences []string `json:"types_without_references"`
 }

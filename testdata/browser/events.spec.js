@@ -169,6 +169,7 @@ async function eraseByReference(page) {
   await dialog.getByRole('button', {name: 'Count events'}).click();
   await expect(dialog).toContainText(/3 events have.*Not searched: note.added/s);
   await dialog.getByLabel('Field').selectOption('customer_id');
+  await dialog.getByRole('button', {name: 'Count events'}).click();
   await screenshots(page, 'erase');
 
   await dialog.getByRole('button', {name: 'Erase 2 events'}).click();

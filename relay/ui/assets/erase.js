@@ -1,7 +1,7 @@
 // @ts-check
 // Erases the payloads of all events with a reference, after it has counted them.
-import {html, useState, useEffect, useRef, apiRequest, count, plural, Link, Text} from './kit.js';
-import {ErrorNote, Field, Modal, Select, SubmitButton, toast, useForm} from './parts.js';
+import {html, useState, useEffect, useRef, apiRequest, count, plural, Text} from './kit.js';
+import {ActionButton, ErrorNote, Field, Modal, Select, SubmitButton, toast, useForm} from './parts.js';
 
 /**
  * @typedef {{events: number, by_event: Record<string, number>, by_field: Record<string, number>,
@@ -94,6 +94,8 @@ function CountForm({reference, onCounted}) {
 function EraseForm({counted, onErased}) {
   const {run, progress, isClosed} = useSteps();
   const form = useForm({field: ''}, async ({field}) => {
+    if (field !== selection.field) return countAgain(); // Enter submits a form without its button too
+
     const warn = (/** @type {Event} */ e) => e.preventDefault();
     addEventListener('beforeunload', warn);
     try {
@@ -107,8 +109,16 @@ function EraseForm({counted, onErased}) {
     }
   });
 
-  const fields = Object.entries(counted.by_field).map(([name, n]) => [name, `${name} (${count(n)})`]);
-  const events = form.values.field ? counted.by_field[form.values.field] : counted.events;
+  const fields = Object.keys(counted.by_field).map(name => [name, name]);
+  const {field} = form.values;
+  // by_field counts an event only once, so a selected field may match more events than it says.
+  const [selection, setSelection] = useState({field: '', events: counted.events});
+  const {events} = selection;
+  const countAgain = async () => {
+    const result = await run({ref: counted.ref, field: field || undefined, dry_run: true});
+    setSelection({field, events: result.events});
+  };
+
   // The second click of a double click on Count events must not erase them.
   const onClick = (/** @type {MouseEvent} */ e) => e.detail > 1 && e.preventDefault();
   return html`<form class="stack" onSubmit=${form.onSubmit}>
@@ -118,7 +128,7 @@ function EraseForm({counted, onErased}) {
     ${
       fields.length > 1 &&
       html`<${Field} label="Field" hint="An order and a customer with the same number may belong to different people.">
-        <${Select} value=${form.values.field} options=${[['', 'All fields'], ...fields]}
+        <${Select} value=${field} options=${[['', 'All fields'], ...fields]}
           onChange=${field => form.change({field})}/></>`
     }
     <p>${
@@ -128,8 +138,12 @@ function EraseForm({counted, onErased}) {
     }</p>
     ${progress}
     ${form.error && html`<${ErrorNote} error=${form.error}/>`}
-    <div class="row"><${SubmitButton} class="danger" form=${form} onClick=${onClick}>
-      ${events > 0 ? 'Erase ' + plural(events, 'event') : 'Finish earlier erasure'}</></div></form>`;
+    <div class="row">${
+      selection.field === field
+        ? html`<${SubmitButton} class="danger" form=${form} onClick=${onClick}>
+          ${events > 0 ? 'Erase ' + plural(events, 'event') : 'Finish earlier erasure'}</>`
+        : html`<${ActionButton} type="button" class="main" action=${countAgain}>Count events</>`
+    }</div></form>`;
 }
 
 const Result = ({erased}) => html`
@@ -149,6 +163,6 @@ function Details({of: {events, by_event, by_field, types_without_references: ski
     ${
       skipped.length > 0 &&
       html`<div class="note warn wrap"><b>Not searched:</b> ${skipped.join(', ')}. To include these events, give their
-        types references under <${Link} href="/webhooks/event-types">Event types</>.</div>`
+        types references on the page Event types.</div>`
     }`;
 }

@@ -49,6 +49,7 @@ export function Events() {
   const text = (useDebounced(params.text) || '').trim();
   const {customer, ref} = params;
   const [isErasing, setIsErasing] = useState(false);
+  const closeDialog = () => setIsErasing(false);
   const filter = {event: params.event, status: params.status, customer, ref, text, ...timeFilter(params)};
   const isLive = !filter.status && !ref && !filter.until; // the stream can't tell which new events match these
   const inputs = useFilterInputs();
@@ -89,7 +90,7 @@ export function Events() {
     <${MissingReferences} warnings=${list.warnings} onSearch=${() => setParams({ref: '', text: ref})}/>
     <${Loaded} of=${{...list, warnings: otherWarnings(list.warnings)}}>
       ${() => (list.rows.length === 0 && !list.more ? empty() : table())}</>
-    ${isErasing && html`<${EraseDialog} reference=${ref} onErased=${list.reload} onClose=${() => setIsErasing(false)}/>`}
+    ${isErasing && html`<${EraseDialog} reference=${ref} onErased=${list.reload} onClose=${closeDialog}/>`}
   </div>`;
 }
 

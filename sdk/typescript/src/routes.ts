@@ -362,7 +362,7 @@ export interface Erasure {
   events: number;
   /** The events by type. */
   by_event: Record<string, number>;
-  /** The events by the reference that has the value. */
+  /** The events by the first reference that has the value. */
   by_field: Record<string, number>;
   /** The types whose stored events were not searched. Give them `references`, and erase again. */
   types_without_references: string[];

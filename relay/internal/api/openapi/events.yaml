@@ -181,7 +181,7 @@ components:
         dry_run: {type: boolean}
         events: {type: integer, minimum: 0, description: "The number of events that this request has erased, or found in a dry run."}
         by_event: {type: object, additionalProperties: {type: integer, minimum: 1}, description: The events by type.}
-        by_field: {type: object, additionalProperties: {type: integer, minimum: 1}, description: The events by the reference that has the value.}
+        by_field: {type: object, additionalProperties: {type: integer, minimum: 1}, description: The events by the first reference that has the value.}
         types_without_references: {type: array, items: {type: string}, description: "The types whose stored events were not searched. Give them `references`, and erase again."}
         next_cursor: {type: [string, 'null'], description: "Null if the work is complete. Otherwise send it as `cursor`."}
     Retention:

@@ -405,7 +405,7 @@ class Erasure(TypedDict):
     by_event: dict[str, int]
     """The events by type."""
     by_field: dict[str, int]
-    """The events by the reference that has the value."""
+    """The events by the first reference that has the value."""
     types_without_references: list[str]
     """The types whose stored events were not searched. Give them `references`, and erase again."""
     next_cursor: str | None
