@@ -56,9 +56,13 @@ data-dir: /var/lib/edgerelay
 # How long events, delivery attempts and failed deliveries are kept, such as 7d or 36h.
 #retention: 7d
 
-# When the data exceeds this size, such as 500GB, request logs and the bodies of finished events are deleted early, and
-# then failed deliveries. Default: 60% of the disk.
+# Size that the data stays within, such as 500GB. Request logs, bodies of finished events and then whole finished events
+# are deleted early, and failed deliveries last. Default: 60% of the disk.
 #retention-bytes:
+
+# Size up to which the cache of stored data grows with the data, such as 1GB. At most half of the memory is used.
+# Default: up to a quarter of the memory.
+#cache-bytes:
 
 # Maximum pending deliveries per partition, of all tenants together. One tenant can use at most half, and one customer a
 # quarter. Beyond its share, publishing returns 429. The limit shrinks as the disk fills.

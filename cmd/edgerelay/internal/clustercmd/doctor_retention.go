@@ -18,9 +18,10 @@ func (f *findings) reach(ctx context.Context, s *cli.Session) {
 	ids := cli.LocalTime(cmp.Or(r.IDsSince, r.Date))
 	switch {
 	case r.Shortened:
-		f.add("history", "warning", "the data reaches back to %s, and duplicates are recognized back to %s: %s", data, ids,
-			"events are deleted before their retention ends. To keep them longer, raise --retention-bytes")
+		f.add("history", "warning", "the data reaches back to %s, and duplicates are recognized back to %s: %s",
+			data, ids, "events are deleted before their retention ends. To keep them longer, raise --retention-bytes")
 	case !r.DataSince.IsZero():
-		f.add("history", "ok", "the data reaches back to %s, and nothing within the retention was deleted for space", data)
+		f.add("history", "ok", "the data reaches back to %s, and nothing within the retention was deleted for space",
+			data)
 	}
 }

@@ -97,7 +97,7 @@ func (c *eventEraseCmd) send(ctx context.Context, s *cli.Session, dryRun bool) (
 
 func printErasure(s *cli.Session, e *client.Erasure) error {
 	if len(e.TypesWithoutReferences) > 0 {
-		fmt.Fprintf(s.Err, "warning: events of these types were not searched, because the types have no references: %s. "+
+		fmt.Fprintf(s.Err, "warning: these event types were not searched, because they have no references: %s. "+
 			"To include one, run edgerelay event-types put TYPE --references FIELD\n",
 			strings.Join(e.TypesWithoutReferences, ", "))
 	}
@@ -115,7 +115,7 @@ func printErasure(s *cli.Session, e *client.Erasure) error {
 		fmt.Fprintf(w, "%s %d %s with this reference\n", verb, e.Events, cli.Plural(e.Events, "event", "events"))
 		cli.PrintPairs(w, "by type", joinCounts(e.ByEvent), "by field", joinCounts(e.ByField))
 		if e.DryRun && len(e.ByField) > 1 {
-			fmt.Fprintln(w, "The value is in several fields. To select one, add --field NAME.")
+			fmt.Fprintln(w, "If the value means different people in these fields, select one with --field NAME.")
 		}
 	})
 }

@@ -4,10 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
-
-	"github.com/alecthomas/kong"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -70,12 +67,12 @@ type typePutCmd struct {
 	Description string   `placeholder:"TEXT" help:"Description."`
 	Sample      string   `placeholder:"JSON|@FILE|-" help:"Sample data (a JSON object) for test events. null removes it."`
 	Schema      string   `placeholder:"JSON|@FILE|-" help:"JSON Schema to validate published data with. null removes it."`
-	References  []string `placeholder:"FIELD" help:"Up to four fields to find and erase events by. '' removes them."`
+	References  []string `sep:"none" placeholder:"A,B" help:"Up to four fields to find and erase events by; '' for none."`
 	Hidden      *bool    `negatable:"" help:"Whether customers are kept from seeing the type and getting its events. Without the flag, this doesn't change."`
 }
 
 // Run creates or updates the type.
-func (c *typePutCmd) Run(ctx context.Context, k *kong.Context, s *cli.Session) error {
+func (c *typePutCmd) Run(ctx context.Context, s *cli.Session) error {
 	sample, err := cli.ReadOptionalJSON(c.Sample)
 	if err != nil {
 		return err
@@ -86,20 +83,15 @@ func (c *typePutCmd) Run(ctx context.Context, k *kong.Context, s *cli.Session) e
 	}
 
 	fields := client.EventTypeFields{Description: c.Description, Sample: sample, Schema: schema, Hidden: c.Hidden}
-	if flagGiven(k, "references") {
+	if len(c.References) > 0 {
 		fields.References = []string{}
 	}
-	for _, field := range c.References {
+	for field := range strings.FieldsFuncSeq(strings.Join(c.References, ","), func(r rune) bool { return r == ',' }) {
 		fields.References = append(fields.References, strings.TrimSpace(field))
 	}
 
 	eventType, err := s.PutEventType(ctx, c.Name, fields)
 	return showType(s, eventType, err)
-}
-
-// flagGiven reports whether the command line has a flag, even with an empty value.
-func flagGiven(k *kong.Context, name string) bool {
-	return slices.ContainsFunc(k.Path, func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == name })
 }
 
 type typeDeleteCmd struct {
