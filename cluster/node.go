@@ -95,6 +95,7 @@ type Node struct {
 	flusher       *flusher
 	cache         *cache
 	bulk          bulkTables
+	reclaimCuts   tableCuts
 	filters       filterBudget
 	compressesLog atomic.Bool // see Layout.CompressedLogFormat
 	secureDeleter secureDeleter

@@ -50,7 +50,7 @@ func (n *Node) stateOptions() *pebble.Options {
 	// Installing a snapshot and removing a group must be on disk when they return. Pebble would otherwise queue them
 	// behind a memtable, and only its write-ahead log would record that.
 	o.Experimental.DisableIngestAsFlushable = func() bool { return true }
-	o.Experimental.SpanPolicyFunc = n.secureDeleter.cuts.limit(n.bulk.spanPolicy)
+	o.Experimental.SpanPolicyFunc = n.secureDeleter.cuts.limit(n.reclaimCuts.limit(n.bulk.spanPolicy))
 	o.MemTableSize = uint64(n.memTableBytes())
 	o.L0CompactionThreshold = 6 // a compaction after three flushes
 	o.L0StopWritesThreshold = 48
