@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -27,42 +28,120 @@ func (n *Node) Usage() Usage {
 	}
 }
 
-// Reclaim is Compact for a range of any size. It rewrites about step bytes at a time, because a compaction needs space
-// for both its input and its output, and delays other compactions.
-func (g *Group) Reclaim(ctx context.Context, keys KeyRange, step int64) error {
-	v := g.View()
-	lower := v.key(nil, keys.Lower)
-	upper := v.key(nil, keys.Upper)
-	if bytes.Compare(lower, upper) >= 0 {
+// cutsAhead is for how many steps of Reclaim tables are cut in advance. Each cut adds a table to every flush.
+const cutsAhead = 16
+
+// Reclaim removes the deleted keys of some ranges from disk. It rewrites about step bytes at a time, because a
+// compaction needs space for both its input and its output, and delays other compactions. The ranges must not overlap,
+// and a node must run one call at a time.
+//
+// Tables are cut at the bounds of the steps. Otherwise each step would take a flushed table down with it that overlaps
+// all other steps, and rewrite those too.
+func (g *Group) Reclaim(ctx context.Context, ranges []KeyRange, step int64) error {
+	n := g.node
+	steps, err := n.splitRanges(stateRanges(map[*Group][]KeyRange{g: ranges}), step)
+	if err != nil || len(steps) == 0 {
+		return err
+	}
+
+	defer n.reclaimCuts.clear()
+	n.cutAround(steps)
+	flushed, err := n.state.AsyncFlush()
+	if err != nil {
+		return fmt.Errorf("flush state: %w", err)
+	}
+	select {
+	case <-flushed:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+
+	for i, r := range steps {
+		n.cutAround(steps[i:])
+		if err := n.compactDeletions(ctx, r); err != nil {
+			return fmt.Errorf("compact state of group %d: %w", g.id, err)
+		}
+	}
+	return nil
+}
+
+// splitRanges sorts ranges, and splits them between tables of the last level into parts of about step bytes.
+func (n *Node) splitRanges(ranges []KeyRange, step int64) (parts []KeyRange, err error) {
+	slices.SortFunc(ranges, func(a, b KeyRange) int { return bytes.Compare(a.Lower, b.Lower) })
+	for _, r := range ranges {
+		if bytes.Compare(r.Lower, r.Upper) >= 0 {
+			continue
+		}
+		levels, err := n.state.SSTables(pebble.WithKeyRangeFilter(r.Lower, r.Upper))
+		if err != nil {
+			return nil, fmt.Errorf("list tables: %w", err)
+		}
+
+		var size int64
+		for _, table := range levels[len(levels)-1] {
+			if size >= step {
+				parts = append(parts, KeyRange{r.Lower, table.Smallest.UserKey})
+				r.Lower = table.Smallest.UserKey
+				size = 0
+			}
+			size += int64(table.Size)
+		}
+		parts = append(parts, r)
+	}
+	return parts, nil
+}
+
+func (n *Node) cutAround(steps []KeyRange) {
+	var keys [][]byte
+	for _, r := range steps[:min(len(steps), cutsAhead)] {
+		keys = append(keys, r.Lower, r.Upper)
+	}
+	n.reclaimCuts.keys.Store(&keys)
+}
+
+// compactDeletions compacts a range, unless no table above the last level has deletions there.
+func (n *Node) compactDeletions(ctx context.Context, r KeyRange) error {
+	levels, err := n.state.SSTables(pebble.WithKeyRangeFilter(r.Lower, r.Upper), pebble.WithProperties())
+	if err != nil {
+		return err
+	}
+	hasDeletions := func(t pebble.SSTableInfo) bool { return t.Properties.NumDeletions > 0 }
+	if !slices.ContainsFunc(slices.Concat(levels[:len(levels)-1]...), hasDeletions) {
 		return nil
 	}
 
-	levels, err := g.node.state.SSTables(pebble.WithKeyRangeFilter(lower, upper))
-	if err != nil {
-		return fmt.Errorf("list tables: %w", err)
+	// Pebble includes the upper bound, and so the first table of the next step.
+	last := justBefore(r.Upper)
+	if bytes.Compare(r.Lower, last) >= 0 {
+		last = r.Upper
+	}
+	return n.state.Compact(ctx, r.Lower, last, false)
+}
+
+// justBefore returns a key that is lower than another, with hardly any key between them.
+func justBefore(key []byte) []byte {
+	before := bytes.Clone(key)
+	end := len(before) - 1
+	if before[end] == 0 {
+		return before[:end]
 	}
 
-	var ends [][]byte
-	var size int64
-	for _, table := range levels[len(levels)-1] {
-		size += int64(table.Size)
-		end := table.Largest.UserKey
-		if size >= step && bytes.Compare(lower, end) < 0 && bytes.Compare(end, upper) < 0 {
-			ends = append(ends, end)
-			size = 0
-		}
-	}
+	before[end]--
+	return append(before, bytes.Repeat([]byte{0xff}, 8)...)
+}
 
-	for _, end := range append(ends, upper) {
-		if bytes.Equal(lower, end) {
-			continue // a range deletion ends at the only key of the next table
+// Deletions returns how many deletions are in the tables that overlap a range. known is false while Pebble has not
+// counted all of them.
+func (g *Group) Deletions(keys KeyRange) (count uint64, known bool) {
+	v := g.View()
+	levels, err := g.node.state.SSTables(pebble.WithKeyRangeFilter(v.key(nil, keys.Lower), v.key(nil, keys.Upper)))
+	for _, table := range slices.Concat(levels...) {
+		if table.TableStats.NumEntries == 0 {
+			return 0, false
 		}
-		if err := g.node.state.Compact(ctx, lower, end, false); err != nil {
-			return fmt.Errorf("compact state of group %d: %w", g.id, err)
-		}
-		lower = end
+		count += table.TableStats.NumDeletions
 	}
-	return nil
+	return count, err == nil
 }
 
 // Reclaimed returns the value of the last SetReclaimed on this node, or nil.

@@ -103,8 +103,9 @@ func (a *applier) deleteExisting(lower, upper []byte) {
 // deleteReplayedFailures deletes the failures of events that were replayed successfully. Their deliveries have no row
 // that leads to them.
 func (a *applier) deleteReplayedFailures(from, to uint64, events []*relay.Event) {
+	bySequence := func(e *relay.Event, s uint64) int { return cmp.Compare(e.Sequence, s) }
 	for _, d := range a.deadDeliveries(from, to) {
-		i, ok := slices.BinarySearchFunc(events, d.sequence, func(e *relay.Event, s uint64) int { return cmp.Compare(e.Sequence, s) })
+		i, ok := slices.BinarySearchFunc(events, d.sequence, bySequence)
 		if !ok {
 			continue
 		}

@@ -36,5 +36,8 @@ func ScatteredSpans() []Span {
 	return wholeTables(tableAttempt, tableFeed, tableID, tableIndex, tableReference)
 }
 
+// IDSpan returns the table of ids.
+func IDSpan() Span { return wholeTables(tableID)[0] }
+
 // FailureSpans returns the tables of failures.
 func FailureSpans() []Span { return wholeTables(tableDead, tableFailure) }

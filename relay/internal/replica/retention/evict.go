@@ -7,16 +7,18 @@ import (
 	"sync"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 const (
-	// A node whose data exceeds startPercent of the size limit deletes down to targetPercent.
-	startPercent  = 95
-	targetPercent = 85
+	// minHeadroom is about what two of Pebble's compactions write before they free anything.
+	minHeadroom = 250 << 20
+	// evictPercent is how much of the limit is freed at once. With less, compactions would not keep up.
+	evictPercent = 15
 	// maxCountedLog is how much of the log counts towards the limit. The log is larger only while a replica catches up,
 	// which is no reason to delete events.
-	maxCountedLog = 128 << 20
+	maxCountedLog = 64 << 20
 	// maxGrowth is more bytes than a node stores in a second. It decides how soon the size is checked again.
 	maxGrowth = 100 << 20
 	// sizeBackoff is the shortest wait after a check that could not free enough. The first check waits as long, so
@@ -25,6 +27,10 @@ const (
 	// logsPerCommand is how many webhooks lose attempts of a day by one command.
 	logsPerCommand = 64
 )
+
+// highWater returns the size above which a node deletes. The rest of the limit is for compactions, and for the events
+// that arrive until space is freed.
+func highWater(limit int64) int64 { return limit - max(limit/10, min(minHeadroom, limit/4)) }
 
 // keepWithinSize enforces the size limit and reclaims garbage, until the node stops.
 func (k *Keeper) keepWithinSize() {
@@ -55,32 +61,72 @@ var errNothingLeft = errors.New("no more data may be deleted")
 // enforceSizeLimit deletes and reclaims what is due. It returns how many bytes the data may grow before the next call.
 func (k *Keeper) enforceSizeLimit(ctx context.Context) (room int64, err error) {
 	limit := k.nodeLimit()
-	usage := k.Node.Usage()
-	used := usage.State + min(usage.Log, maxCountedLog)
-	if room := limit/100*startPercent - used; room >= 0 {
-		return room, k.reclaim(ctx, routine)
+	if room := highWater(limit) - counted(k.Node.Usage()); room >= 0 {
+		return room, k.reclaimAndEvict(ctx, routine)
 	}
 
-	// Without a lease, the limits of other nodes may be outdated, and the format is unknown.
-	if k.Metadata.CheckLease() != nil {
-		return 0, errNothingLeft
-	}
-
-	whole := k.hasFormat9()
-	p, enough, err := k.newPlan(ctx, used-limit/100*targetPercent, whole)
-	if err != nil {
-		return 0, err
-	}
-	if err := errors.Join(k.carryOut(ctx, p), k.reclaim(ctx, ordered)); err != nil || enough {
+	exhausted, err := k.evictExcess(ctx, 0)
+	if err := errors.Join(err, k.reclaimAndEvict(ctx, ordered)); err != nil || exhausted == nil {
 		return 0, err
 	}
 
-	if whole {
-		if err := k.evictFailures(ctx, p, limit); err != nil {
-			return 0, err
-		}
+	if err := k.evictFailures(ctx, exhausted, k.nodeLimit()); err != nil {
+		return 0, err
 	}
 	return 0, errNothingLeft
+}
+
+// counted returns the bytes that count towards the limit.
+func counted(u cluster.Usage) int64 { return u.State + min(u.Log, maxCountedLog) }
+
+// reclaimAndEvict keeps deleting while it reclaims, because that can take long on a busy node.
+func (k *Keeper) reclaimAndEvict(ctx context.Context, how effort) error {
+	done := make(chan error, 1)
+	go func() { done <- k.reclaim(ctx, how) }()
+
+	var evictErr error
+	for wait := sizeBackoff; ; {
+		select {
+		case err := <-done:
+			return errors.Join(err, evictErr)
+		case <-time.After(wait):
+			began := time.Now()
+			_, evictErr = k.evictExcess(ctx, evictPercent/3)
+			wait = max(sizeBackoff, time.Since(began))
+		}
+	}
+}
+
+// evictExcess deletes finished events if the node is above the high water, and if more than minPercent of the limit
+// has to be freed besides the garbage. It returns its plan only if that could not free enough.
+func (k *Keeper) evictExcess(ctx context.Context, minPercent int64) (exhausted plan, err error) {
+	limit := k.nodeLimit()
+	usage := k.Node.Usage()
+	excess := counted(usage) - highWater(limit)
+	if excess <= 0 {
+		return nil, nil
+	}
+	if k.Metadata.CheckLease() != nil {
+		return nil, errNothingLeft // the limits of other nodes may be outdated
+	}
+
+	p, err := k.newPlan()
+	wanted := excess + limit/100*evictPercent
+	if err != nil || wanted-p.freed() <= limit/100*minPercent {
+		return nil, err
+	}
+	enough, err := p.take(ctx, wanted, k.hasFormat9())
+	if err != nil {
+		return nil, err
+	}
+	if shrunk := usage.State - k.Node.Usage().State; shrunk > usage.State/50 {
+		return nil, nil // a compaction has ended meanwhile, so the plan may delete too much
+	}
+
+	if err := k.carryOut(ctx, p); err != nil || enough {
+		return nil, err
+	}
+	return p, nil
 }
 
 // carryOut deletes in all partitions at the same time. A node that doesn't know the limits of all others deletes only

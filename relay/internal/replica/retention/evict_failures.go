@@ -8,11 +8,14 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
+// keptPercent is how much of the limit is in use after failures were deleted.
+const keptPercent = 95
+
 // maxFailureBytes is more than the rows of a failure and its event take, without the event's data.
 const maxFailureBytes = 1 << 10
 
 // evictFailures deletes the oldest failures of the partitions that this node leads, if failures are what exceeds the
-// limit. done is a plan that was carried out, and took all finished events.
+// limit. done is a plan that was carried out, and could not free enough.
 func (k *Keeper) evictFailures(ctx context.Context, done plan, limit int64) error {
 	excess, err := k.excessFailures(ctx, done, limit)
 	if err != nil || len(excess) == 0 {
@@ -42,7 +45,7 @@ func (k *Keeper) evictFailures(ctx context.Context, done plan, limit int64) erro
 // excessFailures returns the failures that have to be deleted, by partition. Each partition loses the same share.
 func (k *Keeper) excessFailures(ctx context.Context, done plan, limit int64) (map[*partition.Partition][]chunk, error) {
 	used := k.Node.Usage().State
-	if used <= limit || k.Metadata.Pauses().Paused() {
+	if used <= limit || k.Metadata.Pauses().Paused() || !k.hasFormat9() {
 		return nil, nil
 	}
 
@@ -54,8 +57,8 @@ func (k *Keeper) excessFailures(ctx context.Context, done plan, limit int64) (ma
 			return nil, err
 		}
 		mark := f.status.Deleted().Events
-		if mark < c.to.Events {
-			return nil, nil // its leader has not deleted the finished events yet
+		if mark < c.status.Cursor {
+			return nil, nil // it still has finished events
 		}
 
 		passed, err := f.survey(ctx)
@@ -78,7 +81,7 @@ func (k *Keeper) excessFailures(ctx context.Context, done plan, limit int64) (ma
 		return nil, nil
 	}
 
-	wanted := min(used-limit/100*startPercent, failedBytes-limit/2)
+	wanted := min(used-limit/100*keptPercent, failedBytes-limit/2)
 	for p, chunks := range excess {
 		excess[p] = firstChunks(chunks, wanted, failedBytes)
 	}

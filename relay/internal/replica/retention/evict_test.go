@@ -94,7 +94,7 @@ func (l *limited) limitTo(percent int64) {
 
 func (l *limited) wantJustBelowLimit() {
 	l.t.Helper()
-	if percent := 100 * l.Node.Usage().State / l.limit.Load(); percent < 55 || percent > 100 {
+	if percent := 100 * l.Node.Usage().State / l.limit.Load(); percent < 45 || percent > 100 {
 		l.t.Errorf("the tables take %d %% of the limit: %+v", percent, l.Node.Usage())
 	}
 }

@@ -19,8 +19,11 @@ var SizeLimit = sizeLimit
 
 // EvictAll deletes all finished events, as if only this node were over the limit.
 func (k *Keeper) EvictAll(ctx context.Context) error {
-	p, _, err := k.newPlan(ctx, 1<<40, true)
+	p, err := k.newPlan()
 	if err != nil {
+		return err
+	}
+	if _, err := p.take(ctx, 1<<40, true); err != nil {
 		return err
 	}
 	return k.carryOut(ctx, p)

@@ -47,6 +47,19 @@ func measure(p *partition.Partition) (*footprint, error) {
 	return f, f.err
 }
 
+// maxUnflushedIDs is about how many deletions of ids fit into the memtables.
+const maxUnflushedIDs = 400_000
+
+// discountCompacted stops counting ids as garbage that have left the disk since the record, by Pebble's own compactions
+// or by a reclaim that is in progress.
+func (f *footprint) discountCompacted() {
+	waiting, known := f.Raft().Deletions(cluster.KeyRange(state.IDSpan()))
+	waiting += maxUnflushedIDs
+	if deleted := f.status.Deleted().Events; known && deleted-f.reclaimed.Scattered > waiting {
+		f.reclaimed.Scattered = deleted - waiting
+	}
+}
+
 // replicas returns the partitions that this node stores.
 func (k *Keeper) replicas() []*partition.Partition {
 	isElsewhere := func(p *partition.Partition) bool { return !p.HasReplica() }
@@ -150,10 +163,12 @@ func failedChunks(held []state.HeldEvent) (chunks []chunk) {
 
 // compact removes the garbage of some keys from disk, and records how far the replica is reclaimed afterwards.
 func (f *footprint) compact(ctx context.Context, spans []state.Span, step int64, after reclaimed) error {
+	var ranges []cluster.KeyRange
 	for _, span := range spans {
-		if err := f.Raft().Reclaim(ctx, cluster.KeyRange(span), step); err != nil {
-			return err
-		}
+		ranges = append(ranges, cluster.KeyRange(span))
+	}
+	if err := f.Raft().Reclaim(ctx, ranges, step); err != nil {
+		return err
 	}
 
 	record, err := json.Marshal(after)

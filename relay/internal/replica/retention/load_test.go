@@ -21,6 +21,7 @@ import (
 // underLoad starts a node on a real disk, and publishes to it at full speed until the benchmark ends.
 func underLoad(b *testing.B, publishers, size int, change func(*replica.Options)) *replicatest.Instance {
 	storage := cluster.Options{Dir: b.TempDir(), NodeID: "n", Merge: state.MergeCounters, Format: state.Format}
+	storage.Layout = cluster.Layout(state.Layout)
 	node, err := cluster.Open(storage)
 	if err != nil {
 		b.Fatal(err)
@@ -41,7 +42,8 @@ func underLoad(b *testing.B, publishers, size int, change func(*replica.Options)
 		noise := rand.NewChaCha8([32]byte{byte(i)})
 		wg.Go(func() {
 			for b.Context().Err() == nil {
-				if _, err := s.Service.Publisher.Accept(context.Background(), randomEvents(noise, 500, size)); err != nil {
+				events := randomEvents(noise, 500, size)
+				if _, err := s.Service.Publisher.Accept(context.Background(), events); err != nil {
 					time.Sleep(10 * time.Millisecond) // the queue is full
 				}
 			}

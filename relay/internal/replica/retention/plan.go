@@ -26,25 +26,30 @@ type cut struct {
 	oldestBody, oldestRest int64 // when the first event after each mark was accepted
 }
 
-// newPlan returns a plan that frees the wanted bytes. If enough is false, it deletes all that it may, and frees less.
-// It deletes whole events only if whole is set.
-func (k *Keeper) newPlan(ctx context.Context, wanted int64, whole bool) (p plan, enough bool, err error) {
+// newPlan returns a plan that deletes nothing, and frees only the garbage.
+func (k *Keeper) newPlan() (p plan, err error) {
 	for _, replica := range k.replicas() {
 		f, err := measure(replica)
 		if err != nil {
-			return nil, false, err
+			return nil, err
 		}
 
+		f.discountCompacted()
 		c := &cut{footprint: f, to: f.status.Deleted()}
 		c.estimate()
 		p = append(p, c)
 	}
+	return p, nil
+}
 
+// take extends the plan until it frees the wanted bytes. If enough is false, it deletes all that it may, and frees
+// less. It deletes whole events only if whole is set.
+func (p plan) take(ctx context.Context, wanted int64, whole bool) (enough bool, err error) {
 	p.takeDetails(wanted - p.freed())
 	if whole {
 		freed, err := p.takePassed(ctx, wanted-p.freed())
 		if err != nil {
-			return nil, false, err
+			return false, err
 		}
 		wanted -= freed
 	}
@@ -57,7 +62,7 @@ func (k *Keeper) newPlan(ctx context.Context, wanted int64, whole bool) (p plan,
 	for _, c := range p {
 		err = errors.Join(err, c.err)
 	}
-	return p, enough, err
+	return enough, err
 }
 
 func (c *cut) estimate() {

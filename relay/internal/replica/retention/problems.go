@@ -70,7 +70,7 @@ func (k *Keeper) overLimitAdvice() string {
 
 // forecast returns a problem if the events of a whole retention won't fit into the limit or on the disk.
 func (k *Keeper) forecast(used, limit int64) ([]relay.NodeProblem, error) {
-	room := limit / 100 * startPercent
+	room := highWater(limit)
 	bound := "--retention-bytes"
 	advice := "finished events are deleted early: raise --retention-bytes or enlarge the disk, or lower --retention"
 	if space, err := k.Disk.Space(); err == nil {

@@ -14,7 +14,7 @@ const (
 	minGarbage = 4 << 20
 	// One compaction rewrites one in stepsPerState bytes of the state, but from minStep to maxStep bytes.
 	stepsPerState = 25
-	minStep       = 16 << 20
+	minStep       = 8 << 20
 	maxStep       = 256 << 20
 )
 
@@ -70,7 +70,7 @@ func (k *Keeper) reclaim(ctx context.Context, how effort) error {
 func (f *footprint) isMuch(deleted uint64) bool { return deleted*scatteredGarbage > f.onDisk() }
 
 // reclaimOrdered starts at sequence 0, because events that were passed over may have been deleted since. Tables are
-// rewritten only if a newer table overlaps them.
+// rewritten only if a table with deletions overlaps them.
 func (f *footprint) reclaimOrdered(ctx context.Context, step int64) error {
 	after := f.reclaimed
 	after.Marks = f.status.Deleted()
