@@ -44,6 +44,12 @@ func (g *Group) Reclaim(ctx context.Context, ranges []KeyRange, step int64) erro
 		return err
 	}
 
+	for _, r := range steps {
+		if err := n.overlapKeptDeletions(r); err != nil {
+			return fmt.Errorf("find deletions of group %d: %w", g.id, err)
+		}
+	}
+
 	defer n.reclaimCuts.clear()
 	n.cutAround(steps)
 	flushed, err := n.state.AsyncFlush()
@@ -99,13 +105,34 @@ func (n *Node) cutAround(steps []KeyRange) {
 	n.reclaimCuts.keys.Store(&keys)
 }
 
+func hasDeletions(t pebble.SSTableInfo) bool { return t.Properties.NumDeletions > 0 }
+
+// overlapKeptDeletions deletes an unused key in each table of the last level that has deletions. Such a table was
+// written while a snapshot kept the deleted rows. A compaction rewrites it only if a newer table overlaps it.
+func (n *Node) overlapKeptDeletions(r KeyRange) error {
+	levels, err := n.state.SSTables(pebble.WithKeyRangeFilter(r.Lower, r.Upper), pebble.WithProperties())
+	if err != nil {
+		return err
+	}
+
+	for _, table := range levels[len(levels)-1] {
+		if !hasDeletions(table) {
+			continue
+		}
+		first := max(string(table.Smallest.UserKey), string(r.Lower))
+		if err := n.state.Delete([]byte(first+"\x00"+unusedSuffix), pebble.NoSync); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // compactDeletions compacts a range, unless no table above the last level has deletions there.
 func (n *Node) compactDeletions(ctx context.Context, r KeyRange) error {
 	levels, err := n.state.SSTables(pebble.WithKeyRangeFilter(r.Lower, r.Upper), pebble.WithProperties())
 	if err != nil {
 		return err
 	}
-	hasDeletions := func(t pebble.SSTableInfo) bool { return t.Properties.NumDeletions > 0 }
 	if !slices.ContainsFunc(slices.Concat(levels[:len(levels)-1]...), hasDeletions) {
 		return nil
 	}

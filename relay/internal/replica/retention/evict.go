@@ -16,6 +16,12 @@ const (
 	minHeadroom = 250 << 20
 	// evictPercent is how much of the limit is freed at once. With less, compactions would not keep up.
 	evictPercent = 15
+	// slackPercent is how far below the high water garbage and details must bring a node, so that no event is deleted.
+	slackPercent = 5
+	// The ids of the last retryWindow are kept for publishers that retry, if their events fit into retryPercent of the
+	// limit.
+	retryWindow  = 10 * time.Minute
+	retryPercent = 5
 	// maxCountedLog is how much of the log counts towards the limit. The log is larger only while a replica catches up,
 	// which is no reason to delete events.
 	maxCountedLog = 64 << 20
@@ -65,12 +71,16 @@ func (k *Keeper) enforceSizeLimit(ctx context.Context) (room int64, err error) {
 		return room, k.reclaimAndEvict(ctx, routine)
 	}
 
-	exhausted, err := k.evictExcess(ctx, 0)
-	if err := errors.Join(err, k.reclaimAndEvict(ctx, ordered)); err != nil || exhausted == nil {
+	p, exhausted, err := k.evictExcess(ctx)
+	how := ordered
+	if err == nil && p.freedInOrder() < limit/100 {
+		how = routine // a backlog keeps the node above the high water, and a flush for each check would gain nothing
+	}
+	if err := errors.Join(err, k.reclaimAndEvict(ctx, how)); err != nil || !exhausted {
 		return 0, err
 	}
 
-	if err := k.evictFailures(ctx, exhausted, k.nodeLimit()); err != nil {
+	if err := k.evictFailures(ctx, p, k.nodeLimit()); err != nil {
 		return 0, err
 	}
 	return 0, errNothingLeft
@@ -91,51 +101,65 @@ func (k *Keeper) reclaimAndEvict(ctx context.Context, how effort) error {
 			return errors.Join(err, evictErr)
 		case <-time.After(wait):
 			began := time.Now()
-			_, evictErr = k.evictExcess(ctx, evictPercent/3)
+			_, _, evictErr = k.evictExcess(ctx)
 			wait = max(sizeBackoff, time.Since(began))
 		}
 	}
 }
 
-// evictExcess deletes finished events if the node is above the high water, and if more than minPercent of the limit
-// has to be freed besides the garbage. It returns its plan only if that could not free enough.
-func (k *Keeper) evictExcess(ctx context.Context, minPercent int64) (exhausted plan, err error) {
+// evictExcess makes a plan and carries it out, if the node is above the high water. exhausted means that the plan could
+// not free enough.
+func (k *Keeper) evictExcess(ctx context.Context) (p plan, exhausted bool, err error) {
 	limit := k.nodeLimit()
 	usage := k.Node.Usage()
 	excess := counted(usage) - highWater(limit)
 	if excess <= 0 {
-		return nil, nil
+		return nil, false, nil
 	}
 	if k.Metadata.CheckLease() != nil {
-		return nil, errNothingLeft // the limits of other nodes may be outdated
+		return nil, false, errNothingLeft // the limits of other nodes may be outdated
 	}
 
-	p, err := k.newPlan()
-	wanted := excess + limit/100*evictPercent
-	if err != nil || wanted-p.freed() <= limit/100*minPercent {
-		return nil, err
+	needed := excess + limit/100*slackPercent
+	p, err = k.newPlan(ctx)
+	if err != nil || p.freed() >= needed {
+		return p, false, err
 	}
-	enough, err := p.take(ctx, wanted, k.hasFormat9())
-	if err != nil {
-		return nil, err
+
+	p.keepRecent(k.stamp()-retryWindow.Milliseconds(), limit/100*retryPercent)
+	for _, c := range p {
+		// Below the limit, there is time for a leader to be elected, or to delete the partition's share by itself.
+		if counted(usage) > limit && !k.canDelete(c) {
+			c.keepAll()
+		}
+	}
+
+	wanted := excess + limit/100*evictPercent
+	p.takeDetails(wanted - p.freed())
+	if p.freed() < needed {
+		exhausted = !p.takeEvents(wanted, k.hasFormat9())
+	}
+	if err := p.err(); err != nil {
+		return nil, false, err
 	}
 	if shrunk := usage.State - k.Node.Usage().State; shrunk > usage.State/50 {
-		return nil, nil // a compaction has ended meanwhile, so the plan may delete too much
+		return p, false, nil // a compaction has ended meanwhile, so the plan may delete too much
 	}
-
-	if err := k.carryOut(ctx, p); err != nil || enough {
-		return nil, err
-	}
-	return p, nil
+	return p, exhausted, k.carryOut(ctx, p)
 }
 
-// carryOut deletes in all partitions at the same time. A node that doesn't know the limits of all others deletes only
-// in the partitions that it leads.
+// canDelete reports whether this node can delete in a partition. A follower must know the limits of all other nodes.
+func (k *Keeper) canDelete(c *cut) bool {
+	_, hasLeader := c.Raft().Leader()
+	return c.Leads() || hasLeader && k.knowsAllLimits()
+}
+
+// carryOut deletes in all partitions at the same time.
 func (k *Keeper) carryOut(ctx context.Context, p plan) error {
 	errs := make([]error, len(p))
 	var wg sync.WaitGroup
 	for i, c := range p {
-		if c.Leads() || k.knowsAllLimits() {
+		if k.canDelete(c) {
 			wg.Go(func() { errs[i] = k.evict(ctx, c) })
 		}
 	}
@@ -160,7 +184,7 @@ func (k *Keeper) evict(ctx context.Context, c *cut) error {
 	evictEvents := func(events chunk) error {
 		return k.proposeEvict(c, state.Evict{After: events.after, Through: events.through})
 	}
-	for _, events := range joinNeighbours(append(c.passed, chunk{after: from.Events, through: c.to.Events})) {
+	for _, events := range joinNeighbours(slices.Concat(c.passed, []chunk{{after: from.Events, through: c.to.Events}})) {
 		if err := inChunks(ctx, c.Partition, state.ChunkEnd, events.after, events.through, evictEvents); err != nil {
 			return err
 		}
@@ -171,8 +195,14 @@ func (k *Keeper) evict(ctx context.Context, c *cut) error {
 		}
 	}
 
+	if c.to.Bodies <= max(from.Bodies, c.to.Events) {
+		return nil
+	}
+
+	// The command continues after the previous eviction, so it also reads the failures of events that expired since.
+	after := max(c.status.BodiesEvictedThrough, c.status.EvictedThrough)
 	evictBodies := func(events chunk) error { return k.proposeEvict(c, state.Evict{Bodies: events.through}) }
-	return inChunks(ctx, c.Partition, state.RowsEnd, max(from.Bodies, c.to.Events), c.to.Bodies, evictBodies)
+	return inChunks(ctx, c.Partition, state.RowsEnd, after, c.to.Bodies, evictBodies)
 }
 
 // joinNeighbours joins chunks that follow each other, so that inChunks can choose their size.

@@ -17,7 +17,7 @@ const maxFailureBytes = 1 << 10
 // evictFailures deletes the oldest failures of the partitions that this node leads, if failures are what exceeds the
 // limit. done is a plan that was carried out, and could not free enough.
 func (k *Keeper) evictFailures(ctx context.Context, done plan, limit int64) error {
-	excess, err := k.excessFailures(ctx, done, limit)
+	excess, err := k.excessFailures(done, limit)
 	if err != nil || len(excess) == 0 {
 		return err
 	}
@@ -26,7 +26,11 @@ func (k *Keeper) evictFailures(ctx context.Context, done plan, limit int64) erro
 	if err := k.reclaim(ctx, complete); err != nil {
 		return err
 	}
-	excess, err = k.excessFailures(ctx, done, limit)
+	fresh, err := k.newPlan(ctx)
+	if err != nil {
+		return err
+	}
+	excess, err = k.excessFailures(fresh, limit)
 	if err != nil {
 		return err
 	}
@@ -43,7 +47,7 @@ func (k *Keeper) evictFailures(ctx context.Context, done plan, limit int64) erro
 }
 
 // excessFailures returns the failures that have to be deleted, by partition. Each partition loses the same share.
-func (k *Keeper) excessFailures(ctx context.Context, done plan, limit int64) (map[*partition.Partition][]chunk, error) {
+func (k *Keeper) excessFailures(cuts plan, limit int64) (map[*partition.Partition][]chunk, error) {
 	used := k.Node.Usage().State
 	if used <= limit || k.Metadata.Pauses().Paused() || !k.hasFormat9() {
 		return nil, nil
@@ -51,30 +55,20 @@ func (k *Keeper) excessFailures(ctx context.Context, done plan, limit int64) (ma
 
 	var failedBytes int64
 	excess := map[*partition.Partition][]chunk{}
-	for _, c := range done {
-		f, err := measure(c.Partition)
-		if err != nil {
-			return nil, err
-		}
-		mark := f.status.Deleted().Events
-		if mark < c.status.Cursor {
-			return nil, nil // it still has finished events
-		}
+	for _, c := range cuts {
+		// Data that a later plan can delete is not a reason to delete failures.
+		mark := c.reclaimed.Events
+		used -= c.bodyBytes(mark, c.status.Sequence) + c.restBytes(mark, c.status.Sequence)
+		used -= c.bytes(state.DetailsSpan(c.reclaimed.Details, c.status.LastAttempt+1))
+		used -= c.found.bytesOf(c.found.deleted + total(c.found.finished))
 
-		passed, err := f.survey(ctx)
-		if err != nil {
-			return nil, err
-		}
-		used -= f.bodyBytes(mark, f.status.Sequence) + f.restBytes(mark, f.status.Sequence)
-		used -= share(passed.bytes, total(passed.finished), passed.stored)
-
-		size, err := f.failedBytes(passed)
+		size, err := c.failedBytes(c.found)
 		if err != nil {
 			return nil, err
 		}
 		failedBytes += size
-		if f.Leads() && len(passed.failed) > 0 {
-			excess[f.Partition] = passed.failed
+		if c.Leads() && len(c.found.failed) > 0 {
+			excess[c.Partition] = c.found.failed
 		}
 	}
 	if used <= limit || failedBytes <= limit/2 {
@@ -102,6 +96,6 @@ func (f *footprint) failedBytes(passed passedOver) (int64, error) {
 		}
 	}
 
-	onDisk := share(passed.bytes, total(passed.failed), passed.stored) + f.bytes(state.FailureSpans()...)
+	onDisk := passed.bytesOf(total(passed.failed)) + f.bytes(state.FailureSpans()...)
 	return min(onDisk, uncompressed), f.err
 }

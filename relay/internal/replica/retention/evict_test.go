@@ -170,7 +170,7 @@ func TestOldestFailuresAreDeletedIfTheyExceedTheLimit(t *testing.T) {
 		l.limitTo(35)
 
 		l.wantJustBelowLimit()
-		if l.event(2) != nil || l.event(1199) != nil || l.event(1200) == nil {
+		if l.event(2) != nil || l.event(1001) != nil || l.event(1200) == nil {
 			t.Error("want only the newest failures to be left")
 		}
 		noted, err := l.Service.Cluster.DeletedFailures()
@@ -191,10 +191,7 @@ func TestBacklogOverTheLimitIsReportedAndCostsNoFailures(t *testing.T) {
 			t.Errorf("%d failures were deleted; problems: %+v", l.lostFailures(), l.Service.Cluster.Problems())
 		}
 
-		for sequence := uint64(101); sequence <= 200; sequence++ {
-			delivered := &relay.Outcome{Sequence: sequence, Webhook: 1, State: relay.Succeeded, HadRow: true}
-			l.RunningDispatchers()[0].Source.RecordOutcome(delivered)
-		}
+		l.deliver(101, 200)
 		time.Sleep(2 * retention.RetainEvery)
 		if l.event(101) != nil || l.hasProblem(relay.ProblemOverLimit) {
 			t.Errorf("after the delivery: %+v", l.Service.Cluster.Problems())

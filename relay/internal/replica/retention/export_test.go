@@ -19,15 +19,26 @@ var SizeLimit = sizeLimit
 
 // EvictAll deletes all finished events, as if only this node were over the limit.
 func (k *Keeper) EvictAll(ctx context.Context) error {
-	p, err := k.newPlan()
+	p, err := k.newPlan(ctx)
 	if err != nil {
 		return err
 	}
-	if _, err := p.take(ctx, 1<<40, true); err != nil {
-		return err
-	}
+	p.takeDetails(1 << 40)
+	p.takeEvents(1<<40, true)
 	return k.carryOut(ctx, p)
 }
 
 // ExpireAll is for the tests.
 func (k *Keeper) ExpireAll() { k.expireAll() }
+
+// EvictBodies deletes the data of all finished events of the first partition.
+func (k *Keeper) EvictBodies(ctx context.Context) error {
+	f, err := measure(k.replicas()[0])
+	if err != nil {
+		return err
+	}
+
+	c := &cut{footprint: f, to: f.status.Deleted()}
+	c.to.Bodies = f.status.Cursor
+	return k.evict(ctx, c)
+}

@@ -24,8 +24,8 @@ type footprint struct {
 // reclaimed says how far a replica's deleted rows have left the disk. Each node stores its own.
 type reclaimed struct {
 	state.Marks
-	Scattered uint64 // the scattered rows of events up to this sequence
-	Passed    uint64 // how many events up to Scattered were still stored then
+	Passed    uint64 // how many events up to the mark were still stored
+	Scattered uint64 // of how many events the scattered rows have left the disk
 }
 
 func measure(p *partition.Partition) (*footprint, error) {
@@ -55,8 +55,8 @@ const maxUnflushedIDs = 400_000
 func (f *footprint) discountCompacted() {
 	waiting, known := f.Raft().Deletions(cluster.KeyRange(state.IDSpan()))
 	waiting += maxUnflushedIDs
-	if deleted := f.status.Deleted().Events; known && deleted-f.reclaimed.Scattered > waiting {
-		f.reclaimed.Scattered = deleted - waiting
+	if garbage := f.garbageIDs(f.status.Deleted().Events); known && garbage > waiting {
+		f.reclaimed.Scattered += garbage - waiting
 	}
 }
 
@@ -79,8 +79,11 @@ func (f *footprint) bytes(spans ...state.Span) (sum int64) {
 }
 
 // onDisk returns the number of events whose scattered rows are on disk.
-func (f *footprint) onDisk() uint64 {
-	return f.status.Sequence - f.reclaimed.Scattered + f.reclaimed.Passed
+func (f *footprint) onDisk() uint64 { return f.status.Sequence - f.reclaimed.Scattered }
+
+// garbageIDs returns how many of these events are deleted if the mark of deleted events is at a sequence.
+func (f *footprint) garbageIDs(mark uint64) uint64 {
+	return mark - min(mark, f.reclaimed.Passed+f.reclaimed.Scattered)
 }
 
 // scatteredBytes returns the size of the scattered rows of n events.
@@ -104,7 +107,7 @@ func (f *footprint) gain(to state.Marks) int64 {
 	return f.bytes(state.DetailsSpan(from.Details, to.Details)) +
 		f.bodyBytes(from.Bodies, to.Bodies) + bodiesPassedOver +
 		f.bytes(state.EventSpans(from.Events, to.Events)...) +
-		f.scatteredBytes(to.Events-from.Scattered)
+		f.scatteredBytes(f.garbageIDs(to.Events))
 }
 
 // share returns part/whole of some bytes.
@@ -112,21 +115,26 @@ func share(bytes int64, part, whole uint64) int64 {
 	return int64(float64(bytes) * float64(part) / float64(max(whole, part, 1)))
 }
 
-// passedOver describes the stored events up to the mark of deleted events.
+// passedOver describes the events that were left before the mark of deleted events at the last reclaim.
 type passedOver struct {
-	stored   uint64
+	count    uint64
 	bytes    int64
+	deleted  uint64  // how many of them are garbage now
 	finished []chunk // each counts its finished events
 	failed   []chunk // each counts its events that only failures hold, and ends with one. It has no other failures
 }
 
-// survey reads the events that the mark of deleted events has passed over.
+// bytesOf returns the size of n of the events.
+func (p passedOver) bytesOf(n uint64) int64 { return share(p.bytes, n, p.count) }
+
+// survey reads the events that were passed over. It leaves out those since the last reclaim, which gain counts.
 func (f *footprint) survey(ctx context.Context) (passedOver, error) {
 	var found passedOver
-	mark := f.status.Deleted().Events
+	var stored uint64
+	mark := f.reclaimed.Events
 	err := inChunks(ctx, f.Partition, state.ChunkEnd, 0, mark, func(c chunk) error {
 		held, err := state.HeldEvents(f.Raft().View(), c.after, c.through)
-		found.stored += uint64(c.count)
+		stored += uint64(c.count)
 		found.failed = append(found.failed, failedChunks(held)...)
 		if c.count > len(held) {
 			found.finished = append(found.finished, chunk{c.after, c.through, c.count - len(held)})
@@ -134,8 +142,19 @@ func (f *footprint) survey(ctx context.Context) (passedOver, error) {
 		return err
 	})
 
-	found.bytes = f.bodyBytes(0, mark) + f.bytes(state.EventSpans(0, mark)...) + f.scatteredBytes(found.stored)
+	found.count = max(f.reclaimed.Passed, stored)
+	found.deleted = found.count - stored
+	found.bytes = f.bodyBytes(0, mark) + f.bytes(state.EventSpans(0, mark)...) + f.scatteredBytes(found.count)
 	return found, cmp.Or(err, f.err)
+}
+
+// countStored returns the number of stored events with after < sequence <= through.
+func (f *footprint) countStored(ctx context.Context, after, through uint64) (stored uint64, err error) {
+	err = inChunks(ctx, f.Partition, state.ChunkEnd, after, through, func(c chunk) error {
+		stored += uint64(c.count)
+		return nil
+	})
+	return stored, err
 }
 
 // maxFailedChunk is the number of failed events that are deleted together.

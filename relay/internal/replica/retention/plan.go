@@ -3,7 +3,6 @@ package retention
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -17,17 +16,19 @@ type plan []*cut
 // cut is the part of a plan for one partition.
 type cut struct {
 	*footprint
+	found  passedOver
+	bound  state.Marks // how far the marks may move
 	to     state.Marks
-	passed []chunk // have finished events before the present mark
+	passed []chunk // the part of found.finished to delete
 
-	// Estimates for the marks in to:
+	// Estimates for to and passed:
 	freed                  int64
-	bodiesLeft, restLeft   int64 // bytes up to the cursor
+	bodiesLeft, restLeft   int64 // bytes that each mark can still free
 	oldestBody, oldestRest int64 // when the first event after each mark was accepted
 }
 
 // newPlan returns a plan that deletes nothing, and frees only the garbage.
-func (k *Keeper) newPlan() (p plan, err error) {
+func (k *Keeper) newPlan(ctx context.Context) (p plan, err error) {
 	for _, replica := range k.replicas() {
 		f, err := measure(replica)
 		if err != nil {
@@ -35,40 +36,72 @@ func (k *Keeper) newPlan() (p plan, err error) {
 		}
 
 		f.discountCompacted()
-		c := &cut{footprint: f, to: f.status.Deleted()}
+		found, err := f.survey(ctx)
+		if err != nil {
+			return nil, err
+		}
+
+		c := &cut{footprint: f, found: found, to: f.status.Deleted()}
+		c.bound = state.Marks{Details: f.status.LastAttempt + 1, Bodies: f.status.Cursor, Events: f.status.Cursor}
 		c.estimate()
 		p = append(p, c)
 	}
 	return p, nil
 }
 
-// take extends the plan until it frees the wanted bytes. If enough is false, it deletes all that it may, and frees
-// less. It deletes whole events only if whole is set.
-func (p plan) take(ctx context.Context, wanted int64, whole bool) (enough bool, err error) {
-	p.takeDetails(wanted - p.freed())
-	if whole {
-		freed, err := p.takePassed(ctx, wanted-p.freed())
-		if err != nil {
-			return false, err
-		}
-		wanted -= freed
-	}
-
-	enough = true
-	for enough && p.freed() < wanted {
-		enough = p.takeOldest(whole)
+// keepRecent keeps the ids of the events since a time in unix ms. If these events take more than maxBytes, it keeps the
+// same share of them in each partition.
+func (p plan) keepRecent(since, maxBytes int64) {
+	var all int64
+	for _, c := range p {
+		cursor := c.status.Cursor
+		first, err := state.FirstAcceptedSince(c.Raft().View(), since, cursor)
+		c.err = cmp.Or(c.err, err)
+		c.bound.Events = max(first, c.to.Events+1) - 1
+		all += c.bodyBytes(c.bound.Events, cursor) + c.restBytes(c.bound.Events, cursor)
 	}
 
 	for _, c := range p {
-		err = errors.Join(err, c.err)
+		c.bound.Events = c.status.Cursor - proportion(c.status.Cursor-c.bound.Events, maxBytes, all)
+		c.estimate()
 	}
-	return enough, err
+}
+
+// keepAll makes the plan delete nothing in this partition.
+func (c *cut) keepAll() {
+	c.bound = c.to
+	c.found.finished = nil
+	c.estimate()
+}
+
+// takeEvents extends the plan until it frees the wanted bytes, and reports whether that was possible. It deletes whole
+// events only if whole is set.
+func (p plan) takeEvents(wanted int64, whole bool) bool {
+	if whole {
+		p.takePassed(wanted - p.freed())
+	}
+	for p.freed() < wanted {
+		if !p.takeOldest(whole) {
+			return false
+		}
+	}
+	return true
+}
+
+// err returns the first error of an estimate.
+func (p plan) err() (err error) {
+	for _, c := range p {
+		err = cmp.Or(err, c.err)
+	}
+	return err
 }
 
 func (c *cut) estimate() {
-	c.freed = c.gain(c.to)
-	c.bodiesLeft = c.bodyBytes(c.to.Bodies, c.status.Cursor)
-	c.restLeft = c.restBytes(c.to.Events, c.status.Cursor)
+	bodiesPassedOver := c.bodyBytes(c.to.Events, min(c.reclaimed.Bodies, c.bound.Events))
+
+	c.freed = c.gain(c.to) + c.found.bytesOf(c.found.deleted+total(c.passed))
+	c.bodiesLeft = c.bodyBytes(c.to.Bodies, c.bound.Bodies)
+	c.restLeft = c.restBytes(c.to.Events, c.bound.Events) + bodiesPassedOver
 	c.oldestBody = c.acceptedAfter(c.to.Bodies)
 	c.oldestRest = c.acceptedAfter(c.to.Events)
 }
@@ -86,38 +119,36 @@ func (p plan) freed() (sum int64) {
 	return sum
 }
 
+// freedInOrder is freed without the scattered rows, which may have to wait for more garbage.
+func (p plan) freedInOrder() (sum int64) {
+	for _, c := range p {
+		sum += c.freed - c.scatteredBytes(c.garbageIDs(c.to.Events))
+	}
+	return sum
+}
+
 // takeDetails takes the same share of each partition's details.
 func (p plan) takeDetails(wanted int64) {
 	var all int64
 	for _, c := range p {
-		all += c.bytes(state.DetailsSpan(c.to.Details, c.status.LastAttempt+1))
+		all += c.bytes(state.DetailsSpan(c.to.Details, c.bound.Details))
 	}
 	for _, c := range p {
-		c.to.Details += proportion(c.status.LastAttempt+1-c.to.Details, wanted, all)
+		c.to.Details += proportion(c.bound.Details-c.to.Details, wanted, all)
 		c.estimate()
 	}
 }
 
 // takePassed takes the same share of each partition's events that were passed over and have finished since.
-func (p plan) takePassed(ctx context.Context, wanted int64) (freed int64, err error) {
-	if wanted <= 0 {
-		return 0, nil
-	}
-
+func (p plan) takePassed(wanted int64) {
 	var all int64
 	for _, c := range p {
-		passed, err := c.survey(ctx)
-		if err != nil {
-			return 0, err
-		}
-		c.passed = passed.finished
-		all += share(passed.bytes, total(passed.finished), passed.stored)
+		all += c.found.bytesOf(total(c.found.finished))
 	}
-
 	for _, c := range p {
-		c.passed = firstChunks(c.passed, wanted, all)
+		c.passed = firstChunks(c.found.finished, wanted, all)
+		c.estimate()
 	}
-	return min(wanted, all), nil
 }
 
 // takeOldest moves one mark by a step, and reports whether there was one to move.
@@ -127,22 +158,22 @@ func (p plan) takeOldest(whole bool) bool {
 	for _, c := range p {
 		bodies += c.bodiesLeft
 		rest += c.restLeft
-		if c.to.Bodies < c.status.Cursor && (withBody == nil || c.oldestBody < withBody.oldestBody) {
+		if c.to.Bodies < c.bound.Bodies && (withBody == nil || c.oldestBody < withBody.oldestBody) {
 			withBody = c
 		}
-		if c.to.Events < c.status.Cursor && (withRest == nil || c.oldestRest < withRest.oldestRest) {
+		if c.to.Events < c.bound.Events && (withRest == nil || c.oldestRest < withRest.oldestRest) {
 			withRest = c
 		}
 	}
 
 	switch {
-	case withBody != nil && (bodies > rest || !whole):
+	case withBody != nil && (bodies > rest || withRest == nil || !whole):
 		c := withBody
-		c.to.Bodies = c.step(c.to.Bodies, c.status.Deleted().Bodies)
+		c.to.Bodies = nextStep(c.to.Bodies, c.status.Deleted().Bodies, c.bound.Bodies)
 		c.estimate()
 	case withRest != nil && whole:
 		c := withRest
-		c.to.Events = c.step(c.to.Events, c.status.Deleted().Events)
+		c.to.Events = nextStep(c.to.Events, c.status.Deleted().Events, c.bound.Events)
 		c.to.Bodies = max(c.to.Bodies, c.to.Events)
 		c.estimate()
 	default:
@@ -151,10 +182,8 @@ func (p plan) takeOldest(whole bool) bool {
 	return true
 }
 
-// step returns the next position of a mark that was at start before the plan.
-func (c *cut) step(mark, start uint64) uint64 {
-	return min(mark+(c.status.Cursor-start)/planSteps+1, c.status.Cursor)
-}
+// nextStep returns the next position of a mark that was at start before the plan.
+func nextStep(mark, start, bound uint64) uint64 { return min(mark+(bound-start)/planSteps+1, bound) }
 
 // proportion returns how many of n items to delete to free the wanted bytes, if all of them take the given bytes.
 func proportion(n uint64, wanted, bytes int64) uint64 {

@@ -37,12 +37,12 @@ func (k *Keeper) Reach() (state.Reach, error) {
 
 func (k *Keeper) findProblems() {
 	limit := k.nodeLimit()
-	used := k.Node.DiskUsage()
-	found, err := k.forecast(used, limit)
+	found, err := k.forecast(k.Node.DiskUsage(), limit)
 	if err != nil {
 		k.Logger.Warn("failed to estimate the growth of the data", "error", err)
 	}
 
+	used := counted(k.Node.Usage())
 	k.roundsOverLimit++
 	if used <= limit {
 		k.roundsOverLimit = 0
@@ -65,12 +65,12 @@ func (k *Keeper) overLimitAdvice() string {
 	case k.Node.Usage().Pinned:
 		return "space is freed when the running backup or copy of a replica ends"
 	}
-	return "pending deliveries are never deleted for space: get them delivered, or raise --retention-bytes"
+	return "pending or failed deliveries keep their events: get them delivered, or raise --retention-bytes"
 }
 
 // forecast returns a problem if the events of a whole retention won't fit into the limit or on the disk.
 func (k *Keeper) forecast(used, limit int64) ([]relay.NodeProblem, error) {
-	room := highWater(limit)
+	room := highWater(limit) - limit/100*slackPercent
 	bound := "--retention-bytes"
 	advice := "finished events are deleted early: raise --retention-bytes or enlarge the disk, or lower --retention"
 	if space, err := k.Disk.Space(); err == nil {

@@ -29,9 +29,16 @@ const (
 
 var errPinned = errors.New("a backup or a snapshot keeps deleted data on disk")
 
+// sweep is the part of a reclaim for one replica.
+type sweep struct {
+	*footprint
+	from   uint64 // no event up to this sequence was deleted since the last reclaim
+	passed uint64 // stored events up to the mark of deleted events
+}
+
 // reclaim removes garbage from the disk. It does the cheap part of all replicas first.
 func (k *Keeper) reclaim(ctx context.Context, how effort) error {
-	var due []*footprint
+	var due []sweep
 	for _, p := range k.replicas() {
 		f, err := measure(p)
 		if err != nil {
@@ -39,8 +46,12 @@ func (k *Keeper) reclaim(ctx context.Context, how effort) error {
 		}
 
 		deleted := f.status.Deleted()
-		if how > routine || f.isMuch(deleted.Events-f.reclaimed.Scattered) && f.gain(deleted) >= minGarbage {
-			due = append(due, f)
+		if how > routine || f.isMuch(f.garbageIDs(deleted.Events)) && f.gain(deleted) >= minGarbage {
+			s, err := newSweep(ctx, f, how)
+			if err != nil {
+				return err
+			}
+			due = append(due, s)
 		}
 	}
 	if len(due) == 0 {
@@ -53,13 +64,13 @@ func (k *Keeper) reclaim(ctx context.Context, how effort) error {
 	}
 	step := min(max(usage.State/stepsPerState, minStep), maxStep)
 
-	for _, f := range due {
-		if err := f.reclaimOrdered(ctx, step); err != nil {
+	for _, s := range due {
+		if err := s.reclaimOrdered(ctx, step); err != nil {
 			return err
 		}
 	}
-	for _, f := range due {
-		if err := f.reclaimScattered(ctx, step, how); err != nil {
+	for _, s := range due {
+		if err := s.reclaimScattered(ctx, step, how); err != nil {
 			return err
 		}
 	}
@@ -69,35 +80,35 @@ func (k *Keeper) reclaim(ctx context.Context, how effort) error {
 // isMuch reports whether the garbage of a number of events is worth rewriting all scattered rows.
 func (f *footprint) isMuch(deleted uint64) bool { return deleted*scatteredGarbage > f.onDisk() }
 
-// reclaimOrdered starts at sequence 0, because events that were passed over may have been deleted since. Tables are
-// rewritten only if a table with deletions overlaps them.
-func (f *footprint) reclaimOrdered(ctx context.Context, step int64) error {
-	after := f.reclaimed
-	after.Marks = f.status.Deleted()
+func newSweep(ctx context.Context, f *footprint, how effort) (sweep, error) {
+	older, err := f.countStored(ctx, 0, f.reclaimed.Events)
+	if err != nil {
+		return sweep{}, err
+	}
+	newer, err := f.countStored(ctx, f.reclaimed.Events, f.status.Deleted().Events)
 
-	spans := []state.Span{state.BodySpan(0, after.Bodies), state.DetailsSpan(f.reclaimed.Details, after.Details)}
-	return f.compact(ctx, append(spans, state.EventSpans(0, after.Events)...), step, after)
+	s := sweep{footprint: f, passed: older + newer}
+	if older == f.reclaimed.Passed && how != complete {
+		s.from = f.reclaimed.Events
+	}
+	return s, err
 }
 
-func (f *footprint) reclaimScattered(ctx context.Context, step int64, how effort) error {
-	passed, err := f.survey(ctx)
-	if err != nil {
-		return err
+func (s sweep) reclaimOrdered(ctx context.Context, step int64) error {
+	after := s.reclaimed
+	after.Marks = s.status.Deleted()
+	after.Passed = s.passed
+
+	spans := []state.Span{state.BodySpan(s.from, after.Bodies), state.DetailsSpan(s.reclaimed.Details, after.Details)}
+	return s.compact(ctx, append(spans, state.EventSpans(s.from, after.Events)...), step, after)
+}
+
+func (s sweep) reclaimScattered(ctx context.Context, step int64, how effort) error {
+	after := s.reclaimed
+	if how != complete && !s.isMuch(s.garbageIDs(after.Events)) {
+		return nil
 	}
 
-	after := f.reclaimed
-	after.Scattered = after.Events
-	after.Passed = passed.stored
-
-	stored := f.status.Sequence - after.Events + passed.stored
-	deleted := f.onDisk() - min(stored, f.onDisk())
-	switch {
-	case how == complete || f.isMuch(deleted):
-		return f.compact(ctx, append(state.ScatteredSpans(), state.FailureSpans()...), step, after)
-	case f.isMuch(after.Scattered - f.reclaimed.Scattered):
-		// The mark has mostly passed over held events. Plans must stop counting them as garbage.
-		after.Passed += deleted
-		return f.compact(ctx, nil, step, after)
-	}
-	return nil
+	after.Scattered = after.Events - after.Passed
+	return s.compact(ctx, append(state.ScatteredSpans(), state.FailureSpans()...), step, after)
 }
