@@ -20,7 +20,8 @@ type KeyRange struct{ Lower, Upper []byte }
 // compact it.
 //
 // It costs a flush, and rewrites the tables that contain the ranges. Calls that arrive during another one share the
-// next run. After an error it can be called again.
+// next run. It waits for backups and replica moves that can still read the data. After an error it can be called
+// again.
 func (g *Group) SecureDelete(ctx context.Context, spans []KeyRange) error {
 	r, err := g.node.secureDeleter.join(g, spans)
 	if err != nil {
@@ -111,9 +112,6 @@ func (n *Node) secureDelete(ctx context.Context, spans map[*Group][]KeyRange) er
 	if err != nil {
 		return err
 	}
-	if err := n.rewriteVirtualTables(ctx); err != nil {
-		return err
-	}
 
 	ranges := stateRanges(spans)
 	levels, err := n.state.SSTables()
@@ -138,10 +136,14 @@ func (n *Node) secureDelete(ctx context.Context, spans map[*Group][]KeyRange) er
 		}
 	}
 
-	for _, r := range cuts.merge(ranges) {
+	ranges = cuts.merge(ranges)
+	for _, r := range ranges {
 		if err := n.state.Compact(ctx, r.Lower, r.Upper, false); err != nil {
 			return fmt.Errorf("compact state: %w", err)
 		}
+	}
+	if err := n.rewriteStaleTables(ctx, ranges); err != nil {
+		return err
 	}
 
 	tables, err := n.tables()

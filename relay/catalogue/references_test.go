@@ -37,3 +37,10 @@ func TestChangedBuiltInTypeKeepsItsReferencesUnlessItNamesOthers(t *testing.T) {
 		}
 	}
 }
+
+func TestRowOfAnOrdersTableIsFoundByItsID(t *testing.T) {
+	fields, _ := New().ReferencesOf(1, "order.updated")
+	if reference.NewValue("789").FieldIn(fields, []byte(`{"id":789,"status":"paid"}`)) != "id" {
+		t.Errorf("not found with %v", fields)
+	}
+}

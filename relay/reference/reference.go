@@ -22,7 +22,7 @@ import (
 
 const (
 	// MaxFields is how many fields an event type may name.
-	MaxFields = 4
+	MaxFields = 5
 	// MaxHashes is how many values of an event are indexed. See Overflow.
 	MaxHashes = 64
 
@@ -179,19 +179,4 @@ func (v Value) AnywhereIn(data []byte) bool {
 		at = end
 	}
 	return false
-}
-
-// ShownBy reports whether a label, such as an ordering key, contains the value or another reference of the same
-// event, regardless of case.
-func (v Value) ShownBy(label string, fields []string, data []byte) bool {
-	if label == "" {
-		return false
-	}
-
-	text := bytes.ToLower(escape(label))
-	shown := bytes.Contains(text, bytes.ToLower(v.text))
-	Each(fields, data, func(_ int, value []byte) {
-		shown = shown || bytes.Contains(text, bytes.ToLower(value))
-	})
-	return shown
 }

@@ -67,7 +67,7 @@ func (f *eventFilter) warnUnindexed(readers []state.Reader) ([]relay.Warning, er
 		Code:  "references_missing",
 		Field: "ref",
 		Message: "older events, from before " + until + ", may be missing, because their type did not have its " +
-			"references yet; to find them, search with text instead of ref",
+			"references yet; to find them, search by text",
 	}}, nil
 }
 

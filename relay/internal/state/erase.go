@@ -44,34 +44,37 @@ type Erased struct {
 	Spans [][2][]byte
 }
 
-// erase can run twice for an event, because a crash may have kept the old values on disk. Then it only returns the same
-// Spans again.
 func (a *applier) erase(c *Erase) {
 	stamp := a.advance(c.Stamp)
 	e, err := LoadHeader(a, c.Sequence)
 	a.setErr(err)
-	if e == nil {
-		return
+	if e != nil {
+		a.result.Erased = a.eraseEvent(stamp, e, c.MailReplies)
 	}
-	a.result.Erased = &Erased{Event: e}
+}
+
+// eraseEvent can run twice for an event, because a crash may have kept the old values on disk. Then it only returns the
+// same Spans again.
+func (a *applier) eraseEvent(stamp int64, e *relay.Event, mailReplies bool) *Erased {
+	erased := &Erased{Event: e}
 	a.result.ErasedEvents = append(a.result.ErasedEvents, e)
-	a.eraseKey(keyByNumber(tableBody, e.Sequence))
+	a.eraseKey(erased, keyByNumber(tableBody, e.Sequence))
 	var logIndexes []uint64
 	for k := range scan(a, keyDetailsIndex(e.Sequence, 0), keyByNumber(tableDetailsIndex, e.Sequence+1), false, &a.err) {
 		logIndexes = append(logIndexes, be64(k[9:]))
 	}
 	for _, n := range logIndexes {
-		a.eraseKey(keyByNumber(tableDetails, n))
+		a.eraseKey(erased, keyByNumber(tableDetails, n))
 	}
 	for _, n := range logIndexes {
-		a.eraseReason(n, c.MailReplies)
+		a.eraseReason(erased, n, mailReplies)
 	}
 	if e.IndexedFields != 0 {
-		a.addErasedSpan(keyByNumber(tableEvent, e.Sequence))
-		a.result.Erased.Spans = append(a.result.Erased.Spans, generationSpan(e.Sequence))
+		erased.addRow(keyByNumber(tableEvent, e.Sequence))
+		erased.Spans = append(erased.Spans, generationSpan(e.Sequence))
 	}
 	if e.ErasedAt != 0 {
-		return
+		return erased
 	}
 
 	a.unindexReferences(e)
@@ -80,9 +83,13 @@ func (a *applier) erase(c *Erase) {
 	a.set(keyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
 	ends := finalOutcomes{}
 	for _, r := range a.deliveryRowsIn(e.Sequence, e.Sequence) {
+		if r.Failure != 0 {
+			erased.addFailure(r.webhook, r.Failure)
+		}
 		a.cancelDeliveryRow(stamp, e, &r, &ends)
 	}
 	a.writeFinalOutcomes(ends)
+	return erased
 }
 
 // maxSpanGap is how far apart the log indexes of two rows may be for their spans to become one. A disk table holds far
@@ -90,29 +97,27 @@ func (a *applier) erase(c *Erase) {
 const maxSpanGap = 1000
 
 // eraseKey deletes a row and adds it to the spans.
-func (a *applier) eraseKey(key []byte) {
+func (a *applier) eraseKey(erased *Erased, key []byte) {
 	a.delete(key)
-	spans := a.result.Erased.Spans
+	spans := erased.Spans
 	if n := len(spans); n > 0 {
 		if last := &spans[n-1]; last[0][0] == key[0] && be64(key[1:])-be64(last[1][1:]) < maxSpanGap {
 			last[1] = nextKey(key)
 			return
 		}
 	}
-	a.addErasedSpan(key)
+	erased.addRow(key)
 }
 
-// addErasedSpan has the old value of a row removed from disk.
-func (a *applier) addErasedSpan(key []byte) {
-	a.result.Erased.Spans = append(a.result.Erased.Spans, [2][]byte{key, nextKey(key)})
-}
+// addRow has the old value of a row removed from disk.
+func (e *Erased) addRow(key []byte) { e.Spans = append(e.Spans, [2][]byte{key, nextKey(key)}) }
 
 // nextKey returns the key that directly follows key.
 func nextKey(key []byte) []byte { return append(slices.Clone(key), 0) }
 
 // eraseReason removes text that may quote event data from the error in an attempt's row. The attempt's failure
 // has the same text; its row is deleted, and its old value is removed from disk too.
-func (a *applier) eraseReason(logIndex uint64, mailReplies bool) {
+func (a *applier) eraseReason(erased *Erased, logIndex uint64, mailReplies bool) {
 	key, webhook, ok := a.attemptKey(logIndex)
 	if !ok {
 		return
@@ -124,7 +129,7 @@ func (a *applier) eraseReason(logIndex uint64, mailReplies bool) {
 	attempt, err := decodeAttempt(v)
 	a.setErr(err)
 	if attempt.State == relay.Dead {
-		a.addErasedSpan(keyByWebhook(tableDead, webhook, logIndex))
+		erased.addRow(keyByWebhook(tableDead, webhook, logIndex))
 	}
 	if !strings.HasPrefix(attempt.Error, relay.PluginError) && !(mailReplies && strings.HasPrefix(attempt.Error, relay.SMTPError)) {
 		return
@@ -141,24 +146,21 @@ func (a *applier) eraseReason(logIndex uint64, mailReplies bool) {
 		ResponseBytes: attempt.ResponseBytes,
 		Node:          attempt.Node,
 	}, attempt.Replay))
-	a.addErasedSpan(key)
+	erased.addRow(key)
 }
 
-// eraseFailure has a failure's old values removed from disk. A replayed delivery that failed again keeps its place in
+// addFailure has a failure's old values removed from disk. A replayed delivery that failed again keeps its place in
 // the queue, so its latest attempt doesn't tell it.
-func (a *applier) eraseFailure(webhook uint32, index uint64) {
+func (e *Erased) addFailure(webhook uint32, index uint64) {
 	key := keyByWebhook(tableDead, webhook, index)
-	if !slices.ContainsFunc(a.result.Erased.Spans, func(span [2][]byte) bool { return bytes.Equal(span[0], key) }) {
-		a.addErasedSpan(key)
+	if !slices.ContainsFunc(e.Spans, func(span [2][]byte) bool { return bytes.Equal(span[0], key) }) {
+		e.addRow(key)
 	}
 }
 
 // cancelDeliveryRow cancels a failed delivery. A pending one becomes due immediately, for the dispatcher to cancel it.
 // If it is a replay, its failure is deleted.
 func (a *applier) cancelDeliveryRow(stamp int64, e *relay.Event, r *storedDelivery, ends *finalOutcomes) {
-	if r.Failure != 0 {
-		a.eraseFailure(r.webhook, r.Failure)
-	}
 	if r.State == relay.Dead {
 		a.dropFailure(r.sequence, r.webhook, r.Failure)
 		a.countState(r.sequence, r.webhook, r.Accepted, relay.Dead, e.Type, -1)

@@ -22,7 +22,6 @@ type ReferenceErasure struct {
 type ErasureStep struct {
 	Events          int // found in this step
 	ByType, ByField map[string]int
-	Purging         bool     // all events are erased, and the nodes are removing them from their disks
 	Next            []uint64 // nil: the erasure is complete
 }
 
@@ -69,16 +68,11 @@ func (a *applier) eraseEvents(c *EraseEvents) {
 			continue
 		}
 
-		a.erase(&Erase{Stamp: c.Stamp, Sequence: e.Sequence, MailReplies: true})
-		if a.err != nil {
-			return
-		}
+		erased := a.eraseEvent(a.advance(c.Stamp), e, true)
 		// This must come first, because the ids of failures depend on the ordering key.
 		a.deleteReplayedFailures(e.Sequence, e.Sequence, []*relay.Event{e})
-		a.eraseLabels(a.result.Erased.Event, event)
-
-		spans = append(spans, a.result.Erased.Spans...)
-		a.result.Erased = nil
+		a.eraseLabels(erased, event)
+		spans = append(spans, erased.Spans...)
 	}
 
 	// An event is erased only once, so no other row ever gets this number.
@@ -88,13 +82,14 @@ func (a *applier) eraseEvents(c *EraseEvents) {
 }
 
 // eraseLabels erases the chosen parts of an event's header.
-func (a *applier) eraseLabels(e *relay.Event, chosen EventToErase) {
+func (a *applier) eraseLabels(erased *Erased, chosen EventToErase) {
 	if !chosen.OrderingKey && !chosen.Customer && !chosen.Channels {
 		return
 	}
 
+	e := erased.Event
 	if chosen.OrderingKey {
-		a.moveID(e)
+		erased.Spans = append(erased.Spans, a.moveID(e))
 		e.OrderingKey = erasedOrderingKey(e.Sequence)
 	}
 	if chosen.Customer {
@@ -106,7 +101,7 @@ func (a *applier) eraseLabels(e *relay.Event, chosen EventToErase) {
 
 	key := keyByNumber(tableEvent, e.Sequence)
 	a.set(key, appendHeader(nil, e))
-	a.addErasedSpan(key)
+	erased.addRow(key)
 }
 
 // encodeSpans encodes a row of tablePurge. It changes spans.
@@ -129,13 +124,25 @@ func decodeSpans(v []byte) (spans [][2][]byte, err error) {
 	return spans, d.End()
 }
 
-// PendingPurges returns the spans of EraseEvents that may still be on a disk, and the numbers of their rows.
-func PendingPurges(r Reader) (numbers []uint64, spans [][2][]byte, err error) {
-	for key, row := range rows(r, []byte{tablePurge}, []byte{tablePurge + 1}, false, decodeSpans, &err) {
+// PendingPurges returns the numbers of up to limit rows whose spans may still be on a disk.
+func PendingPurges(r Reader, limit int) (numbers []uint64, err error) {
+	err = r.Scan([]byte{tablePurge}, []byte{tablePurge + 1}, false, func(key, _ []byte) bool {
 		numbers = append(numbers, be64(key[1:]))
+		return len(numbers) < limit
+	})
+	return numbers, err
+}
+
+// SpansToPurge returns the spans of some PendingPurges. Those that were confirmed in the meantime have none.
+func SpansToPurge(r Reader, numbers []uint64) (spans [][2][]byte, err error) {
+	for _, number := range numbers {
+		row, _, err := load(r, keyByNumber(tablePurge, number), decodeSpans)
+		if err != nil {
+			return nil, err
+		}
 		spans = append(spans, row...)
 	}
-	return numbers, spans, err
+	return spans, nil
 }
 
 // ConfirmPurge records that all replicas have removed the spans of some PendingPurges from their disks.

@@ -261,7 +261,11 @@ func TestEraseByReferenceRemovesLabelsThatShowOne(t *testing.T) {
 	r.apply(command)
 	r.apply(command)
 	r.check()
-	numbers, spans, err := PendingPurges(r.rows)
+	numbers, err := PendingPurges(r.rows, 10)
+	if err != nil {
+		t.Fatal(err)
+	}
+	spans, err := SpansToPurge(r.rows, numbers)
 	if err != nil {
 		t.Fatal(err)
 	}

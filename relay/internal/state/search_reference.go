@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/reference"
@@ -41,11 +42,11 @@ type referenceCursor struct {
 	searchCursor
 	value          reference.Value
 	hash, overflow uint32
-	found          TextMatches
+	found          Matches
 }
 
-// findReference is FindText for a search with a Reference.
-func (s *Search) findReference(r Reader, before uint64) (*TextMatches, error) {
+// findReference is Find for a search with a Reference.
+func (s *Search) findReference(r Reader, before uint64) (*Matches, error) {
 	value := reference.NewValue(s.Reference.Value)
 	c := referenceCursor{
 		searchCursor: searchCursor{Search: s, r: r},
@@ -156,17 +157,34 @@ func (c *referenceCursor) compare(events []*relay.Event) error {
 			c.add(events[i], field, data)
 		}
 	})
-	if err != nil || c.Reference.Pass != EraseIndexed || c.Reference.Field != "" {
+	if err != nil || c.Reference.Pass == ListIndexed {
 		return err
 	}
 
-	// If the data was deleted for space, the hash decides. Such an event has no data and no delivery to lose.
 	for i, e := range events {
-		if !hasData[i] && slices.Contains(e.References, c.hash) {
+		if !hasData[i] && c.matchesWithoutData(e) {
 			c.add(e, "", nil)
 		}
 	}
 	return nil
+}
+
+// matchesWithoutData reports whether to erase an event whose data was deleted for space. Its hashes and labels decide.
+// They may mislead, but such an event has no data and no delivery to lose.
+func (c *referenceCursor) matchesWithoutData(e *relay.Event) bool {
+	wanted := c.Reference
+	if wanted.Field != "" && !slices.Contains(wanted.Fields[e.Type], wanted.Field) {
+		return false
+	}
+	hasHash := slices.Contains(e.References, c.hash)
+	if hasHash && wanted.Field == "" {
+		return true
+	}
+
+	partIsEnough := hasHash || strings.Contains(wanted.Value, "@") // the 7 in store-7 may mean anything
+	return slices.ContainsFunc(append([]string{e.OrderingKey, e.Customer}, e.Channels...), func(label string) bool {
+		return label == wanted.Value || partIsEnough && c.value.ShownBy(label, nil, nil)
+	})
 }
 
 // fieldWithValue reports whether the value is a reference of an event, and returns ReferenceMatch.Field.
@@ -198,7 +216,10 @@ func (c *referenceCursor) add(e *relay.Event, field string, data []byte) {
 		return
 	}
 
-	shows := func(label string) bool { return c.value.ShownBy(label, c.Reference.Fields[e.Type], data) }
+	shows := func(label string) bool {
+		return c.value.ShownBy(label, c.Reference.Fields[e.Type], data) ||
+			reference.HashShownBy(label, e.Store, e.References)
+	}
 	erase := EventToErase{
 		Sequence:    e.Sequence,
 		OrderingKey: shows(e.OrderingKey),

@@ -95,11 +95,11 @@ type elsewhere struct {
 	old bool
 }
 
-func (e elsewhere) FindText(q *Search, before uint64) (*TextMatches, error) {
+func (e elsewhere) Find(q *Search, before uint64) (*Matches, error) {
 	if e.old {
 		return nil, nil
 	}
-	return q.FindText(e.memory, before)
+	return q.Find(e.memory, before)
 }
 
 // A text search gives the same events as a look at each event's data, wherever the data is.

@@ -17,8 +17,8 @@ const (
 	transferCost = 16
 )
 
-// TextMatches is the result of one part of a search by text or reference.
-type TextMatches struct {
+// Matches is the result of one part of a search by text or reference.
+type Matches struct {
 	Sequences []uint64 // ascending
 	Rest      uint64   // as returned by Search.Run
 	Cost      int      // in rows
@@ -26,22 +26,22 @@ type TextMatches struct {
 	ToErase []ReferenceMatch `json:",omitempty"` // the same events, in the passes of an erasure
 }
 
-// TextFinder is a Reader that runs text searches where its data is. The readers of relay/internal/replica/partition
+// Finder is a Reader that runs searches where its data is. The readers of relay/internal/replica/partition
 // implement it.
-type TextFinder interface {
+type Finder interface {
 	Reader
-	// FindText returns what Search.FindText returns there, or nil if that node can't search.
-	FindText(q *Search, before uint64) (*TextMatches, error)
+	// Find returns what Search.Find returns there, or nil if that node can't search.
+	Find(q *Search, before uint64) (*Matches, error)
 }
 
-// FindText searches for events with a text or a reference. It ends early when it has found enough for a page.
-func (s *Search) FindText(r Reader, before uint64) (*TextMatches, error) {
+// Find searches for events with a text or a reference. It ends early when it has found enough for a page.
+func (s *Search) Find(r Reader, before uint64) (*Matches, error) {
 	if s.Reference != nil {
 		return s.findReference(r, before)
 	}
 
 	w := searchCursor{Search: s, r: r}
-	m, text := &TextMatches{}, NewTextMatcher(s.Text)
+	m, text := &Matches{}, NewTextMatcher(s.Text)
 	var err error
 	m.Rest, err = w.eachBlock(before, func(events []*relay.Event) (rest uint64, err error) {
 		found, err := w.withText(events, text)
@@ -99,18 +99,18 @@ func (c *searchCursor) visitMatches(before uint64, fn func(*relay.Event, []Deliv
 	}
 }
 
-// FindPart is FindText where the data is, if possible.
-func (s *Search) FindPart(reader Reader, before uint64) (*TextMatches, error) {
+// FindPart is Find where the data is, if possible.
+func (s *Search) FindPart(reader Reader, before uint64) (*Matches, error) {
 	part := *s
-	r, ok := reader.(TextFinder)
+	r, ok := reader.(Finder)
 	if !ok {
-		return part.FindText(reader, before)
+		return part.Find(reader, before)
 	}
-	if m, err := r.FindText(&part, before); m != nil || err != nil {
+	if m, err := r.Find(&part, before); m != nil || err != nil {
 		return m, err
 	}
 	part.Budget /= transferCost
-	m, err := part.FindText(r, before)
+	m, err := part.Find(r, before)
 	m.Cost *= transferCost
 	return m, err
 }

@@ -187,10 +187,11 @@ function EventResults({text, since, until}) {
 function ReferenceResults({text, since, until, onErase}) {
   const [params, setParams] = useParams();
   const search = useEventSearch('/api/events' + query({ref: text, since, until, limit: 25}));
-  const isFirstPageLoading = search.isSearching && search.cursor === '' && !search.error;
-  if (isFirstPageLoading)
+  const isEmpty = search.rows.length === 0;
+  const isLoading = search.isSearching && (search.cursor === '' || isEmpty) && !search.error;
+  if (isLoading)
     return html`<${Panel} title="Events"><p class="soft" role="status">Searching …</p></>`;
-  if (params.in === 'payloads' || search.rows.length === 0 || search.error)
+  if (params.in === 'payloads' || (isEmpty && search.isComplete) || search.error)
     return html`<${TextResults} text=${text} since=${since} until=${until}/>`;
 
   const searchPayloads = () => setParams({in: 'payloads'}, {push: true});

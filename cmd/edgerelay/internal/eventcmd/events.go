@@ -55,7 +55,9 @@ func (c *eventListCmd) Run(ctx context.Context, s *cli.Session) error {
 	events := s.ListEvents(ctx, f)
 	if c.Ref != "" {
 		events = s.FindEvents(ctx, string(c.Ref), f, func(w client.Warning) {
-			w.Message = strings.Replace(w.Message, "text instead of ref", "--text instead of --ref", 1)
+			if w.Code == "references_missing" {
+				w.Message += " (--text instead of --ref)"
+			}
 			s.PrintWarnings([]client.Warning{w})
 		})
 	}

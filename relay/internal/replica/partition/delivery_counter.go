@@ -100,8 +100,9 @@ func (d *deliveryCounter) applied(r *state.Result, webhooks *registry.Registry, 
 			}
 		}
 	}
+	werePending := len(r.ErasedEvents) == 0 // the outcomes of an erasure cancel failures
 	for _, o := range r.Outcomes {
-		if o.State.Terminal() && !o.Test {
+		if o.State.Terminal() && !o.Test && werePending {
 			d.finish(o.Webhook, now)
 		}
 		if o.State == relay.Dead && !o.Test && !relay.Reserved(o.EventType) {

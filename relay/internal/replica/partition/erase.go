@@ -37,11 +37,11 @@ type eraseRequest struct {
 	Sequence uint64 `json:"sequence"`
 }
 
-// purgeRequest lists the key ranges to purge once a log entry is applied.
+// purgeRequest lists the key ranges to purge once a log entry is applied. Without any, it only waits for the entry.
 type purgeRequest struct {
 	Applied uint64             `json:"applied"`
 	Spans   []cluster.KeyRange `json:"spans"`
-	Pending bool               `json:"pending,omitempty"` // the spans are those of state.PendingPurges
+	Pending []uint64           `json:"pending,omitempty"` // state.PendingPurges, whose spans are added
 }
 
 // erase deletes the data on this node, which must lead, and makes every replica purge it from disk.
@@ -107,15 +107,12 @@ func (p *Partition) purge(ctx context.Context, request *purgeRequest) error {
 	if err := p.group.WaitApplied(ctx, request.Applied); err != nil {
 		return err
 	}
-	if !request.Pending {
-		return p.group.SecureDelete(ctx, request.Spans)
-	}
 
-	_, spans, err := state.PendingPurges(p.localReader())
-	if err != nil {
+	pending, err := state.SpansToPurge(p.localReader(), request.Pending)
+	if err != nil || len(pending)+len(request.Spans) == 0 {
 		return err
 	}
-	return p.group.SecureDelete(ctx, keyRanges(spans))
+	return p.group.SecureDelete(ctx, append(keyRanges(pending), request.Spans...))
 }
 
 // wait waits until entries of outcomes that are being built are applied. Then the attempt details in them are

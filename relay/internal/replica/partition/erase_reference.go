@@ -17,6 +17,8 @@ const (
 	// An entry of an erasure ends when it has this many events or deliveries.
 	erasedEventsPerEntry     = 32
 	erasedDeliveriesPerEntry = 256
+	// pausePerOrderingKey limits the rate of range deletions, which slow down all publishes of a node.
+	pausePerOrderingKey = time.Millisecond
 )
 
 // erasureCursor is the position of an erasure, which makes two passes over each partition for each tenant.
@@ -96,11 +98,11 @@ func (e *Events) EraseReference(ctx context.Context, q state.ReferenceErasure) (
 		return step, nil
 	}
 
-	step.Purging, err = e.partitions.purgePending(ctx)
+	purging, err := e.partitions.purgePending(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if step.Purging {
+	if purging {
 		step.Next = at.numbers()
 	}
 	return step, nil
@@ -141,15 +143,20 @@ func (p *Partition) eraseEvents(ctx context.Context, matches []state.ReferenceMa
 	for len(matches) > 0 {
 		command := state.EraseEvents{Stamp: p.stamp()}
 		deliveries := 0
+		var pause time.Duration
 		for len(matches) > 0 && len(command.Events) < erasedEventsPerEntry && deliveries < erasedDeliveriesPerEntry {
 			command.Events = append(command.Events, matches[0].EventToErase)
 			deliveries += matches[0].Targets
+			if matches[0].OrderingKey {
+				pause += pausePerOrderingKey
+			}
 			matches = matches[1:]
 		}
 
 		if _, err := p.ProposeAtLeader(ctx, command.Encode()); err != nil {
 			return asUnfinished(err)
 		}
+		time.Sleep(pause)
 	}
 	return nil
 }

@@ -167,3 +167,37 @@ func TestErasureTakesStepsThroughOldAndRemotePartitions(t *testing.T) {
 		}
 	})
 }
+
+func TestInterruptedErasureIsPurgedWithoutARequest(t *testing.T) {
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		n := r.Nodes["n1"]
+		const events = 300 // with an entry each, they need two batches
+		orders := make([]state.NewEvent, events)
+		for i := range orders {
+			orders[i] = replicatest.Event(fmt.Sprint("e", i))
+			orders[i].Event.OrderingKey = "key"
+			orders[i].Event.Data = fmt.Appendf(nil, `{"email":%q}`, shopper)
+		}
+		if _, err := n.Service.Publisher.Accept(r.Context(), orders); err != nil {
+			r.Fatal(err)
+		}
+
+		p := n.Service.Partitions.At(relay.Partition(1, "key", "", 4))
+		for i := range uint64(events) {
+			command := state.EraseEvents{Events: []state.EventToErase{{Sequence: i + 1}}}
+			if _, err := p.ProposeAtLeader(r.Context(), command.Encode()); err != nil {
+				r.Fatal(err)
+			}
+		}
+
+		time.Sleep(70 * time.Second)
+		for name, node := range r.Nodes {
+			if files := disktest.FilesWith(node.FS, "data", shopper); len(files) > 0 {
+				r.Errorf("%s has the address in %v", name, files)
+			}
+		}
+		if left, err := state.PendingPurges(p.Reader(), events); len(left) > 0 || err != nil {
+			r.Errorf("%d purges are pending: %v", len(left), err)
+		}
+	})
+}

@@ -92,6 +92,7 @@ func (p *Partitions) Open(placed *relay.Placement) error {
 	}
 	p.wg.Go(p.pollRemote)
 	p.wg.Go(p.refreshLeaderHints)
+	p.wg.Go(p.resumePurges)
 	return nil
 }
 

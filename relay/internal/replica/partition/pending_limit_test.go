@@ -6,6 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/share"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 func newCounter() *deliveryCounter {
@@ -97,5 +98,19 @@ func TestBatchBlamesCustomersOnlyIfAllPartitionsDo(t *testing.T) {
 		if _, err := mergeResults(parts, 2); err != c[2] {
 			t.Errorf("%#v and %#v: %#v", c[0], c[1], err)
 		}
+	}
+}
+
+func TestErasedFailureLeavesThePendingCount(t *testing.T) {
+	now := time.Unix(1_800_000_000, 0)
+	counter := newCounter()
+	counter.add(relay.Owner{Tenant: 1}, 1, 5, now)
+
+	counter.applied(&state.Result{
+		ErasedEvents: []*relay.Event{{Sequence: 1}},
+		Outcomes:     []*relay.Outcome{{Sequence: 1, Webhook: 1, State: relay.Cancelled}},
+	}, nil, now)
+	if got := counter.total(); got != 5 {
+		t.Errorf("%d deliveries are pending", got)
 	}
 }

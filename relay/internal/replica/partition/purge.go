@@ -17,10 +17,12 @@ import (
 const (
 	// purgeWait is how long a step of an erasure waits for the purge, which continues in the background.
 	purgeWait = 3 * time.Second
-	// purgeTimeout limits a purge. The next one doesn't rewrite the tables that are clean by then.
+	// purgeTimeout limits a batch. The next one doesn't rewrite the tables that are clean by then.
 	purgeTimeout = 15 * time.Minute
-	// confirmedPerEntry limits the size of a state.ConfirmPurge.
-	confirmedPerEntry = 1024
+	// purgeBatch is how many state.PendingPurges are purged at a time. Other erasures run between two batches.
+	purgeBatch = 256
+	// resumePurgeEvery is how often a leader looks for purges that were interrupted.
+	resumePurgeEvery = time.Minute
 )
 
 // purgeRun removes the state.PendingPurges of a partition from the disks of all its replicas.
@@ -65,12 +67,12 @@ func (p *Partition) waitPurged(ctx context.Context) (purging bool, err error) {
 
 	timeout := time.After(purgeWait)
 	for {
-		numbers, _, err := state.PendingPurges(p.localReader())
+		numbers, err := state.PendingPurges(p.localReader(), 1)
 		if err != nil || len(numbers) == 0 {
 			return false, err
 		}
 
-		run := p.joinPurge(numbers)
+		run := p.joinPurge()
 		select {
 		case <-run.done:
 			if run.err != nil {
@@ -82,19 +84,62 @@ func (p *Partition) waitPurged(ctx context.Context) (purging bool, err error) {
 	}
 }
 
-// joinPurge returns the purge in progress, or starts one for the given rows.
-func (p *Partition) joinPurge(numbers []uint64) *purgeRun {
+// resumePurges completes the purges for which no request waits any more, until the node stops.
+func (p *Partitions) resumePurges() {
+	for {
+		select {
+		case <-cluster.AlignedTick(resumePurgeEvery):
+		case <-p.ctx.Done():
+			return
+		}
+
+		for _, partition := range p.Started() {
+			if partition.Leads() {
+				partition.resumePurge()
+			}
+		}
+	}
+}
+
+func (p *Partition) resumePurge() {
+	numbers, err := state.PendingPurges(p.localReader(), 1)
+	if err != nil || len(numbers) == 0 {
+		return
+	}
+
+	// A purge truncates the log. If that happened every minute, a replica that is behind might never catch up.
+	ctx, cancel := context.WithTimeout(p.ctx, purgeWait)
+	defer cancel()
+	if allCaughtUp := p.purgeAll(ctx, &purgeRequest{Applied: p.group.AppliedIndex()}); allCaughtUp {
+		p.joinPurge()
+	}
+}
+
+// joinPurge returns the purge in progress, or starts one.
+func (p *Partition) joinPurge() *purgeRun {
 	run := &purgeRun{done: make(chan struct{})}
 	if earlier, ok := p.partitions.purges.LoadOrStore(p, run); ok {
 		return earlier.(*purgeRun)
 	}
 
 	p.partitions.wg.Go(func() {
-		run.err = p.purgeAndConfirm(numbers)
+		run.err = p.purgeBatches()
 		p.partitions.purges.Delete(p)
 		close(run.done)
 	})
 	return run
+}
+
+func (p *Partition) purgeBatches() error {
+	for {
+		numbers, err := state.PendingPurges(p.localReader(), purgeBatch)
+		if err != nil || len(numbers) == 0 {
+			return err
+		}
+		if err := p.purgeAndConfirm(numbers); err != nil || len(numbers) < purgeBatch {
+			return err
+		}
+	}
 }
 
 func (p *Partition) purgeAndConfirm(numbers []uint64) error {
@@ -106,7 +151,7 @@ func (p *Partition) purgeAndConfirm(numbers []uint64) error {
 	if _, err := p.Propose(ctx, (&state.ConfirmPurge{Stamp: p.stamp()}).Encode()); err != nil {
 		return err
 	}
-	if !p.purgeAll(ctx, &purgeRequest{Applied: p.group.AppliedIndex(), Pending: true}) {
+	if !p.purgeAll(ctx, &purgeRequest{Applied: p.group.AppliedIndex(), Pending: numbers}) {
 		return &relay.Error{
 			Code: relay.CodeUnavailable,
 			Message: "the events are erased, but their data may still be on the disk of a node; " +
@@ -115,10 +160,6 @@ func (p *Partition) purgeAndConfirm(numbers []uint64) error {
 		}
 	}
 
-	for part := range slices.Chunk(numbers, confirmedPerEntry) {
-		if _, err := p.Propose(ctx, (&state.ConfirmPurge{Stamp: p.stamp(), Numbers: part}).Encode()); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err := p.Propose(ctx, (&state.ConfirmPurge{Stamp: p.stamp(), Numbers: numbers}).Encode())
+	return err
 }

@@ -34,10 +34,10 @@ func (p *Partitions) Serve() {
 		return partition.localReader().serveLocalRead(request)
 	})
 	p.Handle(peer.MethodFindText, func(ctx context.Context, partition *Partition, request []byte) ([]byte, error) {
-		return partition.localReader().serveFindText(ctx, request)
+		return partition.localReader().serveFind(ctx, request)
 	})
 	p.Handle(peer.MethodFindReference, func(ctx context.Context, partition *Partition, request []byte) ([]byte, error) {
-		return partition.localReader().serveFindText(ctx, request)
+		return partition.localReader().serveFind(ctx, request)
 	})
 	p.Handle(peer.MethodPurgePending, func(ctx context.Context, partition *Partition, _ []byte) ([]byte, error) {
 		return peer.JSON(partition.waitPurged(ctx))

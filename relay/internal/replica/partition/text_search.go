@@ -53,10 +53,10 @@ func isBusy() bool {
 	return active > uint64(min(runtime.NumCPU(), runtime.GOMAXPROCS(0)))
 }
 
-// FindText implements state.TextFinder.
-func (l localReader) FindText(q *state.Search, before uint64) (*state.TextMatches, error) {
+// Find implements state.Finder.
+func (l localReader) Find(q *state.Search, before uint64) (*state.Matches, error) {
 	if q.Reference != nil && q.Reference.Pass != state.EraseUnindexed { // it reads only a few rows
-		return q.FindText(l, before)
+		return q.Find(l, before)
 	}
 
 	slots := l.p.partitions.searchSlots
@@ -67,19 +67,19 @@ func (l localReader) FindText(q *state.Search, before uint64) (*state.TextMatche
 	}
 	defer func() { <-slots }()
 	began := time.Now()
-	return q.FindText(pausingReader{l, &began}, before)
+	return q.Find(pausingReader{l, &began}, before)
 }
 
-// textRequest asks another node for state.TextMatches.
+// textRequest asks another node for state.Matches.
 type textRequest struct {
 	Search state.Search
 	Before uint64
 	Stale  bool // the node need not lead the partition
 }
 
-// FindText implements state.TextFinder. A node of the previous release doesn't know the method. Then, and if the node
+// Find implements state.Finder. A node of the previous release doesn't know the method. Then, and if the node
 // can't be reached, it returns nil: the caller reads the data itself, and waits for a new leader if necessary.
-func (r remote) FindText(q *state.Search, before uint64) (*state.TextMatches, error) {
+func (r remote) Find(q *state.Search, before uint64) (*state.Matches, error) {
 	node := r.node
 	if node == "" {
 		var ok bool
@@ -100,10 +100,10 @@ func (r remote) FindText(q *state.Search, before uint64) (*state.TextMatches, er
 	if err != nil {
 		return nil, nil
 	}
-	return peer.ReadJSON[state.TextMatches](response)
+	return peer.ReadJSON[state.Matches](response)
 }
 
-func (l localReader) serveFindText(ctx context.Context, request []byte) ([]byte, error) {
+func (l localReader) serveFind(ctx context.Context, request []byte) ([]byte, error) {
 	args, err := peer.ReadJSON[textRequest](request)
 	if err != nil {
 		return nil, err
@@ -115,5 +115,5 @@ func (l localReader) serveFindText(ctx context.Context, request []byte) ([]byte,
 	} else if err := l.barrier(ctx); err != nil {
 		return nil, err
 	}
-	return peer.JSON(l.FindText(&args.Search, args.Before))
+	return peer.JSON(l.Find(&args.Search, args.Before))
 }

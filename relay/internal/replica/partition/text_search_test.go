@@ -47,14 +47,14 @@ func TestTextSearchRunsWhereTheDataIs(t *testing.T) {
 			return found
 		}
 		want := []string{"evt_1", "evt_10", "evt_11", "evt_12", "evt_13", "evt_14", "evt_15", "evt_16", "evt_17", "evt_18", "evt_19"}
-		remote := away.Service.Partitions.Active()[0].Reader().(state.TextFinder)
+		remote := away.Service.Partitions.Active()[0].Reader().(state.Finder)
 		for _, old := range []bool{false, true} {
 			if old {
 				for _, n := range r.Nodes {
 					n.Node.Handle(peer.MethodFindText, nil)
 				}
 			}
-			m, err := remote.FindText(&state.Search{Store: 1, Until: math.MaxInt64, Text: "ord_1", Budget: 1000}, 0)
+			m, err := remote.Find(&state.Search{Store: 1, Until: math.MaxInt64, Text: "ord_1", Budget: 1000}, 0)
 			if err != nil || (m == nil) != old {
 				r.Errorf("old nodes %v: another node found %v, %v", old, m, err)
 			}
@@ -108,7 +108,7 @@ func BenchmarkTextSearch(b *testing.B) {
 					}
 					read++
 					q := state.Search{Store: 1, Until: math.MaxInt64, Text: text, Budget: 1}
-					if _, err := q.FindText(reader, uint64(block+1)*blockEvents); err != nil {
+					if _, err := q.Find(reader, uint64(block+1)*blockEvents); err != nil {
 						b.Fatal(err)
 					}
 				}

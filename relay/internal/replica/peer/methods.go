@@ -29,7 +29,7 @@ const (
 	MethodPluginStats    uint8 = 34 // -> []relay.PluginStats
 	MethodConfirmClock   uint8 = 35 // trust the present time
 	MethodDeliveryCounts uint8 = 36 // -> numbers of deliveries by partition and webhook
-	MethodFindText       uint8 = 37 // partition, text request -> state.TextMatches
+	MethodFindText       uint8 = 37 // partition, text request -> state.Matches
 	MethodKeyRotation    uint8 = 38 // new keys that encrypt secrets, if any -> the node's keys, encrypted
 	MethodObstacles      uint8 = 41 // -> []relay.Obstacle by webhook
 	MethodEgress         uint8 = 42 // connect or send to a receiver: see relay/internal/deliver/egress
