@@ -17,9 +17,8 @@ import (
 // Most entries only add rows and never read them again. So writes are kept in plain lists, which costs less than one of
 // Pebble's indexed batches. They move to such a batch at the first operation that needs one.
 type Batch struct {
-	db      *pebble.DB
-	filters *filterBudget
-	group   GroupID
+	node  *Node
+	group GroupID
 
 	data    []byte              // keys and values of the lists
 	lists   [256][]write        // by the first byte of the key; empty if indexed is set
@@ -48,8 +47,7 @@ const maxKeptBatch = 1 << 20
 // newBatch returns an empty batch. The caller must close it.
 func newBatch(n *Node, g GroupID) *Batch {
 	b := batches.Get().(*Batch)
-	b.db = n.state
-	b.filters = &n.filters
+	b.node = n
 	b.group = g
 	return b
 }
@@ -60,8 +58,7 @@ func (b *Batch) close() {
 	}
 	b.clearLists()
 	clear(b.fetched)
-	b.db = nil
-	b.filters = nil
+	b.node = nil
 	b.indexed = nil
 	if cap(b.data) <= maxKeptBatch {
 		batches.Put(b)
@@ -86,7 +83,7 @@ func (b *Batch) in(key []byte) []byte {
 func (b *Batch) view() (View, error) {
 	var err error
 	if b.indexed == nil {
-		b.indexed = b.db.NewIndexedBatch()
+		b.indexed = b.node.state.NewIndexedBatch()
 		err = b.moveTo(b.indexed)
 	}
 	return View{b.group, b.indexed}, err
@@ -98,7 +95,7 @@ func (b *Batch) Get(key []byte) ([]byte, bool, error) {
 		return bytes.Clone(value), value != nil, nil
 	}
 	if _, written := b.written[maphash.Bytes(keySeed, key)]; !written && b.indexed == nil {
-		return get(b.db, b.in(key))
+		return get(b.node.state, b.in(key))
 	}
 	v, err := b.view()
 	if err != nil {
@@ -181,12 +178,20 @@ func (b *Batch) moveTo(to *pebble.Batch) error {
 // commit writes the batch to the database.
 func (b *Batch) commit() error {
 	if b.indexed != nil {
-		return b.indexed.Commit(pebble.NoSync)
+		return b.write(b.indexed)
 	}
-	sorted := b.db.NewBatch()
+	sorted := b.node.state.NewBatch()
 	defer sorted.Close()
 	if err := b.moveTo(sorted); err != nil {
 		return err
 	}
-	return sorted.Commit(pebble.NoSync)
+	return b.write(sorted)
+}
+
+// memTableRow is about what a row takes in a memtable besides its key and value.
+const memTableRow = 44
+
+func (b *Batch) write(rows *pebble.Batch) error {
+	b.node.flusher.addStateBytes(rows.Len() + int(rows.Count())*memTableRow)
+	return rows.Commit(pebble.NoSync)
 }

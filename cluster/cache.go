@@ -2,14 +2,17 @@ package cluster
 
 import (
 	"fmt"
+	"math"
 	"runtime"
 
 	"github.com/cockroachdb/pebble/v2"
 )
 
 const (
-	// blocksPerCore is the room for blocks on a node without data. Pebble divides the cache into four parts for each
-	// core, and each part must hold several filters.
+	maxMemTable = 128 << 20
+	// minBlocks is the room for blocks on a node without data.
+	minBlocks = 16 << 20
+	// Pebble divides the cache into four parts for each core. With blocksPerCore, each part holds several filters.
 	blocksPerCore = 6 << 20
 	// dataPerCache is how many bytes of data add a byte to the cache. The filters of ids need up to 40 % of that.
 	dataPerCache = 16
@@ -36,18 +39,50 @@ func (c *cache) resize(size int64) int64 {
 	return size
 }
 
-// followData adapts the cache and the use of filters to the size of the state.
-func (n *Node) followData() error {
+// followData adapts the flushes and the cache to the size of the state. It returns the room for blocks in the cache.
+func (n *Node) followData() (blocks int64) {
+	m := n.state.Metrics()
+	data := int64(m.Table.Local.LiveSize)
+
+	memTable := min(memTableFor(data), n.largestMemTable())
+	if memTable < n.largestMemTable() {
+		// Pebble doubles its memtables up to the largest size, unless they are flushed before they are half full.
+		n.stateFlushBytes.Store(memTable / 16 * 7)
+	} else {
+		n.stateFlushBytes.Store(math.MaxInt64)
+	}
+
+	// Pebble subtracts its two memtables from the cache. A burst may have made them larger than wanted.
+	memTables := 2 * max(memTable, int64(m.MemTable.Size)/m.MemTable.Count)
+	forCores := min(blocksPerCore*int64(runtime.GOMAXPROCS(0)), data)
+	wanted := max(forCores, minBlocks) + data/dataPerCache
+	return n.cache.resize(memTables+wanted) - memTables
+}
+
+// memTableFor returns the size of a memtable for an amount of data. A compaction rewrites many old ids for the new ones
+// of a few flushes, so much data needs large flushes. Pebble's memtables grow in powers of two.
+func memTableFor(data int64) int64 {
+	switch {
+	case data < 128<<20:
+		return maxMemTable / 4
+	case data < 1<<30:
+		return maxMemTable / 2
+	default:
+		return maxMemTable
+	}
+}
+
+// largestMemTable returns the size that a memtable may reach. Two of them leave most of the cache for blocks.
+func (n *Node) largestMemTable() int64 { return min(n.opt.CacheBytes/5, maxMemTable) }
+
+// budgetFilters decides which filters fit into the cache. It looks at every table, so it doesn't run at each flush.
+func (n *Node) budgetFilters() error {
 	levels, err := n.state.SSTables()
 	if err != nil {
 		return fmt.Errorf("list tables: %w", err)
 	}
 
-	data := int64(n.state.Metrics().Table.Local.LiveSize)
-	memTables := 2 * n.memTableBytes() // Pebble subtracts them from the cache
-	wanted := blocksPerCore*int64(runtime.GOMAXPROCS(0)) + data/dataPerCache
-	blocks := n.cache.resize(memTables+wanted) - memTables
-
+	blocks := n.followData()
 	n.filters.spend(blocks/4*3, levels, n.opt.Layout.Lookups) // other blocks need room too
 	return nil
 }

@@ -135,7 +135,7 @@ func (c *Checkpoint) open(b *Batch) error {
 	if err != nil {
 		return err
 	}
-	c.writes = b.db.NewIndexedBatch()
+	c.writes = b.node.state.NewIndexedBatch()
 	if err := c.writes.Apply(b.indexed, nil); err != nil {
 		return err
 	}

@@ -8,14 +8,15 @@ import (
 )
 
 // flusher flushes the state of all groups together, so that their logs can be truncated. A flush covers the whole
-// database, so it runs for all groups at once, after a number of log bytes or an interval.
+// database, so it runs for all groups at once, after a number of bytes or an interval.
 //
 // The logs are truncated before the log database's memtable is full. So most entries are deleted while they are only in
 // memory and in the write-ahead log, and never reach a table.
 type flusher struct {
 	node   *Node
 	bytes  atomic.Int64  // of log since the last flush
-	kick   chan struct{} // there are more than FlushBytes of log
+	state  atomic.Int64  // bytes of the memtable since the last flush
+	kick   chan struct{} // a flush is due
 	quit   chan struct{}
 	once   sync.Once
 	wg     sync.WaitGroup
@@ -44,7 +45,22 @@ func (f *flusher) stop() {
 
 // addBytes counts bytes written to the log.
 func (f *flusher) addBytes(n int) {
-	if f.bytes.Add(int64(n)) >= f.node.opt.FlushBytes {
+	f.bytes.Add(int64(n))
+	f.kickIfDue()
+}
+
+// addStateBytes counts bytes written to the memtable of the state.
+func (f *flusher) addStateBytes(n int) {
+	f.state.Add(int64(n))
+	f.kickIfDue()
+}
+
+func (f *flusher) isDue() bool {
+	return f.bytes.Load() >= f.node.opt.FlushBytes || f.state.Load() >= f.node.stateFlushBytes.Load()
+}
+
+func (f *flusher) kickIfDue() {
+	if f.isDue() {
 		select {
 		case f.kick <- struct{}{}:
 		default:
@@ -52,19 +68,19 @@ func (f *flusher) addBytes(n int) {
 	}
 }
 
-// followInterval is how often the cache is adapted to the data.
-const followInterval = 20 * time.Second
+// budgetInterval is how often the filters are fitted into the cache.
+const budgetInterval = 20 * time.Second
 
 func (f *flusher) run() {
 	tick := time.NewTicker(f.node.opt.FlushInterval)
 	defer tick.Stop()
-	follow := time.NewTicker(followInterval)
-	defer follow.Stop()
+	budget := time.NewTicker(budgetInterval)
+	defer budget.Stop()
 
 	for {
 		select {
-		case <-follow.C:
-			if err := f.node.followData(); err != nil {
+		case <-budget.C:
+			if err := f.node.budgetFilters(); err != nil {
 				f.node.opt.Logger.Warn("failed to size the cache", "error", err)
 			}
 			continue
@@ -74,14 +90,17 @@ func (f *flusher) run() {
 				continue
 			}
 		case <-f.kick:
-			if f.bytes.Load() < f.node.opt.FlushBytes {
+			if !f.isDue() {
 				continue
 			}
 		case <-f.quit:
 			return
 		}
 		written := f.bytes.Swap(0)
+		f.state.Store(0)
 		f.snapshotAll()
+		f.node.followData()
+
 		// Nearly all entries in the log's memtable are deleted now, so a flush writes little. After few writes no flush
 		// is needed, because the memtable has room for FlushBytes more.
 		if written >= f.node.opt.FlushBytes/8 {

@@ -113,8 +113,8 @@ func (n *Node) StartGroupOf(id GroupID, m StateMachine, voters []string) (*Group
 			ErrDamaged, id, g.applied.Load(), at)
 	}
 	g.logs, err = openLogStore(&logStore{
-		compresses: &n.compressesLog,
-		group:      id, db: n.log, fatal: n.opt.Fatal, onWrite: n.flusher.addBytes, progress: n.progress,
+		group: id, db: n.log, fatal: n.opt.Fatal, onWrite: n.flusher.addBytes, progress: n.progress,
+		compresses:   &n.compressesLog,
 		committed:    func() uint64 { return g.raft.CommitIndex() },
 		flushedIndex: g.snapshots.index, lastUnneeded: g.lastUnneeded, base: g.snapshots.base,
 	})

@@ -151,10 +151,6 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	if len(logs) == 0 {
 		return nil
 	}
-	size := 0
-	for _, l := range logs {
-		size += len(l.Data) + 64
-	}
 	b := s.db.NewBatch()
 	defer b.Close() // returns the batch to Pebble's pool
 	buf := entryBuffers.Get().(*[]byte)
@@ -170,6 +166,8 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 			return s.fail(err)
 		}
 	}
+	size := b.Len() + int(b.Count())*memTableRow
+
 	s.writes.Add(1)
 	err := s.progress.commit(s.group, b)
 	s.writes.Add(1)

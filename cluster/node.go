@@ -111,6 +111,8 @@ type Node struct {
 	sendSlots, receiveSlots chan struct{} // one for each snapshot transfer in progress
 	snapshotsSent           atomic.Int64  // since the start
 
+	stateFlushBytes atomic.Int64 // how much of a memtable is used before a flush; written by followData
+
 	progress  *progressFile
 	witness   *witness
 	run       string                 // random id of this start
@@ -183,7 +185,7 @@ func open(opt Options, f testFaults) (*Node, error) {
 		return nil, errors.Join(err, n.state.Close(), n.log.Close())
 	}
 	used, err := hasGroups(n.log)
-	if err := errors.Join(err, n.finishRemovals(), n.beginRun(), n.recallDamagedTable(), n.followData()); err != nil {
+	if err := errors.Join(err, n.finishRemovals(), n.beginRun(), n.recallDamagedTable(), n.budgetFilters()); err != nil {
 		return nil, errors.Join(err, n.progress.close(), n.state.Close(), n.log.Close())
 	}
 	n.isNew = !used

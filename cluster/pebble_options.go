@@ -13,8 +13,7 @@ const (
 	defaultFlushBytes = 16 << 20
 	// logMemTable is the size of a memtable of the log database. It holds the entries between two truncations, and has
 	// room for a flush of the state that takes longer than the one before.
-	logMemTable   = defaultFlushBytes + 4<<20
-	stateMemTable = 27 << 20
+	logMemTable = defaultFlushBytes + 4<<20
 
 	// blockBytes is the unit of compression, and of reading. An event compresses well only together with similar ones.
 	blockBytes = 32 << 10
@@ -51,9 +50,10 @@ func (n *Node) stateOptions() *pebble.Options {
 	// behind a memtable, and only its write-ahead log would record that.
 	o.Experimental.DisableIngestAsFlushable = func() bool { return true }
 	o.Experimental.SpanPolicyFunc = n.secureDeleter.cuts.limit(n.reclaimCuts.limit(n.bulk.spanPolicy))
-	o.MemTableSize = uint64(n.memTableBytes())
+	o.MemTableSize = uint64(n.largestMemTable())
 	o.L0CompactionThreshold = 6 // a compaction after three flushes
 	o.L0StopWritesThreshold = 48
+	o.MaxManifestFileSize = 1 << 20 // until it is rewritten, it keeps the first and last keys of deleted tables
 	o.Merger = n.merger()
 	o.CompactionConcurrencyRange = compactionsAtOnce
 
@@ -67,10 +67,6 @@ func (n *Node) stateOptions() *pebble.Options {
 	o.Levels[0].Compression = func() *block.CompressionProfile { return block.FastestCompression }
 	return o
 }
-
-// memTableBytes returns the size of a memtable of the state. One in use and one being flushed leave half of the
-// smallest cache for blocks.
-func (n *Node) memTableBytes() int64 { return min(n.opt.CacheBytes/4, stateMemTable) }
 
 // compactionsAtOnce returns how many compactions may always run at once, and how many while they are behind.
 func compactionsAtOnce() (always, behind int) {

@@ -52,19 +52,19 @@ func (b *Batch) readInParallel(lookups []lookup) error {
 
 	for i := 0; len(lookups) > 0; i++ {
 		n := perReader
-		filtered := b.filters.covers(lookups[0].key)
+		filtered := b.node.filters.covers(lookups[0].key)
 		if filtered {
 			n = max(n, filteredPerReader)
 		}
 
 		if n >= len(lookups) {
-			errs[i] = readSorted(b.db, lookups, filtered)
+			errs[i] = readSorted(b.node.state, lookups, filtered)
 			break
 		}
 
 		part := lookups[:n]
 		lookups = lookups[n:]
-		readers.Go(func() { errs[i] = readSorted(b.db, part, filtered) })
+		readers.Go(func() { errs[i] = readSorted(b.node.state, part, filtered) })
 	}
 
 	readers.Wait()

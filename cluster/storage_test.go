@@ -220,3 +220,35 @@ func TestLogIsCompressedOnceOlderProgramsAreLockedOut(t *testing.T) {
 		t.Errorf("an entry takes %d bytes after a restart", size)
 	}
 }
+
+func TestMemTablesGrowOnlyWithTheData(t *testing.T) {
+	longtest.Skip(t)
+	synctest.Test(t, func(t *testing.T) {
+		opt := layoutOptions(t, vfs.NewMem())
+		opt.CacheBytes = 1 << 30
+		node, groups := mustStart(t, opt, 1)
+
+		n := 0
+		memTableAfter := func(mib int, value []byte) uint64 {
+			for range mib << 20 / len(value) {
+				n++
+				propose(t, groups[0], uint64(n))
+				b := newBatch(node, 1)
+				noError(t, b.Set(fmt.Appendf(nil, "b%08d", n), value))
+				noError(t, b.commit())
+				b.close()
+				time.Sleep(2 * shareTime)
+			}
+			return node.state.Metrics().MemTable.Size >> 20
+		}
+
+		value := make([]byte, 1<<20)
+		if size := memTableAfter(100, value); size > 32 {
+			t.Errorf("a memtable has %d MiB, with data that compresses to nothing", size)
+		}
+		_, _ = rand.NewChaCha8([32]byte{}).Read(value)
+		if size := memTableAfter(190, value); size != 64 {
+			t.Errorf("a memtable has %d MiB, with 190 MiB of data", size)
+		}
+	})
+}

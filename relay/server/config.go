@@ -36,7 +36,7 @@ type Config struct {
 	StrictNumbers  bool               `group:"Events and storage" help:"Reject numbers that do not fit a 64-bit float exactly. By default they cause a warning."`
 	Retention      userinput.Duration `group:"Events and storage" default:"7d" help:"How long events, delivery attempts and failed deliveries are kept, such as 7d or 36h."`
 	RetentionBytes byteSize           `group:"Events and storage" placeholder:"SIZE" help:"Size that the data stays within, such as 500GB. Request logs, bodies of finished events and then whole finished events are deleted early, and failed deliveries last. Default: 60% of the disk."`
-	CacheBytes     byteSize           `group:"Events and storage" placeholder:"SIZE" help:"Size up to which the cache of stored data grows with the data, such as 1GB. At most half of the memory is used. Default: up to a quarter of the memory."`
+	CacheBytes     byteSize           `group:"Events and storage" placeholder:"SIZE" help:"Size up to which the cache of stored data grows with the data, such as 1GB. At most 40% of the memory is used. Default: up to a quarter of the memory."`
 	MaxBacklog     int                `group:"Events and storage" default:"20000000" help:"Maximum pending deliveries per partition, of all tenants together. One tenant can use at most half, and one customer a quarter. Beyond its share, publishing returns 429. The limit shrinks as the disk fills."`
 	EvidenceBytes  int                `group:"Events and storage" default:"4096" help:"How much request and response detail of successful deliveries is logged, in bytes per second and webhook. Failures don't count toward it."`
 

@@ -37,7 +37,7 @@ func cacheWithin(memory, wanted int64) int64 {
 	if wanted == 0 {
 		wanted = memory/8 + max(memory-1<<30, 0)/8
 	}
-	return max(min(wanted, memory/2), minCache)
+	return max(min(wanted, memory/5*2), minCache)
 }
 
 // shareMemory divides limit bytes. wantedCache is --cache-bytes, or 0.

@@ -37,7 +37,7 @@ func TestCacheFollowsMemoryAndFlag(t *testing.T) {
 		{65536, 0, 16256},
 		{65536, 100, 100},
 		{2048, 800, 800},
-		{2048, 4096, 1024},
+		{2048, 4096, 819},
 	} {
 		if got := shareMemory(uint64(c.memory<<20), c.flag<<20).caches >> 20; got != c.want {
 			t.Errorf("%+v: the cache has %d MiB", c, got)
