@@ -44,6 +44,13 @@ func (g *Group) Compact(ctx context.Context, s KeyRange) error {
 	return nil
 }
 
+// StartFlush starts to flush the state of all groups, so that recent range deletions no longer slow down reads.
+func (n *Node) StartFlush() {
+	if _, err := n.state.AsyncFlush(); err != nil {
+		n.opt.Fatal(fmt.Errorf("flush state: %w", err))
+	}
+}
+
 // secureDeleter runs secure deletions one after the other.
 type secureDeleter struct {
 	node   *Node

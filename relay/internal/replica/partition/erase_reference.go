@@ -19,6 +19,8 @@ const (
 	erasedDeliveriesPerEntry = 256
 	// pausePerOrderingKey limits the rate of range deletions, which slow down all publishes of a node.
 	pausePerOrderingKey = time.Millisecond
+	// erasedEventsPerFlush limits how many of these deletions are in memory.
+	erasedEventsPerFlush = 2048
 )
 
 // erasureCursor is the position of an erasure, which makes two passes over each partition for each tenant.

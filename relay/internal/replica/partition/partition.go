@@ -292,6 +292,9 @@ func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
 		r := result.(*state.Result)
 		for _, e := range r.ErasedEvents {
 			m.outcomes.erasures.add(e.Sequence, m.opt.Clock.Now())
+			if m.partitions.erased.Add(1)%erasedEventsPerFlush == 0 {
+				m.opt.Node.StartFlush()
+			}
 		}
 		if r.Replayed > 0 {
 			m.oldest.searchFrom(r.FirstReplayed)
