@@ -32,6 +32,7 @@ type Type struct {
 	References    []string  `json:"references"` // the fields by which events are found; not nil
 	OwnReferences *[]string `json:"-"`          // relay.EventType.References
 
+	indexed     []string                       // References, and the field that they imply
 	fingerprint uint32                         // of References
 	compile     func() (*schema.Schema, error) // compiles Schema once; nil without a schema
 }

@@ -4,7 +4,8 @@ import "github.com/omnisales/edgerelay/relay/reference"
 
 func (t *Type) setReferences(fields []string) {
 	t.References = append([]string{}, fields...)
-	t.fingerprint = reference.Fingerprint(fields)
+	t.indexed = reference.WithOwnID(t.Name, t.References)
+	t.fingerprint = reference.Fingerprint(t.indexed)
 }
 
 // ReferencesOf returns the references of a tenant's type, and their reference.Fingerprint.
@@ -13,7 +14,7 @@ func (ty *Types) ReferencesOf(tenant uint32, name string) (fields []string, fing
 	if !ok {
 		return nil, 0
 	}
-	return t.References, t.fingerprint
+	return t.indexed, t.fingerprint
 }
 
 // References returns the references of a tenant's types, by name. It includes hidden types, and built-in types that
@@ -21,14 +22,14 @@ func (ty *Types) ReferencesOf(tenant uint32, name string) (fields []string, fing
 func (ty *Types) References(tenant uint32) map[string][]string {
 	all := map[string][]string{}
 	for _, t := range AllBuiltIn() {
-		all[t.Name] = t.References
+		all[t.Name] = t.indexed
 	}
 
 	ty.mu.RLock()
 	defer ty.mu.RUnlock()
 	if own := ty.stores[tenant]; own != nil {
 		for name, t := range own.byName {
-			all[name] = t.References
+			all[name] = t.indexed
 		}
 	}
 	return all

@@ -16,7 +16,7 @@ func TestBuiltInTypesReferToTheirShopperOrderAndProduct(t *testing.T) {
 		}
 		for _, value := range []string{"ord_789", "cus_456", "customer@example.com", "john@example.com", "WDG-001"} {
 			inSample := bytes.Contains(builtIn.Sample, []byte(`"`+value+`"`))
-			if inSample && reference.NewValue(value).FieldIn(builtIn.References, builtIn.Sample) == "" {
+			if inSample && reference.NewValue(value).FieldIn(builtIn.indexed, builtIn.Sample) == "" {
 				t.Errorf("%s is not found by %s", builtIn.Name, value)
 			}
 		}
@@ -29,7 +29,7 @@ func TestChangedBuiltInTypeKeepsItsReferencesUnlessItNamesOthers(t *testing.T) {
 	types.Put(&relay.EventType{Store: 2, Name: "product.created", References: &[]string{"ean"}})
 	types.Put(&relay.EventType{Store: 3, Name: "product.created", References: &[]string{}})
 
-	for tenant, want := range map[uint32][]string{1: {"sku", "product_id"}, 2: {"ean"}, 3: {}} {
+	for tenant, want := range map[uint32][]string{1: {"sku", "product_id", "id"}, 2: {"ean"}, 3: {}} {
 		got, fingerprint := types.ReferencesOf(tenant, "product.created")
 		listed := types.References(tenant)["product.created"]
 		if !slices.Equal(got, want) || !slices.Equal(listed, want) || fingerprint != reference.Fingerprint(want) {

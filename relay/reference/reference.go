@@ -22,7 +22,9 @@ import (
 
 const (
 	// MaxFields is how many fields an event type may name.
-	MaxFields = 5
+	MaxFields = 4
+	// maxWalked has room for the field that WithOwnID adds.
+	maxWalked = MaxFields + 1
 	// MaxHashes is how many values of an event are indexed. See Overflow.
 	MaxHashes = 64
 
@@ -67,6 +69,16 @@ func CheckValue(value string) error {
 			"must be 1 to %d bytes of UTF-8 text, such as an order number or an e-mail address", maxValueBytes))
 	}
 	return nil
+}
+
+// WithOwnID returns the fields that are read in the events of a type. In an order, the order's id is often just called
+// id. So in order.*, order_id implies id.
+func WithOwnID(eventType string, fields []string) []string {
+	subject, _, _ := strings.Cut(eventType, ".")
+	if !slices.Contains(fields, subject+"_id") || slices.Contains(fields, "id") {
+		return fields
+	}
+	return slices.Concat(fields, []string{"id"})
 }
 
 // Fingerprint identifies a set of fields. It is 0 only if there are none.

@@ -51,7 +51,7 @@ func TestHashesNeverChange(t *testing.T) {
 
 func TestInvalidFieldsAreRefused(t *testing.T) {
 	for _, fields := range [][]string{
-		{""}, {"a..b"}, {"items[0].sku"}, {"$.id"}, {"a, b"}, {" id"}, {"a", "a"}, {"a", "b", "c", "d", "e", "f"},
+		{""}, {"a..b"}, {"items[0].sku"}, {"$.id"}, {"a, b"}, {" id"}, {"a", "a"}, {"a", "b", "c", "d", "e"},
 		{strings.Repeat("a", 129)},
 	} {
 		if e, ok := relay.AsError(CheckFields(fields)); !ok || e.Field != "references" {

@@ -12,12 +12,12 @@ func Each(fields []string, data []byte, fn func(field int, value []byte)) {
 		return
 	}
 
-	w := walker{fields: fields[:min(len(fields), MaxFields)], data: data}
+	w := walker{fields: fields[:min(len(fields), maxWalked)], data: data}
 	w.value(0, progress{}, fn)
 }
 
 // progress says for each field how many of its bytes the path to a value has matched, with the separator after them.
-type progress [MaxFields]int16
+type progress [maxWalked]int16
 
 // offPath is the progress of a field that the path has left.
 const offPath = -1

@@ -191,7 +191,8 @@ func (c *referenceCursor) matchesWithoutData(e *relay.Event) bool {
 func (c *referenceCursor) fieldWithValue(e *relay.Event, data []byte) (field string, ok bool) {
 	fields := c.Reference.Fields[e.Type]
 	if only := c.Reference.Field; only != "" {
-		return only, slices.Contains(fields, only) && c.value.FieldIn([]string{only}, data) != ""
+		spellings := reference.WithOwnID(e.Type, []string{only})
+		return only, slices.Contains(fields, only) && c.value.FieldIn(spellings, data) != ""
 	}
 	if field = c.value.FieldIn(fields, data); field != "" {
 		return field, true

@@ -43,7 +43,7 @@ paths:
                 sample: {type: [object, 'null'], description: Sample data for tests. At most 64 KiB. It must match the schema.}
                 schema: {type: [object, 'null'], description: A JSON Schema that the data of published events must match. At most 64 KiB.}
                 hidden: {type: [boolean, 'null'], description: "Customers don't see the type, and their webhooks get no events of it. Only false makes it visible again."}
-                references: {type: [array, 'null'], maxItems: 5, uniqueItems: true, items: {type: string, minLength: 1}, description: "Fields of the data by which events are found and erased, such as `invoice_id` or `customer.email`. An empty list means none. Null means those of the built-in type with this name."}
+                references: {type: [array, 'null'], maxItems: 4, uniqueItems: true, items: {type: string, minLength: 1}, description: "Fields of the data by which events are found and erased, such as `invoice_id` or `customer.email`. An empty list means none. Null means those of the built-in type with this name."}
                 built_in: {description: Ignored.}
                 name: {description: Ignored. The name is in the path.}
                 custom: {description: Ignored.}
@@ -90,7 +90,7 @@ components:
         description: {type: string}
         sample: {type: [object, 'null'], description: "Sample data; null if the tenant has set none."}
         schema: {type: object, description: A JSON Schema that the data of published events must match. Absent if there is none.}
-        references: {type: array, maxItems: 5, items: {type: string}, description: Fields of the data by which events are found and erased.}
+        references: {type: array, maxItems: 4, items: {type: string}, description: Fields of the data by which events are found and erased.}
         custom: {type: boolean, description: "True for the tenant's own event types, and for built-in ones that it has changed."}
         built_in: {type: boolean, description: "True for built-in types, changed or not. Absent for others."}
         hidden: {type: boolean, description: "True if the type is hidden from customers. Absent otherwise."}
