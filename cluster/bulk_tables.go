@@ -4,12 +4,10 @@ import (
 	"bytes"
 	"encoding/binary"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
 )
-
-// sealBytes is the size on disk at which a group's newest bulk rows are sealed.
-const sealBytes = 8 << 20
 
 // bulkTables gives the rows of Layout.Bulk tables of their own. Pebble moves a table that overlaps no other one from
 // level to level without rewriting it. So these rows can afford a slow compression.
@@ -18,8 +16,9 @@ const sealBytes = 8 << 20
 // tables with the key that follows them, which every flush has. These tables overlap and are merged, until the rows are
 // sealed.
 type bulkTables struct {
-	prefix byte
-	seals  sync.Map // GroupID -> seals
+	prefix    byte
+	sealBytes atomic.Int64 // the size on disk at which rows are sealed; written by followData
+	seals     sync.Map     // GroupID -> seals
 }
 
 // seals divides the bulk rows of a group. Rows below old were sealed earlier, rows below recent at the last time.
@@ -70,6 +69,7 @@ func (b *bulkTables) seal(db *pebble.DB, g GroupID) error {
 
 	lower := b.sealsOf(g).recent
 	upper := groupKey(g, b.prefix+1)
+	sealBytes := uint64(b.sealBytes.Load())
 	size, err := db.EstimateDiskUsage(lower, upper)
 	if err != nil || size < sealBytes {
 		return err

@@ -44,6 +44,9 @@ func (n *Node) followData() (blocks int64) {
 	m := n.state.Metrics()
 	data := int64(m.Table.Local.LiveSize)
 
+	// Small tables of bodies are compressed only once, but much data would need too many of them.
+	n.bulk.sealBytes.Store(memTableFor(data) / 8)
+
 	memTable := min(memTableFor(data), n.largestMemTable())
 	if memTable < n.largestMemTable() {
 		// Pebble doubles its memtables up to the largest size, unless they are flushed before they are half full.

@@ -219,8 +219,18 @@ func (n *Node) openState() (err error) {
 
 	options := n.stateOptions()
 	options.Cache = n.cache.blocks
+
+	// Open would wait for a compaction that is due, which takes seconds on a full node.
+	compactions := options.Experimental.CompactionScheduler.(scheduler)
+	compactions.held.Store(true)
 	n.state, err = pebble.Open(n.opt.FS.PathJoin(n.opt.Dir, "state"), options)
-	return err
+	if err != nil {
+		return err
+	}
+
+	compactions.held.Store(false)
+	compactions.grantWaiting()
+	return nil
 }
 
 // makeDirs creates the directories so that they survive a power cut: a new entry is on disk once its parent directory

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"runtime"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
@@ -16,7 +17,7 @@ const (
 	logMemTable = defaultFlushBytes + 4<<20
 
 	// blockBytes is the unit of compression, and of reading. An event compresses well only together with similar ones.
-	blockBytes = 32 << 10
+	blockBytes = 64 << 10
 	// tableBytes is the size of tables on all levels. Pebble would double it from level to level, but a lookup reads a
 	// table's whole filter, and erasing a row rewrites its whole table.
 	tableBytes = 16 << 20
@@ -98,20 +99,29 @@ func (n *Node) pebbleOptions() *pebble.Options {
 // second, which costs CPU on an idle node.
 type scheduler struct {
 	*pebble.ConcurrencyLimitScheduler
+	held *atomic.Bool // no compaction may start
 }
 
 // newScheduler uses the only constructor that Pebble exports, which is meant for Pebble's tests.
 // TestSchedulerStartsCompactionsWithoutPolling checks the behaviour that a node relies on.
 func newScheduler() scheduler {
-	return scheduler{pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()}
+	return scheduler{pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest(), new(atomic.Bool)}
+}
+
+// TrySchedule reports whether a compaction may start now.
+func (s scheduler) TrySchedule() (bool, pebble.CompactionGrantHandle) {
+	if s.held.Load() {
+		return false, nil
+	}
+	return s.ConcurrencyLimitScheduler.TrySchedule()
 }
 
 // UpdateGetAllowedWithoutPermission is called while Pebble holds its lock, so the work is done in a goroutine.
-// Returning the grant gives it to the compaction that waits.
-func (s scheduler) UpdateGetAllowedWithoutPermission() {
-	go func() {
-		if ok, grant := s.TrySchedule(); ok {
-			grant.Done()
-		}
-	}()
+func (s scheduler) UpdateGetAllowedWithoutPermission() { go s.grantWaiting() }
+
+// grantWaiting takes a grant and returns it, which gives it to the compaction that waits.
+func (s scheduler) grantWaiting() {
+	if ok, grant := s.TrySchedule(); ok {
+		grant.Done()
+	}
 }

@@ -39,7 +39,7 @@ func idKey(n int) []byte { return binary.BigEndian.AppendUint64([]byte{'i'}, uin
 func TestIDsAreLookedUpWithFiltersAndInParallel(t *testing.T) {
 	for name, c := range map[string]struct{ room, fewestReads, mostReads int64 }{
 		"the filters fit":       {room: 1 << 20, fewestReads: 2, mostReads: 30},
-		"the filters don't fit": {room: 0, fewestReads: 200, mostReads: 400},
+		"the filters don't fit": {room: 0, fewestReads: 100, mostReads: 150},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

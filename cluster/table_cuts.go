@@ -9,13 +9,13 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// tableCuts has keys at which new tables of the state end while a secure deletion runs.
+// tableCuts has keys at which new tables of the state end while ranges are being compacted.
 //
 // Pebble compacts a range by merging each table that overlaps it with all tables below that table. So a flushed table
 // with the deletions of two distant rows would have the tables between them rewritten too. With cuts at the bounds of
 // the tables that hold the rows, each deletion moves down on its own.
 type tableCuts struct {
-	keys atomic.Pointer[[][]byte] // ascending; nil: no secure deletion runs
+	keys atomic.Pointer[[][]byte] // ascending; nil: no cuts
 }
 
 // limit returns a policy that also ends tables at the cuts.
