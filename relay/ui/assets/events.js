@@ -24,8 +24,7 @@ import {TextFilter, useFilterInputs} from './text-filter.js';
 import {idOf, withAttempt} from './live-rows.js';
 import {Outcome, outcomeOf, webhookIds} from './event-outcome.js';
 import {Excerpt, containsText} from './excerpt.js';
-import {EraseDialog} from './erase.js';
-import {MissingReferences, otherWarnings} from './references.js';
+import {EraseDialog, MissingReferences, otherWarnings} from './references.js';
 
 const statuses = [
   ['', 'All events'],

@@ -20,7 +20,6 @@ import {Toasts, ErrorNote, ActionButton, logo, useScrollToCurrent} from './parts
 import {SignIn} from './signin.js';
 import {Webhooks} from './webhooks.js';
 import {Webhook} from './webhook.js';
-import {Events} from './events.js';
 import {PausedNotice} from './paused.js';
 import {SearchField, SearchPage, isSearching} from './search.js';
 import {useSession, useAddress, partsOf} from './frame.js';
@@ -29,6 +28,7 @@ import {loadedPage} from './page-loader.js';
 import {basePath} from './base-path.js';
 
 const Dashboard = loadedPage('./dashboard.js', 'Dashboard');
+const Events = loadedPage('./events.js', 'Events');
 const EventPage = loadedPage('./event.js', 'EventPage');
 const Create = loadedPage('./create.js', 'Create');
 const AllFailures = loadedPage('./failures.js', 'AllFailures');

@@ -1,6 +1,9 @@
 // @ts-check
 // What a search by reference says about older events that it can't find.
 import {html} from './kit.js';
+import {loadedPage} from './page-loader.js';
+
+export const EraseDialog = loadedPage('./erase.js', 'EraseDialog');
 
 /** @typedef {{code: string}} Warning */
 

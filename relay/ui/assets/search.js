@@ -24,8 +24,7 @@ import {StateBadge, Panel, Empty, ErrorNote, Warnings, TimeRange, timeFilter} fr
 import {useEventSearch} from './event-search.js';
 import {Outcome, outcomeOf, webhookIds} from './event-outcome.js';
 import {Excerpt} from './excerpt.js';
-import {EraseDialog} from './erase.js';
-import {MissingReferences, otherWarnings} from './references.js';
+import {EraseDialog, MissingReferences, otherWarnings} from './references.js';
 import {idOf} from './live-rows.js';
 import {currentPath} from './base-path.js';
 
