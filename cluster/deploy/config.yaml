@@ -60,7 +60,7 @@ data-dir: /var/lib/edgerelay
 # are deleted early, and failed deliveries last. Default: 60% of the disk.
 #retention-bytes:
 
-# Size up to which the cache of stored data grows with the data, such as 1GB. At most half of the memory is used.
+# Size up to which the cache of stored data grows with the data, such as 1GB. At most 40% of the memory is used.
 # Default: up to a quarter of the memory.
 #cache-bytes:
 

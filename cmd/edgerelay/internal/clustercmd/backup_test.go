@@ -77,6 +77,7 @@ func allResponses(t testing.TB, n *servertest.Node, header string) map[string]an
 	for _, path := range []string{"/api/retry-presets", "/api/settings", "/api/failures/causes", "/api/stats"} {
 		get(path, path)
 	}
+	get("/api/retention", "/api/retention")
 	for _, path := range n.Document(t).PathsWithGET() {
 		if !forms[path] && !slices.Contains(momentaryPaths, path) {
 			t.Errorf("GET %s is not compared", path)
