@@ -39,7 +39,8 @@ func (h eventHandler) eraseReference() error {
 	}
 
 	result := &erasureJSON{DryRun: q.CountOnly, ByEvent: map[string]int{}, ByField: map[string]int{}}
-	if result.NotSearched, err = h.typesWithoutReferences(q.Tenants); err != nil {
+	result.NotSearched, err = h.typesWithoutReferences(q.Tenants)
+	if err != nil {
 		return err
 	}
 

@@ -23,7 +23,8 @@ func StoredTypes(r Reader, tenant uint32) (names []string, err error) {
 // OfTenant returns the reach with the times of a tenant's own events, so that it reveals no event of another tenant.
 func (r Reach) OfTenant(partitions []Reader, tenant uint32) (own Reach, err error) {
 	own.Shortened = r.Shortened
-	if own.DataSince, err = oldestOfTenant(partitions, tenant, r.DataSince); err != nil {
+	own.DataSince, err = oldestOfTenant(partitions, tenant, r.DataSince)
+	if err != nil {
 		return Reach{}, err
 	}
 

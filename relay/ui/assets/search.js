@@ -188,8 +188,7 @@ function ReferenceResults({text, since, until, onErase}) {
   const search = useEventSearch('/api/events' + query({ref: text, since, until, limit: 25}));
   const isEmpty = search.rows.length === 0;
   const isLoading = search.isSearching && (search.cursor === '' || isEmpty) && !search.error;
-  if (isLoading)
-    return html`<${Panel} title="Events"><p class="soft" role="status">Searching …</p></>`;
+  if (isLoading) return html`<${Panel} title="Events"><p class="soft" role="status">Searching …</p></>`;
   if (params.in === 'payloads' || (isEmpty && search.isComplete) || search.error)
     return html`<${TextResults} text=${text} since=${since} until=${until}/>`;
 

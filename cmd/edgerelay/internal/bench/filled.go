@@ -168,7 +168,8 @@ func (c *filledCmd) compare(ctx context.Context, node *countedNode) error {
 		if err != nil {
 			return fmt.Errorf("filled node: %w", err)
 		}
-		if filled.keptPerEvent, err = node.keptPerEvent(); err != nil {
+		filled.keptPerEvent, err = node.keptPerEvent()
+		if err != nil {
 			return err
 		}
 		fresh, err := c.measureNewNode(ctx, node)

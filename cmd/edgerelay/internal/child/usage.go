@@ -49,7 +49,8 @@ func (p *Process) Usage() (Usage, error) {
 	if u.Written, err = procNumber(pid, "io", "write_bytes:"); err != nil {
 		return u, fmt.Errorf("measure the node's writes: %w", err)
 	}
-	if u.Read, err = procNumber(pid, "io", "read_bytes:"); err != nil {
+	u.Read, err = procNumber(pid, "io", "read_bytes:")
+	if err != nil {
 		return u, fmt.Errorf("measure the node's reads: %w", err)
 	}
 	peakKB, err := procNumber(pid, "status", "VmHWM:")
