@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -176,6 +177,9 @@ func (c *filledCmd) compare(ctx context.Context, node *countedNode) error {
 		if err != nil {
 			return fmt.Errorf("new node: %w", err)
 		}
+		if err := node.awaitReady(ctx); err != nil {
+			return fmt.Errorf("wait for the filled node: %w", err)
+		}
 
 		fmt.Fprintf(os.Stderr, "round %d: %.0f accepted/s against %.0f\n", round+1, filled.rate(), fresh.rate())
 		allFilled.add(filled)
@@ -214,6 +218,16 @@ func (c *filledCmd) measureNewNode(ctx context.Context, filled *countedNode) (tu
 	node.Stop()
 	t.keptPerEvent, err = node.keptPerEvent()
 	return t, err
+}
+
+// awaitReady waits until a node that was suspended has renewed its leases. It answers 503 until then.
+func (n *countedNode) awaitReady(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+
+	return poll.Until(ctx, func() (bool, error) {
+		return call(ctx, "GET", n.Nodes[0].URL+"/readyz", nil, nil) == nil, nil
+	})
 }
 
 func (n *countedNode) keptPerEvent() (float64, error) {
