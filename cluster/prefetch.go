@@ -12,7 +12,7 @@ import (
 const (
 	// maxReaders is how many goroutines look up the keys of one batch. Network disks need many reads at once.
 	maxReaders = 32
-	// filteredPerReader is how many keys one goroutine takes if filters answer for them. About one of these needs a read.
+	// filteredPerReader is how many keys one goroutine takes if filters answer for them. Few of these need a read.
 	filteredPerReader = 32
 )
 
@@ -25,25 +25,49 @@ func (b *Batch) Prefetch(keys [][]byte) error {
 	if len(b.written) > 0 || b.indexed != nil {
 		return errors.New("prefetch after a write")
 	}
+	return b.node.prefetch(b.group, keys, b.fetched)
+}
 
+// PrefetchedView is a View that has read some keys in advance. It doesn't see later changes of these keys.
+type PrefetchedView struct {
+	View
+	fetched map[string][]byte // nil for a key that the database lacks
+}
+
+// Prefetch is Batch.Prefetch for reading the applied state.
+func (g *Group) Prefetch(keys [][]byte) (PrefetchedView, error) {
+	v := PrefetchedView{g.View(), make(map[string][]byte, len(keys))}
+	return v, g.node.prefetch(g.id, keys, v.fetched)
+}
+
+// Get returns a copy of the value.
+func (v PrefetchedView) Get(key []byte) ([]byte, bool, error) {
+	if value, ok := v.fetched[string(key)]; ok {
+		return bytes.Clone(value), value != nil, nil
+	}
+	return v.View.Get(key)
+}
+
+// prefetch adds the values of a group's keys to fetched.
+func (n *Node) prefetch(g GroupID, keys [][]byte, fetched map[string][]byte) error {
 	lookups := make([]lookup, len(keys))
 	for i, key := range keys {
-		lookups[i].key = bytes.Clone(b.in(key))
+		lookups[i].key = View{group: g}.key(make([]byte, 0, 4+len(key)), key)
 	}
 	slices.SortFunc(lookups, func(x, y lookup) int { return bytes.Compare(x.key, y.key) })
 
-	if err := b.readInParallel(lookups); err != nil {
+	if err := n.readInParallel(lookups); err != nil {
 		return err
 	}
 
 	for _, l := range lookups {
-		b.fetched[string(l.key[4:])] = l.value
+		fetched[string(l.key[4:])] = l.value
 	}
 	return nil
 }
 
 // readInParallel fills in the values of sorted lookups.
-func (b *Batch) readInParallel(lookups []lookup) error {
+func (n *Node) readInParallel(lookups []lookup) error {
 	var (
 		readers sync.WaitGroup
 		errs    [maxReaders]error
@@ -51,20 +75,20 @@ func (b *Batch) readInParallel(lookups []lookup) error {
 	perReader := (len(lookups) + maxReaders - 1) / maxReaders
 
 	for i := 0; len(lookups) > 0; i++ {
-		n := perReader
-		filtered := b.node.filters.covers(lookups[0].key)
+		size := perReader
+		filtered := n.filters.covers(lookups[0].key)
 		if filtered {
-			n = max(n, filteredPerReader)
+			size = max(size, filteredPerReader)
 		}
 
-		if n >= len(lookups) {
-			errs[i] = readSorted(b.node.state, lookups, filtered)
+		if size >= len(lookups) {
+			errs[i] = readSorted(n.state, lookups, filtered)
 			break
 		}
 
-		part := lookups[:n]
-		lookups = lookups[n:]
-		readers.Go(func() { errs[i] = readSorted(b.node.state, part, filtered) })
+		part := lookups[:size]
+		lookups = lookups[size:]
+		readers.Go(func() { errs[i] = readSorted(n.state, part, filtered) })
 	}
 
 	readers.Wait()

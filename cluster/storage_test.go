@@ -37,9 +37,22 @@ func idKey(n int) []byte { return binary.BigEndian.AppendUint64([]byte{'i'}, uin
 
 // A node has the even ids on a disk that takes 1 ms for a read. A thousand ids are looked up, of which two exist.
 func TestIDsAreLookedUpWithFiltersAndInParallel(t *testing.T) {
-	for name, c := range map[string]struct{ room, fewestReads, mostReads int64 }{
-		"the filters fit":       {room: 1 << 20, fewestReads: 2, mostReads: 30},
-		"the filters don't fit": {room: 0, fewestReads: 100, mostReads: 150},
+	type reader interface {
+		Get(key []byte) ([]byte, bool, error)
+	}
+	inBatch := func(g *Group, keys [][]byte) (reader, error) {
+		b := newBatch(g.node, g.id)
+		return b, b.Prefetch(keys)
+	}
+	inView := func(g *Group, keys [][]byte) (reader, error) { return g.Prefetch(keys) }
+
+	for name, c := range map[string]struct {
+		prefetch                     func(*Group, [][]byte) (reader, error)
+		room, fewestReads, mostReads int64
+	}{
+		"the filters fit":       {prefetch: inBatch, room: 1 << 20, fewestReads: 2, mostReads: 30},
+		"the filters don't fit": {prefetch: inBatch, room: 0, fewestReads: 100, mostReads: 150},
+		"without a log entry":   {prefetch: inView, room: 1 << 20, fewestReads: 2, mostReads: 30},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -68,14 +81,13 @@ func TestIDsAreLookedUpWithFiltersAndInParallel(t *testing.T) {
 				for n := 1; n < 8000; n += 8 {
 					keys = append(keys, idKey(n))
 				}
-				b := newBatch(node, 1)
-				defer b.close()
 
 				slow.Store(true)
 				start := time.Now()
-				noError(t, b.Prefetch(keys))
+				r, err := c.prefetch(&Group{node: node, id: 1}, keys)
+				noError(t, err)
 				for i, key := range keys {
-					got, ok, err := b.Get(key)
+					got, ok, err := r.Get(key)
 					if err != nil || ok != (i < 2) || ok && !bytes.Equal(got, value) {
 						t.Fatalf("key %x: found %t, %v", key, ok, err)
 					}

@@ -16,8 +16,13 @@ func AppendIDKeys(keys [][]byte, command []byte) [][]byte {
 	if err != nil {
 		return keys // applying the command reports it
 	}
+	return append(keys, IDKeys(c.Events)...)
+}
 
-	for _, n := range c.Events {
+// IDKeys returns the keys that are read to find the duplicates among events.
+func IDKeys(events []NewEvent) [][]byte {
+	keys := make([][]byte, 0, len(events))
+	for _, n := range events {
 		keys = append(keys, keyID(n.Event.Store, n.Event.OrderingKey, n.Event.ID))
 	}
 	return keys

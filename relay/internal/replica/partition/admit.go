@@ -78,10 +78,20 @@ func (p *Partition) checkDisk() error {
 
 // lookupDuplicates returns the results of a closed partition from its local replica, whose events no longer change.
 func (p *Partition) lookupDuplicates(events []state.NewEvent) ([]state.Accepted, error) {
-	accepted, err := state.LookupDuplicates(p.localReader(), events)
+	accepted, err := p.readDuplicates(events)
 	if err != nil {
 		p.opt.Logger.Error("failed to look up event ids in an earlier partition", "partition", p.ID, "error", err)
 		return nil, peer.ErrNoLeader
 	}
 	return p.findReordered(events, accepted)
+}
+
+func (p *Partition) readDuplicates(events []state.NewEvent) ([]state.Accepted, error) {
+	view, err := p.group.Prefetch(state.IDKeys(events))
+	if err != nil {
+		return nil, err
+	}
+
+	accepted, err := state.LookupDuplicates(view, events)
+	return accepted, p.localReader().checkReleased(err)
 }
