@@ -14,7 +14,7 @@ const (
 	minBlocks = 16 << 20
 	// Pebble divides the cache into four parts for each core. With blocksPerCore, each part holds several filters.
 	blocksPerCore = 6 << 20
-	// dataPerCache is how many bytes of data add a byte to the cache. The filters of ids need up to 40 % of that.
+	// dataPerCache is how many bytes of data add a byte to the cache. The filters of ids need up to half of that.
 	dataPerCache = 16
 )
 

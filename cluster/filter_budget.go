@@ -10,7 +10,7 @@ import (
 
 // tablePerFilter estimates how many times larger a table of ids is than its filter. The exact size is only known after
 // opening the table.
-const tablePerFilter = 40
+const tablePerFilter = 30
 
 // filterBudget decides which lookups ask the filters of Pebble's last level. A filter that is not in the cache is read
 // whole, which costs ten times as much as reading the block that would have the key. So lookups use only as many

@@ -21,6 +21,9 @@ const (
 	// tableBytes is the size of tables on all levels. Pebble would double it from level to level, but a lookup reads a
 	// table's whole filter, and erasing a row rewrites its whole table.
 	tableBytes = 16 << 20
+	// filterBits is the size of a filter for each key. One absent key in 200 then costs the read of a block. Pebble's
+	// filters gain little from more bits.
+	filterBits = 13
 )
 
 // denseCompression is zstd at its fastest level.
@@ -61,7 +64,7 @@ func (n *Node) stateOptions() *pebble.Options {
 	for i := range o.Levels {
 		o.TargetFileSizes[i] = tableBytes
 		o.Levels[i].BlockSize = blockBytes
-		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10) // most ids that are looked up do not exist
+		o.Levels[i].FilterPolicy = bloom.FilterPolicy(filterBits) // most ids that are looked up do not exist
 		o.Levels[i].Compression = func() *block.CompressionProfile { return denseCompression }
 	}
 	// Flushed tables are soon compacted.
