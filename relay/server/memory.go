@@ -78,6 +78,9 @@ func useMemory(wantedCache int64, log *slog.Logger) memoryShares {
 		s.attempts = min(s.attempts, attemptsWithin(uint64(heap)))
 		s.caches = min(s.caches, cacheWithin(heap, wantedCache))
 	}
+	if s.caches < wantedCache {
+		log.Warn("--cache-bytes is more than 40% of the memory: the cache stays smaller", "cache_bytes", s.caches)
+	}
 	if limit < 512<<20 {
 		log.Warn("low memory: give the node at least 512 MiB, or the kernel may kill it under load", "bytes", limit)
 	}
