@@ -13,7 +13,7 @@ func (v Value) ShownBy(label string, fields []string, data []byte) bool {
 	}
 
 	values := map[string]bool{string(bytes.ToLower(v.text)): true}
-	Each(fields, data, func(_ int, value []byte) { values[string(bytes.ToLower(value))] = true })
+	Each(fields, data, func(_ int, value []byte) { values[string(bytes.ToLower(trim(value)))] = true })
 	return anyPart(bytes.ToLower(escape(label)), func(part []byte) bool { return values[string(part)] })
 }
 

@@ -2,8 +2,8 @@
 // number or an e-mail address.
 //
 // A field is a path with dots, which passes through arrays. An underscore also stands for a level, so customer_id
-// selects {"customer_id":7} and {"customer":{"id":7}}. Strings and numbers are compared as text. Values with an @ are
-// compared regardless of case.
+// selects {"customer_id":7} and {"customer":{"id":7}}. Strings and numbers are compared as text, without the white
+// space around them. Values with an @ are compared regardless of case.
 //
 // Hashes and fingerprints are stored, so they and the meaning of a field must never change.
 package reference
@@ -54,7 +54,8 @@ func CheckFields(fields []string) error {
 
 func isPath(field string) bool {
 	for name := range strings.SplitSeq(field, ".") {
-		if name == "" || name == "$" || name != strings.TrimSpace(name) {
+		isIndex := strings.Trim(name, "0123456789") == ""
+		if name == "" || name == "$" || isIndex || name != strings.TrimSpace(name) {
 			return false
 		}
 	}
@@ -64,7 +65,7 @@ func isPath(field string) bool {
 
 // CheckValue returns a *relay.Error if events can't be looked up by a value. The error doesn't quote the value.
 func CheckValue(value string) error {
-	if value == "" || len(value) > maxValueBytes || !utf8.ValidString(value) {
+	if strings.TrimSpace(value) == "" || len(value) > maxValueBytes || !utf8.ValidString(value) {
 		return relay.Invalid("ref", fmt.Sprintf(
 			"must be 1 to %d bytes of UTF-8 text, such as an order number or an e-mail address", maxValueBytes))
 	}
@@ -74,11 +75,24 @@ func CheckValue(value string) error {
 // WithOwnID returns the fields that are read in the events of a type. In an order, the order's id is often just called
 // id. So in order.*, order_id implies id.
 func WithOwnID(eventType string, fields []string) []string {
-	subject, _, _ := strings.Cut(eventType, ".")
-	if !slices.Contains(fields, subject+"_id") || slices.Contains(fields, "id") {
+	if !slices.Contains(fields, ownID(eventType)) || slices.Contains(fields, "id") {
 		return fields
 	}
 	return slices.Concat(fields, []string{"id"})
+}
+
+// NameOf returns the name of one of a type's fields for users. The id of an order is called order_id, which tells it
+// from the id of a customer.
+func NameOf(eventType string, fields []string, field string) string {
+	if field == "id" && slices.Contains(fields, ownID(eventType)) {
+		return ownID(eventType)
+	}
+	return field
+}
+
+func ownID(eventType string) string {
+	subject, _, _ := strings.Cut(eventType, ".")
+	return subject + "_id"
 }
 
 // Fingerprint identifies a set of fields. It is 0 only if there are none.
@@ -132,8 +146,9 @@ func hashExactly(tenant uint32, value []byte) uint32 {
 	return uint32(h ^ h>>32)
 }
 
-// normalize returns an e-mail address in lower case, appended to buffer. It returns any other value unchanged.
+// normalize returns a value without the white space around it. An e-mail address is appended to buffer, in lower case.
 func normalize(buffer, value []byte) []byte {
+	value = trim(value)
 	if bytes.IndexByte(value, '@') < 0 {
 		return value
 	}
@@ -142,6 +157,35 @@ func normalize(buffer, value []byte) []byte {
 		buffer = utf8.AppendRune(buffer, unicode.ToLower(r))
 	}
 	return buffer
+}
+
+// trim removes the white space around an escaped value. A value of only white space stays, because an empty one has
+// the hash of Overflow.
+func trim(value []byte) []byte {
+	rest := value
+	for {
+		rest = bytes.TrimSpace(rest)
+		switch {
+		case len(rest) == 0:
+			return value
+		case isEscapedSpace(rest, 0):
+			rest = rest[2:]
+		case isEscapedSpace(rest, len(rest)-2):
+			rest = rest[:len(rest)-2]
+		default:
+			return rest
+		}
+	}
+}
+
+// isEscapedSpace reports whether the escape of a tab or a line break starts at an offset.
+func isEscapedSpace(value []byte, at int) bool {
+	if len(value) < 2 || value[at] != '\\' || strings.IndexByte("tnr", value[at+1]) < 0 {
+		return false
+	}
+
+	backslashesBefore := at - len(bytes.TrimRight(value[:at], `\`))
+	return backslashesBefore%2 == 0
 }
 
 // Value is a reference to look for.

@@ -26,6 +26,11 @@ func TestFieldsSelectWholeValues(t *testing.T) {
 		{"id", `{"other":{"id":7},"id":{"id":7}}`, "7", false},
 		{"id", `{"note":"\\\",\"id\":7,\\","id":"a\"b\n"}`, "a\"b\n", true},
 		{"email", `{"email":"Jörg@Example.com"}`, "JÖRG@example.COM", true},
+		{"email", `{"email":"\t a@b.c \r\n"}`, "a@b.c", true},
+		{"email", `{"email":"a@b.c"}`, "\u00a0A@b.c\n", true},
+		{"id", `{"id":"A 7"}`, "A7", false},
+		{"id", `{"id":"a\\n"}`, `a\t`, false},
+		{"id", `{"id":"a\\\n"}`, `a\`, true},
 		{"to", `{"to":["a@b.c","d@e.f"]}`, "d@e.f", true},
 		{"items.sku", `{"items":[{},{"sku":1},[{"sku":2}]]}`, "2", true},
 		{"customer_id", `{"customer":{"id":7}}`, "7", true},
@@ -42,6 +47,12 @@ func TestFieldsSelectWholeValues(t *testing.T) {
 	}
 }
 
+func TestBlankValueIsNotReadByEverySearch(t *testing.T) {
+	if slices.Contains(Hashes(1, []string{"email"}, []byte(`{"email":" \n"}`)), Overflow(1)) {
+		t.Error("a blank value has the hash that every search looks up")
+	}
+}
+
 func TestHashesNeverChange(t *testing.T) {
 	got := fmt.Sprintf("%x %x %x", NewValue("A@b.c").Hash(1), Overflow(2), Fingerprint([]string{"sku", "id"}))
 	if want := "5a4a3d4b 29620409 e39c7790"; got != want {
@@ -52,7 +63,7 @@ func TestHashesNeverChange(t *testing.T) {
 func TestInvalidFieldsAreRefused(t *testing.T) {
 	for _, fields := range [][]string{
 		{""}, {"a..b"}, {"items[0].sku"}, {"$.id"}, {"a, b"}, {" id"}, {"a", "a"}, {"a", "b", "c", "d", "e"},
-		{strings.Repeat("a", 129)},
+		{"items.0.sku"}, {strings.Repeat("a", 129)},
 	} {
 		if e, ok := relay.AsError(CheckFields(fields)); !ok || e.Field != "references" {
 			t.Errorf("%q: %v", fields, e)

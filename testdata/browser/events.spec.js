@@ -167,6 +167,8 @@ async function eraseByReference(page) {
   const dialog = page.getByRole('dialog');
   await page.getByRole('button', {name: 'Erase …'}).click();
   await dialog.getByRole('button', {name: 'Count events'}).click();
+  await dialog.getByRole('button', {name: 'Back'}).click();
+  await dialog.getByRole('button', {name: 'Count events'}).click();
   await expect(dialog).toContainText(/3 events have.*Not searched: note.added/s);
   await dialog.getByLabel('Field').selectOption('customer_id');
   await dialog.getByRole('button', {name: 'Count events'}).click();

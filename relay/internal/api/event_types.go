@@ -101,6 +101,7 @@ func (h eventTypeHandler) put() error {
 		if t.Hidden && !in.wasHidden {
 			in.warnings = append(in.warnings, h.warnCustomersLose()...)
 		}
+		in.warnReferencesNotInSample()
 		return h.succeed(200, h.typeJSON(item), in.warnings...)
 	}
 }
@@ -182,6 +183,31 @@ func (in *typeInput) readReferences(raw []byte) error {
 		in.t.References = &given
 	}
 	return reference.CheckFields(given)
+}
+
+// warnReferencesNotInSample warns of references that may be misspelled. An erasure would miss their values.
+func (in *typeInput) warnReferencesNotInSample() {
+	t := in.t
+	builtIn, isBuiltIn := catalogue.BuiltIn(t.Name)
+	hasOwnSample := t.Sample != nil && (!isBuiltIn || !bytes.Equal(builtIn.Sample, t.Sample))
+	if t.References == nil || !hasOwnSample {
+		return
+	}
+
+	for _, field := range *t.References {
+		found := false
+		reference.Each(reference.WithOwnID(t.Name, []string{field}), t.Sample, func(int, []byte) { found = true })
+		if found {
+			continue
+		}
+
+		in.warnings = append(in.warnings, relay.Warning{
+			Code:  "reference_not_in_sample",
+			Field: "references",
+			Message: fmt.Sprintf("the sample has no string or number at %q; check the path, which starts inside "+
+				"the event's data, as in customer.id", field),
+		})
+	}
 }
 
 // check compiles the schema, so that no invalid one is stored, and validates the sample with it.

@@ -47,6 +47,25 @@ func TestReferencesOfAnEventType(t *testing.T) {
 	})
 }
 
+func TestReferenceThatTheSampleLacksCausesAWarning(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		for _, c := range []struct {
+			name, body string
+			warned     bool
+		}{
+			{"note", `{"references":["note_id","email"],"sample":{ "id": 1, "email": "a@b.c" }}`, false},
+			{"note", `{"references":["data.email"]}`, true},
+			{"order.created", `{"references":["billing.email"]}`, false},
+		} {
+			r := n.Must(t, 200, "PUT", "/api/event-types/"+c.name, c.body)
+			if strings.Contains(r.Raw, "reference_not_in_sample") != c.warned {
+				t.Errorf("%s: %s", c.body, r.Raw)
+			}
+		}
+	})
+}
+
 func TestEventsAreListedByReference(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n, mine, theirs := servertest.StartWithTenants(t)

@@ -169,6 +169,18 @@ func TestErasureCanBeLimitedToOneField(t *testing.T) {
 	}
 }
 
+func TestErasureCanBeLimitedToAFormerField(t *testing.T) {
+	r := newRig(t)
+	r.accept(withReferences(r.event("a"), `{"order":7,"shopper":8}`, "order", "shopper"),
+		withReferences(r.event("b"), `{"order":9,"shopper":7}`, "order", "shopper"))
+
+	q := byReference("7", "order")
+	q.Reference.Field = "shopper"
+	if got := r.toErase(q); len(got) != 1 || got[0].Sequence != 2 {
+		t.Errorf("erases %v", got)
+	}
+}
+
 func TestEventWithoutDataIsErasedButNotListed(t *testing.T) {
 	r := newRig(t)
 	r.accept(withReferences(r.event("a"), `{"id":7}`, "id"))

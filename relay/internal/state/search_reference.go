@@ -190,16 +190,17 @@ func (c *referenceCursor) matchesWithoutData(e *relay.Event) bool {
 // fieldWithValue reports whether the value is a reference of an event, and returns ReferenceMatch.Field.
 func (c *referenceCursor) fieldWithValue(e *relay.Event, data []byte) (field string, ok bool) {
 	fields := c.Reference.Fields[e.Type]
-	if only := c.Reference.Field; only != "" {
-		spellings := reference.WithOwnID(e.Type, []string{only})
-		return only, slices.Contains(fields, only) && c.value.FieldIn(spellings, data) != ""
-	}
-	if field = c.value.FieldIn(fields, data); field != "" {
-		return field, true
-	}
-
 	// The fields of a changed or deleted type are not kept. The hash shows that the value was in one of them.
 	hadOtherFields := slices.Contains(e.References, c.hash) && e.IndexedFields != reference.Fingerprint(fields)
+
+	if only := c.Reference.Field; only != "" {
+		mayBeReference := slices.Contains(fields, only) || hadOtherFields
+		spellings := reference.WithOwnID(e.Type, []string{only})
+		return only, mayBeReference && c.value.FieldIn(spellings, data) != ""
+	}
+	if field = c.value.FieldIn(fields, data); field != "" {
+		return reference.NameOf(e.Type, fields, field), true
+	}
 	return "", hadOtherFields && c.value.AnywhereIn(data)
 }
 

@@ -40,6 +40,11 @@ export async function runSteps(send, onProgress) {
 export function EraseDialog({reference = '', onErased, onClose}) {
   const [counted, setCounted] = useState(/** @type {(Erasure & {ref: string}) | null} */ (null));
   const [erased, setErased] = useState(/** @type {Erasure | null} */ (null));
+  const [typed, setTyped] = useState(reference);
+  const onBack = (/** @type {string} */ ref) => {
+    setTyped(ref);
+    setCounted(null);
+  };
   const onDone = (/** @type {Erasure} */ result) => {
     setErased(result);
     onErased();
@@ -47,8 +52,8 @@ export function EraseDialog({reference = '', onErased, onClose}) {
 
   const content = () => {
     if (erased) return html`<${Result} erased=${erased}/>`;
-    if (counted) return html`<${EraseForm} counted=${counted} onErased=${onDone}/>`;
-    return html`<${CountForm} reference=${reference} onCounted=${setCounted}/>`;
+    if (counted) return html`<${EraseForm} counted=${counted} onErased=${onDone} onBack=${onBack}/>`;
+    return html`<${CountForm} reference=${typed} onCounted=${setCounted}/>`;
   };
   return html`<${Modal} title="Erase by reference" onClose=${onClose}>${content()}</>`;
 }
@@ -91,7 +96,7 @@ function CountForm({reference, onCounted}) {
     <div class="row"><${SubmitButton} form=${form}>Count events</></div></form>`;
 }
 
-function EraseForm({counted, onErased}) {
+function EraseForm({counted, onErased, onBack}) {
   const {run, progress, isClosed} = useSteps();
   const form = useForm({field: ''}, async ({field}) => {
     if (field !== selection.field) return countAgain(); // Enter submits a form without its button too
@@ -127,6 +132,7 @@ function EraseForm({counted, onErased}) {
     <${Details} of=${counted}/>
     ${
       fields.length > 1 &&
+      !counted.ref.includes('@') &&
       html`<${Field} label="Field" hint="An order and a customer with the same number may belong to different people.">
         <${Select} value=${field} options=${[['', 'All fields'], ...fields]}
           onChange=${field => form.change({field})}/></>`
@@ -143,12 +149,12 @@ function EraseForm({counted, onErased}) {
         ? html`<${SubmitButton} class="danger" form=${form} onClick=${onClick}>
           ${events > 0 ? 'Erase ' + plural(events, 'event') : 'Finish earlier erasure'}</>`
         : html`<${ActionButton} type="button" class="main" action=${countAgain}>Count events</>`
-    }</div></form>`;
+    }<button type="button" disabled=${form.isBusy} onClick=${() => onBack(counted.ref)}>Back</button></div></form>`;
 }
 
 const Result = ({erased}) => html`
   <div class="note good" role="status"><b>Erased ${plural(erased.events, 'event')}.</b> Backups from before now
-    still have the payloads.</div>
+    still have the payloads. To find the value in fields that are not references, search for it as text.</div>
   <${Details} of=${erased}/>`;
 
 /** @param {{of: Erasure}} props */

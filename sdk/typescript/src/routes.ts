@@ -2208,7 +2208,7 @@ export interface Warning {
   'delivery_waits' | 'large_body' | 'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' |
   'filter_fails' | 'secret_replaced' | 'secret_kept' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable' |
   'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' | 'not_pruned' | 'url_in_use' | 'references_missing'
-  | 'erasure_incomplete';
+  | 'reference_not_in_sample' | 'erasure_incomplete';
   message: string;
   field?: string;
 }

@@ -30,11 +30,16 @@ func (p *Positive) UnmarshalText(text []byte) error {
 // NonEmpty is a text that selects something. Its zero value means that the flag was not given.
 type NonEmpty string
 
-// UnmarshalText refuses an empty text, so that a shell variable that is not set doesn't select everything.
+// UnmarshalText refuses an empty text, so that a shell variable that is not set doesn't select everything. It also
+// refuses a second text, which would replace the first one unnoticed.
 func (n *NonEmpty) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
 		return errors.New("must not be empty")
 	}
+	if *n != "" {
+		return errors.New("takes one value; run the command once for each")
+	}
+
 	*n = NonEmpty(text)
 	return nil
 }

@@ -53,7 +53,7 @@ func (c *eventEraseCmd) eraseByReference(ctx context.Context, s *cli.Session, as
 	if err != nil {
 		return err
 	}
-	if err := printErasure(s, count); err != nil {
+	if err := c.print(s, count); err != nil {
 		return err
 	}
 
@@ -74,7 +74,7 @@ func (c *eventEraseCmd) eraseByReference(ctx context.Context, s *cli.Session, as
 func (c *eventEraseCmd) erase(ctx context.Context, s *cli.Session) error {
 	erasure, err := c.send(ctx, s, false)
 	if err == nil {
-		return printErasure(s, erasure)
+		return c.print(s, erasure)
 	}
 
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Temporary() {
@@ -95,7 +95,7 @@ func (c *eventEraseCmd) send(ctx context.Context, s *cli.Session, dryRun bool) (
 	return s.EraseEvents(ctx, string(c.Ref), opt)
 }
 
-func printErasure(s *cli.Session, e *client.Erasure) error {
+func (c *eventEraseCmd) print(s *cli.Session, e *client.Erasure) error {
 	if len(e.TypesWithoutReferences) > 0 {
 		fmt.Fprintf(s.Err, "warning: these event types were not searched, because they have no references: %s. "+
 			"To include one, run edgerelay event-types put TYPE --references FIELD\n",
@@ -114,8 +114,13 @@ func printErasure(s *cli.Session, e *client.Erasure) error {
 	return s.Print(client.Answer{Raw: total, Warnings: e.Warnings}, func(w io.Writer) {
 		fmt.Fprintf(w, "%s %d %s with this reference\n", verb, e.Events, cli.Plural(e.Events, "event", "events"))
 		cli.PrintPairs(w, "by type", joinCounts(e.ByEvent), "by field", joinCounts(e.ByField))
-		if e.DryRun && len(e.ByField) > 1 {
+
+		isAddress := strings.Contains(string(c.Ref), "@")
+		if e.DryRun && len(e.ByField) > 1 && !isAddress {
 			fmt.Fprintln(w, "If the value means different people in these fields, select one with --field NAME.")
+		}
+		if !e.DryRun || e.Events == 0 {
+			fmt.Fprintln(w, "To find the value in fields that are not references, run edgerelay events list --text VALUE.")
 		}
 	})
 }

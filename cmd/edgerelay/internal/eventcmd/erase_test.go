@@ -28,15 +28,28 @@ func TestFindAndEraseByReference(t *testing.T) {
 
 		for _, mistake := range []string{
 			"list --ref ", "erase --yes --ref ", "erase", "erase older --ref 7", "erase older --dry-run",
+			"erase --yes --ref 6 --ref 7", "list --ref 6 --ref 7",
 		} {
 			run("events "+mistake).Want(t, 2)
 		}
 		run("events erase --ref 7").Want(t, 1, "found 2 events", "1 author, 1 topic", "nothing was erased")
 		run("events erase --ref 7 --dry-run --yes -o json").Want(t, 0, `{"dry_run":true,"events":2,`)
-		run("events erase --ref 7 --field author --yes").Want(t, 0, "erased 1 event ")
+		run("events erase --ref 7 --field author --yes").Want(t, 0, "erased 1 event ", "events list --text")
 		run("events get older").Want(t, 0, "the data was erased")
 
 		run("event-types put note -o json --references ").Want(t, 0, `"references":[]`)
+	})
+}
+
+func TestEraseTellsAnOrderFromACustomerWithTheSameID(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Split(line, " ")...) }
+		run(`publish order.created -d {"id":900}`).Want(t, 0)
+		run(`publish customer.created -d {"id":900}`).Want(t, 0)
+
+		run("events erase --ref 900 --dry-run").Want(t, 0, "1 customer_id, 1 order_id", "different people")
+		run("events erase --ref 900 --field customer_id --yes").Want(t, 0, "erased 1 event ", "1 customer.created")
 	})
 }
 
