@@ -330,7 +330,7 @@ func TestDamagedStreamIsRefused(t *testing.T) {
 
 func readSnapshot(t *testing.T, g *Group) []byte {
 	t.Helper()
-	meta, r, err := g.snapshots.Open(g.snapshots.meta.id())
+	r, size, err := sendSnapshot(g)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -339,8 +339,8 @@ func readSnapshot(t *testing.T, g *Group) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if int64(len(b)) != meta.Size {
-		t.Fatalf("the stream has %d bytes, its meta says %d", len(b), meta.Size)
+	if int64(len(b)) != size {
+		t.Fatalf("the stream has %d bytes, but was measured as %d", len(b), size)
 	}
 	return b
 }

@@ -195,7 +195,7 @@ func (g *Group) hooks() transportHooks {
 		snapshotEnd:    g.snapshots.installedBase,
 		onRefusal:      g.noteRefusal,
 		onAck:          g.onAck,
-		paceSnapshot:   g.paceSnapshot,
+		openSnapshot:   g.openSnapshot,
 		onSnapshotSent: func() { g.node.snapshotsSent.Add(1) },
 	}
 }

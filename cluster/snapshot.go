@@ -144,44 +144,14 @@ func (m *snapshotMeta) raft() *raft.SnapshotMeta {
 	return &raft.SnapshotMeta{Version: 1, ID: m.id(), Index: m.Index, Term: m.Term, Configuration: raft.DecodeConfiguration(m.Configuration), ConfigurationIndex: m.ConfigurationIndex}
 }
 
-// Open returns the snapshot's data as a stream (snapshot_stream.go). The state may be newer than the snapshot's index.
-// The stream contains the applied index, so the receiver skips entries that it already has.
+// Open returns the snapshot without its data. fsm.Restore installs the parts of a received one. The transport reads the
+// data of one that is sent (snapshot_outgoing.go), because raft does not tell here which server needs it.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	m := s.newest()
 	if m.id() != id {
 		return nil, nil, fmt.Errorf("snapshot %s is gone: a newer one took its place", id)
 	}
-	if len(m.Parts) > 0 {
-		return m.raft(), io.NopCloser(emptyReader{}), nil // a received snapshot: fsm.Restore installs its parts
-	}
-	// The number of transfers is limited, because each one keeps a version of the database on disk, and shares the disk
-	// and the network with requests.
-	select {
-	case s.g.node.sendSlots <- struct{}{}:
-	case <-s.g.ctx.Done():
-		return nil, nil, errStopped
-	}
-	end := s.g.catchingUp.begin("", m.Index) // raft does not tell for which server it is
-	r, size, err := sendSnapshot(s.g)
-	end()
-	if err != nil {
-		<-s.g.node.sendSlots
-		return nil, nil, err
-	}
-	meta := m.raft()
-	meta.Size = size
-	return meta, &slot{r, s.g.node.sendSlots}, nil
-}
-
-// slot releases its place among the transfers when it is closed.
-type slot struct {
-	io.ReadCloser
-	slots chan struct{}
-}
-
-func (t *slot) Close() error {
-	<-t.slots
-	return t.ReadCloser.Close()
+	return m.raft(), io.NopCloser(emptyReader{}), nil
 }
 
 type emptyReader struct{}

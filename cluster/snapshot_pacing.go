@@ -5,8 +5,6 @@ import (
 	"io"
 	"sync"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
 // Sending a snapshot competes with publishers for disk and network, so its rate is limited. That makes it take longer.
@@ -86,11 +84,6 @@ func later(a, b time.Time) time.Time {
 // mustKeepLog reports whether the log must not be truncated now.
 func (g *Group) mustKeepLog() bool {
 	return int64(g.node.log.Metrics().DiskSpaceUsage()) < maxKeptLogBytes && g.catchingUp.needsLog(g.Members(), g.raft.LastIndex(), g.logs.recentCount(), time.Now())
-}
-
-// paceSnapshot is called when a snapshot is sent. It limits the rate of its data and keeps the log for the receiver.
-func (g *Group) paceSnapshot(server raft.ServerID, index uint64, data io.Reader) (paced io.Reader, end func()) {
-	return g.rateLimited(data, 1), g.catchingUp.begin(string(server), index)
 }
 
 func (g *Group) rateLimited(data io.Reader, faster int64) *rateLimitedReader {

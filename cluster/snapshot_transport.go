@@ -29,13 +29,35 @@ const (
 var errReceiverBusy = fmt.Errorf("receives %d snapshots already", maxTransfers)
 
 // InstallSnapshot implements raft.Transport.
-func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+func (t *transport) InstallSnapshot(
+	id raft.ServerID, _ raft.ServerAddress,
+	args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, _ io.Reader,
+) error {
 	if err := t.waitConnected(id); err != nil {
 		return err
 	}
 	if err := t.hooks.checkOutgoing(args); err != nil {
 		return err
 	}
+	// The server of a replaced disk stays a member until its successor has all data. Raft keeps trying to send to it.
+	if !t.mesh.Reaches(nodeOf(id), string(id)) {
+		return errSnapshotUseless
+	}
+
+	data, err := t.hooks.openSnapshot(id, args)
+	if err != nil {
+		return err
+	}
+	defer data.close()
+
+	args.Size = data.size
+	return t.transfer(id, args, resp, data)
+}
+
+// transfer sends a snapshot and waits until it is installed.
+func (t *transport) transfer(
+	id raft.ServerID, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
+) error {
 	c, err := t.mesh.Stream(t.ctx, nodeOf(id), string(id))
 	if err != nil {
 		return err
@@ -47,8 +69,6 @@ func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, args
 	if err := mux.WriteFrame(conn, answerOK, encodeCommand(t.group, args)); err != nil {
 		return fmt.Errorf("send snapshot: %w", err)
 	}
-	data, end := t.hooks.paceSnapshot(id, args.LastLogIndex, data)
-	defer end()
 	if _, err := io.CopyBuffer(onlyWriter{conn}, data, make([]byte, streamChunk)); err != nil {
 		// The receiver may have sent the reason before it closed the connection.
 		return errors.Join(fmt.Errorf("send snapshot: %w", err), readTransferAnswer(c, time.Second, resp))

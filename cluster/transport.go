@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -56,8 +55,8 @@ type transportHooks struct {
 	onAck func(server raft.ServerID, term uint64, sent time.Time, match uint64)
 	// onRefusal is called when a request with entries has failed.
 	onRefusal func(server raft.ServerID, err error)
-	// paceSnapshot limits the rate of a snapshot's data. end must be called when it was sent.
-	paceSnapshot func(server raft.ServerID, index uint64, data io.Reader) (paced io.Reader, end func())
+	// openSnapshot returns the data for a request to install a snapshot.
+	openSnapshot func(server raft.ServerID, request *raft.InstallSnapshotRequest) (*outgoingSnapshot, error)
 	// onSnapshotSent is called when the receiver has confirmed a snapshot.
 	onSnapshotSent func()
 }

@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/omnisales/edgerelay/cluster"
 )
 
@@ -78,6 +80,24 @@ func needsSnapshot(t *testing.T) (c *Cluster, leader string, others []string) {
 		t.Fatal(err)
 	}
 	return c, leader, others
+}
+
+// Reading a large state takes hours, and erasures wait for it.
+func TestStateIsNotReadForTheServerOfAReplacedDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, leader, others := needsSnapshot(t)
+		defer c.Close()
+		c.SetDisk(others[0], vfs.NewCrashableMem())
+		c.Restart(others[0])
+
+		for n := range uint64(120) {
+			time.Sleep(250 * time.Millisecond)
+			c.Propose(0, 1000+n)
+			if c.Process(leader).Usage().Pinned {
+				t.Fatal("the leader reads a snapshot that no server can receive")
+			}
+		}
+	})
 }
 
 // A node receives two snapshots at a time and refuses others. A refusal is normal, because raft tries again.

@@ -257,6 +257,12 @@ func (m *Mesh) conn(node, server string) (*conn, error) {
 	return c, nil
 }
 
+// Reaches reports whether there is a connection to a node, and the node still is that server.
+func (m *Mesh) Reaches(node, server string) bool {
+	_, err := m.conn(node, server)
+	return err == nil
+}
+
 // WaitConnected waits until there is a connection to the node.
 func (m *Mesh) WaitConnected(ctx context.Context, node string) error {
 	p := m.peer(node)

@@ -1,0 +1,54 @@
+package cluster
+
+import (
+	"errors"
+	"io"
+
+	"github.com/hashicorp/raft"
+)
+
+// errSnapshotUseless means that a snapshot was not read, because it would not help its receiver. Raft tries again.
+var errSnapshotUseless = errors.New("the snapshot is outdated, or its receiver is gone")
+
+// outgoingSnapshot is the stream of a snapshot for another server (snapshot_stream.go), with a limited rate. The state
+// may be newer than the snapshot's index. The stream contains the applied index, so the receiver skips entries that it
+// already has.
+type outgoingSnapshot struct {
+	io.Reader
+	size  int64
+	close func()
+}
+
+// openSnapshot opens the stream for a request of raft, and keeps the log for its receiver. It reads the whole state to
+// find the size. The caller must close the result.
+func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshotRequest) (*outgoingSnapshot, error) {
+	// The request may have waited for a connection.
+	if request.Term != g.Term() || request.LastLogIndex != g.snapshots.index() {
+		return nil, errSnapshotUseless
+	}
+
+	// The number of transfers is limited, because each one keeps a version of the database on disk, and shares the disk
+	// and the network with requests.
+	select {
+	case g.node.sendSlots <- struct{}{}:
+	case <-g.ctx.Done():
+		return nil, errStopped
+	}
+	end := g.catchingUp.begin(string(server), request.LastLogIndex)
+	release := func() {
+		end()
+		<-g.node.sendSlots
+	}
+
+	stream, size, err := sendSnapshot(g)
+	if err != nil {
+		release()
+		return nil, err
+	}
+
+	closeStream := func() {
+		_ = stream.Close() // reading has reported any error
+		release()
+	}
+	return &outgoingSnapshot{g.rateLimited(stream, 1), size, closeStream}, nil
+}
