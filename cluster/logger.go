@@ -27,7 +27,8 @@ func raftLogger(to *slog.Logger, g GroupID) hclog.Logger {
 // isExpectedError reports whether an argument of a log line is an error of normal operation.
 func isExpectedError(arg any) bool {
 	err, _ := arg.(error)
-	return errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, errReceiverBusy) || errors.Is(err, errSnapshotUseless)
+	return errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, errReceiverBusy) ||
+		errors.Is(err, errSnapshotOutdated) || errors.Is(err, errReceiverGone)
 }
 
 // suppressed lists the prefixes of raft's log lines that are not written, because they describe normal operation or are

@@ -37,7 +37,8 @@ type PrefetchedView struct {
 // Prefetch is Batch.Prefetch for reading the applied state.
 func (g *Group) Prefetch(keys [][]byte) (PrefetchedView, error) {
 	v := PrefetchedView{g.View(), make(map[string][]byte, len(keys))}
-	return v, g.node.prefetch(g.id, keys, v.fetched)
+	err := g.node.prefetch(g.id, keys, v.fetched)
+	return v, err
 }
 
 // Get returns a copy of the value.

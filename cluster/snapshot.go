@@ -144,8 +144,8 @@ func (m *snapshotMeta) raft() *raft.SnapshotMeta {
 	return &raft.SnapshotMeta{Version: 1, ID: m.id(), Index: m.Index, Term: m.Term, Configuration: raft.DecodeConfiguration(m.Configuration), ConfigurationIndex: m.ConfigurationIndex}
 }
 
-// Open returns the snapshot without its data. fsm.Restore installs the parts of a received one. The transport reads the
-// data of one that is sent (snapshot_outgoing.go), because raft does not tell here which server needs it.
+// Open returns the snapshot without its data. fsm.Restore installs the parts of a received snapshot. The transport
+// reads the data of an outgoing snapshot, because raft does not tell here which server needs it.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	m := s.newest()
 	if m.id() != id {

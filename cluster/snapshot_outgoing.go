@@ -7,8 +7,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// errSnapshotUseless means that a snapshot was not read, because it would not help its receiver. Raft tries again.
-var errSnapshotUseless = errors.New("the snapshot is outdated, or its receiver is gone")
+// The reasons for which a snapshot is not read. Raft tries again later.
+var (
+	errSnapshotOutdated = errors.New("the snapshot is outdated")
+	errReceiverGone     = errors.New("the receiver of the snapshot is gone")
+)
 
 // outgoingSnapshot is the stream of a snapshot for another server (snapshot_stream.go), with a limited rate. The state
 // may be newer than the snapshot's index. The stream contains the applied index, so the receiver skips entries that it
@@ -22,11 +25,6 @@ type outgoingSnapshot struct {
 // openSnapshot opens the stream for a request of raft, and keeps the log for its receiver. It reads the whole state to
 // find the size. The caller must close the result.
 func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshotRequest) (*outgoingSnapshot, error) {
-	// The request may have waited for a connection.
-	if request.Term != g.Term() || request.LastLogIndex != g.snapshots.index() {
-		return nil, errSnapshotUseless
-	}
-
 	// The number of transfers is limited, because each one keeps a version of the database on disk, and shares the disk
 	// and the network with requests.
 	select {
@@ -34,6 +32,13 @@ func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshot
 	case <-g.ctx.Done():
 		return nil, errStopped
 	}
+
+	// The request may have waited for a connection or a slot, and the log after its index may be gone.
+	if request.Term != g.Term() || request.LastLogIndex != g.snapshots.index() {
+		<-g.node.sendSlots
+		return nil, errSnapshotOutdated
+	}
+
 	end := g.catchingUp.begin(string(server), request.LastLogIndex)
 	release := func() {
 		end()

@@ -36,12 +36,9 @@ func (t *transport) InstallSnapshot(
 	if err := t.waitConnected(id); err != nil {
 		return err
 	}
-	if err := t.hooks.checkOutgoing(args); err != nil {
-		return err
-	}
 	// The server of a replaced disk stays a member until its successor has all data. Raft keeps trying to send to it.
 	if !t.mesh.Reaches(nodeOf(id), string(id)) {
-		return errSnapshotUseless
+		return errReceiverGone
 	}
 
 	data, err := t.hooks.openSnapshot(id, args)
@@ -58,6 +55,9 @@ func (t *transport) InstallSnapshot(
 func (t *transport) transfer(
 	id raft.ServerID, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
+	if err := t.hooks.checkOutgoing(args); err != nil {
+		return err
+	}
 	c, err := t.mesh.Stream(t.ctx, nodeOf(id), string(id))
 	if err != nil {
 		return err

@@ -257,7 +257,7 @@ func (m *Mesh) conn(node, server string) (*conn, error) {
 	return c, nil
 }
 
-// Reaches reports whether there is a connection to a node, and the node still is that server.
+// Reaches reports whether there is a connection to a node, and the node still has that server id.
 func (m *Mesh) Reaches(node, server string) bool {
 	_, err := m.conn(node, server)
 	return err == nil
