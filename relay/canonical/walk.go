@@ -156,15 +156,9 @@ func (p *parser) skipped(start int) error {
 
 // skipString moves to the closing quote of a string.
 func (p *parser) skipString() error {
-	for at := p.at + 1; at < len(p.src); at++ {
-		switch p.src[at] {
-		case '\\':
-			at++
-		case '"':
-			p.at = at
-			return nil
-		}
+	p.at = ClosingQuote(p.src, p.at)
+	if p.at < len(p.src) {
+		return nil
 	}
-	p.at = len(p.src)
 	return p.malformed("the closing quote of a string is missing")
 }

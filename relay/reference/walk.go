@@ -1,9 +1,6 @@
 package reference
 
-import (
-	"encoding/binary"
-	"math/bits"
-)
+import "github.com/omnisales/edgerelay/relay/canonical"
 
 // Each calls fn for each number and non-empty string that a field selects in canonical data, with the field's index.
 // A string has no quotes, and keeps its escapes. Each reads the data once and allocates nothing.
@@ -52,7 +49,7 @@ func (w *walker) value(at int, p progress, fn visitor) int {
 
 func (w *walker) object(at int, p progress, fn visitor) int {
 	for at++; at < len(w.data) && w.data[at] == '"'; {
-		quote := closingQuote(w.data, at)
+		quote := canonical.ClosingQuote(w.data, at)
 		start := quote + len(`":`)
 		if inside, ok := w.enter(p, w.data[at+1:quote]); ok {
 			at = w.value(start, inside, fn)
@@ -99,7 +96,7 @@ func (w *walker) enter(p progress, key []byte) (inside progress, ok bool) {
 // scalar returns the text of a string or number, or nil for true, false and null.
 func scalar(data []byte, at int) (value []byte, end int) {
 	if data[at] == '"' {
-		quote := closingQuote(data, at)
+		quote := canonical.ClosingQuote(data, at)
 		return data[at+1 : quote], quote + 1
 	}
 
@@ -118,7 +115,7 @@ func skip(data []byte, at int) int {
 	for depth := 0; at < len(data); at++ {
 		switch data[at] {
 		case '"':
-			at = closingQuote(data, at)
+			at = canonical.ClosingQuote(data, at)
 		case '{', '[':
 			depth++
 		case '}', ']':
@@ -133,32 +130,4 @@ func skip(data []byte, at int) int {
 		}
 	}
 	return at
-}
-
-// closingQuote returns the offset of the quote that ends a string, or len(data). It passes eight bytes at a time.
-func closingQuote(data []byte, opening int) int {
-	const each = 0x0101010101010101 // a multiple of it has the same value in each of its eight bytes
-
-	for at := opening + 1; at < len(data); {
-		if at+8 <= len(data) {
-			x := binary.LittleEndian.Uint64(data[at:])
-			// The lowest bit that is set belongs to the first quote or backslash.
-			found := ((x ^ '"'*each - each) | (x ^ '\\'*each - each)) &^ x & (0x80 * each)
-			if found == 0 {
-				at += 8
-				continue
-			}
-			at += bits.TrailingZeros64(found) / 8
-		}
-
-		switch data[at] {
-		case '"':
-			return at
-		case '\\':
-			at += 2
-		default:
-			at++
-		}
-	}
-	return len(data)
 }
