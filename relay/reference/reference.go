@@ -54,8 +54,8 @@ func CheckFields(fields []string) error {
 
 func isPath(field string) bool {
 	for name := range strings.SplitSeq(field, ".") {
-		isIndex := strings.Trim(name, "0123456789") == ""
-		if name == "" || name == "$" || isIndex || name != strings.TrimSpace(name) {
+		emptyOrIndex := strings.Trim(name, "0123456789") == ""
+		if emptyOrIndex || name == "$" || name != strings.TrimSpace(name) {
 			return false
 		}
 	}
@@ -65,7 +65,10 @@ func isPath(field string) bool {
 
 // CheckValue returns a *relay.Error if events can't be looked up by a value. The error doesn't quote the value.
 func CheckValue(value string) error {
-	if strings.TrimSpace(value) == "" || len(value) > maxValueBytes || !utf8.ValidString(value) {
+	if strings.TrimSpace(value) == "" {
+		return relay.Invalid("ref", "must not be blank; give a value such as an order number or an e-mail address")
+	}
+	if len(value) > maxValueBytes || !utf8.ValidString(value) {
 		return relay.Invalid("ref", fmt.Sprintf(
 			"must be 1 to %d bytes of UTF-8 text, such as an order number or an e-mail address", maxValueBytes))
 	}

@@ -16,6 +16,8 @@ func TestLabelsOfEventsWithoutDataAreErased(t *testing.T) {
 		{"unindexed, with an address", "cart/A@b.c", "a@b.c", "", nil, true},
 		{"unindexed, with a number that may mean anything", "store-7", "7", "", nil, false},
 		{"one field", "cart/7", "7", "id", fields, true},
+		{"a former field", "cart/7", "7", "shopper", []string{"id", "shopper"}, true},
+		{"a pasted value", "7", "7 ", "", nil, true},
 		{"a field of other types", "7", "7", "sku", fields, false},
 		{"another reference, whose hash is erased too", "cart/A@b.c", "7", "", fields, true},
 		{"no reference", "warehouse", "7", "", fields, false},

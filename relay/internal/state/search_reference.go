@@ -173,7 +173,7 @@ func (c *referenceCursor) compare(events []*relay.Event) error {
 // They may mislead, but such an event has no data and no delivery to lose.
 func (c *referenceCursor) matchesWithoutData(e *relay.Event) bool {
 	wanted := c.Reference
-	if wanted.Field != "" && !slices.Contains(wanted.Fields[e.Type], wanted.Field) {
+	if wanted.Field != "" && !slices.Contains(wanted.Fields[e.Type], wanted.Field) && !c.wasIndexedByOtherFields(e) {
 		return false
 	}
 	hasHash := slices.Contains(e.References, c.hash)
@@ -183,25 +183,29 @@ func (c *referenceCursor) matchesWithoutData(e *relay.Event) bool {
 
 	partIsEnough := hasHash || strings.Contains(wanted.Value, "@") // the 7 in store-7 may mean anything
 	return slices.ContainsFunc(append([]string{e.OrderingKey, e.Customer}, e.Channels...), func(label string) bool {
-		return label == wanted.Value || partIsEnough && c.value.ShownBy(label, nil, nil)
+		isValue := strings.TrimSpace(label) == strings.TrimSpace(wanted.Value)
+		return isValue || partIsEnough && c.value.ShownBy(label, nil, nil)
 	})
 }
 
 // fieldWithValue reports whether the value is a reference of an event, and returns ReferenceMatch.Field.
 func (c *referenceCursor) fieldWithValue(e *relay.Event, data []byte) (field string, ok bool) {
 	fields := c.Reference.Fields[e.Type]
-	// The fields of a changed or deleted type are not kept. The hash shows that the value was in one of them.
-	hadOtherFields := slices.Contains(e.References, c.hash) && e.IndexedFields != reference.Fingerprint(fields)
-
 	if only := c.Reference.Field; only != "" {
-		mayBeReference := slices.Contains(fields, only) || hadOtherFields
+		mayBeReference := slices.Contains(fields, only) || c.wasIndexedByOtherFields(e)
 		spellings := reference.WithOwnID(e.Type, []string{only})
 		return only, mayBeReference && c.value.FieldIn(spellings, data) != ""
 	}
 	if field = c.value.FieldIn(fields, data); field != "" {
 		return reference.NameOf(e.Type, fields, field), true
 	}
-	return "", hadOtherFields && c.value.AnywhereIn(data)
+	return "", c.wasIndexedByOtherFields(e) && c.value.AnywhereIn(data)
+}
+
+// wasIndexedByOtherFields reports whether the value was a reference of an event before its type was changed or deleted.
+// The former fields are not kept, so the hash decides.
+func (c *referenceCursor) wasIndexedByOtherFields(e *relay.Event) bool {
+	return slices.Contains(e.References, c.hash) && e.IndexedFields != reference.Fingerprint(c.Reference.Fields[e.Type])
 }
 
 func (c *referenceCursor) hasText(e *relay.Event, data []byte) bool {
