@@ -228,7 +228,9 @@ func TestNodeWarnsBeforeTheLimitShortensTheRetention(t *testing.T) {
 
 func TestExpiryShrinksTheDisk(t *testing.T) {
 	withLimit(t, 50, nil, func(t *testing.T, l *limited) {
-		l.publish("order.created", 600, 8<<10)
+		// Bodies are sealed at 4 MiB, which only the last batch reaches. Bodies after a seal would share a table with
+		// the partition's status, and stay on disk until further events cause a compaction.
+		l.publish("order.created", 540, 8<<10)
 		before := l.Node.Usage().State
 		l.age(3 * time.Hour)
 		time.Sleep(retention.RetainEvery)
