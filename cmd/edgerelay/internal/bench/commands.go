@@ -4,6 +4,7 @@ package bench
 type HiddenCommands struct {
 	BenchLists   listsCmd   `cmd:"" hidden:"" help:"Measure the API's lists with much data stored."`
 	BenchBeside  besideCmd  `cmd:"" hidden:"" help:"Measure healthy webhooks next to failing ones."`
+	BenchImport  importCmd  `cmd:"" hidden:"" help:"Measure the delay of orders during a catalogue import."`
 	BenchMany    manyCmd    `cmd:"" hidden:"" help:"Measure a node with many webhooks."`
 	BenchScale   scaleCmd   `cmd:"" hidden:"" help:"Measure how throughput grows with the number of nodes."`
 	BenchJoin    joinCmd    `cmd:"" hidden:"" help:"Measure publishing while a node joins."`

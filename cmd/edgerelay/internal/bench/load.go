@@ -40,6 +40,7 @@ type loadCmd struct {
 	Data string        `enum:",orders,stock" default:"" help:"Publish varied events with random ids, not a sample."`
 	Seed uint64        `help:"Seed of --data."`
 
+	Updates  int    `help:"Events of each ordering key. 0: events have no key."`
 	Customer string `help:"Customer of all events."`
 	Channels int    `help:"Number of channels. Each event gets one, by a Zipf distribution. 0: none."`
 	Pad      int    `help:"Random bytes in the data of each event, which do not compress."`
@@ -135,8 +136,13 @@ func (l *loadGenerator) work(ctx context.Context, conn int) error {
 	req.SetRequestURI(l.path)
 	req.Header.SetMethod("POST")
 	req.Header.SetContentType("application/json")
-	for ctx.Err() == nil {
-		first := int(l.next.Add(int64(l.cmd.Batch))) - l.cmd.Batch
+
+	// A connection takes all batches that share ordering keys, so that they are accepted in order.
+	span := l.keys().span()
+	for first := 0; ctx.Err() == nil; first += l.cmd.Batch {
+		if first%span == 0 {
+			first = int(l.next.Add(int64(span))) - span
+		}
 		if first >= l.cmd.Events {
 			return nil
 		}
@@ -170,6 +176,10 @@ func (l *loadGenerator) work(ctx context.Context, conn int) error {
 		}
 	}
 	return ctx.Err()
+}
+
+func (l *loadGenerator) keys() keyLayout {
+	return keyLayout{Batch: l.cmd.Batch, Updates: l.cmd.Updates}
 }
 
 // workWithClient publishes one event at a time, as an application does.
@@ -210,6 +220,9 @@ func (l *loadGenerator) fill(req *fasthttp.Request, first, count int, due time.T
 			_, _ = l.pads[conn].Read(pad) // never fails
 			b = base64.StdEncoding.AppendEncode(append(b[:len(b)-1], `,"pad":"`...), pad)
 			b = append(b, `"}`...)
+		}
+		if l.cmd.Updates > 0 {
+			b = fmt.Appendf(b, `,"ordering_key":"product-%d"`, l.keys().key(first+i))
 		}
 		if l.cmd.Customer != "" {
 			b = fmt.Appendf(b, `,"customer":%q`, l.cmd.Customer)

@@ -75,6 +75,7 @@ type side struct {
 	workload
 	nodes     *child.Cluster
 	configure func(fields *client.WebhookFields, n int) // changes the nth webhook; may be nil
+	ordered   bool                                      // its webhooks are ordered
 }
 
 type pairResult struct {
@@ -151,6 +152,7 @@ func (s *side) createWebhooks(ctx context.Context, receivers []string, n int) er
 	return parallel(workers, func(first int) error {
 		for i := first; i < n; i += workers {
 			fields := client.WebhookFields{Name: "bench", Events: []string{s.event}, URL: fmt.Sprintf("%s/h/%d", receivers[i%len(receivers)], i)}
+			fields.Ordered = &s.ordered
 			if s.configure != nil {
 				s.configure(&fields, i)
 			}

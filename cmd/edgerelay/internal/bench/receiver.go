@@ -38,12 +38,15 @@ type phaseSpec struct {
 	Contains string        // text that every body has to contain; {webhook} stands for the webhook's number
 	Delay    time.Duration // before each answer
 	Arrays   bool          // bodies are arrays of events
+	Keys     keyLayout     // the zero value: events may arrive in any order
+	Untimed  bool          // latencies are not recorded, so a delivery takes only one bit of memory
 }
 
 // receiverResult is what the receiver got in a phase. GET /phase returns it.
 type receiverResult struct {
 	Received int64 // deliveries to all webhooks, without duplicates
 	Doubled  int64
+	Early    int64 // arrived before the previous event of their ordering key
 	Forged   int64 // wrongly signed, or malformed
 	LastUS   int64 // unix microseconds of the last delivery that was not a duplicate
 	P50MS    float64
@@ -61,10 +64,11 @@ type phaseState struct {
 	says    [][]byte // by webhook
 	delay   time.Duration
 	arrays  bool
+	keys    keyLayout
 	seen    [][]uint32 // bitmaps of events, by webhook
-	late    []uint32   // latencies in microseconds, in order of arrival
+	late    []uint32   // latencies in microseconds, in order of arrival; nil: not recorded
 
-	received, doubled, forged, last atomic.Int64
+	received, doubled, early, forged, last atomic.Int64
 }
 
 // Run serves until ctx ends.
@@ -153,7 +157,11 @@ func (r *receiver) startPhase(body []byte) error {
 	if err := json.Unmarshal(body, &phase); err != nil {
 		return err
 	}
-	p := &phaseState{events: phase.Events, delay: phase.Delay, arrays: phase.Arrays, late: make([]uint32, phase.Events*len(phase.Secrets))}
+	p := &phaseState{events: phase.Events, delay: phase.Delay, arrays: phase.Arrays, keys: phase.Keys}
+	if !phase.Untimed {
+		p.late = make([]uint32, phase.Events*len(phase.Secrets))
+	}
+
 	for n, text := range phase.Secrets {
 		s, err := webhook.ParseSecret(text)
 		if err != nil {
@@ -208,15 +216,24 @@ func (p *phaseState) count(n int, id string) {
 		p.doubled.Add(1)
 		return
 	}
+
+	if before, ok := p.keys.previous(seq); ok && atomic.LoadUint32(&p.seen[n][before/32])&(1<<(before%32)) == 0 {
+		p.early.Add(1)
+	}
+
 	now := time.Now().UnixMicro()
 	i := p.received.Add(1) - 1
-	atomic.StoreUint32(&p.late[i], uint32(min(max(now-sent, 0), 1<<32-1)))
+	if p.late != nil {
+		atomic.StoreUint32(&p.late[i], uint32(min(max(now-sent, 0), 1<<32-1)))
+	}
 	p.last.Store(now)
 }
 
 func (p *phaseState) result() receiverResult {
 	n := p.received.Load()
-	out := receiverResult{Received: n, Doubled: p.doubled.Load(), Forged: p.forged.Load(), LastUS: p.last.Load()}
+	out := receiverResult{
+		Received: n, Doubled: p.doubled.Load(), Early: p.early.Load(), Forged: p.forged.Load(), LastUS: p.last.Load(),
+	}
 	if int(n) == len(p.late) && n > 0 { // sorted only once, when everything has arrived
 		late := slices.Clone(p.late)
 		slices.Sort(late)
