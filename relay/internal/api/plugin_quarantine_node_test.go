@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -86,4 +87,69 @@ func TestCorrectedPluginHelpsWaitingDeliveries(t *testing.T) {
 			return strings.Count(n.Must(t, 200, "GET", path+"/logs?status=succeeded", "").Raw, `"name":"fix","version":2`) == 8
 		})
 	})
+}
+
+// Events that crash a plugin fail alone, although no good event comes between their retries, replays and resends.
+func TestBadEventsQuarantineNothing(t *testing.T) {
+	const script = `export default function f(event) { if (event.data.bad) f(event); return event }`
+	for name, c := range map[string]struct {
+		bad      int
+		settings string
+	}{
+		"one":     {1, ""},
+		"several": {6, ""},
+		"ordered": {6, `,"ordered":true`},
+		"batches": {6, `,"batch":{"max_wait_ms":10}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				n := servertest.Start(t)
+				rc := servertest.Receive(t, servertest.OK)
+				n.Must(t, 201, "POST", "/api/plugins?name=picky", script, "Content-Type: text/javascript")
+				w := n.Subscribe(t, rc.URL, `,"max_retries":6,"plugins":[{"name":"picky"}]`+c.settings)
+				path := "/api/webhooks/" + w.ID
+
+				publish := func(id string, bad bool) {
+					const event = `{"event":"order.created","id":%q,"ordering_key":%[1]q,"data":{"bad":%t}}`
+					n.Must(t, 202, "POST", "/api/events", fmt.Sprintf(event, id, bad))
+				}
+				awaitFailures := func() {
+					t.Helper()
+					servertest.Eventually(t, "the failures", func() bool {
+						if got := n.Must(t, 200, "GET", path, "").Raw; !strings.Contains(got, `"quarantined":[]`) {
+							t.Fatalf("in quarantine: %s", got)
+						}
+						return strings.Count(n.Must(t, 200, "GET", path+"/replay", "").Raw, `"status":"dead"`) == c.bad
+					})
+				}
+
+				for i := range c.bad {
+					publish(fmt.Sprint("bad", i), true)
+					publish(fmt.Sprint("good", i), false)
+					rc.Wait(t, i+1)
+				}
+				awaitFailures()
+
+				for _, id := range n.Must(t, 200, "GET", path+"/replay", "").IDs(t) {
+					n.Must(t, 200, "POST", path+"/replay", `{"failure_id":"`+id+`"}`)
+				}
+				awaitFailures()
+
+				for i := range c.bad {
+					n.Must(t, 200, "POST", path+"/resend", fmt.Sprintf(`{"event_id":"bad%d"}`, i))
+				}
+				awaitFailures()
+
+				publish("last", false)
+				rc.Wait(t, c.bad+1)
+
+				for i := range 5 {
+					publish(fmt.Sprint("worse", i), true)
+				}
+				servertest.Eventually(t, "the quarantine after five new events", func() bool {
+					return strings.Contains(n.Must(t, 200, "GET", path, "").Raw, `"quarantined":[{`)
+				})
+			})
+		})
+	}
 }

@@ -88,7 +88,8 @@ func (e *Engine) waitForChain(dl *delivery) {
 }
 
 func newChainCall(plugins []relay.ResolvedPlugin, dl *delivery, w *sender.Webhook) pluginchain.Call {
-	return pluginchain.Call{Plugins: plugins, Shared: &dl.sharedResult, Input: relay.ChainInput{
+	repeated := dl.attempts > 0 || dl.replayed
+	return pluginchain.Call{Plugins: plugins, Shared: &dl.sharedResult, Repeated: repeated, Input: relay.ChainInput{
 		StoreName:   w.TenantName,
 		WebhookID:   w.ID,
 		WebhookName: w.Name,

@@ -2,6 +2,8 @@ package deliver
 
 import (
 	"runtime"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -10,18 +12,19 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// A plugin version that crashes five times in a row pauses the webhook. Pending deliveries keep their remaining
+// A plugin version that crashes on five events in a row pauses the webhook. Pending deliveries keep their remaining
 // attempts.
 func TestCrashingPluginIsQuarantined(t *testing.T) {
 	s := newTestNode(t)
 	var fixed atomic.Bool
-	var calls atomic.Int64
+	var events atomic.Int64
+	var seen sync.Map
 	stopped := make(chan struct{})
 	s.plugins["shaky"] = func(in *relay.ChainInput, body []byte) relay.ChainResult {
 		if fixed.Load() {
 			return relay.ChainResult{}
 		}
-		if calls.Add(1) > pluginchain.MaxCrashes {
+		if _, retry := seen.LoadOrStore(in.EventID, true); !retry && events.Add(1) > pluginchain.MaxCrashes {
 			<-stopped // how many crash before the webhook is paused depends on timing
 		}
 		return breaks(in, body)
@@ -40,8 +43,9 @@ func TestCrashingPluginIsQuarantined(t *testing.T) {
 		return err == nil && len(waiting) > 0 && s.engine.Stats().InFlight == 0
 	})
 	attempts, _ := s.log(w)
+	attempts = slices.DeleteFunc(attempts, func(a relay.Attempt) bool { return a.Attempt > 1 })
 	if len(attempts) > pluginchain.MaxCrashes+max(2, runtime.GOMAXPROCS(0)) {
-		t.Errorf("%d attempts before the webhook was paused", len(attempts))
+		t.Errorf("%d first attempts before the webhook was paused", len(attempts))
 	}
 	fixed.Store(true)
 	released := *s.Registry.Webhook(w.Ordinal)

@@ -2319,8 +2319,8 @@ export interface Webhook {
    */
   plugins: PluginUse[];
   /**
-   * Plugins that failed five times in a row for this webhook. Its deliveries wait until you change `plugins` or release
-   * the plugin.
+   * Plugins that crashed on five new events in a row for this webhook. Its deliveries wait until you change `plugins`
+   * or release the plugin.
    */
   quarantined: WebhookQuarantined[];
   state: WebhookState;
@@ -2595,8 +2595,8 @@ export interface WebhookWithSecret {
    */
   plugins: PluginUse[];
   /**
-   * Plugins that failed five times in a row for this webhook. Its deliveries wait until you change `plugins` or release
-   * the plugin.
+   * Plugins that crashed on five new events in a row for this webhook. Its deliveries wait until you change `plugins`
+   * or release the plugin.
    */
   quarantined: WebhookQuarantined[];
   state: WebhookState;

@@ -311,7 +311,7 @@ components:
         plugins: {type: array, maxItems: 10, items: {$ref: '#/components/schemas/PluginUse'}, description: "The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one before."}
         quarantined:
           type: array
-          description: "Plugins that failed five times in a row for this webhook. Its deliveries wait until you change `plugins` or release the plugin."
+          description: "Plugins that crashed on five new events in a row for this webhook. Its deliveries wait until you change `plugins` or release the plugin."
           items:
             type: object
             required: [plugin, reason, since]

@@ -30,6 +30,9 @@ type Call struct {
 	Plugins []relay.ResolvedPlugin
 	Input   relay.ChainInput
 	Shared  *SharedResult // of the event
+
+	// Repeated is true for a retry, a replay or a resend. Its crash does not count towards quarantine.
+	Repeated bool
 }
 
 // Result is the result of a chain.
@@ -132,7 +135,7 @@ func (s *Scheduler) Run(q *Queue, c *Call, out *relay.ChainResult) (r Result, ok
 	switch {
 	case known != nil:
 		defer s.mu.Unlock()
-		return Result{ChainResult: known, Crashed: q.crashes.count(known.Steps)}, true
+		return Result{ChainResult: known, Crashed: q.crashes.count(c, known.Steps)}, true
 	case !s.mayRunNow(q):
 		s.mu.Unlock()
 		return Result{}, false
@@ -279,7 +282,7 @@ func (s *Scheduler) finishCall(q *Queue, c *Call, out *relay.ChainResult, took t
 	if out == nil {
 		return Result{}
 	}
-	return Result{out, q.crashes.count(out.Steps), c.Input.AttemptAt}
+	return Result{out, q.crashes.count(c, out.Steps), c.Input.AttemptAt}
 }
 
 // isSlow reports whether the queue counts as slow. A queue that has not run its chain yet does, because the plugins may

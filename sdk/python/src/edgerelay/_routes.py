@@ -2253,8 +2253,8 @@ class Webhook(TypedDict):
     before.
     """
     quarantined: list[WebhookQuarantined]
-    """Plugins that failed five times in a row for this webhook. Its deliveries wait until you change `plugins` or
-    release the plugin.
+    """Plugins that crashed on five new events in a row for this webhook. Its deliveries wait until you change `plugins`
+    or release the plugin.
     """
     state: WebhookState
     status: Literal["active", "paused", "disabled", "failing", "breaker_open"]
@@ -2499,8 +2499,8 @@ class WebhookWithSecret(TypedDict):
     before.
     """
     quarantined: list[WebhookQuarantined]
-    """Plugins that failed five times in a row for this webhook. Its deliveries wait until you change `plugins` or
-    release the plugin.
+    """Plugins that crashed on five new events in a row for this webhook. Its deliveries wait until you change `plugins`
+    or release the plugin.
     """
     state: WebhookState
     status: Literal["active", "paused", "disabled", "failing", "breaker_open"]
