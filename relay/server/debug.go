@@ -6,15 +6,26 @@ import (
 	"net"
 	"net/http"
 	"net/http/pprof"
+	"runtime"
 	"time"
 )
 
-// serveDebug serves profiles until stop is called.
+// Sampling keeps the cost of the profiles low. The runtime scales the samples, so the profiles estimate the totals.
+const (
+	mutexProfileFraction = 100                   // one in this many contended locks is recorded
+	blockProfileRate     = 10 * time.Millisecond // longer waits are all recorded, and shorter ones in proportion
+)
+
+// serveDebug serves profiles until stop is called. Until then, the whole process records mutex and block profiles.
 func serveDebug(addr string, log *slog.Logger) (stop func(), err error) {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
 		return nil, fmt.Errorf("listen on --debug-addr: %w", err)
 	}
+
+	runtime.SetMutexProfileFraction(mutexProfileFraction)
+	runtime.SetBlockProfileRate(int(blockProfileRate))
+
 	mux := http.NewServeMux()
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
@@ -27,5 +38,12 @@ func serveDebug(addr string, log *slog.Logger) (stop func(), err error) {
 			log.Error("failed to serve profiles", "error", err)
 		}
 	}()
-	return func() { server.Close(); <-done }, nil
+
+	return func() {
+		server.Close()
+		<-done
+
+		runtime.SetMutexProfileFraction(0)
+		runtime.SetBlockProfileRate(0)
+	}, nil
 }
