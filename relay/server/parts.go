@@ -20,6 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api"
 	"github.com/omnisales/edgerelay/relay/internal/api/stream"
+	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/deliver"
 	"github.com/omnisales/edgerelay/relay/internal/intake"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
@@ -45,7 +46,7 @@ func (n *Node) readKeys(context.Context) (err error) {
 	return err
 }
 
-// shareMachine divides memory and file descriptors among the parts.
+// shareMachine divides cores, memory and file descriptors among the parts.
 func (n *Node) shareMachine(context.Context) (err error) {
 	cores := runtime.GOMAXPROCS(0)
 	if n.machine.Memory > 0 {
@@ -66,6 +67,7 @@ func (n *Node) shareMachine(context.Context) (err error) {
 		releasePages(ballast) // Go writes to all of them if one was used before
 		n.onStop(func() { runtime.KeepAlive(ballast) })
 	}
+	n.cores = cputurn.New(cores)
 	n.files, err = n.config.openFiles(n.memory, cores, n.log)
 	return err
 }
@@ -189,6 +191,7 @@ func (n *Node) newReplicas(context.Context) error {
 		Retention:            n.retention,
 		RetentionBytes:       n.retentionBytes,
 		MaxPending:           c.MaxBacklog,
+		Cores:                n.cores,
 		Refusals:             n.refusals,
 		FreeDisk:             n.cluster.DiskSpace,
 		PublicURL:            c.PublicURL,
@@ -376,6 +379,7 @@ func (n *Node) newAPI() (*api.Server, error) {
 		Intake: intake.New(intake.Options{
 			Types:         n.types,
 			Acceptor:      replicas.Publisher,
+			Cores:         n.cores,
 			MaxEventBytes: c.MaxEventBytes,
 			StrictNumbers: c.StrictNumbers,
 			Now:           n.clock.Now,

@@ -20,6 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api"
 	"github.com/omnisales/edgerelay/relay/internal/api/stream"
+	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/deliver"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
@@ -67,6 +68,7 @@ type Node struct {
 	certificates        certificates
 	watched             []*certreload.File
 	memory              memoryShares
+	cores               *cputurn.Cores
 	files               fileShares
 
 	listener   *apiListener

@@ -20,6 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/schema"
 )
@@ -34,7 +35,7 @@ type Acceptor interface {
 	PrefersID(tenant uint32, id string) bool
 }
 
-// Options configures an Intake. All fields are required.
+// Options configures an Intake. All fields are required except Cores.
 type Options struct {
 	Acceptor      Acceptor
 	MaxEventBytes int // limit for the request body of a delivery
@@ -42,6 +43,7 @@ type Options struct {
 	Now           func() time.Time
 	Random        io.Reader
 	Types         *catalogue.Types
+	Cores         *cputurn.Cores // on which batches are checked
 }
 
 // Limits of a batch.
@@ -49,6 +51,10 @@ const (
 	MaxBatchEvents = 1000
 	MaxBatchBytes  = 8 << 20
 )
+
+// smallBatchBytes is the size up to which a batch is split without a turn. Clients that collect calls often send a
+// batch of one event, which counts as a single publish.
+const smallBatchBytes = 16 << 10
 
 // Intake validates and publishes events. It is safe for concurrent use.
 type Intake struct {
@@ -105,10 +111,21 @@ func withID(err error, id string) *relay.Error {
 func (i *Intake) PublishBatch(
 	ctx context.Context, tenant uint32, body []byte, ndjson bool, idempotencyKey string,
 ) ([]relay.PublishResult, error) {
+	var turn *cputurn.Turn
+	if len(body) > smallBatchBytes {
+		turn = i.opt.Cores.Take(tenant)
+	}
+	defer turn.End()
+
 	raws, err := split(body, ndjson)
 	if err != nil {
 		return nil, err
 	}
+	if turn == nil && len(raws) > 1 {
+		turn = i.opt.Cores.Take(tenant)
+		defer turn.End()
+	}
+
 	results := make([]relay.PublishResult, len(raws))
 	// These have the valid events only.
 	parsed := make([]parsedEvent, 0, len(raws))
@@ -117,6 +134,7 @@ func (i *Intake) PublishBatch(
 	trace := relay.TraceFromContext(ctx)
 	var checks schema.Budget
 	for position, raw := range raws {
+		turn.Yield()
 		p, parseErr := i.parse(tenant, raw, "", &checks)
 		if parseErr != nil {
 			results[position] = relay.PublishResult{ID: p.givenID, Err: parseErr}
@@ -128,6 +146,8 @@ func (i *Intake) PublishBatch(
 		p.Event.Trace = trace
 		parsed, positions, events = append(parsed, p), append(positions, position), append(events, p.NewEvent)
 	}
+	turn.End()
+
 	if len(events) == 0 {
 		return results, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/compare"
 	"github.com/omnisales/edgerelay/relay/internal/replica/jobs"
@@ -52,6 +53,7 @@ type Options struct {
 	Retention      func() time.Duration // may change at any time
 	RetentionBytes func() int64         // nil: no limit
 	MaxPending     int                  // pending deliveries of a partition, over all tenants; 0: no limit
+	Cores          *cputurn.Cores       // on which batches are matched; nil: no limit
 	Refusals       *share.Refusals      // of this node; nil: they are not reported
 	// Committed is called after each commit of published events, with the time that it took; nil: nothing is.
 	Committed func(took time.Duration)
@@ -146,6 +148,8 @@ func New(opt Options) *Service {
 		Consumer:   s,
 		Retention:  opt.Retention,
 		MaxPending: opt.MaxPending,
+		Cores:      opt.Cores,
+		Fatal:      opt.Fatal,
 		Committed:  opt.Committed,
 	})
 	s.Changes = metadata.NewChanges(s.Metadata, s.Partitions.LatestEvent, s.disk.CheckFull)

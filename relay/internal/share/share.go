@@ -101,6 +101,9 @@ func (p *Pool) Add(o relay.Owner, n int) {
 // Total returns what all owners use.
 func (p *Pool) Total() int { return p.all }
 
+// Tenants returns how many tenants use something.
+func (p *Pool) Tenants() int { return len(p.tenants) }
+
 // Usage returns what counts for the share of an owner.
 func (p *Pool) Usage(o relay.Owner) Usage {
 	u := Usage{All: p.all, Tenant: p.tenants[o.Tenant].all}

@@ -151,15 +151,42 @@ func (a *applier) flushTotals() {
 }
 
 // tenantsWithTotals returns the tenants that have rows, with AllTenants.
-func (a *applier) tenantsWithTotals() (tenants []uint32) {
+func (a *applier) tenantsWithTotals() []uint32 {
+	tenants, err := readTenantsWithTotals(a)
+	a.setErr(err)
+	return tenants
+}
+
+func readTenantsWithTotals(r Reader) (tenants []uint32, err error) {
 	for lower := []byte{tableTotals}; ; {
-		k, _, err := firstRow(a, lower, []byte{tableTotals + 1}, false)
-		if a.setErr(err); k == nil {
-			return tenants
+		k, _, err := firstRow(r, lower, []byte{tableTotals + 1}, false)
+		if err != nil || k == nil {
+			return tenants, err
 		}
 		tenants = append(tenants, be32(k[1:]))
 		lower = append(byBucket.key(nil, be32(k[1:]), backlogBucket), 0)
 	}
+}
+
+// PendingByTenant returns the number of pending deliveries of each tenant that has some. It takes two seeks per tenant.
+// The result is empty if the partition keeps no totals yet.
+func PendingByTenant(r Reader) (map[uint32]int, error) {
+	tenants, err := readTenantsWithTotals(r)
+	if err != nil {
+		return nil, err
+	}
+
+	pending := map[uint32]int{}
+	for _, tenant := range tenants {
+		row, _, err := r.Get(byBucket.key(nil, tenant, backlogBucket))
+		if err != nil {
+			return nil, err
+		}
+		if n := backlogIn(row); n > 0 && tenant != AllTenants {
+			pending[tenant] = int(n)
+		}
+	}
+	return pending, nil
 }
 
 // expireTotals deletes the totals before a day.

@@ -43,11 +43,11 @@ func (p *Publisher) serveForwarded(ctx context.Context, to *Partition, request [
 	if err := p.meta.CheckLease(); err != nil {
 		return nil, err
 	}
-	c, err := state.DecodeAccept(request)
+	events, err := decodeForwarded(request)
 	if err != nil {
 		return nil, err
 	}
-	accepted, err := p.withoutReusedIDs(c.Events, func(events []state.NewEvent) ([]state.Accepted, error) {
+	accepted, err := p.withoutReusedIDs(events, func(events []state.NewEvent) ([]state.Accepted, error) {
 		return to.admit(ctx, events)
 	})
 	return state.AppendAccepted(nil, accepted), err

@@ -22,7 +22,7 @@ func (p *Partition) admit(ctx context.Context, events []state.NewEvent) ([]state
 		return nil, err
 	}
 	webhooks := p.opt.Registry
-	if err := matchWebhooks(webhooks, events); err != nil {
+	if err := matchWebhooks(p.opt.Cores, webhooks, events); err != nil {
 		return nil, err
 	}
 	if err := p.meta.Loader.CheckLoaded(webhooks, events); err != nil {

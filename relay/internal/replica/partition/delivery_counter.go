@@ -21,6 +21,10 @@ type deliveryCounter struct {
 	failed   map[uint32]int   // failed deliveries that were not replayed, by webhook
 	failedAt map[uint32]int64 // when a delivery last failed, in unix ms, by webhook; system events don't count
 	activity decayingCounter  // recent events and outcomes, counted on every replica
+
+	// These are nil except between reset and addStored.
+	uncounted     map[uint32]int    // deliveries that were pending at the reset, by tenant; they are in pending and all
+	finishedEarly map[uint32]uint32 // deliveries that have ended before they were counted, by webhook
 }
 
 // webhookPending is the number of pending deliveries of a webhook.
@@ -47,40 +51,66 @@ func (p *pendingCounter) finish(now time.Time) {
 	p.rate.observe(1, now)
 }
 
-// load counts the pending deliveries in the state. No entry is applied in the meantime. A million rows take 0.3 s
-// (BenchmarkLoadDeliveryCounts).
-func (d *deliveryCounter) load(r state.Reader, webhooks *registry.Registry, now time.Time) error {
-	pending, failed, err := state.CountByWebhook(r)
-	if err != nil {
-		return err
-	}
-	failedAt := make(map[uint32]int64, len(failed))
-	for webhook := range failed {
-		_, last, err := state.FirstAndLastFailure(r, webhook)
-		if err != nil {
-			return err
-		}
-		if last != nil {
-			failedAt[webhook] = last.FailedAt
-		}
-	}
+// reset forgets the numbers of all webhooks. Until addStored, the pending deliveries of each tenant stand in for them,
+// so that the tenants' shares still hold.
+func (d *deliveryCounter) reset(byTenant map[uint32]int, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
+	d.dropUncounted()
 	for _, w := range d.webhooks {
 		d.pending.Add(w.owner, -int(w.n))
 	}
-	d.all, d.webhooks, d.tenants = pendingCounter{}, map[uint32]webhookPending{}, map[uint32]*pendingCounter{}
-	d.failed, d.failedAt = make(map[uint32]int, len(failed)), failedAt
-	for webhook, n := range failed {
-		d.failed[webhook] = int(n)
+	d.all = pendingCounter{}
+	d.webhooks = map[uint32]webhookPending{}
+	d.tenants = map[uint32]*pendingCounter{}
+	d.failed = map[uint32]int{}
+	d.failedAt = map[uint32]int64{}
+
+	d.uncounted = byTenant
+	d.finishedEarly = map[uint32]uint32{}
+	for tenant, n := range byTenant {
+		d.pending.Add(relay.Owner{Tenant: tenant}, n)
+		d.all.add(n, now)
 	}
-	for webhook, n := range pending {
-		if w := webhooks.Webhook(webhook); w != nil {
-			// The deliveries of deleted webhooks are about to be cancelled, so they are not counted.
-			d.add(w.Owner(), webhook, n, now)
+}
+
+// addStored adds the deliveries that the state had at the reset. Entries may have been applied since.
+func (d *deliveryCounter) addStored(stored *storedCounts, webhooks *registry.Registry, now time.Time) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	for webhook, n := range stored.pending {
+		// The deliveries of deleted webhooks are about to be cancelled, so they are not counted.
+		if w := webhooks.Webhook(webhook); w != nil && n > d.finishedEarly[webhook] {
+			d.add(w.Owner(), webhook, n-d.finishedEarly[webhook], now)
 		}
 	}
-	return nil
+	d.dropUncounted()
+
+	for webhook, n := range stored.failed {
+		d.addFailed(webhook, int(n))
+	}
+	for webhook, at := range stored.failedAt {
+		d.failedAt[webhook] = max(d.failedAt[webhook], at)
+	}
+}
+
+func (d *deliveryCounter) dropUncounted() {
+	for tenant, n := range d.uncounted {
+		d.pending.Add(relay.Owner{Tenant: tenant}, -n)
+		d.all.n -= n
+	}
+	d.uncounted = nil
+	d.finishedEarly = nil
+}
+
+// addFailed changes a webhook's number of failed deliveries. Before addStored, the number can be negative.
+func (d *deliveryCounter) addFailed(webhook uint32, n int) {
+	d.failed[webhook] += n
+	if d.failed[webhook] == 0 {
+		delete(d.failed, webhook)
+	}
 }
 
 // applied adds the effects of a log entry.
@@ -110,9 +140,7 @@ func (d *deliveryCounter) applied(r *state.Result, webhooks *registry.Registry, 
 		}
 	}
 	for webhook, n := range r.Failed {
-		if d.failed[webhook] += n; d.failed[webhook] == 0 {
-			delete(d.failed, webhook)
-		}
+		d.addFailed(webhook, n)
 	}
 }
 
@@ -146,7 +174,10 @@ func (d *deliveryCounter) add(owner relay.Owner, webhook, n uint32, now time.Tim
 func (d *deliveryCounter) finish(webhook uint32, now time.Time) {
 	o := d.webhooks[webhook]
 	if o.n == 0 {
-		return // the webhook was deleted before load
+		if d.finishedEarly != nil { // otherwise the webhook was deleted before addStored
+			d.finishedEarly[webhook]++
+		}
+		return
 	}
 	d.pending.Add(o.owner, -1)
 	d.tenants[o.owner.Tenant].finish(now)

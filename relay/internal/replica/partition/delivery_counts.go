@@ -109,7 +109,9 @@ func (d *deliveryCounter) byWebhook(webhooks relay.WebhookSet) map[uint32]relay.
 		}
 	}
 	for webhook, n := range relay.Among(webhooks, d.failed) {
-		all[webhook] = relay.DeliveryCounts{Pending: all[webhook].Pending, Failed: n}
+		if n > 0 {
+			all[webhook] = relay.DeliveryCounts{Pending: all[webhook].Pending, Failed: n}
+		}
 	}
 	return all
 }

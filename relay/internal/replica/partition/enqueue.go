@@ -10,10 +10,11 @@ import (
 
 // publishRequest holds the events of one request, or a part of them, until they are in a log entry.
 type publishRequest struct {
-	owner  relay.Owner // whose share of the queue it uses
-	events []state.NewEvent
-	size   int
-	done   chan publishResult
+	owner   relay.Owner // whose share of the queue it uses
+	events  []state.NewEvent
+	size    int
+	inBatch bool // the same for all parts of a request
+	done    chan publishResult
 
 	previous *publishRequest // the part before this one, or nil
 	failed   bool            // only commitLoop writes and reads it
@@ -25,9 +26,10 @@ type publishResult struct {
 }
 
 const (
+	// An entry has this much room for single publishes, and as much again for batches.
 	entryBytes  = 256 << 10
 	entryEvents = 1024
-	// requestBytes limits the size of a request, because all other publishes wait behind it.
+	// requestBytes limits the size of a request, because the tenant's other batches wait behind it.
 	requestBytes = 32 << 20
 	// systemTenant is the tenant under which system events are queued.
 	systemTenant = 0
@@ -81,8 +83,16 @@ func (p *Partition) split(events []state.NewEvent) (parts []*publishRequest, siz
 		}
 		part, size = part+n, size+n
 	}
-	return append(parts, p.newPublishRequest(events[from:], part)), size
+	parts = append(parts, p.newPublishRequest(events[from:], part))
+
+	for _, request := range parts {
+		request.inBatch = isBatch(events)
+	}
+	return parts, size
 }
+
+// isBatch reports whether the events are several of one request.
+func isBatch(events []state.NewEvent) bool { return len(events) > 1 && !events[0].Single }
 
 func (p *Partition) newPublishRequest(events []state.NewEvent, size int) *publishRequest {
 	request := &publishRequest{events: events, size: size}

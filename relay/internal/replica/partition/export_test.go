@@ -11,8 +11,19 @@ const (
 // CountFitting returns how many of the events fit into one call between nodes.
 func CountFitting(events []state.NewEvent) int { return countFitting(events) }
 
-// Restored does the same as after the state was replaced by a snapshot.
-func (p *Partition) Restored() error { return (*machine)(p).OnRestored() }
+// Restored does the same as after the state was replaced by a snapshot, and waits until the deliveries are counted.
+func (p *Partition) Restored() error {
+	defer p.recounting.Wait()
+	return (*machine)(p).OnRestored()
+}
+
+// RestoredDuring is Restored, but calls do before it waits.
+func (p *Partition) RestoredDuring(do func()) (inBackground bool, err error) {
+	defer p.recounting.Wait()
+	err = (*machine)(p).OnRestored()
+	do()
+	return p.cancelRecount != nil, err
+}
 
 // LimitQueue sets how many bytes of publish requests may be queued.
 func (p *Partition) LimitQueue(bytes int) {

@@ -113,7 +113,7 @@ func (p *Partition) callLeader(ctx context.Context, events []state.NewEvent) ([]
 		for _, n := range events {
 			n.Event.Targets, n.Event.FilterErrors = nil, nil // the leader matches the webhooks
 		}
-		return append([]byte{byte(p.Index)}, (&state.Accept{Events: events}).Encode()...)
+		return append([]byte{byte(p.Index)}, encodeForwarded(events)...)
 	}
 	return peer.AtLeader(ctx, p.peers, p, admitHere, peer.MethodAccept, request, state.DecodeAccepted)
 }

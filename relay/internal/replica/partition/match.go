@@ -3,21 +3,26 @@ package partition
 import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/filter"
+	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-// maxBatchCost limits the cost of all filters for one batch, because other publishes wait for it.
+// maxBatchCost limits the cost of all filters for one batch, because it takes CPU from other publishes.
 const maxBatchCost = 2 * filter.MaxEventCost
 
 // matchWebhooks sets the Targets and FilterErrors of a tenant's events, by event type, channels, customer and filter.
 // The error is a *relay.Error that rejects all of the events.
-func matchWebhooks(webhooks *registry.Registry, events []state.NewEvent) error {
+func matchWebhooks(cores *cputurn.Cores, webhooks *registry.Registry, events []state.NewEvent) error {
 	if len(events) == 1 {
 		e := events[0].Event
 		e.Targets, e.FilterErrors, _ = webhooks.ApplyFilters(subscribers(webhooks, e), e.Type, e.Data)
 		return nil
 	}
+
+	turn := turnFor(cores, events)
+	defer turn.End()
+
 	cache, spent := subscribersByType{}, uint64(0)
 	for i := range events {
 		if spent > maxBatchCost {
@@ -26,12 +31,21 @@ func matchWebhooks(webhooks *registry.Registry, events []state.NewEvent) error {
 				Message: "the webhooks' filters take too long for a batch of this size; split it",
 			}
 		}
+		turn.Yield()
 		e := events[i].Event
 		var cost uint64
 		e.Targets, e.FilterErrors, cost = webhooks.ApplyFilters(cache.get(webhooks, e), e.Type, e.Data)
 		spent += cost
 	}
 	return nil
+}
+
+// turnFor waits for a turn if the events are a batch. Single publishes need none, and get nil.
+func turnFor(cores *cputurn.Cores, events []state.NewEvent) *cputurn.Turn {
+	if !isBatch(events) {
+		return nil
+	}
+	return cores.Take(events[0].Event.Store)
 }
 
 // subscribers returns the webhooks of an event before their filters are applied.

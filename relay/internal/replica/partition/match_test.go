@@ -31,7 +31,7 @@ func TestBatchSharesTargetsOfAType(t *testing.T) {
 	events := orders(51, `{}`)
 	inEU := events[50].Event
 	inEU.Channels = []string{"eu"}
-	if err := matchWebhooks(webhooks, events); err != nil || len(inEU.Targets) != 2 {
+	if err := matchWebhooks(nil, webhooks, events); err != nil || len(inEU.Targets) != 2 {
 		t.Fatalf("the event with a channel has the targets %v, %v", inEU.Targets, err)
 	}
 	for i, n := range events[:50] {
@@ -51,11 +51,11 @@ func TestBatchWithExpensiveFiltersIsRejected(t *testing.T) {
 	}
 	data := `{"s":"` + strings.Repeat("a", 30_000) + `"}`
 	one := orders(1, data)
-	err := matchWebhooks(webhooks, one)
+	err := matchWebhooks(nil, webhooks, one)
 	if matched := len(one[0].Event.Targets); err != nil || matched == 0 || matched == 60 {
 		t.Errorf("one event went to %d of 60, %v", matched, err)
 	}
-	if err := matchWebhooks(webhooks, orders(10, data)); peer.CodeOf(err) != relay.CodeTooLarge {
+	if err := matchWebhooks(nil, webhooks, orders(10, data)); peer.CodeOf(err) != relay.CodeTooLarge {
 		t.Errorf("a batch: %v", err)
 	}
 }

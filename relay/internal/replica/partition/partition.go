@@ -61,6 +61,9 @@ type Partition struct {
 	streaks    streakCounter
 	oldest     oldestPending
 
+	cancelRecount context.CancelFunc // guarded by leading.applying; nil: there was no count in the background
+	recounting    sync.WaitGroup
+
 	stopping sync.Once
 	stop     chan struct{}
 	wg       sync.WaitGroup
@@ -120,10 +123,7 @@ func (p *Partition) load() error {
 	}
 	p.closed.Store(closed != nil)
 	p.oldest.searchFrom(0)
-	if err := p.deliveries.load(p.group.View(), p.opt.Registry, p.opt.Clock.Now()); err != nil {
-		return err
-	}
-	return p.streaks.load(p.group.View(), p.deliveries.byWebhook(relay.AllWebhooks))
+	return p.recount()
 }
 
 func (p *Partition) close() {
@@ -131,6 +131,10 @@ func (p *Partition) close() {
 		close(p.stop)
 		p.leading.stop()
 		p.wg.Wait()
+
+		p.leading.applying.Lock()
+		defer p.leading.applying.Unlock()
+		p.stopRecount()
 	})
 }
 

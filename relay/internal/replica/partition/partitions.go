@@ -18,6 +18,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -26,7 +27,7 @@ import (
 // FirstGroup is the raft group of the first partition.
 const FirstGroup = metadata.GroupID + 1
 
-// Options configure Partitions. All are required except MaxPending and Committed.
+// Options configure Partitions. All are required except MaxPending, Cores and Committed.
 type Options struct {
 	metadata.Options // those of the metadata group
 	Metadata         *metadata.Group
@@ -34,6 +35,8 @@ type Options struct {
 	Consumer         Consumer
 	Retention        func() time.Duration // may change at any time
 	MaxPending       int                  // pending deliveries of a partition, over all tenants; 0: no limit
+	Cores            *cputurn.Cores       // on which batches are matched; nil: no limit
+	Fatal            func(error)          // stops the node
 	// Committed is called after each commit of published events, with the time that it took; nil: nothing is.
 	Committed func(took time.Duration)
 }

@@ -12,19 +12,24 @@ import (
 
 // publishQueue holds publish requests until they go into a log entry. It is bounded, and each tenant has a share of it.
 // Tenants take turns, which are measured in bytes, so a flood never delays another tenant's event.
+// Single publishes and batches wait in separate lines, and every entry takes from both.
 type publishQueue struct {
 	now   func() time.Time
 	ready chan struct{} // the queue has enough for an entry; has capacity 1
 
-	mu            sync.Mutex
-	limit         int // bytes
-	requests      queue.Fair[uint32, *publishRequest]
-	memory        share.Pool
-	rate          drainRate
-	rejected      uint64
-	events, bytes int // of all requests
-	wanted        int // the events that gather waits for; otherwise 0
+	mu               sync.Mutex
+	limit            int // bytes
+	singles, batches publishLine
+	memory           share.Pool
+	rate             drainRate
+	rejected         uint64
+	events, bytes    int  // of all requests
+	wanted           int  // the events that gather waits for; otherwise 0
+	afterBatch       bool // the last entry had a part of a batch
 }
+
+// publishLine has the waiting requests of one kind, by tenant.
+type publishLine = queue.Fair[uint32, *publishRequest]
 
 const (
 	// queueBytes is large enough for a request of requestBytes in an otherwise empty queue.
@@ -37,11 +42,13 @@ const (
 )
 
 func newPublishQueue(now func() time.Time) *publishQueue {
+	size := func(p *publishRequest) int { return p.size }
 	return &publishQueue{
-		now:      now,
-		limit:    queueBytes,
-		ready:    make(chan struct{}, 1),
-		requests: queue.Fair[uint32, *publishRequest]{Turn: bytesPerTurn, Cost: func(p *publishRequest) int { return p.size }},
+		now:     now,
+		limit:   queueBytes,
+		ready:   make(chan struct{}, 1),
+		singles: publishLine{Turn: bytesPerTurn, Cost: size},
+		batches: publishLine{Turn: bytesPerTurn, Cost: size},
 	}
 }
 
@@ -63,21 +70,32 @@ func (q *publishQueue) push(tenant uint32, parts []*publishRequest) *relay.Error
 		return q.overloadError(used.Tenant, size)
 	}
 	q.memory.Add(owner, size)
-	if q.requests.Tenants() == 0 {
+	if q.isEmpty() {
 		q.rate.since = q.now()
 	}
 	var previous *publishRequest
 	for _, p := range parts {
 		p.owner, p.previous, previous = owner, previous, p
-		q.requests.Push(tenant, p)
+		q.lineOf(p).Push(tenant, p)
 		q.events, q.bytes = q.events+len(p.events), q.bytes+p.size
 	}
 	q.wakeIfEnough()
 	return nil
 }
 
+func (q *publishQueue) lineOf(p *publishRequest) *publishLine {
+	if p.inBatch {
+		return &q.batches
+	}
+	return &q.singles
+}
+
+func (q *publishQueue) isEmpty() bool { return q.singles.Len()+q.batches.Len() == 0 }
+
 func (q *publishQueue) wakeIfEnough() {
-	if q.requests.Tenants() > 0 && (q.events >= q.wanted || q.bytes >= entryBytes) {
+	// A single publish doesn't wait for the publishers of batches, whose next events may take long to check.
+	urgent := q.afterBatch && q.singles.Len() > 0
+	if urgent || !q.isEmpty() && (q.events >= q.wanted || q.bytes >= entryBytes) {
 		queue.Wake(q.ready)
 	}
 }
@@ -114,7 +132,7 @@ func (q *publishQueue) want(events int) {
 // overloadError returns the error for a request that does not fit. Its Retry-After is when the tenant's queued requests
 // and this one would be committed if all queued tenants keep taking turns.
 func (q *publishQueue) overloadError(queued, size int) *relay.Error {
-	tenants := q.requests.Tenants()
+	tenants := q.memory.Tenants()
 	if queued == 0 {
 		tenants++
 	}
@@ -125,25 +143,41 @@ func (q *publishQueue) overloadError(queued, size int) *relay.Error {
 	}
 }
 
-// nextEntry removes the requests of the next log entry. They are not larger than an entry, except for a request that is
-// larger by itself. A part fails here if the part before it has failed, because its events must not overtake those.
-func (q *publishQueue) nextEntry() (batch []*publishRequest, count int) {
+// nextEntry removes the requests of the next log entry, and returns them with the number of their events.
+func (q *publishQueue) nextEntry() (requests []*publishRequest, count int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	size, before := 0, q.memory.Total()
-	for q.requests.Tenants() > 0 && count < entryEvents && (count == 0 || size+q.requests.Next().size <= entryBytes) {
-		p := q.requests.Pop()
+
+	before := q.memory.Total()
+	singles, singleEvents := q.take(&q.singles)
+	batches, batchEvents := q.take(&q.batches)
+	count = singleEvents + batchEvents
+	if count > 0 {
+		q.rate.observe(before-q.memory.Total(), q.now())
+	}
+
+	q.afterBatch = len(batches) > 0
+	q.wakeIfEnough()
+	return append(singles, batches...), count
+}
+
+// take removes a line's requests for the next entry. They have at most entryBytes, except for a request that is larger
+// by itself. A part fails here if the part before it has failed, because its events must not overtake those.
+func (q *publishQueue) take(line *publishLine) (requests []*publishRequest, count int) {
+	size := 0
+	for line.Len() > 0 && count < entryEvents && (count == 0 || size+line.Next().size <= entryBytes) {
+		p := line.Pop()
 		q.memory.Add(p.owner, -p.memory())
-		q.events, q.bytes = q.events-len(p.events), q.bytes-p.size
+		q.events -= len(p.events)
+		q.bytes -= p.size
 		if p.previous != nil && p.previous.failed {
 			respond([]*publishRequest{p}, nil, peer.ErrOutcomeUnknown())
 			continue
 		}
-		batch, size, count = append(batch, p), size+p.size, count+len(p.events)
+
+		requests = append(requests, p)
+		size += p.size
+		count += len(p.events)
 	}
-	if len(batch) > 0 {
-		q.rate.observe(before-q.memory.Total(), q.now())
-	}
-	q.wakeIfEnough()
-	return batch, count
+	return requests, count
 }

@@ -56,7 +56,7 @@ func TestTenantsTakeTurns(t *testing.T) {
 		t.Fatal(err)
 	}
 	total := 0
-	for entry := 1; q.requests.Tenants() > 0; entry++ {
+	for entry := 1; q.singles.Tenants() > 0; entry++ {
 		batch, count := q.nextEntry()
 		size := 0
 		for _, f := range batch {
@@ -64,12 +64,12 @@ func TestTenantsTakeTurns(t *testing.T) {
 				t.Errorf("the request is in entry %d", entry)
 			}
 		}
-		if total += count; count == 0 || size > entryBytes || len(q.ready) == 0 && q.requests.Tenants() > 0 {
+		if total += count; count == 0 || size > entryBytes || len(q.ready) == 0 && q.singles.Tenants() > 0 {
 			t.Fatalf("entry %d has %d events of %d bytes", entry, count, size)
 		}
 	}
-	if total != 1001 || q.memory.Total() != 0 || q.requests.Tenants() != 0 {
-		t.Errorf("%d requests were taken, %d bytes of %d tenants are left", total, q.memory.Total(), q.requests.Tenants())
+	if total != 1001 || q.memory.Total() != 0 || q.singles.Tenants() != 0 {
+		t.Errorf("%d requests were taken, %d bytes of %d tenants are left", total, q.memory.Total(), q.singles.Tenants())
 	}
 }
 

@@ -17,9 +17,13 @@ func (p *Partitions) setReferences(events []state.NewEvent) {
 		return
 	}
 
+	turn := turnFor(p.opt.Cores, events)
+	defer turn.End()
+
 	var fields []string
 	var fingerprint uint32
 	for i := range events {
+		turn.Yield()
 		e := events[i].Event
 		if i == 0 || e.Type != events[i-1].Event.Type {
 			fields, fingerprint = p.opt.Types.ReferencesOf(e.Store, e.Type)

@@ -39,6 +39,32 @@ const (
 	maxSharedData   = 16 << 10 // of each event
 )
 
+// singlesStamp is the Stamp of a forwarded state.Accept whose events are single publishes. The leader sets the time
+// itself, so the field has no other use in a call. Older nodes send 0 and ignore it.
+const singlesStamp = 1
+
+// encodeForwarded encodes the events of a call to the leader.
+func encodeForwarded(events []state.NewEvent) []byte {
+	c := state.Accept{Events: events}
+	if !isBatch(events) {
+		c.Stamp = singlesStamp
+	}
+	return c.Encode()
+}
+
+// decodeForwarded is the reverse of encodeForwarded.
+func decodeForwarded(request []byte) ([]state.NewEvent, error) {
+	c, err := state.DecodeAccept(request)
+	if err != nil {
+		return nil, err
+	}
+
+	for i := range c.Events {
+		c.Events[i].Single = c.Stamp == singlesStamp
+	}
+	return c.Events, nil
+}
+
 // call returns the same as send would.
 func (s *sharedCalls) call(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
 	if e := events[0].Event; len(events) > 1 || len(e.Data) > maxSharedData || relay.Reserved(e.Type) {
@@ -77,6 +103,7 @@ func (s *sharedCalls) join(n state.NewEvent) (call *sharedCall, position int, wa
 			s.open[tenant], wait = call, min(delay, maxGather)/2
 		}
 	}
+	n.Single = true
 	call.events = append(call.events, n)
 	return call, len(call.events) - 1, wait
 }

@@ -28,7 +28,7 @@ func (p *Partitions) Stats() Stats {
 		}
 		partition.queue.mu.Lock()
 		all.QueueBytes += partition.queue.memory.Total()
-		all.QueueTenants += partition.queue.requests.Tenants()
+		all.QueueTenants += partition.queue.memory.Tenants()
 		all.RefusedQueue += partition.queue.rejected
 		partition.queue.mu.Unlock()
 		if partition.Leads() {

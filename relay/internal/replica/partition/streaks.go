@@ -17,22 +17,28 @@ type streakCounter struct {
 	succeeded map[uint32]int64         // see relay.Streaks.SucceededAt; a missing one has not been read from the log
 }
 
-// load restores the streaks of the webhooks with pending or failed deliveries from the attempt log.
-func (c *streakCounter) load(r state.Reader, webhooks map[uint32]relay.DeliveryCounts) error {
-	streaks, succeeded := map[uint32]relay.Streaks{}, map[uint32]int64{}
-	for webhook := range webhooks {
-		s, err := readStreaks(r, webhook)
-		if err != nil {
-			return err
-		}
-		if succeeded[webhook] = s.SucceededAt; s.Attempts.N > 0 {
-			streaks[webhook] = s
-		}
-	}
+func (c *streakCounter) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.streaks, c.succeeded = streaks, succeeded
-	return nil
+	c.streaks = map[uint32]relay.Streaks{}
+	c.succeeded = map[uint32]int64{}
+}
+
+// addStored adds the streaks that the attempt log had at the reset, except those that a success has ended since.
+func (c *streakCounter) addStored(stored map[uint32]relay.Streaks, webhooks *registry.Registry) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for webhook, earlier := range stored {
+		if c.succeeded[webhook] > earlier.SucceededAt || webhooks.Webhook(webhook) == nil {
+			continue
+		}
+
+		c.succeeded[webhook] = earlier.SucceededAt
+		s := c.streaks[webhook]
+		s.Attempts.Add(earlier.Attempts)
+		c.put(webhook, s)
+	}
 }
 
 // maxStreakRows limits the attempts that readStreaks reads.
