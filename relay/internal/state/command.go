@@ -108,7 +108,7 @@ type NewEvent struct {
 	// GeneratedID is true if the gateway generated the id, so nobody can have published it before. It is not encoded.
 	GeneratedID bool
 	// Single is true if the event was published by itself, even if it is forwarded with others. It is not encoded.
-	Single bool
+	Single bool `since:"-"`
 }
 
 // Digest returns the digest of an event's type, data, ordering key and customer.
