@@ -29,6 +29,7 @@ func readEventFilter(r *request) (f eventFilter, err error) {
 	f.Search = state.Search{Store: r.tenant, Budget: eventBudget}
 	f.status = p.choice("status", "pending", "retrying", "succeeded", "dead", "filtered", "cancelled")
 	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.status) // an index finds these deliveries
+	f.WithRow = f.Open && f.status != "pending"
 	f.Type, f.Customer = p.eventType(), p.customer()
 	if p.err == nil {
 		f.Webhook, p.err = r.webhookArg()

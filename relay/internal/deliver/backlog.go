@@ -61,10 +61,9 @@ func (l *lane) addBacklogRow(sequence uint64) {
 // minReadAhead is how many rows a lane reads at once if none of its attempts ends.
 const minReadAhead = 4
 
-// readAhead returns how many rows to read at once: what the lane attempts in about a second, or one batch. So the
-// backlogs of receivers that hang or fail take little memory.
+// readAhead returns how many deliveries to read at once: what the lane attempts in about a second, or one batch.
+// So the backlogs of receivers that hang or fail take little memory.
 func (l *lane) readAhead() int {
-	l.pace.measure(l.d.engine.opt.Now())
 	return min(max(l.pace.recent(), minReadAhead, l.eventsPerBatch()), l.maxParked()/2)
 }
 

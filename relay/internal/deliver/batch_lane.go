@@ -111,7 +111,7 @@ func (l *lane) eventsPerBatch() int {
 // batchDue returns when the first delivery of the queue has waited long enough for others.
 func (l *lane) batchDue() time.Time {
 	first, wait := l.queue.At(0), time.Duration(l.batching.limits.MaxWaitMs)*time.Millisecond
-	if l.d.crowded() || l.d.window.closing() { // other webhooks need the room in the window
+	if l.overdue() {
 		wait = min(wait, spillAfter)
 	}
 	// An ordering key would otherwise get only one delivery for each wait.

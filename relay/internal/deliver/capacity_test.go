@@ -211,26 +211,25 @@ func TestDetailsAreDividedByOwner(t *testing.T) {
 	}
 }
 
-// Deliveries that were read from rows don't fill the window, and stay in their lane.
+// Deliveries that were read from rows don't fill the window.
 func TestDeliveriesWithRowsDoNotFillTheWindow(t *testing.T) {
 	e, _ := newEngineWithoutWorkers(0, relay.Webhook{MaxInFlight: 1})
 	e.bounds.deliveries = 100
 	d := e.leadPartition()
 	l := d.lane(0)
-	l.endpoint.failurePacing = time.Now().Add(time.Hour)
 	for sequence := range uint64(200) {
 		l.add(&delivery{windowEvent: &windowEvent{sequence: sequence}, parked: true})
 	}
-	if d.crowded() || l.blocksWindow(time.Now()) {
+	if d.crowded() {
 		t.Error("deliveries with rows count against the window")
 	}
 	for sequence := range uint64(50) {
 		l.add(&delivery{windowEvent: &windowEvent{sequence: 200 + sequence}})
 	}
-	if !d.crowded() || d.full() || !l.blocksWindow(time.Now()) {
-		t.Error("a blocked lane must leave a window that is half full")
+	if !d.crowded() || d.full() {
+		t.Error("the window must be half full")
 	}
-	if l.unqueue(); d.queued != 0 || d.queuedNew != 0 {
+	if l.spillAll(); d.queued != 0 || d.queuedNew != 0 {
 		t.Errorf("%d deliveries are still counted, %d of them new", d.queued, d.queuedNew)
 	}
 }

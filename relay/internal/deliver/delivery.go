@@ -104,7 +104,7 @@ func (dl *delivery) leave(what string, allowed ...stage) {
 // event.
 func newParked(e *relay.Event, webhook uint32, attempts int, revision uint32, group uint64) *delivery {
 	dl := &delivery{
-		windowEvent:   newWindowEvent(e, 1),
+		windowEvent:   newWindowEvent(e),
 		parked:        true,
 		attempts:      attempts,
 		revision:      revision,

@@ -28,18 +28,22 @@ type Dispatcher struct {
 
 	// Engine.mu guards all fields below.
 
-	window window
-	timers retryTimers
-	lanes  map[uint32]*lane // by webhook
+	newest   uint64 // the last event that was applied
+	closedAt uint64 // the last event of a closed partition; 0: it is open
+	cursor   cursor
+	catchUp  catchUp
+	window   window
+	timers   retryTimers
+	lanes    map[uint32]*lane // by webhook
 	// lanesByAge includes some lanes that were dropped.
 	lanesByAge queue.Ring[*lane]
 	// needMaintenance has the lanes that are paused, have a backlog, or have ordered rows to read, unless they rest.
 	// run goes through them.
 	needMaintenance map[*lane]bool
-	lastBlockedScan time.Time   // last search for lanes that block the window; used by run only
-	held            uint64      // the event after the cursor in the last round, 0: none; used by run only
-	heldSince       time.Time   // when run first saw that event
-	spills          []*delivery // new deliveries that need a backlog row, which run writes
+	unknown         []*lane     // their webhooks are missing from the registry; run looks up whether they were deleted
+	checkedAt       time.Time   // when checkLanes last ran
+	checking        bool        // run has set its timer for checkLanes
+	spills          []*delivery // they need a backlog row, which run writes
 	erasures        erasures
 	refusals        refusals
 	queued          int           // deliveries that wait in memory
@@ -56,9 +60,17 @@ type bounds struct {
 	bytes              int64
 	laneParked         int
 	idleLanes          int
+	unsavedLag         int // how many events the cursor may lag before positions are stored
 }
 
-var windowBounds = bounds{events: 65_536, deliveries: 262_144, bytes: 64 << 20, laneParked: 512, idleLanes: 2048}
+var windowBounds = bounds{
+	events:     65_536,
+	deliveries: 262_144,
+	bytes:      64 << 20,
+	laneParked: 512,
+	idleLanes:  2048,
+	unsavedLag: 1024,
+}
 
 func newDispatcher(e *Engine, partition state.LeaderPartition) *Dispatcher {
 	d := &Dispatcher{
@@ -66,6 +78,8 @@ func newDispatcher(e *Engine, partition state.LeaderPartition) *Dispatcher {
 		partition:       partition,
 		lanes:           map[uint32]*lane{},
 		needMaintenance: map[*lane]bool{},
+		window:          window{events: map[uint64]*windowEvent{}},
+		catchUp:         catchUp{byBlock: map[uint64]map[*lane]bool{}},
 		erasures:        erasures{recent: map[uint64]bool{}},
 		kick:            make(chan struct{}, 1),
 		quit:            make(chan struct{}),
@@ -77,13 +91,12 @@ func newDispatcher(e *Engine, partition state.LeaderPartition) *Dispatcher {
 		panic(fmt.Errorf("read the status of a led partition: %w", err)) // the disk failed
 	}
 	d.clock = monotonicClock{wall: e.opt.Now, last: time.UnixMilli(status.Stamp), lastAt: time.Now()}
-	w := &d.window
-	w.cursor, w.loaded, w.newest = status.Cursor, status.Cursor, status.Sequence
-	w.behind = w.newest > w.loaded
+	d.newest = status.Sequence
+	d.cursor = cursor{at: status.Cursor, restoring: status.Sequence > status.Cursor}
 	if closed, err := state.LoadClosed(partition.Reader()); err != nil {
 		panic(fmt.Errorf("read whether a led partition is closed: %w", err)) // the disk failed
 	} else if closed != nil {
-		w.closedAt = closed.Sequence
+		d.closedAt = closed.Sequence
 	}
 	if partition.HasPredecessors() {
 		d.predecessors = &predecessorCheck{d: d, kick: make(chan struct{}, 1)}
@@ -93,14 +106,15 @@ func newDispatcher(e *Engine, partition state.LeaderPartition) *Dispatcher {
 
 // Applied takes the effects of a committed entry, in commit order. It does not block.
 func (d *Dispatcher) Applied(r *state.Result) {
-	e, w := d.engine, &d.window
-	events := d.windowEventsOf(r.Events)
-	e.mu.Lock()
-	defer e.mu.Unlock()
+	arrivals := newArrivals(r.Events)
+	now := d.engine.opt.Now()
+	d.clock.advanceTo(r.Time)
+
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
 	for _, o := range r.Outcomes {
 		d.outcomeCommitted(o)
 	}
-	d.clock.advanceTo(r.Time)
 	for _, t := range r.Timers {
 		if l := d.lanes[t.Webhook]; l != nil {
 			delete(l.settledDuringRead, t.Sequence) // it was sent again, so its row is new
@@ -115,76 +129,59 @@ func (d *Dispatcher) Applied(r *state.Result) {
 	if r.GiveUp != nil {
 		d.giveUp(r.GiveUp.Sequence, r.GiveUp.Webhook)
 	}
-	if r.Closed && w.closedAt == 0 {
-		w.closedAt = w.newest
+	if r.Closed && d.closedAt == 0 {
+		d.closedAt = d.newest
 		d.wake()
 	}
-	for i, ev := range r.Events {
-		if w.newest = ev.Sequence; ev.Sequence <= w.loaded {
-			continue // loadWindow has read it from the state already
+
+	for _, a := range arrivals {
+		if a.event.sequence > d.newest { // the dispatcher may have started after the state had the entry
+			d.offer(a, now)
 		}
-		if w.behind || d.full() || events == nil {
-			w.behind = true
-			continue
-		}
-		d.addEvent(events[i], ev.Targets)
 	}
+	if n := len(r.Events); n > 0 {
+		d.newest = max(d.newest, r.Events[n-1].Sequence)
+	}
+
 	d.advanceCursor()
-	if w.behind || len(d.spills) > 0 || len(r.Events) > 0 && d.crowded() {
+	if len(d.spills) > 0 || !d.checking && len(d.cursor.holders) > 0 {
 		d.wake()
 	}
 }
 
-// windowEventsOf copies events while Engine.mu is not held. It returns nil if the dispatcher is behind, because it
-// would drop them.
-func (d *Dispatcher) windowEventsOf(events []*relay.Event) []*windowEvent {
-	d.engine.mu.Lock()
-	behind := d.window.behind
-	d.engine.mu.Unlock()
-	if behind {
-		return nil
+// offer gives a committed event to those of its lanes that keep up. The others read it later.
+func (d *Dispatcher) offer(a arrival, now time.Time) {
+	for _, target := range a.targets {
+		l := d.lane(target.Webhook)
+		if d.cursor.restoring || l.position.behind() || !l.hasRoom() {
+			l.leaveUnread(a.event.sequence, a.event.sequence)
+		} else {
+			l.admit(a.event, target.Revision, now)
+		}
 	}
-	items := make([]*windowEvent, len(events))
-	for i, e := range events {
-		items[i] = newWindowEvent(e, len(e.Targets))
-	}
-	return items
 }
 
-func (d *Dispatcher) full() bool { return d.filled(1) }
+// admit takes a new delivery from the log, into the lane's queue or into its backlog.
+func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
+	d := l.d
+	erased := d.erasures.includes(ev)
+	d.window.open(ev)
+	l.position.open = append(l.position.open, openDelivery{ev.sequence, ev})
+	l.holdCursor()
 
-// crowded reports whether lanes that block the window must leave it. They do so before it is full, because writing
-// their rows takes time.
-func (d *Dispatcher) crowded() bool { return d.filled(2) }
-
-// filled reports whether 1/part of the window is used.
-func (d *Dispatcher) filled(part int) bool {
-	b := &d.engine.bounds
-	return d.window.events.Len()*part >= b.events || d.window.bytes.Load()*int64(part) >= b.bytes ||
-		(d.queuedNew+len(d.spills))*part >= b.deliveries
-}
-
-// addEvent adds an event to the window and its new deliveries to their lanes.
-func (d *Dispatcher) addEvent(ev *windowEvent, targets []relay.Target) {
-	for _, t := range targets {
-		d.admit(&delivery{windowEvent: ev, revision: t.Revision, orderingGroup: ev.orderingGroup}, t.Webhook)
-	}
-	d.window.add(ev)
-}
-
-// admit puts a new delivery into its lane, or into the lane's backlog if there is one.
-func (d *Dispatcher) admit(dl *delivery, webhook uint32) {
-	l := d.lane(webhook)
+	dl := &delivery{windowEvent: ev, lane: l, revision: revision, orderingGroup: ev.orderingGroup}
+	dl.givenUp = !erased && l.givenUp[ev.sequence]
 	switch {
-	case d.erasures.includes(dl.windowEvent):
+	case erased || dl.givenUp:
 		d.erasures.cancel(l, dl)
+	case l.paused || ev.sequence <= l.rowsThrough:
+		l.spill(dl)
 	case l.isOrdered(dl.orderingGroup):
 		l.ordering.enqueue(dl)
-	case l.backlog.exists || l.paused:
-		dl.lane = l
-		d.spills = append(d.spills, dl)
+	case l.backlog.exists:
+		l.spill(dl)
 	default:
-		l.add(dl)
+		l.addAt(dl, now)
 	}
 }
 
@@ -218,7 +215,7 @@ func (d *Dispatcher) outcomeCommitted(o *relay.Outcome) {
 	if l != nil && len(l.batching.alone) > 0 && o.State.Terminal() {
 		delete(l.batching.alone, o.Sequence)
 	}
-	if l != nil && (o.HadRow || o.Sequence <= d.window.cursor || o.State == relay.Cancelled) {
+	if l != nil && (o.HadRow || o.Sequence <= d.cursor.at || o.State == relay.Cancelled) {
 		dl = l.parked[o.Sequence]
 		delete(l.parked, o.Sequence)
 		if l.settledDuringRead != nil {
@@ -231,8 +228,10 @@ func (d *Dispatcher) outcomeCommitted(o *relay.Outcome) {
 	if l != nil && l.ordering != nil {
 		l.ordering.outcomeCommitted(o, dl)
 	}
-	if !o.HadRow {
-		d.window.settle(o.Sequence)
+	if l != nil && !o.HadRow {
+		if ev := l.position.settle(o.Sequence); ev != nil {
+			d.window.settle(ev)
+		}
 	}
 	if o.State == relay.Backlog && (l == nil || !l.isOrdered(o.OrderingGroup)) {
 		d.lane(o.Webhook).addBacklogRow(o.Sequence)
@@ -277,18 +276,6 @@ func (d *Dispatcher) evictIdleLanes() {
 		default:
 			d.lanesByAge.Push(l)
 		}
-	}
-}
-
-// advanceCursor reports the cursor if it has moved. It calls SetCursor with Engine.mu held, because two goroutines
-// could otherwise report their positions in the wrong order.
-func (d *Dispatcher) advanceCursor() {
-	if !d.window.advance() {
-		return
-	}
-	d.partition.SetCursor(d.window.cursor)
-	if d.window.behind {
-		d.wake()
 	}
 }
 

@@ -107,7 +107,7 @@ func (ep *endpoint) queued() (n int) {
 	for _, l := range ep.lanes {
 		switch {
 		case l.paused || l.d.stopped:
-		case l.queue.Len() == 0 && l.backlog.exists:
+		case l.queue.Len() == 0 && l.hasBacklog():
 			n++
 		default:
 			n += l.requests()

@@ -254,9 +254,9 @@ type Stats struct {
 	// ChainsRunning counts running plugin chains, Waiting the deliveries that wait for a slot to run theirs.
 	ChainsRunning, Waiting int
 	Queued                 int   // deliveries waiting in memory
-	WindowEvents           int   // events in memory above the cursor
+	WindowEvents           int   // events in memory for new deliveries
 	WindowBytes            int64 // size of their bodies
-	Backlog                int   // lanes with backlog rows
+	Backlog                int   // lanes with deliveries that are only on disk
 	Webhooks               WebhookStates
 	Breakers               quota.Breakers
 }
@@ -302,10 +302,10 @@ func (e *Engine) Stats() Stats {
 	for d := range e.leading {
 		s.InFlight += d.inFlight
 		s.Queued += d.queued
-		s.WindowEvents += d.window.events.Len()
+		s.WindowEvents += len(d.window.events)
 		s.WindowBytes += d.window.bytes.Load()
 		for _, l := range d.lanes {
-			if l.backlog.exists {
+			if l.hasBacklog() {
 				s.Backlog++
 			}
 		}
@@ -323,7 +323,7 @@ func (e *Engine) StartDispatcher(partition state.LeaderPartition, term uint64) s
 	e.mu.Lock()
 	e.leading[d] = true
 	e.mu.Unlock()
-	e.opt.Logger.Debug("dispatching", "term", term, "cursor", d.window.cursor)
+	e.opt.Logger.Debug("dispatching", "term", term, "cursor", d.cursor.at)
 	d.wg.Go(d.run)
 	if d.predecessors != nil {
 		e.stopping.Go(d.predecessors.run)

@@ -19,25 +19,19 @@ type erasures struct {
 // are recognized by erasures.recent.
 func (d *Dispatcher) erase(e *relay.Event) {
 	d.erasures.recent[e.Sequence] = true
-	if ev := d.window.at(e.Sequence); ev != nil {
+	if ev := d.window.events[e.Sequence]; ev != nil {
 		d.window.release(ev)
 		ev.erased = true
 	}
 	for _, t := range e.Targets {
 		if l := d.lanes[t.Webhook]; l != nil {
 			d.erasures.cancels = append(d.erasures.cancels, l.removeEvent(e.Sequence)...)
+			l.hurryTo(e.Sequence)
 			for dl := range l.inFlight {
 				dl.erased = dl.erased || dl.sequence == e.Sequence // matters if its chain has not run yet
 			}
 		}
 	}
-	d.spills = slices.DeleteFunc(d.spills, func(dl *delivery) bool {
-		if dl.sequence != e.Sequence {
-			return false
-		}
-		d.erasures.cancel(dl.lane, dl)
-		return true
-	})
 	d.wake()
 }
 
@@ -47,6 +41,15 @@ func (d *Dispatcher) giveUp(sequence uint64, webhook uint32) {
 	if l == nil {
 		return
 	}
+
+	if l.position.isUnread(sequence) {
+		if l.givenUp == nil {
+			l.givenUp = map[uint64]bool{}
+		}
+		l.givenUp[sequence] = true
+		l.hurryTo(sequence)
+	}
+
 	for _, dl := range l.removeEvent(sequence) {
 		dl.givenUp = true
 		d.erasures.cancel(l, dl)
@@ -54,8 +57,28 @@ func (d *Dispatcher) giveUp(sequence uint64, webhook uint32) {
 	d.wake()
 }
 
+// hurryTo lets the lane reach an unread event soon, by giving rows to the deliveries before it.
+func (l *lane) hurryTo(sequence uint64) {
+	if l.position.isUnread(sequence) {
+		l.rowsThrough = max(l.rowsThrough, sequence)
+	}
+}
+
 // removeEvent removes an event's deliveries from the lane's queues and returns them.
 func (l *lane) removeEvent(sequence uint64) (deliveries []*delivery) {
+	if l.position.find(sequence) == nil && l.parked[sequence] == nil {
+		return nil
+	}
+
+	l.d.spills = slices.DeleteFunc(l.d.spills, func(dl *delivery) bool {
+		if dl.lane != l || dl.sequence != sequence {
+			return false
+		}
+		l.spilling--
+		deliveries = append(deliveries, dl)
+		return true
+	})
+
 	queues := []*queue.Ring[*delivery]{&l.queue}
 	if l.ordering != nil {
 		for _, q := range l.ordering.byGroup {

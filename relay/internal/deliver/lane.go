@@ -21,6 +21,13 @@ type lane struct {
 	waitsFor relay.Wait // the last result of obstacle
 	deleted  bool       // the webhook was deleted
 
+	position      position
+	isHolder      bool            // it is in cursor.holders
+	readRequested bool            // it is in catchUp.wanting
+	rowsThrough   uint64          // deliveries up to this event get rows instead of waiting
+	givenUp       map[uint64]bool // unread deliveries that a user has given up, by sequence
+	spilling      int             // its deliveries in Dispatcher.spills
+
 	queue     queue.Ring[*delivery]
 	queuedNew int // deliveries without a row that wait in memory, also behind their ordering key
 	inFlight  map[*delivery]bool
@@ -53,8 +60,11 @@ func (l *lane) refresh() {
 		l.batching.configure(w.Batch)
 	} else {
 		l.batching.configure(nil)
-		l.deleted = l.d.partition.Deleted(l.webhook)
 		l.paused = !l.deleted
+		if !l.deleted {
+			l.d.unknown = append(l.d.unknown, l)
+			l.d.wake()
+		}
 	}
 	l.updateMaintenance()
 	l.d.engine.schedule(l)
@@ -101,9 +111,9 @@ func (l *lane) drop() {
 	l.endpoint.dropIfIdle()
 }
 
-// idle reports whether the lane has nothing in memory and no rows to read.
+// idle reports whether the lane has nothing in memory and nothing to read.
 func (l *lane) idle() bool {
-	return !l.backlog.exists && l.queue.Len()+len(l.inFlight)+len(l.parked) == 0 &&
+	return l.position.oldest() == 0 && !l.backlog.exists && l.queue.Len()+len(l.inFlight)+len(l.parked) == 0 &&
 		(l.ordering == nil || len(l.ordering.byGroup) == 0 && !l.ordering.rowsUnknown)
 }
 
@@ -129,7 +139,7 @@ func (l *lane) obstacle() relay.Wait {
 		return relay.WaitPaused
 	case l.endpoint.draining || l.d.engine.draining:
 		return relay.WaitLeader
-	case l.queue.Len() == 0 && !l.backlog.exists:
+	case l.queue.Len() == 0 && !l.hasBacklog():
 		return relay.WaitTurn
 	case l.deleted: // nothing is sent, so no slot is needed
 	case l.batching.open != nil:
@@ -160,9 +170,11 @@ func (l *lane) hasLease() bool {
 	return false
 }
 
-func (l *lane) add(dl *delivery) {
+func (l *lane) add(dl *delivery) { l.addAt(dl, l.d.engine.opt.Now()) }
+
+func (l *lane) addAt(dl *delivery, now time.Time) {
 	dl.lane = l
-	dl.since = l.d.engine.opt.Now()
+	dl.since = now
 	if dl.parked {
 		l.parked[dl.sequence] = dl
 	}
@@ -214,6 +226,7 @@ func (l *lane) startFirst(now time.Time) {
 	l.d.inFlight++
 	l.inFlight[dl] = true
 	dl.start(now)
+	l.requestEvents()
 	if l.backlog.exists && l.queue.Len() == 0 {
 		l.d.wake()
 	}
@@ -274,61 +287,6 @@ func (l *lane) prepare(w *relay.Webhook) *sender.Webhook {
 	}
 	l.prepared.Store(ready)
 	return ready
-}
-
-const (
-	// spillAfter is how long a lane's first delivery may wait before the lane counts as blocking a full window.
-	spillAfter = time.Second
-	// maxQueueTime is how long a lane may need for its queue, at its own pace, before it counts as blocking the window.
-	// Backlog rows for a shorter queue would cost more than the wait that they save other lanes.
-	maxQueueTime = 5 * time.Second
-)
-
-// blocksWindow reports whether this lane's queue keeps the window from advancing: the lane is blocked, or it has been
-// waiting for its own receiver or plugins (not for the node) and will be for long.
-func (l *lane) blocksWindow(now time.Time) bool {
-	switch {
-	case l.queue.Len() == 0 || l.queuedNew == 0:
-		return false
-	case l.blocked():
-		return true
-	case now.Sub(l.queue.At(0).since) <= spillAfter, l.batching.open == nil && l.endpoint.mayStart():
-		return false
-	}
-	return l.pace.perSecond >= 0 && float64(l.queue.Len()) > l.pace.perSecond*maxQueueTime.Seconds()
-}
-
-// unqueue removes and returns all waiting deliveries, except those that have ended already.
-func (l *lane) unqueue() (deliveries []*delivery) {
-	for l.queue.Len() > 0 {
-		dl := l.queue.Pop()
-		l.countQueued(dl, -1)
-		if l.isExpired(dl) {
-			continue
-		}
-		if l.isOrdered(dl.orderingGroup) {
-			l.ordering.markSpilling(dl)
-		}
-		deliveries = append(deliveries, dl)
-	}
-	if l.ordering != nil {
-		for _, q := range l.ordering.byGroup {
-			deliveries = append(deliveries, l.ordering.spillWaiting(q)...)
-		}
-	}
-	return deliveries
-}
-
-// slowAttempts returns the attempts that keep the window from advancing and need a row.
-func (l *lane) slowAttempts(now time.Time) (deliveries []*delivery) {
-	for dl := range l.inFlight {
-		if dl.stage == stageAttempting && !dl.parked && now.Sub(dl.since) > spillAfter {
-			dl.beginRow()
-			l.parked[dl.sequence] = dl
-			deliveries = append(deliveries, dl)
-		}
-	}
-	return deliveries
 }
 
 // pace measures how many attempts of a lane end per second.

@@ -60,6 +60,8 @@ func (e *Engine) leadPartition() *Dispatcher {
 		partition:       leasedPartition{},
 		lanes:           map[uint32]*lane{},
 		needMaintenance: map[*lane]bool{},
+		window:          window{events: map[uint64]*windowEvent{}},
+		catchUp:         catchUp{byBlock: map[uint64]map[*lane]bool{}},
 		kick:            make(chan struct{}, 1),
 		quit:            make(chan struct{}),
 		empty:           make(chan struct{}),
@@ -309,7 +311,7 @@ func TestOldReceiverCannotPauseNewURL(t *testing.T) {
 func leadOrderedPartition() (*Engine, *Dispatcher) {
 	e, _ := newEngineWithoutWorkers(100, relay.Webhook{Ordered: true, MaxInFlight: 8})
 	d := e.leadPartition()
-	d.window.cursor = 2
+	d.cursor.at = 2
 	d.lane(0).ordering.rowsUnknown = false
 	return e, d
 }

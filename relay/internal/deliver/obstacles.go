@@ -30,7 +30,8 @@ func (ep *endpoint) noteLimit(limit relay.Limit, waiting int) {
 	ep.wait.limit = limit
 }
 
-func (l *lane) hasBacklog() bool { return l.backlog.exists }
+// hasBacklog reports whether some of the lane's deliveries wait on disk only.
+func (l *lane) hasBacklog() bool { return l.backlog.exists || l.position.behind() }
 
 // pluginErrors counts the plugin chains of an endpoint that have failed in a row, although the webhook's on_error has
 // kept their attempts from failing. So their outcomes don't show the error.
@@ -131,7 +132,7 @@ func (ep *endpoint) slowedBy(now time.Time) (none relay.Obstacle) {
 	}
 	late, inFlight, hanging := false, 0, 0
 	for _, l := range ep.lanes {
-		late = late || !l.paused && (l.backlog.exists || l.queue.Len() > 0 && now.Sub(l.queue.At(0).since) > time.Second)
+		late = late || !l.paused && (l.hasBacklog() || l.queue.Len() > 0 && now.Sub(l.queue.At(0).since) > time.Second)
 		inFlight += len(l.inFlight) // with batches, there are more deliveries than requests
 		for dl := range l.inFlight {
 			if now.Sub(dl.since) > 2*w.took+time.Second {

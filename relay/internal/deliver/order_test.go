@@ -137,7 +137,7 @@ func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 		}
 	})
 	w := s.subscribe(rc.URL, func(w *relay.Webhook) { w.Ordered, w.TimeoutSeconds = true, 1 })
-	s.publish(loadAtOnce, w)
+	s.publish(eventsPerRead, w)
 	ids := []string{"keyed_1", "keyed_2"}
 	for i, id := range ids {
 		s.accept([]state.NewEvent{
@@ -155,7 +155,7 @@ func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 		})
 	}
 	partition.RecordOutcome(&relay.Outcome{
-		Sequence:      loadAtOnce + 2,
+		Sequence:      eventsPerRead + 2,
 		Webhook:       w.Ordinal,
 		State:         relay.Backlog,
 		OrderingGroup: relay.OrderingGroup("k", false),

@@ -58,10 +58,15 @@ func (l *lane) setOrdered(ordered bool) {
 			startedBefore:   len(l.inFlight),
 			hasPredecessors: l.d.predecessors != nil,
 		}
+		for i := 0; l.spilling > 0 && i < len(l.d.spills); i++ {
+			if dl := l.d.spills[i]; dl.lane == l && dl.orderingGroup != 0 {
+				l.ordering.markSpilling(dl)
+			}
+		}
 		for range l.queue.Len() {
 			if dl := l.queue.Pop(); dl.orderingGroup != 0 {
 				l.countQueued(dl, -1)
-				l.ordering.spill(dl)
+				l.spill(dl)
 			} else {
 				l.queue.Push(dl)
 			}
@@ -102,8 +107,8 @@ func (o *orderQueues) enqueue(dl *delivery) {
 	dl.lane = o.lane
 	q := o.queue(dl.orderingGroup)
 	switch {
-	case q.hasRows || o.lane.paused:
-		o.spill(dl)
+	case q.hasRows:
+		o.lane.spill(dl)
 	case o.rowsUnknown || q.head != 0:
 		o.wait(q, dl)
 	default:
@@ -141,12 +146,6 @@ func (o *orderQueues) setHead(q *orderQueue, sequence uint64) {
 	o.groupOf[sequence] = q.group
 }
 
-// spill lets the next round write a row for a delivery.
-func (o *orderQueues) spill(dl *delivery) {
-	o.markSpilling(dl)
-	o.lane.d.spills = append(o.lane.d.spills, dl)
-}
-
 // markSpilling records that a row is being written for a delivery.
 func (o *orderQueues) markSpilling(dl *delivery) {
 	q := o.queue(dl.orderingGroup)
@@ -155,17 +154,13 @@ func (o *orderQueues) markSpilling(dl *delivery) {
 	o.groupOf[dl.sequence] = q.group
 }
 
-// spillWaiting removes the deliveries that wait in memory and returns those that need a row.
-func (o *orderQueues) spillWaiting(q *orderQueue) (deliveries []*delivery) {
+// spillWaiting gives rows to the deliveries that wait in memory.
+func (o *orderQueues) spillWaiting(q *orderQueue) {
 	for q.waiting.Len() > 0 {
-		dl := o.takeWaiting(q)
-		if o.lane.isExpired(dl) {
-			continue
+		if dl := o.takeWaiting(q); !o.lane.isExpired(dl) {
+			o.lane.spill(dl)
 		}
-		o.markSpilling(dl)
-		deliveries = append(deliveries, dl)
 	}
-	return deliveries
 }
 
 // spillBehindHead moves deliveries back to their rows if they wait behind one that will be retried later. They would
@@ -180,7 +175,7 @@ func (o *orderQueues) spillBehindHead(q *orderQueue) {
 			delete(o.lane.parked, dl.sequence)
 			q.hasRows, moved = true, true
 		case moved:
-			o.spill(dl)
+			o.lane.spill(dl)
 		default:
 			q.waiting.Push(dl)
 			o.lane.countQueued(dl, 1)
@@ -189,16 +184,6 @@ func (o *orderQueues) spillBehindHead(q *orderQueue) {
 	if moved {
 		o.lane.d.wake()
 	}
-}
-
-// spillLongWaiting returns deliveries that have waited for long and need a row.
-func (o *orderQueues) spillLongWaiting(now time.Time) (deliveries []*delivery) {
-	for _, q := range o.byGroup {
-		if q.waiting.Len() > 0 && now.Sub(q.waiting.At(0).since) > spillAfter {
-			deliveries = append(deliveries, o.spillWaiting(q)...)
-		}
-	}
-	return deliveries
 }
 
 // resume queues a retry that is due if it is the active delivery of its ordering key. Otherwise its row is read later,
@@ -261,7 +246,7 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 	if q.head == out.Sequence {
 		q.head = 0
 		if out.State == relay.Backlog { // deliveries behind it must not overtake
-			o.lane.d.spills = append(o.lane.d.spills, o.spillWaiting(q)...)
+			o.spillWaiting(q)
 		}
 	}
 	if out.State == relay.Backlog {

@@ -27,7 +27,7 @@ func (d *Dispatcher) readOrderedRows() error {
 			n := min(len(l.ordering.wantRows), l.maxParked()-len(l.parked))
 			toRead[l] = slices.Clone(l.ordering.wantRows[:n])
 			l.ordering.wantRows = slices.Delete(l.ordering.wantRows, 0, n)
-			if len(l.ordering.wantRows) > 0 && !d.window.behind {
+			if len(l.ordering.wantRows) > 0 && !l.position.behind() {
 				d.wake()
 			}
 			l.updateMaintenance()
@@ -65,7 +65,7 @@ func (l *lane) findOrderedRows() error {
 	}
 	for _, q := range o.byGroup {
 		if q.hasRows {
-			l.d.spills = append(l.d.spills, o.spillWaiting(q)...)
+			o.spillWaiting(q)
 		}
 		if q.head == 0 {
 			o.startNext(q)
@@ -128,9 +128,10 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 		first = slices.Min(q.spilling)
 	}
 	// An earlier leader may have written rows for events that are not read yet.
-	unread := d.window.behind && first > d.window.loaded
+	resent := q.group&1 != 0
+	unread := !resent && o.lane.position.isUnread(first)
 	if unread {
-		first = d.window.loaded + 1
+		first = o.lane.position.firstUnread
 	}
 	for _, dl := range rows.deliveries {
 		// The latter is in flight since before the lane was ordered.

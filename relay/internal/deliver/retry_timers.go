@@ -61,7 +61,8 @@ func timerBefore(a, b state.RetryTimer) bool {
 	return cmp.Or(cmp.Compare(a.Due, b.Due), cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.Webhook, b.Webhook)) < 0
 }
 
-// takeDueTimers starts all retries that are due.
+// takeDueTimers starts the next retries that are due. It reads once in a round, so that a large replay does not keep
+// other lanes from their reads.
 func (d *Dispatcher) takeDueTimers() (err error) {
 	e := d.engine
 	defer func() {
@@ -71,29 +72,29 @@ func (d *Dispatcher) takeDueTimers() (err error) {
 			e.mu.Unlock()
 		}
 	}()
-	for {
-		now := d.clock.now().UnixMilli()
-		e.mu.Lock()
-		due, from, read := d.timers.beginRead(now)
-		e.mu.Unlock()
-		if read {
-			rows, upcoming, err := state.Timers(d.partition.Reader(), from, now, timersAtOnce)
-			if err != nil {
-				return err
-			}
-			e.mu.Lock()
-			d.timers.endRead(rows, now, upcoming)
-			e.mu.Unlock()
-			due = append(due, rows...)
-		} else if len(due) == 0 {
-			return nil
+
+	now := d.clock.now().UnixMilli()
+	e.mu.Lock()
+	due, from, read := d.timers.beginRead(now)
+	e.mu.Unlock()
+
+	if read {
+		rows, upcoming, err := state.Timers(d.partition.Reader(), from, now, timersAtOnce)
+		if err != nil {
+			return err
 		}
-		for _, t := range due {
-			if err := d.takeDue(t); err != nil {
-				return err
-			}
+		e.mu.Lock()
+		d.timers.endRead(rows, now, upcoming)
+		e.mu.Unlock()
+		due = append(due, rows...)
+	}
+
+	for _, t := range due {
+		if err := d.takeDue(t); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 // takeDue starts one retry if the delivery's own row still has this due time.

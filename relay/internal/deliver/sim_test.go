@@ -46,6 +46,7 @@ type sim struct {
 	rng    *rand.Rand    // used by the goroutine that causes faults
 	rest   time.Duration // mean pause of a publisher; some clusters are quiet
 	voters []string      // servers that founded the cluster
+	bounds bounds        // of all engines
 	peers  map[string]string
 	stop   chan struct{}
 	wg     sync.WaitGroup

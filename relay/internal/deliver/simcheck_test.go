@@ -198,9 +198,9 @@ func (s *sim) explain(e *Engine) {
 				len(l.parked),
 				l.backlog.exists,
 				l.paused,
-				d.window.cursor,
-				d.window.newest,
-				d.window.behind,
+				d.cursor.at,
+				d.newest,
+				l.position.behind(),
 			)
 			s.t.Logf(
 				"endpoint: %d in flight, paced for %v, limits %+v",

@@ -54,6 +54,10 @@ func newSim(t *testing.T, seed uint64) *sim {
 		s.voters, s.peers[name], s.members[server] = append(s.voters, server), name, true
 	}
 	s.rest = 80 * time.Millisecond << s.rng.IntN(4)
+	s.bounds = windowBounds
+	if seed%2 == 0 { // so small that lanes fall behind
+		s.bounds = bounds{events: 16, deliveries: 64, bytes: 1 << 20, laneParked: 64, idleLanes: 64}
+	}
 	s.OnStart(s.attach)
 	s.eventually("three nodes have started", func() bool { return len(s.present()) == 3 })
 	return s
@@ -135,6 +139,7 @@ func (s *sim) begin(l *clustertest.Process) *simNode {
 			o.MaxInFlight, o.MaxPerHost, o.Expiry = 64, 64, opt.Clock.Expiry
 			o.EgressPeers = replica.EgressPeers{Metadata: service.Metadata}
 		})
+		n.engine.bounds = s.bounds
 		service.Cluster.Egress = n.engine.Egress.Problem
 		using.Deliveries = starter(func(partition state.LeaderPartition, term uint64) state.Dispatcher {
 			s.dispatcherStarted(n, partition, term)

@@ -56,7 +56,7 @@ func (w *worker) test(
 		AcceptedAt: now.UnixMilli(),
 		Data:       data,
 	}
-	dl := &delivery{windowEvent: newWindowEvent(ev, 1), revision: e.opt.Registry.Revision(webhook.Ordinal)}
+	dl := &delivery{windowEvent: newWindowEvent(ev), revision: e.opt.Registry.Revision(webhook.Ordinal)}
 	if err := e.runChainExclusive(ctx, dl, ready, func(*relay.ChainInput) {}); err != nil {
 		return nil, nil, err
 	}
@@ -103,7 +103,7 @@ func (e *Engine) ReplayChain(
 	if err != nil {
 		return nil, fmt.Errorf("prepare webhook: %w", err)
 	}
-	dl := &delivery{windowEvent: newWindowEvent(ev, 1), revision: revision}
+	dl := &delivery{windowEvent: newWindowEvent(ev), revision: revision}
 	err = e.runChainExclusive(ctx, dl, ready, func(in *relay.ChainInput) {
 		in.AttemptAt, in.CaptureSteps, in.DryRun = attemptAt, bodies, true
 	})

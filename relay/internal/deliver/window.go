@@ -5,20 +5,11 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
-	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
-// window has the events above the cursor, in commit order and without gaps. When it is full, the dispatcher is behind:
-// later events are read from the state once there is room.
-//
-// Engine.mu guards it, except for bytes. Dispatcher.Applied and Dispatcher.run change it.
+// window has the events of new deliveries that are in memory. Engine.mu guards it, except for bytes.
 type window struct {
-	events   queue.Ring[*windowEvent] // the first one follows the cursor
-	cursor   uint64                   // up to this event, every delivery is final or has a row
-	loaded   uint64                   // last event that is or was in the window
-	newest   uint64                   // last event applied; the state may be read ahead, so loaded can be later
-	closedAt uint64                   // last event of a closed partition; 0: it is open
-	behind   bool                     // the events after loaded must be read from the state
+	events map[uint64]*windowEvent // by sequence
 	// bytes is the size of the bodies in the window, and of results that package pluginchain shares between deliveries.
 	bytes atomic.Int64
 }
@@ -33,14 +24,15 @@ type windowEvent struct {
 	createdAt       int64
 	acceptedAt      int64
 	trace           *relay.TraceContext // nil: the event belongs to no trace
+	shared          bool                // it was read for several lanes
 	body            []byte              // what is sent; nil when no longer needed
-	remaining       int                 // new deliveries without a committed outcome
+	remaining       int                 // lanes in which its delivery is open
 	erased          bool                // its data is gone and its deliveries are cancelled
 	sharedResult    pluginchain.SharedResult
 }
 
 // newWindowEvent copies what is sent, because the bytes of e belong to a whole log entry.
-func newWindowEvent(e *relay.Event, left int) *windowEvent {
+func newWindowEvent(e *relay.Event) *windowEvent {
 	ev := &windowEvent{
 		sequence:      e.Sequence,
 		tenant:        e.Store,
@@ -51,38 +43,35 @@ func newWindowEvent(e *relay.Event, left int) *windowEvent {
 		createdAt:     e.CreatedAt,
 		acceptedAt:    e.AcceptedAt,
 		trace:         e.Trace,
-		remaining:     left,
+		shared:        len(e.Targets) > 1,
 		erased:        e.ErasedAt != 0,
 	}
-	if left > 0 && !ev.erased {
+	if !ev.erased {
 		ev.body = e.AppendBody(make([]byte, 0, len(e.Data)+len(e.ID)+len(e.Type)+64))
 	}
 	return ev
 }
 
-// at returns the event with a sequence, or nil if it is not in the window.
-func (w *window) at(sequence uint64) *windowEvent {
-	if sequence <= w.cursor || sequence > w.cursor+uint64(w.events.Len()) {
-		return nil
-	}
-	return w.events.At(int(sequence - w.cursor - 1))
-}
-
-func (w *window) add(ev *windowEvent) {
-	w.events.Push(ev)
-	w.loaded = ev.sequence
-	w.bytes.Add(int64(len(ev.body)))
+// open counts a new delivery of an event.
+func (w *window) open(ev *windowEvent) {
+	ev.remaining++
 	if ev.remaining > 1 {
+		return
+	}
+
+	w.events[ev.sequence] = ev
+	w.bytes.Add(int64(len(ev.body)))
+	if ev.shared {
 		ev.sharedResult.Size = &w.bytes
 	}
 }
 
-// settle counts the outcome of a new delivery.
-func (w *window) settle(sequence uint64) {
-	if ev := w.at(sequence); ev != nil {
-		if ev.remaining--; ev.remaining == 0 {
-			w.release(ev)
-		}
+// settle counts the committed outcome of a new delivery.
+func (w *window) settle(ev *windowEvent) {
+	ev.remaining--
+	if ev.remaining == 0 {
+		w.release(ev)
+		delete(w.events, ev.sequence)
 	}
 }
 
@@ -93,14 +82,30 @@ func (w *window) release(ev *windowEvent) {
 	ev.sharedResult.Release()
 }
 
-// advance moves the cursor past events whose deliveries are all final or have rows. It reports whether it has moved.
-func (w *window) advance() (moved bool) {
-	for w.events.Len() > 0 && w.events.At(0).remaining == 0 {
-		w.cursor, moved = w.events.Pop().sequence, true
-	}
-	return moved
+// crowded reports whether half of the window is used. The other half is for lanes with short queues.
+func (d *Dispatcher) crowded() bool { return d.filled(2) }
+
+func (d *Dispatcher) full() bool { return d.filled(1) }
+
+// filled reports whether 1/part of the window is used.
+func (d *Dispatcher) filled(part int) bool {
+	b := &d.engine.bounds
+	return len(d.window.events)*part >= b.events || d.window.bytes.Load()*int64(part) >= b.bytes ||
+		(d.queuedNew+len(d.spills))*part >= b.deliveries
 }
 
-// closing reports whether the partition is closed and its cursor has not passed the last event. Then slow deliveries
-// get rows, because later partition sets wait until the cursor has passed.
-func (w *window) closing() bool { return w.cursor < w.closedAt }
+// waiting counts the lane's deliveries that use the window until they start or get a row.
+func (l *lane) waiting() int { return l.queuedNew + l.spilling }
+
+// hasRoom reports whether the lane may take another delivery from the log. A lane always has room for the deliveries
+// that it is about to attempt, so a full window stops none.
+func (l *lane) hasRoom() bool {
+	switch waiting := l.waiting(); {
+	case !l.d.crowded():
+		return true
+	case !l.d.full() && waiting < l.maxParked():
+		return true
+	default:
+		return waiting < 2*l.readAhead()
+	}
+}

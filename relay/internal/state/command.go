@@ -34,6 +34,7 @@ const (
 	kindCheckpoint // also of the metadata group
 	kindEraseEvents
 	kindConfirmPurge
+	kindPositions
 )
 
 // Kinds of commands of the metadata group.

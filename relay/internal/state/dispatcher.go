@@ -20,6 +20,10 @@ type LeaderPartition interface {
 	RecordLateOutcome(o *relay.Outcome)
 	// SetCursor reports up to which event every delivery is final or has a row. It does not block.
 	SetCursor(sequence uint64)
+	// SetPositions stores the positions of webhooks for the next leader. It does not block, and may drop them.
+	SetPositions(p *Positions)
+	// WantedCursor returns the event that the cursor must pass soon, because the retention waits for it.
+	WantedCursor() uint64
 	// HasLease reports whether this node leads the partition and no other node can. Attempts start only then.
 	HasLease() bool
 	// DownSince returns since when webhooks have been failing or disabled without a success, in unix ms.

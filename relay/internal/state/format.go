@@ -51,7 +51,7 @@ const (
 	// ConfirmBackup.
 	Format8 = 8
 	// Format9 introduced drained nodes, the retention of each node, the ids of the secret keys, the comparison of
-	// replicas, and references.
+	// replicas, references, and the positions of webhooks.
 	Format9 = 9
 )
 
@@ -78,6 +78,7 @@ var introducedIn = map[byte]int{
 	kindCheckpoint:           Format9,
 	kindEraseEvents:          Format9,
 	kindConfirmPurge:         Format9,
+	kindPositions:            Format9,
 	kindComparison:           Format9,
 }
 

@@ -160,7 +160,7 @@ func TestAuditedCommandIsUnchangedIfNothingIsLeftOut(t *testing.T) {
 // stored returns the structs of all commands and rows.
 func stored() (all []reflect.Type) {
 	for _, v := range []any{
-		Checkpoint{}, Comparison{}, EraseEvents{}, ConfirmPurge{},
+		Checkpoint{}, Comparison{}, EraseEvents{}, ConfirmPurge{}, Positions{},
 		Accept{}, RecordOutcomes{}, Replay{}, Expire{}, Evict{}, PurgeWebhook{}, Erase{}, Resend{}, EvictFailures{}, AdvanceJob{}, ClosePartition{}, DeleteReplayed{},
 		PutWebhook{}, DeleteWebhook{}, PutEventType{}, DeleteEventType{}, PutTenant{}, PutKey{}, DeleteKey{}, TouchKeys{}, ClaimIdempotencyKey{}, IdempotencyRecord{}, relay.Audit{}, UploadModuleChunk{}, PutPlugin{},
 		DeletePlugin{}, PutQuarantine{}, LiftQuarantine{}, CollectGarbage{}, PutJob{}, CancelJob{}, CompleteJobPartition{}, PutNode{}, DeleteNode{}, PutPlacement{}, ResetToSingleNode{}, PauseDeliveries{}, RaiseFormat{}, PutSettings{}, DeleteTenant{}, relay.Pauses{},

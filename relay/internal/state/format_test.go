@@ -93,6 +93,8 @@ func formats(t testing.TB) map[string][]byte {
 		"command start totals":   (&StartTotals{Stamp: 7}).Encode(),
 		"command erase events":   (&EraseEvents{Stamp: 7, Events: toErase}).Encode(),
 		"command confirm purge":  (&ConfirmPurge{Stamp: 7, Numbers: []uint64{5, 300}}).Encode(),
+		"command positions":      (&Positions{Others: 300, Behind: []Position{{2, 5}}}).Encode(),
+		"row positions":          (&Positions{Others: 300, Behind: []Position{{2, 5}}}).encodeRow(),
 		"row event indexed":      appendHeader(nil, indexed),
 		"row indexed type":       indexedType{9, 300}.encode(),
 		"row purge":              encodeSpans([][2][]byte{generationSpan(5)}),

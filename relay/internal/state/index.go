@@ -11,7 +11,8 @@ import (
 // only blocks with at least one candidate.
 const blockBits = 8
 
-func blockOf(sequence uint64) uint64 { return sequence >> blockBits }
+// BlockOf returns the block of an event.
+func BlockOf(sequence uint64) uint64 { return sequence >> blockBits }
 
 // blockSpan returns the first and the last sequence of a block.
 func blockSpan(block uint64) (first, last uint64) {
@@ -87,7 +88,7 @@ func (i *indexCache) isNew(block uint64, x indexTerm) bool {
 
 // index adds an event to the index.
 func (a *applier) index(e *relay.Event) {
-	block := blockOf(e.Sequence)
+	block := BlockOf(e.Sequence)
 	eachIndexTerm(e, func(x indexTerm) {
 		if a.fsm.block.isNew(block, x) {
 			a.set(x.key(block), nil)
@@ -104,7 +105,7 @@ func (a *applier) unindex(deleted []*relay.Event) {
 
 	a.fsm.block = indexCache{}
 	for len(deleted) > 0 {
-		block := blockOf(deleted[0].Sequence)
+		block := BlockOf(deleted[0].Sequence)
 		first, last := blockSpan(block)
 		n := 0
 		for n < len(deleted) && deleted[n].Sequence <= last {

@@ -50,6 +50,7 @@ const (
 	tableJobProgress   byte = 'g' // job -> JobProgressRow; nothing -> number of the last job that began
 	tableJobResults    byte = 'w' // job -> jobResultsRow
 	tableClosed        byte = 'z' // -> ClosedRow
+	tablePositions     byte = 'C' // -> Positions
 	tableErasedID      byte = 'E' // tenant u32, id -> nothing; if tableID has the id with an erased ordering key
 	tablePurge         byte = 'P' // sequence of the first event of EraseEvents -> spans that may still be on a disk
 	tableIndexedType   byte = '{' // tenant u32, event type -> indexedType

@@ -406,7 +406,7 @@ func (r *rig) check() {
 			if err != nil || !has(keyID(e.Store, e.OrderingKey, e.ID)) {
 				r.t.Fatalf("event %x without its id", key)
 			}
-			eachIndexTerm(e, func(x indexTerm) { index[string(x.key(blockOf(e.Sequence)))] = true })
+			eachIndexTerm(e, func(x indexTerm) { index[string(x.key(BlockOf(e.Sequence)))] = true })
 		case tableIndex:
 			rows++
 		case tableDetailsIndex:

@@ -161,6 +161,8 @@ func (a *applier) run(term uint64, data []byte) error {
 		return apply(a, body, readEraseEvents, a.eraseEvents)
 	case kindConfirmPurge:
 		return apply(a, body, readConfirmPurge, a.confirmPurge)
+	case kindPositions:
+		return apply(a, body, readPositions, a.putPositions)
 	case kindResend:
 		return apply(a, body, readResend, a.resend)
 	case kindEvictFailures:

@@ -10,8 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// This file has what a dispatcher reads when it starts: the events after the cursor, and the deliveries that have a
-// row.
+// This file has what a dispatcher reads of the deliveries that have a row.
 
 // LoadDeliveryRow returns the row of a delivery. ok is false if it has none.
 func LoadDeliveryRow(r Reader, sequence uint64, webhook uint32) (p DeliveryRow, ok bool, err error) {
@@ -20,32 +19,6 @@ func LoadDeliveryRow(r Reader, sequence uint64, webhook uint32) (p DeliveryRow, 
 
 // maxTargetsPerRead bounds a read of events that go to many webhooks.
 const maxTargetsPerRead = 50_000
-
-// ReadUnfinished returns at most limit events after a sequence, in commit order. For each event, it also returns the
-// targets with a pending delivery that has no row. Events with many targets reduce the limit. Data is loaded only for
-// events that have such a target.
-func ReadUnfinished(r Reader, after uint64, limit int) (events []*relay.Event, open [][]relay.Target, err error) {
-	if events, err = headersAfter(r, after, limit); err != nil || len(events) == 0 {
-		return nil, nil, err
-	}
-	deliveries, err := deliveriesOf(r, events)
-	if err != nil {
-		return nil, nil, err
-	}
-	var needed []*relay.Event
-	open = make([][]relay.Target, len(events))
-	for i, ds := range deliveries {
-		for j, d := range ds {
-			if d.State == relay.Pending {
-				open[i] = append(open[i], events[i].Targets[j])
-			}
-		}
-		if len(open[i]) > 0 {
-			needed = append(needed, events[i])
-		}
-	}
-	return events, open, loadData(r, needed)
-}
 
 // loadData loads the data of events, which must be ascending.
 func loadData(r Reader, events []*relay.Event) error {

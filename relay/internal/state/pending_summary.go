@@ -101,7 +101,12 @@ func oldestPendingSince(r Reader, webhook uint32, start int64, status PartitionS
 	if err != nil {
 		return 0, err
 	}
-	found, _, err := firstPending(r, webhook, first, status.Cursor)
+	position, err := positionOf(r, webhook, status.Cursor)
+	if err != nil {
+		return 0, err
+	}
+
+	found, _, err := firstPending(r, webhook, first, position)
 	switch {
 	case err != nil:
 		return 0, err
@@ -133,7 +138,7 @@ func firstPendingRow(r Reader, webhook uint32, from, to uint64) (sequence uint64
 func firstPendingAfter(r Reader, webhook uint32, after uint64) (sequence uint64, complete bool, err error) {
 	for scanned := 0; ; {
 		if webhook != 0 {
-			next, ok, err := nextEventBlock(r, webhook, blockOf(after+1))
+			next, ok, err := nextEventBlock(r, webhook, BlockOf(after+1))
 			if !ok || err != nil {
 				return 0, true, err
 			}

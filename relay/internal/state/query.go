@@ -136,24 +136,31 @@ func deliveriesScanned(r Reader, events []*relay.Event) (out [][]Delivery, err e
 		return &out[i][j]
 	}
 	first, last := events[0].Sequence, events[len(events)-1].Sequence
+
+	// Rows are read first. A delivery that ends between the two reads would otherwise be in neither, and look pending.
+	hasRow := map[*Delivery]bool{}
+	for k, p := range rows(r, keyDelivery(first, 0), keyByNumber(tableDelivery, last+1), false, decodeDeliveryRow, &err) {
+		if at := find(be64(k[1:]), be32(k[9:])); at != nil {
+			hasRow[at] = true
+			at.State = p.State
+			at.Attempts = p.Attempts
+			if p.State == relay.Retrying {
+				at.NextAt = p.Due
+			}
+		}
+	}
+
 	for k, v := range scan(r, keyOutcome(first, 0), keyByNumber(tableOutcome, last+1), false, &err) {
 		if err := eachFinalOutcome(v, func(d Delivery) {
-			if at := find(be64(k[1:]), d.Webhook); at != nil {
+			switch at := find(be64(k[1:]), d.Webhook); {
+			case at == nil:
+			case hasRow[at]:
+				at.StatusCode = d.StatusCode
+			default:
 				*at = d
 			}
 		}); err != nil {
 			return nil, err
-		}
-	}
-	if err != nil {
-		return nil, err
-	}
-	for k, p := range rows(r, keyDelivery(first, 0), keyByNumber(tableDelivery, last+1), false, decodeDeliveryRow, &err) {
-		if at := find(be64(k[1:]), be32(k[9:])); at != nil {
-			at.State, at.Attempts = p.State, p.Attempts
-			if p.State == relay.Retrying {
-				at.NextAt = p.Due
-			}
 		}
 	}
 	return out, err

@@ -96,7 +96,7 @@ func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 	} else {
 		e.Targets = slices.Insert(e.Targets, target, relay.Target{Webhook: c.Webhook, Revision: c.Revision})
 		a.set(keyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
-		a.set(indexTerm{indexWebhook, c.Webhook, ""}.key(blockOf(e.Sequence)), nil)
+		a.set(indexTerm{indexWebhook, c.Webhook, ""}.key(BlockOf(e.Sequence)), nil)
 		a.countCreated(e, e.Targets[target])
 	}
 	if f, err := LoadFailure(a, c.Webhook, relay.FailureID(e.Store, e.OrderingKey, e.ID, c.Webhook)); f != nil {

@@ -15,9 +15,11 @@ type Search struct {
 	Customer string
 	// Since and Until limit the time of acceptance, unix ms, both included.
 	Since, Until int64
-	// Open leaves out events without pending or failed deliveries, as far as that is known: events after the cursor are
-	// always included.
+	// Open leaves out events without pending or failed deliveries, as far as that is known: events after the cursor,
+	// or after the position of Webhook, are included unless WithRow is set.
 	Open bool
+	// WithRow narrows Open to deliveries that have a row, such as retries and failures.
+	WithRow bool `json:",omitempty"`
 	// Text selects events whose data contains it, or whose id or ordering key it is, ignoring case. "": every event
 	Text string
 	// Reference selects events by one of their references. nil: every event
@@ -43,9 +45,9 @@ func (c *searchCursor) eachBlock(before uint64, fn func([]*relay.Event) (rest ui
 	if err := c.bounds(before); err != nil {
 		return 0, err
 	}
-	for block := blockOf(c.top); c.top >= c.floor; block-- {
+	for block := BlockOf(c.top); c.top >= c.floor; block-- {
 		var ok bool
-		if block, ok, err = c.nextBlock(block); err != nil || !ok || block < blockOf(c.floor) {
+		if block, ok, err = c.nextBlock(block); err != nil || !ok || block < BlockOf(c.floor) {
 			return 0, err
 		}
 		events, err := c.readBlock(block)
@@ -72,7 +74,7 @@ type searchCursor struct {
 	r          Reader
 	terms      []indexTerm
 	floor, top uint64 // the sequences to search, both included
-	cursor     uint64
+	cursor     uint64 // with Open: up to this event, all wanted deliveries have a row
 	cost       int
 }
 
@@ -82,7 +84,15 @@ func (c *searchCursor) bounds(before uint64) error {
 	if err != nil {
 		return err
 	}
-	c.cursor = status.Cursor
+
+	c.cursor = status.Sequence
+	if c.Open && !c.WithRow {
+		c.cursor, err = positionOf(c.r, c.Webhook, status.Cursor)
+		if err != nil {
+			return err
+		}
+	}
+
 	end := status.Sequence + 1
 	if before != 0 {
 		end = min(end, before)
@@ -153,7 +163,7 @@ func lastBlock(r Reader, lower, upper []byte, most uint64) (block uint64, ok boo
 	case err != nil || k == nil:
 		return 0, false, err
 	case k[0] == tableDelivery:
-		block = blockOf(be64(k[1:]))
+		block = BlockOf(be64(k[1:]))
 	default:
 		block = be64(k[len(k)-8:])
 	}

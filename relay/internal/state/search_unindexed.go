@@ -55,13 +55,13 @@ func (c *searchCursor) eachUnindexedBlock(fn func(first uint64, events []*relay.
 		block, ok, seekErr := lastBlock(c.r, term.key(0), term.key(end), end)
 		err = firstError(err, seekErr)
 		delete(next, name)
-		if ok && block >= blockOf(c.floor) {
+		if ok && block >= BlockOf(c.floor) {
 			next[name] = block
 		}
 	}
 	for name, last := range through {
 		if err == nil && last >= c.floor {
-			seekBelow(name, blockOf(last)+1)
+			seekBelow(name, BlockOf(last)+1)
 		}
 	}
 

@@ -38,7 +38,8 @@ func TestSystemEventsAreAcceptedWithTheirOutcome(t *testing.T) {
 	if found, err := FindEvents(r.rows, 1, got.Events[0].ID); err != nil || len(found) != 1 {
 		t.Errorf("the system event is not found: %v %v", found, err)
 	}
-	if events, _, err := ReadUnfinished(r.rows, a, 10); err != nil || len(events) != 1 || string(events[0].Data) == "" {
+	read := Unfinished{Webhooks: []uint32{9}, After: a, Through: a + 1, Limit: 10}
+	if events, _, err := read.Read(r.rows); err != nil || len(events) != 1 || string(events[0].Data) == "" {
 		t.Errorf("a new dispatcher sees %v, %v", events, err)
 	}
 }

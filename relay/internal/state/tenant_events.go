@@ -60,7 +60,7 @@ func firstOfTenant(r Reader, tenant uint32, since int64) (int64, error) {
 
 	term := indexTerm{indexTenant, tenant, ""}
 	for {
-		key, _, err := firstRow(r, term.key(blockOf(from)), term.key(math.MaxUint64), false)
+		key, _, err := firstRow(r, term.key(BlockOf(from)), term.key(math.MaxUint64), false)
 		if err != nil || key == nil {
 			return 0, err
 		}

@@ -23,6 +23,7 @@ type outcomeWriter struct {
 	// sentCursor is the cursor in the last entry. Only run uses it.
 	sentCursor uint64
 	outcomes   chan *relay.Outcome
+	positions  chan *state.Positions
 	flushSoon  chan struct{} // something waits for a queued outcome, or there are enough for an entry
 	stop       chan struct{}
 	ctx        context.Context // ends when close no longer waits for commits
@@ -61,6 +62,7 @@ func newOutcomeWriter(p *Partition, term uint64) *outcomeWriter {
 		p:           p,
 		term:        term,
 		outcomes:    make(chan *relay.Outcome, 4*entryOutcomes),
+		positions:   make(chan *state.Positions, 1),
 		cursorMoved: make(chan struct{}, 1),
 		flushSoon:   make(chan struct{}, 1),
 		stop:        make(chan struct{}),
@@ -134,6 +136,9 @@ func (w *outcomeWriter) run() {
 			if lag == nil && w.cursor.Load() > w.sentCursor {
 				lag = time.After(cursorLag)
 			}
+			continue
+		case p := <-w.positions:
+			w.proposePositions(p)
 			continue
 		case <-lag:
 			lag = nil

@@ -61,6 +61,8 @@ type Partition struct {
 	streaks    streakCounter
 	oldest     oldestPending
 
+	wantedCursor atomic.Uint64 // see WantCursor
+
 	cancelRecount context.CancelFunc // guarded by leading.applying; nil: there was no count in the background
 	recounting    sync.WaitGroup
 

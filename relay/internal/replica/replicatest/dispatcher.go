@@ -46,19 +46,35 @@ func newDispatcher(src state.LeaderPartition, term uint64) *Dispatcher {
 		newest:          status.Sequence,
 		HasPredecessors: src.HasPredecessors(),
 	}
-	events, open, err := state.ReadUnfinished(src.Reader(), status.Cursor, 1<<20)
-	if err != nil {
-		panic(err)
-	}
-	for i, e := range events {
-		s.open[e.Sequence] = len(open[i])
-		again := *e
-		again.Targets = open[i]
-		s.queue <- &again
+	for sequence := status.Cursor + 1; sequence <= status.Sequence; sequence++ {
+		e := withPendingTargets(src.Reader(), sequence)
+		s.open[sequence] = len(e.Targets)
+		s.queue <- e
 	}
 	s.advanceCursor() // the entry with this cursor may have been lost in a power cut
 	s.wg.Go(s.run)
 	return s
+}
+
+// withPendingTargets returns an event without the targets whose delivery has ended or has a row.
+func withPendingTargets(r state.Reader, sequence uint64) *relay.Event {
+	e, err := state.LoadEvent(r, sequence)
+	if err != nil {
+		panic(err)
+	}
+	deliveries, err := state.Deliveries(r, e)
+	if err != nil {
+		panic(err)
+	}
+
+	all := e.Targets
+	e.Targets = nil
+	for i, d := range deliveries {
+		if d.State == relay.Pending {
+			e.Targets = append(e.Targets, all[i])
+		}
+	}
+	return e
 }
 
 // Applied implements state.Dispatcher.

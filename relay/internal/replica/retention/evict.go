@@ -72,6 +72,7 @@ func (k *Keeper) enforceSizeLimit(ctx context.Context) (room int64, err error) {
 	}
 
 	p, exhausted, err := k.evictExcess(ctx)
+	cursorHeld := p.hurryCursors()
 	how := ordered
 	if err == nil && p.freedInOrder() < limit/100 {
 		how = routine // a backlog keeps the node above the high water, and a flush for each check would gain nothing
@@ -80,6 +81,9 @@ func (k *Keeper) enforceSizeLimit(ctx context.Context) (room int64, err error) {
 		return 0, err
 	}
 
+	if cursorHeld {
+		return 0, errNothingLeft // finished events above the cursor go before failures
+	}
 	if err := k.evictFailures(ctx, p, k.nodeLimit()); err != nil {
 		return 0, err
 	}

@@ -156,6 +156,10 @@ func (k *Keeper) expirePartition(ctx context.Context, p *partition.Partition, do
 	if totals, err := state.LoadTotalsStart(view); err == nil && !totals.Started && status.Sequence > 0 {
 		p.StartTotals() // after an upgrade, also if the partition gets no more events
 	}
+	if err := k.limitCursorAge(p, status); err != nil {
+		return err
+	}
+
 	at, ok := k.Partitions.KeptSince()
 	if !ok || k.Metadata.Pauses().Paused() { // pending deliveries do not age during a pause
 		return nil

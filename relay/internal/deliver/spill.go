@@ -1,0 +1,173 @@
+package deliver
+
+import (
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// This file moves deliveries from memory to backlog rows, so that the cursor can pass them.
+
+const (
+	// holdLimit is how long a delivery stays in memory before it gets a row.
+	holdLimit = time.Minute
+	// spillAfter replaces holdLimit while something waits for the lane to release the cursor.
+	spillAfter = time.Second
+	// checkEvery is how often the lanes that hold the cursor are checked.
+	checkEvery = spillAfter / 4
+	// spillsPerRound lets retries and reads continue while many rows are written.
+	spillsPerRound = 1024
+)
+
+// checkLanes gives rows to the deliveries that have held the cursor for too long, and stores the lanes' positions.
+func (d *Dispatcher) checkLanes() {
+	e := d.engine
+	e.mu.Lock()
+	if time.Since(d.checkedAt) < checkEvery {
+		e.mu.Unlock()
+		return
+	}
+	d.checkedAt = time.Now()
+
+	now := e.opt.Now()
+	wanted := max(d.closedAt, d.partition.WantedCursor()) // later partition sets wait for a closed one
+	var inFlight []*delivery
+	d.cursor.dropSettled()
+	for _, l := range d.cursor.holders {
+		l.rowsThrough = max(l.rowsThrough, wanted)
+		l.pace.measure(now)
+		l.spillLongWaiting(now)
+		l.requestEvents()
+		inFlight = append(inFlight, l.slowAttempts(now)...)
+	}
+	d.savePositions()
+	e.mu.Unlock()
+
+	for _, dl := range inFlight {
+		d.spillInFlight(dl, backlogOutcome(dl, dl.lane.webhook, false))
+	}
+}
+
+// overdue reports whether something waits for the lane to release the cursor.
+func (l *lane) overdue() bool {
+	oldest := l.position.oldest()
+	return oldest != 0 && oldest <= l.rowsThrough
+}
+
+// heldTooLong reports whether a delivery in memory needs a row.
+func (l *lane) heldTooLong(dl *delivery, now time.Time) bool {
+	held := now.Sub(dl.since).Abs() // the clock may have been set back
+	return held >= holdLimit || held > spillAfter && l.overdue()
+}
+
+// spillLongWaiting gives rows to the queues whose first delivery has waited for too long.
+func (l *lane) spillLongWaiting(now time.Time) {
+	switch {
+	case l.queuedNew == 0:
+		return
+	case l.queue.Len() == 0:
+	case l.waitsFor == relay.WaitBatch:
+		l.d.engine.schedule(l) // an overdue lane waits less for a full batch
+	case l.heldTooLong(l.queue.At(0), now):
+		l.spillAll()
+	}
+
+	if l.ordering == nil || l.queuedNew == 0 {
+		return
+	}
+	// Busy ordering keys must not take the room of the keys that are still unread.
+	needsRoom := l.position.behind() && l.lacksKeys() && !l.hasRoom()
+	for _, q := range l.ordering.byGroup {
+		if q.waiting.Len() > 0 && (needsRoom || l.heldTooLong(q.waiting.At(0), now)) {
+			l.ordering.spillWaiting(q)
+		}
+	}
+}
+
+// slowAttempts returns the attempts in flight that need a row.
+func (l *lane) slowAttempts(now time.Time) (deliveries []*delivery) {
+	for dl := range l.inFlight {
+		if dl.stage == stageAttempting && !dl.parked && l.heldTooLong(dl, now) {
+			dl.beginRow()
+			l.parked[dl.sequence] = dl
+			deliveries = append(deliveries, dl)
+		}
+	}
+	return deliveries
+}
+
+// spillAll gives rows to all waiting deliveries, except those that have ended already.
+func (l *lane) spillAll() {
+	for l.queue.Len() > 0 {
+		dl := l.queue.Pop()
+		l.countQueued(dl, -1)
+		if !l.isExpired(dl) {
+			l.spill(dl)
+		}
+	}
+
+	if l.ordering != nil {
+		for _, q := range l.ordering.byGroup {
+			l.ordering.spillWaiting(q)
+		}
+	}
+}
+
+// spill lets Dispatcher.run write a row for a delivery that is in no queue.
+func (l *lane) spill(dl *delivery) {
+	if l.isOrdered(dl.orderingGroup) {
+		l.ordering.markSpilling(dl)
+	}
+	l.spilling++
+	l.d.spills = append(l.d.spills, dl)
+}
+
+// writeSpills writes the next backlog rows. The queues of paused lanes get them too.
+func (d *Dispatcher) writeSpills() {
+	d.engine.mu.Lock()
+	for l := range d.needMaintenance {
+		if l.paused {
+			l.spillAll()
+			l.rest()
+		}
+	}
+
+	n := min(len(d.spills), spillsPerRound)
+	deliveries := slices.Clone(d.spills[:n])
+	clear(d.spills[:n])
+	d.spills = d.spills[n:]
+	for _, dl := range deliveries {
+		dl.lane.spilling--
+		dl.lane.requestEvents()
+	}
+	d.engine.mu.Unlock()
+
+	for _, dl := range deliveries {
+		d.partition.RecordOutcome(backlogOutcome(dl, dl.lane.webhook, dl.parked))
+	}
+}
+
+// spillInFlight writes a row for a delivery that is being attempted, so that the cursor can pass it. The attempt's
+// outcome is recorded after the row.
+func (d *Dispatcher) spillInFlight(dl *delivery, row *relay.Outcome) {
+	d.partition.RecordOutcome(row)
+	d.engine.mu.Lock()
+	held := dl.endRow()
+	d.engine.mu.Unlock()
+	if held != nil {
+		d.partition.RecordOutcome(held)
+	}
+}
+
+func backlogOutcome(dl *delivery, webhook uint32, parked bool) *relay.Outcome {
+	return &relay.Outcome{
+		Sequence:      dl.sequence,
+		Webhook:       webhook,
+		EventType:     dl.eventType,
+		AcceptedAt:    dl.acceptedAt,
+		State:         relay.Backlog,
+		OrderingGroup: dl.orderingGroup,
+		HadRow:        parked,
+	}
+}
