@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -29,9 +30,7 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Web
 	if dl.chain.ChainResult != nil {
 		size += stepsSize(dl.chain.Steps)
 	}
-	e.mu.Lock()
 	kept := e.takeDetails(dl, size, o.State == relay.Succeeded && !dl.reresolved)
-	e.mu.Unlock()
 	if kept || dl.reresolved {
 		o.Details = encodeDetails(w.details(dl, webhook, r, kept && !shared))
 	}
@@ -55,6 +54,9 @@ func (e *Engine) takeDetails(dl *delivery, size int, routine bool) bool {
 	if routine && !dl.lane.detailsBudget.take(size, perSecond, now) {
 		return false
 	}
+
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	if minute := now.Truncate(time.Minute); !minute.Equal(e.details.minute) {
 		e.details = detailsWindow{minute: minute}
 	}
@@ -117,4 +119,29 @@ func encodeDetails(v *relay.AttemptDetails) []byte {
 		return []byte("{}") // cannot happen: it has only strings and numbers
 	}
 	return b
+}
+
+// tokenBucket limits bytes per second. It holds the tokens of one second.
+type tokenBucket struct {
+	mu     sync.Mutex
+	tokens float64
+	at     time.Time
+}
+
+func (b *tokenBucket) take(n, perSecond int, now time.Time) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	full := float64(perSecond)
+	if b.at.IsZero() {
+		b.tokens = full
+	} else {
+		b.tokens = min(full, b.tokens+full*now.Sub(b.at).Seconds())
+	}
+	b.at = now
+	if b.tokens < float64(n) {
+		return false
+	}
+	b.tokens -= float64(n)
+	return true
 }

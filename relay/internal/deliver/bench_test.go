@@ -21,9 +21,9 @@ type memoryPartition struct {
 func (memoryPartition) Reader() state.Reader  { return noRows{} }
 func (memoryPartition) HasPredecessors() bool { return false }
 func (memoryPartition) HasLease() bool        { return true }
-func (*memoryPartition) WantedCursor() uint64 { return 0 }
+func (memoryPartition) WantedCursor() uint64  { return 0 }
 
-func (*memoryPartition) SetPositions(*state.Positions) {}
+func (memoryPartition) SetPositions(*state.Positions) {}
 
 func (memoryPartition) SetCursor(uint64)                 {}
 func (p memoryPartition) RecordOutcome(o *relay.Outcome) { p.outcomes <- o }

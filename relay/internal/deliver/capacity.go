@@ -109,6 +109,10 @@ func (c *capacity) alone() bool { return c.opt.OneTenant != nil && c.opt.OneTena
 // exceeds is full for the slots of a host or of the node. Proven requests may use nearly all of them, because the shares
 // even out as soon as slots are returned. All others together get three quarters, in smaller shares.
 func (c *capacity) exceeds(ep *endpoint, s *slots, total int) bool {
+	if ep.sending < ep.proven && s.all.inUse.Total() < total/4 {
+		return false // no share is that small
+	}
+
 	alone := c.alone()
 	if c.mustWait(ep, &s.all, ep.owner, share.Limit{Total: total, Rule: share.Most, OneTenant: alone}) {
 		return true
@@ -160,6 +164,9 @@ const maxWakeups = 8
 // may be waiting for their own share, so it finally tries those of the owner that has freed a slot.
 func (sem *semaphore) wake(freedBy relay.Owner) {
 	n := sem.waiting.Len()
+	if n == 0 {
+		return
+	}
 	if sem.inUse.Total() > 0 {
 		n = min(n, maxWakeups)
 	}

@@ -153,6 +153,10 @@ func (d *Dispatcher) Applied(r *state.Result) {
 func (d *Dispatcher) offer(a arrival, now time.Time) {
 	for _, target := range a.targets {
 		l := d.lane(target.Webhook)
+		if l.position.oldest() == 0 && !l.backlog.exists {
+			d.engine.bursts.noteQuiet(now)
+		}
+
 		if d.cursor.restoring || l.position.behind() || !l.hasRoom() {
 			l.leaveUnread(a.event.sequence, a.event.sequence)
 		} else {

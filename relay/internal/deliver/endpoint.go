@@ -27,6 +27,8 @@ type endpoint struct {
 	hostName                string
 	waitingFor              *semaphore // the full semaphore that it waits for; nil: none
 	inFlight                int        // attempts on this node
+	maxInFlight             int        // of the webhook, on all nodes together
+	allowed                 int        // attempts at once that mayStart has allowed since it last refused one
 	sending                 int        // those that do not wait for their plugin chain
 	batchBytes              int        // its part of Engine.batchBytes
 	failed                  int        // failed attempts in a row while the breaker was closed
@@ -98,6 +100,7 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 		ep.proven = 0
 	}
 	ep.url, ep.timeout, ep.owner = w.URL, w.Timeout(), w.Owner()
+	ep.maxInFlight = w.MaxInFlight
 	ep.wait.since = time.Time{} // its limits may have changed
 }
 
@@ -157,8 +160,14 @@ func (ep *endpoint) mustWait(now time.Time) bool { return now.Before(ep.resumesA
 func (ep *endpoint) mayStart() bool {
 	if !ep.failurePacing.IsZero() && ep.engine.opt.Now().Before(ep.failurePacing) {
 		ep.wakeAt(ep.failurePacing)
+		ep.allowed = 0
 		return false
 	}
+	if ep.inFlight > 0 && ep.inFlight >= ep.maxInFlight { // the end of an attempt schedules the lanes
+		ep.noteLimit(relay.LimitInFlight, 0)
+		return false
+	}
+
 	waiting := ep.queued()
 	limit, askAgain := ep.limits.Check(waiting)
 	if !askAgain.IsZero() {
@@ -168,6 +177,15 @@ func (ep *endpoint) mayStart() bool {
 		limit = ep.engine.capacity.reached(ep)
 	}
 	ep.noteLimit(limit, waiting)
+
+	switch limit {
+	case "":
+		ep.allowed = max(ep.allowed, ep.inFlight+1)
+	case relay.LimitInFlight:
+		ep.allowed = ep.inFlight
+	default:
+		ep.allowed = 0
+	}
 	return limit == ""
 }
 

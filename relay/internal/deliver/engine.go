@@ -134,9 +134,10 @@ type Engine struct {
 	unwatch func()
 	stats   counters
 
-	preparer    sender.Preparer
-	chains      *pluginchain.Scheduler
-	costlyRules ruleSlots
+	preparer        sender.Preparer
+	chains          *pluginchain.Scheduler
+	costlyRules     ruleSlots
+	attemptsPerPass int // see burstPace
 
 	// mu guards all fields from workers to outages, and everything that dispatchers, lanes and endpoints share.
 	mu         sync.Mutex
@@ -147,6 +148,7 @@ type Engine struct {
 	draining   bool                 // the node is about to stop; no attempt starts
 	endpoints  map[uint32]*endpoint
 	capacity   capacity
+	bursts     burstPace
 	details    detailsWindow
 	batchBytes share.Pool // of the batches in flight
 	outages    outages
@@ -168,6 +170,7 @@ func New(opt Options) *Engine {
 	}
 	e.workers.work.L = &e.mu
 	e.costlyRules.taken = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
+	e.attemptsPerPass = attemptsPerCore * runtime.GOMAXPROCS(0)
 	e.capacity = capacity{opt: &e.opt, hosts: map[string]*slots{}}
 	e.workers.spare.New = func() any { return &worker{engine: e} }
 	e.preparer = sender.Preparer{

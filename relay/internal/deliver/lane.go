@@ -12,14 +12,15 @@ import (
 
 // lane is the queue of one webhook in one partition. Guarded by Engine.mu, unless a field says otherwise.
 type lane struct {
-	d        *Dispatcher
-	webhook  uint32
-	endpoint *endpoint
-	queued   bool       // it is in workers.ready
-	wokenBy  *semaphore // has scheduled it, and wakes its next endpoint after the lane's turn; nil: none has
-	paused   bool       // the webhook is paused, inactive, disabled or quarantined
-	waitsFor relay.Wait // the last result of obstacle
-	deleted  bool       // the webhook was deleted
+	d          *Dispatcher
+	webhook    uint32
+	endpoint   *endpoint
+	queued     bool       // it is in workers.ready
+	awaitsPass bool       // it is in burstPace.lanes
+	wokenBy    *semaphore // has scheduled it, and wakes its next endpoint after the lane's turn; nil: none has
+	paused     bool       // the webhook is paused, inactive, disabled or quarantined
+	waitsFor   relay.Wait // the last result of obstacle
+	deleted    bool       // the webhook was deleted
 
 	position      position
 	isHolder      bool            // it is in cursor.holders
@@ -47,7 +48,7 @@ type lane struct {
 	broken        atomic.Pointer[relay.Plugin]   // has failed and was corrected; used without a lock
 	prepared      atomic.Pointer[sender.Webhook] // used without a lock
 	badVersion    atomic.Pointer[relay.Webhook]  // could not be prepared, which was logged; used without a lock
-	detailsBudget tokenBucket
+	detailsBudget tokenBucket                    // has a lock of its own
 }
 
 // refresh applies the current version of the webhook. The lane of a deleted webhook is not paused, so its deliveries
@@ -128,6 +129,13 @@ func (l *lane) canStart() bool {
 	return l.waitsFor == ""
 }
 
+// likelyToStart is a cheap guess at canStart, which a worker still asks when it is the lane's turn.
+func (l *lane) likelyToStart() bool {
+	ep := l.endpoint
+	usual := l.batching.limits == nil && !l.paused && !l.d.stopped && !l.d.engine.bursts.resting
+	return usual && l.queue.Len() > 0 && ep.inFlight < ep.allowed
+}
+
 // obstacle returns why the lane can't start an attempt now, or "". Users see the reason: see Engine.Obstacles.
 func (l *lane) obstacle() relay.Wait {
 	switch {
@@ -140,6 +148,8 @@ func (l *lane) obstacle() relay.Wait {
 	case l.endpoint.draining || l.d.engine.draining:
 		return relay.WaitLeader
 	case l.queue.Len() == 0 && !l.hasBacklog():
+		return relay.WaitTurn
+	case l.d.engine.bursts.holdsBack(l):
 		return relay.WaitTurn
 	case l.deleted: // nothing is sent, so no slot is needed
 	case l.batching.open != nil:
@@ -213,6 +223,10 @@ func (l *lane) take() *delivery {
 	if expired {
 		l.countQueued(l.queue.Pop(), -1)
 		return nil
+	}
+
+	if l.inBurst() {
+		l.d.engine.countBurstAttempt(now)
 	}
 	l.openBatch(dl)
 	l.startFirst(now)
@@ -311,24 +325,3 @@ func (p *pace) measure(now time.Time) {
 
 // recent returns about how many attempts have ended in the last second or two.
 func (p *pace) recent() int { return int(max(p.perSecond, 0)) + p.finished - p.measured }
-
-// tokenBucket limits bytes per second. It holds the tokens of one second.
-type tokenBucket struct {
-	tokens float64
-	at     time.Time
-}
-
-func (b *tokenBucket) take(n, perSecond int, now time.Time) bool {
-	full := float64(perSecond)
-	if b.at.IsZero() {
-		b.tokens = full
-	} else {
-		b.tokens = min(full, b.tokens+full*now.Sub(b.at).Seconds())
-	}
-	b.at = now
-	if b.tokens < float64(n) {
-		return false
-	}
-	b.tokens -= float64(n)
-	return true
-}

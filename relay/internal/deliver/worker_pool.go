@@ -22,7 +22,7 @@ const idleWorkers = 64
 
 // schedule puts a lane into the queue for workers if it can start something. The caller holds mu.
 func (e *Engine) schedule(l *lane) {
-	if l.queued || !l.canStart() {
+	if l.queued || !l.likelyToStart() && !l.canStart() {
 		return
 	}
 	l.queued = true

@@ -12,6 +12,7 @@ type Fair[K comparable, T any] struct {
 	byTenant map[K]*tenantItems[K, T]
 	turns    Ring[*tenantItems[K, T]] // tenants with items, the next one first
 	items    int
+	spare    *tenantItems[K, T] // the last one that became empty; saves allocations while the queue is short
 }
 
 type tenantItems[K comparable, T any] struct {
@@ -42,7 +43,14 @@ func (f *Fair[K, T]) Push(tenant K, item T) {
 		if f.byTenant == nil {
 			f.byTenant = map[K]*tenantItems[K, T]{}
 		}
-		t = &tenantItems[K, T]{tenant: tenant, credit: max(1, f.Turn)}
+
+		t = f.spare
+		f.spare = nil
+		if t == nil {
+			t = &tenantItems[K, T]{}
+		}
+		t.tenant = tenant
+		t.credit = max(1, f.Turn)
 		f.byTenant[tenant] = t
 		f.turns.Push(t)
 	}
@@ -79,6 +87,7 @@ func (f *Fair[K, T]) Pop() T {
 	if t.items.Len() == 0 {
 		f.turns.Pop()
 		delete(f.byTenant, t.tenant)
+		f.spare = t
 	}
 	return item
 }
