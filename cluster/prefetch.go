@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -67,33 +68,49 @@ func (n *Node) prefetch(g GroupID, keys [][]byte, fetched map[string][]byte) err
 	return nil
 }
 
-// readInParallel fills in the values of sorted lookups.
+// readInParallel fills in the values of sorted lookups. The caller reads every part that no goroutine has begun, so
+// on a busy node it doesn't wait for goroutines that wait for a core.
 func (n *Node) readInParallel(lookups []lookup) error {
 	var (
-		readers sync.WaitGroup
-		errs    [maxReaders]error
+		parts  = n.splitLookups(lookups)
+		begun  atomic.Int32
+		unread sync.WaitGroup
+		errs   = make([]error, len(parts))
 	)
-	perReader := (len(lookups) + maxReaders - 1) / maxReaders
+	readParts := func() {
+		for {
+			i := int(begun.Add(1)) - 1
+			if i >= len(parts) {
+				return
+			}
+			errs[i] = readSorted(n.state, parts[i], n.filters.covers(parts[i][0].key))
+			unread.Done()
+		}
+	}
 
-	for i := 0; len(lookups) > 0; i++ {
+	unread.Add(len(parts))
+	for range len(parts) - 1 {
+		go readParts()
+	}
+	readParts()
+	unread.Wait()
+	return errors.Join(errs...)
+}
+
+// splitLookups returns up to maxReaders parts.
+func (n *Node) splitLookups(lookups []lookup) (parts [][]lookup) {
+	perReader := (len(lookups) + maxReaders - 1) / maxReaders
+	for len(lookups) > 0 {
 		size := perReader
-		filtered := n.filters.covers(lookups[0].key)
-		if filtered {
+		if n.filters.covers(lookups[0].key) {
 			size = max(size, filteredPerReader)
 		}
 
-		if size >= len(lookups) {
-			errs[i] = readSorted(n.state, lookups, filtered)
-			break
-		}
-
-		part := lookups[:size]
+		size = min(size, len(lookups))
+		parts = append(parts, lookups[:size])
 		lookups = lookups[size:]
-		readers.Go(func() { errs[i] = readSorted(n.state, part, filtered) })
 	}
-
-	readers.Wait()
-	return errors.Join(errs[:]...)
+	return parts
 }
 
 // readSorted fills in the values of sorted lookups. It uses an iterator, because Pebble's Get never asks the filters of
