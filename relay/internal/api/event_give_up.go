@@ -55,7 +55,7 @@ func (h eventHandler) giveUp(w *relay.Webhook) error {
 			return &relay.Error{
 				Code:    relay.CodeConflict,
 				Field:   "event_id",
-				Message: "the delivery is being attempted, or its partition has not reached it yet; try again later",
+				Message: "the delivery is being attempted, or is far back in its queue and may still be given up; try again later",
 			}
 		case try > 0:
 			<-time.After(giveUpEvery)

@@ -97,6 +97,7 @@ func (l *lane) refill() error {
 		l.d.wake() // the same
 	case b.written == written && b.rescanFrom == 0 && len(b.late) == 0:
 		b.exists = false // the next row that is written sets it again
+		l.requestEvents()
 		l.updateMaintenance()
 		l.dropIfDeleted()
 	}

@@ -33,7 +33,7 @@ func (l *lane) inBurst() bool {
 	return l.hasBacklog() || l.queuedNew+len(l.parked) >= l.maxParked()
 }
 
-// noteQuiet records that an idle lane has got a delivery.
+// noteQuiet records that a lane with an empty queue has got a delivery.
 func (p *burstPace) noteQuiet(now time.Time) {
 	if now.Sub(p.burstAt) < 2*maxRest {
 		p.quietAt = now

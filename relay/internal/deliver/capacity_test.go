@@ -10,6 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
+	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
 // Webhooks whose receivers hang can't use all slots of the node, whether they send to one host or to many.
@@ -293,5 +294,20 @@ func TestIdleLanesAreEvicted(t *testing.T) {
 			len(endpoints),
 			endpoints[failing.Ordinal],
 		)
+	}
+}
+
+// capacity.exceeds relies on this.
+func TestNoShareEndsBelowAQuarterOfTheSlots(t *testing.T) {
+	for total := range 300 {
+		limit := share.Limit{Total: total, Rule: share.Most}
+		for all := range total / 4 {
+			for own := range all + 1 {
+				part := limit.Share(relay.Owner{Tenant: 1, Customer: "c"}, share.Usage{All: all, Tenant: own, Customer: own})
+				if share.Most.Part(part, own).Free == 0 {
+					t.Fatalf("a webhook with %d slots gets no more, while %d of %d are used", own, all, total)
+				}
+			}
+		}
 	}
 }

@@ -64,7 +64,15 @@ func (l *lane) setFirstUnread(sequence uint64) {
 
 // wantsEvents reports whether a lane that is behind is about to run out of deliveries.
 func (l *lane) wantsEvents() bool {
-	return l.position.behind() && (l.waiting() < l.readAhead() || l.lacksKeys() && l.hasRoom())
+	if !l.position.behind() || l.rowsComeFirst() {
+		return false
+	}
+	return l.waiting() < l.supply() || l.lacksKeys() && l.hasRoom()
+}
+
+// rowsComeFirst reports whether the lane is working off backlog rows. All that it read now would only get rows too.
+func (l *lane) rowsComeFirst() bool {
+	return l.backlog.exists && l.ordering == nil && !l.overdue() && !l.blocked()
 }
 
 // lacksKeys reports whether an ordered lane could send more if it had deliveries of other ordering keys.
@@ -114,13 +122,13 @@ func (d *Dispatcher) nextRead() (read state.Unfinished, lanes map[uint32]*lane) 
 	read = state.Unfinished{After: from - 1, Through: d.newest}
 	lanes = map[uint32]*lane{}
 	for l := range d.catchUp.byBlock[state.BlockOf(from)] {
-		if l.position.firstUnread >= from && l.hasRoom() {
+		if l.position.firstUnread >= from && l.hasRoom() && !l.rowsComeFirst() {
 			lanes[l.webhook] = l
-			read.Limit += l.readAhead()
+			read.Limit += l.supply()
 		}
 	}
 
-	if !d.crowded() {
+	if !d.crowded() || read.Limit > eventsPerRead {
 		read.Limit = eventsPerRead
 	}
 	return read, lanes

@@ -40,10 +40,11 @@ type Dispatcher struct {
 	// needMaintenance has the lanes that are paused, have a backlog, or have ordered rows to read, unless they rest.
 	// run goes through them.
 	needMaintenance map[*lane]bool
-	unknown         []*lane     // their webhooks are missing from the registry; run looks up whether they were deleted
-	checkedAt       time.Time   // when checkLanes last ran
-	checking        bool        // run has set its timer for checkLanes
-	spills          []*delivery // they need a backlog row, which run writes
+	unknown         []*lane   // their webhooks are missing from the registry; run looks up whether they were deleted
+	checkedAt       time.Time // when checkLanes last ran
+	checking        bool      // run has set its timer for checkLanes
+	spillers        []*lane   // they have spills, whose rows run writes
+	spilling        int       // the spills of all lanes
 	erasures        erasures
 	refusals        refusals
 	queued          int           // deliveries that wait in memory
@@ -144,7 +145,7 @@ func (d *Dispatcher) Applied(r *state.Result) {
 	}
 
 	d.advanceCursor()
-	if len(d.spills) > 0 || !d.checking && len(d.cursor.holders) > 0 {
+	if d.spilling > 0 || !d.checking && len(d.cursor.holders) > 0 {
 		d.wake()
 	}
 }
@@ -153,7 +154,7 @@ func (d *Dispatcher) Applied(r *state.Result) {
 func (d *Dispatcher) offer(a arrival, now time.Time) {
 	for _, target := range a.targets {
 		l := d.lane(target.Webhook)
-		if l.position.oldest() == 0 && !l.backlog.exists {
+		if l.waiting() == 0 && !l.hasBacklog() {
 			d.engine.bursts.noteQuiet(now)
 		}
 

@@ -63,7 +63,7 @@ func (d *Dispatcher) nextRound() time.Duration {
 	if due := d.timers.nextDue; due != math.MaxInt64 {
 		wait = min(wait, time.Duration(due-d.clock.now().UnixMilli())*time.Millisecond)
 	}
-	if d.catchUp.wanting.Len() > 0 || len(d.spills) > 0 || len(d.erasures.cancels) > 0 {
+	if d.catchUp.wanting.Len() > 0 || d.spilling > 0 || len(d.erasures.cancels) > 0 {
 		return 0
 	}
 

@@ -70,11 +70,11 @@ func (l *lane) removeEvent(sequence uint64) (deliveries []*delivery) {
 		return nil
 	}
 
-	l.d.spills = slices.DeleteFunc(l.d.spills, func(dl *delivery) bool {
-		if dl.lane != l || dl.sequence != sequence {
+	l.spills = slices.DeleteFunc(l.spills, func(dl *delivery) bool {
+		if dl.sequence != sequence {
 			return false
 		}
-		l.spilling--
+		l.d.spilling--
 		deliveries = append(deliveries, dl)
 		return true
 	})

@@ -27,7 +27,7 @@ type lane struct {
 	readRequested bool            // it is in catchUp.wanting
 	rowsThrough   uint64          // deliveries up to this event get rows instead of waiting
 	givenUp       map[uint64]bool // unread deliveries that a user has given up, by sequence
-	spilling      int             // its deliveries in Dispatcher.spills
+	spills        []*delivery     // they are in no queue and need a backlog row
 
 	queue     queue.Ring[*delivery]
 	queuedNew int // deliveries without a row that wait in memory, also behind their ordering key
@@ -307,7 +307,7 @@ func (l *lane) prepare(w *relay.Webhook) *sender.Webhook {
 type pace struct {
 	finished, measured int       // attempts that ended: in total, and at the last measurement
 	measuredAt         time.Time // zero: never
-	perSecond          float64   // negative: unknown
+	perSecond          float64
 }
 
 // measure updates the pace if the last measurement is at least a second old.
@@ -317,11 +317,8 @@ func (p *pace) measure(now time.Time) {
 		return
 	}
 	p.perSecond = float64(p.finished-p.measured) / took.Seconds()
-	if p.measuredAt.IsZero() {
-		p.perSecond = -1
-	}
 	p.measured, p.measuredAt = p.finished, now
 }
 
 // recent returns about how many attempts have ended in the last second or two.
-func (p *pace) recent() int { return int(max(p.perSecond, 0)) + p.finished - p.measured }
+func (p *pace) recent() int { return int(p.perSecond) + p.finished - p.measured }

@@ -69,7 +69,7 @@ func (l *life) footprint() (f footprint) {
 	defer l.engine.mu.Unlock()
 	f.remembered = len(l.engine.endpoints) + len(l.engine.capacity.hosts)
 	for d := range l.engine.leading {
-		f.remembered += len(d.window.events) + len(d.catchUp.byBlock) + len(d.spills) + len(d.erasures.cancels) + len(d.timers.late) + len(d.erasures.recent)
+		f.remembered += len(d.window.events) + len(d.catchUp.byBlock) + len(d.spillers) + len(d.erasures.cancels) + len(d.timers.late) + len(d.erasures.recent)
 		for _, lane := range d.lanes {
 			f.remembered += lane.queue.Len() + len(lane.parked) + len(lane.inFlight) + len(lane.settledDuringRead)
 			if lane.ordering != nil {

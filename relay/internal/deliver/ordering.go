@@ -58,8 +58,8 @@ func (l *lane) setOrdered(ordered bool) {
 			startedBefore:   len(l.inFlight),
 			hasPredecessors: l.d.predecessors != nil,
 		}
-		for i := 0; l.spilling > 0 && i < len(l.d.spills); i++ {
-			if dl := l.d.spills[i]; dl.lane == l && dl.orderingGroup != 0 {
+		for _, dl := range l.spills {
+			if dl.orderingGroup != 0 {
 				l.ordering.markSpilling(dl)
 			}
 		}
@@ -93,7 +93,7 @@ func (o *orderQueues) queue(group uint64) *orderQueue {
 		q = &orderQueue{group: group}
 		o.byGroup[group] = q
 		// The lowest bit marks groups of resent events, which older partitions may have at any time.
-		if o.hasPredecessors || group&1 != 0 && o.lane.d.predecessors != nil {
+		if o.hasPredecessors || relay.IsResentGroup(group) && o.lane.d.predecessors != nil {
 			q.head = headUnknown
 			o.unconfirmed = append(o.unconfirmed, group)
 			o.lane.d.predecessors.wake()

@@ -128,7 +128,7 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 		first = slices.Min(q.spilling)
 	}
 	// An earlier leader may have written rows for events that are not read yet.
-	resent := q.group&1 != 0
+	resent := relay.IsResentGroup(q.group)
 	unread := !resent && o.lane.position.isUnread(first)
 	if unread {
 		first = o.lane.position.firstUnread

@@ -285,7 +285,7 @@ func (t *testNode) spilling(w *relay.Webhook) (n int) {
 	t.engine.mu.Lock()
 	defer t.engine.mu.Unlock()
 	for d := range t.engine.leading {
-		if l := d.lanes[w.Ordinal]; l != nil && len(d.spills) == 0 {
+		if l := d.lanes[w.Ordinal]; l != nil && d.spilling == 0 {
 			for _, q := range l.ordering.byGroup {
 				n += len(q.spilling)
 			}

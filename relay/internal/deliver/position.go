@@ -10,7 +10,7 @@ import (
 type position struct {
 	// open has the deliveries that the lane has taken from the log, ascending. The first one is not settled.
 	open    []openDelivery
-	settled int // how many of open are
+	settled int // the number of settled deliveries in open
 
 	// The lane's deliveries of these events, both included, are only on disk. firstUnread is 0 if the lane keeps up.
 	firstUnread, lastUnread uint64

@@ -59,6 +59,7 @@ type sim struct {
 	groupsYet   cluster.GroupID
 	ahead       map[string]time.Duration // clock error by node
 	dispatchers map[string]string        // partition and term -> node
+	ledAt       time.Time                // when the last dispatcher started
 	started     map[string][]string      // webhook -> event ids of its requests
 	requestLog  map[string][]string      // webhook -> senders and times of its requests
 	taken       map[string]bool          // webhook and id that a receiver accepted
@@ -102,7 +103,7 @@ func simulate(t *testing.T, seed uint64, faults int) (sum clustertest.SimStats) 
 		time.Sleep(5 * time.Second)
 		close(s.stop)
 		s.wg.Wait()
-		s.check()
+		s.check(len(simReceivers))
 		s.history.check(t)
 	})
 	accepts, reads := s.history.count()
@@ -137,6 +138,7 @@ func (s *sim) dispatcherStarted(n *simNode, partition state.LeaderPartition, ter
 				s.t.Errorf("%s has dispatchers on %s and %s", key, other, n.Name)
 			}
 			s.dispatchers[key] = n.Name
+			s.ledAt = time.Now()
 			s.mu.Unlock()
 			return
 		}
@@ -233,6 +235,11 @@ func (s *sim) subscribe(receivers ...string) {
 			Secret:         sealed(secretA),
 		}
 		switch does {
+		case "quiet", "quiet-ordered":
+			w.Events = []string{"order.created"}
+		case "bulk", "bulk-ordered":
+			w.Events = []string{"product.updated"}
+			w.MaxInFlight = 2
 		case "patient-ordered":
 			w.MaxInFlight = 1
 		case "sifted", "flaky-sifted-batches":
@@ -455,7 +462,7 @@ func (c simClient) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	case c.well:
 	case webhook == "down", strings.HasPrefix(webhook, "flaky") && lot.IntN(3) == 0:
 		status = 500
-	case webhook == "slow":
+	case webhook == "slow", strings.HasPrefix(webhook, "bulk"):
 		took = time.Duration(lot.IntN(1000)) * time.Millisecond
 	case webhook == "patient-ordered":
 		took = 12 * time.Second

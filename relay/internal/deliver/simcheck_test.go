@@ -13,8 +13,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-// check waits until every delivery is final and checks the results.
-func (s *sim) check() {
+// check waits until every delivery is final and checks the results. Each event must have that many targets.
+func (s *sim) check(targets int) {
 	s.eventually("every node is ready", func() bool {
 		return !slices.ContainsFunc(s.present(), func(n *simNode) bool { return n.Service.Cluster.Ready() != nil })
 	})
@@ -36,6 +36,9 @@ func (s *sim) check() {
 		if err != nil || e == nil {
 			s.t.Errorf("%s was acknowledged and has disappeared (%v)", id, err)
 			continue
+		}
+		if matched != targets {
+			s.t.Errorf("%s matched %d webhooks, want %d", id, matched, targets)
 		}
 		places[id] = uint64(partition)<<32 | e.Sequence
 		s.checkDeliveries(readers[partition], webhooks, e, matched)
@@ -83,7 +86,7 @@ func (s *sim) replaying(readers []state.Reader) bool {
 // checkDeliveries checks the deliveries of an acknowledged event.
 func (s *sim) checkDeliveries(r state.Reader, webhooks *registry.Registry, e *relay.Event, matched int) {
 	all, err := state.Deliveries(r, e)
-	if err != nil || len(all) != matched || matched != len(simReceivers) {
+	if err != nil || len(all) != matched {
 		s.t.Errorf("%s has %d deliveries, but was acknowledged with %d (%v)", e.ID, len(all), matched, err)
 	}
 	for _, d := range all {

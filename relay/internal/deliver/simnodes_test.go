@@ -30,6 +30,13 @@ const simMost = 5
 
 // newSim starts three nodes.
 func newSim(t *testing.T, seed uint64) *sim {
+	if seed%2 == 0 { // so small that lanes fall behind
+		return newSimWithBounds(t, seed, bounds{events: 16, deliveries: 64, bytes: 1 << 20, laneParked: 64, idleLanes: 64})
+	}
+	return newSimWithBounds(t, seed, windowBounds)
+}
+
+func newSimWithBounds(t *testing.T, seed uint64, b bounds) *sim {
 	c := clustertest.New(t, seed, func(o *cluster.Options) {
 		o.FlushBytes, o.Merge, o.Format = 128<<10, state.MergeCounters, state.Format
 	})
@@ -37,6 +44,7 @@ func newSim(t *testing.T, seed uint64) *sim {
 		Cluster:     c,
 		t:           t,
 		rng:         rand.New(rand.NewPCG(seed, 8)),
+		bounds:      b,
 		peers:       map[string]string{},
 		stop:        make(chan struct{}),
 		nodes:       map[string]*simNode{},
@@ -54,10 +62,6 @@ func newSim(t *testing.T, seed uint64) *sim {
 		s.voters, s.peers[name], s.members[server] = append(s.voters, server), name, true
 	}
 	s.rest = 80 * time.Millisecond << s.rng.IntN(4)
-	s.bounds = windowBounds
-	if seed%2 == 0 { // so small that lanes fall behind
-		s.bounds = bounds{events: 16, deliveries: 64, bytes: 1 << 20, laneParked: 64, idleLanes: 64}
-	}
 	s.OnStart(s.attach)
 	s.eventually("three nodes have started", func() bool { return len(s.present()) == 3 })
 	return s

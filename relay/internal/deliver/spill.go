@@ -119,8 +119,11 @@ func (l *lane) spill(dl *delivery) {
 	if l.isOrdered(dl.orderingGroup) {
 		l.ordering.markSpilling(dl)
 	}
-	l.spilling++
-	l.d.spills = append(l.d.spills, dl)
+	if len(l.spills) == 0 {
+		l.d.spillers = append(l.d.spillers, l)
+	}
+	l.spills = append(l.spills, dl)
+	l.d.spilling++
 }
 
 // writeSpills writes the next backlog rows. The queues of paused lanes get them too.
@@ -133,19 +136,31 @@ func (d *Dispatcher) writeSpills() {
 		}
 	}
 
-	n := min(len(d.spills), spillsPerRound)
-	deliveries := slices.Clone(d.spills[:n])
-	clear(d.spills[:n])
-	d.spills = d.spills[n:]
-	for _, dl := range deliveries {
-		dl.lane.spilling--
-		dl.lane.requestEvents()
-	}
+	deliveries := d.takeSpills()
 	d.engine.mu.Unlock()
 
 	for _, dl := range deliveries {
 		d.partition.RecordOutcome(backlogOutcome(dl, dl.lane.webhook, dl.parked))
 	}
+}
+
+// takeSpills takes an equal part from each lane, so that no lane waits for the rows of another.
+func (d *Dispatcher) takeSpills() (deliveries []*delivery) {
+	for _, l := range d.spillers {
+		n := min(len(l.spills), 1+spillsPerRound/len(d.spillers))
+		deliveries = append(deliveries, l.spills[:n]...)
+		clear(l.spills[:n])
+		l.spills = l.spills[n:]
+		if len(l.spills) == 0 {
+			l.spills = nil
+		}
+
+		d.spilling -= n
+		l.requestEvents()
+	}
+
+	d.spillers = slices.DeleteFunc(d.spillers, func(l *lane) bool { return len(l.spills) == 0 })
+	return deliveries
 }
 
 // spillInFlight writes a row for a delivery that is being attempted, so that the cursor can pass it. The attempt's

@@ -91,11 +91,11 @@ func (d *Dispatcher) full() bool { return d.filled(1) }
 func (d *Dispatcher) filled(part int) bool {
 	b := &d.engine.bounds
 	return len(d.window.events)*part >= b.events || d.window.bytes.Load()*int64(part) >= b.bytes ||
-		(d.queuedNew+len(d.spills))*part >= b.deliveries
+		(d.queuedNew+d.spilling)*part >= b.deliveries
 }
 
 // waiting counts the lane's deliveries that use the window until they start or get a row.
-func (l *lane) waiting() int { return l.queuedNew + l.spilling }
+func (l *lane) waiting() int { return l.queuedNew + len(l.spills) }
 
 // hasRoom reports whether the lane may take another delivery from the log. A lane always has room for the deliveries
 // that it is about to attempt, so a full window stops none.
@@ -106,6 +106,14 @@ func (l *lane) hasRoom() bool {
 	case !l.d.full() && waiting < l.maxParked():
 		return true
 	default:
-		return waiting < 2*l.readAhead()
+		return waiting < 2*l.supply()
 	}
+}
+
+// supply returns how many new deliveries a lane needs in memory to keep its pace. Large events leave room for fewer.
+func (l *lane) supply() int {
+	if l.d.window.bytes.Load() >= 2*l.d.engine.bounds.bytes {
+		return 1
+	}
+	return l.readAhead()
 }

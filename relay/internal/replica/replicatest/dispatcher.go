@@ -109,6 +109,9 @@ func (d *Dispatcher) advanceCursor() {
 
 func (d *Dispatcher) run() {
 	for e := range d.queue {
+		if e.Type == "order.unread" {
+			continue // it holds the cursor back
+		}
 		for _, t := range e.Targets {
 			if e.Type == "order.held" {
 				d.Source.RecordOutcome(&relay.Outcome{Sequence: e.Sequence, Webhook: t.Webhook, EventType: e.Type, AcceptedAt: e.AcceptedAt, State: relay.Backlog})

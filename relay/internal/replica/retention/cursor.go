@@ -1,7 +1,6 @@
 package retention
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
@@ -15,13 +14,20 @@ import (
 // counts again at its start.
 const maxCursorAge = time.Hour
 
-// limitCursorAge asks for the cursor to pass the events that are older than maxCursorAge or the retention.
-func (k *Keeper) limitCursorAge(p *partition.Partition, status state.PartitionStatus) error {
+// limitCursorLag asks for the cursor to pass the events that are too old, or whose space is needed.
+func (k *Keeper) limitCursorLag(p *partition.Partition, status state.PartitionStatus) error {
 	if status.Cursor == status.Sequence {
 		return nil
 	}
 
+	if deleted := status.Deleted().Bodies; deleted > status.ExpiredThrough {
+		hurryCursor(p, status, deleted) // a follower may be the one that lacks space
+	}
+
 	age := min(maxCursorAge, k.Partitions.Retention())
+	if !k.hasFormat9() {
+		age = 0 // positions can't be stored, so the next leader reads all events above the cursor
+	}
 	recent, err := state.FirstAcceptedSince(p.Raft().View(), k.stamp()-age.Milliseconds(), status.Sequence)
 	if err != nil {
 		return err
@@ -30,18 +36,10 @@ func (k *Keeper) limitCursorAge(p *partition.Partition, status state.PartitionSt
 	return nil
 }
 
-// hurryCursors asks for the cursors to pass all events, where little is left to delete below them. It reports whether
-// a webhook that is behind holds any of them back.
-func (p plan) hurryCursors() (held bool) {
-	for _, c := range p {
-		cursor := c.status.Cursor
-		positions, err := state.LoadPositions(c.Raft().View(), cursor)
-		c.err = cmp.Or(c.err, err)
-		held = held || positions.Others > cursor
-
-		if c.status.Sequence-cursor > cursor-min(c.to.Bodies, cursor) {
-			c.WantCursor(c.status.Sequence)
-		}
+// hurryCursor asks for the cursor to pass all events, if fewer are left to delete below it than above it.
+func hurryCursor(p *partition.Partition, status state.PartitionStatus, deleted uint64) {
+	below := status.Cursor - min(deleted, status.Cursor)
+	if below < status.Sequence-status.Cursor {
+		p.WantCursor(status.Sequence)
 	}
-	return held
 }

@@ -72,7 +72,6 @@ func (k *Keeper) enforceSizeLimit(ctx context.Context) (room int64, err error) {
 	}
 
 	p, exhausted, err := k.evictExcess(ctx)
-	cursorHeld := p.hurryCursors()
 	how := ordered
 	if err == nil && p.freedInOrder() < limit/100 {
 		how = routine // a backlog keeps the node above the high water, and a flush for each check would gain nothing
@@ -81,9 +80,6 @@ func (k *Keeper) enforceSizeLimit(ctx context.Context) (room int64, err error) {
 		return 0, err
 	}
 
-	if cursorHeld {
-		return 0, errNothingLeft // finished events above the cursor go before failures
-	}
 	if err := k.evictFailures(ctx, p, k.nodeLimit()); err != nil {
 		return 0, err
 	}
@@ -146,6 +142,10 @@ func (k *Keeper) evictExcess(ctx context.Context) (p plan, exhausted bool, err e
 	if err := p.err(); err != nil {
 		return nil, false, err
 	}
+	for _, c := range p {
+		hurryCursor(c.Partition, c.status, c.to.Bodies)
+	}
+
 	if shrunk := usage.State - k.Node.Usage().State; shrunk > usage.State/50 {
 		return p, false, nil // a compaction has ended meanwhile, so the plan may delete too much
 	}

@@ -156,7 +156,7 @@ func (k *Keeper) expirePartition(ctx context.Context, p *partition.Partition, do
 	if totals, err := state.LoadTotalsStart(view); err == nil && !totals.Started && status.Sequence > 0 {
 		p.StartTotals() // after an upgrade, also if the partition gets no more events
 	}
-	if err := k.limitCursorAge(p, status); err != nil {
+	if err := k.limitCursorLag(p, status); err != nil {
 		return err
 	}
 
