@@ -62,7 +62,9 @@ func (l *lane) refresh() {
 	} else {
 		l.batching.configure(nil)
 		l.paused = !l.deleted
-		if !l.deleted {
+		if l.deleted {
+			l.setOrdered(false) // cancellations need not wait for each other
+		} else {
 			l.d.unknown = append(l.d.unknown, l)
 			l.d.wake()
 		}

@@ -40,8 +40,9 @@ func (l *life) attachSieve() {
 	l.attach(l.Registry.Webhook(first), "sieve")
 }
 
-func (l *life) deleteOne() {
-	ordinal := l.webhooks[1+l.rng.IntN(len(l.webhooks)-1)]
+func (l *life) deleteOne() { l.deleteWebhook(l.webhooks[1+l.rng.IntN(len(l.webhooks)-1)]) }
+
+func (l *life) deleteWebhook(ordinal uint32) {
 	l.model.mu.Lock()
 	h := l.model.webhooks[ordinal]
 	h.changing, h.deleted = true, true

@@ -484,6 +484,8 @@ func TestLongOutageDelaysNoDeletion(t *testing.T) {
 			l.keyed(w, i, 1, "")
 			time.Sleep(every)
 		}
+		time.Sleep(time.Second) // the round that deletes the last hour has only just begun
+
 		status, err := state.LoadStatus(l.Service.Partitions.ReadLocal()[0])
 		if err != nil {
 			t.Fatal(err)

@@ -3,6 +3,7 @@ package deliver
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
@@ -54,4 +55,24 @@ func TestDeletingWebhookCancelsDeliveries(t *testing.T) {
 	if _, n := rc.count(); n != 1 {
 		t.Errorf("%d requests", n)
 	}
+}
+
+func TestDeletingAnOrderedWebhookCancelsWhatWaitsForARetry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, w := keyedLife(t, func(w *relay.Webhook) {
+			w.Retry = relay.Retry{InitialDelayMS: 1_800_000, MaxDelayMS: 1_800_000, Multiplier: 1}
+		})
+		defer l.Close(t)
+		l.receiver(w, "down")
+		l.keyed(w, 0, 100, "sku-1")
+		time.Sleep(5 * time.Second)
+
+		l.deleteWebhook(w.Ordinal)
+		time.Sleep(10 * time.Second)
+
+		left, err := state.SummarizePending(l.Service.Partitions.ReadLocal()[0], w.Ordinal)
+		if err != nil || left.Pending > 1 {
+			t.Errorf("%d deliveries are pending, want only the retry: %v", left.Pending, err)
+		}
+	})
 }
