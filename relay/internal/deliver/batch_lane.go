@@ -188,7 +188,7 @@ func (l *lane) putBack(dl *delivery) bool {
 	if dl.stage != stageAttempting || dl.erased || dl.superseded || l.d.stopped {
 		return false
 	}
-	delete(l.inFlight, dl)
+	l.inFlight.remove(dl)
 	l.d.inFlight--
 	dl.stage, dl.since, dl.chain, dl.refreshed = stageWaiting, dl.batch.lastQueued, pluginchain.Result{}, false
 	l.queue.PushFront(dl)

@@ -19,12 +19,13 @@ type delivery struct {
 	replayed      bool      // somebody replayed it after it had failed
 	since         time.Time // when it was queued, then when it started
 
-	stage      stage
-	parked     bool           // it has a row, which its outcome must remove
-	held       *relay.Outcome // with stageHolding: the outcome
-	handedOver bool           // its dispatcher has stopped, and the next leader gets the outcome
-	givenUp    bool           // it is recorded as a failure without an attempt
-	superseded bool           // another outcome made it final while the attempt runs, for example because it expired
+	stage         stage
+	inFlightIndex int            // see inFlightSet
+	parked        bool           // it has a row, which its outcome must remove
+	held          *relay.Outcome // with stageHolding: the outcome
+	handedOver    bool           // its dispatcher has stopped, and the next leader gets the outcome
+	givenUp       bool           // it is recorded as a failure without an attempt
+	superseded    bool           // another outcome made it final while the attempt runs, for example because it expired
 
 	payload    []byte             // the event's body, kept while the attempt runs
 	batch      *batch             // that it is in; nil: the webhook has no batches

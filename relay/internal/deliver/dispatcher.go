@@ -253,7 +253,6 @@ func (d *Dispatcher) lane(webhook uint32) *lane {
 		l = &lane{
 			d:        d,
 			webhook:  webhook,
-			inFlight: map[*delivery]bool{},
 			parked:   map[uint64]*delivery{},
 			endpoint: d.engine.endpointOf(webhook),
 		}

@@ -36,7 +36,7 @@ func (d *Dispatcher) persistInFlight() {
 		e.handedOver[d] = true
 	}
 	for _, l := range d.lanes {
-		for dl := range l.inFlight {
+		for _, dl := range l.inFlight {
 			if dl.stage == stageAttempting {
 				dl.beginRow()
 				dl.handedOver = true

@@ -82,7 +82,7 @@ func (e *Engine) anyInFlight(counts func(*delivery) bool) bool {
 	for _, all := range []map[*Dispatcher]bool{e.leading, e.handedOver} {
 		for d := range all {
 			for _, l := range d.lanes {
-				for dl := range l.inFlight {
+				for _, dl := range l.inFlight {
 					if counts(dl) {
 						return true
 					}

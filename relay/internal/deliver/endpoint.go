@@ -163,8 +163,9 @@ func (ep *endpoint) mayStart() bool {
 		ep.allowed = 0
 		return false
 	}
-	if ep.inFlight > 0 && ep.inFlight >= ep.maxInFlight { // the end of an attempt schedules the lanes
-		ep.noteLimit(relay.LimitInFlight, 0)
+	if limit := ep.slotsUsedUp(); limit != "" {
+		ep.noteLimit(limit, 0)
+		ep.allowed = ep.inFlight
 		return false
 	}
 
@@ -173,7 +174,7 @@ func (ep *endpoint) mayStart() bool {
 	if !askAgain.IsZero() {
 		ep.wakeAt(askAgain)
 	}
-	if limit == "" {
+	if limit == "" && ep.sending == 0 { // it queues for a slot only if it can use one
 		limit = ep.engine.capacity.reached(ep)
 	}
 	ep.noteLimit(limit, waiting)
@@ -187,6 +188,18 @@ func (ep *endpoint) mayStart() bool {
 		ep.allowed = 0
 	}
 	return limit == ""
+}
+
+// slotsUsedUp returns the limit that makes a busy endpoint wait for the end of one of its own requests, or "". Under
+// load that is the usual answer, and it needs no call to package quota.
+func (ep *endpoint) slotsUsedUp() relay.Limit {
+	switch {
+	case ep.sending == 0:
+		return ""
+	case ep.inFlight >= ep.maxInFlight:
+		return relay.LimitInFlight
+	}
+	return ep.engine.capacity.reached(ep)
 }
 
 // wakeAt schedules the endpoint's lanes again at a time, unless an earlier timer is set.

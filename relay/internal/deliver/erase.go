@@ -27,7 +27,7 @@ func (d *Dispatcher) erase(e *relay.Event) {
 		if l := d.lanes[t.Webhook]; l != nil {
 			d.erasures.cancels = append(d.erasures.cancels, l.removeEvent(e.Sequence)...)
 			l.hurryTo(e.Sequence)
-			for dl := range l.inFlight {
+			for _, dl := range l.inFlight {
 				dl.erased = dl.erased || dl.sequence == e.Sequence // matters if its chain has not run yet
 			}
 		}

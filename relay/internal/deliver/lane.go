@@ -31,7 +31,7 @@ type lane struct {
 
 	queue     queue.Ring[*delivery]
 	queuedNew int // deliveries without a row that wait in memory, also behind their ordering key
-	inFlight  map[*delivery]bool
+	inFlight  inFlightSet
 	// parked has the deliveries in memory that have a row, by sequence. It prevents reading a row twice.
 	parked  map[uint64]*delivery
 	backlog backlog
@@ -240,7 +240,7 @@ func (l *lane) startFirst(now time.Time) {
 	dl := l.queue.Pop()
 	l.countQueued(dl, -1)
 	l.d.inFlight++
-	l.inFlight[dl] = true
+	l.inFlight.add(dl)
 	dl.start(now)
 	l.requestEvents()
 	if l.backlog.exists && l.queue.Len() == 0 {
@@ -277,10 +277,10 @@ func (l *lane) endAttempts(dl *delivery) {
 }
 
 func (l *lane) endAttempt(dl *delivery) {
-	if !l.inFlight[dl] {
+	if !l.inFlight.has(dl) {
 		return
 	}
-	delete(l.inFlight, dl)
+	l.inFlight.remove(dl)
 	l.pace.finished++
 	l.d.inFlight--
 	if dl.superseded && l.ordering != nil {

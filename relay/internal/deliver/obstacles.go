@@ -134,7 +134,7 @@ func (ep *endpoint) slowedBy(now time.Time) (none relay.Obstacle) {
 	for _, l := range ep.lanes {
 		late = late || !l.paused && (l.hasBacklog() || l.queue.Len() > 0 && now.Sub(l.queue.At(0).since) > time.Second)
 		inFlight += len(l.inFlight) // with batches, there are more deliveries than requests
-		for dl := range l.inFlight {
+		for _, dl := range l.inFlight {
 			if now.Sub(dl.since) > 2*w.took+time.Second {
 				hanging++
 			}

@@ -215,7 +215,7 @@ func (o *orderQueues) addRow(group uint64) {
 // if it was parked in memory. A delivery that expires or is cancelled during its attempt stays active until the attempt
 // ends.
 func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
-	if dl != nil && o.lane.inFlight[dl] && out.State.Terminal() {
+	if dl != nil && o.lane.inFlight.has(dl) && out.State.Terminal() {
 		dl.superseded = true
 		return
 	}

@@ -87,7 +87,7 @@ func (l *lane) spillLongWaiting(now time.Time) {
 
 // slowAttempts returns the attempts in flight that need a row.
 func (l *lane) slowAttempts(now time.Time) (deliveries []*delivery) {
-	for dl := range l.inFlight {
+	for _, dl := range l.inFlight {
 		if dl.stage == stageAttempting && !dl.parked && l.heldTooLong(dl, now) {
 			dl.beginRow()
 			l.parked[dl.sequence] = dl

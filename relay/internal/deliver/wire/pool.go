@@ -72,14 +72,15 @@ func (p *pool) take(key hostKey, allowed func(netip.Addr) bool) *conn {
 	now := p.now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for i, c := range slices.Backward(p.hosts[key]) {
+	conns := p.hosts[key]
+	for i, c := range slices.Backward(conns) {
 		if now.Sub(c.idleSince) >= c.lifetime {
 			return nil // the others are even older; sweep closes them
 		}
 		if !allowed(c.addr) {
 			continue
 		}
-		p.hosts[key] = slices.Delete(p.hosts[key], i, i+1)
+		p.hosts[key] = slices.Delete(conns, i, i+1)
 		p.total--
 		return c
 	}
