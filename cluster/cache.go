@@ -55,8 +55,9 @@ func (n *Node) followData() (blocks int64) {
 		n.stateFlushBytes.Store(math.MaxInt64)
 	}
 
-	// Pebble subtracts its two memtables from the cache. A burst may have made them larger than wanted.
+	// Pebble subtracts its memtables from the cache. There are usually two, but a burst adds more and larger ones.
 	memTables := 2 * max(memTable, int64(m.MemTable.Size)/m.MemTable.Count)
+	memTables = max(memTables, int64(m.MemTable.Size+m.MemTable.ZombieSize))
 	forCores := min(blocksPerCore*int64(runtime.GOMAXPROCS(0)), data)
 	wanted := max(forCores, minBlocks) + data/dataPerCache
 	return n.cache.resize(memTables+wanted) - memTables

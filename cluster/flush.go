@@ -98,8 +98,7 @@ func (f *flusher) run() {
 		}
 		written := f.bytes.Swap(0)
 		f.state.Store(0)
-		f.snapshotAll()
-		f.node.followData()
+		f.followDataDuring(f.snapshotAll)
 
 		// Nearly all entries in the log's memtable are deleted now, so a flush writes little. After few writes no flush
 		// is needed, because the memtable has room for FlushBytes more.
@@ -109,6 +108,29 @@ func (f *flusher) run() {
 			}
 		}
 		f.rounds.Add(1)
+	}
+}
+
+// followInterval is how often the cache is resized during a flush.
+const followInterval = 50 * time.Millisecond
+
+// followDataDuring resizes the cache during a flush and after it. On a busy node, a flush takes seconds, and the
+// memtables that are added meanwhile would leave no room for blocks.
+func (f *flusher) followDataDuring(flush func()) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		flush()
+	}()
+
+	for {
+		select {
+		case <-time.After(followInterval):
+			f.node.followData()
+		case <-done:
+			f.node.followData()
+			return
+		}
 	}
 }
 

@@ -264,3 +264,46 @@ func TestMemTablesGrowOnlyWithTheData(t *testing.T) {
 		}
 	})
 }
+
+func TestCacheKeepsBlocksDuringASlowFlush(t *testing.T) {
+	longtest.Skip(t)
+	synctest.Test(t, func(t *testing.T) {
+		var slow atomic.Bool
+		resume := make(chan struct{})
+		defer close(resume)
+		opt := layoutOptions(t, errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if slow.Load() && op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".sst") {
+				<-resume
+			}
+			return nil
+		})))
+		opt.CacheBytes = 1 << 30
+		node, groups := mustStart(t, opt, 1)
+
+		write := func(key, value []byte) {
+			b := newBatch(node, 1)
+			defer b.close()
+			noError(t, b.Set(key, value))
+			noError(t, b.commit())
+		}
+		write(idKey(0), make([]byte, 1000))
+		noError(t, node.state.Flush())
+
+		slow.Store(true)
+		propose(t, groups[0], 1)
+		for n := range 100 {
+			write(fmt.Appendf(nil, "b%08d", n), make([]byte, 1<<20))
+		}
+		time.Sleep(2 * followInterval)
+
+		var misses [2]int64
+		for i := range misses {
+			_, _, err := View{group: 1, r: node.state}.Get(idKey(0))
+			noError(t, err)
+			misses[i] = node.state.Metrics().BlockCache.Misses
+		}
+		if misses[1] > misses[0] {
+			t.Errorf("the second read has missed the cache %d times", misses[1]-misses[0])
+		}
+	})
+}
