@@ -55,6 +55,7 @@ func TestBatchDoesNotWaitForAllBatchesOfAnotherTenant(t *testing.T) {
 			turn.End()
 			turn.End()
 			batches.Wait()
+			synctest.Wait() // a timer releases the core of a turn that overran
 			if cores.free != 1 {
 				t.Errorf("%d of 1 cores are free at the end", cores.free)
 			}
