@@ -3,7 +3,6 @@ package cluster
 import (
 	"fmt"
 	"math"
-	"runtime"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -12,30 +11,35 @@ const (
 	maxMemTable = 128 << 20
 	// minBlocks is the room for blocks on a node without data.
 	minBlocks = 16 << 20
-	// Pebble divides the cache into four parts for each core. With blocksPerCore, each part holds several filters.
-	blocksPerCore = 6 << 20
+	// A group's first and last table of ids also have other rows. Those are small and many, so the filter takes up to
+	// a quarter of such a table. mixedFilters is the room for these filters of one group.
+	mixedFilters = 2 * tableBytes / 4
 	// dataPerCache is how many bytes of data add a byte to the cache. The filters of ids need up to half of that.
 	dataPerCache = 16
 )
 
-// cache is the block cache of the state. Pebble can't resize a cache. So it has the size of its limit, and the part
-// that the data doesn't need yet is reserved. After the start, only the flusher uses these fields.
+// cache is the block cache of the state. After the start, only the flusher uses these fields.
+//
+// Pebble can't resize a cache, and never keeps a block that is larger than one of the cache's parts. A large cache has
+// four parts for each core, which would be too small for a filter while there is little data. So the cache is created
+// small, with four parts in all, and grows by a negative reservation.
 type cache struct {
 	blocks  *pebble.Cache
+	limit   int64
 	release func() // ends the reservation
 }
 
 func newCache(limit int64) *cache {
-	return &cache{blocks: pebble.NewCache(limit), release: func() {}}
+	return &cache{blocks: pebble.NewCache(1 << 20), limit: limit, release: func() {}}
 }
 
 // resize sets the size of the cache, up to its limit, and returns the new size.
 func (c *cache) resize(size int64) int64 {
-	limit := c.blocks.MaxSize()
-	size = min(size, limit)
+	size = min(size, c.limit)
 
-	c.release()
-	c.release = c.blocks.Reserve(int(limit - size))
+	releaseOld := c.release
+	c.release = c.blocks.Reserve(int(c.blocks.MaxSize() - size))
+	releaseOld() // any earlier, this would empty the cache
 	return size
 }
 
@@ -58,8 +62,12 @@ func (n *Node) followData() (blocks int64) {
 	// Pebble subtracts its memtables from the cache. There are usually two, but a burst adds more and larger ones.
 	memTables := 2 * max(memTable, int64(m.MemTable.Size)/m.MemTable.Count)
 	memTables = max(memTables, int64(m.MemTable.Size+m.MemTable.ZombieSize))
-	forCores := min(blocksPerCore*int64(runtime.GOMAXPROCS(0)), data)
-	wanted := max(forCores, minBlocks) + data/dataPerCache
+
+	n.mu.Lock()
+	groups := int64(len(n.groups))
+	n.mu.Unlock()
+
+	wanted := minBlocks + min(groups*mixedFilters, data/4) + data/dataPerCache
 	return n.cache.resize(memTables+wanted) - memTables
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -296,9 +297,10 @@ func TestCacheKeepsBlocksDuringASlowFlush(t *testing.T) {
 		}
 		time.Sleep(2 * followInterval)
 
+		view := View{group: 1, r: node.state}
 		var misses [2]int64
 		for i := range misses {
-			_, _, err := View{group: 1, r: node.state}.Get(idKey(0))
+			_, _, err := view.Get(idKey(0))
 			noError(t, err)
 			misses[i] = node.state.Metrics().BlockCache.Misses
 		}
@@ -306,4 +308,25 @@ func TestCacheKeepsBlocksDuringASlowFlush(t *testing.T) {
 			t.Errorf("the second read has missed the cache %d times", misses[1]-misses[0])
 		}
 	})
+}
+
+func TestCacheKeepsALargeFilterOnManyCores(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(64))
+	opt := layoutOptions(t, vfs.NewMem())
+	opt.CacheBytes = 4 << 30
+	node, _ := mustStart(t, opt, 0)
+
+	for n := range 200_000 {
+		noError(t, node.state.Set(View{group: 1}.key(nil, idKey(2*n)), nil, pebble.NoSync))
+	}
+	noError(t, node.state.Compact(t.Context(), groupKey(1, 'i'), groupKey(1, 'j'), false))
+
+	const lookups = 100
+	before := node.state.Metrics().BlockCache.Misses
+	for range lookups {
+		noError(t, node.prefetch(1, [][]byte{idKey(1001)}, map[string][]byte{}))
+	}
+	if misses := node.state.Metrics().BlockCache.Misses - before; misses >= lookups {
+		t.Errorf("%d lookups of one id have missed the cache %d times", lookups, misses)
+	}
 }
