@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -92,7 +91,8 @@ func Start(t testing.TB) *Broker {
 		pairs = append(pairs, fmt.Sprintf("{%d}", i), address)
 	}
 	config := b.write(t, "server.properties", []byte(strings.NewReplacer(pairs...).Replace(properties)))
-	format := java("kafka.tools.StorageTool", "format", "--config", config, "--cluster-id", "ZWRnZXJlbGF5LWthZmthMQ",
+	format := java(t, "kafka.tools.StorageTool", "format", "--config", config,
+		"--cluster-id", "ZWRnZXJlbGF5LWthZmthMQ",
 		"--add-scram", "SCRAM-SHA-256=[name=shop,password="+Password+"]",
 		"--add-scram", "SCRAM-SHA-512=[name=shop,password="+Password+"]")
 	if out, err := format.CombinedOutput(); err != nil {
@@ -104,9 +104,12 @@ func Start(t testing.TB) *Broker {
 	return b
 }
 
-func java(args ...string) *exec.Cmd {
-	_, self, _, _ := runtime.Caller(0)
-	libs := filepath.Join(filepath.Dir(self), "../../../../../testdata/kafka/libs/*")
+func java(t testing.TB, args ...string) *exec.Cmd {
+	t.Helper()
+	goMod, err := exec.Command("go", "env", "GOMOD").Output()
+	check(t, err)
+
+	libs := filepath.Join(filepath.Dir(string(goMod)), "testdata/kafka/libs/*")
 	return exec.Command("java", append([]string{"-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
 		"-XX:-UsePerfData", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", libs}, args...)...)
 }
@@ -117,7 +120,7 @@ func (b *Broker) Restart(t testing.TB) {
 	log, err := os.Create(filepath.Join(b.dir, "log"))
 	check(t, err)
 	defer log.Close()
-	b.process = java("kafka.Kafka", filepath.Join(b.dir, "server.properties"))
+	b.process = java(t, "kafka.Kafka", filepath.Join(b.dir, "server.properties"))
 	b.process.Stdout, b.process.Stderr = log, log
 	check(t, b.process.Start())
 	b.await(t, b.Ping)
