@@ -1,7 +1,7 @@
 // Pages and their dialogs fit the screen and have no serious accessibility fault, in both themes.
 import {expectAccessibleInBothThemes} from './fixtures/axe.js';
 import {warehouseClosed} from './fixtures/data.js';
-import {desktop, expectLoaded, expectNoSidewaysScrolling, phone} from './fixtures/page.js';
+import {closeDialog, desktop, expectLoaded, expectNoSidewaysScrolling, phone} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 for (const [device, size] of Object.entries({phone, desktop})) {
@@ -37,8 +37,7 @@ for (const [device, size] of Object.entries({phone, desktop})) {
         await page.getByRole('button', {name}).first().click();
         await expect(page.getByRole('dialog')).toBeVisible();
         await expectAccessibleInBothThemes(page);
-        await page.keyboard.press('Escape');
-        await expect(page.getByRole('dialog')).toHaveCount(0);
+        await closeDialog(page);
       }
     }
   });

@@ -1,7 +1,7 @@
 // The list of attempts, and the drawer of one attempt.
 import {expectAccessible} from './fixtures/axe.js';
 import {addRedactingWebhook, warehouseClosed} from './fixtures/data.js';
-import {expectLive, recordChanges, waitForPaint} from './fixtures/page.js';
+import {closeDialog, expectLive, expectNoDialog, recordChanges, waitForPaint} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 /** @param {import('@playwright/test').Page} page */
@@ -29,8 +29,7 @@ test('the keyboard leads into a drawer and back to its row', async ({page, node,
   await page.keyboard.press('Enter');
   await expect(page.getByRole('dialog').getByText('Request')).toBeVisible();
   await expect(page.locator('dialog:focus-within')).toBeVisible();
-  await page.keyboard.press('Escape');
-  await expect(page.getByRole('dialog')).toHaveCount(0);
+  await closeDialog(page);
   await expect(opener).toBeFocused();
 });
 
@@ -68,7 +67,7 @@ test('the arrow keys open the next attempt, and Back closes the drawer', async (
   const id = new URL(page.url()).searchParams.get('attempt');
   await expect(page.locator(`dialog [data-attempt="${id}"]`)).toBeVisible();
   await page.goBack();
-  await expect(page.getByRole('dialog')).toHaveCount(0);
+  await expectNoDialog(page);
   await expect(page.locator('tr[aria-current]')).toHaveCount(0);
   await expect(page).toHaveURL(`/webhooks/${hook}/attempts`);
   await expect(page.locator(`tr[data-row="${id}"]:focus-within`)).toBeVisible();
@@ -81,7 +80,7 @@ test('closing the drawer after many steps keeps the scroll position', async ({pa
   for (let i = 0; i < 40; i++) await page.keyboard.press('ArrowDown');
   const y = await page.evaluate(() => scrollY);
   expect(y).toBeGreaterThan(500);
-  await page.keyboard.press('Escape');
+  await closeDialog(page);
   await expect(page).toHaveURL(`/webhooks/${hook}/attempts`);
   await waitForPaint(page);
   expect(Math.abs((await page.evaluate(() => scrollY)) - y)).toBeLessThan(45);
@@ -114,7 +113,7 @@ test('Back returns to the same row, a thousand rows down', async ({page, node, r
   await expect(page.getByRole('dialog')).toBeVisible();
   await expect(expectSamePlace).toPass();
   await page.goBack();
-  await expect(page.getByRole('dialog')).toHaveCount(0);
+  await expectNoDialog(page);
   await expect(expectSamePlace).toPass();
 });
 
@@ -162,7 +161,7 @@ test('a failing webhook leads to the response, which can be resent', async ({
   await expect(drawer.locator('.note', {hasText: response})).toBeVisible();
   await page.getByRole('button', {name: 'Resend'}).click();
   await expectMessage(/Resending/);
-  await page.keyboard.press('Escape');
+  await closeDialog(page);
   await page.getByRole('main').getByRole('link', {name: 'Failed deliveries'}).click();
   receiver.respond = () => {};
   await page.locator('tbody button', {hasText: 'order.created'}).nth(1).click();

@@ -1,6 +1,6 @@
 // The basic tasks with a webhook: create, test, replay, rotate the secret, and delete.
 import {expectAccessible} from './fixtures/axe.js';
-import {expectLive, saveSettings} from './fixtures/page.js';
+import {closeDialog, expectLive, expectNoDialog, saveSettings} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 test('the first webhook is created, and its secret is shown once', async ({page, node, receiver}) => {
@@ -85,8 +85,7 @@ test('deliveries that run out of retries are listed and replayed', async ({
     await drawer.getByRole('button', {name: 'Show as cURL'}).click();
     await expect(drawer.locator('pre', {hasText: 'curl -i -X POST'})).toBeVisible();
     await expectAccessible(page);
-    await page.keyboard.press('Escape');
-    await expect(drawer).toHaveCount(0);
+    await closeDialog(page);
   });
 
   await test.step('one, the selected, or all failed deliveries are replayed', async () => {
@@ -120,6 +119,7 @@ test('a secret is rotated, and the old one is retired', async ({page, node}) => 
   await expect(page.locator('[data-secret]')).toHaveText(/^whsec_/);
   await expect(page.locator('[data-secret]')).not.toHaveText(secret);
   await page.getByRole('button', {name: 'I have saved it'}).click();
+  await expectNoDialog(page);
   await expect(page.getByRole('img', {name: /Both secrets are valid now/})).toBeVisible();
   await expectAccessible(page);
   await page.getByRole('button', {name: 'Retire the old secret now'}).click();

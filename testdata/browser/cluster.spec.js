@@ -1,6 +1,6 @@
 // The cluster page, with one node and with three.
 import {expectAccessibleInBothThemes} from './fixtures/axe.js';
-import {phone, screenshots} from './fixtures/page.js';
+import {closeDialog, expectNoDialog, phone, screenshots} from './fixtures/page.js';
 import {freeAddresses} from './fixtures/server.js';
 import {expect, test} from './fixtures/test.js';
 
@@ -12,7 +12,7 @@ const row = (page, start) => page.getByRole('row', {name: new RegExp('^' + start
 /** @type {(page: Page, button: string) => Promise<void>} */
 async function confirm(page, button) {
   await page.getByRole('dialog').getByRole('button', {name: button}).click();
-  await expect(page.getByRole('dialog')).toHaveCount(0);
+  await expectNoDialog(page);
 }
 
 /** @type {(page: Page, name: string) => Promise<void>} */
@@ -113,7 +113,7 @@ clusterTest(
       await page.getByRole('dialog').getByRole('checkbox').check();
       await expect(remove).toBeEnabled();
       await expectAccessibleInBothThemes(page);
-      await page.keyboard.press('Escape');
+      await closeDialog(page);
       await checkAndTakePictures(page, 'three');
     });
 

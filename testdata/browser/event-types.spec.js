@@ -1,6 +1,6 @@
 // Event types: editing them in the admin UI, and the catalogue in the portal.
 import {expectAccessibleInBothThemes} from './fixtures/axe.js';
-import {expectNoSidewaysScrolling, phone, screenshots} from './fixtures/page.js';
+import {expectNoDialog, expectNoSidewaysScrolling, phone, screenshots} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 const invoice = {
@@ -62,7 +62,7 @@ test('an event type is created, edited and deleted', {tag: '@screenshots'}, asyn
 
   await click('Delete event type …');
   await click('Delete event type');
-  await expect(page.getByRole('dialog')).toHaveCount(0);
+  await expectNoDialog(page);
   await expect(page.getByRole('button', {name: 'invoice.paid'})).toHaveCount(0);
 });
 

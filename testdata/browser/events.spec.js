@@ -160,6 +160,7 @@ async function findByReference(page, node) {
   await page.getByRole('button', {name: 'Search their payloads'}).click();
   await expect(results(page)).toHaveCount(4);
   await page.goBack();
+  await expect(results(page)).toHaveCount(2);
 }
 
 /** Erases the customer of findByReference, and keeps the order with the same number. */

@@ -1,7 +1,7 @@
 // Failed deliveries are found by cause and time, and replayed.
 import {expectAccessible} from './fixtures/axe.js';
 import {warehouseClosed} from './fixtures/data.js';
-import {countClicks, desktop, phone, screenshots} from './fixtures/page.js';
+import {closeDialog, countClicks, desktop, expectNoDialog, phone, screenshots} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 let hook, failures;
@@ -72,7 +72,7 @@ test.describe(() => {
     await expect(dialog).toContainText('Left out: 2 deliveries to 1 webhook that is switched off: CRM');
     await screenshots(page, 'replay-all');
     await dialog.getByRole('button', {name: 'Replay 4 deliveries'}).click();
-    await expect(dialog).toHaveCount(0);
+    await expectNoDialog(page);
     expect(clicks.count).toBe(3);
     const [job] = await node.get('/api/jobs');
     expect(Date.parse(job.until) - Date.parse(job.since)).toBe(14 * 3600_000);
@@ -107,9 +107,10 @@ test('deliveries of several webhooks are selected, and a replay for all is stopp
     .getByRole('row', {name: /Warehouse/})
     .getByRole('button', {name: 'order.refunded'})
     .click();
+  await expect(page).toHaveURL(/failure=/);
   await page.reload();
   await expect(page.getByRole('dialog').getByRole('link', {name: 'Warehouse'})).toBeVisible();
-  await page.keyboard.press('Escape');
+  await closeDialog(page);
   for (const i of [0, 1]) await page.getByLabel('Select fail_').nth(i).check();
   await page.getByRole('button', {name: 'Replay selected'}).click();
   await expectMessage(/Replaying 2 deliveries/);
@@ -172,7 +173,7 @@ test('new failures appear, and those of one cause are replayed', async ({
   await page.locator('tbody button', {hasText: 'order.refunded'}).first().click();
   await expect(page.getByRole('dialog').getByText('HTTP 422 – Unknown order')).toBeVisible();
   await page.goBack();
-  await expect(page.getByRole('dialog')).toHaveCount(0);
+  await expectNoDialog(page);
   await page.getByRole('button', {name: 'Replay these 3'}).click();
   await expectMessage(/Replaying 3/);
 });

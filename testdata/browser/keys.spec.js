@@ -1,6 +1,6 @@
 // API keys, sessions and the audit log.
 import {expectAccessible} from './fixtures/axe.js';
-import {expectOnlyConfirmationCloses, fillNewWebhook, signIn} from './fixtures/page.js';
+import {expectNoDialog, expectOnlyConfirmationCloses, fillNewWebhook, signIn} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 const admin = {name: 'Me', role: 'admin'};
@@ -31,10 +31,11 @@ test('the first key closes the API, and signs in the user who created it', async
     await page.getByLabel('Name').fill('Shop');
     await create.click();
     await page.getByRole('button', {name: 'I have saved it'}).click();
+    await expectNoDialog(page);
     const row = page.getByRole('row', {name: /Shop/});
     await row.getByRole('button', {name: 'Revoke'}).click();
     await page.getByRole('button', {name: 'Revoke key'}).click();
-    await expect(page.getByRole('dialog')).toHaveCount(0);
+    await expectNoDialog(page);
     await expect(row).toHaveCount(0);
   });
 

@@ -2,7 +2,13 @@
 import {readFileSync} from 'node:fs';
 import {sampleReceivers} from '../../relay/ui/assets/sample-receivers.js';
 import {expectAccessibleInBothThemes} from './fixtures/axe.js';
-import {expectLoaded, expectNoSidewaysScrolling, fillNewWebhook, screenshots} from './fixtures/page.js';
+import {
+  expectLoaded,
+  expectNoDialog,
+  expectNoSidewaysScrolling,
+  fillNewWebhook,
+  screenshots,
+} from './fixtures/page.js';
 import {startServer} from './fixtures/server.js';
 import {expect, test} from './fixtures/test.js';
 
@@ -86,6 +92,7 @@ test('a customer creates, breaks and repairs a webhook', {tag: '@screenshots'}, 
     await expect(portal.getByRole('dialog').getByText('the database is down').first()).toBeVisible();
     await screenshots(page, 'portal-frame');
     await portal.getByRole('button', {name: 'Close'}).click();
+    await expectNoDialog(portal);
   });
 
   await test.step('after a repair, the customer tests the webhook and resends the delivery', async () => {
@@ -136,6 +143,7 @@ test('a customer changes and deletes a webhook', async ({page, node, receiver, g
   await expectMessage(/^Saved$/);
   await portal.getByRole('button', {name: 'Rotate secret'}).click();
   await portal.getByRole('button', {name: 'I have saved it'}).click();
+  await expectNoDialog(portal);
   await expect(portal.getByRole('button', {name: 'Retire the old secret now'})).toBeVisible();
   await portal.getByRole('button', {name: /^Delete webhook/}).click();
   await portal.getByRole('dialog').getByLabel('Name').fill('Orders');
@@ -240,5 +248,6 @@ test('the portal says that nothing was sent if a plugin failed, and hides the pa
     await expect(portal.getByRole('dialog')).toContainText('Nothing was sent to the receiver');
     await expect(portal.locator('body')).not.toContainText('ord_4711');
     await page.keyboard.press('Escape');
+    await expectNoDialog(portal);
   }
 });

@@ -1,6 +1,6 @@
 // Tenants in addresses, their pages, customers, and the role support.
 import {expectAccessible} from './fixtures/axe.js';
-import {fillNewWebhook, saveSettings, signIn} from './fixtures/page.js';
+import {expectNoDialog, fillNewWebhook, saveSettings, signIn} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 const admin = {name: 'Me', role: 'admin'};
@@ -94,6 +94,7 @@ test('a customer is found, with its webhooks, events and portal links', async ({
   await page.getByRole('dialog').getByRole('button', {name: 'Create Portal Link'}).click();
   await expect(page.getByRole('dialog')).toContainText('/portal/default#erk_');
   await page.getByRole('button', {name: 'I have saved it'}).click();
+  await expectNoDialog(page);
   await page.getByRole('button', {name: 'Revoke'}).click();
   await expect(page.getByText('No link is valid')).toBeVisible();
 

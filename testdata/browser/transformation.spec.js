@@ -1,6 +1,6 @@
 // The editor for scripts in JavaScript. This is one test, because each node compiles the JavaScript engine.
 import {expectAccessible} from './fixtures/axe.js';
-import {saveSettings} from './fixtures/page.js';
+import {closeDialog, saveSettings} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 const scriptWith = line => `export default function transform(event, ctx) {\n  ${line}\n  return event\n}`;
@@ -134,7 +134,7 @@ test('a script is written, tested, saved and attached', async ({
     const preview = page.getByRole('dialog', {name: 'What this version would change'});
     await expect(preview.locator('.diff .add', {hasText: '<a>text</a>'})).toBeVisible();
     await expectAccessible(page);
-    await page.keyboard.press('Escape');
+    await closeDialog(page);
     expect(await node.get('/api/plugins/greet/versions')).toHaveLength(2);
   });
 
@@ -156,7 +156,7 @@ test('a script is written, tested, saved and attached', async ({
     await page.getByRole('button', {name: 'Preview'}).click();
     await expect(page.locator('.card', {hasText: 'newly dropped'})).toContainText('1');
     await expect(page.getByText('dropped: the filter does not match')).toBeVisible();
-    await page.keyboard.press('Escape');
+    await closeDialog(page);
     await page.getByRole('button', {name: 'Discard'}).click();
   });
 
