@@ -20,7 +20,7 @@ func TestSchedulePreviewMatchesTheGateway(t *testing.T) {
 	for _, p := range retry.Presets {
 		schedules = append(schedules, p.Schedule)
 	}
-	rule, err := os.ReadFile("assets/schedule.js")
+	rule, err := os.ReadFile("assets/pages/webhook-settings/schedule.js")
 	if err != nil {
 		t.Fatal(err)
 	}

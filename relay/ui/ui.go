@@ -22,7 +22,7 @@ import (
 
 // The type declarations beside the libraries are for checks only.
 //
-//go:embed assets/*.* assets/styles/*.css assets/lib/*.js assets/lib/*.css assets/lib/*.LICENSE assets/lib/SHA256SUMS
+//go:embed assets/*.* assets/*/*.js assets/*/*.css assets/pages assets/lib/*.LICENSE assets/lib/SHA256SUMS
 var assets embed.FS
 
 // root is the path of the pages. Below assetRoot, the files are in a directory whose name changes when any file

@@ -21,6 +21,11 @@ func load(t *testing.T) *UI {
 	return u
 }
 
+// assetDirectory returns the path at which the folder assets is served.
+func assetDirectory(u *UI) string {
+	return string(regexp.MustCompile(`/webhooks/-/\w+`).Find(u.page))
+}
+
 // namedFiles returns the paths of the files that a page refers to, each once.
 func namedFiles(page []byte) (names []string) {
 	for _, m := range regexp.MustCompile(`(?:href|src)="(/webhooks/-/[^"]+)"`).FindAllSubmatch(page, -1) {
@@ -55,11 +60,18 @@ func TestEveryReferencedFileExists(t *testing.T) {
 			t.Errorf("%s: %s %v", name, kind, immutable)
 		}
 	}
-	imports := regexp.MustCompile(`(?:from ?|loadedPage\()["'](\.[^"']+)["']`)
+	imports := regexp.MustCompile(`(?:from ?|new URL\()["'](\.[^"']+\.\w+)["']`)
+	loadedPages := regexp.MustCompile(`loadedPage\(\s*'([^']+)'`)
 	for name, text := range u.files {
 		for _, m := range imports.FindAllSubmatch(text, -1) {
 			if wanted := path.Join(path.Dir(name), string(m[1])); u.files[wanted] == nil {
 				t.Errorf("%s imports %s", name, m[1])
+			}
+		}
+
+		for _, m := range loadedPages.FindAllSubmatch(text, -1) {
+			if wanted := path.Join(assetDirectory(u), string(m[1])); u.files[wanted] == nil {
+				t.Errorf("%s loads the page %s", name, m[1])
 			}
 		}
 	}
@@ -89,7 +101,7 @@ func TestFilesComplyWithTheContentSecurityPolicy(t *testing.T) {
 // The vendored libraries are the reviewed versions.
 func TestVendoredLibrariesAreUnchanged(t *testing.T) {
 	u := load(t)
-	dir := path.Dir(strings.TrimSuffix(string(regexp.MustCompile(`/webhooks/-/[^"]+/main.js`).Find(u.page)), ""))
+	dir := assetDirectory(u)
 	lines := strings.Split(strings.TrimSpace(string(u.files[dir+"/lib/SHA256SUMS"])), "\n")
 	for _, line := range lines {
 		sum, name, _ := strings.Cut(line, "  ")
@@ -109,7 +121,7 @@ func TestCompressedSizeOfTheFirstVisit(t *testing.T) {
 	u := load(t)
 	checkSize(t, u, u.page, 200_000)
 	checkSize(t, u, u.portal, 100_000)
-	foreign := regexp.MustCompile(`/(main|plugin|cluster|audit|keys|transformation|charts|uplot|codemirror)\b`)
+	foreign := regexp.MustCompile(`/(main|plugins|cluster|audit|keys|editor|charts|uplot|codemirror)\b`)
 	for _, name := range namedFiles(u.portal) {
 		if foreign.MatchString(name) {
 			t.Errorf("the portal loads %s", name)

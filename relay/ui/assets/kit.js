@@ -2,8 +2,8 @@
 import {h, render, cloneElement, options} from './lib/preact.js';
 import {useState, useReducer, useEffect, useLayoutEffect, useRef, useMemo, useCallback} from './lib/hooks.js';
 import htm from './lib/htm.js';
-import {session, selectedStore, storeIn} from './api.js';
-import {basePath, currentPath} from './base-path.js';
+import {session, selectedStore, storeIn} from './api/api.js';
+import {basePath, currentPath} from './frame/base-path.js';
 
 // Run effects right after drawing. By default, Preact waits for the next paint, and an earlier key or click would reach
 // outdated listeners.
@@ -12,10 +12,10 @@ options.requestAnimationFrame = queueMicrotask;
 export const html = htm.bind(h);
 export {render, cloneElement};
 export {useState, useReducer, useEffect, useLayoutEffect, useRef, useMemo, useCallback};
-export * from './api.js';
-export * from './format.js';
-export {useStream, endStreams} from './stream.js';
-export {useList, useLiveList, wasReachedByBack} from './live-list.js';
+export * from './api/api.js';
+export * from './text/format.js';
+export {useStream, endStreams} from './api/stream.js';
+export {useList, useLiveList, wasReachedByBack} from './lists/live-list.js';
 
 // useDraft is a state that outlives the page; undefined means that there is no draft. Without a name
 // it is a state like others.

@@ -16,33 +16,33 @@ import {
   setTitle,
   Link,
 } from './kit.js';
-import {Toasts, ErrorNote, ActionButton, logo, useScrollToCurrent} from './parts.js';
-import {SignIn} from './signin.js';
-import {Webhooks} from './webhooks.js';
-import {Webhook} from './webhook.js';
-import {PausedNotice} from './paused.js';
-import {SearchField, SearchPage, isSearching} from './search.js';
-import {useSession, useAddress, partsOf} from './frame.js';
-import {TenantSwitch, useTenantNotice} from './tenant-switch.js';
-import {loadedPage} from './page-loader.js';
-import {basePath} from './base-path.js';
+import {Toasts, ErrorNote, ActionButton, logo, useScrollToCurrent} from './components/parts.js';
+import {SignIn} from './frame/signin.js';
+import {Webhooks} from './pages/webhooks/webhooks.js';
+import {Webhook} from './pages/webhook/webhook.js';
+import {PausedNotice} from './frame/paused.js';
+import {SearchField, SearchPage, isSearching} from './pages/search/search.js';
+import {useSession, useAddress, partsOf} from './frame/frame.js';
+import {TenantSwitch, useTenantNotice} from './frame/tenant-switch.js';
+import {loadedPage} from './frame/page-loader.js';
+import {basePath} from './frame/base-path.js';
 
-const Dashboard = loadedPage('./dashboard.js', 'Dashboard');
-const Events = loadedPage('./events.js', 'Events');
-const EventPage = loadedPage('./event.js', 'EventPage');
-const Create = loadedPage('./create.js', 'Create');
-const AllFailures = loadedPage('./failures.js', 'AllFailures');
-const EventTypes = loadedPage('./types.js', 'EventTypes');
-const Plugins = loadedPage('./plugins.js', 'Plugins');
-const PluginPage = loadedPage('./plugin.js', 'PluginPage');
-const TransformationPage = loadedPage('./transformation.js', 'TransformationPage');
-const Cluster = loadedPage('./cluster.js', 'Cluster');
-const Customers = loadedPage('./customers.js', 'Customers');
-const CustomerPage = loadedPage('./customers.js', 'CustomerPage');
-const Tenants = loadedPage('./tenants.js', 'Tenants');
-const TenantSettings = loadedPage('./tenant-settings.js', 'TenantSettings');
-const Keys = loadedPage('./keys.js', 'Keys');
-const AuditLog = loadedPage('./audit.js', 'AuditLog');
+const Dashboard = loadedPage('pages/overview/dashboard.js', 'Dashboard');
+const Events = loadedPage('pages/events/events.js', 'Events');
+const EventPage = loadedPage('pages/events/event.js', 'EventPage');
+const Create = loadedPage('pages/create-webhook/create.js', 'Create');
+const AllFailures = loadedPage('pages/failures/failures.js', 'AllFailures');
+const EventTypes = loadedPage('pages/event-types/types.js', 'EventTypes');
+const Plugins = loadedPage('pages/plugins/plugins.js', 'Plugins');
+const PluginPage = loadedPage('pages/plugins/plugin.js', 'PluginPage');
+const TransformationPage = loadedPage('pages/editor/transformation.js', 'TransformationPage');
+const Cluster = loadedPage('pages/cluster/cluster.js', 'Cluster');
+const Customers = loadedPage('pages/customers/customers.js', 'Customers');
+const CustomerPage = loadedPage('pages/customers/customers.js', 'CustomerPage');
+const Tenants = loadedPage('pages/tenants/tenants.js', 'Tenants');
+const TenantSettings = loadedPage('pages/tenants/tenant-settings.js', 'TenantSettings');
+const Keys = loadedPage('pages/keys/keys.js', 'Keys');
+const AuditLog = loadedPage('pages/audit/audit.js', 'AuditLog');
 
 const icon = path => html`<svg viewBox="0 0 20 20" fill="none" stroke="currentColor" stroke-width="1.7"
   stroke-linecap="round" stroke-linejoin="round" aria-hidden="true"><path d=${path}/></svg>`;

@@ -1,18 +1,18 @@
 // The frame of the customer portal, in which a customer of a company manages its own webhooks: the session, the
 // company's name, logo and colour, and the page for each address.
 import {html, render, useEffect, useReducer, useRef, session, setTitle, Link, Text} from './kit.js';
-import {Toasts, ErrorNote} from './parts.js';
-import {useSession, useAddress, partsOf} from './frame.js';
-import {rootOf, saveName, takeLink} from './portal-link.js';
-import {showColour} from './portal-colour.js';
-import {PortalWebhooks} from './portal-webhooks.js';
-import {loadedPage} from './page-loader.js';
-import {currentPath} from './base-path.js';
+import {Toasts, ErrorNote} from './components/parts.js';
+import {useSession, useAddress, partsOf} from './frame/frame.js';
+import {rootOf, saveName, takeLink} from './portal/portal-link.js';
+import {showColour} from './portal/portal-colour.js';
+import {PortalWebhooks} from './portal/portal-webhooks.js';
+import {loadedPage} from './frame/page-loader.js';
+import {currentPath} from './frame/base-path.js';
 
-const PortalWebhook = loadedPage('./portal-webhook.js', 'PortalWebhook');
-const PortalHelp = loadedPage('./portal-help.js', 'PortalHelp');
-const PortalTypes = loadedPage('./type-catalogue.js', 'PortalTypes');
-const Create = loadedPage('./create.js', 'Create');
+const PortalWebhook = loadedPage('portal/portal-webhook.js', 'PortalWebhook');
+const PortalHelp = loadedPage('portal/portal-help.js', 'PortalHelp');
+const PortalTypes = loadedPage('pages/event-types/type-catalogue.js', 'PortalTypes');
+const Create = loadedPage('pages/create-webhook/create.js', 'Create');
 
 session.root = rootOf(currentPath());
 session.portal = {name: null, logo: null, color: null};

@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import {apiRequest, eventAddress, isTemporary, session} from '../assets/api.js';
+import {apiRequest, eventAddress, isTemporary, session} from '../assets/api/api.js';
 
 globalThis.localStorage ??= /** @type {any} */ ({getItem: () => null});
 

@@ -1,8 +1,8 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {matchesFilter} from '../assets/attempts.js';
-import {requestCommand} from '../assets/request-command.js';
-import {errorTitle, failureText} from '../assets/delivery-error.js';
+import {matchesFilter} from '../assets/pages/attempts/attempts.js';
+import {requestCommand} from '../assets/pages/attempts/request-command.js';
+import {errorTitle, failureText} from '../assets/text/delivery-error.js';
 
 test('attempts of the stream are filtered like those of the API', () => {
   const attempt = {status: 'failed', response_code: 500, created_at: '2026-01-02T00:00:00Z'};

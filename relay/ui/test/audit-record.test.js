@@ -1,7 +1,7 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
 import {readFileSync} from 'node:fs';
-import {keyNames, matchesFilter, pageOf, sentences} from '../assets/audit-record.js';
+import {keyNames, matchesFilter, pageOf, sentences} from '../assets/pages/audit/audit-record.js';
 
 const record = {
   action: 'webhook.change',

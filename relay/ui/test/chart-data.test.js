@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {levelLine, periodsBetween, shareOf, stackedValues} from '../assets/chart-data.js';
+import {levelLine, periodsBetween, shareOf, stackedValues} from '../assets/components/chart-data.js';
 
 test('bars stand on those of the series after them', () => {
   const succeeded = [5, 0, 2],

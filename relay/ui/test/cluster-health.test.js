@@ -1,6 +1,11 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {certificateFault, clusterHealth, nodeFaults, nodeState} from '../assets/cluster-health.js';
+import {
+  certificateFault,
+  clusterHealth,
+  nodeFaults,
+  nodeState,
+} from '../assets/pages/cluster/cluster-health.js';
 
 // cluster returns one of that many nodes, of which some are missing. Partition i is on nodes i to i+2.
 function cluster(size, ...missing) {

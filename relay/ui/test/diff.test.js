@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {diffLines, foldLines, foldUnchanged} from '../assets/diff.js';
+import {diffLines, foldLines, foldUnchanged} from '../assets/text/diff.js';
 
 const shown = (before, after) =>
   diffLines(before, after).map(({kind, text}) => ({same: ' ', removed: '-', added: '+'})[kind] + text);

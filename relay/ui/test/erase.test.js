@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {runSteps} from '../assets/erase.js';
+import {runSteps} from '../assets/pages/events/erase.js';
 
 test('an erasure continues after a step without events, and adds up its steps', async () => {
   const steps = new Map([

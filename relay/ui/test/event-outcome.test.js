@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {outcomeOf} from '../assets/event-outcome.js';
+import {outcomeOf} from '../assets/pages/events/event-outcome.js';
 
 const webhooks = {
   erp: {name: 'ERP', state: {name: 'on_hold'}},

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {searchPages} from '../assets/event-search.js';
+import {searchPages} from '../assets/pages/search/event-search.js';
 
 // endless returns a list whose pages have some rows each and never end, and the cursors it was asked for.
 function endless(rows) {

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {bodyLine, excerptOf, containsText} from '../assets/excerpt.js';
+import {bodyLine, excerptOf, containsText} from '../assets/lists/excerpt.js';
 
 const order = {customer: {name: 'Ada'}, order_id: 'ord_4711', total: 12.5, note: 'a "quoted" word'};
 

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {causeFilter, excerptLine, replayBody, timeSpan} from '../assets/failure-text.js';
+import {causeFilter, excerptLine, replayBody, timeSpan} from '../assets/pages/failures/failure-text.js';
 
 test('a replay selects what the list shows', () => {
   const filter = {since: '2026-01-01T17:00:00.000Z', until: undefined, event: 'order.*'};

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {formatsFor, visibleText, errorText} from '../assets/format.js';
+import {formatsFor, visibleText, errorText} from '../assets/text/format.js';
 
 test('numbers, percents and durations have the notation of one locale', () => {
   const german = formatsFor('de-DE');

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import * as live from '../assets/live-rows.js';
+import * as live from '../assets/lists/live-rows.js';
 
 const second = n => new Date(1e12 + 1000 * n).toISOString();
 const event = n => ({id: 'evt_' + n, kind: 'event', accepted_at: second(n)});

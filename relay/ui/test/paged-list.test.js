@@ -1,7 +1,7 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {PagedList} from '../assets/paged-list.js';
-import {withAttempt} from '../assets/live-rows.js';
+import {PagedList} from '../assets/lists/paged-list.js';
+import {withAttempt} from '../assets/lists/live-rows.js';
 
 // answer lets requests wait until the test answers them with the rows of a page.
 function answer(t) {

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {durationBars, knownConfig} from '../assets/plugin-usage.js';
+import {durationBars, knownConfig} from '../assets/pages/plugins/plugin-usage.js';
 
 test('a histogram begins and ends with calls', () => {
   const durations = [

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {contrast, readable} from '../assets/portal-colour.js';
+import {contrast, readable} from '../assets/portal/portal-colour.js';
 
 test('contrast is that of WCAG 2', () => {
   assert.equal(contrast('#000000', '#ffffff'), 21);

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {problemSummary} from '../assets/problem-text.js';
+import {problemSummary} from '../assets/text/problem-text.js';
 
 const now = Date.parse('2026-01-02T12:00:00Z');
 const problem = (name, pending = 0, failed = 0, oldest = null) => ({

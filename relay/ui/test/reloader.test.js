@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {Reloader} from '../assets/reloader.js';
+import {Reloader} from '../assets/api/reloader.js';
 
 const settled = () => new Promise(done => setImmediate(done));
 

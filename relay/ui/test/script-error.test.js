@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {scriptError} from '../assets/script-error.js';
+import {scriptError} from '../assets/pages/editor/script-error.js';
 
 test('an error names its first place in the script', () => {
   const message =

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {conclusionOf, isEventId} from '../assets/search.js';
+import {conclusionOf, isEventId} from '../assets/pages/search/search.js';
 
 test('only a complete search says that nothing contains the text', () => {
   assert.match(conclusionOf({isComplete: true}, false)[0], /^No stored event/);

@@ -1,7 +1,7 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {formOf, changedFields} from '../assets/settings-fields.js';
-import {requireFields, isAbout} from '../assets/use-form.js';
+import {formOf, changedFields} from '../assets/pages/webhook-settings/settings-fields.js';
+import {requireFields, isAbout} from '../assets/components/use-form.js';
 
 const webhook = {
   ...{name: 'Orders', url: 'https://a.example/', description: '', events: ['order.*'], is_active: true},

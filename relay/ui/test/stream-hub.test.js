@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {Hub, commonFilter, passes} from '../assets/stream-hub.js';
+import {Hub, commonFilter, passes} from '../assets/api/stream-hub.js';
 
 // Source stands for the browser's EventSource.
 class Source {

@@ -9,8 +9,8 @@ const composed = ['c0', 'c1', 'c2', 'c3', 'c4']; // attempt.js makes these names
 const ofLibrary = ['uplot'];
 
 test('every class in the style sheets is used by a script', () => {
-  const scripts = readdirSync(assets)
-    .filter(name => name.endsWith('.js'))
+  const scripts = readdirSync(assets, {recursive: true})
+    .filter(name => name.endsWith('.js') && !name.startsWith('lib/'))
     .map(read)
     .join('\n');
   const words = new Set(scripts.match(/[a-zA-Z][\w-]*/g));

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {timeFilter, localTime} from '../assets/time-range.js';
+import {timeFilter, localTime} from '../assets/components/time-range.js';
 
 const noon = Date.parse('2026-12-21T12:00:30');
 const local = time => new Date(time).toISOString();

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {keepOrder, sortWebhooks, splitURL} from '../assets/webhook-order.js';
+import {keepOrder, sortWebhooks, splitURL} from '../assets/pages/webhooks/webhook-order.js';
 
 const webhook = (name, severity = 'ok', more = {}) => ({
   id: 'id ' + name,

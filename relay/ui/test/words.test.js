@@ -12,8 +12,8 @@ const retired = [
 ];
 
 test('texts say tenant, webhook, receiver, plugin, failed, on hold and switched off', () => {
-  const found = readdirSync(assets)
-    .filter(name => /\.(js|html)$/.test(name))
+  const found = readdirSync(assets, {recursive: true})
+    .filter(name => /\.(js|html)$/.test(name) && !name.startsWith('lib/'))
     .flatMap(name =>
       readFileSync(new URL(name, assets), 'utf8')
         .replace(/\/\*\*.*?\*\/|(?<!:)\/\/[^\n]*/gs, '')

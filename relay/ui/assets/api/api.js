@@ -1,0 +1,258 @@
+// Requests to the API, the session they use, and hooks that load data.
+import {useState, useEffect, useMemo} from '../lib/hooks.js';
+import {parseJSON} from './exact-json.js';
+import {Reloader} from './reloader.js';
+import {basePath} from '../frame/base-path.js';
+
+/**
+ * session describes who is signed in. frame.js fills it from the API. portal.js sets key and root.
+ * @type {{open: boolean, role: string, store: string, token: string, root: string, key?: string, customer?: string,
+ *   header_prefix?: string, portal?: {name: string | null, logo: string | null, color: string | null}}}
+ */
+export const session = {open: true, role: 'read', store: 'default', token: '', root: '/webhooks'};
+
+/**
+ * hasRole reports whether the session may do what needs a role: read, manage or admin. Three more names stand for
+ * actions. With customer, it may change webhooks, and with replay, replay failures, send missed events and stop
+ * jobs: a customer may do both with its own. With resend, it may send any event again, which a customer may not.
+ * @param {string} role
+ */
+export const hasRole = role => (permitted[session.role] || []).includes(role);
+
+const permitted = {
+  customer: ['customer', 'replay'],
+  read: ['read'],
+  support: ['read', 'replay', 'resend'],
+  manage: ['read', 'replay', 'resend', 'customer', 'manage'],
+  admin: ['read', 'replay', 'resend', 'customer', 'manage', 'admin'],
+};
+
+/** storeIn returns the tenant that an address names, or ''. */
+export const storeIn = (address = globalThis.location?.search || '') =>
+  new URLSearchParams(address.match(/\?[^#]*/)?.[0]).get('store') || '';
+
+/** currentStore returns the tenant of the page: that of the key, or for an admin the one in the address. */
+export const currentStore = () => (session.role === 'admin' && storeIn()) || session.store;
+
+/** selectedStore returns the tenant for addresses, requests and commands: '' for the default, and in the portal. */
+export const selectedStore = () => (session.portal || currentStore() === 'default' ? '' : currentStore());
+
+/** tenantHint is for things that aren't found: a link of the default tenant names none, so it opens in the key's. */
+export const tenantHint = () =>
+  session.role !== 'admin' && selectedStore()
+    ? `Your key belongs to the tenant ${session.store}. A link of another tenant needs a key of that tenant.`
+    : '';
+
+// ApiError is an error response, or a request that got no response (status 0).
+export class ApiError extends Error {
+  /**
+   * @param {number} status
+   * @param {{code: string, field?: string, message: string}} error
+   */
+  constructor(status, {code, field, message}) {
+    super(message);
+    this.status = status;
+    this.code = code;
+    this.field = field;
+  }
+}
+
+// Messages that must say something else in a browser than in a program, by the error's code.
+const messages = {
+  internal: resp =>
+    `Internal error. The node's log has the details, request ID ${resp.headers.get('X-Request-Id')}.`,
+  meta_unavailable: () => 'Temporarily unavailable. Try again in a few seconds.',
+};
+
+// apiRequest sends a value as JSON, or a Blob as it is. It returns {data, next_cursor?, warnings?}, where data is the
+// text if the response is a script, and throws an ApiError.
+/** @type {(method: string, path: string, body?: any, isRetry?: boolean) => Promise<any>} */
+export async function apiRequest(method, path, body, isRetry) {
+  // The browser would resolve these names, and send the request to another path.
+  if (/^[^?]*\/\.\.?([/?]|$)/.test(path))
+    throw new ApiError(404, {code: 'not_found', message: 'A name can’t consist of dots only.'});
+  const headers = {};
+  const isBlob = body instanceof Blob;
+  if (body !== undefined) headers['Content-Type'] = isBlob ? body.type : 'application/json';
+  if (method !== 'GET' && session.token) headers['X-CSRF-Token'] = session.token;
+  if (selectedStore() && !storeIn(path) && !path.startsWith('/webhooks/'))
+    headers['Edgerelay-Store'] = selectedStore();
+  if (session.key) headers.Authorization = 'Bearer ' + session.key;
+  let resp, result;
+  try {
+    const payload = body === undefined || isBlob ? body : JSON.stringify(body);
+    const credentials = session.key ? 'omit' : 'same-origin';
+    resp = await fetch(basePath + path, {method, headers, body: payload, credentials});
+    const isScript = resp.ok && resp.headers.get('Content-Type')?.startsWith('text/javascript');
+    const text = await resp.text();
+    result = isScript ? {success: true, data: text} : parseJSON(text);
+  } catch {
+    const message = 'Can’t reach the server. Nothing you entered was lost.';
+    throw new ApiError(0, {code: 'unreachable', message});
+  }
+  if (result.success) return result;
+  const {error} = result;
+  const status = error.code === 'unauthorized' ? 401 : resp.status; // it is 403 behind a proxy's password
+  const mayBeOld = status === 403 && headers['X-CSRF-Token'] && !isRetry;
+  if (mayBeOld && (await renewToken())) return apiRequest(method, path, body, true);
+  if (status === 401 && path !== '/webhooks/session') dispatchEvent(new Event('signedout'));
+  if (status === 404 && error.field === 'store') dispatchEvent(new Event('notenant'));
+  let message = error.message.replace(/; GET \/api\/.*/, ''); // a hint for programs
+  if (status === 404 && method === 'GET' && tenantHint()) message = 'Not found. ' + tenantHint();
+  throw new ApiError(status, {...error, message: messages[error.code]?.(resp) || message});
+}
+
+// renewToken continues with a new session if somebody signed in again in another tab, with the same rights. It returns
+// whether the token has changed.
+async function renewToken() {
+  const {data} = await apiRequest('GET', '/webhooks/session');
+  const isNew = data.token !== session.token && data.role === session.role && data.store === session.store;
+  if (isNew) session.token = data.token;
+  return isNew;
+}
+
+// query returns a query string without the empty parameters.
+/** @type {(params: Record<string, any>) => string} */
+export function query(params) {
+  const search = new URLSearchParams(
+    Object.entries(params).filter(([, value]) => value !== '' && value != null),
+  );
+  return search.size ? '?' + search : '';
+}
+
+/**
+ * eventAddress returns the address of an event's page. Events of older releases may share an ID, and differ in their
+ * ordering keys.
+ * @param {string} id
+ * @param {string | null} [orderingKey]
+ */
+export const eventAddress = (id, orderingKey) =>
+  '/webhooks/events/' + encodeURIComponent(id) + query({ordering_key: orderingKey});
+
+/** @param {string} id */
+export const customerAddress = id => '/webhooks/customers/' + encodeURIComponent(id);
+
+/**
+ * @typedef {{data?: any, next_cursor?: string | null, warnings?: any[], error?: ApiError, isOld?: boolean,
+ *   loading: boolean, reload: () => void, replace: (data: any) => void, [field: string]: any}} Response
+ */
+
+const retryDelay = 3000; // ms
+
+/**
+ * isTemporary reports whether a request may succeed later: the node was away or busy.
+ * @param {{status?: number}} error
+ */
+export const isTemporary = ({status}) => status === 0 || status === 429 || status >= 500;
+
+/**
+ * useRetry calls an action again some time after each temporary error, and after signing in again, so that a page
+ * recovers by itself.
+ * @param {ApiError | undefined} error
+ * @param {() => void} action
+ */
+export function useRetry(error, action) {
+  useEffect(() => {
+    if (!error) return;
+    const timer = isTemporary(error) && setTimeout(action, retryDelay);
+    if (error.status === 401) addEventListener('sessionstart', action);
+    return () => {
+      clearTimeout(timer);
+      removeEventListener('sessionstart', action);
+    };
+  }, [error]);
+}
+
+/**
+ * useApi loads a path when it changes, on reload(), and again after a temporary error; null loads nothing. After an
+ * error, the data loaded before stays. replace() shows the response to a change as the new data. With keepOld, the data
+ * of the previous path stays while the next one loads, marked isOld, so that the page doesn't jump. With allPages, the
+ * data has the rows of all pages of a list.
+ * @type {(path: string | null, options?: {keepOld?: boolean, allPages?: boolean}) => Response}
+ */
+export function useApi(path, {keepOld = false, allPages = false} = {}) {
+  const [state, setState] = useState({});
+  const [changes, setChanges] = useState(0);
+  const reloader = useMemo(() => {
+    const load = async () => {
+      const result = allPages ? {data: await fetchAll(path)} : await apiRequest('GET', path);
+      if (!reloader.isClosed) setState({...result, path});
+    };
+    const onError = error => setState(now => ({...(now.path === path ? now : {}), error, path}));
+    const reloader = new Reloader(load, onError);
+    return reloader;
+  }, [path, changes]);
+  const reload = useMemo(() => () => (path ? reloader.reload() : undefined), [reloader]);
+  useEffect(() => {
+    reload();
+    return reloader.close;
+  }, [reloader]);
+  const isOld = state.path !== path;
+  const current = !isOld ? state : keepOld && path && state.data ? {...state, error: undefined, isOld} : {};
+  useRetry(current.error, reload);
+  // A response that is still on its way may be older than the new data: it is ignored.
+  const replace = data => {
+    reloader.close();
+    setState({data, path});
+    setChanges(n => n + 1);
+  };
+  return {...current, loading: !current.data && !current.error, reload, replace};
+}
+
+const withCursor = (path, cursor) =>
+  path + (path.includes('?') ? '&' : '?') + 'cursor=' + encodeURIComponent(cursor);
+
+// fetchAll loads every page of a list.
+export async function fetchAll(path) {
+  const rows = [];
+  for (let cursor = ''; cursor !== null;) {
+    const page = await apiRequest(
+      'GET',
+      withCursor(path + (path.includes('?') ? '&' : '?') + 'limit=200', cursor),
+    );
+    rows.push(...page.data);
+    cursor = page.next_cursor;
+  }
+  return rows;
+}
+
+/**
+ * useEventTypes returns all event types once they are loaded, the error if that failed, and a function that loads them
+ * again. The tenant's own types come first.
+ * @returns {[any[] | undefined, ApiError | undefined, () => void]}
+ */
+export function useEventTypes() {
+  const {data, error, reload} = useApi('/api/event-types', {allPages: true});
+  const rank = t => (t.custom && !t.built_in ? 0 : 1);
+  return [useMemo(() => data?.toSorted((a, b) => rank(a) - rank(b)), [data]), error, reload];
+}
+
+/**
+ * useHeaderName returns the name of a header in requests to webhooks, such as X-Webhook-Signature. A tenant can have
+ * another prefix than X-Webhook-.
+ * @param {string} name without the prefix
+ */
+export function useHeaderName(name) {
+  const {data} = useApi(hasRole('read') ? '/api/settings' : null);
+  return (session.header_prefix || data?.header_prefix || 'X-Webhook-') + name;
+}
+
+// useWebhooks loads webhooks by id. A webhook that doesn't exist is null.
+export function useWebhooks(ids = []) {
+  const [found, setFound] = useState({}),
+    [error, setError] = useState();
+  const wanted = ids.slice(0, 100).join();
+  const load = () => {
+    const put = (id, webhook) => setFound(now => ({...now, [id]: webhook}));
+    for (const id of wanted.split(',')) {
+      if (!id || id in found) continue;
+      apiRequest('GET', '/api/webhooks/' + id).then(
+        ({data}) => put(id, data),
+        error => (error.status === 404 ? put(id, null) : setError(error)),
+      );
+    }
+  };
+  useEffect(load, [wanted]);
+  useRetry(error, load);
+  return found;
+}

@@ -1,0 +1,83 @@
+// A checklist of event types, by group and with a search.
+import {html, useState, useMemo, Text} from '../kit.js';
+import {Checkbox} from './parts.js';
+import {matchesPattern} from '../api/stream-hub.js';
+
+// matchesType reports whether one of the patterns selects an event type.
+export const matchesType = (patterns, name) => patterns.some(pattern => matchesPattern(pattern, name));
+
+// Alerts about webhooks, sent by the gateway itself. The pattern * doesn't include them.
+const alerts = [
+  {name: 'webhook.failing', description: 'A webhook keeps failing'},
+  {name: 'webhook.disabled', description: 'A webhook was switched off automatically'},
+  {name: 'webhook.recovered', description: 'A webhook works again'},
+  {
+    name: 'webhook.deliveries_failed',
+    description: 'Deliveries failed: one message for all within five minutes',
+  },
+  {name: 'delivery.dead', description: 'A delivery ran out of retries'},
+];
+
+const TypeBox = ({type, ...rest}) => html`<${Checkbox} ...${rest}
+    aria-label=${type.name} aria-description=${type.description}>
+  <span><code><${Text}>${type.name}</></code>${type.hidden && html` <span class="tag">hidden from customers</span>`}
+    <span class="soft small"><${Text}>${type.description}</></span></span></>`;
+
+// TypePicker edits a list of event types and patterns. The types that a selected pattern includes
+// are checked and can't be changed on their own.
+export function TypePicker({types, selected, onChange}) {
+  const [search, setSearch] = useState('');
+  const groups = useMemo(() => [...Map.groupBy(types, t => t.name.split('.')[0])], [types]);
+  const patterns = selected.filter(name => name.endsWith('*'));
+  const unlisted = selected.filter(name => name !== '*' && ![...types, ...alerts].some(t => t.name === name));
+  const toggle = (names, on) => {
+    const next = new Set(selected);
+    names.forEach(name => (on ? next.add(name) : next.delete(name)));
+    onChange([...next]);
+  };
+  const isFound = t => (t.name + ' ' + t.description).toLowerCase().includes(search.toLowerCase());
+  return html`<div class="stack tight">
+    <div class="row">
+      <input type="search" aria-label="Search event types" placeholder="Search event types" value=${search}
+        onInput=${e => setSearch(e.target.value)}/>
+      <span class="soft small" role="status">${selected.length} selected</span>
+    </div>
+    <div class="groups">
+      <${Checkbox} checked=${selected.includes('*')} onChange=${on => toggle(['*'], on)}>
+        <span><b>All events</b> (<code>*</code>)<span class="soft small">, including types added later</span></span></>
+      ${unlisted.map(
+        name => html`<${Checkbox} key=${name} checked onChange=${() => toggle([name], false)}>
+        <code><${Text}>${name}</></code></>`,
+      )}
+      ${groups.map(
+        ([group, all]) => html`<${Group} key=${group} group=${group} types=${all.filter(isFound)}
+        selected=${selected} patterns=${patterns} toggle=${toggle}/>`,
+      )}
+      ${
+        alerts.some(isFound) &&
+        html`<div role="group" aria-label="Gateway alerts">
+        <p><b>Gateway alerts</b> <span class="soft small">Use a separate webhook for these.</span></p>
+        <div class="types">${alerts.filter(isFound).map(
+          t => html`<${TypeBox} key=${t.name} type=${t}
+          checked=${selected.includes(t.name)} onChange=${on => toggle([t.name], on)}/>`,
+        )}</div></div>`
+      }
+    </div></div>`;
+}
+
+function Group({group, types, selected, patterns, toggle}) {
+  if (types.length === 0) return null;
+  const names = types.map(t => t.name);
+  const on = names.filter(name => matchesType(selected, name)).length;
+  const changeable = names.filter(name => !matchesType(patterns, name));
+  return html`<div role="group" aria-label=${group + ' events'}>
+    <${Checkbox} checked=${on === names.length} indeterminate=${on > 0 && on < names.length}
+        disabled=${changeable.length === 0} aria-label=${`All ${group} events`}
+        onChange=${all => toggle(changeable, all)}>
+      <b><${Text}>${group}</></b> <span class="soft small">${on}/${names.length}</span></>
+    <div class="types">${types.map(
+      t => html`<${TypeBox} key=${t.name} type=${t}
+      checked=${matchesType(selected, t.name)} disabled=${matchesType(patterns, t.name)}
+      onChange=${checked => toggle([t.name], checked)}/>`,
+    )}</div></div>`;
+}

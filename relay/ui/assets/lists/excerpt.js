@@ -1,0 +1,96 @@
+// A piece of an event's payload: its start, or what a search found.
+import {html, useMemo, Text} from '../kit.js';
+
+/** @typedef {{before: string, match: string, after: string}} Excerpt */
+
+const shownBefore = 40; // characters, at most
+const shownLength = 140;
+
+/**
+ * excerptOf returns the piece of the data around the first place that contains text, ignoring case.
+ * Without such a place, it returns the start of the data, with an empty match.
+ * @param {unknown} data
+ * @param {string} text
+ * @returns {Excerpt}
+ */
+export function excerptOf(data, text) {
+  const json = JSON.stringify(data) ?? '';
+  const found = find(json, text) || find(json, JSON.stringify(text).slice(1, -1));
+  const [at, end] = found || [0, 0];
+  const start = startOf(json, at);
+  const stop = Math.max(end, start + shownLength);
+  return {
+    before: (start > 1 ? '… ' : '') + json.slice(start, at),
+    match: json.slice(at, end),
+    after: json.slice(end, stop) + (stop < json.length ? ' …' : ''),
+  };
+}
+
+/**
+ * startOf returns where an excerpt begins: at the field that contains the match, if that isn't far.
+ * @param {string} json
+ * @param {number} at
+ */
+function startOf(json, at) {
+  const near = Math.max(0, at - shownBefore);
+  const separator = Math.max(...[',"', '{"'].map(mark => json.lastIndexOf(mark, at - 1)));
+  return at > 0 && separator >= near ? separator + 1 : near;
+}
+
+/**
+ * find returns the start and the end of the first match.
+ * @param {string} json
+ * @param {string} text
+ */
+function find(json, text) {
+  const match = text && new RegExp(text.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&'), 'iu').exec(json);
+  return match && [match.index, match.index + match[0].length];
+}
+
+/**
+ * containsText reports whether an event would be found by a text: in its data, or as its whole ID or
+ * ordering key.
+ * @param {{id: string, ordering_key: string | null, data: unknown}} event
+ * @param {string} text
+ */
+export function containsText(event, text) {
+  const isName = [event.id, event.ordering_key].some(name => name?.toLowerCase() === text.toLowerCase());
+  return !text || isName || excerptOf(event.data, text).match !== '';
+}
+
+/** Excerpt shows where an event contains the text: in its payload, or as its ID or ordering key. */
+export function Excerpt({e, text}) {
+  const {before, match, after} = excerptOf(e.data, text);
+  const name = !match && [e.id, e.ordering_key].find(name => name?.toLowerCase() === text.toLowerCase());
+  return html`<span class="excerpt soft mono cut">${
+    name
+      ? html`${name === e.id ? 'Event ID' : 'Ordering key'} <mark><${Text}>${name}</></mark>`
+      : html`<${Text}>${before}</>${match && html`<mark><${Text}>${match}</></mark>`}<${Text}>${after}</>`
+  }</span>`;
+}
+
+// Matches the fields before the data in a body that no plugin has changed. They are the same in every row.
+const envelope = /^\[?\{"id":"[^"]*","event":"[^"]*","created_at":"[^"]*","data":/;
+
+/**
+ * bodyLine returns the start of a request's body on one line, beginning with the event's data if it has the usual form.
+ * @param {string} body
+ */
+export function bodyLine(body) {
+  const start = envelope.exec(body)?.[0].length ?? 0,
+    end = body.length - (start && (body[0] === '[' ? 2 : 1));
+  const line = body.slice(start, Math.min(end, start + shownLength)).replace(/\s+/g, ' ');
+  return end > start + shownLength ? line.replace(/[\ud800-\udbff]$/, '') + ' …' : line;
+}
+
+/**
+ * PayloadLine shows the start of a body, which is text or parsed JSON. Without a body it shows nothing.
+ * @param {{body: unknown}} props
+ */
+export function PayloadLine({body}) {
+  const line = useMemo(
+    () => body && bodyLine(typeof body === 'string' ? body : JSON.stringify(body)),
+    [body],
+  );
+  return line ? html`<div class="payload soft mono cut"><${Text}>${line}</></div>` : null;
+}

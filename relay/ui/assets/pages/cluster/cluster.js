@@ -1,0 +1,89 @@
+// The Cluster page: nodes, partitions, who leads them, and what the next failure would do.
+import {html, useState, useApi, useInterval, Text, bytes, count, hasRole} from '../../kit.js';
+import {Badge, Empty, Loaded, Panel} from '../../components/parts.js';
+import {Code} from '../../components/code.js';
+import {clusterHealth, nodeFaults, nodeState} from './cluster-health.js';
+import {dialogs} from './cluster-dialogs.js';
+import {LeaderMap} from './leader-map.js';
+
+const mapKey = html`<span class="soft small">● leads, ○ holds a replica</span>`;
+const actionHead = html`<th><span class="skip">Actions</span></th>`;
+
+export function Cluster() {
+  const cluster = useApi('/api/cluster'),
+    [dialog, setDialog] = useState();
+  useInterval(1500, cluster.reload);
+  const canChange = hasRole('admin') && cluster.data?.nodes.length > 1,
+    Dialog = dialogs[dialog?.kind];
+  const close = () => setDialog();
+  const onChange = () => {
+    close();
+    cluster.reload();
+  };
+  const node = n => html`
+    <${Node} key=${n.id} n=${n} onRemove=${canChange && (() => setDialog({kind: 'remove', node: n}))}/>`;
+  const partition = p => html`
+    <${Partition} key=${p.id} p=${p} onTransfer=${canChange && (() => setDialog({kind: 'transfer', partition: p}))}/>`;
+  return html`<div class="page">
+    <div class="head">
+      <div class="grow"><h1>Cluster</h1><p class="sub">Nodes, partition leaders and replication lag</p></div>
+      ${canChange && html`<button onClick=${() => setDialog({kind: 'rebalance'})}>Rebalance</button>`}
+    </div>
+    <${Loaded} of=${cluster}>${c => html`
+      <${Health} cluster=${c}/>
+      <${Panel} title="Partition leaders" actions=${mapKey} flush><${LeaderMap} cluster=${c}/></>
+      <${Panel} title="Nodes" flush><table>
+        <thead><tr><th>Node</th><th>Status</th><th class="hide">Zone</th><th class="num hide">Leader of</th>
+          <th class="num hide">Replicas</th><th class="num hide">Disk free</th><th class="hide">Version</th>
+          ${canChange && actionHead}</tr></thead>
+        <tbody>${c.nodes.map(node)}</tbody></table></>
+      <${Panel} title="Partitions" flush><table>
+        <thead><tr><th>Partition</th><th>Leader</th><th class="num hide">Term</th><th class="num hide">Log index</th>
+          <th class="num">Pending</th><th class="num hide">Lag (entries)</th>${canChange && actionHead}</tr></thead>
+        <tbody>${c.partitions.map(partition)}</tbody></table></>
+      ${c.nodes.length === 1 && html`<${SingleNode}/>`}`}</>
+    ${Dialog && html`<${Dialog} ...${dialog} cluster=${cluster.data} onClose=${close} onChange=${onChange}/>`}
+  </div>`;
+}
+
+// Health says whether events are accepted, and whether another node may fail.
+function Health({cluster}) {
+  const health = clusterHealth(cluster);
+  return (
+    health &&
+    html`<div class=${'note ' + health.level} role="status" data-health=${health.level}>
+    <b>${health.title}</b> <${Text}>${health.text}</></div>`
+  );
+}
+
+const SingleNode = () => html`<${Panel}><${Empty} title="Running on one node">
+  <p>With three nodes you can lose one without downtime. Create their certificates with
+    ${' '}<code>edgerelay cluster init-ca node-1 node-2 node-3</code>, then start each new node like this:</p>
+  <${Code}>${`edgerelay serve --join host-1:7070,host-2:7070,host-3:7070 \\
+  --cluster-ca ca.pem --cluster-cert node-1.pem --cluster-key node-1.key \\
+  --join-token-file join.token`}</></></>`;
+
+const Node = ({n, onRemove}) => html`<tr>
+  <td class="rest"><b><${Text}>${n.id}</></b><div class="soft small mono clip"><${Text}>${n.address}</></div>
+    ${nodeFaults(n).map(text => html`<div class="fault">${text}</div>`)}
+  </td>
+  <td><${Badge} is=${nodeState(n)}/></td>
+  <td class="hide"><${Text}>${n.zone || '–'}</></td>
+  <td class="num hide">${count(n.leaders)}</td>
+  <td class="num hide">${count(n.voters)}</td>
+  <td class="num hide">${n.disk_free_bytes == null ? '–' : bytes(n.disk_free_bytes)}</td>
+  <td class="hide one">${n.version}</td>
+  ${
+    onRemove &&
+    html`<td class="num">
+    <button class="mini danger" disabled=${n.leaving} onClick=${onRemove}>Remove</button></td>`
+  }</tr>`;
+
+const Partition = ({p, onTransfer}) => html`<tr>
+  <td>${p.id}${p.state !== 'open' && html` <${Badge} is=${p.state}/>`}</td>
+  <td>${p.leader ? html`<${Text}>${p.leader}</>` : html`<${Badge} is="no leader"/>`}</td>
+  <td class="num hide">${count(p.term)}</td>
+  <td class="num hide">${count(p.applied_index)}</td>
+  <td class="num">${count(p.backlog)}</td>
+  <td class="num hide">${count(p.lag)}</td>
+  ${onTransfer && html`<td class="num"><button class="mini" onClick=${onTransfer}>Transfer</button></td>`}</tr>`;

@@ -1,0 +1,168 @@
+// The page that writes a script, which is a plugin in JavaScript: its code, a test, and the webhooks that use it.
+import {
+  html,
+  useState,
+  useEffect,
+  useRef,
+  useApi,
+  useWebhooks,
+  apiRequest,
+  fetchAll,
+  hasRole,
+  setTitle,
+  Link,
+  Text,
+} from '../../kit.js';
+import {
+  Panel,
+  Empty,
+  Field,
+  ErrorNote,
+  Loaded,
+  Warnings,
+  Select,
+  SubmitButton,
+  useForm,
+  requireFields,
+  toast,
+} from '../../components/parts.js';
+import {TestPanel, configText} from '../plugins/plugin-test.js';
+import {PreviewButton, usePush} from '../plugins/plugin-push.js';
+import {knownConfig} from '../plugins/plugin-usage.js';
+import {ScriptEditor} from './script-editor.js';
+import {scriptError} from './script-error.js';
+import {TransformationUsers} from './transformation-users.js';
+import {examples} from '../../lib/examples.js';
+import {basePath} from '../../frame/base-path.js';
+
+/**
+ * TransformationPage edits the latest version of a plugin, or the version in its reference, such as slack@2. Without a
+ * reference it starts a new plugin.
+ * @param {{reference: string}} props
+ */
+export function TransformationPage({reference}) {
+  const canEdit = hasRole('manage');
+  const script = useApi(canEdit && reference ? `/api/plugins/${reference}/module` : null);
+  if (!canEdit) return html`<${NotAllowed}/>`;
+  if (!reference) return html`<${Editor} reference="" openedSource=${examples[0].source}/>`;
+  return html`<${Loaded} of=${script}>${source => html`
+    <${Editor} reference=${reference} openedSource=${source.replaceAll('\r\n', '\n')}/>`}</>`;
+}
+
+const NotAllowed = () => html`<${Panel}><${Empty} title="Your key can only read">
+  <p>Writing a script needs a key with the role Manage. Ask an admin for one.</p></></>`;
+
+const exampleOptions = examples.map(({title}, i) => [String(i), title]);
+
+function Editor({reference, openedSource}) {
+  const [name, setName] = useState(reference.split('@')[0]), // empty until the first version is saved
+    [draft, setDraft] = useState(reference), // an opened older version has a draft of its own
+    [savedSource, setSavedSource] = useState(openedSource),
+    [config, setConfig] = useState(); // undefined until one is entered
+  const [error, setError] = useState(),
+    [selected, setSelected] = useState(),
+    [warnings, setWarnings] = useState([]);
+  const runButton = useRef();
+  const [push, question] = usePush();
+  const versions = useApi(name ? `/api/plugins/${name}/versions` : null, {allPages: true});
+  const userIds = [...new Set(versions.data?.flatMap(v => v.used_by))];
+  const found = useWebhooks(userIds);
+  const users = userIds.map(id => found[id]).filter(Boolean);
+  const known = knownConfig(name, users);
+
+  const webhook_id = (users.find(w => w.name === known?.webhook) || users[0])?.id; // for the URL and the headers
+  const test = input =>
+    apiRequest('POST', '/api/plugins/test', {
+      source: form.values.source,
+      language: 'javascript',
+      webhook_id,
+      ...input,
+    });
+  const save = async values => {
+    requireFields(values, {name: 'Enter a name.', source: 'Write a script.'});
+    try {
+      await upload(values);
+    } catch (error) {
+      const isAboutScript = error.field === 'module' || error.code === 'trial_failed';
+      throw isAboutScript ? {field: 'source', message: error.message} : error;
+    }
+  };
+  const upload = async values => {
+    const newName = values.name.trim();
+    if (!name && (await fetchAll('/api/plugins')).some(p => p.name === newName))
+      throw {field: 'name', message: 'A plugin with this name exists. Choose another name.'};
+    const saved = await push(newName, new Blob([values.source], {type: 'text/javascript'}));
+    setWarnings(saved.warnings || []);
+    setSavedSource(values.source);
+    setName(newName);
+    setDraft(newName);
+    // The page stays as it is, with the result of the test and the history of the editor.
+    history.replaceState(history.state, '', basePath + '/webhooks/editor/' + newName + location.search);
+    toast(`Saved as ${newName}@${saved.data.version}`);
+    versions.reload();
+  };
+  const form = useForm({name, source: savedSource, example: '0'}, save, {draft: 'script ' + draft});
+  const {values, change, input, errorOf} = form;
+  const title = name ? 'Edit ' + name : 'Create Script';
+  useEffect(() => {
+    setTitle(title);
+  }, [title]);
+  useEffect(() => {
+    if (!form.isChanged) return;
+    const ask = e => e.preventDefault();
+    addEventListener('beforeunload', ask);
+    return () => removeEventListener('beforeunload', ask);
+  }, [form.isChanged]);
+
+  const onInput = (source, example = values.example) => {
+    setError();
+    change({source, example});
+  };
+  const sourceError = errorOf('source');
+  const shownError = error || scriptError(sourceError);
+  const pluginLink = name && html` <${Link} href=${'/webhooks/plugins/' + name}><${Text}>${name}</></> /`;
+  return html`<div class="page">
+    <div class="head">
+      <div class="grow"><p class="crumbs"><${Link} href="/webhooks/plugins">Plugins</> /${pluginLink}</p>
+        <h1>${title}</h1></div>
+      ${form.isChanged && html`<button type="button" onClick=${form.reset}>Discard changes</button>`}
+      ${name && html`<${PreviewButton} name=${name} source=${values.source}/>`}
+      <${SubmitButton} form=${form} formId="transformation">Save</>
+    </div>
+    <${Warnings} all=${warnings}/>
+    ${form.error && html`<${ErrorNote} error=${form.error}/>`}
+    <div class="writing">
+      <form id="transformation" class="stack" novalidate onSubmit=${form.onSubmit}>
+        ${
+          !name &&
+          html`<div class="two">
+          <${Field} label="Name" error=${errorOf('name')}><input placeholder="slack" ...${input('name')}/></>
+          <${Field} label="Start from"><${Select} options=${exampleOptions} value=${values.example}
+            onChange=${i => onInput(examples[i].source, i)}/></></div>`
+        }
+        <div class="field"><${ScriptEditor} label="Script" value=${values.source} onInput=${onInput}
+            onRun=${() => runButton.current.click()} error=${shownError} selected=${selected}/>
+          ${sourceError && html`<span class="fault" role="alert"><${Text}>${sourceError}</></span>`}
+          <div class="row">
+            ${
+              shownError &&
+              html`<button type="button" class="mini danger" onClick=${() => setSelected({...shownError})}>
+              Error in line ${shownError.line}</button>`
+            }
+            <span class="hint">Ctrl+Enter runs the script. Tab indents; press Esc first to leave the editor.
+              ${' '}<a href=${basePath + '/docs/plugins#javascript'}>What scripts can use</a></span>
+          </div></div>
+      </form>
+      <div class="stack">
+        <${TestPanel} send=${test} known=${known} config=${config} onConfig=${setConfig} button=${runButton}
+          onError=${message => setError(scriptError(message))}/>
+        ${
+          name &&
+          html`<${TransformationUsers} name=${name} webhooks=${users} config=${configText(config, known)}
+          latest=${versions.data?.[0]?.version} isSaved=${values.source === savedSource} onAttach=${versions.reload}/>`
+        }
+      </div>
+    </div>
+    ${question}
+  </div>`;
+}

@@ -1,0 +1,77 @@
+// The catalogue of event types, with a sample and the schema of each: a page of the portal, and part of the admin UI's.
+import {html, useParams, useEventTypes, session, Link, Text} from '../../kit.js';
+import {Panel, ErrorNote, Empty, NoMatches, Modal} from '../../components/parts.js';
+import {Json} from '../../components/code.js';
+
+/**
+ * @typedef {{name: string, description: string, sample: object | null, schema?: object, custom: boolean,
+ *   built_in?: boolean, hidden?: boolean, references?: string[]}} EventType
+ */
+
+export function PortalTypes() {
+  const [types, error] = useEventTypes();
+  return html`<div class="page">
+    <div class="head"><div class="grow"><p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p>
+      <h1>Event types</h1>
+      <p class="sub">The events that your webhooks can subscribe to, and what they contain</p></div></div>
+    <${Catalogue} types=${types} error=${error}/></div>`;
+}
+
+/**
+ * Catalogue lists event types by group, and shows the one in the address in a drawer. before and after return more
+ * content for the drawer.
+ * @param {{types?: EventType[], error?: any, before?: (t: EventType) => any, after?: (t: EventType) => any}} props
+ */
+export function Catalogue({types, error, before, after}) {
+  const [params, setParams] = useParams();
+  if (error) return html`<${ErrorNote} error=${error}/>`;
+  if (!types) return html`<p class="boot" role="status">Loading …</p>`;
+  if (types.length === 0) return html`<${Panel}><${Empty} title="No event types yet"/></>`;
+  const search = (params.q || '').toLowerCase();
+  const found = types.filter(t => (t.name + ' ' + t.description).toLowerCase().includes(search));
+  const open = types.find(t => t.name === params.type);
+  const row = t => html`<${Row} key=${t.name} t=${t} onOpen=${() => setParams({type: t.name})}/>`;
+  const table = ([group, types]) => html`<${Panel} key=${group} title=${group} flush>
+    <table><tbody>${types.map(row)}</tbody></table></>`;
+  return html`<div class="filters"><input type="search" aria-label="Search event types" placeholder="Search event types"
+      value=${params.q || ''} onInput=${e => setParams({q: e.target.value})}/></div>
+    ${
+      found.length === 0
+        ? html`<${NoMatches} what="event types" onClear=${() => setParams({q: ''})}/>`
+        : html`<div class="two">${[...Map.groupBy(found, t => t.name.split('.')[0])].map(table)}</div>`
+    }
+    ${
+      open &&
+      html`<${Modal} drawer title=${open.name} onClose=${() => setParams({type: ''})}>
+        ${before?.(open)}<${Details} t=${open}/>${after?.(open)}</>`
+    }`;
+}
+
+/** @param {EventType} t */
+const tagsOf = t =>
+  [
+    !session.portal && t.custom && (t.built_in ? 'changed' : 'custom'),
+    t.schema && 'schema',
+    t.hidden && 'hidden from customers',
+  ].filter(Boolean);
+
+const Row = ({t, onOpen}) => html`<tr class="go" onClick=${onOpen}><td>
+  <button class="plain mono" aria-haspopup="dialog"><${Text}>${t.name}</></button>
+  ${tagsOf(t).map(tag => html` <span class="tag">${tag}</span>`)}
+  <div class="soft small"><${Text}>${t.description}</></div></td></tr>`;
+
+/** @param {EventType} t */
+const payloadOf = t => ({
+  id: 'evt_550e8400e29b41d4a716446655440000',
+  event: t.name,
+  created_at: '2025-01-16T10:30:00Z',
+  data: t.sample,
+});
+
+const Details = ({t}) => html`${t.description && html`<p><${Text}>${t.description}</></p>`}
+  ${
+    t.sample
+      ? html`<div><h3>Sample payload</h3><${Json} value=${payloadOf(t)}/></div>`
+      : html`<p class="soft">This event type has no sample.</p>`
+  }
+  ${t.schema && html`<div><h3>JSON Schema of <code>data</code></h3><${Json} value=${t.schema}/></div>`}`;

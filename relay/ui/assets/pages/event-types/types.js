@@ -1,0 +1,172 @@
+// The admin UI's page of event types: the catalogue, and the forms that change it.
+import {
+  html,
+  useState,
+  useApi,
+  useParams,
+  useEventTypes,
+  apiRequest,
+  hasRole,
+  curlCommand,
+  Text,
+} from '../../kit.js';
+import {Panel, ErrorNote, Warnings, Modal, Field, Checkbox, toast} from '../../components/parts.js';
+import {ActionButton, SubmitButton, useForm} from '../../components/parts.js';
+import {Code, indented} from '../../components/code.js';
+import {parseJSON} from '../../api/exact-json.js';
+import {Catalogue} from './type-catalogue.js';
+
+/** @typedef {import('./type-catalogue.js').EventType} EventType */
+
+/** @param {string} name */
+const pathOf = name => '/api/event-types/' + encodeURIComponent(name);
+
+export function EventTypes() {
+  const [types, error, reload] = useEventTypes(),
+    [, setParams] = useParams();
+  const [edited, setEdited] = useState(), // without a name for a new type
+    [deleted, setDeleted] = useState(),
+    [saved, setSaved] = useState(); // the last response, for its warnings
+  const onSave = async response => {
+    await reload();
+    setSaved(response);
+    setEdited(undefined);
+    setParams({type: response.data.name});
+  };
+  const onDelete = async ({warnings = []}) => {
+    warnings.forEach(warning => toast(warning.message));
+    setParams({type: ''});
+    setSaved(undefined);
+    setDeleted(undefined);
+    await reload();
+  };
+  const actions = t => html`${saved?.data.name === t.name && html`<${Warnings} all=${saved.warnings}/>`}
+    ${t.hidden && html`<p class="note">Customers don’t see this type, and their webhooks get no events of it.</p>`}
+    ${
+      hasRole('manage') &&
+      html`<div class="row"><button onClick=${() => setEdited(t)}>Edit</button>
+        ${t.custom && html`<button class="danger" onClick=${() => setDeleted(t)}>${deletion(t)} …</button>`}</div>`
+    }`;
+  return html`<div class="page">
+    <div class="head"><div class="grow"><h1>Event types</h1>
+      <p class="sub">The events that this tenant can publish, with samples and schemas</p></div>
+      ${hasRole('manage') && html`<button class="main" onClick=${() => setEdited({})}>Create Event Type</button>`}</div>
+    <${Catalogue} types=${types} error=${error} before=${actions} after=${details}/>
+    ${types && hasRole('manage') && html`<${BuiltInTypes} onChange=${reload}/>`}
+    ${edited && html`<${TypeForm} t=${edited} types=${types} onSave=${onSave} onClose=${() => setEdited(undefined)}/>`}
+    ${deleted && html`<${Delete} t=${deleted} onDelete=${onDelete} onClose=${() => setDeleted(undefined)}/>`}
+  </div>`;
+}
+
+/** @param {EventType} t */
+const details = t => html`<div><h3>References</h3>
+  ${
+    t.references?.length > 0
+      ? html`<p class="mono wrap"><${Text}>${t.references.join(', ')}</></p>`
+      : html`<p class="soft">None. Events of this type can’t be found or erased by a reference.</p>`
+  }</div>${publishCommand(t)}`;
+
+/** @param {EventType} t */
+const publishCommand = t =>
+  t.sample &&
+  html`<div><h3>Publish this event</h3>
+    <p class="soft small">This is not a test: every subscribed webhook gets the sample as a real event.</p>
+    <${Code}>${curlCommand('/api/events', {event: t.name, data: t.sample})}</></div>`;
+
+const nameRule = 'Words of a-z, 0-9 and _, joined by dots, such as invoice.paid.';
+
+/** @type {(field: string, text: string) => object | null} */
+function parseField(field, text) {
+  try {
+    return text.trim() ? parseJSON(text) : null;
+  } catch (error) {
+    throw {field, message: 'This isn’t valid JSON: ' + error.message};
+  }
+}
+
+/** valueOf returns what the API gets for an input of the form. @type {(field: string, input: any) => unknown} */
+function valueOf(field, input) {
+  if (field === 'references')
+    return input
+      .split(',')
+      .map(name => name.trim())
+      .filter(Boolean);
+  return ['sample', 'schema'].includes(field) ? parseField(field, input) : input;
+}
+
+function TypeForm({t, types = [], onSave, onClose}) {
+  const save = async (values, initial) => {
+    const name = values.name.trim();
+    // A browser can't send these names in a path.
+    if (['', '.', '..'].includes(name)) throw {field: 'name', message: 'Enter a name. ' + nameRule};
+    if (!t.name && types.some(other => other.name === name))
+      throw {field: 'name', message: 'An event type with this name exists. Edit it, or choose another name.'};
+    const changes = ['description', 'hidden', 'references', 'sample', 'schema']
+      .filter(field => values[field] !== initial[field])
+      .map(field => [field, valueOf(field, values[field])]);
+    await onSave(await apiRequest('PUT', pathOf(name), Object.fromEntries(changes)));
+  };
+  const {name = '', description = '', hidden = false} = t;
+  const [sample, schema] = [t.sample, t.schema].map(value => (value ? indented(value) : ''));
+  const references = t.references?.join(', ') ?? '';
+  const form = useForm({name, description, hidden, references, sample, schema}, save);
+  const {values, change, input, errorOf} = form;
+  const jsonField = (
+    field,
+    label,
+    hint,
+  ) => html`<${Field} label=${label} hint=${hint} error=${errorOf(field)}>
+    <textarea class="high" spellcheck=${false} ...${input(field)}/></>`;
+  return html`<${Modal} drawer title=${name ? 'Edit ' + name : 'Create Event Type'} onClose=${onClose}>
+    <form class="stack" novalidate onSubmit=${form.onSubmit}>
+      ${!name && html`<${Field} label="Name" hint=${nameRule} error=${errorOf('name')}><input ...${input('name')}/></>`}
+      <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
+      <${Field} label="References (optional)" error=${errorOf('references')}
+        hint="Up to four fields by which events are found and erased, such as invoice_id, customer.email.">
+        <input spellcheck=${false} ...${input('references')}/></>
+      ${jsonField('sample', 'Sample (optional)', 'The data of test events and plugin trials, as a JSON object.')}
+      ${jsonField('schema', 'Schema (optional)', 'A JSON Schema. Events whose data doesn’t satisfy it are refused.')}
+      <div class="field">
+        <${Checkbox} checked=${values.hidden} onChange=${hidden => change({hidden})}>Hide from customers</>
+        <span class="hint">Customers don’t see the type, and get no events of it, not even with *.</span>
+      </div>
+      ${form.error && html`<${ErrorNote} error=${form.error}/>`}
+      <div class="row"><${SubmitButton} form=${form}>${name ? 'Save changes' : 'Create Event Type'}</></div></form></>`;
+}
+
+/** @param {EventType} t */
+const deletion = t => (t.built_in ? 'Restore built-in type' : 'Delete event type');
+
+const Delete = ({
+  t,
+  onDelete,
+  onClose,
+}) => html`<${Modal} title=${`${deletion(t)} ${t.name}?`} onClose=${onClose}>
+  <p>${
+    t.built_in
+      ? 'Your changes are deleted. Customers see the built-in type and can get its events.'
+      : 'Publishing this type will be refused. Events that were accepted are still delivered.'
+  }</p>
+  <div class="row"><${ActionButton} class="danger" success=${t.built_in ? 'Restored' : 'Event type deleted'}
+    action=${() => apiRequest('DELETE', pathOf(t.name)).then(onDelete)}>${deletion(t)}</></div></>`;
+
+// BuiltInTypes changes the tenant's setting. A refusal stays on the page, because it names a webhook to change.
+function BuiltInTypes({onChange}) {
+  const settings = useApi('/api/settings');
+  const form = useForm({has: settings.data?.built_in_event_types}, async ({has}) => {
+    settings.replace((await apiRequest('PATCH', '/api/settings', {built_in_event_types: has})).data);
+    form.reset();
+    toast('Saved');
+    await onChange();
+  });
+  if (!settings.data) return settings.error && html`<${ErrorNote} error=${settings.error}/>`;
+  const error = form.errorOf('built_in_event_types');
+  return html`<${Panel} title="Built-in event types"><form class="stack" onSubmit=${form.onSubmit}>
+    <div class="field">
+      <${Checkbox} checked=${form.values.has} onChange=${has => form.change({has})}>
+        Include the types of a shop, such as order.created</>
+      <span class="hint">Without them, publishing these types is refused. Those that you have edited stay.</span>
+    </div>
+    ${(error || form.error) && html`<${ErrorNote} error=${form.error || {message: error}}/>`}
+    <div class="row"><${SubmitButton} form=${form}>Save setting</></div></form></>`;
+}

@@ -1,0 +1,159 @@
+// The delivery of an event to one webhook: why it succeeded, failed or waits, its attempts, and Resend.
+import {
+  html,
+  useState,
+  useEffect,
+  useRef,
+  useApi,
+  useParams,
+  apiRequest,
+  query,
+  plural,
+  duration,
+  hasRole,
+  Link,
+  Text,
+  ApiText,
+  Time,
+} from '../../kit.js';
+import {Badge, ActionButton, Loaded} from '../../components/parts.js';
+import {Attempt} from '../attempts/attempt.js';
+import {errorTitle, failureText} from '../../text/delivery-error.js';
+
+const shownExcerpt = 120; // characters
+const isWaiting = d => d.status === 'pending' || d.status === 'retrying';
+
+/** resultText returns what the last attempt brought: "HTTP 500 – database is locked". */
+export function resultText({error, response_code: code, response_excerpt: excerpt}) {
+  const title = error ? errorTitle(error) : code ? 'HTTP ' + code : '';
+  return [title, excerpt?.trim().slice(0, shownExcerpt)].filter(Boolean).join(' – ');
+}
+
+/** Delivery shows one delivery. The webhook is undefined until it is loaded, and null if it was deleted. */
+export function Delivery({d, e, webhook, onChange}) {
+  const [params, setParams] = useParams();
+  const isOpen = params.webhook === d.webhook_id;
+  const name = webhook
+    ? html`<${Text}>${webhook.name}</>`
+    : webhook === null
+      ? 'Deleted webhook'
+      : d.webhook_id;
+  const result = resultText(d);
+  return html`<li class="delivery">
+    <button type="button" class="summary" aria-expanded=${isOpen}
+        onClick=${() => setParams({webhook: isOpen ? '' : d.webhook_id})}>
+      <${Badge} is=${d.status}/>
+      <span class="story">
+        <b>${name}</b>
+        ${result && html`<span><${Text}>${result}</></span>`}
+        ${d.waiting && html`<span class="soft"><${ApiText}>${d.waiting.message}</></span>`}
+        ${d.plugins?.map(
+          p => html`<span class="soft">${pluginTexts[p.decision]} ${p.name}@${p.version}
+          ${p.reason && html`: <${Text}>${p.reason}</>`}</span>`,
+        )}
+        <span class="soft small">${plural(d.attempts, 'attempt')}
+          ${d.last_attempt_at && html` · <${Time} at=${d.last_attempt_at}/>`}</span>
+      </span>
+    </button>
+    ${webhook && hasRole('resend') && html`<${Resend} d=${d} e=${e} onChange=${onChange}/>`}
+    ${isOpen && html`<${Attempts} d=${d} e=${e} webhook=${webhook}/>`}
+  </li>`;
+}
+
+const pluginTexts = {
+  output: 'Changed by',
+  drop: 'Dropped by',
+  error: 'Error in',
+  unchanged: 'Not changed by',
+};
+
+const maxChecks = 40; // for the outcome of a resend
+const checkEvery = 500; // milliseconds
+
+/**
+ * Resend sends the event again and then shows the outcome. A delivery that waits can be given up, and
+ * attempted now if it only waits for its retry.
+ */
+function Resend({d, e, onChange}) {
+  const [isSent, setSent] = useState(false);
+  const [outcome, setOutcome] = useState(null);
+  const isShown = useRef(true);
+  useEffect(
+    () => () => {
+      isShown.current = false;
+    },
+    [],
+  );
+  const lastAttempt = async () => {
+    const path = `/api/webhooks/${d.webhook_id}/logs` + query({event_id: e.id, limit: 10});
+    return (await apiRequest('GET', path)).data.find(a => a.delivery_id === d.id);
+  };
+  /** @param {string | undefined} before the ID of the attempt before the click */
+  const watch = async before => {
+    for (let checks = 0; checks < maxChecks && isShown.current; checks++) {
+      const attempt = await lastAttempt();
+      if (attempt && attempt.id !== before) {
+        setOutcome(attempt);
+        break;
+      }
+      await new Promise(done => setTimeout(done, checkEvery));
+    }
+  };
+  const body = {event_id: e.id, ...(e.ordering_key && {ordering_key: e.ordering_key})};
+  const giveUp = () => apiRequest('POST', `/api/webhooks/${d.webhook_id}/give-up`, body).then(onChange);
+  const resend = async () => {
+    const before = (await lastAttempt())?.id;
+    await apiRequest('POST', `/api/webhooks/${d.webhook_id}/resend`, body);
+    setOutcome(null);
+    setSent(true);
+    const finish = () => {
+      setSent(false);
+      onChange();
+    };
+    watch(before).then(finish, finish); // the row shows the status in any case
+  };
+  return html`<div class="resend">
+    ${
+      (!isWaiting(d) || isSent || d.waiting?.reason === 'retry') &&
+      html`<${ActionButton} class="mini" action=${resend} success="Queued">
+      ${d.status === 'succeeded' ? 'Send again anyway' : isWaiting(d) ? 'Attempt now' : 'Resend'}</>`
+    }
+    ${
+      isWaiting(d) &&
+      !isSent &&
+      hasRole('manage') &&
+      html`<${ActionButton} class="mini" action=${giveUp} success="Moved to the failed deliveries">Give up</>`
+    }
+    <span role="status" class=${'small ' + (outcome?.status === 'succeeded' ? 'good' : 'bad')}>${
+      outcome?.attempt >= d.attempts &&
+      `${outcome.response_code || 'No response'} in ${duration(outcome.duration_ms)}`
+    }</span>
+  </div>`;
+}
+
+/** @type {Record<string, string>} */
+const attemptTones = {succeeded: 'good', failed: 'bad', filtered: ''};
+const attemptText = a => (a.response_code ? 'HTTP ' + a.response_code : 'Dropped by a plugin');
+
+/** Attempts lists the requests of a delivery, newest first. Each opens in place; a single one is open. */
+function Attempts({d, e, webhook}) {
+  const attempts = useApi(`/api/webhooks/${d.webhook_id}/logs` + query({event_id: e.id, limit: 50}));
+  const isFirst = useRef(true);
+  useEffect(() => {
+    if (!isFirst.current) attempts.reload();
+    isFirst.current = false;
+  }, [d.last_attempt_at, d.attempts]);
+  return html`<div class="attempts"><${Loaded} of=${attempts}>${all => {
+    const own = all.filter(a => a.delivery_id === d.id);
+    if (own.length === 0) return html`<p class="soft">No attempts are stored.</p>`;
+    return own.map(
+      a => html`<details key=${a.id} open=${own.length === 1}>
+      <summary><${Time} exact at=${a.created_at}/>
+        <span class="dots"><i class=${attemptTones[a.status]}></i></span>
+        <span class="one cut"><${Text}>${a.status === 'failed' ? failureText(a) : attemptText(a)}</></span>
+        <span class="soft num">${duration(a.duration_ms)}</span></summary>
+      <${Attempt} a=${a} onEventPage hasPlugins=${webhook?.plugins.length > 0}/></details>`,
+    );
+  }}</>
+  ${webhook && html`<${Link} href=${'/webhooks/' + d.webhook_id}>Open webhook</>`}</div>`;
+}

@@ -1,0 +1,113 @@
+// The list of events, updated live, with what became of each.
+import {
+  html,
+  useState,
+  useDebounced,
+  useInterval,
+  useLiveList,
+  useEventTypes,
+  useWebhooks,
+  useParams,
+  query,
+  hasRole,
+  eventAddress,
+  Link,
+  Text,
+  Time,
+  navigate,
+  curlCommand,
+} from '../../kit.js';
+import {Panel, Empty, NoMatches, Loaded, Select, TimeRange, timeFilter} from '../../components/parts.js';
+import {Code} from '../../components/code.js';
+import {Table, LiveControl} from '../../lists/table.js';
+import {TextFilter, useFilterInputs} from '../../lists/text-filter.js';
+import {idOf, withAttempt} from '../../lists/live-rows.js';
+import {Outcome, outcomeOf, webhookIds} from './event-outcome.js';
+import {Excerpt, containsText} from '../../lists/excerpt.js';
+import {EraseDialog, MissingReferences, otherWarnings} from './references.js';
+
+const statuses = [
+  ['', 'All events'],
+  ['dead', 'With failures'],
+  ['retrying', 'Being retried'],
+  ['pending', 'Waiting'],
+  ['succeeded', 'Delivered'],
+  ['filtered', 'Filtered by a plugin'],
+  ['cancelled', 'Cancelled'],
+];
+const noFilter = {event: '', status: '', customer: '', ref: '', text: '', range: '', since: '', until: ''};
+const heads = [
+  ['Event', 210, 'fluid'],
+  ['Payload', 0, 'hide'],
+  ['Webhooks', 220, 'fluid'],
+  ['Received', 130, 'hide'],
+];
+
+export function Events() {
+  const [params, setParams] = useParams();
+  const text = (useDebounced(params.text) || '').trim();
+  const {customer, ref} = params;
+  const [isErasing, setIsErasing] = useState(false);
+  const closeDialog = () => setIsErasing(false);
+  const filter = {event: params.event, status: params.status, customer, ref, text, ...timeFilter(params)};
+  const isLive = !filter.status && !ref && !filter.until; // the stream can't tell which new events match these
+  const inputs = useFilterInputs();
+  const list = useLiveList({
+    path: '/api/events' + query(filter),
+    stream: isLive ? {event: params.event} : null,
+    matches: (/** @type {any} */ e) => (!customer || e.customer === customer) && containsText(e, text),
+    update: withAttempt,
+  });
+  useInterval(5000, list.reload, !isLive && !filter.until);
+  const webhooks = useWebhooks(webhookIds(list.rows));
+  const actions = isLive && html`<${LiveControl} list=${list}/>`;
+  const row = (e, props) =>
+    html`<${Row} key=${idOf(e)} e=${e} text=${text || ref || ''} webhooks=${webhooks} props=${props}/>`;
+  const empty = () =>
+    Object.values(filter).some(Boolean)
+      ? html`<${NoMatches} what="events" onClear=${() => setParams(noFilter)}/>`
+      : html`<${FirstEvent}/>`;
+  const table = () =>
+    html`<${Table} list=${list} row=${row} heads=${heads} title="Newest first" actions=${actions}/>`;
+  return html`<div class="page">
+    <div class="head"><div class="grow"><h1>Events</h1>
+      <p class="sub">What your application has published</p></div>
+      ${hasRole('manage') && html`<button onClick=${() => setIsErasing(true)}>Erase by reference …</button>`}</div>
+    <div class="filters">
+      <input type="search" aria-label="Search payloads" placeholder="Search payloads" maxlength="200"
+        value=${params.text || ''} onInput=${e => setParams({text: e.target.value})}/>
+      <${TextFilter} label="Order ID, e-mail or other reference" placeholder="Reference" maxlength="256" value=${ref}
+        onChange=${ref => setParams({ref})}/>
+      <${TextFilter} ...${inputs.event} label="Event type" placeholder="Event type" value=${params.event}
+        onChange=${event => setParams({event})}/>
+      <${TextFilter} label="Customer" placeholder="Customer ID" maxlength="128" value=${customer}
+        onChange=${customer => setParams({customer})}/>
+      <${Select} aria-label="Delivery status" value=${params.status || ''} options=${statuses}
+        onChange=${status => setParams({status})}/>
+      <${TimeRange} params=${params} onChange=${setParams}/>
+    </div>
+    <${MissingReferences} warnings=${list.warnings} onSearch=${() => setParams({ref: '', text: ref})}/>
+    <${Loaded} of=${{...list, warnings: otherWarnings(list.warnings)}}>
+      ${() => (list.rows.length === 0 && !list.more ? empty() : table())}</>
+    ${isErasing && html`<${EraseDialog} reference=${ref} onErased=${list.reload} onClose=${closeDialog}/>`}
+  </div>`;
+}
+
+function Row({e, text, webhooks, props}) {
+  const href = eventAddress(e.id, e.ordering_key);
+  return html`<tr ...${props} onClick=${() => navigate(href)}>
+    <td><${Link} class="name" href=${href} onClick=${x => x.stopPropagation()}><${Text}>${e.event}</></>
+      <div><span class="phone soft small"><${Time} at=${e.accepted_at}/></span></div></td>
+    <td class="hide"><${Excerpt} e=${e} text=${text}/></td>
+    <td><${Outcome} of=${outcomeOf(e, webhooks)}/></td>
+    <td class="hide"><${Time} at=${e.accepted_at}/></td></tr>`;
+}
+
+function FirstEvent() {
+  const [types = []] = useEventTypes(),
+    [own] = types.filter(t => t.sample && !t.built_in);
+  const order = {event: 'order.created', data: {order_id: 'ord_789', total: 99.99}};
+  return html`<${Panel}><${Empty} title="No events yet">
+  <p>Publish your first event. It appears here immediately, and is sent to every webhook that subscribes to it.</p>
+  <${Code}>${curlCommand('/api/events', own ? {event: own.name, data: own.sample} : order)}</></></>`;
+}

@@ -1,0 +1,242 @@
+// @ts-check
+// Deliveries that ran out of retries by cause, and their replay: a webhook's tab, and the page for all webhooks.
+import {
+  html,
+  useState,
+  useEffect,
+  useRef,
+  apiRequest,
+  useApi,
+  useDebounced,
+  useLiveList,
+  useParams,
+  query,
+  count,
+  plural,
+  Link,
+  Text,
+  Time,
+  hasRole,
+} from '../../kit.js';
+import {Badge, ActionButton, Checkbox, Panel, Empty, NoMatches, Loaded} from '../../components/parts.js';
+import {TimeRange, timeFilter} from '../../components/time-range.js';
+import {Table} from '../../lists/table.js';
+import {TextFilter, useFilterInputs} from '../../lists/text-filter.js';
+import {Causes, ReplayButton} from './failure-causes.js';
+import {FailureDrawer, reasonOf} from './failure.js';
+import {PayloadLine} from '../../lists/excerpt.js';
+import {failurePaths, replayBody, total} from './failure-text.js';
+import {ReplayDialog, replayResult} from './replay.js';
+import {ReplayProgress} from './replay-progress.js';
+
+const maxSelected = 1000; // the API's limit for deliveries that are named one by one
+const noFilter = {range: '', since: '', until: '', event: '', response_code: '', error: ''};
+
+// useFailures loads the failed deliveries that a filter selects, and their causes. Both follow new attempts.
+function useFailures(id, filter, showReplayed) {
+  const paths = failurePaths(id);
+  const list = useLiveList({
+    path: paths.list + query({...filter, status: showReplayed ? '' : 'dead'}),
+    stream: {kind: 'attempt', webhook_id: id},
+    // An attempt without a next one may have made a failed delivery. The API knows if it passes the filter.
+    matches: (/** @type {any} */ a) =>
+      a.status === 'failed' && !a.next_attempt_at && !a.test ? null : false,
+    update: (/** @type {any} */ f, /** @type {any} */ a) =>
+      a.webhook_id === f.webhook_id &&
+      a.event_id === f.event_id &&
+      a.ordering_key === f.ordering_key &&
+      a.replay
+        ? {...f, status: statusAfter(a)}
+        : f,
+  });
+  const causes = useApi(paths.causes + query(filter)),
+    shown = useRef(causes);
+  if (causes.data || causes.error) shown.current = causes; // those of the last filter stay until then
+  const changed = useDebounced(`${list.rows?.filter(f => f.status === 'dead').length} ${list.held}`, 1000);
+  useEffect(causes.reload, [changed]);
+  return {list, causes: shown.current};
+}
+
+const statusAfter = attempt =>
+  attempt.status !== 'failed' ? 'replayed' : attempt.next_attempt_at ? 'replaying' : 'dead';
+
+export const AllFailures = () => html`<div class="page">
+  <div class="head"><div class="grow"><h1>Failed deliveries</h1>
+    <p class="sub">Deliveries of all webhooks that ran out of retries</p></div></div>
+  <${Failures}/></div>`;
+
+/**
+ * Failures shows the failed deliveries of a webhook, or of all webhooks without one.
+ * @param {{w?: {id: string}}} props
+ */
+export function Failures({w}) {
+  const id = w?.id;
+  const [params, setParams] = useParams(),
+    showReplayed = params.replayed === '1';
+  const {event, response_code, error} = params,
+    filter = {...timeFilter(params), event, response_code, error},
+    isFiltered = Object.values(filter).some(Boolean);
+  const {list, causes} = useFailures(id, filter, showReplayed);
+  const [dialog, setDialog] = useState(/** @type {Record<string, any> | undefined} */ (undefined)),
+    [replays, setReplays] = useState(0);
+  const refresh = () => {
+    list.reload();
+    causes.reload();
+  };
+  const onReplay = () => {
+    refresh();
+    setReplays(n => n + 1);
+  };
+  const send = async (body, webhookId = id) => {
+    const result = await apiRequest('POST', failurePaths(webhookId).replay, body);
+    onReplay();
+    return result;
+  };
+  const replay = hasRole('replay') ? send : undefined;
+  const openDialog = (changes = {}) => setDialog({params: {...params, ...changes}});
+  const openWebhook = id || encodeURIComponent(params.of || '');
+  const isEmpty = list.rows?.length === 0 && !list.more && !causes.data?.length;
+  const empty = () =>
+    isFiltered
+      ? html`<${NoMatches} what="failed deliveries" onClear=${() => setParams(noFilter)}/>`
+      : html`<${Panel}><${Empty} title="No failed deliveries">
+        <p>Deliveries that run out of retries are listed here.</p>
+        ${
+          id &&
+          replay &&
+          html`<button onClick=${() => setDialog({missing: true, params})}>Send missed events …</button>`
+        }
+      </></>`;
+  return html`<div class="stack">
+    <${Filters} params=${params} onChange=${setParams}/>
+    <${ReplayProgress} id=${id} replays=${replays} onFinish=${refresh}/>
+    ${
+      causes.data?.length > 0 &&
+      html`<${Causes} causes=${causes.data} atLeast=${causes.at_least} isForAll=${!id} params=${params}
+      filter=${filter} replay=${replay} onOpenDialog=${openDialog} onChange=${setParams}/>`
+    }
+    <${Loaded} of=${list}>${() =>
+      isEmpty
+        ? empty()
+        : html`<${Deliveries} list=${list} causes=${causes} filter=${filter} params=${params} onChange=${setParams}
+          isForAll=${!id} replay=${replay} onOpenDialog=${openDialog}/>`}</>
+    ${
+      params.failure &&
+      openWebhook &&
+      html`<${FailureDrawer} key=${params.failure} webhookId=${openWebhook} id=${params.failure} failedAt=${params.at}
+      row=${list.rows?.find(f => f.id === params.failure)} namesWebhook=${!id}
+      replay=${replay && (body => replay(body, openWebhook))}
+      onClose=${() => setParams({failure: '', at: '', of: ''})}/>`
+    }
+    ${
+      dialog &&
+      html`<${ReplayDialog} id=${id} ...${dialog} onClose=${() => setDialog(undefined)} onReplay=${onReplay}/>`
+    }</div>`;
+}
+
+function Filters({params, onChange}) {
+  const inputs = useFilterInputs();
+  return html`<div class="filters">
+    <${TimeRange} params=${params} onChange=${onChange}/>
+    <${TextFilter} ...${inputs.event} label="Event type" placeholder="Event type" value=${params.event}
+      onChange=${event => onChange({event})}/>
+    <${TextFilter} ...${inputs.response_code} label="HTTP status code" placeholder="HTTP status code"
+      value=${params.response_code} onChange=${response_code => onChange({response_code})}/>
+    <${Checkbox} checked=${params.replayed === '1'} onChange=${on => onChange({replayed: on ? '1' : ''})}>
+      Show replayed</></div>`;
+}
+
+// Deliveries lists the failed deliveries. Selecting all means all that match the filter, loaded or not.
+function Deliveries({list, causes, filter, params, onChange, isForAll, replay, onOpenDialog}) {
+  const [selected, setSelected] = useState(/** @type {Set<string> | 'all'} */ (new Set()));
+  useEffect(() => setSelected(new Set()), [JSON.stringify(filter)]);
+  const failed = list.rows.filter(f => f.status === 'dead'),
+    all = total(causes.data || []);
+  const isSelected = f => selected === 'all' || selected.has(f.id);
+  const select = (id, on) => {
+    const next = new Set(selected === 'all' ? failed.slice(0, maxSelected).map(f => f.id) : selected);
+    on ? next.add(id) : next.delete(id);
+    setSelected(next);
+  };
+  const replaySelected = async body => {
+    const result = await replay(body);
+    setSelected(new Set());
+    return result;
+  };
+  // Deliveries are replayed by their ids at their webhooks.
+  const replayChosen = async () => {
+    const byWebhook = new Map();
+    for (const f of list.rows.filter(isSelected))
+      byWebhook.set(f.webhook_id, [...(byWebhook.get(f.webhook_id) || []), f.id]);
+    const data = {replayed: 0, job_id: undefined};
+    for (const [webhookId, ids] of byWebhook) {
+      const result = await replay({failure_ids: ids}, webhookId);
+      data.replayed += result.data.replayed;
+      data.job_id ||= result.data.job_id;
+    }
+    setSelected(new Set());
+    return {data};
+  };
+  const open = (f, options) =>
+    onChange({failure: f.id, at: f.failed_at, ...(isForAll && {of: f.webhook_id})}, options);
+  const row = (f, props) => html`<tr key=${f.id} ...${props} onClick=${() => open(f, {push: true})}>
+    ${
+      replay &&
+      html`<td onClick=${e => e.stopPropagation()}><input type="checkbox" aria-label=${'Select ' + f.id}
+      disabled=${f.status !== 'dead'} checked=${f.status === 'dead' && isSelected(f)}
+      onChange=${e => select(f.id, e.target.checked)}/></td>`
+    }
+    <td class="failure"><button class="plain" aria-haspopup="dialog"><${Text}>${f.event}</></button>
+      <span class="hide mono soft small"><${Text}>${f.event_id}</></span>
+      <div class="phone soft small"><span>
+        ${isForAll && html`<${Text}>${f.webhook_name}</> · `}<${Text}>${reasonOf(f)}</>${' · '}
+        <${Time} at=${f.failed_at}/></span></div>
+      <${PayloadLine} body=${f.payload}/></td>
+    ${
+      isForAll &&
+      html`<td class="clip hide"><${Link} href=${`/webhooks/${f.webhook_id}/failures`}
+        onClick=${e => e.stopPropagation()}><${Text}>${f.webhook_name}</></></td>`
+    }
+    <td class="clip hide soft"><${Text}>${reasonOf(f)}</></td>
+    <td class="hide"><${Time} at=${f.failed_at}/></td>
+    <td class="num">${
+      f.status === 'dead' && replay
+        ? html`<${ActionButton} class="mini" action=${() => replay({failure_id: f.id}, f.webhook_id)}
+          success="Queued">Resend</>`
+        : html`<${Badge} is=${f.status}/>`
+    }</td></tr>`;
+  const selectAll = html`<input type="checkbox" aria-label="Select all" checked=${selected === 'all'}
+    indeterminate=${selected !== 'all' && selected.size > 0}
+    onChange=${e => setSelected(e.target.checked ? 'all' : new Set())}/>`;
+  const heads = [
+    ...(replay ? [[selectAll, 46]] : []),
+    ['Event'],
+    ...(isForAll ? [['Webhook', 170, 'hide']] : []),
+    ['Cause', 170, 'hide'],
+    ['Failed', 110, 'hide'],
+    [html`<span class="skip">Actions</span>`, 136, 'action'],
+  ];
+  const chosen = selected === 'all' ? all : selected.size;
+  const actions =
+    replay &&
+    chosen > 0 &&
+    html`<span class="soft small">${
+      selected === 'all'
+        ? `All ${count(all)}${causes.at_least ? '+' : ''} selected`
+        : count(chosen) + ' selected'
+    }</span>
+    ${
+      selected === 'all'
+        ? html`<${ReplayButton} count=${all} asks=${causes.at_least || isForAll}
+          replay=${() => replaySelected(replayBody(filter))}
+          onOpenDialog=${onOpenDialog}>Replay selected</>`
+        : html`<${ActionButton} action=${replayChosen} success=${replayResult}>Replay selected</>`
+    }`;
+  return html`<${Table} title=${title(list, params, all, causes.at_least)} list=${list} row=${row} heads=${heads}
+    actions=${actions} openId=${params.failure} onStep=${f => open(f)}/>`;
+}
+
+const title = (list, params, all, atLeast) =>
+  params.replayed === '1' || (all === 0 && list.rows.length > 0)
+    ? 'Deliveries'
+    : (atLeast ? 'At least ' : '') + plural(all, 'failed delivery', 'failed deliveries');

@@ -1,0 +1,105 @@
+// @ts-check
+// The top of the overview: what is wrong now, or that everything is all right.
+import {html, useApi, useInterval, query, hasRole, currentStore, count, plural} from '../../kit.js';
+import {Link, Text, Time} from '../../kit.js';
+import {ErrorNote, Panel} from '../../components/parts.js';
+import {Problems, shownProblems} from '../webhooks/problems.js';
+import {clusterHealth, nodeFaults} from '../cluster/cluster-health.js';
+
+/** @typedef {{store: string, webhooks: number, failed_deliveries: number}} Trouble */
+
+const shownTenants = 20;
+
+/** @type {(path: string | false) => import('../../api/api.js').Response} */
+function usePolled(path) {
+  const response = useApi(path || null);
+  useInterval(5000, response.reload, Boolean(path));
+  return {...response, isMissing: Boolean(path) && !response.data};
+}
+
+/** clusterFault returns what is wrong with the cluster, or else with one of its nodes. */
+function clusterFault(/** @type {any} */ cluster) {
+  const health = clusterHealth(cluster);
+  if (health && health.level !== 'good') return health;
+  const node = cluster.nodes.find(n => nodeFaults(n).length > 0);
+  return node && {level: 'warn', title: `${node.id} needs attention.`, text: nodeFaults(node)[0]};
+}
+
+/**
+ * Attention says that everything is all right only if every source has answered, completely and without a problem.
+ * @param {{stats: import('../../api/api.js').Response, isAll: boolean, isNew: boolean}} props
+ */
+export function Attention({stats, isAll, isNew}) {
+  const problems = usePolled(!isAll && '/api/problems' + query({limit: shownProblems})),
+    cluster = usePolled(hasRole('admin') && '/api/cluster'),
+    others = usePolled(hasRole('admin') && !isAll && '/api/stats?all_stores=true&window=1h');
+  const {attention, backlog} = stats.data,
+    failed = attention.failed_deliveries,
+    pausedSince = attention.deliveries_paused_since;
+  const fault = cluster.data && clusterFault(cluster.data);
+  /** @type {Trouble[]} */
+  const tenants = isAll
+    ? attention.stores
+    : (others.data?.attention.stores || []).filter(t => t.store !== currentStore());
+  const sources = [problems, cluster, others],
+    unanswered = sources.find(source => source.error);
+  const isKnown = [stats, ...sources].every(s => !s.isMissing && !s.error && !s.warnings?.length);
+  const isWrong = pausedSince || fault || attention.webhooks || problems.total || tenants.length;
+  // Admins see a pause on every page.
+  return html`
+    ${unanswered && !stats.error && html`<${ErrorNote} error=${unanswered.error} retry=${unanswered.reload}/>`}
+    ${
+      stats.warnings?.length > 0 &&
+      html`<div class="note warn"><b>This page is incomplete.</b> Figures may be too low, and problems may be
+        missing.</div>`
+    }
+    ${
+      fault &&
+      html`<div class=${'note row ' + fault.level} role="status">
+        <span><b>${fault.title}</b> <${Text}>${fault.text}</></span>
+        <${Link} class="button mini" href="/webhooks/cluster">View cluster</></div>`
+    }
+    ${
+      pausedSince &&
+      !hasRole('admin') &&
+      html`<div class="note warn" role="status">An admin paused all deliveries on <${Time} exact at=${pausedSince}/>.
+        New events are stored, and delivered later.</div>`
+    }
+    ${
+      failed > 0 &&
+      html`<div class="note row bad" role="status">
+        <span><b>${plural(failed, 'delivery has', 'deliveries have')} failed.</b></span>
+        ${!isAll && html`<${Link} class="button mini" href="/webhooks/failures">View failed deliveries</>`}</div>`
+    }
+    ${
+      problems.data &&
+      html`<${Problems} problems=${problems.data} total=${problems.total}
+      onChange=${problems.reload}/>`
+    }
+    ${tenants.length > 0 && html`<${Tenants} all=${tenants} noun=${isAll ? 'tenant' : 'other tenant'}/>`}
+    ${
+      isKnown &&
+      !isWrong &&
+      !isNew &&
+      html`<div class="note good" role="status"><b>Everything is all right.</b> No webhook needs attention.
+        ${backlog.pending > 0 && ` ${plural(backlog.pending, 'delivery is', 'deliveries are')} pending.`}</div>`
+    }`;
+}
+
+/** @param {{all: Trouble[], noun: string}} props */
+function Tenants({all, noun}) {
+  const row = (/** @type {Trouble} */ {store, webhooks, failed_deliveries: failed}) => html`<tr key=${store}>
+    <td class="rest clip"><${Link} href=${'/webhooks/overview' + query({store})}>${store}</></td>
+    <td class="num">${count(webhooks)}</td>
+    <td class="num">${
+      failed > 0
+        ? html`<${Link} class="bad" href=${'/webhooks/failures' + query({store})}>${count(failed)}</>`
+        : '0'
+    }</td></tr>`;
+  const more = all.length > shownTenants && html`<span class="soft small">The worst ${shownTenants}</span>`;
+  return html`<${Panel} title=${plural(all.length, noun + ' needs', noun + 's need') + ' attention'}
+    actions=${more} flush><table>
+    <thead><tr><th>Tenant</th><th class="num">Webhooks<span class="hide"> with problems</span></th>
+      <th class="num">Failed<span class="hide"> deliveries</span></th></tr></thead>
+    <tbody>${all.slice(0, shownTenants).map(row)}</tbody></table></>`;
+}

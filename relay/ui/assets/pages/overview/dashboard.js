@@ -1,0 +1,66 @@
+// @ts-check
+// The first page: whether everything is all right, and the figures of a tenant or of all tenants over time.
+import {html, useApi, useInterval, useParams, query, hasRole, currentStore, Link, Time} from '../../kit.js';
+import {Choices, Empty, Loaded, Panel} from '../../components/parts.js';
+import {TimeRange, statsRange} from '../../components/time-range.js';
+import {Attention} from './dashboard-attention.js';
+import {Figures} from './dashboard-figures.js';
+import {Reach} from './dashboard-reach.js';
+import {basePath} from '../../frame/base-path.js';
+
+export function Dashboard() {
+  const [params, setParams] = useParams();
+  const hasTenants = useApi(hasRole('admin') ? '/api/stores?limit=2' : null).data?.length > 1;
+  const isAll = hasRole('admin') && Boolean(params.all);
+  const scopes = [
+    [false, 'Tenant ' + currentStore()],
+    [true, 'All tenants'],
+  ];
+  return html`<div class="page">
+    <div class="head">
+      <div class="grow"><h1>Overview</h1>
+        <p class="sub">What needs attention, and how your events are delivered</p></div>
+      ${
+        (hasTenants || isAll) &&
+        html`<${Choices} label="Tenants" options=${scopes} value=${isAll}
+          onChange=${all => setParams({all: all && 'true'}, {push: true})}/>`
+      }
+    </div>
+    <${Content} key=${isAll} isAll=${isAll}/></div>`;
+}
+
+/** @param {{isAll: boolean}} props */
+function Content({isAll}) {
+  const [params, setParams] = useParams();
+  const {range, period} = statsRange(params);
+  const stats = useApi('/api/stats' + query({...period, all_stores: isAll || null}), {keepOld: true});
+  const webhooks = useApi(isAll ? null : '/api/webhooks?limit=1');
+  const isNew = webhooks.data?.length === 0;
+  useInterval(5000, stats.reload);
+  useInterval(5000, webhooks.reload, isNew);
+  const onSelect = selected => setParams({range: '', ...selected}, {push: true});
+  const filter = html`<div class="filters"><${TimeRange} params=${range} onChange=${setParams} required/></div>`;
+  if (stats.error && !stats.data) return html`${filter}<${Loaded} of=${stats}/>`; // the range may be wrong
+  const data = isAll || webhooks.data || webhooks.error ? stats.data : undefined;
+  const isUnused = isNew && !data?.events && !params.range && !params.since;
+  return html`<${Loaded} of=${{...stats, data}}>${s => html`
+    <${Attention} stats=${stats} isAll=${isAll} isNew=${isNew}/>
+    <${Reach}/>
+    ${isNew && html`<${FirstSteps}/>`}
+    ${
+      !isUnused &&
+      html`${filter}
+      ${
+        s.complete_since &&
+        html`<p class="note">These figures start on <${Time} exact at=${s.complete_since}/>. Earlier ones have
+          expired, or are from before all nodes were upgraded.</p>`
+      }
+      <div class=${'stack' + (stats.isOld ? ' stale' : '')}>
+        <${Figures} s=${s} isAll=${isAll} onSelect=${onSelect}/></div>`
+    }`}</>`;
+}
+
+const FirstSteps = () => html`<${Panel}><${Empty} title="No webhooks yet">
+  <p>A webhook sends the events you choose to your URL. Once you have one, this page shows whether they arrive.</p>
+  ${hasRole('manage') && html`<${Link} class="button main" href="/webhooks/create">Create Webhook</>`}
+  <a href=${basePath + '/docs'}>Read the manual</a></></>`;

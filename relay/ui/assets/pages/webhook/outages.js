@@ -1,0 +1,42 @@
+// @ts-check
+// Deliveries that failed while a receiver was unavailable, and what can be done about them.
+import {html, apiRequest, hasRole, plural, Link, Time} from '../../kit.js';
+import {ActionButton} from '../../components/parts.js';
+
+/**
+ * @typedef {{webhook_id: string, webhook_name: string, deliveries: number, at_least: boolean, since: string,
+ *   until: string, schedule: string, longer_retry: string | null,
+ *   auto_replay: boolean, automatic: number}} Outage
+ */
+
+/**
+ * OutageText says what failed, and when.
+ * @param {{outage: Outage}} props
+ */
+export function OutageText({outage: o}) {
+  const when =
+    o.since === o.until
+      ? html`on <${Time} exact at=${o.since}/>`
+      : html`between <${Time} exact at=${o.since}/> and <${Time} exact at=${o.until}/>`;
+  return html`<b>${o.at_least && 'At least '}${plural(o.deliveries, 'delivery', 'deliveries')}</b>
+    ${html` failed ${when} because the receiver was unavailable.`}
+    ${o.longer_retry && ` The retry schedule is short: ${o.schedule}.`}
+    ${!o.auto_replay && ' Automatic replay after an outage is off.'}
+    ${o.automatic === o.deliveries && ' They are replayed when it works again.'}`;
+}
+
+/** @param {{outage: Outage, onReplay: () => void}} props */
+export function OutageActions({outage: o, onReplay}) {
+  if (!hasRole('replay')) return null;
+  const base = '/webhooks/' + o.webhook_id;
+  const replay = async () => {
+    const {data} = await apiRequest('POST', `/api${base}/replay`, {since: o.since});
+    onReplay();
+    return data;
+  };
+  const result = (/** @type {{job_id?: string, replayed: number}} */ r) =>
+    r.job_id ? 'Replaying in the background' : 'Replaying ' + plural(r.replayed, 'delivery', 'deliveries');
+  const canImprove = hasRole('manage') && (o.longer_retry || !o.auto_replay);
+  return html`${canImprove && html`<${Link} class="button mini" href=${base + '/settings'}>Change retries</>`}
+    <${ActionButton} class="mini" action=${replay} success=${result}>Replay</>`;
+}

@@ -1,0 +1,136 @@
+// @ts-check
+// The Overview tab of a webhook: success rate, response times and recent failures of a time range.
+import {
+  html,
+  useApi,
+  useInterval,
+  useParams,
+  query,
+  navigate,
+  Link,
+  Text,
+  Time,
+  Age,
+  duration,
+  percent,
+  count,
+} from '../../kit.js';
+import {Cards, Panel, Empty, Loaded, TimeRange, timeFilter} from '../../components/parts.js';
+import {Chart, ResponseTimes} from '../../components/charts.js';
+import {statsRange} from '../../components/time-range.js';
+import {shareOf} from '../../components/chart-data.js';
+import {failureText} from '../../text/delivery-error.js';
+
+/** @typedef {import('../../components/chart-data.js').Range} Range */
+
+export function Overview({w}) {
+  const [params, setParams] = useParams();
+  const {range, period} = statsRange(params);
+  const stats = useApi(`/api/webhooks/${w.id}/stats` + query(period), {keepOld: true});
+  useInterval(10000, stats.reload);
+  const onSelect = (/** @type {Range} */ selected) => setParams({range: '', ...selected}, {push: true});
+  return html`<div class="stack">
+    <div class="filters"><${TimeRange} params=${range} onChange=${setParams} required/></div>
+    <${Loaded} of=${stats}>${s => html`<div class=${'stack' + (stats.isOld ? ' stale' : '')}>
+      <${Numbers} s=${s} w=${w}/>
+      ${
+        s.attempts === 0 && s.deliveries === 0
+          ? html`<${Panel}><${Empty} title="No deliveries in this period">
+          <p>The numbers appear with the first event. Test events are not counted.</p></></>`
+          : html`
+        <${Charts} id=${w.id} s=${s} onSelect=${onSelect}/>
+        ${s.attempts > s.succeeded + s.filtered && html`<${RecentFailures} id=${w.id} range=${timeFilter(range)}/>`}
+        <${Tables} s=${s} id=${w.id}/>`
+      }</div>`}</>
+    <${Panel} title="Events">
+      <div class="row">${w.events.map(e => html`<span class="tag"><${Text}>${e}</></span>`)}</div></>
+  </div>`;
+}
+
+// rateColour returns the colour of a success rate. A good rate of the past isn't green while deliveries fail.
+export const rateColour = (rate, {state}) =>
+  rate == null ? '' : rate < 0.9 ? 'bad' : rate >= 0.99 && state.severity === 'ok' ? 'good' : '';
+
+function Numbers({s, w}) {
+  const pending = s.backlog.since ? html`pending, oldest <${Age} since=${s.backlog.since}/>` : 'pending';
+  const failed = s.failed ? html`<${Link} href=${`/webhooks/${w.id}/failures`}>failed</>` : 'failed';
+  return html`<${Cards} all=${[
+    [percent(s.success_rate), 'success rate', rateColour(s.success_rate, w)],
+    [count(s.deliveries), s.deliveries === 1 ? 'delivery' : 'deliveries'],
+    [count(s.backlog.pending), pending],
+    [count(s.failed), failed, s.failed ? 'bad' : ''],
+    [duration(s.p50 || null), 'median (p50)'],
+    [duration(s.p95 || null), 'p95'],
+    [duration(s.p99 || null), 'p99'],
+  ]}/>`;
+}
+
+function Charts({id, s, onSelect}) {
+  const onOpen = (/** @type {Range} */ period) => navigate(`/webhooks/${id}/attempts` + query(period));
+  const outcomes = [
+    {name: 'succeeded', label: 'Succeeded', colour: 'chart-succeeded'},
+    {name: 'filtered', label: 'Filtered', colour: 'chart-filtered'},
+    {name: 'pending', label: 'Pending', colour: 'chart-pending'},
+    {name: 'failed', label: 'Failed', colour: 'chart-failed'},
+    {name: 'failed_attempts', label: 'Failed attempts', colour: 'chart-attempts', isLine: true},
+  ]
+    .map(series => ({...series, total: count(s[series.name])}))
+    .filter(({name}) => s[name] > 0 || name === 'succeeded' || name === 'failed');
+  const describeDeliveries = p => [
+    ['Deliveries', count(p.deliveries)],
+    ['Failed', count(p.failed) + (p.failed > 0 ? ` (${percent(shareOf(p.failed, p.deliveries))})` : '')],
+    ...(p.pending > 0 ? [['Pending', count(p.pending)]] : []),
+    ...(p.failed_attempts > 0
+      ? [['Failed attempts', `${count(p.failed_attempts)} of ${count(p.attempts)}`]]
+      : []),
+  ];
+  return html`<div class="two">
+    <${Panel} title="Deliveries"><${Chart} key=${outcomes.map(series => series.name).join()} title="Deliveries"
+      points=${s.series} step=${1000 * s.step_seconds} series=${outcomes}
+      describe=${describeDeliveries} onSelect=${onSelect} onOpen=${onOpen}/></>
+    <${ResponseTimes} s=${s} onSelect=${onSelect} onOpen=${onOpen}/>
+  </div>`;
+}
+
+function RecentFailures({id, range}) {
+  const base = `/webhooks/${id}/attempts`;
+  const failed = useApi(`/api/webhooks/${id}/logs` + query({status: 'failed', ...range, limit: 5}), {
+    keepOld: true,
+  });
+  useInterval(10000, failed.reload);
+  if (!failed.data?.length) return null;
+  const row = a => {
+    const href = base + query({attempt: a.id, of: a.event_id});
+    return html`<tr key=${a.id} class="go" onClick=${() => navigate(href)}>
+      <td class="rest clip"><${Link} class="fault" href=${href} onClick=${e => e.stopPropagation()}>
+        <${Text}>${failureText(a)}</></></td>
+      <td class="hide one"><${Text}>${a.event}</></td>
+      <td class="hide mono soft clip"><${Text}>${a.event_id}</></td>
+      <td class="hide one">attempt ${a.attempt}</td>
+      <td class="num"><${Time} at=${a.created_at}/></td></tr>`;
+  };
+  const all = html`<${Link} class="button mini" href=${base + query({status: 'failed', ...range})}>View all</>`;
+  return html`<${Panel} title="Recent failures" flush actions=${all}>
+    <table><tbody>${failed.data.map(row)}</tbody></table></>`;
+}
+
+function Tables({s, id}) {
+  const events = Object.entries(s.by_event).sort((a, b) => b[1].deliveries - a[1].deliveries);
+  const event = ([name, n]) => html`<tr>
+    <td><code><${Text}>${name}</></code></td><td class="num">${count(n.deliveries)}</td>
+    <td class="num">${count(n.succeeded)}</td><td class="num">${count(n.failed)}</td></tr>`;
+  const code = ([code, n]) => {
+    const href = `/webhooks/${id}/attempts?response_code=${code}`;
+    return html`<tr class="go" onClick=${() => navigate(href)}>
+      <td><${Link} href=${href}>HTTP ${code}</></td><td class="num">${count(n)}</td></tr>`;
+  };
+  return html`<div class="two">
+    <${Panel} title="By event" flush><table>
+      <thead><tr><th>Event</th><th class="num">Deliveries</th><th class="num">Succeeded</th>
+        <th class="num">Failed</th></tr></thead>
+      <tbody>${events.map(event)}</tbody></table></>
+    <${Panel} title="Response codes" flush><table>
+      <thead><tr><th>Code</th><th class="num">Attempts</th></tr></thead>
+      <tbody>${Object.entries(s.by_status_code).map(code)}</tbody></table></>
+  </div>`;
+}

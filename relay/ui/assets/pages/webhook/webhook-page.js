@@ -1,0 +1,85 @@
+// @ts-check
+// The frame of a webhook's page: its name and state, what is wrong with it, Send Test, and tabs.
+import {
+  html,
+  useState,
+  useEffect,
+  apiRequest,
+  count,
+  customerAddress,
+  hasRole,
+  setTitle,
+  Link,
+  Text,
+} from '../../kit.js';
+import {StateBadge, Loaded, Tabs, ActionButton} from '../../components/parts.js';
+import {MissedEvents} from './missed-events.js';
+import {SendTest} from './send-test.js';
+import {WebhookStatus} from './webhook-status.js';
+
+/**
+ * WebhookPage shows a webhook, the response of useApi, and its tabs: the end of the address, the title and the
+ * component of each.
+ * @param {{webhook: any, tab: string, tabs: [tab: string, title: string, Page: any][], onChange: () => void,
+ *   problem?: import('../../text/problem-text.js').Problem, outage?: import('./outages.js').Outage}} props
+ */
+export function WebhookPage({webhook, tab, tabs, onChange, ...status}) {
+  const [test, setTest] = useState(0); // counts clicks on Send Test; 0 hides the panel
+  useEffect(() => {
+    if (webhook.data) setTitle(webhook.data.name);
+  }, [webhook.data]);
+  const [current, , Page] = tabs.find(([name]) => name === tab) || tabs[0];
+  const links = w =>
+    tabs.map(([name, title]) => [
+      tabAddress(w, name),
+      name === 'failures' && w.failed_deliveries > 0
+        ? html`${title} <span class="count">${count(w.failed_deliveries)}</span>`
+        : title,
+    ]);
+  // Once the webhook is loaded, its tabs show later errors.
+  return html`<div class="page"><${Loaded} of=${webhook.data ? {data: webhook.data} : webhook}>${w => html`
+    <div class="head">
+      <div class="grow">
+        <p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p>
+        <div class="row"><h1><${Text}>${w.name}</></h1><${StateBadge} state=${w.state}/></div>
+        <p class="sub mono">${w.method && w.method !== 'POST' && w.method + ' '}<${Text}>${w.url}</></p>
+        ${w.description && html`<p class="sub"><${Text}>${w.description}</></p>`}
+        ${w.batch && html`<p class="sub">Gets events in batches of up to ${count(w.batch.max_events)}</p>`}
+        ${
+          w.customer &&
+          hasRole('read') &&
+          html`<p class="sub">Customer
+          ${' '}<${Link} href=${customerAddress(w.customer)}><b>${w.customer}</b></></p>`
+        }
+      </div>
+      ${
+        hasRole('customer') &&
+        html`<div class="row">
+        <${PauseButton} w=${w} onChange=${webhook.reload}/>
+        <button class="main" onClick=${() => setTest(test + 1)}>Send Test</button>
+      </div>`
+      }
+    </div>
+    <${WebhookStatus} w=${w} onChange=${onChange} ...${status}/>
+    ${w.is_active && w.switched_on_at && html`<${MissedEvents} key=${w.switched_on_at} w=${w}/>`}
+    ${test > 0 && html`<${SendTest} w=${w} clicks=${test} onClose=${() => setTest(0)}/>`}
+    <${Tabs} label="Webhook" current=${tabAddress(w, current)} tabs=${links(w)}/>
+    <${Page} key=${current} w=${w} onChange=${webhook.reload} onSave=${webhook.replace}/>`}</></div>`;
+}
+
+const tabAddress = (/** @type {{id: string}} */ w, /** @type {string} */ tab) =>
+  '/webhooks/' + w.id + (tab && '/' + tab);
+
+// PauseButton pauses, resumes or switches on the webhook.
+function PauseButton({w, onChange}) {
+  const [label, change] = !w.is_active
+    ? ['Switch on', {is_active: true}]
+    : w.paused
+      ? ['Resume', {paused: false}]
+      : ['Pause', {paused: true}];
+  const save = async () => {
+    await apiRequest('PATCH', '/api/webhooks/' + w.id, change);
+    onChange();
+  };
+  return html`<${ActionButton} action=${save}>${label}</>`;
+}

@@ -1,0 +1,66 @@
+// @ts-check
+// The panel on a webhook's page that says what is wrong, since when, what happens next, and what a person can do.
+import {html, apiRequest, eventAddress, hasRole, plural, Age, ApiText, Link} from '../../kit.js';
+import {ActionButton, stateColours} from '../../components/parts.js';
+import {OutageActions, OutageText} from './outages.js';
+
+/**
+ * @typedef {import('../../text/problem-text.js').Problem} Problem
+ * @typedef {import('./outages.js').Outage} Outage
+ */
+
+/**
+ * WebhookStatus draws nothing for a webhook that is well.
+ * @param {{w: any, problem?: Problem, outage?: Outage, onChange: () => void}} props
+ */
+export function WebhookStatus({w, problem, outage, onChange}) {
+  const {state} = w;
+  if (state.severity === 'ok' && !outage) return null;
+  return html`<section class=${'note status ' + stateColours[state.severity === 'ok' ? 'notice' : state.severity]}
+    aria-label="Status">
+    ${state.severity !== 'ok' && html`<${StateText} state=${state} pending=${w.pending} problem=${problem}/>`}
+    ${
+      outage &&
+      html`<div class="row spread" data-outage=${w.id}><p><${OutageText} outage=${outage}/></p>
+      <div class="row"><${OutageActions} outage=${outage} onReplay=${onChange}/></div></div>`
+    }
+    ${
+      hasRole('manage') &&
+      w.quarantined.map(
+        q => html`<${Release} plugin=${q.plugin} id=${w.id}
+      onChange=${onChange}/>`,
+      )
+    }
+  </section>`;
+}
+
+/**
+ * StateText shows the server's words. The problem adds what the receiver answered, unless it is of an earlier state.
+ * @param {{state: import('../../text/problem-text.js').State, pending: number, problem?: Problem}} props
+ */
+function StateText({state, pending, problem}) {
+  const hasError =
+    problem?.state.name === state.name &&
+    ['on_hold', 'failing', 'plugin_failing'].includes(state.name) &&
+    problem.message !== problem.state.reason;
+  const oldest =
+    problem?.oldest_pending_at && html`, the oldest <${Age} since=${problem.oldest_pending_at}/>`;
+  return html`<p><b><${ApiText}>${state.reason}</></b></p>
+    ${hasError && html`<p>Last error: <${ApiText}>${problem.message}</></p>`}
+    <p>${pending > 0 && html`${plural(pending, 'delivery waits', 'deliveries wait')}${oldest}. `}${state.advice}</p>
+    ${
+      state.event_id &&
+      hasRole('read') &&
+      html`<p><${Link} href=${eventAddress(state.event_id, state.ordering_key)}>View the event</></p>`
+    }`;
+}
+
+/** @param {{plugin: string, id: string, onChange: () => void}} props */
+function Release({plugin, id, onChange}) {
+  const release = async () => {
+    await apiRequest('POST', `/api/webhooks/${id}/plugins/${plugin.split('@')[0]}/release`);
+    onChange();
+  };
+  return html`<div class="row"><${ActionButton} class="mini" action=${release}
+    success="Plugin restarted">Try plugin again</><span class="soft">${plugin}</span></div>`;
+}

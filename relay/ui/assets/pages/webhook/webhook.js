@@ -1,0 +1,30 @@
+// @ts-check
+// The page of a webhook in the admin UI.
+import {html, useApi, useInterval, query} from '../../kit.js';
+import {WebhookPage} from './webhook-page.js';
+import {Overview} from './overview.js';
+import {Attempts} from '../attempts/attempts.js';
+import {Failures} from '../failures/failures.js';
+import {Settings} from '../webhook-settings/settings.js';
+
+const tabs = [
+  ['', 'Overview', Overview],
+  ['attempts', 'Attempts', Attempts],
+  ['failures', 'Failed deliveries', Failures],
+  ['settings', 'Settings', Settings],
+];
+
+const isWell = w => w?.state.severity === 'ok' && w.failed_deliveries === 0;
+
+export function Webhook({id, tab}) {
+  const webhook = useApi('/api/webhooks/' + encodeURIComponent(id)),
+    only = isWell(webhook.data) ? null : query({webhook_id: id, limit: 1});
+  const problems = useApi(only && '/api/problems' + only),
+    outages = useApi(only && '/api/outages' + only);
+  const reload = () => [webhook, problems, outages].forEach(request => request.reload());
+  useInterval(5000, webhook.reload);
+  useInterval(5000, problems.reload);
+  useInterval(5000, outages.reload);
+  return html`<${WebhookPage} webhook=${webhook} tab=${tab} tabs=${tabs} onChange=${reload}
+    problem=${problems.data?.[0]} outage=${outages.data?.[0]}/>`;
+}

@@ -1,0 +1,22 @@
+// @ts-check
+// What the list of webhooks says about each in the admin UI and in the portal: its name, and how it is doing.
+import {html, Link, Text, ApiText} from '../../kit.js';
+import {StateBadge} from '../../components/parts.js';
+import {splitURL} from './webhook-order.js';
+
+// ShortURL leaves out the middle of a long URL, never its end.
+function ShortURL({url}) {
+  const [start, end] = splitURL(url);
+  return html`<div class="short-url soft mono" title=${url}><span><${Text}>${start}</></span><${Text}>${end}</></div>`;
+}
+
+/** @param {{w: any}} props */
+export const NameCell = ({w}) => html`<td>
+  <${Link} class="name clip" href=${'/webhooks/' + w.id} onClick=${e => e.stopPropagation()}><${Text}>${w.name}</></>
+  <${ShortURL} url=${w.url}/></td>`;
+
+/** @param {{w: {state: import('../../text/problem-text.js').State}}} props */
+export const StatusCell = ({
+  w: {state},
+}) => html`<td title=${state.reason || undefined}><${StateBadge} state=${state}/>
+  ${state.reason && html`<div class="soft small clip hide"><${ApiText}>${state.reason}</></div>`}</td>`;

@@ -1,0 +1,82 @@
+// The page of a webhook in the portal, with the settings that concern a customer.
+import {html, apiRequest, useApi, useInterval} from '../kit.js';
+import {ActionButton, Panel, Field, Checkbox} from '../components/parts.js';
+import {WebhookPage} from '../pages/webhook/webhook-page.js';
+import {Overview} from '../pages/webhook/overview.js';
+import {Attempts} from '../pages/attempts/attempts.js';
+import {Failures} from '../pages/failures/failures.js';
+import {SettingsForm} from '../pages/webhook-settings/settings-form.js';
+import {
+  AutoReplay,
+  Batches,
+  EventTypes,
+  LinesField,
+  Request,
+} from '../pages/webhook-settings/settings-fields.js';
+import {Authentication} from '../pages/webhook-settings/settings-auth.js';
+import {RetryPlan, RetryPreset} from '../pages/webhook-settings/retries.js';
+
+function General({form}) {
+  const {values, change, input, errorOf} = form;
+  return html`<${Panel} id="general" title="General"><div class="stack">
+    <div class="two">
+      <${Field} label="Name" error=${errorOf('name')}><input ...${input('name')}/></>
+      <${Field} label="URL" error=${errorOf('url')}><input type="url" ...${input('url')}/></>
+    </div>
+    <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
+    <${Request} form=${form}/>
+    <${Checkbox} checked=${values.is_active} onChange=${is_active => change({is_active})}>
+      <span>Switched on <span class="soft small">– otherwise the webhook gets no new events</span></span></>
+    <${LinesField} form=${form} name="headers" label="Custom headers"
+      hint="One per line, Name: value. Sent with every request."/>
+  </div></>`;
+}
+
+const Events = ({form}) => html`<${Panel} id="events" title="Events"><${EventTypes} form=${form}/></>`;
+
+const Retries = ({
+  form,
+  form: {values, change},
+}) => html`<${Panel} id="retries" title="Retries"><div class="stack">
+  <${RetryPlan} attempts=${+values.max_retries} retry=${values.retry}/>
+  <${RetryPreset} current=${values}
+    onChange=${preset => preset && change({max_retries: preset.max_retries, retry: preset.retry})}/>
+  <${AutoReplay} form=${form}/></div></>`;
+
+const sections = [
+  ['general', 'General', General],
+  ['authentication', 'Authentication', Authentication],
+  ['events', 'Events', Events],
+  ['retries', 'Retries', Retries],
+  ['batches', 'Batches', Batches],
+];
+const Settings = props => html`<${SettingsForm} sections=${sections} ...${props}/>`;
+
+// FailedDeliveries recommends automatic replays to somebody who has to replay.
+function FailedDeliveries({w, onChange, ...rest}) {
+  const turnOn = async () => {
+    await apiRequest('PATCH', '/api/webhooks/' + w.id, {auto_replay: true});
+    onChange();
+  };
+  return html`<div class="stack">
+    ${
+      w.failed_deliveries > 0 &&
+      !w.auto_replay &&
+      html`<div class="note row"><span>After an outage of your receiver, failed deliveries can be replayed
+        automatically.</span><${ActionButton} action=${turnOn} success="Turned on">Turn on</></div>`
+    }
+    <${Failures} w=${w} onChange=${onChange} ...${rest}/></div>`;
+}
+
+const tabs = [
+  ['attempts', 'Attempts', Attempts],
+  ['failures', 'Failed deliveries', FailedDeliveries],
+  ['statistics', 'Statistics', Overview],
+  ['settings', 'Settings', Settings],
+];
+
+export function PortalWebhook({id, tab}) {
+  const webhook = useApi('/api/webhooks/' + encodeURIComponent(id));
+  useInterval(5000, webhook.reload);
+  return html`<${WebhookPage} webhook=${webhook} tab=${tab} tabs=${tabs} onChange=${webhook.reload}/>`;
+}
