@@ -6,6 +6,8 @@ import (
 	"strings"
 )
 
+//go:generate go run ./generate ../../../..
+
 // Number is the version of the program, the HTTP clients and the Helm chart. After a change, run make reference.
 const Number = "0.4.0"
 
