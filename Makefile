@@ -53,7 +53,7 @@ run: build ## Start a node on http://127.0.0.1:8080 with its data in ./data
 
 quick: ## Run the short tests of packages without I/O, in under a minute
 	go test -short ./relay ./sdk/webhook $(addprefix ./relay/,canonical catalogue destination filter registry retry schema) \
-		$(addprefix ./relay/internal/,access intake replica/clock replica/placement state systemevent)
+		$(addprefix ./relay/internal/,access api/openapi/... intake replica/clock replica/placement state systemevent)
 
 test: ## Run the tests that need only Go
 	go vet ./...
@@ -63,10 +63,8 @@ race: ## Run the short tests of concurrent packages with the race detector (need
 	$(RACE) -short -skip '$(slow-races)' $(engine) $(concurrent)
 
 reference: ## Generate the manual's pages of commands and settings, the sample configuration, the clients' types, and versions
-	go test ./cmd/edgerelay/internal/buildinfo -vet=off -count=1 -rewrite
-	go test ./relay/internal/api -vet=off -count=1 -run '^TestClientsMatchTheDocument$$' -rewrite
+	go generate ./relay/internal/api/openapi ./cmd/edgerelay/internal/buildinfo
 	go test ./cmd/edgerelay -vet=off -count=1 -run '^TestReference$$' -rewrite
-	go test ./cmd/edgerelay/internal/applycmd -vet=off -count=1 -run '^TestSchemaMatchesTheAPI$$' -rewrite
 
 offered: ## Record the routes, flags, metrics and Go names of a release, which later releases must keep
 	$(TEST) ./cmd/edgerelay ./relay/internal/api ./relay/server ./sdk -run Offered -add-release

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -36,13 +37,27 @@ func TestSchemathesis(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := startNode(t, filepath.Join(dir, "data"), "--admin-key-file", key, "--log-level", "info")
+
+	// The served description would allow undocumented fields and values in responses.
+	exact, err := json.Marshal(apiOf(n).Document(t).Root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	document := filepath.Join(dir, "openapi.json")
+	if err := os.WriteFile(document, exact, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
 	// On a busy machine, compiling the engine of scripts takes longer than the 10 s that Schemathesis waits by default.
 	limits := []string{"--max-examples=5", fmt.Sprint("--request-timeout=", servertest.Timeout.Seconds())}
 	if *schemathesisTime > 0 {
 		limits = []string{fmt.Sprintf("--max-time=%.0f", schemathesisTime.Seconds())}
 	}
-	cmd := exec.CommandContext(t.Context(), filepath.Join(home, ".venv/bin/schemathesis"), "--config-file", filepath.Join(home, "schemathesis.toml"), "run", n.URL+"/api/openapi.json", "--header", "Authorization: Bearer "+servertest.AdminKey,
-		"--exclude-path", "/api/events/stream", "--continue-on-failure", "--workers", "1", "--seed", fmt.Sprint(*schemathesisSeed), "--no-color")
+	cmd := exec.CommandContext(t.Context(), filepath.Join(home, ".venv/bin/schemathesis"),
+		"--config-file", filepath.Join(home, "schemathesis.toml"), "run", document, "--url", n.URL,
+		"--header", "Authorization: Bearer "+servertest.AdminKey,
+		"--exclude-path", "/api/events/stream", "--continue-on-failure", "--workers", "1",
+		"--seed", fmt.Sprint(*schemathesisSeed), "--no-color")
 	cmd.Args = append(cmd.Args, limits...)
 	cmd.Dir = dir // for its files
 	cmd.Env = append(os.Environ(), "SCHEMATHESIS_HOOKS="+filepath.Join(home, "hooks.py"))

@@ -13,17 +13,23 @@ import (
 
 type object = map[string]any
 
+// loadDocument returns the document that a node serves.
 func loadDocument(t *testing.T) (doc object, all []route) {
 	t.Helper()
 	all = routes(&Options{MaxEventBytes: 98_304})
-	text, err := document(all)
+	return parseDocument(t, openAPI(all)), all
+}
+
+func parseDocument(t *testing.T, build func() ([]byte, error)) (doc object) {
+	t.Helper()
+	text, err := build()
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := json.Unmarshal(text, &doc); err != nil {
 		t.Fatal(err)
 	}
-	return doc, all
+	return doc
 }
 
 // at returns the value at a JSON pointer. It supports no escape sequences except ~1.
@@ -124,7 +130,7 @@ func (d *drift) compare(name string, to *route, item, operation object) {
 		d.Errorf("%s: a body of %v, the route takes %v", name, types, to.types)
 	}
 	if open := operation["security"] != nil; open != to.public {
-		d.Errorf("%s: without a key: %v", name, open)
+		d.Errorf("%s: has `security: []`: %v, is public: %v", name, open, to.public)
 	}
 }
 
@@ -144,16 +150,18 @@ func TestDocumentIsValidOpenAPI(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	doc, _ := loadDocument(t)
-	if err := s.Validate(doc); err != nil {
-		t.Errorf("%#v", err)
+	served, _ := loadDocument(t)
+	for _, doc := range []object{served, parseDocument(t, ExactDocument)} {
+		if err := s.Validate(doc); err != nil {
+			t.Errorf("%#v", err)
+		}
 	}
 }
 
 // Every reference has a target, every shared object is used, and every object is closed, so that a response with an
 // undescribed field fails the tests.
 func TestDocumentIsComplete(t *testing.T) {
-	doc, _ := loadDocument(t)
+	doc := parseDocument(t, ExactDocument)
 	d := drift{t, doc}
 	used := map[string]bool{"#/components/responses/MethodNotAllowed": true} // it belongs to no operation
 	d.walk("#", doc, func(where string, o object) {

@@ -31,35 +31,25 @@ function inline(text) {
   });
 }
 
-// flat joins a schema with what it refers to and with all of its allOf.
+// flat joins a schema with what it refers to.
 function flat(schema) {
   if (typeof schema !== "object") return {};
-  const target = resolve(schema);
-  let out = schema.$ref ? { ...flat(target), ...schema, $ref: undefined } : { ...schema };
-  for (const part of schema.allOf ?? []) {
-    const more = flat(part);
-    out = {
-      ...more, ...out,
-      properties: { ...more.properties, ...out.properties },
-      required: [...(more.required ?? []), ...(out.required ?? [])],
-    };
-  }
-  return out;
+  return { ...resolve(schema), ...schema, $ref: undefined };
 }
 
 // kind says in a few words what values a schema takes.
 function kind(s) {
   const words = [];
-  const values = "const" in s ? [s.const] : s.enum;
+  const values = s.enum ?? s["x-extensible-enum"];
   if (values) words.push(values.map((v) => JSON.stringify(v)).join(" or "));
-  else if (s.anyOf ?? s.oneOf) words.push((s.anyOf ?? s.oneOf).map((one) => kind(flat(one))).filter(Boolean).join(" or "));
+  else if (s.anyOf) words.push(s.anyOf.map((one) => kind(flat(one))).filter(Boolean).join(" or "));
   else if (s.type) words.push([s.type].flat().map((t) => (t === "array" && s.items ? "array of " + (kind(flat(s.items)) || "anything") : t)).join(" or "));
-  if (s.format) words.push(s.format);
+  if (s.format && s.format !== "int64") words.push(s.format);
   if (s.minimum != null || s.maximum != null) words.push(`${s.minimum ?? "…"} to ${s.maximum ?? "…"}`);
   if (s.minLength > 1 || s.maxLength) words.push(`${s.minLength ?? 0} to ${s.maxLength ?? "…"} characters`);
   if (s.minItems > 1 || s.maxItems) words.push(`${s.minItems ?? 0} to ${s.maxItems ?? "…"} items`);
   if (s.pattern && !s.format) words.push(s.pattern);
-  if (s.default !== undefined) words.push("default " + JSON.stringify(s.default));
+  if ("x-default" in s) words.push("default " + JSON.stringify(s["x-default"]));
   return words.filter(Boolean).join(", ");
 }
 
@@ -67,8 +57,8 @@ function kind(s) {
 function members(schema, depth = 0) {
   let s = flat(schema);
   if (s.type === "array") s = flat(s.items);
-  if (s.anyOf || s.oneOf) s = { ...(s.anyOf ?? s.oneOf).map(flat).find((one) => one.properties || one.items), ...s };
-  const properties = Object.entries(s.properties ?? {}).filter(([, p]) => p !== false);
+  if (s.anyOf) s = { ...s.anyOf.map(flat).find((one) => one.properties || one.items), ...s };
+  const properties = Object.entries(s.properties ?? {});
   if (!properties.length || depth > 6) return null;
   return h("dl", {}, properties.map(([name, property]) => row(name, property, s.required?.includes(name), depth)));
 }

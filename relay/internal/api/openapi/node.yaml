@@ -2,6 +2,7 @@ paths:
   /healthz:
     get:
       operationId: getHealth
+      security: []
       tags: [Node]
       summary: Check that the node is alive
       responses:
@@ -11,6 +12,7 @@ paths:
   /readyz:
     get:
       operationId: getReadiness
+      security: []
       tags: [Node]
       summary: Check that the node is ready
       description: "Returns 503 with the reason if the node can't serve requests yet. A node that lost its disk becomes ready once its data has been copied to it again."
@@ -31,6 +33,7 @@ paths:
   /api/openapi.json:
     get:
       operationId: getDocument
+      security: []
       tags: [Node]
       summary: This reference as OpenAPI
       responses:
@@ -40,6 +43,7 @@ paths:
   /api/docs:
     get:
       operationId: getPage
+      security: []
       tags: [Node]
       summary: This reference as a page
       responses:
@@ -49,6 +53,7 @@ paths:
   /api/docs/page.js:
     get:
       operationId: getPageScript
+      security: []
       tags: [Node]
       summary: The page's script
       responses:
@@ -58,6 +63,7 @@ paths:
   /api/docs/page.css:
     get:
       operationId: getPageStyle
+      security: []
       tags: [Node]
       summary: The page's style
       responses:
@@ -67,6 +73,7 @@ paths:
   /docs:
     get:
       operationId: getManual
+      security: []
       tags: [Node]
       summary: The user manual
       description: An HTML page that lists all pages of the manual, or the results of a search.
@@ -85,6 +92,7 @@ paths:
       - {name: name, in: path, required: true, description: 'Name of the page, such as `quickstart`.', schema: {type: string}, example: quickstart}
     get:
       operationId: getManualPage
+      security: []
       tags: [Node]
       summary: A page of the user manual
       description: Also serves the script and the style sheet of the pages.

@@ -1,9 +1,11 @@
-// Package contract checks the requests and responses of tests against the API description that a node serves.
+// Package contract checks the requests and responses of tests against the exact API description, which allows
+// no undocumented field or value. Responses must also match the more lenient description that a node serves.
 // jsonschema checks the schemas, because they are JSON Schema 2020-12. The few additions of OpenAPI are checked here.
 package contract
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -17,12 +19,18 @@ type Object = map[string]any
 // Document is an OpenAPI description with its schemas, which are compiled on first use.
 type Document struct {
 	Root    Object
+	served  *Document // the form that the node serves
 	mu      sync.Mutex
 	source  *jsonschema.Compiler
 	schemas map[string]*jsonschema.Schema
 }
 
-func newDocument(doc any) (*Document, error) {
+func readDocument(text io.Reader) (*Document, error) {
+	doc, err := jsonschema.UnmarshalJSON(text)
+	if err != nil {
+		return nil, err
+	}
+
 	source := jsonschema.NewCompiler()
 	source.AssertFormat()
 	if err := source.AddResource("openapi.json", doc); err != nil {

@@ -101,13 +101,13 @@ func (e *Exchange) requestBody(where string) {
 	if o == nil {
 		return // the body of a GET is ignored
 	}
-	if err := e.content(at+"/content", e.Request.Header, e.Sent); err != nil {
+	if err := e.content(at+"/content", e.Request.Header, e.Sent, e.Document); err != nil {
 		e.fail("body: %v", err)
 	}
 }
 
-// content validates a body by its media type.
-func (e *Exchange) content(pointer string, h http.Header, body []byte) error {
+// content validates a body by its media type, against each of the documents.
+func (e *Exchange) content(pointer string, h http.Header, body []byte, documents ...*Document) error {
 	mediaType, _, err := mime.ParseMediaType(h.Get("Content-Type"))
 	if err != nil {
 		return fmt.Errorf("Content-Type %q: %w", h.Get("Content-Type"), err)
@@ -131,7 +131,13 @@ func (e *Exchange) content(pointer string, h http.Header, body []byte) error {
 			return err
 		}
 	}
-	return e.Validate(pointer+"/schema", value)
+
+	for _, d := range documents {
+		if err := d.Validate(pointer+"/schema", value); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (e *Exchange) response(where string) {
@@ -173,7 +179,7 @@ func (e *Exchange) CheckResponse(at string) {
 	if e.Request.Method == "HEAD" || e.Response.StatusCode == http.StatusNotModified {
 		return
 	}
-	if err := e.content(at+"/content", e.Response.Header, e.Received); err != nil {
+	if err := e.content(at+"/content", e.Response.Header, e.Received, e.Document, e.served); err != nil {
 		e.fail("response: %v", Detail(err))
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/omnisales/edgerelay/relay/internal/api"
 )
 
 // Transport sends requests with http.DefaultTransport, and checks those that a node responds to.
@@ -81,7 +81,7 @@ func (t *Transport) check(e *Exchange) {
 	}
 }
 
-// Document returns the API description. The first call reads it from the node at url.
+// Document returns the exact API description. The first call also reads the served one from the node at url.
 func (t *Transport) Document(url string) (*Document, error) {
 	if d := t.document.Load(); d != nil {
 		return d, nil
@@ -91,13 +91,24 @@ func (t *Transport) Document(url string) (*Document, error) {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	root, err := jsonschema.UnmarshalJSON(resp.Body)
+
+	served, err := readDocument(resp.Body)
 	if err != nil {
 		return nil, err
 	}
-	d, err := newDocument(root)
+
+	exact, err := api.ExactDocument()
+	if err != nil {
+		return nil, err
+	}
+	d, err := readDocument(bytes.NewReader(exact))
+	if err != nil {
+		return nil, err
+	}
+
+	d.served = served
 	t.document.CompareAndSwap(nil, d)
-	return d, err
+	return d, nil
 }
 
 // Faults returns the faults of requests without a Context.

@@ -1,4 +1,4 @@
-package api
+package main
 
 import (
 	"fmt"
@@ -29,20 +29,24 @@ elif TYPE_CHECKING:
 func pythonRoutes(m *clientModel) string {
 	var b strings.Builder
 	b.WriteString(pythonHeader)
+
 	names := &shape{}
 	for _, s := range m.shapes {
 		names.values = append(names.values, s.name)
 	}
 	b.WriteString("\n" + wrapped("__all__ = "+strings.TrimPrefix(pythonValues(names), "Literal"), "") + "\n")
+
 	for _, s := range m.shapes {
 		if s.kind == literalKind {
 			b.WriteString("\n" + wrapped(s.name+" = "+pythonValues(s), "") + "\n" + pythonComment(s.text, ""))
 		}
 	}
+
 	for _, s := range m.shapes {
 		if s.kind != recordKind {
 			continue
 		}
+
 		b.WriteString("\n\nclass " + s.name + "(TypedDict):\n" + pythonComment(s.text, "    "))
 		if s.text != "" {
 			b.WriteString("\n")
@@ -55,11 +59,15 @@ func pythonRoutes(m *clientModel) string {
 			b.WriteString(wrapped(f.name+": "+kind, "    ") + "\n" + pythonComment(f.text, "    "))
 		}
 	}
-	b.WriteString("\n\nclass Routes(Runner):\n    \"\"\"The API's routes. Each method has the name of its operation in the API's documentation.\"\"\"\n")
+
+	b.WriteString("\n\nclass Routes(Runner):\n")
+	b.WriteString(pythonComment(aboutRoutes, "    "))
 	for _, o := range m.operations {
 		b.WriteString("\n" + pythonMethod(&o, false))
 	}
-	b.WriteString("\n\nclass AsyncRoutes(AsyncRunner):\n    \"\"\"The methods of `Routes`, which describes them, for asyncio.\"\"\"\n")
+
+	b.WriteString("\n\nclass AsyncRoutes(AsyncRunner):\n")
+	b.WriteString("    \"\"\"The methods of `Routes`, which describes them, for asyncio.\"\"\"\n")
 	for _, o := range m.operations {
 		b.WriteString("\n" + pythonMethod(&o, true))
 	}
@@ -69,40 +77,58 @@ func pythonRoutes(m *clientModel) string {
 var capital = regexp.MustCompile(`[A-Z]`)
 
 func pythonMethod(o *operation, async bool) string {
-	parameters, arguments := []string{"self"}, []string{}
+	parameters := []string{"self"}
+	arguments := []string{}
 	route := `"` + o.path + `"`
 	if len(o.variables) > 0 {
 		route = "path(" + route + ", " + strings.Join(o.variables, ", ") + ")"
 	}
+
 	for _, v := range o.variables {
 		parameters = append(parameters, v+": str")
 	}
 	if o.upload {
-		parameters, arguments = append(parameters, "file: bytes | str"), append(arguments, "file=file")
+		parameters = append(parameters, "file: bytes | str")
+		arguments = append(arguments, "file=file")
 	}
 	if len(parameters) > 1 {
 		parameters = append(parameters, "/") // a field may have the same name
 	}
 	if o.body != nil && !o.upload {
-		parameters, arguments = append(parameters, "**body: Unpack["+o.body.name+"]"), append(arguments, "body=body")
+		parameters = append(parameters, "**body: Unpack["+o.body.name+"]")
+		arguments = append(arguments, "body=body")
 	}
 	if o.query != nil {
-		parameters, arguments = append(parameters, "**query: Unpack["+o.query.name+"]"), append(arguments, "query=query")
+		parameters = append(parameters, "**query: Unpack["+o.query.name+"]")
+		arguments = append(arguments, "query=query")
 	}
+
 	if o.id == "testWebhook" {
 		arguments = append(arguments, "timeout=150")
 	}
 	if o.result.kind == "array" {
 		arguments = append(arguments, "shape=list")
 	}
-	def, run, iterator, comment := "def", "self._run", "Iterator[%s]", pythonComment(o.summary+".\n\n"+o.text, "        ")
+
+	def := "def"
+	run := "self._run"
+	iterator := "Iterator[%s]"
+	comment := pythonComment(o.summary+".\n\n"+o.text, "        ")
 	if async {
-		def, run, iterator, comment = "async def", "await self._run", "AsyncGenerator[%s, None]", ""
+		def = "async def"
+		run = "await self._run"
+		iterator = "AsyncGenerator[%s, None]"
+		comment = ""
 	}
-	result, call, all := python(o.result), "", strings.Join(append([]string{route}, arguments...), ", ")
+
+	result := python(o.result)
+	var call string
+	all := strings.Join(append([]string{route}, arguments...), ", ")
 	switch {
 	case o.list:
-		def, result, call = "def", fmt.Sprintf(iterator, result), "return self._each(self._pages("+all+"))"
+		def = "def"
+		result = fmt.Sprintf(iterator, result)
+		call = "return self._each(self._pages(" + all + "))"
 	case o.result.kind == nothingKind:
 		call = run + "(self._delete(" + all + "))"
 	case o.result.kind == "bytes":
@@ -110,8 +136,10 @@ func pythonMethod(o *operation, async bool) string {
 	default:
 		call = fmt.Sprintf("return cast(%q, %s(self._one(%q, %s)))", result, run, o.method, all)
 	}
+
 	name := strings.ToLower(capital.ReplaceAllString(o.id, "_$0"))
-	return fmt.Sprintf("    %s %s(%s) -> %s:\n%s        %s\n", def, name, strings.Join(parameters, ", "), result, comment, call)
+	return fmt.Sprintf("    %s %s(%s) -> %s:\n%s        %s\n",
+		def, name, strings.Join(parameters, ", "), result, comment, call)
 }
 
 func quotedPython(name string) string { return `"` + name + `"` }
@@ -124,6 +152,7 @@ func pythonComment(text, indent string) string {
 	if strings.HasSuffix(text, `"`) {
 		text += " "
 	}
+
 	lines := strings.TrimPrefix(wrapped(`"""`+text, indent), indent)
 	if strings.Contains(lines, "\n") || len(indent+lines) > 117 {
 		return indent + lines + "\n" + indent + `"""` + "\n"

@@ -1,4 +1,4 @@
-package api
+package main
 
 import (
 	"encoding/json"
@@ -18,17 +18,21 @@ func typeScriptRoutes(m *clientModel) string {
 			b.WriteString(wrapped("export type "+s.name+" = "+typeScriptValues(s)+";", "") + "\n")
 			continue
 		}
+
 		b.WriteString("export interface " + s.name + " {\n")
 		for _, f := range s.fields {
 			optional := "?"
 			if f.required {
 				optional = ""
 			}
-			b.WriteString(typeScriptComment(f.text, "  ") + wrapped(f.name+optional+": "+typeScript(f.shape)+";", "  ") + "\n")
+			b.WriteString(typeScriptComment(f.text, "  "))
+			b.WriteString(wrapped(f.name+optional+": "+typeScript(f.shape)+";", "  ") + "\n")
 		}
 		b.WriteString("}\n")
 	}
-	b.WriteString("\n/** The API's routes. Each method has the name of its operation in the API's documentation. */\nexport class Routes extends Caller {\n")
+
+	b.WriteString("\n" + typeScriptComment(aboutRoutes, ""))
+	b.WriteString("export class Routes extends Caller {\n")
 	for i, o := range m.operations {
 		if i > 0 {
 			b.WriteString("\n")
@@ -39,45 +43,59 @@ func typeScriptRoutes(m *clientModel) string {
 }
 
 func typeScriptMethod(o *operation) string {
-	optional, parameters, parts := "", []string{}, []string{}
+	optional := ""
+	parameters := []string{}
+	parts := []string{}
 	if o.optional {
 		optional = "?"
 	}
+
 	for _, v := range o.variables {
 		parameters = append(parameters, v+": string")
 	}
 	if o.upload {
-		parameters, parts = append(parameters, "file: Uint8Array | string"), append(parts, "file")
+		parameters = append(parameters, "file: Uint8Array | string")
+		parts = append(parts, "file")
 	} else if o.body != nil {
-		parameters, parts = append(parameters, "body"+optional+": "+o.body.name), append(parts, "body")
+		parameters = append(parameters, "body"+optional+": "+o.body.name)
+		parts = append(parts, "body")
 	}
 	if o.query != nil {
-		parameters, parts = append(parameters, "query"+optional+": "+o.query.name), append(parts, "query")
+		parameters = append(parameters, "query"+optional+": "+o.query.name)
+		parts = append(parts, "query")
 	}
+
 	if o.id == "testWebhook" {
 		parts = append(parts, "timeoutMs: Math.max(this.timeoutMs, 150_000)")
 	}
+
 	route := "'" + o.path + "'"
 	if len(o.variables) > 0 {
 		route = "path`" + strings.ReplaceAll(o.path, "{", "${") + "`"
 	}
-	method, result := "one", "Promise<"+typeScript(o.result)+">"
+
+	method := "one"
+	result := "Promise<" + typeScript(o.result) + ">"
 	arguments := "'" + o.method + "', " + route + ", {" + strings.Join(parts, ", ") + "}, options"
 	switch {
 	case o.list:
-		method, result, arguments = "list", "AsyncGenerator<"+typeScript(o.result)+">", route+", query, options"
-		if o.query == nil {
-			panic(o.id + " has no limit")
-		}
+		method = "list"
+		result = "AsyncGenerator<" + typeScript(o.result) + ">"
+		arguments = route + ", query, options"
 	case o.result.kind == nothingKind:
-		method, arguments = "delete", route+", {"+strings.Join(parts, ", ")+"}, options"
+		method = "delete"
+		arguments = route + ", {" + strings.Join(parts, ", ") + "}, options"
 	case o.result.kind == "bytes":
-		method, arguments = "bytes", route+", options"
+		method = "bytes"
+		arguments = route + ", options"
 	case o.result.kind == "array":
 		arguments += ", Array.isArray"
 	}
-	signature := wrapped(o.id+"("+strings.Join(append(parameters, "options?: CallOptions"), ", ")+"): "+result+" {", "  ")
-	return typeScriptComment(o.summary+".\n\n"+o.text, "  ") + signature + "\n    return this." + method + "(" + arguments + ");\n  }\n"
+
+	parameters = append(parameters, "options?: CallOptions")
+	signature := wrapped(o.id+"("+strings.Join(parameters, ", ")+"): "+result+" {", "  ")
+	comment := typeScriptComment(o.summary+".\n\n"+o.text, "  ")
+	return comment + signature + "\n    return this." + method + "(" + arguments + ");\n  }\n"
 }
 
 func typeScriptComment(text, indent string) string {
