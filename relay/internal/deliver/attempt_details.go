@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
@@ -121,27 +122,20 @@ func encodeDetails(v *relay.AttemptDetails) []byte {
 	return b
 }
 
-// tokenBucket limits bytes per second. It holds the tokens of one second.
-type tokenBucket struct {
+// detailsBudget limits the bytes of details per second. It saves up the bytes of one second.
+type detailsBudget struct {
 	mu     sync.Mutex
-	tokens float64
-	at     time.Time
+	bucket ratelimit.Bucket
 }
 
-func (b *tokenBucket) take(n, perSecond int, now time.Time) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-
-	full := float64(perSecond)
-	if b.at.IsZero() {
-		b.tokens = full
-	} else {
-		b.tokens = min(full, b.tokens+full*now.Sub(b.at).Seconds())
-	}
-	b.at = now
-	if b.tokens < float64(n) {
+// take counts details if they fit into the budget, and reports whether they did.
+func (b *detailsBudget) take(size, perSecond int, now time.Time) bool {
+	if perSecond <= 0 {
 		return false
 	}
-	b.tokens -= float64(n)
-	return true
+	cost := ratelimit.Cost(size, float64(perSecond))
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.bucket.Take(cost, time.Second, now) == 0
 }

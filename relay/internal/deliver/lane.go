@@ -48,7 +48,7 @@ type lane struct {
 	broken        atomic.Pointer[relay.Plugin]   // has failed and was corrected; used without a lock
 	prepared      atomic.Pointer[sender.Webhook] // used without a lock
 	badVersion    atomic.Pointer[relay.Webhook]  // could not be prepared, which was logged; used without a lock
-	detailsBudget tokenBucket                    // has a lock of its own
+	detailsBudget detailsBudget                  // has a lock of its own
 }
 
 // refresh applies the current version of the webhook. The lane of a deleted webhook is not paused, so its deliveries

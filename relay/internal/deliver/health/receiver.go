@@ -1,6 +1,5 @@
 // Package health judges the receiver of a webhook by the outcomes of its attempts: whether it must be left alone, and
-// how many attempts it can take at once. It also paces attempts to the webhook's rate limit. Its types have no locks,
-// and time is an argument.
+// how many attempts it can take at once. Its types have no locks, and time is an argument.
 package health
 
 import (

@@ -5,6 +5,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 )
 
 // Limits decide when one webhook may start an attempt on this node. If another node owns the webhook's quota, they
@@ -18,7 +19,7 @@ type Limits struct {
 	demand   Demand
 	asked    int // number of calls that have changed demand.Ready
 	receiver health.Receiver
-	rate     health.RateLimiter
+	rate     ratelimit.Limiter
 
 	shard      *ownerShard    // nil: there are no other nodes, or the owner is not known yet
 	shardIndex int            // index in shard.webhooks
@@ -228,7 +229,7 @@ func (l *Limits) Release() {
 }
 
 func (l *Limits) idle(now time.Time) bool {
-	return l.inFlight == 0 && !l.receiver.Degraded() && !l.receiver.PausedUntil.After(now) && !l.rate.Due.After(now) &&
+	return l.inFlight == 0 && !l.receiver.Degraded() && !l.receiver.PausedUntil.After(now) && l.rate.Used(now) == 0 &&
 		(l.borrowed == nil || l.borrowed.idle()) &&
 		(l.lent == nil || l.lent.idle(now))
 }

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 )
 
 // Two slots allow 100 attempts a second if each takes 20 ms.
 func TestTighterLimitIsNamedWhicheverWasReachedLast(t *testing.T) {
-	l := &Limits{m: &Manager{}, config: &relay.Webhook{MaxInFlight: 2}, rate: health.RateLimiter{Interval: time.Second / 100}}
+	rate := ratelimit.Limiter{Interval: time.Second / 100}
+	l := &Limits{m: &Manager{}, config: &relay.Webhook{MaxInFlight: 2}, rate: rate}
 	for _, c := range []struct {
 		reached, want relay.Limit
 		took          time.Duration

@@ -44,7 +44,7 @@ func (lent *lentQuota) wait(self *rateTurn, now time.Time) {
 
 // issuePermits returns permits for a borrower according to its queue, and when it should ask for more.
 func (l *Limits) issuePermits(loan *loan, now time.Time) (r permitRun, again time.Duration) {
-	early := max(0, l.rate.Due.Sub(now)) - l.rate.Tolerance
+	early := l.rate.Used(now) - l.rate.Tolerance
 	if early > permitLead {
 		return permitRun{}, early - permitLead/2
 	}

@@ -1,4 +1,4 @@
-package health
+package ratelimit
 
 import (
 	"math/rand/v2"
@@ -22,7 +22,7 @@ func TestRate(t *testing.T) {
 		{PerSecond: 3.3, Burst: 7},
 	} {
 		for _, idle := range []float64{0, 0.2, 5} { // mean pause between attempts, in intervals
-			var r RateLimiter
+			var r Limiter
 			now := time.Unix(1_700_000_000, 0)
 			r.Configure(&limit, now, 0)
 			var starts []time.Time
@@ -47,7 +47,7 @@ func TestRate(t *testing.T) {
 
 func TestRateLimitChangeTakesEffect(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
-	var r RateLimiter
+	var r Limiter
 	r.Configure(&relay.RateLimit{PerSecond: 0.001, Burst: 1}, now, 0)
 	r.Take(1, now)
 	r.Configure(&relay.RateLimit{PerSecond: 10, Burst: 1}, now, 0)
