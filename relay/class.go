@@ -51,6 +51,9 @@ func HTTPClass(status int) Class {
 	return 0
 }
 
+// HTTPFault reports whether a receiver says with a status that it is in trouble: 408, 429 or 5xx.
+func HTTPFault(status int) bool { return HTTPClass(status)&(ClassAccepted|ClassRejected) == 0 }
+
 // SMTPError starts the error of an attempt that a mail server has refused. The reply code follows.
 const SMTPError = "smtp_"
 

@@ -52,6 +52,9 @@ type Outcome struct {
 	LaterInBatch bool `json:",omitempty" since:"8,gateway"`
 	// Judged is set if the rule Webhook.Success, and not the status code, decided whether the attempt succeeded.
 	Judged bool `since:"8,gateway"`
+	// AcceptedFault is set if that rule has accepted an HTTPFault. The delivery has succeeded, but the attempt counts
+	// as a failure for the receiver's health. It is not stored or sent to other nodes.
+	AcceptedFault bool `json:"-" since:"-"`
 	// Outage is set with Dead if an automatic replay must send the delivery again.
 	Outage bool `since:"7,gateway"`
 	// OrderingGroup is set if the delivery had no row. Otherwise the row has it.

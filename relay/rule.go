@@ -26,19 +26,13 @@ func (a *Attempt) Rule() string {
 	return ""
 }
 
-// AcceptedFault reports whether the rule success has accepted a status with which a receiver says that it is in trouble:
-// 408, 429 or 5xx. The delivery has succeeded, but the attempt counts as a failure for the receiver's health.
-func (o *Outcome) AcceptedFault() bool { return o.Judged && o.Error == "" && isFault(o.StatusCode) }
-
 // ReceiverUp reports whether the attempt closes a circuit breaker.
 func (a *Attempt) ReceiverUp() bool {
-	if a.Judged && (isFault(a.StatusCode) || a.Error != "") {
+	if a.Judged && (HTTPFault(a.StatusCode) || a.Error != "") {
 		return HTTPClass(a.StatusCode).Has(ClassAccepted)
 	}
 	return a.State == Succeeded
 }
-
-func isFault(status int) bool { return HTTPClass(status)&(ClassAccepted|ClassRejected) == 0 }
 
 // RuleFault returns the part of an attempt's error that says why a rule could not be evaluated.
 func RuleFault(rule, reason string) string { return "the rule " + rule + " failed: " + reason }

@@ -3,6 +3,7 @@ package deliver
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -115,7 +116,7 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 			o.OrderingGroup = dl.orderingGroup
 		}
 		w.keepDetails(o, dl, webhook, &result)
-		if o.Error != "" || o.AcceptedFault() {
+		if o.Error != "" || o.AcceptedFault {
 			w.onFailure(o, webhook.Webhook, dl, &result)
 		}
 	}
@@ -124,8 +125,11 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 // send passes the attempts to the webhook's sender, unless the plugin chain dropped or failed the only one. It fills in
 // the outcomes, except for the next state.
 func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResult {
-	m, now := sender.Message{}, w.engine.opt.Now()
-	// m is that of the first one afterwards. With an iterator, the defer would allocate for every delivery.
+	now := w.engine.opt.Now()
+
+	// The loop runs backwards, so that m ends as the message of the first attempt. With an iterator, the defer would
+	// allocate for every delivery.
+	var m sender.Message
 	for i := len(attempts) - 1; i >= 0; i-- {
 		a := attempts[i]
 		m = a.message(webhook, now)
@@ -135,6 +139,7 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 			defer end(a.o)
 		}
 	}
+
 	first := attempts[0]
 	if first.dl.chain.ChainResult != nil && w.stoppedByChain(first.o, first.dl, webhook) {
 		return attemptResult{}
@@ -142,15 +147,21 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 	if render.InArray(webhook.Webhook, first.dl.chain.ChainResult) {
 		join(&m, webhook, attempts, now)
 	}
+
 	r := w.route(webhook, m, attempts)
-	judged := webhook.Rules != nil && r.StatusCode != 0
+	judged := webhook.Rules != nil && r.Answered()
 	if judged {
 		w.judge(&r.Result, first.dl, webhook.Rules, m.Time)
 	}
+
 	for _, a := range attempts {
 		a.o.Node = cmp.Or(r.Via, a.o.Node)
-		a.o.StatusCode, a.o.Error, a.o.ResponseBytes = r.StatusCode, r.Error, r.ResponseBytes
-		a.o.DurationUS, a.o.Judged = min(r.Duration.Microseconds(), 1<<31-1), judged && webhook.Rules.Success != nil
+		a.o.StatusCode = r.StatusCode
+		a.o.Error = r.Error
+		a.o.ResponseBytes = r.ResponseBytes
+		a.o.DurationUS = min(r.Duration.Microseconds(), math.MaxInt32)
+		a.o.Judged = judged && webhook.Rules.Success != nil
+		a.o.AcceptedFault = judged && r.AcceptedFault()
 	}
 	return attemptResult{Result: r, sent: !r.NodeFault, method: m.Method, contentType: m.ContentType()}
 }

@@ -2,15 +2,12 @@ package deliver
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
 // batch is one request for several deliveries of a lane. It takes one slot of each limit. Its newest delivery holds
@@ -138,36 +135,34 @@ func join(m *sender.Message, webhook *sender.Webhook, attempts []attempt, now ti
 	}
 }
 
-// mayBlameOneEvent reports whether a batch may have failed because of one of its events or because of its size, so that
-// a delivery must be tried alone. An error such as 500 or a timeout more often has another cause. Then that is assumed
-// only if the delivery has used up its attempts.
-func mayBlameOneEvent(r *attemptResult, usedUp bool) bool {
-	switch code, _, _ := strings.Cut(r.Error, ": "); {
-	case r.Class.Has(relay.ClassFinal):
-		return true
-	case r.Class.Has(relay.ClassGone), r.StatusCode == 429, r.StatusCode == 503:
-		return false
-	case r.StatusCode == 0:
-		return usedUp && (code == wire.CodeTimeout || code == wire.CodeConnectionReset || code == wire.CodeProtocol)
+// needsSmallerBatch reports whether a batch may have failed because of one of its events or because of its size. If the
+// cause is unknown, that is assumed only if the delivery has used up its attempts.
+func needsSmallerBatch(cause sender.Cause, usedUp bool) bool {
+	if cause == sender.CauseUnknown {
+		return usedUp
 	}
-	return usedUp || r.Class.Has(relay.ClassRejected)
+	return cause == sender.CauseEvent || cause == sender.CauseSize
 }
 
 // retrySmaller retries a delivery at once: in a smaller batch if the receiver has found the batch too large, and
 // otherwise in a request of its own. The failed batch does not use up an attempt.
 func (w *worker) retrySmaller(o *relay.Outcome, dl *delivery, r *attemptResult) {
-	o.State, o.Probe, o.NextAt = relay.Retrying, true, dl.lane.d.clock.now().Add(r.pause).UnixMilli()
+	o.State = relay.Retrying
+	o.Probe = true
+	o.NextAt = dl.lane.d.clock.now().Add(r.pause).UnixMilli()
 	w.engine.stats.retried.Add(1)
+
 	w.engine.mu.Lock()
 	defer w.engine.mu.Unlock()
-	code, _, _ := strings.Cut(o.Error, ": ")
-	if o.StatusCode == http.StatusRequestEntityTooLarge {
-		o.Error = fmt.Sprintf("%s: the receiver refuses a batch of %d bytes, so smaller ones follow; "+
-			"lower batch.max_bytes, or raise the receiver's limit", code, dl.batch.size)
+
+	if r.BatchCause() == sender.CauseSize {
+		o.Error = r.ErrorWith(fmt.Sprintf("the receiver refuses a batch of %d bytes, so smaller ones follow; "+
+			"lower batch.max_bytes, or raise the receiver's limit", dl.batch.size))
 		dl.lane.shrinkBatches(dl.batch.size / 2)
 		return
 	}
-	o.Error = code + ": the batch failed, so this event is sent alone next"
+
+	o.Error = r.ErrorWith("the batch failed, so this event is sent alone next")
 	b := &dl.lane.batching
 	if b.alone == nil {
 		b.alone = map[uint64]bool{}

@@ -1,7 +1,6 @@
 package deliver
 
 import (
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -44,12 +43,15 @@ const responsiveWithin = 10 * time.Second
 
 // prove updates how many requests at once the endpoint is trusted to end soon: twice as many as it has now. A higher
 // number from an earlier burst declines. So a receiver that begins to hang takes few slots from the large pool.
-func (ep *endpoint) prove(o *relay.Outcome) {
-	if int64(o.DurationUS) < responsiveWithin.Microseconds() && !strings.HasPrefix(o.Error, "timeout") {
-		ep.proven, ep.refusedAt = max(2*ep.sending, ep.proven-1), time.Time{}
-	} else {
+func (ep *endpoint) prove(o *relay.Outcome, timedOut bool) {
+	slow := o.DurationUS >= responsiveWithin.Microseconds()
+	if slow || timedOut {
 		ep.proven = 0
+		return
 	}
+
+	ep.proven = max(2*ep.sending, ep.proven-1)
+	ep.refusedAt = time.Time{}
 }
 
 // acquire counts a request at its host and at the node. A delivery that waits for its plugin chain is not counted,

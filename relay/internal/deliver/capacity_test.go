@@ -10,6 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
@@ -66,7 +67,7 @@ func startAll(e *Engine, d *Dispatcher, webhook uint32, n int) (started []*deliv
 
 // answer ends a request as if its receiver had answered at once.
 func answer(e *Engine, dl *delivery) {
-	dl.lane.endpoint.prove(&relay.Outcome{})
+	dl.lane.endpoint.prove(&relay.Outcome{}, false)
 	e.finishDelivery(dl)
 }
 
@@ -179,7 +180,9 @@ func TestOnlyQuickAttemptsProveAnEndpoint(t *testing.T) {
 		{relay.Outcome{DurationUS: 1e6, Error: "timeout: no response"}, 0},
 	} {
 		ep := endpoint{sending: 3, proven: 2}
-		if ep.prove(&c.outcome); ep.proven != c.want {
+		result := sender.Result{Error: c.outcome.Error}
+		ep.prove(&c.outcome, result.TimedOut())
+		if ep.proven != c.want {
 			t.Errorf("%+v: %d requests are proven, want %d", c.outcome, ep.proven, c.want)
 		}
 	}

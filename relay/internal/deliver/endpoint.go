@@ -286,7 +286,7 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	attempt := health.Attempt{Started: dl.since, Probe: dl.probe, Sent: result.sent, Class: result.Class}
 	r := ep.limits.Record(o, attempt, !quiet)
 	if result.sent && o.Attempt > 0 && o.State != relay.Filtered {
-		ep.prove(o)
+		ep.prove(o, result.TimedOut())
 	}
 	switch {
 	case o.State == relay.Succeeded:

@@ -40,10 +40,8 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 	if o.State == relay.Dead {
 		of := &relay.Event{Store: dl.tenant, ID: dl.id, Type: dl.eventType, OrderingKey: dl.orderingKey}
 		reason := fmt.Sprintf("the last of %d attempts failed", o.Attempt)
-		if relay.GaveUp(o.Error) {
-			reason = "the rule give_up ended the delivery"
-		} else if result.Class.Has(relay.ClassFinal) {
-			reason = "the mail server refused the mail permanently"
+		if result.Class.Has(relay.ClassFinal) {
+			reason = result.FinalReason()
 		}
 		addSystemEvent(o, systemevent.Dead(e.opt.Registry, webhook, o, of, reason, now))
 	}

@@ -43,7 +43,7 @@ func (w *worker) report(o *relay.Outcome, dl *delivery) {
 	w.observe(o, dl)
 	e := w.engine
 	e.mu.Lock()
-	if o.Error == "" && !o.AcceptedFault() && !o.LaterInBatch { // onFailure records the failures
+	if o.Error == "" && !o.AcceptedFault && !o.LaterInBatch { // onFailure records the failures
 		dl.lane.endpoint.record(dl, o, &attemptResult{sent: true})
 	}
 	if dl.chain.ChainResult != nil && o.Attempt > 0 {

@@ -39,9 +39,9 @@ type Attempt struct {
 func Of(o *relay.Outcome, a Attempt, now time.Time) (of Outcomes) {
 	switch {
 	case o.NodeFault:
-	case o.State == relay.Succeeded && !o.AcceptedFault():
+	case o.State == relay.Succeeded && !o.AcceptedFault:
 		return Outcomes{Succeeded: 1}
-	case o.Error != "" || o.AcceptedFault():
+	case o.Error != "" || o.AcceptedFault:
 		of = Outcomes{Failed: 1, First: now, Last: now, Sent: a.Sent, Up: a.Class.Has(relay.ClassUp)}
 	}
 	if a.Class.Has(relay.ClassOverloaded) && !o.NodeFault {

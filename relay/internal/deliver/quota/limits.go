@@ -134,7 +134,7 @@ func (l *Limits) Record(o *relay.Outcome, a health.Attempt, mayRaise bool) (r Re
 	m := l.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if l.borrowed == nil && o.State == relay.Succeeded && !o.AcceptedFault() && !l.receiver.Degraded() {
+	if l.borrowed == nil && o.State == relay.Succeeded && !o.AcceptedFault && !l.receiver.Degraded() {
 		return r // as most attempts
 	}
 	now, was := m.opt.Now(), l.summary()

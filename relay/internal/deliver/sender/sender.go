@@ -35,31 +35,6 @@ type Message struct {
 	Trace       *relay.TraceContext // nil: the event belongs to no trace
 }
 
-// Result is how an attempt has ended. The engine decides by Class and RetryAfter. It only records the other fields.
-type Result struct {
-	Class      relay.Class
-	RetryAfter string // the pause that the receiver asks for, as in the header Retry-After; "": none
-	GoneReason string // with relay.ClassGone: why the webhook is disabled
-
-	StatusCode    int    // in the sender's protocol; 0: there was no response
-	Error         string // starts with a stable code; "" with relay.ClassAccepted
-	Duration      time.Duration
-	ResponseBytes int
-
-	// For package egress. In both cases the receiver has not got the message.
-	Busy        bool // the node had no free connection
-	SetupFailed bool // a mail has failed at the connection, the login or the sender
-}
-
-// Answered reports whether the receiver has responded to the message.
-func (r Result) Answered() bool { return r.StatusCode != 0 && !r.SetupFailed }
-
-// noResponse returns the result of an attempt that got no response.
-func noResponse(err *wire.Error, took time.Duration) Result {
-	text := err.String()
-	return Result{Class: relay.ErrorClass(text), Error: text, Duration: took, Busy: err == wire.ErrBusy}
-}
-
 // Buffers is the memory that the attempts of one worker reuse. The zero value is ready for use.
 type Buffers struct {
 	request  wire.Request

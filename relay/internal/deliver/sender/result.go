@@ -1,0 +1,101 @@
+package sender
+
+import (
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+)
+
+// Result is how an attempt has ended. The engine only records StatusCode and Error. Class and the methods say what
+// they mean.
+//
+// Nodes exchange a Result as JSON. Older nodes would not set a new field or class, so a new meaning is a method.
+type Result struct {
+	Class      relay.Class
+	RetryAfter string // the pause that the receiver asks for, as in the header Retry-After; "": none
+	GoneReason string // with relay.ClassGone: why the webhook is disabled
+
+	StatusCode    int    // in the sender's protocol; 0: there was no response
+	Error         string // starts with a stable code; "" with relay.ClassAccepted
+	Duration      time.Duration
+	ResponseBytes int
+
+	// For package egress. In both cases the receiver has not got the message.
+	Busy        bool // the node had no free connection
+	SetupFailed bool // a mail has failed at the connection, the login or the sender
+}
+
+// Answered reports whether the receiver has responded to the message.
+func (r Result) Answered() bool { return r.StatusCode != 0 && !r.SetupFailed }
+
+// TimedOut reports whether the time ran out before the receiver responded.
+func (r Result) TimedOut() bool { return strings.HasPrefix(r.Error, wire.CodeTimeout) }
+
+// AcceptedFault reports whether the rule success has accepted a status with which a receiver says that it is in
+// trouble.
+func (r Result) AcceptedFault() bool {
+	return r.Class.Has(relay.ClassAccepted) && relay.HTTPFault(r.StatusCode)
+}
+
+// FinalReason returns why a delivery with relay.ClassFinal is not retried.
+func (r Result) FinalReason() string {
+	if relay.GaveUp(r.Error) {
+		return "the rule give_up ended the delivery"
+	}
+	return "the mail server refused the mail permanently"
+}
+
+// Cause says why a batch has failed.
+type Cause int
+
+const (
+	// CauseReceiver means that any other message would have failed too.
+	CauseReceiver Cause = iota
+	// CauseUnknown means that an event may be the cause, but more often is not, as with the status 500 or a timeout.
+	CauseUnknown
+	// CauseEvent means that the receiver refuses at least one of the events.
+	CauseEvent
+	// CauseSize means that the batch is too large.
+	CauseSize
+)
+
+// BatchCause returns why a batch has failed. Batches are only sent by HTTP.
+func (r Result) BatchCause() Cause {
+	askedToWait := r.StatusCode == http.StatusTooManyRequests || r.StatusCode == http.StatusServiceUnavailable
+
+	switch {
+	case r.StatusCode == http.StatusRequestEntityTooLarge:
+		return CauseSize
+	case r.Class.Has(relay.ClassFinal):
+		return CauseEvent
+	case r.Class.Has(relay.ClassGone), askedToWait:
+		return CauseReceiver
+	case r.Class.Has(relay.ClassRejected):
+		return CauseEvent
+	case r.Answered():
+		return CauseUnknown
+	}
+
+	switch r.errorCode() {
+	case wire.CodeTimeout, wire.CodeConnectionReset, wire.CodeProtocol: // the receiver may have read the events
+		return CauseUnknown
+	}
+	return CauseReceiver
+}
+
+// ErrorWith returns Error with the same code and another detail.
+func (r Result) ErrorWith(detail string) string { return r.errorCode() + ": " + detail }
+
+func (r Result) errorCode() string {
+	code, _, _ := strings.Cut(r.Error, ": ")
+	return code
+}
+
+// noResponse returns the result of an attempt that got no response.
+func noResponse(err *wire.Error, took time.Duration) Result {
+	text := err.String()
+	return Result{Class: relay.ErrorClass(text), Error: text, Duration: took, Busy: err == wire.ErrBusy}
+}
