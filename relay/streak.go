@@ -11,7 +11,7 @@ type Streak struct {
 	StatusCode int    `json:",omitempty"`
 	Error      string `json:",omitempty"`
 	Dead       bool   `json:",omitempty"`
-	// Of a filter: the last event, and the webhook's version then.
+	// Of a filter: the last event. Of a filter or a plugin: the webhook's version then.
 	EventID string `json:",omitempty"`
 	Version uint64 `json:",omitempty"`
 }
@@ -29,6 +29,14 @@ func (s *Streak) Add(other Streak) {
 		}
 		s.N, s.First, s.Dead = n, first, dead
 	}
+}
+
+// Lasts reports whether the streak shows a fault. One error is enough if nothing has worked before.
+func (s Streak) Lasts(workedBefore bool) bool {
+	if workedBefore {
+		return s.N >= LastingStreak
+	}
+	return s.N > 0
 }
 
 // After returns the part of the streak that follows a success in another partition. Its N may be too high.

@@ -31,7 +31,7 @@ type endpoint struct {
 	allowed                 int        // attempts at once that mayStart has allowed since it last refused one
 	sending                 int        // those that do not wait for their plugin chain
 	batchBytes              int        // its part of Engine.batchBytes
-	failed                  int        // failed attempts in a row while the breaker was closed
+	failed                  int        // failed attempts in a row on this node while the breaker was closed
 	failurePacing           time.Time  // next attempt on this node if the webhook only fails
 	disableCheckedAt        time.Time  // last check whether it has failed for too long
 	draining                bool       // the node is about to stop, and this receiver is slow
@@ -285,9 +285,11 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	quiet := relay.Reserved(dl.eventType) // failed system events raise no further ones
 	attempt := health.Attempt{Started: dl.since, Probe: dl.probe, Sent: result.sent, Class: result.Class}
 	r := ep.limits.Record(o, attempt, !quiet)
+
 	if result.sent && o.Attempt > 0 && o.State != relay.Filtered {
 		ep.prove(o, result.TimedOut())
 	}
+
 	switch {
 	case o.State == relay.Succeeded:
 		ep.resetFailures()
@@ -297,10 +299,12 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 		ep.resetFailures()
 		ep.wait.since = time.Time{}
 	case o.Error != "":
-		if ep.failed++; ep.failed == failingAfter {
+		ep.failed++
+		if ep.failed == failingAfter {
 			ep.engine.capacity.failing++
 		}
 	}
+
 	if ep.resting && (o.State == relay.Succeeded || result.Class.Has(relay.ClassUp)) { // the wait may have ended
 		ep.schedule()
 	}

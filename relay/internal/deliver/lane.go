@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
@@ -252,7 +253,7 @@ func (l *lane) startFirst(now time.Time) {
 // costs everyone CPU. After failingAfter consecutive failures, all webhooks that only fail share one attempt per
 // failingPace, until one of them succeeds and leaves the group.
 const (
-	failingAfter = 20
+	failingAfter = health.FailingAttempts
 	failingPace  = 5 * time.Millisecond
 )
 

@@ -36,28 +36,28 @@ func (l *lane) hasBacklog() bool { return l.backlog.exists || l.position.behind(
 // pluginErrors counts the plugin chains of an endpoint that have failed in a row, although the webhook's on_error has
 // kept their attempts from failing. So their outcomes don't show the error.
 type pluginErrors struct {
-	n           int
-	first, last time.Time
-	plugin      string // Ref of the last one that failed
-	version     uint64 // of the webhook
-	worked      bool   // an earlier chain has run without an error
+	streak relay.Streak
+	plugin string // Ref of the last one that failed
+	worked bool   // an earlier chain has run without an error
 }
 
 // noteChain counts the result of a plugin chain.
 func (ep *endpoint) noteChain(r pluginchain.Result) {
-	p, failed := &ep.pluginErrors, r.Failed()
+	p := &ep.pluginErrors
+	failed := r.Failed()
 	if failed < 0 || r.Verdict == relay.ChainFail {
-		p.n, p.worked = 0, p.worked || failed < 0
+		p.streak = relay.Streak{}
+		p.worked = p.worked || failed < 0
 		return
 	}
+
 	w := ep.engine.opt.Registry.Webhook(ep.webhook)
 	if w == nil {
 		return
 	}
-	if p.last = ep.engine.opt.Now(); p.n == 0 || p.version != w.Version {
-		p.n, p.first, p.version = 0, p.last, w.Version
-	}
-	p.n++
+
+	now := ep.engine.opt.Now().UnixMilli()
+	p.streak.Add(relay.Streak{N: 1, First: now, Last: now, Version: w.Version})
 	p.plugin = r.Steps[failed].Name + "@" + strconv.Itoa(r.Steps[failed].Version)
 }
 
@@ -84,17 +84,20 @@ func (e *Engine) Obstacles(webhooks relay.WebhookSet) map[uint32][]relay.Obstacl
 
 // failingPlugin returns the plugin that keeps failing, unless the webhook or the plugin has changed since.
 func (ep *endpoint) failingPlugin() (none relay.Obstacle) {
-	p, r := &ep.pluginErrors, ep.engine.opt.Registry
-	if p.n == 0 || p.n < relay.LastingStreak && p.worked {
+	p := &ep.pluginErrors
+	if !p.streak.Lasts(p.worked) {
 		return none
 	}
-	if w := r.Webhook(ep.webhook); w == nil || w.Version != p.version {
+
+	r := ep.engine.opt.Registry
+	if w := r.Webhook(ep.webhook); w == nil || w.Version != p.streak.Version {
 		return none
 	}
+
 	for _, link := range r.Chain(ep.webhook, r.Revision(ep.webhook)) {
 		if link.Plugin != nil && link.Plugin.Ref() == p.plugin {
 			return relay.Obstacle{
-				Wait: relay.WaitPluginFailing, Since: p.first.UnixMilli(), Last: p.last.UnixMilli(),
+				Wait: relay.WaitPluginFailing, Since: p.streak.First, Last: p.streak.Last,
 				Plugin: p.plugin, OnError: link.Use.OnError,
 			}
 		}
