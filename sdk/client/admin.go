@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"iter"
@@ -8,7 +9,7 @@ import (
 	"time"
 )
 
-// EventType is an event type: a built-in one, or one that the store defines.
+// EventType is an event type: a built-in one, or one that the tenant defines.
 type EventType struct {
 	Answer `json:"-"`
 
@@ -16,7 +17,7 @@ type EventType struct {
 	Description string          `json:"description"`
 	Sample      json.RawMessage `json:"sample"`
 	Schema      json.RawMessage `json:"schema"` // JSON Schema; null if there is none
-	Custom      bool            `json:"custom"` // the store has defined or changed it
+	Custom      bool            `json:"custom"` // the tenant has defined or changed it
 	BuiltIn     bool            `json:"built_in"`
 	Hidden      bool            `json:"hidden"` // from customers
 	References  []string        `json:"references"`
@@ -52,42 +53,12 @@ func (c *Client) PutEventType(ctx context.Context, name string, f EventTypeField
 	return one[EventType](ctx, c, call{method: http.MethodPut, path: typePath(name)}, f)
 }
 
-// DeleteEventType deletes one of the store's own event types, or its changes to a built-in one.
+// DeleteEventType deletes one of the tenant's own event types, or its changes to a built-in one.
 func (c *Client) DeleteEventType(ctx context.Context, name string) error {
 	return c.Do(ctx, http.MethodDelete, typePath(name), nil, nil)
 }
 
-// Store is a tenant. It has its own webhooks, events and keys, and no access to those of other stores.
-type Store struct {
-	Answer `json:"-"`
-
-	Name string `json:"name"`
-	// CreatedAt is zero for the default store.
-	CreatedAt time.Time `json:"created_at"`
-}
-
-// ListStores lists the stores. It needs an admin key.
-func (c *Client) ListStores(ctx context.Context) iter.Seq2[*Store, error] {
-	return list[Store](ctx, c, "/api/stores", nil, 0)
-}
-
-// CreateStore creates a store. It needs an admin key.
-func (c *Client) CreateStore(ctx context.Context, name string) (*Store, error) {
-	return one[Store](ctx, c, call{method: http.MethodPost, path: "/api/stores"}, map[string]string{"name": name})
-}
-
-// CreateStoreWithoutBuiltInTypes is CreateStore for a store that has only the event types that it defines.
-func (c *Client) CreateStoreWithoutBuiltInTypes(ctx context.Context, name string) (*Store, error) {
-	body := map[string]any{"name": name, "built_in_event_types": false}
-	return one[Store](ctx, c, call{method: http.MethodPost, path: "/api/stores"}, body)
-}
-
-// DeleteStore deletes a store with its webhooks, event types, plugins and keys. It needs an admin key.
-func (c *Client) DeleteStore(ctx context.Context, name string) error {
-	return c.Do(ctx, http.MethodDelete, "/api/stores/"+segment(name), nil, nil)
-}
-
-// Settings are the settings of a store.
+// Settings are the settings of a tenant.
 type Settings struct {
 	Answer `json:"-"`
 
@@ -102,7 +73,7 @@ type Settings struct {
 	// Signature is the additional signature of webhooks that have none of their own. It has no Secret.
 	Signature *Signature `json:"signature"`
 
-	// BuiltInEventTypes is false if the store has only its own event types. Older servers leave it nil.
+	// BuiltInEventTypes is false if the tenant has only its own event types. Older servers leave it nil.
 	BuiltInEventTypes *bool `json:"built_in_event_types"`
 }
 
@@ -115,7 +86,7 @@ type PortalSettings struct {
 	Origins []string `json:"origins,omitzero"`
 }
 
-// CustomerLimits limit what each customer of a store can create.
+// CustomerLimits limit what each customer of a tenant can create.
 type CustomerLimits struct {
 	MaxWebhooks int `json:"max_webhooks,omitzero"`
 	// RateLimit is the highest rate limit of a customer's webhook, and its default. nil: none.
@@ -138,12 +109,12 @@ type SettingsFields struct {
 	BuiltInEventTypes *bool `json:"built_in_event_types,omitzero"`
 }
 
-// GetSettings returns the store's settings.
+// GetSettings returns the tenant's settings.
 func (c *Client) GetSettings(ctx context.Context) (*Settings, error) {
 	return one[Settings](ctx, c, call{method: http.MethodGet, path: "/api/settings"}, nil)
 }
 
-// UpdateSettings changes the given settings of the store.
+// UpdateSettings changes the given settings of the tenant.
 func (c *Client) UpdateSettings(ctx context.Context, f SettingsFields) (*Settings, error) {
 	return one[Settings](ctx, c, call{method: http.MethodPatch, path: "/api/settings"}, f)
 }
@@ -155,7 +126,7 @@ type Key struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 	Role string `json:"role"` // admin manage support publish read monitor
-	// Store is the store that the key belongs to; "" for an admin key.
+	// Store is the tenant that the key belongs to; "" for an admin key.
 	Store string `json:"store"`
 	// Key is the secret key. Only CreateKey returns it. Prefix is its beginning.
 	Key        string    `json:"key"`
@@ -169,7 +140,11 @@ type Key struct {
 type NewKey struct {
 	Name string `json:"name"`
 	Role string `json:"role"`
-	// Store is the store that the key belongs to; "" for an admin key.
+	// Tenant is the tenant that the key belongs to; "" for an admin key.
+	Tenant string `json:"-"`
+	// Store is the former name of Tenant.
+	//
+	// Deprecated: Use Tenant.
 	Store     string    `json:"store,omitzero"`
 	ExpiresAt time.Time `json:"expires_at,omitzero"`
 }
@@ -181,6 +156,7 @@ func (c *Client) ListKeys(ctx context.Context) iter.Seq2[*Key, error] {
 
 // CreateKey creates a key. Only this response contains Key.Key.
 func (c *Client) CreateKey(ctx context.Context, k NewKey) (*Key, error) {
+	k.Store = cmp.Or(k.Tenant, k.Store)
 	return one[Key](ctx, c, call{method: http.MethodPost, path: "/api/keys"}, k)
 }
 

@@ -290,8 +290,8 @@ func (c *Client) request(ctx context.Context, k call) (*http.Request, error) {
 	if c.key != "" {
 		req.Header.Set("Authorization", "Bearer "+c.key)
 	}
-	if c.store != "" {
-		req.Header.Set("Edgerelay-Store", c.store)
+	if c.tenant != "" {
+		req.Header.Set("Edgerelay-Store", c.tenant)
 	}
 	return req, nil
 }

@@ -34,7 +34,11 @@ type Options struct {
 	Server string
 	// Key is an API key. It may be empty if the node accepts local requests without a key.
 	Key string
-	// Store selects a store for an admin key. Other keys belong to one store.
+	// Tenant selects a tenant for an admin key. Other keys belong to one tenant.
+	Tenant string
+	// Store is the former name of Tenant.
+	//
+	// Deprecated: Use Tenant.
 	Store string
 	// HTTP sends the requests. Default: a new client. Leave its Timeout at 0, because it would end a Stream. Calls are
 	// limited by Timeout below.
@@ -54,7 +58,7 @@ type Options struct {
 type Client struct {
 	servers *servers
 	key     string
-	store   string
+	tenant  string
 	http    *http.Client
 	timeout time.Duration
 	retries int
@@ -66,14 +70,18 @@ type Client struct {
 
 // New returns a Client. It sends no request.
 func New(opt Options) (*Client, error) {
-	if strings.ContainsAny(opt.Key+opt.Store, "\r\n") {
-		return nil, errors.New("the key and the store must be one line each")
+	tenant := cmp.Or(opt.Tenant, opt.Store)
+	if strings.ContainsAny(opt.Key+tenant, "\r\n") {
+		return nil, errors.New("the key and the tenant must be one line each")
 	}
 	urls, err := parseServers(cmp.Or(opt.Server, DefaultServer))
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{servers: &servers{urls: urls}, key: opt.Key, store: opt.Store, http: opt.HTTP, timeout: opt.Timeout, retries: opt.Retries, idle: time.Minute}
+	c := &Client{
+		servers: &servers{urls: urls}, key: opt.Key, tenant: tenant,
+		http: opt.HTTP, timeout: opt.Timeout, retries: opt.Retries, idle: time.Minute,
+	}
 	if c.http == nil {
 		transport := http.DefaultTransport.(*http.Transport).Clone()
 		// With Go's default of two idle connections, most concurrent calls would open a new one.

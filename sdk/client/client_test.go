@@ -62,7 +62,7 @@ func failure(status int, code string, headers ...string) func(*http.Request) (*h
 
 func scripted(t *testing.T, answers ...func(*http.Request) (*http.Response, error)) (*Client, *script) {
 	t.Helper()
-	return scriptedWith(t, Options{Server: "http://node/", Key: "secret", Store: "acme", Retries: 4}, answers...)
+	return scriptedWith(t, Options{Server: "http://node/", Key: "secret", Tenant: "acme", Retries: 4}, answers...)
 }
 
 func scriptedWith(t *testing.T, opt Options, answers ...respond) (*Client, *script) {

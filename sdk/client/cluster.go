@@ -21,16 +21,16 @@ type Cluster struct {
 	PausedSince *time.Time `json:"deliveries_paused_since"`
 	// DeletedFailures has an entry for each reason that occurred in the last day.
 	DeletedFailures []DeletedFailures `json:"deleted_failures"`
-	// ExceededShares has the stores and customers that wanted more than their share in the last ten minutes.
+	// ExceededShares has the tenants and customers that wanted more than their share in the last ten minutes.
 	ExceededShares []ExceededShare `json:"exceeded_shares"`
 	// LastBackupAt is when the last confirmed backup began; nil if there is none.
 	LastBackupAt *time.Time `json:"last_backup_at"`
 }
 
-// ExceededShare tells that a store or one of its customers wanted more than its share of a resource.
+// ExceededShare tells that a tenant or one of its customers wanted more than its share of a resource.
 type ExceededShare struct {
 	Store    string    `json:"store"`
-	Customer string    `json:"customer"` // "" if the share of the whole store was exceeded
+	Customer string    `json:"customer"` // "" if the share of the whole tenant was exceeded
 	Resource string    `json:"resource"` // slots backlog publish_queue streams plugin_time details requests links
 	At       time.Time `json:"at"`       // the last time
 }

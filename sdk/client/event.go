@@ -13,7 +13,7 @@ import (
 // NewEvent is an event to publish.
 type NewEvent struct {
 	// ID makes it safe to publish the event again, because the node accepts only the first event with an id. It must be
-	// unique within the store, also across ordering keys, because receivers ignore a second event with the same id. If
+	// unique within the tenant, also across ordering keys, because receivers ignore a second event with the same id. If
 	// it is "", the client generates one.
 	ID string
 	// Event is the event type, such as order.created.
@@ -160,7 +160,7 @@ type Waiting struct {
 // EventFilter selects events. The zero value selects all.
 type EventFilter struct {
 	Event     string
-	Status    string // of a delivery
+	Status    string // of a delivery: pending retrying succeeded failed filtered cancelled
 	WebhookID string
 	Customer  string
 	// Text selects events whose data contains it, or whose id or ordering key it is, ignoring case. The client requests
@@ -176,7 +176,7 @@ func (c *Client) ListEvents(ctx context.Context, f EventFilter) iter.Seq2[*Event
 }
 
 func (f EventFilter) query() url.Values {
-	return filters("event", f.Event, "status", f.Status, "webhook_id", f.WebhookID, "customer", f.Customer,
+	return filters("event", f.Event, "status", wireStatus(f.Status), "webhook_id", f.WebhookID, "customer", f.Customer,
 		"text", f.Text, "since", stamp(f.Since), "until", stamp(f.Until))
 }
 

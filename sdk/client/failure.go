@@ -58,7 +58,7 @@ func (c *Client) ListFailures(ctx context.Context, webhookID string) iter.Seq2[*
 
 // FailureFilter selects failures. The zero value selects all.
 type FailureFilter struct {
-	Status       string // dead replaying replayed
+	Status       string // failed replaying replayed
 	Event        string // only this type, or order.*
 	ResponseCode int
 	Error        string    // a code such as timeout, or a whole error, whose numbers may differ
@@ -67,7 +67,16 @@ type FailureFilter struct {
 }
 
 func (f *FailureFilter) query() url.Values {
-	return filters("status", f.Status, "event", f.Event, "response_code", code(f.ResponseCode), "error", f.Error, "since", stamp(f.Since), "until", stamp(f.Until))
+	return filters("status", wireStatus(f.Status), "event", f.Event, "response_code", code(f.ResponseCode),
+		"error", f.Error, "since", stamp(f.Since), "until", stamp(f.Until))
+}
+
+// wireStatus returns the status of a delivery in the word that nodes of every release understand.
+func wireStatus(status string) string {
+	if status == "failed" {
+		return "dead"
+	}
+	return status
 }
 
 // FindFailures lists the selected failures of a webhook's dead-letter queue, newest first.

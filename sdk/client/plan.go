@@ -6,7 +6,7 @@ import (
 	"net/http"
 )
 
-// Plan lists the requests that make a store match a configuration.
+// Plan lists the requests that make a tenant match a configuration.
 type Plan struct {
 	Answer `json:"-"`
 
@@ -27,7 +27,7 @@ type PlanStep struct {
 	Body    json.RawMessage `json:"body,omitempty"` // of the request; it may contain secrets
 }
 
-// PlanConfiguration compares a configuration with the store. It is any value that encodes to the body of
+// PlanConfiguration compares a configuration with the tenant. It is any value that encodes to the body of
 // POST /api/plan. Nothing is sent or stored.
 func (c *Client) PlanConfiguration(ctx context.Context, configuration any) (*Plan, error) {
 	k := call{method: http.MethodPost, path: "/api/plan", timeout: pushTimeout, idempotent: true}

@@ -156,11 +156,11 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 			return second(c.PutEventType(ctx, "a.b", EventTypeFields{Description: "d", Schema: json.RawMessage(`{"type":"object"}`)}))
 		},
 		`DELETE /api/event-types/a.b `:   func(ctx context.Context, c *Client) error { return c.DeleteEventType(ctx, "a.b") },
-		`GET /api/stores?limit=100 `:     func(ctx context.Context, c *Client) error { return drain(c.ListStores(ctx)) },
-		`POST /api/stores {"name":"eu"}`: func(ctx context.Context, c *Client) error { return second(c.CreateStore(ctx, "eu")) },
+		`GET /api/stores?limit=100 `:     func(ctx context.Context, c *Client) error { return drain(c.ListTenants(ctx)) },
+		`POST /api/stores {"name":"eu"}`: func(ctx context.Context, c *Client) error { return second(c.CreateTenant(ctx, "eu")) },
 		`GET /api/keys?limit=100 `:       func(ctx context.Context, c *Client) error { return drain(c.ListKeys(ctx)) },
 		`POST /api/keys {"name":"ci","role":"publish","store":"eu"}`: func(ctx context.Context, c *Client) error {
-			return second(c.CreateKey(ctx, NewKey{Name: "ci", Role: "publish", Store: "eu"}))
+			return second(c.CreateKey(ctx, NewKey{Name: "ci", Role: "publish", Tenant: "eu"}))
 		},
 		`DELETE /api/keys/k `:       func(ctx context.Context, c *Client) error { return c.RevokeKey(ctx, "k") },
 		`GET /api/audit?limit=100 `: func(ctx context.Context, c *Client) error { return drain(c.ListAudit(ctx)) },

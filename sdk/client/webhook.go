@@ -19,7 +19,7 @@ type Webhook struct {
 	URL         string   `json:"url"`
 	Events      []string `json:"events"`
 	Description string   `json:"description"`
-	Customer    string   `json:"customer"` // who owns the webhook; "": the store itself
+	Customer    string   `json:"customer"` // who owns the webhook; "": the tenant itself
 	// Secret is set only in the responses to CreateWebhook and RotateSecret.
 	Secret         string            `json:"secret"`
 	IsActive       bool              `json:"is_active"`
@@ -31,7 +31,7 @@ type Webhook struct {
 	Channels       []string          `json:"channels"`
 	Filter         string            `json:"filter"`
 	Signing        []string          `json:"signing"`
-	Signature      *Signature        `json:"signature"` // nil: that of the store's settings
+	Signature      *Signature        `json:"signature"` // nil: that of the tenant's settings
 	PublicKey      string            `json:"public_key"`
 	Format         string            `json:"format"` // of the request body: json slack teams text
 	TimeoutSeconds int               `json:"timeout_seconds"`
@@ -226,7 +226,7 @@ func (c *Client) CreateWebhook(ctx context.Context, f WebhookFields) (*Webhook, 
 	return one[Webhook](ctx, c, call{method: http.MethodPost, path: "/api/webhooks"}, f)
 }
 
-// ListWebhooks lists the store's webhooks.
+// ListWebhooks lists the tenant's webhooks.
 func (c *Client) ListWebhooks(ctx context.Context) iter.Seq2[*Webhook, error] {
 	return list[Webhook](ctx, c, "/api/webhooks", nil, 0)
 }
@@ -243,7 +243,7 @@ type WebhookFilter struct {
 	Customer string
 }
 
-// FindWebhooks lists the store's webhooks that the filter selects.
+// FindWebhooks lists the tenant's webhooks that the filter selects.
 func (c *Client) FindWebhooks(ctx context.Context, f WebhookFilter) iter.Seq2[*Webhook, error] {
 	query := url.Values{}
 	if f.Text != "" {
