@@ -1,22 +1,17 @@
 package main
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
-	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
 	"github.com/omnisales/edgerelay/relay/server"
 	"github.com/omnisales/edgerelay/relay/userinput"
 )
@@ -138,23 +133,11 @@ func settingFlags(serve *kong.Node) []*kong.Flag {
 
 // parseConfig returns what a configuration file sets. It returns an error if the text is not YAML.
 func parseConfig(text []byte) (*configuration, error) {
-	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")) // the parser counts some of them as two lines
-	values := map[string]any{}
-	file, err := parser.ParseBytes(text, 0)
-	if err == nil {
-		err = yaml.Unmarshal(text, &values)
-	}
-	var syntax yaml.Error
-	if errors.As(err, &syntax) && syntax.GetToken() != nil {
-		reason := syntax.GetMessage()
-		if strings.Contains(reason, "'\t'") {
-			reason = "replace the tab with spaces"
-		}
-		return nil, fmt.Errorf("line %d is not YAML as in \"http-addr: 127.0.0.1:8080\": %s", syntax.GetToken().Position.Line, reason)
-	}
+	members, err := readMembers(text)
 	if err != nil {
-		return nil, fmt.Errorf("it is not YAML: %w", err)
+		return nil, err
 	}
+
 	model, err := kong.New(&struct {
 		Serve serveCmd `cmd:""`
 	}{}, server.FlagVars)
@@ -165,38 +148,20 @@ func parseConfig(text []byte) (*configuration, error) {
 	for _, f := range settingFlags(model.Model.Children[0]) {
 		flags[f.Name] = f
 	}
-	c, written := &configuration{texts: map[string]string{}, lines: map[string]int{}, used: map[string]bool{}}, members(file)
-	for _, key := range slices.Sorted(maps.Keys(values)) {
-		f, member := flags[key], written[key]
-		if member != nil { // else the key comes from a merged map
-			c.lines[key] = member.Key.GetToken().Position.Line
-		}
-		switch {
+
+	c := &configuration{texts: map[string]string{}, lines: map[string]int{}, used: map[string]bool{}}
+	for _, key := range slices.Sorted(maps.Keys(members)) {
+		m := members[key]
+		c.lines[key] = m.line
+
+		switch f := flags[key]; {
 		case f == nil:
-			c.unknown = append(c.unknown, mistake{c.lines[key], "there is no flag " + key + suggestion(model, flags, key)})
-		case values[key] != nil: // nil: the key has no value
-			c.texts[key] = flagText(f, member, values[key])
+			c.unknown = append(c.unknown, mistake{m.line, "there is no flag " + key + suggestion(model, flags, key)})
+		case !yamlfile.IsNull(m.value):
+			c.texts[key] = m.flagText(f)
 		}
 	}
 	return c, nil
-}
-
-// members returns the keys and values of a file with their position in the text.
-func members(file *ast.File) map[string]*ast.MappingValueNode {
-	all := map[string]*ast.MappingValueNode{}
-	for _, document := range file.Docs {
-		var found []*ast.MappingValueNode
-		switch body := document.Body.(type) {
-		case *ast.MappingNode:
-			found = body.Values
-		case *ast.MappingValueNode:
-			found = append(found, body)
-		}
-		for _, m := range found {
-			all[m.Key.GetToken().Value] = m
-		}
-	}
-	return all
 }
 
 // suggestion returns a hint with the flag that an unknown key probably means, or "".
@@ -214,23 +179,4 @@ func suggestion(model *kong.Kong, flags map[string]*kong.Flag, key string) strin
 		return ""
 	}
 	return ". Did you mean " + strings.ReplaceAll(similar, "--", "")
-}
-
-// flagText returns a value of the config file in the format of its flag. The items of a list are joined with commas. A
-// number for a text flag keeps its spelling, because node 007 and node 7 are different.
-func flagText(f *kong.Flag, member *ast.MappingValueNode, v any) string {
-	if list, ok := v.([]any); ok {
-		texts := make([]string, len(list))
-		for i := range list {
-			texts[i] = fmt.Sprint(list[i])
-		}
-		return strings.Join(texts, ",")
-	}
-	if member != nil && f.Target.Kind() == reflect.String {
-		switch n := member.Value.(type) {
-		case *ast.IntegerNode, *ast.FloatNode:
-			return n.GetToken().Value
-		}
-	}
-	return fmt.Sprint(v)
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
-	"github.com/goccy/go-yaml/token"
 )
 
 // printConfigFlag is the flag --print-config of serve. It is not a setting, so it has no environment variable and no key
@@ -88,7 +87,7 @@ func yamlLine(f *kong.Flag, text string) string {
 	}
 	switch f.Target.Kind() {
 	case reflect.String, reflect.Slice, reflect.Struct: // others are numbers, durations and sizes, which need no quotes
-		if quoted := strconv.Quote(text); token.IsNeedQuoted(text) || quoted != `"`+text+`"` {
+		if quoted := strconv.Quote(text); needsQuotes(text) || quoted != `"`+text+`"` {
 			text = quoted
 		}
 	}

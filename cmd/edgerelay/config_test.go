@@ -15,6 +15,37 @@ func TestConfigValues(t *testing.T) {
 	}
 }
 
+// A node must start with the same settings after an upgrade, however unusual its file is.
+func TestUnusualConfigKeepsItsMeaning(t *testing.T) {
+	for text, want := range map[string]string{
+		"zone: no":                      "no",
+		"zone: True":                    "true",
+		"zone: 0755":                    "0755",
+		"zone: 1.50":                    "1.50",
+		"zone: 2025-01-16":              "2025-01-16",
+		"zone: 99999999999999999999999": "99999999999999999999999",
+		"zone: [089, 1e3, 0x10]":        "089,1e3,16",
+		"node-id: &id a\nzone: *id":     "a",
+		"zone: &id 007":                 "7",
+		"<<: {zone: a}\nzone: b":        "b",
+		"zone: a\n<<: {zone: b}":        "b",
+		"zone: a\n---\nzone: b":         "a",
+		"zone: a\n...\nzone: b":         "a",
+		"zone: [10.0.0.0/8, ::1/128]":   "10.0.0.0/8,::1/128",
+		"join: [:7070]\nzone: a, ::1":   "a, ::1",
+		`{"zone": "a\/b\\/c"}`:          `a/b\/c`,
+		"%YAML 1.2\n---\nzone: a":       "a",
+		"zone: 'a'\r\n \t\r\njoin:":     "a",
+		"zone:\n  -\ta\n  -\tb":         "a,b",
+		"zone:\n[a, b]":                 "a,b",
+		"zone: a # \u0093first\u0094":   "a",
+	} {
+		if file, err := parseConfig([]byte(text)); err != nil || file.texts["zone"] != want {
+			t.Errorf("%q: %+v, %v, want the zone %s", text, file, err, want)
+		}
+	}
+}
+
 // An error in the config file names the line and the remedy.
 func TestMistakesInConfig(t *testing.T) {
 	for text, want := range map[string]string{
@@ -22,8 +53,12 @@ func TestMistakesInConfig(t *testing.T) {
 		"EDGERELAY_DATA_DIR: b\n":             "line 1: there is no flag EDGERELAY_DATA_DIR. Write data-dir",
 		"data-dri: b\n":                       `line 1: there is no flag data-dri. Did you mean "data-dir"?`,
 		"colour: red\n":                       "line 1: there is no flag colour",
-		"allow-destinations:\n\t- 10.0.0.0/8": `line 2 is not YAML as in "http-addr: 127.0.0.1:8080": replace the tab with spaces`,
+		"allow-destinations:\n\t- 10.0.0.0/8": `line 2 is not YAML as in "http-addr: 127.0.0.1:8080": replace tabs`,
 		"node-id: a\nnode-id: b\n":            "line 2 is not YAML",
+		"zone: a\n\nzone: b":                  "zone is already set in line 1; remove one",
+		"zone: {{name}}":                      "give zone a plain value",
+		"<<: &all\n  <<: *all":                "line 1 is not YAML",
+		"http-addr: [::1]:8080":               "put the value in single quotes",
 		"node-id = a\n":                       "line 1 is not YAML",
 		"\n\r\n# a node\r\ncolour: red\r\n":   "line 4: there is no flag colour",
 	} {

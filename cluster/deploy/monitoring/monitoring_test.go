@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/goccy/go-yaml"
+	"go.yaml.in/yaml/v3"
 )
 
 // clusterLabels tell clusters apart. Any one of them is enough.
@@ -24,8 +24,8 @@ var clusterLabels = []string{"cluster", "namespace", "service"}
 type scenario struct {
 	Name     string   `json:"name"`
 	Interval string   `json:"interval"`
-	Series   []series `json:"input_series"`
-	Checks   []check  `json:"promql_expr_test"`
+	Series   []series `json:"input_series" yaml:"input_series"`
+	Checks   []check  `json:"promql_expr_test" yaml:"promql_expr_test"`
 }
 
 type series struct {
@@ -35,8 +35,8 @@ type series struct {
 
 type check struct {
 	Expr string   `json:"expr"`
-	Time string   `json:"eval_time"`
-	Want []sample `json:"exp_samples"`
+	Time string   `json:"eval_time" yaml:"eval_time"`
+	Want []sample `json:"exp_samples" yaml:"exp_samples"`
 }
 
 type sample struct {
@@ -141,7 +141,7 @@ func queries(t *testing.T) map[string][]string {
 		Templating struct {
 			List []struct {
 				Name     string
-				AllValue *string `json:"allValue"`
+				AllValue *string `yaml:"allValue"`
 			}
 		}
 		Panels []struct {

@@ -56,7 +56,7 @@ func (c *Apply) Run(ctx context.Context, s *cli.Session) error {
 	}
 	s.PrintWarnings(append(vars.warnings(), plan.Warnings...))
 	r := &report{
-		session: s, Store: plan.Store, DryRun: c.DryRun, Steps: []reportedStep{}, Previews: plan.Previews, LeftOut: plan.LeftOut,
+		session: s, Tenant: plan.Store, DryRun: c.DryRun, Steps: []reportedStep{}, Previews: plan.Previews, LeftOut: plan.LeftOut,
 	}
 	if !c.DryRun {
 		return r.finish(c.execute(ctx, s, config, plan.Steps, r))

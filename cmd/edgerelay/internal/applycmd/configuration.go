@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -174,7 +175,7 @@ func (c *configuration) addYAML(file string, text []byte, vars *variables) error
 	documents, err := parseYAML(file, text)
 	r := &reader{configuration: c, file: file, vars: vars, lines: linesWithTraps(text)}
 	for _, d := range documents {
-		if isNull(d) {
+		if yamlfile.IsNull(d) {
 			continue
 		}
 		if d.Kind != yaml.MappingNode {
@@ -182,7 +183,7 @@ func (c *configuration) addYAML(file string, text []byte, vars *variables) error
 		}
 		members, err := r.members(d, 0)
 		for i := 0; err == nil && i < len(members); i++ {
-			err = r.addSection(members[i].key, resolve(members[i].value))
+			err = r.addSection(members[i].key, yamlfile.Resolve(members[i].value))
 		}
 		if err != nil {
 			return err
@@ -199,7 +200,7 @@ func (r *reader) addSection(key, value *yaml.Node) (err error) {
 	case sections[name] == nil:
 		return r.at(key).errorf("unknown key %q%s; a file can have settings, event_types and webhooks", name,
 			relay.DidYouMean(name, slices.Values([]string{"settings", "event_types", "webhooks"})))
-	case isNull(value):
+	case yamlfile.IsNull(value):
 		return nil
 	case name == "settings" && r.settings != nil:
 		return r.at(key).errorf("settings are also in %s; keep them in one place", r.places[name])

@@ -14,7 +14,7 @@ import (
 type report struct {
 	session *cli.Session
 
-	Store    string           `json:"store"`
+	Tenant   string           `json:"store"`
 	DryRun   bool             `json:"dry_run"`
 	Steps    []reportedStep   `json:"steps"`
 	Previews []client.Preview `json:"previews"`
@@ -92,11 +92,11 @@ func (r *report) finish(failure error) error {
 	switch {
 	case failure != nil:
 	case n == 0:
-		r.line("No changes: the tenant %s matches the files.", r.Store)
+		r.line("No changes: the tenant %s matches the files.", r.Tenant)
 	case r.DryRun:
-		r.line("Would make %s in the tenant %s.", changes, r.Store)
+		r.line("Would make %s in the tenant %s.", changes, r.Tenant)
 	default:
-		r.line("Made %s in the tenant %s.", changes, r.Store)
+		r.line("Made %s in the tenant %s.", changes, r.Tenant)
 	}
 	return failure
 }

@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -46,7 +47,7 @@ func (r *reader) grow(n *yaml.Node, bytes int) error {
 
 // appendJSON appends the value n of a field, which starts at key. t is the field's type in the API.
 func (r *reader) appendJSON(b []byte, key, n *yaml.Node, t reflect.Type, field string) (_ []byte, err error) {
-	n, r.places[field] = resolve(n), r.at(key)
+	n, r.places[field] = yamlfile.Resolve(n), r.at(key)
 	if err := r.grow(key, len(field)+len(n.Value)); err != nil {
 		return nil, err
 	}
@@ -96,7 +97,7 @@ var booleans = map[string]string{
 // appendScalar reads a value as the type of its field. So the password 0123 is text, and a variable can be a number.
 // In a field without a type, only the numbers of JSON are numbers.
 func (r *reader) appendScalar(b []byte, n *yaml.Node, t reflect.Type, field string) ([]byte, error) {
-	if isNull(n) {
+	if yamlfile.IsNull(n) {
 		return append(b, "null"...), nil
 	}
 	_, path, _ := strings.Cut(field, ".")
@@ -153,7 +154,7 @@ func (r *reader) members(n *yaml.Node, merges int) (all []member, err error) {
 	}
 	lines, merged := map[string]int{}, []*yaml.Node{}
 	for i := 1; i < len(n.Content); i += 2 {
-		switch key, value := resolve(n.Content[i-1]), n.Content[i]; {
+		switch key, value := yamlfile.Resolve(n.Content[i-1]), n.Content[i]; {
 		case key.Kind != yaml.ScalarNode:
 			return nil, r.at(key).errorf("a key must be text; put values that start with { in single quotes")
 		case key.ShortTag() == "!!merge" && value.Kind == yaml.SequenceNode:
@@ -168,7 +169,7 @@ func (r *reader) members(n *yaml.Node, merges int) (all []member, err error) {
 		}
 	}
 	for _, other := range merged {
-		more, err := r.members(resolve(other), merges+1)
+		more, err := r.members(yamlfile.Resolve(other), merges+1)
 		if err == nil {
 			err = r.grow(other, 32*(1+len(more)))
 		}

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
+)
+
+// member is the value of a key in a configuration file.
+type member struct {
+	line   int // of the key
+	value  *yaml.Node
+	merged bool // it is below the key <<
+}
+
+// readMembers returns the members of the first document, by key.
+func readMembers(text []byte) (map[string]member, error) {
+	documents, wrong := yamlfile.ParseLeniently(text)
+	if wrong != nil {
+		return nil, notYAML(wrong.Line, wrong.Remedy+" ("+wrong.Reason+")")
+	}
+
+	if len(documents) == 0 || yamlfile.IsNull(documents[0]) {
+		return nil, nil
+	}
+	return membersOf(documents[0])
+}
+
+// membersOf returns the members of a mapping, including those that it merges with <<. If a merged key is also set
+// elsewhere, the later value counts.
+func membersOf(mapping *yaml.Node) (map[string]member, error) {
+	if mapping.Kind != yaml.MappingNode {
+		return nil, notYAML(mapping.Line, "write a key, a colon, a space and the value")
+	}
+
+	members := map[string]member{}
+	lines := map[string]int{}
+	for pair := range slices.Chunk(mapping.Content, 2) {
+		key := pair[0]
+		value := pair[1]
+		if first, repeated := lines[key.Value]; repeated {
+			return nil, notYAML(key.Line, fmt.Sprintf("%s is already set in line %d; remove one", key.Value, first))
+		}
+		lines[key.Value] = key.Line
+
+		// The check refuses {{name}} from a template, and a mapping that contains itself.
+		if value.Kind != yaml.ScalarNode && value.Decode(new(any)) != nil {
+			return nil, notYAML(key.Line, "give "+key.Value+" a plain value, or put the value in single quotes")
+		}
+		if key.ShortTag() != "!!merge" {
+			members[key.Value] = member{line: key.Line, value: value}
+			continue
+		}
+
+		merged, err := membersOf(yamlfile.Resolve(value))
+		if err != nil {
+			return nil, err
+		}
+		for name, m := range merged {
+			m.merged = true
+			members[name] = m
+		}
+	}
+	return members, nil
+}
+
+func notYAML(line int, remedy string) error {
+	return fmt.Errorf(`line %d is not YAML as in "http-addr: 127.0.0.1:8080": %s`, line, remedy)
+}
+
+// flagText returns the value in the format of its flag. A number that stands alone after the key of a text flag keeps
+// its spelling, because node 007 and node 7 are different.
+func (m member) flagText(f *kong.Flag) string {
+	n := m.value
+	isNumber := n.Tag == "!!int" || n.Tag == "!!float"
+	standsAlone := !m.merged && n.Anchor == "" && n.Style&yaml.TaggedStyle == 0
+	if isNumber && standsAlone && f.Target.Kind() == reflect.String {
+		return n.Value
+	}
+
+	n = yamlfile.Resolve(n)
+	if n.Kind != yaml.SequenceNode {
+		return valueText(n)
+	}
+
+	items := make([]string, len(n.Content))
+	for i, item := range n.Content {
+		items[i] = valueText(item)
+	}
+	return strings.Join(items, ",")
+}
+
+// valueText returns a value as a flag takes it, such as 1000 for 1_000.
+func valueText(n *yaml.Node) string {
+	n = yamlfile.Resolve(n)
+
+	// The library would also rewrite names such as 2025-01-16, 1e3 and 089.
+	isName := n.Tag == "!!timestamp" || n.Tag == "!!float" && !strings.Contains(n.Value, ".")
+	var value any
+	if isName || n.Decode(&value) != nil {
+		return n.Value
+	}
+	return fmt.Sprint(value)
+}
+
+// needsQuotes reports whether YAML would read a text without quotes as something else.
+func needsQuotes(text string) bool {
+	written, err := yaml.Marshal(text)
+	return err != nil || string(written) != text+"\n"
+}
