@@ -4,17 +4,17 @@ package deploy
 
 import (
 	"bytes"
-	"flag"
-	"os"
 	"os/exec"
-	"regexp"
+	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
-	"github.com/goccy/go-yaml"
+	"go.yaml.in/yaml/v3"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write kubernetes.yaml and helm/settings.txt")
+//go:generate ./install
+//go:generate ./render kubernetes.yaml
 
 // helm runs a command of Helm and returns its output. The script install provides the program.
 func helm(t *testing.T, args ...string) string {
@@ -221,43 +221,59 @@ func field(t *testing.T, manifests, kind, path string, value any) {
 	t.Helper()
 	_, object, _ := strings.Cut(manifests, "\nkind: "+kind+"\n")
 	object, _, _ = strings.Cut(object, "\n---\n")
-	p, err := yaml.PathString(path)
+
+	var root any
+	if err := yaml.Unmarshal([]byte(object), &root); err != nil {
+		t.Fatalf("the %s: %v", kind, err)
+	}
+
+	steps := strings.FieldsFunc(path, func(r rune) bool { return strings.ContainsRune("$.[]", r) })
+	found := follow(root, steps)
+	if found == nil {
+		t.Fatalf("the %s has no %s", kind, path)
+	}
+
+	text, err := yaml.Marshal(found)
 	if err == nil {
-		err = p.Read(strings.NewReader(object), value)
+		err = yaml.Unmarshal(text, value)
 	}
 	if err != nil {
 		t.Fatalf("%s of the %s: %v", path, kind, err)
 	}
 }
 
-// kubernetes.yaml is what the chart renders, without the secret, which each cluster needs its own of.
-func TestManifestsAreCurrent(t *testing.T) {
-	checkGenerated(t, "helm/settings.txt", settingNames(t))
-
-	want := "# Rendered from the chart in helm. Do not edit.\n" + render(t, "--set=existingSecret=edgerelay")
-	want = strings.ReplaceAll(want, "managed-by: Helm", "managed-by: kubectl")
-	checkGenerated(t, "kubernetes.yaml", want)
-}
-
-// settingNames returns the names in the sample configuration, one per line.
-func settingNames(t *testing.T) string {
-	names := "# The keys that config may have. Generated from ../config.yaml. Do not edit.\n"
-	for _, match := range regexp.MustCompile(`(?m)^#?([a-z0-9-]+):`).FindAllStringSubmatch(read(t, "config.yaml"), -1) {
-		names += match[1] + "\n"
+// follow returns the value at the end of the steps, or nil. A step is a key, an index, or * for all items of a list.
+func follow(value any, steps []string) any {
+	if len(steps) == 0 {
+		return value
 	}
-	return names
-}
+	if object, ok := value.(map[string]any); ok {
+		return follow(object[steps[0]], steps[1:])
+	}
 
-func checkGenerated(t *testing.T, path, want string) {
-	t.Helper()
-	if *rewrite {
-		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
+	list, _ := value.([]any)
+	if steps[0] == "*" {
+		var all []any
+		for _, item := range list {
+			all = append(all, follow(item, steps[1:]))
 		}
+		return all
 	}
 
-	if read(t, path) != want {
-		t.Error(path, "is outdated: run cluster/deploy/install, and then",
-			"go test -tags e2e -run TestManifestsAreCurrent ./cluster/deploy -rewrite")
+	i, err := strconv.Atoi(steps[0])
+	if err != nil || i >= len(list) {
+		return nil
+	}
+	return follow(list[i], steps[1:])
+}
+
+func TestManifestsAreCurrent(t *testing.T) {
+	fresh := filepath.Join(t.TempDir(), "kubernetes.yaml")
+	if out, err := exec.Command("./render", fresh).CombinedOutput(); err != nil {
+		t.Fatalf("render: %v\n%s", err, out)
+	}
+
+	if read(t, "kubernetes.yaml") != read(t, fresh) {
+		t.Error("kubernetes.yaml is outdated: run go generate -tags e2e ./cluster/deploy")
 	}
 }

@@ -132,7 +132,8 @@ func (l *typedLine) read(word string) {
 func (l *typedLine) find(name string) *kong.Flag {
 	for _, level := range l.command.AllFlags(false) {
 		for _, f := range level {
-			if name == "--"+f.Name || f.Short != 0 && name == "-"+string(f.Short) {
+			isAlias := slices.ContainsFunc(f.Aliases, func(alias string) bool { return name == "--"+alias })
+			if name == "--"+f.Name || isAlias || f.Short != 0 && name == "-"+string(f.Short) {
 				return f
 			}
 		}
@@ -178,7 +179,9 @@ func (l *typedLine) values(v *kong.Value, prefix, before string) (all []string) 
 	switch {
 	case v.Enum != "":
 		for _, value := range v.EnumSlice() {
-			add(value, "")
+			if value != "" && !slices.Contains(cli.FormerStatuses, value) {
+				add(value, "")
+			}
 		}
 	case v.Name == "webhook":
 		l.webhooks(add)
@@ -238,8 +241,17 @@ func (l *typedLine) client() (*client.Client, error) {
 		}
 		return os.Getenv(envar(flag))
 	}
-	r := cli.Connection{Server: value("server"), ServerCA: value("server-ca"), APIKey: value("api-key"), Store: value("store")}
-	return r.Client(r.Store, client.Options{Retries: -1})
+
+	tenant, given := l.given["tenant"]
+	if !given {
+		var err error
+		if tenant, err = cli.Getenv(envar("tenant"), envar("store")); err != nil {
+			return nil, err
+		}
+	}
+
+	node := cli.NodeFlags{Server: value("server"), ServerCA: value("server-ca"), APIKey: value("api-key")}
+	return node.Client(tenant, client.Options{Retries: -1})
 }
 
 func appendCandidate(all []string, prefix, name, help string) []string {

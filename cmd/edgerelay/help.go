@@ -87,9 +87,15 @@ func arrangeHelp(k *kong.Kong) error {
 	return nil
 }
 
-// hideAliases removes the aliases of commands from the help that is being printed.
+// hideAliases removes the former names of commands and environment variables from the help that is being printed.
 func hideAliases(node *kong.Node) {
 	node.Aliases = nil
+	for _, f := range node.Flags {
+		if len(f.Tag.Envs) > 1 {
+			f.Tag.Envs = f.Tag.Envs[:1]
+		}
+	}
+
 	for _, child := range node.Children {
 		hideAliases(child)
 	}

@@ -71,8 +71,6 @@ type program struct {
 	bench.HiddenCommands `embed:""`
 }
 
-func main() { os.Exit(run(os.Args[1:])) }
-
 // run returns the exit code: that of cli.Report, or 3 for a node that was removed from its cluster. A service manager
 // should not start such a node again.
 func run(args []string) int {

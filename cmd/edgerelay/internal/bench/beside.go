@@ -142,10 +142,10 @@ func (c *besideCmd) prepare(ctx context.Context, b *Runner, s *variant) (err err
 func (c *besideCmd) addCustomers(ctx context.Context, node *child.Process, receiver, closed string) (err error) {
 	api := node.Client()
 	if c.OtherTenant {
-		if _, err := api.CreateStore(ctx, "troubled"); err != nil {
+		if _, err := api.CreateTenant(ctx, "troubled"); err != nil {
 			return err
 		}
-		if api, err = client.New(client.Options{Server: node.URL, Store: "troubled", Retries: 4}); err != nil {
+		if api, err = client.New(client.Options{Server: node.URL, Tenant: "troubled", Retries: 4}); err != nil {
 			return err
 		}
 	}

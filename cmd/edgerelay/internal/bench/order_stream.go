@@ -47,14 +47,14 @@ func newOrderStream(ctx context.Context, nodes []*child.Process, ownTenant bool)
 	tenant := ""
 	if ownTenant {
 		tenant = "orders"
-		if _, err := nodes[0].Client().CreateStore(ctx, tenant); err != nil {
+		if _, err := nodes[0].Client().CreateTenant(ctx, tenant); err != nil {
 			return nil, err
 		}
 	}
 
 	s := &orderStream{}
 	for _, node := range nodes {
-		api, err := client.New(client.Options{Server: node.URL, Store: tenant, Retries: -1, Timeout: 5 * time.Minute})
+		api, err := client.New(client.Options{Server: node.URL, Tenant: tenant, Retries: -1, Timeout: 5 * time.Minute})
 		if err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 )
 
@@ -14,11 +15,11 @@ import (
 // read nothing until everything is published, then resume with their last id. The benchmark fails if any reader misses
 // a message or gets one twice.
 type streamsCmd struct {
-	Streams int     `default:"1000" help:"Open streams."`
-	Stalled int     `default:"20" help:"Streams that read nothing until everything is published."`
-	Rate    float64 `default:"1000" help:"Events per second."`
-	Seconds int     `default:"20" help:"Duration of publishing, in seconds."`
-	DataDir string  `help:"Data directory. It is deleted at the end. Default: a temporary directory."`
+	Streams int         `default:"1000" help:"Open streams."`
+	Stalled int         `default:"20" help:"Streams that read nothing until everything is published."`
+	Rate    float64     `default:"1000" help:"Events per second."`
+	For     cli.Seconds `aliases:"seconds" default:"20s" help:"Duration of publishing."`
+	DataDir string      `help:"Data directory. It is deleted at the end. Default: a temporary directory."`
 }
 
 type streamsReport struct {
@@ -47,7 +48,7 @@ func (c *streamsCmd) Run(ctx context.Context) error {
 	}
 	defer remove(nodes)
 	node := nodes.Nodes[0]
-	events := int(c.Rate * float64(c.Seconds))
+	events := int(c.Rate * float64(c.For))
 	readers, err := child.Start(ctx, "bench-listen", "--target", node.URL, "--streams", strconv.Itoa(c.Streams), "--stalled", strconv.Itoa(c.Stalled), "--events", strconv.Itoa(events))
 	if err != nil {
 		return err

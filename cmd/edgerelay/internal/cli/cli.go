@@ -23,36 +23,53 @@ type Terminal struct{ Out, Err io.Writer }
 
 // Connection has the flags of every command that is a client of a running node.
 type Connection struct {
+	NodeFlags
+	Tenant string `group:"connection" aliases:"store" env:"EDGERELAY_TENANT,EDGERELAY_STORE" placeholder:"NAME" help:"Tenant to act on. Only for admin keys."`
+}
+
+// NodeFlags are the flags of a Connection without the tenant.
+type NodeFlags struct {
 	Server   string `group:"connection" env:"EDGERELAY_SERVER" default:"${server}" placeholder:"URL" help:"URL of any node, or several separated by commas (${default})."`
 	ServerCA string `group:"connection" name:"server-ca" env:"EDGERELAY_SERVER_CA" type:"path" placeholder:"FILE" help:"CA certificates (PEM) to verify the node with, instead of the system's."`
 	APIKey   string `group:"connection" name:"api-key" env:"EDGERELAY_API_KEY" placeholder:"KEY" help:"API key. Prefer the environment variable."`
-	Store    string `group:"connection" env:"EDGERELAY_STORE" placeholder:"NAME" help:"Tenant (store) to act on. Only for admin keys."`
 	Output   string `group:"connection" short:"o" enum:"text,json" default:"text" help:"Output format: text or json."`
 }
 
 // AfterApply gives a command its Session.
 func (c *Connection) AfterApply(k *kong.Context, t *Terminal) error {
-	api, err := c.Client(c.Store, client.Options{})
+	return c.BindSession(k, t, c.Tenant)
+}
+
+// Parsed is a parsed command line.
+type Parsed = kong.Context
+
+// BindSession gives a command its Session for a tenant.
+func (f *NodeFlags) BindSession(k *Parsed, t *Terminal, tenant string) error {
+	api, err := f.Client(tenant, client.Options{})
 	if err != nil {
 		return err
 	}
-	k.Bind(&Session{Client: api, JSON: c.Output == "json", Terminal: t})
+
+	k.Bind(&Session{Client: api, JSON: f.Output == "json", Terminal: t})
 	return nil
 }
 
 // Client returns a client for a tenant. o has the options that are not flags.
-func (c *Connection) Client(store string, o client.Options) (*client.Client, error) {
+func (f *NodeFlags) Client(tenant string, o client.Options) (*client.Client, error) {
 	if o.HTTP == nil {
-		transport, err := c.Transport()
+		transport, err := f.Transport()
 		if err != nil {
 			return nil, err
 		}
 		o.HTTP = &http.Client{Transport: transport}
 	}
-	o.Server, o.Key, o.Store = c.Server, userinput.TrimString(c.APIKey), store
+
+	o.Server = f.Server
+	o.Key = userinput.TrimString(f.APIKey)
+	o.Tenant = tenant
 	o.Retries = cmp.Or(o.Retries, 4) // a person who waits should hear quickly that the node is not running
-	if strings.ContainsAny(o.Key+o.Store, "\r\n") {
-		return nil, errors.New("--api-key and --store must be one line each")
+	if strings.ContainsAny(o.Key+o.Tenant, "\r\n") {
+		return nil, errors.New("--api-key and --tenant must be one line each")
 	}
 	api, err := client.New(o)
 	if err != nil {
@@ -62,12 +79,12 @@ func (c *Connection) Client(store string, o client.Options) (*client.Client, err
 }
 
 // Transport returns a transport that trusts the certificates of --server-ca.
-func (c *Connection) Transport() (*http.Transport, error) {
+func (f *NodeFlags) Transport() (*http.Transport, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	if c.ServerCA == "" {
+	if f.ServerCA == "" {
 		return transport, nil
 	}
-	pool, err := userinput.ReadPool("--server-ca", c.ServerCA)
+	pool, err := userinput.ReadPool("--server-ca", f.ServerCA)
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,7 @@ func Execute(ctx context.Context, parser *kong.Kong, args []string, t *Terminal,
 	exited := false // as after --help
 	for _, o := range []kong.Option{
 		kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(t), kong.Writers(t.Out, t.Err),
-		kong.Exit(func(int) { exited = true }),
+		kong.Exit(func(int) { exited = true }), kong.Resolvers(kong.ResolverFunc(resolveRenamedVariable)),
 	} {
 		if err := o.Apply(parser); err != nil {
 			return err

@@ -57,6 +57,52 @@ func (r *Rate) UnmarshalText(text []byte) error {
 	return nil
 }
 
+// Seconds is a duration of 1 or more whole seconds. Its zero value means that the flag was not given.
+type Seconds int
+
+// UnmarshalText accepts a duration such as 10s, or a number of seconds.
+func (s *Seconds) UnmarshalText(text []byte) error {
+	n, err := strconv.ParseInt(string(text), 10, 32)
+	if err != nil {
+		n, err = countUnits(text, time.Second)
+	}
+	if err != nil {
+		return err
+	}
+	if n < 1 {
+		return errors.New("must be at least 1s")
+	}
+
+	*s = Seconds(n)
+	return nil
+}
+
+// Milliseconds is a duration in whole milliseconds.
+type Milliseconds int
+
+// UnmarshalText accepts a duration such as 10s, or a number of milliseconds in any form that kong accepts for an int.
+func (m *Milliseconds) UnmarshalText(text []byte) error {
+	n, err := strconv.ParseInt(string(text), 0, 0)
+	if err != nil {
+		n, err = countUnits(text, time.Millisecond)
+	}
+
+	*m = Milliseconds(n)
+	return err
+}
+
+// countUnits returns a duration such as 10s as a number of units. It refuses to round.
+func countUnits(text []byte, unit time.Duration) (int64, error) {
+	var d userinput.Duration
+	if d.UnmarshalText(text) != nil {
+		return 0, fmt.Errorf("%q is not a duration such as 10s or 2m", text)
+	}
+	if time.Duration(d)%unit != 0 {
+		return 0, fmt.Errorf("must be a multiple of %s", unit)
+	}
+	return int64(time.Duration(d) / unit), nil
+}
+
 // Time is a point in time.
 type Time struct{ time.Time }
 

@@ -139,3 +139,8 @@ func SignatureName(s *client.Signature) string {
 
 // DeliveryStatus returns the word for the status of a delivery: the API's "dead" is "failed".
 func DeliveryStatus(status string) string { return strings.Replace(status, "dead", "failed", 1) }
+
+// WebhookStatus returns the words for the field status of a webhook.
+func WebhookStatus(status string) string {
+	return strings.NewReplacer("breaker_open", "on hold", "disabled", "switched off").Replace(status)
+}

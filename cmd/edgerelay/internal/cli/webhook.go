@@ -58,7 +58,7 @@ func (s *Session) OptionalWebhookID(ctx context.Context, given string) (string, 
 // have a status.
 func StateOf(w *client.Webhook) (label, reason string) {
 	if w.State.Name == "" {
-		return strings.ReplaceAll(w.Status, "breaker_open", "on hold"), InCommands(strings.TrimPrefix(w.StatusReason, w.Status+": "))
+		return WebhookStatus(w.Status), InCommands(strings.TrimPrefix(w.StatusReason, w.Status+": "))
 	}
 	return strings.ToLower(w.State.Label), WithLocalTimes(w.State.Reason)
 }

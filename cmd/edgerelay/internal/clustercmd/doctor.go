@@ -24,7 +24,7 @@ type Doctor struct {
 
 // Help explains what is checked.
 func (Doctor) Help() string {
-	return `Checks nodes, disks, clocks, connections, settings that must be the same on all nodes, partition leaders, the age of the last backup, how far back the data reaches, and webhooks. It names tenants and customers that exceed their share of a resource, and limits that hold webhooks back. It finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --store names. Exit code 1 if a check fails, 0 if there are only warnings.`
+	return `Checks nodes, disks, clocks, connections, settings that must be the same on all nodes, partition leaders, the age of the last backup, how far back the data reaches, and webhooks. It names tenants and customers that exceed their share of a resource, and limits that hold webhooks back. It finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --tenant names. Exit code 1 if a check fails, 0 if there are only warnings.`
 }
 
 type finding struct {
@@ -48,7 +48,7 @@ func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 		f.clock(c.Date)
 		f.cluster(c)
 		f.backup(c)
-		f.shares(c.ExceededShares, d.Remote.Store)
+		f.shares(c.ExceededShares, d.Remote.Tenant)
 	case forbidden(err):
 		f.add("cluster", "warning", "not checked: this needs an admin key")
 	case cli.HasStatus(err, http.StatusServiceUnavailable):
@@ -58,7 +58,7 @@ func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 	f.reach(ctx, s)
-	f.stores(ctx, s, &d.Remote)
+	f.tenants(ctx, s, &d.Remote)
 	return f.print(s)
 }
 

@@ -21,7 +21,7 @@ var whenLimited = map[relay.Limit]string{
 
 // limits reports the webhooks whose deliveries wait for a limit. A shared limit is reported once, however many webhooks
 // wait for it.
-func (c *storeCheck) limits(ctx context.Context) {
+func (c *tenantCheck) limits(ctx context.Context) {
 	shared := map[string][]*client.Problem{} // by message
 	for p, err := range c.ListLimited(ctx) {
 		if err != nil {

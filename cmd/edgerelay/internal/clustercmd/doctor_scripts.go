@@ -13,7 +13,7 @@ import (
 const keepConfig = "With --plugin, repeat the configuration and all plugins that edgerelay webhooks get shows. The admin UI keeps them"
 
 // scripts reports the scripts that webhooks use with an earlier engine. These are only hints, so errors are ignored.
-func (c *storeCheck) scripts(ctx context.Context) {
+func (c *tenantCheck) scripts(ctx context.Context) {
 	if len(c.plugins) == 0 {
 		return
 	}
@@ -44,7 +44,7 @@ func (c *storeCheck) scripts(ctx context.Context) {
 	}
 }
 
-func (c *storeCheck) script(p *client.Plugin, remedy string) {
+func (c *tenantCheck) script(p *client.Plugin, remedy string) {
 	if p.OldEngine && len(p.UsedBy) > 0 {
 		c.add("plugin "+p.Name, "warning", "%s runs with the JavaScript engine of an earlier release. The current one is faster. %s",
 			fmt.Sprintf("%s@%d", p.Name, p.Version), remedy)

@@ -62,7 +62,7 @@ func TestDoctorChecksEveryStore(t *testing.T) {
 		t.Setenv("EDGERELAY_API_KEY", servertest.AdminKey)
 		lost := []string{"webhook " + w.ID + " of tenant theirs", "1 delivery to shop failed from", "edgerelay webhooks replay " + w.ID + " --since ", " --store theirs"}
 		clitest.Run(t, n.URL, "doctor").Want(t, 0, append(lost, "idle (paused)", "of tenant mine", "0 of 2 are active, in 3 tenants")...)
-		if s := clitest.Run(t, n.URL, "doctor", "--store", "theirs").Want(t, 0, append(lost, "0 of 1 are active")...); strings.Contains(s.Out, "idle") {
+		if s := clitest.Run(t, n.URL, "doctor", "--tenant", "theirs").Want(t, 0, append(lost, "0 of 1 are active")...); strings.Contains(s.Out, "idle") {
 			t.Errorf("another store than the one named:\n%s", s.Out)
 		}
 		t.Setenv("EDGERELAY_API_KEY", strings.TrimPrefix(theirs, "Authorization: Bearer "))

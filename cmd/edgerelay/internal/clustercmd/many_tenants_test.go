@@ -73,7 +73,7 @@ func BenchmarkManyTenants(b *testing.B) {
 			{"list-links", list("/api/portal-links")},
 			{"list-webhooks", list("/api/webhooks")},
 			{"list-problems", list("/api/problems")},
-			{"doctor-one", doctor("doctor", "--store", "shop-0")},
+			{"doctor-one", doctor("doctor", "--tenant", "shop-0")},
 			{"doctor-all", doctor("doctor")},
 		} {
 			b.Run(fmt.Sprint(size, "/", c.name), func(b *testing.B) {

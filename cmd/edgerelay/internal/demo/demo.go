@@ -246,7 +246,7 @@ func (d *demo) checkStats(ctx context.Context) error {
 			return err
 		}
 		fmt.Printf("  %-8s %d attempts logged, %d delivered, %d failed, %.1f ms on average\n", h.name, got.attempts, got.succeeded, got.failed, average)
-		d.expect(got == want, "%s has (attempts logged, delivered, dead) %v, not %v", h.name, got, want)
+		d.expect(got == want, "%s has (attempts logged, delivered, failed) %v, not %v", h.name, got, want)
 	}
 	return nil
 }

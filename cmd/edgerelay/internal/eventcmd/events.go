@@ -28,7 +28,7 @@ type Events struct {
 
 type eventListCmd struct {
 	Event    string       `placeholder:"TYPE" help:"Only events of this type."`
-	Status   string       `enum:"pending,retrying,succeeded,dead,failed,filtered,cancelled," default:"" placeholder:"STATUS" help:"Only events with a delivery that is pending, retrying, succeeded, failed (or dead), filtered or cancelled."`
+	Status   string       `enum:"pending,retrying,succeeded,failed,filtered,cancelled,dead," default:"" placeholder:"STATUS" help:"Only events with a delivery that is pending, retrying, succeeded, failed, filtered or cancelled."`
 	Webhook  string       `placeholder:"NAME|ID" help:"Only events sent to this webhook."`
 	Customer string       `placeholder:"ID" help:"Only events that name this customer."`
 	Ref      cli.NonEmpty `placeholder:"VALUE" help:"Only events with this reference, such as an order id."`
@@ -43,9 +43,6 @@ func (c *eventListCmd) Run(ctx context.Context, s *cli.Session) error {
 	webhook, err := s.OptionalWebhookID(ctx, c.Webhook)
 	if err != nil {
 		return err
-	}
-	if c.Status == "failed" {
-		c.Status = "dead" // the API's word
 	}
 	f := client.EventFilter{
 		Event: c.Event, Status: c.Status, WebhookID: webhook, Customer: c.Customer, Text: c.Text,

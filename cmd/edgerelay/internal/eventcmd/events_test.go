@@ -45,9 +45,9 @@ func TestFlagsOfEventTypes(t *testing.T) {
 			run("event-types put "+name).Want(t, 1, "words of a-z")
 		}
 		run("tenants create billing --no-built-in-event-types").Want(t, 0)
-		run("publish order.created -d {} --store billing").Want(t, 1, "unknown event type")
-		run("tenants settings --store billing --built-in-event-types").Want(t, 0)
-		run("publish order.created -d {} --store billing").Want(t, 0)
+		run("publish order.created -d {} --tenant billing").Want(t, 1, "unknown event type")
+		run("tenants settings --tenant billing --built-in-event-types").Want(t, 0)
+		run("publish order.created -d {} --tenant billing").Want(t, 0)
 	})
 }
 

@@ -20,7 +20,9 @@ import (
 
 // Command imports event types and webhooks from other systems.
 type Command struct {
-	Remote cli.Connection `embed:""`
+	Remote cli.NodeFlags `embed:""`
+	// Each subcommand has its own flag for the tenant, because --tenant of outpost selects tenants of Outpost.
+	DefaultTenant string `name:"store" hidden:"" env:"EDGERELAY_TENANT,EDGERELAY_STORE"`
 
 	Svix    importSvixCmd    `cmd:"" help:"Import event types and endpoints from Svix. Applications become customers."`
 	Convoy  importConvoyCmd  `cmd:"" help:"Import event types and endpoints from Convoy. Owners become customers."`
@@ -30,6 +32,17 @@ type Command struct {
 // Help explains what a second run does.
 func (Command) Help() string {
 	return `Creates the event types and webhooks that are missing, and never changes or deletes any. You can repeat an import at any time. A webhook with a setting that can't be imported is switched off. At the end the command lists these settings, and what to do about them. Every node has the details at /docs/moving.`
+}
+
+// AfterApply gives the subcommand its Session.
+func (c *Command) AfterApply(k *cli.Parsed, t *cli.Terminal) error {
+	tenant := cmp.Or(c.Svix.Tenant, c.Convoy.Tenant, c.Outpost.IntoTenant, c.DefaultTenant)
+	return c.Remote.BindSession(k, t, tenant)
+}
+
+// tenantFlag selects the tenant to import into.
+type tenantFlag struct {
+	Tenant string `group:"connection" placeholder:"NAME" help:"Tenant to import into. Only for admin keys. Default: EDGERELAY_TENANT."`
 }
 
 // importFlags are the flags that all systems share.
@@ -78,6 +91,7 @@ func checkFrom(from, example string) error {
 }
 
 type importSvixCmd struct {
+	tenantFlag
 	importFlags
 	File string `placeholder:"FILE" help:"Import only the event types, from the file that Svix exports for an environment."`
 }
@@ -115,6 +129,7 @@ func (c *importSvixCmd) Run(ctx context.Context, s *cli.Session) error {
 }
 
 type importConvoyCmd struct {
+	tenantFlag
 	importFlags
 	Project string `required:"" placeholder:"ID" help:"Id of the project."`
 }
@@ -141,7 +156,8 @@ func (c *importConvoyCmd) Run(ctx context.Context, s *cli.Session) error {
 
 type importOutpostCmd struct {
 	importFlags
-	Tenants []string `name:"tenant" placeholder:"ID" help:"Only these tenants of Outpost. Default: all."`
+	Tenants    []string `name:"tenant" placeholder:"ID" help:"Only these tenants of Outpost. Default: all."`
+	IntoTenant string   `placeholder:"NAME" help:"Tenant of edgerelay to import into. Only for admin keys. Default: EDGERELAY_TENANT."`
 }
 
 // Help shows an example.

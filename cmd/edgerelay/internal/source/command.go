@@ -38,7 +38,7 @@ type readerFlags struct {
 	Servers  []string `group:"connection" name:"server" env:"EDGERELAY_SERVER" default:"${server}" placeholder:"URL" help:"URLs of nodes (${default}). If one fails, the next is used."`
 	ServerCA string   `group:"connection" name:"server-ca" env:"EDGERELAY_SERVER_CA" type:"path" placeholder:"FILE" help:"CA certificates (PEM) to verify the nodes with, instead of the system's."`
 	APIKey   string   `group:"connection" name:"api-key" env:"EDGERELAY_API_KEY" placeholder:"KEY" help:"API key with the role publish. Prefer the environment variable."`
-	Store    string   `group:"connection" env:"EDGERELAY_STORE" placeholder:"NAME" help:"Tenant (store) to publish for. Only for admin keys."`
+	Tenant   string   `group:"connection" aliases:"store" env:"EDGERELAY_TENANT,EDGERELAY_STORE" placeholder:"NAME" help:"Tenant to publish for. Only for admin keys."`
 }
 
 // frameworkURL matches a URL as the settings of applications have it: in quotes, after jdbc:, or with the name of a
@@ -96,7 +96,7 @@ func (f *readerFlags) run(ctx context.Context, s source, log *slog.Logger) (acce
 	if len(f.Servers) == 0 {
 		f.Servers = []string{client.DefaultServer}
 	}
-	connection := cli.Connection{ServerCA: f.ServerCA, APIKey: f.APIKey}
+	connection := cli.NodeFlags{ServerCA: f.ServerCA, APIKey: f.APIKey}
 	transport, err := connection.Transport()
 	if err != nil {
 		return 0, err
@@ -104,7 +104,7 @@ func (f *readerFlags) run(ctx context.Context, s source, log *slog.Logger) (acce
 	transport.MaxIdleConnsPerHost = 1 + maxRecords/laneRecords
 	for _, server := range f.Servers {
 		connection.Server = strings.TrimSpace(server)
-		node, err := connection.Client(f.Store, client.Options{Retries: -1, HTTP: &http.Client{Transport: transport}})
+		node, err := connection.Client(f.Tenant, client.Options{Retries: -1, HTTP: &http.Client{Transport: transport}})
 		if err != nil {
 			return 0, userinput.Mistake(err.Error())
 		}

@@ -211,7 +211,7 @@ func TestWrongKeyOrTenantEndsTheReaderAndRefusesNothing(t *testing.T) {
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"admin","role":"admin"}`).Into(t, &admin)
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"reader","role":"read"}`, admin.Header()).Into(t, &reader)
 		for remedy, f := range map[string]readerFlags{
-			"EDGERELAY_API_KEY": {}, "the role publish": {APIKey: reader.Key}, "--store": {APIKey: admin.Key, Store: "nobody"},
+			"EDGERELAY_API_KEY": {}, "the role publish": {APIKey: reader.Key}, "--tenant": {APIKey: admin.Key, Tenant: "nobody"},
 		} {
 			f.Servers = []string{n.URL}
 			records := listOf(1)

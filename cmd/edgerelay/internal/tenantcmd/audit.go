@@ -16,7 +16,7 @@ type Audit struct {
 
 // Help explains the order and scope of the list.
 func (Audit) Help() string {
-	return "Lists the newest change first, of all tenants or of the one that --store names. It needs an admin key."
+	return "Lists the newest change first, of all tenants or of the one that --tenant names. It needs an admin key."
 }
 
 // Run lists the entries.

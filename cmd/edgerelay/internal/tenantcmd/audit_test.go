@@ -58,6 +58,6 @@ func TestAuditBelongsToTheStore(t *testing.T) {
 		if got := entries(""); len(got) != 10 || !slices.Contains(got, "key.create ") {
 			t.Errorf("in all there are %q", got)
 		}
-		clitest.Run(t, n.URL, "audit", "--store", "mine", "--api-key", servertest.AdminKey, "--limit", "2").Want(t, 0, "CHANGES", "webhook.change", "timeout_seconds: 30 → 9")
+		clitest.Run(t, n.URL, "audit", "--tenant", "mine", "--api-key", servertest.AdminKey, "--limit", "2").Want(t, 0, "CHANGES", "webhook.change", "timeout_seconds: 30 → 9")
 	})
 }

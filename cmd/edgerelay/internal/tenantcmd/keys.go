@@ -33,7 +33,7 @@ func (keyCreateCmd) Help() string {
     edgerelay keys create --name ci --role publish
     edgerelay keys create --name prometheus --role monitor
 
-A key belongs to the tenant that --store names, or to the default one. Only admin and monitor keys belong to no tenant. The first key must be an admin key. As soon as it exists, every request needs a key.`
+A key belongs to the tenant that --tenant names, or to the default one. Only admin and monitor keys belong to no tenant. The first key must be an admin key. As soon as it exists, every request needs a key.`
 }
 
 // Run creates the key.

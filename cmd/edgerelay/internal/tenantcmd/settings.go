@@ -12,7 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// tenantSettingsCmd shows the settings of the tenant that --store or the key selects. It changes those that are given.
+// tenantSettingsCmd shows the settings of the tenant that --tenant or the key selects. It changes those that are given.
 type tenantSettingsCmd struct {
 	CustomerWebhooks  cli.Positive `placeholder:"N" help:"How many webhooks each customer can have (50)."`
 	CustomerRate      cli.Rate     `placeholder:"PER-SECOND" help:"Highest rate limit of a customer's webhook, and its default."`
@@ -30,7 +30,7 @@ type tenantSettingsCmd struct {
 
 // Help shows an example.
 func (tenantSettingsCmd) Help() string {
-	return "Without flags, the command shows the settings. Example:\n\n    edgerelay tenants settings --store shop --customer-webhooks 20 --retry 1h"
+	return "Without flags, the command shows the settings. Example:\n\n    edgerelay tenants settings --tenant shop --customer-webhooks 20 --retry 1h"
 }
 
 // Run changes the settings, if there are any, and shows all.

@@ -9,7 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// Tenants manages tenants, which the API calls stores.
+// Tenants manages tenants.
 type Tenants struct {
 	Remote cli.Connection `embed:""`
 
@@ -21,7 +21,7 @@ type Tenants struct {
 
 // Help explains what a tenant is.
 func (Tenants) Help() string {
-	return `A tenant owns webhooks, events, plugins and keys, and sees nothing of other tenants. Flags and the API call it a store. Creating, listing and deleting tenants needs an admin key.
+	return `A tenant owns webhooks, events, plugins and keys, and sees nothing of other tenants. Creating, listing and deleting tenants needs an admin key.
 
 If your customers only receive events, they need no tenant: give their webhooks a --customer.`
 }
@@ -30,8 +30,8 @@ type tenantListCmd struct{}
 
 // Run lists the tenants.
 func (tenantListCmd) Run(ctx context.Context, s *cli.Session) error {
-	return cli.PrintList(s, s.ListStores(ctx), 0, func(t *client.Store) client.Answer { return t.Answer },
-		[]string{"NAME", "CREATED"}, func(t *client.Store) []string { return []string{cli.StripControl(t.Name), cli.LocalTime(t.CreatedAt)} })
+	return cli.PrintList(s, s.ListTenants(ctx), 0, func(t *client.Tenant) client.Answer { return t.Answer },
+		[]string{"NAME", "CREATED"}, func(t *client.Tenant) []string { return []string{cli.StripControl(t.Name), cli.LocalTime(t.CreatedAt)} })
 }
 
 type tenantCreateCmd struct {
@@ -44,14 +44,14 @@ func (tenantCreateCmd) Help() string {
 	return `Example:
 
     edgerelay tenants create shop
-    edgerelay keys create --name checkout --role publish --store shop`
+    edgerelay keys create --name checkout --role publish --tenant shop`
 }
 
 // Run creates the tenant.
 func (c *tenantCreateCmd) Run(ctx context.Context, s *cli.Session) error {
-	create := s.CreateStore
+	create := s.CreateTenant
 	if !c.BuiltInEventTypes {
-		create = s.CreateStoreWithoutBuiltInTypes
+		create = s.CreateTenantWithoutBuiltInTypes
 	}
 	t, err := create(ctx, c.Name)
 	if err != nil {
@@ -66,5 +66,5 @@ type tenantDeleteCmd struct {
 
 // Run deletes the tenants.
 func (c *tenantDeleteCmd) Run(ctx context.Context, s *cli.Session) error {
-	return s.PrintEach(c.Names, "deleted", func(name string) error { return s.DeleteStore(ctx, name) })
+	return s.PrintEach(c.Names, "deleted", func(name string) error { return s.DeleteTenant(ctx, name) })
 }

@@ -13,6 +13,6 @@ func TestVerbsOnTenants(t *testing.T) {
 		clitest.Run(t, n.URL, "tenants", "create", "acme").Want(t, 0, "acme")
 		clitest.Run(t, n.URL, "tenants", "create", "acme").Want(t, 1, "conflict")
 		clitest.Run(t, n.URL, "stores", "list").Want(t, 0, "NAME", "default", "acme")
-		clitest.Run(t, n.URL, "webhooks", "list", "--store", "acm").Want(t, 1, "edgerelay tenants list")
+		clitest.Run(t, n.URL, "webhooks", "list", "--tenant", "acm").Want(t, 1, "edgerelay tenants list")
 	})
 }

@@ -10,15 +10,15 @@ import (
 
 // batchFlags are the settings of batches. Each limit turns batches on.
 type batchFlags struct {
-	Batch       *bool        `negatable:"" help:"Send a JSON array of events in each request. The flags below turn it on too."`
-	BatchEvents cli.Positive `placeholder:"N" help:"Maximum events in a batch (100)."`
-	BatchBytes  cli.Positive `placeholder:"BYTES" help:"Maximum size of a batch, in bytes (102400)."`
-	BatchWait   *int         `placeholder:"MS" help:"Longest wait for more events of a batch, in milliseconds (1000)."`
+	Batch       *bool             `negatable:"" help:"Send a JSON array of events in each request. The flags below turn it on too."`
+	BatchEvents cli.Positive      `placeholder:"N" help:"Maximum events in a batch (100)."`
+	BatchBytes  cli.Positive      `placeholder:"BYTES" help:"Maximum size of a batch, in bytes (102400)."`
+	BatchWait   *cli.Milliseconds `placeholder:"DURATION" help:"Longest wait for more events of a batch (1s)."`
 }
 
 // batch returns the setting, or nil if no flag changes it.
 func (f batchFlags) batch() (*client.BatchFields, error) {
-	b := client.BatchFields{MaxEvents: int(f.BatchEvents), MaxBytes: int(f.BatchBytes), MaxWaitMS: f.BatchWait}
+	b := client.BatchFields{MaxEvents: int(f.BatchEvents), MaxBytes: int(f.BatchBytes), MaxWaitMS: (*int)(f.BatchWait)}
 	limited := b != client.BatchFields{}
 	b.Off = f.Batch != nil && !*f.Batch
 	switch {

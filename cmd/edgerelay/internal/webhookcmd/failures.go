@@ -17,7 +17,7 @@ import (
 type webhookFailuresCmd struct {
 	ID           *string  `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Without it: all webhooks."`
 	Causes       bool     `help:"Count the deliveries that can be replayed, by HTTP status and error."`
-	Status       string   `enum:"dead,failed,replaying,replayed," default:"" placeholder:"STATUS" help:"Only failed (or dead), replaying or replayed deliveries."`
+	Status       string   `enum:"failed,replaying,replayed,dead," default:"" placeholder:"STATUS" help:"Only failed, replaying or replayed deliveries."`
 	Event        string   `placeholder:"TYPE" help:"Only events of this type, or order.*."`
 	ResponseCode int      `placeholder:"CODE" help:"Only deliveries whose last attempt got this HTTP status."`
 	Error        string   `placeholder:"ERROR" help:"Only deliveries that failed with this error, such as timeout."`
@@ -29,9 +29,6 @@ type webhookFailuresCmd struct {
 // Run lists the failed deliveries, or their causes.
 func (c *webhookFailuresCmd) Run(ctx context.Context, s *cli.Session) error {
 	f := client.FailureFilter{Status: c.Status, Event: c.Event, ResponseCode: c.ResponseCode, Error: c.Error, Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit}
-	if f.Status == "failed" {
-		f.Status = "dead" // the API's word
-	}
 	id, err := optionalWebhook(ctx, s, c.ID)
 	if err != nil {
 		return err

@@ -140,27 +140,27 @@ type webhookFlags struct {
 	ClientCert  string   `type:"existingfile" placeholder:"FILE" help:"Client certificate (PEM). If the webhook has a CA too, give --ca again: each flag replaces both."`
 	ClientKey   string   `type:"existingfile" placeholder:"FILE" help:"Private key (PEM) of --client-cert. It is never shown."`
 	authFlags
-	Channels     []string     `placeholder:"NAME" help:"Only events on one of these channels."`
-	Filter       *string      `placeholder:"CEL" help:"Only events that match this CEL expression, such as data.total > 100."`
-	Method       *string      `placeholder:"METHOD" help:"HTTP method: POST (the default), PUT, PATCH or DELETE."`
-	Success      *string      `placeholder:"CEL" help:"Responses that are a success, instead of all 2xx, such as status == 200 && body.ok."`
-	GiveUp       *string      `placeholder:"CEL" help:"Responses after which a delivery fails without retries, such as status == 422."`
-	Signing      []string     `placeholder:"v1" help:"Signature schemes: v1, or v1,v1a."`
-	Format       string       `placeholder:"FORMAT" help:"Form of the request body: json (the event), or a message for people: slack, teams or text."`
-	Signature    string       `placeholder:"PRESET" help:"Additional signature in the form of another system: ${signatures}, or JSON, or @file.json."`
-	Timeout      cli.Positive `placeholder:"SECONDS" help:"Timeout of a request, in seconds (30)."`
-	Retry        string       `placeholder:"PRESET" help:"Retry schedule: ${presets}, or default for that of new webhooks. The flags below change it."`
-	MaxRetries   cli.Positive `placeholder:"N" help:"Maximum attempts, including the first (3)."`
-	InitialDelay *int         `placeholder:"MS" help:"Delay before the second attempt, in milliseconds (1000)."`
-	MaxDelay     *int         `placeholder:"MS" help:"Longest delay between attempts, in milliseconds (60000)."`
-	Multiplier   *float64     `placeholder:"X" help:"Factor by which each delay grows (2)."`
-	Jitter       *float64     `placeholder:"0-1" help:"Random share of each delay, from 0 to 1 (0)."`
-	RateLimit    cli.Rate     `placeholder:"PER-SECOND" help:"Maximum requests per second. --clear rate-limit removes the limit."`
-	Burst        cli.Positive `placeholder:"N" help:"Burst size of --rate-limit."`
-	MaxInFlight  cli.Positive `placeholder:"N" help:"Maximum concurrent requests."`
-	Ordered      *bool        `negatable:"" help:"Deliver events with the same ordering key one at a time, in order."`
-	AutoReplay   *bool        `negatable:"" help:"After an outage of the receiver, replay the deliveries that failed in it."`
-	Plugins      []string     `name:"plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that transforms deliveries: redact, redact@3, 'redact={\"fields\":[\"email\"]}' or redact=@config.json. Append ,on_error=deliver_original or ,on_error=drop to skip retries when the plugin fails. Repeat the flag for more plugins, which run in that order."`
+	Channels     []string          `placeholder:"NAME" help:"Only events on one of these channels."`
+	Filter       *string           `placeholder:"CEL" help:"Only events that match this CEL expression, such as data.total > 100."`
+	Method       *string           `placeholder:"METHOD" help:"HTTP method: POST (the default), PUT, PATCH or DELETE."`
+	Success      *string           `placeholder:"CEL" help:"Responses that are a success, instead of all 2xx, such as status == 200 && body.ok."`
+	GiveUp       *string           `placeholder:"CEL" help:"Responses after which a delivery fails without retries, such as status == 422."`
+	Signing      []string          `placeholder:"v1" help:"Signature schemes: v1, or v1,v1a."`
+	Format       string            `placeholder:"FORMAT" help:"Form of the request body: json (the event), or a message for people: slack, teams or text."`
+	Signature    string            `placeholder:"PRESET" help:"Additional signature in the form of another system: ${signatures}, or JSON, or @file.json."`
+	Timeout      cli.Seconds       `placeholder:"DURATION" help:"Timeout of a request (30s)."`
+	Retry        string            `placeholder:"PRESET" help:"Retry schedule: ${presets}, or default for that of new webhooks. The flags below change it."`
+	MaxRetries   cli.Positive      `placeholder:"N" help:"Maximum attempts, including the first (3)."`
+	InitialDelay *cli.Milliseconds `placeholder:"DURATION" help:"Delay before the second attempt (1s)."`
+	MaxDelay     *cli.Milliseconds `placeholder:"DURATION" help:"Longest delay between attempts (1m)."`
+	Multiplier   *float64          `placeholder:"X" help:"Factor by which each delay grows (2)."`
+	Jitter       *float64          `placeholder:"0-1" help:"Random share of each delay, from 0 to 1 (0)."`
+	RateLimit    cli.Rate          `placeholder:"PER-SECOND" help:"Maximum requests per second. --clear rate-limit removes the limit."`
+	Burst        cli.Positive      `placeholder:"N" help:"Burst size of --rate-limit."`
+	MaxInFlight  cli.Positive      `placeholder:"N" help:"Maximum concurrent requests."`
+	Ordered      *bool             `negatable:"" help:"Deliver events with the same ordering key one at a time, in order."`
+	AutoReplay   *bool             `negatable:"" help:"After an outage of the receiver, replay the deliveries that failed in it."`
+	Plugins      []string          `name:"plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that transforms deliveries: redact, redact@3, 'redact={\"fields\":[\"email\"]}' or redact=@config.json. Append ,on_error=deliver_original or ,on_error=drop to skip retries when the plugin fails. Repeat the flag for more plugins, which run in that order."`
 	batchFlags
 }
 
@@ -174,7 +174,10 @@ func (w *webhookFlags) fields() (client.WebhookFields, error) {
 		f.Method = cmp.Or(strings.ToUpper(*w.Method), "POST")
 	}
 	if w.Retry != "" || w.InitialDelay != nil || w.MaxDelay != nil || w.Multiplier != nil || w.Jitter != nil {
-		f.Retry = &client.RetryFields{Preset: w.Retry, InitialDelayMS: w.InitialDelay, MaxDelayMS: w.MaxDelay, Multiplier: w.Multiplier, Jitter: w.Jitter}
+		f.Retry = &client.RetryFields{
+			Preset: w.Retry, InitialDelayMS: (*int)(w.InitialDelay), MaxDelayMS: (*int)(w.MaxDelay),
+			Multiplier: w.Multiplier, Jitter: w.Jitter,
+		}
 	}
 	switch {
 	case w.RateLimit != 0:

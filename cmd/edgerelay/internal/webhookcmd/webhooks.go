@@ -3,10 +3,8 @@ package webhookcmd
 
 import (
 	"context"
-	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // Webhooks has the commands on webhooks.
@@ -27,24 +25,6 @@ type Webhooks struct {
 	Resend       webhookResendCmd   `cmd:"" help:"Resend one event or retry it now, or send all events that a webhook missed."`
 	GiveUp       webhookGiveUpCmd   `cmd:"" help:"Turn a waiting delivery into a failed one, which frees its ordering key."`
 	RotateSecret webhookRotateCmd   `cmd:"" help:"Replace the signing secret. Both secrets sign until the grace period ends."`
-}
-
-type webhookListCmd struct {
-	Text     string `placeholder:"TEXT" help:"Only webhooks with this text in the name, URL, description, customer or event types."`
-	Customer string `placeholder:"ID" help:"Only webhooks of this customer."`
-	Status   string `enum:"active,paused,disabled,failing,breaker_open,problem," default:"" placeholder:"STATUS" help:"Only active, paused, disabled, failing or breaker_open ones, or all with a problem."`
-	State    string `placeholder:"STATE" help:"Only webhooks in this state, such as active, on_hold or retry_after."`
-	Limit    int    `default:"0" placeholder:"N" help:"Maximum number of rows. Default: all."`
-}
-
-// Run lists the webhooks.
-func (c *webhookListCmd) Run(ctx context.Context, s *cli.Session) error {
-	return cli.PrintList(s, s.FindWebhooks(ctx, client.WebhookFilter{Text: c.Text, Status: c.Status, State: c.State, Customer: c.Customer}), c.Limit, func(w *client.Webhook) client.Answer { return w.Answer },
-		[]string{"ID", "NAME", "STATUS", "EVENTS", "URL", "CUSTOMER", "REASON"}, func(w *client.Webhook) []string {
-			label, reason := cli.StateOf(w)
-			return []string{w.ID, cli.StripControl(w.Name), label, strings.Join(w.Events, ","), cli.StripControl(w.URL), cli.OrDash(w.Customer),
-				cli.OrDash(cli.StripControl(reason))}
-		})
 }
 
 type webhookGetCmd struct {

@@ -17,11 +17,11 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// storesAtOnce is the number of stores that doctor checks at the same time.
-const storesAtOnce = 8
+// tenantsAtOnce is the number of tenants that doctor checks at the same time.
+const tenantsAtOnce = 8
 
-// storeCheck is what doctor finds in one store.
-type storeCheck struct {
+// tenantCheck is what doctor finds in one tenant.
+type tenantCheck struct {
 	*client.Client
 	name        string // "" if the key decides
 	found       findings
@@ -34,17 +34,17 @@ type storeCheck struct {
 	failed      bool
 }
 
-// stores checks the webhooks of every store that the key and --store allow.
-func (f *findings) stores(ctx context.Context, s *cli.Session, r *cli.Connection) {
-	checks, err := storeChecks(ctx, s, r)
+// tenants checks the webhooks of every tenant that the key and --tenant allow.
+func (f *findings) tenants(ctx context.Context, s *cli.Session, r *cli.Connection) {
+	checks, err := tenantChecks(ctx, s, r)
 	if err != nil {
 		f.add("tenants", "failed", "cannot be listed: %v", cli.Explain(err))
 		return
 	}
 	var next atomic.Int64
-	var failed atomic.Bool // if one store fails, the others would too
+	var failed atomic.Bool // if one tenant fails, the others would too
 	var workers sync.WaitGroup
-	for range min(storesAtOnce, len(checks)) {
+	for range min(tenantsAtOnce, len(checks)) {
 		workers.Go(func() {
 			for !failed.Load() {
 				i := int(next.Add(1)) - 1
@@ -81,36 +81,36 @@ func (f *findings) stores(ctx context.Context, s *cli.Session, r *cli.Connection
 	}
 }
 
-// storeChecks returns a check for each store. Only an admin key can list the stores: any
+// tenantChecks returns a check for each tenant. Only an admin key can list the tenants: any
 // other key has one.
-func storeChecks(ctx context.Context, s *cli.Session, r *cli.Connection) ([]*storeCheck, error) {
-	one := []*storeCheck{{Client: s.Client, name: r.Store}}
-	if r.Store != "" {
+func tenantChecks(ctx context.Context, s *cli.Session, r *cli.Connection) ([]*tenantCheck, error) {
+	one := []*tenantCheck{{Client: s.Client, name: r.Tenant}}
+	if r.Tenant != "" {
 		return one, nil
 	}
 	transport, err := r.Transport()
 	if err != nil {
 		return nil, err
 	}
-	transport.MaxIdleConnsPerHost = storesAtOnce
-	var checks []*storeCheck
-	for store, err := range s.ListStores(ctx) {
+	transport.MaxIdleConnsPerHost = tenantsAtOnce
+	var checks []*tenantCheck
+	for tenant, err := range s.ListTenants(ctx) {
 		if forbidden(err) {
 			return one, nil
 		}
 		if err != nil {
 			return nil, err
 		}
-		c, err := r.Client(store.Name, client.Options{HTTP: &http.Client{Transport: transport}})
+		c, err := r.Client(tenant.Name, client.Options{HTTP: &http.Client{Transport: transport}})
 		if err != nil {
 			return nil, err
 		}
-		checks = append(checks, &storeCheck{Client: c, name: store.Name})
+		checks = append(checks, &tenantCheck{Client: c, name: tenant.Name})
 	}
 	return checks, nil
 }
 
-func (c *storeCheck) run(ctx context.Context) {
+func (c *tenantCheck) run(ctx context.Context) {
 	c.loadProblems(ctx)
 	if c.webhooks(ctx); c.all > 0 && !c.failed {
 		c.outages(ctx)
@@ -120,8 +120,8 @@ func (c *storeCheck) run(ctx context.Context) {
 	}
 }
 
-// add adds a finding. It names the store unless it is the default one.
-func (c *storeCheck) add(check, status, format string, values ...any) {
+// add adds a finding. It names the tenant unless it is the default one.
+func (c *tenantCheck) add(check, status, format string, values ...any) {
 	if c.name != "" && c.name != relay.DefaultTenant.Name {
 		check += " of tenant " + c.name
 	}
@@ -129,7 +129,7 @@ func (c *storeCheck) add(check, status, format string, values ...any) {
 }
 
 // webhooks reports the webhooks that don't receive all their events.
-func (c *storeCheck) webhooks(ctx context.Context) {
+func (c *tenantCheck) webhooks(ctx context.Context) {
 	c.plugins = map[string]bool{}
 	for w, err := range c.ListWebhooks(ctx) {
 		if forbidden(err) {
@@ -150,7 +150,7 @@ func (c *storeCheck) webhooks(ctx context.Context) {
 }
 
 // state reports the state of a webhook, with a command that helps if there is one.
-func (c *storeCheck) state(w *client.Webhook) {
+func (c *tenantCheck) state(w *client.Webhook) {
 	label, reason := cli.StateOf(w)
 	switch s := &w.State; {
 	case label == "active":
@@ -171,7 +171,7 @@ func (c *storeCheck) state(w *client.Webhook) {
 
 // loadProblems loads the webhooks that need attention. Nodes of older versions don't know them, and webhooks reports
 // all other errors.
-func (c *storeCheck) loadProblems(ctx context.Context) {
+func (c *tenantCheck) loadProblems(ctx context.Context) {
 	c.problems, c.inOutage = map[string]*client.Problem{}, map[string]int{}
 	for p, err := range c.ListProblems(ctx) {
 		if err != nil {
@@ -182,7 +182,7 @@ func (c *storeCheck) loadProblems(ctx context.Context) {
 }
 
 // causeOf returns how the last attempt failed, with the start of the response, to follow the reason for a state.
-func (c *storeCheck) causeOf(w *client.Webhook) string {
+func (c *tenantCheck) causeOf(w *client.Webhook) string {
 	if p := c.problems[w.ID]; p != nil && w.State.Severity == "problem" && p.Problem != "disabled" && p.Message != p.State.Reason {
 		return " Last error: " + p.Message
 	}
@@ -190,7 +190,7 @@ func (c *storeCheck) causeOf(w *client.Webhook) string {
 }
 
 // failures reports the webhooks with other failed deliveries than those of an outage.
-func (c *storeCheck) failures() {
+func (c *tenantCheck) failures() {
 	for _, id := range slices.Sorted(maps.Keys(c.problems)) {
 		p := c.problems[id]
 		if n := p.FailedDeliveries - c.inOutage[id]; n > 0 {
@@ -201,7 +201,7 @@ func (c *storeCheck) failures() {
 }
 
 // outages reports the webhooks that lost deliveries while their receiver was unavailable, and how to replay them.
-func (c *storeCheck) outages(ctx context.Context) {
+func (c *tenantCheck) outages(ctx context.Context) {
 	for o, err := range c.ListOutages(ctx) {
 		var e *client.Error
 		if forbidden(err) || errors.As(err, &e) && e.Status == http.StatusNotFound {
@@ -220,7 +220,7 @@ func (c *storeCheck) outages(ctx context.Context) {
 }
 
 // outage adds a finding for each command, so that a command ends its message and can be copied.
-func (c *storeCheck) outage(o *client.Outage) {
+func (c *tenantCheck) outage(o *client.Outage) {
 	deliveries, least := cli.Plural(int(o.Deliveries), "delivery", "deliveries"), ""
 	if o.AtLeast {
 		least = "at least "

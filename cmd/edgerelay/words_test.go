@@ -1,0 +1,148 @@
+package main
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+)
+
+func mustParser(t *testing.T, options ...kong.Option) *kong.Kong {
+	t.Helper()
+	parser, err := newParser(new(program), options...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return parser
+}
+
+// traceFlag parses a command with one flag, without running it.
+func traceFlag(parser *kong.Kong, command *kong.Node, flag string) error {
+	k, err := kong.Trace(parser, append(cli.CommandPath(command), flag))
+	if err != nil {
+		return err
+	}
+	return k.Error
+}
+
+func TestEveryClientCommandTakesATenant(t *testing.T) {
+	parser := mustParser(t)
+	for _, command := range parser.Model.Leaves(true) {
+		if traceFlag(parser, command, "--api-key=k") != nil {
+			continue
+		}
+
+		for _, flag := range []string{"--tenant=shop", "--store=shop"} {
+			if err := traceFlag(parser, command, flag); err != nil {
+				t.Errorf("%s: %v", command.Path(), err)
+			}
+		}
+	}
+}
+
+func TestEveryFlagForATimeTakesAUnit(t *testing.T) {
+	nameOfTime := regexp.MustCompile(`(^|-)(timeout|delay|wait|after|for|grace|since|until|at|in|seconds|ms)$`)
+	helpOfTime := regexp.MustCompile(`(?i)in (milli)?seconds|unix seconds|duration|how long`)
+
+	parser := mustParser(t)
+	for _, command := range parser.Model.Leaves(false) {
+		for _, f := range command.Flags {
+			isTime := nameOfTime.MatchString(f.Name) || helpOfTime.MatchString(f.Help)
+			if !isTime || f.IsBool() || f.Target.Kind() == reflect.String {
+				continue
+			}
+
+			if err := traceFlag(parser, command, "--"+f.Name+"=10s"); err != nil {
+				t.Errorf("%s: %v", command.Path(), err)
+			}
+		}
+	}
+}
+
+func TestHelpCompletionAndErrorsShowNoFormerWords(t *testing.T) {
+	former := regexp.MustCompile(`--store|_STORE|\(stores?\)|\b(a|every|all) stores?\b|[^-]dead\b|disabled|breaker_open`)
+
+	var shown strings.Builder
+	parser := mustParser(t, kong.Writers(&shown, io.Discard))
+	for _, command := range parser.Model.Leaves(true) {
+		shown.Reset()
+		path := cli.CommandPath(command)
+		k, _ := kong.Trace(parser, path)
+		if err := k.PrintUsage(false); err != nil {
+			t.Fatal(err)
+		}
+
+		line := typedLine{command: command}
+		shown.WriteString(strings.Join(line.flags("--"), "\n"))
+		if status := line.find("--status"); status != nil {
+			shown.WriteString(strings.Join(line.values(status.Value, "", ""), "\n"))
+
+			args := slices.Concat(path, slices.Repeat([]string{"w"}, len(command.Positional)), []string{"--status=x"})
+			shown.WriteString(local(t, args...).Want(t, 2, "--status must be one of").Err)
+		}
+
+		if word := former.FindString(shown.String()); word != "" {
+			t.Errorf("%s shows %q", command.Path(), word)
+		}
+	}
+}
+
+// A node gets the tenant in the header that every release knows.
+func TestWaysToNameTheTenant(t *testing.T) {
+	// The server is both an Outpost without destinations and a node, whose errors repeat the tenant.
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/topics" || r.URL.Path == "/tenants/acme/destinations" {
+			io.WriteString(w, "[]")
+			return
+		}
+
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusForbidden)
+		io.WriteString(w, `{"error":{"code":"forbidden","message":"got `+r.Header.Get("Edgerelay-Store")+`"}}`)
+	}))
+	defer server.Close()
+	t.Setenv("EDGERELAY_SERVER", server.URL)
+	t.Setenv("OUTPOST_TOKEN", "token")
+
+	export := t.TempDir() + "/svix.json"
+	put(t, export, `{"eventTypes":[{"name":"invoice.paid","description":"Paid"}]}`)
+	svix := "import svix --file " + export
+	outpost := "import outpost --tenant acme --from " + server.URL
+
+	for _, c := range []struct{ line, variable, formerVariable string }{
+		{"webhooks list --tenant shop", "a", "b"},
+		{"webhooks --store shop list", "a", ""},
+		{"webhooks list", "shop", ""},
+		{"webhooks list", "", "shop"},
+		{"webhooks list", "shop", "shop"},
+		{svix + " --tenant shop", "", "b"},
+		{svix + " --store shop", "a", ""},
+		{outpost + " --into-tenant shop", "a", ""},
+		{outpost + " --store shop", "", ""},
+		{outpost, "shop", ""},
+		{outpost, "", "shop"},
+	} {
+		t.Setenv("EDGERELAY_TENANT", c.variable)
+		t.Setenv("EDGERELAY_STORE", c.formerVariable)
+		if got := local(t, strings.Fields(c.line)...); !strings.Contains(got.Err, "got shop") {
+			t.Errorf("%+v: %s", c, got.Err)
+		}
+	}
+}
+
+func TestVariablesWithDifferentTenantsAreRefused(t *testing.T) {
+	t.Setenv("EDGERELAY_SERVER", clitest.NoNode)
+	t.Setenv("EDGERELAY_TENANT", "a")
+	t.Setenv("EDGERELAY_STORE", "b")
+
+	local(t, "webhooks", "list").Want(t, 2, `EDGERELAY_TENANT is "a", but EDGERELAY_STORE is "b"`)
+}
