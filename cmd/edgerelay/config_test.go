@@ -59,6 +59,7 @@ func TestMistakesInConfig(t *testing.T) {
 		"zone: {{name}}":                      "give zone a plain value",
 		"<<: &all\n  <<: *all":                "line 1 is not YAML",
 		"http-addr: [::1]:8080":               "put the value in single quotes",
+		"# a node\nnode-id:a\nzone: b":        "line 2 is not YAML",
 		"node-id = a\n":                       "line 1 is not YAML",
 		"\n\r\n# a node\r\ncolour: red\r\n":   "line 4: there is no flag colour",
 	} {

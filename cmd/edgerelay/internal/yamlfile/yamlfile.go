@@ -38,6 +38,11 @@ func Parse(text []byte) ([]*yaml.Node, *Mistake) {
 		return early != nil && early.Error() == err.Error()
 	})
 
+	// If the first key lacks its colon or the space after it, the parser reads a text, and fails only at the next key.
+	if before, _ := decodeAll(bytes.Join(lines[:i], nil)); len(before) == 1 && before[0].Tag == "!!str" {
+		i = min(i, before[0].Line-1)
+	}
+
 	remedy := "check the indentation, colons and quotes"
 	switch {
 	case bytes.Contains(text, []byte("\n<<<<<<< ")):
