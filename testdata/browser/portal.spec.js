@@ -1,6 +1,6 @@
 // The customer portal, in a frame of a company's page and in a window of its own.
 import {readFileSync} from 'node:fs';
-import {sampleReceivers} from '../../relay/ui/assets/sample-receivers.js';
+import {sampleReceivers} from '../../relay/ui/assets/pages/create-webhook/sample-receivers.js';
 import {expectAccessibleInBothThemes} from './fixtures/axe.js';
 import {
   expectLoaded,
