@@ -54,7 +54,7 @@ test('the overview follows a node from its first webhook to failures', async ({
     await expect(main.getByRole('region', {name: 'Problems'})).toContainText(/Warehouse.*HTTP 500/s);
     await expect(main.getByRole('link', {name: 'View failed deliveries'})).toHaveAttribute(
       'href',
-      '/webhooks/failures?store=shop2',
+      '/webhooks/failures?tenant=shop2',
     );
   });
 

@@ -14,7 +14,7 @@ test('an admin creates a tenant, changes its settings and deletes it', async ({p
   await page.getByLabel('Name').fill('blue');
   await page.keyboard.press('Enter');
   await page.getByLabel('Tenant', {exact: true}).selectOption('blue');
-  await expect(page).toHaveURL('/webhooks/tenants?store=blue');
+  await expect(page).toHaveURL('/webhooks/tenants?tenant=blue');
 
   await page.getByRole('link', {name: 'Tenant settings'}).click();
   await page.getByLabel('Name').fill('Blue Shop');
@@ -44,7 +44,7 @@ test('an admin creates a tenant, changes its settings and deletes it', async ({p
   await page.getByLabel('Type the name').fill('blue');
   await page.getByRole('button', {name: 'Delete tenant'}).click();
   await expect(page).toHaveURL('/webhooks/tenants');
-  await page.goto('/webhooks?store=blue');
+  await page.goto('/webhooks?tenant=blue');
   await expect(page.getByRole('heading', {name: 'Tenant not found'})).toBeVisible();
 });
 
@@ -54,8 +54,8 @@ test('a link opens its own tenant, or says that the key belongs to another', asy
   for (const name of ['blue', 'green']) await node.must(201, 'POST', '/api/stores', {name});
   const webhook = {name: 'Of blue', url: 'https://a.example/', events: ['*']};
   const {id} = (await node.must(201, 'POST', '/api/webhooks?store=blue', webhook)).data;
-  const ofBlue = `/webhooks/${id}?store=blue`;
-  await page.goto('/webhooks/events?store=blue');
+  const ofBlue = `/webhooks/${id}?tenant=blue`;
+  await page.goto('/webhooks/events?tenant=blue');
   await expect(page.locator('pre')).toContainText('Edgerelay-Store: blue');
   await page.getByRole('navigation').getByRole('link', {name: 'Webhooks'}).click();
   await expect(page.getByRole('link', {name: 'Of blue'})).toHaveAttribute('href', ofBlue);
@@ -71,7 +71,25 @@ test('a link opens its own tenant, or says that the key belongs to another', asy
   await expectAccessible(page);
   await page.goto(ofDefault);
   await expect(page.getByText('Your key belongs to the tenant green')).toBeVisible();
-  await expect(page).toHaveURL(ofDefault + '?store=green');
+  await expect(page).toHaveURL(ofDefault + '?tenant=green');
+});
+
+test('a bookmark with store and dead opens the same view as tenant and failed', async ({page, node}) => {
+  await node.must(201, 'POST', '/api/stores', {name: 'blue'});
+
+  for (const search of ['?status=dead&store=blue', '?status=failed&tenant=blue']) {
+    await page.goto('about:blank'); // ends the requests of the previous page
+    const [request] = await Promise.all([
+      page.waitForRequest(/\/api\/events\?/),
+      page.goto('/webhooks/events' + search),
+    ]);
+    await expect(page.getByLabel('Delivery status')).toHaveValue('failed');
+    await expect(page).toHaveURL(/\?status=\w+&tenant=blue$/);
+
+    // A node of the previous release knows only these words.
+    expect(request.url()).toContain('status=dead');
+    expect(request.headers()['edgerelay-store']).toBe('blue');
+  }
 });
 
 test('a customer is found, with its webhooks, events and portal links', async ({page, node}) => {

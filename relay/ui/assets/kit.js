@@ -2,7 +2,7 @@
 import {h, render, cloneElement, options} from './lib/preact.js';
 import {useState, useReducer, useEffect, useLayoutEffect, useRef, useMemo, useCallback} from './lib/hooks.js';
 import htm from './lib/htm.js';
-import {session, selectedStore, storeIn} from './api/api.js';
+import {session, selectedTenant, tenantIn} from './api/api.js';
 import {basePath, currentPath} from './frame/base-path.js';
 
 // Run effects right after drawing. By default, Preact waits for the next paint, and an earlier key or click would reach
@@ -79,16 +79,19 @@ export const setTitle = title => {
 
 /**
  * addressOf returns the address of a page that is named as in the admin UI, /webhooks/… The portal has it elsewhere.
- * The address names the current tenant, unless the page names one: /webhooks/…?store=NAME. The default is left out.
+ * The address names the current tenant, unless the page names one: /webhooks/…?tenant=NAME. The default is left out.
  * @param {string} page
  */
 export function addressOf(page) {
   const [, path, search, hash] = page.match(/^\/webhooks(?![^/?#])([^?#]*)([^#]*)(.*)/s) || [];
   if (path === undefined) return page.startsWith('/') ? basePath + page : page;
-  const params = new URLSearchParams(search),
-    store = params.get('store') || selectedStore();
-  if (store && store !== 'default') params.set('store', store);
-  else params.delete('store');
+
+  const tenant = tenantIn(search) || selectedTenant();
+  const params = new URLSearchParams(search);
+  params.delete('store');
+  if (tenant && tenant !== 'default') params.set('tenant', tenant);
+  else params.delete('tenant');
+
   return basePath + session.root + path + (params.size ? '?' + params : '') + hash;
 }
 
@@ -102,7 +105,7 @@ let askingAddress = '';
 export function navigate(page, replace) {
   const path = addressOf(page);
   // Another tenant gets a new document, so that no list, draft or stream of this one remains.
-  if (!session.portal && storeIn(path) !== storeIn()) return location.assign(path);
+  if (!session.portal && tenantIn(path) !== tenantIn()) return location.assign(path);
   if (leaveQuestion && !confirm(leaveQuestion)) return;
   // When Back closes a drawer, the window stays at the row that was open last.
   if (!replace) history.scrollRestoration = path.split('?')[0] === location.pathname ? 'manual' : 'auto';
@@ -165,6 +168,6 @@ export function useParams() {
     else navigate(address, !push);
   };
   const params = Object.fromEntries(new URLSearchParams(location.search));
-  delete params.store;
+  delete params.tenant;
   return [params, change];
 }

@@ -27,19 +27,21 @@ const permitted = {
   admin: ['read', 'replay', 'resend', 'customer', 'manage', 'admin'],
 };
 
-/** storeIn returns the tenant that an address names, or ''. */
-export const storeIn = (address = globalThis.location?.search || '') =>
-  new URLSearchParams(address.match(/\?[^#]*/)?.[0]).get('store') || '';
+/** tenantIn returns the tenant that an address names, or ''. Requests and old bookmarks say store. */
+export function tenantIn(address = globalThis.location?.search || '') {
+  const params = new URLSearchParams(address.match(/\?[^#]*/)?.[0]);
+  return params.get('tenant') || params.get('store') || '';
+}
 
-/** currentStore returns the tenant of the page: that of the key, or for an admin the one in the address. */
-export const currentStore = () => (session.role === 'admin' && storeIn()) || session.store;
+/** currentTenant returns the tenant of the page: that of the key, or for an admin the one in the address. */
+export const currentTenant = () => (session.role === 'admin' && tenantIn()) || session.store;
 
-/** selectedStore returns the tenant for addresses, requests and commands: '' for the default, and in the portal. */
-export const selectedStore = () => (session.portal || currentStore() === 'default' ? '' : currentStore());
+/** selectedTenant returns the tenant for addresses, requests and commands: '' for the default, and in the portal. */
+export const selectedTenant = () => (session.portal || currentTenant() === 'default' ? '' : currentTenant());
 
 /** tenantHint is for things that aren't found: a link of the default tenant names none, so it opens in the key's. */
 export const tenantHint = () =>
-  session.role !== 'admin' && selectedStore()
+  session.role !== 'admin' && selectedTenant()
     ? `Your key belongs to the tenant ${session.store}. A link of another tenant needs a key of that tenant.`
     : '';
 
@@ -75,8 +77,8 @@ export async function apiRequest(method, path, body, isRetry) {
   const isBlob = body instanceof Blob;
   if (body !== undefined) headers['Content-Type'] = isBlob ? body.type : 'application/json';
   if (method !== 'GET' && session.token) headers['X-CSRF-Token'] = session.token;
-  if (selectedStore() && !storeIn(path) && !path.startsWith('/webhooks/'))
-    headers['Edgerelay-Store'] = selectedStore();
+  if (selectedTenant() && !tenantIn(path) && !path.startsWith('/webhooks/'))
+    headers['Edgerelay-Store'] = selectedTenant();
   if (session.key) headers.Authorization = 'Bearer ' + session.key;
   let resp, result;
   try {

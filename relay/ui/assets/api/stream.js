@@ -1,6 +1,6 @@
 // The event stream as a hook. All tabs share one connection, which stream-hub.js explains.
 import {useState, useEffect, useRef} from '../lib/hooks.js';
-import {apiRequest, selectedStore, session} from './api.js';
+import {apiRequest, selectedTenant, session} from './api.js';
 import {Hub} from './stream-hub.js';
 
 // openPort returns a port to the hub of all tabs, or to one of this page if the browser has no shared workers.
@@ -62,7 +62,7 @@ export function useStream(filter, onMessages, enabled = true, onGap = () => {}) 
   callbacks.current = {onMessages, onGap};
   const isVisible = usePageVisible();
   const present = Object.fromEntries(Object.entries(filter).filter(([, value]) => value));
-  const subscription = JSON.stringify({session: session.token, store: selectedStore(), filter: present});
+  const subscription = JSON.stringify({session: session.token, store: selectedTenant(), filter: present});
   useEffect(() => {
     if (!enabled || !isVisible) return;
     const port = openPort();

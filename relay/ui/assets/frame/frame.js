@@ -1,11 +1,11 @@
 // What the frames of the admin UI and of the customer portal have in common: the session, and the page's address.
 import {useState, useEffect, useRef} from '../kit.js';
 import {apiRequest, session, useRetry, mayGoBack, wasReachedByBack} from '../kit.js';
-import {addressOf, currentStore, storeIn} from '../kit.js';
+import {addressOf, currentTenant, tenantIn} from '../kit.js';
 import {currentPath} from './base-path.js';
 
 /** isOtherTenant reports whether the address names a tenant that the key can't open. */
-export const isOtherTenant = () => !!storeIn() && storeIn() !== currentStore();
+export const isOtherTenant = () => !!tenantIn() && tenantIn() !== currentTenant();
 
 /**
  * useSession loads the session. Its states are starting, failed, signedOut, signedIn, and expired, in which the page

@@ -1,5 +1,5 @@
 // The tenant in the frame of the admin UI: its switch, and the notice about a link that the key can't open.
-import {html, useState, useEffect, useApi, session, currentStore, storeIn, hasRole} from '../kit.js';
+import {html, useState, useEffect, useApi, session, currentTenant, tenantIn, hasRole} from '../kit.js';
 import {useReducer, navigate, query, Text} from '../kit.js';
 import {ActionButton, Select} from '../components/parts.js';
 import {isOtherTenant} from './frame.js';
@@ -17,16 +17,16 @@ export function TenantSwitch({section}) {
     addEventListener('tenantschanged', reload);
     return () => removeEventListener('tenantschanged', reload);
   }, [reload]);
-  if (data.length < 2) return html`<p class="tenant">Tenant <b class="clip">${currentStore()}</b></p>`;
-  const names = new Set(['default', currentStore(), ...data.map(tenant => tenant.name)]);
+  if (data.length < 2) return html`<p class="tenant">Tenant <b class="clip">${currentTenant()}</b></p>`;
+  const names = new Set(['default', currentTenant(), ...data.map(tenant => tenant.name)]);
   const options = [...names].sort().map(name => [name, name]);
   if (next_cursor) options.unshift(['', 'Search all tenants …']);
-  const open = store => {
-    navigate(store ? section + query({store}) : '/webhooks/tenants');
+  const open = tenant => {
+    navigate(tenant ? section + query({tenant}) : '/webhooks/tenants');
     redraw(); // this document keeps its tenant, and Back may return to it
   };
   return html`<div class="tenant"><label for="tenant">Tenant</label>
-    <${Select} id="tenant" value=${currentStore()} options=${options} onChange=${open}/></div>`;
+    <${Select} id="tenant" value=${currentTenant()} options=${options} onChange=${open}/></div>`;
 }
 
 /**
@@ -38,7 +38,7 @@ export function useTenantNotice(signOut) {
   useEffect(() => addEventListener('notenant', () => setMissing(true)), []);
   const isOther = isOtherTenant();
   if (!isOther && !isMissing) return null;
-  const name = html`<b><${Text}>${storeIn()}</></b>`;
+  const name = html`<b><${Text}>${tenantIn()}</></b>`;
   return html`<main class="sign"><div class="panel">
     <h1>${isOther ? 'This link is for another tenant' : 'Tenant not found'}</h1>
     ${

@@ -10,7 +10,7 @@ import {basePath, currentPath} from '../frame/base-path.js';
  * @property {string | null} [name] of the company, if the link was valid once
  */
 
-/** rootOf returns the portal's address, /portal/STORE, without the page. */
+/** rootOf returns the portal's address, /portal/TENANT, without the page. */
 export const rootOf = (/** @type {string} */ path) => path.split('/').slice(0, 3).join('/');
 
 const itemName = () => 'edgerelay' + basePath + rootOf(currentPath());

@@ -2,7 +2,7 @@
 import {h} from '../lib/preact.js';
 import {useState, useEffect} from '../lib/hooks.js';
 import htm from '../lib/htm.js';
-import {session, selectedStore} from '../api/api.js';
+import {session, selectedTenant} from '../api/api.js';
 import {basePath} from '../frame/base-path.js';
 
 const html = htm.bind(h);
@@ -212,7 +212,7 @@ export const shellQuote = text => "'" + String(text).replaceAll("'", "'\\''") + 
 export function curlCommand(path, body, method = 'POST') {
   const lines = [`curl -X ${method} ${location.origin}${basePath}${path}`];
   if (!session.open) lines.push('-H "Authorization: Bearer $EDGERELAY_API_KEY"');
-  if (selectedStore()) lines.push('-H ' + shellQuote('Edgerelay-Store: ' + selectedStore()));
+  if (selectedTenant()) lines.push('-H ' + shellQuote('Edgerelay-Store: ' + selectedTenant()));
   lines.push('-H "Content-Type: application/json"', '-d ' + shellQuote(JSON.stringify(body, null, 2)));
   return lines.join(' \\\n  ');
 }

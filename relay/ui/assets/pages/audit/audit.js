@@ -1,5 +1,5 @@
 // The audit log: who changed what, newest first.
-import {html, useApi, useList, useParams, session, selectedStore, Link, Text, Time} from '../../kit.js';
+import {html, useApi, useList, useParams, session, selectedTenant, Link, Text, Time} from '../../kit.js';
 import {Panel, Empty, Loaded, NoMatches, Select} from '../../components/parts.js';
 import {Table} from '../../lists/table.js';
 import {keyNames, kinds, matchesFilter, pageOf, sentences} from './audit-record.js';
@@ -26,11 +26,11 @@ function Changes({changes}) {
   }`;
 }
 
-// Item names what was changed, with a link if it can be opened in the selected store.
+// Item names what was changed, with a link if it can be opened in the selected tenant.
 function Item({a, isDeleted}) {
   const name = html`<${Text}>${a.target_name ?? a.target ?? ''}</>`,
     page = pageOf(a),
-    isHere = !a.store || a.store === (selectedStore() || session.store);
+    isHere = !a.store || a.store === (selectedTenant() || session.store);
   return page && isHere && !isDeleted
     ? html`<${Link} href=${page} title=${a.target}>${name}</>`
     : html`<b title=${a.target}>${name}</b>`;
@@ -49,7 +49,7 @@ export function AuditLog() {
   const row = a => html`<tr key=${a.id}>
     <td class="top hide"><${Time} at=${a.at}/></td>
     <td class="rest top wrap">${sentences[a.action] || a.action} <${Item} a=${a} isDeleted=${deleted.has(a.target)}/>
-      ${a.store && a.store !== (selectedStore() || session.store) && html` <span class="tag">${a.store}</span>`}
+      ${a.store && a.store !== (selectedTenant() || session.store) && html` <span class="tag">${a.store}</span>`}
       <div><span class="phone soft small"><${Time} at=${a.at}/></span></div>
       <${Changes} changes=${a.changes}/></td>
     <td class="top"><div class="clip"><${Text}>${nameOf(a)}</></div></td>

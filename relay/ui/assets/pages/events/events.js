@@ -28,7 +28,7 @@ import {EraseDialog, MissingReferences, otherWarnings} from './references.js';
 
 const statuses = [
   ['', 'All events'],
-  ['dead', 'With failures'],
+  ['failed', 'With failures'],
   ['retrying', 'Being retried'],
   ['pending', 'Waiting'],
   ['succeeded', 'Delivered'],
@@ -49,7 +49,12 @@ export function Events() {
   const {customer, ref} = params;
   const [isErasing, setIsErasing] = useState(false);
   const closeDialog = () => setIsErasing(false);
-  const filter = {event: params.event, status: params.status, customer, ref, text, ...timeFilter(params)};
+
+  // Requests and old bookmarks say dead.
+  const status = params.status === 'dead' ? 'failed' : params.status;
+  const apiStatus = status === 'failed' ? 'dead' : status;
+
+  const filter = {event: params.event, status: apiStatus, customer, ref, text, ...timeFilter(params)};
   const isLive = !filter.status && !ref && !filter.until; // the stream can't tell which new events match these
   const inputs = useFilterInputs();
   const list = useLiveList({
@@ -82,7 +87,7 @@ export function Events() {
         onChange=${event => setParams({event})}/>
       <${TextFilter} label="Customer" placeholder="Customer ID" maxlength="128" value=${customer}
         onChange=${customer => setParams({customer})}/>
-      <${Select} aria-label="Delivery status" value=${params.status || ''} options=${statuses}
+      <${Select} aria-label="Delivery status" value=${status || ''} options=${statuses}
         onChange=${status => setParams({status})}/>
       <${TimeRange} params=${params} onChange=${setParams}/>
     </div>

@@ -7,7 +7,7 @@ import {
   useApi,
   useList,
   session,
-  currentStore,
+  currentTenant,
   Text,
   Time,
 } from '../../kit.js';
@@ -115,7 +115,7 @@ function CreateForm({isFirst, onCreate, onClose}) {
     if (isFirst) await signInWith(data.key);
     onCreate(data);
   };
-  const blank = {name: '', role: isFirst ? 'admin' : 'publish', store: currentStore(), expires: ''};
+  const blank = {name: '', role: isFirst ? 'admin' : 'publish', store: currentTenant(), expires: ''};
   const form = useForm(blank, create);
   const {values, change, input, errorOf} = form;
   return html`<${Modal} title="Create Key" onClose=${onClose}>

@@ -1,6 +1,6 @@
 // @ts-check
 // The top of the overview: what is wrong now, or that everything is all right.
-import {html, useApi, useInterval, query, hasRole, currentStore, count, plural} from '../../kit.js';
+import {html, useApi, useInterval, query, hasRole, currentTenant, count, plural} from '../../kit.js';
 import {Link, Text, Time} from '../../kit.js';
 import {ErrorNote, Panel} from '../../components/parts.js';
 import {Problems, shownProblems} from '../webhooks/problems.js';
@@ -40,7 +40,7 @@ export function Attention({stats, isAll, isNew}) {
   /** @type {Trouble[]} */
   const tenants = isAll
     ? attention.stores
-    : (others.data?.attention.stores || []).filter(t => t.store !== currentStore());
+    : (others.data?.attention.stores || []).filter(t => t.store !== currentTenant());
   const sources = [problems, cluster, others],
     unanswered = sources.find(source => source.error);
   const isKnown = [stats, ...sources].every(s => !s.isMissing && !s.error && !s.warnings?.length);
@@ -89,11 +89,11 @@ export function Attention({stats, isAll, isNew}) {
 /** @param {{all: Trouble[], noun: string}} props */
 function Tenants({all, noun}) {
   const row = (/** @type {Trouble} */ {store, webhooks, failed_deliveries: failed}) => html`<tr key=${store}>
-    <td class="rest clip"><${Link} href=${'/webhooks/overview' + query({store})}>${store}</></td>
+    <td class="rest clip"><${Link} href=${'/webhooks/overview' + query({tenant: store})}>${store}</></td>
     <td class="num">${count(webhooks)}</td>
     <td class="num">${
       failed > 0
-        ? html`<${Link} class="bad" href=${'/webhooks/failures' + query({store})}>${count(failed)}</>`
+        ? html`<${Link} class="bad" href=${'/webhooks/failures' + query({tenant: store})}>${count(failed)}</>`
         : '0'
     }</td></tr>`;
   const more = all.length > shownTenants && html`<span class="soft small">The worst ${shownTenants}</span>`;

@@ -1,6 +1,6 @@
 // @ts-check
 // The first page: whether everything is all right, and the figures of a tenant or of all tenants over time.
-import {html, useApi, useInterval, useParams, query, hasRole, currentStore, Link, Time} from '../../kit.js';
+import {html, useApi, useInterval, useParams, query, hasRole, currentTenant, Link, Time} from '../../kit.js';
 import {Choices, Empty, Loaded, Panel} from '../../components/parts.js';
 import {TimeRange, statsRange} from '../../components/time-range.js';
 import {Attention} from './dashboard-attention.js';
@@ -13,7 +13,7 @@ export function Dashboard() {
   const hasTenants = useApi(hasRole('admin') ? '/api/stores?limit=2' : null).data?.length > 1;
   const isAll = hasRole('admin') && Boolean(params.all);
   const scopes = [
-    [false, 'Tenant ' + currentStore()],
+    [false, 'Tenant ' + currentTenant()],
     [true, 'All tenants'],
   ];
   return html`<div class="page">

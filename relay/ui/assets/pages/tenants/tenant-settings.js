@@ -1,5 +1,5 @@
 // The settings of the tenant: its portal, its customers' limits, its default retries, and the headers of its requests.
-import {html, apiRequest, useApi, currentStore, hasRole} from '../../kit.js';
+import {html, apiRequest, useApi, currentTenant, hasRole} from '../../kit.js';
 import {Panel, Loaded, Field, Checkbox, useForm, toast} from '../../components/parts.js';
 import {LinesField, NumberField, RetrySchedule, splitLines} from '../webhook-settings/settings-fields.js';
 import {SaveBar} from '../webhook-settings/settings-form.js';
@@ -104,7 +104,7 @@ export function TenantSettings() {
   const settings = useApi('/api/settings');
   return html`<div class="page">
     <div class="head"><div class="grow"><h1>Tenant settings</h1>
-      <p class="sub">What applies to all webhooks and customers of <b>${currentStore()}</b>.
+      <p class="sub">What applies to all webhooks and customers of <b>${currentTenant()}</b>.
         ${!hasRole('manage') && ' Changing it needs a key with the role Manage.'}</p></div></div>
     <${Loaded} of=${settings}>${data => html`<${SettingsForm} settings=${data} onSave=${settings.replace}/>`}</>
   </div>`;

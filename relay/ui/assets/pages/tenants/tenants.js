@@ -1,6 +1,6 @@
 // The tenants page, for admins: find, create and delete tenants.
 import {html, useState, apiRequest, useList, useDebounced, useParams, query, navigate} from '../../kit.js';
-import {currentStore, Link, Time} from '../../kit.js';
+import {currentTenant, Link, Time} from '../../kit.js';
 import {
   NoMatches,
   Loaded,
@@ -27,10 +27,10 @@ export function Tenants() {
     dispatchEvent(new Event('tenantschanged'));
   };
   const row = ({name, created_at}) => html`<tr key=${name}>
-    <td><${Link} class="name wrap" href=${'/webhooks' + query({store: name})}>${name}</>
-      ${name === currentStore() && html` <span class="tag">current</span>`}</td>
+    <td><${Link} class="name wrap" href=${'/webhooks' + query({tenant: name})}>${name}</>
+      ${name === currentTenant() && html` <span class="tag">current</span>`}</td>
     <td class="hide"><${Time} at=${created_at}/></td>
-    <td class="num"><${Link} class="button mini" href=${'/webhooks/settings' + query({store: name})}>Settings</>
+    <td class="num"><${Link} class="button mini" href=${'/webhooks/settings' + query({tenant: name})}>Settings</>
       ${' '}<button class="mini danger" disabled=${name === 'default'} onClick=${() => setDoomed(name)}>Delete</button>
     </td></tr>`;
   return html`<div class="page">
@@ -70,7 +70,7 @@ function DeleteTenant({name, onClose}) {
   const remove = async () => {
     // The request is sent in the default tenant, so that it can be repeated when the current one is half deleted.
     await apiRequest('DELETE', `/api/stores/${name}?store=default`);
-    if (name === currentStore()) navigate('/webhooks/tenants?store=default');
+    if (name === currentTenant()) navigate('/webhooks/tenants?tenant=default');
     else onClose();
   };
   return html`<${Modal} title="Delete this tenant?" onClose=${onClose}>
