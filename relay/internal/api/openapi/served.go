@@ -64,6 +64,9 @@ func (c *converter) convertRequests() {
 
 	for _, parameter := range parameters {
 		c.replace(parameter, "schema", "", inRequest)
+		if schema := parameter.At("schema"); schema.Text("format") == "date-time" {
+			schema.Delete("format") // PHP can't put a DateTime into a query
+		}
 	}
 }
 

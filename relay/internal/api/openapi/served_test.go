@@ -159,6 +159,14 @@ func TestOptionalListsAndMapsStartUnset(t *testing.T) {
 	}
 }
 
+func TestTimesInParametersArePlainStrings(t *testing.T) {
+	for where, holder := range reachable(t, requests) {
+		if holder.At("schema").Text("format") == "date-time" {
+			t.Errorf("%s has the format date-time", where)
+		}
+	}
+}
+
 func TestServedSchemasKeepWhatReadersNeed(t *testing.T) {
 	schemas := loadServed(t).At("components", "schemas")
 	for _, c := range []struct {

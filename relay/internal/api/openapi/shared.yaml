@@ -65,7 +65,7 @@ components:
       in: query
       description: "Only rows up to this time, as RFC 3339 or Unix seconds."
       schema: {$ref: '#/components/schemas/TimeOrSeconds'}
-      example: 1737023400
+      example: 2025-01-16T11:30:00Z
     WebhookId:
       name: id
       in: path
