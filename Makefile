@@ -63,8 +63,7 @@ race: ## Run the short tests of concurrent packages with the race detector (need
 	$(RACE) -short -skip '$(slow-races)' $(engine) $(concurrent)
 
 reference: ## Generate the manual's pages of commands and settings, the sample configuration, the clients' types, and versions
-	go generate ./relay/internal/api/openapi ./cmd/edgerelay/internal/buildinfo
-	go test ./cmd/edgerelay -vet=off -count=1 -run '^TestReference$$' -rewrite
+	go generate ./relay/internal/api/openapi ./cmd/edgerelay/internal/buildinfo ./cmd/edgerelay
 
 offered: ## Record the routes, flags, metrics and Go names of a release, which later releases must keep
 	$(TEST) ./cmd/edgerelay ./relay/internal/api ./relay/server ./sdk -run Offered -add-release
@@ -98,6 +97,7 @@ slow: bin/edgerelay-$(PREVIOUS_RELEASE) $(older) vet-systems ## Run the checks t
 	testdata/browser/install
 	testdata/kafka/install
 	testdata/postfix/install
+	testdata/generated-clients/install
 	TEST_PREVIOUS_RELEASE=$(abspath $<) TEST_OLDER_RELEASES='$(abspath $(older))' $(call test-tagged,slow) -p 1
 	$(TEST) ./cluster/clustertest -run Simulation -sim.time 2m
 	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m
