@@ -20,6 +20,7 @@ const (
 	servertest = "relay/server/servertest"
 	internal   = "relay/internal/"
 	replica    = internal + "replica"
+	api        = internal + "api"
 )
 
 // wrappers lists the large dependencies with the packages that may import them. So a dependency can be replaced in one
@@ -29,13 +30,16 @@ var wrappers = map[string][]string{
 	"github.com/cockroachdb/pebble": {
 		"cluster", "cluster/clustertest", "cluster/disktest", replica + "/replicatest", servertest,
 	},
-	"github.com/valyala/fasthttp":   {internal + "api", program + "/internal/bench", servertest},
+	"github.com/valyala/fasthttp": {
+		api, api + "/web", api + "/webtest", api + "/probes", api + "/publishing", api + "/sessions",
+		program + "/internal/bench", servertest,
+	},
 	"github.com/alecthomas/kong":    {program, program + "/internal/cli", program + "/internal/cli/clitest", server, servertest},
 	"github.com/wneessen/go-mail":   {internal + "deliver/mail"},
 	"github.com/twmb/franz-go":      {program + "/internal/source", program + "/internal/source/kafkatest"},
 	"github.com/goccy/go-yaml":      {program, internal + "api"}, // --config; the OpenAPI document
 	"go.yaml.in/yaml":               {program + "/internal/applycmd"},
-	"github.com/prometheus":         {internal + "api", server, program + "/internal/source"},
+	"github.com/prometheus":         {api, api + "/probes", server, program + "/internal/source"},
 	"github.com/jackc/pgx":          {program + "/internal/source", program + "/internal/source/dbtest"},
 	"github.com/go-sql-driver":      {program + "/internal/source", program + "/internal/source/dbtest"},
 	"github.com/tetratelabs/wazero": {"plugins"},
@@ -46,7 +50,7 @@ var wrappers = map[string][]string{
 	"github.com/yuin/goldmark":      {"relay/docs"},
 	"cel.dev/cel-go":                {"relay/filter"},
 	"github.com/evanw/esbuild":      {program + "/internal/typescript"},
-	"golang.org/x/text":             {"relay/schema", internal + "api", "relay/userinput"}, // messages; legacy encodings
+	"golang.org/x/text":             {"relay/schema", api + "/web", api + "/plan", "relay/userinput"}, // messages; legacy encodings
 }
 
 // pure packages return the same output for the same input, on every node and in every test. Time, ids and randomness are
@@ -61,7 +65,7 @@ var pure = []string{
 // parts of a node do I/O. With their subfolders, they import the shared types and pure packages, but not each other.
 // relay/server connects them.
 var parts = []string{
-	internal + "api", internal + "intake", replica, internal + "deliver", internal + "tracing", "relay/ui", "relay/docs",
+	api, internal + "intake", replica, internal + "deliver", internal + "tracing", "relay/ui", "relay/docs",
 	"plugins",
 }
 

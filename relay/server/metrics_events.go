@@ -10,7 +10,7 @@ import (
 )
 
 // eventMetrics are updated while events pass through the node. All other metrics are read when somebody asks for them.
-// eventMetrics implements api.PublishMetrics and deliver.Metrics.
+// eventMetrics implements publishing.PublishMetrics and deliver.Metrics.
 type eventMetrics struct {
 	published       prometheus.Counter
 	publishErrors   *prometheus.CounterVec
@@ -58,13 +58,13 @@ func (m *eventMetrics) all() []prometheus.Collector {
 	return []prometheus.Collector{m.published, m.publishErrors, m.publishSeconds, m.commitSeconds, m.attemptErrors, m.deliverySeconds}
 }
 
-// Published implements api.PublishMetrics.
+// Published implements publishing.PublishMetrics.
 func (m *eventMetrics) Published(events int, took time.Duration) {
 	m.published.Add(float64(events))
 	m.publishSeconds.Observe(took.Seconds())
 }
 
-// PublishFailed implements api.PublishMetrics.
+// PublishFailed implements publishing.PublishMetrics.
 func (m *eventMetrics) PublishFailed(code string) { m.publishErrors.WithLabelValues(code).Inc() }
 
 // Committed observes the commit of a log entry with published events.

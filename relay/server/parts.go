@@ -19,6 +19,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/docs"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api"
+	"github.com/omnisales/edgerelay/relay/internal/api/live"
+	"github.com/omnisales/edgerelay/relay/internal/api/publishing"
 	"github.com/omnisales/edgerelay/relay/internal/api/stream"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/deliver"
@@ -232,7 +234,7 @@ func (n *Node) openPlugins(context.Context) (err error) {
 
 // tracer makes the spans of events. *tracing.Tracer implements it.
 type tracer interface {
-	api.Tracer
+	publishing.Tracer
 	deliver.Tracer
 }
 
@@ -318,7 +320,7 @@ func (n *Node) startStreams(context.Context) error {
 		TotalBytes:       n.memory.streams,
 		CursorCodec:      n.keyring.CursorCodec(),
 		Logger:           n.log,
-		Encoder: api.StreamEncoder{
+		Encoder: live.Encoder{
 			Registry:       n.webhooks,
 			KeyStore:       n.keys,
 			Keyring:        n.keyring,

@@ -9,7 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/plugins/javascript"
 	"github.com/omnisales/edgerelay/plugins/wasm"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/api"
+	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 )
@@ -61,12 +61,12 @@ func (p pluginHost) Module(sha256 string) ([]byte, error) {
 }
 
 // Inspect checks, compiles and starts an uploaded module.
-func (p pluginHost) Inspect(ctx context.Context, tenant uint32, module []byte) (*api.UploadedModule, error) {
+func (p pluginHost) Inspect(ctx context.Context, tenant uint32, module []byte) (*dryrun.UploadedModule, error) {
 	found, err := p.Host.Inspect(ctx, tenant, module, nil)
 	if err != nil {
 		return nil, err
 	}
-	return &api.UploadedModule{Exports: found.Exports, LaterImports: found.LaterImports, Compile: found.Compile, SHA256: found.SHA256, Done: found.Done}, nil
+	return &dryrun.UploadedModule{Exports: found.Exports, LaterImports: found.LaterImports, Compile: found.Compile, SHA256: found.SHA256, Done: found.Done}, nil
 }
 
 // pluginStore stores the engine of scripts together with the first one that needs it.

@@ -15,7 +15,21 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
+
+// call is a request on its way through the server. Handlers get only its request.
+type call struct {
+	*Server
+	*web.Request
+	route   *route
+	methods map[string]*route // of the path, by method
+}
+
+func (s *Server) newCall(ctx *fasthttp.RequestCtx) *call {
+	return &call{Server: s, Request: &web.Request{RequestCtx: ctx, Node: s.node}}
+}
 
 // handle takes a request through all its steps: begin, dispatch and finish.
 func (s *Server) handle(ctx *fasthttp.RequestCtx) {
@@ -23,7 +37,7 @@ func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 	defer r.finish()
 	defer r.failOnPanic()
 	if err := r.dispatch(); err != nil {
-		r.fail(err)
+		r.Fail(err)
 	}
 }
 
@@ -31,23 +45,25 @@ func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 func (s *Server) reject(ctx *fasthttp.RequestCtx, err error) {
 	drain(ctx)
 	r := s.begin(ctx)
-	r.fail(err)
+	r.Fail(err)
 	r.finish()
 }
 
 // begin gives a request its id and sets the headers that every response has.
-func (s *Server) begin(ctx *fasthttp.RequestCtx) *request {
-	r := &request{Server: s, RequestCtx: ctx, requestID: requestID(ctx.Request.Header.Peek("X-Request-Id"))}
+func (s *Server) begin(ctx *fasthttp.RequestCtx) *call {
+	r := s.newCall(ctx)
+	r.RequestID = requestID(ctx.Request.Header.Peek("X-Request-Id"))
+
 	h := &ctx.Response.Header
-	h.Set("X-Request-Id", r.requestID)
+	h.Set("X-Request-Id", r.RequestID)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")
 	return r
 }
 
 // dispatch serves a file of the UI, or admits the request and calls the handler of its route.
-func (r *request) dispatch() error {
-	if (pageHandler{r}).showFile() {
+func (r *call) dispatch() error {
+	if r.resources.pages.For(r.Request).showFile() {
 		return nil
 	}
 	if err := r.admit(); err != nil {
@@ -59,7 +75,7 @@ func (r *request) dispatch() error {
 	}
 	defer leave()
 	if r.route.audit != "" {
-		if err := r.checkCustomerRate(&r.changeRates, &customerChanges, "changes"); err != nil {
+		if err := r.CheckCustomerRate(&r.changeRates, &customerChanges, "changes"); err != nil {
 			return err
 		}
 	}
@@ -68,13 +84,18 @@ func (r *request) dispatch() error {
 
 // admit finds the route, authenticates the sender and validates everything that the route table describes. So handlers
 // only get requests that they can process.
-func (r *request) admit() error {
+func (r *call) admit() error {
 	method := string(r.Method())
 	if method == fasthttp.MethodHead {
 		method = fasthttp.MethodGet // the server omits the body
 	}
-	r.methods, r.variables = r.routes.findURI(method, r.URI())
-	r.route = r.methods[method]
+
+	methods, inPath := r.routes.findURI(method, r.URI())
+	r.methods = methods
+	r.route = methods[method]
+	r.PathID = inPath.id
+	r.PathName = inPath.name
+
 	if r.route == nil || !r.route.public {
 		if err := r.authenticate(); err != nil {
 			return err
@@ -83,38 +104,43 @@ func (r *request) admit() error {
 	switch {
 	case r.methods == nil:
 		return relay.NotFound("no such route; see " + r.basePath + "/api/docs")
-	case r.variables.empty:
+	case inPath.empty:
 		return relay.NotFound("the name or id in the path is empty; add it, or remove the slash")
 	case r.route == nil && method == fasthttp.MethodOptions:
-		r.route = &route{handler: respondAllowed}
+		r.route = &route{handler: respondAllowed(r.allowed())}
 	case r.route == nil:
 		r.Response.Header.Set("Allow", r.allowed())
-		return &relay.Error{Code: codeMethod, Message: "this route supports only " + r.allowed()}
-	case !r.route.public && !r.route.permits(r.principal.Role):
+		return &relay.Error{Code: web.CodeMethod, Message: "this route supports only " + r.allowed()}
+	case !r.route.public && !r.route.permits(r.Principal.Role):
 		return &relay.Error{
 			Code: relay.CodeForbidden,
 			Message: "this request needs an API key with the role " + r.route.roles() +
-				"; yours has the role " + string(r.principal.Role),
+				"; yours has the role " + string(r.Principal.Role),
 		}
 	}
 	if err := r.checkQuery(); err != nil {
 		return err
 	}
-	_, err := r.mediaType()
+
+	r.Route = web.Route{Path: r.route.path, MaxBody: r.route.body, MediaTypes: r.route.types, Action: r.route.audit}
+	_, err := r.MediaType()
 	return err
 }
 
 // failOnPanic turns a panic into the response 500, so that a bug in one request does not end others. It must be
 // deferred.
-func (r *request) failOnPanic() {
+func (r *call) failOnPanic() {
 	if p := recover(); p != nil {
-		r.fail(fmt.Errorf("panic: %v\n%s", p, debug.Stack()))
+		r.Fail(fmt.Errorf("panic: %v\n%s", p, debug.Stack()))
 	}
 }
 
 // finish measures, compresses and logs the response.
-func (r *request) finish() {
-	publishHandler{r}.measure()
+func (r *call) finish() {
+	if r.route != nil && r.route.role == publish {
+		r.resources.publishing.For(r.Request).Measure()
+	}
+
 	r.compress()
 	r.Response.SkipBody = r.IsHead()
 	r.log()
@@ -138,7 +164,7 @@ func requestID(given []byte) string {
 }
 
 // log writes one line for the request. It omits query, headers and body, because they may contain secrets.
-func (r *request) log() {
+func (r *call) log() {
 	status, level := r.Response.StatusCode(), slog.LevelDebug
 	// A health check that responds with 503 is not an error: the node may just be starting.
 	if status >= 500 && !(status == 503 && r.route != nil && r.route.healthCheck) {
@@ -147,23 +173,23 @@ func (r *request) log() {
 	if !r.opt.Logger.Enabled(context.Background(), level) {
 		return
 	}
-	attrs := append(make([]slog.Attr, 0, 10), slog.String("request_id", r.requestID),
-		slog.String("method", shorten(string(r.Method()))), slog.String("path", shorten(string(r.Path()))),
+	attrs := append(make([]slog.Attr, 0, 10), slog.String("request_id", r.RequestID),
+		slog.String("method", decode.Shorten(string(r.Method()))), slog.String("path", decode.Shorten(string(r.Path()))),
 		slog.Int("status", status))
 	if !r.Response.IsBodyStream() {
-		attrs = append(attrs, slog.Int("received_bytes", len(r.Request.Body())), slog.Int("sent_bytes", len(r.Response.Body())))
+		attrs = append(attrs, slog.Int("received_bytes", len(r.PostBody())), slog.Int("sent_bytes", len(r.Response.Body())))
 	}
 	if began := r.Time(); !began.IsZero() {
-		attrs = append(attrs, slog.Float64("duration_ms", ms(time.Since(began).Microseconds())))
+		attrs = append(attrs, slog.Float64("duration_ms", web.Milliseconds(time.Since(began).Microseconds())))
 	}
-	if r.tenant != 0 {
-		attrs = append(attrs, slog.String("store", r.principal.Tenant.Name))
+	if r.Tenant != 0 {
+		attrs = append(attrs, slog.String("store", r.Principal.Tenant.Name))
 	}
-	if r.code != "" {
-		attrs = append(attrs, slog.String("code", r.code))
+	if r.ErrorCode != "" {
+		attrs = append(attrs, slog.String("code", r.ErrorCode))
 	}
-	if r.cause != nil {
-		attrs = append(attrs, slog.String("error", r.cause.Error()))
+	if r.Cause != nil {
+		attrs = append(attrs, slog.String("error", r.Cause.Error()))
 	}
 	r.opt.Logger.LogAttrs(context.Background(), level, "request", attrs...)
 }
@@ -173,13 +199,13 @@ const gzipFrom = 1 << 10
 
 // compress compresses the response if the client accepts that. It runs last, because responses are stored uncompressed
 // for idempotent requests.
-func (r *request) compress() {
+func (r *call) compress() {
 	h := &r.Response.Header
 	if r.Response.IsBodyStream() || len(r.Response.Body()) < gzipFrom || len(h.ContentEncoding()) > 0 {
 		return
 	}
 	h.Set("Vary", "Accept-Encoding")
-	if takesGzip(r.Request.Header.PeekAll("Accept-Encoding")) {
+	if takesGzip(r.Header().PeekAll("Accept-Encoding")) {
 		h.Set("Content-Encoding", "gzip")
 		level := gzip.BestSpeed
 		if bytes.Contains(h.Peek("Cache-Control"), []byte("immutable")) { // a browser loads the file once

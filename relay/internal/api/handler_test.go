@@ -5,8 +5,11 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/valyala/fasthttp"
+
+	"github.com/omnisales/edgerelay/relay/internal/access"
 )
 
 // starting is the health of a node that has not finished its start.
@@ -21,8 +24,12 @@ func (starting) CheckLease() error      { return nil }
 // respond returns the status of a GET request and what the server logs at a level.
 func respond(path string, level slog.Level) (status int, logged string) {
 	var b strings.Builder
-	s := bareServer()
-	s.opt.Health, s.opt.Lease, s.opt.Logger = starting{}, starting{}, slog.New(slog.NewTextHandler(&b, &slog.HandlerOptions{Level: level}))
+	opt := bareOptions()
+	opt.Health = starting{}
+	opt.Lease = starting{}
+	opt.Logger = slog.New(slog.NewTextHandler(&b, &slog.HandlerOptions{Level: level}))
+	s := New(opt)
+
 	var ctx fasthttp.RequestCtx
 	ctx.Init(&fasthttp.Request{}, nil, nil)
 	ctx.Request.SetRequestURI(path)
@@ -41,5 +48,16 @@ func TestHealthCheckOfAStartingNodeIsNotLoggedAsError(t *testing.T) {
 func TestLogHasTheNameOfTheTenant(t *testing.T) {
 	if status, logged := respond("/api/unknown", slog.LevelDebug); status != 404 || !strings.Contains(logged, " store=default ") {
 		t.Errorf("status %d, logged %q", status, logged)
+	}
+}
+
+// bareOptions returns the options of a server without resources. It accepts local requests without a key.
+func bareOptions() Options {
+	return Options{
+		Authenticator: access.NewAuthenticator(access.NewKeyStore(), "", true, nil),
+		UIFiles:       noPages{},
+		Logger:        slog.New(slog.DiscardHandler),
+		Now:           time.Now,
+		MaxEventBytes: 98_304,
 	}
 }

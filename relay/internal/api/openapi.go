@@ -8,7 +8,7 @@ import (
 
 // ExactDocument returns the exact OpenAPI document as JSON. Tests check requests and responses against it.
 func ExactDocument() ([]byte, error) {
-	return openapi.Exact(documentRoutes(routes(&Options{})))
+	return openapi.Exact(documentRoutes(routes(&Options{}, &resources{})))
 }
 
 // openAPI returns a function that builds the served OpenAPI document at the first call.

@@ -16,7 +16,7 @@ type object = map[string]any
 // loadDocument returns the document that a node serves.
 func loadDocument(t *testing.T) (doc object, all []route) {
 	t.Helper()
-	all = routes(&Options{MaxEventBytes: 98_304})
+	all = routes(&Options{MaxEventBytes: 98_304}, &resources{})
 	return parseDocument(t, openAPI(all)), all
 }
 

@@ -22,16 +22,16 @@ type Manual interface {
 var manualPolicy = strings.Replace(uiPolicy, "form-action 'none'", "form-action 'self'", 1)
 
 func (h pageHandler) showManual() (err error) {
-	text, mediaType, tag, found := h.opt.Manual.File(string(h.Path()))
+	text, mediaType, tag, found := h.manual.File(string(h.Path()))
 	if query := string(h.QueryArgs().Peek("q")); utf8.RuneCountInString(query) > 200 {
 		return relay.Invalid("q", "must have at most 200 characters; search for fewer words")
 	} else if strings.TrimSpace(query) != "" {
-		if text, tag, err = h.opt.Manual.Search(query); err != nil {
+		if text, tag, err = h.manual.Search(query); err != nil {
 			return err
 		}
 	}
 	if !found {
-		h.Request.Header.Del("If-None-Match") // the response is 404, not 304
+		h.Header().Del("If-None-Match") // the response is 404, not 304
 	}
 	h.sendFile(text, mediaType, tag, false)
 	h.Response.Header.Set("Content-Security-Policy", manualPolicy)

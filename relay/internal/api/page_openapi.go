@@ -3,6 +3,8 @@ package api
 import (
 	"bytes"
 	"embed"
+
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 func (h pageHandler) showDocument() error {
@@ -25,8 +27,8 @@ var page embed.FS
 const pagePolicy = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
 // showPage returns a handler for one of the files of the page that displays the OpenAPI document.
-func showPage(name, mediaType string) handlerFunc {
-	return func(r *request) error {
+func (p *pages) showPage(name, mediaType string) handlerFunc {
+	return func(r *web.Request) error {
 		text, err := page.ReadFile("docs/" + name)
 		if err != nil {
 			return err
@@ -34,7 +36,7 @@ func showPage(name, mediaType string) handlerFunc {
 		r.Response.Header.Set("Content-Security-Policy", pagePolicy)
 		r.Response.Header.Set("Referrer-Policy", "no-referrer")
 		r.SetContentType(mediaType)
-		r.Response.SetBodyRaw(r.withBasePath(text, mediaType))
+		r.Response.SetBodyRaw(p.withBasePath(text, mediaType))
 		return nil
 	}
 }

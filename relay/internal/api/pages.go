@@ -6,10 +6,26 @@ import (
 	"strings"
 
 	"github.com/valyala/fasthttp"
+
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // pageHandler serves the files for browsers: the admin UI, the portal, the manual and the API reference.
-type pageHandler struct{ *request }
+type pageHandler struct {
+	*web.Request
+	*pages
+}
+
+// pages has the files for browsers.
+type pages struct {
+	ui       UIFiles
+	manual   Manual
+	basePath string
+	document func() ([]byte, error) // the OpenAPI document
+}
+
+// For returns the handler of a request.
+func (p *pages) For(r *web.Request) pageHandler { return pageHandler{r, p} }
 
 // UIFiles has the files of the admin UI. ui.UI implements it.
 type UIFiles interface {
@@ -34,7 +50,7 @@ func (h pageHandler) showFile() bool {
 		h.SetStatusCode(fasthttp.StatusFound)
 		return true
 	}
-	text, mediaType, tag, immutable := h.opt.UIFiles.File(string(h.Path()))
+	text, mediaType, tag, immutable := h.ui.File(string(h.Path()))
 	if text == nil {
 		return false
 	}
@@ -50,7 +66,7 @@ func (h pageHandler) showFile() bool {
 
 // portalPolicy returns the policy for the portal of a tenant, which the tenant's sites may show in a frame.
 func (h pageHandler) portalPolicy(tenant string) string {
-	s, ok := h.opt.KeyStore.TenantByName(tenant)
+	s, ok := h.Node.KeyStore.TenantByName(tenant)
 	if !ok || s.Settings == nil {
 		return uiPolicy
 	}
@@ -75,7 +91,7 @@ func (h pageHandler) sendFile(text []byte, mediaType, tag string, immutable bool
 	if immutable {
 		header.Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
-	if bytes.Contains(h.Request.Header.Peek("If-None-Match"), []byte(tag)) {
+	if bytes.Contains(h.Header().Peek("If-None-Match"), []byte(tag)) {
 		h.SetStatusCode(fasthttp.StatusNotModified)
 		return
 	}

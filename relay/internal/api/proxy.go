@@ -2,7 +2,6 @@ package api
 
 import (
 	"bytes"
-	"net/netip"
 	"net/url"
 	"regexp"
 	"slices"
@@ -61,43 +60,12 @@ func withoutBasePath(target, base string) string {
 
 // withBasePath returns a file whose links begin with the base path, if it is a page. Text in a page doesn't change,
 // because its quotes are escaped.
-func (s *Server) withBasePath(file []byte, mediaType string) []byte {
-	if s.basePath == "" || !strings.HasPrefix(mediaType, "text/html") {
+func (p *pages) withBasePath(file []byte, mediaType string) []byte {
+	if p.basePath == "" || !strings.HasPrefix(mediaType, "text/html") {
 		return file
 	}
 	for _, attribute := range []string{` href="`, ` src="`, ` action="`} {
-		file = bytes.ReplaceAll(file, []byte(attribute+"/"), []byte(attribute+s.basePath+"/"))
+		file = bytes.ReplaceAll(file, []byte(attribute+"/"), []byte(attribute+p.basePath+"/"))
 	}
 	return file
-}
-
-// isBrowserWithPassword reports whether one of our pages sent the request through a proxy with Basic authentication.
-func (r *request) isBrowserWithPassword() bool {
-	h := &r.Request.Header
-	return bytes.HasPrefix(h.Peek("Authorization"), []byte("Basic ")) && string(h.Peek("Sec-Fetch-Site")) == "same-origin"
-}
-
-// clientAddress returns the IP address of the request's sender.
-func (r *request) clientAddress() netip.Addr {
-	peer, _ := netip.AddrFromSlice(r.RemoteIP())
-	forwardedFor := bytes.Join(r.Request.Header.PeekAll("X-Forwarded-For"), []byte(","))
-	return firstUntrusted(peer.Unmap(), string(forwardedFor), r.opt.TrustedProxies)
-}
-
-// firstUntrusted follows X-Forwarded-For backward from the peer, to the first address that is not a trusted proxy. The
-// client may have made up the entries before it. If an entry is not an address, the result is the proxy that wrote it.
-func firstUntrusted(peer netip.Addr, forwardedFor string, trusted []netip.Prefix) netip.Addr {
-	for _, entry := range slices.Backward(strings.Split(forwardedFor, ",")) {
-		entry = strings.TrimSpace(entry)
-		next, err := netip.ParseAddr(entry)
-		if err != nil {
-			withPort, _ := netip.ParseAddrPort(entry) // some load balancers add the port
-			next = withPort.Addr()
-		}
-		if !next.IsValid() || !slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(peer) }) {
-			break
-		}
-		peer = next.Unmap().WithZone("")
-	}
-	return peer
 }

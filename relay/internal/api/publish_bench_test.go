@@ -11,10 +11,11 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/api/publishing"
 )
 
 // accepting is an Intake that accepts every event without reading it.
-type accepting struct{ Intake }
+type accepting struct{ publishing.Intake }
 
 func (accepting) Publish(context.Context, uint32, []byte, string) (relay.PublishResult, error) {
 	return relay.PublishResult{
@@ -31,8 +32,11 @@ func BenchmarkPublish(b *testing.B) {
 	sample, _ := catalogue.BuiltIn("order.created")
 	body := fmt.Appendf(nil, `{"event":"order.created","data":%s}`, sample.Sample)
 	b.Run("handler", func(b *testing.B) {
-		s := bareServer()
-		s.opt.Lease, s.opt.Intake = starting{}, accepting{}
+		opt := bareOptions()
+		opt.Lease = starting{}
+		opt.Intake = accepting{}
+		s := New(opt)
+
 		var ctx fasthttp.RequestCtx
 		ctx.Init(&fasthttp.Request{}, nil, nil)
 		ctx.Request.SetRequestURI("/api/events")
@@ -55,8 +59,11 @@ func BenchmarkPublish(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		s := bareServer()
-		s.opt.Lease, s.opt.Intake = starting{}, accepting{}
+		opt := bareOptions()
+		opt.Lease = starting{}
+		opt.Intake = accepting{}
+		s := New(opt)
+
 		served := make(chan error, 1)
 		go func() { served <- s.Serve(l) }()
 		client, err := net.Dial("tcp", l.Addr().String())

@@ -10,28 +10,29 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // authenticate finds out who sent the request, and for which tenant.
-func (r *request) authenticate() (err error) {
+func (r *call) authenticate() (err error) {
 	if err := r.checkHeaders(); err != nil {
 		return err
 	}
 	if err := r.checkAuthFresh(); err != nil {
 		return err
 	}
-	a := r.access()
+	a := r.Access()
 	a.OrDeleted = r.route != nil && r.route.ofDeleted
-	if r.principal, err = r.opt.Authenticator.Authenticate(a); err != nil {
+	if r.Principal, err = r.opt.Authenticator.Authenticate(a); err != nil {
 		return err
 	}
-	r.tenant, r.tenantNamed = r.principal.Tenant.Ordinal, a.Tenant != ""
+	r.Tenant, r.TenantNamed = r.Principal.Tenant.Ordinal, a.Tenant != ""
 	return nil
 }
 
 // checkAuthFresh returns an error if this node cannot check API keys, because its copy of them may be outdated.
-func (r *request) checkAuthFresh() error {
+func (r *call) checkAuthFresh() error {
 	if r.route != nil && r.route.allowStale {
 		return r.opt.Lease.CheckReplayed()
 	}
@@ -51,32 +52,34 @@ func (r *route) roles() string {
 
 // checkHeaders rejects an ambiguous tenant or Idempotency-Key, because a change must not happen in the wrong tenant or
 // twice.
-func (r *request) checkHeaders() error {
+func (r *call) checkHeaders() error {
 	for _, name := range []string{"Edgerelay-Store", "Idempotency-Key"} {
-		switch values := r.Request.Header.PeekAll(name); {
+		switch values := r.Header().PeekAll(name); {
 		case len(values) > 1:
 			return relay.Invalid(name, "is given twice; send it once")
 		case len(values) == 1 && len(values[0]) == 0:
 			return relay.Invalid(name, "is empty; give it a value or leave it out")
 		}
 	}
-	tenant, query := r.Request.Header.Peek("Edgerelay-Store"), r.QueryArgs().Peek("store")
+	tenant, query := r.Header().Peek("Edgerelay-Store"), r.QueryArgs().Peek("store")
 	if len(tenant) > 0 && len(query) > 0 && !bytes.Equal(tenant, query) {
 		return relay.InvalidBecause("store", "the parameter store and the header Edgerelay-Store name different tenants; send only one of them")
 	}
 	return nil
 }
 
-// respondAllowed responds with the allowed methods. It does not support browsers on other sites: the API sends no
-// CORS headers.
-func respondAllowed(r *request) error {
-	r.Response.Header.Set("Allow", r.allowed())
-	r.SetStatusCode(fasthttp.StatusNoContent)
-	return nil
+// respondAllowed returns a handler that names the allowed methods. It does not support browsers on other sites: the API
+// sends no CORS headers.
+func respondAllowed(methods string) handlerFunc {
+	return func(r *web.Request) error {
+		r.Response.Header.Set("Allow", methods)
+		r.SetStatusCode(fasthttp.StatusNoContent)
+		return nil
+	}
 }
 
 // allowed returns the documented methods of the path.
-func (r *request) allowed() string {
+func (r *call) allowed() string {
 	methods := []string{fasthttp.MethodOptions}
 	for method, to := range r.methods {
 		if to.ofPattern {
@@ -96,13 +99,13 @@ var mayBeEmpty = []string{"cursor", "last_event_id", "ordering_key", "q"}
 
 // checkQuery rejects unknown, repeated and empty parameters. If a misspelled filter were ignored, the response would
 // contain everything.
-func (r *request) checkQuery() error {
+func (r *call) checkQuery() error {
 	var seen []string
 	for name, value := range r.QueryArgs().All() {
 		n := string(name)
 		switch {
 		case (n != "store" || r.route.public) && !slices.Contains(r.route.query, n):
-			return r.route.unknownParameter(shorten(n))
+			return r.route.unknownParameter(decode.Shorten(n))
 		case slices.Contains(seen, n):
 			return relay.Invalid(n, "is given twice; send it once")
 		case len(value) == 0 && !slices.Contains(mayBeEmpty, n):
@@ -125,44 +128,4 @@ func (r *route) unknownParameter(name string) error {
 		return relay.InvalidBecause(name, message+"none")
 	}
 	return relay.InvalidBecause(name, message+strings.Join(known, ", "))
-}
-
-func (r *request) access() access.Request {
-	return r.accessOf(&r.Request.Header, r.QueryArgs())
-}
-
-// accessOf returns the properties of a request that the authentication needs.
-func (s *Server) accessOf(h *fasthttp.RequestHeader, query *fasthttp.Args) access.Request {
-	tenant := string(h.Peek("Edgerelay-Store"))
-	if tenant == "" {
-		tenant = string(query.Peek("store"))
-	}
-	all := func(name string) string { return string(bytes.Join(h.PeekAll(name), []byte(", "))) } // a header that is sent twice becomes an invalid value
-	a := access.Request{
-		Tenant: tenant, Now: s.opt.Now().Unix(), Host: host(h), Origin: all("Origin"),
-		SecFetchSite: all("Sec-Fetch-Site"), Authorization: all("Authorization"),
-		Session: string(h.Cookie(sessionCookie)), Token: string(h.Peek("X-CSRF-Token")),
-		Mutating: !h.IsGet() && !h.IsHead() && !h.IsOptions(),
-	}
-	for name := range h.All() {
-		n := len(name)
-		switch {
-		case n == 3 && strings.EqualFold(string(name), "Via"), n == 9 && strings.EqualFold(string(name), "Forwarded"),
-			n > 12 && strings.EqualFold(string(name[:12]), "X-Forwarded-"):
-			a.Forwarded = true
-		}
-	}
-	return a
-}
-
-// host returns the host that the request is for. It returns "" if the request line has an absolute URL with a different
-// host than the header.
-func host(h *fasthttp.RequestHeader) string {
-	if target := h.RequestURI(); len(target) > 0 && target[0] != '/' && target[0] != '*' {
-		var u fasthttp.URI
-		if u.Parse(nil, target) != nil || !bytes.EqualFold(u.Host(), h.Host()) {
-			return ""
-		}
-	}
-	return string(h.Host())
 }

@@ -4,14 +4,13 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"regexp"
 	"strconv"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -24,46 +23,22 @@ type IdempotencyStore interface {
 	StoreResponse(ctx context.Context, a *state.IdempotencyRecord) error
 }
 
-const (
-	maxBareKey       = 255
-	maxQuotedKey     = 1024 // the length of strings that RFC 9651 requires parsers to support
-	retryUnknownTime = 5 * time.Second
-)
-
-var errLongKey = relay.Invalid("Idempotency-Key",
-	fmt.Sprintf("must be at most %d bytes, or %d ASCII characters in double quotes", maxBareKey, maxQuotedKey))
-
-// quotedKey matches the form of the IETF draft: a String of RFC 9651, which may be followed by parameters.
-var quotedKey = regexp.MustCompile(`^("(?:[ !#-\[\]-~]|\\["\\])+")(?:;.*)?$`)
-
-// idempotencyKey returns the header Idempotency-Key as it was sent, and the key in it. They differ if the key is quoted.
-func (r *request) idempotencyKey() (header, key string, err error) {
-	header = string(r.Request.Header.Peek("Idempotency-Key"))
-	key, limit := header, maxBareKey
-	if quoted := quotedKey.FindStringSubmatch(header); quoted != nil {
-		key, _ = strconv.Unquote(quoted[1]) // Go has the same two escapes
-		limit = maxQuotedKey
-	}
-	if len(key) > limit {
-		return "", "", errLongKey
-	}
-	return header, key, nil
-}
+const retryUnknownTime = 5 * time.Second
 
 // withIdempotencyKey runs a POST request with an Idempotency-Key, or returns the stored response if the same request
 // was completed before. A request that changed nothing releases the key. Publishing is excluded, because there the key
 // is the event's id. So are dry runs, which have no audit record: their responses contain event data, which erasing the
 // event would not remove.
-func (r *request) withIdempotencyKey(do handlerFunc) error {
+func (r *call) withIdempotencyKey(do handlerFunc) error {
 	if r.route.method != "POST" || r.route.keyIsEventID {
-		return do(r)
+		return do(r.Request)
 	}
-	header, key, err := r.idempotencyKey()
+	header, key, err := r.IdempotencyKey()
 	if err != nil {
 		return err
 	}
 	if key == "" || r.route.audit == "" || r.route.personal {
-		return do(r)
+		return do(r.Request)
 	}
 	a, err := r.claimKey(header, key)
 	if err != nil {
@@ -85,13 +60,13 @@ func (r *request) withIdempotencyKey(do handlerFunc) error {
 // retryUnknown runs the request. If its outcome is unknown because a leader was lost, it retries for as long as an
 // election takes. That is safe because the same seed leads to the same change. A client could not retry itself, because
 // the key remains claimed for minutes.
-func (r *request) retryUnknown(do handlerFunc) error {
-	seed, deadline := *r.seededRandom, time.Now().Add(retryUnknownTime)
+func (r *call) retryUnknown(do handlerFunc) error {
+	seed, deadline := *r.SeededRandom, time.Now().Add(retryUnknownTime)
 	for lost := error(nil); ; time.Sleep(retryUnknownTime / 20) {
-		*r.seededRandom = seed
-		err := do(r)
+		*r.SeededRandom = seed
+		err := do(r.Request)
 		switch e, ok := relay.AsError(err); {
-		case lost == nil && *r.seededRandom == seed:
+		case lost == nil && *r.SeededRandom == seed:
 			return err // nothing was created from the seed, so a retry could repeat an effect
 		case ok && e.Code == relay.CodeOutcomeUnknown:
 			lost = err
@@ -108,28 +83,28 @@ func (r *request) retryUnknown(do handlerFunc) error {
 
 // releaseKey releases the key and returns the error. If the outcome is unknown, the key remains claimed, so that a
 // repeated request can determine the outcome.
-func (r *request) releaseKey(a *state.IdempotencyRecord, failure error) error {
+func (r *call) releaseKey(a *state.IdempotencyRecord, failure error) error {
 	if e, ok := relay.AsError(failure); !ok || e.Code == relay.CodeOutcomeUnknown {
 		return failure
 	}
 	if err := r.opt.Idempotency.StoreResponse(context.Background(), a); err != nil {
-		r.opt.Logger.Warn("failed to store the response for an Idempotency-Key", "request_id", r.requestID, "path", string(r.Path()), "error", err)
+		r.opt.Logger.Warn("failed to store the response for an Idempotency-Key", "request_id", r.RequestID, "path", string(r.Path()), "error", err)
 	}
 	return failure
 }
 
 // claimKey claims the key. All random values of the request come from one seed, so a request that is repeated after a
 // crash creates the same webhook or key. The seed is stored encrypted, because secrets derive from it.
-func (r *request) claimKey(header, key string) (*state.IdempotencyRecord, error) {
-	seed := [32]byte(randomBytes(r.opt.Random, 32))
+func (r *call) claimKey(header, key string) (*state.IdempotencyRecord, error) {
+	seed := [32]byte(web.RandomBytes(r.opt.Random, 32))
 	// Key and Request are digests of the bytes that were sent, because older nodes know nothing else.
-	a := &state.IdempotencyRecord{Store: r.tenant, Key: r.keyDigest(header), Request: r.digest(r.PostBody())}
+	a := &state.IdempotencyRecord{Store: r.Tenant, Key: r.keyDigest(header), Request: r.digest(r.PostBody())}
 	if header == key {
 		a.OtherKey = r.keyDigest(strconv.Quote(key))
-	} else if !quotedKey.MatchString(key) { // such a key has no bare form
+	} else if !web.QuotedKey.MatchString(key) { // such a key has no bare form
 		a.OtherKey = r.keyDigest(key)
 	}
-	if body, mediaType, _ := r.payload(); mediaType == "application/json" { // the handler reports an error
+	if body, mediaType, _ := r.Payload(); mediaType == "application/json" { // the handler reports an error
 		if fingerprint := canonical.Fingerprint(body); fingerprint != nil {
 			a.Content = r.digest(fingerprint)
 		}
@@ -150,11 +125,11 @@ func (r *request) claimKey(header, key string) (*state.IdempotencyRecord, error)
 		}
 		copy(seed[:], plain)
 	}
-	r.seededRandom = rand.NewChaCha8(seed)
+	r.SeededRandom = rand.NewChaCha8(seed)
 	return a, nil
 }
 
-func (r *request) replayResponse(a *state.IdempotencyRecord) error {
+func (r *call) replayResponse(a *state.IdempotencyRecord) error {
 	body, err := r.opt.Keyring.Open(a.Body, responseAAD(a))
 	if err != nil {
 		return err
@@ -166,16 +141,16 @@ func (r *request) replayResponse(a *state.IdempotencyRecord) error {
 	return nil
 }
 
-func (r *request) keyDigest(key string) []byte {
-	if r.principal.Customer != "" { // customers choose their keys independently of each other
-		key = "customer\x00" + r.principal.Customer + "\x00" + key
+func (r *call) keyDigest(key string) []byte {
+	if r.Principal.Customer != "" { // customers choose their keys independently of each other
+		key = "customer\x00" + r.Principal.Customer + "\x00" + key
 	}
 	digest := sha256.Sum256([]byte(key))
 	return digest[:16]
 }
 
 // digest identifies a request by its method, path with parameters, and body.
-func (r *request) digest(body []byte) []byte {
+func (r *call) digest(body []byte) []byte {
 	h := sha256.New()
 	fmt.Fprintf(h, "%s %s\n", r.route.method, r.RequestURI())
 	h.Write(body)
@@ -185,21 +160,4 @@ func (r *request) digest(body []byte) []byte {
 // responseAAD binds encrypted values to the tenant and the key.
 func responseAAD(a *state.IdempotencyRecord) []byte {
 	return fmt.Appendf(nil, "answer\x00%d\x00%x", a.Store, a.Key)
-}
-
-// random returns the source of the request's random ids and secrets.
-func (r *request) random() io.Reader {
-	if r.seededRandom != nil {
-		return r.seededRandom
-	}
-	return r.opt.Random
-}
-
-// randomBytes returns n bytes of a source that never fails, as crypto/rand.Reader and ChaCha8.
-func randomBytes(from io.Reader, n int) []byte {
-	b := make([]byte, n)
-	if _, err := io.ReadFull(from, b); err != nil {
-		panic(fmt.Errorf("read randomness: %w", err))
-	}
-	return b
 }

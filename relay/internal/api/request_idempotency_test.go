@@ -12,6 +12,8 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -32,14 +34,19 @@ func (k *oneKey) StoreResponse(_ context.Context, a *state.IdempotencyRecord) er
 func TestRequestWithUnknownOutcomeIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		responses := &oneKey{}
-		s := bareServer()
-		s.opt.Keyring, s.opt.Random, s.opt.Idempotency = testKeyring(t), rand.Reader, responses
-		r := &request{Server: s, RequestCtx: &fasthttp.RequestCtx{}, route: &route{method: "POST", audit: "webhook.create"}}
-		r.Request.Header.Set("Idempotency-Key", "key")
+		opt := bareOptions()
+		opt.Keyring = webtest.NewRequest(t).Node.Keyring
+		opt.Random = rand.Reader
+		opt.Idempotency = responses
+		s := New(opt)
+
+		r := s.newCall(&fasthttp.RequestCtx{})
+		r.route = &route{method: "POST", audit: "webhook.create"}
+		r.Header().Set("Idempotency-Key", "key")
 		began, ids := time.Now(), map[[16]byte]int{}
-		if err := r.withIdempotencyKey(func(r *request) error {
+		if err := r.withIdempotencyKey(func(r *web.Request) error {
 			var id [16]byte
-			if _, err := io.ReadFull(r.random(), id[:]); err != nil {
+			if _, err := io.ReadFull(r.Random(), id[:]); err != nil {
 				return err
 			}
 			ids[id]++
@@ -49,7 +56,7 @@ func TestRequestWithUnknownOutcomeIsRetried(t *testing.T) {
 			case since < 3*time.Second:
 				return &relay.Error{Code: relay.CodeUnavailable}
 			}
-			return r.succeed(201, "made")
+			return r.Succeed(201, "made")
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -65,11 +72,11 @@ func TestFailedRetryLeavesTheOutcomeUnknown(t *testing.T) {
 	for name, draws := range map[string]bool{"made by the seed": true, "sent": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := &request{seededRandom: mathrand.NewChaCha8([32]byte{})}
+				r := &call{Request: &web.Request{SeededRandom: mathrand.NewChaCha8([32]byte{})}}
 				times := 0
-				err := r.retryUnknown(func(*request) error {
+				err := r.retryUnknown(func(*web.Request) error {
 					if draws {
-						_ = r.seededRandom.Uint64()
+						_ = r.SeededRandom.Uint64()
 					}
 					if times++; times > 1 {
 						return &relay.Error{Code: relay.CodeConflict}

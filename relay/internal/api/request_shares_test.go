@@ -1,69 +1,24 @@
 package api
 
 import (
-	"context"
-	"fmt"
+	"crypto/sha256"
 	"testing"
 	"time"
 
+	"github.com/valyala/fasthttp"
+
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/internal/share"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
-
-// slowChains is a Deliveries whose chains report 100 ms.
-type slowChains struct{}
-
-func (slowChains) ReplayChain(context.Context, *relay.Webhook, *relay.Event, uint32, int64, bool) (*relay.ChainResult, error) {
-	return &relay.ChainResult{Steps: []relay.PluginStep{{DurationUS: 100_000}}}, nil
-}
-
-// A customer's reads run plugins for a second, and then for a twentieth of the time. The tenant's reads have no limit.
-func TestCustomersHaveAShareOfPluginTime(t *testing.T) {
-	now := time.Unix(1_800_000_000, 0)
-	s := &Server{opt: Options{Deliveries: slowChains{}, Now: func() time.Time { return now }}}
-	runs := func(customer string) (n int) {
-		b := &bodies{request: &request{Server: s, tenant: 1, principal: access.Principal{Customer: customer}}}
-		for range 100 {
-			if _, err := b.replayChain(t.Context(), nil, 0, 0); err == nil {
-				n++
-			}
-		}
-		return n
-	}
-	if a, b, own := runs("a"), runs("b"), runs(""); a != 11 || b != 11 || own != 100 {
-		t.Errorf("runs of two customers and of the tenant: %d, %d and %d", a, b, own)
-	}
-	if now = now.Add(10 * time.Second); runs("a") != 5 {
-		t.Error("10 s did not earn 500 ms")
-	}
-}
-
-func TestLinksAreDividedByTenantThenByCustomer(t *testing.T) {
-	keys := access.NewKeyStore()
-	var links []*relay.Key
-	for i := range linkLimit.Total / 4 {
-		links = append(links, &relay.Key{ID: fmt.Sprint(i), Role: relay.RoleCustomer, Store: 1, Customer: "a", CreatedAt: int64(i), ExpiresAt: int64(1e6 + i)})
-	}
-	keys.Reset(nil, links, true)
-	refusals := share.NewRefusals(time.Now)
-	h := portalHandler{&request{Server: &Server{opt: Options{KeyStore: keys, Refusals: refusals}}, tenant: 1}}
-	if h.checkLinkShare("a", 1) == nil || h.checkLinkShare("b", 1) != nil {
-		t.Error("only the customer with a quarter of all links must be refused")
-	}
-	if got := refusals.Recent(); len(got) != 1 || got[0].Customer != "a" || got[0].Resource != relay.ResourceLinks {
-		t.Errorf("refusals: %+v", got)
-	}
-	if err := h.checkLinkShare("a", 1e6+10); err != nil {
-		t.Errorf("after some links have expired: %v", err)
-	}
-}
 
 // A customer whose requests don't end is refused, and other customers are not.
 func TestRequestsInProgressAreDividedByOwner(t *testing.T) {
 	s := &Server{}
-	of := func(customer string) *request {
-		return &request{Server: s, route: &route{role: read}, tenant: 1, principal: access.Principal{Customer: customer}}
+	of := func(customer string) *call {
+		r := &web.Request{Tenant: 1, Principal: access.Principal{Customer: customer}}
+		return &call{Server: s, Request: r, route: &route{role: read}}
 	}
 	var leave func()
 	for range requestLimit.Total / 4 {
@@ -81,4 +36,38 @@ func TestRequestsInProgressAreDividedByOwner(t *testing.T) {
 			t.Errorf("customer %q: %v", customer, err)
 		}
 	}
+}
+
+// A customer's changes are limited, but its reads and the tenant's changes are not. The clock stands still.
+func TestChangesOfACustomerAreLimited(t *testing.T) {
+	opt := bareOptions()
+	opt.KeyStore = access.NewKeyStore()
+	opt.Registry = registry.New()
+	opt.Now = func() time.Time { return time.Unix(1_700_000_000, 0) }
+
+	for _, k := range []relay.Key{{Role: relay.RoleCustomer, Customer: "green"}, {Role: relay.RoleManage}} {
+		k.ID, k.Store, k.Hash = string(k.Role), 1, sha256.Sum256([]byte(k.Role))
+		opt.KeyStore.PutKey(&k)
+	}
+	opt.Authenticator = access.NewAuthenticator(opt.KeyStore, "", false, opt.Keyring)
+	opt.Lease = starting{}
+
+	s := New(opt)
+	expect := func(role relay.Role, method string, want int) {
+		t.Helper()
+		var ctx fasthttp.RequestCtx
+		ctx.Request.Header.SetMethod(method)
+		ctx.Request.SetRequestURI("/api/webhooks/none")
+		ctx.Request.Header.Set("Authorization", "Bearer "+string(role))
+		if s.handle(&ctx); ctx.Response.StatusCode() != want {
+			t.Fatalf("%s by %s: %s, want %d", method, role, ctx.Response.Body(), want)
+		}
+	}
+	for range customerChanges.Burst {
+		expect(relay.RoleCustomer, "DELETE", 404)
+		expect(relay.RoleManage, "DELETE", 404)
+	}
+	expect(relay.RoleCustomer, "DELETE", 429)
+	expect(relay.RoleCustomer, "GET", 404)
+	expect(relay.RoleManage, "DELETE", 404)
 }

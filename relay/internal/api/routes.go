@@ -2,6 +2,28 @@ package api
 
 import (
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
+	"github.com/omnisales/edgerelay/relay/internal/api/audit"
+	"github.com/omnisales/edgerelay/relay/internal/api/cluster"
+	"github.com/omnisales/edgerelay/relay/internal/api/customers"
+	"github.com/omnisales/edgerelay/relay/internal/api/events"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
+	"github.com/omnisales/edgerelay/relay/internal/api/failures"
+	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
+	"github.com/omnisales/edgerelay/relay/internal/api/keys"
+	"github.com/omnisales/edgerelay/relay/internal/api/live"
+	"github.com/omnisales/edgerelay/relay/internal/api/plan"
+	"github.com/omnisales/edgerelay/relay/internal/api/plugins"
+	"github.com/omnisales/edgerelay/relay/internal/api/portal"
+	"github.com/omnisales/edgerelay/relay/internal/api/probes"
+	"github.com/omnisales/edgerelay/relay/internal/api/problems"
+	"github.com/omnisales/edgerelay/relay/internal/api/publishing"
+	"github.com/omnisales/edgerelay/relay/internal/api/sessions"
+	"github.com/omnisales/edgerelay/relay/internal/api/settings"
+	"github.com/omnisales/edgerelay/relay/internal/api/stats"
+	"github.com/omnisales/edgerelay/relay/internal/api/tenants"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/api/webhooks"
 )
 
 // route is an HTTP method of a path, with the properties that are checked before its handler runs.
@@ -30,34 +52,33 @@ func (r *route) permits(role relay.Role) bool {
 }
 
 // handlerFunc writes the response to an admitted request, or returns the error to respond with.
-type handlerFunc func(r *request) error
+type handlerFunc func(r *web.Request) error
 
-// resourceHandler is the form of webhookHandler, eventHandler and the others: a request with the methods of one
-// resource. Creating one allocates nothing.
-type resourceHandler interface{ ~struct{ *request } }
+// service is the Service of a resource's package. H is its Handler, whose creation allocates nothing.
+type service[H any] interface {
+	For(r *web.Request) H
+}
 
 // on returns the handlerFunc that calls a method of a resource's handler.
-func on[H resourceHandler](method func(H) error) handlerFunc {
-	return func(r *request) error { return method(H{r}) }
+func on[H any](s service[H], method func(H) error) handlerFunc {
+	return func(r *web.Request) error { return method(s.For(r)) }
 }
 
 // onWebhook is like on, for a method that gets the webhook in the path.
-func onWebhook[H resourceHandler](method func(H, *relay.Webhook) error) handlerFunc {
-	return func(r *request) error {
-		w, err := webhookHandler{r}.find()
+func onWebhook[H any](s service[H], method func(H, *relay.Webhook) error) handlerFunc {
+	return func(r *web.Request) error {
+		w, err := r.FindWebhook()
 		if err != nil {
 			return err
 		}
-		return method(H{r}, w)
+		return method(s.For(r), w)
 	}
 }
 
-// Maximum body sizes, in bytes.
-const (
-	smallBody   = 64 << 10
-	webhookBody = 256 << 10
-	batchBody   = 8 << 20
-)
+// onAllWebhooks is like onWebhook, for a path without a webhook. The method gets nil.
+func onAllWebhooks[H any](s service[H], method func(H, *relay.Webhook) error) handlerFunc {
+	return func(r *web.Request) error { return method(s.For(r), nil) }
+}
 
 // Values of route.role.
 const (
@@ -81,185 +102,201 @@ var (
 )
 
 // routes returns all routes of the public API.
-func routes(opt *Options) []route {
+func routes(opt *Options, s *resources) []route {
 	eventBody := 2*opt.MaxEventBytes + 64<<10 // white space and escape sequences are removed later
 	return []route{
-		{method: "GET", path: "/healthz", handler: on(nodeHandler.healthy), public: true, healthCheck: true},
-		{method: "GET", path: "/readyz", handler: on(nodeHandler.ready), public: true, healthCheck: true},
-		{method: "GET", path: "/metrics", handler: on(nodeHandler.metrics),
+		{method: "GET", path: "/healthz", handler: on(s.probes, probes.Handler.Healthy),
+			public: true, healthCheck: true},
+		{method: "GET", path: "/readyz", handler: on(s.probes, probes.Handler.Ready), public: true, healthCheck: true},
+		{method: "GET", path: "/metrics", handler: on(s.probes, probes.Handler.Metrics),
 			role: read, monitor: true, allowStale: true},
-		{method: "GET", path: "/api/cluster", handler: on(clusterHandler.get),
+		{method: "GET", path: "/api/cluster", handler: on(s.cluster, cluster.Handler.Get),
 			role: admin, monitor: true, allowStale: true},
-		{method: "GET", path: "/api/cluster/backup", handler: on(clusterHandler.backup),
+		{method: "GET", path: "/api/cluster/backup", handler: on(s.cluster, cluster.Handler.Backup),
 			role: admin, audit: "cluster.backup"},
-		{method: "POST", path: "/api/cluster/confirm-backup", handler: on(clusterHandler.confirmBackup),
-			role: admin, body: smallBody, types: asJSON, audit: "cluster.confirm_backup"},
-		{method: "POST", path: "/api/cluster/verify", handler: on(clusterHandler.verify),
-			role: admin, body: smallBody, types: asJSON, audit: "cluster.verify"},
-		{method: "POST", path: "/api/cluster/rebalance", handler: on(clusterHandler.rebalance),
+		{method: "POST", path: "/api/cluster/confirm-backup", handler: on(s.cluster, cluster.Handler.ConfirmBackup),
+			role: admin, body: web.SmallBody, types: asJSON, audit: "cluster.confirm_backup"},
+		{method: "POST", path: "/api/cluster/verify", handler: on(s.cluster, cluster.Handler.Verify),
+			role: admin, body: web.SmallBody, types: asJSON, audit: "cluster.verify"},
+		{method: "POST", path: "/api/cluster/rebalance", handler: on(s.cluster, cluster.Handler.Rebalance),
 			role: admin, audit: "cluster.rebalance"},
-		{method: "POST", path: "/api/cluster/confirm-clock", handler: on(clusterHandler.confirmClock),
+		{method: "POST", path: "/api/cluster/confirm-clock", handler: on(s.cluster, cluster.Handler.ConfirmClock),
 			role: admin, audit: "cluster.confirm_clock"},
-		{method: "POST", path: "/api/cluster/pause", handler: on(clusterHandler.pause),
+		{method: "POST", path: "/api/cluster/pause", handler: on(s.cluster, cluster.Handler.Pause),
 			role: admin, audit: "cluster.pause"},
-		{method: "POST", path: "/api/cluster/resume", handler: on(clusterHandler.resume),
+		{method: "POST", path: "/api/cluster/resume", handler: on(s.cluster, cluster.Handler.Resume),
 			role: admin, audit: "cluster.resume"},
-		{method: "POST", path: "/api/cluster/rotate-secret-key", handler: on(clusterHandler.rotateSecretKey),
-			role: admin, body: smallBody, types: asJSON, audit: "cluster.rotate_secret_key"},
-		{method: "DELETE", path: "/api/cluster/nodes/{id}", handler: on(clusterHandler.removeNode),
+		{method: "POST", path: "/api/cluster/rotate-secret-key",
+			handler: on(s.cluster, cluster.Handler.RotateSecretKey), role: admin, body: web.SmallBody, types: asJSON,
+			audit: "cluster.rotate_secret_key"},
+		{method: "DELETE", path: "/api/cluster/nodes/{id}", handler: on(s.cluster, cluster.Handler.RemoveNode),
 			role: admin, query: []string{"force"}, audit: "cluster.remove"},
-		{method: "POST", path: "/api/cluster/nodes/{id}/drain", handler: on(clusterHandler.drain),
+		{method: "POST", path: "/api/cluster/nodes/{id}/drain", handler: on(s.cluster, cluster.Handler.Drain),
 			role: admin, audit: "cluster.drain"},
-		{method: "POST", path: "/api/cluster/nodes/{id}/undrain", handler: on(clusterHandler.undrain),
+		{method: "POST", path: "/api/cluster/nodes/{id}/undrain", handler: on(s.cluster, cluster.Handler.Undrain),
 			role: admin, audit: "cluster.undrain"},
-		{method: "POST", path: "/api/cluster/partitions", handler: on(clusterHandler.repartition),
-			role: admin, body: smallBody, types: asJSON, audit: "cluster.partitions"},
-		{method: "POST", path: "/api/cluster/replicas", handler: on(clusterHandler.setReplicas),
-			role: admin, body: smallBody, types: asJSON, audit: "cluster.replicas"},
-		{method: "POST", path: "/api/cluster/repair", handler: on(clusterHandler.repair),
-			role: admin, body: smallBody, types: asJSON, audit: "cluster.repair"},
-		{method: "POST", path: "/api/cluster/partitions/{id}/transfer", handler: on(clusterHandler.transfer),
-			role: admin, body: smallBody, types: asJSON, audit: "cluster.transfer"},
-		{method: "GET", path: "/api/openapi.json", handler: on(pageHandler.showDocument), public: true},
-		{method: "GET", path: "/api/docs", handler: showPage("page.html", "text/html; charset=utf-8"), public: true},
-		{method: "GET", path: "/api/docs/page.js", handler: showPage("page.js", "text/javascript; charset=utf-8"),
+		{method: "POST", path: "/api/cluster/partitions", handler: on(s.cluster, cluster.Handler.Repartition),
+			role: admin, body: web.SmallBody, types: asJSON, audit: "cluster.partitions"},
+		{method: "POST", path: "/api/cluster/replicas", handler: on(s.cluster, cluster.Handler.SetReplicas),
+			role: admin, body: web.SmallBody, types: asJSON, audit: "cluster.replicas"},
+		{method: "POST", path: "/api/cluster/repair", handler: on(s.cluster, cluster.Handler.Repair),
+			role: admin, body: web.SmallBody, types: asJSON, audit: "cluster.repair"},
+		{method: "POST", path: "/api/cluster/partitions/{id}/transfer",
+			handler: on(s.cluster, cluster.Handler.Transfer), role: admin, body: web.SmallBody, types: asJSON,
+			audit: "cluster.transfer"},
+		{method: "GET", path: "/api/openapi.json", handler: on(s.pages, pageHandler.showDocument), public: true},
+		{method: "GET", path: "/api/docs", handler: s.pages.showPage("page.html", "text/html; charset=utf-8"),
 			public: true},
-		{method: "GET", path: "/api/docs/page.css", handler: showPage("page.css", "text/css; charset=utf-8"),
+		{method: "GET", path: "/api/docs/page.js",
+			handler: s.pages.showPage("page.js", "text/javascript; charset=utf-8"), public: true},
+		{method: "GET", path: "/api/docs/page.css", handler: s.pages.showPage("page.css", "text/css; charset=utf-8"),
 			public: true},
-		{method: "GET", path: "/docs", handler: on(pageHandler.showManual), public: true, query: []string{"q"}},
-		{method: "GET", path: "/docs/{name}", handler: on(pageHandler.showManual), public: true},
+		{method: "GET", path: "/docs", handler: on(s.pages, pageHandler.showManual),
+			public: true, query: []string{"q"}},
+		{method: "GET", path: "/docs/{name}", handler: on(s.pages, pageHandler.showManual), public: true},
 
-		{method: "GET", path: "/api/webhooks", handler: on(webhookHandler.list),
+		{method: "GET", path: "/api/webhooks", handler: on(s.webhooks, webhooks.Handler.List),
 			role: read, customer: true, query: append(paged, "text", "status", "state", "customer")},
-		{method: "POST", path: "/api/webhooks", handler: on(webhookHandler.create),
-			role: manage, customer: true, body: webhookBody, types: asJSON, audit: "webhook.create"},
-		{method: "GET", path: "/api/webhooks/{id}", handler: onWebhook(webhookHandler.get), role: read, customer: true},
-		{method: "PUT", path: "/api/webhooks/{id}", handler: on(webhookHandler.update),
-			role: manage, customer: true, body: webhookBody, types: asJSON, audit: "webhook.change"},
-		{method: "PATCH", path: "/api/webhooks/{id}", handler: on(webhookHandler.update),
-			role: manage, customer: true, body: webhookBody, types: asJSON, audit: "webhook.change"},
-		{method: "DELETE", path: "/api/webhooks/{id}", handler: onWebhook(webhookHandler.delete),
+		{method: "POST", path: "/api/webhooks", handler: on(s.webhooks, webhooks.Handler.Create),
+			role: manage, customer: true, body: web.WebhookBody, types: asJSON, audit: "webhook.create"},
+		{method: "GET", path: "/api/webhooks/{id}", handler: onWebhook(s.webhooks, webhooks.Handler.Get),
+			role: read, customer: true},
+		{method: "PUT", path: "/api/webhooks/{id}", handler: on(s.webhooks, webhooks.Handler.Update),
+			role: manage, customer: true, body: web.WebhookBody, types: asJSON, audit: "webhook.change"},
+		{method: "PATCH", path: "/api/webhooks/{id}", handler: on(s.webhooks, webhooks.Handler.Update),
+			role: manage, customer: true, body: web.WebhookBody, types: asJSON, audit: "webhook.change"},
+		{method: "DELETE", path: "/api/webhooks/{id}", handler: onWebhook(s.webhooks, webhooks.Handler.Delete),
 			role: manage, customer: true, audit: "webhook.delete"},
-		{method: "GET", path: "/api/webhooks/{id}/logs", handler: onWebhook(attemptHandler.list),
+		{method: "GET", path: "/api/webhooks/{id}/logs", handler: onWebhook(s.attempts, attempts.Handler.List),
 			role: read, customer: true, query: append(paged, logFilters...)},
-		{method: "GET", path: "/api/webhooks/{id}/stats", handler: onWebhook(statsHandler.get),
+		{method: "GET", path: "/api/webhooks/{id}/stats", handler: onWebhook(s.stats, stats.Handler.Get),
 			role: read, customer: true, query: []string{"window", "since", "until"}},
-		{method: "POST", path: "/api/webhooks/{id}/test", handler: onWebhook(webhookHandler.test),
-			role: manage, customer: true, body: smallBody, types: asJSON, audit: "webhook.test"},
-		{method: "GET", path: "/api/webhooks/{id}/replay", handler: onWebhook(failureHandler.list),
+		{method: "POST", path: "/api/webhooks/{id}/test", handler: onWebhook(s.webhooks, webhooks.Handler.Test),
+			role: manage, customer: true, body: web.SmallBody, types: asJSON, audit: "webhook.test"},
+		{method: "GET", path: "/api/webhooks/{id}/replay", handler: onWebhook(s.failures, failures.Handler.List),
 			role: read, customer: true, query: append(paged, failureFilters...)},
-		{method: "GET", path: "/api/webhooks/{id}/replay/causes", handler: onWebhook(failureHandler.listCauses),
-			role: read, customer: true, query: failureFilters},
-		{method: "POST", path: "/api/webhooks/{id}/replay", handler: onWebhook(failureHandler.replay),
-			role: support, customer: true, body: webhookBody, types: asJSON, audit: "webhook.replay"},
-		{method: "POST", path: "/api/webhooks/{id}/resend", handler: onWebhook(eventHandler.resend),
-			role: support, customer: true, body: smallBody, types: asJSON, audit: "webhook.resend"},
-		{method: "POST", path: "/api/webhooks/{id}/give-up", handler: onWebhook(eventHandler.giveUp),
-			role: manage, body: smallBody, types: asJSON, audit: "webhook.give_up"},
-		{method: "GET", path: "/api/webhooks/{id}/jobs", handler: onWebhook(jobHandler.list),
+		{method: "GET", path: "/api/webhooks/{id}/replay/causes",
+			handler: onWebhook(s.failures, failures.Handler.ListCauses), role: read, customer: true,
+			query: failureFilters},
+		{method: "POST", path: "/api/webhooks/{id}/replay", handler: onWebhook(s.failures, failures.Handler.Replay),
+			role: support, customer: true, body: web.WebhookBody, types: asJSON, audit: "webhook.replay"},
+		{method: "POST", path: "/api/webhooks/{id}/resend", handler: onWebhook(s.events, events.Handler.Resend),
+			role: support, customer: true, body: web.SmallBody, types: asJSON, audit: "webhook.resend"},
+		{method: "POST", path: "/api/webhooks/{id}/give-up", handler: onWebhook(s.events, events.Handler.GiveUp),
+			role: manage, body: web.SmallBody, types: asJSON, audit: "webhook.give_up"},
+		{method: "GET", path: "/api/webhooks/{id}/jobs", handler: onWebhook(s.jobs, jobs.Handler.List),
 			role: read, customer: true, query: paged},
-		{method: "GET", path: "/api/failures", handler: onAllWebhooks(failureHandler.list),
+		{method: "GET", path: "/api/failures", handler: onAllWebhooks(s.failures, failures.Handler.List),
 			role: read, query: append(paged, failureFilters...)},
-		{method: "GET", path: "/api/failures/causes", handler: onAllWebhooks(failureHandler.listCauses),
+		{method: "GET", path: "/api/failures/causes", handler: onAllWebhooks(s.failures, failures.Handler.ListCauses),
 			role: read, query: failureFilters},
-		{method: "POST", path: "/api/failures/replay", handler: onAllWebhooks(failureHandler.replay),
-			role: support, body: smallBody, types: asJSON, audit: "failures.replay"},
-		{method: "GET", path: "/api/jobs", handler: onAllWebhooks(jobHandler.list), role: read, query: paged},
-		{method: "GET", path: "/api/stats", handler: on(statsHandler.totals),
+		{method: "POST", path: "/api/failures/replay", handler: onAllWebhooks(s.failures, failures.Handler.Replay),
+			role: support, body: web.SmallBody, types: asJSON, audit: "failures.replay"},
+		{method: "GET", path: "/api/jobs", handler: onAllWebhooks(s.jobs, jobs.Handler.List), role: read, query: paged},
+		{method: "GET", path: "/api/stats", handler: on(s.stats, stats.Handler.Totals),
 			role: read, query: []string{"window", "since", "until", "all_stores"}},
-		{method: "GET", path: "/api/outages", handler: on(problemHandler.listOutages),
+		{method: "GET", path: "/api/outages", handler: on(s.problems, problems.Handler.ListOutages),
 			role: read, query: append(paged, "webhook_id")},
-		{method: "GET", path: "/api/problems", handler: on(problemHandler.list),
+		{method: "GET", path: "/api/problems", handler: on(s.problems, problems.Handler.List),
 			role: read, query: append(paged, "webhook_id", "limited")},
-		{method: "GET", path: "/api/jobs/{id}", handler: on(jobHandler.get), role: read, customer: true},
-		{method: "DELETE", path: "/api/jobs/{id}", handler: on(jobHandler.cancel),
+		{method: "GET", path: "/api/jobs/{id}", handler: on(s.jobs, jobs.Handler.Get), role: read, customer: true},
+		{method: "DELETE", path: "/api/jobs/{id}", handler: on(s.jobs, jobs.Handler.Cancel),
 			role: support, customer: true, audit: "job.cancel"},
-		{method: "POST", path: "/api/webhooks/{id}/secret/rotate", handler: on(webhookHandler.rotateSecret),
-			role: manage, customer: true, body: smallBody, types: asJSON, audit: "webhook.rotate_secret"},
+		{method: "POST", path: "/api/webhooks/{id}/secret/rotate",
+			handler: on(s.webhooks, webhooks.Handler.RotateSecret), role: manage, customer: true, body: web.SmallBody,
+			types: asJSON, audit: "webhook.rotate_secret"},
 		{method: "POST", path: "/api/webhooks/{id}/plugins/{name}/release",
-			handler: onWebhook(webhookHandler.releasePlugin), role: manage, audit: "plugin.release"},
+			handler: onWebhook(s.webhooks, webhooks.Handler.ReleasePlugin), role: manage, audit: "plugin.release"},
 
-		{method: "POST", path: "/api/events", handler: on(publishHandler.publish),
+		{method: "POST", path: "/api/events", handler: on(s.publishing, publishing.Handler.Publish),
 			role: publish, body: eventBody, types: asJSON, keyIsEventID: true},
-		{method: "GET", path: "/api/events", handler: on(eventHandler.list), role: read,
+		{method: "GET", path: "/api/events", handler: on(s.events, events.Handler.List),
+			role:  read,
 			query: append(paged, "event", "since", "until", "status", "webhook_id", "customer", "text", "ref")},
-		{method: "POST", path: "/api/events/batch", handler: on(publishHandler.publishBatch),
-			role: publish, body: batchBody, types: asBatch, keyIsEventID: true},
-		{method: "GET", path: "/api/events/stream", handler: on(streamHandler.subscribe),
+		{method: "POST", path: "/api/events/batch", handler: on(s.publishing, publishing.Handler.PublishBatch),
+			role: publish, body: web.BatchBody, types: asBatch, keyIsEventID: true},
+		{method: "GET", path: "/api/events/stream", handler: on(s.live, live.Handler.Subscribe),
 			role: read, query: []string{"event", "webhook_id", "kind", "last_event_id"}},
-		{method: "GET", path: "/api/events/{id}", handler: on(eventHandler.get),
+		{method: "GET", path: "/api/events/{id}", handler: on(s.events, events.Handler.Get),
 			role: everyone, query: []string{"ordering_key", "webhook_id"}},
-		{method: "DELETE", path: "/api/events/{id}/data", handler: on(eventHandler.eraseData),
+		{method: "DELETE", path: "/api/events/{id}/data", handler: on(s.events, events.Handler.EraseData),
 			role: manage, query: []string{"ordering_key"}, audit: "event.erase", ofDeleted: true},
-		{method: "POST", path: "/api/events/erase", handler: on(eventHandler.eraseReference), role: manage,
-			body: smallBody, types: asJSON, audit: "event.erase_reference", ofDeleted: true, personal: true},
-		{method: "GET", path: "/api/retention", handler: on(statsHandler.retention), role: read},
+		{method: "POST", path: "/api/events/erase", handler: on(s.events, events.Handler.EraseReference),
+			role: manage, body: web.SmallBody, types: asJSON, audit: "event.erase_reference", ofDeleted: true,
+			personal: true},
+		{method: "GET", path: "/api/retention", handler: on(s.stats, stats.Handler.Retention), role: read},
 
-		{method: "GET", path: "/api/plugins", handler: on(pluginHandler.list), role: read, query: paged},
-		{method: "POST", path: "/api/plugins", handler: on(pluginHandler.push),
-			role: manage, body: opt.MaxModuleBytes, types: asModule,
+		{method: "GET", path: "/api/plugins", handler: on(s.plugins, plugins.Handler.List), role: read, query: paged},
+		{method: "POST", path: "/api/plugins", handler: on(s.plugins, plugins.Handler.Push),
+			role: manage, body: opt.MaxModuleBytes, types: plugins.AsModule,
 			query: []string{"name", "event", "on_failed_trial"}, audit: "plugin.push"},
-		{method: "GET", path: "/api/plugins/{name}", handler: on(pluginHandler.get), role: read},
-		{method: "DELETE", path: "/api/plugins/{name}", handler: on(pluginHandler.delete),
+		{method: "GET", path: "/api/plugins/{name}", handler: on(s.plugins, plugins.Handler.Get), role: read},
+		{method: "DELETE", path: "/api/plugins/{name}", handler: on(s.plugins, plugins.Handler.Delete),
 			role: manage, audit: "plugin.delete"},
-		{method: "GET", path: "/api/plugins/{name}/versions", handler: on(pluginHandler.listVersions),
+		{method: "GET", path: "/api/plugins/{name}/versions", handler: on(s.plugins, plugins.Handler.ListVersions),
 			role: read, query: paged},
-		{method: "GET", path: "/api/plugins/{name}/module", handler: on(pluginHandler.pull), role: manage},
-		{method: "POST", path: "/api/webhooks/{id}/filter/test", handler: onWebhook(webhookHandler.testFilter),
-			role: manage, body: eventBody, types: asJSON},
-		{method: "POST", path: "/api/webhooks/{id}/preview", handler: onWebhook(webhookHandler.preview),
-			role: manage, body: webhookBody, types: asJSON},
-		{method: "POST", path: "/api/plugins/{name}/preview", handler: on(pluginHandler.preview),
-			role: manage, body: opt.MaxModuleBytes, types: asModule, query: []string{"event"}},
-		{method: "POST", path: "/api/plugins/test", handler: on(pluginHandler.testCode),
+		{method: "GET", path: "/api/plugins/{name}/module", handler: on(s.plugins, plugins.Handler.Pull), role: manage},
+		{method: "POST", path: "/api/webhooks/{id}/filter/test",
+			handler: onWebhook(s.webhooks, webhooks.Handler.TestFilter), role: manage, body: eventBody, types: asJSON},
+		{method: "POST", path: "/api/webhooks/{id}/preview", handler: onWebhook(s.webhooks, webhooks.Handler.Preview),
+			role: manage, body: web.WebhookBody, types: asJSON},
+		{method: "POST", path: "/api/plugins/{name}/preview", handler: on(s.plugins, plugins.Handler.Preview),
+			role: manage, body: opt.MaxModuleBytes, types: plugins.AsModule, query: []string{"event"}},
+		{method: "POST", path: "/api/plugins/test", handler: on(s.plugins, plugins.Handler.TestCode),
 			role: manage, body: eventBody + 2*opt.MaxModuleBytes, types: asJSON},
-		{method: "POST", path: "/api/plugins/{name}/test", handler: on(pluginHandler.test),
+		{method: "POST", path: "/api/plugins/{name}/test", handler: on(s.plugins, plugins.Handler.Test),
 			role: manage, body: eventBody, types: asJSON},
 
-		{method: "POST", path: "/api/plan", handler: servePlan, role: manage, body: planBody, types: asJSON},
-		{method: "GET", path: "/api/settings", handler: on(settingsHandler.get), role: read},
-		{method: "PUT", path: "/api/settings", handler: on(settingsHandler.update),
-			role: manage, body: smallBody, types: asJSON, audit: "settings.change"},
-		{method: "PATCH", path: "/api/settings", handler: on(settingsHandler.update),
-			role: manage, body: smallBody, types: asJSON, audit: "settings.change"},
-		{method: "GET", path: "/api/stores", handler: on(tenantHandler.list), role: admin, query: append(paged, "text")},
-		{method: "POST", path: "/api/stores", handler: on(tenantHandler.create),
-			role: admin, body: smallBody, types: asJSON, audit: "store.create"},
-		{method: "DELETE", path: "/api/stores/{id}", handler: on(tenantHandler.delete),
+		{method: "POST", path: "/api/plan", handler: on(s.plan, plan.Handler.Create),
+			role: manage, body: plan.PlanBody, types: asJSON},
+		{method: "GET", path: "/api/settings", handler: on(s.settings, settings.Handler.Get), role: read},
+		{method: "PUT", path: "/api/settings", handler: on(s.settings, settings.Handler.Update),
+			role: manage, body: web.SmallBody, types: asJSON, audit: "settings.change"},
+		{method: "PATCH", path: "/api/settings", handler: on(s.settings, settings.Handler.Update),
+			role: manage, body: web.SmallBody, types: asJSON, audit: "settings.change"},
+		{method: "GET", path: "/api/stores", handler: on(s.tenants, tenants.Handler.List),
+			role: admin, query: append(paged, "text")},
+		{method: "POST", path: "/api/stores", handler: on(s.tenants, tenants.Handler.Create),
+			role: admin, body: web.SmallBody, types: asJSON, audit: "store.create"},
+		{method: "DELETE", path: "/api/stores/{id}", handler: on(s.tenants, tenants.Handler.Delete),
 			role: admin, audit: "store.delete"},
-		{method: "GET", path: "/api/customers", handler: on(customerHandler.list),
+		{method: "GET", path: "/api/customers", handler: on(s.customers, customers.Handler.List),
 			role: read, query: append(paged, "text", "status")},
-		{method: "GET", path: "/api/portal-links", handler: on(portalHandler.listLinks),
+		{method: "GET", path: "/api/portal-links", handler: on(s.portal, portal.Handler.ListLinks),
 			role: manage, query: append(paged, "customer")},
-		{method: "POST", path: "/api/portal-links", handler: on(portalHandler.createLink),
-			role: manage, body: smallBody, types: asJSON, audit: "portal_link.create"},
-		{method: "DELETE", path: "/api/portal-links/{id}", handler: on(portalHandler.deleteLink),
+		{method: "POST", path: "/api/portal-links", handler: on(s.portal, portal.Handler.CreateLink),
+			role: manage, body: web.SmallBody, types: asJSON, audit: "portal_link.create"},
+		{method: "DELETE", path: "/api/portal-links/{id}", handler: on(s.portal, portal.Handler.DeleteLink),
 			role: manage, audit: "portal_link.delete"},
-		{method: "GET", path: "/api/keys", handler: on(keyHandler.list), role: admin, query: paged},
-		{method: "POST", path: "/api/keys", handler: on(keyHandler.create),
-			role: admin, body: smallBody, types: asJSON, audit: "key.create"},
-		{method: "DELETE", path: "/api/keys/{id}", handler: on(keyHandler.delete), role: admin, audit: "key.delete"},
-		{method: "GET", path: "/api/audit", handler: on(auditHandler.list), role: admin, query: paged},
+		{method: "GET", path: "/api/keys", handler: on(s.keys, keys.Handler.List), role: admin, query: paged},
+		{method: "POST", path: "/api/keys", handler: on(s.keys, keys.Handler.Create),
+			role: admin, body: web.SmallBody, types: asJSON, audit: "key.create"},
+		{method: "DELETE", path: "/api/keys/{id}", handler: on(s.keys, keys.Handler.Delete),
+			role: admin, audit: "key.delete"},
+		{method: "GET", path: "/api/audit", handler: on(s.audit, audit.Handler.List), role: admin, query: paged},
 
-		{method: "GET", path: "/api/retry-presets", handler: on(settingsHandler.listRetryPresets),
+		{method: "GET", path: "/api/retry-presets", handler: on(s.settings, settings.Handler.ListRetryPresets),
 			role: everyone, customer: true},
-		{method: "GET", path: "/api/event-types", handler: on(eventTypeHandler.list),
+		{method: "GET", path: "/api/event-types", handler: on(s.eventTypes, eventtypes.Handler.List),
 			role: everyone, customer: true, query: paged},
-		{method: "GET", path: "/api/event-types/{id}", handler: on(eventTypeHandler.get),
+		{method: "GET", path: "/api/event-types/{id}", handler: on(s.eventTypes, eventtypes.Handler.Get),
 			role: everyone, customer: true},
-		{method: "PUT", path: "/api/event-types/{id}", handler: on(eventTypeHandler.put),
-			role: manage, body: webhookBody, types: asJSON, audit: "event_type.put"},
-		{method: "DELETE", path: "/api/event-types/{id}", handler: on(eventTypeHandler.delete),
+		{method: "PUT", path: "/api/event-types/{id}", handler: on(s.eventTypes, eventtypes.Handler.Put),
+			role: manage, body: web.WebhookBody, types: asJSON, audit: "event_type.put"},
+		{method: "DELETE", path: "/api/event-types/{id}", handler: on(s.eventTypes, eventtypes.Handler.Delete),
 			role: manage, audit: "event_type.delete"},
 	}
 }
 
-// sessionRoutes are used by the admin UI only. Programs send their key instead.
-var sessionRoutes = []route{
-	// allowStale is set because the cluster page must work without a metadata lease.
-	{method: "GET", path: "/webhooks/session", handler: on(sessionHandler.get),
-		role: everyone, customer: true, allowStale: true},
-	{method: "POST", path: "/webhooks/session", handler: on(sessionHandler.signIn),
-		public: true, body: smallBody, types: asJSON, keyIsEventID: true},
-	{method: "DELETE", path: "/webhooks/session", handler: on(sessionHandler.signOut), role: everyone},
+// sessionRoutes returns the routes that only the admin UI uses. Programs send their key instead.
+func sessionRoutes(s *resources) []route {
+	return []route{
+		// allowStale is set because the cluster page must work without a metadata lease.
+		{method: "GET", path: "/webhooks/session", handler: on(s.sessions, sessions.Handler.Get),
+			role: everyone, customer: true, allowStale: true},
+		{method: "POST", path: "/webhooks/session", handler: on(s.sessions, sessions.Handler.SignIn),
+			public: true, body: web.SmallBody, types: asJSON, keyIsEventID: true},
+		{method: "DELETE", path: "/webhooks/session", handler: on(s.sessions, sessions.Handler.SignOut),
+			role: everyone},
+	}
 }

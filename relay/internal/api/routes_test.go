@@ -8,7 +8,7 @@ import (
 )
 
 func TestMonitorKeysReadMetricsAndClusterOnly(t *testing.T) {
-	for _, to := range append(routes(&Options{}), sessionRoutes...) {
+	for _, to := range append(routes(&Options{}, &resources{}), sessionRoutes(&resources{})...) {
 		want := to.method == "GET" && (to.path == "/metrics" || to.path == "/api/cluster")
 		if got := to.permits(relay.RoleMonitor); !to.public && got != want {
 			t.Errorf("%s %s: permitted %t", to.method, to.path, got)
@@ -24,7 +24,7 @@ func TestSupportKeysReadAndReplayOnly(t *testing.T) {
 		"POST /api/webhooks/{id}/replay", "POST /api/failures/replay", "POST /api/webhooks/{id}/resend",
 		"DELETE /api/jobs/{id}",
 	}
-	for _, to := range routes(&Options{}) {
+	for _, to := range routes(&Options{}, &resources{}) {
 		want := to.method == "GET" && to.permits(relay.RoleRead) || slices.Contains(replays, to.method+" "+to.path)
 		if got := to.permits(relay.RoleSupport); !to.public && got != want {
 			t.Errorf("%s %s: permitted %t", to.method, to.path, got)
@@ -34,12 +34,12 @@ func TestSupportKeysReadAndReplayOnly(t *testing.T) {
 
 // An event may have the id batch. The path of batches still advertises its own methods only.
 func TestFixedPathAlsoMatchesPatterns(t *testing.T) {
-	table := newRouteTable(routes(&Options{}))
+	table := newRouteTable(routes(&Options{}, &resources{}))
 	methods, v := table.find("/api/events/batch")
 	if methods["GET"] == nil || v.id != "batch" {
 		t.Error("an event with the id batch can't be read")
 	}
-	if got := (&request{methods: methods}).allowed(); got != "OPTIONS, POST" {
+	if got := (&call{methods: methods}).allowed(); got != "OPTIONS, POST" {
 		t.Errorf("the path allows %s", got)
 	}
 }

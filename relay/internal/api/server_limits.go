@@ -2,13 +2,13 @@ package api
 
 import (
 	"errors"
-	"fmt"
 	"net"
 	"time"
 
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // Limits for clients. A connection needs a goroutine and a buffer for the headers, and a request needs memory for its
@@ -17,7 +17,6 @@ const (
 	headBytes = 16 << 10 // request line and headers; more gets 431
 	headTime  = 10 * time.Second
 	bodyTime  = 30 * time.Second
-	writeTime = 60 * time.Second
 	idleTime  = 75 * time.Second // between requests
 	maxConns  = 16 << 10
 )
@@ -25,7 +24,7 @@ const (
 // bodyLimits returns the limits for a request's body before it is read. They depend on the route. If the sender may not
 // use the route, the limit is low.
 func (s *Server) bodyLimits(h *fasthttp.RequestHeader) (c fasthttp.RequestConfig) {
-	c.MaxRequestBodySize = smallBody
+	c.MaxRequestBodySize = web.SmallBody
 	length := h.ContentLength()
 	if length == 0 || length > 0 && length <= headBytes {
 		return c
@@ -38,10 +37,12 @@ func (s *Server) bodyLimits(h *fasthttp.RequestHeader) (c fasthttp.RequestConfig
 	method := string(h.Method())
 	methods, _ := s.routes.findURI(method, &u)
 	to := methods[method]
-	if to == nil || to.body <= smallBody {
+	if to == nil || to.body <= web.SmallBody {
 		return c
 	}
-	if sender, err := s.opt.Authenticator.Authenticate(s.accessOf(h, u.QueryArgs())); to.public || err == nil && to.permits(sender.Role) {
+
+	sender, err := s.opt.Authenticator.Authenticate(web.AccessOf(h, u.QueryArgs(), s.opt.Now()))
+	if to.public || err == nil && to.permits(sender.Role) {
 		c.MaxRequestBodySize = to.body
 	}
 	return c
@@ -50,7 +51,7 @@ func (s *Server) bodyLimits(h *fasthttp.RequestHeader) (c fasthttp.RequestConfig
 // expectContinue handles Expect: 100-continue. It responds with 100 or, if the request would fail, with the error, so
 // that the client does not send the body.
 func (s *Server) expectContinue(ctx *fasthttp.RequestCtx) int {
-	err := (&request{Server: s, RequestCtx: ctx}).admit()
+	err := s.newCall(ctx).admit()
 	if length := ctx.Request.Header.ContentLength(); err == nil && length > s.bodyLimits(&ctx.Request.Header).MaxRequestBodySize {
 		err = s.tooLarge(ctx)
 	}
@@ -75,13 +76,13 @@ func (s *Server) invalidRequest(ctx *fasthttp.RequestCtx, err error) {
 		err = s.tooLarge(ctx)
 	case errors.As(err, &small):
 		err = &relay.Error{
-			Code: codeHeaders,
+			Code: web.CodeHeaders,
 			Message: "the request line and headers, or the trailers, are larger than 16 KiB; " +
 				"send fewer or shorter headers",
 		}
 	case errors.As(err, &timeout) && timeout.Timeout():
 		err = &relay.Error{
-			Code: codeSlow,
+			Code: web.CodeSlow,
 			Message: "the request took too long to arrive; its headers and a body of up to 16 KiB " +
 				"must arrive within 10 s, a larger body within 30 s",
 		}
@@ -96,17 +97,9 @@ func (s *Server) tooLarge(ctx *fasthttp.RequestCtx) error {
 	if len(ctx.Request.Header.Host()) == 0 { // after a chunked body, the server has discarded the headers
 		return &relay.Error{Code: relay.CodeTooLarge, Message: "the request body is too large; send less data per request"}
 	}
-	r := &request{Server: s, RequestCtx: ctx}
+	r := s.newCall(ctx)
 	if err := r.admit(); err != nil {
 		return err
 	}
-	return tooLarge(max(r.route.body, smallBody))
-}
-
-func tooLarge(limit int) error {
-	return &relay.Error{
-		Code: relay.CodeTooLarge,
-		Message: fmt.Sprintf("the request body is larger than the limit of %d bytes; "+
-			"send less data per request", limit),
-	}
+	return web.TooLarge(max(r.route.body, web.SmallBody))
 }

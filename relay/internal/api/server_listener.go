@@ -100,6 +100,9 @@ type drainConn struct {
 	received bool // data has arrived; used by the reading goroutine only
 }
 
+// Unwrap returns the connection itself, for web.RawConn.
+func (c *drainConn) Unwrap() net.Conn { return c.Conn }
+
 func (c *drainConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	c.received = c.received || n > 0

@@ -61,8 +61,10 @@ func TestConnectionsAreLimited(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := bareServer()
-	s.opt.MaxConns = 4
+	opt := bareOptions()
+	opt.MaxConns = 4
+	s := New(opt)
+
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(tcp) }()
 	dial := func() net.Conn {

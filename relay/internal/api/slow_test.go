@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"strings"
@@ -12,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // pipes is a listener for connections in memory.
@@ -38,11 +37,6 @@ type noPages struct{}
 
 func (noPages) File(string) (text []byte, mediaType, tag string, immutable bool) { return }
 
-// bareServer returns a server for tests that do not reach a handler. It accepts local requests without a key.
-func bareServer() *Server {
-	return New(Options{Authenticator: access.NewAuthenticator(access.NewKeyStore(), "", true, nil), UIFiles: noPages{}, Logger: slog.New(slog.DiscardHandler), Now: time.Now, MaxEventBytes: 98_304})
-}
-
 // A slow client is disconnected after its time limit, with an error response if possible. The synctest bubble ends only
 // if all goroutines have ended.
 func TestSlowClientsAreDisconnected(t *testing.T) {
@@ -59,12 +53,12 @@ func TestSlowClientsAreDisconnected(t *testing.T) {
 		{"drips a small body", fmt.Sprintf(post, 2000), "x", true, headTime, 408},
 		{"drips a large body", fmt.Sprintf(post, 200_000), "x", true, bodyTime, 408},
 		{"drips chunks", strings.Replace(fmt.Sprintf(post, 0), "Content-Length: 0", "Transfer-Encoding: chunked", 1), "1\r\nx\r\n", true, bodyTime, 408},
-		{"never reads its answer", "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n", "", false, writeTime, 0},
+		{"never reads its answer", "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n", "", false, web.WriteTime, 0},
 		{"idles between requests", "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n", "", true, idleTime, 200},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, l := bareServer(), make(pipes)
+				s, l := New(bareOptions()), make(pipes)
 				served := make(chan error)
 				go func() { served <- s.Serve(l) }()
 				began := time.Now()
@@ -107,7 +101,7 @@ func drip(conn net.Conn, at, drop string) {
 
 // warm starts the clock of the HTTP server, which never ends, outside of the bubble.
 func warm(t *testing.T) {
-	s, l := bareServer(), make(pipes)
+	s, l := New(bareOptions()), make(pipes)
 	served := make(chan error)
 	go func() { served <- s.Serve(l) }()
 	conn := l.dial()

@@ -13,6 +13,8 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/api/cluster"
+	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -34,7 +36,7 @@ func BenchmarkStats(b *testing.B) {
 		using.Deliveries = noDeliveries{using.Deliveries}
 		return func() {}
 	}
-	retention := func() time.Duration { return benchWeek + day }
+	retention := func() time.Duration { return benchWeek + 24*time.Hour }
 	replicatest.InRealTime(b, attach, func(opt *replica.Options) { opt.Retention = retention }, func(r *replicatest.Cluster) {
 		r.AddNode("n4")
 		r.AddNode("n5")
@@ -49,13 +51,20 @@ func BenchmarkStats(b *testing.B) {
 			tenants.PutTenant(relay.Tenant{Ordinal: i, Name: fmt.Sprint("tenant-", i)})
 		}
 		for i := uint32(1); i <= benchWebhooks; i++ {
-			w := defaultWebhook()
+			w := webtest.NewWebhook()
 			w.Ordinal, w.Store, w.ID = i, benchTenantOf(i), fmt.Sprint(i)
 			n.Registry.Put(w)
 		}
-		s := bareServer()
-		s.opt.Lease, s.opt.Retention, s.opt.Registry, s.opt.KeyStore = starting{}, retention, n.Registry, tenants
-		s.opt.Partitions, s.opt.Receivers, s.opt.Cluster = n.Service.Events, n.Service.Health, notPaused{}
+		opt := bareOptions()
+		opt.Lease = starting{}
+		opt.Retention = retention
+		opt.Registry = n.Registry
+		opt.KeyStore = tenants
+		opt.Partitions = n.Service.Events
+		opt.Receivers = n.Service.Health
+		opt.Cluster = notPaused{}
+		s := New(opt)
+
 		for _, query := range []string{"window=24h", "window=7d", "window=24h&all_stores=true", "window=7d&all_stores=true"} {
 			b.Run(query, func(b *testing.B) { measureGet(b, s, "/api/stats?"+query) })
 		}
@@ -117,7 +126,7 @@ func fillWeek(r *replicatest.Cluster, partition, count int) {
 	}
 }
 
-type notPaused struct{ Cluster }
+type notPaused struct{ cluster.Cluster }
 
 func (notPaused) Pauses() *relay.Pauses { return &relay.Pauses{} }
 

@@ -23,7 +23,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-// Encoder writes the data of a message as JSON in one line. api.StreamEncoder implements it.
+// Encoder writes the data of a message as JSON in one line. live.Encoder implements it.
 type Encoder interface {
 	Event(dst []byte, e *relay.Event) ([]byte, error)
 	// Attempt also gets the attempt's event, nil if there is none.

@@ -1,0 +1,221 @@
+package attempts
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+	"unicode/utf8"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// RebuildTime limits how long plugins may run to rebuild the bodies of one response.
+const RebuildTime = time.Second
+
+// Chains runs plugin chains again. dryrun.Service implements it.
+type Chains interface {
+	// Rerun returns nil if the chain no longer exists.
+	Rerun(ctx context.Context, r *web.Request, run PastRun) (*relay.ChainResult, error)
+}
+
+// PastRun describes how an attempt ran its plugin chain.
+type PastRun struct {
+	Webhook   *relay.Webhook
+	Event     *relay.Event
+	Revision  uint32 // of the chain
+	AttemptAt int64  // unix ms
+	Steps     bool   // the output of every step is wanted
+}
+
+// bodies rebuilds the request bodies of the attempts on a page. The bodies are not stored. But the events are, and
+// running the same plugin chain again gives the same body.
+type bodies struct {
+	Handler
+	webhook   *relay.Webhook
+	steps     bool // the input and output of each plugin were requested
+	until     time.Time
+	clientCtx context.Context // from ClientContext
+	stop      func()
+}
+
+// newBodies returns a bodies for a page of attempts. Unless it returns an error, the caller must call stop.
+func newBodies(h Handler, w *relay.Webhook) (*bodies, error) {
+	b := &bodies{Handler: h, webhook: w, until: h.Node.Now().Add(RebuildTime)}
+	if v := h.QueryArgs().Peek("plugin_bodies"); len(v) > 0 {
+		if err := decode.Bool(v, "plugin_bodies", &b.steps); err != nil {
+			return nil, err
+		}
+	}
+	b.clientCtx, b.stop = h.ClientContext()
+	return b, nil
+}
+
+func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*JSON, error) {
+	v, err := LoadDetails(reader, a)
+	if err != nil {
+		return nil, err
+	}
+	secrets.MaskStored(b.Node.Keyring, b.webhook, v)
+	s := Shown(b.Request, b.webhook, a, v)
+	if a.Test {
+		b.explainMissing(s, len(s.Plugins) > 0, "the input and output of plugins are not kept for test events")
+		return s, nil
+	}
+	e, err := state.LoadEvent(reader, a.Sequence)
+	if err != nil {
+		return nil, err
+	}
+	revision, chained := ChainOf(b.Node.Registry, a, v, e)
+	if chained {
+		s.Request.OmitPluginParts(v, b.Node.Registry.Chain(a.Webhook, revision))
+	}
+	if e == nil || e.Data == nil {
+		b.explainMissing(s, v == nil || len(s.Plugins) > 0, "the event's data was erased or is past its retention")
+		return s, nil
+	}
+	if !chained {
+		s.SetRequestBody(render.Body(b.webhook, e.AppendBody(nil), b.Node.PublicURL))
+		return s, nil
+	}
+	return s, b.rebuild(s, a, v, e, revision)
+}
+
+// explainMissing sets the reason why requested plugin bodies are missing, if plugins ran or may have run.
+func (b *bodies) explainMissing(s *JSON, chained bool, why string) {
+	if b.steps && chained {
+		s.PluginBodiesMissing = why
+	}
+}
+
+// rebuild sets the bodies of an attempt that ran plugins, and what else they changed in the request. All that is omitted
+// if the chain cannot run again, because the time is used up or a version was deleted.
+func (b *bodies) rebuild(s *JSON, a *relay.Attempt, v *relay.AttemptDetails, e *relay.Event, revision uint32) error {
+	if s.Request == nil && !b.steps {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(b.clientCtx, b.until.Sub(b.Node.Now()))
+	defer cancel()
+
+	run := PastRun{Webhook: b.webhook, Event: e, Revision: revision, AttemptAt: a.StartedAt, Steps: b.steps}
+	out, err := b.Chains.Rerun(ctx, b.Request, run)
+	busy, ok := relay.AsError(err)
+	switch {
+	case errors.Is(err, context.Canceled):
+		return web.ErrClientGone
+	case errors.Is(err, context.DeadlineExceeded):
+		b.explainMissing(s, true, "running the plugins of this page again took longer than 1 s; request fewer attempts, for example with event_id")
+		return nil
+	case ok && busy.Code == relay.CodeOverloaded:
+		b.explainMissing(s, true, busy.Message)
+		return nil
+	case err != nil || out == nil:
+		return err
+	}
+	if b.show(s, v, e.AppendBody(nil), out) && s.Request != nil {
+		sent := render.NewRequest(b.webhook, nil, out, b.Node.PublicURL)
+		if v == nil {
+			s.Request.SetMethodAndType(b.webhook, sent.Method, sent.ContentType())
+		}
+		showPluginParts(b.Request, s.Request, b.webhook, revision, sent.Path, sent.Headers)
+		s.SetRequestBody(sent.Body)
+	}
+	return nil
+}
+
+// show sets the plugins' bodies from a repeated run of the chain, up to the first step whose result differs from the
+// recorded one. The log must show what happened in the attempt, not in the second run. It reports whether the run has
+// rebuilt the request.
+func (b *bodies) show(s *JSON, v *relay.AttemptDetails, body []byte, out *relay.ChainResult) bool {
+	again, same := StepsOf(body, out), len(out.Steps)
+	if v != nil {
+		same = commonSteps(v.Plugins, out.Steps)
+		if same < len(v.Plugins) {
+			b.explainMissing(s, true, fmt.Sprintf("%s@%d gave another result when it ran again, "+
+				"because the webhook was changed, the plugin had run out of time, or this version was deleted",
+				v.Plugins[same].Name, v.Plugins[same].Version))
+			out = &relay.ChainResult{Verdict: relay.ChainFail}
+		}
+	} else if b.steps {
+		s.Plugins = NewPluginRunsJSON(out.Steps) // no plugin results were recorded
+	}
+	for i := range again[:same] {
+		if b.steps {
+			s.Plugins[i].PluginBodies = again[i]
+		}
+	}
+	return out.Verdict == relay.ChainDeliver
+}
+
+// commonSteps returns the number of steps at the start that had the same result in both runs.
+func commonSteps(a, b []relay.PluginStep) int {
+	for i := range a {
+		if i == len(b) || a[i].Name != b[i].Name || a[i].Version != b[i].Version || a[i].Decision != b[i].Decision || a[i].Reason != b[i].Reason {
+			return i
+		}
+	}
+	return len(a)
+}
+
+// ChainOf returns the revision of the plugin chain that an attempt ran, and whether it ran one. The full details of an
+// attempt contain the revision. Without them, the attempt used the revision at which the event was accepted.
+// If the event is gone too, the result is a guess from the current chain.
+func ChainOf(from *registry.Registry, a *relay.Attempt, v *relay.AttemptDetails, e *relay.Event) (revision uint32, chained bool) {
+	if v != nil {
+		return v.Revision, len(v.Plugins) > 0
+	}
+	if e == nil {
+		revision = from.Revision(a.Webhook)
+		return revision, len(from.Chain(a.Webhook, revision)) > 0
+	}
+	at, ok := e.TargetIndex(a.Webhook)
+	if !ok {
+		return 0, false
+	}
+	revision = e.Targets[at].Revision
+	return revision, len(from.Chain(a.Webhook, revision)) > 0
+}
+
+// SetRequestBody sets the body of the request. In a batch, it becomes an array of one element.
+func (a *JSON) SetRequestBody(body []byte) {
+	if a.Request != nil {
+		a.Request.SetRequestBody(body)
+	}
+}
+
+// StepsOf returns the bodies of a chain's steps. The input of each plugin is the output of the previous one.
+func StepsOf(body json.RawMessage, out *relay.ChainResult) []PluginBodies {
+	items := make([]PluginBodies, len(out.Steps))
+	for i, step := range out.Steps {
+		item := &items[i]
+		item.Input, item.Output = body, web.Null
+		switch {
+		case step.Decision != relay.DecisionOutput:
+		case out.ContentType == "" || i < len(items)-1:
+			item.Output, body = step.Output, step.Output
+		case utf8.Valid(out.Body):
+			item.OutputType = out.ContentType
+			item.Output, _ = web.AppendJSON(nil, string(out.Body)) // cannot fail for a string
+		default:
+			item.OutputType, item.OutputBase64 = out.ContentType, out.Body
+		}
+	}
+	return items
+}
+
+// SeesPayload reports whether the request's key may see an event as it was published. A customer may not if the webhook
+// has plugins, or had them when the event was accepted, because they may remove data.
+func SeesPayload(r *web.Request, w *relay.Webhook, ev *relay.Event) bool {
+	if r.Principal.Customer == "" {
+		return true
+	}
+	_, chained := ChainOf(r.Node.Registry, &relay.Attempt{Webhook: w.Ordinal}, nil, ev)
+	return !chained && len(w.Plugins) == 0
+}

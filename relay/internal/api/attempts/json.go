@@ -1,0 +1,148 @@
+package attempts
+
+import (
+	"encoding/base64"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+)
+
+// Exchange is the JSON of a request to a receiver, or of its response.
+type Exchange struct {
+	Method       string            `json:"method,omitempty"` // of a request, if it is known
+	URL          string            `json:"url,omitempty"`    // the same
+	Headers      map[string]string `json:"headers"`
+	Body         *string           `json:"body"`
+	BodyEncoding string            `json:"body_encoding,omitempty"` // base64 if the body is not text
+	BodyBase64   []byte            `json:"body_base64,omitempty"`   // the exact bytes of a request's body that is not UTF-8
+	Truncated    bool              `json:"truncated,omitempty"`
+
+	inArray bool // the body is an element of a batch
+}
+
+type phases struct {
+	DNS       float64 `json:"dns_ms"`
+	Connect   float64 `json:"connect_ms"`
+	TLS       float64 `json:"tls_ms"`
+	FirstByte float64 `json:"first_byte_ms"`
+}
+
+// JSON is the JSON of an attempt.
+type JSON struct {
+	ID                  string           `json:"id"`
+	DeliveryID          string           `json:"delivery_id"`
+	EventID             string           `json:"event_id"`
+	OrderingKey         string           `json:"ordering_key,omitempty"`
+	Event               string           `json:"event"`
+	Webhook             string           `json:"webhook_id"`
+	Attempt             int              `json:"attempt"`
+	Status              string           `json:"status"`
+	ResponseCode        *int             `json:"response_code"`
+	Error               *string          `json:"error"`
+	Rule                *string          `json:"rule"`
+	Batch               *relay.SentBatch `json:"batch"`
+	DurationMS          float64          `json:"duration_ms"`
+	Phases              *phases          `json:"phases"`
+	Request             *Exchange        `json:"request"`
+	Response            *Exchange        `json:"response"`
+	Plugins             []PluginRunJSON  `json:"plugins"`
+	PluginBodiesMissing string           `json:"plugin_bodies_missing,omitempty"` // the reason
+	Evidence            string           `json:"evidence"`
+	Node                string           `json:"node"`
+	Address             string           `json:"address,omitempty"`
+	Test                bool             `json:"test"`
+	Replay              bool             `json:"replay"`
+	ResponseBytes       int              `json:"response_bytes"`
+	CreatedAt           any              `json:"created_at"`
+	NextAttemptAt       any              `json:"next_attempt_at"`
+}
+
+func attemptStatus(s relay.State) string {
+	switch s {
+	case relay.Succeeded, relay.Filtered:
+		return s.String()
+	}
+	return "failed"
+}
+
+// NewJSON returns the JSON of an attempt. The request body is set only for tests, whose details contain it. For
+// other attempts the caller rebuilds it from the event.
+func NewJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) *JSON {
+	s := &JSON{
+		ID:         relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, a.LogIndex),
+		DeliveryID: relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal), EventID: a.EventID,
+		OrderingKey: a.OrderingKey, Event: a.EventType, Webhook: w.ID, Attempt: a.Attempt,
+		Status: attemptStatus(a.State), ResponseCode: web.OrNull(a.StatusCode), Error: web.OrNull(a.Error),
+		Rule: web.OrNull(a.Rule()), Batch: a.Batch,
+		DurationMS: web.Milliseconds(a.DurationUS), Plugins: []PluginRunJSON{}, Evidence: "reduced", Node: a.Node, Test: a.Test,
+		Replay: a.Replay, ResponseBytes: a.ResponseBytes, CreatedAt: web.TimeOfMS(a.StartedAt), NextAttemptAt: web.TimeOfMS(a.NextAt),
+	}
+	if a.Test { // a test gets its log index only when it is committed, but its event id is unique
+		s.ID = relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, 0)
+	}
+	if !unsent(a) {
+		s.Request = RequestOf(settings, w, a)
+		s.Request.setRecorded(w, a, v)
+	}
+	if v != nil {
+		s.Plugins = NewPluginRunsJSON(v.Plugins)
+	}
+	if v != nil && !a.Batch.Shared() {
+		s.Evidence, s.Address = "full", v.Remote
+		s.Phases = &phases{web.Milliseconds(v.DNSUS), web.Milliseconds(v.ConnectUS), web.Milliseconds(v.TLSUS), web.Milliseconds(v.FirstByteUS)}
+		if a.StatusCode != 0 {
+			s.Response = responseOf(v)
+		}
+	}
+	return s
+}
+
+// Shown returns the result of NewJSON as the request's key may see it, except for HideInternals.
+func Shown(r *web.Request, w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) *JSON {
+	s := NewJSON(r.Node.KeyStore.SettingsOf(w.Store), w, a, v)
+	if s.Request != nil {
+		s.Request.URL = r.ShownURL(w)
+		if a.Test && v != nil {
+			showPluginParts(r, s.Request, w, v.Revision, v.TestPath, v.RequestHeaders)
+		}
+	}
+	return s
+}
+
+// unsent reports whether no request was made because a plugin dropped the event or failed.
+func unsent(a *relay.Attempt) bool {
+	return a.State == relay.Filtered || strings.HasPrefix(a.Error, relay.PluginError)
+}
+
+func responseOf(v *relay.AttemptDetails) *Exchange {
+	x := &Exchange{Headers: map[string]string{}, Truncated: v.Truncated}
+	for _, h := range v.ResponseHeaders {
+		if old, ok := x.Headers[h[0]]; ok {
+			h[1] = old + ", " + h[1]
+		}
+		x.Headers[h[0]] = strings.ToValidUTF8(h[1], "\ufffd")
+	}
+	x.setBody(v.ResponseBody)
+	return x
+}
+
+func (e *Exchange) setBody(b []byte) {
+	text, ok := web.TextOf(b, e.Headers["Content-Type"])
+	if !ok {
+		text, e.BodyEncoding = base64.StdEncoding.EncodeToString(b), "base64"
+	}
+	e.Body = &text
+}
+
+// HideInternals leaves out of an attempt what concerns only the tenant and not its customer.
+func (a *JSON) HideInternals(r *web.Request) *JSON {
+	if r.Principal.Customer == "" {
+		return a
+	}
+	a.Node, a.Plugins, a.PluginBodiesMissing = "", []PluginRunJSON{}, ""
+	if a.Error != nil {
+		a.Error = new(r.ShownError(*a.Error))
+	}
+	return a
+}

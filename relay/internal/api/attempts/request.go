@@ -1,0 +1,136 @@
+package attempts
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
+	"github.com/omnisales/edgerelay/relay/signature"
+)
+
+// RequestOf rebuilds the request of an attempt from the current webhook, without the body and what plugins set. Secrets
+// are masked.
+func RequestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *Exchange {
+	if to, ok := destination.MailAddress(w.URL); ok {
+		to, _, _ = strings.Cut(to, "?") // the query is masked
+		headers := map[string]string{"Content-Type": render.ContentType(render.Text), "To": to}
+		if m, err := destination.ParseMailto(to); err == nil {
+			headers["To"] = strings.Join(m.To, ", ")
+		}
+		return &Exchange{URL: destination.MaskURL(w.URL), Headers: headers}
+	}
+	stamp, prefix := strconv.FormatInt(a.StartedAt/1000, 10), cmp.Or(settings.HeaderPrefix, relay.DefaultHeaderPrefix)
+	x := &Exchange{Method: cmp.Or(w.Method, "POST"), URL: destination.MaskURL(w.URL), Headers: map[string]string{
+		"Content-Type":       render.ContentType(w.Format),
+		"User-Agent":         cmp.Or(settings.UserAgent, relay.DefaultUserAgent),
+		prefix + "ID":        w.ID,
+		prefix + "Timestamp": stamp,
+		prefix + "Signature": secrets.Mask,
+		"webhook-id":         a.EventID,
+		"webhook-timestamp":  stamp,
+		"webhook-signature":  secrets.Mask,
+		prefix + "Event":     a.EventType,
+		prefix + "Delivery":  relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal),
+		prefix + "Attempt":   strconv.Itoa(a.Attempt),
+	}}
+	if b := a.Batch; b != nil {
+		x.inArray, x.Headers["webhook-id"], x.Headers[prefix+"Event"] = true, b.ID, relay.BatchEventType
+		x.Headers[prefix+"Delivery"] = relay.DeliveryID(w.Store, "", b.ID, w.Ordinal)
+		if x.Headers[prefix+"Batch-Size"] = strconv.Itoa(b.Size); b.Shared() {
+			delete(x.Headers, prefix+"Attempt") // it was the highest of all events
+		}
+	}
+	if described := settings.SignatureOf(w); described != nil {
+		if form, err := signature.Parse(described); err == nil {
+			for _, name := range form.Headers() {
+				x.Headers[name] = secrets.Mask
+			}
+		}
+	}
+	if w.Auth != nil {
+		x.Headers["Authorization"] = secrets.Mask
+	}
+	for name := range w.Headers {
+		x.Headers[name] = secrets.Mask
+	}
+	if a.Test {
+		x.Headers[prefix+"Test"] = "true"
+	}
+	return x
+}
+
+// setRecorded sets the parts of a request that the attempt's details have. v may be nil.
+func (e *Exchange) setRecorded(w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) {
+	if v == nil {
+		return
+	}
+	e.SetMethodAndType(w, cmp.Or(v.Method, "POST"), v.ContentType)
+	if a.Test {
+		e.URL = destination.MaskURL(relay.JoinPath(w.URL, v.TestPath))
+		e.SetRequestBody(v.TestBody)
+	}
+}
+
+// SetMethodAndType sets the method, and the Content-Type if that is not "". A mail has no method and a fixed type.
+func (e *Exchange) SetMethodAndType(w *relay.Webhook, method, contentType string) {
+	if _, mail := destination.MailAddress(w.URL); !mail {
+		e.Method, e.Headers["Content-Type"] = method, cmp.Or(contentType, render.ContentType(w.Format))
+	}
+}
+
+// SetRequestBody sets the body of the request. In a batch, it becomes an array of one element.
+func (e *Exchange) SetRequestBody(b []byte) {
+	if e.inArray {
+		b = render.Array(b)
+	}
+	if e.setBody(b); !utf8.Valid(b) {
+		e.BodyBase64 = b
+	}
+}
+
+// OmitPluginParts removes the parts of a request that plugins may have changed, unless the attempt's details have them.
+// They are known only after the chain has run again. e and v may be nil.
+func (e *Exchange) OmitPluginParts(v *relay.AttemptDetails, chain []relay.ResolvedPlugin) {
+	mayChange := func(p relay.ResolvedPlugin) bool { return p.Plugin == nil || p.Plugin.LaterImports }
+	if e == nil || len(chain) > 0 && !slices.ContainsFunc(chain, mayChange) {
+		return
+	}
+	if e.URL = ""; v == nil {
+		e.Method = ""
+		delete(e.Headers, "Content-Type")
+	}
+}
+
+// showPluginParts adds the path and the headers that the webhook's chain of a revision has set.
+//
+// The values of the headers are masked, because plugins can read the webhook's own headers and may copy them. Customers
+// don't see the names, which tell what the plugins do. The path is masked for keys that can't read plugin configs.
+func showPluginParts(r *web.Request, x *Exchange, w *relay.Webhook, revision uint32, path string, headers [][2]string) {
+	x.URL = relay.JoinPath(destination.EncodeURL(r.ShownURL(w)), path)
+	if path != "" && (!r.SeesSecrets() || r.Principal.Customer != "") {
+		masker := secrets.NewMasker(r.Node.Keyring, w)
+		for _, p := range r.Node.Registry.Chain(w.Ordinal, revision) {
+			masker = masker.With(destination.ConfigValues(p.Use.Config)...)
+		}
+		x.URL = destination.MaskURL(relay.JoinPath(w.URL, masker.Path(path)))
+	}
+	for _, h := range headers {
+		if r.Principal.Customer == "" && !render.IsContentType(h) {
+			x.SetHeader(h[0], secrets.Mask)
+		}
+	}
+}
+
+// SetHeader replaces the header of that name, in any case.
+func (e *Exchange) SetHeader(name, value string) {
+	maps.DeleteFunc(e.Headers, func(other, _ string) bool { return strings.EqualFold(other, name) })
+	e.Headers[name] = value
+}

@@ -1,0 +1,74 @@
+// Package audit serves the audit log, and finds the fields that a change has altered.
+package audit
+
+import (
+	"fmt"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+)
+
+// Service has what the handlers need besides the request.
+type Service struct {
+	Log Log
+}
+
+// Log reads the audit log. metadata.Changes implements it.
+type Log interface {
+	AuditLog(before uint32, fn func(*relay.Audit) bool) error
+}
+
+// Handler serves the audit log.
+type Handler struct {
+	*web.Request
+	*Service
+}
+
+// For returns the handler of a request.
+func (s *Service) For(r *web.Request) Handler { return Handler{r, s} }
+
+type auditJSON struct {
+	ID        string         `json:"id"`
+	At        any            `json:"at"`
+	Actor     string         `json:"actor"`
+	Action    string         `json:"action"`
+	Store     string         `json:"store"`
+	Target    *string        `json:"target"`
+	Name      *string        `json:"target_name"`
+	Changes   []relay.Change `json:"changes"`
+	Address   string         `json:"address"`
+	RequestID *string        `json:"request_id"`
+}
+
+// maxAuditRecords limits how many records one request reads.
+const maxAuditRecords = 5000
+
+// List lists the changes, newest first. Without a tenant in the request, it lists those of all tenants.
+func (h Handler) List() error {
+	limit, before, err := h.PageBefore()
+	if err != nil {
+		return err
+	}
+	items, next, checked := []auditJSON{}, "", 0
+	err = h.Log.AuditLog(uint32(before), func(a *relay.Audit) bool {
+		if len(items) == limit || checked == maxAuditRecords {
+			next = h.CursorOf(before)
+			return false
+		}
+		checked++
+		before = a.Number
+		if !h.TenantNamed || a.Store == h.Tenant {
+			items = append(items, h.newJSON(a))
+		}
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	return h.RespondPage(items, next)
+}
+
+func (h Handler) newJSON(a *relay.Audit) auditJSON {
+	return auditJSON{ID: fmt.Sprintf("aud_%d", a.Number), At: web.TimeOfMS(a.At), Actor: a.Actor, Action: a.Action, Store: h.Node.KeyStore.TenantName(a.Store),
+		Target: web.OrNull(a.Target), Name: web.OrNull(a.TargetName), Changes: web.OrEmpty(a.Changes), Address: a.Address, RequestID: web.OrNull(a.RequestID)}
+}

@@ -1,0 +1,94 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"math"
+	"net"
+	"net/http/httputil"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/backup"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+)
+
+// Backups creates backups of the whole cluster. replica.Service implements it.
+type Backups interface {
+	// Backup starts a backup. The caller must call write once, which writes the backup and ends it.
+	Backup(ctx context.Context) (h *backup.Header, write func(io.Writer) error, err error)
+}
+
+// Backup streams a backup of the cluster. It takes over the connection, like a stream of events, because a backup has
+// no time limit.
+func (h Handler) Backup() error {
+	header := &h.Response.Header
+	header.SetContentType("application/octet-stream")
+	header.Set("Cache-Control", "no-store")
+	header.SetConnectionClose()
+	if h.IsHead() {
+		return nil
+	}
+	if err := h.RecordAudit(""); err != nil {
+		return err
+	}
+	head, write, err := h.Backups.Backup(context.Background())
+	if err != nil {
+		return err
+	}
+	header.Set("Content-Disposition",
+		`attachment; filename="edgerelay-`+time.Unix(head.Time, 0).UTC().Format("20060102T150405Z")+`.backup"`)
+	header.SetContentLength(-1) // chunked, so the client notices if the connection was cut off
+	first, log := bytes.Clone(header.Header()), h.Logger
+	h.HijackSetNoResponse(true)
+	h.Hijack(func(c net.Conn) {
+		to := deadlineWriter{web.RawConn(c)}
+		defer to.Close()
+		body := httputil.NewChunkedWriter(to)
+		_, err := to.Write(first)
+		err = errors.Join(err, write(body)) // after an error, write fails immediately because the connection is broken
+		if err == nil {
+			err = body.Close()
+		}
+		if err == nil {
+			_, err = io.WriteString(to, "\r\n")
+		}
+		if err != nil {
+			log.Warn("backup aborted", "error", err)
+		}
+	})
+	return nil
+}
+
+// ConfirmBackup records a backup. Only the client knows whether the stream has reached a disk.
+func (h Handler) ConfirmBackup() error {
+	var at int64
+	if err := h.ReadFields(func(key string, raw []byte) error {
+		if key != "time" {
+			return decode.UnknownField(key)
+		}
+		return decode.Int(raw, key, &at, 1, math.MaxUint32)
+	}); err != nil {
+		return err
+	}
+	if at == 0 {
+		return relay.Invalid("time", "is required: send the time of the backup in Unix seconds")
+	}
+	if err := h.Cluster.ConfirmBackup(h.Audited(""), at); err != nil {
+		return err
+	}
+	return h.Get()
+}
+
+// deadlineWriter sets a new deadline for each write.
+type deadlineWriter struct{ net.Conn }
+
+func (d deadlineWriter) Write(b []byte) (int, error) {
+	if err := d.SetWriteDeadline(time.Now().Add(web.WriteTime)); err != nil {
+		return 0, err
+	}
+	return d.Conn.Write(b)
+}

@@ -1,0 +1,92 @@
+package dryrun
+
+import (
+	"encoding/hex"
+	"fmt"
+	"io"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/events"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+)
+
+// SampleEvent selects the event of a dry run: an accepted event, or made-up data.
+type SampleEvent struct {
+	events.Ref
+	event  string
+	byType bool
+	data   []byte
+}
+
+// Read reads one of the fields that select the event. own is false for other fields.
+func (s *SampleEvent) Read(key string, raw []byte) (own bool, err error) {
+	switch key {
+	case "event_id", "ordering_key":
+		return true, s.Ref.Read(key, raw)
+	case "event":
+		s.byType = true
+		return true, decode.String(raw, key, &s.event, 128)
+	case "data":
+		s.data, _, err = decode.Object(raw, key, web.BatchBody)
+		return true, err
+	}
+	return false, nil
+}
+
+func (s *SampleEvent) check() error {
+	switch {
+	case s.Single && (s.byType || s.data != nil):
+		return relay.InvalidBecause("event_id", "send either event_id or event, not both")
+	case s.data != nil && !s.byType:
+		return relay.Invalid("event", "is required with data; set it to an event type such as order.created")
+	}
+	return s.Ref.Check()
+}
+
+// Load returns the event of a dry run. If the request names no event and has no data, the event is the sample of
+// the type that sample returns.
+func (s *SampleEvent) Load(h Runner, sample func(event string) (*catalogue.Type, error)) (*relay.Event, error) {
+	if err := s.check(); err != nil {
+		return nil, err
+	}
+	switch {
+	case s.Single:
+		f, err := s.Find(h.Events, h.Tenant)
+		if err != nil {
+			return nil, err
+		}
+		return f.Event, events.CheckHasData(f.Event)
+	case s.data != nil:
+		if _, err := eventtypes.Of(h.Request).Find(s.event); err != nil {
+			return nil, err
+		}
+		e := newUnpublishedEvent(h.Request, s.event, s.data)
+		if size := len(e.AppendBody(nil)); size > h.MaxEventBytes {
+			return nil, &relay.Error{
+				Code:  relay.CodeTooLarge,
+				Field: "data",
+				Message: fmt.Sprintf("the event would be delivered with %d bytes, more than the limit of %d; "+
+					"shorten data", size, h.MaxEventBytes),
+			}
+		}
+		return e, nil
+	}
+	t, err := sample(s.event)
+	if err != nil {
+		return nil, err
+	}
+	return newUnpublishedEvent(h.Request, t.Name, t.Sample), nil
+}
+
+// newUnpublishedEvent returns an event that was never published.
+func newUnpublishedEvent(r *web.Request, eventType string, data []byte) *relay.Event {
+	return &relay.Event{ID: TestID(r.Random()), Type: eventType, CreatedAt: r.Node.Now().Unix(), Data: data}
+}
+
+// TestID returns the id for an event that was never published.
+func TestID(from io.Reader) string {
+	return relay.TestEventPrefix + hex.EncodeToString(web.RandomBytes(from, 16))
+}

@@ -1,0 +1,140 @@
+package dryrun
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
+)
+
+// Input is the body of POST /api/plugins/{name}/test.
+type Input struct {
+	SampleEvent
+	config    []byte
+	webhookID string
+}
+
+// Field reads one field of the body.
+func (d *Input) Field(key string, raw []byte) error {
+	if own, err := d.SampleEvent.Read(key, raw); own {
+		return err
+	}
+	if key == "webhook_id" {
+		return decode.String(raw, key, &d.webhookID, 64)
+	}
+	if key != "config" {
+		return decode.UnknownField(key)
+	}
+	var err error
+	if d.config, err = secrets.ReadConfig(raw, key); err == nil && secrets.IsMasked(d.config) {
+		err = relay.Invalid(key, "is masked ("+secrets.Mask+"); send the config itself")
+	}
+	return err
+}
+
+// resultJSON is the JSON of a plugin's result in a dry run.
+type resultJSON struct {
+	attempts.PluginRunJSON
+	Headers map[string]string  `json:"headers"`
+	Fuel    int64              `json:"fuel"`
+	Memory  int64              `json:"memory_bytes"`
+	Request *attempts.Exchange `json:"request"` // nil: nothing would be sent
+}
+
+// CodeInput is the body of POST /api/plugins/test. It has either a script or a module.
+type CodeInput struct {
+	Input
+	Source, language string
+	Module           []byte
+}
+
+// Field reads one field of the body.
+func (c *CodeInput) Field(key string, raw []byte) error {
+	switch key {
+	case "source":
+		return decode.String(raw, key, &c.Source, web.BatchBody)
+	case "language":
+		return decode.String(raw, key, &c.language, 64)
+	case "module":
+		if raw[0] != '"' || json.Unmarshal(raw, &c.Module) != nil {
+			return relay.Invalid(key, "must be a .wasm file in standard base64")
+		}
+		return nil
+	}
+	return c.Input.Field(key, raw)
+}
+
+// Pack returns the module to run.
+func (c *CodeInput) Pack(host PluginHost) ([]byte, error) {
+	switch {
+	case c.Source == "" && len(c.Module) == 0:
+		return nil, relay.Invalid("source", "is required; set it to a script in JavaScript, or set module to a .wasm file in base64")
+	case c.Source != "" && len(c.Module) > 0:
+		return nil, relay.InvalidBecause("module", "send either source or module, not both")
+	case c.language != "" && (c.language != "javascript" || c.Source == ""):
+		return nil, relay.Invalid("language", "must be javascript, the language of source; leave it out with module")
+	case c.Source == "":
+		return c.Module, nil
+	}
+	return PackScript(host, []byte(c.Source), "source")
+}
+
+// RunPlugin runs a plugin with an event and a config, and responds with the result.
+func (h Runner) RunPlugin(ctx context.Context, e *relay.Event, d *Input, p *relay.Plugin) error {
+	in, w := h.chainInput(e), exampleWebhook
+	if d.webhookID != "" {
+		if w = h.Node.Registry.Find(h.Tenant, d.webhookID); w == nil {
+			return web.ErrNoWebhookID
+		}
+		in.WebhookID, in.WebhookName = w.ID, w.Name
+	}
+	in.AttemptAt, in.CaptureSteps, in.DryRun = h.Node.Now().UnixMilli(), true, true
+	var out relay.ChainResult
+	use := relay.ChainEntry{Name: p.Ref(), Config: d.config, OnError: relay.OnErrorRetry}
+	if err := h.Plugins.DryRun(ctx, h.Tenant, []relay.ResolvedPlugin{{Use: use, Plugin: p}}, in, &out); err != nil {
+		return err
+	}
+	if len(out.Steps) == 0 {
+		return fmt.Errorf("run %s: no step", p.Ref())
+	}
+	step := &out.Steps[0]
+	s := resultJSON{attempts.NewPluginRunJSON(step), map[string]string{}, step.Fuel, step.Memory, nil}
+	s.PluginBodies = attempts.StepsOf(in.Body, &out)[0]
+	for _, header := range out.Headers {
+		s.Headers[header[0]] = header[1]
+	}
+	if err := render.Check(w, &out); err != nil {
+		s.Decision, s.Reason = relay.DecisionError, err.Error()
+	} else if out.Verdict == relay.ChainDeliver {
+		s.Request = h.dryRequest(w, e, in.AttemptAt, &out)
+	}
+	return h.Succeed(200, s)
+}
+
+// exampleWebhook is the webhook of a dry run that names none.
+var exampleWebhook = &relay.Webhook{ID: "00000000-0000-4000-8000-000000000000", URL: "https://receiver.example/webhook"}
+
+// dryRequest returns the request of a first attempt with a plugin's result. The URL and the parts that the plugin has
+// set are not masked.
+func (h Runner) dryRequest(w *relay.Webhook, e *relay.Event, at int64, out *relay.ChainResult) *attempts.Exchange {
+	a := &relay.Attempt{EventID: e.ID, EventType: e.Type, OrderingKey: e.OrderingKey, Attempt: 1, StartedAt: at}
+	if render.InArray(w, out) {
+		a.Batch = relay.NewSentBatch(w, e.ID)
+	}
+	x, sent := attempts.RequestOf(h.Node.KeyStore.SettingsOf(h.Tenant), w, a), render.NewRequest(w, nil, out, h.Node.PublicURL)
+	x.URL = relay.JoinPath(h.ShownURL(w), sent.Path)
+	x.SetMethodAndType(w, sent.Method, sent.ContentType())
+	for _, header := range sent.Headers {
+		if !render.IsContentType(header) {
+			x.SetHeader(header[0], header[1])
+		}
+	}
+	x.SetRequestBody(sent.Body)
+	return x
+}

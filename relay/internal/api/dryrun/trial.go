@@ -1,0 +1,183 @@
+package dryrun
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// MaxTrials limits the trial runs of an upload. Each takes up to a second.
+const MaxTrials = 10
+
+// Trial is a run of an uploaded module before it becomes a version.
+type Trial struct {
+	Webhook *relay.Webhook   // nil: none
+	Use     relay.ChainEntry // of the webhook
+	sample  *catalogue.Type  // without a Sample, the event's data is empty
+}
+
+func (t Trial) data() []byte {
+	if t.sample.Sample == nil {
+		return []byte("{}")
+	}
+	return t.sample.Sample
+}
+
+// Trials returns the runs that the next version of a plugin has to pass.
+func (h Runner) Trials(name, event string) ([]Trial, error) {
+	follows := func(u relay.ChainEntry) bool { return u.Name == name }
+	return h.TrialsFor(h.Node.Registry.UsedBy(h.Tenant, name, 0), name, event, follows)
+}
+
+// TrialsFor returns a run for each combination of config and event with which webhooks would use a new version. If none
+// would, those with other versions count, and without those there is one run without a config. The event is the sample
+// of the given type, or else of a type that the webhook gets.
+func (h Runner) TrialsFor(webhooks []*relay.Webhook, name, event string,
+	uses func(relay.ChainEntry) bool) (all []Trial, err error) {
+	otherwise, err := eventtypes.Of(h.Request).WithSample(event)
+	if err != nil {
+		return nil, err
+	}
+	type combination struct{ config, event string }
+	seen := map[combination]bool{}
+	if !slices.ContainsFunc(webhooks, func(w *relay.Webhook) bool { return slices.ContainsFunc(w.Plugins, uses) }) {
+		uses = func(u relay.ChainEntry) bool { return PluginOf(&u) == name }
+	}
+	for _, w := range webhooks {
+		if !slices.ContainsFunc(w.Plugins, uses) {
+			continue
+		}
+		sample, err := eventtypes.Of(h.Request).SampleFor(w, event)
+		if err != nil {
+			own, _ := eventtypes.Of(h.Request).Of(w).Types.FindFirst(h.Tenant, func(t *catalogue.Type) bool {
+				return slices.ContainsFunc(w.Events, func(p string) bool { return catalogue.PatternMatches(p, t.Name) })
+			})
+			sample = cmp.Or(own, &catalogue.Type{Name: w.Events[0]})
+		}
+		for _, u := range w.Plugins {
+			c := combination{string(u.Config), sample.Name}
+			if !seen[c] && uses(u) {
+				seen[c] = true
+				all = append(all, Trial{w, u, sample})
+			}
+		}
+	}
+	if len(all) == 0 {
+		all = append(all, Trial{sample: otherwise})
+	}
+	return all, nil
+}
+
+// Try runs an uploaded module until a trial fails, and returns the last result. The error means that the module cannot
+// be run now.
+func (h Runner) Try(ctx context.Context, m *UploadedModule, trials []Trial) (result relay.Trial, err error) {
+	for _, t := range trials {
+		if result, err = h.TrySample(ctx, m.Plugin(h.Tenant, ""), t); err != nil || result.Decision == relay.DecisionError {
+			break
+		}
+	}
+	return result, err
+}
+
+// TrySample runs a trial. If it fails with a sample that does not fit the webhook, a stored event can replace the sample.
+func (h Runner) TrySample(ctx context.Context, plugin *relay.Plugin, t Trial) (relay.Trial, error) {
+	in := h.chainInput(newUnpublishedEvent(h.Request, t.sample.Name, t.data()))
+	in.DryRun = true
+	if t.Webhook != nil {
+		in.WebhookID, in.WebhookName = t.Webhook.ID, t.Webhook.Name
+	}
+	var out relay.ChainResult
+	chain := []relay.ResolvedPlugin{{Use: relay.ChainEntry{Config: t.Use.Config}, Plugin: plugin}}
+	if err := h.Plugins.DryRun(ctx, h.Tenant, chain, in, &out); err != nil {
+		return relay.Trial{}, err
+	}
+	event, s := t.sample.Name, out.Steps[0]
+	s.Reason = destination.Masker{}.With(destination.ConfigValues(t.Use.Config)...).PluginText(s.Reason)
+	if s.Decision == relay.DecisionError && t.Webhook != nil && (t.sample.Sample == nil || h.failsAlready(ctx, t, in)) {
+		if found := h.findDelivery(ctx, plugin, t); found.event != "" {
+			event, s = found.event, found.step
+		} else if t.sample.Sample == nil {
+			s.Reason += " (the data was empty, because the type has no sample; add a sample or publish an event)"
+		}
+	}
+	result := relay.Trial{Event: event, Decision: s.Decision, Reason: s.Reason, MicroS: s.DurationUS, Fuel: s.Fuel, Memory: s.Memory}
+	if t.Use.Config != nil {
+		result.WebhookID = t.Webhook.ID
+	}
+	return result, nil
+}
+
+// ChainDelivers reports whether the whole chain of a trial's webhook delivers the sample without an error. uploads
+// replaces plugins by their names in the chain.
+func (h Runner) ChainDelivers(ctx context.Context, t Trial, uploads map[string]*relay.Plugin) bool {
+	w := *t.Webhook
+	w.Filter = ""
+	version, err := h.newVersion(&w, uploads)
+	if err != nil {
+		return false
+	}
+
+	e := newUnpublishedEvent(h.Request, t.sample.Name, t.data())
+	e.Channels = w.Channels
+	e.Customer = w.Customer
+
+	o, err := version.outcome(ctx, e, 0)
+	return err == nil && o.Outcome == outcomeDelivered && o.errors == 0
+}
+
+// failsAlready reports whether the version that the trial's webhook uses now fails with an input.
+func (h Runner) failsAlready(ctx context.Context, t Trial, in *relay.ChainInput) bool {
+	name, version, _ := relay.SplitRef(t.Use.Name)
+	chain := []relay.ResolvedPlugin{{Use: t.Use, Plugin: h.Node.Registry.Plugin(h.Tenant, name, version)}}
+	var out relay.ChainResult
+	err := h.Plugins.DryRun(ctx, h.Tenant, chain, in, &out)
+	return err == nil && len(out.Steps) > 0 && out.Steps[0].Decision == relay.DecisionError
+}
+
+// foundDelivery is a stored event that a webhook delivers with an uploaded module. It has none of the event's data,
+// because the result of a trial is stored.
+type foundDelivery struct {
+	event string           // the type; "": none was found
+	step  relay.PluginStep // of the module
+}
+
+// findDelivery previews the trial's webhook with an uploaded module until it delivers an event.
+func (h Runner) findDelivery(ctx context.Context, plugin *relay.Plugin, t Trial) (found foundDelivery) {
+	name, _, _ := relay.SplitRef(t.Use.Name)
+	changed := *t.Webhook
+	changed.Plugins = slices.Clone(changed.Plugins)
+	i := slices.IndexFunc(changed.Plugins, func(u relay.ChainEntry) bool {
+		return u.Name == t.Use.Name && bytes.Equal(u.Config, t.Use.Config)
+	})
+	changed.Plugins[i].Name = name
+	uploads := map[string]*relay.Plugin{name: plugin}
+	p := Previewer{Runner: h, Uploads: uploads, until: func(e *relay.Event, o *previewOutcome) bool {
+		if o.Outcome == outcomeDelivered && o.errors == 0 {
+			found = foundDelivery{e.Type, o.chain.Steps[i]}
+		}
+		return found.event != ""
+	}}
+	_, _ = p.CompareAll(ctx, []*relay.Webhook{t.Webhook}, []*relay.Webhook{&changed}) // after an error, the sample counts
+	return found
+}
+
+// TrialFailed returns the message about a failed trial.
+func TrialFailed(webhooks *registry.Registry, tenant uint32, p *relay.Plugin, t *relay.Trial) string {
+	config := "no config"
+	if w := webhooks.Find(tenant, t.WebhookID); w != nil {
+		config = "the config of the webhook " + w.Name
+	}
+	ref := p.Name
+	if p.Version > 0 {
+		ref = p.Ref()
+	}
+	return fmt.Sprintf("the plugin %s failed in a test with the sample of %s and %s: %s", ref, t.Event, config, t.Reason)
+}

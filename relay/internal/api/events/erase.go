@@ -1,0 +1,251 @@
+package events
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/reference"
+)
+
+// erasureTime is how long a request starts further steps of an erasure. The last step must end before a client gives
+// up, which is after 30 s by default.
+const erasureTime = 10 * time.Second
+
+// erasureJSON is the result of one request that erases or counts the events with a reference.
+type erasureJSON struct {
+	DryRun      bool           `json:"dry_run"`
+	Events      int            `json:"events"`
+	ByEvent     map[string]int `json:"by_event"`
+	ByField     map[string]int `json:"by_field"`
+	NotSearched []string       `json:"types_without_references"`
+	NextCursor  *string        `json:"next_cursor"`
+}
+
+var warnErasureIncomplete = relay.Warning{
+	Code:    "erasure_incomplete",
+	Message: "the request has done only a part of the work; send it again with cursor set to next_cursor",
+}
+
+// EraseReference erases or counts the events with a reference. An admin's request also selects in the deleted tenants
+// of the same name. The value is personal data, so it must not appear in the audit record, the response or an error.
+func (h Handler) EraseReference() error {
+	q, err := h.readErasure()
+	if err != nil {
+		return err
+	}
+
+	result := &erasureJSON{DryRun: q.CountOnly, ByEvent: map[string]int{}, ByField: map[string]int{}}
+	result.NotSearched, err = h.typesWithoutReferences(q.Tenants)
+	if err != nil {
+		return err
+	}
+
+	if !q.CountOnly && q.Cursor == nil {
+		if err := h.RecordAudit(""); err != nil {
+			return err
+		}
+	}
+
+	for began := time.Now(); time.Since(began) < erasureTime; {
+		step, err := h.Partitions.EraseReference(context.Background(), q)
+		if err != nil {
+			return err
+		}
+
+		result.add(step)
+		if step.Next == nil {
+			return h.Succeed(200, result)
+		}
+		q.Cursor = step.Next
+	}
+
+	cursor := h.Node.Keyring.CursorCodec().Append(nil, h.Tenant, erasurePurpose(q), q.Cursor...)
+	result.NextCursor = new(string(cursor))
+	return h.Succeed(200, result, warnErasureIncomplete)
+}
+
+func (j *erasureJSON) add(step *state.ErasureStep) {
+	j.Events += step.Events
+	for name, n := range step.ByType {
+		j.ByEvent[name] += n
+	}
+	for name, n := range step.ByField {
+		j.ByField[name] += n
+	}
+}
+
+// erasurePurpose binds a cursor to its erasure, because the cursor of a count or of another value would skip events.
+// The cursor has only an encrypted checksum of the result.
+func erasurePurpose(q state.ReferenceErasure) string {
+	return fmt.Sprintf("erase %q %q %t %d", q.Value, q.Field, q.CountOnly, q.Tenants)
+}
+
+func (h Handler) readErasure() (q state.ReferenceErasure, err error) {
+	q.Tenants = []uint32{h.Tenant}
+	for _, t := range h.Principal.Deleted {
+		q.Tenants = append(q.Tenants, t.Ordinal)
+	}
+	slices.Sort(q.Tenants)
+	q.Tenants = slices.Compact(q.Tenants)
+
+	body, _, err := h.Body()
+	if err != nil {
+		return q, err
+	}
+
+	var cursor string
+	err = decode.Fields(body, func(key string, raw []byte) error {
+		switch {
+		case key == "ref":
+			return decode.String(raw, key, &q.Value, web.SmallBody)
+		case key == "dry_run":
+			return decode.Bool(raw, key, &q.CountOnly)
+		case key == "field":
+			return h.readErasureField(raw, &q)
+		case key == "cursor" && string(raw) == "null":
+			return nil
+		case key == "cursor":
+			return decode.String(raw, key, &cursor, web.SmallBody)
+		}
+		return decode.UnknownField(key, "ref", "field", "dry_run", "cursor")
+	})
+	if err != nil {
+		return q, err
+	}
+	if err := reference.CheckValue(q.Value); err != nil || cursor == "" {
+		return q, err
+	}
+
+	positions, ok := h.Node.Keyring.CursorCodec().Read(cursor, h.Tenant, erasurePurpose(q))
+	if !ok {
+		return q, relay.Invalid("cursor", "is not the next_cursor of the same request; start again without cursor")
+	}
+	q.Cursor = positions
+	return q, nil
+}
+
+// readErasureField refuses a field that no type has, because a misspelled one would report success and erase nothing.
+func (h Handler) readErasureField(raw []byte, q *state.ReferenceErasure) error {
+	if err := decode.String(raw, "field", &q.Field, web.SmallBody); err != nil {
+		return err
+	}
+
+	for _, tenant := range q.Tenants {
+		for _, references := range h.Node.Types.References(tenant) {
+			if slices.Contains(references, q.Field) {
+				return nil
+			}
+		}
+	}
+	return relay.Invalid("field", "is not a reference of any event type; GET /api/event-types lists the references")
+}
+
+// typesWithoutReferences returns the types of the tenants' stored events that no reference can find, sorted. It leaves
+// out system events, which contain no data of other events.
+func (h Handler) typesWithoutReferences(tenants []uint32) ([]string, error) {
+	readers, err := h.Node.Partitions.ReadLinearizable(context.Background())
+	if err != nil {
+		return nil, err
+	}
+
+	names := []string{}
+	for _, tenant := range tenants {
+		references := h.Node.Types.References(tenant)
+		covered := func(name string) bool { return len(references[name]) > 0 || relay.Reserved(name) }
+
+		for _, reader := range readers {
+			stored, err := state.StoredTypes(reader, tenant)
+			if err != nil {
+				return nil, err
+			}
+			names = append(names, slices.DeleteFunc(stored, covered)...)
+		}
+	}
+
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}
+
+// EraseData deletes the data of every event that the request selects. The events themselves remain. An admin's request
+// also selects in the deleted tenants of the same name.
+func (h Handler) EraseData() error {
+	var found []Found
+	var incomplete error
+	for _, t := range append(h.Principal.Deleted, h.Principal.Tenant) {
+		more, err := h.eventsToErase(t.Ordinal)
+		if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeNotFound {
+			found, incomplete = append(found, more...), cmp.Or(incomplete, err)
+		}
+	}
+	if len(found) == 0 {
+		return cmp.Or(incomplete, errNoEvent())
+	}
+	if err := h.RecordAudit(h.PathID); err != nil {
+		return err
+	}
+	for _, f := range found {
+		if err := h.Partitions.Erase(context.Background(), f.partition, f.Event.Sequence); err != nil {
+			return err
+		}
+	}
+	if incomplete != nil {
+		return incomplete
+	}
+	return h.Succeed(200, map[string]string{"id": h.PathID})
+}
+
+// eventsToErase returns a tenant's events with the id in the path, or only the one that ?ordering_key= selects. If some
+// partitions cannot be read, it returns an error and the events of the others.
+func (h Handler) eventsToErase(tenant uint32) (found []Found, err error) {
+	if query := h.QueryArgs(); query.Has("ordering_key") {
+		f, err := lookUpEvent(h.Partitions, tenant, h.PathID, string(query.Peek("ordering_key")), true)
+		if err != nil {
+			return nil, err
+		}
+		return []Found{f}, nil
+	}
+	type position struct {
+		partition int
+		sequence  uint64
+	}
+	seen := map[position]bool{} // FindEvent may visit a partition twice
+	_, err = h.Partitions.FindEvent(context.Background(), tenant, "", h.PathID, func(partition int, reader state.Reader) (bool, error) {
+		sequences, err := state.AllEvents(reader, tenant, h.PathID)
+		if err != nil {
+			return false, err
+		}
+		for _, sequence := range sequences {
+			e, err := state.LoadHeader(reader, sequence)
+			if err != nil {
+				return false, err
+			}
+			if at := (position{partition, sequence}); e != nil && !seen[at] {
+				seen[at] = true
+				found = append(found, Found{Event: e, partition: partition})
+			}
+		}
+		return false, nil
+	})
+	if len(found) == 0 {
+		return nil, err
+	}
+	// Start with the events that still have their data, so that a repeated request continues where the first one
+	// failed.
+	slices.SortStableFunc(found, func(a, b Found) int { return cmp.Compare(a.Event.ErasedAt, b.Event.ErasedAt) })
+	if _, ok := relay.AsError(err); ok {
+		err = &relay.Error{
+			Code: relay.CodeUnavailable,
+			Message: "the event's data is erased, but another event with this id may be on nodes that are down; " +
+				"send the DELETE again, or add the event's ordering_key",
+			RetryAfter: 1,
+		}
+	}
+	return found, err
+}

@@ -1,0 +1,183 @@
+// Package events serves accepted events: it lists, explains, resends and erases them.
+package events
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
+	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
+	"github.com/omnisales/edgerelay/relay/internal/api/problems"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// Service has what the handlers need besides the request.
+type Service struct {
+	Partitions Store
+	Meta       DeletedWebhooks
+	Jobs       *jobs.Service
+	Problems   *problems.Service
+}
+
+// Finder finds events by their ids. partition.Events implements it.
+type Finder interface {
+	// FindEvent calls find for the partitions until it returns true, starting with the one that the event hashes to.
+	FindEvent(ctx context.Context, tenant uint32, orderingKey, id string, find func(reader int,
+		r state.Reader) (found bool, err error)) ([]relay.Warning, error)
+}
+
+// Store finds, resends and erases events. partition.Events implements it.
+type Store interface {
+	Finder
+	// Resend sends an event to a webhook again. reader is the index of its partition, and sequence its number there.
+	Resend(ctx context.Context, w *relay.Webhook, reader int, sequence uint64, asAccepted bool) (int, error)
+	// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one.
+	EndWait(ctx context.Context, webhook uint32, reader int, sequence uint64, giveUp bool) error
+	// Erase deletes an event's data and the details of its attempts, also from the disk.
+	Erase(ctx context.Context, reader int, sequence uint64) error
+	// EraseReference takes one step, of a few seconds, to erase or count the events with a reference.
+	EraseReference(ctx context.Context, q state.ReferenceErasure) (*state.ErasureStep, error)
+}
+
+// DeletedWebhooks knows the ids of deleted webhooks. metadata.Changes implements it.
+type DeletedWebhooks interface {
+	DeletedWebhook(ordinal uint32) (id string, err error)
+}
+
+// Handler serves accepted events. publishing.Handler accepts new ones.
+type Handler struct {
+	*web.Request
+	*Service
+}
+
+// For returns the handler of a request.
+func (s *Service) For(r *web.Request) Handler { return Handler{r, s} }
+
+// HeadJSON is the JSON of an event without its deliveries.
+type HeadJSON struct {
+	ID          string          `json:"id"`
+	Event       string          `json:"event"`
+	CreatedAt   string          `json:"created_at"`
+	AcceptedAt  any             `json:"accepted_at"`
+	Data        json.RawMessage `json:"data"` // null if it was erased or has expired
+	OrderingKey *string         `json:"ordering_key"`
+	Channels    []string        `json:"channels"`
+	Customer    *string         `json:"customer"`
+	ErasedAt    any             `json:"erased_at,omitempty"`
+	Matched     int             `json:"matched"`
+	TraceParent string          `json:"traceparent,omitempty"`
+}
+
+// NewHeadJSON returns the JSON of an event that has matched some webhooks.
+func NewHeadJSON(e *relay.Event, matched int) HeadJSON {
+	s := HeadJSON{
+		ID: e.ID, Event: e.Type, CreatedAt: relay.FormatTime(e.CreatedAt), AcceptedAt: web.TimeOfMS(e.AcceptedAt),
+		Data: e.Data, OrderingKey: web.OrNull(e.OrderingKey), Channels: web.OrEmpty(e.Channels),
+		Customer: web.OrNull(e.Customer), ErasedAt: web.TimeOfMS(e.ErasedAt), Matched: matched,
+	}
+	if e.Trace != nil {
+		s.TraceParent = string(e.Trace.AppendParent(nil))
+	}
+	return s
+}
+
+type eventJSON struct {
+	HeadJSON
+	Deliveries []deliveryJSON `json:"deliveries"`
+	// DataDeleted is why the data is null: erased or disk_space. It is not set in lists.
+	DataDeleted string `json:"data_deleted,omitempty"`
+	// FilterErrors has the webhooks whose filter failed. It is not set in lists.
+	FilterErrors []filterErrorJSON `json:"filter_errors,omitempty"`
+	// NotSent has the webhooks that did not get the event, and NotListed counts those that it leaves out. They are not
+	// set in lists, and not for keys that may only publish.
+	NotSent   []notSentJSON           `json:"not_sent,omitzero"`
+	NotListed map[registry.Reason]int `json:"not_sent_more,omitzero"`
+}
+
+type deliveryJSON struct {
+	ID            string `json:"id"`
+	WebhookID     string `json:"webhook_id"`
+	Status        string `json:"status"`
+	Attempts      int    `json:"attempts"`
+	NextAttemptAt any    `json:"next_attempt_at"`
+	ResponseCode  *int   `json:"response_code"` // of the last attempt
+	*lastAttemptJSON
+	// Plugins has the plugin results of the last attempt. It is not set in lists.
+	Plugins []attempts.PluginRunJSON `json:"plugins,omitempty"`
+}
+
+// Get serves GET /api/events/{id}.
+func (h Handler) Get() error {
+	f, err := h.find()
+	if err != nil {
+		return err
+	}
+	deliveries, err := state.Deliveries(f.reader, f.Event)
+	if err != nil {
+		return err
+	}
+	s, err := h.newJSON(f.Event, deliveries, len(deliveries))
+	if err != nil {
+		return err
+	}
+	if f.Event.ErasedAt != 0 {
+		s.DataDeleted = "erased"
+	} else if f.Event.Data == nil {
+		s.DataDeleted = relay.DeletedForSpace
+	}
+	if err := s.addLastAttempts(h, f, deliveries); err != nil {
+		return err
+	}
+	if err := s.addFilterErrors(h.Request, f.Event); err != nil {
+		return err
+	}
+	if err := h.addNotSent(s, f.Event); err != nil {
+		return err
+	}
+	return h.Succeed(200, s, f.warnings...)
+}
+
+// newJSON returns the JSON of an event with at most the given number of deliveries.
+func (h Handler) newJSON(e *relay.Event, deliveries []state.Delivery, maxDeliveries int) (*eventJSON, error) {
+	s := &eventJSON{HeadJSON: NewHeadJSON(e, len(deliveries)), Deliveries: []deliveryJSON{}}
+	for _, d := range deliveries[:min(maxDeliveries, len(deliveries))] {
+		item, err := h.newDeliveryJSON(e, d)
+		if err != nil {
+			return nil, err
+		}
+		s.Deliveries = append(s.Deliveries, item)
+	}
+	return s, nil
+}
+
+// displayState returns the state of a delivery as users see it. Unfinished deliveries of a deleted webhook are
+// cancelled, even if their rows do not say so yet.
+func displayState(webhooks *registry.Registry, d state.Delivery) relay.State {
+	if !d.State.Terminal() && webhooks.Webhook(d.Webhook) == nil {
+		return relay.Cancelled
+	}
+	return d.State
+}
+
+func (h Handler) newDeliveryJSON(e *relay.Event, d state.Delivery) (s deliveryJSON, err error) {
+	s = deliveryJSON{
+		ID:            relay.DeliveryID(e.Store, e.OrderingKey, e.ID, d.Webhook),
+		Status:        displayState(h.Node.Registry, d).String(),
+		Attempts:      d.Attempts,
+		NextAttemptAt: web.TimeOfMS(d.NextAt),
+		ResponseCode:  web.OrNull(d.StatusCode),
+	}
+	if w := h.Node.Registry.Webhook(d.Webhook); w != nil {
+		s.WebhookID = w.ID
+		if t := h.Problems.Receivers.OfWebhook(d.Webhook); !d.State.Terminal() && t.NextAt > d.NextAt && !w.DeliveriesPaused() {
+			s.NextAttemptAt = web.TimeOfMS(t.NextAt)
+		}
+		return s, nil
+	}
+	s.NextAttemptAt = nil
+	s.WebhookID, err = h.Meta.DeletedWebhook(d.Webhook)
+	return s, err
+}

@@ -1,0 +1,77 @@
+package events
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// A delivery can't be given up during its first attempt, so GiveUp tries it several times.
+const (
+	giveUpTries = 8
+	giveUpEvery = 250 * time.Millisecond
+)
+
+// GiveUp turns an unfinished delivery into a failure, which frees its ordering key and can be replayed later.
+func (h Handler) GiveUp(w *relay.Webhook) error {
+	var ref Ref
+	if err := h.ReadFields(func(key string, raw []byte) error {
+		if key != "event_id" && key != "ordering_key" {
+			return decode.UnknownField(key)
+		}
+		return ref.Read(key, raw)
+	}); err != nil {
+		return err
+	}
+	if !ref.Single {
+		return relay.Invalid("event_id", "is required")
+	}
+	if err := h.RecordAudit(w.ID); err != nil {
+		return err
+	}
+	for try := 0; ; try++ {
+		f, err := ref.Find(h.Partitions, h.Tenant)
+		if err != nil {
+			return err
+		}
+		d, err := deliveryTo(f, w)
+		switch {
+		case err != nil:
+			return err
+		case d == nil:
+			return &relay.Error{Code: relay.CodeNotFound, Field: "event_id", Message: "the event has no delivery to this webhook"}
+		case d.State == relay.Dead:
+			s, err := h.newDeliveryJSON(f.Event, *d)
+			if err != nil {
+				return err
+			}
+			return h.Succeed(200, s)
+		case d.State.Terminal():
+			return &relay.Error{Code: relay.CodeConflict, Field: "event_id", Message: "the delivery has ended already: it is " + d.State.String()}
+		case try == giveUpTries:
+			return &relay.Error{
+				Code:    relay.CodeConflict,
+				Field:   "event_id",
+				Message: "the delivery is being attempted, or is far back in its queue and may still be given up; try again later",
+			}
+		case try > 0:
+			<-time.After(giveUpEvery)
+		}
+		if err := h.Partitions.EndWait(context.Background(), w.Ordinal, f.partition, f.Event.Sequence, true); err != nil {
+			return err
+		}
+	}
+}
+
+// deliveryTo returns an event's delivery to a webhook, or nil if it has none.
+func deliveryTo(f Found, w *relay.Webhook) (*state.Delivery, error) {
+	all, err := state.Deliveries(f.reader, f.Event)
+	if i := slices.IndexFunc(all, func(d state.Delivery) bool { return d.Webhook == w.Ordinal }); i >= 0 {
+		return &all[i], err
+	}
+	return nil, err
+}

@@ -1,0 +1,134 @@
+package events
+
+import (
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/reference"
+)
+
+// eventBudget limits how many rows of a partition one request for a filtered list reads. The cursor continues after
+// them.
+const eventBudget = 10_000
+
+// textBudget is eventBudget for a search in the events' data: about 15 MB.
+const textBudget = 30_000
+
+// shownDeliveries limits the deliveries of an event in a list. The field matched has their number, and GET
+// /api/events/{id} returns all.
+const shownDeliveries = 100
+
+type eventFilter struct {
+	state.Search
+	status string
+}
+
+func readEventFilter(r *web.Request) (f eventFilter, err error) {
+	p := web.Params{Request: r}
+	f.Search = state.Search{Store: r.Tenant, Budget: eventBudget}
+	f.status = p.Choice("status", "pending", "retrying", "succeeded", "dead", "filtered", "cancelled")
+	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.status) // an index finds these deliveries
+	f.WithRow = f.Open && f.status != "pending"
+	f.Type, f.Customer = eventtypes.Param(&p), p.Customer()
+	if p.Err == nil {
+		f.Webhook, p.Err = r.WebhookArg()
+	}
+	f.Since, f.Until = p.TimeRange()
+	if f.Text = p.Text(); f.Text != "" {
+		f.Budget = textBudget
+	}
+	if value := p.Get("ref"); value != "" {
+		p.Err = reference.CheckValue(value)
+		f.Reference = &state.Reference{Value: value, Fields: r.Node.Types.References(r.Tenant)}
+	}
+	return f, p.Err
+}
+
+// warnUnindexed warns if a search by reference can't find some older events.
+func (f *eventFilter) warnUnindexed(readers []state.Reader) ([]relay.Warning, error) {
+	var newest int64
+	for _, reader := range readers {
+		if reader == nil {
+			continue
+		}
+
+		acceptedAt, err := f.NewestUnindexed(reader)
+		if err != nil {
+			return nil, err
+		}
+		newest = max(newest, acceptedAt)
+	}
+	if newest == 0 {
+		return nil, nil
+	}
+
+	until := relay.FormatTime(newest/1000 + 1)
+	return []relay.Warning{{
+		Code:  "references_missing",
+		Field: "ref",
+		Message: "older events, from before " + until + ", may be missing, because their type did not have its " +
+			"references yet; to find them, search by text",
+	}}, nil
+}
+
+// passes reports whether one of an event's deliveries has the requested status. If a webhook is requested, only its
+// delivery counts.
+func (f *eventFilter) passes(r *web.Request, deliveries []state.Delivery) bool {
+	return f.status == "" || slices.ContainsFunc(deliveries, func(d state.Delivery) bool {
+		return (f.Webhook == 0 || d.Webhook == f.Webhook) && displayState(r.Node.Registry, d).String() == f.status
+	})
+}
+
+// listed is an event on a page, with its deliveries.
+type listed struct {
+	*relay.Event
+	deliveries []state.Delivery
+}
+
+// List lists the tenant's events, the last accepted first.
+func (h Handler) List() error {
+	f, err := readEventFilter(h.Request)
+	if err != nil {
+		return err
+	}
+	lookups := maxCodeLookups
+	list := web.PagedList[listed]{
+		Read: func(reader state.Reader, before uint64, limit int) (rows []listed, rest uint64, err error) {
+			rest, err = f.Run(reader, before, func(e *relay.Event, deliveries []state.Delivery) bool {
+				if len(rows) == limit {
+					return false
+				}
+				if f.passes(h.Request, deliveries) {
+					rows = append(rows, listed{e, deliveries})
+				}
+				return true
+			})
+			return rows, rest, err
+		},
+		Position: func(l *listed) (uint64, int64) { return l.Sequence, l.AcceptedAt },
+		Show: func(reader state.Reader, l *listed) (any, error) {
+			e, err := state.LoadEvent(reader, l.Sequence)
+			if e == nil { // it has expired since the page was read
+				e = l.Event
+			}
+			if err != nil {
+				return nil, err
+			}
+			item, err := h.newJSON(e, l.deliveries, shownDeliveries)
+			if err != nil {
+				return nil, err
+			}
+			return item, item.addResponseCodes(reader, l, &lookups)
+		},
+	}
+	if f.Text != "" || f.Reference != nil {
+		list.RestAt = state.AcceptedBelow
+	}
+	if f.Reference != nil {
+		list.Warn = f.warnUnindexed
+	}
+	return list.Respond(h.Request)
+}

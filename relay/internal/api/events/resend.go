@@ -1,0 +1,169 @@
+package events
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
+	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
+	"github.com/omnisales/edgerelay/relay/internal/api/problems"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// resendRequest is the body of POST .../resend. It selects one event, or the events since a time that were never sent
+// to the webhook.
+type resendRequest struct {
+	Ref
+	jobs.Fields
+	missing, whileOff bool
+}
+
+func readResend(r *web.Request) (c resendRequest, err error) {
+	since := false
+	err = r.ReadFields(func(key string, raw []byte) error {
+		since = since || key == "since"
+		if ours, err := c.Fields.Read(key, raw); ours {
+			return err
+		}
+		switch key {
+		case "event_id", "ordering_key":
+			return c.Ref.Read(key, raw)
+		case "missing":
+			return decode.Bool(raw, key, &c.missing)
+		case "while_switched_off":
+			return decode.Bool(raw, key, &c.whileOff)
+		}
+		return decode.UnknownField(key)
+	})
+	switch {
+	case err != nil:
+	case c.Single && r.Principal.Customer != "": // one event is sent whatever the webhook's filter and event types are
+		err = &relay.Error{
+			Code: relay.CodeForbidden, Field: "event_id",
+			Message: `this key can't resend a single event; send since and "missing": true, or replay a failed delivery`,
+		}
+	case c.whileOff && !c.missing:
+		err = relay.Invalid("missing", "must be true with while_switched_off")
+	case c.Single && (c.Ranged || c.missing):
+		err = relay.InvalidBecause("event_id", "send either event_id, or missing with since and until, not both")
+	case c.Ref.Check() != nil:
+		err = c.Ref.Check()
+	case c.AsAccepted && !c.Single:
+		err = relay.Invalid("as_accepted", "is only allowed with event_id, because missed events have no settings from when they were accepted; leave it out")
+	case c.Ranged && !c.missing:
+		err = relay.Invalid("missing", "must be true with since and until, "+
+			"which resend only events that the webhook never got; to resend any other event, send its event_id")
+	case c.missing && !since && !c.whileOff:
+		err = relay.Invalid("since", "is required with missing; events published since that time are resent")
+	case !c.Single && !c.missing:
+		err = relay.InvalidBecause("event_id", `choose what to resend: send either event_id, or since and "missing": true`)
+	case c.Single:
+		err = c.Fields.Check("event_id")
+	default:
+		err = c.Fields.Check("")
+	}
+	return c, err
+}
+
+// Resend sends one event, or all missed events, to the webhook again. If the webhook is paused or inactive, the
+// deliveries wait until it is active, and the response has a warning.
+func (h Handler) Resend(w *relay.Webhook) error {
+	c, err := readResend(h.Request)
+	if err != nil {
+		return err
+	}
+	var s jobs.ReplayedJSON
+	var warnings []relay.Warning
+	if c.Single {
+		s.Replayed, warnings, err = h.resendOne(w, &c)
+	} else {
+		s, err = h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, h.resendJob(w, &c))
+	}
+	if err != nil {
+		return err
+	}
+	if status, reason := w.Status(); w.DeliveriesPaused() {
+		warnings = []relay.Warning{{
+			Code:    "webhook_held",
+			Message: "the webhook is " + status + ", so resent events wait until it is active (" + reason + ")",
+		}}
+	}
+	return h.Succeed(200, s, warnings...)
+}
+
+// resendJob returns the job that sends missed events.
+func (h Handler) resendJob(w *relay.Webhook, c *resendRequest) *relay.ReplayJob {
+	j := c.Job(relay.JobResend, w)
+	if j.WhileOff = c.whileOff; j.WhileOff { // the job need not read events of other times
+		firstOff, lastOn := w.TimeOff()
+		j.Since = max(j.Since, cmp.Or(firstOff, h.Node.Now().UnixMilli())-registry.ChangeMargin)
+		if j.Until == 0 && lastOn != 0 && w.AcceptsEvents() {
+			j.Until = max(j.Since, lastOn+registry.ChangeMargin)
+		}
+	}
+	if h.Principal.Customer != "" { // otherwise a new webhook would get what the sender has kept from the older ones
+		created, _ := w.Created()
+		j.Since = max(j.Since, created+1)
+	}
+	return j
+}
+
+func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.Warning, error) {
+	if err := h.RecordAudit(w.ID); err != nil {
+		return 0, nil, err
+	}
+	f, err := c.Ref.Find(h.Partitions, h.Tenant)
+	if err != nil {
+		return 0, nil, err
+	}
+	if w.Customer != "" && f.Event.Customer != w.Customer {
+		return 0, nil, relay.InvalidBecause("event_id", "the event does not name the customer of this webhook, "+
+			"so it can't be sent there; check the event and the webhook")
+	}
+	if h.Node.Registry.Hides(w, f.Event.Type) {
+		return 0, nil, eventtypes.ErrHidden("event_id", f.Event.Type)
+	}
+	if d, err := deliveryTo(f, w); err != nil {
+		return 0, nil, err
+	} else if d != nil && !d.State.Terminal() && f.Event.ErasedAt == 0 {
+		return h.attemptNow(w, f, *d)
+	}
+	status, err := state.LoadStatus(f.reader)
+	if err != nil {
+		return 0, nil, err
+	}
+	if f.Event.Sequence <= status.ExpiredThrough {
+		return 0, nil, &relay.Error{
+			Code:  relay.CodeConflict,
+			Field: "event_id",
+			Message: "the event is past its retention and can't be resent; " +
+				"failed deliveries of it can still be replayed",
+		}
+	}
+	if err := CheckHasData(f.Event); err != nil {
+		return 0, nil, err
+	}
+	n, err := h.Partitions.Resend(context.Background(), w, f.partition, f.Event.Sequence, c.AsAccepted)
+	return n, nil, err
+}
+
+// attemptNow brings the retry of an unfinished delivery forward, and returns 1 if there was one. A warning says what
+// else the delivery waits for.
+func (h Handler) attemptNow(w *relay.Webhook, f Found, d state.Delivery) (n int, _ []relay.Warning, err error) {
+	if d.State == relay.Retrying && d.NextAt > h.Node.Now().UnixMilli() {
+		if err := h.Partitions.EndWait(context.Background(), w.Ordinal, f.partition, f.Event.Sequence, false); err != nil {
+			return 0, nil, err
+		}
+		n, d.NextAt = 1, 0
+	}
+	reasons := h.newWaitingReasons(f, d)
+	waits, err := reasons.of(d, &deliveryJSON{}, nil, true)
+	if err != nil || waits == nil || n == 1 && waits.Reason == problems.WaitsQueued {
+		return n, nil, err
+	}
+	return n, []relay.Warning{{Code: "delivery_waits", Message: waits.Message}}, nil
+}

@@ -1,0 +1,102 @@
+package events
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/problems"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// waitingJSON says why a delivery isn't finished.
+type waitingJSON struct {
+	Reason  string `json:"reason"`
+	Message string `json:"message"`
+	Since   any    `json:"since"`
+}
+
+// waitingReasons finds out why deliveries of an event wait.
+type waitingReasons struct {
+	*web.Request
+	event  *relay.Event
+	reader state.Reader
+	facts  *problems.Facts // of the webhooks of unfinished deliveries
+}
+
+func (h Handler) newWaitingReasons(f Found, deliveries ...state.Delivery) *waitingReasons {
+	w := &waitingReasons{Request: h.Request, event: f.Event, reader: f.reader}
+	var webhooks []uint32
+	for _, d := range deliveries {
+		if !d.State.Terminal() {
+			webhooks = append(webhooks, d.Webhook)
+		}
+	}
+	if len(webhooks) > 0 {
+		w.facts = h.Problems.GatherFacts(problems.SetOf(webhooks...))
+	}
+	return w
+}
+
+// of returns why a delivery waits, or nil if it is finished. last is its last attempt, or nil. If detailed is false, the
+// message has only what is in memory.
+func (w *waitingReasons) of(d state.Delivery, s *deliveryJSON, last *relay.Attempt, detailed bool) (*waitingJSON, error) {
+	webhook := w.Node.Registry.Webhook(d.Webhook)
+	if d.State.Terminal() || webhook == nil {
+		return nil, nil
+	}
+	all := w.facts.ConditionsOf(webhook)
+	if i := slices.IndexFunc(all, func(c problems.Condition) bool { return c.Wait == relay.WaitAllPaused }); i >= 0 {
+		return w.because(all[i]), nil
+	}
+	i := slices.IndexFunc(all, func(c problems.Condition) bool { return c.Waiting != "" })
+	if i >= 0 && all[i].Waiting != problems.WaitsQueued {
+		return w.because(all[i]), nil
+	}
+	if ahead, err := w.waitsForEarlier(webhook, d, detailed); ahead || err != nil {
+		message := fmt.Sprintf("An earlier event with the ordering key %s must be delivered first.", w.event.OrderingKey)
+		return &waitingJSON{problems.WaitsOrder, message, nil}, err
+	}
+	if d.State == relay.Retrying && d.NextAt > w.Node.Now().UnixMilli() {
+		message := "The last attempt was interrupted."
+		if last != nil && last.Error != "" {
+			message = "The last attempt failed" + problems.WithCause(last) + "."
+		}
+		return &waitingJSON{problems.WaitsRetry, message + " Next attempt at " + problems.TimeInText(d.NextAt) + ".", s.LastAttemptAt}, nil
+	}
+	since := w.event.AcceptedAt
+	if d.State == relay.Retrying || d.State == relay.Replaying {
+		since = d.NextAt // when it was due
+	}
+	if i >= 0 {
+		waiting := w.because(all[i])
+		waiting.Since = web.TimeOfMS(since)
+		return waiting, nil
+	}
+	message := "The delivery waits for its turn within the webhook's limits"
+	if webhook.Ordered && w.event.OrderingKey != "" {
+		message += " or for earlier events of its ordering key"
+	}
+	if webhook.Batch != nil {
+		message += " or for its batch to fill"
+	}
+	return &waitingJSON{problems.WaitsQueued, message + ", or is being sent right now.", web.TimeOfMS(since)}, nil
+}
+
+// because returns a condition of the webhook as the reason why a delivery waits.
+func (w *waitingReasons) because(c problems.Condition) *waitingJSON {
+	reason, advice := c.Describe(w.Request, &c)
+	return &waitingJSON{c.Waiting, strings.TrimSpace(reason + " " + advice), web.TimeOfMS(c.Since)}
+}
+
+// waitsForEarlier reports whether an earlier event of the same ordering key has to be delivered first.
+func (w *waitingReasons) waitsForEarlier(webhook *relay.Webhook, d state.Delivery, detailed bool) (bool, error) {
+	if !webhook.Ordered || w.event.OrderingKey == "" || !detailed {
+		return false, nil
+	}
+	group := relay.OrderingGroup(w.event.OrderingKey, d.State == relay.Replaying)
+	rows, err := state.ReadOrderingGroup(w.reader, d.Webhook, group, 1)
+	return len(rows) > 0 && rows[0].Sequence < w.event.Sequence, err
+}

@@ -1,0 +1,347 @@
+// Package eventtypes serves event types, and looks up those that a request names.
+package eventtypes
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/api/audit"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/reference"
+	"github.com/omnisales/edgerelay/relay/schema"
+)
+
+// Service has what the handlers need besides the request.
+type Service struct {
+	Meta Writer
+}
+
+// Writer changes event types. metadata.Changes implements it.
+// When a method returns, the change is effective on all nodes.
+type Writer interface {
+	PutEventType(ctx context.Context, t *relay.EventType) error
+	DeleteEventType(ctx context.Context, tenant uint32, name string) error
+}
+
+// Handler serves the built-in event types and the tenant's own.
+type Handler struct {
+	*web.Request
+	*Service
+}
+
+// For returns the handler of a request.
+func (s *Service) For(r *web.Request) Handler { return Handler{r, s} }
+
+// eventTypeJSON is the JSON of an event type.
+type eventTypeJSON struct {
+	*catalogue.Type
+	BuiltIn bool `json:"built_in,omitempty"` // with Custom: the tenant has changed a built-in type
+}
+
+func (h Handler) typeJSON(t *catalogue.Type) eventTypeJSON {
+	_, builtIn := catalogue.BuiltIn(t.Name)
+	return eventTypeJSON{t, builtIn && (!t.Custom || !h.Node.KeyStore.SettingsOf(h.Tenant).NoBuiltInTypes)}
+}
+
+// List lists the built-in types in their fixed order, then the tenant's own, sorted by name.
+func (h Handler) List() error {
+	read := func(after string, limit int) []*catalogue.Type {
+		return Of(h.Request).Types.List(h.Tenant, after, limit)
+	}
+	return web.ListNamed(h.Request, read, func(t *catalogue.Type) string { return t.Name }, h.typeJSON)
+}
+
+// Get serves GET /api/event-types/{id}.
+func (h Handler) Get() error {
+	t, err := h.find()
+	if err != nil {
+		return err
+	}
+	return h.Succeed(200, h.typeJSON(t))
+}
+
+const typeNameRule = "must be 1 to 128 characters: words of a-z, 0-9 and _, joined by dots, such as invoice.paid"
+
+// find returns the type in the path.
+func (h Handler) find() (*catalogue.Type, error) {
+	t, ok := Of(h.Request).Types.Find(h.Tenant, h.PathID)
+	switch {
+	case ok:
+		return t, nil
+	case !relay.ValidTypeName(h.PathID):
+		return nil, relay.NotFound("no such event type; a name " + typeNameRule)
+	}
+	return nil, relay.NotFound("no such event type; GET /api/event-types lists them")
+}
+
+// CheckName returns an error if a tenant cannot define a type with this name.
+func CheckName(name string) error {
+	switch {
+	case !relay.ValidTypeName(name):
+		return relay.Invalid("name", typeNameRule)
+	case relay.Reserved(name):
+		return relay.Invalid("name", "must not start with webhook. or delivery., which are reserved for system events")
+	}
+	return nil
+}
+
+// Put creates an event type, or changes the given fields of an existing one, which may be built in.
+func (h Handler) Put() error {
+	body, _, err := h.Body()
+	if err != nil {
+		return err
+	}
+	if err := CheckName(h.PathID); err != nil {
+		return err
+	}
+	for try := 0; ; try++ {
+		t, was := &relay.EventType{Store: h.Tenant, Name: h.PathID}, audit.Record{}
+		in := Input{Type: t}
+		_, t.BuiltInName = catalogue.BuiltIn(h.PathID)
+		if old, ok := h.Node.Types.Find(h.Tenant, h.PathID); ok {
+			t.Version, t.Description, t.Sample, t.Schema, t.Hidden = old.Version, old.Description, old.Sample, old.Schema, old.Hidden
+			t.References = old.OwnReferences
+			was, in.wasHidden = audit.RecordOf(old), old.Hidden
+		}
+		if err := in.Apply(body); err != nil {
+			return err
+		}
+		item := catalogue.TypeOf(t)
+		err := h.Meta.PutEventType(h.Audited(h.PathID, audit.ChangesOf(was, audit.RecordOf(item))...), t)
+		if e, ok := relay.AsError(err); ok && e.Code == relay.CodeConflict && try < 10 {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if t.Hidden && !in.wasHidden {
+			in.Warnings = append(in.Warnings, h.warnCustomersLose()...)
+		}
+		in.warnReferencesNotInSample()
+		return h.Succeed(200, h.typeJSON(item), in.Warnings...)
+	}
+}
+
+// warnCustomersLose warns if webhooks of customers subscribe to the type in the path, which is hidden now.
+func (h Handler) warnCustomersLose() []relay.Warning {
+	n := 0
+	for w := range h.AllWebhooks {
+		if w.Customer != "" && slices.ContainsFunc(w.Events, func(p string) bool { return catalogue.PatternMatches(p, h.PathID) }) {
+			n++
+		}
+	}
+	if n == 0 {
+		return nil
+	}
+	message := fmt.Sprintf("webhooks of customers that get no new events of this type from now on: %d", n)
+	return []relay.Warning{{Code: "type_in_use", Field: "hidden", Message: message}}
+}
+
+// Input applies the JSON of an event type to Type. Missing fields do not change. null clears a field, except
+// hidden, and restores the references of a built-in type.
+type Input struct {
+	Type                   *relay.EventType
+	Warnings               []relay.Warning
+	wasHidden, sampleGiven bool
+}
+
+// maxSample is the maximum size of a sample, in bytes.
+const maxSample = 64 << 10
+
+// Apply changes Type by a request's body, and validates the result.
+func (in *Input) Apply(body []byte) error {
+	t := in.Type
+	err := decode.Fields(body, func(key string, raw []byte) (err error) {
+		null := string(raw) == "null"
+		in.sampleGiven = in.sampleGiven || key == "sample"
+		switch {
+		case key == "name" || key == "custom" || key == "built_in":
+			return nil // the path has the name; the field is allowed so that the result of a GET can be sent back
+		case key == "hidden" && null: // clients send null for a field that is not set, which must not reveal a type
+		case key == "hidden":
+			return decode.Bool(raw, key, &t.Hidden)
+		case key == "description" && null:
+			t.Description = ""
+		case key == "description":
+			return decode.String(raw, key, &t.Description, 1000)
+		case key == "sample" && null:
+			t.Sample = nil
+		case key == "sample":
+			t.Sample, err = in.object(raw, key, maxSample)
+		case key == "schema" && null:
+			t.Schema = nil
+		case key == "schema":
+			t.Schema, err = in.object(raw, key, schema.MaxBytes)
+		case key == "references" && null:
+			t.References = nil
+		case key == "references":
+			return in.readReferences(raw)
+		default:
+			return decode.UnknownField(key, "description", "sample", "schema", "hidden", "references")
+		}
+		return err
+	})
+	if err != nil || t.Schema == nil {
+		return err
+	}
+	return in.check()
+}
+
+// readReferences stores the references only if they differ from the default ones. So the result of a GET can be sent
+// back while some nodes are too old to store references.
+func (in *Input) readReferences(raw []byte) error {
+	var given []string
+	if err := decode.Strings(raw, "references", &given, reference.MaxFields); err != nil {
+		return err
+	}
+
+	in.Type.References = nil
+	if !slices.Equal(given, catalogue.TypeOf(in.Type).References) {
+		in.Type.References = &given
+	}
+	return reference.CheckFields(given)
+}
+
+// warnReferencesNotInSample warns of references that may be misspelled. An erasure would miss their values.
+func (in *Input) warnReferencesNotInSample() {
+	t := in.Type
+	builtIn, isBuiltIn := catalogue.BuiltIn(t.Name)
+	hasOwnSample := t.Sample != nil && (!isBuiltIn || !bytes.Equal(builtIn.Sample, t.Sample))
+	if t.References == nil || !hasOwnSample {
+		return
+	}
+
+	for _, field := range *t.References {
+		found := false
+		reference.Each(reference.WithOwnID(t.Name, []string{field}), t.Sample, func(int, []byte) { found = true })
+		if found {
+			continue
+		}
+
+		in.Warnings = append(in.Warnings, relay.Warning{
+			Code:  "reference_not_in_sample",
+			Field: "references",
+			Message: fmt.Sprintf("the sample has no string or number at %q; check the path, which starts inside "+
+				"the event's data, as in customer.id", field),
+		})
+	}
+}
+
+// check compiles the schema, so that no invalid one is stored, and validates the sample with it.
+func (in *Input) check() error {
+	s, err := schema.Compile(in.Type.Schema)
+	var invalid *schema.ValidationError
+	if errors.As(err, &invalid) {
+		return relay.Invalid(canonical.JoinPath("schema", invalid.Path), invalid.Reason)
+	}
+	if err != nil {
+		return err
+	}
+	in.Type.JavaScriptPatterns = s.BeyondRE2
+	for _, u := range s.Unchecked {
+		in.Warnings = append(in.Warnings, relay.Warning{Code: "pattern_not_checked", Field: "schema", Message: u.String()})
+	}
+	if in.Type.Sample == nil {
+		return nil
+	}
+	if invalid = s.Check(in.Type.Sample); invalid == nil {
+		return nil
+	}
+	if builtIn, ok := catalogue.BuiltIn(in.Type.Name); !ok || in.sampleGiven || !bytes.Equal(builtIn.Sample, in.Type.Sample) {
+		return relay.Invalid(canonical.JoinPath("sample", invalid.Path), invalid.Reason+", according to schema")
+	}
+	in.Type.Sample = nil
+	in.Warnings = append(in.Warnings, relay.Warning{
+		Code: "sample_removed", Field: "sample",
+		Message: "the built-in sample does not fit the schema and was removed; set sample to send test events of this type",
+	})
+	return nil
+}
+
+func (in *Input) object(raw []byte, name string, maxBytes int) ([]byte, error) {
+	out, inexact, err := decode.Object(raw, name, maxBytes)
+	if err != nil {
+		return nil, err
+	}
+	if name == "sample" {
+		for _, path := range inexact {
+			in.Warnings = append(in.Warnings, relay.Warning{
+				Code:  "number_not_exact",
+				Field: canonical.JoinPath(name, path),
+				Message: canonical.JoinPath(name, path) + " has a number that loses precision in JavaScript and " +
+					"other JSON parsers; make it a string",
+			})
+		}
+	}
+	return out, nil
+}
+
+// Delete deletes one of the tenant's own event types. Webhooks keep the type in their lists and events that were
+// already accepted are still delivered. They get no new events of this type until it is created again. If the
+// type replaced a built-in one, that one applies again.
+func (h Handler) Delete() error {
+	t, err := h.find()
+	if err != nil {
+		return err
+	}
+	if err := CheckName(h.PathID); err != nil {
+		return err
+	}
+	if !t.Custom {
+		return &relay.Error{
+			Code: relay.CodeConflict, Field: "name",
+			Message: h.PathID + " is a built-in event type and can't be deleted; hide it from customers, " +
+				"or remove all built-in types with the setting built_in_event_types",
+		}
+	}
+	if err := h.Meta.DeleteEventType(h.Audited(h.PathID, audit.ChangesOf(audit.RecordOf(t), audit.Record{})...), h.Tenant, h.PathID); err != nil {
+		return err
+	}
+	var warnings []relay.Warning
+	if returns := h.typeJSON(t).BuiltIn; returns && t.Hidden {
+		message := "the built-in type applies again, and is not hidden: customers see it and get its events"
+		warnings = append(warnings, relay.Warning{Code: "type_visible", Field: "hidden", Message: message})
+	} else if n := h.Node.Registry.CountByEventType(h.Tenant, h.PathID); n > 0 && !returns {
+		warnings = append(warnings, relay.Warning{
+			Code:  "type_in_use",
+			Field: "name",
+			Message: fmt.Sprintf("%d webhooks still subscribe to this event type by name; "+
+				"they get no events of it until you create it again", n),
+		})
+	}
+	return h.Succeed(200, map[string]string{"id": h.PathID, "name": h.PathID}, warnings...)
+}
+
+// CheckBuiltInUnused returns an error if a webhook subscribes to something that only a built-in type provides. Without
+// these types, the webhook would look healthy and get nothing.
+func CheckBuiltInUnused(r *web.Request, webhooks iter.Seq[*relay.Webhook]) error {
+	seen := map[string]bool{"*": true}
+	for w := range webhooks {
+		for _, pattern := range w.Events {
+			if seen[pattern] {
+				continue
+			}
+			covers := func(t *catalogue.Type) bool { return catalogue.PatternMatches(pattern, t.Name) }
+			seen[pattern] = true
+			if !slices.ContainsFunc(catalogue.AllBuiltIn(), covers) {
+				continue
+			}
+			if _, own := r.Node.Types.FindFirst(r.Tenant, func(t *catalogue.Type) bool { return t.Custom && covers(t) }); !own {
+				return &relay.Error{
+					Code: relay.CodeConflict, Field: "built_in_event_types",
+					Message: fmt.Sprintf("the webhook %q (%s) subscribes to %s and would get no more of these events; "+
+						"change its events first, or save the built-in type as your own to keep it", w.Name, w.ID, pattern),
+				}
+			}
+		}
+	}
+	return nil
+}

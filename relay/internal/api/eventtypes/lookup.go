@@ -1,0 +1,130 @@
+package eventtypes
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Visible looks up the event types of a tenant. Its errors are responses to the request that named the type.
+type Visible struct {
+	Types  *catalogue.Types
+	tenant uint32
+	// sender has the types that the sender of the request may know, which can be more.
+	sender *catalogue.Types
+}
+
+// Of returns the event types that the sender of the request may know.
+func Of(r *web.Request) Visible {
+	types := r.Node.Types
+	if r.Principal.Customer != "" {
+		types = types.ForCustomers()
+	}
+	return Visible{types, r.Tenant, types}
+}
+
+// Of returns those of the types that a webhook can get.
+func (t Visible) Of(w *relay.Webhook) Visible {
+	if w.Customer != "" {
+		t.Types = t.Types.ForCustomers()
+	}
+	return t
+}
+
+// Covered reports whether a pattern is * or matches one of the types or a system event.
+func (t Visible) Covered(pattern string) bool {
+	_, ok := t.Types.FindFirst(t.tenant, func(c *catalogue.Type) bool { return catalogue.PatternMatches(pattern, c.Name) })
+	return ok || pattern == "*"
+}
+
+// ErrHidden returns the error for a field that gives a hidden type to a customer's webhook.
+func ErrHidden(field, name string) error {
+	return relay.InvalidBecause(field, name+" is hidden from customers, so a customer's webhook can't get it; "+
+		"use a webhook without a customer, or set hidden of the event type to false")
+}
+
+// Find returns the event type that a request's event field names.
+func (t Visible) Find(event string) (*catalogue.Type, error) {
+	found, ok := t.Types.Find(t.tenant, event)
+	if !ok {
+		return nil, t.unknownType(event)
+	}
+	return found, nil
+}
+
+// WithSample returns the event type with the given name, or the first one that has a sample.
+func (t Visible) WithSample(event string) (*catalogue.Type, error) {
+	if event == "" {
+		if found, ok := t.Types.FindFirst(t.tenant, func(c *catalogue.Type) bool { return c.Sample != nil }); ok {
+			return found, nil
+		}
+	}
+	found, err := t.Find(event)
+	if err == nil && found.Sample == nil {
+		err = relay.InvalidBecause("event", fmt.Sprintf("the event type %s has no sample; "+
+			"add one with PUT /api/event-types/%s", found.Name, found.Name))
+	}
+	return found, err
+}
+
+// SampleFor returns the event type with the given name, or the first subscribed one that has a sample.
+func (t Visible) SampleFor(w *relay.Webhook, event string) (*catalogue.Type, error) {
+	if t = t.Of(w); event != "" {
+		return t.WithSample(event)
+	}
+	for _, pattern := range w.Events {
+		if found, ok := t.Types.FindFirst(w.Store, func(c *catalogue.Type) bool {
+			return c.Sample != nil && catalogue.PatternMatches(pattern, c.Name)
+		}); ok {
+			return found, nil
+		}
+	}
+	return nil, relay.InvalidBecause("event", "none of the webhook's event types has a sample; set event to a type that has one")
+}
+
+func (t Visible) unknownType(name string) error {
+	if t.sender.Hidden(t.tenant, name) {
+		return ErrHidden("event", name)
+	}
+	return relay.InvalidBecause("event", fmt.Sprintf("unknown event type %q%s; GET /api/event-types lists the types",
+		decode.Shorten(name), t.Types.Suggest(t.tenant, name)))
+}
+
+// UnknownPattern returns the error for a pattern that matches no event type.
+func (t Visible) UnknownPattern(field, pattern string) error {
+	if (Visible{Types: t.sender, tenant: t.tenant}).Covered(pattern) {
+		return ErrHidden(field, pattern)
+	}
+	return relay.InvalidBecause(field, fmt.Sprintf("unknown event type %q%s; use a type from GET /api/event-types, "+
+		"a pattern such as order.*, or *", decode.Shorten(pattern), t.Types.Suggest(t.tenant, pattern)))
+}
+
+// Param returns the parameter event. A deleted type is accepted if it still has events.
+func Param(p *web.Params) string {
+	name := p.Get("event")
+	if _, known := Of(p.Request).Types.Find(p.Tenant, name); known || name == "" {
+		return name
+	}
+	if p.Node.Types.Hidden(p.Tenant, name) { // a customer must not learn that it has events
+		p.Err = Of(p.Request).unknownType(name)
+		return name
+	}
+	readers, warnings, err := p.Node.Partitions.ReadBestEffort(context.Background())
+	if err != nil || len(warnings) > 0 { // a partition that cannot be read may have events of this type
+		p.Err = err
+		return name
+	}
+	for _, reader := range readers {
+		if has, err := state.HasType(reader, p.Tenant, name); err != nil || has {
+			p.Err = err
+			return name
+		}
+	}
+	p.Err = Of(p.Request).unknownType(name)
+	return name
+}

@@ -1,0 +1,228 @@
+// Package failures serves failed deliveries and their replay.
+package failures
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Service has what the handlers need besides the request.
+type Service struct {
+	Partitions Replayer
+	Jobs       *jobs.Service
+}
+
+// Replayer sends failed deliveries again. partition.Events implements it.
+type Replayer interface {
+	Replay(ctx context.Context, w *relay.Webhook, failures []string, asAccepted bool) (int, error)
+}
+
+// Handler serves failed deliveries and their replay. If its methods get no webhook, they are about all webhooks
+// of the tenant.
+type Handler struct {
+	*web.Request
+	*Service
+}
+
+// For returns the handler of a request.
+func (s *Service) For(r *web.Request) Handler { return Handler{r, s} }
+
+// ordinals returns the ordinal of a webhook, or those of all webhooks of the tenant if it is nil.
+func (h Handler) ordinals(w *relay.Webhook) []uint32 {
+	if w == nil {
+		return h.Node.Registry.OfTenant(h.Tenant).Ordinals
+	}
+	return []uint32{w.Ordinal}
+}
+
+type failureJSON struct {
+	ID               string          `json:"id"`
+	EventID          string          `json:"event_id"`
+	OrderingKey      string          `json:"ordering_key,omitempty"`
+	Event            string          `json:"event"`
+	Webhook          string          `json:"webhook_id"`
+	WebhookName      string          `json:"webhook_name"`
+	Attempts         int             `json:"attempts"`
+	LastResponseCode *int            `json:"last_response_code"`
+	LastError        *string         `json:"last_error"`
+	Status           string          `json:"status"`
+	Payload          json.RawMessage `json:"payload"`
+	CreatedAt        string          `json:"created_at"`
+	FailedAt         any             `json:"failed_at"`
+}
+
+func failureStatus(s relay.State) string {
+	switch s {
+	case relay.Replaying:
+		return "replaying"
+	case relay.Succeeded:
+		return "replayed"
+	}
+	return "dead"
+}
+
+// newJSON returns nil if the failure's webhook was just deleted.
+func (h Handler) newJSON(reader state.Reader, f *relay.Failure) (any, error) {
+	w := h.Node.Registry.Webhook(f.Webhook)
+	if w == nil {
+		return nil, nil
+	}
+	s := &failureJSON{
+		ID: f.ID, EventID: f.EventID, Event: f.EventType, Webhook: w.ID, WebhookName: w.Name, Attempts: f.Attempts,
+		LastResponseCode: web.OrNull(f.StatusCode), LastError: web.OrNull(h.ShownError(f.Error)), Status: failureStatus(f.State),
+		CreatedAt: relay.FormatTime(f.CreatedAt), FailedAt: web.TimeOfMS(f.FailedAt),
+	}
+	ev, err := state.LoadEvent(reader, f.Sequence)
+	if err != nil {
+		return nil, err
+	}
+	if ev != nil {
+		s.OrderingKey = ev.OrderingKey
+		if ev.Data != nil && attempts.SeesPayload(h.Request, w, ev) {
+			s.Payload = ev.AppendBody(nil)
+		}
+	}
+	return s, nil
+}
+
+// List lists the dead-letter queue, newest first.
+func (h Handler) List(w *relay.Webhook) error {
+	filter, err := readFailureFilter(h.Request)
+	if err != nil {
+		return err
+	}
+	webhooks := h.ordinals(w)
+	list := web.PagedList[relay.Failure]{
+		Read: func(reader state.Reader, before uint64, limit int) ([]relay.Failure, uint64, error) {
+			return filter.newest(reader, webhooks, before, limit)
+		},
+		Position: func(f *relay.Failure) (uint64, int64) { return f.QueueIndex, f.FailedAt },
+		Show:     h.newJSON,
+	}
+	return list.Respond(h.Request)
+}
+
+// replayRequest is the body of POST .../replay. It has exactly one of the ways to select failures.
+type replayRequest struct {
+	jobs.Fields
+	ids         []string
+	single, all bool
+	cause       relay.FailureCause
+}
+
+func readReplay(body []byte, allWebhooks bool) (c replayRequest, err error) {
+	forms := 0
+	err = decode.Fields(body, func(key string, raw []byte) error {
+		if ours, err := c.Fields.Read(key, raw); ours {
+			return err
+		}
+		switch key {
+		case "response_code":
+			return decode.Int(raw, key, &c.cause.ResponseCode, 100, 999)
+		case "error":
+			err := decode.String(raw, key, &c.cause.Error, maxErrorFilter)
+			if err == nil && c.cause.Error == "" {
+				err = relay.Invalid(key, "must be an error such as timeout; leave it out for any")
+			}
+			return err
+		}
+		if forms++; allWebhooks && (key == "failure_id" || key == "failure_ids") {
+			return relay.Invalid(key, "needs a webhook; send it to POST /api/webhooks/{id}/replay")
+		}
+		switch key {
+		case "failure_id":
+			var id string
+			c.single = true
+			err := decode.String(raw, key, &id, 128)
+			c.ids = []string{id}
+			return err
+		case "failure_ids":
+			return decode.Strings(raw, key, &c.ids, 1000)
+		case "all":
+			return decode.Bool(raw, key, &c.all)
+		}
+		return decode.UnknownField(key)
+	})
+	if c.Ranged {
+		forms++
+	}
+	switch {
+	case err != nil:
+	case allWebhooks && (forms != 1 || !c.all && !c.Ranged):
+		err = relay.InvalidBecause("since", `choose what to replay: send either since and until, or "all": true`)
+	case forms != 1 || !c.all && !c.Ranged && len(c.ids) == 0:
+		err = relay.InvalidBecause("failure_id", `choose what to replay: send either failure_id, failure_ids, since and until, or "all": true`)
+	case len(c.ids) > 0 && c.cause.ResponseCode != 0:
+		err = relay.Invalid("response_code", "can't be combined with the ids of failed deliveries; leave it out")
+	case len(c.ids) > 0 && c.cause.Error != "":
+		err = relay.Invalid("error", "can't be combined with the ids of failed deliveries; leave it out")
+	case c.single:
+		err = c.Check("failure_id")
+	case c.ids != nil && c.Event != "":
+		err = relay.Invalid("event", "can't be combined with failure_ids; leave it out")
+	default:
+		err = c.Check("")
+	}
+	return c, err
+}
+
+// replayAtOnce is how many failures are replayed before the response. For more, a job is started.
+const replayAtOnce = 500
+
+// Replay serves POST /api/webhooks/{id}/replay and POST /api/failures/replay.
+func (h Handler) Replay(w *relay.Webhook) error {
+	body, _, err := h.Body()
+	if err != nil {
+		return err
+	}
+	c, err := readReplay(body, w == nil)
+	if err != nil {
+		return err
+	}
+	if h.Principal.Customer != "" {
+		c.AsAccepted = false // it would skip a plugin that was added to remove data
+	}
+	if c.single {
+		if err := h.mustExist(w, c.ids[0]); err != nil {
+			return err
+		}
+	}
+	if len(c.ids) > 0 && len(c.ids) <= replayAtOnce && c.PerSecond == 0 && !c.DryRun {
+		return h.Result(h.replayNow(w, &c))
+	}
+	j := c.Job(relay.JobReplay, w)
+	j.Failures, j.ResponseCode, j.Error = c.ids, c.cause.ResponseCode, h.ShownError(c.cause.Error)
+	return h.Result(h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j))
+}
+
+func (h Handler) replayNow(w *relay.Webhook, c *replayRequest) (s jobs.ReplayedJSON, err error) {
+	if err := h.RecordAudit(w.ID); err != nil {
+		return s, err
+	}
+	s.Replayed, err = h.Partitions.Replay(context.Background(), w, c.ids, c.AsAccepted)
+	return s, err
+}
+
+func (h Handler) mustExist(w *relay.Webhook, id string) error {
+	readers, err := h.Node.Partitions.ReadLinearizable(context.Background())
+	if err != nil {
+		return err
+	}
+	for _, reader := range readers {
+		if f, err := state.LoadFailure(reader, w.Ordinal, id); err != nil || f != nil {
+			return err
+		}
+	}
+	return &relay.Error{
+		Code:    relay.CodeNotFound,
+		Field:   "failure_id",
+		Message: "no such failed delivery; GET /api/webhooks/{id}/replay lists those of the webhook",
+	}
+}

@@ -1,0 +1,62 @@
+package live
+
+import (
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
+	"github.com/omnisales/edgerelay/relay/internal/api/events"
+	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// Encoder encodes the messages of streams in the JSON format of this API. It implements stream.Encoder.
+type Encoder struct {
+	Registry *registry.Registry
+	KeyStore *access.KeyStore
+	Keyring  *access.Keyring
+	// DeletedWebhook returns the id of a deleted webhook.
+	DeletedWebhook func(ordinal uint32) (id string, err error)
+	PublicURL      string // see Options
+}
+
+// Event appends the JSON of an accepted event.
+func (se Encoder) Event(dst []byte, e *relay.Event) ([]byte, error) {
+	s := events.NewHeadJSON(e, len(e.Targets))
+	s.ErasedAt = nil // a stream tells what happened when the event was accepted
+	return web.AppendJSON(dst, &s)
+}
+
+// Attempt appends the JSON of an attempt, as in the webhook's log.
+func (se Encoder) Attempt(dst []byte, r state.Reader, a *relay.Attempt, e *relay.Event) ([]byte, error) {
+	w := se.Registry.Webhook(a.Webhook)
+	if w == nil {
+		id, err := se.DeletedWebhook(a.Webhook)
+		if err != nil {
+			return dst, err
+		}
+		w = &relay.Webhook{Ordinal: a.Webhook, ID: id}
+		if e != nil {
+			w.Store = e.Store
+		}
+	}
+	v, err := attempts.LoadDetails(r, a)
+	if err != nil {
+		return dst, err
+	}
+	if w.URL != "" {
+		secrets.MaskStored(se.Keyring, w, v)
+	}
+	s := attempts.NewJSON(se.KeyStore.SettingsOf(w.Store), w, a, v)
+	// If plugins changed the body, it is omitted: running the plugins again for every stream would be too expensive.
+	switch revision, chained := attempts.ChainOf(se.Registry, a, v, e); {
+	case a.Test:
+	case chained:
+		s.Request.OmitPluginParts(v, se.Registry.Chain(a.Webhook, revision))
+	case e != nil && e.Data != nil:
+		s.SetRequestBody(render.Body(w, e.AppendBody(nil), se.PublicURL))
+	}
+	return web.AppendJSON(dst, s)
+}

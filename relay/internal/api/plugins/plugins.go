@@ -1,0 +1,185 @@
+// Package plugins serves plugins and their versions.
+package plugins
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
+	"github.com/omnisales/edgerelay/relay/internal/api/problems"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+)
+
+// Service has what the handlers need besides the request.
+type Service struct {
+	Meta     Writer
+	Plugins  dryrun.PluginHost
+	DryRuns  *dryrun.Service
+	Problems *problems.Service
+}
+
+// Writer changes plugins. metadata.Changes implements it.
+// When a method returns, the change is effective on all nodes.
+type Writer interface {
+	// PutPlugin stores a module as the next version of p, unless the newest version is identical.
+	PutPlugin(ctx context.Context, p *relay.Plugin, module []byte) (*relay.Plugin, error)
+	DeletePlugin(ctx context.Context, tenant uint32, name string, version int) error // 0: all
+}
+
+// Handler serves plugins, their versions and dry runs.
+type Handler struct {
+	*web.Request
+	*Service
+}
+
+// For returns the handler of a request.
+func (s *Service) For(r *web.Request) Handler { return Handler{r, s} }
+
+type pluginJSON struct {
+	Name        string                 `json:"name"`
+	Version     int                    `json:"version"`
+	SHA256      string                 `json:"sha256"`
+	Size        int                    `json:"size"`
+	Language    string                 `json:"language,omitempty"` // of a script
+	OldEngine   bool                   `json:"old_engine,omitempty"`
+	Exports     []string               `json:"exports"`
+	UsedBy      []string               `json:"used_by"`
+	Quarantined []pluginQuarantineJSON `json:"quarantined"`
+	Failing     bool                   `json:"failing"`
+	Trial       relay.Trial            `json:"trial"`
+	Stats       pluginStatsJSON        `json:"stats"`
+	CreatedAt   string                 `json:"created_at"`
+	CompileMS   *float64               `json:"compile_ms,omitempty"` // only in the response to the upload
+}
+
+// pluginQuarantineJSON is the JSON of a webhook for which a plugin version is blocked.
+type pluginQuarantineJSON struct {
+	WebhookID string `json:"webhook_id"`
+	Reason    string `json:"reason"`
+	Since     string `json:"since"`
+}
+
+// pluginStatsJSON is the JSON of a version's calls on all nodes. Each node counts since it loaded the version.
+type pluginStatsJSON struct {
+	Calls     uint64              `json:"calls"`
+	Errors    uint64              `json:"errors"`
+	AverageUS *float64            `json:"average_duration_us"` // null if there were no calls
+	Durations []latencyBucketJSON `json:"durations"`
+	Memory    int64               `json:"memory_bytes"`
+}
+
+// latencyBucketJSON is a histogram bucket: calls that took longer than the previous bucket's limit and at most UpToUS.
+// The last bucket has no limit.
+type latencyBucketJSON struct {
+	UpToUS *float64 `json:"up_to_us"`
+	Calls  uint64   `json:"calls"`
+}
+
+func newPluginStatsJSON(s relay.PluginStats) pluginStatsJSON {
+	item := pluginStatsJSON{Calls: s.Calls, Errors: s.Errors, Durations: make([]latencyBucketJSON, len(s.Buckets)), Memory: s.Memory}
+	if s.Calls > 0 {
+		item.AverageUS = new(s.Seconds * 1e6 / float64(s.Calls))
+	}
+	for i, n := range s.Buckets {
+		item.Durations[i].Calls = n
+		if i < len(relay.PluginLatencyBuckets) {
+			item.Durations[i].UpToUS = new(math.Round(relay.PluginLatencyBuckets[i] * 1e6))
+		}
+	}
+	return item
+}
+
+func (h Handler) newJSON(p *relay.Plugin) *pluginJSON {
+	s := &pluginJSON{
+		Name: p.Name, Version: p.Version, SHA256: p.SHA256, Size: p.Size, Exports: web.OrEmpty(p.Exports),
+		UsedBy: []string{}, Quarantined: []pluginQuarantineJSON{}, Trial: p.Trial,
+		Stats: newPluginStatsJSON(h.Plugins.StatsOf(p)), CreatedAt: relay.FormatTime(p.CreatedAt),
+	}
+	if p.Engine != "" {
+		s.Language, s.OldEngine = "javascript", p.Engine != h.Plugins.Engine()
+	}
+	users := h.Node.Registry.UsedBy(p.Store, p.Name, p.Version)
+	s.Failing = len(users) > 0 && h.failsForAny(p, users)
+	for _, w := range users {
+		s.UsedBy = append(s.UsedBy, w.ID)
+		for _, q := range w.Quarantined {
+			if q.Name == p.Name && q.Version == p.Version {
+				s.Quarantined = append(s.Quarantined, pluginQuarantineJSON{w.ID, q.Reason, relay.FormatTime(q.At)})
+			}
+		}
+	}
+	return s
+}
+
+// failsForAny reports whether a plugin version keeps failing for one of the webhooks.
+func (h Handler) failsForAny(p *relay.Plugin, webhooks []*relay.Webhook) bool {
+	ordinals := make([]uint32, len(webhooks))
+	for i, w := range webhooks {
+		ordinals[i] = w.Ordinal
+	}
+	facts, ref := h.Problems.GatherFacts(problems.SetOf(ordinals...)), p.Ref()
+	return slices.ContainsFunc(webhooks, func(w *relay.Webhook) bool {
+		return slices.ContainsFunc(facts.ConditionsOf(w), func(c problems.Condition) bool { return c.Plugin == ref })
+	})
+}
+
+var errNoPlugin = relay.NotFound("no such plugin; GET /api/plugins lists yours")
+
+// find returns the plugin version that the path names.
+func (h Handler) find() (*relay.Plugin, error) {
+	name, version, ok := relay.SplitRef(h.PathName)
+	if !ok {
+		return nil, errNoPlugin
+	}
+	p := h.Node.Registry.Plugin(h.Tenant, name, version)
+	if p == nil {
+		return nil, errNoPlugin
+	}
+	return p, nil
+}
+
+// Get serves GET /api/plugins/{name}.
+func (h Handler) Get() error {
+	p, err := h.find()
+	if err != nil {
+		return err
+	}
+	return h.Succeed(200, h.newJSON(p))
+}
+
+// List lists the newest version of each plugin.
+func (h Handler) List() error {
+	read := func(after string, limit int) []*relay.Plugin { return h.Node.Registry.Plugins(h.Tenant, after, limit) }
+	return web.ListNamed(h.Request, read, func(p *relay.Plugin) string { return p.Name }, h.newJSON)
+}
+
+// ListVersions lists the versions of a plugin, newest first, or only the version in the path.
+func (h Handler) ListVersions() error {
+	p, err := h.find()
+	if err != nil {
+		return err
+	}
+	all := h.Node.Registry.Versions(h.Tenant, p.Name)
+	if p.Name != h.PathName {
+		all = []*relay.Plugin{p}
+	}
+	newestFirst := func(p *relay.Plugin) string { return fmt.Sprintf("%010d", 1<<31-p.Version) }
+	return web.ListSorted(h.Request, all, newestFirst, h.newJSON)
+}
+
+// Delete deletes one version or all versions of a plugin.
+func (h Handler) Delete() error {
+	if _, err := h.find(); err != nil {
+		return err
+	}
+	name, version, _ := relay.SplitRef(h.PathName)
+	if err := h.Meta.DeletePlugin(h.Audited(h.PathName), h.Tenant, name, version); err != nil {
+		return err
+	}
+	return h.Succeed(200, map[string]string{"id": h.PathName})
+}
+
+func (h Handler) dryRuns() dryrun.Runner { return h.DryRuns.For(h.Request) }

@@ -1,0 +1,100 @@
+package plugins
+
+import (
+	"context"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
+)
+
+// Test runs a plugin version with an event. Nothing is delivered or stored.
+func (h Handler) Test() error {
+	p, err := h.find()
+	if err != nil {
+		return err
+	}
+	var c dryrun.Input
+	if err := h.ReadOptionalFields(c.Field); err != nil {
+		return err
+	}
+	e, err := c.Load(h.dryRuns(), eventtypes.Of(h.Request).WithSample)
+	if err != nil {
+		return err
+	}
+	return h.WhileConnected(func(ctx context.Context) error {
+		return h.dryRuns().RunPlugin(ctx, e, &c, p)
+	})
+}
+
+// TestCode runs code that is not a plugin version, for example before it is uploaded.
+func (h Handler) TestCode() error {
+	var c dryrun.CodeInput
+	if err := h.ReadFields(c.Field); err != nil {
+		return err
+	}
+	module, err := c.Pack(h.Plugins)
+	if err != nil {
+		return err
+	}
+	e, err := c.Load(h.dryRuns(), eventtypes.Of(h.Request).WithSample)
+	if err != nil {
+		return err
+	}
+	return h.WhileConnected(func(ctx context.Context) error {
+		m, err := h.Plugins.Inspect(ctx, h.Tenant, module)
+		if invalid, ok := relay.AsError(err); ok && invalid.Field == "module" && c.Source != "" {
+			invalid.Field = "source"
+		}
+		if err != nil {
+			return err
+		}
+		defer m.Done()
+		return h.dryRuns().RunPlugin(ctx, e, &c.Input, m.Plugin(h.Tenant, "unsaved"))
+	})
+}
+
+// Preview tries a module as push does, and compares it with the newest version for the webhooks that would use it. It
+// is not an option of push, because the response to an upload may be stored, and this one has event data.
+func (h Handler) Preview() error {
+	if !relay.ValidPluginName(h.PathName) {
+		return ErrPluginName()
+	}
+	trials, err := h.dryRuns().Trials(h.PathName, string(h.QueryArgs().Peek("event")))
+	if err != nil {
+		return err
+	}
+	module, err := h.uploadedModule()
+	if err != nil {
+		return err
+	}
+	return h.WhileConnected(func(ctx context.Context) error {
+		m, err := h.Plugins.Inspect(ctx, h.Tenant, module)
+		if err != nil {
+			return err
+		}
+		defer m.Done()
+		var s pluginPreviewJSON
+		if s.Trial, err = h.dryRuns().Try(ctx, m, trials[:min(len(trials), dryrun.MaxTrials)]); err != nil {
+			return err
+		}
+
+		uploads := map[string]*relay.Plugin{h.PathName: m.Plugin(h.Tenant, h.PathName)}
+		p := dryrun.Previewer{Runner: h.dryRuns(), Uploads: uploads}
+		followers := h.followers(h.PathName)
+		if s.Webhooks, err = p.CompareAll(ctx, followers, followers); err != nil {
+			return err
+		}
+		s.LeftOut = len(followers) - len(s.Webhooks)
+		s.Pinned = max(0, len(h.Node.Registry.UsedBy(h.Tenant, h.PathName, 0))-len(followers))
+		return h.Succeed(200, s, p.Warnings...)
+	})
+}
+
+// pluginPreviewJSON is the JSON of what an upload would do.
+type pluginPreviewJSON struct {
+	Trial    relay.Trial           `json:"trial"`
+	Webhooks []*dryrun.PreviewJSON `json:"webhooks"`
+	LeftOut  int                   `json:"left_out"` // webhooks for which no time was left
+	Pinned   int                   `json:"pinned"`   // webhooks that are not compared, because they name a version
+}

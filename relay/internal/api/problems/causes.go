@@ -1,0 +1,128 @@
+package problems
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// maxCause is the length of a response's first line in the cause of a problem, in characters.
+const maxCause = 120
+
+// failureTexts has the text for each code at the start of an attempt's error, and whether the details that follow the
+// code add something for the reader.
+var failureTexts = map[string]struct {
+	text     string
+	detailed bool
+}{
+	"connection_failed":   {"the connection failed", true},
+	"connection_refused":  {"the connection was refused", false},
+	"connection_reset":    {"the receiver closed the connection", false},
+	"destination_refused": {"the address is not allowed", true},
+	"dns":                 {"the host name was not found", true},
+	"given_up":            {"it was given up", false},
+	"expired":             {"the retention ended before it was delivered", false},
+	"internal":            {"internal error", true},
+	"plugin":              {"a plugin failed", true},
+	"protocol":            {"the response was not valid HTTP", true},
+	"proxy":               {"the egress proxy failed", true},
+	"timeout":             {"the receiver did not answer in time", false},
+	"tls":                 {"the TLS connection failed", true},
+	"token":               {"there is no access token", true},
+}
+
+// describeFailure returns why an attempt failed, as a part of a sentence, such as "HTTP 401".
+func describeFailure(statusCode int, err string) string {
+	code, detail, _ := strings.Cut(err, ": ")
+	if number, ok := strings.CutPrefix(code, "status_"); ok {
+		return "HTTP " + number
+	}
+	if strings.HasPrefix(code, relay.RuleError) {
+		return fmt.Sprintf("HTTP %d (%s)", statusCode, cmp.Or(detail, code))
+	}
+	known, ok := failureTexts[code]
+	switch {
+	case ok && known.detailed && detail != "":
+		return known.text + " (" + detail + ")"
+	case ok:
+		return known.text
+	case err == "" && statusCode != 0:
+		return fmt.Sprint("HTTP ", statusCode)
+	}
+	return err
+}
+
+// causeOf returns why an attempt failed, with the start of the response: "HTTP 401: Invalid signature".
+func causeOf(statusCode int, err string, excerpt *string) string {
+	cause := describeFailure(statusCode, err)
+	if excerpt != nil {
+		if text := attempts.FirstCharacters(errorText(*excerpt), maxCause); text != "" {
+			cause += ": " + text
+		}
+	}
+	return capitalized(cause)
+}
+
+// errorText returns what a response says about an error: a common field of a JSON object, or else its first line. It
+// returns "" for a web page, whose first line says nothing.
+func errorText(response string) string {
+	var object map[string]any
+	if json.Unmarshal([]byte(response), &object) == nil {
+		for _, name := range []string{"message", "detail", "error_description", "error", "title"} {
+			value := object[name]
+			if inner, ok := value.(map[string]any); ok {
+				value = inner["message"]
+			}
+			if text, ok := value.(string); ok && text != "" {
+				response = text
+				break
+			}
+		}
+	}
+	if strings.HasPrefix(response, "<") {
+		return ""
+	}
+	line, _, _ := strings.Cut(response, "\n")
+	return strings.TrimSpace(line)
+}
+
+func capitalized(text string) string {
+	_, size := utf8.DecodeRuneInString(text)
+	return strings.ToUpper(text[:size]) + text[size:]
+}
+
+// ErrorCode returns the code at the start of an attempt's error.
+func ErrorCode(err string) string {
+	code, _, _ := strings.Cut(err, ": ")
+	return code
+}
+
+// WithCause returns how an attempt failed, to follow the word "failed".
+func WithCause(a *relay.Attempt) string {
+	cause := describeFailure(a.StatusCode, a.Error)
+	if strings.HasPrefix(cause, "HTTP ") {
+		return " with " + cause
+	}
+	return ": " + cause
+}
+
+// lastFailure returns the last failed attempt of a webhook over all partitions, with the reader that has its details,
+// or nil.
+func lastFailure(readers []state.Reader, webhook uint32) (last *relay.Attempt, from state.Reader, err error) {
+	for _, reader := range readers {
+		a, err := state.LastFailedAttempt(reader, webhook)
+		if err != nil {
+			return nil, nil, err
+		}
+		if a != nil && (last == nil || a.StartedAt > last.StartedAt) {
+			last, from = a, reader
+		}
+	}
+	return last, from, nil
+}

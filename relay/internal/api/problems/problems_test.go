@@ -1,0 +1,84 @@
+package problems
+
+import (
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
+)
+
+// A change of a disabled webhook doesn't move the time since when it has been disabled. Older releases didn't store it.
+func TestDisabledWebhookIsAProblemSinceItWasDisabled(t *testing.T) {
+	r := newHandler(t)
+	r.Tenant = 1
+	for disabledAt, since := range map[int64]any{1_700_000_000: "2023-11-14T22:13:20.000Z", 0: nil} {
+		w := webtest.NewWebhook()
+		w.Ordinal, w.Store, w.DisabledReason, w.DisabledAt, w.UpdatedAt = 7, r.Tenant, "gone", disabledAt, 1_800_000_000
+		r.Node.Registry.Put(w)
+		all := r.Find(r.Tenant)
+		if len(all) != 1 {
+			t.Fatalf("%d problems", len(all))
+		}
+		if p, err := r.newJSON(nil, &all[0]); err != nil || p.Since != since {
+			t.Errorf("since %v, %v, want %v", p.Since, err, since)
+		}
+	}
+}
+
+func TestProblemOfOneWebhookIsFoundOnlyByItsTenant(t *testing.T) {
+	r := newHandler(t)
+	for _, ordinal := range []uint32{7, 8} {
+		w := webtest.NewWebhook()
+		w.Ordinal, w.Store, w.DisabledReason = ordinal, 1, "gone"
+		r.Node.Registry.Put(w)
+	}
+	if own := r.Find(1, 8); len(own) != 1 || own[0].Webhook.Ordinal != 8 {
+		t.Errorf("its tenant finds %+v", own)
+	}
+	if other := r.Find(2, 8); len(other) != 0 {
+		t.Errorf("another tenant finds %+v", other)
+	}
+}
+
+// BenchmarkProblems reports how much longer it takes to find no problem among 10,000 healthy webhooks than among 100.
+func BenchmarkProblems(b *testing.B) {
+	find := func(healthy int) func() {
+		r := newHandler(b)
+		r.Tenant = 1
+		webhooks := r.Node.Registry
+		for i := range healthy {
+			w := webtest.NewWebhook()
+			w.Ordinal = uint32(i + 1)
+			webhooks.Put(w)
+		}
+		return func() {
+			if n := len(r.Find(r.Tenant)); n != 0 {
+				b.Fatal(n)
+			}
+		}
+	}
+	few, many := find(100), find(10_000)
+	var fewTook, manyTook time.Duration
+	for b.Loop() {
+		began := time.Now()
+		few()
+		middle := time.Now()
+		many()
+		fewTook, manyTook = fewTook+middle.Sub(began), manyTook+time.Since(middle)
+	}
+	b.ReportMetric(float64(manyTook)/float64(fewTook), "times-slower")
+}
+
+// newHandler returns the handler of a request to a healthy node.
+func newHandler(t testing.TB) Handler {
+	r := webtest.NewRequest(t)
+	s := &Service{
+		Partitions: webtest.Healthy{},
+		Receivers:  webtest.Healthy{},
+		Cluster:    webtest.Healthy{},
+		Registry:   r.Node.Registry,
+		KeyStore:   r.Node.KeyStore,
+		Now:        r.Node.Now,
+	}
+	return s.For(r)
+}

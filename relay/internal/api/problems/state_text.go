@@ -1,0 +1,248 @@
+package problems
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+)
+
+// Values of StateJSON.Severity.
+const (
+	severityOK      = "ok"
+	severityNotice  = "notice"  // deliveries wait, but that is intended or may pass by itself
+	severityProblem = "problem" // GET /api/problems lists the webhook
+)
+
+// stateAtSender is the name under which customers see the states whose cause is internal to the platform.
+const stateAtSender = "at_sender"
+
+// StateKind says how a relay.Wait is shown.
+type StateKind struct {
+	wait            relay.Wait
+	rank            int    // index in stateKinds
+	name            string // "": the same as wait
+	label, severity string
+	byPerson        bool   // somebody has stopped this webhook, which hides its problems
+	problem         string // problemJSON.Problem
+	Waiting         string // waitingJSON.Reason; "": it doesn't say why a single delivery waits
+	// Describe returns what is wrong, and what happens next or what helps.
+	Describe func(r *web.Request, c *Condition) (reason, advice string)
+	// forCustomer replaces the result of describe for customers; "": they may read that.
+	forCustomer string
+}
+
+const (
+	senderFault = "Events are not sent as they should be, because of a fault at the sender. Your receiver is not the cause."
+	senderDelay = "Deliveries are delayed at the sender. They continue without your help."
+)
+
+// stateKinds has an entry for each relay.Wait, the most important first.
+var stateKinds = []StateKind{
+	{wait: relay.WaitDisabled, name: "switched_off", label: "Switched off", severity: severityProblem, problem: "disabled",
+		Waiting: WaitsInactive, Describe: func(_ *web.Request, c *Condition) (string, string) {
+			return "The webhook was switched off because " + disabledBecause(c.Webhook) + ".",
+				"It gets no new events. Repair the receiver, then switch the webhook on."
+		}},
+	{wait: relay.WaitSwitchedOff, label: "Switched off", severity: severityNotice, byPerson: true, Waiting: WaitsInactive,
+		Describe: says("The webhook is switched off.", "It gets no new events, and its deliveries wait until it is switched on.")},
+	{wait: relay.WaitPluginStopped, label: "Plugin stopped", severity: severityProblem, problem: "plugin_stopped",
+		Waiting: WaitsPlugin, forCustomer: "Deliveries wait until the sender has corrected a fault. Your receiver is not the cause.",
+		Describe: func(_ *web.Request, c *Condition) (string, string) {
+			return sentence("Plugin " + c.Plugin + " was stopped because it kept failing: " + c.Webhook.Quarantined[0].Reason),
+				"Deliveries wait until the webhook uses a corrected version, or the same version is tried again."
+		}},
+	{wait: relay.WaitPaused, label: "Paused", severity: severityNotice, byPerson: true, Waiting: WaitsPaused,
+		Describe: says("The webhook is paused.", "Its deliveries wait until it is resumed.")},
+	{wait: relay.WaitAllPaused, label: "All paused", severity: severityNotice, Waiting: WaitsAllPaused,
+		forCustomer: senderDelay, Describe: func(_ *web.Request, c *Condition) (string, string) {
+			return "All deliveries have been paused" + c.since() + ".", "They continue when an administrator resumes them."
+		}},
+	{wait: relay.WaitOnHold, label: "On hold", severity: severityProblem, problem: "on_hold", Waiting: WaitsHold,
+		Describe: func(r *web.Request, c *Condition) (string, string) {
+			next := ""
+			if c.Until != 0 {
+				next = " Next attempt at " + TimeInText(c.Until) + "."
+			}
+			return "The receiver has failed" + c.since() + c.cause(r) + "." + next,
+				"Waiting uses up no attempts. The first success ends the hold and delivers everything that waits."
+		}},
+	{wait: relay.WaitRetryAfter, label: "Waiting", severity: severityProblem, problem: "on_hold", Waiting: WaitsRetryAfter,
+		Describe: func(_ *web.Request, c *Condition) (string, string) {
+			return "Waiting until " + TimeInText(c.Until) + ", as the receiver asked.",
+				"It answered with Retry-After. Nothing is sent to it before then, unless the webhook's URL changes."
+		}},
+	{wait: relay.WaitPluginFailing, label: "Plugin failing", severity: severityProblem, problem: "failing",
+		forCustomer: senderFault, Describe: func(_ *web.Request, c *Condition) (string, string) {
+			effect := cmp.Or(pluginErrorEffects[c.OnError], pluginErrorEffects[relay.OnErrorRetry])
+			return "Plugin " + c.Plugin + " has failed on every call" + c.since() + ", so " + effect[0] + ".", effect[1]
+		}},
+	{wait: relay.WaitFailing, label: "Failing", severity: severityProblem, problem: "failing",
+		Describe: func(r *web.Request, c *Condition) (string, string) {
+			return "Every attempt" + c.since() + " has failed" + c.cause(r) + ".",
+				"Remove the cause, then replay the deliveries that have used up their attempts."
+		}},
+	{wait: relay.WaitKeyBlocked, label: "Key blocked", severity: severityProblem, problem: "key_blocked",
+		Describe: func(_ *web.Request, c *Condition) (string, string) {
+			return fmt.Sprintf("Event %s keeps failing, and holds up the ordering key %s.", c.EventID, c.OrderingKey),
+				"Later events of the key wait until it has succeeded or failed for good. Other keys may be blocked too."
+		}},
+	{wait: relay.WaitFilterFailing, label: "Filter failing", severity: severityProblem, problem: "failing",
+		forCustomer: senderFault, Describe: func(_ *web.Request, c *Condition) (string, string) {
+			return "The filter fails on events, and has let none pass" + c.since() + ".",
+				"These events are not delivered. Correct the filter, for example with has() for optional fields, then resend them."
+		}},
+	{wait: relay.WaitLeader, label: "Delayed", severity: severityNotice, Waiting: WaitsQueued, forCustomer: senderDelay,
+		Describe: says("Deliveries wait for a node to take them over.", "If this lasts, check that most nodes of the cluster are running.")},
+	{wait: relay.WaitRetry, label: "Retrying", severity: severityNotice,
+		Describe: func(r *web.Request, c *Condition) (string, string) {
+			return "The last attempt failed" + c.cause(r) + ".", "Deliveries are retried by the webhook's schedule."
+		}},
+	{wait: relay.WaitLimit, label: "At its limit", severity: severityNotice, problem: "limited", Waiting: WaitsQueued,
+		Describe: describeLimit},
+	{wait: relay.WaitSlowReceiver, label: "Slow receiver", severity: severityNotice, Waiting: WaitsQueued,
+		Describe: says("Deliveries wait because the receiver is slow or overloaded.", "They are sent as fast as it answers.")},
+	{wait: relay.WaitSlowPlugins, label: "Slow plugins", severity: severityNotice, Waiting: WaitsQueued, forCustomer: senderDelay,
+		Describe: says("Deliveries wait for their plugins to run.", "Make the plugins faster, or give the nodes more CPU.")},
+	{wait: relay.WaitBatch, name: "active", label: "Active", severity: severityOK, Waiting: WaitsQueued,
+		Describe: func(_ *web.Request, c *Condition) (string, string) {
+			return "Events wait for their batch to fill, until " + TimeInText(c.Until) + " at the latest.", ""
+		}},
+	{wait: relay.WaitTurn, label: "Active", severity: severityOK, Describe: says("", "")},
+}
+
+// StateNames has the values of StateJSON.Name.
+var StateNames = []string{stateAtSender}
+
+func init() {
+	for i := range stateKinds {
+		k := &stateKinds[i]
+		if k.rank, k.name = i, cmp.Or(k.name, string(k.wait)); !slices.Contains(StateNames, k.name) {
+			StateNames = append(StateNames, k.name)
+		}
+	}
+}
+
+// kindOf returns how a wait is shown, or nil if this release doesn't know it.
+func kindOf(wait relay.Wait) *StateKind {
+	for i := range stateKinds {
+		if stateKinds[i].wait == wait {
+			return &stateKinds[i]
+		}
+	}
+	return nil
+}
+
+// heldByPlugin returns how a hold is shown if a plugin has caused it, and not the receiver.
+func heldByPlugin(hold StateKind) *StateKind {
+	hold.forCustomer, hold.Describe = senderFault, func(_ *web.Request, c *Condition) (string, string) {
+		return "Plugin " + c.Plugin + " has failed on every call" + c.since() + ", so deliveries are on hold.",
+			"Waiting uses up no attempts. Correct the plugin. The first success then ends the hold."
+	}
+	return &hold
+}
+
+// pluginErrorEffects has the effect of a plugin's errors and the advice, by the webhook's on_error.
+var pluginErrorEffects = map[string][2]string{
+	relay.OnErrorRetry: {"nothing is sent",
+		"Deliveries fail when they have used up their attempts. Correct the plugin, then replay them."},
+	relay.OnErrorDrop: {"the events are dropped",
+		"They are not retried, because on_error is drop. Correct the plugin, then resend them."},
+	relay.OnErrorDeliverOriginal: {"the events are sent without its changes",
+		"The plugin is skipped, because on_error is deliver_original. Correct the plugin."},
+}
+
+func says(reason, advice string) func(*web.Request, *Condition) (string, string) {
+	return func(*web.Request, *Condition) (string, string) { return reason, advice }
+}
+
+// since returns " since" and the time, or "" if that is not known.
+func (c *Condition) since() string {
+	if c.Since == 0 {
+		return ""
+	}
+	return " since " + TimeInText(c.Since)
+}
+
+// cause returns how the last attempt failed, to follow the word "failed", or "" if that is not known.
+func (c *Condition) cause(r *web.Request) string {
+	a := &relay.Attempt{StatusCode: c.attempts.StatusCode, Error: r.ShownError(c.attempts.Error)}
+	switch {
+	case a.Error == "":
+		return ""
+	case r.Principal.Customer != "" && strings.HasPrefix(c.attempts.Error, relay.PluginError):
+		return " at the sender"
+	case r.Principal.Customer == "" && !r.ReadsLogs():
+		a.Error = ErrorCode(a.Error)
+	}
+	return WithCause(a)
+}
+
+// disabledBecause returns why the gateway has switched a webhook off, without the advice for users of the API.
+func disabledBecause(w *relay.Webhook) string {
+	reason, _, _ := strings.Cut(w.DisabledReason, ": fix the receiver")
+	return strings.TrimSuffix(reason, ".")
+}
+
+// shownLimit returns which limit holds a webhook back. Only an admin learns which of the node's limits it is, because a
+// host that is busy tells where other tenants send to.
+func shownLimit(r *web.Request, limit relay.Limit) relay.Limit {
+	if limit == relay.LimitInFlight || limit == relay.LimitRate || r.Principal.Role == relay.RoleAdmin {
+		return limit
+	}
+	return relay.LimitShare
+}
+
+func describeLimit(r *web.Request, c *Condition) (reason, advice string) {
+	w, part := c.Webhook, ""
+	switch {
+	case w.Customer != "":
+		part = "the customer's share of "
+	case c.Share:
+		part = "the tenant's share of "
+	}
+
+	_, mails := destination.MailAddress(w.URL)
+	advice = "Look for receivers that hang."
+	switch limit := shownLimit(r, c.Limit); {
+	case r.Principal.Customer != "":
+		return "Deliveries wait, because events come faster than the limits of this webhook allow.", "They are sent in turn."
+	case limit == relay.LimitShare:
+		reason = part + "the requests that a node makes at once"
+	case limit == relay.LimitHost && mails:
+		reason, advice = part+"a node's --smtp-connections", "Raise it if the mail server can take more."
+	case limit == relay.LimitHost:
+		reason = part + "a node's --max-in-flight-per-host"
+	case limit == relay.LimitNode:
+		reason = part + "a node's --max-in-flight"
+	default:
+		reason, advice = "the webhook's "+string(limit), "Raise it if the receiver can take more."
+		if limit == relay.LimitInFlight {
+			reason += fmt.Sprintf(" of %d", w.MaxInFlight)
+		} else if w.RateLimit != nil { // otherwise it was removed a moment ago
+			reason += fmt.Sprintf(" of %v per second", w.RateLimit.PerSecond)
+		}
+	}
+	return "Deliveries wait for " + reason + ".", advice
+}
+
+// Values of waitingJSON.Reason.
+const (
+	WaitsQueued     = "queued"
+	WaitsRetry      = "retry"
+	WaitsOrder      = "in_order"
+	WaitsHold       = "on_hold"
+	WaitsRetryAfter = "retry_after"
+	WaitsPaused     = "paused"
+	WaitsInactive   = "inactive"
+	WaitsPlugin     = "plugin_stopped"
+	WaitsAllPaused  = "all_paused"
+)
+
+// TimeInText formats a time (unix ms) for a sentence.
+func TimeInText(ms int64) string { return relay.FormatTime(time.UnixMilli(ms).Unix()) }

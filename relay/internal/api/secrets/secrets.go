@@ -1,0 +1,41 @@
+// Package secrets encrypts, decrypts and masks the secret fields of webhooks.
+package secrets
+
+import (
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+)
+
+// Mask replaces secret values in responses. Keys that may change webhooks see header values, plugin configs and URLs in
+// full; other keys see the mask. If a client sends the mask back, the stored value remains.
+const Mask = destination.Mask
+
+// MaskStored masks the details of an attempt if an older release has stored them unmasked. They may be nil. So may the
+// webhook, because it was deleted.
+func MaskStored(keys *access.Keyring, w *relay.Webhook, v *relay.AttemptDetails) {
+	if v == nil || v.Masked || w == nil {
+		return
+	}
+	m := NewMasker(keys, w)
+	m.Response(v)
+	v.Plugins, v.Masked = m.Steps(v.Plugins), true
+}
+
+// NewMasker returns a masker for all secrets of a webhook.
+func NewMasker(keys *access.Keyring, w *relay.Webhook) destination.Masker {
+	return destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) {
+		return keys.Open(s, access.FieldAAD(w.Store, w.ID, field))
+	})
+}
+
+// Seal encrypts a secret field of a webhook.
+func Seal(node *web.Node, w *relay.Webhook, field string, plain []byte) (relay.Sealed, error) {
+	return node.Keyring.Seal(node.Random, plain, access.FieldAAD(w.Store, w.ID, field))
+}
+
+// Open decrypts a secret field of a webhook.
+func Open(node *web.Node, w *relay.Webhook, field string, s relay.Sealed) ([]byte, error) {
+	return node.Keyring.Open(s, access.FieldAAD(w.Store, w.ID, field))
+}

@@ -1,0 +1,37 @@
+package stats
+
+import (
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// retentionJSON says how far back the stored events reach.
+type retentionJSON struct {
+	Seconds   int64 `json:"retention_seconds"`
+	DataSince any   `json:"data_since"`
+	IDsSince  any   `json:"ids_since"`
+	Shortened bool  `json:"shortened"`
+}
+
+// Retention responds with the reach of all events, or of the tenant's events if the key belongs to a tenant.
+func (h Handler) Retention() error {
+	readers, warnings, err := h.Readers()
+	if err != nil {
+		return err
+	}
+
+	reach, err := state.LoadReach(readers)
+	if err == nil && !h.Principal.Role.OfCluster() {
+		reach, err = reach.OfTenant(readers, h.Tenant)
+	}
+	if err != nil {
+		return err
+	}
+
+	return h.Succeed(200, retentionJSON{
+		Seconds:   int64(h.Node.Retention().Seconds()),
+		DataSince: web.TimeOfMS(reach.DataSince),
+		IDsSince:  web.TimeOfMS(reach.IDsSince),
+		Shortened: reach.Shortened,
+	}, warnings...)
+}

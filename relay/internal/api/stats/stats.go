@@ -1,0 +1,185 @@
+// Package stats serves the statistics of webhooks and of tenants.
+package stats
+
+import (
+	"strconv"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/problems"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Service has what the handlers need besides the request.
+type Service struct {
+	Problems *problems.Service
+}
+
+// Handler serves the statistics of webhooks and of tenants.
+type Handler struct {
+	*web.Request
+	*Service
+}
+
+// For returns the handler of a request.
+func (s *Service) For(r *web.Request) Handler { return Handler{r, s} }
+
+type statsJSON struct {
+	Window      *string `json:"window"` // null if the request has since or until
+	Since       any     `json:"since"`
+	Until       any     `json:"until"`
+	StepSeconds int64   `json:"step_seconds"` // of the series
+	countsJSON
+	Cancelled    int64                 `json:"cancelled"`
+	FilterErrors int64                 `json:"filter_errors"` // events for which the filter failed
+	SuccessRate  *float64              `json:"success_rate"`  // of the finished deliveries; null if there are none
+	Backlog      backlogJSON           `json:"backlog"`
+	ByEvent      map[string]*typeStats `json:"by_event"`
+	ByStatusCode map[string]int64      `json:"by_status_code"`
+	Series       []point               `json:"series"`
+	Status       string                `json:"status"` // current status of the webhook
+	Next         any                   `json:"next_attempt_at"`
+}
+
+type typeStats struct {
+	Deliveries int64 `json:"deliveries"`
+	Succeeded  int64 `json:"succeeded"`
+	Failed     int64 `json:"failed"`
+	Filtered   int64 `json:"filtered"`
+}
+
+// countsJSON has the numbers of a webhook in some time.
+type countsJSON struct {
+	Deliveries int64 `json:"deliveries"`
+	Succeeded  int64 `json:"succeeded"`
+	Failed     int64 `json:"failed"`
+	Pending    int64 `json:"pending"`
+	Filtered   int64 `json:"filtered"`
+	Attempts   int64 `json:"attempts"`
+	// FailedAttempts counts attempts when they ended, so a later replay does not change it.
+	FailedAttempts int64 `json:"failed_attempts"`
+	latency
+}
+
+// successRate returns the share of the finished deliveries that succeeded, or nil if there are none.
+func (c *countsJSON) successRate() *float64 {
+	if c.Succeeded+c.Failed <= 0 {
+		return nil
+	}
+	return new(float64(c.Succeeded) / float64(c.Succeeded+c.Failed))
+}
+
+type point struct {
+	At any `json:"at"`
+	countsJSON
+}
+
+// latency has the durations of attempts; null if there were none.
+type latency struct {
+	Average *float64 `json:"average_response_time_ms"`
+	P50     *float64 `json:"p50"`
+	P95     *float64 `json:"p95"`
+	P99     *float64 `json:"p99"`
+}
+
+// backlogJSON describes all unfinished deliveries, also those from before the window.
+type backlogJSON struct {
+	Pending int64 `json:"pending"`
+	Since   any   `json:"since"`
+}
+
+// Get serves GET /api/webhooks/{id}/stats.
+func (h Handler) Get(webhook *relay.Webhook) error {
+	w, err := readStatsRange(h.Request)
+	if err != nil {
+		return err
+	}
+	total := state.Counters{}
+	points := map[int64]state.Counters{}
+	readers, warnings, err := h.Readers()
+	if err != nil {
+		return err
+	}
+	for _, reader := range readers {
+		slots, err := state.Stats(reader, webhook.Ordinal, w.since, w.last)
+		if err != nil {
+			return err
+		}
+		for _, slot := range slots {
+			total.Add(slot.Counters)
+			step := slot.Start - slot.Start%w.step
+			if points[step] == nil {
+				points[step] = state.Counters{}
+			}
+			points[step].Add(slot.Counters)
+		}
+	}
+	wait, err := problems.PendingOf(readers, webhook.Ordinal)
+	if err != nil {
+		return err
+	}
+	s := summary(total)
+	s.Window, s.Series = web.OrNull(w.name), []point{}
+	s.Since, s.Until, s.StepSeconds, s.Backlog = web.TimeOfMS(w.since), web.TimeOfMS(w.until), w.step/1000, backlogJSON{wait.Pending, web.TimeOfMS(wait.Since)}
+	trouble := problems.WebhookHealth(h.Problems.Receivers, webhook)
+	s.Status, s.Next = trouble.Status, web.TimeOfMS(trouble.NextAt)
+	for step := w.since - w.since%w.step; step <= w.last; step += w.step {
+		s.Series = append(s.Series, point{web.TimeOfMS(step), countsOf(points[step])})
+	}
+	return h.Succeed(200, s, warnings...)
+}
+
+func summary(c state.Counters) *statsJSON {
+	s := &statsJSON{
+		countsJSON:   countsOf(c),
+		Cancelled:    c.Count(relay.Cancelled),
+		FilterErrors: c[state.Counter{Kind: state.CountFilterErrors}],
+		ByEvent:      map[string]*typeStats{},
+		ByStatusCode: map[string]int64{},
+	}
+	s.SuccessRate = s.successRate()
+	for k, n := range c {
+		switch {
+		case k.Kind == state.CountCode && k.Arg > 0:
+			s.ByStatusCode[strconv.Itoa(int(k.Arg))] = n
+		case k.Kind == state.CountType:
+			s.ofType(k.Type).Deliveries = n
+		case k.Kind == state.CountTypeState:
+			switch relay.State(k.Arg) {
+			case relay.Succeeded:
+				s.ofType(k.Type).Succeeded = n
+			case relay.Dead:
+				s.ofType(k.Type).Failed = n
+			case relay.Filtered:
+				s.ofType(k.Type).Filtered = n
+			}
+		}
+	}
+	return s
+}
+
+func (s *statsJSON) ofType(name string) *typeStats {
+	if s.ByEvent[name] == nil {
+		s.ByEvent[name] = &typeStats{}
+	}
+	return s.ByEvent[name]
+}
+
+func latencyOf(c state.Counters) latency {
+	n := c[state.Counter{Kind: state.CountAttempts}]
+	if n == 0 {
+		return latency{}
+	}
+	return latency{new(web.Milliseconds(c[state.Counter{Kind: state.CountDuration}]) / float64(n)), new(c.Quantile(0.50)), new(c.Quantile(0.95)), new(c.Quantile(0.99))}
+}
+
+func countsOf(c state.Counters) countsJSON {
+	n := countsJSON{
+		Deliveries: c[state.Counter{Kind: state.CountCreated}], Succeeded: c.Count(relay.Succeeded),
+		Failed: c.Count(relay.Dead), Filtered: c.Count(relay.Filtered),
+		Attempts: c[state.Counter{Kind: state.CountAttempts}], latency: latencyOf(c),
+	}
+	n.FailedAttempts = n.Attempts - c.SucceededAttempts()
+	n.Pending = max(0, n.Deliveries-n.Succeeded-n.Failed-n.Filtered-c.Count(relay.Cancelled))
+	return n
+}

@@ -1,0 +1,187 @@
+package stats
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// totalsJSON has the statistics of a tenant, or of all tenants.
+type totalsJSON struct {
+	Window        *string `json:"window"` // null if the request has since or until
+	Since         any     `json:"since"`
+	Until         any     `json:"until"`
+	CompleteSince any     `json:"complete_since"` // null if the totals cover the whole range
+	StepSeconds   int64   `json:"step_seconds"`
+	periodJSON
+	Backlog struct {
+		Pending int64 `json:"pending"`
+	} `json:"backlog"`
+	ByEvent   map[string]typeTotals `json:"by_event"`
+	Series    []totalsPoint         `json:"series"`
+	Attention attentionJSON         `json:"attention"`
+}
+
+type typeTotals struct {
+	Events int64 `json:"events"`
+}
+
+// periodJSON has the numbers of a tenant in some time.
+type periodJSON struct {
+	Seconds float64 `json:"seconds"` // the part of the time that has passed and has totals
+	Events  int64   `json:"events"`
+	countsJSON
+	Cancelled           int64    `json:"cancelled"`
+	SuccessRate         *float64 `json:"success_rate"`
+	EventsPerSecond     float64  `json:"events_per_second"`
+	DeliveriesPerSecond float64  `json:"deliveries_per_second"` // attempts that succeeded
+}
+
+type totalsPoint struct {
+	At any `json:"at"`
+	periodJSON
+	Backlog *int64 `json:"backlog"` // at the end of the step; null if it is unknown
+}
+
+// attentionJSON tells what is wrong now.
+type attentionJSON struct {
+	troubleJSON
+	PausedSince *string         `json:"deliveries_paused_since"`
+	Tenants     []tenantTrouble `json:"stores"` // those with problems, the worst first
+}
+
+type troubleJSON struct {
+	Webhooks int `json:"webhooks"` // that GET /api/problems lists
+	Failed   int `json:"failed_deliveries"`
+}
+
+type tenantTrouble struct {
+	Name string `json:"store"`
+	troubleJSON
+}
+
+// Totals responds with the statistics of the request's tenant, or of all tenants.
+func (h Handler) Totals() error {
+	w, err := readStatsRange(h.Request)
+	p := web.Params{Request: h.Request}
+	all := p.Choice("all_stores", "true", "false") == "true"
+	if err = cmp.Or(err, p.Err); err != nil {
+		return err
+	}
+	owner, tenants := h.Tenant, []relay.Tenant{h.Principal.Tenant}
+	if all {
+		if h.Principal.Role != relay.RoleAdmin {
+			return &relay.Error{Code: relay.CodeForbidden, Field: "all_stores", Message: "all_stores needs a key with the role admin"}
+		}
+		owner, tenants = state.AllTenants, h.Node.KeyStore.Tenants("", 1<<31-1)
+	}
+	readers, warnings, err := h.Readers()
+	if err != nil {
+		return err
+	}
+	totals, err := readTotals(readers, owner, w)
+	if err != nil {
+		return err
+	}
+	s := newTotalsJSON(totals, w, h.Node.Now().UnixMilli())
+	if totals.NoBacklog {
+		s.Backlog.Pending = h.countPending(tenants)
+	}
+	s.Attention = h.attention(owner, tenants)
+	return h.Succeed(200, s, warnings...)
+}
+
+// readTotals reads all partitions at the same time, because some may be on other nodes.
+func readTotals(readers []state.Reader, tenant uint32, w statsRange) (*state.Totals, error) {
+	parts, errs := make([]*state.Totals, len(readers)), make([]error, len(readers))
+	var wg sync.WaitGroup
+	for i, reader := range readers {
+		wg.Go(func() { parts[i], errs[i] = state.ReadTotals(reader, tenant, w.since, w.last, w.step) })
+	}
+	wg.Wait()
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
+	sum := state.NewTotals()
+	for _, part := range parts {
+		sum.Add(part)
+	}
+	return sum, nil
+}
+
+func newTotalsJSON(t *state.Totals, w statsRange, now int64) *totalsJSON {
+	s := &totalsJSON{
+		Window: web.OrNull(w.name), Since: web.TimeOfMS(w.since), Until: web.TimeOfMS(w.until), StepSeconds: w.step / 1000,
+		ByEvent: make(map[string]typeTotals, len(t.ByEvent)), Series: []totalsPoint{},
+	}
+	// The bucket of the last moment is counted as a whole.
+	from, to := max(w.since, t.Since), min(now+1, w.last-w.last%state.StatsBucketMS+state.StatsBucketMS)
+	if from > w.since {
+		s.CompleteSince = web.TimeOfMS(from)
+	}
+	s.Backlog.Pending = max(0, t.Pending)
+	total, backlog := state.Counters{}, t.PendingAtEnd
+	for start := w.last - w.last%w.step; from < to && start+w.step > from; start -= w.step {
+		c := t.Steps[start]
+		total.Add(c)
+		point := totalsPoint{At: web.TimeOfMS(start), periodJSON: periodOf(c, min(start+w.step, to)-max(start, from))}
+		if !t.NoBacklog {
+			point.Backlog = new(max(0, backlog))
+		}
+		s.Series = append(s.Series, point)
+		backlog -= c[state.Counter{Kind: state.CountBacklog}]
+	}
+	slices.Reverse(s.Series)
+	s.periodJSON = periodOf(total, max(0, to-from))
+	for name, n := range t.ByEvent {
+		s.ByEvent[name] = typeTotals{n}
+	}
+	return s
+}
+
+// periodOf returns the numbers of a time that lasted ms.
+func periodOf(c state.Counters, ms int64) periodJSON {
+	p := periodJSON{
+		Seconds: float64(ms) / 1000, Events: c[state.Counter{Kind: state.CountEvents}],
+		countsJSON: countsOf(c), Cancelled: c.Count(relay.Cancelled),
+	}
+	p.SuccessRate = p.successRate()
+	// An event in the first milliseconds of a step must not look like thousands per second.
+	seconds := max(1, p.Seconds)
+	p.EventsPerSecond, p.DeliveriesPerSecond = float64(p.Events)/seconds, float64(p.Attempts-p.FailedAttempts)/seconds
+	return p
+}
+
+// countPending counts the pending deliveries of tenants without totals.
+func (h Handler) countPending(tenants []relay.Tenant) (n int64) {
+	for _, tenant := range tenants {
+		for _, counts := range h.Problems.Partitions.DeliveryCounts(h.Node.Registry.OfTenant(tenant.Ordinal)) {
+			n += int64(counts.Pending)
+		}
+	}
+	return n
+}
+
+func (h Handler) attention(owner uint32, tenants []relay.Tenant) attentionJSON {
+	a := attentionJSON{Tenants: []tenantTrouble{}}
+	if p := h.Problems.Cluster.Pauses(); p.Paused() {
+		a.PausedSince = web.TimeOrNull(max(p.Since/1000, 1))
+	}
+	byTenant := map[uint32]troubleJSON{}
+	for _, p := range h.Problems.Find(owner) {
+		own := byTenant[p.Webhook.Store]
+		byTenant[p.Webhook.Store] = troubleJSON{own.Webhooks + 1, own.Failed + p.Failed}
+	}
+	for _, tenant := range tenants {
+		if own, ok := byTenant[tenant.Ordinal]; ok {
+			a.Webhooks, a.Failed = a.Webhooks+own.Webhooks, a.Failed+own.Failed
+			a.Tenants = append(a.Tenants, tenantTrouble{tenant.Name, own})
+		}
+	}
+	slices.SortStableFunc(a.Tenants, func(a, b tenantTrouble) int { return cmp.Or(b.Webhooks-a.Webhooks, b.Failed-a.Failed) })
+	return a
+}

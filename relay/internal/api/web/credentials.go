@@ -1,0 +1,53 @@
+package web
+
+import (
+	"bytes"
+	"strings"
+	"time"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/omnisales/edgerelay/relay/internal/access"
+)
+
+// Access returns the properties of the request that the authentication needs.
+func (r *Request) Access() access.Request { return AccessOf(r.Header(), r.QueryArgs(), r.Node.Now()) }
+
+// AccessOf is like Request.Access, for a request whose body has not arrived yet.
+func AccessOf(h *fasthttp.RequestHeader, query *fasthttp.Args, now time.Time) access.Request {
+	tenant := string(h.Peek("Edgerelay-Store"))
+	if tenant == "" {
+		tenant = string(query.Peek("store"))
+	}
+	all := func(name string) string { return string(bytes.Join(h.PeekAll(name), []byte(", "))) } // a header that is sent twice becomes an invalid value
+	a := access.Request{
+		Tenant: tenant, Now: now.Unix(), Host: host(h), Origin: all("Origin"),
+		SecFetchSite: all("Sec-Fetch-Site"), Authorization: all("Authorization"),
+		Session: string(h.Cookie(SessionCookie)), Token: string(h.Peek("X-CSRF-Token")),
+		Mutating: !h.IsGet() && !h.IsHead() && !h.IsOptions(),
+	}
+	for name := range h.All() {
+		n := len(name)
+		switch {
+		case n == 3 && strings.EqualFold(string(name), "Via"), n == 9 && strings.EqualFold(string(name), "Forwarded"),
+			n > 12 && strings.EqualFold(string(name[:12]), "X-Forwarded-"):
+			a.Forwarded = true
+		}
+	}
+	return a
+}
+
+// host returns the host that the request is for. It returns "" if the request line has an absolute URL with a different
+// host than the header.
+func host(h *fasthttp.RequestHeader) string {
+	if target := h.RequestURI(); len(target) > 0 && target[0] != '/' && target[0] != '*' {
+		var u fasthttp.URI
+		if u.Parse(nil, target) != nil || !bytes.EqualFold(u.Host(), h.Host()) {
+			return ""
+		}
+	}
+	return string(h.Host())
+}
+
+// SessionCookie is the name of the admin UI's cookie.
+const SessionCookie = "edgerelay_session"

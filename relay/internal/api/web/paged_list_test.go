@@ -1,0 +1,177 @@
+package web_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// numbered is a partition with rows 1 to n. The number of a row is also its time.
+type numbered struct {
+	state.Reader
+	n uint64
+}
+
+// shaky has partitions of which some cannot be read.
+type shaky struct {
+	web.Partitions
+	readers []state.Reader
+}
+
+func (s *shaky) ReadBestEffort(context.Context) (readers []state.Reader, warnings []relay.Warning, err error) {
+	if slices.Contains(s.readers, nil) {
+		warnings = []relay.Warning{{Code: "partition_unavailable", Message: "one is away"}}
+	}
+	return s.readers, warnings, nil
+}
+
+// A list continues while a partition is unavailable, and includes its rows once it is back. A client that reads all
+// pages reaches the end in any case.
+func TestListContinuesWithoutAPartition(t *testing.T) {
+	rows := web.PagedList[string]{
+		Read: func(reader state.Reader, before uint64, limit int) (rows []string, rest uint64, err error) {
+			all := reader.(numbered)
+			if before == 0 {
+				before = all.n + 1
+			}
+			for n := before - 1; n > 0; n-- {
+				if len(rows) == limit {
+					return rows, n + 1, nil
+				}
+				rows = append(rows, fmt.Sprint(n))
+			}
+			return rows, 0, nil
+		},
+		Position: func(row *string) (number uint64, at int64) {
+			_, _ = fmt.Sscan(*row, &number)
+			return number, int64(number)
+		},
+		Show: func(reader state.Reader, row *string) (any, error) {
+			return fmt.Sprint(reader.(numbered).n, "/", *row), nil
+		},
+	}
+	a, b := numbered{n: 5}, numbered{n: 7}
+	for _, c := range []struct {
+		name  string
+		back  int // the page from which on the partition is available again
+		pages int
+		rows  int
+	}{{"from the first page on", 0, 6, 12}, {"from the third", 2, 6, 12}, {"from behind the last row of the others", 3, 7, 12}, {"never", 99, 4, 5}} {
+		parts := &shaky{}
+		seen, cursor, page := map[string]bool{}, "", 0
+		for ; page == 0 || cursor != ""; page++ {
+			if parts.readers = []state.Reader{a, b}; page < c.back {
+				parts.readers[1] = nil
+			}
+			r := webtest.NewRequest(t)
+			r.Node.Partitions = parts
+			r.Request.SetRequestURI("/list?limit=2&cursor=" + cursor)
+			if err := rows.Respond(r); err != nil {
+				t.Fatal(err)
+			}
+			var got struct {
+				Data     []string
+				Next     string `json:"next_cursor"`
+				Warnings []relay.Warning
+			}
+			if err := json.Unmarshal(r.Response.Body(), &got); err != nil {
+				t.Fatal(err)
+			}
+			if len(got.Warnings) > 0 != (page < c.back) {
+				t.Errorf("%s, page %d warns %v", c.name, page, got.Warnings)
+			}
+			for _, row := range got.Data {
+				if seen[row] {
+					t.Errorf("%s: %s comes twice", c.name, row)
+				}
+				seen[row] = true
+			}
+			cursor = got.Next
+		}
+		if len(seen) != c.rows || page != c.pages {
+			t.Errorf("back %s: %d rows on %d pages, not %d on %d", c.name, len(seen), page, c.rows, c.pages)
+		}
+	}
+}
+
+// sparse is a partition with rows 1 to n, which are the same time apart. A search reads only some of them for each
+// page, and finds every third.
+type sparse struct {
+	state.Reader
+	n, every, step uint64
+}
+
+func (s sparse) at(row uint64) int64 { return int64(row * s.every) }
+
+// A search stays in order although its partitions advance at different speeds, and says how far it has come.
+func TestSearchStaysInOrder(t *testing.T) {
+	type row struct {
+		number uint64
+		at     int64
+	}
+	search := web.PagedList[row]{
+		Read: func(reader state.Reader, before uint64, limit int) (rows []row, rest uint64, err error) {
+			p := reader.(sparse)
+			if before == 0 {
+				before = p.n + 1
+			}
+			for rest = before; rest > 1 && before-rest < p.step; rest-- {
+				if number := rest - 1; number%3 == 0 {
+					if len(rows) == limit {
+						return rows, rest, nil
+					}
+					rows = append(rows, row{number, p.at(number)})
+				}
+			}
+			return rows, rest, nil
+		},
+		Position: func(r *row) (uint64, int64) { return r.number, r.at },
+		Show:     func(_ state.Reader, r *row) (any, error) { return r.at, nil },
+		RestAt:   func(reader state.Reader, rest uint64) (int64, error) { return reader.(sparse).at(rest - 1), nil },
+	}
+	partitions := &shaky{readers: []state.Reader{sparse{n: 100, every: 10, step: 7}, sparse{n: 20, every: 49, step: 9}, sparse{n: 4, every: 3, step: 1}}}
+	var want, got []int64
+	for _, p := range partitions.readers {
+		for row := uint64(3); row <= p.(sparse).n; row += 3 {
+			want = append(want, p.(sparse).at(row))
+		}
+	}
+	slices.Sort(want)
+	slices.Reverse(want)
+	for cursor, page := "", 0; page == 0 || cursor != ""; page++ {
+		r := webtest.NewRequest(t)
+		r.Node.Partitions = partitions
+		r.Request.SetRequestURI("/list?limit=4&cursor=" + cursor)
+		if err := search.Respond(r); err != nil || page > 100 {
+			t.Fatalf("page %d: %v", page, err)
+		}
+		var response struct {
+			Data  []int64
+			Next  string     `json:"next_cursor"`
+			Since *time.Time `json:"searched_since"`
+		}
+		if err := json.Unmarshal(r.Response.Body(), &response); err != nil {
+			t.Fatal(err)
+		}
+		got, cursor = append(got, response.Data...), response.Next
+		since := int64(0)
+		if response.Since != nil {
+			since = response.Since.UnixMilli()
+		}
+		newer := len(slices.DeleteFunc(slices.Clone(want), func(at int64) bool { return at <= since }))
+		if (since == 0) != (cursor == "") || newer > len(got) {
+			t.Errorf("page %d: %d rows are listed, but %d are newer than %d", page, len(got), newer, since)
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("listed %v, want %v", got, want)
+	}
+}

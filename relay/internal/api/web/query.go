@@ -1,0 +1,162 @@
+package web
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+)
+
+// Page returns the parameters limit and cursor.
+func (r *Request) Page() (limit int, cursor []uint64, err error) {
+	if limit, err = r.limit(); err != nil {
+		return 0, nil, err
+	}
+	cursor, err = r.cursor()
+	return limit, cursor, err
+}
+
+// PageBefore is like page, for lists whose cursor is one number. Without a cursor, before is 0.
+func (r *Request) PageBefore() (limit int, before uint64, err error) {
+	limit, cursor, err := r.Page()
+	if len(cursor) > 0 {
+		before = cursor[0]
+	}
+	return limit, before, err
+}
+
+func badCursor() error {
+	return relay.Invalid("cursor", "is not a next_cursor of this list; start again without cursor")
+}
+
+// CursorOf returns a cursor, which is opaque to users and valid only for this list and tenant.
+func (r *Request) CursorOf(positions ...uint64) string {
+	return string(r.Node.Keyring.CursorCodec().Append(nil, r.Tenant, string(r.Path()), positions...))
+}
+
+// cursor returns the positions in the parameter cursor, or nil if there is none.
+func (r *Request) cursor() ([]uint64, error) {
+	s := string(r.QueryArgs().Peek("cursor"))
+	if s == "" {
+		return nil, nil
+	}
+	positions, ok := r.Node.Keyring.CursorCodec().Read(s, r.Tenant, string(r.Path()))
+	if !ok {
+		return nil, badCursor()
+	}
+	return positions, nil
+}
+
+func (r *Request) limit() (int, error) {
+	p := Params{Request: r}
+	n := p.number("limit", 50, 1, 200, "must be a whole number from 1 to 200")
+	return n, p.Err
+}
+
+// Params reads the parameters that filter a list. After the first error, which err keeps, it reads nothing.
+type Params struct {
+	*Request
+	Err error
+}
+
+// Get returns a parameter, or "" if it is not given.
+func (p *Params) Get(name string) string {
+	if p.Err != nil {
+		return ""
+	}
+	return string(p.QueryArgs().Peek(name))
+}
+
+// Choice returns a parameter that must have one of some values, or "" if it is not given.
+func (p *Params) Choice(name string, values ...string) string {
+	v := p.Get(name)
+	if last := len(values) - 1; v != "" && !slices.Contains(values, v) {
+		p.Err = relay.Invalid(name, "must be "+strings.Join(values[:last], ", ")+" or "+values[last])
+	}
+	return v
+}
+
+func (p *Params) number(name string, otherwise, low, high int, rule string) int {
+	v := p.Get(name)
+	if v == "" {
+		return otherwise
+	}
+	n, err := strconv.Atoi(v)
+	if err != nil || n < low || n > high {
+		p.Err = relay.Invalid(name, rule)
+	}
+	return n
+}
+
+// ResponseCode returns 0 if the parameter is not given.
+func (p *Params) ResponseCode() int {
+	return p.number("response_code", 0, 100, 999, "must be an HTTP status code, such as 500")
+}
+
+// Time returns a parameter in unix ms, or otherwise if it is not given.
+func (p *Params) Time(name string, otherwise int64) int64 {
+	v := p.Get(name)
+	if v == "" {
+		return otherwise
+	}
+	ms, err := decode.ParseTime(v, name)
+	if err != nil && strings.Contains(v, " ") {
+		err = relay.Invalid(name, "must be an RFC 3339 time or Unix seconds; a + in a URL means a space, so write %2B")
+	}
+	p.Err = err
+	return ms
+}
+
+// TimeRange returns the parameters since and until.
+func (p *Params) TimeRange() (since, until int64) {
+	return p.Time("since", 0), p.Time("until", math.MaxInt64)
+}
+
+// Customer returns the parameter customer, or "" if it is not given.
+func (p *Params) Customer() string {
+	customer := p.Get("customer")
+	if customer != "" && !relay.ValidCustomer(customer) {
+		p.Err = relay.Invalid("customer", decode.InvalidCustomer)
+	}
+	return customer
+}
+
+// Text returns the text of a search in lower case.
+func (p *Params) Text() string {
+	text := p.Get("text")
+	if len(text) > maxText || !utf8.ValidString(text) {
+		p.Err = relay.Invalid("text", fmt.Sprintf("must be valid UTF-8 of at most %d bytes", maxText))
+	}
+	return strings.ToLower(text)
+}
+
+// WebhookArg returns the ordinal of the webhook in the parameter webhook_id, or 0 if there is none.
+func (r *Request) WebhookArg() (ordinal uint32, err error) {
+	id := string(r.QueryArgs().Peek("webhook_id"))
+	if id == "" {
+		return 0, nil
+	}
+	w := r.Node.Registry.Find(r.Tenant, id)
+	if w == nil {
+		return 0, ErrNoWebhookID
+	}
+	return w.Ordinal, nil
+}
+
+// ErrNoWebhookID is the error for a webhook_id that the tenant doesn't have.
+var ErrNoWebhookID = &relay.Error{
+	Code:    relay.CodeNotFound,
+	Field:   "webhook_id",
+	Message: "no such webhook; GET /api/webhooks lists yours",
+}
+
+// maxText limits the text of a search, in bytes.
+const maxText = 200
+
+// ScanLimit limits how many rows of a partition one request for a filtered log reads. The cursor continues after them.
+const ScanLimit = 20_000

@@ -1,0 +1,162 @@
+// Package web has what the handlers of all resources share: the request with its parameters and body, the format of
+// responses, and paging.
+package web
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/share"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// Node is the part of a node that every resource may use: the stored data for reading, and the audit log. A resource
+// gets the means to change something through its own Service.
+type Node struct {
+	Registry   *registry.Registry
+	Types      *catalogue.Types
+	KeyStore   *access.KeyStore
+	Keyring    *access.Keyring
+	Partitions Partitions
+	Audit      AuditRecorder
+	Refusals   *share.Refusals      // nil: they are not reported
+	Retention  func() time.Duration // may change at any time
+	Now        func() time.Time
+	Random     io.Reader
+	PublicURL  string // address under which people reach the node; "": unknown
+	// TrustedProxies has the networks whose X-Forwarded-For header counts.
+	TrustedProxies []netip.Prefix
+}
+
+// Partitions reads committed events and deliveries. partition.Events implements it.
+type Partitions interface {
+	// ReadLinearizable returns readers that have everything that was committed before the call, or an error.
+	ReadLinearizable(ctx context.Context) ([]state.Reader, error)
+	// ReadBestEffort is for requests that prefer incomplete data to an error. For a partition without a leader it
+	// returns the reader of some replica, or nil if none is reachable, and a warning.
+	ReadBestEffort(ctx context.Context) ([]state.Reader, []relay.Warning, error)
+}
+
+// AuditRecorder writes to the audit log. metadata.Changes implements it.
+type AuditRecorder interface {
+	// RecordAudit stores the audit record that the context has.
+	RecordAudit(ctx context.Context) error
+}
+
+// Request is a request that package api has admitted. Its methods are those that all resources need.
+type Request struct {
+	*fasthttp.RequestCtx
+	Node         *Node
+	Route        Route
+	RequestID    string // the X-Request-Id
+	Principal    access.Principal
+	Tenant       uint32
+	TenantNamed  bool          // the request names a tenant
+	PathID       string        // the value of {id} in the path
+	PathName     string        // the value of {name} in the path
+	SeededRandom *rand.ChaCha8 // set if there is an Idempotency-Key
+
+	// The handler sets these fields for the log, the metrics and the trace.
+	ErrorCode string                                      // error code of the response
+	Cause     error                                       // reason for a 5xx response, which is only logged
+	Published int                                         // events that it published, without duplicates
+	EndSpan   func(status int, code string, accepted int) // of a publish; nil: it has no span
+}
+
+// Route is what a handler knows about the route of its request.
+type Route struct {
+	Path       string   // with {id} and {name}
+	MaxBody    int      // in bytes; 0: no body
+	MediaTypes []string // accepted types of the body
+	Action     string   // name in the audit log, if the request changes something
+}
+
+// Header returns the headers of the request.
+func (r *Request) Header() *fasthttp.RequestHeader { return &r.Request.Header }
+
+// Owner returns whose shares the request uses.
+func (r *Request) Owner() relay.Owner {
+	return relay.Owner{Tenant: r.Tenant, Customer: r.Principal.Customer}
+}
+
+// SeesSecrets reports whether the request's key may read the secrets of webhooks.
+func (r *Request) SeesSecrets() bool { return r.Principal.Role.Allows(relay.RoleManage) }
+
+// ReadsLogs reports whether the request's key may read the logs of webhooks. Other keys learn how an attempt ended, but
+// not what the endpoint or the network said.
+func (r *Request) ReadsLogs() bool { return r.Principal.Role.Allows(relay.RoleRead) }
+
+// ShownError returns an attempt's error as the sender may see it.
+func (r *Request) ShownError(err string) string {
+	if r.Principal.Customer != "" {
+		return relay.ErrorForCustomer(err)
+	}
+	return err
+}
+
+// ShownURL returns a webhook's URL as the request's key may see it.
+func (r *Request) ShownURL(w *relay.Webhook) string {
+	if r.SeesSecrets() {
+		return w.URL
+	}
+	return destination.MaskURL(w.URL)
+}
+
+// Readers returns a reader for each partition that can be read now, and warnings about the others.
+func (r *Request) Readers() ([]state.Reader, []relay.Warning, error) {
+	all, warnings, err := r.Node.Partitions.ReadBestEffort(context.Background())
+	return slices.DeleteFunc(all, func(reader state.Reader) bool { return reader == nil }), warnings, err
+}
+
+// AllWebhooks yields the tenant's webhooks. It reads them in pages, so that changes don't have to wait.
+func (r *Request) AllWebhooks(yield func(*relay.Webhook) bool) {
+	for before := uint32(0); ; {
+		page := r.Node.Registry.List(r.Tenant, before, 1000)
+		for _, w := range page {
+			if before = w.Ordinal; !yield(w) {
+				return
+			}
+		}
+		if len(page) < 1000 {
+			return
+		}
+	}
+}
+
+// Random returns the source of the request's random ids and secrets.
+func (r *Request) Random() io.Reader {
+	if r.SeededRandom != nil {
+		return r.SeededRandom
+	}
+	return r.Node.Random
+}
+
+// RandomBytes returns n bytes of a source that never fails, as crypto/rand.Reader and ChaCha8.
+func RandomBytes(from io.Reader, n int) []byte {
+	b := make([]byte, n)
+	if _, err := io.ReadFull(from, b); err != nil {
+		panic(fmt.Errorf("read randomness: %w", err))
+	}
+	return b
+}
+
+// FindWebhook returns the webhook in the path, if the sender may see it.
+func (r *Request) FindWebhook() (*relay.Webhook, error) {
+	w := r.Node.Registry.Find(r.Tenant, r.PathID)
+	if w == nil || r.Principal.Customer != "" && w.Customer != r.Principal.Customer {
+		return nil, relay.NotFound("no such webhook; GET /api/webhooks lists yours")
+	}
+	return w, nil
+}

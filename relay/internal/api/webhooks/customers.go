@@ -1,0 +1,94 @@
+package webhooks
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// checkKeptSecrets returns an error if a customer sends stored secrets to another host. Otherwise the customer could read
+// there what responses mask. was is the webhook before the change.
+func (in *Input) checkKeptSecrets(was *relay.Webhook) error {
+	w, keeps := in.Webhook, func(field string) bool { return !in.Given[field] || in.kept[field] }
+	moved := !sameOrigin(was.URL, w.URL)
+	tokenMoved := w.Auth != nil && w.Auth.TokenURL != "" && (was.Auth == nil || !sameOrigin(was.Auth.TokenURL, w.Auth.TokenURL))
+	again := func(field, what, otherwise string) error { // people read this in the portal
+		return relay.InvalidBecause(field, "saved secrets are not sent to another host; enter "+what+" again"+otherwise)
+	}
+	switch {
+	case in.IsNew:
+	case moved && in.Node.Registry.HasPluginConfig(w.Ordinal): // a plugin may put its config into the request
+		return relay.InvalidBecause("url", "the sender of the events has set up this webhook for its current host, so it "+
+			"can't get another one; create a new webhook, or ask the sender to change the URL")
+	case moved && in.kept["url"]:
+		return again("url", "the whole URL", "")
+	case moved && len(w.Headers) > 0 && keeps("headers"):
+		return again("headers", "the value of each header", ", or remove the headers")
+	case w.Auth != nil && keeps("auth") && (moved || tokenMoved):
+		return again("auth", "the password or client secret", ", or remove the authentication")
+	case w.Auth != nil && in.kept["auth.token_url"] && (moved || tokenMoved):
+		return again("auth.token_url", "the whole token URL", "")
+	case (moved || tokenMoved) && w.TLS != nil && w.TLS.Key != nil && was.TLS != nil && w.TLS.Key == was.TLS.Key:
+		return again("tls.key", "the key of the client certificate", ", remove the certificate, or create a new webhook")
+	case moved && w.Signature != nil && w.Signature.Secret != nil && was.Signature != nil && w.Signature.Secret == was.Signature.Secret:
+		return again("signature.secret", "the secret of the additional signature", ", remove that signature, or create a new webhook")
+	}
+	return nil
+}
+
+// hiddenField reports whether a field is hidden from the sender, who is a customer then, and refuses a value for it. An
+// empty value comes from a response that is sent back, and changes nothing. The channels of a new webhook are not the
+// tenant's yet.
+func (in *Input) hiddenField(key string, raw []byte) (hidden bool, err error) {
+	hidden = slices.Contains([]string{"plugins", "filter", "success", "give_up"}, key) || key == "channels" && !in.IsNew
+	if in.Principal.Customer == "" || !hidden {
+		return false, nil
+	}
+	if text := string(raw); text != "null" && text != "[]" && text != `""` {
+		err = relay.Invalid(key, "can't be set here; leave it out")
+	}
+	return true, err
+}
+
+// warnChannels tells a customer that the channels of its new webhook are hidden from now on.
+func (in *Input) warnChannels() {
+	if in.Principal.Customer != "" && len(in.Webhook.Channels) > 0 {
+		in.warn("channels_hidden", "channels", "the channels are saved, but this key sees channels as empty and can't "+
+			"change or remove them; for other channels, create a new webhook or ask the sender")
+	}
+}
+
+func sameOrigin(a, b string) bool {
+	x, err := url.Parse(a)
+	y, other := url.Parse(b)
+	return err == nil && other == nil && x.Scheme == y.Scheme && strings.EqualFold(x.Host, y.Host)
+}
+
+// maxWebhooks returns how many webhooks the sender may have, or 0 if the sender is not a customer.
+func (h Handler) maxWebhooks() int {
+	if h.Principal.Customer == "" {
+		return 0
+	}
+	return cmp.Or(h.Node.KeyStore.SettingsOf(h.Tenant).Customers.MaxWebhooks, relay.DefaultCustomerWebhooks)
+}
+
+// limitCustomer applies the rate limit for customers to a webhook that a customer creates or changes. was is the rate
+// limit before the change. It may stay, because the tenant can allow more for a single webhook.
+func (in *Input) limitCustomer(was *relay.RateLimit) error {
+	w, limit := in.Webhook, in.Node.KeyStore.SettingsOf(in.Tenant).Customers.RateLimit
+	switch {
+	case limit == nil, !in.IsNew && reflect.DeepEqual(w.RateLimit, was):
+	case w.RateLimit == nil:
+		w.RateLimit = limit
+	case w.RateLimit.PerSecond > limit.PerSecond:
+		return relay.Invalid("rate_limit.per_second", fmt.Sprintf("must be at most %g", limit.PerSecond))
+	case w.RateLimit.Burst > limit.Burst:
+		return relay.Invalid("rate_limit.burst", fmt.Sprintf("must be at most %d", limit.Burst))
+	}
+	return nil
+}

@@ -1,0 +1,135 @@
+package webhooks
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
+	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+)
+
+// chainEntryJSON is the JSON of an entry in a webhook's plugin chain.
+type chainEntryJSON struct {
+	Name    string          `json:"name"`
+	Config  json.RawMessage `json:"config"`
+	OnError string          `json:"on_error"`
+}
+
+// quarantineJSON is the JSON of a plugin version that is blocked for a webhook. The webhook's deliveries wait.
+type quarantineJSON struct {
+	Plugin string `json:"plugin"`
+	Reason string `json:"reason"`
+	Since  string `json:"since"`
+}
+
+// ShowChain sets the fields plugins and quarantined.
+func (h Handler) ShowChain(s *JSON, w *relay.Webhook) {
+	s.Plugins, s.Quarantined = []chainEntryJSON{}, []quarantineJSON{}
+	for _, u := range w.Plugins {
+		s.Plugins = append(s.Plugins, chainEntryJSON{u.Name, h.shownConfig(u.Config), u.OnError})
+	}
+	for _, q := range w.Quarantined {
+		s.Quarantined = append(s.Quarantined, quarantineJSON{fmt.Sprintf("%s@%d", q.Name, q.Version), q.Reason, relay.FormatTime(q.At)})
+	}
+}
+
+// plugins reads the plugin chain. The same plugin may occur several times, for example with different configurations.
+func (in *Input) plugins(raw []byte) error {
+	stored := in.Webhook.Plugins
+	in.Webhook.Plugins = nil
+	if string(raw) == "null" {
+		return nil
+	}
+	err := canonical.EachElement(raw, func(raw []byte) error {
+		if len(in.Webhook.Plugins) == relay.MaxChain {
+			return relay.Invalid("plugins", fmt.Sprintf("must have at most %d entries", relay.MaxChain))
+		}
+		u, err := in.use(raw, fmt.Sprintf("plugins[%d]", len(in.Webhook.Plugins)))
+		unreadable := func(s relay.ChainEntry) bool {
+			return s.SealedConfig != nil && dryrun.PluginOf(&s) == dryrun.PluginOf(&u)
+		}
+		if err == nil && (u.Config == nil || secrets.IsMasked(u.Config)) && slices.ContainsFunc(stored, unreadable) {
+			return undecryptable(fmt.Sprintf("plugins[%d].config", len(in.Webhook.Plugins)), "config ({} for none)")
+		}
+		in.Webhook.Plugins = append(in.Webhook.Plugins, u)
+		return err
+	})
+	if _, bad := err.(*canonical.Error); bad {
+		return relay.Invalid("plugins", "must be an array of objects with name, config and on_error")
+	}
+	if err != nil {
+		return err
+	}
+	return unmaskConfigs(in.Webhook.Plugins, stored)
+}
+
+func (in *Input) use(raw []byte, at string) (u relay.ChainEntry, err error) {
+	u.OnError = relay.OnErrorRetry
+	if raw[0] != '{' {
+		return u, relay.Invalid(at, "must be an object with name, config and on_error")
+	}
+	err = decode.Members(raw, at, func(key string, raw []byte) (err error) {
+		name := at + "." + key
+		switch key {
+		case "name":
+			return decode.String(raw, name, &u.Name, relay.MaxPluginName+20)
+		case "config":
+			u.Config, err = secrets.ReadConfig(raw, name)
+			return err
+		case "on_error":
+			err := decode.String(raw, name, &u.OnError, 20)
+			if err == nil && u.OnError != relay.OnErrorRetry && u.OnError != relay.OnErrorDeliverOriginal && u.OnError != relay.OnErrorDrop {
+				err = relay.Invalid(name, "must be retry, deliver_original or drop")
+			}
+			return err
+		}
+		return decode.UnknownField(name)
+	})
+	if err != nil {
+		return u, err
+	}
+	if name, version, ok := relay.SplitRef(u.Name); !ok || in.Node.Registry.Plugin(in.Webhook.Store, name, version) == nil {
+		return u, relay.InvalidBecause(at+".name",
+			fmt.Sprintf("no plugin %q; GET /api/plugins lists yours. Write redact for the newest version, "+
+				"redact@3 for version 3", decode.Shorten(u.Name)))
+	}
+	return u, nil
+}
+
+// warnPlugins warns about plugins without a fixed version, because they change with each upload, and about those that
+// failed with a sample event.
+func (in *Input) warnPlugins() {
+	for i, u := range in.Webhook.Plugins {
+		field := fmt.Sprintf("plugins[%d].name", i)
+		name, version, _ := relay.SplitRef(u.Name)
+		p := in.Node.Registry.Plugin(in.Webhook.Store, name, version)
+		if p == nil {
+			continue // it has just been deleted
+		}
+		if version == 0 {
+			in.warn("plugin_unpinned", field, fmt.Sprintf("the plugin %s has no version number in this webhook, "+
+				"so each upload takes effect at once; to stay on the current version, use %s", name, p.Ref()))
+		}
+		// A trial with the config of another webhook says little about this one.
+		if p.Trial.Decision == relay.DecisionError && p.Trial.WebhookID == "" && u.Config == nil {
+			in.warn("plugin_trial_failed", field, dryrun.TrialFailed(in.Node.Registry, in.Tenant, p, &p.Trial))
+		}
+	}
+}
+
+// ReleasePlugin lifts the quarantine of a plugin.
+func (h Handler) ReleasePlugin(w *relay.Webhook) error {
+	name, version, _ := relay.SplitRef(h.PathName)
+	if !slices.ContainsFunc(w.Quarantined, func(q relay.Quarantine) bool { return q.Name == name && (version == 0 || q.Version == version) }) {
+		return relay.NotFound("this plugin is not quarantined for this webhook; the webhook's field quarantined lists those that are")
+	}
+	w, err := h.Meta.LiftQuarantine(h.Audited(w.ID), h.Tenant, w.ID, name)
+	if err != nil {
+		return err
+	}
+	return h.Result(h.newJSONWithState(w))
+}

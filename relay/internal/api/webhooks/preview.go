@@ -1,0 +1,37 @@
+package webhooks
+
+import (
+	"context"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
+)
+
+// Preview compares the webhook with the one that an update with the same body would store.
+func (h Handler) Preview(w *relay.Webhook) error {
+	body, _, err := h.Body()
+	if err != nil {
+		return err
+	}
+	changed := *w
+	in := Input{Handler: h, Webhook: &changed}
+	if err := in.Apply(body); err != nil {
+		return err
+	}
+	if changed.Success != w.Success || changed.GiveUp != w.GiveUp {
+		in.warn("rules_not_previewed", "", "the rules for success and for giving up are not previewed, because they "+
+			"judge responses and a preview sends nothing")
+	}
+	if (changed.Batch == nil) != (w.Batch == nil) {
+		in.warn("batch_not_previewed", "batch", "the preview compares single events, so it doesn't show that the "+
+			"receiver gets a JSON array with batches and an object without them")
+	}
+	return h.WhileConnected(func(ctx context.Context) error {
+		p := dryrun.Previewer{Runner: h.DryRuns.For(h.Request)}
+		previews, err := p.CompareAll(ctx, []*relay.Webhook{w}, []*relay.Webhook{&changed})
+		if err != nil {
+			return err
+		}
+		return h.Succeed(200, previews[0], append(in.Warnings, p.Warnings...)...)
+	})
+}

@@ -1,0 +1,95 @@
+package webhooks
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+)
+
+// tlsJSON is the JSON of a webhook's TLS settings. The API never returns the key.
+type tlsJSON struct {
+	CA          *string `json:"ca"`
+	Certificate *string `json:"certificate"`
+	Key         string  `json:"key,omitempty"` // only for the audit log, masked
+}
+
+func newTLSJSON(t *relay.TLS) *tlsJSON {
+	if t == nil {
+		return nil
+	}
+	return &tlsJSON{CA: web.OrNull(t.CA), Certificate: web.OrNull(t.Certificate)}
+}
+
+// tls replaces the TLS settings. If the certificate does not change, the stored key remains, so that the result of a
+// GET can be sent back.
+func (in *Input) tls(raw []byte) error {
+	was := in.Webhook.TLS
+	if in.Webhook.TLS = nil; string(raw) == "null" {
+		return nil
+	}
+	t, key := &relay.TLS{}, ""
+	err := decode.Members(raw, "tls", func(part string, raw []byte) error {
+		name := "tls." + part
+		switch part {
+		case "ca":
+			return readPEM(raw, name, &t.CA)
+		case "certificate":
+			return readPEM(raw, name, &t.Certificate)
+		case "key":
+			return readPEM(raw, name, &key)
+		}
+		return decode.UnknownField(name)
+	})
+	if err != nil {
+		return err
+	}
+	if t.CA == "" && t.Certificate == "" && key == "" {
+		return nil
+	}
+	if key == "" && was != nil && was.Key != nil && certs.Same(was.Certificate, t.Certificate) {
+		plain, err := secrets.Open(in.Node, in.Webhook, "tls.key", *was.Key)
+		if err != nil {
+			return err
+		}
+		t.Key, key = was.Key, string(plain)
+	}
+	if in.credentials, err = destination.ParseCredentials(t.CA, t.Certificate, key); err != nil {
+		return err
+	}
+	t.CA, t.Certificate, in.Webhook.TLS = in.credentials.CA, in.credentials.Certificate, t
+	if in.credentials.Key == "" || t.Key != nil {
+		return nil
+	}
+	sealed, err := secrets.Seal(in.Node, in.Webhook, "tls.key", []byte(in.credentials.Key))
+	t.Key = &sealed
+	return err
+}
+
+func readPEM(raw []byte, name string, to *string) error {
+	if bytes.Equal(raw, []byte("null")) {
+		return nil
+	}
+	return decode.String(raw, name, to, destination.MaxPEM)
+}
+
+// warnTLS warns about a certificate that will not be used or expires soon.
+func (in *Input) warnTLS() {
+	if in.Webhook.TLS == nil {
+		return
+	}
+	if target, err := destination.ParseURL(in.Webhook.URL, false); err == nil && !target.TLS {
+		in.warn("tls_unused", "tls", "tls has no effect, because url uses http://")
+	}
+	if c := in.credentials; c != nil && !c.Expires.IsZero() && c.Expires.Before(in.Node.Now().Add(certificateSoon)) {
+		in.warn("certificate_expires", "tls.certificate", "tls.certificate expires at "+relay.FormatTime(c.Expires.Unix())+"; receivers reject it after that")
+	}
+}
+
+// certificateSoon is how long before its expiry a certificate causes a warning.
+const certificateSoon = 14 * 24 * time.Hour
