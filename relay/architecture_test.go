@@ -37,8 +37,7 @@ var wrappers = map[string][]string{
 	"github.com/alecthomas/kong":    {program, program + "/internal/cli", program + "/internal/cli/clitest", server, servertest},
 	"github.com/wneessen/go-mail":   {internal + "deliver/mail"},
 	"github.com/twmb/franz-go":      {program + "/internal/source", program + "/internal/source/kafkatest"},
-	"github.com/goccy/go-yaml":      {program, internal + "api"}, // --config; the OpenAPI document
-	"go.yaml.in/yaml":               {program + "/internal/applycmd"},
+	"go.yaml.in/yaml":               {program, program + "/internal/applycmd", program + "/internal/yamlfile", api + "/openapi"},
 	"github.com/prometheus":         {api, api + "/probes", server, program + "/internal/source"},
 	"github.com/jackc/pgx":          {program + "/internal/source", program + "/internal/source/dbtest"},
 	"github.com/go-sql-driver":      {program + "/internal/source", program + "/internal/source/dbtest"},
@@ -59,7 +58,7 @@ var pure = []string{
 	"plugins/wasm", "cluster/codec", "relay", "relay/canonical", "relay/catalogue", "relay/filter", "relay/registry",
 	"relay/retry", "relay/schema", "relay/signature", internal + "access", internal + "queue", internal + "state",
 	internal + "systemevent", internal + "deliver/health", internal + "deliver/render", replica + "/placement",
-	internal + "regexcost", internal + "share", "relay/reference",
+	internal + "regexcost", internal + "share", internal + "ratelimit", "relay/reference",
 }
 
 // parts of a node do I/O. With their subfolders, they import the shared types and pure packages, but not each other.

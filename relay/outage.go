@@ -74,5 +74,5 @@ func storeFlag(tenant string) string {
 	if tenant == "" || tenant == DefaultTenant.Name {
 		return ""
 	}
-	return " --store " + tenant
+	return " --tenant " + tenant
 }

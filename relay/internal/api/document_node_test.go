@@ -122,7 +122,7 @@ func TestClientHasEveryDocumentedMember(t *testing.T) {
 
 		for pointer, read := range map[string]any{
 			"Webhook": client.Webhook{}, "Retry": client.Retry{}, "Event": client.Event{}, "Delivery": client.Delivery{}, "Waiting": client.Waiting{}, "Problem": client.Problem{}, "Receipt": client.Receipt{}, "Attempt": client.Attempt{}, "Message": client.Exchange{},
-			"Failure": client.Failure{}, "FailureCause": client.FailureCause{}, "Stats": client.Stats{}, "FilterTrial": client.FilterTrial{}, "EventType": client.EventType{}, "Store": client.Store{}, "Key": client.Key{}, "Audit": client.AuditEntry{}, "Warning": client.Warning{}, "Replayed": client.Replayed{}, "Job": client.Job{},
+			"Failure": client.Failure{}, "FailureCause": client.FailureCause{}, "Stats": client.Stats{}, "FilterTrial": client.FilterTrial{}, "EventType": client.EventType{}, "Store": client.Tenant{}, "Key": client.Key{}, "Audit": client.AuditEntry{}, "Warning": client.Warning{}, "Replayed": client.Replayed{}, "Job": client.Job{},
 		} {
 			if !strings.HasPrefix(pointer, "/") {
 				pointer = "/components/schemas/" + pointer

@@ -11,6 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
@@ -23,7 +24,7 @@ type Server struct {
 	basePath    string
 	node        *web.Node
 	resources   *resources
-	changeRates web.CustomerRates // the changes of each customer
+	changeRates ratelimit.ByOwner // the changes of each customer
 	requests    share.Gate        // in progress, except publishes
 }
 

@@ -33,7 +33,7 @@ func TestDoctorNamesUsedScriptsWithAnOldEngine(t *testing.T) {
 			fmt.Fprintf(w, `{"success":true,"data":%s,"next_cursor":null}`, cmp.Or(answer, "[]"))
 		}))
 		s := clitest.Run(t, server.URL, "doctor").Want(t, 0,
-			"again, run edgerelay plugins pull cents@4 --store shop && edgerelay plugins push cents@4.js --store shop\n",
+			"again, run edgerelay plugins pull cents@4 --tenant shop && edgerelay plugins push cents@4.js --tenant shop\n",
 			"name the new version in its webhooks. With --plugin, repeat the configuration", "To upload it, run edgerelay plugins pull mask@1",
 			"pinned@2 runs with the JavaScript engine of an earlier release. The current one is faster. Name a version")
 		if strings.Count(s.Out, "earlier release") != 3 {

@@ -14,6 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/events"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
@@ -26,7 +27,7 @@ type Service struct {
 	Previews      share.Gate // counts the previews and plans in progress
 	Reruns        share.Gate // counts the runs for customers' reads that wait
 
-	pluginTime web.CustomerRates // how long plugins have run for each customer's reads
+	pluginTime ratelimit.ByOwner // how long plugins have run for each customer's reads
 }
 
 // Runner runs plugins for a request.

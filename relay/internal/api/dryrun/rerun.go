@@ -2,7 +2,6 @@ package dryrun
 
 import (
 	"context"
-	"math"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -42,7 +41,7 @@ func (s *Service) Rerun(ctx context.Context, r *web.Request, run attempts.PastRu
 	if owner.Customer == "" {
 		return replay()
 	}
-	if s.pluginTime.Spend(owner, 0, pluginTimeShare*attempts.RebuildTime, r.Node.Now()) > 0 {
+	if s.pluginTime.Used(owner, r.Node.Now()) > pluginTimeShare*attempts.RebuildTime {
 		r.Node.Refusals.Note(owner, relay.ResourcePluginTime)
 		return nil, errPluginTime
 	}
@@ -53,7 +52,7 @@ func (s *Service) Rerun(ctx context.Context, r *web.Request, run attempts.PastRu
 	out, err := replay()
 	for i := 0; out != nil && i < len(out.Steps); i++ {
 		took := time.Duration(out.Steps[i].DurationUS) * time.Microsecond
-		s.pluginTime.Spend(owner, pluginTimeShare*took, math.MaxInt64, r.Node.Now())
+		s.pluginTime.Charge(owner, pluginTimeShare*took, r.Node.Now())
 	}
 	return out, err
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -35,7 +36,7 @@ type Service struct {
 	// changing serializes the changes of a webhook on this node, so that each one sees the previous one. The index is
 	// the webhook's ordinal modulo the length.
 	changing  [64]sync.Mutex
-	testRates web.CustomerRates // the test events of each customer
+	testRates ratelimit.ByOwner // the test events of each customer
 }
 
 // Writer changes webhooks. metadata.Changes implements it.
