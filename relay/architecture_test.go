@@ -58,7 +58,7 @@ var pure = []string{
 	"plugins/wasm", "cluster/codec", "relay", "relay/canonical", "relay/catalogue", "relay/filter", "relay/registry",
 	"relay/retry", "relay/schema", "relay/signature", internal + "access", internal + "queue", internal + "state",
 	internal + "systemevent", internal + "deliver/health", internal + "deliver/render", replica + "/placement",
-	internal + "regexcost", internal + "share", internal + "ratelimit", "relay/reference",
+	internal + "regexcost", internal + "share", internal + "ratelimit", "relay/reference", "relay/setting",
 }
 
 // parts of a node do I/O. With their subfolders, they import the shared types and pure packages, but not each other.

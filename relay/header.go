@@ -3,12 +3,14 @@ package relay
 import (
 	"slices"
 	"strings"
+
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // Limits of a header that a tenant or a plugin sets, in bytes.
 const (
 	MaxHeaderName  = 100
-	MaxHeaderValue = 4096
+	MaxHeaderValue = setting.LimitHeadersElement
 )
 
 // ValidHeaderName reports whether s is a valid header name, a token of RFC 9110.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // Plugin is one version of a tenant's plugin: a WebAssembly module with a name. A stored value is immutable.
@@ -96,7 +98,7 @@ const (
 // Limits of chains.
 const (
 	MaxPluginConfig  = 16 << 10
-	MaxChain         = 10
+	MaxChain         = setting.LimitPlugins
 	MaxPluginName    = 64
 	MaxStorePlugins  = 1000 // versions, including deleted ones that stored events still use
 	MaxPluginHeaders = 16

@@ -3,6 +3,8 @@ package relay
 import (
 	"fmt"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // Webhook is a subscription, as stored by the metadata group. A stored value is immutable: a change stores a new value
@@ -139,16 +141,24 @@ type Batch struct {
 }
 
 // DefaultBatch has the default limits of a batch. MaxBytes is the largest body that Express accepts by default.
-var DefaultBatch = Batch{MaxEvents: 100, MaxBytes: 100 << 10, MaxWaitMs: 1000}
+var DefaultBatch = Batch{
+	MaxEvents: setting.DefaultBatchMaxEvents,
+	MaxBytes:  setting.DefaultBatchMaxBytes,
+	MaxWaitMs: setting.DefaultBatchMaxWaitMS,
+}
 
 // DefaultRetry is the schedule of OmniSales (docs/omnisales.md): 1 s, 2 s, 4 s, … at most 60 s.
-var DefaultRetry = Retry{InitialDelayMS: 1000, MaxDelayMS: 60_000, Multiplier: 2}
+var DefaultRetry = Retry{
+	InitialDelayMS: setting.DefaultRetryInitialDelayMS,
+	MaxDelayMS:     setting.DefaultRetryMaxDelayMS,
+	Multiplier:     setting.DefaultRetryMultiplier,
+}
 
 // Defaults of a webhook.
 const (
-	DefaultTimeoutSeconds = 30
-	DefaultMaxRetries     = 3
-	DefaultMaxInFlight    = 64
+	DefaultTimeoutSeconds = setting.DefaultTimeoutSeconds
+	DefaultMaxRetries     = setting.DefaultMaxRetries
+	DefaultMaxInFlight    = setting.DefaultMaxInFlight
 )
 
 // AcceptsEvents reports whether new events can match the webhook. They can't while it is inactive or disabled.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // TLSConfig has the certificate authorities that a webhook trusts, and the client certificate for receivers that ask
@@ -29,7 +30,7 @@ type TLSConfig struct {
 
 // MaxPEM is the maximum length of each field, in bytes. It allows for text around the PEM blocks, as openssl x509 -text
 // writes.
-const MaxPEM = 64 << 10
+const MaxPEM = setting.LimitTLSCertificate
 
 // maxCertificates limits the stored size of a field, in bytes before base64 encoding.
 const maxCertificates = 12 << 10

@@ -9,10 +9,11 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // MaxURL is the maximum length of a webhook's URL, in bytes.
-const MaxURL = 2048
+const MaxURL = setting.LimitURL
 
 // Target is a parsed URL with the values that the dialer and the request need.
 type Target struct {

@@ -22,11 +22,13 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/interpreter"
+
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // Limits of an expression and of one evaluation.
 const (
-	MaxBytes  = 4096
+	MaxBytes  = setting.LimitFilter
 	maxNodes  = 1000
 	maxDepth  = 64
 	maxCost   = 50_000 // of one evaluation, in units of meter: 5 ms

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // Schedule defines how often and when a delivery is attempted. Its fields have the same names as those of a webhook in
@@ -19,10 +20,10 @@ type Schedule struct {
 
 // Upper limits of a schedule's fields. The lower limit is 1 for max_retries and multiplier, and 0 for the others.
 const (
-	MaxAttempts   = 50
-	MaxDelayMS    = 86_400_000
-	MaxMultiplier = 10
-	MaxJitter     = 1
+	MaxAttempts   = setting.LimitMaxRetries
+	MaxDelayMS    = setting.LimitRetryMaxDelayMS
+	MaxMultiplier = setting.LimitRetryMultiplier
+	MaxJitter     = setting.LimitRetryJitter
 )
 
 // Guide is the preset "guide": the schedule of OmniSales, and the default of new webhooks. A node can be configured

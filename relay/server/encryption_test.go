@@ -21,6 +21,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/relay/server/servertest/contract"
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // fullWebhooks returns requests that together set every field of a webhook. Each text has a random word.
@@ -91,7 +92,8 @@ func TestEverythingMaskedIsEncrypted(t *testing.T) {
 		fields := map[string]bool{}
 		fieldNames(n.Document(t), "#/components/schemas/NewWebhook", fields)
 		for _, name := range slices.Sorted(maps.Keys(fields)) {
-			if !strings.Contains(strings.Join(requests, ""), `"`+name+`":`) {
+			s, _ := setting.Find(name) // a plain setting has no secret
+			if !s.Plain && !strings.Contains(strings.Join(requests, ""), `"`+name+`":`) {
 				t.Errorf("no request sets %s: add it to fullWebhooks", name)
 			}
 		}

@@ -23,6 +23,7 @@ import (
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // None is the preset of webhooks that have no additional signature, although their tenant's settings have one.
@@ -30,9 +31,9 @@ const None = "none"
 
 // Limits of a signature.
 const (
-	MaxHeaders  = 10
-	MaxTemplate = 500 // bytes
-	MaxSecret   = 500 // bytes
+	MaxHeaders  = setting.LimitSignatureHeaders
+	MaxTemplate = setting.LimitSignatureContent // bytes
+	MaxSecret   = setting.LimitSignatureSecret  // bytes
 )
 
 var presets = map[string]relay.Signature{

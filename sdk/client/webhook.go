@@ -10,59 +10,6 @@ import (
 	"time"
 )
 
-// Webhook is a subscription of one URL to event types.
-type Webhook struct {
-	Answer `json:"-"`
-
-	ID          string   `json:"id"`
-	Name        string   `json:"name"`
-	URL         string   `json:"url"`
-	Events      []string `json:"events"`
-	Description string   `json:"description"`
-	Customer    string   `json:"customer"` // who owns the webhook; "": the tenant itself
-	// Secret is set only in the responses to CreateWebhook and RotateSecret.
-	Secret         string            `json:"secret"`
-	IsActive       bool              `json:"is_active"`
-	Paused         bool              `json:"paused"`
-	Headers        map[string]string `json:"headers"`
-	IPWhitelist    []string          `json:"ip_whitelist"`
-	TLS            *TLS              `json:"tls"`
-	Auth           *Auth             `json:"auth"`
-	Channels       []string          `json:"channels"`
-	Filter         string            `json:"filter"`
-	Signing        []string          `json:"signing"`
-	Signature      *Signature        `json:"signature"` // nil: that of the tenant's settings
-	PublicKey      string            `json:"public_key"`
-	Format         string            `json:"format"` // of the request body: json slack teams text
-	TimeoutSeconds int               `json:"timeout_seconds"`
-	MaxRetries     int               `json:"max_retries"` // total number of attempts
-	Retry          Retry             `json:"retry"`
-	Method         string            `json:"method"`  // POST PUT PATCH DELETE
-	Success        string            `json:"success"` // CEL over a response; "": every 2xx status
-	GiveUp         string            `json:"give_up"` // CEL over a response that ends the retries
-	RateLimit      *RateLimit        `json:"rate_limit"`
-	Batch          *BatchLimits      `json:"batch"` // nil: one event per request
-	MaxInFlight    int               `json:"max_in_flight"`
-	Ordered        bool              `json:"ordered"`
-	AutoReplay     bool              `json:"auto_replay"` // failures of an outage are replayed when it is over
-	Plugins        []PluginUse       `json:"plugins"`
-	Quarantined    []Quarantine      `json:"quarantined"`
-	State          WebhookState      `json:"state"`  // zero from nodes of older releases
-	Status         string            `json:"status"` // active paused disabled failing breaker_open
-	StatusReason   string            `json:"status_reason"`
-	NextAttemptAt  string            `json:"next_attempt_at"` // set with breaker_open
-	// Pending has the number of unfinished deliveries, FailedDeliveries that of failed ones that were not replayed. Only
-	// GetWebhook and the lists set them.
-	Pending          int `json:"pending"`
-	FailedDeliveries int `json:"failed_deliveries"`
-	// RotationEnds is when the old secret stops signing; zero if there is no rotation.
-	RotationEnds time.Time `json:"secret_rotation_ends_at"`
-	CreatedAt    time.Time `json:"created_at"`
-	UpdatedAt    time.Time `json:"updated_at"`
-	// SwitchedOnAt is when the webhook was last switched on again, or zero.
-	SwitchedOnAt time.Time `json:"switched_on_at"`
-}
-
 // TLS has the certificate authorities that a webhook trusts, and its client certificate, in PEM. The zero value removes
 // both.
 type TLS struct {
@@ -165,40 +112,6 @@ func (b BatchFields) MarshalJSON() ([]byte, error) {
 	}
 	type plain BatchFields
 	return json.Marshal(plain(b))
-}
-
-// WebhookFields are the settings to create a webhook with, or to change. A field with its zero value is omitted. To
-// clear a setting, use an empty list or map that is not nil, or a pointer to "".
-type WebhookFields struct {
-	Name           string            `json:"name,omitzero"`
-	URL            string            `json:"url,omitzero"`
-	Events         []string          `json:"events,omitzero"`
-	Description    *string           `json:"description,omitzero"`
-	Customer       string            `json:"customer,omitzero"` // only when creating a webhook
-	Secret         string            `json:"secret,omitzero"`   // only when creating a webhook
-	IsActive       *bool             `json:"is_active,omitzero"`
-	Paused         *bool             `json:"paused,omitzero"`
-	Headers        map[string]string `json:"headers,omitzero"`
-	IPWhitelist    []string          `json:"ip_whitelist,omitzero"`
-	TLS            *TLS              `json:"tls,omitzero"`
-	Auth           *Auth             `json:"auth,omitzero"`
-	Channels       []string          `json:"channels,omitzero"`
-	Filter         *string           `json:"filter,omitzero"`
-	Signing        []string          `json:"signing,omitzero"`
-	Format         string            `json:"format,omitzero"`
-	Signature      *Signature        `json:"signature,omitzero"`
-	TimeoutSeconds int               `json:"timeout_seconds,omitzero"`
-	MaxRetries     int               `json:"max_retries,omitzero"`
-	Retry          *RetryFields      `json:"retry,omitzero"`
-	Method         string            `json:"method,omitzero"`
-	Success        *string           `json:"success,omitzero"`
-	GiveUp         *string           `json:"give_up,omitzero"`
-	RateLimit      *RateLimit        `json:"rate_limit,omitzero"`
-	Batch          *BatchFields      `json:"batch,omitzero"`
-	MaxInFlight    int               `json:"max_in_flight,omitzero"`
-	Ordered        *bool             `json:"ordered,omitzero"`
-	AutoReplay     *bool             `json:"auto_replay,omitzero"`
-	Plugins        []PluginUse       `json:"plugins,omitzero"`
 }
 
 // RetryFields are the fields of a retry schedule to set.

@@ -886,19 +886,28 @@ export interface NewWebhook {
    * the flag `--allow-destinations` allows them.
    */
   url: string;
-  /** Your customer who owns the webhook. It receives only events that name this customer. It can't change. */
+  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
+  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | '' | null;
+  /**
+   * Your customer who owns the webhook. It receives only events that name this customer. Null if it is your own; it
+   * then receives the events for all customers. It can't change.
+   */
   customer?: string | null;
   /**
    * Event types: a single one (`order.created`), all that start with a prefix (`order.*`), or all (`*`). `*` doesn't
    * include system events, such as `webhook.failing`; subscribe to them by name, or with `webhook.*` and `delivery.*`.
    */
   events: string[];
+  /** Free text. */
   description?: string | null;
   /** If false, new events are skipped, and pending deliveries wait. */
   is_active?: boolean;
   /** If true, new events are queued until you unpause the webhook. */
   paused?: boolean;
-  /** Headers to send with every request, at most 50. The value `***` keeps the stored value. */
+  /**
+   * Headers to send with every request, at most 50. API keys with the role `read` see `***` instead of the values.
+   * Sending `***` keeps the stored value.
+   */
   headers?: Record<string, string> | null;
   /**
    * The only IP addresses and networks to which edgerelay may deliver. This can restrict what the server allows, but
@@ -916,29 +925,17 @@ export interface NewWebhook {
    */
   auth?: BasicAuth | OAuth2 | null;
   /**
-   * If set, the webhook only receives events that have at least one of these channels. The key of a portal link can't
-   * change them.
+   * If set, the webhook only receives events that have at least one of these channels. The key of a portal link can set
+   * this only in a new webhook, and doesn't see it.
    */
   channels?: string[] | null;
   /**
    * Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
-   * can't change it.
+   * can't set this, and doesn't see it.
    */
   filter?: string | null | '';
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing?: ('v1' | 'v1a')[];
-  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
-  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | '' | null;
-  /**
-   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-   * change it.
-   */
-  success?: string | null | '';
-  /**
-   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-   * attempts. The key of a portal link can't change it.
-   */
-  give_up?: string | null | '';
   /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.
@@ -957,6 +954,16 @@ export interface NewWebhook {
   /** Maximum number of attempts, **including the first** (3 means 2 retries). */
   max_retries?: number;
   retry?: RetryInput;
+  /**
+   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+   * set this, and doesn't see it.
+   */
+  success?: string | null | '';
+  /**
+   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+   * attempts. The key of a portal link can't set this, and doesn't see it.
+   */
+  give_up?: string | null | '';
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
   rate_limit?: RateLimit | null;
   /**
@@ -980,7 +987,7 @@ export interface NewWebhook {
   auto_replay?: boolean;
   /**
    * The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one before.
-   * A plugin may appear more than once.
+   * A plugin may appear more than once. The key of a portal link can't set this, and doesn't see it.
    */
   plugins?: PluginUseInput[] | null;
   /** Your own secret: `whsec_` and the Base64 of 24 to 64 bytes. Leave it out to have one generated. */
@@ -2224,70 +2231,66 @@ export interface Webhook {
    * the flag `--allow-destinations` allows them.
    */
   url: string;
+  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
+  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /**
    * Your customer who owns the webhook. It receives only events that name this customer. Null if it is your own; it
-   * then receives the events for all customers.
+   * then receives the events for all customers. It can't change.
    */
   customer: string | null;
-  /**
-   * `whsec_` and the Base64 of 24 to 64 bytes. Only in the responses to creation and rotation. `X-Webhook-Signature` is
-   * signed with the whole string, `webhook-signature` with the decoded Base64 part.
-   */
-  secret?: string;
   /**
    * Event types: a single one (`order.created`), all that start with a prefix (`order.*`), or all (`*`). `*` doesn't
    * include system events, such as `webhook.failing`; subscribe to them by name, or with `webhook.*` and `delivery.*`.
    */
   events: string[];
+  /** Free text. */
   description: string;
   /** If false, new events are skipped, and pending deliveries wait. */
   is_active: boolean;
   /** If true, new events are queued until you unpause the webhook. */
   paused: boolean;
-  /** Headers that are sent with every request. API keys with the role `read` see `***` instead of the values. */
+  /**
+   * Headers to send with every request, at most 50. API keys with the role `read` see `***` instead of the values.
+   * Sending `***` keeps the stored value.
+   */
   headers: Record<string, string>;
   /**
    * The only IP addresses and networks to which edgerelay may deliver. This can restrict what the server allows, but
    * not extend it.
    */
   ip_whitelist: string[];
-  /** Null to trust the system's CA certificates and send no client certificate. */
+  /**
+   * CA and client certificate. A change replaces the whole object. Null to trust the system's CA certificates and send
+   * no client certificate.
+   */
   tls: Tls | null;
-  /** How requests authenticate themselves in the header `Authorization`; null for not at all. */
+  /**
+   * How requests authenticate themselves in the header `Authorization`, which `headers` must not contain then. A change
+   * replaces the whole object. Null for not at all.
+   */
   auth: Auth | null;
   /**
-   * If set, the webhook only receives events that have at least one of these channels. Always empty for the key of a
-   * portal link.
+   * If set, the webhook only receives events that have at least one of these channels. The key of a portal link can set
+   * this only in a new webhook, and doesn't see it.
    */
   channels: string[];
   /**
-   * Only events for which this expression is true are delivered; null delivers all events. Always null for the key of a
-   * portal link.
+   * Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
+   * can't set this, and doesn't see it.
    */
   filter: string | null;
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing: ('v1' | 'v1a')[];
-  /** An additional signature in the form of another system. Null if the one in the tenant's settings applies. */
-  signature: Signature | null;
-  /** Only with `v1a`. */
-  public_key?: string;
-  /** The HTTP method of requests, unless a plugin sets another. */
-  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
-  /**
-   * A rule that decides which responses are a success; null accepts every 2xx status. Always null for the key of a
-   * portal link.
-   */
-  success: string | null;
-  /**
-   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-   * attempts. Always null for the key of a portal link.
-   */
-  give_up: string | null;
   /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.
    */
   format: 'json' | 'slack' | 'teams' | 'text';
+  /**
+   * An additional signature in the form of another system. A change replaces the whole object. Null for the one in the
+   * tenant's settings.
+   */
+  signature: Signature | null;
   /**
    * Time limit of an attempt, from the DNS lookup to the response's status line. Headers and body may take up to one
    * more second, and can't make the attempt fail.
@@ -2296,11 +2299,24 @@ export interface Webhook {
   /** Maximum number of attempts, **including the first** (3 means 2 retries). */
   max_retries: number;
   retry: Retry;
-  /** Maximum rate of attempts; null for no limit. */
+  /**
+   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+   * set this, and doesn't see it.
+   */
+  success: string | null;
+  /**
+   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+   * attempts. The key of a portal link can't set this, and doesn't see it.
+   */
+  give_up: string | null;
+  /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
   rate_limit: RateLimitWithBurst | null;
-  /** If set, each request has a JSON array of events; null for one event per request. */
+  /**
+   * If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the
+   * whole object, and `{}` takes the defaults. Null for one event per request.
+   */
   batch: BatchLimits | null;
-  /** Maximum number of attempts in progress at the same time. */
+  /** Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams. */
   max_in_flight: number;
   /**
    * If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
@@ -2316,8 +2332,16 @@ export interface Webhook {
   auto_replay: boolean;
   /**
    * The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one before.
+   * A plugin may appear more than once. The key of a portal link can't set this, and doesn't see it.
    */
   plugins: PluginUse[];
+  /**
+   * `whsec_` and the Base64 of 24 to 64 bytes. Only in the responses to creation and rotation. `X-Webhook-Signature` is
+   * signed with the whole string, `webhook-signature` with the decoded Base64 part.
+   */
+  secret?: string;
+  /** Only with `v1a`. */
+  public_key?: string;
   /**
    * Plugins that crashed on five new events in a row for this webhook. Its deliveries wait until you change `plugins`
    * or release the plugin.
@@ -2356,19 +2380,28 @@ export interface WebhookChange {
    * the flag `--allow-destinations` allows them.
    */
   url?: string;
-  /** Your customer who owns the webhook. It receives only events that name this customer. It can't change. */
+  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
+  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | '' | null;
+  /**
+   * Your customer who owns the webhook. It receives only events that name this customer. Null if it is your own; it
+   * then receives the events for all customers. It can't change.
+   */
   customer?: string | null;
   /**
    * Event types: a single one (`order.created`), all that start with a prefix (`order.*`), or all (`*`). `*` doesn't
    * include system events, such as `webhook.failing`; subscribe to them by name, or with `webhook.*` and `delivery.*`.
    */
   events?: string[];
+  /** Free text. */
   description?: string | null;
   /** If false, new events are skipped, and pending deliveries wait. */
   is_active?: boolean;
   /** If true, new events are queued until you unpause the webhook. */
   paused?: boolean;
-  /** Headers to send with every request, at most 50. The value `***` keeps the stored value. */
+  /**
+   * Headers to send with every request, at most 50. API keys with the role `read` see `***` instead of the values.
+   * Sending `***` keeps the stored value.
+   */
   headers?: Record<string, string> | null;
   /**
    * The only IP addresses and networks to which edgerelay may deliver. This can restrict what the server allows, but
@@ -2386,29 +2419,17 @@ export interface WebhookChange {
    */
   auth?: BasicAuth | OAuth2 | null;
   /**
-   * If set, the webhook only receives events that have at least one of these channels. The key of a portal link can't
-   * change them.
+   * If set, the webhook only receives events that have at least one of these channels. The key of a portal link can set
+   * this only in a new webhook, and doesn't see it.
    */
   channels?: string[] | null;
   /**
    * Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
-   * can't change it.
+   * can't set this, and doesn't see it.
    */
   filter?: string | null | '';
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing?: ('v1' | 'v1a')[];
-  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
-  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | '' | null;
-  /**
-   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-   * change it.
-   */
-  success?: string | null | '';
-  /**
-   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-   * attempts. The key of a portal link can't change it.
-   */
-  give_up?: string | null | '';
   /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.
@@ -2427,6 +2448,16 @@ export interface WebhookChange {
   /** Maximum number of attempts, **including the first** (3 means 2 retries). */
   max_retries?: number;
   retry?: RetryInput;
+  /**
+   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+   * set this, and doesn't see it.
+   */
+  success?: string | null | '';
+  /**
+   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+   * attempts. The key of a portal link can't set this, and doesn't see it.
+   */
+  give_up?: string | null | '';
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
   rate_limit?: RateLimit | null;
   /**
@@ -2450,7 +2481,7 @@ export interface WebhookChange {
   auto_replay?: boolean;
   /**
    * The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one before.
-   * A plugin may appear more than once.
+   * A plugin may appear more than once. The key of a portal link can't set this, and doesn't see it.
    */
   plugins?: PluginUseInput[] | null;
 }
@@ -2500,70 +2531,66 @@ export interface WebhookWithSecret {
    * the flag `--allow-destinations` allows them.
    */
   url: string;
+  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
+  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /**
    * Your customer who owns the webhook. It receives only events that name this customer. Null if it is your own; it
-   * then receives the events for all customers.
+   * then receives the events for all customers. It can't change.
    */
   customer: string | null;
-  /**
-   * `whsec_` and the Base64 of 24 to 64 bytes. Only in the responses to creation and rotation. `X-Webhook-Signature` is
-   * signed with the whole string, `webhook-signature` with the decoded Base64 part.
-   */
-  secret: string;
   /**
    * Event types: a single one (`order.created`), all that start with a prefix (`order.*`), or all (`*`). `*` doesn't
    * include system events, such as `webhook.failing`; subscribe to them by name, or with `webhook.*` and `delivery.*`.
    */
   events: string[];
+  /** Free text. */
   description: string;
   /** If false, new events are skipped, and pending deliveries wait. */
   is_active: boolean;
   /** If true, new events are queued until you unpause the webhook. */
   paused: boolean;
-  /** Headers that are sent with every request. API keys with the role `read` see `***` instead of the values. */
+  /**
+   * Headers to send with every request, at most 50. API keys with the role `read` see `***` instead of the values.
+   * Sending `***` keeps the stored value.
+   */
   headers: Record<string, string>;
   /**
    * The only IP addresses and networks to which edgerelay may deliver. This can restrict what the server allows, but
    * not extend it.
    */
   ip_whitelist: string[];
-  /** Null to trust the system's CA certificates and send no client certificate. */
+  /**
+   * CA and client certificate. A change replaces the whole object. Null to trust the system's CA certificates and send
+   * no client certificate.
+   */
   tls: Tls | null;
-  /** How requests authenticate themselves in the header `Authorization`; null for not at all. */
+  /**
+   * How requests authenticate themselves in the header `Authorization`, which `headers` must not contain then. A change
+   * replaces the whole object. Null for not at all.
+   */
   auth: Auth | null;
   /**
-   * If set, the webhook only receives events that have at least one of these channels. Always empty for the key of a
-   * portal link.
+   * If set, the webhook only receives events that have at least one of these channels. The key of a portal link can set
+   * this only in a new webhook, and doesn't see it.
    */
   channels: string[];
   /**
-   * Only events for which this expression is true are delivered; null delivers all events. Always null for the key of a
-   * portal link.
+   * Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
+   * can't set this, and doesn't see it.
    */
   filter: string | null;
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing: ('v1' | 'v1a')[];
-  /** An additional signature in the form of another system. Null if the one in the tenant's settings applies. */
-  signature: Signature | null;
-  /** Only with `v1a`. */
-  public_key?: string;
-  /** The HTTP method of requests, unless a plugin sets another. */
-  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
-  /**
-   * A rule that decides which responses are a success; null accepts every 2xx status. Always null for the key of a
-   * portal link.
-   */
-  success: string | null;
-  /**
-   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-   * attempts. Always null for the key of a portal link.
-   */
-  give_up: string | null;
   /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.
    */
   format: 'json' | 'slack' | 'teams' | 'text';
+  /**
+   * An additional signature in the form of another system. A change replaces the whole object. Null for the one in the
+   * tenant's settings.
+   */
+  signature: Signature | null;
   /**
    * Time limit of an attempt, from the DNS lookup to the response's status line. Headers and body may take up to one
    * more second, and can't make the attempt fail.
@@ -2572,11 +2599,24 @@ export interface WebhookWithSecret {
   /** Maximum number of attempts, **including the first** (3 means 2 retries). */
   max_retries: number;
   retry: Retry;
-  /** Maximum rate of attempts; null for no limit. */
+  /**
+   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+   * set this, and doesn't see it.
+   */
+  success: string | null;
+  /**
+   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+   * attempts. The key of a portal link can't set this, and doesn't see it.
+   */
+  give_up: string | null;
+  /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
   rate_limit: RateLimitWithBurst | null;
-  /** If set, each request has a JSON array of events; null for one event per request. */
+  /**
+   * If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces the
+   * whole object, and `{}` takes the defaults. Null for one event per request.
+   */
   batch: BatchLimits | null;
-  /** Maximum number of attempts in progress at the same time. */
+  /** Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams. */
   max_in_flight: number;
   /**
    * If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
@@ -2592,8 +2632,16 @@ export interface WebhookWithSecret {
   auto_replay: boolean;
   /**
    * The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one before.
+   * A plugin may appear more than once. The key of a portal link can't set this, and doesn't see it.
    */
   plugins: PluginUse[];
+  /**
+   * `whsec_` and the Base64 of 24 to 64 bytes. Only in the responses to creation and rotation. `X-Webhook-Signature` is
+   * signed with the whole string, `webhook-signature` with the decoded Base64 part.
+   */
+  secret: string;
+  /** Only with `v1a`. */
+  public_key?: string;
   /**
    * Plugins that crashed on five new events in a row for this webhook. Its deliveries wait until you change `plugins`
    * or release the plugin.

@@ -2,7 +2,6 @@ package applycmd
 
 import (
 	"bytes"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,15 +13,17 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/setting"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// defaults has the JSON of the values that an export leaves out, besides empty ones. It lacks the retry schedule, whose
-// default differs between nodes, and is_active, which apply would otherwise leave alone.
-var defaults = map[string]string{
-	"method": `"POST"`, "format": `"json"`, "signing": `["v1"]`, "auth.credentials_in": `"header"`,
-	"ordered": "false", "auto_replay": "false",
-	"timeout_seconds": fmt.Sprint(relay.DefaultTimeoutSeconds), "max_in_flight": fmt.Sprint(relay.DefaultMaxInFlight),
+// keptIfDefault matches the fields that an export has even with their default. The default retry schedule differs between
+// nodes, and apply would leave is_active alone. A batch and a signature are written in full.
+var keptIfDefault = regexp.MustCompile(`^(is_active$|max_retries$|retry\.|batch\.|signature\.)`)
+
+// isDefault reports whether an export can leave out a value because it is the default.
+func isDefault(path string, raw []byte) bool {
+	return setting.At(path).Default == string(raw) && !keptIfDefault.MatchString(path)
 }
 
 func isEmpty(raw []byte) bool {
@@ -75,13 +76,12 @@ func webhookNode(w *client.Webhook, hide func(path, value string, from int) *yam
 			return hide(path, text, 0), nil
 		case keptAsStored.MatchString(path), strings.HasSuffix(path, ".config") && raw[0] == '{':
 		case ownDefaults && (path == "rate_limit" || path == "max_in_flight"):
-		case isEmpty(raw), defaults[path] == string(raw), path == "max_retries" && preset != "",
-			strings.HasSuffix(path, ".on_error") && text == relay.OnErrorRetry:
+		case isEmpty(raw), isDefault(path, raw), path == "max_retries" && preset != "":
 			return nil, nil
 		case path == "retry" && preset != "":
 			content := []*yaml.Node{textNode("preset"), textNode(preset)}
 			return &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle, Content: content}, nil
-		case path == "url", path == "auth.token_url":
+		case setting.At(path).Secret == setting.SecretURL:
 			if _, mails := destination.MailAddress(text); !mails && destination.MaskURL(text) != text {
 				return hide(path, text, strings.Index(destination.MaskURL(text), destination.Mask)), nil
 			}

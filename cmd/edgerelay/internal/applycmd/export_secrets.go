@@ -12,11 +12,11 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/setting"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 var (
-	secretField   = regexp.MustCompile(`^(headers\..*|auth\.password|auth\.client_secret|signature\.secret)$`)
 	configField   = regexp.MustCompile(`(?s)^plugins\.(\d+)\.config\.(.*)`)
 	secretWord    = regexp.MustCompile(`(?i)pass|pwd|secret|token|key|auth|credential|assertion|salt|\bpin\b`)
 	notInVariable = regexp.MustCompile(`[^A-Z0-9]+`)
@@ -27,8 +27,11 @@ const minConfigSecret = 8
 
 // isSecret reports whether the text in a field of a webhook may be a secret.
 func isSecret(path, text string) bool {
+	kind := setting.At(path).Secret
+	described := kind == setting.SecretText || kind == setting.SecretWriteOnly
+
 	parameter, isParameter := strings.CutPrefix(path, "auth.parameters.")
-	return text != "" && (secretField.MatchString(path) || isParameter && secretWord.MatchString(parameter) ||
+	return text != "" && (described || isParameter && secretWord.MatchString(parameter) ||
 		configField.MatchString(path) && (len(text) >= minConfigSecret || secretWord.MatchString(path)))
 }
 

@@ -20,7 +20,7 @@ var Vars = kong.Vars{
 	"server":     client.DefaultServer,
 	"presets":    retry.DescribePresets(),
 	"signatures": strings.Join(signature.Presets(), ", "),
-}
+}.CloneWith(settingVars())
 
 // Execute parses a command line and runs its command, whose Run method may take ctx, the Terminal and the Session as
 // arguments. locate adds to an error where its cause is.

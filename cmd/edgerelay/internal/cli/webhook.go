@@ -70,7 +70,7 @@ func (s *Session) ShowWebhook(w *client.Webhook, err error) error {
 	}
 	return s.Print(w.Answer, func(out io.Writer) {
 		label, reason := StateOf(w)
-		PrintPairs(out,
+		pairs := []string{
 			"id", w.ID,
 			"name", w.Name,
 			"url", w.URL,
@@ -91,20 +91,23 @@ func (s *Session) ShowWebhook(w *client.Webhook, err error) error {
 			"format", w.Format,
 			"signature", SignatureName(w.Signature),
 			"public_key", w.PublicKey,
-			"timeout", strconv.Itoa(w.TimeoutSeconds)+" s",
+			"timeout", strconv.Itoa(w.TimeoutSeconds) + " s",
 			"retries", Schedule(w.MaxRetries, w.Retry),
 			"success", w.Success,
 			"give up", w.GiveUp,
 			"limits", limits(w),
 			"batches", batchText(w.Batch),
-			"ordered", strconv.FormatBool(w.Ordered),
-			"auto replay", strconv.FormatBool(w.AutoReplay),
+		}
+		pairs = append(pairs, plainSettings(w, "method", "description", "paused", "format")...)
+		pairs = append(pairs,
 			"plugins", pluginUses(w.Plugins),
 			"quarantined", quarantines(w),
 			"created", LocalTime(w.CreatedAt),
 			"updated", LocalTime(w.UpdatedAt),
 			"secret", Unless(w.Secret == "", w.Secret+"   (the signing secret: store it now, it is not shown again)"),
 			"rotation", Unless(w.RotationEnds.IsZero(), "the old secret is valid until "+LocalTime(w.RotationEnds)))
+
+		PrintPairs(out, pairs...)
 	})
 }
 

@@ -11,9 +11,9 @@ import (
 // batchFlags are the settings of batches. Each limit turns batches on.
 type batchFlags struct {
 	Batch       *bool             `negatable:"" help:"Send a JSON array of events in each request. The flags below turn it on too."`
-	BatchEvents cli.Positive      `placeholder:"N" help:"Maximum events in a batch (100)."`
-	BatchBytes  cli.Positive      `placeholder:"BYTES" help:"Maximum size of a batch, in bytes (102400)."`
-	BatchWait   *cli.Milliseconds `placeholder:"DURATION" help:"Longest wait for more events of a batch (1s)."`
+	BatchEvents cli.Positive      `placeholder:"N" help:"Maximum events in a batch (${batch_max_events})."`
+	BatchBytes  cli.Positive      `placeholder:"BYTES" help:"Maximum size of a batch, in bytes (${batch_max_bytes})."`
+	BatchWait   *cli.Milliseconds `placeholder:"DURATION" help:"Longest wait for more events of a batch (${batch_max_wait_ms})."`
 }
 
 // batch returns the setting, or nil if no flag changes it.

@@ -22,13 +22,11 @@ func TestWebhookFieldsHaveFlagsAndInputs(t *testing.T) {
 	if err := os.WriteFile(ca, []byte(certs.Encode([]*x509.Certificate{receiver.Certificate()})), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	yes, text := true, "text"
+	yes := true
 	flags := webhookFlags{
-		Description: &text, Active: &yes, Paused: &yes, Headers: []string{"A: b"}, IPWhitelist: []string{"10.0.0.0/8"}, CA: ca,
-		authFlags: authFlags{BasicAuth: "user:password"},
-		Channels:  []string{"eu"}, Filter: &text, Signing: []string{"v1"}, Format: "text", Timeout: 1, Retry: "1d", MaxRetries: 1, RateLimit: 1,
-		MaxInFlight: 1, Ordered: &yes, AutoReplay: &yes, Signature: "svix", Plugins: []string{"redact"},
-		Method: new("PUT"), Success: &text, GiveUp: &text, batchFlags: batchFlags{Batch: &yes},
+		Active: &yes, Headers: []string{"A: b"}, CA: ca, authFlags: authFlags{BasicAuth: "user:password"},
+		Retry: "1d", MaxRetries: 1, RateLimit: 1, Signature: "svix", Plugins: []string{"redact"},
+		Method: new("PUT"), batchFlags: batchFlags{Batch: &yes},
 	}
 	fields, err := flags.fields()
 	if err != nil {
@@ -42,8 +40,9 @@ func TestWebhookFieldsHaveFlagsAndInputs(t *testing.T) {
 	elsewhere := []string{"secret", "paused", "tls", "customer"}        // in the UI: in another dialog, a button, and not at all
 	for i, f := range reflect.VisibleFields(reflect.TypeFor[client.WebhookFields]()) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if reflect.ValueOf(fields).Field(i).IsZero() && !slices.Contains(ownFlags, name) {
-			t.Errorf("no flag in webhookFlags sets %s, or this test does not use it", name)
+		_, generated := reflect.TypeFor[settingFlags]().FieldByName(f.Name)
+		if !generated && reflect.ValueOf(fields).Field(i).IsZero() && !slices.Contains(ownFlags, name) {
+			t.Errorf("no flag sets %s: give it x-generate.flag, or use its flag of webhookFlags in this test", name)
 		}
 		if !strings.Contains(string(form), name) && !slices.Contains(elsewhere, name) {
 			t.Errorf("relay/ui/assets/settings-fields.js has no input for %s", name)

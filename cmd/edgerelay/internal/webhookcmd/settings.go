@@ -58,7 +58,7 @@ type webhookUpdateCmd struct {
 	Name   string   `placeholder:"NAME" help:"Display name."`
 	URL    string   `placeholder:"URL" help:"URL that receives the events."`
 	Events []string `placeholder:"TYPE" help:"Event types: order.created, order.*, or * for all."`
-	Clear  []string `enum:"description,headers,ip-whitelist,tls,auth,channels,filter,method,success,give-up,signature,rate-limit,batch,plugins" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
+	Clear  []string `enum:"${clearable}" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
 	DryRun bool     `help:"Change nothing, and show what the change would do with the newest 1,000 events."`
 	Strict bool     `help:"Change nothing and exit with code 1 if the change newly fails in the preview, or is too slow for the preview."`
 	webhookFlags
@@ -131,45 +131,32 @@ func update(ctx context.Context, s *cli.Session, id string, f client.WebhookFiel
 
 // webhookFlags are the settings that create and update share.
 type webhookFlags struct {
-	Description *string  `placeholder:"TEXT" help:"Free text."`
-	Active      *bool    `negatable:"" help:"Switch the webhook on or off. It gets no new events while it is off."`
-	Paused      *bool    `negatable:"" help:"Paused webhooks queue new events until you resume them."`
-	Headers     []string `name:"header" sep:"none" placeholder:"NAME: VALUE" help:"Header to add to every request. Repeat the flag for more."`
-	IPWhitelist []string `name:"ip-whitelist" placeholder:"CIDR" help:"Deliver only to these addresses."`
-	CA          string   `name:"ca" type:"existingfile" placeholder:"FILE" help:"CA certificates (PEM) to verify the receiver with, instead of the system's."`
-	ClientCert  string   `type:"existingfile" placeholder:"FILE" help:"Client certificate (PEM). If the webhook has a CA too, give --ca again: each flag replaces both."`
-	ClientKey   string   `type:"existingfile" placeholder:"FILE" help:"Private key (PEM) of --client-cert. It is never shown."`
+	settingFlags
+	Active     *bool    `negatable:"" help:"Switch the webhook on or off. It gets no new events while it is off."`
+	Headers    []string `name:"header" sep:"none" placeholder:"NAME: VALUE" help:"Header to add to every request. Repeat the flag for more."`
+	CA         string   `name:"ca" type:"existingfile" placeholder:"FILE" help:"CA certificates (PEM) to verify the receiver with, instead of the system's."`
+	ClientCert string   `type:"existingfile" placeholder:"FILE" help:"Client certificate (PEM). If the webhook has a CA too, give --ca again: each flag replaces both."`
+	ClientKey  string   `type:"existingfile" placeholder:"FILE" help:"Private key (PEM) of --client-cert. It is never shown."`
 	authFlags
-	Channels     []string          `placeholder:"NAME" help:"Only events on one of these channels."`
-	Filter       *string           `placeholder:"CEL" help:"Only events that match this CEL expression, such as data.total > 100."`
 	Method       *string           `placeholder:"METHOD" help:"HTTP method: POST (the default), PUT, PATCH or DELETE."`
-	Success      *string           `placeholder:"CEL" help:"Responses that are a success, instead of all 2xx, such as status == 200 && body.ok."`
-	GiveUp       *string           `placeholder:"CEL" help:"Responses after which a delivery fails without retries, such as status == 422."`
-	Signing      []string          `placeholder:"v1" help:"Signature schemes: v1, or v1,v1a."`
-	Format       string            `placeholder:"FORMAT" help:"Form of the request body: json (the event), or a message for people: slack, teams or text."`
 	Signature    string            `placeholder:"PRESET" help:"Additional signature in the form of another system: ${signatures}, or JSON, or @file.json."`
-	Timeout      cli.Seconds       `placeholder:"DURATION" help:"Timeout of a request (30s)."`
 	Retry        string            `placeholder:"PRESET" help:"Retry schedule: ${presets}, or default for that of new webhooks. The flags below change it."`
-	MaxRetries   cli.Positive      `placeholder:"N" help:"Maximum attempts, including the first (3)."`
-	InitialDelay *cli.Milliseconds `placeholder:"DURATION" help:"Delay before the second attempt (1s)."`
-	MaxDelay     *cli.Milliseconds `placeholder:"DURATION" help:"Longest delay between attempts (1m)."`
-	Multiplier   *float64          `placeholder:"X" help:"Factor by which each delay grows (2)."`
-	Jitter       *float64          `placeholder:"0-1" help:"Random share of each delay, from 0 to 1 (0)."`
+	MaxRetries   cli.Positive      `placeholder:"N" help:"Maximum attempts, including the first (${max_retries})."`
+	InitialDelay *cli.Milliseconds `placeholder:"DURATION" help:"Delay before the second attempt (${retry_initial_delay_ms})."`
+	MaxDelay     *cli.Milliseconds `placeholder:"DURATION" help:"Longest delay between attempts (${retry_max_delay_ms})."`
+	Multiplier   *float64          `placeholder:"X" help:"Factor by which each delay grows (${retry_multiplier})."`
+	Jitter       *float64          `placeholder:"0-1" help:"Random share of each delay, from 0 to 1 (${retry_jitter})."`
 	RateLimit    cli.Rate          `placeholder:"PER-SECOND" help:"Maximum requests per second. --clear rate-limit removes the limit."`
 	Burst        cli.Positive      `placeholder:"N" help:"Burst size of --rate-limit."`
-	MaxInFlight  cli.Positive      `placeholder:"N" help:"Maximum concurrent requests."`
-	Ordered      *bool             `negatable:"" help:"Deliver events with the same ordering key one at a time, in order."`
-	AutoReplay   *bool             `negatable:"" help:"After an outage of the receiver, replay the deliveries that failed in it."`
 	Plugins      []string          `name:"plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that transforms deliveries: redact, redact@3, 'redact={\"fields\":[\"email\"]}' or redact=@config.json. Append ,on_error=deliver_original or ,on_error=drop to skip retries when the plugin fails. Repeat the flag for more plugins, which run in that order."`
 	batchFlags
 }
 
 func (w *webhookFlags) fields() (client.WebhookFields, error) {
-	f := client.WebhookFields{
-		Description: w.Description, IsActive: w.Active, Paused: w.Paused, IPWhitelist: w.IPWhitelist, Channels: w.Channels, Filter: w.Filter,
-		Signing: w.Signing, Format: w.Format, TimeoutSeconds: int(w.Timeout), MaxRetries: int(w.MaxRetries), MaxInFlight: int(w.MaxInFlight), Ordered: w.Ordered, AutoReplay: w.AutoReplay,
-		Success: w.Success, GiveUp: w.GiveUp,
-	}
+	f := w.settingFlags.fields()
+	f.IsActive = w.Active
+	f.MaxRetries = int(w.MaxRetries)
+
 	if w.Method != nil {
 		f.Method = cmp.Or(strings.ToUpper(*w.Method), "POST")
 	}
@@ -246,37 +233,4 @@ func (w *webhookFlags) tls() (*client.TLS, error) {
 		return nil, nil
 	}
 	return &t, nil
-}
-
-func clearField(f *client.WebhookFields, field string) {
-	switch field {
-	case "description":
-		f.Description = new("")
-	case "headers":
-		f.Headers = map[string]string{}
-	case "ip-whitelist":
-		f.IPWhitelist = []string{}
-	case "tls":
-		f.TLS = &client.TLS{}
-	case "auth":
-		f.Auth = &client.Auth{}
-	case "channels":
-		f.Channels = []string{}
-	case "filter":
-		f.Filter = new("")
-	case "method":
-		f.Method = "POST"
-	case "success":
-		f.Success = new("")
-	case "give-up":
-		f.GiveUp = new("")
-	case "signature":
-		f.Signature = &client.Signature{}
-	case "rate-limit":
-		f.RateLimit = &client.RateLimit{}
-	case "batch":
-		f.Batch = &client.BatchFields{Off: true}
-	case "plugins":
-		f.Plugins = []client.PluginUse{}
-	}
 }

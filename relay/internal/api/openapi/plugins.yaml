@@ -216,7 +216,7 @@ components:
       additionalProperties: false
       properties:
         name: {$ref: '#/components/schemas/PluginRef'}
-        config: {anyOf: [{$ref: '#/components/schemas/PluginConfig'}, {type: 'null'}]}
+        config: {x-secret: config, anyOf: [{$ref: '#/components/schemas/PluginConfig'}, {type: 'null'}]}
         on_error: {enum: [retry, deliver_original, drop], default: retry}
     Plugin:
       type: object

@@ -18,6 +18,21 @@ var files embed.FS
 
 // Source returns the YAML files as one document. The caller may change it.
 func Source() (*Object, error) {
+	doc, err := readFiles()
+	if err != nil {
+		return nil, err
+	}
+
+	settings, err := readSettings(doc)
+	if err != nil {
+		return nil, err
+	}
+
+	addToWebhook(doc, settings)
+	return doc, nil
+}
+
+func readFiles() (*Object, error) {
 	entries, err := files.ReadDir(".")
 	if err != nil {
 		return nil, err

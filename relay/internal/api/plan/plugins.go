@@ -163,7 +163,7 @@ func (p *planner) pinFollowers() error {
 	var steps []stepJSON
 	for _, w := range p.stored {
 		var s webhooks.JSON
-		p.Webhooks.For(p.Request).ShowChain(&s, w)
+		s.ShowChain(w)
 		step := stepJSON{Action: "pin", Kind: "webhook", Name: w.Name, ID: w.ID}
 		for i, u := range s.Plugins {
 			if current := p.Node.Registry.Plugin(p.Tenant, u.Name, 0); numbered[u.Name] != nil && current != nil {

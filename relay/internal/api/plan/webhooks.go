@@ -16,6 +16,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webhooks"
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // plannedWebhook is a webhook before and after a plan. before is nil for a new one.
@@ -196,6 +197,18 @@ func (p *planner) warnUnchanged(item planItem, in *webhooks.Input, stored *relay
 	}
 }
 
+// onlyIfChanged has the fields that a step takes from the configuration, and only if they change. An operator may change
+// the first two at any time, and the JSON of a webhook lacks write-only secrets.
+var onlyIfChanged = func() []string {
+	names := []string{"is_active", "paused"}
+	for _, s := range setting.All {
+		if s.HasWriteOnlyPart() {
+			names = append(names, s.Name)
+		}
+	}
+	return append(names, webhooks.SetByGateway...)
+}()
+
 // webhookBody returns the body that creates or updates a webhook. It has explicit values instead of defaults.
 func (p *planner) webhookBody(item planItem, w plannedWebhook) (body map[string]json.RawMessage, err error) {
 	s, err := p.Webhooks.For(p.Request).NewJSON(w.after)
@@ -209,9 +222,10 @@ func (p *planner) webhookBody(item planItem, w plannedWebhook) (body map[string]
 	if err != nil {
 		return nil, err
 	}
-	// The JSON of a webhook lacks the secrets of the first three, and an operator may change the others at any time.
-	for _, key := range append([]string{"auth", "tls", "signature", "is_active", "paused"}, webhooks.SetByGateway...) {
-		if body[key] = item.members[key]; !w.changesAny(key) {
+
+	for _, key := range onlyIfChanged {
+		body[key] = item.members[key]
+		if !w.changesAny(key) {
 			delete(body, key)
 		}
 	}

@@ -32,7 +32,7 @@ var authFields = map[string][]string{
 }
 
 // newAuthJSON returns the settings with secret in place of the password or the client secret.
-func (h Handler) newAuthJSON(a *relay.Auth, secret string) *authJSON {
+func newAuthJSON(a *relay.Auth, secret string) *authJSON {
 	switch {
 	case a == nil:
 		return nil
@@ -43,9 +43,6 @@ func (h Handler) newAuthJSON(a *relay.Auth, secret string) *authJSON {
 		Type: a.Type, TokenURL: a.TokenURL, ClientID: a.User, ClientSecret: secret,
 		Scopes: web.OrEmpty(a.Scopes), Parameters: a.Parameters, CredentialsIn: "header",
 	}
-	if !h.SeesSecrets() {
-		s.TokenURL = destination.MaskURL(a.TokenURL)
-	}
 	if a.Parameters == nil {
 		s.Parameters = map[string]string{}
 	}
@@ -55,14 +52,11 @@ func (h Handler) newAuthJSON(a *relay.Auth, secret string) *authJSON {
 	return s
 }
 
-// Limits of the settings, in bytes.
-const (
-	maxAuthText   = 1024
-	maxAuthSecret = 4096
-)
+// maxAuthText limits the texts for which package setting has no limit, in bytes.
+const maxAuthText = 1024
 
-// auth replaces how the webhook authenticates itself. A masked secret keeps the stored one.
-func (in *Input) auth(raw []byte) error {
+// readAuth replaces how the webhook authenticates itself. A masked secret keeps the stored one.
+func (in *Input) readAuth(raw []byte) error {
 	was := in.Webhook.Auth
 	if in.Webhook.Auth = nil; string(raw) == "null" {
 		return nil
@@ -113,17 +107,17 @@ func (a *authJSON) read(part string, raw []byte) error {
 	case "type":
 		return decode.String(raw, name, &a.Type, maxAuthText)
 	case "username":
-		return decode.String(raw, name, &a.Username, maxAuthText)
+		return readString(raw, name, &a.Username)
 	case "password":
-		return decode.String(raw, name, &a.Password, maxAuthSecret)
+		return readString(raw, name, &a.Password)
 	case "token_url":
-		return decode.String(raw, name, &a.TokenURL, destination.MaxURL)
+		return readString(raw, name, &a.TokenURL)
 	case "client_id":
-		return decode.String(raw, name, &a.ClientID, maxAuthText)
+		return readString(raw, name, &a.ClientID)
 	case "client_secret":
-		return decode.String(raw, name, &a.ClientSecret, maxAuthSecret)
+		return readString(raw, name, &a.ClientSecret)
 	case "scopes":
-		return decode.Strings(raw, name, &a.Scopes, 50)
+		return decode.Strings(raw, name, &a.Scopes, maxOf(name))
 	case "parameters":
 		return a.readParameters(raw)
 	case "credentials_in":
@@ -160,14 +154,14 @@ func (a *authJSON) readParameters(raw []byte) error {
 	return decode.Members(raw, "auth.parameters", func(name string, raw []byte) error {
 		var value string
 		switch {
-		case len(a.Parameters) == 20:
-			return relay.Invalid("auth.parameters", "must have at most 20 entries")
+		case len(a.Parameters) == maxOf("auth.parameters"):
+			return relay.Invalid("auth.parameters", fmt.Sprintf("must have at most %d entries", len(a.Parameters)))
 		case name == "" || len(name) > maxAuthText:
 			return relay.Invalid("auth.parameters", fmt.Sprintf("must have names of 1 to %d bytes", maxAuthText))
 		case slices.Contains(reservedParameters, name):
 			return relay.Invalid("auth.parameters", "must not contain "+name+", which edgerelay sets itself")
 		}
-		err := decode.String(raw, "auth.parameters."+name, &value, maxAuthText)
+		err := decode.String(raw, "auth.parameters."+name, &value, maxOf("auth.parameters.*"))
 		a.Parameters[name] = value
 		return err
 	})

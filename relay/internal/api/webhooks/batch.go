@@ -7,19 +7,22 @@ import (
 )
 
 // readBatch reads the limits of batches; null means no batches. A limit that is left out gets its default.
-func readBatch(raw []byte) (*relay.Batch, error) {
+func (in *Input) readBatch(raw []byte) error {
 	if string(raw) == "null" {
-		return nil, nil
+		in.Webhook.Batch = nil
+		return nil
 	}
+
 	b := relay.DefaultBatch
-	return &b, decode.Members(raw, "batch", func(key string, raw []byte) error {
+	in.Webhook.Batch = &b
+	return decode.Members(raw, "batch", func(key string, raw []byte) error {
 		switch name := "batch." + key; key {
 		case "max_events":
-			return decode.Int(raw, name, &b.MaxEvents, 1, 1000)
+			return readInt(raw, name, &b.MaxEvents)
 		case "max_bytes":
-			return decode.Int(raw, name, &b.MaxBytes, 1<<10, 1<<20)
+			return readInt(raw, name, &b.MaxBytes)
 		case "max_wait_ms":
-			return decode.Int(raw, name, &b.MaxWaitMs, 0, 30_000)
+			return readInt(raw, name, &b.MaxWaitMs)
 		default:
 			return decode.UnknownField(name, "batch.max_events", "batch.max_bytes", "batch.max_wait_ms")
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // checkKeptSecrets returns an error if a customer sends stored secrets to another host. Otherwise the customer could read
@@ -42,17 +43,19 @@ func (in *Input) checkKeptSecrets(was *relay.Webhook) error {
 }
 
 // hiddenField reports whether a field is hidden from the sender, who is a customer then, and refuses a value for it. An
-// empty value comes from a response that is sent back, and changes nothing. The channels of a new webhook are not the
-// tenant's yet.
+// empty value or the default comes from a response that is sent back, and changes nothing.
 func (in *Input) hiddenField(key string, raw []byte) (hidden bool, err error) {
-	hidden = slices.Contains([]string{"plugins", "filter", "success", "give_up"}, key) || key == "channels" && !in.IsNew
-	if in.Principal.Customer == "" || !hidden {
+	s, isSetting := setting.Find(key)
+	allowed := s.Customers == setting.AccessChange || s.Customers == setting.AccessCreate && in.IsNew
+	if in.Principal.Customer == "" || !isSetting || allowed {
 		return false, nil
 	}
-	if text := string(raw); text != "null" && text != "[]" && text != `""` {
-		err = relay.Invalid(key, "can't be set here; leave it out")
+
+	sentBack := []string{"null", "[]", `""`, setting.Fields[key].Default}
+	if !slices.Contains(sentBack, string(raw)) {
+		return true, relay.Invalid(key, "can't be set here; leave it out")
 	}
-	return true, err
+	return true, nil
 }
 
 // warnChannels tells a customer that the channels of its new webhook are hidden from now on.

@@ -14,17 +14,17 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 )
 
-// filter reads the filter expression. With null or "", every event passes.
-func (in *Input) filter(raw []byte) (err error) {
+// readFilter reads the filter expression. With null or "", every event passes.
+func (in *Input) readFilter(raw []byte) (err error) {
 	in.Webhook.Filter = ""
 	if string(raw) != "null" {
-		in.Webhook.Filter, err = readFilter(raw)
+		in.Webhook.Filter, err = readExpression(raw)
 	}
 	return err
 }
 
-func readFilter(raw []byte) (expression string, err error) {
-	if err := decode.String(raw, "filter", &expression, filter.MaxBytes); err != nil || expression == "" {
+func readExpression(raw []byte) (expression string, err error) {
+	if err := readString(raw, "filter", &expression); err != nil || expression == "" {
 		return "", err
 	}
 	if _, err := filter.Compile(expression); err != nil {
@@ -77,7 +77,7 @@ func (h Handler) TestFilter(w *relay.Webhook) error {
 		if key != "filter" {
 			return decode.UnknownField(key)
 		}
-		expression, err = readFilter(raw)
+		expression, err = readExpression(raw)
 		return err
 	}); err != nil {
 		return err

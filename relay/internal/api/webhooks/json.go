@@ -1,92 +1,92 @@
 package webhooks
 
 import (
-	"cmp"
-
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 )
 
 // JSON is the JSON of a webhook.
 type JSON struct {
-	ID             string              `json:"id"`
-	Name           string              `json:"name"`
-	URL            string              `json:"url"`
-	Method         string              `json:"method"`
-	Customer       *string             `json:"customer"`
-	Secret         string              `json:"secret,omitempty"`
-	Events         []string            `json:"events"`
-	Description    string              `json:"description"`
-	IsActive       bool                `json:"is_active"`
-	Paused         bool                `json:"paused"`
-	Headers        map[string]string   `json:"headers"`
-	IPWhitelist    []string            `json:"ip_whitelist"`
-	TLS            *tlsJSON            `json:"tls"`
-	Auth           *authJSON           `json:"auth"`
-	Channels       []string            `json:"channels"`
-	Filter         *string             `json:"filter"`
-	Signing        []string            `json:"signing"`
-	Format         string              `json:"format"`
-	Signature      *SignatureJSON      `json:"signature"`
-	PublicKey      string              `json:"public_key,omitempty"`
-	TimeoutSeconds int                 `json:"timeout_seconds"`
-	MaxRetries     int                 `json:"max_retries"`
-	Retry          relay.Retry         `json:"retry"`
-	Success        *string             `json:"success"`
-	GiveUp         *string             `json:"give_up"`
-	RateLimit      *relay.RateLimit    `json:"rate_limit"`
-	Batch          *relay.Batch        `json:"batch"`
-	MaxInFlight    int                 `json:"max_in_flight"`
-	Ordered        bool                `json:"ordered"`
-	AutoReplay     bool                `json:"auto_replay"`
-	Plugins        []chainEntryJSON    `json:"plugins"`
-	Quarantined    []quarantineJSON    `json:"quarantined"`
-	State          *problems.StateJSON `json:"state,omitempty"` // not in the audit log
-	Status         string              `json:"status"`
-	StatusReason   *string             `json:"status_reason"`
-	NextAttemptAt  any                 `json:"next_attempt_at"`
-	Pending        *int                `json:"pending,omitempty"` // not in the audit log
-	Failed         *int                `json:"failed_deliveries,omitempty"`
-	RotationEnds   any                 `json:"secret_rotation_ends_at,omitempty"`
-	SwitchedOnAt   any                 `json:"switched_on_at,omitempty"`
-	CreatedAt      string              `json:"created_at"`
-	UpdatedAt      string              `json:"updated_at"`
+	ID string `json:"id"`
+	settingsJSON
+	Secret        string              `json:"secret,omitempty"`
+	PublicKey     string              `json:"public_key,omitempty"`
+	Quarantined   []quarantineJSON    `json:"quarantined"`
+	State         *problems.StateJSON `json:"state,omitempty"` // not in the audit log
+	Status        string              `json:"status"`
+	StatusReason  *string             `json:"status_reason"`
+	NextAttemptAt any                 `json:"next_attempt_at"`
+	Pending       *int                `json:"pending,omitempty"` // not in the audit log
+	Failed        *int                `json:"failed_deliveries,omitempty"`
+	RotationEnds  any                 `json:"secret_rotation_ends_at,omitempty"`
+	SwitchedOnAt  any                 `json:"switched_on_at,omitempty"`
+	CreatedAt     string              `json:"created_at"`
+	UpdatedAt     string              `json:"updated_at"`
 }
 
 // NewJSON returns a webhook as the request's key may see it, without its state.
 func (h Handler) NewJSON(w *relay.Webhook) (*JSON, error) {
 	now := problems.WebhookHealth(h.Problems.Receivers, w)
-	s := &JSON{
-		ID: w.ID, Name: w.Name, URL: h.ShownURL(w), Customer: web.OrNull(w.Customer), Events: w.Events,
-		Description: w.Description, IsActive: w.Active && w.DisabledReason == "", Paused: w.Paused,
-		IPWhitelist: web.OrEmpty(w.IPWhitelist), TLS: newTLSJSON(w.TLS), Auth: h.newAuthJSON(w.Auth, secrets.Mask),
-		Channels: web.OrEmpty(w.Channels), Filter: web.OrNull(w.Filter), Signing: w.Signing,
-		Format: cmp.Or(w.Format, render.JSON), Signature: NewSignatureJSON(w.Signature), PublicKey: w.PublicKey,
-		TimeoutSeconds: w.TimeoutSeconds, MaxRetries: w.MaxRetries, Retry: w.Retry, RateLimit: w.RateLimit,
-		Ordered: w.Ordered, AutoReplay: w.AutoReplay, MaxInFlight: w.MaxInFlight, Status: now.Status,
-		StatusReason: web.OrNull(now.Reason), NextAttemptAt: web.TimeOfMS(now.NextAt), CreatedAt: relay.FormatTime(w.CreatedAt),
-		UpdatedAt: relay.FormatTime(w.UpdatedAt), Method: cmp.Or(w.Method, "POST"), Success: web.OrNull(w.Success),
-		GiveUp: web.OrNull(w.GiveUp), Batch: w.Batch,
-	}
-	h.ShowChain(s, w)
 	_, switchedOn := w.TimeOff()
-	s.SwitchedOnAt = web.TimeOfMS(switchedOn)
+	s := &JSON{
+		ID:            w.ID,
+		settingsJSON:  withOwnCode(w),
+		PublicKey:     w.PublicKey,
+		Status:        now.Status,
+		StatusReason:  web.OrNull(now.Reason),
+		NextAttemptAt: web.TimeOfMS(now.NextAt),
+		SwitchedOnAt:  web.TimeOfMS(switchedOn),
+		CreatedAt:     relay.FormatTime(w.CreatedAt),
+		UpdatedAt:     relay.FormatTime(w.UpdatedAt),
+	}
+	s.showPlain(w)
+	s.ShowChain(w)
 	if w.NextSecret != nil && h.Node.Now().Unix() < w.RotationEnds {
 		s.RotationEnds = relay.FormatTime(w.RotationEnds)
 	}
+
+	var err error
+	s.Headers, err = h.shownHeaders(w)
+
+	if !h.SeesSecrets() {
+		s.maskSecrets()
+	}
 	if h.Principal.Customer != "" {
-		s.Plugins, s.Quarantined, s.Filter, s.Channels = []chainEntryJSON{}, []quarantineJSON{}, nil, []string{}
-		s.Success, s.GiveUp = nil, nil
+		s.hideFromCustomer()
+		s.Quarantined = []quarantineJSON{}
 		if len(w.Quarantined) > 0 && now.Status == "paused" {
 			s.StatusReason = new("deliveries wait until the sender has corrected a fault")
 		}
 	}
-	var err error
-	s.Headers, err = h.shownHeaders(w)
 	return s, err
+}
+
+// withOwnCode returns the settings that showPlain leaves out, except for headers and plugins.
+func withOwnCode(w *relay.Webhook) settingsJSON {
+	return settingsJSON{
+		Name:           w.Name,
+		URL:            w.URL,
+		Customer:       web.OrNull(w.Customer),
+		Events:         w.Events,
+		IsActive:       w.AcceptsEvents(),
+		IPWhitelist:    web.OrEmpty(w.IPWhitelist),
+		TLS:            newTLSJSON(w.TLS),
+		Auth:           newAuthJSON(w.Auth, secrets.Mask),
+		Channels:       web.OrEmpty(w.Channels),
+		Filter:         web.OrNull(w.Filter),
+		Signing:        w.Signing,
+		Signature:      NewSignatureJSON(w.Signature),
+		TimeoutSeconds: w.TimeoutSeconds,
+		MaxRetries:     w.MaxRetries,
+		Retry:          w.Retry,
+		Success:        web.OrNull(w.Success),
+		GiveUp:         web.OrNull(w.GiveUp),
+		RateLimit:      w.RateLimit,
+		Batch:          w.Batch,
+		MaxInFlight:    w.MaxInFlight,
+	}
 }
 
 // addState adds a webhook's state and the numbers of its deliveries to its JSON.

@@ -8,18 +8,20 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
-	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
-// shownHeaders returns a webhook's headers as the request's key may see them.
+// shownHeaders returns a webhook's headers. It decrypts their values only if the request's key may see them.
 func (h Handler) shownHeaders(w *relay.Webhook) (map[string]string, error) {
 	shown := make(map[string]string, len(w.Headers))
 	for name, sealed := range w.Headers {
-		if shown[name] = secrets.Mask; !h.SeesSecrets() {
+		shown[name] = ""
+		if !h.SeesSecrets() {
 			continue
 		}
+
 		value, err := secrets.Open(h.Node, w, "header:"+name, sealed)
 		if err != nil {
 			return nil, fmt.Errorf("open header: %w", err)
@@ -40,12 +42,19 @@ func (in *Input) storedHeader(name string) (string, error) {
 	return "", relay.Invalid("headers."+name, "is masked ("+secrets.Mask+"), but no value is stored for it; send the value itself")
 }
 
-// shownConfig returns a plugin's config as the request's key may see it.
-func (h Handler) shownConfig(config []byte) json.RawMessage {
-	switch {
-	case config == nil:
-		return web.Null
-	case h.SeesSecrets() || !hasMembers(config):
+// settingsJSON.maskSecrets calls one of the next three functions for each field with x-secret.
+
+func maskText(string) string { return secrets.Mask }
+
+func maskURL(url string) string {
+	if url == "" {
+		return ""
+	}
+	return destination.MaskURL(url)
+}
+
+func maskConfig(config json.RawMessage) json.RawMessage {
+	if !hasMembers(config) {
 		return config
 	}
 	return secrets.MaskedConfig

@@ -26,19 +26,19 @@ type quarantineJSON struct {
 	Since  string `json:"since"`
 }
 
-// ShowChain sets the fields plugins and quarantined.
-func (h Handler) ShowChain(s *JSON, w *relay.Webhook) {
+// ShowChain sets the fields plugins and quarantined. It masks nothing.
+func (s *JSON) ShowChain(w *relay.Webhook) {
 	s.Plugins, s.Quarantined = []chainEntryJSON{}, []quarantineJSON{}
 	for _, u := range w.Plugins {
-		s.Plugins = append(s.Plugins, chainEntryJSON{u.Name, h.shownConfig(u.Config), u.OnError})
+		s.Plugins = append(s.Plugins, chainEntryJSON{u.Name, u.Config, u.OnError})
 	}
 	for _, q := range w.Quarantined {
 		s.Quarantined = append(s.Quarantined, quarantineJSON{fmt.Sprintf("%s@%d", q.Name, q.Version), q.Reason, relay.FormatTime(q.At)})
 	}
 }
 
-// plugins reads the plugin chain. The same plugin may occur several times, for example with different configurations.
-func (in *Input) plugins(raw []byte) error {
+// readPlugins reads the plugin chain. The same plugin may occur several times, for example with different configurations.
+func (in *Input) readPlugins(raw []byte) error {
 	stored := in.Webhook.Plugins
 	in.Webhook.Plugins = nil
 	if string(raw) == "null" {

@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -18,6 +19,17 @@ func DefaultRetry(r *web.Request, ofNode retry.Schedule) retry.Schedule {
 		return retry.Schedule{MaxRetries: s.MaxRetries, Retry: *s.Retry}
 	}
 	return ofNode
+}
+
+func (in *Input) readMaxRetries(raw []byte) error {
+	in.retries = true
+	return readInt(raw, "max_retries", &in.Webhook.MaxRetries)
+}
+
+// readRetry keeps the field for readSchedule.
+func (in *Input) readRetry(raw []byte) error {
+	in.schedule = bytes.Clone(raw)
+	return nil
 }
 
 // readSchedule reads the field retry. max_retries overrides that of a preset. The default preset depends on the URL and
@@ -55,13 +67,13 @@ func ReadRetry(raw []byte, s *retry.Schedule, byDefault retry.Schedule) (given b
 		case "preset":
 			return nil
 		case "initial_delay_ms":
-			return decode.Int(raw, name, &c.InitialDelayMS, 0, retry.MaxDelayMS)
+			return readInt(raw, name, &c.InitialDelayMS)
 		case "max_delay_ms":
-			return decode.Int(raw, name, &c.MaxDelayMS, 0, retry.MaxDelayMS)
+			return readInt(raw, name, &c.MaxDelayMS)
 		case "multiplier":
-			return decode.Float(raw, name, &c.Multiplier, 1, retry.MaxMultiplier)
+			return readFloat(raw, name, &c.Multiplier)
 		case "jitter":
-			return decode.Float(raw, name, &c.Jitter, 0, retry.MaxJitter)
+			return readFloat(raw, name, &c.Jitter)
 		}
 		return decode.UnknownField(name)
 	})

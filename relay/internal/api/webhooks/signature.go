@@ -61,7 +61,7 @@ func ReadSignature(raw []byte, was *relay.Signature) (s *relay.Signature, form *
 				return err
 			})
 		case "content":
-			return decode.String(raw, name, &s.Content, signature.MaxTemplate)
+			return readString(raw, name, &s.Content)
 		case "algorithm":
 			return decode.String(raw, name, &s.Algorithm, 20)
 		case "encoding":
@@ -69,7 +69,7 @@ func ReadSignature(raw []byte, was *relay.Signature) (s *relay.Signature, form *
 		case "secret_encoding":
 			return decode.String(raw, name, &s.SecretEncoding, 20)
 		case "secret":
-			return decode.String(raw, name, &secret, signature.MaxSecret)
+			return readString(raw, name, &secret)
 		}
 		return decode.UnknownField(name)
 	})
@@ -94,8 +94,8 @@ func ReadSignature(raw []byte, was *relay.Signature) (s *relay.Signature, form *
 	return s, form, secret, nil
 }
 
-// signature replaces the additional signature. Null stands for that of the tenant's settings.
-func (in *Input) signature(raw []byte) error {
+// readSignature replaces the additional signature. Null stands for that of the tenant's settings.
+func (in *Input) readSignature(raw []byte) error {
 	masked := in.Webhook.Signature != nil && in.Webhook.Signature.Secret != nil
 	FinishRotation(in.Webhook, in.Node.Now().Unix()) // a rotation that is over must not replace a secret that is set now
 	was := in.Webhook.Signature

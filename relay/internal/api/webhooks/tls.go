@@ -26,9 +26,9 @@ func newTLSJSON(t *relay.TLS) *tlsJSON {
 	return &tlsJSON{CA: web.OrNull(t.CA), Certificate: web.OrNull(t.Certificate)}
 }
 
-// tls replaces the TLS settings. If the certificate does not change, the stored key remains, so that the result of a
+// readTLS replaces the TLS settings. If the certificate does not change, the stored key remains, so that the result of a
 // GET can be sent back.
-func (in *Input) tls(raw []byte) error {
+func (in *Input) readTLS(raw []byte) error {
 	was := in.Webhook.TLS
 	if in.Webhook.TLS = nil; string(raw) == "null" {
 		return nil
@@ -75,7 +75,7 @@ func readPEM(raw []byte, name string, to *string) error {
 	if bytes.Equal(raw, []byte("null")) {
 		return nil
 	}
-	return decode.String(raw, name, to, destination.MaxPEM)
+	return readString(raw, name, to)
 }
 
 // warnTLS warns about a certificate that will not be used or expires soon.

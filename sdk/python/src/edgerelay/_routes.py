@@ -909,19 +909,26 @@ class NewWebhook(TypedDict):
     given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless the
     flag `--allow-destinations` allows them.
     """
+    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "", None]]
+    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
     customer: NotRequired[str | None]
-    """Your customer who owns the webhook. It receives only events that name this customer. It can't change."""
+    """Your customer who owns the webhook. It receives only events that name this customer. Null if it is your own; it
+    then receives the events for all customers. It can't change.
+    """
     events: list[str]
     """Event types: a single one (`order.created`), all that start with a prefix (`order.*`), or all (`*`). `*` doesn't
     include system events, such as `webhook.failing`; subscribe to them by name, or with `webhook.*` and `delivery.*`.
     """
     description: NotRequired[str | None]
+    """Free text."""
     is_active: NotRequired[bool]
     """If false, new events are skipped, and pending deliveries wait."""
     paused: NotRequired[bool]
     """If true, new events are queued until you unpause the webhook."""
     headers: NotRequired[dict[str, str] | None]
-    """Headers to send with every request, at most 50. The value `***` keeps the stored value."""
+    """Headers to send with every request, at most 50. API keys with the role `read` see `***` instead of the values.
+    Sending `***` keeps the stored value.
+    """
     ip_whitelist: NotRequired[list[str] | None]
     """The only IP addresses and networks to which edgerelay may deliver. This can restrict what the server allows, but
     not extend it.
@@ -935,25 +942,15 @@ class NewWebhook(TypedDict):
     change replaces the whole object. Null for not at all.
     """
     channels: NotRequired[list[str] | None]
-    """If set, the webhook only receives events that have at least one of these channels. The key of a portal link can't
-    change them.
+    """If set, the webhook only receives events that have at least one of these channels. The key of a portal link can
+    set this only in a new webhook, and doesn't see it.
     """
     filter: NotRequired[str | None | Literal[""]]
     """Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
-    can't change it.
+    can't set this, and doesn't see it.
     """
     signing: NotRequired[list[Literal["v1", "v1a"]]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
-    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "", None]]
-    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
-    success: NotRequired[str | None | Literal[""]]
-    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-    change it.
-    """
-    give_up: NotRequired[str | None | Literal[""]]
-    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-    attempts. The key of a portal link can't change it.
-    """
     format: NotRequired[Literal["json", "slack", "teams", "text", None]]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.
@@ -969,6 +966,14 @@ class NewWebhook(TypedDict):
     max_retries: NotRequired[int]
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: NotRequired[RetryInput]
+    success: NotRequired[str | None | Literal[""]]
+    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+    set this, and doesn't see it.
+    """
+    give_up: NotRequired[str | None | Literal[""]]
+    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+    attempts. The key of a portal link can't set this, and doesn't see it.
+    """
     rate_limit: NotRequired[RateLimit | None]
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
     """
@@ -990,7 +995,7 @@ class NewWebhook(TypedDict):
     """
     plugins: NotRequired[list[PluginUseInput] | None]
     """The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one
-    before. A plugin may appear more than once.
+    before. A plugin may appear more than once. The key of a portal link can't set this, and doesn't see it.
     """
     secret: NotRequired[str]
     """Your own secret: `whsec_` and the Base64 of 24 to 64 bytes. Leave it out to have one generated."""
@@ -2170,60 +2175,55 @@ class Webhook(TypedDict):
     given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless the
     flag `--allow-destinations` allows them.
     """
+    method: Literal["POST", "PUT", "PATCH", "DELETE"]
+    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
     customer: str | None
     """Your customer who owns the webhook. It receives only events that name this customer. Null if it is your own; it
-    then receives the events for all customers.
-    """
-    secret: NotRequired[str]
-    """`whsec_` and the Base64 of 24 to 64 bytes. Only in the responses to creation and rotation. `X-Webhook-Signature`
-    is signed with the whole string, `webhook-signature` with the decoded Base64 part.
+    then receives the events for all customers. It can't change.
     """
     events: list[str]
     """Event types: a single one (`order.created`), all that start with a prefix (`order.*`), or all (`*`). `*` doesn't
     include system events, such as `webhook.failing`; subscribe to them by name, or with `webhook.*` and `delivery.*`.
     """
     description: str
+    """Free text."""
     is_active: bool
     """If false, new events are skipped, and pending deliveries wait."""
     paused: bool
     """If true, new events are queued until you unpause the webhook."""
     headers: dict[str, str]
-    """Headers that are sent with every request. API keys with the role `read` see `***` instead of the values."""
+    """Headers to send with every request, at most 50. API keys with the role `read` see `***` instead of the values.
+    Sending `***` keeps the stored value.
+    """
     ip_whitelist: list[str]
     """The only IP addresses and networks to which edgerelay may deliver. This can restrict what the server allows, but
     not extend it.
     """
     tls: Tls | None
-    """Null to trust the system's CA certificates and send no client certificate."""
+    """CA and client certificate. A change replaces the whole object. Null to trust the system's CA certificates and
+    send no client certificate.
+    """
     auth: Auth | None
-    """How requests authenticate themselves in the header `Authorization`; null for not at all."""
+    """How requests authenticate themselves in the header `Authorization`, which `headers` must not contain then. A
+    change replaces the whole object. Null for not at all.
+    """
     channels: list[str]
-    """If set, the webhook only receives events that have at least one of these channels. Always empty for the key of a
-    portal link.
+    """If set, the webhook only receives events that have at least one of these channels. The key of a portal link can
+    set this only in a new webhook, and doesn't see it.
     """
     filter: str | None
-    """Only events for which this expression is true are delivered; null delivers all events. Always null for the key of
-    a portal link.
+    """Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
+    can't set this, and doesn't see it.
     """
     signing: list[Literal["v1", "v1a"]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
-    signature: Signature | None
-    """An additional signature in the form of another system. Null if the one in the tenant's settings applies."""
-    public_key: NotRequired[str]
-    """Only with `v1a`."""
-    method: Literal["POST", "PUT", "PATCH", "DELETE"]
-    """The HTTP method of requests, unless a plugin sets another."""
-    success: str | None
-    """A rule that decides which responses are a success; null accepts every 2xx status. Always null for the key of a
-    portal link.
-    """
-    give_up: str | None
-    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-    attempts. Always null for the key of a portal link.
-    """
     format: Literal["json", "slack", "teams", "text"]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.
+    """
+    signature: Signature | None
+    """An additional signature in the form of another system. A change replaces the whole object. Null for the one in
+    the tenant's settings.
     """
     timeout_seconds: int
     """Time limit of an attempt, from the DNS lookup to the response's status line. Headers and body may take up to one
@@ -2232,12 +2232,23 @@ class Webhook(TypedDict):
     max_retries: int
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: Retry
+    success: str | None
+    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+    set this, and doesn't see it.
+    """
+    give_up: str | None
+    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+    attempts. The key of a portal link can't set this, and doesn't see it.
+    """
     rate_limit: RateLimitWithBurst | None
-    """Maximum rate of attempts; null for no limit."""
+    """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
+    """
     batch: BatchLimits | None
-    """If set, each request has a JSON array of events; null for one event per request."""
+    """If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces
+    the whole object, and `{}` takes the defaults. Null for one event per request.
+    """
     max_in_flight: int
-    """Maximum number of attempts in progress at the same time."""
+    """Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams."""
     ordered: bool
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
     published. The next one follows when the previous delivery succeeded, was filtered or finally failed. Events without
@@ -2250,8 +2261,14 @@ class Webhook(TypedDict):
     """
     plugins: list[PluginUse]
     """The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one
-    before.
+    before. A plugin may appear more than once. The key of a portal link can't set this, and doesn't see it.
     """
+    secret: NotRequired[str]
+    """`whsec_` and the Base64 of 24 to 64 bytes. Only in the responses to creation and rotation. `X-Webhook-Signature`
+    is signed with the whole string, `webhook-signature` with the decoded Base64 part.
+    """
+    public_key: NotRequired[str]
+    """Only with `v1a`."""
     quarantined: list[WebhookQuarantined]
     """Plugins that crashed on five new events in a row for this webhook. Its deliveries wait until you change `plugins`
     or release the plugin.
@@ -2288,19 +2305,26 @@ class WebhookChange(TypedDict):
     given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless the
     flag `--allow-destinations` allows them.
     """
+    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "", None]]
+    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
     customer: NotRequired[str | None]
-    """Your customer who owns the webhook. It receives only events that name this customer. It can't change."""
+    """Your customer who owns the webhook. It receives only events that name this customer. Null if it is your own; it
+    then receives the events for all customers. It can't change.
+    """
     events: NotRequired[list[str]]
     """Event types: a single one (`order.created`), all that start with a prefix (`order.*`), or all (`*`). `*` doesn't
     include system events, such as `webhook.failing`; subscribe to them by name, or with `webhook.*` and `delivery.*`.
     """
     description: NotRequired[str | None]
+    """Free text."""
     is_active: NotRequired[bool]
     """If false, new events are skipped, and pending deliveries wait."""
     paused: NotRequired[bool]
     """If true, new events are queued until you unpause the webhook."""
     headers: NotRequired[dict[str, str] | None]
-    """Headers to send with every request, at most 50. The value `***` keeps the stored value."""
+    """Headers to send with every request, at most 50. API keys with the role `read` see `***` instead of the values.
+    Sending `***` keeps the stored value.
+    """
     ip_whitelist: NotRequired[list[str] | None]
     """The only IP addresses and networks to which edgerelay may deliver. This can restrict what the server allows, but
     not extend it.
@@ -2314,25 +2338,15 @@ class WebhookChange(TypedDict):
     change replaces the whole object. Null for not at all.
     """
     channels: NotRequired[list[str] | None]
-    """If set, the webhook only receives events that have at least one of these channels. The key of a portal link can't
-    change them.
+    """If set, the webhook only receives events that have at least one of these channels. The key of a portal link can
+    set this only in a new webhook, and doesn't see it.
     """
     filter: NotRequired[str | None | Literal[""]]
     """Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
-    can't change it.
+    can't set this, and doesn't see it.
     """
     signing: NotRequired[list[Literal["v1", "v1a"]]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
-    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "", None]]
-    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
-    success: NotRequired[str | None | Literal[""]]
-    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-    change it.
-    """
-    give_up: NotRequired[str | None | Literal[""]]
-    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-    attempts. The key of a portal link can't change it.
-    """
     format: NotRequired[Literal["json", "slack", "teams", "text", None]]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.
@@ -2348,6 +2362,14 @@ class WebhookChange(TypedDict):
     max_retries: NotRequired[int]
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: NotRequired[RetryInput]
+    success: NotRequired[str | None | Literal[""]]
+    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+    set this, and doesn't see it.
+    """
+    give_up: NotRequired[str | None | Literal[""]]
+    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+    attempts. The key of a portal link can't set this, and doesn't see it.
+    """
     rate_limit: NotRequired[RateLimit | None]
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
     """
@@ -2369,7 +2391,7 @@ class WebhookChange(TypedDict):
     """
     plugins: NotRequired[list[PluginUseInput] | None]
     """The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one
-    before. A plugin may appear more than once.
+    before. A plugin may appear more than once. The key of a portal link can't set this, and doesn't see it.
     """
 
 
@@ -2416,60 +2438,55 @@ class WebhookWithSecret(TypedDict):
     given; only characters that a URL can't contain are percent-encoded. Deliveries to private addresses fail unless the
     flag `--allow-destinations` allows them.
     """
+    method: Literal["POST", "PUT", "PATCH", "DELETE"]
+    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
     customer: str | None
     """Your customer who owns the webhook. It receives only events that name this customer. Null if it is your own; it
-    then receives the events for all customers.
-    """
-    secret: str
-    """`whsec_` and the Base64 of 24 to 64 bytes. Only in the responses to creation and rotation. `X-Webhook-Signature`
-    is signed with the whole string, `webhook-signature` with the decoded Base64 part.
+    then receives the events for all customers. It can't change.
     """
     events: list[str]
     """Event types: a single one (`order.created`), all that start with a prefix (`order.*`), or all (`*`). `*` doesn't
     include system events, such as `webhook.failing`; subscribe to them by name, or with `webhook.*` and `delivery.*`.
     """
     description: str
+    """Free text."""
     is_active: bool
     """If false, new events are skipped, and pending deliveries wait."""
     paused: bool
     """If true, new events are queued until you unpause the webhook."""
     headers: dict[str, str]
-    """Headers that are sent with every request. API keys with the role `read` see `***` instead of the values."""
+    """Headers to send with every request, at most 50. API keys with the role `read` see `***` instead of the values.
+    Sending `***` keeps the stored value.
+    """
     ip_whitelist: list[str]
     """The only IP addresses and networks to which edgerelay may deliver. This can restrict what the server allows, but
     not extend it.
     """
     tls: Tls | None
-    """Null to trust the system's CA certificates and send no client certificate."""
+    """CA and client certificate. A change replaces the whole object. Null to trust the system's CA certificates and
+    send no client certificate.
+    """
     auth: Auth | None
-    """How requests authenticate themselves in the header `Authorization`; null for not at all."""
+    """How requests authenticate themselves in the header `Authorization`, which `headers` must not contain then. A
+    change replaces the whole object. Null for not at all.
+    """
     channels: list[str]
-    """If set, the webhook only receives events that have at least one of these channels. Always empty for the key of a
-    portal link.
+    """If set, the webhook only receives events that have at least one of these channels. The key of a portal link can
+    set this only in a new webhook, and doesn't see it.
     """
     filter: str | None
-    """Only events for which this expression is true are delivered; null delivers all events. Always null for the key of
-    a portal link.
+    """Only events for which this expression is true are delivered; null delivers all events. The key of a portal link
+    can't set this, and doesn't see it.
     """
     signing: list[Literal["v1", "v1a"]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
-    signature: Signature | None
-    """An additional signature in the form of another system. Null if the one in the tenant's settings applies."""
-    public_key: NotRequired[str]
-    """Only with `v1a`."""
-    method: Literal["POST", "PUT", "PATCH", "DELETE"]
-    """The HTTP method of requests, unless a plugin sets another."""
-    success: str | None
-    """A rule that decides which responses are a success; null accepts every 2xx status. Always null for the key of a
-    portal link.
-    """
-    give_up: str | None
-    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-    attempts. Always null for the key of a portal link.
-    """
     format: Literal["json", "slack", "teams", "text"]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.
+    """
+    signature: Signature | None
+    """An additional signature in the form of another system. A change replaces the whole object. Null for the one in
+    the tenant's settings.
     """
     timeout_seconds: int
     """Time limit of an attempt, from the DNS lookup to the response's status line. Headers and body may take up to one
@@ -2478,12 +2495,23 @@ class WebhookWithSecret(TypedDict):
     max_retries: int
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: Retry
+    success: str | None
+    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
+    set this, and doesn't see it.
+    """
+    give_up: str | None
+    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
+    attempts. The key of a portal link can't set this, and doesn't see it.
+    """
     rate_limit: RateLimitWithBurst | None
-    """Maximum rate of attempts; null for no limit."""
+    """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
+    """
     batch: BatchLimits | None
-    """If set, each request has a JSON array of events; null for one event per request."""
+    """If set, each request has a JSON array of events. It needs the format `json` and an HTTP URL. A change replaces
+    the whole object, and `{}` takes the defaults. Null for one event per request.
+    """
     max_in_flight: int
-    """Maximum number of attempts in progress at the same time."""
+    """Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams."""
     ordered: bool
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
     published. The next one follows when the previous delivery succeeded, was filtered or finally failed. Events without
@@ -2496,8 +2524,14 @@ class WebhookWithSecret(TypedDict):
     """
     plugins: list[PluginUse]
     """The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one
-    before.
+    before. A plugin may appear more than once. The key of a portal link can't set this, and doesn't see it.
     """
+    secret: str
+    """`whsec_` and the Base64 of 24 to 64 bytes. Only in the responses to creation and rotation. `X-Webhook-Signature`
+    is signed with the whole string, `webhook-signature` with the decoded Base64 part.
+    """
+    public_key: NotRequired[str]
+    """Only with `v1a`."""
     quarantined: list[WebhookQuarantined]
     """Plugins that crashed on five new events in a row for this webhook. Its deliveries wait until you change `plugins`
     or release the plugin.

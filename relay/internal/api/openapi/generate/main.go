@@ -47,9 +47,17 @@ func generate() (map[string]string, error) {
 		return nil, fmt.Errorf("derive the schema for apply: %w", err)
 	}
 
-	return map[string]string{
-		"sdk/typescript/src/routes.ts":                          typeScriptRoutes(clients),
-		"sdk/python/src/edgerelay/_routes.py":                   pythonRoutes(clients),
-		"cmd/edgerelay/internal/applycmd/edgerelay.schema.json": schema,
-	}, nil
+	settings, err := openapi.Settings()
+	if err != nil {
+		return nil, err
+	}
+	files, err := writeSettings(settings)
+	if err != nil {
+		return nil, err
+	}
+
+	files["sdk/typescript/src/routes.ts"] = typeScriptRoutes(clients)
+	files["sdk/python/src/edgerelay/_routes.py"] = pythonRoutes(clients)
+	files["cmd/edgerelay/internal/applycmd/edgerelay.schema.json"] = schema
+	return files, nil
 }

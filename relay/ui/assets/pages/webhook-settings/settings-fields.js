@@ -4,6 +4,7 @@ import {html, useState, useEventTypes, apiRequest, Text} from '../../kit.js';
 import {Panel, Field, Checkbox, Select, ActionButton, ErrorNote} from '../../components/parts.js';
 import {TypePicker} from '../../components/typepicker.js';
 import {RetryPlan, RetryPreset} from './retries.js';
+import {numbers, simpleSettings} from './settings-table.js';
 import {authForm, parseAuth} from './settings-auth.js';
 import {parseJSON} from '../../api/exact-json.js';
 
@@ -14,34 +15,38 @@ export const splitLines = text =>
     .map(line => line.trim())
     .filter(Boolean);
 
-const defaultBatch = {max_events: 100, max_bytes: 102400, max_wait_ms: 1000};
+const defaultBatch = Object.fromEntries(
+  ['max_events', 'max_bytes', 'max_wait_ms'].map(name => [name, numbers['batch.' + name].initial]),
+);
+
+// These settings are not in the form, or formOf converts them itself.
+const notConverted = ['paused', 'customer', 'signing', 'events'];
+
+// convertSimple returns the settings with one input, converted by a function.
+function convertSimple(values, convert) {
+  const names = Object.keys(simpleSettings).filter(name => name in values && !notConverted.includes(name));
+  return Object.fromEntries(names.map(name => [name, convert(values[name], simpleSettings[name])]));
+}
+
+const toInput = (value, {input}) => (input === 'lines' ? joinLines(value) : (value ?? ''));
+
+function fromInput(value, {input, nullable}) {
+  if (input === 'lines') return splitLines(value);
+  if (input === 'number') return +value;
+  return nullable ? value.trim() || null : value;
+}
 
 export const formOf = w => ({
-  name: w.name,
-  url: w.url,
-  description: w.description,
+  ...convertSimple(w, toInput),
   events: w.events,
-  is_active: w.is_active,
-  timeout_seconds: w.timeout_seconds,
-  max_retries: w.max_retries,
   retry: w.retry,
-  max_in_flight: w.max_in_flight,
   per_second: w.rate_limit?.per_second ?? '',
   burst: w.rate_limit?.burst ?? '',
-  ordered: w.ordered,
   batch: w.batch,
-  format: w.format,
-  method: w.method,
-  success: w.success || '',
-  give_up: w.give_up || '',
-  auto_replay: w.auto_replay,
   v1a: w.signing.includes('v1a'),
   signature: w.signature,
-  filter: w.filter || '',
   headers: joinLines(Object.entries(w.headers).map(([name, value]) => name + ': ' + value)),
-  ip_whitelist: joinLines(w.ip_whitelist),
   auth: authForm(w.auth),
-  channels: joinLines(w.channels),
   plugins: w.plugins.map(p => ({...p, config: p.config ? JSON.stringify(p.config, null, 2) : ''})),
 });
 
@@ -80,20 +85,13 @@ function parseForm(form) {
   const {per_second, burst, v1a, ...rest} = form;
   return {
     ...rest,
-    timeout_seconds: +form.timeout_seconds,
-    max_retries: +form.max_retries,
-    max_in_flight: +form.max_in_flight,
+    ...convertSimple(form, fromInput),
     retry: Object.fromEntries(Object.entries(form.retry).map(([name, value]) => [name, +value])),
     rate_limit: per_second === '' ? null : {per_second: +per_second, ...(burst !== '' && {burst: +burst})},
     batch: parseBatch(form.batch),
     signing: v1a ? ['v1', 'v1a'] : ['v1'],
-    filter: form.filter.trim() || null,
-    success: form.success.trim() || null,
-    give_up: form.give_up.trim() || null,
     headers: parseHeaders(form.headers),
-    ip_whitelist: splitLines(form.ip_whitelist),
     auth: parseAuth(form.auth),
-    channels: splitLines(form.channels),
     plugins: form.plugins.map((p, i) => ({...p, config: parseConfig(p.config, i + 1)})),
   };
 }
@@ -114,6 +112,33 @@ export const NumberField = ({form, name, label, min, max, hint, step, disabled, 
 export const LinesField = ({form, name, label, hint}) => html`
   <${Field} label=${label} hint=${hint} error=${form.errorOf(name)}><textarea ...${form.input(name)}/></>`;
 
+// limitsOf returns the attributes for the input of a number.
+function limitsOf(path) {
+  const {min, max, step} = numbers[path];
+  return {min, max, step};
+}
+
+// Setting is the input that fits a setting's type and limits.
+function Setting({form, name, label, hint}) {
+  const {input, choices} = simpleSettings[name];
+  const value = form.values[name];
+  const onChange = changed => form.change({[name]: changed});
+  const shared = {form, name, label, hint};
+
+  if (input === 'number') return html`<${NumberField} ...${shared} ...${limitsOf(name)}/>`;
+  if (input === 'lines') return html`<${LinesField} ...${shared}/>`;
+  if (input === 'checkbox') {
+    return html`<${Checkbox} checked=${value} onChange=${onChange}>
+      <span>${label} ${hint && html`<span class="soft small">– ${hint}</span>`}</span></>`;
+  }
+
+  const options = choices?.map(choice => [choice, choice]);
+  const element = options
+    ? html`<${Select} name=${name} value=${value} options=${options} onChange=${onChange}/>`
+    : html`<input ...${form.input(name)}/>`;
+  return html`<${Field} label=${label} hint=${hint} error=${form.errorOf(name)}>${element}</>`;
+}
+
 const formats = [
   ['json', 'Events as JSON'],
   ['slack', 'Messages for Slack'],
@@ -125,30 +150,27 @@ const formats = [
 export const BodyFormat = ({value, error, onChange}) => html`<${Field} label="Send" error=${error}>
   <${Select} name="format" value=${value} options=${formats} onChange=${onChange}/></>`;
 
-const methods = ['POST', 'PUT', 'PATCH', 'DELETE'].map(method => [method, method]);
-
 // Request selects the body and the method of a webhook's requests.
-export const Request = ({form: {values, change, errorOf}}) => html`<div class="two">
-  <${BodyFormat} value=${values.format} error=${errorOf('format')} onChange=${format => change({format})}/>
-  <${Field} label="HTTP method" error=${errorOf('method')}>
-    <${Select} name="method" value=${values.method} options=${methods} onChange=${method => change({method})}/></>
+export const Request = ({form}) => html`<div class="two">
+  <${BodyFormat} value=${form.values.format} error=${form.errorOf('format')}
+    onChange=${format => form.change({format})}/>
+  <${Setting} form=${form} name="method" label="HTTP method"/>
 </div>`;
 
 export function General({form}) {
-  const {values, change, input, errorOf} = form;
+  const {input, errorOf} = form;
   return html`<${Panel} id="general" title="General"><div class="stack">
     <div class="two">
-      <${Field} label="Name" error=${errorOf('name')}><input ...${input('name')}/></>
+      <${Setting} form=${form} name="name" label="Name"/>
       <${Field} label="URL" error=${errorOf('url')}><input type="url" ...${input('url')}/></>
     </div>
-    <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
+    <${Setting} form=${form} name="description" label="Description"/>
     <${Request} form=${form}/>
-    <${Checkbox} checked=${values.is_active} onChange=${is_active => change({is_active})}>
-      <span>Switched on <span class="soft small">– otherwise the webhook gets no new events</span></span></>
+    <${Setting} form=${form} name="is_active" label="Switched on" hint="otherwise the webhook gets no new events"/>
     <div class="two">
       <${LinesField} form=${form} name="headers" label="Custom headers"
         hint="One per line, Name: value. Sent with every request."/>
-      <${LinesField} form=${form} name="ip_whitelist" label="IP allowlist"
+      <${Setting} form=${form} name="ip_whitelist" label="IP allowlist"
         hint="One per line, for example 203.0.113.0/24. Leave empty to allow any."/>
     </div>
   </div></>`;
@@ -171,7 +193,7 @@ export function Events({w, form}) {
   return html`<${Panel} id="events" title="Events"><div class="stack">
     <${EventTypes} form=${form}/>
     <${Filter} w=${w} value=${values.filter} error=${errorOf('filter')} onInput=${filter => change({filter})}/>
-    <${LinesField} form=${form} name="channels" label="Channels"
+    <${Setting} form=${form} name="channels" label="Channels"
       hint="One per line. Only events published to one of these are delivered."/>
   </div></>`;
 }
@@ -225,33 +247,35 @@ export function RetrySchedule({form, children}) {
   const {values, change, errorOf} = form;
   const {retry} = values;
   const field = (name, label, attributes) => html`<${Field} label=${label} error=${errorOf('retry.' + name)}>
-    <input type="number" min="0" value=${retry[name]}
+    <input type="number" ...${limitsOf('retry.' + name)} value=${retry[name]}
       onInput=${e => change({retry: {...retry, [name]: e.target.value}})} ...${attributes}/></>`;
   return html`<${RetryPlan} attempts=${+values.max_retries} retry=${retry}/>
     <${RetryPreset} current=${values}
       onChange=${preset => preset && change({max_retries: preset.max_retries, retry: preset.retry})}/>
     <div class="two">
-      <${NumberField} form=${form} name="max_retries" label="Maximum attempts" min="1" max="50"/>
+      <${Setting} form=${form} name="max_retries" label="Maximum attempts"/>
       ${children}
       ${field('initial_delay_ms', 'Initial delay (ms)')}
       ${field('max_delay_ms', 'Maximum delay (ms)')}
-      ${field('multiplier', 'Backoff multiplier', {min: 1, max: 10, step: 0.1})}
-      ${field('jitter', 'Jitter (0–1)', {max: 1, step: 0.05})}
+      ${field('multiplier', 'Backoff multiplier', {step: 0.1})}
+      ${field('jitter', 'Jitter (0–1)', {step: 0.05})}
     </div>`;
 }
 
 export const Retries = ({form}) => html`<${Panel} id="retries" title="Retries"><div class="stack">
   <${RetrySchedule} form=${form}>
-    <${NumberField} form=${form} name="timeout_seconds" label="Timeout (seconds)" min="1" max="120"/></>
+    <${Setting} form=${form} name="timeout_seconds" label="Timeout (seconds)"/></>
   <${AutoReplay} form=${form}/>
 </div></>`;
 
 export const Limits = ({form}) => html`<${Panel} id="limits" title="Limits"><div class="stack">
   <div class="two">
-    <${NumberField} form=${form} name="max_in_flight" label="Concurrent requests" min="1" max="1000"/>
-    <${NumberField} form=${form} name="per_second" errorName="rate_limit.per_second" min="0.001" max="10000" step="any"
+    <${Setting} form=${form} name="max_in_flight" label="Concurrent requests"/>
+    <${NumberField} form=${form} name="per_second" errorName="rate_limit.per_second"
+      ...${limitsOf('rate_limit.per_second')}
       label="Rate limit (requests per second)" hint="Leave empty for no limit."/>
-    <${NumberField} form=${form} name="burst" errorName="rate_limit.burst" min="1" max="10000"
+    <${NumberField} form=${form} name="burst" errorName="rate_limit.burst"
+      ...${limitsOf('rate_limit.burst')}
       disabled=${form.values.per_second === ''} label="Burst"
       hint="Requests allowed at once before the rate limit applies."/>
     <div class="field"><span class="label">Ordered delivery</span>
@@ -262,8 +286,8 @@ export const Limits = ({form}) => html`<${Panel} id="limits" title="Limits"><div
 
 export function Batches({w, form: {values, change, errorOf}}) {
   const {batch} = values;
-  const field = (name, label, min, max) => html`<${Field} label=${label} error=${errorOf('batch.' + name)}>
-    <input type="number" min=${min} max=${max} value=${batch[name]} placeholder=${defaultBatch[name]}
+  const field = (name, label) => html`<${Field} label=${label} error=${errorOf('batch.' + name)}>
+    <input type="number" ...${limitsOf('batch.' + name)} value=${batch[name]} placeholder=${defaultBatch[name]}
       onInput=${e => change({batch: {...batch, [name]: e.target.value}})}/></>`;
   return html`<${Panel} id="batches" title="Batches"><div class="stack">
     <${Checkbox} checked=${!!batch} onChange=${on => change({batch: on ? w.batch || defaultBatch : null})}>
@@ -271,9 +295,9 @@ export function Batches({w, form: {values, change, errorOf}}) {
     ${
       batch &&
       html`<div class="two">
-      ${field('max_events', 'Maximum events', 1, 1000)}
-      ${field('max_bytes', 'Maximum size (bytes)', 1024, 1048576)}
-      ${field('max_wait_ms', 'Maximum wait for more events (ms)', 0, 30000)}</div>`
+      ${field('max_events', 'Maximum events')}
+      ${field('max_bytes', 'Maximum size (bytes)')}
+      ${field('max_wait_ms', 'Maximum wait for more events (ms)')}</div>`
     }
   </div></>`;
 }

@@ -1,30 +1,10 @@
 package webhooks
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 )
-
-func (in *Input) format(raw []byte) error {
-	format := render.JSON
-	if string(raw) != "null" {
-		if err := decode.String(raw, "format", &format, 20); err != nil {
-			return err
-		}
-	}
-	if !slices.Contains(render.Formats, format) {
-		return relay.Invalid("format", "must be one of "+strings.Join(render.Formats, ", "))
-	}
-	if in.Webhook.Format = format; format == render.JSON {
-		in.Webhook.Format = ""
-	}
-	return nil
-}
 
 // checkMail returns an error if a webhook can't get a URL because it is an e-mail address.
 func (in *Input) checkMail(url string) error {

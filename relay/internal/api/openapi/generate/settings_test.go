@@ -1,0 +1,37 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/omnisales/edgerelay/relay/internal/api/openapi"
+)
+
+func TestPlainSettingMustBeOneThatGeneratedCodeCanKeep(t *testing.T) {
+	for schema, want := range map[string]string{
+		`{type: boolean, default: false}`:                     "",
+		`{type: integer, minimum: 1, maximum: 9, default: 5}`: "",
+		`{type: string, enum: [a, b], default: a}`:            "",
+		`{type: boolean}`:                                     "has no default",
+		`{type: boolean, default: true}`:                      "must have the default false",
+		`{type: integer, minimum: 0, maximum: 9, default: 5}`: "must have the default false",
+		`{type: string, default: ''}`:                         "has no limits",
+		`{type: string, maxLength: 9, pattern: a}`:            "because of pattern",
+		`{type: string, maxLength: 9, x-secret: text}`:        "because of x-secret",
+		`{type: string, x-secret: true}`:                      "unknown x-secret",
+		`{type: object}`:                                      "because of its type",
+	} {
+		added := openapi.Field{Path: "added", Schema: new(openapi.Object)}
+		if err := yaml.Unmarshal([]byte(schema), added.Schema); err != nil {
+			t.Fatal(err)
+		}
+
+		_, err := writeSettings([]openapi.Setting{{Field: added, Customers: "none"}})
+		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v, want %q", schema, err, want)
+		}
+	}
+}

@@ -1,0 +1,231 @@
+package webhooks
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
+	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/setting"
+)
+
+// The readers of settings with own-code are here, or in a file named after the setting. Input.readSetting calls them.
+
+func (in *Input) readName(raw []byte) error {
+	return readString(raw, "name", &in.Webhook.Name)
+}
+
+func (in *Input) readIsActive(raw []byte) error {
+	w := in.Webhook
+	if err := decode.Bool(raw, "is_active", &w.Active); err != nil {
+		return err
+	}
+
+	if w.Active {
+		w.DisabledReason = ""
+		w.DisabledAt = 0
+	}
+	return nil
+}
+
+func (in *Input) readTimeoutSeconds(raw []byte) error {
+	return readInt(raw, "timeout_seconds", &in.Webhook.TimeoutSeconds)
+}
+
+func (in *Input) readMaxInFlight(raw []byte) error {
+	return readInt(raw, "max_in_flight", &in.Webhook.MaxInFlight)
+}
+
+func (in *Input) readURL(raw []byte) error {
+	var s string
+	if err := readString(raw, "url", &s); err != nil {
+		return err
+	}
+	if in.Webhook.SealedURL != nil && strings.Contains(s, secrets.Mask) {
+		return undecryptable("url", "URL")
+	}
+	typed := s
+	s, err := destination.UnmaskURL(typed, in.Webhook.URL)
+	if err != nil {
+		return err
+	}
+	in.kept["url"] = s != typed
+	if _, mails := destination.MailAddress(s); mails && s == in.Webhook.URL {
+		return nil // earlier releases accepted addresses such as a#b@example.com
+	}
+	if s, err = destination.StoredURL(s, in.RequireHTTPS); err != nil {
+		return err
+	}
+	if err := in.checkMail(s); err != nil {
+		return err
+	}
+	in.Webhook.URL = s
+	return nil
+}
+
+// readCustomer sets the owner of a new webhook. It cannot change, because the new one would see the old one's deliveries.
+func (in *Input) readCustomer(raw []byte) error {
+	customer := ""
+	if err := decode.Customer(raw, &customer); err != nil {
+		return err
+	}
+	if own := in.Principal.Customer; own != "" && customer != own {
+		return relay.Invalid("customer", "is set by your link or key; leave it out")
+	}
+	if !in.IsNew && customer != in.Webhook.Customer {
+		return relay.Invalid("customer", "can't be changed; create another webhook for the other customer")
+	}
+	in.Webhook.Customer = customer
+	return nil
+}
+
+func (in *Input) readEvents(raw []byte) error {
+	var list []string
+	if err := readStrings(raw, "events", &list); err != nil {
+		return err
+	}
+	if len(list) == 0 {
+		return relay.Invalid("events", "must have 1 to 100 event types, such as order.created, order.* or *")
+	}
+	in.Webhook.Events = nil
+	for _, e := range list {
+		if !slices.Contains(in.Webhook.Events, e) {
+			in.Webhook.Events = append(in.Webhook.Events, e)
+		}
+	}
+	return nil
+}
+
+// checkEvents returns an error for a new entry of events that matches no type which the webhook can get. That depends on
+// its customer, so all fields must have been read.
+func (in *Input) checkEvents(was []string) error {
+	types := eventtypes.Of(in.Request).Of(in.Webhook)
+	for _, e := range in.Webhook.Events {
+		switch {
+		case !in.Given["events"] || types.Covered(e):
+		case !slices.Contains(was, e):
+			return types.UnknownPattern("events", e)
+		default:
+			in.warn("type_unknown", "events", "events contains "+e+", an event type that was deleted or is no longer offered; "+
+				"it brings nothing until the type is back")
+		}
+	}
+	return nil
+}
+
+func (in *Input) readHeaders(raw []byte) error {
+	sealed := map[string]relay.Sealed{}
+	if string(raw) == "null" {
+		in.Webhook.Headers = nil
+		return nil
+	}
+	lower := map[string]bool{}
+	err := decode.Members(raw, "headers", func(name string, raw []byte) error {
+		var value string
+		low := strings.ToLower(name)
+		switch {
+		case len(sealed) == maxOf("headers"):
+			return relay.Invalid("headers", fmt.Sprintf("must have at most %d entries", len(sealed)))
+		case !relay.ValidHeaderName(name):
+			return relay.Invalid("headers", "contains a name that is not a valid HTTP header name")
+		case relay.ReservedHeader(name):
+			return relay.Invalid("headers", "must not contain "+name+", which edgerelay sets itself")
+		case lower[low]:
+			return relay.Invalid("headers", "contains "+name+" twice")
+		}
+		lower[low] = true
+		if err := decode.String(raw, "headers."+name, &value, maxOf("headers.*")); err != nil {
+			return err
+		}
+		if !relay.ValidHeaderValue(value) {
+			return relay.Invalid("headers."+name, "contains a control character, such as a line break; remove it")
+		}
+		var err error
+		if value == secrets.Mask {
+			if value, err = in.storedHeader(name); err != nil {
+				return err
+			}
+			in.kept["headers"] = true
+		}
+		sealed[name], err = secrets.Seal(in.Node, in.Webhook, "header:"+name, []byte(value))
+		return err
+	})
+	in.Webhook.Headers = sealed
+	return err
+}
+
+func (in *Input) readIPWhitelist(raw []byte) error {
+	var list []string
+	if err := readStrings(raw, "ip_whitelist", &list); err != nil {
+		return err
+	}
+	if _, err := destination.ParseWhitelist(list); err != nil {
+		return relay.Invalid("ip_whitelist", err.Error())
+	}
+	in.Webhook.IPWhitelist = list
+	return nil
+}
+
+func (in *Input) readChannels(raw []byte) error {
+	var list []string
+	if err := readStrings(raw, "channels", &list); err != nil {
+		return err
+	}
+	for _, c := range list {
+		if !relay.ValidChannel(c) {
+			return relay.Invalid("channels", "must be names of 1 to 64 characters of A-Z, a-z, 0-9, _ . : and -")
+		}
+	}
+	in.Webhook.Channels = list
+	return nil
+}
+
+func (in *Input) readSigning(raw []byte) error {
+	var list []string
+	if err := decode.Strings(raw, "signing", &list, 2); err != nil {
+		return err
+	}
+	if len(list) == 0 || list[0] != "v1" || len(list) == 2 && list[1] != "v1a" {
+		return relay.Invalid("signing", `must be ["v1"] or ["v1","v1a"]`)
+	}
+	in.Webhook.Signing = list
+	return nil
+}
+
+func (in *Input) readRateLimit(raw []byte) (err error) {
+	in.Webhook.RateLimit, err = ReadRateLimit(raw, "rate_limit")
+	return err
+}
+
+// ReadRateLimit reads a rate limit; null means none. The default burst is the number of attempts in 10 ms, because
+// timers cannot spread attempts more evenly.
+func ReadRateLimit(raw []byte, field string) (*relay.RateLimit, error) {
+	if string(raw) == "null" {
+		return nil, nil
+	}
+	var l relay.RateLimit
+	err := decode.Members(raw, field, func(key string, raw []byte) error {
+		limits := setting.Fields["rate_limit."+key]
+		switch name := field + "." + key; key {
+		case "per_second":
+			return decode.Float(raw, name, &l.PerSecond, limits.Min, limits.Max)
+		case "burst":
+			return decode.Int(raw, name, &l.Burst, int64(limits.Min), int64(limits.Max))
+		default:
+			return decode.UnknownField(name)
+		}
+	})
+	switch {
+	case err != nil:
+		return nil, err
+	case l.PerSecond == 0:
+		return nil, relay.Invalid(field+".per_second", "is required: the number of attempts per second, from 0.001 to 10000")
+	case l.Burst == 0:
+		l.Burst = max(1, int(l.PerSecond/100))
+	}
+	return &l, nil
+}
