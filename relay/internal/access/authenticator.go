@@ -117,7 +117,7 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 		return Principal{}, unauthorized("invalid API key; its tenant was deleted")
 	}
 	if r.Tenant != "" && r.Tenant != tenant.Name {
-		return Principal{}, &relay.Error{Code: relay.CodeForbidden, Field: "store", Message: "the API key belongs to another tenant; leave store out"}
+		return Principal{}, &relay.Error{Code: relay.CodeForbidden, Field: "store", Message: "the API key belongs to another tenant; leave the tenant out"}
 	}
 	return Principal{Actor: k.ID, Role: k.Role, Tenant: tenant, Customer: k.Customer}, nil
 }
@@ -132,7 +132,7 @@ func (a *Authenticator) inTenant(p Principal, r Request) (Principal, error) {
 		}
 	}
 	if !ok {
-		return p, &relay.Error{Code: relay.CodeNotFound, Field: "store", Message: fmt.Sprintf("no tenant %.63q; GET /api/stores lists the tenants", name)}
+		return p, &relay.Error{Code: relay.CodeNotFound, Field: "store", Message: fmt.Sprintf("no tenant %.63q; GET /api/tenants lists the tenants", name)}
 	}
 	return p, nil
 }

@@ -1,7 +1,7 @@
 package api
 
 import (
-	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,7 +53,7 @@ func (r *route) roles() string {
 // checkHeaders rejects an ambiguous tenant or Idempotency-Key, because a change must not happen in the wrong tenant or
 // twice.
 func (r *call) checkHeaders() error {
-	for _, name := range []string{"Edgerelay-Store", "Idempotency-Key"} {
+	for _, name := range []string{"Edgerelay-Tenant", "Edgerelay-Store", "Idempotency-Key"} {
 		switch values := r.Header().PeekAll(name); {
 		case len(values) > 1:
 			return relay.Invalid(name, "is given twice; send it once")
@@ -61,9 +61,13 @@ func (r *call) checkHeaders() error {
 			return relay.Invalid(name, "is empty; give it a value or leave it out")
 		}
 	}
-	tenant, query := r.Header().Peek("Edgerelay-Store"), r.QueryArgs().Peek("store")
-	if len(tenant) > 0 && len(query) > 0 && !bytes.Equal(tenant, query) {
-		return relay.InvalidBecause("store", "the parameter store and the header Edgerelay-Store name different tenants; send only one of them")
+
+	named := web.NamedTenants(r.Header(), r.QueryArgs())
+	for _, name := range named {
+		if name != "" && name != cmp.Or(named[:]...) {
+			return relay.InvalidBecause("store", "the request's headers and parameters name different tenants; "+
+				"name the tenant only once")
+		}
 	}
 	return nil
 }
@@ -103,8 +107,9 @@ func (r *call) checkQuery() error {
 	var seen []string
 	for name, value := range r.QueryArgs().All() {
 		n := string(name)
+		namesTenant := (n == "tenant" || n == "store") && !r.route.public
 		switch {
-		case (n != "store" || r.route.public) && !slices.Contains(r.route.query, n):
+		case !namesTenant && !slices.Contains(r.route.query, n):
 			return r.route.unknownParameter(decode.Shorten(n))
 		case slices.Contains(seen, n):
 			return relay.Invalid(n, "is given twice; send it once")
@@ -119,9 +124,9 @@ func (r *call) checkQuery() error {
 }
 
 func (r *route) unknownParameter(name string) error {
-	known := r.query
+	known := slices.DeleteFunc(slices.Clone(r.query), func(name string) bool { return name == "all_stores" }) // an alias
 	if !r.public {
-		known = append(slices.Clone(known), "store")
+		known = append(known, "tenant")
 	}
 	message := fmt.Sprintf("unknown query parameter %q%s; this request takes ", name, relay.DidYouMean(name, slices.Values(known)))
 	if len(known) == 0 {

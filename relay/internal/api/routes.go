@@ -33,7 +33,7 @@ type route struct {
 	public       bool     // needs no API key
 	body         int      // maximum size of the body in bytes; 0: no body
 	types        []string // accepted media types of the body
-	query        []string // accepted parameters, in addition to store
+	query        []string // accepted parameters, in addition to tenant
 	role         relay.Role
 	monitor      bool   // also for keys with the role monitor
 	customer     bool   // also for customers, who see only what belongs to their own webhooks
@@ -194,7 +194,7 @@ func routes(opt *Options, s *resources) []route {
 			role: support, body: web.SmallBody, types: asJSON, audit: "failures.replay"},
 		{method: "GET", path: "/api/jobs", handler: onAllWebhooks(s.jobs, jobs.Handler.List), role: read, query: paged},
 		{method: "GET", path: "/api/stats", handler: on(s.stats, stats.Handler.Totals),
-			role: read, query: []string{"window", "since", "until", "all_stores"}},
+			role: read, query: []string{"window", "since", "until", "all_tenants", "all_stores"}},
 		{method: "GET", path: "/api/outages", handler: on(s.problems, problems.Handler.ListOutages),
 			role: read, query: append(paged, "webhook_id")},
 		{method: "GET", path: "/api/problems", handler: on(s.problems, problems.Handler.List),
@@ -254,6 +254,12 @@ func routes(opt *Options, s *resources) []route {
 			role: manage, body: web.SmallBody, types: asJSON, audit: "settings.change"},
 		{method: "PATCH", path: "/api/settings", handler: on(s.settings, settings.Handler.Update),
 			role: manage, body: web.SmallBody, types: asJSON, audit: "settings.change"},
+		{method: "GET", path: "/api/tenants", handler: on(s.tenants, tenants.Handler.List),
+			role: admin, query: append(paged, "text")},
+		{method: "POST", path: "/api/tenants", handler: on(s.tenants, tenants.Handler.Create),
+			role: admin, body: web.SmallBody, types: asJSON, audit: "store.create"},
+		{method: "DELETE", path: "/api/tenants/{id}", handler: on(s.tenants, tenants.Handler.Delete),
+			role: admin, audit: "store.delete"},
 		{method: "GET", path: "/api/stores", handler: on(s.tenants, tenants.Handler.List),
 			role: admin, query: append(paged, "text")},
 		{method: "POST", path: "/api/stores", handler: on(s.tenants, tenants.Handler.Create),

@@ -45,7 +45,7 @@ func deleteTenant(w Batch, c *DeleteTenant) (*MetaResult, error) {
 	if stored != nil && stored.DeletedAt != 0 {
 		stored = nil
 	}
-	if err = orNotFound(stored, err, "no such tenant; GET /api/stores lists them"); err != nil {
+	if err = orNotFound(stored, err, "no such tenant; GET /api/tenants lists them"); err != nil {
 		return nil, err
 	}
 	used, err := hasKeys(w, keyWebhook(c.Tenant, 0), keyWebhook(c.Tenant+1, 0))

@@ -226,6 +226,8 @@ export interface CreateKeyRequest {
    * The key's tenant. By default the tenant of this request. Leave it out for an admin key, which is valid for every
    * tenant.
    */
+  tenant?: string | null;
+  /** The former name of `tenant`. */
   store?: string | null;
   /** When the key expires; null for never. */
   expires_at?: string | Date | number | null;
@@ -238,6 +240,12 @@ export interface CreatePortalLinkRequest {
 }
 
 export interface CreateStoreRequest {
+  name: string;
+  /** False creates the tenant without the built-in event types. It is one of the tenant's settings. */
+  built_in_event_types?: boolean | null;
+}
+
+export interface CreateTenantRequest {
   name: string;
   /** False creates the tenant without the built-in event types. It is one of the tenant's settings. */
   built_in_event_types?: boolean | null;
@@ -517,6 +525,8 @@ export interface GetTotalsQuery {
   /** End of the time range, in the same forms. By default the current time. */
   until?: string | Date | number;
   /** Adds up all tenants. It needs the role `admin`. */
+  all_tenants?: boolean;
+  /** The former name of `all_tenants`. */
   all_stores?: boolean;
 }
 
@@ -630,8 +640,10 @@ export interface LeftOutWebhook {
 }
 
 export interface ListAllFailureCausesQuery {
-  /** Only failed deliveries with this status. By default those that can be replayed. */
-  status?: 'dead' | 'replaying' | 'replayed';
+  /**
+   * Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for `failed`.
+   */
+  status?: 'failed' | 'replaying' | 'replayed' | 'dead';
   /** Only this event type, or all types that match a pattern such as `order.*`. */
   event?: string;
   /** Only deliveries whose last attempt got this response status. */
@@ -650,8 +662,8 @@ export interface ListAllFailureCausesQuery {
 export interface ListAllFailuresQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
-  /** Only failed deliveries with this status. */
-  status?: 'dead' | 'replaying' | 'replayed';
+  /** Only failed deliveries with this status. Responses have `dead` for `failed`. */
+  status?: 'failed' | 'replaying' | 'replayed' | 'dead';
   /** Only this event type, or all types that match a pattern such as `order.*`. */
   event?: string;
   /** Only deliveries whose last attempt got this response status. */
@@ -710,10 +722,10 @@ export interface ListEventsQuery {
   /** Only rows up to this time, as RFC 3339 or Unix seconds. */
   until?: string | Date | number;
   /**
-   * Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `dead` means that the
-   * delivery has used up its attempts.
+   * Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `failed` means that the
+   * delivery has used up its attempts. Responses have `dead` for `failed`.
    */
-  status?: 'pending' | 'retrying' | 'succeeded' | 'dead' | 'filtered' | 'cancelled';
+  status?: 'pending' | 'retrying' | 'succeeded' | 'failed' | 'filtered' | 'cancelled' | 'dead';
   /** Only events that matched this webhook. */
   webhook_id?: string;
   /** Only events that name this customer. */
@@ -731,8 +743,10 @@ export interface ListEventsQuery {
 }
 
 export interface ListFailureCausesQuery {
-  /** Only failed deliveries with this status. By default those that can be replayed. */
-  status?: 'dead' | 'replaying' | 'replayed';
+  /**
+   * Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for `failed`.
+   */
+  status?: 'failed' | 'replaying' | 'replayed' | 'dead';
   /** Only this event type, or all types that match a pattern such as `order.*`. */
   event?: string;
   /** Only deliveries whose last attempt got this response status. */
@@ -751,8 +765,8 @@ export interface ListFailureCausesQuery {
 export interface ListFailuresQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
-  /** Only failed deliveries with this status. */
-  status?: 'dead' | 'replaying' | 'replayed';
+  /** Only failed deliveries with this status. Responses have `dead` for `failed`. */
+  status?: 'failed' | 'replaying' | 'replayed' | 'dead';
   /** Only this event type, or all types that match a pattern such as `order.*`. */
   event?: string;
   /** Only deliveries whose last attempt got this response status. */
@@ -797,6 +811,13 @@ export interface ListQuery {
 }
 
 export interface ListStoresQuery {
+  /** Maximum number of results. By default all. */
+  limit?: number;
+  /** Only tenants whose name contains this text, ignoring case. At most 200 bytes. */
+  text?: string;
+}
+
+export interface ListTenantsQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
   /** Only tenants whose name contains this text, ignoring case. At most 200 bytes. */
@@ -2676,8 +2697,8 @@ export class Routes extends Caller {
    *
    * Lists all tenants by name.
    */
-  listStores(query?: ListStoresQuery, options?: CallOptions): AsyncGenerator<Store> {
-    return this.list('/api/stores', query, options);
+  listTenants(query?: ListTenantsQuery, options?: CallOptions): AsyncGenerator<Store> {
+    return this.list('/api/tenants', query, options);
   }
 
   /**
@@ -2685,8 +2706,8 @@ export class Routes extends Caller {
    *
    * A tenant has its own webhooks, events, event types, plugins and API keys, and can't see those of other tenants.
    */
-  createStore(body: CreateStoreRequest, options?: CallOptions): Promise<Store> {
-    return this.one('POST', '/api/stores', {body}, options);
+  createTenant(body: CreateTenantRequest, options?: CallOptions): Promise<Store> {
+    return this.one('POST', '/api/tenants', {body}, options);
   }
 
   /**
@@ -2696,8 +2717,8 @@ export class Routes extends Caller {
    * events can no longer be read, and are deleted at the end of their retention. If the request fails, repeat it. The
    * tenant `default` can't be deleted.
    */
-  deleteStore(id: string, options?: CallOptions): Promise<void> {
-    return this.delete(path`/api/stores/${id}`, {}, options);
+  deleteTenant(id: string, options?: CallOptions): Promise<void> {
+    return this.delete(path`/api/tenants/${id}`, {}, options);
   }
 
   /**
@@ -3001,7 +3022,7 @@ export class Routes extends Caller {
    * Show the statistics of all webhooks.
    *
    * Has the figures of the admin UI's overview, for one tenant or for all. Deleted webhooks stay counted, and so do
-   * deleted tenants with `all_stores`. Test events and duplicates are not counted. If a partition can't be read, its
+   * deleted tenants with `all_tenants`. Test events and duplicates are not counted. If a partition can't be read, its
    * figures are missing and `warnings` says so.
    */
   getTotals(query?: GetTotalsQuery, options?: CallOptions): Promise<Totals> {
@@ -3510,5 +3531,32 @@ export class Routes extends Caller {
    */
   testFilter(id: string, body?: TestFilterRequest, options?: CallOptions): Promise<FilterTrial> {
     return this.one('POST', path`/api/webhooks/${id}/filter/test`, {body}, options);
+  }
+
+  /**
+   * List tenants.
+   *
+   * The former name of `/api/tenants`.
+   */
+  listStores(query?: ListStoresQuery, options?: CallOptions): AsyncGenerator<Store> {
+    return this.list('/api/stores', query, options);
+  }
+
+  /**
+   * Create a tenant.
+   *
+   * The former name of `/api/tenants`.
+   */
+  createStore(body: CreateStoreRequest, options?: CallOptions): Promise<Store> {
+    return this.one('POST', '/api/stores', {body}, options);
+  }
+
+  /**
+   * Delete a tenant.
+   *
+   * The former name of `/api/tenants/{id}`.
+   */
+  deleteStore(id: string, options?: CallOptions): Promise<void> {
+    return this.delete(path`/api/stores/${id}`, {}, options);
   }
 }

@@ -29,7 +29,7 @@ type eventFilter struct {
 func readEventFilter(r *web.Request) (f eventFilter, err error) {
 	p := web.Params{Request: r}
 	f.Search = state.Search{Store: r.Tenant, Budget: eventBudget}
-	f.status = p.Choice("status", "pending", "retrying", "succeeded", "dead", "filtered", "cancelled")
+	f.status = p.DeliveryStatus("pending", "retrying", "succeeded", "failed", "filtered", "cancelled")
 	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.status) // an index finds these deliveries
 	f.WithRow = f.Open && f.status != "pending"
 	f.Type, f.Customer = eventtypes.Param(&p), p.Customer()

@@ -25,7 +25,8 @@ type failureFilter struct {
 
 func readFailureFilter(r *web.Request) (f failureFilter, err error) {
 	p := web.Params{Request: r}
-	f.status, f.cause.Error = p.Choice("status", "dead", "replaying", "replayed"), p.Get("error")
+	f.status = p.DeliveryStatus("failed", "replaying", "replayed")
+	f.cause.Error = p.Get("error")
 	if len(f.cause.Error) > maxErrorFilter {
 		p.Err = relay.Invalid("error", fmt.Sprintf("must be at most %d bytes long", maxErrorFilter))
 	}

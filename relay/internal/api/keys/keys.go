@@ -103,7 +103,7 @@ func (h Handler) readField(k *relay.Key, key string, raw []byte) error {
 		err := decode.String(raw, key, &role, 20)
 		k.Role = relay.Role(role)
 		return err
-	case "store":
+	case "tenant", "store":
 		if string(raw) == "null" {
 			return nil
 		}
@@ -113,7 +113,10 @@ func (h Handler) readField(k *relay.Key, key string, raw []byte) error {
 		}
 		s, ok := h.Node.KeyStore.TenantByName(name)
 		if !ok {
-			return relay.InvalidBecause(key, fmt.Sprintf("no tenant %q; GET /api/stores lists the tenants, POST /api/stores creates one", name))
+			return relay.InvalidBecause(key, fmt.Sprintf("no tenant %q; GET /api/tenants lists the tenants, POST /api/tenants creates one", name))
+		}
+		if k.Store != 0 && k.Store != s.Ordinal {
+			return relay.InvalidBecause(key, "tenant and store name different tenants; leave store out")
 		}
 		k.Store = s.Ordinal
 		return nil
@@ -132,7 +135,7 @@ func (h Handler) check(k *relay.Key) error {
 	case !relay.ValidRole(k.Role):
 		return relay.Invalid("role", "must be admin, manage, support, publish, read or monitor")
 	case k.Role.OfCluster() && k.Store != 0:
-		return relay.InvalidBecause("store", "keys with the role "+string(k.Role)+" belong to no tenant; leave store out")
+		return relay.InvalidBecause("store", "keys with the role "+string(k.Role)+" belong to no tenant; leave the tenant out")
 	case k.Role == relay.RoleAdmin:
 		return nil
 	case h.Principal.Actor == access.ActorOpen:

@@ -45,12 +45,13 @@ paths:
       operationId: getTotals
       tags: [Deliveries]
       summary: Show the statistics of all webhooks
-      description: "Has the figures of the admin UI's overview, for one tenant or for all. Deleted webhooks stay counted, and so do deleted tenants with `all_stores`. Test events and duplicates are not counted. If a partition can't be read, its figures are missing and `warnings` says so."
+      description: "Has the figures of the admin UI's overview, for one tenant or for all. Deleted webhooks stay counted, and so do deleted tenants with `all_tenants`. Test events and duplicates are not counted. If a partition can't be read, its figures are missing and `warnings` says so."
       parameters:
         - {$ref: '#/components/parameters/StatsWindow'}
         - {$ref: '#/components/parameters/StatsSince'}
         - {$ref: '#/components/parameters/StatsUntil'}
-        - {name: all_stores, in: query, description: "Adds up all tenants. It needs the role `admin`.", schema: {type: boolean, default: false}}
+        - {name: all_tenants, in: query, description: "Adds up all tenants. It needs the role `admin`.", schema: {type: boolean, default: false}}
+        - {name: all_stores, in: query, deprecated: true, description: The former name of `all_tenants`., schema: {type: boolean}}
       responses:
         "200":
           description: The statistics.
@@ -92,7 +93,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
-        - {name: status, in: query, description: Only failed deliveries with this status., schema: {enum: [dead, replaying, replayed]}}
+        - {name: status, in: query, description: "Only failed deliveries with this status. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dead]}}
         - {$ref: '#/components/parameters/FailureEvent'}
         - {$ref: '#/components/parameters/FailureCode'}
         - {$ref: '#/components/parameters/FailureError'}
@@ -160,7 +161,7 @@ paths:
         Groups the webhook's failed deliveries by response status and error, the largest group first. Errors that differ only in a number, an address or a duration are in the same group.
         To list or replay the deliveries of a group, send its `response_code` and `error` with the same filters. Leave out what is null.
       parameters:
-        - {name: status, in: query, description: "Only failed deliveries with this status. By default those that can be replayed.", schema: {enum: [dead, replaying, replayed], default: dead}}
+        - {name: status, in: query, description: "Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dead], default: failed}}
         - {$ref: '#/components/parameters/FailureEvent'}
         - {$ref: '#/components/parameters/FailureCode'}
         - {$ref: '#/components/parameters/FailureError'}
@@ -190,7 +191,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
-        - {name: status, in: query, description: Only failed deliveries with this status., schema: {enum: [dead, replaying, replayed]}}
+        - {name: status, in: query, description: "Only failed deliveries with this status. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dead]}}
         - {$ref: '#/components/parameters/FailureEvent'}
         - {$ref: '#/components/parameters/FailureCode'}
         - {$ref: '#/components/parameters/FailureError'}
@@ -209,7 +210,7 @@ paths:
       summary: Group failed deliveries of all webhooks by cause
       description: "Groups the tenant's failed deliveries like `GET /api/webhooks/{id}/replay/causes` does for one webhook."
       parameters:
-        - {name: status, in: query, description: "Only failed deliveries with this status. By default those that can be replayed.", schema: {enum: [dead, replaying, replayed], default: dead}}
+        - {name: status, in: query, description: "Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dead], default: failed}}
         - {$ref: '#/components/parameters/FailureEvent'}
         - {$ref: '#/components/parameters/FailureCode'}
         - {$ref: '#/components/parameters/FailureError'}

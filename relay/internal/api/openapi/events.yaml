@@ -11,7 +11,7 @@ paths:
         - {name: event, in: query, description: Only this event type., schema: {type: string, minLength: 1}, example: order.created}
         - {$ref: '#/components/parameters/Since'}
         - {$ref: '#/components/parameters/Until'}
-        - {name: status, in: query, description: "Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `dead` means that the delivery has used up its attempts.", schema: {enum: [pending, retrying, succeeded, dead, filtered, cancelled]}}
+        - {name: status, in: query, description: "Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `failed` means that the delivery has used up its attempts. Responses have `dead` for `failed`.", schema: {enum: [pending, retrying, succeeded, failed, filtered, cancelled, dead]}}
         - {name: webhook_id, in: query, description: Only events that matched this webhook., schema: {type: string, minLength: 1}, example: 3f2b8c1e-9d4a-4e6f-8a7b-1c2d3e4f5a6b}
         - {name: customer, in: query, description: Only events that name this customer., schema: {$ref: '#/components/schemas/Customer'}}
         - {name: ref, in: query, description: "Only events that have this whole value in one of their type's `references`. They are found without reading the others. Case matters, except in a value with `@`. At most 256 bytes. The warning `references_missing` says that older events can only be found with `text`.", schema: {type: string, minLength: 1, maxLength: 256}, example: ord_789}

@@ -43,6 +43,7 @@ func assemble(routes []Route) (*Object, error) {
 func (r Route) addParameters(operation *Object) {
 	parameters := append(operation.List("parameters"), Ref("parameters", "RequestId"))
 	if !r.Public {
+		parameters = append(parameters, Ref("parameters", "TenantHeader"), Ref("parameters", "Tenant"))
 		parameters = append(parameters, Ref("parameters", "StoreHeader"), Ref("parameters", "Store"))
 	}
 	if r.IdempotencyKey {

@@ -16,15 +16,17 @@ components:
       description: "Your id for this request: 1 to 128 characters of `A-Za-z0-9-_.:+/=@`. If it is missing or invalid, the server generates one."
       schema: {type: string}
       example: checkout-4711
-    StoreHeader:
-      name: Edgerelay-Store
+    StoreHeader: {name: Edgerelay-Store, in: header, deprecated: true, description: The former name of Edgerelay-Tenant., schema: {$ref: '#/components/schemas/StoreName'}}
+    Store: {name: store, in: query, deprecated: true, description: The former name of tenant., schema: {$ref: '#/components/schemas/StoreName'}}
+    TenantHeader:
+      name: Edgerelay-Tenant
       in: header
       description: "The tenant to use, for admin keys. By default `default`. Other keys always use their own tenant."
       schema: {$ref: '#/components/schemas/StoreName'}
-    Store:
-      name: store
+    Tenant:
+      name: tenant
       in: query
-      description: The same as the header Edgerelay-Store. Returns 400 if the two differ.
+      description: The same as the header Edgerelay-Tenant. Returns 400 if the two differ.
       schema: {$ref: '#/components/schemas/StoreName'}
     TraceParent:
       name: traceparent

@@ -29,6 +29,7 @@ func Source() (*Object, error) {
 	}
 
 	addToWebhook(doc, settings)
+	addFormerPaths(doc.At("paths"))
 	return doc, nil
 }
 

@@ -68,14 +68,20 @@ type tenantTrouble struct {
 func (h Handler) Totals() error {
 	w, err := readStatsRange(h.Request)
 	p := web.Params{Request: h.Request}
-	all := p.Choice("all_stores", "true", "false") == "true"
+	parameter := "all_tenants"
+	if !h.QueryArgs().Has(parameter) {
+		parameter = "all_stores" // its former name
+	}
+
+	all := p.Choice(parameter, "true", "false") == "true"
 	if err = cmp.Or(err, p.Err); err != nil {
 		return err
 	}
 	owner, tenants := h.Tenant, []relay.Tenant{h.Principal.Tenant}
 	if all {
 		if h.Principal.Role != relay.RoleAdmin {
-			return &relay.Error{Code: relay.CodeForbidden, Field: "all_stores", Message: "all_stores needs a key with the role admin"}
+			message := parameter + " needs a key with the role admin"
+			return &relay.Error{Code: relay.CodeForbidden, Field: parameter, Message: message}
 		}
 		owner, tenants = state.AllTenants, h.Node.KeyStore.Tenants("", 1<<31-1)
 	}

@@ -43,7 +43,7 @@ func newTenantJSON(t relay.Tenant) tenantJSON {
 	return tenantJSON{t.Name, web.TimeOrNull(t.CreatedAt)}
 }
 
-// List serves GET /api/stores.
+// List serves GET /api/tenants.
 func (h Handler) List() error {
 	p := web.Params{Request: h.Request}
 	text := p.Text()
@@ -56,7 +56,7 @@ func (h Handler) List() error {
 	return web.ListSorted(h.Request, found, func(t relay.Tenant) string { return t.Name }, newTenantJSON)
 }
 
-// Create serves POST /api/stores.
+// Create serves POST /api/tenants.
 func (h Handler) Create() error {
 	t := relay.Tenant{CreatedAt: h.Node.Now().Unix()}
 	var initial relay.Settings
@@ -83,12 +83,12 @@ func (h Handler) Create() error {
 	return h.Succeed(201, newTenantJSON(*stored))
 }
 
-// Delete serves DELETE /api/stores/{id}.
+// Delete serves DELETE /api/tenants/{id}.
 func (h Handler) Delete() error {
 	t, ok := h.Node.KeyStore.TenantByName(h.PathID)
 	switch {
 	case !ok:
-		return relay.NotFound("no such tenant; GET /api/stores lists them")
+		return relay.NotFound("no such tenant; GET /api/tenants lists them")
 	case t.Ordinal == relay.DefaultTenant.Ordinal:
 		return &relay.Error{Code: relay.CodeConflict, Message: "the tenant default can't be deleted, because every cluster has it"}
 	}

@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"strings"
 	"time"
 
@@ -15,13 +16,10 @@ func (r *Request) Access() access.Request { return AccessOf(r.Header(), r.QueryA
 
 // AccessOf is like Request.Access, for a request whose body has not arrived yet.
 func AccessOf(h *fasthttp.RequestHeader, query *fasthttp.Args, now time.Time) access.Request {
-	tenant := string(h.Peek("Edgerelay-Store"))
-	if tenant == "" {
-		tenant = string(query.Peek("store"))
-	}
+	named := NamedTenants(h, query)
 	all := func(name string) string { return string(bytes.Join(h.PeekAll(name), []byte(", "))) } // a header that is sent twice becomes an invalid value
 	a := access.Request{
-		Tenant: tenant, Now: now.Unix(), Host: host(h), Origin: all("Origin"),
+		Tenant: cmp.Or(named[:]...), Now: now.Unix(), Host: host(h), Origin: all("Origin"),
 		SecFetchSite: all("Sec-Fetch-Site"), Authorization: all("Authorization"),
 		Session: string(h.Cookie(SessionCookie)), Token: string(h.Peek("X-CSRF-Token")),
 		Mutating: !h.IsGet() && !h.IsHead() && !h.IsOptions(),
@@ -35,6 +33,16 @@ func AccessOf(h *fasthttp.RequestHeader, query *fasthttp.Args, now time.Time) ac
 		}
 	}
 	return a
+}
+
+// NamedTenants returns the values of all headers and parameters that name a tenant. Missing ones are "".
+func NamedTenants(h *fasthttp.RequestHeader, query *fasthttp.Args) [4]string {
+	return [4]string{
+		string(h.Peek("Edgerelay-Tenant")),
+		string(h.Peek("Edgerelay-Store")),
+		string(query.Peek("tenant")),
+		string(query.Peek("store")),
+	}
 }
 
 // host returns the host that the request is for. It returns "" if the request line has an absolute URL with a different

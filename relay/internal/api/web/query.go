@@ -81,6 +81,15 @@ func (p *Params) Choice(name string, values ...string) string {
 	return v
 }
 
+// DeliveryStatus is Choice for the parameter status. It returns failed under its name in responses, dead, which the
+// parameter may have too.
+func (p *Params) DeliveryStatus(values ...string) string {
+	if status := p.Get("status"); status == "failed" || status == "dead" {
+		return "dead"
+	}
+	return p.Choice("status", values...)
+}
+
 func (p *Params) number(name string, otherwise, low, high int, rule string) int {
 	v := p.Get(name)
 	if v == "" {

@@ -18,26 +18,26 @@ elif TYPE_CHECKING:
 
 __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "BasicAuth", "BatchLimits",
 "BatchLimitsInput", "Certificate", "Cluster", "ConfirmBackupRequest", "CreateKeyRequest", "CreatePortalLinkRequest",
-"CreateStoreRequest", "CustomerSummary", "DeletedFailures", "Delivery", "Difference", "DryRun", "EraseEventDataQuery",
-"EraseEventsRequest", "Erasure", "Event", "EventFilterError", "EventType", "ExceededShare", "Failure", "FailureCause",
-"FilterTrial", "GetEventQuery", "GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Job", "JobResults", "Key",
-"KeyWithKey", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery", "ListAttemptsQuery",
-"ListCustomersQuery", "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery",
-"ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListWebhooksQuery", "LostPartition",
-"Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NotSent", "OAuth2", "Outage", "Partition", "Payload",
-"Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType", "PlannedPlugin", "Plugin",
-"PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration",
-"PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview",
-"PreviewOutcome", "PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit",
-"RateLimitWithBurst", "Receipt", "RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest",
-"ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ResendEventsRequest", "Retention", "Retry",
-"RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SecretKeys",
-"SetReplicasRequest", "Signature", "StateName", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store",
-"StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
-"TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore",
-"TotalsBacklog", "TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Verification", "VerificationStatus",
-"VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "Warning", "Webhook", "WebhookChange",
-"WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
+"CreateStoreRequest", "CreateTenantRequest", "CustomerSummary", "DeletedFailures", "Delivery", "Difference", "DryRun",
+"EraseEventDataQuery", "EraseEventsRequest", "Erasure", "Event", "EventFilterError", "EventType", "ExceededShare",
+"Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest",
+"Job", "JobResults", "Key", "KeyWithKey", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery",
+"ListAllFailuresQuery", "ListAttemptsQuery", "ListCustomersQuery", "ListEventsQuery", "ListFailureCausesQuery",
+"ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListStoresQuery",
+"ListTenantsQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent", "NewWebhook", "Node", "NodeProblem",
+"NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange",
+"PlannedEventType", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined",
+"PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs",
+"PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome", "PreviewPluginQuery", "Problem", "PushPluginQuery",
+"PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RemoveNodeQuery", "Repair",
+"RepairClusterRequest", "RepartitionClusterRequest", "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed",
+"ResendEventsRequest", "Retention", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest",
+"RotateSecretRequest", "SecretKeys", "SetReplicasRequest", "Signature", "StateName", "Stats", "StatsBacklog",
+"StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal",
+"TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "Totals",
+"TotalsAttention", "TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries", "TransferPartitionRequest",
+"Verification", "VerificationStatus", "VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "Warning",
+"Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -269,10 +269,12 @@ class CreateKeyRequest(TypedDict):
     """Who or what uses the key."""
     role: Role
     """What the key may do; see Authorization."""
-    store: NotRequired[str | None]
+    tenant: NotRequired[str | None]
     """The key's tenant. By default the tenant of this request. Leave it out for an admin key, which is valid for every
     tenant.
     """
+    store: NotRequired[str | None]
+    """The former name of `tenant`."""
     expires_at: NotRequired[str | datetime | int | None]
     """When the key expires; null for never."""
 
@@ -284,6 +286,12 @@ class CreatePortalLinkRequest(TypedDict):
 
 
 class CreateStoreRequest(TypedDict):
+    name: str
+    built_in_event_types: NotRequired[bool | None]
+    """False creates the tenant without the built-in event types. It is one of the tenant's settings."""
+
+
+class CreateTenantRequest(TypedDict):
     name: str
     built_in_event_types: NotRequired[bool | None]
     """False creates the tenant without the built-in event types. It is one of the tenant's settings."""
@@ -553,8 +561,10 @@ class GetTotalsQuery(TypedDict):
     """
     until: NotRequired[str | datetime | int]
     """End of the time range, in the same forms. By default the current time."""
-    all_stores: NotRequired[bool]
+    all_tenants: NotRequired[bool]
     """Adds up all tenants. It needs the role `admin`."""
+    all_stores: NotRequired[bool]
+    """The former name of `all_tenants`."""
 
 
 class GiveUpDeliveryRequest(TypedDict):
@@ -666,8 +676,10 @@ class LeftOutWebhook(TypedDict):
 
 
 class ListAllFailureCausesQuery(TypedDict):
-    status: NotRequired[Literal["dead", "replaying", "replayed"]]
-    """Only failed deliveries with this status. By default those that can be replayed."""
+    status: NotRequired[Literal["failed", "replaying", "replayed", "dead"]]
+    """Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for
+    `failed`.
+    """
     event: NotRequired[str]
     """Only this event type, or all types that match a pattern such as `order.*`."""
     response_code: NotRequired[int]
@@ -685,8 +697,8 @@ class ListAllFailureCausesQuery(TypedDict):
 class ListAllFailuresQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
-    status: NotRequired[Literal["dead", "replaying", "replayed"]]
-    """Only failed deliveries with this status."""
+    status: NotRequired[Literal["failed", "replaying", "replayed", "dead"]]
+    """Only failed deliveries with this status. Responses have `dead` for `failed`."""
     event: NotRequired[str]
     """Only this event type, or all types that match a pattern such as `order.*`."""
     response_code: NotRequired[int]
@@ -742,9 +754,9 @@ class ListEventsQuery(TypedDict):
     """Only rows from this time on, as RFC 3339 or Unix seconds."""
     until: NotRequired[str | datetime | int]
     """Only rows up to this time, as RFC 3339 or Unix seconds."""
-    status: NotRequired[Literal["pending", "retrying", "succeeded", "dead", "filtered", "cancelled"]]
-    """Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `dead` means that the
-    delivery has used up its attempts.
+    status: NotRequired[Literal["pending", "retrying", "succeeded", "failed", "filtered", "cancelled", "dead"]]
+    """Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `failed` means that
+    the delivery has used up its attempts. Responses have `dead` for `failed`.
     """
     webhook_id: NotRequired[str]
     """Only events that matched this webhook."""
@@ -762,8 +774,10 @@ class ListEventsQuery(TypedDict):
 
 
 class ListFailureCausesQuery(TypedDict):
-    status: NotRequired[Literal["dead", "replaying", "replayed"]]
-    """Only failed deliveries with this status. By default those that can be replayed."""
+    status: NotRequired[Literal["failed", "replaying", "replayed", "dead"]]
+    """Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for
+    `failed`.
+    """
     event: NotRequired[str]
     """Only this event type, or all types that match a pattern such as `order.*`."""
     response_code: NotRequired[int]
@@ -781,8 +795,8 @@ class ListFailureCausesQuery(TypedDict):
 class ListFailuresQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
-    status: NotRequired[Literal["dead", "replaying", "replayed"]]
-    """Only failed deliveries with this status."""
+    status: NotRequired[Literal["failed", "replaying", "replayed", "dead"]]
+    """Only failed deliveries with this status. Responses have `dead` for `failed`."""
     event: NotRequired[str]
     """Only this event type, or all types that match a pattern such as `order.*`."""
     response_code: NotRequired[int]
@@ -826,6 +840,13 @@ class ListQuery(TypedDict):
 
 
 class ListStoresQuery(TypedDict):
+    limit: NotRequired[int]
+    """Maximum number of results. By default all."""
+    text: NotRequired[str]
+    """Only tenants whose name contains this text, ignoring case. At most 200 bytes."""
+
+
+class ListTenantsQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
     text: NotRequired[str]
@@ -2560,28 +2581,28 @@ class WebhookWithSecret(TypedDict):
 class Routes(Runner):
     """The API's routes. Each method has the name of its operation in the API's documentation."""
 
-    def list_stores(self, **query: Unpack[ListStoresQuery]) -> Iterator[Store]:
+    def list_tenants(self, **query: Unpack[ListTenantsQuery]) -> Iterator[Store]:
         """List tenants.
 
         Lists all tenants by name.
         """
-        return self._each(self._pages("/api/stores", query=query))
+        return self._each(self._pages("/api/tenants", query=query))
 
-    def create_store(self, **body: Unpack[CreateStoreRequest]) -> Store:
+    def create_tenant(self, **body: Unpack[CreateTenantRequest]) -> Store:
         """Create a tenant.
 
         A tenant has its own webhooks, events, event types, plugins and API keys, and can't see those of other tenants.
         """
-        return cast("Store", self._run(self._one("POST", "/api/stores", body=body)))
+        return cast("Store", self._run(self._one("POST", "/api/tenants", body=body)))
 
-    def delete_store(self, id: str, /) -> None:
+    def delete_tenant(self, id: str, /) -> None:
         """Delete a tenant.
 
         Deletes the tenant with its webhooks, event types, plugins and API keys, and cancels its pending deliveries. Its
         events can no longer be read, and are deleted at the end of their retention. If the request fails, repeat it.
         The tenant `default` can't be deleted.
         """
-        self._run(self._delete(path("/api/stores/{id}", id)))
+        self._run(self._delete(path("/api/tenants/{id}", id)))
 
     def get_settings(self) -> StoreSettings:
         """Get the tenant's settings.
@@ -2831,8 +2852,8 @@ class Routes(Runner):
         """Show the statistics of all webhooks.
 
         Has the figures of the admin UI's overview, for one tenant or for all. Deleted webhooks stay counted, and so do
-        deleted tenants with `all_stores`. Test events and duplicates are not counted. If a partition can't be read, its
-        figures are missing and `warnings` says so.
+        deleted tenants with `all_tenants`. Test events and duplicates are not counted. If a partition can't be read,
+        its figures are missing and `warnings` says so.
         """
         return cast("Totals", self._run(self._one("GET", "/api/stats", query=query)))
 
@@ -3253,18 +3274,39 @@ class Routes(Runner):
         """
         return cast("FilterTrial", self._run(self._one("POST", path("/api/webhooks/{id}/filter/test", id), body=body)))
 
+    def list_stores(self, **query: Unpack[ListStoresQuery]) -> Iterator[Store]:
+        """List tenants.
+
+        The former name of `/api/tenants`.
+        """
+        return self._each(self._pages("/api/stores", query=query))
+
+    def create_store(self, **body: Unpack[CreateStoreRequest]) -> Store:
+        """Create a tenant.
+
+        The former name of `/api/tenants`.
+        """
+        return cast("Store", self._run(self._one("POST", "/api/stores", body=body)))
+
+    def delete_store(self, id: str, /) -> None:
+        """Delete a tenant.
+
+        The former name of `/api/tenants/{id}`.
+        """
+        self._run(self._delete(path("/api/stores/{id}", id)))
+
 
 class AsyncRoutes(AsyncRunner):
     """The methods of `Routes`, which describes them, for asyncio."""
 
-    def list_stores(self, **query: Unpack[ListStoresQuery]) -> AsyncGenerator[Store, None]:
-        return self._each(self._pages("/api/stores", query=query))
+    def list_tenants(self, **query: Unpack[ListTenantsQuery]) -> AsyncGenerator[Store, None]:
+        return self._each(self._pages("/api/tenants", query=query))
 
-    async def create_store(self, **body: Unpack[CreateStoreRequest]) -> Store:
-        return cast("Store", await self._run(self._one("POST", "/api/stores", body=body)))
+    async def create_tenant(self, **body: Unpack[CreateTenantRequest]) -> Store:
+        return cast("Store", await self._run(self._one("POST", "/api/tenants", body=body)))
 
-    async def delete_store(self, id: str, /) -> None:
-        await self._run(self._delete(path("/api/stores/{id}", id)))
+    async def delete_tenant(self, id: str, /) -> None:
+        await self._run(self._delete(path("/api/tenants/{id}", id)))
 
     async def get_settings(self) -> StoreSettings:
         return cast("StoreSettings", await self._run(self._one("GET", "/api/settings")))
@@ -3487,3 +3529,12 @@ class AsyncRoutes(AsyncRunner):
 
     async def test_filter(self, id: str, /, **body: Unpack[TestFilterRequest]) -> FilterTrial:
         return cast("FilterTrial", await self._run(self._one("POST", path("/api/webhooks/{id}/filter/test", id), body=body)))
+
+    def list_stores(self, **query: Unpack[ListStoresQuery]) -> AsyncGenerator[Store, None]:
+        return self._each(self._pages("/api/stores", query=query))
+
+    async def create_store(self, **body: Unpack[CreateStoreRequest]) -> Store:
+        return cast("Store", await self._run(self._one("POST", "/api/stores", body=body)))
+
+    async def delete_store(self, id: str, /) -> None:
+        await self._run(self._delete(path("/api/stores/{id}", id)))
