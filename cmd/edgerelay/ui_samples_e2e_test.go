@@ -19,7 +19,7 @@ import (
 // samplesOfTheUI returns the receivers that the admin UI and the portal show. Only their port is changed.
 func samplesOfTheUI(t *testing.T) (all []sample) {
 	t.Helper()
-	const script = `import {sampleReceivers} from '../../relay/ui/assets/sample-receivers.js';
+	const script = `import {sampleReceivers} from '../../relay/ui/assets/pages/create-webhook/sample-receivers.js';
 		console.log(JSON.stringify(sampleReceivers));`
 	out, err := exec.Command("node", "--input-type=module", "--eval", script).Output()
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/certs"
-	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 // TLSConfig has the certificate authorities that a webhook trusts, and the client certificate for receivers that ask
@@ -27,10 +26,6 @@ type TLSConfig struct {
 	// not be resumed here.
 	sessions tls.ClientSessionCache
 }
-
-// MaxPEM is the maximum length of each field, in bytes. It allows for text around the PEM blocks, as openssl x509 -text
-// writes.
-const MaxPEM = setting.LimitTLSCertificate
 
 // maxCertificates limits the stored size of a field, in bytes before base64 encoding.
 const maxCertificates = 12 << 10

@@ -33,7 +33,6 @@ const None = "none"
 const (
 	MaxHeaders  = setting.LimitSignatureHeaders
 	MaxTemplate = setting.LimitSignatureContent // bytes
-	MaxSecret   = setting.LimitSignatureSecret  // bytes
 )
 
 var presets = map[string]relay.Signature{

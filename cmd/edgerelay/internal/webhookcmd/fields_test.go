@@ -32,7 +32,7 @@ func TestWebhookFieldsHaveFlagsAndInputs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	form, err := os.ReadFile("../../../../relay/ui/assets/settings-fields.js")
+	form, err := os.ReadFile("../../../../relay/ui/assets/pages/webhook-settings/settings-fields.js")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func TestWebhookFieldsHaveFlagsAndInputs(t *testing.T) {
 			t.Errorf("no flag sets %s: give it x-generate.flag, or use its flag of webhookFlags in this test", name)
 		}
 		if !strings.Contains(string(form), name) && !slices.Contains(elsewhere, name) {
-			t.Errorf("relay/ui/assets/settings-fields.js has no input for %s", name)
+			t.Errorf("relay/ui/assets/pages/webhook-settings/settings-fields.js has no input for %s", name)
 		}
 	}
 }

@@ -19,9 +19,6 @@ const (
 	Text  = "text"
 )
 
-// Formats lists all formats.
-var Formats = []string{JSON, Slack, Teams, Text}
-
 // Message is an event in words.
 type Message struct {
 	Title string
