@@ -96,7 +96,7 @@ func TestMessagesOfTestEventsSaySo(t *testing.T) {
 	} {
 		published := event(name, data)
 		test := []byte(strings.Replace(string(published), "evt_1", "evt_test_1", 1))
-		for _, format := range Formats[1:] {
+		for _, format := range []string{Slack, Teams, Text} {
 			w := &relay.Webhook{Format: format}
 			if body := string(Body(w, test, ui)); !strings.Contains(body, "[Test] ") {
 				t.Errorf("a test event as %s: %s", format, body)
@@ -112,7 +112,7 @@ func TestMessagesOfTestEventsSaySo(t *testing.T) {
 func TestMessagesToCustomersHaveNoLink(t *testing.T) {
 	data := event("webhook.disabled", `{"webhook_id":"w1","webhook_name":"Orders","reason":"gone"}`)
 	for customer, linked := range map[string]bool{"": true, "acme": false} {
-		for _, format := range Formats[1:] {
+		for _, format := range []string{Slack, Teams, Text} {
 			body := string(Body(&relay.Webhook{Format: format, Customer: customer}, data, ui))
 			if strings.Contains(body, "https://webhooks.example.com/webhooks/w1") != linked {
 				t.Errorf("%s for customer %q: %s", format, customer, body)

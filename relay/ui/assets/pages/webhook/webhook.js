@@ -5,7 +5,9 @@ import {WebhookPage} from './webhook-page.js';
 import {Overview} from './overview.js';
 import {Attempts} from '../attempts/attempts.js';
 import {Failures} from '../failures/failures.js';
-import {Settings} from '../webhook-settings/settings.js';
+import {loadedPage} from '../../frame/page-loader.js';
+
+const Settings = loadedPage('pages/webhook-settings/settings.js', 'Settings');
 
 const tabs = [
   ['', 'Overview', Overview],
