@@ -57,6 +57,7 @@ var wrappers = map[string][]string{
 var pure = []string{
 	"plugins/wasm", "cluster/codec", "relay", "relay/canonical", "relay/catalogue", "relay/filter", "relay/registry",
 	"relay/retry", "relay/schema", "relay/signature", internal + "access", internal + "queue", internal + "state",
+	internal + "state/metastate", internal + "state/partitionstate",
 	internal + "systemevent", internal + "deliver/health", internal + "deliver/render", replica + "/placement",
 	internal + "regexcost", internal + "share", internal + "ratelimit", "relay/reference", "relay/setting",
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/cluster/clustertest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/server"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -70,19 +71,19 @@ func (l *ledger) publish(through int) (acked int) {
 func (l *ledger) forgetLost(survivors ...int) {
 	onDisk := map[string]bool{}
 	for _, i := range survivors {
-		options := cluster.Options{Dir: l.Node(i).Dir, FS: l.Node(i).Disk(), Merge: state.MergeCounters, Format: state.Format}
+		options := cluster.Options{Dir: l.Node(i).Dir, FS: l.Node(i).Disk(), Merge: partitionstate.MergeCounters, Format: state.Format}
 		node, err := cluster.Open(options)
 		if err != nil {
 			l.t.Fatal(err)
 		}
 		for partition := range cluster.GroupID(5) {
-			var fsm state.PartitionFSM
+			var fsm partitionstate.FSM
 			err = errors.Join(err, node.ReadReplayed(partition+1, func(b *cluster.Batch, e cluster.Entry) error {
 				_, err := fsm.Apply(b, e.Term, e.Data)
 				return err
 			}, func(v cluster.View) error {
 				for _, id := range l.acked {
-					found, err := state.FindEvents(v, 1, id)
+					found, err := partitionstate.FindEvents(v, 1, id)
 					if onDisk[id] = onDisk[id] || len(found) > 0; err != nil {
 						return err
 					}

@@ -28,6 +28,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/tracing"
 	"github.com/omnisales/edgerelay/relay/registry"
 	"github.com/omnisales/edgerelay/relay/retry"
@@ -113,9 +114,9 @@ func (n *Node) openDatabases(ctx context.Context) error {
 		FS:            n.machine.Disk,
 		NodeID:        c.NodeID,
 		NewID:         c.defaultNodeID(n.self.Address),
-		Merge:         state.MergeCounters,
+		Merge:         partitionstate.MergeCounters,
 		Format:        state.Format,
-		Layout:        cluster.Layout(state.Layout),
+		Layout:        cluster.Layout(partitionstate.Layout),
 		Fatal:         n.onStorageError,
 		OnStranger:    n.onStranger,
 		Logger:        n.log,

@@ -11,16 +11,16 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // IdempotencyStore stores the responses to requests with an Idempotency-Key. metadata.Changes implements it.
 type IdempotencyStore interface {
 	// ClaimIdempotencyKey returns nil if the key is new. A record without a status belongs to a request that was
 	// started but not finished.
-	ClaimIdempotencyKey(ctx context.Context, a state.IdempotencyRecord) (*state.IdempotencyRecord, error)
+	ClaimIdempotencyKey(ctx context.Context, a metastate.IdempotencyRecord) (*metastate.IdempotencyRecord, error)
 	// StoreResponse stores the response. With status 0 it releases the key.
-	StoreResponse(ctx context.Context, a *state.IdempotencyRecord) error
+	StoreResponse(ctx context.Context, a *metastate.IdempotencyRecord) error
 }
 
 const retryUnknownTime = 5 * time.Second
@@ -83,7 +83,7 @@ func (r *call) retryUnknown(do handlerFunc) error {
 
 // releaseKey releases the key and returns the error. If the outcome is unknown, the key remains claimed, so that a
 // repeated request can determine the outcome.
-func (r *call) releaseKey(a *state.IdempotencyRecord, failure error) error {
+func (r *call) releaseKey(a *metastate.IdempotencyRecord, failure error) error {
 	if e, ok := relay.AsError(failure); !ok || e.Code == relay.CodeOutcomeUnknown {
 		return failure
 	}
@@ -95,10 +95,10 @@ func (r *call) releaseKey(a *state.IdempotencyRecord, failure error) error {
 
 // claimKey claims the key. All random values of the request come from one seed, so a request that is repeated after a
 // crash creates the same webhook or key. The seed is stored encrypted, because secrets derive from it.
-func (r *call) claimKey(header, key string) (*state.IdempotencyRecord, error) {
+func (r *call) claimKey(header, key string) (*metastate.IdempotencyRecord, error) {
 	seed := [32]byte(web.RandomBytes(r.opt.Random, 32))
 	// Key and Request are digests of the bytes that were sent, because older nodes know nothing else.
-	a := &state.IdempotencyRecord{Store: r.Tenant, Key: r.keyDigest(header), Request: r.digest(r.PostBody())}
+	a := &metastate.IdempotencyRecord{Store: r.Tenant, Key: r.keyDigest(header), Request: r.digest(r.PostBody())}
 	if header == key {
 		a.OtherKey = r.keyDigest(strconv.Quote(key))
 	} else if !web.QuotedKey.MatchString(key) { // such a key has no bare form
@@ -129,7 +129,7 @@ func (r *call) claimKey(header, key string) (*state.IdempotencyRecord, error) {
 	return a, nil
 }
 
-func (r *call) replayResponse(a *state.IdempotencyRecord) error {
+func (r *call) replayResponse(a *metastate.IdempotencyRecord) error {
 	body, err := r.opt.Keyring.Open(a.Body, responseAAD(a))
 	if err != nil {
 		return err
@@ -158,6 +158,6 @@ func (r *call) digest(body []byte) []byte {
 }
 
 // responseAAD binds encrypted values to the tenant and the key.
-func responseAAD(a *state.IdempotencyRecord) []byte {
+func responseAAD(a *metastate.IdempotencyRecord) []byte {
 	return fmt.Appendf(nil, "answer\x00%d\x00%x", a.Store, a.Key)
 }

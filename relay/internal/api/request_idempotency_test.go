@@ -14,17 +14,17 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // oneKey stores one response.
-type oneKey struct{ kept *state.IdempotencyRecord }
+type oneKey struct{ kept *metastate.IdempotencyRecord }
 
-func (k *oneKey) ClaimIdempotencyKey(context.Context, state.IdempotencyRecord) (*state.IdempotencyRecord, error) {
+func (k *oneKey) ClaimIdempotencyKey(context.Context, metastate.IdempotencyRecord) (*metastate.IdempotencyRecord, error) {
 	return nil, nil
 }
 
-func (k *oneKey) StoreResponse(_ context.Context, a *state.IdempotencyRecord) error {
+func (k *oneKey) StoreResponse(_ context.Context, a *metastate.IdempotencyRecord) error {
 	k.kept = a
 	return nil
 }

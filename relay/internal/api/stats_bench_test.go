@@ -17,7 +17,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const (
@@ -95,17 +95,17 @@ func fillWeek(r *replicatest.Cluster, partition, count int) {
 	const perEntry = 100
 	rng, types, start := rand.New(rand.NewPCG(uint64(partition), 0)), catalogue.AllBuiltIn(), time.Now().Add(-benchWeek)
 	p := r.Nodes[r.LeaderOf(partition)].Service.Partitions.Started()[partition]
-	propose := func(command []byte) *state.Result {
+	propose := func(command []byte) *partitionstate.Result {
 		result, err := p.Propose(r.Context(), command)
 		if err != nil {
 			r.Fatal(err)
 		}
 		return result
 	}
-	propose((&state.StartTotals{Stamp: start.UnixMilli()}).Encode())
+	propose((&partitionstate.StartTotals{Stamp: start.UnixMilli()}).Encode())
 	for first := 0; first < count; first += perEntry {
 		stamp := start.Add(benchWeek / time.Duration(count) * time.Duration(first)).UnixMilli()
-		accept, record := state.Accept{Stamp: stamp}, state.RecordOutcomes{Stamp: stamp, Term: p.Raft().Term()}
+		accept, record := partitionstate.Accept{Stamp: stamp}, partitionstate.RecordOutcomes{Stamp: stamp, Term: p.Raft().Term()}
 		for i := range perEntry {
 			webhook := 1 + rng.Uint32N(benchWebhooks)
 			e := replicatest.Event(fmt.Sprintf("evt_%07d", first+i), webhook)
@@ -133,10 +133,12 @@ func (notPaused) Pauses() *relay.Pauses { return &relay.Pauses{} }
 // noDeliveries leaves the outcomes to the benchmark, which gives them times of the past.
 type noDeliveries struct{ replica.Deliveries }
 
-func (d noDeliveries) StartDispatcher(state.LeaderPartition, uint64) state.Dispatcher { return idle{} }
+func (d noDeliveries) StartDispatcher(partitionstate.Leader, uint64) partitionstate.Dispatcher {
+	return idle{}
+}
 
 type idle struct{}
 
-func (idle) Applied(*state.Result) {}
-func (idle) StopForTransfer()      {}
-func (idle) Stop()                 {}
+func (idle) Applied(*partitionstate.Result) {}
+func (idle) StopForTransfer()               {}
+func (idle) Stop()                          {}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // While the receiver is down, a delivery that has used up its attempts is retried after minOutageWait to maxOutageWait.
@@ -26,13 +26,13 @@ func outageWait(delay time.Duration) time.Duration {
 // AutoReplay, and a request was sent.
 func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook, class relay.Class) bool {
 	d := dl.lane.d
-	streak, err := state.LoadStreak(d.partition.Reader(), w.Ordinal)
+	streak, err := partitionstate.LoadStreak(d.partition.Reader(), w.Ordinal)
 	if err != nil {
 		d.engine.opt.Logger.Error("failed to read how long a webhook has been failing", "webhook", w.ID, "error", err)
 	}
 	// Any failure but a rejection may be the first one of an outage. If a receiver rejects many deliveries in a row, it
 	// is out of order too.
-	if class.Has(relay.ClassRejected) && streak.Failures < state.MaxStreakCount {
+	if class.Has(relay.ClassRejected) && streak.Failures < partitionstate.MaxStreakCount {
 		return false
 	}
 	if !dl.replayed && (!w.Ordered || dl.orderingGroup == 0) {
@@ -124,7 +124,7 @@ func (d *Dispatcher) lastSuccess(ep *endpoint) int64 {
 	e.mu.Unlock()
 	for _, r := range d.partition.Partitions() {
 		read := 0
-		err := state.Attempts(r, ep.webhook, 0, 0, func(a *relay.Attempt) bool {
+		err := partitionstate.Attempts(r, ep.webhook, 0, 0, func(a *relay.Attempt) bool {
 			if read++; a.StartedAt > last && a.State == relay.Succeeded && !a.Test {
 				last = a.StartedAt
 				return false

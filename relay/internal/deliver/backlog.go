@@ -3,7 +3,7 @@ package deliver
 import (
 	"slices"
 
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // backlog knows which backlog rows of a lane have been read. Rows are read in the order of their events. Engine.mu
@@ -110,7 +110,7 @@ func (l *lane) readLateRows(sequences []uint64, n int) (left []uint64, err error
 	slices.Sort(sequences)
 	sequences = slices.Compact(sequences)
 	n = min(n, len(sequences))
-	rows, err := state.ReadBacklogAt(l.d.partition.Reader(), l.webhook, sequences[:n])
+	rows, err := partitionstate.ReadBacklogAt(l.d.partition.Reader(), l.webhook, sequences[:n])
 	if err != nil {
 		return sequences, err
 	}
@@ -124,7 +124,7 @@ func (l *lane) readLateRows(sequences []uint64, n int) (left []uint64, err error
 
 // readBacklog queues the next n rows and returns the last sequence that it read, or after if there are no more rows.
 func (l *lane) readBacklog(after uint64, n int) (uint64, error) {
-	rows, err := state.ReadBacklog(l.d.partition.Reader(), l.webhook, after, n)
+	rows, err := partitionstate.ReadBacklog(l.d.partition.Reader(), l.webhook, after, n)
 	if err != nil || len(rows) == 0 {
 		return after, err
 	}
@@ -142,16 +142,16 @@ func (l *lane) readBacklog(after uint64, n int) (uint64, error) {
 
 // queueRows queues the deliveries of backlog rows. It returns the first sequence that has no room, or 0 if all have.
 // That happens if the lane was paused after the rows were read; they are read again later.
-func (l *lane) queueRows(rows []state.BacklogEntry) (left uint64, err error) {
+func (l *lane) queueRows(rows []partitionstate.BacklogEntry) (left uint64, err error) {
 	rows = l.skipOrdered(slices.Clone(rows))
 	if len(rows) == 0 {
 		return 0, nil
 	}
-	sequences, bySequence := make([]uint64, len(rows)), make(map[uint64]state.BacklogEntry, len(rows))
+	sequences, bySequence := make([]uint64, len(rows)), make(map[uint64]partitionstate.BacklogEntry, len(rows))
 	for i, row := range rows {
 		sequences[i], bySequence[row.Sequence] = row.Sequence, row
 	}
-	events, err := state.LoadEvents(l.d.partition.Reader(), sequences, l.webhook)
+	events, err := partitionstate.LoadEvents(l.d.partition.Reader(), sequences, l.webhook)
 	if err != nil {
 		return 0, err
 	}
@@ -165,10 +165,10 @@ func (l *lane) queueRows(rows []state.BacklogEntry) (left uint64, err error) {
 }
 
 // skipOrdered removes rows that belong to an ordering key. The key's queue reads them.
-func (l *lane) skipOrdered(rows []state.BacklogEntry) []state.BacklogEntry {
+func (l *lane) skipOrdered(rows []partitionstate.BacklogEntry) []partitionstate.BacklogEntry {
 	l.d.engine.mu.Lock()
 	defer l.d.engine.mu.Unlock()
-	return slices.DeleteFunc(rows, func(row state.BacklogEntry) bool {
+	return slices.DeleteFunc(rows, func(row partitionstate.BacklogEntry) bool {
 		if !l.isOrdered(row.OrderingGroup) {
 			return false
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 var largestBatch = relay.Batch{MaxEvents: 1000, MaxBytes: 1 << 20, MaxWaitMs: 1000}
@@ -18,7 +18,7 @@ func (n *batchNode) publishLarge(count int) {
 		e := simEvent(fmt.Sprint("large_", i), 0)
 		e.Event.Data = fmt.Appendf(nil, "%q", strings.Repeat("x", 50_000))
 		e.Event.Targets = []relay.Target{{Webhook: n.webhook.Ordinal, Revision: n.Registry.Revision(n.webhook.Ordinal)}}
-		n.accept([]state.NewEvent{e})
+		n.accept([]partitionstate.NewEvent{e})
 	}
 }
 

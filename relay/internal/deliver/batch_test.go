@@ -15,7 +15,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
@@ -250,7 +250,7 @@ func TestBatchIsRetriedAsAWholeAndFailsOnceWhileTheReceiverIsDown(t *testing.T) 
 		ids := n.publish(50, n.webhook)
 		n.wantSizes(5*time.Minute, 50, 50, 50)
 		n.wantStates(relay.Dead, 3, ids...)
-		streak, err := state.LoadStreak(n.Service.Partitions.ReadLocal()[0], n.webhook.Ordinal)
+		streak, err := partitionstate.LoadStreak(n.Service.Partitions.ReadLocal()[0], n.webhook.Ordinal)
 		if streak.Failures != 3 || err != nil || n.engine.Quotas.Limits(n.webhook.Ordinal).BreakerOpen() {
 			t.Errorf("a streak of %d failures (%v), or the breaker is open", streak.Failures, err)
 		}
@@ -271,7 +271,7 @@ func TestBacklogFillsBatchesThatTakeOnePermitEach(t *testing.T) {
 
 // publishOrdered publishes events whose ordering keys take turns.
 func (n *batchNode) publishOrdered(keys, eventsPerKey int) {
-	var events []state.NewEvent
+	var events []partitionstate.NewEvent
 	for i := range keys * eventsPerKey {
 		e := simEvent(fmt.Sprint("evt_", i), 0)
 		e.Event.OrderingKey = fmt.Sprint(i % keys)

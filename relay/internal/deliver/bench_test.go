@@ -10,11 +10,12 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // memoryPartition is a partition without rows. It passes outcomes to the benchmark, which commits them.
 type memoryPartition struct {
-	state.LeaderPartition
+	partitionstate.Leader
 	outcomes chan *relay.Outcome
 }
 
@@ -23,7 +24,7 @@ func (memoryPartition) HasPredecessors() bool { return false }
 func (memoryPartition) HasLease() bool        { return true }
 func (memoryPartition) WantedCursor() uint64  { return 0 }
 
-func (memoryPartition) SetPositions(*state.Positions) {}
+func (memoryPartition) SetPositions(*partitionstate.Positions) {}
 
 func (memoryPartition) SetCursor(uint64)                 {}
 func (p memoryPartition) RecordOutcome(o *relay.Outcome) { p.outcomes <- o }
@@ -89,7 +90,7 @@ func BenchmarkDeliver(b *testing.B) {
 			sequence := uint64(0)
 			b.ReportAllocs()
 			for b.Loop() {
-				var r state.Result
+				var r partitionstate.Result
 				if sequence >= pending {
 					r.Outcomes = []*relay.Outcome{<-partition.outcomes}
 				}
@@ -105,7 +106,7 @@ func BenchmarkDeliver(b *testing.B) {
 				d.Applied(&r)
 			}
 			for range min(sequence, pending) {
-				d.Applied(&state.Result{Outcomes: []*relay.Outcome{<-partition.outcomes}})
+				d.Applied(&partitionstate.Result{Outcomes: []*relay.Outcome{<-partition.outcomes}})
 			}
 			d.Stop()
 			e.Close()

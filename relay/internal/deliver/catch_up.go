@@ -6,7 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // catchUp has the lanes that are behind. Dispatcher.run reads their events from the state. Guarded by Engine.mu.
@@ -41,7 +41,7 @@ func (l *lane) setFirstUnread(sequence uint64) {
 	p := &l.position
 	byBlock := l.d.catchUp.byBlock
 	if p.behind() {
-		block := state.BlockOf(p.firstUnread)
+		block := partitionstate.BlockOf(p.firstUnread)
 		delete(byBlock[block], l)
 		if len(byBlock[block]) == 0 {
 			delete(byBlock, block)
@@ -55,7 +55,7 @@ func (l *lane) setFirstUnread(sequence uint64) {
 	}
 
 	p.firstUnread = sequence
-	block := state.BlockOf(sequence)
+	block := partitionstate.BlockOf(sequence)
 	if byBlock[block] == nil {
 		byBlock[block] = map[*lane]bool{}
 	}
@@ -109,7 +109,7 @@ func (d *Dispatcher) readEvents() error {
 }
 
 // nextRead returns what to read for the next lane that has asked, and all lanes that can use the result, by webhook.
-func (d *Dispatcher) nextRead() (read state.Unfinished, lanes map[uint32]*lane) {
+func (d *Dispatcher) nextRead() (read partitionstate.Unfinished, lanes map[uint32]*lane) {
 	d.engine.mu.Lock()
 	defer d.engine.mu.Unlock()
 
@@ -119,9 +119,9 @@ func (d *Dispatcher) nextRead() (read state.Unfinished, lanes map[uint32]*lane) 
 	}
 
 	from := first.position.firstUnread
-	read = state.Unfinished{After: from - 1, Through: d.newest}
+	read = partitionstate.Unfinished{After: from - 1, Through: d.newest}
 	lanes = map[uint32]*lane{}
-	for l := range d.catchUp.byBlock[state.BlockOf(from)] {
+	for l := range d.catchUp.byBlock[partitionstate.BlockOf(from)] {
 		if l.position.firstUnread >= from && l.hasRoom() && !l.rowsComeFirst() {
 			lanes[l.webhook] = l
 			read.Limit += l.supply()

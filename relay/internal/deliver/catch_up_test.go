@@ -10,7 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // secondClient accepts every request after a second.
@@ -74,7 +74,7 @@ func TestLaneReleasesTheCursorForTheRetention(t *testing.T) {
 		p := s.Service.Partitions.Started()[0]
 		p.WantCursor(eventsBehind)
 		time.Sleep(5 * time.Second)
-		if status, err := state.LoadStatus(p.Reader()); err != nil || status.Cursor != eventsBehind {
+		if status, err := partitionstate.LoadStatus(p.Reader()); err != nil || status.Cursor != eventsBehind {
 			t.Errorf("the cursor is at %d: %v", status.Cursor, err)
 		}
 
@@ -85,7 +85,7 @@ func TestLaneReleasesTheCursorForTheRetention(t *testing.T) {
 
 func TestNextLeaderReadsTheBurstOnlyForItsWebhook(t *testing.T) {
 	withLaneBehind(t, func(t *testing.T, s *testNode, w *relay.Webhook, last string) {
-		positions, err := state.LoadPositions(s.Service.Partitions.ReadLocal()[0], 0)
+		positions, err := partitionstate.LoadPositions(s.Service.Partitions.ReadLocal()[0], 0)
 		if err != nil || positions.Others != eventsBehind || len(positions.Behind) != 1 {
 			t.Errorf("the positions are %+v: %v", positions, err)
 		}
@@ -93,7 +93,7 @@ func TestNextLeaderReadsTheBurstOnlyForItsWebhook(t *testing.T) {
 		s.restart()
 		time.Sleep((eventsBehind + 5) * time.Second)
 		s.wantState(last, relay.Succeeded)
-		if left, err := state.SummarizePending(s.Service.Partitions.ReadLocal()[0], w.Ordinal); err != nil || left.Pending != 0 {
+		if left, err := partitionstate.SummarizePending(s.Service.Partitions.ReadLocal()[0], w.Ordinal); err != nil || left.Pending != 0 {
 			t.Errorf("%+v are left: %v", left, err)
 		}
 	})

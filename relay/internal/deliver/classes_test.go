@@ -12,7 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail/mailtest"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // effects are what the engine does after the only attempt of a delivery, if the webhook has AutoReplay.
@@ -194,7 +194,7 @@ func effectsOf(t *testing.T, w *relay.Webhook, opt Options) (got effects, o *rel
 	d := e.StartDispatcher(partition, 1).(*Dispatcher)
 	event := &relay.Event{Sequence: 1, Store: 1, ID: "evt_1", Type: "order.created", Data: []byte("{}")}
 	event.Targets = []relay.Target{{Webhook: 1}}
-	d.Applied(&state.Result{Events: []*relay.Event{event}})
+	d.Applied(&partitionstate.Result{Events: []*relay.Event{event}})
 	o = <-partition.outcomes
 	d.Stop()
 	<-d.empty

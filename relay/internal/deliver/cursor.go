@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // cursor follows the slowest lane of a partition. Guarded by Engine.mu.
@@ -17,7 +17,7 @@ type cursor struct {
 
 	savedAt time.Time // when savePositions last ran
 	mark    uint64    // the newest event at that time
-	saved   state.Positions
+	saved   partitionstate.Positions
 }
 
 // holdCursor makes the cursor wait for the lane's position.
@@ -70,7 +70,7 @@ func (d *Dispatcher) savePositions() {
 	if time.Since(c.savedAt) < saveEvery {
 		return
 	}
-	p := state.Positions{Others: c.mark}
+	p := partitionstate.Positions{Others: c.mark}
 	c.savedAt = time.Now()
 	c.mark = d.newest
 
@@ -79,7 +79,7 @@ func (d *Dispatcher) savePositions() {
 	}
 	for _, l := range c.holders {
 		if oldest := l.position.oldest(); oldest != 0 && oldest <= p.Others {
-			p.Behind = append(p.Behind, state.Position{Webhook: l.webhook, Sequence: oldest - 1})
+			p.Behind = append(p.Behind, partitionstate.Position{Webhook: l.webhook, Sequence: oldest - 1})
 		}
 	}
 
@@ -118,7 +118,7 @@ func (d *Dispatcher) restorePositions() error {
 // findUnread returns for each webhook the first event up to newest that it may not have finished.
 func (d *Dispatcher) findUnread(cursor, newest uint64) (map[uint32]uint64, error) {
 	r := d.partition.Reader()
-	positions, err := state.LoadPositions(r, cursor)
+	positions, err := partitionstate.LoadPositions(r, cursor)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (d *Dispatcher) findUnread(cursor, newest uint64) (map[uint32]uint64, error
 	}
 
 	for after := positions.Others; after < newest; {
-		targets, readThrough, err := state.TargetsAfter(r, after)
+		targets, readThrough, err := partitionstate.TargetsAfter(r, after)
 		if err != nil || readThrough == 0 {
 			return firstUnread, err
 		}

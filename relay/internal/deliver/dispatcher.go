@@ -8,7 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Dispatcher delivers the events of one partition while this node leads it, for one leader term.
@@ -18,7 +18,7 @@ import (
 // return them.
 type Dispatcher struct {
 	engine       *Engine
-	partition    state.LeaderPartition
+	partition    partitionstate.Leader
 	clock        monotonicClock
 	predecessors *predecessorCheck // nil: there are no older partition sets
 	kick         chan struct{}     // wakes run
@@ -73,7 +73,7 @@ var windowBounds = bounds{
 	unsavedLag: 1024,
 }
 
-func newDispatcher(e *Engine, partition state.LeaderPartition) *Dispatcher {
+func newDispatcher(e *Engine, partition partitionstate.Leader) *Dispatcher {
 	d := &Dispatcher{
 		engine:          e,
 		partition:       partition,
@@ -87,14 +87,14 @@ func newDispatcher(e *Engine, partition state.LeaderPartition) *Dispatcher {
 		empty:           make(chan struct{}),
 		timers:          retryTimers{nextDue: math.MaxInt64},
 	}
-	status, err := state.LoadStatus(partition.Reader())
+	status, err := partitionstate.LoadStatus(partition.Reader())
 	if err != nil {
 		panic(fmt.Errorf("read the status of a led partition: %w", err)) // the disk failed
 	}
 	d.clock = monotonicClock{wall: e.opt.Now, last: time.UnixMilli(status.Stamp), lastAt: time.Now()}
 	d.newest = status.Sequence
 	d.cursor = cursor{at: status.Cursor, restoring: status.Sequence > status.Cursor}
-	if closed, err := state.LoadClosed(partition.Reader()); err != nil {
+	if closed, err := partitionstate.LoadClosed(partition.Reader()); err != nil {
 		panic(fmt.Errorf("read whether a led partition is closed: %w", err)) // the disk failed
 	} else if closed != nil {
 		d.closedAt = closed.Sequence
@@ -106,7 +106,7 @@ func newDispatcher(e *Engine, partition state.LeaderPartition) *Dispatcher {
 }
 
 // Applied takes the effects of a committed entry, in commit order. It does not block.
-func (d *Dispatcher) Applied(r *state.Result) {
+func (d *Dispatcher) Applied(r *partitionstate.Result) {
 	arrivals := newArrivals(r.Events)
 	now := d.engine.opt.Now()
 	d.clock.advanceTo(r.Time)

@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // run maintains the lanes until the dispatcher stops. It reads events for lanes that are behind, moves deliveries to
@@ -75,7 +75,7 @@ func (d *Dispatcher) nextRound() time.Duration {
 }
 
 func (d *Dispatcher) findBacklogs() error {
-	webhooks, err := state.BacklogWebhooks(d.partition.Reader())
+	webhooks, err := partitionstate.BacklogWebhooks(d.partition.Reader())
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func (d *Dispatcher) StopForTransfer() { d.shutdown(d.persistInFlight) }
 const transferSlack = 5 * time.Second
 
 // persistInFlight writes a retry row for every attempt that is still in flight, due when the attempt must be over. The
-// attempt's outcome removes the row (state.LeaderPartition.RecordLateOutcome) unless this node dies first. Attempts that have already
+// attempt's outcome removes the row (partitionstate.Leader.RecordLateOutcome) unless this node dies first. Attempts that have already
 // ended are recorded as usual, as long as this node still leads.
 func (d *Dispatcher) persistInFlight() {
 	e := d.engine

@@ -280,7 +280,7 @@ func (ep *endpoint) finish() {
 }
 
 // record updates the receiver's health from the outcome of an attempt. It runs before
-// state.LeaderPartition.RecordOutcome, which takes the outcome over.
+// partitionstate.Leader.RecordOutcome, which takes the outcome over.
 func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult) quota.Result {
 	quiet := relay.Reserved(dl.eventType) // failed system events raise no further ones
 	attempt := health.Attempt{Started: dl.since, Probe: dl.probe, Sent: result.sent, Class: result.Class}

@@ -26,7 +26,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
 	"github.com/omnisales/edgerelay/relay/internal/share"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Registry looks up webhooks and their plugins. registry.Registry implements it.
@@ -321,7 +321,7 @@ func (e *Engine) Stats() Stats {
 
 // StartDispatcher starts delivering the events of a partition that this node leads in a term. Before it returns it
 // reads only a few rows; everything else is read in the background.
-func (e *Engine) StartDispatcher(partition state.LeaderPartition, term uint64) state.Dispatcher {
+func (e *Engine) StartDispatcher(partition partitionstate.Leader, term uint64) partitionstate.Dispatcher {
 	d := newDispatcher(e, partition)
 	e.mu.Lock()
 	e.leading[d] = true

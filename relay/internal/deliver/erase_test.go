@@ -10,7 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Events are erased and resent under load and over a restart, with a window that is much too small, and with fast,
@@ -73,20 +73,20 @@ func TestEraseAndResendUnderLoad(t *testing.T) {
 		}
 	}
 	changing.Wait()
-	s.allSettled(events, func(e *relay.Event, d state.Delivery) bool {
+	s.allSettled(events, func(e *relay.Event, d partitionstate.Delivery) bool {
 		return d.Webhook == webhooks[3].Ordinal && !erased[e.Sequence]
 	})
 	free := *webhooks[3]
 	free.Paused = false
 	s.put(&free)
-	s.allSettled(events, func(*relay.Event, state.Delivery) bool { return false })
+	s.allSettled(events, func(*relay.Event, partitionstate.Delivery) bool { return false })
 	r := s.Service.Partitions.ReadLocal()[0]
 	for sequence := uint64(1); sequence <= events; sequence++ {
-		e, err := state.LoadEvent(r, sequence)
+		e, err := partitionstate.LoadEvent(r, sequence)
 		if err != nil || (e.Data == nil) != erased[sequence] {
 			t.Fatalf("event %d: data %s, erased %v: %v", sequence, e.Data, erased[sequence], err)
 		}
-		deliveries, err := state.Deliveries(r, e)
+		deliveries, err := partitionstate.Deliveries(r, e)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -99,7 +99,7 @@ func TestEraseAndResendUnderLoad(t *testing.T) {
 		}
 	}
 	s.eventually(func() bool {
-		status, err := state.LoadStatus(r)
+		status, err := partitionstate.LoadStatus(r)
 		return err == nil && status.Cursor == status.Sequence
 	})
 	s.engine.mu.Lock()
@@ -121,17 +121,17 @@ func TestEraseAndResendUnderLoad(t *testing.T) {
 }
 
 // allSettled waits until all deliveries are final, except those for which waits returns true.
-func (t *testNode) allSettled(events uint64, waits func(*relay.Event, state.Delivery) bool) {
+func (t *testNode) allSettled(events uint64, waits func(*relay.Event, partitionstate.Delivery) bool) {
 	t.t.Helper()
 	r := t.Service.Partitions.ReadLocal()[0]
 	next := uint64(1)
 	t.eventually(func() bool {
 		for ; next <= events; next++ {
-			e, err := state.LoadHeader(r, next)
+			e, err := partitionstate.LoadHeader(r, next)
 			if err != nil {
 				t.t.Fatal(err)
 			}
-			deliveries, err := state.Deliveries(r, e)
+			deliveries, err := partitionstate.Deliveries(r, e)
 			if err != nil {
 				t.t.Fatal(err)
 			}

@@ -7,6 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 )
 
@@ -117,11 +118,11 @@ func (e *Engine) failingSince(w *relay.Webhook) (since time.Time, err error) {
 	e.mu.Unlock()
 	first := int64(0)
 	for _, r := range readers {
-		s, err := state.LoadStreak(r, w.Ordinal)
+		s, err := partitionstate.LoadStreak(r, w.Ordinal)
 		if err != nil {
 			return since, err
 		}
-		if s.Failures >= state.MaxStreakCount && (first == 0 || s.Since < first) {
+		if s.Failures >= partitionstate.MaxStreakCount && (first == 0 || s.Since < first) {
 			first = s.Since
 		}
 	}
@@ -130,7 +131,7 @@ func (e *Engine) failingSince(w *relay.Webhook) (since time.Time, err error) {
 	}
 	first = max(first, changed, e.opt.Resumed())
 	for _, r := range readers {
-		succeeded, err := state.SucceededSince(r, w.Ordinal, first)
+		succeeded, err := partitionstate.SucceededSince(r, w.Ordinal, first)
 		if succeeded || err != nil {
 			return since, err
 		}

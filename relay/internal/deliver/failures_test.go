@@ -11,7 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // systemEventReceiver receives system events and keeps their data.
@@ -184,8 +184,8 @@ func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
 		s.publish(n, webhook)
 		s.eventually(func() bool { return s.engine.Stats().Failed >= before+uint64(n) && still() })
 		s.eventually(func() bool {
-			row, err := state.LoadStreak(s.Service.Partitions.ReadLocal()[0], webhook.Ordinal)
-			return row.Failures == state.MaxStreakCount && err == nil
+			row, err := partitionstate.LoadStreak(s.Service.Partitions.ReadLocal()[0], webhook.Ordinal)
+			return row.Failures == partitionstate.MaxStreakCount && err == nil
 		})
 		return !s.Registry.Webhook(webhook.Ordinal).AcceptsEvents()
 	}
@@ -219,7 +219,7 @@ func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
 	healthy.Store(true) // first, because a waiting delivery is tried at once
 	s.Registry.Put(&on)
 	s.awaitState(s.publish(1, webhook)[0], relay.Succeeded)
-	if row, err := state.LoadStreak(s.Service.Partitions.ReadLocal()[0], webhook.Ordinal); row != (state.FailureStreak{}) || err != nil {
+	if row, err := partitionstate.LoadStreak(s.Service.Partitions.ReadLocal()[0], webhook.Ordinal); row != (partitionstate.FailureStreak{}) || err != nil {
 		t.Errorf("a success leaves %+v, %v", row, err)
 	}
 }
@@ -227,7 +227,7 @@ func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
 // failures returns a webhook's dead letters.
 func (t *testNode) failures(w *relay.Webhook) (all []relay.Failure) {
 	t.t.Helper()
-	err := state.Failures(t.Service.Partitions.ReadLocal()[0], w.Ordinal, 0, func(f *relay.Failure) bool {
+	err := partitionstate.Failures(t.Service.Partitions.ReadLocal()[0], w.Ordinal, 0, func(f *relay.Failure) bool {
 		all = append(all, *f)
 		return true
 	})

@@ -12,7 +12,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // A leader change does not wait for a slow receiver, and the receiver gets no event twice. The next event of the
@@ -36,7 +36,7 @@ func TestLeaderChangeDuringSlowAttempt(t *testing.T) {
 					e := simEvent(id, 0)
 					e.Event.OrderingKey = c.key
 					s.eventually(id+" is accepted", func() bool {
-						_, err := s.some(s.rng).Service.Publisher.Accept(context.Background(), []state.NewEvent{e})
+						_, err := s.some(s.rng).Service.Publisher.Accept(context.Background(), []partitionstate.NewEvent{e})
 						return err == nil
 					})
 				}
@@ -81,7 +81,7 @@ func TestLeaderChangeDuringSlowAttempt(t *testing.T) {
 
 // blockedPartition holds back successful outcomes of a webhook until it is released.
 type blockedPartition struct {
-	state.LeaderPartition
+	partitionstate.Leader
 	webhook                   *atomic.Uint32
 	ended, release, persisted chan struct{}
 }
@@ -94,7 +94,7 @@ func (b blockedPartition) RecordOutcome(o *relay.Outcome) {
 	case o.State == relay.Retrying && o.Attempt == 0:
 		close(b.persisted)
 	}
-	b.LeaderPartition.RecordOutcome(o)
+	b.Leader.RecordOutcome(o)
 }
 
 // An attempt that has ended gets no retry row at a leader change, even if its outcome is still being recorded.
@@ -103,7 +103,7 @@ func TestLeaderChangeAfterResponse(t *testing.T) {
 	h := blockedPartition{
 		webhook: &atomic.Uint32{}, ended: make(chan struct{}), release: make(chan struct{}), persisted: make(chan struct{}),
 	}
-	s.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { h.LeaderPartition = p; return h }
+	s.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader { h.Leader = p; return h }
 	s.restart()
 	respond, taken := make(chan struct{}), newReceiver(t, nil)
 	slow := newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) { <-respond })
@@ -170,7 +170,7 @@ func TestDrainReturnsQuotaToNewOwners(t *testing.T) {
 		s.subscribe("well", "patient-ordered")
 		accept := func(id string) {
 			s.eventually(id+" is accepted", func() bool {
-				_, err := s.some(s.rng).Service.Publisher.Accept(context.Background(), []state.NewEvent{simEvent(id, 0)})
+				_, err := s.some(s.rng).Service.Publisher.Accept(context.Background(), []partitionstate.NewEvent{simEvent(id, 0)})
 				return err == nil
 			})
 		}

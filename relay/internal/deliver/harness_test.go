@@ -23,7 +23,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -66,9 +66,9 @@ func newEngine(opt *replica.Options, using *replica.Consumers, change func(*Opti
 }
 
 // starter implements replica.Deliveries.
-type starter func(partition state.LeaderPartition, term uint64) state.Dispatcher
+type starter func(partition partitionstate.Leader, term uint64) partitionstate.Dispatcher
 
-func (s starter) StartDispatcher(partition state.LeaderPartition, term uint64) state.Dispatcher {
+func (s starter) StartDispatcher(partition partitionstate.Leader, term uint64) partitionstate.Dispatcher {
 	return s(partition, term)
 }
 
@@ -82,7 +82,7 @@ type testNode struct {
 	quarantined   chan string
 	plugins       script
 	bounds        *bounds
-	wrapPartition func(state.LeaderPartition) state.LeaderPartition
+	wrapPartition func(partitionstate.Leader) partitionstate.Leader
 	clockOffset   atomic.Int64 // clock error of the node, in ns
 	resumed       atomic.Int64 // Options.Resumed, in unix ms
 	published     atomic.Int64
@@ -106,7 +106,7 @@ func closedNode(t testing.TB, fs vfs.FS) *testNode {
 		disabled:      make(chan string, 10),
 		quarantined:   make(chan string, 10),
 		plugins:       script{},
-		wrapPartition: func(partition state.LeaderPartition) state.LeaderPartition { return partition },
+		wrapPartition: func(partition partitionstate.Leader) partitionstate.Leader { return partition },
 	}
 	s.Instance = &replicatest.Instance{Attach: s.attachEngine}
 	return s
@@ -121,7 +121,7 @@ func (t *testNode) open() {
 // attachEngine is a replicatest.Attach.
 func (t *testNode) attachEngine(opt *replica.Options, _ *replica.Service, using *replica.Consumers) (detach func()) {
 	client := wire.New(wire.Options{Policy: destination.Policy{AllowLoopback: destination.AllowLoopback}})
-	lead := starter(func(partition state.LeaderPartition, term uint64) state.Dispatcher {
+	lead := starter(func(partition partitionstate.Leader, term uint64) partitionstate.Dispatcher {
 		return t.engine.StartDispatcher(t.wrapPartition(partition), term)
 	})
 	t.engine = newEngine(opt, using, func(o *Options) {
@@ -219,10 +219,10 @@ func (t *testNode) put(w *relay.Webhook) *relay.Webhook {
 
 func (t *testNode) publish(n int, targets ...*relay.Webhook) (ids []string) {
 	t.t.Helper()
-	var events []state.NewEvent
+	var events []partitionstate.NewEvent
 	for range n {
 		at := t.published.Add(1)
-		e := state.NewEvent{
+		e := partitionstate.NewEvent{
 			Event: &relay.Event{
 				Store:     1,
 				ID:        fmt.Sprintf("evt_%d", at),
@@ -249,25 +249,25 @@ func (t *testNode) publish(n int, targets ...*relay.Webhook) (ids []string) {
 	return ids
 }
 
-func (t *testNode) accept(events []state.NewEvent) {
+func (t *testNode) accept(events []partitionstate.NewEvent) {
 	t.t.Helper()
 	if len(events) > 0 {
 		t.Accept(t.t, events)
 	}
 }
 
-func (t *testNode) states(id string) []state.Delivery {
+func (t *testNode) states(id string) []partitionstate.Delivery {
 	t.t.Helper()
 	r := t.Service.Partitions.ReadLocal()[0]
-	found, err := state.FindEvents(r, 1, id)
+	found, err := partitionstate.FindEvents(r, 1, id)
 	if err != nil || len(found) != 1 {
 		t.t.Fatalf("%s: %v %v", id, found, err)
 	}
-	e, err := state.LoadEvent(r, found[0])
+	e, err := partitionstate.LoadEvent(r, found[0])
 	if err != nil {
 		t.t.Fatal(err)
 	}
-	d, err := state.Deliveries(r, e)
+	d, err := partitionstate.Deliveries(r, e)
 	if err != nil {
 		t.t.Fatal(err)
 	}
@@ -275,9 +275,9 @@ func (t *testNode) states(id string) []state.Delivery {
 }
 
 // awaitState waits until an event's first delivery has a state.
-func (t *testNode) awaitState(id string, want relay.State) state.Delivery {
+func (t *testNode) awaitState(id string, want relay.State) partitionstate.Delivery {
 	t.t.Helper()
-	var d state.Delivery
+	var d partitionstate.Delivery
 	t.eventually(func() bool {
 		d = t.states(id)[0]
 		return d.State == want

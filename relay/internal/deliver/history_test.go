@@ -10,7 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // history records by event id what publishers and readers were answered, and when. There must be an order of all
@@ -85,7 +85,7 @@ func (h *history) add(call int64, id string, q question, a respond) {
 	h.of[id] = append(h.of[id], o)
 }
 
-func (h *history) accepted(call int64, id string, content int, got state.Accepted) {
+func (h *history) accepted(call int64, id string, content int, got partitionstate.Accepted) {
 	a := fresh
 	switch {
 	case got.Conflict:

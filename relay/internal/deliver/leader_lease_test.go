@@ -6,22 +6,22 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // uncertainPartition is a partition that may have no leader lease.
 type uncertainPartition struct {
-	state.LeaderPartition
+	partitionstate.Leader
 	in *atomic.Bool
 }
 
-func (u uncertainPartition) HasLease() bool { return !u.in.Load() && u.LeaderPartition.HasLease() }
+func (u uncertainPartition) HasLease() bool { return !u.in.Load() && u.Leader.HasLease() }
 
 // No attempt starts while another node may be making it. Waiting deliveries start when the lease is back.
 func TestNoAttemptWithoutLeaderLease(t *testing.T) {
 	s := newTestNode(t)
 	var doubt atomic.Bool
-	s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition {
+	s.wrapPartition = func(partition partitionstate.Leader) partitionstate.Leader {
 		return uncertainPartition{partition, &doubt}
 	}
 	s.restart()
@@ -45,7 +45,7 @@ func TestEventReadBeforeItsEntryIsSentOnce(t *testing.T) {
 	rc := newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) { asked <- struct{}{}; <-respond })
 	id := s.publish(1, s.subscribe(rc.URL, nil))[0]
 	<-asked
-	e, err := state.LoadEvent(s.Service.Partitions.ReadLocal()[0], 1)
+	e, err := partitionstate.LoadEvent(s.Service.Partitions.ReadLocal()[0], 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestEventReadBeforeItsEntryIsSentOnce(t *testing.T) {
 		leading = append(leading, d)
 	}
 	s.engine.mu.Unlock()
-	leading[0].Applied(&state.Result{Events: []*relay.Event{e}})
+	leading[0].Applied(&partitionstate.Result{Events: []*relay.Event{e}})
 	close(respond)
 	s.awaitState(id, relay.Succeeded)
 	s.eventually(func() bool { st := s.engine.Stats(); return st.Queued+st.InFlight+st.WindowEvents == 0 })

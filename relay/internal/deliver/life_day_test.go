@@ -8,7 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // TestDay simulates a day or more of steady traffic with failures, replays, and a retention of an hour. The memory that
@@ -60,7 +60,7 @@ func (l *life) footprint() (f footprint) {
 	f.goroutines, f.disk = runtime.NumGoroutine()-l.engine.Stats().Workers, l.Node.DiskUsage()
 	r := l.Service.Partitions.ReadLocal()[0]
 	found := map[uint64]bool{}
-	l.model.each(r, func(e *relay.Event, _ state.Delivery) { found[e.Sequence] = true })
+	l.model.each(r, func(e *relay.Event, _ partitionstate.Delivery) { found[e.Sequence] = true })
 	f.events = len(found)
 	if err := r.Scan([]byte{0}, []byte{255}, false, func(_, _ []byte) bool { f.rows++; return true }); err != nil {
 		l.t.Fatal(err)

@@ -18,7 +18,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 var (
@@ -82,7 +82,7 @@ func (l *life) join(o *Options, lead starter) starter {
 	m.node++
 	node := m.node
 	o.Client, o.Disable = receivers{l, node}, l.disable
-	return func(partition state.LeaderPartition, term uint64) state.Dispatcher {
+	return func(partition partitionstate.Leader, term uint64) partitionstate.Dispatcher {
 		m.mu.Lock()
 		m.begin(partition.Reader())
 		m.stopped = time.Time{}
@@ -93,12 +93,12 @@ func (l *life) join(o *Options, lead starter) starter {
 
 // watched is a dispatcher whose log entries the model sees first.
 type watched struct {
-	state.Dispatcher
+	partitionstate.Dispatcher
 	model *model
 	node  int
 }
 
-func (w watched) Applied(r *state.Result) {
+func (w watched) Applied(r *partitionstate.Result) {
 	w.model.mu.Lock()
 	if w.node == w.model.node {
 		w.model.committed(r)
@@ -240,10 +240,10 @@ func (l *life) step() {
 // publishSome publishes events to a random choice of webhooks.
 func (l *life) publishSome() { l.acknowledge(l.draw(), l.model.node) }
 
-func (l *life) draw() (events []state.NewEvent) {
+func (l *life) draw() (events []partitionstate.NewEvent) {
 	for range 1 + l.rng.IntN(12) {
 		l.sent++
-		e := state.NewEvent{
+		e := partitionstate.NewEvent{
 			Event: &relay.Event{
 				Store:       1,
 				ID:          fmt.Sprintf("evt_%d", l.sent),
@@ -268,7 +268,7 @@ func (l *life) draw() (events []state.NewEvent) {
 }
 
 // acknowledge publishes events. If the node is still alive afterwards, the model expects that they are kept.
-func (l *life) acknowledge(events []state.NewEvent, node int) {
+func (l *life) acknowledge(events []partitionstate.NewEvent, node int) {
 	_, err := l.Enqueue(context.Background(), events)
 	l.model.mu.Lock()
 	defer l.model.mu.Unlock()
@@ -442,7 +442,7 @@ func TestReplayedEventIsDeletedAfterRetention(t *testing.T) {
 		})
 		defer l.Close(t)
 		there := func() bool {
-			found, err := state.FindEvents(l.Service.Partitions.ReadLocal()[0], 1, "evt_1")
+			found, err := partitionstate.FindEvents(l.Service.Partitions.ReadLocal()[0], 1, "evt_1")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -486,7 +486,7 @@ func TestLongOutageDelaysNoDeletion(t *testing.T) {
 		}
 		time.Sleep(time.Second) // the round that deletes the last hour has only just begun
 
-		status, err := state.LoadStatus(l.Service.Partitions.ReadLocal()[0])
+		status, err := partitionstate.LoadStatus(l.Service.Partitions.ReadLocal()[0])
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Each of these tests is a case in which deliveries once waited forever.
@@ -49,8 +49,8 @@ type webhookMap struct {
 
 func (h webhookMap) Webhook(ordinal uint32) *relay.Webhook { return h.webhooks[ordinal] }
 
-// leasedPartition is a state.LeaderPartition that only has a leader lease.
-type leasedPartition struct{ state.LeaderPartition }
+// leasedPartition is a partitionstate.Leader that only has a leader lease.
+type leasedPartition struct{ partitionstate.Leader }
 
 func (leasedPartition) HasLease() bool { return true }
 
@@ -202,7 +202,7 @@ func TestDeletedWebhookCancelsOnEveryNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(10 * time.Minute)
-		if pending, _, err := state.CountByWebhook(n.Partitions.ReadLocal()[first+away]); err != nil || pending[h.Ordinal] > 0 {
+		if pending, _, err := partitionstate.CountByWebhook(n.Partitions.ReadLocal()[first+away]); err != nil || pending[h.Ordinal] > 0 {
 			t.Errorf("%d deliveries are pending: %v", pending[h.Ordinal], err)
 		}
 	})
@@ -461,7 +461,7 @@ func TestBacklogContinuesAfterPause(t *testing.T) {
 	w := s.subscribe(newReceiver(t, nil).URL, func(w *relay.Webhook) { w.Paused = true })
 	ids := s.publish(2, w)
 	s.awaitState(ids[1], relay.Backlog)
-	s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition {
+	s.wrapPartition = func(partition partitionstate.Leader) partitionstate.Leader {
 		resumed := *w
 		resumed.Paused = false
 		s.Registry.Put(&resumed)

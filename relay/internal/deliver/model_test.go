@@ -13,6 +13,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // rules is the table of states in relay/doc.go: which states may follow a state. The first states of a delivery are
@@ -169,7 +170,7 @@ func (m *model) transition(p deliveryKey, next relay.State) *modelDelivery {
 }
 
 // committed checks the effects of a log entry.
-func (m *model) committed(r *state.Result) {
+func (m *model) committed(r *partitionstate.Result) {
 	for _, e := range r.Events {
 		m.learn(e)
 		for _, target := range e.Targets {
@@ -249,8 +250,8 @@ func (m *model) begin(r state.Reader) {
 
 	m.eachEvent(r, m.learn) // also those without a delivery, because a resend can give them one
 
-	found := map[deliveryKey]state.Delivery{}
-	m.each(r, func(e *relay.Event, d state.Delivery) { found[deliveryKey{e.Sequence, d.Webhook}] = d })
+	found := map[deliveryKey]partitionstate.Delivery{}
+	m.each(r, func(e *relay.Event, d partitionstate.Delivery) { found[deliveryKey{e.Sequence, d.Webhook}] = d })
 	for p, d := range found {
 		f := m.deliveries[p]
 		if f == nil {
@@ -283,13 +284,13 @@ func (m *model) begin(r state.Reader) {
 
 // eachEvent calls show for every event in the state.
 func (m *model) eachEvent(r state.Reader, show func(*relay.Event)) {
-	status, err := state.LoadStatus(r)
+	status, err := partitionstate.LoadStatus(r)
 	if err != nil {
 		m.t.Fatal(err)
 	}
 
 	for sequence := uint64(1); sequence <= status.Sequence; sequence++ {
-		e, err := state.LoadHeader(r, sequence)
+		e, err := partitionstate.LoadHeader(r, sequence)
 		if err != nil {
 			m.t.Fatal(err)
 		}
@@ -300,9 +301,9 @@ func (m *model) eachEvent(r state.Reader, show func(*relay.Event)) {
 }
 
 // each calls show for every delivery in the state.
-func (m *model) each(r state.Reader, show func(*relay.Event, state.Delivery)) {
+func (m *model) each(r state.Reader, show func(*relay.Event, partitionstate.Delivery)) {
 	m.eachEvent(r, func(e *relay.Event) {
-		all, err := state.Deliveries(r, e)
+		all, err := partitionstate.Deliveries(r, e)
 		if err != nil {
 			m.t.Fatal(err)
 		}
@@ -318,7 +319,7 @@ func (m *model) compare(r state.Reader) {
 	defer m.mu.Unlock()
 	found := map[deliveryKey]bool{}
 	there := map[string]bool{}
-	m.each(r, func(e *relay.Event, d state.Delivery) {
+	m.each(r, func(e *relay.Event, d partitionstate.Delivery) {
 		p := deliveryKey{e.Sequence, d.Webhook}
 		found[p], there[e.ID] = true, true
 		if f := m.deliveries[p]; f == nil || f.state != d.State {

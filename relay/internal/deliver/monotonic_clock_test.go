@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Retries that were due and replays are not delayed if the clock is set back.
@@ -48,7 +48,7 @@ func TestClockThatWasAheadDelaysNothing(t *testing.T) {
 	webhook := s.subscribe(fails.URL, func(webhook *relay.Webhook) {
 		webhook.Ordered, webhook.Retry = true, relay.Retry{InitialDelayMS: 3_600_000, MaxDelayMS: 3_600_000, Multiplier: 1}
 	})
-	first := state.NewEvent{
+	first := partitionstate.NewEvent{
 		Event: &relay.Event{
 			Store:       1,
 			ID:          "evt_first",
@@ -59,7 +59,7 @@ func TestClockThatWasAheadDelaysNothing(t *testing.T) {
 			Targets:     []relay.Target{{Webhook: webhook.Ordinal}},
 		},
 	}
-	s.accept([]state.NewEvent{first})
+	s.accept([]partitionstate.NewEvent{first})
 	s.awaitState("evt_first", relay.Retrying)
 	s.clockOffset.Store(int64(2 * time.Hour))
 	paused := *s.Registry.Webhook(webhook.Ordinal)

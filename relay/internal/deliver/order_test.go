@@ -14,7 +14,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // keyedLife returns a life with a webhook that fn has changed.
@@ -92,12 +92,12 @@ func TestRetryInFlightWhenWebhookBecomesOrdered(t *testing.T) {
 }
 
 // delayedPartition records outcomes a moment after the attempt has ended.
-type delayedPartition struct{ state.LeaderPartition }
+type delayedPartition struct{ partitionstate.Leader }
 
 func (s delayedPartition) RecordOutcome(o *relay.Outcome) {
 	go func() {
 		time.Sleep(time.Millisecond)
-		s.LeaderPartition.RecordOutcome(o)
+		s.Leader.RecordOutcome(o)
 	}()
 }
 
@@ -107,7 +107,7 @@ func TestModelAcceptsAttemptFromBeforeOrdering(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = false, 1 })
 		defer l.Close(t)
-		l.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return delayedPartition{p} }
+		l.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader { return delayedPartition{p} }
 		l.stop()
 		l.receiver(w, "slow")
 		l.keyed(w, 0, 1, "k")
@@ -122,8 +122,8 @@ func TestModelAcceptsAttemptFromBeforeOrdering(t *testing.T) {
 // in its first read, and must still send it first.
 func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 	s := newTestNode(t)
-	var partition state.LeaderPartition
-	s.wrapPartition = func(led state.LeaderPartition) state.LeaderPartition { partition = led; return led }
+	var partition partitionstate.Leader
+	s.wrapPartition = func(led partitionstate.Leader) partitionstate.Leader { partition = led; return led }
 	s.restart()
 	var mu sync.Mutex
 	var came []string
@@ -140,7 +140,7 @@ func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 	s.publish(eventsPerRead, w)
 	ids := []string{"keyed_1", "keyed_2"}
 	for i, id := range ids {
-		s.accept([]state.NewEvent{
+		s.accept([]partitionstate.NewEvent{
 			{
 				Event: &relay.Event{
 					Store:       1,
@@ -164,7 +164,7 @@ func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 	s.awaitState(ids[1], relay.Backlog)
 	s.Close(t)
 	close(hang)
-	s.wrapPartition = func(led state.LeaderPartition) state.LeaderPartition {
+	s.wrapPartition = func(led partitionstate.Leader) partitionstate.Leader {
 		patient := *w // a timeout would repeat a request
 		patient.TimeoutSeconds = 60
 		s.Registry.Put(&patient)
@@ -184,8 +184,8 @@ func TestWaitingKeysDelayNoOtherKey(t *testing.T) {
 	longtest.Skip(t)
 	const keys = 2000
 	s := newTestNode(t)
-	var partition state.LeaderPartition
-	s.wrapPartition = func(led state.LeaderPartition) state.LeaderPartition { partition = led; return led }
+	var partition partitionstate.Leader
+	s.wrapPartition = func(led partitionstate.Leader) partitionstate.Leader { partition = led; return led }
 	s.restart()
 	rc := newReceiver(t, nil)
 	w := s.subscribe(rc.URL, func(w *relay.Webhook) { w.Ordered, w.Active = true, false })
@@ -195,7 +195,7 @@ func TestWaitingKeysDelayNoOtherKey(t *testing.T) {
 	}
 	s.keyed(w, 0, 1, all...)
 	parked := func(sequence uint64) relay.State {
-		p, _, err := state.LoadDeliveryRow(s.Service.Partitions.ReadLocal()[0], sequence, w.Ordinal)
+		p, _, err := partitionstate.LoadDeliveryRow(s.Service.Partitions.ReadLocal()[0], sequence, w.Ordinal)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -221,7 +221,7 @@ func TestWaitingKeysDelayNoOtherKey(t *testing.T) {
 }
 
 // lostSource is a source whose node dies before any outcome is committed.
-type lostSource struct{ state.LeaderPartition }
+type lostSource struct{ partitionstate.Leader }
 
 func (lostSource) RecordOutcome(*relay.Outcome) {}
 
@@ -230,11 +230,11 @@ func TestModelLearnsResendFromBeforeCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = true, 8 })
 		defer l.Close(t)
-		l.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return lostSource{p} }
+		l.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader { return lostSource{p} }
 		l.stop()
 		l.receiver(w, "hangs")
 		l.keyed(w, 0, 1, "k")
-		l.accept([]state.NewEvent{
+		l.accept([]partitionstate.NewEvent{
 			{
 				Event: &relay.Event{
 					Store:       1,
@@ -253,7 +253,7 @@ func TestModelLearnsResendFromBeforeCrash(t *testing.T) {
 			t.Fatal(n, err)
 		}
 		l.crash()
-		l.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return p }
+		l.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader { return p }
 		l.receiver(w, "slow")
 		l.revive()
 		for _, id := range []string{"evt_1", "evt_missed"} {
@@ -267,7 +267,7 @@ func TestWebhookBecomesUnorderedWhileBacklogIsRead(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.Paused = true, true })
 		defer l.Close(t)
 		var reading atomic.Bool
-		l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition {
+		l.wrapPartition = func(partition partitionstate.Leader) partitionstate.Leader {
 			return slowRows{partition, 'q', func(rows int) {
 				if rows > 0 || !reading.CompareAndSwap(true, false) {
 					return

@@ -6,7 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // noteFailed records that the active delivery of a queue waits for a retry. at is when it first failed, or an
@@ -19,7 +19,7 @@ func (q *orderQueue) noteFailed(at int64) {
 
 // failingHead is the active delivery of an ordering key that has been failing for a while.
 type failingHead struct {
-	partition       state.LeaderPartition
+	partition       partitionstate.Leader
 	webhook         uint32
 	group, sequence uint64
 	since           time.Time
@@ -69,9 +69,9 @@ func (e *Engine) failingHeads(webhooks relay.WebhookSet) (all []failingHead) {
 // blockingEvent returns the event of the delivery, or nil if no other delivery waits behind it.
 func (h *failingHead) blockingEvent() (*relay.Event, error) {
 	if !h.holdsUp {
-		if rows, err := state.ReadOrderingGroup(h.partition.Reader(), h.webhook, h.group, 2); len(rows) < 2 {
+		if rows, err := partitionstate.ReadOrderingGroup(h.partition.Reader(), h.webhook, h.group, 2); len(rows) < 2 {
 			return nil, err
 		}
 	}
-	return state.LoadHeader(h.partition.Reader(), h.sequence)
+	return partitionstate.LoadHeader(h.partition.Reader(), h.sequence)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // headUnknown marks a queue that must not start yet. After repartitioning, an ordering key may belong to a new
@@ -95,7 +96,7 @@ func (c *predecessorCheck) pending(
 ) (left []uint64, any bool) {
 	pending := map[uint64]bool{}
 	for _, r := range predecessors {
-		groups, more, err := state.PendingOrderingGroups(r, webhook, ids)
+		groups, more, err := partitionstate.PendingOrderingGroups(r, webhook, ids)
 		if err != nil {
 			c.d.engine.opt.Logger.Debug("failed to ask an earlier partition", "webhook", webhook, "error", err)
 		}

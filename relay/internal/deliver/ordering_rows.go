@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // readOrderedRows finds out which ordering groups have rows, and reads the rows of those that can continue.
@@ -49,7 +49,7 @@ func (d *Dispatcher) readOrderedRows() error {
 // findOrderedRows finds the ordering groups that have rows. Deliveries that were accepted meanwhile for such a group
 // get rows too, because they may belong before or behind the existing ones.
 func (l *lane) findOrderedRows() error {
-	groups, err := state.OrderingGroups(l.d.partition.Reader(), l.webhook)
+	groups, err := partitionstate.OrderingGroups(l.d.partition.Reader(), l.webhook)
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (o *orderQueues) admitRow(q *orderQueue, dl *delivery) {
 // readGroup reads the first rows of an ordering group.
 func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
 	r, now := l.d.partition.Reader(), l.d.clock.now().UnixMilli()
-	rows, err := state.ReadOrderingGroup(r, l.webhook, group, limit)
+	rows, err := partitionstate.ReadOrderingGroup(r, l.webhook, group, limit)
 	if err != nil {
 		return groupRows{}, err
 	}
@@ -185,7 +185,7 @@ func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
 			found.later, found.laterAccepted, found.whole = row.Sequence, row.Accepted, true
 			return found, nil
 		}
-		e, err := state.LoadEvent(r, row.Sequence)
+		e, err := partitionstate.LoadEvent(r, row.Sequence)
 		if err != nil {
 			return groupRows{}, err
 		}

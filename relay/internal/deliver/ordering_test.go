@@ -16,6 +16,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // orderChecker is a receiver that fails at random and checks that the first requests of each ordering key arrive in
@@ -69,11 +70,11 @@ func (o *orderChecker) seen() int {
 
 // keyed publishes count events of each key, numbered from n. The key "" means no key.
 func (t *testNode) keyed(w *relay.Webhook, n, count int, keys ...string) {
-	var events []state.NewEvent
+	var events []partitionstate.NewEvent
 	for i := range count {
 		for _, key := range keys {
 			at := t.published.Add(1)
-			e := state.NewEvent{
+			e := partitionstate.NewEvent{
 				Event: &relay.Event{
 					Store:       1,
 					ID:          fmt.Sprintf("evt_%d", at),
@@ -214,12 +215,12 @@ func TestFailingKeyDelaysNoOtherKey(t *testing.T) {
 
 // slowRows calls read after each scan of a table, with the number of rows. The scan returns when read does.
 type slowRows struct {
-	state.LeaderPartition
+	partitionstate.Leader
 	table byte
 	read  func(rows int)
 }
 
-func (s slowRows) Reader() state.Reader { return slowReader{s.LeaderPartition.Reader(), s} }
+func (s slowRows) Reader() state.Reader { return slowReader{s.Leader.Reader(), s} }
 
 type slowReader struct {
 	state.Reader
@@ -262,7 +263,7 @@ func TestRowWrittenDuringReadIsNotOvertaken(t *testing.T) {
 	s.Close(t)
 	s.clockOffset.Add(int64(2 * time.Minute)) // the retry is due when the node is back
 	read := make(chan struct{}, 100)
-	s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition {
+	s.wrapPartition = func(partition partitionstate.Leader) partitionstate.Leader {
 		return slowRows{partition, 'l', func(int) {
 			s.eventually(func() bool { return s.spilling(webhook) == 0 })
 			read <- struct{}{}

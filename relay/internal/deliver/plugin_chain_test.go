@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
@@ -98,7 +98,7 @@ func (t *testNode) configure(w *relay.Webhook, config string, names ...string) u
 func (t *testNode) log(w *relay.Webhook) (all []relay.Attempt, details []*relay.AttemptDetails) {
 	t.t.Helper()
 	r := t.Service.Partitions.ReadLocal()[0]
-	err := state.Attempts(r, w.Ordinal, 0, 0, func(a *relay.Attempt) bool {
+	err := partitionstate.Attempts(r, w.Ordinal, 0, 0, func(a *relay.Attempt) bool {
 		all = append(all, *a)
 		return true
 	})
@@ -107,7 +107,7 @@ func (t *testNode) log(w *relay.Webhook) (all []relay.Attempt, details []*relay.
 	}
 	slices.Reverse(all)
 	for i := range all {
-		row, err := state.LoadDetails(r, all[i].LogIndex)
+		row, err := partitionstate.LoadDetails(r, all[i].LogIndex)
 		v := &relay.AttemptDetails{}
 		if err != nil || row != nil && json.Unmarshal(row, v) != nil {
 			t.t.Fatalf("evidence %s: %v", row, err)
@@ -283,7 +283,7 @@ func TestChainResultIsReusedForSameChain(t *testing.T) {
 				s.eventually(func() bool {
 					return !slices.ContainsFunc(
 						s.states(id),
-						func(d state.Delivery) bool { return d.State != relay.Succeeded },
+						func(d partitionstate.Delivery) bool { return d.State != relay.Succeeded },
 					)
 				})
 			}
@@ -292,7 +292,7 @@ func TestChainResultIsReusedForSameChain(t *testing.T) {
 			s.eventually(func() bool {
 				return !slices.ContainsFunc(
 					s.states(id),
-					func(d state.Delivery) bool { return d.State != relay.Succeeded },
+					func(d partitionstate.Delivery) bool { return d.State != relay.Succeeded },
 				)
 			})
 			if n := calls.Load() - before; n < c.least || n > c.atMost {
@@ -328,7 +328,7 @@ func TestReusedResultKeepsLaneQuick(t *testing.T) {
 	deliver := func() {
 		id := s.publish(1, webhooks...)[0]
 		s.eventually(func() bool {
-			return !slices.ContainsFunc(s.states(id), func(d state.Delivery) bool { return d.State != relay.Succeeded })
+			return !slices.ContainsFunc(s.states(id), func(d partitionstate.Delivery) bool { return d.State != relay.Succeeded })
 		})
 	}
 	for range 20 {
@@ -396,7 +396,7 @@ func TestDeliveryUsesChainOfItsRevision(t *testing.T) {
 			t.Errorf("attempt %d used revision %d, want %d", i, v.Revision, want[i])
 		}
 	}
-	ev, err := state.LoadEvent(s.Service.Partitions.ReadLocal()[0], 1)
+	ev, err := partitionstate.LoadEvent(s.Service.Partitions.ReadLocal()[0], 1)
 	if err != nil {
 		t.Fatal(err)
 	}

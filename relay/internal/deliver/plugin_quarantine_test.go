@@ -9,7 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // A plugin version that crashes on five events in a row pauses the webhook. Pending deliveries keep their remaining
@@ -39,7 +39,7 @@ func TestCrashingPluginIsQuarantined(t *testing.T) {
 	}
 	close(stopped)
 	s.eventually(func() bool {
-		waiting, err := state.ReadBacklog(s.Service.Partitions.ReadLocal()[0], w.Ordinal, 0, 100)
+		waiting, err := partitionstate.ReadBacklog(s.Service.Partitions.ReadLocal()[0], w.Ordinal, 0, 100)
 		return err == nil && len(waiting) > 0 && s.engine.Stats().InFlight == 0
 	})
 	attempts, _ := s.log(w)

@@ -14,7 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // testCluster is three nodes with an engine each, and the receiver of their requests.
@@ -110,7 +110,7 @@ func (t *testCluster) publish(h *watchedWebhook, n int) {
 		for range n {
 			id := fmt.Sprintf("evt_%s_%d_%d", h.ID, i, time.Now().UnixNano())
 			t.WaitFor(id+" is accepted", func() bool {
-				e := state.NewEvent{
+				e := partitionstate.NewEvent{
 					Event: &relay.Event{
 						Store:     1,
 						ID:        id,
@@ -119,7 +119,7 @@ func (t *testCluster) publish(h *watchedWebhook, n int) {
 						Data:      []byte(`{}`),
 					},
 				}
-				_, err := t.Nodes[name].Service.Publisher.Accept(context.Background(), []state.NewEvent{e})
+				_, err := t.Nodes[name].Service.Publisher.Accept(context.Background(), []partitionstate.NewEvent{e})
 				return err == nil
 			})
 			time.Sleep(time.Millisecond)
@@ -346,9 +346,9 @@ func TestOrderedDeliveriesReachRateLimit(t *testing.T) {
 		time.Sleep(10 * time.Second)                                     // leaders have moved to their preferred nodes
 		for round, key := range []string{"a", "b", "c", "d", "e", "f"} { // these are in several partitions
 			began := time.Now()
-			var events []state.NewEvent
+			var events []partitionstate.NewEvent
 			for i := range 120 {
-				events = append(events, state.NewEvent{
+				events = append(events, partitionstate.NewEvent{
 					Event: &relay.Event{
 						Store:       1,
 						ID:          fmt.Sprint("evt_", key, i),

@@ -10,11 +10,12 @@ import (
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // faulty is a partition in which reads of one table fail a number of times.
 type faulty struct {
-	state.LeaderPartition
+	partitionstate.Leader
 	table byte
 	times *atomic.Int64
 }
@@ -24,20 +25,20 @@ type faultyReader struct {
 	faulty
 }
 
-func (f faulty) Reader() state.Reader { return faultyReader{f.LeaderPartition.Reader(), f} }
+func (f faulty) Reader() state.Reader { return faultyReader{f.Leader.Reader(), f} }
 
 func (r faultyReader) Scan(lower, upper []byte, reverse bool, fn func(k, v []byte) bool) error {
 	if lower[0] == r.table && r.times.Add(-1) >= 0 {
 		return errors.New("a read error")
 	}
-	return r.faulty.LeaderPartition.Reader().Scan(lower, upper, reverse, fn)
+	return r.faulty.Leader.Reader().Scan(lower, upper, reverse, fn)
 }
 
 func (r faultyReader) Get(key []byte) ([]byte, bool, error) {
 	if key[0] == r.table && r.times.Add(-1) >= 0 {
 		return nil, false, errors.New("a read error")
 	}
-	return r.faulty.LeaderPartition.Reader().Get(key)
+	return r.faulty.Leader.Reader().Get(key)
 }
 
 // A retry is made although a read failed when it was due.
@@ -49,7 +50,7 @@ func TestRetryIsMadeAfterReadError(t *testing.T) {
 				l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered = false })
 				defer l.Close(t)
 				var times atomic.Int64
-				l.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return faulty{p, table, &times} }
+				l.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader { return faulty{p, table, &times} }
 				l.stop()
 				l.receiver(w, "down")
 				l.keyed(w, 0, 1, "")
@@ -73,7 +74,7 @@ func TestBacklogIsFoundAfterReadError(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.Paused = false, true })
 		defer l.Close(t)
 		var times atomic.Int64
-		l.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return faulty{p, 'q', &times} }
+		l.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader { return faulty{p, 'q', &times} }
 		l.receiver(w, "well")
 		l.keyed(w, 0, 1, "")
 		l.awaitState("evt_1", relay.Backlog)
@@ -89,7 +90,7 @@ func TestBacklogIsFoundAfterReadError(t *testing.T) {
 func TestOrderedRowsContinueAfterReadError(t *testing.T) {
 	s := newTestNode(t)
 	var times atomic.Int64
-	s.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return faulty{p, 'l', &times} }
+	s.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader { return faulty{p, 'l', &times} }
 	s.restart()
 	rc := newReceiver(t, nil)
 	w := s.subscribe(rc.URL, func(w *relay.Webhook) { w.Ordered, w.Active = true, false })

@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // reads counts what a dispatcher reads, by table.
@@ -36,11 +37,11 @@ func (r *reads) take() (now tally) {
 
 // counting is a source that counts its reads.
 type counting struct {
-	state.LeaderPartition
+	partitionstate.Leader
 	reads *reads
 }
 
-func (c counting) Reader() state.Reader { return countingReader{c.LeaderPartition.Reader(), c.reads} }
+func (c counting) Reader() state.Reader { return countingReader{c.Leader.Reader(), c.reads} }
 
 type countingReader struct {
 	state.Reader
@@ -130,7 +131,7 @@ func TestRecovery(t *testing.T) {
 			s := newTestNode(t)
 			s.bounds = &bounds{events: 2000, deliveries: 3000, bytes: 1 << 20, laneParked: 24}
 			var reads reads
-			s.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return counting{p, &reads} }
+			s.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader { return counting{p, &reads} }
 			s.restart()
 			watch := &recoveringReceiver{down: true, limit: 16, takes: 2 * time.Millisecond}
 			rc := newReceiver(t, watch.respond)

@@ -16,6 +16,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 var repartitionPause = flag.Duration("repartition.pause", 80*time.Millisecond,
@@ -26,7 +27,7 @@ func (t *testCluster) keyed(h *watchedWebhook, key string, n int) {
 	t.Helper()
 	id := fmt.Sprintf("%s-%04d", key, n)
 	t.WaitFor(id+" is accepted", func() bool {
-		e := state.NewEvent{
+		e := partitionstate.NewEvent{
 			Event: &relay.Event{
 				Store:       1,
 				ID:          id,
@@ -36,7 +37,7 @@ func (t *testCluster) keyed(h *watchedWebhook, key string, n int) {
 				Data:        []byte(`{}`),
 			},
 		}
-		_, err := t.Nodes[replicatest.NodeNames[n%3]].Service.Publisher.Accept(context.Background(), []state.NewEvent{e})
+		_, err := t.Nodes[replicatest.NodeNames[n%3]].Service.Publisher.Accept(context.Background(), []partitionstate.NewEvent{e})
 		return err == nil
 	})
 }
@@ -176,7 +177,7 @@ func TestReplayKeepsOrderAfterRepartitioning(t *testing.T) {
 
 // silentPredecessors is a source whose older partitions don't answer.
 type silentPredecessors struct {
-	state.LeaderPartition
+	partitionstate.Leader
 	called, over chan struct{}
 }
 
@@ -194,7 +195,7 @@ func TestStopDoesNotWaitForPredecessors(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered = true })
 		defer l.Close(t)
 		before := silentPredecessors{called: make(chan struct{}, 1), over: make(chan struct{})}
-		l.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition {
+		l.wrapPartition = func(partition partitionstate.Leader) partitionstate.Leader {
 			return silentPredecessors{partition, before.called, before.over}
 		}
 		l.stop()

@@ -8,7 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func TestRetriesContinueAfterRestart(t *testing.T) {
@@ -74,7 +74,7 @@ func TestNothingIsLostDuringRestarts(t *testing.T) {
 		})
 	}
 	for i, webhook := range webhooks {
-		slots, err := state.Stats(
+		slots, err := partitionstate.Stats(
 			s.Service.Partitions.ReadLocal()[0],
 			webhook.Ordinal,
 			time.Now().Add(-time.Hour).UnixMilli(),
@@ -83,7 +83,7 @@ func TestNothingIsLostDuringRestarts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		sum := state.Counters{}
+		sum := partitionstate.Counters{}
 		for _, slot := range slots {
 			sum.Add(slot.Counters)
 		}

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // timersAtOnce is how many due timers one read returns.
@@ -15,14 +15,14 @@ const timersAtOnce = 512
 // Dispatcher.Applied adds timers, and Dispatcher.run reads the rows of those that are due.
 type retryTimers struct {
 	// Timers below bound have been read from the state, or are being read. Retries that are added below it go to late.
-	from, bound state.RetryTimer // from <= bound
-	late        []state.RetryTimer
+	from, bound partitionstate.RetryTimer // from <= bound
+	late        []partitionstate.RetryTimer
 	nextDue     int64 // unix ms; the first timer on disk, or math.MaxInt64
 	reread      bool  // the next read must return all timers again
 }
 
 // add records a new retry. It reports whether the dispatcher must wake up earlier for it.
-func (r *retryTimers) add(t state.RetryTimer) (wake bool) {
+func (r *retryTimers) add(t partitionstate.RetryTimer) (wake bool) {
 	switch {
 	case timerBefore(t, r.bound):
 		r.late = append(r.late, t)
@@ -36,20 +36,20 @@ func (r *retryTimers) add(t state.RetryTimer) (wake bool) {
 
 // beginRead returns the retries that were added late, and from where on the rows must be read. read is false if no row
 // is due.
-func (r *retryTimers) beginRead(now int64) (late []state.RetryTimer, from state.RetryTimer, read bool) {
+func (r *retryTimers) beginRead(now int64) (late []partitionstate.RetryTimer, from partitionstate.RetryTimer, read bool) {
 	late, r.late = r.late, nil
 	if r.reread {
-		r.from, r.bound, r.reread = state.RetryTimer{}, state.RetryTimer{}, false
+		r.from, r.bound, r.reread = partitionstate.RetryTimer{}, partitionstate.RetryTimer{}, false
 	}
-	if read = r.nextDue <= now || r.bound == (state.RetryTimer{}); read {
-		r.bound, r.nextDue = state.RetryTimer{Due: now + 1}, math.MaxInt64
+	if read = r.nextDue <= now || r.bound == (partitionstate.RetryTimer{}); read {
+		r.bound, r.nextDue = partitionstate.RetryTimer{Due: now + 1}, math.MaxInt64
 	}
 	return late, r.from, read
 }
 
 // endRead records which rows were read, up to the time now. upcoming is the due time of the row behind them.
-func (r *retryTimers) endRead(due []state.RetryTimer, now, upcoming int64) {
-	r.from = state.RetryTimer{Due: now + 1}
+func (r *retryTimers) endRead(due []partitionstate.RetryTimer, now, upcoming int64) {
+	r.from = partitionstate.RetryTimer{Due: now + 1}
 	if len(due) == timersAtOnce {
 		r.from = due[len(due)-1]
 		r.from.Webhook++ // the next key; ordinals end far below the maximum
@@ -57,7 +57,7 @@ func (r *retryTimers) endRead(due []state.RetryTimer, now, upcoming int64) {
 	r.nextDue = min(r.nextDue, upcoming)
 }
 
-func timerBefore(a, b state.RetryTimer) bool {
+func timerBefore(a, b partitionstate.RetryTimer) bool {
 	return cmp.Or(cmp.Compare(a.Due, b.Due), cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.Webhook, b.Webhook)) < 0
 }
 
@@ -79,7 +79,7 @@ func (d *Dispatcher) takeDueTimers() (err error) {
 	e.mu.Unlock()
 
 	if read {
-		rows, upcoming, err := state.Timers(d.partition.Reader(), from, now, timersAtOnce)
+		rows, upcoming, err := partitionstate.Timers(d.partition.Reader(), from, now, timersAtOnce)
 		if err != nil {
 			return err
 		}
@@ -98,12 +98,12 @@ func (d *Dispatcher) takeDueTimers() (err error) {
 }
 
 // takeDue starts one retry if the delivery's own row still has this due time.
-func (d *Dispatcher) takeDue(t state.RetryTimer) error {
-	p, ok, err := state.LoadDeliveryRow(d.partition.Reader(), t.Sequence, t.Webhook)
+func (d *Dispatcher) takeDue(t partitionstate.RetryTimer) error {
+	p, ok, err := partitionstate.LoadDeliveryRow(d.partition.Reader(), t.Sequence, t.Webhook)
 	if err != nil || !ok || p.State == relay.Dead || p.State == relay.Backlog || p.Due != t.Due {
 		return err
 	}
-	e, err := state.LoadEvent(d.partition.Reader(), t.Sequence)
+	e, err := partitionstate.LoadEvent(d.partition.Reader(), t.Sequence)
 	if err != nil || e == nil {
 		return err
 	}

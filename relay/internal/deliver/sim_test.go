@@ -20,6 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // TestSimulation runs three to five complete nodes without their APIs, and publishes the same events repeatedly through
@@ -125,7 +126,7 @@ func simulate(t *testing.T, seed uint64, faults int) (sum clustertest.SimStats) 
 }
 
 // dispatcherStarted checks that a partition's term has only one dispatcher.
-func (s *sim) dispatcherStarted(n *simNode, partition state.LeaderPartition, term uint64) {
+func (s *sim) dispatcherStarted(n *simNode, partition partitionstate.Leader, term uint64) {
 	if !n.Alive() {
 		return
 	}
@@ -301,10 +302,10 @@ func (s *sim) setClock(name string) {
 
 // simEvent returns an event with one of its possible contents. The ordering key, and so the partition, depends only on
 // the id.
-func simEvent(id string, content int) state.NewEvent {
+func simEvent(id string, content int) partitionstate.NewEvent {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(id))
-	e := state.NewEvent{
+	e := partitionstate.NewEvent{
 		Event: &relay.Event{
 			Store:       1,
 			ID:          id,
@@ -333,10 +334,10 @@ func (s *sim) draw(rng *rand.Rand) (id string, content int) {
 func (s *sim) publish(rng *rand.Rand) {
 	for s.pause(time.Duration(rng.Int64N(int64(2 * s.rest)))) {
 		n := s.some(rng)
-		var events []state.NewEvent
+		var events []partitionstate.NewEvent
 		for range 1 + rng.IntN(4) {
 			id, content := s.draw(rng)
-			if !slices.ContainsFunc(events, func(e state.NewEvent) bool { return e.Event.ID == id }) {
+			if !slices.ContainsFunc(events, func(e partitionstate.NewEvent) bool { return e.Event.ID == id }) {
 				events = append(events, simEvent(id, content))
 			}
 		}
@@ -365,7 +366,7 @@ func isUnknown(err error) bool {
 	return !ok || e.Code == relay.CodeOutcomeUnknown
 }
 
-func (s *sim) acknowledged(id string, a state.Accepted) {
+func (s *sim) acknowledged(id string, a partitionstate.Accepted) {
 	if a.Conflict {
 		return
 	}
@@ -413,7 +414,7 @@ func isUnavailable(err error) bool {
 // find looks up an event in all partitions; e is nil if there is none.
 func find(readers []state.Reader, id string) (partition int, e *relay.Event, err error) {
 	for i, reader := range readers {
-		found, err := state.FindEvents(reader, 1, id)
+		found, err := partitionstate.FindEvents(reader, 1, id)
 		if err != nil {
 			return 0, nil, err
 		}
@@ -421,7 +422,7 @@ func find(readers []state.Reader, id string) (partition int, e *relay.Event, err
 			return 0, nil, fmt.Errorf("%s exists twice", id)
 		}
 		if len(found) == 1 {
-			if e, err = state.LoadEvent(reader, found[0]); err != nil {
+			if e, err = partitionstate.LoadEvent(reader, found[0]); err != nil {
 				return 0, nil, err
 			}
 			partition = i

@@ -11,7 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/cluster/clustertest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // TestSimulationOfBursts keeps two webhooks behind by much more than the window holds, while leaders change and nodes
@@ -65,7 +65,7 @@ func (s *sim) publishNew(eventType string, n int) string {
 	first := s.ids + 1
 	s.ids += n
 	s.eventually("events are accepted", func() bool {
-		events := make([]state.NewEvent, n)
+		events := make([]partitionstate.NewEvent, n)
 		for i := range events {
 			events[i] = simEvent(fmt.Sprint("evt_", first+i), 0)
 			events[i].Event.Type = eventType

@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -51,12 +52,12 @@ func (s *sim) check(targets int) {
 // pending counts the deliveries that are not final, including those below the cursor.
 func (s *sim) pending(readers []state.Reader) (n int, err error) {
 	for _, r := range readers {
-		status, err := state.LoadStatus(r)
+		status, err := partitionstate.LoadStatus(r)
 		for sequence := uint64(1); err == nil && sequence <= status.Sequence; sequence++ {
 			var e *relay.Event
-			if e, err = state.LoadHeader(r, sequence); e != nil && err == nil {
-				var all []state.Delivery
-				all, err = state.Deliveries(r, e)
+			if e, err = partitionstate.LoadHeader(r, sequence); e != nil && err == nil {
+				var all []partitionstate.Delivery
+				all, err = partitionstate.Deliveries(r, e)
 				for _, d := range all {
 					if !d.State.Terminal() {
 						n++
@@ -74,8 +75,8 @@ func (s *sim) pending(readers []state.Reader) (n int, err error) {
 // replaying reports whether a replay job is in progress or about to start.
 func (s *sim) replaying(readers []state.Reader) bool {
 	for _, r := range readers {
-		expected, err := state.Recoveries(r)
-		jobs, jobsErr := state.JobsInProgress(r)
+		expected, err := partitionstate.Recoveries(r)
+		jobs, jobsErr := partitionstate.JobsInProgress(r)
 		if err != nil || jobsErr != nil || len(expected)+len(jobs) > 0 {
 			return true
 		}
@@ -85,7 +86,7 @@ func (s *sim) replaying(readers []state.Reader) bool {
 
 // checkDeliveries checks the deliveries of an acknowledged event.
 func (s *sim) checkDeliveries(r state.Reader, webhooks *registry.Registry, e *relay.Event, matched int) {
-	all, err := state.Deliveries(r, e)
+	all, err := partitionstate.Deliveries(r, e)
 	if err != nil || len(all) != matched {
 		s.t.Errorf("%s has %d deliveries, but was acknowledged with %d (%v)", e.ID, len(all), matched, err)
 	}
@@ -123,8 +124,8 @@ func (s *sim) checkOrder(places map[string]uint64, readers []state.Reader) {
 				)
 				for _, which := range []string{before, id} {
 					r := readers[places[which]>>32]
-					closed, _ := state.LoadClosed(r)
-					status, _ := state.LoadStatus(r)
+					closed, _ := partitionstate.LoadClosed(r)
+					status, _ := partitionstate.LoadStatus(r)
 					s.t.Logf(
 						"%s has position %x; its partition: closed %+v, status %+v; requests: %v",
 						which,

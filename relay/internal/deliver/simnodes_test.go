@@ -20,6 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/reconcile"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -38,7 +39,7 @@ func newSim(t *testing.T, seed uint64) *sim {
 
 func newSimWithBounds(t *testing.T, seed uint64, b bounds) *sim {
 	c := clustertest.New(t, seed, func(o *cluster.Options) {
-		o.FlushBytes, o.Merge, o.Format = 128<<10, state.MergeCounters, state.Format
+		o.FlushBytes, o.Merge, o.Format = 128<<10, partitionstate.MergeCounters, state.Format
 	})
 	s := &sim{
 		Cluster:     c,
@@ -145,7 +146,7 @@ func (s *sim) begin(l *clustertest.Process) *simNode {
 		})
 		n.engine.bounds = s.bounds
 		service.Cluster.Egress = n.engine.Egress.Problem
-		using.Deliveries = starter(func(partition state.LeaderPartition, term uint64) state.Dispatcher {
+		using.Deliveries = starter(func(partition partitionstate.Leader, term uint64) partitionstate.Dispatcher {
 			s.dispatcherStarted(n, partition, term)
 			return n.engine.StartDispatcher(partition, term)
 		})

@@ -8,7 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // A receiver that never answers delays only its own deliveries, although its queue is much larger than the window.
@@ -40,7 +40,7 @@ func TestHangingReceiverDelaysNoOther(t *testing.T) {
 		t.Errorf("%d requests to the other receiver", n)
 	}
 	s.eventually(func() bool {
-		st, err := state.LoadStatus(s.Service.Partitions.ReadLocal()[0])
+		st, err := partitionstate.LoadStatus(s.Service.Partitions.ReadLocal()[0])
 		return err == nil && st.Cursor == st.Sequence
 	})
 }
@@ -80,7 +80,7 @@ func TestWindowIsBoundedForManyTargets(t *testing.T) {
 	var doubt atomic.Bool
 	doubt.Store(true)
 	// So that nothing is in flight when the node stops.
-	s.wrapPartition = func(partition state.LeaderPartition) state.LeaderPartition {
+	s.wrapPartition = func(partition partitionstate.Leader) partitionstate.Leader {
 		return uncertainPartition{partition, &doubt}
 	}
 	s.restart()
@@ -93,7 +93,7 @@ func TestWindowIsBoundedForManyTargets(t *testing.T) {
 		webhooks = append(webhooks, s.subscribe(hanging.URL, func(w *relay.Webhook) { w.MaxInFlight = 1 }))
 	}
 	ids := s.publish(30, webhooks...)
-	s.wrapPartition = func(p state.LeaderPartition) state.LeaderPartition { return p }
+	s.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader { return p }
 	s.restart()
 	// Queued deliveries, those of one more event, and those from the backlogs.
 	most, bound := 0, 64+len(webhooks)+2*len(webhooks)

@@ -9,14 +9,14 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // nowhere accepts all events and discards them.
 type nowhere struct{}
 
-func (nowhere) Accept(_ context.Context, events []state.NewEvent) ([]state.Accepted, error) {
-	return make([]state.Accepted, len(events)), nil
+func (nowhere) Accept(_ context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
+	return make([]partitionstate.Accepted, len(events)), nil
 }
 
 func (nowhere) PrefersID(uint32, string) bool { return true }

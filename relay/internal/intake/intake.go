@@ -21,7 +21,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/schema"
 )
 
@@ -29,7 +29,7 @@ import (
 type Acceptor interface {
 	// Accept returns a result for each event, in order. If only some events were accepted, the error is a
 	// *relay.PartialError that says which.
-	Accept(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error)
+	Accept(ctx context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error)
 	// PrefersID reports whether id is a good choice for an event without an ordering key: the event need not be
 	// forwarded to another node, or no other id would avoid that.
 	PrefersID(tenant uint32, id string) bool
@@ -79,7 +79,7 @@ func (i *Intake) Publish(
 		return relay.PublishResult{}, parseErr
 	}
 	p.Event.Trace = relay.TraceFromContext(ctx)
-	accepted, err := i.opt.Acceptor.Accept(ctx, []state.NewEvent{p.NewEvent})
+	accepted, err := i.opt.Acceptor.Accept(ctx, []partitionstate.NewEvent{p.NewEvent})
 	if err != nil {
 		return relay.PublishResult{}, withID(err, p.Event.ID)
 	}
@@ -130,7 +130,7 @@ func (i *Intake) PublishBatch(
 	// These have the valid events only.
 	parsed := make([]parsedEvent, 0, len(raws))
 	positions := make([]int, 0, len(raws))
-	events := make([]state.NewEvent, 0, len(raws))
+	events := make([]partitionstate.NewEvent, 0, len(raws))
 	trace := relay.TraceFromContext(ctx)
 	var checks schema.Budget
 	for position, raw := range raws {
@@ -216,13 +216,13 @@ func split(body []byte, ndjson bool) (raws [][]byte, err error) {
 
 // parsedEvent is a validated event.
 type parsedEvent struct {
-	state.NewEvent
+	partitionstate.NewEvent
 	givenID   string // the id in the body; also set if the event was rejected
 	eventType *catalogue.Type
 	warnings  []relay.Warning
 }
 
-func (p *parsedEvent) result(a state.Accepted) relay.PublishResult {
+func (p *parsedEvent) result(a partitionstate.Accepted) relay.PublishResult {
 	e := p.Event
 	if a.Conflict {
 		const message = "id was already used for a different event; use a new id"
@@ -261,7 +261,7 @@ func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 		return relay.Invalid(canonical.JoinPath("data", err.Path), err.Reason)
 	}
 	p.warnSize(size, i.opt.MaxEventBytes)
-	p.Digest = state.Digest(e)
+	p.Digest = partitionstate.Digest(e)
 	return nil
 }
 

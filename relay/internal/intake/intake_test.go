@@ -12,7 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/catalogue"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -20,22 +20,22 @@ import (
 type acceptor struct {
 	webhooks *registry.Registry
 	here     func(id string) bool
-	got      []state.NewEvent
+	got      []partitionstate.NewEvent
 	err      error
 }
 
 func (a *acceptor) PrefersID(_ uint32, id string) bool { return a.here == nil || a.here(id) }
 
-func (a *acceptor) Accept(_ context.Context, events []state.NewEvent) ([]state.Accepted, error) {
+func (a *acceptor) Accept(_ context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 	if a.err != nil {
 		return nil, a.err
 	}
 	a.got = append(a.got, events...)
-	out := make([]state.Accepted, len(events))
+	out := make([]partitionstate.Accepted, len(events))
 	for i := range events {
 		e := events[i].Event
 		matched := len(a.webhooks.Match(nil, e.Store, e.Type, e.Channels, e.Customer))
-		out[i] = state.Accepted{Sequence: uint64(i + 1), CreatedAt: e.CreatedAt, Matched: matched}
+		out[i] = partitionstate.Accepted{Sequence: uint64(i + 1), CreatedAt: e.CreatedAt, Matched: matched}
 	}
 	return out, nil
 }
@@ -108,7 +108,7 @@ func TestRejectedBatchHasNoResults(t *testing.T) {
 
 // The digest depends on type, data and ordering key, but not on how the JSON was formatted.
 func TestDigestIgnoresFormatting(t *testing.T) {
-	digests := map[[state.DigestSize]byte]string{}
+	digests := map[[partitionstate.DigestSize]byte]string{}
 	same := 0
 	for _, body := range []string{
 		`{"event":"order.created","data":{"a":1}}`, `{"data":{ "a" : 1.0 },"event":"order.created","created_at":"2020-01-01t00:00:00z"}`,

@@ -12,7 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/catalogue"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/schema"
 )
 
@@ -24,7 +24,7 @@ const (
 // parse reads and validates one published event. The caller may reuse body afterwards.
 func (i *Intake) parse(tenant uint32, body []byte, idempotencyKey string, checks *schema.Budget) (parsedEvent, *relay.Error) {
 	e := &relay.Event{Store: tenant, CreatedAt: noTime}
-	p := parsedEvent{NewEvent: state.NewEvent{Event: e}}
+	p := parsedEvent{NewEvent: partitionstate.NewEvent{Event: e}}
 	var data []byte
 	err := canonical.EachMember(body, func(key string, raw []byte) error {
 		switch key {

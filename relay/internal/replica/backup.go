@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // backupTries is how often the groups are opened again because their states were inconsistent. Changes that cause this
@@ -79,8 +80,8 @@ func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.W
 
 // backupKeys returns the ids of the keys that a restore requires, at least one, and the webhooks that need others. Keys
 // that only this node has are not required, because the copy of secret.key may be from any node.
-func (s *Service) backupKeys(of state.Reader) ([]string, []state.UnreadableWebhook, error) {
-	recorded, err := state.LoadSecretKeys(of)
+func (s *Service) backupKeys(of state.Reader) ([]string, []metastate.UnreadableWebhook, error) {
+	recorded, err := metastate.LoadSecretKeys(of)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -90,7 +91,7 @@ func (s *Service) backupKeys(of state.Reader) ([]string, []state.UnreadableWebho
 		available = recorded.IDs
 	}
 
-	keys, unreadable, err := state.NeededKeys(of, available)
+	keys, unreadable, err := metastate.NeededKeys(of, available)
 	if len(keys) == 0 {
 		keys = []string{current}
 	}
@@ -100,7 +101,7 @@ func (s *Service) backupKeys(of state.Reader) ([]string, []state.UnreadableWebho
 // maxUnreadable is how many unreadable webhooks a backup or a restore names.
 const maxUnreadable = 100
 
-func summarize(all []state.UnreadableWebhook) backup.Unreadable {
+func summarize(all []metastate.UnreadableWebhook) backup.Unreadable {
 	summary := backup.Unreadable{Count: len(all)}
 	for _, w := range all[:min(len(all), maxUnreadable)] {
 		summary.Webhooks = append(summary.Webhooks, backup.Webhook(w))

@@ -23,6 +23,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // backupOf returns a backup made by a node.
@@ -63,7 +65,7 @@ func restoredDisk(t testing.TB, b []byte, deliver time.Time) (fs *vfs.MemFS, f *
 	if _, err := backup.Verify(bytes.NewReader(b)); err != nil {
 		t.Fatal(err)
 	}
-	opt := cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: state.MergeCounters, Format: state.Format}
+	opt := cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: partitionstate.MergeCounters, Format: state.Format}
 	keyIDs := []string{access.KeyID([access.KeySize]byte{1})}
 	err := replica.Restore(opt, bytes.NewReader(b), keyIDs, deliver, func(made *bootstrap.Record) error {
 		f = made
@@ -140,12 +142,12 @@ func checkRestored(r *replicatest.Cluster, s *replicatest.Instance, want []strin
 	}
 	events, targets := 0, 0
 	for _, reader := range s.Service.Partitions.ReadLocal() {
-		status, err := state.LoadStatus(reader)
+		status, err := partitionstate.LoadStatus(reader)
 		if err != nil {
 			r.Fatal(err)
 		}
 		for q := uint64(1); q <= status.Sequence; q++ {
-			e, err := state.LoadHeader(reader, q)
+			e, err := partitionstate.LoadHeader(reader, q)
 			if err != nil || e == nil {
 				r.Fatalf("event %d: %v", q, err)
 			}
@@ -181,7 +183,7 @@ func TestInconsistentBackupIsOpenedAgain(t *testing.T) {
 		changing.Go(func() { // a new placement is also such a change
 			for {
 				// Propose waits for the slow node too, so the next change doesn't wait for it.
-				changing.Go(func() { _, _ = m.Propose(r.Context(), &state.PutPlacement{Placement: m.Members.Placement()}) })
+				changing.Go(func() { _, _ = m.Propose(r.Context(), &metastate.PutPlacement{Placement: m.Members.Placement()}) })
 				select {
 				case <-stop:
 					return

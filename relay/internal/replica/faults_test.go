@@ -11,7 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Leaders die and links fail. Every acknowledged event exists once in the end, and matches every webhook that was
@@ -35,7 +35,7 @@ func TestReadYourWritesThroughFaults(t *testing.T) {
 					least := int(made.Load())
 					id := fmt.Sprintf("evt_%s_%d", name, n)
 					if node := r.Running(name); node != nil {
-						got, err := node.Publisher.Accept(context.Background(), []state.NewEvent{replicatest.Event(id)})
+						got, err := node.Publisher.Accept(context.Background(), []partitionstate.NewEvent{replicatest.Event(id)})
 						if err == nil && !got[0].Duplicate {
 							mu.Lock()
 							acked[id] = least
@@ -98,7 +98,7 @@ func TestReadYourWritesThroughFaults(t *testing.T) {
 		for id := range acked {
 			times := 0
 			for _, reader := range readers {
-				sequences, err := state.FindEvents(reader, 1, id)
+				sequences, err := partitionstate.FindEvents(reader, 1, id)
 				if err != nil {
 					r.Fatal(err)
 				}

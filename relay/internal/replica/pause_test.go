@@ -7,7 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const retainEvery = time.Minute // how often a node deletes expired data
@@ -77,12 +77,12 @@ func TestPauseStopsTheRetention(t *testing.T) {
 		w := r.Put(n, "w")
 		held := replicatest.Event("evt_held")
 		held.Event.Type = "order.held" // its receiver never answers
-		if _, err := n.Service.Publisher.Accept(r.Context(), []state.NewEvent{held}); err != nil {
+		if _, err := n.Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{held}); err != nil {
 			t.Fatal(err)
 		}
 		dead := func() bool {
 			for _, reader := range n.Service.Partitions.ReadLocal() {
-				if any, err := state.HasFailures(reader, w.Ordinal); any || err != nil {
+				if any, err := partitionstate.HasFailures(reader, w.Ordinal); any || err != nil {
 					return true
 				}
 			}
@@ -127,7 +127,7 @@ func TestRestoredBackupIsPaused(t *testing.T) {
 				return
 			}
 			s.Subscribe("*", 1)
-			if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{replicatest.Event("evt_2")}); err != nil {
+			if _, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{replicatest.Event("evt_2")}); err != nil {
 				t.Error(err)
 			}
 			if len(s.Dispatchers) > 0 {

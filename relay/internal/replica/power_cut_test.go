@@ -18,7 +18,8 @@ import (
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 var crashRounds = flag.Int("crash.rounds", 6, "power cuts a run")
@@ -51,7 +52,7 @@ func publishUntilCut(t *testing.T, s *replicatest.Instance, fs *vfs.MemFS, acked
 		id := fmt.Sprintf("evt_%d_%d_%d", round, w, i)
 		unmatched := replicatest.Event(id + "b")
 		unmatched.Event.Type = "order.updated"
-		got, err := s.Service.Publisher.Accept(context.Background(), []state.NewEvent{replicatest.Event(id), unmatched})
+		got, err := s.Service.Publisher.Accept(context.Background(), []partitionstate.NewEvent{replicatest.Event(id), unmatched})
 		if err != nil || got[0].Duplicate || got[1].Duplicate {
 			t.Errorf("accept %s: %v %v", id, got, err)
 			return false
@@ -137,11 +138,11 @@ func checkAll(t *testing.T, s *replicatest.Instance, acked map[string]changed) {
 	t.Helper()
 	r := s.Service.Partitions.ReadLocal()[0]
 	for id, what := range acked {
-		found, err := state.FindEvents(r, 1, id)
+		found, err := partitionstate.FindEvents(r, 1, id)
 		if err != nil || len(found) != 1 {
 			t.Fatalf("%s exists %d times: %v", id, len(found), err)
 		}
-		e, err := state.LoadEvent(r, found[0])
+		e, err := partitionstate.LoadEvent(r, found[0])
 		if err != nil || e == nil || e.ID != id {
 			t.Fatalf("%s: %+v %v", id, e, err)
 		}
@@ -156,23 +157,23 @@ func checkAll(t *testing.T, s *replicatest.Instance, acked map[string]changed) {
 func checkDelivered(t *testing.T, s *replicatest.Instance) {
 	t.Helper()
 	r := s.Service.Partitions.ReadLocal()[0]
-	var status state.PartitionStatus
+	var status partitionstate.Status
 	replicatest.Eventually(t, func() bool {
 		var err error
-		if status, err = state.LoadStatus(r); err != nil {
+		if status, err = partitionstate.LoadStatus(r); err != nil {
 			t.Fatal(err)
 		}
 		return status.Cursor == status.Sequence
 	})
-	slots, err := state.Stats(r, 1, time.Now().Add(-time.Hour).UnixMilli(), time.Now().UnixMilli())
+	slots, err := partitionstate.Stats(r, 1, time.Now().Add(-time.Hour).UnixMilli(), time.Now().UnixMilli())
 	if err != nil {
 		t.Fatal(err)
 	}
-	sum := state.Counters{}
+	sum := partitionstate.Counters{}
 	for _, slot := range slots {
 		sum.Add(slot.Counters)
 	}
-	created := sum[state.Counter{Kind: state.CountCreated}]
+	created := sum[partitionstate.Counter{Kind: partitionstate.CountCreated}]
 	if created == 0 || created*2 != int64(status.Sequence) || sum.Count(relay.Succeeded) != created {
 		t.Errorf("created %d, succeeded %d, of %d events", created, sum.Count(relay.Succeeded), status.Sequence)
 	}
@@ -191,7 +192,7 @@ func TestAcknowledgedPluginsSurvivePowerCuts(t *testing.T) {
 		checkPushed(t, s, acked)
 		fs = untilCut(fs, rng, 4, int64(3+rng.IntN(6)), acked, func(w, i int, ack func(string, string)) bool {
 			content := fmt.Sprintf("%d %d %d", round, w/2, i) // two workers at a time upload the same bytes
-			p, err := s.Service.Changes.PutPlugin(context.Background(), &relay.Plugin{Store: 1, Name: fmt.Sprint("p", w)}, replicatest.Module(content, state.ModuleChunk+5))
+			p, err := s.Service.Changes.PutPlugin(context.Background(), &relay.Plugin{Store: 1, Name: fmt.Sprint("p", w)}, replicatest.Module(content, metastate.ModuleChunk+5))
 			if err != nil {
 				t.Errorf("upload %s: %v", content, err)
 				return false
@@ -204,7 +205,7 @@ func TestAcknowledgedPluginsSurvivePowerCuts(t *testing.T) {
 	s := replicatest.OpenService(t, fs)
 	defer s.Close(t)
 	checkPushed(t, s, acked)
-	sums, err := state.UnreferencedModules(s.Service.Metadata.Raft().View(), time.Now().Add(time.Minute).UnixMilli())
+	sums, err := metastate.UnreferencedModules(s.Service.Metadata.Raft().View(), time.Now().Add(time.Minute).UnixMilli())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -219,7 +220,7 @@ func checkPushed(t *testing.T, s *replicatest.Instance, acked map[string]string)
 		if p == nil {
 			t.Fatalf("%s was acknowledged but does not exist", ref)
 		}
-		if b, err := s.Service.Metadata.ReadModule(p.SHA256); err != nil || !bytes.Equal(b, replicatest.Module(content, state.ModuleChunk+5)) {
+		if b, err := s.Service.Metadata.ReadModule(p.SHA256); err != nil || !bytes.Equal(b, replicatest.Module(content, metastate.ModuleChunk+5)) {
 			t.Fatalf("%s has %d bytes that do not match its digest: %v", ref, len(b), err)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Partitions that were created just before all nodes died exist only in the log. A recovery includes them. Otherwise
@@ -30,7 +31,7 @@ func TestRecoveryIncludesNewPartitions(t *testing.T) {
 			r.Kill(name)
 		}
 		fs := r.Nodes["n3"].FS
-		node, err := cluster.Open(cluster.Options{Dir: "data", FS: fs, NodeID: "n3", Merge: state.MergeCounters, Format: state.Format})
+		node, err := cluster.Open(cluster.Options{Dir: "data", FS: fs, NodeID: "n3", Merge: partitionstate.MergeCounters, Format: state.Format})
 		if err != nil {
 			r.Fatal(err)
 		}

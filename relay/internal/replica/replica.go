@@ -24,7 +24,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/reconcile"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
 	"github.com/omnisales/edgerelay/relay/internal/share"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -82,7 +82,7 @@ type Consumers struct {
 // Deliveries delivers the events of the partitions that this node leads. deliver.Engine implements it.
 type Deliveries interface {
 	// StartDispatcher must return quickly, because no entry of the partition is applied in the meantime.
-	StartDispatcher(src state.LeaderPartition, term uint64) state.Dispatcher
+	StartDispatcher(src partitionstate.Leader, term uint64) partitionstate.Dispatcher
 }
 
 // Quotas has the limits of webhooks and the health of their receivers. quota.Manager implements it.
@@ -240,7 +240,7 @@ func (s *Service) Close() {
 }
 
 // StartDispatcher implements partition.Consumer.
-func (s *Service) StartDispatcher(src state.LeaderPartition, term uint64) state.Dispatcher {
+func (s *Service) StartDispatcher(src partitionstate.Leader, term uint64) partitionstate.Dispatcher {
 	return s.consumers.Deliveries.StartDispatcher(src, term)
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // Restore creates a new cluster of one node from a verified backup, in an empty directory. keep saves the cluster
@@ -37,13 +38,13 @@ func Restore(
 		}
 	}()
 	changes := []metadata.Command{
-		&state.ResetToSingleNode{ID: opt.NodeID, Server: to.ServerID()},
-		&state.RaiseFormat{Format: state.Format9},
-		&state.PutSecretKeys{IDs: keyIDs, Force: true},
-		&state.PauseDeliveries{Stamp: in.Header.Time * 1000, Paused: true},
+		&metastate.ResetToSingleNode{ID: opt.NodeID, Server: to.ServerID()},
+		&metastate.RaiseFormat{Format: state.Format9},
+		&metastate.PutSecretKeys{IDs: keyIDs, Force: true},
+		&metastate.PauseDeliveries{Stamp: in.Header.Time * 1000, Paused: true},
 	}
 	if !deliver.IsZero() {
-		changes = append(changes, &state.PauseDeliveries{Stamp: deliver.UnixMilli()})
+		changes = append(changes, &metastate.PauseDeliveries{Stamp: deliver.UnixMilli()})
 	}
 	commands, err := encodeAll(changes)
 	if err != nil {
@@ -70,16 +71,16 @@ func Restore(
 
 // FindUnreadable returns the webhooks of a stopped node that need other keys than the given ones.
 func FindUnreadable(node *cluster.Node, keyIDs []string) (backup.Unreadable, error) {
-	var found []state.UnreadableWebhook
+	var found []metastate.UnreadableWebhook
 	err := node.ReadReplayed(metadata.GroupID, applyMetadata, func(v cluster.View) (err error) {
-		_, found, err = state.NeededKeys(v, keyIDs)
+		_, found, err = metastate.NeededKeys(v, keyIDs)
 		return err
 	})
 	return summarize(found), err
 }
 
 func applyMetadata(b *cluster.Batch, e cluster.Entry) error {
-	_, err := state.MetaFSM{}.Apply(b, e.Index, e.Data)
+	_, err := metastate.FSM{}.Apply(b, e.Index, e.Data)
 	return err
 }
 
@@ -108,7 +109,7 @@ type SurvivingState struct {
 func InspectSurvivor(node *cluster.Node, f *bootstrap.Record) (*SurvivingState, error) {
 	var placed *relay.Placement
 	err := node.ReadReplayed(metadata.GroupID, applyMetadata, func(v cluster.View) (err error) {
-		placed, err = state.LoadPlacement(v)
+		placed, err = metastate.LoadPlacement(v)
 		return err
 	})
 	if err != nil {
@@ -152,12 +153,12 @@ func InspectSurvivor(node *cluster.Node, f *bootstrap.Record) (*SurvivingState, 
 func Recover(node *cluster.Node, nodeID string, r *SurvivingState, lost *bootstrap.Record) (*bootstrap.Record, error) {
 	f := singleNodeRecord(nodeID, node.ServerID(), lost.Partitions)
 	changes := []metadata.Command{
-		&state.ResetToSingleNode{ID: nodeID, Server: node.ServerID(), AwaitSurvivors: r.AwaitsSurvivors},
+		&metastate.ResetToSingleNode{ID: nodeID, Server: node.ServerID(), AwaitSurvivors: r.AwaitsSurvivors},
 	}
 	ids := []cluster.GroupID{metadata.GroupID}
 	if r.AwaitsSurvivors {
 		f.Origin = cluster.Origin{Cluster: lost.Cluster, Term: r.Groups[0].Term, Index: r.Groups[0].Last}
-		changes = append(changes, &state.RaiseFormat{Format: state.Format8})
+		changes = append(changes, &metastate.RaiseFormat{Format: state.Format8})
 		if err := node.RequireFormat(state.Format8); err != nil {
 			return nil, err
 		}

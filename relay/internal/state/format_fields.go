@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strconv"
@@ -8,8 +9,8 @@ import (
 	"sync"
 )
 
-// fieldRules has what the since and values tags of a struct type say, and those of the structs inside it.
-type fieldRules struct{ fields []fieldRule }
+// FieldRules has what the since and values tags of a struct type say, and those of the structs inside it.
+type FieldRules struct{ fields []fieldRule }
 
 type fieldRule struct {
 	index   int
@@ -17,14 +18,14 @@ type fieldRule struct {
 	since   int            // the format that introduced it
 	gateway bool           // the gateway fills it in by itself
 	values  map[string]int // the allowed values, each with its format; nil: any value
-	inside  *fieldRules
+	inside  *FieldRules
 }
 
-var fieldRulesByType sync.Map // *fieldRules by reflect.Type
+var fieldRulesByType sync.Map // *FieldRules by reflect.Type
 
-// fieldRulesOf returns the rules of a type, or nil if everything in it came with the first format and may have any
+// FieldRulesOf returns the rules of a type, or nil if everything in it came with the first format and may have any
 // value.
-func fieldRulesOf(t reflect.Type) *fieldRules {
+func FieldRulesOf(t reflect.Type) *FieldRules {
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Array || t.Kind() == reflect.Map {
 		t = t.Elem()
 	}
@@ -32,20 +33,20 @@ func fieldRulesOf(t reflect.Type) *fieldRules {
 		return nil
 	}
 	if g, ok := fieldRulesByType.Load(t); ok {
-		return g.(*fieldRules)
+		return g.(*FieldRules)
 	}
-	var g *fieldRules
+	var g *FieldRules
 	for i := range t.NumField() {
 		f := t.Field(i)
 		if !f.IsExported() {
 			continue
 		}
-		guarded := fieldRule{index: i, name: nameOf(f), inside: fieldRulesOf(f.Type)}
-		guarded.since, guarded.gateway = sinceOf(f)
+		guarded := fieldRule{index: i, name: nameOf(f), inside: FieldRulesOf(f.Type)}
+		guarded.since, guarded.gateway = SinceOf(f)
 		guarded.values = valuesOf(f)
 		if guarded.since > FirstFormat || guarded.values != nil || guarded.inside != nil {
 			if g == nil {
-				g = &fieldRules{}
+				g = &FieldRules{}
 			}
 			g.fields = append(g.fields, guarded)
 		}
@@ -62,7 +63,7 @@ func nameOf(f reflect.StructField) string {
 }
 
 // sinceOf reads a tag such as `since:"5"` or `since:"5,gateway"`.
-func sinceOf(f reflect.StructField) (format int, gateway bool) {
+func SinceOf(f reflect.StructField) (format int, gateway bool) {
 	tag, by, _ := strings.Cut(f.Tag.Get("since"), ",")
 	if tag == "" || tag == "-" {
 		return FirstFormat, false
@@ -95,51 +96,37 @@ func valuesOf(f reflect.StructField) map[string]int {
 	return values
 }
 
-// fit adapts a command to nodes of a format. It clears newer fields that the gateway fills in by itself, and reports
+// CheckFields adapts a command to nodes of a format. It clears newer fields that the gateway fills in by itself, and reports
 // whether there were any. It raises needs to what the remaining fields require. The command is changed in place.
-func fit(c any, format int, needs *Needs) (removed bool, err error) {
+func CheckFields(c any, format int, needs *Needs) (removed bool, err error) {
 	v := reflect.ValueOf(c)
-	return fieldRulesOf(v.Type()).fit(v, format, needs)
+	return FieldRulesOf(v.Type()).Fit(v, format, needs)
 }
 
 // Fit clears the fields that the gateway fills in by itself and that some nodes do not know. It is for Accept and
-// RecordOutcomes, which the leader makes itself and in large numbers, so they are not checked. Without such fields, it
+// partitionstate.RecordOutcomes, which the leader makes itself and in large numbers, so they are not checked. Without such fields, it
 // costs little and does not call format.
 func Fit(c any, format func() int) {
-	if !fieldRulesOf(reflect.TypeOf(c)).used(reflect.ValueOf(c)) {
+	if !FieldRulesOf(reflect.TypeOf(c)).Used(reflect.ValueOf(c)) {
 		return
 	}
 	if known := format(); known < Format {
-		_, _ = fit(c, known, &Needs{}) // the values need no check: the gateway set them
+		_, _ = CheckFields(c, known, &Needs{}) // the values need no check: the gateway set them
 	}
 }
 
-var newEventRules = fieldRulesOf(reflect.TypeFor[NewEvent]())
-
-// EventNeeds returns what the events that a user publishes require of every node.
-func EventNeeds(events []NewEvent) Needs {
-	for i := range events {
-		if newEventRules.used(reflect.ValueOf(&events[i])) {
-			needs := Needs{Format: FirstFormat}
-			_, _ = newEventRules.fit(reflect.ValueOf(events), Format, &needs) // the API has checked the values
-			return needs
-		}
-	}
-	return Needs{Format: FirstFormat}
-}
-
-// used reports whether any field is set that is newer than the first format, or that has limited values. It allocates
+// Used reports whether any field is set that is newer than the first format, or that has limited values. It allocates
 // nothing.
-func (r *fieldRules) used(v reflect.Value) bool {
+func (r *FieldRules) Used(v reflect.Value) bool {
 	if r == nil {
 		return false
 	}
 	switch v.Kind() {
 	case reflect.Pointer:
-		return !v.IsNil() && r.used(v.Elem())
+		return !v.IsNil() && r.Used(v.Elem())
 	case reflect.Slice, reflect.Array:
 		for i := range v.Len() {
-			if r.used(v.Index(i)) {
+			if r.Used(v.Index(i)) {
 				return true
 			}
 		}
@@ -148,7 +135,7 @@ func (r *fieldRules) used(v reflect.Value) bool {
 	case reflect.Struct:
 		for i := range r.fields {
 			f := &r.fields[i]
-			if inside := v.Field(f.index); (f.since > FirstFormat || f.values != nil) && !empty(inside) || f.inside.used(inside) {
+			if inside := v.Field(f.index); (f.since > FirstFormat || f.values != nil) && !empty(inside) || f.inside.Used(inside) {
 				return true
 			}
 		}
@@ -156,13 +143,13 @@ func (r *fieldRules) used(v reflect.Value) bool {
 	return false
 }
 
-func (r *fieldRules) fit(v reflect.Value, format int, needs *Needs) (removed bool, err error) {
+func (r *FieldRules) Fit(v reflect.Value, format int, needs *Needs) (removed bool, err error) {
 	if r == nil {
 		return false, nil
 	}
 	each := func(v reflect.Value) {
-		cleared, e := r.fit(v, format, needs)
-		removed, err = removed || cleared, firstError(err, e)
+		cleared, e := r.Fit(v, format, needs)
+		removed, err = removed || cleared, cmp.Or(err, e)
 	}
 	switch v.Kind() {
 	case reflect.Pointer:
@@ -184,7 +171,7 @@ func (r *fieldRules) fit(v reflect.Value, format int, needs *Needs) (removed boo
 		for i := range r.fields {
 			f := &r.fields[i]
 			cleared, e := f.fit(v.Field(f.index), format, needs)
-			removed, err = removed || cleared, firstError(err, e)
+			removed, err = removed || cleared, cmp.Or(err, e)
 		}
 	}
 	return removed, err
@@ -199,14 +186,14 @@ func (f *fieldRule) fit(v reflect.Value, format int, needs *Needs) (removed bool
 	case f.gateway:
 		needs.Newest = max(needs.Newest, f.since)
 	default:
-		needs.add(f.since, f.name)
+		needs.Add(f.since, f.name)
 	}
 	if f.values != nil {
 		if err := f.check(v, needs); err != nil {
 			return false, err
 		}
 	}
-	return f.inside.fit(v, format, needs)
+	return f.inside.Fit(v, format, needs)
 }
 
 // empty reports whether omitempty leaves the value out of JSON.
@@ -231,6 +218,6 @@ func (f *fieldRule) check(v reflect.Value, needs *Needs) error {
 	if !ok {
 		return fmt.Errorf("%s has the value %q, which this program does not know", f.name, v.String())
 	}
-	needs.add(since, f.name)
+	needs.Add(since, f.name)
 	return nil
 }

@@ -2,22 +2,24 @@ package state
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/binary"
 	"iter"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/cluster/codec"
 )
 
-// scan returns the rows with lower <= key < upper, in descending order if reverse is set. Key and value are valid only
+// Scan returns the rows with lower <= key < upper, in descending order if reverse is set. Key and value are valid only
 // until the next row. An error ends the rows. It is stored in err, unless that has an earlier one.
-func scan(r Reader, lower, upper []byte, reverse bool, err *error) iter.Seq2[[]byte, []byte] {
+func Scan(r Reader, lower, upper []byte, reverse bool, err *error) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, value []byte) bool) {
 		scanErr := r.Scan(lower, upper, reverse, yield)
-		*err = firstError(*err, scanErr)
+		*err = cmp.Or(*err, scanErr)
 	}
 }
 
-// rows is scan for rows that decode decodes.
-func rows[T any](r Reader, lower, upper []byte, reverse bool, decode func([]byte) (T, error), err *error) iter.Seq2[[]byte, T] {
+// Rows is scan for rows that decode decodes.
+func Rows[T any](r Reader, lower, upper []byte, reverse bool, decode func([]byte) (T, error), err *error) iter.Seq2[[]byte, T] {
 	return func(yield func(key []byte, row T) bool) {
 		var rowErr error
 		scanErr := r.Scan(lower, upper, reverse, func(k, v []byte) bool {
@@ -27,29 +29,13 @@ func rows[T any](r Reader, lower, upper []byte, reverse bool, decode func([]byte
 			}
 			return yield(k, row)
 		})
-		*err = firstError(*err, scanErr, rowErr)
+		*err = cmp.Or(*err, scanErr, rowErr)
 	}
 }
 
-// eventsBetween returns the events with from <= sequence < end, ascending and without their data. It handles errors
-// like scan.
-func eventsBetween(r Reader, from, end uint64, err *error) iter.Seq[*relay.Event] {
-	return func(yield func(*relay.Event) bool) {
-		for k, v := range scan(r, keyByNumber(tableEvent, from), keyByNumber(tableEvent, end), false, err) {
-			e, rowErr := decodeEvent(be64(k[1:]), v)
-			if *err = firstError(*err, rowErr); rowErr != nil || !yield(e) {
-				return
-			}
-		}
-	}
-}
-
-// allEvents is the end of eventsBetween if there is none.
-const allEvents = 1<<64 - 1
-
-// firstRow returns the first row with lower <= key < upper, or the last one if reverse is set. key is nil if there is
+// FirstRow returns the first row with lower <= key < upper, or the last one if reverse is set. key is nil if there is
 // none.
-func firstRow(r Reader, lower, upper []byte, reverse bool) (key, value []byte, err error) {
+func FirstRow(r Reader, lower, upper []byte, reverse bool) (key, value []byte, err error) {
 	err = r.Scan(lower, upper, reverse, func(k, v []byte) bool {
 		key, value = bytes.Clone(k), bytes.Clone(v)
 		return false
@@ -57,14 +43,14 @@ func firstRow(r Reader, lower, upper []byte, reverse bool) (key, value []byte, e
 	return key, value, err
 }
 
-// hasKeys reports whether there is any key with lower <= key < upper.
-func hasKeys(r Reader, lower, upper []byte) (bool, error) {
-	key, _, err := firstRow(r, lower, upper, false)
+// HasKeys reports whether there is any key with lower <= key < upper.
+func HasKeys(r Reader, lower, upper []byte) (bool, error) {
+	key, _, err := FirstRow(r, lower, upper, false)
 	return key != nil, err
 }
 
-// load reads a row. ok is false if there is none.
-func load[T any](r Reader, key []byte, decode func([]byte) (T, error)) (row T, ok bool, err error) {
+// Load reads a row. ok is false if there is none.
+func Load[T any](r Reader, key []byte, decode func([]byte) (T, error)) (row T, ok bool, err error) {
 	v, ok, err := r.Get(key)
 	if err != nil || !ok {
 		return row, false, err
@@ -73,11 +59,22 @@ func load[T any](r Reader, key []byte, decode func([]byte) (T, error)) (row T, o
 	return row, err == nil, err
 }
 
-func firstError(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+// LoadNumber reads a row that consists of one number, or returns 0 if there is none.
+func LoadNumber(r Reader, key []byte) (uint64, error) {
+	n, _, err := Load(r, key, func(v []byte) (uint64, error) {
+		d := codec.NewRow(v)
+		return d.Uint(), d.End()
+	})
+	return n, err
+}
+
+// KeyByNumber returns the key of a table that is ordered by one number.
+func KeyByNumber(table byte, a uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), table), a)
+}
+
+// KeyByWebhook returns the key of a table that is ordered by webhook and a number.
+func KeyByWebhook(table byte, webhook uint32, n uint64) []byte {
+	b := binary.BigEndian.AppendUint32(append(make([]byte, 0, 13), table), webhook)
+	return binary.BigEndian.AppendUint64(b, n)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Format is the newest command format that this release knows. It can't restore a backup of a newer one.
@@ -45,8 +46,8 @@ func (d Dir) options(nodeID string) cluster.Options {
 	return cluster.Options{
 		Dir:    string(d),
 		NodeID: nodeID,
-		Merge:  state.MergeCounters,
+		Merge:  partitionstate.MergeCounters,
 		Format: Format,
-		Layout: cluster.Layout(state.Layout),
+		Layout: cluster.Layout(partitionstate.Layout),
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Service has what the handlers need besides the request.
@@ -32,7 +33,7 @@ type logFilter struct {
 	status, event, eventID string
 	code                   int
 	since, until           int64
-	text                   *state.TextMatcher // searches the event's data; nil: all pass
+	text                   *partitionstate.TextMatcher // searches the event's data; nil: all pass
 	// ownEventsOnly treats the ids of events that were not published to the webhook like unknown ids. Otherwise the
 	// early end of a search would tell a customer that another one's event exists.
 	ownEventsOnly bool
@@ -46,7 +47,7 @@ func readLogFilter(r *web.Request) (f logFilter, err error) {
 	f.since, f.until = p.TimeRange()
 	f.ownEventsOnly = r.Principal.Customer != ""
 	if text := p.Text(); text != "" {
-		f.text = state.NewTextMatcher(text)
+		f.text = partitionstate.NewTextMatcher(text)
 	}
 	return f, p.Err
 }
@@ -99,7 +100,7 @@ func placeOfAttempt(a *relay.Attempt) (number uint64, at int64) {
 // read returns at most limit attempts that pass the filter.
 func (f *logFilter) read(reader state.Reader, w *relay.Webhook, before uint64, limit int) (rows []relay.Attempt, rest uint64, err error) {
 	checked, last := 0, uint64(0)
-	names, text := state.NewAttemptEnricher(reader), textSearch{text: f.text, reader: reader, visible: f.visible}
+	names, text := partitionstate.NewAttemptEnricher(reader), textSearch{text: f.text, reader: reader, visible: f.visible}
 	var rowErr error
 	err = f.walk(reader, w, before, func(a *relay.Attempt) bool {
 		if len(rows) == limit || checked+text.rows >= web.ScanLimit {
@@ -132,27 +133,27 @@ func (f *logFilter) walk(reader state.Reader, w *relay.Webhook, before uint64, f
 			return err
 		}
 		if len(sequences) > 0 {
-			return state.AttemptsOf(reader, w.Ordinal, sequences, before, fn)
+			return partitionstate.AttemptsOf(reader, w.Ordinal, sequences, before, fn)
 		}
 	}
-	from, end, err := state.AttemptRange(reader, f.since, f.until)
+	from, end, err := partitionstate.AttemptRange(reader, f.since, f.until)
 	if err != nil {
 		return err
 	}
 	if end != 0 && (before == 0 || before > end) {
 		before = end
 	}
-	return state.Attempts(reader, w.Ordinal, from, before, fn)
+	return partitionstate.Attempts(reader, w.Ordinal, from, before, fn)
 }
 
 // findEvents returns the sequences of the events with the filter's event id.
 func (f *logFilter) findEvents(reader state.Reader, w *relay.Webhook) ([]uint64, error) {
-	sequences, err := state.FindEvents(reader, w.Store, f.eventID)
+	sequences, err := partitionstate.FindEvents(reader, w.Store, f.eventID)
 	if err != nil || !f.ownEventsOnly {
 		return sequences, err
 	}
 	for _, sequence := range sequences {
-		e, err := state.LoadHeader(reader, sequence)
+		e, err := partitionstate.LoadHeader(reader, sequence)
 		if err != nil {
 			return nil, err
 		}
@@ -176,7 +177,7 @@ func LoadDetails(reader state.Reader, a *relay.Attempt) (*relay.AttemptDetails, 
 
 // DetailsAt returns nil if the details were deleted before the attempt.
 func DetailsAt(reader state.Reader, number uint64) (*relay.AttemptDetails, error) {
-	row, err := state.LoadDetails(reader, number)
+	row, err := partitionstate.LoadDetails(reader, number)
 	if err != nil || row == nil {
 		return nil, err
 	}

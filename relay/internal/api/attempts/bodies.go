@@ -14,6 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -69,7 +70,7 @@ func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*JSON, error) {
 		b.explainMissing(s, len(s.Plugins) > 0, "the input and output of plugins are not kept for test events")
 		return s, nil
 	}
-	e, err := state.LoadEvent(reader, a.Sequence)
+	e, err := partitionstate.LoadEvent(reader, a.Sequence)
 	if err != nil {
 		return nil, err
 	}

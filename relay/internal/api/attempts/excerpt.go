@@ -7,6 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // maxExcerpt is the maximum length of a response's excerpt, in characters.
@@ -36,7 +37,7 @@ func FailureExcerpt(r *web.Request, reader state.Reader, f *relay.Failure) (*str
 	if f.StatusCode == 0 || f.State != relay.Dead {
 		return nil, nil // there was no response, or newer attempts may have another one
 	}
-	newest, err := state.LatestDetails(reader, f.Sequence)
+	newest, err := partitionstate.LatestDetails(reader, f.Sequence)
 	if err != nil || newest[f.Webhook] == 0 {
 		return nil, err
 	}

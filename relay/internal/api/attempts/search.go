@@ -3,6 +3,7 @@ package attempts
 import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const (
@@ -15,7 +16,7 @@ const (
 // textSearch searches the data of attempts' events. It caches its results, because attempts of the same event are close
 // together in the log.
 type textSearch struct {
-	text   *state.TextMatcher // nil: everything matches
+	text   *partitionstate.TextMatcher // nil: everything matches
 	reader state.Reader
 	// visible reports whether the sender may search the data of an event. nil: that of all events.
 	visible func(*relay.Event) bool
@@ -46,11 +47,11 @@ func (s *textSearch) in(a *relay.Attempt) (found bool, err error) {
 func (s *textSearch) data(a *relay.Attempt) ([]byte, error) {
 	if !a.Test {
 		if s.visible != nil {
-			if e, err := state.LoadHeader(s.reader, a.Sequence); e == nil || !s.visible(e) {
+			if e, err := partitionstate.LoadHeader(s.reader, a.Sequence); e == nil || !s.visible(e) {
 				return nil, err
 			}
 		}
-		return state.LoadData(s.reader, a.Sequence)
+		return partitionstate.LoadData(s.reader, a.Sequence)
 	}
 	v, err := LoadDetails(s.reader, a)
 	if v == nil || err != nil {

@@ -5,14 +5,14 @@ import (
 
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // Comparer compares the replicas of the cluster. compare.Comparer implements it.
 type Comparer interface {
 	// Verify advances the comparison for a few seconds, and returns its progress. With restart, it first starts a new
 	// comparison.
-	Verify(ctx context.Context, restart bool) (*state.Comparison, error)
+	Verify(ctx context.Context, restart bool) (*metastate.Comparison, error)
 }
 
 // Statuses of a verification and of its parts.
@@ -70,7 +70,7 @@ func (h Handler) Verify() error {
 	return h.Succeed(200, newVerificationJSON(progress))
 }
 
-func newVerificationJSON(c *state.Comparison) verificationJSON {
+func newVerificationJSON(c *metastate.Comparison) verificationJSON {
 	v := verificationJSON{
 		Status:     verifyStatus(!c.Running(), c.HasMismatch(), c.HasDamage(), c.HasUnchecked()),
 		StartedAt:  web.TimeOrNull(c.StartedAt / 1000),

@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -126,11 +127,11 @@ func (p *Previewer) compare(ctx context.Context, s *PreviewJSON, current, change
 	if err != nil {
 		return err
 	}
-	for e := range state.NewestEvents(ctx, p.readers, p.Tenant, p.typesOf(current, changed), &readErr) {
+	for e := range partitionstate.NewestEvents(ctx, p.readers, p.Tenant, p.typesOf(current, changed), &readErr) {
 		if !subscribes(current, e.Event) && !subscribes(changed, e.Event) || p.Node.Registry.Hides(current, e.Event.Type) {
 			continue
 		}
-		if e.Data, err = state.LoadData(e.Reader, e.Sequence); err != nil {
+		if e.Data, err = partitionstate.LoadData(e.Reader, e.Sequence); err != nil {
 			return err
 		}
 		if e.Data == nil {

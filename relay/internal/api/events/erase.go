@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/reference"
 )
 
@@ -71,7 +72,7 @@ func (h Handler) EraseReference() error {
 	return h.Succeed(200, result, warnErasureIncomplete)
 }
 
-func (j *erasureJSON) add(step *state.ErasureStep) {
+func (j *erasureJSON) add(step *partitionstate.ErasureStep) {
 	j.Events += step.Events
 	for name, n := range step.ByType {
 		j.ByEvent[name] += n
@@ -83,11 +84,11 @@ func (j *erasureJSON) add(step *state.ErasureStep) {
 
 // erasurePurpose binds a cursor to its erasure, because the cursor of a count or of another value would skip events.
 // The cursor has only an encrypted checksum of the result.
-func erasurePurpose(q state.ReferenceErasure) string {
+func erasurePurpose(q partitionstate.ReferenceErasure) string {
 	return fmt.Sprintf("erase %q %q %t %d", q.Value, q.Field, q.CountOnly, q.Tenants)
 }
 
-func (h Handler) readErasure() (q state.ReferenceErasure, err error) {
+func (h Handler) readErasure() (q partitionstate.ReferenceErasure, err error) {
 	q.Tenants = []uint32{h.Tenant}
 	for _, t := range h.Principal.Deleted {
 		q.Tenants = append(q.Tenants, t.Ordinal)
@@ -132,7 +133,7 @@ func (h Handler) readErasure() (q state.ReferenceErasure, err error) {
 }
 
 // readErasureField refuses a field that no type has, because a misspelled one would report success and erase nothing.
-func (h Handler) readErasureField(raw []byte, q *state.ReferenceErasure) error {
+func (h Handler) readErasureField(raw []byte, q *partitionstate.ReferenceErasure) error {
 	if err := decode.String(raw, "field", &q.Field, web.SmallBody); err != nil {
 		return err
 	}
@@ -161,7 +162,7 @@ func (h Handler) typesWithoutReferences(tenants []uint32) ([]string, error) {
 		covered := func(name string) bool { return len(references[name]) > 0 || relay.Reserved(name) }
 
 		for _, reader := range readers {
-			stored, err := state.StoredTypes(reader, tenant)
+			stored, err := partitionstate.StoredTypes(reader, tenant)
 			if err != nil {
 				return nil, err
 			}
@@ -217,12 +218,12 @@ func (h Handler) eventsToErase(tenant uint32) (found []Found, err error) {
 	}
 	seen := map[position]bool{} // FindEvent may visit a partition twice
 	_, err = h.Partitions.FindEvent(context.Background(), tenant, "", h.PathID, func(partition int, reader state.Reader) (bool, error) {
-		sequences, err := state.AllEvents(reader, tenant, h.PathID)
+		sequences, err := partitionstate.AllEvents(reader, tenant, h.PathID)
 		if err != nil {
 			return false, err
 		}
 		for _, sequence := range sequences {
-			e, err := state.LoadHeader(reader, sequence)
+			e, err := partitionstate.LoadHeader(reader, sequence)
 			if err != nil {
 				return false, err
 			}

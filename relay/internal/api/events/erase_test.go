@@ -11,16 +11,16 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // slowErasure finds one event in each of three steps. Two steps take the time of a request.
 type slowErasure struct{ Store }
 
-func (slowErasure) EraseReference(_ context.Context, q state.ReferenceErasure) (*state.ErasureStep, error) {
+func (slowErasure) EraseReference(_ context.Context, q partitionstate.ReferenceErasure) (*partitionstate.ErasureStep, error) {
 	time.Sleep(erasureTime / 2)
 
-	step := &state.ErasureStep{Events: 1}
+	step := &partitionstate.ErasureStep{Events: 1}
 	if len(q.Cursor) < 2 {
 		step.Next = make([]uint64, len(q.Cursor)+1)
 	}

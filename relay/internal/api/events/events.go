@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -39,7 +40,7 @@ type Store interface {
 	// Erase deletes an event's data and the details of its attempts, also from the disk.
 	Erase(ctx context.Context, reader int, sequence uint64) error
 	// EraseReference takes one step, of a few seconds, to erase or count the events with a reference.
-	EraseReference(ctx context.Context, q state.ReferenceErasure) (*state.ErasureStep, error)
+	EraseReference(ctx context.Context, q partitionstate.ReferenceErasure) (*partitionstate.ErasureStep, error)
 }
 
 // DeletedWebhooks knows the ids of deleted webhooks. metadata.Changes implements it.
@@ -115,7 +116,7 @@ func (h Handler) Get() error {
 	if err != nil {
 		return err
 	}
-	deliveries, err := state.Deliveries(f.reader, f.Event)
+	deliveries, err := partitionstate.Deliveries(f.reader, f.Event)
 	if err != nil {
 		return err
 	}
@@ -141,7 +142,7 @@ func (h Handler) Get() error {
 }
 
 // newJSON returns the JSON of an event with at most the given number of deliveries.
-func (h Handler) newJSON(e *relay.Event, deliveries []state.Delivery, maxDeliveries int) (*eventJSON, error) {
+func (h Handler) newJSON(e *relay.Event, deliveries []partitionstate.Delivery, maxDeliveries int) (*eventJSON, error) {
 	s := &eventJSON{HeadJSON: NewHeadJSON(e, len(deliveries)), Deliveries: []deliveryJSON{}}
 	for _, d := range deliveries[:min(maxDeliveries, len(deliveries))] {
 		item, err := h.newDeliveryJSON(e, d)
@@ -155,14 +156,14 @@ func (h Handler) newJSON(e *relay.Event, deliveries []state.Delivery, maxDeliver
 
 // displayState returns the state of a delivery as users see it. Unfinished deliveries of a deleted webhook are
 // cancelled, even if their rows do not say so yet.
-func displayState(webhooks *registry.Registry, d state.Delivery) relay.State {
+func displayState(webhooks *registry.Registry, d partitionstate.Delivery) relay.State {
 	if !d.State.Terminal() && webhooks.Webhook(d.Webhook) == nil {
 		return relay.Cancelled
 	}
 	return d.State
 }
 
-func (h Handler) newDeliveryJSON(e *relay.Event, d state.Delivery) (s deliveryJSON, err error) {
+func (h Handler) newDeliveryJSON(e *relay.Event, d partitionstate.Delivery) (s deliveryJSON, err error) {
 	s = deliveryJSON{
 		ID:            relay.DeliveryID(e.Store, e.OrderingKey, e.ID, d.Webhook),
 		Status:        displayState(h.Node.Registry, d).String(),

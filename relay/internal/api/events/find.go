@@ -6,6 +6,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Ref selects an event in a request body, by its id and, if several events have this id, by its ordering key.
@@ -64,12 +65,12 @@ func (h Handler) find() (Found, error) {
 // lookUpEvent searches the partition that the event hashes to, then all others.
 func lookUpEvent(partitions Finder, tenant uint32, id, key string, keyed bool) (f Found, err error) {
 	search := func(partition int, reader state.Reader) (bool, error) {
-		sequences, err := state.FindEvents(reader, tenant, id)
+		sequences, err := partitionstate.FindEvents(reader, tenant, id)
 		if err != nil {
 			return false, err
 		}
 		for _, sequence := range sequences {
-			e, err := state.LoadEvent(reader, sequence)
+			e, err := partitionstate.LoadEvent(reader, sequence)
 			if err != nil {
 				return false, err
 			}

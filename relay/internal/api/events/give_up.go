@@ -7,7 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // A delivery can't be given up during its first attempt, so GiveUp tries it several times.
@@ -68,9 +68,9 @@ func (h Handler) GiveUp(w *relay.Webhook) error {
 }
 
 // deliveryTo returns an event's delivery to a webhook, or nil if it has none.
-func deliveryTo(f Found, w *relay.Webhook) (*state.Delivery, error) {
-	all, err := state.Deliveries(f.reader, f.Event)
-	if i := slices.IndexFunc(all, func(d state.Delivery) bool { return d.Webhook == w.Ordinal }); i >= 0 {
+func deliveryTo(f Found, w *relay.Webhook) (*partitionstate.Delivery, error) {
+	all, err := partitionstate.Deliveries(f.reader, f.Event)
+	if i := slices.IndexFunc(all, func(d partitionstate.Delivery) bool { return d.Webhook == w.Ordinal }); i >= 0 {
 		return &all[i], err
 	}
 	return nil, err

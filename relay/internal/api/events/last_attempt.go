@@ -7,6 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // lastAttemptJSON tells how the last attempt of a delivery ended. Lists leave it out.
@@ -19,8 +20,8 @@ type lastAttemptJSON struct {
 
 // addLastAttempts adds the result of the last attempt to the first deliveries of an event, and why the unfinished ones
 // wait. All others have the fields that need no further reads.
-func (j *eventJSON) addLastAttempts(h Handler, f Found, deliveries []state.Delivery) error {
-	newest, err := state.LatestDetails(f.reader, f.Event.Sequence)
+func (j *eventJSON) addLastAttempts(h Handler, f Found, deliveries []partitionstate.Delivery) error {
+	newest, err := partitionstate.LatestDetails(f.reader, f.Event.Sequence)
 	if err != nil {
 		return err
 	}
@@ -29,7 +30,7 @@ func (j *eventJSON) addLastAttempts(h Handler, f Found, deliveries []state.Deliv
 	for i, d := range shown {
 		webhooks[i] = d.Webhook
 	}
-	last, err := state.LastAttempts(f.reader, f.Event.Sequence, newest, webhooks)
+	last, err := partitionstate.LastAttempts(f.reader, f.Event.Sequence, newest, webhooks)
 	if err != nil {
 		return err
 	}
@@ -64,7 +65,7 @@ func (j *deliveryJSON) hideLogs() {
 	}
 }
 
-func (j *deliveryJSON) addLastAttempt(r *web.Request, f Found, d state.Delivery, a *relay.Attempt, newest map[uint32]uint64) error {
+func (j *deliveryJSON) addLastAttempt(r *web.Request, f Found, d partitionstate.Delivery, a *relay.Attempt, newest map[uint32]uint64) error {
 	var details *relay.AttemptDetails
 	if logIndex, ok := newest[d.Webhook]; ok {
 		var err error
@@ -88,12 +89,12 @@ func (j *deliveryJSON) addLastAttempt(r *web.Request, f Found, d state.Delivery,
 }
 
 // addFailure takes the result from the dead-letter queue, which keeps it for longer than the log of attempts.
-func (j *deliveryJSON) addFailure(f Found, d state.Delivery) error {
+func (j *deliveryJSON) addFailure(f Found, d partitionstate.Delivery) error {
 	if d.State != relay.Dead {
 		return nil
 	}
 	id := relay.FailureID(f.Event.Store, f.Event.OrderingKey, f.Event.ID, d.Webhook)
-	failure, err := state.LoadFailure(f.reader, d.Webhook, id)
+	failure, err := partitionstate.LoadFailure(f.reader, d.Webhook, id)
 	if failure != nil {
 		j.LastAttemptAt = web.TimeOfMS(failure.FailedAt)
 		j.setResult(failure.StatusCode, failure.Error)
@@ -121,11 +122,11 @@ func (j *eventJSON) addResponseCodes(reader state.Reader, l *listed, lookups *in
 		return nil
 	}
 	*lookups -= len(webhooks)
-	newest, err := state.LatestDetails(reader, l.Sequence)
+	newest, err := partitionstate.LatestDetails(reader, l.Sequence)
 	if err != nil {
 		return err
 	}
-	last, err := state.LastAttempts(reader, l.Sequence, newest, webhooks)
+	last, err := partitionstate.LastAttempts(reader, l.Sequence, newest, webhooks)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/reference"
 )
 
@@ -22,13 +23,13 @@ const textBudget = 30_000
 const shownDeliveries = 100
 
 type eventFilter struct {
-	state.Search
+	partitionstate.Search
 	status string
 }
 
 func readEventFilter(r *web.Request) (f eventFilter, err error) {
 	p := web.Params{Request: r}
-	f.Search = state.Search{Store: r.Tenant, Budget: eventBudget}
+	f.Search = partitionstate.Search{Store: r.Tenant, Budget: eventBudget}
 	f.status = p.DeliveryStatus("pending", "retrying", "succeeded", "failed", "filtered", "cancelled")
 	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.status) // an index finds these deliveries
 	f.WithRow = f.Open && f.status != "pending"
@@ -42,7 +43,7 @@ func readEventFilter(r *web.Request) (f eventFilter, err error) {
 	}
 	if value := p.Get("ref"); value != "" {
 		p.Err = reference.CheckValue(value)
-		f.Reference = &state.Reference{Value: value, Fields: r.Node.Types.References(r.Tenant)}
+		f.Reference = &partitionstate.Reference{Value: value, Fields: r.Node.Types.References(r.Tenant)}
 	}
 	return f, p.Err
 }
@@ -76,8 +77,8 @@ func (f *eventFilter) warnUnindexed(readers []state.Reader) ([]relay.Warning, er
 
 // passes reports whether one of an event's deliveries has the requested status. If a webhook is requested, only its
 // delivery counts.
-func (f *eventFilter) passes(r *web.Request, deliveries []state.Delivery) bool {
-	return f.status == "" || slices.ContainsFunc(deliveries, func(d state.Delivery) bool {
+func (f *eventFilter) passes(r *web.Request, deliveries []partitionstate.Delivery) bool {
+	return f.status == "" || slices.ContainsFunc(deliveries, func(d partitionstate.Delivery) bool {
 		return (f.Webhook == 0 || d.Webhook == f.Webhook) && displayState(r.Node.Registry, d).String() == f.status
 	})
 }
@@ -85,7 +86,7 @@ func (f *eventFilter) passes(r *web.Request, deliveries []state.Delivery) bool {
 // listed is an event on a page, with its deliveries.
 type listed struct {
 	*relay.Event
-	deliveries []state.Delivery
+	deliveries []partitionstate.Delivery
 }
 
 // List lists the tenant's events, the last accepted first.
@@ -97,7 +98,7 @@ func (h Handler) List() error {
 	lookups := maxCodeLookups
 	list := web.PagedList[listed]{
 		Read: func(reader state.Reader, before uint64, limit int) (rows []listed, rest uint64, err error) {
-			rest, err = f.Run(reader, before, func(e *relay.Event, deliveries []state.Delivery) bool {
+			rest, err = f.Run(reader, before, func(e *relay.Event, deliveries []partitionstate.Delivery) bool {
 				if len(rows) == limit {
 					return false
 				}
@@ -110,7 +111,7 @@ func (h Handler) List() error {
 		},
 		Position: func(l *listed) (uint64, int64) { return l.Sequence, l.AcceptedAt },
 		Show: func(reader state.Reader, l *listed) (any, error) {
-			e, err := state.LoadEvent(reader, l.Sequence)
+			e, err := partitionstate.LoadEvent(reader, l.Sequence)
 			if e == nil { // it has expired since the page was read
 				e = l.Event
 			}
@@ -125,7 +126,7 @@ func (h Handler) List() error {
 		},
 	}
 	if f.Text != "" || f.Reference != nil {
-		list.RestAt = state.AcceptedBelow
+		list.RestAt = partitionstate.AcceptedBelow
 	}
 	if f.Reference != nil {
 		list.Warn = f.warnUnindexed

@@ -10,7 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -132,7 +132,7 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 	} else if d != nil && !d.State.Terminal() && f.Event.ErasedAt == 0 {
 		return h.attemptNow(w, f, *d)
 	}
-	status, err := state.LoadStatus(f.reader)
+	status, err := partitionstate.LoadStatus(f.reader)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -153,7 +153,7 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 
 // attemptNow brings the retry of an unfinished delivery forward, and returns 1 if there was one. A warning says what
 // else the delivery waits for.
-func (h Handler) attemptNow(w *relay.Webhook, f Found, d state.Delivery) (n int, _ []relay.Warning, err error) {
+func (h Handler) attemptNow(w *relay.Webhook, f Found, d partitionstate.Delivery) (n int, _ []relay.Warning, err error) {
 	if d.State == relay.Retrying && d.NextAt > h.Node.Now().UnixMilli() {
 		if err := h.Partitions.EndWait(context.Background(), w.Ordinal, f.partition, f.Event.Sequence, false); err != nil {
 			return 0, nil, err

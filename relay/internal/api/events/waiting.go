@@ -9,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // waitingJSON says why a delivery isn't finished.
@@ -26,7 +27,7 @@ type waitingReasons struct {
 	facts  *problems.Facts // of the webhooks of unfinished deliveries
 }
 
-func (h Handler) newWaitingReasons(f Found, deliveries ...state.Delivery) *waitingReasons {
+func (h Handler) newWaitingReasons(f Found, deliveries ...partitionstate.Delivery) *waitingReasons {
 	w := &waitingReasons{Request: h.Request, event: f.Event, reader: f.reader}
 	var webhooks []uint32
 	for _, d := range deliveries {
@@ -42,7 +43,7 @@ func (h Handler) newWaitingReasons(f Found, deliveries ...state.Delivery) *waiti
 
 // of returns why a delivery waits, or nil if it is finished. last is its last attempt, or nil. If detailed is false, the
 // message has only what is in memory.
-func (w *waitingReasons) of(d state.Delivery, s *deliveryJSON, last *relay.Attempt, detailed bool) (*waitingJSON, error) {
+func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *relay.Attempt, detailed bool) (*waitingJSON, error) {
 	webhook := w.Node.Registry.Webhook(d.Webhook)
 	if d.State.Terminal() || webhook == nil {
 		return nil, nil
@@ -92,11 +93,11 @@ func (w *waitingReasons) because(c problems.Condition) *waitingJSON {
 }
 
 // waitsForEarlier reports whether an earlier event of the same ordering key has to be delivered first.
-func (w *waitingReasons) waitsForEarlier(webhook *relay.Webhook, d state.Delivery, detailed bool) (bool, error) {
+func (w *waitingReasons) waitsForEarlier(webhook *relay.Webhook, d partitionstate.Delivery, detailed bool) (bool, error) {
 	if !webhook.Ordered || w.event.OrderingKey == "" || !detailed {
 		return false, nil
 	}
 	group := relay.OrderingGroup(w.event.OrderingKey, d.State == relay.Replaying)
-	rows, err := state.ReadOrderingGroup(w.reader, d.Webhook, group, 1)
+	rows, err := partitionstate.ReadOrderingGroup(w.reader, d.Webhook, group, 1)
 	return len(rows) > 0 && rows[0].Sequence < w.event.Sequence, err
 }

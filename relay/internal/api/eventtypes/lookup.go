@@ -8,7 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Visible looks up the event types of a tenant. Its errors are responses to the request that named the type.
@@ -120,7 +120,7 @@ func Param(p *web.Params) string {
 		return name
 	}
 	for _, reader := range readers {
-		if has, err := state.HasType(reader, p.Tenant, name); err != nil || has {
+		if has, err := partitionstate.HasType(reader, p.Tenant, name); err != nil || has {
 			p.Err = err
 			return name
 		}

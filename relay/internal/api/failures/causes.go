@@ -8,6 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // maxCauses limits the causes in a response. Errors of plugins may contain any text.
@@ -57,7 +58,7 @@ func (h Handler) ListCauses(w *relay.Webhook) error {
 	groups, partial := map[relay.FailureCause]*failureGroup{}, false
 	webhooks := h.ordinals(w)
 	for _, reader := range readers {
-		rest, err := state.ScanFailures(reader, webhooks, 0, filter.until, web.ScanLimit, func(f *relay.Failure) bool {
+		rest, err := partitionstate.ScanFailures(reader, webhooks, 0, filter.until, web.ScanLimit, func(f *relay.Failure) bool {
 			if !filter.passes(f) {
 				return true
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Service has what the handlers need besides the request.
@@ -79,7 +80,7 @@ func (h Handler) newJSON(reader state.Reader, f *relay.Failure) (any, error) {
 		LastResponseCode: web.OrNull(f.StatusCode), LastError: web.OrNull(h.ShownError(f.Error)), Status: failureStatus(f.State),
 		CreatedAt: relay.FormatTime(f.CreatedAt), FailedAt: web.TimeOfMS(f.FailedAt),
 	}
-	ev, err := state.LoadEvent(reader, f.Sequence)
+	ev, err := partitionstate.LoadEvent(reader, f.Sequence)
 	if err != nil {
 		return nil, err
 	}
@@ -216,7 +217,7 @@ func (h Handler) mustExist(w *relay.Webhook, id string) error {
 		return err
 	}
 	for _, reader := range readers {
-		if f, err := state.LoadFailure(reader, w.Ordinal, id); err != nil || f != nil {
+		if f, err := partitionstate.LoadFailure(reader, w.Ordinal, id); err != nil || f != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // maxErrorFilter limits the error in a filter, in bytes. The text of a plugin's error has at most 1 KiB.
@@ -51,7 +52,7 @@ func (f *failureFilter) newest(reader state.Reader, webhooks []uint32, before ui
 	indexOf := func(position uint64) int {
 		return sort.Search(len(rows), func(i int) bool { return rows[i].QueueIndex < position })
 	}
-	rest, err = state.ScanFailures(reader, webhooks, before, f.until, web.ScanLimit, func(x *relay.Failure) bool {
+	rest, err = partitionstate.ScanFailures(reader, webhooks, before, f.until, web.ScanLimit, func(x *relay.Failure) bool {
 		i := indexOf(x.QueueIndex)
 		if i <= limit && f.passes(x) {
 			rows = slices.Insert(rows[:min(limit, len(rows))], i, *x) // one more than limit shows that rows are left

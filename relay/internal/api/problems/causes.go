@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // maxCause is the length of a response's first line in the cause of a problem, in characters.
@@ -116,7 +117,7 @@ func WithCause(a *relay.Attempt) string {
 // or nil.
 func lastFailure(readers []state.Reader, webhook uint32) (last *relay.Attempt, from state.Reader, err error) {
 	for _, reader := range readers {
-		a, err := state.LastFailedAttempt(reader, webhook)
+		a, err := partitionstate.LastFailedAttempt(reader, webhook)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/retry"
 )
 
@@ -101,7 +102,7 @@ func newOutageJSON(w *relay.Webhook, o *relay.Outage) *outageJSON {
 // nextFailed returns the first webhook at or after an ordinal that has failures in any partition.
 func nextFailed(readers []state.Reader, from uint32) (first uint32, found bool, err error) {
 	for _, reader := range readers {
-		webhook, ok, err := state.NextFailed(reader, from)
+		webhook, ok, err := partitionstate.NextFailed(reader, from)
 		if err != nil {
 			return 0, false, err
 		}
@@ -114,7 +115,7 @@ func nextFailed(readers []state.Reader, from uint32) (first uint32, found bool, 
 
 func outageOf(readers []state.Reader, webhook uint32) (all relay.Outage, err error) {
 	for _, reader := range readers {
-		o, err := state.OutageOf(reader, webhook)
+		o, err := partitionstate.OutageOf(reader, webhook)
 		if err != nil {
 			return all, err
 		}

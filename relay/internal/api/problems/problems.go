@@ -15,6 +15,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -95,7 +96,7 @@ func (p *Problem) place() []uint64 {
 
 // Find returns the tenant's webhooks that need attention, the worst first: those whose state is a problem, and
 // those with failed deliveries. If only names webhooks of the tenant, it skips the others. The tenant may be
-// state.AllTenants.
+// partitionstate.AllTenants.
 func (s *Service) Find(tenant uint32, only ...uint32) []Problem {
 	return s.findAmongTroubled(tenant, only, func(f *Facts, p *Problem) bool {
 		// Programs know a webhook whose few attempts have all failed by its failed deliveries.
@@ -125,7 +126,7 @@ func (s *Service) findLimited(tenant uint32, only ...uint32) []Problem {
 // anything is known.
 func (s *Service) findAmongTroubled(tenant uint32, only []uint32, selects func(*Facts, *Problem) bool) (all []Problem) {
 	webhooks, troubled := SetOf(only...), slices.Clone(only)
-	if tenant == state.AllTenants {
+	if tenant == partitionstate.AllTenants {
 		webhooks = relay.AllWebhooks
 		for _, t := range s.KeyStore.Tenants("", math.MaxInt32) {
 			troubled = append(troubled, s.Registry.Stopped(t.Ordinal)...)
@@ -138,7 +139,7 @@ func (s *Service) findAmongTroubled(tenant uint32, only []uint32, selects func(*
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.health))
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.streaks)) // includes those with obstacles
 	for _, ordinal := range slices.Compact(SetOf(troubled...).Ordinals) {
-		if w := s.Registry.Webhook(ordinal); w != nil && (w.Store == tenant || tenant == state.AllTenants) {
+		if w := s.Registry.Webhook(ordinal); w != nil && (w.Store == tenant || tenant == partitionstate.AllTenants) {
 			c := f.StateOf(w)
 			if p := (Problem{c, c.problem, f.Counts[ordinal].Failed}); selects(f, &p) {
 				all = append(all, p)
@@ -261,7 +262,7 @@ func (j *problemJSON) describeFailures(r *web.Request, readers []state.Reader, p
 	var newest *relay.Failure
 	var excerpt *string
 	for _, reader := range readers {
-		first, last, err := state.FirstAndLastFailure(reader, p.Webhook.Ordinal)
+		first, last, err := partitionstate.FirstAndLastFailure(reader, p.Webhook.Ordinal)
 		if err != nil {
 			return err
 		}
@@ -292,9 +293,9 @@ func sentence(text string) string {
 }
 
 // PendingOf summarizes a webhook's pending deliveries over all partitions.
-func PendingOf(readers []state.Reader, webhook uint32) (all state.PendingSummary, err error) {
+func PendingOf(readers []state.Reader, webhook uint32) (all partitionstate.PendingSummary, err error) {
 	for _, reader := range readers {
-		part, err := state.SummarizePending(reader, webhook)
+		part, err := partitionstate.SummarizePending(reader, webhook)
 		if err != nil {
 			return all, err
 		}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // statsRange is the time range of statistics, in unix ms.
@@ -13,7 +13,7 @@ type statsRange struct {
 	name         string // of the window; "" if the request has since or until
 	since, until int64
 	last         int64 // the last moment that belongs to the range
-	step         int64 // of the series, in ms; a multiple of state.StatsBucketMS
+	step         int64 // of the series, in ms; a multiple of partitionstate.StatsBucketMS
 }
 
 // windows has the length of each window and of one step in its series.
@@ -55,7 +55,7 @@ func readStatsRange(r *web.Request) (s statsRange, err error) {
 			return s, relay.Invalid("window", "must be 1h, 24h or 7d")
 		}
 		s.since, s.until, s.last, s.step = now-w.span.Milliseconds(), now, now, w.step.Milliseconds()
-		s.since -= s.since % state.StatsBucketMS
+		s.since -= s.since % partitionstate.StatsBucketMS
 		return s, nil
 	}
 	if s.name != "" {
@@ -73,7 +73,7 @@ func readStatsRange(r *web.Request) (s statsRange, err error) {
 	s.last = s.until - 1
 	// Older statistics are deleted. If the range is older, the series has no points.
 	s.since = max(s.since, now-r.Node.Retention().Milliseconds())
-	s.since -= s.since % state.StatsBucketMS
+	s.since -= s.since % partitionstate.StatsBucketMS
 	s.until = max(s.until, s.since)
 	s.step = stepFor(time.Duration(s.until-s.since) * time.Millisecond).Milliseconds()
 	return s, nil

@@ -2,7 +2,7 @@ package stats
 
 import (
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // retentionJSON says how far back the stored events reach.
@@ -20,7 +20,7 @@ func (h Handler) Retention() error {
 		return err
 	}
 
-	reach, err := state.LoadReach(readers)
+	reach, err := partitionstate.LoadReach(readers)
 	if err == nil && !h.Principal.Role.OfCluster() {
 		reach, err = reach.OfTenant(readers, h.Tenant)
 	}

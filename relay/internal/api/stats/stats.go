@@ -7,7 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Service has what the handlers need besides the request.
@@ -94,14 +94,14 @@ func (h Handler) Get(webhook *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
-	total := state.Counters{}
-	points := map[int64]state.Counters{}
+	total := partitionstate.Counters{}
+	points := map[int64]partitionstate.Counters{}
 	readers, warnings, err := h.Readers()
 	if err != nil {
 		return err
 	}
 	for _, reader := range readers {
-		slots, err := state.Stats(reader, webhook.Ordinal, w.since, w.last)
+		slots, err := partitionstate.Stats(reader, webhook.Ordinal, w.since, w.last)
 		if err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (h Handler) Get(webhook *relay.Webhook) error {
 			total.Add(slot.Counters)
 			step := slot.Start - slot.Start%w.step
 			if points[step] == nil {
-				points[step] = state.Counters{}
+				points[step] = partitionstate.Counters{}
 			}
 			points[step].Add(slot.Counters)
 		}
@@ -129,22 +129,22 @@ func (h Handler) Get(webhook *relay.Webhook) error {
 	return h.Succeed(200, s, warnings...)
 }
 
-func summary(c state.Counters) *statsJSON {
+func summary(c partitionstate.Counters) *statsJSON {
 	s := &statsJSON{
 		countsJSON:   countsOf(c),
 		Cancelled:    c.Count(relay.Cancelled),
-		FilterErrors: c[state.Counter{Kind: state.CountFilterErrors}],
+		FilterErrors: c[partitionstate.Counter{Kind: partitionstate.CountFilterErrors}],
 		ByEvent:      map[string]*typeStats{},
 		ByStatusCode: map[string]int64{},
 	}
 	s.SuccessRate = s.successRate()
 	for k, n := range c {
 		switch {
-		case k.Kind == state.CountCode && k.Arg > 0:
+		case k.Kind == partitionstate.CountCode && k.Arg > 0:
 			s.ByStatusCode[strconv.Itoa(int(k.Arg))] = n
-		case k.Kind == state.CountType:
+		case k.Kind == partitionstate.CountType:
 			s.ofType(k.Type).Deliveries = n
-		case k.Kind == state.CountTypeState:
+		case k.Kind == partitionstate.CountTypeState:
 			switch relay.State(k.Arg) {
 			case relay.Succeeded:
 				s.ofType(k.Type).Succeeded = n
@@ -165,19 +165,19 @@ func (s *statsJSON) ofType(name string) *typeStats {
 	return s.ByEvent[name]
 }
 
-func latencyOf(c state.Counters) latency {
-	n := c[state.Counter{Kind: state.CountAttempts}]
+func latencyOf(c partitionstate.Counters) latency {
+	n := c[partitionstate.Counter{Kind: partitionstate.CountAttempts}]
 	if n == 0 {
 		return latency{}
 	}
-	return latency{new(web.Milliseconds(c[state.Counter{Kind: state.CountDuration}]) / float64(n)), new(c.Quantile(0.50)), new(c.Quantile(0.95)), new(c.Quantile(0.99))}
+	return latency{new(web.Milliseconds(c[partitionstate.Counter{Kind: partitionstate.CountDuration}]) / float64(n)), new(c.Quantile(0.50)), new(c.Quantile(0.95)), new(c.Quantile(0.99))}
 }
 
-func countsOf(c state.Counters) countsJSON {
+func countsOf(c partitionstate.Counters) countsJSON {
 	n := countsJSON{
-		Deliveries: c[state.Counter{Kind: state.CountCreated}], Succeeded: c.Count(relay.Succeeded),
+		Deliveries: c[partitionstate.Counter{Kind: partitionstate.CountCreated}], Succeeded: c.Count(relay.Succeeded),
 		Failed: c.Count(relay.Dead), Filtered: c.Count(relay.Filtered),
-		Attempts: c[state.Counter{Kind: state.CountAttempts}], latency: latencyOf(c),
+		Attempts: c[partitionstate.Counter{Kind: partitionstate.CountAttempts}], latency: latencyOf(c),
 	}
 	n.FailedAttempts = n.Attempts - c.SucceededAttempts()
 	n.Pending = max(0, n.Deliveries-n.Succeeded-n.Failed-n.Filtered-c.Count(relay.Cancelled))

@@ -8,6 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // totalsJSON has the statistics of a tenant, or of all tenants.
@@ -83,7 +84,7 @@ func (h Handler) Totals() error {
 			message := parameter + " needs a key with the role admin"
 			return &relay.Error{Code: relay.CodeForbidden, Field: parameter, Message: message}
 		}
-		owner, tenants = state.AllTenants, h.Node.KeyStore.Tenants("", 1<<31-1)
+		owner, tenants = partitionstate.AllTenants, h.Node.KeyStore.Tenants("", 1<<31-1)
 	}
 	readers, warnings, err := h.Readers()
 	if err != nil {
@@ -102,35 +103,35 @@ func (h Handler) Totals() error {
 }
 
 // readTotals reads all partitions at the same time, because some may be on other nodes.
-func readTotals(readers []state.Reader, tenant uint32, w statsRange) (*state.Totals, error) {
-	parts, errs := make([]*state.Totals, len(readers)), make([]error, len(readers))
+func readTotals(readers []state.Reader, tenant uint32, w statsRange) (*partitionstate.Totals, error) {
+	parts, errs := make([]*partitionstate.Totals, len(readers)), make([]error, len(readers))
 	var wg sync.WaitGroup
 	for i, reader := range readers {
-		wg.Go(func() { parts[i], errs[i] = state.ReadTotals(reader, tenant, w.since, w.last, w.step) })
+		wg.Go(func() { parts[i], errs[i] = partitionstate.ReadTotals(reader, tenant, w.since, w.last, w.step) })
 	}
 	wg.Wait()
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}
-	sum := state.NewTotals()
+	sum := partitionstate.NewTotals()
 	for _, part := range parts {
 		sum.Add(part)
 	}
 	return sum, nil
 }
 
-func newTotalsJSON(t *state.Totals, w statsRange, now int64) *totalsJSON {
+func newTotalsJSON(t *partitionstate.Totals, w statsRange, now int64) *totalsJSON {
 	s := &totalsJSON{
 		Window: web.OrNull(w.name), Since: web.TimeOfMS(w.since), Until: web.TimeOfMS(w.until), StepSeconds: w.step / 1000,
 		ByEvent: make(map[string]typeTotals, len(t.ByEvent)), Series: []totalsPoint{},
 	}
 	// The bucket of the last moment is counted as a whole.
-	from, to := max(w.since, t.Since), min(now+1, w.last-w.last%state.StatsBucketMS+state.StatsBucketMS)
+	from, to := max(w.since, t.Since), min(now+1, w.last-w.last%partitionstate.StatsBucketMS+partitionstate.StatsBucketMS)
 	if from > w.since {
 		s.CompleteSince = web.TimeOfMS(from)
 	}
 	s.Backlog.Pending = max(0, t.Pending)
-	total, backlog := state.Counters{}, t.PendingAtEnd
+	total, backlog := partitionstate.Counters{}, t.PendingAtEnd
 	for start := w.last - w.last%w.step; from < to && start+w.step > from; start -= w.step {
 		c := t.Steps[start]
 		total.Add(c)
@@ -139,7 +140,7 @@ func newTotalsJSON(t *state.Totals, w statsRange, now int64) *totalsJSON {
 			point.Backlog = new(max(0, backlog))
 		}
 		s.Series = append(s.Series, point)
-		backlog -= c[state.Counter{Kind: state.CountBacklog}]
+		backlog -= c[partitionstate.Counter{Kind: partitionstate.CountBacklog}]
 	}
 	slices.Reverse(s.Series)
 	s.periodJSON = periodOf(total, max(0, to-from))
@@ -150,9 +151,9 @@ func newTotalsJSON(t *state.Totals, w statsRange, now int64) *totalsJSON {
 }
 
 // periodOf returns the numbers of a time that lasted ms.
-func periodOf(c state.Counters, ms int64) periodJSON {
+func periodOf(c partitionstate.Counters, ms int64) periodJSON {
 	p := periodJSON{
-		Seconds: float64(ms) / 1000, Events: c[state.Counter{Kind: state.CountEvents}],
+		Seconds: float64(ms) / 1000, Events: c[partitionstate.Counter{Kind: partitionstate.CountEvents}],
 		countsJSON: countsOf(c), Cancelled: c.Count(relay.Cancelled),
 	}
 	p.SuccessRate = p.successRate()

@@ -4,18 +4,18 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func TestRatesAreOfTheTimeThatWasCounted(t *testing.T) {
-	const step = state.StatsBucketMS
-	events := func(n, backlog int64) state.Counters {
-		return state.Counters{{Kind: state.CountEvents}: n, {Kind: state.CountBacklog}: backlog}
+	const step = partitionstate.StatsBucketMS
+	events := func(n, backlog int64) partitionstate.Counters {
+		return partitionstate.Counters{{Kind: partitionstate.CountEvents}: n, {Kind: partitionstate.CountBacklog}: backlog}
 	}
 	// The totals start 100 s before the end of step 11, and step 13 has lasted 20 s. There are 2 events per second.
-	totals := &state.Totals{
+	totals := &partitionstate.Totals{
 		Since: 12*step - 100_000, Pending: 5, PendingAtEnd: 5,
-		Steps: map[int64]state.Counters{11 * step: events(200, 0), 12 * step: events(600, 30), 13 * step: events(40, -35)},
+		Steps: map[int64]partitionstate.Counters{11 * step: events(200, 0), 12 * step: events(600, 30), 13 * step: events(40, -35)},
 	}
 	now := int64(13*step + 19_999)
 	s := newTotalsJSON(totals, statsRange{since: step, until: now, last: now, step: step}, now)

@@ -3,17 +3,17 @@ package stream
 import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // cursor is a position in the feed of every partition that has ever existed. For partitions that were added later than
 // the cursor it means the beginning.
-type cursor []state.FeedPosition
+type cursor []partitionstate.FeedPosition
 
 // extendTo returns c with a position for each of n partitions.
 func (c cursor) extendTo(partitions int) cursor {
 	for len(c) < partitions {
-		c = append(c, state.FeedPosition{})
+		c = append(c, partitionstate.FeedPosition{})
 	}
 	return c
 }
@@ -32,10 +32,10 @@ func (i idCodec) append(dst []byte, c cursor) []byte {
 	var buf [16]uint64
 	numbers := buf[:0]
 	first, last := 0, len(c)
-	for last > 1 && c[last-1] == (state.FeedPosition{}) {
+	for last > 1 && c[last-1] == (partitionstate.FeedPosition{}) {
 		last--
 	}
-	for first < last-1 && c[first] == (state.FeedPosition{}) {
+	for first < last-1 && c[first] == (partitionstate.FeedPosition{}) {
 		first++
 	}
 	if first > 0 {
@@ -60,7 +60,7 @@ func (i idCodec) parse(s string, partitions int) (cursor, error) {
 	}
 	c := make(cursor, partitions)
 	for ; len(numbers) > 0 && first < partitions; numbers = numbers[2:] {
-		c[first] = state.FeedPosition{Sequence: numbers[0], Number: numbers[1]}
+		c[first] = partitionstate.FeedPosition{Sequence: numbers[0], Number: numbers[1]}
 		first++
 	}
 	return c, nil

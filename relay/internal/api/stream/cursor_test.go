@@ -4,12 +4,12 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // An id keeps its meaning when partitions are added, and has no positions of deleted partitions, only their number.
 func TestIDsSurviveNewAndDeletedPartitions(t *testing.T) {
-	a, b, none := state.FeedPosition{Sequence: 7, Number: 9}, state.FeedPosition{Number: 1}, state.FeedPosition{}
+	a, b, none := partitionstate.FeedPosition{Sequence: 7, Number: 9}, partitionstate.FeedPosition{Number: 1}, partitionstate.FeedPosition{}
 	for _, c := range []struct {
 		at        cursor
 		positions int // of the id

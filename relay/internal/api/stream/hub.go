@@ -20,6 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -33,7 +34,7 @@ type Encoder interface {
 // Options configures a Hub. All fields except Repairs and Refusals are required.
 type Options struct {
 	// Readers returns the partitions, always in the same order. New ones are appended, and a deleted one keeps its
-	// index as a state.EmptyReader.
+	// index as a partitionstate.EmptyReader.
 	Readers func() []state.Reader
 	// ReadLinearizable is like Readers, and the readers have everything that any node has already shown.
 	ReadLinearizable func() ([]state.Reader, error)
@@ -261,7 +262,7 @@ func (h *Hub) leave(conn net.Conn, tenant uint32, r *ring) {
 func ends(readers []state.Reader) (cursor, error) {
 	c := make(cursor, len(readers))
 	for i, r := range readers {
-		s, err := state.LoadStatus(r)
+		s, err := partitionstate.LoadStatus(r)
 		if err != nil {
 			return nil, fmt.Errorf("read a partition's status: %w", err)
 		}
@@ -380,7 +381,7 @@ func (h *Hub) advance() (filled, more bool, err error) {
 
 // advanceIn reads one page of a partition. more reports whether there are further pages.
 func (h *Hub) advanceIn(p int, r state.Reader, rings map[*ring]bool) (more bool, err error) {
-	status, err := state.LoadStatus(r)
+	status, err := partitionstate.LoadStatus(r)
 	if err != nil {
 		return false, err
 	}
@@ -388,7 +389,7 @@ func (h *Hub) advanceIn(p int, r state.Reader, rings map[*ring]bool) (more bool,
 	if !(cursor{h.position[p]}).within(cursor{to}) {
 		return false, nil // the reader is another replica than before, which has applied less
 	}
-	steps, reached, err := state.ReadFeed(r, h.position[p], to, pageSteps, h.wanted())
+	steps, reached, err := partitionstate.ReadFeed(r, h.position[p], to, pageSteps, h.wanted())
 	if err != nil {
 		return false, err
 	}
@@ -402,8 +403,8 @@ func (h *Hub) advanceIn(p int, r state.Reader, rings map[*ring]bool) (more bool,
 	return reached != to, nil
 }
 
-func (h *Hub) wanted() state.FeedFilter {
-	return state.FeedFilter{
+func (h *Hub) wanted() partitionstate.FeedFilter {
+	return partitionstate.FeedFilter{
 		Store: func(tenant uint32) bool { return h.tenants[tenant] != nil },
 		Webhook: func(webhook uint32) bool {
 			w := h.opt.Registry.Webhook(webhook)
@@ -413,7 +414,7 @@ func (h *Hub) wanted() state.FeedFilter {
 }
 
 // fill adds a record to its tenant's ring and returns the ring, or nil if the tenant has no streams.
-func (h *Hub) fill(r state.Reader, s *state.FeedRecord) *ring {
+func (h *Hub) fill(r state.Reader, s *partitionstate.FeedRecord) *ring {
 	tenant, known := h.tenantOf(s)
 	to := h.tenants[tenant]
 	if !known || to == nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Parts of a stream that are not messages.
@@ -23,7 +24,7 @@ type filterKey struct {
 	targets   []relay.Target // of an event, sorted by webhook
 }
 
-func filterKeyOf(s *state.FeedRecord) filterKey {
+func filterKeyOf(s *partitionstate.FeedRecord) filterKey {
 	if s.Attempt != nil {
 		return filterKey{kind: relay.StreamAttempt, eventType: s.Attempt.EventType, webhook: s.Attempt.Webhook}
 	}
@@ -41,7 +42,7 @@ func passes(q *relay.StreamRequest, l *filterKey) bool {
 
 // appendMessage writes the message of a record. Its id is the position after the record. The JSON has no line breaks,
 // so it needs no escaping.
-func (h *Hub) appendMessage(dst []byte, ids idCodec, at cursor, r state.Reader, s *state.FeedRecord) ([]byte, error) {
+func (h *Hub) appendMessage(dst []byte, ids idCodec, at cursor, r state.Reader, s *partitionstate.FeedRecord) ([]byte, error) {
 	start := len(dst)
 	kind := relay.StreamEvent
 	if s.Attempt != nil {
@@ -63,7 +64,7 @@ func (h *Hub) appendMessage(dst []byte, ids idCodec, at cursor, r state.Reader, 
 }
 
 // tenantOf returns the tenant of a record. It is unknown for the test delivery of a webhook that has been deleted.
-func (h *Hub) tenantOf(s *state.FeedRecord) (tenant uint32, known bool) {
+func (h *Hub) tenantOf(s *partitionstate.FeedRecord) (tenant uint32, known bool) {
 	if s.Event != nil {
 		return s.Event.Store, true
 	}

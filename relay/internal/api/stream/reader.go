@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const (
@@ -188,7 +188,7 @@ func (re *reader) keepAlive() []byte {
 func (re *reader) catchUp(at cursor) error {
 	at = slices.Clone(at)
 	for p, r := range re.hub.opt.Readers() {
-		if head, _ := re.ring.position(); p < min(len(at), len(head)) && r == (state.EmptyReader{}) {
+		if head, _ := re.ring.position(); p < min(len(at), len(head)) && r == (partitionstate.EmptyReader{}) {
 			at[p] = head[p] // the partition was deleted
 		}
 	}
@@ -217,7 +217,7 @@ func (re *reader) catchUp(at cursor) error {
 
 // page writes the next messages of one partition, at most up to a position. The number of pages in memory is limited
 // per tenant and over all streams.
-func (re *reader) page(at cursor, p int, to state.FeedPosition) error {
+func (re *reader) page(at cursor, p int, to partitionstate.FeedPosition) error {
 	if err := re.acquire(re.ring.pages); err != nil {
 		return err
 	}
@@ -255,12 +255,12 @@ func (re *reader) acquire(pages chan<- struct{}) error {
 	}
 }
 
-func (re *reader) read(at cursor, p int, to state.FeedPosition) (messages []byte, err error) {
+func (re *reader) read(at cursor, p int, to partitionstate.FeedPosition) (messages []byte, err error) {
 	h := re.hub
 	h.reading.Lock()
 	defer h.reading.Unlock()
 	r := h.opt.Readers()[p]
-	steps, reached, err := state.ReadFeed(r, at[p], to, pageSteps, re.wanted())
+	steps, reached, err := partitionstate.ReadFeed(r, at[p], to, pageSteps, re.wanted())
 	if err != nil {
 		return nil, err
 	}
@@ -279,8 +279,8 @@ func (re *reader) read(at cursor, p int, to state.FeedPosition) (messages []byte
 }
 
 // wanted lets the feed skip records that the stream's filters exclude.
-func (re *reader) wanted() state.FeedFilter {
-	return state.FeedFilter{
+func (re *reader) wanted() partitionstate.FeedFilter {
+	return partitionstate.FeedFilter{
 		Store: func(tenant uint32) bool { return tenant == re.request.Store && re.request.Kind != relay.StreamAttempt },
 		Webhook: func(webhook uint32) bool {
 			if re.request.Kind == relay.StreamEvent || re.request.Webhook != 0 && re.request.Webhook != webhook {

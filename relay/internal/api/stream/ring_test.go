@@ -9,7 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Messages of any size are read back unchanged from any position. Those that the ring has dropped are reported as late.
@@ -102,7 +102,7 @@ func TestOnlyIDsOfTheStreamAreAccepted(t *testing.T) {
 		}
 	}
 	c.clamp(cursor{{Sequence: 3, Number: 9}, {Sequence: 1}})
-	if !slices.Equal(c, cursor{state.FeedPosition{Sequence: 3, Number: 9}, {}}) {
+	if !slices.Equal(c, cursor{partitionstate.FeedPosition{Sequence: 3, Number: 9}, {}}) {
 		t.Errorf("clamped: %v", c)
 	}
 }

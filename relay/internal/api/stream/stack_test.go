@@ -19,6 +19,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -63,13 +64,13 @@ func (plain) Attempt(dst []byte, _ state.Reader, a *relay.Attempt, e *relay.Even
 // publish accepts one event per id for a tenant and sends them to the webhooks.
 func (s *stack) publish(tenant uint32, eventType string, ids []string, webhooks ...uint32) {
 	s.t.Helper()
-	var events []state.NewEvent
+	var events []partitionstate.NewEvent
 	for _, id := range ids {
 		e := &relay.Event{Store: tenant, ID: id, Type: eventType, CreatedAt: 1, Data: []byte(`{"pad":"` + strings.Repeat("x", 100) + `"}`)}
 		for _, w := range webhooks {
 			e.Targets = append(e.Targets, relay.Target{Webhook: w, Revision: 1})
 		}
-		events = append(events, state.NewEvent{Event: e})
+		events = append(events, partitionstate.NewEvent{Event: e})
 	}
 	s.Accept(s.t, events)
 }

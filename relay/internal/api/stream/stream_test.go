@@ -20,6 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func always() bool { return true }
@@ -120,14 +121,14 @@ func TestResumedStreamsMissAndRepeatNothing(t *testing.T) {
 // history returns the messages of a stream that starts at the beginning.
 func (s *stack) history(q *relay.StreamRequest) (out []string) {
 	r := s.Service.Partitions.ReadLocal()[0]
-	status, err := state.LoadStatus(r)
+	status, err := partitionstate.LoadStatus(r)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	all := state.FeedFilter{Store: func(tenant uint32) bool { return tenant == q.Store }, Webhook: func(uint32) bool { return true }}
-	for at := (state.FeedPosition{}); at != status.FeedEnd(); {
-		var steps []state.FeedRecord
-		if steps, at, err = state.ReadFeed(r, at, status.FeedEnd(), 100, all); err != nil {
+	all := partitionstate.FeedFilter{Store: func(tenant uint32) bool { return tenant == q.Store }, Webhook: func(uint32) bool { return true }}
+	for at := (partitionstate.FeedPosition{}); at != status.FeedEnd(); {
+		var steps []partitionstate.FeedRecord
+		if steps, at, err = partitionstate.ReadFeed(r, at, status.FeedEnd(), 100, all); err != nil {
 			s.t.Fatal(err)
 		}
 		for i := range steps {
@@ -342,7 +343,7 @@ func TestNewStreamOnALaggingNodeStartsNow(t *testing.T) {
 	defer s.close()
 	s.publish(1, "a", []string{"before"})
 	late = &behind{Reader: s.Service.Partitions.ReadLocal()[0]}
-	if _, err := state.LoadStatus(late); err != nil {
+	if _, err := partitionstate.LoadStatus(late); err != nil {
 		t.Fatal(err)
 	}
 	late.frozen = true

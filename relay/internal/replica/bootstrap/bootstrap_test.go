@@ -18,7 +18,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/cluster/clustertest"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Six nodes start in any order, some with wrong peer addresses. Three of them found one cluster with one secret key,
@@ -240,7 +240,7 @@ func TestWaitingNodeLogsUnreachablePeers(t *testing.T) {
 
 func openBootstrapNode(t *testing.T, net *clustertest.Network, name string) *cluster.Node {
 	t.Helper()
-	node, err := cluster.Open(cluster.Options{Dir: "data", FS: vfs.NewMem(), NodeID: name, Merge: state.MergeCounters, Listener: net.Host(name).Listen(name), Advertise: name, Dial: net.Host(name).Dial})
+	node, err := cluster.Open(cluster.Options{Dir: "data", FS: vfs.NewMem(), NodeID: name, Merge: partitionstate.MergeCounters, Listener: net.Host(name).Listen(name), Advertise: name, Dial: net.Host(name).Dial})
 	if err != nil {
 		t.Fatal(err)
 	}

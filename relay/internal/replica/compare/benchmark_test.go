@@ -10,7 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // BenchmarkBackground measures what the comparison costs three nodes under full load. A step with its long pause would
@@ -58,7 +58,7 @@ func publishAtFullSpeed(r *replicatest.Cluster) (accepted *atomic.Int64, stop fu
 		wg.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
 				event := replicatest.Event(fmt.Sprintf("evt_%d_%d", i, n))
-				if _, err := publisher.Accept(ctx, []state.NewEvent{event}); err == nil {
+				if _, err := publisher.Accept(ctx, []partitionstate.NewEvent{event}); err == nil {
 					accepted.Add(1)
 				}
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 const (
@@ -50,10 +51,10 @@ type Comparer struct {
 
 	mu        peer.Mutex // held during a step; guards the fields below
 	stepBytes int64
-	term      uint64            // of the metadata group, in which current was loaded
-	current   *state.Comparison // ahead of the stored one
-	tries     int               // of the next step, without an answer of all nodes
-	saveAt    time.Time         // when current has to be stored; zero: after this step
+	term      uint64                // of the metadata group, in which current was loaded
+	current   *metastate.Comparison // ahead of the stored one
+	tries     int                   // of the next step, without an answer of all nodes
+	saveAt    time.Time             // when current has to be stored; zero: after this step
 }
 
 // New returns the comparer of a node that stops when ctx ends.
@@ -106,7 +107,7 @@ func (c *Comparer) advanceSlowly() time.Duration {
 }
 
 // isDue reports whether the time has come for the comparison after the last one.
-func (c *Comparer) isDue(last *state.Comparison) bool {
+func (c *Comparer) isDue(last *metastate.Comparison) bool {
 	rest := restAfterOK
 	if last.HasMismatch() || last.HasUnchecked() {
 		rest = restAfterFinding
@@ -118,22 +119,22 @@ func (c *Comparer) isDue(last *state.Comparison) bool {
 
 // Verify advances the comparison quickly for a few seconds, and returns its progress. With restart, it first starts a
 // new comparison. If the calls end before the comparison, it continues in the background.
-func (c *Comparer) Verify(ctx context.Context, restart bool) (*state.Comparison, error) {
+func (c *Comparer) Verify(ctx context.Context, restart bool) (*metastate.Comparison, error) {
 	meta := c.opt.Metadata
 	if err := meta.RequireFormat(state.Needs{Format: state.Format9}); err != nil {
 		return nil, err
 	}
-	return peer.AtLeader(ctx, meta.Peers, meta, func() (*state.Comparison, error) { return c.verifyHere(ctx, restart) },
-		peer.MethodVerify, func() []byte { return fmt.Append(nil, restart) }, peer.ReadJSON[state.Comparison])
+	return peer.AtLeader(ctx, meta.Peers, meta, func() (*metastate.Comparison, error) { return c.verifyHere(ctx, restart) },
+		peer.MethodVerify, func() []byte { return fmt.Append(nil, restart) }, peer.ReadJSON[metastate.Comparison])
 }
 
 // verifyHere is Verify at the leader. It pauses for as long as the nodes read, because they also serve requests.
-func (c *Comparer) verifyHere(ctx context.Context, restart bool) (*state.Comparison, error) {
+func (c *Comparer) verifyHere(ctx context.Context, restart bool) (*metastate.Comparison, error) {
 	ctx, cancel := context.WithTimeout(ctx, verifyFor)
 	defer cancel()
 
 	for {
-		progress, busy, err := c.advance(func(last *state.Comparison) bool { return restart || last.StartedAt == 0 })
+		progress, busy, err := c.advance(func(last *metastate.Comparison) bool { return restart || last.StartedAt == 0 })
 		if err != nil || !progress.Running() || !sleep(ctx, busy) {
 			return progress, err
 		}
@@ -143,7 +144,7 @@ func (c *Comparer) verifyHere(ctx context.Context, restart bool) (*state.Compari
 
 // advance starts a new comparison if shouldStart says so, or else takes a step of the one in progress. It returns the
 // progress, and how long the slowest node has read.
-func (c *Comparer) advance(shouldStart func(last *state.Comparison) bool) (*state.Comparison, time.Duration, error) {
+func (c *Comparer) advance(shouldStart func(last *metastate.Comparison) bool) (*metastate.Comparison, time.Duration, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -185,12 +186,12 @@ func (c *Comparer) start() {
 		groups = append(groups, uint32(p.ID))
 	}
 
-	c.current = &state.Comparison{StartedAt: c.opt.Clock.Now().UnixMilli()}
+	c.current = &metastate.Comparison{StartedAt: c.opt.Clock.Now().UnixMilli()}
 	for _, id := range groups {
-		c.current.Groups = append(c.current.Groups, state.GroupComparison{Group: id, Mismatch: known[id]})
+		c.current.Groups = append(c.current.Groups, metastate.GroupComparison{Group: id, Mismatch: known[id]})
 	}
 	for _, n := range c.opt.Metadata.Members.All() {
-		c.current.Disks = append(c.current.Disks, state.DiskCheck{Node: n.ID})
+		c.current.Disks = append(c.current.Disks, metastate.DiskCheck{Node: n.ID})
 	}
 	c.tries = 0
 	c.saveAfterStep()

@@ -20,6 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // Tables of the state: the data of events, and the ids of webhooks.
@@ -37,7 +38,7 @@ func fill(r *replicatest.Cluster) {
 }
 
 // verify runs a whole comparison, with a few rows in each step.
-func verify(r *replicatest.Cluster) (result *state.Comparison) {
+func verify(r *replicatest.Cluster) (result *metastate.Comparison) {
 	r.Helper()
 	for _, name := range r.Up() {
 		r.Nodes[name].Service.Comparer.SetStepBytes(500)

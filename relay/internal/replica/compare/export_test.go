@@ -3,7 +3,7 @@ package compare
 import (
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // SetStepBytes makes a comparison of little data take many steps.
@@ -20,7 +20,7 @@ func (c *Comparer) StepWithoutRest() time.Duration {
 	if pause != idlePause {
 		return pause
 	}
-	_, _, _ = c.advance(func(*state.Comparison) bool { return true })
+	_, _, _ = c.advance(func(*metastate.Comparison) bool { return true })
 	return minPause
 }
 

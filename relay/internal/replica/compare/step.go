@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 const (
@@ -28,7 +29,7 @@ func (c *Comparer) step() time.Duration {
 	ctx, cancel := context.WithTimeout(c.ctx, stepTimeout)
 	defer cancel()
 
-	if slices.ContainsFunc(c.current.Disks, func(d state.DiskCheck) bool { return !d.Done }) {
+	if slices.ContainsFunc(c.current.Disks, func(d metastate.DiskCheck) bool { return !d.Done }) {
 		return c.checkDisks(ctx)
 	}
 	for i := range c.current.Groups {
@@ -45,11 +46,11 @@ func (c *Comparer) step() time.Duration {
 }
 
 // compareRows compares the next rows of a group.
-func (c *Comparer) compareRows(ctx context.Context, g *state.GroupComparison) time.Duration {
+func (c *Comparer) compareRows(ctx context.Context, g *metastate.GroupComparison) time.Duration {
 	id := cluster.GroupID(g.Group)
 	replicas := c.replicasOf(id)
 	if len(replicas) == 0 { // the partition was dropped
-		*g = state.GroupComparison{Group: g.Group, Done: true}
+		*g = metastate.GroupComparison{Group: g.Group, Done: true}
 		return 0
 	}
 	if g.Next == nil {
@@ -76,7 +77,7 @@ func (c *Comparer) compareRows(ctx context.Context, g *state.GroupComparison) ti
 }
 
 // splitByChecksum splits the sets of equal replicas by their checksums, and leaves out the nodes that did not answer.
-func splitByChecksum(g *state.GroupComparison, got readings) {
+func splitByChecksum(g *metastate.GroupComparison, got readings) {
 	var all [][]string
 	for _, set := range g.Equal {
 		positions := map[uint64]int{} // in all, by checksum
@@ -100,7 +101,7 @@ func splitByChecksum(g *state.GroupComparison, got readings) {
 }
 
 // moveOn continues at the lowest key at which a replica has stopped, so that no row of any replica is skipped.
-func moveOn(g *state.GroupComparison, got readings) {
+func moveOn(g *metastate.GroupComparison, got readings) {
 	var next []byte
 	var size int64
 	for _, r := range got {
@@ -116,7 +117,7 @@ func moveOn(g *state.GroupComparison, got readings) {
 }
 
 // noteMismatch records a mismatch as soon as it is found. It ends one only when all rows of all replicas were equal.
-func (c *Comparer) noteMismatch(g *state.GroupComparison) {
+func (c *Comparer) noteMismatch(g *metastate.GroupComparison) {
 	differ := len(g.Equal) > 1
 	agree := !differ && g.Done && len(g.Unchecked) == 0
 

@@ -6,7 +6,8 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // LeaveOut sets the webhooks that a new job for all webhooks leaves out although they have failures that it selects.
@@ -39,7 +40,7 @@ func (j *Jobs) LeaveOut(ctx context.Context, job *relay.ReplayJob) error {
 
 // unavailable returns the webhooks of a tenant that a job for all webhooks must leave out, ascending, by reason.
 func (j *Jobs) unavailable(tenant uint32) (map[string][]uint32, error) {
-	open, _, err := state.UnfinishedJobs(j.meta.View())
+	open, _, err := metastate.UnfinishedJobs(j.meta.View())
 	hasJob := map[uint32]bool{}
 	for _, job := range open {
 		hasJob[job.Webhook] = hasJob[job.Webhook] || !job.Finished()
@@ -91,7 +92,7 @@ type webhookPart struct {
 
 // takeOfAll is take for a job for all webhooks. A webhook whose owner has no room goes to the end of the queue, so that
 // it delays no other owner.
-func (p *part) takeOfAll(c *state.AdvanceJob, limit int) (hasRoom bool, err error) {
+func (p *part) takeOfAll(c *partitionstate.AdvanceJob, limit int) (hasRoom bool, err error) {
 	if p.queue == nil {
 		counts, err := p.countByWebhook(p.jobs.webhooksOf(p.job))
 		if err != nil {
@@ -122,7 +123,7 @@ func (p *part) takeOfAll(c *state.AdvanceJob, limit int) (hasRoom bool, err erro
 
 // takeOfWebhook moves a webhook's next failures into a step, until the step has limit deliveries. It skips those that
 // the job has replayed under an earlier leader, and that have failed again.
-func (p *part) takeOfWebhook(c *state.AdvanceJob, w *webhookPart, limit int) error {
+func (p *part) takeOfWebhook(c *partitionstate.AdvanceJob, w *webhookPart, limit int) error {
 	reader, revision := p.p.Reader(), p.revision(w.webhook)
 	for len(c.Deliveries) < limit && (len(w.pending) > 0 || !w.complete) {
 		if len(w.pending) == 0 {
@@ -136,12 +137,12 @@ func (p *part) takeOfWebhook(c *state.AdvanceJob, w *webhookPart, limit int) err
 			continue
 		}
 		w.readThrough, w.pending = w.pending[0], w.pending[1:]
-		row, _, err := state.LoadDeliveryRow(reader, w.readThrough, w.webhook)
+		row, _, err := partitionstate.LoadDeliveryRow(reader, w.readThrough, w.webhook)
 		if err != nil {
 			return err
 		}
 		if row.Job != p.job.Number {
-			c.Deliveries = append(c.Deliveries, state.JobDelivery{Webhook: w.webhook, Revision: revision, Sequence: w.readThrough})
+			c.Deliveries = append(c.Deliveries, partitionstate.JobDelivery{Webhook: w.webhook, Revision: revision, Sequence: w.readThrough})
 		}
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // startPausedJob starts a resend of one event on a node whose deliveries are paused, so no worker takes a step.
@@ -21,7 +21,7 @@ func startPausedJob(t *testing.T, s *replicatest.Instance) *relay.ReplayJob {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Accept(t, []state.NewEvent{replicatest.Event("evt_1")})
+	s.Accept(t, []partitionstate.NewEvent{replicatest.Event("evt_1")})
 
 	if err := s.Service.Cluster.PauseDeliveries(t.Context(), true); err != nil {
 		t.Fatal(err)

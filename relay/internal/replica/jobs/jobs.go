@@ -12,6 +12,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -46,13 +48,13 @@ func (j *Jobs) StartJob(ctx context.Context, job *relay.ReplayJob) (*relay.Repla
 	if j.meta.Format() >= state.Format8 {
 		job.DropQuotes()
 	}
-	return j.proposeJob(ctx, &state.PutJob{Job: job})
+	return j.proposeJob(ctx, &metastate.PutJob{Job: job})
 }
 
 // CancelJob cancels a tenant's job. It waits up to stopWithin for the steps in progress, so that the job's progress
 // includes their deliveries.
 func (j *Jobs) CancelJob(ctx context.Context, tenant uint32, id string) (*relay.ReplayJob, error) {
-	job, err := j.proposeJob(ctx, &state.CancelJob{Stamp: j.stamp(), Tenant: tenant, ID: id})
+	job, err := j.proposeJob(ctx, &metastate.CancelJob{Stamp: j.stamp(), Tenant: tenant, ID: id})
 	if err != nil {
 		return nil, err
 	}
@@ -81,13 +83,13 @@ func (j *Jobs) proposeJob(ctx context.Context, c metadata.Command) (*relay.Repla
 
 // FindJob returns a tenant's job, or nil if it does not exist.
 func (j *Jobs) FindJob(tenant uint32, id string) (*relay.ReplayJob, error) {
-	return state.FindJob(j.meta.View(), tenant, id)
+	return metastate.FindJob(j.meta.View(), tenant, id)
 }
 
 // Jobs calls fn for the jobs of a scope with numbers below before, newest first, until fn returns false. If before is
 // 0, it starts at the newest.
 func (j *Jobs) Jobs(scope uint32, before uint64, fn func(*relay.ReplayJob) bool) error {
-	return state.Jobs(j.meta.View(), scope, before, fn)
+	return metastate.Jobs(j.meta.View(), scope, before, fn)
 }
 
 // AwaitJob waits until every partition has ended its part of a job or ctx ends, and returns the job. It returns nil if
@@ -95,7 +97,7 @@ func (j *Jobs) Jobs(scope uint32, before uint64, fn func(*relay.ReplayJob) bool)
 func (j *Jobs) AwaitJob(ctx context.Context, job *relay.ReplayJob) (*relay.ReplayJob, error) {
 	for {
 		changed := j.meta.JobsChanged()
-		job, err := state.LoadJob(j.meta.View(), job.Scope(), job.Number)
+		job, err := metastate.LoadJob(j.meta.View(), job.Scope(), job.Number)
 		if err != nil || job == nil || len(job.Partitions) >= j.countParts(job) {
 			return job, err
 		}
@@ -140,12 +142,12 @@ func (j *Jobs) JobProgress(job *relay.ReplayJob) (sum relay.JobProgress, counted
 // partProgress returns the progress of a part that had not ended when the job was read. Without a row, it has not begun
 // yet, or it has ended since and its progress is in the job now.
 func (j *Jobs) partProgress(job *relay.ReplayJob, p *partition.Partition, r state.Reader) (relay.JobProgress, bool, error) {
-	row, err := state.LoadJobProgress(r, job.Number)
+	row, err := partitionstate.LoadJobProgress(r, job.Number)
 	if row != nil {
 		return row.JobProgress, row.Counted, err
 	}
 	if err == nil {
-		job, err = state.LoadJob(j.meta.View(), job.Scope(), job.Number)
+		job, err = metastate.LoadJob(j.meta.View(), job.Scope(), job.Number)
 	}
 	if err != nil || job == nil {
 		return relay.JobProgress{}, false, err
@@ -161,7 +163,7 @@ func (j *Jobs) JobResults(job *relay.ReplayJob) (sum relay.JobResults, err error
 	for _, reader := range readers {
 		if reader != nil && err == nil {
 			var part relay.JobResults
-			part, err = state.LoadJobResults(reader, job.Number)
+			part, err = partitionstate.LoadJobResults(reader, job.Number)
 			sum.Add(part)
 		}
 	}

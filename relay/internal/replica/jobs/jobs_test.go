@@ -11,7 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // A job that reads many events does not delay other jobs.
@@ -24,7 +24,7 @@ func TestLargeJobDoesNotDelayOthers(t *testing.T) {
 	}
 	const events = 25_000 // the webhook got none of them
 	for i := 0; i < events; i += 1000 {
-		all := make([]state.NewEvent, 1000)
+		all := make([]partitionstate.NewEvent, 1000)
 		for j := range all {
 			all[j] = replicatest.Event(fmt.Sprint("evt_", i+j))
 		}
@@ -55,7 +55,7 @@ func TestLargeJobDoesNotDelayOthers(t *testing.T) {
 		if err := runOnce(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if row, err := state.LoadJobProgress(p.Reader(), jobs[0].Number); err != nil || rounds == 1 && row.Counted {
+		if row, err := partitionstate.LoadJobProgress(p.Reader(), jobs[0].Number); err != nil || rounds == 1 && row.Counted {
 			t.Fatalf("all of %d events were read in one round: %v", events, err)
 		}
 		if rounds == 5 && !over(1) {
@@ -81,7 +81,7 @@ func TestLastPartitionUsesTheWholeRateOfAJob(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var missed []state.NewEvent // all in one partition
+		var missed []partitionstate.NewEvent // all in one partition
 		for i := 0; len(missed) < 200; i++ {
 			if id := fmt.Sprint("evt_", i); relay.Partition(1, "", id, 3) == 0 {
 				missed = append(missed, replicatest.Event(id))
@@ -115,7 +115,7 @@ func TestJobPartThatCannotStartIsFinished(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, c := range []state.AdvanceJob{{Job: 1000, Begin: true}, {Job: 1000, DeleteProgress: true}} {
+		for _, c := range []partitionstate.AdvanceJob{{Job: 1000, Begin: true}, {Job: 1000, DeleteProgress: true}} {
 			if _, err := s.Service.Partitions.All()[0].Propose(t.Context(), c.Encode()); err != nil {
 				t.Fatal(err)
 			}

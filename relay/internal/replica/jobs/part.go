@@ -7,7 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -25,7 +25,7 @@ type part struct {
 	jobs        *Jobs
 	p           *partition.Partition
 	job         *relay.ReplayJob
-	row         *state.JobProgressRow
+	row         *partitionstate.JobProgressRow
 	readThrough uint64   // the state was read up to this sequence
 	pending     []uint64 // sequences that were read and not sent yet
 	complete    bool     // everything was read
@@ -70,13 +70,13 @@ func (j *Jobs) unfinishedParts(p *partition.Partition, job *relay.ReplayJob) (ol
 	return older, current
 }
 
-func (j *Jobs) newPart(p *partition.Partition, job *relay.ReplayJob, row *state.JobProgressRow) *part {
+func (j *Jobs) newPart(p *partition.Partition, job *relay.ReplayJob, row *partitionstate.JobProgressRow) *part {
 	return &part{jobs: j, p: p, job: job, row: row, readThrough: row.Cursor}
 }
 
 // wholePart returns the part of a job that has not begun, with everything that is stored now.
 func (j *Jobs) wholePart(p *partition.Partition, job *relay.ReplayJob) *part {
-	return j.newPart(p, job, &state.JobProgressRow{Bound: 1<<64 - 1, Last: 1<<64 - 1})
+	return j.newPart(p, job, &partitionstate.JobProgressRow{Bound: 1<<64 - 1, Last: 1<<64 - 1})
 }
 
 // count counts the remaining events.
@@ -125,7 +125,7 @@ func (p *part) countSome(ctx context.Context) (complete bool, err error) {
 
 // take moves the next events into a step, at most limit. hasRoom is false if the webhook's owner has too many pending
 // deliveries.
-func (p *part) take(c *state.AdvanceJob, limit int) (hasRoom bool, err error) {
+func (p *part) take(c *partitionstate.AdvanceJob, limit int) (hasRoom bool, err error) {
 	room := p.p.RoomForJob(p.job.Webhook)
 	if room == 0 {
 		return false, nil
@@ -170,9 +170,9 @@ func (p *part) fill() (err error) {
 	return err
 }
 
-func (p *part) failureQuery() state.FailureQuery {
+func (p *part) failureQuery() partitionstate.FailureQuery {
 	since, until := p.job.TimeRange()
-	return state.FailureQuery{
+	return partitionstate.FailureQuery{
 		Webhook:   p.job.Webhook,
 		After:     p.readThrough,
 		Bound:     p.row.Bound,
@@ -193,7 +193,7 @@ func (p *part) matchesType(eventType string) bool {
 func (p *part) fillFromFailures() error {
 	p.complete = true
 	for _, id := range p.job.Failures {
-		f, err := state.LoadFailure(p.p.Reader(), p.job.Webhook, id)
+		f, err := partitionstate.LoadFailure(p.p.Reader(), p.job.Webhook, id)
 		if err != nil {
 			return err
 		}
@@ -217,7 +217,7 @@ func (p *part) fillUndelivered() error {
 	// Near a change of the webhook, only an event's data tells whether the filter refused it.
 	needsData := w.Filter != "" ||
 		p.job.WhileOff && slices.ContainsFunc(w.Earlier, func(s relay.Subscription) bool { return s.Filter != "" })
-	found, last, err := state.FindUndelivered(p.p.Reader(), w.Store, w.Ordinal, since, until, p.readThrough, func(e *relay.Event) bool {
+	found, last, err := partitionstate.FindUndelivered(p.p.Reader(), w.Store, w.Ordinal, since, until, p.readThrough, func(e *relay.Event) bool {
 		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && p.jobs.registry.Offers(w, e.Type) &&
 			(p.selects(w, e, registry.SwitchedOff) || needsData && p.selects(w, e, registry.Unknown))
 	})
@@ -228,7 +228,7 @@ func (p *part) fillUndelivered() error {
 		p.readThrough = last
 	}
 	if needsData {
-		found, err = state.FilterByData(p.p.Reader(), found, func(e *relay.Event) bool {
+		found, err = partitionstate.FilterByData(p.p.Reader(), found, func(e *relay.Event) bool {
 			matching, failed, _ := p.jobs.registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
 			return len(matching) > 0 && len(failed) == 0 && p.selects(w, e, registry.SwitchedOff)
 		})

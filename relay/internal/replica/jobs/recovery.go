@@ -9,7 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 
 // replayOutages starts a replay job for each webhook with AutoReplay whose receiver works again after an outage.
 func (w *worker) replayOutages(ctx context.Context) error {
-	outages, err := state.Recoveries(w.p.Reader())
+	outages, err := partitionstate.Recoveries(w.p.Reader())
 	if err != nil {
 		return err
 	}
@@ -47,11 +47,11 @@ func (w *worker) replayOutages(ctx context.Context) error {
 
 // isOver reports whether an outage is over. If nothing is sent to the receiver any more, nobody can tell. The replay
 // then finds out: its deliveries wait until the receiver works.
-func (w *worker) isOver(o *state.Recovery) (bool, error) {
+func (w *worker) isOver(o *partitionstate.Recovery) (bool, error) {
 	if w.jobs.within(recoveryQuiet, o.Last) && w.jobs.within(recoveryMaxWait, o.First) {
 		return false, nil
 	}
-	streak, err := state.LoadStreak(w.p.Reader(), o.Webhook)
+	streak, err := partitionstate.LoadStreak(w.p.Reader(), o.Webhook)
 	if err != nil || streak.Failures == 0 {
 		return err == nil, err
 	}
@@ -59,7 +59,7 @@ func (w *worker) isOver(o *state.Recovery) (bool, error) {
 		return false, nil
 	}
 	for _, p := range append([]*partition.Partition{w.p}, w.jobs.partitions.Started()...) {
-		pending, err := state.SummarizePending(p.Reader(), o.Webhook)
+		pending, err := partitionstate.SummarizePending(p.Reader(), o.Webhook)
 		if err != nil || pending.Pending > 0 {
 			return false, err
 		}

@@ -6,7 +6,8 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const (
@@ -52,7 +53,7 @@ func (w *worker) runOnce(ctx context.Context) (time.Duration, error) {
 	if w.jobs.meta.CheckLease() != nil {
 		return jobRetryEvery, nil // the local metadata may be older than the progress in the partition
 	}
-	open, last, err := state.UnfinishedJobs(w.jobs.meta.View())
+	open, last, err := metastate.UnfinishedJobs(w.jobs.meta.View())
 	if err != nil {
 		return 0, err
 	}
@@ -76,7 +77,7 @@ func (w *worker) runOnce(ctx context.Context) (time.Duration, error) {
 // deleteReported deletes the progress rows of parts that were reported to the metadata group, and of deleted jobs. It
 // keeps the rows of jobs that this node does not know yet.
 func (w *worker) deleteReported(ctx context.Context, open []*relay.ReplayJob, last uint64) error {
-	begun, err := state.JobsInProgress(w.p.Reader())
+	begun, err := partitionstate.JobsInProgress(w.p.Reader())
 	if err != nil {
 		return err
 	}
@@ -90,7 +91,7 @@ func (w *worker) deleteReported(ctx context.Context, open []*relay.ReplayJob, la
 			continue
 		}
 		delete(w.parts, number)
-		if err := w.propose(ctx, &state.AdvanceJob{Job: number, DeleteProgress: true}); err != nil {
+		if err := w.propose(ctx, &partitionstate.AdvanceJob{Job: number, DeleteProgress: true}); err != nil {
 			return err
 		}
 	}
@@ -102,7 +103,7 @@ func (w *worker) advance(ctx context.Context, j *relay.ReplayJob) (time.Duration
 	if _, reported := j.PartitionProgress(int(w.p.ID)); reported {
 		return time.Hour, nil
 	}
-	row, err := state.LoadJobProgress(w.p.Reader(), j.Number)
+	row, err := partitionstate.LoadJobProgress(w.p.Reader(), j.Number)
 	switch {
 	case err != nil:
 		return 0, err
@@ -130,10 +131,10 @@ func (w *worker) advance(ctx context.Context, j *relay.ReplayJob) (time.Duration
 // this part was completed and deleted earlier, or the metadata group was restored from an older state. The part is
 // reported as empty.
 func (w *worker) startPart(ctx context.Context, j *relay.ReplayJob) error {
-	if err := w.propose(ctx, &state.AdvanceJob{Job: j.Number, Webhook: j.Webhook, Begin: true, Automatic: j.Automatic}); err != nil {
+	if err := w.propose(ctx, &partitionstate.AdvanceJob{Job: j.Number, Webhook: j.Webhook, Begin: true, Automatic: j.Automatic}); err != nil {
 		return err
 	}
-	if row, err := state.LoadJobProgress(w.p.Reader(), j.Number); err != nil || row != nil {
+	if row, err := partitionstate.LoadJobProgress(w.p.Reader(), j.Number); err != nil || row != nil {
 		return err
 	}
 	return w.completePart(ctx, j, relay.JobProgress{})
@@ -142,7 +143,7 @@ func (w *worker) startPart(ctx context.Context, j *relay.ReplayJob) error {
 // completePart reports a part to the metadata group and waits until this node knows of the report. The next round
 // would otherwise send it again, as fast as the network allows, while the node's replica lags.
 func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done relay.JobProgress) error {
-	_, err := w.jobs.meta.Propose(ctx, &state.CompleteJobPartition{
+	_, err := w.jobs.meta.Propose(ctx, &metastate.CompleteJobPartition{
 		Stamp:    w.jobs.stamp(),
 		Number:   j.Number,
 		Progress: relay.JobPartition{Partition: int(w.p.ID), JobProgress: done},
@@ -156,13 +157,13 @@ func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done rela
 
 // step first counts the part, then sends the next events. partitions is how many partitions share the rate limit now.
 // It returns how long to wait afterwards.
-func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *state.JobProgressRow, partitions int) (time.Duration, error) {
+func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *partitionstate.JobProgressRow, partitions int) (time.Duration, error) {
 	s := w.parts[j.Number]
 	if s == nil {
 		s = w.jobs.newPart(w.p, j, row)
 		w.parts[j.Number] = s
 	}
-	c := &state.AdvanceJob{
+	c := &partitionstate.AdvanceJob{
 		Job:          j.Number,
 		Webhook:      j.Webhook,
 		Resend:       j.Kind == relay.JobResend,
@@ -210,7 +211,7 @@ func batchAndPause(perSecondLimit, partitions, pending int) (n int, rest time.Du
 	return n, time.Duration(float64(n) / perSecond * float64(time.Second))
 }
 
-func (w *worker) propose(ctx context.Context, c *state.AdvanceJob) error {
+func (w *worker) propose(ctx context.Context, c *partitionstate.AdvanceJob) error {
 	c.Stamp = w.jobs.stamp()
 	_, err := w.p.Propose(ctx, c.Encode())
 	return err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // inferKeys returns the keys that a node needs while the cluster has not recorded any, or nil if own are right.
@@ -45,7 +45,7 @@ func (k webhookKeys) confirm() bool { return k.oldestReadable || 2*k.readable > 
 
 func (g *Guard) readWebhookKeys(own []string) (k webhookKeys, err error) {
 	var oldest uint32
-	err = state.Webhooks(g.Metadata.View(), func(w *relay.Webhook) {
+	err = metastate.Webhooks(g.Metadata.View(), func(w *relay.Webhook) {
 		if w.Secret.KeyID == "" {
 			return
 		}
@@ -135,7 +135,7 @@ func (g *Guard) recordFirst(ctx context.Context, own []string) error {
 		return nil
 	}
 
-	needed, _, err := state.NeededKeys(g.Metadata.View(), own)
+	needed, _, err := metastate.NeededKeys(g.Metadata.View(), own)
 	if err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func (g *Guard) recordFirst(ctx context.Context, own []string) error {
 		return nil // a silent member may have only one of them
 	}
 
-	_, err = g.Metadata.Propose(ctx, &state.PutSecretKeys{IDs: ids})
+	_, err = g.Metadata.Propose(ctx, &metastate.PutSecretKeys{IDs: ids})
 	return err
 }
 
@@ -157,6 +157,6 @@ func (g *Guard) isWrongRecord(own, recorded []string) bool {
 	if slices.ContainsFunc(recorded, func(id string) bool { return slices.Contains(own, id) }) {
 		return false
 	}
-	needed, unreadable, err := state.NeededKeys(g.Metadata.View(), own)
+	needed, unreadable, err := metastate.NeededKeys(g.Metadata.View(), own)
 	return err == nil && len(needed) > 0 && len(unreadable) == 0
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 const (
@@ -42,10 +42,10 @@ type Guard struct {
 	accepted   bool // the keys were right at the last check
 	nextRepair time.Time
 
-	checked    chan struct{}                     // check wakes Watch; has capacity 1
-	wrong      atomic.Pointer[relay.NodeProblem] // written by check
-	givenUp    atomic.Pointer[state.SecretKeys]  // the record that has the lost key; written by check
-	unreadable atomic.Int64                      // webhooks; written by Watch
+	checked    chan struct{}                        // check wakes Watch; has capacity 1
+	wrong      atomic.Pointer[relay.NodeProblem]    // written by check
+	givenUp    atomic.Pointer[metastate.SecretKeys] // the record that has the lost key; written by check
+	unreadable atomic.Int64                         // webhooks; written by Watch
 }
 
 // NewGuard makes the metadata lease depend on the keys of the node. Call it before the metadata group starts. fatal
@@ -108,10 +108,10 @@ func (g *Guard) check() error {
 }
 
 // readKeys returns the ids of this node's keys and the recorded ones. Both are from the same moment of a rotation.
-func (g *Guard) readKeys() (own []string, recorded state.SecretKeys, err error) {
+func (g *Guard) readKeys() (own []string, recorded metastate.SecretKeys, err error) {
 	for {
 		own = g.Keyring.IDs()
-		recorded, err = state.LoadSecretKeys(g.Metadata.View())
+		recorded, err = metastate.LoadSecretKeys(g.Metadata.View())
 		if err != nil || slices.Equal(own, g.Keyring.IDs()) {
 			return own, recorded, err
 		}
@@ -131,13 +131,13 @@ func firstMissing(has, wanted []string) int {
 	return slices.IndexFunc(wanted, func(id string) bool { return !slices.Contains(has, id) })
 }
 
-func (g *Guard) isGivenUp(recorded state.SecretKeys) bool {
+func (g *Guard) isGivenUp(recorded metastate.SecretKeys) bool {
 	givenUp := g.givenUp.Load()
 	return givenUp != nil && givenUp.Version == recorded.Version
 }
 
 // repair handles wrong keys, and reports whether the node may serve now.
-func (g *Guard) repair(own []string, wanted state.SecretKeys) bool {
+func (g *Guard) repair(own []string, wanted metastate.SecretKeys) bool {
 	failure := g.fetch(wanted.IDs)
 	if failure == nil {
 		return true
@@ -208,7 +208,7 @@ func (g *Guard) fetch(wanted []string) error {
 
 // install replaces wrong keys, first on disk. Those that stored webhooks need stay, but only to decrypt.
 func (g *Guard) install(fetched keys, from string) error {
-	needed, _, err := state.NeededKeys(g.Metadata.View(), g.Keyring.IDs())
+	needed, _, err := metastate.NeededKeys(g.Metadata.View(), g.Keyring.IDs())
 	if err != nil {
 		return err
 	}

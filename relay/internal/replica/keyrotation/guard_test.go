@@ -15,6 +15,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 var foreignKey = [access.KeySize]byte{2}
@@ -45,7 +46,7 @@ func keyProblem(n *replicatest.Node) *relay.NodeProblem {
 
 func waitRecorded(r *replicatest.Cluster) {
 	r.WaitFor("the keys are recorded", func() bool {
-		recorded, err := state.LoadSecretKeys(r.Nodes["n1"].Service.Metadata.View())
+		recorded, err := metastate.LoadSecretKeys(r.Nodes["n1"].Service.Metadata.View())
 		return err == nil && recorded.Version > 0
 	})
 }
@@ -221,7 +222,7 @@ func wantRecorded(r *replicatest.Cluster, key [access.KeySize]byte) {
 	r.Helper()
 	waitRecorded(r)
 
-	recorded, err := state.LoadSecretKeys(r.Nodes["n1"].Service.Metadata.View())
+	recorded, err := metastate.LoadSecretKeys(r.Nodes["n1"].Service.Metadata.View())
 	if err != nil || len(recorded.IDs) != 1 || recorded.IDs[0] != access.KeyID(key) {
 		r.Fatalf("%+v, %v; want only %s", recorded, err, access.KeyID(key))
 	}

@@ -29,6 +29,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // Options configure a Rotator. All are required.
@@ -147,7 +148,7 @@ func (r *Rotator) finish(ctx context.Context) (webhooks int, err error) {
 // needed returns the keys of the nodes that something still needs, with the reason by key id.
 func (c *change) needed() (all keys, reasons map[string]string, err error) {
 	reasons = map[string]string{}
-	responses, err := state.ResponseKeys(c.Metadata.View())
+	responses, err := metastate.ResponseKeys(c.Metadata.View())
 	if err != nil {
 		return nil, nil, fmt.Errorf("read stored responses: %w", err)
 	}
@@ -156,7 +157,7 @@ func (c *change) needed() (all keys, reasons map[string]string, err error) {
 			reasons[id] = "responses to requests with an Idempotency-Key need it until " + relay.FormatTime(until/1000+1)
 		}
 	}
-	err = state.Secrets(c.Metadata.View(), func(w *relay.Webhook) {
+	err = metastate.Secrets(c.Metadata.View(), func(w *relay.Webhook) {
 		for _, id := range w.KeyIDs() {
 			reasons[id] = "the webhook " + w.ID + " needs it; repeat the request, and if that fails too, look in the log of this node"
 		}

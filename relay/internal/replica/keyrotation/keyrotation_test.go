@@ -19,7 +19,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -259,7 +259,7 @@ func TestOldKeyIsRemovedWhenNothingNeedsIt(t *testing.T) {
 		if err != nil {
 			r.Fatal(err)
 		}
-		record := state.IdempotencyRecord{Store: 1, Key: []byte("key"), Request: []byte("request"), Seed: seed}
+		record := metastate.IdempotencyRecord{Store: 1, Key: []byte("key"), Request: []byte("request"), Seed: seed}
 		if _, err := n.Service.Changes.ClaimIdempotencyKey(r.Context(), record); err != nil {
 			r.Fatal(err)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // masked is a webhook with a token in its URL, in its token URL, in its chain and in an older chain.
@@ -59,11 +60,11 @@ func (m *masked) checkWhole() {
 	for name, n := range m.Nodes {
 		w := n.Registry.Find(1, "w")
 		if w.URL != "https://shop.example/"+m.tokens[0] || w.Auth.TokenURL != "https://id.example/?"+m.tokens[1] ||
-			w.Revision != m.revisions[1] || !slices.EqualFunc(w.Plugins, config(m.tokens[3]), state.SameChainEntry) {
+			w.Revision != m.revisions[1] || !slices.EqualFunc(w.Plugins, config(m.tokens[3]), metastate.SameChainEntry) {
 			m.Errorf("%s has %+v", name, w)
 		}
 		for i, revision := range m.revisions {
-			if c := n.Registry.Chain(m.ordinal, revision); len(c) != 1 || !state.SameChainEntry(c[0].Use, config(m.tokens[2+i])[0]) {
+			if c := n.Registry.Chain(m.ordinal, revision); len(c) != 1 || !metastate.SameChainEntry(c[0].Use, config(m.tokens[2+i])[0]) {
 				m.Errorf("%s has the chain %+v at revision %d", name, c, revision)
 			}
 		}
@@ -100,7 +101,7 @@ func TestPlainTextIsEncryptedAfterTheLastNodeIsUpgraded(t *testing.T) {
 		m := putMasked(r)
 		m.restart("n1", "n2")
 		time.Sleep(time.Minute)
-		if w, err := state.FindWebhook(r.Nodes["n3"].Service.Metadata.View(), 1, "w"); err != nil || w.SealedURL != nil || m.onDisk("n3") != 4 {
+		if w, err := metastate.FindWebhook(r.Nodes["n3"].Service.Metadata.View(), 1, "w"); err != nil || w.SealedURL != nil || m.onDisk("n3") != 4 {
 			r.Fatalf("the old node has %d tokens and %+v, %v", m.onDisk("n3"), w, err)
 		}
 		m.restart("n3")
@@ -126,7 +127,7 @@ func TestPlainTextOfADeletedWebhookIsPurged(t *testing.T) {
 func (m *masked) stopBeforePurge() bool {
 	for name, n := range m.Nodes {
 		encrypted := false
-		err := state.Secrets(n.Service.Metadata.View(), func(w *relay.Webhook) { encrypted = !access.HasPlainSecrets(w) })
+		err := metastate.Secrets(n.Service.Metadata.View(), func(w *relay.Webhook) { encrypted = !access.HasPlainSecrets(w) })
 		if err == nil && encrypted && m.onDisk(name) > 0 {
 			m.restart(name)
 			return true

@@ -14,6 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 const (
@@ -115,7 +116,7 @@ func (c *change) record(ctx context.Context, all keys) error {
 		if err := c.Metadata.CatchUp(ctx); err != nil {
 			return err
 		}
-		stored, err := state.LoadSecretKeys(c.Metadata.View())
+		stored, err := metastate.LoadSecretKeys(c.Metadata.View())
 		if err != nil {
 			return err
 		}
@@ -131,7 +132,7 @@ func (c *change) record(ctx context.Context, all keys) error {
 			ids = slices.DeleteFunc(ids, func(id string) bool { return !slices.Contains(has, id) })
 		}
 
-		_, err = c.Metadata.Propose(ctx, &state.PutSecretKeys{IDs: ids, Version: stored.Version})
+		_, err = c.Metadata.Propose(ctx, &metastate.PutSecretKeys{IDs: ids, Version: stored.Version})
 		if peer.CodeOf(err) != relay.CodeConflict || round == maxRounds {
 			return err
 		}

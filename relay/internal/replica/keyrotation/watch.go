@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // watchPause is the time between two steps of Watch that have work left, because a step reads all webhooks.
@@ -48,26 +49,26 @@ func (g *Guard) Watch() {
 }
 
 // recordOwn records the keys of this node, in place of no record or of one with a lost key.
-func (g *Guard) recordOwn(own []string, recorded state.SecretKeys) error {
+func (g *Guard) recordOwn(own []string, recorded metastate.SecretKeys) error {
 	ctx, cancel := context.WithTimeout(g.closing, callTimeout)
 	defer cancel()
 	if !g.isGivenUp(recorded) {
 		return g.recordFirst(ctx, own)
 	}
 
-	_, err := g.Metadata.Propose(ctx, &state.PutSecretKeys{IDs: own, Version: recorded.Version})
+	_, err := g.Metadata.Propose(ctx, &metastate.PutSecretKeys{IDs: own, Version: recorded.Version})
 	return err
 }
 
 // countUnreadable counts the webhooks that need a missing key, and logs them if their number has changed.
 func (g *Guard) countUnreadable() {
-	_, found, err := state.NeededKeys(g.Metadata.View(), g.Keyring.IDs())
+	_, found, err := metastate.NeededKeys(g.Metadata.View(), g.Keyring.IDs())
 	if err != nil {
 		g.Logger.Warn("failed to check the secrets of webhooks", "error", err)
 		return
 	}
 	// A rotation may have added a key during the scan.
-	found = slices.DeleteFunc(found, func(w state.UnreadableWebhook) bool { return g.Keyring.Has(w.KeyID) })
+	found = slices.DeleteFunc(found, func(w metastate.UnreadableWebhook) bool { return g.Keyring.Has(w.KeyID) })
 
 	before := g.unreadable.Swap(int64(len(found)))
 	if before == int64(len(found)) {

@@ -11,7 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 const (
@@ -82,7 +82,7 @@ func (r *Rotator) noteUnreadable(names []string, ordinal uint32, cause error) []
 
 // outdated returns the ordinals of the webhooks with a secret that is not encrypted with the current key.
 func (r *Rotator) outdated() (all []uint32, err error) {
-	err = state.LiveSecrets(r.Metadata.View(), r.Keyring.Has, func(w *relay.Webhook) {
+	err = metastate.LiveSecrets(r.Metadata.View(), r.Keyring.Has, func(w *relay.Webhook) {
 		if r.Metadata.Outdated(w) {
 			all = append(all, w.Ordinal)
 		}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // machine applies the group's entries. It implements cluster.StateMachine.
@@ -15,7 +15,7 @@ type machine Group
 func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error) {
 	m.applying.Lock()
 	results := make([]any, len(entries))
-	fsm := state.MetaFSM{NameFreeUpTo: m.opt.KeyStore.NameFreeUpTo}
+	fsm := metastate.FSM{NameFreeUpTo: m.opt.KeyStore.NameFreeUpTo}
 	for i, e := range entries {
 		r, err := fsm.Apply(b, e.Index, e.Data)
 		if err == nil && r.Checkpoint != 0 {
@@ -34,14 +34,14 @@ func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error
 func (m *machine) OnApplied(entries []cluster.Entry, results []any) {
 	defer m.applying.Unlock()
 	for i, result := range results {
-		m.updateCaches(result.(*state.MetaResult))
-		m.noteBackupBarrier(entries[i].Index, result.(*state.MetaResult))
+		m.updateCaches(result.(*metastate.Result))
+		m.noteBackupBarrier(entries[i].Index, result.(*metastate.Result))
 	}
 	m.visibleIndex.Store(entries[len(entries)-1].Index)
 	(*Group)(m).renewSoon()
 }
 
-func (m *machine) updateCaches(r *state.MetaResult) {
+func (m *machine) updateCaches(r *metastate.Result) {
 	m.updatePlugins(r)
 	if r.Job != nil || r.Deleted && r.Webhook != nil {
 		m.jobsChanged.notify()
@@ -90,7 +90,7 @@ func (m *machine) updateCaches(r *state.MetaResult) {
 }
 
 // updatePlugins loads the plugins that new events may use before the registry lists them.
-func (m *machine) updatePlugins(r *state.MetaResult) {
+func (m *machine) updatePlugins(r *metastate.Result) {
 	webhooks := m.opt.Registry
 	for _, p := range r.Plugins {
 		if p.EndRevision == 0 {
@@ -137,7 +137,7 @@ func (m *machine) OnRestored() error {
 
 // noteBackupBarrier notes an entry that depends on what all partitions held at that time, such as the deletion of an
 // unused plugin. Copies of partitions from before the entry may be inconsistent with it.
-func (m *machine) noteBackupBarrier(index uint64, r *state.MetaResult) {
+func (m *machine) noteBackupBarrier(index uint64, r *metastate.Result) {
 	if len(r.CollectedPlugins)+len(r.TruncatedChains) > 0 || r.Placement != nil || r.Job != nil && len(r.Job.Partitions) > 0 {
 		m.backupBarrier.Store(index)
 	}

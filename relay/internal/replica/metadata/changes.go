@@ -7,7 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // Changes changes metadata. Each change applies on every node when its method returns.
@@ -32,7 +32,7 @@ func (c *Changes) lastStamp() (int64, error) {
 
 // DeletedWebhook returns the id of a deleted webhook, or "" if there was none with this ordinal.
 func (c *Changes) DeletedWebhook(ordinal uint32) (string, error) {
-	return state.DeletedWebhookID(c.group.View(), ordinal)
+	return metastate.DeletedWebhookID(c.group.View(), ordinal)
 }
 
 // PutWebhook creates or changes a webhook.
@@ -50,7 +50,7 @@ func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit 
 	if err != nil {
 		return nil, err
 	}
-	stored, err := state.FindWebhook(c.group.View(), w.Store, w.ID)
+	stored, err := metastate.FindWebhook(c.group.View(), w.Store, w.ID)
 	if err != nil {
 		return nil, fmt.Errorf("read a webhook: %w", err)
 	}
@@ -58,7 +58,7 @@ func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit 
 		return nil, err
 	}
 	w.RecordSubscription(stored, stamp)
-	result, err := c.group.Propose(ctx, &state.PutWebhook{Stamp: stamp, Webhook: w, CustomerLimit: limit})
+	result, err := c.group.Propose(ctx, &metastate.PutWebhook{Stamp: stamp, Webhook: w, CustomerLimit: limit})
 	if err != nil {
 		return nil, err
 	}
@@ -67,25 +67,25 @@ func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit 
 
 // DeleteWebhook deletes a tenant's webhook.
 func (c *Changes) DeleteWebhook(ctx context.Context, tenant uint32, id string) error {
-	_, err := c.group.Propose(ctx, &state.DeleteWebhook{Stamp: c.group.stamp(), Tenant: tenant, ID: id})
+	_, err := c.group.Propose(ctx, &metastate.DeleteWebhook{Stamp: c.group.stamp(), Tenant: tenant, ID: id})
 	return err
 }
 
 // PutEventType creates or changes a tenant's event type.
 func (c *Changes) PutEventType(ctx context.Context, t *relay.EventType) error {
-	_, err := c.group.Propose(ctx, &state.PutEventType{Stamp: c.group.stamp(), Type: t})
+	_, err := c.group.Propose(ctx, &metastate.PutEventType{Stamp: c.group.stamp(), Type: t})
 	return err
 }
 
 // DeleteEventType deletes a tenant's event type.
 func (c *Changes) DeleteEventType(ctx context.Context, tenant uint32, name string) error {
-	_, err := c.group.Propose(ctx, &state.DeleteEventType{Stamp: c.group.stamp(), Tenant: tenant, Name: name})
+	_, err := c.group.Propose(ctx, &metastate.DeleteEventType{Stamp: c.group.stamp(), Tenant: tenant, Name: name})
 	return err
 }
 
 // CreateTenant creates a tenant.
 func (c *Changes) CreateTenant(ctx context.Context, s relay.Tenant) (*relay.Tenant, error) {
-	result, err := c.group.Propose(ctx, &state.PutTenant{Tenant: s})
+	result, err := c.group.Propose(ctx, &metastate.PutTenant{Tenant: s})
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (c *Changes) CreateTenant(ctx context.Context, s relay.Tenant) (*relay.Tena
 
 // PutSettings changes a tenant's settings.
 func (c *Changes) PutSettings(ctx context.Context, tenant uint32, s relay.Settings) (*relay.Settings, error) {
-	result, err := c.group.Propose(ctx, &state.PutSettings{Tenant: tenant, Settings: s})
+	result, err := c.group.Propose(ctx, &metastate.PutSettings{Tenant: tenant, Settings: s})
 	if err != nil {
 		return nil, err
 	}
@@ -103,13 +103,13 @@ func (c *Changes) PutSettings(ctx context.Context, tenant uint32, s relay.Settin
 
 // CreateKey creates an API key.
 func (c *Changes) CreateKey(ctx context.Context, k relay.Key) error {
-	_, err := c.group.Propose(ctx, &state.PutKey{Key: k})
+	_, err := c.group.Propose(ctx, &metastate.PutKey{Key: k})
 	return err
 }
 
 // DeleteKey revokes an API key.
 func (c *Changes) DeleteKey(ctx context.Context, id string) error {
-	_, err := c.group.Propose(ctx, &state.DeleteKey{ID: id})
+	_, err := c.group.Propose(ctx, &metastate.DeleteKey{ID: id})
 	return err
 }
 
@@ -127,18 +127,18 @@ func (c *Changes) AuditLog(before uint32, fn func(*relay.Audit) bool) error {
 			return err
 		}
 	}
-	return state.Audits(c.group.View(), before, fn)
+	return metastate.Audits(c.group.View(), before, fn)
 }
 
 // ClaimIdempotencyKey claims an Idempotency-Key for a request. It returns nil if the key is new, otherwise the record
 // of the earlier request. That has no status if the earlier request did not finish.
-func (c *Changes) ClaimIdempotencyKey(ctx context.Context, a state.IdempotencyRecord) (*state.IdempotencyRecord, error) {
+func (c *Changes) ClaimIdempotencyKey(ctx context.Context, a metastate.IdempotencyRecord) (*metastate.IdempotencyRecord, error) {
 	// Claiming deletes expired records. If the clock is wrong, that could let a request run twice.
 	now, ok := c.group.opt.Clock.Expiry()
 	if !ok {
 		now = c.group.opt.Clock.Now()
 	}
-	result, err := c.persist(ctx, &state.ClaimIdempotencyKey{IdempotencyRecord: a, Stamp: now.UnixMilli()}, false)
+	result, err := c.persist(ctx, &metastate.ClaimIdempotencyKey{IdempotencyRecord: a, Stamp: now.UnixMilli()}, false)
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +146,7 @@ func (c *Changes) ClaimIdempotencyKey(ctx context.Context, a state.IdempotencyRe
 }
 
 // StoreResponse stores the response under a claimed key, or releases the key.
-func (c *Changes) StoreResponse(ctx context.Context, a *state.IdempotencyRecord) error {
+func (c *Changes) StoreResponse(ctx context.Context, a *metastate.IdempotencyRecord) error {
 	_, err := c.persist(ctx, a, true)
 	return err
 }
@@ -157,7 +157,7 @@ const persistTimeout = 10 * time.Second
 // persist commits a command that may be applied twice. Once the command may have been lost with its leader, it retries
 // through the election, because the Idempotency-Key would otherwise stay claimed for minutes. lost is true if that
 // applies from the first attempt.
-func (c *Changes) persist(ctx context.Context, command Command, lost bool) (*state.MetaResult, error) {
+func (c *Changes) persist(ctx context.Context, command Command, lost bool) (*metastate.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, persistTimeout)
 	defer cancel()
 	for {
@@ -181,6 +181,6 @@ func (c *Changes) TouchKeys(ctx context.Context) error {
 	if len(used) == 0 {
 		return nil
 	}
-	_, err := c.group.Propose(ctx, &state.TouchKeys{Used: used})
+	_, err := c.group.Propose(ctx, &metastate.TouchKeys{Used: used})
 	return err
 }

@@ -4,19 +4,20 @@ import (
 	"context"
 
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // Comparison returns the stored comparison of replicas. The caller must not change it.
-func (g *Group) Comparison() *state.Comparison {
+func (g *Group) Comparison() *metastate.Comparison {
 	if c := g.comparison.Load(); c != nil {
 		return c
 	}
-	return &state.Comparison{}
+	return &metastate.Comparison{}
 }
 
 // SaveComparison replaces the stored comparison. This node must lead, so a former leader can't overwrite the findings
 // of the next one.
-func (g *Group) SaveComparison(ctx context.Context, c *state.Comparison) error {
+func (g *Group) SaveComparison(ctx context.Context, c *metastate.Comparison) error {
 	command, err := c.Encode()
 	if err != nil {
 		return err

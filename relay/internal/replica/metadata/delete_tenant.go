@@ -7,6 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // deletesAtOnce is how many webhooks of a tenant are deleted at the same time, so that they share log entries.
@@ -38,7 +39,7 @@ func (c *Changes) DeleteTenant(ctx context.Context, tenant uint32) error {
 		}
 	}
 	var types []string
-	err := state.EventTypesOf(c.group.View(), tenant, func(t *relay.EventType) { types = append(types, t.Name) })
+	err := metastate.EventTypesOf(c.group.View(), tenant, func(t *relay.EventType) { types = append(types, t.Name) })
 	for _, name := range types {
 		if err == nil {
 			err = c.DeleteEventType(plain, tenant, name)
@@ -47,7 +48,7 @@ func (c *Changes) DeleteTenant(ctx context.Context, tenant uint32) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.group.Propose(ctx, &state.DeleteTenant{Stamp: c.group.stamp(), Tenant: tenant})
+	_, err = c.group.Propose(ctx, &metastate.DeleteTenant{Stamp: c.group.stamp(), Tenant: tenant})
 	return err
 }
 

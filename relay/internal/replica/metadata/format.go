@@ -5,6 +5,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // Format returns the newest command format that every node of the cluster can apply. It is computed whenever it is
@@ -17,7 +18,7 @@ func (g *Group) Format() int {
 	return state.ClusterFormat(g.Members.All(), NodesOf(g.group))
 }
 
-// CheckCommand returns a command in a form that every node can apply (see state.CheckMeta). It rejects a command that
+// CheckCommand returns a command in a form that every node can apply (see metastate.Check). It rejects a command that
 // other nodes would stop at, or of which they would drop a part. This is checked where the command is created, because
 // the leader may run an older program that drops the new part itself, and again at the leader.
 func (g *Group) CheckCommand(ctx context.Context, check func([]byte, int) ([]byte, state.Needs, error), command []byte) ([]byte, error) {
@@ -50,7 +51,7 @@ func (g *Group) UseFormat(ctx context.Context, format int) error {
 	if err := g.RequireFormat(state.Needs{Format: format}); err != nil {
 		return err
 	}
-	_, err := g.Propose(relay.WithAudit(ctx, nil), &state.RaiseFormat{Format: format})
+	_, err := g.Propose(relay.WithAudit(ctx, nil), &metastate.RaiseFormat{Format: format})
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // Commands that some node could not apply are rejected, whichever node sends them. Commands that need a newer program
@@ -39,12 +40,12 @@ func TestCommandsWaitForOlderNodes(t *testing.T) {
 		announce := func(name string, format int) {
 			self := *r.Nodes[name].Service.Metadata.Members.Node(name)
 			self.CommandFormat = format
-			if _, err := n.Service.Metadata.Propose(r.Context(), &state.PutNode{Node: &self}); err != nil {
+			if _, err := n.Service.Metadata.Propose(r.Context(), &metastate.PutNode{Node: &self}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		for i, name := range replicatest.NodeNames {
-			if _, err := n.Service.Metadata.Propose(r.Context(), &state.ResetToSingleNode{ID: name}); peer.CodeOf(err) != relay.CodeUnavailable {
+			if _, err := n.Service.Metadata.Propose(r.Context(), &metastate.ResetToSingleNode{ID: name}); peer.CodeOf(err) != relay.CodeUnavailable {
 				t.Errorf("with %d of three nodes upgraded: %v", i, err)
 			}
 			announce(name, state.Format8) // with a later format, recorded retentions would lock out older nodes
@@ -102,7 +103,7 @@ func TestCustomerKeysWaitForAllNodes(t *testing.T) {
 			}
 			self := *first.Metadata.Members.Node(next)
 			self.CommandFormat = state.Format7
-			if _, err := first.Metadata.Propose(r.Context(), &state.PutNode{Node: &self}); err != nil {
+			if _, err := first.Metadata.Propose(r.Context(), &metastate.PutNode{Node: &self}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -157,7 +158,7 @@ func TestUsedFormatKeepsOlderNodesOut(t *testing.T) {
 				t.Errorf("%s pauses deliveries although n4 does not support it: %v", name, err)
 			}
 		}
-		if _, err := n.Metadata.Propose(r.Context(), &state.DeleteNode{ID: "n4"}); err != nil {
+		if _, err := n.Metadata.Propose(r.Context(), &metastate.DeleteNode{ID: "n4"}); err != nil {
 			t.Fatal(err)
 		}
 		r.Pause("n3", true)

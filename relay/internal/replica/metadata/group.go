@@ -9,7 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -38,7 +38,7 @@ type Group struct {
 
 	// Checkpoints has the checkpoints of this group and of the partitions on this node.
 	Checkpoints cluster.Checkpoints
-	comparison  atomic.Pointer[state.Comparison]
+	comparison  atomic.Pointer[metastate.Comparison]
 }
 
 // New returns the metadata group of a node that stops when ctx ends.
@@ -144,16 +144,16 @@ func (g *Group) loadState() error {
 	view := g.group.View()
 	var c registry.Snapshot
 	byOrdinal := map[uint32]*relay.Webhook{}
-	if err := state.Webhooks(view, func(w *relay.Webhook) {
+	if err := metastate.Webhooks(view, func(w *relay.Webhook) {
 		w = g.open(w)
 		c.Webhooks, byOrdinal[w.Ordinal] = append(c.Webhooks, w), w
 	}); err != nil {
 		return fmt.Errorf("read webhooks: %w", err)
 	}
-	if err := state.Plugins(view, func(p *relay.Plugin) { c.Plugins = append(c.Plugins, p) }); err != nil {
+	if err := metastate.Plugins(view, func(p *relay.Plugin) { c.Plugins = append(c.Plugins, p) }); err != nil {
 		return fmt.Errorf("read plugins: %w", err)
 	}
-	if err := state.Chains(view, func(h *relay.Chain) {
+	if err := metastate.Chains(view, func(h *relay.Chain) {
 		if w := byOrdinal[h.Webhook]; w != nil {
 			c.Chains = append(c.Chains, g.openChain(w, h))
 		}
@@ -161,19 +161,19 @@ func (g *Group) loadState() error {
 		return fmt.Errorf("read chains: %w", err)
 	}
 	var err error
-	if c.Revision, err = state.Revision(view); err != nil {
+	if c.Revision, err = metastate.Revision(view); err != nil {
 		return fmt.Errorf("read revision: %w", err)
 	}
 	g.opt.Registry.Reset(c)
 	var tenants []relay.Tenant
 	var keys []*relay.Key
-	keyed, err := state.LoadAccess(view, func(s *relay.Tenant) { tenants = append(tenants, *s) }, func(k *relay.Key) { keys = append(keys, k) })
+	keyed, err := metastate.LoadAccess(view, func(s *relay.Tenant) { tenants = append(tenants, *s) }, func(k *relay.Key) { keys = append(keys, k) })
 	if err != nil {
 		return fmt.Errorf("read tenants and keys: %w", err)
 	}
 	g.opt.KeyStore.Reset(tenants, keys, keyed)
 	var types []*relay.EventType
-	if err := state.EventTypes(view, func(t *relay.EventType) { types = append(types, t) }); err != nil {
+	if err := metastate.EventTypes(view, func(t *relay.EventType) { types = append(types, t) }); err != nil {
 		return fmt.Errorf("read event types: %w", err)
 	}
 	g.opt.Types.Reset(types)
@@ -183,17 +183,17 @@ func (g *Group) loadState() error {
 	if err := g.Members.load(view); err != nil {
 		return err
 	}
-	paused, err := state.LoadPauses(view)
+	paused, err := metastate.LoadPauses(view)
 	if err != nil {
 		return fmt.Errorf("read the pauses of deliveries: %w", err)
 	}
 	g.pauses.set(paused)
-	comparison, err := state.LoadComparison(view)
+	comparison, err := metastate.LoadComparison(view)
 	if err != nil {
 		return fmt.Errorf("read the comparison of replicas: %w", err)
 	}
 	g.comparison.Store(comparison)
-	used, err := state.UsedFormat(view)
+	used, err := metastate.UsedFormat(view)
 	if err != nil {
 		return fmt.Errorf("read the command format in use: %w", err)
 	}
@@ -209,7 +209,7 @@ type Command interface{ Encode() ([]byte, error) }
 
 // Propose commits a command at the group's leader, with the audit record of the context if there is one. When it
 // returns, the change applies on every node. If c is nil, only the audit record is stored.
-func (g *Group) Propose(ctx context.Context, c Command) (*state.MetaResult, error) {
+func (g *Group) Propose(ctx context.Context, c Command) (*metastate.Result, error) {
 	var data []byte
 	if c != nil {
 		var err error
@@ -219,16 +219,16 @@ func (g *Group) Propose(ctx context.Context, c Command) (*state.MetaResult, erro
 	}
 	if a := relay.AuditFromContext(ctx); a != nil {
 		var err error
-		if data, err = state.EncodeAudited(a, data); err != nil {
+		if data, err = metastate.EncodeAudited(a, data); err != nil {
 			return nil, err
 		}
 	}
-	data, err := g.CheckCommand(ctx, state.CheckMeta, data)
+	data, err := g.CheckCommand(ctx, metastate.Check, data)
 	if err != nil {
 		return nil, err
 	}
-	r, err := peer.AtLeader(ctx, g.Peers, g, func() (*state.MetaResult, error) { return g.commit(ctx, data) },
-		peer.MethodProposeMeta, func() []byte { return data }, peer.ReadJSON[state.MetaResult])
+	r, err := peer.AtLeader(ctx, g.Peers, g, func() (*metastate.Result, error) { return g.commit(ctx, data) },
+		peer.MethodProposeMeta, func() []byte { return data }, peer.ReadJSON[metastate.Result])
 	if err == nil && r.Err != nil {
 		return nil, r.Err
 	}
@@ -236,11 +236,11 @@ func (g *Group) Propose(ctx context.Context, c Command) (*state.MetaResult, erro
 }
 
 // commit commits a command on this node, which must be the leader.
-func (g *Group) commit(ctx context.Context, data []byte) (*state.MetaResult, error) {
+func (g *Group) commit(ctx context.Context, data []byte) (*metastate.Result, error) {
 	if !g.leads.Load() {
 		return nil, peer.ErrNoLeader
 	}
-	data, err := g.CheckCommand(ctx, state.CheckMeta, data)
+	data, err := g.CheckCommand(ctx, metastate.Check, data)
 	if err != nil {
 		return nil, err
 	}
@@ -248,7 +248,7 @@ func (g *Group) commit(ctx context.Context, data []byte) (*state.MetaResult, err
 	if err != nil {
 		return nil, err
 	}
-	r := result.(*state.MetaResult)
+	r := result.(*metastate.Result)
 	if !r.AffectsRegistry() {
 		return r, nil
 	}

@@ -13,11 +13,11 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // eventIn returns the n-th event that belongs to one of four partitions.
-func eventIn(partition, n int) state.NewEvent {
+func eventIn(partition, n int) partitionstate.NewEvent {
 	for i := 0; ; i++ {
 		id := fmt.Sprintf("evt_%d_%d", n, i)
 		if relay.Partition(1, "", id, 4) == partition {
@@ -46,7 +46,7 @@ func TestIsolatedNodeStopsWhenItsLeaseExpires(t *testing.T) {
 		published := 0
 		publish := func() (matched int, err error) {
 			published++
-			got, err := x.Publisher.Accept(r.Context(), []state.NewEvent{eventIn(led, published)})
+			got, err := x.Publisher.Accept(r.Context(), []partitionstate.NewEvent{eventIn(led, published)})
 			if err != nil {
 				return 0, err
 			}
@@ -125,7 +125,7 @@ func TestNodeWithoutTheMetaLeaderTransfersItsPartitions(t *testing.T) {
 					r.Errorf("%s delivers partition %d to a webhook that was deleted 20 s ago", name, p.ID)
 				}
 			}
-			if _, err := r.Nodes[between].Service.Publisher.Accept(r.Context(), []state.NewEvent{eventIn(partition, 0)}); err != nil {
+			if _, err := r.Nodes[between].Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{eventIn(partition, 0)}); err != nil {
 				r.Errorf("the node with both links cannot publish to partition %d: %v", partition, err)
 			}
 		}
@@ -177,7 +177,7 @@ func TestHangingNodeLosesItsLeaderships(t *testing.T) {
 		_, _ = leader.Service.Changes.PutWebhook(ctx, replicatest.NewWebhook("w"))
 		time.Sleep(20 * time.Second)
 		for i := range 20 {
-			if _, err := leader.Service.Publisher.Accept(r.Context(), []state.NewEvent{replicatest.Event(fmt.Sprint("evt_", i))}); err != nil {
+			if _, err := leader.Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{replicatest.Event(fmt.Sprint("evt_", i))}); err != nil {
 				r.Errorf("event %d: %v", i, err)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // Members holds the nodes and the placement of the metadata group in memory.
@@ -24,10 +25,10 @@ type Members struct {
 
 func (m *Members) load(r state.Reader) error {
 	nodes := map[string]*relay.Node{}
-	if err := state.Nodes(r, func(n *relay.Node) { nodes[n.ID] = n }); err != nil {
+	if err := metastate.Nodes(r, func(n *relay.Node) { nodes[n.ID] = n }); err != nil {
 		return err
 	}
-	placement, err := state.LoadPlacement(r)
+	placement, err := metastate.LoadPlacement(r)
 	if err != nil {
 		return err
 	}
@@ -47,7 +48,7 @@ func (m *Members) setPlacement(p *relay.Placement) {
 	}
 }
 
-func (m *Members) update(r *state.MetaResult) {
+func (m *Members) update(r *metastate.Result) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if r.Placement != nil {
@@ -177,6 +178,6 @@ func (g *Group) RegisterSelf(ctx context.Context) error {
 			return nil
 		}
 	}
-	_, err := g.Propose(ctx, &state.PutNode{Node: &self})
+	_, err := g.Propose(ctx, &metastate.PutNode{Node: &self})
 	return err
 }

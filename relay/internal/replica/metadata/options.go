@@ -44,7 +44,7 @@ type KeyStore interface {
 	DeleteKey(id string)
 	// TenantName returns the name of a tenant, for the log.
 	TenantName(ordinal uint32) string
-	// NameFreeUpTo is for state.MetaFSM.
+	// NameFreeUpTo is for metastate.FSM.
 	NameFreeUpTo(name string) uint32
 	// KeysOf returns the API keys and portal links of a tenant.
 	KeysOf(tenant uint32) []*relay.Key

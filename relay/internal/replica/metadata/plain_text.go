@@ -7,7 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // flagNoPlainText is set on a node whose files have no URL token and no plugin config in plain text. Directories of
@@ -64,14 +64,14 @@ func (g *Group) PurgePlainText(ctx context.Context) (purged bool, err error) {
 		return true, nil
 	}
 	left := false
-	if err := state.Secrets(g.View(), func(w *relay.Webhook) { left = left || access.HasPlainSecrets(w) }); err != nil {
+	if err := metastate.Secrets(g.View(), func(w *relay.Webhook) { left = left || access.HasPlainSecrets(w) }); err != nil {
 		return false, fmt.Errorf("read webhooks: %w", err)
 	}
 	if left {
 		return false, nil
 	}
 	var spans []cluster.KeyRange
-	for _, s := range state.SecretSpans() {
+	for _, s := range metastate.SecretSpans() {
 		spans = append(spans, cluster.KeyRange{Lower: s[0], Upper: s[1]})
 	}
 	if err := g.group.SecureDelete(ctx, spans); err != nil {

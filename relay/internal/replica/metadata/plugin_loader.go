@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -37,7 +38,7 @@ type PluginLoader struct {
 	started bool
 	// loading has the versions that are not loaded yet. The value is true for those that the node needs before it is
 	// ready.
-	loading    map[state.PluginRef]bool
+	loading    map[metastate.PluginRef]bool
 	prefetches map[pendingModule]chan struct{} // closed when loading has ended, successfully or not
 }
 
@@ -46,12 +47,12 @@ type PluginLoader struct {
 const maxLoadWait = 250 * time.Millisecond
 
 func newPluginLoader(g *Group) *PluginLoader {
-	return &PluginLoader{group: g, loading: map[state.PluginRef]bool{}, prefetches: map[pendingModule]chan struct{}{}}
+	return &PluginLoader{group: g, loading: map[metastate.PluginRef]bool{}, prefetches: map[pendingModule]chan struct{}{}}
 }
 
 // PluginRef returns the reference of a plugin version.
-func PluginRef(p *relay.Plugin) state.PluginRef {
-	return state.PluginRef{Tenant: p.Store, Name: p.Name, Version: p.Version}
+func PluginRef(p *relay.Plugin) metastate.PluginRef {
+	return metastate.PluginRef{Tenant: p.Store, Name: p.Name, Version: p.Version}
 }
 
 // load is also called before a change is proposed, so that applying it takes no time. (A new version has no name before
@@ -161,7 +162,7 @@ func (l *PluginLoader) isLoading(p *relay.Plugin) bool {
 }
 
 // CheckLoaded returns an error if an event uses a version that is not loaded yet.
-func (l *PluginLoader) CheckLoaded(r *registry.Registry, events []state.NewEvent) error {
+func (l *PluginLoader) CheckLoaded(r *registry.Registry, events []partitionstate.NewEvent) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.loading) == 0 {

@@ -10,7 +10,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // No event is accepted that uses a version which is not loaded on this node.
@@ -40,7 +41,7 @@ func TestPluginIsLoadedBeforeEventsUseIt(t *testing.T) {
 		if err := s.Service.Changes.DeletePlugin(t.Context(), 1, "a", 1); err != nil || q.TakeCalls() != "" {
 			t.Errorf("after a deletion: %v", err)
 		}
-		if _, err := s.Service.Metadata.Propose(t.Context(), &state.CollectGarbage{Plugins: []state.PluginRef{{Tenant: 1, Name: "a", Version: 1}}}); err != nil || q.TakeCalls() != "release a@1" {
+		if _, err := s.Service.Metadata.Propose(t.Context(), &metastate.CollectGarbage{Plugins: []metastate.PluginRef{{Tenant: 1, Name: "a", Version: 1}}}); err != nil || q.TakeCalls() != "release a@1" {
 			t.Errorf("released: %v", err)
 		}
 	})
@@ -68,7 +69,7 @@ func TestOnlyEventsWithAPluginWaitForItAtStart(t *testing.T) {
 		accept := func(id string, w *relay.Webhook) string {
 			e := replicatest.Event(id)
 			e.Event.Channels = []string{w.ID}
-			_, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{e})
+			_, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{e})
 			return peer.CodeOf(err)
 		}
 		replicatest.Eventually(t, func() bool {

@@ -9,7 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // push uploads a module as a new version through a node.
@@ -63,7 +63,7 @@ func TestSlowNodeRejectsOnlyEventsWithThePlugin(t *testing.T) {
 		// the partition's leader selects the webhooks
 		refused := 0
 		for i := range 20 {
-			if _, err := slow.Service.Publisher.Accept(r.Context(), []state.NewEvent{replicatest.Event(fmt.Sprint("early_", i))}); peer.CodeOf(err) == relay.CodeUnavailable {
+			if _, err := slow.Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{replicatest.Event(fmt.Sprint("early_", i))}); peer.CodeOf(err) == relay.CodeUnavailable {
 				refused++
 			} else if err != nil {
 				r.Error(err)
@@ -75,7 +75,7 @@ func TestSlowNodeRejectsOnlyEventsWithThePlugin(t *testing.T) {
 		close(blocked)
 		r.WaitFor("n2 accepts events", func() bool {
 			for i := range 20 {
-				if _, err := slow.Service.Publisher.Accept(r.Context(), []state.NewEvent{replicatest.Event(fmt.Sprint("late_", i))}); err != nil {
+				if _, err := slow.Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{replicatest.Event(fmt.Sprint("late_", i))}); err != nil {
 					return false
 				}
 			}

@@ -9,14 +9,15 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // PutPlugin creates the next version of a tenant's plugin from a module. When it returns, the version is in effect. It
 // sets Version, SHA256, Size and the revision itself. If the module is that of the newest version, it returns that
 // version. The caller must keep the module loaded on this node, so that the new version takes effect without delay.
 func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte) (*relay.Plugin, error) {
-	if n := len(module); n == 0 || n > state.MaxModule {
-		return nil, relay.Invalid("module", fmt.Sprintf("has %d bytes, but must have from 1 to %d", n, state.MaxModule))
+	if n := len(module); n == 0 || n > metastate.MaxModule {
+		return nil, relay.Invalid("module", fmt.Sprintf("has %d bytes, but must have from 1 to %d", n, metastate.MaxModule))
 	}
 	if err := cmp.Or(c.checkDisk(), c.CheckImports(p)); err != nil {
 		return nil, err
@@ -30,7 +31,7 @@ func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte)
 		}
 		c.group.Loader.prefetchOnPeers(ctx, pendingModule{p.Store, named.SHA256})
 	}
-	result, err := c.group.Propose(ctx, &state.PutPlugin{Plugin: &named})
+	result, err := c.group.Propose(ctx, &metastate.PutPlugin{Plugin: &named})
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +60,7 @@ func (c *Changes) StoreEngine(ctx context.Context, module []byte) error {
 		return err
 	}
 	sum := sha256.Sum256(module)
-	if m, err := state.LoadModule(c.group.View(), sum[:]); err != nil || m != nil && m.Referenced > 0 {
+	if m, err := metastate.LoadModule(c.group.View(), sum[:]); err != nil || m != nil && m.Referenced > 0 {
 		return err
 	}
 	return c.stageModule(ctx, sum, module)
@@ -68,17 +69,17 @@ func (c *Changes) StoreEngine(ctx context.Context, module []byte) error {
 // stageModule uploads the missing chunks of a module. It always sends the first one, which protects the existing chunks
 // from garbage collection.
 func (c *Changes) stageModule(ctx context.Context, sum [sha256.Size]byte, module []byte) error {
-	m, err := state.LoadModule(c.group.View(), sum[:])
+	m, err := metastate.LoadModule(c.group.View(), sum[:])
 	if err != nil {
 		return err
 	}
 	ctx = relay.WithAudit(ctx, nil) // the new version has an audit record of its own
-	for i := 0; i*state.ModuleChunk < len(module); i++ {
+	for i := 0; i*metastate.ModuleChunk < len(module); i++ {
 		if i > 0 && m != nil && m.Has(i) {
 			continue
 		}
-		chunk := module[i*state.ModuleChunk : min((i+1)*state.ModuleChunk, len(module))]
-		if _, err := c.group.Propose(ctx, &state.UploadModuleChunk{Stamp: c.group.stamp(), Sum: sum, Size: len(module), Number: i, Bytes: chunk}); err != nil {
+		chunk := module[i*metastate.ModuleChunk : min((i+1)*metastate.ModuleChunk, len(module))]
+		if _, err := c.group.Propose(ctx, &metastate.UploadModuleChunk{Stamp: c.group.stamp(), Sum: sum, Size: len(module), Number: i, Bytes: chunk}); err != nil {
 			return err
 		}
 	}
@@ -92,20 +93,20 @@ func (c *Changes) DeletePlugin(ctx context.Context, tenant uint32, name string, 
 	if err != nil {
 		return err
 	}
-	_, err = c.group.Propose(ctx, &state.DeletePlugin{Stamp: stamp, Tenant: tenant, Name: name, Version: version})
+	_, err = c.group.Propose(ctx, &metastate.DeletePlugin{Stamp: stamp, Tenant: tenant, Name: name, Version: version})
 	return err
 }
 
 // Quarantine stops the deliveries of a webhook because of a plugin version in its chain. It fails with a conflict if
 // the chain does not use that version (any more).
 func (c *Changes) Quarantine(ctx context.Context, tenant uint32, webhookID string, q relay.Quarantine) error {
-	_, err := c.group.Propose(ctx, &state.PutQuarantine{Tenant: tenant, ID: webhookID, Quarantine: q})
+	_, err := c.group.Propose(ctx, &metastate.PutQuarantine{Tenant: tenant, ID: webhookID, Quarantine: q})
 	return err
 }
 
 // LiftQuarantine ends the quarantine of a webhook's plugin, whatever its version.
 func (c *Changes) LiftQuarantine(ctx context.Context, tenant uint32, webhookID, name string) (*relay.Webhook, error) {
-	result, err := c.group.Propose(ctx, &state.LiftQuarantine{Tenant: tenant, ID: webhookID, Name: name})
+	result, err := c.group.Propose(ctx, &metastate.LiftQuarantine{Tenant: tenant, ID: webhookID, Name: name})
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +119,7 @@ func (g *Group) ReadModule(sha256 string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("digest of a module: %w", err)
 	}
-	module, err := state.ReadModule(g.View(), sum)
+	module, err := metastate.ReadModule(g.View(), sum)
 	if err == nil && module == nil {
 		err = relay.NotFound("no module " + sha256)
 	}

@@ -12,14 +12,14 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 func TestPluginsComeBackAfterARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		s := replicatest.OpenService(t, fs)
-		large := replicatest.Module("large", 8*state.ModuleChunk+1)
+		large := replicatest.Module("large", 8*metastate.ModuleChunk+1)
 		s.PushPlugin(t, "a", large)
 		w := s.SetChain(t, "w", "a", "a@1").Ordinal
 		was := map[uint32]string{1: "", s.Registry.Revision(w): "a@1 a@1"}
@@ -52,7 +52,7 @@ func TestPluginsComeBackAfterARestart(t *testing.T) {
 		if p := s.PushPlugin(t, "a", large); p.Version != 3 {
 			t.Errorf("a deleted module again is %s", p.Ref())
 		}
-		for _, size := range []int{0, state.MaxModule + 1} {
+		for _, size := range []int{0, metastate.MaxModule + 1} {
 			if _, err := s.Service.Changes.PutPlugin(t.Context(), &relay.Plugin{Store: 1, Name: "a"}, make([]byte, size)); peer.CodeOf(err) != relay.CodeInvalid {
 				t.Errorf("a module of %d bytes: %v", size, err)
 			}
@@ -68,7 +68,7 @@ func TestScriptsNeedAStoredEngine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)
-		engine := replicatest.Module("engine", state.ModuleChunk+1)
+		engine := replicatest.Module("engine", metastate.ModuleChunk+1)
 		sum := sha256.Sum256(engine)
 		script := &relay.Plugin{Store: 1, Name: "a", Engine: hex.EncodeToString(sum[:])}
 		if _, err := s.Service.Changes.PutPlugin(t.Context(), script, replicatest.Module("script", 9)); peer.CodeOf(err) != relay.CodeUnavailable {
@@ -94,7 +94,7 @@ func TestUploadHasOneAuditRecord(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)
 		ctx := relay.WithAudit(t.Context(), &relay.Audit{Action: "plugin.create"})
-		if _, err := s.Service.Changes.PutPlugin(ctx, &relay.Plugin{Store: 1, Name: "a"}, replicatest.Module("a", 3*state.ModuleChunk)); err != nil {
+		if _, err := s.Service.Changes.PutPlugin(ctx, &relay.Plugin{Store: 1, Name: "a"}, replicatest.Module("a", 3*metastate.ModuleChunk)); err != nil {
 			t.Fatal(err)
 		}
 		n := 0

@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // SealsMasked reports whether all nodes can read encrypted URLs and plugin configs.
@@ -31,7 +32,7 @@ func (g *Group) seal(w, stored *relay.Webhook) (_ *relay.Webhook, err error) {
 		}
 	}
 	// The state machine compares ciphertexts, and would give a new one a new revision.
-	if stored != nil && slices.EqualFunc(keyring.OpenMasked(stored).Plugins, w.Plugins, state.SameChainEntry) {
+	if stored != nil && slices.EqualFunc(keyring.OpenMasked(stored).Plugins, w.Plugins, metastate.SameChainEntry) {
 		sealed.Plugins = stored.Plugins
 	}
 	return sealed, nil
@@ -73,7 +74,7 @@ func (c *Changes) Reseal(ctx context.Context, w *relay.Webhook) error {
 	if _, err := c.PutWebhook(ctx, again); err != nil || !c.group.SealsMasked() {
 		return err
 	}
-	chains, err := state.ChainsOf(c.group.View(), w.Ordinal)
+	chains, err := metastate.ChainsOf(c.group.View(), w.Ordinal)
 	if err != nil {
 		return fmt.Errorf("read chains: %w", err)
 	}
@@ -84,7 +85,7 @@ func (c *Changes) Reseal(ctx context.Context, w *relay.Webhook) error {
 		}
 		secrets, err = c.reseal(secrets)
 		if errors.Is(err, ErrUnreadable) {
-			continue // an earlier chain with a lost key: see state.LiveSecrets
+			continue // an earlier chain with a lost key: see metastate.LiveSecrets
 		}
 		if err != nil {
 			return err
@@ -92,7 +93,7 @@ func (c *Changes) Reseal(ctx context.Context, w *relay.Webhook) error {
 		if secrets, err = c.group.opt.Keyring.SealMasked(rand.Reader, secrets); err != nil {
 			return err
 		}
-		command := state.ResealChain{Tenant: w.Store, Webhook: w.Ordinal, Revision: chain.Revision, Plugins: secrets.Plugins}
+		command := metastate.ResealChain{Tenant: w.Store, Webhook: w.Ordinal, Revision: chain.Revision, Plugins: secrets.Plugins}
 		if _, err := c.group.Propose(ctx, &command); err != nil {
 			return err
 		}

@@ -19,6 +19,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 )
 
@@ -119,7 +121,7 @@ func (r *Reporter) recordDown(ctx context.Context) {
 	}
 	r.mu.Unlock()
 	for webhook, since := range all {
-		if r.put(ctx, &state.PutOutageReport{Webhook: webhook, DownSince: since}) != nil {
+		if r.put(ctx, &metastate.PutOutageReport{Webhook: webhook, DownSince: since}) != nil {
 			return
 		}
 		r.mu.Lock()
@@ -130,7 +132,7 @@ func (r *Reporter) recordDown(ctx context.Context) {
 	}
 }
 
-func (r *Reporter) put(ctx context.Context, c *state.PutOutageReport) error {
+func (r *Reporter) put(ctx context.Context, c *metastate.PutOutageReport) error {
 	ctx, cancel := context.WithTimeout(ctx, interval)
 	defer cancel()
 	_, err := r.Metadata.Propose(ctx, c)
@@ -146,9 +148,9 @@ func (r *Reporter) report(ctx context.Context) error {
 		return err
 	}
 	now := r.Clock.Now()
-	var due []*state.OutageReport
+	var due []*metastate.OutageReport
 	unhealthy := r.Unhealthy(relay.AllWebhooks)
-	err := state.OutageReports(r.Metadata.View(), func(row *state.OutageReport) {
+	err := metastate.OutageReports(r.Metadata.View(), func(row *metastate.OutageReport) {
 		summary := row.Until > r.published[row.Webhook] && now.Sub(time.UnixMilli(row.Until)) < maxAge
 		w := r.Registry.Webhook(row.Webhook)
 		if sick := unhealthy[row.Webhook].Status != ""; summary || row.DownSince != 0 && !sick && w != nil && !w.DeliveriesPaused() {
@@ -187,7 +189,7 @@ func (r *Reporter) beginSummaries(ctx context.Context) error {
 		if w == nil || now.Sub(time.UnixMilli(last)) > maxAge || !systemevent.Wanted(r.Registry, w, failed) {
 			continue
 		}
-		row, err := state.LoadOutageReport(r.Metadata.View(), webhook)
+		row, err := metastate.LoadOutageReport(r.Metadata.View(), webhook)
 		if err != nil {
 			return err
 		}
@@ -203,7 +205,7 @@ func (r *Reporter) beginSummaries(ctx context.Context) error {
 			continue
 		}
 		// Others may have failed shortly before the failure that was seen first.
-		if err := r.put(ctx, &state.PutOutageReport{Webhook: webhook, From: first - window.Milliseconds(), Until: until}); err != nil {
+		if err := r.put(ctx, &metastate.PutOutageReport{Webhook: webhook, From: first - window.Milliseconds(), Until: until}); err != nil {
 			return err
 		}
 	}
@@ -211,7 +213,7 @@ func (r *Reporter) beginSummaries(ctx context.Context) error {
 }
 
 // publishSummary publishes the last summary of a webhook, unless this node has done so.
-func (r *Reporter) publishSummary(ctx context.Context, w *relay.Webhook, row *state.OutageReport, readers []state.Reader) error {
+func (r *Reporter) publishSummary(ctx context.Context, w *relay.Webhook, row *metastate.OutageReport, readers []state.Reader) error {
 	if row.Until <= r.published[w.Ordinal] {
 		return nil
 	}
@@ -232,7 +234,7 @@ func (r *Reporter) publishSummary(ctx context.Context, w *relay.Webhook, row *st
 }
 
 // publishRecovery publishes that a webhook works again, if an attempt has succeeded.
-func (r *Reporter) publishRecovery(ctx context.Context, w *relay.Webhook, row *state.OutageReport, readers []state.Reader) error {
+func (r *Reporter) publishRecovery(ctx context.Context, w *relay.Webhook, row *metastate.OutageReport, readers []state.Reader) error {
 	at, err := recoveredAt(readers, row)
 	if at == 0 || err != nil {
 		return err
@@ -245,7 +247,7 @@ func (r *Reporter) publishRecovery(ctx context.Context, w *relay.Webhook, row *s
 	if err := r.publish(ctx, e, w, row.DownSince); err != nil {
 		return err
 	}
-	return r.put(ctx, &state.PutOutageReport{Webhook: w.Ordinal, Recovered: row.DownSince})
+	return r.put(ctx, &metastate.PutOutageReport{Webhook: w.Ordinal, Recovered: row.DownSince})
 }
 
 // publish publishes an event about a webhook and a time, unless a previous leader has done so. e is nil if nobody
@@ -259,6 +261,6 @@ func (r *Reporter) publish(ctx context.Context, e *relay.Event, w *relay.Webhook
 	e.ID = "evt_" + hex.EncodeToString(sum[:16])
 	ctx, cancel := context.WithTimeout(ctx, interval)
 	defer cancel()
-	_, err := r.Publisher.Accept(ctx, []state.NewEvent{{Event: e, Digest: state.Digest(e)}})
+	_, err := r.Publisher.Accept(ctx, []partitionstate.NewEvent{{Event: e, Digest: partitionstate.Digest(e)}})
 	return err
 }

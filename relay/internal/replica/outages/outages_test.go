@@ -11,6 +11,8 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -25,12 +27,12 @@ func raised(r *replicatest.Cluster, eventType string) (all []map[string]any) {
 		return err == nil
 	})
 	for _, reader := range readers {
-		status, err := state.LoadStatus(reader)
+		status, err := partitionstate.LoadStatus(reader)
 		if err != nil {
 			r.Fatal(err)
 		}
 		for sequence := uint64(1); sequence <= status.Sequence; sequence++ {
-			e, err := state.LoadEvent(reader, sequence)
+			e, err := partitionstate.LoadEvent(reader, sequence)
 			if err != nil {
 				r.Fatal(err)
 			}
@@ -98,7 +100,7 @@ func TestNextLeaderPublishesWhatIsRecorded(t *testing.T) {
 		time.Sleep(time.Minute)
 		now := time.Now().UnixMilli()
 		leader := r.MetaLeader()
-		if _, err := r.Nodes[leader].Service.Metadata.Propose(r.Context(), &state.PutOutageReport{Webhook: w.Ordinal, From: now - 120_000, Until: now}); err != nil {
+		if _, err := r.Nodes[leader].Service.Metadata.Propose(r.Context(), &metastate.PutOutageReport{Webhook: w.Ordinal, From: now - 120_000, Until: now}); err != nil {
 			r.Fatal(err)
 		}
 		r.Kill(leader)

@@ -5,6 +5,8 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 )
 
@@ -25,14 +27,14 @@ type cause struct {
 // summarize summarizes the deliveries of a webhook that failed in the window of its last summary, also if they were
 // replayed since. If all of them have succeeded since, there is nothing to report, and the count is 0. Failed system
 // events don't count, because they would cause further ones.
-func summarize(readers []state.Reader, row *state.OutageReport) (*systemevent.Summary, error) {
+func summarize(readers []state.Reader, row *metastate.OutageReport) (*systemevent.Summary, error) {
 	var s systemevent.Summary
 	open := false
 	first, last := row.Until, int64(0)
 	causes := map[relay.FailureCause]*cause{}
 	for _, r := range readers {
 		rows := 0
-		err := state.Failures(r, row.Webhook, 0, func(f *relay.Failure) bool {
+		err := partitionstate.Failures(r, row.Webhook, 0, func(f *relay.Failure) bool {
 			rows++
 			if f.FailedAt <= row.From || f.FailedAt > row.Until || relay.Reserved(f.EventType) {
 				return rows < maxFailures
@@ -74,10 +76,10 @@ func summarize(readers []state.Reader, row *state.OutageReport) (*systemevent.Su
 }
 
 // recoveredAt returns when a webhook first succeeded after it went down (unix ms), or 0 if it hasn't.
-func recoveredAt(readers []state.Reader, row *state.OutageReport) (first int64, err error) {
+func recoveredAt(readers []state.Reader, row *metastate.OutageReport) (first int64, err error) {
 	for _, r := range readers {
 		rows := 0
-		err := state.Attempts(r, row.Webhook, 0, 0, func(a *relay.Attempt) bool {
+		err := partitionstate.Attempts(r, row.Webhook, 0, 0, func(a *relay.Attempt) bool {
 			rows++
 			if ended := a.StartedAt + a.DurationUS/1000; a.StartedAt > row.DownSince && a.State == relay.Succeeded && !a.Test && (first == 0 || ended < first) {
 				first = ended

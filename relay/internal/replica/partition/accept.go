@@ -9,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Publisher is where published events enter the partitions. It implements intake.Acceptor.
@@ -26,12 +27,12 @@ func NewPublisher(partitions *Partitions) *Publisher {
 // Accept stores events of one tenant, each in its partition, and returns a result for each, in order. The error is a
 // *relay.Error or a *relay.PartialError. The codes overloaded and unavailable mean that nothing was accepted;
 // outcome_unknown means that some events may have been. A PartialError has one error for each event.
-func (p *Publisher) Accept(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
+func (p *Publisher) Accept(ctx context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 	if err := p.meta.CheckLease(); err != nil {
 		return nil, err
 	}
 	p.checkTraces(ctx, events)
-	return p.withoutReusedIDs(events, func(events []state.NewEvent) ([]state.Accepted, error) {
+	return p.withoutReusedIDs(events, func(events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 		return p.route(ctx, events)
 	})
 }
@@ -47,10 +48,10 @@ func (p *Publisher) serveForwarded(ctx context.Context, to *Partition, request [
 	if err != nil {
 		return nil, err
 	}
-	accepted, err := p.withoutReusedIDs(events, func(events []state.NewEvent) ([]state.Accepted, error) {
+	accepted, err := p.withoutReusedIDs(events, func(events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 		return to.admit(ctx, events)
 	})
-	return state.AppendAccepted(nil, accepted), err
+	return partitionstate.AppendAccepted(nil, accepted), err
 }
 
 // traceFormatWait limits how long the first publish with a trace waits until the cluster has recorded that it uses the
@@ -59,8 +60,8 @@ const traceFormatWait = 5 * time.Second
 
 // checkTraces removes the traces of events if some node could not read them. An event is never refused because of its
 // trace, which the publisher's HTTP client may have added by itself.
-func (p *Publisher) checkTraces(ctx context.Context, events []state.NewEvent) {
-	if !slices.ContainsFunc(events, func(n state.NewEvent) bool { return n.Event.Trace != nil }) {
+func (p *Publisher) checkTraces(ctx context.Context, events []partitionstate.NewEvent) {
+	if !slices.ContainsFunc(events, func(n partitionstate.NewEvent) bool { return n.Event.Trace != nil }) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, traceFormatWait)
@@ -76,8 +77,8 @@ func (p *Publisher) checkTraces(ctx context.Context, events []state.NewEvent) {
 // withoutReusedIDs calls next for all events except those whose id was recently used with another ordering key. Those
 // get the same result as a partition returns for a conflict.
 func (p *Publisher) withoutReusedIDs(
-	events []state.NewEvent, next func([]state.NewEvent) ([]state.Accepted, error),
-) ([]state.Accepted, error) {
+	events []partitionstate.NewEvent, next func([]partitionstate.NewEvent) ([]partitionstate.Accepted, error),
+) ([]partitionstate.Accepted, error) {
 	now := p.opt.Clock.Now()
 	until := now.Add(p.opt.Retention())
 	results := p.recent.conflicts(events, now)

@@ -22,7 +22,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func TestAcceptKnowsDuplicatesAndConflicts(t *testing.T) {
@@ -33,7 +33,7 @@ func TestAcceptKnowsDuplicatesAndConflicts(t *testing.T) {
 	first, again, other := replicatest.Event("evt_1"), replicatest.Event("evt_1"), replicatest.Event("evt_1")
 	again.Event.Type = "order.updated" // it matches two webhooks, but a duplicate reports those of the first event
 	other.Digest[0]++
-	got, err := s.Service.Publisher.Accept(context.Background(), []state.NewEvent{first, again, other})
+	got, err := s.Service.Publisher.Accept(context.Background(), []partitionstate.NewEvent{first, again, other})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestLargeRequestIsSplit(t *testing.T) {
 	defer s.Close(t)
 	group := s.Service.Partitions.Started()[0].Raft()
 	before := group.AppliedIndex()
-	var events []state.NewEvent
+	var events []partitionstate.NewEvent
 	var webhooks []uint32
 	for i := range 100 {
 		e := replicatest.Event(fmt.Sprintf("evt_%d", i), webhooks...)
@@ -71,7 +71,7 @@ func TestLargeRequestIsSplit(t *testing.T) {
 
 // Events fit into a call between nodes even if all their fields are as long as allowed.
 func TestLargestEventsFitIntoACall(t *testing.T) {
-	events := make([]state.NewEvent, 4000)
+	events := make([]partitionstate.NewEvent, 4000)
 	for i := range events {
 		events[i] = replicatest.Event(strings.Repeat("i", 128))
 		e := events[i].Event
@@ -80,7 +80,7 @@ func TestLargestEventsFitIntoACall(t *testing.T) {
 		e.Trace = &relay.TraceContext{State: strings.Repeat("s", 512)}
 	}
 	n := partition.CountFitting(events)
-	if size := len((&state.Accept{Events: events[:n]}).Encode()); n == len(events) || size >= cluster.MaxCall {
+	if size := len((&partitionstate.Accept{Events: events[:n]}).Encode()); n == len(events) || size >= cluster.MaxCall {
 		t.Errorf("%d events have %d bytes", n, size)
 	}
 }
@@ -91,7 +91,7 @@ func TestRequestWithTooManyDeliveriesIsRejected(t *testing.T) {
 	s := replicatest.OpenService(t, vfs.NewMem())
 	defer s.Close(t)
 	targets := make([]relay.Target, 100_000)
-	var events []state.NewEvent
+	var events []partitionstate.NewEvent
 	for i := range 100 {
 		e := replicatest.Event(fmt.Sprintf("evt_%d", i))
 		e.Event.Targets = targets
@@ -100,7 +100,7 @@ func TestRequestWithTooManyDeliveriesIsRejected(t *testing.T) {
 	if _, err := s.Enqueue(context.Background(), events); peer.CodeOf(err) != relay.CodeTooLarge {
 		t.Errorf("got %v", err)
 	}
-	if st, err := state.LoadStatus(s.Service.Partitions.ReadLocal()[0]); err != nil || st.Sequence != 0 {
+	if st, err := partitionstate.LoadStatus(s.Service.Partitions.ReadLocal()[0]); err != nil || st.Sequence != 0 {
 		t.Errorf("%d events were accepted: %v", st.Sequence, err)
 	}
 }
@@ -108,7 +108,7 @@ func TestRequestWithTooManyDeliveriesIsRejected(t *testing.T) {
 func TestClosedServiceAcceptsNothing(t *testing.T) {
 	s := replicatest.OpenService(t, vfs.NewMem())
 	s.Close(t)
-	if _, err := s.Service.Publisher.Accept(context.Background(), []state.NewEvent{replicatest.Event("evt_1")}); peer.CodeOf(err) != relay.CodeUnavailable {
+	if _, err := s.Service.Publisher.Accept(context.Background(), []partitionstate.NewEvent{replicatest.Event("evt_1")}); peer.CodeOf(err) != relay.CodeUnavailable {
 		t.Errorf("got %v", err)
 	}
 }
@@ -135,7 +135,7 @@ func TestNodeWithAFullDiskTransfersItsLeaderships(t *testing.T) {
 		n.DiskFull.Store(true)
 		until := time.Now().Add(3 * partition.DiskEvery)
 		for i := 0; time.Now().Before(until); i++ {
-			if _, err := r.Nodes[replicatest.NodeNames[i%3]].Service.Publisher.Accept(r.Context(), []state.NewEvent{replicatest.Event(fmt.Sprint("evt_", i))}); err != nil {
+			if _, err := r.Nodes[replicatest.NodeNames[i%3]].Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{replicatest.Event(fmt.Sprint("evt_", i))}); err != nil {
 				r.Fatalf("%v after the disk was full: %v", time.Since(until)+3*partition.DiskEvery, err)
 			}
 			time.Sleep(time.Millisecond)
@@ -170,7 +170,7 @@ func TestPendingLimitRejectsOnlyItsTenant(t *testing.T) {
 		publish := func(tenant uint32, kind, id string) error {
 			e := replicatest.Event(id)
 			e.Event.Store, e.Event.Type = tenant, kind
-			_, err := s.Service.Publisher.Accept(context.Background(), []state.NewEvent{e})
+			_, err := s.Service.Publisher.Accept(context.Background(), []partitionstate.NewEvent{e})
 			return err
 		}
 		var err error
@@ -199,7 +199,7 @@ func TestPendingLimitRejectsOnlyItsTenant(t *testing.T) {
 		if err := publish(1, "order.held", "evt_more"); peer.CodeOf(err) != relay.CodeOverloaded {
 			t.Errorf("after a restart: %v", err)
 		}
-		found, err := state.FindEvents(s.Service.Partitions.ReadLocal()[0], 1, "evt_0")
+		found, err := partitionstate.FindEvents(s.Service.Partitions.ReadLocal()[0], 1, "evt_0")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -232,7 +232,7 @@ func TestFloodRejectsOnlyItsTenant(t *testing.T) {
 			answered.Go(func() {
 				e := replicatest.Event(id)
 				e.Event.Store = tenant
-				switch _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{e}); {
+				switch _, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{e}); {
 				case err == nil:
 					accepted.Add(1)
 				case tenant == 1 && peer.CodeOf(err) == relay.CodeOverloaded:
@@ -283,7 +283,7 @@ func TestWaitingPublishesShareAnEntry(t *testing.T) {
 		for i := range 10 {
 			answered.Go(func() {
 				event := replicatest.Event(fmt.Sprint("evt_", i))
-				if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{event}); err != nil {
+				if _, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{event}); err != nil {
 					t.Error(err)
 				}
 			})
@@ -309,7 +309,7 @@ func BenchmarkAccept(b *testing.B) {
 			n := 0
 			b.ReportAllocs()
 			for b.Loop() {
-				batch := make([]state.NewEvent, c.events)
+				batch := make([]partitionstate.NewEvent, c.events)
 				for i := range batch {
 					batch[i] = replicatest.Event(fmt.Sprint("evt_", n))
 					batch[i].Event.Type = types[n%len(types)].Name
@@ -340,7 +340,7 @@ func BenchmarkLoadDeliveryCounts(b *testing.B) {
 	}
 	p := s.Service.Partitions.Started()[0]
 	for n := 0; n < rows/fanout; n += batch {
-		events := make([]state.NewEvent, batch)
+		events := make([]partitionstate.NewEvent, batch)
 		for i := range events {
 			events[i] = replicatest.Event(fmt.Sprint("evt_", n+i), webhooks...)
 			events[i].Event.Type = "order.held"
@@ -349,7 +349,7 @@ func BenchmarkLoadDeliveryCounts(b *testing.B) {
 			b.Fatal(err)
 		}
 		replicatest.Eventually(b, func() bool {
-			status, err := state.LoadStatus(p.Reader())
+			status, err := partitionstate.LoadStatus(p.Reader())
 			return err == nil && status.Cursor == uint64(n+batch)
 		})
 	}

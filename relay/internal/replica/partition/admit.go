@@ -6,19 +6,19 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // admit decides at the leader whether the partition takes a tenant's events. It matches their webhooks and enqueues
 // them, unless the disk is full, one of their plugins is still loading, or their owners have too many pending deliveries.
-func (p *Partition) admit(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
+func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 	if p.closed.Load() {
 		return p.lookupDuplicates(events)
 	}
 	if err := p.checkDisk(); err != nil {
 		return nil, err
 	}
-	if err := p.meta.RequireFormat(state.EventNeeds(events)); err != nil {
+	if err := p.meta.RequireFormat(partitionstate.EventNeeds(events)); err != nil {
 		return nil, err
 	}
 	webhooks := p.opt.Registry
@@ -49,11 +49,11 @@ func (p *Partition) admit(ctx context.Context, events []state.NewEvent) ([]state
 }
 
 // findReordered corrects the conflicts that are duplicates with their keys in another order.
-func (p *Partition) findReordered(events []state.NewEvent, accepted []state.Accepted) ([]state.Accepted, error) {
-	if !slices.ContainsFunc(accepted, func(a state.Accepted) bool { return a.Conflict }) {
+func (p *Partition) findReordered(events []partitionstate.NewEvent, accepted []partitionstate.Accepted) ([]partitionstate.Accepted, error) {
+	if !slices.ContainsFunc(accepted, func(a partitionstate.Accepted) bool { return a.Conflict }) {
 		return accepted, nil
 	}
-	accepted, err := state.FindReordered(p.localReader(), events, accepted)
+	accepted, err := partitionstate.FindReordered(p.localReader(), events, accepted)
 	if err != nil {
 		p.opt.Logger.Error("failed to compare an event with the one that has its id", "partition", p.ID, "error", err)
 		return nil, peer.ErrOutcomeUnknown()
@@ -77,7 +77,7 @@ func (p *Partition) checkDisk() error {
 }
 
 // lookupDuplicates returns the results of a closed partition from its local replica, whose events no longer change.
-func (p *Partition) lookupDuplicates(events []state.NewEvent) ([]state.Accepted, error) {
+func (p *Partition) lookupDuplicates(events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 	accepted, err := p.readDuplicates(events)
 	if err != nil {
 		p.opt.Logger.Error("failed to look up event ids in an earlier partition", "partition", p.ID, "error", err)
@@ -86,12 +86,12 @@ func (p *Partition) lookupDuplicates(events []state.NewEvent) ([]state.Accepted,
 	return p.findReordered(events, accepted)
 }
 
-func (p *Partition) readDuplicates(events []state.NewEvent) ([]state.Accepted, error) {
-	view, err := p.group.Prefetch(state.IDKeys(events))
+func (p *Partition) readDuplicates(events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
+	view, err := p.group.Prefetch(partitionstate.IDKeys(events))
 	if err != nil {
 		return nil, err
 	}
 
-	accepted, err := state.LookupDuplicates(view, events)
+	accepted, err := partitionstate.LookupDuplicates(view, events)
 	return accepted, p.localReader().checkReleased(err)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Under load, attempts share rows only if every node can read such rows.
@@ -20,7 +21,7 @@ func TestAttemptsShareRowsFromFormat7(t *testing.T) {
 			if _, err := node.Changes.PutWebhook(r.Context(), w); err != nil {
 				r.Fatal(err)
 			}
-			var events []state.NewEvent
+			var events []partitionstate.NewEvent
 			for i := range attempts {
 				events = append(events, replicatest.Event(fmt.Sprint("evt_", i)))
 			}
@@ -32,7 +33,7 @@ func TestAttemptsShareRowsFromFormat7(t *testing.T) {
 				logged := uint64(0)
 				rows = 0
 				for _, reader := range node.Partitions.ReadLocal() {
-					status, err := state.LoadStatus(reader)
+					status, err := partitionstate.LoadStatus(reader)
 					if err == nil {
 						err = reader.Scan([]byte("a"), []byte("b"), false, func(_, _ []byte) bool { rows++; return true })
 					}

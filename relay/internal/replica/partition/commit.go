@@ -6,6 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // entrySpacing is how long after the start of an entry the next one waits for publishers, if there is no congestion. An
@@ -14,7 +15,7 @@ import (
 const entrySpacing = time.Millisecond
 
 // commitFunc commits an entry with a number of events, and returns the result of each event.
-type commitFunc func(batch []*publishRequest, count int) ([]state.Accepted, error)
+type commitFunc func(batch []*publishRequest, count int) ([]partitionstate.Accepted, error)
 
 // commitLoop commits the publishes that were queued since the last log entry, one entry at a time. So a single
 // publisher never waits, and many publishers share each sync and each raft message.
@@ -51,12 +52,12 @@ func commitLoop(queue *publishQueue, commit commitFunc, stop <-chan struct{}) {
 
 // commit writes queued requests to the raft log as one entry, waits until it is applied, and returns
 // the result of each event.
-func (p *Partition) commit(batch []*publishRequest, count int) ([]state.Accepted, error) {
+func (p *Partition) commit(batch []*publishRequest, count int) ([]partitionstate.Accepted, error) {
 	// A publish must not wait for another node to record the format, because that node may hang.
 	if !p.triedTotals && (p.meta.UsesFormat(state.Format8) || p.meta.Leads()) {
 		p.triedTotals = p.StartTotals()
 	}
-	c := state.Accept{Stamp: p.stamp(), Events: make([]state.NewEvent, 0, count)}
+	c := partitionstate.Accept{Stamp: p.stamp(), Events: make([]partitionstate.NewEvent, 0, count)}
 	for _, request := range batch {
 		c.Events = append(c.Events, request.events...)
 	}
@@ -69,7 +70,7 @@ func (p *Partition) commit(batch []*publishRequest, count int) ([]state.Accepted
 	if committed := p.opt.Committed; committed != nil {
 		committed(time.Since(since))
 	}
-	return result.(*state.Result).Accepted, nil
+	return result.(*partitionstate.Result).Accepted, nil
 }
 
 // totalsWait limits how long the first publish waits for the totals, whose format the metadata group may have to record.
@@ -83,7 +84,7 @@ func (p *Partition) StartTotals() bool {
 	}
 	ctx, cancel := context.WithTimeout(p.ctx, totalsWait)
 	defer cancel()
-	_, _ = p.Propose(ctx, (&state.StartTotals{Stamp: p.stamp()}).Encode())
+	_, _ = p.Propose(ctx, (&partitionstate.StartTotals{Stamp: p.stamp()}).Encode())
 	return true
 }
 
@@ -98,7 +99,7 @@ func isLarge(batch []*publishRequest) bool {
 }
 
 // respond passes the results of an entry to the waiting publishers.
-func respond(batch []*publishRequest, accepted []state.Accepted, err error) {
+func respond(batch []*publishRequest, accepted []partitionstate.Accepted, err error) {
 	for _, request := range batch {
 		result := publishResult{err: err}
 		if n := len(request.events); err == nil {

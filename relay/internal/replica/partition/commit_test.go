@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // testLoop is a commit loop in virtual time whose commits only take time.
@@ -25,10 +25,10 @@ func withLoop(t *testing.T, commit time.Duration, test func(l *testLoop)) {
 		l.commit.Store(int64(commit))
 		stop := make(chan struct{})
 		defer close(stop)
-		go commitLoop(l.queue, func(_ []*publishRequest, count int) ([]state.Accepted, error) {
+		go commitLoop(l.queue, func(_ []*publishRequest, count int) ([]partitionstate.Accepted, error) {
 			l.entries.Add(1)
 			time.Sleep(time.Duration(l.commit.Load()))
-			return make([]state.Accepted, count), nil
+			return make([]partitionstate.Accepted, count), nil
 		}, stop)
 		test(l)
 	})
@@ -37,7 +37,7 @@ func withLoop(t *testing.T, commit time.Duration, test func(l *testLoop)) {
 // publish returns how long a request with a number of events waited for its answer.
 func (l *testLoop) publish(events int) time.Duration {
 	began := time.Now()
-	p := &publishRequest{events: make([]state.NewEvent, events), size: 100, done: make(chan publishResult, 1)}
+	p := &publishRequest{events: make([]partitionstate.NewEvent, events), size: 100, done: make(chan publishResult, 1)}
 	if err := l.queue.push(1, []*publishRequest{p}); err != nil {
 		l.t.Error(err)
 		return 0
@@ -128,18 +128,18 @@ func TestCongestedPublishersShareOneEntry(t *testing.T) {
 func TestLaterPartsOfARequestFailWithAnEarlierOne(t *testing.T) {
 	var requests []*publishRequest
 	for range 5 {
-		requests = append(requests, (&Partition{}).newPublishRequest(make([]state.NewEvent, 1), entryBytes))
+		requests = append(requests, (&Partition{}).newPublishRequest(make([]partitionstate.NewEvent, 1), entryBytes))
 	}
 	queue, stop := newPublishQueue(time.Now), make(chan struct{})
 	defer close(stop)
 	if queue.push(1, requests[:4]) != nil || queue.push(1, requests[4:]) != nil {
 		t.Fatal("the queue is full")
 	}
-	go commitLoop(queue, func(batch []*publishRequest, count int) ([]state.Accepted, error) {
+	go commitLoop(queue, func(batch []*publishRequest, count int) ([]partitionstate.Accepted, error) {
 		if batch[0] == requests[1] {
 			return nil, peer.ErrNoLeader
 		}
-		return make([]state.Accepted, count), nil
+		return make([]partitionstate.Accepted, count), nil
 	}, stop)
 	for i, want := range []bool{true, false, false, false, true} {
 		if got := <-requests[i].done; (got.err == nil) != want {

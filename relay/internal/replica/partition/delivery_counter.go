@@ -6,7 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/share"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -114,7 +114,7 @@ func (d *deliveryCounter) addFailed(webhook uint32, n int) {
 }
 
 // applied adds the effects of a log entry.
-func (d *deliveryCounter) applied(r *state.Result, webhooks *registry.Registry, now time.Time) {
+func (d *deliveryCounter) applied(r *partitionstate.Result, webhooks *registry.Registry, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.activity.add(len(r.Events)+len(r.Outcomes), now)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -28,7 +28,7 @@ func TestEntriesDuringARecountAreCounted(t *testing.T) {
 		t.Errorf("the tenant uses %d of its share during the count, want 11", used)
 	}
 
-	d.applied(&state.Result{
+	d.applied(&partitionstate.Result{
 		Events: []*relay.Event{{Store: 1, Targets: []relay.Target{{Webhook: 1}}}},
 		Outcomes: []*relay.Outcome{
 			{Webhook: 1, State: relay.Succeeded},
@@ -52,7 +52,7 @@ func TestSuccessDuringARecountEndsAStoredStreak(t *testing.T) {
 	webhooks := twoWebhooks()
 	var c streakCounter
 	c.reset()
-	c.applied(&state.Result{Outcomes: []*relay.Outcome{
+	c.applied(&partitionstate.Result{Outcomes: []*relay.Outcome{
 		{Webhook: 1, State: relay.Succeeded, Attempt: 1, StartedAt: 9},
 		{Webhook: 2, State: relay.Retrying, Attempt: 1, StartedAt: 9, Error: "timeout"},
 	}}, webhooks)

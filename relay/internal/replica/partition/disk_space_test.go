@@ -9,7 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -31,7 +31,7 @@ func TestPendingLimitShrinksAsTheDiskFills(t *testing.T) {
 	opt := Options{Options: metadata.Options{Registry: registry.New(), Clock: clock.New(nil)}, MaxPending: 1000, Disk: d}
 	p := &Partition{host: &host{opt: opt, meta: &metadata.Group{Loader: &metadata.PluginLoader{}}}}
 	p.partitions = &Partitions{host: *p.host}
-	p.leading.dispatcher = struct{ state.Dispatcher }{}
+	p.leading.dispatcher = struct{ partitionstate.Dispatcher }{}
 	for _, c := range []struct {
 		free           uint64
 		first, want    int
@@ -46,7 +46,7 @@ func TestPendingLimitShrinksAsTheDiskFills(t *testing.T) {
 		if got := d.pendingLimit(1000); got != c.want || d.low.Load() != c.low {
 			t.Errorf("with %d GB free the limit is %d, want %d", free/gb, got, c.want)
 		}
-		_, err := p.admit(context.Background(), []state.NewEvent{{Event: &relay.Event{Store: 1, ID: "evt_1"}}})
+		_, err := p.admit(context.Background(), []partitionstate.NewEvent{{Event: &relay.Event{Store: 1, ID: "evt_1"}}})
 		// An admitted event reaches Enqueue, which finds that this node does not lead.
 		if refused := err == error(errDiskFull); refused != (free < 5*gb) || !refused && err != error(peer.ErrNoLeader) {
 			t.Errorf("with %d GB free: %v", free/gb, err)

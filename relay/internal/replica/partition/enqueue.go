@@ -5,13 +5,13 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // publishRequest holds the events of one request, or a part of them, until they are in a log entry.
 type publishRequest struct {
 	owner   relay.Owner // whose share of the queue it uses
-	events  []state.NewEvent
+	events  []partitionstate.NewEvent
 	size    int
 	inBatch bool // the same for all parts of a request
 	done    chan publishResult
@@ -21,7 +21,7 @@ type publishRequest struct {
 }
 
 type publishResult struct {
-	accepted []state.Accepted
+	accepted []partitionstate.Accepted
 	err      error
 }
 
@@ -37,7 +37,7 @@ const (
 
 // Enqueue queues events whose Targets are set, and waits until commitLoop has committed them, in as many entries as
 // they need. This node must lead the partition. The events use the given tenant's share of the queue.
-func (p *Partition) Enqueue(ctx context.Context, tenant uint32, events []state.NewEvent) ([]state.Accepted, error) {
+func (p *Partition) Enqueue(ctx context.Context, tenant uint32, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 	if !p.Leads() {
 		return nil, peer.ErrNoLeader
 	}
@@ -57,7 +57,7 @@ func (p *Partition) Enqueue(ctx context.Context, tenant uint32, events []state.N
 	if len(parts) == 1 {
 		return p.waitResult(ctx, parts[0])
 	}
-	accepted := make([]state.Accepted, 0, len(events))
+	accepted := make([]partitionstate.Accepted, 0, len(events))
 	complete := true
 	for _, request := range parts {
 		part, err := p.waitResult(ctx, request)
@@ -72,7 +72,7 @@ func (p *Partition) Enqueue(ctx context.Context, tenant uint32, events []state.N
 
 // split divides the events of a request into publish requests. None is larger than a log entry, except for a single
 // event that is larger by itself.
-func (p *Partition) split(events []state.NewEvent) (parts []*publishRequest, size int) {
+func (p *Partition) split(events []partitionstate.NewEvent) (parts []*publishRequest, size int) {
 	from, part := 0, 0
 	for i := range events {
 		e := events[i].Event
@@ -92,9 +92,9 @@ func (p *Partition) split(events []state.NewEvent) (parts []*publishRequest, siz
 }
 
 // isBatch reports whether the events are several of one request.
-func isBatch(events []state.NewEvent) bool { return len(events) > 1 && !events[0].Single }
+func isBatch(events []partitionstate.NewEvent) bool { return len(events) > 1 && !events[0].Single }
 
-func (p *Partition) newPublishRequest(events []state.NewEvent, size int) *publishRequest {
+func (p *Partition) newPublishRequest(events []partitionstate.NewEvent, size int) *publishRequest {
 	request := &publishRequest{events: events, size: size}
 	if request.done, _ = p.resultChans.Get().(chan publishResult); request.done == nil {
 		request.done = make(chan publishResult, 1)
@@ -102,7 +102,7 @@ func (p *Partition) newPublishRequest(events []state.NewEvent, size int) *publis
 	return request
 }
 
-func (p *Partition) waitResult(ctx context.Context, request *publishRequest) ([]state.Accepted, error) {
+func (p *Partition) waitResult(ctx context.Context, request *publishRequest) ([]partitionstate.Accepted, error) {
 	select {
 	case result := <-request.done:
 		p.resultChans.Put(request.done)

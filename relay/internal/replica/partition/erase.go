@@ -10,7 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // eraseTimeout is how long Erase waits for the disks. A purge takes a fraction of a second, but several seconds behind
@@ -41,7 +41,7 @@ type eraseRequest struct {
 type purgeRequest struct {
 	Applied uint64             `json:"applied"`
 	Spans   []cluster.KeyRange `json:"spans"`
-	Pending []uint64           `json:"pending,omitempty"` // state.PendingPurges, whose spans are added
+	Pending []uint64           `json:"pending,omitempty"` // partitionstate.PendingPurges, whose spans are added
 }
 
 // erase deletes the data on this node, which must lead, and makes every replica purge it from disk.
@@ -49,7 +49,7 @@ func (p *Partition) erase(ctx context.Context, sequence uint64) error {
 	if !p.Leads() {
 		return peer.ErrNoLeader
 	}
-	result, err := p.Propose(ctx, (&state.Erase{Stamp: p.stamp(), Sequence: sequence, MailReplies: true}).Encode())
+	result, err := p.Propose(ctx, (&partitionstate.Erase{Stamp: p.stamp(), Sequence: sequence, MailReplies: true}).Encode())
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (p *Partition) purge(ctx context.Context, request *purgeRequest) error {
 		return err
 	}
 
-	pending, err := state.SpansToPurge(p.localReader(), request.Pending)
+	pending, err := partitionstate.SpansToPurge(p.localReader(), request.Pending)
 	if err != nil || len(pending)+len(request.Spans) == 0 {
 		return err
 	}

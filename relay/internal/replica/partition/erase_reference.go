@@ -7,6 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/reference"
 )
 
@@ -27,21 +28,21 @@ const (
 type erasureCursor struct {
 	tenant    uint64 // position in ReferenceErasure.Tenants; after the last one, only the purge is left
 	partition uint64
-	pass      state.ReferencePass
-	before    uint64 // as in state.Search.Run
+	pass      partitionstate.ReferencePass
+	before    uint64 // as in partitionstate.Search.Run
 }
 
 func readErasureCursor(numbers []uint64, tenants, partitions int) (erasureCursor, error) {
 	if len(numbers) == 0 {
-		return erasureCursor{pass: state.EraseIndexed}, nil
+		return erasureCursor{pass: partitionstate.EraseIndexed}, nil
 	}
 
 	valid := len(numbers) == 4 && numbers[0] <= uint64(tenants) && numbers[1] < uint64(partitions) &&
-		(numbers[2] == uint64(state.EraseIndexed) || numbers[2] == uint64(state.EraseUnindexed))
+		(numbers[2] == uint64(partitionstate.EraseIndexed) || numbers[2] == uint64(partitionstate.EraseUnindexed))
 	if !valid {
 		return erasureCursor{}, relay.Invalid("cursor", "does not belong to this erasure; start again without it")
 	}
-	return erasureCursor{numbers[0], numbers[1], state.ReferencePass(numbers[2]), numbers[3]}, nil
+	return erasureCursor{numbers[0], numbers[1], partitionstate.ReferencePass(numbers[2]), numbers[3]}, nil
 }
 
 func (c erasureCursor) numbers() []uint64 {
@@ -53,18 +54,18 @@ func (c erasureCursor) next(rest uint64, partitions int) erasureCursor {
 	switch {
 	case rest != 0:
 		return erasureCursor{c.tenant, c.partition, c.pass, rest}
-	case c.pass == state.EraseIndexed:
-		return erasureCursor{c.tenant, c.partition, state.EraseUnindexed, 0}
+	case c.pass == partitionstate.EraseIndexed:
+		return erasureCursor{c.tenant, c.partition, partitionstate.EraseUnindexed, 0}
 	case c.partition+1 < uint64(partitions):
-		return erasureCursor{c.tenant, c.partition + 1, state.EraseIndexed, 0}
+		return erasureCursor{c.tenant, c.partition + 1, partitionstate.EraseIndexed, 0}
 	}
-	return erasureCursor{c.tenant + 1, 0, state.EraseIndexed, 0}
+	return erasureCursor{c.tenant + 1, 0, partitionstate.EraseIndexed, 0}
 }
 
 // EraseReference takes one step, of a few seconds, to erase or count the events with a reference. After the last step,
 // the guarantee of Erase holds for all such events that were accepted before the first step. After an error, it is
 // safe to repeat the step or to start again. That also completes the purge of the events that are erased already.
-func (e *Events) EraseReference(ctx context.Context, q state.ReferenceErasure) (*state.ErasureStep, error) {
+func (e *Events) EraseReference(ctx context.Context, q partitionstate.ReferenceErasure) (*partitionstate.ErasureStep, error) {
 	if err := reference.CheckValue(q.Value); err != nil {
 		return nil, err
 	}
@@ -83,7 +84,7 @@ func (e *Events) EraseReference(ctx context.Context, q state.ReferenceErasure) (
 		return nil, err
 	}
 
-	step := &state.ErasureStep{ByType: map[string]int{}, ByField: map[string]int{}}
+	step := &partitionstate.ErasureStep{ByType: map[string]int{}, ByField: map[string]int{}}
 	for began := time.Now(); at.tenant < uint64(len(q.Tenants)); {
 		if time.Since(began) > erasureStepTime || step.Events >= erasureStepEvents {
 			step.Next = at.numbers()
@@ -112,11 +113,11 @@ func (e *Events) EraseReference(ctx context.Context, q state.ReferenceErasure) (
 
 // erasePart erases or counts what one part of a search finds, adds it to step, and returns where the search continues.
 func (e *Events) erasePart(
-	ctx context.Context, q *state.ReferenceErasure, r state.Reader, at erasureCursor, step *state.ErasureStep,
+	ctx context.Context, q *partitionstate.ReferenceErasure, r state.Reader, at erasureCursor, step *partitionstate.ErasureStep,
 ) (rest uint64, err error) {
 	tenant := q.Tenants[at.tenant]
-	wanted := &state.Reference{Value: q.Value, Fields: e.opt.Types.References(tenant), Field: q.Field, Pass: at.pass}
-	search := state.Search{Store: tenant, Until: math.MaxInt64, Reference: wanted, Budget: remoteBudget}
+	wanted := &partitionstate.Reference{Value: q.Value, Fields: e.opt.Types.References(tenant), Field: q.Field, Pass: at.pass}
+	search := partitionstate.Search{Store: tenant, Until: math.MaxInt64, Reference: wanted, Budget: remoteBudget}
 	found, err := search.FindPart(r, at.before)
 	if err != nil {
 		return 0, err
@@ -138,12 +139,12 @@ func (e *Events) erasePart(
 }
 
 // eraseEvents commits the erasure of events, in entries that are quick to apply.
-func (p *Partition) eraseEvents(ctx context.Context, matches []state.ReferenceMatch) error {
+func (p *Partition) eraseEvents(ctx context.Context, matches []partitionstate.ReferenceMatch) error {
 	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
 	defer cancel()
 
 	for len(matches) > 0 {
-		command := state.EraseEvents{Stamp: p.stamp()}
+		command := partitionstate.EraseEvents{Stamp: p.stamp()}
 		deliveries := 0
 		var pause time.Duration
 		for len(matches) > 0 && len(command.Events) < erasedEventsPerEntry && deliveries < erasedDeliveriesPerEntry {

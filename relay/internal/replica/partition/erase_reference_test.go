@@ -13,6 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/reference"
 )
 
@@ -22,7 +23,7 @@ var shopper = strings.Repeat("anna", 20) + "@example.com"
 // publishOrders publishes orders whose ids start with a prefix. The first has the address as its ordering key.
 func publishOrders(r *replicatest.Cluster, n *replicatest.Node, prefix, email string, count int) {
 	r.Helper()
-	events := make([]state.NewEvent, count)
+	events := make([]partitionstate.NewEvent, count)
 	for i := range events {
 		events[i] = replicatest.Event(fmt.Sprint(prefix, i))
 		events[i].Event.Data = fmt.Appendf(nil, `{"customer":{"email":%q}}`, email)
@@ -36,7 +37,7 @@ func publishOrders(r *replicatest.Cluster, n *replicatest.Node, prefix, email st
 
 // eraseShopper takes all steps of an erasure.
 func eraseShopper(r *replicatest.Cluster, n *replicatest.Node, countOnly bool) (events, steps int, err error) {
-	q := state.ReferenceErasure{Tenants: []uint32{2, 1}, Value: shopper, CountOnly: countOnly}
+	q := partitionstate.ReferenceErasure{Tenants: []uint32{2, 1}, Value: shopper, CountOnly: countOnly}
 	for steps == 0 || q.Cursor != nil {
 		step, err := n.Service.Events.EraseReference(r.Context(), q)
 		if err != nil {
@@ -57,10 +58,10 @@ func lookUp(r *replicatest.Cluster, n *replicatest.Node, value string) (events i
 		r.Fatal(err)
 	}
 
-	wanted := &state.Reference{Value: value, Fields: catalogue.New().References(1)}
-	q := state.Search{Store: 1, Until: math.MaxInt64, Reference: wanted, Budget: math.MaxInt32}
+	wanted := &partitionstate.Reference{Value: value, Fields: catalogue.New().References(1)}
+	q := partitionstate.Search{Store: 1, Until: math.MaxInt64, Reference: wanted, Budget: math.MaxInt32}
 	for _, reader := range readers {
-		if _, err := q.Run(reader, 0, func(*relay.Event, []state.Delivery) bool { events++; return true }); err != nil {
+		if _, err := q.Run(reader, 0, func(*relay.Event, []partitionstate.Delivery) bool { events++; return true }); err != nil {
 			r.Fatal(err)
 		}
 		at, err := q.NewestUnindexed(reader)
@@ -172,7 +173,7 @@ func TestInterruptedErasureIsPurgedWithoutARequest(t *testing.T) {
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]
 		const events = 300 // with an entry each, they need two batches
-		orders := make([]state.NewEvent, events)
+		orders := make([]partitionstate.NewEvent, events)
 		for i := range orders {
 			orders[i] = replicatest.Event(fmt.Sprint("e", i))
 			orders[i].Event.OrderingKey = "key"
@@ -184,7 +185,7 @@ func TestInterruptedErasureIsPurgedWithoutARequest(t *testing.T) {
 
 		p := n.Service.Partitions.At(relay.Partition(1, "key", "", 4))
 		for i := range uint64(events) {
-			command := state.EraseEvents{Events: []state.EventToErase{{Sequence: i + 1}}}
+			command := partitionstate.EraseEvents{Events: []partitionstate.EventToErase{{Sequence: i + 1}}}
 			if _, err := p.ProposeAtLeader(r.Context(), command.Encode()); err != nil {
 				r.Fatal(err)
 			}
@@ -196,7 +197,7 @@ func TestInterruptedErasureIsPurgedWithoutARequest(t *testing.T) {
 				r.Errorf("%s has the address in %v", name, files)
 			}
 		}
-		if left, err := state.PendingPurges(p.Reader(), events); len(left) > 0 || err != nil {
+		if left, err := partitionstate.PendingPurges(p.Reader(), events); len(left) > 0 || err != nil {
 			r.Errorf("%d purges are pending: %v", len(left), err)
 		}
 	})

@@ -1,6 +1,6 @@
 package partition
 
-import "github.com/omnisales/edgerelay/relay/internal/state"
+import "github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 
 // These are for the tests.
 const (
@@ -9,7 +9,7 @@ const (
 )
 
 // CountFitting returns how many of the events fit into one call between nodes.
-func CountFitting(events []state.NewEvent) int { return countFitting(events) }
+func CountFitting(events []partitionstate.NewEvent) int { return countFitting(events) }
 
 // Restored does the same as after the state was replaced by a snapshot, and waits until the deliveries are counted.
 func (p *Partition) Restored() error {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Consumer works with the data of the partitions on this node. replica.Service implements it.
@@ -17,7 +17,7 @@ type Consumer interface {
 	OnApplied()
 	// StartDispatcher starts to deliver the events of a partition while this node leads it. It must return quickly,
 	// because no entry of the partition is applied in the meantime.
-	StartDispatcher(src state.LeaderPartition, term uint64) state.Dispatcher
+	StartDispatcher(src partitionstate.Leader, term uint64) partitionstate.Dispatcher
 	// RunJobs processes the replay jobs of a partition that this node leads, until ctx ends.
 	RunJobs(ctx context.Context, p *Partition)
 }
@@ -31,7 +31,7 @@ type leading struct {
 	// between two entries: the state that it reads and the entries that it gets afterwards have no gap and no overlap.
 	// It guards dispatcher, writer and stopJobs.
 	applying   sync.Mutex
-	dispatcher state.Dispatcher
+	dispatcher partitionstate.Dispatcher
 	writer     *outcomeWriter
 	stopJobs   func() // stops the job worker; nil: none is running
 
@@ -73,11 +73,11 @@ func (l *leading) startDispatcher(term uint64) {
 
 func (l *leading) stop() {
 	l.term.Store(0)
-	l.stopDispatcher(state.Dispatcher.Stop)
+	l.stopDispatcher(partitionstate.Dispatcher.Stop)
 }
 
 // stopDispatcher stops the dispatcher. The node still accepts events as the leader.
-func (l *leading) stopDispatcher(end func(state.Dispatcher)) {
+func (l *leading) stopDispatcher(end func(partitionstate.Dispatcher)) {
 	l.applying.Lock()
 	d, w, stopJobs := l.dispatcher, l.writer, l.stopJobs
 	l.dispatcher, l.writer, l.stopJobs = nil, nil, nil
@@ -115,7 +115,7 @@ func (l *leading) applyPause() {
 	case paused && !l.dispatcherStopped():
 		// If the dispatcher is stopped already, a leadership transfer is in progress. startDispatcher then checks for
 		// pauses.
-		l.stopDispatcher(state.Dispatcher.StopForTransfer)
+		l.stopDispatcher(partitionstate.Dispatcher.StopForTransfer)
 		l.paused = true
 	case !paused && l.leadsIn(term):
 		l.startDispatcher(term)
@@ -131,7 +131,7 @@ func (p *Partition) WithoutDispatcher(do func() error) error {
 	if term == 0 || l.dispatcherStopped() && !l.paused { // another node is about to lead
 		return peer.ErrNoLeader
 	}
-	l.stopDispatcher(state.Dispatcher.StopForTransfer)
+	l.stopDispatcher(partitionstate.Dispatcher.StopForTransfer)
 	err := do()
 	l.resumeDispatcher(term)
 	return err
@@ -152,7 +152,7 @@ func (p *Partition) TransferLeadership(ctx context.Context, to string) error {
 	}
 	l := &p.leading
 	l.mu.Lock()
-	l.stopDispatcher(state.Dispatcher.StopForTransfer)
+	l.stopDispatcher(partitionstate.Dispatcher.StopForTransfer)
 	l.paused = false // until the next leader is known, resuming deliveries must not start a dispatcher here
 	l.mu.Unlock()
 	if err = p.group.TransferLeadership(ctx, successor.Node); err == nil {

@@ -4,7 +4,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/filter"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -13,7 +13,7 @@ const maxBatchCost = 2 * filter.MaxEventCost
 
 // matchWebhooks sets the Targets and FilterErrors of a tenant's events, by event type, channels, customer and filter.
 // The error is a *relay.Error that rejects all of the events.
-func matchWebhooks(cores *cputurn.Cores, webhooks *registry.Registry, events []state.NewEvent) error {
+func matchWebhooks(cores *cputurn.Cores, webhooks *registry.Registry, events []partitionstate.NewEvent) error {
 	if len(events) == 1 {
 		e := events[0].Event
 		e.Targets, e.FilterErrors, _ = webhooks.ApplyFilters(subscribers(webhooks, e), e.Type, e.Data)
@@ -41,7 +41,7 @@ func matchWebhooks(cores *cputurn.Cores, webhooks *registry.Registry, events []s
 }
 
 // turnFor waits for a turn if the events are a batch. Single publishes need none, and get nil.
-func turnFor(cores *cputurn.Cores, events []state.NewEvent) *cputurn.Turn {
+func turnFor(cores *cputurn.Cores, events []partitionstate.NewEvent) *cputurn.Turn {
 	if !isBatch(events) {
 		return nil
 	}

@@ -7,13 +7,13 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // orders returns n events of tenant 1 with the same type and data.
-func orders(n int, data string) []state.NewEvent {
-	events := make([]state.NewEvent, n)
+func orders(n int, data string) []partitionstate.NewEvent {
+	events := make([]partitionstate.NewEvent, n)
 	for i := range events {
 		events[i].Event = &relay.Event{Store: 1, Type: "order.created", Data: []byte(data)}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // A node that has not opened the new partitions yet lets publishers wait instead of rejecting them.
@@ -17,7 +17,7 @@ func TestPublishWaitsForNewPartitions(t *testing.T) {
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.NodeWithoutReplica()
 		n.Service.Partitions.ForgetLast()
-		if _, err := n.Service.Publisher.Accept(r.Context(), []state.NewEvent{replicatest.Event("evt_1")}); err != nil {
+		if _, err := n.Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{replicatest.Event("evt_1")}); err != nil {
 			r.Error(err)
 		}
 	})
@@ -32,7 +32,7 @@ func TestBatchWithGivenAndGeneratedIDsKeepsItsOrderInNewPartitions(t *testing.T)
 			r.Fatal(err)
 		}
 		r.WaitActive(n, 2)
-		batch := []state.NewEvent{replicatest.Event("given"), replicatest.Event("generated")}
+		batch := []partitionstate.NewEvent{replicatest.Event("given"), replicatest.Event("generated")}
 		batch[0].Event.OrderingKey, batch[1].Event.OrderingKey, batch[1].GeneratedID = "k", "k", true
 		if got, err := n.Service.Publisher.Accept(r.Context(), batch); err != nil || got[1].Sequence != got[0].Sequence+1 {
 			r.Errorf("%+v, %v", got, err)
@@ -80,7 +80,7 @@ func TestPredecessorsAreCurrent(t *testing.T) {
 		key := replicatest.Event("evt_1")
 		key.Event.OrderingKey = "k"
 		r.WaitFor("the event is accepted", func() bool {
-			_, err := r.Nodes["n1"].Service.Publisher.Accept(r.Context(), []state.NewEvent{key})
+			_, err := r.Nodes["n1"].Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{key})
 			return err == nil
 		})
 		if err := r.Nodes["n1"].Service.Cluster.Repartition(r.Context(), 3); err != nil {
@@ -90,7 +90,7 @@ func TestPredecessorsAreCurrent(t *testing.T) {
 		old := relay.Partition(1, "k", "evt_1", 4)
 		leader := r.LeaderOf(old)
 		lags := replicatest.NodeNames[(slices.Index(replicatest.NodeNames, leader)+1)%3]
-		var src state.LeaderPartition
+		var src partitionstate.Leader
 		r.WaitFor("the lagging node leads a new partition", func() bool {
 			for _, d := range r.Nodes[lags].RunningDispatchers() {
 				if d.HasPredecessors {
@@ -104,7 +104,7 @@ func TestPredecessorsAreCurrent(t *testing.T) {
 			if err != nil {
 				return false, err
 			}
-			pending, _, err := state.PendingOrderingGroups(before[old], w.Ordinal, []uint64{relay.OrderingGroup("k", true)})
+			pending, _, err := partitionstate.PendingOrderingGroups(before[old], w.Ordinal, []uint64{relay.OrderingGroup("k", true)})
 			return len(pending) == 1, err
 		}
 		r.WaitFor("nothing is pending in the old partition", func() bool {

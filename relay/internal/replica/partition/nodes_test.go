@@ -12,7 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Any node accepts events, whichever one leads, and an acknowledged event can be read through every other node.
@@ -30,7 +30,7 @@ func TestAnyNodeAcceptsAndReads(t *testing.T) {
 				}
 			}
 		}
-		var batch []state.NewEvent
+		var batch []partitionstate.NewEvent
 		for i := range 100 {
 			batch = append(batch, replicatest.Event(fmt.Sprintf("evt_%d", i)))
 		}
@@ -71,7 +71,7 @@ func TestHangingLeaderDelaysOnlyItsPartitions(t *testing.T) {
 			for _, id := range its[:20] {
 				waiting.Go(func() {
 					for {
-						if _, err := through.Publisher.Accept(r.Context(), []state.NewEvent{replicatest.Event(id)}); err == nil {
+						if _, err := through.Publisher.Accept(r.Context(), []partitionstate.NewEvent{replicatest.Event(id)}); err == nil {
 							break
 						}
 					}
@@ -80,7 +80,7 @@ func TestHangingLeaderDelaysOnlyItsPartitions(t *testing.T) {
 			unaffected.Go(func() {
 				for _, id := range others {
 					from := time.Now()
-					if _, err := through.Publisher.Accept(r.Context(), []state.NewEvent{replicatest.Event(id)}); err != nil || time.Since(from) > 100*time.Millisecond {
+					if _, err := through.Publisher.Accept(r.Context(), []partitionstate.NewEvent{replicatest.Event(id)}); err != nil || time.Since(from) > 100*time.Millisecond {
 						r.Errorf("round %d, %v after %s stopped: %v after %v", round, from.Sub(began), stopped, err, time.Since(from))
 					}
 					time.Sleep(10 * time.Millisecond)
@@ -121,7 +121,7 @@ func TestPublishIsRepeatedWhenTheLeaderIsLost(t *testing.T) {
 				waiting.Go(func() {
 					e := replicatest.Event(id(i))
 					e.GeneratedID = i%4 != 0
-					got, err := r.Nodes[cut].Service.Publisher.Accept(r.Context(), []state.NewEvent{e})
+					got, err := r.Nodes[cut].Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{e})
 					accepted[i] = err == nil
 					if e.GeneratedID && peer.CodeOf(err) == relay.CodeOutcomeUnknown || err == nil && got[0].Duplicate {
 						r.Errorf("round %d, %s: %+v, %v", round, e.Event.ID, got, err)
@@ -155,7 +155,7 @@ func TestConcurrentPublishesAcceptAnIDOnce(t *testing.T) {
 						if n == nil {
 							return
 						}
-						got, err := n.Publisher.Accept(context.Background(), []state.NewEvent{replicatest.Event(id)})
+						got, err := n.Publisher.Accept(context.Background(), []partitionstate.NewEvent{replicatest.Event(id)})
 						switch {
 						case err == nil && !got[0].Duplicate:
 							fresh.Add(1)

@@ -3,7 +3,7 @@ package partition
 import (
 	"sync"
 
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // oldestPending remembers where the search for the oldest pending delivery ended. Otherwise each search would read the
@@ -33,7 +33,7 @@ func (p *Partition) OldestPending() (at int64, err error) {
 	o.mu.Lock()
 	from, restarts := o.from, o.restarts
 	o.mu.Unlock()
-	next, at, complete, err := state.OldestPending(p.group.View(), from)
+	next, at, complete, err := partitionstate.OldestPending(p.group.View(), from)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if err == nil && o.restarts == restarts {

@@ -11,6 +11,8 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // outcomeWriter commits the outcomes and the cursor of a partition during one leader term. It batches them into log
@@ -23,7 +25,7 @@ type outcomeWriter struct {
 	// sentCursor is the cursor in the last entry. Only run uses it.
 	sentCursor uint64
 	outcomes   chan *relay.Outcome
-	positions  chan *state.Positions
+	positions  chan *partitionstate.Positions
 	flushSoon  chan struct{} // something waits for a queued outcome, or there are enough for an entry
 	stop       chan struct{}
 	ctx        context.Context // ends when close no longer waits for commits
@@ -62,7 +64,7 @@ func newOutcomeWriter(p *Partition, term uint64) *outcomeWriter {
 		p:           p,
 		term:        term,
 		outcomes:    make(chan *relay.Outcome, 4*entryOutcomes),
-		positions:   make(chan *state.Positions, 1),
+		positions:   make(chan *partitionstate.Positions, 1),
 		cursorMoved: make(chan struct{}, 1),
 		flushSoon:   make(chan struct{}, 1),
 		stop:        make(chan struct{}),
@@ -99,7 +101,7 @@ func (w *outcomeWriter) Predecessors() ([]state.Reader, error) {
 
 // Deleted reports whether a webhook was deleted, as far as this node knows.
 func (w *outcomeWriter) Deleted(webhook uint32) bool {
-	id, err := state.DeletedWebhookID(w.p.meta.View(), webhook)
+	id, err := metastate.DeletedWebhookID(w.p.meta.View(), webhook)
 	if err != nil {
 		w.p.opt.Logger.Error("failed to look up a deleted webhook", "error", err)
 	}
@@ -256,7 +258,7 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 	w.sentCursor = w.cursor.Load()
 	var reserved reservation
 	defer w.p.deliveries.release(&reserved)
-	c := state.RecordOutcomes{
+	c := partitionstate.RecordOutcomes{
 		Stamp:        w.p.stamp(),
 		Term:         w.term,
 		Cursor:       w.sentCursor,

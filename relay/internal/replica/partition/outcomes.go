@@ -9,7 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // outcomes records the outcomes of attempts that no outcomeWriter takes: tests, and attempts that ended after this node
@@ -41,7 +41,7 @@ func (o *outcomes) recordLocally(ctx context.Context, all []*relay.Outcome) erro
 	var reserved reservation
 	defer o.p.deliveries.release(&reserved)
 	events := o.p.systemEventsOf(&reserved, all)
-	c := state.RecordOutcomes{Stamp: now, Term: o.p.leading.term.Load(), Outcomes: all, SystemEvents: events}
+	c := partitionstate.RecordOutcomes{Stamp: now, Term: o.p.leading.term.Load(), Outcomes: all, SystemEvents: events}
 	if c.Term == 0 {
 		return peer.ErrNoLeader
 	}

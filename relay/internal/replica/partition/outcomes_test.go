@@ -13,7 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // A planned stop records all outcomes of attempts in flight, even when the group is overloaded. Otherwise the
@@ -25,7 +25,7 @@ func TestStopRecordsOutcomesUnderOverload(t *testing.T) {
 		defer s.Close(t)
 		e := replicatest.Event("evt_1", 7)
 		e.Event.Type = "order.held"
-		if _, err := s.Enqueue(t.Context(), []state.NewEvent{e}); err != nil {
+		if _, err := s.Enqueue(t.Context(), []partitionstate.NewEvent{e}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second) // its delivery is held
@@ -34,14 +34,14 @@ func TestStopRecordsOutcomesUnderOverload(t *testing.T) {
 		var pending []*cluster.Proposal
 		for room := 64 << 20; room > 512; { // what a group accepts; each entry costs 256 more
 			// Outcomes of no leader term have no effect. They only use up what the group accepts.
-			data := (&state.RecordOutcomes{Outcomes: []*relay.Outcome{{Details: make([]byte, min(room, 2<<20)-512)}}}).Encode()
+			data := (&partitionstate.RecordOutcomes{Outcomes: []*relay.Outcome{{Details: make([]byte, min(room, 2<<20)-512)}}}).Encode()
 			pending, room = append(pending, p.Raft().Propose(data)), room-len(data)-256
 		}
 		s.Dispatchers[0].Source.RecordOutcome(&relay.Outcome{Sequence: 1, Webhook: 7, EventType: e.Event.Type, AcceptedAt: e.Event.AcceptedAt, State: relay.Succeeded, HadRow: true, Attempt: 1, StatusCode: 200})
 		stopped := make(chan error)
 		go func() {
 			stopped <- p.WithoutDispatcher(func() error {
-				if all, err := state.Deliveries(p.Raft().View(), e.Event); err != nil || len(all) != 1 || all[0].State != relay.Succeeded {
+				if all, err := partitionstate.Deliveries(p.Raft().View(), e.Event); err != nil || len(all) != 1 || all[0].State != relay.Succeeded {
 					t.Errorf("%+v, %v", all, err)
 				}
 				return nil
@@ -64,11 +64,11 @@ func TestStopRecordsOutcomesUnderOverload(t *testing.T) {
 func TestCursorAdvancesWithoutOutcomes(t *testing.T) {
 	s := replicatest.OpenService(t, vfs.NewMem())
 	defer s.Close(t)
-	if _, err := s.Service.Publisher.Accept(context.Background(), []state.NewEvent{replicatest.Event("evt_1"), replicatest.Event("evt_2")}); err != nil {
+	if _, err := s.Service.Publisher.Accept(context.Background(), []partitionstate.NewEvent{replicatest.Event("evt_1"), replicatest.Event("evt_2")}); err != nil {
 		t.Fatal(err)
 	}
 	replicatest.Eventually(t, func() bool {
-		status, err := state.LoadStatus(s.Service.Partitions.ReadLocal()[0])
+		status, err := partitionstate.LoadStatus(s.Service.Partitions.ReadLocal()[0])
 		return err == nil && status.Cursor == 2
 	})
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Identity identifies a partition and never changes.
@@ -49,7 +49,7 @@ type Partition struct {
 	released   atomic.Bool    // the local replica was released, and its state is being deleted
 	leaderHint atomic.Uint32  // position of the probable leader in Placement().Replicas; used without a local replica
 
-	fsm         state.PartitionFSM
+	fsm         partitionstate.FSM
 	sharedCalls *sharedCalls  // forwards events to the leader
 	queue       *publishQueue // admitted events until they are committed; nil: no local replica
 	triedTotals bool          // commit has tried to start the totals; only commitLoop uses it
@@ -119,7 +119,7 @@ func (p *Partition) founders() []string {
 
 // load initializes the fields that are kept in memory from the state.
 func (p *Partition) load() error {
-	closed, err := state.LoadClosed(p.group.View())
+	closed, err := partitionstate.LoadClosed(p.group.View())
 	if err != nil {
 		return err
 	}
@@ -210,11 +210,11 @@ func (p *Partition) Export() (*cluster.Export, error) {
 }
 
 // Propose commits a single command on this node, which must lead, and returns its result.
-func (p *Partition) Propose(ctx context.Context, data []byte) (*state.Result, error) {
+func (p *Partition) Propose(ctx context.Context, data []byte) (*partitionstate.Result, error) {
 	if !p.HasReplica() { // this node should have a replica, but has not opened it yet
 		return nil, peer.ErrNoLeader
 	}
-	data, err := p.meta.CheckCommand(ctx, state.CheckPartition, data)
+	data, err := p.meta.CheckCommand(ctx, partitionstate.Check, data)
 	if err != nil {
 		return nil, err
 	}
@@ -222,12 +222,12 @@ func (p *Partition) Propose(ctx context.Context, data []byte) (*state.Result, er
 	if err != nil {
 		return nil, err
 	}
-	return result.(*state.Result), nil
+	return result.(*partitionstate.Result), nil
 }
 
 // ProposeAtLeader commits a command at the partition's leader and returns how many deliveries it sent again.
 func (p *Partition) ProposeAtLeader(ctx context.Context, command []byte) (int, error) {
-	command, err := p.meta.CheckCommand(ctx, state.CheckPartition, command)
+	command, err := p.meta.CheckCommand(ctx, partitionstate.Check, command)
 	if err != nil {
 		return 0, err
 	}
@@ -238,7 +238,7 @@ func (p *Partition) ProposeAtLeader(ctx context.Context, command []byte) (int, e
 
 // proposeHere is ProposeAtLeader at the leader.
 func (p *Partition) proposeHere(ctx context.Context, command []byte) (int, error) {
-	if webhook, n := state.SendsAgain(command); n > 0 && p.Leads() {
+	if webhook, n := partitionstate.SendsAgain(command); n > 0 && p.Leads() {
 		var reserved reservation
 		defer p.deliveries.release(&reserved)
 		if err := p.reserveAgain(&reserved, webhook, n); err != nil {
@@ -269,7 +269,7 @@ type machine Partition
 func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error) {
 	var ids [][]byte
 	for _, e := range entries {
-		ids = state.AppendIDKeys(ids, e.Data)
+		ids = partitionstate.AppendIDKeys(ids, e.Data)
 	}
 	if err := b.Prefetch(ids); err != nil {
 		return nil, fmt.Errorf("look up event ids in partition %d: %w", m.ID, err)
@@ -295,7 +295,7 @@ func (m *machine) Apply(b *cluster.Batch, entries []cluster.Entry) ([]any, error
 func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
 	defer m.leading.applying.Unlock()
 	for _, result := range results {
-		r := result.(*state.Result)
+		r := result.(*partitionstate.Result)
 		for _, e := range r.ErasedEvents {
 			m.outcomes.erasures.add(e.Sequence, m.opt.Clock.Now())
 			if m.partitions.erased.Add(1)%erasedEventsPerFlush == 0 {
@@ -311,12 +311,12 @@ func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
 	}
 	m.opt.Consumer.OnApplied()
 	for _, r := range results {
-		m.streaks.applied(r.(*state.Result), m.opt.Registry)
-		m.deliveries.applied(r.(*state.Result), m.opt.Registry, m.opt.Clock.Now())
+		m.streaks.applied(r.(*partitionstate.Result), m.opt.Registry)
+		m.deliveries.applied(r.(*partitionstate.Result), m.opt.Registry, m.opt.Clock.Now())
 	}
 	if dispatcher := m.leading.dispatcher; dispatcher != nil {
 		for _, r := range results {
-			dispatcher.Applied(r.(*state.Result))
+			dispatcher.Applied(r.(*partitionstate.Result))
 		}
 	}
 }

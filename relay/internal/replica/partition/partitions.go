@@ -21,7 +21,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // FirstGroup is the raft group of the first partition.
@@ -230,7 +230,7 @@ func (p *Partitions) LatestEvent() (latest int64, err error) {
 		if partition.group == nil {
 			continue
 		}
-		status, err := state.LoadStatus(partition.group.View())
+		status, err := partitionstate.LoadStatus(partition.group.View())
 		if err != nil {
 			return 0, err
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/share"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // pendingLimit returns the limit of the partition's pending deliveries.
@@ -43,7 +43,7 @@ func (d *deliveryCounter) release(r *reservation) {
 // reserveEvents reserves the deliveries of a tenant's events. If they exceed the tenant's share, the error refuses all
 // events. Otherwise it names those that exceed a customer's share, and later ones with their ordering keys, which must
 // not overtake them. The caller must release r in either case.
-func (p *Partition) reserveEvents(r *reservation, events []state.NewEvent) *relay.Error {
+func (p *Partition) reserveEvents(r *reservation, events []partitionstate.NewEvent) *relay.Error {
 	d, limit, now := &p.deliveries, p.pendingLimit(), p.opt.Clock.Now()
 	d.mu.Lock()
 	defer d.mu.Unlock()

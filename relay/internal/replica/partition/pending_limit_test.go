@@ -6,7 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/share"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func newCounter() *deliveryCounter {
@@ -106,7 +106,7 @@ func TestErasedFailureLeavesThePendingCount(t *testing.T) {
 	counter := newCounter()
 	counter.add(relay.Owner{Tenant: 1}, 1, 5, now)
 
-	counter.applied(&state.Result{
+	counter.applied(&partitionstate.Result{
 		ErasedEvents: []*relay.Event{{Sequence: 1}},
 		Outcomes:     []*relay.Outcome{{Sequence: 1, Webhook: 1, State: relay.Cancelled}},
 	}, nil, now)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // WantCursor asks the dispatcher to write rows for the waiting deliveries up to an event, so that the cursor passes it.
@@ -21,7 +22,7 @@ func (p *Partition) WantCursor(sequence uint64) {
 func (w *outcomeWriter) WantedCursor() uint64 { return w.p.wantedCursor.Load() }
 
 // SetPositions queues positions, unless earlier ones are still waiting.
-func (w *outcomeWriter) SetPositions(p *state.Positions) {
+func (w *outcomeWriter) SetPositions(p *partitionstate.Positions) {
 	select {
 	case w.positions <- p:
 	default:
@@ -29,7 +30,7 @@ func (w *outcomeWriter) SetPositions(p *state.Positions) {
 }
 
 // proposePositions does not wait for the commit. If positions are lost, the next leader only reads more events.
-func (w *outcomeWriter) proposePositions(p *state.Positions) {
+func (w *outcomeWriter) proposePositions(p *partitionstate.Positions) {
 	ctx, cancel := context.WithTimeout(w.ctx, maxBatchWindow)
 	defer cancel()
 

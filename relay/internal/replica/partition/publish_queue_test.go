@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func waiting(size int) []*publishRequest {
-	return []*publishRequest{{size: size - publishOverhead, events: make([]state.NewEvent, 1)}}
+	return []*publishRequest{{size: size - publishOverhead, events: make([]partitionstate.NewEvent, 1)}}
 }
 
 // Each of n flooding tenants gets an equal part of the queue, and a newcomer finds room. Others can use what an idle
@@ -126,7 +126,7 @@ func TestGatherEndsWithEnoughEventsOrPatience(t *testing.T) {
 			publisher.Go(func() {
 				for range 4 {
 					time.Sleep(time.Millisecond)
-					_ = q.push(1, []*publishRequest{{events: make([]state.NewEvent, c.events), size: c.size}})
+					_ = q.push(1, []*publishRequest{{events: make([]partitionstate.NewEvent, c.events), size: c.size}})
 				}
 			})
 			q.gather(6, 10*time.Millisecond, nil)

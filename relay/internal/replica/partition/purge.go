@@ -11,7 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const (
@@ -19,13 +19,13 @@ const (
 	purgeWait = 3 * time.Second
 	// purgeTimeout limits a batch. The next one doesn't rewrite the tables that are clean by then.
 	purgeTimeout = 15 * time.Minute
-	// purgeBatch is how many state.PendingPurges are purged at a time. Other erasures run between two batches.
+	// purgeBatch is how many partitionstate.PendingPurges are purged at a time. Other erasures run between two batches.
 	purgeBatch = 256
 	// resumePurgeEvery is how often a leader looks for purges that were interrupted.
 	resumePurgeEvery = time.Minute
 )
 
-// purgeRun removes the state.PendingPurges of a partition from the disks of all its replicas.
+// purgeRun removes the partitionstate.PendingPurges of a partition from the disks of all its replicas.
 type purgeRun struct {
 	done chan struct{}
 	err  error // written before done is closed
@@ -67,7 +67,7 @@ func (p *Partition) waitPurged(ctx context.Context) (purging bool, err error) {
 
 	timeout := time.After(purgeWait)
 	for {
-		numbers, err := state.PendingPurges(p.localReader(), 1)
+		numbers, err := partitionstate.PendingPurges(p.localReader(), 1)
 		if err != nil || len(numbers) == 0 {
 			return false, err
 		}
@@ -102,7 +102,7 @@ func (p *Partitions) resumePurges() {
 }
 
 func (p *Partition) resumePurge() {
-	numbers, err := state.PendingPurges(p.localReader(), 1)
+	numbers, err := partitionstate.PendingPurges(p.localReader(), 1)
 	if err != nil || len(numbers) == 0 {
 		return
 	}
@@ -132,7 +132,7 @@ func (p *Partition) joinPurge() *purgeRun {
 
 func (p *Partition) purgeBatches() error {
 	for {
-		numbers, err := state.PendingPurges(p.localReader(), purgeBatch)
+		numbers, err := partitionstate.PendingPurges(p.localReader(), purgeBatch)
 		if err != nil || len(numbers) == 0 {
 			return err
 		}
@@ -148,7 +148,7 @@ func (p *Partition) purgeAndConfirm(numbers []uint64) error {
 
 	p.outcomes.wait()
 	// The rows can be read a moment before their entry counts as applied. An entry without effect closes that gap.
-	if _, err := p.Propose(ctx, (&state.ConfirmPurge{Stamp: p.stamp()}).Encode()); err != nil {
+	if _, err := p.Propose(ctx, (&partitionstate.ConfirmPurge{Stamp: p.stamp()}).Encode()); err != nil {
 		return err
 	}
 	if !p.purgeAll(ctx, &purgeRequest{Applied: p.group.AppliedIndex(), Pending: numbers}) {
@@ -160,6 +160,6 @@ func (p *Partition) purgeAndConfirm(numbers []uint64) error {
 		}
 	}
 
-	_, err := p.Propose(ctx, (&state.ConfirmPurge{Stamp: p.stamp(), Numbers: numbers}).Encode())
+	_, err := p.Propose(ctx, (&partitionstate.ConfirmPurge{Stamp: p.stamp(), Numbers: numbers}).Encode())
 	return err
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Events reads committed events and their deliveries, and sends them again. It implements api.EventStore.
@@ -114,14 +116,14 @@ func (e *Events) setChanged(ctx context.Context, set uint32, found []partitionRe
 	if i < 0 {
 		return false, nil
 	}
-	closed, err := state.LoadClosed(found[i].reader)
+	closed, err := partitionstate.LoadClosed(found[i].reader)
 	if err != nil || closed == nil {
 		return false, err
 	}
 	if err := e.meta.CatchUp(ctx); err != nil {
 		return false, err
 	}
-	placed, err := state.LoadPlacement(e.meta.View())
+	placed, err := metastate.LoadPlacement(e.meta.View())
 	if err != nil || placed.PartitionSet == set {
 		return false, err // the new set is not active yet
 	}
@@ -220,5 +222,5 @@ func (p *Partitions) ReadLocal() []state.Reader {
 // withDropped puts an empty reader in front for each dropped partition, so that a reader's position is the index of its
 // partition.
 func withDropped(all []*Partition, readers []state.Reader) []state.Reader {
-	return append(slices.Repeat([]state.Reader{state.EmptyReader{}}, all[0].Index), readers...)
+	return append(slices.Repeat([]state.Reader{partitionstate.EmptyReader{}}, all[0].Index), readers...)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // What one node has shown, all others find, even if the leader applies an entry last. Otherwise a stream that continues
@@ -40,10 +41,10 @@ func TestReadsAreCurrentWhileTheLeaderIsSlow(t *testing.T) {
 		leader.Applied.Store(&stand)
 		for _, id := range []string{"evt_1", "evt_2"} {
 			// Publishers would wait for the first event before the second one is proposed.
-			entry := (&state.Accept{Events: []state.NewEvent{replicatest.Event(id)}}).Encode()
+			entry := (&partitionstate.Accept{Events: []partitionstate.NewEvent{replicatest.Event(id)}}).Encode()
 			go func() { _, _ = leader.Service.Partitions.Active()[0].Raft().Propose(entry).Wait() }()
 			r.WaitFor(id+" is visible through another node", func() bool {
-				found, err := state.FindEvents(other.Service.Partitions.Active()[0].Raft().View(), 1, id)
+				found, err := partitionstate.FindEvents(other.Service.Partitions.Active()[0].Raft().View(), 1, id)
 				return err == nil && len(found) == 1
 			})
 		}
@@ -130,7 +131,7 @@ func TestPartitionWithoutMajorityIsStillReadable(t *testing.T) {
 func search(r *replicatest.Cluster, n *partition.Events, id string) (partition int, warnings []relay.Warning, err error) {
 	partition = -1
 	warnings, err = n.FindEvent(r.Context(), 1, "", id, func(at int, reader state.Reader) (bool, error) {
-		found, err := state.FindEvents(reader, 1, id)
+		found, err := partitionstate.FindEvents(reader, 1, id)
 		if len(found) > 0 {
 			partition = at
 		}
@@ -149,7 +150,7 @@ func TestFailedReadIsRepeated(t *testing.T) {
 				return nil, errors.New("the connection is lost")
 			})
 		}
-		if _, err := state.LoadStatus(away.Service.Partitions.Active()[0].Reader()); err != nil {
+		if _, err := partitionstate.LoadStatus(away.Service.Partitions.Active()[0].Reader()); err != nil {
 			r.Error(err)
 		}
 	})

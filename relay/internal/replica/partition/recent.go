@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // recentSlots is the size of the cache of recent ids.
@@ -44,14 +44,14 @@ func (r *recentIDs) find(e *relay.Event) (slot *recentID, id, orderingKey uint64
 
 // conflicts returns conflicts for the events whose id belongs to an event with another ordering key. The other results
 // are empty. It returns nil if there is no conflict.
-func (r *recentIDs) conflicts(events []state.NewEvent, now time.Time) (results []state.Accepted) {
+func (r *recentIDs) conflicts(events []partitionstate.NewEvent, now time.Time) (results []partitionstate.Accepted) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	conflict := func(i int, sequence uint64) {
 		if results == nil {
-			results = make([]state.Accepted, len(events))
+			results = make([]partitionstate.Accepted, len(events))
 		}
-		results[i] = state.Accepted{Sequence: sequence, Conflict: true}
+		results[i] = partitionstate.Accepted{Sequence: sequence, Conflict: true}
 	}
 	for i := range events {
 		if events[i].GeneratedID {
@@ -63,7 +63,7 @@ func (r *recentIDs) conflicts(events []state.NewEvent, now time.Time) (results [
 		}
 	}
 	first := events[0].Event.OrderingKey
-	if !slices.ContainsFunc(events, func(n state.NewEvent) bool { return n.Event.OrderingKey != first }) {
+	if !slices.ContainsFunc(events, func(n partitionstate.NewEvent) bool { return n.Event.OrderingKey != first }) {
 		return results
 	}
 	keys := make(map[string]string, len(events)) // ordering keys in this request, by id
@@ -83,7 +83,7 @@ func (r *recentIDs) conflicts(events []state.NewEvent, now time.Time) (results [
 
 // remember stores the ids of events that were accepted, now or earlier. Conflicts are not stored, because their id may
 // belong to another ordering key.
-func (r *recentIDs) remember(events []state.NewEvent, results []state.Accepted, until time.Time) {
+func (r *recentIDs) remember(events []partitionstate.NewEvent, results []partitionstate.Accepted, until time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i, a := range results {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // maxBlockingRead is how many bytes of rows recount reads while no entry can be applied.
@@ -19,7 +20,7 @@ func (p *Partition) recount() error {
 	p.stopRecount()
 
 	view := p.group.View()
-	byTenant, err := state.PendingByTenant(view)
+	byTenant, err := partitionstate.PendingByTenant(view)
 	if err != nil {
 		return err
 	}
@@ -87,14 +88,14 @@ type storedCounts struct {
 
 // readStoredCounts reads every unfinished delivery. A million rows take 0.3 s (BenchmarkLoadDeliveryCounts).
 func readStoredCounts(r state.Reader) (*storedCounts, error) {
-	pending, failed, err := state.CountByWebhook(r)
+	pending, failed, err := partitionstate.CountByWebhook(r)
 	if err != nil {
 		return nil, err
 	}
 	stored := &storedCounts{pending, failed, map[uint32]int64{}, map[uint32]relay.Streaks{}}
 
 	for webhook := range failed {
-		_, last, err := state.FirstAndLastFailure(r, webhook)
+		_, last, err := partitionstate.FirstAndLastFailure(r, webhook)
 		if err != nil {
 			return nil, err
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func TestManyPendingDeliveriesAreCountedInTheBackground(t *testing.T) {
@@ -21,7 +21,7 @@ func TestManyPendingDeliveriesAreCountedInTheBackground(t *testing.T) {
 	}
 
 	const stored = 10_000
-	events := make([]state.NewEvent, stored+1)
+	events := make([]partitionstate.NewEvent, stored+1)
 	for i := range events {
 		events[i] = replicatest.Event(fmt.Sprint(strings.Repeat("e", 120), i), w.Ordinal)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/reference"
 )
 
@@ -12,7 +13,7 @@ import (
 const referenceFormatWait = time.Second
 
 // setReferences gives a tenant's events the hashes of their references, if all nodes can store them.
-func (p *Partitions) setReferences(events []state.NewEvent) {
+func (p *Partitions) setReferences(events []partitionstate.NewEvent) {
 	if !p.usesReferences() {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // A partition on other nodes is read like a local one: forwards, backwards and in parts.
@@ -18,7 +19,7 @@ func TestRemoteReaderReadsLikeALocalOne(t *testing.T) {
 		for i := range 300 {
 			e := replicatest.Event(fmt.Sprintf("evt_%d", i))
 			e.Event.Data = []byte(fmt.Sprintf(`{"n":"%0500d"}`, i))
-			if _, err := r.Nodes["n1"].Service.Publisher.Accept(r.Context(), []state.NewEvent{e}); err != nil {
+			if _, err := r.Nodes["n1"].Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{e}); err != nil {
 				r.Fatal(err)
 			}
 		}
@@ -69,7 +70,7 @@ func TestUnopenedReplicaForwardsToTheLeader(t *testing.T) {
 			for range guess {
 				p.ForgetLeader()
 			}
-			if _, err := p.ProposeAtLeader(r.Context(), (&state.Replay{Stamp: time.Now().UnixMilli(), Webhook: 1, Failures: []string{"fail_1"}}).Encode()); err != nil {
+			if _, err := p.ProposeAtLeader(r.Context(), (&partitionstate.Replay{Stamp: time.Now().UnixMilli(), Webhook: 1, Failures: []string{"fail_1"}}).Encode()); err != nil {
 				r.Error(err)
 			}
 		}

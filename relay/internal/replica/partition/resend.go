@@ -6,14 +6,14 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Resend sends an event to a webhook again and returns 1, or 0 if a delivery is already pending. The webhook's current
 // settings apply. If asAccepted is set and the event was sent to the webhook originally, the settings at that time
 // apply.
 func (e *Events) Resend(ctx context.Context, w *relay.Webhook, partition int, sequence uint64, asAccepted bool) (int, error) {
-	c := state.Resend{
+	c := partitionstate.Resend{
 		Stamp:      e.stamp(),
 		Webhook:    w.Ordinal,
 		Revision:   e.opt.Registry.Revision(w.Ordinal),
@@ -27,13 +27,13 @@ func (e *Events) Resend(ctx context.Context, w *relay.Webhook, partition int, se
 	return p.ProposeAtLeader(ctx, c.Encode())
 }
 
-// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one. See state.EndWait.
+// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one. See partitionstate.EndWait.
 func (e *Events) EndWait(ctx context.Context, webhook uint32, partition int, sequence uint64, giveUp bool) error {
 	p := e.partitions.At(partition)
 	if p == nil {
 		return relay.NotFound("no such event; it is past its retention")
 	}
-	_, err := p.ProposeAtLeader(ctx, (&state.EndWait{Stamp: e.stamp(), Sequence: sequence, Webhook: webhook, GiveUp: giveUp}).Encode())
+	_, err := p.ProposeAtLeader(ctx, (&partitionstate.EndWait{Stamp: e.stamp(), Sequence: sequence, Webhook: webhook, GiveUp: giveUp}).Encode())
 	return err
 }
 
@@ -50,7 +50,7 @@ func (e *Events) Replay(ctx context.Context, w *relay.Webhook, failures []string
 	for len(failures) > 0 {
 		n := min(replayChunk, len(failures))
 		for _, p := range e.partitions.Started() {
-			c := state.Replay{Stamp: e.stamp(), Webhook: w.Ordinal, Failures: failures[:n], Revision: revision}
+			c := partitionstate.Replay{Stamp: e.stamp(), Webhook: w.Ordinal, Failures: failures[:n], Revision: revision}
 			replayed, err := p.ProposeAtLeader(ctx, c.Encode())
 			if err != nil {
 				return total, err

@@ -7,12 +7,12 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // route finds the partition of each event and forwards the event to it. Most requests go to one partition of the active
 // set. The others need routeAcrossSets.
-func (p *Publisher) route(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
+func (p *Publisher) route(ctx context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 	active := p.partitions.waitActive(ctx)
 	if len(active) == 0 {
 		return nil, peer.ErrNoLeader
@@ -39,9 +39,9 @@ func (p *Publisher) route(ctx context.Context, events []state.NewEvent) ([]state
 }
 
 // needsNextSet reports whether an event reached a closed partition that does not have it.
-func needsNextSet(a state.Accepted) bool { return !a.Known() }
+func needsNextSet(a partitionstate.Accepted) bool { return !a.Known() }
 
-func partitionIndex(n *state.NewEvent, of int) int {
+func partitionIndex(n *partitionstate.NewEvent, of int) int {
 	return relay.Partition(n.Event.Store, n.Event.OrderingKey, n.Event.ID, of)
 }
 
@@ -58,21 +58,21 @@ func (p *Publisher) PrefersID(tenant uint32, id string) bool {
 
 // subBatch is the part of a request that goes to one partition.
 type subBatch struct {
-	events    []state.NewEvent
+	events    []partitionstate.NewEvent
 	positions []int // of the events in the request
-	accepted  []state.Accepted
+	accepted  []partitionstate.Accepted
 	err       error
 }
 
 // allEvents returns the whole request as one subBatch.
-func allEvents(events []state.NewEvent) (s subBatch) {
+func allEvents(events []partitionstate.NewEvent) (s subBatch) {
 	for i := range events {
 		s.add(events[i], i)
 	}
 	return s
 }
 
-func (s *subBatch) add(n state.NewEvent, position int) {
+func (s *subBatch) add(n partitionstate.NewEvent, position int) {
 	s.events, s.positions = append(s.events, n), append(s.positions, position)
 }
 
@@ -82,7 +82,7 @@ func (s *subBatch) add(n state.NewEvent, position int) {
 // the request, and done has the results so far.
 func (p *Publisher) routeAcrossSets(
 	ctx context.Context, done []subBatch, left subBatch, set uint32, n int,
-) ([]state.Accepted, error) {
+) ([]partitionstate.Accepted, error) {
 	for ; len(left.events) > 0; set++ {
 		set = max(set, p.partitions.All()[0].Set)
 		partitions := p.partitions.waitSet(ctx, set)
@@ -180,8 +180,8 @@ func (s *subBatch) moveToNextSet(to *subBatch) {
 
 // mergeResults returns the results in the order of the request. If all events failed with the same error code, it
 // returns one of their errors for the request. That error blames customers only if all of them do.
-func mergeResults(parts []subBatch, n int) ([]state.Accepted, error) {
-	results, partial, failed := make([]state.Accepted, n), relay.PartialError{}, 0
+func mergeResults(parts []subBatch, n int) ([]partitionstate.Accepted, error) {
+	results, partial, failed := make([]partitionstate.Accepted, n), relay.PartialError{}, 0
 	sameCode := true
 	var whole error
 	for _, s := range parts {

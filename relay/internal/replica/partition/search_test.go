@@ -14,6 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 var searchEvents = flag.Int("search.events", 100_000, "events that BenchmarkSearch looks among")
@@ -31,7 +32,7 @@ func BenchmarkSearch(b *testing.B) {
 	defer s.Close(b)
 	fillSearch(b, s)
 	r := s.Service.Partitions.ReadLocal()[0]
-	status, err := state.LoadStatus(r)
+	status, err := partitionstate.LoadStatus(r)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -40,19 +41,19 @@ func BenchmarkSearch(b *testing.B) {
 		b.Fatal(err)
 	}
 	b.Logf("%d events, %d bytes an event on disk, %.1f of them index", status.Sequence, uint64(s.Node.DiskUsage())/status.Sequence, float64(index)/float64(status.Sequence))
-	middle, err := state.LoadHeader(r, status.Sequence/2)
+	middle, err := partitionstate.LoadHeader(r, status.Sequence/2)
 	if err != nil {
 		b.Fatal(err)
 	}
 	for _, c := range []struct {
 		name   string
-		search state.Search
+		search partitionstate.Search
 		status relay.State
 	}{
-		{"all", state.Search{}, relay.Pending}, {"type", state.Search{Type: "order.created"}, relay.Pending}, {"webhook 1:100", state.Search{Webhook: 2}, relay.Pending},
-		{"webhook 1:10000", state.Search{Webhook: 3}, relay.Pending}, {"type and webhook", state.Search{Type: "order.updated", Webhook: 3}, relay.Pending},
-		{"dead", state.Search{Open: true}, relay.Dead}, {"dead of webhook", state.Search{Open: true, Webhook: 3}, relay.Dead}, {"cancelled", state.Search{}, relay.Cancelled},
-		{"until the middle", state.Search{Until: middle.AcceptedAt}, relay.Pending},
+		{"all", partitionstate.Search{}, relay.Pending}, {"type", partitionstate.Search{Type: "order.created"}, relay.Pending}, {"webhook 1:100", partitionstate.Search{Webhook: 2}, relay.Pending},
+		{"webhook 1:10000", partitionstate.Search{Webhook: 3}, relay.Pending}, {"type and webhook", partitionstate.Search{Type: "order.updated", Webhook: 3}, relay.Pending},
+		{"dead", partitionstate.Search{Open: true}, relay.Dead}, {"dead of webhook", partitionstate.Search{Open: true, Webhook: 3}, relay.Dead}, {"cancelled", partitionstate.Search{}, relay.Cancelled},
+		{"until the middle", partitionstate.Search{Until: middle.AcceptedAt}, relay.Pending},
 	} {
 		c.search.Store, c.search.Budget = 1, 10_000
 		if c.search.Until == 0 {
@@ -73,7 +74,7 @@ func BenchmarkSearch(b *testing.B) {
 func fillSearch(b *testing.B, s *replicatest.Instance) {
 	types := catalogue.AllBuiltIn()
 	for n := 0; n < *searchEvents; {
-		batch := make([]state.NewEvent, 500)
+		batch := make([]partitionstate.NewEvent, 500)
 		for i := range batch {
 			targets := []uint32{1}
 			if n%100 == 0 {
@@ -91,19 +92,19 @@ func fillSearch(b *testing.B, s *replicatest.Instance) {
 		}
 	}
 	replicatest.Eventually(b, func() bool {
-		status, err := state.LoadStatus(s.Service.Partitions.ReadLocal()[0])
+		status, err := partitionstate.LoadStatus(s.Service.Partitions.ReadLocal()[0])
 		return err == nil && status.Cursor == status.Sequence
 	})
 }
 
-func page(b *testing.B, r state.Reader, q *state.Search, before uint64, status relay.State) (n int) {
-	_, err := q.Run(r, before, func(e *relay.Event, ds []state.Delivery) bool {
+func page(b *testing.B, r state.Reader, q *partitionstate.Search, before uint64, status relay.State) (n int) {
+	_, err := q.Run(r, before, func(e *relay.Event, ds []partitionstate.Delivery) bool {
 		passes := status == relay.Pending
 		for _, d := range ds {
 			passes = passes || d.State == status
 		}
 		if passes {
-			if _, err := state.LoadEvent(r, e.Sequence); err != nil {
+			if _, err := partitionstate.LoadEvent(r, e.Sequence); err != nil {
 				b.Fatal(err)
 			}
 			n++

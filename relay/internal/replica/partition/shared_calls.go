@@ -7,13 +7,13 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // sharedCalls combines calls to a partition's leader. While the leader is congested, single events of a tenant that
 // arrive at about the same time share a call, because a call costs both nodes more CPU than its event.
 type sharedCalls struct {
-	send func(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error)
+	send func(ctx context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error)
 
 	mu         sync.Mutex
 	open       map[uint32]*sharedCall // by tenant: the call that events can still join
@@ -21,15 +21,15 @@ type sharedCalls struct {
 	congestion congestion
 }
 
-func newSharedCalls(send func(context.Context, []state.NewEvent) ([]state.Accepted, error)) *sharedCalls {
+func newSharedCalls(send func(context.Context, []partitionstate.NewEvent) ([]partitionstate.Accepted, error)) *sharedCalls {
 	return &sharedCalls{send: send, open: map[uint32]*sharedCall{}, inFlight: map[uint32]int{}}
 }
 
 // sharedCall is sent by the publish that opened it. The others read accepted and err after done is closed.
 type sharedCall struct {
-	events   []state.NewEvent
+	events   []partitionstate.NewEvent
 	done     chan struct{}
-	accepted []state.Accepted
+	accepted []partitionstate.Accepted
 	err      error
 }
 
@@ -39,13 +39,13 @@ const (
 	maxSharedData   = 16 << 10 // of each event
 )
 
-// singlesStamp is the Stamp of a forwarded state.Accept whose events are single publishes. The leader sets the time
+// singlesStamp is the Stamp of a forwarded partitionstate.Accept whose events are single publishes. The leader sets the time
 // itself, so the field has no other use in a call. Older nodes send 0 and ignore it.
 const singlesStamp = 1
 
 // encodeForwarded encodes the events of a call to the leader.
-func encodeForwarded(events []state.NewEvent) []byte {
-	c := state.Accept{Events: events}
+func encodeForwarded(events []partitionstate.NewEvent) []byte {
+	c := partitionstate.Accept{Events: events}
 	if !isBatch(events) {
 		c.Stamp = singlesStamp
 	}
@@ -53,8 +53,8 @@ func encodeForwarded(events []state.NewEvent) []byte {
 }
 
 // decodeForwarded is the reverse of encodeForwarded.
-func decodeForwarded(request []byte) ([]state.NewEvent, error) {
-	c, err := state.DecodeAccept(request)
+func decodeForwarded(request []byte) ([]partitionstate.NewEvent, error) {
+	c, err := partitionstate.DecodeAccept(request)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func decodeForwarded(request []byte) ([]state.NewEvent, error) {
 }
 
 // call returns the same as send would.
-func (s *sharedCalls) call(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
+func (s *sharedCalls) call(ctx context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 	if e := events[0].Event; len(events) > 1 || len(e.Data) > maxSharedData || relay.Reserved(e.Type) {
 		return s.send(ctx, events)
 	}
@@ -91,7 +91,7 @@ func (s *sharedCalls) call(ctx context.Context, events []state.NewEvent) ([]stat
 }
 
 // join adds an event to its tenant's open call, or to a new one. wait is how long a new call stays open.
-func (s *sharedCalls) join(n state.NewEvent) (call *sharedCall, position int, wait time.Duration) {
+func (s *sharedCalls) join(n partitionstate.NewEvent) (call *sharedCall, position int, wait time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	tenant := n.Event.Store

@@ -10,7 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // slowLeader accepts events after 20 ms, with their creation time as their sequence.
@@ -21,7 +21,7 @@ type slowLeader struct {
 	calls []int // the number of events in each
 }
 
-func (l *slowLeader) accept(_ context.Context, events []state.NewEvent) (all []state.Accepted, err error) {
+func (l *slowLeader) accept(_ context.Context, events []partitionstate.NewEvent) (all []partitionstate.Accepted, err error) {
 	l.mu.Lock()
 	l.calls = append(l.calls, len(events))
 	l.mu.Unlock()
@@ -33,7 +33,7 @@ func (l *slowLeader) accept(_ context.Context, events []state.NewEvent) (all []s
 		if l.refuse != nil && l.refuse(n.Event) != nil {
 			return nil, l.refuse(n.Event)
 		}
-		all = append(all, state.Accepted{Sequence: uint64(n.Event.CreatedAt)})
+		all = append(all, partitionstate.Accepted{Sequence: uint64(n.Event.CreatedAt)})
 	}
 	return all, nil
 }
@@ -52,7 +52,7 @@ func (l *slowLeader) forwardAll(t *testing.T, fastest time.Duration, tenants ...
 		for i, tenant := range tenants {
 			wg.Go(func() {
 				e := &relay.Event{Store: tenant, CreatedAt: int64(i)}
-				accepted, err := calls.call(t.Context(), []state.NewEvent{{Event: e}})
+				accepted, err := calls.call(t.Context(), []partitionstate.NewEvent{{Event: e}})
 				if codes[i] = peer.CodeOf(err); err == nil && (len(accepted) != 1 || accepted[0].Sequence != uint64(i)) {
 					t.Errorf("event %d got the result %+v", i, accepted)
 				}

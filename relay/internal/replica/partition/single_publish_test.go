@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -69,10 +69,10 @@ func TestSinglePublishEndsTheWaitForBatches(t *testing.T) {
 func TestLeaderTellsSharedCallsFromBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var batches []bool
-		calls := newSharedCalls(func(_ context.Context, events []state.NewEvent) ([]state.Accepted, error) {
+		calls := newSharedCalls(func(_ context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 			received, err := decodeForwarded(encodeForwarded(events))
 			batches = append(batches, isBatch(received))
-			return make([]state.Accepted, len(received)), err
+			return make([]partitionstate.Accepted, len(received)), err
 		})
 
 		shared := &sharedCall{done: make(chan struct{})}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -46,7 +47,7 @@ const maxStreakRows = 20
 
 func readStreaks(r state.Reader, webhook uint32) (s relay.Streaks, err error) {
 	rows := 0
-	err = state.Attempts(r, webhook, 0, 0, func(a *relay.Attempt) bool {
+	err = partitionstate.Attempts(r, webhook, 0, 0, func(a *relay.Attempt) bool {
 		switch rows++; {
 		case a.Test:
 		case a.State == relay.Succeeded:
@@ -67,7 +68,7 @@ func failedAttempt(at int64, statusCode int, err string, next relay.State) relay
 }
 
 // applied adds the effects of a log entry.
-func (c *streakCounter) applied(r *state.Result, webhooks *registry.Registry) {
+func (c *streakCounter) applied(r *partitionstate.Result, webhooks *registry.Registry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.streaks == nil {

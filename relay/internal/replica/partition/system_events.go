@@ -6,18 +6,18 @@ import (
 	"encoding/hex"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // newEvent gives a system event an id that belongs to this partition, so that a lookup by id finds it here. It
 // generates ids until one fits.
-func (p *Partition) newEvent(e *relay.Event) state.NewEvent {
+func (p *Partition) newEvent(e *relay.Event) partitionstate.NewEvent {
 	for {
 		var b [16]byte
 		rand.Read(b[:]) // never fails: see crypto/rand
 		e.ID = "evt_" + hex.EncodeToString(b[:])
 		if relay.Partition(e.Store, "", e.ID, p.setSize) == p.setIndex {
-			return state.NewEvent{Event: e, Digest: state.Digest(e)}
+			return partitionstate.NewEvent{Event: e, Digest: partitionstate.Digest(e)}
 		}
 	}
 }
@@ -26,7 +26,7 @@ func (p *Partition) newEvent(e *relay.Event) state.NewEvent {
 func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event) error {
 	var reserved reservation
 	defer p.deliveries.release(&reserved)
-	var events []state.NewEvent
+	var events []partitionstate.NewEvent
 	for _, e := range all {
 		if p.reserveSystemEvent(&reserved, e) {
 			events = append(events, p.newEvent(e))
@@ -43,11 +43,11 @@ func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event)
 }
 
 // systemEventsOf returns the system events that outcomes raise. The caller must release r.
-func (p *Partition) systemEventsOf(r *reservation, outcomes []*relay.Outcome) (events []state.SystemEvent) {
+func (p *Partition) systemEventsOf(r *reservation, outcomes []*relay.Outcome) (events []partitionstate.SystemEvent) {
 	for i, o := range outcomes {
 		for _, e := range o.SystemEvents {
 			if p.reserveSystemEvent(r, e) {
-				events = append(events, state.SystemEvent{Outcome: i, NewEvent: p.newEvent(e)})
+				events = append(events, partitionstate.SystemEvent{Outcome: i, NewEvent: p.newEvent(e)})
 			}
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // A text search reads all data of a partition, so it runs on a node that holds the partition. It leaves the machine to
@@ -53,9 +53,9 @@ func isBusy() bool {
 	return active > uint64(min(runtime.NumCPU(), runtime.GOMAXPROCS(0)))
 }
 
-// Find implements state.Finder.
-func (l localReader) Find(q *state.Search, before uint64) (*state.Matches, error) {
-	if q.Reference != nil && q.Reference.Pass != state.EraseUnindexed { // it reads only a few rows
+// Find implements partitionstate.Finder.
+func (l localReader) Find(q *partitionstate.Search, before uint64) (*partitionstate.Matches, error) {
+	if q.Reference != nil && q.Reference.Pass != partitionstate.EraseUnindexed { // it reads only a few rows
 		return q.Find(l, before)
 	}
 
@@ -70,16 +70,16 @@ func (l localReader) Find(q *state.Search, before uint64) (*state.Matches, error
 	return q.Find(pausingReader{l, &began}, before)
 }
 
-// textRequest asks another node for state.Matches.
+// textRequest asks another node for partitionstate.Matches.
 type textRequest struct {
-	Search state.Search
+	Search partitionstate.Search
 	Before uint64
 	Stale  bool // the node need not lead the partition
 }
 
-// Find implements state.Finder. A node of the previous release doesn't know the method. Then, and if the node
+// Find implements partitionstate.Finder. A node of the previous release doesn't know the method. Then, and if the node
 // can't be reached, it returns nil: the caller reads the data itself, and waits for a new leader if necessary.
-func (r remote) Find(q *state.Search, before uint64) (*state.Matches, error) {
+func (r remote) Find(q *partitionstate.Search, before uint64) (*partitionstate.Matches, error) {
 	node := r.node
 	if node == "" {
 		var ok bool
@@ -100,7 +100,7 @@ func (r remote) Find(q *state.Search, before uint64) (*state.Matches, error) {
 	if err != nil {
 		return nil, nil
 	}
-	return peer.ReadJSON[state.Matches](response)
+	return peer.ReadJSON[partitionstate.Matches](response)
 }
 
 func (l localReader) serveFind(ctx context.Context, request []byte) ([]byte, error) {

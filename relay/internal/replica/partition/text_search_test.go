@@ -15,7 +15,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // A node searches partitions of other nodes there, unless these run the previous release.
@@ -25,7 +25,7 @@ func TestTextSearchRunsWhereTheDataIs(t *testing.T) {
 		for i := range 20 {
 			e := replicatest.Event(fmt.Sprint("evt_", i))
 			e.Event.Data = fmt.Appendf(nil, `{"order":"Ord_%d"}`, i)
-			if _, err := away.Service.Publisher.Accept(r.Context(), []state.NewEvent{e}); err != nil {
+			if _, err := away.Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{e}); err != nil {
 				r.Fatal(err)
 			}
 		}
@@ -34,9 +34,9 @@ func TestTextSearchRunsWhereTheDataIs(t *testing.T) {
 			if err != nil {
 				r.Fatal(err)
 			}
-			q := state.Search{Store: 1, Until: math.MaxInt64, Text: "ord_1", Budget: 1000}
+			q := partitionstate.Search{Store: 1, Until: math.MaxInt64, Text: "ord_1", Budget: 1000}
 			for _, reader := range readers {
-				if _, err := q.Run(reader, 0, func(e *relay.Event, _ []state.Delivery) bool {
+				if _, err := q.Run(reader, 0, func(e *relay.Event, _ []partitionstate.Delivery) bool {
 					found = append(found, e.ID)
 					return true
 				}); err != nil {
@@ -47,14 +47,14 @@ func TestTextSearchRunsWhereTheDataIs(t *testing.T) {
 			return found
 		}
 		want := []string{"evt_1", "evt_10", "evt_11", "evt_12", "evt_13", "evt_14", "evt_15", "evt_16", "evt_17", "evt_18", "evt_19"}
-		remote := away.Service.Partitions.Active()[0].Reader().(state.Finder)
+		remote := away.Service.Partitions.Active()[0].Reader().(partitionstate.Finder)
 		for _, old := range []bool{false, true} {
 			if old {
 				for _, n := range r.Nodes {
 					n.Node.Handle(peer.MethodFindText, nil)
 				}
 			}
-			m, err := remote.Find(&state.Search{Store: 1, Until: math.MaxInt64, Text: "ord_1", Budget: 1000}, 0)
+			m, err := remote.Find(&partitionstate.Search{Store: 1, Until: math.MaxInt64, Text: "ord_1", Budget: 1000}, 0)
 			if err != nil || (m == nil) != old {
 				r.Errorf("old nodes %v: another node found %v, %v", old, m, err)
 			}
@@ -80,7 +80,7 @@ func BenchmarkTextSearch(b *testing.B) {
 	}
 	began := time.Now()
 	for i := 0; i < len(all); i += 500 {
-		batch := make([]state.NewEvent, min(500, len(all)-i))
+		batch := make([]partitionstate.NewEvent, min(500, len(all)-i))
 		for j := range batch {
 			batch[j] = replicatest.Event(fmt.Sprintf("evt_%032d", i+j), 1)
 			batch[j].Event.Data = all[i+j]
@@ -107,7 +107,7 @@ func BenchmarkTextSearch(b *testing.B) {
 						continue
 					}
 					read++
-					q := state.Search{Store: 1, Until: math.MaxInt64, Text: text, Budget: 1}
+					q := partitionstate.Search{Store: 1, Until: math.MaxInt64, Text: text, Budget: 1}
 					if _, err := q.Find(reader, uint64(block+1)*blockEvents); err != nil {
 						b.Fatal(err)
 					}

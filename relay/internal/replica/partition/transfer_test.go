@@ -13,7 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // A planned leader change loses no outcome and rejects no publish. Outcomes of attempts in flight are recorded first,
@@ -33,7 +33,7 @@ func TestLeadershipTransferLosesNoOutcome(t *testing.T) {
 					default:
 					}
 					id := fmt.Sprintf("evt_%s_%d", name, i)
-					if _, err := r.Running(name).Publisher.Accept(context.Background(), []state.NewEvent{replicatest.Event(id)}); err != nil {
+					if _, err := r.Running(name).Publisher.Accept(context.Background(), []partitionstate.NewEvent{replicatest.Event(id)}); err != nil {
 						r.Errorf("%s was rejected during a leadership transfer: %v", id, err)
 					}
 					accepted.Add(1)
@@ -63,7 +63,7 @@ func TestLeadershipTransferLosesNoOutcome(t *testing.T) {
 				return false
 			}
 			for _, reader := range readers {
-				s, err := state.LoadStatus(reader)
+				s, err := partitionstate.LoadStatus(reader)
 				if err != nil {
 					r.Fatal(err)
 				}
@@ -84,14 +84,14 @@ func TestOutcomesAreRecordedAfterAFailedTransfer(t *testing.T) {
 		to := replicatest.NodeNames[(slices.Index(replicatest.NodeNames, from)+1)%3]
 		e := replicatest.Event("evt_1", 7)
 		e.Event.Type = "order.held"
-		if _, err := p.Raft().Propose((&state.Accept{Events: []state.NewEvent{e}}).Encode()).Wait(); err != nil {
+		if _, err := p.Raft().Propose((&partitionstate.Accept{Events: []partitionstate.NewEvent{e}}).Encode()).Wait(); err != nil {
 			r.Fatal(err)
 		}
 		time.Sleep(time.Second) // its delivery is held
 		// Only this partition's dispatcher has an event.
-		var source state.LeaderPartition
+		var source partitionstate.Leader
 		for _, d := range r.Nodes[from].RunningDispatchers() {
-			if held, err := state.LoadHeader(d.Source.Reader(), 1); err == nil && held != nil {
+			if held, err := partitionstate.LoadHeader(d.Source.Reader(), 1); err == nil && held != nil {
 				source = d.Source
 			}
 		}
@@ -105,7 +105,7 @@ func TestOutcomesAreRecordedAfterAFailedTransfer(t *testing.T) {
 		}
 		e.Event.Sequence = 1
 		r.WaitFor("the outcome is recorded", func() bool {
-			all, err := state.Deliveries(p.Raft().View(), e.Event)
+			all, err := partitionstate.Deliveries(p.Raft().View(), e.Event)
 			return err == nil && len(all) == 1 && all[0].State == relay.Succeeded
 		})
 	})

@@ -9,7 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // Nodes of neighbouring releases exchange these structs as JSON, so a renamed Go field keeps its key.
@@ -18,7 +18,7 @@ func TestMessagesKeepTheirJSONKeys(t *testing.T) {
 		message any
 		keys    string
 	}{
-		{state.MetaResult{}, "Answer Chain Deleted Err ExpiredLinks Floors Forgotten Format Job Keys Node Only Pauses Placement Plugins Released Store Type Webhook"},
+		{metastate.Result{}, "Answer Chain Deleted Err ExpiredLinks Floors Forgotten Format Job Keys Node Only Pauses Placement Plugins Released Store Type Webhook"},
 		{relay.Outcome{}, "AcceptedAt Attempt DurationUS Error EventID EventType Evidence Judged Line NextAt Node Notices Outage Parked Probe ResponseBytes Sequence StartedAt State StatusCode Test Webhook"},
 		{relay.Event{}, "AcceptedAt Channels CreatedAt Data ErasedAt Faulty ID OrderingKey Sequence Store Targets Type"},
 		{relay.Target{}, "Revision Webhook"},

@@ -5,8 +5,8 @@ import "encoding/json"
 // Methods of the calls between nodes: request -> response. "partition" is the partition's index in one byte. A request
 // for a group's leader is served by the node that gets it or rejected, and never forwarded again.
 const (
-	MethodAccept         uint8 = iota + 1 // partition, Accept without targets -> see state.AppendAccepted
-	MethodProposeMeta                     // command -> state.MetaResult
+	MethodAccept         uint8 = iota + 1 // partition, Accept without targets -> see partitionstate.AppendAccepted
+	MethodProposeMeta                     // command -> metastate.Result
 	MethodProposeReplay                   // partition, command -> number of deliveries sent again
 	MethodErase                           // partition, eraseRequest
 	MethodPurge                           // partition, purgeRequest
@@ -29,11 +29,11 @@ const (
 	MethodPluginStats    uint8 = 34 // -> []relay.PluginStats
 	MethodConfirmClock   uint8 = 35 // trust the present time
 	MethodDeliveryCounts uint8 = 36 // -> numbers of deliveries by partition and webhook
-	MethodFindText       uint8 = 37 // partition, text request -> state.Matches
+	MethodFindText       uint8 = 37 // partition, text request -> partitionstate.Matches
 	MethodKeyRotation    uint8 = 38 // new keys that encrypt secrets, if any -> the node's keys, encrypted
 	MethodObstacles      uint8 = 41 // -> []relay.Obstacle by webhook
 	MethodEgress         uint8 = 42 // connect or send to a receiver: see relay/internal/deliver/egress
-	MethodVerify         uint8 = 47 // whether to start a new comparison of replicas -> state.Comparison
+	MethodVerify         uint8 = 47 // whether to start a new comparison of replicas -> metastate.Comparison
 	MethodChecksum       uint8 = 48 // rows or files to read -> their checksum, and where to continue
 	MethodCanReplace     uint8 = 49 // fails unless the cluster works without the data of the caller
 	MethodFindReference  uint8 = 50 // MethodFindText with a reference, which older nodes would ignore

@@ -13,6 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const (
@@ -178,7 +179,7 @@ func (c *Clocks) correctTimes() {
 
 // timeAhead returns how far the partition's time is ahead of the cluster's.
 func (c *Clocks) timeAhead(p *partition.Partition) (time.Duration, error) {
-	status, err := state.LoadStatus(p.Raft().View())
+	status, err := partitionstate.LoadStatus(p.Raft().View())
 	return time.Duration(status.Stamp-c.stamp()) * time.Millisecond, err
 }
 
@@ -188,7 +189,7 @@ func (c *Clocks) correctTime(p *partition.Partition) error {
 		if !c.Clock.Certain() {
 			return errors.New("the clock has jumped again")
 		}
-		command, left, err := state.Ahead(p.Raft().View(), now, correctBatch)
+		command, left, err := partitionstate.Ahead(p.Raft().View(), now, correctBatch)
 		if err != nil {
 			return err
 		}

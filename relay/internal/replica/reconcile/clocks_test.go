@@ -14,7 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const month = 30 * 24 * time.Hour
@@ -27,7 +27,7 @@ func stamps(r *replicatest.Cluster, n *replicatest.Node) (latest time.Time) {
 		r.Fatal(err)
 	}
 	for _, reader := range readers {
-		s, err := state.LoadStatus(reader)
+		s, err := partitionstate.LoadStatus(reader)
 		if err != nil {
 			r.Fatal(err)
 		}
@@ -109,7 +109,7 @@ func TestTimeOfPartitionsIsCorrected(t *testing.T) {
 		r.WaitFor("everything is delivered", func() bool {
 			readers, err := r.Nodes["n1"].Service.Events.ReadLinearizable(r.Context())
 			for _, reader := range readers {
-				s, e := state.LoadStatus(reader)
+				s, e := partitionstate.LoadStatus(reader)
 				if err != nil || e != nil || s.Cursor != s.Sequence {
 					return false
 				}
@@ -128,11 +128,11 @@ func TestSingleNodeKeepsDataAfterAClockJump(t *testing.T) {
 		})
 		defer s.Close(t)
 		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
-		if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{replicatest.Event("evt_1")}); err != nil {
+		if _, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{replicatest.Event("evt_1")}); err != nil {
 			t.Fatal(err)
 		}
 		has := func() bool {
-			found, err := state.FindEvents(s.Service.Partitions.Started()[0].Reader(), 1, "evt_1")
+			found, err := partitionstate.FindEvents(s.Service.Partitions.Started()[0].Reader(), 1, "evt_1")
 			return err == nil && len(found) == 1
 		}
 		ahead.Store(int64(month))

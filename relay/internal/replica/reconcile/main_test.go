@@ -9,7 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -27,7 +27,7 @@ func updatePlacement(r *replicatest.Cluster, change func(*relay.Placement)) {
 		placed := *m.Members.Placement()
 		placed.Partitions = slices.Clone(placed.Partitions)
 		change(&placed)
-		_, err := m.Propose(r.Context(), &state.PutPlacement{Placement: &placed})
+		_, err := m.Propose(r.Context(), &metastate.PutPlacement{Placement: &placed})
 		return err == nil
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // ensurePlacement returns the placement, and writes the first one if there is none.
@@ -32,7 +32,7 @@ func (r *Reconciler) ensurePlacement(ctx context.Context) (*relay.Placement, err
 	}
 	p.NodesAtPlacement = min(len(nodes), r.FirstPartitions) // founders don't count as nodes that joined
 	spreadLeaders(p, nodes)
-	result, err := r.Metadata.Propose(ctx, &state.PutPlacement{Placement: p})
+	result, err := r.Metadata.Propose(ctx, &metastate.PutPlacement{Placement: p})
 	if err != nil {
 		return nil, err
 	}
@@ -164,6 +164,6 @@ func (c *Cluster) updatePlacement(ctx context.Context, was *relay.Placement, cha
 	if err := change(&p); err != nil {
 		return err
 	}
-	_, err := c.Metadata.Propose(ctx, &state.PutPlacement{Placement: &p})
+	_, err := c.Metadata.Propose(ctx, &metastate.PutPlacement{Placement: &p})
 	return err
 }

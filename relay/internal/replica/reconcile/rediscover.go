@@ -10,7 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 const (
@@ -93,7 +93,7 @@ func (r *Reconciler) isMember(ctx context.Context, node, server string) (bool, e
 		return true, nil // includes founders that have not registered yet
 	}
 	member := false
-	err := state.Nodes(r.Metadata.View(), func(n *relay.Node) {
+	err := metastate.Nodes(r.Metadata.View(), func(n *relay.Node) {
 		member = member || n.ID == node && n.RaftServerID == server && !n.Leaving
 	})
 	return member, err

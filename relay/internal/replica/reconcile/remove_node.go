@@ -12,7 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // Removing a node takes several steps, and any metadata leader can continue them. RemoveNode marks the node as leaving.
@@ -46,7 +46,7 @@ func (c *Cluster) AddNode(ctx context.Context, m bootstrap.Member) error {
 	}
 	n := m.Node
 	n.RaftServerID, n.Leaving = m.RaftServerID, false
-	_, err := c.Metadata.Propose(ctx, &state.PutNode{Node: &n})
+	_, err := c.Metadata.Propose(ctx, &metastate.PutNode{Node: &n})
 	return err
 }
 
@@ -90,7 +90,7 @@ func (c *Cluster) RemoveNode(ctx context.Context, id string, force bool) error {
 		return &relay.Error{Code: relay.CodeConflict, Message: why}
 	}
 	leaving.Leaving = true
-	_, err = c.Metadata.Propose(ctx, &state.PutNode{Node: leaving})
+	_, err = c.Metadata.Propose(ctx, &metastate.PutNode{Node: leaving})
 	return err
 }
 
@@ -172,7 +172,7 @@ func (r *Reconciler) deleteDeparted(ctx context.Context, nodes []relay.NodeStatu
 			r.departedAt[n.Node.ID] = time.Now()
 		case time.Since(since) > metadata.LeaseDuration:
 			delete(r.departedAt, n.Node.ID)
-			if _, err := r.Metadata.Propose(ctx, &state.DeleteNode{ID: n.Node.ID}); err != nil {
+			if _, err := r.Metadata.Propose(ctx, &metastate.DeleteNode{ID: n.Node.ID}); err != nil {
 				return err
 			}
 			r.Logger.Info("node left the cluster", "node", n.Node.ID)

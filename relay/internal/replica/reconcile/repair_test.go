@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // withFiveNodes runs a test with five nodes. The nodes of the first partition come first in names.
@@ -103,7 +104,7 @@ func TestDirectoryRequiresTheFormatInUseOnceAllNodesAreUpgraded(t *testing.T) {
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		opensWithoutFormats := func() bool {
 			disk := r.Nodes["n1"].FS.CrashClone(vfs.CrashCloneCfg{})
-			node, err := cluster.Open(cluster.Options{Dir: "data", FS: disk, NodeID: "n1", Merge: state.MergeCounters})
+			node, err := cluster.Open(cluster.Options{Dir: "data", FS: disk, NodeID: "n1", Merge: partitionstate.MergeCounters})
 			return err == nil && node.Close() == nil
 		}
 		r.Pause("n1", true) // format 5

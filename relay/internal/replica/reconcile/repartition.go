@@ -12,6 +12,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // The number of partitions changes by starting a new partition set. Each step is derived from the placement and the
@@ -35,7 +37,7 @@ func (r *Reconciler) closeIfOld(ctx context.Context, p *partition.Partition) err
 	if !p.Leads() || p.IsClosed() || p.Set >= r.Metadata.Members.Placement().PartitionSet {
 		return nil
 	}
-	_, err := p.Propose(ctx, (&state.ClosePartition{Stamp: r.stamp()}).Encode())
+	_, err := p.Propose(ctx, (&partitionstate.ClosePartition{Stamp: r.stamp()}).Encode())
 	return err
 }
 
@@ -153,7 +155,7 @@ func (r *Reconciler) activateNextSet(ctx context.Context, placed *relay.Placemen
 	var closing sync.WaitGroup
 	for i, p := range active {
 		closing.Go(func() {
-			_, errs[i] = p.ProposeAtLeader(ctx, (&state.ClosePartition{Stamp: r.Clock.Now().UnixMilli()}).Encode())
+			_, errs[i] = p.ProposeAtLeader(ctx, (&partitionstate.ClosePartition{Stamp: r.Clock.Now().UnixMilli()}).Encode())
 		})
 	}
 	closing.Wait()
@@ -219,7 +221,7 @@ func (r *Reconciler) dropDrained(ctx context.Context, nodes []relay.NodeStatus, 
 	if n == 0 {
 		return nil
 	}
-	if open, _, err := state.UnfinishedJobs(r.Metadata.View()); err != nil || len(open) > 0 {
+	if open, _, err := metastate.UnfinishedJobs(r.Metadata.View()); err != nil || len(open) > 0 {
 		return err
 	}
 	return r.updatePlacement(ctx, placed, func(p *relay.Placement) error {

@@ -19,6 +19,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // The number of partitions changes under load, up and down. No publish is rejected, and an id is accepted once over all
@@ -37,13 +38,13 @@ func TestRepartitionUnderLoad(t *testing.T) {
 						return
 					case <-time.After(time.Duration(20+i) * time.Millisecond):
 					}
-					batch := []state.NewEvent{replicatest.Event(fmt.Sprintf("evt_%s_%d", name, n)), replicatest.Event(fmt.Sprintf("evt_of_all_%d", n/3)), replicatest.Event(fmt.Sprintf("evt_%s_%d", name, n/2))}
+					batch := []partitionstate.NewEvent{replicatest.Event(fmt.Sprintf("evt_%s_%d", name, n)), replicatest.Event(fmt.Sprintf("evt_of_all_%d", n/3)), replicatest.Event(fmt.Sprintf("evt_%s_%d", name, n/2))}
 					if n%2 == 0 {
 						batch = batch[:1]
 					}
 					began := time.Now()
 					got, err := r.Nodes[name].Service.Publisher.Accept(context.Background(), batch)
-					if err != nil || slices.ContainsFunc(got, func(a state.Accepted) bool { return a.Sequence == 0 || a.Conflict }) {
+					if err != nil || slices.ContainsFunc(got, func(a partitionstate.Accepted) bool { return a.Sequence == 0 || a.Conflict }) {
 						r.Errorf("through %s: %+v, %v", name, got, err)
 					}
 					mu.Lock()
@@ -68,7 +69,7 @@ func TestRepartitionUnderLoad(t *testing.T) {
 			other := replicatest.Event(id)
 			other.Digest[0]++
 			for _, n := range r.Nodes {
-				got, err := n.Service.Publisher.Accept(r.Context(), []state.NewEvent{replicatest.Event(id), other})
+				got, err := n.Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{replicatest.Event(id), other})
 				if err != nil || !got[0].Duplicate || !got[1].Conflict || r.Found(n, id) != 1 {
 					r.Errorf("%s again: %+v, %v, found %d times", id, got, err, r.Found(n, id))
 				}
@@ -100,7 +101,7 @@ func TestRepartitionContinuesAfterLeaderDeaths(t *testing.T) {
 			for j, p := range leader.Partitions.InSet(placed.PartitionSet) {
 				if dies == "all are closed" || dies == "one is closed" && j == 1 {
 					r.WaitFor("the partition is closed", func() bool {
-						_, err := p.ProposeAtLeader(r.Context(), (&state.ClosePartition{Stamp: time.Now().UnixMilli()}).Encode())
+						_, err := p.ProposeAtLeader(r.Context(), (&partitionstate.ClosePartition{Stamp: time.Now().UnixMilli()}).Encode())
 						return err == nil
 					})
 				}
@@ -278,10 +279,10 @@ func TestSingleNodeRepartitions(t *testing.T) {
 			t.Errorf("%d partitions, not %d", got, partitions)
 		}
 		for j := range 10 * (i + 1) {
-			var got []state.Accepted
+			var got []partitionstate.Accepted
 			var err error
 			replicatest.Eventually(t, func() bool {
-				got, err = s.Service.Publisher.Accept(t.Context(), []state.NewEvent{replicatest.Event(fmt.Sprint("evt_", j))})
+				got, err = s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{replicatest.Event(fmt.Sprint("evt_", j))})
 				code := peer.CodeOf(err)
 				return code != relay.CodeMetaUnavailable && code != relay.CodeUnavailable
 			})

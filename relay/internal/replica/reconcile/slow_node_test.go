@@ -15,6 +15,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -83,8 +84,8 @@ func TestNodeWithASlowConnectionCatchesUp(t *testing.T) {
 		defer stop()
 		publishing.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
-				batch := make([]state.NewEvent, 4) // one for each partition
-				for i := 0; slices.ContainsFunc(batch, func(e state.NewEvent) bool { return e.Event == nil }); i++ {
+				batch := make([]partitionstate.NewEvent, 4) // one for each partition
+				for i := 0; slices.ContainsFunc(batch, func(e partitionstate.NewEvent) bool { return e.Event == nil }); i++ {
 					e := replicatest.Event(fmt.Sprintf("evt_%d_%d", n, i))
 					batch[relay.Partition(1, "", e.Event.ID, 4)] = e
 				}
@@ -96,7 +97,7 @@ func TestNodeWithASlowConnectionCatchesUp(t *testing.T) {
 		r.Nodes["n4"] = n
 		n.Host, n.Instance = r.Net.Host("n4"), &replicatest.Instance{Registry: registry.New()}
 		var err error
-		if n.Node, err = cluster.Open(cluster.Options{Dir: "data", FS: n.FS, NodeID: "n4", Merge: state.MergeCounters, Format: state.Format, Listener: slowListener{n.Host.Listen("n4")}, Advertise: "n4", Dial: n.Host.Dial}); err != nil {
+		if n.Node, err = cluster.Open(cluster.Options{Dir: "data", FS: n.FS, NodeID: "n4", Merge: partitionstate.MergeCounters, Format: state.Format, Listener: slowListener{n.Host.Listen("n4")}, Advertise: "n4", Dial: n.Host.Dial}); err != nil {
 			r.Fatal(err)
 		}
 		if err := n.Node.SetCluster("test"); err != nil {

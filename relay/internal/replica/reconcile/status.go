@@ -13,7 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // statusTimeout is how long to wait for the status of a node.
@@ -208,5 +208,5 @@ func (s *Status) isDrained(p *partition.Partition) (bool, error) {
 	if !ok {
 		return false, nil
 	}
-	return state.IsDrained(p.Raft().View(), since)
+	return partitionstate.IsDrained(p.Raft().View(), since)
 }

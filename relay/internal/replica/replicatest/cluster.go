@@ -25,6 +25,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/reconcile"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -150,9 +151,9 @@ func (c *Cluster) Open(name string) {
 		Dir:       "data",
 		FS:        n.FS,
 		NodeID:    name,
-		Merge:     state.MergeCounters,
+		Merge:     partitionstate.MergeCounters,
 		Format:    state.Format,
-		Layout:    cluster.Layout(state.Layout),
+		Layout:    cluster.Layout(partitionstate.Layout),
 		Listener:  n.Host.Listen(name + c.AddressSuffix),
 		Advertise: name + c.AddressSuffix,
 		Dial:      n.Host.Dial,
@@ -319,11 +320,11 @@ func (c *Cluster) Put(n *Node, id string) *relay.Webhook {
 }
 
 // Publish publishes an event through a node, and retries until that succeeds.
-func (c *Cluster) Publish(n *Node, id string) state.Accepted {
+func (c *Cluster) Publish(n *Node, id string) partitionstate.Accepted {
 	c.Helper()
-	var a state.Accepted
+	var a partitionstate.Accepted
 	c.WaitFor(id+" is accepted", func() bool {
-		got, err := n.Service.Publisher.Accept(c.Context(), []state.NewEvent{Event(id)})
+		got, err := n.Service.Publisher.Accept(c.Context(), []partitionstate.NewEvent{Event(id)})
 		if err == nil {
 			a = got[0]
 		}
@@ -346,7 +347,7 @@ func (c *Cluster) Found(n *Node, id string) (times int) {
 func Count(r *Cluster, readers []state.Reader, id string) (times int) {
 	r.Helper()
 	for _, reader := range readers {
-		sequences, err := state.FindEvents(reader, 1, id)
+		sequences, err := partitionstate.FindEvents(reader, 1, id)
 		if err != nil {
 			r.Fatal(err)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // DeadEvery makes every n-th event a dead letter. 0 means none.
@@ -15,7 +16,7 @@ var DeadEvery atomic.Uint64
 // Dispatcher is a dispatcher whose attempts succeed immediately. It checks that it gets each event once and in
 // order.
 type Dispatcher struct {
-	Source    state.LeaderPartition
+	Source    partitionstate.Leader
 	term      uint64
 	queue     chan *relay.Event
 	last      uint64
@@ -31,8 +32,8 @@ type Dispatcher struct {
 	newest uint64
 }
 
-func newDispatcher(src state.LeaderPartition, term uint64) *Dispatcher {
-	status, err := state.LoadStatus(src.Reader())
+func newDispatcher(src partitionstate.Leader, term uint64) *Dispatcher {
+	status, err := partitionstate.LoadStatus(src.Reader())
 	if err != nil {
 		panic(err)
 	}
@@ -58,11 +59,11 @@ func newDispatcher(src state.LeaderPartition, term uint64) *Dispatcher {
 
 // withPendingTargets returns an event without the targets whose delivery has ended or has a row.
 func withPendingTargets(r state.Reader, sequence uint64) *relay.Event {
-	e, err := state.LoadEvent(r, sequence)
+	e, err := partitionstate.LoadEvent(r, sequence)
 	if err != nil {
 		panic(err)
 	}
-	deliveries, err := state.Deliveries(r, e)
+	deliveries, err := partitionstate.Deliveries(r, e)
 	if err != nil {
 		panic(err)
 	}
@@ -77,8 +78,8 @@ func withPendingTargets(r state.Reader, sequence uint64) *relay.Event {
 	return e
 }
 
-// Applied implements state.Dispatcher.
-func (d *Dispatcher) Applied(r *state.Result) {
+// Applied implements partitionstate.Dispatcher.
+func (d *Dispatcher) Applied(r *partitionstate.Result) {
 	d.mu.Lock()
 	for _, e := range r.Events {
 		if e.Sequence != d.last+1 {
@@ -135,10 +136,10 @@ func (d *Dispatcher) run() {
 	}
 }
 
-// StopForTransfer implements state.Dispatcher.
+// StopForTransfer implements partitionstate.Dispatcher.
 func (d *Dispatcher) StopForTransfer() { d.Stop() }
 
-// Stop implements state.Dispatcher.
+// Stop implements partitionstate.Dispatcher.
 func (d *Dispatcher) Stop() {
 	close(d.queue)
 	d.wg.Wait()

@@ -20,6 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -59,8 +60,8 @@ func OpenServiceWith(t testing.TB, fs vfs.FS, change func(*replica.Options, *rep
 // Start starts a cluster of one node, also again after Close. It does not wait until the node is ready.
 func (i *Instance) Start(t testing.TB, fs vfs.FS, change func(*replica.Options, *replica.Consumers)) {
 	t.Helper()
-	node, err := cluster.Open(cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: state.MergeCounters, Format: state.Format, FlushBytes: 64 << 10,
-		Layout: cluster.Layout(state.Layout), Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
+	node, err := cluster.Open(cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: partitionstate.MergeCounters, Format: state.Format, FlushBytes: 64 << 10,
+		Layout: cluster.Layout(partitionstate.Layout), Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +104,7 @@ func (i *Instance) Open(t testing.TB, change func(*replica.Options, *replica.Con
 
 // Enqueue commits a tenant's events with the Targets that they have, whichever webhooks subscribe to them. This node
 // must lead their partition, which is that of the first event.
-func (i *Instance) Enqueue(ctx context.Context, events []state.NewEvent) ([]state.Accepted, error) {
+func (i *Instance) Enqueue(ctx context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 	active, first := i.Service.Partitions.Active(), events[0].Event
 	if len(active) == 0 {
 		return nil, peer.ErrNoLeader
@@ -113,7 +114,7 @@ func (i *Instance) Enqueue(ctx context.Context, events []state.NewEvent) ([]stat
 }
 
 // Accept calls Enqueue. Like a client, it tries again if the node accepted nothing because the machine had stalled.
-func (i *Instance) Accept(t testing.TB, events []state.NewEvent) {
+func (i *Instance) Accept(t testing.TB, events []partitionstate.NewEvent) {
 	t.Helper()
 	Eventually(t, func() bool {
 		_, err := i.Enqueue(context.Background(), events)
@@ -140,7 +141,7 @@ func (i *Instance) Subscribe(pattern string, ordinals ...uint32) {
 }
 
 // StartDispatcher implements replica.Deliveries.
-func (i *Instance) StartDispatcher(src state.LeaderPartition, term uint64) state.Dispatcher {
+func (i *Instance) StartDispatcher(src partitionstate.Leader, term uint64) partitionstate.Dispatcher {
 	d := newDispatcher(src, term)
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -216,8 +217,8 @@ func Eventually(t testing.TB, done func() bool) {
 
 // Event returns a new event of tenant 1 with the given targets. Enqueue keeps them. Publisher.Accept replaces them with
 // the webhooks that subscribe to the event.
-func Event(id string, targets ...uint32) state.NewEvent {
-	n := state.NewEvent{
+func Event(id string, targets ...uint32) partitionstate.NewEvent {
+	n := partitionstate.NewEvent{
 		Event:  &relay.Event{Store: 1, ID: id, Type: "order.created", CreatedAt: 1, Data: []byte(`{"n":1}`)},
 		Digest: [16]byte(sha256.New().Sum(nil)[:16]),
 	}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Load publishes through nodes until it is stopped or the test ends.
@@ -29,7 +29,7 @@ func (c *Cluster) Load(through ...string) *Load {
 			for n := 0; ctx.Err() == nil; n++ {
 				id := fmt.Sprintf("evt_%s_%d", name, n)
 				if node := c.Running(name); node != nil {
-					if _, err := node.Publisher.Accept(context.Background(), []state.NewEvent{Event(id)}); err == nil {
+					if _, err := node.Publisher.Accept(context.Background(), []partitionstate.NewEvent{Event(id)}); err == nil {
 						l.mu.Lock()
 						l.acked = append(l.acked, id)
 						l.mu.Unlock()

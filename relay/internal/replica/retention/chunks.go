@@ -5,6 +5,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const (
@@ -21,7 +22,7 @@ type chunk struct {
 	count          int
 }
 
-// chunkEnd is state.ChunkEnd or state.RowsEnd.
+// chunkEnd is partitionstate.ChunkEnd or partitionstate.RowsEnd.
 type chunkEnd func(r state.Reader, after, through uint64, limit int) (end uint64, count int, err error)
 
 // inChunks calls do for consecutive chunks that cover after < sequence <= through.
@@ -29,7 +30,7 @@ func inChunks(
 	ctx context.Context, p *partition.Partition, endOf chunkEnd, after, through uint64, do func(chunk) error,
 ) error {
 	view := p.Raft().View()
-	previous, err := state.LoadStatus(view)
+	previous, err := partitionstate.LoadStatus(view)
 	if err != nil {
 		return err
 	}
@@ -38,7 +39,7 @@ func inChunks(
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		status, err := state.LoadStatus(view)
+		status, err := partitionstate.LoadStatus(view)
 		if err != nil {
 			return err
 		}

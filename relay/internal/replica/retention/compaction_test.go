@@ -13,7 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // slowFS delays the creation of tables while slow is set.
@@ -48,7 +48,7 @@ func TestDiskIsCheckedDuringACompaction(t *testing.T) {
 		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
 		s.Subscribe("*", 1)
 		publish := func(id string) error {
-			_, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{replicatest.Event(id)})
+			_, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{replicatest.Event(id)})
 			return err
 		}
 		for i := range 100 {
@@ -82,7 +82,7 @@ func TestCloseDoesNotWaitForACompaction(t *testing.T) {
 		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
 		s.Subscribe("*", 1)
 		for i := range 100 {
-			if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{replicatest.Event(fmt.Sprint("evt_", i))}); err != nil {
+			if _, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{replicatest.Event(fmt.Sprint("evt_", i))}); err != nil {
 				t.Fatal(err)
 			}
 		}

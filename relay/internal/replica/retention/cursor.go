@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Nothing above a partition's cursor can be deleted, and the cursor waits for the slowest webhook. This file decides
@@ -15,7 +15,7 @@ import (
 const maxCursorAge = time.Hour
 
 // limitCursorLag asks for the cursor to pass the events that are too old, or whose space is needed.
-func (k *Keeper) limitCursorLag(p *partition.Partition, status state.PartitionStatus) error {
+func (k *Keeper) limitCursorLag(p *partition.Partition, status partitionstate.Status) error {
 	if status.Cursor == status.Sequence {
 		return nil
 	}
@@ -28,7 +28,7 @@ func (k *Keeper) limitCursorLag(p *partition.Partition, status state.PartitionSt
 	if !k.hasFormat9() {
 		age = 0 // positions can't be stored, so the next leader reads all events above the cursor
 	}
-	recent, err := state.FirstAcceptedSince(p.Raft().View(), k.stamp()-age.Milliseconds(), status.Sequence)
+	recent, err := partitionstate.FirstAcceptedSince(p.Raft().View(), k.stamp()-age.Milliseconds(), status.Sequence)
 	if err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func (k *Keeper) limitCursorLag(p *partition.Partition, status state.PartitionSt
 }
 
 // hurryCursor asks for the cursor to pass all events, if fewer are left to delete below it than above it.
-func hurryCursor(p *partition.Partition, status state.PartitionStatus, deleted uint64) {
+func hurryCursor(p *partition.Partition, status partitionstate.Status, deleted uint64) {
 	below := status.Cursor - min(deleted, status.Cursor)
 	if below < status.Sequence-status.Cursor {
 		p.WantCursor(status.Sequence)

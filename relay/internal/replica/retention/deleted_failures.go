@@ -8,6 +8,8 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // deletedFailures counts the failures that this node has deleted since its start, by reason.
@@ -30,7 +32,7 @@ const maxLoggedWebhooks = 10
 
 // deleteFailures commits a command that may delete failures. Their events will never arrive, so it reports them in the
 // log, in the metrics and in the metadata group. It has its own timeout, so that the end of a round loses no report.
-func (k *Keeper) deleteFailures(p *partition.Partition, reason string, command []byte) (*state.Result, error) {
+func (k *Keeper) deleteFailures(p *partition.Partition, reason string, command []byte) (*partitionstate.Result, error) {
 	ctx, cancel := context.WithTimeout(k.ctx, retainEvery)
 	defer cancel()
 
@@ -50,7 +52,7 @@ func (k *Keeper) deleteFailures(p *partition.Partition, reason string, command [
 	k.deleted.byReason[reason] += result.Dropped
 	k.deleted.mu.Unlock()
 	if k.Metadata.Format() >= state.Format8 {
-		note := &state.NoteDeletedFailures{Stamp: k.stamp(), Reason: reason, Count: result.Dropped}
+		note := &metastate.NoteDeletedFailures{Stamp: k.stamp(), Reason: reason, Count: result.Dropped}
 		if _, err := k.Metadata.Propose(ctx, note); err != nil {
 			k.Logger.Warn("failed to record deleted failures for edgerelay doctor", "error", err)
 		}

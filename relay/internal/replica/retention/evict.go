@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const (
@@ -180,16 +180,16 @@ func (k *Keeper) evict(ctx context.Context, c *cut) error {
 	}
 
 	if c.to.Details > from.Details {
-		if err := k.proposeEvict(c, state.Evict{Details: c.to.Details}); err != nil {
+		if err := k.proposeEvict(c, partitionstate.Evict{Details: c.to.Details}); err != nil {
 			return err
 		}
 	}
 
 	evictEvents := func(events chunk) error {
-		return k.proposeEvict(c, state.Evict{After: events.after, Through: events.through})
+		return k.proposeEvict(c, partitionstate.Evict{After: events.after, Through: events.through})
 	}
 	for _, events := range joinNeighbours(slices.Concat(c.passed, []chunk{{after: from.Events, through: c.to.Events}})) {
-		if err := inChunks(ctx, c.Partition, state.ChunkEnd, events.after, events.through, evictEvents); err != nil {
+		if err := inChunks(ctx, c.Partition, partitionstate.ChunkEnd, events.after, events.through, evictEvents); err != nil {
 			return err
 		}
 	}
@@ -205,8 +205,8 @@ func (k *Keeper) evict(ctx context.Context, c *cut) error {
 
 	// The command continues after the previous eviction, so it also reads the failures of events that expired since.
 	after := max(c.status.BodiesEvictedThrough, c.status.EvictedThrough)
-	evictBodies := func(events chunk) error { return k.proposeEvict(c, state.Evict{Bodies: events.through}) }
-	return inChunks(ctx, c.Partition, state.RowsEnd, after, c.to.Bodies, evictBodies)
+	evictBodies := func(events chunk) error { return k.proposeEvict(c, partitionstate.Evict{Bodies: events.through}) }
+	return inChunks(ctx, c.Partition, partitionstate.RowsEnd, after, c.to.Bodies, evictBodies)
 }
 
 // joinNeighbours joins chunks that follow each other, so that inChunks can choose their size.
@@ -222,13 +222,13 @@ func joinNeighbours(chunks []chunk) (joined []chunk) {
 }
 
 func (k *Keeper) evictAttempts(c *cut) error {
-	logs, below, err := state.EvictableAttempts(c.Raft().View(), c.to.Events)
+	logs, below, err := partitionstate.EvictableAttempts(c.Raft().View(), c.to.Events)
 	if err != nil {
 		return err
 	}
 
 	for some := range slices.Chunk(logs, logsPerCommand) {
-		if err := k.proposeEvict(c, state.Evict{Attempts: below, Logs: some}); err != nil {
+		if err := k.proposeEvict(c, partitionstate.Evict{Attempts: below, Logs: some}); err != nil {
 			return err
 		}
 	}
@@ -236,7 +236,7 @@ func (k *Keeper) evictAttempts(c *cut) error {
 }
 
 // proposeEvict commits a command. It has no time, because a follower's clock may be wrong.
-func (k *Keeper) proposeEvict(c *cut, command state.Evict) error {
+func (k *Keeper) proposeEvict(c *cut, command partitionstate.Evict) error {
 	return k.withTimeout(func(ctx context.Context) error {
 		_, err := c.ProposeAtLeader(ctx, command.Encode())
 		return err

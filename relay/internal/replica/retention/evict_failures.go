@@ -5,7 +5,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // keptPercent is how much of the limit is in use after failures were deleted.
@@ -37,7 +37,7 @@ func (k *Keeper) evictFailures(ctx context.Context, done plan, limit int64) erro
 
 	for p, chunks := range excess {
 		for _, events := range chunks {
-			c := state.EvictFailures{Stamp: k.stamp(), From: events.after + 1, To: events.through}
+			c := partitionstate.EvictFailures{Stamp: k.stamp(), From: events.after + 1, To: events.through}
 			if _, err := k.deleteFailures(p, relay.DeletedForSpace, c.Encode()); err != nil {
 				return err
 			}
@@ -59,7 +59,7 @@ func (k *Keeper) excessFailures(cuts plan, limit int64) (map[*partition.Partitio
 		// Data that a later plan can delete is not a reason to delete failures.
 		mark := c.reclaimed.Events
 		used -= c.bodyBytes(mark, c.status.Sequence) + c.restBytes(mark, c.status.Sequence)
-		used -= c.bytes(state.DetailsSpan(c.reclaimed.Details, c.status.LastAttempt+1))
+		used -= c.bytes(partitionstate.DetailsSpan(c.reclaimed.Details, c.status.LastAttempt+1))
 		used -= c.found.bytesOf(c.found.deleted + total(c.found.finished))
 
 		size, err := c.failedBytes(c.found)
@@ -87,7 +87,7 @@ func (k *Keeper) excessFailures(cuts plan, limit int64) (map[*partition.Partitio
 func (f *footprint) failedBytes(passed passedOver) (int64, error) {
 	var uncompressed int64
 	for _, c := range passed.failed {
-		e, err := state.LoadEvent(f.Raft().View(), c.through)
+		e, err := partitionstate.LoadEvent(f.Raft().View(), c.through)
 		if err != nil {
 			return 0, err
 		}
@@ -96,6 +96,6 @@ func (f *footprint) failedBytes(passed passedOver) (int64, error) {
 		}
 	}
 
-	onDisk := passed.bytesOf(total(passed.failed)) + f.bytes(state.FailureSpans()...)
+	onDisk := passed.bytesOf(total(passed.failed)) + f.bytes(partitionstate.FailureSpans()...)
 	return min(onDisk, uncompressed), f.err
 }

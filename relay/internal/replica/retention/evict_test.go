@@ -18,6 +18,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // limited is a node whose size limit a test sets.
@@ -51,7 +52,7 @@ func withLimit(t *testing.T, deadEvery uint64, change func(*replica.Options), te
 }
 
 // randomEvents returns events whose ids and data can't be compressed.
-func randomEvents(noise *rand.ChaCha8, n, size int) (events []state.NewEvent) {
+func randomEvents(noise *rand.ChaCha8, n, size int) (events []partitionstate.NewEvent) {
 	for range n {
 		e := replicatest.Event(fmt.Sprintf("%016x%016x", noise.Uint64(), noise.Uint64()))
 		e.Event.Data = make([]byte, size)
@@ -99,14 +100,14 @@ func (l *limited) wantJustBelowLimit() {
 	}
 }
 
-func (l *limited) deleted(partition int) state.Marks {
-	s, err := state.LoadStatus(l.Service.Partitions.Started()[partition].Reader())
+func (l *limited) deleted(partition int) partitionstate.Marks {
+	s, err := partitionstate.LoadStatus(l.Service.Partitions.Started()[partition].Reader())
 	l.check(err)
 	return s.Deleted()
 }
 
 func (l *limited) event(sequence uint64) *relay.Event {
-	e, err := state.LoadEvent(l.Service.Partitions.Started()[0].Reader(), sequence)
+	e, err := partitionstate.LoadEvent(l.Service.Partitions.Started()[0].Reader(), sequence)
 	l.check(err)
 	return e
 }
@@ -248,13 +249,13 @@ func TestReplayOfAnExpiredEventGetsAWholeRetention(t *testing.T) {
 		l.age(2 * time.Hour) // the deliveries fail
 		l.age(170 * time.Minute)
 
-		replay := state.Replay{Webhook: 1, Failures: []string{relay.FailureID(1, "", l.event(1).ID, 1)}}
+		replay := partitionstate.Replay{Webhook: 1, Failures: []string{relay.FailureID(1, "", l.event(1).ID, 1)}}
 		_, err := p.Propose(t.Context(), replay.Encode())
 		l.check(err)
 
 		for i, want := range []relay.State{relay.Replaying, relay.Dead} {
 			l.age(230*time.Minute + time.Duration(i)*time.Hour)
-			if row, _, err := state.LoadDeliveryRow(p.Reader(), 1, 1); err != nil || row.State != want {
+			if row, _, err := partitionstate.LoadDeliveryRow(p.Reader(), 1, 1); err != nil || row.State != want {
 				t.Errorf("after %d hours, the replay is %v, want %v: %v", i+1, row.State, want, err)
 			}
 		}
@@ -279,14 +280,17 @@ func TestSizeLimitKeepsDeadLettersDuringAPause(t *testing.T) {
 			if sequence == pending {
 				e.Event.Type = "order.held"
 			}
-			if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{e}); err != nil {
+			if _, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{e}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		for _, sequence := range []int{finished, dead, pending} {
 			publish(sequence)
 		}
-		replicatest.Eventually(t, func() bool { st, err := state.LoadStatus(p.Reader()); return err == nil && st.Cursor == pending })
+		replicatest.Eventually(t, func() bool {
+			st, err := partitionstate.LoadStatus(p.Reader())
+			return err == nil && st.Cursor == pending
+		})
 		if err := s.Service.Cluster.PauseDeliveries(t.Context(), true); err != nil {
 			t.Fatal(err)
 		}
@@ -294,7 +298,7 @@ func TestSizeLimitKeepsDeadLettersDuringAPause(t *testing.T) {
 		publish(paused)
 		time.Sleep(2 * retention.RetainEvery)
 		for _, sequence := range []uint64{finished, dead, pending, paused} {
-			e, err := state.LoadEvent(p.Reader(), sequence)
+			e, err := partitionstate.LoadEvent(p.Reader(), sequence)
 			if err != nil || (e == nil || e.Data == nil) != (sequence == finished) {
 				t.Errorf("event %d: %+v, %v", sequence, e, err)
 			}

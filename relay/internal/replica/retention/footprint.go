@@ -9,27 +9,27 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // footprint estimates the disk space of this node's replica of a partition, at one moment.
 type footprint struct {
 	*partition.Partition
-	status    state.PartitionStatus
+	status    partitionstate.Status
 	reclaimed reclaimed
-	scattered int64 // bytes of state.ScatteredSpans
+	scattered int64 // bytes of partitionstate.ScatteredSpans
 	err       error // the first error of an estimate
 }
 
 // reclaimed says how far a replica's deleted rows have left the disk. Each node stores its own.
 type reclaimed struct {
-	state.Marks
+	partitionstate.Marks
 	Passed    uint64 // how many events up to the mark were still stored
 	Scattered uint64 // of how many events the scattered rows have left the disk
 }
 
 func measure(p *partition.Partition) (*footprint, error) {
-	status, err := state.LoadStatus(p.Raft().View())
+	status, err := partitionstate.LoadStatus(p.Raft().View())
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func measure(p *partition.Partition) (*footprint, error) {
 	if json.Unmarshal(record, &f.reclaimed) != nil || f.reclaimed.Events > status.Deleted().Events {
 		f.reclaimed = reclaimed{}
 	}
-	f.scattered = f.bytes(state.ScatteredSpans()...)
+	f.scattered = f.bytes(partitionstate.ScatteredSpans()...)
 	return f, f.err
 }
 
@@ -53,7 +53,7 @@ const maxUnflushedIDs = 400_000
 // discountCompacted stops counting ids as garbage that have left the disk since the record, by Pebble's own compactions
 // or by a reclaim that is in progress.
 func (f *footprint) discountCompacted() {
-	waiting, known := f.Raft().Deletions(cluster.KeyRange(state.IDSpan()))
+	waiting, known := f.Raft().Deletions(cluster.KeyRange(partitionstate.IDSpan()))
 	waiting += maxUnflushedIDs
 	if garbage := f.garbageIDs(f.status.Deleted().Events); known && garbage > waiting {
 		f.reclaimed.Scattered += garbage - waiting
@@ -67,7 +67,7 @@ func (k *Keeper) replicas() []*partition.Partition {
 }
 
 // bytes returns the size of some keys on disk, including garbage.
-func (f *footprint) bytes(spans ...state.Span) (sum int64) {
+func (f *footprint) bytes(spans ...partitionstate.Span) (sum int64) {
 	for _, span := range spans {
 		if bytes.Compare(span.Lower, span.Upper) < 0 {
 			n, err := f.Raft().DiskUsage(span.Lower, span.Upper)
@@ -91,22 +91,22 @@ func (f *footprint) scatteredBytes(n uint64) int64 { return share(f.scattered, n
 
 // bodyBytes returns the size of the data of events with after < sequence <= through.
 func (f *footprint) bodyBytes(after, through uint64) int64 {
-	return f.bytes(state.BodySpan(after, through))
+	return f.bytes(partitionstate.BodySpan(after, through))
 }
 
 // restBytes is bodyBytes for all other rows of the events.
 func (f *footprint) restBytes(after, through uint64) int64 {
-	return f.bytes(state.EventSpans(after, through)...) + f.scatteredBytes(through-after)
+	return f.bytes(partitionstate.EventSpans(after, through)...) + f.scatteredBytes(through-after)
 }
 
 // gain returns the bytes that are freed if the replica is deleted and reclaimed up to some marks.
-func (f *footprint) gain(to state.Marks) int64 {
+func (f *footprint) gain(to partitionstate.Marks) int64 {
 	from := f.reclaimed
 	bodiesPassedOver := f.bodyBytes(from.Events, min(from.Bodies, to.Events))
 
-	return f.bytes(state.DetailsSpan(from.Details, to.Details)) +
+	return f.bytes(partitionstate.DetailsSpan(from.Details, to.Details)) +
 		f.bodyBytes(from.Bodies, to.Bodies) + bodiesPassedOver +
-		f.bytes(state.EventSpans(from.Events, to.Events)...) +
+		f.bytes(partitionstate.EventSpans(from.Events, to.Events)...) +
 		f.scatteredBytes(f.garbageIDs(to.Events))
 }
 
@@ -132,8 +132,8 @@ func (f *footprint) survey(ctx context.Context) (passedOver, error) {
 	var found passedOver
 	var stored uint64
 	mark := f.reclaimed.Events
-	err := inChunks(ctx, f.Partition, state.ChunkEnd, 0, mark, func(c chunk) error {
-		held, err := state.HeldEvents(f.Raft().View(), c.after, c.through)
+	err := inChunks(ctx, f.Partition, partitionstate.ChunkEnd, 0, mark, func(c chunk) error {
+		held, err := partitionstate.HeldEvents(f.Raft().View(), c.after, c.through)
 		stored += uint64(c.count)
 		found.failed = append(found.failed, failedChunks(held)...)
 		if c.count > len(held) {
@@ -144,13 +144,13 @@ func (f *footprint) survey(ctx context.Context) (passedOver, error) {
 
 	found.count = max(f.reclaimed.Passed, stored)
 	found.deleted = found.count - stored
-	found.bytes = f.bodyBytes(0, mark) + f.bytes(state.EventSpans(0, mark)...) + f.scatteredBytes(found.count)
+	found.bytes = f.bodyBytes(0, mark) + f.bytes(partitionstate.EventSpans(0, mark)...) + f.scatteredBytes(found.count)
 	return found, cmp.Or(err, f.err)
 }
 
 // countStored returns the number of stored events with after < sequence <= through.
 func (f *footprint) countStored(ctx context.Context, after, through uint64) (stored uint64, err error) {
-	err = inChunks(ctx, f.Partition, state.ChunkEnd, after, through, func(c chunk) error {
+	err = inChunks(ctx, f.Partition, partitionstate.ChunkEnd, after, through, func(c chunk) error {
 		stored += uint64(c.count)
 		return nil
 	})
@@ -161,7 +161,7 @@ func (f *footprint) countStored(ctx context.Context, after, through uint64) (sto
 const maxFailedChunk = 100
 
 // failedChunks leaves out the failures of events with a pending delivery, because deleting them would free little.
-func failedChunks(held []state.HeldEvent) (chunks []chunk) {
+func failedChunks(held []partitionstate.HeldEvent) (chunks []chunk) {
 	open := false
 	for _, e := range held {
 		if e.Pending {
@@ -181,7 +181,7 @@ func failedChunks(held []state.HeldEvent) (chunks []chunk) {
 }
 
 // compact removes the garbage of some keys from disk, and records how far the replica is reclaimed afterwards.
-func (f *footprint) compact(ctx context.Context, spans []state.Span, step int64, after reclaimed) error {
+func (f *footprint) compact(ctx context.Context, spans []partitionstate.Span, step int64, after reclaimed) error {
 	var ranges []cluster.KeyRange
 	for _, span := range spans {
 		ranges = append(ranges, cluster.KeyRange(span))

@@ -15,13 +15,14 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // underLoad starts a node on a real disk, and publishes to it at full speed until the benchmark ends.
 func underLoad(b *testing.B, publishers, size int, change func(*replica.Options)) *replicatest.Instance {
-	storage := cluster.Options{Dir: b.TempDir(), NodeID: "n", Merge: state.MergeCounters, Format: state.Format}
-	storage.Layout = cluster.Layout(state.Layout)
+	storage := cluster.Options{Dir: b.TempDir(), NodeID: "n", Merge: partitionstate.MergeCounters, Format: state.Format}
+	storage.Layout = cluster.Layout(partitionstate.Layout)
 	node, err := cluster.Open(storage)
 	if err != nil {
 		b.Fatal(err)
@@ -56,8 +57,8 @@ func underLoad(b *testing.B, publishers, size int, change func(*replica.Options)
 	return s
 }
 
-func statusOf(b *testing.B, s *replicatest.Instance) state.PartitionStatus {
-	status, err := state.LoadStatus(s.Service.Partitions.Started()[0].Reader())
+func statusOf(b *testing.B, s *replicatest.Instance) partitionstate.Status {
+	status, err := partitionstate.LoadStatus(s.Service.Partitions.Started()[0].Reader())
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // planSteps is the number of steps in which a plan moves a mark over all events of a partition.
@@ -17,8 +17,8 @@ type plan []*cut
 type cut struct {
 	*footprint
 	found  passedOver
-	bound  state.Marks // how far the marks may move
-	to     state.Marks
+	bound  partitionstate.Marks // how far the marks may move
+	to     partitionstate.Marks
 	passed []chunk // the part of found.finished to delete
 
 	// Estimates for to and passed:
@@ -42,7 +42,7 @@ func (k *Keeper) newPlan(ctx context.Context) (p plan, err error) {
 		}
 
 		c := &cut{footprint: f, found: found, to: f.status.Deleted()}
-		c.bound = state.Marks{Details: f.status.LastAttempt + 1, Bodies: f.status.Cursor, Events: f.status.Cursor}
+		c.bound = partitionstate.Marks{Details: f.status.LastAttempt + 1, Bodies: f.status.Cursor, Events: f.status.Cursor}
 		c.estimate()
 		p = append(p, c)
 	}
@@ -55,7 +55,7 @@ func (p plan) keepRecent(since, maxBytes int64) {
 	var all int64
 	for _, c := range p {
 		cursor := c.status.Cursor
-		first, err := state.FirstAcceptedSince(c.Raft().View(), since, cursor)
+		first, err := partitionstate.FirstAcceptedSince(c.Raft().View(), since, cursor)
 		c.err = cmp.Or(c.err, err)
 		c.bound.Events = max(first, c.to.Events+1) - 1
 		all += c.bodyBytes(c.bound.Events, cursor) + c.restBytes(c.bound.Events, cursor)
@@ -107,7 +107,7 @@ func (c *cut) estimate() {
 }
 
 func (c *cut) acceptedAfter(sequence uint64) int64 {
-	at, _, err := state.AcceptedAfter(c.Raft().View(), sequence)
+	at, _, err := partitionstate.AcceptedAfter(c.Raft().View(), sequence)
 	c.err = cmp.Or(c.err, err)
 	return at
 }
@@ -131,7 +131,7 @@ func (p plan) freedInOrder() (sum int64) {
 func (p plan) takeDetails(wanted int64) {
 	var all int64
 	for _, c := range p {
-		all += c.bytes(state.DetailsSpan(c.to.Details, c.bound.Details))
+		all += c.bytes(partitionstate.DetailsSpan(c.to.Details, c.bound.Details))
 	}
 	for _, c := range p {
 		c.to.Details += proportion(c.bound.Details-c.to.Details, wanted, all)

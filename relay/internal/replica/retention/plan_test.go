@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // deliver finishes held events.
@@ -86,7 +87,7 @@ func TestBacklogDoesNotCauseAFlushForEachCheck(t *testing.T) {
 func TestDeliveredBacklogLosesItsDataBeforeNewerEvents(t *testing.T) {
 	withLimit(t, 0, nil, func(t *testing.T, l *limited) {
 		l.publish("order.held", 300, 8<<10)
-		passOver := state.Evict{Bodies: 300}
+		passOver := partitionstate.Evict{Bodies: 300}
 		_, err := l.Service.Partitions.Started()[0].Propose(t.Context(), passOver.Encode())
 		l.check(err)
 		l.deliver(1, 300)
@@ -159,7 +160,7 @@ func TestNodeOverTheLimitDeletesMoreWhereItCan(t *testing.T) {
 		limit.Store(n.Service.Retention.Node.DiskUsage() * 70 / 100)
 		time.Sleep(retention.RetainEvery)
 		for _, p := range n.Service.Partitions.Started() {
-			s, err := state.LoadStatus(p.Reader())
+			s, err := partitionstate.LoadStatus(p.Reader())
 			if err != nil || p.Leads() && s.Deleted().Bodies < s.Cursor {
 				r.Errorf("partition %d has deleted %+v of %d events: %v", p.Index, s.Deleted(), s.Cursor, err)
 			}

@@ -5,7 +5,8 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -25,7 +26,7 @@ func (k *Keeper) collectGarbage(ctx context.Context) error {
 		return nil
 	}
 	before := now - gcGracePeriod.Milliseconds()
-	modules, err := state.UnreferencedModules(k.Metadata.View(), before)
+	modules, err := metastate.UnreferencedModules(k.Metadata.View(), before)
 	if err != nil {
 		return err
 	}
@@ -35,12 +36,12 @@ func (k *Keeper) collectGarbage(ctx context.Context) error {
 	}
 	for len(unreferenced)+len(modules) > 0 {
 		n, m := min(gcBatch, len(unreferenced)), min(gcBatch, len(modules))
-		c := &state.CollectGarbage{Modules: modules[:m], StagedBefore: before}
+		c := &metastate.CollectGarbage{Modules: modules[:m], StagedBefore: before}
 		for _, p := range unreferenced[:n] {
 			if p.Plugin != nil {
 				c.Plugins = append(c.Plugins, metadata.PluginRef(p.Plugin))
 			} else {
-				c.OldestChains = append(c.OldestChains, state.ChainRef{Webhook: p.FirstKeptChain.Webhook, Revision: p.FirstKeptChain.Revision})
+				c.OldestChains = append(c.OldestChains, metastate.ChainRef{Webhook: p.FirstKeptChain.Webhook, Revision: p.FirstKeptChain.Revision})
 			}
 		}
 		if _, err := k.Metadata.Propose(ctx, c); err != nil {
@@ -66,7 +67,7 @@ func (k *Keeper) findUnreferenced(
 		return nil, err
 	}
 	for _, reader := range readers {
-		at, ok, err := state.OldestRetained(reader)
+		at, ok, err := partitionstate.OldestRetained(reader)
 		if err != nil {
 			return nil, err
 		}
@@ -89,7 +90,7 @@ func (k *Keeper) findUnreferenced(
 		if len(expired) == 0 {
 			break
 		}
-		if err := state.ExpiredReferences(reader, index.markReferenced); err != nil {
+		if err := partitionstate.ExpiredReferences(reader, index.markReferenced); err != nil {
 			return nil, err
 		}
 	}

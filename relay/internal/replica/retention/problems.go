@@ -7,6 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const (
@@ -27,12 +28,12 @@ func (k *Keeper) Problems() []relay.NodeProblem {
 }
 
 // Reach returns how far back the partitions on this node reach.
-func (k *Keeper) Reach() (state.Reach, error) {
+func (k *Keeper) Reach() (partitionstate.Reach, error) {
 	var readers []state.Reader
 	for _, p := range k.replicas() {
 		readers = append(readers, p.Raft().View())
 	}
-	return state.LoadReach(readers)
+	return partitionstate.LoadReach(readers)
 }
 
 func (k *Keeper) findProblems() {
@@ -116,7 +117,7 @@ func (k *Keeper) growth(window time.Duration) (float64, error) {
 			return 0, err
 		}
 		last := f.status.Sequence
-		first, err := state.FirstAcceptedSince(p.Raft().View(), since, last)
+		first, err := partitionstate.FirstAcceptedSince(p.Raft().View(), since, last)
 
 		after := max(first-1, f.status.Deleted().Events)
 		withData := max(after, f.status.Deleted().Bodies)

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const (
@@ -99,8 +99,8 @@ func (s sweep) reclaimOrdered(ctx context.Context, step int64) error {
 	after.Marks = s.status.Deleted()
 	after.Passed = s.passed
 
-	spans := []state.Span{state.BodySpan(s.from, after.Bodies), state.DetailsSpan(s.reclaimed.Details, after.Details)}
-	return s.compact(ctx, append(spans, state.EventSpans(s.from, after.Events)...), step, after)
+	spans := []partitionstate.Span{partitionstate.BodySpan(s.from, after.Bodies), partitionstate.DetailsSpan(s.reclaimed.Details, after.Details)}
+	return s.compact(ctx, append(spans, partitionstate.EventSpans(s.from, after.Events)...), step, after)
 }
 
 func (s sweep) reclaimScattered(ctx context.Context, step int64, how effort) error {
@@ -110,5 +110,5 @@ func (s sweep) reclaimScattered(ctx context.Context, step int64, how effort) err
 	}
 
 	after.Scattered = after.Events - after.Passed
-	return s.compact(ctx, append(state.ScatteredSpans(), state.FailureSpans()...), step, after)
+	return s.compact(ctx, append(partitionstate.ScatteredSpans(), partitionstate.FailureSpans()...), step, after)
 }

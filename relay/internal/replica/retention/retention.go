@@ -13,6 +13,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 )
 
@@ -149,11 +151,11 @@ func (k *Keeper) expireAll() {
 
 func (k *Keeper) expirePartition(ctx context.Context, p *partition.Partition, done *progress) error {
 	view := p.Raft().View()
-	status, err := state.LoadStatus(view)
+	status, err := partitionstate.LoadStatus(view)
 	if err != nil {
 		return err
 	}
-	if totals, err := state.LoadTotalsStart(view); err == nil && !totals.Started && status.Sequence > 0 {
+	if totals, err := partitionstate.LoadTotalsStart(view); err == nil && !totals.Started && status.Sequence > 0 {
 		p.StartTotals() // after an upgrade, also if the partition gets no more events
 	}
 	if err := k.limitCursorLag(p, status); err != nil {
@@ -164,7 +166,7 @@ func (k *Keeper) expirePartition(ctx context.Context, p *partition.Partition, do
 	if !ok || k.Metadata.Pauses().Paused() { // pending deliveries do not age during a pause
 		return nil
 	}
-	sequence, number, ok, err := state.SeekTime(view, at)
+	sequence, number, ok, err := partitionstate.SeekTime(view, at)
 	if err != nil {
 		return err
 	}
@@ -172,14 +174,14 @@ func (k *Keeper) expirePartition(ctx context.Context, p *partition.Partition, do
 		sequence, number = status.Sequence+1, status.LastAttempt+1
 	}
 
-	c := state.Expire{FailedBefore: at, Day: uint32(max(at, 0) / (24 * 3600 * 1000)), Details: number}
+	c := partitionstate.Expire{FailedBefore: at, Day: uint32(max(at, 0) / (24 * 3600 * 1000)), Details: number}
 	if k.hasFormat9() {
 		c.ReplaysBefore = k.Metadata.Pauses().Back(time.UnixMilli(at), k.Partitions.Retention()).UnixMilli()
 	}
 
 	expireEvents := func(events chunk) error { return k.proposeExpiry(p, c, events) }
 	floor := min(sequence-1, status.Cursor)
-	if err := inChunks(ctx, p, state.ChunkEnd, status.ExpiredThrough, floor, expireEvents); err != nil {
+	if err := inChunks(ctx, p, partitionstate.ChunkEnd, status.ExpiredThrough, floor, expireEvents); err != nil {
 		return err
 	}
 
@@ -187,9 +189,9 @@ func (k *Keeper) expirePartition(ctx context.Context, p *partition.Partition, do
 		if events.count == 0 {
 			return nil
 		}
-		return k.proposeExpiry(p, state.Expire{FailedBefore: at, ReplaysBefore: c.ReplaysBefore}, events)
+		return k.proposeExpiry(p, partitionstate.Expire{FailedBefore: at, ReplaysBefore: c.ReplaysBefore}, events)
 	}
-	if err := inChunks(ctx, p, state.RowsEnd, 0, status.ExpiredThrough, expireFailures); err != nil {
+	if err := inChunks(ctx, p, partitionstate.RowsEnd, 0, status.ExpiredThrough, expireFailures); err != nil {
 		return err
 	}
 
@@ -200,7 +202,7 @@ func (k *Keeper) expirePartition(ctx context.Context, p *partition.Partition, do
 }
 
 // proposeExpiry commits a command for a chunk of events.
-func (k *Keeper) proposeExpiry(p *partition.Partition, c state.Expire, events chunk) error {
+func (k *Keeper) proposeExpiry(p *partition.Partition, c partitionstate.Expire, events chunk) error {
 	c.Stamp = k.stamp()
 	c.From = events.after + 1
 	c.Floor = events.through
@@ -222,12 +224,12 @@ func (k *Keeper) deleteReplayed(ctx context.Context, p *partition.Partition, don
 		done.checkedAttempt, done.checkedThrough = below, 0
 	}
 	for ctx.Err() == nil { // the next round continues
-		sequences, last, err := state.FindReplayed(p.Raft().View(), done.checkedThrough, below, minChunk)
+		sequences, last, err := partitionstate.FindReplayed(p.Raft().View(), done.checkedThrough, below, minChunk)
 		if err != nil || last == 0 {
 			return err
 		}
 		if len(sequences) > 0 {
-			c := state.DeleteReplayed{Stamp: k.stamp(), Sequences: sequences}
+			c := partitionstate.DeleteReplayed{Stamp: k.stamp(), Sequences: sequences}
 			if _, err := p.Propose(ctx, c.Encode()); err != nil {
 				return err
 			}
@@ -244,19 +246,19 @@ func (k *Keeper) dropDeleted(p *partition.Partition) error {
 	if !ok {
 		return nil
 	}
-	deleted, err := state.DeletedWebhooks(k.Metadata.View(), now-deletedWebhookRetention.Milliseconds())
+	deleted, err := metastate.DeletedWebhooks(k.Metadata.View(), now-deletedWebhookRetention.Milliseconds())
 	if err != nil {
 		return err
 	}
 	for _, webhook := range deleted {
-		found, err := state.HasFailures(p.Raft().View(), webhook)
+		found, err := partitionstate.HasFailures(p.Raft().View(), webhook)
 		if err != nil {
 			return err
 		}
 		if !found {
 			continue
 		}
-		c := state.PurgeWebhook{Stamp: k.stamp(), Webhook: webhook}
+		c := partitionstate.PurgeWebhook{Stamp: k.stamp(), Webhook: webhook}
 		if _, err := k.deleteFailures(p, relay.DeletedWithWebhook, c.Encode()); err != nil {
 			return err
 		}
@@ -273,7 +275,7 @@ func (k *Keeper) notifyExpired(ctx context.Context, p *partition.Partition, outc
 		if o.State != relay.Dead || w == nil {
 			continue
 		}
-		e, err := state.LoadHeader(p.Reader(), o.Sequence)
+		e, err := partitionstate.LoadHeader(p.Reader(), o.Sequence)
 		if err != nil {
 			return err
 		}

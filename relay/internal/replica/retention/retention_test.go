@@ -15,7 +15,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // open starts a node. round moves its clock ahead and waits until the node has deleted what has expired by then.
@@ -52,18 +52,21 @@ func TestExpiredDeliveriesRaiseSystemEvents(t *testing.T) {
 		held, _ := put("held", "order.held"), put("ear", "delivery.dead")
 		e := replicatest.Event("evt_1", held.Ordinal)
 		e.Event.Type = "order.held"
-		if _, err := s.Enqueue(t.Context(), []state.NewEvent{e, replicatest.Event("evt_4", held.Ordinal)}); err != nil {
+		if _, err := s.Enqueue(t.Context(), []partitionstate.NewEvent{e, replicatest.Event("evt_4", held.Ordinal)}); err != nil {
 			t.Fatal(err)
 		}
 		index := relay.Partition(1, "", "evt_1", 4) // evt_4 belongs to it, too
 		p := s.Service.Partitions.Started()[index]
-		replicatest.Eventually(t, func() bool { status, err := state.LoadStatus(p.Reader()); return err == nil && status.Cursor == 2 })
+		replicatest.Eventually(t, func() bool {
+			status, err := partitionstate.LoadStatus(p.Reader())
+			return err == nil && status.Cursor == 2
+		})
 		round(2 * time.Hour) // the retention is an hour, and whole hours expire together
-		n, err := state.LoadEvent(p.Reader(), 3)
+		n, err := partitionstate.LoadEvent(p.Reader(), 3)
 		if err != nil || n == nil || n.Type != "delivery.dead" {
 			t.Fatalf("%+v, %v", n, err)
 		}
-		if found, err := state.FindEvents(p.Reader(), 1, n.ID); err != nil || len(found) != 1 || relay.Partition(1, "", n.ID, 4) != index {
+		if found, err := partitionstate.FindEvents(p.Reader(), 1, n.ID); err != nil || len(found) != 1 || relay.Partition(1, "", n.ID, 4) != index {
 			t.Errorf("%s is found at %v, %v", n.ID, found, err)
 		}
 		for _, part := range []string{`"webhook_id":"held"`, `"webhook_url":"https://a.example/"`, `"event_id":"evt_1"`, `"reason":"held past the retention"`, `"last_error":"expired`} {
@@ -71,7 +74,7 @@ func TestExpiredDeliveriesRaiseSystemEvents(t *testing.T) {
 				t.Errorf("%s does not contain %s", part, n.Data)
 			}
 		}
-		if none, err := state.LoadHeader(p.Reader(), 4); err != nil || none != nil {
+		if none, err := partitionstate.LoadHeader(p.Reader(), 4); err != nil || none != nil {
 			t.Errorf("more events were raised: %+v, %v", none, err)
 		}
 	})
@@ -89,12 +92,15 @@ func TestUnusedPluginsAreDeleted(t *testing.T) {
 		s.PushPlugin(t, "unused", b)
 		w := s.SetChain(t, "w", "a@1")
 		revision := s.Registry.Revision(w.Ordinal)
-		held := state.NewEvent{Event: &relay.Event{Store: 1, ID: "held", Type: "order.held", Data: []byte(`{}`)}}
-		sent := state.NewEvent{Event: &relay.Event{Store: 1, ID: "sent", Type: "order.created", Data: []byte(`{}`)}}
-		if _, err := s.Service.Publisher.Accept(t.Context(), []state.NewEvent{held, sent}); err != nil {
+		held := partitionstate.NewEvent{Event: &relay.Event{Store: 1, ID: "held", Type: "order.held", Data: []byte(`{}`)}}
+		sent := partitionstate.NewEvent{Event: &relay.Event{Store: 1, ID: "sent", Type: "order.created", Data: []byte(`{}`)}}
+		if _, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{held, sent}); err != nil {
 			t.Fatal(err)
 		}
-		replicatest.Eventually(t, func() bool { status, err := state.LoadStatus(p.Reader()); return err == nil && status.Cursor == 2 })
+		replicatest.Eventually(t, func() bool {
+			status, err := partitionstate.LoadStatus(p.Reader())
+			return err == nil && status.Cursor == 2
+		})
 		time.Sleep(time.Minute)
 		s.SetChain(t, "w")
 		for _, name := range []string{"a", "unused"} {

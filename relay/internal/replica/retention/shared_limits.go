@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
 // A node deletes on all replicas, so it must respect the limits of all nodes. Each node records its own limits in the
@@ -46,7 +47,7 @@ func (k *Keeper) recordLimits(ctx context.Context) error {
 		return nil
 	}
 
-	_, err := k.Metadata.Propose(ctx, &state.PutRetention{ID: self.ID, Retention: own})
+	_, err := k.Metadata.Propose(ctx, &metastate.PutRetention{ID: self.ID, Retention: own})
 	return err
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 const eventCount = 8
@@ -32,7 +33,7 @@ func deletedAfterRound(r *replicatest.Cluster, n *replicatest.Node) (deleted uin
 	time.Sleep(retention.RetainEvery + 10*time.Second)
 
 	for _, p := range n.Service.Partitions.Started() {
-		s, err := state.LoadStatus(p.Reader())
+		s, err := partitionstate.LoadStatus(p.Reader())
 		if err != nil {
 			r.Fatal(err)
 		}

@@ -1,0 +1,408 @@
+// Package metastate is the state machine of the metadata group: webhooks, plugins, keys and placement. Package state
+// has the rules that it follows.
+package metastate
+
+import (
+	"cmp"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// FSM applies the entries of the metadata group: webhooks, event types, plugins and keys of all tenants, nodes and
+// placement. There are few such commands, so commands and rows are JSON.
+type FSM struct {
+	// NameFreeUpTo returns an ordinal up to which no tenant has the name, from a copy of this state or of an earlier
+	// one. It only spares reading those tenants, so the result of a command is the same without it. It may be nil.
+	NameFreeUpTo func(name string) uint32
+}
+
+// PutWebhook creates a webhook if Ordinal and Version are 0. Otherwise it replaces the stored webhook, if Version still
+// matches.
+type PutWebhook struct {
+	Stamp   int64          `json:"stamp"`
+	Webhook *relay.Webhook `json:"webhook"`
+	// CustomerLimit is how many webhooks the customer of a new webhook may have with it; 0: any number.
+	CustomerLimit int `json:"customer_limit,omitempty" since:"7"`
+}
+
+// DeleteWebhook deletes a tenant's webhook by its id.
+type DeleteWebhook struct {
+	Stamp  int64  `json:"stamp"`
+	Tenant uint32 `json:"store"`
+	ID     string `json:"id"`
+}
+
+// Result is the result of a command of the metadata group: the new state of the changed objects, or the deleted
+// objects, or in Err why nothing was changed. Nodes exchange it as JSON.
+type Result struct {
+	Webhook *relay.Webhook
+	Chain   *relay.Chain    // the webhook's chain that was added or encrypted again
+	Plugins []*relay.Plugin // changed versions
+	// Released has the webhooks whose quarantine the command ended.
+	Released         []*relay.Webhook
+	CollectedPlugins []*relay.Plugin `json:"Forgotten"`
+	TruncatedChains  []*relay.Chain  `json:"Floors"` // the chains before these were deleted
+	Type             *relay.EventType
+	Tenant           *relay.Tenant `json:"Store"`
+	Keys             []*relay.Key
+	ExpiredLinks     []string // ids of portal links that were deleted
+	Job              *relay.ReplayJob
+	Node             *relay.Node
+	SoleNode         string `json:"Only"` // the only node left, after all rows of nodes were deleted
+	Placement        *relay.Placement
+	Pauses           *relay.Pauses
+	Format           int                // the newest format in use, after RaiseFormat
+	EarlierClaim     *IdempotencyRecord `json:"Answer"` // of the Idempotency-Key; nil: it is claimed now
+	Deleted          bool
+	Err              *relay.Error
+
+	Checkpoint uint64      `json:"-"` // the id of a Checkpoint
+	Comparison *Comparison `json:"-"`
+}
+
+// AffectsRegistry reports whether the command changed anything that every node keeps in memory.
+func (r *Result) AffectsRegistry() bool {
+	return r.Webhook != nil || len(r.Plugins) > 0 || r.Type != nil || r.Tenant != nil || len(r.Keys) > 0 ||
+		r.Node != nil || r.Placement != nil || r.Job != nil || r.Pauses != nil || r.Comparison != nil
+}
+
+// Encode writes the command.
+func (p *PutWebhook) Encode() ([]byte, error)    { return encodeJSON(kindPutWebhook, p) }
+func (d *DeleteWebhook) Encode() ([]byte, error) { return encodeJSON(kindDeleteWebhook, d) }
+
+func encodeJSON(kind byte, c any) ([]byte, error) {
+	b, err := json.Marshal(c)
+	if err != nil {
+		return nil, fmt.Errorf("encode command: %w", err)
+	}
+	return append(state.CommandHeader(kind, len(b)), b...), nil
+}
+
+// Apply applies one command. index is the entry's index in the raft log; changed objects get it as their version.
+func (f FSM) Apply(w state.Batch, index uint64, data []byte) (*Result, error) {
+	result, err := f.run(w, index, data)
+	if refused, ok := err.(*relay.Error); ok {
+		return &Result{Err: refused}, nil
+	}
+	return result, err
+}
+
+// run returns a *relay.Error if the command is refused. What it has written by then stays.
+func (f FSM) run(w state.Batch, index uint64, data []byte) (*Result, error) {
+	kind, body, err := state.ReadCommandHeader(data)
+	if err != nil {
+		return nil, err
+	}
+	switch kind {
+	case kindPutWebhook:
+		return applyJSON(w, body, func(c *PutWebhook) (*Result, error) {
+			if c.Webhook == nil {
+				return nil, codec.ErrMalformed
+			}
+			if err := checkSecretKeys(w, c.Webhook); err != nil {
+				return nil, err
+			}
+			return putWebhook(w, index, c)
+		})
+	case kindDeleteWebhook:
+		return applyJSON(w, body, func(c *DeleteWebhook) (*Result, error) { return deleteWebhook(w, c) })
+	case kindPutEventType:
+		return applyJSON(w, body, func(c *PutEventType) (*Result, error) {
+			if c.Type == nil {
+				return nil, codec.ErrMalformed
+			}
+			return putEventType(w, index, c.Type)
+		})
+	case kindDeleteEventType:
+		return applyJSON(w, body, func(c *DeleteEventType) (*Result, error) { return deleteEventType(w, c) })
+	case kindPutTenant:
+		return applyJSON(w, body, func(c *PutTenant) (*Result, error) { return f.putTenant(w, c) })
+	case kindPutKey:
+		return applyJSON(w, body, func(c *PutKey) (*Result, error) { return putKey(w, c) })
+	case kindDeleteKey:
+		return applyJSON(w, body, func(c *DeleteKey) (*Result, error) { return deleteKey(w, c) })
+	case kindTouchKeys:
+		return applyJSON(w, body, func(c *TouchKeys) (*Result, error) { return touchKeys(w, c) })
+	case kindClaimIdempotencyKey:
+		return applyJSON(w, body, func(c *ClaimIdempotencyKey) (*Result, error) { return claimIdempotencyKey(w, c) })
+	case kindIdempotencyRecord:
+		return applyJSON(w, body, func(c *IdempotencyRecord) (*Result, error) { return &Result{}, recordResponse(w, c) })
+	case kindPutPlugin:
+		return applyJSON(w, body, func(c *PutPlugin) (*Result, error) {
+			if c.Plugin == nil {
+				return nil, codec.ErrMalformed
+			}
+			return putPlugin(w, index, c.Plugin)
+		})
+	case kindDeletePlugin:
+		return applyJSON(w, body, func(c *DeletePlugin) (*Result, error) { return deletePlugin(w, c) })
+	case kindPutQuarantine:
+		return applyJSON(w, body, func(c *PutQuarantine) (*Result, error) { return putQuarantine(w, index, c) })
+	case kindLiftQuarantine:
+		return applyJSON(w, body, func(c *LiftQuarantine) (*Result, error) { return liftQuarantine(w, index, c) })
+	case kindCollectGarbage:
+		return applyJSON(w, body, func(c *CollectGarbage) (*Result, error) { return collectGarbage(w, c) })
+	case kindPutJob:
+		return applyJSON(w, body, func(c *PutJob) (*Result, error) {
+			if c.Job == nil {
+				return nil, codec.ErrMalformed
+			}
+			return putJob(w, index, c.Job)
+		})
+	case kindCancelJob:
+		return applyJSON(w, body, func(c *CancelJob) (*Result, error) { return cancelJob(w, c) })
+	case kindCompleteJobPartition:
+		return applyJSON(w, body, func(c *CompleteJobPartition) (*Result, error) { return completeJobPartition(w, c) })
+	case kindPutNode:
+		return applyJSON(w, body, func(c *PutNode) (*Result, error) {
+			if c.Node == nil {
+				return nil, codec.ErrMalformed
+			}
+			return putNode(w, c.Node)
+		})
+	case kindDrainNode:
+		return applyJSON(w, body, func(c *DrainNode) (*Result, error) { return drainNode(w, c) })
+	case kindPutRetention:
+		return applyJSON(w, body, func(c *PutRetention) (*Result, error) { return putRetention(w, c) })
+	case kindDeleteNode:
+		return applyJSON(w, body, func(c *DeleteNode) (*Result, error) { return deleteNode(w, c) })
+	case kindPutPlacement, kindPutPlacementWithSets:
+		return applyJSON(w, body, func(c *PutPlacement) (*Result, error) {
+			if c.Placement == nil {
+				return nil, codec.ErrMalformed
+			}
+			return putPlacement(w, index, c.Placement)
+		})
+	case kindResetToSingleNode:
+		return applyJSON(w, body, func(c *ResetToSingleNode) (*Result, error) { return resetToSingleNode(w, index, c) })
+	case kindPauseDeliveries:
+		return applyJSON(w, body, func(c *PauseDeliveries) (*Result, error) { return pauseDeliveries(w, c) })
+	case kindRaiseFormat:
+		return applyJSON(w, body, func(c *RaiseFormat) (*Result, error) { return raiseFormat(w, c) })
+	case kindPutSettings:
+		return applyJSON(w, body, func(c *PutSettings) (*Result, error) { return putSettings(w, index, c) })
+	case kindDeleteTenant:
+		return applyJSON(w, body, func(c *DeleteTenant) (*Result, error) { return deleteTenant(w, c) })
+	case kindPutOutageReport:
+		return applyJSON(w, body, func(c *PutOutageReport) (*Result, error) { return putOutageReport(w, c) })
+	case kindNoteDeletedFailures:
+		return applyJSON(w, body, func(c *NoteDeletedFailures) (*Result, error) { return noteDeletedFailures(w, c) })
+	case kindResealChain:
+		return applyJSON(w, body, func(c *ResealChain) (*Result, error) { return resealChain(w, index, c) })
+	case kindConfirmBackup:
+		return applyJSON(w, body, func(c *ConfirmBackup) (*Result, error) { return confirmBackup(w, c) })
+	case kindPutSecretKeys:
+		return applyJSON(w, body, func(c *PutSecretKeys) (*Result, error) { return putSecretKeys(w, c) })
+	case state.KindCheckpoint:
+		return metaCheckpoint(body)
+	case kindComparison:
+		return applyJSON(w, body, func(c *Comparison) (*Result, error) { return putComparison(w, c) })
+	case kindUploadModuleChunk:
+		c, err := decodeUploadModuleChunk(body)
+		if err != nil {
+			return nil, fmt.Errorf("decode %T: %w", c, err)
+		}
+		return uploadModuleChunk(w, c)
+	case kindAudited:
+		return f.applyAudited(w, index, body)
+	}
+	return nil, fmt.Errorf("meta command kind %d is unknown to this program: upgrade it", kind)
+}
+
+func applyJSON[C any](w state.Batch, body []byte, do func(*C) (*Result, error)) (*Result, error) {
+	c := new(C)
+	if err := decodeJSON(w, body, c); err != nil {
+		return nil, err
+	}
+	return do(c)
+}
+
+// setJSON writes a row that consists of a version byte and JSON.
+func setJSON(w state.Batch, key []byte, v any) error {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return fmt.Errorf("encode %T: %w", v, err)
+	}
+	return w.Set(key, append([]byte{0}, b...))
+}
+
+// getJSON reads a row, or returns nil if there is none.
+func getJSON[T any](r state.Reader, key []byte) (*T, error) {
+	row, _, err := state.Load(r, key, rowJSON[T])
+	return row, err
+}
+
+// orNotFound returns err or, if a row that a command needs does not exist, an error for the user.
+func orNotFound[T any](row *T, err error, message string) error {
+	if err == nil && row == nil {
+		return relay.NotFound(message)
+	}
+	return err
+}
+
+func rowJSON[T any](v []byte) (*T, error) {
+	if len(v) == 0 || v[0] != 0 {
+		return nil, codec.ErrMalformed
+	}
+	t := new(T)
+	if err := json.Unmarshal(v[1:], t); err != nil {
+		return nil, fmt.Errorf("decode %T: %w", t, err)
+	}
+	return t, nil
+}
+
+// eachJSON calls fn for every row of a table.
+func eachJSON[T any](r state.Reader, table byte, fn func(*T)) (err error) {
+	for _, row := range state.Rows(r, []byte{table}, []byte{table + 1}, false, rowJSON[T], &err) {
+		fn(row)
+	}
+	return err
+}
+
+func keyWebhook(tenant, ordinal uint32) []byte {
+	b := binary.BigEndian.AppendUint32([]byte{tableWebhook}, tenant)
+	return binary.BigEndian.AppendUint32(b, ordinal)
+}
+
+func keyUUID(tenant uint32, id string) []byte {
+	return append(binary.BigEndian.AppendUint32([]byte{tableUUID}, tenant), id...)
+}
+
+func keyDeletedWebhook(ordinal uint32) []byte {
+	return binary.BigEndian.AppendUint32([]byte{tableDeletedWebhook}, ordinal)
+}
+
+func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
+	webhook := c.Webhook
+	stored, err := FindWebhook(w, webhook.Store, webhook.ID)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case webhook.Ordinal == 0 && stored != nil: // the command was repeated; ids are random, so it is the same webhook
+		return &Result{Webhook: stored}, nil
+	case webhook.Ordinal == 0:
+		if err := checkNotDeleted(w, webhook.Store); err != nil {
+			return nil, err
+		}
+		stored = &relay.Webhook{Revision: firstRevision}
+	case stored == nil:
+		return nil, relay.NotFound("no such webhook; it was deleted")
+	case stored.Version != webhook.Version:
+		return nil, &relay.Error{Code: relay.CodeConflict, Message: "someone else changed the webhook at the same time; read it again, then repeat your change"}
+	}
+	changed := !slices.EqualFunc(stored.Plugins, webhook.Plugins, SameChainEntry)
+	if changed {
+		if err := checkChain(w, webhook); err != nil {
+			return nil, err
+		}
+	}
+	if webhook.Ordinal == 0 {
+		if err := addCustomerWebhook(w, webhook, c.CustomerLimit); err != nil {
+			return nil, err
+		}
+		if webhook.Ordinal, err = nextNumber(w, []byte{tableMeta}); err != nil {
+			return nil, err
+		}
+		if err := w.Set(keyUUID(webhook.Store, webhook.ID), binary.BigEndian.AppendUint32(nil, webhook.Ordinal)); err != nil {
+			return nil, err
+		}
+	}
+	webhook.Version, webhook.Revision, webhook.Quarantined = index, stored.Revision, stored.Quarantined
+	result := &Result{Webhook: webhook}
+	if changed {
+		if result.Chain, err = putChain(w, stored, webhook, c.Stamp); err != nil {
+			return nil, err
+		}
+	}
+	return result, setJSON(w, keyWebhook(webhook.Store, webhook.Ordinal), webhook)
+}
+
+// nextNumber increments the number in a row and returns it. No number is returned twice.
+func nextNumber(w state.Batch, row []byte) (uint32, error) {
+	last, err := lastNumber(w, row)
+	if err != nil {
+		return 0, err
+	}
+	return last + 1, setNumber(w, row, last+1)
+}
+
+func setNumber(w state.Batch, row []byte, n uint32) error {
+	return w.Set(row, binary.BigEndian.AppendUint32([]byte{0}, n))
+}
+
+// lastNumber returns the number in a row that setNumber writes, or 0 if there is no such row.
+func lastNumber(r state.Reader, row []byte) (uint32, error) {
+	v, ok, err := r.Get(row)
+	switch {
+	case err != nil || !ok:
+		return 0, err
+	case len(v) != 5:
+		return 0, codec.ErrMalformed
+	}
+	return binary.BigEndian.Uint32(v[1:]), nil
+}
+
+func deleteWebhook(w state.Batch, c *DeleteWebhook) (*Result, error) {
+	stored, err := FindWebhook(w, c.Tenant, c.ID)
+	if err = orNotFound(stored, err, "no such webhook"); err != nil {
+		return nil, err
+	}
+	err = cmp.Or(
+		w.Delete(keyWebhook(c.Tenant, stored.Ordinal)),
+		w.Delete(keyUUID(c.Tenant, c.ID)),
+		eachUseKey(stored, w.Delete),
+		deleteJobs(w, stored.Ordinal),
+		w.Delete(keyOutageReport(stored.Ordinal)),
+		w.DeleteRange(keyChain(stored.Ordinal, 0), keyChain(stored.Ordinal+1, 0)),
+		removeCustomerWebhook(w, stored),
+		w.Set(keyDeletedWebhook(stored.Ordinal), codec.AppendBytes(binary.AppendVarint([]byte{0}, c.Stamp), stored.ID)),
+	)
+	return &Result{Webhook: stored, Deleted: true}, err
+}
+
+// FindWebhook returns a tenant's webhook by its id, or nil if there is none.
+func FindWebhook(r state.Reader, tenant uint32, id string) (*relay.Webhook, error) {
+	v, ok, err := r.Get(keyUUID(tenant, id))
+	if err != nil || !ok || len(v) != 4 {
+		return nil, err
+	}
+	return getJSON[relay.Webhook](r, keyWebhook(tenant, binary.BigEndian.Uint32(v)))
+}
+
+// Webhooks calls fn for every webhook of every tenant.
+func Webhooks(r state.Reader, fn func(*relay.Webhook)) error { return eachJSON(r, tableWebhook, fn) }
+
+// DeletedWebhooks returns the ordinals of the webhooks that were deleted before a time (unix ms).
+func DeletedWebhooks(r state.Reader, before int64) (ordinals []uint32, err error) {
+	for k, row := range state.Rows(r, []byte{tableDeletedWebhook}, []byte{tableDeletedWebhook + 1}, false, decodeDeletedWebhook, &err) {
+		if row.at < before {
+			ordinals = append(ordinals, binary.BigEndian.Uint32(k[1:]))
+		}
+	}
+	return ordinals, err
+}
+
+// DeletedWebhookID returns the id of a deleted webhook, or "" if no webhook with this ordinal was deleted.
+func DeletedWebhookID(r state.Reader, ordinal uint32) (string, error) {
+	row, _, err := state.Load(r, keyDeletedWebhook(ordinal), decodeDeletedWebhook)
+	return row.id, err
+}
+
+// deletedWebhookRow is stored for a deleted webhook.
+type deletedWebhookRow struct {
+	at int64 // unix ms: when it was deleted
+	id string
+}
+
+func decodeDeletedWebhook(v []byte) (deletedWebhookRow, error) {
+	d := codec.NewRow(v)
+	row := deletedWebhookRow{at: d.Sint(), id: d.String()}
+	return row, d.End()
+}

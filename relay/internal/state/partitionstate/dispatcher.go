@@ -1,0 +1,46 @@
+package partitionstate
+
+import (
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Leader is a partition as its dispatcher sees it, during one leader term of this node: its committed state,
+// and the way to commit outcomes. relay/internal/replica/partition implements it with outcomeWriter.
+type Leader interface {
+	Reader() state.Reader
+	// Partitions returns the replicas of all partitions on this node, whichever node leads them.
+	Partitions() []state.Reader
+	// HasPredecessors reports whether there are partitions of older partition sets. Predecessors returns their readers:
+	// their pending deliveries of an ordering key come before those of this partition. The readers have everything that
+	// was committed there before the call, so it may take long.
+	HasPredecessors() bool
+	Predecessors() ([]state.Reader, error)
+	// RecordOutcome queues an outcome and takes it over from the caller. It blocks while the queue is full.
+	RecordOutcome(o *relay.Outcome)
+	// RecordLateOutcome records the outcome of an attempt that was in flight when this node transferred the partition
+	// to another leader. It blocks until the outcome is recorded or given up.
+	RecordLateOutcome(o *relay.Outcome)
+	// SetCursor reports up to which event every delivery is final or has a row. It does not block.
+	SetCursor(sequence uint64)
+	// SetPositions stores the positions of webhooks for the next leader. It does not block, and may drop them.
+	SetPositions(p *Positions)
+	// WantedCursor returns the event that the cursor must pass soon, because the retention waits for it.
+	WantedCursor() uint64
+	// HasLease reports whether this node leads the partition and no other node can. Attempts start only then.
+	HasLease() bool
+	// DownSince returns since when webhooks have been failing or disabled without a success, in unix ms.
+	DownSince() (map[uint32]int64, error)
+	// Deleted reports whether a webhook that is missing from the registry was deleted. Otherwise this node may only not
+	// know it yet.
+	Deleted(webhook uint32) bool
+}
+
+// Dispatcher delivers the events of a partition that this node leads. Applied is called in commit order for every entry
+// after it was started, and must not block. deliver.Dispatcher implements it.
+type Dispatcher interface {
+	Applied(result *Result)
+	Stop()
+	// StopForTransfer is Stop for the case that another node leads next.
+	StopForTransfer()
+}

@@ -1,0 +1,221 @@
+package partitionstate
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// Erase deletes an event's data, references and attempt details, but keeps its id. Failures are deleted. Pending
+// deliveries are cancelled by the dispatcher, because only the dispatcher knows the attempts in flight. Deliveries with
+// a row become due immediately, so that the current or the next dispatcher cancels them soon.
+type Erase struct {
+	Stamp    int64
+	Sequence uint64
+	// MailReplies also removes the text of a mail server from the errors of attempts.
+	MailReplies bool `since:"8,gateway"`
+}
+
+// Encode writes the command.
+func (e *Erase) Encode() []byte {
+	b := binary.AppendUvarint(state.StampedCommand(kindErase, e.Stamp, 11), e.Sequence)
+	if e.MailReplies {
+		b = append(b, 1)
+	}
+	return b
+}
+
+func readErase(d *codec.Reader) *Erase {
+	e := &Erase{Stamp: d.Sint(), Sequence: d.Uint()}
+	if len(d.Rest()) > 0 {
+		d.Flags(&e.MailReplies)
+	}
+	return e
+}
+
+// Erased describes an event that was erased.
+type Erased struct {
+	Event *relay.Event
+	// Spans are the key ranges, lower <= key < upper, whose old values must also be removed from disk.
+	Spans [][2][]byte
+}
+
+func (a *applier) erase(c *Erase) {
+	stamp := a.advance(c.Stamp)
+	e, err := LoadHeader(a, c.Sequence)
+	a.setErr(err)
+	if e != nil {
+		a.result.Erased = a.eraseEvent(stamp, e, c.MailReplies)
+	}
+}
+
+// eraseEvent can run twice for an event, because a crash may have kept the old values on disk. Then it only returns the
+// same Spans again.
+func (a *applier) eraseEvent(stamp int64, e *relay.Event, mailReplies bool) *Erased {
+	erased := &Erased{Event: e}
+	a.result.ErasedEvents = append(a.result.ErasedEvents, e)
+	a.eraseKey(erased, state.KeyByNumber(tableBody, e.Sequence))
+	var logIndexes []uint64
+	for k := range state.Scan(a, keyDetailsIndex(e.Sequence, 0), state.KeyByNumber(tableDetailsIndex, e.Sequence+1), false, &a.err) {
+		logIndexes = append(logIndexes, be64(k[9:]))
+	}
+	for _, n := range logIndexes {
+		a.eraseKey(erased, state.KeyByNumber(tableDetails, n))
+	}
+	for _, n := range logIndexes {
+		a.eraseReason(erased, n, mailReplies)
+	}
+	if e.IndexedFields != 0 {
+		erased.addRow(state.KeyByNumber(tableEvent, e.Sequence))
+		erased.Spans = append(erased.Spans, generationSpan(e.Sequence))
+	}
+	if e.ErasedAt != 0 {
+		return erased
+	}
+
+	a.unindexReferences(e)
+	e.References = nil
+	e.ErasedAt = stamp
+	a.set(state.KeyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
+	ends := finalOutcomes{}
+	for _, r := range a.deliveryRowsIn(e.Sequence, e.Sequence) {
+		if r.Failure != 0 {
+			erased.addFailure(r.webhook, r.Failure)
+		}
+		a.cancelDeliveryRow(stamp, e, &r, &ends)
+	}
+	a.writeFinalOutcomes(ends)
+	return erased
+}
+
+// maxSpanGap is how far apart the log indexes of two rows may be for their spans to become one. A disk table holds far
+// more rows.
+const maxSpanGap = 1000
+
+// eraseKey deletes a row and adds it to the spans.
+func (a *applier) eraseKey(erased *Erased, key []byte) {
+	a.delete(key)
+	spans := erased.Spans
+	if n := len(spans); n > 0 {
+		if last := &spans[n-1]; last[0][0] == key[0] && be64(key[1:])-be64(last[1][1:]) < maxSpanGap {
+			last[1] = nextKey(key)
+			return
+		}
+	}
+	erased.addRow(key)
+}
+
+// addRow has the old value of a row removed from disk.
+func (e *Erased) addRow(key []byte) { e.Spans = append(e.Spans, [2][]byte{key, nextKey(key)}) }
+
+// nextKey returns the key that directly follows key.
+func nextKey(key []byte) []byte { return append(slices.Clone(key), 0) }
+
+// eraseReason removes text that may quote event data from the error in an attempt's row. The attempt's failure
+// has the same text; its row is deleted, and its old value is removed from disk too.
+func (a *applier) eraseReason(erased *Erased, logIndex uint64, mailReplies bool) {
+	key, webhook, ok := a.attemptKey(logIndex)
+	if !ok {
+		return
+	}
+	v, ok := a.get(key)
+	if !ok {
+		return
+	}
+	attempt, err := decodeAttempt(v)
+	a.setErr(err)
+	if attempt.State == relay.Dead {
+		erased.addRow(state.KeyByWebhook(tableDead, webhook, logIndex))
+	}
+	if !strings.HasPrefix(attempt.Error, relay.PluginError) && !(mailReplies && strings.HasPrefix(attempt.Error, relay.SMTPError)) {
+		return
+	}
+	a.set(key, appendAttempt(nil, &relay.Outcome{
+		State:         attempt.State,
+		Sequence:      attempt.Sequence,
+		Attempt:       attempt.Attempt,
+		StatusCode:    attempt.StatusCode,
+		Error:         relay.WithoutQuotes(attempt.Error),
+		StartedAt:     attempt.StartedAt,
+		DurationUS:    attempt.DurationUS,
+		NextAt:        attempt.NextAt,
+		ResponseBytes: attempt.ResponseBytes,
+		Node:          attempt.Node,
+	}, attempt.Replay))
+	erased.addRow(key)
+}
+
+// addFailure has a failure's old values removed from disk. A replayed delivery that failed again keeps its place in
+// the queue, so its latest attempt doesn't tell it.
+func (e *Erased) addFailure(webhook uint32, index uint64) {
+	key := state.KeyByWebhook(tableDead, webhook, index)
+	if !slices.ContainsFunc(e.Spans, func(span [2][]byte) bool { return bytes.Equal(span[0], key) }) {
+		e.addRow(key)
+	}
+}
+
+// cancelDeliveryRow cancels a failed delivery. A pending one becomes due immediately, for the dispatcher to cancel it.
+// If it is a replay, its failure is deleted.
+func (a *applier) cancelDeliveryRow(stamp int64, e *relay.Event, r *storedDelivery, ends *finalOutcomes) {
+	if r.State == relay.Dead {
+		a.dropFailure(r.sequence, r.webhook, r.Failure)
+		a.countState(r.sequence, r.webhook, r.Accepted, relay.Dead, e.Type, -1)
+		a.cancelled(&relay.Outcome{
+			Sequence:   r.sequence,
+			Webhook:    r.webhook,
+			EventType:  e.Type,
+			AcceptedAt: r.Accepted,
+			State:      relay.Cancelled,
+			HadRow:     true,
+			Attempt:    r.Attempts,
+			StartedAt:  stamp,
+		}, ends)
+		return
+	}
+	a.deleteDeliveryRow(r.sequence, r.webhook)
+	if r.Failure != 0 {
+		a.dropFailure(r.sequence, r.webhook, r.Failure)
+	}
+	a.writeDeliveryRow(r.sequence, r.webhook, DeliveryRow{State: relay.Retrying, Attempts: r.Attempts, Due: stamp, Accepted: r.Accepted, OrderingGroup: r.OrderingGroup, Job: r.Job})
+}
+
+// cancelled records the end of a delivery that was cancelled without an attempt.
+func (a *applier) cancelled(o *relay.Outcome, ends *finalOutcomes) {
+	a.fsm.status.LastAttempt++
+	a.countState(o.Sequence, o.Webhook, o.AcceptedAt, o.State, o.EventType, 1)
+	ends.add(a.fsm.status.LastAttempt, o, o.Attempt)
+	a.result.Outcomes = append(a.result.Outcomes, o)
+}
+
+// scrubErased changes the outcome of an attempt that was in flight when its event was erased. Its details are dropped,
+// and a delivery that would continue is cancelled.
+func (a *applier) scrubErased(o *relay.Outcome) {
+	goesOn := !o.State.Terminal() || o.State == relay.Dead
+	if o.Test || o.Details == nil && !goesOn || !a.isErased(o.Sequence) {
+		return
+	}
+	o.Details, o.Error = nil, relay.RedactPluginReason(o.Error)
+	if goesOn {
+		o.State, o.NextAt = relay.Cancelled, 0
+	}
+}
+
+// isErased caches its results, because an entry has many outcomes of the same events. Slow receivers mix their order.
+func (a *applier) isErased(sequence uint64) bool {
+	erased, known := a.erasedCheck[sequence]
+	if !known {
+		if a.erasedCheck == nil {
+			a.erasedCheck = map[uint64]bool{}
+		}
+		e, err := LoadHeader(a, sequence)
+		a.setErr(err)
+		erased = e != nil && e.ErasedAt != 0
+		a.erasedCheck[sequence] = erased
+	}
+	return erased
+}

@@ -1,0 +1,79 @@
+package partitionstate
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/statetest"
+)
+
+// Events with a trace lose it while some node does not know traces. Events without one cost nothing for that.
+func TestOlderNodesGetNoTraces(t *testing.T) {
+	c := &Accept{Events: []NewEvent{{Event: sampleEvent()}, {Event: sampleEvent()}}}
+	plain := c.Encode()
+	if n := testing.AllocsPerRun(100, func() {
+		state.Fit(c, func() int { panic("nothing depends on the format") })
+		if EventNeeds(c.Events).Format != state.FirstFormat {
+			t.Error("the events need a later format")
+		}
+	}); n != 0 {
+		t.Errorf("%v allocations", n)
+	}
+	c.Events[1].Event.Trace = &relay.TraceContext{Flags: relay.TraceSampled}
+	if state.Fit(c, func() int { return state.Format5 }); c.Events[1].Event.Trace == nil || EventNeeds(c.Events).Format != state.FirstFormat {
+		t.Error("the trace is lost, or the event is refused")
+	}
+	if sent, _, err := Check(c.Encode(), state.FormatDeleteReplayed); err != nil || !bytes.Equal(sent, plain) {
+		t.Errorf("an older node gets the trace of a checked command: %v", err)
+	}
+	if state.Fit(c, func() int { return state.FormatDeleteReplayed }); !bytes.Equal(c.Encode(), plain) {
+		t.Error("an older node gets the trace")
+	}
+	c.Events[0].Event.Customer = "blue"
+	if needs := EventNeeds(c.Events); needs.Format != state.Format7 || needs.Field != "customer" {
+		t.Errorf("an event of a customer needs %+v", needs)
+	}
+}
+
+func TestOutcomesHaveOnlyKnownStates(t *testing.T) {
+	for state := relay.Replaying + 1; state < stateNodeFault; state++ {
+		o := sampleOutcome()
+		o.State = state
+		d := codec.NewReader((&RecordOutcomes{Outcomes: []*relay.Outcome{o}}).Encode()[2:])
+		if readRecordOutcomes(&d); d.End() == nil {
+			t.Errorf("a finished delivery may have state %d", state)
+		}
+	}
+	if relay.Replaying != 7 {
+		t.Error("a new state of deliveries needs a command of its own, or a field that names its format: older nodes stop at it")
+	}
+}
+
+func TestOutcomeWithAnUnknownFlagIsRefused(t *testing.T) {
+	command := formats(t)["command settle"]
+	command[7] |= flagJudged << 1
+	if _, _, err := Check(command, state.Format); err == nil {
+		t.Error("it passes")
+	}
+}
+
+// stored returns the structs of all commands and rows.
+func stored() []any {
+	return []any{
+		state.Checkpoint{}, EraseEvents{}, ConfirmPurge{}, Positions{}, Accept{}, RecordOutcomes{}, Replay{},
+		Expire{}, Evict{}, PurgeWebhook{}, Erase{}, Resend{}, EvictFailures{}, AdvanceJob{}, ClosePartition{},
+		DeleteReplayed{}, Status{}, idRow{}, DeliveryRow{}, BacklogEntry{}, relay.Attempt{}, relay.AttemptDetails{},
+		relay.Failure{}, JobProgressRow{}, jobResultsRow{}, hourRow{}, FailureStreak{}, Recovery{}, feedRow{},
+		ClosedRow{}, EndWait{}, StartTotals{},
+	}
+}
+
+func TestFieldsNameTheirFormat(t *testing.T) { statetest.CheckFields(t, stored()) }
+
+func TestKindsNameTheirFormat(t *testing.T) {
+	samples := formats(t)
+	statetest.CheckKinds(t, Check, samples, kindDeleteReplayed, introducedIn)
+}

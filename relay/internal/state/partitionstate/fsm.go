@@ -1,0 +1,273 @@
+// Package partitionstate is the state machine of a partition: events, deliveries, attempts and failures. Package state
+// has the rules that it follows.
+package partitionstate
+
+import (
+	"fmt"
+
+	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// FSM applies the entries of a partition's raft group. It keeps the status row and the failure streaks in
+// memory. Only the goroutine that applies entries may use it.
+type FSM struct {
+	status  Status
+	loaded  bool
+	block   indexCache
+	streaks map[uint32]FailureStreak // all rows, by webhook
+	closed  bool
+	totals  TotalsStart
+	tenants map[uint32]uint32 // by webhook; a cache of tenantOf
+	tally   tally
+
+	indexedFields map[indexTerm]uint32 // by tenant and type; a cache of indexedType.fields
+	erasedIDs     idFilter
+}
+
+// Result is the result of a command.
+type Result struct {
+	Accepted []Accepted       // one per event of Accept, in order
+	Events   []*relay.Event   // the accepted events; duplicates are left out
+	Timers   []RetryTimer     // new timers
+	Outcomes []*relay.Outcome // the outcomes that took effect
+	Erased   *Erased          // by Erase, if the event exists
+	Replayed int              // deliveries that were queued again
+	Dropped  int              // failures that were deleted, without those that were replayed
+	GiveUp   *EndWait         // for the dispatcher, if the delivery has no row
+	Failed   map[uint32]int   // changes of the number of failed deliveries, by webhook
+	Closed   bool             // by ClosePartition
+	Cursor   uint64
+	Time     int64 // the partition's time, unix ms
+
+	FirstReplayed uint64 // the earliest event of which a delivery was queued again
+	Checkpoint    uint64 // the id of a Checkpoint
+
+	ErasedEvents []*relay.Event // by Erase and EraseEvents
+}
+
+func (r *Result) countReplayed(sequence uint64) {
+	if r.Replayed == 0 || sequence < r.FirstReplayed {
+		r.FirstReplayed = sequence
+	}
+	r.Replayed++
+}
+
+// Accepted is the result of publishing one event.
+type Accepted struct {
+	Sequence  uint64 // of the event that has the id; see Known
+	CreatedAt int64
+	Matched   int  // webhooks that the event goes to
+	Duplicate bool // the same event was accepted before
+	Conflict  bool // a different event has the same id
+}
+
+// Known reports whether the partition has an event with the id, from this publish or an earlier one. If it does not,
+// the partition is closed, and the event belongs to the next partition set.
+func (a Accepted) Known() bool { return a.Sequence != 0 }
+
+// RetryTimer says when a delivery is due.
+type RetryTimer struct {
+	Due      int64 // unix ms
+	Sequence uint64
+	Webhook  uint32
+}
+
+// Reset discards what is kept in memory. Call it after the state was replaced.
+func (p *FSM) Reset() { p.loaded, p.block = false, indexCache{} }
+
+// Apply applies one entry. term is the entry's raft term. An error means that this program cannot understand the entry
+// or the state, and the replica must stop.
+func (p *FSM) Apply(w state.Batch, term uint64, data []byte) (*Result, error) {
+	if !p.loaded {
+		s, err := LoadStatus(w)
+		if err != nil {
+			return nil, err
+		}
+		if p.streaks, err = loadStreaks(w); err != nil {
+			return nil, err
+		}
+		closed, err := LoadClosed(w)
+		if err != nil {
+			return nil, err
+		}
+		if p.totals, err = LoadTotalsStart(w); err != nil {
+			return nil, err
+		}
+		p.erasedIDs, err = loadErasedIDs(w)
+		if err != nil {
+			return nil, err
+		}
+		p.indexedFields = map[indexTerm]uint32{}
+		p.status, p.loaded, p.closed, p.tenants = s, true, closed != nil, map[uint32]uint32{}
+	}
+	p.tally.webhooks.reset()
+	p.tally.totals.reset()
+	a := &applier{Batch: w, fsm: p, result: &Result{}, tally: &p.tally}
+	if err := a.run(term, data); err != nil {
+		return nil, err
+	}
+	a.flushTally()
+	a.set([]byte{tableStatus}, p.status.encode())
+	a.result.Cursor, a.result.Time = p.status.Cursor, p.status.Stamp
+	return a.result, a.err
+}
+
+// applier applies one entry. Its methods set, get and delete remember the first error, so that the code of each command
+// needs no error handling.
+type applier struct {
+	state.Batch
+	checked        *commandCheck // if set, the command is only checked, and there is no state
+	fsm            *FSM
+	result         *Result
+	err            error
+	tally          *tally
+	runs           map[uint32]*attemptRun // by webhook; nil: each attempt gets a row
+	body           codec.Reader           // of the command
+	firstAttempt   uint64                 // the first log index of this entry's outcomes
+	lastEvent      uint64                 // the sequence of the last event before these outcomes
+	loggedWebhooks []uint32               // one per log index from firstAttempt on: the webhook of the logged attempt, or 0
+	erasedCheck    map[uint64]bool        // the results of isErased, by sequence
+	job            uint64                 // the job that counts the outcomes of the deliveries that this entry queues; 0: none
+}
+
+func (a *applier) run(term uint64, data []byte) error {
+	kind, body, err := state.ReadCommandHeader(data)
+	if err != nil {
+		return err
+	}
+	switch kind {
+	case kindAccept:
+		return apply(a, body, readAccept, a.accept)
+	case kindRecordOutcomes:
+		return apply(a, body, readRecordOutcomes, func(c *RecordOutcomes) { a.recordOutcomes(term, c) })
+	case kindReplay:
+		return apply(a, body, readReplay, a.replay)
+	case kindExpire:
+		return apply(a, body, readExpire, a.expire)
+	case kindEvict:
+		return apply(a, body, readEvict, a.evict)
+	case kindPurgeWebhook:
+		return apply(a, body, readPurgeWebhook, a.purgeWebhook)
+	case kindErase:
+		return apply(a, body, readErase, a.erase)
+	case kindEraseEvents:
+		return apply(a, body, readEraseEvents, a.eraseEvents)
+	case kindConfirmPurge:
+		return apply(a, body, readConfirmPurge, a.confirmPurge)
+	case kindPositions:
+		return apply(a, body, readPositions, a.putPositions)
+	case kindResend:
+		return apply(a, body, readResend, a.resend)
+	case kindEvictFailures:
+		return apply(a, body, readEvictFailures, a.evictFailures)
+	case kindAdvanceJob:
+		return apply(a, body, readAdvanceJob, a.advanceJob)
+	case kindClosePartition:
+		return apply(a, body, readClosePartition, a.closePartition)
+	case kindDeleteReplayed:
+		return apply(a, body, readDeleteReplayed, a.deleteReplayed)
+	case kindCorrectTime:
+		return apply(a, body, readCorrectTime, a.correctTime)
+	case kindEndWait:
+		return apply(a, body, readEndWait, a.endWait)
+	case kindStartTotals:
+		return apply(a, body, readStartTotals, a.startTotals)
+	case state.KindCheckpoint:
+		return apply(a, body, state.ReadCheckpoint, a.checkpoint)
+	}
+	return fmt.Errorf("command kind %d is unknown to this program: upgrade it", kind)
+}
+
+func apply[C any](a *applier, body []byte, read func(*codec.Reader) *C, do func(*C)) error {
+	a.body = codec.NewReader(body)
+	c := read(&a.body)
+	if err := a.body.End(); err != nil {
+		return fmt.Errorf("decode %T: %w", c, err)
+	}
+	if a.checked != nil {
+		return a.checked.check(c)
+	}
+	do(c)
+	return a.err
+}
+
+// advance moves the partition's time forward, never back, and returns it. It also records where each hour begins.
+func (a *applier) advance(stamp int64) int64 {
+	s := &a.fsm.status
+	s.Stamp = max(s.Stamp, stamp)
+	if h := hourOf(s.Stamp); h > s.Hour {
+		s.Hour = h
+		a.set(keyHour(h), hourRow{s.Sequence + 1, s.LastAttempt + 1}.encode())
+	}
+	return s.Stamp
+}
+
+func (a *applier) accept(c *Accept) {
+	stamp := a.advance(c.Stamp)
+	a.result.Accepted = make([]Accepted, len(c.Events))
+	a.result.Events = make([]*relay.Event, 0, len(c.Events))
+	for i := range c.Events {
+		a.result.Accepted[i] = a.acceptOne(stamp, &c.Events[i])
+	}
+}
+
+func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
+	e := n.Event
+	key := keyID(e.Store, e.OrderingKey, e.ID)
+	duplicate, err := findDuplicate(a, key, n)
+	if err == nil && !duplicate.Known() && a.fsm.erasedIDs.mayContain(e.ID) {
+		duplicate, err = findErasedID(a, n)
+	}
+	a.setErr(err)
+	if duplicate.Known() || a.fsm.closed && !relay.Reserved(e.Type) {
+		return duplicate
+	}
+	a.fsm.status.Sequence++
+	e.Sequence, e.AcceptedAt = a.fsm.status.Sequence, stamp
+	row := idRow{e.Sequence, n.Digest, len(e.Targets), e.CreatedAt}
+	a.set(key, row.encode())
+	a.set(state.KeyByNumber(tableEvent, e.Sequence), appendHeader(make([]byte, 0, 96+4*len(e.Targets)), e))
+	a.set(state.KeyByNumber(tableBody, e.Sequence), e.Data)
+	a.index(e)
+	a.indexReferences(e)
+	a.countTotal(e.Store, stamp, Counter{Kind: CountEvents, Type: e.Type}, 1)
+	a.countCreated(e, e.Targets...)
+	for _, webhook := range e.FilterErrors {
+		a.count(webhook, stamp, Counter{Kind: CountFilterErrors}, 1)
+	}
+	a.result.Events = append(a.result.Events, e)
+	return Accepted{Sequence: e.Sequence, CreatedAt: e.CreatedAt, Matched: len(e.Targets)}
+}
+
+// countFailed notes that the number of a webhook's failed deliveries has changed by n.
+func (a *applier) countFailed(webhook uint32, n int) {
+	if a.result.Failed == nil {
+		a.result.Failed = map[uint32]int{}
+	}
+	a.result.Failed[webhook] += n
+}
+
+// setErr remembers the first error.
+func (a *applier) setErr(err error) {
+	if a.err == nil {
+		a.err = err
+	}
+}
+
+func (a *applier) set(key, value []byte) { a.setErr(a.Batch.Set(key, value)) }
+func (a *applier) delete(key []byte)     { a.setErr(a.Batch.Delete(key)) }
+
+// deleteRange deletes lower <= key < upper.
+func (a *applier) deleteRange(lower, upper []byte) {
+	a.setErr(a.Batch.DeleteRange(lower, upper))
+}
+
+func (a *applier) get(key []byte) ([]byte, bool) {
+	v, ok, err := a.Batch.Get(key)
+	a.setErr(err)
+	return v, ok && err == nil
+}
+
+func (a *applier) checkpoint(c *state.Checkpoint) { a.result.Checkpoint = c.ID }

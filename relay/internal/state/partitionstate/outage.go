@@ -1,0 +1,94 @@
+package partitionstate
+
+import (
+	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// maxOutageRows bounds the failures that each of OutageOf's two scans reads.
+const maxOutageRows = 5000
+
+// OutageOf summarizes the deliveries of a webhook in this partition that failed permanently because the receiver was
+// unavailable. If there are too many failures, it counts the newest ones, and takes the start of the outage from the
+// oldest one.
+func OutageOf(r state.Reader, webhook uint32) (o relay.Outage, err error) {
+	status, err := LoadStatus(r) // later failures are not counted
+	if err != nil {
+		return o, err
+	}
+	// Replayed failures stay in the queue. The statistics tell how many others there are, and so when the scan can
+	// stop.
+	left, err := countDead(r, webhook)
+	if left == 0 || err != nil {
+		return o, err
+	}
+	scanned, lowest := 0, uint64(0)
+	err = Failures(r, webhook, status.LastAttempt+1, func(f *relay.Failure) bool {
+		if scanned++; scanned > maxOutageRows {
+			o.More = true
+			return false
+		}
+		lowest = f.QueueIndex
+		if f.State == relay.Dead {
+			o.Add(outageOf(f))
+			left--
+		}
+		return left > 0
+	})
+	if err != nil || !o.More {
+		return o, err
+	}
+	scanned = 0
+	for _, f := range state.Rows(r, state.KeyByWebhook(tableDead, webhook, 0), state.KeyByWebhook(tableDead, webhook, lowest), false, decodeFailure, &err) {
+		first := relay.Outage{}
+		if f.State == relay.Dead {
+			first = outageOf(&f)
+		}
+		o.Add(first)
+		if scanned++; first.Deliveries > 0 || scanned >= maxOutageRows {
+			break
+		}
+	}
+	return o, err
+}
+
+// outageOf returns the contribution of one failure to an outage, or zero if it failed for another reason.
+func outageOf(f *relay.Failure) relay.Outage {
+	if !f.Outage && !relay.Unavailable(f.StatusCode, f.Error) {
+		return relay.Outage{}
+	}
+	o := relay.Outage{Deliveries: 1, Since: f.FailedAt, Until: f.FailedAt}
+	if f.Outage {
+		o.Automatic = 1
+	}
+	return o
+}
+
+// countDead returns the number of a webhook's failures that were not replayed.
+func countDead(r state.Reader, webhook uint32) (n int64, err error) {
+	err = eachStoredBucket(r, webhook, func(_ int64, bucket []byte) error {
+		for len(bucket) > 0 {
+			key, count, rest, ok := splitCounter(bucket)
+			if !ok {
+				return codec.ErrMalformed
+			}
+			if key[0] == CountState && be32(key[1:5]) == uint32(relay.Dead) {
+				n += count
+			}
+			bucket = rest
+		}
+		return nil
+	})
+	return n, err
+}
+
+// NextFailed returns the first webhook with an ordinal of at least from whose dead-letter queue has rows in this
+// partition. ok is false if there is none.
+func NextFailed(r state.Reader, from uint32) (webhook uint32, ok bool, err error) {
+	k, _, err := state.FirstRow(r, state.KeyByWebhook(tableDead, from, 0), []byte{tableDead + 1}, false)
+	if err != nil || k == nil {
+		return 0, false, err
+	}
+	return be32(k[1:]), true, nil
+}

@@ -1,0 +1,159 @@
+package partitionstate
+
+import (
+	"encoding/binary"
+
+	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// RecordOutcomes records the outcomes of deliveries and advances the cursor. Term is the leader term of the dispatcher.
+// The command has no effect if its raft entry belongs to another term.
+type RecordOutcomes struct {
+	Stamp        int64
+	Term         uint64
+	Cursor       uint64
+	Outcomes     []*relay.Outcome
+	SystemEvents []SystemEvent // ascending by Outcome
+	InRuns       bool          `since:"7,gateway"` // attempts may share rows: attempt_runs.go
+}
+
+// SystemEvent is an event that an outcome raises. It is accepted if the outcome takes effect.
+type SystemEvent struct {
+	Outcome int // index in RecordOutcomes.Outcomes
+	NewEvent
+}
+
+const (
+	flagHadRow = 1 << iota
+	flagTest
+	flagDetails
+	flagOrderingGroup
+	flagProbe
+	flagOutage
+	flagJudged
+	flagBatch
+)
+
+// stateNodeFault is a flag in the byte of the state, because the byte of the flags is full.
+const stateNodeFault = 1 << 7
+
+// Encode writes the command.
+func (r *RecordOutcomes) Encode() []byte {
+	size := 38
+	for _, o := range r.Outcomes {
+		if size += 64 + len(o.Error) + len(o.Details); o.Batch != nil {
+			size += 4 + len(o.Batch.ID)
+		}
+	}
+	b := codec.AppendUints(state.StampedCommand(kindRecordOutcomes, r.Stamp, size), r.Term, r.Cursor, uint64(len(r.Outcomes)))
+	for _, o := range r.Outcomes {
+		b = appendOutcome(b, o)
+	}
+	if len(r.SystemEvents) == 0 && !r.InRuns {
+		return b // the encoding of releases without system events
+	}
+	b = binary.AppendUvarint(b, uint64(len(r.SystemEvents)))
+	for i := range r.SystemEvents {
+		b = binary.AppendUvarint(b, uint64(r.SystemEvents[i].Outcome))
+		b = appendNewEvent(b, &r.SystemEvents[i].NewEvent)
+	}
+	if r.InRuns {
+		b = append(b, codec.Flags(r.InRuns))
+	}
+	return b
+}
+
+func appendOutcome(b []byte, o *relay.Outcome) []byte {
+	state := byte(o.State)
+	if o.NodeFault {
+		state |= stateNodeFault
+	}
+
+	b = append(b, state,
+		codec.Flags(o.HadRow, o.Test, o.Details != nil, o.OrderingGroup != 0, o.Probe, o.Outage, o.Judged, o.Batch != nil))
+	b = codec.AppendUints(b, o.Sequence, uint64(o.Webhook))
+	b = binary.AppendVarint(codec.AppendBytes(b, o.EventType), o.AcceptedAt)
+	b = codec.AppendBytes(appendRequest(b, o), o.EventID)
+	if o.Details != nil {
+		b = codec.AppendBytes(b, o.Details)
+	}
+	if o.OrderingGroup != 0 {
+		b = binary.BigEndian.AppendUint64(b, o.OrderingGroup)
+	}
+	if o.Batch != nil {
+		b = append(appendBatch(b, o.Batch), codec.Flags(o.LaterInBatch))
+	}
+	return b
+}
+
+func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
+	c := &RecordOutcomes{Stamp: d.Sint(), Term: d.Uint(), Cursor: d.Uint()}
+	c.Outcomes = make([]*relay.Outcome, d.Count())
+	all, before := make([]relay.Outcome, len(c.Outcomes)), &relay.Outcome{}
+	for i := range all {
+		readOutcome(d, &all[i], before)
+		c.Outcomes[i], before = &all[i], &all[i]
+	}
+	if len(d.Rest()) > 0 {
+		c.SystemEvents = make([]SystemEvent, d.Count())
+		for i := range c.SystemEvents {
+			c.SystemEvents[i] = SystemEvent{d.Int(), readNewEvent(d)}
+		}
+	}
+	if len(d.Rest()) > 0 {
+		d.Flags(&c.InRuns)
+	}
+	return c
+}
+
+// readOutcome reads o. It shares the strings that are the same as in the outcome before.
+func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
+	first := d.Byte()
+	flags := d.Byte()
+	state := relay.State(first &^ stateNodeFault)
+	if state > relay.Replaying {
+		d.Fail()
+	}
+	*o = relay.Outcome{
+		State:         state,
+		NodeFault:     first&stateNodeFault != 0,
+		HadRow:        flags&flagHadRow != 0,
+		Test:          flags&flagTest != 0,
+		Probe:         flags&flagProbe != 0,
+		Outage:        flags&flagOutage != 0,
+		Judged:        flags&flagJudged != 0,
+		Sequence:      d.Uint(),
+		Webhook:       d.Uint32(),
+		EventType:     readSame(d, before.EventType),
+		AcceptedAt:    d.Sint(),
+		Attempt:       d.Int(),
+		StatusCode:    d.Int(),
+		Error:         d.String(),
+		StartedAt:     d.Sint(),
+		DurationUS:    int64(d.Int()),
+		NextAt:        d.Sint(),
+		ResponseBytes: d.Int(),
+		Node:          readSame(d, before.Node),
+		EventID:       d.String(),
+	}
+	if flags&flagDetails != 0 {
+		o.Details = d.Bytes()
+	}
+	if flags&flagOrderingGroup != 0 {
+		o.OrderingGroup = readFixed64(d)
+	}
+	if flags&flagBatch != 0 {
+		o.Batch = readBatch(d, before.Batch)
+		d.Flags(&o.LaterInBatch)
+	}
+}
+
+// readSame reads a string, and needs no memory for it if it is the likely one.
+func readSame(d *codec.Reader, likely string) string {
+	if b := d.Bytes(); string(b) != likely {
+		return string(b)
+	}
+	return likely
+}

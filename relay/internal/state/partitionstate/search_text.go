@@ -1,0 +1,157 @@
+package partitionstate
+
+import (
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// A text search reads the data of all events that pass the other conditions. DESIGN.md says why there is no index.
+
+const (
+	// bytesPerRow is how many bytes of data cost as much to search as one row.
+	bytesPerRow = 1024
+	// enoughMatches ends one part of a text search. A page has fewer rows.
+	enoughMatches = 200
+	// transferCost is how much more a row costs if another node has to send it.
+	transferCost = 16
+)
+
+// Matches is the result of one part of a search by text or reference.
+type Matches struct {
+	Sequences []uint64 // ascending
+	Rest      uint64   // as returned by Search.Run
+	Cost      int      // in rows
+
+	ToErase []ReferenceMatch `json:",omitempty"` // the same events, in the passes of an erasure
+}
+
+// Finder is a Reader that runs searches where its data is. The readers of relay/internal/replica/partition
+// implement it.
+type Finder interface {
+	state.Reader
+	// Find returns what Search.Find returns there, or nil if that node can't search.
+	Find(q *Search, before uint64) (*Matches, error)
+}
+
+// Find searches for events with a text or a reference. It ends early when it has found enough for a page.
+func (s *Search) Find(r state.Reader, before uint64) (*Matches, error) {
+	if s.Reference != nil {
+		return s.findReference(r, before)
+	}
+
+	w := searchCursor{Search: s, r: r}
+	m, text := &Matches{}, NewTextMatcher(s.Text)
+	var err error
+	m.Rest, err = w.eachBlock(before, func(events []*relay.Event) (rest uint64, err error) {
+		found, err := w.withText(events, text)
+		m.Sequences = append(m.Sequences, found...)
+		if len(m.Sequences) >= enoughMatches {
+			rest = slices.Min(found)
+		}
+		return rest, err
+	})
+	slices.Sort(m.Sequences)
+	m.Cost = w.cost
+	return m, err
+}
+
+// withText returns the sequences of those events that the text selects. events must be ascending.
+func (c *searchCursor) withText(events []*relay.Event, text *TextMatcher) (found []uint64, err error) {
+	var unknown []uint64 // their data decides
+	for _, e := range events {
+		if text.Is(e.ID) || e.ErasedAt == 0 && text.Is(e.OrderingKey) {
+			found = append(found, e.Sequence)
+		} else {
+			unknown = append(unknown, e.Sequence)
+		}
+	}
+	err = eachData(c.r, unknown, func(sequence uint64, data []byte) {
+		c.cost += len(data) / bytesPerRow
+		if text.In(data) {
+			found = append(found, sequence)
+		}
+	})
+	c.cost += len(unknown)
+	return found, err
+}
+
+// visitMatches is Run for a search with a text or a reference.
+func (c *searchCursor) visitMatches(before uint64, fn func(*relay.Event, []Delivery) bool) (rest uint64, err error) {
+	for {
+		part := *c.Search
+		part.Budget -= c.cost
+		m, err := part.FindPart(c.r, before)
+		if err != nil {
+			return 0, err
+		}
+		events, err := loadHeaders(c.r, m.Sequences, 0)
+		if err != nil {
+			return 0, err
+		}
+		if rest, err = c.visit(events, fn); err != nil || rest != 0 {
+			return rest, err
+		}
+		if c.cost += m.Cost; m.Rest == 0 || c.cost >= c.Budget {
+			return m.Rest, nil
+		}
+		before = m.Rest
+	}
+}
+
+// FindPart is Find where the data is, if possible.
+func (s *Search) FindPart(reader state.Reader, before uint64) (*Matches, error) {
+	part := *s
+	r, ok := reader.(Finder)
+	if !ok {
+		return part.Find(reader, before)
+	}
+	if m, err := r.Find(&part, before); m != nil || err != nil {
+		return m, err
+	}
+	part.Budget /= transferCost
+	m, err := part.Find(r, before)
+	m.Cost *= transferCost
+	return m, err
+}
+
+// eachData calls fn for the data of events that still have it. sequences must be ascending. If they are close together,
+// it uses one scan. data is valid only during the call.
+func eachData(r state.Reader, sequences []uint64, fn func(sequence uint64, data []byte)) error {
+	if !dense(sequences) {
+		for _, s := range sequences {
+			data, err := LoadData(r, s)
+			if err != nil {
+				return err
+			}
+			if data != nil {
+				fn(s, data)
+			}
+		}
+		return nil
+	}
+	next := 0
+	return r.Scan(state.KeyByNumber(tableBody, sequences[0]), state.KeyByNumber(tableBody, sequences[len(sequences)-1]+1), false, func(k, v []byte) bool {
+		for next < len(sequences) && sequences[next] < be64(k[1:]) {
+			next++
+		}
+		if next < len(sequences) && sequences[next] == be64(k[1:]) {
+			fn(sequences[next], v)
+		}
+		return next < len(sequences)
+	})
+}
+
+// AcceptedBelow returns when the newest event below a sequence was accepted, in unix ms, or 0 if there is none.
+func AcceptedBelow(r state.Reader, sequence uint64) (at int64, err error) {
+	k, v, err := state.FirstRow(r, []byte{tableEvent}, state.KeyByNumber(tableEvent, sequence), true)
+	if err != nil || k == nil {
+		return 0, err
+	}
+	e, err := decodeEvent(be64(k[1:]), v)
+	if err != nil {
+		return 0, err
+	}
+	return e.AcceptedAt, nil
+}
