@@ -50,7 +50,7 @@ func TestFullDiskDeletesTheBallast(t *testing.T) {
 	if disk.ballast(opt.Dir) || disk.full.Load() {
 		t.Error("the ballast was not deleted")
 	}
-	n.ballast.ensure()
+	n.ballast.Ensure()
 	if !disk.ballast(opt.Dir) {
 		t.Error("the ballast was not created again")
 	}

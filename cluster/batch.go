@@ -10,6 +10,8 @@ import (
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 // Batch collects the writes of log entries, and reads the state as it will be after them. Keys must not be empty.
@@ -95,13 +97,13 @@ func (b *Batch) Get(key []byte) ([]byte, bool, error) {
 		return bytes.Clone(value), value != nil, nil
 	}
 	if _, written := b.written[maphash.Bytes(keySeed, key)]; !written && b.indexed == nil {
-		return get(b.node.state, b.in(key))
+		return tables.Get(b.node.state, b.in(key))
 	}
 	v, err := b.view()
 	if err != nil {
 		return nil, false, err
 	}
-	return get(v.r, b.in(key))
+	return tables.Get(v.r, b.in(key))
 }
 
 // Scan does the same as View.Scan.

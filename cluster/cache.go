@@ -49,7 +49,7 @@ func (n *Node) followData() (blocks int64) {
 	data := int64(m.Table.Local.LiveSize)
 
 	// Small tables of bodies are compressed only once, but much data would need too many of them.
-	n.bulk.sealBytes.Store(memTableFor(data) / 8)
+	n.bulk.SealBytes.Store(memTableFor(data) / 8)
 
 	memTable := min(memTableFor(data), n.largestMemTable())
 	if memTable < n.largestMemTable() {
@@ -95,6 +95,6 @@ func (n *Node) budgetFilters() error {
 	}
 
 	blocks := n.followData()
-	n.filters.spend(blocks/4*3, levels, n.opt.Layout.Lookups) // other blocks need room too
+	n.filters.Spend(blocks/4*3, levels, n.opt.Layout.Lookups) // other blocks need room too
 	return nil
 }

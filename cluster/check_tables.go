@@ -13,6 +13,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 // CheckTables reads about limit bytes of the table files of both databases, and verifies the checksums of their blocks.
@@ -47,7 +49,7 @@ func (n *Node) CheckTables(ctx context.Context, from string, limit int64) (next 
 			continue
 		}
 		if meansDamagedTable(err) {
-			err = errors.Join(err, n.log.Set(nodeKey('t'), []byte(name), pebble.Sync), n.recallDamagedTable())
+			err = errors.Join(err, n.log.Set(tables.NodeKey('t'), []byte(name), pebble.Sync), n.recallDamagedTable())
 		}
 		return "", read, fmt.Errorf("check %s: %w", path, err)
 	}
@@ -56,7 +58,7 @@ func (n *Node) CheckTables(ctx context.Context, from string, limit int64) (next 
 
 // recallDamagedTable reports the table that CheckTables has found damaged, in this run or before, if it is still in use.
 func (n *Node) recallDamagedTable() error {
-	name, found, err := get(n.log, nodeKey('t'))
+	name, found, err := tables.Get(n.log, tables.NodeKey('t'))
 	if path := n.opt.FS.PathJoin(n.opt.Dir, string(name)); found && !n.isObsolete(path) {
 		n.report(IncidentDamagedTable, n.opt.NodeID, path+" is unreadable in part")
 	}
@@ -65,7 +67,7 @@ func (n *Node) recallDamagedTable() error {
 
 // recheckDamagedTable ends the report of a table that is no longer in use, or that could not be read only for a time.
 func (n *Node) recheckDamagedTable(ctx context.Context, options *pebble.Options) error {
-	name, found, err := get(n.log, nodeKey('t'))
+	name, found, err := tables.Get(n.log, tables.NodeKey('t'))
 	if !found {
 		return err
 	}
@@ -76,7 +78,7 @@ func (n *Node) recheckDamagedTable(ctx context.Context, options *pebble.Options)
 	}
 
 	n.endIncident(IncidentDamagedTable, n.opt.NodeID)
-	return n.log.Delete(nodeKey('t'), pebble.Sync)
+	return n.log.Delete(tables.NodeKey('t'), pebble.Sync)
 }
 
 // DamagedTable returns an error with ErrDamaged if CheckTables has found damage.

@@ -11,6 +11,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 const (
@@ -142,7 +144,7 @@ func (c *Checkpoint) open(b *Batch) error {
 
 	// The applied index is left out. It is written at the end of a batch, and each replica forms its own batches.
 	lower := view.key(nil, append(appliedKey(), 0))
-	_, upper := groupRange(c.group)
+	_, upper := tables.GroupRange(c.group)
 	c.rows, err = c.writes.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
 	return err
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 func openForCheckpoints(t *testing.T) (*Node, *Checkpoints) {
@@ -101,7 +103,7 @@ func TestUnreadCheckpointDoesNotKeepErasedData(t *testing.T) {
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		lower, upper := groupRange(1)
+		lower, upper := tables.GroupRange(1)
 		if err := errors.Join(n.state.Compact(ctx, lower, upper, false), n.secureDelete(ctx, nil)); err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
+
+	"github.com/omnisales/edgerelay/cluster/internal/diskfs"
 )
 
 // stallDetector checks whether writes of the log finish. A leader with a hanging disk still sends heartbeats, so no
@@ -17,7 +20,7 @@ import (
 type stallDetector struct {
 	node    *Node
 	stalled atomic.Bool
-	syncs   syncHistory // for comparisons with other nodes, which find shorter stalls too
+	syncs   diskfs.SyncHistory // for comparisons with other nodes, which find shorter stalls too
 	wg      sync.WaitGroup
 }
 
@@ -104,3 +107,12 @@ func (d *stallDetector) transferGroups() {
 		}
 	}
 }
+
+// SyncTimes has the durations of recent syncs of the log.
+type SyncTimes = diskfs.SyncTimes
+
+// SyncStall is the duration from which a sync counts as a stall.
+const SyncStall = diskfs.SyncStall
+
+// SyncTimes returns how long the syncs of the log have taken recently.
+func (n *Node) SyncTimes() SyncTimes { return n.disk.syncs.Summary(time.Now()) }

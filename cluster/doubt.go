@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
 
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 	"github.com/omnisales/edgerelay/cluster/mux"
 )
 
@@ -182,7 +183,7 @@ func (g *Group) endDoubt() error {
 		return err
 	}
 
-	if err := g.node.log.Set(groupKey(g.id, 'd'), []byte(p.lostIn), pebble.Sync); err != nil {
+	if err := g.node.log.Set(tables.GroupKey(g.id, 'd'), []byte(p.lostIn), pebble.Sync); err != nil {
 		return err
 	}
 	g.caughtUpAfter.Store(p.lostIn)

@@ -4,13 +4,15 @@ import (
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
-func flagKey(name string) []byte { return append(nodeKey('f'), name...) }
+func flagKey(name string) []byte { return append(tables.NodeKey('f'), name...) }
 
 // Flag reports whether SetFlag has set a flag.
 func (n *Node) Flag(name string) (bool, error) {
-	row, _, err := get(n.log, flagKey(name))
+	row, _, err := tables.Get(n.log, flagKey(name))
 	return len(row) > 0, err
 }
 

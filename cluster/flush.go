@@ -85,7 +85,7 @@ func (f *flusher) run() {
 			}
 			continue
 		case <-tick.C:
-			f.node.ballast.ensure()
+			f.node.ballast.Ensure()
 			if f.bytes.Load() == 0 {
 				continue
 			}
@@ -142,7 +142,7 @@ func (f *flusher) snapshotAll() {
 	var wg sync.WaitGroup
 	for _, g := range groups {
 		wg.Go(func() {
-			if err := f.node.bulk.seal(f.node.state, g.id); err != nil {
+			if err := f.node.bulk.Seal(f.node.state, g.id); err != nil {
 				f.node.opt.Logger.Warn("failed to measure the newest tables", "group", g.id, "error", err)
 			}
 			if g.mustKeepLog() || g.applied.Load() <= g.snapshots.applied() {

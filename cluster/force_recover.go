@@ -7,6 +7,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 // GroupInfo describes a stopped replica by what is on disk.
@@ -135,7 +137,7 @@ func (n *Node) lastToKeep(id GroupID) (last lastEntry, err error) {
 		if err := g.snapshots.put(&m); err != nil {
 			return last, err
 		}
-		err = n.log.DeleteRange(logKey(id, 0), logKey(id, last.index), pebble.Sync) // a log has no gaps
+		err = n.log.DeleteRange(tables.LogKey(id, 0), tables.LogKey(id, last.index), pebble.Sync) // a log has no gaps
 	}
 	return last, err
 }
@@ -169,15 +171,15 @@ func (n *Node) writeForcedTails(all []forcedTail, cluster string) error {
 	var err error
 	for _, c := range all {
 		entry := raft.Log{Index: c.base.index + 1, Term: c.term + 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(n.soleVoterConfig())}
-		err = errors.Join(err, b.Set(logKey(c.group, entry.Index), encodeEntry(nil, &entry), nil),
-			b.Set(groupKey(c.group, 's', []byte(raftTerm)...), binary.BigEndian.AppendUint64(nil, entry.Term), nil))
+		err = errors.Join(err, b.Set(tables.LogKey(c.group, entry.Index), encodeEntry(nil, &entry), nil),
+			b.Set(tables.GroupKey(c.group, 's', []byte(raftTerm)...), binary.BigEndian.AppendUint64(nil, entry.Term), nil))
 		for _, data := range c.commands {
 			entry = raft.Log{Index: entry.Index + 1, Term: entry.Term, Type: raft.LogCommand, Data: data}
-			err = errors.Join(err, b.Set(logKey(c.group, entry.Index), encodeEntry(nil, &entry), nil))
+			err = errors.Join(err, b.Set(tables.LogKey(c.group, entry.Index), encodeEntry(nil, &entry), nil))
 		}
 	}
 	if cluster != "" {
-		err = errors.Join(err, b.Set(nodeKey('c'), clusterRow(cluster, n.identity.format), nil))
+		err = errors.Join(err, b.Set(tables.NodeKey('c'), clusterRow(cluster, n.identity.format), nil))
 	}
 	if err = errors.Join(err, b.Commit(pebble.Sync)); err != nil {
 		return fmt.Errorf("write logs: %w", err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 	"github.com/omnisales/edgerelay/cluster/mux"
 )
 
@@ -96,7 +97,7 @@ func (n *Node) StartGroupOf(id GroupID, m StateMachine, voters []string) (*Group
 		return nil, fmt.Errorf("open group %d: %w", id, err)
 	}
 
-	caughtUpAfter, _, err := get(n.log, groupKey(id, 'd'))
+	caughtUpAfter, _, err := tables.Get(n.log, tables.GroupKey(id, 'd'))
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +154,7 @@ func (n *Node) Group(id GroupID) *Group {
 
 // reload reads the applied index from the state. After a snapshot was installed, it also notifies the state machine.
 func (g *Group) reload() error {
-	if err := g.node.bulk.seal(g.node.state, g.id); err != nil {
+	if err := g.node.bulk.Seal(g.node.state, g.id); err != nil {
 		return err
 	}
 

@@ -8,6 +8,8 @@ import (
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 // identity identifies the data directory and its cluster. Raft's server id contains the disk id, so a node whose disk
@@ -62,7 +64,7 @@ func loadIdentity(log, state *pebble.DB, nodeID string) (identity, error) {
 	if err != nil {
 		return identity{}, err
 	}
-	key := nodeKey('u')
+	key := tables.NodeKey('u')
 	if err := errors.Join(state.Set(key, row, pebble.NoSync), state.Flush()); err != nil {
 		return identity{}, fmt.Errorf("write identity: %w", err)
 	}
@@ -75,7 +77,7 @@ func loadIdentity(log, state *pebble.DB, nodeID string) (identity, error) {
 }
 
 func readCluster(log *pebble.DB) (id string, format byte, err error) {
-	row, _, err := get(log, nodeKey('c'))
+	row, _, err := tables.Get(log, tables.NodeKey('c'))
 	if len(row) == 0 {
 		return "", 0, err
 	}
@@ -86,7 +88,7 @@ func clusterRow(id string, format byte) []byte { return append([]byte{format}, i
 
 // writeCluster stores the cluster's id and the required format.
 func (n *Node) writeCluster(id string, format byte) error {
-	if err := n.log.Set(nodeKey('c'), clusterRow(id, format), pebble.Sync); err != nil {
+	if err := n.log.Set(tables.NodeKey('c'), clusterRow(id, format), pebble.Sync); err != nil {
 		err = fmt.Errorf("write the cluster's id: %w", err)
 		n.opt.Fatal(err)
 		return err
@@ -133,11 +135,13 @@ func (n *Node) ClusterID() string { return n.mesh.Self().Cluster }
 func (n *Node) ServerID() string { return n.identity.server }
 
 // hasGroups reports whether the database contains data of any group.
-func hasGroups(db *pebble.DB) (bool, error) { return anyKey(db, nil, groupKey(nodeGroup, 0)) }
+func hasGroups(db *pebble.DB) (bool, error) {
+	return anyKey(db, nil, tables.GroupKey(tables.NodeGroup, 0))
+}
 
 // HasGroup reports whether this node has a replica of a group on disk, running or not.
 func (n *Node) HasGroup(id GroupID) (bool, error) {
-	return anyKey(n.log, groupKey(id, 'l'), groupKey(id, 'm'+1))
+	return anyKey(n.log, tables.GroupKey(id, 'l'), tables.GroupKey(id, 'm'+1))
 }
 
 func anyKey(db *pebble.DB, lower, upper []byte) (bool, error) {
@@ -150,7 +154,7 @@ func anyKey(db *pebble.DB, lower, upper []byte) (bool, error) {
 }
 
 func readIdentity(db *pebble.DB) (row identityRow, ok bool, err error) {
-	v, ok, err := get(db, nodeKey('u'))
+	v, ok, err := tables.Get(db, tables.NodeKey('u'))
 	if err != nil || !ok {
 		return row, false, err
 	}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 // logStore implements raft's LogStore and StableStore for one group. Every write is synced; groups that write at the
@@ -41,7 +43,7 @@ type logStore struct {
 
 // openLogStore reads the first and the last index of the group's log.
 func openLogStore(s *logStore) (*logStore, error) {
-	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: logKey(s.group, 0), UpperBound: groupKey(s.group, 'l'+1)})
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: tables.LogKey(s.group, 0), UpperBound: tables.GroupKey(s.group, 'l'+1)})
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +84,7 @@ func (s *logStore) diverges() bool {
 // panic at it.
 func (s *logStore) checkComplete() error {
 	index, _ := s.base()
-	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: logKey(s.group, index+1), UpperBound: groupKey(s.group, 'l'+1)})
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: tables.LogKey(s.group, index+1), UpperBound: tables.GroupKey(s.group, 'l'+1)})
 	if err != nil {
 		return err
 	}
@@ -121,7 +123,7 @@ func (s *logStore) GetLog(index uint64, l *raft.Log) error {
 		*l = *cached
 		return nil
 	}
-	v, ok, err := get(s.db, logKey(s.group, index))
+	v, ok, err := tables.Get(s.db, tables.LogKey(s.group, index))
 	if err != nil {
 		return fmt.Errorf("read log entry %d: %w", index, err)
 	}
@@ -162,7 +164,7 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	}
 	for _, l := range logs {
 		*buf = encode((*buf)[:0], l)
-		if err := b.Set(logKey(s.group, l.Index), *buf, nil); err != nil {
+		if err := b.Set(tables.LogKey(s.group, l.Index), *buf, nil); err != nil {
 			return s.fail(err)
 		}
 	}
@@ -213,7 +215,7 @@ func (s *logStore) DeleteRange(from, to uint64) error {
 	if !oldest && from > s.flushedIndex() && from <= s.committed() {
 		return s.fail(fmt.Errorf("a leader replaces entry %d, which was committed: start the node again", from))
 	}
-	if err := s.db.DeleteRange(logKey(s.group, from), logKey(s.group, to+1), pebble.Sync); err != nil {
+	if err := s.db.DeleteRange(tables.LogKey(s.group, from), tables.LogKey(s.group, to+1), pebble.Sync); err != nil {
 		return s.fail(err)
 	}
 	s.mu.Lock()
@@ -253,7 +255,7 @@ func (s *logStore) Set(key, value []byte) error {
 	b := s.db.NewBatch()
 	defer b.Close()
 
-	if err := b.Set(groupKey(s.group, 's', key...), value, nil); err != nil {
+	if err := b.Set(tables.GroupKey(s.group, 's', key...), value, nil); err != nil {
 		return s.fail(err)
 	}
 	if err := s.progress.commit(s.group, b); err != nil {
@@ -264,7 +266,7 @@ func (s *logStore) Set(key, value []byte) error {
 
 // Get returns an empty value if there is none, as raft expects.
 func (s *logStore) Get(key []byte) ([]byte, error) {
-	v, _, err := get(s.db, groupKey(s.group, 's', key...))
+	v, _, err := tables.Get(s.db, tables.GroupKey(s.group, 's', key...))
 	return v, err
 }
 

@@ -8,6 +8,8 @@ import (
 	"math"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 // A node has lost writes if its log database is older than its progress file, or than another node has seen it. Its
@@ -17,19 +19,19 @@ import (
 const lossAdmitted = math.MaxUint64
 
 // runKey returns the key of the row that says how many writes this disk had at the end of a run.
-func runKey(run string) []byte { return append(nodeKey('e'), run...) }
+func runKey(run string) []byte { return append(tables.NodeKey('e'), run...) }
 
 // beginRun gives this start of the node an id, and checks the databases against the progress file.
 func (n *Node) beginRun() error {
 	n.run = rand.Text()
 
-	lostIn, _, err := get(n.log, nodeKey('d'))
+	lostIn, _, err := tables.Get(n.log, tables.NodeKey('d'))
 	if err != nil {
 		return err
 	}
 	n.lostIn.Store(string(lostIn))
 
-	previous, _, err := get(n.log, nodeKey('n'))
+	previous, _, err := tables.Get(n.log, tables.NodeKey('n'))
 	if err := errors.Join(err, n.progress.loadCounts(n.log)); err != nil {
 		return err
 	}
@@ -46,7 +48,7 @@ func (n *Node) beginRun() error {
 		}
 
 		// If no other node has the lost entries either, the groups continue without them.
-		for _, id := range append(n.progress.groupIDs(), nodeGroup) {
+		for _, id := range append(n.progress.groupIDs(), tables.NodeGroup) {
 			if err := n.progress.clear(id); err != nil {
 				return err
 			}
@@ -57,8 +59,8 @@ func (n *Node) beginRun() error {
 	defer b.Close()
 	return errors.Join(
 		b.Set(runKey(string(previous)), binary.BigEndian.AppendUint64(nil, writes), nil),
-		b.Set(nodeKey('n'), []byte(n.run), nil),
-		n.progress.commit(nodeGroup, b),
+		b.Set(tables.NodeKey('n'), []byte(n.run), nil),
+		n.progress.commit(tables.NodeGroup, b),
 		n.progress.sync(),
 		n.syncDir(n.opt.Dir),
 	)
@@ -100,7 +102,7 @@ func (n *Node) isOlderThan(seen diskMark) (bool, error) {
 		return seen.Write > n.progress.lastWrite(), nil
 	}
 
-	writes, known, err := get(n.log, runKey(seen.Run))
+	writes, known, err := tables.Get(n.log, runKey(seen.Run))
 	if err != nil {
 		return false, err
 	}
@@ -139,7 +141,7 @@ func (n *Node) admitLostWrites(evidence string) error {
 	if n.lostIn.Load() == n.run {
 		return nil
 	}
-	if err := n.log.Set(nodeKey('d'), []byte(n.run), pebble.Sync); err != nil {
+	if err := n.log.Set(tables.NodeKey('d'), []byte(n.run), pebble.Sync); err != nil {
 		return fmt.Errorf("record the loss of writes: %w", err)
 	}
 

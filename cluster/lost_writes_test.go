@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 func TestSingleNodeWhoseLogIsBehindItsStateSkipsNoEntry(t *testing.T) {
@@ -45,7 +47,7 @@ func TestGapInTheLogIsDamage(t *testing.T) {
 		propose(t, groups[0], n)
 	}
 	node.StopGroup(0)
-	if err := node.log.Delete(logKey(0, 5), nil); err != nil {
+	if err := node.log.Delete(tables.LogKey(0, 5), nil); err != nil {
 		t.Fatal(err)
 	}
 
@@ -78,7 +80,7 @@ func TestLaterWriteOfAnotherGroupHidesNoLoss(t *testing.T) {
 	err := errors.Join(
 		node.progress.commit(1, node.log.NewBatch()),
 		node.progress.commit(2, node.log.NewBatch()),
-		node.log.Delete(append(nodeKey('w'), 0, 0, 0, 1), nil),
+		node.log.Delete(append(tables.NodeKey('w'), 0, 0, 0, 1), nil),
 		node.Close(),
 	)
 	if err != nil {

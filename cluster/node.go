@@ -31,6 +31,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/omnisales/edgerelay/cluster/internal/diskfs"
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 	"github.com/omnisales/edgerelay/cluster/mux"
 )
 
@@ -94,12 +96,12 @@ type Node struct {
 	isNew         bool
 	flusher       *flusher
 	cache         *cache
-	bulk          bulkTables
-	reclaimCuts   tableCuts
-	filters       filterBudget
+	bulk          tables.Bulk
+	reclaimCuts   tables.Cuts
+	filters       tables.FilterBudget
 	compressesLog atomic.Bool // see Layout.CompressedLogFormat
 	secureDeleter secureDeleter
-	ballast       *ballast
+	ballast       *diskfs.Ballast
 	faults        testFaults
 	mesh          *mux.Mesh
 	disk          stallDetector
@@ -146,9 +148,9 @@ func Open(opt Options) (*Node, error) {
 func open(opt Options, f testFaults) (*Node, error) {
 	setDefaults(&opt)
 	n := &Node{opt: opt, faults: f, callSlots: make(chan struct{}, maxCalls), sendSlots: make(chan struct{}, maxTransfers), receiveSlots: make(chan struct{}, maxTransfers)}
-	n.bulk.prefix = opt.Layout.Bulk
-	n.ballast = openBallast(&n.opt)
-	n.opt.FS = gradualDeleteFS{n.opt.FS}
+	n.bulk.Prefix = opt.Layout.Bulk
+	n.ballast, n.opt.FS = diskfs.OpenBallast(n.opt.FS, n.opt.Dir, n.opt.Logger)
+	n.opt.FS = diskfs.GradualDeleteFS{FS: n.opt.FS}
 	opt = n.opt
 	var err error
 	if err := n.makeDirs(); err != nil {
@@ -189,7 +191,7 @@ func open(opt Options, f testFaults) (*Node, error) {
 		return nil, errors.Join(err, n.progress.close(), n.state.Close(), n.log.Close())
 	}
 	n.isNew = !used
-	n.ballast.ensure()
+	n.ballast.Ensure()
 	n.flusher = startFlusher(n)
 	n.secureDeleter.node = n
 	n.secureDeleter.ctx, n.secureDeleter.cancel = context.WithCancel(context.Background())

@@ -8,6 +8,9 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/sstable/block"
+
+	"github.com/omnisales/edgerelay/cluster/internal/diskfs"
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 const (
@@ -37,7 +40,7 @@ var denseCompression = &block.CompressionProfile{
 
 func (n *Node) logOptions() *pebble.Options {
 	o := n.pebbleOptions()
-	o.FS = timedFS{o.FS, &n.disk.syncs}
+	o.FS = diskfs.TimedFS{FS: o.FS, History: &n.disk.syncs}
 	o.MemTableSize = logMemTable
 	o.CacheSize = 1 << 20 // the log is read only at a start and for replicas that are behind
 	// A range deletion only overlaps the tables with the entries that it deletes, so they are never more than two deep.
@@ -53,12 +56,12 @@ func (n *Node) stateOptions() *pebble.Options {
 	// Installing a snapshot and removing a group must be on disk when they return. Pebble would otherwise queue them
 	// behind a memtable, and only its write-ahead log would record that.
 	o.Experimental.DisableIngestAsFlushable = func() bool { return true }
-	o.Experimental.SpanPolicyFunc = n.secureDeleter.cuts.limit(n.reclaimCuts.limit(n.bulk.spanPolicy))
+	o.Experimental.SpanPolicyFunc = n.secureDeleter.cuts.Limit(n.reclaimCuts.Limit(n.bulk.SpanPolicy))
 	o.MemTableSize = uint64(n.largestMemTable())
 	o.L0CompactionThreshold = 6 // a compaction after three flushes
 	o.L0StopWritesThreshold = 48
 	o.MaxManifestFileSize = 1 << 20 // until it is rewritten, it keeps the first and last keys of deleted tables
-	o.Merger = n.merger()
+	o.Merger = tables.Merger(n.opt.Merge)
 	o.CompactionConcurrencyRange = compactionsAtOnce
 
 	for i := range o.Levels {

@@ -83,7 +83,7 @@ func (n *Node) readInParallel(lookups []lookup) error {
 			if i >= len(parts) {
 				return
 			}
-			errs[i] = readSorted(n.state, parts[i], n.filters.covers(parts[i][0].key))
+			errs[i] = readSorted(n.state, parts[i], n.filters.Covers(parts[i][0].key))
 			unread.Done()
 		}
 	}
@@ -102,7 +102,7 @@ func (n *Node) splitLookups(lookups []lookup) (parts [][]lookup) {
 	perReader := (len(lookups) + maxReaders - 1) / maxReaders
 	for len(lookups) > 0 {
 		size := perReader
-		if n.filters.covers(lookups[0].key) {
+		if n.filters.Covers(lookups[0].key) {
 			size = max(size, filteredPerReader)
 		}
 

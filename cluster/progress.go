@@ -14,6 +14,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 const (
@@ -36,7 +38,7 @@ type progressFile struct {
 	writes atomic.Uint64 // how many batches commit has synced to this disk
 
 	mu     sync.Mutex
-	groups map[GroupID][]progressSlot // oldest first; nodeGroup has one, whose Last is the number of writes
+	groups map[GroupID][]progressSlot // oldest first; tables.NodeGroup has one, whose Last is the number of writes
 	counts map[GroupID]uint64         // of each group's batches
 	free   []int64
 	size   int64
@@ -190,11 +192,11 @@ func (p *progressFile) groupIDs() []GroupID {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.groups)), func(id GroupID) bool { return id == nodeGroup })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.groups)), func(id GroupID) bool { return id == tables.NodeGroup })
 }
 
 // lastWrite returns how many writes are known to be synced to the log database.
-func (p *progressFile) lastWrite() uint64 { return p.newest(nodeGroup).Last }
+func (p *progressFile) lastWrite() uint64 { return p.newest(tables.NodeGroup).Last }
 
 // commit counts and syncs a batch of the log database that a group must not forget. Each group has its own count,
 // because only the writes of one group are committed in order. Pebble's sequence numbers would not do: its manifest can
@@ -205,19 +207,19 @@ func (p *progressFile) commit(id GroupID, b *pebble.Batch) error {
 	count := p.counts[id]
 	p.mu.Unlock()
 
-	key := binary.BigEndian.AppendUint32(nodeKey('w'), uint32(id))
+	key := binary.BigEndian.AppendUint32(tables.NodeKey('w'), uint32(id))
 	if err := b.Set(key, binary.BigEndian.AppendUint64(nil, count), nil); err != nil {
 		return err
 	}
 	if err := b.Commit(pebble.Sync); err != nil {
 		return err
 	}
-	return p.extend(nodeGroup, termSpan{Last: p.writes.Add(1)})
+	return p.extend(tables.NodeGroup, termSpan{Last: p.writes.Add(1)})
 }
 
 // loadCounts reads the counts that commit has left in the log database.
 func (p *progressFile) loadCounts(log *pebble.DB) error {
-	it, err := log.NewIter(&pebble.IterOptions{LowerBound: nodeKey('w'), UpperBound: nodeKey('w' + 1)})
+	it, err := log.NewIter(&pebble.IterOptions{LowerBound: tables.NodeKey('w'), UpperBound: tables.NodeKey('w' + 1)})
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 // Usage says what takes a node's disk space, without files that are being written or wait for their deletion.
@@ -50,7 +52,7 @@ func (g *Group) Reclaim(ctx context.Context, ranges []KeyRange, step int64) erro
 		}
 	}
 
-	defer n.reclaimCuts.clear()
+	defer n.reclaimCuts.Clear()
 	n.cutAround(steps)
 	flushed, err := n.state.AsyncFlush()
 	if err != nil {
@@ -102,7 +104,7 @@ func (n *Node) cutAround(steps []KeyRange) {
 	for _, r := range steps[:min(len(steps), cutsAhead)] {
 		keys = append(keys, r.Lower, r.Upper)
 	}
-	n.reclaimCuts.keys.Store(&keys)
+	n.reclaimCuts.Keys.Store(&keys)
 }
 
 func hasDeletions(t pebble.SSTableInfo) bool { return t.Properties.NumDeletions > 0 }
@@ -173,7 +175,7 @@ func (g *Group) Deletions(keys KeyRange) (count uint64, known bool) {
 
 // Reclaimed returns the value of the last SetReclaimed on this node, or nil.
 func (g *Group) Reclaimed() ([]byte, error) {
-	v, _, err := get(g.node.log, g.reclaimedKey())
+	v, _, err := tables.Get(g.node.log, g.reclaimedKey())
 	return v, err
 }
 
@@ -184,5 +186,5 @@ func (g *Group) SetReclaimed(record []byte) error {
 }
 
 func (g *Group) reclaimedKey() []byte {
-	return binary.BigEndian.AppendUint32(nodeKey('k'), uint32(g.id))
+	return binary.BigEndian.AppendUint32(tables.NodeKey('k'), uint32(g.id))
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 // RemoveGroup stops this node's replica of a group, if it is running, and deletes its state and log. The group's leader
@@ -38,7 +40,7 @@ func (n *Node) StopGroup(id GroupID) {
 
 // removalKey returns the key of the row that marks a group as being removed.
 func removalKey(id GroupID) []byte {
-	return binary.BigEndian.AppendUint32(nodeKey('r'), uint32(id))
+	return binary.BigEndian.AppendUint32(tables.NodeKey('r'), uint32(id))
 }
 
 // removeData deletes a group's keys, and the row that marks the removal in the last step. The state is deleted first: a
@@ -47,7 +49,7 @@ func (n *Node) removeData(id GroupID) error {
 	if err := n.progress.clear(id); err != nil {
 		return n.removalFailed(err)
 	}
-	lower, upper := groupRange(id)
+	lower, upper := tables.GroupRange(id)
 	if err := n.state.Excise(context.Background(), pebble.KeyRange{Start: lower, End: upper}); err != nil {
 		return n.removalFailed(err)
 	}
@@ -66,8 +68,8 @@ func (n *Node) removeData(id GroupID) error {
 	b := n.log.NewBatch()
 	defer b.Close()
 	err = errors.Join(
-		b.Set(groupKey(id, 'e'), end.encode(), nil),
-		b.DeleteRange(logKey(id, 0), groupKey(id, 'l'+1), nil), b.Delete(groupKey(id, 'm'), nil), b.Delete(removalKey(id), nil),
+		b.Set(tables.GroupKey(id, 'e'), end.encode(), nil),
+		b.DeleteRange(tables.LogKey(id, 0), tables.GroupKey(id, 'l'+1), nil), b.Delete(tables.GroupKey(id, 'm'), nil), b.Delete(removalKey(id), nil),
 		b.Commit(pebble.Sync))
 	if err != nil {
 		return n.removalFailed(err)
@@ -88,7 +90,7 @@ func (e logEnd) encode() []byte {
 
 // removedEnd returns where the group's log ended when this node's replica was last removed.
 func (n *Node) removedEnd(id GroupID) (e logEnd, err error) {
-	v, ok, err := get(n.log, groupKey(id, 'e'))
+	v, ok, err := tables.Get(n.log, tables.GroupKey(id, 'e'))
 	if ok && len(v) == 16 {
 		e = logEnd{binary.BigEndian.Uint64(v), binary.BigEndian.Uint64(v[8:])}
 	}
@@ -102,7 +104,7 @@ func (n *Node) logEnd(id GroupID) (end logEnd, err error) {
 		return end, err
 	}
 	end = logEnd{meta.Term, meta.Index}
-	it, err := n.log.NewIter(&pebble.IterOptions{LowerBound: logKey(id, 0), UpperBound: groupKey(id, 'l'+1)})
+	it, err := n.log.NewIter(&pebble.IterOptions{LowerBound: tables.LogKey(id, 0), UpperBound: tables.GroupKey(id, 'l'+1)})
 	if err != nil {
 		return end, err
 	}
@@ -124,7 +126,7 @@ func (n *Node) removalFailed(err error) error {
 
 // finishRemovals completes removals that a crash has interrupted.
 func (n *Node) finishRemovals() error {
-	it, err := n.log.NewIter(&pebble.IterOptions{LowerBound: nodeKey('r'), UpperBound: nodeKey('r' + 1)})
+	it, err := n.log.NewIter(&pebble.IterOptions{LowerBound: tables.NodeKey('r'), UpperBound: tables.NodeKey('r' + 1)})
 	if err != nil {
 		return err
 	}

@@ -10,10 +10,9 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
-)
 
-// KeyRange is a range of a state machine's keys: Lower <= key < Upper.
-type KeyRange struct{ Lower, Upper []byte }
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
+)
 
 // SecureDelete removes deleted data from this node's disk. When it returns, no file contains deleted keys of the
 // ranges, or entries that were applied before the call. Without it, deleted data stays on disk until Pebble happens to
@@ -57,7 +56,7 @@ type secureDeleter struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
-	cuts   tableCuts
+	cuts   tables.Cuts
 
 	mu     sync.Mutex
 	last   *secureDeletion
@@ -126,8 +125,8 @@ func (n *Node) secureDelete(ctx context.Context, spans map[*Group][]KeyRange) er
 		return fmt.Errorf("list tables: %w", err)
 	}
 	cuts := &n.secureDeleter.cuts
-	cuts.set(levels, ranges)
-	defer cuts.clear()
+	cuts.Set(levels, ranges)
+	defer cuts.Clear()
 
 	for g := range spans {
 		if err := g.snapshot(truncateAll); err != nil { // this also flushes the state
@@ -138,12 +137,12 @@ func (n *Node) secureDelete(ctx context.Context, spans map[*Group][]KeyRange) er
 		return fmt.Errorf("flush log: %w", err)
 	}
 	for g := range spans {
-		if err := n.log.Compact(ctx, logKey(g.id, 0), groupKey(g.id, 'l'+1), false); err != nil {
+		if err := n.log.Compact(ctx, tables.LogKey(g.id, 0), tables.GroupKey(g.id, 'l'+1), false); err != nil {
 			return fmt.Errorf("compact log of group %d: %w", g.id, err)
 		}
 	}
 
-	ranges = cuts.merge(ranges)
+	ranges = cuts.Merge(ranges)
 	for _, r := range ranges {
 		if err := n.state.Compact(ctx, r.Lower, r.Upper, false); err != nil {
 			return fmt.Errorf("compact state: %w", err)

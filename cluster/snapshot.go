@@ -8,6 +8,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 // snapshotStore implements raft's SnapshotStore for one group. A local snapshot is only a row that says how far the
@@ -37,8 +39,8 @@ type snapshotMeta struct {
 func (m *snapshotMeta) id() string { return fmt.Sprintf("%d-%d", m.Term, m.Index) }
 
 // readSnapshotMeta returns the metadata of a group's newest snapshot, or the zero value if there is none.
-func readSnapshotMeta(from getter, id GroupID) (m snapshotMeta, err error) {
-	v, ok, err := get(from, groupKey(id, 'm'))
+func readSnapshotMeta(from tables.Getter, id GroupID) (m snapshotMeta, err error) {
+	v, ok, err := tables.Get(from, tables.GroupKey(id, 'm'))
 	if err != nil || !ok {
 		return m, err
 	}
@@ -108,7 +110,7 @@ func (s *snapshotStore) put(m *snapshotMeta) error {
 	if err != nil {
 		return err
 	}
-	if err := s.g.node.log.Set(groupKey(s.g.id, 'm'), append([]byte{0}, row...), pebble.Sync); err != nil {
+	if err := s.g.node.log.Set(tables.GroupKey(s.g.id, 'm'), append([]byte{0}, row...), pebble.Sync); err != nil {
 		err = fmt.Errorf("write snapshot row: %w", err)
 		s.g.node.opt.Fatal(err)
 		return err

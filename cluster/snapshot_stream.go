@@ -15,6 +15,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/sstable/block"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 // streamMagic starts the stream of a group's snapshot. After it follow
@@ -66,7 +68,7 @@ func sendSnapshot(g *Group) (io.ReadCloser, int64, error) {
 }
 
 func newSender(id GroupID, snapshot *pebble.Snapshot) (*sender, error) {
-	lower, upper := groupRange(id)
+	lower, upper := tables.GroupRange(id)
 	it, err := snapshot.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
 	if err != nil {
 		return nil, err
@@ -207,7 +209,7 @@ func (r *receiver) record() (int, error) {
 }
 
 func (r *receiver) put(key, value []byte) error {
-	full := append(groupKey(r.g.id, 0)[:4:4], key...)
+	full := append(tables.GroupKey(r.g.id, 0)[:4:4], key...)
 	if r.w != nil && r.partEndsBefore(full) {
 		if err := r.closePart(); err != nil {
 			return err
@@ -246,7 +248,7 @@ func (oneRow) NewIter(*pebble.IterOptions) (*pebble.Iterator, error) { return ni
 
 // open begins a part with a key. The part is like a table that a compaction would write for the last level.
 func (r *receiver) open(first []byte) error {
-	policy, end, err := r.g.node.bulk.spanPolicy(first)
+	policy, end, err := r.g.node.bulk.SpanPolicy(first)
 	if err != nil {
 		return err
 	}
@@ -333,7 +335,7 @@ func (s *snapshotStore) install() error {
 	}
 	switch {
 	case found == len(paths):
-		lower, upper := groupRange(s.g.id)
+		lower, upper := tables.GroupRange(s.g.id)
 		if _, err := n.state.IngestAndExcise(context.Background(), paths, nil, nil, pebble.KeyRange{Start: lower, End: upper}); err != nil {
 			return fmt.Errorf("install received snapshot: %w", err)
 		}

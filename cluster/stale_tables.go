@@ -83,7 +83,7 @@ func (n *Node) rewriteTables(ctx context.Context, tables []pebble.SSTableInfo) e
 		}
 	}
 	slices.SortFunc(cuts, bytes.Compare)
-	n.secureDeleter.cuts.keys.Store(&cuts)
+	n.secureDeleter.cuts.Keys.Store(&cuts)
 
 	for _, key := range unused {
 		if err := n.state.Delete(key, pebble.NoSync); err != nil {

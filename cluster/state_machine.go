@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
 // Entry is a committed proposal.
@@ -27,7 +29,7 @@ type StateMachine interface {
 
 // pebbleReader is implemented by databases, batches and snapshots.
 type pebbleReader interface {
-	getter
+	tables.Getter
 	NewIter(o *pebble.IterOptions) (*pebble.Iterator, error)
 }
 
@@ -40,7 +42,7 @@ type View struct {
 // Get returns a copy of the value.
 func (v View) Get(key []byte) ([]byte, bool, error) {
 	var buf [96]byte
-	return get(v.r, v.key(buf[:0], key))
+	return tables.Get(v.r, v.key(buf[:0], key))
 }
 
 func (v View) key(buf, key []byte) []byte {
@@ -53,7 +55,7 @@ func (v View) Scan(lower, upper []byte, reverse bool, fn func(key, value []byte)
 	from := v.key(nil, lower)
 	var to []byte
 	if upper == nil {
-		_, to = groupRange(v.group)
+		_, to = tables.GroupRange(v.group)
 	} else {
 		to = v.key(nil, upper)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 	"github.com/omnisales/edgerelay/cluster/longtest"
 )
 
@@ -72,10 +73,10 @@ func TestIDsAreLookedUpWithFiltersAndInParallel(t *testing.T) {
 				for n := 0; n < 8000; n += 2 {
 					noError(t, node.state.Set(View{group: 1}.key(nil, idKey(n)), value, pebble.NoSync))
 				}
-				noError(t, node.state.Compact(t.Context(), groupKey(1, 'i'), groupKey(1, 'j'), false))
+				noError(t, node.state.Compact(t.Context(), tables.GroupKey(1, 'i'), tables.GroupKey(1, 'j'), false))
 				levels, err := node.state.SSTables()
 				noError(t, err)
-				node.filters.spend(c.room, levels, 'i')
+				node.filters.Spend(c.room, levels, 'i')
 				synctest.Wait()
 
 				keys := [][]byte{idKey(7998), idKey(0)}
@@ -122,7 +123,7 @@ func writeBodies(t *testing.T, node *Node, from, to, perFlush int) (tables []peb
 		noError(t, b.commit())
 		b.close()
 
-		noError(t, node.bulk.seal(node.state, 1))
+		noError(t, node.bulk.Seal(node.state, 1))
 		noError(t, node.state.Flush())
 		synctest.Wait()
 	}
@@ -210,7 +211,7 @@ func TestLogIsCompressedOnceOlderProgramsAreLockedOut(t *testing.T) {
 		_, err := groups[0].Propose(append(number(n), make([]byte, 8000)...)).Wait()
 		noError(t, err)
 		_, last := groups[0].logs.bounds()
-		entry, _, err := get(node.log, logKey(0, last))
+		entry, _, err := tables.Get(node.log, tables.LogKey(0, last))
 		noError(t, err)
 		return len(entry)
 	}
@@ -319,7 +320,7 @@ func TestCacheKeepsALargeFilterOnManyCores(t *testing.T) {
 	for n := range 200_000 {
 		noError(t, node.state.Set(View{group: 1}.key(nil, idKey(2*n)), nil, pebble.NoSync))
 	}
-	noError(t, node.state.Compact(t.Context(), groupKey(1, 'i'), groupKey(1, 'j'), false))
+	noError(t, node.state.Compact(t.Context(), tables.GroupKey(1, 'i'), tables.GroupKey(1, 'j'), false))
 
 	const lookups = 100
 	before := node.state.Metrics().BlockCache.Misses

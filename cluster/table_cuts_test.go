@@ -35,7 +35,9 @@ func TestSecureDeleteRewritesOnlyTheTablesOfItsRows(t *testing.T) {
 		}
 		must(g.Compact(t.Context(), KeyRange{row(table, 0).Lower, row(table, 2).Upper}))
 	}
-	fileOf := func(r KeyRange) string { return strings.Join(disktest.FilesWith(opt.FS, opt.Dir, value(r)), " ") }
+	fileOf := func(r KeyRange) string {
+		return strings.Join(disktest.FilesWith(opt.FS, opt.Dir, value(r)), " ")
+	}
 	must(g.SecureDelete(t.Context(), nil)) // waits until obsolete files are gone
 	var before []string
 	for table := range 10 {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/omnisales/edgerelay/cluster/internal/tables"
 	"github.com/omnisales/edgerelay/cluster/mux"
 )
 
@@ -57,7 +58,7 @@ func openWitness(n *Node) (*witness, error) {
 		callers: map[string]string{},
 	}
 
-	row, ok, err := get(n.log, nodeKey('p'))
+	row, ok, err := tables.Get(n.log, tables.NodeKey('p'))
 	if err != nil || !ok {
 		return w, err
 	}
@@ -228,7 +229,7 @@ func (w *witness) collect() error {
 	if err != nil {
 		return err
 	}
-	return w.node.log.Set(nodeKey('p'), row, pebble.Sync)
+	return w.node.log.Set(tables.NodeKey('p'), row, pebble.Sync)
 }
 
 func (n *Node) askMark(node string) (mark diskMark, err error) {

@@ -28,7 +28,8 @@ const (
 var wrappers = map[string][]string{
 	"github.com/hashicorp/raft": {"cluster"},
 	"github.com/cockroachdb/pebble": {
-		"cluster", "cluster/clustertest", "cluster/disktest", replica + "/replicatest", servertest,
+		"cluster", "cluster/internal/diskfs", "cluster/internal/tables",
+		"cluster/clustertest", "cluster/disktest", replica + "/replicatest", servertest,
 	},
 	"github.com/valyala/fasthttp": {
 		api, api + "/web", api + "/webtest", api + "/probes", api + "/publishing", api + "/sessions",

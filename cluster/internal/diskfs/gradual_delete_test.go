@@ -1,6 +1,6 @@
 //go:build unix
 
-package cluster
+package diskfs
 
 import (
 	"os"
@@ -20,7 +20,7 @@ func TestDeletingAFileKeepsItsHardLinks(t *testing.T) {
 	if err := os.Link(file, backup); err != nil {
 		t.Fatal(err)
 	}
-	fs := gradualDeleteFS{vfs.Default}
+	fs := GradualDeleteFS{vfs.Default}
 	if err := fs.Remove(file); err != nil {
 		t.Fatal(err)
 	}

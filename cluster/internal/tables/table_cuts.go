@@ -1,4 +1,4 @@
-package cluster
+package tables
 
 import (
 	"bytes"
@@ -9,17 +9,17 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// tableCuts has keys at which new tables of the state end while ranges are being compacted.
+// Cuts has keys at which new tables of the state end while ranges are being compacted.
 //
 // Pebble compacts a range by merging each table that overlaps it with all tables below that table. So a flushed table
 // with the deletions of two distant rows would have the tables between them rewritten too. With cuts at the bounds of
 // the tables that hold the rows, each deletion moves down on its own.
-type tableCuts struct {
-	keys atomic.Pointer[[][]byte] // ascending; nil: no cuts
+type Cuts struct {
+	Keys atomic.Pointer[[][]byte] // ascending; nil: no cuts
 }
 
-// limit returns a policy that also ends tables at the cuts.
-func (c *tableCuts) limit(policyOf pebble.SpanPolicyFunc) pebble.SpanPolicyFunc {
+// Limit returns a policy that also ends tables at the cuts.
+func (c *Cuts) Limit(policyOf pebble.SpanPolicyFunc) pebble.SpanPolicyFunc {
 	return func(start []byte) (pebble.SpanPolicy, []byte, error) {
 		policy, end, err := policyOf(start)
 		if cut := c.after(start); cut != nil && (len(end) == 0 || bytes.Compare(cut, end) < 0) {
@@ -30,8 +30,8 @@ func (c *tableCuts) limit(policyOf pebble.SpanPolicyFunc) pebble.SpanPolicyFunc 
 }
 
 // after returns the first cut after a key, or nil.
-func (c *tableCuts) after(key []byte) []byte {
-	loaded := c.keys.Load()
+func (c *Cuts) after(key []byte) []byte {
+	loaded := c.Keys.Load()
 	if loaded == nil {
 		return nil
 	}
@@ -44,8 +44,8 @@ func (c *tableCuts) after(key []byte) []byte {
 	return keys[i]
 }
 
-// set cuts around the deepest tables that overlap ranges of the database's keys, and around the gaps below them.
-func (c *tableCuts) set(levels [][]pebble.SSTableInfo, ranges []KeyRange) {
+// Set cuts around the deepest tables that overlap ranges of the database's keys, and around the gaps below them.
+func (c *Cuts) Set(levels [][]pebble.SSTableInfo, ranges []KeyRange) {
 	var keys [][]byte
 	for _, r := range ranges {
 		for _, tables := range slices.Backward(levels[1:]) { // the tables of level 0 overlap each other
@@ -70,13 +70,13 @@ func (c *tableCuts) set(levels [][]pebble.SSTableInfo, ranges []KeyRange) {
 
 	slices.SortFunc(keys, bytes.Compare)
 	keys = slices.CompactFunc(keys, bytes.Equal)
-	c.keys.Store(&keys)
+	c.Keys.Store(&keys)
 }
 
-func (c *tableCuts) clear() { c.keys.Store(nil) }
+func (c *Cuts) Clear() { c.Keys.Store(nil) }
 
-// merge sorts ranges, and joins those that have no cut between them.
-func (c *tableCuts) merge(ranges []KeyRange) (merged []KeyRange) {
+// Merge sorts ranges, and joins those that have no cut between them.
+func (c *Cuts) Merge(ranges []KeyRange) (merged []KeyRange) {
 	slices.SortFunc(ranges, func(a, b KeyRange) int { return bytes.Compare(a.Lower, b.Lower) })
 
 	var cut []byte // after the start of the last merged range

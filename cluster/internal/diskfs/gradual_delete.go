@@ -1,6 +1,6 @@
 //go:build unix
 
-package cluster
+package diskfs
 
 import (
 	"os"
@@ -10,10 +10,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// gradualDeleteFS deletes large files in steps. Some file systems report freed blocks to the disk between two commits
+// GradualDeleteFS deletes large files in steps. Some file systems report freed blocks to the disk between two commits
 // of their journal, for example ext4 with the mount option discard. Every sync of the log waits for that: 25 ms for 64
 // MB.
-type gradualDeleteFS struct{ vfs.FS }
+type GradualDeleteFS struct{ vfs.FS }
 
 const (
 	truncateStep  = 4 << 20
@@ -21,7 +21,7 @@ const (
 )
 
 // Remove deletes a file. It takes 10 ms for every 4 MiB.
-func (fs gradualDeleteFS) Remove(name string) error {
+func (fs GradualDeleteFS) Remove(name string) error {
 	// A file with more than one hard link is not truncated, because the other name may belong to a backup.
 	if info, err := fs.Stat(name); err == nil {
 		if s, ok := info.Sys().(*syscall.Stat_t); ok && s.Nlink == 1 { // in-memory files have no Stat_t

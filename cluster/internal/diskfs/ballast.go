@@ -1,4 +1,6 @@
-package cluster
+// Package diskfs wraps Pebble's file system: it keeps a reserve for a full disk, deletes large files in steps, and
+// measures syncs.
+package diskfs
 
 import (
 	"log/slog"
@@ -11,9 +13,9 @@ import (
 // the outcomes of deliveries, flushes and compactions.
 const ballastBytes = 64 << 20
 
-// ballast is a file that only reserves disk space. If a write finds the disk full, the file is deleted and the write is
+// Ballast is a file that only reserves disk space. If a write finds the disk full, the file is deleted and the write is
 // repeated. Otherwise the failed write would end the process, and the full disk would prevent the next start.
-type ballast struct {
+type Ballast struct {
 	fs     vfs.FS
 	path   string
 	dir    string
@@ -23,18 +25,17 @@ type ballast struct {
 	exists bool
 }
 
-// openBallast wraps the file system in opt.FS, so that a write to a full disk deletes the reserve and is repeated. A
-// file left by an earlier process is used again.
-func openBallast(opt *Options) *ballast {
-	b := &ballast{fs: opt.FS, path: opt.FS.PathJoin(opt.Dir, "ballast"), dir: opt.Dir, logger: opt.Logger}
-	_, err := b.fs.Stat(b.path)
+// OpenBallast returns the reserve in a directory, and a file system on which a write to a full disk deletes the reserve
+// and is repeated. A file left by an earlier process is used again.
+func OpenBallast(fs vfs.FS, dir string, logger *slog.Logger) (*Ballast, vfs.FS) {
+	b := &Ballast{fs: fs, path: fs.PathJoin(dir, "ballast"), dir: dir, logger: logger}
+	_, err := fs.Stat(b.path)
 	b.exists = err == nil
-	opt.FS = vfs.OnDiskFull(opt.FS, b.release)
-	return b
+	return b, vfs.OnDiskFull(fs, b.release)
 }
 
-// ensure creates the file if it does not exist and the disk has space for several of its size.
-func (b *ballast) ensure() {
+// Ensure creates the file if it does not exist and the disk has space for several of its size.
+func (b *Ballast) Ensure() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.exists {
@@ -51,7 +52,7 @@ func (b *ballast) ensure() {
 	b.exists = true
 }
 
-func (b *ballast) create() error {
+func (b *Ballast) create() error {
 	f, err := b.fs.Create(b.path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
@@ -64,7 +65,7 @@ func (b *ballast) create() error {
 }
 
 // release deletes the file because a write has found the disk full.
-func (b *ballast) release() {
+func (b *Ballast) release() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.exists {

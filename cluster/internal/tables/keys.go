@@ -1,4 +1,5 @@
-package cluster
+// Package tables has the keys of a node's databases, and decides how Pebble lays them out in its table files.
+package tables
 
 import (
 	"encoding/binary"
@@ -11,10 +12,10 @@ import (
 // GroupID identifies a raft group. Every key in both databases starts with it: 4 bytes, big endian.
 type GroupID uint32
 
-// nodeGroup is the prefix of the node's own rows.
-const nodeGroup GroupID = 1<<32 - 1
+// NodeGroup is the prefix of the node's own rows.
+const NodeGroup GroupID = 1<<32 - 1
 
-// groupKey returns a key of the log database. Per group it contains:
+// GroupKey returns a key of the log database. Per group it contains:
 //
 //	'l' index -> entry
 //	's' name  -> term and vote, as raft stores them
@@ -37,28 +38,28 @@ const nodeGroup GroupID = 1<<32 - 1
 //	'p'       -> how far the other nodes' disks have come
 //
 // The state database contains the state machine's keys, and the applied index under NUL.
-func groupKey(g GroupID, kind byte, rest ...byte) []byte {
+func GroupKey(g GroupID, kind byte, rest ...byte) []byte {
 	b := binary.BigEndian.AppendUint32(make([]byte, 0, 5+len(rest)), uint32(g))
 	return append(append(b, kind), rest...)
 }
 
-func nodeKey(kind byte) []byte { return groupKey(nodeGroup, kind) }
+func NodeKey(kind byte) []byte { return GroupKey(NodeGroup, kind) }
 
-func logKey(g GroupID, index uint64) []byte {
-	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 13), groupKey(g, 'l')...), index)
+func LogKey(g GroupID, index uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 13), GroupKey(g, 'l')...), index)
 }
 
-// groupRange returns the key range of a group: lower <= key < upper.
-func groupRange(g GroupID) (lower, upper []byte) {
+// GroupRange returns the key range of a group: lower <= key < upper.
+func GroupRange(g GroupID) (lower, upper []byte) {
 	return binary.BigEndian.AppendUint32(nil, uint32(g)), binary.BigEndian.AppendUint32(nil, uint32(g)+1)
 }
 
-type getter interface {
+type Getter interface {
 	Get(key []byte) ([]byte, io.Closer, error)
 }
 
-// get returns a copy of the value.
-func get(r getter, key []byte) ([]byte, bool, error) {
+// Get returns a copy of the value.
+func Get(r Getter, key []byte) ([]byte, bool, error) {
 	v, closer, err := r.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, false, nil
@@ -69,3 +70,6 @@ func get(r getter, key []byte) ([]byte, bool, error) {
 	v = append(make([]byte, 0, len(v)), v...)
 	return v, true, closer.Close()
 }
+
+// KeyRange is a range of a state machine's keys: Lower <= key < Upper.
+type KeyRange struct{ Lower, Upper []byte }

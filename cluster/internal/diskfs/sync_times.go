@@ -1,4 +1,4 @@
-package cluster
+package diskfs
 
 import (
 	"slices"
@@ -29,11 +29,8 @@ const (
 	stallWindow    = 5 * time.Minute
 )
 
-// SyncTimes returns how long the syncs of the log have taken recently.
-func (n *Node) SyncTimes() SyncTimes { return n.disk.syncs.summary(time.Now()) }
-
-// syncHistory has the durations of syncs during the last stallWindow.
-type syncHistory struct {
+// SyncHistory has the durations of syncs during the last stallWindow.
+type SyncHistory struct {
 	mu      sync.Mutex
 	seconds []syncSecond // oldest first
 }
@@ -45,7 +42,7 @@ type syncSecond struct {
 	total, longest time.Duration
 }
 
-func (h *syncHistory) add(now time.Time, took time.Duration) {
+func (h *SyncHistory) add(now time.Time, took time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -60,7 +57,7 @@ func (h *syncHistory) add(now time.Time, took time.Duration) {
 	last.longest = max(last.longest, took)
 }
 
-func (h *syncHistory) summary(now time.Time) (times SyncTimes) {
+func (h *SyncHistory) Summary(now time.Time) (times SyncTimes) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -86,36 +83,36 @@ func (h *syncHistory) summary(now time.Time) (times SyncTimes) {
 	return times
 }
 
-// timedFS records how long the syncs of Pebble's write-ahead logs take.
-type timedFS struct {
+// TimedFS records how long the syncs of Pebble's write-ahead logs take.
+type TimedFS struct {
 	vfs.FS
-	history *syncHistory
+	History *SyncHistory
 }
 
 // Create implements vfs.FS.
-func (fs timedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+func (fs TimedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := fs.FS.Create(name, category)
 	if err != nil || !strings.HasSuffix(name, ".log") {
 		return f, err
 	}
-	return timedFile{f, fs.history}, nil
+	return timedFile{f, fs.History}, nil
 }
 
 // ReuseForWrite implements vfs.FS. Pebble reuses only write-ahead logs.
-func (fs timedFS) ReuseForWrite(from, to string, category vfs.DiskWriteCategory) (vfs.File, error) {
+func (fs TimedFS) ReuseForWrite(from, to string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := fs.FS.ReuseForWrite(from, to, category)
 	if err != nil {
 		return nil, err
 	}
-	return timedFile{f, fs.history}, nil
+	return timedFile{f, fs.History}, nil
 }
 
 // Unwrap implements vfs.FS.
-func (fs timedFS) Unwrap() vfs.FS { return fs.FS }
+func (fs TimedFS) Unwrap() vfs.FS { return fs.FS }
 
 type timedFile struct {
 	vfs.File
-	history *syncHistory
+	history *SyncHistory
 }
 
 // SyncData implements vfs.File. It is the call with which Pebble syncs a write-ahead log.

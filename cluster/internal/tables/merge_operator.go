@@ -1,4 +1,4 @@
-package cluster
+package tables
 
 import (
 	"io"
@@ -9,8 +9,8 @@ import (
 // mergerName is stored in the state database. A program with another merge operator cannot open it.
 const mergerName = "edgerelay.counters.v1"
 
-func (n *Node) merger() *pebble.Merger {
-	merge := n.opt.Merge
+// Merger returns the merge operator for a function that appends the sum of a and b to dst.
+func Merger(merge func(dst, a, b []byte) []byte) *pebble.Merger {
 	return &pebble.Merger{Name: mergerName, Merge: func(_, value []byte) (pebble.ValueMerger, error) {
 		return &valueMerger{merge: merge, sum: append([]byte(nil), value...)}, nil
 	}}
