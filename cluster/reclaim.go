@@ -88,7 +88,7 @@ func (n *Node) splitRanges(ranges []KeyRange, step int64) (parts []KeyRange, err
 		var size int64
 		for _, table := range levels[len(levels)-1] {
 			if size >= step {
-				parts = append(parts, KeyRange{r.Lower, table.Smallest.UserKey})
+				parts = append(parts, KeyRange{Lower: r.Lower, Upper: table.Smallest.UserKey})
 				r.Lower = table.Smallest.UserKey
 				size = 0
 			}

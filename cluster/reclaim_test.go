@@ -22,7 +22,7 @@ func TestReclaimFreesRowsThatWereCompactedDuringABackup(t *testing.T) {
 	_, _ = rand.NewChaCha8([32]byte{}).Read(large)
 	noError(t, node.state.Set(key(50), large, pebble.NoSync))
 
-	rows := KeyRange{[]byte("row10"), []byte("row90")}
+	rows := KeyRange{Lower: []byte("row10"), Upper: []byte("row90")}
 	backup := node.state.NewSnapshot()
 	noError(t, node.state.Delete(key(50), pebble.NoSync))
 	noError(t, g.Compact(t.Context(), rows))

@@ -164,7 +164,7 @@ func stateRanges(spans map[*Group][]KeyRange) (ranges []KeyRange) {
 	for g, list := range spans {
 		v := g.View()
 		for _, s := range list {
-			ranges = append(ranges, KeyRange{v.key(nil, s.Lower), v.key(nil, s.Upper)})
+			ranges = append(ranges, KeyRange{Lower: v.key(nil, s.Lower), Upper: v.key(nil, s.Upper)})
 		}
 	}
 	return ranges

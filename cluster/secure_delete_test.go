@@ -100,7 +100,7 @@ func TestSecureDeleteLeavesNoTrace(t *testing.T) {
 	var deleting sync.WaitGroup
 	for range 4 { // concurrent calls share a run
 		deleting.Go(func() {
-			if err := g.SecureDelete(context.Background(), []KeyRange{{[]byte("flushed"), []byte("flushed\x00")}, {[]byte("fresh"), []byte("fresh\x00")}}); err != nil {
+			if err := g.SecureDelete(context.Background(), []KeyRange{{Lower: []byte("flushed"), Upper: []byte("flushed\x00")}, {Lower: []byte("fresh"), Upper: []byte("fresh\x00")}}); err != nil {
 				t.Error(err)
 			}
 		})

@@ -71,7 +71,7 @@ func (n *Node) rewriteTables(ctx context.Context, tables []pebble.SSTableInfo) e
 	for _, table := range tables {
 		first := table.Smallest.UserKey
 		after := slices.Concat(first, []byte("\x00"+unusedSuffix))
-		ranges = append(ranges, KeyRange{first, after})
+		ranges = append(ranges, KeyRange{Lower: first, Upper: after})
 		unused = append(unused, after)
 		cuts = append(cuts, slices.Concat(after, []byte{0}))
 

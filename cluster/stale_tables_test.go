@@ -19,7 +19,7 @@ func TestSecureDeleteRemovesValuesThatABackupHasKept(t *testing.T) {
 			noError(t, node.state.Set(g.View().key(nil, []byte(key)), []byte(value), pebble.NoSync))
 		}
 		secret := strings.Repeat("secret", 100)
-		row := KeyRange{[]byte("row2"), []byte("row2\x00")}
+		row := KeyRange{Lower: []byte("row2"), Upper: []byte("row2\x00")}
 		noError(t, node.state.Flush())
 		set("row1", "kept")
 		set("row2", secret)

@@ -24,7 +24,7 @@ func TestSecureDeleteRewritesOnlyTheTablesOfItsRows(t *testing.T) {
 
 	// Ten tables with three rows each. The values repeat themselves, so no file has their plain bytes.
 	row := func(table, n int) KeyRange {
-		return KeyRange{fmt.Appendf(nil, "row%d-%d", table, n), fmt.Appendf(nil, "row%d-%d\x00", table, n)}
+		return KeyRange{Lower: fmt.Appendf(nil, "row%d-%d", table, n), Upper: fmt.Appendf(nil, "row%d-%d\x00", table, n)}
 	}
 	value := func(r KeyRange) string { return strings.Repeat(string(r.Lower), 100) }
 	must(node.state.Flush())
@@ -33,7 +33,7 @@ func TestSecureDeleteRewritesOnlyTheTablesOfItsRows(t *testing.T) {
 			r := row(table, n)
 			must(node.state.Set(g.View().key(nil, r.Lower), []byte(value(r)), pebble.NoSync))
 		}
-		must(g.Compact(t.Context(), KeyRange{row(table, 0).Lower, row(table, 2).Upper}))
+		must(g.Compact(t.Context(), KeyRange{Lower: row(table, 0).Lower, Upper: row(table, 2).Upper}))
 	}
 	fileOf := func(r KeyRange) string {
 		return strings.Join(disktest.FilesWith(opt.FS, opt.Dir, value(r)), " ")

@@ -58,7 +58,7 @@ func addExactValues(values map[string]string, path string, raw []byte) {
 
 func exactRecordOf(object any) audit.Record {
 	values := exactValuesOf(object)
-	return audit.Record{values, values}
+	return audit.Record{Values: values, Shown: values}
 }
 
 // allChangesOf is like audit.ChangesOf, without the limits of an audit record.

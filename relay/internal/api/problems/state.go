@@ -63,7 +63,7 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 		all = append(all, Condition{o, kind, w, kind.severity, attempts})
 		return &all[len(all)-1]
 	}
-	lasts := func(s relay.Streak) bool { return s.N >= relay.LastingStreak || s.N > 0 && streaks.SucceededAt == 0 }
+	lasts := func(s relay.Streak) bool { return s.Lasts(streaks.SucceededAt != 0) }
 
 	switch held := w.HeldBy(); held {
 	case "":

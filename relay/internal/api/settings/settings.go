@@ -63,7 +63,7 @@ type customerLimitsJSON struct {
 func NewJSON(s *relay.Settings) JSON {
 	return JSON{
 		Customers:  customerLimitsJSON{cmp.Or(s.Customers.MaxWebhooks, relay.DefaultCustomerWebhooks), s.Customers.RateLimit},
-		Portal:     portal.SettingsJSON{*portal.NewJSON(s), web.OrEmpty(s.Portal.Origins)},
+		Portal:     portal.SettingsJSON{JSON: *portal.NewJSON(s), Origins: web.OrEmpty(s.Portal.Origins)},
 		MaxRetries: web.OrNull(s.MaxRetries), Retry: s.Retry,
 		UserAgent:    cmp.Or(s.UserAgent, relay.DefaultUserAgent),
 		HeaderPrefix: cmp.Or(s.HeaderPrefix, relay.DefaultHeaderPrefix),
