@@ -72,7 +72,8 @@ func (l *lane) wantsEvents() bool {
 
 // rowsComeFirst reports whether the lane is working off backlog rows. All that it read now would only get rows too.
 func (l *lane) rowsComeFirst() bool {
-	return l.backlog.exists && l.ordering == nil && !l.overdue() && !l.blocked()
+	unreadNeedRows := l.position.isUnread(l.rowsThrough)
+	return l.backlog.exists && l.ordering == nil && !unreadNeedRows && !l.blocked()
 }
 
 // lacksKeys reports whether an ordered lane could send more if it had deliveries of other ordering keys.
