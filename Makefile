@@ -27,7 +27,7 @@ test-tagged = $(TEST) -tags $(1) -run '^($(tagged-tests))$$' $(sort $(dir $(tagg
 RACE = CGO_ENABLED=1 $(TEST) -race -cpu 1 -tags pebblegozstd
 # Packages with goroutines or locks, except those that run whole nodes or only guard a cache.
 concurrent = $(filter-out $(engine) $(background) ./relay/server/servertest/% \
-	$(addprefix ./relay/,internal/state/ canonical/ filter/ catalogue/), \
+	$(addprefix ./relay/,internal/state/% canonical/ filter/ catalogue/), \
 	$(sort $(dir $(shell grep -rlE --include='*.go' '"sync"|go func' ./cluster ./plugins ./relay ./sdk \
 	| grep -vE '/(testdata|deploy|clustertest|node_modules)/'))))
 engine = $(addprefix ./relay/internal/,deliver/ replica/ replica/partition/ replica/metadata/)
@@ -52,8 +52,9 @@ run: build ## Start a node on http://127.0.0.1:8080 with its data in ./data
 	@bin/edgerelay serve
 
 quick: ## Run the short tests of packages without I/O, in under a minute
-	go test -short ./relay ./sdk/webhook $(addprefix ./relay/,canonical catalogue destination filter registry retry schema) \
-		$(addprefix ./relay/internal/,access api/openapi/... intake replica/clock replica/placement state systemevent)
+	go test -short ./relay ./sdk/webhook $(addprefix ./relay/,canonical catalogue destination filter registry retry schema setting) \
+		$(addprefix ./relay/internal/,access api/openapi/... intake ratelimit replica/clock replica/placement \
+		state/... systemevent)
 
 test: ## Run the tests that need only Go
 	go vet ./...
@@ -176,7 +177,7 @@ torture: ## Run the long tests: crashes, power cuts, bad networks, a million eve
 	go test -tags e2e -count=1 ./cluster/nettest
 	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture$$' ./cmd/edgerelay -torture.for 30m
 	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture$$' ./cmd/edgerelay -torture.for 30m -torture.nodes 5
-	go test -count=1 -timeout 60m -run RandomLife ./relay/internal/state -life.runs 500
+	go test -count=1 -timeout 60m -run RandomLife ./relay/internal/state/partitionstate -life.runs 500
 	go test -count=1 -timeout 60m -run 'TestLife|TestDay' ./relay/internal/deliver -life.runs 500 -life.hours 96
 	go test -count=1 -timeout 60m -run TestLimitsHoldThroughFaults ./relay/internal/deliver/quota -quota.runs 500
 	testdata/browser/install

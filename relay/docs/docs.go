@@ -16,8 +16,6 @@ import (
 	"sync"
 )
 
-//go:generate make -C ../.. reference
-
 //go:embed *.md assets
 var source embed.FS
 

@@ -10,7 +10,9 @@ export interface Options {
   server?: string | readonly string[];
   /** An API key. It may be left out if the node accepts local requests without a key. */
   key?: string | undefined;
-  /** Selects a store for an admin key. Other keys belong to one store. */
+  /** Selects a tenant for an admin key. Other keys belong to one tenant. */
+  tenant?: string | undefined;
+  /** @deprecated The former name of `tenant`. */
   store?: string | undefined;
   /** Limits each try of a call. Default: 30,000. `Infinity` sets no limit. `publishBatch` gets at least 60 s. */
   timeoutMs?: number;
@@ -55,7 +57,8 @@ export class Connection implements Servers {
     this.retries = options.retries ?? undefined;
     this.#headers = new Headers({'User-Agent': 'edgerelay-client-typescript'});
     if (options.key) this.#headers.set('Authorization', `Bearer ${options.key}`);
-    if (options.store) this.#headers.set('Edgerelay-Store', options.store);
+    const tenant = options.tenant || options.store;
+    if (tenant) this.#headers.set('Edgerelay-Store', tenant); // older nodes know only this header
     this.#fetch = options.fetch ?? ((url, init) => fetch(url, init));
   }
 

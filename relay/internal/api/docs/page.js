@@ -153,7 +153,7 @@ function draw() {
     for (const [path, item] of Object.entries(doc.paths)) {
       for (const method of methods) {
         const operation = item[method];
-        if (!operation?.tags.includes(tag.name)) continue;
+        if (!operation?.tags.includes(tag.name) || operation.deprecated) continue;
         main.append(section(path, method, operation, item.parameters));
         links.push(h("li", { "data-text": `${method} ${path} ${operation.summary} ${operation.description ?? ""}`.toLowerCase() },
           h("a", { href: "#" + operation.operationId }, h("span", { class: "verb " + method }, method.toUpperCase()), h("span", {}, operation.summary))));

@@ -32,20 +32,20 @@ class Caller:
         self,
         server: str | Sequence[str],
         key: str | None,
-        store: str | None,
+        tenant: str | None,
         timeout: float,
         retries: int | None,
         on_warning: Callable[[Warning], None] | None,
         parse_float: ParseFloat,
         ssl_context: ssl.SSLContext | None,
     ) -> None:
-        if not re.fullmatch(r"[\t -~]*", (key or "") + (store or "")):
-            raise ValueError("the key and the store must be one line of ASCII each")
+        if not re.fullmatch(r"[\t -~]*", (key or "") + (tenant or "")):
+            raise ValueError("the key and the tenant must be one line of ASCII each")
         self._headers = {"User-Agent": "edgerelay-client-python", "Accept-Encoding": "identity"}
         if key:
             self._headers["Authorization"] = f"Bearer {key}".strip()
-        if store:
-            self._headers["Edgerelay-Store"] = store.strip()
+        if tenant:
+            self._headers["Edgerelay-Store"] = tenant.strip()
         self._servers = Servers(server, ssl_context)
         self._timeout, self._retries, self._on_warning, self._parse_float = timeout, retries, on_warning, parse_float
 

@@ -34,7 +34,8 @@ class Client(Routes):
         server: str | Sequence[str] = "http://127.0.0.1:8080",
         key: str | None = None,
         *,
-        store: str | None = None,
+        tenant: str | None = None,
+        store: str | None = None,  # the former name of tenant
         timeout: float = 30,
         retries: int | None = None,
         collect: bool = False,
@@ -47,7 +48,7 @@ class Client(Routes):
         - `server`: the URL of any node, or several URLs in a list or separated by commas. If one fails, the next
           is used.
         - `key`: an API key. It may be left out if the node accepts local requests without a key.
-        - `store`: selects a store for an admin key. Other keys belong to one store.
+        - `tenant`: selects a tenant for an admin key. Other keys belong to one tenant.
         - `timeout`: limits each try of a call, in seconds.
         - `retries`: how often a failed call is retried. By default four times, and in an outage for 30 seconds.
         - `collect`: sends concurrent calls of `publish` together in batch requests, which is faster if many threads
@@ -57,7 +58,7 @@ class Client(Routes):
         - `parse_float`: reads numbers with a fraction or an exponent, as in `json.loads`. `Decimal` keeps their digits.
         - `ssl_context`: for a private certificate authority or a client certificate.
         """
-        super().__init__(server, key, store, timeout, retries, on_warning, parse_float, ssl_context)
+        super().__init__(server, key, tenant or store, timeout, retries, on_warning, parse_float, ssl_context)
         self._connections = Connections(self._servers)
         self._send = Collector(self._connections, retries).send if collect else self._connections.send
 
@@ -131,7 +132,8 @@ class AsyncClient(AsyncRoutes):
         server: str | Sequence[str] = "http://127.0.0.1:8080",
         key: str | None = None,
         *,
-        store: str | None = None,
+        tenant: str | None = None,
+        store: str | None = None,  # the former name of tenant
         timeout: float = 30,
         retries: int | None = None,
         on_warning: Callable[[Warning], None] | None = None,
@@ -147,7 +149,7 @@ class AsyncClient(AsyncRoutes):
 
         if http_client and ssl_context:
             raise ValueError("ssl_context has no effect with http_client; pass it to httpx.AsyncClient as verify")
-        super().__init__(server, key, store, timeout, retries, on_warning, parse_float, ssl_context)
+        super().__init__(server, key, tenant or store, timeout, retries, on_warning, parse_float, ssl_context)
         self._connections = AsyncConnections(self._servers, http_client)
 
     async def __aenter__(self) -> Self:
