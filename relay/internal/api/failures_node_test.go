@@ -120,7 +120,7 @@ func TestFailureFilterMistakes(t *testing.T) {
 		n := servertest.Start(t)
 		w := n.Subscribe(t, "http://127.0.0.1:9/x", "")
 		for _, path := range []string{"/replay", "/replay/causes"} {
-			for query, field := range map[string]string{"status=failed": "status", "response_code=5": "response_code", "event=order.creatd": "event", "since=soon": "since", "until=soon": "until", "error=" + strings.Repeat("x", 2001): "error"} {
+			for query, field := range map[string]string{"status=lost": "status", "response_code=5": "response_code", "event=order.creatd": "event", "since=soon": "since", "until=soon": "until", "error=" + strings.Repeat("x", 2001): "error"} {
 				if a := n.Ask(t, "GET", "/api/webhooks/"+w.ID+path+"?"+query, ""); a.Status != 400 || a.Body.Error.Field != field {
 					t.Errorf("%s?%s: %d %s", path, query, a.Status, a.Raw)
 				}

@@ -28,7 +28,8 @@ const Format = Format9
 const (
 	// FirstFormat is the format of releases that did not report one.
 	FirstFormat = 1
-	// FormatPartitionSets introduced partition sets, and FormatDeleteReplayed the command partitionstate.DeleteReplayed.
+	// FormatPartitionSets introduced partition sets, and FormatDeleteReplayed the command
+	// partitionstate.DeleteReplayed.
 	FormatPartitionSets  = 3
 	FormatDeleteReplayed = 4
 	// Format5 introduced the check of fields and values, and the pause of all deliveries.
@@ -38,9 +39,9 @@ const (
 	// Format7 introduced customers and settings of tenants, automatic replays, summaries of failures, attempts that
 	// share a row, and more settings of webhooks, such as auth and signature.
 	Format7 = 7
-	// Format8 introduced the number of replicas, repairs of partitions, the record of deleted failures, partitionstate.EndWait, totals,
-	// the encryption of URLs and plugin configs, later imports of plugins, a webhook's method and rules, and
-	// metastate.ConfirmBackup.
+	// Format8 introduced the number of replicas, repairs of partitions, the record of deleted failures,
+	// partitionstate.EndWait, totals, the encryption of URLs and plugin configs, later imports of plugins, a webhook's
+	// method and rules, and metastate.ConfirmBackup.
 	Format8 = 8
 	// Format9 introduced drained nodes, the retention of each node, the ids of the secret keys, the comparison of
 	// replicas, references, and the positions of webhooks.

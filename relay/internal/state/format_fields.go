@@ -96,16 +96,17 @@ func valuesOf(f reflect.StructField) map[string]int {
 	return values
 }
 
-// CheckFields adapts a command to nodes of a format. It clears newer fields that the gateway fills in by itself, and reports
-// whether there were any. It raises needs to what the remaining fields require. The command is changed in place.
+// CheckFields adapts a command to nodes of a format. It clears newer fields that the gateway fills in by itself, and
+// reports whether there were any. It raises needs to what the remaining fields require. The command is changed in
+// place.
 func CheckFields(c any, format int, needs *Needs) (removed bool, err error) {
 	v := reflect.ValueOf(c)
 	return FieldRulesOf(v.Type()).Fit(v, format, needs)
 }
 
 // Fit clears the fields that the gateway fills in by itself and that some nodes do not know. It is for Accept and
-// partitionstate.RecordOutcomes, which the leader makes itself and in large numbers, so they are not checked. Without such fields, it
-// costs little and does not call format.
+// partitionstate.RecordOutcomes, which the leader makes itself and in large numbers, so they are not checked. Without
+// such fields, it costs little and does not call format.
 func Fit(c any, format func() int) {
 	if !FieldRulesOf(reflect.TypeOf(c)).Used(reflect.ValueOf(c)) {
 		return

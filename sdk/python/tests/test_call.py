@@ -28,6 +28,10 @@ class CallTest(NodeTest):
         self.assertTrue(0.05 <= self.pauses[0] <= 0.1)
         self.assertEqual(self.pauses[1], 2)
 
+    def test_tenant_is_sent_in_the_header_that_all_releases_know(self) -> None:
+        self.node.client(answer({"id": "w"}), tenant="eu").get_webhook("w")
+        self.assertEqual(self.node.sent[0].headers["Edgerelay-Store"], "eu")
+
     def test_error_has_its_field_and_is_not_repeated(self) -> None:
         client = self.node.client(failure(400, "invalid", "retry.jitter"))
         with self.assertRaises(EdgerelayError) as caught:

@@ -18,6 +18,12 @@ test('a failed call is repeated with the same idempotency key, after the wait th
   assert.equal(pauses[1], 2_000);
 });
 
+test('the tenant is sent in the header that all releases know', async t => {
+  const {client, sent} = scripted(t, [answer({id: 'w'})], {tenant: 'eu'});
+  await client.getWebhook('w');
+  assert.equal(sent[0]!.headers.get('Edgerelay-Store'), 'eu');
+});
+
 test('an error has its field and is not repeated', async t => {
   const {client, sent} = scripted(t, [failure(400, 'invalid', {field: 'retry.jitter'})]);
   await assert.rejects(client.changeWebhook('w', {retry: {jitter: 2}}), (e: EdgerelayError) => {

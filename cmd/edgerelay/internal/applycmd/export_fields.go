@@ -17,8 +17,8 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// keptIfDefault matches the fields that an export has even with their default. The default retry schedule differs between
-// nodes, and apply would leave is_active alone. A batch and a signature are written in full.
+// keptIfDefault matches the fields that an export has even with their default. The default retry schedule differs
+// between nodes, and apply would leave is_active alone. A batch and a signature are written in full.
 var keptIfDefault = regexp.MustCompile(`^(is_active$|max_retries$|retry\.|batch\.|signature\.)`)
 
 // isDefault reports whether an export can leave out a value because it is the default.

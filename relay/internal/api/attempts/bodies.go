@@ -96,8 +96,8 @@ func (b *bodies) explainMissing(s *JSON, chained bool, why string) {
 	}
 }
 
-// rebuild sets the bodies of an attempt that ran plugins, and what else they changed in the request. All that is omitted
-// if the chain cannot run again, because the time is used up or a version was deleted.
+// rebuild sets the bodies of an attempt that ran plugins, and what else they changed in the request. All that is
+// omitted if the chain cannot run again, because the time is used up or a version was deleted.
 func (b *bodies) rebuild(s *JSON, a *relay.Attempt, v *relay.AttemptDetails, e *relay.Event, revision uint32) error {
 	if s.Request == nil && !b.steps {
 		return nil

@@ -58,7 +58,7 @@ function members(schema, depth = 0) {
   let s = flat(schema);
   if (s.type === "array") s = flat(s.items);
   if (s.anyOf) s = { ...s.anyOf.map(flat).find((one) => one.properties || one.items), ...s };
-  const properties = Object.entries(s.properties ?? {});
+  const properties = Object.entries(s.properties ?? {}).filter(([, property]) => !property.deprecated);
   if (!properties.length || depth > 6) return null;
   return h("dl", {}, properties.map(([name, property]) => row(name, property, s.required?.includes(name), depth)));
 }
@@ -120,7 +120,7 @@ function answer(status, response) {
 }
 
 function section(path, method, operation, shared) {
-  const parameters = [...(shared ?? []), ...(operation.parameters ?? [])].map(resolve);
+  const parameters = [...(shared ?? []), ...(operation.parameters ?? [])].map(resolve).filter((p) => !p.deprecated);
   const body = resolve(operation.requestBody);
   const places = { path: "Path", query: "Query", header: "Headers" };
   return h("section", { id: operation.operationId, "aria-label": operation.summary },

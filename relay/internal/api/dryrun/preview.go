@@ -25,7 +25,8 @@ const (
 	// differenceBytes.
 	differencesPerKind = 3
 	differenceBytes    = 8 << 20
-	// maxIndexedTypes is how many event types are looked up in the index. With more, all of the tenant's events are read.
+	// maxIndexedTypes is how many event types are looked up in the index. With more, all of the tenant's events are
+	// read.
 	maxIndexedTypes = 16
 )
 

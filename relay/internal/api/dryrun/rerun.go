@@ -18,7 +18,8 @@ type Deliveries interface {
 		bodies bool) (*relay.ChainResult, error)
 }
 
-// A customer's reads may run plugins for attempts.RebuildTime at once, and then for one part in pluginTimeShare of the time.
+// A customer's reads may run plugins for attempts.RebuildTime at once, and then for one part in pluginTimeShare of the
+// time.
 const pluginTimeShare = 20
 
 // pluginRunLimit limits the plugin runs of customers that wait. It leaves a tenant room in its queue for such runs.

@@ -87,7 +87,8 @@ func (h Runner) Try(ctx context.Context, m *UploadedModule, trials []Trial) (res
 	return result, err
 }
 
-// TrySample runs a trial. If it fails with a sample that does not fit the webhook, a stored event can replace the sample.
+// TrySample runs a trial. If it fails with a sample that does not fit the webhook, a stored event can replace the
+// sample.
 func (h Runner) TrySample(ctx context.Context, plugin *relay.Plugin, t Trial) (relay.Trial, error) {
 	in := h.chainInput(newUnpublishedEvent(h.Request, t.sample.Name, t.data()))
 	in.DryRun = true

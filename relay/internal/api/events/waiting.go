@@ -41,8 +41,8 @@ func (h Handler) newWaitingReasons(f Found, deliveries ...partitionstate.Deliver
 	return w
 }
 
-// of returns why a delivery waits, or nil if it is finished. last is its last attempt, or nil. If detailed is false, the
-// message has only what is in memory.
+// of returns why a delivery waits, or nil if it is finished. last is its last attempt, or nil. If detailed is false,
+// the message has only what is in memory.
 func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *relay.Attempt, detailed bool) (*waitingJSON, error) {
 	webhook := w.Node.Registry.Webhook(d.Webhook)
 	if d.State.Terminal() || webhook == nil {

@@ -43,8 +43,8 @@ func (g *failureGroup) add(reader state.Reader, f *relay.Failure) {
 	}
 }
 
-// ListCauses groups failed deliveries by cause, the largest group first. It counts the newest web.ScanLimit failures of a
-// webhook in each partition.
+// ListCauses groups failed deliveries by cause, the largest group first. It counts the newest web.ScanLimit failures of
+// a webhook in each partition.
 func (h Handler) ListCauses(w *relay.Webhook) error {
 	filter, err := readFailureFilter(h.Request)
 	if err != nil {

@@ -21,21 +21,3 @@ func addFormerPaths(paths *Object) {
 		}
 	}
 }
-
-// removeFormerParameters removes the deprecated parameters, because generated clients would have both names as
-// arguments of every method.
-func removeFormerParameters(doc *Object) {
-	isFormer := func(parameter any) bool { return doc.Resolve(parameter.(*Object)).Has("deprecated") }
-	for _, item := range doc.At("paths").Children() {
-		for _, operation := range item.Children() {
-			removeFrom(operation, "parameters", isFormer)
-		}
-	}
-
-	shared := doc.At("components", "parameters")
-	for name, parameter := range shared.Children() {
-		if isFormer(parameter) {
-			shared.Delete(name)
-		}
-	}
-}

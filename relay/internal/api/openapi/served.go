@@ -14,8 +14,6 @@ func Served(routes []Route) ([]byte, error) {
 		return nil, err
 	}
 
-	removeFormerParameters(doc)
-
 	c := converter{doc: doc, schemas: new(Object), names: map[use]string{}}
 	c.convertRequests() // first, so that a schema for both directions keeps its name in requests
 	c.convertResponses()

@@ -16,8 +16,8 @@ import (
 // maxPlanPath is the length of a path below which a plan shows no single fields.
 const maxPlanPath = 100
 
-// exactValuesOf returns the JSON of an object's settable fields by their paths. Unlike audit.ValuesOf, it tells an empty
-// value from a missing one.
+// exactValuesOf returns the JSON of an object's settable fields by their paths. Unlike audit.ValuesOf, it tells an
+// empty value from a missing one.
 func exactValuesOf(object any) map[string]string {
 	values := map[string]string{}
 	for name, raw := range audit.EncodedFields(object) {

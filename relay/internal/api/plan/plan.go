@@ -41,7 +41,8 @@ func (s *Service) For(r *web.Request) Handler { return Handler{r, s} }
 const (
 	PlanBody     = 64 << 20
 	planWebhooks = 10_000
-	// A node makes one plan at a time whose webhooks have more bytes than this, because it needs many times as much memory.
+	// A node makes one plan at a time whose webhooks have more bytes than this, because it needs many times as much
+	// memory.
 	largePlan = 2 << 20
 )
 

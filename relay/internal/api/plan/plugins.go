@@ -18,8 +18,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/webhooks"
 )
 
-// pluginFile is a plugin of a configuration. With a name such as redact, it must be the newest version. With redact@3, it
-// must be any version, because clusters number their versions independently.
+// pluginFile is a plugin of a configuration. With a name such as redact, it must be the newest version. With redact@3,
+// it must be any version, because clusters number their versions independently.
 type pluginFile struct {
 	planItem
 	module []byte

@@ -40,8 +40,8 @@ func (p *planner) futureWebhooks() (all []*relay.Webhook) {
 	return all
 }
 
-// planWebhooks matches webhooks by customer and name. If settingsWait is set, they are stored while the tenant still has
-// its old settings.
+// planWebhooks matches webhooks by customer and name. If settingsWait is set, they are stored while the tenant still
+// has its old settings.
 func (p *planner) planWebhooks(ctx context.Context, raw []byte, settingsWait bool) error {
 	type key struct{ customer, name string }
 	keyOf := func(customer, name string) key { return key{customer, norm.NFKC.String(name)} } // as editors may save it
@@ -133,8 +133,8 @@ func (p *planner) planWebhook(item planItem, stored *relay.Webhook) (w plannedWe
 	return w, err
 }
 
-// inherit returns a webhook with default settings that is switched on and paused like the old one. It has the old values
-// of the given fields that may refer to them, for example with a mask.
+// inherit returns a webhook with default settings that is switched on and paused like the old one. It has the old
+// values of the given fields that may refer to them, for example with a mask.
 func inherit(old *relay.Webhook, item planItem) *relay.Webhook {
 	w := webhooks.New(old.Store, old.ID, 0)
 	w.Ordinal, w.Active, w.DisabledReason, w.Paused = old.Ordinal, old.Active, old.DisabledReason, old.Paused
@@ -197,8 +197,8 @@ func (p *planner) warnUnchanged(item planItem, in *webhooks.Input, stored *relay
 	}
 }
 
-// onlyIfChanged has the fields that a step takes from the configuration, and only if they change. An operator may change
-// the first two at any time, and the JSON of a webhook lacks write-only secrets.
+// onlyIfChanged has the fields that a step takes from the configuration, and only if they change. An operator may
+// change the first two at any time, and the JSON of a webhook lacks write-only secrets.
 var onlyIfChanged = func() []string {
 	names := []string{"is_active", "paused"}
 	for _, s := range setting.All {

@@ -38,8 +38,8 @@ type Cluster interface {
 type Counters interface {
 	// DeliveryCounts counts the unfinished and the failed deliveries of some webhooks, without reading the state.
 	DeliveryCounts(relay.WebhookSet) map[uint32]relay.DeliveryCounts
-	// Streaks returns what has gone wrong for some webhooks since their last success. Those in also have an entry even if
-	// nothing has.
+	// Streaks returns what has gone wrong for some webhooks since their last success. Those in also have an entry even
+	// if nothing has.
 	Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]relay.Streaks
 }
 

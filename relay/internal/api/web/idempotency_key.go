@@ -8,7 +8,8 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// IdempotencyKey returns the header Idempotency-Key as it was sent, and the key in it. They differ if the key is quoted.
+// IdempotencyKey returns the header Idempotency-Key as it was sent, and the key in it. They differ if the key is
+// quoted.
 func (r *Request) IdempotencyKey() (header, key string, err error) {
 	header = string(r.Header().Peek("Idempotency-Key"))
 	key, limit := header, maxBareKey

@@ -12,8 +12,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/setting"
 )
 
-// checkKeptSecrets returns an error if a customer sends stored secrets to another host. Otherwise the customer could read
-// there what responses mask. was is the webhook before the change.
+// checkKeptSecrets returns an error if a customer sends stored secrets to another host. Otherwise the customer could
+// read there what responses mask. was is the webhook before the change.
 func (in *Input) checkKeptSecrets(was *relay.Webhook) error {
 	w, keeps := in.Webhook, func(field string) bool { return !in.Given[field] || in.kept[field] }
 	moved := !sameOrigin(was.URL, w.URL)

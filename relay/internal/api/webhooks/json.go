@@ -9,10 +9,10 @@ import (
 
 // JSON is the JSON of a webhook.
 type JSON struct {
-	ID string `json:"id"`
+	ID        string `json:"id"`
+	Secret    string `json:"secret,omitempty"`
+	PublicKey string `json:"public_key,omitempty"`
 	settingsJSON
-	Secret        string              `json:"secret,omitempty"`
-	PublicKey     string              `json:"public_key,omitempty"`
 	Quarantined   []quarantineJSON    `json:"quarantined"`
 	State         *problems.StateJSON `json:"state,omitempty"` // not in the audit log
 	Status        string              `json:"status"`

@@ -69,8 +69,8 @@ var sameUse = []func(a, b *relay.ChainEntry) bool{
 	func(a, b *relay.ChainEntry) bool { return dryrun.PluginOf(a) == dryrun.PluginOf(b) },
 }
 
-// unmaskConfigs replaces the masked configs of a chain by the stored ones, also if the order of the plugins has changed.
-// It returns an error if a plugin has several stored configs and the right one is not clear.
+// unmaskConfigs replaces the masked configs of a chain by the stored ones, also if the order of the plugins has
+// changed. It returns an error if a plugin has several stored configs and the right one is not clear.
 func unmaskConfigs(chain, stored []relay.ChainEntry) error {
 	left := slices.DeleteFunc(slices.Clone(stored), func(s relay.ChainEntry) bool { return !hasMembers(s.Config) })
 	for _, u := range chain { // stored configs that were sent in full are not masked ones

@@ -37,7 +37,8 @@ func (s *JSON) ShowChain(w *relay.Webhook) {
 	}
 }
 
-// readPlugins reads the plugin chain. The same plugin may occur several times, for example with different configurations.
+// readPlugins reads the plugin chain. The same plugin may occur several times, for example with different
+// configurations.
 func (in *Input) readPlugins(raw []byte) error {
 	stored := in.Webhook.Plugins
 	in.Webhook.Plugins = nil

@@ -67,7 +67,8 @@ func (in *Input) readURL(raw []byte) error {
 	return nil
 }
 
-// readCustomer sets the owner of a new webhook. It cannot change, because the new one would see the old one's deliveries.
+// readCustomer sets the owner of a new webhook. It cannot change, because the new one would see the old one's
+// deliveries.
 func (in *Input) readCustomer(raw []byte) error {
 	customer := ""
 	if err := decode.Customer(raw, &customer); err != nil {
@@ -100,8 +101,8 @@ func (in *Input) readEvents(raw []byte) error {
 	return nil
 }
 
-// checkEvents returns an error for a new entry of events that matches no type which the webhook can get. That depends on
-// its customer, so all fields must have been read.
+// checkEvents returns an error for a new entry of events that matches no type which the webhook can get. That depends
+// on its customer, so all fields must have been read.
 func (in *Input) checkEvents(was []string) error {
 	types := eventtypes.Of(in.Request).Of(in.Webhook)
 	for _, e := range in.Webhook.Events {

@@ -26,8 +26,8 @@ func newTLSJSON(t *relay.TLS) *tlsJSON {
 	return &tlsJSON{CA: web.OrNull(t.CA), Certificate: web.OrNull(t.Certificate)}
 }
 
-// readTLS replaces the TLS settings. If the certificate does not change, the stored key remains, so that the result of a
-// GET can be sent back.
+// readTLS replaces the TLS settings. If the certificate does not change, the stored key remains, so that the result of
+// a GET can be sent back.
 func (in *Input) readTLS(raw []byte) error {
 	was := in.Webhook.TLS
 	if in.Webhook.TLS = nil; string(raw) == "null" {
