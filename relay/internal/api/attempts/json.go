@@ -75,8 +75,15 @@ func NewJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *re
 		OrderingKey: a.OrderingKey, Event: a.EventType, Webhook: w.ID, Attempt: a.Attempt,
 		Status: attemptStatus(a.State), ResponseCode: web.OrNull(a.StatusCode), Error: web.OrNull(a.Error),
 		Rule: web.OrNull(a.Rule()), Batch: a.Batch,
-		DurationMS: web.Milliseconds(a.DurationUS), Plugins: []PluginRunJSON{}, Evidence: "reduced", Node: a.Node, Test: a.Test,
-		Replay: a.Replay, ResponseBytes: a.ResponseBytes, CreatedAt: web.TimeOfMS(a.StartedAt), NextAttemptAt: web.TimeOfMS(a.NextAt),
+		DurationMS:    web.Milliseconds(a.DurationUS),
+		Plugins:       []PluginRunJSON{},
+		Evidence:      "reduced",
+		Node:          a.Node,
+		Test:          a.Test,
+		Replay:        a.Replay,
+		ResponseBytes: a.ResponseBytes,
+		CreatedAt:     web.TimeOfMS(a.StartedAt),
+		NextAttemptAt: web.TimeOfMS(a.NextAt),
 	}
 	if a.Test { // a test gets its log index only when it is committed, but its event id is unique
 		s.ID = relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, 0)

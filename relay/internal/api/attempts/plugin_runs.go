@@ -29,7 +29,14 @@ type PluginBodies struct {
 
 // NewPluginRunJSON returns the JSON of a step, without its bodies.
 func NewPluginRunJSON(s *relay.PluginStep) PluginRunJSON {
-	return PluginRunJSON{Name: s.Name, Version: s.Version, Decision: s.Decision, Reason: s.Reason, Logs: web.OrEmpty(s.Logs), DurationUS: s.DurationUS}
+	return PluginRunJSON{
+		Name:       s.Name,
+		Version:    s.Version,
+		Decision:   s.Decision,
+		Reason:     s.Reason,
+		Logs:       web.OrEmpty(s.Logs),
+		DurationUS: s.DurationUS,
+	}
 }
 
 // NewPluginRunsJSON is NewPluginRunJSON for all steps of a chain.

@@ -69,6 +69,16 @@ func (h Handler) List() error {
 }
 
 func (h Handler) newJSON(a *relay.Audit) auditJSON {
-	return auditJSON{ID: fmt.Sprintf("aud_%d", a.Number), At: web.TimeOfMS(a.At), Actor: a.Actor, Action: a.Action, Store: h.Node.KeyStore.TenantName(a.Store),
-		Target: web.OrNull(a.Target), Name: web.OrNull(a.TargetName), Changes: web.OrEmpty(a.Changes), Address: a.Address, RequestID: web.OrNull(a.RequestID)}
+	return auditJSON{
+		ID:        fmt.Sprintf("aud_%d", a.Number),
+		At:        web.TimeOfMS(a.At),
+		Actor:     a.Actor,
+		Action:    a.Action,
+		Store:     h.Node.KeyStore.TenantName(a.Store),
+		Target:    web.OrNull(a.Target),
+		Name:      web.OrNull(a.TargetName),
+		Changes:   web.OrEmpty(a.Changes),
+		Address:   a.Address,
+		RequestID: web.OrNull(a.RequestID),
+	}
 }

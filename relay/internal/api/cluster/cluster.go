@@ -385,7 +385,12 @@ func newPartitionJSON(nodes []relay.NodeStatus, group uint32) partitionJSON {
 				s.Arrived = g.SnapshotPercent
 			}
 			if g.Leader && (s.Leader == nil || g.Term > s.Term) {
-				s.Leader, s.Term, s.AppliedIndex, s.Backlog, s.Load, s.settled = &nodes[i].Node.ID, g.Term, g.Applied, g.Backlog, g.Load, g.PlacementVersion
+				s.Leader = &nodes[i].Node.ID
+				s.Term = g.Term
+				s.AppliedIndex = g.Applied
+				s.Backlog = g.Backlog
+				s.Load = g.Load
+				s.settled = g.PlacementVersion
 				s.BacklogSince = web.TimeOrNull(g.OldestPending / 1000)
 			}
 		}

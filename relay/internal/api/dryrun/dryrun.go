@@ -85,7 +85,13 @@ func PackScript(host PluginHost, script []byte, field string) ([]byte, error) {
 
 // chainInput returns an event as input for a plugin chain.
 func (h Runner) chainInput(e *relay.Event) *relay.ChainInput {
-	return &relay.ChainInput{StoreName: h.Node.KeyStore.TenantName(h.Tenant), EventID: e.ID, EventType: e.Type, CreatedAt: e.CreatedAt, Body: e.AppendBody(nil)}
+	return &relay.ChainInput{
+		StoreName: h.Node.KeyStore.TenantName(h.Tenant),
+		EventID:   e.ID,
+		EventType: e.Type,
+		CreatedAt: e.CreatedAt,
+		Body:      e.AppendBody(nil),
+	}
 }
 
 // PluginOf returns the name of an entry's plugin without the version.

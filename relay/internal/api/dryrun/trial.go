@@ -109,7 +109,14 @@ func (h Runner) TrySample(ctx context.Context, plugin *relay.Plugin, t Trial) (r
 			s.Reason += " (the data was empty, because the type has no sample; add a sample or publish an event)"
 		}
 	}
-	result := relay.Trial{Event: event, Decision: s.Decision, Reason: s.Reason, MicroS: s.DurationUS, Fuel: s.Fuel, Memory: s.Memory}
+	result := relay.Trial{
+		Event:    event,
+		Decision: s.Decision,
+		Reason:   s.Reason,
+		MicroS:   s.DurationUS,
+		Fuel:     s.Fuel,
+		Memory:   s.Memory,
+	}
 	if t.Use.Config != nil {
 		result.WebhookID = t.Webhook.ID
 	}

@@ -43,7 +43,11 @@ func (h Handler) GiveUp(w *relay.Webhook) error {
 		case err != nil:
 			return err
 		case d == nil:
-			return &relay.Error{Code: relay.CodeNotFound, Field: "event_id", Message: "the event has no delivery to this webhook"}
+			return &relay.Error{
+				Code:    relay.CodeNotFound,
+				Field:   "event_id",
+				Message: "the event has no delivery to this webhook",
+			}
 		case d.State == relay.Dead:
 			s, err := h.newDeliveryJSON(f.Event, *d)
 			if err != nil {
@@ -51,7 +55,11 @@ func (h Handler) GiveUp(w *relay.Webhook) error {
 			}
 			return h.Succeed(200, s)
 		case d.State.Terminal():
-			return &relay.Error{Code: relay.CodeConflict, Field: "event_id", Message: "the delivery has ended already: it is " + d.State.String()}
+			return &relay.Error{
+				Code:    relay.CodeConflict,
+				Field:   "event_id",
+				Message: "the delivery has ended already: it is " + d.State.String(),
+			}
 		case try == giveUpTries:
 			return &relay.Error{
 				Code:    relay.CodeConflict,

@@ -107,7 +107,11 @@ func (h Handler) Put() error {
 		in := Input{Type: t}
 		_, t.BuiltInName = catalogue.BuiltIn(h.PathID)
 		if old, ok := h.Node.Types.Find(h.Tenant, h.PathID); ok {
-			t.Version, t.Description, t.Sample, t.Schema, t.Hidden = old.Version, old.Description, old.Sample, old.Schema, old.Hidden
+			t.Version = old.Version
+			t.Description = old.Description
+			t.Sample = old.Sample
+			t.Schema = old.Schema
+			t.Hidden = old.Hidden
 			t.References = old.OwnReferences
 			was, in.wasHidden = audit.RecordOf(old), old.Hidden
 		}
@@ -302,7 +306,9 @@ func (h Handler) Delete() error {
 				"or remove all built-in types with the setting built_in_event_types",
 		}
 	}
-	if err := h.Meta.DeleteEventType(h.Audited(h.PathID, audit.ChangesOf(audit.RecordOf(t), audit.Record{})...), h.Tenant, h.PathID); err != nil {
+
+	changes := audit.ChangesOf(audit.RecordOf(t), audit.Record{})
+	if err := h.Meta.DeleteEventType(h.Audited(h.PathID, changes...), h.Tenant, h.PathID); err != nil {
 		return err
 	}
 	var warnings []relay.Warning

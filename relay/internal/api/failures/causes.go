@@ -97,7 +97,8 @@ func (h Handler) newCausesJSON(groups map[relay.FailureCause]*failureGroup) ([]c
 			return nil, err
 		}
 		causes = append(causes, causeJSON{
-			web.OrNull(g.newest.StatusCode), web.OrNull(g.newest.Error), excerpt, g.count, len(g.webhooks), web.TimeOfMS(g.first), web.TimeOfMS(g.last),
+			web.OrNull(g.newest.StatusCode), web.OrNull(g.newest.Error), excerpt, g.count, len(g.webhooks),
+			web.TimeOfMS(g.first), web.TimeOfMS(g.last),
 		})
 	}
 	return causes, nil

@@ -77,8 +77,10 @@ func (h Handler) newJSON(reader state.Reader, f *relay.Failure) (any, error) {
 	}
 	s := &failureJSON{
 		ID: f.ID, EventID: f.EventID, Event: f.EventType, Webhook: w.ID, WebhookName: w.Name, Attempts: f.Attempts,
-		LastResponseCode: web.OrNull(f.StatusCode), LastError: web.OrNull(h.ShownError(f.Error)), Status: failureStatus(f.State),
-		CreatedAt: relay.FormatTime(f.CreatedAt), FailedAt: web.TimeOfMS(f.FailedAt),
+		LastResponseCode: web.OrNull(f.StatusCode),
+		LastError:        web.OrNull(h.ShownError(f.Error)),
+		Status:           failureStatus(f.State),
+		CreatedAt:        relay.FormatTime(f.CreatedAt), FailedAt: web.TimeOfMS(f.FailedAt),
 	}
 	ev, err := partitionstate.LoadEvent(reader, f.Sequence)
 	if err != nil {

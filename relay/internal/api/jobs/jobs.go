@@ -238,9 +238,14 @@ func (h Handler) newJSON(j *relay.ReplayJob) (*jobJSON, error) {
 	}
 	s := &jobJSON{
 		ID: j.ID, Kind: j.Kind, Status: "running", Done: p.Done, Replayed: p.Replayed, Since: web.TimeOfMS(j.Since),
-		Until: web.TimeOfMS(j.Until), Event: j.Event, Code: j.ResponseCode, Error: h.ShownError(relay.WithoutQuotes(j.Error)),
+		Until:      web.TimeOfMS(j.Until),
+		Event:      j.Event,
+		Code:       j.ResponseCode,
+		Error:      h.ShownError(relay.WithoutQuotes(j.Error)),
 		AsAccepted: j.AsAccepted, Automatic: j.Automatic, PerSecond: web.OrNull(j.PerSecond),
-		CreatedAt: web.TimeOfMS(j.CreatedAt), EndedAt: web.TimeOfMS(max(j.CancelledAt, j.EndedAt)), LeftOut: h.leftOut(j),
+		CreatedAt: web.TimeOfMS(j.CreatedAt),
+		EndedAt:   web.TimeOfMS(max(j.CancelledAt, j.EndedAt)),
+		LeftOut:   h.leftOut(j),
 	}
 	if results.Total() >= p.Replayed {
 		s.Results = &results

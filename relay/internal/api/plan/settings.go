@@ -42,7 +42,12 @@ func (p *planner) planSettings(webhooks []*relay.Webhook) error {
 		return err
 	}
 	p.add(stepJSON{
-		Action: "update", Kind: "settings", Name: p.Principal.Tenant.Name, Field: "settings", Changes: changes, Body: body,
+		Action:  "update",
+		Kind:    "settings",
+		Name:    p.Principal.Tenant.Name,
+		Field:   "settings",
+		Changes: changes,
+		Body:    body,
 	})
 	return nil
 }

@@ -79,7 +79,12 @@ type latencyBucketJSON struct {
 }
 
 func newPluginStatsJSON(s relay.PluginStats) pluginStatsJSON {
-	item := pluginStatsJSON{Calls: s.Calls, Errors: s.Errors, Durations: make([]latencyBucketJSON, len(s.Buckets)), Memory: s.Memory}
+	item := pluginStatsJSON{
+		Calls:     s.Calls,
+		Errors:    s.Errors,
+		Durations: make([]latencyBucketJSON, len(s.Buckets)),
+		Memory:    s.Memory,
+	}
 	if s.Calls > 0 {
 		item.AverageUS = new(s.Seconds * 1e6 / float64(s.Calls))
 	}

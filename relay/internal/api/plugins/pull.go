@@ -14,7 +14,10 @@ func (h Handler) Pull() error {
 		return err
 	}
 	if dest := string(h.Header().Peek("Sec-Fetch-Dest")); dest != "" && dest != "empty" && dest != "document" {
-		return &relay.Error{Code: relay.CodeForbidden, Message: "a page may not run a plugin as its own script; download the plugin instead"}
+		return &relay.Error{
+			Code:    relay.CodeForbidden,
+			Message: "a page may not run a plugin as its own script; download the plugin instead",
+		}
 	}
 	module, err := h.Plugins.Module(p.SHA256)
 	if err != nil {

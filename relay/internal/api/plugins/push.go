@@ -46,7 +46,13 @@ func (h Handler) Push() error {
 	if err != nil {
 		return err
 	}
-	p := &relay.Plugin{Store: h.Tenant, Name: name, Exports: uploaded.Exports, Trial: tried, CreatedAt: h.Node.Now().Unix()}
+	p := &relay.Plugin{
+		Store:     h.Tenant,
+		Name:      name,
+		Exports:   uploaded.Exports,
+		Trial:     tried,
+		CreatedAt: h.Node.Now().Unix(),
+	}
 	p.LaterImports = uploaded.LaterImports
 	followers := h.followers(name)
 	if onFailure == "reject" && tried.Decision == relay.DecisionError && len(followers) > 0 {

@@ -89,7 +89,10 @@ func (h Handler) CreateLink() error {
 	}
 	random := web.RandomBytes(h.Random(), 40)
 	text := "erk_" + base64.RawURLEncoding.EncodeToString(random[:32])
-	k.ID, k.Name, k.Prefix, k.Hash = relay.NewLinkID(k.ExpiresAt, [8]byte(random[32:])), "portal of "+k.Customer, text[:10], sha256.Sum256([]byte(text))
+	k.ID = relay.NewLinkID(k.ExpiresAt, [8]byte(random[32:]))
+	k.Name = "portal of " + k.Customer
+	k.Prefix = text[:10]
+	k.Hash = sha256.Sum256([]byte(text))
 	s := newPortalLinkJSON(&k)
 	if err := h.Keys.CreateKey(h.Audited(k.ID, audit.ChangesOf(audit.Record{}, audit.RecordOf(s))...), k); err != nil {
 		return err
@@ -104,7 +107,11 @@ var linkLimit = share.Limit{Total: 400_000, Rule: share.Half}
 // checkLinkShare returns an error if the customer or its tenant may have no more links.
 func (h Handler) checkLinkShare(customer string, now int64) error {
 	count := h.Node.KeyStore.CountLinks
-	used := share.Usage{All: count(0, "", now), Tenant: count(h.Tenant, "", now), Customer: count(h.Tenant, customer, now)}
+	used := share.Usage{
+		All:      count(0, "", now),
+		Tenant:   count(h.Tenant, "", now),
+		Customer: count(h.Tenant, customer, now),
+	}
 	who, exceeds := linkLimit.Exceeds(relay.Owner{Tenant: h.Tenant, Customer: customer}, used, 1)
 	if !exceeds {
 		return nil
@@ -151,7 +158,9 @@ func (h Handler) DeleteLink() error {
 	if k == nil || k.Role != relay.RoleCustomer || k.Store != h.Tenant || k.Expired(h.Node.Now().Unix()) {
 		return relay.NotFound("no such portal link; GET /api/portal-links lists them")
 	}
-	if err := h.Keys.DeleteKey(h.Audited(h.PathID, audit.ChangesOf(audit.RecordOf(newPortalLinkJSON(k)), audit.Record{})...), h.PathID); err != nil {
+
+	changes := audit.ChangesOf(audit.RecordOf(newPortalLinkJSON(k)), audit.Record{})
+	if err := h.Keys.DeleteKey(h.Audited(h.PathID, changes...), h.PathID); err != nil {
 		return err
 	}
 	return h.Succeed(200, map[string]string{"id": h.PathID})

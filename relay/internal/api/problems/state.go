@@ -159,7 +159,13 @@ func StateName(r *web.Request, c Condition) string {
 
 // NewStateJSON returns a state as the request's key may see it.
 func NewStateJSON(r *web.Request, c Condition) *StateJSON {
-	s := &StateJSON{Name: StateName(r, c), Label: c.label, Severity: c.severity, Since: web.TimeOfMS(c.Since), Until: web.TimeOfMS(c.Until)}
+	s := &StateJSON{
+		Name:     StateName(r, c),
+		Label:    c.label,
+		Severity: c.severity,
+		Since:    web.TimeOfMS(c.Since),
+		Until:    web.TimeOfMS(c.Until),
+	}
 	if s.Name == stateAtSender {
 		s.Label, s.Reason = "Delayed", new(c.forCustomer)
 		if c.severity == severityProblem {

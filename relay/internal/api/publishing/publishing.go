@@ -42,7 +42,13 @@ func newReceiptJSON(c *relay.PublishResult) receiptJSON {
 	if c.Err != nil {
 		return receiptJSON{ID: c.ID, Error: web.NewErrorJSON(c.Err)}
 	}
-	return receiptJSON{ID: c.ID, Event: c.Event, CreatedAt: relay.FormatTime(c.CreatedAt), Matched: &c.Matched, Duplicate: &c.Duplicate}
+	return receiptJSON{
+		ID:        c.ID,
+		Event:     c.Event,
+		CreatedAt: relay.FormatTime(c.CreatedAt),
+		Matched:   &c.Matched,
+		Duplicate: &c.Duplicate,
+	}
 }
 
 // Publish serves POST /api/events.

@@ -120,7 +120,10 @@ func (h Handler) Get(webhook *relay.Webhook) error {
 	}
 	s := summary(total)
 	s.Window, s.Series = web.OrNull(w.name), []point{}
-	s.Since, s.Until, s.StepSeconds, s.Backlog = web.TimeOfMS(w.since), web.TimeOfMS(w.until), w.step/1000, backlogJSON{wait.Pending, web.TimeOfMS(wait.Since)}
+	s.Since = web.TimeOfMS(w.since)
+	s.Until = web.TimeOfMS(w.until)
+	s.StepSeconds = w.step / 1000
+	s.Backlog = backlogJSON{wait.Pending, web.TimeOfMS(wait.Since)}
 	trouble := problems.WebhookHealth(h.Problems.Receivers, webhook)
 	s.Status, s.Next = trouble.Status, web.TimeOfMS(trouble.NextAt)
 	for step := w.since - w.since%w.step; step <= w.last; step += w.step {
@@ -170,7 +173,9 @@ func latencyOf(c partitionstate.Counters) latency {
 	if n == 0 {
 		return latency{}
 	}
-	return latency{new(web.Milliseconds(c[partitionstate.Counter{Kind: partitionstate.CountDuration}]) / float64(n)), new(c.Quantile(0.50)), new(c.Quantile(0.95)), new(c.Quantile(0.99))}
+
+	total := web.Milliseconds(c[partitionstate.Counter{Kind: partitionstate.CountDuration}])
+	return latency{new(total / float64(n)), new(c.Quantile(0.50)), new(c.Quantile(0.95)), new(c.Quantile(0.99))}
 }
 
 func countsOf(c partitionstate.Counters) countsJSON {

@@ -122,8 +122,11 @@ func readTotals(readers []state.Reader, tenant uint32, w statsRange) (*partition
 
 func newTotalsJSON(t *partitionstate.Totals, w statsRange, now int64) *totalsJSON {
 	s := &totalsJSON{
-		Window: web.OrNull(w.name), Since: web.TimeOfMS(w.since), Until: web.TimeOfMS(w.until), StepSeconds: w.step / 1000,
-		ByEvent: make(map[string]typeTotals, len(t.ByEvent)), Series: []totalsPoint{},
+		Window:      web.OrNull(w.name),
+		Since:       web.TimeOfMS(w.since),
+		Until:       web.TimeOfMS(w.until),
+		StepSeconds: w.step / 1000,
+		ByEvent:     make(map[string]typeTotals, len(t.ByEvent)), Series: []totalsPoint{},
 	}
 	// The bucket of the last moment is counted as a whole.
 	from, to := max(w.since, t.Since), min(now+1, w.last-w.last%partitionstate.StatsBucketMS+partitionstate.StatsBucketMS)

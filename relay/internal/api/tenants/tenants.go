@@ -90,7 +90,10 @@ func (h Handler) Delete() error {
 	case !ok:
 		return relay.NotFound("no such tenant; GET /api/tenants lists them")
 	case t.Ordinal == relay.DefaultTenant.Ordinal:
-		return &relay.Error{Code: relay.CodeConflict, Message: "the tenant default can't be deleted, because every cluster has it"}
+		return &relay.Error{
+			Code:    relay.CodeConflict,
+			Message: "the tenant default can't be deleted, because every cluster has it",
+		}
 	}
 	if err := h.Meta.DeleteTenant(h.AuditedIn(t.Ordinal, t.Name, nil), t.Ordinal); err != nil {
 		return err

@@ -201,7 +201,11 @@ func (in *Input) oauth2(a *relay.Auth, s *authJSON, was *relay.Auth) error {
 	if e, ok := relay.AsError(err); ok { // it is about a field "url"
 		return relay.InvalidBecause("auth.token_url", "auth.token_"+e.Message)
 	}
-	a.User, a.TokenURL, a.Scopes, a.Parameters, a.InBody = s.ClientID, address, s.Scopes, s.Parameters, s.CredentialsIn == "body"
+	a.User = s.ClientID
+	a.TokenURL = address
+	a.Scopes = s.Scopes
+	a.Parameters = s.Parameters
+	a.InBody = s.CredentialsIn == "body"
 	return err
 }
 
