@@ -71,6 +71,9 @@ type Client struct {
 // New returns a Client. It sends no request.
 func New(opt Options) (*Client, error) {
 	tenant := cmp.Or(opt.Tenant, opt.Store)
+	if opt.Store != "" && opt.Store != tenant {
+		return nil, errors.New("the options Tenant and Store name different tenants; set only Tenant")
+	}
 	if strings.ContainsAny(opt.Key+tenant, "\r\n") {
 		return nil, errors.New("the key and the tenant must be one line each")
 	}

@@ -235,3 +235,9 @@ func TestPushProgress(t *testing.T) {
 		}
 	})
 }
+
+func TestOptionsThatNameTwoTenantsAreRefused(t *testing.T) {
+	if _, err := New(Options{Tenant: "a", Store: "b"}); err == nil {
+		t.Error("they are accepted")
+	}
+}

@@ -248,7 +248,7 @@ func routes(opt *Options, s *resources) []route {
 			role: manage, body: eventBody, types: asJSON},
 
 		{method: "POST", path: "/api/plan", handler: on(s.plan, plan.Handler.Create),
-			role: manage, body: plan.PlanBody, types: asJSON},
+			role: manage, body: plan.MaxBody, types: asJSON},
 		{method: "GET", path: "/api/settings", handler: on(s.settings, settings.Handler.Get), role: read},
 		{method: "PUT", path: "/api/settings", handler: on(s.settings, settings.Handler.Update),
 			role: manage, body: web.SmallBody, types: asJSON, audit: "settings.change"},

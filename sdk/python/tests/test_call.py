@@ -31,6 +31,8 @@ class CallTest(NodeTest):
     def test_tenant_is_sent_in_the_header_that_all_releases_know(self) -> None:
         self.node.client(answer({"id": "w"}), tenant="eu").get_webhook("w")
         self.assertEqual(self.node.sent[0].headers["Edgerelay-Store"], "eu")
+        with self.assertRaisesRegex(ValueError, "different tenants"):
+            self.node.client(tenant="eu", store="us")
 
     def test_error_has_its_field_and_is_not_repeated(self) -> None:
         client = self.node.client(failure(400, "invalid", "retry.jitter"))

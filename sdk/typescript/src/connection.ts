@@ -58,6 +58,9 @@ export class Connection implements Servers {
     this.#headers = new Headers({'User-Agent': 'edgerelay-client-typescript'});
     if (options.key) this.#headers.set('Authorization', `Bearer ${options.key}`);
     const tenant = options.tenant || options.store;
+    if (options.store && options.store !== tenant) {
+      throw new TypeError('the options tenant and store name different tenants; set only tenant');
+    }
     if (tenant) this.#headers.set('Edgerelay-Store', tenant); // older nodes know only this header
     this.#fetch = options.fetch ?? ((url, init) => fetch(url, init));
   }

@@ -22,6 +22,7 @@ test('the tenant is sent in the header that all releases know', async t => {
   const {client, sent} = scripted(t, [answer({id: 'w'})], {tenant: 'eu'});
   await client.getWebhook('w');
   assert.equal(sent[0]!.headers.get('Edgerelay-Store'), 'eu');
+  assert.throws(() => scripted(t, [], {tenant: 'eu', store: 'us'}), /different tenants/);
 });
 
 test('an error has its field and is not repeated', async t => {

@@ -1,6 +1,10 @@
 package failures
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+)
 
 // A request to replay is either refused or selects something.
 func FuzzReplayRequest(f *testing.F) {
@@ -10,6 +14,8 @@ func FuzzReplayRequest(f *testing.F) {
 	f.Add(`{"all":true}`)
 
 	f.Fuzz(func(t *testing.T, body string) {
+		_, _ = decode.ParseTime(body, "since") // the same text as a parameter must not panic
+
 		c, err := readReplay([]byte(body), false)
 		if err == nil && !c.all && !c.Ranged && len(c.ids) == 0 {
 			t.Fatalf("%q replays nothing", body)

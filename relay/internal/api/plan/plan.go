@@ -39,7 +39,7 @@ type Handler struct {
 func (s *Service) For(r *web.Request) Handler { return Handler{r, s} }
 
 const (
-	PlanBody     = 64 << 20
+	MaxBody      = 64 << 20
 	planWebhooks = 10_000
 	// A node makes one plan at a time whose webhooks have more bytes than this, because it needs many times as much
 	// memory.

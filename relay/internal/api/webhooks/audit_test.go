@@ -56,3 +56,15 @@ func TestAuditRecordHasChangesWithoutSecrets(t *testing.T) {
 		t.Errorf("a rotation is recorded as %s", got)
 	}
 }
+
+func TestAuditRecordShowsNoSecretOfALogin(t *testing.T) {
+	for _, auth := range []string{basicAuth, oauth2Auth} {
+		h, w := withAuth(t, auth)
+		h.Principal.Role = relay.RoleAdmin
+
+		shown := saying(h.creationChanges(w))
+		if strings.Contains(shown, "s3cret") || !strings.Contains(shown, "shop") {
+			t.Errorf("the record shows %s", shown)
+		}
+	}
+}

@@ -31,16 +31,16 @@ var authFields = map[string][]string{
 	relay.AuthOAuth2: {"token_url", "client_id", "client_secret", "scopes", "parameters", "credentials_in"},
 }
 
-// newAuthJSON returns the settings with secret in place of the password or the client secret.
-func newAuthJSON(a *relay.Auth, secret string) *authJSON {
+// newAuthJSON returns the settings with the mask in place of the password or the client secret.
+func newAuthJSON(a *relay.Auth) *authJSON {
 	switch {
 	case a == nil:
 		return nil
 	case a.Type == relay.AuthBasic:
-		return &authJSON{Type: a.Type, Username: a.User, Password: secret}
+		return &authJSON{Type: a.Type, Username: a.User, Password: secrets.Mask}
 	}
 	s := &authJSON{
-		Type: a.Type, TokenURL: a.TokenURL, ClientID: a.User, ClientSecret: secret,
+		Type: a.Type, TokenURL: a.TokenURL, ClientID: a.User, ClientSecret: secrets.Mask,
 		Scopes: web.OrEmpty(a.Scopes), Parameters: a.Parameters, CredentialsIn: "header",
 	}
 	if a.Parameters == nil {
@@ -50,6 +50,15 @@ func newAuthJSON(a *relay.Auth, secret string) *authJSON {
 		s.CredentialsIn = "body"
 	}
 	return s
+}
+
+// setSecret replaces the mask of the password or the client secret.
+func (a *authJSON) setSecret(text string) {
+	if a.Type == relay.AuthBasic {
+		a.Password = text
+	} else {
+		a.ClientSecret = text
+	}
 }
 
 // maxAuthText limits the texts for which package setting has no limit, in bytes.

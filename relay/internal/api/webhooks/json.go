@@ -3,7 +3,6 @@ package webhooks
 import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
-	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
@@ -73,7 +72,7 @@ func withOwnCode(w *relay.Webhook) settingsJSON {
 		IsActive:       w.AcceptsEvents(),
 		IPWhitelist:    web.OrEmpty(w.IPWhitelist),
 		TLS:            newTLSJSON(w.TLS),
-		Auth:           newAuthJSON(w.Auth, secrets.Mask),
+		Auth:           newAuthJSON(w.Auth),
 		Channels:       web.OrEmpty(w.Channels),
 		Filter:         web.OrNull(w.Filter),
 		Signing:        w.Signing,

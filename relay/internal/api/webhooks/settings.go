@@ -90,7 +90,8 @@ func (in *Input) readEvents(raw []byte) error {
 		return err
 	}
 	if len(list) == 0 {
-		return relay.Invalid("events", "must have 1 to 100 event types, such as order.created, order.* or *")
+		return relay.Invalid("events", fmt.Sprintf("must have 1 to %d event types, such as order.created, order.* or *",
+			maxOf("events")))
 	}
 	in.Webhook.Events = nil
 	for _, e := range list {
@@ -224,7 +225,9 @@ func ReadRateLimit(raw []byte, field string) (*relay.RateLimit, error) {
 	case err != nil:
 		return nil, err
 	case l.PerSecond == 0:
-		return nil, relay.Invalid(field+".per_second", "is required: the number of attempts per second, from 0.001 to 10000")
+		limits := setting.Fields["rate_limit.per_second"]
+		return nil, relay.Invalid(field+".per_second",
+			fmt.Sprintf("is required: the number of attempts per second, from %g to %g", limits.Min, limits.Max))
 	case l.Burst == 0:
 		l.Burst = max(1, int(l.PerSecond/100))
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/setting"
 )
 
 func event(name, data string) []byte {
@@ -96,7 +97,7 @@ func TestMessagesOfTestEventsSaySo(t *testing.T) {
 	} {
 		published := event(name, data)
 		test := []byte(strings.Replace(string(published), "evt_1", "evt_test_1", 1))
-		for _, format := range []string{Slack, Teams, Text} {
+		for _, format := range setting.Fields["format"].Values[1:] {
 			w := &relay.Webhook{Format: format}
 			if body := string(Body(w, test, ui)); !strings.Contains(body, "[Test] ") {
 				t.Errorf("a test event as %s: %s", format, body)
@@ -112,7 +113,7 @@ func TestMessagesOfTestEventsSaySo(t *testing.T) {
 func TestMessagesToCustomersHaveNoLink(t *testing.T) {
 	data := event("webhook.disabled", `{"webhook_id":"w1","webhook_name":"Orders","reason":"gone"}`)
 	for customer, linked := range map[string]bool{"": true, "acme": false} {
-		for _, format := range []string{Slack, Teams, Text} {
+		for _, format := range setting.Fields["format"].Values[1:] {
 			body := string(Body(&relay.Webhook{Format: format, Customer: customer}, data, ui))
 			if strings.Contains(body, "https://webhooks.example.com/webhooks/w1") != linked {
 				t.Errorf("%s for customer %q: %s", format, customer, body)

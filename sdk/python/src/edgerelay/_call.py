@@ -33,12 +33,16 @@ class Caller:
         server: str | Sequence[str],
         key: str | None,
         tenant: str | None,
+        store: str | None,
         timeout: float,
         retries: int | None,
         on_warning: Callable[[Warning], None] | None,
         parse_float: ParseFloat,
         ssl_context: ssl.SSLContext | None,
     ) -> None:
+        tenant = tenant or store
+        if store and store != tenant:
+            raise ValueError("tenant and store name different tenants; pass only tenant")
         if not re.fullmatch(r"[\t -~]*", (key or "") + (tenant or "")):
             raise ValueError("the key and the tenant must be one line of ASCII each")
         self._headers = {"User-Agent": "edgerelay-client-python", "Accept-Encoding": "identity"}

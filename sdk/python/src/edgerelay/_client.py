@@ -58,7 +58,7 @@ class Client(Routes):
         - `parse_float`: reads numbers with a fraction or an exponent, as in `json.loads`. `Decimal` keeps their digits.
         - `ssl_context`: for a private certificate authority or a client certificate.
         """
-        super().__init__(server, key, tenant or store, timeout, retries, on_warning, parse_float, ssl_context)
+        super().__init__(server, key, tenant, store, timeout, retries, on_warning, parse_float, ssl_context)
         self._connections = Connections(self._servers)
         self._send = Collector(self._connections, retries).send if collect else self._connections.send
 
@@ -149,7 +149,7 @@ class AsyncClient(AsyncRoutes):
 
         if http_client and ssl_context:
             raise ValueError("ssl_context has no effect with http_client; pass it to httpx.AsyncClient as verify")
-        super().__init__(server, key, tenant or store, timeout, retries, on_warning, parse_float, ssl_context)
+        super().__init__(server, key, tenant, store, timeout, retries, on_warning, parse_float, ssl_context)
         self._connections = AsyncConnections(self._servers, http_client)
 
     async def __aenter__(self) -> Self:
