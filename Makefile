@@ -64,7 +64,8 @@ race: ## Run the short tests of concurrent packages with the race detector (need
 	$(RACE) -short -skip '$(slow-races)' $(engine) $(concurrent)
 
 reference: ## Generate the manual's pages of commands and settings, the sample configuration, the clients' types, and versions
-	go generate ./relay/internal/api/openapi ./cmd/edgerelay/internal/buildinfo ./cmd/edgerelay
+	go generate ./relay/internal/api/openapi
+	go generate ./cmd/edgerelay/internal/buildinfo ./cmd/edgerelay
 
 offered: ## Record the routes, flags, metrics and Go names of a release, which later releases must keep
 	$(TEST) ./cmd/edgerelay ./relay/internal/api ./relay/server ./sdk -run Offered -add-release

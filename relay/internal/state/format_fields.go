@@ -62,7 +62,7 @@ func nameOf(f reflect.StructField) string {
 	return strings.ToLower(f.Name) // an event's field, whose JSON between nodes has the names of Go
 }
 
-// sinceOf reads a tag such as `since:"5"` or `since:"5,gateway"`.
+// SinceOf returns the format in the since tag of a field, and whether the gateway fills the field in by itself.
 func SinceOf(f reflect.StructField) (format int, gateway bool) {
 	tag, by, _ := strings.Cut(f.Tag.Get("since"), ",")
 	if tag == "" || tag == "-" {

@@ -7,7 +7,7 @@ info:
     edgerelay is a webhook gateway. Your application publishes *events*, such as `order.created`. edgerelay stores each event and delivers it, signed, to every *webhook* that subscribes to its type.
     Failed attempts are retried. A delivery that has used up its attempts has failed. It is kept, so that you can replay it. Other systems call it a *dead letter*.
 
-    **Terms.** A *tenant*, called `store` in routes and fields, has its own webhooks, events, event types, plugins and API keys. A *delivery* is one event on its way to one webhook. An *attempt* is one HTTP request of a delivery. To *replay* is to deliver many failed deliveries again; to *resend* is to deliver one event again, or events that a webhook missed. *System events*, such as `webhook.failing`, are published by edgerelay itself.
+    **Terms.** A *tenant*, called `store` in responses, has its own webhooks, events, event types, plugins and API keys. A *delivery* is one event on its way to one webhook. An *attempt* is one HTTP request of a delivery. To *replay* is to deliver many failed deliveries again; to *resend* is to deliver one event again, or events that a webhook missed. *System events*, such as `webhook.failing`, are published by edgerelay itself.
 
     **Responses** are JSON: `{"success":true,"data":…}`. Lists also have `next_cursor`: pass it as `?cursor=` to get the next page; it is `null` on the last page. `warnings` lists likely mistakes, and data that is missing because nodes are down.
 

@@ -1,5 +1,9 @@
 # Each setting of a webhook, once. After a change, run make reference.
 #
+# Without own-code, a setting needs a default and limits, also for the items of a list, and can't have a pattern. If it
+# may be false, 0, '' or [], that must be its default. maxLength counts bytes. If the type allows null, null and --clear
+# restore the default. If the name ends in _seconds or _ms, the flag lacks that ending and takes a duration.
+#
 # x-customers  What the key of a portal link may do. Required.
 #                change  see and change the setting
 #                create  set it in a new webhook, but not see it

@@ -68,8 +68,8 @@ func (s setting) checkPlain() error {
 	case !s.Schema.Has("default"):
 		return errors.New("has no default: set it to the value that existing webhooks have")
 	case nullIsNotZero, s.GoDefault() != "" && s.allowsZero():
-		return errors.New(`must have the default false, 0, "" or [], or else exclude that value with minimum or ` +
-			"enum, because it stands for the default in a stored webhook")
+		return errors.New(`must have the default false, 0, "" or [], because that value stands for the default ` +
+			"in a stored webhook: invert a boolean, exclude the value with minimum or enum, or set x-generate.own-code")
 	}
 	return nil
 }
