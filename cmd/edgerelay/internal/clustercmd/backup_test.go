@@ -74,7 +74,7 @@ func allResponses(t testing.TB, n *servertest.Node, header string) map[string]an
 	for _, path := range []string{"/api/stores", "/api/keys", "/api/audit", "/api/outages", "/api/portal-links", "/api/customers", "/api/failures", "/api/jobs"} {
 		get(path, path+"?limit=200")
 	}
-	for _, path := range []string{"/api/retry-presets", "/api/settings", "/api/failures/causes", "/api/stats"} {
+	for _, path := range []string{"/api/tenants", "/api/retry-presets", "/api/settings", "/api/failures/causes", "/api/stats"} {
 		get(path, path)
 	}
 	get("/api/retention", "/api/retention")

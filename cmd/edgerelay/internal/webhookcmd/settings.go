@@ -131,8 +131,8 @@ func update(ctx context.Context, s *cli.Session, id string, f client.WebhookFiel
 
 // webhookFlags are the settings that create and update share.
 type webhookFlags struct {
+	Active *bool `negatable:"" help:"Switch the webhook on or off. It gets no new events while it is off."`
 	settingFlags
-	Active     *bool    `negatable:"" help:"Switch the webhook on or off. It gets no new events while it is off."`
 	Headers    []string `name:"header" sep:"none" placeholder:"NAME: VALUE" help:"Header to add to every request. Repeat the flag for more."`
 	CA         string   `name:"ca" type:"existingfile" placeholder:"FILE" help:"CA certificates (PEM) to verify the receiver with, instead of the system's."`
 	ClientCert string   `type:"existingfile" placeholder:"FILE" help:"Client certificate (PEM). If the webhook has a CA too, give --ca again: each flag replaces both."`
