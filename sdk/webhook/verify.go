@@ -13,7 +13,7 @@ import (
 
 // Verify returns one of these errors for a request that must not be processed. Respond with status 401.
 var (
-	ErrNoSignature = errors.New("the request carries no signature")
+	ErrNoSignature = errors.New("the request carries no signature in the header webhook-signature")
 	ErrSignature   = errors.New("no signature of the request matches")
 	ErrTimestamp   = errors.New("the timestamp is missing or too far from now")
 )
@@ -30,32 +30,19 @@ type Verifier struct {
 	Now       func() time.Time // time.Now if nil
 }
 
-// Verify checks a request's headers and its unparsed body. It uses the Standard Webhooks headers, or
-// X-Webhook-Signature if the request does not have them.
+// Verify checks a request's Standard Webhooks headers and its unparsed body. It ignores X-Webhook-Signature, which
+// doesn't cover the timestamp and so stays valid in an old request.
 func (v *Verifier) Verify(h http.Header, body []byte) error {
-	if list := h.Get("webhook-signature"); list != "" {
-		at, err := v.timestamp(h.Get("webhook-timestamp"))
-		if err != nil {
-			return err
-		}
-		return v.standard(list, h.Get("webhook-id"), at, body)
-	}
-	signatures := []string{h.Get("X-Webhook-Signature"), h.Get("X-Webhook-Signature-Next")}
-	if signatures[0] == "" {
+	list := h.Get("webhook-signature")
+	if list == "" {
 		return ErrNoSignature
 	}
-	if _, err := v.timestamp(h.Get("X-Webhook-Timestamp")); err != nil {
+
+	at, err := v.timestamp(h.Get("webhook-timestamp"))
+	if err != nil {
 		return err
 	}
-	for _, s := range v.Secrets {
-		want := s.AppendHex(nil, body)
-		for _, got := range signatures {
-			if hmac.Equal(want, []byte(got)) {
-				return nil
-			}
-		}
-	}
-	return ErrSignature
+	return v.match(list, h.Get("webhook-id"), at, body)
 }
 
 func (v *Verifier) timestamp(value string) (int64, error) {
@@ -77,7 +64,7 @@ func (v *Verifier) timestamp(value string) (int64, error) {
 	return at, nil
 }
 
-func (v *Verifier) standard(list, id string, at int64, body []byte) error {
+func (v *Verifier) match(list, id string, at int64, body []byte) error {
 	for _, signature := range strings.Fields(list) {
 		switch scheme, encoded, _ := strings.Cut(signature, ","); scheme {
 		case "v1":

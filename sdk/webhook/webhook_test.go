@@ -102,7 +102,6 @@ func TestVerify(t *testing.T) {
 	std := func(signature string) http.Header {
 		return headers("webhook-id", specID, "webhook-timestamp", stamp, "webhook-signature", signature)
 	}
-	hexA := string(a.AppendHex(nil, body))
 	onlyA := Verifier{Secrets: []*Secret{a}, Now: at(specTime + 299)}
 	for name, c := range map[string]struct {
 		v    Verifier
@@ -122,13 +121,32 @@ func TestVerify(t *testing.T) {
 		"v1a":              {Verifier{PublicKey: public, Now: at(specTime)}, std(v1a), specBody, nil},
 		"v1a, changed":     {Verifier{PublicKey: public, Now: at(specTime)}, std(v1a), specBody + "x", ErrSignature},
 		"v1a, no key":      {onlyA, std(v1a), specBody, ErrSignature},
-		"hex":              {onlyA, headers("X-Webhook-Signature", hexA, "X-Webhook-Timestamp", stamp), specBody, nil},
-		"hex, next":        {Verifier{Secrets: []*Secret{b}, Now: at(specTime)}, headers("X-Webhook-Signature", hexA, "X-Webhook-Signature-Next", string(b.AppendHex(nil, body)), "X-Webhook-Timestamp", stamp), specBody, nil},
-		"hex, changed":     {onlyA, headers("X-Webhook-Signature", hexA, "X-Webhook-Timestamp", stamp), "{}", ErrSignature},
 		"nothing":          {onlyA, headers(), specBody, ErrNoSignature},
 	} {
 		if err := c.v.Verify(c.h, []byte(c.body)); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
+		}
+	}
+}
+
+func TestOldRequestIsRefusedWithAnyHeaders(t *testing.T) {
+	const now = specTime + 301
+	secret := mustParse(t, specSecret)
+	v := Verifier{Secrets: []*Secret{secret}, Now: at(now)}
+	plain := string(secret.AppendHex(nil, []byte(specBody)))
+	sent, fresh := strconv.Itoa(specTime), strconv.Itoa(now)
+
+	for _, id := range [][]string{nil, {""}, {specID}} {
+		for _, stamp := range [][]string{nil, {""}, {sent}, {fresh}, {fresh, sent}, {sent, fresh}} {
+			for _, signature := range [][]string{nil, {""}, {" "}, {plain}, {specSignature}, {"", specSignature}} {
+				h := http.Header{
+					"Webhook-Id": id, "Webhook-Timestamp": stamp, "Webhook-Signature": signature,
+					"X-Webhook-Timestamp": {fresh}, "X-Webhook-Signature": {plain}, "X-Webhook-Signature-Next": {plain},
+				}
+				if v.Verify(h, []byte(specBody)) == nil {
+					t.Errorf("accepted with %q", h)
+				}
+			}
 		}
 	}
 }

@@ -81,7 +81,6 @@ receiver.close();
 for (const [headers, secret] of [
   [request.headers, signed.secret],
   [request.headers, signed.public_key],
-  [{...request.headers, 'webhook-signature': undefined}, signed.secret],
 ]) {
   assert.deepEqual((await verifyWebhook(body, headers, secret)).data, data);
   await assert.rejects(verifyWebhook(`${body} `, headers, secret), VerificationError);

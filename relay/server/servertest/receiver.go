@@ -72,12 +72,18 @@ type Delivery struct {
 	Body   []byte
 }
 
-// Verify checks both signatures. A webhook.Verifier accepts a request if one of them is valid.
+// Verify checks both signatures. A webhook.Verifier checks only webhook-signature.
 func (d Delivery) Verify(secret *webhook.Secret) error {
-	without := d.Header.Clone()
-	without.Del("webhook-signature")
+	want := string(secret.AppendHex(nil, d.Body))
+	if d.Header.Get("X-Webhook-Signature") != want && d.Header.Get("X-Webhook-Signature-Next") != want {
+		return errors.New("X-Webhook-Signature does not match")
+	}
+	if d.Header.Get("X-Webhook-Timestamp") != d.Header.Get("webhook-timestamp") {
+		return errors.New("X-Webhook-Timestamp differs from webhook-timestamp")
+	}
+
 	v := webhook.Verifier{Secrets: []*webhook.Secret{secret}}
-	return errors.Join(v.Verify(d.Header, d.Body), v.Verify(without, d.Body))
+	return v.Verify(d.Header, d.Body)
 }
 
 // Receiver records requests, and responds as the test determines.

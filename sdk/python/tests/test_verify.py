@@ -1,6 +1,8 @@
 from __future__ import annotations
 
+import base64
 import hmac
+import itertools
 import random
 import unittest
 from typing import Any
@@ -34,13 +36,18 @@ def verify(body: Any = BODY, headers: Any = STANDARD, secret: Any = OLD, age: in
         return verify_webhook(body, headers, secret)
 
 
+def signed(body: bytes, secret: str = OLD) -> dict[str, str]:
+    key = base64.b64decode(secret.partition("_")[2])
+    signature = hmac.digest(key, b"a.%d.%b" % (SENT, body), "sha256")
+    return {**STANDARD, "webhook-signature": "v1," + base64.b64encode(signature).decode()}
+
+
 class VerifyTest(unittest.TestCase):
     def refused(self, reason: str, **parts: Any) -> None:
         self.assertRaisesRegex(VerificationError, reason, verify, **parts)
 
     def test_each_secret_verifies_the_delivery_and_no_other_body(self) -> None:
-        both = [(headers, secret) for headers in (STANDARD, PLAIN) for secret in (OLD, NEW, [OTHER, NEW])]
-        for headers, secret in (*both, (STANDARD, PUBLIC)):
+        for headers, secret in itertools.product((STANDARD, STANDARD | PLAIN), (OLD, NEW, [OTHER, NEW], PUBLIC)):
             self.assertEqual(verify(BODY.encode(), headers, secret)["data"], {"total": 19.9, "name": "Zoë"})
             self.refused("no signature", body=BODY + " ", headers=headers, secret=secret)
 
@@ -48,21 +55,25 @@ class VerifyTest(unittest.TestCase):
         self.assertTrue(verify(headers={name.upper().encode(): [value.encode()] for name, value in STANDARD.items()}))
 
     def test_timestamp_must_be_within_the_tolerance(self) -> None:
-        for headers in (STANDARD, PLAIN):
-            self.assertTrue(verify(headers=headers, age=300))
-            self.refused("timestamp", headers=headers, age=301)
-            self.refused("timestamp", headers=headers, age=-301)
+        self.assertTrue(verify(age=300))
+        self.refused("timestamp", age=301)
+        self.refused("timestamp", age=-301)
+
+    def test_old_request_is_refused_with_any_headers(self) -> None:
+        now = str(SENT + 301)
+        choices = [(None, "", " ", value, now, [now, value], ["", value]) for value in STANDARD.values()]
+        for values in itertools.product(*choices):
+            changed = {name: value for name, value in zip(STANDARD, values, strict=True) if value is not None}
+            self.refused("", headers={**PLAIN, "X-Webhook-Timestamp": now, **changed}, secret=[OLD, NEW], age=301)
 
     def test_wrong_standard_signature_is_not_saved_by_the_other_header(self) -> None:
         self.refused("no signature", headers={**PLAIN, **STANDARD, "webhook-id": "b"})
 
     def test_public_key_is_not_a_shared_secret(self) -> None:
-        signature = hmac.digest(PUBLIC.encode(), BODY.encode(), "sha256").hex()
-        self.refused("no signature", headers={**PLAIN, "X-Webhook-Signature": signature}, secret=PUBLIC)
+        self.refused("no signature", headers=signed(BODY.encode(), PUBLIC), secret=PUBLIC)
 
     def test_body_that_is_not_json_gives_none(self) -> None:
-        signature = hmac.digest(OLD.encode(), b"<a>\xff", "sha256").hex()
-        self.assertIsNone(verify(b"<a>\xff", {**PLAIN, "X-Webhook-Signature": signature}))
+        self.assertIsNone(verify(b"<a>\xff", signed(b"<a>\xff")))
 
     def test_mistakes_are_named(self) -> None:
         for secret in ("", None, list[str](), [OLD, ""]):

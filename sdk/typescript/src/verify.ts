@@ -12,9 +12,9 @@ export interface VerifyOptions {
 
 /**
  * Checks that a request came from edgerelay. It returns the parsed body, or undefined if the body is not JSON. It
- * throws a `VerificationError` unless a signature matches.
+ * throws a `VerificationError` unless the header webhook-signature matches. The body of a batch is an array of events.
  *
- * It uses the Standard Webhooks headers, or X-Webhook-Signature if the request does not have them.
+ * It ignores X-Webhook-Signature, which doesn't cover the timestamp and so stays valid in an old request.
  *
  * @param body The raw body, exactly as it arrived.
  * @param headers A `Headers`, a `Map` or a plain object, with names in any case.
@@ -30,24 +30,20 @@ export async function verifyWebhook<T = any>(
   if (keys.length === 0) throw new VerificationError('secret is missing or empty');
   const bytes = bytesOf(body);
   const header = (name: string) => headerOf(headers, name);
-  let matches: (key: Key) => Promise<boolean>;
-  if (header('webhook-signature')) {
-    const timestamp = timestampOf(header('webhook-timestamp'), tolerance);
-    const start = encode(`${header('webhook-id')}.${timestamp}.`);
-    const message = new Uint8Array(start.length + bytes.length);
-    message.set(start);
-    message.set(bytes, start.length);
-    const signatures = header('webhook-signature').split(/,?\s+/); // repeated headers are joined with ", "
-    matches = key => (key.isPublic ? matchesV1a : matchesV1)(key, message, signatures);
-  } else if (header('x-webhook-signature')) {
-    timestampOf(header('x-webhook-timestamp'), tolerance);
-    const signatures = [header('x-webhook-signature'), header('x-webhook-signature-next')];
-    matches = async key => !key.isPublic && matchesHex(key, bytes, signatures);
-  } else {
-    throw new VerificationError('the request has no header webhook-signature or X-Webhook-Signature');
+  if (!header('webhook-signature')) {
+    throw new VerificationError('the request has no header webhook-signature; pass all headers of the request');
   }
+
+  const timestamp = timestampOf(header('webhook-timestamp'), tolerance);
+  const start = encode(`${header('webhook-id')}.${timestamp}.`);
+  const message = new Uint8Array(start.length + bytes.length);
+  message.set(start);
+  message.set(bytes, start.length);
+
+  const signatures = header('webhook-signature').split(/,?\s+/); // repeated headers are joined with ", "
   for (const key of keys) {
-    if (await matches(key)) return parsed(new TextDecoder().decode(bytes));
+    const matches = key.isPublic ? matchesV1a : matchesV1;
+    if (await matches(key, message, signatures)) return parsed(new TextDecoder().decode(bytes));
   }
   throw new VerificationError('no signature of the request matches; check the secret, and that the body is unchanged');
 }
@@ -55,7 +51,6 @@ export async function verifyWebhook<T = any>(
 type Bytes = Uint8Array<ArrayBuffer>;
 
 interface Key {
-  text: string;
   decoded: Bytes;
   isPublic: boolean;
 }
@@ -65,7 +60,7 @@ function keyOf(text: string | undefined): Key {
   const [, kind, encoded = ''] = /^(whsec|whpk)_(.*)$/s.exec(text) ?? [];
   const decoded = fromBase64(encoded);
   const isPublic = kind === 'whpk';
-  if (isPublic ? decoded.length === 32 : decoded.length >= 24 && decoded.length <= 64) return {text, decoded, isPublic};
+  if (isPublic ? decoded.length === 32 : decoded.length >= 24 && decoded.length <= 64) return {decoded, isPublic};
   throw new VerificationError(
     'secret must be "whsec_" and the base64 of 24 to 64 bytes, or "whpk_" and that of 32 bytes',
   );
@@ -97,11 +92,6 @@ function timestampOf(header: string, tolerance: number): number {
 
 async function matchesV1(key: Key, message: Bytes, signatures: string[]): Promise<boolean> {
   const want = `v1,${btoa(String.fromCharCode(...(await hmac(key.decoded, message))))}`;
-  return signatures.some(signature => equal(want, signature));
-}
-
-async function matchesHex(key: Key, body: Bytes, signatures: string[]): Promise<boolean> {
-  const want = Array.from(await hmac(encode(key.text), body), byte => byte.toString(16).padStart(2, '0')).join('');
   return signatures.some(signature => equal(want, signature));
 }
 

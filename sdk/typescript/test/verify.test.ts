@@ -63,16 +63,21 @@ test('the timestamp must be within the tolerance', async t => {
   await refused(verifyWebhook(body, signed(), secret, {tolerance: NaN}), /timestamp/);
 });
 
-test('X-Webhook-Signature counts only without the Standard Webhooks headers', async () => {
-  const hex = (key: string) => createHmac('sha256', key).update(body).digest('hex');
-  const headers = {
-    'X-Webhook-Signature': hex(secret),
-    'X-Webhook-Signature-Next': hex(other),
-    'X-Webhook-Timestamp': signed()['webhook-timestamp'],
-  };
-  for (const key of [secret, other]) assert.deepEqual(await verifyWebhook(body, headers, key), event);
-  await refused(verifyWebhook(body, {...headers, ...signed()}, other), /no signature/);
-  await refused(verifyWebhook(body, {...headers, 'X-Webhook-Timestamp': ''}, secret), /timestamp/);
+test('an old request is refused with any headers', async () => {
+  const old = signed(body, 301);
+  const now = signed()['webhook-timestamp'];
+  const hex = createHmac('sha256', secret).update(body).digest('hex');
+  const plain = {'X-Webhook-Signature': hex, 'X-Webhook-Signature-Next': hex, 'X-Webhook-Timestamp': now};
+  const changed = (value: string) => [undefined, '', ' ', value, now, [now, value], ['', value]];
+
+  for (const id of changed(old['Webhook-Id'])) {
+    for (const timestamp of changed(old['webhook-timestamp'])) {
+      for (const signature of changed(old['WEBHOOK-SIGNATURE'])) {
+        const headers = {...plain, 'webhook-id': id, 'webhook-timestamp': timestamp, 'webhook-signature': signature};
+        await refused(verifyWebhook(body, headers, secret), /signature|timestamp/);
+      }
+    }
+  }
 });
 
 test('a public key verifies v1a, and is never the key of an HMAC', async () => {
@@ -85,9 +90,6 @@ test('a public key verifies v1a, and is never the key of an HMAC', async () => {
   assert.deepEqual(await verifyWebhook(body, headers, key), event);
   headers['WEBHOOK-SIGNATURE'] = `v1,${createHmac('sha256', raw).update(message).digest('base64')}`;
   await refused(verifyWebhook(body, headers, key), /no signature/);
-  const hex = createHmac('sha256', key).update(body).digest('hex');
-  const older = {'X-Webhook-Signature': hex, 'X-Webhook-Timestamp': headers['webhook-timestamp']};
-  await refused(verifyWebhook(body, older, key), /no signature/);
 });
 
 test('a parsed body or a bad secret is an error that says so', async () => {

@@ -2,6 +2,7 @@ package demo
 
 import (
 	"context"
+	"crypto/hmac"
 	"errors"
 	"fmt"
 	"io"
@@ -148,17 +149,15 @@ func (r *exampleReceiver) take(req *http.Request, body []byte) receivedRequest {
 	return h
 }
 
-// verifyBoth checks both signature schemes. A Verifier alone accepts a request if one of them is valid.
+// verifyBoth checks both signature schemes. A Verifier checks only webhook-signature.
 func verifyBoth(secret *webhook.Secret, h http.Header, body []byte) error {
 	v := webhook.Verifier{Secrets: []*webhook.Secret{secret}}
 	if err := v.Verify(h, body); err != nil {
 		return fmt.Errorf("webhook-signature: %w", err)
 	}
 
-	withoutStandard := h.Clone()
-	withoutStandard.Del("webhook-signature")
-	if err := v.Verify(withoutStandard, body); err != nil {
-		return fmt.Errorf("X-Webhook-Signature: %w", err)
+	if !hmac.Equal(secret.AppendHex(nil, body), []byte(h.Get("X-Webhook-Signature"))) {
+		return fmt.Errorf("X-Webhook-Signature: %w", webhook.ErrSignature)
 	}
 	return nil
 }

@@ -31,8 +31,8 @@ def verify_webhook(
 ) -> Any:
     """Checks that a request came from edgerelay, and returns its parsed body, or None if the body is not JSON.
 
-    It uses the Standard Webhooks headers, or X-Webhook-Signature if the request does not have them. It raises a
-    `VerificationError` unless a signature matches.
+    The body of a batch is a list of events. It raises a `VerificationError` unless the header webhook-signature
+    matches. It ignores X-Webhook-Signature, which doesn't cover the timestamp and so stays valid in an old request.
 
     - `body`: the body as it was received.
     - `headers`: a mapping, or the headers of any web framework.
@@ -54,22 +54,16 @@ def verify_webhook(
         first = value[0] if isinstance(value, list | tuple) and value else value
         values.setdefault(_bytes(name).lower(), _bytes(first or ""))
 
-    if signatures := values.get(b"webhook-signature", b"").split():
-        timestamp = _timestamp(values.get(b"webhook-timestamp", b""), tolerance)
-        message = b"%b.%d.%b" % (values.get(b"webhook-id", b""), timestamp, raw)
-        valid = any(
-            _has_v1a(signatures, key, message)
-            if text.startswith("whpk_")
-            else _has(signatures, b"v1," + base64.b64encode(hmac.digest(key, message, "sha256")))
-            for text, key in keys
-        )
-    elif signature := values.get(b"x-webhook-signature"):
-        _timestamp(values.get(b"x-webhook-timestamp", b""), tolerance)
-        signatures = [signature, values.get(b"x-webhook-signature-next", b"")]
-        shared = (text.encode() for text, _ in keys if text.startswith("whsec_"))  # anyone could sign with a public key
-        valid = any(_has(signatures, hmac.digest(key, raw, "sha256").hex().encode()) for key in shared)
-    else:
-        raise VerificationError("the request has no header webhook-signature or X-Webhook-Signature")
+    signatures = values.get(b"webhook-signature", b"").split()
+    if not signatures:
+        raise VerificationError("the request has no header webhook-signature; pass all headers of the request")
+
+    timestamp = _timestamp(values.get(b"webhook-timestamp", b""), tolerance)
+    message = b"%b.%d.%b" % (values.get(b"webhook-id", b""), timestamp, raw)
+    valid = any(
+        _has_v1a(signatures, key, message) if text.startswith("whpk_") else _has_v1(signatures, key, message)
+        for text, key in keys
+    )
     if not valid:
         raise VerificationError("no signature of the request matches; check the secret, and that the body is unchanged")
     return parsed(raw, parse_float)
@@ -92,7 +86,8 @@ def _timestamp(value: bytes, tolerance: float) -> int:
     raise VerificationError(f"the request's timestamp is missing, or more than {tolerance} seconds from now")
 
 
-def _has(signatures: list[bytes], want: bytes) -> bool:
+def _has_v1(signatures: list[bytes], key: bytes, message: bytes) -> bool:
+    want = b"v1," + base64.b64encode(hmac.digest(key, message, "sha256"))
     return any(hmac.compare_digest(signature, want) for signature in signatures)
 
 
