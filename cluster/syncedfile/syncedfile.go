@@ -12,15 +12,16 @@ import (
 // Write writes a file that only its owner can read. After a crash or power loss the file is either complete or
 // unchanged.
 func Write(path string, content []byte) error {
-	return WriteWith(path, func(to io.Writer) error {
+	return WriteWith(path, path+".new", func(to io.Writer) error {
 		_, err := to.Write(content)
 		return err
 	})
 }
 
-// WriteWith does the same as Write with the content that write writes.
-func WriteWith(path string, write func(to io.Writer) error) error {
-	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+// WriteWith does the same as Write with the content that write writes. Until it is complete, the file has the path
+// temporary, which must be in the same directory.
+func WriteWith(path, temporary string, write func(to io.Writer) error) error {
+	f, err := os.OpenFile(temporary, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
@@ -31,7 +32,7 @@ func WriteWith(path string, write func(to io.Writer) error) error {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
 	if err := os.Rename(f.Name(), path); err != nil {
-		return err
+		return errors.Join(err, os.Remove(f.Name()))
 	}
 	return syncDir(filepath.Dir(path))
 }

@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -19,24 +20,31 @@ type backupDir string
 // backupNames matches a time, by which the names sort, and random characters, so that two runs never share a file.
 const backupNames = "edgerelay-????????T??????Z-????.backup"
 
-// prepare deletes the incomplete files of runs that were killed, and returns the path for a new backup.
-func (d backupDir) prepare() (string, error) {
-	for _, path := range d.newestFirst(backupNames + ".new") {
-		if err := os.Remove(path); err != nil {
-			return "", err
+// newFile creates the directory if necessary, and returns the path for a new backup.
+func (d backupDir) newFile() (replacedFile, error) {
+	if err := os.MkdirAll(string(d), 0o700); err != nil {
+		return "", err
+	}
+
+	name := fmt.Sprintf("edgerelay-%s-%.4s.backup", time.Now().UTC().Format("20060102T150405Z"), rand.Text())
+	file := replacedFile(filepath.Join(string(d), name))
+	return file, file.check()
+}
+
+// deleteIncomplete deletes the files of runs that were killed.
+func (d backupDir) deleteIncomplete() error {
+	for _, path := range d.newestFirst(backupNames + "*.new") {
+		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
 		}
 	}
-	name := fmt.Sprintf("edgerelay-%s-%.4s.backup", time.Now().UTC().Format("20060102T150405Z"), rand.Text())
-	return filepath.Join(string(d), name), os.MkdirAll(string(d), 0o700)
+	return nil
 }
 
 // prune deletes the oldest good backups of a cluster until keep are left, including the one just written. It leaves
 // those of other clusters, because an empty cluster may have taken the place of a lost one.
-func (d backupDir) prune(written string, newest *backup.Header, keep int, log io.Writer) error {
-	for _, path := range d.newestFirst(backupNames) {
-		if path == written {
-			continue
-		}
+func prune(older []string, newest *backup.Header, keep int, log io.Writer) error {
+	for _, path := range older {
 		switch h, err := verifyFile(path); {
 		case err != nil:
 			fmt.Fprintf(log, "warning: %s is not counted or deleted: %v\n", path, err)
@@ -47,7 +55,7 @@ func (d backupDir) prune(written string, newest *backup.Header, keep int, log io
 		case keep > 1:
 			keep--
 		default:
-			if err := os.Remove(path); err != nil {
+			if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 			fmt.Fprintln(log, "deleted", path)

@@ -80,6 +80,26 @@ func TestBackupIsConfirmedOnlyIfComplete(t *testing.T) {
 	})
 }
 
+func TestBackupKeepsTheFileOfALaterRun(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, dir := servertest.Start(t), t.TempDir()
+		good := backUp(t, n.URL, "--out=-").Out
+		var later struct{ File string }
+		slowToConfirm := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == "GET" {
+				w.Header().Set("Content-Type", "application/octet-stream")
+				io.WriteString(w, good)
+				return
+			}
+			backUp(t, n.URL, "--dir", dir, "--keep=1", "-ojson").JSON(t, &later)
+			http.NotFound(w, r)
+		}))
+
+		backUp(t, slowToConfirm.URL, "--dir", dir, "--keep=1").Want(t, 0)
+		wantFiles(t, dir, later.File)
+	})
+}
+
 func TestBackupIsVerifiedWithoutANode(t *testing.T) {
 	servertest.RunAlone(t, func(t *testing.T) {
 		n, dir := servertest.Start(t), t.TempDir()

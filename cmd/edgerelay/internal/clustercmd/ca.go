@@ -12,6 +12,7 @@ import (
 	"math/big"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/syncedfile"
@@ -42,6 +43,15 @@ const (
 
 // Run creates the files that don't exist yet.
 func (c *clusterCACmd) Run(t *cli.Terminal) error {
+	for _, node := range c.Nodes {
+		if !relay.ValidNodeID(node) {
+			return userinput.Mistake(node + " is not a valid node name: use 1 to 64 characters of A-Z a-z 0-9 . _ -")
+		}
+		if strings.EqualFold(node, "ca") {
+			return userinput.Mistake("the files of a node named ca would replace those of the CA: choose another name")
+		}
+	}
+
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return err
 	}
@@ -51,15 +61,12 @@ func (c *clusterCACmd) Run(t *cli.Terminal) error {
 	}
 	token := filepath.Join(c.Dir, "join.token")
 	if _, err := os.Stat(token); errors.Is(err, os.ErrNotExist) {
-		if err := syncedfile.Write(token, []byte(rand.Text()+"\n")); err != nil {
+		if err := writePrivate(token, []byte(rand.Text()+"\n")); err != nil {
 			return fmt.Errorf("create the join token: %w", err)
 		}
 		fmt.Fprintln(t.Out, "created", token)
 	}
 	for _, node := range c.Nodes {
-		if !relay.ValidNodeID(node) {
-			return userinput.Mistake(node + " is not a valid node name: use 1 to 64 characters of A-Z a-z 0-9 . _ -")
-		}
 		leaf := &x509.Certificate{Subject: pkix.Name{CommonName: node}, DNSNames: []string{node}, NotAfter: time.Now().AddDate(nodeYears, 0, 0),
 			KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 		if _, _, err := c.issueCertificate(node, leaf, ca, key); err != nil {
@@ -75,6 +82,10 @@ func (c *clusterCACmd) ensureCA() (*x509.Certificate, *ecdsa.PrivateKey, error) 
 	certPath, keyPath := filepath.Join(c.Dir, "ca.pem"), filepath.Join(c.Dir, "ca.key")
 	_, err := os.Stat(certPath)
 	if errors.Is(err, os.ErrNotExist) {
+		if _, err := os.Stat(keyPath); err == nil {
+			return nil, nil, fmt.Errorf("%s is missing: restore it, or delete %s to create a new CA", certPath, keyPath)
+		}
+
 		ca := &x509.Certificate{Subject: pkix.Name{CommonName: "edgerelay cluster"}, NotAfter: time.Now().AddDate(caYears, 0, 0), IsCA: true, BasicConstraintsValid: true,
 			KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign}
 		return c.issueCertificate("ca", ca, nil, nil)
@@ -115,11 +126,24 @@ func (c *clusterCACmd) issueCertificate(name string, cert, ca *x509.Certificate,
 		return nil, nil, err
 	}
 	at := filepath.Join(c.Dir, name)
-	err = errors.Join(syncedfile.Write(at+".key", pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: secret})),
-		syncedfile.Write(at+".pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
-	if err != nil {
+	if err := writePrivate(at+".key", pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: secret})); err != nil {
+		return nil, nil, err
+	}
+	if err := writePrivate(at+".pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})); err != nil {
 		return nil, nil, err
 	}
 	made, err := x509.ParseCertificate(der)
 	return made, key, err
+}
+
+// writePrivate writes a regular file that only its owner can read. It follows symbolic links.
+func writePrivate(path string, content []byte) error {
+	target, info, err := followLinks(path)
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	if info != nil && !info.Mode().IsRegular() {
+		return fmt.Errorf("%s is not a regular file: remove it, or choose another --dir", path)
+	}
+	return syncedfile.Write(target, content)
 }

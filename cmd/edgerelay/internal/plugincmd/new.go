@@ -51,10 +51,10 @@ func (c *pluginNewCmd) Run(s *cli.Session) error {
 	for _, f := range content {
 		path := filepath.Join(c.Name, filepath.FromSlash(f.Path))
 		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
-			return err
+			return errors.Join(err, os.RemoveAll(c.Name))
 		}
 		if err := os.WriteFile(path, []byte(f.Text), 0o666); err != nil {
-			return err
+			return errors.Join(err, os.RemoveAll(c.Name))
 		}
 		files = append(files, path)
 	}

@@ -1,0 +1,23 @@
+package cli
+
+import (
+	"io"
+	"io/fs"
+	"os"
+)
+
+// IsStdout reports whether a path is - or another name of the standard output, such as /dev/stdout.
+func (t *Terminal) IsStdout(path string) bool {
+	info, _ := os.Stat(path)
+	return path == "-" || os.SameFile(info, StatOutput(t.Out))
+}
+
+// StatOutput describes the file, pipe or device behind an output of a Terminal. It returns nil if there is none.
+func StatOutput(w io.Writer) fs.FileInfo {
+	file, ok := unescaped(w).(*os.File)
+	if !ok {
+		return nil
+	}
+	info, _ := file.Stat()
+	return info
+}

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package clustercmd
+
+func isMountPoint(string) bool { return false }
