@@ -20,7 +20,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/source/kafkatest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
@@ -43,6 +42,11 @@ func TestKafka(t *testing.T) {
 			"a reader returns after it lost its partitions":  kafkaStaleReader,
 			"a topic that is created again has new events":   kafkaRecreatedTopic,
 			"compressed records take little memory":          kafkaMemory,
+			"a deleted topic stops no other":                 kafkaDeletedTopic,
+			"the refused topic is created again":             kafkaRecreatedRefusedTopic,
+			"records on both sides of 1 MiB":                 kafkaLargeRecords,
+			"a refused CloudEvent is read again":             kafkaCloudEventReadAgain,
+			"tokens are renewed":                             kafkaTokenRenewal,
 			"TLS and SASL":                                   kafkaLogins,
 			"errors name the remedy":                         kafkaErrors,
 		} {
@@ -110,13 +114,14 @@ func kafkaRetention(t *testing.T, b *kafkatest.Broker) {
 	b.Write(t, s.orders(3)...)
 	r := s.read()
 	s.awaitCommitted(3)
+	r.awaitMetric("losses_total", 0, 0)
 	if r.stop(); strings.Contains(r.log(), "ERROR") {
 		t.Error("a loss is reported before there is one")
 	}
 	b.Write(t, s.record("k0", "order.created", 1000))
 	b.Write(t, s.orders(3)...)
 	b.DeleteRecords(t, s.topic, 4)
-	s.read().awaitLog("deleted records that were not read").awaitLog("prior_offset=3")
+	s.read().awaitLog("deleted records that were not read").awaitLog("prior_offset=3").awaitMetric("losses_total", 1, 1)
 	s.wantOrders()
 }
 
@@ -171,7 +176,7 @@ func kafkaRefusedTopic(t *testing.T, b *kafkatest.Broker) {
 	r.awaitMetric(`events_total{result="refused"}`, 4, 4)
 	got := b.Read(t, refused, 4)[0]
 	headers := regexp.MustCompile(`^\[{own header} {edgerelay-reason .*unknown event type.*} {edgerelay-topic ` + s.topic +
-		`} {edgerelay-partition 0} {edgerelay-offset 0} {edgerelay-record-id evt_\w+}\]$`)
+		`} {edgerelay-partition 0} {edgerelay-offset 0} {edgerelay-record-id evt_\w+} {edgerelay-timestamp \d+}\]$`)
 	if string(got.Key) != "k0" || string(got.Value) != string(unknown.Value) || !headers.MatchString(fmt.Sprintf("%s", got.Headers)) {
 		t.Errorf("the refused topic has %s, %s, %s", got.Key, got.Value, got.Headers)
 	}
@@ -186,7 +191,7 @@ func randomText(n int) []byte {
 
 func kafkaRefusedTopicFails(t *testing.T, b *kafkatest.Broker) {
 	s := newKafkaShop(t, b, 1)
-	b.CreateTopic(t, s.topic+"-refused", 1, "max.message.bytes", "1000")
+	b.CreateTopic(t, s.topic+"-refused", 1, "max.message.bytes", "100") // too small even for a note
 	b.Write(t, s.orders(2)...)
 	b.Write(t, &kgo.Record{Topic: s.topic, Value: randomText(2000)})
 	b.Write(t, s.orders(2)...)
@@ -282,6 +287,96 @@ func kafkaRecreatedTopic(t *testing.T, b *kafkatest.Broker) {
 	s.wantOrders()
 }
 
+func kafkaDeletedTopic(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	second := s.topic + "2"
+	writeToSecond := func() {
+		record := s.orders(1)[0]
+		record.Topic = second
+		b.Write(t, record)
+		s.wantOrders()
+	}
+	b.CreateTopic(t, second, 3)
+	r := s.read("--topic", second)
+	writeToSecond()
+
+	b.DeleteTopic(t, second)
+	r.awaitLog("a topic was deleted").awaitMetric("losses_total", 1, 3)
+	b.Write(t, s.orders(3)...)
+	s.wantOrders()
+	r.awaitMetric(`failing{side="source"}`, 1, 1)
+
+	b.CreateTopic(t, second, 1)
+	writeToSecond()
+}
+
+func kafkaRecreatedRefusedTopic(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	refused := s.topic + "-refused"
+	b.CreateTopic(t, refused, 3)
+	b.Write(t, s.record("k", "order.weighed", 0))
+	r := s.read("--refused-topic", refused)
+	s.awaitCommitted(1)
+
+	b.DeleteTopic(t, refused)
+	b.CreateTopic(t, refused, 1)
+	b.Write(t, s.record("k", "order.weighed", 1))
+	s.awaitCommitted(2)
+	b.Read(t, refused, 1)
+	r.awaitMetric(`events_total{result="refused"}`, 2, 2)
+}
+
+func kafkaLargeRecords(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	large := s.topic + "-large"
+	refused := s.topic + "-refused"
+	b.CreateTopic(t, large, 1, "max.message.bytes", "8000000")
+	b.CreateTopic(t, refused, 1)
+
+	producer := b.Connect(t, kgo.ProducerBatchMaxBytes(8<<20))
+	for _, size := range []int{1<<20 - 200, 1<<20 + 200, 4 << 20, 2} {
+		record := &kgo.Record{Topic: large, Key: []byte("k"), Value: fmt.Appendf(nil, `{"a":"%x"}`, randomText(size/2))}
+		if err := producer.ProduceSync(t.Context(), record).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r := s.read("--topic", large, "--refused-topic", refused, "--event", "order.created")
+	s.awaitCommitted(4)
+
+	if got := len(s.receiver.Wait(t, 2)[0].Body); got < 1<<20-200 {
+		t.Errorf("the first delivery has %d bytes", got)
+	}
+	copies := b.Read(t, refused, 2)
+	if len(copies[0].Value) < 1<<20 || !strings.Contains(string(copies[1].Value), "offset 2 of topic "+large) {
+		t.Errorf("the refused topic has %.100s and %.100s", copies[0].Value, copies[1].Value)
+	}
+	r.awaitLog("max.message.bytes").awaitMetric("losses_total", 1, 1)
+}
+
+func kafkaCloudEventReadAgain(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	refused := s.topic + "-refused"
+	b.CreateTopic(t, refused, 1)
+	const id = "name:shop;lsn:1234"
+	at := time.Now().Add(-2 * time.Hour).UTC()
+	b.Write(t, &kgo.Record{Topic: s.topic, Timestamp: at, Value: []byte(`{"specversion":"1.0","source":"/shop","id":"` +
+		id + `","type":"order.created","data":{"schema":{"type":"struct"},"payload":{"n":1}}}`)})
+	r := s.read("--refused-topic", refused)
+	s.awaitCommitted(1)
+	r.stop()
+
+	s.read("--topic", refused, "--unwrap", "--id-from", "header:ce_id")
+	got := s.receiver.Wait(t, 1)[0].Body
+
+	const event = `{"event":"order.created","data":{"n":1}}`
+	same := apiOf(s.node).Must(t, 202, "POST", "/api/events", event, "Idempotency-Key: "+id).Object(t)
+	want := fmt.Sprintf(`{"id":%q,"event":"order.created","created_at":%q,"data":{"n":1}}`,
+		same["id"], at.Format(time.RFC3339))
+	if string(got) != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func kafkaMemory(t *testing.T, b *kafkatest.Broker) {
 	s := newKafkaShop(t, b, 40)
 	apiOf(s.node).Must(t, 200, "DELETE", "/api/webhooks/"+s.webhook, "")
@@ -305,68 +400,6 @@ func kafkaMemory(t *testing.T, b *kafkatest.Broker) {
 	if t.Logf("the reader took %d MB", peak/1000); peak > 100_000 {
 		t.Fail()
 	}
-}
-
-func kafkaLogin(user, at, mechanism string) string {
-	return user + ":" + url.QueryEscape(kafkatest.Password) + "@" + at + "?sasl=" + mechanism
-}
-
-func kafkaLogins(t *testing.T, b *kafkatest.Broker) {
-	s := newKafkaShop(t, b, 1)
-	for _, c := range [][]string{
-		{kafkaLogin("shop", b.TLSSASL, "plain"), "--tls-ca", b.Cert},
-		{kafkaLogin("shop", b.TLSSASL, "scram-sha-512"), "--tls-ca", b.Cert},
-		{kafkaLogin("shop", "127.0.0.1:1,"+b.SASL, "scram-sha-256")},
-		{b.MutualTLS, "--tls-ca", b.Cert, "--tls-cert", b.Cert, "--tls-key", b.Key},
-	} {
-		b.Write(t, s.orders(3)...)
-		r := s.readAt(c[0], c[1:]...)
-		s.wantOrders()
-		r.stop()
-		if got := b.Committed(t, s.topic); got != int64(s.written) {
-			t.Errorf("offset %d is committed after the stop, want %d", got, s.written)
-		}
-	}
-}
-
-func kafkaErrors(t *testing.T, b *kafkatest.Broker) {
-	s := newKafkaShop(t, b, 1)
-	for _, c := range [][]string{
-		{"topic missing: UNKNOWN_TOPIC", b.Plain, "--topic", "missing"},
-		{"Create the topic", b.Plain, "--refused-topic", "missing"},
-		{"Check the user, the password", "shop:s3cret-wrong@" + b.SASL + "?sasl=scram-sha-256"},
-		{"Check the user, the password", "shop:s3cret-wrong@" + b.TLSSASL + "?sasl=plain", "--tls-ca", b.Cert},
-		{"a mechanism that the broker has", kafkaLogin("shop", b.SASL, "plain")},
-		{"takes no password", kafkaLogin("shop", b.Plain, "plain")},
-		{"Add a user", b.SASL},
-		{"Add tls=true", b.MutualTLS},
-		{"--tls-ca", b.MutualTLS + "?tls=true"},
-		{"--tls-cert", b.MutualTLS, "--tls-ca", b.Cert},
-	} {
-		s.readAt(c[1], c[2:]...).exit().Want(t, 1, c[0])
-	}
-	s.readAt("127.0.0.1:1").awaitLog("Check that Kafka runs").stop()
-	s.readAt(strings.TrimPrefix(s.node.URL, "http://")).awaitLog("Check that Kafka runs").stop()
-	s.readAt(b.Plain + "?tls=true").awaitLog("TLS settings").stop()
-	s.readAt(b.Misnamed).awaitLog("advertised.listeners").awaitMetric(`failing{side="source"}`, 1, 1)
-
-	refused := s.topic + "-refused"
-	b.CreateTopic(t, refused, 1)
-	b.Write(t, s.record("k", "order.weighed", 0))
-	guest := func() *kafkaReader {
-		return s.readAt(kafkaLogin("guest", b.TLSSASL, "plain"), "--tls-ca", b.Cert, "--refused-topic", refused)
-	}
-	guest().exit().Want(t, 1, "Read on each --topic")
-	b.Allow(t, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, s.topic)
-	b.Allow(t, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, refused)
-	guest().exit().Want(t, 1, "Read on the group")
-	b.Allow(t, kmsg.ACLOperationRead, kmsg.ACLResourceTypeGroup, s.topic)
-	guest().exit().Want(t, 1, "topic "+s.topic, "Read on each --topic")
-	b.Allow(t, kmsg.ACLOperationRead, kmsg.ACLResourceTypeTopic, s.topic)
-	guest().exit().Want(t, 1, "write to "+refused, "Write on the --refused-topic")
-	b.Allow(t, kmsg.ACLOperationWrite, kmsg.ACLResourceTypeTopic, refused)
-	guest()
-	s.awaitCommitted(1)
 }
 
 func kafkaKills(t *testing.T, b *kafkatest.Broker) {

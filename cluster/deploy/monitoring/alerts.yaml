@@ -250,8 +250,22 @@ groups:
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayreaderbehind
       - alert: EdgerelayReaderEventsRefused
         # Only an outbox shows whether refused events were dealt with. For Kafka, those of the last hour count.
-        expr: '(edgerelay_source_refused_rows or sum without (result) (increase(edgerelay_source_events_total{result="refused"}[1h]))) > 0'
+        # In a reader's first hour, the whole counter counts, because increase misses what precedes the first scrape.
+        expr: >-
+          (edgerelay_source_refused_rows
+          or sum without (result) (edgerelay_source_events_total{result="refused"}) > 0
+          and time() - process_start_time_seconds < 3600
+          or sum without (result) (increase(edgerelay_source_events_total{result="refused"}[1h]))) > 0
         labels: {severity: warning}
         annotations:
           summary: "About {{ $value | printf `%.0f` }} events of the reader {{ $labels.instance }} were refused"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayreadereventsrefused
+      - alert: EdgerelayReaderLostRecords
+        # Most losses are found at a reader's start, before the first scrape.
+        expr: >-
+          edgerelay_source_losses_total > 0 and time() - process_start_time_seconds < 3600
+          or increase(edgerelay_source_losses_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Kafka records were lost before the reader {{ $labels.instance }} could publish them"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayreaderlostrecords

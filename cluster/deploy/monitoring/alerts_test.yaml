@@ -141,6 +141,26 @@ tests:
           - {labels: '{alertname="EdgerelayReaderEventsRefused", instance="outbox"}', value: 1}
           - {labels: '{alertname="EdgerelayReaderEventsRefused", instance="kafka"}', value: 1}
 
+  # Kafka readers find lost and refused records, one of them before its first scrape. The alerts end after an hour.
+  - name: breaks
+    interval: 1m
+    input_series:
+      - {series: 'up{job="edgerelay"}', values: '1x30 1x70'}
+      - {series: 'process_start_time_seconds{instance="old"}', values: '-9000x30 -9000x70'}
+      - {series: 'edgerelay_source_losses_total{instance="old"}', values: '1x30 2x70'}
+      - {series: 'process_start_time_seconds{instance="new"}', values: '_x31 1850x70'}
+      - {series: 'edgerelay_source_losses_total{instance="new"}', values: '_x31 1x70'}
+      - {series: 'edgerelay_source_events_total{instance="new", result="refused"}', values: '_x31 1x70'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 32m
+        exp_samples:
+          - {labels: '{alertname="EdgerelayReaderLostRecords", instance="old"}', value: 1}
+          - {labels: '{alertname="EdgerelayReaderLostRecords", instance="new"}', value: 1}
+          - {labels: '{alertname="EdgerelayReaderEventsRefused", instance="new"}', value: 1}
+      - {expr: 'ALERTS', eval_time: 95m, exp_samples: []}
+
   # A reader's restart, a new pod, a short outage and refused rows that were published later cause no alert.
   - interval: 1m
     input_series:

@@ -40,6 +40,7 @@ type kafka struct {
 
 	failure  atomic.Pointer[kafkaFailure] // the latest; poll, watch and the client's commits write it
 	oldest   atomic.Int64                 // unix ms of the oldest record that waited at the last read, or 0; collect reads it
+	losses   atomic.Int64                 // lost adds to it, also in the client's goroutines
 	obsolete bool                         // a topic was deleted; a client doesn't follow it if it is created again
 }
 
@@ -68,21 +69,26 @@ func (k *kafka) read(ctx context.Context) ([]*record, error) {
 	return k.nextBatch()
 }
 
-// join checks the topics, and creates the client that joins the group.
+// join creates the client that joins the group. It checks the topics only at the start, so that a topic that is deleted
+// later doesn't stop the others.
 func (k *kafka) join(ctx context.Context) error {
 	// The probe gives up soon, so its errors have the cause instead of a timeout.
 	probe, err := k.address.connect(kgo.RequestRetries(len(k.address.brokers)))
 	if err != nil {
 		return fatalError{err}
 	}
-	if _, err := k.metadata(ctx, probe); err != nil {
-		probe.Close()
-		return k.explain(err)
+	if !k.started {
+		if _, err := k.metadata(ctx, probe); err != nil {
+			probe.Close()
+			return k.explain(err)
+		}
 	}
-	k.started, k.obsolete = true, false
+
+	k.started = true
+	k.obsolete = false
 	ctx, k.abort = context.WithCancel(context.WithoutCancel(ctx)) // close still commits
 	k.client, err = k.address.connect(
-		kgo.WithContext(ctx), kgo.AlwaysRetryEOF(), kgo.WithLogger(lossLogger{k.log}),
+		kgo.WithContext(ctx), kgo.AlwaysRetryEOF(), kgo.WithLogger(lossLogger{k}),
 		kgo.MetadataMinAge(time.Second), kgo.MetadataMaxAge(30*time.Second), // finds new partitions
 		kgo.RetryBackoffFn(func(int) time.Duration { return 250 * time.Millisecond }), // far below failureLasts
 		kgo.ConsumeTopics(k.flags.Topics...), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
@@ -97,6 +103,7 @@ func (k *kafka) join(ctx context.Context) error {
 		}),
 		// An idempotent write can't be given up after a timeout. The size limit is left to the refused topic.
 		kgo.DisableIdempotentWrite(), kgo.ProducerBatchMaxBytes(64<<20),
+		kgo.ProducerBatchCompression(kgo.GzipCompression()), // shrinks any text, which makes room for the added headers
 	)
 	if err != nil {
 		probe.Close()
@@ -106,15 +113,21 @@ func (k *kafka) join(ctx context.Context) error {
 	return nil
 }
 
+// lost logs and counts a loss of records.
+func (k *kafka) lost(message string, attributes ...any) {
+	k.losses.Add(1)
+	k.log.Error(message, attributes...)
+}
+
 // lossLogger is a kgo.Logger that reports when the next record of a partition no longer exists. The client then goes on
 // with another record, and says so only in its log.
-type lossLogger struct{ log *slog.Logger }
+type lossLogger struct{ source *kafka }
 
 func (lossLogger) Level() kgo.LogLevel { return kgo.LogLevelInfo }
 
 func (l lossLogger) Log(_ kgo.LogLevel, message string, attributes ...any) {
 	if strings.HasPrefix(message, "received OFFSET_OUT_OF_RANGE") {
-		l.log.Error("Kafka has deleted records that were not read. Check the topic's retention", attributes...)
+		l.source.lost("Kafka has deleted records that were not read. Check the topic's retention", attributes...)
 	}
 }
 
@@ -138,9 +151,10 @@ func (k *kafka) poll(ctx context.Context) {
 	fetches.EachError(func(topic string, partition int32, err error) {
 		switch _, lost := errors.AsType[*kgo.ErrDataLoss](err); {
 		case lost:
-			k.log.Error("Kafka has lost records", "error", err)
+			k.lost("Kafka has lost records", "error", err)
 		case isAny(err, harmless...):
 		case errors.Is(err, kerr.UnknownTopicID):
+			k.lost("a topic was deleted, with any records that were not read", "topic", topic, "partition", partition)
 			k.obsolete = true
 		case topic == "":
 			k.report(err)
@@ -200,32 +214,11 @@ func (k *kafka) settle(ctx context.Context) error {
 			toSetAside = append(toSetAside, r)
 		}
 	}
-	return cmp.Or(k.setAside(ctx, toSetAside), k.health())
-}
 
-// setAside writes records to the refused topic, and settles them.
-func (k *kafka) setAside(ctx context.Context, records []*kafkaRecord) error {
-	ctx, cancel := context.WithTimeout(ctx, sourceTimeout/2)
-	defer cancel()
-	for len(records) > 0 {
-		// The topic's size limit applies to records that are written together, so a large one is written alone.
-		var copies []*kgo.Record
-		size := 0
-		for _, r := range records {
-			if size += r.size + len(r.reason); size > 256<<10 && len(copies) > 0 {
-				break
-			}
-			copies = append(copies, r.refusedCopy(k.flags.RefusedTopic))
-		}
-		if err := k.client.ProduceSync(ctx, copies...).FirstErr(); err != nil {
-			return k.explain(fmt.Errorf("write to %s: %w", k.flags.RefusedTopic, err))
-		}
-		for _, r := range records[:len(copies)] {
-			r.settled = true
-		}
-		records = records[len(copies):]
+	if err := k.setAside(ctx, toSetAside); err != nil {
+		return k.explain(fmt.Errorf("write to %s: %w", k.flags.RefusedTopic, err))
 	}
-	return nil
+	return k.health()
 }
 
 // advance removes the settled records at the start of each partition from the queue, and marks them for the next commit.
@@ -254,6 +247,7 @@ func (k *kafka) collect(_ context.Context, to chan<- prometheus.Metric) {
 		age = max(0, time.Since(time.UnixMilli(oldest)).Seconds())
 	}
 	to <- gauge(oldestAge, age)
+	to <- prometheus.MustNewConstMetric(losses, prometheus.CounterValue, float64(k.losses.Load()))
 }
 
 // close commits the marked offsets and leaves the group, if Kafka answers soon.

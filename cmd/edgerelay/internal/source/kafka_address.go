@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"crypto/tls"
+	"crypto/x509"
 	"net"
 	"net/url"
 	"regexp"
@@ -35,32 +36,82 @@ func badKafkaAddress(why string) error {
 // parseKafkaAddress reads an address. fromFlags is the TLS configuration of the flags, or nil. url.Parse is not used,
 // because it takes only one host.
 func parseKafkaAddress(text string, fromFlags *tls.Config) (a kafkaAddress, err error) {
-	rest, ok := strings.CutPrefix(text, "kafka://")
-	if !ok {
+	scheme, rest, _ := strings.Cut(text, "://")
+	if scheme != "kafka" && scheme != "kafka+ssl" {
 		return a, badKafkaAddress("must start with kafka://")
 	}
+
 	at := strings.LastIndexByte(rest, '@')
 	hosts, query, _ := strings.Cut(rest[at+1:], "?")
+	hosts = strings.ReplaceAll(hosts, ","+scheme+"://", ",") // Heroku repeats the scheme
 	if a.brokers, err = parseBrokers(strings.TrimSuffix(hosts, "/")); err != nil {
 		return a, err
 	}
-	parameters, err := url.ParseQuery(query)
-	known := err == nil
-	for name, values := range parameters {
-		known = known && len(values) == 1 && (name == "tls" || name == "sasl")
+
+	parameters, err := parseKafkaParameters(query)
+	if err != nil {
+		return a, err
 	}
-	if !known {
-		return a, badKafkaAddress("can have only the parameters tls and sasl, each once. Certificates go into --tls-ca, " +
-			"--tls-cert and --tls-key")
+
+	if scheme == "kafka+ssl" {
+		fromFlags = cmp.Or(fromFlags, &tls.Config{})
 	}
-	switch a.tls = fromFlags; {
-	case parameters.Get("tls") == "true":
-		a.tls = cmp.Or(fromFlags, &tls.Config{})
-	case parameters.Has("tls") && (parameters.Get("tls") != "false" || fromFlags != nil):
-		return a, badKafkaAddress("must have tls=true, or tls=false without --tls-ca and --tls-cert")
+	if a.tls, err = parseKafkaTLS(parameters, fromFlags); err != nil {
+		return a, err
 	}
-	a.sasl, err = parseLogin(rest[:max(at, 0)], parameters.Get("sasl"))
+
+	a.sasl, err = parseLogin(rest[:max(at, 0)], parameters)
 	return a, err
+}
+
+func parseKafkaParameters(query string) (url.Values, error) {
+	parameters, err := url.ParseQuery(query)
+	usesTokens := strings.EqualFold(parameters.Get("sasl"), "oauthbearer")
+
+	valid := err == nil
+	for name, values := range parameters {
+		known := name == "tls" || name == "sasl" || usesTokens && oauthParameter.MatchString(name)
+		valid = valid && known && len(values) == 1
+	}
+	if !valid {
+		return nil, badKafkaAddress("can have only the parameters tls and sasl, and with sasl=oauthbearer also " +
+			"token_url, scope, audience and extension_NAME, each once. Certificates go into --tls-ca, --tls-cert " +
+			"and --tls-key")
+	}
+	return parameters, nil
+}
+
+// parseKafkaTLS applies the parameter tls to a configuration. A nil configuration means no TLS.
+func parseKafkaTLS(parameters url.Values, config *tls.Config) (*tls.Config, error) {
+	switch mode := parameters.Get("tls"); {
+	case !parameters.Has("tls"), mode == "false" && config == nil:
+		return config, nil
+	case mode == "true":
+		return cmp.Or(config, &tls.Config{}), nil
+	case mode == "verify-ca" && config != nil && config.RootCAs != nil: // anyone can get a certificate of a public CA
+		return withAnyHostName(config), nil
+	}
+	return nil, badKafkaAddress("must have tls=true, tls=verify-ca with --tls-ca, or tls=false without kafka+ssl, " +
+		"--tls-ca and --tls-cert")
+}
+
+// withAnyHostName returns a configuration that verifies everything about a certificate except the names in it.
+func withAnyHostName(config *tls.Config) *tls.Config {
+	config = config.Clone()
+	config.InsecureSkipVerify = true // VerifyConnection takes its place
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		chain := state.PeerCertificates
+		options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
+		for _, certificate := range chain[1:] {
+			options.Intermediates.AddCert(certificate)
+		}
+
+		if _, err := chain[0].Verify(options); err != nil {
+			return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
+		}
+		return nil
+	}
+	return config
 }
 
 var brokerPattern = regexp.MustCompile(`^(?:([\w.-]+)|\[([[:xdigit:]:.]+)\])(?::(\d+))?$`)
@@ -81,28 +132,39 @@ func parseBrokers(list string) (brokers []string, err error) {
 }
 
 // parseLogin reads user:password. The mechanism has no default, because a guess could send the password in the clear.
-func parseLogin(login, mechanism string) (sasl.Mechanism, error) {
+func parseLogin(login string, parameters url.Values) (sasl.Mechanism, error) {
+	mechanism := strings.ToLower(parameters.Get("sasl"))
 	if login == "" && mechanism == "" {
 		return nil, nil
 	}
+
 	user, password, _ := strings.Cut(login, ":")
 	user, userErr := url.PathUnescape(user)
 	password, passwordErr := url.PathUnescape(password)
-	switch {
-	case userErr != nil || passwordErr != nil:
+	if userErr != nil || passwordErr != nil {
 		return nil, badDSN(kafkaExample)
-	case user == "" || password == "":
-		return nil, badKafkaAddress("needs both a user and a password for SASL")
 	}
-	switch strings.ToLower(mechanism) {
+
+	var chosen sasl.Mechanism
+	var err error
+	switch mechanism {
 	case "plain":
-		return plain.Auth{User: user, Pass: password}.AsMechanism(), nil
+		chosen = plain.Auth{User: user, Pass: password}.AsMechanism()
 	case "scram-sha-256":
-		return scram.Auth{User: user, Pass: password}.AsSha256Mechanism(), nil
+		chosen = scram.Auth{User: user, Pass: password}.AsSha256Mechanism()
 	case "scram-sha-512":
-		return scram.Auth{User: user, Pass: password}.AsSha512Mechanism(), nil
+		chosen = scram.Auth{User: user, Pass: password}.AsSha512Mechanism()
+	case "oauthbearer":
+		chosen, err = newOAuth(user, password, parameters)
+	default:
+		return nil, badKafkaAddress("needs sasl=plain, scram-sha-256, scram-sha-512 or oauthbearer for a login. " +
+			"AWS IAM and Kerberos are not supported")
 	}
-	return nil, badKafkaAddress("has a user, so it needs sasl=plain, sasl=scram-sha-256 or sasl=scram-sha-512")
+
+	if user == "" || password == "" {
+		return nil, badKafkaAddress("needs both a user and a password for SASL, or an OAuth client's id and secret")
+	}
+	return chosen, err
 }
 
 // connect returns a client for the address. It opens connections when it needs them.

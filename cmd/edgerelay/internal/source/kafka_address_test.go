@@ -2,8 +2,10 @@ package source
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"net"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -12,6 +14,7 @@ import (
 
 func TestKafkaAddresses(t *testing.T) {
 	for text, want := range map[string]string{
+		"kafka+ssl://a:1,kafka+ssl://b:2":                 "[a:1 b:2] TLS",
 		"kafka://broker":                                  "[broker:9092]",
 		"kafka://a:1, b_2.example:02/?tls=false":          "[a:1 b_2.example:2]",
 		"kafka://[::1]:9093,[::1]?tls=true":               "[[::1]:9093 [::1]:9092] TLS",
@@ -54,6 +57,34 @@ func TestTLSFlagsTurnOnTLSForKafka(t *testing.T) {
 	}
 }
 
+func TestKafkaVerifyCAIgnoresOnlyTheHostName(t *testing.T) {
+	server := httptest.NewTLSServer(nil)
+	defer server.Close()
+	itsCA := x509.NewCertPool()
+	itsCA.AddCert(server.Certificate())
+
+	for _, c := range []struct {
+		mode    string
+		ca      *x509.CertPool
+		trusted bool
+	}{{"verify-ca", itsCA, true}, {"verify-ca", x509.NewCertPool(), false}, {"true", itsCA, false}} {
+		a, err := parseKafkaAddress("kafka://a?tls="+c.mode, &tls.Config{RootCAs: c.ca, ServerName: "other"})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		conn, err := tls.Dial("tcp", server.Listener.Addr().String(), a.tls)
+		if err == nil {
+			conn.Close()
+		}
+		if (err == nil) != c.trusted {
+			t.Errorf("tls=%s: %v; want trusted %v", c.mode, err, c.trusted)
+		}
+	}
+}
+
+const oauthAddress = "kafka://shop:hunter2@a?sasl=oauthbearer&token_url="
+
 var wrongKafkaAddresses = map[string]string{
 	"broker:9092":                            "must start with kafka://",
 	"SASL_SSL://shop:hunter2@broker":         "must start with kafka://",
@@ -73,6 +104,18 @@ var wrongKafkaAddresses = map[string]string{
 	"kafka://shop:hunter2@a":                 "needs sasl=plain",
 	"kafka://shop:hunter2@a?sasl=gssapi":     "needs sasl=plain",
 	"kafka://shop:hunter2%zz@a:1?sasl=plain": "% as %25",
+	"kafka://a?sasl=AWS_MSK_IAM":             "IAM and Kerberos are not supported",
+	"kafka://a?tls=verify-ca":                "verify-ca with --tls-ca",
+	"kafka+ssl://a?tls=verify-ca":            "verify-ca with --tls-ca",
+	"kafka+ssl://a?tls=false":                "without kafka+ssl",
+	"kafka://a,kafka+ssl://b":                "host:port",
+	"kafka://a?scope=hunter2":                "with sasl=oauthbearer",
+
+	oauthAddress:                                      "needs a token_url",
+	oauthAddress + "https://a:hunter2":                "needs a token_url",
+	oauthAddress + "file:///hunter2":                  "needs a token_url",
+	oauthAddress + "https://a&extension_auth=hunter2": "no extension_auth",
+	oauthAddress + "https://a&extension_a=hunter2%01": "printable ASCII",
 }
 
 func TestWrongKafkaAddressNamesTheRemedy(t *testing.T) {
@@ -86,6 +129,7 @@ func TestWrongKafkaAddressNamesTheRemedy(t *testing.T) {
 // An address either has usable brokers, or gets an error that doesn't quote it.
 func FuzzKafkaAddress(f *testing.F) {
 	f.Add(kafkaExample)
+	f.Add(oauthAddress + "https://a/token&scope=a+b&extension_a=b")
 	for text := range wrongKafkaAddresses {
 		f.Add(text)
 	}

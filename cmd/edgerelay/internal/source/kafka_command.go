@@ -29,7 +29,8 @@ Examples:
 
     export EDGERELAY_SOURCE_DSN=kafka://localhost:9092
     edgerelay source kafka --topic events --refused-topic events-refused
-    edgerelay source kafka --topic orders --event order.created --id-from field:order.id`
+    edgerelay source kafka --topic orders --event order.created --id-from field:order.id
+    edgerelay source kafka --topic cloudevents --unwrap`
 }
 
 // Run reads the topics.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
@@ -125,8 +126,19 @@ func (k *kafka) explain(err error) error {
 		atStart = fmt.Errorf
 	}
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	_, misnamed := errors.AsType[x509.HostnameError](err)
+	tokenErr, noToken := errors.AsType[tokenError](err)
+	usesTokens := k.address.sasl != nil && k.address.sasl.Name() == "OAUTHBEARER"
 	text := strings.TrimSuffix(err.Error(), ".") // some errors have no type
+
 	switch {
+	case noToken && tokenErr.permanent:
+		return atStart("%s. Check the client's id and secret, token_url, scope and audience in %s", text, dsnVariable)
+	case noToken:
+		return fmt.Errorf("%s. Check the OAuth provider, and token_url in %s", text, dsnVariable)
+	case usesTokens && isAny(err, kerr.SaslAuthenticationFailed):
+		return atStart("%s. The broker refuses the token: check scope, audience and extension_NAME in %s",
+			text, dsnVariable)
 	case isAny(err, kerr.SaslAuthenticationFailed):
 		return fatal("%s. Check the user, the password and the parameter sasl in %s", text, dsnVariable)
 	case isAny(err, kerr.UnsupportedSaslMechanism):
@@ -143,10 +155,15 @@ func (k *kafka) explain(err error) error {
 		return fatal("%s. Set the brokers' group.min.session.timeout.ms to at most %d", text, sessionTimeout.Milliseconds())
 	case isAny(err, kerr.MessageTooLarge, kerr.RecordListTooLarge, kerr.InvalidRecord):
 		return fatal("%s. Give the --refused-topic a higher max.message.bytes than the other topics, and no compaction", text)
-	case isAny(err, kerr.UnknownTopicOrPartition, kerr.UnknownTopicID, kerr.InvalidTopicException):
+	case isAny(err, kerr.UnknownTopicID):
+		return fmt.Errorf("%s. The topic was deleted. The reader goes on as soon as it exists again", text)
+	case isAny(err, kerr.UnknownTopicOrPartition, kerr.InvalidTopicException):
 		return atStart("%s. Create the topic, or check --topic and --refused-topic", text)
+	case misnamed:
+		return atStart("%s. Use a host name that the brokers' certificates have, or --tls-ca with tls=verify-ca in %s",
+			text, dsnVariable)
 	case untrusted:
-		return atStart("%s. Give the brokers' CA certificate with --tls-ca, and use a host name that their certificates have", text)
+		return atStart("%s. Give the brokers' CA certificate with --tls-ca", text)
 	case strings.Contains(text, "remote error: tls"):
 		return atStart("%s. Give a client certificate that the broker trusts with --tls-cert and --tls-key", text)
 	case strings.Contains(text, "is SASL missing") && k.address.sasl == nil:

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -26,6 +27,7 @@ import (
 type eventMapping struct {
 	Event           string `xor:"event" placeholder:"TYPE" help:"Event type of all records. The value is then the data."`
 	EventFrom       place  `xor:"event" placeholder:"PLACE" help:"Where a record has its event type. The value is then the data."`
+	Unwrap          bool   `help:"Read CloudEvents, and remove the envelope of Debezium and Kafka Connect."`
 	KeepSpelling    bool   `help:"Don't respell the types of --event-from: OrderCreated stays OrderCreated."`
 	IDFrom          place  `name:"id-from" placeholder:"PLACE" help:"Where a record has its event id. Default: the id is derived from the record."`
 	OrderingKeyFrom place  `default:"key" placeholder:"PLACE" help:"Where a record has its ordering key (${default})."`
@@ -113,35 +115,38 @@ type kafkaRecord struct {
 	settled bool  // it was accepted, is in the refused topic, or has no event
 }
 
-// The headers that a record gets in the refused topic.
-const (
-	reasonHeader    = "edgerelay-reason"
-	topicHeader     = "edgerelay-topic"
-	partitionHeader = "edgerelay-partition"
-	offsetHeader    = "edgerelay-offset"
-	// idHeader has the id that was derived from the original. A record can be written to the refused topic twice, and
-	// both copies must be the same event when that topic is read.
-	idHeader = "edgerelay-record-id"
-)
-
 // convert returns a record with its event, or refused. Tombstones and the markers of transactions are settled at once.
 func (m *eventMapping) convert(from *kgo.Record) *kafkaRecord {
 	r := &kafkaRecord{from: from, size: 200 + len(from.Key) + len(from.Value)}
 	for _, h := range from.Headers {
 		r.size += 50 + len(h.Key) + len(h.Value)
 	}
+
+	content := from
+	if m.Unwrap {
+		content = unwrap(from)
+	}
+
 	// A record without a value is still an event if a header has its type. Debezium writes it for a null payload.
-	tombstone := from.Value == nil && (m.EventFrom.kind != "header" || lastHeader(from, m.EventFrom.name) == "")
-	if r.settled = tombstone || from.Attrs.IsControl(); r.settled {
+	typeInHeader := m.isCloudEvent(content) || m.EventFrom.kind == "header" && lastHeader(content, m.EventFrom.name) != ""
+	tombstone := content.Value == nil && !typeInHeader
+	if tombstone || from.Attrs.IsControl() {
+		r.settled = true
 		return r
 	}
+
 	now := time.Now()
-	r.since = min(now.UnixMilli(), cmp.Or(timeOf(from), now).UnixMilli())
+	r.since = min(now.UnixMilli(), cmp.Or(plausible(from.Timestamp), now).UnixMilli())
+
 	e := &r.event
-	err := m.fill(e, from)
+	err := m.fill(e, content)
+	if e.ID == "" && m.isCloudEvent(content) {
+		e.ID = cloudEventID(content)
+	}
 	if e.ID == "" {
 		e.ID = recordID(from)
 	}
+
 	const longestEscape = len(`\u0000`)
 	r.size += longestEscape * (len(e.Event) + len(e.ID) + len(e.OrderingKey) + len(e.Customer))
 	for _, channel := range e.Channels {
@@ -156,22 +161,44 @@ func (m *eventMapping) convert(from *kgo.Record) *kafkaRecord {
 	return r
 }
 
+// isCloudEvent reports whether an unwrapped record is read as a CloudEvent.
+func (m *eventMapping) isCloudEvent(r *kgo.Record) bool {
+	return m.Unwrap && lastHeader(r, "ce_type") != ""
+}
+
 // recordID returns the id of an event that has none. The offset alone would not do, because a topic that is deleted and
 // created again repeats its offsets.
 func recordID(r *kgo.Record) string {
 	if id := lastHeader(r, idHeader); id != "" {
-		return id
+		return asID(id)
 	}
-	at := cmp.Or(timeOf(r), time.UnixMilli(0))
+	at := cmp.Or(plausible(r.Timestamp), time.UnixMilli(0))
 	return derivedID(at, fmt.Appendf(nil, "%s %d %d", r.Topic, r.Partition, r.Offset), r.Key, r.Value)
 }
 
-// timeOf returns a record's timestamp. It is zero if the record has none, or one that was not given in milliseconds.
+// timeOf returns when a record's event happened, or zero if that is unknown.
 func timeOf(r *kgo.Record) time.Time {
-	if year := r.Timestamp.UTC().Year(); year <= 1970 || year > 9999 {
-		return time.Time{}
+	var at time.Time
+	if text := lastHeader(r, "ce_time"); text != "" {
+		at, _ = time.Parse(time.RFC3339, strings.ToUpper(text)) // zero if it is malformed
+	}
+	return cmp.Or(plausible(at), plausible(originalTimestamp(r)))
+}
+
+// originalTimestamp returns the timestamp that a record had before it was copied to a refused topic, or else its own.
+func originalTimestamp(r *kgo.Record) time.Time {
+	if ms, err := strconv.ParseInt(lastHeader(r, timestampHeader), 10, 64); err == nil {
+		return time.UnixMilli(ms)
 	}
 	return r.Timestamp
+}
+
+// plausible returns a timestamp, or zero if it stands for none or was not given in milliseconds.
+func plausible(at time.Time) time.Time {
+	if year := at.UTC().Year(); year <= 1970 || year > 9999 {
+		return time.Time{}
+	}
+	return at
 }
 
 // fill sets the event's fields from the value, and those that are still empty from the places that the flags name.
@@ -180,20 +207,28 @@ func (m *eventMapping) fill(e *client.NewEvent, r *kgo.Record) error {
 	if err != nil {
 		return err
 	}
-	e.Event, e.CreatedAt = m.Event, timeOf(r)
-	if m.Event != "" || m.EventFrom.kind != "" {
+
+	eventFrom := m.EventFrom
+	if eventFrom.kind == "" && m.isCloudEvent(r) {
+		eventFrom = place{"header", "ce_type"}
+	}
+
+	e.Event = m.Event
+	e.CreatedAt = timeOf(r)
+	if m.Event != "" || eventFrom.kind != "" {
 		e.Data = json.RawMessage(value)
 	} else if err := readEvent(e, value); err != nil {
 		return err
 	}
+
 	for _, field := range []struct {
 		to       *string
 		from     place
 		required bool
 		adapt    func(string) string
 	}{
-		{&e.Event, m.EventFrom, true, m.asType},
-		{&e.ID, m.IDFrom, true, strings.Clone},
+		{&e.Event, eventFrom, true, m.asType},
+		{&e.ID, m.IDFrom, true, asID},
 		{&e.OrderingKey, m.OrderingKeyFrom, false, asOrderingKey},
 		{&e.Customer, m.CustomerFrom, false, strings.Clone},
 	} {
@@ -217,10 +252,10 @@ func jsonObject(value []byte) ([]byte, error) {
 	}
 	switch value = userinput.Trim(value); {
 	case !json.Valid(value):
-		return nil, fmt.Errorf("the value is not JSON: %w. Convert Avro and Protobuf records, and remove the prefix of a "+
-			"schema registry", json.Unmarshal(value, new(json.RawMessage)))
+		return nil, fmt.Errorf("the value is not JSON: %w. Convert Avro and Protobuf records. "+
+			"For JSON from a schema registry, use --unwrap", json.Unmarshal(value, new(json.RawMessage)))
 	case value[0] != '{':
-		return nil, errors.New("the value must be a JSON object. If Kafka Connect wrote a string, use its StringConverter")
+		return nil, errors.New("the value must be a JSON object. If Kafka Connect wrote a string, use --unwrap")
 	}
 	return value, nil
 }
@@ -248,7 +283,8 @@ func readEvent(e *client.NewEvent, value []byte) error {
 			to, want = &e.CreatedAt, "an RFC 3339 time, such as 2025-01-16T10:30:00Z"
 			raw = bytes.ToUpper(raw) // RFC 3339 allows a lower-case t and z
 		default:
-			return fmt.Errorf("has the field %.64q, so it is not an event; if it is the data, use --event or --event-from", key)
+			return fmt.Errorf("has the field %.64q, so it is not an event; if it is the data, use --event or "+
+				"--event-from; for CloudEvents and Debezium's envelope, use --unwrap", key)
 		}
 		if string(raw) != "NULL" && json.Unmarshal(raw, to) != nil {
 			return fmt.Errorf("has the field %s, which must be %s", key, want)
@@ -285,16 +321,12 @@ func asOrderingKey(text string) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
 }
 
-// refusedCopy returns the record for the refused topic. Its timestamp is the present, because the topic's retention
-// could delete an old one at once.
-func (r *kafkaRecord) refusedCopy(topic string) *kgo.Record {
-	headers := slices.Clone(r.from.Headers)
-	for _, h := range [][2]string{
-		{reasonHeader, r.reason}, {topicHeader, r.from.Topic}, {partitionHeader, fmt.Sprint(r.from.Partition)},
-		{offsetHeader, fmt.Sprint(r.from.Offset)}, {idHeader, recordID(r.from)},
-	} {
-		headers = slices.DeleteFunc(headers, func(old kgo.RecordHeader) bool { return old.Key == h[0] })
-		headers = append(headers, kgo.RecordHeader{Key: h[0], Value: []byte(h[1])})
+// asID returns a text, or its hash if it can't be an event's id. A node does the same with an Idempotency-Key.
+func asID(text string) string {
+	if relay.ValidID(text) {
+		return text
 	}
-	return &kgo.Record{Topic: topic, Key: r.from.Key, Value: r.from.Value, Headers: headers}
+
+	sum := sha256.Sum256([]byte("event\x00" + text))
+	return fmt.Sprintf("evt_%x", sum[:16])
 }

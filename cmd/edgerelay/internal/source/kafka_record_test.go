@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // kafkaRecordOf returns a record without a timestamp. headers are names and values.
@@ -68,7 +70,8 @@ func TestKafkaRecordIsRefusedWithAReason(t *testing.T) {
 		{wholeEvents, "", "not JSON: unexpected end"},
 		{wholeEvents, `{event}`, "not JSON: invalid character 'e'"},
 		{wholeEvents, "\x00\x00\x00\x00\x07\x02a", "Avro"},
-		{wholeEvents, `"{\"a\":1}"`, "StringConverter"},
+		{wholeEvents, `"{\"a\":1}"`, "use --unwrap"},
+		{wholeEvents, cloudEvent(""), "use --unwrap"},
 		{wholeEvents, `[{}]`, "must be a JSON object"},
 		{wholeEvents, `{"total":1}`, `field "total", so it is not an event; if it is the data, use --event`},
 		{wholeEvents, `{"id":7}`, "id, which must be a string"},
@@ -129,8 +132,37 @@ func TestDerivedKafkaIDIdentifiesTheRecord(t *testing.T) {
 			t.Errorf("another %s has the same id", name)
 		}
 	}
-	if again := idAfter(func(r *kgo.Record) { *r = *wholeEvents.convert(r).refusedCopy("refused") }); again != id {
+	if again := idAfter(func(r *kgo.Record) { *r = *wholeEvents.convert(r).refusedCopy() }); again != id {
 		t.Errorf("the copy in the refused topic has the id %s", again)
+	}
+}
+
+func TestAnyKafkaTextCanBeAnID(t *testing.T) {
+	seen := map[string]bool{}
+	long := strings.Repeat("a", 128)
+	for _, text := range []string{"a_b", "a:b", "a;b", "A:b", "a:b ", "\xff", "\xfe", long, long + "a", long + "b"} {
+		id := fromHeaders.convert(kafkaRecordOf("", "{}", "id", text, "eventType", "a")).event.ID
+		if !relay.ValidID(id) || seen[id] || relay.ValidID(text) && id != text {
+			t.Errorf("%q has the id %q", text, id)
+		}
+		seen[id] = true
+	}
+}
+
+func TestKafkaRecordKeepsItsTimeThroughRefusals(t *testing.T) {
+	const timestamp = 1.8e9
+	for ceTime, want := range map[string]int64{"": timestamp, "today": timestamp, "2023-11-14t22:13:20z": 1.7e9} {
+		record := kafkaRecordOf("", `{"event":"a","data":{}}`, "ce_time", ceTime)
+		record.Timestamp = time.Unix(timestamp, 0)
+
+		for refusals := range 3 {
+			r := wholeEvents.convert(record)
+			if r.event.CreatedAt.Unix() != want {
+				t.Errorf("ce_time %q after %d refusals: %v", ceTime, refusals, r.event.CreatedAt)
+			}
+			record = r.refusedCopy()
+			record.Timestamp = time.Unix(1.9e9, 0)
+		}
 	}
 }
 
@@ -150,10 +182,13 @@ func FuzzKafkaRecord(f *testing.F) {
 	f.Add("k", `{"id":"e","event":"a","data":{},"created_at":"2025-01-16t10:30:00z","channels":["<"]}`, "e", int64(0))
 	f.Add("\xff", "\x00\x00\x00\x00\x01"+`{"order":{"id":-1.5e3},"buyer":null}`, "A-b\x01", int64(1.8e12))
 	f.Add("", "\x00", "", int64(-1<<63))
+	f.Add(connectEnvelope("string", `"k"`), cloudEvent(`,"data":`+connectEnvelope("string", `"{}"`)), "a:b", int64(1))
 	f.Fuzz(func(t *testing.T, key, value, header string, ms int64) {
 		from := kafkaRecordOf(key, value, "id", header, "eventType", header)
 		from.Timestamp = time.UnixMilli(ms)
-		for _, m := range []eventMapping{wholeEvents, fromHeaders, fromFields} {
+		for _, m := range []*eventMapping{
+			&wholeEvents, &fromHeaders, &fromFields, unwrapping(wholeEvents), unwrapping(fromHeaders),
+		} {
 			if r := m.convert(from); r.waits() {
 				if text, err := r.event.MarshalJSON(); err != nil || len(text) > r.size || r.event.ID == "" {
 					t.Errorf("%s, %v; size %d", text, err, r.size)

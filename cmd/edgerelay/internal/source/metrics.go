@@ -20,6 +20,9 @@ var (
 	active      = prometheus.NewDesc("edgerelay_source_active", "1 if this reader reads the outbox, 0 if it is a standby.", nil, nil)
 )
 
+var losses = prometheus.NewDesc("edgerelay_source_losses_total",
+	"Times that this reader has found Kafka records to be lost. Its log says where.", nil, nil)
+
 func gauge(desc *prometheus.Desc, value float64) prometheus.Metric {
 	return prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value)
 }

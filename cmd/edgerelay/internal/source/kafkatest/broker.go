@@ -29,7 +29,7 @@ type Broker struct {
 	// The addresses of its listeners.
 	Plain     string
 	SASL      string // requires a password
-	TLSSASL   string // requires TLS and a password
+	TLSSASL   string // requires TLS, and a password or a token of a Provider
 	MutualTLS string // requires a client certificate
 	Misnamed  string // advertises an address on which nothing listens
 
@@ -58,7 +58,11 @@ ssl.truststore.location={dir}/cert.pem
 listener.name.ssl.ssl.client.auth=required
 listener.name.sasl_plaintext.sasl.enabled.mechanisms=SCRAM-SHA-256
 listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config={scram}
-listener.name.sasl_ssl.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
+listener.name.sasl_ssl.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER
+listener.name.sasl_ssl.oauthbearer.connections.max.reauth.ms=3600000
+listener.name.sasl_ssl.oauthbearer.sasl.jaas.config=\
+  org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required \
+  unsecuredLoginStringClaim_sub="broker" unsecuredValidatorRequiredScope="kafka";
 listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config={scram}
 listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config={scram}
 listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
