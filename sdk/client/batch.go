@@ -13,7 +13,7 @@ import (
 // Limits of one batch request.
 const (
 	maxBatchEvents = 1000
-	maxBatchBytes  = 8 << 20
+	maxBatchBytes  = 1 << 20 // a node takes more, but nginx by default does not
 )
 
 // Result is the result of one event of a batch.
@@ -38,13 +38,13 @@ func (e *BatchError) Error() string {
 // Unwrap returns the error of the first event that was not accepted.
 func (e *BatchError) Unwrap() error { return e.First }
 
-// PublishBatch publishes events in as few requests as possible, one after the other. It returns one result per event,
+// PublishBatch publishes events in requests of up to 1 MiB, one after the other. It returns one result per event,
 // in the same order, also if it returns an error, which is a *BatchError. Events that an overloaded node rejected are
 // sent again. They are then accepted after later events, even if those have the same ordering key. If no node responds
-// or the key is rejected, the remaining events are not sent.
+// or the key is rejected, the remaining events are not sent. A request that is too large for a proxy is split.
 func (c *Client) PublishBatch(ctx context.Context, events []NewEvent) ([]Result, error) {
 	results := make([]Result, 0, len(events))
-	b := batch{client: c, done: func(r Result) { results = append(results, r) }}
+	b := batch{client: c, limit: maxBatchBytes, done: func(r Result) { results = append(results, r) }}
 	for _, e := range events {
 		b.add(ctx, newItem(e))
 	}
@@ -80,7 +80,7 @@ func newItem(e NewEvent) item {
 	if e.ID == "" {
 		e.ID = NewID()
 	}
-	line, err := encode(e)
+	line, err := encodeExactly(e)
 	if err != nil {
 		return item{id: e.ID, err: invalid(err)}
 	}
@@ -125,12 +125,13 @@ type batch struct {
 	client *Client
 	items  []item
 	size   int
+	limit  int // bytes of a request with several events; lowered if a proxy takes less
 	done   func(Result)
 	stop   *Error // an error that later requests would get, too
 }
 
 func (b *batch) add(ctx context.Context, it item) {
-	if n := len(it.line) + 1; len(b.items) == maxBatchEvents || len(b.items) > 0 && b.size+n > maxBatchBytes {
+	if n := len(it.line) + 1; len(b.items) == maxBatchEvents || len(b.items) > 0 && b.size+n > b.limit {
 		b.flush(ctx)
 	}
 	b.items = append(b.items, it)
@@ -145,7 +146,7 @@ func (b *batch) flush(ctx context.Context) {
 	}
 }
 
-// publish sends the items until each one is accepted or permanently rejected, or the retries are used up.
+// publish sends the valid items, and returns the results of all items.
 func (b *batch) publish(ctx context.Context) []Result {
 	results := make([]Result, len(b.items))
 	var left []int
@@ -155,29 +156,67 @@ func (b *batch) publish(ctx context.Context) []Result {
 			left = append(left, i)
 		}
 	}
-	for r := b.client.newRetrier(); len(left) > 0; {
-		left = b.try(ctx, r, left, results)
-		if len(left) > 0 && !r.again(ctx, results[left[0]].Err, maxRetryAfter) {
-			break
-		}
-	}
+	b.send(ctx, b.client.newRetrier(), left, results)
 	return results
 }
 
-// try sends the items with the given indexes. It returns the indexes of those that may be accepted later.
-func (b *batch) try(ctx context.Context, r *retrier, named []int, results []Result) (again []int) {
-	answers, err := b.request(ctx, r, named)
-	if err != nil { // request has already retried
-		if err.Temporary() || err.Status == http.StatusUnauthorized || err.Status == http.StatusForbidden {
-			b.stop = err
+// send sends the items with the given indexes until each one is accepted or permanently rejected, or the retries are
+// used up.
+func (b *batch) send(ctx context.Context, r *retrier, left []int, results []Result) {
+	for len(left) > 0 {
+		size := b.sizeOf(left)
+		if len(left) > 1 && size > b.limit {
+			half := len(left) / 2
+			unsure := r.unsure
+			b.send(ctx, r, left[:half], results)
+
+			left = left[half:]
+			r = b.client.newRetrier()
+			r.unsure = unsure
+			continue
 		}
-		for _, i := range named {
-			own := *err
-			own.ID = b.items[i].id
-			results[i].Err, results[i].unknown = &own, b.stop != nil
+
+		answers, err := b.request(ctx, r, left)
+		if err == nil {
+			left = b.record(left, answers, results)
+			if len(left) > 0 && !r.again(ctx, results[left[0]].Err, maxRetryAfter) {
+				return
+			}
+			continue
 		}
-		return nil
+
+		split := b.stop == nil && len(left) > 1 && err.mayBeTooLarge(size)
+		if !split || err.Temporary() && !r.again(ctx, err, maxRetryAfter) {
+			b.fail(left, err, results)
+			return
+		}
+		b.limit = size / 2
 	}
+}
+
+func (b *batch) sizeOf(named []int) (size int) {
+	for _, i := range named {
+		size += len(b.items[i].line) + 1
+	}
+	return size
+}
+
+// fail gives the error of a request to each of its items.
+func (b *batch) fail(named []int, err *Error, results []Result) {
+	if err.Temporary() || err.Status == http.StatusUnauthorized || err.Status == http.StatusForbidden {
+		b.stop = err
+	}
+
+	for _, i := range named {
+		own := *err
+		own.ID = b.items[i].id
+		results[i].Err = &own
+		results[i].unknown = b.stop != nil
+	}
+}
+
+// record sets the results of a request's items. It returns the indexes of those that may be accepted later.
+func (b *batch) record(named []int, answers []batchAnswer, results []Result) (again []int) {
 	for n, i := range named {
 		answers[n].into(&results[i])
 		e, it := results[i].Err, &b.items[i]
@@ -196,13 +235,14 @@ func (b *batch) request(ctx context.Context, r *retrier, named []int) ([]batchAn
 		return nil, b.stop
 	}
 	var body bytes.Buffer
-	body.Grow(b.size)
+	body.Grow(b.sizeOf(named))
 	for _, i := range named {
 		body.Write(b.items[i].line)
 		body.WriteByte('\n')
 	}
 	k := call{method: http.MethodPost, path: "/api/events/batch", body: body.Bytes(), mediaType: "application/x-ndjson"}
 	k.idempotent, k.timeout = true, max(b.client.timeout, time.Minute)
+	k.splittable = len(named) > 1
 	var answers []batchAnswer
 	k.fits = func(p *page) bool {
 		answers = nil

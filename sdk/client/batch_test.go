@@ -108,7 +108,7 @@ func TestLargeBatchIsSplit(t *testing.T) {
 	for name, b := range map[string]struct {
 		events, bytes int
 		want          string
-	}{"by number": {2500, 10, "1000 1000 500"}, "by size": {100, 200_000, "41 41 18"}} {
+	}{"by number": {2500, 10, "1000 1000 500"}, "by size": {12, 200_000, "5 5 2"}} {
 		*sent = nil
 		events := make([]NewEvent, b.events)
 		for i := range events {

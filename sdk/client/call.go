@@ -27,6 +27,8 @@ type call struct {
 	progress     func(sent int)
 	// idempotent is set if sending the request twice is harmless without an Idempotency-Key.
 	idempotent bool
+	// splittable is set if the caller splits a body that may be too large. Such a body is not sent again.
+	splittable bool
 	// uncompressed is set if compressing the response would cost more than it saves.
 	uncompressed bool
 	// collector, if not nil, makes the first try.
@@ -65,7 +67,7 @@ func (c *Client) Do(ctx context.Context, method, path string, in, out any) error
 
 func (c *Client) json(ctx context.Context, k call, in any) (*page, error) {
 	if in != nil {
-		body, err := encode(in)
+		body, err := encodeExactly(in)
 		if err != nil {
 			return nil, invalid(err)
 		}
@@ -98,25 +100,6 @@ func isList(p *page) bool { return p.Raw[0] == '[' || isNull(p) }
 
 // isNull reports whether p is a success without data, as from a mock that encodes a nil slice.
 func isNull(p *page) bool { return p.success && string(p.Raw) == "null" }
-
-// encode does not escape < and >, to keep bodies readable and short.
-func encode(v any) ([]byte, error) {
-	if text, ok := v.(json.RawMessage); ok && len(text) > 0 { // the node checks it
-		return text, nil
-	}
-	if event, ok := v.(NewEvent); ok { // the encoder would check the whole result of MarshalJSON again
-		if text, err := event.MarshalJSON(); err == nil {
-			return text, nil
-		}
-	}
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(v); err != nil {
-		return nil, err
-	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
-}
 
 func decode(raw []byte, v any) error {
 	if err := json.Unmarshal(raw, v); err != nil {
@@ -160,6 +143,9 @@ func (c *Client) repeat(ctx context.Context, k call, r *retrier) (*page, *Error)
 		if k.eventID != "" && (err.Temporary() || r.unsure) {
 			err.ID = k.eventID
 		}
+		if k.splittable && err.mayBeTooLarge(len(k.body)) {
+			return nil, err
+		}
 		if !err.Temporary() || !r.again(ctx, err, k.patience(err)) {
 			return nil, err
 		}
@@ -195,9 +181,17 @@ func (c *Client) try(ctx context.Context, k call, idempotencyKey string) (*page,
 	if idempotencyKey != "" {
 		req.Header.Set("Idempotency-Key", idempotencyKey)
 	}
+	if len(k.body) > smallBody && time.Now().Unix() < c.askFirstUntil.Load() {
+		req.Header.Set("Expect", "100-continue")
+	}
+
 	resp, err := c.send(req, &k)
 	if err != nil {
-		return nil, unreachable(err)
+		e := unreachable(err)
+		if ctx.Err() == nil && e.mayBeTooLarge(len(k.body)) {
+			c.askFirstUntil.Store(time.Now().Add(time.Minute).Unix())
+		}
+		return nil, e
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)

@@ -21,6 +21,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -66,6 +67,9 @@ type Client struct {
 	idle time.Duration
 	// collector is nil without Options.Collect.
 	collector *collector
+	// askFirstUntil is the Unix time until which a large body is sent only after the server has agreed. It is set when
+	// a connection breaks, so that the next try gets a proxy's 413. Always asking would cost a round trip.
+	askFirstUntil atomic.Int64
 }
 
 // New returns a Client. It sends no request.
@@ -86,10 +90,7 @@ func New(opt Options) (*Client, error) {
 		http: opt.HTTP, timeout: opt.Timeout, retries: opt.Retries, idle: time.Minute,
 	}
 	if c.http == nil {
-		transport := http.DefaultTransport.(*http.Transport).Clone()
-		// With Go's default of two idle connections, most concurrent calls would open a new one.
-		transport.MaxIdleConns, transport.MaxIdleConnsPerHost = 256, 256
-		c.http = &http.Client{Transport: transport}
+		c.http = &http.Client{Transport: defaultTransport()}
 	}
 	if c.timeout <= 0 {
 		c.timeout = 30 * time.Second
@@ -98,6 +99,19 @@ func New(opt Options) (*Client, error) {
 		c.collector = &collector{client: c}
 	}
 	return c, nil
+}
+
+func defaultTransport() http.RoundTripper {
+	transport, ok := http.DefaultTransport.(*http.Transport)
+	if !ok {
+		return http.DefaultTransport // the program has replaced it, for example for tracing
+	}
+
+	// With Go's default of two idle connections, most concurrent calls would open a new one.
+	transport = transport.Clone()
+	transport.MaxIdleConns = 256
+	transport.MaxIdleConnsPerHost = 256
+	return transport
 }
 
 // nextServer matches a comma that starts another URL. Other commas may be part of a path.

@@ -20,8 +20,6 @@ const (
 	collectEnough, collectMostRequests = 64, 8
 	// collectEventBytes is a size of body that every node reads from a single request. Larger events are sent alone.
 	collectEventBytes = 64 << 10
-	// collectBytes is the size of body that common proxies allow by default.
-	collectBytes = 1 << 20
 )
 
 // collector sends the first tries of concurrent Publish calls in batches. Retries are sent alone. So is an event that a
@@ -107,7 +105,7 @@ func (co *collector) sendWaiting() {
 			cancel()
 		}
 	}
-	for ; co.waiting.Len() > 0 && callers < maxBatchEvents && size+collectEventBytes < collectBytes; callers++ {
+	for ; co.waiting.Len() > 0 && callers < maxBatchEvents && size+collectEventBytes < maxBatchBytes; callers++ {
 		w := co.waiting.Remove(co.waiting.Front()).(*collected)
 		w.leave = leave
 		values.calls = append(values.calls, w)

@@ -123,7 +123,7 @@ func TestCollectedBatchesStayWithinTheLimits(t *testing.T) {
 			}
 			c.release()
 			synctest.Wait()
-			if len(c.sent) != load.requests || c.size > collectBytes {
+			if len(c.sent) != load.requests || c.size > maxBatchBytes {
 				t.Errorf("%+v: %d requests of up to %d bytes", load, len(c.sent), c.size)
 			}
 		})

@@ -57,6 +57,9 @@ func (e *Error) Unwrap() error { return e.cause }
 
 // Temporary reports whether the same call may succeed later.
 func (e *Error) Temporary() bool {
+	if e.Status == http.StatusRequestEntityTooLarge {
+		return false
+	}
 	if e.foreign() && (e.Status < 300 || e.Status >= 500 || e.unsure) {
 		return true // a node may have got the request
 	}
@@ -80,6 +83,16 @@ func (e *Error) mayHaveHappened() bool {
 	return !(ok && op.Op == "dial") && e.Status != http.StatusTooManyRequests && e.Code != CodeUnavailable
 }
 
+// smallBody is a size of request that is too small to be the reason for a lost connection.
+const smallBody = 16 << 10
+
+// mayBeTooLarge reports whether a request may have failed because of the size of its body. If a proxy closes the
+// connection while the body is being sent, its status 413 can get lost.
+func (e *Error) mayBeTooLarge(size int) bool {
+	lost := e.Code == CodeUnreachable && e.mayHaveHappened()
+	return e.Status == http.StatusRequestEntityTooLarge || lost && size > smallBody
+}
+
 // mayPassLater reports whether an event of a batch that failed with this code may be accepted later.
 func mayPassLater(code string) bool {
 	return code == CodeOverloaded || code == CodeUnavailable || code == codeMeta || code == CodeOutcomeUnknown
@@ -87,7 +100,11 @@ func mayPassLater(code string) bool {
 
 // invalid returns the error of a request that cannot be sent.
 func invalid(cause error) *Error {
-	return &Error{Code: codeInvalid, Message: cause.Error(), cause: cause}
+	e := &Error{Code: codeInvalid, Message: cause.Error(), cause: cause}
+	if value, ok := errors.AsType[*valueError](cause); ok {
+		e.Field = value.field()
+	}
+	return e
 }
 
 // asError returns err as an *Error, and nil if err is nil.
@@ -123,6 +140,9 @@ func responseError(resp *http.Response, body []byte) *Error {
 		e.Message = "the server redirects to " + to + "; if that is edgerelay, use its address as the server"
 	} else if resp.StatusCode >= 400 && json.Unmarshal(body, &a) == nil && a.Error != nil && a.Error.Code != "" {
 		e = a.Error.err()
+	} else if resp.StatusCode == http.StatusRequestEntityTooLarge {
+		e.Message = "the request is too large for a proxy in front of edgerelay; " +
+			"raise the proxy's size limit (client_max_body_size in nginx)"
 	}
 	e.Status, e.RequestID, e.RetryAfter = resp.StatusCode, requestID(resp), retryAfter(resp.Header)
 	return e

@@ -31,8 +31,11 @@ type NewEvent struct {
 }
 
 // MarshalJSON encodes the event for the API.
-func (e NewEvent) MarshalJSON() ([]byte, error) {
-	return encode(struct {
+func (e NewEvent) MarshalJSON() ([]byte, error) { return encode(e.body()) }
+
+// body returns the event with the names and formats of the API.
+func (e NewEvent) body() any {
+	return struct {
 		ID          string   `json:"id,omitzero"`
 		Event       string   `json:"event"`
 		Data        any      `json:"data"`
@@ -40,7 +43,7 @@ func (e NewEvent) MarshalJSON() ([]byte, error) {
 		OrderingKey string   `json:"ordering_key,omitzero"`
 		Channels    []string `json:"channels,omitzero"`
 		Customer    string   `json:"customer,omitzero"`
-	}{e.ID, e.Event, e.Data, stamp(e.CreatedAt), e.OrderingKey, e.Channels, e.Customer})
+	}{e.ID, e.Event, e.Data, stamp(e.CreatedAt), e.OrderingKey, e.Channels, e.Customer}
 }
 
 // NewID returns an event id: evt_ and 32 hex digits. If you store the id together with the data that the event is

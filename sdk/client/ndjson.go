@@ -60,11 +60,10 @@ const (
 //
 // lines runs on its own goroutine. If it is waiting for input when PublishLines returns, the goroutine ends after that
 // input.
-// it ends after that input.
 func (c *Client) PublishLines(ctx context.Context, lines iter.Seq2[Line, error], done func(Line)) error {
 	var waiting []Line
 	untold := false
-	b := batch{client: c, done: func(result Result) {
+	b := batch{client: c, limit: maxBatchBytes, done: func(result Result) {
 		line := waiting[0]
 		waiting = waiting[1:]
 		// After an event without a result, no later one is reported. So the caller knows that all remaining lines must

@@ -34,7 +34,9 @@ type published struct {
 	line       int // of the last event with a response
 	inARow     int // failures since the last accepted event
 	failedText int
-	withoutID  int // accepted events whose id was generated
+	withoutID  int  // accepted events whose id was generated
+	byProxy    bool // the last failure was not an answer of a node
+	stopped    bool // because of too many failures
 }
 
 type failedLine struct {
@@ -70,6 +72,7 @@ func (p *published) count(l client.Line) {
 func (p *published) fail(line int, id string, e *client.Error, text string) {
 	p.Failed++
 	p.inARow++
+	p.byProxy = strings.HasPrefix(e.Code, "http_")
 	p.failedText += len(text)
 	shape, _ := json.Marshal(map[string]string{"code": e.Code, "message": e.Message, "field": e.Field})
 	p.Failures = append(p.Failures, failedLine{line, id, shape, text})
@@ -92,6 +95,7 @@ func (p *Publish) publishFile(ctx context.Context, s *cli.Session) error {
 			bar.Line(fmt.Sprintf("line %d: %s", l.Number, cli.StripControl(l.Err.Error())))
 		}
 		if sum.tooManyFailures() {
+			sum.stopped = true
 			stop()
 		}
 		bar.Show(sum.events())
@@ -147,7 +151,10 @@ func (p *Publish) resultError(ctx context.Context, sum *published, err error) er
 	var refused *client.Error
 	next := p.Skip + sum.events()
 	switch {
-	case sum.tooManyFailures():
+	case sum.stopped && sum.byProxy:
+		return fmt.Errorf("stopped, because too many events did not reach a node. Check --server and the proxy, "+
+			"then continue with --skip %d", next-sum.inARow)
+	case sum.stopped:
 		return fmt.Errorf("stopped, because too many events were not accepted. Correct them, then continue with --skip %d", next-sum.inARow)
 	case err == nil && sum.Failed > 0:
 		return fmt.Errorf("%d %s not accepted", sum.Failed, cli.Plural(sum.Failed, "event was", "events were"))

@@ -2,6 +2,7 @@ package eventcmd_test
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -40,6 +41,21 @@ func TestPublishFile(t *testing.T) {
 		}
 		clitest.RunWithInput(t, n.URL, `{"event":"order.created","data":{}}`, "publish", "-f", "-").Want(t, 0, "1 accepted", `warning: 1 accepted events have no "id"`)
 		clitest.Run(t, n.URL, "publish", "--file", file, "--skip", "1301").Want(t, 0, "0 accepted, 199 duplicates, 0 failed\n")
+	})
+}
+
+func TestPublishBlamesTheProxyThatRefusesEveryEvent(t *testing.T) {
+	servertest.RunAlone(t, func(t *testing.T) {
+		proxy := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusRequestEntityTooLarge)
+		})}
+		listener := servertest.Listen(t, "127.0.0.1:0")
+		go proxy.Serve(listener)
+		defer proxy.Close()
+
+		events := strings.Repeat(`{"event":"order.created","data":{}}`+"\n", eventcmd.MaxFailuresInARow)
+		clitest.RunWithInput(t, "http://"+listener.Addr().String(), events, "publish").
+			Want(t, 1, "client_max_body_size", "Check --server and the proxy, then continue with --skip 0")
 	})
 }
 
