@@ -1,4 +1,4 @@
-import {EdgerelayError, type ErrorBody} from './error.js';
+import {EdgerelayError, raiseProxyLimit, type ErrorBody} from './error.js';
 import {fromJson} from './json.js';
 import type {Receipt, Warning} from './routes.js';
 
@@ -41,6 +41,11 @@ export function responseError(response: Response, text: string): EdgerelayError 
   if (typeof body?.code === 'string') {
     return new EdgerelayError(body.code, body.message, {...details, field: body.field, id: body.id});
   }
+  if (response.status === 413) {
+    const message = `the request is too large for a proxy in front of edgerelay; ${raiseProxyLimit}`;
+    return new EdgerelayError('http_413', message, details);
+  }
+
   // An answer of the API that was cut may have a secret, such as a new key.
   const start = text
     .replace(/("success":\s*true).*/s, '$1')

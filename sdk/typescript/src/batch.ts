@@ -2,12 +2,12 @@ import {isReceipt, type Answer, type BatchElement} from './answer.js';
 import type {Parts} from './call.js';
 import {BatchError, EdgerelayError} from './error.js';
 import {toJson} from './json.js';
-import {tooBusy, Tries, type Servers} from './retry.js';
+import {mayBeTooLarge, tooBusy, Tries, type Servers} from './retry.js';
 import type {NewEvent, Receipt} from './routes.js';
 
-/** The limits of one request. */
+/** The limits of one request. A node takes more bytes, but nginx by default does not. */
 export const maxEvents = 1_000;
-const maxBytes = 8 * 2 ** 20;
+export const maxBytes = 2 ** 20;
 
 /** An event as a line of NDJSON. `result` is undefined as long as the event may still be accepted. */
 interface Item {
@@ -28,7 +28,7 @@ export function newId(): string {
   return `evt_${time}${uuid.slice(0, 6)}${uuid.slice(-12)}`;
 }
 
-/** Publishes events in as few requests as possible, one after the other. */
+/** Publishes events in requests of up to 1 MiB, one after the other. */
 export class Batch {
   readonly #post: (parts: Parts) => Promise<Answer>;
   readonly #servers: Servers;
@@ -36,6 +36,8 @@ export class Batch {
   readonly #results: (Receipt | EdgerelayError)[] = [];
   #items: Item[] = [];
   #bytes = 0;
+  /** The bytes of a request with several events. It is lowered if a proxy takes less. */
+  #limit = maxBytes;
   /** An error that later requests would get, too. */
   #stop: EdgerelayError | undefined;
 
@@ -48,7 +50,7 @@ export class Batch {
   async publish(events: Iterable<NewEvent> | AsyncIterable<NewEvent>): Promise<Receipt[]> {
     for await (const event of events) {
       const item = itemOf(event);
-      if (this.#items.length === maxEvents || this.#bytes + item.line.length > maxBytes) await this.#flush();
+      if (this.#items.length === maxEvents || this.#bytes + item.line.length > this.#limit) await this.#flush();
       this.#items.push(item);
       this.#bytes += item.line.length;
     }
@@ -57,14 +59,31 @@ export class Batch {
     return this.#results as Receipt[];
   }
 
-  /** Sends the items until each one is accepted or permanently rejected, or the retries are used up. */
   async #flush(): Promise<void> {
     const items = this.#items;
     this.#items = [];
     this.#bytes = 0;
-    let left = items.filter(item => !item.result);
-    const send = async (tries: Tries) => {
-      await this.#send(tries, left);
+
+    const valid = items.filter(item => !item.result);
+    if (valid.length > 0) await this.#settle(new Tries(this.#servers, this.#signal, true), valid);
+    this.#results.push(...items.map(item => item.result!));
+  }
+
+  /** Sends the items until each one is accepted or permanently rejected, or the retries are used up. */
+  async #settle(tries: Tries, left: Item[]): Promise<void> {
+    const mustSplit = () => left.length > 1 && sizeOf(left) > this.#limit;
+    const send = async () => {
+      if (mustSplit()) return;
+      try {
+        await this.#send(tries, left);
+      } catch (error) {
+        if (left.length > 1 && error instanceof EdgerelayError && mayBeTooLarge(error, sizeOf(left))) {
+          this.#limit = sizeOf(left) / 2;
+          if (!error.temporary) return;
+        }
+        throw error;
+      }
+
       left = left.filter(item => {
         if (!(item.result instanceof EdgerelayError)) return false;
         if (item.result.code === 'overloaded') item.refusals = (item.refusals ?? 0) + 1;
@@ -73,14 +92,26 @@ export class Batch {
       const errors = left.map(item => item.result as EdgerelayError);
       if (errors.length > 0) throw errors.find(error => error.code === 'outcome_unknown') ?? errors[0];
     };
+
     try {
       if (this.#stop) throw this.#stop;
-      if (left.length > 0) await new Tries(this.#servers, this.#signal, true).repeat(send);
+      await tries.repeat(send);
     } catch (error) {
       if (!(error instanceof EdgerelayError)) throw error;
       if (!left.some(item => item.result === error)) this.#failAll(left, error);
+      return;
     }
-    this.#results.push(...items.map(item => item.result!));
+    if (mustSplit()) await this.#settleHalves(tries, left);
+  }
+
+  async #settleHalves(tries: Tries, items: Item[]): Promise<void> {
+    const half = Math.floor(items.length / 2);
+    const {uncertain} = tries;
+    await this.#settle(tries, items.slice(0, half));
+
+    const second = new Tries(this.#servers, this.#signal, true);
+    second.uncertain = uncertain;
+    await this.#settle(second, items.slice(half));
   }
 
   /** Sends one request, and sets the results of its items. */
@@ -110,8 +141,12 @@ function itemOf(event: NewEvent): Item {
   }
 }
 
+function sizeOf(items: Item[]): number {
+  return items.reduce((bytes, item) => bytes + item.line.length, 0);
+}
+
 function joined(items: Item[]): Uint8Array {
-  const lines = new Uint8Array(items.reduce((bytes, item) => bytes + item.line.length, 0));
+  const lines = new Uint8Array(sizeOf(items));
   let at = 0;
   for (const {line} of items) {
     lines.set(line, at);

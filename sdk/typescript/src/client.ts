@@ -1,7 +1,7 @@
 import {isReceipt} from './answer.js';
 import {Batch, newId} from './batch.js';
 import type {CallOptions, Parts} from './call.js';
-import {Collector} from './collect.js';
+import {canCollect, Collector} from './collect.js';
 import type {Options} from './connection.js';
 import {EdgerelayError} from './error.js';
 import {Routes, type NewEvent, type Receipt} from './routes.js';
@@ -18,7 +18,7 @@ export class Client extends Routes {
 
   constructor(options: Options = {}) {
     super(options);
-    if (options.collect) this.#collector = new Collector(this.connection, this.timeoutMs);
+    if (options.collect && canCollect()) this.#collector = new Collector(this.connection, this.timeoutMs);
   }
 
   /**
@@ -42,7 +42,7 @@ export class Client extends Routes {
   }
 
   /**
-   * Publishes any number of events in as few requests as possible, one after the other. It returns a receipt for each
+   * Publishes any number of events in requests of up to 1 MiB, one after the other. It returns a receipt for each
    * event, in the same order. If some events were not accepted, it throws a `BatchError` with all results.
    *
    * Events that a busy node refused are sent again. They are then accepted after later events, even if those have the

@@ -1,5 +1,5 @@
 import {answerOf, isReceipt, type Answer} from './answer.js';
-import {maxEvents} from './batch.js';
+import {maxBytes, maxEvents} from './batch.js';
 import {connectionError, within, type Connection, type Request} from './connection.js';
 import {EdgerelayError, type ErrorBody} from './error.js';
 import {toJson} from './json.js';
@@ -9,8 +9,15 @@ import {Tries} from './retry.js';
 const maxRequests = 2;
 /** A size of body that every node reads from a single request. Larger events are sent alone. */
 const maxEventBytes = 64 * 2 ** 10;
-/** The size of body that common proxies allow by default. */
-const maxBytes = 2 ** 20;
+
+/**
+ * Reports whether calls can wait for each other in this runtime. In Cloudflare Workers and the runtimes that are built
+ * on them, promises and connections end with the incoming request that created them.
+ */
+export function canCollect(): boolean {
+  const isWorker = globalThis.navigator?.userAgent === 'Cloudflare-Workers' || 'WebSocketPair' in globalThis;
+  return !isWorker && !('EdgeRuntime' in globalThis);
+}
 
 /** What a single request would have returned or thrown. It is undefined if the event must be sent alone. */
 type Result = Answer | EdgerelayError | undefined;

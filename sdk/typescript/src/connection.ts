@@ -1,5 +1,5 @@
-import {EdgerelayError} from './error.js';
-import type {Servers} from './retry.js';
+import {EdgerelayError, raiseProxyLimit} from './error.js';
+import {mayBeTooLarge, type Servers} from './retry.js';
 import type {Warning} from './routes.js';
 
 export interface Options {
@@ -21,6 +21,7 @@ export interface Options {
   /**
    * Sends concurrent calls of `publish` together in batch requests, which is faster if there are many. Each call still
    * gets its own result. A batch has no headers that `fetch` takes from the context of a call, such as a trace.
+   * It has no effect in Cloudflare Workers and Vercel's Edge Runtime.
    */
   collect?: boolean;
   /**
@@ -71,10 +72,11 @@ export class Connection implements Servers {
     for (const [name, value] of Object.entries(request.headers ?? {})) headers.set(name, value);
     const {method} = request;
     const body = (request.body ?? null) as BodyInit | null;
+    const size = request.body?.length ?? 0;
     const route = request.path + queryOf(request.query);
     let url = server + route;
     for (let redirects = 0; ; redirects++) {
-      const response = await this.#fetch(url, {method, headers, body, signal, redirect: 'manual'});
+      const response = await this.#send(url, {method, headers, body, signal, redirect: 'manual'}, size);
       const {status} = response;
       const location = [301, 302, 303, 307, 308].includes(status) && response.headers.get('Location');
       if (!location || !URL.canParse(location, url)) return response;
@@ -88,6 +90,19 @@ export class Connection implements Servers {
       const leaksKey = to.origin !== from.origin && headers.has('Authorization');
       if (!sameMethod || !sameRoute || leaksKey || redirects === maxRedirects) throw redirectError(status, to, path);
       url = to.href;
+    }
+  }
+
+  async #send(url: string, init: RequestInit, size: number): Promise<Response> {
+    const fetch = this.#fetch; // Workers and browsers refuse to run their fetch as a method of another object
+    try {
+      return await fetch(url, init);
+    } catch (cause) {
+      const error = connectionError(cause);
+      if (!init.signal?.aborted && mayBeTooLarge(error, size)) {
+        error.message += `; if only large requests fail, ${raiseProxyLimit}`;
+      }
+      throw error;
     }
   }
 }
@@ -155,6 +170,9 @@ export function connectionError(error: unknown): EdgerelayError {
 function queryOf(values: object = {}): string {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(values)) {
+    if (value instanceof Date && Number.isNaN(value.getTime())) {
+      throw new EdgerelayError('invalid', `${name} is an invalid Date; check how it was parsed`, {field: name});
+    }
     if (value !== undefined && value !== null)
       query.set(name, value instanceof Date ? value.toISOString() : String(value));
   }

@@ -53,6 +53,8 @@ export interface ErrorDetails {
   cause?: unknown;
 }
 
+export const raiseProxyLimit = "raise the proxy's size limit (client_max_body_size in nginx)";
+
 const temporaryCodes = ['overloaded', 'unavailable', 'meta_unavailable', 'outcome_unknown'];
 
 /** Some events of a batch were not accepted. */

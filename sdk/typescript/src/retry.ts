@@ -127,9 +127,20 @@ function systemCode(error: EdgerelayError): string {
   return String(cause?.cause?.code ?? cause?.code);
 }
 
-/** Reports whether the API itself has refused the request. */
+/** Reports whether the API itself has refused the request, or no try of this size can have reached it. */
 function isRefusal(error: EdgerelayError): boolean {
-  return error.status < 500 && !error.code.startsWith('http_');
+  return error.status === 413 || (error.status < 500 && !error.code.startsWith('http_'));
+}
+
+/** A size of request that is too small to be the reason for a lost connection. */
+const smallBody = 16 * 2 ** 10;
+
+/**
+ * Reports whether a request may have failed because of the size of its body. If a proxy closes the connection while the
+ * body is being sent, its status 413 can get lost.
+ */
+export function mayBeTooLarge(error: EdgerelayError, size: number): boolean {
+  return error.status === 413 || (error.code === 'unreachable' && mayHaveTakenEffect(error) && size > smallBody);
 }
 
 function mayHaveTakenEffect(error: EdgerelayError): boolean {

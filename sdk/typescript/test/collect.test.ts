@@ -31,6 +31,17 @@ test('waiting calls share a request, and a lone call does not', async t => {
   assert.deepEqual(requests(), ['batch a b', 'alone c']);
 });
 
+for (const name of ['WebSocketPair', 'EdgeRuntime']) {
+  test(`calls are sent alone in a runtime that has ${name}`, async t => {
+    Reflect.set(globalThis, name, {});
+    t.after(() => Reflect.deleteProperty(globalThis, name));
+
+    const {publish, requests} = busy(t);
+    await Promise.all([publish('a'), publish('b')]);
+    assert.deepEqual(requests(), ['alone a', 'alone b']);
+  });
+}
+
 test('a refused event is sent alone, and one that is not JSON fails alone', async t => {
   const warned = {id: 'c', warnings: [{code: 'large_body'}]};
   const {publish, requests} = busy(t, answer([{error: {code: 'invalid'}}, {error: {code: 'overloaded'}}, warned]));

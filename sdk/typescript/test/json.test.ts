@@ -14,6 +14,34 @@ test('a BigInt is sent as a number in every kind of call', async t => {
   }
 });
 
+test('a value that would change is refused with its path in every kind of call', async t => {
+  const numbers = [NaN, -Infinity, new Date('soon'), {toJSON: () => NaN}];
+  const containers = [new Map([[1, 2]]), new Set([1]), new Uint8Array(1), new ArrayBuffer(1), new Headers({a: 'b'})];
+  const others = [new Error('declined'), Promise.resolve(1), /a/, Symbol(), () => 1];
+  for (const collect of [false, true]) {
+    const {client, sent} = scripted(t, [], {collect});
+    for (const value of [...numbers, ...containers, ...others]) {
+      const event = {event: 'order.created', data: {items: [1n, value]}};
+      await assert.rejects(client.publish(event), /TypeError: data\.items\[1\] .*; /);
+      await assert.rejects(client.publishBatch([event]), /invalid: .*data\.items\[1\] /);
+    }
+
+    await assert.rejects(client.listEvents({since: new Date('soon')}).next(), {code: 'invalid', field: 'since'});
+    assert.equal(sent.length, 0);
+  }
+});
+
+test('instances, methods, undefined and toJSON are written as JSON.stringify writes them', () => {
+  class Order {
+    [Symbol.toStringTag] = 'Order';
+    note = undefined;
+    total = () => 1;
+    tags = Object.assign(new Set(['a']), {toJSON: () => ['a']});
+  }
+  const value = [new Order(), new Date(1), new URL('http://a'), Buffer.from('a'), Object.create(null), undefined];
+  assert.equal(toJson(value), JSON.stringify(value));
+});
+
 test('only a whole number that would lose digits is read as a BigInt', () => {
   for (const [text, want] of [
     ['9007199254740992', 2 ** 53],

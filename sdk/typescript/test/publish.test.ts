@@ -81,7 +81,7 @@ test('events that a busy node refused are sent again, and the results keep their
 test('a large batch is split by number and by size', async t => {
   for (const [events, bytes, sizes] of [
     [2_500, 10, [1_000, 1_000, 500]],
-    [100, 200_000, [41, 41, 18]],
+    [12, 200_000, [5, 5, 2]],
   ] as const) {
     const {reply, requests} = batches();
     const {client} = scripted(t, [reply]);
@@ -92,6 +92,34 @@ test('a large batch is split by number and by size', async t => {
       sizes,
     );
   }
+});
+
+const tooLarge = () => new Response('<html>', {status: 413});
+
+test('a batch is split in order behind a size limit', async t => {
+  const ids = Array.from({length: 400}, (_, i) => `e${i}`);
+  for (const refuse of [tooLarge, lost]) {
+    const {reply, requests} = batches();
+    const {client, sent} = scripted(t, [s => (s.body.length > 100_000 ? refuse(s) : reply(s))]);
+
+    await client.publishBatch(ids.map(id => event(id, {pad: 'x'.repeat(3_000)})));
+    assert.deepEqual(requests.flat(), ids);
+    assert.ok(sent.length - requests.length <= 4);
+  }
+});
+
+test('the error of an event that is too large for a proxy names the proxy', async t => {
+  for (const last of [tooLarge, lost]) {
+    const {client} = scripted(t, [lost, last], {retries: 1});
+    const call = client.publish(event('a', {pad: 'x'.repeat(100_000)}));
+    await assert.rejects(call, {message: /proxy's size limit/, temporary: last === lost});
+  }
+});
+
+test('the option fetch is not called as a method', async t => {
+  const fetch = t.mock.fn(async () => Response.json({data: {id: 'a'}}));
+  await scripted(t, [], {fetch}).client.publish(event('a'));
+  assert.equal(fetch.mock.calls[0]!.this, undefined);
 });
 
 test('without a node, or with a rejected key, the remaining events are not sent', async t => {
