@@ -3,6 +3,7 @@ from __future__ import annotations
 import gzip
 import os
 import ssl
+import time
 from datetime import datetime, timezone
 from unittest import mock
 
@@ -147,6 +148,22 @@ class ClientTest(NodeTest):
         with mock.patch("os.getpid", return_value=os.getpid() + 1):
             client.get_webhook("w")
         self.assertEqual(len({sent.connection for sent in self.node.sent}), 2)
+
+    def test_connection_is_not_used_after_a_long_freeze(self) -> None:
+        client = self.node.client(answer({}))
+        client.get_webhook("w")
+        with mock.patch("time.time", return_value=time.time() + 350):
+            client.get_webhook("w")
+        self.assertEqual(len({sent.connection for sent in self.node.sent}), 2)
+
+    def test_no_proxy_may_have_networks(self) -> None:
+        with mock.patch.dict("os.environ", {"http_proxy": self.node.url, "no_proxy": ".svc, ::1, 127.0.0.0/8"}):
+            self.node.client(answer({})).get_webhook("w")
+        self.assertEqual(self.node.sent[0].path, "/api/webhooks/w")
+
+    def test_redirect_is_reported_without_secrets(self) -> None:
+        client = self.node.client(Reply(302, b"", (("Location", "https://a:b@login.example/start?token=c"),)))
+        self.assertRaisesRegex(EdgerelayError, "to https://login.example/start, ", client.get_webhook, "w")
 
     def test_address_without_a_port_has_the_port_of_its_scheme(self) -> None:
         for server, proxy, want in (

@@ -96,7 +96,7 @@ class CollectTest(NodeTest):
         self.together(40 * "a", pad=60_000 * "x")
         self.assertEqual(sorted(r.count(" a") for r in self.requests()), [6, 17, 17])
         self.busy()
-        with mock.patch("edgerelay._collect._MAX_EVENTS", 2):
+        with mock.patch("edgerelay._collect.MAX_EVENTS", 2):
             self.together("abcd")
         self.assertEqual(self.requests(), ["batch a b", "batch c d"])
 

@@ -61,7 +61,8 @@ class PublishTest(NodeTest):
         noon = datetime(2025, 1, 16, 12, tzinfo=timezone(timedelta(hours=1)))
         client.publish(event="order.created", data={"at": noon}, created_at=noon)
         sent = self.node.requests()[0]
-        self.assertEqual((sent["created_at"], sent["data"]["at"]), 2 * ("2025-01-16T11:00:00+00:00",))
+        self.assertEqual(sent["created_at"], "2025-01-16T11:00:00+00:00")
+        self.assertEqual(sent["data"]["at"], "2025-01-16T12:00:00+01:00")
 
     def test_numbers_are_read_as_decimals_only_on_request(self) -> None:
         reply = Reply(200, b'{"data":{"data":{"total":19.90,"n":9007199254740993}}}')
@@ -112,12 +113,31 @@ class PublishTest(NodeTest):
         self.assertEqual(client.publish_batch([event("a"), event("b")]), [{"id": "x"}, {}])
 
     def test_large_batch_is_split_by_number_and_by_size(self) -> None:
-        for events, size, want in ((2500, 10, [1000, 1000, 500]), (100, 200_000, [41, 41, 18])):
+        for events, size, want in ((2500, 10, [1000, 1000, 500]), (12, 200_000, [5, 5, 2])):
             batches = Batches()
             client = self.node.client(batches)
             receipts = client.publish_batch(event(pad="x" * size) for _ in range(events))
             self.assertEqual(len(receipts), events)
             self.assertEqual([len(ids) for ids in batches.requests], want)
+
+    def test_batch_is_split_in_order_behind_a_size_limit(self) -> None:
+        ids = [f"e{i}" for i in range(400)]
+
+        def check(refusal: Reply) -> None:
+            batches = Batches()
+            client = self.node.client(lambda sent: refusal if len(sent.body) > 100_000 else batches(sent))
+            client.publish_batch(event(id, pad="x" * 3000) for id in ids)
+            self.assertEqual([id for request in batches.requests for id in request], ids)
+            self.assertLessEqual(len(self.node.sent) - len(batches.requests), 4)
+
+        check(Reply(413, b"<html>"))
+        check(LOST)
+
+    def test_error_of_an_event_that_is_too_large_for_a_proxy_names_the_proxy(self) -> None:
+        for last in (Reply(413, b"<html>"), LOST):
+            with self.assertRaisesRegex(EdgerelayError, "proxy's size limit") as caught:
+                self.node.client(LOST, last, retries=1).publish(**event(pad="x" * 100_000))
+            self.assertEqual(caught.exception.temporary, last is LOST)
 
     def test_remaining_events_are_not_sent_without_a_node_or_with_a_rejected_key(self) -> None:
         for reply, requests, code in ((LOST, 2, "unreachable"), (failure(403, "forbidden"), 1, "forbidden")):

@@ -2,13 +2,16 @@ from __future__ import annotations
 
 import json
 import random
+import time
 import unittest
-from datetime import date
+from datetime import date, datetime
 from decimal import Decimal
+from enum import Enum
+from unittest import mock
 from uuid import UUID
 
 from edgerelay._call import Caller
-from edgerelay._json import encoded
+from edgerelay._json import encoded, text_of
 
 
 class TextTest(unittest.TestCase):
@@ -21,6 +24,27 @@ class TextTest(unittest.TestCase):
     def test_values_that_json_lacks_are_refused(self) -> None:
         for value in (Decimal("NaN"), Decimal("sNaN"), Decimal("-Infinity"), float("inf"), "\ud800", '"\ud800'):
             self.assertRaises(ValueError, encoded, [value, Decimal(1)])
+
+    def test_error_has_the_path_of_the_value(self) -> None:
+        items: list[object] = [Decimal(1), None]
+        for value in (float("nan"), Decimal("Inf"), b"a", {1}, "\udcfc", {"\udcfc": 1}, {UUID(int=1): 1}, items):
+            items[1] = value
+            with self.assertRaisesRegex((TypeError, ValueError), r"data\.items\[1\] .*; "):
+                encoded({"data": {"items": items}})
+
+    def test_time_without_a_zone_is_kept_in_data_and_is_local_with_a_warning_elsewhere(self) -> None:
+        at = datetime.fromisoformat("2025-07-01T00:30:00.000001")
+        self.addCleanup(time.tzset)
+        with mock.patch.dict("os.environ", TZ="EET-2"), self.assertWarnsRegex(RuntimeWarning, "created_at .* zone"):
+            time.tzset()
+            sent = json.loads(encoded({"created_at": at, "data": {"at": at}}))
+        self.assertEqual(sent, {"created_at": "2025-06-30T22:30:00.000001+00:00", "data": {"at": at.isoformat()}})
+
+    def test_enum_in_a_parameter_is_its_value(self) -> None:
+        class Kind(str, Enum):
+            CREATED = "order.created"
+
+        self.assertEqual(text_of("event", Kind.CREATED), "order.created")
 
     def test_any_mix_of_text_and_decimals_is_read_back(self) -> None:
         draw = random.Random(1)

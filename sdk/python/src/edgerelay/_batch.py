@@ -18,9 +18,9 @@ from ._servers import Servers
 if TYPE_CHECKING:
     from ._routes import NewEvent, Receipt
 
-_MAX_EVENTS = 1000
-_MAX_BYTES = 8 << 20
-"""The limits of one request."""
+MAX_EVENTS = 1000
+MAX_BYTES = 1 << 20
+"""The limits of one request. A node takes more bytes, but nginx by default does not."""
 
 
 def new_id() -> str:
@@ -33,7 +33,9 @@ def new_id() -> str:
 
 def id_of(event: NewEvent) -> str:
     """Returns an event's id as it is sent, or a new one."""
-    id = event.get("id") or new_id()
+    id = event.get("id")
+    if id is None or id == "":
+        return new_id()
     return str(id) if isinstance(id, uuid.UUID) else id
 
 
@@ -49,13 +51,15 @@ class _Item:
 
 
 class Batch:
-    """Publishes events in as few requests as possible, one after the other."""
+    """Publishes events in requests of up to 1 MiB, one after the other."""
 
     def __init__(
-        self, post: Callable[[int, bytes], Steps[dict[str, Any]]], servers: Servers, retries: int | None
+        self, post: Callable[[int, bytes, Tries], Steps[dict[str, Any]]], servers: Servers, retries: int | None
     ) -> None:
         self._post, self._servers, self._retries = post, servers, retries
         self._results: list[Receipt | EdgerelayError] = []
+        self._limit = MAX_BYTES
+        """The bytes of a request with several events. It is lowered if a proxy takes less."""
         self._stop: EdgerelayError | None = None
         """An error that later requests would get, too."""
 
@@ -64,7 +68,7 @@ class Batch:
         size = 0
         for event in events:
             item = _item(event)
-            if len(items) == _MAX_EVENTS or size + len(item.line) > _MAX_BYTES:
+            if len(items) == MAX_EVENTS or size + len(item.line) > self._limit:
                 yield from self._flush(items)
                 items, size = [], 0
             items.append(item)
@@ -75,40 +79,78 @@ class Batch:
         return cast("list[Receipt]", self._results)
 
     def _flush(self, items: list[_Item]) -> Steps[None]:
+        yield from self._settle([item for item in items if not item.result], self._new_tries())
+        self._results += [item.result for item in items if item.result is not None]
+
+    def _new_tries(self) -> Tries:
+        return Tries(self._servers, self._retries, True)
+
+    def _settle(self, left: list[_Item], tries: Tries) -> Steps[None]:
         """Sends the items until each one is accepted or permanently rejected, or the retries are used up."""
-        left = [item for item in items if not item.result]
-        tries = Tries(self._servers, self._retries, True)
         while left:
-            yield from self._send(left)
+            if self._stop:
+                self._fail(left, self._stop)
+                return
+            if len(left) > 1 and _size(left) > self._limit:
+                yield from self._settle_halves(left, tries)
+                return
+
+            try:
+                yield from self._send(left, tries)
+            except EdgerelayError as error:
+                try:
+                    yield from self._recover(left, error, tries)
+                except EdgerelayError as last:
+                    self._fail(left, last)
+                    return
+                continue
+
             left = [item for item in left if isinstance(item.result, EdgerelayError) and item.result.temporary]
             if self._retries is None:
                 left = [item for item in left if item.refusals <= RETRIES]
-            if self._stop or not left:
-                break
-            tries.server = self._servers.current  # it has refused the events
-            try:
-                yield tries.failed(cast("EdgerelayError", left[0].result))
-            except EdgerelayError:
-                break
-        self._results += [item.result for item in items if item.result is not None]
+            if left:
+                try:
+                    yield tries.failed(cast("EdgerelayError", left[0].result))
+                except EdgerelayError:
+                    return
 
-    def _send(self, items: list[_Item]) -> Steps[None]:
-        try:
-            if self._stop:
-                raise self._stop
-            reply = yield from self._post(len(items), b"".join(item.line for item in items))
-        except EdgerelayError as error:
-            if error.temporary or error.status in (401, 403) or 300 <= error.status < 400:
-                self._stop = error
-            for item in items:
-                item.result = error._with_id(item.id)
-            return
+    def _settle_halves(self, items: list[_Item], tries: Tries) -> Steps[None]:
+        half = len(items) // 2
+        uncertain = tries.uncertain
+        yield from self._settle(items[:half], tries)
+
+        second = self._new_tries()
+        second.uncertain = uncertain
+        yield from self._settle(items[half:], second)
+
+    def _recover(self, items: list[_Item], error: EdgerelayError, tries: Tries) -> Steps[None]:
+        """Prepares the next try after a failed request, or raises the error if there is none."""
+        if len(items) > 1 and error._may_be_too_large(_size(items)):
+            self._limit = _size(items) // 2
+            if not error.temporary:
+                return
+        if pause := tries.failed(error):
+            yield pause
+
+    def _fail(self, items: list[_Item], error: EdgerelayError) -> None:
+        if error.temporary or error.status in (401, 403) or 300 <= error.status < 400:
+            self._stop = error
+        for item in items:
+            item.result = error._with_id(item.id)
+
+    def _send(self, items: list[_Item], tries: Tries) -> Steps[None]:
+        """Sends one request, and sets the results of its items."""
+        reply = yield from self._post(len(items), b"".join(item.line for item in items), tries)
         for item, answer in zip(items, reply["data"], strict=True):
             item.result = answer
             if refusal := answer.get("error"):
                 id = answer.get("id", item.id)
                 item.result = EdgerelayError(refusal["code"], refusal["message"], field=refusal.get("field"), id=id)
                 item.refusals += refusal["code"] == "overloaded"
+
+
+def _size(items: list[_Item]) -> int:
+    return sum(len(item.line) for item in items)
 
 
 def _item(event: NewEvent) -> _Item:

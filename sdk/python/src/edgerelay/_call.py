@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from urllib.parse import quote
 
 from ._batch import Batch, id_of
-from ._errors import EdgerelayError
+from ._errors import RAISE_PROXY_LIMIT, EdgerelayError
 from ._http import Request, Response, Steps, answer_of, is_error, plugin_of, response_error, target
 from ._json import ParseFloat, encoded
 from ._retry import Tries
@@ -66,8 +66,9 @@ class Caller:
         publishes: bool = False,
         event_id: str | None = None,
         timeout: float | None = None,
+        one_of: Tries | None = None,
     ) -> Steps[T]:
-        """Sends a request until `read` accepts the response.
+        """Sends a request until `read` accepts the response. With `one_of`, it makes only the current try.
 
         A request that publishes events needs no Idempotency-Key, because their ids make it safe to send it again.
         """
@@ -79,12 +80,16 @@ class Caller:
         elif body is not None:
             file, headers["Content-Type"] = encoded(body), "application/json"
         path, file = target(path, query) if query else path, file.encode() if isinstance(file, str) else file
-        tries = Tries(self._servers, self._retries, publishes)
+        tries = one_of or Tries(self._servers, self._retries, publishes)
         while True:
             try:
                 request = Request(tries.server, method, path, headers, file, timeout or self._timeout, event_id)
                 result = read((yield request), tries)
             except EdgerelayError as error:
+                if error.code == "unreachable" and error._may_be_too_large(len(file or b"")):
+                    error.message += f"; if only large requests fail, {RAISE_PROXY_LIMIT}"
+                if one_of:
+                    raise
                 pause, event_id = tries.failed(error), None
             else:
                 tries.answered()
@@ -158,12 +163,13 @@ class Caller:
         return receipt
 
     def _publish_batch(self, events: Iterable[NewEvent]) -> Steps[list[Receipt]]:
-        def post(count: int, lines: bytes) -> Steps[dict[str, Any]]:
+        def post(count: int, lines: bytes, tries: Tries) -> Steps[dict[str, Any]]:
             def fits(results: list[Any]) -> bool:
                 return len(results) == count and all(is_error(r["error"]) for r in results if r.get("error"))
 
             parts: dict[str, Any] = {"file": lines, "media_type": "application/x-ndjson", "publishes": True}
-            return self._answer("POST", "/api/events/batch", list, fits, timeout=max(self._timeout, 60), **parts)
+            timeout = max(self._timeout, 60)
+            return self._answer("POST", "/api/events/batch", list, fits, timeout=timeout, one_of=tries, **parts)
 
         return Batch(post, self._servers, self._retries).publish(events)
 

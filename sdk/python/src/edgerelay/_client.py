@@ -96,7 +96,7 @@ class Client(Routes):
         return self._run(self._publish(event))
 
     def publish_batch(self, events: Iterable[NewEvent]) -> list[Receipt]:
-        """Publishes any number of events in as few requests as possible, one after the other.
+        """Publishes any number of events in requests of up to 1 MiB, one after the other.
 
         It returns a receipt for each event, in the same order. If some events were not accepted, it raises a
         `BatchError` with all results.
@@ -179,7 +179,7 @@ class AsyncClient(AsyncRoutes):
         return await self._run(self._publish(event))
 
     async def publish_batch(self, events: Iterable[NewEvent]) -> list[Receipt]:
-        """Publishes any number of events in as few requests as possible. See `Client.publish_batch`."""
+        """Publishes any number of events in requests of up to 1 MiB. See `Client.publish_batch`."""
         return await self._run(self._publish_batch(events))
 
     def stream(

@@ -9,6 +9,7 @@ import time
 from collections import OrderedDict
 from dataclasses import replace
 
+from ._batch import MAX_BYTES, MAX_EVENTS
 from ._connection import Connections
 from ._errors import EdgerelayError, unreachable
 from ._http import Request, Response, answer_of, is_error
@@ -19,10 +20,6 @@ _MAX_REQUESTS = 2
 
 _MAX_EVENT_BYTES = 64 << 10
 """A size of body that every node reads from a single request. Larger events are sent alone."""
-
-_MAX_EVENTS = 1000
-_MAX_BYTES = 1 << 20
-"""The limits of a batch. Common proxies allow this size by default."""
 
 
 class _Call:
@@ -62,7 +59,7 @@ class _Queue:
             return
         batch: list[_Call] = []
         size = 0
-        while self._waiting and len(batch) < _MAX_EVENTS and size + _MAX_EVENT_BYTES < _MAX_BYTES:
+        while self._waiting and len(batch) < MAX_EVENTS and size + _MAX_EVENT_BYTES < MAX_BYTES:
             batch.append(self._waiting.popitem(last=False)[0])
             size += len(batch[-1].body) + 1
         sender = batch[-1]  # its timeout ends last

@@ -8,6 +8,7 @@ import io
 import os
 import selectors
 import socket
+import ssl
 import time
 import weakref
 import zlib
@@ -22,13 +23,19 @@ from ._stream import LONGEST_SILENCE, is_stream
 
 _FAULTS = (OSError, http.client.HTTPException, zlib.error)
 
+_LONGEST_IDLE = 60
+"""The seconds for which a connection is kept. NAT gateways forget idle connections without closing them."""
+
+_Idle = deque[tuple[http.client.HTTPConnection, float]]
+"""Connections with the time of their last use, by the wall clock, which goes on while a machine is frozen."""
+
 
 class Connections:
     """Sends requests, and keeps their connections open for the next ones. It is safe for concurrent use."""
 
     def __init__(self, servers: Servers) -> None:
         self._ssl = servers.ssl_context
-        self._idle = {server: deque[http.client.HTTPConnection]() for server in servers.all}
+        self._idle = {server: _Idle() for server in servers.all}
         self._process = os.getpid()
         weakref.finalize(self, _close, self._idle)
 
@@ -45,7 +52,7 @@ class Connections:
                 raise unreachable(error) from error
             raise
         if connection.sock and whole.status >= 200:  # after a status 1xx, the real response is still to come
-            self._idle[request.server].append(connection)
+            self._idle[request.server].append((connection, time.time()))
         else:
             connection.close()
         return whole
@@ -90,17 +97,17 @@ class Connections:
 
     def _take(self, server: Server) -> http.client.HTTPConnection | None:
         if self._process != os.getpid():  # after a fork, the parent process uses the connections
-            self._process = os.getpid()
             self.close()
+            self._process = os.getpid()  # only now, so that no other thread takes one of them
         while True:
             try:
-                connection = self._idle[server].pop()
+                connection, used = self._idle[server].pop()
             except IndexError:
                 return None
             with selectors.DefaultSelector() as selector:
                 selector.register(connection.sock, selectors.EVENT_READ)
                 closed = selector.select(0)  # by the node
-            if not closed:
+            if not closed and time.time() - used < _LONGEST_IDLE:
                 return connection
             connection.close()
 
@@ -149,7 +156,10 @@ def _start(connection: http.client.HTTPConnection, request: Request, deadline: _
     connection.response_class = deadline.response  # type: ignore[assignment]
     if connection.sock:
         connection.sock.settimeout(deadline.left())
-    connection.request(request.method, prefix + request.target, request.body, headers)
+
+    # A proxy may answer and close the connection before it has the whole body. Without an answer, the read fails too.
+    with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
+        connection.request(request.method, prefix + request.target, request.body, headers)
     return connection.getresponse()
 
 
@@ -162,8 +172,9 @@ def _read(response: http.client.HTTPResponse) -> Response:
     return Response(response.status, response.headers, body, response.chunked or response.length is not None)
 
 
-def _close(idle: dict[Server, deque[http.client.HTTPConnection]]) -> None:
+def _close(idle: dict[Server, _Idle]) -> None:
     for connections in idle.values():
         with contextlib.suppress(IndexError):
             while True:
-                connections.pop().close()
+                connection, _ = connections.pop()
+                connection.close()

@@ -10,6 +10,11 @@ if TYPE_CHECKING:
 
 _TEMPORARY_CODES = {"overloaded", "unavailable", "meta_unavailable", "outcome_unknown"}
 
+_SMALL_BODY = 16 << 10
+"""A size of request that is too small to be the reason for a lost connection."""
+
+RAISE_PROXY_LIMIT = "raise the proxy's size limit (client_max_body_size in nginx)"
+
 
 class EdgerelayError(Exception):
     """The API's error response or, if `status` is 0, the reason why there was no response."""
@@ -61,6 +66,13 @@ class EdgerelayError(Exception):
         if self.status < 300 or self.code.startswith("http_5"):
             return True  # the answer was not the API's, so the outcome is unknown
         return self.status in (429, 502, 503, 504)
+
+    def _may_be_too_large(self, size: int) -> bool:
+        """Reports whether a request may have failed because of the size of its body.
+
+        If a proxy closes the connection while the body is being sent, its status 413 can get lost.
+        """
+        return self.status == 413 or (self.code == "unreachable" and self._sent and size > _SMALL_BODY)
 
     def _with_id(self, id: str) -> EdgerelayError:
         error = EdgerelayError(

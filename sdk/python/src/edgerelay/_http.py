@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, TypeGuard, TypeVar, cast
 from urllib.parse import urlencode
 
-from ._errors import EdgerelayError
+from ._errors import RAISE_PROXY_LIMIT, EdgerelayError
 from ._json import ParseFloat, parsed, text_of
 from ._servers import Server
 
@@ -54,7 +54,7 @@ request it gets the `Response`, or an `EdgerelayError` if there was no whole one
 
 def target(path: str, query: Mapping[str, Any]) -> str:
     """Returns a path with its query. Parameters that are None are left out."""
-    text = urlencode({name: text_of(value) for name, value in query.items() if value is not None})
+    text = urlencode({name: text_of(name, value) for name, value in query.items() if value is not None})
     return f"{path}?{text}" if text else path
 
 
@@ -85,8 +85,12 @@ def response_error(response: Response) -> EdgerelayError:
     answer, status = parsed(response.body), response.status
     error = answer.get("error") if isinstance(answer, dict) else None
     if 300 <= status < 400 and (location := response.headers.get("Location")):
+        location = re.sub(r"[?#].*|(?<=//)[^/?#]*@", "", location)  # these parts may have secrets
         message = f"the server redirects to {location}, and redirects are not followed; use that address as the server"
         error = {"code": f"http_{status}", "message": message}
+    elif status == 413 and not is_error(error):
+        message = f"the request is too large for a proxy in front of edgerelay; {RAISE_PROXY_LIMIT}"
+        error = {"code": "http_413", "message": message}
     elif status < 400 or not is_error(error):
         start = " ".join(response.body[:200].decode(errors="replace").split())
         message = f"HTTP {status} is not an answer of edgerelay's API"

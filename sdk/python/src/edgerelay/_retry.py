@@ -49,7 +49,7 @@ class Tries:
         The delay starts at 100 ms and doubles with each pause, up to 5 s. Half of it is random.
         """
         if not error.temporary:
-            if self.uncertain and error._foreign:
+            if self.uncertain and error._foreign and error.status != 413:
                 raise self.uncertain  # a proxy's 404 doesn't say what became of that try
             self.answered()
             raise error

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import base64
+import contextlib
+import ipaddress
 import re
 import ssl
 import urllib.request
@@ -34,8 +36,20 @@ class Server:
         self.host, self.port = unquote(url.hostname), url.port or (443 if self.tls else 80)
         self.prefix = url.path.rstrip("/")
         self.url = f"{url.scheme}://{url.netloc}{self.prefix}"
-        proxy = None if urllib.request.proxy_bypass(url.netloc) else urllib.request.getproxies().get(url.scheme)
+
+        proxies = urllib.request.getproxies()
+        direct = urllib.request.proxy_bypass(url.netloc) or _in_networks(self.host, proxies.get("no", ""))
+        proxy = None if direct else proxies.get(url.scheme)
         self.proxy = Proxy(proxy, tunnel=self.tls) if proxy else None
+
+
+def _in_networks(host: str, no_proxy: str) -> bool:
+    """Reports whether NO_PROXY has a network such as 10.0.0.0/8 that contains a host. urllib compares only names."""
+    for entry in no_proxy.split(","):
+        with contextlib.suppress(ValueError):
+            if ipaddress.ip_address(host) in ipaddress.ip_network(entry.strip(), strict=False):
+                return True
+    return False
 
 
 class Servers:
