@@ -83,6 +83,7 @@ e2e: $(filter test,$(MAKECMDGOALS)) ## Run the end-to-end tests: receivers, SDKs
 	testdata/receivers/install
 	testdata/schemathesis/install
 	testdata/plugins/install
+	CHROMIUM=unused testdata/browser/install
 	sdk/typescript/install
 	sdk/python/install
 	cluster/deploy/install

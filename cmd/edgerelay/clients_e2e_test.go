@@ -64,12 +64,14 @@ func TestClients(t *testing.T) {
 		return
 	}
 	python := filepath.Join(projects["python"], ".venv/bin/python")
-	testNetworkFaults(t, map[string]clientDriver{
+	drivers := map[string]clientDriver{
 		"go":         driveGo,
 		"typescript": startDriver(t, projects["typescript"], "node", "driver.js"),
 		"python":     startDriver(t, projects["python"], python, "driver.py"),
 		"asyncio":    startDriver(t, projects["python"], python, "driver.py", "async"),
-	})
+	}
+	t.Run("faults", func(t *testing.T) { testNetworkFaults(t, drivers) })
+	t.Run("nginx", func(t *testing.T) { testSizeLimits(t, drivers) })
 }
 
 var (
