@@ -160,6 +160,15 @@ func TestChartKeepsTheAPIOffTheInboundService(t *testing.T) {
 	}
 }
 
+func TestChartOpensThePortOfAnOwnInboundAddress(t *testing.T) {
+	for _, service := range []string{inbound, ""} {
+		all := render(t, "--set="+service+"config.inbound-addr=0.0.0.0:9000")
+
+		expectField(t, all, "StatefulSet", "$.spec.template.spec.containers[0].ports[2].containerPort", "9000")
+		expectField(t, all, "NetworkPolicy", "$.spec.ingress[1].ports[0].port", "inbound")
+	}
+}
+
 func TestChartKeepsReadersAndBackupsOffDuringARestore(t *testing.T) {
 	all := render(t, "--set=backup.claim=backups,"+restore+reader("shop", "postgres"))
 

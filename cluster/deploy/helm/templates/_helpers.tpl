@@ -93,3 +93,8 @@ securityContext:
 {{- end -}}
 {{- toYaml (merge (deepCopy .Values.config) $config) -}}
 {{- end }}
+
+{{- /* The port of inbound-addr, which config may set. It is empty if the nodes have no such address. */ -}}
+{{- define "edgerelay.inboundPort" -}}
+{{ get (include "edgerelay.config" . | fromYaml) "inbound-addr" | toString | regexFind "[0-9]+$" }}
+{{- end }}

@@ -10,7 +10,7 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports: [{port: http}]
-    {{- if (.Values.inboundService).enabled }}
+    {{- if include "edgerelay.inboundPort" . }}
     - ports: [{port: inbound}]
     {{- end }}
     - ports: [{port: cluster}]

@@ -125,8 +125,8 @@ spec:
           ports:
             - {name: http, containerPort: 8080}
             - {name: cluster, containerPort: 7070}
-            {{- if (.Values.inboundService).enabled }}
-            - {name: inbound, containerPort: 8081}
+            {{- with include "edgerelay.inboundPort" . }}
+            - {name: inbound, containerPort: {{ . }}}
             {{- end }}
           livenessProbe:
             httpGet: {path: /healthz, port: http, scheme: {{ ternary "HTTPS" "HTTP" (ne .Values.tls.secret "") }}}
