@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -37,11 +38,17 @@ func (listCmd) Run(ctx context.Context, s *cli.Session) error {
 	answer := func(in *client.Inbound) client.Answer { return in.Answer }
 
 	return cli.PrintList(s, s.ListInbound(ctx), 0, answer, columns, func(in *client.Inbound) []string {
-		r := in.LastRequest
-		if r == nil {
-			return []string{in.Name, in.Provider, "-", "-", cli.OrDash(cli.Unless(in.Secret != "", "no secret is set"))}
+		row := []string{in.Name, in.Provider, "-", "-"}
+		details := []string{"-"}
+		if r := in.LastRequest; r != nil {
+			row = []string{in.Name, in.Provider, cli.LocalTime(r.At), resultOf(r)}
+			details = detailsOf(r)
 		}
-		return append([]string{in.Name, in.Provider, cli.LocalTime(r.At), resultOf(r)}, detailsOf(r)...)
+
+		if in.Secret == "" { // a ping can succeed without it
+			details = []string{"no secret is set"}
+		}
+		return append(row, details...)
 	})
 }
 
@@ -68,7 +75,9 @@ func (c *deleteCmd) Run(ctx context.Context, s *cli.Session) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", given, err)
 		}
-		ids = append(ids, in.ID)
+		if !slices.Contains(ids, in.ID) {
+			ids = append(ids, in.ID)
+		}
 	}
 
 	return s.PrintEach(ids, "deleted", func(id string) error { return s.DeleteInbound(ctx, id) })
@@ -78,10 +87,10 @@ type requestsCmd struct{ endpointArg }
 
 // Run lists the requests.
 func (c *requestsCmd) Run(ctx context.Context, s *cli.Session) error {
-	columns := []string{"TIME", "RESULT", "STATUS", "FROM", "SIZE", "DETAILS"}
+	columns := []string{"TIME", "RESULT", "STATUS", "FROM", "BYTES", "DETAILS"}
 	answer := func(r *client.InboundRequest) client.Answer { return r.Answer }
 	cells := func(r *client.InboundRequest) []string {
-		row := []string{cli.LocalTime(r.At), resultOf(r), strconv.Itoa(r.Status), r.Address, cli.Size(r.Bytes)}
+		row := []string{cli.LocalTime(r.At), resultOf(r), strconv.Itoa(r.Status), r.Address, strconv.Itoa(r.Bytes)}
 		return append(row, detailsOf(r)...)
 	}
 
@@ -120,7 +129,7 @@ func printEndpoint(w io.Writer, in *client.Inbound) {
 	if r := in.LastRequest; r != nil {
 		pairs = append(pairs, "last request", cli.LocalTime(r.At)+", "+resultOf(r))
 		for _, line := range detailsOf(r) {
-			pairs = append(pairs, "", line)
+			pairs = append(pairs, "", cli.Unless(line == "-", line))
 		}
 	}
 

@@ -41,7 +41,7 @@ func TestRequestsAreShownWithTheirReasons(t *testing.T) {
 			return strings.Contains(run(t, n, "list").Out, "wrong signature")
 		})
 		run(t, n, "get shop").Want(t, 0, "wrong signature", "Settings > Notifications")
-		run(t, n, "requests shop").Want(t, 0, "accepted", "401", "Settings > Notifications")
+		run(t, n, "requests shop").Want(t, 0, "accepted", "401", "  8  ", "Settings > Notifications")
 
 		var requests []client.InboundRequest
 		run(t, n, "requests shop -o json").JSON(t, &requests)
@@ -67,6 +67,17 @@ func TestSecretIsSetLaterAndReplaced(t *testing.T) {
 	})
 }
 
+func TestPingDoesNotHideAMissingSecret(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		var in servertest.Inbound
+		run(t, n, "create shop --provider woocommerce --secret-later -o json").Want(t, 0).JSON(t, &in)
+
+		in.At(n.API).Send(t, 200, "webhook_id=1")
+		run(t, n, "list").Want(t, 0, "ping", "no secret is set")
+	})
+}
+
 func TestSettingsStayUntilTheyAreCleared(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
@@ -85,7 +96,7 @@ func TestWrongNamePreventsEveryDeletion(t *testing.T) {
 		in := n.AddShop(t)
 
 		run(t, n, "delete shop other").Want(t, 1, "other: ", "`edgerelay inbound list`")
-		run(t, n, "delete shop").Want(t, 0, "deleted "+in.ID)
+		run(t, n, "delete shop "+in.ID).Want(t, 0, "deleted "+in.ID)
 		run(t, n, "requests shop").Want(t, 1, "no such inbound endpoint")
 	})
 }
@@ -95,6 +106,9 @@ func TestMistakesNameTheFlag(t *testing.T) {
 		"create a --provider stripe":                           "use --secret-later",
 		"create a --provider stripe --secret s --secret-later": "can't be used together",
 		"update a":                             "nothing to update",
+		"update a --signature= --secret s":     "--signature: must not be empty",
+		"update a --provider= --secret s":      "--provider: must not be empty",
+		"update a --secret @whsec_private":     "--secret @FILE: cannot read the file",
 		"update a --secret=":                   "--secret: must not be empty",
 		"update a --secret-file whsec_private": "--secret-file: cannot read the file",
 		"update a --secret @" + os.DevNull:     "is empty",

@@ -68,7 +68,7 @@ func printNextSteps(w io.Writer, in *client.Inbound) {
 
 type updateCmd struct {
 	endpointArg
-	Provider string `placeholder:"NAME" help:"Sender: shopify, woocommerce, stripe, github, standard-webhooks or custom."`
+	Provider cli.NonEmpty `placeholder:"NAME" help:"Sender: shopify, woocommerce, stripe, github, standard-webhooks or custom."`
 	settingFlags
 	EndPreviousSecret bool `help:"End the replaced secret now. By default it is valid for 24 hours after the change."`
 
@@ -85,7 +85,7 @@ func (c *updateCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 
-	f.Provider = c.Provider
+	f.Provider = string(c.Provider)
 	if c.EndPreviousSecret {
 		f.PreviousSecretExpiresAt = longAgo
 	}
@@ -123,8 +123,8 @@ type settingFlags struct {
 	SecretFile cli.NonEmpty `xor:"secret" placeholder:"FILE" help:"File with the provider's signing secret or token, or - for standard input."`
 	Secret     cli.NonEmpty `xor:"secret" placeholder:"SECRET" help:"The secret itself. @FILE reads it from a file."`
 
-	Signature   string  `placeholder:"PRESET" help:"With custom: how the sender signs. A preset such as svix, or JSON, or @file.json."`
-	TokenHeader *string `placeholder:"NAME" help:"With custom and no signature: the header that has the secret. Default: Authorization."`
+	Signature   cli.NonEmpty `placeholder:"PRESET" help:"With custom: how the sender signs. A preset such as svix, or JSON, or @file.json."`
+	TokenHeader *string      `placeholder:"NAME" help:"With custom and no signature: the header that has the secret. Default: Authorization."`
 
 	Topic       *string `placeholder:"CEL" help:"Event type after the name, such as body.kind. Default: the provider's topic."`
 	EventID     *string `placeholder:"CEL" help:"Id by which a repeated request is recognized. Default: the provider's id."`
@@ -133,7 +133,7 @@ type settingFlags struct {
 
 func (s *settingFlags) fields() (f client.InboundFields, err error) {
 	f = client.InboundFields{TokenHeader: s.TokenHeader, Topic: s.Topic, EventID: s.EventID, OrderingKey: s.OrderingKey}
-	f.Signature, err = cli.ReadSignature(s.Signature)
+	f.Signature, err = cli.ReadSignature(string(s.Signature))
 	if err != nil {
 		return f, err
 	}
@@ -148,7 +148,7 @@ func (s *settingFlags) secret() (string, error) {
 		return readSecret("--secret-file", string(s.SecretFile))
 	}
 	if path, isFile := strings.CutPrefix(string(s.Secret), "@"); isFile {
-		return readSecret("--secret", path)
+		return readSecret("--secret @FILE", path)
 	}
 	return string(s.Secret), nil
 }
