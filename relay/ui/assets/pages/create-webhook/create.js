@@ -34,7 +34,6 @@ const blank = {
   description: '',
   events: [],
   format: 'json',
-  retry: undefined,
   auto_replay: false,
 };
 const required = {
@@ -62,13 +61,18 @@ const NotAllowed = () => html`<div class="page"><${Head}>Create Webhook</>
 
 function CreateForm({onCreate}) {
   const [types, typesError] = useEventTypes();
-  const [{customer = '', events = ''}] = useParams();
+  const [{customer = '', events = '', retry}] = useParams();
   const create = async ({customer, ...webhook}) => {
     requireFields(webhook, required);
     if (isMail(webhook.url) && webhook.format === blank.format) webhook.format = 'text';
     onCreate(await apiRequest('POST', '/api/webhooks', {...webhook, customer: customer.trim() || undefined}));
   };
-  const initial = {...blank, customer, events: events ? events.split(',') : []};
+  const initial = {
+    ...blank,
+    customer,
+    events: events ? events.split(',') : [],
+    retry: retry ? {preset: retry} : undefined,
+  };
   const form = useForm(initial, create, {draft: `a new webhook ${customer} ${events}`});
   const {values, change, input, errorOf} = form;
   const picker = typesError

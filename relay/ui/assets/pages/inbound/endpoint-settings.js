@@ -76,7 +76,7 @@ function Verification({form}) {
 
 const Expressions = ({form}) => html`<${Panel} title="Expressions"><div class="stack">
   <p class="soft">Optional CEL expressions, which can read the request’s <code>headers</code> and <code>body</code>.
-    ${' '}<a href=${basePath + '/docs/inbound'}>How inbound endpoints work</a></p>
+    ${' '}<a href=${basePath + '/docs/inbound#the-event'}>How inbound endpoints work</a></p>
   <div class="two">
     <${TextField} form=${form} name="topic" label="Topic" placeholder="The provider’s topic"
       hint="The event type after the endpoint’s name. For example: headers['x-topic']"/>

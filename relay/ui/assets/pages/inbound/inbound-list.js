@@ -19,7 +19,8 @@ const pageOf = endpoint => '/webhooks/inbound/' + endpoint.name;
 
 function LastRequest({endpoint}) {
   const request = endpoint.last_request;
-  if (!endpoint.secret && !request?.message) return html`<span class="badge warn">Needs a secret</span>`;
+  if (!endpoint.secret && request?.result !== 'no_secret')
+    return html`<span class="badge warn">Needs a secret</span>`;
   if (!request) return html`<span class="soft">None since the node started</span>`;
 
   return html`<div class="lines">
@@ -33,7 +34,7 @@ const Row = ({endpoint}) => html`<tr class="go" onClick=${() => navigate(pageOf(
   <td><${LastRequest} endpoint=${endpoint}/></td></tr>`;
 
 const table = endpoints => html`<${Panel} flush><table class="fixed">
-  <thead><tr><th style=${{width: '30%'}}>Endpoint</th><th class="hide" style=${{width: '20%'}}>Provider</th>
+  <thead><tr><th style=${{width: '38%'}}>Endpoint</th><th class="hide" style=${{width: '20%'}}>Provider</th>
     <th>Last request</th></tr></thead>
   <tbody>${endpoints.map(endpoint => html`<${Row} key=${endpoint.id} endpoint=${endpoint}/>`)}</tbody></table></>`;
 

@@ -21,13 +21,20 @@ function Head({name, endpoint}) {
   const events = endpoint?.name + '.*';
   const summary = () => html`<p class="sub">
     ${providerOf(endpoint.provider).label} · publishes <code>${events}</code></p>`;
-  const subscribe = () => html`
-    <${Link} class="button main" href=${'/webhooks/create' + query({events})}>Create Webhook</>`;
 
   return html`<div class="head">
     <div class="grow"><p class="crumbs"><${Link} href="/webhooks/inbound">Inbound</> /</p>
       <h1>${endpoint?.name || name}</h1>${endpoint && summary()}</div>
-    ${endpoint && hasRole('manage') && subscribe()}</div>`;
+    ${endpoint && hasRole('manage') && html`<${Subscribe} events=${events}/>`}</div>`;
+}
+
+// The preset guide gives up after seconds. If it is the default, the form starts with one that outlasts an outage.
+function Subscribe({events}) {
+  const {data: presets} = useApi('/api/retry-presets');
+  const scheduleOf = name => presets?.find(preset => preset.name === name)?.description;
+  const retry = scheduleOf('default') === scheduleOf('guide') ? '3d' : undefined;
+
+  return html`<${Link} class="button main" href=${'/webhooks/create' + query({events, retry})}>Create Webhook</>`;
 }
 
 function Panels({endpoint, onSave}) {
@@ -60,7 +67,7 @@ const Address = ({endpoint}) => html`<${Panel} title="URL"><div class="stack">
   ${
     loopbackUrl.test(endpoint.url) &&
     html`<p class="soft small">Only this machine can reach the URL. A hosted provider needs a
-      ${' '}<a href=${basePath + '/docs/inbound'}>public address</a>.</p>`
+      ${' '}<a href=${basePath + '/docs/inbound#make-it-public'}>public address</a>.</p>`
   }</div></>`;
 
 function Delete({endpoint}) {

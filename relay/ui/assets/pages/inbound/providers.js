@@ -10,7 +10,8 @@ const providers = {
   },
   woocommerce: {
     label: 'WooCommerce',
-    urlHint: 'In WooCommerce, enter the URL under Settings > Advanced > Webhooks, as Delivery URL.',
+    urlHint:
+      'Enter the URL under WooCommerce > Settings > Advanced > Webhooks, and set the status to Active.',
     secretHint: 'Choose a long random text, and enter it in WooCommerce too, in the webhook’s field Secret.',
   },
   stripe: {
@@ -21,7 +22,7 @@ const providers = {
   },
   github: {
     label: 'GitHub',
-    urlHint: 'In GitHub, enter the URL under Settings > Webhooks, as Payload URL.',
+    urlHint: 'In the GitHub repository, enter the URL under Settings > Webhooks, as Payload URL.',
     secretHint: 'Choose a long random text, and enter it in GitHub too, in the webhook’s field Secret.',
   },
   'standard-webhooks': {
