@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -58,7 +59,7 @@ func (d *demo) inbound(ctx context.Context) error {
 		{"the same again", secret, "duplicate"},
 		{"a wrong secret", "another secret", "wrong_signature"},
 	} {
-		r, err := d.sendOrder(ctx, in.URL, step.secret)
+		r, err := d.sendWithRetries(ctx, in.URL, step.secret)
 		if err != nil {
 			return fmt.Errorf("send %s: %w", step.what, err)
 		}
@@ -73,6 +74,20 @@ func (d *demo) inbound(ctx context.Context) error {
 	fmt.Printf("  %s\n             %s\n", h, h.body)
 	d.expect(h.fault == nil && h.body == orderAsXML, "the order arrived as %s: %s", h, h.body)
 	return nil
+}
+
+// sendWithRetries repeats the order after a 503, as Shopify does, until ctx ends. A node may still be compiling the
+// script.
+func (d *demo) sendWithRetries(ctx context.Context, url, secret string) (*client.InboundRequest, error) {
+	for {
+		r, err := d.sendOrder(ctx, url, secret)
+		if err != nil || r.Status != http.StatusServiceUnavailable {
+			return r, err
+		}
+
+		fmt.Printf("  sending again after %d: %s\n", r.Status, r.Message)
+		time.Sleep(time.Second)
+	}
 }
 
 // sendOrder signs and sends the order, and returns the endpoint's record of the request.
