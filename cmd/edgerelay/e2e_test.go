@@ -3,7 +3,6 @@
 package main
 
 import (
-	"bytes"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/relay/catalogue"
@@ -54,6 +54,14 @@ func python(module ...string) func(file, port string) []string {
 	}
 }
 
+// goProgram builds a file with the module in a directory, and runs it. go run would leave its child running.
+func goProgram(module string) func(file, port string) []string {
+	return func(file, _ string) []string {
+		build := fmt.Sprintf(`go build -C %s -o "$PWD/sample-go" "$PWD/%s"`, module, file)
+		return []string{"sh", "-c", build + " && exec 3<sample-go && rm sample-go && exec /proc/self/fd/3"}
+	}
+}
+
 // fromFile returns the source of a program in testdata/receivers, which takes its port when it starts.
 func fromFile(name string) func(t *testing.T, port, secret string) string {
 	return func(t *testing.T, _, _ string) string { return readFile(t, name) }
@@ -86,10 +94,17 @@ var samples = []sample{
 	{"manual for Express", "sample.js", "/webhooks", fromManual("### Node.js with Express", "javascript"), node, 204},
 	{"manual for Flask", "sample.py", "/webhooks", fromManual("### Python with Flask", "python"), python("FILE"), 204},
 	{"manual for FastAPI", "sample.py", "/webhooks", fromManual("### Python with FastAPI", "python"), uvicorn, 204},
+	{"manual for Go", "sample.go", "/webhooks", fromManual("### Go", "go"), goProgram("../.."), 200},
 }
 
 // start runs the program until the test ends. Its output goes to the log of the test.
 func (s *sample) start(t *testing.T, secret string) (url string) {
+	url, _ = s.startWithOutput(t, secret)
+	return url
+}
+
+// startWithOutput does the same as start. output returns what the program has printed so far.
+func (s *sample) startWithOutput(t *testing.T, secret string) (url string, output func() string) {
 	addresses, err := child.FreeAddresses(1)
 	if err != nil {
 		t.Fatal(err)
@@ -109,9 +124,21 @@ func (s *sample) start(t *testing.T, secret string) (url string) {
 			t.Fatal(err)
 		}
 	}
-	cmd.Env = append(os.Environ(), "WEBHOOK_SECRET="+secret, "PORT="+port, "PYTHONDONTWRITEBYTECODE=1")
-	var out bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &out
+	cmd.Env = append(os.Environ(), "WEBHOOK_SECRET="+secret, "PORT="+port,
+		"PYTHONDONTWRITEBYTECODE=1", "PYTHONUNBUFFERED=1")
+
+	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	output = func() string {
+		text, _ := os.ReadFile(log.Name())
+		return string(text)
+	}
+
+	cmd.Stdout = log
+	cmd.Stderr = log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +146,7 @@ func (s *sample) start(t *testing.T, secret string) (url string) {
 		_ = cmd.Process.Signal(syscall.SIGKILL)
 		_ = cmd.Wait()
 		if t.Failed() {
-			t.Logf("%s said:\n%s", s.name, out.String())
+			t.Logf("%s said:\n%s", s.name, output())
 		}
 	})
 	servertest.Eventually(t, s.name+" to listen", func() bool {
@@ -129,7 +156,7 @@ func (s *sample) start(t *testing.T, secret string) (url string) {
 		}
 		return err == nil
 	})
-	return "http://127.0.0.1:" + port + s.path
+	return "http://127.0.0.1:" + port + s.path, output
 }
 
 // tricky has bodies that a receiver would change by parsing and serializing them, unless the gateway sends them in the
@@ -151,7 +178,7 @@ func TestSamplesVerifyWhatArrives(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			url := s.start(t, fresh.Reveal())
+			url, output := s.startWithOutput(t, fresh.Reveal())
 			channel := strings.NewReplacer(" ", "-").Replace(s.name)
 			hook := apiOf(n).Subscribe(t, url, `,"max_retries":1,"channels":["`+channel+`"],"secret":"`+fresh.Reveal()+`"`)
 			apiOf(n).Must(t, 200, "PATCH", "/api/webhooks/"+hook.ID, `{"events":["*"]}`)
@@ -189,7 +216,47 @@ func TestSamplesVerifyWhatArrives(t *testing.T) {
 			if rows[0].ResponseCode != 401 {
 				t.Errorf("a wrong signature was answered %d", rows[0].ResponseCode)
 			}
+
+			shownToUsers := strings.HasPrefix(s.name, "manual") || strings.HasPrefix(s.name, "admin UI")
+			if shownToUsers {
+				checkOldRequestIsRefused(t, url, fresh)
+				checkBatchIsPrinted(t, n, hook.ID, channel, output)
+			}
 		})
+	}
+}
+
+// checkOldRequestIsRefused sends an old request with a new X-Webhook-Timestamp, which no signature covers.
+func checkOldRequestIsRefused(t *testing.T, url string, secret *webhook.Secret) {
+	const body = `{"id":"a","event":"order.created","data":{}}`
+	sent := time.Now().Add(-6 * time.Minute).Unix()
+	all := []string{
+		fmt.Sprint("X-Webhook-Timestamp: ", time.Now().Unix()),
+		"X-Webhook-Signature: " + string(secret.AppendHex(nil, []byte(body))),
+		"webhook-signature: " + string(secret.AppendV1(nil, "a", sent, []byte(body))),
+		"webhook-id: a",
+		fmt.Sprint("webhook-timestamp: ", sent),
+	}
+
+	receiver := servertest.API{URL: url}
+	for i := range len(all) + 1 {
+		if resp, _ := receiver.Fetch(t, "POST", "", body, all[:i]...); resp.StatusCode != 401 {
+			t.Errorf("an old request with %q was answered %d", all[:i], resp.StatusCode)
+		}
+	}
+}
+
+// checkBatchIsPrinted sends a batch with several signatures, and waits until the receiver has printed its events.
+func checkBatchIsPrinted(t *testing.T, n *child.Process, hook, channel string, output func() string) {
+	apiOf(n).Must(t, 200, "PATCH", "/api/webhooks/"+hook, `{"batch":{"max_wait_ms":100},"signing":["v1","v1a"]}`)
+	apiOf(n).Must(t, 200, "POST", "/api/webhooks/"+hook+"/secret/rotate", "")
+
+	ids := []string{rand.Text(), rand.Text()}
+	apiOf(n).Must(t, 202, "POST", "/api/events/batch", servertest.Batch(len(ids), func(i int) string {
+		return fmt.Sprintf(`,"id":%q,"channels":[%q]`, ids[i], channel)
+	}))
+	for _, id := range ids {
+		servertest.Eventually(t, "an event of the batch", func() bool { return strings.Contains(output(), id) })
 	}
 }
 

@@ -34,8 +34,8 @@ func samplesOfTheUI(t *testing.T) (all []sample) {
 			name: "admin UI for " + r.Title, file: r.File, path: "/webhooks", twoHundred: 200,
 			source: func(t *testing.T, port, _ string) string { return servertest.Swap(t, r.Program, "3000", port) },
 			command: func(file, _ string) []string {
-				if r.Run == "go run "+file { // go run would leave its child running
-					return []string{"sh", "-c", "go build -o sample-ui " + file + " && exec 3<sample-ui && rm sample-ui && exec /proc/self/fd/3"}
+				if r.Run == "go run "+file {
+					return goProgram(".")(file, "")
 				}
 				return strings.Fields(r.Run)
 			},
