@@ -42,6 +42,11 @@ func openDestination(ctx context.Context, t *cli.Terminal, path string) (destina
 		return replacedFile(target), replacedFile(target).check()
 	}
 
+	// Linux would reopen a descriptor for writing even if it is an input, or a file that the Go runtime reads.
+	if link, err := os.Lstat(target); err == nil && link.Mode().Perm()&0o222 == 0 {
+		return nil, errors.New("this is not open for writing: check the command's redirections")
+	}
+
 	var file *os.File
 	err = untilInterrupted(ctx, func() (err error) {
 		file, err = os.OpenFile(path, os.O_WRONLY|os.O_TRUNC, 0)

@@ -127,6 +127,9 @@ func TestBackupRefusesADestinationBeforeTheDownload(t *testing.T) {
 	}
 	wantFiles(t, dir, dir+"/file", dir+"/link", dir+"/loop")
 
+	input := openFile(t, dir+"/file", os.O_RDONLY)
+	backUp(t, clitest.NoNode, "--out", descriptorOf(input)).Want(t, 1, "not open for writing")
+
 	device := openFile(t, "/dev/zero", os.O_WRONLY) // a character device, like a terminal
 	backUpWith(t.Context(), clitest.NoNode, device, "--out=-").Want(t, 1, "terminal")
 
