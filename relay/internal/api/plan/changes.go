@@ -44,10 +44,9 @@ func addExactValues(values map[string]string, path string, raw []byte) {
 		return
 	}
 
-	// The order of keys in samples and configs reaches receivers.
-	orderMatters := path == "sample" || strings.HasSuffix(path, "].config")
+	whole := path == "sample" || strings.HasSuffix(path, "].config") || len(path) > maxPlanPath
 	members, ok := audit.SplitObject(raw)
-	if !ok || len(members) == 0 || orderMatters || len(path) > maxPlanPath {
+	if !ok || len(members) == 0 || whole || hasAmbiguousKey(path, members) {
 		values[path] = string(raw)
 		return
 	}
@@ -57,19 +56,41 @@ func addExactValues(values map[string]string, path string, raw []byte) {
 	}
 }
 
+// hasAmbiguousKey reports whether the path of a member could also be that of a nested value, as with the key "a.b".
+func hasAmbiguousKey(path string, members map[string][]byte) bool {
+	mayNest := strings.HasPrefix(path, "schema") || strings.HasPrefix(path, "auth.jwt.claims")
+	hasDot := func(key string) bool { return strings.Contains(key, ".") }
+	return mayNest && slices.ContainsFunc(slices.Collect(maps.Keys(members)), hasDot)
+}
+
 func exactRecordOf(object any) audit.Record {
 	values := exactValuesOf(object)
 	return audit.Record{Values: values, Shown: values}
 }
 
-// allChangesOf is like audit.ChangesOf, without the limits of an audit record.
+// allChangesOf is like audit.ChangesOf, without the limits of an audit record. Another spelling is not a change.
 func allChangesOf(old, now audit.Record) (changes []relay.Change) {
-	paths := slices.AppendSeq(slices.Collect(maps.Keys(old.Values)), maps.Keys(now.Values))
-	slices.Sort(paths)
-	for _, path := range slices.Compact(paths) {
-		if old.Values[path] != now.Values[path] {
-			changes = append(changes, relay.Change{Field: path, Old: web.OrNull(old.Shown[path]), New: web.OrNull(now.Shown[path])})
+	oldPaths := pathsOf(old)
+	paths := maps.Clone(oldPaths)
+	maps.Copy(paths, pathsOf(now))
+
+	for _, path := range slices.Sorted(maps.Values(paths)) {
+		oldPath := oldPaths[comparedPath(path)]
+		was := old.Values[oldPath]
+		is := now.Values[path]
+		if was != is && comparedValue(path, was) != comparedValue(path, is) {
+			change := relay.Change{Field: path, Old: web.OrNull(old.Shown[oldPath]), New: web.OrNull(now.Shown[path])}
+			changes = append(changes, change)
 		}
 	}
 	return changes
+}
+
+// pathsOf returns the paths of a record by their comparedPath.
+func pathsOf(r audit.Record) map[string]string {
+	paths := make(map[string]string, len(r.Values))
+	for path := range r.Values {
+		paths[comparedPath(path)] = path
+	}
+	return paths
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
@@ -93,14 +92,15 @@ func (p *planner) planType(item planItem) error {
 	return nil
 }
 
-// pruneTypes deletes the event types that the configuration doesn't have, unless a webhook subscribes to them by name,
-// or a customer by a prefix. A hidden built-in type stays too, because customers would get its events.
-// So do the types of an inbound endpoint that stays.
+// pruneTypes deletes the event types that the configuration doesn't have, unless a customer subscribes to them by a
+// prefix, or an entry in a webhook's events would match nothing without them. A hidden built-in type stays too, because
+// customers would get its events. So do the types of an inbound endpoint that stays.
 func (p *planner) pruneTypes() {
+	matched := p.matchedPatterns()
 	subscribers := map[string]string{}
 	for _, w := range p.webhooks {
 		for _, name := range w.after.Events {
-			if w.after.Customer != "" || !strings.HasSuffix(name, "*") {
+			if w.after.Customer != "" || !matched[name] {
 				subscribers[name] = w.after.Name
 			}
 		}
@@ -120,6 +120,19 @@ func (p *planner) pruneTypes() {
 			p.add(stepJSON{Action: "delete", Kind: "event_type", Name: t.Name})
 		}
 	}
+}
+
+// matchedPatterns returns the patterns, such as order.*, that match a built-in type or one of the configuration.
+func (p *planner) matchedPatterns() map[string]bool {
+	matched := map[string]bool{}
+	for _, t := range p.future.Node.Types.List(p.Tenant, "", math.MaxInt) {
+		if _, builtIn := p.builtInType(t.Name); builtIn || p.types[t.Name] != "" {
+			for i := range t.Name {
+				matched[t.Name[:i+1]+"*"] = true
+			}
+		}
+	}
+	return matched
 }
 
 func (p *planner) warnNotPruned(what, reason string) {

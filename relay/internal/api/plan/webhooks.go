@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/subtle"
@@ -119,7 +120,7 @@ func (p *planner) planWebhook(item planItem, stored *relay.Webhook) (w plannedWe
 	}
 	h := p.Webhooks.For(p.Request)
 	w = plannedWebhook{before: stored, after: p.reuseSecrets(in.Webhook, old), field: item.field}
-	w.changes = allChangesOf(h.Record(old, exactValuesOf), h.Record(w.after, exactValuesOf))
+	w.changes = allChangesOf(h.Record(old, webhookValuesOf), h.Record(w.after, webhookValuesOf))
 	if stored != nil {
 		p.warnUnchanged(item, &in, stored)
 	}
@@ -185,6 +186,10 @@ func (p *planner) reuseSecrets(w, old *relay.Webhook) *relay.Webhook {
 
 func (p *planner) hasSecret(w *relay.Webhook, field string, s relay.Sealed, plain []byte) bool {
 	stored, err := secrets.Open(p.Node, w, field, s)
+	if field == relay.FieldPrivateKey { // PEM with any line endings
+		stored = bytes.ReplaceAll(stored, []byte("\r"), nil)
+		plain = bytes.ReplaceAll(plain, []byte("\r"), nil)
+	}
 	return err == nil && subtle.ConstantTimeCompare(stored, plain) == 1
 }
 
@@ -195,7 +200,8 @@ func (p *planner) warnUnchanged(item planItem, in *webhooks.Input, stored *relay
 		p.warn(item.field, relay.Warning{Code: code, Field: field, Message: message})
 	}
 	if in.Secret != nil && !p.hasSecret(stored, "secret", webhooks.NewestSecret(stored), []byte(in.Secret.Reveal())) {
-		warn("secret_kept", "secret", "has another signing secret, which only a rotation can change")
+		warn("secret_kept", "secret", "has another signing secret, which only a rotation can change; "+
+			"set secret to the current one, or leave it out")
 	}
 	if !in.Given["is_active"] && !stored.AcceptsEvents() {
 		warn("webhook_held", "is_active", "stays switched off; set is_active to change that")
