@@ -26,9 +26,9 @@ import (
 type Apply struct {
 	Remote cli.Connection `embed:""`
 
-	File   string `short:"f" required:"" placeholder:"DIR" help:"Directory with YAML files and the folder plugins, or one YAML file."`
-	DryRun bool   `help:"Change nothing, and show the differences and previews. Exit code 4 if there are differences."`
-	Prune  bool   `help:"Delete the webhooks, plugins and event types that the files don't name, except the webhooks of customers. If a file has a list under inbound, even [], this includes inbound endpoints."`
+	File   []string `short:"f" required:"" sep:"none" placeholder:"DIR" help:"Directory with YAML files and the folder plugins, one YAML file, or - for standard input."`
+	DryRun bool     `help:"Change nothing, and show the differences and previews. Exit code 4 if there are differences."`
+	Prune  bool     `help:"Delete the webhooks, plugins, event types and inbound endpoints that the files don't name, except the webhooks of customers. A kind that the files don't list at all stays."`
 
 	SkipTrials bool `help:"Use changed plugins and their configs without a trial, for example if the samples don't fit them."`
 }
@@ -41,49 +41,52 @@ func (Apply) Help() string {
 // Run checks everything before it changes anything.
 func (c *Apply) Run(ctx context.Context, s *cli.Session) error {
 	vars := newVariables(ctx, s.Client)
-	config, err := readConfiguration(c.File, vars)
+	config, err := c.read(vars)
 	if err != nil {
-		return err
-	}
-	if err := c.checkPrune(config); err != nil {
 		return err
 	}
 	plan, err := c.plan(ctx, s, config)
 	if err != nil {
 		return err
 	}
+
 	for i, w := range plan.Warnings {
-		plan.Warnings[i].Message = config.locate(w.Field) + w.Message
+		plan.Warnings[i].Message = config.locate(w.Field) + config.mask.message(w.Field, cli.InCommands(w.Message))
 	}
 	s.PrintWarnings(append(vars.warnings(), plan.Warnings...))
-	r := &report{
-		session: s, Tenant: plan.Store, DryRun: c.DryRun, Steps: []reportedStep{}, Previews: plan.Previews, LeftOut: plan.LeftOut,
-	}
+	config.maskPreviews(plan.Previews)
+
+	r := newReport(s, plan, c.DryRun)
 	if !c.DryRun {
 		return r.finish(c.execute(ctx, s, config, plan.Steps, r))
 	}
 	for _, step := range plan.Steps {
-		r.add(reportedStep{PlanStep: step})
+		r.add(config.mask.step(reportedStep{PlanStep: step}))
 	}
-	if err := r.finish(nil); err != nil || len(plan.Steps) == 0 {
+	if err := r.finish(nil); err != nil || len(r.Steps)+len(r.Unresolved) == 0 {
 		return err
 	}
 	return cli.ErrDrift
 }
 
-// checkPrune refuses to prune with files that are probably incomplete.
-func (c *Apply) checkPrune(config *configuration) error {
-	if !c.Prune {
-		return nil
+// read returns the configuration that the flags name.
+func (c *Apply) read(vars *variables) (*configuration, error) {
+	if len(c.File) != 1 {
+		return nil, userinput.Mistake("--file must be given once; put several files into one directory")
 	}
-	if info, err := os.Stat(c.File); err == nil && !info.IsDir() {
-		return userinput.Mistake("--prune needs a directory, because it would delete what the other files name")
+	path := c.File[0]
+
+	info, err := os.Stat(path)
+	oneFile := stream.MatchString(path) || err == nil && !info.IsDir()
+	if c.Prune && oneFile {
+		return nil, userinput.Mistake("--prune needs a directory, because it would delete what the other files name")
 	}
-	if config.lists["webhooks"] == nil {
-		return errors.New("--prune would delete all webhooks, because no file has a list of them; " +
-			"if you want that, write webhooks: []")
+
+	config, err := readConfiguration(path, vars)
+	if err != nil || !c.Prune {
+		return config, err
 	}
-	return nil
+	return config, config.preparePrune(path)
 }
 
 func (c *Apply) plan(ctx context.Context, s *cli.Session, config *configuration) (*client.Plan, error) {
@@ -101,6 +104,8 @@ func (c *Apply) plan(ctx context.Context, s *cli.Session, config *configuration)
 	plan, err := s.PlanConfiguration(ctx, body)
 	e, ok := errors.AsType[*client.Error](err)
 	switch {
+	case err == nil:
+		err = config.limitDeletions(plan)
 	case !ok:
 	case e.Code == client.CodeNotFound && e.Message == "no such route; see /api/docs":
 		err = errors.New("the node has no route for apply; check the path of --server, or upgrade the node")
@@ -109,11 +114,13 @@ func (c *Apply) plan(ctx context.Context, s *cli.Session, config *configuration)
 	case e.Field == "inbound" && strings.Contains(e.Message, "unknown field"):
 		err = errors.New("the node is too old for inbound endpoints; upgrade it, or remove inbound from the files")
 	case e.Code == "invalid":
-		message := cli.InCommands(e.Message)
+		message := config.mask.message(e.Field, cli.InCommands(e.Message))
 		if m := otherField.FindStringSubmatch(message); m != nil {
 			message = strings.Replace(message, m[1], config.places[m[1]].String(), 1)
 		}
 		err = errors.New(config.locate(e.Field) + message)
+	default:
+		e.Message = config.mask.text(e.Message)
 	}
 	return plan, err
 }
@@ -132,10 +139,13 @@ func (c *Apply) execute(ctx context.Context, s *cli.Session, config *configurati
 		}
 		// A request in progress is finished, because its response may have the only copy of a secret.
 		done, err := config.send(context.WithoutCancel(ctx), s.Client, steps[0])
+		shown := config.mask.step(done)
 		if err != nil {
-			return fmt.Errorf("%scannot %s %s: %w", config.locate(done.Field), done.Action, done.subject(), cli.Explain(err))
+			reason := config.mask.text(cli.Explain(err).Error())
+			return fmt.Errorf("%scannot %s %s: %s", config.locate(done.Field), done.Action, shown.subject(), reason)
 		}
-		r.add(done)
+		r.add(shown)
+
 		if steps = steps[1:]; isUpload(done.PlanStep) && !slices.ContainsFunc(steps, isUpload) {
 			c.SkipTrials = true // they have passed
 			plan, err := c.plan(ctx, s, config)

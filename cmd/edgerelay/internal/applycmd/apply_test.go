@@ -215,8 +215,10 @@ func TestPruneLeavesCustomersWhatTheyUse(t *testing.T) {
 		clitest.Run(t, n.URL, "apply", "-f", none.write(t)+"/a.yaml", "--prune").Want(t, 2, "needs a directory")
 		apply(t, n, none).Want(t, 0, noChanges)
 		apply(t, n, files{"a.yaml": "webhooks:"}, "--prune").Want(t, 1, "would delete all webhooks")
+
+		none = none.and("b.yaml", "event_types: []").and("plugins/other.js", script(""))
 		apply(t, n, none, "--prune").Want(t, 0,
-			"deleted webhook Orders\ndeleted plugin mine\ndeleted event type mine\nMade 3 changes",
+			"deleted webhook Orders\ndeleted plugin mine\ndeleted event type mine\nMade 4 changes",
 			"plugin theirs is not deleted", "type theirs.a is not deleted", "order.created is not deleted")
 		if left := n.Must(t, 200, "GET", "/api/webhooks", ""); len(left.IDs(t)) != 1 || !strings.Contains(left.Raw, `"c1"`) {
 			t.Errorf("left: %s", left.Raw)

@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+	"golang.org/x/text/unicode/norm"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
@@ -31,6 +32,9 @@ type configuration struct {
 	plugins  []pluginFile
 	places   map[string]place // by field, such as webhooks[2].url
 	size     int              // of the fields and their values, in bytes
+	keys     int              // at the top of the files, without those for anchors
+	gaps     []gap
+	mask     *masker
 }
 
 type pluginFile struct {
@@ -67,43 +71,81 @@ func newConfiguration() *configuration {
 	return &configuration{lists: map[string][]json.RawMessage{}, places: map[string]place{}}
 }
 
+// readConfiguration reads a directory, a file or a stream.
 func readConfiguration(path string, vars *variables) (*configuration, error) {
+	c := newConfiguration()
+	if err := c.addPath(path, vars); err != nil {
+		return nil, err
+	}
+	if c.keys+len(c.plugins) == 0 {
+		return nil, fmt.Errorf("%s is empty; it needs settings, event_types, inbound or webhooks", userinput.Name(path))
+	}
+
+	c.mask = newMasker(vars.expanded)
+	return c, vars.check()
+}
+
+func (c *configuration) addPath(path string, vars *variables) error {
+	if stream.MatchString(path) {
+		return c.addFile(path, userinput.Name("-"), vars)
+	}
+
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, userinput.Mistake("--file: " + err.Error())
+		return userinput.Mistake("--file: " + err.Error())
 	}
-	files, dir := []string{path}, filepath.Dir(path)
+	files := []string{path}
+	dir := filepath.Dir(path)
 	if info.IsDir() {
 		dir = path
 		if files, err = yamlFiles(dir); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	c := newConfiguration()
+
 	for _, file := range files {
-		text, err := userinput.ReadUntrimmed(file)
-		if err == nil {
-			err = c.addYAML(file, text, vars)
-		}
-		if err != nil {
-			return nil, err
+		if err := c.addFile(file, file, vars); err != nil {
+			return err
 		}
 	}
 	if err := c.addPlugins(dir); err != nil {
-		return nil, err
+		return err
 	}
+
 	if len(files)+len(c.plugins) == 0 {
-		return nil, fmt.Errorf("%s has no .yaml files; `edgerelay export --dir %[1]s` writes some", path)
+		return fmt.Errorf("%s has no .yaml files; `edgerelay export --dir %[1]s` writes some", path)
 	}
-	return c, vars.check()
+	return nil
+}
+
+// addFile adds a YAML file. Messages and relative paths use name.
+func (c *configuration) addFile(path, name string, vars *variables) error {
+	text, err := userinput.ReadUntrimmed(path)
+	if err != nil {
+		return err
+	}
+
+	before := c.keys
+	err = c.addYAML(name, text, vars)
+	if c.keys == before {
+		c.gaps = append(c.gaps, gap{reason: name + " is empty; restore its content, or remove it"})
+	}
+	return err
+}
+
+func isIgnored(name string) bool { return name[0] == '.' || name == "node_modules" }
+
+func isYAML(path string) bool {
+	ending := strings.ToLower(filepath.Ext(path))
+	return ending == ".yaml" || ending == ".yml"
 }
 
 // yamlFiles returns the YAML files in and below a directory. It follows links, as in a mounted ConfigMap.
 func yamlFiles(dir string) (files []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
-		path, ending := filepath.Join(dir, e.Name()), strings.ToLower(filepath.Ext(e.Name()))
-		if e.Name()[0] == '.' || e.Name() == pluginFolder || e.Name() == "node_modules" {
+		path := filepath.Join(dir, e.Name())
+		if isIgnored(e.Name()) || e.Name() == pluginFolder {
 			continue
 		}
 		if info, err := os.Stat(path); err == nil && info.IsDir() {
@@ -112,7 +154,7 @@ func yamlFiles(dir string) (files []string, err error) {
 				return nil, err
 			}
 			files = append(files, found...)
-		} else if ending == ".yaml" || ending == ".yml" {
+		} else if isYAML(path) {
 			files = append(files, path)
 		}
 	}
@@ -195,17 +237,23 @@ func (c *configuration) addYAML(file string, text []byte, vars *variables) error
 
 func (r *reader) addSection(key, value *yaml.Node) (err error) {
 	name := key.Value
-	switch {
-	case strings.HasPrefix(name, "x-"): // a place for anchors
+	if strings.HasPrefix(name, "x-") { // a place for anchors
 		return nil
+	}
+	r.keys++
+
+	switch {
 	case sections[name] == nil:
 		return r.at(key).errorf("unknown key %q%s; a file can have settings, event_types, inbound and webhooks", name,
 			relay.DidYouMean(name, slices.Values([]string{"settings", "event_types", "inbound", "webhooks"})))
 	case yamlfile.IsNull(value):
+		reason := fmt.Sprintf("%s has nothing under %s; restore the list, or write %[2]s: []", r.at(key), name)
+		r.gaps = append(r.gaps, gap{list: name, reason: reason})
 		return nil
 	case name == "settings" && r.settings != nil:
 		return r.at(key).errorf("settings are also in %s; keep them in one place", r.places[name])
 	case name == "settings":
+		r.vars.item = name
 		r.settings, err = r.appendJSON(nil, key, value, sections[name], name)
 		return err
 	case value.Kind != yaml.SequenceNode:
@@ -214,13 +262,30 @@ func (r *reader) addSection(key, value *yaml.Node) (err error) {
 		r.lists[name] = []json.RawMessage{}
 	}
 	for _, item := range value.Content {
-		raw, err := r.appendJSON(nil, item, item, sections[name], fmt.Sprintf("%s[%d]", name, len(r.lists[name])))
+		r.vars.item = fmt.Sprintf("%s[%d]", name, len(r.lists[name]))
+		raw, err := r.appendJSON(nil, item, item, sections[name], r.vars.item)
 		if err != nil {
 			return err
 		}
 		r.lists[name] = append(r.lists[name], raw)
 	}
 	return nil
+}
+
+// maskPreviews masks the values of references in previews.
+func (c *configuration) maskPreviews(previews []client.Preview) {
+	items := map[string][]string{}
+	for i, raw := range c.lists["webhooks"] {
+		var w struct{ Name string }
+		_ = json.Unmarshal(raw, &w) // the node has accepted it
+
+		name := norm.NFKC.String(w.Name) // as the node matches names
+		items[name] = append(items[name], fmt.Sprintf("webhooks[%d]", i))
+	}
+
+	for i, p := range previews {
+		c.mask.preview(&previews[i], items[norm.NFKC.String(p.WebhookName)])
+	}
 }
 
 // locate returns "file:line: " for a field, or for the nearest one around it. It returns "" if there is none.

@@ -44,8 +44,13 @@ func (Export) Help() string {
 
 // Run reads everything before it writes a file.
 func (c *Export) Run(ctx context.Context, s *cli.Session) error {
-	existing, _ := yamlFiles(c.Dir) // if an error matters, writing has it too
-	plugins, _ := pluginFiles(c.Dir)
+	dir, err := outputDir(c.Dir)
+	if err != nil {
+		return err
+	}
+
+	existing, _ := yamlFiles(dir) // if an error matters, writing has it too
+	plugins, _ := pluginFiles(dir)
 	if existing = append(existing, plugins...); len(existing) > 0 && !c.Force {
 		return fmt.Errorf("%s exists already; choose another --dir, or overwrite the files with --force", existing[0])
 	}
@@ -68,11 +73,19 @@ func (c *Export) Run(ctx context.Context, s *cli.Session) error {
 		exportPlugins(ctx, s.Client, files, webhooks)); err != nil {
 		return err
 	}
+
+	paths := slices.Clone(existing)
+	for name := range files {
+		paths = append(paths, filepath.Join(dir, name))
+	}
+	if err := checkRegular(paths); err != nil {
+		return err
+	}
 	existing = slices.DeleteFunc(existing, func(path string) bool { return keepPlugin(files, path) })
 
 	var written, sources []string
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		path := filepath.Join(c.Dir, name)
+		path := filepath.Join(dir, name)
 		if isSource(path, files[name]) {
 			sources = append(sources, path)
 			continue

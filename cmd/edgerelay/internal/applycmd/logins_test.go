@@ -48,6 +48,7 @@ func TestApplyKeepsTheCurrentRefreshToken(t *testing.T) {
 
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"auth":`+p.LogIn()+`}`)
 		apply(t, n, files{"a.yaml": text}).Want(t, 0, noChanges, "an earlier login")
+		apply(t, n, files{"a.yaml": text}, "--dry-run").Want(t, 4, "differs: ")
 		works()
 	})
 }

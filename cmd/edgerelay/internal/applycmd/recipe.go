@@ -24,6 +24,11 @@ func (Recipe) Help() string {
 
 // Run writes the files, and prints the comment at the start of the recipe.
 func (c *Recipe) Run(t *cli.Terminal) error {
+	dir, err := outputDir(c.Dir)
+	if err != nil {
+		return err
+	}
+
 	files, err := sdk.Recipe(c.Service)
 	if err != nil {
 		return err
@@ -33,9 +38,9 @@ func (c *Recipe) Run(t *cli.Terminal) error {
 		return err
 	}
 
-	err = os.CopyFS(c.Dir, files)
+	err = os.CopyFS(dir, files)
 	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%s has files of this recipe already; remove them, or choose another --dir", c.Dir)
+		return fmt.Errorf("%s has files of this recipe already; remove them, or choose another --dir", dir)
 	}
 	if err != nil {
 		return err
@@ -43,6 +48,6 @@ func (c *Recipe) Run(t *cli.Terminal) error {
 
 	comment, _, _ := strings.Cut(string(text), "\nwebhooks:")
 	_, err = fmt.Fprintf(t.Out, "Wrote %[1]s.yaml and plugins/%[1]s.js to %[2]s.\n\n%[3]s\n\n"+
-		"Set these environment variables, then run: edgerelay apply -f %[2]s\n", c.Service, c.Dir, comment)
+		"Set these environment variables, then run: edgerelay apply -f %[2]s\n", c.Service, dir, comment)
 	return err
 }

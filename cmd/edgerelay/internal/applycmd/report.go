@@ -19,6 +19,22 @@ type report struct {
 	Steps    []reportedStep   `json:"steps"`
 	Previews []client.Preview `json:"previews"`
 	LeftOut  int              `json:"left_out"`
+
+	// Unresolved has the differences that no step can remove.
+	Unresolved []client.Warning `json:"unresolved,omitempty"`
+}
+
+func newReport(s *cli.Session, plan *client.Plan, dryRun bool) *report {
+	r := &report{
+		session: s, Tenant: plan.Store, DryRun: dryRun, Steps: []reportedStep{},
+		Previews: plan.Previews, LeftOut: plan.LeftOut,
+	}
+	for _, w := range plan.Warnings {
+		if w.Code == "secret_kept" || w.Code == "refresh_token_kept" {
+			r.Unresolved = append(r.Unresolved, w)
+		}
+	}
+	return r
 }
 
 type reportedStep struct {
@@ -47,8 +63,8 @@ func (r *report) line(format string, values ...any) {
 
 var pastTense = map[string]string{"create": "created", "update": "updated", "delete": "deleted", "pin": "pinned"}
 
+// add adds a step that masker.step has returned.
 func (r *report) add(step reportedStep) {
-	step.Body, step.Field = nil, "" // the body has secrets
 	r.Steps = append(r.Steps, step)
 	if r.DryRun {
 		r.line("would %s %s", step.Action, step.subject())
@@ -95,8 +111,14 @@ func (r *report) finish(failure error) error {
 	if r.LeftOut > 0 {
 		r.line("The preview reached its limit and left out %d %s.", r.LeftOut, cli.Plural(r.LeftOut, "webhook", "webhooks"))
 	}
+	for _, w := range r.Unresolved {
+		r.line("differs: %s", w.Message)
+	}
+
 	switch {
 	case failure != nil:
+	case n == 0 && r.Unresolved != nil:
+		r.line("No changes are possible, but the tenant %s differs from the files.", r.Tenant)
 	case n == 0:
 		r.line("No changes: the tenant %s matches the files.", r.Tenant)
 	case r.DryRun:

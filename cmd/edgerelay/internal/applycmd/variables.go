@@ -16,20 +16,48 @@ import (
 )
 
 var (
-	reference     = regexp.MustCompile(`\$\$\{|\$\{[^}]*\}?`)
-	withoutBraces = regexp.MustCompile(`\$([A-Z][A-Z0-9_]{2,})$`)
-	variableName  = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	referenceStart = regexp.MustCompile(`\$?\$\{`)
+	variableForm   = regexp.MustCompile(`(?s)^([A-Za-z_]\w*)(?:(:-|:\?)(.*))?$`)
+	withoutBraces  = regexp.MustCompile(`\$([A-Z][A-Z0-9_]{2,})\}?$`)
 )
+
+// maxBraces limits the depth of the braces in a reference.
+const maxBraces = 20
+
+var errReferenceForm = errors.New("a reference must be ${NAME}, ${NAME:-default}, ${NAME:?message} or ${file:PATH}; " +
+	"write $${ for the text ${")
 
 // escape returns the text that expands to s.
 func escape(s string) string { return strings.ReplaceAll(s, "${", "$${") }
 
-// variables replaces ${NAME} and ${file:PATH} in values.
+// variables replaces references such as ${NAME} in values.
 type variables struct {
 	// stored returns what an export of the tenant would replace with variables.
 	stored        func() (secrets, error)
 	kept, missing []string // unset variables with and without a stored value
 	noticed       []client.Warning
+
+	item     string                 // that is being read, such as settings or webhooks[2]
+	expanded map[string][]expansion // by item
+}
+
+// expansion is a value that has references.
+type expansion struct {
+	path    string // within its item, such as plugins.0.name
+	value   string
+	shown   string   // the value with references in place of the secrets
+	secrets []string // from variables and files
+}
+
+// expander builds an expansion.
+type expander struct {
+	*variables
+	use use
+	at  place
+
+	value, shown strings.Builder
+	secrets      []string
+	hasReference bool
 }
 
 func newVariables(ctx context.Context, api *client.Client) *variables {
@@ -46,46 +74,137 @@ func newVariables(ctx context.Context, api *client.Client) *variables {
 }
 
 // expand replaces the references in a value.
-func (v *variables) expand(u use, at place) (text string, failed error) {
+func (v *variables) expand(u use, at place) (string, error) {
 	if m := withoutBraces.FindStringSubmatch(u.text); m != nil && os.Getenv(m[1]) != "" {
 		message := fmt.Sprintf("%s: $%s is only text; write ${%[2]s} for the variable", at, m[1])
 		v.noticed = append(v.noticed, client.Warning{Message: message})
 	}
-	text = reference.ReplaceAllStringFunc(u.text, func(ref string) string {
-		value, err := v.lookUp(ref, u, at)
-		failed = cmp.Or(failed, err)
-		return value
-	})
-	return text, failed
+
+	x := &expander{variables: v, use: u, at: at}
+	if err := x.add(u.text); err != nil {
+		return "", err
+	}
+
+	if x.hasReference {
+		if v.expanded == nil {
+			v.expanded = map[string][]expansion{}
+		}
+		e := expansion{path: u.path, value: x.value.String(), shown: x.shown.String(), secrets: x.secrets}
+		v.expanded[v.item] = append(v.expanded[v.item], e)
+	}
+	return x.value.String(), nil
 }
 
-func (v *variables) lookUp(ref string, u use, at place) (value string, err error) {
-	name, closed := strings.CutSuffix(ref[len("${"):], "}")
-	switch path, isFile := strings.CutPrefix(name, "file:"); {
-	case ref == "$${":
-		return "${", nil
-	case closed && isFile:
-		if path = strings.ReplaceAll(path, `\`, "/"); !filepath.IsAbs(path) {
-			path = filepath.Join(filepath.Dir(at.file), path)
+// add adds a text that may have references.
+func (x *expander) add(text string) error {
+	for {
+		start := referenceStart.FindStringIndex(text)
+		if start == nil {
+			x.addPlain(text)
+			return nil
 		}
-		text, err := userinput.ReadText(path)
-		if err != nil {
-			return "", at.errorf("%w", err)
+
+		x.addPlain(text[:start[0]])
+		escaped := text[start[0]:start[1]] == "$${"
+		text = text[start[1]:]
+		if escaped {
+			x.addPlain("${")
+			continue
 		}
-		value = strings.ReplaceAll(string(text), "\r\n", "\n")
-	case closed && variableName.MatchString(name):
-		text, set := os.LookupEnv(name)
-		if !set {
-			return v.keep(name, u, at)
+
+		end := closingBrace(text)
+		if end < 0 {
+			return x.at.errorf("%w", errReferenceForm)
 		}
-		value = strings.TrimRight(text, "\r\n")
+		if err := x.addReference(text[:end]); err != nil {
+			return err
+		}
+		text = text[end+1:]
+	}
+}
+
+// closingBrace returns the index of the first } without a { before it, or -1.
+func closingBrace(text string) int {
+	depth := 0
+	for i := 0; i < len(text) && depth < maxBraces; i++ {
+		switch {
+		case text[i] == '{':
+			depth++
+		case text[i] == '}' && depth == 0:
+			return i
+		case text[i] == '}':
+			depth--
+		}
+	}
+	return -1
+}
+
+func (x *expander) addPlain(text string) {
+	x.value.WriteString(text)
+	x.shown.WriteString(text)
+}
+
+func (x *expander) addSecret(name, value string) {
+	x.value.WriteString(value)
+	x.shown.WriteString("${" + name + "}")
+	x.secrets = append(x.secrets, value)
+}
+
+// addReference adds the value for the text between ${ and }. Of the forms of Docker Compose, it reads those that treat
+// an empty variable as missing, because CI systems give an empty value for a secret that they don't have.
+func (x *expander) addReference(content string) error {
+	x.hasReference = true
+	if path, isFile := strings.CutPrefix(content, "file:"); isFile {
+		return x.addFile(path)
+	}
+
+	m := variableForm.FindStringSubmatch(content)
+	if m == nil {
+		return x.at.errorf("%w", errReferenceForm)
+	}
+	name := m[1]
+	operator := m[2]
+	argument := m[3]
+
+	value, set := os.LookupEnv(name)
+	value = strings.TrimRight(value, "\r\n")
+
+	var err error
+	switch {
+	case value != "":
+	case operator == ":-":
+		return x.add(argument)
+	case operator == ":?":
+		return x.at.errorf("${%s} is unset or empty: %s", name, cmp.Or(argument, "give it a value"))
+	case set:
+		return x.at.errorf("${%s} is empty; give it a value, or write ${%[1]s:-} to allow that", name)
 	default:
-		return "", at.errorf("a reference must be ${NAME} or ${file:PATH}; write $${ for the text ${")
+		value, err = x.keep(name, x.use, x.at)
 	}
-	if value == "" { // CI systems give an empty value for a secret that they don't have
-		return "", at.errorf("%s is empty; give it a value, or write '' instead", ref)
+
+	x.addSecret(name, value)
+	return err
+}
+
+func (x *expander) addFile(written string) error {
+	if strings.Contains(written, "${") {
+		return x.at.errorf("the path in ${file:PATH} can't contain a reference; write the path itself")
 	}
-	return value, nil
+
+	path := strings.ReplaceAll(written, `\`, "/")
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(filepath.Dir(x.at.file), path)
+	}
+	text, err := userinput.ReadText(path)
+	if err != nil {
+		return x.at.errorf("%w", err)
+	}
+	if len(text) == 0 {
+		return x.at.errorf("${file:%s} is empty; give it a value, or write '' instead", written)
+	}
+
+	x.addSecret("file:"+written, strings.ReplaceAll(string(text), "\r\n", "\n"))
+	return nil
 }
 
 // keep returns the stored value for an unset variable, if it is used exactly as an export would use it. So a secret
