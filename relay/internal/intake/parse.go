@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -14,6 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/schema"
+	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 const (
@@ -148,8 +148,11 @@ func readTime(raw []byte, to *int64) error {
 	if err := readString(raw, "created_at", &s); err != nil || string(raw) == "null" {
 		return err
 	}
-	t, err := time.Parse(time.RFC3339, strings.ToUpper(s)) // RFC 3339 allows a lower-case t and z
-	if err != nil || t.UTC().Year() < 0 || t.UTC().Year() > 9999 {
+	t, err := userinput.ParseTime(s)
+	if err != nil {
+		return relay.Invalid("created_at", err.Error())
+	}
+	if t.UTC().Year() < 0 || t.UTC().Year() > 9999 {
 		return relay.Invalid("created_at", "must be an RFC 3339 time, such as 2025-01-16T10:30:00Z")
 	}
 	*to = t.Unix()

@@ -113,7 +113,11 @@ func (ti *Time) UnmarshalText(text []byte) error {
 		ti.Time = time.Unix(n, 0)
 		return nil
 	}
-	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", shownTime, "2006-01-02T15:04:05", "2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly} {
+	if t, err := userinput.ParseTime(s); err == nil {
+		ti.Time = t
+		return nil
+	}
+	for _, layout := range []string{shownTime, "2006-01-02T15:04:05", "2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly} {
 		if t, err := time.ParseInLocation(layout, s, time.Local); err == nil {
 			ti.Time = t
 			return nil

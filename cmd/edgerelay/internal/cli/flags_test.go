@@ -12,7 +12,10 @@ func TestTimes(t *testing.T) {
 	t.Cleanup(func() { time.Local = before })
 	time.Local = time.FixedZone("", 3600)
 	at := time.Date(2025, 1, 16, 10, 30, 0, 0, time.Local)
-	for _, text := range []string{"2025-01-16T10:30:00+01:00", "2025-01-16T09:30:00Z", "1737019800", LocalTime(at), "2025-01-16 10:30", "2025-01-16T10:30:00"} {
+	for _, text := range []string{
+		"2025-01-16T10:30:00+01:00", "2025-01-16T09:30:00Z", "1737019800", LocalTime(at), "2025-01-16 10:30",
+		"2025-01-16T10:30:00", "2025-01-16 11:30:00+02", "2025-01-16t09:30:00z",
+	} {
 		var w Time
 		if err := w.UnmarshalText([]byte(text)); err != nil || !w.Equal(at) {
 			t.Errorf("%s is %v, %v", text, w, err)

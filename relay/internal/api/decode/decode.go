@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 // Fields calls fn for each field of a JSON object. Syntax errors become 400 responses that name the field.
@@ -181,7 +181,10 @@ func ParseTime(s, name string) (int64, error) {
 }
 
 func parseDate(s, name string) (int64, error) {
-	t, err := time.Parse(time.RFC3339, strings.ToUpper(s)) // RFC 3339 allows a lower-case t and z
+	t, err := userinput.ParseTime(s)
+	if errors.Is(err, userinput.ErrNoZone) {
+		return 0, relay.Invalid(name, err.Error())
+	}
 	if err != nil {
 		return 0, relay.Invalid(name, "must be an RFC 3339 time such as 2025-01-16T10:30:00Z, or Unix seconds as a number")
 	}

@@ -3,6 +3,7 @@ package web
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -107,6 +108,8 @@ func (p *Params) ResponseCode() int {
 	return p.number("response_code", 0, 100, 999, "must be an HTTP status code, such as 500")
 }
 
+var offsetWithoutPlus = regexp.MustCompile(`:[\d.]+ +\d`)
+
 // Time returns a parameter in unix ms, or otherwise if it is not given.
 func (p *Params) Time(name string, otherwise int64) int64 {
 	v := p.Get(name)
@@ -114,7 +117,7 @@ func (p *Params) Time(name string, otherwise int64) int64 {
 		return otherwise
 	}
 	ms, err := decode.ParseTime(v, name)
-	if err != nil && strings.Contains(v, " ") {
+	if err != nil && offsetWithoutPlus.MatchString(v) {
 		err = relay.Invalid(name, "must be an RFC 3339 time or Unix seconds; a + in a URL means a space, so write %2B")
 	}
 	p.Err = err
