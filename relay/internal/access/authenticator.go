@@ -87,26 +87,20 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 		}
 		return a.inTenant(Principal{Actor: ActorOpen, Role: relay.RoleAdmin}, r)
 	}
-	scheme, text, _ := strings.Cut(r.Authorization, " ")
-	// Another scheme, such as Basic, is meant for a proxy in front of the node.
-	if !strings.EqualFold(scheme, "Bearer") && r.Session != "" {
-		key, err := a.keyOf(r)
-		if err != nil {
-			return Principal{}, err
-		}
-		scheme, text = "Bearer", key
+
+	text, err := a.presentedKey(r)
+	if err != nil {
+		return Principal{}, err
 	}
-	if text = strings.TrimSpace(text); !strings.EqualFold(scheme, "Bearer") || text == "" {
-		return Principal{}, unauthorized("an API key is required; send it in the header Authorization: Bearer YOUR_KEY")
-	}
+
 	sum := sha256.Sum256([]byte(text))
-	if key := a.fileKey.Load(); key != nil && subtle.ConstantTimeCompare(sum[:], key[:]) == 1 {
+	if a.isFileKey(sum) {
 		return a.inTenant(Principal{Actor: ActorFile, Role: relay.RoleAdmin}, r)
 	}
 	k := a.keys.lookUp(sum, r.Now)
 	switch {
 	case k == nil:
-		return Principal{}, unauthorized("invalid API key; it is mistyped or was revoked")
+		return Principal{}, unauthorized("invalid API key; " + whyUnknown(text))
 	case k.Expired(r.Now):
 		return Principal{}, unauthorized("the API key has expired; use a new one")
 	case k.Role.OfCluster():
@@ -120,6 +114,42 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 		return Principal{}, &relay.Error{Code: relay.CodeForbidden, Field: "store", Message: "the API key belongs to another tenant; leave the tenant out"}
 	}
 	return Principal{Actor: k.ID, Role: k.Role, Tenant: tenant, Customer: k.Customer}, nil
+}
+
+// KeyPrefix starts every key that the cluster creates.
+const KeyPrefix = "erk_"
+
+// presentedKey returns the key in the Authorization header or in the session. A proxy may use that header for its own
+// password or token, so only a key of edgerelay takes precedence over the session.
+func (a *Authenticator) presentedKey(r Request) (string, error) {
+	var bearer string
+	if scheme, text, _ := strings.Cut(r.Authorization, " "); strings.EqualFold(scheme, "Bearer") {
+		bearer = strings.TrimSpace(text)
+	}
+
+	if r.Session != "" && !strings.HasPrefix(bearer, KeyPrefix) && !a.isFileKey(sha256.Sum256([]byte(bearer))) {
+		return a.keyOf(r)
+	}
+	if bearer == "" {
+		return "", unauthorized("an API key is required; send it in the header Authorization: Bearer YOUR_KEY")
+	}
+	return bearer, nil
+}
+
+func (a *Authenticator) isFileKey(sum [sha256.Size]byte) bool {
+	key := a.fileKey.Load()
+	return key != nil && subtle.ConstantTimeCompare(sum[:], key[:]) == 1
+}
+
+// whyUnknown returns the probable reason why a text is not a key.
+func whyUnknown(text string) string {
+	switch {
+	case strings.HasPrefix(text, "eyJ"):
+		return "it looks like a JWT, so check whether a proxy replaces the header Authorization"
+	case strings.ContainsAny(text, "\"'“”‘’\u200b\ufeff"):
+		return "remove the quotes or invisible characters around it"
+	}
+	return "it is mistyped or was revoked"
 }
 
 // inTenant sets the tenant that an admin's request names.

@@ -29,6 +29,7 @@ func TestSessionActsAsItsKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	const jwt = "Bearer eyJh.eyJz.c2ln"
 	flipped := []byte(session)
 	flipped[len(flipped)-5] ^= 1
 	for name, c := range map[string]struct {
@@ -43,9 +44,12 @@ func TestSessionActsAsItsKey(t *testing.T) {
 		"its end":                 {Request{Session: session, Now: 1000 + SessionSeconds}, relay.CodeUnauthorized},
 		"a damaged one":           {Request{Session: string(flipped), Now: 2000}, relay.CodeUnauthorized},
 		"none at all":             {Request{Session: "x", Now: 2000}, relay.CodeUnauthorized},
-		"a key that wins":         {Request{Session: session, Authorization: "Bearer no", Now: 2000}, relay.CodeUnauthorized},
+		"a key that wins":         {Request{Session: session, Authorization: "Bearer erk_no", Now: 2000}, relay.CodeUnauthorized},
 		"a proxy's password":      {Request{Session: session, Authorization: "Basic YTpi", Now: 2000}, ""},
 		"password without token":  {Request{Session: session, Authorization: "Basic YTpi", Mutating: true, Now: 2000}, relay.CodeForbidden},
+		"a proxy's JWT":           {Request{Session: session, Authorization: jwt, Now: 2000}, ""},
+		"JWT without session":     {Request{Authorization: jwt}, relay.CodeUnauthorized},
+		"JWT without token":       {Request{Session: session, Authorization: jwt, Mutating: true}, relay.CodeForbidden},
 		"another store":           {Request{Session: session, Tenant: "default", Now: 2000}, relay.CodeForbidden},
 	} {
 		p, err := g.Authenticate(c.r)
@@ -56,6 +60,9 @@ func TestSessionActsAsItsKey(t *testing.T) {
 		if code != c.code || code == "" && (p.Actor != "key_1" || p.Tenant.Name != "blue") {
 			t.Errorf("%s: %+v %v", name, p, err)
 		}
+	}
+	if p, _ := g.Authenticate(Request{Session: session, Authorization: "Bearer 0123456789abcdef"}); p.Actor != ActorFile {
+		t.Errorf("the session hides the admin key: %+v", p)
 	}
 	d.DeleteKey("key_1")
 	if _, err := g.Authenticate(Request{Session: session, Now: 2000}); err == nil {

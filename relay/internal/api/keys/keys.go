@@ -75,7 +75,7 @@ func (h Handler) Create() error {
 		return err
 	}
 	random := web.RandomBytes(h.Random(), 40)
-	text := "erk_" + base64.RawURLEncoding.EncodeToString(random[:32])
+	text := access.KeyPrefix + base64.RawURLEncoding.EncodeToString(random[:32])
 	k.ID, k.Prefix, k.Hash = "key_"+hex.EncodeToString(random[32:]), text[:10], sha256.Sum256([]byte(text))
 	ctx := h.AuditedIn(k.Store, k.ID, audit.ChangesOf(audit.Record{}, audit.RecordOf(h.newJSON(&k))))
 	if err := h.Keys.CreateKey(ctx, k); err != nil {

@@ -87,7 +87,7 @@ func (h Handler) CreateLink() error {
 		return err
 	}
 	random := web.RandomBytes(h.Random(), 40)
-	text := "erk_" + base64.RawURLEncoding.EncodeToString(random[:32])
+	text := access.KeyPrefix + base64.RawURLEncoding.EncodeToString(random[:32])
 	k.ID = relay.NewLinkID(k.ExpiresAt, [8]byte(random[32:]))
 	k.Name = "portal of " + k.Customer
 	k.Prefix = text[:10]
