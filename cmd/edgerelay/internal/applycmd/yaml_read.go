@@ -54,6 +54,10 @@ func (r *reader) appendJSON(b []byte, key, n *yaml.Node, t reflect.Type, field s
 	if isCut(n, r.lines[n.Line]) {
 		return nil, r.at(n).errorf("put the value in single quotes, because it starts with ! or #")
 	}
+	if err := r.checkTraps(n, t, field); err != nil {
+		return nil, err
+	}
+
 	switch n.Kind {
 	case yaml.SequenceNode:
 		b = append(b, '[')
@@ -79,6 +83,9 @@ func (r *reader) appendJSON(b []byte, key, n *yaml.Node, t reflect.Type, field s
 		members, err := r.members(n, 0)
 		b = append(b, '{')
 		for i, m := range members {
+			if err := r.checkTraps(m.key, t, field); err != nil {
+				return nil, err
+			}
 			if i > 0 {
 				b = append(b, ',')
 			}

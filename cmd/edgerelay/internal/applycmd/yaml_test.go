@@ -57,3 +57,41 @@ func FuzzFileGivesJSONOrALine(f *testing.F) {
 		}
 	})
 }
+
+func TestMisleadingYAMLIsRefusedWithItsCause(t *testing.T) {
+	for entry, want := range map[string]string{
+		"name:\u00a0Books":            "2: replace the no-break",
+		"name:\u00a0Books\n  url: a":  "U+00A0",
+		"name: a\n\u00a0\u00a0url: a": "3: replace the no-break",
+		"secret\u200b: hunter2":       "U+200B",
+		"secret: hunter2\u00a0":       "U+00A0",
+		"secret: “hunter2”":           "typographic quotes",
+		"secret: #hunter2":            "# starts a comment",
+		"secret: &hunter2":            "starts with &",
+		"secret: !!hunter2":           "starts with !",
+		"secret: *hunter2":            "single quotes",
+		"name: a\n...\nsettings:":     "with ---",
+	} {
+		_, err := readYAML([]byte("webhooks:\n- " + entry + "\n"))
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%q: %v, want %s", entry, err, want)
+		}
+	}
+}
+
+func TestYAMLThatMayBeMeantGetsAtMostAWarning(t *testing.T) {
+	for entry, warnings := range map[string]int{
+		"name: Shop #2":           1,
+		"name: “Books”":           1,
+		"name: Books # a comment": 0,
+		"name: 10\u00a0kg":        0,
+		"secret: '“a” #b\u00a0'":  0,
+		"secret: # none":          0,
+	} {
+		vars := &variables{}
+		err := newConfiguration().addYAML("a.yaml", []byte("webhooks:\n- "+entry+"\n"), vars)
+		if err != nil || len(vars.noticed) != warnings {
+			t.Errorf("%q: %v, %v", entry, vars.noticed, err)
+		}
+	}
+}

@@ -23,13 +23,13 @@ var repairs = []struct {
 	{regexp.MustCompile(`([\[,\s])(:\S)`), "${1}" + filler + "${2}"},           // a leading colon, as in [::1/128]
 	{regexp.MustCompile(`(\\\\)|\\(/)`), "${1}${2}"},                           // JSON's escaped slash
 	{regexp.MustCompile(`(?m)^%.*`), ""},                                       // a directive, such as %YAML 1.2
-	{regexp.MustCompile(`(?ms)(^\w.*?)^\.\.\.\s.*`), "${1}"},                   // text after the end of the document
 	{regexp.MustCompile(`(?m)^[ \t]*(#.*)?\r?$`), ""},                          // tabs in a line without content
 	{regexp.MustCompile(`(?m)^( +| *- *)\t+`), "${1} "},                        // tabs after the indentation
 	{regexp.MustCompile(`(?m)(:\s*\n)(\[|[\w/"']\S*[^\s:]\r?$)`), "${1} ${2}"}, // a value below its key, not indented
 
 	{regexp.MustCompile(`(?m)^([\w-]+: +)([,}])`), "${1}" + filler + "${2}"}, // punctuation starts a value
 	{regexp.MustCompile(`\A(\s*)\.\.\.(\s)`), "${1}${2}"},                    // an end before the first document
+	{regexp.MustCompile(`(?m)^\.\.\.(\s)`), "---${1}"},                       // a document without a start, after an end
 }
 
 var (

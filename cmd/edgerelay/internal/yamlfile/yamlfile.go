@@ -5,15 +5,18 @@ import (
 	"bytes"
 	"io"
 	"regexp"
+	"slices"
 	"sort"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 )
 
 var (
 	// needsQuotes matches a line with a value that YAML probably takes for syntax.
-	needsQuotes = regexp.MustCompile(`[\[{,].*\$\{|[\[ ][*!@%]|: .*: |\]:\d`)
-	badIndent   = regexp.MustCompile(`^ *\t|\x{a0}`)
+	needsQuotes = regexp.MustCompile(`[\[{,].*\$\{|[\[ ][*!@%&\x60]|: [|>,?]\S|: .*: |\]:\d`)
+	badIndent   = regexp.MustCompile(`^[ -]*\t`)
+	anchorName  = regexp.MustCompile(`anchor '.*'`) // it may be a password that starts with *
 	errorPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
 )
 
@@ -43,16 +46,33 @@ func Parse(text []byte) ([]*yaml.Node, *Mistake) {
 		i = min(i, before[0].Line-1)
 	}
 
+	// The parser may stumble over an invisible character only in a later line.
+	pasted := slices.IndexFunc(lines[:i+1], invisibleInSyntax.Match)
+	reason := anchorName.ReplaceAllString(errorPrefix.ReplaceAllString(err.Error(), ""), "anchor")
+
 	remedy := "check the indentation, colons and quotes"
 	switch {
 	case bytes.Contains(text, []byte("\n<<<<<<< ")):
 		remedy = "resolve the merge conflict"
+	case pasted >= 0:
+		i = pasted
+		remedy = replaceInvisible(string(lines[i]))
+	case anyInvisible.Match(lines[i]):
+		remedy = replaceInvisible(string(lines[i]))
+	case bytes.ContainsAny(lines[i], "“”„‘–"):
+		remedy = "replace typographic quotes and dashes with plain ones, or put the value in single quotes"
+	case strings.Contains(reason, "<document start>") && bytes.Contains(text, []byte("\n...")):
+		remedy = "start the document after ... with ---"
+	case bytes.HasPrefix(lines[i], []byte("%")):
+		remedy = "remove the line"
+	case bytes.HasPrefix(lines[i], []byte("```")):
+		remedy = "remove the lines with ``` of Markdown"
 	case badIndent.Match(lines[i]):
-		remedy = "replace tabs and no-break spaces with plain spaces"
-	case needsQuotes.Match(lines[i]):
+		remedy = "replace tabs with plain spaces"
+	case needsQuotes.Match(lines[i]) || strings.Contains(reason, "escape"):
 		remedy = "put the value in single quotes"
 	}
-	return nil, &Mistake{Line: i + 1, Reason: errorPrefix.ReplaceAllString(err.Error(), ""), Remedy: remedy}
+	return nil, &Mistake{Line: i + 1, Reason: reason, Remedy: remedy}
 }
 
 func decodeAll(text []byte) ([]*yaml.Node, error) {
