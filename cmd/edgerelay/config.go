@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -23,6 +24,10 @@ type configuration struct {
 	lines   map[string]int    // where it has a key
 	unknown []mistake         // keys that are not settings
 	used    map[string]bool   // flags whose value came from the file when a command line was parsed
+
+	firstTexts map[string]string // the values of its first document
+	nested     map[string]bool   // keys with a mapping or a list that their flag doesn't take
+	warnings   []mistake         // probable mistakes, with which the node still starts
 }
 
 // mistake is a mistake in a configuration file.
@@ -40,11 +45,14 @@ func (m mistake) String() string {
 
 // configFile reads the file of --config before the flags are parsed.
 func configFile(args []string) (*configuration, error) {
-	path := configPath(args)
+	path, err := configPath(args)
+	if err != nil {
+		return nil, userinput.Mistake("--config: " + err.Error())
+	}
 	if path == "" || len(args) > 0 && args[0] == "config" { // the commands of `config` report mistakes in the file
 		return &configuration{}, nil
 	}
-	text, err := userinput.ReadLines(path)
+	text, err := userinput.ReadUntrimmed(path)
 	if err != nil {
 		return nil, userinput.Mistake("read --config: " + err.Error())
 	}
@@ -59,30 +67,24 @@ func configFile(args []string) (*configuration, error) {
 	return file, nil
 }
 
-// resolve returns the text that the file has for a flag of serve, or nil. Flags and environment variables take
-// precedence over it.
-func (c *configuration) resolve(k *kong.Context, _ *kong.Path, f *kong.Flag) (any, error) {
-	text, ok := c.texts[f.Name]
-	if !ok || k.Command() != "serve" || os.Getenv(envar(f.Name)) != "" {
-		return nil, nil
-	}
-	c.used[f.Name] = true
-	return text, nil
-}
-
 // parse returns the settings of a node that starts with this file and the given command line.
 func (c *configuration) parse(args []string) (*serveCmd, error) {
 	var parsed program
 	c.used = map[string]bool{}
-	k, err := newParser(&parsed, kong.Resolvers(kong.ResolverFunc(c.resolve)))
-	if err == nil {
-		_, err = k.Parse(args)
+	parser, err := newParser(&parsed, kong.Resolvers(kong.ResolverFunc(c.resolve)))
+	if err != nil {
+		return nil, err
 	}
-	return &parsed.Serve, err
+
+	k, err := parser.Parse(args)
+	if err != nil {
+		return nil, err
+	}
+	return &parsed.Serve, c.finish(k)
 }
 
 // configPath returns the path of the configuration file, or "".
-func configPath(args []string) string {
+func configPath(args []string) (string, error) {
 	path := os.Getenv("EDGERELAY_CONFIG")
 	for i, a := range args {
 		if v, ok := strings.CutPrefix(a, "--config="); ok {
@@ -91,7 +93,7 @@ func configPath(args []string) string {
 			path = args[i+1]
 		}
 	}
-	return path
+	return cli.FindPath(path)
 }
 
 // flagName matches a flag in a message.
@@ -131,52 +133,103 @@ func settingFlags(serve *kong.Node) []*kong.Flag {
 	return slices.DeleteFunc(slices.Clone(serve.Flags), func(f *kong.Flag) bool { return f.Name == printConfigName })
 }
 
-// parseConfig returns what a configuration file sets. It returns an error if the text is not YAML.
-func parseConfig(text []byte) (*configuration, error) {
-	members, err := readMembers(text)
-	if err != nil {
-		return nil, err
-	}
-
+// serveModel returns a parser that has only the command serve, and the settings by name.
+func serveModel() (*kong.Kong, map[string]*kong.Flag, error) {
 	model, err := kong.New(&struct {
 		Serve serveCmd `cmd:""`
-	}{}, server.FlagVars)
+	}{}, server.FlagVars, kong.NoDefaultHelp(), kong.IgnoreFields(`\.PrintConfig$`))
+	if err != nil {
+		return nil, nil, err
+	}
+
+	flags := map[string]*kong.Flag{}
+	for _, f := range model.Model.Children[0].Flags {
+		flags[f.Name] = f
+	}
+	return model, flags, nil
+}
+
+// parseConfig returns what a configuration file sets. It returns an error if the text is not YAML.
+func parseConfig(text []byte) (*configuration, error) {
+	documents, err := readDocuments(text)
 	if err != nil {
 		return nil, err
 	}
-	flags := map[string]*kong.Flag{}
-	for _, f := range settingFlags(model.Model.Children[0]) {
-		flags[f.Name] = f
+	model, flags, err := serveModel()
+	if err != nil {
+		return nil, err
 	}
 
-	c := &configuration{texts: map[string]string{}, lines: map[string]int{}, used: map[string]bool{}}
-	for _, key := range slices.Sorted(maps.Keys(members)) {
-		m := members[key]
-		c.lines[key] = m.line
+	c := &configuration{
+		texts: map[string]string{}, lines: map[string]int{}, used: map[string]bool{}, nested: map[string]bool{},
+	}
+	lines := strings.Split(string(text), "\n")
+	for i, members := range documents {
+		for _, m := range members {
+			if f := flags[m.key]; f != nil {
+				c.set(f, m, lines[min(m.value.Line, len(lines))-1])
+				continue
+			}
+			c.unknown = append(c.unknown, mistake{m.line, "there is no flag " + m.key + suggestion(model, flags, m.key)})
+		}
 
-		switch f := flags[key]; {
-		case f == nil:
-			c.unknown = append(c.unknown, mistake{m.line, "there is no flag " + key + suggestion(model, flags, key)})
-		case !yamlfile.IsNull(m.value):
-			c.texts[key] = m.flagText(f)
+		if i == 0 {
+			c.firstTexts = maps.Clone(c.texts)
 		}
 	}
 	return c, nil
 }
 
+// set takes a member as the value of a flag. line is the text of the value's line.
+func (c *configuration) set(f *kong.Flag, m member, line string) {
+	warn := func(message string) { c.warnings = append(c.warnings, mistake{m.line, m.key + message}) }
+	if remedy := cmp.Or(yamlfile.DroppedText(m.value, []rune(line)), yamlfile.PastedCharacter(m.value)); remedy != "" {
+		warn(": " + remedy)
+	}
+
+	text := m.flagText(f)
+	if earlier, isSet := c.texts[m.key]; isSet && earlier != text {
+		warn(fmt.Sprintf(" replaces the value in line %d; remove one", c.lines[m.key]))
+	}
+
+	c.lines[m.key] = m.line
+	c.nested[m.key] = m.isNested(f)
+	if !yamlfile.IsNull(m.value) {
+		c.texts[m.key] = text
+		return
+	}
+
+	delete(c.texts, m.key)
+	if f.Default != "" {
+		warn(" has no value, and its default is " + f.Default + "; write a value, or remove the line")
+	}
+}
+
 // suggestion returns a hint with the flag that an unknown key probably means, or "".
 func suggestion(model *kong.Kong, flags map[string]*kong.Flag, key string) string {
-	name := strings.ReplaceAll(strings.ToLower(strings.TrimLeft(key, "-")), "_", "-")
-	if name = strings.TrimPrefix(name, "edgerelay-"); flags[name] != nil {
-		return ". Write " + name
-	}
-	_, err := model.Parse([]string{"serve", "--" + name}) // kong's error names a similar flag
-	if err == nil {
+	switch similar := similarFlag(model, flags, key); similar {
+	case "":
 		return ""
+	case spelledAsFlag(key):
+		return ". Write " + similar
+	default:
+		return fmt.Sprintf(". Did you mean %q?", similar)
 	}
-	_, similar, found := strings.Cut(err.Error(), ", did you mean ")
-	if !found {
-		return ""
+}
+
+// similarFlag returns the flag that a key or an environment variable probably means, or "".
+func similarFlag(model *kong.Kong, flags map[string]*kong.Flag, key string) string {
+	name := spelledAsFlag(key)
+	if flags[name] != nil {
+		return name
 	}
-	return ". Did you mean " + strings.ReplaceAll(similar, "--", "")
+
+	_, err := model.Parse([]string{"serve", "--" + name}) // kong's error names similar flags
+	_, similar, _ := strings.Cut(fmt.Sprint(err), ", did you mean ")
+	return strings.TrimPrefix(flagName.FindString(similar), "--")
+}
+
+func spelledAsFlag(key string) string {
+	name := strings.ToLower(strings.TrimLeft(userinput.TrimString(key), "-"))
+	return strings.TrimPrefix(strings.ReplaceAll(name, "_", "-"), "edgerelay-")
 }

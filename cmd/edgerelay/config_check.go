@@ -20,7 +20,7 @@ type configCmd struct {
 }
 
 type configCheckCmd struct {
-	File string `arg:"" optional:"" type:"path" help:"Configuration file. Default: the one in EDGERELAY_CONFIG, or none."`
+	File string `arg:"" optional:"" placeholder:"FILE" help:"Configuration file. Default: the one in EDGERELAY_CONFIG, or none."`
 }
 
 // Help explains what is checked.
@@ -34,22 +34,29 @@ Run it as the user of the node, to find files that this user can't read:
 
 // Run prints the mistakes.
 func (c *configCheckCmd) Run(ctx context.Context, k *kong.Context) error {
-	path := c.File
-	if path == "" {
-		path = configPath(k.Args)
+	path, err := cli.FindPath(c.File)
+	if c.File == "" {
+		path, err = configPath(k.Args)
 	}
+	if err != nil {
+		return err
+	}
+
 	file, name := &configuration{}, "the environment"
 	if path != "" {
 		name = userinput.Name(path)
-		text, err := userinput.ReadLines(path)
+		text, err := userinput.ReadUntrimmed(path)
 		if err != nil {
 			return err
 		}
 		if file, err = parseConfig(text); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
+		file.path = path
 	}
+
 	found := file.mistakes(ctx)
+	file.printWarnings(k.Stderr)
 	for _, m := range found {
 		fmt.Fprintf(k.Stdout, "%s: %s\n", name, cli.StripControl(m.String()))
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"reflect"
 	"regexp"
 	"strconv"
@@ -23,9 +22,19 @@ func (p printConfigFlag) AfterApply(k *kong.Context, file *configuration) error 
 	if !p {
 		return nil
 	}
+	if err := file.finish(k); err != nil {
+		return err
+	}
+	file.printWarnings(k.Stderr)
+
 	var out bytes.Buffer
 	for _, f := range settingFlags(k.Selected()) {
 		text, source := file.source(k, f)
+		if isPath(f) {
+			text = f.Target.String()
+		} else if source != fromFlag {
+			text, _ = file.meaning(f, text) // an error would have ended the parsing
+		}
 		if f.Tag.Has("secret") {
 			text = userinfo.ReplaceAllString(text, "$1***@")
 		}
@@ -38,25 +47,6 @@ func (p printConfigFlag) AfterApply(k *kong.Context, file *configuration) error 
 
 // userinfo matches the part of a URL that may have a password. It also matches if the URL is not valid.
 var userinfo = regexp.MustCompile(`(?s)^([a-z]+://)?.*@`)
-
-// source returns the text of a setting that is in effect, and where it comes from.
-func (c *configuration) source(k *kong.Context, f *kong.Flag) (text, source string) {
-	if given := givenTexts(k, f); len(given) > 0 {
-		if f.IsCumulative() {
-			return strings.Join(given, ","), "flag"
-		}
-		return given[len(given)-1], "flag"
-	}
-	variable, isSet := os.LookupEnv(envar(f.Name))
-	text, inFile := c.texts[f.Name]
-	switch {
-	case inFile && variable == "":
-		return text, fmt.Sprintf("%s, line %d", c.path, c.lines[f.Name])
-	case isSet:
-		return variable, "environment variable " + envar(f.Name)
-	}
-	return defaultText(f), "default"
-}
 
 // givenTexts returns the values that the command line has for a flag.
 func givenTexts(k *kong.Context, f *kong.Flag) (texts []string) {

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -10,40 +12,62 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
+	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 // member is the value of a key in a configuration file.
 type member struct {
+	key    string
 	line   int // of the key
 	value  *yaml.Node
 	merged bool // it is below the key <<
 }
 
-// readMembers returns the members of the first document, by key.
-func readMembers(text []byte) (map[string]member, error) {
-	documents, wrong := yamlfile.ParseLeniently(text)
-	if wrong != nil {
-		return nil, notYAML(wrong.Line, wrong.Remedy+" ("+wrong.Reason+")")
+// readDocuments returns the members of each document.
+func readDocuments(text []byte) ([][]member, error) {
+	content := userinput.Trim(text)
+	blanks := text[:bytes.Index(text, content)]
+
+	documents, wrong := yamlfile.ParseLeniently(slices.Concat(blanks, content))
+	if wrong != nil || len(bytes.Trim(blanks, " \r\n")) > 0 { // the first line may be the only indented one
+		breaks := bytes.Repeat([]byte("\n"), bytes.Count(blanks, []byte("\n")))
+		var again *yamlfile.Mistake
+		if documents, again = yamlfile.ParseLeniently(slices.Concat(breaks, content)); again != nil {
+			wrong = cmp.Or(wrong, again)
+			return nil, notYAML(wrong.Line, wrong.Remedy+" ("+wrong.Reason+")")
+		}
 	}
 
-	if len(documents) == 0 || yamlfile.IsNull(documents[0]) {
-		return nil, nil
+	all := make([][]member, len(documents))
+	for i, document := range documents {
+		if yamlfile.IsNull(document) {
+			continue
+		}
+
+		members, err := membersOf(document)
+		if err != nil {
+			return nil, err
+		}
+		all[i] = members
 	}
-	return membersOf(documents[0])
+	return all, nil
 }
 
-// membersOf returns the members of a mapping, including those that it merges with <<. If a merged key is also set
-// elsewhere, the later value counts.
-func membersOf(mapping *yaml.Node) (map[string]member, error) {
+// membersOf returns the members of a mapping in their order, including those that it merges with <<.
+func membersOf(mapping *yaml.Node) ([]member, error) {
 	if mapping.Kind != yaml.MappingNode {
-		return nil, notYAML(mapping.Line, "write a key, a colon, a space and the value")
+		remedy := cmp.Or(yamlfile.PastedCharacter(mapping), "write a key, a colon, a space and the value")
+		return nil, notYAML(mapping.Line, remedy)
 	}
 
-	members := map[string]member{}
+	var members []member
 	lines := map[string]int{}
 	for pair := range slices.Chunk(mapping.Content, 2) {
 		key := pair[0]
 		value := pair[1]
+		if remedy := yamlfile.PastedCharacter(key); remedy != "" {
+			return nil, notYAML(key.Line, remedy)
+		}
 		if first, repeated := lines[key.Value]; repeated {
 			return nil, notYAML(key.Line, fmt.Sprintf("%s is already set in line %d; remove one", key.Value, first))
 		}
@@ -54,7 +78,7 @@ func membersOf(mapping *yaml.Node) (map[string]member, error) {
 			return nil, notYAML(key.Line, "give "+key.Value+" a plain value, or put the value in single quotes")
 		}
 		if key.ShortTag() != "!!merge" {
-			members[key.Value] = member{line: key.Line, value: value}
+			members = append(members, member{key: key.Value, line: key.Line, value: value})
 			continue
 		}
 
@@ -62,9 +86,9 @@ func membersOf(mapping *yaml.Node) (map[string]member, error) {
 		if err != nil {
 			return nil, err
 		}
-		for name, m := range merged {
+		for _, m := range merged {
 			m.merged = true
-			members[name] = m
+			members = append(members, m)
 		}
 	}
 	return members, nil
@@ -72,6 +96,12 @@ func membersOf(mapping *yaml.Node) (map[string]member, error) {
 
 func notYAML(line int, remedy string) error {
 	return fmt.Errorf(`line %d is not YAML as in "http-addr: 127.0.0.1:8080": %s`, line, remedy)
+}
+
+// isNested reports whether the value is a mapping, or a list of several items for a flag that takes one path.
+func (m member) isNested(f *kong.Flag) bool {
+	n := yamlfile.Resolve(m.value)
+	return n.Kind == yaml.MappingNode || len(n.Content) > 1 && isPath(f)
 }
 
 // flagText returns the value in the format of its flag. A number that stands alone after the key of a text flag keeps
@@ -85,6 +115,9 @@ func (m member) flagText(f *kong.Flag) string {
 	}
 
 	n = yamlfile.Resolve(n)
+	if f.Target.CanInt() && leadingZeros.MatchString(n.Value) { // the library would read an octal number
+		return n.Value
+	}
 	if n.Kind != yaml.SequenceNode {
 		return valueText(n)
 	}

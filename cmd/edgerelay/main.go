@@ -107,7 +107,9 @@ func execute(ctx context.Context, args []string, t *cli.Terminal) error {
 }
 
 func newParser(c *program, options ...kong.Option) (*kong.Kong, error) {
-	return kong.New(c, append(options, kong.Name("edgerelay"), kong.Description("A self-hosted webhook gateway."), kong.PostBuild(environment), kong.PostBuild(arrangeHelp), cli.Vars, server.FlagVars,
+	return kong.New(c, append(options, kong.Name("edgerelay"), kong.Description("A self-hosted webhook gateway."),
+		kong.PostBuild(environment), kong.PostBuild(cli.ExpandPathFlags), kong.PostBuild(arrangeHelp), cli.Vars,
+		server.FlagVars,
 		kong.ExplicitGroups(groups), kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true, FlagsLast: true}), kong.Help(printHelp))...)
 }
 

@@ -51,6 +51,19 @@ func installedConfig(root *kong.Node) string {
 	return strings.Replace(sampleConfig(subcommand(root, "serve")), "#data-dir: ./data\n", "data-dir: /var/lib/edgerelay\n", 1)
 }
 
+// howValuesAreRead has single quotes in the place of backticks.
+const howValuesAreRead = `
+## How values are read
+
+- Values in the file and in the environment can have '${NAME}', '${NAME:-default}' and '$NAME'. A variable without a
+  value is an error. Inside a URL that may have a password, only the forms with braces count.
+- Blanks and quotes around such a value are ignored. An empty environment variable counts as not set.
+- A path can start with '~' and have variables, also in a flag. A relative path starts at the working directory.
+- All YAML documents of the file are read. If two set the same key, the later one counts, with a warning.
+- If a node already has data under the literal name, such as a folder named '~', it keeps using it and warns. The same
+  holds for the data directory that the first document alone would select.
+`
+
 // configurationPage returns the page with the settings of a node, by group.
 func configurationPage(settings []*kong.Flag) string {
 	var b strings.Builder
@@ -82,6 +95,7 @@ On ` + "`SIGHUP`" + ` the node [reloads](operations.md#reloading) some settings 
 | ` + "`edgerelay config check FILE`" + ` | lists every mistake that would keep a node from starting |
 | ` + "`edgerelay serve --print-config`" + ` | prints the settings in effect and where each comes from, without passwords |
 `)
+	b.WriteString(strings.ReplaceAll(howValuesAreRead, "'", "`"))
 	group := ""
 	for _, f := range settings {
 		if f.Group.Title != group {

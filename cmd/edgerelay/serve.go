@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net"
 	"os"
 	"os/signal"
@@ -23,7 +24,12 @@ type serveCmd struct {
 }
 
 // Run starts a node, and stops it when ctx ends. SIGHUP makes the node read its files again.
-func (c *serveCmd) Run(ctx context.Context, k *kong.Context) error {
+func (c *serveCmd) Run(ctx context.Context, k *kong.Context, file *configuration) error {
+	if err := file.finish(k); err != nil {
+		return err
+	}
+	c.logWarnings(file)
+
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP) // before the start, because the signal would end the process
 	compiler, err := plugincmd.CompileCommand()
@@ -50,7 +56,8 @@ func (c *serveCmd) serve(ctx context.Context, machine server.Machine, hangups <-
 		for {
 			select {
 			case <-hangups:
-				node.Reload(configPath(args), func() (*server.Config, error) { return readSettings(args) })
+				path, _ := configPath(args) // readSettings reports the error
+				node.Reload(path, func() (*server.Config, error) { return readSettings(args) })
 			case <-node.Done():
 				return
 			}
@@ -76,5 +83,19 @@ func readSettings(args []string) (*server.Config, error) {
 	if err != nil {
 		return nil, file.withLine(err)
 	}
+
+	c.logWarnings(file)
 	return &c.Config, nil
+}
+
+// logWarnings writes the warnings about the settings in the format of the node's log.
+func (c *serveCmd) logWarnings(file *configuration) {
+	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+	if c.LogFormat == "json" {
+		log = slog.New(slog.NewJSONHandler(os.Stderr, nil))
+	}
+
+	for _, m := range file.warnings {
+		log.Warn("check the settings", "warning", m.String())
+	}
 }

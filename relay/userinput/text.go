@@ -49,20 +49,8 @@ func Read(path string) ([]byte, error) {
 
 // ReadText is Read for files that must be text. Blanks around the text are removed.
 func ReadText(path string) ([]byte, error) {
-	b, err := ReadLines(path)
-	return Trim(b), err
-}
-
-// ReadLines does the same as ReadText, but keeps the line breaks in front of the text, so
-// that messages can name its lines.
-func ReadLines(path string) ([]byte, error) {
 	b, err := ReadUntrimmed(path)
-	if err != nil {
-		return nil, err
-	}
-	text := bytes.TrimLeftFunc(b, isBlank)
-	breaks := bytes.Count(b[:len(b)-len(text)], []byte("\n"))
-	return append(bytes.Repeat([]byte("\n"), breaks), Trim(text)...), nil
+	return Trim(b), err
 }
 
 // ReadUntrimmed does the same as ReadText, but keeps all blanks.

@@ -64,10 +64,10 @@ func (f *NodeFlags) Client(tenant string, o client.Options) (*client.Client, err
 		o.HTTP = &http.Client{Transport: transport}
 	}
 
-	o.Server = f.Server
+	o.Server = Unquote(f.Server)
 	o.Key = userinput.TrimString(f.APIKey)
-	o.Tenant = tenant
-	o.Retries = cmp.Or(o.Retries, 4) // a person who waits should hear quickly that the node is not running
+	o.Tenant = cmp.Or(Unquote(tenant), tenant) // a blank name must not select the default tenant
+	o.Retries = cmp.Or(o.Retries, 4)           // a person who waits should hear quickly that the node is not running
 	if strings.ContainsAny(o.Key+o.Tenant, "\r\n") {
 		return nil, errors.New("--api-key and --tenant must be one line each")
 	}

@@ -117,7 +117,9 @@ func (ti *Time) UnmarshalText(text []byte) error {
 		ti.Time = t
 		return nil
 	}
-	for _, layout := range []string{shownTime, "2006-01-02T15:04:05", "2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly} {
+	for _, layout := range []string{
+		shownTime, "2006-01-02T15:04:05", "2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly,
+	} {
 		if t, err := time.ParseInLocation(layout, s, time.Local); err == nil {
 			ti.Time = t
 			return nil

@@ -13,6 +13,10 @@ import (
 func ReadJSONFlag(value string) (json.RawMessage, error) {
 	path, isFile := strings.CutPrefix(value, "@")
 	if isFile || value == "-" {
+		path, err := FindPath(path)
+		if err != nil {
+			return nil, userinput.Mistake(err.Error())
+		}
 		return ReadJSON(path)
 	}
 	b := userinput.Trim([]byte(value))

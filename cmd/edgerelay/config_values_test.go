@@ -1,0 +1,150 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// inEmptyDirectory gives a test a working directory and a home directory of its own, and returns the latter.
+func inEmptyDirectory(t *testing.T) string {
+	home := t.TempDir()
+	t.Chdir(t.TempDir())
+	t.Setenv("HOME", home)
+	return home
+}
+
+// settingArgs returns the command line of a node with a flag, an environment variable or the text of a file.
+func settingArgs(t *testing.T, setting string) []string {
+	if strings.HasPrefix(setting, "--data") {
+		return []string{"serve", setting}
+	}
+	if name, value, _ := strings.Cut(setting, "="); strings.HasPrefix(name, "EDGERELAY_") {
+		t.Setenv(name, value)
+		return []string{"serve"}
+	}
+
+	put(t, "node.yaml", setting)
+	return []string{"serve", "--config", "node.yaml"}
+}
+
+func TestDataDirIsExpandedUnlessTheMisreadOneHasData(t *testing.T) {
+	for setting, misread := range map[string]string{
+		"data-dir: ~/relay":                      "~/relay",
+		"data-dir: $HOME/relay":                  "$HOME/relay",
+		"data-dir: ${NOT_SET:-~}/relay":          "${NOT_SET:-~}/relay",
+		"data-dir: “~/relay”\u00a0\nzone: a":     "“~/relay”\u00a0",
+		"data-dir: ~/relay\u00a0\n":              "~/relay",
+		"zone: a\n---\ndata-dir: ~/relay":        "./data",
+		"zone: a\n...\ndata-dir: ~/relay":        "./data",
+		"data-dir: old\n---\ndata-dir: ~/relay":  "old",
+		"EDGERELAY_DATA_DIR=\"${HOME}/relay\"\r": "\"${HOME}/relay\"\r",
+		"EDGERELAY_DATA_DIR=~/relay # volume":    "~/relay # volume",
+		"--data-dir=~/relay":                     "~/relay",
+	} {
+		t.Run("", func(t *testing.T) {
+			home := inEmptyDirectory(t)
+			args := settingArgs(t, setting)
+			if c, err := readSettings(args); err != nil || c.DataDir != home+"/relay" {
+				t.Fatalf("%q without data: %+v, %v", setting, c, err)
+			}
+
+			put(t, filepath.Join(misread, "secret.key"), "key")
+			if c, err := readSettings(args); err != nil || c.DataDir != misread {
+				t.Fatalf("%q with data: %+v, %v", setting, c, err)
+			}
+			local(t, append(args, "--print-config")...).Want(t, 0, "keeps using its data")
+
+			if err := os.Rename(misread, home+"/relay"); err != nil {
+				t.Fatal(err)
+			}
+			if c, err := readSettings(args); err != nil || c.DataDir != home+"/relay" {
+				t.Errorf("%q after the move: %+v, %v", setting, c, err)
+			}
+		})
+	}
+}
+
+func TestUnclearDataDirIsRefusedUnlessItHasData(t *testing.T) {
+	for _, one := range []struct{ value, misread, want string }{
+		{"${NOT_SET}/relay", "${NOT_SET}/relay", "NOT_SET is empty or not set"},
+		{"\n  path: relay", "map[path:relay]", "write one value"},
+		{`"C:\temp"`, "C:\temp", "single quotes"},
+		{`""`, ".", "the path is empty"},
+	} {
+		inEmptyDirectory(t)
+		args := settingArgs(t, "data-dir: "+one.value)
+		local(t, "config", "check", "node.yaml").Want(t, 1, "line 1: --data-dir", one.want)
+		local(t, append(args, "--retention=1m")...).Want(t, 2, "line 1: --data-dir", one.want)
+
+		put(t, filepath.Join(one.misread, "secret.key"), "key")
+		local(t, "config", "check", "node.yaml").Want(t, 0, "keeps using its data")
+	}
+}
+
+func TestSettingIsReadAsMeantOrGetsAWarning(t *testing.T) {
+	t.Setenv("RACK", "west")
+	for setting, want := range map[string]string{
+		"---\nzone: a\n---\nretention: 30d": "retention: 30d #",
+		"  zone: a\n  retention: 30d":       "retention: 30d #",
+		"  zone: a\nretention: 30d":         "retention: 30d #",
+		"zone: eu-${RACK}":                  "zone: eu-west #",
+		"zone: ‘west’\u200b":                "zone: west #",
+		"max-streams: 0100":                 "max-streams: 100 #",
+		"join: a:1, b:2":                    "join: a:1,b:2 #",
+		`tls-cert: ""`:                      "tls-cert: #",
+		"EDGERELAY_RETENTION='30d' \r":      "retention: 30d #",
+		"EDGERELAY_RETENTION=":              "retention: 7d # default",
+		"EDGERELAY_MAX_IN_FLIGHT=":          "max-in-flight: # default",
+		"EDGERELAY_ADMIN_KEY_FILE=":         "is empty and has no effect",
+		"EDGERELAY_DATADIR=a":               "Did you mean EDGERELAY_DATA_DIR?",
+		"zone: a\n---\nzone: b":             "line 3: zone replaces the value in line 1",
+		"zone: a\n<<: {zone: b}":            "line 2: zone replaces the value in line 1",
+		"zone: rack #2":                     "# starts a comment",
+		"zone: !west":                       "starts with !",
+		"data-dir:":                         "data-dir has no value",
+		"smtp-url: smtp://a:$RACK@b":        "write ${NAME}",
+	} {
+		t.Run(setting, func(t *testing.T) {
+			inEmptyDirectory(t)
+			local(t, append(settingArgs(t, setting), "--print-config")...).Want(t, 0, want)
+		})
+	}
+}
+
+func TestPasswordKeepsItsDollarSign(t *testing.T) {
+	inEmptyDirectory(t)
+	t.Setenv("PROXY", "127.0.0.1:3128")
+
+	c, err := readSettings(settingArgs(t, "egress-proxy: http://me:pa$$WORD@${PROXY}"))
+	if err != nil || c.EgressProxy != "http://me:pa$$WORD@127.0.0.1:3128" {
+		t.Errorf("%+v, %v", c, err)
+	}
+}
+
+func TestPathsOfAllCommandsAreExpanded(t *testing.T) {
+	home := inEmptyDirectory(t)
+	put(t, filepath.Join(home, "admin.key"), "0123456789abcdef")
+	put(t, filepath.Join(home, "node.yaml"), "admin-key-file: $HOME/admin.key\ndata-dir: relay")
+
+	local(t, "config", "check", "~/node.yaml").Want(t, 0, "line 2: --data-dir: the path is relative to the working")
+	local(t, "serve", "--config=~/node.yaml", "--print-config").Want(t, 0, home+"/admin.key")
+	local(t, "serve", "--admin-key-file=", "--print-config").Want(t, 2, "the path is empty")
+
+	local(t, "recipe", "elasticsearch", "--dir=~/config").Want(t, 0)
+	if _, err := os.Stat(filepath.Join(home, "config")); err != nil {
+		t.Error(err)
+	}
+}
+
+func FuzzConfigGivesSettingsOrALine(f *testing.F) {
+	for _, text := range []string{"zone: a\r---\rzone: #b", " <<: {zone: &a}\n...\njoin: *a", "zone:\u00a0a", "? zone"} {
+		f.Add([]byte(text))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if _, err := parseConfig(text); err != nil && !strings.HasPrefix(err.Error(), "line ") {
+			t.Error(err)
+		}
+	})
+}

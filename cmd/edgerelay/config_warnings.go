@@ -1,0 +1,94 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/userinput"
+)
+
+var errEmptyPath = errors.New("the path is empty; write one, or remove the setting")
+
+// finish completes the parsed settings of serve. It chooses the data directory, and collects the warnings.
+func (c *configuration) finish(k *kong.Context) error {
+	for _, f := range settingFlags(k.Selected()) {
+		text, source := c.source(k, f)
+
+		var err error
+		if f.Name == dataDirName {
+			err = c.chooseDataDir(k, f)
+		} else if isPath(f) && source == fromFlag && text == "" { // probably a shell variable that is not set
+			err = errEmptyPath
+		}
+		if err != nil {
+			return userinput.Mistake("--" + f.Name + ": " + err.Error())
+		}
+
+		c.warnOfValue(f, text, source)
+	}
+	return c.warnOfMisspelledVariables()
+}
+
+var bareVariable = regexp.MustCompile(`.\$([A-Z_][A-Z\d_]+)`)
+
+// warnOfValue warns of a valid value that may not mean what it seems to.
+func (c *configuration) warnOfValue(f *kong.Flag, text, source string) {
+	if m := bareVariable.FindStringSubmatch(text); m != nil && f.Tag.Has("secret") && os.Getenv(m[1]) != "" {
+		c.warn(f, "$NAME is only text in a URL that may have a password; write ${NAME} for a variable")
+	}
+	if !isPath(f) {
+		return
+	}
+
+	if _, isSet := os.LookupEnv(envar(f.Name)); isSet && source == fromDefault {
+		c.warn(f, envar(f.Name)+" is empty and has no effect; give it a value, or unset it")
+	}
+
+	path, err := cli.FindPath(text)
+	isRelative := err == nil && path != "" && path != "-" && !filepath.IsAbs(path)
+	if isRelative && c.used[f.Name] && !isSameFile(filepath.Dir(c.path), ".") {
+		c.warn(f, fmt.Sprintf("the path is relative to the working directory %q, not to the file; write the full path",
+			absolute(".")))
+	}
+}
+
+// warnOfMisspelledVariables warns only of names that resemble a setting, because other commands and Kubernetes use the
+// prefix too.
+func (c *configuration) warnOfMisspelledVariables() error {
+	model, flags, err := serveModel()
+	if err != nil {
+		return err
+	}
+
+	for _, entry := range os.Environ() {
+		name, _, _ := strings.Cut(entry, "=")
+		if !strings.HasPrefix(strings.ToUpper(userinput.TrimString(name)), "EDGERELAY_") {
+			continue
+		}
+
+		similar := similarFlag(model, flags, name)
+		if similar != "" && os.Getenv(envar(similar)) == "" && os.Getenv(name) != "" {
+			message := fmt.Sprintf("the environment variable %q is not a setting. Did you mean %s?", name, envar(similar))
+			c.warnings = append(c.warnings, mistake{message: message})
+		}
+	}
+	return nil
+}
+
+func (c *configuration) warn(f *kong.Flag, message string) {
+	c.warnings = append(c.warnings, c.locate(errors.New("--"+f.Name+": "+message)))
+}
+
+func (c *configuration) printWarnings(w io.Writer) {
+	for _, m := range c.warnings {
+		fmt.Fprintln(w, "warning:", cli.StripControl(m.String()))
+	}
+}
