@@ -180,7 +180,7 @@ func recordID(r *kgo.Record) string {
 func timeOf(r *kgo.Record) time.Time {
 	var at time.Time
 	if text := lastHeader(r, "ce_time"); text != "" {
-		at, _ = time.Parse(time.RFC3339, strings.ToUpper(text)) // zero if it is malformed
+		at, _ = userinput.ParseTime(text) // zero if it is malformed
 	}
 	return cmp.Or(plausible(at), plausible(originalTimestamp(r)))
 }
@@ -280,13 +280,12 @@ func readEvent(e *client.NewEvent, value []byte) error {
 		case "channels":
 			to, want = &e.Channels, "an array of strings"
 		case "created_at":
-			to, want = &e.CreatedAt, "an RFC 3339 time, such as 2025-01-16T10:30:00Z"
-			raw = bytes.ToUpper(raw) // RFC 3339 allows a lower-case t and z
+			return readCreatedAt(e, raw)
 		default:
 			return fmt.Errorf("has the field %.64q, so it is not an event; if it is the data, use --event or "+
 				"--event-from; for CloudEvents and Debezium's envelope, use --unwrap", key)
 		}
-		if string(raw) != "NULL" && json.Unmarshal(raw, to) != nil {
+		if json.Unmarshal(raw, to) != nil {
 			return fmt.Errorf("has the field %s, which must be %s", key, want)
 		}
 		return nil
@@ -294,6 +293,23 @@ func readEvent(e *client.NewEvent, value []byte) error {
 	if err != nil {
 		return fmt.Errorf("the value %w", err)
 	}
+	return nil
+}
+
+// readCreatedAt reads an event's time as a node does. null counts as missing.
+func readCreatedAt(e *client.NewEvent, raw []byte) error {
+	if string(raw) == "null" {
+		return nil
+	}
+
+	var text string
+	_ = json.Unmarshal(raw, &text) // other types leave it empty, which is not a time
+	at, err := userinput.ParseTime(text)
+	if err != nil {
+		return fmt.Errorf("has the field created_at, which %w", err)
+	}
+
+	e.CreatedAt = at
 	return nil
 }
 

@@ -46,6 +46,8 @@ func TestKafkaRecordBecomesAnEvent(t *testing.T) {
 		{"key and timestamp fill the gaps", wholeEvents, at(kafkaRecordOf("k", short+`,"created_at":null,"ordering_key":null}`), 1.8e12),
 			short + `,"created_at":"2027-01-15T08:00:00Z","ordering_key":"k"}`},
 		{"timestamp in microseconds", wholeEvents, at(kafkaRecordOf("", short+"}"), 1.8e15), short + "}"},
+		{"a time as SQL prints it", wholeEvents, kafkaRecordOf("", short+`,"created_at":"2025-01-16 11:30:00+01"}`),
+			short + `,"created_at":"2025-01-16T10:30:00Z"}`},
 		{"byte order mark", wholeEvents, kafkaRecordOf("", "\ufeff"+short+"}\r\n"), short + "}"},
 		{"Debezium's outbox router", fromHeaders, kafkaRecordOf("7", `{"a":1}`, "id", "old", "id", "e1", "eventType", "OrderCreated"),
 			`{"id":"e1","event":"order.created","data":{"a":1},"ordering_key":"7"}`},
@@ -151,7 +153,7 @@ func TestAnyKafkaTextCanBeAnID(t *testing.T) {
 
 func TestKafkaRecordKeepsItsTimeThroughRefusals(t *testing.T) {
 	const timestamp = 1.8e9
-	for ceTime, want := range map[string]int64{"": timestamp, "today": timestamp, "2023-11-14t22:13:20z": 1.7e9} {
+	for ceTime, want := range map[string]int64{"": timestamp, "today": timestamp, "2023-11-14 22:13:20z": 1.7e9} {
 		record := kafkaRecordOf("", `{"event":"a","data":{}}`, "ce_time", ceTime)
 		record.Timestamp = time.Unix(timestamp, 0)
 
