@@ -76,8 +76,7 @@ func (d *demo) inbound(ctx context.Context) error {
 	return nil
 }
 
-// sendWithRetries repeats the order after a 503, as Shopify does, until ctx ends. A node may still be compiling the
-// script.
+// sendWithRetries repeats the order after a 503, as Shopify does, until ctx ends.
 func (d *demo) sendWithRetries(ctx context.Context, url, secret string) (*client.InboundRequest, error) {
 	for {
 		r, err := d.sendOrder(ctx, url, secret)

@@ -161,7 +161,8 @@ func (l *PluginLoader) isLoading(p *relay.Plugin) bool {
 	return waits
 }
 
-// CheckLoaded returns an error if an event uses a version that is not loaded yet.
+// CheckLoaded returns an error if an event uses a version that is not loaded yet. Events of inbound endpoints are
+// exempt, because some providers never repeat a request. Their deliveries wait for the version instead.
 func (l *PluginLoader) CheckLoaded(r *registry.Registry, events []partitionstate.NewEvent) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -169,7 +170,12 @@ func (l *PluginLoader) CheckLoaded(r *registry.Registry, events []partitionstate
 		return nil
 	}
 	for i := range events {
-		for _, t := range events[i].Event.Targets {
+		event := events[i].Event
+		if l.group.Inbound.MayPublish(event.Store, event.Type) {
+			continue
+		}
+
+		for _, t := range event.Targets {
 			for _, link := range r.Chain(t.Webhook, t.Revision) {
 				if p := link.Plugin; p != nil && l.isLoading(p) {
 					return &relay.Error{

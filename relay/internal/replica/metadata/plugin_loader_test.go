@@ -95,3 +95,40 @@ func TestOnlyEventsWithAPluginWaitForItAtStart(t *testing.T) {
 		s.Close(t)
 	})
 }
+
+func TestInboundEventIsAcceptedWhileItsPluginLoads(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fs := vfs.NewMem()
+		s := replicatest.OpenService(t, fs)
+		s.PushPlugin(t, "a", replicatest.Module("a", 10))
+		w := *s.SetChain(t, "1", "a")
+		w.Events = []string{"*"}
+		if _, err := s.Service.Changes.PutWebhook(t.Context(), &w); err != nil {
+			t.Fatal(err)
+		}
+
+		endpoint := &relay.Inbound{ID: "in_1", Store: 1, Name: "shop", Provider: "shopify"}
+		if err := s.Service.Changes.PutInbound(t.Context(), endpoint); err != nil {
+			t.Fatal(err)
+		}
+		s.Close(t)
+
+		s = replicatest.OpenServiceWith(t, fs, func(_ *replica.Options, using *replica.Consumers) {
+			using.Plugins = &replicatest.Plugins{Blocked: make(chan struct{})}
+		})
+		defer s.Close(t)
+		replicatest.Eventually(t, func() bool {
+			started := s.Service.Partitions.Started()
+			return len(started) > 0 && started[0].Leads() && s.Service.Metadata.Leads()
+		})
+
+		for eventType, want := range map[string]string{"shop.orders.create": "", "order.paid": relay.CodeUnavailable} {
+			e := replicatest.Event(eventType)
+			e.Event.Type = eventType
+			_, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{e})
+			if peer.CodeOf(err) != want {
+				t.Errorf("%s got the error %v, want the code %q", eventType, err, want)
+			}
+		}
+	})
+}
