@@ -421,3 +421,19 @@ func TestPushOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestTrialWithABuiltInSampleDoesNotConcernInboundEvents(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Push(t, "name=probe", servertest.Module(t, "probe")) // it fails without a configuration
+		n.Must(t, 201, "POST", "/api/inbound", `{"name":"shop","provider":"shopify","secret":"s"}`)
+
+		for pattern, want := range map[string]bool{"shop.*": false, "order.*": true} {
+			created := n.Must(t, 201, "POST", "/api/webhooks",
+				`{"name":"n","url":"https://a.example/","plugins":[{"name":"probe@1"}],"events":["`+pattern+`"]}`)
+			if slices.Contains(warned(created), "plugin_trial_failed") != want {
+				t.Errorf("a webhook for %s got the warnings %v", pattern, warned(created))
+			}
+		}
+	})
+}

@@ -132,10 +132,20 @@ func (in *Input) warnPlugins() {
 				"so each upload takes effect at once; to stay on the current version, use %s", name, p.Ref()))
 		}
 		// A trial with the config of another webhook says little about this one.
-		if p.Trial.Decision == relay.DecisionError && p.Trial.WebhookID == "" && u.Config == nil {
+		sameConfig := p.Trial.WebhookID == "" && u.Config == nil
+		if p.Trial.Decision == relay.DecisionError && sameConfig && in.getsEventsLike(p.Trial.Event) {
 			in.warn("plugin_trial_failed", field, dryrun.TrialFailed(in.Node.Registry, in.Tenant, p, &p.Trial))
 		}
 	}
+}
+
+// getsEventsLike reports whether the webhook's events may resemble those of a type. The events of inbound endpoints
+// have their providers' fields, so they don't resemble the tenant's own.
+func (in *Input) getsEventsLike(eventType string) bool {
+	inbound := in.Node.Inbound.MayPublish(in.Tenant, eventType)
+	return slices.ContainsFunc(in.Webhook.Events, func(pattern string) bool {
+		return pattern == "*" || in.Node.Inbound.MayPublish(in.Tenant, pattern) == inbound
+	})
 }
 
 // ReleasePlugin lifts the quarantine of a plugin.
