@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import {createHmac, generateKeyPairSync, sign} from 'node:crypto';
+import {readFileSync} from 'node:fs';
 import {test} from 'node:test';
 import {Webhook} from 'standardwebhooks';
 import {verifyWebhook} from '../src/index.js';
@@ -97,5 +98,27 @@ test('a parsed body or a bad secret is an error that says so', async () => {
   for (const bad of ['', undefined, [], [secret, '']]) await refused(verifyWebhook(body, signed(), bad), /missing/);
   for (const bad of ['whsec_', 'whpk_', secret.slice(6), secret.slice(0, -1), secretOf('a', 23), secretOf('a', 65)]) {
     await refused(verifyWebhook(body, signed(), bad), /^secret must be/);
+  }
+});
+
+test('the samples take an event and a batch', async t => {
+  const order = '{"event":"order.created","data":{}}';
+  process.env['WEBHOOK_SECRET'] = secret;
+
+  for (const page of ['README.md', '../../relay/docs/clients.md']) {
+    const script = readFileSync(page, 'utf8')
+      .split(/```\w*/)
+      .find(block => block.includes('await verifyWebhook('))!
+      .replace("'edgerelay'", JSON.stringify(new URL('../src/index.js', import.meta.url)))
+      .replace(/\w+\(request: Request\): Promise<Response>/, 'receive(request)');
+    const {receive} = await import(`data:text/javascript,${encodeURIComponent(script)}`);
+
+    const printed: string[] = [];
+    const log = t.mock.method(console, 'log', (type: string) => printed.push(type));
+    for (const body of [order, `[${order},${order}]`]) {
+      assert.ok((await receive(new Request('http://127.0.0.1/', {method: 'POST', body, headers: signed(body)}))).ok);
+    }
+    log.mock.restore();
+    assert.deepEqual(printed, Array(3).fill('order.created'));
   }
 });
