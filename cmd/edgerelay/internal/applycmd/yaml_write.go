@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
 	"github.com/omnisales/edgerelay/relay/canonical"
 )
 
@@ -103,7 +104,7 @@ var misread = regexp.MustCompile(`^(\s|<<$|-?\d[\d.eE+-]*$)|[\x{85}\x{2028}\x{20
 
 func textNode(s string) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: s}
-	if misread.MatchString(s) || booleans[strings.ToLower(s)] != "" {
+	if misread.MatchString(s) || booleans[strings.ToLower(s)] != "" || yamlfile.PastedCharacter(n) != "" {
 		n.Style = yaml.DoubleQuotedStyle
 	}
 	return n
