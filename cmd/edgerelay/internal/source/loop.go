@@ -91,7 +91,8 @@ const (
 	longestPause = 2 * time.Second
 	// sourceTimeout limits an operation on the source.
 	sourceTimeout = 10 * time.Second
-	// logInterval is the shortest time between two log lines about the failures of one side.
+	// logInterval is how often the log repeats that a side fails, or that it works again. A new failure is logged at
+	// once, so the last line never calls a failing side healthy.
 	logInterval = 30 * time.Second
 )
 
@@ -109,9 +110,11 @@ type loop struct {
 // side is the source or the cluster, as far as its failures are concerned.
 type side struct {
 	name     string
-	works    bool // the last try succeeded
-	logged   bool // the log's last word about it is a failure
-	loggedAt time.Time
+	works    bool      // the last try succeeded
+	logged   bool      // the log's last word about it is a failure
+	loggedAt time.Time // of the last failure in the log
+	// recoveredAt is when the log last said that it works again.
+	recoveredAt time.Time
 }
 
 // run moves records until ctx ends, the source has no more, or there is a fatalError.
@@ -188,11 +191,14 @@ func (l *loop) note(s *side, err error) error {
 	failing := 1.0
 	switch {
 	case s.works:
-		if failing = 0; s.logged {
+		failing = 0
+		if s.logged && time.Since(s.recoveredAt) >= logInterval {
 			l.log.Info("the " + s.name + " works again")
+			s.logged = false
+			s.recoveredAt = time.Now()
 		}
-		s.logged = false
-	case !isFatal && !errors.Is(err, context.Canceled) && time.Since(s.loggedAt) >= logInterval:
+	case isFatal, errors.Is(err, context.Canceled):
+	case !s.logged || time.Since(s.loggedAt) >= logInterval:
 		l.log.Warn("waiting for the "+s.name, "error", err)
 		s.logged, s.loggedAt = true, time.Now()
 	}

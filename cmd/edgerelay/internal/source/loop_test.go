@@ -226,3 +226,17 @@ func TestWrongKeyOrTenantEndsTheReaderAndRefusesNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestLogDoesNotEndWithARecoveryWhileASideFails(t *testing.T) {
+	var log strings.Builder
+	l := &loop{log: slog.New(slog.NewTextHandler(&log, nil)), metrics: newMetrics(list{})}
+	for range 10 {
+		_ = l.note(&l.sourceSide, nil)
+		_ = l.note(&l.sourceSide, io.ErrClosedPipe)
+	}
+
+	lines := slices.Collect(strings.Lines(log.String()))
+	if len(lines) != 3 || !strings.Contains(lines[2], "waiting for") {
+		t.Errorf("the log is\n%s", &log)
+	}
+}
