@@ -14,14 +14,24 @@ DECLARE
     -- PostgreSQL can store escapes in json that it can't read, such as \u0000. A slash masks them until the insert.
     new_row json := replace(replace(to_json(NEW)::text, E'\\/', E'\\//'), E'\\u', E'\\/u');
     old_row json := replace(replace(to_json(OLD)::text, E'\\/', E'\\//'), E'\\u', E'\\/u');
+    moved_row json := nullif(current_setting('edgerelay.moved_order', true), '');
     event_type text := 'order.created';
     order_key text;
     event_data text;
     previous json;
 BEGIN
-    IF TG_OP = 'UPDATE' THEN
+    -- An UPDATE that moves an order to another partition arrives as a DELETE and an INSERT.
+    IF TG_OP = 'DELETE' THEN
+        PERFORM set_config('edgerelay.moved_order', coalesce(old_row::text, ''), true);
+        RETURN NULL;
+    ELSIF TG_OP = 'INSERT' AND moved_row ->> 'id' = new_row ->> 'id' THEN
+        PERFORM set_config('edgerelay.moved_order', '', true);
+        old_row := moved_row;
+    END IF;
+
+    IF old_row IS NOT NULL THEN
         SELECT json_object_agg(key, old_value) INTO previous
-        FROM ROWS FROM (json_each(old_row), json_each(new_row)) AS pair (key, old_value, new_key, new_value)
+        FROM json_each(old_row) AS o (key, old_value) JOIN json_each(new_row) AS n (key, new_value) USING (key)
         WHERE key <> ALL (hidden) AND old_value::text <> new_value::text;
         IF previous IS NULL THEN
             RETURN NULL;
@@ -49,3 +59,8 @@ END $$;
 
 CREATE TRIGGER publish_order AFTER INSERT OR UPDATE ON orders FOR EACH ROW EXECUTE FUNCTION publish_order();
 REVOKE EXECUTE ON FUNCTION publish_order FROM PUBLIC; -- or any user could attach it to another table
+
+-- Only a partitioned table needs these two.
+CREATE TRIGGER note_moved_order AFTER DELETE ON orders FOR EACH ROW
+    WHEN (pg_partition_root(OLD.tableoid) IS NOT NULL) EXECUTE FUNCTION publish_order();
+CREATE TRIGGER forget_deleted_order AFTER DELETE ON orders FOR EACH STATEMENT EXECUTE FUNCTION publish_order();

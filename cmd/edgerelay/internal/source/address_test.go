@@ -22,15 +22,14 @@ func TestMalformedAddressIsNotQuoted(t *testing.T) {
 			"postgres://shop:a@hunter2/b@127.0.0.1:1/shop", "postgres://shop:1/hunter2@127.0.0.1:1/shop",
 			"postgres://shop:1?hunter2@127.0.0.1:1/shop", "postgres://shop:1#hunter2@127.0.0.1:1/shop",
 			"postgres://shop:%hunter2@127.0.0.1:1/shop", "postgres://shop:hunter2@127.0.0.1:port/shop",
-			"mysql://shop:hunter2@127.0.0.1:1/shop", "postgres://shop:a@hunter2@127.0.0.1:1/shop",
+			"mysql://shop:hunter2@127.0.0.1:1/shop", "postgres://127.0.0.1:1/shop?password=a&hunter2",
 			"port=1 DATABASE_URL=postgres://shop:hunter2@127.0.0.1:1/shop", "port=1 Host=127.0.0.1;Password=hunter2",
 			"password=a hunter2 host=127.0.0.1 port=1", "password='hunter2 host=127.0.0.1 port=1",
 		},
 		"mysql": {
 			"mysql://shop:a@hunter2/b@127.0.0.1:1/shop", "mysql://shop:%hunter2@127.0.0.1:1/shop",
 			"postgres://shop:hunter2@127.0.0.1:1/shop", "shop:hunter2@127.0.0.1:1/shop", "shop:a/hunter2@tcp(127.0.0.1:1)",
-			"mysql://shop:hunter2@127.0.0.1:1/shop?tls=maybe", "mysql://127.0.0.1:1/shop?user=shop&password=hunter2",
-			"mysql://shop@127.0.0.1:1/shop?Password=hunter2",
+			"mysql://127.0.0.1:1/shop;password=hunter2", "mysql://127.0.0.1:1/shop?user=shop;password=hunter2",
 		},
 	} {
 		for _, address := range addresses {
@@ -79,12 +78,13 @@ func TestMySQLVerifiesAsMuchAsItsModeSays(t *testing.T) {
 		{"", false, false}, {"ssl-mode=VERIFY_IDENTITY", false, false}, {"ssl-mode=verify_ca", false, true},
 		{"ssl-mode=VERIFY_CA", true, false}, {"tls=skip-verify", true, false},
 	} {
-		config, _ := parseMySQL("mysql://shop@db/shop?" + c.parameters)
-		if err := (&mysqlCmd{tlsFlags: tlsFlags{TLSCA: ca}}).setTLS(config); err != nil {
+		configs, err := parseMySQL("mysql://shop@db/shop?"+c.parameters, tlsFlags{TLSCA: ca}, noLog)
+		if err != nil {
 			t.Fatal(err)
 		}
+		config := configs[0]
 		if config.TLS.ServerName = "db"; c.otherCA {
-			config.TLS.RootCAs = x509.NewCertPool()
+			*config.TLS.RootCAs = *x509.NewCertPool()
 		}
 		conn, err := tls.Dial("tcp", server.Listener.Addr().String(), config.TLS)
 		if err == nil {
@@ -101,8 +101,14 @@ func FuzzMySQLURL(f *testing.F) {
 	f.Add("user@server", "", "my shop/2")
 	f.Fuzz(func(t *testing.T, user, password, database string) {
 		u := url.URL{Scheme: "mysql", User: url.UserPassword(user, password), Host: "[::1]:3307", Path: "/" + database}
-		c, ok := parseMySQL(u.String())
-		if !ok || c.User != user || c.Passwd != password || c.DBName != database || c.Addr != u.Host {
+		if misplaced.MatchString(user) || misplaced.MatchString(database) {
+			return
+		}
+		configs, err := parseMySQL(u.String(), tlsFlags{}, noLog)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c := configs[0]; c.User != user || c.Passwd != password || c.DBName != database || c.Addr != u.Host {
 			t.Errorf("%s: %+v", &u, c)
 		}
 	})

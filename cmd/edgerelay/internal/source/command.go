@@ -41,9 +41,13 @@ type readerFlags struct {
 	Tenant   string   `group:"connection" aliases:"store" env:"EDGERELAY_TENANT,EDGERELAY_STORE" placeholder:"NAME" help:"Tenant to publish for. Only for admin keys."`
 }
 
-// frameworkURL matches a URL as the settings of applications have it: in quotes, after jdbc:, or with the name of a
-// driver, as in postgresql+psycopg:// and mysql2://.
-var frameworkURL = regexp.MustCompile(`^["']?(?:jdbc:)?(postgres|mysql|mariadb)[\w+]*(://.*?)["']?$`)
+var (
+	// quotedAddress matches an address in quotes, as the settings of applications have it.
+	quotedAddress = regexp.MustCompile(`^"(.*)"$|^'(.*)'$`)
+	jdbcPrefix    = regexp.MustCompile(`^jdbc:(?:aws-wrapper:)?([\w:]+://)`)
+	// loginParameter matches the parameters in which JDBC takes an @ without percent-encoding.
+	loginParameter = regexp.MustCompile(`[?&](?:user|password)=[^&]*`)
+)
 
 // dsn returns the source's address. It may contain a password, so no error or log line may quote it.
 func (f *readerFlags) dsn(example string) (string, error) {
@@ -58,13 +62,15 @@ func (f *readerFlags) dsn(example string) (string, error) {
 		}
 		dsn = string(text)
 	}
-	dsn = frameworkURL.ReplaceAllString(dsn, "$1$2")
+	dsn = quotedAddress.ReplaceAllString(dsn, "$1$2")
+	dsn = jdbcPrefix.ReplaceAllString(dsn, "$1")
 	if dsn == "" {
 		return "", userinput.Mistake("the source's address is missing: put one such as " + example + " into " +
 			dsnVariable + ", or into a file that --dsn-file names")
 	}
 	// Parsers take the rest of a password with such characters for a host or a database, which errors then name.
 	_, rest, isURL := strings.Cut(dsn, "://")
+	rest = loginParameter.ReplaceAllString(rest, "?")
 	if end := strings.IndexAny(rest, "/?#"); isURL && end >= 0 && strings.Contains(rest[end:], "@") {
 		return "", badDSN(example)
 	}

@@ -8,7 +8,6 @@ import (
 	"io"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -21,28 +20,31 @@ const (
 	// The active reader renews its lease every renewInterval, and standbys try to get it as often.
 	leaseTime     = 3 * time.Second
 	renewInterval = time.Second
-	// deferTime is how long the rows of a customer with too many pending deliveries are passed over.
-	deferTime = 5 * time.Second
+	// maxCounted limits the work of counting the refused rows.
+	maxCounted = 100_000
 )
 
-// outbox is the source of the rows in edgerelay_outbox. It has no cursor: each read starts with the lowest row.
+// outbox is the source of the rows in edgerelay_outbox. Each read starts with the lowest row, unless a sweep passes
+// over the rows of customers with too many pending deliveries.
 //
 // A lease in a table makes other readers standbys. It only saves work, because overlapping readers are harmless. Unlike a
 // lock, it works through connection poolers, needs no open transaction, and ends if its reader hangs.
 type outbox struct {
 	*tables
-	log      *slog.Logger
-	name     string
-	active   atomic.Bool // collect reads it too
-	renewAt  time.Time   // zero before the first renewal
-	pause    time.Duration
-	deferred map[string]time.Time // customers, and until when
+	log     *slog.Logger
+	name    string
+	active  atomic.Bool // collect reads it too
+	renewAt time.Time   // zero before the first renewal
+	pause   time.Duration
+	sweep   *sweep // nil unless customers are deferred
+	// undeleted is the first row of the last DELETE that found no rows.
+	undeleted rowID
 	// stuckSince is since when the cluster has answered for none of the rows, or zero.
 	stuckSince time.Time
 }
 
 func newOutbox(t *tables, log *slog.Logger) *outbox {
-	return &outbox{tables: t, log: log, name: rand.Text(), deferred: map[string]time.Time{}}
+	return &outbox{tables: t, log: log, name: rand.Text()}
 }
 
 func (o *outbox) read(ctx context.Context) ([]*record, error) {
@@ -56,13 +58,47 @@ func (o *outbox) read(ctx context.Context) ([]*record, error) {
 		o.pause = renewInterval
 		return nil, nil
 	}
+
+	o.pause = 0
+	if o.sweep != nil && o.sweep.over() {
+		o.sweep = nil
+	}
+	if o.sweep != nil {
+		return o.readPastDeferred(ctx)
+	}
+
 	began := time.Now()
-	condition, args := o.notDeferred()
-	records, more, err := o.readRows(ctx, outboxTable, condition, args...)
-	if o.pause = 0; !more && err == nil {
+	records, more, err := o.readRows(ctx, outboxTable, "1 = 1")
+	if !more && err == nil {
 		o.pause = max(pollInterval, time.Since(began)) // slow polls leave the database time for the store
 	}
 	return records, err
+}
+
+// readPastDeferred takes one step of the sweep, and returns the rows that are ready.
+func (o *outbox) readPastDeferred(ctx context.Context) ([]*record, error) {
+	s := o.sweep
+	err := s.advance(func(after int64) ([]rowHead, bool, error) {
+		return o.readPage(ctx, fmt.Sprint("position > ", after))
+	})
+	if s.resting() {
+		o.pause = pollInterval
+	}
+	if len(s.ready) == 0 {
+		return nil, err
+	}
+
+	batch := s.ready[:min(len(s.ready), o.limit)]
+	records, _, err := o.readRows(ctx, outboxTable, oneOf(o.dialect, batch))
+	if err == nil && len(records) == 0 { // someone else has deleted them
+		s.ready = s.ready[len(batch):]
+	}
+	return records, err
+}
+
+func (o *outbox) readPage(ctx context.Context, condition string) (page []rowHead, more bool, err error) {
+	err = o.transact(ctx, func(tx *transaction) { page = tx.selectHeads(outboxTable, condition, pageRows) })
+	return page, len(page) == pageRows, err
 }
 
 // renew gets or renews the lease, if it can. The first time, it also checks the other tables and the rights to them.
@@ -77,7 +113,9 @@ func (o *outbox) renew(ctx context.Context) error {
 		if !o.stuckSince.IsZero() && time.Since(o.stuckSince) > 2*leaseTime {
 			expiry = o.now // a standby may be able to reach the cluster
 		}
-		update := "UPDATE " + readerTable + " SET name = ?, expires = " + expiry + " WHERE name = ? OR expires < " + o.now
+		// A lease that ends in the far future is from before the server's clock was set back.
+		update := fmt.Sprintf("UPDATE %s SET name = ?, expires = %s WHERE name = ? "+
+			"OR expires NOT BETWEEN %s AND %[3]s + %d", readerTable, expiry, o.now, time.Minute.Microseconds())
 		got = tx.exec(update, o.name, o.name) > 0 || tx.exec(fmt.Sprintf(o.insertReader, expiry), o.name) > 0
 	})
 	if err != nil {
@@ -89,53 +127,65 @@ func (o *outbox) renew(ctx context.Context) error {
 		o.log.Info("reading " + outboxTable)
 	case changed:
 		o.stuckSince = time.Time{}
+		o.sweep = nil
 		o.log.Info("standing by, because another reader is active")
 	}
 	return nil
 }
 
-// notDeferred returns a condition that passes over the rows of deferred customers, and all rows that share an ordering
-// key with them. Otherwise these rows would fill every batch, and one customer's receiver would delay everybody.
-func (o *outbox) notDeferred() (condition string, args []any) {
-	for customer, until := range o.deferred {
-		if time.Now().After(until) {
-			delete(o.deferred, customer)
-		} else {
-			args = append(args, customer)
-		}
-	}
-	if len(args) == 0 {
-		return "1 = 1", nil
-	}
-	// left gives the keys a type that MySQL can put into a hash table.
-	return fmt.Sprintf("coalesce(customer, '') NOT IN (%s) AND left(coalesce(ordering_key, ''), 128) NOT IN "+
-		"(SELECT left(ordering_key, 128) FROM %s WHERE customer IN (%[1]s) AND ordering_key <> '')",
-		strings.Repeat(",?", len(args))[1:], outboxTable), slices.Concat(args, args)
-}
-
 // copyToRefused is a format. It takes the result of perRow and a condition. The parameters are those of idsAndReasons.
-const copyToRefused = "INSERT INTO " + refusedTable + " (id, reason, created_at, event, data, ordering_key, customer, channels) " +
-	"SELECT %s, %[1]s, created_at, event, data, ordering_key, customer, channels FROM " + outboxTable + " WHERE %s ORDER BY position"
+const copyToRefused = "INSERT INTO " + refusedTable +
+	" (id, reason, created_at, event, data, ordering_key, customer, channels)" +
+	" SELECT coalesce(%s, id), %[1]s, created_at, event, data, ordering_key, customer, channels" +
+	" FROM " + outboxTable + " WHERE %s ORDER BY position"
 
 func (o *outbox) settle(ctx context.Context) error {
-	blockedKeys := map[string]bool{}
-	for _, r := range o.rows {
-		// A row that is behind a deferred one of its key says nothing about its own customer.
-		if e := &r.event; r.outcome == deferred && !blockedKeys[e.OrderingKey] && e.Customer != "" {
-			o.deferred[e.Customer] = time.Now().Add(deferTime)
-			blockedKeys[e.OrderingKey] = e.OrderingKey != ""
-		}
-	}
 	if len(o.rowsWith(waiting)) == len(o.rows) {
 		o.stuckSince = cmp.Or(o.stuckSince, time.Now())
 		return nil
 	}
 	o.stuckSince = time.Time{}
-	return o.transact(ctx, func(tx *transaction) {
-		if rows := o.rowsWith(refused); len(rows) > 0 {
-			tx.exec(fmt.Sprintf(copyToRefused, perRow(rows), o.oneOf(rows)), slices.Concat(idsAndReasons(rows))...)
+
+	if err := o.removeAnswered(ctx); err != nil {
+		return err
+	}
+
+	if o.sweep == nil && len(o.rowsWith(deferred)) > 0 {
+		// The rows of other customers are mostly the newest. Seeing them now saves them a pass.
+		newest := fmt.Sprintf("position > (SELECT max(position) - %d FROM %s)", pageRows, outboxTable)
+		page, _, err := o.readPage(ctx, newest)
+		if err != nil {
+			return err
 		}
-		tx.deleteRows(outboxTable, o.rowsWith(accepted, duplicate, refused))
+		o.sweep = newSweep(page)
+	}
+	if o.sweep != nil {
+		o.sweep.settle(o.rows)
+	}
+	return nil
+}
+
+// removeAnswered deletes the accepted rows of the last read, and moves the refused ones.
+func (o *outbox) removeAnswered(ctx context.Context) error {
+	answered := o.rowsWith(accepted, duplicate, refused)
+	if len(answered) == 0 {
+		return nil
+	}
+
+	return o.transactBatch(ctx, func(tx *transaction) {
+		if rows := o.rowsWith(refused); len(rows) > 0 {
+			statement := fmt.Sprintf(copyToRefused, perRow(rows), oneOf(o.dialect, rows))
+			tx.exec(statement, slices.Concat(idsAndReasons(rows))...)
+		}
+		if tx.deleteRows(outboxTable, answered) > 0 || tx.err != nil {
+			return
+		}
+
+		// The first time, another reader may have been faster.
+		if o.undeleted == answered[0].rowID {
+			tx.err = errRowsStay
+		}
+		o.undeleted = answered[0].rowID
 	})
 }
 
@@ -145,11 +195,12 @@ func (o *outbox) collect(ctx context.Context, to chan<- prometheus.Metric) {
 		isActive = 1
 	}
 	to <- gauge(active, isActive)
-	query := fmt.Sprintf("SELECT coalesce((SELECT %s - %s FROM %s ORDER BY position LIMIT 1), 0), (SELECT count(*) FROM %s)",
-		o.now, o.createdAt, outboxTable, refusedTable)
+	query := fmt.Sprintf("SELECT coalesce((SELECT %s - %s FROM %s ORDER BY position LIMIT 1), 0), "+
+		"(SELECT count(*) FROM (SELECT 1 FROM %s LIMIT %d) AS counted)",
+		o.now, o.createdAt, outboxTable, refusedTable, maxCounted)
 	var age, count float64
 	_ = o.transact(ctx, func(tx *transaction) { // the loop reports a database that is away
-		tx.query(query, nil, []any{&age, &count}, func() bool {
+		tx.query(query, []any{&age, &count}, func() bool {
 			to <- gauge(oldestAge, max(0, age/1e6))
 			to <- gauge(refusedRows, count)
 			return false
@@ -183,10 +234,10 @@ func (a *refusedRowsAgain) read(ctx context.Context) ([]*record, error) {
 }
 
 func (a *refusedRowsAgain) settle(ctx context.Context) error {
-	err := a.transact(ctx, func(tx *transaction) {
+	err := a.transactBatch(ctx, func(tx *transaction) {
 		if rows := a.rowsWith(refused); len(rows) > 0 {
 			_, reasons := idsAndReasons(rows)
-			tx.exec("UPDATE "+refusedTable+" SET reason = "+perRow(rows)+" WHERE "+a.oneOf(rows), reasons...)
+			tx.exec("UPDATE "+refusedTable+" SET reason = "+perRow(rows)+" WHERE "+oneOf(a.dialect, rows), reasons...)
 		}
 		tx.deleteRows(refusedTable, a.rowsWith(accepted, duplicate))
 	})

@@ -2,10 +2,10 @@ package source
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 )
@@ -17,8 +17,11 @@ type outboxFlags struct {
 	readerFlags
 }
 
-// runOutbox does what the flags say. open returns the database at an address, without connecting to it.
-func (f *outboxFlags) runOutbox(ctx context.Context, t *cli.Terminal, d *dialect, open func(dsn string) (*sql.DB, error)) error {
+// openDatabase returns the database at an address, without connecting to it.
+type openDatabase func(dsn string, log *slog.Logger) (*database, error)
+
+// runOutbox does what the flags say.
+func (f *outboxFlags) runOutbox(ctx context.Context, t *cli.Terminal, d *dialect, open openDatabase) error {
 	if f.PrintSchema {
 		_, err := io.WriteString(t.Out, d.schema)
 		return err
@@ -27,12 +30,12 @@ func (f *outboxFlags) runOutbox(ctx context.Context, t *cli.Terminal, d *dialect
 	if err != nil {
 		return err
 	}
-	db, err := open(dsn)
+	log := f.logger(t)
+	db, err := open(dsn, log)
 	if err != nil {
 		return err
 	}
-	log := f.logger(t)
-	tables := newTables(db, d)
+	tables := newTables(db)
 	if !f.RetryRefused {
 		_, err = f.run(ctx, newOutbox(tables, log), log)
 		return err

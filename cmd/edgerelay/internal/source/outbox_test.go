@@ -43,6 +43,12 @@ func TestOutbox(t *testing.T) {
 			"application gets its own id":                testOwnID,
 			"concurrent changes keep their order":        testConcurrentChanges,
 			"key with a backslash is accepted":           testKeyWithBackslash,
+			"a step examines a limited number of rows":   testBoundedWork,
+			"server ends the wait for a table":           testLockedTable,
+			"server ends the wait for a row":             testLockedRow,
+			"server limits each statement":               testStatementTimeout,
+			"next host is used":                          testSeveralHosts,
+			"address of an application works":            testAddressOfApplication,
 		}
 		if server.Kind == "postgres" {
 			tests["lastval stays undefined"] = testUndefinedLastval
@@ -55,7 +61,13 @@ func TestOutbox(t *testing.T) {
 			tests["earlier outbox is read and upgraded"] = testEarlierOutbox
 			tests["other encodings block nothing"] = testEncodings
 			tests["other users cannot use the trigger"] = testForeignTrigger
+			tests["moved order is updated"] = testMovedOrders
+			tests["remedies for rights work"] = testRemediesForRights
+			tests["ineffective DELETE is reported"] = testIneffectiveDelete
+			tests["unconvertible rows are refused"] = testUnconvertibleRows
+			tests["view of another outbox is read"] = testViewOfAnotherOutbox
 		} else {
+			t.Run("mysql/read-only and strict server", func(t *testing.T) { testServerSettings(t, server) })
 			tests["ids of any type are published"] = testTypesOfIDs
 			tests["unusable column fails no write"] = testUnusableColumn
 			tests["triggers cause no deadlock"] = testTriggerLocksNothing
@@ -304,17 +316,13 @@ func testRights(s *shop) {
 	s.wantIDs("a")
 	s.waitForRows(0)
 	s.start("--retry-refused").wait(s.T).Want(s, 1, "0 accepted, 1 refused again")
-	if s.kind == "postgres" {
-		s.exec("ALTER TABLE edgerelay_outbox ENABLE ROW LEVEL SECURITY")
-		s.start().wait(s.T).Want(s, 1, "row-level security")
-	}
 }
 
 func testMistakes(s *shop) {
 	const wrongAddress = "Check the user, password, database and parameters in " + dsnVariable
 	right := s.dsn
 	wrongPassword := strings.Replace(right, dbtest.Password, "hunter2", 1)
-	for _, s.dsn = range []string{wrongPassword, right + "x", right + "?schema=public"} {
+	for _, s.dsn = range []string{wrongPassword, right + "x", right + "?unknown=1"} {
 		if out := s.start().wait(s.T).Want(s, 1, wrongAddress).Out; strings.Contains(out, "hunter2") || strings.Contains(out, dbtest.Password) {
 			s.Error("the error has the password")
 		}

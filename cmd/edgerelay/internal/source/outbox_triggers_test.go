@@ -244,3 +244,23 @@ func testEarlierFunction(s *shop) {
 
 	testRenamedSchema(s)
 }
+
+// The partitions have their columns in different orders.
+func testMovedOrders(s *shop) {
+	s.exec(`CREATE TABLE orders (id integer, status text) PARTITION BY LIST (status);
+		CREATE TABLE open_orders PARTITION OF orders FOR VALUES IN ('new');
+		CREATE TABLE done_orders (status text, id integer);
+		ALTER TABLE orders ATTACH PARTITION done_orders DEFAULT`)
+	s.createTriggers()
+
+	s.exec(`INSERT INTO orders VALUES (1, 'new'), (2, 'new'); UPDATE orders SET status = 'shipped';
+		DELETE FROM orders WHERE id = 2; INSERT INTO orders VALUES (2, 'new')`)
+
+	got := s.query("SELECT string_agg(concat_ws(' ', event, ordering_key, data::jsonb -> 'previous'), ', ' " +
+		"ORDER BY position) FROM edgerelay_outbox")
+	const want = `order.created 1, order.created 2, order.updated 1 {"status": "new"}, ` +
+		`order.updated 2 {"status": "new"}, order.created 2`
+	if got != want {
+		s.Errorf("the events are %s, want %s", got, want)
+	}
+}

@@ -1,17 +1,13 @@
 package source
 
 import (
-	"cmp"
 	"context"
-	"database/sql"
-	"database/sql/driver"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 const (
@@ -20,199 +16,167 @@ const (
 	readerTable  = "edgerelay_outbox_reader"
 )
 
-// dialect has what differs between the databases. postgres and mysql are the two.
-type dialect struct {
-	command string // below edgerelay source
-	example string // of an address
-	schema  string
-	// begin starts each transaction, unless it is empty.
-	begin string
-	// Expressions: the time and created_at in µs since 1970, data and channels as JSON text.
-	now, createdAt, data, channels string
-	// deleteFrom is the start of a DELETE from the table %s that touches only the rows which its condition names.
-	deleteFrom string
-	// insertReader inserts the row of the reader ? with the expiry %s, unless there is a row.
-	insertReader string
-	// numberedParameters is set if parameters are written $1, $2 instead of ?.
-	numberedParameters bool
-	// cause returns what is behind an error of the driver.
-	cause func(error) cause
-}
+// maxSingleRows is the size of a batch whose rows are read with a statement each.
+const maxSingleRows = 50
 
-// cause is why a database fails, as far as the remedy is concerned.
-type cause int
+const notUTF8Reason = "invalid: the row has text that is not valid in its encoding; correct it with UPDATE"
 
-const (
-	unreachable cause = iota
-	readOnly
-	wrongAddress // the server refuses the user, the password, the database or a parameter
-	missingTable
-	missingRight
-)
-
-// explain adds the remedy to an error of the driver.
-func (d *dialect) explain(err error) error {
-	cause := d.cause(err)
-	// pgx has a line for each try to connect, such as with and without TLS.
-	if lines := strings.Split(err.Error(), "\n\t"); len(lines) > 1 {
-		err = errors.New(lines[0] + " " + lines[len(lines)-1])
-	}
-	switch cause {
-	case readOnly:
-		return fmt.Errorf("%w. The address in %s must lead to the primary, not to a replica", err, dsnVariable)
-	case wrongAddress:
-		return fatal("%w. Check the user, password, database and parameters in %s, and that the user may use this database",
-			err, dsnVariable)
-	case missingTable:
-		return fatal("%w. Create the tables with the SQL from `edgerelay source %s --print-schema`", err, d.command)
-	case missingRight:
-		return fatal("%w. Grant the user SELECT and DELETE on %s; SELECT, INSERT, UPDATE and DELETE on %s; "+
-			"and SELECT, INSERT and UPDATE on %s", err, outboxTable, refusedTable, readerTable)
-	}
-	return fmt.Errorf("%w. Check that the database runs, and the host, port and TLS settings in %s", err, dsnVariable)
-}
-
-// tables reads and deletes the rows of the outbox or of the table of refused rows.
+// tables reads and deletes the rows of the outbox or of the table of refused rows. Each statement uses the primary key
+// and has a limited number of rows.
 type tables struct {
-	*dialect
-	db    *sql.DB
+	*database
 	rows  []*row // of the last readRows
+	size  int    // of these rows
 	limit int    // of the next readRows
 }
 
-// row is a record with what identifies it in its table. The position alone does not, because positions are used again
-// after a TRUNCATE, a restore or a failover.
+// rowID identifies a row in its table. The position alone does not, because positions are used again after a TRUNCATE,
+// a restore or a failover.
+type rowID struct{ position, createdAt int64 }
+
+func (id rowID) id() rowID { return id }
+
+// rowHead has the columns that decide whether a row has to wait. Its texts are in the database's encoding.
+type rowHead struct {
+	rowID
+	key, customer string
+}
+
+// row is a record in a table.
 type row struct {
 	record
-	position, createdAt int64
+	rowID
+	idIsDerived bool
 }
 
-func newTables(db *sql.DB, d *dialect) *tables {
-	db.SetMaxOpenConns(2) // one is for metrics
-	db.SetConnMaxIdleTime(sourceTimeout / 2)
-	return &tables{dialect: d, db: db, limit: maxRecords}
-}
+func newTables(d *database) *tables { return &tables{database: d, limit: maxRecords} }
 
-func (t *tables) close() { t.db.Close() }
-
-// transact runs do in a transaction. It is READ COMMITTED whatever the database's default is: the stricter levels lock
-// more than the rows that are deleted, and the weaker one shows rows that may be rolled back.
-func (t *tables) transact(ctx context.Context, do func(tx *transaction)) error {
-	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
-	defer cancel()
-	conn, err := t.db.Conn(ctx)
-	if err != nil {
-		return t.explain(err)
-	}
-	defer conn.Close()
-	tx := &transaction{ctx: ctx, dialect: t.dialect}
-	if tx.tx, tx.err = conn.BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelReadCommitted}); tx.err == nil {
-		if t.begin != "" {
-			tx.exec(t.begin)
+// transactBatch is transact for a batch. After a failure the next batch is smaller, because this one may have been too
+// large to finish in time.
+func (t *tables) transactBatch(ctx context.Context, do func(tx *transaction)) error {
+	return t.transact(ctx, func(tx *transaction) {
+		do(tx)
+		if tx.err != nil && t.cause(tx.err) != unconvertible {
+			t.limit = max(1, t.limit/8)
 		}
-		if do(tx); tx.err == nil {
-			tx.err = tx.tx.Commit()
-		}
-		_ = tx.tx.Rollback() // does nothing after Commit
-	}
-	if tx.err == nil {
-		return nil
-	}
-	// The connection is dropped, because after a failover it may lead to a replica.
-	_ = conn.Raw(func(any) error { return driver.ErrBadConn })
-	return t.explain(tx.err)
-}
-
-// transaction runs statements until one fails, and keeps that error.
-type transaction struct {
-	ctx     context.Context
-	dialect *dialect
-	tx      *sql.Tx
-	err     error
-}
-
-// exec runs a statement, and returns the number of rows that it changed.
-func (tx *transaction) exec(statement string, args ...any) (changed int64) {
-	if tx.err != nil {
-		return 0
-	}
-	var result sql.Result
-	if result, tx.err = tx.tx.ExecContext(tx.ctx, tx.parameters(statement), args...); tx.err == nil {
-		changed, tx.err = result.RowsAffected()
-	}
-	return changed
-}
-
-// query scans each row of a query into columns and calls next, until next returns false.
-func (tx *transaction) query(query string, args, columns []any, next func() bool) {
-	if tx.err != nil {
-		return
-	}
-	var rows *sql.Rows
-	if rows, tx.err = tx.tx.QueryContext(tx.ctx, tx.parameters(query), args...); tx.err != nil {
-		return
-	}
-	for rows.Next() {
-		if tx.err = rows.Scan(columns...); tx.err != nil || !next() {
-			break
-		}
-	}
-	tx.err = cmp.Or(tx.err, rows.Close(), rows.Err())
-}
-
-func (tx *transaction) parameters(statement string) string {
-	if !tx.dialect.numberedParameters {
-		return statement
-	}
-	parts := strings.Split(statement, "?")
-	for n := 1; n < len(parts); n++ {
-		parts[n] = "$" + strconv.Itoa(n) + parts[n]
-	}
-	return strings.Join(parts, "")
+	})
 }
 
 // readRows returns the lowest rows of a table that meet a condition. more reports whether there may be others.
-func (t *tables) readRows(ctx context.Context, table, condition string, args ...any) (records []*record, more bool, err error) {
-	query := fmt.Sprintf("SELECT position, %s, event, CASE WHEN octet_length(%s) <= %d THEN %[2]s END, "+
-		"coalesce(id, ''), coalesce(ordering_key, ''), coalesce(customer, ''), %[4]s FROM %s WHERE %s ORDER BY position LIMIT %d",
-		t.createdAt, t.data, maxBytes, t.channels, table, condition, t.limit)
-	var r row
-	var data, channels []byte
-	e, size := &r.event, 0
-	columns := []any{&r.position, &r.createdAt, &e.Event, &data, &e.ID, &e.OrderingKey, &e.Customer, &channels}
+func (t *tables) readRows(ctx context.Context, table, condition string) (records []*record, more bool, err error) {
+	err = t.readDurable(ctx, func(tx *transaction) { t.selectRows(tx, table, condition) })
+	more = t.size >= maxBytes || len(t.rows) == t.limit
+	if t.cause(err) == unconvertible {
+		err = t.readDurable(ctx, func(tx *transaction) { t.selectSingleRows(tx, table, condition) })
+		more = true
+	}
+
+	if err == nil {
+		t.limit = min(2*t.limit, maxRecords)
+	}
+	if t.size > 0 { // the database sends all rows of a query, so it is asked for few more than fit
+		t.limit = min(t.limit, 1+len(t.rows)*maxBytes/t.size)
+	}
+
+	for _, r := range t.rows {
+		records = append(records, &r.record)
+	}
+	return records, more, err
+}
+
+// readDurable replaces t.rows with the rows that selectRows adds, and waits until their commits are durable.
+func (t *tables) readDurable(ctx context.Context, selectRows func(tx *transaction)) error {
 	t.rows = nil
-	err = t.transact(ctx, func(tx *transaction) {
-		tx.query(query, args, columns, func() bool {
-			next := r
-			size += next.complete(data, channels)
-			t.rows, records = append(t.rows, &next), append(records, &next.record)
-			return size < maxBytes
-		})
+	t.size = 0
+	return t.transactBatch(ctx, func(tx *transaction) {
+		selectRows(tx)
+
 		// A commit can be visible before it is on disk, and a crash then undoes it. A later write waits until both are.
-		if len(records) > 0 {
+		if len(t.rows) > 0 {
 			tx.exec("UPDATE " + readerTable + " SET expires = expires + 1")
 		}
 	})
-	more = size >= maxBytes || len(records) == t.limit
-	// The database sends all rows of a query, so it is asked for few more than fit.
-	if t.limit = min(2*t.limit, maxRecords); size > 0 {
-		t.limit = min(t.limit, 1+len(records)*maxBytes/size)
+}
+
+// shortText returns an expression for a column that is never NULL. It cuts values that are far too long to be valid.
+func shortText(column string) string { return "coalesce(left(concat(" + column + "), 512), '')" }
+
+// selectRows adds the lowest rows that meet a condition to t.rows.
+func (t *tables) selectRows(tx *transaction, table, condition string) {
+	query := fmt.Sprintf("SELECT position, %s, CASE WHEN octet_length(%s) <= %d THEN %[2]s END, left(%[4]s, %[3]d), "+
+		"%[5]s, %s, %s, %s FROM %s WHERE %s ORDER BY position LIMIT %d", t.createdAt, t.data, maxBytes, t.channels,
+		shortText("event"), shortText("id"), shortText("ordering_key"), shortText("customer"),
+		table, condition, t.limit)
+
+	var r row
+	var data, channels []byte
+	e := &r.event
+	columns := []any{&r.position, &r.createdAt, &data, &channels, &e.Event, &e.ID, &e.OrderingKey, &e.Customer}
+	tx.query(query, columns, func() bool {
+		next := r
+		t.size += next.complete(data, channels)
+		t.rows = append(t.rows, &next)
+		return t.size < maxBytes
+	})
+}
+
+// selectSingleRows is like selectRows, but refuses the rows that the server can't convert to UTF-8. Such a row fails
+// its whole statement.
+func (t *tables) selectSingleRows(tx *transaction, table, condition string) {
+	tx.exec("SAVEPOINT reading")
+	for _, head := range tx.selectHeads(table, condition, min(t.limit, maxSingleRows)) {
+		if tx.err != nil || t.size >= maxBytes {
+			return
+		}
+
+		t.selectRows(tx, table, oneOf(t.dialect, []rowHead{head}))
+		if t.cause(tx.err) == unconvertible {
+			tx.err = nil
+			tx.exec("ROLLBACK TO SAVEPOINT reading")
+
+			r := &row{rowID: head.rowID}
+			r.refuse(notUTF8Reason)
+			t.rows = append(t.rows, r)
+		}
 	}
-	return records, more, err
+}
+
+// selectHeads returns the heads of the lowest rows that meet a condition.
+func (tx *transaction) selectHeads(table, condition string, limit int) (heads []rowHead) {
+	d := tx.dialect
+	query := fmt.Sprintf("SELECT position, %s, %s, %s FROM %s WHERE %s ORDER BY position LIMIT %d", d.createdAt,
+		fmt.Sprintf(d.storedBytes, shortText("ordering_key")), fmt.Sprintf(d.storedBytes, shortText("customer")),
+		table, condition, limit)
+
+	var head rowHead
+	tx.query(query, []any{&head.position, &head.createdAt, &head.key, &head.customer}, func() bool {
+		heads = append(heads, head)
+		return true
+	})
+	return heads
 }
 
 // complete sets the remaining fields of the event, or refuses the row. It returns at least the event's size as JSON.
 func (r *row) complete(data, channels []byte) (size int) {
 	e := &r.event
-	e.Data, e.CreatedAt = json.RawMessage(data), time.UnixMicro(r.createdAt)
+	e.Data = json.RawMessage(data)
+	e.CreatedAt = time.UnixMicro(r.createdAt)
 	if e.ID == "" {
-		e.ID = derivedID(e.CreatedAt, fmt.Appendf(nil, "%d %q %q %q", r.position, e.Event, e.OrderingKey, e.Customer), channels, data)
+		identity := fmt.Appendf(nil, "%d %q %q %q", r.position, e.Event, e.OrderingKey, e.Customer)
+		e.ID = derivedID(e.CreatedAt, identity, channels, data)
+		r.idIsDerived = true
 	}
+
 	const longestEscape = len(`\u0000`)
-	size = 200 + len(data) + longestEscape*(len(e.Event)+len(e.ID)+len(e.OrderingKey)+len(e.Customer)+len(channels))
-	switch {
+	texts := e.Event + " " + e.ID + " " + e.OrderingKey + " " + e.Customer + " " + string(channels)
+	size = 200 + len(data) + longestEscape*len(texts)
+	switch year := e.CreatedAt.UTC().Year(); {
 	case data == nil || size > maxBytes:
 		r.refuse("too_large: the row has more than 3 MiB; shorten data, or send a link to the rest")
+	case !utf8.ValidString(texts):
+		r.refuse(notUTF8Reason)
+	case year < 1 || year > 9999:
+		r.refuse("invalid: created_at must be in the years 1 to 9999")
 	case channels != nil && json.Unmarshal(channels, &e.Channels) != nil:
 		r.refuse("invalid: channels must be an array of strings")
 	}
@@ -224,11 +188,12 @@ func (t *tables) rowsWith(outcomes ...outcome) []*row {
 	return slices.DeleteFunc(slices.Clone(t.rows), func(r *row) bool { return !slices.Contains(outcomes, r.outcome) })
 }
 
-// deleteRows deletes rows from a table.
-func (tx *transaction) deleteRows(table string, rows []*row) {
-	if len(rows) > 0 {
-		tx.exec(fmt.Sprintf(tx.dialect.deleteFrom, table) + " WHERE " + tx.dialect.oneOf(rows))
+// deleteRows deletes rows from a table, and returns how many of them it found.
+func (tx *transaction) deleteRows(table string, rows []*row) int64 {
+	if len(rows) == 0 {
+		return 0
 	}
+	return tx.exec(fmt.Sprintf(tx.dialect.deleteFrom, table) + " WHERE " + oneOf(tx.dialect, rows))
 }
 
 // perRow returns an expression that has its own parameter for each of the rows. With a statement for each row instead,
@@ -241,20 +206,26 @@ func perRow(rows []*row) string {
 	return string(expression) + " END"
 }
 
+// idsAndReasons returns parameters for perRow. An id is NULL unless it was derived.
 func idsAndReasons(rows []*row) (ids, reasons []any) {
 	for _, r := range rows {
-		ids, reasons = append(ids, r.event.ID), append(reasons, r.reason)
+		var id any
+		if r.idIsDerived {
+			id = r.event.ID
+		}
+		ids = append(ids, id)
+		reasons = append(reasons, r.reason)
 	}
 	return ids, reasons
 }
 
 // oneOf returns a condition that selects the rows. It is never a range: positions are drawn before the commit, so a row
 // can appear between two that were read.
-func (d *dialect) oneOf(rows []*row) string {
+func oneOf[R interface{ id() rowID }](d *dialect, rows []R) string {
 	var positions, times []byte
 	for _, r := range rows {
-		positions = strconv.AppendInt(append(positions, ','), r.position, 10)
-		times = strconv.AppendInt(append(times, ','), r.createdAt, 10)
+		positions = strconv.AppendInt(append(positions, ','), r.id().position, 10)
+		times = strconv.AppendInt(append(times, ','), r.id().createdAt, 10)
 	}
 	return fmt.Sprintf("position IN (%s) AND %s IN (%s)", positions[1:], d.createdAt, times[1:])
 }
