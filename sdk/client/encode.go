@@ -9,6 +9,7 @@ import (
 	"math"
 	"reflect"
 	"strings"
+	"sync"
 	"unicode/utf8"
 )
 
@@ -71,7 +72,7 @@ func (e *valueError) under(step string) *valueError {
 
 // findBadValue returns a part of v that encoding/json changes or refuses, or nil.
 func findBadValue(v reflect.Value, depth int) *valueError {
-	if !v.IsValid() || encodesItself(v.Type()) || v.CanAddr() && encodesItself(v.Addr().Type()) {
+	if isHarmless(v) || encodesItself(v.Type()) || v.CanAddr() && encodesItself(v.Addr().Type()) {
 		return nil
 	}
 	if depth > maxNesting {
@@ -80,13 +81,9 @@ func findBadValue(v reflect.Value, depth int) *valueError {
 
 	switch v.Kind() {
 	case reflect.String:
-		if !utf8.ValidString(v.String()) {
-			return &valueError{problem: "is not valid UTF-8; convert the text, or use []byte to send it as Base64"}
-		}
+		return &valueError{problem: "is not valid UTF-8; convert the text, or use []byte to send it as Base64"}
 	case reflect.Float32, reflect.Float64:
-		if f := v.Float(); math.IsNaN(f) || math.IsInf(f, 0) {
-			return &valueError{problem: fmt.Sprintf("is %v, for which JSON has no number; send nil or a string", f)}
-		}
+		return &valueError{problem: fmt.Sprintf("is %v, for which JSON has no number; send nil or a string", v.Float())}
 	case reflect.Func, reflect.Chan, reflect.Complex64, reflect.Complex128:
 		return &valueError{problem: fmt.Sprintf("has the type %s, which JSON lacks; convert or remove it", v.Type())}
 	case reflect.Pointer, reflect.Interface:
@@ -112,12 +109,26 @@ func findBadValue(v reflect.Value, depth int) *valueError {
 	return nil
 }
 
+// isHarmless reports whether v is a simple value that JSON keeps. It is much cheaper than looking at v's methods.
+func isHarmless(v reflect.Value) bool {
+	switch v.Kind() {
+	case reflect.Invalid, reflect.Bool:
+		return true
+	case reflect.String:
+		return utf8.ValidString(v.String())
+	case reflect.Float32, reflect.Float64:
+		return !math.IsNaN(v.Float()) && !math.IsInf(v.Float(), 0)
+	case reflect.Slice:
+		return v.Type().Elem().Kind() == reflect.Uint8
+	}
+	return v.CanInt() || v.CanUint()
+}
+
 func findBadField(v reflect.Value, depth int) *valueError {
-	opaque := v.NumField() > 0
-	for _, field := range reflect.VisibleFields(v.Type()) {
-		opaque = opaque && !field.IsExported()
+	fields := sentFields(v.Type())
+	for _, field := range fields {
 		value, err := v.FieldByIndexErr(field.Index)
-		if err != nil || !field.IsExported() || field.Anonymous || isOmitted(v.Type(), field.Index, value) {
+		if err != nil || strings.Contains(string(field.Tag), ",omitzero") && value.IsZero() {
 			continue
 		}
 
@@ -126,21 +137,49 @@ func findBadField(v reflect.Value, depth int) *valueError {
 			return bad.under("." + cmp.Or(name, field.Name))
 		}
 	}
+	if len(fields) > 0 || v.NumField() == 0 {
+		return nil
+	}
 
 	switch pointer := reflect.PointerTo(v.Type()); {
-	case opaque && encodesItself(pointer):
+	case encodesItself(pointer):
 		return &valueError{problem: fmt.Sprintf("is a %s, which would be sent as {}; use a pointer to it", v.Type())}
-	case opaque && pointer.Implements(reflect.TypeFor[error]()):
+	case pointer.Implements(reflect.TypeFor[error]()):
 		return &valueError{problem: "is an error, which would be sent as {}; send the result of Error()"}
 	}
 	return nil
 }
 
+var sentFieldsCache sync.Map // from reflect.Type to []reflect.StructField
+
+// sentFields returns the fields of a struct that encoding/json writes, including those of embedded structs.
+func sentFields(t reflect.Type) []reflect.StructField {
+	if fields, ok := sentFieldsCache.Load(t); ok {
+		return fields.([]reflect.StructField)
+	}
+
+	var fields []reflect.StructField
+	for _, field := range reflect.VisibleFields(t) {
+		if field.IsExported() && !isEmbeddedStruct(field) && !isOmitted(t, field.Index) {
+			fields = append(fields, field)
+		}
+	}
+	sentFieldsCache.Store(t, fields)
+	return fields
+}
+
+func isEmbeddedStruct(field reflect.StructField) bool {
+	t := field.Type
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	return field.Anonymous && t.Kind() == reflect.Struct
+}
+
 // isOmitted reports whether a tag leaves out a field of t, or the embedded struct that has the field.
-func isOmitted(t reflect.Type, index []int, value reflect.Value) bool {
+func isOmitted(t reflect.Type, index []int) bool {
 	for i := range index {
-		tag := t.FieldByIndex(index[:i+1]).Tag.Get("json")
-		if tag == "-" || strings.Contains(tag, ",omitzero") && value.IsZero() {
+		if t.FieldByIndex(index[:i+1]).Tag.Get("json") == "-" {
 			return true
 		}
 	}

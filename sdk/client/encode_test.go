@@ -14,6 +14,7 @@ func TestValueThatWouldChangeIsRefusedWithItsPath(t *testing.T) {
 	type person struct {
 		Name string `json:"name"`
 	}
+	type City string
 	circle := map[string]any{}
 	circle["a"] = circle
 	circle["b"] = circle
@@ -22,6 +23,7 @@ func TestValueThatWouldChangeIsRefusedWithItsPath(t *testing.T) {
 	for want, value := range map[string]any{
 		"data.v is not valid UTF-8":      "M\xfcller",
 		"data.v.name is not valid UTF-8": &struct{ person }{person{"é"[:1]}},
+		"data.v.City is not valid UTF-8": struct{ City }{"K\xf6ln"},
 		"data.v has a key":               map[string]int{"\xff": 1},
 		"data.v[1] is NaN":               []float64{1, math.NaN()},
 		"data.v is a big.Int":            *big.NewInt(7),
