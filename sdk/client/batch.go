@@ -16,6 +16,9 @@ const (
 	maxBatchBytes  = 1 << 20 // a node takes more, but nginx by default does not
 )
 
+// limitGrowth is the factor by which each response raises a lowered size limit, because its cause may be a crash.
+const limitGrowth = 1.03
+
 // Result is the result of one event of a batch.
 type Result struct {
 	Receipt
@@ -178,6 +181,7 @@ func (b *batch) send(ctx context.Context, r *retrier, left []int, results []Resu
 
 		answers, err := b.request(ctx, r, left)
 		if err == nil {
+			b.limit = min(int(float64(b.limit)*limitGrowth), maxBatchBytes)
 			left = b.record(left, answers, results)
 			if len(left) > 0 && !r.again(ctx, results[left[0]].Err, maxRetryAfter) {
 				return

@@ -139,12 +139,15 @@ func (c *Client) repeat(ctx context.Context, k call, r *retrier) (*page, *Error)
 		if r.unsure && k.method == http.MethodDelete && err.Code == CodeNotFound {
 			return &page{Answer: Answer{Raw: json.RawMessage("null")}}, nil // a previous try has deleted it
 		}
-		err.unsure = r.unsure
-		if k.eventID != "" && (err.Temporary() || r.unsure) {
-			err.ID = k.eventID
-		}
 		if k.splittable && err.mayBeTooLarge(len(k.body)) {
 			return nil, err
+		}
+
+		// With several servers, an earlier try may have passed a proxy that takes more.
+		neverFitted := err.Status == http.StatusRequestEntityTooLarge && len(c.servers.urls) == 1
+		err.unsure = r.unsure && !neverFitted
+		if k.eventID != "" && (err.Temporary() || r.unsure) {
+			err.ID = k.eventID
 		}
 		if !err.Temporary() || !r.again(ctx, err, k.patience(err)) {
 			return nil, err
@@ -193,6 +196,12 @@ func (c *Client) try(ctx context.Context, k call, idempotencyKey string) (*page,
 		}
 		return nil, e
 	}
+	if resp.StatusCode == http.StatusExpectationFailed && req.Header.Get("Expect") != "" {
+		resp.Body.Close()
+		c.askFirstUntil.Store(0) // some proxies refuse the header
+		return c.try(ctx, k, idempotencyKey)
+	}
+
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {

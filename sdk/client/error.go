@@ -57,9 +57,6 @@ func (e *Error) Unwrap() error { return e.cause }
 
 // Temporary reports whether the same call may succeed later.
 func (e *Error) Temporary() bool {
-	if e.Status == http.StatusRequestEntityTooLarge {
-		return false
-	}
 	if e.foreign() && (e.Status < 300 || e.Status >= 500 || e.unsure) {
 		return true // a node may have got the request
 	}

@@ -128,10 +128,24 @@ class PublishTest(NodeTest):
             client = self.node.client(lambda sent: refusal if len(sent.body) > 100_000 else batches(sent))
             client.publish_batch(event(id, pad="x" * 3000) for id in ids)
             self.assertEqual([id for request in batches.requests for id in request], ids)
-            self.assertLessEqual(len(self.node.sent) - len(batches.requests), 4)
+            self.assertLessEqual(len(self.node.sent) - len(batches.requests), 5)
 
         check(Reply(413, b"<html>"))
         check(LOST)
+
+    def test_batches_grow_again_after_a_lost_connection(self) -> None:
+        batches = Batches()
+        client = self.node.client(LOST, LOST, batches)
+        client.publish_batch(event() for _ in range(2000))
+        sizes = [len(ids) for ids in batches.requests]
+        self.assertEqual(sizes[0], 250)
+        self.assertGreater(max(sizes), 275)
+
+    def test_size_limit_of_another_server_leaves_the_outcome_unknown(self) -> None:
+        client = self.node.client(LOST, Reply(413, b"<html>"), server=[f"{self.node.url}/a", f"{self.node.url}/b"])
+        with self.assertRaises(EdgerelayError) as caught:
+            client.publish(**event("a"))
+        self.assertEqual((caught.exception.temporary, caught.exception.id), (True, "a"))
 
     def test_error_of_an_event_that_is_too_large_for_a_proxy_names_the_proxy(self) -> None:
         for last in (Reply(413, b"<html>"), LOST):

@@ -9,6 +9,9 @@ import type {NewEvent, Receipt} from './routes.js';
 export const maxEvents = 1_000;
 export const maxBytes = 2 ** 20;
 
+/** The factor by which each response raises a lowered size limit, because its cause may be a crash. */
+const limitGrowth = 1.03;
+
 /** An event as a line of NDJSON. `result` is undefined as long as the event may still be accepted. */
 interface Item {
   id: string;
@@ -84,6 +87,7 @@ export class Batch {
         throw error;
       }
 
+      this.#limit = Math.min(this.#limit * limitGrowth, maxBytes);
       left = left.filter(item => {
         if (!(item.result instanceof EdgerelayError)) return false;
         if (item.result.code === 'overloaded') item.refusals = (item.refusals ?? 0) + 1;

@@ -82,7 +82,7 @@ export class Tries {
   async failed(error: EdgerelayError): Promise<void> {
     this.#signal?.throwIfAborted();
     // A proxy's 404 during a restart doesn't say that an earlier try has stored nothing.
-    if (!error.temporary) throw this.#publishes && this.uncertain && !isRefusal(error) ? this.uncertain : error;
+    if (!error.temporary) throw this.#publishes && this.uncertain && !this.#isRefusal(error) ? this.uncertain : error;
     if (mayHaveTakenEffect(error)) this.uncertain = error;
     this.#errors.set(this.server, error);
 
@@ -100,6 +100,12 @@ export class Tries {
     this.server = next;
     this.count++;
     if (!untried) await pause(this.#pauses++, Math.min(this.#errors.get(next)!.retryAfter, longestWait), this.#signal);
+  }
+
+  /** Reports whether the API itself has refused the request, or no try of this size can have reached it. */
+  #isRefusal(error: EdgerelayError): boolean {
+    const neverFitted = error.status === 413 && this.#servers.urls.length === 1; // another server may take more
+    return neverFitted || (error.status < 500 && !error.code.startsWith('http_'));
   }
 
   #mayRetry(hasUntried: boolean): boolean {
@@ -125,11 +131,6 @@ const notConnected = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|CONNECT_TIMEOUT/;
 function systemCode(error: EdgerelayError): string {
   const cause = error.cause as {code?: unknown; cause?: {code?: unknown}} | undefined;
   return String(cause?.cause?.code ?? cause?.code);
-}
-
-/** Reports whether the API itself has refused the request, or no try of this size can have reached it. */
-function isRefusal(error: EdgerelayError): boolean {
-  return error.status === 413 || (error.status < 500 && !error.code.startsWith('http_'));
 }
 
 /** A size of request that is too small to be the reason for a lost connection. */

@@ -104,8 +104,20 @@ test('a batch is split in order behind a size limit', async t => {
 
     await client.publishBatch(ids.map(id => event(id, {pad: 'x'.repeat(3_000)})));
     assert.deepEqual(requests.flat(), ids);
-    assert.ok(sent.length - requests.length <= 4);
+    assert.ok(sent.length - requests.length <= 5);
   }
+});
+
+test('batches grow again after a lost connection', async t => {
+  const {reply, requests} = batches();
+  await scripted(t, [lost, reply]).client.publishBatch(Array(5_000).fill({event: 'order.created', data: {}}));
+  assert.equal(requests[0]!.length, 500);
+  assert.ok(requests.some(ids => ids.length > 550));
+});
+
+test('the size limit of another server leaves the outcome unknown', async t => {
+  const {client} = scripted(t, [lost, tooLarge], {server: 'http://a,http://b'});
+  await assert.rejects(client.publish(event('a')), {temporary: true, id: 'a'});
 });
 
 test('the error of an event that is too large for a proxy names the proxy', async t => {

@@ -155,7 +155,8 @@ func (p *Publish) resultError(ctx context.Context, sum *published, err error) er
 		return fmt.Errorf("stopped, because too many events did not reach a node. Check --server and the proxy, "+
 			"then continue with --skip %d", next-sum.inARow)
 	case sum.stopped:
-		return fmt.Errorf("stopped, because too many events were not accepted. Correct them, then continue with --skip %d", next-sum.inARow)
+		return fmt.Errorf("stopped, because too many events were not accepted. Correct them, "+
+			"then continue with --skip %d", next-sum.inARow)
 	case err == nil && sum.Failed > 0:
 		return fmt.Errorf("%d %s not accepted", sum.Failed, cli.Plural(sum.Failed, "event was", "events were"))
 	case err == nil:

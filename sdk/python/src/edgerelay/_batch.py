@@ -22,6 +22,9 @@ MAX_EVENTS = 1000
 MAX_BYTES = 1 << 20
 """The limits of one request. A node takes more bytes, but nginx by default does not."""
 
+_LIMIT_GROWTH = 1.03
+"""The factor by which each response raises a lowered size limit, because its cause may be a crash."""
+
 
 def new_id() -> str:
     """Returns a new event id: `evt_` and 32 hex digits.
@@ -105,6 +108,7 @@ class Batch:
                     return
                 continue
 
+            self._limit = min(int(self._limit * _LIMIT_GROWTH), MAX_BYTES)
             left = [item for item in left if isinstance(item.result, EdgerelayError) and item.result.temporary]
             if self._retries is None:
                 left = [item for item in left if item.refusals <= RETRIES]

@@ -49,7 +49,8 @@ class Tries:
         The delay starts at 100 ms and doubles with each pause, up to 5 s. Half of it is random.
         """
         if not error.temporary:
-            if self.uncertain and error._foreign and error.status != 413:
+            never_fitted = error.status == 413 and len(self._servers.all) == 1  # another server may take more
+            if self.uncertain and error._foreign and not never_fitted:
                 raise self.uncertain  # a proxy's 404 doesn't say what became of that try
             self.answered()
             raise error
