@@ -4,10 +4,15 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"runtime"
 )
 
 // IsStdout reports whether a path is - or another name of the standard output, such as /dev/stdout.
 func (t *Terminal) IsStdout(path string) bool {
+	if runtime.GOOS == "windows" { // there, os.SameFile takes all pipes and consoles for one file
+		return path == "-"
+	}
+
 	info, _ := os.Stat(path)
 	return path == "-" || os.SameFile(info, StatOutput(t.Out))
 }

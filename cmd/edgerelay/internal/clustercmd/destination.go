@@ -95,7 +95,7 @@ func followLinks(path string) (target string, info fs.FileInfo, err error) {
 		if name == "" {
 			return "", nil, errDirectory
 		}
-		if dir, err = filepath.EvalSymlinks(dir + "."); err != nil {
+		if dir, err = resolveDir(dir + "."); err != nil {
 			return "", nil, fmt.Errorf("the directory of the file must exist: %w", err)
 		}
 
@@ -108,6 +108,21 @@ func followLinks(path string) (target string, info fs.FileInfo, err error) {
 		}
 	}
 	return "", nil, errors.New("too many symbolic links")
+}
+
+// resolveDir returns the path of a directory without symbolic links, if it has such a path. A link such as
+// /proc/1/root leads into another container, although its text names a directory of this one.
+func resolveDir(dir string) (string, error) {
+	reached, err := os.Stat(dir)
+	if err != nil {
+		return "", err
+	}
+
+	resolved, _ := filepath.EvalSymlinks(dir)
+	if named, _ := os.Stat(resolved); os.SameFile(reached, named) {
+		return resolved, nil
+	}
+	return dir, nil
 }
 
 // replacedFile is the path of a regular file. It gets its new content only when that is complete and on disk.

@@ -83,6 +83,18 @@ func TestBackupFollowsLinks(t *testing.T) {
 	})
 }
 
+// The link of a deleted directory stands in for /proc/PID/root of another container.
+func TestBackupIgnoresTheTextOfALinkThatLeadsElsewhere(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, dir := servertest.Start(t), t.TempDir()+"/disk"
+		must(t, os.Mkdir(dir, 0o700), os.Mkdir(dir+" (deleted)", 0o700))
+		link := descriptorOf(openFile(t, dir, os.O_RDONLY))
+		must(t, os.Remove(dir))
+
+		backUp(t, n.URL, "--out", link+"/shop.backup").Want(t, 1, "cannot create a file")
+	})
+}
+
 func TestBackupIsStreamedToPipesAndOpenFiles(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n, dir := servertest.Start(t), t.TempDir()
