@@ -25,7 +25,9 @@ func (c *configuration) chooseDataDir(k *kong.Context, f *kong.Flag) error {
 
 	if hasData(former) && (err != nil || !isSameFile(former, dir)) {
 		remedy := "Stop the node, move the directory to a plain path, and write that path in the setting"
-		if err == nil {
+		if err == nil && hasData(dir) {
+			remedy = fmt.Sprintf("%q has data too. Stop the node, and rename the directory that you don't need", dir)
+		} else if err == nil {
 			remedy = fmt.Sprintf("Stop the node and move the directory to %q", dir)
 		}
 		c.warn(f, fmt.Sprintf("the node keeps using its data in %q, where an earlier release put it. %s",
@@ -79,8 +81,9 @@ func (c *configuration) formerDataDir(k *kong.Context, f *kong.Flag) string {
 }
 
 // hasData reports whether a node has run in a directory. A damaged directory may lack some of the files.
+// secret.key doesn't count, because operators keep copies of it.
 func hasData(dir string) bool {
-	return slices.ContainsFunc([]string{"secret.key", "cluster.json", "log/LOCK", "state/LOCK"}, func(name string) bool {
+	return slices.ContainsFunc([]string{"cluster.json", "log/LOCK", "state/LOCK"}, func(name string) bool {
 		_, err := os.Stat(filepath.Join(dir, name))
 		return err == nil
 	})

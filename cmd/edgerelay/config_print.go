@@ -34,6 +34,8 @@ func (p printConfigFlag) AfterApply(k *kong.Context, file *configuration) error 
 			text = f.Target.String()
 		} else if source != fromFlag {
 			text, _ = file.meaning(f, text) // an error would have ended the parsing
+		} else if f.Target.CanInt() && leadingZeros.MatchString(text) { // only a flag is read as an octal number
+			text = strconv.FormatInt(f.Target.Int(), 10)
 		}
 		if f.Tag.Has("secret") {
 			text = userinfo.ReplaceAllString(text, "$1***@")

@@ -19,7 +19,10 @@ const (
 )
 
 var (
-	trailingComment = regexp.MustCompile(`\s+#\s[^/"']*$`)
+	// trailingComment doesn't match in "rack # 2", in a path, or in the name before a mail address.
+	trailingComment = regexp.MustCompile(`\s+#\s+(?:\d+\s*)?\pL[^/"'@]*$`)
+	onlyVariable    = regexp.MustCompile(`^\$\(?\w+\)?$`)
+	unusualVariable = regexp.MustCompile(`\$\{(?:\d|\w*[a-z])`)
 	leadingZeros    = regexp.MustCompile(`^0+(\d+)$`)
 )
 
@@ -64,11 +67,11 @@ func (c *configuration) resolve(k *kong.Context, at *kong.Path, f *kong.Flag) (a
 	variable, isSet := os.LookupEnv(envar(f.Name))
 	value, err := c.meaning(f, text)
 	switch {
-	case err != nil || c.used[f.Name]:
-		return value, err
-	case value == "" && isSet && f.Target.CanInt():
+	case err != nil:
+		return nil, err
+	case value == "" && (isSet || text != "") && f.Target.CanInt():
 		return "0", nil
-	case isSet && value != variable:
+	case c.used[f.Name], isSet && value != variable:
 		return value, nil
 	}
 	return nil, nil
@@ -85,22 +88,30 @@ func (c *configuration) meaning(f *kong.Flag, text string) (string, error) {
 	}
 
 	text = cli.Unquote(text)
-	if f.Tag.Has("secret") && !strings.HasPrefix(text, "$") {
-		return cli.ExpandBraced(text)
+	expand := cli.ExpandVariables
+	if needsBraces(f) && !onlyVariable.MatchString(text) {
+		expand = cli.ExpandBraced
 	}
 
-	text, err := cli.ExpandVariables(text)
+	value, err := expand(text)
 	switch {
+	case err != nil && f.Tag.Has("secret") && unusualVariable.MatchString(text): // the name may be part of a password
+		return "", errors.New("a variable in the URL is empty or not set; set it, or percent-encode the password")
+	case value == "" && text != "": // as with ${NAME:-}
+		value = defaultText(f)
 	case f.Target.CanInt():
-		text = leadingZeros.ReplaceAllString(text, "$1") // kong would read an octal number
+		value = leadingZeros.ReplaceAllString(value, "$1") // kong would read an octal number
 	case f.IsSlice():
-		items := strings.Split(text, ",")
+		items := strings.Split(value, ",")
 		for i, item := range items {
 			items[i] = cli.Unquote(item)
 		}
-		text = strings.Join(items, ",")
+		value = strings.Join(items, ",")
 	}
-	return text, err
+	return value, err
 }
+
+// needsBraces reports whether $NAME is only text inside a setting, because a password or a name can have a dollar sign.
+func needsBraces(f *kong.Flag) bool { return f.Tag.Has("secret") || f.Name == "smtp-from" }
 
 func isPath(f *kong.Flag) bool { return f.Tag.Type == "path" || f.Name == dataDirName }

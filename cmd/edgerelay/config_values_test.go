@@ -17,7 +17,7 @@ func inEmptyDirectory(t *testing.T) string {
 
 // settingArgs returns the command line of a node with a flag, an environment variable or the text of a file.
 func settingArgs(t *testing.T, setting string) []string {
-	if strings.HasPrefix(setting, "--data") {
+	if strings.HasPrefix(setting, "--") && !strings.Contains(setting, "\n") {
 		return []string{"serve", setting}
 	}
 	if name, value, _ := strings.Cut(setting, "="); strings.HasPrefix(name, "EDGERELAY_") {
@@ -50,7 +50,7 @@ func TestDataDirIsExpandedUnlessTheMisreadOneHasData(t *testing.T) {
 				t.Fatalf("%q without data: %+v, %v", setting, c, err)
 			}
 
-			put(t, filepath.Join(misread, "secret.key"), "key")
+			put(t, filepath.Join(misread, "log/LOCK"), "")
 			if c, err := readSettings(args); err != nil || c.DataDir != misread {
 				t.Fatalf("%q with data: %+v, %v", setting, c, err)
 			}
@@ -71,6 +71,7 @@ func TestUnclearDataDirIsRefusedUnlessItHasData(t *testing.T) {
 		{"${NOT_SET}/relay", "${NOT_SET}/relay", "NOT_SET is empty or not set"},
 		{"\n  path: relay", "map[path:relay]", "write one value"},
 		{`"C:\temp"`, "C:\temp", "single quotes"},
+		{"$not_set/relay", "$not_set/relay", "not_set is empty or not set"},
 		{`""`, ".", "the path is empty"},
 	} {
 		inEmptyDirectory(t)
@@ -78,7 +79,7 @@ func TestUnclearDataDirIsRefusedUnlessItHasData(t *testing.T) {
 		local(t, "config", "check", "node.yaml").Want(t, 1, "line 1: --data-dir", one.want)
 		local(t, append(args, "--retention=1m")...).Want(t, 2, "line 1: --data-dir", one.want)
 
-		put(t, filepath.Join(one.misread, "secret.key"), "key")
+		put(t, filepath.Join(one.misread, "log/LOCK"), "")
 		local(t, "config", "check", "node.yaml").Want(t, 0, "keeps using its data")
 	}
 }
@@ -101,6 +102,16 @@ func TestSettingIsReadAsMeantOrGetsAWarning(t *testing.T) {
 		"EDGERELAY_DATADIR=a":               "Did you mean EDGERELAY_DATA_DIR?",
 		"zone: a\n---\nzone: b":             "line 3: zone replaces the value in line 1",
 		"zone: a\n<<: {zone: b}":            "line 2: zone replaces the value in line 1",
+		"EDGERELAY_RETENTION=9d # 9 days":   "retention: 9d #",
+		"EDGERELAY_ZONE=rack # 2":           `zone: "rack # 2" #`,
+		"EDGERELAY_SMTP_FROM=A # B <a@b>":   `smtp-from: "A # B <a@b>" #`,
+		"smtp-from: $AVE A$AP <a@${RACK}>":  "smtp-from: $AVE A$AP <a@west> #",
+		"smtp-from: $RACK":                  "smtp-from: west #",
+		"smtp-url: ${RACK}://a:b$CD@e":      "smtp-url: west://***@e #",
+		"EDGERELAY_DISABLE_AFTER=${NO:-}":   "disable-after: 5d #",
+		"max-in-flight: ${NO:-}":            "max-in-flight: #",
+		"admin-key-file: ${NO:-}":           "no file is used",
+		"--max-streams=0100":                "max-streams: 64 #",
 		"zone: rack #2":                     "# starts a comment",
 		"zone: !west":                       "starts with !",
 		"data-dir:":                         "data-dir has no value",
@@ -120,6 +131,54 @@ func TestPasswordKeepsItsDollarSign(t *testing.T) {
 	c, err := readSettings(settingArgs(t, "egress-proxy: http://me:pa$$WORD@${PROXY}"))
 	if err != nil || c.EgressProxy != "http://me:pa$$WORD@127.0.0.1:3128" {
 		t.Errorf("%+v, %v", c, err)
+	}
+}
+
+func TestUnsetVariableShowsNoPartOfAPassword(t *testing.T) {
+	inEmptyDirectory(t)
+
+	_, err := readSettings(settingArgs(t, "egress-proxy: http://me:a${hunter2}b@127.0.0.1:3128"))
+	if err == nil || strings.Contains(err.Error(), "hunter2") {
+		t.Error(err)
+	}
+}
+
+func TestCopyOfTheSecretKeyIsNotTakenForData(t *testing.T) {
+	inEmptyDirectory(t)
+	put(t, "secret.key", "key")
+
+	if c, err := readSettings(settingArgs(t, "EDGERELAY_DATA_DIR=")); err != nil || c.DataDir != "./data" {
+		t.Errorf("%+v, %v", c, err)
+	}
+}
+
+func TestWarningSaysIfBothDirectoriesHaveData(t *testing.T) {
+	put(t, inEmptyDirectory(t)+"/relay/log/LOCK", "")
+	put(t, "~/relay/log/LOCK", "")
+
+	local(t, "serve", "--data-dir=~/relay", "--print-config").Want(t, 0, "data-dir: ~/relay", "has data too")
+}
+
+func TestVariablesOfKubernetesAndClientsGetNoWarning(t *testing.T) {
+	inEmptyDirectory(t)
+	t.Setenv("EDGERELAY_CLUSTER_PORT", "tcp://127.0.0.1:7070")
+	for _, name := range []string{"SERVICE_HOST", "SERVICE_PORT", "API_KEY", "SERVER", "SERVER_CA", "TENANT", "STORE"} {
+		t.Setenv("EDGERELAY_"+name, "a")
+	}
+
+	file := &configuration{}
+	if _, err := file.parse([]string{"serve"}); err != nil || len(file.warnings) > 0 {
+		t.Error(file.warnings, err)
+	}
+}
+
+func TestExistingFolderKeepsItsDollarSign(t *testing.T) {
+	inEmptyDirectory(t)
+	put(t, "$NOT_SET/other", "")
+
+	local(t, "recipe", "elasticsearch", "--dir=$NOT_SET/config").Want(t, 0)
+	if _, err := os.Stat("$NOT_SET/config"); err != nil {
+		t.Error(err)
 	}
 }
 

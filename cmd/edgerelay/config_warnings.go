@@ -25,7 +25,7 @@ func (c *configuration) finish(k *kong.Context) error {
 		var err error
 		if f.Name == dataDirName {
 			err = c.chooseDataDir(k, f)
-		} else if isPath(f) && source == fromFlag && text == "" { // probably a shell variable that is not set
+		} else if isPath(f) && source == fromFlag && f.Target.IsZero() { // probably a shell variable that is not set
 			err = errEmptyPath
 		}
 		if err != nil {
@@ -37,12 +37,13 @@ func (c *configuration) finish(k *kong.Context) error {
 	return c.warnOfMisspelledVariables()
 }
 
-var bareVariable = regexp.MustCompile(`.\$([A-Z_][A-Z\d_]+)`)
+var bareVariable = regexp.MustCompile(`\$\(?([A-Z_][A-Z\d_]+)`)
 
 // warnOfValue warns of a valid value that may not mean what it seems to.
 func (c *configuration) warnOfValue(f *kong.Flag, text, source string) {
-	if m := bareVariable.FindStringSubmatch(text); m != nil && f.Tag.Has("secret") && os.Getenv(m[1]) != "" {
-		c.warn(f, "$NAME is only text in a URL that may have a password; write ${NAME} for a variable")
+	m := bareVariable.FindStringSubmatch(f.Target.String())
+	if m != nil && needsBraces(f) && source != fromFlag && os.Getenv(m[1]) != "" {
+		c.warn(f, "$NAME is only text inside this setting; write ${NAME} for a variable")
 	}
 	if !isPath(f) {
 		return
@@ -50,6 +51,9 @@ func (c *configuration) warnOfValue(f *kong.Flag, text, source string) {
 
 	if _, isSet := os.LookupEnv(envar(f.Name)); isSet && source == fromDefault {
 		c.warn(f, envar(f.Name)+" is empty and has no effect; give it a value, or unset it")
+	}
+	if source != fromDefault && f.Target.IsZero() {
+		c.warn(f, "the path is empty, so no file is used; write one, or remove the setting")
 	}
 
 	path, err := cli.FindPath(text)
@@ -69,13 +73,15 @@ func (c *configuration) warnOfMisspelledVariables() error {
 	}
 
 	for _, entry := range os.Environ() {
-		name, _, _ := strings.Cut(entry, "=")
-		if !strings.HasPrefix(strings.ToUpper(userinput.TrimString(name)), "EDGERELAY_") {
+		name, value, _ := strings.Cut(entry, "=")
+		hasPrefix := strings.HasPrefix(strings.ToUpper(userinput.TrimString(name)), "EDGERELAY_")
+		isServiceLink := strings.HasPrefix(value, "tcp://") // Kubernetes sets NAME_PORT for each Service
+		if !hasPrefix || value == "" || isServiceLink {
 			continue
 		}
 
 		similar := similarFlag(model, flags, name)
-		if similar != "" && os.Getenv(envar(similar)) == "" && os.Getenv(name) != "" {
+		if similar != "" && os.Getenv(envar(similar)) == "" {
 			message := fmt.Sprintf("the environment variable %q is not a setting. Did you mean %s?", name, envar(similar))
 			c.warnings = append(c.warnings, mistake{message: message})
 		}

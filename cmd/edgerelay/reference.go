@@ -56,7 +56,9 @@ const howValuesAreRead = `
 ## How values are read
 
 - Values in the file and in the environment can have '${NAME}', '${NAME:-default}' and '$NAME'. A variable without a
-  value is an error. Inside a URL that may have a password, only the forms with braces count.
+  value is an error.
+- Inside 'smtp-from' and URLs that may have a password, only the forms with braces count. A password must be
+  percent-encoded, also in a variable.
 - Blanks and quotes around such a value are ignored. An empty environment variable counts as not set.
 - A path can start with '~' and have variables, also in a flag. A relative path starts at the working directory.
 - All YAML documents of the file are read. If two set the same key, the later one counts, with a warning.

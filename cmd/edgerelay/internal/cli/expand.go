@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/user"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"strings"
@@ -25,8 +26,8 @@ var (
 	// The two groups are the name and the default. The last alternative is a malformed reference.
 	braced = regexp.MustCompile(`\$\{(\w+)(:-[^{}]*)?\}|\$\{`)
 
-	// unbraced matches $NAME, Kubernetes' $(NAME), and Windows' %NAME% at the start.
-	unbraced = regexp.MustCompile(`\$([A-Z_][A-Z\d_]+)\b|\$\(([A-Z_][A-Z\d_]+)\)|^%(\w+)%`)
+	// unbraced matches $NAME and Kubernetes' $(NAME). At the start, it also matches $name and Windows' %NAME%.
+	unbraced = regexp.MustCompile(`\$([A-Z_][A-Z\d_]+)\b|\$\(([A-Z_][A-Z\d_]+)\)|^\$([A-Za-z]\w*)|^%(\w+)%`)
 )
 
 // Unquote returns a value without the blanks and the pair of quotes around it.
@@ -37,7 +38,7 @@ func Unquote(text string) string {
 
 // ExpandVariables replaces the environment variables in a text, with or without braces.
 func ExpandVariables(text string) (string, error) {
-	return ExpandBraced(unbraced.ReplaceAllString(text, "$${$1$2$3}"))
+	return ExpandBraced(unbraced.ReplaceAllString(text, "$${$1$2$3$4}"))
 }
 
 // ExpandBraced replaces only ${NAME} and ${NAME:-default}, so that a password can have a dollar sign.
@@ -89,12 +90,19 @@ func homeOf(name string) (string, error) {
 	return account.HomeDir, nil
 }
 
-// FindPath does the same as ExpandPath, unless a file has exactly the given name.
+// FindPath does the same as ExpandPath, but keeps the name of an existing file. If a variable is not set, it also keeps
+// the name of an existing folder, such as $RECYCLE.BIN.
 func FindPath(text string) (string, error) {
 	if exists(text) {
 		return text, nil
 	}
-	return ExpandPath(text)
+
+	path, err := ExpandPath(text)
+	if dir, name := filepath.Split(text); err != nil && exists(dir) {
+		name, err = ExpandVariables(name)
+		return dir + name, err
+	}
+	return path, err
 }
 
 func exists(path string) bool {
@@ -127,20 +135,20 @@ type pathMapper struct {
 // Decode implements kong.Mapper.
 func (m pathMapper) Decode(ctx *kong.DecodeContext, target reflect.Value) error {
 	text, isText := ctx.Scan.Peek().Value.(string)
-	if isText && text == "" && len(m.flag.Envs) > 0 { // kong would take an empty variable for the working directory
-		ctx.Scan.Pop()
-		return nil
-	}
+	expanded, _ := ExpandPath(text)
+	path, err := FindPath(text)
 
-	path, err := ExpandPath(text)
 	switch {
-	case path == text && err == nil:
-	case hasPathType(m.flag) && exists(kong.ExpandPath(text)): // kong finds the home directory without $HOME
-	case exists(text):
-		fmt.Fprintf(m.parser.Stderr, "warning: --%s: %q is not expanded, because a file or folder has this name\n",
-			m.flag.Name, text)
+	case !isText:
+	case text != "" && hasPathType(m.flag) && exists(kong.ExpandPath(text)): // kong expands ~ without $HOME
 	case err != nil:
 		return err
+	case path == "" && len(m.flag.Envs) > 0: // kong would take an empty variable for the working directory
+		ctx.Scan.Pop()
+		return nil
+	case path == text && path != expanded:
+		fmt.Fprintf(m.parser.Stderr, "warning: --%s: %q is not expanded, because a file or folder has this name\n",
+			m.flag.Name, text)
 	default:
 		token := ctx.Scan.Pop()
 		ctx.Scan.PushTyped(path, token.Type)
