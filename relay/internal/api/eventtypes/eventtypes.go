@@ -25,7 +25,7 @@ import (
 type Service struct {
 	Meta Writer
 
-	largePut sync.Mutex // keeps concurrent requests from passing checkSampleFits together
+	largePut sync.Mutex // keeps concurrent requests from passing CheckSampleFits together
 }
 
 // Writer changes event types. metadata.Changes implements it.
@@ -137,7 +137,7 @@ func (h Handler) Put() error {
 		if err := in.Apply(body); err != nil {
 			return err
 		}
-		if err := h.checkSampleFits(t); err != nil {
+		if err := CheckSampleFits(h.Request, t); err != nil {
 			return err
 		}
 

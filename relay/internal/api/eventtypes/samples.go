@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // Limits of samples, in bytes. Every node keeps them in memory, and lists of types contain them, so only a few of a
@@ -14,14 +15,14 @@ const (
 	maxLargeSamples = 8 << 20
 )
 
-// checkSampleFits returns an error if t has a large sample for which its tenant has no room.
-func (h Handler) checkSampleFits(t *relay.EventType) error {
+// CheckSampleFits returns an error if t has a large sample for which its tenant has no room.
+func CheckSampleFits(r *web.Request, t *relay.EventType) error {
 	total := len(t.Sample)
 	if total <= smallSample {
 		return nil
 	}
 
-	for _, other := range h.Node.Types.List(h.Tenant, "", math.MaxInt) {
+	for _, other := range r.Node.Types.List(r.Tenant, "", math.MaxInt) {
 		if other.Name != t.Name && len(other.Sample) > smallSample {
 			total += len(other.Sample)
 		}

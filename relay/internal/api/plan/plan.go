@@ -216,6 +216,11 @@ type planItem struct {
 	members     map[string][]byte
 }
 
+// maxItemBytes limits the elements of each list.
+var maxItemBytes = map[string]int{
+	"event_types": web.TypeBody, "inbound": web.WebhookBody, "plugins": MaxBody, "webhooks": web.WebhookBody,
+}
+
 // eachItem calls fn for each element of a list of named objects. raw may be nil.
 func eachItem(ctx context.Context, raw []byte, list string, most int, fn func(planItem) error) error {
 	if raw == nil {
@@ -228,8 +233,8 @@ func eachItem(ctx context.Context, raw []byte, list string, most int, fn func(pl
 		switch {
 		case len(items) > most:
 			return relay.InvalidBecause(item.field, fmt.Sprintf("%s must have at most %d entries", list, most))
-		case len(raw) > web.WebhookBody && list != "plugins":
-			return relay.Invalid(item.field, fmt.Sprintf("must be at most %d bytes long", web.WebhookBody))
+		case len(raw) > maxItemBytes[list]:
+			return relay.Invalid(item.field, fmt.Sprintf("must be at most %d bytes long", maxItemBytes[list]))
 		}
 		return decode.Members(raw, item.field, func(key string, raw []byte) error {
 			if item.members[key] = raw; len(item.members) > 100 {

@@ -85,11 +85,13 @@ func (p *planner) planType(item planItem) error {
 	}
 
 	step.Changes = allChangesOf(exactRecordOf(was), exactRecordOf(body))
-	if step.Changes != nil || !exists || !old.Custom {
-		p.add(step)
-		p.warn(item.field, in.Warnings...)
+	if step.Changes == nil && exists && old.Custom {
+		return nil
 	}
-	return nil
+
+	p.add(step)
+	p.warn(item.field, in.Warnings...)
+	return eventtypes.CheckSampleFits(p.future, t) // the future tenant has the samples that this step will find
 }
 
 // pruneTypes deletes the event types that the configuration doesn't have, unless a customer subscribes to them by a
