@@ -83,19 +83,21 @@ func (c *Export) Run(ctx context.Context, s *cli.Session) error {
 	}
 	existing = slices.DeleteFunc(existing, func(path string) bool { return keepPlugin(files, path) })
 
-	var written, sources []string
+	var sources []string
+	contents := map[string][]byte{}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		path := filepath.Join(dir, name)
 		if isSource(path, files[name]) {
 			sources = append(sources, path)
 			continue
 		}
-
-		if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o777), os.WriteFile(path, files[name], 0o666)); err != nil {
-			return err
-		}
-		written = append(written, path)
+		contents[path] = files[name]
 	}
+
+	if err := replaceFiles(contents); err != nil {
+		return err
+	}
+	written := slices.Sorted(maps.Keys(contents))
 
 	if len(sources) > 0 {
 		s.PrintWarnings([]client.Warning{{Message: "these scripts differ from the stored plugins, but were kept because " +

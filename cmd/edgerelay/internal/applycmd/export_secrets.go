@@ -89,7 +89,7 @@ func (ss secrets) add(byName map[string][]secret) {
 			name := name + cli.Unless(distinct, fmt.Sprintf("_%08X", crc32.ChecksumIEEE(field)))
 
 			s.use.text += "${" + name + "}"
-			s.node.Value = s.use.text
+			*s.node = *textNode(s.use.text)
 			ss[name] = s
 		}
 	}

@@ -54,3 +54,27 @@ func TestExportWritesWhereItWasSentOrFails(t *testing.T) {
 		}
 	})
 }
+
+func TestExportReplacesAllFilesOrNone(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		dir := files{"settings.yaml": "# mine"}.write(t)
+		must(t, os.Chmod(dir+"/settings.yaml", 0o640))
+		must(t, os.Symlink(".volume/webhooks.yaml", dir+"/webhooks.yaml"))
+
+		clitest.Run(t, n.URL, "export", "--force", "--dir", dir).Want(t, 1, "webhooks.yaml")
+		text, _ := os.ReadFile(dir + "/settings.yaml")
+		entries, _ := os.ReadDir(dir)
+		if string(text) != "# mine" || len(entries) != 2 {
+			t.Errorf("the failed export left %v and the settings %q", entries, text)
+		}
+
+		must(t, os.Mkdir(dir+"/.volume", 0o777))
+		clitest.Run(t, n.URL, "export", "--force", "--dir", dir).Want(t, 0)
+		info, err := os.Stat(dir + "/settings.yaml")
+		must(t, err)
+		if info.Mode() != 0o640 {
+			t.Errorf("the permissions changed to %v", info.Mode())
+		}
+	})
+}

@@ -223,3 +223,32 @@ func clientCertificate(t *testing.T) object {
 		"key":         string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
 	}
 }
+
+func TestExportWithTypographicCharactersIsApplied(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		for _, text := range []string{"“a”", "b\u00a0", "c\u200bd", "\u3000e"} {
+			n.Must(t, 201, "POST", "/api/webhooks", toJSON(t, object{
+				"name": text, "url": "http://127.0.0.1:1/a\u200bb?key=c", "events": []string{"*"},
+				"auth": object{"type": "basic", "username": text},
+			}))
+		}
+		lacks(t, apply(t, n, export(t, n), "--prune").Want(t, 0, noChanges), "quotes")
+	})
+}
+
+func TestPlanHasTheSameLimitsForSamplesAsTheAPI(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		sample := toJSON(t, object{"a": strings.Repeat("a", 1_000_000)})
+		for _, name := range strings.Fields("a b c d e f g") {
+			n.Must(t, 200, "PUT", "/api/event-types/"+name, `{"sample":`+sample+`}`)
+		}
+
+		eighth := "event_types:\n- {name: h, sample: &large " + sample + "}\n"
+		writesNothing(t, n, func() {
+			apply(t, n, files{"a.yaml": eighth + "- {name: i, sample: *large}"}).Want(t, 1, "a.yaml:3: ", "8 MiB")
+		})
+		apply(t, n, files{"a.yaml": eighth}).Want(t, 0, "created event type h")
+	})
+}
