@@ -79,7 +79,8 @@ func (c *Apply) read(vars *variables) (*configuration, error) {
 	info, err := os.Stat(path)
 	oneFile := stream.MatchString(path) || err == nil && !info.IsDir()
 	if c.Prune && oneFile {
-		return nil, userinput.Mistake("--prune needs a directory, because it would delete what the other files name")
+		return nil, userinput.Mistake("--prune needs a directory, because one file or a pipe may have only a part " +
+			"of the configuration; put all files into one directory, and name that")
 	}
 
 	config, err := readConfiguration(path, vars)
@@ -105,6 +106,7 @@ func (c *Apply) plan(ctx context.Context, s *cli.Session, config *configuration)
 	e, ok := errors.AsType[*client.Error](err)
 	switch {
 	case err == nil:
+		config.mask.addRemovedTokens(plan.Steps)
 		err = config.limitDeletions(plan)
 	case !ok:
 	case e.Code == client.CodeNotFound && e.Message == "no such route; see /api/docs":
@@ -141,7 +143,7 @@ func (c *Apply) execute(ctx context.Context, s *cli.Session, config *configurati
 		done, err := config.send(context.WithoutCancel(ctx), s.Client, steps[0])
 		shown := config.mask.step(done)
 		if err != nil {
-			reason := config.mask.text(cli.Explain(err).Error())
+			reason := config.mask.message(done.Field, cli.Explain(err).Error())
 			return fmt.Errorf("%scannot %s %s: %s", config.locate(done.Field), done.Action, shown.subject(), reason)
 		}
 		r.add(shown)

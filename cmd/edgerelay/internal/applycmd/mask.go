@@ -3,6 +3,7 @@ package applycmd
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"encoding/json"
 	"index/suffixarray"
 	"regexp"
 	"slices"
@@ -28,8 +29,11 @@ const (
 )
 
 var (
-	wordPattern = regexp.MustCompile(`[\pL\pN_]+(\.\d+)*`) // an IP address is one word
-	quotedPart  = regexp.MustCompile(`(?s)\B["'].*["']`)
+	wordPattern  = regexp.MustCompile(`[\pL\pN_]+(\.\d+)*`) // an IP address is one word
+	quotedPart   = regexp.MustCompile(`(?s)\B["'].*["']`)
+	tokenPattern = regexp.MustCompile(`[\w+-]{12,}`)
+	// commonValue matches values such as production and 5000, which other text has by chance.
+	commonValue = regexp.MustCompile(`^(\pL{1,11}|[\d.]{1,5})$`)
 	// loginField matches the fields that often hold a key, although the API shows them.
 	loginField = regexp.MustCompile(`^auth\.(username|client_id|access_key_id|parameters\.|jwt\.claims)`)
 )
@@ -47,7 +51,7 @@ func newMasker(expanded map[string][]expansion) *masker {
 	var values []string
 	for _, ofItem := range expanded {
 		for _, e := range ofItem {
-			values = append(values, e.secrets...)
+			values = append(values, searchedValues(e)...)
 		}
 	}
 	slices.Sort(values)
@@ -69,6 +73,37 @@ func newMasker(expanded map[string][]expansion) *masker {
 	m.parts = suffixarray.New([]byte(strings.ToLower(strings.Join(forms, " "))))
 	return m
 }
+
+// searchedValues returns the values of an expansion that are masked outside of its field too.
+func searchedValues(e expansion) []string {
+	mayBePassword := e.path == "secret" || isSecret(e.path, e.value) ||
+		loginField.MatchString(e.path) || configField.MatchString(e.path)
+	return slices.DeleteFunc(slices.Clone(e.secrets), func(value string) bool {
+		return booleans[strings.ToLower(value)] != "" || commonValue.MatchString(value) && !mayBePassword
+	})
+}
+
+// addRemovedTokens makes m mask the tokens that steps remove, because earlier files may have had references for them.
+func (m *masker) addRemovedTokens(steps []client.PlanStep) {
+	var tokens []string
+	for _, step := range steps {
+		for _, c := range step.Changes {
+			if c.Old == nil || c.Field == "sample" { // samples are full of ids
+				continue
+			}
+
+			for _, word := range tokenPattern.FindAllString(*c.Old, -1) {
+				if looksLikeToken(word) && (c.New == nil || !strings.Contains(*c.New, word)) {
+					tokens = append(tokens, word)
+				}
+			}
+		}
+	}
+	m.long = m.long.With(tokens...)
+}
+
+// looksLikeToken reports whether the API would mask a word in the path of a URL.
+func looksLikeToken(word string) bool { return destination.MaskURL("/"+word) != "/"+word }
 
 // text masks the values in a text, and the words that look like a part of one.
 func (m *masker) text(text string) string {
@@ -96,18 +131,26 @@ func maskWords(text string, isSecret func(word string) bool) string {
 	})
 }
 
-// message masks an error or warning about a field, such as webhooks[2].filter. It may quote any word of the field.
+// message masks an error or warning about a field, such as webhooks[2].filter. It may quote any word of the field,
+// or of the name of its item.
 func (m *masker) message(field, message string) string {
 	item, path, _ := strings.Cut(field, ".")
-	var words []string
-	for _, e := range overlapping(m.expanded[item], path) {
-		words = append(words, wordPattern.FindAllString(strings.Join(e.secrets, " "), -1)...)
+	own := m.expanded[item]
+	if path != "" {
+		own = append(overlapping(own, path), overlapping(own, "name")...)
 	}
+
+	var values []string
+	for _, e := range own {
+		values = append(values, e.secrets...)
+	}
+	words := wordPattern.FindAllString(strings.Join(values, " "), -1)
 
 	message = m.text(message)
 	quoted := wordPattern.FindAllString(quotedPart.FindString(message), -1)
 	return maskWords(message, func(word string) bool {
-		return slices.Contains(quoted, word) && slices.Contains(words, word)
+		isValue := len(word) >= minWholeValue && slices.Contains(values, word)
+		return isValue || slices.Contains(quoted, word) && slices.Contains(words, word)
 	})
 }
 
@@ -139,10 +182,11 @@ func (m *masker) step(s reportedStep) reportedStep {
 		case inField != nil, loginField.MatchString(c.Field): // the files may have had a reference there
 			s.Changes[i].Old = new(maskedJSON)
 		default:
-			s.Changes[i].Old = new(m.text(*c.Old))
+			s.Changes[i].Old = new(m.jsonValue(*c.Old))
 		}
 
-		if inField != nil && !showsNothing(c.New) {
+		hasSecret := slices.ContainsFunc(inField, func(e expansion) bool { return e.secrets != nil })
+		if hasSecret && !showsNothing(c.New) {
 			s.Changes[i].New = new(withReferences(c, inField))
 		}
 	}
@@ -150,6 +194,14 @@ func (m *masker) step(s reportedStep) reportedStep {
 	s.Body = nil
 	s.Field = ""
 	return s
+}
+
+// jsonValue does the same as text, but keeps JSON valid.
+func (m *masker) jsonValue(value string) string {
+	if masked := m.text(value); json.Valid([]byte(masked)) {
+		return masked
+	}
+	return maskedJSON
 }
 
 func showsNothing(value *string) bool {

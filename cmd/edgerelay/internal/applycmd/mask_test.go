@@ -96,3 +96,36 @@ func TestShortValueMasksOnlyItsField(t *testing.T) {
 			Want(t, 4, `max_in_flight: "${V}"`, "timeout_seconds: 1\n", "http://127.0.0.1:1/")
 	})
 }
+
+func TestCommonValuesLeaveOtherTextReadable(t *testing.T) {
+	servertest.RunAlone(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		other := servertest.Swap(t, orders, "Orders", "ERP production")
+		before := ordersWith("ordered: true", "filter: data.total > 5000", "retry: {initial_delay_ms: 4711}")
+		apply(t, n, before.and("b.yaml", other)).Want(t, 0)
+
+		t.Setenv("STAGE", "production")
+		t.Setenv("ON", "true")
+		t.Setenv("LIMIT", "5000")
+		t.Setenv("PIN", "4711")
+		after := ordersWith("description: ${STAGE} ${LIMIT}", "headers: {X-On: '${ON}', X-Pin: '${PIN}'}",
+			"timeout_seconds: ${TEST_UNSET:-7}")
+		apply(t, n, after, "--prune", "--dry-run").Want(t, 4, "delete webhook ERP production", "- ordered: true",
+			"data.total > 5000", "+ timeout_seconds: 7", `- retry.initial_delay_ms: "***"`)
+		apply(t, n, ordersWith("is_active: ${ON}", "ordered: maybe")).Want(t, 1, "must be true or false")
+	})
+}
+
+func TestTokenOfARemovedReferenceIsNotPrinted(t *testing.T) {
+	servertest.RunAlone(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Must(t, 202, "POST", "/api/events", `{"id":"e","event":"order.created","data":{}}`)
+		t.Setenv("V", "zq7Hk29dLw0Pq4Xn81")
+		before := ordersWith("description: erp-staging-01 ${V}", "filter: event != '${V}'",
+			`batch: {max_events: 2, body: '{"key":"${V}","batch":{items}}'}`)
+		apply(t, n, before).Want(t, 0)
+
+		lacks(t, apply(t, n, ordersWith(), "--dry-run", "-o", "json").Want(t, 4, "erp-staging-01 ***"), "zq")
+		lacks(t, apply(t, n, files{"a.yaml": "webhooks: []"}, "--prune").Want(t, 0, "deleted"), "zq")
+	})
+}

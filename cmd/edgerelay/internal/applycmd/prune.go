@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -17,6 +18,9 @@ import (
 var listOfKind = map[string]string{
 	"webhook": "webhooks", "event_type": "event_types", "inbound": "inbound", "plugin": pluginFolder,
 }
+
+// companionFile matches the tests and type declarations of a script, which may outlast it.
+var companionFile = regexp.MustCompile(`\.(test|spec|d)\.[jt]s$`)
 
 // gap is a sign that the files lack something by accident.
 type gap struct {
@@ -44,7 +48,7 @@ func (c *configuration) findGaps(dir string, inPlugins bool) error {
 	}
 
 	for _, e := range entries {
-		if isIgnored(e.Name()) {
+		if isIgnored(e.Name()) || companionFile.MatchString(e.Name()) {
 			continue
 		}
 

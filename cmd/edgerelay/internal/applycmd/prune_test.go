@@ -61,7 +61,7 @@ func TestPruneRefusesFilesWithAGap(t *testing.T) {
 			clitest.Run(t, n.URL, "apply", "-f", dir, "--prune").Want(t, 1, "team is empty")
 		})
 
-		unrelated := rest.and("package.json", `{"name":"Orders"}`).and("plugins/a.test.js", "").and(".old.yaml", orders)
+		unrelated := rest.and("package.json", `{"name":"Orders"}`).and("plugins/b.test.js", "").and(".old.yaml", orders)
 		apply(t, n, unrelated, "--prune").Want(t, 0, "Made 4 changes")
 	})
 }
