@@ -92,23 +92,28 @@ var parameterAliases = map[string]string{
 var needlessParameters = strings.Fields(
 	// libpq
 	`keepalives keepalivesidle keepalivesinterval keepalivescount tcpusertimeout connecttimeout clientencoding
-	fallbackapplicationname loadbalancehosts replication sslcompression sslkeylogfile gsslib gssdelegation ` +
+	fallbackapplicationname loadbalancehosts replication sslcompression sslkeylogfile gsslib gssdelegation
+	sslrenegotiationlimit ` +
 		// Prisma, node-pg and hosted databases
 		`connectionlimit pooltimeout sockettimeout pgbouncer statementcachesize maxconnectionlifetime schema
 		maxidleconnectionlifetime prefersocket querytimeout statementtimeout locktimeout idletimeout max min
-		idleintransactionsessiontimeout uselibpqcompat keepalive binary prepare poolmode supa workaround ` +
+		idleintransactionsessiontimeout uselibpqcompat keepalive binary prepare poolmode supa workaround
+		debug trace flags insecureauth ` +
 		// Rails
 		`adapter pool maxconnections minconnections maxage timeout checkouttimeout reapingfrequency encoding reconnect
-		strict readtimeout writetimeout preparedstatements statementlimit advisorylocks minmessages template ` +
+		strict readtimeout writetimeout preparedstatements statementlimit advisorylocks minmessages template
+		minthreads maxthreads querycache migrationspaths schemacachepath schemadump databasetasks replica ` +
 		// Django and SQLAlchemy
 		`connmaxage connhealthchecks atomicrequests autocommit disableserversidecursors serversidebinding isolationlevel
 		initcommand sqlmode useunicode binaryprefix localinfile usepure authplugin asyncfallback preparethreshold
-		preparedstatementcachesize commandtimeout poolsize poolrecycle poolpreping maxoverflow programname ` +
+		preparedstatementcachesize commandtimeout poolsize poolrecycle poolpreping maxoverflow programname
+		clientflag allowlocalinfile buffered raw connectiontimeout consumeresults getwarnings raiseonwarnings
+		poolresetsession ` +
 		// Laravel and Doctrine
 		`charset collation prefix prefixindexes engine timezone sticky driver serverversion persistent defaultdbname ` +
 		// JDBC and Go
 		`allowpublickeyretrieval stringtype loglevel loc binaryparameters poolmaxconns poolminconns poolmaxconnlifetime
-		poolmaxconnidletime poolhealthcheckperiod`)
+		poolmaxconnidletime poolhealthcheckperiod autosave logger paranoid pedantic`)
 
 var (
 	parameterName = regexp.MustCompile(`^@{0,2}[\w.\[\]-]+$`)
@@ -138,6 +143,7 @@ func newAddress(d *dialect, parts []parameter, known []string, log *slog.Logger)
 		switch {
 		case !parameterName.MatchString(p.name), misplaced.MatchString(p.value) && !strings.HasSuffix(name, "password"):
 			return nil, badDSN(d.example)
+		case p.value == "" && strings.Contains(plainSpelling(p.name), "socket"): // Laravel's default keeps the host
 		case setting >= 0:
 			a.settings[known[setting]] = p.value
 		case tlsParameters[name] != nil:

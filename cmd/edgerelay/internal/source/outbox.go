@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -31,12 +30,13 @@ const (
 // lock, it works through connection poolers, needs no open transaction, and ends if its reader hangs.
 type outbox struct {
 	*tables
-	log     *slog.Logger
-	name    string
-	active  atomic.Bool // collect reads it too
-	renewAt time.Time   // zero before the first renewal
-	pause   time.Duration
-	sweep   *sweep // nil unless customers are deferred
+	log       *slog.Logger
+	name      string
+	active    atomic.Bool // collect reads it too
+	renewAt   time.Time   // zero before the first renewal
+	pause     time.Duration
+	sweep     *sweep // nil unless customers are deferred
+	leftovers leftovers
 	// undeleted is the first row of the last DELETE that found no rows.
 	undeleted rowID
 	// stuckSince is since when the cluster has answered for none of the rows, or zero.
@@ -53,12 +53,22 @@ func (o *outbox) read(ctx context.Context) ([]*record, error) {
 		if err := o.renew(ctx); err != nil {
 			return nil, err
 		}
+		o.removeLeftovers(ctx) // only a new lease outlasts the wait for a lock
 	}
 	if !o.active.Load() {
 		o.pause = renewInterval
 		return nil, nil
 	}
 
+	records, err := o.readWaiting(ctx)
+	if len(records) == 0 && err == nil {
+		return nil, o.leftovers.failure
+	}
+	return records, err
+}
+
+// readWaiting returns the next rows to publish, and sets the pause before the next read.
+func (o *outbox) readWaiting(ctx context.Context) ([]*record, error) {
 	o.pause = 0
 	if o.sweep != nil && o.sweep.over() {
 		o.sweep = nil
@@ -68,7 +78,7 @@ func (o *outbox) read(ctx context.Context) ([]*record, error) {
 	}
 
 	began := time.Now()
-	records, more, err := o.readRows(ctx, outboxTable, "1 = 1")
+	records, more, err := o.readRows(ctx, outboxTable, o.notLeftOver())
 	if !more && err == nil {
 		o.pause = max(pollInterval, time.Since(began)) // slow polls leave the database time for the store
 	}
@@ -97,6 +107,7 @@ func (o *outbox) readPastDeferred(ctx context.Context) ([]*record, error) {
 }
 
 func (o *outbox) readPage(ctx context.Context, condition string) (page []rowHead, more bool, err error) {
+	condition += " AND " + o.notLeftOver()
 	err = o.transact(ctx, func(tx *transaction) { page = tx.selectHeads(outboxTable, condition, pageRows) })
 	return page, len(page) == pageRows, err
 }
@@ -128,21 +139,16 @@ func (o *outbox) renew(ctx context.Context) error {
 	case changed:
 		o.stuckSince = time.Time{}
 		o.sweep = nil
+		o.leftovers = leftovers{}
 		o.log.Info("standing by, because another reader is active")
 	}
 	return nil
 }
 
-// copyToRefused is a format. It takes the result of perRow and a condition. The parameters are those of idsAndReasons.
-const copyToRefused = "INSERT INTO " + refusedTable +
-	" (id, reason, created_at, event, data, ordering_key, customer, channels)" +
-	" SELECT coalesce(%s, id), %[1]s, created_at, event, data, ordering_key, customer, channels" +
-	" FROM " + outboxTable + " WHERE %s ORDER BY position"
-
 func (o *outbox) settle(ctx context.Context) error {
 	if len(o.rowsWith(waiting)) == len(o.rows) {
 		o.stuckSince = cmp.Or(o.stuckSince, time.Now())
-		return nil
+		return o.leftovers.failure
 	}
 	o.stuckSince = time.Time{}
 
@@ -162,31 +168,7 @@ func (o *outbox) settle(ctx context.Context) error {
 	if o.sweep != nil {
 		o.sweep.settle(o.rows)
 	}
-	return nil
-}
-
-// removeAnswered deletes the accepted rows of the last read, and moves the refused ones.
-func (o *outbox) removeAnswered(ctx context.Context) error {
-	answered := o.rowsWith(accepted, duplicate, refused)
-	if len(answered) == 0 {
-		return nil
-	}
-
-	return o.transactBatch(ctx, func(tx *transaction) {
-		if rows := o.rowsWith(refused); len(rows) > 0 {
-			statement := fmt.Sprintf(copyToRefused, perRow(rows), oneOf(o.dialect, rows))
-			tx.exec(statement, slices.Concat(idsAndReasons(rows))...)
-		}
-		if tx.deleteRows(outboxTable, answered) > 0 || tx.err != nil {
-			return
-		}
-
-		// The first time, another reader may have been faster.
-		if o.undeleted == answered[0].rowID {
-			tx.err = errRowsStay
-		}
-		o.undeleted = answered[0].rowID
-	})
+	return o.leftovers.failure
 }
 
 func (o *outbox) collect(ctx context.Context, to chan<- prometheus.Metric) {

@@ -71,12 +71,12 @@ func testBoundedWork(s *shop) {
 }
 
 // Only an error of the server has this remedy, so the server has ended the statement.
-func testLock(s *shop, lock string) {
+func testLockedTable(s *shop) {
 	s.exec(insertion("a"))
 	backup, err := s.db.Conn(s.Context())
 	s.must(nil, err)
 	defer backup.Close()
-	s.must(backup.ExecContext(s.Context(), "BEGIN; "+lock))
+	s.must(backup.ExecContext(s.Context(), "BEGIN; LOCK TABLE edgerelay_outbox"+s.pick("", " WRITE")))
 
 	if s.kind == "postgres" {
 		s.dsn = dbtest.PgBouncer(s, s.dsn)
@@ -89,9 +89,36 @@ func testLock(s *shop, lock string) {
 	s.wantIDs("a")
 }
 
-func testLockedTable(s *shop) { testLock(s, "LOCK TABLE edgerelay_outbox"+s.pick("", " WRITE")) }
+func testLockedRow(s *shop) {
+	s.exec(insertion("a", "not an id"))
+	holder, err := s.db.Begin()
+	s.must(nil, err)
+	defer holder.Rollback()
+	s.must(holder.Exec("SELECT 1 FROM edgerelay_outbox ORDER BY position LIMIT 1 FOR UPDATE"))
 
-func testLockedRow(s *shop) { testLock(s, "SELECT 1 FROM edgerelay_outbox FOR UPDATE") }
+	reader := s.start("--metrics-addr", "127.0.0.1:0")
+	reader.waitFor(s.T, "locks the outbox's tables or rows")
+	s.exec(insertion("b"))
+	s.wantIDs("a", "b")
+	s.waitForRows(2)
+	s.waitForMetric(reader, `failing{side="source"} 1`)
+
+	s.must(nil, holder.Commit())
+	s.waitForRows(0)
+	s.waitForMetric(reader, "refused_rows 1")
+	s.waitForMetric(reader, `failing{side="source"} 0`)
+}
+
+func testReferencedRow(s *shop) {
+	s.exec(insertion("a"))
+	s.exec(`CREATE TABLE notes (n bigint, FOREIGN KEY (n) REFERENCES edgerelay_outbox (position));
+		INSERT INTO notes SELECT position FROM edgerelay_outbox`)
+	s.start().waitFor(s.T, "foreign key")
+
+	s.exec(insertion("b"))
+	s.wantIDs("a", "b")
+	s.waitForRows(1)
+}
 
 func testStatementTimeout(s *shop) {
 	query := s.pick("SELECT extract(epoch FROM current_setting('statement_timeout')::interval)",

@@ -16,6 +16,8 @@ const (
 	deferTime = 5 * time.Second
 	// deferPasses extends deferTime to the time of this many passes, so that a large backlog causes little load.
 	deferPasses = 10
+	// restPasses is the least rest after a pass, as a multiple of its time. It leaves the database time for the store.
+	restPasses = 2
 )
 
 // sweep finds the rows that can be published while customers are deferred: those of other customers that are not behind
@@ -66,12 +68,15 @@ func (s *sweep) startPass() {
 // resting reports whether the pass has gone as far as it can, and its rows are published.
 func (s *sweep) resting() bool { return !s.nextPassAt.IsZero() && len(s.ready) == 0 }
 
+// rested reports whether another pass may start.
+func (s *sweep) rested() bool { return s.resting() && !time.Now().Before(s.nextPassAt) }
+
 // over reports whether it is time to try the deferred customers again.
-func (s *sweep) over() bool { return s.resting() && !s.endsAt.IsZero() && time.Now().After(s.endsAt) }
+func (s *sweep) over() bool { return s.rested() && !s.endsAt.IsZero() && time.Now().After(s.endsAt) }
 
 // advance reads a page, unless rows are ready. readPage returns the rows after a position, and whether there are more.
 func (s *sweep) advance(readPage func(after int64) (page []rowHead, more bool, err error)) error {
-	if s.resting() && len(s.seen) > 0 && !time.Now().Before(s.nextPassAt) {
+	if s.rested() && len(s.seen) > 0 {
 		s.startPass()
 	}
 	if len(s.ready) > 0 || len(s.seen) >= maxSeen {
@@ -91,7 +96,7 @@ func (s *sweep) advance(readPage func(after int64) (page []rowHead, more bool, e
 	}
 
 	if s.nextPassAt.IsZero() && (!more || len(s.seen) >= maxSeen) {
-		s.nextPassAt = time.Now().Add(s.readTime) // leaves the database time for the store
+		s.nextPassAt = time.Now().Add(restPasses * s.readTime)
 	}
 	if s.endsAt.IsZero() && !more {
 		s.endsAt = time.Now().Add(max(deferTime, deferPasses*s.readTime))
@@ -117,9 +122,11 @@ func (s *sweep) classify(head rowHead) {
 // settle takes the outcomes of the first ready rows, or of the batch that caused the sweep. rows must not be empty.
 func (s *sweep) settle(rows []*row) {
 	waits := map[rowID]bool{}
+	deferredRows := map[rowID]bool{} // an UPDATE may have changed their customer since the page was read
 	deferredKeys := map[string]bool{}
 	for _, r := range rows {
 		waits[r.rowID] = r.waits()
+		deferredRows[r.rowID] = r.outcome == deferred
 
 		// A row that is behind a deferred one of its key says nothing about its own customer.
 		if e := &r.event; r.outcome == deferred && !deferredKeys[e.OrderingKey] && e.Customer != "" {
@@ -135,7 +142,7 @@ func (s *sweep) settle(rows []*row) {
 	blockedKeys := map[string]bool{}
 	var stillReady []rowHead
 	for _, head := range s.ready {
-		if s.deferred[head.customer] || blockedKeys[head.key] {
+		if deferredRows[head.rowID] || s.deferred[head.customer] || blockedKeys[head.key] {
 			blockedKeys[head.key] = head.key != ""
 			s.blocked.add(head.key)
 		} else {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 // sweptTable is an outbox in memory. Its cluster defers the customers whose names are in full.
@@ -90,6 +91,44 @@ func TestSweepKeepsTheOrderOfLateCommits(t *testing.T) {
 			}
 		}
 	})
+}
+
+// Each pass finds a new row, which needs another pass.
+func TestSweepsLeaveTheDatabaseMostOfTheTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var passes int64
+		readPage := func(after int64) (page []rowHead, more bool, err error) {
+			if after < 0 {
+				time.Sleep(time.Second)
+				passes++
+				page = []rowHead{{rowID: rowID{position: passes}, key: "k"}}
+			}
+			return page, false, nil
+		}
+
+		s := newSweep(nil)
+		for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(pollInterval) {
+			if s.over() {
+				s = newSweep(nil)
+			}
+			_ = s.advance(readPage) // doesn't fail
+		}
+		if passes != 20 {
+			t.Errorf("%d passes of a second in a minute, want 20", passes)
+		}
+	})
+}
+
+func TestSweepPassesOverARowThatWasGivenToAFullCustomer(t *testing.T) {
+	s := newSweep(nil)
+	s.classify(rowHead{customer: "other"})
+
+	r := &row{record: record{outcome: deferred}}
+	r.event.Customer = "full"
+	s.settle([]*row{r})
+	if len(s.ready) > 0 {
+		t.Error("the row holds up the sweep")
+	}
 }
 
 func TestSweepNotesALimitedNumberOfRows(t *testing.T) {
