@@ -104,3 +104,20 @@ func kafkaTokenRenewal(t *testing.T, b *kafkatest.Broker) {
 	s.awaitCommitted(6)
 	s.wantOrders()
 }
+
+// A connection of the user guest stands in for one whose token has expired: the broker keeps it open and denies access.
+func kafkaDeniedToken(t *testing.T, b *kafkatest.Broker) {
+	s := newKafkaShop(t, b, 1)
+	b.Allow(t, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, s.topic)
+	b.Allow(t, kmsg.ACLOperationRead, kmsg.ACLResourceTypeGroup, s.topic)
+	b.Write(t, s.orders(3)...)
+
+	provider := kafkatest.StartProvider(t, time.Hour)
+	provider.Guest.Store(true)
+	r := s.readAt(kafkaLogin("shop", b.TLSSASL, "oauthbearer&scope=kafka&token_url="+provider.URL), "--tls-ca", b.Cert)
+	r.awaitLog("Read on each --topic").awaitMetric(`failing{side="source"}`, 1, 1)
+
+	provider.Guest.Store(false)
+	s.awaitCommitted(3)
+	s.wantOrders()
+}

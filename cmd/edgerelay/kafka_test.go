@@ -47,6 +47,7 @@ func TestKafka(t *testing.T) {
 			"records on both sides of 1 MiB":                 kafkaLargeRecords,
 			"a refused CloudEvent is read again":             kafkaCloudEventReadAgain,
 			"tokens are renewed":                             kafkaTokenRenewal,
+			"a denied token is replaced":                     kafkaDeniedToken,
 			"TLS and SASL":                                   kafkaLogins,
 			"errors name the remedy":                         kafkaErrors,
 		} {
@@ -203,25 +204,33 @@ func kafkaRefusedTopicFails(t *testing.T, b *kafkatest.Broker) {
 
 func kafkaOverloadedCustomer(t *testing.T, b *kafkatest.Broker) {
 	s := newKafkaShop(t, b, 1, "--max-backlog", "4000")
-	b.CreateTopic(t, s.topic+"-refused", 1)
+	b.CreateTopic(t, s.topic+"-refused", 1, "max.message.bytes", "100000")
 	apiOf(s.node).Must(t, 200, "DELETE", "/api/webhooks/"+s.webhook, "")
-	apiOf(s.node).Subscribe(t, servertest.Respond(t, 500, ""), `,"customer":"down"`)
+	down := apiOf(s.node).Subscribe(t, servertest.Respond(t, 500, ""), `,"customer":"down"`)
 	s.webhook = apiOf(s.node).Subscribe(t, s.receiver.URL, `,"ordered":true,"customer":"up"`).ID
 	var records []*kgo.Record
 	for range 3000 {
 		value := []byte(`{"event":"order.created","customer":"down","ordering_key":"d","data":{}}`)
 		records = append(records, &kgo.Record{Topic: s.topic, Value: value})
 	}
+	tooLargeToSetAside := records[len(records)-1]
+	tooLargeToSetAside.Value = fmt.Appendf(nil,
+		`{"event":"order.created","customer":"down","ordering_key":"d","data":{"a":"%x"}}`,
+		randomText(150_000))
 	for _, r := range s.orders(3) {
 		r.Headers = []kgo.RecordHeader{{Key: "customer", Value: []byte("up")}}
 		records = append(records, r)
 	}
 	b.Write(t, records...)
-	s.read("--refused-topic", s.topic+"-refused", "--customer-from", "header:customer")
+	r := s.read("--refused-topic", s.topic+"-refused", "--customer-from", "header:customer")
 	s.wantOrders()
-	if got := fmt.Sprintf("%s", b.Read(t, s.topic+"-refused", 2000)[0].Headers); !strings.Contains(got, "too many pending") {
+	if got := fmt.Sprintf("%s", b.Read(t, s.topic+"-refused", 1000)[0].Headers); !strings.Contains(got, "too many pending") {
 		t.Errorf("the refused topic has %s", got)
 	}
+
+	apiOf(s.node).Must(t, 200, "DELETE", "/api/webhooks/"+down.ID, "")
+	s.awaitCommitted(3003)
+	r.awaitMetric("losses_total", 0, 0)
 }
 
 func kafkaTwoReaders(t *testing.T, b *kafkatest.Broker) {

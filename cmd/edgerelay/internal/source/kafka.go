@@ -33,10 +33,10 @@ type kafka struct {
 	address kafkaAddress
 	log     *slog.Logger
 
-	client  *kgo.Client        // nil until the brokers have passed a check
-	abort   context.CancelFunc // ends the client's requests and watch
-	started bool               // a check has succeeded
-	queue   []*kafkaRecord     // in the order of their partitions
+	client *kgo.Client        // nil until the brokers have passed a check
+	abort  context.CancelFunc // ends the client's requests and watch
+	joined time.Time          // when the latest client was created; zero until a check has succeeded
+	queue  []*kafkaRecord     // in the order of their partitions
 
 	failure  atomic.Pointer[kafkaFailure] // the latest; poll, watch and the client's commits write it
 	oldest   atomic.Int64                 // unix ms of the oldest record that waited at the last read, or 0; collect reads it
@@ -49,13 +49,19 @@ func (k *kafka) read(ctx context.Context) ([]*record, error) {
 	if k.obsolete && len(k.queue) == 0 {
 		k.close()
 	}
+	if k.needsNewToken() {
+		k.close()
+		k.queue = nil // these records are not committed, so the next client reads them again
+	}
 	if k.client == nil {
 		if err := k.join(ctx); err != nil {
 			return nil, err
 		}
 	}
+
 	k.poll(ctx)
 	k.advance()
+
 	var oldest int64
 	for _, r := range k.queue {
 		if !r.settled {
@@ -63,6 +69,7 @@ func (k *kafka) read(ctx context.Context) ([]*record, error) {
 		}
 	}
 	k.oldest.Store(oldest)
+
 	if len(k.queue) == 0 {
 		return nil, k.health()
 	}
@@ -77,14 +84,14 @@ func (k *kafka) join(ctx context.Context) error {
 	if err != nil {
 		return fatalError{err}
 	}
-	if !k.started {
+	if k.joined.IsZero() {
 		if _, err := k.metadata(ctx, probe); err != nil {
 			probe.Close()
 			return k.explain(err)
 		}
 	}
 
-	k.started = true
+	k.joined = time.Now()
 	k.obsolete = false
 	ctx, k.abort = context.WithCancel(context.WithoutCancel(ctx)) // close still commits
 	k.client, err = k.address.connect(
@@ -202,7 +209,7 @@ func (k *kafka) settle(ctx context.Context) error {
 	var toSetAside []*kafkaRecord
 	for _, r := range k.queue {
 		if r.outcome == deferred && k.flags.RefusedTopic != "" { // it would hold up all other customers
-			r.refuse("overloaded: the customer of this event, or of an earlier one with its key, has too many pending deliveries")
+			r.refuse(overloadedReason)
 		}
 		switch {
 		case r.settled || r.waits():

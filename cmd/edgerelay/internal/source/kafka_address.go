@@ -27,6 +27,8 @@ type kafkaAddress struct {
 	sasl    sasl.Mechanism // nil without a user
 }
 
+func (a kafkaAddress) usesTokens() bool { return a.sasl != nil && a.sasl.Name() == "OAUTHBEARER" }
+
 // badKafkaAddress returns an error about the address. why must not quote it, because any part of a malformed address
 // can be the password.
 func badKafkaAddress(why string) error {

@@ -54,12 +54,14 @@ func cloudEventData(attributes map[string][]byte) []byte {
 
 // cloudEventID returns the event id of a binary CloudEvent, or "" if it has no id. Its own id would not do: that is
 // unique only within its source, and Debezium gives the same id to all rows at one position of the database's log.
-func cloudEventID(r *kgo.Record) string {
+func cloudEventID(r *kgo.Record, orderingKey string) string {
 	id := lastHeader(r, "ce_id")
 	if id == "" {
 		return ""
 	}
-	return asID(fmt.Sprintf("%q %q %s", lastHeader(r, "ce_source"), id, r.Value))
+
+	identity := []string{lastHeader(r, "ce_source"), id, lastHeader(r, "ce_type"), orderingKey}
+	return asID(fmt.Sprintf("%x %s", identity, r.Value))
 }
 
 // payloadOf undoes the JSON converters of Kafka Connect. It removes the prefix of a schema registry, the envelope of

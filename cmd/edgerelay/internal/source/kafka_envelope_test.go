@@ -92,7 +92,7 @@ func TestCloudEventWithOtherDataIsRefused(t *testing.T) {
 // The id must never change, or records that are read again after an upgrade would be accepted twice.
 func TestBothModesOfACloudEventAreTheSameEvent(t *testing.T) {
 	const at = "2025-01-16T11:30:00+01:00"
-	const want = `{"id":"evt_050a882d56e3ce809ecdbc8bae78151a","event":"order.created","data":{"a":1},` +
+	const want = `{"id":"evt_a721fa1932cea62cf0aa7d64fb4629fe","event":"order.created","data":{"a":1},` +
 		`"created_at":"2025-01-16T10:30:00Z","ordering_key":"7"}`
 	m := eventMapping{Unwrap: true, OrderingKeyFrom: place{"header", "ce_subject"}}
 	for _, record := range []*kgo.Record{
@@ -108,10 +108,16 @@ func TestBothModesOfACloudEventAreTheSameEvent(t *testing.T) {
 
 func TestDifferentCloudEventsHaveDifferentIDs(t *testing.T) {
 	seen := map[string]bool{}
-	for _, c := range [][3]string{
-		{"/a", "11", "{}"}, {"/a", "12", "{}"}, {"/b", "11", "{}"}, {"/a1", "1", "{}"}, {"/a", "11", `{"row":2}`},
+	for _, c := range []struct{ source, id, event, key, data string }{
+		{"/a", "11", "a.b", "7", "{}"},
+		{"/b", "11", "a.b", "7", "{}"},
+		{"/a", "12", "a.b", "7", "{}"},
+		{"/a1", "1", "a.b", "7", "{}"},
+		{"/a", "11", "a.c", "7", "{}"},
+		{"/a", "11", "a.b", "8", "{}"},
+		{"/a", "11", "a.b", "7", `{"row":2}`},
 	} {
-		record := kafkaRecordOf("", c[2], "ce_type", "a.b", "ce_source", c[0], "ce_id", c[1])
+		record := kafkaRecordOf(c.key, c.data, "ce_type", c.event, "ce_source", c.source, "ce_id", c.id)
 		id := unwrapping(wholeEvents).convert(record).event.ID
 		if seen[id] || !relay.ValidID(id) {
 			t.Errorf("%q has the id %q", c, id)

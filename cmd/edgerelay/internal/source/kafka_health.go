@@ -49,6 +49,14 @@ func (k *kafka) health() error {
 	return partialError{err}
 }
 
+// needsNewToken reports whether the reader should log in again. Some brokers keep a connection open after its token has
+// expired, and deny its requests. That looks like a missing right, so a client that has just logged in is kept.
+func (k *kafka) needsNewToken() bool {
+	failure := k.failure.Load()
+	return k.address.usesTokens() && failure != nil && failure.at.Sub(k.joined) > failureLasts &&
+		isAny(failure.err, kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed)
+}
+
 // committed reports the error of a commit.
 func (k *kafka) committed(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
 	if err == nil {
@@ -122,13 +130,17 @@ func (k *kafka) metadata(ctx context.Context, probe *kgo.Client) (*kmsg.Metadata
 func (k *kafka) explain(err error) error {
 	// Some errors are typical of a wrong setting, but a running reader also sees them during maintenance.
 	atStart := fatal
-	if k.started {
+	if !k.joined.IsZero() {
 		atStart = fmt.Errorf
 	}
+	denied := fatal
+	if k.address.usesTokens() {
+		denied = atStart // see needsNewToken
+	}
+
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	_, misnamed := errors.AsType[x509.HostnameError](err)
 	tokenErr, noToken := errors.AsType[tokenError](err)
-	usesTokens := k.address.sasl != nil && k.address.sasl.Name() == "OAUTHBEARER"
 	text := strings.TrimSuffix(err.Error(), ".") // some errors have no type
 
 	switch {
@@ -136,7 +148,7 @@ func (k *kafka) explain(err error) error {
 		return atStart("%s. Check the client's id and secret, token_url, scope and audience in %s", text, dsnVariable)
 	case noToken:
 		return fmt.Errorf("%s. Check the OAuth provider, and token_url in %s", text, dsnVariable)
-	case usesTokens && isAny(err, kerr.SaslAuthenticationFailed):
+	case k.address.usesTokens() && isAny(err, kerr.SaslAuthenticationFailed):
 		return atStart("%s. The broker refuses the token: check scope, audience and extension_NAME in %s",
 			text, dsnVariable)
 	case isAny(err, kerr.SaslAuthenticationFailed):
@@ -146,9 +158,9 @@ func (k *kafka) explain(err error) error {
 	case isAny(err, kerr.IllegalSaslState):
 		return fatal("%s. This port takes no password: use another port, or remove the user and sasl from %s", text, dsnVariable)
 	case isAny(err, kerr.TopicAuthorizationFailed):
-		return fatal("%s. Grant the user Read on each --topic, and Write on the --refused-topic", text)
+		return denied("%s. Grant the user Read on each --topic, and Write on the --refused-topic", text)
 	case isAny(err, kerr.GroupAuthorizationFailed):
-		return fatal("%s. Grant the user Read on the group %s, or name another with --group", text, k.flags.Group)
+		return denied("%s. Grant the user Read on the group %s, or name another with --group", text, k.flags.Group)
 	case isAny(err, kerr.InconsistentGroupProtocol, kerr.InvalidGroupID):
 		return fatal("%s. Name a group with --group that no other program uses", text)
 	case isAny(err, kerr.InvalidSessionTimeout):

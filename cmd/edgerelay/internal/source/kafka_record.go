@@ -141,7 +141,7 @@ func (m *eventMapping) convert(from *kgo.Record) *kafkaRecord {
 	e := &r.event
 	err := m.fill(e, content)
 	if e.ID == "" && m.isCloudEvent(content) {
-		e.ID = cloudEventID(content)
+		e.ID = cloudEventID(content, e.OrderingKey)
 	}
 	if e.ID == "" {
 		e.ID = recordID(from)

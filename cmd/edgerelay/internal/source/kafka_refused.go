@@ -23,6 +23,10 @@ const (
 	timestampHeader = "edgerelay-timestamp"
 )
 
+// overloadedReason is the reason of a record that is valid, and is set aside only to let other customers' records pass.
+const overloadedReason = "overloaded: the customer of this event, or of an earlier one with its key, " +
+	"has too many pending deliveries"
+
 // refusedBatchBytes limits the records that are written together. It is well below the usual limits of brokers.
 const refusedBatchBytes = 256 << 10
 
@@ -53,10 +57,23 @@ func (k *kafka) setAside(ctx context.Context, records []*kafkaRecord) error {
 		return k.setAside(ctx, records[half:])
 	}
 
-	if err := k.writeRefused(ctx, records, (*kafkaRecord).refusedNote); err != nil {
+	return k.handleTooLarge(ctx, records[0])
+}
+
+// handleTooLarge writes a note instead of a record that doesn't fit into the refused topic. A valid record is never
+// given up: it waits for its customer again.
+func (k *kafka) handleTooLarge(ctx context.Context, r *kafkaRecord) error {
+	if r.reason == overloadedReason {
+		r.outcome = deferred
+		r.reason = ""
+		return nil
+	}
+
+	if err := k.writeRefused(ctx, []*kafkaRecord{r}, (*kafkaRecord).refusedNote); err != nil {
 		return err
 	}
-	from := records[0].from
+
+	from := r.from
 	k.lost("a refused record is too large for the refused topic, which has only a note of it. "+
 		"Raise its max.message.bytes", "topic", from.Topic, "partition", from.Partition, "offset", from.Offset)
 	return nil

@@ -18,6 +18,7 @@ type Provider struct {
 	URL    string
 	Issued atomic.Int64 // tokens so far
 	Down   atomic.Bool  // it answers 503
+	Guest  atomic.Bool  // its tokens are for the user guest, and it says that they expire at once
 }
 
 // StartProvider starts a provider whose tokens have a lifetime. It stops when the test ends.
@@ -33,12 +34,18 @@ func StartProvider(t testing.TB, lifetime time.Duration) *Provider {
 		case secret != url.QueryEscape(Password):
 			http.Error(w, `{"error":"invalid_client","error_description":"`+secret+`"}`, http.StatusUnauthorized)
 		default:
+			expiresIn := lifetime
+			if p.Guest.Load() {
+				client = "guest"
+				expiresIn = 0
+			}
+
 			p.Issued.Add(1)
 			claims := fmt.Appendf(nil, `{"sub":%q,"scope":%q,"exp":%d}`,
 				client, r.PostFormValue("scope"), time.Now().Add(lifetime).Unix())
 			encode := base64.RawURLEncoding.EncodeToString
 			fmt.Fprintf(w, `{"access_token":"%s.%s.","token_type":"Bearer","expires_in":%.0f}`,
-				encode([]byte(`{"alg":"none"}`)), encode(claims), lifetime.Seconds())
+				encode([]byte(`{"alg":"none"}`)), encode(claims), expiresIn.Seconds())
 		}
 	}))
 
