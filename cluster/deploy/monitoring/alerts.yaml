@@ -115,8 +115,10 @@ groups:
       - alert: EdgerelayInboundRefuses
         # One request that was not stored is enough, because some providers never repeat a request.
         expr: >-
-          sum by (job, cluster, namespace, service, store, inbound)
+          (sum by (job, cluster, namespace, service, store, inbound)
             (increase(edgerelay_inbound_requests_total{result!~"accepted|duplicate|ping"}[1h])) >= 3
+          or sum by (job, cluster, namespace, service, store, inbound)
+            (increase(edgerelay_inbound_requests_total{result=~"no_secret|wrong_signature|wrong_time"}[1h])) > 0)
           unless sum by (job, cluster, namespace, service, store, inbound)
             (increase(edgerelay_inbound_requests_total{result=~"accepted|duplicate"}[1h])) > 0
           or sum by (job, cluster, namespace, service, store, inbound)

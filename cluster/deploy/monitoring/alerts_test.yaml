@@ -238,6 +238,7 @@ tests:
       - {series: 'edgerelay_inbound_requests_total{inbound="lost", result="accepted"}', values: '0x30 1+1x70'}
       - {series: 'edgerelay_inbound_requests_total{inbound="lost", result="not_stored"}', values: '0x30 0x50 1x20'}
       - {series: 'edgerelay_inbound_requests_total{inbound="large", result="too_large"}', values: '0x30 0x50 1x20'}
+      - {series: 'edgerelay_inbound_requests_total{inbound="small", result="wrong_signature"}', values: '0x30 0x50 1x20'}
       # No alert: wrong signatures while another node accepts requests, and two visits with a browser.
       - {series: 'edgerelay_inbound_requests_total{inbound="busy", result="wrong_signature"}', values: '0x30 9+9x70'}
       - {series: 'edgerelay_inbound_requests_total{inbound="busy", result="accepted", instance="b"}', values: '0x30 1+1x70'}
@@ -250,3 +251,4 @@ tests:
           - {labels: '{alertname="EdgerelayInboundRefuses", inbound="secret"}', value: 1}
           - {labels: '{alertname="EdgerelayInboundRefuses", inbound="lost"}', value: 1}
           - {labels: '{alertname="EdgerelayInboundRefuses", inbound="large"}', value: 1}
+          - {labels: '{alertname="EdgerelayInboundRefuses", inbound="small"}', value: 1}
