@@ -53,8 +53,9 @@ var wrappers = map[string][]string{
 	"github.com/yuin/goldmark":      {"relay/docs"},
 	"cel.dev/cel-go":                {"relay/filter"},
 	"github.com/evanw/esbuild":      {program + "/internal/typescript"},
-	"golang.org/x/text": { // messages; legacy encodings
+	"golang.org/x/text": { // messages; legacy encodings; normal forms of names
 		"relay/schema", api + "/web", api + "/plan", "relay/userinput", internal + "deliver/wire",
+		program + "/internal/applycmd",
 	},
 }
 
