@@ -58,7 +58,8 @@ func parseKafkaAddress(text string, fromFlags *tls.Config) (a kafkaAddress, err 
 	if scheme == "kafka+ssl" {
 		fromFlags = cmp.Or(fromFlags, &tls.Config{})
 	}
-	if a.tls, err = parseKafkaTLS(parameters, fromFlags); err != nil {
+	a.tls, err = parseKafkaTLS(parameters, fromFlags)
+	if err != nil {
 		return a, err
 	}
 

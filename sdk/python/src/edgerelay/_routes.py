@@ -3367,6 +3367,7 @@ class Routes(Runner):
         sent or stored. `edgerelay apply` uses this route, and the manual's page *Configuration in Git* has the rules.
         The response is 400 if a part is invalid, the name of a webhook is ambiguous, or a changed plugin fails its
         trial. Plan again after uploading the plugins, because the numbers of their versions are known only then.
+        The warnings `secret_kept` and `refresh_token_kept` name differences that no step can remove.
 
         At most 64 MiB.
         """
