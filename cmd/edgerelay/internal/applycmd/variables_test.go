@@ -30,7 +30,7 @@ func TestDefaultsWorkAsInCompose(t *testing.T) {
 
 	const forms = "${NAME:-default}"
 	for text, want := range map[string]string{
-		"${EMPTY:?ask Ann}": "ask Ann", "${EMPTY:-${UNSET}}": "UNSET", "${file:${SET}}": "can't contain",
+		"${EMPTY:?see the vault}": "see the vault", "${EMPTY:-${UNSET}}": "UNSET", "${file:${SET}}": "can't contain",
 		"${API-KEY}": forms, "${SET:+a}": forms, "${SET:a}": forms, "${SET:-a": forms, "${{ secrets.A }}": forms,
 	} {
 		if _, _, err := expandText(text); err == nil || !strings.Contains(err.Error(), want) {
