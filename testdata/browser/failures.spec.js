@@ -269,7 +269,7 @@ test('after an outage, the list offers longer retries and a replay', async ({
   let delivered = 0;
   receiver.respond = () => void delivered++;
 
-  await page.goto('/webhooks');
+  await page.goto('/webhooks?status=problem');
   await expect(page.getByText('3 deliveries')).toBeVisible();
   await expectAccessible(page);
   await page.getByRole('link', {name: 'Change retries'}).click();

@@ -44,8 +44,11 @@ test('a webhook on hold is listed first, explained and released', async ({
     await expectUsableEverywhere(page);
   });
 
-  await test.step('the list begins with the problems', async () => {
+  await test.step('the list leads to the problems', async () => {
     await page.goto('/webhooks');
+    await expect(page.getByRole('row', {name: /ERP orders.*Invalid signature/})).toBeVisible();
+    await expect(problems).toHaveCount(0);
+    await page.getByRole('link', {name: '2 webhooks need attention'}).click();
     await expect(problems.getByRole('heading')).toHaveText(
       /^1 webhook is on hold, 1 is failing, 30 deliveries wait, the oldest/,
     );
@@ -59,6 +62,7 @@ test('a webhook on hold is listed first, explained and released', async ({
   });
 
   await test.step('the list can be sorted, and filtered by problems', async () => {
+    await page.goto('/webhooks');
     const expectOrder = names => expect(page.locator('tbody .name')).toHaveText(names.split(', '));
     const sortBy = name => page.getByRole('columnheader', {name}).getByRole('button').click();
     await expectOrder('ERP orders, Inventory, Analytics, Shop 9, Shop 10');
@@ -77,7 +81,7 @@ test('a webhook on hold is listed first, explained and released', async ({
   });
 
   await test.step('after a repair, the next attempt ends the hold', async () => {
-    await page.goto('/webhooks');
+    await page.goto('/webhooks?status=problem');
     // The receiver works again from the test event on. Otherwise the button might disappear before the click.
     receiver.respond = ({headers}) => {
       if (!headers['x-webhook-test']) return invalidSignature;
@@ -86,6 +90,7 @@ test('a webhook on hold is listed first, explained and released', async ({
     await problems.getByRole('button', {name: 'Test'}).click();
     await expectMessage(/200 in/);
     await expect(problems.getByRole('heading')).toHaveText('1 webhook is failing, 3 deliveries failed');
+    await page.goto('/webhooks');
     await expect(page.getByRole('row', {name: /ERP orders.*Active/})).toBeVisible();
   });
 });
@@ -123,7 +128,7 @@ test('a webhook is not green while nothing arrives', async ({page, node, receive
       'Active',
     ]);
     const problems = page.getByRole('region', {name: 'Problems'});
-    await problems.getByRole('link', {name: 'Show all'}).click();
+    await page.getByRole('link', {name: '7 webhooks need attention'}).click();
     await expect(problems.locator('li')).toHaveCount(7);
     await expect(problems.getByText('HTTP 401: Invalid signature')).toHaveCount(2);
     await expect(problems.getByText('was switched off because the receiver answered 410')).toBeVisible();
@@ -225,7 +230,7 @@ test('the event that blocks an ordering key is attempted now, then given up', as
   const delivery = async id => (await node.get('/api/events/' + id)).deliveries[0];
   await expect.poll(async () => (await node.get('/api/problems')).length).toBe(1); // after 30 seconds
 
-  await page.goto('/webhooks');
+  await page.goto('/webhooks?status=problem');
   const problems = page.getByRole('region', {name: 'Problems'});
   await expect(problems).toContainText('Event poison keeps failing, and holds up the ordering key order-7.');
   await expect(problems.getByRole('link', {name: 'View event'})).toHaveAttribute('href', /events\/poison/);

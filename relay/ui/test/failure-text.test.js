@@ -25,7 +25,7 @@ test('times of today have no date', () => {
   const now = Date.parse(at(12, '09:00'));
   assert.match(timeSpan(at(12, '02:57'), at(12, '02:58'), now, 'en-GB'), /^02:57\s?–\s?02:58$/);
   assert.equal(timeSpan(at(12, '02:57'), at(12, '02:57'), now, 'en-GB'), '02:57');
-  assert.match(timeSpan(at(12, '13:51'), at(12, '13:51'), now, 'en-US'), /^0?1:51\sPM$/);
+  assert.match(timeSpan(at(12, '13:51'), at(12, '13:51'), now, 'en-US'), /^1:51\sPM$/);
   assert.match(
     timeSpan(at(11, '23:50'), at(12, '02:58'), now, 'en-GB'),
     /^11 Mar.*23:50\s?–\s?12 Mar.*02:58$/,

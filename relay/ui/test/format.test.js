@@ -16,6 +16,18 @@ test('numbers, percents and durations have the notation of one locale', () => {
   assert.equal(english.duration(90_000), '1.5 min');
 });
 
+test('a low rate has a longer unit of time', () => {
+  const {rateText} = formatsFor('en-GB');
+  const texts = [0, 1200, 0.5, 0.005, 0.000012].map(rateText);
+  assert.deepEqual(texts, ['0/s', '1,200/s', '30/min', '18/h', '1/day']);
+});
+
+test('a time of day has a leading zero only on a 24-hour clock', () => {
+  const at = new Date(2026, 0, 5, 2, 50).getTime();
+  assert.equal(formatsFor('en-GB').timeOfDay(at), '02:50');
+  assert.match(formatsFor('en-US').timeOfDay(at), /^2:50\sAM$/);
+});
+
 test('the time in a list is as long as it has to be', () => {
   const {recentTime} = formatsFor('en-GB');
   const now = Date.parse('2026-12-21T12:00:00');

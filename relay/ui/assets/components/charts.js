@@ -1,6 +1,6 @@
 // @ts-check
 // Charts of statistics, drawn by uPlot, and the sparkline of the webhook list.
-import {html, useEffect, useLayoutEffect, useRef, useState, duration, count} from '../kit.js';
+import {html, useEffect, useLayoutEffect, useRef, useState, duration, count, timeOfDay} from '../kit.js';
 import {Panel} from './parts.js';
 import {levelLine, periodsBetween, stackedValues} from './chart-data.js';
 
@@ -11,7 +11,6 @@ import {levelLine, periodsBetween, stackedValues} from './chart-data.js';
  *   property of the style sheet; total is shown in the legend
  */
 
-const clock = new Intl.DateTimeFormat(undefined, {hour: '2-digit', minute: '2-digit', hour12: false});
 const day = new Intl.DateTimeFormat(undefined, {day: 'numeric', month: 'short'});
 const height = 210;
 
@@ -44,7 +43,7 @@ function canvasColour(name) {
 
 /** periodText names the period that begins at a time. */
 const periodText = (/** @type {number} */ at, /** @type {number} */ step) =>
-  step < 86400e3 ? `${day.format(at)}, ${clock.format(at)}–${clock.format(at + step)}` : day.format(at);
+  step < 86400e3 ? `${day.format(at)}, ${timeOfDay(at)}–${timeOfDay(at + step)}` : day.format(at);
 
 // plotOptions returns what uPlot needs. latest has the chart's current properties.
 function plotOptions(latest, width, onCursor) {
@@ -76,7 +75,7 @@ function plotOptions(latest, width, onCursor) {
           paths: uPlot.paths.bars({size: [0.8, 40]}),
           points: {show: false},
         };
-  const timeText = t => (length() > 36 * 3600 ? day : clock).format(t * 1000);
+  const timeText = t => (length() > 36 * 3600 ? day.format(t * 1000) : timeOfDay(t * 1000));
   const valueText = v => (v === 0 ? '0' : unit.text(v));
   let isDragged = false;
   return {
@@ -103,7 +102,7 @@ function plotOptions(latest, width, onCursor) {
       y: {range: (_, low, high) => [0, Math.max(high * 1.08, unit.least)]},
     },
     axes: [
-      {...axis, size: 32, values: (_, ticks) => ticks.map(timeText)},
+      {...axis, size: 32, space: 64, values: (_, ticks) => ticks.map(timeText)},
       {...axis, size: 60, values: (_, ticks) => ticks.map(valueText)},
     ],
     series: [{}, ...series.map(line)],

@@ -79,10 +79,11 @@ export function localTime(time) {
 
 /**
  * TimeRange edits the query parameters range, or since and until. A range that is required can't be
- * "Any time".
- * @param {{params: TimeParams, onChange: (changes: TimeParams) => void, required?: boolean}} props
+ * "Any time". Charts have steps of five minutes, so their ranges start at an hour.
+ * @param {{params: TimeParams, onChange: (changes: TimeParams) => void, required?: boolean,
+ *   forCharts?: boolean}} props
  */
-export function TimeRange({params, onChange, required = false}) {
+export function TimeRange({params, onChange, forCharts = false, required = forCharts}) {
   const [isOpen, setIsOpen] = useState(false); // a time that is being typed is empty for a moment
   const isCustom = Boolean(isOpen || params.since || params.until);
   const select = range => {
@@ -98,7 +99,8 @@ export function TimeRange({params, onChange, required = false}) {
       onChange({range: '', [name]: toISO(value) ?? ''});
     }}/></label>`;
   const current = isCustom ? 'custom' : params.range || '';
-  const all = required ? options : [['', 'Any time'], ...options];
+  const offered = forCharts && current !== '15m' ? options.slice(1) : options;
+  const all = required ? offered : [['', 'Any time'], ...offered];
   return html`<select aria-label="Time range" value=${current} onChange=${e => select(e.target.value)}>
       ${all.map(([value, text]) => html`<option value=${value} selected=${value === current}>${text}</option>`)}
     </select>

@@ -11,6 +11,26 @@ const hour = 60 * minute;
 const day = 24 * hour;
 
 /**
+ * rateUnit returns the unit of time that suits a rate, and its length in seconds.
+ * @type {(perSecond: number) => [unit: string, seconds: number]}
+ */
+export function rateUnit(perSecond) {
+  if (perSecond === 0 || perSecond >= 1) return ['s', 1];
+  if (perSecond * 60 >= 1) return ['min', 60];
+  if (perSecond * 3600 >= 1) return ['h', 3600];
+  return ['day', 86400];
+}
+
+/**
+ * clockOptions returns how every time of day is written: "02:50" or "2:50 AM".
+ * @type {(locale?: string) => Intl.DateTimeFormatOptions}
+ */
+export function clockOptions(locale) {
+  const {hour12} = new Intl.DateTimeFormat(locale, {hour: 'numeric'}).resolvedOptions();
+  return {hour: hour12 ? 'numeric' : '2-digit', minute: '2-digit'};
+}
+
+/**
  * formatsFor returns the functions that write numbers and times for a locale, all in its notation.
  * @param {string} [locale] the browser's by default
  */
@@ -21,7 +41,7 @@ export function formatsFor(locale) {
   const small = new Intl.NumberFormat(locale, {maximumSignificantDigits: 2});
   const percents = new Intl.NumberFormat(locale, {style: 'percent', minimumFractionDigits: 1});
   const wholePercents = new Intl.NumberFormat(locale, {style: 'percent'});
-  const clock = /** @type {const} */ ({hour: '2-digit', minute: '2-digit'});
+  const clock = clockOptions(locale);
   const date = /** @type {const} */ ({month: 'short', day: 'numeric'});
   const today = new Intl.DateTimeFormat(locale, clock);
   const thisYear = new Intl.DateTimeFormat(locale, {...date, ...clock});
@@ -45,8 +65,15 @@ export function formatsFor(locale) {
     /** @param {number | null | undefined} rate from 0 to 1 */
     percent: rate => (rate == null ? '–' : (rate === 1 ? wholePercents : percents).format(rate)),
 
-    /** @param {number} rate */
-    perSecond: rate => (rate < 10 ? small : whole).format(rate) + '/s',
+    /**
+     * rateText writes a rate in the shortest unit of time in which it is at least 1: "12/s", "3/h".
+     * @param {number} perSecond
+     */
+    rateText(perSecond) {
+      const [unit, seconds] = rateUnit(perSecond);
+      const rate = perSecond * seconds;
+      return `${(rate < 10 ? small : whole).format(rate)}/${unit}`;
+    },
 
     /** @param {number | null | undefined} ms */
     duration(ms) {
@@ -89,11 +116,14 @@ export function formatsFor(locale) {
     },
 
     /** @param {string | number} at */
+    timeOfDay: at => today.format(new Date(at)),
+
+    /** @param {string | number} at */
     fullTime: at => full.format(new Date(at)),
   };
 }
 
-export const {count, plural, percent, perSecond, duration, bytes, recentTime, exactTime, fullTime} =
+export const {count, plural, percent, rateText, duration, bytes, recentTime, exactTime, timeOfDay, fullTime} =
   formatsFor();
 
 /** @param {string | number} at */

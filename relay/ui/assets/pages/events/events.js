@@ -37,10 +37,10 @@ const statuses = [
 ];
 const noFilter = {event: '', status: '', customer: '', ref: '', text: '', range: '', since: '', until: ''};
 const heads = [
-  ['Event', 210, 'fluid'],
-  ['Payload', 0, 'hide'],
-  ['Webhooks', 220, 'fluid'],
-  ['Received', 130, 'hide'],
+  ['Event', 250],
+  ['Payload', 0],
+  ['Webhooks', 260],
+  ['Received', 140],
 ];
 
 export function Events() {
@@ -73,7 +73,8 @@ export function Events() {
       ? html`<${NoMatches} what="events" onClear=${() => setParams(noFilter)}/>`
       : html`<${FirstEvent}/>`;
   const table = () =>
-    html`<${Table} list=${list} row=${row} heads=${heads} title="Newest first" actions=${actions}/>`;
+    html`<div class="event-list">
+    <${Table} list=${list} row=${row} heads=${heads} title="Newest first" actions=${actions}/></div>`;
   return html`<div class="page">
     <div class="head"><div class="grow"><h1>Events</h1>
       <p class="sub">What your application has published</p></div>
@@ -102,10 +103,10 @@ function Row({e, text, webhooks, props}) {
   const href = eventAddress(e.id, e.ordering_key);
   return html`<tr ...${props} onClick=${() => navigate(href)}>
     <td><${Link} class="name" href=${href} onClick=${x => x.stopPropagation()}><${Text}>${e.event}</></>
-      <div><span class="phone soft small"><${Time} at=${e.accepted_at}/></span></div></td>
-    <td class="hide"><${Excerpt} e=${e} text=${text}/></td>
+      <div class="soft small mono cut" title=${e.id}><${Text}>${e.id}</></div></td>
+    <td><${Excerpt} e=${e} text=${text}/></td>
     <td><${Outcome} of=${outcomeOf(e, webhooks)}/></td>
-    <td class="hide"><${Time} at=${e.accepted_at}/></td></tr>`;
+    <td><${Time} at=${e.accepted_at}/></td></tr>`;
 }
 
 function FirstEvent() {

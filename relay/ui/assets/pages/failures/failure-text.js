@@ -1,5 +1,6 @@
 // @ts-check
 // Failed deliveries in words, and the requests that select or replay them.
+import {clockOptions} from '../../text/format.js';
 
 /**
  * @typedef {{since?: string, until?: string, event?: string, response_code?: string, error?: string}} FailureFilter
@@ -50,8 +51,7 @@ export function timeSpan(first, last, now = Date.now(), locale) {
     isToday = from.toDateString() === new Date(now).toDateString();
   const format = new Intl.DateTimeFormat(locale, {
     ...(!isToday && {month: 'short', day: 'numeric'}),
-    hour: '2-digit',
-    minute: '2-digit',
+    ...clockOptions(locale),
   });
   return format.formatRange(from, new Date(last));
 }

@@ -1,6 +1,6 @@
 // @ts-check
 // The numbers and charts of the overview.
-import {html, navigate, query, count, duration, percent, perSecond, Link, Text} from '../../kit.js';
+import {html, navigate, query, count, duration, percent, rateText, rateUnit, Link, Text} from '../../kit.js';
 import {Cards, Empty, Panel} from '../../components/parts.js';
 import {Chart, ResponseTimes} from '../../components/charts.js';
 import {shareOf} from '../../components/chart-data.js';
@@ -15,8 +15,8 @@ export function Figures({s, isAll, onSelect}) {
   const isGood = s.success_rate >= 0.99 && s.attention.webhooks === 0 && !s.attention.deliveries_paused_since;
   const colour = isGood ? 'good' : s.success_rate !== null && s.success_rate < 0.9 ? 'bad' : '';
   const cards = html`<${Cards} all=${[
-    [count(s.events), `events, ${perSecond(s.events_per_second)}`],
-    [count(s.attempts - s.failed_attempts), `delivered, ${perSecond(s.deliveries_per_second)}`],
+    [count(s.events), `events, ${rateText(s.events_per_second)}`],
+    [count(s.attempts - s.failed_attempts), `delivered, ${rateText(s.deliveries_per_second)}`],
     [percent(s.success_rate), 'success rate', colour],
     [count(s.failed), 'failed', s.failed ? 'bad' : ''],
     [count(s.backlog.pending), 'pending now'],
@@ -32,25 +32,47 @@ export function Figures({s, isAll, onSelect}) {
   const chart = (title, props) =>
     html`<${Panel} title=${title}><${Chart} title=${title} ...${shared} ...${props}/></>`;
   return html`${cards}
-    <div class="two">${chart('Events and deliveries per second', rates(s))}${chart('Success rate', shares(s))}</div>
+    <div class="two">${chart('Events and deliveries', rates(s))}${chart('Success rate', shares(s))}</div>
     <div class="two"><${ResponseTimes} s=${s} ...${shared}/>${chart('Backlog', backlog(s))}</div>
     ${s.events > 0 && html`<${BusiestTypes} s=${s} addressOf=${!isAll && eventsOf}/>`}`;
 }
 
-const rates = s => ({
-  points: s.series.map(p =>
-    p.seconds < minSeconds ? {...p, events_per_second: null, deliveries_per_second: null} : p,
-  ),
-  series: [
-    {name: 'deliveries_per_second', label: 'Delivered', colour: 'chart-succeeded'},
-    {name: 'events_per_second', label: 'Events', colour: 'chart-p95', isLine: true},
-  ].map(series => ({...series, total: perSecond(s[series.name])})),
-  axis: {text: perSecond, least: 0.001},
-  describe: p => [
-    ['Events', `${count(p.events)} (${perSecond(p.events_per_second)})`],
-    ['Delivered', `${count(p.attempts - p.failed_attempts)} (${perSecond(p.deliveries_per_second)})`],
-  ],
-});
+// The axis has one unit of time, which suits the busiest period.
+function rates(s) {
+  const isMeasured = p => p.seconds >= minSeconds;
+  const measured = s.series.filter(isMeasured).flatMap(p => [p.events_per_second, p.deliveries_per_second]);
+  const [unit, seconds] = rateUnit(Math.max(0, ...measured));
+  return {
+    points: s.series.map(p => ({
+      ...p,
+      eventRate: isMeasured(p) ? p.events_per_second * seconds : null,
+      deliveryRate: isMeasured(p) ? p.deliveries_per_second * seconds : null,
+    })),
+    series: [
+      {
+        name: 'deliveryRate',
+        label: 'Delivered',
+        colour: 'chart-succeeded',
+        total: rateText(s.deliveries_per_second),
+      },
+      {
+        name: 'eventRate',
+        label: 'Events',
+        colour: 'chart-p95',
+        total: rateText(s.events_per_second),
+        isLine: true,
+      },
+    ],
+    axis: {text: n => (Number.isInteger(n) ? `${count(n)}/${unit}` : ''), least: 4},
+    describe: p => {
+      const withRate = (n, rate) => (isMeasured(p) ? `${count(n)} (${rateText(rate)})` : count(n));
+      return [
+        ['Events', withRate(p.events, p.events_per_second)],
+        ['Delivered', withRate(p.attempts - p.failed_attempts, p.deliveries_per_second)],
+      ];
+    },
+  };
+}
 
 // Pending deliveries have a share too, because the success rate stays high while an outage makes deliveries wait.
 function shares(s) {

@@ -39,7 +39,7 @@ function Content({isAll}) {
   useInterval(5000, stats.reload);
   useInterval(5000, webhooks.reload, isNew);
   const onSelect = selected => setParams({range: '', ...selected}, {push: true});
-  const filter = html`<div class="filters"><${TimeRange} params=${range} onChange=${setParams} required/></div>`;
+  const filter = html`<div class="filters"><${TimeRange} params=${range} onChange=${setParams} forCharts/></div>`;
   if (stats.error && !stats.data) return html`${filter}<${Loaded} of=${stats}/>`; // the range may be wrong
   const data = isAll || webhooks.data || webhooks.error ? stats.data : undefined;
   const isUnused = isNew && !data?.events && !params.range && !params.since;

@@ -6,6 +6,7 @@ import {
   useApi,
   useParams,
   useEventTypes,
+  exactTime,
   Text,
   bytes,
   plural,
@@ -79,7 +80,7 @@ export function TestPanel({send, config, onConfig, known, onError, button, child
     run();
   };
   const recentOption = e => html`
-    <option value=${e.id}>${e.event}, ${new Date(e.accepted_at).toLocaleTimeString()}</option>`;
+    <option value=${e.id}>${e.event}, ${exactTime(e.accepted_at)}</option>`;
   return html`<${Panel} title="Test"><form class="stack" onSubmit=${submit}>
     <div class="two">
       <div class="stack">

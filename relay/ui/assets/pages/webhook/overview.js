@@ -30,7 +30,7 @@ export function Overview({w}) {
   useInterval(10000, stats.reload);
   const onSelect = (/** @type {Range} */ selected) => setParams({range: '', ...selected}, {push: true});
   return html`<div class="stack">
-    <div class="filters"><${TimeRange} params=${range} onChange=${setParams} required/></div>
+    <div class="filters"><${TimeRange} params=${range} onChange=${setParams} forCharts/></div>
     <${Loaded} of=${stats}>${s => html`<div class=${'stack' + (stats.isOld ? ' stale' : '')}>
       <${Numbers} s=${s} w=${w}/>
       ${

@@ -13,10 +13,8 @@ function ShortURL({url}) {
 /** @param {{w: any}} props */
 export const NameCell = ({w}) => html`<td>
   <${Link} class="name clip" href=${'/webhooks/' + w.id} onClick=${e => e.stopPropagation()}><${Text}>${w.name}</></>
-  <${ShortURL} url=${w.url}/></td>`;
+  <${ShortURL} url=${w.url}/>
+  ${w.state.reason && html`<div class="reason small"><${ApiText}>${w.state.reason}</></div>`}</td>`;
 
 /** @param {{w: {state: import('../../text/problem-text.js').State}}} props */
-export const StatusCell = ({
-  w: {state},
-}) => html`<td title=${state.reason || undefined}><${StateBadge} state=${state}/>
-  ${state.reason && html`<div class="soft small clip hide"><${ApiText}>${state.reason}</></div>`}</td>`;
+export const StatusCell = ({w}) => html`<td><${StateBadge} state=${w.state}/></td>`;

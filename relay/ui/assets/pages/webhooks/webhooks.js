@@ -1,5 +1,5 @@
 // @ts-check
-// The list of webhooks: first what needs attention, then all of them with their health.
+// The list of webhooks: each with its health, and those with problems first.
 import {
   html,
   useState,
@@ -20,6 +20,7 @@ import {
   percent,
   duration,
   count,
+  plural,
   curlCommand,
   customerAddress,
 } from '../../kit.js';
@@ -28,7 +29,7 @@ import {Code} from '../../components/code.js';
 import {Table, useVisible} from '../../lists/table.js';
 import {Sparkline} from '../../components/charts.js';
 import {rateColour} from '../webhook/overview.js';
-import {Problems, shownProblems} from './problems.js';
+import {Problems} from './problems.js';
 import {NameCell, StatusCell} from './webhook-cells.js';
 import {keepOrder, maxSorted, sortWebhooks} from './webhook-order.js';
 
@@ -178,12 +179,11 @@ export function Webhooks() {
   const text = useDebounced(params.q),
     isFiltered = Boolean(params.q || params.status);
   const status = stateOfStatus[params.status] || params.status || '',
-    showsAllProblems = status === 'problem';
-  const path =
-    '/api/webhooks' + query({text, [showsAllProblems ? 'status' : 'state']: status, limit: pageRows});
+    showsProblems = status === 'problem';
+  const path = '/api/webhooks' + query({text, [showsProblems ? 'status' : 'state']: status, limit: pageRows});
   const list = useSorted(path, params.sort || 'status'),
     rows = list.rows;
-  const problems = useList('/api/problems' + query({limit: showsAllProblems ? 50 : shownProblems}));
+  const problems = useList('/api/problems' + query({limit: showsProblems ? 50 : 1}));
   useInterval(10000, problems.reload);
   useInterval(15000, list.reload, rows?.length <= pageRows);
   useInterval(60000, list.reload, rows?.length > pageRows);
@@ -201,6 +201,7 @@ export function Webhooks() {
         value=${params.q || ''} onInput=${e => setParams({q: e.target.value})}/>
       <${Select} aria-label="Status" value=${status} options=${statuses}
         onChange=${status => setParams({status})}/>
+      ${!showsProblems && problems.total > 0 && html`<${ProblemsLink} total=${problems.total}/>`}
     </div>
     ${
       (rows.length > maxSorted || list.more) &&
@@ -222,11 +223,12 @@ export function Webhooks() {
       ${hasRole('manage') && html`<${Link} class="button main" href="/webhooks/create">Create Webhook</>`}
     </div>
     ${
-      (!isFiltered || (showsAllProblems && !params.q)) &&
+      showsProblems &&
+      !params.q &&
       problems.rows &&
       isReady &&
       html`<${Problems} problems=${problems.rows} total=${problems.total} onChange=${problems.reload}
-        onMore=${showsAllProblems && problems.more}/>`
+        onMore=${problems.more}/>`
     }
     ${
       !isReady && !list.error
@@ -236,6 +238,10 @@ export function Webhooks() {
     }
   </div>`;
 }
+
+/** @param {{total: number}} props */
+const ProblemsLink = ({total}) => html`<${Link} class="button danger" href="/webhooks?status=problem">
+  ${plural(total, 'webhook needs', 'webhooks need')} attention</>`;
 
 // Skeleton holds the place of the list while it loads.
 const Skeleton = () => html`<div class="panel skeleton" role="status" aria-label="Loading …">
