@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Tenant owns webhooks, events, plugins and keys. The API calls it a store. Its ordinal is never reused.
+// Tenant owns webhooks, events, plugins and keys. JSON calls it a store. Its ordinal is never reused.
 type Tenant struct {
 	Ordinal   uint32 `json:"ordinal"`
 	Name      string `json:"name"`       // [a-z0-9][a-z0-9_-]{0,62}
@@ -33,12 +33,14 @@ func validName(s string, most int) bool {
 type Role string
 
 // An admin key may do everything, for every tenant. A monitor key may read the metrics and the state of the cluster, and
-// nothing else. The other roles belong to one tenant: manage may do everything there, publish may publish events and see
-// their deliveries, read may see everything except secrets, support may also replay and resend.
+// nothing else. The other roles belong to one tenant: manage may do everything there, send may only publish events,
+// publish may also read event types and any event by its id, read may see everything except secrets, support may also
+// replay and resend.
 const (
 	RoleAdmin   Role = "admin"
 	RoleManage  Role = "manage"
 	RolePublish Role = "publish"
+	RoleSend    Role = "send"
 	RoleSupport Role = "support"
 	RoleRead    Role = "read"
 	RoleMonitor Role = "monitor"
@@ -47,7 +49,7 @@ const (
 )
 
 // Roles lists the roles that a key can be created with.
-var Roles = []Role{RoleAdmin, RoleManage, RoleSupport, RolePublish, RoleRead, RoleMonitor}
+var Roles = []Role{RoleAdmin, RoleManage, RoleSupport, RolePublish, RoleSend, RoleRead, RoleMonitor}
 
 // ValidRole reports whether r is a role.
 func ValidRole(r Role) bool { return slices.Contains(Roles, r) }
@@ -55,8 +57,8 @@ func ValidRole(r Role) bool { return slices.Contains(Roles, r) }
 // OfCluster reports whether keys with this role belong to the cluster instead of a tenant.
 func (r Role) OfCluster() bool { return r == RoleAdmin || r == RoleMonitor }
 
-// Allows reports whether a key with this role may do what requires the role need. If need is "", any role but monitor
-// and customer will do.
+// Allows reports whether a key with this role may do what requires the role need. If need is "", any role but monitor,
+// send and customer will do.
 func (r Role) Allows(need Role) bool {
 	switch r {
 	case RoleAdmin:
@@ -65,8 +67,10 @@ func (r Role) Allows(need Role) bool {
 		return need != RoleAdmin && need != RoleMonitor
 	case RoleSupport:
 		return need == "" || need == RoleRead || need == RoleSupport
-	case RoleMonitor:
-		return need == RoleMonitor
+	case RolePublish:
+		return need == "" || need == RoleSend || need == RolePublish
+	case RoleMonitor, RoleSend:
+		return need == r
 	case RoleCustomer:
 		return false
 	}
@@ -77,7 +81,7 @@ func (r Role) Allows(need Role) bool {
 type Key struct {
 	ID         string   `json:"id"` // key_ + 16 hex, or NewLinkID
 	Name       string   `json:"name"`
-	Role       Role     `json:"role" values:"admin,manage,publish,read,monitor:5,customer:7,support:8"`
+	Role       Role     `json:"role" values:"admin,manage,publish,read,monitor:5,customer:7,support:8,send:9"`
 	Store      uint32   `json:"store,omitempty"` // 0 with Role.OfCluster
 	Prefix     string   `json:"prefix"`          // the key's first characters, to tell keys apart
 	Hash       [32]byte `json:"hash"`            // SHA-256 of the key
@@ -108,9 +112,11 @@ type Audit struct {
 	Target    string `json:"target,omitempty"` // an id or a name
 	Address   string `json:"address"`          // of the client
 	RequestID string `json:"request_id,omitempty"`
+	// ActorName is the name that the key, person or customer had at the time.
+	ActorName string `json:"actor_name,omitempty" since:"9,gateway"`
 	// TargetName is the name of a webhook or key, whose Target is an id.
 	TargetName string `json:"target_name,omitempty" since:"5,gateway"`
-	// Changes are the fields that were changed, without secrets.
+	// Changes are the fields that were changed, or the parameters of an action such as a resend, without secrets.
 	Changes []Change `json:"changes,omitempty" since:"5,gateway"`
 	// OfNewStore is true if the record belongs to the tenant that its command creates.
 	OfNewStore bool `json:"of_new_store,omitempty" since:"5,gateway"`

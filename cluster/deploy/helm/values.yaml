@@ -77,7 +77,7 @@ readers: {}
 #  shop:
 #    kind: postgres # or mysql, or kafka
 #    dsnSecret: {name: shop-reader, key: dsn} # the address, such as postgres://user:password@host:5432/shop
-#    keySecret: {name: shop-reader, key: key} # an API key with the role publish
+#    keySecret: {name: shop-reader, key: key} # an API key with the role send
 #    replicas: 1
 #    # Flags of `edgerelay source`. With tls.secret, add --server if the certificate doesn't have the service's name.
 #    args: [--server-ca=/etc/edgerelay/files/ca.crt]

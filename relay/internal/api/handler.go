@@ -147,7 +147,7 @@ func (r *call) failOnPanic() {
 
 // finish measures, compresses and logs the response.
 func (r *call) finish() {
-	if r.route != nil && r.route.role == publish {
+	if r.route != nil && r.route.role == send {
 		r.resources.publishing.For(r.Request).Measure()
 	}
 

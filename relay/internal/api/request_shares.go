@@ -18,7 +18,7 @@ var errTooManyRequests = &relay.Error{
 // enter counts the request as in progress until leave is called. Publishes don't count, because they have the shares of
 // the publish queue. Requests of admins don't count either, because they must get through to find the cause.
 func (r *call) enter() (leave func(), err error) {
-	if r.Tenant == 0 || r.route.role == publish || r.Principal.Role == relay.RoleAdmin {
+	if r.Tenant == 0 || r.route.role == send || r.Principal.Role == relay.RoleAdmin {
 		return func() {}, nil
 	}
 	owner := r.Owner()

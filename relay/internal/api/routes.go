@@ -83,11 +83,11 @@ func onAllWebhooks[H any](s service[H], method func(H, *relay.Webhook) error) ha
 
 // Values of route.role.
 const (
-	everyone = relay.Role("") // any valid key, except those with the role monitor
+	everyone = relay.Role("") // any valid key, except those with the role monitor or send
 	admin    = relay.RoleAdmin
 	manage   = relay.RoleManage
 	support  = relay.RoleSupport
-	publish  = relay.RolePublish
+	send     = relay.RoleSend
 	read     = relay.RoleRead
 )
 
@@ -213,12 +213,12 @@ func routes(opt *Options, s *resources) []route {
 			types: asJSON, audit: "webhook.use_current_plugins"},
 
 		{method: "POST", path: "/api/events", handler: on(s.publishing, publishing.Handler.Publish),
-			role: publish, body: eventBody, types: asJSON, keyIsEventID: true},
+			role: send, body: eventBody, types: asJSON, keyIsEventID: true},
 		{method: "GET", path: "/api/events", handler: on(s.events, events.Handler.List),
 			role:  read,
 			query: append(paged, "event", "since", "until", "status", "webhook_id", "customer", "text", "ref")},
 		{method: "POST", path: "/api/events/batch", handler: on(s.publishing, publishing.Handler.PublishBatch),
-			role: publish, body: web.BatchBody, types: asBatch, keyIsEventID: true},
+			role: send, body: web.BatchBody, types: asBatch, keyIsEventID: true},
 		{method: "GET", path: "/api/events/stream", handler: on(s.live, live.Handler.Subscribe),
 			role: read, query: []string{"event", "webhook_id", "kind", "last_event_id"}},
 		{method: "GET", path: "/api/events/{id}", handler: on(s.events, events.Handler.Get),
@@ -296,7 +296,8 @@ func routes(opt *Options, s *resources) []route {
 			role: admin, body: web.SmallBody, types: asJSON, audit: "key.create"},
 		{method: "DELETE", path: "/api/keys/{id}", handler: on(s.keys, keys.Handler.Delete),
 			role: admin, audit: "key.delete"},
-		{method: "GET", path: "/api/audit", handler: on(s.audit, audit.Handler.List), role: admin, query: paged},
+		{method: "GET", path: "/api/audit", handler: on(s.audit, audit.Handler.List),
+			role: admin, query: append(paged, "actor", "since", "until")},
 
 		{method: "GET", path: "/api/retry-presets", handler: on(s.settings, settings.Handler.ListRetryPresets),
 			role: everyone, customer: true},

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"path"
 	"slices"
 	"testing"
 
@@ -15,6 +16,35 @@ func TestMonitorKeysReadMetricsAndClusterOnly(t *testing.T) {
 		}
 		if to.permits(relay.RoleManage) && to.role == admin {
 			t.Errorf("%s %s is permitted to the role manage", to.method, to.path)
+		}
+	}
+}
+
+func TestSendKeysPublishOnly(t *testing.T) {
+	for _, to := range append(routes(&Options{}, &resources{}), sessionRoutes(&resources{})...) {
+		want := to.method == "POST" && (to.path == "/api/events" || to.path == "/api/events/batch")
+		if got := to.permits(relay.RoleSend); !to.public && got != want {
+			t.Errorf("%s %s: permitted %t", to.method, to.path, got)
+		}
+	}
+}
+
+// The manual, the help and the admin UI say what the role publish can read.
+func TestPublishKeysAlsoReadEventsByIDAndTheirTypes(t *testing.T) {
+	readable := []string{"/api/events/{id}", "/api/event-types", "/api/event-types/{id}", "/api/retry-presets"}
+	for _, to := range routes(&Options{}, &resources{}) {
+		want := to.permits(relay.RoleSend) || to.method == "GET" && slices.Contains(readable, to.path)
+		if got := to.permits(relay.RolePublish); !to.public && got != want {
+			t.Errorf("%s %s: permitted %t", to.method, to.path, got)
+		}
+	}
+}
+
+func TestEveryChangeExceptPublishingIsAudited(t *testing.T) {
+	for _, to := range routes(&Options{}, &resources{}) {
+		isDryRun := slices.Contains([]string{"test", "preview", "plan"}, path.Base(to.path))
+		if to.method != "GET" && to.role != send && !isDryRun && to.audit == "" {
+			t.Errorf("%s %s has no action in the audit log", to.method, to.path)
 		}
 	}
 }

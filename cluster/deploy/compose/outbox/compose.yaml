@@ -20,7 +20,7 @@ services:
     environment:
       EDGERELAY_SOURCE_DSN: postgres://shop:example@database:5432/shop
       EDGERELAY_SERVER: http://node:8080
-      EDGERELAY_API_KEY: ${EDGERELAY_API_KEY:?set it to the content of admin.key} # in production, a key with the role publish
+      EDGERELAY_API_KEY: ${EDGERELAY_API_KEY:?set it to the content of admin.key} # in production, a key with the role send
     read_only: true
     restart: on-failure
     stop_grace_period: 60s

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -73,6 +74,9 @@ func (p *Publish) publishOne(ctx context.Context, s *cli.Session) error {
 	var err error
 	if p.Sample {
 		t, err := s.GetEventType(ctx, p.Event)
+		if cli.HasStatus(err, http.StatusForbidden) {
+			return fmt.Errorf("--sample has to read the event type: %w. Use --data, or another key", err)
+		}
 		if err != nil {
 			return err
 		}

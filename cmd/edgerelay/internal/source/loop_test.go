@@ -204,6 +204,22 @@ func (empty) read(ctx context.Context) ([]*record, error) {
 	return nil, nil
 }
 
+func TestReaderNeedsOnlyTheRoleSend(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		var admin, sender servertest.Key
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"admin","role":"admin"}`).Into(t, &admin)
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"reader","role":"send"}`, admin.Header()).Into(t, &sender)
+
+		f := readerFlags{Servers: []string{n.URL}, APIKey: sender.Key}
+		records := listOf(1)
+		if _, err := records.publish(t.Context(), f); err != nil {
+			t.Fatal(err)
+		}
+		records.want(t, accepted)
+	})
+}
+
 func TestWrongKeyOrTenantEndsTheReaderAndRefusesNothing(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
@@ -211,7 +227,7 @@ func TestWrongKeyOrTenantEndsTheReaderAndRefusesNothing(t *testing.T) {
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"admin","role":"admin"}`).Into(t, &admin)
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"reader","role":"read"}`, admin.Header()).Into(t, &reader)
 		for remedy, f := range map[string]readerFlags{
-			"EDGERELAY_API_KEY": {}, "the role publish": {APIKey: reader.Key}, "--tenant": {APIKey: admin.Key, Tenant: "nobody"},
+			"EDGERELAY_API_KEY": {}, "the role send": {APIKey: reader.Key}, "--tenant": {APIKey: admin.Key, Tenant: "nobody"},
 		} {
 			f.Servers = []string{n.URL}
 			records := listOf(1)

@@ -190,7 +190,7 @@ func (p *publisher) failed(e *client.Error) error {
 	case e.Code == relay.CodeUnauthorized:
 		return fatalError{err}
 	case e.Code == relay.CodeForbidden, e.Code == relay.CodeNotFound, e.Code == relay.CodeInvalid:
-		return fatal("%w. Check --server and --tenant, and use an API key with the role publish", err)
+		return fatal("%w. Check --server and --tenant, and use an API key with the role send", err)
 	case strings.HasPrefix(e.Code, "http_"):
 		err = fmt.Errorf("%w. Check --server", err)
 	}

@@ -21,7 +21,7 @@ type Keys struct {
 
 type keyCreateCmd struct {
 	Name      string             `required:"" placeholder:"NAME" help:"Name of the person or program that uses the key."`
-	Role      string             `required:"" placeholder:"ROLE" enum:"admin,manage,support,publish,read,monitor" help:"Role: admin, manage, support, publish, read or monitor."`
+	Role      string             `required:"" placeholder:"ROLE" enum:"admin,manage,support,publish,send,read,monitor" help:"Role: admin, manage, support, publish, send, read or monitor."`
 	ExpiresIn userinput.Duration `placeholder:"90d" help:"Lifetime, such as 90d or 12h. Default: until the key is revoked."`
 }
 
@@ -30,8 +30,18 @@ func (keyCreateCmd) Help() string {
 	return `Examples:
 
     edgerelay keys create --name ops --role admin
-    edgerelay keys create --name ci --role publish
+    edgerelay keys create --name checkout --role send
     edgerelay keys create --name prometheus --role monitor
+
+Roles:
+
+    send     publish events, and nothing else
+    publish  also read event types, and any event with its data by its id
+    read     see everything in the tenant except secrets
+    support  also replay and resend
+    manage   do everything in the tenant
+    monitor  read the metrics and the state of the cluster
+    admin    do everything in all tenants
 
 A key belongs to the tenant that --tenant names, or to the default one. Only admin and monitor keys belong to no tenant. The first key must be an admin key. As soon as it exists, every request needs a key.`
 }

@@ -44,7 +44,7 @@ func (tenantCreateCmd) Help() string {
 	return `Example:
 
     edgerelay tenants create shop
-    edgerelay keys create --name checkout --role publish --tenant shop`
+    edgerelay keys create --name checkout --role send --tenant shop`
 }
 
 // Run creates the tenant.

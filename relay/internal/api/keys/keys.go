@@ -133,7 +133,7 @@ func (h Handler) check(k *relay.Key) error {
 	case strings.TrimSpace(k.Name) == "":
 		return relay.Invalid("name", "is required; say who uses the key")
 	case !relay.ValidRole(k.Role):
-		return relay.Invalid("role", "must be admin, manage, support, publish, read or monitor")
+		return relay.Invalid("role", "must be admin, manage, support, publish, send, read or monitor")
 	case k.Role.OfCluster() && k.Store != 0:
 		return relay.InvalidBecause("store", "keys with the role "+string(k.Role)+" belong to no tenant; leave the tenant out")
 	case k.Role == relay.RoleAdmin:

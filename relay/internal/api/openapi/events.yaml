@@ -100,7 +100,7 @@ paths:
       operationId: getEvent
       tags: [Events]
       summary: Get an event
-      description: Returns the event with its deliveries to all webhooks, and why other webhooks did not get it.
+      description: Returns the event with its deliveries to all webhooks, and why other webhooks did not get it. A key with the role `publish` can read any event of its tenant here, with the data. A key with the role `send` can't.
       parameters:
         - {name: webhook_id, in: query, description: "`not_sent` then has only this webhook, whatever it is subscribed to. It is empty if the webhook has a delivery.", schema: {type: string, format: uuid}}
         - {name: ordering_key, in: query, description: "Only needed if several events have the same id with different ordering keys: the key of the event that you mean. Empty for the event without a key.", schema: {type: string, maxLength: 128}, example: ord_789}
@@ -217,7 +217,7 @@ components:
         event: {type: string}
         created_at: {$ref: '#/components/schemas/Seconds'}
         matched: {type: integer, minimum: 0, description: The number of webhooks that receive the event.}
-        duplicate: {type: boolean, description: "True if the event was already accepted before. `matched` is then the number from the first time."}
+        duplicate: {type: boolean, description: "True if the event was already accepted before. `matched` is then the number from the first time. So is `created_at`, except that a key with the role `send` gets the current time."}
     BatchResult:
       anyOf:
         - allOf: [{$ref: '#/components/schemas/Receipt'}]

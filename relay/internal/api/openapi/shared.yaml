@@ -6,7 +6,7 @@ components:
       description: |
         Send an API key as `Authorization: Bearer erk_…`. Create keys with `POST /api/keys`, or set an admin key with the flag `--admin-key-file`. No key is needed as long as edgerelay listens on localhost only and no key was ever created.
 
-        A key has one of these roles. `admin` can do everything in every tenant. `monitor` can read `/metrics` and `GET /api/cluster`, and nothing else. The other roles belong to one store: `manage` can do everything there, `publish` can publish events, `read` can read everything except secrets, and `support` can also replay failed deliveries, resend events and cancel these jobs.
+        A key has one of these roles. `admin` can do everything in every tenant. `monitor` can read `/metrics` and `GET /api/cluster`, and nothing else. The other roles belong to one tenant: `manage` can do everything there, `send` can only publish events, `publish` can also read the event types and any event by its id, with its data, `read` can read everything except secrets, and `support` can also replay failed deliveries, resend events and cancel these jobs.
 
         Keys that can't change webhooks see `***` instead of their secrets: header values, the URL's query, the part of the URL's path that looks like a token (16 or more characters with letters and digits), and plugin configs (`{"***": "***"}`). If you send `***` back in a change, the stored value is kept.
   parameters:

@@ -66,11 +66,20 @@ func (h Handler) Publish() error {
 		return err
 	}
 	h.countPublished(&c)
+	h.hideStored(&c)
 	if len(c.Warnings) > 0 {
 		return h.Succeed(202, newReceiptJSON(&c), c.Warnings...)
 	}
 	h.Respond(202, appendReceipt(make([]byte, 0, 256), &c))
 	return nil
+}
+
+// hideStored keeps the time of a stored event from a key that may only send. The key could learn it by guessing an
+// event whose data is only an order number.
+func (h Handler) hideStored(c *relay.PublishResult) {
+	if c.Duplicate && h.Principal.Role == relay.RoleSend {
+		c.CreatedAt = h.Node.Now().Unix()
+	}
 }
 
 // appendReceipt appends the response to a publish without warnings. The JSON encoder writes the same text for an
@@ -104,6 +113,7 @@ func (h Handler) PublishBatch() error {
 	}
 	items := make([]receiptJSON, len(receipts))
 	for i := range receipts {
+		h.hideStored(&receipts[i])
 		items[i] = newReceiptJSON(&receipts[i])
 		items[i].Warnings = receipts[i].Warnings
 		h.countPublished(&receipts[i])

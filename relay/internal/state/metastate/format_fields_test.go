@@ -131,6 +131,17 @@ func TestSupportKeysWaitForFormat8(t *testing.T) {
 	}
 }
 
+// An older node would let a send key read events, as it lets every role that it doesn't know.
+func TestSendKeysWaitForFormat9(t *testing.T) {
+	b, err := (&PutKey{Key: relay.Key{Role: relay.RoleSend}}).Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, needs, err := Check(b, state.Format); needs.Format != state.Format9 || err != nil {
+		t.Errorf("the key needs format %d: %v", needs.Format, err)
+	}
+}
+
 // Every value that the gateway accepts must pass the check.
 func TestAcceptedValuesAreListed(t *testing.T) {
 	for _, role := range relay.Roles {

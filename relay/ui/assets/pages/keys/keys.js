@@ -28,7 +28,8 @@ import {
 import {Table} from '../../lists/table.js';
 
 const roles = [
-  ['publish', 'Publish – send events, nothing else'],
+  ['send', 'Send – publish events, nothing else'],
+  ['publish', 'Publish – also read events by id'],
   ['read', 'Read – view everything, change nothing'],
   ['support', 'Support – view everything, replay and resend'],
   ['manage', 'Manage – also change webhooks and plugins'],
@@ -115,7 +116,7 @@ function CreateForm({isFirst, onCreate, onClose}) {
     if (isFirst) await signInWith(data.key);
     onCreate(data);
   };
-  const blank = {name: '', role: isFirst ? 'admin' : 'publish', store: currentTenant(), expires: ''};
+  const blank = {name: '', role: isFirst ? 'admin' : 'send', store: currentTenant(), expires: ''};
   const form = useForm(blank, create);
   const {values, change, input, errorOf} = form;
   return html`<${Modal} title="Create Key" onClose=${onClose}>
