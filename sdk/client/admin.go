@@ -126,7 +126,7 @@ type Key struct {
 
 	ID   string `json:"id"`
 	Name string `json:"name"`
-	Role string `json:"role"` // admin manage support publish read monitor
+	Role string `json:"role"` // admin manage support publish send read monitor
 	// Store is the tenant that the key belongs to; "" for an admin key.
 	Store string `json:"store"`
 	// Key is the secret key. Only CreateKey returns it. Prefix is its beginning.
@@ -176,6 +176,8 @@ type AuditEntry struct {
 	Action string    `json:"action"`
 	Store  string    `json:"store"`
 	Target string    `json:"target"`
+	// ActorName is the name that the key or person had at that time. For a portal link, it names the customer.
+	ActorName string `json:"actor_name"`
 	// TargetName is the name that the webhook or key had at that time.
 	TargetName string   `json:"target_name"`
 	Changes    []Change `json:"changes"`
@@ -194,5 +196,18 @@ type Change struct {
 
 // ListAudit lists the changes, newest first. It needs an admin key.
 func (c *Client) ListAudit(ctx context.Context) iter.Seq2[*AuditEntry, error] {
-	return list[AuditEntry](ctx, c, "/api/audit", nil, 0)
+	return c.FindAudit(ctx, AuditFilter{})
+}
+
+// AuditFilter selects entries of the audit log. A zero field selects all.
+type AuditFilter struct {
+	// Actor is an entry's Actor, or a part of its ActorName.
+	Actor        string
+	Since, Until time.Time
+}
+
+// FindAudit is ListAudit with a filter.
+func (c *Client) FindAudit(ctx context.Context, f AuditFilter) iter.Seq2[*AuditEntry, error] {
+	query := filters("actor", f.Actor, "since", stamp(f.Since), "until", stamp(f.Until))
+	return list[AuditEntry](ctx, c, "/api/audit", query, 0)
 }

@@ -167,6 +167,9 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 		},
 		`DELETE /api/keys/k `:       func(ctx context.Context, c *Client) error { return c.RevokeKey(ctx, "k") },
 		`GET /api/audit?limit=100 `: func(ctx context.Context, c *Client) error { return drain(c.ListAudit(ctx)) },
+		`GET /api/audit?actor=a%26b&limit=100 `: func(ctx context.Context, c *Client) error {
+			return drain(c.FindAudit(ctx, AuditFilter{Actor: "a&b"}))
+		},
 		`POST /api/cluster/rebalance {"dry_run":true}`: func(ctx context.Context, c *Client) error {
 			return c.Do(ctx, http.MethodPost, "/api/cluster/rebalance", map[string]bool{"dry_run": true}, nil)
 		},

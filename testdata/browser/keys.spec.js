@@ -135,3 +135,26 @@ test('the audit log shows a change', async ({page, node}) => {
   };
   expect(await time.evaluate(lines), 'lines of the time on a phone').toBe(1);
 });
+
+test('the audit log names who resent which event, and filters by actor and time', async ({page, node}) => {
+  const id = await node.addWebhook({paused: true});
+  await node.must(202, 'POST', '/api/events', {id: 'order-789', event: 'order.created', data: {}});
+  await node.addKey({name: 'Anna Berger', role: 'admin'});
+  await node.must(200, 'POST', `/api/webhooks/${id}/resend`, {event_id: 'order-789'});
+  await page.goto('/webhooks/audit');
+  await signIn(page, node.key);
+  const resent = page.getByRole('row', {name: /Resent events/});
+  const created = page.getByRole('row', {name: /Created webhook/});
+  await expect(resent.getByText('order-789')).toBeVisible();
+  await expect(resent.getByRole('link', {name: 'Anna Berger'})).toBeVisible();
+
+  await page.getByLabel('Who').fill('anna');
+  await expect(created).toHaveCount(0);
+  await expect(resent).toBeVisible();
+
+  await page.goto('/webhooks/audit?until=2020-01-01T00:00:00Z');
+  await page.getByRole('button', {name: 'Clear filters'}).click();
+  await created.getByRole('link', {name: 'No key'}).click();
+  await expect(resent).toHaveCount(0);
+  await expect(created).toBeVisible();
+});

@@ -65,6 +65,7 @@ type Request struct {
 // Principal is the authenticated sender of a request.
 type Principal struct {
 	Actor  string // id of the key, or one of the constants below
+	Name   string // of the key or person, for the audit log
 	Role   relay.Role
 	Tenant relay.Tenant // the tenant that the request is about
 	// Customer is the only customer whose webhooks the sender may see. It is set with the role customer only.
@@ -104,7 +105,7 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 	case k.Expired(r.Now):
 		return Principal{}, unauthorized("the API key has expired; use a new one")
 	case k.Role.OfCluster():
-		return a.inTenant(Principal{Actor: k.ID, Role: k.Role}, r)
+		return a.inTenant(Principal{Actor: k.ID, Name: k.Name, Role: k.Role}, r)
 	}
 	tenant, ok := a.keys.tenantOf(k.Store)
 	if !ok || tenant.DeletedAt != 0 {
@@ -113,7 +114,7 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 	if r.Tenant != "" && r.Tenant != tenant.Name {
 		return Principal{}, &relay.Error{Code: relay.CodeForbidden, Field: "store", Message: "the API key belongs to another tenant; leave the tenant out"}
 	}
-	return Principal{Actor: k.ID, Role: k.Role, Tenant: tenant, Customer: k.Customer}, nil
+	return Principal{Actor: k.ID, Name: k.Name, Role: k.Role, Tenant: tenant, Customer: k.Customer}, nil
 }
 
 // KeyPrefix starts every key that the cluster creates.

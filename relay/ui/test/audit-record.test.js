@@ -16,6 +16,7 @@ test('every action that the API records has a sentence', () => {
   const routes = readFileSync(new URL('../../internal/api/routes.go', import.meta.url), 'utf8');
   const actions = [...routes.matchAll(/audit: "([\w.]+)"/g)].map(match => match[1]);
   assert.ok(actions.length > 20);
+  actions.push('session.refuse', 'session.sign_in', 'session.sign_out'); // their handlers choose the action
   assert.deepEqual([...new Set(actions)].sort(), Object.keys(sentences).sort());
 });
 
@@ -38,6 +39,6 @@ test('a filter finds names, keys, fields and values', () => {
 
 test('revoked keys keep the names that the log has', () => {
   const revoked = {...record, action: 'key.delete', target: 'key_1', target_name: 'Old shop'};
-  const names = keyNames([{id: 'key_2', name: 'Checkout'}], [revoked]);
-  assert.deepEqual([names.key_1, names.key_2, names.open], ['Old shop', 'Checkout', 'No key']);
+  const names = keyNames([revoked]);
+  assert.deepEqual([names.key_1, names.open], ['Old shop', 'No key']);
 });

@@ -10,6 +10,9 @@ import (
 
 // Audit lists the audit log.
 type Audit struct {
+	Actor  string         `placeholder:"NAME|ID" help:"Only entries of a person, key or customer: a part of the name, or the id."`
+	Since  cli.Time       `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
+	Until  cli.Time       `placeholder:"TIME" help:"End, in the same forms."`
 	Limit  int            `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
 	Remote cli.Connection `embed:""`
 }
@@ -21,10 +24,16 @@ func (Audit) Help() string {
 
 // Run lists the entries.
 func (au *Audit) Run(ctx context.Context, s *cli.Session) error {
-	return cli.PrintList(s, s.ListAudit(ctx), au.Limit, func(a *client.AuditEntry) client.Answer { return a.Answer },
-		[]string{"AT", "ACTION", "TARGET", "NAME", "TENANT", "BY", "CHANGES"}, func(a *client.AuditEntry) []string {
-			return []string{cli.LocalTime(a.At), a.Action, cli.OrDash(a.Target), cli.OrDash(a.TargetName), cli.OrDash(a.Store), a.Actor, cli.StripControl(changes(a.Changes))}
-		})
+	entries := s.FindAudit(ctx, client.AuditFilter{Actor: au.Actor, Since: au.Since.Time, Until: au.Until.Time})
+
+	answer := func(a *client.AuditEntry) client.Answer { return a.Answer }
+	columns := []string{"AT", "ACTION", "TARGET", "NAME", "TENANT", "BY", "BY NAME", "CHANGES"}
+	return cli.PrintList(s, entries, au.Limit, answer, columns, func(a *client.AuditEntry) []string {
+		return []string{
+			cli.LocalTime(a.At), a.Action, cli.OrDash(a.Target), cli.OrDash(a.TargetName), cli.OrDash(a.Store),
+			cli.StripControl(a.Actor), cli.OrDash(a.ActorName), cli.StripControl(changes(a.Changes)),
+		}
+	})
 }
 
 // changes returns the changed fields in one line.

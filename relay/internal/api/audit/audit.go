@@ -3,6 +3,7 @@ package audit
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
@@ -31,6 +32,7 @@ type auditJSON struct {
 	ID        string         `json:"id"`
 	At        any            `json:"at"`
 	Actor     string         `json:"actor"`
+	ActorName *string        `json:"actor_name"`
 	Action    string         `json:"action"`
 	Store     string         `json:"store"`
 	Target    *string        `json:"target"`
@@ -50,6 +52,11 @@ func (h Handler) List() error {
 		return err
 	}
 
+	passes, err := h.readFilter()
+	if err != nil {
+		return err
+	}
+
 	items := []auditJSON{}
 	next := ""
 	checked := 0
@@ -60,7 +67,7 @@ func (h Handler) List() error {
 		}
 		checked++
 		before = a.Number
-		if !h.TenantNamed || a.Store == h.Tenant {
+		if passes(a) {
 			items = append(items, h.newJSON(a))
 		}
 		return true
@@ -71,11 +78,44 @@ func (h Handler) List() error {
 	return h.RespondPage(items, next)
 }
 
+// readFilter returns a function that reports whether the request asks for a record. A record before since doesn't end
+// the search, because the times come from the clocks of different nodes.
+func (h Handler) readFilter() (func(*relay.Audit) bool, error) {
+	p := web.Params{Request: h.Request}
+	actor := strings.ToLower(p.Get("actor"))
+	since, until := p.TimeRange()
+	if p.Err != nil {
+		return nil, p.Err
+	}
+	if until < since {
+		return nil, relay.Invalid("until", "must not be before since")
+	}
+
+	return func(a *relay.Audit) bool {
+		inTenant := !h.TenantNamed || a.Store == h.Tenant
+		inRange := since <= a.At && a.At <= until
+		byActor := strings.EqualFold(a.Actor, actor) || strings.Contains(strings.ToLower(h.actorName(a)), actor)
+		return inTenant && inRange && byActor
+	}, nil
+}
+
+// actorName returns the name of a record's actor, or "". Older releases stored none, but the key may still exist.
+func (h Handler) actorName(a *relay.Audit) string {
+	if a.ActorName != "" {
+		return a.ActorName
+	}
+	if k := h.Node.KeyStore.Key(a.Actor); k != nil {
+		return k.Name
+	}
+	return ""
+}
+
 func (h Handler) newJSON(a *relay.Audit) auditJSON {
 	return auditJSON{
 		ID:        fmt.Sprintf("aud_%d", a.Number),
 		At:        web.TimeOfMS(a.At),
 		Actor:     a.Actor,
+		ActorName: web.OrNull(h.actorName(a)),
 		Action:    a.Action,
 		Store:     h.Node.KeyStore.TenantName(a.Store),
 		Target:    web.OrNull(a.Target),

@@ -77,7 +77,7 @@ func (h Handler) ConfirmBackup() error {
 	if at == 0 {
 		return relay.Invalid("time", "is required: send the time of the backup in Unix seconds")
 	}
-	if err := h.Cluster.ConfirmBackup(h.Audited(""), at); err != nil {
+	if err := h.Cluster.ConfirmBackup(h.Audited("", web.Detail("time", relay.FormatTime(at))), at); err != nil {
 		return err
 	}
 	return h.Get()

@@ -324,7 +324,7 @@ func (h Handler) RemoveNode() error {
 			return err
 		}
 	}
-	if err := h.Cluster.RemoveNode(h.Audited(h.PathID), h.PathID, force); err != nil {
+	if err := h.Cluster.RemoveNode(h.Audited(h.PathID, web.Detail("force", force)), h.PathID, force); err != nil {
 		return err
 	}
 	return h.Succeed(200, map[string]string{"id": h.PathID})

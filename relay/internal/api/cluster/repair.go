@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
@@ -38,7 +40,7 @@ func (h Handler) Repair() error {
 	do := h.Cluster.FindLost
 	if !dryRun {
 		do = h.Cluster.Repair
-		if err := h.RecordAudit(""); err != nil {
+		if err := h.recordRepair(); err != nil {
 			return err
 		}
 	}
@@ -51,4 +53,15 @@ func (h Handler) Repair() error {
 		partitions[i] = newLostJSON(&lost[i])
 	}
 	return h.Succeed(200, map[string]any{"dry_run": dryRun, "partitions": partitions})
+}
+
+// recordRepair writes the audit record of a repair, with the partitions that are lost before it begins.
+func (h Handler) recordRepair() error {
+	lost, _ := h.Cluster.FindLost(context.Background()) // the repair tries again, and reports the error
+
+	var partitions []string
+	for _, l := range lost {
+		partitions = append(partitions, fmt.Sprint(l.Group))
+	}
+	return h.RecordAudit(strings.Join(partitions, ", "))
 }

@@ -49,7 +49,7 @@ func (h Handler) EraseReference() error {
 	}
 
 	if !q.CountOnly && q.Cursor == nil {
-		if err := h.RecordAudit(""); err != nil {
+		if err := h.RecordAudit("", web.Detail("field", q.Field)); err != nil {
 			return err
 		}
 	}

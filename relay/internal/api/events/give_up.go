@@ -7,6 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -29,9 +30,6 @@ func (h Handler) GiveUp(w *relay.Webhook) error {
 	}
 	if !ref.Single {
 		return relay.Invalid("event_id", "is required")
-	}
-	if err := h.RecordAudit(w.ID); err != nil {
-		return err
 	}
 	for try := 0; ; try++ {
 		f, err := ref.Find(h.Partitions, h.Tenant)
@@ -68,6 +66,10 @@ func (h Handler) GiveUp(w *relay.Webhook) error {
 			}
 		case try > 0:
 			<-time.After(giveUpEvery)
+		default:
+			if err := h.RecordAudit(w.ID, web.Detail("event_id", f.Event.ID)); err != nil {
+				return err
+			}
 		}
 		if err := h.Partitions.EndWait(context.Background(), w.Ordinal, f.partition, f.Event.Sequence, true); err != nil {
 			return err

@@ -118,9 +118,6 @@ func (h Handler) resendJob(w *relay.Webhook, c *resendRequest) *relay.ReplayJob 
 }
 
 func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.Warning, error) {
-	if err := h.RecordAudit(w.ID); err != nil {
-		return 0, nil, err
-	}
 	f, err := c.Ref.Find(h.Partitions, h.Tenant)
 	if err != nil {
 		return 0, nil, err
@@ -131,6 +128,10 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 	}
 	if h.Node.Registry.Hides(w, f.Event.Type) {
 		return 0, nil, eventtypes.ErrHidden("event_id", f.Event.Type)
+	}
+	err = h.RecordAudit(w.ID, web.Detail("event_id", f.Event.ID), web.Detail("as_accepted", c.AsAccepted))
+	if err != nil {
+		return 0, nil, err
 	}
 	if d, err := deliveryTo(f, w); err != nil {
 		return 0, nil, err

@@ -208,7 +208,8 @@ func (h Handler) Replay(w *relay.Webhook) error {
 }
 
 func (h Handler) replayNow(w *relay.Webhook, c *replayRequest) (s jobs.ReplayedJSON, err error) {
-	if err := h.RecordAudit(w.ID); err != nil {
+	details := append(h.Jobs.For(h.Request).FailureDetails(w.Ordinal, c.ids), web.Detail("as_accepted", c.AsAccepted))
+	if err := h.RecordAudit(w.ID, details...); err != nil {
 		return s, err
 	}
 	s.Replayed, err = h.Partitions.Replay(context.Background(), w, c.ids, c.AsAccepted)

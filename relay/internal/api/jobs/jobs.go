@@ -151,7 +151,7 @@ func (h Handler) StartOrCount(f *Fields, w *relay.Webhook, j *relay.ReplayJob) (
 	if w != nil {
 		target = w.ID
 	}
-	if j, err = h.Jobs.StartJob(h.Audited(target), j); err != nil {
+	if j, err = h.Jobs.StartJob(h.Audited(target, h.auditDetails(j)...), j); err != nil {
 		return s, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), awaitJobTime)
@@ -323,10 +323,11 @@ func (h Handler) find() (*relay.ReplayJob, error) {
 
 // Cancel cancels a job. Cancelling it again has no effect.
 func (h Handler) Cancel() error {
-	if _, err := h.find(); err != nil {
+	j, err := h.find()
+	if err != nil {
 		return err
 	}
-	j, err := h.Jobs.CancelJob(h.Audited(h.PathID), h.Tenant, h.PathID)
+	j, err = h.Jobs.CancelJob(h.Audited(h.PathID, h.cancelDetails(j)...), h.Tenant, h.PathID)
 	if err != nil {
 		return err
 	}

@@ -200,14 +200,14 @@ paths:
                 tenant: {anyOf: [{$ref: '#/components/schemas/StoreName'}, {type: 'null'}], description: "The key's tenant. By default the tenant of this request. Leave it out for an admin key, which is valid for every tenant."}
                 store: {anyOf: [{$ref: '#/components/schemas/StoreName'}, {type: 'null'}], deprecated: true, description: The former name of `tenant`.}
                 expires_at: {anyOf: [{$ref: '#/components/schemas/TimeOrSeconds'}, {type: 'null'}], description: "When the key expires; null for never."}
-            example: {name: checkout, role: publish}
+            example: {name: checkout, role: send}
       responses:
         "201":
           description: The key.
           content:
             application/json:
               schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {allOf: [{$ref: '#/components/schemas/Key'}, {required: [key]}]}, warnings: {$ref: '#/components/schemas/Warnings'}}}
-              example: {success: true, data: {id: key_0123456789abcdef, name: checkout, role: publish, store: default, prefix: erk_MfKQ9r, key: erk_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSwMfKQ9r8GKYq, created_at: '2025-01-16T10:30:00Z', last_used_at: null, expires_at: null}}
+              example: {success: true, data: {id: key_0123456789abcdef, name: checkout, role: send, store: default, prefix: erk_MfKQ9r, key: erk_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSwMfKQ9r8GKYq, created_at: '2025-01-16T10:30:00Z', last_used_at: null, expires_at: null}}
   /api/keys/{id}:
     parameters:
       - {name: id, in: path, required: true, description: The key's `id`., schema: {type: string, minLength: 1}, example: key_0123456789abcdef}
@@ -226,8 +226,13 @@ paths:
       operationId: listAudit
       tags: [Access]
       summary: List the audit log
-      description: "Lists who changed what, newest first: in all tenants, or in the one that the request names."
-      parameters: [{$ref: '#/components/parameters/Limit'}, {$ref: '#/components/parameters/Cursor'}]
+      description: "Lists who changed what, newest first: in all tenants, or in the one that the request names. A filtered page may be short or empty, so continue until `next_cursor` is null."
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+        - {name: actor, in: query, description: "Only entries with this `actor`, or with this text in `actor_name`, ignoring case.", schema: {type: string, minLength: 1}, example: anna}
+        - {$ref: '#/components/parameters/Since'}
+        - {$ref: '#/components/parameters/Until'}
       responses:
         "200":
           description: One page of the list.
@@ -295,7 +300,7 @@ components:
       properties:
         name: {$ref: '#/components/schemas/StoreName'}
         created_at: {anyOf: [{$ref: '#/components/schemas/Seconds'}, {type: 'null'}], description: "Null for the tenant `default`, which always exists."}
-    Role: {enum: [admin, manage, support, publish, read, monitor], description: "What the key may do; see Authorization."}
+    Role: {enum: [admin, manage, support, publish, read, monitor, send], description: "What the key may do; see Authorization."}
     Key:
       type: object
       required: [id, name, role, store, prefix, created_at, last_used_at, expires_at]
@@ -317,14 +322,15 @@ components:
       properties:
         id: {type: string, pattern: '^aud_[0-9]+$'}
         at: {$ref: '#/components/schemas/Milliseconds'}
-        actor: {type: string, description: "The API key's id, `admin-key-file` for the key from that file, or `open` if no key was needed."}
+        actor: {type: string, description: "The id of the API key, portal link or person, `admin-key-file` for the key from that file, `anonymous` for a refused sign-in, or `open` if no key was needed."}
+        actor_name: {type: [string, 'null'], description: "The name that the key or person had at that time, or `portal of CUSTOMER`. Null for actors without an id, and in entries of older versions whose key was revoked."}
         action: {type: string, examples: [webhook.create]}
         store: {type: string, description: "The tenant in which something was changed. Empty for admin keys and the cluster, which belong to no tenant."}
         target: {type: [string, 'null'], description: The id or name of what was changed.}
-        target_name: {type: [string, 'null'], description: The name that the webhook or key had at that time.}
+        target_name: {type: [string, 'null'], description: The name that the webhook or key had at that time. For a portal link it is the customer.}
         changes:
           type: array
-          description: "The changed fields. Long values are shortened. `***` replaces secrets: header values, plugin configs, the URL's query, a token in its path, signing secrets and private keys."
+          description: "The changed fields. An action such as a resend has its parameters here, for example `event_id` or `since`, with their values in `new`. Long values are shortened. `***` replaces secrets: header values, plugin configs, the URL's query, a token in its path, signing secrets and private keys."
           items:
             type: object
             required: [field, old, new]

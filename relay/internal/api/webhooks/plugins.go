@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // chainEntryJSON is the JSON of an entry in a webhook's plugin chain.
@@ -154,7 +155,7 @@ func (h Handler) ReleasePlugin(w *relay.Webhook) error {
 	if !slices.ContainsFunc(w.Quarantined, func(q relay.Quarantine) bool { return q.Name == name && (version == 0 || q.Version == version) }) {
 		return relay.NotFound("this plugin is not quarantined for this webhook; the webhook's field quarantined lists those that are")
 	}
-	w, err := h.Meta.LiftQuarantine(h.Audited(w.ID), h.Tenant, w.ID, name)
+	w, err := h.Meta.LiftQuarantine(h.Audited(w.ID, web.Detail("plugin", name)), h.Tenant, w.ID, name)
 	if err != nil {
 		return err
 	}

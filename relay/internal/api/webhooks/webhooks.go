@@ -193,7 +193,7 @@ func (h Handler) Test(w *relay.Webhook) error {
 		return err
 	}
 	eventID := dryrun.TestID(h.Node.Random) // not from the seed, because the test is sent only once
-	if err := h.RecordAudit(w.ID); err != nil {
+	if err := h.RecordAudit(w.ID, web.Detail("event", t.Name), web.Detail("event_id", eventID)); err != nil {
 		return err
 	}
 	a, details, err := h.Tester.Test(context.Background(), w, t.Name, eventID, t.Sample)

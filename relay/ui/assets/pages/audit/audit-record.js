@@ -6,6 +6,7 @@
  * @typedef {object} AuditRecord
  * @property {string} action
  * @property {string} actor
+ * @property {string | null} actor_name
  * @property {string} store
  * @property {string | null} target
  * @property {string | null} target_name
@@ -44,8 +45,11 @@ export const sentences = {
   'plugin.delete': 'Deleted plugin',
   'plugin.push': 'Uploaded plugin',
   'plugin.release': 'Restarted a plugin of',
-  'portal_link.create': 'Created portal link',
-  'portal_link.delete': 'Revoked portal link',
+  'portal_link.create': 'Created portal link for',
+  'portal_link.delete': 'Revoked portal link for',
+  'session.refuse': 'Was refused a sign-in',
+  'session.sign_in': 'Signed in',
+  'session.sign_out': 'Signed out',
   'settings.change': 'Changed the settings of tenant',
   'store.create': 'Created tenant',
   'store.delete': 'Deleted tenant',
@@ -85,6 +89,7 @@ export const kinds = [
   ['event_type', 'Event types'],
   ['plugin', 'Plugins'],
   ['key', 'API keys'],
+  ['session', 'Sign-ins'],
   ['cluster', 'Cluster'],
 ];
 
@@ -93,7 +98,7 @@ export const kinds = [
  *
  * @param {AuditRecord} record
  * @param {{kind?: string, text?: string}} filter
- * @param {string} who the name of the key
+ * @param {string} who the name of the key or person
  */
 export function matchesFilter(record, {kind, text}, who) {
   if (kind && !record.action.startsWith(kind + '.')) return false;
@@ -105,17 +110,24 @@ export function matchesFilter(record, {kind, text}, who) {
 }
 
 /**
- * keyNames returns the names of keys by id, of those that exist and those that the log mentions.
+ * keyNames returns names by id for the actors that have no actor_name, such as revoked keys in records of older
+ * versions.
  *
- * @param {{id: string, name: string}[]} keys
  * @param {AuditRecord[]} records
  */
-export function keyNames(keys, records) {
+export function keyNames(records) {
   /** @type {Record<string, string>} */
-  const names = {'admin-key-file': 'Admin key file', open: 'No key'};
+  const names = {'admin-key-file': 'Admin key file', open: 'No key', anonymous: 'Unknown'};
   for (const {action, target, target_name} of records) {
     if (action.startsWith('key.') && target && target_name) names[target] = target_name;
   }
-  for (const {id, name} of keys) names[id] = name;
   return names;
 }
+
+/**
+ * listsWholeItem reports whether the changes of a record are all the values of a new or deleted item.
+ *
+ * @param {Pick<AuditRecord, 'action' | 'changes'>} record
+ */
+export const listsWholeItem = ({action, changes}) =>
+  /\.(create|delete|put|push)$/.test(action) && changes.every(c => c.old === null || c.new === null);

@@ -1,0 +1,70 @@
+package jobs
+
+import (
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
+
+// maxAuditedFailures limits how many failures and events an audit record names. The log keeps 100,000 records.
+const maxAuditedFailures = 50
+
+// auditDetails returns what a job selects, for the audit log.
+func (h Handler) auditDetails(j *relay.ReplayJob) []relay.Change {
+	return append(h.FailureDetails(j.Webhook, j.Failures),
+		timeDetail("since", j.Since),
+		timeDetail("until", j.Until),
+		web.Detail("all", j.Since == 0 && j.Until == 0 && len(j.Failures) == 0),
+		web.Detail("event", j.Event),
+		web.Detail("response_code", j.ResponseCode),
+		web.Detail("error", relay.WithoutQuotes(j.Error)),
+		web.Detail("missing", j.Kind == relay.JobResend),
+		web.Detail("while_switched_off", j.WhileOff),
+		web.Detail("as_accepted", j.AsAccepted),
+		web.Detail("per_second", j.PerSecond),
+		web.Detail("job_id", j.ID),
+	)
+}
+
+// cancelDetails is auditDetails for a record whose target is the job instead of its webhook.
+func (h Handler) cancelDetails(j *relay.ReplayJob) (details []relay.Change) {
+	if w := h.Node.Registry.Webhook(j.Webhook); w != nil {
+		details = append(details, web.Detail("webhook_name", w.Name), web.Detail("webhook_id", w.ID))
+	}
+	return append(details, h.auditDetails(j)...)
+}
+
+func timeDetail(field string, unixMS int64) relay.Change {
+	if unixMS == 0 {
+		return relay.Change{}
+	}
+	return web.Detail(field, relay.FormatTime(unixMS/1000))
+}
+
+// FailureDetails names failures of a webhook and their events, for the audit log. Those that it can't read are only
+// counted, so a client can't fill the log with ids of its own, and an unavailable partition doesn't stop a replay.
+func (h Handler) FailureDetails(webhook uint32, ids []string) []relay.Change {
+	if len(ids) == 0 {
+		return nil
+	}
+
+	var failures, events []string
+	readers, _, _ := h.Readers()
+	for _, id := range ids[:min(len(ids), maxAuditedFailures)] {
+		for _, reader := range readers {
+			if f, err := partitionstate.LoadFailure(reader, webhook, id); err == nil && f != nil {
+				failures = append(failures, f.ID)
+				events = append(events, f.EventID)
+				break
+			}
+		}
+	}
+
+	return []relay.Change{
+		web.Detail("event_id", strings.Join(events, ", ")),
+		web.Detail("failure_id", strings.Join(failures, ", ")),
+		web.Detail("unnamed_failures", len(ids)-len(failures)),
+	}
+}
