@@ -56,7 +56,7 @@ test('a link opens its own tenant, or says that the key belongs to another', asy
   const {id} = (await node.must(201, 'POST', '/api/webhooks?store=blue', webhook)).data;
   const ofBlue = `/webhooks/${id}?tenant=blue`;
   await page.goto('/webhooks/events?tenant=blue');
-  await expect(page.locator('pre')).toContainText('Edgerelay-Store: blue');
+  await expect(page.locator('pre')).toContainText('Edgerelay-Tenant: blue');
   await page.getByRole('navigation').getByRole('link', {name: 'Webhooks'}).click();
   await expect(page.getByRole('link', {name: 'Of blue'})).toHaveAttribute('href', ofBlue);
   await page.goto(ofDefault);

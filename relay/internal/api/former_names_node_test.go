@@ -70,3 +70,17 @@ func TestFailedAndDeadSelectTheSame(t *testing.T) {
 		}
 	})
 }
+
+func TestSwitchedOffAndDisabledSelectTheSame(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Subscribe(t, "https://on.example/", "")
+		off := n.Subscribe(t, "https://off.example/", `,"is_active":false`)
+
+		for _, filter := range []string{"status=disabled", "status=switched_off", "state=switched_off"} {
+			if ids := n.Must(t, 200, "GET", "/api/webhooks?"+filter, "").IDs(t); len(ids) != 1 || ids[0] != off.ID {
+				t.Errorf("%s selects %v", filter, ids)
+			}
+		}
+	})
+}

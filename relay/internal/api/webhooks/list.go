@@ -22,10 +22,16 @@ type webhookFilter struct {
 	facts    *problems.Facts // of all webhooks of the tenant; only with state
 }
 
+// statusOfState has the statuses that the CLI and the admin UI show under the name of their state.
+var statusOfState = map[string]string{"switched_off": "disabled", "on_hold": "breaker_open"}
+
 func readWebhookFilter(h Handler) (f webhookFilter, err error) {
 	p := web.Params{Request: h.Request}
 	f.Handler = h
-	f.status = p.Choice("status", "active", "paused", "disabled", "failing", "breaker_open", problems.WithProblem)
+	f.status = statusOfState[p.Get("status")]
+	if f.status == "" {
+		f.status = p.Choice("status", "active", "paused", "disabled", "failing", "breaker_open", problems.WithProblem)
+	}
 	f.text, f.state = p.Text(), p.Choice("state", problems.StateNames...)
 	f.customer = p.Customer()
 	own := h.Principal.Customer

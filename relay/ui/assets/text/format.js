@@ -242,7 +242,7 @@ export const shellQuote = text => "'" + String(text).replaceAll("'", "'\\''") + 
 export function curlCommand(path, body, method = 'POST') {
   const lines = [`curl -X ${method} ${location.origin}${basePath}${path}`];
   if (!session.open) lines.push('-H "Authorization: Bearer $EDGERELAY_API_KEY"');
-  if (selectedTenant()) lines.push('-H ' + shellQuote('Edgerelay-Store: ' + selectedTenant()));
+  if (selectedTenant()) lines.push('-H ' + shellQuote('Edgerelay-Tenant: ' + selectedTenant()));
   lines.push('-H "Content-Type: application/json"', '-d ' + shellQuote(JSON.stringify(body, null, 2)));
   return lines.join(' \\\n  ');
 }
