@@ -267,6 +267,7 @@ func readPage(resp *http.Response, body []byte) (*page, *Error) {
 	}
 	date, _ := http.ParseTime(resp.Header.Get("Date"))
 	answer := Answer{Raw: a.Data, Warnings: a.Warnings, RequestID: requestID(resp), Date: date}
+	answer.ETag = resp.Header.Get("ETag")
 	success := a.Success != nil
 	return &page{Answer: answer, next: a.Next, atLeast: a.AtLeast, status: resp.StatusCode, success: success}, nil
 }
@@ -296,6 +297,7 @@ func (c *Client) request(ctx context.Context, k call) (*http.Request, error) {
 	if c.tenant != "" {
 		req.Header.Set("Edgerelay-Store", c.tenant)
 	}
+	setIfMatch(req)
 	return req, nil
 }
 

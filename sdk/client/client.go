@@ -143,6 +143,8 @@ type Answer struct {
 	RequestID string
 	// Date is the node's time, in seconds. It is zero if the response does not have it.
 	Date time.Time
+	// ETag is the version of a single resource, for IfMatch. It is empty in lists, and from older releases.
+	ETag string
 }
 
 func (a *Answer) keep(from Answer) { *a = from }

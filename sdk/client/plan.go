@@ -25,6 +25,7 @@ type PlanStep struct {
 	Field   string          `json:"field,omitempty"` // of the configuration, such as webhooks[2]
 	Changes []Change        `json:"changes,omitempty"`
 	Body    json.RawMessage `json:"body,omitempty"` // of the request; it may contain secrets
+	ETag    string          `json:"etag,omitempty"` // for IfMatch
 }
 
 // PlanConfiguration compares a configuration with the tenant. It is any value that encodes to the body of

@@ -38,13 +38,13 @@ public class Tour {
         check(first.getDiskFreeBytes() == 1L << 40, "a large integer");
 
         var retry = new RetryInput().jitter(new BigDecimal("0.5"));
-        webhooks.changeWebhook(id, new WebhookChange().retry(retry), null, null, null, null, null);
+        webhooks.changeWebhook(id, new WebhookChange().retry(retry), null, null, null, null, null, null);
         access.changeSettings(new StoreSettings().portal(new StoreSettingsPortal().name("Shop")),
-                null, null, null, null, null);
-        types.putEventType("invoice.paid", new PutEventTypeRequest().hidden(false), null, null, null, null, null);
+                null, null, null, null, null, null);
+        types.putEventType("invoice.paid", new PutEventTypeRequest().hidden(false), null, null, null, null, null, null);
 
         var module = new File(args[1]);
-        plugins.pushPlugin("echo", module, null, null, null, null, null, null, null, null);
+        plugins.pushPlugin("echo", module, null, null, null, null, null, null, null, null, null);
         check(plugins.pullPlugin("echo", null, null, null, null, null).length() == module.length(), "a download");
 
         var settings = new NewWebhook()
@@ -63,7 +63,8 @@ public class Tour {
         check(full.getName().equals(settings.getName()) && full.getBatch().getMaxEvents() == 100, "nested settings");
 
         var removal = new WebhookChange().filter("").headers(Map.of()).plugins(List.of());
-        Webhook cleared = webhooks.putWebhook(full.getId().toString(), removal, null, null, null, null, null).getData();
+        Webhook cleared = webhooks.putWebhook(full.getId().toString(), removal, null, null, null, null, null, null)
+                .getData();
         check(cleared.getFilter() == null, "a removed text");
         check(cleared.getHeaders().isEmpty() && cleared.getPlugins().isEmpty(), "removed collections");
 
@@ -99,7 +100,7 @@ public class Tour {
         var key = new CreateKeyRequest().name("shop").role(CreateKeyRequest.RoleEnum.PUBLISH);
         access.createKey(key, null, null, null, null, null, null);
         access.createPortalLink(new CreatePortalLinkRequest().customer("cus_456"), null, null, null, null, null, null);
-        webhooks.rotateSecret(id, null, null, null, null, null, null, null);
+        webhooks.rotateSecret(id, null, null, null, null, null, null, null, null);
         node.pauseDeliveries(null, null, null, null, null, null);
 
         int reads = 0;
@@ -113,6 +114,6 @@ public class Tour {
             }
         }
         check(reads >= 10, "the number of methods that read");
-        webhooks.deleteWebhook(id, null, null, null, null, null);
+        webhooks.deleteWebhook(id, null, null, null, null, null, null);
     }
 }

@@ -77,6 +77,7 @@ func (h Handler) Get() error {
 	if err != nil {
 		return err
 	}
+	h.SetETag(web.TypeTag(t))
 	return h.Succeed(200, h.typeJSON(t))
 }
 
@@ -125,7 +126,9 @@ func (h Handler) Put() error {
 		t, was := &relay.EventType{Store: h.Tenant, Name: h.name()}, audit.Record{}
 		in := Input{Type: t}
 		_, t.BuiltInName = catalogue.BuiltIn(h.name())
+		var tag web.ETag
 		if old, ok := h.Node.Types.Find(h.Tenant, h.name()); ok {
+			tag = web.TypeTag(old)
 			t.Version = old.Version
 			t.Description = old.Description
 			t.Sample = old.Sample
@@ -133,6 +136,9 @@ func (h Handler) Put() error {
 			t.Hidden = old.Hidden
 			t.References = old.OwnReferences
 			was, in.wasHidden = audit.RecordOf(old), old.Hidden
+		}
+		if err := h.CheckIfMatch(tag); err != nil {
+			return err
 		}
 		if err := in.Apply(body); err != nil {
 			return err
@@ -153,6 +159,8 @@ func (h Handler) Put() error {
 			in.Warnings = append(in.Warnings, h.warnCustomersLose()...)
 		}
 		in.warnReferencesNotInSample()
+		item.Version = t.Version
+		h.SetETag(web.TypeTag(item))
 		return h.Succeed(200, h.typeJSON(item), in.Warnings...)
 	}
 }
@@ -330,8 +338,13 @@ func (h Handler) Delete() error {
 		}
 	}
 
+	if err := h.CheckIfMatch(web.TypeTag(t)); err != nil {
+		return err
+	}
+
 	changes := audit.ChangesOf(audit.RecordOf(t), audit.Record{})
-	if err := h.Meta.DeleteEventType(h.Audited(h.name(), changes...), h.Tenant, h.name()); err != nil {
+	ctx := h.AtVersion(h.Audited(h.name(), changes...), t.Version)
+	if err := h.Meta.DeleteEventType(ctx, h.Tenant, h.name()); err != nil {
 		return err
 	}
 	var warnings []relay.Warning

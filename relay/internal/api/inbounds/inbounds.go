@@ -103,6 +103,7 @@ func (h Handler) Get() error {
 	if err != nil {
 		return err
 	}
+	h.SetETag(web.InboundTag(e.Inbound))
 	return h.Succeed(200, h.newJSON(e.Inbound, h.requestsOf(e.ID, 1)))
 }
 
@@ -134,6 +135,7 @@ func (h Handler) Create() error {
 			Message: fmt.Sprintf("existing event types that the endpoint can publish, as %s.*: %d", in.Name, n),
 		})
 	}
+	h.SetETag(web.InboundTag(in))
 	return h.Succeed(201, h.newJSON(in, nil), warnings...)
 }
 
@@ -143,11 +145,15 @@ func (h Handler) Update() error {
 	if err != nil {
 		return err
 	}
+	if err := h.CheckIfMatch(web.InboundTag(e.Inbound)); err != nil {
+		return err
+	}
 
 	in, warnings, err := h.put(e.Inbound)
 	if err != nil {
 		return err
 	}
+	h.SetETag(web.InboundTag(in))
 	return h.Succeed(200, h.newJSON(in, h.requestsOf(in.ID, 1)), warnings...)
 }
 
@@ -172,9 +178,12 @@ func (h Handler) Delete() error {
 	if err != nil {
 		return err
 	}
+	if err := h.CheckIfMatch(web.InboundTag(e.Inbound)); err != nil {
+		return err
+	}
 
 	changes := audit.ChangesOf(RecordOf(e.Inbound), audit.Record{})
-	if err := h.Meta.DeleteInbound(h.Audited(e.Name, changes...), e.Inbound); err != nil {
+	if err := h.Meta.DeleteInbound(h.AtVersion(h.Audited(e.Name, changes...), e.Version), e.Inbound); err != nil {
 		return err
 	}
 	return h.Succeed(200, map[string]string{"id": e.ID, "name": e.Name})

@@ -32,6 +32,7 @@ func assemble(routes []Route) (*Object, error) {
 		}
 
 		route.addParameters(operation)
+		route.addETag(doc, operation)
 		route.addHeaders(operation.At("responses"))
 		route.addErrors(operation.At("responses"))
 	}

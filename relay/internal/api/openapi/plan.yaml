@@ -74,6 +74,7 @@ components:
         name: {type: string}
         id: {type: string, format: uuid, description: The id of a stored webhook.}
         field: {type: string, description: "The part of the request that causes the step, such as `webhooks[2]`."}
+        etag: {type: string, description: "The ETag of the object that was compared, for `If-Match`."}
         body: {type: object, description: "The body of the request, which may contain secrets."}
         changes:
           type: array

@@ -46,6 +46,11 @@ components:
       description: "Makes the request safe to repeat. For 24 hours, the same request with the same key returns the first response and does nothing else; a different request with the same key returns 409. The formatting of a JSON body and the order of its keys don't matter, and the quoted and the bare form are the same key. Generate a new random key for each operation. Tests of plugins and filters change nothing, so they ignore the key and run again."
       schema: {$ref: '#/components/schemas/IdempotencyKey'}
       example: 9b1deb4d-3b7d-4bad-9bdd-2b0d7b3dcb6d
+    IfMatch:
+      name: If-Match
+      in: header
+      description: "The `ETag` that you have read, a list of such tags, or `*` for any existing version. If the resource has another version, nothing is changed, and the status is 412. A tenant has the tag of its settings, and a plugin that of its newest version."
+      schema: {type: string}
     Limit:
       name: limit
       in: query
@@ -80,6 +85,9 @@ components:
       description: "The request's id: the one that you sent, or a generated one."
       required: true
       schema: {type: string, pattern: '^[A-Za-z0-9_.:+/=@-]{1,128}$'}
+    ETag:
+      description: "The version of the resource, for `If-Match`. It doesn't cover statistics."
+      schema: {type: string}
     Retry-After:
       description: Seconds to wait before a retry.
       required: true
@@ -123,7 +131,7 @@ components:
         code:
           type: string
           description: "For programs; never changes."
-          enum: [invalid, unauthorized, forbidden, not_found, method_not_allowed, request_timeout, conflict, id_conflict, trial_failed, too_large, unsupported_media_type, headers_too_large, overloaded, internal, unavailable, meta_unavailable, outcome_unknown]
+          enum: [invalid, unauthorized, forbidden, not_found, method_not_allowed, request_timeout, conflict, id_conflict, precondition_failed, trial_failed, too_large, unsupported_media_type, headers_too_large, overloaded, internal, unavailable, meta_unavailable, outcome_unknown]
         message:
           type: string
           minLength: 1
@@ -200,6 +208,12 @@ components:
         application/json:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {enum: [conflict, id_conflict]}}}}}]}
           example: {success: false, error: {code: conflict, message: this Idempotency-Key was used for a different request in the last 24 hours; use a new one, field: Idempotency-Key}}
+    PreconditionFailed:
+      description: "`If-Match` is not the current `ETag`. Nothing was changed."
+      content:
+        application/json:
+          schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {const: precondition_failed}}}}}]}
+          example: {success: false, error: {code: precondition_failed, message: 'the resource was changed or deleted since it was read, so If-Match is not its current ETag; read it again, then repeat your change', field: If-Match}}
     TooLarge:
       description: "The request body is too large, compressed or uncompressed. The response is sent before the whole body has arrived; the server then reads and ignores up to 64 MiB of it, for up to 2 s."
       content:

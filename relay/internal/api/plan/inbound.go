@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/audit"
 	"github.com/omnisales/edgerelay/relay/internal/api/inbounds"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // planInbound matches inbound endpoints by name. If raw is nil, all stored ones stay even with prune, because a deleted
@@ -59,6 +60,7 @@ func (p *planner) planEndpoint(item planItem, stored *relay.Inbound) error {
 	step := stepJSON{Action: "create", Kind: "inbound", Name: in.Name, Field: item.field, Body: body}
 	if stored != nil {
 		step.Action = "update"
+		step.ETag = web.InboundTag(stored)
 	}
 
 	step.Changes = allChangesOf(endpointRecord(stored), endpointRecord(in))
@@ -107,7 +109,7 @@ func endpointRecord(in *relay.Inbound) audit.Record {
 func (p *planner) pruneInbound() {
 	for _, e := range p.Node.Inbound.Of(p.Tenant) {
 		if p.future.Node.Inbound.ByName(p.Tenant, e.Name) == nil {
-			p.add(stepJSON{Action: "delete", Kind: "inbound", Name: e.Name})
+			p.add(stepJSON{Action: "delete", Kind: "inbound", Name: e.Name, ETag: web.InboundTag(e.Inbound)})
 		}
 	}
 }

@@ -64,6 +64,7 @@ type stepJSON struct {
 	Field   string         `json:"field,omitempty"` // of the configuration, such as webhooks[2]
 	Changes []relay.Change `json:"changes,omitempty"`
 	Body    any            `json:"body,omitempty"`
+	ETag    web.ETag       `json:"etag,omitempty"` // of the object that was compared
 }
 
 // planner compares a configuration with a tenant. It stores nothing. Clients can't do this themselves, because they

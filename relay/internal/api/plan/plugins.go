@@ -166,7 +166,7 @@ func (p *planner) pinFollowers() error {
 	for _, w := range p.stored {
 		var s webhooks.JSON
 		s.ShowChain(w)
-		step := stepJSON{Action: "pin", Kind: "webhook", Name: w.Name, ID: w.ID}
+		step := stepJSON{Action: "pin", Kind: "webhook", Name: w.Name, ID: w.ID, ETag: web.WebhookTag(w)}
 		for i, u := range s.Plugins {
 			if current := p.Node.Registry.Plugin(p.Tenant, u.Name, 0); numbered[u.Name] != nil && current != nil {
 				s.Plugins[i].Name, step.Body = current.Ref(), map[string]any{"plugins": s.Plugins}

@@ -48,6 +48,7 @@ func (p *planner) planSettings(webhooks []*relay.Webhook) error {
 		Field:   "settings",
 		Changes: changes,
 		Body:    body,
+		ETag:    web.SettingsTag(p.Tenant, stored),
 	})
 	return nil
 }

@@ -81,6 +81,7 @@ func (p *planner) planType(item planItem) error {
 	step := stepJSON{Action: "create", Kind: "event_type", Name: t.Name, Field: item.field, Body: body}
 	if exists {
 		step.Action = "update"
+		step.ETag = web.TypeTag(old)
 		was = newTypeBodyJSON(old, withReferences)
 	}
 
@@ -119,7 +120,7 @@ func (p *planner) pruneTypes() {
 		case !returns && subscriber != "":
 			p.warnNotPruned("event type "+t.Name, fmt.Sprintf("the webhook %q subscribes to it", subscriber))
 		default:
-			p.add(stepJSON{Action: "delete", Kind: "event_type", Name: t.Name})
+			p.add(stepJSON{Action: "delete", Kind: "event_type", Name: t.Name, ETag: web.TypeTag(t)})
 		}
 	}
 }

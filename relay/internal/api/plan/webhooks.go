@@ -92,7 +92,7 @@ func (p *planner) planUnnamed(unnamed []*relay.Webhook) {
 				"with the URL of %q; to keep the secret and deliveries of that one, rename it first", w.Name)})
 		}
 		if p.prune && w.Customer == "" {
-			p.add(stepJSON{Action: "delete", Kind: "webhook", Name: w.Name, ID: w.ID})
+			p.add(stepJSON{Action: "delete", Kind: "webhook", Name: w.Name, ID: w.ID, ETag: web.WebhookTag(w)})
 		} else {
 			p.webhooks = append(p.webhooks, plannedWebhook{before: w, after: w})
 		}
@@ -105,6 +105,7 @@ func (p *planner) planWebhook(item planItem, stored *relay.Webhook) (w plannedWe
 	old := webhooks.New(p.Tenant, webhooks.NewUUID(p.Random()), 0)
 	if stored != nil {
 		step.Action, step.ID, *old = "update", stored.ID, *stored
+		step.ETag = web.WebhookTag(stored)
 		webhooks.FinishRotation(old, p.Node.Now().Unix())
 	}
 	in := webhooks.Input{Handler: p.Webhooks.For(p.future), Webhook: inherit(old, item), IsNew: true}

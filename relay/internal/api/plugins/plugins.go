@@ -152,6 +152,7 @@ func (h Handler) Get() error {
 	if err != nil {
 		return err
 	}
+	h.SetETag(web.PluginTag(p))
 	return h.Succeed(200, h.newJSON(p))
 }
 
@@ -177,11 +178,20 @@ func (h Handler) ListVersions() error {
 
 // Delete deletes one version or all versions of a plugin.
 func (h Handler) Delete() error {
-	if _, err := h.find(); err != nil {
+	p, err := h.find()
+	if err != nil {
 		return err
 	}
+	if err := h.CheckIfMatch(web.PluginTag(p)); err != nil {
+		return err
+	}
+
 	name, version, _ := relay.SplitRef(h.PathName)
-	if err := h.Meta.DeletePlugin(h.Audited(h.PathName), h.Tenant, name, version); err != nil {
+	ctx := h.Audited(h.PathName)
+	if version == 0 { // a single version never changes
+		ctx = h.AtVersion(ctx, uint64(p.Version))
+	}
+	if err := h.Meta.DeletePlugin(ctx, h.Tenant, name, version); err != nil {
 		return err
 	}
 	return h.Succeed(200, map[string]string{"id": h.PathName})

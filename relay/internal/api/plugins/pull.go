@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // Pull responds with the script or module of a plugin version as it was uploaded.
@@ -29,6 +30,7 @@ func (h Handler) Pull() error {
 		mediaType = "text/javascript"
 		extension = ".js"
 	}
+	h.SetETag(web.PluginTag(p))
 	h.SetContentType(mediaType)
 	h.Response.Header.Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", p.Ref()+extension))
 	h.Response.Header.Set("Edgerelay-Size", strconv.Itoa(len(module)))

@@ -67,7 +67,15 @@ func (h Handler) Push() error {
 		Size   int    `json:"size"`
 	}{uploaded.SHA256, len(module)})
 	previous := h.Node.Registry.Plugin(h.Tenant, name, 0)
-	if p, err = h.Meta.PutPlugin(h.Audited(name, audit.ChangesOf(audit.Record{}, change)...), p, module); err != nil {
+	if err := h.CheckIfMatch(web.PluginTag(previous)); err != nil {
+		return err
+	}
+
+	ctx := h.Audited(name, audit.ChangesOf(audit.Record{}, change)...)
+	if previous != nil {
+		ctx = h.AtVersion(ctx, uint64(previous.Version))
+	}
+	if p, err = h.Meta.PutPlugin(ctx, p, module); err != nil {
 		return err
 	}
 	s := h.newJSON(p)
@@ -88,6 +96,7 @@ func (h Handler) Push() error {
 	if previous != nil && previous.Version != p.Version {
 		warnings = append(warnings, h.Problems.WarnOlderPlugins(followers...)...)
 	}
+	h.SetETag(web.PluginTag(p))
 	return h.Succeed(201, s, warnings...)
 }
 

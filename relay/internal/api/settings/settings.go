@@ -75,7 +75,12 @@ func NewJSON(s *relay.Settings) JSON {
 
 // Get serves GET /api/settings.
 func (h Handler) Get() error {
-	return h.Succeed(200, NewJSON(h.Node.KeyStore.SettingsOf(h.Tenant)))
+	return h.show(h.Node.KeyStore.SettingsOf(h.Tenant))
+}
+
+func (h Handler) show(s *relay.Settings) error {
+	h.SetETag(web.SettingsTag(h.Tenant, s))
+	return h.Succeed(200, NewJSON(s))
 }
 
 // Update changes the given settings. It retries if another node has changed them in the meantime.
@@ -86,6 +91,10 @@ func (h Handler) Update() error {
 	}
 	for try := 0; ; try++ {
 		stored := h.Node.KeyStore.SettingsOf(h.Tenant)
+		if err := h.CheckIfMatch(web.SettingsTag(h.Tenant, stored)); err != nil {
+			return err
+		}
+
 		changed := *stored
 		if err := h.Apply(&changed, body); err != nil {
 			return err
@@ -101,7 +110,7 @@ func (h Handler) Update() error {
 		if err != nil {
 			return err
 		}
-		return h.Succeed(200, NewJSON(now))
+		return h.show(now)
 	}
 }
 

@@ -21,6 +21,7 @@ type Service struct {
 // Writer changes tenants. metadata.Changes implements it.
 // When a method returns, the change is effective on all nodes.
 type Writer interface {
+	settings.Writer
 	CreateTenant(ctx context.Context, s relay.Tenant) (*relay.Tenant, error)
 	DeleteTenant(ctx context.Context, tenant uint32) error
 }
@@ -80,6 +81,7 @@ func (h Handler) Create() error {
 	if err != nil {
 		return err
 	}
+	h.SetETag(web.SettingsTag(stored.Ordinal, &initial))
 	return h.Succeed(201, newTenantJSON(*stored))
 }
 
@@ -95,8 +97,27 @@ func (h Handler) Delete() error {
 			Message: "the tenant default can't be deleted, because every cluster has it",
 		}
 	}
+	if err := h.claimTag(t.Ordinal); err != nil {
+		return err
+	}
 	if err := h.Meta.DeleteTenant(h.AuditedIn(t.Ordinal, t.Name, nil), t.Ordinal); err != nil {
 		return err
 	}
 	return h.Succeed(200, map[string]string{"id": t.Name})
+}
+
+// claimTag checks If-Match, and gives the settings a new version. A deletion has many steps, and no other request with
+// the same tag may succeed between them.
+func (h Handler) claimTag(tenant uint32) error {
+	if !h.IsConditional() {
+		return nil
+	}
+
+	stored := h.Node.KeyStore.SettingsOf(tenant)
+	if err := h.CheckIfMatch(web.SettingsTag(tenant, stored)); err != nil {
+		return err
+	}
+
+	_, err := h.Meta.PutSettings(context.Background(), tenant, *stored)
+	return err
 }

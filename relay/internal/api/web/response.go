@@ -15,7 +15,7 @@ var statuses = map[string]int{
 	relay.CodeInvalid: 400, relay.CodeUnauthorized: 401, relay.CodeForbidden: 403, relay.CodeNotFound: 404,
 	CodeMethod: 405, CodeSlow: 408, relay.CodeConflict: 409, relay.CodeIDConflict: 409, CodeTrialFailed: 409,
 	relay.CodeTooLarge: 413, CodeMedia: 415, CodeHeaders: 431, relay.CodeOverloaded: 429, relay.CodeUnavailable: 503,
-	relay.CodeMetaUnavailable: 503, relay.CodeOutcomeUnknown: 503, relay.CodeInternal: 500,
+	relay.CodeMetaUnavailable: 503, relay.CodeOutcomeUnknown: 503, relay.CodeInternal: 500, CodePrecondition: 412,
 }
 
 // Error codes of the HTTP layer.
@@ -116,7 +116,7 @@ func OrNull[T comparable](v T) *T {
 
 // Fail responds with an error. An internal error is only logged; the user gets a general message.
 func (r *Request) Fail(err error) {
-	e, ok := relay.AsError(err)
+	e, ok := relay.AsError(r.asPrecondition(err))
 	if !ok {
 		e = &relay.Error{Code: relay.CodeInternal, Message: "internal error; the server's log has details under the request id " + r.RequestID}
 	}

@@ -92,6 +92,7 @@ func (h Handler) RotateSecret() error {
 		return err
 	}
 	s.Secret = string(secret)
+	h.SetETag(web.WebhookTag(w))
 	return h.Succeed(200, s, warnings...)
 }
 

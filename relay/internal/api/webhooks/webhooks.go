@@ -67,6 +67,7 @@ func (h Handler) show(w *relay.Webhook, warnings ...relay.Warning) error {
 	if err != nil {
 		return err
 	}
+	h.SetETag(web.WebhookTag(w))
 	return h.Succeed(200, s, warnings...)
 }
 
@@ -112,6 +113,7 @@ func (h Handler) Create() error {
 		return err
 	}
 	s.Secret = secret.Reveal()
+	h.SetETag(web.WebhookTag(stored))
 	return h.Succeed(201, s, in.Warnings...)
 }
 
@@ -130,6 +132,10 @@ func (h Handler) change(apply func(w *relay.Webhook) error) (*relay.Webhook, err
 		if err != nil {
 			return nil, err
 		}
+		if err := h.CheckIfMatch(web.WebhookTag(w)); err != nil {
+			return nil, err
+		}
+
 		changed := *w
 		if err := apply(&changed); err != nil {
 			return nil, err
@@ -172,7 +178,12 @@ func (h Handler) Update() error {
 
 // Delete serves DELETE /api/webhooks/{id}.
 func (h Handler) Delete(w *relay.Webhook) error {
-	if err := h.Meta.DeleteWebhook(h.Audited(w.ID, h.deletionChanges(w)...), h.Tenant, w.ID); err != nil {
+	if err := h.CheckIfMatch(web.WebhookTag(w)); err != nil {
+		return err
+	}
+
+	ctx := h.AtVersion(h.Audited(w.ID, h.deletionChanges(w)...), w.Version)
+	if err := h.Meta.DeleteWebhook(ctx, h.Tenant, w.ID); err != nil {
 		return err
 	}
 	return h.Succeed(200, map[string]string{"id": w.ID})

@@ -67,19 +67,26 @@ func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit 
 
 // DeleteWebhook deletes a tenant's webhook.
 func (c *Changes) DeleteWebhook(ctx context.Context, tenant uint32, id string) error {
-	_, err := c.group.Propose(ctx, &metastate.DeleteWebhook{Stamp: c.group.stamp(), Tenant: tenant, ID: id})
+	_, err := c.group.Propose(ctx, &metastate.DeleteWebhook{
+		Stamp: c.group.stamp(), Tenant: tenant, ID: id, IfVersion: metastate.IfVersion(ctx),
+	})
 	return err
 }
 
-// PutEventType creates or changes a tenant's event type.
+// PutEventType creates or changes a tenant's event type. It sets t.Version to the new version.
 func (c *Changes) PutEventType(ctx context.Context, t *relay.EventType) error {
-	_, err := c.group.Propose(ctx, &metastate.PutEventType{Stamp: c.group.stamp(), Type: t})
+	result, err := c.group.Propose(ctx, &metastate.PutEventType{Stamp: c.group.stamp(), Type: t})
+	if err == nil {
+		t.Version = result.Type.Version
+	}
 	return err
 }
 
 // DeleteEventType deletes a tenant's event type.
 func (c *Changes) DeleteEventType(ctx context.Context, tenant uint32, name string) error {
-	_, err := c.group.Propose(ctx, &metastate.DeleteEventType{Stamp: c.group.stamp(), Tenant: tenant, Name: name})
+	_, err := c.group.Propose(ctx, &metastate.DeleteEventType{
+		Stamp: c.group.stamp(), Tenant: tenant, Name: name, IfVersion: metastate.IfVersion(ctx),
+	})
 	return err
 }
 

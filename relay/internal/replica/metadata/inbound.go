@@ -12,15 +12,20 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
-// PutInbound creates or changes an inbound endpoint.
+// PutInbound creates or changes an inbound endpoint. It sets in.Version to the new version.
 func (c *Changes) PutInbound(ctx context.Context, in *relay.Inbound) error {
-	_, err := c.group.Propose(ctx, &metastate.PutInbound{Inbound: *in})
+	result, err := c.group.Propose(ctx, &metastate.PutInbound{Inbound: *in})
+	if err == nil {
+		in.Version = result.Inbound.Version
+	}
 	return err
 }
 
 // DeleteInbound deletes an inbound endpoint.
 func (c *Changes) DeleteInbound(ctx context.Context, in *relay.Inbound) error {
-	_, err := c.group.Propose(ctx, &metastate.DeleteInbound{Tenant: in.Store, Name: in.Name, ID: in.ID})
+	_, err := c.group.Propose(ctx, &metastate.DeleteInbound{
+		Tenant: in.Store, Name: in.Name, ID: in.ID, IfVersion: metastate.IfVersion(ctx),
+	})
 	return err
 }
 

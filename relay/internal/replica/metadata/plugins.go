@@ -31,7 +31,7 @@ func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte)
 		}
 		c.group.Loader.prefetchOnPeers(ctx, pendingModule{p.Store, named.SHA256})
 	}
-	result, err := c.group.Propose(ctx, &metastate.PutPlugin{Plugin: &named})
+	result, err := c.group.Propose(ctx, &metastate.PutPlugin{Plugin: &named, IfVersion: metastate.IfVersion(ctx)})
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,9 @@ func (c *Changes) DeletePlugin(ctx context.Context, tenant uint32, name string, 
 	if err != nil {
 		return err
 	}
-	_, err = c.group.Propose(ctx, &metastate.DeletePlugin{Stamp: stamp, Tenant: tenant, Name: name, Version: version})
+	_, err = c.group.Propose(ctx, &metastate.DeletePlugin{
+		Stamp: stamp, Tenant: tenant, Name: name, Version: version, IfVersion: metastate.IfVersion(ctx),
+	})
 	return err
 }
 

@@ -19,6 +19,8 @@ type DeleteEventType struct {
 	Stamp  int64  `json:"stamp"`
 	Tenant uint32 `json:"store"`
 	Name   string `json:"name"`
+
+	IfVersion uint64 `json:"if_version,omitempty" since:"9,gateway"`
 }
 
 // Encode writes the command.
@@ -58,6 +60,9 @@ func deleteEventType(w state.Batch, c *DeleteEventType) (*Result, error) {
 	key := keyEventType(c.Tenant, c.Name)
 	stored, err := getJSON[relay.EventType](w, key)
 	if err = orNotFound(stored, err, "no such event type"); err != nil {
+		return nil, err
+	}
+	if err := checkVersion(c.IfVersion, stored.Version); err != nil {
 		return nil, err
 	}
 	return &Result{Type: stored, Deleted: true}, w.Delete(key)

@@ -24,7 +24,7 @@ func pluginFormats(t testing.TB) map[string][]byte {
 	}{
 		{"stage module", &UploadModuleChunk{Stamp: 7, Sum: sum, Size: 6, Bytes: []byte("module")}, map[string][]byte{"module": keyModule(sum[:]), "chunk": keyChunk(sum[:], 0)}},
 		{"stage part", large, map[string][]byte{"module staged": keyModule(large.Sum[:])}},
-		{"put plugin", &PutPlugin{plugin}, map[string][]byte{"plugin": keyPlugin(1, "redact", 1), "last version": keyName(tableLast, 1, "redact"), "module named": keyModule(sum[:])}},
+		{"put plugin", &PutPlugin{Plugin: plugin}, map[string][]byte{"plugin": keyPlugin(1, "redact", 1), "last version": keyName(tableLast, 1, "redact"), "module named": keyModule(sum[:])}},
 		{"put webhook chain", &PutWebhook{Stamp: 7, Webhook: &relay.Webhook{ID: "w", Store: 1, Plugins: chain}}, map[string][]byte{"chain": keyChain(1, 3), "revision": rowRevision}},
 		{"put quarantine", &PutQuarantine{1, "w", relay.Quarantine{Name: "redact", Version: 1, Reason: "r", At: 7}}, map[string][]byte{"webhook chain": keyWebhook(1, 1)}},
 		{"release", &LiftQuarantine{1, "w", "redact"}, nil},

@@ -36,6 +36,8 @@ type DeleteWebhook struct {
 	Stamp  int64  `json:"stamp"`
 	Tenant uint32 `json:"store"`
 	ID     string `json:"id"`
+
+	IfVersion uint64 `json:"if_version,omitempty" since:"9,gateway"`
 }
 
 // Result is the result of a command of the metadata group: the new state of the changed objects, or the deleted
@@ -143,7 +145,7 @@ func (f FSM) run(w state.Batch, index uint64, data []byte) (*Result, error) {
 			if c.Plugin == nil {
 				return nil, codec.ErrMalformed
 			}
-			return putPlugin(w, index, c.Plugin)
+			return putPlugin(w, index, c.Plugin, c.IfVersion)
 		})
 	case kindDeletePlugin:
 		return applyJSON(w, body, func(c *DeletePlugin) (*Result, error) { return deletePlugin(w, c) })
@@ -381,6 +383,9 @@ func lastNumber(r state.Reader, row []byte) (uint32, error) {
 func deleteWebhook(w state.Batch, c *DeleteWebhook) (*Result, error) {
 	stored, err := FindWebhook(w, c.Tenant, c.ID)
 	if err = orNotFound(stored, err, "no such webhook"); err != nil {
+		return nil, err
+	}
+	if err := checkVersion(c.IfVersion, stored.Version); err != nil {
 		return nil, err
 	}
 	err = cmp.Or(

@@ -19,6 +19,8 @@ type DeleteInbound struct {
 	Tenant uint32 `json:"store"`
 	Name   string `json:"name"`
 	ID     string `json:"id"`
+
+	IfVersion uint64 `json:"if_version,omitempty" since:"9,gateway"`
 }
 
 // Encode writes the command.
@@ -87,6 +89,9 @@ func deleteInbound(w state.Batch, c *DeleteInbound) (*Result, error) {
 	}
 	if stored == nil || stored.ID != c.ID {
 		return nil, relay.NotFound(inboundDeleted)
+	}
+	if err := checkVersion(c.IfVersion, stored.Version); err != nil {
+		return nil, err
 	}
 	return &Result{Inbound: stored, Deleted: true}, w.Delete(key)
 }

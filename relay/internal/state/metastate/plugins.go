@@ -16,6 +16,8 @@ import (
 // PutPlugin creates the next version of a plugin from an uploaded module.
 type PutPlugin struct {
 	Plugin *relay.Plugin `json:"plugin"`
+
+	IfVersion uint64 `json:"if_version,omitempty" since:"9,gateway"`
 }
 
 // DeletePlugin deletes a version of a plugin, or all versions if Version is 0. Stored events can still use the version
@@ -25,6 +27,8 @@ type DeletePlugin struct {
 	Tenant  uint32 `json:"store"`
 	Name    string `json:"name"`
 	Version int    `json:"version,omitempty"`
+
+	IfVersion uint64 `json:"if_version,omitempty" since:"9,gateway"`
 }
 
 // Encode writes the command.
@@ -81,7 +85,7 @@ func prefixEnd(prefix []byte) []byte {
 	return end
 }
 
-func putPlugin(w state.Batch, index uint64, p *relay.Plugin) (*Result, error) {
+func putPlugin(w state.Batch, index uint64, p *relay.Plugin, ifVersion uint64) (*Result, error) {
 	if !relay.ValidPluginName(p.Name) {
 		return nil, relay.Invalid("name", "must be 1 to 64 characters of a-z, 0-9, _ and -, and start with a letter or digit")
 	}
@@ -91,6 +95,9 @@ func putPlugin(w state.Batch, index uint64, p *relay.Plugin) (*Result, error) {
 	}
 	if n := len(versions); n > 0 && versions[n-1].SHA256 == p.SHA256 { // the command was repeated
 		return &Result{Plugins: versions[n-1:]}, nil
+	}
+	if err := checkNewestVersion(ifVersion, versions); err != nil {
+		return nil, err
 	}
 	if n, err := countRows(w, keyName(tablePlugin, p.Store, "")[:5]); err != nil {
 		return nil, err
@@ -175,6 +182,9 @@ func countRows(r state.Reader, prefix []byte) (n int, err error) {
 func deletePlugin(w state.Batch, c *DeletePlugin) (*Result, error) {
 	versions, err := usableVersions(w, c.Tenant, c.Name)
 	if err != nil {
+		return nil, err
+	}
+	if err := checkNewestVersion(c.IfVersion, versions); err != nil {
 		return nil, err
 	}
 	newest := len(versions) - 1

@@ -1,0 +1,48 @@
+package metastate
+
+import (
+	"context"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// A command that replaces an object has the version that it was made from. Deletions and uploads have the field
+// IfVersion instead, which is 0 unless the user has asked for the check.
+
+type ifVersionKey struct{}
+
+// WithIfVersion returns the context of a deletion or upload that is refused unless its object has a version.
+func WithIfVersion(ctx context.Context, version uint64) context.Context {
+	return context.WithValue(ctx, ifVersionKey{}, version)
+}
+
+// IfVersion returns the version of WithIfVersion, or 0.
+func IfVersion(ctx context.Context) uint64 {
+	version, _ := ctx.Value(ifVersionKey{}).(uint64)
+	return version
+}
+
+// outdatedPrefix starts the message of every conflict of versions, also from a leader of an older release.
+const outdatedPrefix = "someone else changed "
+
+// IsOutdated reports whether a command was refused because its object has another version.
+func IsOutdated(err error) bool {
+	e, ok := relay.AsError(err)
+	return ok && e.Code == relay.CodeConflict && strings.HasPrefix(e.Message, outdatedPrefix)
+}
+
+func checkVersion(ifVersion, stored uint64) error {
+	if ifVersion == 0 || ifVersion == stored {
+		return nil
+	}
+	return &relay.Error{Code: relay.CodeConflict, Message: outdatedPrefix + "the object at the same time"}
+}
+
+// checkNewestVersion is checkVersion for the newest version of a plugin.
+func checkNewestVersion(ifVersion uint64, ascending []*relay.Plugin) error {
+	if len(ascending) == 0 {
+		return checkVersion(ifVersion, 0)
+	}
+	return checkVersion(ifVersion, uint64(ascending[len(ascending)-1].Version))
+}
