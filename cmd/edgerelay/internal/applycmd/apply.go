@@ -31,6 +31,7 @@ type Apply struct {
 	Prune  bool     `help:"Delete the webhooks, plugins, event types and inbound endpoints that the files don't name, except the webhooks of customers. A kind that the files don't list at all stays."`
 
 	SkipTrials bool `help:"Use changed plugins and their configs without a trial, for example if the samples don't fit them."`
+	cli.Consent
 }
 
 // Help shows an example.
@@ -57,9 +58,15 @@ func (c *Apply) Run(ctx context.Context, s *cli.Session) error {
 	config.maskPreviews(plan.Previews)
 
 	r := newReport(s, plan, c.DryRun)
+	losses := config.lossesOf(ctx, s.Client, plan.Steps)
 	if !c.DryRun {
+		if err := c.ConfirmLosses(ctx, s, losses); err != nil {
+			return err
+		}
 		return r.finish(c.execute(ctx, s, config, plan.Steps, r))
 	}
+
+	s.Warn(losses...)
 	for _, step := range plan.Steps {
 		r.add(config.mask.step(reportedStep{PlanStep: step}))
 	}
@@ -144,6 +151,9 @@ func (c *Apply) execute(ctx context.Context, s *cli.Session, config *configurati
 		shown := config.mask.step(done)
 		if err != nil {
 			reason := config.mask.message(done.Field, cli.Explain(err).Error())
+			if cli.HasStatus(err, http.StatusPreconditionFailed) {
+				reason = "it was changed after the comparison with the files"
+			}
 			return fmt.Errorf("%scannot %s %s: %s", config.locate(done.Field), done.Action, shown.subject(), reason)
 		}
 		r.add(shown)
@@ -157,6 +167,9 @@ func (c *Apply) execute(ctx context.Context, s *cli.Session, config *configurati
 			if steps = plan.Steps; slices.ContainsFunc(steps, isUpload) {
 				return errors.New("someone else changed the plugins at the same time")
 			}
+			if err := c.ConfirmLosses(ctx, s, config.lossesOf(ctx, s.Client, steps)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -166,6 +179,8 @@ func (c *Apply) execute(ctx context.Context, s *cli.Session, config *configurati
 func (c *configuration) send(ctx context.Context, api *client.Client,
 	step client.PlanStep) (done reportedStep, err error) {
 	done.PlanStep = step
+	ctx = client.IfMatch(ctx, step.ETag)
+
 	switch step.Action + " " + step.Kind {
 	case "update settings":
 		err = api.Do(ctx, http.MethodPatch, "/api/settings", step.Body, nil)

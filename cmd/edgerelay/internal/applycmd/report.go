@@ -65,6 +65,7 @@ var pastTense = map[string]string{"create": "created", "update": "updated", "del
 
 // add adds a step that masker.step has returned.
 func (r *report) add(step reportedStep) {
+	step.ETag = "" // equal differences give equal reports
 	r.Steps = append(r.Steps, step)
 	if r.DryRun {
 		r.line("would %s %s", step.Action, step.subject())

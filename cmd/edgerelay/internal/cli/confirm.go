@@ -3,11 +3,56 @@ package cli
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
+	"slices"
 	"strings"
 )
+
+// Consent is the flag of a command that may remove more than its arguments name.
+type Consent struct {
+	Yes bool `short:"y" help:"Don't ask before removing settings or waiting deliveries. Only a terminal is asked."`
+
+	warned []string
+}
+
+// ConfirmLosses prints a warning for each loss that it has not printed before. If there is one, it asks at a terminal,
+// and returns an error unless the user agrees.
+func (c *Consent) ConfirmLosses(ctx context.Context, s *Session, losses []string) error {
+	losses = slices.DeleteFunc(slices.Clone(losses), func(loss string) bool { return slices.Contains(c.warned, loss) })
+	c.warned = append(c.warned, losses...)
+	s.Warn(losses...)
+
+	ask := s.Asker(ctx)
+	if len(losses) == 0 || c.Yes || ask == nil || ask("Continue?") {
+		return nil
+	}
+	return errors.New("cancelled, because the answer was not yes")
+}
+
+// Warn prints warnings of the command itself.
+func (s *Session) Warn(messages ...string) {
+	for _, message := range messages {
+		fmt.Fprintln(s.Err, "warning: "+StripControl(message))
+	}
+}
+
+// maxOvertaken is how often a change is repeated. Each time, the change of another client has succeeded.
+const maxOvertaken = 100
+
+// RepeatIfOvertaken calls a function that reads a resource and changes it with client.IfMatch. It calls the function
+// again if someone else has changed the resource in between.
+func RepeatIfOvertaken(readAndChange func() error) error {
+	for try := 0; ; try++ {
+		err := readAndChange()
+		if try == maxOvertaken || !HasStatus(err, http.StatusPreconditionFailed) {
+			return err
+		}
+	}
+}
 
 // Asker returns a function that asks the user a question and reports whether the answer is yes. It returns nil if
 // nobody is at the terminal, or if the output is JSON.

@@ -18,7 +18,7 @@ type eventEraseCmd struct {
 	OrderingKey string       `placeholder:"KEY" help:"Erase only events with this ordering key. Default: all events with the ids."`
 	Ref         cli.NonEmpty `placeholder:"VALUE" help:"Erase all events with this reference, such as an e-mail address."`
 	Field       cli.NonEmpty `placeholder:"NAME" help:"With --ref: look only at this reference, such as customer_id."`
-	Yes         bool         `short:"y" help:"With --ref: erase without asking."`
+	Yes         bool         `short:"y" help:"Erase without asking."`
 	DryRun      bool         `help:"With --ref: only count the events."`
 }
 
@@ -40,7 +40,31 @@ func (c *eventEraseCmd) Run(ctx context.Context, s *cli.Session) error {
 	case c.DryRun || c.Field != "":
 		return userinput.Mistake("--dry-run and --field need --ref")
 	}
+
+	consent := cli.Consent{Yes: c.Yes}
+	if err := consent.ConfirmLosses(ctx, s, c.losses(ctx, s)); err != nil {
+		return err
+	}
 	return s.PrintEach(c.IDs, "erased", func(id string) error { return s.EraseEvent(ctx, id, c.OrderingKey) })
+}
+
+// losses returns the deliveries that end with the events that are named by id.
+func (c *eventEraseCmd) losses(ctx context.Context, s *cli.Session) (losses []string) {
+	for _, id := range c.IDs {
+		e, err := s.GetEvent(ctx, id, c.OrderingKey)
+		if err != nil {
+			continue // the events of a deleted tenant can be erased, but not read
+		}
+
+		byStatus := map[string]int{}
+		for _, d := range e.Deliveries {
+			byStatus[d.Status]++
+		}
+		if waiting := byStatus["pending"] + byStatus["retrying"]; waiting+byStatus["dead"] > 0 {
+			losses = append(losses, "erasing the event "+id+" "+cli.LostDeliveries(waiting, byStatus["dead"]))
+		}
+	}
+	return losses
 }
 
 // eraseByReference counts the events, asks, and erases them. ask is nil if there is nobody to ask.

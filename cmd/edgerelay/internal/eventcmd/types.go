@@ -69,6 +69,7 @@ type typePutCmd struct {
 	Schema      string   `placeholder:"JSON|@FILE|-" help:"JSON Schema to validate published data with. null removes it."`
 	References  []string `sep:"none" placeholder:"A,B" help:"Up to four fields to find and erase events by; '' for none."`
 	Hidden      *bool    `negatable:"" help:"Whether customers are kept from seeing the type and getting its events. Without the flag, this doesn't change."`
+	cli.Consent
 }
 
 // Run creates or updates the type.
@@ -90,7 +91,7 @@ func (c *typePutCmd) Run(ctx context.Context, s *cli.Session) error {
 		fields.References = append(fields.References, strings.TrimSpace(field))
 	}
 
-	eventType, err := s.PutEventType(ctx, c.Name, fields)
+	eventType, err := c.put(ctx, s, fields)
 	return showType(s, eventType, err)
 }
 

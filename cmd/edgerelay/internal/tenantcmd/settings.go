@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -16,8 +17,9 @@ import (
 type tenantSettingsCmd struct {
 	CustomerWebhooks  cli.Positive `placeholder:"N" help:"How many webhooks each customer can have (50)."`
 	CustomerRate      cli.Rate     `placeholder:"PER-SECOND" help:"Highest rate limit of a customer's webhook, and its default."`
+	CustomerBurst     cli.Positive `placeholder:"N" help:"Burst size of --customer-rate."`
 	Retry             string       `placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}, or default for the node's own."`
-	MaxRetries        cli.Positive `placeholder:"N" help:"Maximum attempts of these webhooks, including the first."`
+	MaxRetries        cli.Positive `name:"max-attempts" aliases:"max-retries" placeholder:"N" help:"Maximum attempts of these webhooks, including the first."`
 	PortalName        *string      `placeholder:"NAME" help:"Name of your company in the customer portal."`
 	PortalLogo        *string      `placeholder:"URL" help:"Logo in the portal: an https URL."`
 	PortalColor       *string      `placeholder:"#RRGGBB" help:"Color of buttons and links in the portal."`
@@ -26,6 +28,7 @@ type tenantSettingsCmd struct {
 	HeaderPrefix      string       `placeholder:"PREFIX" help:"What the names of edgerelay's own headers start with (X-Webhook-)."`
 	Signature         string       `placeholder:"PRESET" help:"Additional signature of all webhooks that have none of their own: ${signatures}, or JSON."`
 	BuiltInEventTypes *bool        `negatable:"" help:"Whether the tenant has the built-in event types of a shop, such as order.created."`
+	cli.Consent
 }
 
 // Help shows an example.
@@ -35,15 +38,19 @@ func (tenantSettingsCmd) Help() string {
 
 // Run changes the settings, if there are any, and shows all.
 func (c *tenantSettingsCmd) Run(ctx context.Context, s *cli.Session) error {
-	if reflect.ValueOf(*c).IsZero() {
+	if reflect.DeepEqual(*c, tenantSettingsCmd{Consent: c.Consent}) {
 		settings, err := s.GetSettings(ctx)
 		return showSettings(s, settings, err)
 	}
+	if c.CustomerBurst != 0 && c.CustomerRate == 0 {
+		return userinput.Mistake("--customer-burst needs --customer-rate")
+	}
+
 	var f client.SettingsFields
 	if c.CustomerWebhooks != 0 || c.CustomerRate != 0 {
 		f.Customers = &client.CustomerLimits{MaxWebhooks: int(c.CustomerWebhooks)}
 		if c.CustomerRate != 0 {
-			f.Customers.RateLimit = &client.RateLimit{PerSecond: float64(c.CustomerRate)}
+			f.Customers.RateLimit = &client.RateLimit{PerSecond: float64(c.CustomerRate), Burst: int(c.CustomerBurst)}
 		}
 	}
 	if f.MaxRetries = int(c.MaxRetries); c.Retry != "" {
@@ -57,7 +64,26 @@ func (c *tenantSettingsCmd) Run(ctx context.Context, s *cli.Session) error {
 	if f.Signature, err = cli.ReadSignature(c.Signature); err != nil {
 		return err
 	}
-	settings, err := s.UpdateSettings(ctx, f)
+	return cli.RepeatIfOvertaken(func() error { return c.change(ctx, s, f) })
+}
+
+func (c *tenantSettingsCmd) change(ctx context.Context, s *cli.Session, f client.SettingsFields) error {
+	current, err := s.GetSettings(ctx)
+	if err != nil {
+		return err
+	}
+
+	var losses cli.Losses
+	losses.AddList("portal.origins", current.Portal.Origins, c.PortalOrigins)
+	losses.AddObject("signature", current.Signature, f.Signature)
+	if f.Customers != nil {
+		losses.AddBurst("--customer-burst", current.Customers.RateLimit, f.Customers.RateLimit)
+	}
+	if err := c.ConfirmLosses(ctx, s, losses); err != nil {
+		return err
+	}
+
+	settings, err := s.UpdateSettings(client.IfMatch(ctx, current.ETag), f)
 	return showSettings(s, settings, err)
 }
 

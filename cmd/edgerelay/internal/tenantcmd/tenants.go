@@ -3,9 +3,11 @@ package tenantcmd
 
 import (
 	"context"
+	"fmt"
 	"io"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -62,9 +64,50 @@ func (c *tenantCreateCmd) Run(ctx context.Context, s *cli.Session) error {
 
 type tenantDeleteCmd struct {
 	Names []string `arg:"" name:"tenant" help:"Names of the tenants."`
+	cli.Consent
 }
 
 // Run deletes the tenants.
-func (c *tenantDeleteCmd) Run(ctx context.Context, s *cli.Session) error {
+func (c *tenantDeleteCmd) Run(ctx context.Context, s *cli.Session, parent *Tenants) error {
+	var losses []string
+	for _, name := range c.Names {
+		if name == relay.DefaultTenant.Name || !relay.ValidStore(name) {
+			continue // the node refuses the deletion
+		}
+
+		api, err := parent.Remote.Client(name, client.Options{})
+		if err != nil {
+			return err
+		}
+		losses = append(losses, lossesOfTenant(ctx, api, name)...)
+	}
+	if err := c.ConfirmLosses(ctx, s, losses); err != nil {
+		return err
+	}
+
 	return s.PrintEach(c.Names, "deleted", func(name string) error { return s.DeleteTenant(ctx, name) })
+}
+
+// maxNamedWebhooks limits the warnings about single webhooks of a tenant.
+const maxNamedWebhooks = 10
+
+// lossesOfTenant returns what is lost with the tenant of a client.
+func lossesOfTenant(ctx context.Context, api *client.Client, name string) (losses cli.Losses) {
+	var webhooks, waiting, failed int
+	for w, err := range api.ListWebhooks(ctx) {
+		if err != nil {
+			losses.AddDeletion("tenant "+name, nil, err)
+			return losses
+		}
+
+		webhooks++
+		waiting += w.Pending
+		failed += w.FailedDeliveries
+		if len(losses) < maxNamedWebhooks {
+			losses.AddDeletion("webhook "+w.Name+" of "+name, w, nil)
+		}
+	}
+
+	return append(losses, fmt.Sprintf("deleting the tenant %s removes its keys, its events and %d %s, which %s",
+		name, webhooks, cli.Plural(webhooks, "webhook", "webhooks"), cli.LostDeliveries(waiting, failed)))
 }

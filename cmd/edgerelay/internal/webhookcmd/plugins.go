@@ -44,19 +44,10 @@ func (c *useCurrentPluginsCmd) Run(ctx context.Context, s *cli.Session) error {
 	})
 }
 
-// completePlugins gives the plugins that were named without a config the settings that they have in the webhook. It
-// warns about the webhook's plugins that were not named.
-func completePlugins(ctx context.Context, s *cli.Session, id string, given []client.PluginUse) error {
-	if len(given) == 0 {
-		return nil
-	}
-	current, err := s.GetWebhook(ctx, id)
-	if err != nil {
-		return err
-	}
-
+// completePlugins gives the plugins that were named without a config the settings that they have in the webhook.
+func completePlugins(current, given []client.PluginUse) error {
 	for i, use := range given {
-		stored := usesOf(current.Plugins, use.Name)
+		stored := usesOf(current, use.Name)
 		if use.Config != nil || len(stored) == 0 {
 			continue
 		}
@@ -70,13 +61,6 @@ func completePlugins(ctx context.Context, s *cli.Session, id string, given []cli
 		occurrence := min(len(usesOf(given[:i], use.Name)), len(stored)-1)
 		given[i].Config = stored[occurrence].Config
 		given[i].OnError = cmp.Or(use.OnError, stored[occurrence].OnError)
-	}
-
-	for _, use := range current.Plugins {
-		if len(usesOf(given, use.Name)) == 0 {
-			message := "this change removes the plugin " + use.Name + ", because --plugin replaces the whole list"
-			s.PrintWarnings([]client.Warning{{Message: message}})
-		}
 	}
 	return nil
 }

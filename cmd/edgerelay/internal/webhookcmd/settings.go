@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -61,6 +63,10 @@ type webhookUpdateCmd struct {
 	Clear  []string `enum:"${clearable}" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
 	DryRun bool     `help:"Change nothing, and show what the change would do with the newest 1,000 events."`
 	Strict bool     `help:"Change nothing and exit with code 1 if the change newly fails in the preview, or is too slow for the preview."`
+	cli.Consent
+
+	AddHeader    []string `sep:"none" placeholder:"NAME: VALUE" help:"Header to add or change. The others stay."`
+	RemoveHeader []string `placeholder:"NAME" help:"Header to remove. The others stay."`
 	webhookFlags
 }
 
@@ -74,26 +80,65 @@ func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
 	for _, field := range c.Clear {
 		clearField(&f, field)
 	}
-	if reflect.ValueOf(f).IsZero() {
+	added, err := parseHeaders("--add-header", c.AddHeader)
+	if err != nil {
+		return err
+	}
+
+	if c.editsHeaders() && f.Headers != nil {
+		return userinput.Mistake("--add-header and --remove-header can't be combined with --header or --clear headers")
+	}
+	if reflect.ValueOf(f).IsZero() && !c.editsHeaders() {
 		return userinput.Mistake("nothing to update: give at least one flag, such as --url")
 	}
 	id, err := s.WebhookID(ctx, c.ID)
 	if err != nil {
 		return err
 	}
-	if f.Batch != nil && !f.Batch.Off {
-		current, err := s.GetWebhook(ctx, id)
-		if err != nil {
-			return err
-		}
-		f.Batch = c.changeBatch(current.Batch)
-	}
-	if err := completePlugins(ctx, s, id, f.Plugins); err != nil {
+
+	return cli.RepeatIfOvertaken(func() error { return c.change(ctx, s, id, f, added) })
+}
+
+func (c *webhookUpdateCmd) editsHeaders() bool { return len(c.AddHeader)+len(c.RemoveHeader) > 0 }
+
+// change completes the fields from the current webhook, and changes that version of it.
+func (c *webhookUpdateCmd) change(ctx context.Context, s *cli.Session, id string, f client.WebhookFields,
+	addedHeaders map[string]string) error {
+	current, err := s.GetWebhook(ctx, id)
+	changesBatch := f.Batch != nil && !f.Batch.Off
+	needsCurrent := changesBatch || len(f.Plugins) > 0 || c.editsHeaders()
+	switch {
+	case cli.HasStatus(err, http.StatusInternalServerError) && !needsCurrent:
+		current = &client.Webhook{} // the change may replace headers that can't be decrypted
+	case err != nil:
 		return err
 	}
 
+	if changesBatch {
+		f.Batch = c.changeBatch(current.Batch)
+	}
+	f.Plugins = slices.Clone(f.Plugins)
+	if err := completePlugins(current.Plugins, f.Plugins); err != nil {
+		return err
+	}
+
+	losses := lossesOf(current, f)
+	if c.editsHeaders() {
+		f.Headers = editHeaders(s, current.Headers, addedHeaders, c.RemoveHeader)
+	}
+	if c.DryRun {
+		s.Warn(losses...)
+	} else if err := c.ConfirmLosses(ctx, s, losses); err != nil {
+		return err
+	}
+
+	return c.previewAndUpdate(ctx, s, id, current.ETag, f)
+}
+
+func (c *webhookUpdateCmd) previewAndUpdate(ctx context.Context, s *cli.Session, id, etag string,
+	f client.WebhookFields) error {
 	if !c.DryRun && !c.Strict {
-		return update(ctx, s, id, f)
+		return update(ctx, s, id, etag, f)
 	}
 	p, err := s.PreviewWebhook(ctx, id, f)
 	if err != nil {
@@ -104,7 +149,7 @@ func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
 		if !s.JSON {
 			cli.PrintPreview(s.Out, p)
 		}
-		return update(ctx, s, id, f)
+		return update(ctx, s, id, etag, f)
 	}
 	err = s.Print(p.Answer, func(w io.Writer) {
 		cli.PrintPreview(w, p)
@@ -117,8 +162,8 @@ func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
 }
 
 // update changes a webhook and shows it. After switching it on, it says how many events the webhook missed.
-func update(ctx context.Context, s *cli.Session, id string, f client.WebhookFields) error {
-	w, err := s.UpdateWebhook(ctx, id, f)
+func update(ctx context.Context, s *cli.Session, id, etag string, f client.WebhookFields) error {
+	w, err := s.UpdateWebhook(client.IfMatch(ctx, etag), id, f)
 	if err := s.ShowWebhook(w, err); err != nil || f.IsActive == nil || !*f.IsActive || w.SwitchedOnAt.IsZero() {
 		return err
 	}
@@ -137,7 +182,7 @@ func update(ctx context.Context, s *cli.Session, id string, f client.WebhookFiel
 type webhookFlags struct {
 	Active *bool `negatable:"" help:"Switch the webhook on or off. It gets no new events while it is off."`
 	settingFlags
-	Headers    []string `name:"header" sep:"none" placeholder:"NAME: VALUE" help:"Header to add to every request. Repeat the flag for more."`
+	Headers    []string `name:"header" sep:"none" placeholder:"NAME: VALUE" help:"Header of every request. Repeat the flag for more. In an update, these replace all headers."`
 	CA         string   `name:"ca" type:"existingfile" placeholder:"FILE" help:"CA certificates (PEM) to verify the receiver with, instead of the system's."`
 	ClientCert string   `type:"existingfile" placeholder:"FILE" help:"Client certificate (PEM). If the webhook has a CA too, give --ca again: each flag replaces both."`
 	ClientKey  string   `type:"existingfile" placeholder:"FILE" help:"Private key (PEM) of --client-cert. It is never shown."`
@@ -145,7 +190,7 @@ type webhookFlags struct {
 	Method       *string           `placeholder:"METHOD" help:"HTTP method: POST (the default), PUT, PATCH or DELETE."`
 	Signature    string            `placeholder:"PRESET" help:"Additional signature in the form of another system: ${signatures}, or JSON, or @file.json."`
 	Retry        string            `placeholder:"PRESET" help:"Retry schedule: ${presets}, or default for that of new webhooks. The flags below change it."`
-	MaxRetries   cli.Positive      `placeholder:"N" help:"Maximum attempts, including the first (${max_retries})."`
+	MaxRetries   cli.Positive      `name:"max-attempts" aliases:"max-retries" placeholder:"N" help:"Maximum attempts, including the first (${max_retries})."`
 	InitialDelay *cli.Milliseconds `placeholder:"DURATION" help:"Delay before the second attempt (${retry_initial_delay_ms})."`
 	MaxDelay     *cli.Milliseconds `placeholder:"DURATION" help:"Longest delay between attempts (${retry_max_delay_ms})."`
 	Multiplier   *float64          `placeholder:"X" help:"Factor by which each delay grows (${retry_multiplier})."`
@@ -189,15 +234,8 @@ func (w *webhookFlags) fields() (client.WebhookFields, error) {
 	if f.Signature, err = cli.ReadSignature(w.Signature); err != nil {
 		return f, err
 	}
-	for _, h := range w.Headers {
-		name, value, ok := strings.Cut(h, ":")
-		if !ok {
-			return f, userinput.Mistake("--header must have the form 'Name: value'")
-		}
-		if f.Headers == nil {
-			f.Headers = map[string]string{}
-		}
-		f.Headers[strings.TrimSpace(name)] = strings.TrimSpace(value)
+	if f.Headers, err = parseHeaders("--header", w.Headers); err != nil {
+		return f, err
 	}
 	for _, p := range w.Plugins {
 		use, err := cli.ParsePluginUse(p)

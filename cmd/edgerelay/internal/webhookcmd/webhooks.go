@@ -44,6 +44,7 @@ func (c *webhookGetCmd) Run(ctx context.Context, s *cli.Session) error {
 
 type webhookDeleteCmd struct {
 	IDs []string `arg:"" name:"webhook" help:"Names or ids of the webhooks."`
+	cli.Consent
 }
 
 // Run deletes the webhooks.
@@ -55,5 +56,19 @@ func (c *webhookDeleteCmd) Run(ctx context.Context, s *cli.Session) error {
 			return err
 		}
 	}
+
+	var losses cli.Losses
+	for i, id := range ids {
+		name := c.IDs[i]
+		w, err := s.GetWebhook(ctx, id)
+		if err == nil {
+			name = w.Name
+		}
+		losses.AddDeletion("webhook "+name, w, err)
+	}
+	if err := c.ConfirmLosses(ctx, s, losses); err != nil {
+		return err
+	}
+
 	return s.PrintEach(ids, "deleted", func(id string) error { return s.DeleteWebhook(ctx, id) })
 }

@@ -114,7 +114,7 @@ func TestWebhooksByName(t *testing.T) {
 
 // The value 0 is an error. It doesn't mean that the flag was not given.
 func TestNumbersThatMustBePositive(t *testing.T) {
-	for _, flag := range []string{"--max-retries=0", "--timeout=0", "--max-in-flight=-1", "--burst=0", "--rate-limit=0"} {
+	for _, flag := range []string{"--max-attempts=0", "--timeout=0", "--max-in-flight=-1", "--burst=0", "--rate-limit=0"} {
 		name, _, _ := strings.Cut(flag, "=")
 		clitest.Run(t, clitest.NoNode, "webhooks", "update", "w", flag).Want(t, 2, name+": must be a")
 	}

@@ -1,0 +1,58 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// terminalWithInput makes a pseudo-terminal the standard input, and types a text.
+func terminalWithInput(t *testing.T, text string) *os.File {
+	t.Helper()
+	must := func(err error) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	must(err)
+	must(unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0))
+	number, err := unix.IoctlGetUint32(int(keyboard.Fd()), unix.TIOCGPTN)
+	must(err)
+	terminal, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
+	must(err)
+	_, err = keyboard.WriteString(text)
+	must(err)
+
+	stdin := os.Stdin
+	os.Stdin = terminal
+	t.Cleanup(func() {
+		os.Stdin = stdin
+		terminal.Close()
+		keyboard.Close()
+	})
+	return terminal
+}
+
+func TestLossesNeedConsentAtATerminal(t *testing.T) {
+	for _, c := range []struct {
+		typed                string
+		yes, json, continues bool
+	}{
+		{typed: "y\n", continues: true},
+		{typed: "n\n"},
+		{typed: "\n"},
+		{typed: "\x04"},
+		{typed: "n\n", yes: true, continues: true},
+		{typed: "n\n", json: true, continues: true},
+	} {
+		s := &Session{Terminal: &Terminal{Err: terminalWithInput(t, c.typed)}, JSON: c.json}
+		consent := Consent{Yes: c.yes}
+		if err := consent.ConfirmLosses(t.Context(), s, []string{"a loss"}); (err == nil) != c.continues {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
