@@ -1,6 +1,12 @@
 // API keys, sessions and the audit log.
 import {expectAccessible} from './fixtures/axe.js';
-import {expectNoDialog, expectOnlyConfirmationCloses, fillNewWebhook, signIn} from './fixtures/page.js';
+import {
+  expectNoDialog,
+  expectOnlyConfirmationCloses,
+  fillNewWebhook,
+  openSection,
+  signIn,
+} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 const admin = {name: 'Me', role: 'admin'};
@@ -114,6 +120,7 @@ test('a read-only key can change nothing, and sees no input of the previous user
   await page.goto('/webhooks');
   await page.getByRole('link', {name: 'Orders'}).click();
   await page.getByRole('link', {name: 'Settings', exact: true}).click();
+  await openSection(page, 'Limits');
   await expect(page.getByText('Concurrent requests')).toBeVisible();
   const controls = page.locator('main').locator('input, select, textarea, button:visible:not(#verify *)');
   expect(await controls.count()).toBeGreaterThan(10);

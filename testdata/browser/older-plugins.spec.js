@@ -9,7 +9,7 @@ test('a button moves waiting deliveries to the current plugins', async ({page, n
   const id = await node.addWebhook({name: 'CRM', url: receiver.url, paused: true, plugins});
   await node.publish('order.created', {email: 'ada@shop.example'});
 
-  await page.goto(`/webhooks/${id}/settings`);
+  await page.goto(`/webhooks/${id}/settings#plugins`);
   await page.getByLabel('Plugin 1', {exact: true}).selectOption('redact@1');
   await expect(page.getByLabel('Config of plugin 1')).toHaveValue(/phone/);
   await page.getByLabel('Config of plugin 1').fill('{"fields": ["email"]}');

@@ -1,10 +1,12 @@
 // The settings of a webhook.
+import {rootCertificates} from 'node:tls';
 import {expectAccessible} from './fixtures/axe.js';
 import {addRedactingWebhook} from './fixtures/data.js';
 import {
   expectLive,
   expectOnlyConfirmationCloses,
   fillNewWebhook,
+  openSection,
   recordChanges,
   saveSettings,
 } from './fixtures/page.js';
@@ -33,8 +35,10 @@ test('a double click pauses, saves or rotates once', async ({page, node, expectM
 test('an invalid field gets the focus, and Enter saves the correction', async ({page, node, guard}) => {
   guard.allowErrors('status of 400');
   await page.goto(`/webhooks/${await node.addWebhook()}/settings`);
+  await openSection(page, 'Retries');
   await page.getByLabel('Maximum attempts').fill('1');
   await page.getByLabel('Timeout').fill('0');
+  await openSection(page, 'Verify');
   await page.getByRole('button', {name: 'Save changes'}).click();
   await expect(page.getByLabel('Timeout')).toHaveAttribute('aria-invalid', 'true');
   await expect(page.getByLabel('Timeout')).toBeFocused();
@@ -96,6 +100,7 @@ test('a stored password is hidden, and other fields can be saved', async ({page,
   guard.allowErrors('status of 400');
   const hook = await node.addWebhook();
   await page.goto(`/webhooks/${hook}/settings`);
+  await openSection(page, 'Authentication');
   await page.getByLabel('Authenticate with').selectOption('basic');
   await page.getByLabel('User name').fill('shop');
   await page.getByLabel('Password').fill('s3cret');
@@ -126,8 +131,9 @@ test('batches are turned on, corrected and turned off', async ({page, node, guar
   const hook = await node.addWebhook();
   const stored = async () => (await node.get('/api/webhooks/' + hook)).batch;
   await page.goto(`/webhooks/${hook}/settings`);
+  await openSection(page, 'Batches');
   await page.getByLabel('Send events in batches').check();
-  await page.getByLabel('Maximum wait').fill('0');
+  await page.getByRole('spinbutton', {name: 'Maximum wait'}).fill('0');
   await page.getByLabel('Maximum events').fill('1001');
   await page.getByRole('button', {name: 'Save changes'}).click();
   await expect(page.getByLabel('Maximum events')).toBeFocused();
@@ -151,6 +157,7 @@ test('unsaved input survives a refusal, a pause and another page', async ({page,
   const hook = await node.addWebhook();
   await page.goto(`/webhooks/${hook}/settings`);
   await page.getByLabel('Description').fill('entered');
+  await openSection(page, 'Limits');
   await page.getByLabel('Rate limit').fill('-1');
   await page.getByRole('button', {name: 'Save changes'}).click();
   await expect(page.getByText('must be').first()).toBeVisible();
@@ -161,6 +168,7 @@ test('unsaved input survives a refusal, a pause and another page', async ({page,
   await expectLive(page);
   await page.getByRole('link', {name: 'Settings', exact: true}).click();
   await expect(page.getByLabel('Description')).toHaveValue('entered');
+  await openSection(page, 'Limits');
   await expect(page.getByLabel('Rate limit')).toHaveValue('-1');
   await page.getByLabel('Rate limit').fill('50');
   await saveSettings(page);
@@ -176,9 +184,11 @@ test('limits and a tested filter are saved, and removed again', async ({
   guard.allowErrors('status of 400');
   const hook = await addRedactingWebhook(node);
   await page.goto(`/webhooks/${hook}/settings`);
+  await openSection(page, 'Limits');
   await expect(page.getByLabel('order.created', {exact: true})).toBeChecked(); // order.* includes it
   await page.getByLabel('Rate limit').fill('50');
   await page.getByLabel('One event at a time').check();
+  await openSection(page, 'Events');
   await page.getByLabel('delivery.dead', {exact: true}).check();
   await page.getByLabel('Filter').fill('data.total >');
   await page.getByRole('button', {name: 'Test filter'}).click();
@@ -196,9 +206,75 @@ test('limits and a tested filter are saved, and removed again', async ({
     events: expect.arrayContaining(['delivery.dead']),
   });
 
+  await openSection(page, 'Limits');
   await page.getByLabel('Rate limit').fill('');
+  await openSection(page, 'Events');
   await page.getByLabel('Filter').fill('');
   await page.getByLabel('delivery.dead', {exact: true}).uncheck();
   await saveSettings(page);
   expect(await node.get('/api/webhooks/' + hook)).toMatchObject({rate_limit: null, filter: null});
+});
+
+test('families, delays, plugin versions, signatures and TLS are saved', async ({page, node, guard}) => {
+  guard.allowErrors('status of 400');
+  for (const [i, name] of ['first', 'first', 'second'].entries()) {
+    await node.must(201, 'POST', '/api/plugins?name=' + name, `export default e => e // ${i}`, {
+      'Content-Type': 'text/javascript',
+    });
+  }
+  const hook = await node.addWebhook({
+    events: ['order.created'],
+    retry: {max_delay_ms: 43_200_000},
+    plugins: [{name: 'first', config: {a: 1}}, {name: 'second'}],
+  });
+
+  await page.goto(`/webhooks/${hook}/settings#events`);
+  await page.getByLabel('All payment events').check();
+
+  await openSection(page, 'Retries');
+  await expect(page.getByLabel('Maximum delay', {exact: true})).toHaveValue('12');
+  await page.getByLabel('Maximum delay', {exact: true}).fill('1.5');
+
+  await openSection(page, 'Plugins');
+  await page.getByLabel('Plugin 1', {exact: true}).selectOption('first@1');
+  await page.getByRole('button', {name: 'Move plugin 1 down'}).click();
+
+  await openSection(page, 'TLS');
+  await page.getByLabel('CA certificates').fill('not PEM');
+
+  await openSection(page, 'Signatures');
+  await page.getByLabel('Additional signature').selectOption('own');
+  await page.getByLabel('Signature headers').fill('X-Shop-Hmac: {signature}');
+  await page.getByLabel('Secret of this signature').fill('the secret of the old system');
+  await page.getByRole('button', {name: 'Save changes'}).click();
+  await expect(page.getByLabel('CA certificates')).toBeFocused();
+  await page.getByLabel('CA certificates').fill(rootCertificates[0]);
+  await saveSettings(page);
+
+  expect(await node.get('/api/webhooks/' + hook)).toMatchObject({
+    events: ['order.created', 'payment.*'],
+    retry: {max_delay_ms: 5_400_000},
+    plugins: [{name: 'second'}, {name: 'first@1', config: {a: 1}}],
+    signature: {headers: {'X-Shop-Hmac': '{signature}'}, secret: '***'},
+    tls: {ca: expect.stringContaining('BEGIN CERTIFICATE')},
+  });
+});
+
+test('deleting a webhook or a tenant counts the waiting deliveries', async ({page, node}) => {
+  await node.must(201, 'POST', '/api/tenants', {name: 'shop'});
+  await node.must(201, 'POST', '/api/webhooks?tenant=shop', {
+    name: 'ERP',
+    url: 'http://127.0.0.1:1/',
+    events: ['*'],
+    paused: true,
+  });
+  const [{id}] = await node.get('/api/webhooks?tenant=shop');
+  await page.goto(`/webhooks/${id}/settings?tenant=shop#delete`);
+  await node.must(202, 'POST', '/api/events?tenant=shop', {event: 'order.created', data: {}});
+  await page.getByRole('button', {name: 'Delete webhook'}).click();
+  await expect(page.getByRole('dialog')).toContainText('cancels 1 waiting delivery');
+
+  await page.goto('/webhooks/tenants');
+  await page.getByRole('row', {name: 'shop'}).getByRole('button', {name: 'Delete'}).click();
+  await expect(page.getByRole('dialog')).toContainText('cancels 1 waiting delivery');
 });

@@ -151,7 +151,7 @@ test('a script is written, tested, saved and attached', async ({
   });
 
   await test.step('the settings of a webhook have a preview too', async () => {
-    await page.goto(`/webhooks/${hook}/settings`);
+    await page.goto(`/webhooks/${hook}/settings#events`);
     await page.getByLabel('Filter').fill('1 > 2');
     await page.getByRole('button', {name: 'Preview'}).click();
     await expect(page.locator('.card', {hasText: 'newly dropped'})).toContainText('1');
@@ -174,7 +174,7 @@ test('a script is written, tested, saved and attached', async ({
     await attach.click();
     await expect(attached).toBeVisible();
     await expectChain([other, entry('greet', '{"ratio":0.12345678901234567891}')]);
-    await page.goto(`/webhooks/${hook}/settings`);
+    await page.goto(`/webhooks/${hook}/settings#plugins`);
     await page.getByLabel('Config of plugin 2').fill('{"id": 9007199254740993}');
     await saveSettings(page);
     await expectChain([other, entry('greet', '{"id":9007199254740993}')]);

@@ -63,13 +63,21 @@ export class ApiError extends Error {
 const messages = {
   internal: resp =>
     `Internal error. The node's log has the details, request ID ${resp.headers.get('X-Request-Id')}.`,
+  precondition_failed: () => 'Someone else changed this at the same time. Try again.',
   meta_unavailable: () => 'Temporarily unavailable. Try again in a few seconds.',
 };
 
+const etags = new WeakMap();
+
+/** etagOf returns the ETag of a response's data, if it had one. @type {(data: any) => string | undefined} */
+export const etagOf = data => etags.get(data);
+
+/** @typedef {{ifMatch?: string, isRetry?: boolean}} RequestOptions */
+
 // apiRequest sends a value as JSON, or a Blob as it is. It returns {data, next_cursor?, warnings?}, where data is the
 // text if the response is a script, and throws an ApiError.
-/** @type {(method: string, path: string, body?: any, isRetry?: boolean) => Promise<any>} */
-export async function apiRequest(method, path, body, isRetry) {
+/** @type {(method: string, path: string, body?: any, options?: RequestOptions) => Promise<any>} */
+export async function apiRequest(method, path, body, {ifMatch, isRetry} = {}) {
   // The browser would resolve these names, and send the request to another path.
   if (/^[^?]*\/\.\.?([/?]|$)/.test(path))
     throw new ApiError(404, {code: 'not_found', message: 'A name can’t consist of dots only.'});
@@ -80,6 +88,7 @@ export async function apiRequest(method, path, body, isRetry) {
   if (selectedTenant() && !tenantIn(path) && !path.startsWith('/webhooks/'))
     headers['Edgerelay-Store'] = selectedTenant();
   if (session.key) headers.Authorization = 'Bearer ' + session.key;
+  if (ifMatch) headers['If-Match'] = ifMatch;
   let resp, result;
   try {
     const payload = body === undefined || isBlob ? body : JSON.stringify(body);
@@ -92,11 +101,12 @@ export async function apiRequest(method, path, body, isRetry) {
     const message = 'Can’t reach the server. Nothing you entered was lost.';
     throw new ApiError(0, {code: 'unreachable', message});
   }
+  if (result.data instanceof Object) etags.set(result.data, resp.headers.get('ETag') ?? undefined);
   if (result.success) return result;
   const {error} = result;
   const status = error.code === 'unauthorized' ? 401 : resp.status; // it is 403 behind a proxy's password
   const mayBeOld = status === 403 && headers['X-CSRF-Token'] && !isRetry;
-  if (mayBeOld && (await renewToken())) return apiRequest(method, path, body, true);
+  if (mayBeOld && (await renewToken())) return apiRequest(method, path, body, {ifMatch, isRetry: true});
   if (status === 401 && path !== '/webhooks/session') dispatchEvent(new Event('signedout'));
   if (status === 404 && error.field === 'store') dispatchEvent(new Event('notenant'));
   let message = error.message.replace(/; GET \/api\/.*/, ''); // a hint for programs

@@ -33,14 +33,15 @@ function useInboundPatterns() {
 }
 
 // TypePicker edits a list of event types and patterns. The types that a selected pattern includes
-// are checked and can't be changed on their own.
+// are checked and can't be changed on their own, unless it is the pattern of their group.
 export function TypePicker({types, selected, onChange}) {
   const [search, setSearch] = useState('');
   const groups = useMemo(() => groupTypes(types), [types]);
   const patterns = selected.filter(name => name.endsWith('*'));
   const inbound = useInboundPatterns();
-  const listed = [...inbound, ...types, ...alerts];
+  const listed = [...inbound, ...types, ...alerts, ...groups.map(([, all]) => ({name: familyOf(all)}))];
   const unlisted = selected.filter(name => name !== '*' && !listed.some(t => t.name === name));
+  const isNewPattern = /^[\w./:-]+[./:]\*$/.test(search) && !unlisted.includes(search);
   const toggle = (names, on) => {
     const next = new Set(selected);
     names.forEach(name => (on ? next.add(name) : next.delete(name)));
@@ -59,7 +60,7 @@ export function TypePicker({types, selected, onChange}) {
 
   return html`<div class="stack tight">
     <div class="row">
-      <input type="search" aria-label="Search event types" placeholder="Search event types" value=${search}
+      <input type="search" aria-label="Search event types" placeholder="Search, or enter order.*" value=${search}
         onInput=${e => setSearch(e.target.value)}/>
       <span class="soft small" role="status">${selected.length} selected</span>
     </div>
@@ -70,28 +71,48 @@ export function TypePicker({types, selected, onChange}) {
         name => html`<${Checkbox} key=${name} checked onChange=${() => toggle([name], false)}>
         <code><${Text}>${name}</></code></>`,
       )}
+      ${isNewPattern && section('Pattern', 'Includes types added later.', [{name: search, description: ''}])}
       ${section('Inbound endpoints', 'All their events, including types that appear later.', inbound)}
       ${groups.map(
         ([group, all]) => html`<${Group} key=${group} group=${group} types=${all.filter(isFound)}
-        selected=${selected} patterns=${patterns} toggle=${toggle}/>`,
+        selected=${selected} patterns=${patterns} all=${all} onChange=${onChange}/>`,
       )}
       ${section('Gateway alerts', 'Use a separate webhook for these.', alerts)}
     </div></div>`;
 }
 
-function Group({group, types, selected, patterns, toggle}) {
+// familyOf returns the pattern for all types of a group, such as payment.*, or '' if they have no common prefix.
+function familyOf(types) {
+  const prefix = types[0].name.match(/^[^./:]+[./:]/)?.[0];
+  return prefix && types.every(t => t.name.startsWith(prefix)) ? prefix + '*' : '';
+}
+
+// Group shows the types of a group that the search has found. If these are all, its checkbox selects their family.
+function Group({group, types, all, selected, patterns, onChange}) {
   if (types.length === 0) return null;
+
+  const family = familyOf(all);
+  const hasFamily = selected.includes(family);
+  const otherPatterns = patterns.filter(pattern => pattern !== family);
   const names = types.map(t => t.name);
   const on = names.filter(name => matchesType(selected, name)).length;
-  const changeable = names.filter(name => !matchesType(patterns, name));
+  const changeable = names.filter(name => !matchesType(otherPatterns, name));
+
+  // Removing a type from the family leaves the names of the others.
+  const expanded = new Set(selected.flatMap(name => (name === family ? all.map(t => t.name) : name)));
+  const replace = (removed, added) =>
+    onChange([...[...expanded].filter(name => !removed.includes(name)), ...added]);
+  const whole = family && types.length === all.length ? [family] : changeable;
+
   return html`<div role="group" aria-label=${group + ' events'}>
     <${Checkbox} checked=${on === names.length} indeterminate=${on > 0 && on < names.length}
-        disabled=${changeable.length === 0} aria-label=${`All ${group} events`}
-        onChange=${all => toggle(changeable, all)}>
-      <b><${Text}>${group}</></b> <span class="soft small">${on}/${names.length}</span></>
+        disabled=${changeable.length === 0 && !hasFamily} aria-label=${`All ${group} events`}
+        onChange=${checked => replace(names, checked ? whole : [])}>
+      <b><${Text}>${hasFamily ? family : group}</></b>
+      <span class="soft small">${hasFamily ? 'including types added later' : `${on}/${names.length}`}</span></>
     <div class="types">${types.map(
       t => html`<${TypeBox} key=${t.name} type=${t}
-      checked=${matchesType(selected, t.name)} disabled=${matchesType(patterns, t.name)}
-      onChange=${checked => toggle([t.name], checked)}/>`,
+      checked=${matchesType(selected, t.name)} disabled=${!changeable.includes(t.name)}
+      onChange=${checked => replace([t.name], checked ? [t.name] : [])}/>`,
     )}</div></div>`;
 }

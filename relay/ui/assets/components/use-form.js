@@ -61,6 +61,7 @@ export function useForm(initial, save, {draft: draftName} = {}) {
     if (!mustFocus.current) return;
     const message = form.current?.querySelector('[role=alert]');
     mustFocus.current = !message && !rest;
+    message?.dispatchEvent(new Event('invalid', {bubbles: true})); // a hidden section shows itself
     message?.closest('.field')?.querySelector('input, select, textarea, button')?.focus();
     message?.scrollIntoView({block: 'nearest'});
   }, [errors, rest]);
@@ -93,6 +94,7 @@ export function useForm(initial, save, {draft: draftName} = {}) {
       savedAt.current = performance.now();
       const isSaved = latest.current.values === values; // nothing was entered meanwhile
       if (draftName && isSaved) setDraft(undefined);
+      else if (draftName) setDraft({...latest.current, initial: values});
     } catch (error) {
       mustFocus.current = true;
       setErrors(error.errors || [error]);

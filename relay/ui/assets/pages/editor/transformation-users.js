@@ -6,6 +6,7 @@ import {
   useDebounced,
   useEventTypes,
   apiRequest,
+  etagOf,
   query,
   Link,
   Text,
@@ -51,7 +52,12 @@ export function TransformationUsers({name, latest, webhooks, config, isSaved, on
       });
       if (trial.decision === 'error' && !(await ask(trial.reason, 'Attach anyway'))) return false;
     }
-    const {data: changed} = await apiRequest('PATCH', '/api/webhooks/' + id, {plugins});
+    const {data: changed} = await apiRequest(
+      'PATCH',
+      '/api/webhooks/' + id,
+      {plugins},
+      {ifMatch: etagOf(webhook)},
+    );
     setAttached(now => ({...now, [id]: changed}));
     setSelected(id);
     onAttach();

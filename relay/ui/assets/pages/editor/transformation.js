@@ -7,6 +7,7 @@ import {
   useApi,
   useWebhooks,
   apiRequest,
+  etagOf,
   fetchAll,
   hasRole,
   setTitle,
@@ -22,10 +23,10 @@ import {
   Warnings,
   Select,
   SubmitButton,
-  useForm,
   requireFields,
   toast,
 } from '../../components/parts.js';
+import {useEditForm} from '../../components/edit-form.js';
 import {TestPanel, configText} from '../plugins/plugin-test.js';
 import {PreviewButton, usePush} from '../plugins/plugin-push.js';
 import {knownConfig} from '../plugins/plugin-usage.js';
@@ -54,6 +55,20 @@ const NotAllowed = () => html`<${Panel}><${Empty} title="Your key can only read"
 
 const exampleOptions = examples.map(({title}, i) => [String(i), title]);
 
+const formOf = (name, source) => ({name, source, example: '0'});
+
+// loadLatest returns the latest version of a plugin for useEditForm. A deleted or compiled plugin has no source.
+async function loadLatest(name) {
+  const {data: plugin} = await apiRequest('GET', '/api/plugins/' + name).catch(error => {
+    if (error.status !== 404) throw error;
+    return {};
+  });
+
+  const script =
+    plugin?.language && (await apiRequest('GET', `/api/plugins/${name}@${plugin.version}/module`));
+  return {values: formOf(name, script ? script.data.replaceAll('\r\n', '\n') : ''), etag: etagOf(plugin)};
+}
+
 function Editor({reference, openedSource}) {
   const [name, setName] = useState(reference.split('@')[0]), // empty until the first version is saved
     [draft, setDraft] = useState(reference), // an opened older version has a draft of its own
@@ -78,20 +93,20 @@ function Editor({reference, openedSource}) {
       webhook_id,
       ...input,
     });
-  const save = async values => {
+  const save = async (values, _, options) => {
     requireFields(values, {name: 'Enter a name.', source: 'Write a script.'});
     try {
-      await upload(values);
+      await upload(values, options);
     } catch (error) {
       const isAboutScript = error.field === 'module' || error.code === 'trial_failed';
       throw isAboutScript ? {field: 'source', message: error.message} : error;
     }
   };
-  const upload = async values => {
+  const upload = async (values, options) => {
     const newName = values.name.trim();
     if (!name && (await fetchAll('/api/plugins')).some(p => p.name === newName))
       throw {field: 'name', message: 'A plugin with this name exists. Choose another name.'};
-    const saved = await push(newName, new Blob([values.source], {type: 'text/javascript'}));
+    const saved = await push(newName, new Blob([values.source], {type: 'text/javascript'}), options);
     setWarnings(saved.warnings || []);
     setSavedSource(values.source);
     setName(newName);
@@ -101,7 +116,10 @@ function Editor({reference, openedSource}) {
     toast(`Saved as ${newName}@${saved.data.version}`);
     versions.reload();
   };
-  const form = useForm({name, source: savedSource, example: '0'}, save, {draft: 'script ' + draft});
+  // An older version differs from the latest one without a conflict, as long as no other is saved meanwhile.
+  const etag = etagOf(useApi(draft.includes('@') ? '/api/plugins/' + name : null).data);
+  const load = name ? () => loadLatest(name) : undefined;
+  const form = useEditForm({values: formOf(name, savedSource), etag, load}, save, {draft: 'script ' + draft});
   const {values, change, input, errorOf} = form;
   const title = name ? 'Edit ' + name : 'Create Script';
   useEffect(() => {
@@ -163,6 +181,6 @@ function Editor({reference, openedSource}) {
         }
       </div>
     </div>
-    ${question}
+    ${question}${form.conflictDialog}
   </div>`;
 }

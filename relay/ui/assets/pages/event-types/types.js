@@ -11,6 +11,7 @@ import {
   Text,
 } from '../../kit.js';
 import {Panel, ErrorNote, Warnings, Modal, Field, Checkbox, toast} from '../../components/parts.js';
+import {useEditForm, sourceOf} from '../../components/edit-form.js';
 import {ActionButton, SubmitButton, useForm} from '../../components/parts.js';
 import {Code, indented} from '../../components/code.js';
 import {parseJSON} from '../../api/exact-json.js';
@@ -94,8 +95,15 @@ function valueOf(field, input) {
   return ['sample', 'schema'].includes(field) ? parseField(field, input) : input;
 }
 
+const formOf = ({name = '', description = '', hidden = false, references, sample, schema}) => ({
+  ...{name, description, hidden},
+  references: references?.join(', ') ?? '',
+  sample: sample ? indented(sample) : '',
+  schema: schema ? indented(schema) : '',
+});
+
 function TypeForm({t, types = [], onSave, onClose}) {
-  const save = async (values, initial) => {
+  const save = async (values, initial, options) => {
     const name = values.name.trim();
     // A browser can't send these names in a path.
     if (['', '.', '..'].includes(name)) throw {field: 'name', message: 'Enter a name. ' + nameRule};
@@ -104,12 +112,10 @@ function TypeForm({t, types = [], onSave, onClose}) {
     const changes = ['description', 'hidden', 'references', 'sample', 'schema']
       .filter(field => values[field] !== initial[field])
       .map(field => [field, valueOf(field, values[field])]);
-    await onSave(await apiRequest('PUT', pathOf(name), Object.fromEntries(changes)));
+    await onSave(await apiRequest('PUT', pathOf(name), Object.fromEntries(changes), options));
   };
-  const {name = '', description = '', hidden = false} = t;
-  const [sample, schema] = [t.sample, t.schema].map(value => (value ? indented(value) : ''));
-  const references = t.references?.join(', ') ?? '';
-  const form = useForm({name, description, hidden, references, sample, schema}, save);
+  const {name} = t;
+  const form = useEditForm(name ? sourceOf(pathOf(name), t, formOf) : {values: formOf(t)}, save);
   const {values, change, input, errorOf} = form;
   const jsonField = (
     field,
@@ -118,6 +124,7 @@ function TypeForm({t, types = [], onSave, onClose}) {
   ) => html`<${Field} label=${label} hint=${hint} error=${errorOf(field)}>
     <textarea class="high" spellcheck=${false} ...${input(field)}/></>`;
   return html`<${Modal} drawer title=${name ? 'Edit ' + name : 'Create Event Type'} onClose=${onClose}>
+    ${form.conflictDialog}
     <form class="stack" novalidate onSubmit=${form.onSubmit}>
       ${!name && html`<${Field} label="Name" hint=${nameRule} error=${errorOf('name')}><input ...${input('name')}/></>`}
       <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>

@@ -8,10 +8,11 @@ import {
   ErrorNote,
   ActionButton,
   SubmitButton,
-  useForm,
   requireFields,
   toast,
 } from '../../components/parts.js';
+import {useEditForm, sourceOf} from '../../components/edit-form.js';
+import {mask} from '../../components/merge.js';
 import {providerOf, SecretField} from './providers.js';
 
 const overlaps = [
@@ -53,14 +54,18 @@ export function EndpointSecret({endpoint, save}) {
 }
 
 function Change({title, endpoint, save, onClose}) {
-  const submit = async ({secret, hours}) => {
+  const submit = async ({secret, hours}, _, options) => {
+    if (secret === mask) return onClose(); // the user keeps the secret that someone else has set
+
     requireFields({secret}, {secret: 'Enter the secret.'});
-    await save({secret, ...expiryIn(+hours)});
+    await save({secret, ...expiryIn(+hours)}, options);
 
     onClose();
     toast('Secret saved');
   };
-  const form = useForm({secret: '', hours: '24'}, submit);
+  const formOf = stored => ({secret: stored.secret ? mask : '', hours: '24'});
+  const source = sourceOf('/api/inbound/' + endpoint.id, endpoint, formOf);
+  const form = useEditForm({...source, values: formOf({})}, submit);
 
   const older = endpoint.previous_secret_expires_at ? ' The secret before it is retired now.' : '';
   const overlap = () => html`<${Field} label="Retire the current secret"
@@ -68,6 +73,7 @@ function Change({title, endpoint, save, onClose}) {
     <${Select} value=${form.values.hours} options=${overlaps} onChange=${hours => form.change({hours})}/></>`;
 
   return html`<${Modal} title=${title} onClose=${onClose}>
+    ${form.conflictDialog}
     <form class="stack" novalidate onSubmit=${form.onSubmit}>
       <${SecretField} form=${form} label="New secret" hint=${providerOf(endpoint.provider).secretHint}/>
       ${endpoint.secret && overlap()}

@@ -1,6 +1,7 @@
 // The settings of an inbound endpoint: how requests are verified, and the expressions that make events of them.
 import {html, hasRole} from '../../kit.js';
-import {Panel, Field, Select, useForm, toast} from '../../components/parts.js';
+import {Panel, Field, Select, toast} from '../../components/parts.js';
+import {useEditForm, sourceOf} from '../../components/edit-form.js';
 import {basePath} from '../../frame/base-path.js';
 import {SaveBar} from '../webhook-settings/settings-form.js';
 import {ProviderField} from './providers.js';
@@ -87,11 +88,12 @@ const Expressions = ({form}) => html`<${Panel} title="Expressions"><div class="s
   </div></div></>`;
 
 export function EndpointSettings({endpoint, save}) {
-  const submit = async (values, initial) => {
-    await save(changesOf(initial, values));
+  const submit = async (values, stored, options) => {
+    await save(changesOf(stored, values), options);
     toast('Saved');
   };
-  const form = useForm(formOf(endpoint), submit, {draft: 'settings of ' + endpoint.id});
+  const source = sourceOf('/api/inbound/' + endpoint.id, endpoint, formOf);
+  const form = useEditForm(source, submit, {draft: 'settings of ' + endpoint.id});
 
   return html`<div><form id="settings" novalidate onSubmit=${form.onSubmit}>
       <fieldset class="stack" disabled=${!hasRole('manage')}>

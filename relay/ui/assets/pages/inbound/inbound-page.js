@@ -39,8 +39,8 @@ function Subscribe({events}) {
 
 function Panels({endpoint, onSave}) {
   const [warnings, setWarnings] = useState(history.state?.warnings); // at first those of the creation
-  const save = async changes => {
-    const saved = await apiRequest('PATCH', '/api/inbound/' + endpoint.id, changes);
+  const save = async (changes, options) => {
+    const saved = await apiRequest('PATCH', '/api/inbound/' + endpoint.id, changes, options);
     history.replaceState({...history.state, warnings: undefined}, '');
     setWarnings(saved.warnings);
     onSave(saved.data);

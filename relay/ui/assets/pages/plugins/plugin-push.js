@@ -79,18 +79,18 @@ async function loadPreview(name, file) {
 /**
  * usePush returns a function that uploads a version of a plugin, and the dialog of its question. If the version is not
  * accepted, the function throws an error with the code trial_failed or declined.
- * @returns {[(name: string, file: Blob) => Promise<any>, any]}
+ * @returns {[(name: string, file: Blob, condition?: {ifMatch?: string}) => Promise<any>, any]}
  */
 export function usePush() {
   const [ask, question] = useFailureQuestion();
-  const push = async (name, file) => {
+  const push = async (name, file, condition) => {
     const preview = await loadPreview(name, file);
     // After a failed trial, the question follows the upload.
     if (preview && preview.data.trial.decision !== 'error') {
       const isAccepted = await ask('', failsNewly(preview) ? 'Save anyway' : 'Use this version', preview);
       if (!isAccepted) throw {code: 'declined', message: 'No version was created.'};
     }
-    const send = options => apiRequest('POST', '/api/plugins' + query({name, ...options}), file);
+    const send = options => apiRequest('POST', '/api/plugins' + query({name, ...options}), file, condition);
     try {
       return await send({on_failed_trial: 'reject'});
     } catch (error) {

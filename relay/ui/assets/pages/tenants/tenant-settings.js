@@ -1,11 +1,13 @@
 // The settings of the tenant: its portal, its customers' limits, its default retries, and the headers of its requests.
 import {html, apiRequest, useApi, currentTenant, hasRole} from '../../kit.js';
-import {Panel, Loaded, Field, Checkbox, useForm, toast} from '../../components/parts.js';
+import {Panel, Loaded, Field, Checkbox, toast} from '../../components/parts.js';
 import {LinesField, NumberField, RetrySchedule, splitLines} from '../webhook-settings/settings-fields.js';
+import {useEditForm, sourceOf} from '../../components/edit-form.js';
+import {AdditionalSignature, signatureForm, parseSignature} from '../webhook-settings/settings-signature.js';
 import {SaveBar} from '../webhook-settings/settings-form.js';
 
 // The form's values have the names that the API's errors use.
-const formOf = ({portal, customers, max_retries, retry, user_agent, header_prefix}) => ({
+const formOf = ({portal, customers, max_retries, retry, user_agent, header_prefix, signature}) => ({
   'portal.name': portal.name ?? '',
   'portal.logo': portal.logo ?? '',
   'portal.color': portal.color ?? '',
@@ -14,6 +16,7 @@ const formOf = ({portal, customers, max_retries, retry, user_agent, header_prefi
   'customers.rate_limit.per_second': customers.rate_limit?.per_second ?? '',
   'customers.rate_limit.burst': customers.rate_limit?.burst ?? '',
   ...{max_retries, retry, user_agent, header_prefix},
+  signature: signatureForm(signature),
 });
 
 // parseForm returns the values as the API expects them, by their paths.
@@ -29,6 +32,7 @@ function parseForm(values) {
     'portal.origins': splitLines(values['portal.origins']),
     'customers.max_webhooks': +values['customers.max_webhooks'],
     'customers.rate_limit': rate === '' ? null : {per_second: +rate, ...(burst !== '' && {burst: +burst})},
+    signature: parseSignature(values.signature),
     max_retries: retry && +values.max_retries,
     retry: retry && Object.fromEntries(Object.entries(retry).map(([name, value]) => [name, +value])),
   };
@@ -87,15 +91,24 @@ const Requests = ({form}) => html`<${Panel} title="Requests to receivers"><div c
     hint="As in X-Webhook-Signature. Receivers that read the old names stop working when you change it."/>
 </div></>`;
 
+const Signature = ({form}) => html`<${Panel} title="Signature"><div class="stack">
+  <p class="soft">Applies to all webhooks that have no additional signature of their own.</p>
+  <${AdditionalSignature} form=${form} ofTenant/>
+</div></>`;
+
+const sections = [Portal, CustomerLimits, DefaultRetries, Requests, Signature];
+
 function SettingsForm({settings, onSave}) {
-  const save = async (values, initial) => {
-    onSave((await apiRequest('PATCH', '/api/settings', changesOf(initial, values))).data);
+  const save = async (values, stored, options) => {
+    onSave((await apiRequest('PATCH', '/api/settings', changesOf(stored, values), options)).data);
     toast('Saved');
   };
-  const form = useForm(formOf(settings), save, {draft: 'the settings of the tenant'});
+  const form = useEditForm(sourceOf('/api/settings', settings, formOf), save, {
+    draft: 'the settings of the tenant',
+  });
   return html`<div><form id="settings" novalidate onSubmit=${form.onSubmit}>
       <fieldset class="stack" disabled=${!hasRole('manage')}>
-        ${[Portal, CustomerLimits, DefaultRetries, Requests].map(Section => html`<${Section} form=${form}/>`)}
+        ${sections.map(Section => html`<${Section} form=${form}/>`)}
       </fieldset></form>
     ${(form.isChanged || form.error) && html`<${SaveBar} form=${form}/>`}</div>`;
 }

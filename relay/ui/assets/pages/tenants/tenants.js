@@ -1,6 +1,6 @@
 // The tenants page, for admins: find, create and delete tenants.
 import {html, useState, apiRequest, useList, useDebounced, useParams, query, navigate} from '../../kit.js';
-import {currentTenant, Link, Time} from '../../kit.js';
+import {useApi, currentTenant, Link, Time} from '../../kit.js';
 import {
   NoMatches,
   Loaded,
@@ -11,6 +11,7 @@ import {
   SubmitButton,
 } from '../../components/parts.js';
 import {useForm, requireFields, toast} from '../../components/parts.js';
+import {LostDeliveries} from '../webhook-settings/delete-webhook.js';
 import {Table} from '../../lists/table.js';
 
 const heads = html`<th>Tenant</th><th class="hide">Created</th><th><span class="unseen">Actions</span></th>`;
@@ -67,6 +68,7 @@ function CreateTenant({onClose}) {
 
 function DeleteTenant({name, onClose}) {
   const [typed, setTyped] = useState('');
+  const stats = useApi('/api/stats' + query({store: name}));
   const remove = async () => {
     // The request is sent in the default tenant, so that it can be repeated when the current one is half deleted.
     await apiRequest('DELETE', `/api/stores/${name}?store=default`);
@@ -75,7 +77,8 @@ function DeleteTenant({name, onClose}) {
   };
   return html`<${Modal} title="Delete this tenant?" onClose=${onClose}>
     <p>This deletes <b class="wrap">${name}</b> with its webhooks, event types, plugins, settings, API keys and portal
-      links. Its waiting deliveries are cancelled, and its events can no longer be read. This can’t be undone.</p>
+      links. Its events can no longer be read or sent. This can’t be undone.</p>
+    <${Loaded} of=${stats}>${({backlog}) => html`<${LostDeliveries} waiting=${backlog.pending}/>`}</>
     <${Field} label="Type the name to confirm">
       <input value=${typed} onInput=${e => setTyped(e.target.value)} autocomplete="off"/></>
     <div class="row"><${ActionButton} class="danger" disabled=${typed !== name} action=${remove}

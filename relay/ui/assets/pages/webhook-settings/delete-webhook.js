@@ -1,6 +1,14 @@
 // Deletes a webhook after its name was typed.
-import {html, useState, apiRequest, navigate, Text, visibleText} from '../../kit.js';
+import {html, useState, useApi, apiRequest, count, navigate, Text, visibleText} from '../../kit.js';
 import {Panel, Field, ActionButton, Modal} from '../../components/parts.js';
+
+const deliveries = (n, kind) => `${count(n)} ${kind} ${n === 1 ? 'delivery' : 'deliveries'}`;
+
+/** LostDeliveries says how many deliveries a deletion ends. */
+export const LostDeliveries = ({waiting, failed = 0}) => html`
+  <p class=${waiting + failed > 0 ? 'note warn' : 'soft'} role="status">
+    ${waiting > 0 ? `This cancels ${deliveries(waiting, 'waiting')}.` : 'No deliveries are waiting.'}
+    ${failed > 0 && ` ${deliveries(failed, 'failed')} can no longer be replayed.`}</p>`;
 
 export function DeleteWebhook({w}) {
   const [open, setOpen] = useState(false),
@@ -9,6 +17,7 @@ export function DeleteWebhook({w}) {
     await apiRequest('DELETE', '/api/webhooks/' + w.id);
     navigate('/webhooks');
   };
+  const current = useApi(open ? '/api/webhooks/' + w.id : null).data ?? w;
   const confirmed = name === w.name || name === visibleText(w.name);
   return html`<${Panel} id="delete" title="Delete"><div class="row spread">
       <p class="soft">Pending deliveries are cancelled. Failed deliveries are removed after a day.</p>
@@ -17,6 +26,7 @@ export function DeleteWebhook({w}) {
     ${
       open &&
       html`<${Modal} title="Delete this webhook?" onClose=${() => setOpen(false)}>
+      <${LostDeliveries} waiting=${current.pending} failed=${current.failed_deliveries}/>
       <p>Type <b><${Text}>${w.name}</></b> to confirm.</p>
       <${Field} label="Name"><input value=${name} onInput=${e => setName(e.target.value)} autocomplete="off"/></>
       <div class="row"><${ActionButton} class="danger" disabled=${!confirmed} action=${remove}

@@ -1,11 +1,15 @@
 // The fields of a webhook: their inputs in the sections of its settings, and how the values of the
 // inputs become those of the API.
-import {html, useState, useEventTypes, apiRequest, Text} from '../../kit.js';
+import {html, useState, useEventTypes, apiRequest, duration, Text} from '../../kit.js';
 import {Panel, Field, Checkbox, Select, ActionButton, ErrorNote} from '../../components/parts.js';
 import {TypePicker} from '../../components/typepicker.js';
 import {RetryPlan, RetryPreset} from './retries.js';
 import {numbers, simpleSettings} from './settings-table.js';
 import {authForm, parseAuth} from './settings-auth.js';
+import {CustomHeaders, headerLines, parseHeaders} from './settings-headers.js';
+import {signatureForm, parseSignature} from './settings-signature.js';
+import {tlsForm, parseTLS} from './settings-tls.js';
+import {DurationInput} from './duration-input.js';
 import {parseJSON} from '../../api/exact-json.js';
 
 const joinLines = list => list.join('\n');
@@ -44,8 +48,9 @@ export const formOf = w => ({
   burst: w.rate_limit?.burst ?? '',
   batch: w.batch,
   v1a: w.signing.includes('v1a'),
-  signature: w.signature,
-  headers: joinLines(Object.entries(w.headers).map(([name, value]) => name + ': ' + value)),
+  signature: signatureForm(w.signature),
+  headers: headerLines(w.headers),
+  tls: tlsForm(w.tls),
   auth: authForm(w.auth),
   plugins: w.plugins.map(p => ({...p, config: p.config ? JSON.stringify(p.config, null, 2) : ''})),
 });
@@ -54,16 +59,6 @@ export const formOf = w => ({
 const invalid = (field, message) => {
   throw {field, message};
 };
-
-function parseHeaders(text) {
-  const headers = {};
-  for (const line of splitLines(text)) {
-    const colon = line.indexOf(':');
-    if (colon < 1) invalid('headers', 'Each line must have the form Name: value.');
-    headers[line.slice(0, colon).trim()] = line.slice(colon + 1).trim();
-  }
-  return headers;
-}
 
 function parseConfig(text, number) {
   try {
@@ -91,7 +86,9 @@ function parseForm(form) {
     rate_limit: per_second === '' ? null : {per_second: +per_second, ...(burst !== '' && {burst: +burst})},
     batch: parseBatch(form.batch),
     signing: v1a ? ['v1', 'v1a'] : ['v1'],
-    headers: parseHeaders(form.headers),
+    headers: parseHeaders(form.headers, 'headers'),
+    signature: parseSignature(form.signature),
+    tls: parseTLS(form.tls),
     auth: parseAuth(form.auth),
     plugins: form.plugins.map((p, i) => ({...p, config: parseConfig(p.config, i + 1)})),
   };
@@ -117,6 +114,18 @@ export const LinesField = ({form, name, label, hint}) => html`
 function limitsOf(path) {
   const {min, max, step} = numbers[path];
   return {min, max, step};
+}
+
+// DurationField edits a member of a setting. The API's error about its limit would be in milliseconds.
+function DurationField({form: {values, change, errorOf}, path, label}) {
+  const [setting, member] = path.split('.');
+  const value = values[setting][member];
+  const {max} = numbers[path];
+  const error = errorOf(path);
+
+  return html`<${Field} label=${label} error=${error && value > max ? `Enter at most ${duration(max)}.` : error}>
+    <${DurationInput} label=${label} value=${value}
+      onChange=${ms => change({[setting]: {...values[setting], [member]: ms}})}/></>`;
 }
 
 // Setting is the input that fits a setting's type and limits.
@@ -170,8 +179,7 @@ export function General({form}) {
     <${Setting} form=${form} name="is_active" label="Switched on" hint="otherwise the webhook gets no new events"/>
     <${Setting} form=${form} name="allow_encoded_slashes" label="Allow %2F in paths" hint="for IDs with a slash"/>
     <div class="two">
-      <${LinesField} form=${form} name="headers" label="Custom headers"
-        hint="One per line, Name: value. Sent with every request."/>
+      <${CustomHeaders} form=${form}/>
       <${Setting} form=${form} name="ip_whitelist" label="IP allowlist"
         hint="One per line, for example 203.0.113.0/24. Leave empty to allow any."/>
     </div>
@@ -257,8 +265,8 @@ export function RetrySchedule({form, children}) {
     <div class="two">
       <${Setting} form=${form} name="max_retries" label="Maximum attempts"/>
       ${children}
-      ${field('initial_delay_ms', 'Initial delay (ms)')}
-      ${field('max_delay_ms', 'Maximum delay (ms)')}
+      <${DurationField} form=${form} path="retry.initial_delay_ms" label="Initial delay"/>
+      <${DurationField} form=${form} path="retry.max_delay_ms" label="Maximum delay"/>
       ${field('multiplier', 'Backoff multiplier', {step: 0.1})}
       ${field('jitter', 'Jitter (0–1)', {step: 0.05})}
     </div>`;
@@ -309,7 +317,8 @@ export const BatchesWithRules = ({w, form}) => html`<${Batches} w=${w} form=${fo
     hint="For example body[index].status == 400."/>
 </>`;
 
-export function Batches({w, form: {values, change, errorOf}, children}) {
+export function Batches({w, form, children}) {
+  const {values, change, errorOf} = form;
   const {batch} = values;
   const field = (name, label) => html`<${Field} label=${label} error=${errorOf('batch.' + name)}>
     <input type="number" ...${limitsOf('batch.' + name)} value=${batch[name]} placeholder=${defaultBatch[name]}
@@ -322,35 +331,8 @@ export function Batches({w, form: {values, change, errorOf}, children}) {
       html`<div class="two">
       ${field('max_events', 'Maximum events')}
       ${field('max_bytes', 'Maximum size (bytes)')}
-      ${field('max_wait_ms', 'Maximum wait for more events (ms)')}</div>
+      <${DurationField} form=${form} path="batch.max_wait_ms" label="Maximum wait for more events"/></div>
       ${children}`
     }
-  </div></>`;
-}
-
-// The forms of other systems, by preset.
-const signaturePresets = [
-  ['', 'As in the tenant’s settings'],
-  ['none', 'None'],
-  ['convoy', 'Convoy'],
-  ['github', 'GitHub'],
-  ['outpost', 'Outpost'],
-  ['shopify', 'Shopify'],
-  ['stripe', 'Stripe'],
-  ['svix', 'Svix'],
-];
-
-export function Signatures({w, form}) {
-  const {values, change, errorOf} = form;
-  const own = w.signature && !w.signature.preset; // described by its parts, which only the API and the CLI can change
-  const choose = preset =>
-    change({signature: preset === (w.signature?.preset || 'own') ? w.signature : preset ? {preset} : null});
-  return html`<${Panel} id="signatures" title="Signatures"><div class="stack">
-    <${Checkbox} checked=${values.v1a} onChange=${v1a => change({v1a})}>Also sign with Ed25519 (v1a)</>
-    ${w.public_key && html`<p><span class="soft">Public key</span> <code class="tag wrap">${w.public_key}</code></p>`}
-    <${Field} label="Additional signature" error=${errorOf('signature')}
-      hint="For receivers that verify the signatures of another system.">
-      <${Select} value=${values.signature ? values.signature.preset || 'own' : ''} onChange=${choose}
-        options=${own ? [...signaturePresets, ['own', 'Own form']] : signaturePresets}/></>
   </div></>`;
 }

@@ -1,15 +1,8 @@
 // The form of a webhook's settings: a panel for each section, and the bar that saves them together. Unsaved changes
 // stay when the page is left.
-import {html, useState, apiRequest, hasRole} from '../../kit.js';
-import {
-  ActionButton,
-  ErrorNote,
-  Modal,
-  Warnings,
-  SubmitButton,
-  useForm,
-  toast,
-} from '../../components/parts.js';
+import {html, useState, useEffect, apiRequest, hasRole} from '../../kit.js';
+import {ActionButton, ErrorNote, Modal, Warnings, SubmitButton, toast} from '../../components/parts.js';
+import {useEditForm, sourceOf} from '../../components/edit-form.js';
 import {formOf, changedFields} from './settings-fields.js';
 import {Preview} from '../../components/preview.js';
 import {SecretRotation} from './rotate.js';
@@ -17,39 +10,57 @@ import {Verification} from '../create-webhook/secret.js';
 import {DeleteWebhook} from './delete-webhook.js';
 
 /**
- * SettingsForm shows sections, each with the id of its panel, its title and its component. Below them are the
- * rotation of the secret, the code that verifies signatures, and the deletion of the webhook.
+ * SettingsForm shows one section at a time. Each has the id of its panel, its title and its component. The last ones
+ * are the rotation of the secret, the code that verifies signatures, and the deletion of the webhook.
  * @param {{w: any, sections: [id: string, title: string, Section: any][], onChange: () => void,
  *   onSave: (w: any) => void}} props
  */
 export function SettingsForm({w, sections, onChange, onSave}) {
   const [warnings, setWarnings] = useState([]);
-  const save = async (values, initial) => {
-    try {
-      const saved = await apiRequest('PATCH', '/api/webhooks/' + w.id, changedFields(initial, values));
-      setWarnings(saved.warnings || []);
-      onSave(saved.data);
-    } catch (error) {
-      const message = 'Someone else just changed this webhook. Reload and try again.';
-      throw error.code === 'conflict' && !error.field ? {message} : error;
-    }
+  const path = '/api/webhooks/' + w.id;
+  const save = async (values, stored, options) => {
+    const saved = await apiRequest('PATCH', path, changedFields(stored, values), options);
+    setWarnings(saved.warnings || []);
+    onSave(saved.data);
     toast('Saved');
   };
-  const form = useForm(formOf(w), save, {draft: 'settings of ' + w.id});
+  const form = useEditForm(sourceOf(path, w, formOf), save, {draft: 'settings of ' + w.id});
+
   const canEdit = hasRole('customer');
-  const below = [canEdit && ['secret', 'Secret'], ['verify', 'Verify'], canEdit && ['delete', 'Delete']];
+  const last = [canEdit && ['secret', 'Secret'], ['verify', 'Verify'], canEdit && ['delete', 'Delete']];
+  const links = [...sections, ...last.filter(Boolean)];
+  const [current, show] = useSection(links.map(([id]) => id));
+
+  const link = (id, title) => {
+    const onClick = e => {
+      e.preventDefault();
+      show(id);
+    };
+    return html`<a href=${'#' + id} aria-current=${id === current ? 'true' : undefined} onClick=${onClick}>
+      ${title}</a>`;
+  };
+
+  // Hidden sections are drawn too, so that an error finds its field.
+  const section = (id, content) => {
+    const onInvalid = e => {
+      e.currentTarget.hidden = false; // at once, because the field is about to get the focus
+      show(id);
+    };
+    return html`<div key=${id} hidden=${id !== current} onInvalid=${onInvalid}>${content}</div>`;
+  };
+
   return html`<div class="settings">
-    <nav aria-label="Settings">${[...sections, ...below.filter(Boolean)].map(
-      ([id, title]) => html`<a href=${'#' + id}>${title}</a>`,
-    )}</nav>
+    <nav aria-label="Settings">${links.map(([id, title]) => link(id, title))}</nav>
     <div><div class="stack">
       ${!canEdit && html`<p class="soft">Your key can read these settings. Changing them needs the role Manage.</p>`}
-      <form id="settings" novalidate onSubmit=${form.onSubmit}><fieldset class="stack" disabled=${!canEdit}>
-        ${sections.map(([id, , Section]) => html`<${Section} key=${id} w=${w} form=${form}/>`)}
-      </fieldset></form>
-      ${canEdit && html`<${SecretRotation} w=${w} onChange=${onChange}/>`}
-      <${Verification} id="verify"/>
-      ${canEdit && html`<${DeleteWebhook} w=${w}/>`}
+      <div>
+        <form id="settings" novalidate onSubmit=${form.onSubmit}><fieldset disabled=${!canEdit}>
+          ${sections.map(([id, , Section]) => section(id, html`<${Section} w=${w} form=${form}/>`))}
+        </fieldset></form>
+        ${canEdit && section('secret', html`<${SecretRotation} w=${w} onChange=${onChange}/>`)}
+        ${section('verify', html`<${Verification} id="verify"/>`)}
+        ${canEdit && section('delete', html`<${DeleteWebhook} w=${w}/>`)}
+      </div>
     </div>
       ${
         form.isChanged || form.error
@@ -59,6 +70,23 @@ export function SettingsForm({w, sections, onChange, onSave}) {
       }
     </div>
   </div>`;
+}
+
+// useSection returns the section that the address names, or else the first one, and a function that shows another.
+function useSection(ids) {
+  const [named, setNamed] = useState(location.hash.slice(1));
+  useEffect(() => {
+    const follow = () => setNamed(location.hash.slice(1));
+    const events = ['hashchange', 'navigated'];
+    events.forEach(name => addEventListener(name, follow));
+    return () => events.forEach(name => removeEventListener(name, follow));
+  }, []);
+
+  const show = id => {
+    history.replaceState(history.state, '', '#' + id);
+    setNamed(id);
+  };
+  return [ids.includes(named) ? named : ids[0], show];
 }
 
 // PreviewButton shows what the unsaved changes would do with the newest events.
@@ -77,6 +105,7 @@ function PreviewButton({w, form}) {
 }
 
 export const SaveBar = ({w, form}) => html`<div class="bar stack tight">
+  ${form.conflictDialog}
   ${form.error && html`<${ErrorNote} error=${form.error}/>`}
   <div class="row">
     <span class="grow">Unsaved changes</span>

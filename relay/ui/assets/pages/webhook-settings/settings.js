@@ -1,21 +1,16 @@
 // The Settings tab of a webhook.
 import {html} from '../../kit.js';
 import {SettingsForm} from './settings-form.js';
-import {
-  General,
-  Events,
-  Responses,
-  Retries,
-  Limits,
-  BatchesWithRules,
-  Signatures,
-} from './settings-fields.js';
+import {General, Events, Responses, Retries, Limits, BatchesWithRules} from './settings-fields.js';
 import {Authentication} from './settings-auth.js';
+import {Signatures} from './settings-signature.js';
+import {TLS} from './settings-tls.js';
 import {PluginChain} from './settings-plugins.js';
 
 const sections = [
   ['general', 'General', General],
   ['authentication', 'Authentication', Authentication],
+  ['tls', 'TLS', TLS],
   ['events', 'Events', Events],
   ['responses', 'Responses', Responses],
   ['retries', 'Retries', Retries],

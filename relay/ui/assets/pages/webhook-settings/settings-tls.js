@@ -1,0 +1,30 @@
+// The section of a webhook's settings with its CA certificates and its client certificate.
+import {html} from '../../kit.js';
+import {Panel, Field} from '../../components/parts.js';
+
+/** tlsForm returns the values of the inputs. The API never returns the key. */
+export const tlsForm = tls => ({ca: tls?.ca ?? '', certificate: tls?.certificate ?? '', key: ''});
+
+export function parseTLS(tls) {
+  const filled = Object.entries(tls).filter(([, text]) => text.trim());
+  return filled.length > 0 ? Object.fromEntries(filled) : null;
+}
+
+export function TLS({w, form: {values, change, errorOf}}) {
+  const field = (
+    name,
+    label,
+    hint,
+  ) => html`<${Field} label=${label} hint=${hint} error=${errorOf('tls.' + name)}>
+    <textarea spellcheck=${false} autocomplete="off" value=${values.tls[name]}
+      onInput=${e => change({tls: {...values.tls, [name]: e.target.value}})}/></>`;
+  const keyHint = w.tls?.certificate
+    ? 'A key is stored. Enter it only with a new certificate.'
+    : 'In PEM. It is stored encrypted and never shown.';
+
+  return html`<${Panel} id="tls" title="TLS"><div class="stack">
+    ${field('ca', 'CA certificates', 'In PEM, to verify the receiver. Leave empty to use those of the system.')}
+    ${field('certificate', 'Client certificate', 'In PEM, for a receiver that requires mutual TLS.')}
+    ${field('key', 'Private key', keyHint)}
+  </div></>`;
+}
