@@ -130,7 +130,10 @@ func newResources(opt *Options) *resources {
 		Mail:         opt.Mail,
 		DefaultRetry: opt.DefaultRetry,
 	}
-	s.eventTypes = &eventtypes.Service{Meta: opt.Meta}
+	s.eventTypes = &eventtypes.Service{
+		Meta:         opt.Meta,
+		EnterPreview: func(r *web.Request) (func(), error) { return dryRuns.For(r).EnterPreview() },
+	}
 	s.plugins = &plugins.Service{Meta: opt.Meta, Plugins: opt.Plugins, DryRuns: dryRuns, Problems: s.problems}
 	s.settings = &settings.Service{Meta: opt.Keys, DefaultRetry: opt.DefaultRetry}
 	s.plan = &plan.Service{Plugins: opt.Plugins, DryRuns: dryRuns, Webhooks: s.webhooks, Settings: s.settings}

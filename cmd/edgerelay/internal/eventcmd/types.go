@@ -70,6 +70,9 @@ type typePutCmd struct {
 	References  []string `sep:"none" placeholder:"A,B" help:"Up to four fields to find and erase events by; '' for none."`
 	Hidden      *bool    `negatable:"" help:"Whether customers are kept from seeing the type and getting its events. Without the flag, this doesn't change."`
 	cli.Consent
+
+	DryRun bool `help:"Change nothing, and show how many of the newest 1,000 events the schema would refuse, and why."`
+	Strict bool `help:"Change nothing and exit with code 1 if the schema would refuse one of these events."`
 }
 
 // Run creates or updates the type.
@@ -89,6 +92,12 @@ func (c *typePutCmd) Run(ctx context.Context, s *cli.Session) error {
 	}
 	for field := range strings.FieldsFuncSeq(strings.Join(c.References, ","), func(r rune) bool { return r == ',' }) {
 		fields.References = append(fields.References, strings.TrimSpace(field))
+	}
+
+	if c.DryRun || c.Strict {
+		if err := c.preview(ctx, s, fields); err != nil || c.DryRun {
+			return err
+		}
 	}
 
 	eventType, err := c.put(ctx, s, fields)

@@ -24,6 +24,8 @@ import (
 // Service has what the handlers need besides the request.
 type Service struct {
 	Meta Writer
+	// EnterPreview counts a request as a preview in progress until leave is called. dryrun.Runner implements it.
+	EnterPreview func(*web.Request) (leave func(), err error)
 
 	largePut sync.Mutex // keeps concurrent requests from passing CheckSampleFits together
 }
@@ -122,6 +124,7 @@ func (h Handler) Put() error {
 		defer h.largePut.Unlock()
 	}
 
+	var refusals []relay.Warning
 	for try := 0; ; try++ {
 		t, was := &relay.EventType{Store: h.Tenant, Name: h.name()}, audit.Record{}
 		in := Input{Type: t}
@@ -146,6 +149,10 @@ func (h Handler) Put() error {
 		if err := CheckSampleFits(h.Request, t); err != nil {
 			return err
 		}
+		if try == 0 {
+			refusals = h.warnBeforePut(t)
+		}
+		in.Warnings = append(in.Warnings, refusals...)
 
 		item := catalogue.TypeOf(t)
 		err := h.Meta.PutEventType(h.Audited(h.name(), audit.ChangesOf(was, audit.RecordOf(item))...), t)

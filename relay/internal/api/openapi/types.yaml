@@ -12,6 +12,38 @@ paths:
           content:
             application/json:
               schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, items: {$ref: '#/components/schemas/EventType'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}}}
+  /api/event-types/preview:
+    post:
+      operationId: previewEventType
+      tags: [Event types]
+      summary: Preview a schema
+      description: "Checks the newest 1,000 stored events of a type against the schema that it would have after a `PUT` with these fields. It stops after 5 seconds, and stores nothing."
+      requestBody:
+        required: true
+        description: At most 4 MiB.
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name]
+              additionalProperties: false
+              properties:
+                name: {type: string, minLength: 1, maxLength: 128, description: "The event type's name."}
+                description: {type: [string, 'null'], maxLength: 1000}
+                sample: {type: [object, 'null']}
+                schema: {type: [object, 'null'], description: "Without this field, the stored schema is checked."}
+                hidden: {type: [boolean, 'null']}
+                references: {type: [array, 'null'], maxItems: 4, uniqueItems: true, items: {type: string, minLength: 1}}
+                built_in: {description: Ignored.}
+                automatic: {description: Ignored.}
+                custom: {description: Ignored.}
+            example: {name: order.created, schema: {type: object, required: [order_id]}}
+      responses:
+        "200":
+          description: What the schema would refuse.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/SchemaPreview'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
   /api/event-types/{id}:
     parameters:
       - {name: id, in: path, required: true, description: "The event type's name.", schema: {type: string, minLength: 1}, example: order.created}
@@ -29,7 +61,7 @@ paths:
       operationId: putEventType
       tags: [Event types]
       summary: Create or change an event type
-      description: "Creates the event type, or changes the given fields of an existing one, which may be built in; null removes a field. The name has 1 to 128 characters: words of `A-Za-z0-9_:-` joined by dots or slashes, such as `invoice.paid` or `orders/create`. Case matters. It must not start with `webhook.` or `delivery.`. Events that are published after this response must match the schema. The warning `pattern_not_checked` names each pattern that checks leave out."
+      description: "Creates the event type, or changes the given fields of an existing one, which may be built in; null removes a field. The name has 1 to 128 characters: words of `A-Za-z0-9_:-` joined by dots or slashes, such as `invoice.paid` or `orders/create`. Case matters. It must not start with `webhook.` or `delivery.`. Events that are published after this response must match the schema. The warning `pattern_not_checked` names each pattern that checks leave out. The warning `schema_refuses_events` says that a new schema does not fit recent events."
       requestBody:
         required: true
         description: At most 4 MiB.
@@ -82,6 +114,27 @@ paths:
         "409": {$ref: '#/components/responses/Conflict'}
 components:
   schemas:
+    SchemaPreview:
+      type: object
+      required: [checked, refused, skipped, timed_out, reasons]
+      additionalProperties: false
+      properties:
+        checked: {type: integer, description: Events that were checked.}
+        refused: {type: integer, description: Checked events that the schema would refuse.}
+        skipped: {type: integer, description: Events whose data is not stored.}
+        timed_out: {type: boolean, description: "The time ran out, so older events were left out."}
+        reasons:
+          type: array
+          maxItems: 10
+          description: The most frequent reasons. Each event counts for its first fault.
+          items:
+            type: object
+            required: [message, events, event_id]
+            additionalProperties: false
+            properties:
+              message: {type: string}
+              events: {type: integer}
+              event_id: {type: string, description: The newest of these events.}
     EventType:
       type: object
       required: [name, description, sample, custom]

@@ -46,7 +46,12 @@ func (p *planner) planTypes(ctx context.Context, raw []byte) error {
 	for _, t := range ownTypes(p.Request) {
 		p.future.Node.Types.Put(&relay.EventType{Store: p.Tenant, Name: t.Name, Sample: t.Sample, Hidden: t.Hidden})
 	}
-	err := eachItem(ctx, raw, "event_types", relay.MaxEventTypes, p.planType)
+
+	previews, cancel := context.WithTimeout(ctx, eventtypes.PreviewTime)
+	defer cancel()
+
+	planType := func(item planItem) error { return p.planType(previews, item) }
+	err := eachItem(ctx, raw, "event_types", relay.MaxEventTypes, planType)
 	if n := len(ownTypes(p.future)); err == nil && n > relay.MaxEventTypes {
 		return relay.InvalidBecause("event_types", fmt.Sprintf("the tenant would have %d event types, more than the "+
 			"limit of %d; delete some first", n, relay.MaxEventTypes))
@@ -54,7 +59,7 @@ func (p *planner) planTypes(ctx context.Context, raw []byte) error {
 	return err
 }
 
-func (p *planner) planType(item planItem) error {
+func (p *planner) planType(ctx context.Context, item planItem) error {
 	if other := p.types[item.name]; other != "" {
 		return errNamedTwice(item.name, other)
 	}
@@ -92,6 +97,7 @@ func (p *planner) planType(item planItem) error {
 
 	p.add(step)
 	p.warn(item.field, in.Warnings...)
+	p.warn(item.field, eventtypes.WarnOfRefusals(ctx, p.Request, t)...)
 	return eventtypes.CheckSampleFits(p.future, t) // the future tenant has the samples that this step will find
 }
 

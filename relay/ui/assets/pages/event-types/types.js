@@ -15,6 +15,7 @@ import {useEditForm, sourceOf} from '../../components/edit-form.js';
 import {ActionButton, SubmitButton, useForm} from '../../components/parts.js';
 import {Code, indented} from '../../components/code.js';
 import {parseJSON} from '../../api/exact-json.js';
+import {SchemaPreview} from './schema-preview.js';
 import {Catalogue} from './type-catalogue.js';
 
 /** @typedef {import('./type-catalogue.js').EventType} EventType */
@@ -102,6 +103,13 @@ const formOf = ({name = '', description = '', hidden = false, references, sample
   schema: schema ? indented(schema) : '',
 });
 
+const changesOf = (values, initial) =>
+  Object.fromEntries(
+    ['description', 'hidden', 'references', 'sample', 'schema']
+      .filter(field => values[field] !== initial[field])
+      .map(field => [field, valueOf(field, values[field])]),
+  );
+
 function TypeForm({t, types = [], onSave, onClose}) {
   const save = async (values, initial, options) => {
     const name = values.name.trim();
@@ -109,14 +117,30 @@ function TypeForm({t, types = [], onSave, onClose}) {
     if (['', '.', '..'].includes(name)) throw {field: 'name', message: 'Enter a name. ' + nameRule};
     if (!t.name && types.some(other => other.name === name))
       throw {field: 'name', message: 'An event type with this name exists. Edit it, or choose another name.'};
-    const changes = ['description', 'hidden', 'references', 'sample', 'schema']
-      .filter(field => values[field] !== initial[field])
-      .map(field => [field, valueOf(field, values[field])]);
-    await onSave(await apiRequest('PUT', pathOf(name), Object.fromEntries(changes), options));
+
+    if (values.schema !== initial.schema && values.schema.trim() && !isRefusing) {
+      // A preview that fails must not prevent a correction. Saving reports mistakes in the input too.
+      const response = await loadPreview().catch(() => {});
+      if (response?.data.refused > 0) return;
+    }
+    await onSave(await apiRequest('PUT', pathOf(name), changesOf(values, initial), options));
   };
   const {name} = t;
   const form = useEditForm(name ? sourceOf(pathOf(name), t, formOf) : {values: formOf(t)}, save);
   const {values, change, input, errorOf} = form;
+
+  const [lastPreview, setLastPreview] = useState();
+  const loadPreview = async () => {
+    const body = {name: values.name.trim(), ...changesOf(values, form.initial)};
+    const response = await apiRequest('POST', '/api/event-types/preview', body);
+    setLastPreview({name: values.name, schema: values.schema, response});
+    return response;
+  };
+  const preview =
+    lastPreview?.name === values.name && lastPreview.schema === values.schema && lastPreview.response;
+  const isRefusing = preview && preview.data.refused > 0;
+  const saveLabel = name ? 'Save changes' : 'Create Event Type';
+
   const jsonField = (
     field,
     label,
@@ -138,7 +162,9 @@ function TypeForm({t, types = [], onSave, onClose}) {
         <span class="hint">Customers don’t see the type, and get no events of it, not even with *.</span>
       </div>
       ${form.error && html`<${ErrorNote} error=${form.error}/>`}
-      <div class="row"><${SubmitButton} form=${form}>${name ? 'Save changes' : 'Create Event Type'}</></div></form></>`;
+      ${preview && html`<${SchemaPreview} of=${preview}/>`}
+      <div class="row"><${SubmitButton} form=${form}>${isRefusing ? 'Save anyway' : saveLabel}</>
+        ${values.schema.trim() && html`<${ActionButton} action=${loadPreview}>Preview</>`}</div></form></>`;
 }
 
 /** @param {EventType} t */
