@@ -47,6 +47,8 @@ type tenantData struct {
 	ordinals []uint32           // of its webhooks, ascending
 	stopped  []uint32           // of those that the gateway has stopped, ascending
 	plugins  map[string]*plugin // by name
+
+	certificates map[uint32]lazyCertificates // by webhook
 }
 
 // Snapshot is the content of a registry.
@@ -128,6 +130,7 @@ func (r *Registry) add(w *relay.Webhook) {
 	}
 	s := r.tenant(w.Store)
 	s.updateUsers(w, insertSorted)
+	s.addCertificates(w)
 	s.ordinals = insertSorted(s.ordinals, w.Ordinal)
 	if w.Stopped() {
 		s.stopped = insertSorted(s.stopped, w.Ordinal)
@@ -149,6 +152,7 @@ func (r *Registry) remove(ordinal uint32) {
 	s.ordinals = removeSorted(s.ordinals, ordinal)
 	s.stopped = removeSorted(s.stopped, ordinal)
 	s.updateUsers(w, removeSorted)
+	delete(s.certificates, ordinal)
 	for key := range indexKeys(w) {
 		r.index.drop(key, ordinal)
 	}

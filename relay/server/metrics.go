@@ -24,6 +24,7 @@ func (n *Node) metrics() func(*relay.Tenant) prometheus.Gatherer {
 	return func(only *relay.Tenant) prometheus.Gatherer {
 		own := prometheus.NewRegistry()
 		own.MustRegister(collector(func(ch chan<- prometheus.Metric) {
+			n.collectExpiries(ch, only)
 			collectPlugins(ch, n.plugins, n.keys, only)
 			collectWorst(ch, n.replicas.Partitions, n.webhooks, n.keys, only)
 			n.collectInbound(ch, only)

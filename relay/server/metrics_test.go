@@ -81,6 +81,9 @@ func checkNames(t *testing.T, metrics string) {
 		if name == "edgerelay_certificate_expiry_timestamp_seconds" || name == "edgerelay_certificate_renew_timestamp_seconds" {
 			continue // needs a certificate
 		}
+		if name == "edgerelay_credential_expiry_timestamp_seconds" {
+			continue // needs a key that expires
+		}
 		if strings.Contains(readers, `"`+name+`"`) || name == "edgerelay_outbox_refused" {
 			continue // a reader's metric or table
 		}

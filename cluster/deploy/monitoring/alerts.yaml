@@ -224,6 +224,12 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaycertificateexpires
+      - alert: EdgerelayCredentialExpires
+        expr: 'min by (job, cluster, namespace, service, kind, store, id) (edgerelay_credential_expiry_timestamp_seconds) - time()'
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.id }} ({{ $labels.kind }}) {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaycredentialexpires
       - alert: EdgerelayFewFilesLeft
         expr: 'process_open_fds{job="edgerelay"} / process_max_fds > 0.9'
         for: 5m

@@ -36,6 +36,8 @@ tests:
       - {series: 'edgerelay_clock_offset_seconds{instance="a"}', values: '2x30 -3x70'}
       - {series: 'edgerelay_certificate_expiry_timestamp_seconds{instance="a"}', values: '99999x30 9999x70'}
       - {series: 'edgerelay_certificate_renew_timestamp_seconds{instance="a"}', values: '9999x30 0x70'}
+      - {series: 'edgerelay_credential_expiry_timestamp_seconds{instance="a", id="key_1"}', values: '_x31 9999x70'}
+      - {series: 'edgerelay_credential_expiry_timestamp_seconds{instance="b", id="key_1"}', values: '_x31 9999x70'}
       - {series: 'process_open_fds{job="edgerelay", instance="a"}', values: '90x30 91x70'}
       - {series: 'process_max_fds{job="edgerelay", instance="a"}', values: '100x30 100x70'}
     promql_expr_test:
@@ -61,6 +63,7 @@ tests:
           - {labels: '{alertname="EdgerelayDiskFull"}', value: 1}
           - {labels: '{alertname="EdgerelayClockOff"}', value: 1}
           - {labels: '{alertname="EdgerelayCertificateExpires"}', value: 1}
+          - {labels: '{alertname="EdgerelayCredentialExpires"}', value: 1}
           - {labels: '{alertname="EdgerelayFewFilesLeft"}', value: 1}
 
   # All nodes vanish from the targets.

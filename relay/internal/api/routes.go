@@ -8,6 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/customers"
 	"github.com/omnisales/edgerelay/relay/internal/api/events"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
+	"github.com/omnisales/edgerelay/relay/internal/api/expiries"
 	"github.com/omnisales/edgerelay/relay/internal/api/failures"
 	"github.com/omnisales/edgerelay/relay/internal/api/inbounds"
 	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
@@ -291,6 +292,7 @@ func routes(opt *Options, s *resources) []route {
 			role: manage, body: web.SmallBody, types: asJSON, audit: "portal_link.create"},
 		{method: "DELETE", path: "/api/portal-links/{id}", handler: on(s.portal, portal.Handler.DeleteLink),
 			role: manage, audit: "portal_link.delete"},
+		{method: "GET", path: "/api/expiries", handler: expiries.List, role: read, query: append(paged, "all_tenants")},
 		{method: "GET", path: "/api/keys", handler: on(s.keys, keys.Handler.List), role: admin, query: paged},
 		{method: "POST", path: "/api/keys", handler: on(s.keys, keys.Handler.Create),
 			role: admin, body: web.SmallBody, types: asJSON, audit: "key.create"},
@@ -307,6 +309,8 @@ func routes(opt *Options, s *resources) []route {
 			role: everyone, customer: true},
 		{method: "PUT", path: "/api/event-types/{id}", handler: on(s.eventTypes, eventtypes.Handler.Put),
 			role: manage, body: web.TypeBody, types: asJSON, audit: "event_type.put"},
+		{method: "POST", path: "/api/event-types/preview", handler: on(s.eventTypes, eventtypes.Handler.Preview),
+			role: manage, body: web.TypeBody, types: asJSON},
 		{method: "DELETE", path: "/api/event-types/{id}", handler: on(s.eventTypes, eventtypes.Handler.Delete),
 			role: manage, audit: "event_type.delete"},
 	}

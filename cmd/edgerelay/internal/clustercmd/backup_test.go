@@ -85,6 +85,7 @@ func allResponses(t testing.TB, n *servertest.Node, header string) map[string]an
 		get(path, path)
 	}
 	get("/api/retention", "/api/retention")
+	get("/api/expiries", "/api/expiries")
 	for _, path := range n.Document(t).PathsWithGET() {
 		if !forms[path] && !slices.Contains(momentaryPaths, path) {
 			t.Errorf("GET %s is not compared", path)

@@ -19,17 +19,14 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/certs"
 )
 
 // interval is how often Watch reads the files.
 const interval = 5 * time.Second
 
-// warnBefore is how long before its expiry a certificate causes warnings, and warnEvery how often. A certificate that is
-// valid for less than four times as long is renewed later, so it causes warnings only in the last quarter of its life.
-const (
-	warnBefore = 30 * 24 * time.Hour
-	warnEvery  = 24 * time.Hour
-)
+// warnEvery is how often the log warns of a certificate that expires soon.
+const warnEvery = 24 * time.Hour
 
 // Content is what the files of a certificate contain.
 type Content struct {
@@ -165,7 +162,8 @@ func (f *File) warn(now time.Time) {
 // Describe adds the certificate to those of a node.
 func (f *File) Describe(to *relay.Certificates) {
 	c := f.Content()
-	own := expiryOf(f.name, c.Pair.Leaf)
+	chain, _ := x509.ParseCertificates(slices.Concat(c.Pair.Certificate...)) // if that fails, the leaf counts
+	own := expiryOf(f.name, certs.FirstToExpire(c.Pair.Leaf, chain))
 	if problem := f.problem.Load(); problem != nil {
 		own.Fault = *problem
 	}
@@ -190,7 +188,7 @@ func identify(authorities []*x509.Certificate) (ids []string) {
 }
 
 func expiryOf(name string, c *x509.Certificate) relay.CertificateExpiry {
-	early := min(warnBefore, c.NotAfter.Sub(c.NotBefore)/4)
+	early := certs.ValidityOf(c).Notice()
 	return relay.CertificateExpiry{Name: name, ExpiresAt: c.NotAfter.Unix(), RenewBy: c.NotAfter.Add(-early).Unix()}
 }
 

@@ -25,6 +25,7 @@ import {
   requireFields,
   CopyButton,
 } from '../../components/parts.js';
+import {Expiries, useExpiries} from '../../components/expiries.js';
 import {Table} from '../../lists/table.js';
 
 const roles = [
@@ -45,6 +46,7 @@ export function Keys() {
   const list = useList('/api/keys'),
     [creating, setCreating] = useState(false),
     [revoked, setRevoked] = useState();
+  const expiries = useExpiries();
   const row = key => html`<tr key=${key.id}>
     <td><b><${Text}>${key.name}</></b><div class="soft small mono">${key.prefix}…</div></td>
     <td><span class="tag">${key.role}</span></td>
@@ -66,6 +68,7 @@ export function Keys() {
         <p class="sub">API keys and what they may do. A key is shown only once.</p></div>
       <button class="main" onClick=${() => setCreating(true)}>Create Key</button>
     </div>
+    <${Expiries} all=${expiries.all.filter(e => e.kind === 'api_key')} hasLinks=${false}/>
     <${Loaded} of=${list}>${() =>
       list.rows.length > 0 ? html`<${Table} list=${list} row=${row} heads=${heads}/>` : empty()}</>
     ${
@@ -79,6 +82,7 @@ export function Keys() {
       revoked &&
       html`<${Revoke} apiKey=${revoked} onClose=${() => {
         setRevoked();
+        expiries.reload();
         list.reload();
       }}/>`
     }

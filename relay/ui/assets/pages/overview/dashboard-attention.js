@@ -4,6 +4,7 @@ import {html, useApi, useInterval, query, hasRole, currentTenant, count, plural}
 import {Link, Text, Time} from '../../kit.js';
 import {ErrorNote, Panel} from '../../components/parts.js';
 import {Problems, shownProblems} from '../webhooks/problems.js';
+import {Expiries, useExpiries} from '../../components/expiries.js';
 import {clusterHealth, nodeFaults} from '../cluster/cluster-health.js';
 
 /** @typedef {{store: string, webhooks: number, failed_deliveries: number}} Trouble */
@@ -33,6 +34,7 @@ export function Attention({stats, isAll, isNew}) {
   const problems = usePolled(!isAll && '/api/problems' + query({limit: shownProblems})),
     cluster = usePolled(hasRole('admin') && '/api/cluster'),
     others = usePolled(hasRole('admin') && !isAll && '/api/stats?all_stores=true&window=1h');
+  const expiries = useExpiries();
   const {attention, backlog} = stats.data,
     failed = attention.failed_deliveries,
     pausedSince = attention.deliveries_paused_since;
@@ -76,9 +78,12 @@ export function Attention({stats, isAll, isNew}) {
       html`<${Problems} problems=${problems.data} total=${problems.total}
       onChange=${problems.reload}/>`
     }
+    <${Expiries} all=${expiries.all}/>
     ${tenants.length > 0 && html`<${Tenants} all=${tenants} noun=${isAll ? 'tenant' : 'other tenant'}/>`}
     ${
       isKnown &&
+      expiries.isLoaded &&
+      expiries.all.length === 0 &&
       !isWrong &&
       !isNew &&
       html`<div class="note good" role="status"><b>Everything is all right.</b> No webhook needs attention.
