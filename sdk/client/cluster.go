@@ -25,6 +25,8 @@ type Cluster struct {
 	ExceededShares []ExceededShare `json:"exceeded_shares"`
 	// LastBackupAt is when the last confirmed backup began; nil if there is none.
 	LastBackupAt *time.Time `json:"last_backup_at"`
+	// SecretKeyID identifies the key in secret.key that encrypts secrets. Older servers leave it empty.
+	SecretKeyID string `json:"secret_key_id"`
 }
 
 // ExceededShare tells that a tenant or one of its customers wanted more than its share of a resource.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,16 +21,20 @@ import (
 // Doctor checks everything that the API key may see, and prints how to fix the problems that it finds.
 type Doctor struct {
 	Remote cli.Connection `embed:""`
+
+	GoingLive bool     `help:"Also check the manual's checklist Going live, and fail until all its items pass."`
+	Skip      []string `placeholder:"ITEM" help:"Items of the checklist that you knowingly leave out, such as sign-in."`
+	SecretKey string   `type:"path" placeholder:"FILE" help:"Your copy of secret.key, to check that it is current."`
 }
 
 // Help explains what is checked.
 func (Doctor) Help() string {
-	return `Checks nodes, disks, clocks, connections, settings that must be the same on all nodes, partition leaders, the age of the last backup, how far back the data reaches, and webhooks. It names tenants and customers that exceed their share of a resource, and limits that hold webhooks back. It finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --tenant names. Exit code 1 if a check fails, 0 if there are only warnings.`
+	return `Checks nodes, disks, clocks, connections, settings that must be the same on all nodes, partition leaders, the age of the last backup, how far back the data reaches, and webhooks. It names tenants and customers that exceed their share of a resource, and limits that hold webhooks back. It warns of API keys and certificates that expire. It finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --tenant names. Exit code 1 if a check fails, 0 if there are only warnings.`
 }
 
 type finding struct {
 	Check   string `json:"check"`
-	Status  string `json:"status"` // ok warning failed
+	Status  string `json:"status"` // ok warning failed; skipped for an item of --skip
 	Message string `json:"message"`
 }
 
@@ -41,14 +46,22 @@ func (f *findings) add(check, status, format string, values ...any) {
 
 // Run prints the findings.
 func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
+	if err := d.checkFlags(); err != nil {
+		return err
+	}
+
 	var f findings
 	c, err := settledCluster(ctx, s)
 	switch {
 	case err == nil:
 		f.clock(c.Date)
 		f.cluster(c)
-		f.backup(c)
+		if !d.GoingLive { // the checklist has an item for backups
+			f.backup(c)
+		}
 		f.shares(c.ExceededShares, d.Remote.Tenant)
+	case forbidden(err) && d.GoingLive:
+		return errors.New("--going-live needs an admin key: set EDGERELAY_API_KEY")
 	case forbidden(err):
 		f.add("cluster", "warning", "not checked: this needs an admin key")
 	case cli.HasStatus(err, http.StatusServiceUnavailable):
@@ -59,7 +72,23 @@ func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 	}
 	f.reach(ctx, s)
 	f.tenants(ctx, s, &d.Remote)
-	return f.print(s)
+
+	seesCluster := err == nil
+	f.expiries(ctx, s, seesCluster && d.Remote.Tenant == "")
+
+	if d.GoingLive {
+		items, err := d.runChecklist(ctx, s, c)
+		if err != nil {
+			items = findings{{"going live", "failed", fmt.Sprint("not checked: ", cli.Explain(err))}}
+		}
+		return append(f, items...).print(s)
+	}
+
+	err = f.print(s)
+	if err == nil && seesCluster && !s.JSON {
+		fmt.Fprintln(s.Out, "\nTo check the list \"Going live\" (/docs/going-live), run edgerelay doctor --going-live")
+	}
+	return err
 }
 
 func forbidden(err error) bool { return cli.HasStatus(err, http.StatusForbidden) }

@@ -137,6 +137,7 @@ type clusterJSON struct {
 	DeletedFailures []deletedFailuresJSON `json:"deleted_failures"`
 	ExceededShares  []exceededShareJSON   `json:"exceeded_shares"`
 	LastBackupAt    *string               `json:"last_backup_at"`
+	SecretKeyID     string                `json:"secret_key_id"`
 }
 
 type exceededShareJSON struct {
@@ -179,6 +180,7 @@ func (h Handler) Get() error {
 		return err
 	}
 	s.LastBackupAt = web.TimeOrNull(lastBackup)
+	s.SecretKeyID = h.Node.Keyring.ID()
 	s.ExceededShares = h.exceededShares(nodes)
 	s.DeletedFailures = make([]deletedFailuresJSON, len(deleted))
 	for i, d := range deleted {

@@ -1,0 +1,129 @@
+//go:build unix
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+)
+
+func TestPagesThatLeadToGoingLiveAreShort(t *testing.T) {
+	text := servertest.ReadFile(t, "README.md")
+	for _, page := range []string{"quickstart", "installing", "cluster", "going-live"} {
+		text += servertest.ReadFile(t, "relay/docs/"+page+".md")
+	}
+
+	if words := len(strings.Fields(text)); words >= 5000 {
+		t.Errorf("a new user reads %d words; move details to other pages", words)
+	}
+}
+
+// The directories 1, 2 and 3 stand for the machines of the manual.
+func TestManualLeadsToAClusterThatPassesGoingLive(t *testing.T) {
+	t.Parallel()
+	skipWithout(t, "bash", "curl", "openssl")
+	w := newWalkthrough(t)
+	step := func(language string, n int) string {
+		return servertest.CodeBlock(t, "relay/docs/cluster.md", "## Three nodes on three machines", language, n)
+	}
+	serve := strings.TrimSpace(step("sh", 1))
+	start := func(node int) { w.run(fmt.Sprintf("cd %d\n%s &\npid%[1]d=$!; cd ..", node, serve)) }
+
+	w.run(step("sh", 0))
+	w.run("openssl req -x509 -newkey rsa:2048 -nodes -days 90 -subj /CN=api -addext subjectAltName=IP:127.0.0.1 " +
+		"-keyout api.key -out api.pem; echo secret > oidc.secret; export EDGERELAY_SERVER_CA=api.pem")
+	for node := 1; node <= 3; node++ {
+		w.run(fmt.Sprintf("mkdir %d; cp certs/{ca.pem,join.token,admin.key,node-%[1]d.*} api.* oidc.* %[1]d", node))
+		own := strings.NewReplacer("node-1", fmt.Sprint("node-", node), ".1:8080", fmt.Sprintf(".%d:8080", node))
+		w.configure(node, own.Replace(step("yaml", 0))+fmt.Sprintf("\ncluster-addr: 10.0.0.%d:7070", node))
+		start(node)
+	}
+	for node := 1; node <= 3; node++ {
+		w.waitUntilReady("http", node)
+	}
+	w.run(step("sh", 2))
+
+	onNodes, afterRestart, _ := strings.Cut(servertest.ReadFile(t, "relay/docs/going-live.md"), "## From your own")
+	commands := codeBlocks(onNodes, "sh")
+	w.run("if " + commands[0] + "then false; fi")
+	w.run(strings.Join(commands[1:], ""))
+
+	for node := 1; node <= 3; node++ {
+		w.configure(node, strings.Join(codeBlocks(onNodes, "yaml"), ""))
+		w.run(fmt.Sprintf("kill $pid%d; wait $pid%[1]d", node))
+		start(node)
+		w.waitUntilReady("https", node)
+	}
+	for _, block := range codeBlocks(afterRestart, "sh") {
+		w.run(block)
+	}
+}
+
+func codeBlocks(markdown, language string) (blocks []string) {
+	for _, m := range regexp.MustCompile("(?ms)^```"+language+"\n(.*?)^```$").FindAllStringSubmatch(markdown, -1) {
+		blocks = append(blocks, m[1])
+	}
+	return blocks
+}
+
+// walkthrough runs commands of the manual, with addresses on loopback in the place of its hosts.
+type walkthrough struct {
+	*terminal
+	onLoopback *strings.Replacer
+	steps      int
+}
+
+func newWalkthrough(t *testing.T) *walkthrough {
+	free, err := child.FreeAddresses(7)
+	if err != nil {
+		t.Fatal(err)
+	}
+	onLoopback := strings.NewReplacer(
+		"10.0.0.1:8080", free[0], "10.0.0.2:8080", free[1], "10.0.0.3:8080", free[2],
+		"10.0.0.1:7070", free[3], "10.0.0.2:7070", free[4], "10.0.0.3:7070", free[5],
+		"webhooks.example.com:8080", free[0], "login.example.com", free[6], "hooks.slack.com", free[6],
+		"scp 10.0.0.1:", "cp 1/")
+
+	dir := t.TempDir()
+	program, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(program, filepath.Join(dir, "edgerelay")); err != nil {
+		t.Fatal(err)
+	}
+
+	env := append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"))
+	w := &walkthrough{terminal: openTerminal(t, dir, env), onLoopback: onLoopback}
+	t.Cleanup(func() { t.Log(w) })
+	return w
+}
+
+// run waits until the commands have succeeded. doctor may try again, because it fails while a busy machine slows a
+// node down.
+func (w *walkthrough) run(commands string) {
+	w.t.Helper()
+	commands = doctorLine.ReplaceAllString(commands, "until $0; do sleep 1; done")
+
+	w.steps++
+	end := fmt.Sprintf("end of step %d.", w.steps)
+	w.paste(w.onLoopback.Replace(commands) + "\necho " + end + "\n")
+	w.eventually(commands, func() bool { return w.shows(end) })
+}
+
+var doctorLine = regexp.MustCompile(`(?m)^edgerelay doctor.*`)
+
+func (w *walkthrough) configure(node int, settings string) {
+	w.run(fmt.Sprintf("cat >> %d/config.yaml <<'END'\n%s\nEND", node, settings))
+}
+
+func (w *walkthrough) waitUntilReady(scheme string, node int) {
+	w.run(fmt.Sprintf("until curl -fs --cacert api.pem %s://10.0.0.%d:8080/readyz; do sleep 0.2; done", scheme, node))
+}

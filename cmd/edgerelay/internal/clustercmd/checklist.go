@@ -1,0 +1,79 @@
+package clustercmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/server/datadir"
+	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// checklistItem is an item of the manual's page "Going live". Its name is the anchor of its heading there.
+type checklistItem struct {
+	name   string
+	passed string                     // the finding if nothing is missing
+	check  func(*installation) string // returns what is missing with the remedy, or ""
+}
+
+var checklist = []checklistItem{
+	{"three-nodes", "one node may fail", (*installation).checkNodes},
+	{"https", "clients reach the API over HTTPS", (*installation).checkHTTPS},
+	{"sign-in", "people sign in with OpenID Connect", (*installation).checkSignIn},
+	{"retries", "deliveries outlast an outage of their receiver", (*installation).checkRetries},
+	{"https-receivers", "no webhook can use http://", (*installation).checkHTTPSReceivers},
+	{"private-addresses", "no customer can reach a private address", (*installation).checkPrivateAddresses},
+	{"send-only-keys", "publishers have keys that can only send", (*installation).checkKeys},
+	{"outage-alerts", "a webhook reports outages", (*installation).checkAlerts},
+	{"backup", "there is a recent backup", (*installation).checkBackup},
+	{"secret-key", "the copy has the cluster's current key", (*installation).checkSecretKey},
+}
+
+// checkFlags returns an error if the flags for the checklist are wrong.
+func (d *Doctor) checkFlags() error {
+	if !d.GoingLive && (len(d.Skip) > 0 || d.SecretKey != "") {
+		return userinput.Mistake("--skip and --secret-key need --going-live")
+	}
+
+	var names []string
+	for _, item := range checklist {
+		names = append(names, item.name)
+	}
+	for _, name := range d.Skip {
+		if !slices.Contains(names, name) {
+			return userinput.Mistake(fmt.Sprintf("--skip: no item %q; use %s", name, strings.Join(names, ", ")))
+		}
+	}
+	return nil
+}
+
+// runChecklist returns one finding for each item.
+func (d *Doctor) runChecklist(ctx context.Context, s *cli.Session, c *client.Cluster) (findings, error) {
+	in := &installation{cluster: c, servers: strings.Split(cli.Unquote(d.Remote.Server), ",")}
+	if d.SecretKey != "" {
+		_, ids, err := datadir.ReadSecretCopy(d.SecretKey)
+		if err != nil {
+			return nil, fmt.Errorf("--secret-key: %w", err)
+		}
+		in.copiedKeyIDs = ids
+	}
+	if err := in.load(ctx, s, &d.Remote); err != nil {
+		return nil, err
+	}
+
+	var f findings
+	for _, item := range checklist {
+		switch missing := item.check(in); {
+		case missing == "":
+			f = append(f, finding{item.name, "ok", item.passed})
+		case slices.Contains(d.Skip, item.name):
+			f = append(f, finding{item.name, "skipped", missing})
+		default:
+			f = append(f, finding{item.name, "failed", missing})
+		}
+	}
+	return f, nil
+}

@@ -1,0 +1,165 @@
+package clustercmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/registry"
+	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// minRetrySpan is how long a retry schedule must last to cover a deploy of the receiver that goes wrong.
+const minRetrySpan = 30 * time.Minute
+
+// outageEvents are the system events that somebody must get.
+var outageEvents = []string{"webhook.failing", "webhook.disabled", "delivery.needs_attention"}
+
+// outagePatterns cover outageEvents. delivery.* would also send one event for each failed delivery.
+const outagePatterns = "webhook.*,delivery.needs_attention"
+
+// installation has the facts that the checklist judges.
+type installation struct {
+	cluster      *client.Cluster
+	servers      []string      // the URLs with which doctor connects
+	copiedKeyIDs []string      // of --secret-key
+	keys         []*client.Key // that have not expired
+
+	// Names of tenants.
+	withShortRetries, withNodeRetries, withCustomers, withoutAlerts []string
+
+	shortRetries, plainHTTP []webhookRef
+}
+
+type webhookRef struct{ id, name, tenant string }
+
+// describeWebhooks returns a text such as `"Orders" and 2 more`.
+func describeWebhooks(all []webhookRef) string {
+	return fmt.Sprintf("%q", all[0].name) + andMore(len(all))
+}
+
+func describeTenants(all []string) string { return "the tenant " + all[0] + andMore(len(all)) }
+
+func andMore(total int) string { return cli.Unless(total == 1, fmt.Sprintf(" and %d more", total-1)) }
+
+// load reads the keys and the webhooks of all tenants, or of the one that --tenant names.
+func (in *installation) load(ctx context.Context, s *cli.Session, r *cli.Connection) error {
+	for k, err := range s.ListKeys(ctx) {
+		if err != nil {
+			return err
+		}
+
+		isValid := k.ExpiresAt.IsZero() || k.ExpiresAt.After(in.cluster.Date)
+		if isValid && (r.Tenant == "" || k.Store == cli.Unquote(r.Tenant)) {
+			in.keys = append(in.keys, k)
+		}
+	}
+
+	tenants, err := tenantChecks(ctx, s, r)
+	if err != nil {
+		return err
+	}
+
+	anyWebhooks := false
+	for _, t := range tenants {
+		if err := in.loadSettings(ctx, t); err != nil {
+			return err
+		}
+		hasWebhooks, err := in.loadWebhooks(ctx, t)
+		if err != nil {
+			return err
+		}
+		anyWebhooks = anyWebhooks || hasWebhooks
+	}
+
+	// An unused tenant needs no alerts, but a new installation must not pass because it is empty.
+	if !anyWebhooks && len(tenants) > 0 {
+		in.withoutAlerts = []string{tenants[0].name}
+	}
+	return nil
+}
+
+func (in *installation) loadSettings(ctx context.Context, t *tenantCheck) error {
+	settings, err := t.GetSettings(ctx)
+	switch {
+	case err != nil:
+		return err
+	case settings.Retry == nil:
+		in.withNodeRetries = append(in.withNodeRetries, t.name)
+	case isShort(settings.MaxRetries, *settings.Retry):
+		in.withShortRetries = append(in.withShortRetries, t.name)
+	}
+	return nil
+}
+
+func (in *installation) loadWebhooks(ctx context.Context, t *tenantCheck) (hasWebhooks bool, err error) {
+	hasCustomers, err := hasPortalLinks(ctx, t.Client)
+	if err != nil {
+		return false, err
+	}
+
+	hasAlerts := false
+	for w, err := range t.ListWebhooks(ctx) {
+		if err != nil {
+			return false, err
+		}
+		hasCustomers = hasCustomers || w.Customer != ""
+		if !w.IsActive {
+			continue
+		}
+
+		hasWebhooks = true
+		hasAlerts = hasAlerts || reportsOutages(w)
+
+		ref := webhookRef{w.ID, w.Name, t.name}
+		if !w.AutoReplay && isShort(w.MaxRetries, w.Retry) {
+			in.shortRetries = append(in.shortRetries, ref)
+		}
+		if hasScheme(w.URL, "http") {
+			in.plainHTTP = append(in.plainHTTP, ref)
+		}
+	}
+
+	if hasCustomers {
+		in.withCustomers = append(in.withCustomers, t.name)
+	}
+	if hasWebhooks && !hasAlerts {
+		in.withoutAlerts = append(in.withoutAlerts, t.name)
+	}
+	return hasWebhooks, nil
+}
+
+func hasPortalLinks(ctx context.Context, c *client.Client) (bool, error) {
+	for _, err := range c.ListPortalLinks(ctx, "") {
+		return err == nil, err
+	}
+	return false, nil
+}
+
+// reportsOutages reports whether a webhook works, and hears of the outages of all other webhooks of its tenant. A
+// receiver of ordinary events doesn't count, because it can't be told of its own outage.
+func reportsOutages(w *client.Webhook) bool {
+	works := w.Status == "active" && w.State.Severity != "problem"
+	missesSome := slices.ContainsFunc(outageEvents, func(name string) bool { return !registry.Covers(w.Events, name) })
+	hearsOfAll := !missesSome && w.Customer == "" && len(w.Channels) == 0
+	getsOrdinaryEvents := slices.ContainsFunc(w.Events, func(pattern string) bool { return !relay.Reserved(pattern) })
+	return works && hearsOfAll && !getsOrdinaryEvents
+}
+
+func isShort(attempts int, r client.Retry) bool {
+	schedule := retry.Schedule{MaxRetries: attempts, Retry: relay.Retry{
+		InitialDelayMS: int64(r.InitialDelayMS),
+		MaxDelayMS:     int64(r.MaxDelayMS),
+		Multiplier:     r.Multiplier,
+	}}
+	return schedule.Span() < minRetrySpan
+}
+
+func hasScheme(url, scheme string) bool {
+	return strings.HasPrefix(strings.ToLower(strings.TrimSpace(url)), scheme+"://")
+}

@@ -1,0 +1,157 @@
+package clustercmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// nodesWhere returns the names of the nodes that meet a condition, or "". Nodes that are down have their own finding.
+func (in *installation) nodesWhere(condition func(client.Node) bool) string {
+	var names []string
+	for _, n := range in.cluster.Nodes {
+		if n.Status != "unreachable" && condition(n) {
+			names = append(names, n.ID)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+func isSet(n client.Node, flag string) bool {
+	return n.Settings[flag] != "" && n.Settings[flag] != "not set"
+}
+
+func (in *installation) checkNodes() string {
+	ready := 0
+	for _, n := range in.cluster.Nodes {
+		if n.Status == "ready" && !n.Leaving {
+			ready++
+		}
+	}
+
+	if ready < relay.DefaultReplicas {
+		return fmt.Sprintf("with only %d of 3 nodes, one failure stops all events: start more nodes with --join", ready)
+	}
+	return ""
+}
+
+// checkHTTPS accepts a proxy only if doctor has come through it, because a setting alone encrypts nothing.
+func (in *installation) checkHTTPS() string {
+	plain := in.nodesWhere(func(n client.Node) bool {
+		return !slices.ContainsFunc(n.Certificates, func(c client.Certificate) bool { return c.Name == "api" })
+	})
+	allPlain := plain == in.nodesWhere(func(client.Node) bool { return true })
+	usesHTTP := slices.ContainsFunc(in.servers, func(url string) bool { return !hasScheme(url, "https") })
+	behindProxy := allPlain && !usesHTTP
+
+	if plain != "" && !behindProxy {
+		return "keys and events reach " + plain + " unencrypted: set --tls-cert and --tls-key. " +
+			"If a proxy serves HTTPS, run doctor with its URL as --server"
+	}
+
+	nodes := in.nodesWhere(func(n client.Node) bool { return !hasScheme(n.Settings["public-url"], "https") })
+	if nodes != "" {
+		return "links and sign-ins need the public address: set --public-url https://HOST on " + nodes
+	}
+	return ""
+}
+
+func (in *installation) checkSignIn() string {
+	if nodes := in.nodesWhere(func(n client.Node) bool { return !isSet(n, "oidc-issuer") }); nodes != "" {
+		return "people sign in with API keys: set --oidc-issuer and its related flags on " + nodes + ". " +
+			"Without a provider, give each person a key and add --skip sign-in"
+	}
+	return ""
+}
+
+func (in *installation) checkRetries() string {
+	nodes := in.nodesWhere(func(n client.Node) bool {
+		schedule, err := retry.Parse(n.Settings["default-retry"])
+		return err != nil || schedule.Span() < minRetrySpan
+	})
+	giveUp := fmt.Sprintf(" give up within %.0f minutes: ", minRetrySpan.Minutes())
+
+	switch {
+	case nodes != "" && len(in.withNodeRetries) > 0:
+		return "new webhooks" + giveUp + "set --default-retry 1d on " + nodes
+	case len(in.withShortRetries) > 0:
+		return "new webhooks of " + describeTenants(in.withShortRetries) + giveUp +
+			"run edgerelay tenants settings --retry 1d --tenant " + in.withShortRetries[0]
+	case len(in.shortRetries) > 0:
+		first := in.shortRetries[0]
+		return "deliveries to " + describeWebhooks(in.shortRetries) + giveUp +
+			"turn on --auto-replay, or run " + relay.RetryCommand(first.id, first.tenant, "1d")
+	}
+	return ""
+}
+
+func (in *installation) checkHTTPSReceivers() string {
+	if nodes := in.nodesWhere(func(n client.Node) bool { return n.Settings["require-https"] != "true" }); nodes != "" {
+		return "anyone who creates a webhook, also a customer, can choose http://: set --require-https on " + nodes
+	}
+
+	if len(in.plainHTTP) > 0 {
+		first := in.plainHTTP[0]
+		return "deliveries to " + describeWebhooks(in.plainHTTP) + " still use http://: " +
+			"run edgerelay webhooks update " + first.id + " --tenant " + first.tenant + " --url https://HOST/PATH"
+	}
+	return ""
+}
+
+func (in *installation) checkPrivateAddresses() string {
+	nodes := in.nodesWhere(func(n client.Node) bool { return isSet(n, "allow-destinations") })
+	if nodes != "" && len(in.withCustomers) > 0 {
+		return "customers of " + describeTenants(in.withCustomers) + " can send requests into your network: " +
+			"remove --allow-destinations on " + nodes
+	}
+	return ""
+}
+
+func (in *installation) checkKeys() string {
+	const create = "edgerelay keys create --name NAME --role send"
+
+	if i := slices.IndexFunc(in.keys, func(k *client.Key) bool { return k.Role == "publish" }); i >= 0 {
+		k := in.keys[i]
+		return fmt.Sprintf("the key %q can also read events by their id: replace it with %s --tenant %s, "+
+			"then run edgerelay keys revoke %s", k.Name, create, k.Store, k.ID)
+	}
+	if !slices.ContainsFunc(in.keys, func(k *client.Key) bool { return k.Role == "send" }) {
+		return "no key is limited to sending events: with an admin key, run " + create
+	}
+	return ""
+}
+
+func (in *installation) checkAlerts() string {
+	if len(in.withoutAlerts) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("no separate, working webhook reports all outages in %s: "+
+		"run edgerelay webhooks create --tenant %s --name Alerts --events '%s' --url URL",
+		describeTenants(in.withoutAlerts), in.withoutAlerts[0], outagePatterns)
+}
+
+func (in *installation) checkBackup() string {
+	if at := in.cluster.LastBackupAt; at == nil || time.Since(*at) > maxBackupAge {
+		return fmt.Sprintf("there is no backup from the last %.0f hours: "+
+			"run edgerelay cluster backup --dir DIR every day", maxBackupAge.Hours())
+	}
+	return ""
+}
+
+func (in *installation) checkSecretKey() string {
+	switch {
+	case len(in.copiedKeyIDs) == 0:
+		return "a backup can't be restored without secret.key: copy it from a node's data directory to a safe place, " +
+			"and name the copy with --secret-key"
+	case in.cluster.SecretKeyID == "":
+		return "the node's version doesn't report its key: finish the upgrade"
+	case !slices.Contains(in.copiedKeyIDs, in.cluster.SecretKeyID):
+		return "the copy is outdated or belongs to another cluster: copy secret.key from a node's data directory again"
+	}
+	return ""
+}
