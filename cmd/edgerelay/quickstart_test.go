@@ -89,6 +89,11 @@ func pasteDocument(t *testing.T, path string) (api string, second *terminal) {
 	}
 	env := append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "EDGERELAY_HTTP_ADDR="+api, "EDGERELAY_SERVER=http://"+api)
 	first, second := openTerminal(t, dir, env), openTerminal(t, dir, env)
+	if !bytes.Contains(markdown, []byte("receiver.py")) { // the document refers to the quick start's receiver
+		script := servertest.CodeBlock(t, "relay/docs/quickstart.md", "## Start a receiver", "sh", 0)
+		markdown = fmt.Appendf(nil, "```sh\n%s\n```\n%s", script, markdown)
+	}
+
 	pasted := 0
 	for _, block := range shellBlock.FindAllStringSubmatch(string(markdown), -1) {
 		text := elsewhere.Replace(block[1])
