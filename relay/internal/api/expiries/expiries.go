@@ -57,7 +57,7 @@ func newJSON(r *web.Request, i expiry.Item) expiryJSON {
 	switch i.Kind {
 	case expiry.APIKey:
 		s.Label = fmt.Sprintf("API key %q", i.Name)
-		s.Advice = "Expired keys are refused. Give its users a new key, then revoke this one."
+		s.Advice = "Give its users a new key, then revoke this one. Expired keys are refused."
 	case expiry.ClientCertificate:
 		s.Label = fmt.Sprintf("client %s of the webhook %q", certificate, i.Name)
 		s.Advice = "Receivers refuse expired certificates. Replace tls.certificate and tls.key."
