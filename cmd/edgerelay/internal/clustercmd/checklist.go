@@ -22,12 +22,12 @@ type checklistItem struct {
 var checklist = []checklistItem{
 	{"three-nodes", "one node may fail", (*installation).checkNodes},
 	{"https", "clients reach the API over HTTPS", (*installation).checkHTTPS},
-	{"sign-in", "people sign in with OpenID Connect", (*installation).checkSignIn},
+	{"sign-in", "OpenID Connect is configured; sign in once to try it", (*installation).checkSignIn},
 	{"retries", "deliveries outlast an outage of their receiver", (*installation).checkRetries},
 	{"https-receivers", "no webhook can use http://", (*installation).checkHTTPSReceivers},
 	{"private-addresses", "no customer can reach a private address", (*installation).checkPrivateAddresses},
 	{"send-only-keys", "publishers have keys that can only send", (*installation).checkKeys},
-	{"outage-alerts", "a webhook reports outages", (*installation).checkAlerts},
+	{"outage-alerts", "a webhook is subscribed; try it with edgerelay webhooks test", (*installation).checkAlerts},
 	{"backup", "there is a recent backup", (*installation).checkBackup},
 	{"secret-key", "the copy has the cluster's current key", (*installation).checkSecretKey},
 }

@@ -31,5 +31,5 @@ export function Expiries({all, hasLinks = true}) {
     ${hasLinks && linkTo(e)}</div>`;
 
   return html`${all.slice(0, shown).map(notice)}
-    ${all.length > shown && html`<p class="soft">There are more. <code>edgerelay doctor</code> lists all of them.</p>`}`;
+    ${all.length > shown && html`<p class="soft">There are more. <code>edgerelay doctor</code> lists them.</p>`}`;
 }
