@@ -163,7 +163,11 @@ type Failure struct {
 	CreatedAt  int64 // of the event, unix seconds
 	FailedAt   int64 // unix ms
 	Outage     bool  `since:"7"` // an automatic replay must send it again
+	Dismissed  bool  `since:"9"` // it is Dead, and a user has decided that it needs no attention
 }
+
+// Open reports whether the failure was neither replayed nor dismissed.
+func (f *Failure) Open() bool { return f.State == Dead && !f.Dismissed }
 
 // GivenUp is the error of a failure that a user has made of a waiting delivery.
 const GivenUp = "given_up: a user gave it up"

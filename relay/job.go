@@ -35,6 +35,13 @@ type ReplayJob struct {
 	// WhileOff selects only the events that the webhook missed because it was switched off.
 	WhileOff bool `json:"while_switched_off,omitempty" since:"8"`
 
+	// Delivered lets a resend select the events that the webhook has already got too.
+	Delivered bool `json:"delivered,omitempty" since:"9"`
+	// Dismissed lets a replay select the dismissed failures instead of the open ones.
+	Dismissed bool `json:"dismissed,omitempty" since:"9"`
+	// Customer is set if a customer has started the job, which then leaves out the events that were kept from it.
+	Customer string `json:"customer,omitempty" since:"9,gateway"`
+
 	AsAccepted bool `json:"as_accepted,omitempty"`
 	PerSecond  int  `json:"per_second,omitempty"` // 0: unlimited
 
@@ -96,12 +103,13 @@ func (p *JobProgress) Add(o JobProgress) {
 // Kinds of replay jobs.
 const (
 	JobReplay = "replay" // failed deliveries
-	JobResend = "resend" // events that match the webhook and were never delivered to it
+	JobResend = "resend" // events that match the webhook; without Delivered, only those that it never got
 )
 
 // Limits of replay jobs. The jobs for all webhooks of a tenant count like those of one more webhook.
 const (
 	MaxOpenJobs     = 10  // unfinished jobs per webhook
+	MaxCustomerJobs = 5   // unfinished jobs that one customer has started, for all its webhooks together
 	MaxJobs         = 100 // jobs per webhook, finished ones included: the oldest are deleted
 	MaxJobPerSecond = 10_000
 )

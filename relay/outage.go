@@ -56,7 +56,20 @@ func AutoReplayCommand(webhookID, tenant string) string {
 
 // GiveUpCommand returns the command line that gives up the delivery of an event. An event id needs no quotes.
 func GiveUpCommand(webhookID, tenant, eventID string) string {
+	if strings.HasPrefix(eventID, "-") { // it would be read as a flag
+		return "edgerelay webhooks give-up " + webhookID + storeFlag(tenant) + " -- " + eventID
+	}
 	return "edgerelay webhooks give-up " + webhookID + " " + eventID + storeFlag(tenant)
+}
+
+// TryNowCommand returns the command line that attempts a webhook's waiting deliveries at once.
+func TryNowCommand(webhookID, tenant string) string {
+	return "edgerelay webhooks try-now " + webhookID + storeFlag(tenant)
+}
+
+// CurrentPluginsCommand returns the command line that moves waiting deliveries to a webhook's current plugins.
+func CurrentPluginsCommand(webhookID, tenant string) string {
+	return "edgerelay webhooks use-current-plugins " + webhookID + storeFlag(tenant)
 }
 
 // ReleaseCommand returns the command line that ends the quarantine of a webhook's plugin.

@@ -141,6 +141,7 @@ type Delivery struct {
 	ID            string    `json:"id"`
 	WebhookID     string    `json:"webhook_id"`
 	Status        string    `json:"status"` // pending retrying succeeded dead filtered cancelled
+	Dismissed     bool      `json:"dismissed"`
 	Attempts      int       `json:"attempts"`
 	NextAttemptAt time.Time `json:"next_attempt_at"`
 	ResponseCode  int       `json:"response_code"` // of the last attempt; 0 without a response

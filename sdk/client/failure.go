@@ -22,7 +22,7 @@ type Failure struct {
 	Attempts         int    `json:"attempts"`
 	LastResponseCode int    `json:"last_response_code"`
 	LastError        string `json:"last_error"`
-	Status           string `json:"status"` // dead replaying replayed
+	Status           string `json:"status"` // dead replaying replayed dismissed
 	// Payload is the request body that was not delivered.
 	Payload   json.RawMessage `json:"payload"`
 	CreatedAt time.Time       `json:"created_at"`
@@ -58,7 +58,7 @@ func (c *Client) ListFailures(ctx context.Context, webhookID string) iter.Seq2[*
 
 // FailureFilter selects failures. The zero value selects all.
 type FailureFilter struct {
-	Status       string // failed replaying replayed
+	Status       string // failed replaying replayed dismissed
 	Event        string // only this type, or order.*
 	ResponseCode int
 	Error        string    // a code such as timeout, or a whole error, whose numbers may differ
@@ -97,6 +97,7 @@ type FailureCause struct {
 	ResponseExcerpt string    `json:"response_excerpt"`
 	Count           int       `json:"count"`
 	WebhookCount    int       `json:"webhook_count"` // how many webhooks have such failures
+	WebhookName     string    `json:"webhook_name"`  // if there is only one
 	FirstFailedAt   time.Time `json:"first_failed_at"`
 	LastFailedAt    time.Time `json:"last_failed_at"`
 }
@@ -138,10 +139,11 @@ type ReplayRequest struct {
 	Event        string    `json:"event,omitzero"` // only this type, or order.*; not with ids
 	ResponseCode int       `json:"response_code,omitzero"`
 	Error        string    `json:"error,omitzero"` // as in FailureFilter
-	// AsAccepted uses the webhook's settings at the time when the event was accepted, not the current ones.
+	// AsAccepted uses the webhook's plugins at the time when the event was accepted, not the current ones.
 	AsAccepted bool `json:"as_accepted,omitzero"`
 	PerSecond  int  `json:"per_second,omitzero"` // maximum rate; 0: no limit
 	DryRun     bool `json:"dry_run,omitzero"`    // only count the failures
+	Dismissed  bool `json:"dismissed,omitzero"`  // the dismissed failures instead of the others
 }
 
 // Replayed is the result of a replay or resend.
@@ -170,6 +172,10 @@ func (c *Client) ReplayAllWebhooks(ctx context.Context, r ReplayRequest) (*Repla
 }
 
 func (c *Client) replay(ctx context.Context, path string, r ReplayRequest) (*Replayed, error) {
+	return one[Replayed](ctx, c, call{method: http.MethodPost, path: path}, r.body())
+}
+
+func (r ReplayRequest) body() any {
 	type plain ReplayRequest
 	in := struct {
 		plain
@@ -179,22 +185,50 @@ func (c *Client) replay(ctx context.Context, path string, r ReplayRequest) (*Rep
 	if len(r.FailureIDs) == 1 {
 		in.ID, in.FailureIDs = r.FailureIDs[0], nil
 	}
-	return one[Replayed](ctx, c, call{method: http.MethodPost, path: path}, in)
+	return in
 }
 
-// ResendRequest selects the events to send again: one event or, with Missing, all events of a time range that match the
-// webhook's current settings and were never sent to it.
+// Dismissed is the result of Dismiss.
+type Dismissed struct {
+	Answer `json:"-"`
+	Count  int `json:"count"` // with DryRun: how many would be dismissed
+}
+
+// Dismiss removes failures from the counts, and from bulk and automatic replays. They can still be listed and replayed.
+// r must not have AsAccepted, PerSecond or Dismissed.
+func (c *Client) Dismiss(ctx context.Context, webhookID string, r ReplayRequest) (*Dismissed, error) {
+	return one[Dismissed](ctx, c, call{method: http.MethodPost, path: webhookPath(webhookID, "/dismiss")}, r.body())
+}
+
+// DismissAllWebhooks is Dismiss for all webhooks of the tenant. It does not take FailureIDs.
+func (c *Client) DismissAllWebhooks(ctx context.Context, r ReplayRequest) (*Dismissed, error) {
+	return one[Dismissed](ctx, c, call{method: http.MethodPost, path: "/api/failures/dismiss"}, r.body())
+}
+
+// Tried is the result of TryNow.
+type Tried struct {
+	Answer  `json:"-"`
+	Pending int `json:"pending"` // the deliveries that were waiting
+}
+
+// TryNow attempts a webhook's waiting deliveries at once, despite retry delays, Retry-After and the circuit breaker.
+func (c *Client) TryNow(ctx context.Context, webhookID string) (*Tried, error) {
+	return one[Tried](ctx, c, call{method: http.MethodPost, path: webhookPath(webhookID, "/try-now")}, struct{}{})
+}
+
+// ResendRequest selects the events to send again: one event, or all events of a time range that match the webhook's
+// current settings. Missing leaves out those that it has already got.
 type ResendRequest struct {
 	EventID string `json:"event_id,omitzero"`
 	// OrderingKey selects one of several events with the same id; "" selects any.
 	OrderingKey  string    `json:"ordering_key,omitzero"`
 	Since, Until time.Time `json:"-"`
 	Missing      bool      `json:"missing,omitzero"`
-	Event        string    `json:"event,omitzero"` // with Missing: only this type, or order.*
-	// AsAccepted uses the webhook's settings at the time when the event was accepted, not the current ones.
+	Event        string    `json:"event,omitzero"` // with a range: only this type, or order.*
+	// AsAccepted uses the webhook's plugins at the time when the event was accepted, not the current ones.
 	AsAccepted bool `json:"as_accepted,omitzero"`
-	PerSecond  int  `json:"per_second,omitzero"` // with Missing: maximum rate; 0: no limit
-	DryRun     bool `json:"dry_run,omitzero"`    // with Missing: only count the events
+	PerSecond  int  `json:"per_second,omitzero"` // with a range: maximum rate; 0: no limit
+	DryRun     bool `json:"dry_run,omitzero"`    // with a range: only count the events
 	// WhileSwitchedOff limits Missing to the events that the webhook missed because it was switched off. Since is
 	// optional then.
 	WhileSwitchedOff bool `json:"while_switched_off,omitzero"`

@@ -15,6 +15,8 @@ type Job struct {
 	WebhookID string `json:"webhook_id"` // "": all webhooks
 	Kind      string `json:"kind"`       // replay resend
 	Status    string `json:"status"`     // running finished cancelled
+	Delivered bool   `json:"delivered"`  // a resend includes the events that the webhook already got
+	Dismissed bool   `json:"dismissed"`  // a replay selects dismissed failures
 	Count     *int   `json:"count"`      // number of deliveries at the start; nil until they are counted
 	Done      int    `json:"done"`       // how many of them the job has processed
 	Replayed  int    `json:"replayed"`   // how many of them it has sent again

@@ -88,6 +88,15 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 		`POST /api/webhooks/w/use-current-plugins {"dry_run":true}`: func(ctx context.Context, c *Client) error {
 			return second(c.UseCurrentPlugins(ctx, "w", true))
 		},
+		`POST /api/webhooks/w/try-now {}`: func(ctx context.Context, c *Client) error {
+			return second(c.TryNow(ctx, "w"))
+		},
+		`POST /api/webhooks/w/dismiss {"all":true}`: func(ctx context.Context, c *Client) error {
+			return second(c.Dismiss(ctx, "w", ReplayRequest{All: true}))
+		},
+		`POST /api/failures/dismiss {"all":true}`: func(ctx context.Context, c *Client) error {
+			return second(c.DismissAllWebhooks(ctx, ReplayRequest{All: true}))
+		},
 		`POST /api/webhooks/w/give-up {"event_id":"e"}`: func(ctx context.Context, c *Client) error {
 			return second(c.GiveUp(ctx, "w", "e", ""))
 		},

@@ -194,11 +194,13 @@ func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 			"customer=blue", "text=of-blue", "text=" + hidden.ID, "webhook_id=" + hidden.ID, "event_id=event-1",
 		}
 		bodies := map[string][]string{ // by the end of the path; the first one is valid for the other customer's webhook
-			"replay": {`{"all":true}`, `{"failure_id":"` + failures[0] + `"}`, `{"failure_ids":["` + failures[0] + `"]}`},
-			"resend": {`{"event_id":"event-1"}`},
-			"rotate": {`{}`},
-			"test":   {`{}`, `{"event_id":"event-1"}`},
-			"{id}":   {`{"description":"d"}`, `{"customer":"blue"}`},
+			"replay":  {`{"all":true}`, `{"failure_id":"` + failures[0] + `"}`, `{"failure_ids":["` + failures[0] + `"]}`},
+			"resend":  {`{"event_id":"event-1"}`},
+			"rotate":  {`{}`},
+			"try-now": {`{}`},
+			"dismiss": {`{"all":true}`, `{"failure_id":"` + failures[0] + `"}`},
+			"test":    {`{}`, `{"event_id":"event-1"}`},
+			"{id}":    {`{"description":"d"}`, `{"customer":"blue"}`},
 		}
 		operations := documentedOperations(t, n)
 		if len(operations) < 60 {

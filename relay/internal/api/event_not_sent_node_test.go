@@ -181,7 +181,7 @@ func TestCustomerResendsOnlyWhatItWouldHaveReceived(t *testing.T) {
 			}
 		}
 		for _, id := range []string{"own", "older", "refused", "blue", "platform", "none"} {
-			n.Must(t, 403, "POST", path+"/resend", `{"event_id":"`+id+`"}`, green)
+			n.Must(t, 404, "POST", path+"/resend", `{"event_id":"`+id+`"}`, green)
 		}
 		for _, other := range others {
 			n.Must(t, 404, "POST", "/api/webhooks/"+other.ID+"/resend", `{"missing":true,"since":1,"dry_run":true}`, green)

@@ -182,7 +182,7 @@ func TestResend(t *testing.T) {
 		if s["deliveries"] != 1.0 || s["succeeded"] != 1.0 || s["pending"] != 0.0 {
 			t.Errorf("stats %v", s)
 		}
-		for body, field := range map[string]string{`{}`: "event_id", `{"event_id":"e1","missing":true}`: "event_id", `{"missing":true}`: "since", `{"since":1}`: "missing", `{"since":"x","missing":true}`: "since",
+		for body, field := range map[string]string{`{}`: "event_id", `{"event_id":"e1","missing":true}`: "event_id", `{"missing":true}`: "since", `{"until":1}`: "since", `{"since":"x","missing":true}`: "since",
 			`{"since":1,"missing":true,"ordering_key":"k"}`: "ordering_key", `{"event_id":1}`: "event_id", `{"all":true}`: "all"} {
 			if a := n.Ask(t, "POST", "/api/webhooks/"+w.ID+"/resend", body); a.Status != 400 || a.Body.Error.Field != field {
 				t.Errorf("%s: %d %s", body, a.Status, a.Raw)

@@ -28,6 +28,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/publishing"
 	"github.com/omnisales/edgerelay/relay/internal/api/settings"
 	"github.com/omnisales/edgerelay/relay/internal/api/tenants"
+	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webhooks"
 	"github.com/omnisales/edgerelay/relay/internal/share"
@@ -108,6 +109,7 @@ type EventStore interface {
 	events.Store
 	failures.Replayer
 	problems.Counters
+	waits.Ender
 }
 
 // Health reports the state of the node. reconcile.Status implements it.

@@ -24,6 +24,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/settings"
 	"github.com/omnisales/edgerelay/relay/internal/api/stats"
 	"github.com/omnisales/edgerelay/relay/internal/api/tenants"
+	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webhooks"
 	"github.com/omnisales/edgerelay/relay/internal/share"
@@ -53,6 +54,7 @@ type resources struct {
 	settings   *settings.Service
 	stats      *stats.Service
 	tenants    *tenants.Service
+	waits      *waits.Service
 	webhooks   *webhooks.Service
 }
 
@@ -82,7 +84,7 @@ func newResources(opt *Options) *resources {
 	s := &resources{}
 	basePath, _ := BasePath(opt.PublicURL)
 
-	// Other resources build on these three.
+	// Other resources build on these four.
 	s.jobs = &jobs.Service{Jobs: opt.Jobs}
 	s.problems = &problems.Service{
 		Partitions: opt.Partitions,
@@ -92,6 +94,7 @@ func newResources(opt *Options) *resources {
 		KeyStore:   opt.KeyStore,
 		Now:        opt.Now,
 	}
+	s.waits = &waits.Service{Partitions: opt.Partitions, Problems: s.problems}
 	dryRuns := &dryrun.Service{
 		Plugins:       opt.Plugins,
 		Deliveries:    opt.Deliveries,
@@ -113,7 +116,9 @@ func newResources(opt *Options) *resources {
 		MaxEventBytes: opt.MaxEventBytes,
 		Bodies:        web.WaitingRoom{Limit: opt.Inbound.BodyBytes},
 	}
-	s.events = &events.Service{Partitions: opt.Partitions, Meta: opt.Meta, Jobs: s.jobs, Problems: s.problems}
+	s.events = &events.Service{
+		Partitions: opt.Partitions, Meta: opt.Meta, Jobs: s.jobs, Problems: s.problems, Waits: s.waits,
+	}
 	s.attempts = &attempts.Service{Chains: dryRuns}
 	s.failures = &failures.Service{Partitions: opt.Partitions, Jobs: s.jobs}
 	s.live = &live.Service{Streams: opt.Streams, Health: opt.Health, Authenticator: opt.Authenticator}
@@ -123,6 +128,7 @@ func newResources(opt *Options) *resources {
 	s.webhooks = &webhooks.Service{
 		Meta:         opt.Meta,
 		Tester:       opt.Tester,
+		Waits:        s.waits,
 		DryRuns:      dryRuns,
 		Problems:     s.problems,
 		Policy:       opt.Policy,

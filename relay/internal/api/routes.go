@@ -24,6 +24,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/settings"
 	"github.com/omnisales/edgerelay/relay/internal/api/stats"
 	"github.com/omnisales/edgerelay/relay/internal/api/tenants"
+	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webhooks"
 )
@@ -184,6 +185,12 @@ func routes(opt *Options, s *resources) []route {
 			role: support, customer: true, body: web.WebhookBody, types: asJSON, audit: "webhook.replay"},
 		{method: "POST", path: "/api/webhooks/{id}/resend", handler: onWebhook(s.events, events.Handler.Resend),
 			role: support, customer: true, body: web.SmallBody, types: asJSON, audit: "webhook.resend"},
+		{method: "POST", path: "/api/webhooks/{id}/try-now", handler: onWebhook(s.waits, waits.Handler.TryNow),
+			role: support, customer: true, body: web.SmallBody, types: asJSON, audit: "webhook.try_now"},
+		{method: "POST", path: "/api/webhooks/{id}/dismiss", handler: onWebhook(s.failures, failures.Handler.Dismiss),
+			role: support, customer: true, body: web.WebhookBody, types: asJSON, audit: "webhook.dismiss"},
+		{method: "POST", path: "/api/failures/dismiss", handler: onAllWebhooks(s.failures, failures.Handler.Dismiss),
+			role: support, body: web.SmallBody, types: asJSON, audit: "failures.dismiss"},
 		{method: "POST", path: "/api/webhooks/{id}/give-up", handler: onWebhook(s.events, events.Handler.GiveUp),
 			role: manage, body: web.SmallBody, types: asJSON, audit: "webhook.give_up"},
 		{method: "GET", path: "/api/webhooks/{id}/jobs", handler: onWebhook(s.jobs, jobs.Handler.List),

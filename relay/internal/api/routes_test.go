@@ -53,6 +53,7 @@ func TestSupportKeysReadAndReplayOnly(t *testing.T) {
 	replays := []string{
 		"POST /api/webhooks/{id}/replay", "POST /api/failures/replay", "POST /api/webhooks/{id}/resend",
 		"DELETE /api/jobs/{id}",
+		"POST /api/webhooks/{id}/try-now", "POST /api/webhooks/{id}/dismiss", "POST /api/failures/dismiss",
 	}
 	for _, to := range routes(&Options{}, &resources{}) {
 		want := to.method == "GET" && to.permits(relay.RoleRead) || slices.Contains(replays, to.method+" "+to.path)

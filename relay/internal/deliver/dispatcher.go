@@ -130,6 +130,9 @@ func (d *Dispatcher) Applied(r *partitionstate.Result) {
 	if r.GiveUp != nil {
 		d.giveUp(r.GiveUp.Sequence, r.GiveUp.Webhook)
 	}
+	if r.TryNow != nil {
+		d.engine.tryNow(r.TryNow.Webhook, r.TryNow.Stamp)
+	}
 	if r.SelectedChain != nil {
 		d.selectChain(r.SelectedChain)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
+	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -21,6 +22,7 @@ type Service struct {
 	Meta       DeletedWebhooks
 	Jobs       *jobs.Service
 	Problems   *problems.Service
+	Waits      *waits.Service
 }
 
 // Finder finds events by their ids. partition.Events implements it.
@@ -104,6 +106,7 @@ type deliveryJSON struct {
 	ID            string `json:"id"`
 	WebhookID     string `json:"webhook_id"`
 	Status        string `json:"status"`
+	Dismissed     bool   `json:"dismissed,omitempty"`
 	Attempts      int    `json:"attempts"`
 	NextAttemptAt any    `json:"next_attempt_at"`
 	ResponseCode  *int   `json:"response_code"` // of the last attempt
@@ -169,6 +172,7 @@ func (h Handler) newDeliveryJSON(e *relay.Event, d partitionstate.Delivery) (s d
 	s = deliveryJSON{
 		ID:            relay.DeliveryID(e.Store, e.OrderingKey, e.ID, d.Webhook),
 		Status:        displayState(h.Node.Registry, d).String(),
+		Dismissed:     d.Dismissed,
 		Attempts:      d.Attempts,
 		NextAttemptAt: web.TimeOfMS(d.NextAt),
 		ResponseCode:  web.OrNull(d.StatusCode),

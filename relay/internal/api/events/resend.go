@@ -16,12 +16,13 @@ import (
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-// resendRequest is the body of POST .../resend. It selects one event, or the events since a time that were never sent
-// to the webhook.
+// resendRequest is the body of POST .../resend. It selects one event, or the events of a time range: all, or only
+// those that the webhook never got.
 type resendRequest struct {
 	Ref
 	jobs.Fields
 	missing, whileOff bool
+	keepsChain        bool // a delivery that still waits is not moved to the current plugins
 }
 
 func readResend(r *web.Request) (c resendRequest, err error) {
@@ -43,26 +44,18 @@ func readResend(r *web.Request) (c resendRequest, err error) {
 	})
 	switch {
 	case err != nil:
-	case c.Single && r.Principal.Customer != "": // one event is sent whatever the webhook's filter and event types are
-		err = &relay.Error{
-			Code: relay.CodeForbidden, Field: "event_id",
-			Message: `this key can't resend a single event; send since and "missing": true, or replay a failed delivery`,
-		}
 	case c.whileOff && !c.missing:
 		err = relay.Invalid("missing", "must be true with while_switched_off")
 	case c.Single && (c.Ranged || c.missing):
-		err = relay.InvalidBecause("event_id", "send either event_id, or missing with since and until, not both")
+		err = relay.InvalidBecause("event_id", "send either event_id, or since and until, not both")
 	case c.Ref.Check() != nil:
 		err = c.Ref.Check()
 	case c.AsAccepted && !c.Single:
-		err = relay.Invalid("as_accepted", "is only allowed with event_id, because missed events have no settings from when they were accepted; leave it out")
-	case c.Ranged && !c.missing:
-		err = relay.Invalid("missing", "must be true with since and until, "+
-			"which resend only events that the webhook never got; to resend any other event, send its event_id")
-	case c.missing && !since && !c.whileOff:
-		err = relay.Invalid("since", "is required with missing; events published since that time are resent")
-	case !c.Single && !c.missing:
-		err = relay.InvalidBecause("event_id", `choose what to resend: send either event_id, or since and "missing": true`)
+		err = relay.Invalid("as_accepted", "is only allowed with event_id; leave it out")
+	case (c.missing || c.Ranged) && !since && !c.whileOff:
+		err = relay.Invalid("since", "is required with missing or until; events published since that time are resent")
+	case !c.Single && !c.missing && !c.Ranged:
+		err = relay.InvalidBecause("event_id", "choose what to resend: send either event_id, or since")
 	case c.Single:
 		err = c.Fields.Check("event_id")
 	default:
@@ -71,7 +64,7 @@ func readResend(r *web.Request) (c resendRequest, err error) {
 	return c, err
 }
 
-// Resend sends one event, or all missed events, to the webhook again. If the webhook is paused or inactive, the
+// Resend sends one event, or those of a time range, to the webhook again. If the webhook is paused or inactive, the
 // deliveries wait until it is active, and the response has a warning.
 func (h Handler) Resend(w *relay.Webhook) error {
 	c, err := readResend(h.Request)
@@ -83,12 +76,17 @@ func (h Handler) Resend(w *relay.Webhook) error {
 	if c.Single {
 		s.Replayed, warnings, err = h.resendOne(w, &c)
 	} else {
-		s, err = h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, h.resendJob(w, &c))
+		j := h.resendJob(w, &c)
+		warnings = h.warnPastRetention(j)
+		s, err = h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j)
 	}
 	if err != nil {
 		return err
 	}
 	if status, reason := w.Status(); w.DeliveriesPaused() {
+		if h.Principal.Customer != "" { // the reason may name a plugin
+			reason = "its state says why"
+		}
 		warnings = slices.DeleteFunc(warnings, func(x relay.Warning) bool { return x.Code == "delivery_waits" })
 		warnings = append(warnings, relay.Warning{
 			Code:    "webhook_held",
@@ -98,9 +96,22 @@ func (h Handler) Resend(w *relay.Webhook) error {
 	return h.Succeed(200, s, warnings...)
 }
 
-// resendJob returns the job that sends missed events.
+// warnPastRetention warns if a resend of all events begins before those that are still kept.
+func (h Handler) warnPastRetention(j *relay.ReplayJob) []relay.Warning {
+	const margin = time.Hour // a range of exactly the retention needs no warning
+	oldest := h.Node.Now().Add(-h.Node.Retention())
+	if !j.Delivered || j.Since >= oldest.Add(-margin).UnixMilli() {
+		return nil
+	}
+
+	message := "events from before " + relay.FormatTime(oldest.Unix()) + " are past their retention and may be missing"
+	return []relay.Warning{{Code: "past_retention", Field: "since", Message: message}}
+}
+
+// resendJob returns the job that sends the events of a time range.
 func (h Handler) resendJob(w *relay.Webhook, c *resendRequest) *relay.ReplayJob {
 	j := c.Job(relay.JobResend, w)
+	j.Delivered = !c.missing
 	j.WhileOff = c.whileOff
 	if j.WhileOff { // the job need not read events of other times
 		firstOff, lastOn := w.TimeOff()
@@ -120,6 +131,9 @@ func (h Handler) resendJob(w *relay.Webhook, c *resendRequest) *relay.ReplayJob 
 func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.Warning, error) {
 	f, err := c.Ref.Find(h.Partitions, h.Tenant)
 	if err != nil {
+		return 0, nil, err
+	}
+	if err := h.restrictCustomer(w, c, f); err != nil {
 		return 0, nil, err
 	}
 	if w.Customer != "" && f.Event.Customer != w.Customer {
@@ -173,6 +187,28 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 	return n, nil, err
 }
 
+// restrictCustomer refuses a customer's resend of an event that was kept from the webhook, with the error for an event
+// that doesn't exist. It also overrides as_accepted, because either choice could skip a plugin that removes data.
+func (h Handler) restrictCustomer(w *relay.Webhook, c *resendRequest, f Found) error {
+	if h.Principal.Customer == "" {
+		return nil
+	}
+
+	d, err := deliveryTo(f, w)
+	if err != nil {
+		return err
+	}
+	if d == nil || d.State == relay.Filtered || h.Node.Registry.Hides(w, f.Event.Type) {
+		notFound, _ := relay.AsError(errNoEvent())
+		notFound.Field = "event_id"
+		return notFound
+	}
+
+	c.keepsChain = true
+	c.AsAccepted = false
+	return nil
+}
+
 // The chain of a delivery is stored in its row, so useCurrentChain waits for the dispatcher to write one.
 const (
 	selectChainTries = 12
@@ -184,7 +220,7 @@ const (
 func (h Handler) useCurrentChain(w *relay.Webhook, c *resendRequest, f Found) ([]relay.Warning, error) {
 	target, _ := f.Event.TargetIndex(w.Ordinal)
 	_, replaced := h.Node.Registry.Replaced(w.Ordinal, f.Event.Targets[target].Revision)
-	if !replaced || c.AsAccepted {
+	if !replaced || c.AsAccepted || c.keepsChain {
 		return nil, nil
 	}
 
@@ -215,8 +251,8 @@ func (h Handler) useCurrentChain(w *relay.Webhook, c *resendRequest, f Found) ([
 	return []relay.Warning{{Code: "older_plugins", Message: message}}, nil
 }
 
-// attemptNow brings the retry of an unfinished delivery forward, and returns 1 if there was one. A warning says what
-// else the delivery waits for.
+// attemptNow brings the retry of an unfinished delivery forward, and ends a Retry-After or hold of its webhook. It
+// returns 1 if it did either. A warning says what else the delivery waits for.
 func (h Handler) attemptNow(w *relay.Webhook, f Found, d partitionstate.Delivery) (n int, _ []relay.Warning, err error) {
 	if d.State == relay.Retrying && d.NextAt > h.Node.Now().UnixMilli() {
 		if err := h.Partitions.EndWait(context.Background(), w.Ordinal, f.partition, f.Event.Sequence, false); err != nil {
@@ -224,10 +260,17 @@ func (h Handler) attemptNow(w *relay.Webhook, f Found, d partitionstate.Delivery
 		}
 		n, d.NextAt = 1, 0
 	}
+	if waits := h.Waits.For(h.Request); waits.LeavesReceiverAlone(w) && waits.End(w) {
+		return 1, nil, nil
+	}
+
 	reasons := h.newWaitingReasons(f, d)
 	waits, err := reasons.of(d, &deliveryJSON{}, nil, true)
 	if err != nil || waits == nil || n == 1 && waits.Reason == problems.WaitsQueued {
 		return n, nil, err
+	}
+	if h.Principal.Customer != "" { // the reason may name a plugin or a limit of the node
+		waits.Message = "The delivery is already waiting to be sent."
 	}
 	return n, []relay.Warning{{Code: "delivery_waits", Message: waits.Message}}, nil
 }

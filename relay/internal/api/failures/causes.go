@@ -20,6 +20,7 @@ type causeJSON struct {
 	ResponseExcerpt *string `json:"response_excerpt"`
 	Count           int     `json:"count"`
 	Webhooks        int     `json:"webhook_count"`
+	WebhookName     string  `json:"webhook_name,omitempty"` // if there is only one
 	FirstFailedAt   any     `json:"first_failed_at"`
 	LastFailedAt    any     `json:"last_failed_at"`
 }
@@ -98,8 +99,13 @@ func (h Handler) newCausesJSON(groups map[relay.FailureCause]*failureGroup) ([]c
 		if err != nil {
 			return nil, err
 		}
+
+		name := ""
+		if w := h.Node.Registry.Webhook(g.newest.Webhook); w != nil && len(g.webhooks) == 1 {
+			name = w.Name
+		}
 		causes = append(causes, causeJSON{
-			web.OrNull(g.newest.StatusCode), web.OrNull(g.newest.Error), excerpt, g.count, len(g.webhooks),
+			web.OrNull(g.newest.StatusCode), web.OrNull(g.newest.Error), excerpt, g.count, len(g.webhooks), name,
 			web.TimeOfMS(g.first), web.TimeOfMS(g.last),
 		})
 	}

@@ -1,4 +1,4 @@
-// Package failures serves failed deliveries and their replay.
+// Package failures serves failed deliveries: it lists, replays and dismisses them.
 package failures
 
 import (
@@ -20,9 +20,10 @@ type Service struct {
 	Jobs       *jobs.Service
 }
 
-// Replayer sends failed deliveries again. partition.Events implements it.
+// Replayer sends failed deliveries again, or dismisses them. partition.Events implements it.
 type Replayer interface {
 	Replay(ctx context.Context, w *relay.Webhook, failures []string, asAccepted bool) (int, error)
+	Dismiss(ctx context.Context, find func(state.Reader) ([]partitionstate.DeliveryKey, error), dry bool) (int, error)
 }
 
 // Handler serves failed deliveries and their replay. If its methods get no webhook, they are about all webhooks
@@ -59,12 +60,14 @@ type failureJSON struct {
 	FailedAt         any             `json:"failed_at"`
 }
 
-func failureStatus(s relay.State) string {
-	switch s {
-	case relay.Replaying:
+func failureStatus(f *relay.Failure) string {
+	switch {
+	case f.State == relay.Replaying:
 		return "replaying"
-	case relay.Succeeded:
+	case f.State == relay.Succeeded:
 		return "replayed"
+	case f.Dismissed:
+		return "dismissed"
 	}
 	return "dead"
 }
@@ -79,7 +82,7 @@ func (h Handler) newJSON(reader state.Reader, f *relay.Failure) (any, error) {
 		ID: f.ID, EventID: f.EventID, Event: f.EventType, Webhook: w.ID, WebhookName: w.Name, Attempts: f.Attempts,
 		LastResponseCode: web.OrNull(f.StatusCode),
 		LastError:        web.OrNull(h.ShownError(f.Error)),
-		Status:           failureStatus(f.State),
+		Status:           failureStatus(f),
 		CreatedAt:        relay.FormatTime(f.CreatedAt), FailedAt: web.TimeOfMS(f.FailedAt),
 	}
 	ev, err := partitionstate.LoadEvent(reader, f.Sequence)
@@ -112,21 +115,29 @@ func (h Handler) List(w *relay.Webhook) error {
 	return list.Respond(h.Request)
 }
 
-// replayRequest is the body of POST .../replay. It has exactly one of the ways to select failures.
+// replayRequest is the body of POST .../replay and .../dismiss. It has exactly one of the ways to select failures.
 type replayRequest struct {
 	jobs.Fields
 	ids         []string
 	single, all bool
+	dismissed   bool
 	cause       relay.FailureCause
 }
 
-func readReplay(body []byte, allWebhooks bool) (c replayRequest, err error) {
+// readReplay reads the body of a request. verb is replay or dismiss.
+func readReplay(body []byte, verb string, allWebhooks bool) (c replayRequest, err error) {
 	forms := 0
 	err = decode.Fields(body, func(key string, raw []byte) error {
+		onlyForReplay := key == "per_second" || key == "as_accepted" || key == "dismissed"
+		if onlyForReplay && verb != "replay" {
+			return decode.UnknownField(key)
+		}
 		if ours, err := c.Fields.Read(key, raw); ours {
 			return err
 		}
 		switch key {
+		case "dismissed":
+			return decode.Bool(raw, key, &c.dismissed)
 		case "response_code":
 			return decode.Int(raw, key, &c.cause.ResponseCode, 100, 999)
 		case "error":
@@ -137,7 +148,7 @@ func readReplay(body []byte, allWebhooks bool) (c replayRequest, err error) {
 			return err
 		}
 		if forms++; allWebhooks && (key == "failure_id" || key == "failure_ids") {
-			return relay.Invalid(key, "needs a webhook; send it to POST /api/webhooks/{id}/replay")
+			return relay.Invalid(key, "needs a webhook; send it to POST /api/webhooks/{id}/"+verb)
 		}
 		switch key {
 		case "failure_id":
@@ -159,9 +170,10 @@ func readReplay(body []byte, allWebhooks bool) (c replayRequest, err error) {
 	switch {
 	case err != nil:
 	case allWebhooks && (forms != 1 || !c.all && !c.Ranged):
-		err = relay.InvalidBecause("since", `choose what to replay: send either since and until, or "all": true`)
+		err = relay.InvalidBecause("since", "choose what to "+verb+`: send either since and until, or "all": true`)
 	case forms != 1 || !c.all && !c.Ranged && len(c.ids) == 0:
-		err = relay.InvalidBecause("failure_id", `choose what to replay: send either failure_id, failure_ids, since and until, or "all": true`)
+		err = relay.InvalidBecause("failure_id",
+			"choose what to "+verb+`: send either failure_id, failure_ids, since and until, or "all": true`)
 	case len(c.ids) > 0 && c.cause.ResponseCode != 0:
 		err = relay.Invalid("response_code", "can't be combined with the ids of failed deliveries; leave it out")
 	case len(c.ids) > 0 && c.cause.Error != "":
@@ -185,7 +197,7 @@ func (h Handler) Replay(w *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
-	c, err := readReplay(body, w == nil)
+	c, err := readReplay(body, "replay", w == nil)
 	if err != nil {
 		return err
 	}
@@ -200,11 +212,17 @@ func (h Handler) Replay(w *relay.Webhook) error {
 	if len(c.ids) > 0 && len(c.ids) <= replayAtOnce && c.PerSecond == 0 && !c.DryRun {
 		return h.Result(h.replayNow(w, &c))
 	}
+	return h.Result(h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, h.selection(w, &c)))
+}
+
+// selection returns the job that would replay the failures which a request selects.
+func (h Handler) selection(w *relay.Webhook, c *replayRequest) *relay.ReplayJob {
 	j := c.Job(relay.JobReplay, w)
 	j.Failures = c.ids
+	j.Dismissed = c.dismissed
 	j.ResponseCode = c.cause.ResponseCode
 	j.Error = h.ShownError(c.cause.Error)
-	return h.Result(h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j))
+	return j
 }
 
 func (h Handler) replayNow(w *relay.Webhook, c *replayRequest) (s jobs.ReplayedJSON, err error) {

@@ -16,7 +16,7 @@ func FuzzReplayRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body string) {
 		_, _ = decode.ParseTime(body, "since") // the same text as a parameter must not panic
 
-		c, err := readReplay([]byte(body), false)
+		c, err := readReplay([]byte(body), "replay", false)
 		if err == nil && !c.all && !c.Ranged && len(c.ids) == 0 {
 			t.Fatalf("%q replays nothing", body)
 		}

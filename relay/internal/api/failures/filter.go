@@ -26,7 +26,7 @@ type failureFilter struct {
 
 func readFailureFilter(r *web.Request) (f failureFilter, err error) {
 	p := web.Params{Request: r}
-	f.status = p.DeliveryStatus("failed", "replaying", "replayed")
+	f.status = p.DeliveryStatus("failed", "replaying", "replayed", "dismissed")
 	f.cause.Error = p.Get("error")
 	if len(f.cause.Error) > maxErrorFilter {
 		p.Err = relay.Invalid("error", fmt.Sprintf("must be at most %d bytes long", maxErrorFilter))
@@ -43,7 +43,7 @@ func readFailureFilter(r *web.Request) (f failureFilter, err error) {
 }
 
 func (f *failureFilter) passes(x *relay.Failure) bool {
-	return (f.status == "" || failureStatus(x.State) == f.status) && x.FailedAt >= f.since && x.FailedAt <= f.until &&
+	return (f.status == "" || failureStatus(x) == f.status) && x.FailedAt >= f.since && x.FailedAt <= f.until &&
 		(f.event == "" || catalogue.PatternMatches(f.event, x.EventType)) && f.cause.Matches(x)
 }
 

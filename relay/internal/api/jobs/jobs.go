@@ -135,6 +135,7 @@ type ReplayedJSON struct {
 // soon, the response has its result.
 func (h Handler) StartOrCount(f *Fields, w *relay.Webhook, j *relay.ReplayJob) (s ReplayedJSON, err error) {
 	j.Store = h.Tenant
+	j.Customer = h.Principal.Customer
 	counting, cancel := context.WithTimeout(context.Background(), countWithin)
 	defer cancel()
 	if j.AllWebhooks {
@@ -221,6 +222,8 @@ type jobJSON struct {
 	Error      string  `json:"error,omitempty"`
 	AsAccepted bool    `json:"as_accepted"`
 	Automatic  bool    `json:"automatic"`
+	Delivered  bool    `json:"delivered,omitempty"`
+	Dismissed  bool    `json:"dismissed,omitempty"`
 	PerSecond  *int    `json:"per_second"`
 	CreatedAt  any     `json:"created_at"`
 	EndedAt    any     `json:"ended_at"`
@@ -245,6 +248,8 @@ func (h Handler) newJSON(j *relay.ReplayJob) (*jobJSON, error) {
 		Code:       j.ResponseCode,
 		Error:      h.ShownError(relay.WithoutQuotes(j.Error)),
 		AsAccepted: j.AsAccepted, Automatic: j.Automatic, PerSecond: web.OrNull(j.PerSecond),
+		Delivered: j.Delivered,
+		Dismissed: j.Dismissed,
 		CreatedAt: web.TimeOfMS(j.CreatedAt),
 		EndedAt:   web.TimeOfMS(max(j.CancelledAt, j.EndedAt)),
 		LeftOut:   h.leftOut(j),

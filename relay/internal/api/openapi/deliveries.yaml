@@ -93,7 +93,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
-        - {name: status, in: query, description: "Only failed deliveries with this status. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dead]}}
+        - {name: status, in: query, description: "Only failed deliveries with this status. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dismissed, dead]}}
         - {$ref: '#/components/parameters/FailureEvent'}
         - {$ref: '#/components/parameters/FailureCode'}
         - {$ref: '#/components/parameters/FailureError'}
@@ -127,7 +127,8 @@ paths:
                 event: {$ref: '#/components/schemas/JobEvent'}
                 response_code: {type: integer, minimum: 100, maximum: 999, description: "Only deliveries whose last attempt got this response status."}
                 error: {type: string, minLength: 1, maxLength: 2000, description: "Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may differ. `GET …/replay/causes` lists the errors."}
-                as_accepted: {type: boolean, description: "Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to deliver it. A customer's replay always uses the current ones."}
+                dismissed: {type: boolean, description: "Select the dismissed deliveries instead of the others. A delivery that is named by its id is replayed in either case."}
+                as_accepted: {type: boolean, description: "Use the plugins that the webhook had when the event was published, not its current ones. A customer's replay always uses the current ones."}
                 per_second: {$ref: '#/components/schemas/JobPerSecond'}
                 dry_run: {$ref: '#/components/schemas/CountOnly'}
               oneOf:
@@ -161,7 +162,7 @@ paths:
         Groups the webhook's failed deliveries by response status and error, the largest group first. Errors that differ only in a number, an address or a duration are in the same group.
         To list or replay the deliveries of a group, send its `response_code` and `error` with the same filters. Leave out what is null.
       parameters:
-        - {name: status, in: query, description: "Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dead], default: failed}}
+        - {name: status, in: query, description: "Only failed deliveries with this status. By default those that are neither replayed nor dismissed. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dismissed, dead], default: failed}}
         - {$ref: '#/components/parameters/FailureEvent'}
         - {$ref: '#/components/parameters/FailureCode'}
         - {$ref: '#/components/parameters/FailureError'}
@@ -191,7 +192,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
-        - {name: status, in: query, description: "Only failed deliveries with this status. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dead]}}
+        - {name: status, in: query, description: "Only failed deliveries with this status. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dismissed, dead]}}
         - {$ref: '#/components/parameters/FailureEvent'}
         - {$ref: '#/components/parameters/FailureCode'}
         - {$ref: '#/components/parameters/FailureError'}
@@ -210,7 +211,7 @@ paths:
       summary: Group failed deliveries of all webhooks by cause
       description: "Groups the tenant's failed deliveries like `GET /api/webhooks/{id}/replay/causes` does for one webhook."
       parameters:
-        - {name: status, in: query, description: "Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dead], default: failed}}
+        - {name: status, in: query, description: "Only failed deliveries with this status. By default those that are neither replayed nor dismissed. Responses have `dead` for `failed`.", schema: {enum: [failed, replaying, replayed, dismissed, dead], default: failed}}
         - {$ref: '#/components/parameters/FailureEvent'}
         - {$ref: '#/components/parameters/FailureCode'}
         - {$ref: '#/components/parameters/FailureError'}
@@ -251,7 +252,8 @@ paths:
                 event: {$ref: '#/components/schemas/JobEvent'}
                 response_code: {type: integer, minimum: 100, maximum: 999, description: "Only deliveries whose last attempt got this response status."}
                 error: {type: string, minLength: 1, maxLength: 2000, description: "Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may differ. `GET /api/failures/causes` lists the errors."}
-                as_accepted: {type: boolean, description: "Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to deliver it."}
+                dismissed: {type: boolean, description: "Select the dismissed deliveries instead of the others. A delivery that is named by its id is replayed in either case."}
+                as_accepted: {type: boolean, description: "Use the plugins that the webhook had when the event was published, not its current ones."}
                 per_second: {$ref: '#/components/schemas/JobPerSecond'}
                 dry_run: {$ref: '#/components/schemas/CountOnly'}
               oneOf:
@@ -356,12 +358,12 @@ paths:
       tags: [Deliveries]
       summary: Resend events
       description: |
-        Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event (`event_id`), whatever its state and even if it never matched this webhook, or all events that match the webhook but were never delivered to it (`since` and `missing`), for example because the webhook was created later or the deliveries failed.
-        The key of a portal link can only use `missing`, and gets no events from before the webhook was created.
-        With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for something else, the warning `delivery_waits` says for what. In both cases it uses the current plugins from now on, unless `as_accepted` is true. Other pending deliveries are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or switched off, the events wait until it is active, and the response has the warning `webhook_held`.
+        Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event (`event_id`), whatever its state and even if it never matched this webhook, or all events of a time range (`since`) that match the webhook, including those that it already got. `missing` leaves those out. A time range skips dismissed deliveries, and has the warning `past_retention` if it begins too long ago.
+        The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter or a plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook.
+        With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now, as its next attempt. If it waits for something else, the warning `delivery_waits` says for what. In both cases it uses the current plugins from now on, unless `as_accepted` is true. Other pending deliveries are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or switched off, the events wait until it is active, and the response has the warning `webhook_held`.
       requestBody:
         required: true
-        description: "Use either `event_id`, or `missing` with `since` or `while_switched_off`. At most 64 KiB."
+        description: "Use either `event_id`, `since`, or `missing` with `while_switched_off`. At most 64 KiB."
         content:
           application/json:
             schema:
@@ -370,19 +372,21 @@ paths:
               properties:
                 event_id: {type: string, maxLength: 128, description: The id of the event.}
                 ordering_key: {type: string, maxLength: 128, description: "Only needed if several events have the same id with different ordering keys: the key of the event that you mean. Empty for the event without a key."}
-                since: {$ref: '#/components/schemas/TimeOrSeconds', description: Resend missed events that were published from this time on.}
+                since: {$ref: '#/components/schemas/TimeOrSeconds', description: Resend events that were published from this time on.}
                 until: {$ref: '#/components/schemas/TimeOrSeconds', description: By default the current time.}
-                missing: {type: boolean, description: "Must be true with `since` and `while_switched_off`."}
+                missing: {type: boolean, description: "Only the events that the webhook never got. Must be true with `while_switched_off`."}
                 while_switched_off: {type: boolean, description: "Only the events that the webhook missed because it was switched off. `since` is optional then."}
                 event: {$ref: '#/components/schemas/JobEvent'}
-                as_accepted: {type: boolean, description: "Use the webhook's settings from when the event was published. If the event didn't match the webhook then, its current settings are used."}
+                as_accepted: {type: boolean, description: "Use the plugins that the webhook had when the event was published. If the event didn't match the webhook then, its current plugins are used."}
                 per_second: {$ref: '#/components/schemas/JobPerSecond'}
                 dry_run: {$ref: '#/components/schemas/CountOnly'}
               oneOf:
                 - {required: [event_id], properties: {missing: {const: false}, while_switched_off: {const: false}, since: false, until: false, event: false, per_second: false, dry_run: {const: false}}}
+                - {required: [since], properties: {missing: {const: false}, while_switched_off: {const: false}, event_id: false, ordering_key: false, as_accepted: {const: false}}}
                 - {required: [missing], anyOf: [{required: [since]}, {required: [while_switched_off], properties: {while_switched_off: {const: true}}}], properties: {missing: {const: true}, ordering_key: false, as_accepted: {const: false}}}
             examples:
               one: {summary: One, value: {event_id: evt_550e8400e29b41d4a716446655440000}}
+              range: {summary: A time range, value: {since: '2025-01-16T10:30:00Z'}}
               missing: {summary: Missed events, value: {since: '2025-01-16T10:30:00Z', until: 1737023400, missing: true}}
       responses:
         "200":
@@ -392,6 +396,85 @@ paths:
               schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Replayed'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
               example: {success: true, data: {replayed: 1}}
         "409": {$ref: '#/components/responses/Conflict'}
+  /api/webhooks/{id}/try-now:
+    parameters: [{$ref: '#/components/parameters/WebhookId'}]
+    post:
+      operationId: tryNow
+      tags: [Deliveries]
+      summary: Attempt waiting deliveries now
+      description: "Ends the webhook's retry delays and a `Retry-After` of its receiver, and lets an open circuit breaker test the receiver at once. An early retry doesn't use up an attempt. Limits and ordering keys still apply. If the webhook is paused or switched off, the response has the warning `webhook_held`."
+      requestBody:
+        required: false
+        content: {application/json: {schema: {type: object, additionalProperties: false}, example: {}}}
+      responses:
+        "200":
+          description: The number of deliveries that were waiting.
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Tried'}, warnings: {$ref: '#/components/schemas/Warnings'}}}}}
+  /api/webhooks/{id}/dismiss:
+    parameters: [{$ref: '#/components/parameters/WebhookId'}]
+    post:
+      operationId: dismissFailures
+      summary: Dismiss failed deliveries
+      tags: [Deliveries]
+      description: "Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay in the list with the status `dismissed`, and can still be replayed. Safe to repeat."
+      requestBody:
+        required: true
+        description: Selects the deliveries in the same way as a replay.
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                failure_id: {type: string, maxLength: 128, description: The id of one failed delivery.}
+                failure_ids: {type: array, minItems: 1, maxItems: 1000, items: {type: string}, description: The ids of several failed deliveries. Unknown ids are ignored.}
+                since: {$ref: '#/components/schemas/TimeOrSeconds', description: "Deliveries that failed from this time on. You can leave out `since` or `until`."}
+                until: {$ref: '#/components/schemas/TimeOrSeconds'}
+                all: {type: boolean, description: True for all failed deliveries.}
+                event: {$ref: '#/components/schemas/JobEvent'}
+                response_code: {type: integer, minimum: 100, maximum: 999, description: Only deliveries whose last attempt got this response status.}
+                error: {type: string, minLength: 1, maxLength: 2000, description: "Only deliveries whose last attempt had this error, such as `timeout`."}
+                dry_run: {type: boolean, description: "If true, only counts the deliveries."}
+              oneOf:
+                - {required: [failure_id], properties: {event: false, response_code: false, error: false, dry_run: {const: false}}}
+                - {required: [failure_ids], properties: {event: false, response_code: false, error: false}}
+                - {anyOf: [{required: [since]}, {required: [until]}]}
+                - {required: [all], properties: {all: {const: true}}}
+            example: {all: true, response_code: 422}
+      responses:
+        "200":
+          description: The number of deliveries that were dismissed.
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Dismissed'}}}}}
+  /api/failures/dismiss:
+    post:
+      operationId: dismissAllFailures
+      summary: Dismiss failed deliveries of all webhooks
+      tags: [Deliveries]
+      description: "Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay in the list with the status `dismissed`, and can still be replayed. Safe to repeat."
+      requestBody:
+        required: true
+        description: Selects the deliveries in the same way as a replay.
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                since: {$ref: '#/components/schemas/TimeOrSeconds', description: "Deliveries that failed from this time on. You can leave out `since` or `until`."}
+                until: {$ref: '#/components/schemas/TimeOrSeconds'}
+                all: {type: boolean, description: True for all failed deliveries.}
+                event: {$ref: '#/components/schemas/JobEvent'}
+                response_code: {type: integer, minimum: 100, maximum: 999, description: Only deliveries whose last attempt got this response status.}
+                error: {type: string, minLength: 1, maxLength: 2000, description: "Only deliveries whose last attempt had this error, such as `timeout`."}
+                dry_run: {type: boolean, description: "If true, only counts the deliveries."}
+              oneOf:
+                - {anyOf: [{required: [since]}, {required: [until]}]}
+                - {required: [all], properties: {all: {const: true}}}
+            example: {all: true, response_code: 422}
+      responses:
+        "200":
+          description: The number of deliveries that were dismissed.
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Dismissed'}}}}}
   /api/webhooks/{id}/give-up:
     parameters: [{$ref: '#/components/parameters/WebhookId'}]
     post:
@@ -462,6 +545,7 @@ components:
         response_excerpt: {type: [string, 'null'], maxLength: 300, description: "The start of the response to the newest delivery in the group; null if it is not text or no longer stored."}
         count: {type: integer, minimum: 1}
         webhook_count: {type: integer, minimum: 1, description: The number of webhooks that have such deliveries.}
+        webhook_name: {type: string, description: Present if only one webhook has such deliveries.}
         first_failed_at: {$ref: '#/components/schemas/Milliseconds'}
         last_failed_at: {$ref: '#/components/schemas/Milliseconds'}
     Replayed:
@@ -475,6 +559,18 @@ components:
         left_out: {type: array, items: {$ref: '#/components/schemas/LeftOut'}, description: Present if a replay for all webhooks leaves some out.}
         count: {type: integer, minimum: 0, description: "With `dry_run`: the number of deliveries that would be queued."}
         at_least: {const: true, description: "With `dry_run`: counting stopped after 10 s, and there are more than `count`."}
+    Tried:
+      type: object
+      required: [pending]
+      additionalProperties: false
+      properties:
+        pending: {type: integer, minimum: 0, description: The number of deliveries that were waiting.}
+    Dismissed:
+      type: object
+      required: [count]
+      additionalProperties: false
+      properties:
+        count: {type: integer, minimum: 0, description: "The number of deliveries that were dismissed, or with `dry_run` would be."}
     WaitingDeliveries:
       type: object
       required: [pending, older_plugins]
@@ -507,7 +603,7 @@ components:
       properties:
         id: {type: string, pattern: '^job_[0-9a-f]{32}$'}
         webhook_id: {type: [string, 'null'], format: uuid, description: Null if the job is for all webhooks.}
-        kind: {enum: [replay, resend], description: "`replay`: failed deliveries. `resend`: events that the webhook missed."}
+        kind: {enum: [replay, resend], description: "`replay`: failed deliveries. `resend`: the events of a time range."}
         status: {enum: [running, finished, cancelled]}
         count: {type: [integer, 'null'], minimum: 0, description: "The number of deliveries when the job started; null until they are counted."}
         done: {type: integer, minimum: 0, description: The number processed so far.}
@@ -529,6 +625,8 @@ components:
         response_code: {type: integer, description: "The response status, if the request had one."}
         error: {type: string, description: "The error, if the request had one."}
         as_accepted: {type: boolean}
+        delivered: {const: true, description: Present if a resend includes the events that the webhook already got.}
+        dismissed: {const: true, description: Present if a replay selects dismissed deliveries.}
         automatic: {type: boolean, description: "If true, edgerelay started the job after an outage of the receiver, because the webhook has `auto_replay`."}
         per_second: {type: [integer, 'null'], minimum: 1}
         created_at: {$ref: '#/components/schemas/Milliseconds'}
@@ -643,7 +741,7 @@ components:
         attempts: {type: integer, minimum: 0}
         last_response_code: {type: [integer, 'null']}
         last_error: {type: [string, 'null']}
-        status: {enum: [dead, replaying, replayed]}
+        status: {enum: [dead, replaying, replayed, dismissed]}
         payload: {anyOf: [{$ref: '#/components/schemas/Payload'}, {type: 'null'}], description: "The body before plugins change it. Null if it was erased, and for customers if the webhook has plugins."}
         created_at: {$ref: '#/components/schemas/Seconds'}
         failed_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}

@@ -284,6 +284,7 @@ components:
         id: {type: string, description: "Sent as the header `X-Webhook-Delivery`."}
         webhook_id: {type: string, format: uuid}
         status: {enum: [pending, retrying, succeeded, dead, filtered, cancelled]}
+        dismissed: {const: true, description: Present if the delivery has failed and was dismissed.}
         attempts: {type: integer, minimum: 0}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
         response_code: {type: [integer, 'null'], description: "The HTTP status of the last attempt; null if there was no response."}

@@ -28,8 +28,9 @@ func (s *Service) WarnOlderPlugins(changed ...*relay.Webhook) (warnings []relay.
 		case len(warnings) == maxOlderPluginWarnings:
 			unnamed++
 		default:
+			command := relay.CurrentPluginsCommand(w.ID, s.KeyStore.TenantName(w.Store))
 			message := fmt.Sprintf("the waiting deliveries of %q (%d) keep their older plugins; to move them, use the "+
-				"button on the webhook's page, or run: edgerelay webhooks use-current-plugins %s", w.Name, pending, w.ID)
+				"button on the webhook's page, or run: %s", w.Name, pending, command)
 			warnings = append(warnings, relay.Warning{Code: "older_plugins", Message: message})
 		}
 	}

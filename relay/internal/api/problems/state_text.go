@@ -73,12 +73,13 @@ var stateKinds = []StateKind{
 				next = " Next attempt at " + TimeInText(c.Until) + "."
 			}
 			return "The receiver has failed" + c.since() + c.cause(r) + "." + next,
-				"Waiting uses up no attempts. The first success ends the hold and delivers everything that waits."
+				"Waiting uses up no attempts. The first success ends the hold and delivers everything that waits. " +
+					"If the receiver works again, use Try now."
 		}},
 	{wait: relay.WaitRetryAfter, label: "Waiting", severity: severityProblem, problem: "on_hold", Waiting: WaitsRetryAfter,
 		Describe: func(_ *web.Request, c *Condition) (string, string) {
 			return "Waiting until " + TimeInText(c.Until) + ", as the receiver asked.",
-				"It answered with Retry-After. Nothing is sent to it before then, unless the webhook's URL changes."
+				"The receiver answered with Retry-After. If it works again, Try now ends the wait."
 		}},
 	{wait: relay.WaitPluginFailing, label: "Plugin failing", severity: severityProblem, problem: "failing",
 		forCustomer: senderFault, Describe: func(_ *web.Request, c *Condition) (string, string) {
@@ -104,7 +105,8 @@ var stateKinds = []StateKind{
 		Describe: says("Deliveries wait for a node to take them over.", "If this lasts, check that most nodes of the cluster are running.")},
 	{wait: relay.WaitRetry, label: "Retrying", severity: severityNotice,
 		Describe: func(r *web.Request, c *Condition) (string, string) {
-			return "The last attempt failed" + c.cause(r) + ".", "Deliveries are retried by the webhook's schedule."
+			return "The last attempt failed" + c.cause(r) + ".",
+				"Deliveries are retried by the webhook's schedule, or at once with Try now."
 		}},
 	{wait: relay.WaitLimit, label: "At its limit", severity: severityNotice, problem: "limited", Waiting: WaitsQueued,
 		Describe: describeLimit},

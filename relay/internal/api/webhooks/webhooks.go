@@ -16,6 +16,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 	"github.com/omnisales/edgerelay/relay/retry"
@@ -26,6 +27,7 @@ import (
 type Service struct {
 	Meta         Writer
 	Tester       Tester
+	Waits        *waits.Service
 	DryRuns      *dryrun.Service
 	Problems     *problems.Service
 	Policy       destination.Policy
@@ -158,9 +160,9 @@ func (h Handler) Update() error {
 	}
 
 	var warnings []relay.Warning
-	var revisionBefore uint32
+	var before relay.Webhook
 	w, err := h.change(func(w *relay.Webhook) error {
-		revisionBefore = w.Revision
+		before = *w
 		in := Input{Handler: h, Webhook: w}
 		err := in.Apply(body)
 		warnings = in.Warnings
@@ -170,7 +172,8 @@ func (h Handler) Update() error {
 		return err
 	}
 
-	if w.Revision != revisionBefore {
+	h.Waits.For(h.Request).AfterChange(&before, w)
+	if w.Revision != before.Revision {
 		warnings = append(warnings, h.Problems.WarnOlderPlugins(w)...)
 	}
 	return h.show(w, warnings...)
@@ -210,6 +213,9 @@ func (h Handler) Test(w *relay.Webhook) error {
 	a, details, err := h.Tester.Test(context.Background(), w, t.Name, eventID, t.Sample)
 	if err != nil {
 		return err
+	}
+	if a.State == relay.Succeeded {
+		h.Waits.For(h.Request).AfterSuccessfulTest(w)
 	}
 	return h.Succeed(200, attempts.Shown(h.Request, w, a, details).HideInternals(h.Request))
 }

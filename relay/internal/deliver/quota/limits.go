@@ -21,6 +21,8 @@ type Limits struct {
 	receiver health.Receiver
 	rate     ratelimit.Limiter
 
+	lastTryNow int64 // the request that Manager.TryNow has last applied
+
 	shard      *ownerShard    // nil: there are no other nodes, or the owner is not known yet
 	shardIndex int            // index in shard.webhooks
 	borrowed   *borrowedQuota // nil: this node owns the quota

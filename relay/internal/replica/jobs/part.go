@@ -117,7 +117,7 @@ func (p *part) countSome(ctx context.Context) (complete bool, err error) {
 	}
 	for all, i := p.counting, 0; i < maxScansPerTurn && !all.complete && err == nil; i++ {
 		all.pending = nil
-		err = all.fillUndelivered()
+		err = all.fillFromEvents()
 		p.counted += len(all.pending)
 	}
 	return p.counting.complete, err
@@ -126,9 +126,9 @@ func (p *part) countSome(ctx context.Context) (complete bool, err error) {
 // take moves the next events into a step, at most limit. hasRoom is false if the webhook's owner has too many pending
 // deliveries.
 func (p *part) take(c *partitionstate.AdvanceJob, limit int) (hasRoom bool, err error) {
-	room := p.p.RoomForJob(p.job.Webhook)
-	if room == 0 {
-		return false, nil
+	room, err := p.room()
+	if err != nil || room <= 0 {
+		return false, err
 	}
 	if err := p.fill(); err != nil {
 		return false, err
@@ -143,6 +143,22 @@ func (p *part) take(c *partitionstate.AdvanceJob, limit int) (hasRoom bool, err 
 	return true, nil
 }
 
+// maxWaitingResends limits the deliveries that a resend of delivered events has waiting in one partition.
+const maxWaitingResends = 1000
+
+// room returns how many deliveries the next step may queue. A resend of delivered events can be as large as the whole
+// retention, so it follows the receiver's pace, and leaves at least half of the owner's room to new events.
+func (p *part) room() (int, error) {
+	free := p.p.RoomForJob(p.job.Webhook)
+	if !p.job.Delivered {
+		return free, nil
+	}
+
+	results, err := partitionstate.LoadJobResults(p.p.Reader(), p.job.Number)
+	allowed := min(maxWaitingResends, (free+results.Waiting+1)/2)
+	return min(free, allowed-results.Waiting), err
+}
+
 // revision returns the revision of the plugin chain with which a webhook's deliveries are sent; 0: the original one.
 func (p *part) revision(webhook uint32) uint32 {
 	return p.jobs.registry.ReplayRevision(webhook, p.job.AsAccepted)
@@ -153,7 +169,7 @@ func (p *part) fill() (err error) {
 	for scans := 0; scans < maxScansPerTurn && len(p.pending) == 0 && !p.complete && err == nil; scans++ {
 		switch {
 		case p.job.Kind == relay.JobResend:
-			err = p.fillUndelivered()
+			err = p.fillFromEvents()
 		case p.job.Failures != nil:
 			err = p.fillFromFailures()
 		default:
@@ -178,6 +194,7 @@ func (p *part) failureQuery() partitionstate.FailureQuery {
 		MatchType: p.matchesType,
 		Cause:     p.job.Cause(),
 		Automatic: p.job.Automatic,
+		Dismissed: p.job.Dismissed,
 	}
 }
 
@@ -203,8 +220,8 @@ func (p *part) fillFromFailures() error {
 	return nil
 }
 
-// fillUndelivered reads the next events that match the webhook's current settings but were not delivered to it.
-func (p *part) fillUndelivered() error {
+// fillFromEvents reads the next events that match the webhook's current settings, and that the job resends.
+func (p *part) fillFromEvents() error {
 	w := p.jobs.registry.Webhook(p.job.Webhook)
 	if w == nil {
 		p.complete = true
@@ -214,10 +231,13 @@ func (p *part) fillUndelivered() error {
 	// Near a change of the webhook, only an event's data tells whether the filter refused it.
 	needsData := w.Filter != "" ||
 		p.job.WhileOff && slices.ContainsFunc(w.Earlier, func(s relay.Subscription) bool { return s.Filter != "" })
-	found, last, err := partitionstate.FindUndelivered(p.p.Reader(), w.Store, w.Ordinal, since, until, p.readThrough, func(e *relay.Event) bool {
+	match := func(e *relay.Event) bool {
 		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && p.jobs.registry.Offers(w, e.Type) &&
-			(p.selects(w, e, registry.SwitchedOff) || needsData && p.selects(w, e, registry.Unknown))
-	})
+			(p.selects(w, e, registry.SwitchedOff) || needsData && p.selects(w, e, registry.Unknown)) &&
+			!p.keptFromCustomer(w, e)
+	}
+	found, last, err := partitionstate.FindToResend(
+		p.p.Reader(), w.Store, w.Ordinal, since, until, p.readThrough, match, p.sendsAgain)
 	if err != nil {
 		return err
 	}
@@ -236,6 +256,29 @@ func (p *part) fillUndelivered() error {
 		}
 	}
 	return err
+}
+
+// sendsAgain reports whether a resend includes an event that has a delivery to the webhook.
+func (p *part) sendsAgain(d partitionstate.Delivery) bool {
+	switch d.State {
+	case relay.Succeeded:
+		return p.job.Delivered
+	case relay.Filtered:
+		return p.job.Delivered && p.job.Customer == ""
+	}
+	return d.Missed()
+}
+
+// keptFromCustomer reports whether a customer's job must leave out an event, because the filter or the channels that
+// the webhook had at the time may have refused it. Only the tenant sets those.
+func (p *part) keptFromCustomer(w *relay.Webhook, e *relay.Event) bool {
+	if p.job.Customer == "" || p.job.WhileOff || e.HasTarget(w.Ordinal) {
+		return false
+	}
+
+	reason, then := p.jobs.registry.Explain(e).WhyNotSent(w)
+	unknown := then.Since == 0
+	return unknown || reason == registry.OtherChannel || then.Filter != "" && then.Filter != w.Filter
 }
 
 // selects reports whether a job for the time in which the webhook was switched off finds this reason for an event.

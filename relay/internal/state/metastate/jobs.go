@@ -51,6 +51,9 @@ func putJob(w state.Batch, index uint64, j *relay.ReplayJob) (*Result, error) {
 	if err := checkScopeExists(w, j); err != nil {
 		return nil, err
 	}
+	if err := checkCustomerJobs(w, j); err != nil {
+		return nil, err
+	}
 	if err := makeRoomForJob(w, j); err != nil {
 		return nil, err
 	}
@@ -71,6 +74,29 @@ func checkScopeExists(r state.Reader, j *relay.ReplayJob) error {
 	}
 	webhook, err := getJSON[relay.Webhook](r, keyWebhook(j.Store, j.Webhook))
 	return orNotFound(webhook, err, "no such webhook; it was deleted")
+}
+
+// checkCustomerJobs returns an error for the user if the customer who starts a job has too many unfinished ones.
+func checkCustomerJobs(r state.Reader, next *relay.ReplayJob) error {
+	if next.Customer == "" {
+		return nil
+	}
+
+	all, _, err := UnfinishedJobs(r)
+	open := 0
+	for _, j := range all {
+		if j.Store == next.Store && j.Customer == next.Customer && !j.Finished() {
+			open++
+		}
+	}
+	if err != nil || open < relay.MaxCustomerJobs {
+		return err
+	}
+
+	return &relay.Error{
+		Code:    relay.CodeConflict,
+		Message: fmt.Sprintf("%d of your replays and resends are in progress; wait for one, or stop one", open),
+	}
 }
 
 // makeRoomForJob deletes the oldest finished jobs in the scope of a new one. It returns an error for the user if too

@@ -151,7 +151,7 @@ func (a *applier) dropFailure(sequence uint64, webhook uint32, index uint64) {
 		a.delete(keyFailure(f.ID))
 	}
 	a.delete(state.KeyByWebhook(tableDead, webhook, index))
-	if was, _, err := LoadDeliveryRow(a, sequence, webhook); was.State == relay.Dead { // it was not replayed
+	if was, _, err := LoadDeliveryRow(a, sequence, webhook); was.openFailure() {
 		a.countFailed(webhook, -1)
 		a.result.Dropped++
 	} else {

@@ -46,6 +46,7 @@ type Result struct {
 
 	ErasedEvents  []*relay.Event // by Erase and EraseEvents
 	SelectedChain *SelectChain   // if its delivery is unfinished
+	TryNow        *TryNow        // for the dispatcher
 }
 
 func (r *Result) countReplayed(sequence uint64) {
@@ -175,6 +176,10 @@ func (a *applier) run(term uint64, data []byte) error {
 		return apply(a, body, readSelectChain, a.selectChain)
 	case kindEndWait:
 		return apply(a, body, readEndWait, a.endWait)
+	case kindTryNow:
+		return apply(a, body, readTryNow, a.tryNow)
+	case kindDismiss:
+		return apply(a, body, readDismiss, a.dismiss)
 	case kindStartTotals:
 		return apply(a, body, readStartTotals, a.startTotals)
 	case state.KindCheckpoint:

@@ -36,6 +36,9 @@ type AdvanceJob struct {
 	Deliveries []JobDelivery `since:"8"`
 	// CountResults marks the queued deliveries with the job, so that their outcomes are counted.
 	CountResults bool `since:"8,gateway"`
+	// Settled includes the deliveries that need no repair: dismissed ones in a replay, and those that arrived or
+	// were dropped in a resend.
+	Settled bool `since:"9,gateway"`
 }
 
 // JobDelivery is a failed delivery that a step replays.
@@ -47,7 +50,8 @@ type JobDelivery struct {
 // Encode writes the command.
 func (a *AdvanceJob) Encode() []byte {
 	b := codec.AppendUints(state.StampedCommand(kindAdvanceJob, a.Stamp, 54+3*len(a.Sequences)), a.Job, uint64(a.Webhook))
-	b = append(b, codec.Flags(a.Begin, a.End, a.DeleteProgress, a.Counted, a.Resend, a.Automatic, a.CountResults))
+	flags := codec.Flags(a.Begin, a.End, a.DeleteProgress, a.Counted, a.Resend, a.Automatic, a.CountResults, a.Settled)
+	b = append(b, flags)
 	b = codec.AppendUints(b, uint64(a.Count), uint64(a.Revision), a.From, a.To)
 	b = appendSequences(binary.AppendVarint(b, a.Due), a.Sequences)
 	for _, d := range a.Deliveries {
@@ -58,7 +62,7 @@ func (a *AdvanceJob) Encode() []byte {
 
 func readAdvanceJob(d *codec.Reader) *AdvanceJob {
 	c := &AdvanceJob{Stamp: d.Sint(), Job: d.Uint(), Webhook: d.Uint32()}
-	d.Flags(&c.Begin, &c.End, &c.DeleteProgress, &c.Counted, &c.Resend, &c.Automatic, &c.CountResults)
+	d.Flags(&c.Begin, &c.End, &c.DeleteProgress, &c.Counted, &c.Resend, &c.Automatic, &c.CountResults, &c.Settled)
 	c.Count, c.Revision, c.From, c.To, c.Due = d.Int(), d.Uint32(), d.Uint(), d.Uint(), d.Sint()
 	c.Sequences = readSequences(d)
 	for len(d.Rest()) > 0 && !d.Malformed() {
@@ -147,12 +151,11 @@ func (a *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
 	if c.CountResults {
 		a.job = c.Job
 	}
-	again := &Resend{Webhook: c.Webhook, Revision: c.Revision, Missing: true}
 	for _, sequence := range c.Sequences {
 		if c.Resend {
-			a.resendOne(stamp, again, sequence)
+			a.resendInJob(stamp, row.Bound, c, sequence)
 		} else {
-			a.replayOne(stamp, row.Bound, JobDelivery{c.Webhook, c.Revision, sequence})
+			a.replayOne(stamp, row.Bound, JobDelivery{c.Webhook, c.Revision, sequence}, c.Settled)
 		}
 	}
 	if c.Counted {
@@ -160,7 +163,7 @@ func (a *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
 	}
 	row.Cursor, row.Ended = max(row.Cursor, c.To), c.End
 	for _, d := range c.Deliveries {
-		a.replayOne(stamp, row.Bound, d)
+		a.replayOne(stamp, row.Bound, d, c.Settled)
 	}
 	row.Due = c.Due
 	row.Done += len(c.Sequences) + len(c.Deliveries)
@@ -168,11 +171,33 @@ func (a *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
 	a.countQueued(stamp, a.result.Replayed)
 }
 
+// resendInJob resends an event, unless its delivery was dismissed.
+func (a *applier) resendInJob(stamp int64, bound uint64, c *AdvanceJob, sequence uint64) {
+	row, _, err := LoadDeliveryRow(a, sequence, c.Webhook)
+	a.setErr(err)
+	if row.Dismissed || c.Settled && a.arrivedAfter(bound, sequence, c.Webhook) {
+		return
+	}
+
+	a.resendOne(stamp, &Resend{Webhook: c.Webhook, Revision: c.Revision, Missing: !c.Settled}, sequence)
+}
+
+// arrivedAfter reports whether a delivery has succeeded after a log index. A job must not repeat a delivery that was
+// still waiting when the job began.
+func (a *applier) arrivedAfter(logIndex, sequence uint64, webhook uint32) (arrived bool) {
+	for _, v := range state.Scan(a, keyOutcome(sequence, logIndex+1), keyOutcome(sequence+1, 0), false, &a.err) {
+		a.setErr(eachFinalOutcome(v, func(d Delivery) {
+			arrived = arrived || d.Webhook == webhook && d.State == relay.Succeeded
+		}))
+	}
+	return arrived
+}
+
 // replayOne replays a delivery if it had failed when the job began.
-func (a *applier) replayOne(stamp int64, bound uint64, d JobDelivery) {
+func (a *applier) replayOne(stamp int64, bound uint64, d JobDelivery, dismissedToo bool) {
 	p, ok, err := LoadDeliveryRow(a, d.Sequence, d.Webhook)
 	a.setErr(err)
-	if !ok || p.State != relay.Dead || p.Failure > bound {
+	if !ok || p.State != relay.Dead || p.Failure > bound || p.Dismissed && !dismissedToo {
 		return
 	}
 	if f, ok := a.failureAt(d.Webhook, p.Failure); ok {
@@ -189,6 +214,7 @@ type FailureQuery struct {
 	MatchType    func(eventType string) bool // nil: events of any type
 	Cause        relay.FailureCause
 	Automatic    bool // only those that an automatic replay must send again
+	Dismissed    bool // the dismissed failures instead of the open ones
 }
 
 // Find returns the sequences of the first limit events that have a selected failure, ascending, and the number of all
@@ -227,7 +253,7 @@ func (q *FailureQuery) Count(r state.Reader, webhooks []uint32) (map[uint32]int,
 }
 
 func (q *FailureQuery) selects(f *relay.Failure) bool {
-	return f.State == relay.Dead && f.Sequence > q.After &&
+	return f.State == relay.Dead && f.Dismissed == q.Dismissed && f.Sequence > q.After &&
 		q.Since <= f.FailedAt && f.FailedAt <= q.Until &&
 		(q.MatchType == nil || q.MatchType(f.EventType)) &&
 		q.Cause.Matches(f) &&

@@ -28,6 +28,8 @@ const (
 	kindConfirmPurge
 	kindPositions
 	kindSelectChain
+	kindTryNow
+	kindDismiss
 )
 
 // introducedIn has the format of each kind of command that did not come with the first format.
@@ -42,6 +44,8 @@ var introducedIn = map[byte]int{
 	kindConfirmPurge:     state.Format9,
 	kindPositions:        state.Format9,
 	kindSelectChain:      state.Format9,
+	kindTryNow:           state.Format9,
+	kindDismiss:          state.Format9,
 }
 
 // Check is metastate.Check for a command of a partition.

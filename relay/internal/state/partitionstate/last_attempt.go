@@ -102,7 +102,7 @@ func FirstAndLastFailure(r state.Reader, webhook uint32) (first, last *relay.Fai
 	find := func(reverse bool) (found *relay.Failure, err error) {
 		scanned := 0
 		for k, f := range state.Rows(r, state.KeyByWebhook(tableDead, webhook, 0), state.KeyByWebhook(tableDead, webhook, 1<<64-1), reverse, decodeFailure, &err) {
-			if f.State == relay.Dead {
+			if f.Open() {
 				f.QueueIndex, f.Webhook = be64(k[5:]), webhook
 				return &f, nil
 			}

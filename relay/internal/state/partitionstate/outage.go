@@ -53,9 +53,9 @@ func OutageOf(r state.Reader, webhook uint32) (o relay.Outage, err error) {
 	return o, err
 }
 
-// outageOf returns the contribution of one failure to an outage, or zero if it failed for another reason.
+// outageOf returns the contribution of one failure to an outage, or zero if it has another cause or is dismissed.
 func outageOf(f *relay.Failure) relay.Outage {
-	if !f.Outage && !relay.Unavailable(f.StatusCode, f.Error) {
+	if f.Dismissed || !f.Outage && !relay.Unavailable(f.StatusCode, f.Error) {
 		return relay.Outage{}
 	}
 	o := relay.Outage{Deliveries: 1, Since: f.FailedAt, Until: f.FailedAt}

@@ -217,10 +217,12 @@ func CountByWebhook(r state.Reader) (pending, failed map[uint32]uint32, err erro
 	})
 }
 
-// eachUnfinished calls fn for all deliveries that are pending or have failed.
+// eachUnfinished calls fn for all deliveries that are pending or are open failures.
 func eachUnfinished(r state.Reader, fn func(sequence uint64, webhook uint32, failed bool)) (err error) {
 	for k, p := range state.Rows(r, []byte{tableDelivery}, []byte{tableDelivery + 1}, false, decodeDeliveryRow, &err) {
-		fn(be64(k[1:]), be32(k[9:]), p.State == relay.Dead)
+		if !p.Dismissed {
+			fn(be64(k[1:]), be32(k[9:]), p.State == relay.Dead)
+		}
 	}
 	if err != nil {
 		return err

@@ -90,6 +90,7 @@ type Delivery struct {
 	Attempts   int
 	StatusCode int
 	NextAt     int64 // unix ms, while retrying
+	Dismissed  bool  // only if it is dead
 }
 
 // Deliveries returns the state of each of an event's deliveries, in the order of its targets.
@@ -146,6 +147,7 @@ func deliveriesScanned(r state.Reader, events []*relay.Event) (out [][]Delivery,
 			hasRow[at] = true
 			at.State = p.State
 			at.Attempts = p.Attempts
+			at.Dismissed = p.Dismissed
 			if p.State == relay.Retrying {
 				at.NextAt = p.Due
 			}

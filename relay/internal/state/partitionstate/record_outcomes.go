@@ -268,7 +268,7 @@ func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueInd
 	if e == nil {
 		return
 	}
-	f.State, f.Outage = relay.Replaying, false
+	markReplaying(f)
 	a.set(state.KeyByWebhook(tableDead, webhook, queueIndex), encodeFailure(f))
 	a.writeDeliveryRow(f.Sequence, webhook, DeliveryRow{
 		State:         relay.Replaying,
@@ -280,6 +280,8 @@ func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueInd
 		Job:           a.job,
 	})
 	a.countState(f.Sequence, webhook, was.Accepted, relay.Dead, f.EventType, -1)
-	a.countFailed(webhook, -1)
+	if was.openFailure() {
+		a.countFailed(webhook, -1)
+	}
 	a.result.countReplayed(f.Sequence)
 }

@@ -103,17 +103,23 @@ func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 	}
 	if f, err := LoadFailure(a, c.Webhook, relay.FailureID(e.Store, e.OrderingKey, e.ID, c.Webhook)); f != nil {
 		p.Failure = f.QueueIndex
-		a.setFailure(c.Webhook, f.QueueIndex, func(f *relay.Failure) { f.State, f.Outage = relay.Replaying, false })
+		a.setFailure(c.Webhook, f.QueueIndex, markReplaying)
 	} else {
 		a.setErr(err)
 	}
-	if was, _, err := LoadDeliveryRow(a, e.Sequence, c.Webhook); was.State == relay.Dead {
+	if was, _, err := LoadDeliveryRow(a, e.Sequence, c.Webhook); was.openFailure() {
 		a.countFailed(c.Webhook, -1)
 	} else {
 		a.setErr(err)
 	}
 	a.writeDeliveryRow(e.Sequence, c.Webhook, p)
 	a.result.countReplayed(e.Sequence)
+}
+
+func markReplaying(f *relay.Failure) {
+	f.State = relay.Replaying
+	f.Outage = false
+	f.Dismissed = false
 }
 
 // deliveryTo returns the state of an event's delivery to one of its targets.
@@ -127,12 +133,16 @@ func deliveryTo(r state.Reader, e *relay.Event, webhook uint32) (Delivery, error
 	return all[0], nil
 }
 
-// FindUndelivered returns the events that match, that were accepted from since to until (unix ms), and that were never
-// delivered to a webhook of the tenant: the webhook was no target, or the delivery is dead or cancelled. They are
-// ascending and come after the sequence after. Events that have expired or lost their data are left out. It reads a few
-// hundred events and returns the last sequence that it read; 0 means that there are no more events.
-func FindUndelivered(
-	r state.Reader, tenant, webhook uint32, since, until int64, after uint64, match func(*relay.Event) bool,
+// Missed reports whether a delivery has ended without reaching its webhook, and was not dismissed.
+func (d Delivery) Missed() bool { return d.State.Undelivered() && !d.Dismissed }
+
+// FindToResend returns a tenant's events that match and were accepted from since to until (unix ms). If an event has
+// a delivery to the webhook, again must accept that too. The events are ascending and come after the sequence after.
+// Those that have expired or lost their data are left out. It reads a few hundred events and returns the last sequence
+// that it read; 0 means that there are no more events.
+func FindToResend(
+	r state.Reader, tenant, webhook uint32, since, until int64, after uint64,
+	match func(*relay.Event) bool, again func(Delivery) bool,
 ) (sequences []uint64, last uint64, err error) {
 	status, err := LoadStatus(r)
 	if err != nil {
@@ -176,7 +186,7 @@ func FindUndelivered(
 	}
 	deliveries, err := deliveriesOf(r, targeted)
 	for i, e := range targeted {
-		if err == nil && deliveries[i][0].State.Undelivered() {
+		if err == nil && again(deliveries[i][0]) {
 			sequences = append(sequences, e.Sequence)
 		}
 	}
@@ -184,7 +194,7 @@ func FindUndelivered(
 	return sequences, last, err
 }
 
-// maxScannedEvents bounds the events that one call of FindUndelivered reads.
+// maxScannedEvents bounds the events that one call of FindToResend reads.
 const maxScannedEvents = 500
 
 // FilterByData returns those events that still have their data and that passes accepts. sequences must be ascending. It

@@ -82,7 +82,8 @@ func TestUndeliveredEventsAreFound(t *testing.T) {
 	r.record(1200, outcomes...)
 	var got []uint64
 	for after, more := uint64(0), true; more; {
-		some, last, err := FindUndelivered(r.rows, 1, 7, begin+100_000, math.MaxInt64, after, func(e *relay.Event) bool { return e.Type == "order.created" })
+		some, last, err := FindToResend(r.rows, 1, 7, begin+100_000, math.MaxInt64, after,
+			func(e *relay.Event) bool { return e.Type == "order.created" }, Delivery.Missed)
 		if err != nil {
 			t.Fatal(err)
 		}

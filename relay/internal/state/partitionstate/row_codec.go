@@ -63,10 +63,14 @@ type DeliveryRow struct {
 	Revision      uint32 // of the plugin chain, if a replay selected another than the target's; otherwise 0
 	OrderingGroup uint64 // relay.OrderingGroup; 0: no ordering key
 	Job           uint64 `since:"8"` // the job that queued it and counts its outcome; 0: none
+	Dismissed     bool   `since:"9"` // see relay.Failure.Dismissed
 }
 
 // versionWithJob is the bit in the version of a DeliveryRow that ends with a job.
 const versionWithJob = 4
+
+// versionDismissed is the bit in the version of a DeliveryRow that stores Dismissed.
+const versionDismissed = 8
 
 func (d *DeliveryRow) encode() []byte {
 	b := append(make([]byte, 0, 32), tailVersion(d.Revision, d.OrderingGroup), byte(d.State))
@@ -76,6 +80,9 @@ func (d *DeliveryRow) encode() []byte {
 	if b = appendTail(binary.AppendVarint(b, d.Accepted), d.Revision, d.OrderingGroup); d.Job != 0 {
 		b[0] |= versionWithJob
 		b = binary.AppendUvarint(b, d.Job)
+	}
+	if d.Dismissed {
+		b[0] |= versionDismissed
 	}
 	return b
 }
@@ -121,7 +128,8 @@ func decodeDeliveryRow(v []byte) (DeliveryRow, error) {
 	d := codec.NewReader(v)
 	version := d.Byte()
 	p := DeliveryRow{State: relay.State(d.Byte()), Attempts: d.Int(), Due: d.Sint(), Failure: d.Uint(), Accepted: d.Sint()}
-	p.Revision, p.OrderingGroup = readTail(&d, version&^versionWithJob)
+	p.Revision, p.OrderingGroup = readTail(&d, version&^(versionWithJob|versionDismissed))
+	p.Dismissed = version&versionDismissed != 0
 	if version&versionWithJob != 0 {
 		p.Job = d.Uint()
 	}
@@ -235,8 +243,8 @@ func encodeFailure(f *relay.Failure) []byte {
 	b = codec.AppendUints(b, uint64(f.Attempts), uint64(f.StatusCode))
 	b = codec.AppendBytes(b, f.Error)
 	b = binary.AppendVarint(b, f.CreatedAt)
-	if b = binary.AppendVarint(b, f.FailedAt); f.Outage {
-		b = append(b, codec.Flags(f.Outage))
+	if b = binary.AppendVarint(b, f.FailedAt); f.Outage || f.Dismissed {
+		b = append(b, codec.Flags(f.Outage, f.Dismissed))
 	}
 	return b
 }
@@ -250,7 +258,7 @@ func decodeFailure(v []byte) (f relay.Failure, err error) {
 	f.Sequence, f.EventID, f.EventType, f.ID = d.Uint(), d.String(), d.String(), d.String()
 	f.Attempts, f.StatusCode, f.Error, f.CreatedAt, f.FailedAt = d.Int(), d.Int(), d.String(), d.Sint(), d.Sint()
 	if len(d.Rest()) > 0 {
-		d.Flags(&f.Outage)
+		d.Flags(&f.Outage, &f.Dismissed)
 	}
 	return f, d.End()
 }

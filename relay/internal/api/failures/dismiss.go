@@ -1,0 +1,99 @@
+package failures
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
+
+// Dismiss serves POST /api/webhooks/{id}/dismiss and POST /api/failures/dismiss.
+func (h Handler) Dismiss(w *relay.Webhook) error {
+	body, _, err := h.Body()
+	if err != nil {
+		return err
+	}
+	c, err := readReplay(body, "dismiss", w == nil)
+	if err != nil {
+		return err
+	}
+	if c.single {
+		if err := h.mustExist(w, c.ids[0]); err != nil {
+			return err
+		}
+	}
+
+	selected := h.selection(w, &c)
+	if !c.DryRun {
+		if err := h.auditDismissal(w, selected); err != nil {
+			return err
+		}
+	}
+
+	find := findByFilter(h.ordinals(w), selected)
+	if len(c.ids) > 0 {
+		find = findByID(w.Ordinal, c.ids)
+	}
+	n, err := h.Partitions.Dismiss(context.Background(), find, c.DryRun)
+	return h.Result(map[string]int{"count": n}, err)
+}
+
+// finder returns the failures to dismiss in a partition.
+type finder = func(state.Reader) ([]partitionstate.DeliveryKey, error)
+
+func findByFilter(webhooks []uint32, selected *relay.ReplayJob) finder {
+	filter := failureFilter{event: selected.Event, cause: selected.Cause()}
+	filter.since, filter.until = selected.TimeRange()
+
+	return func(r state.Reader) ([]partitionstate.DeliveryKey, error) {
+		return partitionstate.OpenFailures(r, webhooks, filter.passes)
+	}
+}
+
+func findByID(webhook uint32, ids []string) finder {
+	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+
+	return func(r state.Reader) (found []partitionstate.DeliveryKey, _ error) {
+		for _, id := range ids {
+			f, err := partitionstate.LoadFailure(r, webhook, id)
+			if err != nil {
+				return nil, err
+			}
+			if f != nil && f.Open() {
+				found = append(found, partitionstate.DeliveryKey{Sequence: f.Sequence, Webhook: webhook})
+			}
+		}
+		return found, nil
+	}
+}
+
+func (h Handler) auditDismissal(w *relay.Webhook, selected *relay.ReplayJob) error {
+	target := h.Node.KeyStore.TenantName(h.Tenant)
+	if w != nil {
+		target = w.ID
+	}
+	return h.Node.Audit.RecordAudit(h.Audited(target, auditDetails(selected)...))
+}
+
+// auditDetails returns what a dismissal selects, for the audit log.
+func auditDetails(j *relay.ReplayJob) (details []relay.Change) {
+	const maxLength = 2000
+	add := func(given bool, field, value string) {
+		if given {
+			details = append(details, relay.Change{Field: field, New: new(value[:min(len(value), maxLength)])})
+		}
+	}
+
+	add(len(j.Failures) > 0, "failure_id", strings.Join(j.Failures, ", "))
+	add(j.Since != 0, "since", relay.FormatTime(j.Since/1000))
+	add(j.Until != 0, "until", relay.FormatTime(j.Until/1000))
+	add(details == nil, "all", "true")
+	add(j.Event != "", "event", j.Event)
+	add(j.ResponseCode != 0, "response_code", strconv.Itoa(j.ResponseCode))
+	add(j.Error != "", "error", relay.WithoutQuotes(j.Error))
+	return details
+}

@@ -1,0 +1,26 @@
+package token
+
+import (
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// TryNow ends the pause that a webhook's identity provider has asked for.
+func (c *Cache) TryNow(w *relay.Webhook) {
+	var own []*Source
+	c.mu.Lock()
+	for key, s := range c.sources {
+		if key.tenant == w.Store && key.url == w.Auth.TokenURL && key.id == w.Auth.User {
+			own = append(own, s)
+		}
+	}
+	c.mu.Unlock()
+
+	for _, s := range own {
+		s.mu.Lock()
+		s.notBefore = time.Time{}
+		s.askedUntil = time.Time{}
+		s.mu.Unlock()
+	}
+}
