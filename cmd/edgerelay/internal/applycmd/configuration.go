@@ -113,7 +113,8 @@ func (c *configuration) addPath(path string, vars *variables) error {
 	}
 
 	if len(files)+len(c.plugins) == 0 {
-		return fmt.Errorf("%s has no .yaml files; `edgerelay export --dir %[1]s` writes some", path)
+		return fmt.Errorf("%s has no .yaml files; `edgerelay export --dir %s` writes some",
+			path, cli.ShellJoin(path))
 	}
 	return nil
 }

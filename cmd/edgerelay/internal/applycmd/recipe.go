@@ -48,6 +48,7 @@ func (c *Recipe) Run(t *cli.Terminal) error {
 
 	comment, _, _ := strings.Cut(string(text), "\nwebhooks:")
 	_, err = fmt.Fprintf(t.Out, "Wrote %[1]s.yaml and plugins/%[1]s.js to %[2]s.\n\n%[3]s\n\n"+
-		"Set these environment variables, then run: edgerelay apply -f %[2]s\n", c.Service, dir, comment)
+		"Set these environment variables, then run: edgerelay apply -f %[4]s\n",
+		c.Service, dir, comment, cli.ShellJoin(dir))
 	return err
 }

@@ -19,7 +19,10 @@ import (
 )
 
 // Terminal is the output of a command. In the one that Execute gives to a command, control characters are escaped.
-type Terminal struct{ Out, Err io.Writer }
+type Terminal struct {
+	Out, Err io.Writer
+	suggester
+}
 
 // Connection has the flags of every command that is a client of a running node.
 type Connection struct {
@@ -50,6 +53,7 @@ func (f *NodeFlags) BindSession(k *Parsed, t *Terminal, tenant string) error {
 		return err
 	}
 
+	t.suggester = newSuggester(k, f, tenant)
 	k.Bind(&Session{Client: api, JSON: f.Output == "json", Terminal: t})
 	return nil
 }
@@ -102,7 +106,7 @@ type Session struct {
 // PrintWarnings prints the warnings of the API.
 func (s *Session) PrintWarnings(warnings []client.Warning) {
 	for _, w := range warnings {
-		fmt.Fprintln(s.Err, "warning: "+StripControl(InCommands(w.Message)))
+		fmt.Fprintln(s.Err, "warning: "+StripControl(s.CompleteCommands(InCommands(w.Message))))
 	}
 }
 

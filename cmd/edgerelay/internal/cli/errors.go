@@ -57,6 +57,7 @@ var RouteCommands = []struct{ Route, Command string }{
 	{"GET /api/webhooks/{id}", "webhooks get {id}"},
 	{"GET /api/webhooks/{id}/replay", "webhooks failures {id}"},
 	{"POST /api/webhooks/{id}/replay", "webhooks replay {id}"},
+	{"POST /api/webhooks/{id}/dismiss", "webhooks dismiss {id}"},
 	{"POST /api/webhooks/{id}/resend", "webhooks resend {id}"},
 	{"POST /api/webhooks/{id}/plugins/{name}/release", "plugins release {id} {name}"},
 	{"GET /api/webhooks/{id}/jobs", "jobs list {id}"},

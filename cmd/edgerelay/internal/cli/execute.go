@@ -46,7 +46,7 @@ func Execute(ctx context.Context, parser *kong.Kong, args []string, t *Terminal,
 		return withHelpHint(k, locate(userinput.Mistake(PlainParseError(err.Error()))))
 	}
 	if err := k.Run(); err != nil {
-		return Explain(withHelpHint(k, locate(err)))
+		return t.completeError(Explain(withHelpHint(k, locate(err))))
 	}
 	return nil
 }

@@ -118,7 +118,8 @@ func (clusterRebalanceCmd) Run(ctx context.Context, s *cli.Session) error {
 			moved = time.Now()
 		}
 		if moves = left; len(moves) > 0 && time.Since(moved) > rebalanceWait {
-			fmt.Fprintf(s.Err, "not moved yet: %s. They move when those nodes are up and have caught up. To watch it, run edgerelay cluster status\n", strings.Join(moves, ", "))
+			fmt.Fprintf(s.Err, "not moved yet: %s. They move when those nodes are up and have caught up. "+
+				"To watch it, run %s\n", strings.Join(moves, ", "), s.Command("cluster", "status"))
 			return printCluster(s, now)
 		}
 	}
@@ -226,7 +227,7 @@ func changeCluster(ctx context.Context, s *cli.Session, request func(context.Con
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(s.Err, done)
+	fmt.Fprintln(s.Err, s.CompleteCommands(done))
 	return printCluster(s, now)
 }
 
@@ -243,9 +244,10 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 			nodes.Row(cli.StripControl(n.ID), status, cli.StripControl(n.Address), cli.StripControl(n.APIAddress), cli.OrDash(cli.StripControl(n.Zone)), strconv.Itoa(n.Leaders), strconv.Itoa(n.Voters), free, cli.StripControl(n.Version), cli.OrDash(clockSkew(&n)), cli.OrDash(cli.StripControl(strings.Join(n.CannotReach, ","))))
 		}
 		nodes.Flush() // w is a buffer
-		printProblems(w, c.Nodes)
+		printProblems(s, w, c.Nodes)
 		if c.PausedSince != nil {
-			fmt.Fprintf(w, "\nall deliveries have been paused since %s. To resume them, run edgerelay cluster resume\n", cli.LocalTime(*c.PausedSince))
+			fmt.Fprintf(w, "\nall deliveries have been paused since %s. To resume them, run %s\n",
+				cli.LocalTime(*c.PausedSince), s.Command("cluster", "resume"))
 		}
 		fmt.Fprintf(w, "\nmetadata leader: %s\n\n", cli.OrDash(cli.StripControl(c.MetaLeader)))
 		partitions := cli.NewTable(w, "PARTITION", "STATE", "LEADER", "REPLICAS", "TERM", "APPLIED", "LAG", "LOAD/MIN", "BACKLOG", "OLDEST PENDING")
@@ -288,13 +290,13 @@ func statusText(n *client.Node) string {
 }
 
 // printProblems prints a paragraph for each node that has problems.
-func printProblems(w io.Writer, nodes []client.Node) {
+func printProblems(s *cli.Session, w io.Writer, nodes []client.Node) {
 	for _, n := range nodes {
 		if len(n.Problems) > 0 {
 			fmt.Fprintln(w)
 		}
 		for _, p := range n.Problems {
-			fmt.Fprintln(w, cli.StripControl(n.ID+": "+problemText(p)))
+			fmt.Fprintln(w, cli.StripControl(n.ID+": "+s.CompleteCommands(problemText(p))))
 		}
 	}
 }

@@ -246,7 +246,8 @@ func (f *findings) node(n *client.Node, majority, enough bool) {
 
 func (f findings) print(s *cli.Session) error {
 	bad := 0
-	for _, one := range f {
+	for i, one := range f {
+		f[i].Message = s.CompleteCommands(one.Message)
 		if one.Status == "failed" {
 			bad++
 		}

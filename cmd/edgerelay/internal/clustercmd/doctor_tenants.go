@@ -158,6 +158,9 @@ func (c *tenantCheck) state(w *client.Webhook) {
 	case s.Name == "all_paused":
 		c.allPaused++
 	case s.Name == "limited", len(w.Quarantined) > 0 && w.Status == "paused": // reported with their commands
+	case s.Name == "retry_after", s.Name == "on_hold", s.Name == "retrying":
+		c.add("webhook "+w.ID, "warning", "%s (%s): %s. To try now, run %s", w.Name, label,
+			strings.TrimSuffix(reason+" "+s.Advice+c.causeOf(w), "."), relay.TryNowCommand(w.ID, c.name))
 	case s.Name == "key_blocked":
 		c.add("webhook "+w.ID, "warning", "event %s keeps failing at %s, and holds up the ordering key %s. Other keys may be blocked too. Resend it when the receiver is repaired, or run %s",
 			s.EventID, w.Name, s.OrderingKey, relay.GiveUpCommand(w.ID, c.name, s.EventID))

@@ -122,8 +122,9 @@ func (c *eventEraseCmd) send(ctx context.Context, s *cli.Session, dryRun bool) (
 func (c *eventEraseCmd) print(s *cli.Session, e *client.Erasure) error {
 	if len(e.TypesWithoutReferences) > 0 {
 		fmt.Fprintf(s.Err, "warning: these event types were not searched, because they have no references: %s. "+
-			"To include one, run edgerelay event-types put TYPE --references FIELD\n",
-			strings.Join(e.TypesWithoutReferences, ", "))
+			"To include one, run %s\n",
+			strings.Join(e.TypesWithoutReferences, ", "),
+			s.Command("event-types", "put", "TYPE", "--references", "FIELD"))
 	}
 
 	total, err := json.Marshal(e)
@@ -144,7 +145,8 @@ func (c *eventEraseCmd) print(s *cli.Session, e *client.Erasure) error {
 			fmt.Fprintln(w, "If the value means different people in these fields, select one with --field NAME.")
 		}
 		if !e.DryRun || e.Events == 0 {
-			fmt.Fprintln(w, "To find the value in fields that are not references, run edgerelay events list --text VALUE.")
+			fmt.Fprintf(w, "To find the value in fields that are not references, run %s.\n",
+				s.Command("events", "list", "--text", "VALUE"))
 		}
 	})
 }

@@ -126,7 +126,8 @@ func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
 func printDeliveries(w io.Writer, deliveries []client.Delivery, names map[string]string) {
 	t := cli.NewTable(w, "DELIVERY", "WEBHOOK", "STATUS", "ATTEMPTS", "NEXT", "PLUGINS", "WEBHOOK NAME", "REASON")
 	for _, d := range deliveries {
-		t.Row(d.ID, d.WebhookID, cli.DeliveryStatus(d.Status), strconv.Itoa(d.Attempts), cli.LocalTime(d.NextAttemptAt), cli.OrDash(cli.ChainDecisions(d.Plugins)), cli.OrDash(names[d.WebhookID]), cli.OrDash(reasonOf(&d)))
+		status := cli.DeliveryStatus(d.Status) + cli.Unless(!d.Dismissed, ", dismissed")
+		t.Row(d.ID, d.WebhookID, status, strconv.Itoa(d.Attempts), cli.LocalTime(d.NextAttemptAt), cli.OrDash(cli.ChainDecisions(d.Plugins)), cli.OrDash(names[d.WebhookID]), cli.OrDash(reasonOf(&d)))
 	}
 	_ = t.Flush() // w is a buffer
 }

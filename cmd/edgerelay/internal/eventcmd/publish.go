@@ -98,7 +98,11 @@ func (p *Publish) publishOne(ctx context.Context, s *cli.Session) error {
 		if r.Duplicate {
 			note = ", duplicate of an event that was accepted before"
 		}
-		fmt.Fprintf(w, "%s %s  %s%s\n", r.ID, r.Event, matchedText(r.Matched, p.Customer), note)
+		matched := matchedText(r.Matched, p.Customer)
+		if r.Matched == 0 {
+			matched += ": " + s.Command("events", "get", r.ID) + " says why"
+		}
+		fmt.Fprintf(w, "%s %s  %s%s\n", r.ID, r.Event, matched, note)
 	})
 }
 
@@ -106,9 +110,9 @@ func (p *Publish) publishOne(ctx context.Context, s *cli.Session) error {
 func matchedText(n int, customer string) string {
 	switch {
 	case n == 0 && customer != "":
-		return "matched 0 webhooks for customer " + customer + ": edgerelay events get says why"
+		return "matched 0 webhooks for customer " + customer
 	case n == 0:
-		return "matched 0 webhooks: edgerelay events get says why"
+		return "matched 0 webhooks"
 	case n == 1:
 		return "matched 1 webhook"
 	}

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"os"
@@ -214,7 +213,7 @@ func (i *importFlags) run(ctx context.Context, s *cli.Session, progress func() s
 	if s.JSON {
 		err = errors.Join(err, json.NewEncoder(s.Out).Encode(report))
 	} else {
-		err = errors.Join(err, printImport(s.Out, report))
+		err = errors.Join(err, printImport(s, report))
 	}
 	if err != nil {
 		return err
@@ -258,8 +257,8 @@ func (i *importFlags) apply(ctx context.Context, s *cli.Session, r *Report) erro
 }
 
 // printImport prints what is new or was left out. What existed before is only counted, unless it is still switched off.
-func printImport(out io.Writer, r *Report) error {
-	b := bufio.NewWriter(out)
+func printImport(s *cli.Session, r *Report) error {
+	b := bufio.NewWriter(s.Out)
 	var types, webhooks [][]string
 	var notes, switchOn importNotes
 	off := 0
@@ -287,8 +286,8 @@ func printImport(out io.Writer, r *Report) error {
 	notes.add("all new webhooks", r.Notes)
 	printRows(b, types, "RESULT", "EVENT TYPE", "REASON")
 	printRows(b, webhooks, "RESULT", "ID", "CUSTOMER", "NAME", "EVENTS", "URL", "REASON")
-	notes.print(b, "Left out: ")
-	switchOn.print(b, "When all notes about a webhook are done, run:")
+	notes.print(s, b, "Left out: ")
+	switchOn.print(s, b, "When all notes about a webhook are done, run:")
 	for _, result := range []Result{New, Created, Exists, LeftOut, Failed} {
 		if types, webhooks := r.Count(result); types+webhooks > 0 {
 			fmt.Fprintf(b, "%s: %d %s, %d %s\n", strings.ReplaceAll(string(result), "_", " "), types, cli.Plural(types, "event type", "event types"), webhooks, cli.Plural(webhooks, "webhook", "webhooks"))
@@ -334,13 +333,13 @@ func (n *importNotes) add(subject string, list []Note) {
 	}
 }
 
-func (n *importNotes) print(b *bufio.Writer, heading string) {
+func (n *importNotes) print(s *cli.Session, b *bufio.Writer, heading string) {
 	for _, note := range n.order {
 		title := heading + cli.StripControl(note.LeftOut)
 		if note.SwitchesOff {
 			title += " (switched off)"
 		}
-		fmt.Fprintf(b, "%s\n  %s\n", title, cli.StripControl(note.ToDo))
+		fmt.Fprintf(b, "%s\n  %s\n", title, cli.StripControl(s.CompleteCommands(note.ToDo)))
 		for _, subject := range n.about[note] {
 			fmt.Fprintf(b, "  - %s\n", cli.StripControl(subject))
 		}

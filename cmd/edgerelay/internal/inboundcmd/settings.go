@@ -47,23 +47,23 @@ func (c *createCmd) Run(ctx context.Context, s *cli.Session) error {
 
 	return s.Print(in.Answer, func(w io.Writer) {
 		printEndpoint(w, in)
-		printNextSteps(w, in)
+		printNextSteps(s, w, in)
 	})
 }
 
-func printNextSteps(w io.Writer, in *client.Inbound) {
+func printNextSteps(s *cli.Session, w io.Writer, in *client.Inbound) {
 	fmt.Fprintln(w, "\nNext, subscribe your receiver:")
-	fmt.Fprintf(w, "  edgerelay webhooks create --url https://your-app.com/webhooks --events '%s.*' --retry 3d\n",
-		in.Name)
+	fmt.Fprintln(w, " ", s.Command("webhooks", "create", "--url", "https://your-app.com/webhooks",
+		"--events", in.Name+".*", "--retry", "3d"))
 
 	if in.Secret == "" {
 		fmt.Fprintln(w, "Then enter the endpoint's URL at the provider, and set the secret that it shows:")
-		fmt.Fprintf(w, "  edgerelay inbound update %s --secret-file FILE\n", in.Name)
+		fmt.Fprintln(w, " ", s.Command("inbound", "update", in.Name, "--secret-file", "FILE"))
 		return
 	}
 
 	fmt.Fprintln(w, "Then enter the endpoint's URL at the provider, and see what arrives:")
-	fmt.Fprintf(w, "  edgerelay inbound requests %s\n", in.Name)
+	fmt.Fprintln(w, " ", s.Command("inbound", "requests", in.Name))
 }
 
 type updateCmd struct {

@@ -184,7 +184,7 @@ type webhookResendCmd struct {
 	ID      string   `arg:"" name:"webhook" help:"Name or id of the webhook."`
 	EventID string   `arg:"" optional:"" name:"event-id" help:"Id of the event."`
 	Key     string   `name:"ordering-key" placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`
-	Missing bool     `help:"Send all events from --since to --until that match the webhook but were never delivered to it."`
+	Missing bool     `help:"With --since: only the events that the webhook never got."`
 	Since   cli.Time `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
 	Until   cli.Time `placeholder:"TIME" help:"End, in the same forms. Default: now."`
 
@@ -195,17 +195,17 @@ type webhookResendCmd struct {
 
 // Run resends events.
 func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
-	span := !c.Since.IsZero() || !c.Until.IsZero()
 	c.Missing = c.Missing || c.WhileSwitchedOff
+	many := c.Missing || !c.Since.IsZero() || !c.Until.IsZero()
 	switch {
-	case count(c.EventID != "", c.Missing) != 1:
-		return userinput.Mistake("choose what to resend: the id of an event, or --missing with --since")
+	case count(c.EventID != "", many) != 1:
+		return userinput.Mistake("choose what to resend: the id of an event, or a time such as --since 1h")
 	case c.Missing && c.Since.IsZero() && !c.WhileSwitchedOff:
 		return userinput.Mistake("--missing needs --since, such as --since 7d")
-	case c.Missing && c.Key != "":
+	case many && c.Since.IsZero() && !c.Missing:
+		return userinput.Mistake("--until needs --since, such as --since 7d")
+	case many && c.Key != "":
 		return userinput.Mistake("--ordering-key needs the id of an event")
-	case !c.Missing && span:
-		return userinput.Mistake("--since and --until need --missing")
 	case c.Missing && c.Until.IsZero() && !c.WhileSwitchedOff:
 		c.Until.Time = time.Now()
 	}
@@ -218,6 +218,31 @@ func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 	return c.printResult(ctx, s, "resent", r)
+}
+
+type webhookTryNowCmd struct {
+	ID string `arg:"" name:"webhook" help:"Name or id of the webhook."`
+}
+
+// Run attempts the waiting deliveries.
+func (c *webhookTryNowCmd) Run(ctx context.Context, s *cli.Session) error {
+	id, err := s.WebhookID(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	t, err := s.TryNow(ctx, id)
+	if err != nil {
+		return err
+	}
+
+	return s.Print(t.Answer, func(w io.Writer) {
+		if t.Pending == 0 {
+			fmt.Fprintln(w, "no deliveries are waiting")
+			return
+		}
+		fmt.Fprintf(w, "%d %s due now. To see the attempts, run %s\n",
+			t.Pending, cli.Plural(t.Pending, "delivery is", "deliveries are"), s.Command("webhooks", "logs", id))
+	})
 }
 
 type webhookGiveUpCmd struct {

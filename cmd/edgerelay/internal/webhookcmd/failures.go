@@ -17,7 +17,7 @@ import (
 type webhookFailuresCmd struct {
 	ID           *string  `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Without it: all webhooks."`
 	Causes       bool     `help:"Count the deliveries that can be replayed, by HTTP status and error."`
-	Status       string   `enum:"failed,replaying,replayed,dead," default:"" placeholder:"STATUS" help:"Only failed, replaying or replayed deliveries."`
+	Status       string   `enum:"failed,replaying,replayed,dismissed,dead," default:"" placeholder:"STATUS" help:"Only failed, replaying, replayed or dismissed deliveries."`
 	Event        string   `placeholder:"TYPE" help:"Only events of this type, or order.*."`
 	ResponseCode int      `placeholder:"CODE" help:"Only deliveries whose last attempt got this HTTP status."`
 	Error        string   `placeholder:"ERROR" help:"Only deliveries that failed with this error, such as timeout."`
@@ -84,42 +84,67 @@ func showCauses(ctx context.Context, s *cli.Session, webhookID string, f client.
 	return s.Print(causes.Answer, func(w io.Writer) {
 		t := cli.NewTable(w, "COUNT", "WEBHOOKS", "CODE", "FIRST", "LAST", "ERROR", "RESPONSE")
 		for _, c := range causes.Causes {
-			t.Row(strconv.Itoa(c.Count), strconv.Itoa(c.WebhookCount), cli.OrDash(c.ResponseCode), cli.LocalTime(c.FirstFailedAt), cli.LocalTime(c.LastFailedAt), cli.OrDash(c.Error), cli.OrDash(fmt.Sprintf("%.80s", c.ResponseExcerpt)))
+			webhooks := cmp.Or(cli.StripControl(c.WebhookName), strconv.Itoa(c.WebhookCount))
+			t.Row(strconv.Itoa(c.Count), webhooks, cli.OrDash(c.ResponseCode), cli.LocalTime(c.FirstFailedAt), cli.LocalTime(c.LastFailedAt), cli.OrDash(c.Error), cli.OrDash(fmt.Sprintf("%.80s", c.ResponseExcerpt)))
 		}
 		t.Flush() // w is a buffer
 	})
 }
 
-type webhookReplayCmd struct {
+// failureFlags select the failed deliveries to replay or to dismiss.
+type failureFlags struct {
 	ID           *string  `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Required without --all-webhooks."`
 	Failures     []string `arg:"" optional:"" name:"failure" help:"Ids of failed deliveries (fail_…), as webhooks failures lists them."`
-	AllWebhooks  bool     `help:"Replay for all webhooks, except those that are switched off, are paused or have a running job."`
-	All          bool     `help:"Replay all failed deliveries."`
+	AllWebhooks  bool     `help:"For all webhooks. A replay skips those that are switched off, are paused or have a running job."`
+	All          bool     `help:"All failed deliveries."`
 	Since        cli.Time `placeholder:"TIME" help:"Deliveries that failed since then: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
 	Until        cli.Time `placeholder:"TIME" help:"Deliveries that failed until then, in the same forms."`
 	ResponseCode int      `placeholder:"CODE" help:"Only deliveries whose last attempt got this HTTP status."`
 	Error        string   `placeholder:"ERROR" help:"Only deliveries that failed with this error, such as timeout. webhooks failures --causes lists the errors."`
-	AsAccepted   bool     `help:"Use the plugins that the webhook had when the event was accepted."`
+}
+
+// request checks the flags. It returns the id of the webhook, or "" for all, and the request that selects the failures.
+func (c *failureFlags) request(
+	ctx context.Context, s *cli.Session, verb string,
+) (id string, r client.ReplayRequest, err error) {
+	span := !c.Since.IsZero() || !c.Until.IsZero()
+	switch {
+	case c.AllWebhooks == (c.ID != nil):
+		err = userinput.Mistake("give either the name or id of a webhook, or --all-webhooks")
+	case count(len(c.Failures) > 0, span, c.All) != 1:
+		err = userinput.Mistake("choose what to " + verb + ": ids of failed deliveries, --since and --until, or --all")
+	case len(c.Failures) > 0 && (c.ResponseCode != 0 || c.Error != ""):
+		err = userinput.Mistake("--response-code and --error need --all, or --since and --until")
+	default:
+		id, err = optionalWebhook(ctx, s, c.ID)
+	}
+
+	r = client.ReplayRequest{
+		FailureIDs: c.Failures, Since: c.Since.Time, Until: c.Until.Time, All: c.All,
+		ResponseCode: c.ResponseCode, Error: c.Error,
+	}
+	return id, r, err
+}
+
+type webhookReplayCmd struct {
+	failureFlags `embed:""`
+	Dismissed    bool `help:"Replay dismissed deliveries instead of the others."`
+	AsAccepted   bool `help:"Use the plugins that the webhook had when the event was accepted."`
 	bulkFlags    `embed:""`
 }
 
 // Run replays failed deliveries.
 func (c *webhookReplayCmd) Run(ctx context.Context, s *cli.Session) error {
-	if c.AllWebhooks == (c.ID != nil) {
-		return userinput.Mistake("give either the name or id of a webhook, or --all-webhooks")
-	}
-	span := !c.Since.IsZero() || !c.Until.IsZero()
-	if n := count(len(c.Failures) > 0, span, c.All); n != 1 {
-		return userinput.Mistake("choose what to replay: ids of failed deliveries, --since and --until, or --all")
-	}
-	if len(c.Failures) > 0 && (c.ResponseCode != 0 || c.Error != "") {
-		return userinput.Mistake("--response-code and --error need --all, or --since and --until")
-	}
-	id, err := optionalWebhook(ctx, s, c.ID)
+	id, request, err := c.request(ctx, s, "replay")
 	if err != nil {
 		return err
 	}
-	request := client.ReplayRequest{FailureIDs: c.Failures, Since: c.Since.Time, Until: c.Until.Time, All: c.All, Event: c.Event, ResponseCode: c.ResponseCode, Error: c.Error, AsAccepted: c.AsAccepted, PerSecond: c.PerSecond, DryRun: c.DryRun}
+	request.Event = c.Event
+	request.Dismissed = c.Dismissed
+	request.AsAccepted = c.AsAccepted
+	request.PerSecond = c.PerSecond
+	request.DryRun = c.DryRun
+
 	var r *client.Replayed
 	if c.AllWebhooks {
 		r, err = s.ReplayAllWebhooks(ctx, request)
@@ -130,4 +155,38 @@ func (c *webhookReplayCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 	return c.printResult(ctx, s, "replayed", r)
+}
+
+type webhookDismissCmd struct {
+	failureFlags `embed:""`
+	Event        string `placeholder:"TYPE" help:"Only events of this type, or order.*."`
+	DryRun       bool   `help:"Only count them."`
+}
+
+// Run dismisses failed deliveries.
+func (c *webhookDismissCmd) Run(ctx context.Context, s *cli.Session) error {
+	id, request, err := c.request(ctx, s, "dismiss")
+	if err != nil {
+		return err
+	}
+	request.Event = c.Event
+	request.DryRun = c.DryRun
+
+	var d *client.Dismissed
+	if c.AllWebhooks {
+		d, err = s.DismissAllWebhooks(ctx, request)
+	} else {
+		d, err = s.Dismiss(ctx, id, request)
+	}
+	if err != nil {
+		return err
+	}
+
+	return s.Print(d.Answer, func(w io.Writer) {
+		if c.DryRun {
+			fmt.Fprintln(w, d.Count, cli.Plural(d.Count, "delivery", "deliveries"), "would be dismissed")
+		} else {
+			fmt.Fprintln(w, "dismissed", d.Count)
+		}
+	})
 }

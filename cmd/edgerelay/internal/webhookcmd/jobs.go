@@ -40,11 +40,12 @@ func (f *bulkFlags) printResult(ctx context.Context, s *cli.Session, what string
 		default:
 			fmt.Fprintln(w, what, r.Replayed)
 			if r.JobID != "" {
-				fmt.Fprintf(w, "the rest continues in the background. To watch it, run edgerelay jobs get %s --watch\n", r.JobID)
+				fmt.Fprintf(w, "the rest continues in the background. To watch it, run %s\n",
+					s.Command("jobs", "get", r.JobID, "--watch"))
 			} else if r.Job != nil && r.Job.Results != nil && r.Replayed > 0 {
 				fmt.Fprintln(w, resultsLine(r.Job))
 				if r.Job.Results.Waiting > 0 {
-					fmt.Fprintf(w, "to see the result, run edgerelay jobs get %s --wait\n", r.Job.ID)
+					fmt.Fprintf(w, "to see the result, run %s\n", s.Command("jobs", "get", r.Job.ID, "--wait"))
 				}
 			}
 		}

@@ -174,7 +174,8 @@ func update(ctx context.Context, s *cli.Session, id, etag string, f client.Webho
 		}
 		missed = fmt.Sprint(cli.Unless(!r.AtLeast, "At least "), r.Count, " ", cli.Plural(r.Count, "event was", "events were"))
 	}
-	fmt.Fprintf(s.Err, "%s missed while the webhook was switched off. To send them, run\n  edgerelay webhooks resend %s --while-switched-off\n", missed, id)
+	fmt.Fprintf(s.Err, "%s missed while the webhook was switched off. To send them, run\n  %s\n",
+		missed, s.Command("webhooks", "resend", id, "--while-switched-off"))
 	return nil
 }
 

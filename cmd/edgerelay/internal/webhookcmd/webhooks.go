@@ -22,7 +22,9 @@ type Webhooks struct {
 	Stats        webhookStatsCmd    `cmd:"" help:"Show delivery statistics of the last hour, day or week, or of a time range."`
 	Failures     webhookFailuresCmd `cmd:"" help:"List failed deliveries of one webhook or of all, newest first."`
 	Replay       webhookReplayCmd   `cmd:"" help:"Replay failed deliveries of one webhook or of all."`
-	Resend       webhookResendCmd   `cmd:"" help:"Resend one event or retry it now, or send all events that a webhook missed."`
+	Resend       webhookResendCmd   `cmd:"" help:"Resend one event, or the events of a time range."`
+	TryNow       webhookTryNowCmd   `cmd:"" help:"Attempt waiting deliveries now, despite retry delays and Retry-After."`
+	Dismiss      webhookDismissCmd  `cmd:"" help:"Dismiss failed deliveries that need no attention."`
 	GiveUp       webhookGiveUpCmd   `cmd:"" help:"Turn a waiting delivery into a failed one, which frees its ordering key."`
 	RotateSecret webhookRotateCmd   `cmd:"" help:"Replace the signing secret. Both secrets sign until the grace period ends."`
 
