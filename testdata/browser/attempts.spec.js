@@ -159,7 +159,7 @@ test('a failing webhook leads to the response, which can be resent', async ({
   await page.getByRole('link', {name: 'Warehouse'}).first().click();
   await page.getByRole('link', {name: response}).first().click();
   await expect(drawer.locator('.note', {hasText: response})).toBeVisible();
-  await page.getByRole('button', {name: 'Resend'}).click();
+  await page.getByRole('button', {name: 'Resend', exact: true}).click();
   await expectMessage(/Resending/);
   await closeDialog(page);
   await page.getByRole('main').getByRole('link', {name: 'Failed deliveries'}).click();

@@ -94,10 +94,10 @@ test('deliveries that run out of retries are listed and replayed', async ({
     await page.getByLabel('URL').fill(receiver.url + '/works');
     await saveSettings(page);
     await page.getByRole('main').getByRole('link', {name: 'Failed deliveries'}).click();
-    const resend = page.getByRole('button', {name: 'Resend', exact: true});
-    await expect(resend).toHaveCount(3);
+    const replay = page.getByRole('button', {name: 'Replay', exact: true});
+    await expect(replay).toHaveCount(3);
     await expectAccessible(page);
-    await resend.first().click();
+    await replay.first().click();
     await expect(page.getByRole('heading', {name: '2 failed deliveries'})).toBeVisible();
     const selectable = page.getByRole('checkbox', {name: /Select fail_/, disabled: false});
     await selectable.last().check();
@@ -105,7 +105,7 @@ test('deliveries that run out of retries are listed and replayed', async ({
     await expect(page.getByRole('heading', {name: '1 failed delivery'})).toBeVisible();
     await page.getByRole('button', {name: 'Replay this one'}).click();
     await expect(page.getByText('No failed deliveries', {exact: true})).toBeVisible();
-    await page.getByLabel('Show replayed').check();
+    await page.getByRole('combobox', {name: 'Status'}).selectOption('any');
     await expect(page.getByText('Replayed', {exact: true})).toHaveCount(3);
     await page.goto(`/webhooks/${hook}/attempts?status=succeeded`);
     await expect(page.locator('tbody tr')).toHaveCount(3);

@@ -56,7 +56,7 @@ test('a missing order is found, explained and resent in four clicks', async ({pa
   await erp.getByRole('button', {name: 'Resend'}).click();
   await expect(erp.getByText(/^200 in .+s$/)).toBeVisible();
   await expect(erp.getByText('Succeeded')).toBeVisible();
-  await expect(erp.getByRole('button', {name: 'Send again anyway'})).toBeVisible();
+  await expect(erp.getByRole('button', {name: 'Resend'})).toBeVisible();
   expect(clicks.count).toBeLessThanOrEqual(4);
 });
 
@@ -186,7 +186,7 @@ test('an event shows what happened at each webhook', async ({page, node, receive
   await page.goto('/webhooks/events/' + event);
   await expect(delivery('Analytics').getByText(/webhook is paused/)).toBeVisible();
   await expect(delivery('Analytics').getByRole('button', {name: /send/i})).toHaveCount(0);
-  await delivery('Shop').getByRole('button', {name: 'Send again anyway'}).click();
+  await delivery('Shop').getByRole('button', {name: 'Resend'}).click();
   await expect(delivery('Shop').getByText(/^200 in/)).toBeVisible();
   await expect(delivery(longName).getByText(/HTTP 401.*Invalid signature/)).toBeVisible();
   await delivery(longName).getByRole('button', {name: longName}).click();

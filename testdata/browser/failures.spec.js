@@ -42,7 +42,7 @@ test.describe(() => {
     await expect(page.getByText('No failed deliveries match')).toBeVisible();
     const statuses = async () => (await node.get(`/api/webhooks/${hook}/replay`)).map(f => f.status);
     await expect.poll(statuses).toEqual(Array(17).fill('replayed'));
-    await page.getByLabel('Show replayed').check();
+    await page.getByRole('combobox', {name: 'Status'}).selectOption('any');
     await expect(page.getByRole('row', {name: /Replayed/})).toHaveCount(17);
     await page.getByLabel('Time range').selectOption('15m');
     await expect(page.getByText('No failed deliveries match')).toBeVisible();
@@ -241,7 +241,7 @@ test('a webhook without failed deliveries offers to send missed events', async (
   await page.goto('/webhooks');
   await page.getByRole('link', {name: 'Old CRM'}).click();
   await page.getByRole('main').getByRole('link', {name: 'Failed deliveries'}).click();
-  await page.getByRole('button', {name: 'Send missed events'}).click();
+  await page.getByRole('button', {name: 'Resend …'}).click();
   await expect(page.locator('[data-count]')).toHaveText('0');
 });
 

@@ -29,7 +29,7 @@ test('an event says why it was not sent, and switching on offers it', async ({pa
   await page.getByLabel('Ask about a webhook').fill('Shop 0');
   await expect(row('Shop 0')).toContainText('shop-0');
   await look(page, 'not-sent');
-  await row('Slack big orders').getByRole('button', {name: 'Send anyway'}).click();
+  await row('Slack big orders').getByRole('button', {name: 'Resend'}).click();
   await expect(row('Slack big orders')).toContainText('Succeeded');
 
   await page.getByRole('link', {name: 'Old CRM'}).click();
@@ -39,7 +39,7 @@ test('an event says why it was not sent, and switching on offers it', async ({pa
   await page.reload();
   await expect(offer).toContainText('2 events were missed');
   await look(page, 'missed');
-  await offer.getByRole('button', {name: 'Send 2 events'}).click();
+  await offer.getByRole('button', {name: 'Resend 2 events'}).click();
   await node.waitForAttempts(crm, 2);
   await expect(offer).toBeHidden();
 });
@@ -55,10 +55,11 @@ test('the portal offers a customer its missed events', async ({page, node, recei
   await page.getByRole('link', {name: 'Orders'}).click();
   const offer = page.getByRole('region', {name: 'Missed events'});
   await expect(offer).toContainText('1 event was missed');
-  await offer.getByRole('button', {name: 'Don’t send'}).click();
+  await offer.getByRole('button', {name: 'Don’t resend'}).click();
   await expect(offer).toBeHidden();
   await page.getByRole('link', {name: 'Failed deliveries'}).click();
-  await page.getByRole('button', {name: 'Send missed events'}).click();
-  await page.getByRole('button', {name: 'Replay 1 delivery'}).click();
+  await page.getByRole('button', {name: 'Resend …'}).click();
+  await page.getByText('Only missed events').click();
+  await page.getByRole('button', {name: 'Resend 1 event'}).click();
   await node.waitForAttempts(hook, 1);
 });

@@ -103,7 +103,7 @@ test('a customer creates, breaks and repairs a webhook', {tag: '@screenshots'}, 
     await portal.getByRole('link', {name: /Failed deliveries/}).click();
     await portal.getByRole('button', {name: 'Turn on'}).click();
     await expect(portal.getByRole('button', {name: 'Turn on'})).toHaveCount(0);
-    await portal.getByRole('button', {name: 'Resend'}).click();
+    await portal.getByRole('button', {name: 'Replay', exact: true}).click();
     await expect(portal.getByText('No failed deliveries')).toBeVisible();
     await portal.getByRole('link', {name: 'Attempts'}).click();
     await expect(portal.getByRole('row', {name: /Succeeded.*order.created.*replay/})).toBeVisible();

@@ -236,7 +236,7 @@ test('the event that blocks an ordering key is attempted now, then given up', as
   await expect(problems.getByRole('link', {name: 'View event'})).toHaveAttribute('href', /events\/poison/);
   await problems.getByRole('link', {name: 'ERP'}).click();
   await page.getByRole('region', {name: 'Status'}).getByRole('link', {name: 'View the event'}).click();
-  await page.getByRole('button', {name: 'Attempt now'}).click();
+  await page.getByRole('button', {name: 'Try now'}).click();
   await expect.poll(async () => (await delivery('poison')).attempts).toBe(2);
   await expectUsableEverywhere(page);
   await page.getByRole('button', {name: 'Give up'}).click();

@@ -117,10 +117,10 @@ function Actions({a, onEventPage}) {
       ${
         !a.test &&
         !onEventPage &&
-        hasRole('resend') &&
+        (hasRole('resend') || (hasRole('replay') && a.status !== 'filtered')) &&
         html`
         <${ActionButton} class=${a.status === 'failed' ? 'main' : ''} action=${resend} success=${resendResult}>
-          ${a.status === 'failed' ? 'Resend' : 'Send again anyway'}</>`
+          Resend</>`
       }
       ${a.request?.body != null && html`<${ActionButton} action=${showCommand}>Show as cURL</>`}
       ${

@@ -51,7 +51,7 @@ export function Delivery({d, e, webhook, onChange}) {
           p => html`<span class="soft">${pluginTexts[p.decision]} ${p.name}@${p.version}
           ${p.reason && html`: <${Text}>${p.reason}</>`}</span>`,
         )}
-        <span class="soft small">${plural(d.attempts, 'attempt')}
+        <span class="soft small">${d.dismissed && 'Dismissed · '}${plural(d.attempts, 'attempt')}
           ${d.last_attempt_at && html` · <${Time} at=${d.last_attempt_at}/>`}</span>
       </span>
     </button>
@@ -72,7 +72,7 @@ const checkEvery = 500; // milliseconds
 
 /**
  * Resend sends the event again and then shows the outcome. A delivery that waits can be given up, and
- * attempted now if it only waits for its retry.
+ * attempted now if it waits for its retry or its receiver.
  */
 function Resend({d, e, onChange}) {
   const [isSent, setSent] = useState(false);
@@ -103,7 +103,7 @@ function Resend({d, e, onChange}) {
   const giveUp = () => apiRequest('POST', `/api/webhooks/${d.webhook_id}/give-up`, body).then(onChange);
   const resend = async () => {
     const before = (await lastAttempt())?.id;
-    const samePlugins = isWaiting(d) && {as_accepted: true}; // "Attempt now" changes only the time
+    const samePlugins = isWaiting(d) && {as_accepted: true}; // "Try now" changes only the time
     await apiRequest('POST', `/api/webhooks/${d.webhook_id}/resend`, {...body, ...samePlugins});
     setOutcome(null);
     setSent(true);
@@ -115,9 +115,9 @@ function Resend({d, e, onChange}) {
   };
   return html`<div class="resend">
     ${
-      (!isWaiting(d) || isSent || d.waiting?.reason === 'retry') &&
+      (!isWaiting(d) || isSent || ['retry', 'retry_after', 'on_hold'].includes(d.waiting?.reason)) &&
       html`<${ActionButton} class="mini" action=${resend} success="Queued">
-      ${d.status === 'succeeded' ? 'Send again anyway' : isWaiting(d) ? 'Attempt now' : 'Resend'}</>`
+      ${isWaiting(d) ? 'Try now' : 'Resend'}</>`
     }
     ${
       isWaiting(d) &&

@@ -56,7 +56,7 @@ function Row({n, e, onChange}) {
       hasRole('resend') &&
       e.data &&
       !['customer', 'hidden_type'].includes(n.reason) &&
-      html`<div class="resend"><${ActionButton} class="mini" action=${send} success="Queued">Send anyway</></div>`
+      html`<div class="resend"><${ActionButton} class="mini" action=${send} success="Queued">Resend</></div>`
     }</li>`;
 }
 

@@ -43,10 +43,21 @@ export const ReplayButton = ({count: n, asks, replay, onOpenDialog, children, ..
  *   filter: import('./failure-text.js').FailureFilter,
  *   replay?: (body: object) => Promise<any>,
  *   onOpenDialog: (changes?: object) => void,
+ *   onDismiss?: (changes?: object) => void,
  *   onChange: (changes: object) => void,
  * }} props
  */
-export function Causes({causes, atLeast, isForAll, params, filter, replay, onOpenDialog, onChange}) {
+export function Causes({
+  causes,
+  atLeast,
+  isForAll,
+  params,
+  filter,
+  replay,
+  onOpenDialog,
+  onDismiss,
+  onChange,
+}) {
   const all = total(causes),
     asks = atLeast || isForAll;
   const line = cause => {
@@ -60,8 +71,10 @@ export function Causes({causes, atLeast, isForAll, params, filter, replay, onOpe
       <button type="button" class="plain cause" title="Show only these" onClick=${() => onChange(only)}>
         <b><${Text}>${title}</></b>${' '}
         <span class="soft"><${Text}>${excerptLine(cause.response_excerpt)}</></span></button>
-      <span class="soft small num">${isForAll && plural(cause.webhook_count, 'webhook') + ' · '}
+      <span class="soft small when">
+        ${isForAll && html`<${Text}>${cause.webhook_name || plural(cause.webhook_count, 'webhook')}</> · `}
         ${timeSpan(cause.first_failed_at, cause.last_failed_at)}</span>
+      ${onDismiss && html`<button type="button" class="mini plain" onClick=${() => onDismiss(only)}>Dismiss …</button>`}
       ${
         replay
           ? html`<${ReplayButton} class="mini" count=${cause.count} asks=${asks}

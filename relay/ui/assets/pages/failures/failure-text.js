@@ -10,6 +10,7 @@ import {clockOptions} from '../../text/format.js';
  * @property {string | null} response_excerpt
  * @property {number} count
  * @property {number} webhook_count
+ * @property {string} [webhook_name]
  * @property {string} first_failed_at
  * @property {string} last_failed_at
  */
@@ -83,5 +84,12 @@ export const total = causes => causes.reduce((sum, cause) => sum + cause.count, 
 export function failurePaths(id) {
   const replay = id ? `/api/webhooks/${id}/replay` : '/api/failures/replay',
     list = id ? replay : '/api/failures';
-  return {replay, list, causes: list + '/causes', jobs: id ? `/api/webhooks/${id}/jobs` : '/api/jobs'};
+  const dismiss = replay.replace(/replay$/, 'dismiss');
+  return {
+    replay,
+    dismiss,
+    list,
+    causes: list + '/causes',
+    jobs: id ? `/api/webhooks/${id}/jobs` : '/api/jobs',
+  };
 }

@@ -26,6 +26,9 @@ import {errorTitle, failureText} from '../../text/delivery-error.js';
 export const reasonOf = ({last_error, last_response_code}) =>
   last_error ? errorTitle(last_error) : last_response_code ? 'HTTP ' + last_response_code : '–';
 
+/** @param {{status: string}} failure */
+const canReplay = ({status}) => status === 'dead' || status === 'dismissed';
+
 // A customer doesn't get the payload if plugins may change it.
 const noPayload = () =>
   hasRole('read') ? 'Payload erased.' : 'Not available here. The attempts show what was sent.';
@@ -50,9 +53,9 @@ async function findFailure(path, id, failedAt) {
  * FailureDrawer shows a failed delivery and follows its replay. row is the one in the list, if it is there.
  *
  * @param {{webhookId: string, id: string, failedAt?: string, row?: any, replay?: (body: object) => Promise<any>,
- *   namesWebhook?: boolean, onClose: () => void}} props
+ *   dismiss?: (body: object) => Promise<any>, namesWebhook?: boolean, onClose: () => void}} props
  */
-export function FailureDrawer({webhookId, id, failedAt, row, replay, namesWebhook, onClose}) {
+export function FailureDrawer({webhookId, id, failedAt, row, replay, dismiss, namesWebhook, onClose}) {
   const [found, setFound] = useState(row),
     [error, setError] = useState();
   const load = useCallback(async () => {
@@ -68,9 +71,13 @@ export function FailureDrawer({webhookId, id, failedAt, row, replay, namesWebhoo
     load();
   }, [load]);
   useInterval(1500, load, found?.status === 'replaying');
-  const resend = async () => {
+  const replayOne = async () => {
     await replay({failure_id: id});
     setFound({...found, status: 'replaying'}); // until the next load
+  };
+  const dismissOne = async () => {
+    await dismiss({failure_id: id});
+    setFound({...found, status: 'dismissed'});
   };
   const event = found && encodeURIComponent(found.event_id),
     attempts = useApi(found ? `/api/webhooks/${webhookId}/logs?event_id=${event}&limit=1` : null),
@@ -97,9 +104,10 @@ export function FailureDrawer({webhookId, id, failedAt, row, replay, namesWebhoo
   <div class="row">
     ${
       replay &&
-      found.status === 'dead' &&
-      html`<${ActionButton} class="main" action=${resend} success="Queued">Resend</>`
+      canReplay(found) &&
+      html`<${ActionButton} class="main" action=${replayOne} success="Queued">Replay</>`
     }
+    ${dismiss && found.status === 'dead' && html`<${ActionButton} action=${dismissOne} success="Dismissed">Dismiss</>`}
     <${Link} class="button" href=${`/webhooks/${webhookId}/attempts?event_id=${event}`}>View attempts</>
     ${
       hasRole('read') &&

@@ -18,11 +18,12 @@ import {
   Time,
   hasRole,
 } from '../../kit.js';
-import {Badge, ActionButton, Checkbox, Panel, Empty, NoMatches, Loaded} from '../../components/parts.js';
+import {Badge, ActionButton, Panel, Empty, NoMatches, Loaded} from '../../components/parts.js';
 import {TimeRange, timeFilter} from '../../components/time-range.js';
 import {Table} from '../../lists/table.js';
 import {TextFilter, useFilterInputs} from '../../lists/text-filter.js';
 import {Causes, ReplayButton} from './failure-causes.js';
+import {DismissDialog, dismissResult} from './dismiss.js';
 import {FailureDrawer, reasonOf} from './failure.js';
 import {PayloadLine} from '../../lists/excerpt.js';
 import {failurePaths, replayBody, total} from './failure-text.js';
@@ -32,11 +33,18 @@ import {ReplayProgress} from './replay-progress.js';
 const maxSelected = 1000; // the API's limit for deliveries that are named one by one
 const noFilter = {range: '', since: '', until: '', event: '', response_code: '', error: ''};
 
+// Old bookmarks have replayed=1.
+const statusOf = params => params.status || (params.replayed === '1' ? 'any' : 'dead');
+
+// selectableOf returns the status of the deliveries that the causes count, and that can be selected.
+const selectableOf = params => (params.status === 'dismissed' ? 'dismissed' : 'dead');
+
 // useFailures loads the failed deliveries that a filter selects, and their causes. Both follow new attempts.
-function useFailures(id, filter, showReplayed) {
+function useFailures(id, filter, params) {
+  const status = statusOf(params);
   const paths = failurePaths(id);
   const list = useLiveList({
-    path: paths.list + query({...filter, status: showReplayed ? '' : 'dead'}),
+    path: paths.list + query({...filter, status: status === 'any' ? '' : status}),
     stream: {kind: 'attempt', webhook_id: id},
     // An attempt without a next one may have made a failed delivery. The API knows if it passes the filter.
     matches: (/** @type {any} */ a) =>
@@ -49,7 +57,7 @@ function useFailures(id, filter, showReplayed) {
         ? {...f, status: statusAfter(a)}
         : f,
   });
-  const causes = useApi(paths.causes + query(filter)),
+  const causes = useApi(paths.causes + query({...filter, status: selectableOf(params)})),
     shown = useRef(causes);
   if (causes.data || causes.error) shown.current = causes; // those of the last filter stay until then
   const changed = useDebounced(`${list.rows?.filter(f => f.status === 'dead').length} ${list.held}`, 1000);
@@ -67,18 +75,19 @@ export const AllFailures = () => html`<div class="page">
 
 /**
  * Failures shows the failed deliveries of a webhook, or of all webhooks without one.
- * @param {{w?: {id: string}}} props
+ * @param {{w?: {id: string}, resends?: number, onChange?: () => void}} props resends counts those started elsewhere
  */
-export function Failures({w}) {
+export function Failures({w, resends = 0, onChange}) {
   const id = w?.id;
-  const [params, setParams] = useParams(),
-    showReplayed = params.replayed === '1';
+  const [params, setParams] = useParams();
   const {event, response_code, error} = params,
     filter = {...timeFilter(params), event, response_code, error},
     isFiltered = Object.values(filter).some(Boolean);
-  const {list, causes} = useFailures(id, filter, showReplayed);
+  const {list, causes} = useFailures(id, filter, params);
   const [dialog, setDialog] = useState(/** @type {Record<string, any> | undefined} */ (undefined)),
     [replays, setReplays] = useState(0);
+  const [toDismiss, setToDismiss] = useState(/** @type {object | undefined} */ (undefined));
+  const showsDismissed = params.status === 'dismissed';
   const refresh = () => {
     list.reload();
     causes.reload();
@@ -88,45 +97,63 @@ export function Failures({w}) {
     setReplays(n => n + 1);
   };
   const send = async (body, webhookId = id) => {
-    const result = await apiRequest('POST', failurePaths(webhookId).replay, body);
+    const result = await apiRequest('POST', failurePaths(webhookId).replay, {
+      ...body,
+      ...(showsDismissed && {dismissed: true}),
+    });
     onReplay();
     return result;
   };
   const replay = hasRole('replay') ? send : undefined;
+  const sendDismissal = async (body, webhookId = id) => {
+    const result = await apiRequest('POST', failurePaths(webhookId).dismiss, body);
+    refresh();
+    onChange?.();
+    return result;
+  };
+  const dismiss = replay && !showsDismissed ? sendDismissal : undefined;
+  // A delivery that fails later than those on the page is new, so it is not dismissed with them.
+  const newest = causes.data
+    ?.map(cause => cause.last_failed_at)
+    .sort()
+    .pop();
+  const askToDismiss = dismiss && ((only = {}) => setToDismiss({...filter, ...only, until: newest}));
   const openDialog = (changes = {}) => setDialog({params: {...params, ...changes}});
   const openWebhook = id || encodeURIComponent(params.of || '');
   const isEmpty = list.rows?.length === 0 && !list.more && !causes.data?.length;
   const empty = () =>
-    isFiltered
-      ? html`<${NoMatches} what="failed deliveries" onClear=${() => setParams(noFilter)}/>`
+    isFiltered || showsDismissed
+      ? html`<${NoMatches} what="failed deliveries" onClear=${() => setParams({...noFilter, status: ''})}/>`
       : html`<${Panel}><${Empty} title="No failed deliveries">
         <p>Deliveries that run out of retries are listed here.</p>
-        ${
-          id &&
-          replay &&
-          html`<button onClick=${() => setDialog({missing: true, params})}>Send missed events …</button>`
-        }
       </></>`;
   return html`<div class="stack">
     <${Filters} params=${params} onChange=${setParams}/>
-    <${ReplayProgress} id=${id} replays=${replays} onFinish=${refresh}/>
+    <${ReplayProgress} id=${id} replays=${replays + resends} onFinish=${refresh}/>
     ${
       causes.data?.length > 0 &&
       html`<${Causes} causes=${causes.data} atLeast=${causes.at_least} isForAll=${!id} params=${params}
-      filter=${filter} replay=${replay} onOpenDialog=${openDialog} onChange=${setParams}/>`
+      filter=${filter} replay=${replay} onOpenDialog=${openDialog} onDismiss=${askToDismiss} onChange=${setParams}/>`
     }
     <${Loaded} of=${list}>${() =>
       isEmpty
         ? empty()
         : html`<${Deliveries} list=${list} causes=${causes} filter=${filter} params=${params} onChange=${setParams}
-          isForAll=${!id} replay=${replay} onOpenDialog=${openDialog}/>`}</>
+          isForAll=${!id} replay=${replay} onOpenDialog=${openDialog}
+          dismiss=${dismiss} onDismiss=${askToDismiss}/>`}</>
     ${
       params.failure &&
       openWebhook &&
       html`<${FailureDrawer} key=${params.failure} webhookId=${openWebhook} id=${params.failure} failedAt=${params.at}
       row=${list.rows?.find(f => f.id === params.failure)} namesWebhook=${!id}
       replay=${replay && (body => replay(body, openWebhook))}
+      dismiss=${dismiss && (body => dismiss(body, openWebhook))}
       onClose=${() => setParams({failure: '', at: '', of: ''})}/>`
+    }
+    ${
+      toDismiss &&
+      html`<${DismissDialog} id=${id} filter=${toDismiss} dismiss=${sendDismissal}
+      onClose=${() => setToDismiss(undefined)}/>`
     }
     ${
       dialog &&
@@ -142,15 +169,29 @@ function Filters({params, onChange}) {
       onChange=${event => onChange({event})}/>
     <${TextFilter} ...${inputs.response_code} label="HTTP status code" placeholder="HTTP status code"
       value=${params.response_code} onChange=${response_code => onChange({response_code})}/>
-    <${Checkbox} checked=${params.replayed === '1'} onChange=${on => onChange({replayed: on ? '1' : ''})}>
-      Show replayed</></div>`;
+    <select aria-label="Status" value=${statusOf(params)}
+      onChange=${e => onChange({status: e.target.value === 'dead' ? '' : e.target.value, replayed: ''})}>
+      <option value="dead">Failed</option><option value="dismissed">Dismissed</option>
+      <option value="any">Any status</option></select></div>`;
 }
 
 // Deliveries lists the failed deliveries. Selecting all means all that match the filter, loaded or not.
-function Deliveries({list, causes, filter, params, onChange, isForAll, replay, onOpenDialog}) {
+function Deliveries({
+  list,
+  causes,
+  filter,
+  params,
+  onChange,
+  isForAll,
+  replay,
+  onOpenDialog,
+  dismiss,
+  onDismiss,
+}) {
+  const selectable = selectableOf(params);
   const [selected, setSelected] = useState(/** @type {Set<string> | 'all'} */ (new Set()));
-  useEffect(() => setSelected(new Set()), [JSON.stringify(filter)]);
-  const failed = list.rows.filter(f => f.status === 'dead'),
+  useEffect(() => setSelected(new Set()), [JSON.stringify(filter), selectable]);
+  const failed = list.rows.filter(f => f.status === selectable),
     all = total(causes.data || []);
   const isSelected = f => selected === 'all' || selected.has(f.id);
   const select = (id, on) => {
@@ -163,15 +204,16 @@ function Deliveries({list, causes, filter, params, onChange, isForAll, replay, o
     setSelected(new Set());
     return result;
   };
-  // Deliveries are replayed by their ids at their webhooks.
-  const replayChosen = async () => {
+  // Deliveries are replayed or dismissed by their ids at their webhooks.
+  const forChosen = async send => {
     const byWebhook = new Map();
     for (const f of list.rows.filter(isSelected))
       byWebhook.set(f.webhook_id, [...(byWebhook.get(f.webhook_id) || []), f.id]);
-    const data = {replayed: 0, job_id: undefined};
+    const data = {replayed: 0, count: 0, job_id: undefined};
     for (const [webhookId, ids] of byWebhook) {
-      const result = await replay({failure_ids: ids}, webhookId);
-      data.replayed += result.data.replayed;
+      const result = await send({failure_ids: ids}, webhookId);
+      data.replayed += result.data.replayed ?? 0;
+      data.count += result.data.count ?? 0;
       data.job_id ||= result.data.job_id;
     }
     setSelected(new Set());
@@ -183,7 +225,7 @@ function Deliveries({list, causes, filter, params, onChange, isForAll, replay, o
     ${
       replay &&
       html`<td onClick=${e => e.stopPropagation()}><input type="checkbox" aria-label=${'Select ' + f.id}
-      disabled=${f.status !== 'dead'} checked=${f.status === 'dead' && isSelected(f)}
+      disabled=${f.status !== selectable} checked=${f.status === selectable && isSelected(f)}
       onChange=${e => select(f.id, e.target.checked)}/></td>`
     }
     <td class="failure"><button class="plain" aria-haspopup="dialog"><${Text}>${f.event}</></button>
@@ -197,12 +239,12 @@ function Deliveries({list, causes, filter, params, onChange, isForAll, replay, o
       html`<td class="clip hide"><${Link} href=${`/webhooks/${f.webhook_id}/failures`}
         onClick=${e => e.stopPropagation()}><${Text}>${f.webhook_name}</></></td>`
     }
-    <td class="clip hide soft"><${Text}>${reasonOf(f)}</></td>
+    <td class="clip hide soft" title=${reasonOf(f)}><${Text}>${reasonOf(f)}</></td>
     <td class="hide"><${Time} at=${f.failed_at}/></td>
     <td class="num">${
-      f.status === 'dead' && replay
+      f.status === selectable && replay
         ? html`<${ActionButton} class="mini" action=${() => replay({failure_id: f.id}, f.webhook_id)}
-          success="Queued">Resend</>`
+          success="Queued">Replay</>`
         : html`<${Badge} is=${f.status}/>`
     }</td></tr>`;
   const selectAll = html`<input type="checkbox" aria-label="Select all" checked=${selected === 'all'}
@@ -212,9 +254,9 @@ function Deliveries({list, causes, filter, params, onChange, isForAll, replay, o
     ...(replay ? [[selectAll, 46]] : []),
     ['Event'],
     ...(isForAll ? [['Webhook', 170, 'hide']] : []),
-    ['Cause', 170, 'hide'],
+    ['Cause', 170, 'hide failure-cause'],
     ['Failed', 110, 'hide'],
-    [html`<span class="skip">Actions</span>`, 136, 'action'],
+    [html`<span class="skip">Actions</span>`, 120, 'action'],
   ];
   const chosen = selected === 'all' ? all : selected.size;
   const actions =
@@ -230,13 +272,19 @@ function Deliveries({list, causes, filter, params, onChange, isForAll, replay, o
         ? html`<${ReplayButton} count=${all} asks=${causes.at_least || isForAll}
           replay=${() => replaySelected(replayBody(filter))}
           onOpenDialog=${onOpenDialog}>Replay selected</>`
-        : html`<${ActionButton} action=${replayChosen} success=${replayResult}>Replay selected</>`
+        : html`<${ActionButton} action=${() => forChosen(replay)} success=${replayResult}>Replay selected</>`
+    }
+    ${
+      dismiss &&
+      (selected === 'all'
+        ? html`<button type="button" onClick=${() => onDismiss()}>Dismiss selected …</button>`
+        : html`<${ActionButton} action=${() => forChosen(dismiss)} success=${dismissResult}>Dismiss selected</>`)
     }`;
   return html`<${Table} title=${title(list, params, all, causes.at_least)} list=${list} row=${row} heads=${heads}
     actions=${actions} openId=${params.failure} onStep=${f => open(f)}/>`;
 }
 
 const title = (list, params, all, atLeast) =>
-  params.replayed === '1' || (all === 0 && list.rows.length > 0)
+  statusOf(params) !== 'dead' || (all === 0 && list.rows.length > 0)
     ? 'Deliveries'
     : (atLeast ? 'At least ' : '') + plural(all, 'failed delivery', 'failed deliveries');

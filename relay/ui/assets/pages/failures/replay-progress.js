@@ -55,7 +55,7 @@ export function ReplayProgress({id, replays, onFinish}) {
   }
   ${
     shown.length > 0 &&
-    html`<${Panel} title="Replays"><div class="stack">
+    html`<${Panel} title="Replays and resends"><div class="stack">
     ${shown.map(job => html`<${Job} key=${job.id} job=${job} onStop=${jobs.reload}/>`)}</div></>`
   }`;
 }
@@ -66,6 +66,11 @@ function Results({job: {kind, results}}) {
   return html`<p data-results><b>${count(succeeded)} arrived</b>,${' '}
     <span class=${failed > 0 ? 'fault' : ''}>${count(failed)} failed${kind === 'replay' && ' again'}</span>,${' '}
     ${dropped > 0 && `${count(dropped)} not sent, `}${count(waiting)} still waiting</p>`;
+}
+
+function subjectOf(job) {
+  if (job.kind === 'resend') return job.delivered ? 'All events' : 'Missed events';
+  return job.dismissed ? 'Dismissed deliveries' : 'Failed deliveries';
 }
 
 function Job({job, onStop}) {
@@ -83,7 +88,7 @@ function Job({job, onStop}) {
   return html`<div class="stack tight" data-job=${job.status}>
     <div class="row spread">
       <span class="row"><${Badge} is=${job.status === 'finished' && isOpen(job) ? 'replaying' : job.status}/><span>
-        ${job.kind === 'resend' ? 'Missed events' : 'Failed deliveries'}
+        ${subjectOf(job)}
         ${job.event && html`: <${Text}>${job.event}</>`}${cause && html`, <${Text}>${cause}</>`}
         ${job.since && html`, from <${Time} exact at=${job.since}/>`}
         ${job.until && html`, to <${Time} exact at=${job.until}/>`}

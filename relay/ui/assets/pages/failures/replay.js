@@ -1,5 +1,5 @@
 // @ts-check
-// The replay of many deliveries: the dialog that counts and starts it.
+// A replay or resend of many deliveries: the dialog that counts and starts it.
 import {
   html,
   useState,
@@ -9,6 +9,7 @@ import {
   count,
   hasRole,
   plural,
+  ApiText,
   Link,
   Text,
 } from '../../kit.js';
@@ -35,6 +36,11 @@ export const replayResult = ({data}) =>
     ? 'Replay runs in the background. Its progress is shown with the failed deliveries.'
     : 'Replaying ' + plural(data.replayed, 'delivery', 'deliveries');
 
+const resendResult = ({data}) =>
+  data.job_id
+    ? 'Resending in the background. The progress is shown with the failed deliveries.'
+    : 'Resending ' + plural(data.replayed, 'event');
+
 const leftOutReasons = {
   switched_off: 'switched off',
   paused: 'paused',
@@ -56,60 +62,58 @@ export const LeftOut = ({of = []}) =>
     </div>`;
   });
 
-const kinds = [
-  ['failed', 'Failed deliveries'],
-  ['missing', 'Missed events'],
+const resendKinds = [
+  ['all', 'All events'],
+  ['missing', 'Only missed events'],
 ];
 const descriptions = {
   failed: 'Each delivery gets a fresh set of retries. If it fails again, it returns to the list.',
+  all: 'Also the events that the receiver already got – for example after it has lost data. They keep their IDs.',
   missing:
     'Events that this webhook should have received but didn’t – for example because it was switched off.',
 };
 const fields = ['since', 'until', 'event', 'per_second'];
 
-// requestBody returns the body of the API request, or undefined while the first time of missed events isn't set.
-function requestBody(isMissing, {event, response_code, error, per_second, asAccepted, ...range}) {
+// requestBody returns the body of the API request, or undefined while the start of a resend isn't set.
+function requestBody(kind, {event, response_code, error, per_second, asAccepted, dismissed, ...range}) {
   const times = timeFilter(range);
-  if (isMissing && !times.since) return undefined;
+  if (kind !== 'failed' && !times.since) return undefined;
   return {
-    ...(isMissing
-      ? {...times, ...(event && {event}), missing: true}
-      : replayBody({...times, event, response_code, error})),
+    ...replayBody({...times, event, response_code, error}),
+    ...(kind === 'missing' && {missing: true}),
+    ...(dismissed && {dismissed}),
     ...(per_second && {per_second: Number(per_second)}),
-    ...(asAccepted && !isMissing && {as_accepted: true}),
+    ...(asAccepted && {as_accepted: true}),
   };
 }
 
 /**
- * ReplayDialog counts the deliveries first. Only what was counted can be replayed. Without an id, it is for all
- * webhooks.
+ * ReplayDialog replays failed deliveries, or with isResend resends the events of a time range. Only what it has counted
+ * can be sent. Without an id, it is for all webhooks.
  *
- * @param {{id?: string, params: Record<string, string>, missing?: boolean, onClose: () => void,
+ * @param {{id?: string, params: Record<string, string>, isResend?: boolean, onClose: () => void,
  *   onReplay: (result: any) => void}} props params are those of the page: its filter is suggested
  */
-export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
+export function ReplayDialog({id, params, isResend = false, onClose, onReplay}) {
   const {range = '', since = '', until = '', event = '', response_code = '', error: cause = ''} = params;
-  const [kind, setKind] = useState(missing ? 'missing' : 'failed'),
+  const [kind, setKind] = useState(isResend ? 'all' : 'failed'),
     [form, setForm] = useState({
       ...{range, since, until, event, response_code, error: cause},
-      ...{per_second: '', asAccepted: false},
+      ...{per_second: '', asAccepted: false, dismissed: params.status === 'dismissed'},
     }),
     [counted, setCounted] = useState(/** @type {Record<string, any>} */ ({}));
   const change = values => setForm(now => ({...now, ...values}));
-  const isMissing = kind === 'missing';
-  // Missed events need a first time.
-  const values = isMissing && !form.range && !form.since && !form.until ? {...form, range: '24h'} : form;
-  const body = requestBody(isMissing, values),
+  const body = requestBody(kind, form),
     key = JSON.stringify(body || null),
     settledKey = useDebounced(key);
   const send = request =>
-    apiRequest('POST', request.missing ? `/api/webhooks/${id}/resend` : failurePaths(id).replay, request);
+    apiRequest('POST', isResend ? `/api/webhooks/${id}/resend` : failurePaths(id).replay, request);
   useEffect(() => {
     if (settledKey === 'null') return;
     let cancelled = false;
     const put = result => cancelled || setCounted({key: settledKey, ...result});
     send({...JSON.parse(settledKey), dry_run: true}).then(
-      ({data}) => put({found: data}),
+      ({data, warnings}) => put({found: {...data, warnings}}),
       error => put({error}),
     );
     return () => {
@@ -117,13 +121,15 @@ export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
     };
   }, [settledKey]);
   const {found, error} = counted.key === key ? counted : {found: undefined, error: undefined};
-  const deliveries = found?.count === 1 ? 'delivery' : 'deliveries';
+  const [verb, one, many] = isResend ? ['Resend', 'event', 'events'] : ['Replay', 'delivery', 'deliveries'];
+  const noun = found?.count === 1 ? one : many;
   const status = () => {
     if (error) return !fields.includes(error.field) && html`<${ErrorNote} error=${error}/>`;
     if (!body) return html`<p class="soft">Choose a start date.</p>`;
     if (!found) return html`<p class="soft">Counting …</p>`;
-    return html`<p>${found.at_least && 'At least '}<b data-count>${count(found.count)}</b> ${deliveries} will be
-      replayed.</p><${LeftOut} of=${found.left_out}/>`;
+    return html`<p>${found.at_least && 'At least '}<b data-count>${count(found.count)}</b> ${noun} will be sent.</p>
+      ${found.warnings?.map(w => html`<div class="note warn">Note: <${ApiText}>${w.message}</></div>`)}
+      <${LeftOut} of=${found.left_out}/>`;
   };
   const replay = async () => {
     const result = await send(body);
@@ -132,11 +138,10 @@ export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
     return result;
   };
   const timeError = fieldError(error, 'since') || fieldError(error, 'until');
-  return html`<${Modal} title=${id ? 'Replay deliveries' : 'Replay for all webhooks'} onClose=${onClose}>
-    ${id && html`<${Choices} label="Deliveries" value=${kind} onChange=${setKind} options=${kinds}/>`}
+  return html`<${Modal} title=${id ? `${verb} ${many}` : 'Replay for all webhooks'} onClose=${onClose}>
+    ${isResend && html`<${Choices} label="Events" value=${kind} onChange=${setKind} options=${resendKinds}/>`}
     <p class="soft">${descriptions[kind]}</p>
     ${
-      !isMissing &&
       (form.error || form.response_code) &&
       html`<div class="row"><span>Only those that failed with
       <b> <${Text}>${form.error ? errorTitle(form.error) : 'HTTP ' + form.response_code}</></b></span>
@@ -144,7 +149,7 @@ export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
         All causes</button></div>`
     }
     <div class="field"><span class="label">Time</span>
-      <div class="times"><${TimeRange} key=${kind} params=${values} onChange=${change} required=${isMissing}/></div>
+      <div class="times"><${TimeRange} params=${form} onChange=${change} required=${isResend}/></div>
       ${timeError && html`<span class="fault" role="alert">${timeError}</span>`}</div>
     <div class="two">
       <${Field} label="Event type (optional)" error=${fieldError(error, 'event')}
@@ -155,12 +160,13 @@ export function ReplayDialog({id, params, missing = false, onClose, onReplay}) {
           onInput=${e => change({per_second: e.target.value})}/></>
     </div>
     ${
-      !isMissing &&
+      !isResend &&
       hasRole('resend') &&
       html`<${Checkbox} checked=${form.asAccepted} onChange=${asAccepted => change({asAccepted})}>
-      Use the filter and plugins from when the event was published</>`
+      Use the plugins from when the event was published</>`
     }
     <div class="stack tight" role="status">${status()}</div>
     <div class="row"><${ActionButton} class="main" disabled=${!found || found.count === 0} action=${replay}
-      success=${replayResult}>${found ? `Replay ${count(found.count)} ${deliveries}` : 'Replay'}</></div></>`;
+      success=${isResend ? resendResult : replayResult}>
+      ${found ? `${verb} ${count(found.count)} ${noun}` : verb}</></div></>`;
 }

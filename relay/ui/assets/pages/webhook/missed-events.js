@@ -53,8 +53,8 @@ export function MissedEvents({w: {id, switched_on_at: switchedOn}}) {
   };
   return html`<section class="note warn row spread" aria-label="Missed events">
     <p role="status"><b>${found.at_least && 'At least '}${plural(found.count, 'event was', 'events were')} missed</b>
-      ${' '}while this webhook was switched off. Send ${found.count === 1 ? 'it' : 'them'}?</p>
+      ${' '}while this webhook was switched off. Resend ${found.count === 1 ? 'it' : 'them'}?</p>
     <div class="row"><${ActionButton} class="main" action=${send} success=${text => text}>
-      Send ${found.at_least ? 'all' : plural(found.count, 'event')}</>
-      <button type="button" onClick=${close}>Don’t send</button></div></section>`;
+      Resend ${found.at_least ? 'all' : plural(found.count, 'event')}</>
+      <button type="button" onClick=${close}>Don’t resend</button></div></section>`;
 }

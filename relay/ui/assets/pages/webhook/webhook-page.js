@@ -14,6 +14,7 @@ import {
 } from '../../kit.js';
 import {StateBadge, Loaded, Tabs, ActionButton} from '../../components/parts.js';
 import {MissedEvents} from './missed-events.js';
+import {ResendEvents} from './repairs.js';
 import {SendTest} from './send-test.js';
 import {WebhookStatus} from './webhook-status.js';
 
@@ -26,6 +27,7 @@ import {WebhookStatus} from './webhook-status.js';
  */
 export function WebhookPage({webhook, tab, tabs, onChange, children, ...status}) {
   const [test, setTest] = useState(0); // counts clicks on Send Test; 0 hides the panel
+  const [resends, setResends] = useState(0);
   useEffect(() => {
     if (webhook.data) setTitle(webhook.data.name);
   }, [webhook.data]);
@@ -54,10 +56,11 @@ export function WebhookPage({webhook, tab, tabs, onChange, children, ...status})
         }
       </div>
       ${
-        hasRole('customer') &&
+        hasRole('replay') &&
         html`<div class="row">
-        <${PauseButton} w=${w} onChange=${webhook.reload}/>
-        <button class="main" onClick=${() => setTest(test + 1)}>Send Test</button>
+        <${ResendEvents} id=${w.id} onResend=${() => setResends(resends + 1)}/>
+        ${hasRole('customer') && html`<${PauseButton} w=${w} onChange=${webhook.reload}/>`}
+        ${hasRole('customer') && html`<button class="main" onClick=${() => setTest(test + 1)}>Send Test</button>`}
       </div>`
       }
     </div>
@@ -66,7 +69,8 @@ export function WebhookPage({webhook, tab, tabs, onChange, children, ...status})
     ${children}
     ${test > 0 && html`<${SendTest} w=${w} clicks=${test} onClose=${() => setTest(0)}/>`}
     <${Tabs} label="Webhook" current=${tabAddress(w, current)} tabs=${links(w)}/>
-    <${Page} key=${current} w=${w} onChange=${webhook.reload} onSave=${webhook.replace}/>`}</></div>`;
+    <${Page} key=${current} w=${w} resends=${resends}
+      onChange=${webhook.reload} onSave=${webhook.replace}/>`}</></div>`;
 }
 
 const tabAddress = (/** @type {{id: string}} */ w, /** @type {string} */ tab) =>

@@ -3,6 +3,7 @@
 import {html, apiRequest, eventAddress, hasRole, plural, Age, ApiText, Link} from '../../kit.js';
 import {ActionButton, stateColours} from '../../components/parts.js';
 import {OutageActions, OutageText} from './outages.js';
+import {TryNow} from './repairs.js';
 
 /**
  * @typedef {import('../../text/problem-text.js').Problem} Problem
@@ -19,6 +20,7 @@ export function WebhookStatus({w, problem, outage, onChange}) {
   return html`<section class=${'note status ' + stateColours[state.severity === 'ok' ? 'notice' : state.severity]}
     aria-label="Status">
     ${state.severity !== 'ok' && html`<${StateText} state=${state} pending=${w.pending} problem=${problem}/>`}
+    <${TryNow} w=${w} onChange=${onChange}/>
     ${
       outage &&
       html`<div class="row spread" data-outage=${w.id}><p><${OutageText} outage=${outage}/></p>

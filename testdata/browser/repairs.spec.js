@@ -1,0 +1,79 @@
+// Failures are dismissed, waiting deliveries are tried now, and a time range is resent.
+import {expectAccessible} from './fixtures/axe.js';
+import {closeDialog, phone, screenshots} from './fixtures/page.js';
+import {expect, test} from './fixtures/test.js';
+
+test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8'}});
+
+async function expectToFit(page, name) {
+  for (const size of [phone, {width: 1440, height: 900}]) {
+    await page.setViewportSize(size);
+    await screenshots(page, `${name}-${size.width}`);
+    await expect
+      .poll(() => page.evaluate('document.documentElement.scrollWidth'))
+      .toBeLessThanOrEqual(size.width);
+  }
+}
+
+test('failures are dismissed, and can still be replayed', async ({page, node, receiver}) => {
+  const hook = await node.addWebhook({name: 'Warehouse Rotterdam', url: receiver.url, max_retries: 1});
+  receiver.respond = ({event}) => ({status: event === 'order.created' ? 422 : 500, body: 'unknown SKU'});
+  await node.publishMany(3, 'order.created');
+  await node.publishMany(2, 'order.shipped');
+  await node.waitForFailures(hook, 5);
+  const button = name => page.getByRole('button', {name, exact: true});
+
+  await page.goto('/webhooks/failures');
+  const cause = page.getByRole('listitem').filter({hasText: '422'});
+  await expect(cause).toContainText('Warehouse Rotterdam');
+  await page.getByRole('checkbox', {name: 'Select all'}).check();
+  await expectToFit(page, 'repairs-list');
+  await cause.getByRole('button', {name: 'Dismiss'}).click();
+  await expect(button('Dismiss 3 deliveries')).toBeEnabled();
+  await expectToFit(page, 'repairs-dismiss');
+  await button('Dismiss 3 deliveries').click();
+  await expect(page.getByRole('heading', {name: '2 failed deliveries'})).toBeVisible();
+
+  await button('order.shipped').first().click();
+  await button('Dismiss').click();
+  await expect(page.getByRole('dialog').locator('.badge')).toHaveText('Dismissed');
+  await closeDialog(page);
+  await expect(page.getByRole('heading', {name: '1 failed delivery'})).toBeVisible();
+
+  receiver.respond = () => {};
+  await page.getByRole('combobox', {name: 'Status'}).selectOption('dismissed');
+  await button('Replay these 3 …').click();
+  await button('Replay 3 deliveries').click();
+  await expect(page.getByText('3 arrived')).toBeVisible();
+});
+
+test('a customer tries now, and resends an hour and one event', async ({page, node, receiver}) => {
+  await node.addKey({name: 'Me', role: 'admin'});
+  const hook = await node.addWebhook({url: receiver.url, customer: 'green'});
+  receiver.respond = () => ({status: 503, headers: {'Retry-After': '1800'}});
+  await node.must(202, 'POST', '/api/events', {event: 'order.created', customer: 'green', data: {}});
+  await node.waitForAttempts(hook, 1);
+  receiver.respond = () => {};
+  const button = name => page.getByRole('button', {name, exact: true});
+
+  await page.goto((await node.must(201, 'POST', '/api/portal-links', {customer: 'green'})).data.url);
+  await page.getByRole('link', {name: 'Orders'}).click();
+  await expect(button('Try now')).toBeVisible();
+  await expectToFit(page, 'repairs-try');
+  await button('Try now').click();
+  await node.waitForAttempts(hook, 2);
+
+  await button('Resend …').click();
+  await expect(button('Resend 1 event')).toBeEnabled();
+  await expectToFit(page, 'repairs-resend');
+  await expectAccessible(page);
+  await button('Resend 1 event').click();
+  await node.waitForAttempts(hook, 3);
+
+  await page
+    .getByRole('row', {name: /order.created/})
+    .first()
+    .click();
+  await button('Resend').click();
+  await node.waitForAttempts(hook, 4);
+});
