@@ -3,8 +3,6 @@ package failures
 import (
 	"context"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -75,25 +73,7 @@ func (h Handler) auditDismissal(w *relay.Webhook, selected *relay.ReplayJob) err
 	target := h.Node.KeyStore.TenantName(h.Tenant)
 	if w != nil {
 		target = w.ID
+		selected.Webhook = w.Ordinal
 	}
-	return h.Node.Audit.RecordAudit(h.Audited(target, auditDetails(selected)...))
-}
-
-// auditDetails returns what a dismissal selects, for the audit log.
-func auditDetails(j *relay.ReplayJob) (details []relay.Change) {
-	const maxLength = 2000
-	add := func(given bool, field, value string) {
-		if given {
-			details = append(details, relay.Change{Field: field, New: new(value[:min(len(value), maxLength)])})
-		}
-	}
-
-	add(len(j.Failures) > 0, "failure_id", strings.Join(j.Failures, ", "))
-	add(j.Since != 0, "since", relay.FormatTime(j.Since/1000))
-	add(j.Until != 0, "until", relay.FormatTime(j.Until/1000))
-	add(details == nil, "all", "true")
-	add(j.Event != "", "event", j.Event)
-	add(j.ResponseCode != 0, "response_code", strconv.Itoa(j.ResponseCode))
-	add(j.Error != "", "error", relay.WithoutQuotes(j.Error))
-	return details
+	return h.Node.Audit.RecordAudit(h.Audited(target, h.Jobs.For(h.Request).AuditDetails(selected)...))
 }

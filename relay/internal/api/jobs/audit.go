@@ -11,8 +11,8 @@ import (
 // maxAuditedFailures limits how many failures and events an audit record names. The log keeps 100,000 records.
 const maxAuditedFailures = 50
 
-// auditDetails returns what a job selects, for the audit log.
-func (h Handler) auditDetails(j *relay.ReplayJob) []relay.Change {
+// AuditDetails returns what a job selects, for the audit log.
+func (h Handler) AuditDetails(j *relay.ReplayJob) []relay.Change {
 	return append(h.FailureDetails(j.Webhook, j.Failures),
 		timeDetail("since", j.Since),
 		timeDetail("until", j.Until),
@@ -20,7 +20,8 @@ func (h Handler) auditDetails(j *relay.ReplayJob) []relay.Change {
 		web.Detail("event", j.Event),
 		web.Detail("response_code", j.ResponseCode),
 		web.Detail("error", relay.WithoutQuotes(j.Error)),
-		web.Detail("missing", j.Kind == relay.JobResend),
+		web.Detail("missing", j.Kind == relay.JobResend && !j.Delivered),
+		web.Detail("dismissed", j.Dismissed),
 		web.Detail("while_switched_off", j.WhileOff),
 		web.Detail("as_accepted", j.AsAccepted),
 		web.Detail("per_second", j.PerSecond),
@@ -28,12 +29,12 @@ func (h Handler) auditDetails(j *relay.ReplayJob) []relay.Change {
 	)
 }
 
-// cancelDetails is auditDetails for a record whose target is the job instead of its webhook.
+// cancelDetails is AuditDetails for a record whose target is the job instead of its webhook.
 func (h Handler) cancelDetails(j *relay.ReplayJob) (details []relay.Change) {
 	if w := h.Node.Registry.Webhook(j.Webhook); w != nil {
 		details = append(details, web.Detail("webhook_name", w.Name), web.Detail("webhook_id", w.ID))
 	}
-	return append(details, h.auditDetails(j)...)
+	return append(details, h.AuditDetails(j)...)
 }
 
 func timeDetail(field string, unixMS int64) relay.Change {

@@ -152,7 +152,7 @@ func (h Handler) StartOrCount(f *Fields, w *relay.Webhook, j *relay.ReplayJob) (
 	if w != nil {
 		target = w.ID
 	}
-	if j, err = h.Jobs.StartJob(h.Audited(target, h.auditDetails(j)...), j); err != nil {
+	if j, err = h.Jobs.StartJob(h.Audited(target, h.AuditDetails(j)...), j); err != nil {
 		return s, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), awaitJobTime)
