@@ -32,6 +32,8 @@ type ReplayJob struct {
 
 	// Automatic selects the failures of an outage that no automatic job has replayed: see Webhook.AutoReplay.
 	Automatic bool `json:"automatic,omitempty" since:"7"`
+	// Unsent selects only the events that count as Unsent.
+	Unsent bool `json:"unsent,omitempty" since:"9"`
 	// WhileOff selects only the events that the webhook missed because it was switched off.
 	WhileOff bool `json:"while_switched_off,omitempty" since:"8"`
 

@@ -44,6 +44,8 @@ type Webhook struct {
 	// before it, oldest first. They tell why an event was not sent.
 	SubscribedAt int64          `json:"subscribed_at,omitempty" since:"8,gateway"`
 	Earlier      []Subscription `json:"earlier,omitempty" since:"8,gateway"`
+	// UnsentDismissedAt is the time up to which events don't count as Unsent, in unix ms.
+	UnsentDismissedAt int64 `json:"unsent_dismissed_at,omitempty" since:"9"`
 
 	TimeoutSeconds int   `json:"timeout_seconds"`
 	MaxRetries     int   `json:"max_retries"` // maximum attempts, including the first
@@ -192,7 +194,12 @@ func (w *Webhook) Status() (status, reason string) {
 
 // DeliveryCounts has the numbers of a webhook's unfinished deliveries, and of those that have failed and were not
 // replayed.
-type DeliveryCounts struct{ Pending, Failed int }
+type DeliveryCounts struct {
+	Pending, Failed int
+	Unsent          Unsent `json:",omitzero"`
+	// LateSince is when the event of the oldest pending delivery was accepted (unix ms), if that is over LateAfter ago.
+	LateSince int64 `json:",omitempty"`
+}
 
 // DeliveryHealth tells how an active webhook's deliveries are doing. Status is "" (fine), "failing" or "breaker_open".
 type DeliveryHealth struct {

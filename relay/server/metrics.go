@@ -28,6 +28,7 @@ func (n *Node) metrics() func(*relay.Tenant) prometheus.Gatherer {
 			collectPlugins(ch, n.plugins, n.keys, only)
 			collectWorst(ch, n.replicas.Partitions, n.webhooks, n.keys, only)
 			n.collectInbound(ch, only)
+			n.collectAttention(ch, only)
 		}))
 		return prometheus.Gatherers{r, own}
 	}

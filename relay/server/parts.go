@@ -400,6 +400,7 @@ func (n *Node) newAPI() (*api.Server, error) {
 		Jobs:           replicas.Jobs,
 		Backups:        replicas,
 		Receivers:      replicas.Health,
+		Refused:        replicas.Outages.Refused,
 		Health:         replicas.Cluster,
 		Cluster:        replicas.Cluster,
 		Lease:          replicas.Metadata,

@@ -124,6 +124,7 @@ func Start(ctx context.Context, config Config, machine Machine) (*Node, error) {
 		n.watchDamage,
 		n.serveAPI,
 		n.serveInbound,
+		n.announceAttention,
 	} {
 		if err := step(ctx); err != nil {
 			n.close()

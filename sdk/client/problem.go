@@ -27,7 +27,7 @@ type Problem struct {
 	WebhookID   string       `json:"webhook_id"`
 	WebhookName string       `json:"webhook_name"`
 	URL         string       `json:"url"`
-	Problem     string       `json:"problem"` // on_hold disabled plugin_stopped failing key_blocked limited failed_deliveries
+	Problem     string       `json:"problem"` // such as on_hold, failed_deliveries, unsent_events or late
 	State       WebhookState `json:"state"`
 	Message     string       `json:"message"` // the cause, such as "HTTP 401: Invalid signature"
 	Since       time.Time    `json:"since"`
@@ -36,6 +36,8 @@ type Problem struct {
 	Pending          int64     `json:"pending"`
 	OldestPendingAt  time.Time `json:"oldest_pending_at"`
 	FailedDeliveries int       `json:"failed_deliveries"` // that were not replayed
+	UnsentEvents     int       `json:"unsent_events"`
+	Late             bool      `json:"late"` // deliveries have waited too long, or will
 	// With key_blocked, EventID is the event that holds up OrderingKey.
 	EventID     string `json:"event_id"`
 	OrderingKey string `json:"ordering_key"`
@@ -48,7 +50,7 @@ func (c *Client) ListProblems(ctx context.Context) iter.Seq2[*Problem, error] {
 	return list[Problem](ctx, c, "/api/problems", nil, 0)
 }
 
-// ListLimited lists the webhooks whose deliveries wait for a limit. ListProblems leaves them out.
+// ListLimited lists the webhooks whose deliveries wait for a limit. ListProblems has only the late ones.
 func (c *Client) ListLimited(ctx context.Context) iter.Seq2[*Problem, error] {
 	return list[Problem](ctx, c, "/api/problems", filters("limited", "true"), 0)
 }

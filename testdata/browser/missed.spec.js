@@ -63,3 +63,30 @@ test('the portal offers a customer its missed events', async ({page, node, recei
   await page.getByRole('button', {name: 'Resend 1 event'}).click();
   await node.waitForAttempts(hook, 1);
 });
+
+test('the overview is green only when refused and unsent events are settled', async ({
+  page,
+  node,
+  receiver,
+}) => {
+  const hook = await node.addWebhook({name: 'Big orders', url: receiver.url, filter: 'data.total > 100'});
+  const paused = await node.addWebhook({name: 'Warehouse', url: receiver.url, paused: true});
+  for (const total of ['150.00', 150]) await node.publish('order.created', {total});
+  await expect(node.publish('order.craeted', {})).rejects.toThrow('unknown event type');
+
+  await page.goto('/webhooks/overview');
+  const refused = page.getByRole('region', {name: 'Refused events'});
+  await expect(refused).toContainText('The event type is missing or unknown.');
+  await expect(page.getByRole('region', {name: 'Problems'})).toContainText(/1 unsent.*2 waiting/s);
+  await look(page, 'attention');
+
+  await refused.getByRole('button', {name: 'Dismiss'}).click();
+  await node.must(200, 'PATCH', '/api/webhooks/' + paused, {paused: false});
+  await node.must(200, 'PATCH', '/api/webhooks/' + hook, {filter: 'double(data.total) > 100.0'});
+  await page.getByRole('link', {name: 'Big orders'}).click();
+  await page.getByRole('button', {name: 'Send 1 event'}).click();
+  await node.waitForAttempts(hook, 2);
+
+  await page.goto('/webhooks/overview');
+  await expect(page.getByText('Everything is all right.')).toBeVisible();
+});

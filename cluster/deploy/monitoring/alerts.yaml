@@ -149,18 +149,33 @@ groups:
         annotations:
           summary: "The receivers of {{ $value }} webhooks are down"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayreceiverdown
-      - alert: EdgerelayDeliveriesLate
-        expr: 'max by (job, cluster, namespace, service) (edgerelay_oldest_pending_seconds) > 3600'
-        for: 5m
+      - alert: EdgerelayEventsRefused
+        expr: 'max by (job, cluster, namespace, service) (edgerelay_attention{figure="refused_events"}) > 0'
+        for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "A delivery has waited for {{ $value | humanizeDuration }}"
+          summary: "{{ $value }} events were refused"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayeventsrefused
+      - alert: EdgerelayEventsUnsent
+        expr: 'max by (job, cluster, namespace, service) (edgerelay_attention{figure="unsent_events"}) > 0'
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} events should have been sent and were not"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayeventsunsent
+      - alert: EdgerelayDeliveriesLate
+        expr: 'max by (job, cluster, namespace, service) (edgerelay_attention{figure="late_webhooks"}) > 0'
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} webhooks have late deliveries"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydeliverieslate
       - alert: EdgerelayDeliveriesFailed
-        expr: 'sum by (job, cluster, namespace, service) (increase(edgerelay_deliveries_dead_total[1h])) > 0'
+        expr: 'max by (job, cluster, namespace, service) (edgerelay_attention{figure="failed_deliveries"}) > 0'
+        for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "About {{ $value | printf `%.0f` }} deliveries failed for good in the last hour"
+          summary: "{{ $value }} deliveries have failed"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydeliveriesfailed
       - alert: EdgerelayRetentionWontFit
         expr: 'edgerelay_node_problem{kind="short_retention"} == 1'

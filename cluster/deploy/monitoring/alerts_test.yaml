@@ -23,8 +23,11 @@ tests:
       - {series: 'edgerelay_follower_lag_entries{instance="a"}', values: '10000x30 10001x70'}
       - {series: 'edgerelay_breakers{instance="a", state="open"}', values: '0x30 2x70'}
       - {series: 'edgerelay_breakers{instance="a", state="closed"}', values: '5x30 3x70'}
-      - {series: 'edgerelay_oldest_pending_seconds{instance="a"}', values: '3600x30 3601x70'}
-      - {series: 'edgerelay_deliveries_dead_total{instance="a"}', values: '5x30 6+1x70'}
+      - {series: 'edgerelay_attention{instance="a", figure="refused_events"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_attention{instance="b", figure="refused_events"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_attention{instance="a", figure="unsent_events"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_attention{instance="a", figure="late_webhooks"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_attention{instance="a", figure="failed_deliveries"}', values: '0x30 1x70'}
       - {series: 'edgerelay_failures_deleted_total{instance="a", reason="disk_space"}', values: '5x30 6+1x70'}
       - {series: 'edgerelay_deliveries_paused{instance="a"}', values: '0x30 1x70'}
       # Time starts at 0, so these backups are 24 and 26 hours old. The node b lags behind.
@@ -54,6 +57,8 @@ tests:
           - {labels: '{alertname="EdgerelayCommitsSlow"}', value: 1}
           - {labels: '{alertname="EdgerelayFollowerBehind"}', value: 1}
           - {labels: '{alertname="EdgerelayReceiverDown"}', value: 1}
+          - {labels: '{alertname="EdgerelayEventsRefused"}', value: 1}
+          - {labels: '{alertname="EdgerelayEventsUnsent"}', value: 1}
           - {labels: '{alertname="EdgerelayDeliveriesLate"}', value: 1}
           - {labels: '{alertname="EdgerelayDeliveriesFailed"}', value: 1}
           - {labels: '{alertname="EdgerelayFailuresDeleted"}', value: 1}

@@ -21,6 +21,7 @@ type KeyStore struct {
 	byHash      map[[32]byte]*relay.Key
 	byID        map[string]*relay.Key
 	lists       map[keyList][]*relay.Key
+	revoked     []*relay.Key // oldest first
 	everHadKeys bool
 	// used has the time when each key was last used on this node, in unix seconds, by key id.
 	used      map[string]int64
@@ -96,6 +97,7 @@ func (ks *KeyStore) DeleteKey(id string) {
 		delete(ks.byID, id)
 		delete(ks.used, id)
 		ks.unlist(k)
+		ks.noteRevoked(k)
 	}
 }
 

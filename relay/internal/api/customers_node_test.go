@@ -235,6 +235,9 @@ func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 				if pattern == "/api/failures/replay" { // the ids of new jobs are random
 					sent = append([]string{`{"all":true,"dry_run":true}`}, sent[1:]...)
 				}
+				if operation == "DELETE /api/refused-events" { // only the first request dismisses any
+					n.Ask(t, method, pattern, "", who.key)
+				}
 				// The other customer's ids in the path.
 				if strings.Contains(pattern, "{") && operation != "PUT /api/event-types/{id}" { // which creates any id
 					for _, id := range []string{hidden.ID, job, link, "event-1"} {

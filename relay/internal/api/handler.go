@@ -46,7 +46,7 @@ func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 	defer r.finish()
 	defer r.failOnPanic()
 	if err := r.dispatch(); err != nil {
-		r.Fail(err)
+		r.refuse(err)
 	}
 }
 
@@ -54,7 +54,7 @@ func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 func (s *Server) reject(ctx *fasthttp.RequestCtx, err error) {
 	web.Drain(ctx)
 	r := s.begin(ctx)
-	r.Fail(err)
+	r.refuse(err)
 	r.finish()
 }
 
@@ -141,7 +141,7 @@ func (r *call) admit() error {
 // deferred.
 func (r *call) failOnPanic() {
 	if p := recover(); p != nil {
-		r.Fail(fmt.Errorf("panic: %v\n%s", p, debug.Stack()))
+		r.refuse(fmt.Errorf("panic: %v\n%s", p, debug.Stack()))
 	}
 }
 

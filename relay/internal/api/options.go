@@ -50,6 +50,7 @@ type Options struct {
 	Tester        webhooks.Tester
 	Plugins       dryrun.PluginHost
 	Receivers     problems.Receivers
+	Refused       problems.RefusedStore
 	Deliveries    dryrun.Deliveries
 	Registry      *registry.Registry
 	Types         *catalogue.Types

@@ -48,12 +48,12 @@ func TestPublishKeySeesNoResponses(t *testing.T) {
 }
 
 // A webhook is a problem while it has failed deliveries, or if the gateway has disabled it. One that a person paused is
-// not.
+// not, as long as nothing waits for it.
 func TestProblems(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		n.Subscribe(t, servertest.Respond(t, 200, ""), "")
-		n.Subscribe(t, servertest.Respond(t, 500, ""), `,"paused":true`)
+		n.Subscribe(t, servertest.Respond(t, 500, ""), `,"paused":true,"channels":["quiet"]`)
 		n.Subscribe(t, servertest.Respond(t, 500, ""), `,"is_active":false`)
 		if rows := problems(t, n, ""); len(rows) != 0 {
 			t.Fatalf("without a problem: %+v", rows)

@@ -89,6 +89,7 @@ func newResources(opt *Options) *resources {
 	s.problems = &problems.Service{
 		Partitions: opt.Partitions,
 		Receivers:  opt.Receivers,
+		Refused:    opt.Refused,
 		Cluster:    opt.Cluster,
 		Registry:   opt.Registry,
 		KeyStore:   opt.KeyStore,
@@ -105,9 +106,15 @@ func newResources(opt *Options) *resources {
 	}
 
 	// Events and their deliveries.
-	s.publishing = &publishing.Service{Intake: opt.Intake, Publishes: opt.Publishes, Tracer: opt.Tracer}
+	s.publishing = &publishing.Service{
+		Intake:    opt.Intake,
+		Problems:  s.problems,
+		Publishes: opt.Publishes,
+		Tracer:    opt.Tracer,
+	}
 	s.inbounds = &inbounds.Service{
 		Options:       opt.Inbound,
+		CountRefused:  s.problems.CountRefusedInbound,
 		Meta:          opt.Meta,
 		Intake:        opt.Intake,
 		Publishes:     opt.Publishes,

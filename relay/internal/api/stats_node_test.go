@@ -39,11 +39,11 @@ func TestStatsOfATenantAndOfAll(t *testing.T) {
 			all = stats("?all_stores=true&window=1h", admin)
 			return all.Succeeded == 1 && all.Failed == 1 && all.Attention.Failed == 1
 		})
-		if all.Deliveries != 3 || len(all.Attention.Stores) != 1 || all.Attention.Stores[0].Store != "theirs" || all.CompleteSince != nil {
+		if all.Deliveries != 3 || len(all.Attention.Stores) != 2 || all.Attention.Stores[0].Store != "theirs" || all.CompleteSince != nil {
 			t.Errorf("all tenants: %+v", all)
 		}
 		s := stats("", mine)
-		if s.Events != 1 || s.Deliveries != 2 || s.Failed != 0 || len(s.Attention.Stores) != 0 || s.Backlog.Pending != 1 ||
+		if s.Events != 1 || s.Deliveries != 2 || s.Failed != 0 || len(s.Attention.Stores) != 1 || s.Backlog.Pending != 1 ||
 			s.Series[0].Backlog != 0 || s.Series[len(s.Series)-1].Backlog != 1 {
 			t.Errorf("one tenant: %+v", s)
 		}

@@ -87,13 +87,54 @@ func Dead(to Matcher, w *relay.Webhook, o *relay.Outcome, e *relay.Event, reason
 
 // Failing returns a webhook.failing event: many attempts in a row have failed. o is the outcome of the last one.
 func Failing(to Matcher, w *relay.Webhook, o *relay.Outcome, failures int, since, at time.Time) *relay.Event {
+	attempts := relay.Streak{N: failures, First: since.UnixMilli(), StatusCode: o.StatusCode, Error: o.Error}
+	return failing(to, w, DescribeStreak(failures, since), attempts, at)
+}
+
+// Stalled returns a webhook.failing event for a webhook that needs a login, or whose few attempts have all failed.
+func Stalled(to Matcher, w *relay.Webhook, attempts relay.Streak, at time.Time) *relay.Event {
+	reason := "every attempt since " + relay.FormatTime(attempts.First/1000) + " has failed, and deliveries are late"
+	if w.NeedsLogin() {
+		reason = "the identity provider has refused the refresh token, so the webhook needs a new login"
+	}
+	return failing(to, w, reason, attempts, at)
+}
+
+func failing(to Matcher, w *relay.Webhook, reason string, s relay.Streak, at time.Time) *relay.Event {
 	return newEvent(to, w, "webhook.failing", at, func() any {
 		return struct {
 			subject
 			Failures int    `json:"failed_attempts"`
 			Since    string `json:"failing_since"`
 			last
-		}{subjectOf(w, DescribeStreak(failures, since)), failures, relay.FormatTime(since.Unix()), lastOf(w, o.StatusCode, o.Error)}
+		}{subjectOf(w, reason), s.N, relay.FormatTime(s.First / 1000), lastOf(w, s.StatusCode, s.Error)}
+	})
+}
+
+// maxNews is how many concerns a delivery.needs_attention event describes.
+const maxNews = 5
+
+// NeedsAttention returns a delivery.needs_attention event with a tenant's figures and a line for each new concern. It
+// goes only to the tenant's own webhooks without channels.
+func NeedsAttention(to Matcher, tenant uint32, sum relay.Attention, news []relay.Concern, at time.Time) *relay.Event {
+	return newEvent(to, &relay.Webhook{Store: tenant}, "delivery.needs_attention", at, func() any {
+		var lines []string
+		for _, c := range news[:min(len(news), maxNews)] {
+			lines = append(lines, c.Text)
+		}
+		if len(news) > maxNews {
+			lines = append(lines, fmt.Sprintf("The overview has %d more.", len(news)-maxNews))
+		}
+
+		var lateSince *string
+		if sum.LateSince != 0 {
+			lateSince = new(relay.FormatTime(sum.LateSince / 1000))
+		}
+		return struct {
+			Reason string `json:"reason"`
+			relay.Attention
+			LateSince *string `json:"late_since"`
+		}{strings.Join(lines, "\n"), sum, lateSince}
 	})
 }
 

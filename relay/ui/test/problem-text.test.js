@@ -4,6 +4,7 @@ import {problemSummary} from '../assets/text/problem-text.js';
 
 const now = Date.parse('2026-01-02T12:00:00Z');
 const problem = (name, pending = 0, failed = 0, oldest = null) => ({
+  problem: name === 'active' ? 'failed_deliveries' : name,
   state: {name, severity: name === 'active' ? 'ok' : 'problem'},
   pending,
   oldest_pending_at: oldest,
@@ -18,7 +19,7 @@ test('webhooks on hold, what waits, and for how long', () => {
   ];
   assert.equal(
     problemSummary(problems, 3, now),
-    '2 webhooks are on hold, 1 is failing, 50 deliveries wait, the oldest 54 min',
+    '2 webhooks are on hold, 1 is failing, 50 deliveries wait, the oldest 54 min, 7 deliveries failed',
   );
 });
 

@@ -112,6 +112,7 @@ func tenantChecks(ctx context.Context, s *cli.Session, r *cli.Connection) ([]*te
 
 func (c *tenantCheck) run(ctx context.Context) {
 	c.loadProblems(ctx)
+	c.attention(ctx)
 	if c.webhooks(ctx); c.all > 0 && !c.failed {
 		c.outages(ctx)
 		c.failures()

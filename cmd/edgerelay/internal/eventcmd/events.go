@@ -24,6 +24,8 @@ type Events struct {
 	Get   eventGetCmd   `cmd:"" help:"Show an event, its deliveries, and why other webhooks did not get it."`
 	Tail  eventTailCmd  `cmd:"" help:"Follow new events and delivery attempts until Ctrl-C."`
 	Erase eventEraseCmd `cmd:"" help:"Erase the data of events and their logged requests. The ids cannot be used again."`
+
+	Refused eventRefusedCmd `cmd:"" help:"Count the events that were refused, by reason."`
 }
 
 type eventListCmd struct {

@@ -153,6 +153,7 @@ func (c *webhookStatsCmd) Run(ctx context.Context, s *cli.Session) error {
 	}
 	return s.Print(n.Answer, func(w io.Writer) {
 		cli.PrintPairs(w, "status", cli.WebhookStatus(n.Status), "next attempt", optionalTime(n.NextAttemptAt), "window", n.Window, "since", cli.LocalTime(n.Since), "until", cli.LocalTime(n.Until), "deliveries", fmt.Sprint(n.Deliveries), "succeeded", fmt.Sprint(n.Succeeded), "failed", fmt.Sprint(n.Failed), "pending", fmt.Sprint(n.Pending),
+			"filter errors", fmt.Sprint(n.FilterErrors),
 			"filtered", fmt.Sprint(n.Filtered), "attempts", fmt.Sprint(n.Attempts), "failed attempts", fmt.Sprint(n.FailedAttempts), "success rate", number(n.SuccessRate, 100, " %"),
 			"response time", number(n.AverageResponseTimeMS, 1, " ms on average"), "p50", number(n.P50, 1, " ms"), "p95", number(n.P95, 1, " ms"), "p99", number(n.P99, 1, " ms"))
 		for _, code := range slices.Sorted(maps.Keys(n.ByStatusCode)) {

@@ -25,6 +25,7 @@ type Webhooks struct {
 	Resend       webhookResendCmd   `cmd:"" help:"Resend one event, or the events of a time range."`
 	TryNow       webhookTryNowCmd   `cmd:"" help:"Attempt waiting deliveries now, despite retry delays and Retry-After."`
 	Dismiss      webhookDismissCmd  `cmd:"" help:"Dismiss failed deliveries that need no attention."`
+	Unsent       webhookUnsentCmd   `cmd:"" help:"Count, send or dismiss the events that a webhook should have got."`
 	GiveUp       webhookGiveUpCmd   `cmd:"" help:"Turn a waiting delivery into a failed one, which frees its ordering key."`
 	RotateSecret webhookRotateCmd   `cmd:"" help:"Replace the signing secret. Both secrets sign until the grace period ends."`
 

@@ -32,6 +32,8 @@ type Options struct {
 
 // Service has what the handlers need besides the request.
 type Service struct {
+	CountRefused func(tenant uint32, endpoint, code string)
+
 	Options
 	Meta          Writer
 	Intake        Intake

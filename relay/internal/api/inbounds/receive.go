@@ -76,6 +76,9 @@ func (h Handler) Receive() (verified bool) {
 	r.record.Status = h.Response.StatusCode()
 	r.record.Address = h.ClientAddress()
 	e.Add(r.record)
+	if h.ErrorCode != "" && r.record.Result != inbound.WrongMethod { // a browser sends no event
+		h.CountRefused(e.Store, e.Name, h.ErrorCode)
+	}
 	return r.record.Event != ""
 }
 

@@ -288,7 +288,7 @@ paths:
       operationId: listProblems
       tags: [Deliveries]
       summary: List webhooks that need attention
-      description: "Lists webhooks whose `state` has the severity `problem`, or that have failed deliveries. The worst come first. A webhook that you have paused or switched off is listed only if it has failed deliveries. The request is cheap however many healthy webhooks there are, so you can repeat it every few seconds; with `limit=1` it returns the number of problems in `total`."
+      description: "Lists webhooks whose `state` has the severity `problem`, or that have failed deliveries, unsent events or late deliveries. The worst come first. The request is cheap however many healthy webhooks there are, so you can repeat it every few seconds; with `limit=1` it returns the number of problems in `total`."
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
@@ -715,7 +715,7 @@ components:
         webhook_id: {type: string, format: uuid}
         webhook_name: {type: string}
         url: {type: string}
-        problem: {enum: [on_hold, disabled, plugin_stopped, failing, key_blocked, limited, failed_deliveries], description: "A coarser kind than `state`. `on_hold`: the receiver fails constantly, has asked to wait or needs a new login, and its deliveries wait. `disabled`: the gateway has switched the webhook off. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps failing. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`: deliveries have used up their attempts."}
+        problem: {enum: [on_hold, disabled, plugin_stopped, failing, key_blocked, limited, failed_deliveries, unsent_events, late], description: "A coarser kind than `state`. `on_hold`: the receiver fails constantly, has asked to wait or needs a new login, and its deliveries wait. `disabled`: the gateway has switched the webhook off. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps failing. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or more. `failed_deliveries`, `unsent_events` and `late`: see the fields with these names."}
         state: {$ref: '#/components/schemas/WebhookState'}
         message: {type: string, description: The cause., examples: ['HTTP 401: Invalid signature']}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When it began. For `failed_deliveries`: when the oldest of them failed. Null if it isn't known, as for webhooks that an older release switched off."}
@@ -723,6 +723,8 @@ components:
         pending: {type: integer, minimum: 0, description: The number of pending deliveries.}
         oldest_pending_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: When the oldest pending event was published.}
         failed_deliveries: {type: integer, minimum: 0, description: Deliveries that have used up their attempts and were not replayed.}
+        unsent_events: {type: integer, minimum: 0, description: "The count of `GET /api/webhooks/{id}/unsent`."}
+        late: {type: boolean, description: "A delivery has waited for 8 minutes, deliveries wait while the webhook is paused or switched off, or its rate limit needs over an hour for them."}
         event_id: {type: string, description: "Only with `key_blocked`: the event that fails. Resend it or give it up."}
         ordering_key: {type: string, description: "Only with `key_blocked`: the key that has been blocked longest."}
         limit: {enum: [max_in_flight, rate_limit, host, node, share], description: "Only with `limited`: the webhook's own `max_in_flight` or `rate_limit`, or its share of the requests that a node makes to one `host` or as a whole (`node`). Only admin keys see the last two. Other keys get `share` for both."}
@@ -827,11 +829,16 @@ components:
           properties:
             webhooks: {type: integer, minimum: 0, description: "The number of webhooks that `GET /api/problems` lists."}
             failed_deliveries: {type: integer, minimum: 0, description: Failed deliveries that were not replayed.}
+            needed: {type: boolean, description: Whether anything here needs attention.}
+            refused_events: {type: integer, minimum: 0, description: "The count of `GET /api/refused-events`."}
+            unsent_events: {type: integer, minimum: 0, description: The sum of the unsent events of all webhooks.}
+            late_webhooks: {type: integer, minimum: 0, description: "The webhooks that `GET /api/problems` lists with `late`."}
+            late_since: {type: [string, 'null'], format: date-time, description: "When the event of the oldest waiting delivery was published, if that is over 8 minutes ago."}
             deliveries_paused_since: {type: [string, 'null'], format: date-time, description: When all deliveries of the cluster were paused. Null if they are not.}
             stores:
               type: array
-              description: The tenants with such webhooks, those with the most first.
-              items: {type: object, required: [store, webhooks, failed_deliveries], additionalProperties: false, properties: {store: {type: string}, webhooks: {type: integer}, failed_deliveries: {type: integer}}}
+              description: The tenants that need attention, the worst first.
+              items: {type: object, required: [store, webhooks, failed_deliveries], additionalProperties: false, properties: {store: {type: string}, webhooks: {type: integer}, failed_deliveries: {type: integer}, refused_events: {type: integer}, unsent_events: {type: integer}, late_webhooks: {type: integer}, late_since: {type: [string, 'null'], format: date-time}}}
     Stats:
       type: object
       required: [window, since, until, step_seconds, deliveries, succeeded, failed, pending, filtered, cancelled, filter_errors, attempts, failed_attempts, success_rate, average_response_time_ms, p50, p95, p99, backlog, by_event, by_status_code, series, status, next_attempt_at]

@@ -1,4 +1,4 @@
-// Package problems decides the state of a webhook, and lists the webhooks that need attention.
+// Package problems decides what needs attention, and the state of a webhook that explains it.
 package problems
 
 import (
@@ -24,6 +24,7 @@ type Service struct {
 	Partitions Counters
 	Receivers  Receivers
 	Cluster    Cluster
+	Refused    RefusedStore
 	Registry   *registry.Registry
 	KeyStore   *access.KeyStore
 	Now        func() time.Time
@@ -65,6 +66,8 @@ type problemJSON struct {
 	Pending          int64      `json:"pending"`
 	OldestPendingAt  any        `json:"oldest_pending_at"`
 	FailedDeliveries int        `json:"failed_deliveries"`
+	UnsentEvents     int        `json:"unsent_events"`
+	Late             bool       `json:"late"`
 	// EventID and OrderingKey name the event that blocks its key.
 	EventID     string `json:"event_id,omitempty"`
 	OrderingKey string `json:"ordering_key,omitempty"`
@@ -73,43 +76,62 @@ type problemJSON struct {
 }
 
 // problemOrder has the values of problemJSON.Problem, the worst first.
-var problemOrder = []string{"on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", problemFailures, "limited"}
+var problemOrder = []string{
+	"on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", problemFailures, problemUnsent, problemLate,
+	"limited",
+}
 
-const problemFailures = "failed_deliveries"
+// The kinds of problems of webhooks whose state is not a problem.
+const (
+	problemFailures = "failed_deliveries"
+	problemUnsent   = "unsent_events"
+	problemLate     = "late"
+)
 
 // Problem is a webhook that needs attention, as far as that is known without reading the state.
 type Problem struct {
-	Condition        // the webhook's state, or the limit that it waits for
-	kind      string // of problemOrder
-	Failed    int    // failed deliveries that were not replayed
+	Condition // the webhook's state, or the limit that it waits for
+	relay.Attention
+	kind   string // of problemOrder
+	counts relay.DeliveryCounts
 }
 
 // place returns the position in the list. Among problems of a kind, the oldest is the worst, or the webhook with the
 // most failed deliveries.
 func (p *Problem) place() []uint64 {
 	order := uint64(p.Since)
-	if p.kind == problemFailures {
+	switch p.kind {
+	case problemUnsent:
+		order = uint64(p.counts.Unsent.Since)
+	case problemLate:
+		order = uint64(cmp.Or(p.LateSince, math.MaxInt64))
+	case problemFailures:
 		order = math.MaxInt64 - uint64(p.Failed)
 	}
 	return []uint64{uint64(slices.Index(problemOrder, p.kind)), order, uint64(p.Webhook.Ordinal)}
 }
 
-// Find returns the tenant's webhooks that need attention, the worst first: those whose state is a problem, and
-// those with failed deliveries. If only names webhooks of the tenant, it skips the others. The tenant may be
-// partitionstate.AllTenants.
+// Find returns the tenant's webhooks that need attention, the worst first. If only names webhooks of the tenant, it
+// skips the others. The tenant may be partitionstate.AllTenants.
 func (s *Service) Find(tenant uint32, only ...uint32) []Problem {
 	return s.findAmongTroubled(tenant, only, func(f *Facts, p *Problem) bool {
 		// Programs know a webhook whose few attempts have all failed by its failed deliveries.
 		few := p.kind == "failing" && f.health[p.Webhook.Ordinal].Status == "" && p.attempts.Dead && p.Failed > 0
-		if few || p.severity != severityProblem {
+		switch {
+		case p.severity == severityProblem && !few:
+		case p.Failed > 0:
 			p.kind = problemFailures
+		case p.Unsent > 0:
+			p.kind = problemUnsent
+		default:
+			p.kind = problemLate
 		}
-		return p.severity == severityProblem || p.Failed > 0
+		return p.Webhooks > 0
 	})
 }
 
-// findLimited returns the tenant's webhooks that wait for a limit, the longest wait first. Find leaves them out,
-// because operators alert on its result, and a limit may have been set on purpose.
+// findLimited returns the tenant's webhooks that wait for a limit, the longest wait first. Find has them only if
+// they are late, because a limit may have been set on purpose.
 func (s *Service) findLimited(tenant uint32, only ...uint32) []Problem {
 	return s.findAmongTroubled(tenant, only, func(f *Facts, p *Problem) bool {
 		all := f.ConditionsOf(p.Webhook)
@@ -141,7 +163,8 @@ func (s *Service) findAmongTroubled(tenant uint32, only []uint32, selects func(*
 	for _, ordinal := range slices.Compact(SetOf(troubled...).Ordinals) {
 		if w := s.Registry.Webhook(ordinal); w != nil && (w.Store == tenant || tenant == partitionstate.AllTenants) {
 			c := f.StateOf(w)
-			if p := (Problem{c, c.problem, f.Counts[ordinal].Failed}); selects(f, &p) {
+			n := f.Counts[ordinal]
+			if p := (Problem{c, judge(c, n), c.problem, n}); selects(f, &p) {
 				all = append(all, p)
 			}
 		}
@@ -217,7 +240,7 @@ func (h Handler) newJSON(readers []state.Reader, p *Problem) (*problemJSON, erro
 	w := p.Webhook
 	s := &problemJSON{
 		Webhook: w.ID, Name: w.Name, URL: h.ShownURL(w), Problem: p.kind, State: NewStateJSON(h.Request, p.Condition),
-		Since: web.TimeOfMS(p.Since), FailedDeliveries: p.Failed,
+		Since: web.TimeOfMS(p.Since), FailedDeliveries: p.Failed, UnsentEvents: p.Unsent, Late: p.Late > 0,
 	}
 	wait, err := PendingOf(readers, w.Ordinal)
 	if err != nil {
@@ -227,7 +250,17 @@ func (h Handler) newJSON(readers []state.Reader, p *Problem) (*problemJSON, erro
 	if s.State.Reason != nil {
 		s.Message = *s.State.Reason
 	}
-	if p.kind == problemFailures {
+
+	switch p.kind {
+	case problemUnsent:
+		s.Message = describeUnsent(p.counts.Unsent)
+		s.Since = web.TimeOfMS(p.counts.Unsent.Since)
+		return s, nil
+	case problemLate:
+		s.Message = strings.TrimSpace(s.Message + " " + p.describeLate())
+		s.Since = s.OldestPendingAt
+		return s, nil
+	case problemFailures:
 		return s, s.describeFailures(h.Request, readers, p)
 	}
 

@@ -9,12 +9,14 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // Service has what the handlers need besides the request.
 type Service struct {
 	Intake    Intake
+	Problems  *problems.Service
 	Publishes PublishMetrics // nil: publishes are not measured
 	Tracer    Tracer         // nil: publishes have no spans
 }
@@ -117,6 +119,9 @@ func (h Handler) PublishBatch() error {
 		items[i] = newReceiptJSON(&receipts[i])
 		items[i].Warnings = receipts[i].Warnings
 		h.countPublished(&receipts[i])
+		if err := receipts[i].Err; err != nil {
+			h.Problems.For(h.Request).CountRefused(err)
+		}
 	}
 	return h.Succeed(202, items)
 }

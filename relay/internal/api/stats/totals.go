@@ -50,15 +50,18 @@ type totalsPoint struct {
 
 // attentionJSON tells what is wrong now.
 type attentionJSON struct {
+	Needed bool `json:"needed"`
 	troubleJSON
 	PausedSince *string         `json:"deliveries_paused_since"`
 	Tenants     []tenantTrouble `json:"stores"` // those with problems, the worst first
 }
 
 type troubleJSON struct {
-	Webhooks int `json:"webhooks"` // that GET /api/problems lists
-	Failed   int `json:"failed_deliveries"`
+	relay.Attention
+	LateSince any `json:"late_since"`
 }
+
+func newTroubleJSON(a relay.Attention) troubleJSON { return troubleJSON{a, web.TimeOfMS(a.LateSince)} }
 
 type tenantTrouble struct {
 	Name string `json:"store"`
@@ -98,7 +101,11 @@ func (h Handler) Totals() error {
 	if totals.NoBacklog {
 		s.Backlog.Pending = h.countPending(tenants)
 	}
-	s.Attention = h.attention(owner, tenants)
+
+	s.Attention, err = h.attention(owner, tenants)
+	if err != nil {
+		return err
+	}
 	return h.Succeed(200, s, warnings...)
 }
 
@@ -176,22 +183,25 @@ func (h Handler) countPending(tenants []relay.Tenant) (n int64) {
 	return n
 }
 
-func (h Handler) attention(owner uint32, tenants []relay.Tenant) attentionJSON {
+func (h Handler) attention(owner uint32, tenants []relay.Tenant) (attentionJSON, error) {
 	a := attentionJSON{Tenants: []tenantTrouble{}}
 	if p := h.Problems.Cluster.Pauses(); p.Paused() {
 		a.PausedSince = web.TimeOrNull(max(p.Since/1000, 1))
 	}
-	byTenant := map[uint32]troubleJSON{}
-	for _, p := range h.Problems.Find(owner) {
-		own := byTenant[p.Webhook.Store]
-		byTenant[p.Webhook.Store] = troubleJSON{own.Webhooks + 1, own.Failed + p.Failed}
-	}
+
+	var sum relay.Attention
+	byTenant, err := h.Problems.Figures(owner, h.Principal.Role.OfCluster())
 	for _, tenant := range tenants {
 		if own, ok := byTenant[tenant.Ordinal]; ok {
-			a.Webhooks, a.Failed = a.Webhooks+own.Webhooks, a.Failed+own.Failed
-			a.Tenants = append(a.Tenants, tenantTrouble{tenant.Name, own})
+			sum.Add(own)
+			a.Tenants = append(a.Tenants, tenantTrouble{tenant.Name, newTroubleJSON(own)})
 		}
 	}
-	slices.SortStableFunc(a.Tenants, func(a, b tenantTrouble) int { return cmp.Or(b.Webhooks-a.Webhooks, b.Failed-a.Failed) })
-	return a
+	slices.SortStableFunc(a.Tenants, func(a, b tenantTrouble) int {
+		return cmp.Or(b.Webhooks-a.Webhooks, b.Failed-a.Failed, b.Refused-a.Refused)
+	})
+
+	a.troubleJSON = newTroubleJSON(sum)
+	a.Needed = len(a.Tenants) > 0 || a.PausedSince != nil
+	return a, err
 }

@@ -50,10 +50,13 @@ func Read(event []byte, ui string) *Message {
 	return m
 }
 
+// needsAttention is the only system event that is not about one webhook.
+const needsAttention = "delivery.needs_attention"
+
 // about returns the message about an event with a type and data.
 func about(event string, data []byte, ui string) *Message {
 	var d systemData
-	if json.Unmarshal(data, &d) != nil || d.Webhook == "" {
+	if json.Unmarshal(data, &d) != nil || d.Webhook == "" && event != needsAttention {
 		return general(event, data)
 	}
 	if d.Customer != "" {
@@ -67,7 +70,9 @@ func about(event string, data []byte, ui string) *Message {
 	for i, l := range m.Lines {
 		m.Lines[i] = shorten(l)
 	}
-	if ui != "" {
+	if ui != "" && event == needsAttention {
+		m.Link = strings.TrimSuffix(ui, "/") + "/webhooks/overview"
+	} else if ui != "" {
 		m.Link = PageOf(ui, d.Webhook, d.Failed > 0 || event == "delivery.dead")
 	}
 	return m
@@ -85,6 +90,8 @@ func PageOf(ui, webhook string, failures bool) string {
 // describe returns the message about a system event, or nil for other events.
 func describe(event string, d *systemData) *Message {
 	switch event {
+	case needsAttention:
+		return &Message{Title: "Events need attention", Lines: strings.Split(sentence(d.Reason), "\n")}
 	case "webhook.failing":
 		return &Message{Title: d.Name + " is failing", Lines: nonEmpty(sentence(d.Reason), after("Last error: ", d.Error))}
 	case "webhook.disabled":

@@ -227,6 +227,9 @@ func (p *part) fillFromEvents() error {
 		p.complete = true
 		return nil
 	}
+	if p.job.Unsent {
+		return p.fillUnsent(w)
+	}
 	since, until := p.job.TimeRange()
 	// Near a change of the webhook, only an event's data tells whether the filter refused it.
 	needsData := w.Filter != "" ||

@@ -170,7 +170,7 @@ func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *partitionsta
 		From:         row.Cursor,
 		To:           row.Cursor,
 		CountResults: true,
-		Settled:      j.Delivered || j.Dismissed || j.Failures != nil,
+		Settled:      j.Delivered || j.Unsent || j.Dismissed || j.Failures != nil,
 	}
 	if !row.Counted {
 		if complete, err := s.countSome(ctx); err != nil || !complete {

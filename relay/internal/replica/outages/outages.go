@@ -1,5 +1,6 @@
 // Package outages tells tenants about outages of their webhooks without flooding them: one system event for all
-// deliveries of a webhook that fail within a few minutes, and one when the webhook works again.
+// deliveries of a webhook that fail within a few minutes, and one when the webhook works again. It also counts refused
+// events, and announces whatever else needs attention.
 //
 // The leader of the metadata group publishes these events for the whole cluster. It reads the failures and attempts
 // from the partitions, and records in the metadata which time each summary covers. The id of an event follows from that
@@ -49,7 +50,8 @@ type Options struct {
 // Reporter publishes system events about outages.
 type Reporter struct {
 	Options
-	wake chan struct{}
+	Refused *Refused
+	wake    chan struct{}
 
 	mu   sync.Mutex
 	down map[uint32]int64 // since when webhooks are down, in unix ms, until it is in the metadata
@@ -63,6 +65,7 @@ type Reporter struct {
 func New(opt Options) *Reporter {
 	return &Reporter{
 		Options:   opt,
+		Refused:   newRefused(opt.Metadata),
 		wake:      make(chan struct{}, 1),
 		down:      map[uint32]int64{},
 		begun:     map[uint32]int64{},
@@ -101,6 +104,7 @@ func (r *Reporter) Run(ctx context.Context) {
 		case <-r.wake:
 			r.recordDown(ctx)
 		case <-tick.C:
+			r.Refused.store(ctx)
 			r.recordDown(ctx)
 			if !r.Metadata.Leads() {
 				clear(r.begun)
@@ -225,7 +229,8 @@ func (r *Reporter) publishSummary(ctx context.Context, w *relay.Webhook, row *me
 		if r.PublicURL != "" {
 			s.Page = render.PageOf(r.PublicURL, w.ID, true)
 		}
-		if err := r.publish(ctx, systemevent.DeliveriesFailed(r.Registry, w, s, time.UnixMilli(row.Until)), w, row.Until); err != nil {
+		e := systemevent.DeliveriesFailed(r.Registry, w, s, time.UnixMilli(row.Until))
+		if err := r.publish(ctx, e, w.Ordinal, row.Until); err != nil {
 			return err
 		}
 	}
@@ -244,19 +249,19 @@ func (r *Reporter) publishRecovery(ctx context.Context, w *relay.Webhook, row *m
 		page = render.PageOf(r.PublicURL, w.ID, false)
 	}
 	e := systemevent.Recovered(r.Registry, w, time.UnixMilli(row.DownSince), time.UnixMilli(at), page)
-	if err := r.publish(ctx, e, w, row.DownSince); err != nil {
+	if err := r.publish(ctx, e, w.Ordinal, row.DownSince); err != nil {
 		return err
 	}
 	return r.put(ctx, &metastate.PutOutageReport{Webhook: w.Ordinal, Recovered: row.DownSince})
 }
 
-// publish publishes an event about a webhook and a time, unless a previous leader has done so. e is nil if nobody
-// subscribes to the event.
-func (r *Reporter) publish(ctx context.Context, e *relay.Event, w *relay.Webhook, at int64) error {
+// publish publishes an event about a webhook or tenant and a time, unless a previous leader has done so. e is nil if
+// nobody subscribes to the event.
+func (r *Reporter) publish(ctx context.Context, e *relay.Event, ordinal uint32, at int64) error {
 	if e == nil {
 		return nil
 	}
-	b := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32([]byte(e.Type), w.Ordinal), uint64(at))
+	b := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32([]byte(e.Type), ordinal), uint64(at))
 	sum := sha256.Sum256(b)
 	e.ID = "evt_" + hex.EncodeToString(sum[:16])
 	ctx, cancel := context.WithTimeout(ctx, interval)

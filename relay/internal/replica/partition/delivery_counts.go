@@ -24,8 +24,7 @@ func (e *Events) DeliveryCounts(webhooks relay.WebhookSet) map[uint32]relay.Deli
 	all := map[uint32]relay.DeliveryCounts{}
 	e.eachCounts(webhooks, func(p *partitionCounts) {
 		for webhook, n := range relay.Among(webhooks, p.Webhooks) {
-			sum := all[webhook]
-			all[webhook] = relay.DeliveryCounts{Pending: sum.Pending + n.Pending, Failed: sum.Failed + n.Failed}
+			all[webhook] = all[webhook].Plus(n)
 		}
 	})
 	return all
@@ -74,7 +73,7 @@ func (e *Events) eachPartition(local func(*Partition), remote func(*partitionCou
 
 func (p *Partition) counts(webhooks relay.WebhookSet) *partitionCounts {
 	return &partitionCounts{
-		Partition: p.Index, Webhooks: p.deliveries.byWebhook(webhooks), FailedAt: p.deliveries.lastFailures(webhooks),
+		Partition: p.Index, Webhooks: p.surveyedCounts(webhooks), FailedAt: p.deliveries.lastFailures(webhooks),
 	}
 }
 

@@ -60,6 +60,8 @@ type Partition struct {
 	deliveries deliveryCounter
 	streaks    streakCounter
 	oldest     oldestPending
+	unsent     *unsentCounter
+	ages       atomic.Pointer[map[uint32]backlogAge] // by webhook; survey replaces the map
 
 	wantedCursor atomic.Uint64 // see WantCursor
 
@@ -74,6 +76,7 @@ type Partition struct {
 // newPartition returns a partition without a local replica.
 func (p *Partitions) newPartition(id Identity) *Partition {
 	partition := &Partition{Identity: id, host: &p.host, partitions: p, stop: make(chan struct{})}
+	partition.unsent = newUnsentCounter()
 	partition.sharedCalls = newSharedCalls(partition.callLeader)
 	partition.leading = leading{p: partition, mu: peer.NewMutex()}
 	partition.outcomes = outcomes{p: partition, building: peer.NewMutex(), sending: peer.NewMutex()}
@@ -94,6 +97,7 @@ func (p *Partition) start() error {
 		return fmt.Errorf("start partition %d: %w", p.ID, err)
 	}
 	p.wg.Go(func() { commitLoop(p.queue, p.commit, p.stop) })
+	p.wg.Go(p.survey)
 	return nil
 }
 
@@ -125,6 +129,7 @@ func (p *Partition) load() error {
 	}
 	p.closed.Store(closed != nil)
 	p.oldest.searchFrom(0)
+	p.unsent.webhookChanged(0)
 	return p.recount()
 }
 
@@ -305,6 +310,7 @@ func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
 		if r.Replayed > 0 {
 			m.oldest.searchFrom(r.FirstReplayed)
 		}
+		m.unsent.applied(r)
 		if r.Closed {
 			m.closed.Store(true)
 		}

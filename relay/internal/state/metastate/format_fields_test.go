@@ -163,6 +163,7 @@ func stored() []any {
 		UploadModuleChunk{}, PutPlugin{}, DeletePlugin{}, PutQuarantine{}, LiftQuarantine{}, CollectGarbage{},
 		PutJob{}, CancelJob{}, CompleteJobPartition{}, PutNode{}, DeleteNode{}, PutPlacement{}, ResetToSingleNode{},
 		PauseDeliveries{}, RaiseFormat{}, PutSettings{}, DeleteTenant{}, relay.Pauses{}, relay.Chain{}, Module{},
+		NoteRefusedEvents{}, relay.RefusedEvents{},
 		PutOutageReport{}, OutageReport{}, NoteDeletedFailures{}, ResealChain{}, ConfirmBackup{},
 		relay.DeletedFailures{}, DrainNode{}, PutRetention{}, PutSecretKeys{}, SecretKeys{},
 		ClaimRefresh{}, FinishRefresh{}, loginRow{}, PutInbound{}, DeleteInbound{},

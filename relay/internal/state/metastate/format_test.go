@@ -107,6 +107,9 @@ func commandFormats(t testing.TB, meta *statetest.Memory) map[string][]byte {
 			EventID: "body.b", OrderingKey: "body.c", CreatedAt: 1, UpdatedAt: 2,
 		}}},
 		{"delete inbound", "", nil, &DeleteInbound{Tenant: 1, Name: "shop", ID: "in_1"}},
+		{"note refused events", "refused events", keyRefusedEvents(1, "schema"), &NoteRefusedEvents{
+			Add: []relay.RefusedEvents{{Tenant: 1, Reason: "schema", Count: 2, Since: 7, Last: 8, Ends: 9}},
+		}},
 		{"drain node", "", nil, &DrainNode{ID: "n-1", Drained: true}},
 		{"put retention", "", nil, &PutRetention{"n-1", relay.NodeRetention{AgeMS: 7, Bytes: 8, Capacity: 9}}},
 		{"put secret keys", "secret keys", rowSecretKeys, &PutSecretKeys{IDs: []string{"k"}, Force: true}},

@@ -200,6 +200,8 @@ func (f FSM) run(w state.Batch, index uint64, data []byte) (*Result, error) {
 		return applyJSON(w, body, func(c *PutOutageReport) (*Result, error) { return putOutageReport(w, c) })
 	case kindNoteDeletedFailures:
 		return applyJSON(w, body, func(c *NoteDeletedFailures) (*Result, error) { return noteDeletedFailures(w, c) })
+	case kindNoteRefusedEvents:
+		return applyJSON(w, body, func(c *NoteRefusedEvents) (*Result, error) { return noteRefusedEvents(w, c) })
 	case kindResealChain:
 		return applyJSON(w, body, func(c *ResealChain) (*Result, error) { return resealChain(w, index, c) })
 	case kindConfirmBackup:

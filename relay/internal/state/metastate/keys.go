@@ -32,4 +32,5 @@ const (
 
 	tableOutageReport    byte = 'r' // webhook -> OutageReport
 	tableDeletedFailures byte = 'f' // reason -> relay.DeletedFailures
+	tableRefusedEvents   byte = 'R' // tenant u32, reason -> relay.RefusedEvents
 )

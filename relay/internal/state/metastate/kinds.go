@@ -54,6 +54,7 @@ const (
 	kindFinishRefresh
 	kindPutInbound
 	kindDeleteInbound
+	kindNoteRefusedEvents
 )
 
 // introducedIn has the format of each kind of command that did not come with the first format.
@@ -68,6 +69,7 @@ var introducedIn = map[byte]int{
 	kindNoteDeletedFailures:  state.Format8,
 	kindResealChain:          state.Format8,
 	kindConfirmBackup:        state.Format8,
+	kindNoteRefusedEvents:    state.Format9,
 	kindDrainNode:            state.Format9,
 	kindPutRetention:         state.Format9,
 	kindPutSecretKeys:        state.Format9,

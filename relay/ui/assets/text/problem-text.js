@@ -7,7 +7,7 @@ import {count, duration, plural} from './format.js';
  *   advice: string | null, since: string | null, until: string | null, event_id?: string, ordering_key?: string}} State
  * @typedef {{webhook_id: string, webhook_name: string, url: string, problem: string, message: string, since: string,
  *   next_attempt_at: string | null, pending: number, oldest_pending_at: string | null, failed_deliveries: number,
- *   state: State}} Problem
+ *   unsent_events: number, state: State}} Problem
  */
 
 /** @type {[kind: string, one: string, many: string][]} */
@@ -20,13 +20,13 @@ const kinds = [
   ['failing', 'is failing', 'are failing'],
   ['key_blocked', 'has a blocked ordering key', 'have blocked ordering keys'],
   ['failed_deliveries', 'has failed deliveries', 'have failed deliveries'],
+  ['unsent_events', 'has unsent events', 'have unsent events'],
+  ['late', 'is late', 'are late'],
 ];
 
 // kindOf follows the state, so that the sentence agrees with the badges. A failing plugin or filter counts as failing.
-const kindOf = (/** @type {Problem} */ {state}) =>
-  state.severity === 'problem'
-    ? state.name.replace(/^(plugin|filter)_failing$/, 'failing')
-    : 'failed_deliveries';
+const kindOf = (/** @type {Problem} */ {state, problem}) =>
+  state.severity === 'problem' ? state.name.replace(/^(plugin|filter)_failing$/, 'failing') : problem;
 
 const sumOf = (/** @type {Problem[]} */ problems, /** @type {'pending' | 'failed_deliveries'} */ name) =>
   problems.reduce((sum, problem) => sum + problem[name], 0);
@@ -54,7 +54,8 @@ export function problemSummary(problems, total = problems.length, now = Date.now
       .map(problem => Date.parse(problem.oldest_pending_at || ''))
       .filter(Number.isFinite);
     if (oldest.length > 0) parts.push('the oldest ' + duration(Math.max(0, now - Math.min(...oldest))));
-  } else if (failed > 0) {
+  }
+  if (failed > 0) {
     parts.push(plural(failed, 'delivery', 'deliveries') + ' failed');
   }
   return parts.join(', ');

@@ -62,6 +62,8 @@ export const sentences = {
   'webhook.try_now': 'Tried the waiting deliveries of',
   'webhook.dismiss': 'Dismissed failed deliveries of',
   'failures.dismiss': 'Dismissed failed deliveries of tenant',
+  'webhook.dismiss_unsent': 'Dismissed the unsent events of',
+  'event.dismiss_refused': 'Dismissed the refused events of tenant',
   'webhook.give_up': 'Gave up a delivery to',
   'webhook.resend': 'Resent events to',
   'webhook.rotate_secret': 'Rotated the secret of',

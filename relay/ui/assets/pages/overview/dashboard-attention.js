@@ -1,13 +1,13 @@
 // @ts-check
 // The top of the overview: what is wrong now, or that everything is all right.
 import {html, useApi, useInterval, query, hasRole, currentTenant, count, plural} from '../../kit.js';
-import {Link, Text, Time} from '../../kit.js';
-import {ErrorNote, Panel} from '../../components/parts.js';
+import {apiRequest, Link, Text, Time} from '../../kit.js';
+import {ActionButton, ErrorNote, Panel} from '../../components/parts.js';
 import {Problems, shownProblems} from '../webhooks/problems.js';
 import {Expiries, useExpiries} from '../../components/expiries.js';
 import {clusterHealth, nodeFaults} from '../cluster/cluster-health.js';
 
-/** @typedef {{store: string, webhooks: number, failed_deliveries: number}} Trouble */
+/** @typedef {{store: string, webhooks: number, failed_deliveries: number, refused_events: number}} Trouble */
 
 const shownTenants = 20;
 
@@ -46,7 +46,7 @@ export function Attention({stats, isAll, isNew}) {
   const sources = [problems, cluster, others],
     unanswered = sources.find(source => source.error);
   const isKnown = [stats, ...sources].every(s => !s.isMissing && !s.error && !s.warnings?.length);
-  const isWrong = pausedSince || fault || attention.webhooks || problems.total || tenants.length;
+  const isWrong = attention.needed || pausedSince || fault || problems.total || tenants.length;
   // Admins see a pause on every page.
   return html`
     ${unanswered && !stats.error && html`<${ErrorNote} error=${unanswered.error} retry=${unanswered.reload}/>`}
@@ -68,6 +68,11 @@ export function Attention({stats, isAll, isNew}) {
         New events are stored, and delivered later.</div>`
     }
     ${
+      attention.refused_events > 0 &&
+      html`<${Refused} total=${attention.refused_events} isAll=${isAll}
+        onChange=${stats.reload}/>`
+    }
+    ${
       failed > 0 &&
       html`<div class="note row bad" role="status">
         <span><b>${plural(failed, 'delivery has', 'deliveries have')} failed.</b></span>
@@ -86,16 +91,32 @@ export function Attention({stats, isAll, isNew}) {
       expiries.all.length === 0 &&
       !isWrong &&
       !isNew &&
-      html`<div class="note good" role="status"><b>Everything is all right.</b> No webhook needs attention.
+      html`<div class="note good" role="status"><b>Everything is all right.</b> No event is refused, unsent or late.
         ${backlog.pending > 0 && ` ${plural(backlog.pending, 'delivery is', 'deliveries are')} pending.`}</div>`
     }`;
 }
 
+/** @param {{total: number, isAll: boolean, onChange: () => void}} props */
+function Refused({total, isAll, onChange}) {
+  const reasons = usePolled(!isAll && '/api/refused-events').data?.reasons || [];
+  const dismiss = () => apiRequest('DELETE', '/api/refused-events').then(onChange);
+  const line = (/** @type {{count: number, message: string, last_at: string}} */ r) =>
+    html`<p>${plural(r.count, 'event')}, the last <${Time} at=${r.last_at}/>: <${Text}>${r.message}</></p>`;
+
+  return html`<section class="note status bad" aria-label="Refused events">
+    <div class="row spread"><b role="status">${plural(total, 'event was', 'events were')} refused.</b>
+      ${!isAll && hasRole('replay') && html`<${ActionButton} class="mini" action=${dismiss}>Dismiss</>`}</div>
+    ${reasons.map(line)}</section>`;
+}
+
 /** @param {{all: Trouble[], noun: string}} props */
 function Tenants({all, noun}) {
-  const row = (/** @type {Trouble} */ {store, webhooks, failed_deliveries: failed}) => html`<tr key=${store}>
+  const row = (
+    /** @type {Trouble} */ {store, webhooks, failed_deliveries: failed, refused_events: refused},
+  ) => html`<tr key=${store}>
     <td class="rest clip"><${Link} href=${'/webhooks/overview' + query({tenant: store})}>${store}</></td>
     <td class="num">${count(webhooks)}</td>
+    <td class="num">${count(refused)}</td>
     <td class="num">${
       failed > 0
         ? html`<${Link} class="bad" href=${'/webhooks/failures' + query({tenant: store})}>${count(failed)}</>`
@@ -105,6 +126,7 @@ function Tenants({all, noun}) {
   return html`<${Panel} title=${plural(all.length, noun + ' needs', noun + 's need') + ' attention'}
     actions=${more} flush><table>
     <thead><tr><th>Tenant</th><th class="num">Webhooks<span class="hide"> with problems</span></th>
+      <th class="num">Refused<span class="hide"> events</span></th>
       <th class="num">Failed<span class="hide"> deliveries</span></th></tr></thead>
     <tbody>${all.slice(0, shownTenants).map(row)}</tbody></table></>`;
 }

@@ -1,60 +1,45 @@
 // @ts-check
-// The offer to send the events that a webhook missed while it was switched off.
-import {html, useState, useEffect, useRetry, apiRequest, hasRole, plural} from '../../kit.js';
+// The offer to send the events that a webhook should have got.
+import {html, useApi, useEffect, useInterval, useState, apiRequest, hasRole, plural} from '../../kit.js';
 import {ActionButton} from '../../components/parts.js';
 
-const settleTime = 60e3; // ms after switching on; until then, a missed event may still be on its way
-
-// The browser remembers up to which switching on the offer was answered. A frame may have no storage.
-function answered(/** @type {string} */ id, /** @type {string} */ until = '') {
-  try {
-    if (until) localStorage.setItem('edgerelay.missed.' + id, until);
-    return localStorage.getItem('edgerelay.missed.' + id);
-  } catch {
-    return null;
-  }
-}
+const countingTime = 2000; // ms until the server's count has followed a change
 
 /**
- * MissedEvents counts the missed events, and draws nothing if there are none.
- * @param {{w: {id: string, switched_on_at: string}}} props
+ * MissedEvents draws nothing if the webhook has no unsent events.
+ * @param {{w: {id: string, updated_at: string, is_active: boolean}}} props
  */
-export function MissedEvents({w: {id, switched_on_at: switchedOn}}) {
-  const [since] = useState(() => answered(id)),
-    [found, setFound] = useState(/** @type {{count: number, at_least?: boolean} | undefined} */ (undefined)),
-    [error, setError] = useState();
-  const resend = (/** @type {boolean} */ dry_run) =>
-    apiRequest('POST', `/api/webhooks/${id}/resend`, {
-      missing: true,
-      while_switched_off: true,
-      dry_run,
-      ...(since && {since}),
-    });
-  const close = () => {
-    answered(id, switchedOn);
-    setFound(undefined);
-  };
-  const load = () => {
-    if (since === switchedOn || !hasRole('replay')) return;
-    resend(true).then(({data}) => {
-      if (data.count > 0 || data.at_least) setFound(data);
-      else if (Date.now() - Date.parse(switchedOn) > settleTime) close();
-    }, setError);
-  };
-  useEffect(load, []);
-  useRetry(error, load);
-  if (!found) return null;
+export function MissedEvents({w}) {
+  const path = `/api/webhooks/${w.id}/unsent`;
+  const unsent = useApi(path);
+  const [answers, setAnswers] = useState(0);
+
+  useInterval(5000, unsent.reload);
+  useEffect(() => {
+    const timer = setTimeout(unsent.reload, countingTime);
+    return () => clearTimeout(timer);
+  }, [w.updated_at, w.is_active, answers]);
+  if (!unsent.data?.count) return null;
+
   const send = async () => {
-    const {data} = await resend(false);
-    close();
-    return data.job_id
-      ? 'Sending in the background. The progress is shown with the failed deliveries.'
-      : 'Sending ' + plural(data.replayed, 'event');
+    const {data} = await apiRequest('POST', path + '/resend', {});
+    setAnswers(answers + 1);
+
+    if (data.job_id) return 'Sending in the background. The progress is shown with the failed deliveries.';
+    if (data.replayed > 0) return 'Sending ' + plural(data.replayed, 'event');
+    throw new Error('Nothing was sent. The filter still fails on these events, or their data was deleted.');
   };
+  const dismiss = async () => {
+    await apiRequest('DELETE', path);
+    setAnswers(answers + 1);
+  };
+
   return html`<section class="note warn row spread" aria-label="Missed events">
-    <p role="status"><b>${found.at_least && 'At least '}${plural(found.count, 'event was', 'events were')} missed</b>
-      ${' '}while this webhook was switched off. Resend ${found.count === 1 ? 'it' : 'them'}?</p>
-    <div class="row"><${ActionButton} class="main" action=${send} success=${text => text}>
-      Resend ${found.at_least ? 'all' : plural(found.count, 'event')}</>
-      <button type="button" onClick=${close}>Don’t resend</button></div></section>`;
+    <p role="status"><b>${unsent.data.message}</b></p>
+    ${
+      hasRole('replay') &&
+      html`<div class="row"><${ActionButton} class="main" action=${send} success=${text => text}>
+        Send ${plural(unsent.data.count, 'event')}</>
+        <${ActionButton} action=${dismiss} success="Dismissed">Don’t send</></div>`
+    }</section>`;
 }

@@ -65,7 +65,7 @@ export function WebhookPage({webhook, tab, tabs, onChange, children, ...status})
       }
     </div>
     <${WebhookStatus} w=${w} onChange=${onChange} ...${status}/>
-    ${w.is_active && w.switched_on_at && html`<${MissedEvents} key=${w.switched_on_at} w=${w}/>`}
+    <${MissedEvents} w=${w}/>
     ${children}
     ${test > 0 && html`<${SendTest} w=${w} clicks=${test} onClose=${() => setTest(0)}/>`}
     <${Tabs} label="Webhook" current=${tabAddress(w, current)} tabs=${links(w)}/>

@@ -67,7 +67,9 @@ function Line({p, isTop, onChange}) {
     <span class="cause clip" title=${cause}><${ApiText}>${cause}</></span>
     <span class="meta">
       <span class="num">${p.since && html`for <${Age} since=${p.since}/>`}</span>
-      <span class="num">${p.pending > 0 ? count(p.pending) + ' waiting' : p.failed_deliveries > 0 && failed}</span>
+      <span class="num">${p.failed_deliveries > 0 && html`<div>${failed}</div>`}
+        ${p.unsent_events > 0 && html`<div>${count(p.unsent_events)} unsent</div>`}
+        ${p.pending > 0 && html`<div>${count(p.pending)} waiting</div>`}</span>
       <span class="num soft">${nextTry && html`next try <${TimeUntil} at=${nextTry}/>`}</span>
     </span>
     <span class="actions">${
@@ -79,12 +81,18 @@ function Line({p, isTop, onChange}) {
           : p.state.event_id
             ? html`<${Link} class="button mini"
                 href=${eventAddress(p.state.event_id, p.state.ordering_key)}>View event</>`
-            : hasRole('manage') && html`<${Actions} p=${p}/>`
+            : html`<${Actions} p=${p}/>`
     }</span></li>`;
 }
 
 /** @param {{p: Problem}} props */
-const Actions = ({p}) => html`
+function Actions({p}) {
+  if (p.state.severity === 'problem') return hasRole('manage') && html`<${TestAndPause} p=${p}/>`;
+  return html`<${Link} class="button mini" href=${'/webhooks/' + p.webhook_id}>View</>`;
+}
+
+/** @param {{p: Problem}} props */
+const TestAndPause = ({p}) => html`
   <${ActionButton} class="mini" action=${() => sendTest(p.webhook_id)} success=${testResult}>Test</>
   ${
     p.problem !== 'disabled' &&

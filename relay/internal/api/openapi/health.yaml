@@ -1,0 +1,110 @@
+paths:
+  /api/refused-events:
+    get:
+      operationId: getRefusedEvents
+      tags: [Events]
+      summary: Count refused events
+      description: "Counts the tenant's events that any node has refused, by reason. A batch that was refused as a whole counts as one. A count ends 24 hours after its last refusal, or 15 minutes for `unknown_key`, `overloaded` and `unavailable`."
+      responses:
+        "200":
+          description: The counts.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/RefusedEvents'}}}
+    delete:
+      operationId: dismissRefusedEvents
+      tags: [Events]
+      summary: Dismiss refused events
+      description: "The events that were refused until now no longer need attention."
+      responses:
+        "200":
+          description: Their number.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/DismissedEvents'}}}
+        "409": {$ref: '#/components/responses/Conflict'}
+  /api/webhooks/{id}/unsent:
+    parameters: [{$ref: '#/components/parameters/WebhookId'}]
+    get:
+      operationId: getUnsentEvents
+      tags: [Deliveries]
+      summary: Count unsent events
+      description: "Counts the events that the webhook did not get because its filter failed, a plugin with `on_error: drop` failed, or it was switched off. Events that its current settings don't select are left out. The count follows changes within seconds."
+      responses:
+        "200":
+          description: The count.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/UnsentEvents'}}}
+    delete:
+      operationId: dismissUnsentEvents
+      tags: [Deliveries]
+      summary: Dismiss unsent events
+      description: "The events that were published until now no longer count as unsent. They can still be resent by id or time."
+      responses:
+        "200":
+          description: Their number.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/DismissedEvents'}}}
+        "409": {$ref: '#/components/responses/Conflict'}
+  /api/webhooks/{id}/unsent/resend:
+    parameters: [{$ref: '#/components/parameters/WebhookId'}]
+    post:
+      operationId: resendUnsentEvents
+      tags: [Deliveries]
+      summary: Send unsent events
+      description: "Starts a job that sends the unsent events with the current filter and plugins. Events on which the filter still fails stay unsent. Safe to repeat."
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                per_second: {type: integer, minimum: 1, maximum: 10000, description: The most deliveries that are queued in a second.}
+                dry_run: {type: boolean, description: Only count the events that would be sent.}
+            example: {per_second: 50}
+      responses:
+        "200":
+          description: The number of deliveries that were queued.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Replayed'}}}
+        "409": {$ref: '#/components/responses/Conflict'}
+components:
+  schemas:
+    RefusedEvents:
+      type: object
+      required: [count, reasons]
+      additionalProperties: false
+      properties:
+        count: {type: integer, minimum: 0}
+        reasons:
+          type: array
+          description: The most frequent first.
+          items:
+            type: object
+            required: [reason, message, count, since, last_at]
+            additionalProperties: false
+            properties:
+              reason: {enum: [data, event_type, invalid, too_large, id_conflict, key, signature, not_stored, unknown_key, overloaded, unavailable]}
+              message: {type: string, description: "The reason in words, with the key or inbound endpoint of the last event."}
+              count: {type: integer, minimum: 1}
+              since: {$ref: '#/components/schemas/Milliseconds'}
+              last_at: {$ref: '#/components/schemas/Milliseconds'}
+    UnsentEvents:
+      type: object
+      required: [count, since, message]
+      additionalProperties: false
+      properties:
+        count: {type: integer, minimum: 0}
+        since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: When the first was published.}
+        message: {type: string, description: The reasons in words.}
+    DismissedEvents:
+      type: object
+      required: [dismissed]
+      additionalProperties: false
+      properties:
+        dismissed: {type: integer, minimum: 0}

@@ -1,0 +1,43 @@
+package problems
+
+import (
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+)
+
+type unsentJSON struct {
+	Count   int    `json:"count"`
+	Since   any    `json:"since"`
+	Message string `json:"message"`
+}
+
+// UnsentOf counts the unsent events of a webhook.
+func (s *Service) UnsentOf(w *relay.Webhook) relay.Unsent {
+	return s.Partitions.DeliveryCounts(SetOf(w.Ordinal))[w.Ordinal].Unsent
+}
+
+// GetUnsent serves GET /api/webhooks/{id}/unsent.
+func (h Handler) GetUnsent(w *relay.Webhook) error {
+	u := h.UnsentOf(w)
+	message := describeUnsent(u)
+	if h.Principal.Customer != "" && u.SwitchedOff < u.Total() { // filters and plugins are internal to the platform
+		message = eventsWere(u.Total()) + " not sent."
+	}
+	return h.Succeed(200, unsentJSON{u.Total(), web.TimeOfMS(u.Since), message})
+}
+
+func describeUnsent(u relay.Unsent) string {
+	var sentences []string
+	add := func(n int, text string) {
+		if n > 0 {
+			sentences = append(sentences, eventsWere(n)+text)
+		}
+	}
+
+	add(u.FilterFailed, " not sent because the filter failed.")
+	add(u.PluginFailed, " dropped because a plugin failed.")
+	add(u.SwitchedOff, " missed while the webhook was switched off.")
+	return strings.Join(sentences, " ")
+}

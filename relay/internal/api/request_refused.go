@@ -1,0 +1,29 @@
+package api
+
+import (
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay/internal/api/problems"
+)
+
+// Problems returns what decides whether something needs attention.
+func (s *Server) Problems() *problems.Service { return s.resources.problems }
+
+// refuse responds with an error, and counts the request if it was meant to publish. The request may have ended before
+// its route or its sender was known.
+func (r *call) refuse(err error) {
+	r.Fail(err)
+
+	path := strings.TrimSuffix(string(r.Path()), "/")
+	if !r.IsPost() || path != "/api/events" && path != "/api/events/batch" {
+		return
+	}
+
+	if r.Tenant == 0 {
+		if sender, err := r.opt.Authenticator.Authenticate(r.Access()); err == nil {
+			r.Principal = sender
+			r.Tenant = sender.Tenant.Ordinal
+		}
+	}
+	r.Problems().For(r.Request).CountRefused(err)
+}

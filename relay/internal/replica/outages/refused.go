@@ -1,0 +1,117 @@
+package outages
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+)
+
+// Refused counts refused events. A node collects them in memory and adds them to the metadata every few seconds, so a
+// flood of refusals causes no more writes than a trickle. Each tenant has one count for each of a fixed set of reasons.
+type Refused struct {
+	meta    *metadata.Group
+	writing peer.Mutex // keeps store from adding counts again that were just dismissed
+
+	mu       sync.Mutex
+	unstored refusedCounts
+}
+
+type refusedKey struct {
+	tenant uint32
+	reason string
+}
+
+type refusedCounts map[refusedKey]relay.RefusedEvents
+
+func (c refusedCounts) add(e relay.RefusedEvents) {
+	key := refusedKey{e.Tenant, e.Reason}
+	c[key] = c[key].Plus(e)
+}
+
+// maxRefusedPerCommand keeps a command small, however many tenants there are.
+const maxRefusedPerCommand = 1000
+
+func newRefused(meta *metadata.Group) *Refused {
+	return &Refused{meta: meta, writing: peer.NewMutex(), unstored: refusedCounts{}}
+}
+
+// Add counts refused events. It does no I/O.
+func (r *Refused) Add(e relay.RefusedEvents) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unstored.add(e)
+}
+
+func (r *Refused) listUnstored() []relay.RefusedEvents {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Collect(maps.Values(r.unstored))
+}
+
+// List returns the counts of the tenants from first to last in any order, including counts that have ended.
+func (r *Refused) List(first, last uint32) ([]relay.RefusedEvents, error) {
+	unstored := r.listUnstored() // first, so that a concurrent store hides nothing
+	stored, err := metastate.RefusedEvents(r.meta.View(), first, last)
+
+	all := refusedCounts{}
+	for _, e := range append(stored, unstored...) {
+		if first <= e.Tenant && e.Tenant <= last {
+			all.add(e)
+		}
+	}
+	return slices.Collect(maps.Values(all)), err
+}
+
+// Dismiss deletes the counts of some tenants.
+func (r *Refused) Dismiss(ctx context.Context, tenants []uint32) error {
+	r.writing.Lock()
+	defer r.writing.Unlock()
+
+	if _, err := r.meta.Propose(ctx, &metastate.NoteRefusedEvents{Dismiss: tenants}); err != nil {
+		return err
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.unstored, func(key refusedKey, _ relay.RefusedEvents) bool {
+		return slices.Contains(tenants, key.tenant)
+	})
+	return nil
+}
+
+// store moves counts to the metadata. After an error, they stay for the next call.
+func (r *Refused) store(ctx context.Context) {
+	r.writing.Lock()
+	defer r.writing.Unlock()
+
+	counts := r.listUnstored()
+	if len(counts) == 0 || r.meta.Format() < state.Format9 {
+		return
+	}
+	counts = counts[:min(len(counts), maxRefusedPerCommand)]
+
+	ctx, cancel := context.WithTimeout(ctx, interval)
+	defer cancel()
+	if _, err := r.meta.Propose(ctx, &metastate.NoteRefusedEvents{Add: counts}); err != nil {
+		return
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, stored := range counts {
+		key := refusedKey{stored.Tenant, stored.Reason}
+		left := r.unstored[key]
+		left.Count -= stored.Count
+		r.unstored[key] = left
+		if left.Count <= 0 {
+			delete(r.unstored, key)
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package partitionstate
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+)
+
+// EachHeader calls fn for the events from first to last that have not expired, without their data.
+func EachHeader(r state.Reader, first, last uint64, fn func(*relay.Event) error) error {
+	status, err := LoadStatus(r)
+	first = max(first, status.ExpiredThrough+1)
+	if err != nil || first > last {
+		return err
+	}
+
+	for e := range eventsBetween(r, first, last+1, &err) {
+		if err := fn(e); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// FirstEventSince returns the sequence of the first event from a time on (unix ms), or that of the next new event.
+func FirstEventSince(r state.Reader, at int64) (uint64, error) {
+	status, err := LoadStatus(r)
+	if err != nil {
+		return 0, err
+	}
+
+	_, first, err := searchEventsByTime(r, at, status.Sequence+1)
+	return first, err
+}
+
+// BucketsWith returns the starts of a webhook's statistics buckets in which one of the counters is positive.
+func BucketsWith(r state.Reader, webhook uint32, counters []Counter) (starts []int64, err error) {
+	numbers := Counters{}
+	err = eachStoredBucket(r, webhook, func(start int64, bucket []byte) error {
+		clear(numbers)
+		err := numbers.addEncoded(bucket)
+		if slices.ContainsFunc(counters, func(c Counter) bool { return numbers[c] > 0 }) {
+			starts = append(starts, start)
+		}
+		return err
+	})
+	return starts, err
+}
+
+// DroppedByError reports whether the delivery of an event to one of its targets was dropped because a plugin failed.
+func DroppedByError(r state.Reader, e *relay.Event, webhook uint32) (bool, error) {
+	delivery, err := deliveryTo(r, e, webhook)
+	if err != nil || delivery.State != relay.Filtered {
+		return false, err
+	}
+
+	newest, err := LatestDetails(r, e.Sequence)
+	if err != nil {
+		return false, err
+	}
+
+	details, err := LoadDetails(r, newest[webhook])
+	return EndsWithPluginError(details), err
+}
+
+// EndsWithPluginError reports whether the last plugin in encoded relay.AttemptDetails has failed. It doesn't decode
+// them, because it runs for every dropped delivery. No text in them can match, since its quotes are escaped.
+func EndsWithPluginError(details []byte) bool {
+	const field = `"decision":"`
+	i := bytes.LastIndex(details, []byte(field))
+	return i >= 0 && bytes.HasPrefix(details[i+len(field):], []byte(relay.DecisionError))
+}
