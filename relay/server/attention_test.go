@@ -66,6 +66,27 @@ func TestEventsThatAFilterFailedOnCountUntilTheyAreSent(t *testing.T) {
 	})
 }
 
+func TestOnlyDropsByAFailingPluginAreUnsent(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Pushed(t, "probe", "probe")
+		rc := servertest.Receive(t, servertest.OK)
+		const returns = `,"plugins":[{"name":"probe","on_error":"drop","config":{"do":"return","reason":"no","code":`
+		n.Subscribe(t, rc.URL, returns+`2}}]`)
+		broken := "/api/webhooks/" + n.Subscribe(t, rc.URL, returns+`3}}]`).ID
+		n.PublishOrder(t)
+		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 1})
+
+		n.Must(t, 200, "PATCH", broken, `{"plugins":[]}`)
+		n = n.Restart()
+		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 1})
+
+		n.Must(t, 200, "POST", broken+"/unsent/resend", "")
+		rc.Wait(t, 1)
+		wantAttention(t, n, relay.Attention{})
+	})
+}
+
 func TestEveryNodeSeesRefusedAndMissedEvents(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		c := servertest.StartCluster(t, 3)

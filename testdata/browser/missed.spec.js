@@ -84,7 +84,7 @@ test('the overview is green only when refused and unsent events are settled', as
   await node.must(200, 'PATCH', '/api/webhooks/' + paused, {paused: false});
   await node.must(200, 'PATCH', '/api/webhooks/' + hook, {filter: 'double(data.total) > 100.0'});
   await page.getByRole('link', {name: 'Big orders'}).click();
-  await page.getByRole('button', {name: 'Send 1 event'}).click();
+  await page.getByRole('button', {name: 'Resend 1 event'}).click();
   await node.waitForAttempts(hook, 2);
 
   await page.goto('/webhooks/overview');

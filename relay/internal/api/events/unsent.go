@@ -8,7 +8,7 @@ import (
 
 // ResendUnsent serves POST /api/webhooks/{id}/unsent/resend.
 func (h Handler) ResendUnsent(w *relay.Webhook) error {
-	var c resendRequest
+	c := resendRequest{missing: true}
 	err := h.ReadOptionalFields(func(key string, raw []byte) error {
 		if key != "dry_run" && key != "per_second" {
 			return decode.UnknownField(key)

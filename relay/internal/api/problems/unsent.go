@@ -21,11 +21,10 @@ func (s *Service) UnsentOf(w *relay.Webhook) relay.Unsent {
 // GetUnsent serves GET /api/webhooks/{id}/unsent.
 func (h Handler) GetUnsent(w *relay.Webhook) error {
 	u := h.UnsentOf(w)
-	message := describeUnsent(u)
 	if h.Principal.Customer != "" && u.SwitchedOff < u.Total() { // filters and plugins are internal to the platform
-		message = eventsWere(u.Total()) + " not sent."
+		u = relay.Unsent{SwitchedOff: u.SwitchedOff}
 	}
-	return h.Succeed(200, unsentJSON{u.Total(), web.TimeOfMS(u.Since), message})
+	return h.Succeed(200, unsentJSON{u.Total(), web.TimeOfMS(u.Since), describeUnsent(u)})
 }
 
 func describeUnsent(u relay.Unsent) string {

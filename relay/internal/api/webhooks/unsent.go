@@ -4,7 +4,13 @@ import "github.com/omnisales/edgerelay/relay"
 
 // DismissUnsent serves DELETE /api/webhooks/{id}/unsent.
 func (h Handler) DismissUnsent(w *relay.Webhook) error {
-	count := h.Problems.UnsentOf(w).Total()
+	unsent := h.Problems.UnsentOf(w)
+	count := unsent.Total()
+	if h.Principal.Customer != "" && unsent.SwitchedOff < count {
+		const message = "the sender has to look at this webhook's unsent events first; ask the sender to dismiss them"
+		return &relay.Error{Code: relay.CodeConflict, Message: message}
+	}
+
 	_, err := h.change(func(w *relay.Webhook) error {
 		w.UnsentDismissedAt = h.Node.Now().UnixMilli()
 		return nil

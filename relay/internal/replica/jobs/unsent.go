@@ -9,6 +9,7 @@ import (
 const unsentPerScan = 500
 
 // fillUnsent reads the next events that count as unsent, and that the webhook's current filter lets pass.
+// A customer's job leaves out those that a filter or plugin has kept from it.
 func (p *part) fillUnsent(w *relay.Webhook) error {
 	r := p.p.Reader()
 	status, err := partitionstate.LoadStatus(r)
@@ -28,7 +29,7 @@ func (p *part) fillUnsent(w *relay.Webhook) error {
 	var found []uint64
 	err = partitionstate.EachHeader(r, first, last, func(e *relay.Event) error {
 		one, err := p.p.WhyUnsent(r, w, e)
-		if one.Total() > 0 {
+		if one.SwitchedOff > 0 || one.Total() > 0 && p.job.Customer == "" {
 			found = append(found, e.Sequence)
 		}
 		return err

@@ -39,7 +39,7 @@ export function MissedEvents({w}) {
     ${
       hasRole('replay') &&
       html`<div class="row"><${ActionButton} class="main" action=${send} success=${text => text}>
-        Send ${plural(unsent.data.count, 'event')}</>
-        <${ActionButton} action=${dismiss} success="Dismissed">Don’t send</></div>`
+        Resend ${plural(unsent.data.count, 'event')}</>
+        <${ActionButton} action=${dismiss} success="Dismissed">Don’t resend</></div>`
     }</section>`;
 }
