@@ -57,6 +57,8 @@ type Outcome struct {
 	AcceptedFault bool `json:"-" since:"-"`
 	// Outage is set with Dead if an automatic replay must send the delivery again.
 	Outage bool `since:"7,gateway"`
+	// RequestVersion is the RequestHistory.Version of the webhook with which the attempt was made.
+	RequestVersion uint32 `json:",omitempty" since:"9,gateway"`
 	// OrderingGroup is set if the delivery had no row. Otherwise the row has it.
 	OrderingGroup uint64 `json:"Line"`
 	// Batch is the request that the event was part of; nil: it was not sent in a batch.
@@ -127,6 +129,8 @@ type Attempt struct {
 	Node          string
 
 	Batch *SentBatch `json:",omitempty" since:"8"` // see Outcome.Batch
+
+	RequestVersion uint32 `json:",omitempty" since:"9"` // see Outcome.RequestVersion
 }
 
 // SentBatch describes a request whose body joins events.

@@ -34,9 +34,14 @@ type Webhook struct {
 	Format string `json:"format,omitempty" since:"7"`
 	// Signature is an additional signature. nil: that of the tenant's settings.
 	Signature *Signature `json:"signature,omitempty" since:"7"`
+	// Requests has the earlier URLs and other settings that the log of attempts shows.
+	Requests RequestHistory `json:"requests,omitzero" since:"9,gateway"`
 
 	Active bool `json:"active"`
 	Paused bool `json:"paused,omitempty"`
+	// OffByTenant and PausedByTenant are set if the webhook's customer may not switch it on, or resume it.
+	OffByTenant    bool `json:"off_by_tenant,omitempty" since:"9,gateway"`
+	PausedByTenant bool `json:"paused_by_tenant,omitempty" since:"9,gateway"`
 	// DisabledReason is set if the gateway disabled the webhook.
 	DisabledReason string `json:"disabled_reason,omitempty"`
 	DisabledAt     int64  `json:"disabled_at,omitempty" since:"5,gateway"` // unix seconds; 0 from older releases

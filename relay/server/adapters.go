@@ -38,6 +38,8 @@ func (t tester) Test(ctx context.Context, w *relay.Webhook, eventType, eventID s
 		Judged:        o.Judged,
 		Batch:         o.Batch,
 		Node:          o.Node,
+
+		RequestVersion: o.RequestVersion,
 	}, details, nil
 }
 

@@ -60,6 +60,10 @@ type Exchange struct {
 	URL     string            `json:"url"`
 	Headers map[string]string `json:"headers"`
 	Body    string            `json:"body"`
+	// URLMissing says why the settings with which a request was made are not known. URL is then empty.
+	URLMissing string `json:"url_missing"`
+	// BodyMissing says why the data of a request's event is gone.
+	BodyMissing string `json:"body_missing"`
 	// BodyEncoding is base64 if the body is not text.
 	BodyEncoding string `json:"body_encoding"`
 	// BodyBase64 has the exact bytes of a request's body that is not UTF-8.

@@ -50,6 +50,7 @@ func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 	ready := dl.lane.prepare(webhook)
 	if ready == nil {
 		o.Attempt, o.StartedAt = dl.attempts+1, e.opt.Now().UnixMilli()
+		o.RequestVersion = webhook.Requests.Version
 		o.Error = "internal: the node could not load the webhook; the node's log says why"
 		o.OrderingGroup = dl.orderingGroup
 		nothingSent := &attemptResult{Result: egress.Result{NodeFault: true}}
@@ -204,6 +205,7 @@ func (a attempt) message(webhook *sender.Webhook, now time.Time) sender.Message 
 		now = time.UnixMilli(dl.chain.AttemptAt) // the attempt log runs the chain again with the recorded time
 	}
 	a.o.Attempt, a.o.StartedAt = dl.attempts+1, now.UnixMilli()
+	a.o.RequestVersion = webhook.Requests.Version
 	return sender.Message{
 		Request:     webhook.Request(dl.payload, dl.chain.ChainResult),
 		EventID:     dl.id,

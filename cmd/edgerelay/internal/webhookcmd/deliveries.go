@@ -96,6 +96,12 @@ func requestLines(r *client.Exchange) []string {
 		body = "Base64: " + r.BodyBase64
 	}
 	lines := []string{cli.StripControl(strings.TrimSpace(r.Method + " " + r.URL + "  " + r.Headers["Content-Type"]))}
+	if r.URLMissing != "" {
+		lines = append(lines, "URL not available: "+cli.StripControl(r.URLMissing))
+	}
+	if r.BodyMissing != "" {
+		lines = append(lines, "Body not available: "+cli.StripControl(r.BodyMissing))
+	}
 	for line := range strings.Lines(body) {
 		lines = append(lines, cli.StripControl(strings.TrimRight(line, "\r\n")))
 	}

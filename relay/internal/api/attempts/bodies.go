@@ -79,6 +79,7 @@ func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*JSON, error) {
 		s.Request.OmitPluginParts(v, b.Node.Registry.Chain(a.Webhook, revision))
 	}
 	if e == nil || e.Data == nil {
+		s.SetEventBody(e, b.Node.PublicURL)
 		b.explainMissing(s, v == nil || len(s.Plugins) > 0, "the event's data was erased or is past its retention")
 		return s, nil
 	}
@@ -91,7 +92,7 @@ func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*JSON, error) {
 		}
 	}
 	if !chained {
-		s.SetRequestBody(render.Body(b.webhook, e.AppendBody(nil), b.Node.PublicURL))
+		s.SetEventBody(e, b.Node.PublicURL)
 		return s, nil
 	}
 	return s, b.rebuild(s, a, v, e, revision)
@@ -140,12 +141,12 @@ func (b *bodies) rebuild(s *JSON, a *relay.Attempt, v *relay.AttemptDetails, e *
 		return nil
 	}
 	if b.show(s, v, e.AppendBody(nil), out) && s.Request != nil {
-		sent := render.NewRequest(b.webhook, nil, out, b.Node.PublicURL)
-		if v == nil {
-			s.Request.SetMethodAndType(b.webhook, sent.Method, sent.ContentType())
+		sent := render.NewRequest(s.Request.webhook, nil, out, b.Node.PublicURL)
+		if v == nil && s.Request.URLMissing == "" {
+			s.Request.SetMethodAndType(s.Request.webhook, sent.Method, sent.ContentType())
 		}
 		showPluginParts(b.Request, s.Request, b.webhook, revision, sent.Path, sent.Headers)
-		s.SetRequestBody(sent.Body)
+		s.Request.SetRequestBody(sent.Body)
 	}
 	return nil
 }
@@ -208,10 +209,19 @@ func ChainOf(from *registry.Registry, a *relay.Attempt, v *relay.AttemptDetails,
 	return revision, len(from.Chain(a.Webhook, revision)) > 0
 }
 
-// SetRequestBody sets the body of the request. In a batch, it becomes an array of one element.
-func (a *JSON) SetRequestBody(body []byte) {
-	if a.Request != nil {
-		a.Request.SetRequestBody(body)
+// SetEventBody sets the body that the request has without plugins, or the reason why the event's data is gone. e may
+// be nil.
+func (a *JSON) SetEventBody(e *relay.Event, publicURL string) {
+	switch x := a.Request; {
+	case x == nil:
+	case e == nil:
+		x.BodyMissing = "the event is no longer stored"
+	case e.ErasedAt != 0:
+		x.BodyMissing = "the event's data was erased"
+	case e.Data == nil:
+		x.BodyMissing = "the event's data was deleted early to free disk space"
+	default:
+		x.SetRequestBody(render.Body(x.webhook, e.AppendBody(nil), publicURL))
 	}
 }
 

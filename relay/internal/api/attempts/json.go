@@ -17,8 +17,11 @@ type Exchange struct {
 	BodyEncoding string            `json:"body_encoding,omitempty"` // base64 if the body is not text
 	BodyBase64   []byte            `json:"body_base64,omitempty"`   // the exact bytes of a request's body that is not UTF-8
 	Truncated    bool              `json:"truncated,omitempty"`
+	URLMissing   string            `json:"url_missing,omitempty"`  // the reason, if the settings of that time are not known
+	BodyMissing  string            `json:"body_missing,omitempty"` // the reason, if the event's data is gone
 
-	batch *relay.Batch // of which the body is an item; nil: none
+	webhook *relay.Webhook // with the settings of the request: see relay.Webhook.AtAttempt
+	batch   *relay.Batch   // of which the body is an item; nil: none
 }
 
 type phases struct {
@@ -89,8 +92,7 @@ func NewJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *re
 		s.ID = relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, 0)
 	}
 	if !unsent(a) {
-		s.Request = RequestOf(settings, w, a)
-		s.Request.setRecorded(w, a, v)
+		s.Request = pastRequest(settings, w, a, v)
 	}
 	if v != nil {
 		s.Plugins = NewPluginRunsJSON(v.Plugins)
@@ -108,8 +110,8 @@ func NewJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *re
 // Shown returns the result of NewJSON as the request's key may see it, except for HideInternals.
 func Shown(r *web.Request, w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) *JSON {
 	s := NewJSON(r.Node.KeyStore.SettingsOf(w.Store), w, a, v)
-	if s.Request != nil {
-		s.Request.URL = r.ShownURL(w)
+	if s.Request != nil && s.Request.URLMissing == "" {
+		s.Request.URL = r.ShownURL(s.Request.webhook)
 		if a.Test && v != nil {
 			showPluginParts(r, s.Request, w, v.Revision, v.TestPath, v.RequestHeaders)
 		}

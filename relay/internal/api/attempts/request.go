@@ -16,8 +16,32 @@ import (
 	"github.com/omnisales/edgerelay/relay/signature"
 )
 
-// RequestOf rebuilds the request of an attempt from the current webhook, without the body and what plugins set. Secrets
-// are masked.
+// pastRequest rebuilds the request of an attempt with the webhook's settings of that time. v may be nil. A deleted
+// webhook has no URL.
+func pastRequest(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) *Exchange {
+	past, known := w.AtAttempt(a)
+	x := RequestOf(settings, past, a)
+	x.webhook = past
+	x.setRecorded(past, a, v)
+
+	switch {
+	case w.URL == "":
+		x.URLMissing = "the webhook was deleted"
+	case !known:
+		x.URLMissing = "the webhook's settings of that time are not stored, so headers and body follow the current ones"
+	default:
+		return x
+	}
+
+	x.URL = ""
+	delete(x.Headers, "To")
+	if v == nil {
+		x.Method = ""
+	}
+	return x
+}
+
+// RequestOf builds the request of an attempt from a webhook, without the body and what plugins set. Secrets are masked.
 func RequestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *Exchange {
 	if to, ok := destination.MailAddress(w.URL); ok {
 		to, _, _ = strings.Cut(to, "?") // the query is masked
@@ -118,14 +142,18 @@ func (e *Exchange) OmitPluginParts(v *relay.AttemptDetails, chain []relay.Resolv
 // The values of the headers are masked, because plugins can read the webhook's own headers and may copy them. Customers
 // don't see the names, which tell what the plugins do. The path is masked for keys that can't read plugin configs.
 func showPluginParts(r *web.Request, x *Exchange, w *relay.Webhook, revision uint32, path string, headers [][2]string) {
-	x.URL = relay.JoinPath(destination.EncodeURL(r.ShownURL(w)), path)
+	x.URL = relay.JoinPath(destination.EncodeURL(r.ShownURL(x.webhook)), path)
 	if path != "" && (!r.SeesSecrets() || r.Principal.Customer != "") {
 		masker := secrets.NewMasker(r.Node.Keyring, w)
 		for _, p := range r.Node.Registry.Chain(w.Ordinal, revision) {
 			masker = masker.With(destination.ConfigValues(p.Use.Config)...)
 		}
-		x.URL = destination.MaskURL(relay.JoinPath(w.URL, masker.Path(path)))
+		x.URL = destination.MaskURL(relay.JoinPath(x.webhook.URL, masker.Path(path)))
 	}
+	if x.URLMissing != "" {
+		x.URL = ""
+	}
+
 	for _, h := range headers {
 		if r.Principal.Customer == "" && !render.IsContentType(h) {
 			x.SetHeader(h[0], secrets.Mask)

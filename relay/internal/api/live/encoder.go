@@ -7,7 +7,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/events"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -56,7 +55,7 @@ func (se Encoder) Attempt(dst []byte, r state.Reader, a *relay.Attempt, e *relay
 	case chained:
 		s.Request.OmitPluginParts(v, se.Registry.Chain(a.Webhook, revision))
 	case e != nil && e.Data != nil:
-		s.SetRequestBody(render.Body(w, e.AppendBody(nil), se.PublicURL))
+		s.SetEventBody(e, se.PublicURL)
 	}
 	return web.AppendJSON(dst, s)
 }

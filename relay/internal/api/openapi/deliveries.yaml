@@ -685,7 +685,9 @@ components:
       additionalProperties: false
       properties:
         method: {enum: [POST, PUT, PATCH, DELETE], description: "Of a request. A mail has none."}
-        url: {type: string, description: "Of a request: the webhook's current URL, with the path and query that plugins added. Secrets in it are `***` for keys that can't read them, and in the event stream."}
+        url: {type: string, description: "Of a request: the URL that was called, with the path and query that plugins added. Secrets in it are `***` for keys that can't read them, in the event stream, and once the webhook has another URL."}
+        url_missing: {type: string, description: "Why the settings with which a request was made are not known. It then has no `url`."}
+        body_missing: {type: string, description: "Why the data of a request's event is gone, for example because it was erased."}
         headers: {type: object, additionalProperties: {type: string}}
         body: {type: [string, 'null']}
         body_base64: {type: string, contentEncoding: base64, description: "The exact bytes of a request's body. Present if they are not UTF-8."}

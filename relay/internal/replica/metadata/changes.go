@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
@@ -54,9 +55,17 @@ func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit 
 	if err != nil {
 		return nil, fmt.Errorf("read a webhook: %w", err)
 	}
+
+	was := stored
+	if was != nil {
+		was = c.group.opt.Keyring.OpenMasked(was)
+	}
+	requests := w.NextRequestHistory(was, stamp, destination.MaskURL)
+
 	if w, err = c.group.seal(w, stored); err != nil {
 		return nil, err
 	}
+	w.Requests = requests
 	w.RecordSubscription(stored, stamp)
 	result, err := c.group.Propose(ctx, &metastate.PutWebhook{Stamp: stamp, Webhook: w, CustomerLimit: limit})
 	if err != nil {

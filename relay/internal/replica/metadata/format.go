@@ -18,11 +18,15 @@ func (g *Group) Format() int {
 	return state.ClusterFormat(g.Members.All(), NodesOf(g.group))
 }
 
+// FieldFormat returns the newest format whose fields may stay in a command. A format in use counts even without a
+// lease, because no node that lacks it can join.
+func (g *Group) FieldFormat() int { return max(g.Format(), int(g.usedFormat.Load())) }
+
 // CheckCommand returns a command in a form that every node can apply (see metastate.Check). It rejects a command that
 // other nodes would stop at, or of which they would drop a part. This is checked where the command is created, because
 // the leader may run an older program that drops the new part itself, and again at the leader.
 func (g *Group) CheckCommand(ctx context.Context, check func([]byte, int) ([]byte, state.Needs, error), command []byte) ([]byte, error) {
-	command, needs, err := check(command, g.Format())
+	command, needs, err := check(command, g.FieldFormat())
 	if err != nil {
 		g.opt.Logger.Error("rejected a command that cannot be decoded", "error", err)
 		return nil, &relay.Error{

@@ -266,7 +266,7 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 		SystemEvents: w.p.systemEventsOf(&reserved, batch),
 		InRuns:       inRuns,
 	}
-	state.Fit(&c, w.p.meta.Format)
+	state.Fit(&c, w.p.meta.FieldFormat)
 	data := c.Encode()
 	for {
 		proposal := w.p.group.Propose(data)

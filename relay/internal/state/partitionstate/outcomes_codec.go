@@ -36,8 +36,11 @@ const (
 	flagBatch
 )
 
-// stateNodeFault is a flag in the byte of the state, because the byte of the flags is full.
-const stateNodeFault = 1 << 7
+// These flags are in the byte of the state, because the byte of the flags is full.
+const (
+	stateRequestVersion = 1 << 6
+	stateNodeFault      = 1 << 7
+)
 
 // Encode writes the command.
 func (r *RecordOutcomes) Encode() []byte {
@@ -70,6 +73,9 @@ func appendOutcome(b []byte, o *relay.Outcome) []byte {
 	if o.NodeFault {
 		state |= stateNodeFault
 	}
+	if o.RequestVersion != 0 {
+		state |= stateRequestVersion
+	}
 
 	b = append(b, state,
 		codec.Flags(o.HadRow, o.Test, o.Details != nil, o.OrderingGroup != 0, o.Probe, o.Outage, o.Judged, o.Batch != nil))
@@ -84,6 +90,9 @@ func appendOutcome(b []byte, o *relay.Outcome) []byte {
 	}
 	if o.Batch != nil {
 		b = append(appendBatch(b, o.Batch), codec.Flags(o.LaterInBatch))
+	}
+	if o.RequestVersion != 0 {
+		b = binary.AppendUvarint(b, uint64(o.RequestVersion))
 	}
 	return b
 }
@@ -112,7 +121,7 @@ func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 	first := d.Byte()
 	flags := d.Byte()
-	state := relay.State(first &^ stateNodeFault)
+	state := relay.State(first &^ (stateNodeFault | stateRequestVersion))
 	if state > relay.Replaying {
 		d.Fail()
 	}
@@ -147,6 +156,9 @@ func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 	if flags&flagBatch != 0 {
 		o.Batch = readBatch(d, before.Batch)
 		d.Flags(&o.LaterInBatch)
+	}
+	if first&stateRequestVersion != 0 {
+		o.RequestVersion = readRequestVersion(d)
 	}
 }
 

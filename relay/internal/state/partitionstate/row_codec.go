@@ -167,12 +167,14 @@ const (
 	attemptReplay
 	attemptJudged
 	attemptInBatch
+	attemptHasRequestVersion
 )
 
 // appendAttempt appends the log row of an attempt. The event's id and type are not included, because they are read from
 // the event's row. Only the event of a test has no row.
 func appendAttempt(b []byte, o *relay.Outcome, replay bool) []byte {
-	b = append(b, 0, byte(o.State), codec.Flags(o.Details != nil, o.Test, replay, o.Judged, o.Batch != nil))
+	flags := codec.Flags(o.Details != nil, o.Test, replay, o.Judged, o.Batch != nil, o.RequestVersion != 0)
+	b = append(b, 0, byte(o.State), flags)
 	b = appendRequest(binary.AppendUvarint(b, o.Sequence), o)
 	if o.Test {
 		b = codec.AppendBytes(b, o.EventID)
@@ -181,7 +183,19 @@ func appendAttempt(b []byte, o *relay.Outcome, replay bool) []byte {
 	if o.Batch != nil {
 		b = appendBatch(b, o.Batch)
 	}
+	if o.RequestVersion != 0 {
+		b = binary.AppendUvarint(b, uint64(o.RequestVersion))
+	}
 	return b
+}
+
+// readRequestVersion reads a version that a flag has announced. Version 0 is never written.
+func readRequestVersion(d *codec.Reader) uint32 {
+	version := d.Uint32()
+	if version == 0 {
+		d.Fail()
+	}
+	return version
 }
 
 func appendBatch(b []byte, batch *relay.SentBatch) []byte {
@@ -209,6 +223,7 @@ func appendRequest(b []byte, o *relay.Outcome) []byte {
 func encodeAttempt(a *relay.Attempt) []byte {
 	o := relay.Outcome{Sequence: a.Sequence, State: a.State, Test: a.Test, Attempt: a.Attempt, StatusCode: a.StatusCode, Error: a.Error, StartedAt: a.StartedAt,
 		DurationUS: a.DurationUS, NextAt: a.NextAt, ResponseBytes: a.ResponseBytes, Node: a.Node, EventID: a.EventID, EventType: a.EventType, Judged: a.Judged, Batch: a.Batch}
+	o.RequestVersion = a.RequestVersion
 	if a.HasDetails {
 		o.Details = []byte{}
 	}
@@ -231,6 +246,9 @@ func decodeAttempt(v []byte) (a relay.Attempt, err error) {
 	}
 	if flags&attemptInBatch != 0 {
 		a.Batch = readBatch(&d, nil)
+	}
+	if flags&attemptHasRequestVersion != 0 {
+		a.RequestVersion = readRequestVersion(&d)
 	}
 	return a, d.End()
 }

@@ -27,6 +27,9 @@ const phases = [
 /** notSent explains the error plugin, of which a customer sees no more. */
 export const notSent = 'Nothing was sent to the receiver, because the event could not be prepared.';
 
+const rebuilt =
+  'Rebuilt from the webhook’s settings at that time. Headers that all webhooks share have their current form.';
+
 function Timing({a}) {
   if (a.batch?.size > 1)
     return html`<p class="soft small">Sent in a batch of ${count(a.batch.size)} events. The request below shows
@@ -57,6 +60,7 @@ function Message({title, message: m, missing, whyNoBody = '', isLoading = false}
   const body = isRaw ? html`<${Code}>${m.body}</>` : html`<${Json} value=${m.body}/>`;
   return html`<div><h3>${title}</h3><div class="stack tight">
     ${m.url && html`<${Code}>${[m.method, m.url].join(' ').trim()}</>`}
+    ${m.url_missing && html`<p class="soft small">URL not available: ${m.url_missing}.</p>`}
     <dl class="small">${Object.entries(m.headers).map(header)}</dl>
     ${m.body ? body : html`<p class="soft small">${noBody}</p>`}
     ${m.body_encoding && html`<p class="soft small">Binary, shown as Base64.</p>`}
@@ -105,13 +109,14 @@ function PluginRuns({a, hasPlugins}) {
 }
 
 // resendResult returns the text of a toast after a resend.
-const resendResult = ({data, warnings}) =>
+export const resendResult = ({data, warnings}) =>
   warnings?.[0]?.message || (data.replayed ? 'Resending' : 'Already waiting to be sent');
 
 function Actions({a, onEventPage}) {
   const [command, setCommand] = useState();
   const {event_id, ordering_key} = a;
   const resend = () => apiRequest('POST', `/api/webhooks/${a.webhook_id}/resend`, {event_id, ordering_key});
+  const hasCommand = a.request?.body != null && /^http/i.test(a.request.url ?? '');
   const showCommand = async () => setCommand(requestCommand(a.request, a.request.url));
   return html`<div class="row">
       ${
@@ -122,7 +127,7 @@ function Actions({a, onEventPage}) {
         <${ActionButton} class=${a.status === 'failed' ? 'main' : ''} action=${resend} success=${resendResult}>
           Resend</>`
       }
-      ${a.request?.body != null && html`<${ActionButton} action=${showCommand}>Show as cURL</>`}
+      ${hasCommand && html`<${ActionButton} action=${showCommand}>Show as cURL</>`}
       ${
         !a.test &&
         !onEventPage &&
@@ -164,8 +169,10 @@ export const Attempt = ({
   <${Timing} a=${a}/>
   <${Actions} a=${a} onEventPage=${onEventPage}/>
   <${PluginRuns} a=${a} hasPlugins=${hasPlugins}/>
-  <${Message} title="Request" message=${a.request} isLoading=${isLoading} whyNoBody=${a.plugin_bodies_missing}
+  <${Message} title="Request" message=${a.request} isLoading=${isLoading}
+    whyNoBody=${a.request?.body_missing || a.plugin_bodies_missing}
     missing=${a.status === 'filtered' ? 'Not sent.' : notSent}/>
+  ${a.request?.url && !test && html`<p class="soft small">${rebuilt}</p>`}
   <${Message} title="Response" message=${a.response} missing=${a.response_code ? 'Not stored.' : 'No response.'}/>
   <dl class="small">
     <dt>Time</dt><dd><${Time} exact at=${a.created_at}/></dd>

@@ -102,7 +102,8 @@ function useAttempt(webhookId, id, eventId, rows) {
   const last = useRef(/** @type {any} */ (null)); // stays open when its row leaves the list
   const row = rows.find(a => a.id === id) || (last.current?.id === id ? last.current : null);
   const isMasked = row?.request?.url?.includes('***'); // the stream masks the URL for all keys
-  const isPartial = !row || isMasked || (row.request && row.request.body == null && !row.test);
+  const isPartial =
+    !row || isMasked || row.request?.url_missing || (row.request && row.request.body == null && !row.test);
   const path = `/api/webhooks/${webhookId}/logs` + query({event_id: eventId, limit: 200});
   const found = useApi(isPartial && eventId ? path : null);
   const a = found.data?.find(x => x.id === id) || row;
